@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ExecutionException;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
@@ -68,8 +69,22 @@ final class Topics {
                 replicas.put(replicas.size(), nodes(list));
             made = new NewTopic(topic, replicas);
         }
-        admin.createTopics(List.of(made.configs(configs))).all().get();
+        createOnceUnfenced(made.configs(configs));
         return "";
+    }
+
+    /** A broker that has just started or woken up is fenced until the controller hears of it. */
+    void createOnceUnfenced(NewTopic topic) throws Exception {
+        for (int tries = 300;; tries--) {
+            try {
+                admin.createTopics(List.of(topic)).all().get();
+                return;
+            } catch (ExecutionException e) {
+                if (tries == 0 || !e.getMessage().contains("fenced"))
+                    throw e;
+                Thread.sleep(200);
+            }
+        }
     }
 
     static List<Integer> nodes(String list) {
