@@ -42,6 +42,13 @@ void krc_buffer_trim(struct krc_buffer *buffer, size_t keep)
         krc_buffer_free(buffer);
 }
 
+void krc_buffer_swap(struct krc_buffer *a, struct krc_buffer *b)
+{
+    struct krc_buffer kept = *a;
+    *a = *b;
+    *b = kept;
+}
+
 void krc_buffer_shrink(struct krc_buffer *buffer)
 {
     if (buffer->len == 0) {

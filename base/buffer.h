@@ -27,6 +27,8 @@ int krc_buffer_append(struct krc_buffer *buffer, const void *data, size_t len,
  * forever. */
 void krc_buffer_trim(struct krc_buffer *buffer, size_t keep);
 
+void krc_buffer_swap(struct krc_buffer *a, struct krc_buffer *b);
+
 /* Frees the unused part. */
 void krc_buffer_shrink(struct krc_buffer *buffer);
 

@@ -1,6 +1,7 @@
 /*
  * krc replay: writes records exactly once into files, segments or a SQLite table.
  */
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -294,6 +295,24 @@ static int set_rotation(void *target, const struct cmd_flag *flag, const char *t
         typed, value);
 }
 
+/* "zstd", "gzip:6"; the library knows the highest levels. */
+static int set_compression(void *target, const struct cmd_flag *flag, const char *typed,
+                           char *value)
+{
+    struct krc_replay_options *options = &((struct arguments *)target)->options;
+    char *colon = strchr(value, ':'), name[80];
+    int64_t level = 0;
+    snprintf(name, sizeof name, "%.*s", (int)strcspn(value, ":"), value);
+    int choice = cmd_choice(flag, typed, name);
+    if (choice < 0)
+        return CMD_USAGE;
+    if (colon != NULL && (!cmd_parse_number(colon + 1, &level) || level < 1 || level > INT32_MAX))
+        return cmd_usage("%s \"%s\": not a valid level; use one such as %s:6", typed, value, name);
+    options->compression = (enum krc_replay_compression)(KRC_REPLAY_GZIP + choice);
+    options->compression_level = (int)level;
+    return CMD_DONE;
+}
+
 static int set_delimiter(void *target, const struct cmd_flag *flag, const char *typed, char *value)
 {
     size_t len = cmd_unescape(value);
@@ -320,14 +339,17 @@ static const struct cmd_flag flags[] = {
      .set = set_delimiter},
     {0, "encoding", "base64", "write all keys, values and headers in base64 (--format jsonl)",
      .set = cmd_set_constant, AT(options.base64)},
-    {0, "compress", "gzip|zstd", "compress the files", .set = cmd_set_choice,
-     AT(options.compression), .least = KRC_REPLAY_GZIP},
+    {0, "compress", "gzip|zstd",
+     "compress the files, at the fastest level, or at another: gzip:1 to gzip:9, zstd:1 to zstd:19",
+     .set = set_compression},
     {0, "rotate", "1GiB|1h",
      "begin a new file when one has N bytes (KiB, MiB, GiB, TiB, KB, MB, GB, TB), or when a "
      "batch's time enters a later span of N hours or days (h, d; UTC)",
      .set = set_rotation},
-    {0, "jobs", "N", "replay N partitions at a time (default 1)", .set = cmd_set_number, AT(jobs),
-     .least = 1, .most = 1024},
+    {0, "jobs", "N",
+     "use N threads (default 1); those without a partition of their own decompress and compress "
+     "for the others",
+     .set = cmd_set_number, AT(jobs), .least = 1, .most = 1024},
     {0, "follow", NULL,
      "go on after the present end of a cluster, until Ctrl-C or --until @TIME; also commit after a "
      "second without data",

@@ -703,12 +703,13 @@ typedef struct krc_replay_options {
     const char *to; /* a folder, created if missing, or "sqlite:FILE" */
     enum krc_replay_format format;
     enum krc_replay_compression compression;
-    bool base64;                /* jsonl: all byte strings in base64 */
+    int compression_level; /* gzip: 1 to 9, zstd: 1 to 19; 0: the fastest, which is 1.  It may differ from that of earlier calls */
+    bool base64;           /* jsonl: all byte strings in base64 */
     struct krc_bytes delimiter; /* raw: up to 32 bytes after each value; data NULL: a newline */
     int64_t rotate_bytes;       /* begin a new file at this size; 0: never */
-    int rotate_hours;     /* begin a new file when the time of the batches enters a later period of
+    int rotate_hours; /* begin a new file when the time of the batches enters a later period of
                              this many hours since 1970 (UTC): 1 hourly, 24 daily; 0: never */
-    int jobs;             /* partitions at a time, from 1; SQLite: 1 */
+    int jobs; /* threads, from 1; SQLite: 1.  Those without a partition of their own decompress and compress for the others; the output is the same */
     int64_t max_records;  /* end when the output of all partitions has this many records; 0: no
                              limit.  Needs one job.  Segments end before a batch with more */
     bool new_history;     /* continue in new files if the log was truncated below what was written,

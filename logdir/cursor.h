@@ -33,6 +33,9 @@ int krc_reader_open(struct krc_reader **reader, const struct krc_log *log, int64
                     krc_error *error) KRC_MUST_USE;
 void krc_reader_close(struct krc_reader *reader);
 
+/* How much to read into one chunk, unless a batch is larger; 256 KiB at first. */
+void krc_reader_set_read_size(struct krc_reader *reader, size_t bytes);
+
 /* Moves to the batch with `offset`, or to the next one, or to the end.  A compressed magic 0 or 1
  * wrapper does not say where it begins: it counts as beginning after the previous batch.  Corrupt
  * bytes that are certainly before `offset` are skipped silently.  Otherwise the cursor stays before

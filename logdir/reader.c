@@ -15,6 +15,7 @@ enum { CHUNK = 256 << 10 };
 struct krc_reader {
     struct krc_scanner scanner; /* has the reader's position; its window serves seeks */
     int64_t max_batch_bytes;
+    size_t read_size;
     struct krc_chunk *chunk; /* NULL at first */
     size_t segment;          /* position of the chunk */
     int64_t position;
@@ -28,7 +29,13 @@ int krc_reader_open(struct krc_reader **reader, const struct krc_log *log, int64
         return krc_fail_nomem(error, sizeof **reader);
     krc_scanner_init(&(*reader)->scanner, log, POSIX_FADV_SEQUENTIAL);
     (*reader)->max_batch_bytes = max_batch_bytes;
+    (*reader)->read_size = CHUNK;
     return KRC_OK;
+}
+
+void krc_reader_set_read_size(struct krc_reader *reader, size_t bytes)
+{
+    reader->read_size = bytes;
 }
 
 void krc_reader_close(struct krc_reader *reader)
@@ -64,7 +71,7 @@ static int fill(struct krc_reader *reader, size_t want, krc_error *error)
     size_t have = at_hand(reader);
     if (have >= want || (int64_t)have >= at->end - at->position)
         return KRC_OK;
-    size_t capacity = want > CHUNK ? want : CHUNK;
+    size_t capacity = want > reader->read_size ? want : reader->read_size;
     struct krc_chunk *old = reader->chunk, *chunk = old;
     if (old == NULL || old->holders > 1 || old->capacity != capacity) {
         chunk = krc_chunk_new(capacity, error);

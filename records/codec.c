@@ -22,6 +22,7 @@ enum { CODECS = sizeof table / sizeof table[0] };
 
 struct krc_codecs {
     void *context[CODECS];
+    void *zstd_encoder, *gzip_encoder;
 };
 
 const char *krc_codec_name(int codec)
@@ -36,9 +37,13 @@ struct krc_codecs *krc_codecs_new(void)
 
 void krc_codecs_free(struct krc_codecs *codecs)
 {
-    for (int i = 0; codecs != NULL && i < CODECS; i++)
+    if (codecs == NULL)
+        return;
+    for (int i = 0; i < CODECS; i++)
         if (codecs->context[i] != NULL)
             table[i].free(codecs->context[i]);
+    krc_zstd_compress_free(codecs->zstd_encoder);
+    krc_gzip_compress_free(codecs->gzip_encoder);
     free(codecs);
 }
 
@@ -55,4 +60,13 @@ int krc_decompress(struct krc_codecs *codecs, int codec, int magic, struct krc_b
     if (trailing != NULL)
         *trailing = job.trailing;
     return KRC_OK;
+}
+
+int krc_compress(struct krc_codecs *codecs, int codec, int level, struct krc_bytes in,
+                 struct krc_buffer *out, krc_error *error)
+{
+    out->len = 0;
+    if (codec == KRC_ZSTD)
+        return krc_zstd_compress(&codecs->zstd_encoder, in, level, out, error);
+    return krc_gzip_compress(&codecs->gzip_encoder, in, level, out, error);
 }

@@ -1,5 +1,5 @@
 /*
- * Decompression.  Each codec has its own file.
+ * Decompression and compression.  Each codec has its own file.
  *
  * Decompresses the whole input at once.  The output is never larger than `limit`: the size that a
  * stream declares is checked before memory is allocated, and a stream without one is stopped at the
@@ -25,5 +25,10 @@ void krc_codecs_free(struct krc_codecs *codecs);
 int krc_decompress(struct krc_codecs *codecs, int codec, int magic, struct krc_bytes in,
                    size_t limit, struct krc_buffer *out, size_t *trailing,
                    krc_error *error) KRC_MUST_USE;
+
+/* Overwrites `out` with one frame (KRC_ZSTD) or member (KRC_GZIP).  Its bytes depend on `in` and
+ * `level`, not on earlier uses of `codecs`. */
+int krc_compress(struct krc_codecs *codecs, int codec, int level, struct krc_bytes in,
+                 struct krc_buffer *out, krc_error *error) KRC_MUST_USE;
 
 #endif

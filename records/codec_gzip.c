@@ -1,5 +1,5 @@
 /*
- * gzip: decompresses with ISA-L if it is installed, else with zlib, and compresses with zlib.
+ * gzip: ISA-L, if it is installed, decompresses, and compresses at level 1; zlib does the rest.
  */
 #include <stdlib.h>
 #include <zlib.h>
@@ -138,57 +138,94 @@ void krc_gzip_free(void *context)
 
 /* ---- Compression, with a header without time and name --------------------------------------- */
 
-static z_stream *encoder_new(void)
+/* Both libraries count in 32 bits, so a larger input becomes several members. */
+enum { LARGEST_MEMBER = 1 << 30 };
+
+/* More than a member of `len` bytes can take, with either library. */
+static uint32_t member_bound(size_t len)
 {
-    enum { USUAL_MEMORY = 8 };
-    z_stream *stream = calloc(1, sizeof *stream);
-    if (stream != NULL &&
-        deflateInit2(stream, Z_DEFAULT_COMPRESSION, Z_DEFLATED, LARGEST_WINDOW + GZIP_WRAPPER,
-                     USUAL_MEMORY, Z_DEFAULT_STRATEGY) != Z_OK) {
-        free(stream);
-        return NULL;
-    }
-    return stream;
+    return (uint32_t)(len + len / 8 + 1024);
 }
 
-/* Calls deflate once, with new space at the end of `out`. */
-static int deflate_some(z_stream *stream, int flush, struct krc_buffer *out, krc_error *error)
+static bool deflate_with_zlib(struct krc_bytes in, int level, struct krc_buffer *out)
 {
-    enum { ROOM = 64 << 10 };
-    KRC_TRY(krc_buffer_reserve(out, out->len + ROOM, error));
-    stream->next_out = out->data + out->len;
-    stream->avail_out = ROOM;
-    int rc = deflate(stream, flush);
-    out->len += ROOM - stream->avail_out;
+    enum { USUAL_MEMORY = 8 };
+    z_stream stream = {.next_in = (Bytef *)(uintptr_t)in.data, /* not const in zlib's struct */
+                       .avail_in = (uInt)in.len,
+                       .next_out = out->data + out->len,
+                       .avail_out = member_bound(in.len)};
+    if (deflateInit2(&stream, level, Z_DEFLATED, LARGEST_WINDOW + GZIP_WRAPPER, USUAL_MEMORY,
+                     Z_DEFAULT_STRATEGY) != Z_OK)
+        return false;
+    int rc = deflate(&stream, Z_FINISH);
+    out->len += stream.total_out;
+    deflateEnd(&stream);
     return rc == Z_STREAM_END;
 }
 
-int krc_gzip_compress(void **context, struct krc_bytes in, bool finish, struct krc_buffer *out,
+#ifdef KRC_WITH_ISAL
+
+struct encoder {
+    struct isal_zstream stream;
+    uint8_t tables[ISAL_DEF_LVL1_DEFAULT];
+};
+
+/* If ISA-L's main loop for x86 gets the first byte of a stream, it hashes the address of the stream
+ * in place of data, and about one member in 4,000 differs from run to run.  A first block of a few
+ * bytes does not reach that loop. */
+enum { FIRST_BLOCK = 8 };
+
+static bool deflate_with_isal(struct encoder *encoder, struct krc_bytes in, struct krc_buffer *out)
+{
+    struct isal_zstream *stream = &encoder->stream;
+    isal_deflate_init(stream);
+    stream->level = 1;
+    stream->level_buf = encoder->tables;
+    stream->level_buf_size = sizeof encoder->tables;
+    stream->gzip_flag = IGZIP_GZIP;
+    stream->next_out = out->data + out->len;
+    stream->avail_out = member_bound(in.len);
+    stream->next_in = (uint8_t *)(uintptr_t)in.data; /* not const in ISA-L's struct */
+    stream->avail_in = FIRST_BLOCK;
+    stream->flush = SYNC_FLUSH;
+    if (isal_deflate(stream) != COMP_OK)
+        return false;
+    stream->avail_in += (uint32_t)in.len - FIRST_BLOCK;
+    stream->end_of_stream = 1;
+    int rc = isal_deflate(stream);
+    out->len += stream->total_out;
+    return rc == COMP_OK && stream->internal_state.state == ZSTATE_END;
+}
+
+#endif
+
+static bool deflate_member(void **context, struct krc_bytes in, int level, struct krc_buffer *out)
+{
+    (void)context;
+#ifdef KRC_WITH_ISAL
+    if (level == 1 && in.len > FIRST_BLOCK) {
+        if (*context == NULL)
+            *context = calloc(1, sizeof(struct encoder));
+        return *context != NULL && deflate_with_isal(*context, in, out);
+    }
+#endif
+    return deflate_with_zlib(in, level, out);
+}
+
+int krc_gzip_compress(void **context, struct krc_bytes in, int level, struct krc_buffer *out,
                       krc_error *error)
 {
-    if (*context == NULL && (*context = encoder_new()) == NULL)
-        return krc_fail(error, KRC_E_NOMEM, "out of memory for a gzip context");
-    z_stream *stream = *context;
-    enum { PIECE = 1 << 30 };                      /* zlib counts in 32 bits */
-    stream->next_in = (Bytef *)(uintptr_t)in.data; /* not const in zlib's struct */
-    stream->avail_in = 0;
-    int ended;
-    do {
-        if (stream->avail_in == 0) {
-            stream->avail_in = in.len < PIECE ? (uInt)in.len : PIECE;
-            in.len -= stream->avail_in;
-        }
-        ended = deflate_some(stream, finish && in.len == 0 ? Z_FINISH : Z_NO_FLUSH, out, error);
-        KRC_TRY(ended);
-    } while (stream->avail_in > 0 || in.len > 0 || (finish && !ended));
-    if (finish)
-        deflateReset(stream);
+    while (in.len > 0) {
+        struct krc_bytes member = {in.data, in.len < LARGEST_MEMBER ? in.len : LARGEST_MEMBER};
+        KRC_TRY(krc_buffer_reserve(out, out->len + member_bound(member.len), error));
+        if (!deflate_member(context, member, level, out))
+            return krc_fail(error, KRC_E_NOMEM, "out of memory for gzip compression");
+        in = (struct krc_bytes){in.data + member.len, in.len - member.len};
+    }
     return KRC_OK;
 }
 
 void krc_gzip_compress_free(void *context)
 {
-    if (context != NULL)
-        deflateEnd(context);
     free(context);
 }

@@ -24,11 +24,11 @@ struct krc_codec_job {
 KRC_CODECS(KRC_CODEC_FUNCTIONS)
 #undef KRC_CODEC_FUNCTIONS
 
-/* Append compressed data to `out`; `finish` ends the frame (see compress.h). */
-int krc_zstd_compress(void **context, struct krc_bytes in, bool finish, struct krc_buffer *out,
+/* Compress `in` to the empty buffer `out`; the context is kept in the same way. */
+int krc_zstd_compress(void **context, struct krc_bytes in, int level, struct krc_buffer *out,
                       krc_error *error) KRC_MUST_USE;
 void krc_zstd_compress_free(void *context);
-int krc_gzip_compress(void **context, struct krc_bytes in, bool finish, struct krc_buffer *out,
+int krc_gzip_compress(void **context, struct krc_bytes in, int level, struct krc_buffer *out,
                       krc_error *error) KRC_MUST_USE;
 void krc_gzip_compress_free(void *context);
 

@@ -45,23 +45,16 @@ void krc_zstd_free(void *context)
     ZSTD_freeDCtx(context);
 }
 
-int krc_zstd_compress(void **context, struct krc_bytes in, bool finish, struct krc_buffer *out,
+int krc_zstd_compress(void **context, struct krc_bytes in, int level, struct krc_buffer *out,
                       krc_error *error)
 {
     if (*context == NULL && (*context = ZSTD_createCCtx()) == NULL)
         return krc_fail(error, KRC_E_NOMEM, "out of memory for a zstd context");
-    ZSTD_inBuffer input = {in.data, in.len, 0};
-    size_t left;
-    do {
-        KRC_TRY(krc_buffer_reserve(out, out->len + ZSTD_CStreamOutSize(), error));
-        ZSTD_outBuffer output = {out->data, out->capacity, out->len};
-        left =
-            ZSTD_compressStream2(*context, &output, &input, finish ? ZSTD_e_end : ZSTD_e_continue);
-        if (ZSTD_isError(left))
-            return krc_fail(error, KRC_E_NOMEM, "zstd cannot compress: %s",
-                            ZSTD_getErrorName(left));
-        out->len = output.pos;
-    } while (input.pos < input.size || (finish && left > 0));
+    KRC_TRY(krc_buffer_reserve(out, ZSTD_compressBound(in.len), error));
+    size_t n = ZSTD_compressCCtx(*context, out->data, out->capacity, in.data, in.len, level);
+    if (ZSTD_isError(n))
+        return krc_fail(error, KRC_E_NOMEM, "zstd cannot compress: %s", ZSTD_getErrorName(n));
+    out->len = n;
     return KRC_OK;
 }
 

@@ -70,7 +70,7 @@ static bool is_mine(const struct krc_replay_job *job, const char *topic, int32_t
     size_t hash = (size_t)partition;
     while (*topic != '\0')
         hash = hash * 31 + (unsigned char)*topic++;
-    return hash % job->jobs == job->number;
+    return hash % job->run->jobs == job->number;
 }
 
 /* ---- The parts ------------------------------------------------------------------------------ */
@@ -145,6 +145,10 @@ static bool read_partition(struct krc_replay_job *job, struct krc_partition_fetc
     struct krc_partition_writer *writer = fetch->owner;
     krc_error error;
     struct krc_item item;
+    if (writer->is_done) {
+        krc_fetch_not_ready(fetch);
+        return true;
+    }
     int rc = krc_writer_next(writer, &job->scratch, &item, &error);
     if (rc >= 0 && (item.type == KRC_ITEM_RECORDS || item.type == KRC_ITEM_PASSED)) {
         writer->taken_at_ms = krc_loop_now_ms();
@@ -155,19 +159,40 @@ static bool read_partition(struct krc_replay_job *job, struct krc_partition_fetc
         krc_fetch_not_ready(fetch);
     if (rc >= 0 && item.type != KRC_ITEM_END)
         return true;
-    krc_job_end(job, writer, rc, &error);
+    if (rc >= 0)
+        krc_job_end_soon(job, writer);
+    else
+        krc_job_end(job, writer, rc, &error);
     return false;
 }
 
-/* Following, or in a group: commits partitions that have had no data for a while. */
-static void commit_quiet(struct krc_replay_job *job)
+static bool is_quiet(const struct krc_partition_writer *writer, int64_t now_ms)
 {
-    int64_t before_ms = krc_loop_now_ms() - QUIET_MS;
-    bool commits = job->run->options->follow || job->run->options->join;
-    for (size_t i = 0; commits && i < job->count; i++) {
+    return writer->taken_at_ms != 0 && writer->taken_at_ms <= now_ms - QUIET_MS;
+}
+
+static void commit_quiet_together(struct krc_replay_job *job, int64_t now_ms)
+{
+    struct krc_partition_writer *quiet[KRC_WRITERS_PER_COMMIT];
+    for (size_t i = 0; i < job->count;) {
+        size_t count = 0;
+        for (; i < job->count && count < KRC_WRITERS_PER_COMMIT; i++)
+            if (is_quiet(job->writers[i], now_ms) && krc_writer_shares_commits(job->writers[i]))
+                quiet[count++] = job->writers[i];
+        krc_writers_commit(quiet, count);
+    }
+}
+
+/* Following, or in a group: commits partitions that have had no data for a while. */
+static void commit_quiet(struct krc_replay_job *job, int64_t now_ms)
+{
+    if (!job->run->options->follow && !job->run->options->join)
+        return;
+    commit_quiet_together(job, now_ms);
+    for (size_t i = 0; i < job->count; i++) {
         struct krc_partition_writer *writer = job->writers[i];
         krc_error error;
-        if (writer->taken_at_ms == 0 || writer->taken_at_ms > before_ms)
+        if (!is_quiet(writer, now_ms))
             continue;
         writer->taken_at_ms = 0;
         int rc = krc_writer_commit(writer, &error);
@@ -206,57 +231,70 @@ static bool is_over(struct krc_replay_job *job)
            krc_run_is_stopped(run);
 }
 
+/* Fetches wait while too many responses are held, so this releases them first. */
+static void wait_for_records(struct krc_replay_job *job, int64_t until_ms)
+{
+    krc_error error;
+    krc_unpacker_clear(job->unpacker);
+    if (job->done_count > 0) {
+        krc_job_end_done(job);
+        return;
+    }
+    krc_loop_run(job->client->loop, until_ms);
+    end_run(job->run, krc_client_check(job->client, &error), &error);
+}
+
 static void read_partitions(struct krc_replay_job *job)
 {
     int64_t look_ms = 0;
-    struct krc_partition_fetch *fetch;
     krc_error error;
     for (;;) {
         int64_t now_ms = krc_loop_now_ms();
         if (job->client->cluster.member != NULL)
             end_run(job->run, krc_job_follow_group(job, &error), &error);
         if (now_ms >= look_ms || job->count == 0) {
+            krc_job_end_done(job);
             if (is_over(job))
                 return;
-            commit_quiet(job);
+            commit_quiet(job, now_ms);
             begin_new_partitions(job);
             look_ms = now_ms + KRC_REPLAY_LOOK_MS;
         }
-        fetch = krc_fetch_first_ready(&job->client->cluster.fetching);
-        if (fetch == NULL) {
-            krc_loop_run(job->client->loop, look_ms);
-            end_run(job->run, krc_client_check(job->client, &error), &error);
-        } else if (!read_partition(job, fetch)) {
+        struct krc_partition_fetch *fetch = krc_fetch_first_ready(&job->client->cluster.fetching);
+        if (fetch == NULL)
+            wait_for_records(job, look_ms);
+        else if (!read_partition(job, fetch) && (job->done_count == 0 || job->run->ends))
             look_ms = 0;
-        }
     }
 }
 
-void krc_replay_cluster(struct krc_replay_run *run, size_t number, size_t jobs)
+/* From the last one on, because a writer that ends leaves its place to the last. */
+static void end_partitions(struct krc_replay_job *job)
 {
-    struct krc_replay_job job = {.run = run, .number = number, .jobs = jobs, .client = run->client};
+    for (size_t i = job->count; i > 0; i--)
+        krc_job_end_soon(job, job->writers[i - 1]);
+    krc_job_end_done(job);
+    krc_unpacker_clear(job->unpacker);
+}
+
+void krc_replay_cluster(struct krc_replay_job *job)
+{
+    struct krc_replay_run *run = job->run;
     krc_error error;
     int rc = KRC_OK;
-    if (number > 0)
-        rc = krc_client_open(&job.client, run->config, NULL, NULL, krc_run_note, run, &error);
-    if (rc >= 0 && number > 0)
-        rc = load_topics(run, job.client, &error);
-    job.codecs = krc_codecs_new();
-    if (rc >= 0 && job.codecs == NULL)
-        rc = krc_fail_nomem(&error, 1);
+    if (job->number == 0)
+        job->client = run->client;
+    else if ((rc = krc_client_open(&job->client, run->config, NULL, NULL, krc_run_note, run,
+                                   &error)) >= 0)
+        rc = load_topics(run, job->client, &error);
     end_run(run, rc, &error); /* without this job its share would be missing */
     if (rc >= 0) {
-        begin_partitions(&job);
-        read_partitions(&job);
+        begin_partitions(job);
+        read_partitions(job);
+        end_partitions(job);
     }
-    while (job.count > 0)
-        krc_job_end(&job, job.writers[0], KRC_OK, &error);
-    if (job.client != NULL && job.client->cluster.member != NULL)
-        krc_job_leave_group(&job);
-    free(job.writers);
-    krc_index_free(&job.begun);
-    krc_buffer_free(&job.scratch);
-    krc_codecs_free(job.codecs);
-    if (number > 0)
-        krc_client_close(job.client);
+    if (job->client != NULL && job->client->cluster.member != NULL)
+        krc_job_leave_group(job);
+    if (job->number > 0)
+        krc_client_close(job->client);
 }

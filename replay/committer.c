@@ -78,11 +78,11 @@ static void commit_those_waiting(struct krc_committer *c)
 
 int krc_committer_commit(struct krc_committer *c, struct krc_commit *commit, krc_error *error)
 {
-    commit->next = NULL;
     commit->done = false;
     pthread_mutex_lock(&c->mutex);
     *c->last = commit;
-    c->last = &commit->next;
+    while (*c->last != NULL)
+        c->last = &(*c->last)->next;
     while (!commit->done) {
         if (c->busy)
             pthread_cond_wait(&c->changed, &c->mutex);

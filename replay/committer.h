@@ -17,8 +17,8 @@ struct krc_commit {
     bool settled;
     const struct krc_pending *pending; /* a member's; else NULL */
     bool in_transaction;               /* SQLite: the store's transaction is already open */
+    struct krc_commit *next;           /* another one for the same transaction; NULL: none */
     /* private */
-    struct krc_commit *next;
     bool done;
     int rc;
     krc_error error;
@@ -38,7 +38,7 @@ void krc_committer_init(struct krc_committer *committer, struct krc_store *store
                         const struct krc_new_cluster *cluster);
 void krc_committer_free(struct krc_committer *committer);
 
-/* KRC_OK: the commit is on disk. Otherwise nothing of it is. */
+/* KRC_OK: the commit is on disk, with those after it. Otherwise nothing of them is. */
 int krc_committer_commit(struct krc_committer *committer, struct krc_commit *commit,
                          krc_error *error) KRC_MUST_USE;
 

@@ -1,5 +1,5 @@
 /*
- * A job: one thread's share of a cluster's partitions, or all that a group gives to a member.
+ * A job: one thread's share of the partitions, or all that a group gives to a member.
  */
 #ifndef KRC_REPLAY_JOB_H
 #define KRC_REPLAY_JOB_H
@@ -8,18 +8,33 @@
 
 struct krc_replay_job {
     struct krc_replay_run *run;
-    size_t number, jobs;
-    struct krc_client *client;
-    struct krc_codecs *codecs;
+    size_t number;
+    struct krc_client *client; /* NULL: log folders */
+    struct krc_worker worker;
+    struct krc_unpacker *unpacker;
+    struct krc_sink_run sinks;
     struct krc_buffer scratch;
     struct krc_partition_writer **writers; /* which have not ended */
     size_t count;
+    struct krc_partition_writer
+        *done[KRC_WRITERS_PER_COMMIT]; /* of these, the ones that wait for their last commit */
+    size_t done_count;
     struct krc_index begun;       /* by krc_partition_key: all that ever were */
     uint64_t seen_changes;        /* of the topics */
     uint64_t seen_member_changes; /* of the group */
 };
 
-/* Begins a partition; `joined`: what the group says of it, NULL without one.  A failure is
+/* krc_job_close may follow whatever happens. */
+int krc_job_open(struct krc_replay_job *job, struct krc_replay_run *run, size_t number,
+                 krc_error *error) KRC_MUST_USE;
+void krc_job_close(struct krc_replay_job *job);
+
+/* Adds a writer, which is not begun yet.  NULL: out of memory, which is reported. */
+struct krc_partition_writer *krc_job_add(struct krc_replay_job *job,
+                                         const struct krc_topic_partition *place, int64_t start,
+                                         int64_t until);
+
+/* Begins a partition of a cluster; `joined`: what the group says of it, NULL without one.  A failure is
  * reported. */
 void krc_job_begin(struct krc_replay_job *job, struct krc_topic *topic, int32_t partition,
                    int64_t start, int64_t until, const struct krc_joined *joined);
@@ -27,6 +42,16 @@ void krc_job_begin(struct krc_replay_job *job, struct krc_topic *topic, int32_t 
 /* Ends it and frees the writer.  `rc` and `error` are what ended the reading. */
 void krc_job_end(struct krc_replay_job *job, struct krc_partition_writer *writer, int rc,
                  krc_error *error);
+
+/* The same without a failure, but the last commit may wait for those of other partitions: until
+ * enough have gathered, or until krc_job_end_done. */
+void krc_job_end_soon(struct krc_replay_job *job, struct krc_partition_writer *writer);
+void krc_job_end_done(struct krc_replay_job *job);
+
+/* ---- Log folders: replay/folders.c ----------------------------------------------------------- */
+
+/* Replays partitions, one after another, until none is left. */
+void krc_replay_folders(struct krc_replay_job *job);
 
 /* ---- A member of a group: replay/member.c ---------------------------------------------------- */
 
@@ -45,6 +70,6 @@ void krc_job_leave_group(struct krc_replay_job *job);
 int krc_replay_connect(struct krc_replay_run *run, krc_error *error) KRC_MUST_USE;
 
 /* Runs a job from begin to end. */
-void krc_replay_cluster(struct krc_replay_run *run, size_t job, size_t jobs);
+void krc_replay_cluster(struct krc_replay_job *job);
 
 #endif

@@ -17,11 +17,13 @@ struct krc_joined {
 };
 
 struct krc_partition_writer {
-    size_t at; /* of a cluster: its place in the job's list */
+    size_t at; /* its place in the job's list */
     struct krc_replay_run *run;
-    int64_t start, until;        /* as they were asked for */
-    struct krc_client *client;   /* a cluster: the job's; NULL: a log folder */
-    bool has_noted, cannot_note; /* the group (replay/group_note.c) */
+    const struct krc_sink_run *sinks; /* the job's */
+    struct krc_unpacker *unpacker;    /* the job's */
+    int64_t start, until;             /* as they were asked for */
+    struct krc_client *client;        /* a cluster: the job's; NULL: a log folder */
+    bool has_noted, cannot_note;      /* the group (replay/group_note.c) */
     struct krc_topic_partition place;
     struct krc_tracker tracker;
     struct krc_sink sink;
@@ -32,6 +34,7 @@ struct krc_partition_writer {
     int rc;                  /* < 0: another partition's turn had to commit it, and failed... */
     krc_error why;           /* ...for this reason */
     int64_t reported, total; /* offsets, in `progress` */
+    bool is_done;            /* it has read all, and waits for its last commit */
     int64_t taken_at_ms;     /* a cluster: when the last item came */
 };
 
@@ -51,6 +54,15 @@ int krc_writer_next(struct krc_partition_writer *writer, struct krc_buffer *scra
 
 /* Commits what was written. */
 int krc_writer_commit(struct krc_partition_writer *writer, krc_error *error) KRC_MUST_USE;
+
+/* Whether krc_writers_commit can commit it with others.  A member's commits are decided one by one,
+ * and a SQLite transaction has rows of one partition. */
+bool krc_writer_shares_commits(const struct krc_partition_writer *writer);
+
+/* Commits what several writers have written, with one flush of the folder and one transaction.  A
+ * failure is kept in each writer's `rc`. */
+enum { KRC_WRITERS_PER_COMMIT = 64 };
+void krc_writers_commit(struct krc_partition_writer *const *writers, size_t count);
 
 /* Commits what was read, and reports the result.  `rc` and `error` are what ended the reading;
  * returns what came of the whole. */

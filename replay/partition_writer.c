@@ -1,6 +1,8 @@
 /*
  * Writes one partition: takes items, flushes them, commits.
  */
+#include <stdlib.h>
+
 #include "base/clock.h"
 #include "replay/partition.h"
 
@@ -10,7 +12,7 @@ void krc_writer_init(struct krc_partition_writer *writer, struct krc_replay_run 
     *writer = (struct krc_partition_writer){
         .run = run, .place = *place, .start = start, .until = until, .diverged = KRC_EVENT_NOTE};
     krc_history_init(&writer->history, &writer->place);
-    krc_outfile_init(&writer->sink.file, KRC_NONE);
+    krc_outfile_init(&writer->sink.file, NULL);
     writer->sink.segment_folder = -1;
 }
 
@@ -77,20 +79,27 @@ static int refuse_divergence(const struct krc_partition_writer *writer, krc_erro
                                  : "use --new-history to go on in new files");
 }
 
-/* Flushes the output, then commits the rows that refer to it. */
-static int write_commit(struct krc_partition_writer *writer, const struct krc_point *point,
-                        krc_error *error)
+static struct krc_commit commit_of(struct krc_partition_writer *writer,
+                                   const struct krc_point *point)
 {
-    struct krc_replay_run *run = writer->run;
-    struct krc_pending pending;
-    KRC_TRY(krc_sink_flush(&writer->sink, error));
-    struct krc_commit commit = {
+    return (struct krc_commit){
         .history = &writer->history,
         .point = *point,
         .sink = writer->sink.at,
         .settled = krc_tracker_settled(&writer->tracker),
         .in_transaction = writer->sink.in_transaction,
     };
+}
+
+/* Flushes the output, then commits the rows that refer to it. */
+static int write_commit(struct krc_partition_writer *writer, const struct krc_point *point,
+                        krc_error *error)
+{
+    struct krc_replay_run *run = writer->run;
+    struct krc_pending pending;
+    bool folder_flushed = false;
+    KRC_TRY(krc_sink_flush(&writer->sink, &folder_flushed, error));
+    struct krc_commit commit = commit_of(writer, point);
     if (writer->joined.is_member) {
         pending = krc_writer_pending(writer, point->offset);
         commit.pending = &pending;
@@ -98,6 +107,18 @@ static int write_commit(struct krc_partition_writer *writer, const struct krc_po
     int rc = krc_committer_commit(&run->committer, &commit, error);
     writer->sink.in_transaction = false; /* it was committed or rolled back */
     return rc;
+}
+
+static int after_commit(struct krc_partition_writer *writer, const struct krc_point *point,
+                        krc_error *error)
+{
+    writer->committed = krc_history_account(&writer->history, &point->account);
+    krc_history_committed(&writer->history, &writer->history, point);
+    krc_sink_committed(&writer->sink);
+    krc_writer_note_group(writer, point);
+    KRC_TRY(krc_tracker_ack(&writer->tracker, point->offset, point->epoch, &point->account, error));
+    return krc_tracker_committed(&writer->tracker, writer->tracker.offsets.seek_generation,
+                                 point->offset, error);
 }
 
 static int commit(struct krc_partition_writer *writer, const struct krc_point *point,
@@ -108,13 +129,7 @@ static int commit(struct krc_partition_writer *writer, const struct krc_point *p
     KRC_TRY(write_commit(writer, point, error));
     if (writer->joined.is_member)
         KRC_TRY(krc_writer_decide(writer, point->offset, point->epoch, error));
-    writer->committed = krc_history_account(&writer->history, &point->account);
-    krc_history_committed(&writer->history, &writer->history, point);
-    krc_sink_committed(&writer->sink);
-    krc_writer_note_group(writer, point);
-    KRC_TRY(krc_tracker_ack(&writer->tracker, point->offset, point->epoch, &point->account, error));
-    return krc_tracker_committed(&writer->tracker, writer->tracker.offsets.seek_generation,
-                                 point->offset, error);
+    return after_commit(writer, point, error);
 }
 
 /* A transaction holds rows of one partition, so this commits another partition's first. If that
@@ -172,7 +187,7 @@ static int take(struct krc_partition_writer *writer, struct krc_item *item, krc_
     become_writer(writer);
     if (writer->history.number != writer->sink.at.history) {
         krc_sink_close(&writer->sink);
-        KRC_TRY(krc_sink_open(&writer->sink, &writer->run->sinks, &writer->place, NULL,
+        KRC_TRY(krc_sink_open(&writer->sink, writer->sinks, &writer->place, NULL,
                               writer->history.number, error));
     }
     if (krc_sink_due_before(&writer->sink, item)) {
@@ -203,21 +218,30 @@ int krc_writer_next(struct krc_partition_writer *writer, struct krc_buffer *scra
     return is_news ? take(writer, item, error) : KRC_OK;
 }
 
+static bool has_position(const struct krc_partition_writer *writer)
+{
+    return writer->tracker.offsets.position >= 0 && writer->diverged == KRC_EVENT_NOTE;
+}
+
+static bool has_uncommitted(const struct krc_partition_writer *writer)
+{
+    const struct krc_offsets *o = &writer->tracker.offsets;
+    return has_position(writer) && (o->position != o->committed || writer->history.reset_count > 0);
+}
+
 /* Commits also where a broken log ended the reading: what lies before is replayed. */
 int krc_writer_commit(struct krc_partition_writer *writer, krc_error *error)
 {
-    const struct krc_offsets *o = &writer->tracker.offsets;
     struct krc_point now = krc_tracker_point(&writer->tracker);
     KRC_TRY(failed_before(writer, error));
-    if (o->position < 0 || writer->diverged != KRC_EVENT_NOTE)
-        return KRC_OK;
-    if (o->position == o->committed && writer->history.reset_count == 0) {
-        if (!writer->has_noted) /* an earlier run may have crashed before this */
-            krc_writer_note_group(writer, &now);
-        return KRC_OK;
+    if (has_uncommitted(writer)) {
+        become_writer(writer);
+        return commit(writer, &now, error);
     }
-    become_writer(writer);
-    return commit(writer, &now, error);
+    if (has_position(writer) &&
+        !writer->has_noted) /* an earlier run may have crashed before this */
+        krc_writer_note_group(writer, &now);
+    return KRC_OK;
 }
 
 /* A stop commits nothing if commit points have to depend on data alone: the next run goes on
@@ -226,6 +250,46 @@ static bool is_cut_short(const struct krc_partition_writer *writer)
 {
     return writer->run->stopped && !writer->run->options->follow && !writer->joined.is_member &&
            writer->tracker.offsets.state != KRC_ENDED;
+}
+
+bool krc_writer_shares_commits(const struct krc_partition_writer *writer)
+{
+    return !writer->joined.is_member && !writer->sinks->format->is_table && writer->rc >= 0 &&
+           has_uncommitted(writer) && !is_cut_short(writer);
+}
+
+static int write_commits(struct krc_partition_writer *const *writers, size_t count,
+                         struct krc_commit *commits, krc_error *error)
+{
+    bool folder_flushed = false;
+    for (size_t i = 0; i < count; i++)
+        KRC_TRY(krc_sink_begin_flush(&writers[i]->sink, error));
+    for (size_t i = 0; i < count; i++) {
+        struct krc_point now = krc_tracker_point(&writers[i]->tracker);
+        KRC_TRY(krc_sink_flush(&writers[i]->sink, &folder_flushed, error));
+        commits[i] = commit_of(writers[i], &now);
+        commits[i].next = i + 1 < count ? &commits[i + 1] : NULL;
+    }
+    return krc_committer_commit(&writers[0]->run->committer, commits, error);
+}
+
+/* After a failure, no writer may try again: a second flush would not report lost pages.  The first
+ * one reports the failure, and the others end in silence. */
+void krc_writers_commit(struct krc_partition_writer *const *writers, size_t count)
+{
+    if (count == 0)
+        return;
+    struct krc_commit *commits = calloc(count, sizeof *commits);
+    int rc = commits == NULL ? krc_fail_nomem(&writers[0]->why, count * sizeof *commits)
+                             : write_commits(writers, count, commits, &writers[0]->why);
+    for (size_t i = 0; i < count; i++) {
+        struct krc_partition_writer *writer = writers[i];
+        if (rc >= 0)
+            writer->rc = after_commit(writer, &commits[i].point, &writer->why);
+        else
+            writer->rc = i == 0 ? rc : KRC_E_INTERRUPTED;
+    }
+    free(commits);
 }
 
 static int finish(struct krc_partition_writer *writer, krc_error *error)
@@ -293,6 +357,7 @@ int krc_writer_begin(struct krc_partition_writer *writer, struct krc_source *sou
     struct krc_start start;
     struct krc_stored_sink stored;
     source->until = writer->until;
+    source->unpacker = writer->unpacker;
     source->whole_batches = run->target.format->whole_batches;
     source->records_left = run->records_left;
     krc_tracker_open(&writer->tracker, &writer->place, source, on_event, writer);
@@ -308,7 +373,7 @@ int krc_writer_begin(struct krc_partition_writer *writer, struct krc_source *sou
     writer->committed = writer->history.base;
     if (krc_history_unprotected(&writer->history, &start))
         report_unprotected(writer);
-    KRC_TRY(krc_sink_open(&writer->sink, &run->sinks, &writer->place, known ? &stored : NULL,
+    KRC_TRY(krc_sink_open(&writer->sink, writer->sinks, &writer->place, known ? &stored : NULL,
                           writer->history.number, error));
     writer->sink.full |= !goes_on && writer->sink.file.fd >= 0;
     pthread_mutex_lock(&run->mutex);

@@ -7,103 +7,60 @@
 #include <sys/resource.h>
 
 #include "base/names.h"
-#include "consumer/source/folder_source.h"
 #include "replay/job.h"
 #include "replay/pending.h"
 #include "replay/predecessor.h"
 
-/* ---- Log folders --------------------------------------------------------------------------- */
+/* ---- Threads ------------------------------------------------------------------------------- */
 
-static int read_all(struct krc_partition_writer *writer, struct krc_buffer *scratch,
-                    krc_error *error)
-{
-    struct krc_item item = {.type = KRC_ITEM_WAIT};
-    while (item.type != KRC_ITEM_END && !krc_run_is_stopped(writer->run))
-        KRC_TRY(krc_writer_next(writer, scratch, &item, error));
-    return KRC_OK;
-}
-
-static int replay_log(struct krc_replay_run *run, const struct krc_replay_partition *wanted,
-                      struct krc_codecs *codecs, struct krc_buffer *scratch, krc_error *error)
-{
-    const struct krc_log_place *log =
-        krc_log_places_get(&run->places, wanted->topic, wanted->partition);
-    struct krc_topic_partition place = {
-        .topic = log->topic, .partition = log->partition, .topic_id = log->topic_id};
-    struct krc_source *source;
-    struct krc_partition_writer writer;
-    krc_writer_init(&writer, run, &place, wanted->start, wanted->until);
-    int rc = krc_folder_source_new(&source, log, run->config, codecs, error);
-    if (rc >= 0)
-        rc = krc_writer_begin(&writer, source, error);
-    if (rc >= 0)
-        rc = read_all(&writer, scratch, error);
-    rc = krc_writer_finish(&writer, rc, error);
-    krc_writer_close(&writer);
-    return rc;
-}
-
-/* ---- All of them --------------------------------------------------------------------------- */
-
-static const struct krc_replay_partition *next_partition(struct krc_replay_run *run)
-{
-    const struct krc_replay_partition *wanted = NULL;
-    pthread_mutex_lock(&run->mutex);
-    if (!run->ends && run->next < run->options->partition_count)
-        wanted = &run->options->partitions[run->next++];
-    pthread_mutex_unlock(&run->mutex);
-    return wanted;
-}
-
-static void replay_logs(struct krc_replay_run *run)
-{
-    struct krc_buffer scratch = {0};
-    struct krc_codecs *codecs = krc_codecs_new();
-    const struct krc_replay_partition *wanted;
-    while ((wanted = next_partition(run)) != NULL) {
-        krc_error error = {0};
-        int rc = codecs == NULL ? krc_fail(&error, KRC_E_NOMEM, "out of memory for decompression")
-                                : replay_log(run, wanted, codecs, &scratch, &error);
-        if (rc < 0)
-            krc_run_fail(run, rc, &error);
-    }
-    krc_buffer_free(&scratch);
-    krc_codecs_free(codecs);
-}
-
+/* Runs a job if one is left, and then helps the other jobs until the last one ends. */
 static void *work(void *arg)
 {
     struct krc_replay_run *run = arg;
-    if (run->client == NULL) {
-        replay_logs(run);
-        return NULL;
+    struct krc_replay_job job;
+    krc_error error = {0};
+    int rc = krc_job_open(&job, run, run->threads++, &error);
+    bool has_job = job.number < run->jobs;
+    if (rc < 0) {
+        krc_run_fail(run, rc, &error);
+        krc_run_end(run);
+    } else if (has_job && run->client != NULL) {
+        krc_replay_cluster(&job);
+    } else if (has_job) {
+        krc_replay_folders(&job);
     }
-    pthread_mutex_lock(&run->mutex);
-    size_t job = run->next++;
-    pthread_mutex_unlock(&run->mutex);
-    krc_replay_cluster(run, job, run->jobs);
+    if (has_job && ++run->ended_jobs == run->jobs)
+        krc_workers_dismiss(&run->workers);
+    if (rc >= 0)
+        krc_workers_help(&job.worker);
+    krc_job_close(&job);
     return NULL;
+}
+
+static size_t count_threads(const krc_replay_options *options)
+{
+    return options->jobs > 1 ? (size_t)options->jobs : 1;
 }
 
 static size_t count_jobs(const krc_replay_options *options)
 {
-    size_t jobs = options->jobs > 1 ? (size_t)options->jobs : 1;
-    return jobs > options->partition_count && options->partition_count > 0
-               ? options->partition_count
-               : jobs;
+    size_t threads = count_threads(options), partitions = options->partition_count;
+    return threads > partitions && partitions > 0 ? partitions : threads;
 }
 
-/* Runs the jobs; the calling thread is one of them. If the system gives fewer threads, log
- * folders are read by fewer, but a cluster's partitions were already dealt out to all jobs. */
+/* Runs the threads; the calling one is one of them. If the system gives fewer than there are jobs,
+ * log folders are read by fewer, but a cluster's partitions were already dealt out to all jobs. */
 static int work_together(struct krc_replay_run *run, krc_error *error)
 {
-    size_t started = 0;
+    size_t wanted = count_threads(run->options), started = 0;
     int rc = KRC_OK;
-    run->jobs = count_jobs(run->options);
-    pthread_t *threads = calloc(run->jobs, sizeof *threads);
-    while (threads != NULL && started + 1 < run->jobs &&
+    pthread_t *threads = calloc(wanted, sizeof *threads);
+    krc_workers_init(&run->workers);
+    while (threads != NULL && started + 1 < wanted &&
            pthread_create(&threads[started], NULL, work, run) == 0)
         started++;
+    if (started + 1 < run->jobs)
+        krc_workers_dismiss(&run->workers); /* they would wait for jobs that never run */
     if (run->client != NULL && started + 1 < run->jobs) {
         rc = krc_fail(error, KRC_E_NOMEM, "cannot start more than %zu threads: use fewer --jobs",
                       started + 1);
@@ -113,9 +70,12 @@ static int work_together(struct krc_replay_run *run, krc_error *error)
     }
     for (size_t i = 0; i < started; i++)
         pthread_join(threads[i], NULL);
+    krc_workers_free(&run->workers);
     free(threads);
     return rc;
 }
+
+/* ---- Options, source and target ------------------------------------------------------------ */
 
 static int check_partition(const struct krc_replay_run *run,
                            const struct krc_replay_partition *wanted, krc_error *error)
@@ -142,6 +102,7 @@ static int check_options(const krc_config *config, const krc_replay_options *opt
     bool is_compressed = options->compression != KRC_REPLAY_PLAIN, joins = options->join;
     bool rotates = options->rotate_bytes > 0 || options->rotate_hours > 0;
     bool has_store = config->store_file[0] != '\0', has_jobs = options->jobs > 1;
+    int level = options->compression_level;
     const struct {
         bool applies;
         const char *text;
@@ -165,6 +126,8 @@ static int check_options(const krc_config *config, const krc_replay_options *opt
         {joins && (has_jobs || options->max_records > 0 || options->new_history),
          "a member of a group is one job: use neither more jobs, nor a limit of records, nor a new "
          "history"},
+        {level < 0 || level > krc_sink_compression_of(options)->highest_level,
+         "the compression level is out of range: use 1 to 9 with gzip, or 1 to 19 with zstd"},
         {options->delimiter.len > 32, "the delimiter is too long: use at most 32 bytes"},
     };
     for (size_t i = 0; i < sizeof faults / sizeof *faults; i++)
@@ -218,9 +181,12 @@ static int prepare(struct krc_replay_run *run, krc_error *error)
     const krc_config *config = run->config;
     struct krc_target *target = &run->target;
     int64_t interval = config->commit_interval_bytes, rotate = run->options->rotate_bytes;
+    int level = run->options->compression_level;
     run->sinks = (struct krc_sink_run){
         .options = run->options,
         .format = target->format,
+        .compression = {.codec = krc_sink_compression_of(run->options)->codec,
+                        .level = level > 0 ? level : 1},
         .commit_interval = rotate > 0 && rotate < interval ? rotate : interval,
         .read_uncommitted = config->read_uncommitted,
         .folder = target->folder,
@@ -252,6 +218,14 @@ static void raise_descriptor_limit(void)
         limit.rlim_cur = limit.rlim_max;
         setrlimit(RLIMIT_NOFILE, &limit);
     }
+}
+
+/* A writer that waits for its commit keeps up to four descriptors; they get half of all. */
+static size_t count_writers_per_commit(size_t jobs)
+{
+    struct rlimit limit;
+    rlim_t most = getrlimit(RLIMIT_NOFILE, &limit) == 0 ? limit.rlim_cur / 2 / 4 / jobs : 1;
+    return most < KRC_WRITERS_PER_COMMIT ? (size_t)most : KRC_WRITERS_PER_COMMIT;
 }
 
 static int check_source(const krc_config *config, const krc_replay_options *options,
@@ -291,6 +265,8 @@ static int prepare_and_work(struct krc_replay_run *run, krc_error *error)
 static int run_all(struct krc_replay_run *run, krc_error *error)
 {
     raise_descriptor_limit();
+    run->jobs = count_jobs(run->options);
+    run->writers_per_commit = count_writers_per_commit(run->jobs);
     KRC_TRY(open_target(run, error));
     krc_committer_init(&run->committer, run->target.db, krc_store_group(run->config),
                        &run->target.cluster);

@@ -45,11 +45,12 @@ void krc_run_fail(struct krc_replay_run *run, int rc, const krc_error *error)
         return;
     }
     pthread_mutex_lock(&run->mutex);
+    bool is_repeated = rc == KRC_E_NO_SPACE && run->rc == rc; /* all partitions fail then */
     if (run->rc >= 0) {
         run->rc = rc;
         run->error = *error;
     }
-    if (run->options->failure != NULL)
+    if (run->options->failure != NULL && !is_repeated)
         run->options->failure(run->options->arg, error);
     pthread_mutex_unlock(&run->mutex);
 }

@@ -24,10 +24,14 @@ struct krc_replay_run {
     struct krc_sink_run sinks;
     struct krc_committer committer;
     struct krc_partition_writer
-        *inserting;        /* SQLite: whose rows the open transaction has; or NULL */
-    pthread_mutex_t mutex; /* for what follows, and the callbacks */
+        *inserting;             /* SQLite: whose rows the open transaction has; or NULL */
+    struct krc_workers workers; /* threads without a job, or whose job has ended, help the others */
     size_t jobs;
-    size_t next;                   /* the partition to begin next; of a cluster, the job */
+    size_t writers_per_commit; /* how many writers of a job may wait for their last commit */
+    atomic_size_t threads;     /* that have started */
+    atomic_size_t ended_jobs;
+    atomic_size_t next_partition;  /* of log folders */
+    pthread_mutex_t mutex;         /* for what follows, and the callbacks */
     atomic_bool ends;              /* begin no more: it would fail, too */
     atomic_bool stopped;           /* by the application */
     atomic_bool group_unreachable; /* its coordinator does not answer: send no more notes */

@@ -10,7 +10,7 @@ ifeq ($(HAVE_ISAL),y)
 DEPS_CFLAGS += -DKRC_WITH_ISAL
 DEPS_LIBS   += $(shell $(PKG) --libs libisal)
 else
-LOST += "note: built without ISA-L (libisal-dev): gzip and checksums take about twice the time"
+LOST += "note: built without ISA-L (libisal-dev): gzip and checksums take two to six times as long"
 endif
 
 # snappy's C interface; Debian's snappy has a pkg-config file, but others may not

@@ -225,6 +225,7 @@ faults: $(FAULT_DEPS) ## replays with kills, power cuts and full disks: a sample
 	@$(FAULT_RUN) scripts/tally faults \
 	    "$(IN_MEMORY) STRIDE=40 sh tests/fault/faults.sh" \
 	    "$(IN_MEMORY) sh tests/fault/limits.sh" \
+	    "$(IN_MEMORY) sh tests/fault/sharing.sh" \
 	    "KILLS=16 RECORDS=100000 sh tests/fault/kill.sh"
 
 .PHONY: soak

@@ -65,6 +65,8 @@ static int filter(struct krc_source *s, struct krc_item *item, int64_t to, krc_e
 static int open_records(struct krc_source *s, const struct krc_batch_view *batch,
                         struct krc_buffer *scratch, struct krc_item *item, krc_error *error)
 {
+    if (s->unpacker != NULL)
+        return krc_unpacker_open(s->unpacker, &item->records, batch, scratch, error);
     return krc_records_open(&item->records, batch->bytes, &batch->header, s->codecs,
                             (size_t)s->config->max_decompressed_bytes, scratch, error);
 }

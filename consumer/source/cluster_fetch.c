@@ -362,8 +362,10 @@ static int take(struct krc_cluster_source *s, struct krc_buffer *scratch, struct
         item->type = KRC_ITEM_WAIT;
         return KRC_NOT_YET;
     }
-    struct krc_batch_view view = {
-        .header = s->header, .bytes = s->bytes, .chunk = &completed->frame->chunk};
+    struct krc_batch_view view = {.header = s->header,
+                                  .bytes = s->bytes,
+                                  .end = completed->records.data + completed->records.len,
+                                  .chunk = &completed->frame->chunk};
     bool taken = false;
     int rc = krc_item_of_batch(&s->base, &view, s->end, scratch, item, &taken, error);
     if (!taken)

@@ -230,8 +230,8 @@ static int64_t known_end(const struct krc_folder_source *s)
 static int take_batch(struct krc_folder_source *s, int64_t until, struct krc_buffer *scratch,
                       struct krc_item *item, krc_error *error)
 {
-    struct krc_batch_view view = {
-        .header = s->batch.header, .bytes = s->batch.bytes, .chunk = s->batch.chunk};
+    struct krc_chunk *chunk = s->batch.chunk;
+    struct krc_batch_view view = {s->batch.header, s->batch.bytes, chunk->data + chunk->len, chunk};
     bool taken = false;
     int rc = krc_item_of_batch(&s->base, &view, until, scratch, item, &taken, error);
     if (taken)

@@ -11,18 +11,10 @@
 #ifndef KRC_CONSUMER_SOURCE_SOURCE_H
 #define KRC_CONSUMER_SOURCE_SOURCE_H
 
-#include "base/chunk.h"
 #include "base/topic_partition.h"
 #include "config/config.h"
-#include "records/records.h"
+#include "records/unpacker.h"
 #include "txnfilter/markers.h"
-
-/* A batch as it is stored. */
-struct krc_batch_view {
-    struct krc_batch_header header;
-    const uint8_t *bytes;    /* belongs to `chunk` */
-    struct krc_chunk *chunk; /* the source holds it until its next fetch */
-};
 
 /* What is at a position: a batch of records, or offsets [from, to) without records to deliver. */
 struct krc_item {
@@ -84,6 +76,7 @@ static inline int64_t krc_until_time(int64_t until)
 struct krc_source {
     const struct krc_source_ops *ops;
     struct krc_codecs *codecs;
+    struct krc_unpacker *unpacker; /* NULL: no other thread decompresses */
     const krc_config *config;
     struct krc_uuid topic_id; /* the present one; all zero: unknown */
     int64_t until;            /* as in krc_assign */

@@ -77,7 +77,7 @@ static int write_file(const struct krc_target *t, const char *temporary, int cou
     struct krc_outfile out;
     char head[32];
     int n = snprintf(head, sizeof head, "0\n%d\n", count);
-    krc_outfile_init(&out, KRC_NONE);
+    krc_outfile_init(&out, NULL);
     int rc = krc_outfile_open(&out, t->folder, t->path, temporary, 0, error);
     if (rc >= 0)
         rc = krc_buffer_append(&out.plain, head, (size_t)n, error);

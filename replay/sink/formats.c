@@ -46,9 +46,9 @@ static const struct krc_sink_format formats[] = {
 static const struct krc_sink_format table = {.name = "sqlite", .is_table = true, .joins = true};
 
 static const struct krc_sink_compression compressions[] = {
-    [KRC_REPLAY_PLAIN] = {"none", "", KRC_NONE},
-    [KRC_REPLAY_GZIP] = {"gzip", ".gz", KRC_GZIP},
-    [KRC_REPLAY_ZSTD] = {"zstd", ".zst", KRC_ZSTD},
+    [KRC_REPLAY_PLAIN] = {"none", "", KRC_NONE, 0},
+    [KRC_REPLAY_GZIP] = {"gzip", ".gz", KRC_GZIP, 9},
+    [KRC_REPLAY_ZSTD] = {"zstd", ".zst", KRC_ZSTD, 19},
 };
 
 const char *krc_sqlite_path(const char *to)

@@ -24,7 +24,7 @@ struct krc_sink_format {
 
 struct krc_sink_compression {
     const char *name, *extension;
-    int codec;
+    int codec, highest_level;
 };
 
 /* "sqlite:FILE" in `to` selects a format, too. */

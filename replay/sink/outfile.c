@@ -9,31 +9,40 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { SPILL_BYTES = 256 << 10, PLAIN_KEPT = 4 << 20 };
+enum {
+    SPILL_BYTES = 256 << 10,
+    LONG_FRAME_BYTES = 1 << 20, /* zstd's higher levels need more to find their matches in */
+    WRITEBACK_BYTES = 512 << 10,
+    PLAIN_KEPT = 4 << 20,
+};
+
+static bool is_compressed(const struct krc_outfile *out)
+{
+    return out->compressor.how.codec != KRC_NONE;
+}
 
 const char *krc_outfile_check(const struct krc_outfile *out)
 {
-    if (out->fd < 0 && (out->plain.len > 0 || out->frame_open))
+    if (out->fd < 0 && (out->plain.len > 0 || out->compressor.count > 0))
         return "nothing waits to be written to a closed file";
-    if (out->frame_open && out->compressor.codec == KRC_NONE)
+    if (out->compressor.count > 0 && !is_compressed(out))
         return "only a compressed file has frames";
-    if (out->packed.len > 0)
-        return "compressed bytes are written at once";
-    return out->length < 0 ? "a length is not negative" : NULL;
+    if (out->length < 0)
+        return "a length is not negative";
+    return out->sent > out->length ? "only written bytes go to the disk" : NULL;
 }
 
-void krc_outfile_init(struct krc_outfile *out, int codec)
+void krc_outfile_init(struct krc_outfile *out, const struct krc_compression *compression)
 {
-    *out = (struct krc_outfile){.fd = -1, .folder = -1, .compressor.codec = codec};
+    *out = (struct krc_outfile){.fd = -1};
+    if (compression != NULL)
+        out->compressor.how = *compression;
 }
 
 void krc_outfile_free(struct krc_outfile *out)
 {
     krc_outfile_close(out);
-    if (out->compressor.codec != KRC_NONE)
-        krc_compressor_free(&out->compressor);
     krc_buffer_free(&out->plain);
-    krc_buffer_free(&out->packed);
 }
 
 /* Flushes, because the tail of a file that is never written again must not come back after a
@@ -75,9 +84,7 @@ int krc_outfile_open(struct krc_outfile *out, int folder, const char *folder_pat
                         name);
     if (out->fd < 0)
         return krc_fail_errno(error, "cannot open %s", out->path);
-    out->folder = folder;
-    out->is_new = length == 0;
-    out->length = length;
+    out->length = out->sent = length;
     out->plain.len = 0;
     int rc = cut_to(out, length, error);
     if (rc < 0)
@@ -91,16 +98,23 @@ void krc_outfile_close(struct krc_outfile *out)
         close(out->fd);
     out->fd = -1;
     out->plain.len = 0;
-    if (out->frame_open)
-        krc_compressor_free(&out->compressor); /* drops the unfinished frame */
-    out->frame_open = false;
+    krc_compressor_clear(&out->compressor);
 }
 
-static int write_all(struct krc_outfile *out, struct krc_buffer *buffer, krc_error *error)
+/* Lets the disk work while krc continues.  This is only a hint: fdatasync reports the errors. */
+static void start_writeback(struct krc_outfile *out)
+{
+#ifdef SYNC_FILE_RANGE_WRITE
+    (void)sync_file_range(out->fd, out->sent, out->length - out->sent, SYNC_FILE_RANGE_WRITE);
+#endif
+    out->sent = out->length;
+}
+
+static int write_all(struct krc_outfile *out, struct krc_bytes bytes, krc_error *error)
 {
     size_t done = 0;
-    while (done < buffer->len) {
-        ssize_t n = write(out->fd, buffer->data + done, buffer->len - done);
+    while (done < bytes.len) {
+        ssize_t n = write(out->fd, bytes.data + done, bytes.len - done);
         if (n < 0 && errno == EINTR)
             continue;
         if (n < 0)
@@ -108,39 +122,55 @@ static int write_all(struct krc_outfile *out, struct krc_buffer *buffer, krc_err
         done += (size_t)n;
         out->length += n;
     }
-    buffer->len = 0;
+    if (out->length - out->sent >= WRITEBACK_BYTES)
+        start_writeback(out);
     return KRC_OK;
 }
 
-static int hand_on(struct krc_outfile *out, bool finish, krc_error *error)
+static int write_frames(struct krc_outfile *out, bool drain, krc_error *error)
 {
-    if (out->compressor.codec == KRC_NONE)
-        return write_all(out, &out->plain, error);
-    if (out->plain.len == 0 && !out->frame_open)
-        return KRC_OK; /* no empty frames */
-    struct krc_bytes in = {out->plain.data, out->plain.len};
-    KRC_TRY(krc_compress(&out->compressor, in, finish, &out->packed, error));
+    struct krc_bytes frame;
+    int rc;
+    while ((rc = krc_compressor_take(&out->compressor, drain, &frame, error)) == 1)
+        KRC_TRY(write_all(out, frame, error));
+    return rc;
+}
+
+/* Empties `plain`, into the file or into one frame. */
+static int hand_on(struct krc_outfile *out, krc_error *error)
+{
+    if (is_compressed(out) && out->plain.len > 0)
+        return krc_compressor_put(&out->compressor, &out->plain, error);
+    KRC_TRY(write_all(out, (struct krc_bytes){out->plain.data, out->plain.len}, error));
     out->plain.len = 0;
-    out->frame_open = !finish;
-    return write_all(out, &out->packed, error);
+    return KRC_OK;
 }
 
 int krc_outfile_spill(struct krc_outfile *out, krc_error *error)
 {
+    const struct krc_compression *how = &out->compressor.how;
     KRC_CHECK(krc_outfile_check(out));
-    if (out->plain.len < SPILL_BYTES)
+    if (out->plain.len <
+        (how->codec == KRC_ZSTD && how->level > 1 ? LONG_FRAME_BYTES : SPILL_BYTES))
         return KRC_OK;
-    KRC_TRY(hand_on(out, false, error));
+    KRC_TRY(hand_on(out, error));
     krc_buffer_trim(&out->plain, PLAIN_KEPT);
-    return KRC_OK;
+    return write_frames(out, false, error);
 }
 
 int krc_outfile_rest(struct krc_outfile *out, krc_error *error)
 {
-    if (out->compressor.codec == KRC_NONE)
-        KRC_TRY(hand_on(out, false, error));
+    KRC_TRY(is_compressed(out) ? write_frames(out, true, error) : hand_on(out, error));
+    krc_compressor_clear(&out->compressor);
     krc_buffer_shrink(&out->plain);
-    krc_buffer_shrink(&out->packed);
+    return KRC_OK;
+}
+
+int krc_outfile_finish(struct krc_outfile *out, krc_error *error)
+{
+    KRC_TRY(hand_on(out, error));
+    KRC_TRY(krc_outfile_rest(out, error));
+    start_writeback(out);
     return KRC_OK;
 }
 
@@ -148,11 +178,10 @@ int krc_outfile_flush(struct krc_outfile *out, krc_error *error)
 {
     KRC_ASSERT(out->fd >= 0);
     KRC_CHECK(krc_outfile_check(out));
-    KRC_TRY(hand_on(out, true, error));
+    KRC_TRY(hand_on(out, error));
+    KRC_TRY(write_frames(out, true, error));
     if (fdatasync(out->fd) != 0)
         return krc_fail_errno(error, "cannot flush %s", out->path);
-    if (out->is_new && fsync(out->folder) != 0)
-        return krc_fail_errno(error, "cannot flush the folder of %s", out->path);
-    out->is_new = false;
+    out->sent = out->length;
     return KRC_OK;
 }

@@ -9,20 +9,18 @@
 
 struct krc_outfile {
     int fd;                           /* -1: closed */
-    int folder;                       /* the folder's descriptor, borrowed */
-    bool is_new;                      /* its folder entry is not on disk yet */
     int64_t length;                   /* bytes written */
+    int64_t sent;                     /* up to here, the kernel was asked to write them to disk */
     struct krc_compressor compressor; /* codec KRC_NONE: not compressed */
     struct krc_buffer plain;          /* to be written, or compressed first */
-    struct krc_buffer packed;
-    bool frame_open;
-    char path[4096]; /* for messages */
+    char path[4096];                  /* for messages */
 };
 
 /* NULL, or the law that does not hold. */
 const char *krc_outfile_check(const struct krc_outfile *out);
 
-void krc_outfile_init(struct krc_outfile *out, int codec);
+/* `compression`: NULL for none. */
+void krc_outfile_init(struct krc_outfile *out, const struct krc_compression *compression);
 void krc_outfile_free(struct krc_outfile *out); /* drops uncommitted data */
 
 /* Opens FOLDER/NAME at its committed `length`, 0 for a new file. KRC_E_CORRUPT: the file is
@@ -38,8 +36,10 @@ int krc_outfile_spill(struct krc_outfile *out, krc_error *error) KRC_MUST_USE;
  * on how much it gets at a time. */
 int krc_outfile_rest(struct krc_outfile *out, krc_error *error) KRC_MUST_USE;
 
-/* Puts everything on disk, with the last frame ended, and the folder entry; `length` is what to
- * commit. */
+/* Writes everything, frees the buffers, and lets the disk begin; does not wait for it. */
+int krc_outfile_finish(struct krc_outfile *out, krc_error *error) KRC_MUST_USE;
+
+/* Puts everything on disk, but not the folder's entry of a new file; `length` is what to commit. */
 int krc_outfile_flush(struct krc_outfile *out, krc_error *error) KRC_MUST_USE;
 
 #endif

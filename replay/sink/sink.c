@@ -55,20 +55,20 @@ static int open_file(struct krc_sink *sink, krc_error *error)
                       sizeof stem);
         snprintf(path, sizeof path, "%.3700s/%s", sink->run->folder_path, stem);
     }
+    sink->new_in_folder |= sink->at.length == 0 && !is_segment(sink);
+    sink->new_in_segment_folder = sink->at.length == 0 && is_segment(sink);
     return krc_outfile_open(&sink->file, folder, path, name, sink->at.length, error);
 }
 
-/* Opens DIR/TOPIC-PARTITION for segments; its entry in DIR is on disk before any commit. */
+/* Opens DIR/TOPIC-PARTITION for segments. */
 static int open_segment_folder(struct krc_sink *sink, krc_error *error)
 {
     char stem[KRC_SINK_NAME_MAX];
     krc_sink_stem(sink->place->topic, sink->place->partition, sink->at.history, stem, sizeof stem);
-    if (mkdirat(sink->run->folder, stem, 0755) == 0) {
-        if (fsync(sink->run->folder) != 0)
-            return krc_fail_errno(error, "cannot flush %s", sink->run->folder_path);
-    } else if (errno != EEXIST) {
+    if (mkdirat(sink->run->folder, stem, 0755) == 0)
+        sink->new_in_folder = true;
+    else if (errno != EEXIST)
         return krc_fail_errno(error, "cannot make %s/%s", sink->run->folder_path, stem);
-    }
     sink->segment_folder =
         openat(sink->run->folder, stem, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
     if (sink->segment_folder < 0)
@@ -81,7 +81,7 @@ int krc_sink_open(struct krc_sink *sink, const struct krc_sink_run *run,
                   int32_t history, krc_error *error)
 {
     *sink = (struct krc_sink){.run = run, .place = place, .segment_folder = -1};
-    krc_outfile_init(&sink->file, krc_sink_compression_of(run->options)->codec);
+    krc_outfile_init(&sink->file, &run->compression);
     KRC_TRY(krc_check_topic_name(place->topic, error)); /* the name becomes a file name */
     sink->at =
         (struct krc_stored_sink){.history = history, .file_offset = -1, .max_timestamp_ms = -1};
@@ -231,7 +231,7 @@ bool krc_sink_due(const struct krc_sink *sink)
         return true;
     if (most == 0 || sink->uncommitted == 0)
         return false;
-    bool packed = sink->file.compressor.codec != KRC_NONE;
+    bool packed = sink->run->compression.codec != KRC_NONE;
     return (packed ? 0 : sink->at.length) + sink->uncommitted >= most;
 }
 
@@ -240,11 +240,33 @@ int krc_sink_rest(struct krc_sink *sink, krc_error *error)
     return is_sqlite(sink) || sink->file.fd < 0 ? KRC_OK : krc_outfile_rest(&sink->file, error);
 }
 
-int krc_sink_flush(struct krc_sink *sink, krc_error *error)
+static bool needs_flush(const struct krc_sink *sink)
 {
-    if (is_sqlite(sink) || sink->file.fd < 0 || sink->uncommitted == 0)
+    return !is_sqlite(sink) && sink->file.fd >= 0 && sink->uncommitted > 0;
+}
+
+int krc_sink_begin_flush(struct krc_sink *sink, krc_error *error)
+{
+    return needs_flush(sink) ? krc_outfile_finish(&sink->file, error) : KRC_OK;
+}
+
+static int flush_entries(struct krc_sink *sink, bool *folder_flushed, krc_error *error)
+{
+    if (sink->new_in_segment_folder && fsync(sink->segment_folder) != 0)
+        return krc_fail_errno(error, "cannot flush the folder of %s", sink->file.path);
+    if (sink->new_in_folder && !*folder_flushed && fsync(sink->run->folder) != 0)
+        return krc_fail_errno(error, "cannot flush %s", sink->run->folder_path);
+    *folder_flushed |= sink->new_in_folder;
+    sink->new_in_folder = sink->new_in_segment_folder = false;
+    return KRC_OK;
+}
+
+int krc_sink_flush(struct krc_sink *sink, bool *folder_flushed, krc_error *error)
+{
+    if (!needs_flush(sink))
         return KRC_OK;
     KRC_TRY(krc_outfile_flush(&sink->file, error));
+    KRC_TRY(flush_entries(sink, folder_flushed, error));
     sink->at.length = sink->file.length;
     return KRC_OK;
 }

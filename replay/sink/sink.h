@@ -13,10 +13,11 @@
 #include "replay/sink/outfile.h"
 #include "store/store.h"
 
-/* What all sinks of a run share. */
+/* What all sinks of a job share. */
 struct krc_sink_run {
     const krc_replay_options *options;
     const struct krc_sink_format *format;
+    struct krc_compression compression;
     int64_t commit_interval;
     bool read_uncommitted;
     int folder;              /* DIR's descriptor; -1 for SQLite */
@@ -34,8 +35,10 @@ struct krc_sink {
     struct krc_buffer json_start; /* the beginning of each line */
     struct krc_buffer row;        /* SQLite: a row's headers */
     int64_t uncommitted;          /* bytes of output since the last commit */
-    bool full;                    /* the next batch begins a new file */
-    bool in_transaction;          /* SQLite */
+    bool new_in_folder;           /* its entry in DIR may not be on disk yet */
+    bool new_in_segment_folder;
+    bool full;           /* the next batch begins a new file */
+    bool in_transaction; /* SQLite */
 };
 
 /* `stored`: the partition's row in the store, NULL without one; `history`: the present one. */
@@ -56,8 +59,12 @@ bool krc_sink_due(const struct krc_sink *sink);
 /* Writes what is buffered, and frees the buffers. */
 int krc_sink_rest(struct krc_sink *sink, krc_error *error) KRC_MUST_USE;
 
-/* Puts everything on disk, or for SQLite leaves it in the open transaction. */
-int krc_sink_flush(struct krc_sink *sink, krc_error *error) KRC_MUST_USE;
+/* Before several sinks are flushed: lets the disk write for all of them at once. */
+int krc_sink_begin_flush(struct krc_sink *sink, krc_error *error) KRC_MUST_USE;
+
+/* Puts everything on disk, or for SQLite leaves it in the open transaction.  Sinks that are flushed
+ * one after another share `folder_flushed`, false at first, so that DIR is flushed once. */
+int krc_sink_flush(struct krc_sink *sink, bool *folder_flushed, krc_error *error) KRC_MUST_USE;
 void krc_sink_committed(struct krc_sink *sink);
 void krc_sink_roll_back(struct krc_sink *sink); /* the transaction, if one is open */
 

@@ -11,7 +11,8 @@ from refused import check_address, check_unknown
 
 TOPICS = ("mixed", "appended", "trimmed", "compacted", "never")
 REPLAYS = {"jsonl": [], "raw": ["--format", "raw"], "segment": ["--format", "segment"],
-           "packed": ["--compress", "zstd", "--rotate", "100KiB"], "jobs": ["--jobs", "2"]}
+           "packed": ["--compress", "zstd", "--rotate", "100KiB", "--jobs", "12"],
+           "jobs": ["--jobs", "2"]}
 SIZES = (["max.partition.fetch.bytes=1"], ["fetch.max.bytes=1", "fetch.min.bytes=1"],
          ["max.partition.fetch.bytes=3000", "fetch.max.bytes=10000"],
          ["fetch.min.bytes=1000000", "fetch.max.wait.ms=20"])

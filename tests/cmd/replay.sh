@@ -316,6 +316,14 @@ usage 'replay: no output: name a folder or sqlite:FILE with --to'
 usage 'replay: unexpected argument "x"; did you mean -t x?' --to "$to" x
 usage '--format "csv": use jsonl, raw or segment' --format csv
 usage '--compress "lz4": use gzip or zstd' --compress lz4
+usage '--compress "lz4": use gzip or zstd' --compress lz4:1
+for value in zstd: zstd:0 zstd:-1 zstd:fast zstd:1:2 zstd:4294967297; do
+    usage "--compress \"$value\": not a valid level; use one such as zstd:6" --compress $value
+done
+for value in gzip:10 zstd:20; do
+    usage 'replay: the compression level is out of range: use 1 to 9 with gzip, or 1 to 19 with zstd' \
+        --to "$dir/no" --compress $value
+done
 for value in 0 100 -1 -1h 0d 1m 1MiBx x 9999999TiB 99999999999h '' GiB 1gib; do
     usage "--rotate \"$value\": use a number and its unit (KiB, MiB, GiB, TiB, KB, MB, GB, TB, h or \
 d), such as 1GiB, 6h or 1d" --rotate "$value"

@@ -14,10 +14,12 @@ base=$dir/base whole=$dir/whole cut=$dir/cut trace=$dir/trace
 replay() {
     to=$1/to
     topics='-t txns -t trimmed -t txns-open -t codec-lz4'
-    [ "$kind" = sqlite ] && to=sqlite:$to topics='-t txns -t trimmed' # all of it is pages of 4 KiB
+    [ "$kind" = sqlite ] && to=sqlite:$to topics='-t txns -t trimmed' # all of it is large pages
+    interval=12000
+    [ "$kind" = shared ] && topics= interval=100000 # several partitions in one commit
     [ "$kind" = outside ] && set -- --store "$1/krc.db" || set --
     # shellcheck disable=SC2086
-    "$KRC" replay -q -d "$LOGS" $topics --to "$to" $flags -X commit.interval.bytes=12000 "$@" \
+    "$KRC" replay -q -d "$LOGS" $topics --to "$to" $flags -X commit.interval.bytes=$interval "$@" \
         2>"$dir/err" </dev/null
 }
 
@@ -190,6 +192,8 @@ files --rotate 8KiB
 files --format raw
 outside --format segment
 jobs --jobs 3
+shared --format raw
+shared --format segment
 sqlite
 END
 

@@ -17,7 +17,7 @@ use() {
     kind=$1
     case $kind in
     jsonl) flags='--jobs 2' ;;
-    zstd) flags='--compress zstd' ;;
+    zstd) flags='--compress zstd --jobs 4' ;;
     segment) flags='--format segment' ;;
     sqlite) flags= ;;
     esac

@@ -17,9 +17,13 @@
 static struct krc_outfile out;
 static krc_error error;
 static int folder;
+static struct krc_workers workers;
+static struct krc_worker worker;
 
 static void setup(void)
 {
+    krc_workers_init(&workers);
+    worker = (struct krc_worker){&workers, krc_codecs_new()};
     tempdir_make();
     folder = open(tempdir_path("."), O_RDONLY | O_DIRECTORY);
     ck_assert_int_ge(folder, 0);
@@ -28,6 +32,8 @@ static void setup(void)
 static void teardown(void)
 {
     krc_outfile_free(&out);
+    krc_codecs_free(worker.codecs);
+    krc_workers_free(&workers);
     close(folder);
     tempdir_remove();
 }
@@ -35,7 +41,7 @@ static void teardown(void)
 static void open_at(int64_t length, int codec)
 {
     krc_outfile_free(&out);
-    krc_outfile_init(&out, codec);
+    krc_outfile_init(&out, &(struct krc_compression){codec, 1, worker});
     int rc = krc_outfile_open(&out, folder, "DIR", "file", length, &error);
     ck_assert_msg(rc == KRC_OK, "%s", error.message);
 }
@@ -99,7 +105,7 @@ END_TEST
 
 static void refused(int64_t length, int code, const char *says)
 {
-    krc_outfile_init(&out, KRC_NONE);
+    krc_outfile_init(&out, NULL);
     ck_assert_int_eq(krc_outfile_open(&out, folder, "DIR", "file", length, &error), code);
     check_says(error.message, says);
 }
@@ -150,7 +156,7 @@ static const int sizes[COMMITS] = {1, 70000, 300 << 10, 2, 900 << 10, 4096};
 static void write_commits(void)
 {
     unsigned random = 1;
-    open_at(0, out.compressor.codec);
+    open_at(0, out.compressor.how.codec);
     for (int i = 0; i < COMMITS; i++) {
         plain[i].len = 0;
         while ((int)plain[i].len < sizes[i]) {
@@ -185,7 +191,7 @@ static void check_unpacked(const char *tool, struct krc_bytes packed, struct krc
 static void check_frames(const char *tool, int codec)
 {
     struct krc_buffer whole = {0};
-    out.compressor.codec = codec;
+    out.compressor.how.codec = codec;
     write_commits();
     struct krc_buffer file = tempdir_read("file");
     for (int i = 0; i < COMMITS; i++) {

@@ -8,7 +8,7 @@ static struct krc_outfile out;
 
 static void begin(void)
 {
-    krc_outfile_init(&out, KRC_NONE);
+    krc_outfile_init(&out, NULL);
     ck_assert_ptr_null(krc_outfile_check(&out));
 }
 
@@ -26,15 +26,15 @@ END_TEST
 START_TEST(a_frame_in_a_plain_file)
 {
     out.fd = 1;
-    out.frame_open = true;
+    out.compressor.count = 1;
     ck_assert_str_eq(krc_outfile_check(&out), "only a compressed file has frames");
 }
 END_TEST
 
-START_TEST(compressed_bytes_that_were_left)
+START_TEST(bytes_on_disk_that_were_not_written)
 {
-    out.packed.len = 1;
-    ck_assert_str_eq(krc_outfile_check(&out), "compressed bytes are written at once");
+    out.sent = 1;
+    ck_assert_str_eq(krc_outfile_check(&out), "only written bytes go to the disk");
 }
 END_TEST
 
@@ -48,6 +48,6 @@ END_TEST
 int main(void)
 {
     const TTest *const tests[] = {bytes_for_a_closed_file, a_frame_in_a_plain_file,
-                                  compressed_bytes_that_were_left, a_length_below_zero};
+                                  bytes_on_disk_that_were_not_written, a_length_below_zero};
     return run_tests("replay/outfile", tests, sizeof tests / sizeof *tests, begin, end);
 }

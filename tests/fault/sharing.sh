@@ -1,0 +1,53 @@
+#!/bin/sh
+# Threads that share a partition, and partitions that share a commit.
+#
+# SHIM is the built shim.c, GENERATE the built bench/generate.c.
+
+me=tests/fault/sharing.sh
+. tests/cmd/common
+
+# ---- Any number of threads writes the same, and says the same
+outcome() { # outcome FLAGS...
+    rm -rf "$dir/to"
+    "$KRC" replay -d "$dir/log" --to "$dir/to" "$@" 2>&1
+    echo "status $?"
+    cksum "$dir"/to/bench-*
+    sqlite3 "$dir/to/krc.db" .dump
+}
+whatever_the_jobs() { # whatever_the_jobs STATUS FLAGS...
+    wanted=$1
+    shift
+    one=$(outcome "$@")
+    same "$codec $*" "status $wanted" "$(echo "$one" | grep ^status)"
+    for jobs in 2 5; do
+        same "$codec $*, $jobs jobs" "$one" "$(outcome "$@" --jobs $jobs)"
+    done
+}
+for codec in zstd gzip; do
+    rm -rf "$dir/log"
+    "$GENERATE" "$dir/log" $codec 60000 93 1 || exit 1
+    records=$("$KRC" read -q -d "$dir/log" -J | cksum)
+    whatever_the_jobs 0
+    whatever_the_jobs 0 --compress $codec --rotate 1MiB
+    same "$codec, decompressed" "$records" "$(cat "$dir"/to/bench-* | $codec -dc | cksum)"
+    fastest=$(cat "$dir"/to/bench-* | wc -c)
+    whatever_the_jobs 0 --compress $codec:8
+    same "$codec:8, decompressed" "$records" "$(cat "$dir"/to/bench-* | $codec -dc | cksum)"
+    same "$codec:8 is smaller" 1 $(($(cat "$dir"/to/bench-* | wc -c) < fastest))
+    damage "$dir/log/bench-0/00000000000000000000.log" 1000000
+    whatever_the_jobs 1 --compress $codec
+    whatever_the_jobs 3 -X skip.corrupt.batches=true
+done
+
+# ---- Small partitions share the flushes of the folder and of the store
+"$GENERATE" "$dir/small" none 3000 93 300 || exit 1
+records=$("$KRC" read -q -d "$dir/small" -J | sort | cksum)
+mkdir "$dir/base"
+KRC_FAULT=none KRC_FAULT_BELOW=$dir/base KRC_FAULT_TRACE=$dir/trace LD_PRELOAD=$SHIM \
+    "$KRC" replay -q -d "$dir/small" --to "$dir/base/to"
+same 'small partitions' "$records" "$(sort "$dir"/base/to/bench-* | cksum)"
+same 'flushes of files' 300 "$(grep -ac '^flush .*jsonl$' "$dir/trace")"
+same 'few other flushes' 1 $(($(grep -ac '^flush ' "$dir/trace") < 340))
+
+(ulimit -n 40 && "$KRC" replay -q -d "$dir/small" --to "$dir/few" --format segment --jobs 2)
+same 'few descriptors' "$records" "$("$KRC" read -q -d "$dir/few" -J | sort | cksum)"
