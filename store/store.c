@@ -194,7 +194,8 @@ static int connect_to_read(struct krc_store *store, const char *name, krc_error 
     return rc == SQLITE_OK ? KRC_OK : krc_store_fail(store, error, "read");
 }
 
-static int connect_to_write(struct krc_store *store, const char *name, krc_error *error)
+static int connect_to_write(struct krc_store *store, const char *name, enum krc_store_mode mode,
+                            krc_error *error)
 {
     KRC_TRY(krc_store_require_local(store->path, error));
     if (connect(store, name, SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE) != SQLITE_OK)
@@ -207,6 +208,8 @@ static int connect_to_write(struct krc_store *store, const char *name, krc_error
     KRC_TRY(krc_store_query_number(store, "PRAGMA user_version", &version, error));
     KRC_TRY(krc_store_query_number(store, "SELECT journal_mode = 'wal' FROM pragma_journal_mode",
                                    &wal, error));
+    if (version == 0 && mode == KRC_STORE_CREATE_FOR_RECORDS)
+        KRC_TRY(krc_store_execute(store, "PRAGMA page_size = 16384", "create the tables", error));
     return version == 0 || !wal ? make(store, error) : KRC_OK;
 }
 
@@ -246,14 +249,14 @@ static int open_file(struct krc_store *store, enum krc_store_mode mode, krc_erro
     int there = krc_store_check_file(store->path, error);
     if (there < 0)
         return there;
-    if (!there && mode != KRC_STORE_CREATE)
+    if (!there && mode != KRC_STORE_CREATE && mode != KRC_STORE_CREATE_FOR_RECORDS)
         return fail_none(store, error);
     char *name = plain_name(store->path);
     if (name == NULL)
         return krc_fail_nomem(error, strlen(store->path));
     bool had_log = krc_store_has_log(store->path);
     int rc = mode == KRC_STORE_READ_ONLY ? connect_to_read(store, name, error)
-                                         : connect_to_write(store, name, error);
+                                         : connect_to_write(store, name, mode, error);
     free(name);
     if (rc == KRC_OK)
         rc = require_tables(store, error);

@@ -16,9 +16,10 @@
 struct krc_store;
 
 enum krc_store_mode {
-    KRC_STORE_CREATE,    /* read and write; create it if necessary */
-    KRC_STORE_EXISTING,  /* read and write; KRC_E_NOT_FOUND if it does not exist */
-    KRC_STORE_READ_ONLY, /* KRC_E_NOT_FOUND if it does not exist */
+    KRC_STORE_CREATE,             /* read and write; create it if necessary */
+    KRC_STORE_CREATE_FOR_RECORDS, /* the same, with large pages for the table of a replay */
+    KRC_STORE_EXISTING,           /* read and write; KRC_E_NOT_FOUND if it does not exist */
+    KRC_STORE_READ_ONLY,          /* KRC_E_NOT_FOUND if it does not exist */
 };
 
 /* Checks the small tables (offsets, accounts, sinks, settings).  KRC_E_STORE: damaged, incomplete,

@@ -13,7 +13,7 @@
 #include "base/names.h"
 #include "replay/sink/json.h"
 
-enum { HOUR_MS = 3600 * 1000, ROW_BYTES = 64 };
+enum { HOUR_MS = 3600 * 1000 };
 
 static const int64_t segment_bytes = 1 << 30; /* Kafka's default; its positions are 32 bits */
 
@@ -112,7 +112,6 @@ void krc_sink_close(struct krc_sink *sink)
     if (sink->segment_folder >= 0)
         close(sink->segment_folder);
     krc_buffer_free(&sink->json_start);
-    krc_buffer_free(&sink->row);
 }
 
 /* ---- Taking -------------------------------------------------------------------------------- */
@@ -148,41 +147,44 @@ static int have_file(struct krc_sink *sink, int64_t first_offset, krc_error *err
     return open_file(sink, error);
 }
 
-static int put_record(struct krc_sink *sink, const struct krc_item *item,
-                      const struct krc_record *record, krc_error *error)
+static bool next_record(struct krc_item *item, struct krc_record *record)
+{
+    while (krc_records_next(&item->records, record) && record->offset < item->to)
+        if (record->offset >= item->from)
+            return true;
+    return false;
+}
+
+static int take_rows(struct krc_sink *sink, struct krc_item *item, krc_error *error)
 {
     enum krc_timestamp_type type = (enum krc_timestamp_type)item->records.timestamp_type;
-    if (is_sqlite(sink)) {
-        sink->row.len = 0;
-        KRC_TRY(krc_json_headers(&sink->row, record, false, error));
-        sink->uncommitted +=
-            (int64_t)(ROW_BYTES + record->key.len + record->value.len + sink->row.len);
-        return krc_insert_row(sink->run->insert, sink->place, sink->at.history, record, type,
-                              (struct krc_bytes){sink->row.data, sink->row.len}, error);
+    struct krc_record records[KRC_INSERT_ROWS];
+    if (!sink->in_transaction)
+        KRC_TRY(krc_store_begin(sink->run->store, error));
+    sink->in_transaction = true;
+    for (;;) {
+        int count = 0;
+        while (count < KRC_INSERT_ROWS && next_record(item, &records[count]))
+            count++;
+        if (count == 0)
+            return KRC_OK;
+        KRC_TRY(krc_insert_rows(sink->run->insert, sink->place, sink->at.history, type, records,
+                                count, &sink->uncommitted, error));
     }
-    struct krc_buffer *out = &sink->file.plain;
-    size_t before = out->len;
-    KRC_TRY(
-        sink->run->format->put(out, sink->run->options, &sink->json_start, record, type, error));
-    sink->uncommitted += (int64_t)(out->len - before);
-    return krc_outfile_spill(&sink->file, error);
 }
 
 static int take_records(struct krc_sink *sink, struct krc_item *item, krc_error *error)
 {
+    enum krc_timestamp_type type = (enum krc_timestamp_type)item->records.timestamp_type;
+    const struct krc_sink_run *run = sink->run;
+    struct krc_buffer *out = &sink->file.plain;
     struct krc_record record;
-    bool first = true;
-    if (is_sqlite(sink) && !sink->in_transaction) {
-        KRC_TRY(krc_store_begin(sink->run->store, error));
-        sink->in_transaction = true;
-    }
-    while (krc_records_next(&item->records, &record) && record.offset < item->to) {
-        if (record.offset < item->from)
-            continue;
-        if (first && !is_sqlite(sink))
-            KRC_TRY(have_file(sink, record.offset, error));
-        first = false;
-        KRC_TRY(put_record(sink, item, &record, error));
+    while (next_record(item, &record)) {
+        KRC_TRY(have_file(sink, record.offset, error));
+        size_t before = out->len;
+        KRC_TRY(run->format->put(out, run->options, &sink->json_start, &record, type, error));
+        sink->uncommitted += (int64_t)(out->len - before);
+        KRC_TRY(krc_outfile_spill(&sink->file, error));
     }
     return KRC_OK;
 }
@@ -216,7 +218,12 @@ int krc_sink_take(struct krc_sink *sink, struct krc_item *item, krc_error *error
         int keeps = keeps_passed(sink, item, error);
         return keeps > 0 ? take_bytes(sink, item, error) : keeps;
     }
-    KRC_TRY(is_segment(sink) ? take_bytes(sink, item, error) : take_records(sink, item, error));
+    if (is_sqlite(sink))
+        KRC_TRY(take_rows(sink, item, error));
+    else if (is_segment(sink))
+        KRC_TRY(take_bytes(sink, item, error));
+    else
+        KRC_TRY(take_records(sink, item, error));
     if (item_time(item) > sink->at.max_timestamp_ms)
         sink->at.max_timestamp_ms = item_time(item);
     return KRC_OK;

@@ -33,7 +33,6 @@ struct krc_sink {
     struct krc_outfile file;
     int segment_folder;           /* DIR/TOPIC-PARTITION's descriptor, -1 */
     struct krc_buffer json_start; /* the beginning of each line */
-    struct krc_buffer row;        /* SQLite: a row's headers */
     int64_t uncommitted;          /* bytes of output since the last commit */
     bool new_in_folder;           /* its entry in DIR may not be on disk yet */
     bool new_in_segment_folder;
@@ -95,9 +94,13 @@ bool krc_sink_parse_name(const krc_replay_options *options, const char *text,
 int krc_insert_open(struct krc_insert **insert, struct krc_store *store,
                     krc_error *error) KRC_MUST_USE;
 void krc_insert_close(struct krc_insert *insert);
-int krc_insert_row(struct krc_insert *insert, const struct krc_topic_partition *place,
-                   int32_t history, const struct krc_record *record, enum krc_timestamp_type type,
-                   struct krc_bytes headers, krc_error *error) KRC_MUST_USE;
+
+/* Inserts 1 to KRC_INSERT_ROWS records, and adds their estimated size to `*bytes`.  After a failure
+ * the caller rolls the transaction back. */
+enum { KRC_INSERT_ROWS = 32 };
+int krc_insert_rows(struct krc_insert *insert, const struct krc_topic_partition *place,
+                    int32_t history, enum krc_timestamp_type type, const struct krc_record *records,
+                    int count, int64_t *bytes, krc_error *error) KRC_MUST_USE;
 
 /* Deletes a partition's rows from an offset on, of all histories. */
 int krc_delete_rows(struct krc_store *store, const char *topic, int32_t partition, int64_t from,

@@ -8,17 +8,36 @@
 #include "replay/sink/json.h"
 #include "replay/sink/sink.h"
 
+enum { ROW_BYTES = 64 }; /* without key, value and headers: an estimate */
+
+/* One statement inserts many rows, because SQLite then searches its tree once for all of them. */
 struct krc_insert {
     struct krc_store *store;
-    sqlite3_stmt *statement;
+    sqlite3_stmt *statements[KRC_INSERT_ROWS + 1]; /* by number of rows; prepared at first use */
+    struct krc_buffer headers;
 };
 
+/* The journal that undoes one statement of many rows would otherwise be a temporary file. */
 static const char table[] =
+    "PRAGMA temp_store = MEMORY;"
     "CREATE TABLE IF NOT EXISTS records(topic TEXT, partition INT, history INT, offset INT,"
     " timestamp INT, timestamp_type TEXT, leader_epoch INT, key BLOB, value BLOB, headers TEXT,"
     " PRIMARY KEY(topic,partition,history,offset)) WITHOUT ROWID";
 
-static const char insert_row[] = "INSERT INTO records VALUES(?,?,?,?,?,?,?,?,?,?)";
+/* The parameters that all rows have in common, and those of each. */
+enum { TOPIC = 1, PARTITION, HISTORY, TIMESTAMP_TYPE, FIRST_ROW };
+enum { OFFSET, TIMESTAMP, LEADER_EPOCH, KEY, VALUE, HEADERS, PER_ROW };
+
+static bool prepare_insert(struct krc_insert *insert, int rows)
+{
+    char sql[64 + 32 * KRC_INSERT_ROWS];
+    char *end = stpcpy(sql, "INSERT INTO records VALUES(?1,?2,?3,?5,?,?4,?,?,?,?)");
+    for (int i = 1; i < rows; i++)
+        end = stpcpy(end, ",(?1,?2,?3,?,?,?4,?,?,?,?)");
+    return sqlite3_prepare_v3(krc_store_connection(insert->store), sql, -1,
+                              SQLITE_PREPARE_PERSISTENT, &insert->statements[rows],
+                              NULL) == SQLITE_OK;
+}
 
 int krc_insert_open(struct krc_insert **out, struct krc_store *store, krc_error *error)
 {
@@ -31,8 +50,7 @@ int krc_insert_open(struct krc_insert **out, struct krc_store *store, krc_error 
     int rc = KRC_OK;
     if (sqlite3_exec(db, table, NULL, NULL, NULL) != SQLITE_OK)
         rc = krc_store_fail(store, error, "make the table records");
-    else if (sqlite3_prepare_v3(db, insert_row, -1, SQLITE_PREPARE_PERSISTENT, &insert->statement,
-                                NULL) != SQLITE_OK)
+    else if (!prepare_insert(insert, 1))
         rc = krc_store_fail(store, error, "use the table records, which is not krc's,");
     if (rc < 0) {
         krc_insert_close(insert);
@@ -46,7 +64,9 @@ void krc_insert_close(struct krc_insert *insert)
 {
     if (insert == NULL)
         return;
-    sqlite3_finalize(insert->statement);
+    for (int rows = 1; rows <= KRC_INSERT_ROWS; rows++)
+        sqlite3_finalize(insert->statements[rows]);
+    krc_buffer_free(&insert->headers);
     free(insert);
 }
 
@@ -66,25 +86,46 @@ static bool bind_bytes(sqlite3_stmt *s, int i, struct krc_bytes bytes)
     return sqlite3_bind_blob64(s, i, bytes.data, bytes.len, SQLITE_STATIC) == SQLITE_OK;
 }
 
-int krc_insert_row(struct krc_insert *insert, const struct krc_topic_partition *place,
-                   int32_t history, const struct krc_record *record, enum krc_timestamp_type type,
-                   struct krc_bytes headers, krc_error *error)
+/* SQLite copies the headers, because the next row uses the same buffer. */
+static bool bind_row(sqlite3_stmt *s, int at, const struct krc_record *record,
+                     const struct krc_buffer *headers)
 {
-    sqlite3_stmt *s = insert->statement;
+    return bind_number(s, at + OFFSET, record->offset) &&
+           bind_number(s, at + TIMESTAMP, record->timestamp_ms) &&
+           (record->leader_epoch < 0 ? sqlite3_bind_null(s, at + LEADER_EPOCH) == SQLITE_OK
+                                     : bind_number(s, at + LEADER_EPOCH, record->leader_epoch)) &&
+           bind_bytes(s, at + KEY, record->key) && bind_bytes(s, at + VALUE, record->value) &&
+           (record->header_count == 0
+                ? bind_text(s, at + HEADERS, "[]", 2)
+                : sqlite3_bind_text64(s, at + HEADERS, (const char *)headers->data, headers->len,
+                                      SQLITE_TRANSIENT, SQLITE_UTF8) == SQLITE_OK);
+}
+
+int krc_insert_rows(struct krc_insert *insert, const struct krc_topic_partition *place,
+                    int32_t history, enum krc_timestamp_type type, const struct krc_record *records,
+                    int count, int64_t *bytes, krc_error *error)
+{
+    KRC_ASSERT(count >= 1 && count <= KRC_INSERT_ROWS);
+    if (insert->statements[count] == NULL && !prepare_insert(insert, count))
+        return krc_store_fail(insert->store, error, "insert a record");
+    sqlite3_stmt *s = insert->statements[count];
     const char *type_name = krc_timestamp_type_name(type);
-    /* an unbound value (too large for SQLite) would keep that of the last row */
-    bool bound = bind_text(s, 1, place->topic, strlen(place->topic)) &&
-                 bind_number(s, 2, place->partition) && bind_number(s, 3, history) &&
-                 bind_number(s, 4, record->offset) && bind_number(s, 5, record->timestamp_ms) &&
-                 bind_text(s, 6, type_name, strlen(type_name)) &&
-                 (record->leader_epoch < 0 ? sqlite3_bind_null(s, 7) == SQLITE_OK
-                                           : bind_number(s, 7, record->leader_epoch)) &&
-                 bind_bytes(s, 8, record->key) && bind_bytes(s, 9, record->value) &&
-                 bind_text(s, 10, (const char *)headers.data, headers.len);
+    /* an unbound value (too large for SQLite) would keep that of an earlier row */
+    bool bound = bind_text(s, TOPIC, place->topic, strlen(place->topic)) &&
+                 bind_number(s, PARTITION, place->partition) && bind_number(s, HISTORY, history) &&
+                 bind_text(s, TIMESTAMP_TYPE, type_name, strlen(type_name));
+    for (int i = 0; bound && i < count; i++) {
+        const struct krc_record *record = &records[i];
+        insert->headers.len = 0;
+        KRC_TRY(krc_json_headers(&insert->headers, record, false, error));
+        *bytes += (int64_t)(ROW_BYTES + record->key.len + record->value.len + insert->headers.len);
+        bound = bind_row(s, FIRST_ROW + i * PER_ROW, record, &insert->headers);
+    }
     int rc = bound && sqlite3_step(s) == SQLITE_DONE
                  ? KRC_OK
                  : krc_store_fail(insert->store, error, "insert a record");
     sqlite3_reset(s);
+    sqlite3_clear_bindings(s); /* frees the copies */
     return rc;
 }
 

@@ -417,6 +417,8 @@ int krc_target_open(struct krc_target *t, const krc_config *config,
     if (options->recover && access(t->store, F_OK) != 0)
         return krc_fail(error, KRC_E_NOT_FOUND, "%s does not exist: no replay to recover",
                         t->store);
+    enum krc_store_mode mode =
+        t->format->is_table ? KRC_STORE_CREATE_FOR_RECORDS : KRC_STORE_CREATE;
     bool missing = is_missing(t->store); /* locking creates a SQLite file */
     int rc = t->format->is_table ? KRC_OK : open_folder(t, error);
     if (rc >= 0 && !t->format->is_table && !is_begun(t))
@@ -427,7 +429,7 @@ int krc_target_open(struct krc_target *t, const krc_config *config,
     if (rc >= 0 && !t->format->is_table)
         rc = sync_folder(t, error);
     if (rc >= 0)
-        rc = krc_store_open_until(&t->db, t->store, KRC_STORE_CREATE, &config->interrupt, error);
+        rc = krc_store_open_until(&t->db, t->store, mode, &config->interrupt, error);
     if (rc >= 0)
         rc = begin_or_compare(t, here, error);
     if (rc >= 0 && !t->format->is_table)

@@ -31,8 +31,8 @@ static int put_value(int64_t offset, const char *value)
     char topic[] = "t";
     struct krc_topic_partition place = {.topic = topic};
     struct krc_record record = {.offset = offset, .value = {(const uint8_t *)value, strlen(value)}};
-    struct krc_bytes headers = {(const uint8_t *)"[]", 2};
-    return krc_insert_row(insert, &place, 1, &record, KRC_CREATE_TIME, headers, &error);
+    int64_t bytes = 0;
+    return krc_insert_rows(insert, &place, 1, KRC_CREATE_TIME, &record, 1, &bytes, &error);
 }
 
 static int64_t number(const char *sql)
@@ -62,6 +62,35 @@ START_TEST(a_value_that_sqlite_does_not_take)
     ck_assert_int_eq(number("SELECT count(*) FROM records"), 2);
     ck_assert_int_eq(number("SELECT value = CAST('three' AS BLOB) FROM records WHERE offset = 3"),
                      1);
+    close_table();
+}
+END_TEST
+
+START_TEST(each_number_of_rows)
+{
+    struct krc_topic_partition place = {.topic = "t"};
+    struct krc_record records[KRC_INSERT_ROWS];
+    uint8_t headers[KRC_INSERT_ROWS][3];
+    int64_t offset = 0, bytes = 0;
+    open_table();
+    for (int count = 1; count <= KRC_INSERT_ROWS; count++) {
+        for (int i = 0; i < count; i++, offset++) {
+            memcpy(headers[i], (uint8_t[]){2, (uint8_t)('a' + offset % 26), 1}, 3);
+            records[i] = (struct krc_record){.offset = offset,
+                                             .timestamp_ms = -offset,
+                                             .leader_epoch = 7,
+                                             .key = {headers[i] + 1, 1},
+                                             .headers = {headers[i], 3},
+                                             .header_count = 1};
+        }
+        ck_assert_int_eq(
+            krc_insert_rows(insert, &place, 1, KRC_CREATE_TIME, records, count, &bytes, &error),
+            KRC_OK);
+    }
+    ck_assert_int_eq(number("SELECT count(*) FROM records WHERE timestamp = -offset AND value IS "
+                            "NULL AND leader_epoch = 7 AND CAST(key AS TEXT) = char(97 + offset % "
+                            "26) AND json_extract(headers, '$[0].key') = CAST(key AS TEXT)"),
+                     offset);
     close_table();
 }
 END_TEST
@@ -106,8 +135,8 @@ END_TEST
 
 int main(void)
 {
-    const TTest *const tests[] = {a_value_that_sqlite_does_not_take, a_table_of_another_program,
-                                  a_table_that_is_gone};
+    const TTest *const tests[] = {a_value_that_sqlite_does_not_take, each_number_of_rows,
+                                  a_table_of_another_program, a_table_that_is_gone};
     return run_tests("replay: sqlite", tests, sizeof tests / sizeof *tests, tempdir_make,
                      tempdir_remove);
 }
