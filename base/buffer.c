@@ -6,11 +6,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-int krc_buffer_reserve(struct krc_buffer *buffer, size_t capacity, krc_error *error)
-{
-    return krc_buffer_reserve_within(buffer, capacity, SIZE_MAX, error);
-}
-
 int krc_buffer_reserve_within(struct krc_buffer *buffer, size_t capacity, size_t limit,
                               krc_error *error)
 {
@@ -23,16 +18,6 @@ int krc_buffer_reserve_within(struct krc_buffer *buffer, size_t capacity, size_t
         return krc_fail_nomem(error, wanted);
     buffer->data = data;
     buffer->capacity = wanted;
-    return KRC_OK;
-}
-
-int krc_buffer_append(struct krc_buffer *buffer, const void *data, size_t len, krc_error *error)
-{
-    if (len == 0)
-        return KRC_OK;
-    KRC_TRY(krc_buffer_reserve(buffer, buffer->len + len, error));
-    memcpy(buffer->data + buffer->len, data, len);
-    buffer->len += len;
     return KRC_OK;
 }
 

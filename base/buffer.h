@@ -4,6 +4,8 @@
 #ifndef KRC_BASE_BUFFER_H
 #define KRC_BASE_BUFFER_H
 
+#include <string.h>
+
 #include "base/error.h"
 
 struct krc_buffer {
@@ -12,16 +14,31 @@ struct krc_buffer {
     size_t capacity; /* bytes allocated */
 };
 
-/* Makes room for `capacity` bytes in total and keeps the content.  The allocation at least
- * doubles.  The caller has checked its own limit. */
-int krc_buffer_reserve(struct krc_buffer *buffer, size_t capacity, krc_error *error) KRC_MUST_USE;
-
-/* The same, but never allocates more than `limit` bytes, which is at least `capacity`. */
+/* Makes room for `capacity` bytes in total and keeps the content.  The allocation doubles, but not
+ * beyond `limit`, which is at least `capacity`. */
 int krc_buffer_reserve_within(struct krc_buffer *buffer, size_t capacity, size_t limit,
                               krc_error *error) KRC_MUST_USE;
 
-int krc_buffer_append(struct krc_buffer *buffer, const void *data, size_t len,
-                      krc_error *error) KRC_MUST_USE;
+/* The same, if the caller has checked its own limit.  Inline, because a line of JSON is made of
+ * many short pieces. */
+KRC_MUST_USE static inline int krc_buffer_reserve(struct krc_buffer *buffer, size_t capacity,
+                                                  krc_error *error)
+{
+    if (capacity <= buffer->capacity)
+        return KRC_OK;
+    return krc_buffer_reserve_within(buffer, capacity, SIZE_MAX, error);
+}
+
+KRC_MUST_USE static inline int krc_buffer_append(struct krc_buffer *buffer, const void *data,
+                                                 size_t len, krc_error *error)
+{
+    if (len == 0)
+        return KRC_OK;
+    KRC_TRY(krc_buffer_reserve(buffer, buffer->len + len, error));
+    memcpy(buffer->data + buffer->len, data, len);
+    buffer->len += len;
+    return KRC_OK;
+}
 
 /* Frees the buffer if its capacity is above `keep`, so that one large use does not hold memory
  * forever. */

@@ -6,7 +6,8 @@
 
 enum { READ_WITH_HELPERS = 4 << 20 }; /* helpers only see the batches that were read at once */
 
-static int read_all(struct krc_replay_job *job, struct krc_partition_writer *writer, krc_error *error)
+static int read_all(struct krc_replay_job *job, struct krc_partition_writer *writer,
+                    krc_error *error)
 {
     struct krc_reader *reader = krc_folder_source_of(writer->tracker.source)->reader;
     struct krc_item item = {.type = KRC_ITEM_WAIT};
@@ -15,7 +16,8 @@ static int read_all(struct krc_replay_job *job, struct krc_partition_writer *wri
         KRC_TRY(krc_writer_next(writer, &job->scratch, &item, error));
         if (job->done_count > 0 && writer->committed.to != committed)
             krc_job_end_done(job); /* they do not wait for the end of a large partition */
-        if (item.type == KRC_ITEM_RECORDS && item.batch.header.codec != KRC_NONE && job->run->workers.helpers > 0)
+        if (item.type == KRC_ITEM_RECORDS && item.batch.header.codec != KRC_NONE &&
+            job->run->workers.helpers > 0)
             krc_reader_set_read_size(reader, READ_WITH_HELPERS);
     }
     return KRC_OK;
@@ -46,7 +48,8 @@ static void replay_log(struct krc_replay_job *job, const struct krc_replay_parti
 static const struct krc_replay_partition *next_partition(struct krc_replay_run *run)
 {
     size_t next = run->next_partition++;
-    return run->ends || next >= run->options->partition_count ? NULL : &run->options->partitions[next];
+    return run->ends || next >= run->options->partition_count ? NULL
+                                                              : &run->options->partitions[next];
 }
 
 void krc_replay_folders(struct krc_replay_job *job)

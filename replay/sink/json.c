@@ -25,23 +25,32 @@ static uint8_t *put(uint8_t *out, const void *data, size_t len)
 
 enum { NUMBER_MAX = 20 };
 
+static int count_digits(uint64_t number)
+{
+    int count = 1;
+    for (; number >= 10000; number /= 10000)
+        count += 4;
+    return count + (number >= 10) + (number >= 100) + (number >= 1000);
+}
+
+/* Writes from the last digit to the first, in place: a copy would wait for these stores. */
 static uint8_t *put_number(uint8_t *out, int64_t number)
 {
     static const char pairs[] = "00010203040506070809101112131415161718192021222324"
                                 "25262728293031323334353637383940414243444546474849"
                                 "50515253545556575859606162636465666768697071727374"
                                 "75767778798081828384858687888990919293949596979899";
-    uint8_t digits[NUMBER_MAX], *p = digits + sizeof digits;
     uint64_t rest = number < 0 ? -(uint64_t)number : (uint64_t)number;
+    if (number < 0)
+        *out++ = '-';
+    uint8_t *end = out + count_digits(rest), *p = end;
     for (; rest >= 100; rest /= 100)
         memcpy(p -= 2, pairs + rest % 100 * 2, 2);
     if (rest >= 10)
-        memcpy(p -= 2, pairs + rest * 2, 2);
+        memcpy(out, pairs + rest * 2, 2);
     else
-        *--p = (uint8_t)('0' + rest);
-    if (number < 0)
-        *out++ = '-';
-    return put(out, p, (size_t)(digits + sizeof digits - p));
+        *out = (uint8_t)('0' + rest);
+    return end;
 }
 
 int krc_json_number(struct krc_buffer *buffer, int64_t number, krc_error *error)
@@ -244,8 +253,11 @@ struct name {
 #define NAME(before, member) \
     ((struct name){before "\"" member "\":", before "\"" member "Base64\":"})
 
-static int append_member(struct krc_buffer *out, struct name name, struct krc_bytes bytes,
-                         bool base64, krc_error *error)
+/* Inline, so that the names are copied as constants. */
+__attribute__((always_inline)) static inline int append_member(struct krc_buffer *out,
+                                                               struct name name,
+                                                               struct krc_bytes bytes, bool base64,
+                                                               krc_error *error)
 {
     size_t before = out->len;
     KRC_TRY(krc_buffer_append(out, name.plain, strlen(name.plain), error));
@@ -314,7 +326,7 @@ static int append_numbers(struct krc_buffer *line, const struct krc_buffer *pref
     out = put_number(out, record->timestamp_ms);
     out = PUT(out, ",\"timestampType\":\"");
     const char *name = krc_timestamp_type_name(type);
-    out = put(out, name, strlen(name));
+    out = type == KRC_CREATE_TIME ? PUT(out, "CreateTime") : put(out, name, strlen(name));
     out = PUT(out, "\",\"leaderEpoch\":");
     out = record->leader_epoch < 0 ? PUT(out, "null") : put_number(out, record->leader_epoch);
     line->len = (size_t)(out - line->data);

@@ -4,6 +4,9 @@
 #include <krc-tools.h>
 #include <stdlib.h>
 #include <string.h>
+#ifdef __x86_64__
+#include <nmmintrin.h>
+#endif
 
 #include "base/bytes.h"
 #include "base/crc.h"
@@ -67,20 +70,65 @@ int krc_text_add_json(krc_text *text, const struct krc_record *record, enum krc_
     return krc_json_line(&text->bytes, &text->prefix, record, type, encoding, error);
 }
 
-static void put_length(uint8_t *p, struct krc_bytes bytes)
+/* Null has the length -1. */
+static uint32_t length_of(struct krc_bytes bytes)
 {
-    krc_put_be32(p, bytes.data == NULL ? UINT32_MAX : (uint32_t)bytes.len);
+    return bytes.data == NULL ? UINT32_MAX : (uint32_t)bytes.len;
 }
 
-uint32_t krc_digest_record(uint32_t digest, const struct krc_record *record)
+static uint32_t digest_by_calls(uint32_t digest, const struct krc_record *record)
 {
     uint8_t numbers[20], value_length[4];
     krc_put_be64(numbers, (uint64_t)record->offset);
     krc_put_be64(numbers + 8, (uint64_t)record->timestamp_ms);
-    put_length(numbers + 16, record->key);
-    put_length(value_length, record->value);
+    krc_put_be32(numbers + 16, length_of(record->key));
+    krc_put_be32(value_length, length_of(record->value));
     digest = krc_crc32c(digest, numbers, sizeof numbers);
     digest = krc_crc32c(digest, record->key.data, record->key.len);
     digest = krc_crc32c(digest, value_length, sizeof value_length);
     return krc_crc32c(digest, record->value.data, record->value.len);
+}
+
+#ifdef __x86_64__
+
+enum { SHORT_RECORD = 512 }; /* up to here, four calls cost more than they save */
+
+/* A length and its bytes.  The processor's instruction takes and returns the inverted checksum. */
+__attribute__((target("sse4.2"))) static inline uint32_t add_field(uint32_t before,
+                                                                   struct krc_bytes field)
+{
+    uint64_t wide = _mm_crc32_u32(before, __builtin_bswap32(length_of(field))), eight;
+    size_t at = 0;
+    for (; at + 8 <= field.len; at += 8) {
+        memcpy(&eight, field.data + at, 8);
+        wide = _mm_crc32_u64(wide, eight);
+    }
+    uint32_t crc = (uint32_t)wide, four;
+    if (at + 4 <= field.len) {
+        memcpy(&four, field.data + at, 4);
+        crc = _mm_crc32_u32(crc, four);
+        at += 4;
+    }
+    for (; at < field.len; at++)
+        crc = _mm_crc32_u8(crc, field.data[at]);
+    return crc;
+}
+
+__attribute__((target("sse4.2"))) static uint32_t digest_inline(uint32_t digest,
+                                                                const struct krc_record *record)
+{
+    uint64_t crc = _mm_crc32_u64(~digest, __builtin_bswap64((uint64_t)record->offset));
+    crc = _mm_crc32_u64(crc, __builtin_bswap64((uint64_t)record->timestamp_ms));
+    return ~add_field(add_field((uint32_t)crc, record->key), record->value);
+}
+
+#endif
+
+uint32_t krc_digest_record(uint32_t digest, const struct krc_record *record)
+{
+#ifdef __x86_64__
+    if (record->key.len + record->value.len <= SHORT_RECORD && __builtin_cpu_supports("sse4.2"))
+        return digest_inline(digest, record);
+#endif
+    return digest_by_calls(digest, record);
 }
