@@ -2,7 +2,7 @@
 
 B := $(BUILD)/bench
 PEERS := $(BUILD)/peers
-BENCH_BIN := $(addprefix $B/,generate bare wall measure krc_reader commits)
+BENCH_BIN := $(addprefix $B/,generate bare escape wall measure krc_reader commits)
 WHEEL := confluent-kafka==2.16.1
 JARS  := $(BROKERS)/$(NEWEST)/libs
 
@@ -11,6 +11,8 @@ $B/generate: $B/generate.o $(BUILD)/tests/support/build.o $(BUILD)/libkrc.a
 $B/bare $B/wall: $B/%: $B/%.o $B/decode.o $(BUILD)/libkrc.a
 	$(Q)$(CC) $(ALL_LDFLAGS) $^ -o $@ $(LIBS)
 $B/krc_reader $B/commits: $B/%: $B/%.o $(BUILD)/libkrc.a
+	$(Q)$(CC) $(ALL_LDFLAGS) $^ -o $@ $(LIBS)
+$B/escape: $B/escape.o $(BUILD)/libkrc.a
 	$(Q)$(CC) $(ALL_LDFLAGS) $^ -o $@ $(LIBS)
 $B/measure: $B/measure.o
 	$(Q)$(CC) $(ALL_LDFLAGS) $^ -o $@
@@ -39,7 +41,7 @@ bench: $(BENCH_BIN) $(BUILD)/krc $(BUILD)/examples/checksum ## compares krc with
 	@scripts/setup bench
 	@$(MAKE) -k -s bench-peers || echo "bench: continues without the clients that could not be built" >&2
 	@$(MAKE) -s $(BROKERS)/$(NEWEST)/classes
-	@BUILD=$(BUILD) bench/run >$B/folders.txt && cat $B/folders.txt
+	@BUILD=$(BUILD) python3 -B bench/folders.py >$B/folders.txt && cat $B/folders.txt
 	@BUILD=$(BUILD) BROKERS=$(BROKERS) JARS=$(JARS) python3 -B bench/peers.py $B/folders.txt
 
 -include $(wildcard $B/*.d)

@@ -1,11 +1,12 @@
 /*
  * Generates a log folder for measurements:
  *
- *     generate FOLDER CODEC RECORDS VALUE-BYTES PARTITIONS
+ *     generate FOLDER CODEC RECORDS VALUE-BYTES PARTITIONS [FILE]
  *
  * Topic "bench" with transactions of 20,000 records, of which every 16th is aborted, in batches of
  * about 16 KB.  Keys of 7 bytes, values that look like the JSON of an application.  Producer 1
- * commits, producer 2 aborts, so that a reader can ignore markers.
+ * commits, producer 2 aborts, so that a reader can ignore markers.  With FILE, the values are its
+ * bytes, again and again.
  */
 #include <fcntl.h>
 #include <stdio.h>
@@ -83,6 +84,17 @@ static uint64_t random_number(void)
     return state;
 }
 
+static FILE *value_file;
+
+static void read_value(char *value, size_t size)
+{
+    if (fread(value, 1, size, value_file) == size)
+        return;
+    rewind(value_file);
+    if (fread(value, 1, size, value_file) != size)
+        die("the file of values");
+}
+
 /* JSON of `size` bytes, if possible. */
 static void make_value(char *value, size_t size, int64_t number)
 {
@@ -107,7 +119,10 @@ static void add_batch(struct log *log, int codec, bool abort_it, int count, size
     for (int i = 0; i < count; i++) {
         char *value = values + (value_size + 1) * (size_t)i;
         snprintf(keys[i], sizeof keys[i], "k%06d", (int)((log->offset + i) % 999983));
-        make_value(value, value_size, log->offset + i);
+        if (value_file != NULL)
+            read_value(value, value_size);
+        else
+            make_value(value, value_size, log->offset + i);
         records[i] = (struct build_record){
             .offset_delta = i,
             .timestamp_delta = i / 8,
@@ -161,14 +176,16 @@ static void make_partition(const char *folder, int partition, int codec, int64_t
 int main(int argc, char **argv)
 {
     int codec = 0;
-    if (argc != 6) {
-        fprintf(stderr, "usage: %s FOLDER CODEC RECORDS VALUE-BYTES PARTITIONS\n", argv[0]);
+    if (argc != 6 && argc != 7) {
+        fprintf(stderr, "usage: %s FOLDER CODEC RECORDS VALUE-BYTES PARTITIONS [FILE]\n", argv[0]);
         return 2;
     }
     while (krc_codec_name(codec) != NULL && strcmp(krc_codec_name(codec), argv[2]) != 0)
         codec++;
     if (krc_codec_name(codec) == NULL || mkdir(argv[1], 0755) != 0)
         die(argv[1]);
+    if (argc == 7 && (value_file = fopen(argv[6], "r")) == NULL)
+        die(argv[6]);
     int partitions = atoi(argv[5]);
     for (int i = 0; i < partitions; i++)
         make_partition(argv[1], i, codec, atoll(argv[3]) / partitions, (size_t)atoll(argv[4]));
