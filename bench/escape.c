@@ -15,7 +15,8 @@
 
 enum { ABORTING_PRODUCER = 2, OTHER_BYTES = 150 };
 
-static void escape_batch(const uint8_t *bytes, const struct krc_batch_header *header, struct krc_buffer *out)
+static void escape_batch(const uint8_t *bytes, const struct krc_batch_header *header,
+                         struct krc_buffer *out)
 {
     static char other[OTHER_BYTES];
     static struct krc_buffer scratch;
@@ -24,7 +25,9 @@ static void escape_batch(const uint8_t *bytes, const struct krc_batch_header *he
     if (krc_records_open(&records, bytes, header, NULL, 0, &scratch, NULL) < 0)
         abort();
     while (krc_records_next(&records, &record))
-        if (krc_buffer_append(out, other, sizeof other, NULL) < 0 || krc_json_string(out, record.key, NULL) < 0 || krc_json_string(out, record.value, NULL) < 0)
+        if (krc_buffer_append(out, other, sizeof other, NULL) < 0 ||
+            krc_json_string(out, record.key, NULL) < 0 ||
+            krc_json_string(out, record.value, NULL) < 0)
             abort();
 }
 
@@ -40,7 +43,8 @@ int main(int argc, char **argv)
     const uint8_t *data = mmap(NULL, size, PROT_READ, MAP_PRIVATE, fd, 0);
     if (data == MAP_FAILED)
         return 1;
-    for (size_t at = 0; krc_batch_parse(data + at, size - at, &header, NULL) == 1; at += (size_t)header.size) {
+    for (size_t at = 0; krc_batch_parse(data + at, size - at, &header, NULL) == 1;
+         at += (size_t)header.size) {
         out.len = 0;
         if (!header.control && header.producer_id != ABORTING_PRODUCER)
             escape_batch(data + at, &header, &out);

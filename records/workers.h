@@ -1,5 +1,5 @@
 /*
- * Lets idle threads compress and decompress for busy ones.
+ * Lets idle threads decompress, compress and write for busy ones.
  *
  * This file starts no thread: a thread without work of its own calls krc_workers_help.  A thread
  * that waits for a task runs tasks, too.  So the same code works with no helper at all.

@@ -226,7 +226,7 @@ faults: $(FAULT_DEPS) ## replays with kills, power cuts and full disks: a sample
 	    "$(IN_MEMORY) STRIDE=40 sh tests/fault/faults.sh" \
 	    "$(IN_MEMORY) sh tests/fault/limits.sh" \
 	    "$(IN_MEMORY) sh tests/fault/sharing.sh" \
-	    "KILLS=16 RECORDS=100000 sh tests/fault/kill.sh"
+	    "KILLS=16 RECORDS=200000 sh tests/fault/kill.sh"
 
 .PHONY: soak
 soak: $(FAULT_DEPS) ## the same at every write, and 200 kills in 200 MB

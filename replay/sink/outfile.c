@@ -94,6 +94,9 @@ int krc_outfile_open(struct krc_outfile *out, int folder, const char *folder_pat
 
 void krc_outfile_close(struct krc_outfile *out)
 {
+    if (out->write.bytes.len > 0)
+        krc_task_cancel(&out->compressor.how.worker, &out->write.task);
+    krc_buffer_free(&out->write.bytes);
     if (out->fd >= 0)
         close(out->fd);
     out->fd = -1;
@@ -110,21 +113,61 @@ static void start_writeback(struct krc_outfile *out)
     out->sent = out->length;
 }
 
-static int write_all(struct krc_outfile *out, struct krc_bytes bytes, krc_error *error)
+/* Returns errno, or 0. */
+static int write_bytes(int fd, const uint8_t *data, size_t len)
 {
-    size_t done = 0;
-    while (done < bytes.len) {
-        ssize_t n = write(out->fd, bytes.data + done, bytes.len - done);
-        if (n < 0 && errno == EINTR)
-            continue;
-        if (n < 0)
-            return krc_fail_errno(error, "cannot write %s", out->path);
-        done += (size_t)n;
-        out->length += n;
+    for (size_t done = 0; done < len;) {
+        ssize_t n = write(fd, data + done, len - done);
+        if (n < 0 && errno != EINTR)
+            return errno;
+        done += n > 0 ? (size_t)n : 0;
     }
+    return 0;
+}
+
+static int count_written(struct krc_outfile *out, size_t len, int failure, krc_error *error)
+{
+    errno = failure;
+    if (failure != 0)
+        return krc_fail_errno(error, "cannot write %s", out->path);
+    out->length += (int64_t)len;
     if (out->length - out->sent >= WRITEBACK_BYTES)
         start_writeback(out);
     return KRC_OK;
+}
+
+static void run_write(struct krc_task *task, struct krc_codecs *codecs)
+{
+    struct krc_outfile_write *w = (struct krc_outfile_write *)task;
+    (void)codecs;
+    w->failure = write_bytes(w->fd, w->bytes.data, w->bytes.len);
+}
+
+static int end_write(struct krc_outfile *out, krc_error *error)
+{
+    size_t len = out->write.bytes.len;
+    if (len == 0)
+        return KRC_OK;
+    krc_task_wait(&out->compressor.how.worker, &out->write.task);
+    out->write.bytes.len = 0;
+    return count_written(out, len, out->write.failure, error);
+}
+
+/* Empties `plain`, and lets a helper write it. */
+static int begin_write(struct krc_outfile *out, krc_error *error)
+{
+    KRC_TRY(end_write(out, error));
+    out->write.task.run = run_write;
+    out->write.fd = out->fd;
+    krc_buffer_swap(&out->write.bytes, &out->plain);
+    krc_task_submit(&out->compressor.how.worker, &out->write.task);
+    return KRC_OK;
+}
+
+static int write_all(struct krc_outfile *out, struct krc_bytes bytes, krc_error *error)
+{
+    KRC_TRY(end_write(out, error));
+    return count_written(out, bytes.len, write_bytes(out->fd, bytes.data, bytes.len), error);
 }
 
 static int write_frames(struct krc_outfile *out, bool drain, krc_error *error)
@@ -153,7 +196,8 @@ int krc_outfile_spill(struct krc_outfile *out, krc_error *error)
     if (out->plain.len <
         (how->codec == KRC_ZSTD && how->level > 1 ? LONG_FRAME_BYTES : SPILL_BYTES))
         return KRC_OK;
-    KRC_TRY(hand_on(out, error));
+    bool has_helpers = how->worker.all != NULL && how->worker.all->helpers > 0;
+    KRC_TRY(has_helpers && !is_compressed(out) ? begin_write(out, error) : hand_on(out, error));
     krc_buffer_trim(&out->plain, PLAIN_KEPT);
     return write_frames(out, false, error);
 }
@@ -162,6 +206,7 @@ int krc_outfile_rest(struct krc_outfile *out, krc_error *error)
 {
     KRC_TRY(is_compressed(out) ? write_frames(out, true, error) : hand_on(out, error));
     krc_compressor_clear(&out->compressor);
+    krc_buffer_free(&out->write.bytes);
     krc_buffer_shrink(&out->plain);
     return KRC_OK;
 }

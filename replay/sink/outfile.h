@@ -7,13 +7,22 @@
 
 #include "records/compress.h"
 
+/* Bytes that another thread may be writing; one write at a time, so that they stay in order. */
+struct krc_outfile_write {
+    struct krc_task task;
+    int fd;
+    struct krc_buffer bytes; /* empty: no write is under way */
+    int failure;             /* errno, or 0 */
+};
+
 struct krc_outfile {
     int fd;                           /* -1: closed */
     int64_t length;                   /* bytes written */
     int64_t sent;                     /* up to here, the kernel was asked to write them to disk */
     struct krc_compressor compressor; /* codec KRC_NONE: not compressed */
     struct krc_buffer plain;          /* to be written, or compressed first */
-    char path[4096];                  /* for messages */
+    struct krc_outfile_write write;
+    char path[4096]; /* for messages */
 };
 
 /* NULL, or the law that does not hold. */

@@ -39,6 +39,18 @@ for codec in zstd gzip; do
     whatever_the_jobs 3 -X skip.corrupt.batches=true
 done
 
+# ---- A write that fails in a helping thread is reported, and nothing of it is committed
+rm -rf "$dir/log"
+"$GENERATE" "$dir/log" zstd 60000 93 1 || exit 1
+for room in 1000000 5000000 9000000; do
+    rm -rf "$dir/to"
+    KRC_FAULT=room:$room KRC_FAULT_BELOW=$dir LD_PRELOAD=$SHIM \
+        "$KRC" replay -q -d "$dir/log" --to "$dir/to" --jobs 2 2>"$dir/err"
+    same "full after $room" '1 1' "$? $(grep -c 'cannot write .*No space left' "$dir/err")"
+    run 0 replay -q -d "$dir/log" --to "$dir/to" --jobs 2
+    same "continued after $room" "$records" "$(cksum <"$dir/to/bench-0.jsonl")"
+done
+
 # ---- Small partitions share the flushes of the folder and of the store
 "$GENERATE" "$dir/small" none 3000 93 300 || exit 1
 records=$("$KRC" read -q -d "$dir/small" -J | sort | cksum)

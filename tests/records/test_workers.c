@@ -106,7 +106,9 @@ static void check_order(int codec, int level)
             build_append(&frames, frame.data, frame.len);
         ck_assert_uint_le(compressor.count, 3 * HELPERS);
     }
-    ck_assert_int_eq(krc_decompress(self.codecs, codec, 2, bytes_of(&frames), LIMIT, &plain, NULL, &error), KRC_OK);
+    ck_assert_int_eq(
+        krc_decompress(self.codecs, codec, 2, bytes_of(&frames), LIMIT, &plain, NULL, &error),
+        KRC_OK);
     ck_assert(are_equal(bytes_of(&plain), bytes_of(&all)));
     ck_assert_int_eq(krc_compressor_put(&compressor, &plain, &error), KRC_OK);
     krc_compressor_clear(&compressor); /* while a helper may have the piece */
@@ -159,31 +161,37 @@ static void build_log(struct krc_buffer *log)
         value.len = 0;
         add_noise(&value, i, i == 50 ? LIMIT : i % 31 == 7 ? 50000 : i % 13 == 7 ? 10 : 1000);
         struct build_record record = {.value = bytes_of(&value)};
-        build_batch(log, &(struct build_batch){.base_offset = i, .codec = codecs[i % 5], .records = &record, .count = 1});
+        build_batch(log,
+                    &(struct build_batch){
+                        .base_offset = i, .codec = codecs[i % 5], .records = &record, .count = 1});
         if (i % 17 == 9)
             log->data[start + KRC_BATCH_HEADER_V2] ^= 0x55;
     }
     krc_buffer_free(&value);
 }
 
-static int compare_batch(struct krc_unpacker *unpacker, const struct krc_batch_view *batch, struct krc_buffer scratch[2])
+static int compare_batch(struct krc_unpacker *unpacker, const struct krc_batch_view *batch,
+                         struct krc_buffer scratch[2])
 {
     struct krc_records wanted, got;
     struct krc_record a, b;
     krc_error why;
-    int rc = krc_records_open(&wanted, batch->bytes, &batch->header, self.codecs, LIMIT, &scratch[0], &why);
+    int rc = krc_records_open(&wanted, batch->bytes, &batch->header, self.codecs, LIMIT,
+                              &scratch[0], &why);
     ck_assert_int_eq(krc_unpacker_open(unpacker, &got, batch, &scratch[1], &error), rc);
     if (rc < 0)
         ck_assert_str_eq(error.message, why.message);
     else
-        ck_assert(krc_records_next(&wanted, &a) && krc_records_next(&got, &b) && a.offset == b.offset && are_equal(a.value, b.value));
+        ck_assert(krc_records_next(&wanted, &a) && krc_records_next(&got, &b) &&
+                  a.offset == b.offset && are_equal(a.value, b.value));
     return rc;
 }
 
 /* Opens every `step`-th batch, as if the others were aborted.  The last one is incomplete. */
 static void compare_log(struct krc_unpacker *unpacker, struct krc_chunk *chunk, int step)
 {
-    struct krc_batch_view batch = {.bytes = chunk->data, .end = chunk->data + chunk->len - 1, .chunk = chunk};
+    struct krc_batch_view batch = {
+        .bytes = chunk->data, .end = chunk->data + chunk->len - 1, .chunk = chunk};
     struct krc_buffer scratch[2] = {0};
     int failed = 0, in_advance = 0;
     for (int i = 0; i < BATCHES - 10; i++, batch.bytes += batch.header.size) {
@@ -216,6 +224,7 @@ END_TEST
 
 int main(void)
 {
-    const TTest *const tests[] = {all_threads_work_at_once, frames_come_in_order, gzip_does_not_depend_on_its_context, batches_opened_in_advance};
+    const TTest *const tests[] = {all_threads_work_at_once, frames_come_in_order,
+                                  gzip_does_not_depend_on_its_context, batches_opened_in_advance};
     return run_tests("records: workers", tests, sizeof tests / sizeof *tests, begin, end);
 }

@@ -27,7 +27,8 @@ START_TEST(fields_of_all_lengths)
     struct krc_buffer all = {0};
     uint32_t digest = 0;
     for (int len = -1; len <= LONGEST; len++) {
-        struct krc_record record = {.offset = INT64_C(0x0102030405060708) + len, .timestamp_ms = len};
+        struct krc_record record = {.offset = INT64_C(0x0102030405060708) + len,
+                                    .timestamp_ms = len};
         build_int(&all, record.offset, 8);
         build_int(&all, record.timestamp_ms, 8);
         record.key = add_field(&all, (len + 1) % 19 - 1);
