@@ -81,6 +81,10 @@ $(BUILD)/model: $(MODEL_OBJ) $(BUILD)/libkrc.a
 model: $(BUILD)/model ## visits every state of the offset-tracking machine
 	@$<
 
+.PHONY: model-full
+model-full: model ## also lets SPIN check models of a replay with crashes, and of a group of replays
+	@sh tests/spin/check.sh
+
 # ---- Generated pages, public header --------------------------------------------------------------
 
 GENERATED := docs/offsets.md docs/groups.md docs/configuration.md docs/reference.md
