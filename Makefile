@@ -43,6 +43,8 @@ $(error VARIANT is one of release, asan, ubsan, tsan, cov: not "$(VARIANT)")
 endif
 ALL_CFLAGS  := -std=c11 -D_GNU_SOURCE -Iinclude -I. -fPIC -fvisibility=hidden -pthread -MMD -MP \
                $(WARN) $(CFLAGS_$(VARIANT)) $(CHECKED) $(DEPS_CFLAGS) $(CFLAGS)
+# The same bytes in whatever folder krc is built.
+ANY_FOLDER  := -fdebug-prefix-map="$$PWD"=.
 ALL_LDFLAGS := $(CFLAGS_$(VARIANT)) $(LDFLAGS_$(VARIANT)) -pthread $(LDFLAGS)
 LIBS        := $(DEPS_LIBS) -pthread
 
@@ -53,7 +55,7 @@ all: $(BUILD)/krc $(BUILD)/libkrc.a $(BUILD)/libkrc.so
 $(BUILD)/%.o: %.c | deps
 	@mkdir -p $(@D)
 	@echo "  cc $<"
-	$(Q)$(CC) $(ALL_CFLAGS) -c $< -o $@
+	$(Q)$(CC) $(ANY_FOLDER) $(ALL_CFLAGS) -c $< -o $@
 
 $(BUILD)/crc32c_table.h: scripts/crc32c-table
 	@mkdir -p $(@D)

@@ -38,7 +38,8 @@ $P/krcConfig.cmake $P/krcConfigVersion.cmake: $P/%: packaging/%.in FORCE
 .PHONY: FORCE
 FORCE:
 
-DOCS := README.md CHANGELOG.md CONTRIBUTING.md bench/RESULTS.md $(wildcard docs/*.md docs/guides/*.md examples/*) \
+DOCS := README.md CHANGELOG.md CONTRIBUTING.md SECURITY.md bench/RESULTS.md \
+        $(wildcard docs/*.md docs/guides/*.md examples/*) \
         packaging/krc-replay@.service
 PUT  := install -m 644
 ROOT := $(DESTDIR)

@@ -208,6 +208,10 @@ check-versions: $(BUILD)/krc $(OLDER:%=$(BROKERS)/%/libs) ## test with older bro
 check-fresh: ## run README.md's commands in new roots of Debian 12 and 13, with all compilers; as root
 	@scripts/check-fresh
 
+.PHONY: check-reproducible
+check-reproducible: ## build in two folders, and compare what is installed
+	+@scripts/check-reproducible
+
 # ---- Faults --------------------------------------------------------------------------------------
 
 FAULT_RUN := KRC=$(BUILD)/krc SHIM=$(BUILD)/tests/fault/shim.so GENERATE=$(BUILD)/bench/generate \
