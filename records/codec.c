@@ -35,13 +35,19 @@ struct krc_codecs *krc_codecs_new(void)
     return calloc(1, sizeof(struct krc_codecs));
 }
 
+static void free_context(struct krc_codecs *codecs, int codec)
+{
+    if (codecs->context[codec] != NULL)
+        table[codec].free(codecs->context[codec]);
+    codecs->context[codec] = NULL;
+}
+
 void krc_codecs_free(struct krc_codecs *codecs)
 {
     if (codecs == NULL)
         return;
     for (int i = 0; i < CODECS; i++)
-        if (codecs->context[i] != NULL)
-            table[i].free(codecs->context[i]);
+        free_context(codecs, i);
     krc_zstd_compress_free(codecs->zstd_encoder);
     krc_gzip_compress_free(codecs->gzip_encoder);
     free(codecs);
@@ -56,7 +62,11 @@ int krc_decompress(struct krc_codecs *codecs, int codec, int magic, struct krc_b
     if (krc_codec_name(codec) == NULL || table[codec].decompress == NULL)
         return krc_fail(error, KRC_E_CORRUPT, "unknown compression codec %d", codec);
     KRC_TRY(krc_codec_room(&job, limit < FIRST_ROOM ? limit : FIRST_ROOM));
-    KRC_TRY(table[codec].decompress(&codecs->context[codec], &job));
+    int rc = table[codec].decompress(&codecs->context[codec], &job);
+    if (rc < 0) {
+        free_context(codecs, codec); /* liblz4 would reject valid frames after this one */
+        return rc;
+    }
     if (trailing != NULL)
         *trailing = job.trailing;
     return KRC_OK;

@@ -309,6 +309,18 @@ START_TEST(all_kinds_of_lz4_frames)
 }
 END_TEST
 
+/* liblz4 1.9.4 remembers the declared size of an unfinished frame, even after a reset. */
+START_TEST(a_valid_frame_after_a_corrupt_one)
+{
+    append_lz4_frame(&(LZ4F_preferences_t){.frameInfo = {.contentSize = text.len}});
+    in.len /= 2;
+    refuse(KRC_LZ4, 2, KRC_E_CORRUPT, "truncated");
+    in.len = 0;
+    append_lz4_frame(NULL);
+    check(KRC_LZ4, 2, &text);
+}
+END_TEST
+
 START_TEST(a_declared_size_over_the_limit_allocates_nothing)
 {
     LZ4F_preferences_t p = {.frameInfo = {.contentSize = text.len}};
@@ -366,6 +378,7 @@ int main(void)
         snappy_in_xerial_framing,
         lz4_with_the_header_checksum_of_kip_57,
         all_kinds_of_lz4_frames,
+        a_valid_frame_after_a_corrupt_one,
         a_declared_size_over_the_limit_allocates_nothing,
         zstd_frames_with_and_without_a_size,
     };
