@@ -33,6 +33,9 @@ int krc_reader_open(struct krc_reader **reader, const struct krc_log *log, int64
                     krc_error *error) KRC_MUST_USE;
 void krc_reader_close(struct krc_reader *reader);
 
+/* Releases the memory of the last batch; the position stays. */
+void krc_reader_drop_chunk(struct krc_reader *reader);
+
 /* How much to read into one chunk, unless a batch is larger; 256 KiB at first. */
 void krc_reader_set_read_size(struct krc_reader *reader, size_t bytes);
 

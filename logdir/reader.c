@@ -38,6 +38,12 @@ void krc_reader_set_read_size(struct krc_reader *reader, size_t bytes)
     reader->read_size = bytes;
 }
 
+void krc_reader_drop_chunk(struct krc_reader *reader)
+{
+    krc_chunk_drop(reader->chunk);
+    reader->chunk = NULL;
+}
+
 void krc_reader_close(struct krc_reader *reader)
 {
     if (reader == NULL)

@@ -84,10 +84,11 @@ static void submit(struct krc_unpacker *u, const uint8_t *bytes,
                    const struct krc_batch_header *header)
 {
     struct slot *slot = slot_at(u, u->count);
+    size_t expected = BYTES_PER_HELPER / 4 + 4 * u->last_size; /* at most */
     *slot = (struct slot){.task.run = open_slot,
                           .bytes = bytes,
                           .header = *header,
-                          .limit = u->limit / SLOTS,
+                          .limit = expected < u->limit / SLOTS ? expected : u->limit / SLOTS,
                           .scratch = u->spare[u->count++]};
     krc_chunk_hold(u->chunk);
     krc_task_submit(&u->self, &slot->task);
@@ -130,12 +131,12 @@ static void submit_following(struct krc_unpacker *u, const struct krc_batch_view
 /* Drops what the reader has passed, or what is of another log.  True: the first slot has `batch`. */
 static bool advance_to(struct krc_unpacker *u, const struct krc_batch_view *batch)
 {
-    if (u->count > 0 && u->chunk != batch->chunk)
+    if (u->count > 0 && (u->chunk != batch->chunk || slot_at(u, 0)->bytes >= batch->end))
         krc_unpacker_clear(u);
     u->chunk = batch->chunk;
-    while (u->count > 0 && slot_at(u, 0)->bytes != batch->bytes)
+    while (u->count > 0 && slot_at(u, 0)->bytes < batch->bytes)
         drop_first(u);
-    return u->count > 0;
+    return u->count > 0 && slot_at(u, 0)->bytes == batch->bytes;
 }
 
 static bool take_first(struct krc_unpacker *u, struct krc_records *records,

@@ -174,13 +174,19 @@ static bool is_quiet(const struct krc_partition_writer *writer, int64_t now_ms)
 static void commit_quiet_together(struct krc_replay_job *job, int64_t now_ms)
 {
     struct krc_partition_writer *quiet[KRC_WRITERS_PER_COMMIT];
-    for (size_t i = 0; i < job->count;) {
-        size_t count = 0;
-        for (; i < job->count && count < KRC_WRITERS_PER_COMMIT; i++)
-            if (is_quiet(job->writers[i], now_ms) && krc_writer_shares_commits(job->writers[i]))
-                quiet[count++] = job->writers[i];
+    size_t count = 0;
+    for (size_t i = 0; i < job->count; i++) {
+        if (!is_quiet(job->writers[i], now_ms) || !krc_writer_shares_commits(job->writers[i]))
+            continue;
+        quiet[count++] = job->writers[i];
+        if (!krc_job_fills_commit(job, quiet, count))
+            continue;
         krc_writers_commit(quiet, count);
+        count = 0;
+        if (krc_run_is_stopped(job->run))
+            return;
     }
+    krc_writers_commit(quiet, count);
 }
 
 /* Following, or in a group: commits partitions that have had no data for a while. */
@@ -192,7 +198,7 @@ static void commit_quiet(struct krc_replay_job *job, int64_t now_ms)
     for (size_t i = 0; i < job->count; i++) {
         struct krc_partition_writer *writer = job->writers[i];
         krc_error error;
-        if (!is_quiet(writer, now_ms))
+        if (!is_quiet(writer, now_ms) || krc_run_is_stopped(job->run))
             continue;
         writer->taken_at_ms = 0;
         int rc = krc_writer_commit(writer, &error);

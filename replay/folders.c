@@ -20,6 +20,7 @@ static int read_all(struct krc_replay_job *job, struct krc_partition_writer *wri
             job->run->workers.helpers > 0)
             krc_reader_set_read_size(reader, READ_WITH_HELPERS);
     }
+    krc_reader_drop_chunk(reader); /* the writer may wait for its last commit */
     return KRC_OK;
 }
 

@@ -70,18 +70,18 @@ void krc_job_end_done(struct krc_replay_job *job)
     job->done_count = 0;
 }
 
-/* No more output waits than one partition may leave uncommitted.  A reset does not wait, so that
- * the store numbers the resets in the same order in each run. */
-static bool are_enough_done(const struct krc_replay_job *job)
+/* A commit must not keep a stop waiting, and higher levels of compression take longer. */
+bool krc_job_fills_commit(const struct krc_replay_job *job,
+                          struct krc_partition_writer *const *writers, size_t count)
 {
     int64_t uncommitted = 0;
-    for (size_t i = 0; i < job->done_count; i++)
-        uncommitted += job->done[i]->sink.uncommitted;
-    return job->done_count >= job->run->writers_per_commit ||
-           uncommitted >= job->sinks.commit_interval ||
-           job->done[job->done_count - 1]->history.reset_count > 0;
+    for (size_t i = 0; i < count; i++)
+        uncommitted += writers[i]->sink.uncommitted;
+    return count >= job->run->writers_per_commit ||
+           uncommitted >= job->sinks.commit_interval / job->sinks.compression.level;
 }
 
+/* A reset does not wait, so that the store numbers the resets in the same order in each run. */
 void krc_job_end_soon(struct krc_replay_job *job, struct krc_partition_writer *writer)
 {
     krc_error error = {0};
@@ -91,7 +91,7 @@ void krc_job_end_soon(struct krc_replay_job *job, struct krc_partition_writer *w
     }
     writer->is_done = true;
     job->done[job->done_count++] = writer;
-    if (are_enough_done(job))
+    if (writer->history.reset_count > 0 || krc_job_fills_commit(job, job->done, job->done_count))
         krc_job_end_done(job);
 }
 

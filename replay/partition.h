@@ -60,7 +60,7 @@ int krc_writer_commit(struct krc_partition_writer *writer, krc_error *error) KRC
 bool krc_writer_shares_commits(const struct krc_partition_writer *writer);
 
 /* Commits what several writers have written, with one flush of the folder and one transaction.  A
- * failure is kept in each writer's `rc`. */
+ * failure is kept in each writer's `rc`.  krc_writer_commit has to follow for each: it returns the failure, or informs the group. */
 enum { KRC_WRITERS_PER_COMMIT = 64 };
 void krc_writers_commit(struct krc_partition_writer *const *writers, size_t count);
 

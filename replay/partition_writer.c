@@ -115,7 +115,7 @@ static int after_commit(struct krc_partition_writer *writer, const struct krc_po
     writer->committed = krc_history_account(&writer->history, &point->account);
     krc_history_committed(&writer->history, &writer->history, point);
     krc_sink_committed(&writer->sink);
-    krc_writer_note_group(writer, point);
+    writer->has_noted = false;
     KRC_TRY(krc_tracker_ack(&writer->tracker, point->offset, point->epoch, &point->account, error));
     return krc_tracker_committed(&writer->tracker, writer->tracker.offsets.seek_generation,
                                  point->offset, error);
@@ -129,7 +129,9 @@ static int commit(struct krc_partition_writer *writer, const struct krc_point *p
     KRC_TRY(write_commit(writer, point, error));
     if (writer->joined.is_member)
         KRC_TRY(krc_writer_decide(writer, point->offset, point->epoch, error));
-    return after_commit(writer, point, error);
+    KRC_TRY(after_commit(writer, point, error));
+    krc_writer_note_group(writer, point);
+    return KRC_OK;
 }
 
 /* A transaction holds rows of one partition, so this commits another partition's first. If that
@@ -238,8 +240,7 @@ int krc_writer_commit(struct krc_partition_writer *writer, krc_error *error)
         become_writer(writer);
         return commit(writer, &now, error);
     }
-    if (has_position(writer) &&
-        !writer->has_noted) /* an earlier run may have crashed before this */
+    if (has_position(writer) && !writer->has_noted) /* after a shared commit, or a crash */
         krc_writer_note_group(writer, &now);
     return KRC_OK;
 }

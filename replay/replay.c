@@ -220,11 +220,16 @@ static void raise_descriptor_limit(void)
     }
 }
 
-/* A writer that waits for its commit keeps up to four descriptors; they get half of all. */
-static size_t count_writers_per_commit(size_t jobs)
+/* A writer that waits for its commit keeps up to four descriptors; they get half of the spare ones.
+ * A limit of records needs commits in the order of the partitions, so that each run ends alike. */
+static size_t count_writers_per_commit(const struct krc_replay_run *run)
 {
+    enum { RESERVED = 16 };
     struct rlimit limit;
-    rlim_t most = getrlimit(RLIMIT_NOFILE, &limit) == 0 ? limit.rlim_cur / 2 / 4 / jobs : 1;
+    if (run->options->max_records > 0 || getrlimit(RLIMIT_NOFILE, &limit) != 0 ||
+        limit.rlim_cur < RESERVED)
+        return 1;
+    rlim_t most = (limit.rlim_cur - RESERVED) / 2 / 4 / run->jobs;
     return most < KRC_WRITERS_PER_COMMIT ? (size_t)most : KRC_WRITERS_PER_COMMIT;
 }
 
@@ -266,7 +271,7 @@ static int run_all(struct krc_replay_run *run, krc_error *error)
 {
     raise_descriptor_limit();
     run->jobs = count_jobs(run->options);
-    run->writers_per_commit = count_writers_per_commit(run->jobs);
+    run->writers_per_commit = count_writers_per_commit(run);
     KRC_TRY(open_target(run, error));
     krc_committer_init(&run->committer, run->target.db, krc_store_group(run->config),
                        &run->target.cluster);

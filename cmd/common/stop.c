@@ -14,7 +14,7 @@
 
 enum { WATCH_S = 4, LATE_MS = 3000, LONG_MS = 3500 };
 
-static volatile sig_atomic_t asked;
+static atomic_bool asked;
 static bool ignores_hangup; /* set before any signal handler is */
 static const int signals[] = {SIGINT, SIGTERM, SIGHUP};
 static atomic_bool reported;
@@ -51,7 +51,7 @@ static void handle_all(void (*handler)(int))
 static void on_signal(int number)
 {
     (void)number;
-    asked = 1;
+    asked = true;
     handle_all(SIG_DFL);
     cmd_stop_watch();
 }
@@ -66,7 +66,7 @@ void cmd_stop_begin(void)
 
 bool cmd_stop_asked(void)
 {
-    return asked != 0;
+    return asked;
 }
 
 /* Signal handlers call this, too. */

@@ -196,10 +196,11 @@ int krc_outfile_spill(struct krc_outfile *out, krc_error *error)
     if (out->plain.len <
         (how->codec == KRC_ZSTD && how->level > 1 ? LONG_FRAME_BYTES : SPILL_BYTES))
         return KRC_OK;
+    bool is_huge = out->plain.len > PLAIN_KEPT; /* such pieces must not pile up */
     bool has_helpers = how->worker.all != NULL && how->worker.all->helpers > 0;
     KRC_TRY(has_helpers && !is_compressed(out) ? begin_write(out, error) : hand_on(out, error));
     krc_buffer_trim(&out->plain, PLAIN_KEPT);
-    return write_frames(out, false, error);
+    return write_frames(out, is_huge, error);
 }
 
 int krc_outfile_rest(struct krc_outfile *out, krc_error *error)

@@ -63,3 +63,16 @@ same 'few other flushes' 1 $(($(grep -ac '^flush ' "$dir/trace") < 340))
 
 (ulimit -n 40 && "$KRC" replay -q -d "$dir/small" --to "$dir/few" --format segment --jobs 2)
 same 'few descriptors' "$records" "$("$KRC" read -q -d "$dir/few" -J | sort | cksum)"
+
+# ---- With a limit of records, partitions are committed in their order
+limited() { # limited FAULT
+    KRC_FAULT=$1 KRC_FAULT_BELOW=$dir LD_PRELOAD=$SHIM "$KRC" replay -q -d "$dir/two" --to "$dir/to" \
+        -c 110 -X commit.interval.bytes=10000
+}
+"$GENERATE" "$dir/two" none 400 93 2 && cp "$dir"/small/bench-0/* "$dir/two/bench-0" || exit 1
+for call in 1000 $(seq 50 4 110); do
+    rm -rf "$dir/to"
+    limited kill:$call 2>/dev/null || limited none
+    dump=$(sqlite3 "$dir/to/krc.db" .dump)
+    same "-c, killed at $call" "${undisturbed:=$dump}" "$dump"
+done
