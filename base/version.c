@@ -8,11 +8,6 @@
 #else
 #define ISAL "no ISA-L, "
 #endif
-#ifdef KRC_WITH_SNAPPY
-#define SNAPPY "snappy, "
-#else
-#define SNAPPY "no snappy, "
-#endif
 #ifdef KRC_WITH_CURL
 #define CURL "libcurl"
 #else
@@ -21,5 +16,5 @@
 
 const char *krc_version(void)
 {
-    return KRC_VERSION " (" ISAL SNAPPY CURL ")";
+    return KRC_VERSION " (" ISAL CURL ")";
 }

@@ -55,7 +55,7 @@ extern "C" {
 /* ---- Version ------------------------------------------------------------------------------- */
 
 /* Of this header; krc_version is that of the library, with the optional parts that it was built
- * with: "0.1.0 (ISA-L, snappy, no libcurl)". */
+ * with: "0.1.0 (ISA-L, no libcurl)". */
 #define KRC_VERSION "0.1.0"
 KRC_API const char *krc_version(void);
 

@@ -2,12 +2,7 @@
  * snappy: decompresses raw blocks, and streams in xerial's framing.
  */
 #include "records/codec_job.h"
-
-#ifdef KRC_WITH_SNAPPY
-
-#include <snappy-c.h>
-
-#include "base/bytes.h"
+#include "records/snappy_block.h"
 
 /*
  * Java's clients write snappy in xerial's framing; others write one raw block.
@@ -31,11 +26,11 @@ static int broken(struct krc_codec_job *job, const char *why)
 static int decode_block(struct krc_codec_job *job, const uint8_t *data, size_t len)
 {
     size_t size;
-    const char *in = (const char *)data;
-    if (snappy_uncompressed_length(in, len, &size) != SNAPPY_OK)
+    struct krc_cursor block = krc_cursor(data, len);
+    if (!krc_snappy_block_size(&block, &size))
         return broken(job, "a block without a length");
     KRC_TRY(krc_codec_room(job, (uint64_t)job->out->len + size));
-    if (snappy_uncompress(in, len, (char *)job->out->data + job->out->len, &size) != SNAPPY_OK)
+    if (!krc_snappy_block_decode(block, job->out->data + job->out->len, size))
         return broken(job, "a block that cannot be decoded");
     job->out->len += size;
     return KRC_OK;
@@ -65,18 +60,6 @@ int krc_snappy_decompress(void **context, struct krc_codec_job *job)
     }
     return KRC_OK;
 }
-
-#else
-
-int krc_snappy_decompress(void **context, struct krc_codec_job *job)
-{
-    (void)context;
-    return krc_fail(
-        job->error, KRC_E_UNSUPPORTED,
-        "this build of krc does not support snappy; install libsnappy-dev and rebuild krc");
-}
-
-#endif
 
 void krc_snappy_free(void *context)
 {

@@ -1,5 +1,5 @@
 # Required and optional libraries.  The build reports missing optional ones, and what krc then
-# lacks.  WITHOUT_ISAL=1, WITHOUT_SNAPPY=1 and WITHOUT_CURL=1 leave them out.
+# lacks.  WITHOUT_ISAL=1 and WITHOUT_CURL=1 leave them out.
 
 MISSING := $(strip $(foreach p,$(REQUIRED),$(if $(shell $(PKG) --exists $(p) 2>/dev/null && echo y),,$(p))))
 DEPS_CFLAGS := $(shell $(PKG) --cflags $(REQUIRED) 2>/dev/null)
@@ -11,16 +11,6 @@ DEPS_CFLAGS += -DKRC_WITH_ISAL
 DEPS_LIBS   += $(shell $(PKG) --libs libisal)
 else
 LOST += "note: built without ISA-L (libisal-dev): gzip and checksums take two to six times as long"
-endif
-
-# snappy's C interface; Debian's snappy has a pkg-config file, but others may not
-HAVE_SNAPPY := $(if $(WITHOUT_SNAPPY),,$(shell printf '\#include <snappy-c.h>\n' | \
-                 $(CC) -E - >/dev/null 2>&1 && echo y))
-ifeq ($(HAVE_SNAPPY),y)
-DEPS_CFLAGS += -DKRC_WITH_SNAPPY
-DEPS_LIBS   += -lsnappy
-else
-LOST += "note: built without snappy (libsnappy-dev): batches compressed with snappy are refused"
 endif
 
 # libcurl is not linked, but loaded by security/token_curl.c.

@@ -138,9 +138,7 @@ static const struct {
     {"txns-open", 0, true},
     {"txns-segments", 0, true},
     {"logappend", 0, true},
-#ifdef KRC_WITH_SNAPPY
     {"compacted", 0, true},
-#endif
     {"trimmed", 0, true},
     {"emptied", 0, true},
     {"never", 0, true},

@@ -28,9 +28,7 @@ static const struct topic {
     {"kafka-4.3.1", "txns-open", 1, BOTH},
     {"kafka-4.3.1", "txns-segments", 1, BOTH},
     {"kafka-4.3.1", "logappend", 1, BOTH},
-#ifdef KRC_WITH_SNAPPY
     {"kafka-4.3.1", "compacted", 1, BOTH},
-#endif
     {"kafka-4.3.1", "trimmed", 1, BOTH},
     {"kafka-4.3.1", "emptied", 1, BOTH},
     {"kafka-4.3.1", "never", 1, BOTH},
@@ -38,11 +36,9 @@ static const struct topic {
     {"kafka-4.3.1", "codec-gzip", 1, {"read_committed"}},
     {"kafka-4.3.1", "codec-lz4", 1, {"read_committed"}},
     {"kafka-4.3.1", "codec-zstd", 1, {"read_committed"}},
-#ifdef KRC_WITH_SNAPPY
     {"kafka-4.3.1", "codec-snappy", 1, {"read_committed"}},
     {"kafka-0.8.2", "v0-snappy", 1, {""}},
     {"kafka-0.11-upgraded-from-0.10", "v1-snappy", 1, {""}},
-#endif
     {"kafka-0.8.2", "v0-none", 1, {""}},
     {"kafka-0.8.2", "v0-gzip", 1, {""}},
     {"kafka-0.8.2", "v0-lz4", 1, {""}},
@@ -50,11 +46,7 @@ static const struct topic {
     {"kafka-0.11-upgraded-from-0.10", "v1-gzip", 1, {""}},
     {"kafka-0.11-upgraded-from-0.10", "v1-lz4", 1, {""}},
 };
-#ifdef KRC_WITH_SNAPPY
 enum { TRIMMED = 5 };
-#else
-enum { TRIMMED = 4 };
-#endif
 enum { TOPICS = sizeof topics / sizeof *topics };
 
 /* The next line of a partition. */

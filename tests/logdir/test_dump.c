@@ -172,17 +172,6 @@ static void check_fixture(const char *partition)
     free(text);
 }
 
-/* Without snappy, logs compressed with it have faults. */
-static bool is_readable(const char *partition)
-{
-#ifdef KRC_WITH_SNAPPY
-    (void)partition;
-    return true;
-#else
-    return strstr(partition, "snappy") == NULL && strstr(partition, "compacted") == NULL;
-#endif
-}
-
 START_TEST(real_logs_have_no_faults_and_the_same_dump_as_in_kafka)
 {
     static const char *const folders[] = {"kafka-4.3.1", "kafka-0.8.2",
@@ -197,8 +186,7 @@ START_TEST(real_logs_have_no_faults_and_the_same_dump_as_in_kafka)
             snprintf(path, sizeof path, "%s/%s", folders[i], names[j]->d_name);
             if (names[j]->d_name[0] != '.') {
                 partitions++;
-                if (is_readable(path))
-                    check_fixture(path);
+                check_fixture(path);
             }
             free(names[j]);
         }
@@ -208,7 +196,6 @@ START_TEST(real_logs_have_no_faults_and_the_same_dump_as_in_kafka)
 }
 END_TEST
 
-#ifdef KRC_WITH_SNAPPY
 START_TEST(batches_without_records)
 {
     char *printed;
@@ -225,15 +212,12 @@ START_TEST(batches_without_records)
     free(printed);
 }
 END_TEST
-#endif
 
 int main(void)
 {
     const TTest *const tests[] = {
         real_logs_have_no_faults_and_the_same_dump_as_in_kafka,
-#ifdef KRC_WITH_SNAPPY
         batches_without_records,
-#endif
     };
     return run_tests("dump", tests, sizeof tests / sizeof *tests, NULL, teardown);
 }

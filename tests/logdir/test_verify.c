@@ -145,7 +145,6 @@ START_TEST(a_change_of_any_byte)
 }
 END_TEST
 
-#ifdef KRC_WITH_SNAPPY /* the compressed data contain batches */
 START_TEST(a_change_of_any_byte_in_a_compacted_log)
 {
     tempdir_copy(FIXTURES "kafka-4.3.1/compacted-0", "t-0");
@@ -158,7 +157,6 @@ START_TEST(a_change_of_any_byte_in_a_compacted_log)
     expect_nothing();
 }
 END_TEST
-#endif
 
 START_TEST(a_change_of_any_byte_in_an_old_log)
 {
@@ -586,9 +584,7 @@ int main(void)
 {
     const TTest *const tests[] = {
         a_change_of_any_byte,
-#ifdef KRC_WITH_SNAPPY
         a_change_of_any_byte_in_a_compacted_log,
-#endif
         a_change_of_any_byte_in_an_old_log,
         offset_index,
         time_index,

@@ -74,9 +74,7 @@ static const int all[] = {
     KRC_GZIP,
     KRC_LZ4,
     KRC_ZSTD,
-#ifdef KRC_WITH_SNAPPY
     KRC_SNAPPY,
-#endif
 };
 enum { ALL = sizeof all / sizeof all[0] };
 
@@ -198,7 +196,6 @@ START_TEST(gzip_with_a_wrong_checksum)
 }
 END_TEST
 
-#ifdef KRC_WITH_SNAPPY
 static void append_xerial(struct krc_bytes plain, size_t block)
 {
     build_append(&in, "\x82SNAPPY\0\0\0\0\1\0\0\0\1", 16);
@@ -238,14 +235,6 @@ START_TEST(snappy_in_xerial_framing)
     krc_buffer_free(&wanted);
 }
 END_TEST
-#else
-START_TEST(snappy_in_xerial_framing)
-{
-    build_append(&in, "x", 1);
-    refuse(KRC_SNAPPY, 2, KRC_E_UNSUPPORTED, "install libsnappy-dev and rebuild krc");
-}
-END_TEST
-#endif
 
 /* The header of case 9, `checksum`, and one stored block "abc". */
 static void lz4_of_case_9(uint8_t checksum)

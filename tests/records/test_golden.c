@@ -93,10 +93,7 @@ static void compare(const char *folder, const char *topic, int32_t partition, co
 #define FIRST SEGMENTS("00000")
 
 static const char *const codecs[] = {
-    "none",   "gzip", "lz4", "zstd",
-#ifdef KRC_WITH_SNAPPY
-    "snappy",
-#endif
+    "none", "gzip", "lz4", "zstd", "snappy",
 };
 enum { CODECS = sizeof codecs / sizeof codecs[0] };
 
@@ -134,12 +131,10 @@ START_TEST(transactions_read_uncommitted)
     compare("kafka-4.3.1", "txns-open", 0, "txns-open.read_uncommitted.jsonl.gz", FIRST);
     compare("kafka-4.3.1", "logappend", 0, "logappend.read_uncommitted.jsonl.gz", FIRST);
     compare("kafka-4.3.1", "trimmed", 0, "trimmed.read_uncommitted.jsonl.gz", FIRST);
-#ifdef KRC_WITH_SNAPPY /* their producers use every codec */
     compare("kafka-4.3.1", "compacted", 0, "compacted.read_uncommitted.jsonl.gz",
             SEGMENTS("00000", "00565"));
     compare("kafka-4.3.1", "txns-segments", 0, "txns-segments.read_uncommitted.jsonl.gz",
             SEGMENTS("00000", "00118", "00233", "00412", "00557", "00698", "00894"));
-#endif
 }
 END_TEST
 

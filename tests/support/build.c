@@ -6,9 +6,7 @@
 #include <string.h>
 #include <zlib.h>
 #include <zstd.h>
-#ifdef KRC_WITH_SNAPPY
 #include <snappy-c.h>
-#endif
 
 #include "base/bytes.h"
 #include "base/crc.h"
@@ -60,14 +58,8 @@ static size_t gzip_to(uint8_t *to, size_t room, struct krc_bytes in)
 
 static size_t snappy_to(uint8_t *to, size_t room, struct krc_bytes in)
 {
-#ifdef KRC_WITH_SNAPPY
     must(snappy_compress((const char *)in.data, in.len, (char *)to, &room) == SNAPPY_OK);
     return room;
-#else
-    (void)to, (void)in;
-    must(room == 0); /* without snappy, tests that need it are not built */
-    return 0;
-#endif
 }
 
 void build_compress(struct krc_buffer *out, int codec, struct krc_bytes in)
