@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "config/jaas.h"
+#include "security/digest.h"
 #include "security/token_curl.h"
 
 static bool begins(const char *text, const char *with)
@@ -392,6 +393,8 @@ static int take_sasl(struct krc_security *security, const krc_config *config, kr
                         "one of them");
     if (is_set(jaas))
         KRC_TRY(take_jaas(security, jaas, error));
+    if (sasl->mechanism == KRC_SASL_SCRAM_SHA_256 || sasl->mechanism == KRC_SASL_SCRAM_SHA_512)
+        KRC_TRY(krc_digest_load(error));
     return sasl->mechanism == KRC_SASL_OAUTHBEARER ? take_token_source(security, config, error)
                                                    : check_credentials(sasl, error);
 }

@@ -25,8 +25,8 @@ $P/krc.bash $P/krc.zsh $P/krc.fish: $P/krc.%: $P/completions packaging/krc.%
 # ---- Files, and where they go --------------------------------------------------------------------
 
 # For pkg-config and CMake: those with a pkg-config file, and the others.
-PACKAGES := $(REQUIRED) $(if $(HAVE_ISAL),libisal)
-OTHER_LIBS := $(if $(HAVE_CURL),-ldl) -pthread
+PACKAGES := $(LINKED) $(if $(HAVE_ISAL),libisal)
+OTHER_LIBS := -ldl -pthread
 SUBST = sed -e 's|@PREFIX@|$(PREFIX)|' -e 's|@LIBDIR@|$(LIBDIR:$(PREFIX)/%=$${prefix}/%)|' \
             -e 's|@INCLUDEDIR@|$(INCLUDEDIR:$(PREFIX)/%=$${prefix}/%)|' -e 's|@VERSION@|$(VERSION)|' \
             -e 's|@PACKAGES@|$(PACKAGES)|' -e "s|@LIBS@|$(strip $(OTHER_LIBS))|" -e "s|@LIB_LIST@|$$(echo $(OTHER_LIBS) | tr " " ";")|"

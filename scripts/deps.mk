@@ -3,7 +3,12 @@
 
 MISSING := $(strip $(foreach p,$(REQUIRED),$(if $(shell $(PKG) --exists $(p) 2>/dev/null && echo y),,$(p))))
 DEPS_CFLAGS := $(shell $(PKG) --cflags $(REQUIRED) 2>/dev/null)
-DEPS_LIBS   := $(shell $(PKG) --libs $(REQUIRED) 2>/dev/null)
+
+# On Linux, OpenSSL is loaded at its first use.  LINK_OPENSSL=1 links it instead.
+LINK_OPENSSL ?= $(filter-out Linux,$(shell uname -s))
+LINKED      := $(filter-out $(if $(LINK_OPENSSL),,openssl),$(REQUIRED))
+DEPS_CFLAGS += $(if $(LINK_OPENSSL),,-DKRC_LOAD_OPENSSL)
+DEPS_LIBS   := $(shell $(PKG) --libs $(LINKED) 2>/dev/null) -ldl
 
 HAVE_ISAL := $(if $(WITHOUT_ISAL),,$(shell $(PKG) --exists libisal 2>/dev/null && echo y))
 ifeq ($(HAVE_ISAL),y)
@@ -17,7 +22,6 @@ endif
 HAVE_CURL := $(if $(WITHOUT_CURL),,$(shell $(PKG) --exists libcurl 2>/dev/null && echo y))
 ifeq ($(HAVE_CURL),y)
 DEPS_CFLAGS += -DKRC_WITH_CURL $(shell $(PKG) --cflags libcurl)
-DEPS_LIBS   += -ldl
 else
 LOST += "note: built without libcurl (libcurl4-openssl-dev): no OAUTHBEARER tokens by HTTP"
 endif

@@ -1,36 +1,49 @@
 /*
- * The only file that uses OpenSSL: digests, certificates, and TLS in memory.  OpenSSL is
- * initialised by the first call.
+ * Certificates, and TLS in memory, with OpenSSL.  krc_openssl_start loads and initialises it.
  */
 #include "security/openssl.h"
 #include "security/tls.h"
 
 #include <arpa/inet.h>
 #include <openssl/bio.h>
-#include <openssl/crypto.h>
 #include <openssl/err.h>
 #include <openssl/evp.h>
-#include <openssl/hmac.h>
 #include <openssl/pem.h>
 #include <openssl/pkcs12.h>
-#include <openssl/rand.h>
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
 #include <string.h>
 
-#include "security/digest.h"
+#include "security/openssl_functions.h"
 #include "security/tls_errors.h"
+
+enum { APP_DATA = 0 }; /* the index of a connection's extra data that is free for applications */
+
+/* Macros that expand to one call work, too: openssl.SSL_CTX_set_mode is openssl.SSL_CTX_ctrl. */
+static struct {
+    KRC_TLS_FUNCTIONS(KRC_OPENSSL_POINTER)
+} openssl;
+
+#define SYMBOL(function) {#function, &openssl.function, KRC_OPENSSL_LINKED(function)},
+static const struct krc_symbol symbols[] = {KRC_TLS_FUNCTIONS(SYMBOL){0}};
+
+static struct krc_library library = {
+    .file = "libssl.so." KRC_OPENSSL_ABI,
+    .purpose = "OpenSSL, which TLS needs",
+    .cure = KRC_OPENSSL_CURE,
+    .symbols = symbols,
+};
 
 /* Why OpenSSL's last call failed. */
 static const char *reason(void)
 {
-    const char *text = ERR_reason_error_string(ERR_peek_last_error());
+    const char *text = openssl.ERR_reason_error_string(openssl.ERR_peek_last_error());
     return text != NULL ? text : "unknown reason";
 }
 
 static bool failed_for(int why)
 {
-    return ERR_GET_REASON(ERR_peek_last_error()) == why;
+    return ERR_GET_REASON(openssl.ERR_peek_last_error()) == why;
 }
 
 static int fail_nomem(krc_error *error)
@@ -38,64 +51,10 @@ static int fail_nomem(krc_error *error)
     return krc_fail(error, KRC_E_NOMEM, "out of memory in OpenSSL");
 }
 
-/* ---- Digests -------------------------------------------------------------------------------- */
-
-static const EVP_MD *method(enum krc_digest digest)
-{
-    return digest == KRC_SHA512 ? EVP_sha512() : EVP_sha256();
-}
-
-static int computed(bool is_computed, krc_error *error)
-{
-    if (is_computed)
-        return KRC_OK;
-    if (failed_for(ERR_R_MALLOC_FAILURE))
-        return fail_nomem(error);
-    return krc_fail(error, KRC_E_UNSUPPORTED, "OpenSSL cannot compute a digest: %s", reason());
-}
-
-size_t krc_digest_size(enum krc_digest digest)
-{
-    return digest == KRC_SHA512 ? 64 : 32;
-}
-
-int krc_digest(enum krc_digest digest, struct krc_bytes data, uint8_t *out, krc_error *error)
-{
-    return computed(EVP_Digest(data.data, data.len, out, NULL, method(digest), NULL) == 1, error);
-}
-
-/* The lengths fit in an int: keys, passwords and salts come from properties or frames. */
-int krc_hmac(enum krc_digest digest, struct krc_bytes key, struct krc_bytes data, uint8_t *out,
-             krc_error *error)
-{
-    const EVP_MD *md = method(digest);
-    return computed(HMAC(md, key.data, (int)key.len, data.data, data.len, out, NULL) != NULL,
-                    error);
-}
-
-int krc_pbkdf2(enum krc_digest digest, struct krc_bytes password, struct krc_bytes salt,
-               int iterations, uint8_t *out, krc_error *error)
-{
-    return computed(PKCS5_PBKDF2_HMAC((const char *)password.data, (int)password.len, salt.data,
-                                      (int)salt.len, iterations, method(digest),
-                                      (int)krc_digest_size(digest), out) == 1,
-                    error);
-}
-
-int krc_random_bytes(uint8_t *out, size_t len, krc_error *error)
-{
-    return computed(RAND_bytes(out, (int)len) == 1, error);
-}
-
-bool krc_same_bytes(const uint8_t *a, const uint8_t *b, size_t len)
-{
-    return CRYPTO_memcmp(a, b, len) == 0;
-}
-
 /* ---- Certificates and keys ------------------------------------------------------------------ */
 
 struct contents {
-    STACK_OF(X509) * certificates; /* with a key, its certificate comes first */
+    OPENSSL_STACK *certificates; /* of X509; with a key, its certificate comes first */
     EVP_PKEY *key;
 };
 
@@ -122,9 +81,9 @@ static int refuse_password(const struct krc_keyfile *file, const struct krc_pass
 
 static int push(struct contents *to, X509 *certificate, int place, krc_error *error)
 {
-    if (sk_X509_insert(to->certificates, certificate, place) != 0)
+    if (openssl.OPENSSL_sk_insert(to->certificates, certificate, place) != 0)
         return KRC_OK;
-    X509_free(certificate);
+    openssl.X509_free(certificate);
     return fail_nomem(error);
 }
 
@@ -133,7 +92,7 @@ static int take_certificates(struct contents *to, BIO *pem, const char *name, kr
 {
     struct krc_password none = {.text = ""};
     X509 *certificate;
-    while ((certificate = PEM_read_bio_X509(pem, NULL, give_password, &none)) != NULL)
+    while ((certificate = openssl.PEM_read_bio_X509(pem, NULL, give_password, &none)) != NULL)
         KRC_TRY(push(to, certificate, -1, error));
     if (failed_for(PEM_R_NO_START_LINE))
         return KRC_OK;
@@ -143,24 +102,24 @@ static int take_certificates(struct contents *to, BIO *pem, const char *name, kr
 static int take_key(struct contents *to, BIO *pem, const struct krc_keyfile *file,
                     struct krc_password *password, krc_error *error)
 {
-    to->key = PEM_read_bio_PrivateKey(pem, NULL, give_password, password);
+    to->key = openssl.PEM_read_bio_PrivateKey(pem, NULL, give_password, password);
     if (to->key == NULL && password->was_requested)
         return refuse_password(file, password, error);
-    ERR_clear_error();
-    (void)BIO_reset(pem); /* certificates may come before the key */
+    openssl.ERR_clear_error();
+    openssl.BIO_ctrl(pem, BIO_CTRL_RESET, 0, NULL); /* certificates may come before the key */
     return KRC_OK;
 }
 
 static int take_pem(struct contents *to, const struct krc_keyfile *file,
                     struct krc_password *key_password, krc_error *error)
 {
-    BIO *pem = BIO_new_mem_buf(file->bytes.data, (int)file->bytes.len);
+    BIO *pem = openssl.BIO_new_mem_buf(file->bytes.data, (int)file->bytes.len);
     if (pem == NULL)
         return fail_nomem(error);
     int rc = key_password != NULL ? take_key(to, pem, file, key_password, error) : KRC_OK;
     if (rc == KRC_OK)
         rc = take_certificates(to, pem, file->name, error);
-    BIO_free(pem);
+    openssl.BIO_free(pem);
     return rc;
 }
 
@@ -169,7 +128,7 @@ static int refuse_pkcs12(const struct krc_keyfile *file, const struct krc_passwo
 {
     if (failed_for(PKCS12_R_MAC_VERIFY_FAILURE))
         return refuse_password(file, password, error);
-    if (ERR_GET_REASON(ERR_peek_error()) == ERR_R_UNSUPPORTED)
+    if (ERR_GET_REASON(openssl.ERR_peek_error()) == ERR_R_UNSUPPORTED)
         return krc_fail(error, KRC_E_UNSUPPORTED,
                         "%s: OpenSSL does not support its old encryption; create it again with "
                         "keytool of Java 17 or openssl pkcs12",
@@ -183,11 +142,12 @@ static int take_pkcs12(struct contents *to, const struct krc_keyfile *file,
 {
     const uint8_t *at = file->bytes.data;
     X509 *own = NULL;
-    PKCS12 *store = d2i_PKCS12(NULL, &at, (long)file->bytes.len);
+    STACK_OF(X509) *others = (STACK_OF(X509) *)to->certificates; /* OpenSSL appends to it */
+    PKCS12 *store = openssl.d2i_PKCS12(NULL, &at, (long)file->bytes.len);
     if (store == NULL)
         return krc_fail(error, KRC_E_INVALID, "%s is not a PKCS12 store", file->name);
-    int is_read = PKCS12_parse(store, password->text, &to->key, &own, &to->certificates);
-    PKCS12_free(store);
+    int is_read = openssl.PKCS12_parse(store, password->text, &to->key, &own, &others);
+    openssl.PKCS12_free(store);
     if (is_read != 1)
         return refuse_pkcs12(file, password, error);
     return own != NULL ? push(to, own, 0, error) : KRC_OK;
@@ -198,30 +158,32 @@ static int take_all(struct contents *to, const struct krc_keyfile *file,
                     struct krc_password *password, struct krc_password *key_password,
                     krc_error *error)
 {
-    ERR_clear_error();
-    to->certificates = sk_X509_new_null();
+    openssl.ERR_clear_error();
+    to->certificates = openssl.OPENSSL_sk_new_null();
     if (to->certificates == NULL)
         return fail_nomem(error);
     KRC_TRY(file->is_pkcs12 ? take_pkcs12(to, file, password, error)
                             : take_pem(to, file, key_password, error));
     if (key_password != NULL && to->key == NULL)
         return krc_fail(error, KRC_E_INVALID, "%s has no readable private key", file->name);
-    if (sk_X509_num(to->certificates) <= 0)
+    if (openssl.OPENSSL_sk_num(to->certificates) <= 0)
         return krc_fail(error, KRC_E_INVALID, "%s has no certificate", file->name);
     return KRC_OK;
 }
 
 static void forget(struct contents *contents)
 {
-    sk_X509_pop_free(contents->certificates, X509_free);
-    EVP_PKEY_free(contents->key);
+    for (int i = 0; i < openssl.OPENSSL_sk_num(contents->certificates); i++)
+        openssl.X509_free(openssl.OPENSSL_sk_value(contents->certificates, i));
+    openssl.OPENSSL_sk_free(contents->certificates);
+    openssl.EVP_PKEY_free(contents->key);
 }
 
 /* ---- Trust store and key store -------------------------------------------------------------- */
 
 int krc_openssl_trust_system(struct krc_tls_context *context, krc_error *error)
 {
-    return SSL_CTX_set_default_verify_paths(context->ssl) == 1 ? KRC_OK : fail_nomem(error);
+    return openssl.SSL_CTX_set_default_verify_paths(context->ssl) == 1 ? KRC_OK : fail_nomem(error);
 }
 
 /* As in Java, each certificate in the trust store is trusted, even if it is not a root. */
@@ -229,12 +191,14 @@ int krc_openssl_trust(struct krc_tls_context *context, const struct krc_keyfile 
                       struct krc_password *password, krc_error *error)
 {
     struct contents contents = {0};
-    X509_STORE *store = SSL_CTX_get_cert_store(context->ssl);
+    X509_STORE *store = openssl.SSL_CTX_get_cert_store(context->ssl);
     int rc = take_all(&contents, file, password, NULL, error);
-    for (int i = 0; rc == KRC_OK && i < sk_X509_num(contents.certificates); i++)
-        if (X509_STORE_add_cert(store, sk_X509_value(contents.certificates, i)) != 1)
+    for (int i = 0; rc == KRC_OK && i < openssl.OPENSSL_sk_num(contents.certificates); i++)
+        if (openssl.X509_STORE_add_cert(store,
+                                        openssl.OPENSSL_sk_value(contents.certificates, i)) != 1)
             rc = fail_nomem(error);
-    X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(context->ssl), X509_V_FLAG_PARTIAL_CHAIN);
+    openssl.X509_VERIFY_PARAM_set_flags(openssl.SSL_CTX_get0_param(context->ssl),
+                                        X509_V_FLAG_PARTIAL_CHAIN);
     forget(&contents);
     return rc;
 }
@@ -242,9 +206,10 @@ int krc_openssl_trust(struct krc_tls_context *context, const struct krc_keyfile 
 static int use_certificate(SSL_CTX *ssl, const struct contents *ours, const char *name,
                            krc_error *error)
 {
-    X509 *own = sk_X509_shift(ours->certificates);
-    int is_good = SSL_CTX_use_cert_and_key(ssl, own, ours->key, ours->certificates, 1);
-    X509_free(own);
+    X509 *own = openssl.OPENSSL_sk_shift(ours->certificates);
+    int is_good = openssl.SSL_CTX_use_cert_and_key(ssl, own, ours->key,
+                                                   (STACK_OF(X509) *)ours->certificates, 1);
+    openssl.X509_free(own);
     if (is_good == 1)
         return KRC_OK;
     return krc_fail(error, KRC_E_INVALID,
@@ -296,57 +261,62 @@ static enum krc_certificate_fault fault_of(int result)
 /* "DNS:localhost, IP Address:127.0.0.1", or the subject of a certificate without such names. */
 static void print_names(BIO *to, X509 *certificate)
 {
-    GENERAL_NAMES *names = X509_get_ext_d2i(certificate, NID_subject_alt_name, NULL, NULL);
-    for (int i = 0; i < sk_GENERAL_NAME_num(names); i++) {
-        BIO_puts(to, i > 0 ? ", " : "");
-        GENERAL_NAME_print(to, sk_GENERAL_NAME_value(names, i));
+    OPENSSL_STACK *names = openssl.X509_get_ext_d2i(certificate, NID_subject_alt_name, NULL, NULL);
+    for (int i = 0; i < openssl.OPENSSL_sk_num(names); i++) {
+        openssl.BIO_puts(to, i > 0 ? ", " : "");
+        openssl.GENERAL_NAME_print(to, openssl.OPENSSL_sk_value(names, i));
     }
     if (names == NULL)
-        X509_NAME_print_ex(to, X509_get_subject_name(certificate), 0, XN_FLAG_RFC2253);
-    GENERAL_NAMES_free(names);
+        openssl.X509_NAME_print_ex(to, openssl.X509_get_subject_name(certificate), 0,
+                                   XN_FLAG_RFC2253);
+    openssl.GENERAL_NAMES_free((GENERAL_NAMES *)names);
 }
 
 static void print_detail(BIO *to, enum krc_certificate_fault fault, const struct krc_tls *tls,
                          X509_STORE_CTX *store)
 {
-    X509 *certificate = X509_STORE_CTX_get_current_cert(store);
-    const char *result = X509_verify_cert_error_string(X509_STORE_CTX_get_error(store));
+    X509 *certificate = openssl.X509_STORE_CTX_get_current_cert(store);
+    const char *result =
+        openssl.X509_verify_cert_error_string(openssl.X509_STORE_CTX_get_error(store));
     switch (fault) {
     case KRC_CERTIFICATE_EXPIRED:
-        ASN1_TIME_print(to, X509_get0_notAfter(certificate));
+        openssl.ASN1_TIME_print(to, openssl.X509_get0_notAfter(certificate));
         break;
     case KRC_CERTIFICATE_NOT_YET_VALID:
-        ASN1_TIME_print(to, X509_get0_notBefore(certificate));
+        openssl.ASN1_TIME_print(to, openssl.X509_get0_notBefore(certificate));
         break;
     case KRC_CERTIFICATE_OTHER_HOST:
-        BIO_printf(to, "%s is not ", tls->host);
+        openssl.BIO_printf(to, "%s is not ", tls->host);
         print_names(to, certificate);
         break;
     case KRC_CERTIFICATE_UNTRUSTED:
-        BIO_printf(to, "%s; signed by ", result);
-        X509_NAME_print_ex(to, X509_get_issuer_name(certificate), 0, XN_FLAG_RFC2253);
+        openssl.BIO_printf(to, "%s; signed by ", result);
+        openssl.X509_NAME_print_ex(to, openssl.X509_get_issuer_name(certificate), 0,
+                                   XN_FLAG_RFC2253);
         break;
     default:
-        BIO_puts(to, result);
+        openssl.BIO_puts(to, result);
     }
 }
 
 /* OpenSSL calls this for each certificate of the broker's chain; 0 rejects it. */
 static int verify(int is_good, X509_STORE_CTX *store)
 {
-    SSL *ssl = X509_STORE_CTX_get_ex_data(store, SSL_get_ex_data_X509_STORE_CTX_idx());
-    struct krc_tls *tls = SSL_get_app_data(ssl);
-    enum krc_certificate_fault fault = fault_of(X509_STORE_CTX_get_error(store));
+    SSL *ssl =
+        openssl.X509_STORE_CTX_get_ex_data(store, openssl.SSL_get_ex_data_X509_STORE_CTX_idx());
+    struct krc_tls *tls = openssl.SSL_get_ex_data(ssl, APP_DATA);
+    enum krc_certificate_fault fault = fault_of(openssl.X509_STORE_CTX_get_error(store));
     char detail[256] = "";
     if (is_good)
         return 1;
-    BIO *text = BIO_new(BIO_s_mem());
+    BIO *text = openssl.BIO_new(openssl.BIO_s_mem());
     if (text != NULL) {
         print_detail(text, fault, tls, store);
-        BIO_gets(text, detail, sizeof detail);
+        openssl.BIO_gets(text, detail, sizeof detail);
     }
-    BIO_free(text);
-    krc_fail_certificate(tls->error, fault, X509_STORE_CTX_get_error_depth(store) > 0, detail);
+    openssl.BIO_free(text);
+    krc_fail_certificate(tls->error, fault, openssl.X509_STORE_CTX_get_error_depth(store) > 0,
+                         detail);
     tls->is_refused = true;
     return 0;
 }
@@ -355,14 +325,14 @@ static int verify(int is_good, X509_STORE_CTX *store)
 
 static int keep_session(SSL *ssl, SSL_SESSION *ticket)
 {
-    struct krc_tls *tls = SSL_get_app_data(ssl);
+    struct krc_tls *tls = openssl.SSL_get_ex_data(ssl, APP_DATA);
     return tls->context->keep_session(tls, ticket);
 }
 
 /* OpenSSL calls this if the broker requests a certificate, and no suitable one is configured. */
 static int certificate_missing(SSL *ssl, X509 **certificate, EVP_PKEY **key)
 {
-    struct krc_tls *tls = SSL_get_app_data(ssl);
+    struct krc_tls *tls = openssl.SSL_get_ex_data(ssl, APP_DATA);
     (void)certificate;
     (void)key;
     tls->lacks_ours = !tls->context->has_certificate;
@@ -371,11 +341,11 @@ static int certificate_missing(SSL *ssl, X509 **certificate, EVP_PKEY **key)
 
 static int read_input(BIO *bio, char *to, int len)
 {
-    struct krc_tls *tls = BIO_get_data(bio);
+    struct krc_tls *tls = openssl.BIO_get_data(bio);
     size_t n = tls->in.len < (size_t)len ? tls->in.len : (size_t)len;
-    BIO_clear_retry_flags(bio);
+    openssl.BIO_clear_retry_flags(bio);
     if (n == 0) {
-        BIO_set_retry_read(bio);
+        openssl.BIO_set_retry_read(bio);
         return -1;
     }
     memcpy(to, tls->in.data, n);
@@ -387,8 +357,8 @@ static int read_input(BIO *bio, char *to, int len)
 /* Only fails if memory runs out. */
 static int write_output(BIO *bio, const char *bytes, int len)
 {
-    struct krc_tls *tls = BIO_get_data(bio);
-    BIO_clear_retry_flags(bio);
+    struct krc_tls *tls = openssl.BIO_get_data(bio);
+    openssl.BIO_clear_retry_flags(bio);
     return krc_buffer_append(&tls->out, bytes, (size_t)len, NULL) == KRC_OK ? len : -1;
 }
 
@@ -402,47 +372,51 @@ static long control(BIO *bio, int command, long number, void *arg)
 
 int krc_openssl_start(struct krc_tls_context *context, krc_error *error)
 {
-    ERR_clear_error();
-    SSL_CTX *ssl = context->ssl = SSL_CTX_new(TLS_client_method());
-    BIO_METHOD *memory = context->memory = BIO_meth_new(BIO_TYPE_SOURCE_SINK, "krc");
+    KRC_TRY(krc_library_load(&library, error));
+    openssl.ERR_clear_error();
+    SSL_CTX *ssl = context->ssl = openssl.SSL_CTX_new(openssl.TLS_client_method());
+    BIO_METHOD *memory = context->memory = openssl.BIO_meth_new(BIO_TYPE_SOURCE_SINK, "krc");
     if (ssl == NULL || memory == NULL)
         return krc_fail(error, KRC_E_UNSUPPORTED, "cannot initialise OpenSSL: %s", reason());
-    BIO_meth_set_read(memory, read_input);
-    BIO_meth_set_write(memory, write_output);
-    BIO_meth_set_ctrl(memory, control);
-    SSL_CTX_set_options(ssl, SSL_OP_NO_RENEGOTIATION);
-    SSL_CTX_set_mode(ssl, SSL_MODE_RELEASE_BUFFERS);
-    SSL_CTX_set_verify(ssl, SSL_VERIFY_PEER, verify);
-    SSL_CTX_set_client_cert_cb(ssl, certificate_missing);
-    SSL_CTX_set_session_cache_mode(ssl, SSL_SESS_CACHE_CLIENT | SSL_SESS_CACHE_NO_INTERNAL);
-    SSL_CTX_sess_set_new_cb(ssl, keep_session);
+    openssl.BIO_meth_set_read(memory, read_input);
+    openssl.BIO_meth_set_write(memory, write_output);
+    openssl.BIO_meth_set_ctrl(memory, control);
+    openssl.SSL_CTX_set_options(ssl, SSL_OP_NO_RENEGOTIATION);
+    openssl.SSL_CTX_set_mode(ssl, SSL_MODE_RELEASE_BUFFERS);
+    openssl.SSL_CTX_set_verify(ssl, SSL_VERIFY_PEER, verify);
+    openssl.SSL_CTX_set_client_cert_cb(ssl, certificate_missing);
+    openssl.SSL_CTX_set_session_cache_mode(ssl, SSL_SESS_CACHE_CLIENT | SSL_SESS_CACHE_NO_INTERNAL);
+    openssl.SSL_CTX_sess_set_new_cb(ssl, keep_session);
     return KRC_OK;
 }
 
+/* OpenSSL may have failed to load. */
 void krc_openssl_end(struct krc_tls_context *context)
 {
-    SSL_CTX_free(context->ssl);
-    BIO_meth_free(context->memory);
+    if (context->ssl != NULL)
+        openssl.SSL_CTX_free(context->ssl);
+    if (context->memory != NULL)
+        openssl.BIO_meth_free(context->memory);
 }
 
 /* Tries each suite by itself, because OpenSSL ignores unknown names in a list. */
 const char *krc_openssl_suite(struct krc_tls_context *context, const char *name, bool *is_newer)
 {
-    const char *own = OPENSSL_cipher_name(name); /* it also knows Java's names */
+    const char *own = openssl.OPENSSL_cipher_name(name); /* it also knows Java's names */
     if (strcmp(own, "(NONE)") == 0)
         own = name;
-    *is_newer = SSL_CTX_set_ciphersuites(context->ssl, own) == 1;
-    return *is_newer || SSL_CTX_set_cipher_list(context->ssl, own) == 1 ? own : NULL;
+    *is_newer = openssl.SSL_CTX_set_ciphersuites(context->ssl, own) == 1;
+    return *is_newer || openssl.SSL_CTX_set_cipher_list(context->ssl, own) == 1 ? own : NULL;
 }
 
 int krc_openssl_limit(struct krc_tls_context *context, struct krc_tls_versions versions,
                       const char *older_suites, const char *newer_suites, krc_error *error)
 {
     SSL_CTX *ssl = context->ssl;
-    if ((older_suites[0] == '\0' || SSL_CTX_set_cipher_list(ssl, older_suites) == 1) &&
-        (newer_suites[0] == '\0' || SSL_CTX_set_ciphersuites(ssl, newer_suites) == 1) &&
-        SSL_CTX_set_min_proto_version(ssl, versions.lowest) == 1 &&
-        SSL_CTX_set_max_proto_version(ssl, versions.highest) == 1)
+    if ((older_suites[0] == '\0' || openssl.SSL_CTX_set_cipher_list(ssl, older_suites) == 1) &&
+        (newer_suites[0] == '\0' || openssl.SSL_CTX_set_ciphersuites(ssl, newer_suites) == 1) &&
+        openssl.SSL_CTX_set_min_proto_version(ssl, versions.lowest) == 1 &&
+        openssl.SSL_CTX_set_max_proto_version(ssl, versions.highest) == 1)
         return KRC_OK;
     return krc_fail(error, KRC_E_UNSUPPORTED,
                     "OpenSSL does not support ssl.enabled.protocols or ssl.cipher.suites: %s",
@@ -458,29 +432,30 @@ static bool set_host(struct krc_tls *tls)
     uint8_t address[16];
     bool is_address =
         inet_pton(AF_INET, tls->host, address) == 1 || inet_pton(AF_INET6, tls->host, address) == 1;
-    if (!is_address && SSL_set_tlsext_host_name(tls->ssl, tls->host) != 1)
+    if (!is_address && openssl.SSL_set_tlsext_host_name(tls->ssl, tls->host) != 1)
         return false;
     if (!tls->context->checks_host)
         return true;
-    return is_address ? X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(tls->ssl), tls->host) == 1
-                      : SSL_set1_host(tls->ssl, tls->host) == 1;
+    return is_address ? openssl.X509_VERIFY_PARAM_set1_ip_asc(openssl.SSL_get0_param(tls->ssl),
+                                                              tls->host) == 1
+                      : openssl.SSL_set1_host(tls->ssl, tls->host) == 1;
 }
 
 int krc_openssl_connect(struct krc_tls *tls, struct ssl_session_st *resumed, krc_error *error)
 {
-    BIO *memory = BIO_new(tls->context->memory);
-    tls->ssl = SSL_new(tls->context->ssl);
+    BIO *memory = openssl.BIO_new(tls->context->memory);
+    tls->ssl = openssl.SSL_new(tls->context->ssl);
     if (tls->ssl == NULL || memory == NULL) {
-        BIO_free(memory);
+        openssl.BIO_free(memory);
         return fail_nomem(error);
     }
-    BIO_set_data(memory, tls);
-    SSL_set_bio(tls->ssl, memory, memory);
-    SSL_set_app_data(tls->ssl, tls);
-    SSL_set_connect_state(tls->ssl);
+    openssl.BIO_set_data(memory, tls);
+    openssl.SSL_set_bio(tls->ssl, memory, memory);
+    openssl.SSL_set_ex_data(tls->ssl, APP_DATA, tls);
+    openssl.SSL_set_connect_state(tls->ssl);
     if (!set_host(tls))
         return krc_fail(error, KRC_E_INVALID, "\"%.100s\" is not a valid host name", tls->host);
-    if (resumed != NULL && SSL_set_session(tls->ssl, resumed) != 1)
+    if (resumed != NULL && openssl.SSL_set_session(tls->ssl, resumed) != 1)
         return fail_nomem(error);
     return KRC_OK;
 }
@@ -489,13 +464,13 @@ int krc_openssl_connect(struct krc_tls *tls, struct ssl_session_st *resumed, krc
 void krc_openssl_disconnect(struct krc_tls *tls)
 {
     if (tls->ssl != NULL)
-        SSL_set_shutdown(tls->ssl, SSL_SENT_SHUTDOWN | SSL_RECEIVED_SHUTDOWN);
-    SSL_free(tls->ssl);
+        openssl.SSL_set_shutdown(tls->ssl, SSL_SENT_SHUTDOWN | SSL_RECEIVED_SHUTDOWN);
+    openssl.SSL_free(tls->ssl);
 }
 
 void krc_openssl_drop_session(struct ssl_session_st *ticket)
 {
-    SSL_SESSION_free(ticket);
+    openssl.SSL_SESSION_free(ticket);
 }
 
 /* ---- Reading, writing and their errors ------------------------------------------------------- */
@@ -518,7 +493,7 @@ static const struct {
 
 static int explain(const struct krc_tls *tls, krc_error *error)
 {
-    int why = ERR_GET_REASON(ERR_peek_last_error());
+    int why = ERR_GET_REASON(openssl.ERR_peek_last_error());
     int alert = why - SSL_AD_REASON_OFFSET;
     if (tls->is_refused)
         return KRC_E_REFUSED; /* verify has set the error */
@@ -528,19 +503,20 @@ static int explain(const struct krc_tls *tls, krc_error *error)
         if (failures[i].why == why)
             return krc_fail(error, failures[i].code, "%s", failures[i].sentence);
     if (alert >= 0 && alert <= UINT8_MAX)
-        return krc_fail_alert(error, alert, SSL_alert_desc_string_long(alert), tls->lacks_ours);
+        return krc_fail_alert(error, alert, openssl.SSL_alert_desc_string_long(alert),
+                              tls->lacks_ours);
     return krc_fail(error, KRC_E_CORRUPT, "the broker violates the TLS protocol (%s)", reason());
 }
 
 static void prepare(struct krc_tls *tls, krc_error *error)
 {
-    ERR_clear_error();
+    openssl.ERR_clear_error();
     tls->error = error;
 }
 
 static int stopped(const struct krc_tls *tls, krc_error *error)
 {
-    switch (SSL_get_error(tls->ssl, 0)) {
+    switch (openssl.SSL_get_error(tls->ssl, 0)) {
     case SSL_ERROR_WANT_READ:
         return 0;
     case SSL_ERROR_ZERO_RETURN:
@@ -555,21 +531,22 @@ static int stopped(const struct krc_tls *tls, krc_error *error)
 int krc_tls_handshake(struct krc_tls *tls, krc_error *error)
 {
     prepare(tls, error);
-    return SSL_do_handshake(tls->ssl) == 1 ? 1 : stopped(tls, error);
+    return openssl.SSL_do_handshake(tls->ssl) == 1 ? 1 : stopped(tls, error);
 }
 
 int krc_tls_read(struct krc_tls *tls, uint8_t *to, size_t len, krc_error *error)
 {
     size_t n;
     prepare(tls, error);
-    return SSL_read_ex(tls->ssl, to, len, &n) == 1 ? (int)n : stopped(tls, error);
+    return openssl.SSL_read_ex(tls->ssl, to, len, &n) == 1 ? (int)n : stopped(tls, error);
 }
 
 int krc_tls_write(struct krc_tls *tls, const uint8_t *bytes, size_t len, krc_error *error)
 {
     size_t n;
-    if (!SSL_is_init_finished(tls->ssl))
+    if (!openssl.SSL_is_init_finished(tls->ssl))
         return krc_fail(error, KRC_E_STATE, "the TLS handshake is not finished");
     prepare(tls, error);
-    return len == 0 || SSL_write_ex(tls->ssl, bytes, len, &n) == 1 ? KRC_OK : stopped(tls, error);
+    return len == 0 || openssl.SSL_write_ex(tls->ssl, bytes, len, &n) == 1 ? KRC_OK
+                                                                           : stopped(tls, error);
 }

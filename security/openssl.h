@@ -1,6 +1,6 @@
 /*
- * Between tls_context.c, which reads the properties and keeps sessions, and openssl.c, the only
- * file that includes OpenSSL's headers.
+ * Between tls_context.c, which reads the properties and keeps sessions, and openssl.c, which
+ * calls OpenSSL.
  */
 #ifndef KRC_SECURITY_OPENSSL_H
 #define KRC_SECURITY_OPENSSL_H

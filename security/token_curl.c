@@ -3,13 +3,13 @@
  */
 #include "security/token_curl.h"
 
+#include "base/library.h"
+
 #ifdef KRC_WITH_CURL
 
 #include <curl/curl.h>
-#include <dlfcn.h>
 #include <pthread.h>
 #include <signal.h>
-#include <stdio.h>
 #include <string.h>
 #include <time.h>
 
@@ -25,43 +25,37 @@ static struct {
     CURLcode (*get)(CURL *curl, CURLINFO info, ...);
     const char *(*text_of)(CURLcode code);
     void (*cleanup)(CURL *curl);
-    char why_not[200]; /* why it cannot be loaded; "": it is loaded */
+    CURLcode init_result;
 } lib;
 
-static void load(void)
+static const struct krc_symbol symbols[] = {
+    {"curl_global_init", &lib.global_init, NULL}, {"curl_easy_init", &lib.init, NULL},
+    {"curl_easy_setopt", &lib.set, NULL},         {"curl_easy_perform", &lib.perform, NULL},
+    {"curl_easy_getinfo", &lib.get, NULL},        {"curl_easy_strerror", &lib.text_of, NULL},
+    {"curl_easy_cleanup", &lib.cleanup, NULL},    {0},
+};
+
+static struct krc_library library = {
+    .file = "libcurl.so.4",
+    .purpose = "libcurl, which gets tokens",
+    .cure = "install libcurl4, or set sasl.oauthbearer.token.command",
+    .symbols = symbols,
+};
+
+static void initialise(void)
 {
-    const struct {
-        const char *name;
-        void *to; /* a pointer to a function, as large as one to data (POSIX) */
-    } symbols[] = {
-        {"curl_global_init", &lib.global_init}, {"curl_easy_init", &lib.init},
-        {"curl_easy_setopt", &lib.set},         {"curl_easy_perform", &lib.perform},
-        {"curl_easy_getinfo", &lib.get},        {"curl_easy_strerror", &lib.text_of},
-        {"curl_easy_cleanup", &lib.cleanup},
-    };
-    void *handle = dlopen("libcurl.so.4", RTLD_NOW | RTLD_LOCAL);
-    bool is_there = handle != NULL;
-    for (size_t i = 0; is_there && i < sizeof symbols / sizeof *symbols; i++) {
-        void *symbol = dlsym(handle, symbols[i].name);
-        memcpy(symbols[i].to, &symbol, sizeof symbol);
-        is_there = symbol != NULL;
-    }
-    if (!is_there)
-        snprintf(lib.why_not, sizeof lib.why_not, "%s", dlerror());
-    else if (lib.global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK)
-        snprintf(lib.why_not, sizeof lib.why_not, "curl_global_init failed");
+    lib.init_result = lib.global_init(CURL_GLOBAL_DEFAULT);
 }
 
 int krc_post_check(krc_error *error)
 {
     static pthread_once_t once = PTHREAD_ONCE_INIT;
-    pthread_once(&once, load);
-    if (lib.why_not[0] == '\0')
+    KRC_TRY(krc_library_load(&library, error));
+    pthread_once(&once, initialise);
+    if (lib.init_result == CURLE_OK)
         return KRC_OK;
-    return krc_fail(error, KRC_E_UNSUPPORTED,
-                    "cannot load libcurl, which gets tokens (%s); install libcurl4, or set "
-                    "sasl.oauthbearer.token.command",
-                    lib.why_not);
+    return krc_fail(error, KRC_E_UNSUPPORTED, "cannot initialise libcurl: %s",
+                    lib.text_of(lib.init_result));
 }
 
 /* The buffer has its full size: growing it would leave copies of the token in freed memory. */

@@ -1,6 +1,5 @@
 /*
  * Posts a form over HTTP, with libcurl if the build has it.
- * A form that is posted over HTTP, by libcurl where the build has it.
  */
 #ifndef KRC_SECURITY_TOKEN_CURL_H
 #define KRC_SECURITY_TOKEN_CURL_H

@@ -2,7 +2,7 @@
 # `check`; tests/cmd/*.sh run the command; tests/fuzz/fuzz_*.c are fuzz targets.
 
 CHECK_CFLAGS := $(shell $(PKG) --cflags check 2>/dev/null)
-CHECK_LIBS   := $(shell $(PKG) --libs check 2>/dev/null) -lsnappy
+CHECK_LIBS   := $(shell $(PKG) --libs check openssl 2>/dev/null) -lsnappy
 
 UNIT_SRC    := $(sort $(wildcard tests/*/test_*.c tests/*/*/test_*.c))
 UNIT_BIN    := $(UNIT_SRC:%.c=$(BUILD)/%)
