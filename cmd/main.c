@@ -65,7 +65,8 @@ static int run(int argc, char **argv)
 int main(int argc, char **argv)
 {
     open_standard_streams();
-    setlocale(LC_CTYPE, "C.UTF-8"); /* for the width of wide characters */
+    setvbuf(stderr, NULL, _IOLBF, BUFSIZ); /* one write for a row of a table, not two for a cell */
+    setlocale(LC_CTYPE, "C.UTF-8");        /* for the width of wide characters */
     signal(SIGPIPE, SIG_IGN); /* a closed pipe is reported and cleaned up after like any error */
     cmd_know_commands(cmd_commands);
     int status = run(argc, argv);

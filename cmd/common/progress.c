@@ -20,8 +20,10 @@ void cmd_progress_begin(struct cmd_progress *progress, bool wanted)
 
 void cmd_progress_wipe(struct cmd_progress *progress)
 {
-    if (progress->shown)
-        fputs("\r\033[K", stderr);
+    if (!progress->shown)
+        return;
+    fputs("\r\033[K", stderr);
+    fflush(stderr);
     progress->shown = false;
 }
 
@@ -62,4 +64,5 @@ void cmd_progress_show(struct cmd_progress *progress, const struct krc_replay_pr
     format_left(numbers, elapsed, left);
     fprintf(stderr, "\r\033[K%" PRId64 " records, %s, %s/s, %s left", numbers->records, bytes, rate,
             left);
+    fflush(stderr);
 }
