@@ -3,6 +3,8 @@
  */
 #include "cluster/membership/group_commit.h"
 
+#include "base/index.h"
+
 /* ---- The answer ----------------------------------------------------------------------------- */
 
 static bool still_owned(const struct krc_group_commit *commit)
@@ -65,10 +67,28 @@ static enum krc_answer_action action_for(struct krc_group_commit *commit, int16_
     return krc_request_action(&commit->request, code);
 }
 
+/* Incomplete if memory runs out. */
+static struct krc_index index_entries(const struct krc_group_commit *commit)
+{
+    struct krc_index index = {0};
+    for (size_t i = 0; i < commit->count; i++) {
+        struct krc_commit_entry *entry = &commit->entries[i];
+        if (krc_index_put(&index, krc_partition_key(entry->topic, entry->partition), entry, NULL) <
+            0)
+            break;
+    }
+    return index;
+}
+
 static struct krc_commit_entry *entry_of(const struct krc_group_commit *commit,
+                                         const struct krc_index *index,
                                          const struct krc_topic *topic, int32_t partition)
 {
-    for (size_t i = 0; topic != NULL && i < commit->count; i++)
+    if (topic == NULL)
+        return NULL;
+    if (index->count == commit->count)
+        return krc_index_find(index, krc_partition_key(topic, partition));
+    for (size_t i = 0; i < commit->count; i++)
         if (commit->entries[i].topic == topic && commit->entries[i].partition == partition)
             return &commit->entries[i];
     return NULL;
@@ -85,6 +105,7 @@ static int16_t worse(int16_t a, int16_t b)
 static int16_t take_entries(struct krc_group_commit *commit, const struct krc_metadata *metadata,
                             const struct krc_offset_commit_response *r, int16_t version)
 {
+    struct krc_index index = index_entries(commit);
     for (size_t i = 0; i < commit->count; i++) /* for entries that the answer lacks */
         commit->entries[i].error_code = KRC_KAFKA_UNKNOWN_SERVER_ERROR;
     for (int32_t t = 0; t < r->topic_count; t++) {
@@ -93,11 +114,12 @@ static int16_t take_entries(struct krc_group_commit *commit, const struct krc_me
                                             : krc_topic_find(metadata, r->topics[t].name);
         for (int32_t i = 0; i < r->topics[t].partition_count; i++) {
             const struct krc_offset_commit_partition *p = &r->topics[t].partitions[i];
-            struct krc_commit_entry *entry = entry_of(commit, topic, p->index);
+            struct krc_commit_entry *entry = entry_of(commit, &index, topic, p->index);
             if (entry != NULL)
                 entry->error_code = p->error_code;
         }
     }
+    krc_index_free(&index);
     int16_t worst = 0;
     for (size_t i = 0; i < commit->count; i++)
         worst = worse(worst, commit->entries[i].error_code);

@@ -10,9 +10,14 @@
 /* The index of a topic, or where to insert it. */
 static size_t place_of(const struct krc_membership *member, const char *topic, bool *found)
 {
-    size_t at = 0;
-    while (at < member->topic_count && strcmp(member->topics[at], topic) < 0)
-        at++;
+    size_t at = 0, end = member->topic_count;
+    while (at < end) {
+        size_t middle = at + (end - at) / 2;
+        if (strcmp(member->topics[middle], topic) < 0)
+            at = middle + 1;
+        else
+            end = middle;
+    }
     *found = at < member->topic_count && strcmp(member->topics[at], topic) == 0;
     return at;
 }
