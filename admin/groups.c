@@ -9,8 +9,13 @@
 #include "base/error.h"
 #include "base/vec.h"
 
+struct listed_group {
+    struct krc_group group;          /* first: callers have its address */
+    struct krc_partition_map owners; /* indexes of its members */
+};
+
 struct krc_groups {
-    struct krc_group **list;
+    struct listed_group **list;
     size_t count;
     struct krc_arena arena; /* has all that the list refers to */
 };
@@ -24,6 +29,8 @@ void krc_groups_free(krc_groups *groups)
 {
     if (groups == NULL)
         return;
+    for (size_t i = 0; i < groups->count; i++)
+        krc_partition_map_free(&groups->list[i]->owners);
     krc_arena_free(&groups->arena);
     free(groups->list);
     free(groups);
@@ -31,7 +38,7 @@ void krc_groups_free(krc_groups *groups)
 
 const struct krc_group *krc_groups_at(const krc_groups *groups, size_t i)
 {
-    return i < groups->count ? groups->list[i] : NULL;
+    return i < groups->count ? &groups->list[i]->group : NULL;
 }
 
 /* A group's index, or where to insert it. */
@@ -40,7 +47,7 @@ static size_t place_of(const krc_groups *groups, const char *id)
     size_t low = 0, high = groups->count;
     while (low < high) {
         size_t middle = low + (high - low) / 2;
-        if (strcmp(groups->list[middle]->id, id) < 0)
+        if (strcmp(groups->list[middle]->group.id, id) < 0)
             low = middle + 1;
         else
             high = middle;
@@ -57,14 +64,9 @@ const struct krc_group *krc_groups_find(const krc_groups *groups, const char *id
 const struct krc_member *krc_group_owner(const struct krc_group *group, const char *topic,
                                          int32_t partition)
 {
-    for (size_t m = 0; m < group->member_count; m++) {
-        const struct krc_member *member = &group->members[m];
-        for (size_t i = 0; i < member->owned_count; i++)
-            if (member->owned[i].partition == partition &&
-                strcmp(member->owned[i].topic, topic) == 0)
-                return member;
-    }
-    return NULL;
+    const struct listed_group *listed = (const struct listed_group *)group;
+    const size_t *member = krc_partition_map_find(&listed->owners, topic, partition);
+    return member != NULL ? &group->members[*member] : NULL;
 }
 
 /* ---- Adding -------------------------------------------------------------------------------- */
@@ -99,9 +101,9 @@ static void copy_member(struct copying *c, struct krc_member *member)
         owned[i].topic = copy_text(c, owned[i].topic);
 }
 
-static struct krc_group *copy_group(struct copying *c, const struct krc_group *group)
+static struct listed_group *copy_group(struct copying *c, const struct krc_group *group)
 {
-    struct krc_group *to = copy(c, group, sizeof *group);
+    struct listed_group *to = copy(c, &(struct listed_group){0}, sizeof *to);
     struct krc_member *members = copy(c, group->members, group->member_count * sizeof *members);
     for (size_t i = 0; !c->failed && i < group->member_count; i++)
         copy_member(c, &members[i]);
@@ -110,25 +112,36 @@ static struct krc_group *copy_group(struct copying *c, const struct krc_group *g
     const char *assignor = copy_text(c, group->assignor);
     if (c->failed)
         return NULL;
-    *to = (struct krc_group){.id = id,
-                             .type = type,
-                             .state = state,
-                             .assignor = assignor,
-                             .coordinator = group->coordinator,
-                             .members = members,
-                             .member_count = group->member_count,
-                             .error = group->error};
+    to->group = (struct krc_group){.id = id,
+                                   .type = type,
+                                   .state = state,
+                                   .assignor = assignor,
+                                   .coordinator = group->coordinator,
+                                   .members = members,
+                                   .member_count = group->member_count,
+                                   .error = group->error};
     return to;
+}
+
+static int index_owners(struct listed_group *listed, krc_error *error)
+{
+    for (size_t m = 0; m < listed->group.member_count; m++) {
+        const struct krc_member *member = &listed->group.members[m];
+        for (size_t i = 0; i < member->owned_count; i++)
+            KRC_TRY(krc_partition_map_add(&listed->owners, member->owned[i].topic,
+                                          member->owned[i].partition, m, error));
+    }
+    return KRC_OK;
 }
 
 int krc_groups_add(krc_groups *groups, const struct krc_group *group, krc_error *error)
 {
     size_t at = place_of(groups, group->id);
-    struct krc_group *added = copy_group(&(struct copying){.arena = &groups->arena}, group);
+    struct listed_group *added = copy_group(&(struct copying){.arena = &groups->arena}, group);
     if (added == NULL)
         return krc_fail_nomem(error, sizeof *added);
     KRC_TRY(KRC_MAKE_GAP(groups->list, groups->count, at, error));
     groups->list[at] = added;
     groups->count++;
-    return KRC_OK;
+    return index_owners(added, error);
 }

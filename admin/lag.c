@@ -101,23 +101,35 @@ static void take_offsets(const struct measuring *m, struct krc_lag *lag,
         lag->undecided = end_of(&lag->log) - lag->log.last_stable_offset;
 }
 
+/* For the lags from `*at` on, as far as `most` queries reach. */
+static int request_some(struct measuring *m, size_t *at, struct krc_offset_query *queries,
+                        size_t most)
+{
+    size_t used = 0, each = kinds_of(m), end = *at;
+    for (; end < m->count && (used < most || !is_first(m, end)); end++)
+        for (size_t kind = 0; is_first(m, end) && kind < each; kind++)
+            queries[used++] = (struct krc_offset_query){.topic = m->lags[end]->topic,
+                                                        .partition = m->lags[end]->partition,
+                                                        .kind = kinds[kind]};
+    KRC_TRY(krc_list_offsets(m->handle, queries, used, m->error));
+    for (used = 0; *at < end; ++*at) {
+        used += is_first(m, *at) ? each : 0;
+        take_offsets(m, m->lags[*at], &queries[used - each]);
+    }
+    return KRC_OK;
+}
+
+/* Queries are large, so folders get those of one partition at a time.  A cluster gets all at once:
+ * a broker that does not answer then costs one timeout. */
 static int request_offsets(struct measuring *m)
 {
-    size_t used = 0, each = kinds_of(m);
-    struct krc_offset_query *queries = calloc(m->count * each + 1, sizeof *queries);
+    size_t most = (m->handle->client != NULL ? m->count : 1) * kinds_of(m);
+    struct krc_offset_query *queries = calloc(most + 1, sizeof *queries);
     if (queries == NULL)
-        return krc_fail_nomem(m->error, m->count * each * sizeof *queries);
-    for (size_t i = 0; i < m->count; i++)
-        for (size_t kind = 0; is_first(m, i) && kind < each; kind++)
-            queries[used++] = (struct krc_offset_query){.topic = m->lags[i]->topic,
-                                                        .partition = m->lags[i]->partition,
-                                                        .kind = kinds[kind]};
-    int rc = krc_list_offsets(m->handle, queries, used, m->error);
-    const struct krc_offset_query *answers = queries - each;
-    for (size_t i = 0; rc >= 0 && i < m->count; i++) {
-        answers += is_first(m, i) ? each : 0;
-        take_offsets(m, m->lags[i], answers);
-    }
+        return krc_fail_nomem(m->error, most * sizeof *queries);
+    int rc = KRC_OK;
+    for (size_t at = 0; rc >= 0 && at < m->count;)
+        rc = request_some(m, &at, queries, most);
     free(queries);
     return rc;
 }

@@ -82,21 +82,17 @@ static int add_part(struct reading *r, const struct krc_batch_info *info, krc_er
     r->parts[r->count] = (struct krc_replay_partition){
         .topic = info->topic, .partition = info->partition, .until = KRC_NO_END};
     r->at = r->count++;
-    return KRC_OK;
+    return krc_partition_map_add(&r->indexes, info->topic, info->partition, r->at, error);
 }
 
-/* Finds the partition of a batch; often it is the last one's. It may be a new one. */
+/* Finds the partition of a batch. It may be a new one. */
 static int find_partition(struct reading *r, const struct krc_batch_info *info, krc_error *error)
 {
-    for (size_t i = 0; i < r->count; i++) {
-        size_t at = (r->at + i) % r->count;
-        if (r->parts[at].partition == info->partition &&
-            strcmp(r->parts[at].topic, info->topic) == 0) {
-            r->at = at;
-            return KRC_OK;
-        }
-    }
-    return add_part(r, info, error);
+    const size_t *at = krc_partition_map_find(&r->indexes, info->topic, info->partition);
+    if (at == NULL)
+        return add_part(r, info, error);
+    r->at = *at;
+    return KRC_OK;
 }
 
 /* Prints a batch's records, up to -c, and acknowledges them. */
@@ -367,6 +363,8 @@ static int assign(struct reading *r, krc_error *error)
         if (is_to_end(r))
             return cmd_error(error, KRC_E_INTERRUPTED, "stopped while partitions were assigned");
         rc = krc_assign(r->krc, part->topic, part->partition, part->start, part->until, error);
+        if (rc == KRC_OK)
+            rc = krc_partition_map_add(&r->indexes, part->topic, part->partition, i, error);
     }
     bool more_may_come = source->follows || awaits_time(source);
     return rc == KRC_OK && more_may_come ? follow(r, error) : rc;
@@ -450,6 +448,7 @@ int read_all(void *arg)
     krc_close(r.krc);
     krc_text_free(r.out);
     free(r.ended);
+    krc_partition_map_free(&r.indexes);
     free(r.parts);
     free(r.tallies);
     return rc != KRC_OK || r.failed ? CMD_FAILED : r.lossy ? CMD_LOSS : CMD_DONE;

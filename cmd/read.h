@@ -34,7 +34,8 @@ struct reading {
     krc *krc;
     krc_text *out; /* not yet written to stdout */
     struct krc_replay_partition *parts;
-    struct cmd_account *ended; /* of histories that have ended, and revoked partitions */
+    struct krc_partition_map indexes; /* of `parts` */
+    struct cmd_account *ended;        /* of histories that have ended, and revoked partitions */
     size_t ended_count;
     struct read_tally *tallies; /* one for each */
     size_t count;

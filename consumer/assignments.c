@@ -15,15 +15,11 @@ static bool is_named(const struct krc_assigned_partition *assigned, const char *
     return assigned->place.partition == partition && strcmp(assigned->place.topic, topic) == 0;
 }
 
-/* In handle->registered: a log folder's place, or the metadata's partition.  0: not known (yet). */
-static uint64_t key_of(const krc *handle, const struct krc_topic *topic,
-                       const struct krc_log_place *log, int32_t partition)
+/* The key in handle->by_key.  A topic has its number before the cluster has answered. */
+static uint64_t key_of(const struct krc_topic *topic, const struct krc_log_place *log,
+                       int32_t partition)
 {
-    if (handle->client == NULL)
-        return (uint64_t)(uintptr_t)log;
-    return topic == NULL || krc_partition_info(topic, partition) == NULL
-               ? 0
-               : krc_partition_key(topic, partition) + 1; /* the first key is 0 */
+    return topic != NULL ? krc_partition_key(topic, partition) : (uint64_t)(uintptr_t)log;
 }
 
 struct krc_assigned_partition *krc_find_assigned(const krc *handle, const char *topic,
@@ -31,32 +27,15 @@ struct krc_assigned_partition *krc_find_assigned(const krc *handle, const char *
 {
     if (handle->last_found != NULL && is_named(handle->last_found, topic, partition))
         return handle->last_found;
-    uint64_t key =
-        handle->client != NULL
-            ? key_of(handle,
-                     krc_topic_with_partition(&handle->client->cluster.metadata, topic, partition),
-                     NULL, partition)
-            : key_of(handle, NULL, krc_log_places_get(&handle->places, topic, partition),
-                     partition);
-    struct krc_assigned_partition *found =
-        key == 0 ? NULL : krc_index_find(&handle->registered, key);
-    if (found != NULL || handle->unregistered == 0)
-        return found;
-    for (struct krc_assigned_partition *a = handle->assigned; a != NULL; a = a->next)
-        if (is_named(a, topic, partition))
-            return a;
-    return NULL;
-}
-
-void krc_assigned_register(struct krc_assigned_partition *assigned)
-{
-    krc *handle = assigned->krc;
-    uint64_t key = key_of(handle, assigned->topic, assigned->log, assigned->place.partition);
-    if (assigned->is_registered || key == 0 ||
-        krc_index_put(&handle->registered, key, assigned, NULL) < 0)
-        return; /* without memory it is still found in the list */
-    assigned->is_registered = true;
-    handle->unregistered--;
+    const struct krc_topic *known = NULL;
+    const struct krc_log_place *log = NULL;
+    if (handle->client != NULL)
+        known = krc_topic_find(&handle->client->cluster.metadata, krc_bytes_of(topic));
+    else
+        log = krc_log_places_get(&handle->places, topic, partition);
+    if (known == NULL && log == NULL)
+        return NULL;
+    return krc_index_find(&handle->by_key, key_of(known, log, partition));
 }
 
 static void append(krc *handle, struct krc_assigned_partition *assigned)
@@ -66,7 +45,6 @@ static void append(krc *handle, struct krc_assigned_partition *assigned)
     handle->assigned_count++;
     handle->unfinished++;
     handle->reported_end = false;
-    handle->unregistered++;
 }
 
 int krc_add_assigned(krc *handle, struct krc_topic *topic, const struct krc_log_place *log,
@@ -76,6 +54,11 @@ int krc_add_assigned(krc *handle, struct krc_topic *topic, const struct krc_log_
     struct krc_assigned_partition *assigned = calloc(1, sizeof *assigned);
     if (assigned == NULL)
         return krc_fail_nomem(error, sizeof *assigned);
+    int rc = krc_index_put(&handle->by_key, key_of(topic, log, partition), assigned, error);
+    if (rc < 0) {
+        free(assigned);
+        return rc;
+    }
     assigned->krc = handle;
     assigned->log = log;
     assigned->topic = topic;
@@ -90,7 +73,6 @@ int krc_add_assigned(krc *handle, struct krc_topic *topic, const struct krc_log_
     krc_offsets_init(&assigned->tracker.offsets);
     krc_history_init(&assigned->history, &assigned->place);
     append(handle, assigned);
-    krc_assigned_register(assigned);
     *out = assigned;
     return KRC_OK;
 }
@@ -131,11 +113,8 @@ void krc_drop_assigned(struct krc_assigned_partition *assigned)
     handle->assigned_count--;
     handle->unfinished -= assigned->state != KRC_ASSIGNED_DONE;
     handle->last_found = NULL;
-    if (assigned->is_registered)
-        krc_index_remove(&handle->registered,
-                         key_of(handle, assigned->topic, assigned->log, assigned->place.partition));
-    else
-        handle->unregistered--;
+    krc_index_remove(&handle->by_key,
+                     key_of(assigned->topic, assigned->log, assigned->place.partition));
     free_assigned(assigned);
 }
 

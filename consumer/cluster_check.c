@@ -11,10 +11,7 @@ const char *krc_cluster_id_here(const struct krc_cluster_here *here)
 {
     if (here->client != NULL)
         return here->client->cluster.metadata.cluster_id;
-    for (size_t i = 0; i < here->places->count; i++)
-        if (here->places->list[i].cluster_id[0] != '\0')
-            return here->places->list[i].cluster_id;
-    return "";
+    return here->places->cluster_id;
 }
 
 bool krc_topic_id_here(const struct krc_cluster_here *here, const char *topic, int32_t partition,

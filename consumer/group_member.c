@@ -162,15 +162,35 @@ static int follow(krc *handle, struct krc_owned_partition *owned, krc_error *err
     return KRC_OK;
 }
 
-/* A release moves the others in the array, and may change their phases: begin again then. */
+/* From the end, because a release moves later ones.  If it changes others, begin again. */
 static int follow_all(krc *handle, struct krc_membership *member, krc_error *error)
 {
     for (size_t i = member->owned_count; i-- > 0;) {
-        size_t before = member->owned_count;
+        uint64_t before = member->changes;
         KRC_TRY(follow(handle, &member->owned[i], error));
-        if (member->owned_count != before)
+        if (member->changes != before)
             i = member->owned_count;
     }
+    return KRC_OK;
+}
+
+static bool are_all_owned(const struct krc_membership *member)
+{
+    for (size_t i = 0; i < member->owned_count; i++)
+        if (member->owned[i].phase != KRC_PARTITION_OWNED)
+            return false;
+    return true;
+}
+
+/* Each poll calls this, so it must not visit the partitions while nothing changes. */
+static int follow_changes(krc *handle, struct krc_membership *member, krc_error *error)
+{
+    if (handle->followed_changes == member->changes)
+        return KRC_OK;
+    KRC_TRY(follow_all(handle, member, error));
+    commit_revoked(handle);
+    if (are_all_owned(member))
+        handle->followed_changes = member->changes;
     return KRC_OK;
 }
 
@@ -187,8 +207,7 @@ int krc_follow_group(krc *handle, krc_error *error)
         return KRC_OK;
     if (!handle->is_embedded || handle->out == NULL) /* else the application may be busy */
         krc_member_polled(member);
-    KRC_TRY(follow_all(handle, member, error));
-    commit_revoked(handle);
+    KRC_TRY(follow_changes(handle, member, error));
     if (member->state != KRC_MEMBER_REFUSED || handle->reported_refusal)
         return KRC_OK;
     handle->reported_refusal = handle->is_embedded;

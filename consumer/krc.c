@@ -77,7 +77,7 @@ void krc_close(krc *handle)
     krc_leave_on_close(handle);
     free_batches(handle);
     krc_free_assigned(handle);
-    krc_index_free(&handle->registered);
+    krc_index_free(&handle->by_key);
     krc_client_close(handle->client); /* before the memory that its answers and notes go to */
     free(handle->events);
     krc_free_subscriptions(handle);

@@ -99,6 +99,22 @@ bool krc_source_partition(const krc *handle, size_t i, struct krc_partition *par
     return i < handle->places.count;
 }
 
+bool krc_source_find(const krc *handle, const char *topic, int32_t number,
+                     struct krc_partition *partition)
+{
+    if (handle->client == NULL) {
+        const struct krc_log_place *place = krc_log_places_get(&handle->places, topic, number);
+        if (place != NULL)
+            describe_log(place, partition);
+        return place != NULL;
+    }
+    const struct krc_topic *found =
+        krc_topic_with_partition(&handle->client->cluster.metadata, topic, number);
+    if (found != NULL)
+        describe(found, number, partition);
+    return found != NULL;
+}
+
 bool krc_source_broker(const krc *handle, size_t i, struct krc_broker *broker)
 {
     if (handle->client == NULL || i >= handle->client->cluster.nodes.count)

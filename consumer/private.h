@@ -46,7 +46,6 @@ struct krc_assigned_partition {
         KRC_REVOKE_TRIED,
     } revocation;            /* while the group takes it away */
     int64_t mirrored_offset; /* the store's offset that the group has, too (commit.to.group); -1 */
-    bool is_registered;      /* metadata has the partition: it is in krc.registered */
     bool loaded;             /* the stored offset was looked up */
     struct krc_tracker tracker;
     int64_t start, until;
@@ -91,9 +90,8 @@ struct krc {
     /* partitions */
     struct krc_assigned_partition *assigned, **last_assigned; /* in the order of their assignment */
     size_t assigned_count;
-    size_t unfinished;           /* how many are not DONE */
-    struct krc_index registered; /* by krc_partition_key, or by the place of their log folder */
-    size_t unregistered;         /* how many are not in it: those without metadata yet */
+    size_t unfinished;       /* how many are not DONE */
+    struct krc_index by_key; /* by krc_partition_key, or by the place of their log folder */
     struct krc_assigned_partition *last_found; /* by krc_find_assigned */
     struct krc_assigned_partition *current; /* log folders: the one that is read; NULL: the first */
     struct krc_assigned_partition *changed; /* those that may have something to commit */
@@ -108,6 +106,7 @@ struct krc {
     /* a cluster */
     struct krc_topic_subscription *subscriptions;
     uint64_t seen_generation;        /* of the metadata; 0: it has to be looked at */
+    uint64_t followed_changes;       /* of the member, when nothing was left to do for them */
     struct krc_group_job *group_job; /* the commit to the group in progress; NULL: none */
     bool must_mirror;                /* the store has newer offsets than that commit */
     bool has_group_events;           /* partitions were revoked: krc_poll returns at once */
@@ -166,9 +165,6 @@ int krc_add_assigned(krc *handle, struct krc_topic *topic, const struct krc_log_
 /* Takes it out of all lists, and frees it.  No commit may be in progress. */
 void krc_drop_assigned(struct krc_assigned_partition *assigned);
 void krc_free_assigned(krc *handle); /* all */
-
-/* Finds its partition in the topic's metadata, which then leads to it. */
-void krc_assigned_register(struct krc_assigned_partition *assigned);
 
 /* It was read or acknowledged: the next commit looks at it. */
 void krc_assigned_changed(struct krc_assigned_partition *assigned);
@@ -245,6 +241,12 @@ void krc_leave_on_close(krc *handle);
 /* Opens and assigns what newer metadata has; krc_follow_group, too. */
 int krc_follow_metadata(krc *handle, krc_error *error) KRC_MUST_USE;
 void krc_free_subscriptions(krc *handle);
+
+/* ---- list_offsets.c ------------------------------------------------------------------------- */
+
+/* As krc_source_partition, but by name; false: the source has no such partition. */
+bool krc_source_find(const krc *handle, const char *topic, int32_t number,
+                     struct krc_partition *partition);
 
 /* ---- poll.c and krc.c ----------------------------------------------------------------------- */
 

@@ -90,8 +90,6 @@ int krc_subscribe(krc *handle, const char *topic, int64_t start, int64_t until, 
 static bool matches(const krc *handle, const struct krc_topic_subscription *s,
                     const struct krc_topic *topic)
 {
-    if (s->pattern == NULL)
-        return strcmp(s->topic, topic->name) == 0;
     return !(topic->is_internal && handle->config->exclude_internal_topics) &&
            krc_pattern_matches(s->pattern, topic->name);
 }
@@ -116,21 +114,34 @@ static int assign_found(krc *handle, const struct krc_topic_subscription *s,
     return KRC_OK;
 }
 
-static int find_partitions(krc *handle, struct krc_topic_subscription *s, krc_error *error)
+static int assign_topic(krc *handle, const struct krc_topic_subscription *s,
+                        struct krc_topic *topic, krc_error *error)
+{
+    for (int32_t p = 0; p < topic->partition_count; p++)
+        KRC_TRY(assign_found(handle, s, topic, p, error));
+    return KRC_OK;
+}
+
+static int find_by_name(krc *handle, struct krc_topic_subscription *s, krc_error *error)
+{
+    struct krc_topic *topic =
+        krc_topic_find(&handle->client->cluster.metadata, krc_bytes_of(s->topic));
+    if (topic == NULL || !topic->is_known)
+        return KRC_OK;
+    KRC_TRY(assign_topic(handle, s, topic, error));
+    s->begun = true;
+    return KRC_OK;
+}
+
+static int find_by_pattern(krc *handle, struct krc_topic_subscription *s, krc_error *error)
 {
     const struct krc_metadata *topics = &handle->client->cluster.metadata;
-    bool any = false;
-    if (s->pattern != NULL && topics->all_generation <= s->asked_at)
+    if (topics->all_generation <= s->asked_at)
         return KRC_OK;
-    for (size_t i = 0; i < topics->count; i++) {
-        struct krc_topic *topic = topics->list[i];
-        if (!topic->is_known || !matches(handle, s, topic))
-            continue;
-        any = true;
-        for (int32_t p = 0; p < topic->partition_count; p++)
-            KRC_TRY(assign_found(handle, s, topic, p, error));
-    }
-    s->begun = s->begun || any || s->pattern != NULL;
+    for (size_t i = 0; i < topics->count; i++)
+        if (topics->list[i]->is_known && matches(handle, s, topics->list[i]))
+            KRC_TRY(assign_topic(handle, s, topics->list[i], error));
+    s->begun = true;
     return KRC_OK;
 }
 
@@ -159,7 +170,6 @@ static void end_waiting(krc *handle)
 static int open_known(struct krc_assigned_partition *assigned, krc_error *error)
 {
     const struct krc_topic *topic = assigned->topic;
-    krc_assigned_register(assigned);
     if (assigned->state != KRC_ASSIGNED_WAITING)
         return KRC_OK;
     int rc = KRC_OK;
@@ -183,7 +193,8 @@ int krc_follow_metadata(krc *handle, krc_error *error)
     if (generation == 0 || generation == handle->seen_generation)
         return KRC_OK;
     for (struct krc_topic_subscription *s = handle->subscriptions; s != NULL; s = s->next)
-        KRC_TRY(find_partitions(handle, s, error));
+        KRC_TRY(s->pattern == NULL ? find_by_name(handle, s, error)
+                                   : find_by_pattern(handle, s, error));
     for (struct krc_assigned_partition *a = handle->assigned; a != NULL; a = a->next)
         KRC_TRY(open_known(a, error));
     handle->seen_generation = generation; /* after an error the rest is still to be looked at */

@@ -13,6 +13,7 @@
 /* The library's checks of names, and its escaping of foreign text. */
 #include "base/names.h"
 #include "base/nearest.h"
+#include "base/partition_map.h"
 #include "base/pattern.h"
 #include "base/printable.h"
 #include "base/uuid.h"
@@ -137,7 +138,7 @@ const struct krc_group *krc_groups_find(const krc_groups *groups, const char *id
 int krc_groups_add(krc_groups *groups, const struct krc_group *group,
                    krc_error *error) KRC_MUST_USE;
 
-/* The owner of a partition; NULL: none, or not known. */
+/* The owner of a partition, in a group of a list; NULL: none, or not known. */
 const struct krc_member *krc_group_owner(const struct krc_group *group, const char *topic,
                                          int32_t partition);
 

@@ -410,6 +410,12 @@ static int check_twice(const struct krc_log_places *places, krc_error *error)
     return KRC_OK;
 }
 
+static void find_cluster_id(struct krc_log_places *places)
+{
+    for (size_t i = 0; i < places->count && places->cluster_id[0] == '\0'; i++)
+        memcpy(places->cluster_id, places->list[i].cluster_id, sizeof places->cluster_id);
+}
+
 void krc_log_places_report(const struct krc_log_places *places,
                            void (*note)(void *arg, const char *topic, const char *text), void *arg)
 {
@@ -431,6 +437,7 @@ int krc_log_places_find(struct krc_log_places *places, const char *const *paths,
     if (rc >= 0) {
         if (places->count > 1)
             qsort(places->list, places->count, sizeof *places->list, by_name);
+        find_cluster_id(places);
         rc = check_twice(places, error);
         krc_lost_folders_settle(&places->lost, has_folder, places);
     }

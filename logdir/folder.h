@@ -34,6 +34,7 @@ struct krc_log_places {
                                               logs */
     struct krc_log_place *list;            /* sorted by topic and partition */
     size_t count;
+    char cluster_id[64]; /* of the first partition that has one; "": unknown */
     struct krc_lost_folders lost;
     char left_out[300]; /* the first folder TOPIC-PARTITION whose topic name is invalid, printable;
                            "": none */

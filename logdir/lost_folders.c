@@ -5,11 +5,13 @@
 
 #include <dirent.h>
 #include <inttypes.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/names.h"
+#include "base/partition_map.h"
 #include "base/vec.h"
 #include "logdir/files.h"
 #include "logdir/load.h"
@@ -70,37 +72,48 @@ static void drop(struct krc_lost_folders *lost, size_t i)
     lost->list[i] = lost->list[--lost->count];
 }
 
-/* Whether `name` is TOPIC-PARTITION.<uuid>-delete or -stray, of this partition. */
-static bool is_removed(const struct krc_lost_folder *folder, const char *name)
+/* Adds the partition if `name` is TOPIC-PARTITION.<uuid>-delete or -stray. */
+static int add_removed(struct krc_partition_map *removed, const char *name, krc_error *error)
 {
-    size_t len = strlen(folder->topic);
-    char *end;
-    return strncmp(name, folder->topic, len) == 0 && name[len] == '-' &&
-           strtol(name + len + 1, &end, 10) == folder->partition && *end == '.';
+    char topic[NAME_MAX + 1], *end;
+    const char *dot = strrchr(name, '.');
+    if (dot == NULL || !(ends_with(name, "-delete") || ends_with(name, "-stray")))
+        return KRC_OK;
+    snprintf(topic, sizeof topic, "%.*s", (int)(dot - name), name);
+    char *dash = strrchr(topic, '-');
+    if (dash == NULL)
+        return KRC_OK;
+    *dash = '\0';
+    long long partition = strtoll(dash + 1, &end, 10);
+    if (end == dash + 1 || *end != '\0' || partition > INT32_MAX)
+        return KRC_OK;
+    return krc_partition_map_add(removed, topic, (int32_t)partition, 0, error);
 }
 
-static void drop_removed(struct krc_lost_folders *lost, size_t first, const char *name)
+static int find_removed(struct krc_partition_map *removed, const char *folder, krc_error *error)
 {
-    for (size_t i = first; i < lost->count;)
-        if (is_removed(&lost->list[i], name))
-            drop(lost, i);
-        else
-            i++;
+    DIR *dir = opendir(folder);
+    if (dir == NULL)
+        return krc_fail_errno(error, "cannot read the folder %s", folder);
+    int rc = KRC_OK;
+    for (const struct dirent *entry; rc >= 0 && (entry = readdir(dir)) != NULL;)
+        rc = add_removed(removed, entry->d_name, error);
+    closedir(dir);
+    return rc < 0 ? rc : KRC_OK;
 }
 
 static int drop_all_removed(struct krc_lost_folders *lost, const char *folder, size_t first,
                             krc_error *error)
 {
-    const struct dirent *entry;
-    DIR *dir = first < lost->count ? opendir(folder) : NULL;
-    if (dir == NULL)
-        return first < lost->count ? krc_fail_errno(error, "cannot read the folder %s", folder)
-                                   : KRC_OK;
-    while ((entry = readdir(dir)) != NULL)
-        if (ends_with(entry->d_name, "-delete") || ends_with(entry->d_name, "-stray"))
-            drop_removed(lost, first, entry->d_name);
-    closedir(dir);
-    return KRC_OK;
+    struct krc_partition_map removed = {0};
+    int rc = first < lost->count ? find_removed(&removed, folder, error) : KRC_OK;
+    for (size_t i = first; i < lost->count;)
+        if (krc_partition_map_find(&removed, lost->list[i].topic, lost->list[i].partition) != NULL)
+            drop(lost, i);
+        else
+            i++;
+    krc_partition_map_free(&removed);
+    return rc;
 }
 
 /* ---- From outside ---------------------------------------------------------------------------- */

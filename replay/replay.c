@@ -7,6 +7,7 @@
 #include <sys/resource.h>
 
 #include "base/names.h"
+#include "base/partition_map.h"
 #include "replay/job.h"
 #include "replay/pending.h"
 #include "replay/predecessor.h"
@@ -80,10 +81,6 @@ static int work_together(struct krc_replay_run *run, krc_error *error)
 static int check_partition(const struct krc_replay_run *run,
                            const struct krc_replay_partition *wanted, krc_error *error)
 {
-    for (const struct krc_replay_partition *p = run->options->partitions; p < wanted; p++)
-        if (p->partition == wanted->partition && strcmp(p->topic, wanted->topic) == 0)
-            return krc_fail(error, KRC_E_INVALID, "%s-%d is listed twice", wanted->topic,
-                            (int)wanted->partition);
     if (run->client == NULL &&
         krc_log_places_get(&run->places, wanted->topic, wanted->partition) == NULL)
         return krc_fail(error, KRC_E_NOT_FOUND, "the log folders have no partition %s-%d",
@@ -93,6 +90,21 @@ static int check_partition(const struct krc_replay_run *run,
                         "a SQLite table cannot hold Kafka 0.7's compressed sets, whose records "
                         "share an offset: use --to DIR");
     return KRC_OK;
+}
+
+static int check_listed_once(const krc_replay_options *options, krc_error *error)
+{
+    struct krc_partition_map seen = {0};
+    int rc = KRC_OK;
+    for (size_t i = 0; rc == KRC_OK && i < options->partition_count; i++) {
+        const struct krc_replay_partition *p = &options->partitions[i];
+        rc = krc_partition_map_add(&seen, p->topic, p->partition, i, error);
+        if (rc == 1)
+            rc = krc_fail(error, KRC_E_INVALID, "%s-%d is listed twice", p->topic,
+                          (int)p->partition);
+    }
+    krc_partition_map_free(&seen);
+    return rc;
 }
 
 static int check_options(const krc_config *config, const krc_replay_options *options,
@@ -197,6 +209,7 @@ static int prepare(struct krc_replay_run *run, krc_error *error)
         KRC_TRY(krc_check_interrupt(&config->interrupt, "partitions were looked up", error));
         KRC_TRY(check_partition(run, &run->options->partitions[i], error));
     }
+    KRC_TRY(check_listed_once(run->options, error));
     KRC_TRY(count_records(run, error));
     if (target->format->is_table)
         KRC_TRY(krc_insert_open(&run->sinks.insert, target->db, error));

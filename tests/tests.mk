@@ -53,9 +53,17 @@ HOSTILE := $(BUILD)/tests/cmd/hostile
 $(HOSTILE): $(HOSTILE).o $(SUPPORT_OBJ) $(BUILD)/libkrc.a
 	$(Q)$(CC) $(ALL_LDFLAGS) $^ -o $@ $(CHECK_LIBS) $(LIBS)
 
+# For tests/cmd/growth.sh.
+ASSIGN      := $(BUILD)/bench/assign
+COMPARISONS := $(BUILD)/tests/cmd/comparisons.so
+$(COMPARISONS): tests/cmd/comparisons.c
+	@mkdir -p $(@D)
+	$(Q)$(CC) -std=c11 -fPIC -O2 $(WARN) -shared $< -o $@
+
 .PHONY: command
-command: $(BUILD)/krc $(HOSTILE) ## the tests of the command: tests/cmd/*.sh
-	@KRC=$(BUILD)/krc HOSTILE=$(HOSTILE) scripts/tally -j command \
+command: $(BUILD)/krc $(HOSTILE) $(ASSIGN) $(COMPARISONS) ## the tests of the command: tests/cmd/*.sh
+	@KRC=$(BUILD)/krc HOSTILE=$(HOSTILE) ASSIGN=$(ASSIGN) COMPARISONS=$(COMPARISONS) \
+	    scripts/tally -j command \
 	    $(patsubst %,"sh %",$(filter-out tests/cmd/stop.sh,$(sort $(wildcard tests/cmd/*.sh)))) \
 	    -- "sh tests/cmd/stop.sh"
 

@@ -3,19 +3,12 @@
  */
 #include "admin/migrate/log.h"
 
-#include <string.h>
-
 #include "consumer/private.h"
 #include "consumer/source/batch_filter.h"
 
 int krc_migrate_log_find(struct krc_migrate_log *side, krc_error *error)
 {
-    struct krc_partition *found = &side->found;
-    size_t i = 0;
-    while (krc_source_partition(side->handle, i, found) &&
-           (found->partition != side->partition || strcmp(found->topic, side->topic) != 0))
-        i++;
-    if (!krc_source_partition(side->handle, i, found))
+    if (!krc_source_find(side->handle, side->topic, side->partition, &side->found))
         return krc_fail(error, KRC_E_NOT_FOUND, "partition %s-%d does not exist (see --map-topic)",
                         side->topic, (int)side->partition);
     return krc_log_offsets(side->handle, side->topic, side->partition, &side->log, error);
@@ -23,11 +16,8 @@ int krc_migrate_log_find(struct krc_migrate_log *side, krc_error *error)
 
 int32_t krc_migrate_log_partitions(const struct krc_migrate_log *side)
 {
-    struct krc_partition partition;
-    int32_t count = 0;
-    for (size_t i = 0; krc_source_partition(side->handle, i, &partition); i++)
-        count += strcmp(partition.topic, side->topic) == 0;
-    return count;
+    const struct krc_metadata *metadata = &side->handle->client->cluster.metadata;
+    return krc_topic_find(metadata, krc_bytes_of(side->topic))->partition_count;
 }
 
 /* Asks for earlier times while the answer is the end: for a segment that compaction has emptied,

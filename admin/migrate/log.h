@@ -17,7 +17,7 @@ struct krc_migrate_log {
 /* Finds the partition and its log offsets. KRC_E_NOT_FOUND: it does not exist. */
 int krc_migrate_log_find(struct krc_migrate_log *side, krc_error *error) KRC_MUST_USE;
 
-/* The topic's number of partitions, as far as the source knows. */
+/* The topic's number of partitions; only in a cluster, after krc_migrate_log_find. */
 int32_t krc_migrate_log_partitions(const struct krc_migrate_log *side);
 
 /* Calls `each` for every record delivered in [from, until), until it returns other than 0. A

@@ -4,8 +4,8 @@
  */
 #include "cmd/common/tail.h"
 
+#include <krc-tools.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "cmd/common/account.h"
 #include "cmd/common/report.h"
@@ -22,7 +22,8 @@ struct search {
     krc *handle;
     struct krc_replay_partition *list;
     struct tail *tails;
-    size_t count, at; /* of the last batch */
+    struct krc_partition_map indexes; /* of `list` and `tails` */
+    size_t count;
     int64_t records;
 };
 
@@ -48,11 +49,8 @@ static struct tail *tail_of(struct search *s, const krc_batch *batch)
 {
     struct krc_batch_info info;
     krc_batch_info(batch, &info);
-    for (size_t i = 0; i < s->count; i++, s->at = (s->at + 1) % s->count)
-        if (s->list[s->at].partition == info.partition &&
-            strcmp(s->list[s->at].topic, info.topic) == 0)
-            return &s->tails[s->at];
-    return NULL;
+    const size_t *at = krc_partition_map_find(&s->indexes, info.topic, info.partition);
+    return at != NULL ? &s->tails[*at] : NULL;
 }
 
 static int read_to_ends(struct search *s, krc_error *error)
@@ -134,7 +132,12 @@ int cmd_find_tails(krc *handle, struct krc_replay_partition *list, size_t count,
     s.tails = calloc(count + 1, sizeof *s.tails);
     if (s.tails == NULL)
         return cmd_error(error, KRC_E_NOMEM, "out of memory");
-    int rc = search(&s, error);
+    int rc = KRC_OK;
+    for (size_t i = 0; rc >= 0 && i < count; i++)
+        rc = krc_partition_map_add(&s.indexes, list[i].topic, list[i].partition, i, error);
+    if (rc >= 0)
+        rc = search(&s, error);
+    krc_partition_map_free(&s.indexes);
     for (size_t i = 0; i < count; i++)
         free(s.tails[i].offsets);
     free(s.tails);

@@ -12,6 +12,7 @@
 
 #include <errno.h>
 #include <inttypes.h>
+#include <search.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -128,6 +129,28 @@ static void end_line(const struct migrate_report *report)
         putc('\n', report->out);
 }
 
+static int compare_beginnings(const void *a, const void *b)
+{
+    return strcmp(a, b);
+}
+
+/* Cuts each complete line into two strings, its beginning and its rest, and indexes the first. */
+static int index_lines(struct migrate_report *report, krc_error *error)
+{
+    for (char *line = report->text, *end; (end = strchr(line, '\n')) != NULL; line = end + 1) {
+        *end = '\0';
+        char *comma = strstr(line, ",\"toOffset\":");
+        if (comma == NULL)
+            continue;
+        *comma = '\0';
+        char **node = tsearch(line, &report->lines, compare_beginnings);
+        if (node == NULL)
+            return cmd_error(error, KRC_E_NOMEM, "out of memory");
+        *node = line; /* the last one counts */
+    }
+    return KRC_OK;
+}
+
 int report_open(struct migrate_report *report, krc_error *error)
 {
     if (report->path == NULL)
@@ -138,15 +161,22 @@ int report_open(struct migrate_report *report, krc_error *error)
     int rc = read_file(report, report->out, error);
     if (rc == KRC_OK)
         rc = check_text(report, error);
-    if (rc == KRC_OK)
-        end_line(report);
-    return rc;
+    if (rc < 0)
+        return rc;
+    end_line(report);
+    return index_lines(report, error);
+}
+
+static void keep_line(void *line)
+{
+    (void)line; /* it is a part of the text */
 }
 
 void report_close(struct migrate_report *report)
 {
     if (report->out != NULL)
         fclose(report->out);
+    tdestroy(report->lines, keep_line);
     free(report->text);
 }
 
@@ -160,17 +190,6 @@ int report_add(const struct migrate_report *report, const struct migrate_entry *
 }
 
 /* ---- An earlier run -------------------------------------------------------------------------- */
-
-/* The rest of the last complete line with this beginning; NULL: none. */
-static const char *find_line(const char *text, const char *beginning)
-{
-    size_t len = strlen(beginning);
-    const char *found = NULL, *end;
-    for (; (end = strchr(text, '\n')) != NULL; text = end + 1)
-        if (strncmp(text, beginning, len) == 0)
-            found = text + len;
-    return found;
-}
 
 static void recall(const char *line, struct migrate_entry *entry)
 {
@@ -201,14 +220,15 @@ void report_recall(const struct migrate_report *report, struct migrate_entry *en
 {
     char *beginning = NULL;
     size_t len;
-    FILE *out = report->text == NULL ? NULL : open_memstream(&beginning, &len);
+    FILE *out = report->lines == NULL ? NULL : open_memstream(&beginning, &len);
     if (out == NULL)
         return;
     print_partition(report, entry, out);
     if (fclose(out) == 0) {
-        const char *line = find_line(report->text, beginning);
+        beginning[len - 1] = '\0'; /* its comma */
+        char *const *line = tfind(beginning, &report->lines, compare_beginnings);
         if (line != NULL)
-            recall(line, entry);
+            recall(*line + len, entry);
     }
     free(beginning);
 }

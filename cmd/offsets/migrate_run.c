@@ -49,11 +49,40 @@ static int load_place(const struct migrate_place *place, struct offsets_rows *ro
     return rc;
 }
 
-/* A missing topic is not an error here: it is reported for each partition. */
-static int load_topic(const struct migrate_place *place, const char *topic, krc_error *error)
+/* A missing topic is not an error here: it is reported for each partition.  It may hide the error
+ * of a later topic, so the topics that are left are requested one by one. */
+static int load_topics(krc *handle, const char *const *topics, size_t count, krc_error *error)
 {
-    int rc = place->handle == NULL ? KRC_OK : krc_load_topics(place->handle, &topic, 1, error);
-    return rc == KRC_E_NOT_FOUND ? KRC_OK : rc;
+    int rc = krc_load_topics(handle, topics, count, error);
+    if (rc != KRC_E_NOT_FOUND)
+        return rc;
+    for (size_t i = 0; count > 1 && i < count; i++) {
+        if (krc_source_has(handle, topics[i], 0, NULL))
+            continue;
+        rc = krc_load_topics(handle, &topics[i], 1, error);
+        if (rc < 0 && rc != KRC_E_NOT_FOUND)
+            return rc;
+    }
+    return KRC_OK;
+}
+
+/* Requests all topics of a side together: each metadata response repeats the earlier ones. */
+static int load_metadata(struct migrate *m, const struct migrate_place *place)
+{
+    if (place->handle == NULL)
+        return KRC_OK;
+    size_t count = 0;
+    const char **topics = calloc(m->count + 1, sizeof *topics);
+    if (topics == NULL)
+        return cmd_error(&m->error, KRC_E_NOMEM, "out of memory");
+    for (const struct migrate_entry *e = m->entries; e < m->entries + m->count; e++) {
+        const char *topic = place == &m->to ? e->to_topic : e->row->topic;
+        if (count == 0 || strcmp(topics[count - 1], topic) != 0)
+            topics[count++] = topic;
+    }
+    int rc = load_topics(place->handle, topics, count, &m->error);
+    free(topics);
+    return rc;
 }
 
 static struct krc_uuid topic_id_of(const struct migrate_place *place, const char *topic,
@@ -87,27 +116,33 @@ static int load_target(struct migrate *m)
 
 /* ---- Looking up ------------------------------------------------------------------------------ */
 
-static int name_entry(struct migrate *m, struct migrate_entry *entry)
+/* `names` has the first entry of each name there, as partition 0. */
+static int name_entry(struct migrate *m, size_t i, struct krc_partition_map *names)
 {
+    struct migrate_entry *entry = &m->entries[i];
     entry->to_topic = topic_map_name(&m->map, entry->row->topic);
     if (entry->to_topic == NULL)
         return cmd_error(&m->error, KRC_E_NOMEM, "out of memory");
-    for (const struct migrate_entry *e = m->entries; e < entry; e++)
-        if (strcmp(e->to_topic, entry->to_topic) == 0 &&
-            strcmp(e->row->topic, entry->row->topic) != 0)
-            return cmd_error(&m->error, KRC_E_INVALID, "topics %s and %s would both be %s there",
-                             e->row->topic, entry->row->topic, entry->to_topic);
-    return KRC_OK;
+    const size_t *first = krc_partition_map_find(names, entry->to_topic, 0);
+    if (first == NULL)
+        return krc_partition_map_add(names, entry->to_topic, 0, i, &m->error);
+    const char *other = m->entries[*first].row->topic;
+    if (strcmp(other, entry->row->topic) == 0)
+        return KRC_OK;
+    return cmd_error(&m->error, KRC_E_INVALID, "topics %s and %s would both be %s there", other,
+                     entry->row->topic, entry->to_topic);
 }
 
 static int name_entries(struct migrate *m)
 {
+    struct krc_partition_map names = {0};
     const char *unused;
-    for (size_t i = 0; i < m->count; i++) {
-        int rc = name_entry(m, &m->entries[i]);
-        if (rc < 0)
-            return rc;
-    }
+    int rc = KRC_OK;
+    for (size_t i = 0; rc == KRC_OK && i < m->count; i++)
+        rc = name_entry(m, i, &names);
+    krc_partition_map_free(&names);
+    if (rc < 0)
+        return rc;
     for (size_t i = 0; (unused = topic_map_unused(&m->map, i)) != NULL; i++)
         cmd_say("--map-topic %s: group \"%s\" has no committed offset of it", unused,
                 m->from.group);
@@ -156,11 +191,6 @@ static int list_entries(struct migrate *m)
 static int look_up(struct migrate *m, struct migrate_entry *entry)
 {
     const struct krc_committed *row = entry->row;
-    int rc = load_topic(&m->from, row->topic, &m->error);
-    if (rc == KRC_OK)
-        rc = load_topic(&m->to, entry->to_topic, &m->error);
-    if (rc < 0)
-        return rc;
     entry->topic_id = topic_id_of(&m->from, row->topic, row->partition);
     entry->to_topic_id = topic_id_of(&m->to, entry->to_topic, row->partition);
     report_recall(&m->report, entry);
@@ -171,7 +201,7 @@ static int look_up(struct migrate *m, struct migrate_entry *entry)
                                            .partition = row->partition,
                                            .topic_id = row->topic_id,
                                            .committed = row->offset};
-    rc = krc_migrate(m->from.handle, m->to.handle, &m->options, &entry->result, &m->error);
+    int rc = krc_migrate(m->from.handle, m->to.handle, &m->options, &entry->result, &m->error);
     return rc < 0 ? rc : report_add(&m->report, entry, &m->error);
 }
 
@@ -348,7 +378,11 @@ static int migrate(struct migrate *m)
         return rc;
     report_members(m);
     offsets_report_pending(m->here.list);
-    rc = look_up_all(m);
+    rc = load_metadata(m, &m->from);
+    if (rc == KRC_OK)
+        rc = load_metadata(m, &m->to);
+    if (rc == KRC_OK)
+        rc = look_up_all(m);
     if (rc == KRC_OK && !m->json)
         rc = print_table(m, error);
     if (rc == KRC_OK && m->execute)

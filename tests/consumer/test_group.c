@@ -5,6 +5,7 @@
 #include <unistd.h>
 #include <uv.h>
 
+#include "consumer/private.h"
 #include "tests/support/consume.h"
 #include "tests/support/coordinator.h"
 #include "tests/support/run.h"
@@ -617,6 +618,22 @@ START_TEST(a_broker_without_the_protocol)
 }
 END_TEST
 
+/* A visit would find the mark, and commit the partition. */
+START_TEST(polls_do_not_visit_partitions_while_nothing_changes)
+{
+    begin(true);
+    open_consumer();
+    ck_assert_int_eq(krc_join(handle, &t, 1, &error), KRC_OK);
+    wait_for(KRC_EVENT_ASSIGNED, 0);
+    poll_once();
+    handle->assigned->revocation = KRC_REVOKE_WILL_COMMIT;
+    for (int i = 0; i < 5; i++)
+        poll_once();
+    ck_assert_int_eq(handle->assigned->revocation, KRC_REVOKE_WILL_COMMIT);
+    end();
+}
+END_TEST
+
 START_TEST(a_folder_has_no_groups)
 {
     handle = consume_open("tests/golden/fixtures/kafka-4.3.1", NULL);
@@ -645,6 +662,7 @@ int main(void)
                                   calls_that_are_no_use,
                                   the_group_will_not_have_us,
                                   a_broker_without_the_protocol,
+                                  polls_do_not_visit_partitions_while_nothing_changes,
                                   a_folder_has_no_groups};
     return run_tests("consumer/group", cases, sizeof cases / sizeof *cases, nothing, nothing);
 }

@@ -1,0 +1,24 @@
+/*
+ * Maps topic and partition to a number, usually an index of the caller's array.
+ */
+#ifndef KRC_BASE_PARTITION_MAP_H
+#define KRC_BASE_PARTITION_MAP_H
+
+#include <krc.h>
+
+/* All zero: empty. */
+struct krc_partition_map {
+    void *tree;
+};
+
+/* Copies the topic's name.  1: the map has the partition already, and keeps its first value. */
+int krc_partition_map_add(struct krc_partition_map *map, const char *topic, int32_t partition,
+                          size_t value, krc_error *error) KRC_MUST_USE;
+
+/* The value; NULL: not found. */
+const size_t *krc_partition_map_find(const struct krc_partition_map *map, const char *topic,
+                                     int32_t partition);
+
+void krc_partition_map_free(struct krc_partition_map *map);
+
+#endif
