@@ -13,13 +13,14 @@
 
 #include "base/clock.h"
 #include "cluster/cluster.h"
+#include "consumer/driver/socket.h"
 #include "consumer/driver/tls_link.h"
 #include "security/token.h"
 
 enum {
-    CIPHER_BYTES = 64 << 10,
-    TOKEN_TRIES = 2
-}; /* the file with a token may be incomplete for a moment */
+    CIPHER_BYTES = 256 << 10,
+    TOKEN_TRIES = 2, /* the file with a token may be incomplete for a moment */
+};
 
 struct krc_loop {
     uv_loop_t own;
@@ -52,6 +53,7 @@ struct link {
     struct krc_conn *conn; /* NULL: the connection is closed */
     struct krc_tls_link tls;
     struct krc_token_job *token_job; /* in progress; NULL: none */
+    int low_water;
     bool has_tcp, has_lookup;
 };
 
@@ -84,6 +86,21 @@ static int64_t tick(struct krc_loop *loop)
     loop->cluster->link.now_ms = krc_loop_now_ms();
     loop->cluster->link.utc_offset_ms = krc_now_ms() - loop->cluster->link.now_ms;
     return krc_cluster_tick(loop->cluster);
+}
+
+/* Does what is due; returns when the wait must end. */
+static int64_t prepare_wait(struct krc_loop *loop)
+{
+    int64_t next_ms = tick(loop);
+    for (struct krc_conn *conn = loop->cluster->nodes.conns; conn != NULL; conn = conn->next) {
+        struct link *link = conn->io;
+        uv_os_fd_t fd;
+        if (link == NULL || !link->has_tcp || uv_fileno((uv_handle_t *)&link->tcp, &fd) != 0)
+            continue;
+        int64_t end_ms = krc_socket_set_low_water(fd, &link->low_water, conn, loop->tls != NULL);
+        next_ms = krc_sooner(next_ms, end_ms);
+    }
+    return next_ms;
 }
 
 /* ---- Names ---------------------------------------------------------------------------------- */
@@ -205,30 +222,6 @@ static void on_space(uv_handle_t *handle, size_t suggested, uv_buf_t *buffer)
     *buffer = uv_buf_init((char *)bytes, len > UINT32_MAX ? UINT32_MAX : (unsigned)len);
 }
 
-/* Without a byte of the first answer, the other side may have another protocol. */
-static void on_end(struct link *link, int status)
-{
-    struct krc_conn *conn = link->conn;
-    bool shakes_hands = link->tls.tls != NULL && !link->tls.is_connected;
-    bool hearing = shakes_hands ? link->tls.has_received : krc_conn_is_hearing(conn);
-    bool refused = !hearing && (shakes_hands || conn->state == KRC_CONN_GREETING);
-    if (status != UV_EOF)
-        krc_conn_failed(conn, refused, "connection lost: %s", uv_strerror(status));
-    else if (hearing)
-        krc_conn_failed(conn, false, "the broker closed the connection during %s",
-                        shakes_hands ? "the TLS handshake" : "a response");
-    else if (shakes_hands)
-        krc_conn_failed(conn, true,
-                        "the broker closed the connection instead of a TLS handshake: this may be "
-                        "a listener without TLS; check security.protocol");
-    else if (refused)
-        krc_conn_failed(conn, true,
-                        "the connection was closed without an answer: this is not a Kafka broker, "
-                        "or a listener with TLS");
-    else
-        krc_conn_failed(conn, false, "the broker closed the connection");
-}
-
 static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buffer)
 {
     struct link *link = stream->data;
@@ -236,7 +229,7 @@ static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buffer)
         return;
     link->loop->cluster->link.now_ms = krc_loop_now_ms();
     if (n < 0) {
-        on_end(link, (int)n);
+        krc_socket_ended(link->conn, &link->tls, n == UV_EOF ? NULL : uv_strerror((int)n));
     } else if (link->tls.tls != NULL) {
         krc_tls_link_received(&link->tls, (const uint8_t *)buffer->base, (size_t)n);
     } else {
@@ -399,7 +392,7 @@ static void send_bytes(void *io, struct krc_conn *conn, const uint8_t *bytes, si
 
 void krc_loop_iterate(struct krc_loop *loop, int64_t deadline_ms, bool for_records)
 {
-    int64_t next_ms = tick(loop);
+    int64_t next_ms = prepare_wait(loop);
     bool ready = for_records && krc_fetch_first_ready(&loop->cluster->fetching) != NULL;
     bool waits = !ready && deadline_ms > loop->cluster->link.now_ms;
     set_timer(loop, krc_sooner(next_ms, deadline_ms));
@@ -416,7 +409,7 @@ static void on_prepare(uv_prepare_t *prepare)
 {
     struct krc_loop *loop = prepare->data;
     if (!loop->closing)
-        set_timer(loop, tick(loop));
+        set_timer(loop, prepare_wait(loop));
 }
 
 static void on_check(uv_check_t *check)

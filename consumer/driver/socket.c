@@ -1,0 +1,68 @@
+/*
+ * When a socket is readable, and what its end means.
+ */
+#include "consumer/driver/socket.h"
+
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <sys/socket.h>
+
+enum {
+    LEAST_MARK = 64 << 10, /* a lower one saves no wake-up */
+    MOST_MARK = 1 << 20,
+    MOST_TLS_MARK = 256 << 10, /* lower, so that we decrypt while the broker encrypts */
+    TLS_RECORD = 17 << 10,     /* OpenSSL may have this much of the rest already */
+    PATIENCE_MS = 20, /* then we read what has arrived: a slow broker must not seem silent */
+};
+
+static int wanted_mark(const struct krc_conn *conn, bool has_tls)
+{
+    if (conn->frame == NULL || conn->link->now_ms >= conn->heard_ms + PATIENCE_MS)
+        return 0;
+    int64_t rest = (int64_t)(conn->frame->chunk.len - conn->frame_len);
+    int64_t mark =
+        has_tls ? krc_sooner(rest - TLS_RECORD, MOST_TLS_MARK) : krc_sooner(rest, MOST_MARK);
+    return mark < LEAST_MARK ? 0 : (int)mark;
+}
+
+static bool set_mark(int fd, int mark)
+{
+    int bytes = mark > 0 ? mark : 1, on = 1;
+    if (setsockopt(fd, SOL_SOCKET, SO_RCVLOWAT, &bytes, sizeof bytes) != 0)
+        return false;
+    /* Otherwise the broker may wait for a delayed ACK, while we wait for its bytes. */
+    if (mark > 0)
+        (void)setsockopt(fd, IPPROTO_TCP, TCP_QUICKACK, &on, sizeof on);
+    return true;
+}
+
+int64_t krc_socket_set_low_water(int fd, int *mark, const struct krc_conn *conn, bool has_tls)
+{
+    int wanted = wanted_mark(conn, has_tls);
+    if (wanted != *mark && set_mark(fd, wanted))
+        *mark = wanted;
+    return wanted > 0 ? conn->heard_ms + PATIENCE_MS : INT64_MAX;
+}
+
+/* Without a byte of the first answer, the other side may have another protocol. */
+void krc_socket_ended(struct krc_conn *conn, const struct krc_tls_link *tls, const char *why)
+{
+    bool shakes_hands = tls->tls != NULL && !tls->is_connected;
+    bool hearing = shakes_hands ? tls->has_received : krc_conn_is_hearing(conn);
+    bool refused = !hearing && (shakes_hands || conn->state == KRC_CONN_GREETING);
+    if (why != NULL)
+        krc_conn_failed(conn, refused, "connection lost: %s", why);
+    else if (hearing)
+        krc_conn_failed(conn, false, "the broker closed the connection during %s",
+                        shakes_hands ? "the TLS handshake" : "a response");
+    else if (shakes_hands)
+        krc_conn_failed(conn, true,
+                        "the broker closed the connection instead of a TLS handshake: this may be "
+                        "a listener without TLS; check security.protocol");
+    else if (refused)
+        krc_conn_failed(conn, true,
+                        "the connection was closed without an answer: this is not a Kafka broker, "
+                        "or a listener with TLS");
+    else
+        krc_conn_failed(conn, false, "the broker closed the connection");
+}

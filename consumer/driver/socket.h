@@ -1,0 +1,17 @@
+/*
+ * What the driver does with a socket without libuv.
+ */
+#ifndef KRC_CONSUMER_DRIVER_SOCKET_H
+#define KRC_CONSUMER_DRIVER_SOCKET_H
+
+#include "consumer/driver/tls_link.h"
+
+/* Saves wake-ups during a large response: makes the socket readable only when much of the rest has
+ * arrived (SO_RCVLOWAT).  Call it before each wait; it returns when that wait must end.  `*mark`
+ * remembers what was set, and is 0 at first. */
+int64_t krc_socket_set_low_water(int fd, int *mark, const struct krc_conn *conn, bool has_tls);
+
+/* Fails the connection after its socket has ended.  `why` NULL: the other side closed it. */
+void krc_socket_ended(struct krc_conn *conn, const struct krc_tls_link *tls, const char *why);
+
+#endif
