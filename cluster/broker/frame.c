@@ -8,8 +8,10 @@
 
 enum {
     LEAST = 1024,
-    IDLE_MOST = 2,       /* kept for reuse */
-    IDLE_BYTES = 2 << 20 /* larger frames are not kept */
+    IDLE_MOST = 2,        /* kept for reuse */
+    IDLE_BYTES = 8 << 20, /* larger frames are not kept */
+    LARGE = 2 << 20,      /* larger frames are kept only... */
+    LARGE_PATIENCE = 8,   /* ...until so many responses did not need them */
 };
 
 static void free_frame(struct krc_frame *frame)
@@ -37,6 +39,7 @@ static void frame_gone(struct krc_chunk *chunk)
         end_pool(frames);
         return;
     }
+    frame->passed_over = 0;
     frame->next = frames->idle;
     frames->idle = frame;
     frames->idle_count++;
@@ -88,10 +91,27 @@ static struct krc_frame *find_smaller(struct krc_frames *frames, size_t len)
     return best == NULL ? NULL : unlink_idle(frames, best);
 }
 
+/* Returns the memory of large responses after a reader has caught up. */
+static void free_unneeded(struct krc_frames *frames)
+{
+    for (struct krc_frame **link = &frames->idle; *link != NULL;) {
+        if ((*link)->chunk.capacity > LARGE && ++(*link)->passed_over >= LARGE_PATIENCE)
+            free_frame(unlink_idle(frames, link));
+        else
+            link = &(*link)->next;
+    }
+}
+
+/* Full responses differ a little in size, and should fit into the same frame. */
+static size_t capacity_for(size_t len)
+{
+    return len > LARGE ? len + len / 16 : len < LEAST ? LEAST : len;
+}
+
 /* Of a smaller one, or in place of another where enough are idle. */
 static struct krc_frame *make(struct krc_frames *frames, size_t len)
 {
-    size_t capacity = len < LEAST ? LEAST : len;
+    size_t capacity = capacity_for(len);
     struct krc_frame *frame = find_smaller(frames, len);
     if (frame == NULL && frames->idle_count == IDLE_MOST)
         frame = unlink_idle(frames, &frames->idle);
@@ -116,6 +136,7 @@ struct krc_frame *krc_frame_take(struct krc_frames *frames, size_t len)
         frame = make(frames, len);
     if (frame == NULL)
         return NULL;
+    free_unneeded(frames);
     frame->chunk.len = len;
     frame->chunk.holders = 1;
     frame->readers = 0;

@@ -21,6 +21,7 @@ struct krc_frame {
     struct krc_arena arena; /* of the decoded arrays */
     struct krc_frames *frames;
     struct krc_frame *next; /* while idle */
+    unsigned passed_over;   /* by so many responses, while idle */
     unsigned readers;       /* partitions that have not read all their records in it */
     unsigned *undrained;    /* the counter of frames with readers */
 };
