@@ -99,7 +99,7 @@ const struct krc_property_row krc_property_table[] = {
     BYTES(
         "fetch.max.bytes", "1048576", fetch_max_bytes, 0, INT32_MAX,
         "size limit for a fetch response (default of Kafka's clients: 50 MiB); a single batch may "
-        "exceed it"),
+        "exceed it. If it is not set, it grows up to 6 MiB while many partitions are behind"),
     MS("fetch.max.wait.ms", "500", fetch_max_wait_ms, 0, INT32_MAX,
        "longest time a broker waits for fetch.min.bytes; up to eight times as long if 250 or more "
        "partitions are idle"),

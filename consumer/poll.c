@@ -27,6 +27,13 @@ static int next_of_folders(krc *handle, struct krc_batch *batch, krc_error *erro
     return 0;
 }
 
+/* An application may need long for the batches of one response; heartbeats cannot wait for that. */
+static bool is_loop_overdue(const krc *handle)
+{
+    enum { LONGEST_PAUSE_MS = 100 };
+    return krc_loop_now_ms() - handle->client->cluster.link.now_ms >= LONGEST_PAUSE_MS;
+}
+
 static int next_of_cluster(krc *handle, struct krc_batch *batch, krc_error *error)
 {
     struct krc_partition_fetch *fetch;
@@ -39,7 +46,8 @@ static int next_of_cluster(krc *handle, struct krc_batch *batch, krc_error *erro
         }
         if (rc == KRC_ITEM_RECORDS) {
             krc_batch_hand_out(batch);
-            if (krc_fetch_rotate(fetch, batch->item.batch.chunk) && !handle->is_embedded)
+            bool rotated = krc_fetch_rotate(fetch, batch->item.batch.chunk);
+            if (!handle->is_embedded && (rotated || is_loop_overdue(handle)))
                 krc_loop_run(handle->client->loop, 0);
             return 1;
         }

@@ -25,7 +25,9 @@ struct krc_cluster_settings {
     int64_t reconnect_backoff_ms, reconnect_backoff_max_ms;
     int64_t retry_backoff_ms, retry_backoff_max_ms;
     int64_t metadata_max_age_ms, rebootstrap_trigger_ms, idle_close_ms;
-    size_t many_partitions; /* no property: see fetch_wait_ms() in cluster/fetch/request.c */
+    size_t many_partitions;    /* no property: see fetch_wait_ms() in cluster/fetch/request.c */
+    int32_t fetch_grown_bytes; /* no property: how far fetch_max_bytes may grow; 0: not at all */
+    size_t spare_partitions;   /* no property: requested beyond those that fill a response; >= 1 */
     const struct krc_sasl_settings *sasl; /* NULL: none */
 };
 

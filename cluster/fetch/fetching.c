@@ -31,6 +31,7 @@ int krc_fetch_open(struct krc_partition_fetch **out, struct krc_fetching *fetchi
         .query = {.topic = topic, .partition = index, .done = query_done, .owner = fetch},
         .wanted = -1,
         .until = INT64_MAX,
+        .queued_at = ++fetching->queue_end,
         .preferred = -1,
         .max_bytes = fetching->link->settings.partition_max_bytes,
         .log_start_offset = -1,

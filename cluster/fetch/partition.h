@@ -52,6 +52,7 @@ struct krc_partition_fetch {
     int32_t sent_epoch, sent_max_bytes;
     struct krc_uuid sent_topic_id;
     uint32_t mark;
+    uint64_t queued_at; /* if not all partitions are requested, the lowest come first */
 
     int32_t preferred; /* a replica to fetch from instead of the leader; -1: none */
     int64_t preferred_to_ms;
@@ -92,13 +93,26 @@ struct krc_fetching {
     bool unplaced;      /* some partitions may need brokers that are not connected yet... */
     uint64_t placed_at; /* ...as of this metadata generation */
     uint32_t mark;
-    int64_t wake_ms; /* when the first partition in backoff may be fetched */
+    uint64_t queue_end; /* the highest queued_at */
+    int64_t wake_ms;    /* when the first partition in backoff may be fetched */
     struct krc_partition_fetch *ready,
         **last_ready; /* partitions that have news for their reader */
     struct krc_session *sessions, **last_session;
     struct krc_index sessions_by_id; /* keys: node ids */
     char text[300];                  /* krc_fetch_broker's */
 };
+
+/* The next fetch starts after the completed ones. */
+static inline int64_t krc_fetch_next_offset(const struct krc_partition_fetch *r)
+{
+    return r->completed_count > 0 ? r->completed[r->completed_count - 1].end : r->wanted;
+}
+
+/* How far the broker lets us read; -1: unknown. */
+static inline int64_t krc_fetch_visible_end(const struct krc_partition_fetch *r)
+{
+    return r->fetching->link->settings.read_committed ? r->last_stable_offset : r->high_watermark;
+}
 
 /* NULL: the partition is not being read. */
 struct krc_partition_fetch *krc_fetch_find(const struct krc_fetching *fetching,

@@ -7,21 +7,16 @@
 #include <string.h>
 
 #include "cluster/fetch/response.h"
+#include "cluster/fetch/sizing.h"
 
 /* ---- Which partitions -----------------------------------------------------------------------  */
-
-/* The next fetch starts after the completed ones. */
-static int64_t next_offset(const struct krc_partition_fetch *r)
-{
-    return r->completed_count > 0 ? r->completed[r->completed_count - 1].end : r->wanted;
-}
 
 static bool is_fetchable(const struct krc_partition_fetch *r)
 {
     return r->wanted >= 0 && !r->paused && r->rc >= 0 && !r->out_of_range && !r->new_epoch &&
            r->completed_count < KRC_COMPLETED_MOST &&
            !krc_backoff_waits(r->fetching->link, &r->backoff) &&
-           (next_offset(r) < r->until || r->completed_count == 0);
+           (krc_fetch_next_offset(r) < r->until || r->completed_count == 0);
 }
 
 /* The leader, or a replica in our rack that the leader named, until that expires. */
@@ -57,7 +52,7 @@ static size_t most_partitions(const struct krc_session *session)
 
 /* The partitions to request from this broker, in the order in which it should serve them. */
 static size_t choose(struct krc_fetching *fetching, struct krc_node *node,
-                     const struct krc_session *session, struct krc_partition_fetch **list)
+                     struct krc_session *session, struct krc_partition_fetch **list)
 {
     size_t count = 0, most = most_partitions(session);
     struct krc_partition_fetch *r = fetching->rotation;
@@ -67,14 +62,14 @@ static size_t choose(struct krc_fetching *fetching, struct krc_node *node,
         if (is_fetchable(r) && node_of(r) == node)
             list[count++] = r;
     }
-    return count;
+    return krc_sizing_select(session, list, count);
 }
 
 /* ---- The request ---------------------------------------------------------------------------- */
 
 static bool is_as_sent(const struct krc_partition_fetch *r)
 {
-    return r->sent_offset == next_offset(r) && r->sent_epoch == leader_epoch(r) &&
+    return r->sent_offset == krc_fetch_next_offset(r) && r->sent_epoch == leader_epoch(r) &&
            r->sent_max_bytes == r->max_bytes && krc_uuid_equal(&r->sent_topic_id, &r->topic->id);
 }
 
@@ -83,7 +78,7 @@ static struct krc_fetch_request_partition describe(const struct krc_partition_fe
     return (struct krc_fetch_request_partition){
         .index = r->index,
         .current_leader_epoch = leader_epoch(r),
-        .fetch_offset = next_offset(r),
+        .fetch_offset = krc_fetch_next_offset(r),
         .last_fetched_epoch = -1,
         .log_start_offset = -1,
         .max_bytes = r->max_bytes,
@@ -165,7 +160,7 @@ static int set_members(struct krc_session *session, struct krc_partition_fetch *
         r->session = session;
         r->in_flight = true;
         r->sent_generation = r->fetch_generation;
-        r->sent_offset = next_offset(r);
+        r->sent_offset = krc_fetch_next_offset(r);
         r->sent_epoch = leader_epoch(r);
         r->sent_max_bytes = r->max_bytes;
         r->sent_topic_id = r->topic->id;
@@ -229,7 +224,7 @@ static int send(struct krc_session *session, struct krc_conn *conn,
     struct krc_fetch_request request = {
         .max_wait_ms = wait_ms,
         .min_bytes = s->fetch_min_bytes,
-        .max_bytes = session->most_bytes > 0 ? session->most_bytes : s->fetch_max_bytes,
+        .max_bytes = krc_sizing_max_bytes(session),
         .isolation_level = s->read_committed,
         .rack = krc_bytes_of(s->rack),
     };
@@ -260,20 +255,21 @@ static bool has_room(const struct krc_fetching *fetching, const struct krc_sessi
 {
     size_t held = fetching->link->frames->held;
     return session->undrained < KRC_COMPLETED_MOST &&
-           (held == 0 || (int64_t)held + fetching->link->settings.fetch_max_bytes <=
+           (held == 0 || (int64_t)held + krc_sizing_max_bytes(session) <=
                              fetching->link->settings.buffered_max_bytes);
 }
 
 static bool is_asked_for(const struct krc_partition_fetch *r, const struct krc_session *session)
 {
     return r->session == session && r->in_flight && r->sent_generation == r->fetch_generation &&
-           r->sent_offset == next_offset(r);
+           r->sent_offset == krc_fetch_next_offset(r);
 }
 
 bool krc_fetch_expects_more(struct krc_partition_fetch *r)
 {
     int64_t stable = r->completed[0].last_stable_offset;
-    if (r->completed_count != 1 || (stable >= 0 && next_offset(r) >= stable) || !is_fetchable(r))
+    if (r->completed_count != 1 || (stable >= 0 && krc_fetch_next_offset(r) >= stable) ||
+        !is_fetchable(r))
         return false;
     struct krc_node *node = node_of(r);
     if (node == NULL)

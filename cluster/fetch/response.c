@@ -3,9 +3,9 @@
  */
 #include "cluster/fetch/response.h"
 
-#include "cluster/metadata/metadata.h"
-
+#include "cluster/fetch/sizing.h"
 #include "cluster/metadata/error_action.h"
+#include "cluster/metadata/metadata.h"
 #include "records/batch.h"
 
 /* What an answer, or one partition in it, brought. */
@@ -133,6 +133,7 @@ static enum use keep_completed(struct krc_session *session, struct krc_partition
         .end = end,
         .last_stable_offset = p->last_stable_offset,
     };
+    r->queued_at = ++r->fetching->queue_end;
     krc_frame_hold(frame);
     if (frame->readers++ == 0) {
         frame->undrained = &session->undrained;
@@ -158,8 +159,9 @@ static void note_empty(struct krc_session *session, struct krc_partition_fetch *
 {
     if (was_patient(session))
         krc_backoff_clear(&r->backoff);
-    int64_t end =
-        r->fetching->link->settings.read_committed ? r->last_stable_offset : r->high_watermark;
+    if (alone) /* the response had room for it, so it must not keep others waiting */
+        r->queued_at = ++r->fetching->queue_end;
+    int64_t end = krc_fetch_visible_end(r);
     if (r->empty_at == r->sent_offset && r->empty_alone == alone && r->empty_end == end)
         return;
     r->empty_at = r->sent_offset;
@@ -238,12 +240,16 @@ static struct krc_partition_fetch *find_remote(struct krc_fetching *fetching, bo
     return known == NULL ? NULL : krc_fetch_find(fetching, known, index);
 }
 
-static int count_filled(const struct krc_fetch_response *response)
+/* How many partitions have records; adds their size to `*bytes`. */
+static size_t count_filled(const struct krc_fetch_response *response, size_t *bytes)
 {
-    int filled = 0;
+    size_t filled = 0;
     for (int32_t t = 0; t < response->topic_count; t++)
-        for (int32_t i = 0; i < response->topics[t].partition_count; i++)
-            filled += response->topics[t].partitions[i].records.len > 0;
+        for (int32_t i = 0; i < response->topics[t].partition_count; i++) {
+            size_t len = response->topics[t].partitions[i].records.len;
+            filled += len > 0;
+            *bytes += len;
+        }
     return filled;
 }
 
@@ -284,7 +290,9 @@ static void take_response(struct krc_session *session, const struct krc_fetch_re
 {
     struct krc_fetching *fetching = session->fetching;
     enum use use = USELESS, got;
-    bool alone = count_filled(response) == 0, reopen = false;
+    size_t bytes = 0, filled = count_filled(response, &bytes);
+    bool alone = filled == 0, reopen = false;
+    krc_sizing_answered(session, bytes, filled);
     session->nothing_came = alone;
     learn_endpoints(fetching, response);
     for (int32_t t = 0; t < response->topic_count; t++)
@@ -304,14 +312,6 @@ static void take_response(struct krc_session *session, const struct krc_fetch_re
         krc_session_reset(session, session->id);
 }
 
-/* The connection broke during the answer.  A broker always returns one whole batch, however low the
- * limit is. */
-static void ask_for_less(struct krc_session *session, size_t came)
-{
-    int64_t half = krc_sooner((int64_t)came, session->fetching->link->settings.fetch_max_bytes) / 2;
-    session->most_bytes = half > 0 ? (int32_t)half : 1;
-}
-
 /* No answer came.  If it was too large, fetching each partition alone shows which one has the large
  * batch. */
 static void lost(struct krc_session *session, const struct krc_answer *answer)
@@ -323,7 +323,7 @@ static void lost(struct krc_session *session, const struct krc_answer *answer)
     } else if (answer->rc == KRC_E_TOO_LARGE) {
         session->alone = (int)session->sent_count;
     } else if (answer->came > 0 && !session->is_cut) {
-        ask_for_less(session, answer->came);
+        krc_sizing_cut(session, answer->came);
     }
     for (size_t i = 0; i < session->count && !session->is_cut; i++)
         if (session->members[i] != NULL)
@@ -351,10 +351,6 @@ static void go_on(struct krc_session *session, int32_t id)
 {
     if (session->alone > 0)
         session->alone--;
-    session->most_bytes =
-        session->most_bytes < session->fetching->link->settings.fetch_max_bytes / 2
-            ? 2 * session->most_bytes
-            : 0;
     if (session->epoch == 0 || id == 0)
         session->id = id;
     session->epoch = session->id == 0 ? 0 : session->epoch == INT32_MAX ? 1 : session->epoch + 1;

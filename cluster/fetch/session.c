@@ -25,6 +25,7 @@ struct krc_session *krc_session_of(struct krc_fetching *fetching, int32_t node_i
     }
     session->fetching = fetching;
     session->node_id = node_id;
+    session->partition_bytes = 16 << 10; /* a guess: one batch of a producer with defaults */
     *fetching->last_session = session;
     fetching->last_session = &session->next;
     return session;

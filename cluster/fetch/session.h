@@ -34,8 +34,10 @@ struct krc_session {
     int16_t error_code; /* of the whole last answer; 0: none */
     struct krc_stall stall;
     int alone; /* so many requests ask for one partition each, after a response was too large */
-    int32_t
-        most_bytes; /* the limit of a request after a response was cut off; 0: fetch.max.bytes */
+    int32_t most_bytes;     /* the limit of a request after a response was cut off; 0: none */
+    int32_t grown_bytes;    /* the limit after large responses, if it exceeds fetch.max.bytes */
+    size_t partition_bytes; /* the mean of the partitions with records in the last response */
+    size_t fetchable_count; /* how many partitions the last request could have asked for */
     struct krc_partition_fetch **members; /* the partitions in the session; NULL: removed */
     size_t count, capacity;
     size_t sent_count; /* how many partitions the last request asked for */

@@ -35,6 +35,8 @@ static struct krc_cluster_settings settings_of(const krc_config *c)
         .rebootstrap_trigger_ms = c->rebootstrap_trigger_ms,
         .idle_close_ms = c->idle_close_ms < 0 ? KRC_LONGEST_MS : c->idle_close_ms,
         .many_partitions = 250,
+        .fetch_grown_bytes = krc_config_given(c, "fetch.max.bytes") != NULL ? 0 : 6 << 20,
+        .spare_partitions = 8,
     };
 }
 

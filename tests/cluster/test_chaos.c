@@ -178,6 +178,8 @@ static void run_once(uint64_t seed, bool loses)
     sim.settings.request_timeout_ms = 2000;
     sim.settings.rack = below(2) == 0 ? "" : "r";
     sim.settings.fetch_max_bytes = sim.settings.partition_max_bytes = 300 + (int32_t)below(2000);
+    sim.settings.spare_partitions = seed % 2 == 0 ? 1 : PARTS;
+    sim.settings.fetch_grown_bytes = seed % 3 == 0 ? 4000 : 0;
     world.has_sessions = below(4) > 0;
     for (int32_t i = 0; i < PARTS; i++)
         read_from("t", i, 0);

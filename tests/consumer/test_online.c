@@ -218,6 +218,57 @@ START_TEST(unreleased_batches_stop_fetching)
 }
 END_TEST
 
+/* Requests that are due, such as heartbeats, do not wait for the end of a response. */
+START_TEST(requests_are_sent_while_a_response_is_read_slowly)
+{
+    enum { BATCHES = 100 };
+    for (int i = 0; i < BATCHES; i++)
+        put_plain(p0, 1);
+    set("metadata.max.age.ms", "100");
+    open_consumer();
+    consume_assign(handle, "t", 0, KRC_EARLIEST, KRC_PRESENT_END);
+    take_batch(0, 0, 0);
+    int enough = serve_requests(KRC_API_METADATA) + 2;
+    for (int i = 1; i < BATCHES && serve_requests(KRC_API_METADATA) < enough; i++) {
+        usleep(50000);
+        take_batch(0, i, i);
+    }
+    ck_assert_int_ge(serve_requests(KRC_API_METADATA), enough);
+}
+END_TEST
+
+/* Reads eight partitions of almost 1 MiB each. */
+static int fetches_of_a_large_topic(void)
+{
+    krc_batch *batch;
+    serve_lock();
+    struct world_topic *large = world_topic("large", 8);
+    for (int i = 0; i < large->count; i++)
+        while (large->partitions[i].log.len < 1000000)
+            put_plain(&large->partitions[i], 100);
+    serve_unlock();
+    open_consumer();
+    for (int i = 0; i < large->count; i++)
+        consume_assign(handle, "large", i, 0, KRC_PRESENT_END);
+    while (krc_poll(handle, SOON_MS, &batch) == 1)
+        krc_release(batch);
+    ck_assert(krc_ended(handle));
+    return serve_requests(KRC_API_FETCH);
+}
+
+START_TEST(the_default_fetch_size_grows)
+{
+    ck_assert_int_le(fetches_of_a_large_topic(), 4);
+}
+END_TEST
+
+START_TEST(a_configured_fetch_size_does_not_grow)
+{
+    set("fetch.max.bytes", "1048576");
+    ck_assert_int_ge(fetches_of_a_large_topic(), 8);
+}
+END_TEST
+
 static void *wake(void *arg)
 {
     usleep(20000);
@@ -366,6 +417,9 @@ int main(void)
         unassigned_with_unreleased_batches,
         released_in_another_order,
         unreleased_batches_stop_fetching,
+        requests_are_sent_while_a_response_is_read_slowly,
+        the_default_fetch_size_grows,
+        a_configured_fetch_size_does_not_grow,
         woken_from_another_thread,
         new_partitions,
         offsets_of_a_log,

@@ -411,6 +411,7 @@ static bool set_up(struct fuzz *f, unsigned how)
                                             .read_committed = !(how & 2),
                                             .rebootstrap = !(how & 4),
                                             .many_partitions = 2,
+                                            .spare_partitions = 1,
                                             .fetch_max_wait_ms = 500,
                                             .fetch_min_bytes = 1,
                                             .fetch_max_bytes = 4096,

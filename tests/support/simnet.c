@@ -457,7 +457,8 @@ void sim_open(void)
                      .metadata_max_age_ms = 300000,
                      .rebootstrap_trigger_ms = 300000,
                      .idle_close_ms = 540000,
-                     .many_partitions = 250},
+                     .many_partitions = 250,
+                     .spare_partitions = 8},
     };
 }
 

@@ -1,0 +1,96 @@
+/*
+ * The size limit of a Fetch request, and which of the partitions that are behind it includes.
+ */
+#include "cluster/fetch/sizing.h"
+
+#include <stdlib.h>
+
+static const struct krc_cluster_settings *settings_of(const struct krc_session *session)
+{
+    return &session->fetching->link->settings;
+}
+
+/* ---- How many bytes ------------------------------------------------------------------------- */
+
+int32_t krc_sizing_max_bytes(const struct krc_session *session)
+{
+    int32_t usual = settings_of(session)->fetch_max_bytes;
+    if (session->most_bytes > 0)
+        return session->most_bytes;
+    return session->grown_bytes > usual ? session->grown_bytes : usual;
+}
+
+/* Responses of all brokers together may use half of buffered.max.bytes: the application may keep
+ * batches of older ones. */
+static int64_t largest_allowed(const struct krc_session *session)
+{
+    const struct krc_cluster_settings *s = settings_of(session);
+    int64_t responses = KRC_COMPLETED_MOST * (int64_t)session->fetching->sessions_by_id.count;
+    int64_t room = krc_sooner(s->buffered_max_bytes / responses, s->receive_max_bytes) / 2;
+    int64_t useful = (int64_t)session->fetchable_count * (s->fetch_max_bytes / 2);
+    return krc_sooner(krc_sooner(room, useful), s->fetch_grown_bytes);
+}
+
+/* A multiple of the last response, but no more than would arrive well within the timeout. */
+static int32_t grown_bytes(const struct krc_session *session, size_t bytes)
+{
+    enum { TIMES = 8 };
+    int64_t took_ms = session->fetching->link->now_ms - session->sent_at_ms + 1;
+    int64_t times = krc_sooner(TIMES, settings_of(session)->request_timeout_ms / 4 / took_ms);
+    return (int32_t)krc_sooner((int64_t)bytes * times, largest_allowed(session));
+}
+
+/* A broker always returns one whole batch, however low the limit is. */
+void krc_sizing_cut(struct krc_session *session, size_t received)
+{
+    int64_t half = krc_sooner((int64_t)received, settings_of(session)->fetch_max_bytes) / 2;
+    session->most_bytes = half > 0 ? (int32_t)half : 1;
+}
+
+/* ---- Which partitions ----------------------------------------------------------------------- */
+
+/* Only a partition that is behind can wait: for others, the request is how we learn of records. */
+static bool can_wait(const struct krc_partition_fetch *r)
+{
+    return krc_fetch_next_offset(r) < krc_fetch_visible_end(r) && !r->awaited;
+}
+
+static int by_longest_wait(const void *left, const void *right)
+{
+    const struct krc_partition_fetch *a = *(struct krc_partition_fetch *const *)left;
+    const struct krc_partition_fetch *b = *(struct krc_partition_fetch *const *)right;
+    return (a->queued_at > b->queued_at) - (a->queued_at < b->queued_at);
+}
+
+/* How many partitions fill a response.  With fetch.min.bytes, too few would delay it. */
+static size_t enough_partitions(const struct krc_session *session)
+{
+    const struct krc_cluster_settings *s = settings_of(session);
+    if (session->partition_bytes == 0 || s->fetch_min_bytes > 1)
+        return SIZE_MAX;
+    return (size_t)krc_sizing_max_bytes(session) / session->partition_bytes + s->spare_partitions;
+}
+
+size_t krc_sizing_select(struct krc_session *session, struct krc_partition_fetch **list,
+                         size_t count)
+{
+    size_t enough = enough_partitions(session), behind = 0, kept = 0;
+    session->fetchable_count = count;
+    for (size_t i = 0; i < count; i++)
+        behind += can_wait(list[i]);
+    if (behind <= enough)
+        return count;
+    qsort(list, count, sizeof *list, by_longest_wait);
+    for (size_t i = 0, taken = 0; i < count; i++)
+        if (!can_wait(list[i]) || taken++ < enough)
+            list[kept++] = list[i];
+    return kept;
+}
+
+void krc_sizing_answered(struct krc_session *session, size_t bytes, size_t filled)
+{
+    bool is_low = session->most_bytes < settings_of(session)->fetch_max_bytes / 2;
+    session->grown_bytes = session->most_bytes > 0 ? 0 : grown_bytes(session, bytes);
+    session->most_bytes = is_low ? 2 * session->most_bytes : 0;
+    session->partition_bytes = filled > 0 ? bytes / filled : 0;
+}

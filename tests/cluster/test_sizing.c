@@ -1,0 +1,205 @@
+/*
+ * Many partitions that are behind: how large responses get, and which partitions are requested.
+ */
+#include "cluster/fetch/sizing.h"
+#include "tests/support/reader.h"
+#include "tests/support/run.h"
+
+enum { PARTS = 8, BATCHES = 20, RECORDS = 100, END = BATCHES * RECORDS };
+
+static struct world_topic *topic;
+static int32_t batch;   /* its size, and fetch.max.bytes */
+static int32_t largest; /* the most batches in one response */
+
+static struct krc_session *session(void)
+{
+    return krc_session_of(&sim.cluster.fetching, 1);
+}
+
+static void watch(enum krc_api_name api, void *body)
+{
+    struct krc_fetch_response *response = body;
+    int32_t bytes = 0;
+    for (int32_t t = 0; api == KRC_API_FETCH && t < response->topic_count; t++)
+        for (int32_t i = 0; i < response->topics[t].partition_count; i++)
+            bytes += (int32_t)response->topics[t].partitions[i].records.len;
+    largest = bytes / batch > largest ? bytes / batch : largest;
+}
+
+static void begin(void)
+{
+    open_readers();
+    topic = world_topic("t", PARTS);
+    for (int i = 0; i < PARTS * BATCHES; i++)
+        put_plain(&topic->partitions[i % PARTS], RECORDS);
+    batch = (int32_t)topic->partitions[0].log.len / BATCHES + 100;
+    largest = 0;
+    world.edit = watch;
+    sim.is_quiet = true;
+    sim.settings.fetch_max_bytes = batch;
+    sim.settings.spare_partitions = 1;
+}
+
+static void start(int partitions)
+{
+    for (int i = 0; i < partitions; i++)
+        read_from("t", i, 0);
+}
+
+static void run_to(int64_t records)
+{
+    for (int i = 0; i < 1000000 && readers.records < records; i++)
+        sim_run(1);
+    ck_assert_int_ge(readers.records, records);
+}
+
+/* ---- How many bytes ------------------------------------------------------------------------- */
+
+static int32_t largest_response(int partitions)
+{
+    sim.settings.fetch_grown_bytes = 3 * batch;
+    start(partitions);
+    run_to(partitions * END);
+    return largest;
+}
+
+START_TEST(responses_grow_while_many_partitions_are_behind)
+{
+    ck_assert_int_eq(largest_response(PARTS), 3);
+    sim_run(2000);
+    ck_assert_int_eq(krc_sizing_max_bytes(session()), batch);
+}
+END_TEST
+
+START_TEST(responses_of_few_partitions_stay_small)
+{
+    ck_assert_int_eq(largest_response(2), 1);
+}
+END_TEST
+
+START_TEST(responses_grow_within_buffered_max_bytes)
+{
+    sim.settings.buffered_max_bytes = 8 * batch;
+    ck_assert_int_eq(largest_response(PARTS), 2);
+}
+END_TEST
+
+START_TEST(responses_grow_within_receive_message_max_bytes)
+{
+    sim.settings.receive_max_bytes = 4 * batch;
+    ck_assert_int_eq(largest_response(PARTS), 2);
+}
+END_TEST
+
+START_TEST(slow_responses_stay_small)
+{
+    sim.settings.request_timeout_ms = 400;
+    sim.delay_ms = 100;
+    ck_assert_int_eq(largest_response(PARTS), 1);
+}
+END_TEST
+
+START_TEST(a_cut_response_ends_the_growth)
+{
+    sim.settings.fetch_grown_bytes = 3 * batch;
+    start(PARTS);
+    run_to(END);
+    ck_assert_int_eq(krc_sizing_max_bytes(session()), 3 * batch);
+    sim_fate(KRC_API_FETCH, SIM_CUT, 1);
+    sim_run(10);
+    ck_assert_int_eq(krc_sizing_max_bytes(session()), batch / 2);
+    run_to(readers.records + 1);
+    ck_assert_int_le(krc_sizing_max_bytes(session()), batch);
+    run_to(4 * END);
+    ck_assert_int_eq(krc_sizing_max_bytes(session()), 3 * batch);
+}
+END_TEST
+
+/* ---- Which partitions ----------------------------------------------------------------------- */
+
+static void check_equal_shares(void)
+{
+    start(PARTS);
+    run_to(PARTS * END / 2);
+    ck_assert_uint_eq(session()->sent_count, 2);
+    for (int i = 0; i < PARTS; i++)
+        ck_assert_int_eq(reader_position(&readers.list[i]), END / 2);
+    run_to(PARTS * END);
+}
+
+START_TEST(few_partitions_are_requested_and_all_get_their_share)
+{
+    check_equal_shares();
+}
+END_TEST
+
+START_TEST(the_same_without_sessions)
+{
+    world.has_sessions = false;
+    check_equal_shares();
+}
+END_TEST
+
+START_TEST(a_partition_that_is_caught_up_is_always_requested)
+{
+    start(PARTS - 1);
+    struct reader *last = read_from("t", PARTS - 1, END);
+    run_to(END);
+    ck_assert_uint_eq(session()->sent_count, 3);
+    put_plain(&topic->partitions[PARTS - 1], 1);
+    run_to(END + 3 * RECORDS);
+    ck_assert_int_eq(reader_position(last), END + 1);
+}
+END_TEST
+
+START_TEST(partitions_that_get_nothing_block_no_others)
+{
+    int stuck = 2;
+    for (int i = 0; i < stuck; i++)
+        topic->partitions[i].log.len = 0; /* their end offsets stay */
+    start(PARTS);
+    run_to((PARTS - stuck) * END / 2);
+    ck_assert_int_lt(sim.requests[KRC_API_FETCH], (PARTS - stuck) * BATCHES * 3 / 4);
+}
+END_TEST
+
+/* A reader that waits for a marker keeps its response, and two of those would stop all fetching. */
+START_TEST(a_partition_that_awaits_a_marker_is_requested)
+{
+    start(PARTS);
+    run_to(PARTS * RECORDS);
+    struct krc_partition_fetch *last = readers.list[PARTS - 1].fetch;
+    ck_assert(!last->in_flight);
+    last->awaited = true;
+    run_to((PARTS + 2) * RECORDS);
+    ck_assert(!last->awaited);
+}
+END_TEST
+
+START_TEST(all_partitions_count_for_fetch_min_bytes)
+{
+    sim.settings.fetch_min_bytes = 2;
+    start(PARTS);
+    run_to(END);
+    ck_assert_uint_eq(session()->sent_count, PARTS);
+}
+END_TEST
+
+int main(void)
+{
+    const TTest *const tests[] = {
+        responses_grow_while_many_partitions_are_behind,
+        responses_of_few_partitions_stay_small,
+        responses_grow_within_buffered_max_bytes,
+        responses_grow_within_receive_message_max_bytes,
+        slow_responses_stay_small,
+        a_cut_response_ends_the_growth,
+        few_partitions_are_requested_and_all_get_their_share,
+        the_same_without_sessions,
+        a_partition_that_is_caught_up_is_always_requested,
+        partitions_that_get_nothing_block_no_others,
+        a_partition_that_awaits_a_marker_is_requested,
+        all_partitions_count_for_fetch_min_bytes,
+    };
+    return run_tests("sizing", tests, sizeof tests / sizeof *tests, begin, close_readers);
+}
