@@ -18,11 +18,13 @@ $B/measure: $B/measure.o
 	$(Q)$(CC) $(ALL_LDFLAGS) $^ -o $@
 
 # The other clients.  Each may be missing if its library, its language or the network is.
-RDKAFKA := $(CC) -std=c11 -D_GNU_SOURCE -I. -O2 $(WARN) bench/peers/rdkafka.c -pthread
-$(PEERS)/rdkafka-debian: bench/peers/rdkafka.c bench/checksum.h
+RDKAFKA = $(CC) -std=c11 -D_GNU_SOURCE -I. -O2 $(WARN) bench/peers/rdkafka.c -pthread \
+          $(BUILD)/libkrc.a -Wl,--as-needed $(LIBS)
+RDKAFKA_NEEDS := bench/peers/rdkafka.c bench/arrival.h bench/checksum.h $(BUILD)/libkrc.a
+$(PEERS)/rdkafka-debian: $(RDKAFKA_NEEDS)
 	@mkdir -p $(@D)
 	$(Q)$(RDKAFKA) -o $@ -lrdkafka
-$(PEERS)/rdkafka-wheel: bench/peers/rdkafka.c bench/checksum.h
+$(PEERS)/rdkafka-wheel: $(RDKAFKA_NEEDS)
 	@rm -rf $(PEERS)/wheel
 	@python3 -m pip install -q --root-user-action=ignore --no-deps --only-binary :all: \
 	    --target $(PEERS)/wheel $(WHEEL)
@@ -30,11 +32,11 @@ $(PEERS)/rdkafka-wheel: bench/peers/rdkafka.c bench/checksum.h
 	    -Wl,-rpath,'$$ORIGIN/wheel/confluent_kafka.libs'
 $(PEERS)/franz: $(wildcard bench/peers/franz/*)
 	@cd bench/peers/franz && go build -o $(abspath $@)
-$(PEERS)/JavaReader.class: bench/peers/JavaReader.java $(JARS)
+$(PEERS)/%.class: bench/peers/%.java $(JARS)
 	@javac -Xlint:all -Werror -cp '$(JARS)/*' -d $(PEERS) $<
 
 .PHONY: bench-peers
-bench-peers: $(addprefix $(PEERS)/,rdkafka-debian rdkafka-wheel franz JavaReader.class)
+bench-peers: $(addprefix $(PEERS)/,rdkafka-debian rdkafka-wheel franz JavaReader.class Committer.class)
 
 .PHONY: bench
 bench: $(BENCH_BIN) $(BUILD)/krc $(BUILD)/examples/checksum ## compares krc with other clients

@@ -154,7 +154,9 @@ static void make_partition(const char *folder, int partition, int codec, int64_t
     if (mkdir(log.folder, 0755) != 0)
         die(log.folder);
     roll(&log);
-    for (int64_t made = 0, transaction = 0; made < count; transaction++) {
+    /* Transactions are counted across partitions, so that small ones have aborted ones, too. */
+    int64_t transaction = partition * ((count + PER_TRANSACTION - 1) / PER_TRANSACTION);
+    for (int64_t made = 0; made < count; transaction++) {
         bool abort_it = transaction % ABORT_EVERY == ABORT_EVERY - 1;
         int64_t left = count - made < PER_TRANSACTION ? count - made : PER_TRANSACTION;
         for (made += left; left > 0;) {

@@ -4,8 +4,7 @@
  *     krc_reader                                        prints the version of krc
  *     krc_reader HOST:PORT TOPIC PARTITIONS             "N records, checksum X"
  *     krc_reader HOST:PORT TOPIC PARTITIONS asleep      sleeps for 2 s after the first batch
- *     krc_reader HOST:PORT TOPIC PARTITIONS SECONDS     follows it for SECONDS, and prints when the
- *                                                       first record arrived
+ *     krc_reader HOST:PORT TOPIC PARTITIONS SECONDS     follows it for SECONDS (bench/arrival.h)
  *
  * With BENCH_CA in the environment it uses TLS, and trusts that CA.
  */
@@ -13,17 +12,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
+#include "bench/arrival.h"
 #include "bench/checksum.h"
-
-static double now(void)
-{
-    struct timespec t;
-    clock_gettime(CLOCK_MONOTONIC, &t);
-    return (double)t.tv_sec + (double)t.tv_nsec / 1e9;
-}
 
 static void add_batch(struct checksum *partitions, krc_batch *batch)
 {
@@ -49,7 +41,7 @@ static int open_topic(krc **consumer, char **argv, int partitions, int64_t until
     if (rc >= 0)
         rc = krc_open(consumer, config, error);
     for (int i = 0; rc >= 0 && i < partitions; i++)
-        rc = krc_assign(*consumer, argv[2], i, KRC_EARLIEST, until, error);
+        rc = krc_assign(*consumer, argv[2], i, 0, until, error);
     krc_config_free(config);
     return rc;
 }
@@ -72,11 +64,13 @@ static int read_all(krc *consumer, struct checksum *partitions, int count, unsig
 static int follow(krc *consumer, double start, double seconds)
 {
     krc_batch *batch;
+    struct krc_record record;
     int rc = 0;
     for (double left = seconds; rc >= 0 && left > 0; left = start + seconds - now()) {
         rc = krc_poll(consumer, (int)(left * 1000) + 1, &batch);
         if (rc == 1) {
-            printf("first record after %.4f s\n", now() - start);
+            while (krc_next(batch, &record) == 1)
+                print_arrival(record.offset);
             krc_release(batch);
         }
     }

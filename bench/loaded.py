@@ -1,12 +1,14 @@
 """A Kafka broker with generated logs: millions of records in seconds, and the same bytes for every
 reader."""
+import ctypes
 import glob
 import os
 import shutil
 import subprocess
+import time
 
 from kafka import CLUSTER, Helper, Refused, Server, free_ports
-from processes import BROKERS, NEWEST, wait_until
+from processes import BROKERS, NEWEST, libc, wait_until
 
 PROPERTIES = """\
 process.roles=broker,controller
@@ -19,6 +21,7 @@ log.dirs={folder}/logs
 offsets.topic.num.partitions=1
 offsets.topic.replication.factor=1
 transaction.state.log.replication.factor=1
+transaction.state.log.num.partitions=1
 transaction.state.log.min.isr=1
 group.initial.rebalance.delay.ms=0
 log.retention.ms=-1
@@ -31,7 +34,7 @@ listener.name.tls.ssl.keystore.type=PEM
 listener.name.tls.ssl.keystore.location={certificate}
 """
 LEFT_BY_THE_BROKER = ("*.log", "*.index", "*.timeindex", "*.snapshot", "leader-epoch-checkpoint")
-TICKS = os.sysconf("SC_CLK_TCK")
+LOAD_SECONDS = 300  # thousands of partitions on a slow disk
 
 
 def java(*arguments):
@@ -67,14 +70,15 @@ class Broker(Server):
         with Helper(self.bootstrap, self.folder) as helper:
             for topic, partitions in self.topics.items():
                 helper("create", topic, len(partitions))
-        wait_until("the partitions' folders", self.made)
+        wait_until("the partitions' folders", self.made, LOAD_SECONDS)
         self.kill()
         for partition, source in self.partitions():
             self.fill(partition, source)
         self.begin()
-        self.ready()
+        wait_until("a broker that has loaded its logs", self.listening, LOAD_SECONDS)
         with Helper(self.bootstrap, self.folder) as helper:
-            wait_until("the partitions' records", lambda: self.filled(helper))
+            wait_until("the partitions' records", lambda: self.filled(helper), LOAD_SECONDS)
+        os.sync()  # or the kernel would write the logs during the measurements
         return self
 
     def __exit__(self, *_):
@@ -91,11 +95,10 @@ class Broker(Server):
                    for folder, _ in self.partitions())
 
     def filled(self, helper):
-        """Whether all partitions with segments have records."""
+        """Whether the last partition of each topic has its records."""
         try:
-            return all(helper("end", topic, i) != "0"
-                       for topic, sources in self.topics.items()
-                       for i, source in enumerate(sources) if source is not None)
+            return all(helper("end", topic, len(sources) - 1) != "0"
+                       for topic, sources in self.topics.items() if sources[-1] is not None)
         except Refused:
             return False
 
@@ -115,9 +118,10 @@ class Broker(Server):
 
     def cpu(self):
         """CPU seconds used so far."""
-        with open(f"/proc/{self.process.pid}/stat") as stat:
-            fields = stat.read().rpartition(")")[2].split()
-        return (int(fields[11]) + int(fields[12])) / TICKS
+        clock = ctypes.c_int()
+        if libc.clock_getcpuclockid(self.process.pid, ctypes.byref(clock)) != 0:
+            raise SystemExit("the broker has ended")
+        return time.clock_gettime(clock.value)
 
 
 def generate(build, folder, codec, records, value_bytes, partitions=1):

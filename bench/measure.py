@@ -1,8 +1,8 @@
 """Times and memory of commands, and tables of them."""
 import os
-import re
 import statistics
 import subprocess
+import time
 
 from processes import start
 
@@ -11,17 +11,22 @@ RUN_SECONDS = 600  # one that lasts longer has hung
 
 
 class Runs:
-    """The runs of one command."""
+    """The runs of one command, and the CPU time that a broker used meanwhile."""
 
-    def __init__(self):
+    def __init__(self, broker=None):
+        self.broker, self.broker_cpu, self.began = broker, [], []
         self.cpu, self.wall, self.peak, self.said = [], [], [], []
 
     def run(self, command, work, output=subprocess.PIPE):
         """Runs the command again; a failure ends the benchmark."""
         took = f"{work}/took"
+        before = self.broker.cpu() if self.broker else 0
+        self.began.append(time.time())
         process = start(f"{BUILD}/bench/measure", took, *command, stdin=subprocess.DEVNULL,
                         stdout=output, stderr=subprocess.PIPE)
         said, errors = process.communicate(timeout=RUN_SECONDS)
+        if self.broker:
+            self.broker_cpu.append(self.broker.cpu() - before)
         if process.returncode != 0:
             raise SystemExit(f"{' '.join(command)}: exit status {process.returncode}: "
                              f"{errors.decode()[-1000:]}")
@@ -32,10 +37,6 @@ class Runs:
         self.wall.append(float(wall))
         self.peak.append(int(kilobytes) / 1024)
         self.said.append((said or b"").decode().strip())
-
-    def numbers(self, pattern):
-        """A number in the output of each run."""
-        return [float(re.search(pattern, said)[1]) for said in self.said]
 
 
 def both(values, form="{:.2f}"):

@@ -1,10 +1,12 @@
 #!/usr/bin/env python3
 """Compares krc with other clients on one real broker: `make bench`, which builds what it needs.
 
-    peers.py FOLDERS        writes bench/RESULTS.md; FOLDERS is what bench/run has said
+    peers.py [MORE]         writes bench/RESULTS.md, and appends the Markdown file MORE
 
 BENCH_RECORDS, BENCH_RUNS, BENCH_CODECS ("none zstd"), BENCH_SECTIONS and BENCH_DIR narrow it.
 """
+import collections
+import contextlib
 import datetime
 import os
 import platform
@@ -15,7 +17,6 @@ import statistics
 import subprocess
 import sys
 import tempfile
-import time
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, f"{HERE}/../tests/broker")
@@ -23,36 +24,69 @@ sys.path.insert(0, f"{HERE}/../tests/broker")
 from certificates import Certificates  # noqa: E402
 from loaded import Broker, generate  # noqa: E402
 from measure import BUILD, Runs, both, ratio, table  # noqa: E402
-from processes import BROKERS, NEWEST, end_all  # noqa: E402
+from processes import BROKERS, NEWEST, end_all, start, wait_until  # noqa: E402
 
 RECORDS = int(os.environ.get("BENCH_RECORDS", 2_000_000))
 RUNS = int(os.environ.get("BENCH_RUNS", 5))
 CODECS = os.environ.get("BENCH_CODECS", "none lz4 snappy zstd gzip").split()
 JARS = os.environ.get("JARS", f"{BROKERS}/{NEWEST}/libs")
 RESULTS = os.environ.get("BENCH_RESULTS", f"{HERE}/RESULTS.md")
-VALUE_BYTES = 93  # makes records of about 107 bytes
-SIZES = {10: RECORDS, 10_000: RECORDS // 100, 1_000_000: RECORDS // 10_000}  # bytes: records
-IDLE_SECONDS, IDLE_PARTITIONS = 20, 2000
+MEMORY = "/dev/shm"
+ENOUGH_SECONDS = 4  # a command that has run this long in all is not repeated
+WARM_UP_SECONDS = 2
+IDLE_SECONDS, LATENCY_SECONDS, FOLLOW_RUNS = 6, 5, min(RUNS, 2)
+TRANSACTIONS_A_SECOND = 100
+
+
+class Topic(collections.namedtuple("Topic", "records partitions value_bytes codec",
+                                   defaults=(RECORDS, 1, 93, "none"))):
+    """A generated topic. Values of 93 bytes make records of about 107."""
+
+    @property
+    def name(self):
+        return "-".join(map(str, self))
+
+    def folders(self, work):
+        """With fewer records than partitions, the first partitions are empty."""
+        filled = min(self.records, self.partitions)
+        return [None] * (self.partitions - filled) + generate(
+            BUILD, f"{work}/{self.name}", self.codec, self.records, self.value_bytes, filled)
+
+
+PLAIN, EMPTY, IDLE = Topic(), Topic(0), Topic(1, 2000)
+BY_CODEC = [Topic(codec=codec) for codec in CODECS]
+LARGE = Topic(RECORDS // 40, value_bytes=10_000)
+BY_SIZE = [Topic(value_bytes=10), LARGE, Topic(RECORDS // 4000, value_bytes=1_000_000)]
+BY_PARTITIONS = [Topic(RECORDS // 2, partitions) for partitions in (10, 100, 1000, 5000)]
+BY_LENGTH = [Topic(RECORDS // 20), PLAIN, Topic(RECORDS * 5), Topic(RECORDS, 100),
+             Topic(RECORDS * 5, 100)]
+
 KRC = "krc"
+JAVA = ["java", "-Dorg.slf4j.simpleLogger.defaultLogLevel=error", "-cp", f"{BUILD}/peers:{JARS}/*"]
 READERS = {
     KRC: [f"{BUILD}/bench/krc_reader"],
     "librdkafka, Debian's": [f"{BUILD}/peers/rdkafka-debian"],
     "librdkafka, PyPI's": [f"{BUILD}/peers/rdkafka-wheel"],
     "franz-go": [f"{BUILD}/peers/franz"],
-    "Java": ["java", "-Dorg.slf4j.simpleLogger.defaultLogLevel=error",
-             "-cp", f"{BUILD}/peers:{JARS}/*", "JavaReader"],
+    "Java": [*JAVA, "JavaReader"],
 }
-FOLLOW = (KRC, "librdkafka, Debian's", "librdkafka, PyPI's")  # know how to
+LIBRDKAFKA = ("librdkafka, Debian's", "librdkafka, PyPI's")
+NATIVE = (KRC, *LIBRDKAFKA, "franz-go")
 BUILT = {"Java": f"{BUILD}/peers/JavaReader.class"}  # where it is not the command
 KCAT = "kcat"
 AT_THE_END = ["-X", "fetch.wait.max.ms=10"]  # a broker would keep the last, empty answer for 500
-COLUMNS = ["reader", "CPU s", "M/CPU s", "CPU × krc", "wall s", "wall × krc", "peak MB"]
+COLUMNS = ["runs", "CPU s", "CPU × krc", "wall s", "wall × krc", "broker's CPU s", "peak MB"]
 report = []
 
 
 def say(text):
     print(text, flush=True)
     report.append(text)
+
+
+def include(path):
+    with open(path) as markdown:
+        say(markdown.read())
 
 
 # ---- The clients
@@ -70,7 +104,7 @@ def output(*command):
 def introduce():
     say(f"# krc beside other clients\n\nMade by `make bench`, {datetime.date.today()}. "
         f"{os.cpu_count()} processors: {processor()}; Linux {platform.release()}.\n"
-        f"Broker: Apache Kafka {NEWEST}, on the same machine, over loopback, PLAINTEXT.\n")
+        f"Broker: Apache Kafka {NEWEST}, on the same machine, over loopback.\n")
     there = present()
     for name in READERS:
         version = output(*there[name]) if name in there else "MISSING: it could not be built"
@@ -78,6 +112,9 @@ def introduce():
             version += f", commit {output('git', 'describe', '--always', '--dirty')}"
         say(f"- {name}: {version}")
     say(f"- kcat: {kcat_version()}\n")
+    say(f"Two figures in a cell are minimum / median; ratios and rates are of medians. A command "
+        f"runs {RUNS} times,\nor until it has taken {ENOUGH_SECONDS} s in all.\n")
+    include(f"{HERE}/fairness.md")
 
 
 def processor():
@@ -91,221 +128,243 @@ def kcat_version():
     return re.search(r"Version (\S+.*)", output(KCAT, "-V"))[1]
 
 
-# ---- Readers
+def readers(server, topic, names=tuple(READERS), *mode):
+    """The commands that read a topic."""
+    return {name: [*command, server, topic.name, str(topic.partitions), *mode]
+            for name, command in present(names).items()}
 
-def in_turns(commands, work, runs=RUNS):
-    """Runs all readers in rotation."""
-    taken = {name: Runs() for name in commands}
-    for _ in range(runs):
-        for name, command in commands.items():
-            taken[name].run(command, work)
+
+# ---- Runs and rows
+
+def rotation(taken):
+    """The name of the command to run next, until each has enough runs."""
+    for _ in range(RUNS):
+        yield from [name for name, runs in taken.items() if sum(runs.wall) < ENOUGH_SECONDS]
+
+
+def measure(broker, commands, work):
+    taken = {name: Runs(broker) for name in commands}
+    for name in rotation(taken):
+        taken[name].run(commands[name], work)
     return taken
 
 
-def same_records(taken):
-    """The number of records; ends the benchmark if the checksums differ."""
-    said = {line: name for name, runs in taken.items() for line in runs.said}
+def warm_up(commands, work):
+    """Lets the broker compile the code that these readers use."""
+    for command in commands.values():
+        runs = Runs()
+        while sum(runs.wall) < WARM_UP_SECONDS:
+            runs.run(command, work)
+
+
+def same_records(taken, words=4):
+    """The number of records; ends the benchmark if the last words of the outputs differ."""
+    said = {tuple(line.split()[-words:]): name
+            for name, runs in taken.items() for line in runs.said}
     if len(said) != 1:
         raise SystemExit(f"the readers have read different things: {said}")
-    return int(next(iter(said)).split()[0])
+    return int(next(iter(said))[0])
 
 
-def reader_rows(what, taken):
-    records, krc = same_records(taken), taken[KRC]
-    for name, runs in taken.items():
-        yield [what, name, both(runs.cpu), f"{records / 1e6 / statistics.median(runs.cpu):.3g}",
-               ratio(runs.cpu, krc.cpu), both(runs.wall), ratio(runs.wall, krc.wall),
-               both(runs.peak, "{:.1f}")]
+def cells(runs, krc):
+    """For COLUMNS."""
+    return [len(runs.cpu), both(runs.cpu, "{:.3f}"), ratio(runs.cpu, krc.cpu), both(runs.wall),
+            ratio(runs.wall, krc.wall), both(runs.broker_cpu), both(runs.peak, "{:.1f}")]
 
 
-def measure_codec(broker, codec, work):
-    topic = f"bench-{codec}"
-    commands = {name: [*command, broker.bootstrap, topic, "1"]
-                for name, command in present().items()}
-    commands["wall"] = [f"{BUILD}/bench/wall", *broker.segments(topic)]
-    in_turns(commands, work, 1)  # for the broker's compiler and the page cache
-    return in_turns(commands, work)
+def reader_rows(what, taken, amount=None):
+    """With a rate: `amount` per CPU second, by default millions of delivered records."""
+    millions = same_records(taken) / 1e6
+    return [[what, name, f"{(amount or millions) / statistics.median(runs.cpu):.3g}",
+             *cells(runs, taken[KRC])] for name, runs in taken.items()]
 
 
-def measure_readers(work):
-    topics = {f"bench-{codec}": generate(BUILD, f"{work}/{codec}", codec, RECORDS, VALUE_BYTES)
-              for codec in CODECS}
-    with Broker(f"{work}/broker", topics) as broker:
-        rows = [row for codec in CODECS
-                for row in reader_rows(codec, measure_codec(broker, codec, work))]
+def gigabytes(broker, topic):
+    return sum(map(os.path.getsize, broker.segments(topic.name))) / 1e9
+
+
+def wall(broker, topic):
+    return {"wall": [f"{BUILD}/bench/wall", *broker.segments(topic.name)]}
+
+
+# ---- One partition
+
+def measure_readers(broker, work):
+    rows = []
+    warm_up(readers(broker.bootstrap, BY_CODEC[0], NATIVE), work)
+    for topic in BY_CODEC:
+        commands = readers(broker.bootstrap, topic) | wall(broker, topic)
+        rows += reader_rows(topic.codec, measure(broker, commands, work))
     say(f"## Readers\n\n{RECORDS:,} records of about 107 bytes in transactions of 20,000, of "
-        f"which 6 % are aborted,\nin batches of 16 KB in one partition; read_committed, else "
-        f"defaults (librdkafka and kcat,\nwhich know a log's end by an empty answer, get it "
-        f"after 10 ms instead of 500). Every reader is a whole process\nthat sums up offset, "
-        f"timestamp, lengths and first byte of each record, all to the same checksum. {RUNS} "
-        f"runs each,\nin turns. Minimum / median; ratios and rates are of medians; a rate is "
-        f"million delivered records per CPU second.\nThe wall: receiving the same bytes from "
-        f"sendfile, and the bare decode loop. librdkafka does not check\nthe "
-        f"checksums of batches by default; the others do. All start at offset 0 once they know the leader.\n")
-    say(table(["codec", *COLUMNS], rows))
+        f"which 6 % are aborted,\nin batches of 16 KB in one partition. Every reader computes a "
+        f"checksum of offset, timestamp, lengths\nand first byte of each record. M/CPU s: million "
+        f"delivered records per CPU second.\nThe wall is the lower limit: it receives the same "
+        f"bytes from sendfile, and runs a bare decode loop.\n")
+    say(table(["codec", "reader", "M/CPU s", *COLUMNS], rows))
 
 
-# ---- Over TLS
+def measure_sizes(broker, work):
+    rows = []
+    for topic in BY_SIZE:
+        checking = readers(broker.bootstrap, topic, LIBRDKAFKA, "crcs")
+        commands = readers(broker.bootstrap, topic, NATIVE)
+        commands |= {f"{name}, check.crcs": command for name, command in checking.items()}
+        taken = measure(broker, commands | wall(broker, topic), work)
+        rows += reader_rows(f"{topic.value_bytes:,}", taken, gigabytes(broker, topic))
+    say("## Records of other sizes\n\nUncompressed. GB/CPU s: gigabytes of the log per CPU "
+        "second.\n")
+    say(table(["value bytes", "reader", "GB/CPU s", *COLUMNS], rows))
 
-def measure_tls(work):
-    certificates = Certificates(f"{work}/certificates")
-    topics = {"bench": generate(BUILD, f"{work}/log", "none", RECORDS, VALUE_BYTES)}
-    with Broker(f"{work}/broker", topics, certificates.path("server.pem")) as broker:
-        os.environ["BENCH_CA"] = certificates.path("authority.crt")
-        commands = {name: [*command, broker.secure, "bench", "1"]
-                    for name, command in present().items()}
-        in_turns(commands, work, 1)
-        rows = list(reader_rows("none", in_turns(commands, work)))
-        del os.environ["BENCH_CA"]
-    say(f"## Over TLS\n\nThe same records, uncompressed; {RUNS} runs each, in turns.\n")
-    say(table(["codec", *COLUMNS], rows))
+
+def measure_tls(broker, work):
+    rows = []
+    os.environ["BENCH_CA"] = f"{work}/certificates/authority.crt"
+    warm_up(readers(broker.secure, LARGE, NATIVE), work)
+    for topic, names in ((PLAIN, READERS), (LARGE, NATIVE)):
+        taken = measure(broker, readers(broker.secure, topic, names), work)
+        rows += reader_rows(f"{topic.value_bytes:,}", taken, gigabytes(broker, topic))
+    del os.environ["BENCH_CA"]
+    say("## Over TLS\n\nUncompressed, with the cipher that client and broker choose.\n")
+    say(table(["value bytes", "reader", "GB/CPU s", *COLUMNS], rows))
 
 
 # ---- The command
 
-def measure_commands(work):
-    topics = {"bench-none": generate(BUILD, f"{work}/none", "none", RECORDS, VALUE_BYTES)}
-    with Broker(f"{work}/broker", topics) as broker:
-        taken = measure_files(broker, work)
-    rows = [[name, both(runs.cpu), ratio(runs.cpu, taken[base].cpu), both(runs.wall),
-             ratio(runs.wall, taken[base].wall), both(runs.peak, "{:.1f}")]
-            for name, base, runs in compared(taken)]
-    say(f"## The command\n\nThe same {RECORDS:,} records, uncompressed, in turns, {RUNS} runs "
-        f"each. krc's replays commit durably and\nexactly once; what kcat writes is not flushed. dd: "
-        f"`bs=1M conv=fdatasync`, of the broker's segment. Ratios are of\nmedians, to the krc "
-        f"that does the same.\n")
-    say(table(["command", "CPU s", "CPU × krc", "wall s", "wall × krc", "peak MB"], rows))
+def measure_commands(broker, work):
+    source = ["-b", broker.bootstrap, "-t", PLAIN.name]
+    taken = measure_digests(broker, source, work) | measure_files(broker, source, work)
+    say(f"## The command\n\n{RECORDS:,} records of about 107 bytes, uncompressed. The readers "
+        f"below `--digest` print the same digest.\ndd: `bs=1M conv=fdatasync`, of the broker's "
+        f"segment. Ratios are to the krc above, which does the same.\n")
+    say(table(["command", *COLUMNS], command_rows(taken)))
 
 
-def compared(taken):
-    """With the name of the previous krc, for comparison."""
-    base = None
+def command_rows(taken):
+    krc = None
     for name, runs in taken.items():
-        base = name if name.startswith(KRC) else base
-        yield name, base, runs
+        krc = runs if name.startswith(KRC) else krc
+        yield [name, *cells(runs, krc)]
 
 
-def measure_files(broker, work):
-    krc, from_broker = f"{BUILD}/krc", ["-b", broker.bootstrap, "-t", "bench-none"]
-    replay = [krc, "replay", *from_broker, "-q", "--to", f"{work}/out"]
-    kcat = [KCAT, "-C", *from_broker, "-p", "0", "-o", "beginning", "-e", "-q",
-            *AT_THE_END]
+def measure_digests(broker, source, work):
+    krc = {"krc read --digest": [f"{BUILD}/krc", "read", *source, "-e", "--digest"]}
+    taken = measure(broker, krc | readers(broker.bootstrap, PLAIN, NATIVE[1:], "digest"), work)
+    same_records(taken, words=2)
+    return taken
+
+
+def measure_files(broker, source, work):
+    replay = [f"{BUILD}/krc", "replay", *source, "-q", "--to", f"{work}/out"]
+    kcat = [KCAT, "-C", *source, "-p", "0", "-o", "0", "-e", "-q", *AT_THE_END]
     commands = {
-        "krc read --digest": [krc, "read", *from_broker, "-e", "--digest"],
-        "kcat, to nowhere": [*kcat, "-f", ""],
         "krc replay (JSON)": replay,
         "kcat -J": [*kcat, "-J"],
         "krc replay --format raw": [*replay, "--format", "raw"],
         "kcat": kcat,
         "krc replay --format segment": [*replay, "--format", "segment"],
-        "dd": ["dd", f"if={broker.segments('bench-none')[0]}", f"of={work}/copy", "bs=1M",
-               "conv=fdatasync"],
+        "dd": ["dd", f"if={broker.segments(PLAIN.name)[0]}", "bs=1M", "conv=fdatasync"],
     }
-    if shutil.which(KCAT) is None:
-        commands = {name: c for name, c in commands.items() if c[0] != KCAT}
-    taken = {name: Runs() for name in commands}
-    for _ in range(RUNS):
-        for name, command in commands.items():
-            with open("/dev/null" if "nowhere" in name else f"{work}/file", "wb") as file:
-                taken[name].run(command, work, file)
-            shutil.rmtree(f"{work}/out", ignore_errors=True)
+    taken = {name: Runs(broker) for name, command in commands.items() if shutil.which(command[0])}
+    for name in rotation(taken):
+        with tempfile.TemporaryFile(dir=work) as file:
+            taken[name].run(commands[name], work, file)
+        shutil.rmtree(f"{work}/out", ignore_errors=True)
     return taken
 
 
-# ---- Many idle partitions
+# ---- Longer logs, and more partitions
 
-def measure_idle(work):
-    one = generate(BUILD, f"{work}/one", "none", 1, VALUE_BYTES)
-    topics = {"idle": [None] * (IDLE_PARTITIONS - 1) + one}
-    with Broker(f"{work}/broker", topics) as broker:
-        arguments = [broker.bootstrap, "idle", str(IDLE_PARTITIONS)]
-        commands = {name: [*command, *arguments] for name, command in present(FOLLOW).items()}
-        for command in commands.values():
-            Runs().run([*command, str(IDLE_SECONDS / 4)], work)  # for the broker's compiler
-        taken = {name: Runs() for name in commands}
-        brokers = {name: [] for name in ["nobody", *commands]}
-        for _ in range(RUNS):
-            brokers["nobody"].append(spent(broker, lambda: time.sleep(IDLE_SECONDS)))
-            for name, command in commands.items():
-                brokers[name].append(
-                    spent(broker, lambda: taken[name].run([*command, str(IDLE_SECONDS)], work)))
-    rows = [[name, both(runs.cpu, "{:.3f}"), both(brokers[name]),
-             both(runs.numbers(r"after ([0-9.]+) s"), "{:.3f}"), both(runs.peak, "{:.1f}")]
-            for name, runs in taken.items()]
-    say(f"## {IDLE_PARTITIONS:,} partitions\n\nOne record in the last of them, then nothing, "
-        f"{IDLE_SECONDS} s in all; {RUNS} runs each, in turns.\n")
+def measure_growth(broker, work):
+    rows = []
+    for topic in BY_LENGTH:
+        commands = readers(broker.bootstrap, topic, [KRC])
+        runs, asleep = measure(broker, commands, work)[KRC], Runs()
+        asleep.run([*commands[KRC], "asleep"], work)
+        same_records({KRC: runs, "asleep": asleep})
+        rows.append([f"{topic.records:,}", topic.partitions, both(runs.cpu, "{:.3f}"),
+                     f"{statistics.median(runs.cpu) / topic.records * 1e9:.0f}", both(runs.wall),
+                     f"{max(runs.peak):.1f}", f"{asleep.peak[0]:.1f}"])
+    say("## Growth and memory\n\nkrc alone, uncompressed. The slow reader sleeps for 2 s after its "
+        "first batch.\n")
+    say(table(["records", "partitions", "CPU s", "CPU ns a record", "wall s", "largest peak MB",
+               "slow reader's MB"], rows))
+
+
+def measure_partitions(broker, work):
+    rows = []
+    warm_up(readers(broker.bootstrap, BY_PARTITIONS[-1], NATIVE), work)
+    for topic in BY_PARTITIONS:
+        commands = readers(broker.bootstrap, topic, READERS if topic.partitions > 100 else NATIVE)
+        rows += reader_rows(f"{topic.partitions:,}", measure(broker, commands, work))
+    say(f"## Many partitions\n\n{BY_PARTITIONS[0].records:,} records of about 107 bytes in all, "
+        f"uncompressed. About 6 % of the transactions are aborted.\n")
+    say(table(["partitions", "reader", "M/CPU s", *COLUMNS], rows))
+
+
+# ---- Readers that wait for records
+
+def follow(broker, topic, seconds, work):
+    commands = readers(broker.bootstrap, topic, NATIVE, str(seconds))
+    taken = {name: Runs(broker) for name in commands}
+    for name in [*commands] * FOLLOW_RUNS:
+        taken[name].run(commands[name], work)
+    return taken
+
+
+def times(text):
+    """From offset to time (bench/arrival.h)."""
+    return {int(offset): float(at) for offset, at in map(str.split, text.splitlines())}
+
+
+def measure_idle(broker, work):
+    rows = []
+    for name, runs in follow(broker, IDLE, IDLE_SECONDS, work).items():
+        first = [times(said).get(0, float("inf")) - began
+                 for said, began in zip(runs.said, runs.began)]
+        rows.append([name, both(runs.cpu, "{:.3f}"), both(runs.broker_cpu), both(first, "{:.3f}"),
+                     both(runs.peak, "{:.1f}")])
+    nobody = Runs(broker)
+    nobody.run(["sleep", str(IDLE_SECONDS)], work)
+    say(f"## {IDLE.partitions:,} idle partitions\n\nOne record in the last of them, then nothing, "
+        f"{IDLE_SECONDS} s in all; {FOLLOW_RUNS} runs each.\n")
     say(table(["reader", "own CPU s", "broker's CPU s", "first record after s", "peak MB"],
-              [["nobody", "", both(brokers["nobody"]), "", ""], *rows]))
+              [*rows, ["nobody", "", f"{nobody.broker_cpu[0]:.2f}", "", ""]]))
 
 
-def spent(broker, act):
-    """CPU time that the broker used meanwhile."""
-    before = broker.cpu()
-    act()
-    return broker.cpu() - before
+def latency_row(name, runs, commits):
+    """Leaves out the first second of each run, in which the reader catches up."""
+    delays = [1000 * (at - commits[offset]) for said, began in zip(runs.said, runs.began)
+              for offset, at in times(said).items() if commits.get(offset, 0) > began + 1]
+    percentiles = statistics.quantiles(delays, n=100)
+    return [name, len(delays), f"{percentiles[49]:.2f}", f"{percentiles[98]:.2f}",
+            both(runs.cpu, "{:.3f}")]
 
 
-# ---- Records of other sizes
-
-def measure_sizes(work):
-    made = {size: generate(BUILD, f"{work}/{size}", "none", records, size)
-            for size, records in SIZES.items()}
-    rows = []
-    with Broker(f"{work}/broker", {f"bench-{size}": made[size] for size in SIZES}) as broker:
-        for size in SIZES:
-            commands = {name: [*command, broker.bootstrap, f"bench-{size}", "1"]
-                        for name, command in present().items() if name != "Java"}
-            in_turns(commands, work, 1)
-            rows += reader_rows(f"{size:,}", in_turns(commands, work))
-    say(f"## Records of other sizes\n\nUncompressed; {RUNS} runs each, in turns.\n")
-    say(table(["bytes", *COLUMNS], rows))
-
-
-# ---- Memory and growth
-
-def measure_memory(work):
-    rows = []
-    for times, partitions in ((1, 1), (1, 100), (10, 1), (10, 100)):
-        folders = generate(BUILD, f"{work}/log", "none", RECORDS * times, VALUE_BYTES, partitions)
-        with Broker(f"{work}/broker", {"bench": folders}) as broker:
-            commands = {name: [*command, broker.bootstrap, "bench", str(partitions)]
-                        for name, command in present().items()}
-            commands["krc, asleep"] = [*commands[KRC], "asleep"]
-            taken = in_turns(commands, work, RUNS if times == 1 else 1)
-        shutil.rmtree(f"{work}/log")
-        same_records(taken)
-        rows.append([f"{RECORDS * times:,}", partitions,
-                     *[f"{max(runs.peak):.1f}" for runs in taken.values()]])
-    say(f"## Memory\n\nThe largest peak in MB of {RUNS} runs (of one with {RECORDS * 10:,} "
-        f"records), uncompressed, with defaults.\nThe krc that is asleep sleeps 2 s after its "
-        f"first batch.\n")
-    say(table(["records", "partitions", *taken], rows))
-
-
-def measure_growth(work):
-    sizes = [(records, 1) for records in (RECORDS // 20, RECORDS // 2, RECORDS * 5)]
-    sizes += [(RECORDS // 2, partitions) for partitions in (10, 100, 1000, 5000)]
-    rows = []
-    for records, partitions in sizes:
-        folders = generate(BUILD, f"{work}/log", "none", records, VALUE_BYTES, partitions)
-        with Broker(f"{work}/broker", {"bench": folders}) as broker:
-            command = [*READERS[KRC], broker.bootstrap, "bench", str(partitions)]
-            in_turns({KRC: command}, work, 1)
-            runs = in_turns({KRC: command}, work)[KRC]
-        shutil.rmtree(f"{work}/log")
-        rows.append([f"{records:,}", f"{partitions:,}", both(runs.cpu, "{:.3f}"),
-                     f"{statistics.median(runs.cpu) / records * 1e9:.0f}",
-                     both(runs.wall, "{:.3f}"), both(runs.peak, "{:.1f}")])
-    say(f"## Growth\n\nkrc alone, uncompressed, {RUNS} runs each.\n")
-    say(table(["records", "partitions", "CPU s", "CPU ns a record", "wall s", "peak MB"], rows))
+def measure_latency(broker, work):
+    with open(f"{work}/commits", "w+") as log:
+        producer = start(*JAVA, "-XX:TieredStopAtLevel=1", "Committer", broker.bootstrap,
+                         EMPTY.name, str(TRANSACTIONS_A_SECOND), stdout=log)
+        wait_until("the first commit", lambda: os.path.getsize(log.name))
+        warm_up(readers(broker.bootstrap, EMPTY, NATIVE, str(WARM_UP_SECONDS)), work)
+        taken = follow(broker, EMPTY, LATENCY_SECONDS, work)
+        producer.kill()
+        producer.wait()
+        log.seek(0)
+        commits = times(log.read())
+    say(f"## Latency\n\nKafka's producer commits up to {TRANSACTIONS_A_SECOND} transactions of one "
+        f"record a second. Milliseconds from its call of\n`commitTransaction` until the reader has "
+        f"the record; that includes the broker's work for the commit.\n{FOLLOW_RUNS} runs of "
+        f"{LATENCY_SECONDS} s each, without their first second.\n")
+    say(table(["reader", "transactions", "p50 ms", "p99 ms", "CPU s"],
+              [latency_row(name, runs, commits) for name, runs in taken.items()]))
 
 
 # ---- Commits
 
-def measure_commits(work):
+def measure_commits(_broker, work):
     rows = []
     for partitions in (1, 100, 1000, 10_000):
-        generate(BUILD, f"{work}/log", "none", 20 * partitions, VALUE_BYTES, partitions)
+        generate(BUILD, f"{work}/log", "none", 20 * partitions, PLAIN.value_bytes, partitions)
         said = []
         for i in range(RUNS):
             said.append(re.findall("[0-9.]+", output(f"{BUILD}/bench/commits", f"{work}/log",
@@ -324,24 +383,52 @@ def write():
         out.write("\n".join(report).rstrip() + "\n")
 
 
-SECTIONS = {"readers": measure_readers, "tls": measure_tls, "command": measure_commands, "idle": measure_idle,
-            "sizes": measure_sizes, "memory": measure_memory, "growth": measure_growth,
-            "commits": measure_commits}
+# Each section with its topics. The sections of a group share a broker; thousands of partitions get
+# their own, because they keep it busy.
+GROUPS = [
+    {"readers": (measure_readers, BY_CODEC), "sizes": (measure_sizes, BY_SIZE),
+     "tls": (measure_tls, [PLAIN, LARGE]), "command": (measure_commands, [PLAIN]),
+     "latency": (measure_latency, [EMPTY])},
+    {"partitions": (measure_partitions, BY_PARTITIONS), "idle": (measure_idle, [IDLE]),
+     "growth": (measure_growth, BY_LENGTH)},
+    {"commits": (measure_commits, [])},
+]
+
+
+def broker_with(topics, work):
+    if not topics:
+        return contextlib.nullcontext()
+    return Broker(f"{work}/broker", {topic.name: topic.folders(work) for topic in topics},
+                  Certificates(f"{work}/certificates").path("server.pem"))
+
+
+def run_group(group, work):
+    wanted = os.environ.get("BENCH_SECTIONS", " ".join(group)).split()
+    sections = [section for name, section in group.items() if name in wanted]
+    with broker_with({topic for _, topics in sections for topic in topics}, work) as broker:
+        for run, _ in sections:
+            run(broker, work)
+            write()
+
+
+def place_for(group):
+    """A broker flushes several files for each partition, which takes minutes on a slow disk. Readers
+    get the logs from memory in either case."""
+    fits = os.path.isdir(MEMORY) and shutil.disk_usage(MEMORY).free > 2000 * RECORDS + 10**9
+    return os.environ.get("BENCH_DIR", MEMORY if "partitions" in group and fits else None)
 
 
 def main():
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     introduce()
-    for name in os.environ.get("BENCH_SECTIONS", " ".join(SECTIONS)).split():
-        with tempfile.TemporaryDirectory(dir=os.environ.get("BENCH_DIR")) as work:
+    for group in GROUPS:
+        with tempfile.TemporaryDirectory(dir=place_for(group)) as work:
             try:
-                SECTIONS[name](work)
+                run_group(group, work)
             finally:
                 end_all()
-        write()
     if len(sys.argv) > 1:
-        with open(sys.argv[1]) as folders:
-            say(f"## Folders, without a broker\n\n```\n{folders.read()}```")
+        include(sys.argv[1])
     write()
 
 

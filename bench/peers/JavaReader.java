@@ -4,7 +4,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Properties;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
@@ -50,7 +49,8 @@ public final class JavaReader {
         try (KafkaConsumer<byte[], byte[]> consumer = new KafkaConsumer<>(
                  properties, new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
             consumer.assign(partitions);
-            consumer.seekToBeginning(partitions);
+            for (TopicPartition partition : partitions)
+                consumer.seek(partition, 0);
             read(consumer, partitions);
         }
     }
@@ -60,23 +60,15 @@ public final class JavaReader {
         for (int i = 0; i < sums.length; i++)
             sums[i] = new Checksum();
         Map<TopicPartition, Long> ends = consumer.endOffsets(partitions);
-        while (!ended(consumer, ends)) {
-            ConsumerRecords<byte[], byte[]> records = consumer.poll(Duration.ofSeconds(1));
-            for (ConsumerRecord<byte[], byte[]> record : records)
-                sums[record.partition()].add(record);
-        }
+        for (TopicPartition partition : partitions)
+            while (consumer.position(partition) < ends.get(partition))
+                for (ConsumerRecord<byte[], byte[]> record : consumer.poll(Duration.ofSeconds(1)))
+                    sums[record.partition()].add(record);
         long sum = 0, count = 0;
         for (int i = 0; i < sums.length; i++) {
             sum ^= sums[i].sum * (2L * i + 1);
             count += sums[i].count;
         }
         System.out.printf("%d records, checksum %016x%n", count, sum);
-    }
-
-    static boolean ended(KafkaConsumer<byte[], byte[]> consumer, Map<TopicPartition, Long> ends) {
-        for (Map.Entry<TopicPartition, Long> end : ends.entrySet())
-            if (consumer.position(end.getKey()) < end.getValue())
-                return false;
-        return true;
     }
 }

@@ -58,7 +58,8 @@ mkdir "$dir/base"
 KRC_FAULT=none KRC_FAULT_BELOW=$dir/base KRC_FAULT_TRACE=$dir/trace LD_PRELOAD=$SHIM \
     "$KRC" replay -q -d "$dir/small" --to "$dir/base/to"
 same 'small partitions' "$records" "$(sort "$dir"/base/to/bench-* | cksum)"
-same 'flushes of files' 300 "$(grep -ac '^flush .*jsonl$' "$dir/trace")"
+# Every 16th partition has only an aborted transaction, and so nothing to flush.
+same 'flushes of files' 282 "$(grep -ac '^flush .*jsonl$' "$dir/trace")"
 same 'few other flushes' 1 $(($(grep -ac '^flush ' "$dir/trace") < 340))
 
 (ulimit -n 40 && "$KRC" replay -q -d "$dir/small" --to "$dir/few" --format segment --jobs 2)

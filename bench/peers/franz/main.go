@@ -1,15 +1,19 @@
-// The same with franz-go and its defaults: franz HOST:PORT TOPIC PARTITIONS; without arguments it
-// says which franz-go it is.
+// The same with franz-go and its defaults: franz HOST:PORT TOPIC PARTITIONS [SECONDS | digest], as
+// rdkafka.c; without arguments it says which franz-go it is.
 package main
 
 import (
+	"bufio"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
+	"encoding/binary"
 	"fmt"
+	"hash/crc32"
 	"os"
 	"runtime/debug"
 	"strconv"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -33,6 +37,30 @@ func (c *checksum) add(r *kgo.Record) {
 	c.count++
 }
 
+// What krc read --digest computes.
+type digest struct {
+	crc   uint32
+	count uint64
+	bytes []byte
+}
+
+var castagnoli = crc32.MakeTable(crc32.Castagnoli)
+
+func appendField(to, field []byte) []byte {
+	if field == nil {
+		return binary.BigEndian.AppendUint32(to, 0xffffffff)
+	}
+	return append(binary.BigEndian.AppendUint32(to, uint32(len(field))), field...)
+}
+
+func (d *digest) add(r *kgo.Record) {
+	bytes := binary.BigEndian.AppendUint64(d.bytes[:0], uint64(r.Offset))
+	bytes = binary.BigEndian.AppendUint64(bytes, uint64(r.Timestamp.UnixMilli()))
+	d.bytes = appendField(appendField(bytes, r.Key), r.Value)
+	d.crc = crc32.Update(d.crc, castagnoli, d.bytes)
+	d.count++
+}
+
 func version() {
 	info, _ := debug.ReadBuildInfo()
 	for _, module := range info.Deps {
@@ -46,7 +74,7 @@ func version() {
 func open(server, topic string, partitions int) (*kgo.Client, error) {
 	offsets := map[int32]kgo.Offset{}
 	for i := range partitions {
-		offsets[int32(i)] = kgo.NewOffset().AtStart()
+		offsets[int32(i)] = kgo.NewOffset().At(0)
 	}
 	options := []kgo.Opt{kgo.SeedBrokers(server), kgo.KeepControlRecords(),
 		kgo.FetchIsolationLevel(kgo.ReadCommitted()),
@@ -63,15 +91,14 @@ func open(server, topic string, partitions int) (*kgo.Client, error) {
 	return kgo.NewClient(options...)
 }
 
-func read(client *kgo.Client, partitions []checksum) {
-	for ended := 0; ended < len(partitions); {
+func read(client *kgo.Client, partitions int, add func(*kgo.Record)) {
+	for ended := 0; ended < partitions; {
 		fetches := client.PollFetches(context.Background())
 		fetches.EachError(func(_ string, _ int32, err error) { panic(err) })
 		fetches.EachPartition(func(p kgo.FetchTopicPartition) {
-			c := &partitions[p.Partition]
 			for _, r := range p.Records {
 				if !r.Attrs.IsControl() {
-					c.add(r)
+					add(r)
 				}
 			}
 			if n := len(p.Records); n > 0 && p.Records[n-1].Offset+1 >= p.LastStableOffset {
@@ -81,8 +108,39 @@ func read(client *kgo.Client, partitions []checksum) {
 	}
 }
 
+func printChecksum(client *kgo.Client, count int) {
+	partitions := make([]checksum, count)
+	read(client, count, func(r *kgo.Record) { partitions[r.Partition].add(r) })
+	var all checksum
+	for i, c := range partitions {
+		all.sum ^= c.sum * (2*uint64(i) + 1)
+		all.count += c.count
+	}
+	fmt.Printf("%d records, checksum %016x\n", all.count, all.sum)
+}
+
+func printDigest(client *kgo.Client) {
+	var d digest
+	read(client, 1, d.add)
+	fmt.Printf("%d %08x\n", d.count, d.crc)
+}
+
+func follow(client *kgo.Client, seconds int) {
+	out := bufio.NewWriter(os.Stdout)
+	defer out.Flush()
+	ctx, cancel := context.WithTimeout(context.Background(), time.Duration(seconds)*time.Second)
+	defer cancel()
+	for ctx.Err() == nil {
+		client.PollFetches(ctx).EachRecord(func(r *kgo.Record) {
+			if !r.Attrs.IsControl() {
+				fmt.Fprintf(out, "%d %.6f\n", r.Offset, float64(time.Now().UnixMicro())/1e6)
+			}
+		})
+	}
+}
+
 func main() {
-	if len(os.Args) != 4 {
+	if len(os.Args) < 4 {
 		version()
 		return
 	}
@@ -91,13 +149,12 @@ func main() {
 	if err != nil {
 		panic(err)
 	}
-	partitions := make([]checksum, count)
-	read(client, partitions)
-	var all checksum
-	for i, c := range partitions {
-		all.sum ^= c.sum * (2*uint64(i) + 1)
-		all.count += c.count
+	defer client.Close()
+	if len(os.Args) == 4 {
+		printChecksum(client, count)
+	} else if seconds, err := strconv.Atoi(os.Args[4]); err == nil {
+		follow(client, seconds)
+	} else {
+		printDigest(client)
 	}
-	fmt.Printf("%d records, checksum %016x\n", all.count, all.sum)
-	client.Close()
 }
