@@ -286,7 +286,7 @@ static void end_partitions(struct krc_replay_job *job)
 void krc_replay_cluster(struct krc_replay_job *job)
 {
     struct krc_replay_run *run = job->run;
-    krc_error error;
+    krc_error error = {0};
     int rc = KRC_OK;
     if (job->number == 0)
         job->client = run->client;
