@@ -43,8 +43,9 @@ bench: $(BENCH_BIN) $(BUILD)/krc $(BUILD)/examples/checksum ## compares krc with
 	@scripts/setup bench
 	@$(MAKE) -k -s bench-peers || echo "bench: continues without the clients that could not be built" >&2
 	@$(MAKE) -s $(BROKERS)/$(NEWEST)/classes
-	@BUILD=$(BUILD) python3 -B bench/folders.py >$B/folders.txt && cat $B/folders.txt
-	@BUILD=$(BUILD) BROKERS=$(BROKERS) JARS=$(JARS) python3 -B bench/peers.py $B/folders.txt
+	@BUILD=$(BUILD) python3 -B bench/folders.py >$B/folders.md
+	@$(MAKE) -s bench-growth >>$B/folders.md
+	@BUILD=$(BUILD) BROKERS=$(BROKERS) JARS=$(JARS) python3 -B bench/peers.py $B/folders.md
 
 .PHONY: bench-growth
 bench-growth: $B/measure $B/assign $(BUILD)/krc ## the cost of a partition, from 10 to 100,000; fails if it grows

@@ -139,7 +139,7 @@ def measure_jobs(work):
             for flags in ("--format jsonl", "--format raw", f"--compress {codec}"):
                 rows.append([codec, flags, *compare_jobs(source, memory, flags),
                              *compare_jobs(source, work, flags)])
-    section("Two threads for one partition", f"Wall seconds of a replay with `--jobs 1` and `2`, "
+    section("Two threads for one partition of a folder", f"Wall seconds of a replay with `--jobs 1` and `2`, "
             f"to memory (tmpfs) and to the disk; {RUNS} runs each.",
             ["log", "output", "memory 1", "memory 2", "faster", "disk 1", "disk 2", "faster"], rows)
 

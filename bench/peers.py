@@ -55,6 +55,7 @@ class Topic(collections.namedtuple("Topic", "records partitions value_bytes code
 
 PLAIN, EMPTY, IDLE = Topic(), Topic(0), Topic(1, 2000)
 BY_CODEC = [Topic(codec=codec) for codec in CODECS]
+FOR_JOBS = [Topic(codec="zstd"), Topic(codec="gzip")]
 LARGE = Topic(RECORDS // 40, value_bytes=10_000)
 BY_SIZE = [Topic(value_bytes=10), LARGE, Topic(RECORDS // 4000, value_bytes=1_000_000)]
 BY_PARTITIONS = [Topic(RECORDS // 2, partitions) for partitions in (10, 100, 1000, 5000)]
@@ -272,6 +273,23 @@ def measure_files(broker, source, work):
     return taken
 
 
+def measure_jobs(broker, work):
+    rows = []
+    for topic in FOR_JOBS:
+        for flags in ("--format jsonl", f"--compress {topic.codec}"):
+            taken = {jobs: Runs(broker) for jobs in "12"}
+            for jobs in [*taken] * RUNS:
+                with tempfile.TemporaryDirectory(dir=MEMORY) as to:
+                    taken[jobs].run([f"{BUILD}/krc", "replay", "-q", "-b", broker.bootstrap, "-t",
+                                     topic.name, "--to", to, *flags.split(), "--jobs", jobs], work)
+            one, two = taken.values()
+            rows.append([topic.codec, flags, both(one.wall), both(two.wall),
+                         ratio(one.wall, two.wall)])
+    say("## Two threads for one partition of a cluster\n\nWall seconds of a replay to memory "
+        "(tmpfs). The broker uses the same processors.\n")
+    say(table(["log", "output", "--jobs 1", "--jobs 2", "faster"], rows))
+
+
 # ---- Longer logs, and more partitions
 
 def measure_growth(broker, work):
@@ -388,7 +406,7 @@ def write():
 GROUPS = [
     {"readers": (measure_readers, BY_CODEC), "sizes": (measure_sizes, BY_SIZE),
      "tls": (measure_tls, [PLAIN, LARGE]), "command": (measure_commands, [PLAIN]),
-     "latency": (measure_latency, [EMPTY])},
+     "jobs": (measure_jobs, FOR_JOBS), "latency": (measure_latency, [EMPTY])},
     {"partitions": (measure_partitions, BY_PARTITIONS), "idle": (measure_idle, [IDLE]),
      "growth": (measure_growth, BY_LENGTH)},
     {"commits": (measure_commits, [])},
