@@ -67,7 +67,7 @@ int krc_assigned_open(struct krc_assigned_partition *assigned, krc_error *error)
     assigned->state = KRC_ASSIGNED_OPEN;
     assigned->tracker.now_ms = krc_now_ms();
     if (handle->client != NULL && assigned->paused)
-        krc_fetch_pause(krc_cluster_source_of(source)->fetch, true);
+        krc_cluster_source_pause(source, true);
     return krc_tracker_assign(&assigned->tracker, assigned->start, &assigned->stored, error);
 }
 
@@ -110,7 +110,7 @@ void krc_assigned_pause(struct krc_assigned_partition *assigned, bool paused)
 {
     assigned->paused = paused;
     if (assigned->krc->client != NULL && assigned->state == KRC_ASSIGNED_OPEN)
-        krc_fetch_pause(krc_cluster_source_of(assigned->tracker.source)->fetch, paused);
+        krc_cluster_source_pause(assigned->tracker.source, paused);
 }
 
 /* ---- Close ---------------------------------------------------------------------------------- */

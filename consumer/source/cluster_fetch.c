@@ -18,6 +18,13 @@ static void drop_frame(struct krc_cluster_source *s)
     s->frame = NULL;
 }
 
+void krc_cluster_source_pause(struct krc_source *source, bool paused)
+{
+    struct krc_cluster_source *s = krc_cluster_source_of(source);
+    drop_frame(s); /* it would count for buffered.max.bytes during the whole pause */
+    krc_fetch_pause(s->fetch, paused);
+}
+
 /* Begins with the first batch, and the list of aborted transactions that came with it. */
 static void begin_completed(struct krc_cluster_source *s,
                             const struct krc_completed_fetch *completed)

@@ -46,6 +46,9 @@ static inline struct krc_cluster_source *krc_cluster_source_of(struct krc_source
     return (struct krc_cluster_source *)source;
 }
 
+/* Pauses or resumes fetching.  The last item stays valid only if the caller holds its chunk. */
+void krc_cluster_source_pause(struct krc_source *source, bool paused);
+
 /* ---- Between the three files ---------------------------------------------------------------- */
 
 /* KRC_ANSWERED: the answer is in fetch->query.  KRC_NOT_YET, or an error. */

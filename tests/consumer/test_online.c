@@ -218,6 +218,20 @@ START_TEST(unreleased_batches_stop_fetching)
 }
 END_TEST
 
+START_TEST(a_paused_partition_keeps_no_response)
+{
+    put_plain(p0, 1);
+    put_plain(p1, 1);
+    set("buffered.max.bytes", "1"); /* one response at a time */
+    open_consumer();
+    consume_assign(handle, "t", 0, KRC_EARLIEST, KRC_NO_END);
+    take_batch(0, 0, 0);
+    ck_assert_int_eq(krc_pause(handle, "t", 0), 0);
+    consume_assign(handle, "t", 1, KRC_EARLIEST, KRC_NO_END);
+    take_batch(1, 0, 0);
+}
+END_TEST
+
 /* Requests that are due, such as heartbeats, do not wait for the end of a response. */
 START_TEST(requests_are_sent_while_a_response_is_read_slowly)
 {
@@ -417,6 +431,7 @@ int main(void)
         unassigned_with_unreleased_batches,
         released_in_another_order,
         unreleased_batches_stop_fetching,
+        a_paused_partition_keeps_no_response,
         requests_are_sent_while_a_response_is_read_slowly,
         the_default_fetch_size_grows,
         a_configured_fetch_size_does_not_grow,
