@@ -27,13 +27,6 @@ static int next_of_folders(krc *handle, struct krc_batch *batch, krc_error *erro
     return 0;
 }
 
-/* An application may need long for the batches of one response; heartbeats cannot wait for that. */
-static bool is_loop_overdue(const krc *handle)
-{
-    enum { LONGEST_PAUSE_MS = 100 };
-    return krc_loop_now_ms() - handle->client->cluster.link.now_ms >= LONGEST_PAUSE_MS;
-}
-
 static int next_of_cluster(krc *handle, struct krc_batch *batch, krc_error *error)
 {
     struct krc_partition_fetch *fetch;
@@ -47,7 +40,7 @@ static int next_of_cluster(krc *handle, struct krc_batch *batch, krc_error *erro
         if (rc == KRC_ITEM_RECORDS) {
             krc_batch_hand_out(batch);
             bool rotated = krc_fetch_rotate(fetch, batch->item.batch.chunk);
-            if (!handle->is_embedded && (rotated || is_loop_overdue(handle)))
+            if (!handle->is_embedded && (rotated || krc_loop_is_overdue(handle->client->loop)))
                 krc_loop_run(handle->client->loop, 0);
             return 1;
         }

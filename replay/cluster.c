@@ -154,6 +154,8 @@ static bool read_partition(struct krc_replay_job *job, struct krc_partition_fetc
         writer->taken_at_ms = krc_loop_now_ms();
         if (item.batch.bytes != NULL && krc_fetch_rotate(fetch, item.batch.chunk))
             rc = rotate(job, writer, &error);
+        else if (krc_loop_is_overdue(job->client->loop))
+            krc_loop_run(job->client->loop, 0);
     }
     if (rc >= 0 && item.type == KRC_ITEM_WAIT)
         krc_fetch_not_ready(fetch);

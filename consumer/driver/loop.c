@@ -64,6 +64,12 @@ int64_t krc_loop_now_ms(void)
     return (int64_t)(uv_hrtime() / 1000000);
 }
 
+bool krc_loop_is_overdue(const struct krc_loop *loop)
+{
+    enum { LONGEST_PAUSE_MS = 100 };
+    return krc_loop_now_ms() - loop->cluster->link.now_ms >= LONGEST_PAUSE_MS;
+}
+
 static void on_timer(uv_timer_t *timer)
 {
     (void)timer; /* only ends a wait: the next tick does what is due */

@@ -36,6 +36,10 @@ static inline void krc_loop_wait(struct krc_loop *loop, int64_t deadline_ms)
     krc_loop_iterate(loop, deadline_ms, false);
 }
 
+/* Whether to run the loop although records are ready.  A reader may need long for the batches of
+ * one response; heartbeats cannot wait for that. */
+bool krc_loop_is_overdue(const struct krc_loop *loop);
+
 /* A monotonic clock. */
 int64_t krc_loop_now_ms(void);
 

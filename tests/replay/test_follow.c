@@ -1,6 +1,8 @@
 /*
  * krc_replay of a cluster, to the present end and with `follow`.
  */
+#include <unistd.h>
+
 #include "tests/support/online.h"
 
 static bool stop_now;
@@ -63,10 +65,41 @@ START_TEST(replayed_and_followed)
 }
 END_TEST
 
+/* Sleeps until two more Metadata requests have arrived. */
+static void write_slowly(void *arg, const struct krc_replay_progress *progress)
+{
+    int *enough = arg;
+    if (progress->records == 1)
+        *enough = serve_requests(KRC_API_METADATA) + 2;
+    if (serve_requests(KRC_API_METADATA) < *enough)
+        usleep(50000);
+}
+
+/* Requests that are due, such as heartbeats, do not wait for the end of a response. */
+START_TEST(requests_are_sent_while_a_response_is_written_slowly)
+{
+    int enough = 0;
+    const struct krc_replay_partition part = {
+        .topic = "t", .start = KRC_EARLIEST, .until = KRC_NO_END};
+    krc_replay_options options = {.to = tempdir_path("out"),
+                                  .format = KRC_REPLAY_RAW,
+                                  .partitions = &part,
+                                  .partition_count = 1,
+                                  .arg = &enough,
+                                  .progress = write_slowly};
+    for (int i = 0; i < 100; i++)
+        put_plain(p0, 1);
+    set("metadata.max.age.ms", "100");
+    ck_assert_msg(krc_replay(config, &options, &error) == 0, "%s", error.message);
+    ck_assert_int_ge(serve_requests(KRC_API_METADATA), enough);
+}
+END_TEST
+
 int main(void)
 {
     const TTest *const tests[] = {
         replayed_and_followed,
+        requests_are_sent_while_a_response_is_written_slowly,
     };
     return run_tests("replay/follow", tests, sizeof tests / sizeof *tests, begin, end);
 }
