@@ -17,7 +17,10 @@ int32_t krc_sizing_max_bytes(const struct krc_session *session)
     int32_t usual = settings_of(session)->fetch_max_bytes;
     if (session->most_bytes > 0)
         return session->most_bytes;
-    return session->grown_bytes > usual ? session->grown_bytes : usual;
+    int64_t held = (int64_t)session->fetching->link->frames->held;
+    int64_t grown =
+        krc_sooner(session->grown_bytes, settings_of(session)->buffered_max_bytes - held);
+    return grown > usual ? (int32_t)grown : usual;
 }
 
 /* Responses of all brokers together may use half of buffered.max.bytes: the application may keep

@@ -84,6 +84,19 @@ START_TEST(responses_grow_within_buffered_max_bytes)
 }
 END_TEST
 
+START_TEST(responses_shrink_while_the_application_keeps_batches)
+{
+    sim.settings.buffered_max_bytes = 12 * batch;
+    sim.settings.fetch_grown_bytes = 3 * batch;
+    start(PARTS);
+    run_to(END);
+    struct krc_frame *kept = krc_frame_take(sim.cluster.link.frames, 10 * (size_t)batch);
+    sim_run(2000);
+    krc_frame_drop(kept);
+    ck_assert_int_eq(readers.records, PARTS * END);
+}
+END_TEST
+
 START_TEST(responses_grow_within_receive_message_max_bytes)
 {
     sim.settings.receive_max_bytes = 4 * batch;
@@ -191,6 +204,7 @@ int main(void)
         responses_grow_while_many_partitions_are_behind,
         responses_of_few_partitions_stay_small,
         responses_grow_within_buffered_max_bytes,
+        responses_shrink_while_the_application_keeps_batches,
         responses_grow_within_receive_message_max_bytes,
         slow_responses_stay_small,
         a_cut_response_ends_the_growth,
