@@ -53,6 +53,8 @@ struct krc_partition_fetch {
     struct krc_uuid sent_topic_id;
     uint32_t mark;
     uint64_t queued_at; /* if not all partitions are requested, the lowest come first */
+    bool is_selected;   /* for the last request, while others had to wait */
+    bool is_stuck;      /* it got no records then; it is always requested until it gets some */
 
     int32_t preferred; /* a replica to fetch from instead of the leader; -1: none */
     int64_t preferred_to_ms;

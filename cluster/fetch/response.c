@@ -134,6 +134,7 @@ static enum use keep_completed(struct krc_session *session, struct krc_partition
         .last_stable_offset = p->last_stable_offset,
     };
     r->queued_at = ++r->fetching->queue_end;
+    r->is_stuck = false;
     krc_frame_hold(frame);
     if (frame->readers++ == 0) {
         frame->undrained = &session->undrained;
@@ -159,8 +160,6 @@ static void note_empty(struct krc_session *session, struct krc_partition_fetch *
 {
     if (was_patient(session))
         krc_backoff_clear(&r->backoff);
-    if (alone) /* the response had room for it, so it must not keep others waiting */
-        r->queued_at = ++r->fetching->queue_end;
     int64_t end = krc_fetch_visible_end(r);
     if (r->empty_at == r->sent_offset && r->empty_alone == alone && r->empty_end == end)
         return;
@@ -292,6 +291,7 @@ static void take_response(struct krc_session *session, const struct krc_fetch_re
     enum use use = USELESS, got;
     size_t bytes = 0, filled = count_filled(response, &bytes);
     bool alone = filled == 0, reopen = false;
+    uint64_t queue_end = fetching->queue_end;
     krc_sizing_answered(session, bytes, filled);
     session->nothing_came = alone;
     learn_endpoints(fetching, response);
@@ -305,8 +305,10 @@ static void take_response(struct krc_session *session, const struct krc_fetch_re
             got = r == NULL ? USELESS : take_partition(session, r, p, frame, alone);
             use = got > use ? got : use;
         }
-    if (response->throttle_time_ms == 0)
+    if (response->throttle_time_ms == 0) {
         take_silence(session, alone);
+        krc_sizing_find_stuck(session, queue_end);
+    }
     pace(session, use);
     if (reopen)
         krc_session_reset(session, session->id);

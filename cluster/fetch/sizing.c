@@ -55,7 +55,7 @@ void krc_sizing_cut(struct krc_session *session, size_t received)
 /* Only a partition that is behind can wait: for others, the request is how we learn of records. */
 static bool can_wait(const struct krc_partition_fetch *r)
 {
-    return krc_fetch_next_offset(r) < krc_fetch_visible_end(r) && !r->awaited;
+    return krc_fetch_next_offset(r) < krc_fetch_visible_end(r) && !r->awaited && !r->is_stuck;
 }
 
 static int by_longest_wait(const void *left, const void *right)
@@ -79,15 +79,32 @@ size_t krc_sizing_select(struct krc_session *session, struct krc_partition_fetch
 {
     size_t enough = enough_partitions(session), behind = 0, kept = 0;
     session->fetchable_count = count;
-    for (size_t i = 0; i < count; i++)
+    for (size_t i = 0; i < count; i++) {
+        list[i]->is_selected = false;
         behind += can_wait(list[i]);
+    }
     if (behind <= enough)
         return count;
     qsort(list, count, sizeof *list, by_longest_wait);
-    for (size_t i = 0, taken = 0; i < count; i++)
-        if (!can_wait(list[i]) || taken++ < enough)
+    for (size_t i = 0, taken = 0; i < count; i++) {
+        list[i]->is_selected = can_wait(list[i]) && taken++ < enough;
+        if (list[i]->is_selected || !can_wait(list[i]))
             list[kept++] = list[i];
+    }
     return kept;
+}
+
+/* They do not move to the end of the queue: a large batch is only returned when its partition has
+ * become the first one of the broker's session. */
+void krc_sizing_find_stuck(struct krc_session *session, uint64_t queue_end)
+{
+    struct krc_partition_fetch **members = session->members;
+    for (size_t i = 0; i < session->count; i++)
+        if (members[i] != NULL && members[i]->is_selected && members[i]->queued_at > queue_end)
+            return;
+    for (size_t i = 0; i < session->count; i++)
+        if (members[i] != NULL && members[i]->is_selected)
+            members[i]->is_stuck = true;
 }
 
 void krc_sizing_answered(struct krc_session *session, size_t bytes, size_t filled)

@@ -20,6 +20,10 @@ size_t krc_sizing_select(struct krc_session *session, struct krc_partition_fetch
 /* A response had `bytes` of records, in `filled` partitions. */
 void krc_sizing_answered(struct krc_session *session, size_t bytes, size_t filled);
 
+/* If no selected partition got records, they stop keeping others waiting.  Call it after a response
+ * was distributed, with the `queue_end` from before. */
+void krc_sizing_find_stuck(struct krc_session *session, uint64_t queue_end);
+
 /* The connection broke after `received` bytes of a response. */
 void krc_sizing_cut(struct krc_session *session, size_t received);
 

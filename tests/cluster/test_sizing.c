@@ -176,6 +176,23 @@ START_TEST(partitions_that_get_nothing_block_no_others)
 }
 END_TEST
 
+/* With a live producer, no response is empty. */
+START_TEST(the_same_while_another_partition_gets_new_records)
+{
+    int stuck = 2, live = PARTS - 1;
+    for (int i = 0; i < stuck; i++)
+        topic->partitions[i].log.len = 0;
+    start(live);
+    read_from("t", live, END);
+    for (int i = 0; i < 10; i++) {
+        sim_run(100);
+        put_plain(&topic->partitions[live], RECORDS);
+    }
+    for (int i = stuck; i < live; i++)
+        ck_assert_int_eq(reader_position(&readers.list[i]), END);
+}
+END_TEST
+
 /* A reader that waits for a marker keeps its response, and two of those would stop all fetching. */
 START_TEST(a_partition_that_awaits_a_marker_is_requested)
 {
@@ -212,6 +229,7 @@ int main(void)
         the_same_without_sessions,
         a_partition_that_is_caught_up_is_always_requested,
         partitions_that_get_nothing_block_no_others,
+        the_same_while_another_partition_gets_new_records,
         a_partition_that_awaits_a_marker_is_requested,
         all_partitions_count_for_fetch_min_bytes,
     };
