@@ -637,7 +637,8 @@ struct uv_loop_s;
 struct krc_callbacks {
     void *arg;
     /* A batch, to be released with krc_release, now or later.  While unreleased batches take
-     * "buffered.max.bytes", krc fetches nothing. */
+     * "buffered.max.bytes", krc fetches nothing.  Each keeps its whole response, of up to 6 MiB
+     * unless "fetch.max.bytes" is set. */
     void (*batch)(void *arg, krc *krc, krc_batch *batch);
     void (*event)(void *arg, krc *krc, const struct krc_event *event);
     /* An error as krc_poll returns it, usually of one partition. */
