@@ -133,7 +133,8 @@ static void walk(const struct world_partition *p, void *arg,
 {
     struct krc_batch_header h;
     for (size_t at = 0; at < p->log.len; at += (size_t)h.size) {
-        ck_assert_int_eq(krc_batch_parse(p->log.data + at, p->log.len - at, &h, NULL), 1);
+        if (krc_batch_parse(p->log.data + at, p->log.len - at, &h, NULL) != 1)
+            ck_abort_msg("invalid batch at %zu", at); /* ck_assert writes to a file each time */
         each(arg, &h, p->log.data + at);
     }
 }
