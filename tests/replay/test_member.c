@@ -294,7 +294,7 @@ END_TEST
 
 /* ---- An unavailable coordinator ------------------------------------------------------------- */
 
-static bool is_asleep, is_done;
+static bool is_done;
 
 static void set_mute(bool is_mute)
 {
@@ -304,27 +304,22 @@ static void set_mute(bool is_mute)
     serve_unlock();
 }
 
-/* After everything is read. */
-static void fall_asleep(void *arg, const struct krc_replay_progress *progress)
+static void note_all_read(void *arg, const struct krc_replay_progress *progress)
 {
     (void)arg;
-    if (progress->records < 3 * JOINED_RECORDS || is_asleep)
-        return;
-    is_asleep = true;
-    set_mute(true);
+    is_done = progress->records >= 3 * JOINED_RECORDS;
 }
 
-static bool stop_when_asleep(void *arg)
+static void fall_asleep_in_commit(void)
 {
-    return joined_look(arg) || is_asleep;
+    if (serve_requests(KRC_API_OFFSET_COMMIT) == 1)
+        set_mute(true);
 }
 
-/* It stops answering during a commit. */
 static void wake_up_when_missed(void)
 {
     if (strstr(joined.notes, "asking again") == NULL) {
-        if (serve_requests(KRC_API_OFFSET_COMMIT) == 1)
-            set_mute(true);
+        fall_asleep_in_commit();
         return;
     }
     set_mute(false);
@@ -340,19 +335,19 @@ static bool stop_when_done(void *arg)
     return joined_look(arg) || is_done;
 }
 
-static void follow_impatiently(bool (*stop)(void *arg))
+static void follow_impatiently(void)
 {
     joined_set("default.api.timeout.ms", "300");
     joined_set("request.timeout.ms", "200");
     joined.options.follow = true;
-    joined.options.stop = stop;
-    is_asleep = is_done = false;
+    joined.options.stop = stop_when_done;
+    is_done = false;
 }
 
 /* With `follow`, a coordinator that does not answer for a while does not end the replay. */
 BOTH(a_coordinator_that_answers_again)
 {
-    follow_impatiently(stop_when_done);
+    follow_impatiently();
     serve_hold(KRC_API_OFFSET_COMMIT);
     joined.script = wake_up_when_missed;
     joined_ok(joined_replay());
@@ -364,14 +359,18 @@ BOTH(a_coordinator_that_answers_again)
 /* The result of one commit is unknown; the others were not sent. */
 BOTH(a_coordinator_that_does_not_answer)
 {
-    follow_impatiently(stop_when_asleep);
-    joined.options.progress = fall_asleep;
+    follow_impatiently();
+    serve_hold(KRC_API_OFFSET_COMMIT);
+    joined.script = fall_asleep_in_commit;
+    joined.options.progress = note_all_read;
     int rc = joined_replay();
-    ck_assert(rc == KRC_E_TIMEOUT || rc == KRC_E_IO);
+    ck_assert_msg(rc == KRC_E_TIMEOUT || rc == KRC_E_IO, "%d: %s", rc, joined.notes);
     check_says(joined.error.message, "cannot tell whether ");
     check_says(joined.error.message, "the next run, or --recover, asks again");
     ck_assert_int_eq(joined_query("SELECT count(*) FROM pending"), 1);
+    joined.script = NULL;
     set_mute(false);
+    serve_hold(KRC_API_COUNT);
     joined.options.follow = false;
     joined.options.stop = joined_look;
     joined_ok(joined_replay());
