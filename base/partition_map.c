@@ -47,6 +47,9 @@ const size_t *krc_partition_map_find(const struct krc_partition_map *map, const 
 
 void krc_partition_map_free(struct krc_partition_map *map)
 {
-    tdestroy(map->tree, free);
-    map->tree = NULL;
+    while (map->tree != NULL) { /* POSIX has no tdestroy */
+        struct mapping *root = *(struct mapping **)map->tree;
+        tdelete(root, &map->tree, compare);
+        free(root);
+    }
 }

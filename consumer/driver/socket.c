@@ -27,12 +27,14 @@ static int wanted_mark(const struct krc_conn *conn, bool has_tls)
 
 static bool set_mark(int fd, int mark)
 {
-    int bytes = mark > 0 ? mark : 1, on = 1;
+    int bytes = mark > 0 ? mark : 1;
     if (setsockopt(fd, SOL_SOCKET, SO_RCVLOWAT, &bytes, sizeof bytes) != 0)
         return false;
+#ifdef TCP_QUICKACK
     /* Otherwise the broker may wait for a delayed ACK, while we wait for its bytes. */
     if (mark > 0)
-        (void)setsockopt(fd, IPPROTO_TCP, TCP_QUICKACK, &on, sizeof on);
+        (void)setsockopt(fd, IPPROTO_TCP, TCP_QUICKACK, &(int){1}, sizeof(int));
+#endif
     return true;
 }
 
