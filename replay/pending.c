@@ -6,7 +6,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/random.h>
+
+#include "base/random.h"
 
 /* ---- The sink's id -------------------------------------------------------------------------- */
 
@@ -14,10 +15,9 @@ static const char id_setting[] = "sink.id";
 
 static int invent_id(struct krc_replay_run *run, krc_error *error)
 {
-    unsigned long long number;
-    if (getrandom(&number, sizeof number, 0) != (ssize_t)sizeof number)
-        return krc_fail_errno(error, "the system gives no random number");
-    snprintf(run->sink_id, sizeof run->sink_id, "%016llx", number);
+    uint64_t number;
+    KRC_TRY(krc_random_seed(&number, error));
+    snprintf(run->sink_id, sizeof run->sink_id, "%016llx", (unsigned long long)number);
     KRC_TRY(krc_store_begin(run->target.db, error));
     int rc = krc_store_set_setting(run->target.db, id_setting, run->sink_id, error);
     return krc_store_end(run->target.db, rc, error);

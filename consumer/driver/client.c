@@ -3,6 +3,7 @@
  */
 #include "consumer/driver/client.h"
 #include "base/names.h"
+#include "base/random.h"
 #include "cluster/cluster.h"
 
 #include <stdio.h>
@@ -70,8 +71,9 @@ static int open_cluster(struct krc_client *client, krc_error *error)
     KRC_TRY(krc_security_of(&client->security, client->config, error));
     if (client->security.sasl)
         settings.sasl = &client->security.sasl_settings;
-    return krc_cluster_open(&client->cluster, &settings, &krc_loop_io, NULL,
-                            (uint64_t)krc_loop_now_ms() ^ (uint64_t)(uintptr_t)client, error);
+    uint64_t seed; /* also of member ids, which must be unique */
+    KRC_TRY(krc_random_seed(&seed, error));
+    return krc_cluster_open(&client->cluster, &settings, &krc_loop_io, NULL, seed, error);
 }
 
 int krc_client_open(struct krc_client **out, const krc_config *config, struct uv_loop_s *uv,
