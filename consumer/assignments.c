@@ -144,7 +144,8 @@ size_t krc_count_uncommitted(krc *handle)
 struct krc_point krc_assigned_acked(const struct krc_assigned_partition *assigned)
 {
     const struct krc_offsets *o = &assigned->tracker.offsets;
-    struct krc_point point = {.offset = o->acknowledged,
+    struct krc_point point = {.topic_id = assigned->place.topic_id,
+                              .offset = o->acknowledged,
                               .epoch = o->acked_epoch,
                               .epochs = o->epochs,
                               .account = o->acked};

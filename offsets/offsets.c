@@ -88,10 +88,12 @@ static void reset_to(struct krc_offsets *o, int64_t offset, int32_t epoch,
     u->from = o->position;
     u->to = offset;
     u->new_history = starts_new_history(cause);
-    if (u->new_history)
+    if (u->new_history) {
         begin_seek_generation(o, offset, epoch);
-    else
+    } else {
+        o->epoch = -1; /* lost records may be of later epochs */
         pass_to(o, offset, KRC_LOST);
+    }
     o->cause = KRC_CAUSE_NONE;
 }
 
@@ -272,6 +274,11 @@ ASKS_AT_STORED(resume_and_ask_start, KRC_ASK_START)
 ASKS_AT_STORED(resume_and_ask_end, KRC_ASK_END)
 ASKS_AT_STORED(resume_and_ask_time, KRC_ASK_TIME)
 
+int32_t krc_offsets_last_epoch(const struct krc_offsets *o)
+{
+    return o->epoch < 0 && o->epochs.count > 0 ? o->epochs.epoch[o->epochs.count - 1] : o->epoch;
+}
+
 static void request_epoch_end(struct krc_offsets *o, struct krc_offset_update *u, int32_t epoch,
                               int64_t agreed)
 {
@@ -284,7 +291,7 @@ static void ask_epoch_end(struct krc_offsets *o, const struct krc_offset_event *
                           struct krc_offset_update *u)
 {
     (void)e;
-    request_epoch_end(o, u, o->epoch, o->position);
+    request_epoch_end(o, u, krc_offsets_last_epoch(o), o->epoch >= 0 ? o->position : o->epochs.end);
 }
 
 static void ask_earlier_epoch_end(struct krc_offsets *o, const struct krc_offset_event *e,
@@ -297,7 +304,7 @@ static void resume_and_ask_epoch_end(struct krc_offsets *o, const struct krc_off
                                      struct krc_offset_update *u)
 {
     resume_at(o, e);
-    request_epoch_end(o, u, o->epoch, o->position);
+    ask_epoch_end(o, e, u);
 }
 
 static void ask_again(struct krc_offsets *o, const struct krc_offset_event *e,

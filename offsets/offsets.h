@@ -121,6 +121,9 @@ void krc_offsets_init(struct krc_offsets *offsets);
 int krc_offsets_step(struct krc_offsets *offsets, const struct krc_offset_event *event,
                      struct krc_offset_update *update, krc_error *error) KRC_MUST_USE;
 
+/* The leader epoch of the last record read, also if lost offsets follow it; -1: unknown. */
+int32_t krc_offsets_last_epoch(const struct krc_offsets *offsets);
+
 /* NULL, or the invariant that is broken. */
 const char *krc_offsets_invariant(const struct krc_offsets *offsets);
 

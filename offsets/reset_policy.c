@@ -79,9 +79,10 @@ struct krc_offset_event krc_offset_event_for_epoch_end(const struct krc_offsets 
     int32_t asked = offsets->asked_epoch;
     int64_t read_to, agreed = offsets->agreed;
     bool unknown = end < 0 || found < 0 || found > asked;
-    if (asked == offsets->epoch && unknown)
+    bool is_last = asked == krc_offsets_last_epoch(offsets);
+    if (is_last && unknown)
         return (struct krc_offset_event){.type = KRC_ON_EPOCH_UNKNOWN};
-    if (asked == offsets->epoch && found == asked && end >= agreed)
+    if (is_last && found == asked && end >= agreed)
         return (struct krc_offset_event){.type = KRC_ON_VALID};
     if (unknown)
         return parts_at(policy, agreed, asked, KRC_ON_RESET_HERE);

@@ -86,7 +86,7 @@
   T(MEASURING,  RESET_END,       LOCATING,   ask_end_for_reset)                                   \
   T(MEASURING,  RESET_TIME,      LOCATING,   ask_time_for_reset)                                  \
   T(MEASURING,  RESET_REFUSED,   FAILED,     stop)                                                \
-  T(MEASURING,  NEW_EPOCH,       MEASURING,  ask_range)                                           \
+  T(MEASURING,  NEW_EPOCH,       VALIDATING, ask_epoch_end)                                       \
   T(MEASURING,  RETRY,           MEASURING,  ask_range)                                           \
                                                                                                   \
   T(LOCATING,   LOCATED,         FETCHING,   start_at_located)                                    \

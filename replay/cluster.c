@@ -157,6 +157,8 @@ static bool read_partition(struct krc_replay_job *job, struct krc_partition_fetc
         else if (krc_loop_is_overdue(job->client->loop))
             krc_loop_run(job->client->loop, 0);
     }
+    if (writer->taken_at_ms == 0 && krc_writer_has_uncommitted(writer))
+        writer->taken_at_ms = krc_loop_now_ms(); /* a start or a reset; no record may follow */
     if (rc >= 0 && item.type == KRC_ITEM_WAIT)
         krc_fetch_not_ready(fetch);
     if (rc >= 0 && item.type != KRC_ITEM_END)

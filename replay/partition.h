@@ -54,6 +54,7 @@ int krc_writer_next(struct krc_partition_writer *writer, struct krc_buffer *scra
 
 /* Commits what was written. */
 int krc_writer_commit(struct krc_partition_writer *writer, krc_error *error) KRC_MUST_USE;
+bool krc_writer_has_uncommitted(const struct krc_partition_writer *writer);
 
 /* Whether krc_writers_commit can commit it with others.  A member's commits are decided one by one,
  * and a SQLite transaction has rows of one partition. */

@@ -225,7 +225,7 @@ static bool has_position(const struct krc_partition_writer *writer)
     return writer->tracker.offsets.position >= 0 && writer->diverged == KRC_EVENT_NOTE;
 }
 
-static bool has_uncommitted(const struct krc_partition_writer *writer)
+bool krc_writer_has_uncommitted(const struct krc_partition_writer *writer)
 {
     const struct krc_offsets *o = &writer->tracker.offsets;
     return has_position(writer) && (o->position != o->committed || writer->history.reset_count > 0);
@@ -236,7 +236,7 @@ int krc_writer_commit(struct krc_partition_writer *writer, krc_error *error)
 {
     struct krc_point now = krc_tracker_point(&writer->tracker);
     KRC_TRY(failed_before(writer, error));
-    if (has_uncommitted(writer)) {
+    if (krc_writer_has_uncommitted(writer)) {
         become_writer(writer);
         return commit(writer, &now, error);
     }
@@ -256,7 +256,7 @@ static bool is_cut_short(const struct krc_partition_writer *writer)
 bool krc_writer_shares_commits(const struct krc_partition_writer *writer)
 {
     return !writer->joined.is_member && !writer->sinks->format->is_table && writer->rc >= 0 &&
-           has_uncommitted(writer) && !is_cut_short(writer);
+           krc_writer_has_uncommitted(writer) && !is_cut_short(writer);
 }
 
 static int write_commits(struct krc_partition_writer *const *writers, size_t count,

@@ -99,6 +99,6 @@ int krc_source_find_end(struct krc_cluster_source *s, krc_error *error)
     else
         s->end = s->base.until;
     if (rc == KRC_ANSWERED)
-        s->fetch->until = s->end;
+        s->fetch->until = s->end = krc_sooner(s->end, s->earlier_end);
     return rc;
 }

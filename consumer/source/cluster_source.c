@@ -97,6 +97,22 @@ static int where(struct krc_source *source, enum krc_ask what, int64_t timestamp
 
 /* ---- The rest ------------------------------------------------------------------------------- */
 
+/* An unclean election may have removed the offsets before the end: requests it again, instead of
+ * waiting for new records there.  It can only get lower. */
+static void doubt_end(struct krc_cluster_source *s)
+{
+    if (s->end < 0)
+        return;
+    s->earlier_end = s->end;
+    s->end = s->present_end = s->time_asked = -1;
+}
+
+static void forget_end(struct krc_cluster_source *s)
+{
+    s->earlier_end = KRC_NO_END;
+    s->end = s->present_end = s->time_asked = -1;
+}
+
 static enum krc_notice notice(struct krc_source *source)
 {
     struct krc_cluster_source *s = krc_cluster_source_of(source);
@@ -108,8 +124,11 @@ static enum krc_notice notice(struct krc_source *source)
     bool was_known = !krc_uuid_is_zero(&r->seen_topic_id);
     r->new_epoch = false;
     r->seen_topic_id = *id;
-    if (recreated && was_known) {
+    if (recreated || new_epoch) {
         s->range_start = -1;
+        doubt_end(s);
+    }
+    if (recreated && was_known) {
         r->log_start_offset = r->last_stable_offset = r->high_watermark = -1;
         return KRC_NOTICE_RECREATED;
     }
@@ -172,7 +191,7 @@ static void moved(struct krc_source *source)
     s->fetch->until = INT64_MAX;
     s->completed = NULL;
     s->bytes = NULL;
-    s->end = s->present_end = s->time_asked = -1;
+    forget_end(s);
     s->range_start = -1;
     s->caught_up_at = -1;
     s->asks_end = false;
@@ -186,7 +205,7 @@ static void reset(struct krc_source *source)
 {
     struct krc_cluster_source *s = krc_cluster_source_of(source);
     if (source->until == KRC_PRESENT_END || krc_until_is_time(source->until))
-        s->end = s->present_end = s->time_asked = -1;
+        forget_end(s);
     s->caught_up_at = -1;
     s->fetched = false;
     krc_txn_fates_forget(&s->fates);
@@ -235,6 +254,7 @@ int krc_cluster_source_new(struct krc_source **source, struct krc_cluster *clust
                  .until = KRC_NO_END,
                  .records_left = KRC_NO_END},
         .end = -1,
+        .earlier_end = KRC_NO_END,
         .present_end = -1,
         .time_asked = -1,
         .caught_up_at = -1,

@@ -17,6 +17,7 @@ struct krc_cluster_source {
     struct krc_partition_fetch *fetch;
     uint32_t fetch_generation; /* of `fetch`, when `completed` and `bytes` were set */
     int64_t end;               /* the offset of `until`; -1: not known yet */
+    int64_t earlier_end;       /* the end before the leader changed; KRC_NO_END: none */
     int64_t present_end;       /* UNTIL_TIME: the end when that time had passed; -1: it has not */
     int64_t time_asked;   /* UNTIL_TIME: the offset of the last batch in which a record of that time
                             was looked for; -1: none */

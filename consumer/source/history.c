@@ -238,7 +238,7 @@ int krc_history_put(struct krc_history *history, struct krc_store *store, const 
         .offset = point->offset,
         .leader_epoch = point->epoch,
         .history = history->number,
-        .topic_id = place->topic_id,
+        .topic_id = point->topic_id,
         .commit_time_ms = commit_time_ms,
         .settled = settled,
         .account = krc_history_account(history, &point->account),

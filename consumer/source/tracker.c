@@ -30,8 +30,11 @@ void krc_tracker_close(struct krc_tracker *tracker)
 struct krc_point krc_tracker_point(const struct krc_tracker *tracker)
 {
     const struct krc_offsets *o = &tracker->offsets;
-    return (struct krc_point){
-        .offset = o->position, .epoch = o->epoch, .epochs = o->epochs, .account = o->account};
+    return (struct krc_point){.topic_id = tracker->place->topic_id,
+                              .offset = o->position,
+                              .epoch = o->epoch,
+                              .epochs = o->epochs,
+                              .account = o->account};
 }
 
 /* ---- What is told -------------------------------------------------------------------------- */
@@ -209,12 +212,15 @@ static int handle_notice(struct krc_tracker *t, krc_error *error)
 {
     switch (t->source->ops->notice(t->source)) {
     case KRC_NOTICE_NEW_EPOCH:
-        if (t->offsets.position < 0 || t->offsets.epoch < 0 || t->todo.ask == KRC_ASK_STORED)
+        if (t->offsets.position < 0 || krc_offsets_last_epoch(&t->offsets) < 0 ||
+            t->todo.ask == KRC_ASK_STORED)
             return KRC_OK;
         return step(t, (struct krc_offset_event){.type = KRC_ON_NEW_EPOCH}, error);
     case KRC_NOTICE_RECREATED:
-        if (t->offsets.position < 0 || t->todo.ask == KRC_ASK_STORED)
+        if (t->offsets.position < 0 || t->todo.ask == KRC_ASK_STORED) {
+            t->place->topic_id = t->source->topic_id;
             return KRC_OK;
+        }
         return step(t,
                     krc_offset_event_for_stored(policy_of(t), true, false, t->offsets.position,
                                                 t->offsets.epoch),
@@ -245,6 +251,10 @@ static int answer_stored(struct krc_tracker *t, krc_error *error)
     struct krc_offset_event event =
         krc_offset_event_for_stored(policy_of(t), s->found, same, s->offset, s->epoch);
     event.epochs = same && s->epochs.count > 0 ? &s->epochs : NULL;
+    if (event.type == KRC_ON_STORED_NO_EPOCH && event.epochs != NULL)
+        event.type = KRC_ON_STORED; /* the offset follows a loss */
+    if (!same)
+        t->place->topic_id = s->topic_id; /* until the reset, the position is in that topic */
     KRC_TRY(step(t, event, error));
     return KRC_ANSWERED;
 }
@@ -386,6 +396,7 @@ int krc_tracker_assign(struct krc_tracker *t, int64_t start, const struct krc_st
     };
     struct krc_offset_event event = {
         .type = start >= 0 ? KRC_ON_ASSIGN_OFFSET : names[-start], .offset = start, .epoch = -1};
+    t->place->topic_id = t->source->topic_id;
     t->stored = stored == NULL ? (struct krc_start){0} : *stored;
     t->reported_end = -1;
     if (t->source->ops->moved != NULL)

@@ -14,6 +14,7 @@ typedef void krc_tracker_event_fn(void *arg, const struct krc_event *event,
 
 /* A position, with all that a commit stores. */
 struct krc_point {
+    struct krc_uuid topic_id;
     int64_t offset;
     int32_t epoch;
     struct krc_epochs epochs;   /* of the records before it */

@@ -143,7 +143,9 @@ int krc_txn_fates_of(struct krc_txn_fates *f, struct krc_partition_fetch *r,
     f->unlisted += *fate == KRC_TXN_ABORTED && !is_listed;
     if (*fate == KRC_TXN_COMMITTED || *fate == KRC_TXN_ABORTED)
         return KRC_OK;
-    *fate = is_listed ? KRC_TXN_ABORTED : KRC_TXN_COMMITTED;
+    /* the list of a later response may lack a transaction that an earlier one had */
+    const int64_t *unseen = krc_producers_get(&f->unseen, h->producer_id);
+    *fate = is_listed || (unseen != NULL && *unseen & 1) ? KRC_TXN_ABORTED : KRC_TXN_COMMITTED;
     return decide_unseen(f, h, is_listed, error);
 }
 

@@ -252,6 +252,27 @@ START_TEST(a_seek_over_the_marker)
 }
 END_TEST
 
+static void name_once(enum krc_api_name api, void *response)
+{
+    (void)response;
+    if (api == KRC_API_FETCH)
+        world.edit = name_none;
+}
+
+START_TEST(only_the_first_list_has_the_abort)
+{
+    world.edit = name_once;
+    answer_by_batches();
+    put_txn(p, 1, 5);
+    put_txn(p, 1, 5);
+    put_abort(p, 1);
+    read_from("t", 0, 0);
+    sim_run(100);
+    ck_assert_int_eq(said("caught up 16"), 1);
+    ck_assert_int_eq(readers.records, 0);
+}
+END_TEST
+
 int main(void)
 {
     const TTest *const tests[] = {
@@ -265,6 +286,7 @@ int main(void)
         the_next_answer_is_an_error,
         many_partitions_in_long_transactions,
         a_seek_over_the_marker,
+        only_the_first_list_has_the_abort,
     };
     return run_tests("fates", tests, sizeof tests / sizeof *tests, begin, close_readers);
 }

@@ -457,6 +457,61 @@ START_TEST(a_broker_that_is_no_longer_a_follower)
 }
 END_TEST
 
+/* ---- An election at a bad moment ------------------------------------------------------------ */
+
+START_TEST(an_election_while_the_range_is_requested)
+{
+    catch_up();
+    world_fail(KRC_API_FETCH, 0, KRC_KAFKA_OFFSET_OUT_OF_RANGE, 1);
+    sim_run_until("ListOffsets");
+    world_truncate(p, 0);
+    world_lead(p, 2);
+    put_plain(p, 8);
+    sim_run(2000);
+    ck_assert_int_eq(said("truncated 5 0"), 1);
+}
+END_TEST
+
+/* Epoch 0 ends at 5, before the position; but nothing was read after it. */
+START_TEST(an_election_after_a_loss_is_not_a_truncation)
+{
+    put_plain(p, 5);
+    world_lead(p, 1);
+    put_plain(p, 5);
+    p->start = 10;
+    read_stored("t", 0, 5, 0);
+    sim_run_until("caught up 10");
+    p->start = 0; /* the new leader has deleted less */
+    world_lead(p, 2);
+    sim_run(2000);
+    ck_assert_int_eq(said("truncated"), 0);
+    world_truncate(p, 0);
+    world_lead(p, 1);
+    put_plain(p, 12);
+    sim_run(2000);
+    ck_assert_int_eq(said("truncated 10 0"), 1);
+}
+END_TEST
+
+START_TEST(an_election_lowers_the_present_end_but_never_raises_it)
+{
+    struct reader *r[2];
+    for (int i = 0; i < 2; i++) {
+        put_plain(&p[i], 5);
+        put_plain(&p[i], 5);
+        r[i] = read_to("t", i, 0, KRC_PRESENT_END);
+    }
+    sim_run_until("Fetch");
+    world_truncate(&p[0], 5);
+    put_plain(&p[1], 5);
+    world_lead(&p[0], 2);
+    world_lead(&p[1], 2);
+    sim_run(2000);
+    ck_assert(r[0]->is_done && r[1]->is_done);
+    ck_assert_int_eq(readers.records, 15);
+}
+END_TEST
+
 int main(void)
 {
     const TTest *const tests[] = {
@@ -483,6 +538,9 @@ int main(void)
         an_unknown_follower,
         a_follower_under_a_new_leader,
         a_broker_that_is_no_longer_a_follower,
+        an_election_while_the_range_is_requested,
+        an_election_after_a_loss_is_not_a_truncation,
+        an_election_lowers_the_present_end_but_never_raises_it,
     };
     return run_tests("leaders", tests, sizeof tests / sizeof *tests, begin, close_readers);
 }

@@ -39,6 +39,7 @@ static void commit_offset_of(const char *topic, int64_t offset, int32_t epoch, u
     memset(&row.topic_id, topic_id, sizeof row.topic_id);
     ck_assert_int_eq(krc_store_begin(store, &error), 0);
     ck_assert_int_eq(krc_store_put(store, "default", topic, 0, &row, &error), 0);
+    ck_assert_int_eq(krc_store_put_epochs(store, "default", "t", 0, NULL, 0, &error), 0);
     ck_assert_int_eq(krc_store_commit(store, &error), 0);
     krc_store_close(store);
 }

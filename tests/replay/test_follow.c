@@ -1,6 +1,8 @@
 /*
  * krc_replay of a cluster, to the present end and with `follow`.
  */
+#include <sqlite3.h>
+#include <stdio.h>
 #include <unistd.h>
 
 #include "tests/support/online.h"
@@ -95,11 +97,77 @@ START_TEST(requests_are_sent_while_a_response_is_written_slowly)
 }
 END_TEST
 
+/* Whether the query has a row in the output's store. */
+static bool is_stored(void *sql)
+{
+    sqlite3 *db;
+    sqlite3_stmt *rows = NULL;
+    sqlite3_open_v2(tempdir_path("out/krc.db"), &db, SQLITE_OPEN_READONLY, NULL);
+    sqlite3_prepare_v2(db, sql, -1, &rows, NULL);
+    bool has_row = sqlite3_step(rows) == SQLITE_ROW;
+    sqlite3_finalize(rows);
+    sqlite3_close(db);
+    return has_row;
+}
+
+static void follow_until_stored(const char *sql, void (*event)(void *, const struct krc_event *))
+{
+    const struct krc_replay_partition part = {"t", 0, KRC_LATEST, KRC_NO_END};
+    char *to = strdup(tempdir_path("out")), *query = strdup(sql);
+    krc_replay_options options = {.to = to,
+                                  .follow = true,
+                                  .new_history = true,
+                                  .partitions = &part,
+                                  .partition_count = 1,
+                                  .stop = is_stored,
+                                  .event = event,
+                                  .arg = query};
+    ck_assert_msg(krc_replay(config, &options, &error) == 0, "%s", error.message);
+    free(to);
+    free(query);
+}
+
+/* Otherwise a run after a crash would start at a later end. */
+START_TEST(a_start_and_a_reset_are_committed_without_a_record)
+{
+    put_plain(p0, 3);
+    follow_until_stored("SELECT 1 FROM offsets WHERE offset = 3", NULL);
+    serve_lock();
+    world_delete(p0, 7);
+    serve_unlock();
+    follow_until_stored("SELECT 1 FROM histories WHERE lost = 4", NULL);
+}
+END_TEST
+
+static char first_topic_query[80];
+
+static void check_first_topic(void *arg, const struct krc_event *event)
+{
+    (void)arg, (void)event;
+    ck_assert(is_stored(first_topic_query));
+}
+
+/* With the new topic's id, a run after a crash would continue at the old topic's offset. */
+START_TEST(a_history_never_gets_the_id_of_the_next_topic)
+{
+    put_plain(p0, 3);
+    follow_until_stored("SELECT 1 FROM offsets", NULL);
+    snprintf(first_topic_query, sizeof first_topic_query,
+             "SELECT 1 FROM histories WHERE hex(topic_id) LIKE 'AB%02X%%'", topic->id.bytes[1]);
+    serve_lock();
+    world_recreate(topic);
+    serve_unlock();
+    follow_until_stored("SELECT 1 FROM offsets WHERE history = 2", check_first_topic);
+}
+END_TEST
+
 int main(void)
 {
     const TTest *const tests[] = {
         replayed_and_followed,
         requests_are_sent_while_a_response_is_written_slowly,
+        a_start_and_a_reset_are_committed_without_a_record,
+        a_history_never_gets_the_id_of_the_next_topic,
     };
     return run_tests("replay/follow", tests, sizeof tests / sizeof *tests, begin, end);
 }
