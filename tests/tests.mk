@@ -25,7 +25,7 @@ $(BUILD)/tests/cluster/test_scale $(BUILD)/tests/store/test_committed: \
 
 # Each target ends with "N passed, N failed", and `check` with the sum (scripts/tally).
 CHECKS := layers documented header $(if $(filter release,$(VARIANT)),hardening abi) unit model command \
-          corpora examples tooling faults
+          simulate corpora examples tooling faults
 
 .PHONY: check
 check: ## all tests
@@ -92,6 +92,22 @@ model: $(BUILD)/model ## visits every state of the offset-tracking machine
 .PHONY: model-full
 model-full: model ## also lets SPIN check models of a replay with crashes, and of a group of replays
 	@sh tests/spin/check.sh
+
+# ---- Simulation ----------------------------------------------------------------------------------
+
+SIMULATION_OBJ := $(patsubst %.c,$(BUILD)/%.o,$(wildcard tests/simulation/*.c \
+                  $(patsubst %,tests/support/%.c,broker* coordinator* world build frames)))
+FIRST_SEED ?= 1
+SEEDS      ?= 1000
+
+$(BUILD)/simulate: $(SIMULATION_OBJ) $(BUILD)/libkrc.a
+	$(Q)$(CC) $(ALL_LDFLAGS) $^ -o $@ -lsnappy $(LIBS)
+
+.PHONY: simulate
+simulate: $(BUILD)/simulate ## readers in a simulated cluster with faults: SEEDS=1000 FIRST_SEED=1
+	@$(IN_MEMORY) $< $(FIRST_SEED) $(SEEDS)
+
+-include $(SIMULATION_OBJ:.o=.d)
 
 # ---- Generated pages, public header --------------------------------------------------------------
 

@@ -124,6 +124,13 @@ static int64_t end_for(const struct broker_request *r, const struct world_partit
     return p->leader != r->node && p->follower_end >= 0 ? p->follower_end : p->end;
 }
 
+/* A follower that lags reports no offset beyond its log. */
+static int64_t up_to_end(const struct broker_request *r, const struct world_partition *p,
+                         int64_t offset)
+{
+    return p->leader != r->node && offset > end_for(r, p) ? end_for(r, p) : offset;
+}
+
 static int16_t error_of(const struct broker_request *r, const struct world_part *part,
                         const struct world_partition *p)
 {
@@ -197,9 +204,9 @@ static struct krc_fetch_partition look(const struct broker_request *r,
     tell_leader(r, p, &to);
     if (to.error_code != 0)
         return to;
-    to.high_watermark = world_high(p);
+    to.high_watermark = up_to_end(r, p, world_high(p));
     to.last_stable_offset =
-        world.missing_stable != INT64_MIN ? world.missing_stable : world_stable(p);
+        world.missing_stable != INT64_MIN ? world.missing_stable : up_to_end(r, p, world_stable(p));
     to.log_start_offset = p->start;
     bool sends_away = p->leader == r->node && p->preferred >= 0 && p->preferred != r->node;
     if (sends_away && body_of(r)->rack.len > 0) {

@@ -21,8 +21,8 @@ struct world_partition {
     int64_t follower_end;  /* the log end of followers; -1: the same */
     int64_t committed;     /* the group's offset; -1: none */
     int32_t committed_epoch;
-    char committed_text[256]; /* its metadata */
-    bool is_pending;          /* a newer commit is in an open transaction */
+    char committed_text[2048]; /* its metadata */
+    bool is_pending;           /* a newer commit is in an open transaction */
 };
 
 struct world_topic {

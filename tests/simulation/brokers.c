@@ -1,0 +1,245 @@
+/*
+ * Gives the scripted brokers a life of their own: session timeouts, an assignor for the consumer
+ * protocol, and the answers of a cluster in trouble.
+ */
+#include <string.h>
+
+#include "cluster/cluster.h"
+#include "tests/simulation/simulation.h"
+
+static struct {
+    int64_t until_ms;
+    struct world_topic topic;
+} frozen;
+static int damaged_index; /* the broker that has one; 0: none */
+static int16_t commit_error;
+static int64_t expiry_ms[GROUP_MEMBERS]; /* 0: no member */
+
+/* ---- Misleading answers ---- */
+
+/* Some brokers have not heard of newer leaders yet. */
+static void use_frozen_metadata(struct krc_metadata_topic *topic)
+{
+    if (!krc_uuid_equal(&frozen.topic.id, &world.topics[0].id))
+        return; /* krc would report another recreation: see README.md */
+    for (int i = 0; i < topic->partition_count; i++) {
+        topic->partitions[i].leader_id = frozen.topic.partitions[i].leader;
+        topic->partitions[i].leader_epoch = frozen.topic.partitions[i].epoch;
+    }
+    trace("    the metadata is old");
+}
+
+/* The look-up in the transaction index stops too early. */
+static void unlist_aborted(struct krc_fetch_partition *p)
+{
+    if (partition_at(p->index)->leader != damaged_index || p->aborted_count <= 0)
+        return;
+    const struct krc_fetch_aborted *last = &p->aborted[--p->aborted_count];
+    for (struct batch *b = batch_at(p->index, last->first_offset);
+         b->kind != MARKER || b->producer != last->producer_id;
+         b = batch_at(p->index, b->base + b->count))
+        if (b->producer == last->producer_id && b->unlisted_ms == 0)
+            b->unlisted_ms = run.now_ms;
+}
+
+/* The coordinator has written the offsets, but not seen them replicated. */
+static void deny(struct krc_offset_commit_topic *topic)
+{
+    for (int i = 0; i < topic->partition_count; i++)
+        topic->partitions[i].error_code = commit_error;
+    trace("    the commit is answered with error %d", commit_error);
+    commit_error = 0;
+}
+
+static void edit(enum krc_api_name api, void *response)
+{
+    struct krc_metadata_response *metadata = response;
+    struct krc_fetch_response *fetch = response;
+    if (api == KRC_API_METADATA && metadata->topic_count > 0 && run.now_ms < frozen.until_ms &&
+        any(2))
+        use_frozen_metadata(metadata->topics);
+    for (int i = 0; api == KRC_API_FETCH && i < fetch->topic_count; i++)
+        unlist_aborted(fetch->topics[i].partitions);
+    if (api == KRC_API_OFFSET_COMMIT && commit_error != 0)
+        deny(((struct krc_offset_commit_response *)response)->topics);
+}
+
+void freeze_metadata(void)
+{
+    frozen.until_ms = end_of_delay();
+    frozen.topic = world.topics[0];
+}
+
+void damage_txn_index(void)
+{
+    damaged_index = 1 + any(NODES);
+    trace("n%d leaves aborted transactions out of its lists", damaged_index);
+}
+
+void deny_commit(void)
+{
+    static const int16_t codes[] = {KRC_KAFKA_REQUEST_TIMED_OUT, KRC_KAFKA_NOT_COORDINATOR,
+                                    KRC_KAFKA_COORDINATOR_NOT_AVAILABLE};
+    commit_error = codes[any(COUNT(codes))];
+}
+
+void prefer_follower(void)
+{
+    int index = any(run.plan->partitions);
+    struct world_partition *p = partition_at(index);
+    p->preferred = 1 + any(NODES);
+    p->follower_end = any(2) ? -1 : any((int)p->end + 1);
+    trace("t-%d: n%d is the preferred replica, up to offset %d", index, (int)p->preferred,
+          (int)p->follower_end);
+}
+
+void return_errors(void)
+{
+    static const struct {
+        enum krc_api_name api;
+        bool is_of_partition;
+        int16_t code;
+    } errors[] = {
+        {KRC_API_FETCH, false, KRC_KAFKA_FETCH_SESSION_ID_NOT_FOUND},
+        {KRC_API_FETCH, true, KRC_KAFKA_NOT_LEADER_OR_FOLLOWER},
+        {KRC_API_FETCH, true, KRC_KAFKA_UNKNOWN_LEADER_EPOCH},
+        {KRC_API_FETCH, true, KRC_KAFKA_OFFSET_OUT_OF_RANGE},
+        {KRC_API_LIST_OFFSETS, true, KRC_KAFKA_OFFSET_NOT_AVAILABLE},
+        {KRC_API_OFFSET_FOR_LEADER_EPOCH, true, KRC_KAFKA_UNKNOWN_LEADER_EPOCH},
+        {KRC_API_METADATA, true, KRC_KAFKA_LEADER_NOT_AVAILABLE},
+        {KRC_API_FIND_COORDINATOR, false, KRC_KAFKA_COORDINATOR_NOT_AVAILABLE},
+        {KRC_API_OFFSET_FETCH, true, KRC_KAFKA_UNSTABLE_OFFSET_COMMIT},
+        {KRC_API_OFFSET_COMMIT, false, KRC_KAFKA_COORDINATOR_LOAD_IN_PROGRESS},
+        {KRC_API_JOIN_GROUP, false, KRC_KAFKA_COORDINATOR_LOAD_IN_PROGRESS},
+        {KRC_API_LEAVE_GROUP, false, KRC_KAFKA_COORDINATOR_LOAD_IN_PROGRESS},
+        {KRC_API_CONSUMER_GROUP_HEARTBEAT, false, KRC_KAFKA_COORDINATOR_LOAD_IN_PROGRESS},
+    };
+    int i = any(COUNT(errors)), times = 1 + any(4);
+    int partition = errors[i].is_of_partition ? any(run.plan->partitions) : -1;
+    trace("%s will return error %d %d times", krc_apis[errors[i].api].name, errors[i].code, times);
+    world_fail(errors[i].api, partition, errors[i].code, times);
+}
+
+/* ---- The group ---- */
+
+void move_coordinator(void)
+{
+    int node = 1 + (world.coordinator + any(NODES - 1)) % NODES;
+    trace("n%d is the coordinator", node);
+    group_move(node);
+}
+
+static void remove_member(int index)
+{
+    trace("the coordinator removes m%d", index + 1);
+    group_remove(index + 1);
+}
+
+void evict_member(void)
+{
+    int index = any(PROCESSES);
+    if (group.members[index].is_there)
+        remove_member(index);
+}
+
+/* In the classic protocol, a member of krc assigns the partitions. */
+void reassign(void)
+{
+    struct group_member *members[GROUP_MEMBERS];
+    int count = 0;
+    for (int i = 0; i < GROUP_MEMBERS; i++) {
+        group.members[i].target = 0;
+        if (group.members[i].is_there)
+            members[count++] = &group.members[i];
+    }
+    for (int p = 0; p < run.plan->partitions && count > 0; p++)
+        members[any(count)]->target |= 1u << p;
+    if (group.is_classic)
+        group_rebalance();
+    else
+        group.epoch++;
+}
+
+static struct krc_bytes sender_of(const struct broker_request *r)
+{
+    if (r->frame.api == KRC_API_HEARTBEAT)
+        return ((const struct krc_heartbeat_request *)r->frame.body)->member_id;
+    if (r->frame.api == KRC_API_CONSUMER_GROUP_HEARTBEAT)
+        return ((const struct krc_consumer_group_heartbeat_request *)r->frame.body)->member_id;
+    return build_text(r->member_id);
+}
+
+static void notice_members(void)
+{
+    bool have_changed = false;
+    for (int i = 0; i < GROUP_MEMBERS; i++)
+        if (group.members[i].is_there != (expiry_ms[i] != 0)) {
+            expiry_ms[i] = group.members[i].is_there ? run.now_ms + SESSION_MS : 0;
+            have_changed = true;
+        }
+    if (have_changed && !group.is_classic)
+        reassign();
+}
+
+void brokers_hear(const struct broker_request *request)
+{
+    const struct group_member *sender = group_find(sender_of(request));
+    if (request->frame.api == KRC_API_OFFSET_FETCH)
+        judge_start();
+    notice_members();
+    for (int p = 0; p < PARTITIONS; p++) {
+        if (truths[p].first_commit < 0)
+            truths[p].first_commit = partition_at(p)->committed;
+        if (truths[p].highest_commit < partition_at(p)->committed)
+            truths[p].highest_commit = partition_at(p)->committed;
+    }
+    if (sender != NULL && request->node == world.coordinator)
+        expiry_ms[sender - group.members] = run.now_ms + SESSION_MS;
+}
+
+/* Members in the last places expire at once, so that there is always room for more. */
+void brokers_tick(void)
+{
+    notice_members();
+    for (int i = 0; i < GROUP_MEMBERS; i++) {
+        const struct group_member *m = &group.members[i];
+        if (m->joins || m->syncs)
+            expiry_ms[i] = run.now_ms + SESSION_MS;
+        if (m->is_there && (expiry_ms[i] <= run.now_ms || i >= GROUP_MEMBERS - PROCESSES))
+            remove_member(i);
+    }
+}
+
+/* ---- Begin and end ---- */
+
+/* Kafka 2.5 has no topic ids, and does not name new leaders in a Fetch response. */
+static void use_old_versions(void)
+{
+    world_versions(KRC_API_FETCH, 0, 11);
+    world_versions(KRC_API_METADATA, 0, 9);
+    world_versions(KRC_API_LIST_OFFSETS, 0, 5);
+    world_versions(KRC_API_OFFSET_FETCH, 0, 7);
+    world_versions(KRC_API_OFFSET_COMMIT, 0, 8);
+    world_versions(KRC_API_JOIN_GROUP, 0, 7);
+}
+
+void brokers_open(void)
+{
+    world_open();
+    world.node_count = NODES;
+    world.has_sessions = any(4) > 0;
+    world.edit = edit;
+    world_topic("t", run.plan->partitions)->cleanup =
+        run.plan->is_compacted ? "compact,delete" : "delete";
+    if (run.plan->has_old_brokers)
+        use_old_versions();
+    group_open(run.plan->is_classic);
+}
+
+void brokers_heal(void)
+{
+    commit_error = 0;
+    memset(world.faults, 0, sizeof world.faults);
+    for (int p = 0; p < PARTITIONS; p++)
+        partition_at(p)->follower_end = -1;
+}

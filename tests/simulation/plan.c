@@ -1,0 +1,151 @@
+/*
+ * Makes a plan from a seed, and runs it.
+ */
+#include "cluster/cluster.h"
+#include "tests/simulation/simulation.h"
+
+enum { START_MS = 1000, CATCH_UP_MS = 120000 };
+
+static void jump_clock(void)
+{
+    int ms = any(2 * 86400000) - 86400000;
+    trace("the clock jumps by %d ms", ms);
+    run.utc_offset_ms += ms;
+}
+
+/* A group cannot begin a new history; and only topic ids show that a topic was recreated. */
+enum needs { ALWAYS = 1, ALONE = 2, GROUP = 4, COMPACTED = 8, TOPIC_IDS = 16 };
+
+/* clang-format off */
+static const struct {
+    void (*act)(void);
+    int weight;
+    unsigned needs;
+} kinds[] = {
+    {produce,           20, ALWAYS},
+    {transact,          40, 0},
+    {delete_records,     3, 0},
+    {compact,            3, COMPACTED},
+    {recreate_topic,     1, ALONE | TOPIC_IDS},
+    {move_leader,        4, 0},
+    {fall_behind,        6, ALONE | ALWAYS},
+    {elect_uncleanly,    5, ALONE},
+    {prefer_follower,    2, 0},
+    {damage_txn_index,   1, 0},
+    {freeze_metadata,    2, 0},
+    {return_errors,      4, 0},
+    {stop_broker,        1, 0},
+    {cut_connection,     2, 0},
+    {spoil_request,      6, 0},
+    {spoil_commit,       4, GROUP},
+    {deny_commit,        2, GROUP},
+    {move_coordinator,   1, GROUP},
+    {evict_member,       2, GROUP},
+    {reassign,           3, GROUP},
+    {kill_process,       2, 0},
+    {cut_power,          2, 0},
+    {suspend_process,    2, 0},
+    {interrupt_process,  2, 0},
+    {fail_disk,          1, 0},
+    {jump_clock,         1, 0},
+};
+/* clang-format on */
+
+/* Each plan lacks half of the kinds: with all at once, some faults would hide the others. */
+static int choose_weights(const struct plan *plan, int weights[COUNT(kinds)], uint64_t *random)
+{
+    unsigned has = ALWAYS | (is_joined(plan) ? GROUP : ALONE) |
+                   (plan->is_compacted ? COMPACTED : 0) | (plan->has_old_brokers ? 0 : TOPIC_IDS);
+    int sum = 0;
+    for (int i = 0; i < COUNT(kinds); i++) {
+        bool is_used = (kinds[i].needs & ~has) == 0 && (kinds[i].needs & ALWAYS || draw(random, 2));
+        sum += weights[i] = is_used ? kinds[i].weight * (1 + draw(random, 3)) : 0;
+    }
+    return sum;
+}
+
+static void choose_actions(struct plan *plan, uint64_t *random)
+{
+    int weights[COUNT(kinds)], sum = choose_weights(plan, weights, random);
+    int pace_ms = 1 << draw(random, 5);
+    int64_t at_ms = START_MS;
+    plan->count = 1 + draw(random, ACTIONS);
+    for (int i = 0; i < plan->count; i++) {
+        int kind = 0;
+        for (int left = draw(random, sum); left >= weights[kind]; kind++)
+            left -= weights[kind];
+        at_ms += draw(random, pace_ms << draw(random, 9));
+        plan->actions[i] = (struct action){at_ms, kind, (uint64_t)draw(random, INT32_MAX)};
+    }
+}
+
+void plan_make(struct plan *plan, uint64_t seed)
+{
+    *plan = (struct plan){.seed = seed, .reader = (enum reader)(seed % READERS)};
+    plan->processes = is_joined(plan) ? 1 + draw(&seed, PROCESSES) : 1;
+    plan->partitions = 1 + draw(&seed, PARTITIONS);
+    plan->is_compacted = draw(&seed, 3) == 0;
+    plan->has_old_brokers = draw(&seed, 4) == 0;
+    plan->is_classic = plan->has_old_brokers || draw(&seed, 3) == 0;
+    plan->follows = draw(&seed, 5) > 0;
+    choose_actions(plan, &seed);
+}
+
+/* ---- Running ---- */
+
+static void pass_time(int64_t until_ms)
+{
+    for (bool logs_changed = true; run.now_ms < until_ms; logs_changed = false) {
+        brokers_tick();
+        int64_t next_ms = network_tick(logs_changed);
+        next_ms = krc_sooner(krc_sooner(next_ms, processes_tick()), until_ms);
+        if (run.now_ms < next_ms)
+            run.outcome->ms = run.now_ms = next_ms;
+    }
+}
+
+static void crash(bool loses_power)
+{
+    network_crash();
+    disk_crash(loses_power);
+}
+
+static void heal(void)
+{
+    trace("no more faults");
+    logs_end_transactions();
+    brokers_heal();
+    network_heal();
+    disk_heal();
+    processes_heal();
+}
+
+/* The readers have to catch up by themselves: a restart would hide one that is stuck. */
+static void await_verdict(void)
+{
+    const char *complaint = NULL;
+    pass_time(run.calm_ms);
+    for (int64_t wait_ms = 4000; wait_ms <= CATCH_UP_MS; wait_ms *= 2) {
+        pass_time(run.now_ms + wait_ms);
+        if ((complaint = judge()) == NULL)
+            return;
+    }
+    violated("%s", complaint);
+}
+
+void plan_run(void)
+{
+    run.now_ms = START_MS;
+    run.utc_offset_ms = INT64_C(1700000000000);
+    run.random = ~run.plan->seed;
+    brokers_open();
+    logs_open();
+    processes_open(reader_main, crash);
+    for (const struct action *a = run.plan->actions; a < run.plan->actions + run.plan->count; a++) {
+        pass_time(a->at_ms);
+        run.random = a->seed; /* so it does the same if others are removed */
+        kinds[a->kind].act();
+    }
+    heal();
+    await_verdict();
+}

@@ -1,0 +1,222 @@
+/*
+ * What the processes run: applications that use only krc.h, as its comments advise.
+ */
+#include <stdio.h>
+
+#include "tests/simulation/simulation.h"
+
+static const char *const topics[] = {"t"};
+
+/* The seed chooses one value of each; NULL: the default. */
+static const struct {
+    const char *name, *values[3];
+} properties[] = {
+    {"bootstrap.servers", {"n1:9092", "n2:9092,n3:9092", "n1:9092,n2:9092,n3:9092"}},
+    {"session.timeout.ms", {"6000", "6000", "6000"}},
+    {"heartbeat.interval.ms", {"500", "1000", "2000"}},
+    {"max.poll.interval.ms", {"8000", "15000", "30000"}},
+    {"request.timeout.ms", {"2000", "5000"}},
+    {"default.api.timeout.ms", {"5000", "15000"}},
+    {"metadata.max.age.ms", {"3000"}},
+    {"fetch.max.bytes", {"200", "1000"}},
+    {"max.partition.fetch.bytes", {"1", "300"}},
+    {"commit.interval.bytes", {"300", "2000"}},
+    {"client.rack", {"r"}},
+    {"partition.assignment.strategy", {"range", "sticky", "cooperative-sticky"}},
+};
+
+/* Faults may end a reader, but only with an error that a restart cures. */
+static void check_error(const krc_error *error)
+{
+    int code = error->code;
+    bool is_of_disk = code == KRC_E_NO_SPACE || code == KRC_E_STORE;
+    trace("p%d: %s: %s", self, krc_code_name(code), error->message);
+    if (code != KRC_E_TIMEOUT && code != KRC_E_IO && code != KRC_E_INTERRUPTED &&
+        !(code == KRC_E_FENCED && is_joined(run.plan)) && !(is_of_disk && disk_has_failed()))
+        violated("%s: %s", krc_code_name(code), error->message);
+}
+
+static int configure(krc_config *config, krc_error *error)
+{
+    uint64_t random = run.plan->seed << 32;
+    for (int i = 0; i < COUNT(properties); i++) {
+        const char *value = properties[i].values[draw(&random, 3)];
+        if (value != NULL)
+            KRC_TRY(krc_config_set(config, properties[i].name, value, error));
+    }
+    krc_config_set_interrupt(config, process_is_interrupted, NULL);
+    if (!is_joined(run.plan))
+        return KRC_OK;
+    KRC_TRY(krc_config_set(config, "group.id", "g", error));
+    return krc_config_set(config, "group.protocol", run.plan->is_classic ? "classic" : "consumer",
+                          error);
+}
+
+/* ---- A replay into a table, alone or as a member ---- */
+
+static void on_failure(void *unused, const krc_error *error)
+{
+    (void)unused;
+    check_error(error);
+    process_interrupt();
+}
+
+static int replay(const krc_config *config, krc_error *error)
+{
+    struct krc_replay_partition partitions[PARTITIONS];
+    char to[80];
+    bool joins = is_joined(run.plan);
+    snprintf(to, sizeof to, "sqlite:%s", disk_path());
+    for (int p = 0; p < PARTITIONS; p++)
+        partitions[p] = (struct krc_replay_partition){"t", p, KRC_EARLIEST, KRC_NO_END};
+    krc_replay_options options = {.to = to,
+                                  .follow = run.plan->follows,
+                                  .join = joins,
+                                  .new_history = !joins,
+                                  .partitions = partitions,
+                                  .partition_count = joins ? 0 : (size_t)run.plan->partitions,
+                                  .topics = topics,
+                                  .topic_count = joins,
+                                  .event = judge_event,
+                                  .failure = on_failure};
+    return krc_replay(config, &options, error);
+}
+
+/* ---- A consumer that commits records and offsets to its own database ---- */
+
+static int execute(sqlite3 *db, const char *sql, krc_error *error)
+{
+    if (sqlite3_exec(db, sql, NULL, NULL, NULL) != SQLITE_OK)
+        return krc_fail(error, KRC_E_STORE, "%s: %s", sql, sqlite3_errmsg(db));
+    return KRC_OK;
+}
+
+static int poll_batch(krc *consumer, krc_batch **batch, krc_error *error)
+{
+    struct krc_event event;
+    int rc = krc_poll(consumer, 500, batch);
+    if (rc < 0)
+        *error = *krc_last_error(consumer);
+    while (krc_event_next(consumer, &event) == 1)
+        judge_event(NULL, &event);
+    return rc;
+}
+
+/* Acknowledges and commits record by record, so that positions are also inside batches. */
+static int insert_batch(krc *consumer, krc_batch *batch, sqlite3 *db, krc_error *error)
+{
+    struct krc_batch_info info;
+    struct krc_record record;
+    char sql[200];
+    krc_batch_info(batch, &info);
+    while (krc_next(batch, &record) == 1) {
+        KRC_TRY(krc_ack(consumer, "t", info.partition, record.offset + 1, error));
+        KRC_TRY(krc_commit(consumer, error));
+        snprintf(sql, sizeof sql,
+                 "INSERT INTO records SELECT partition, history, %d, %.*s FROM krc_offsets WHERE "
+                 "partition = %d; %s",
+                 (int)record.offset, (int)record.value.len, (const char *)record.value.data,
+                 (int)info.partition, any(8) == 0 ? "COMMIT; BEGIN" : "");
+        KRC_TRY(execute(db, sql, error));
+    }
+    krc_release(batch);
+    return KRC_OK;
+}
+
+static int insert_all(krc *consumer, sqlite3 *db, krc_error *error)
+{
+    KRC_TRY(execute(db,
+                    "PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL;"
+                    "CREATE TABLE IF NOT EXISTS records (partition, history, offset, value)",
+                    error));
+    KRC_TRY(krc_store_sqlite_attach(consumer, db, error));
+    KRC_TRY(krc_subscribe(consumer, "t", KRC_STORED, KRC_NO_END, error));
+    KRC_TRY(execute(db, "BEGIN", error));
+    for (;;) {
+        krc_batch *batch;
+        int rc = poll_batch(consumer, &batch, error);
+        KRC_TRY(rc);
+        KRC_TRY(rc == 1 ? insert_batch(consumer, batch, db, error) : krc_commit(consumer, error));
+        if (rc == 0)
+            KRC_TRY(execute(db, "COMMIT; BEGIN", error));
+    }
+}
+
+static int consume_into_database(const krc_config *config, krc_error *error)
+{
+    krc *consumer;
+    sqlite3 *db;
+    KRC_TRY(krc_open(&consumer, config, error));
+    sqlite3_open(disk_path(), &db);
+    int rc = insert_all(consumer, db, error);
+    krc_close(consumer);
+    sqlite3_close(db);
+    return rc;
+}
+
+/* ---- A member that commits to its group: at least once ---- */
+
+static void on_commit(void *unused, const krc_error *error)
+{
+    (void)unused;
+    if (error->code < 0)
+        check_error(error);
+}
+
+static int process_batch(krc *consumer, krc_batch *batch, krc_error *error)
+{
+    struct krc_batch_info info;
+    struct krc_record record;
+    krc_batch_info(batch, &info);
+    while (krc_next(batch, &record) == 1) {
+        process_step();
+        judge_delivery(info.partition, &record);
+    }
+    process_sleep(any(50));
+    KRC_TRY(krc_ack(consumer, "t", info.partition, info.next_offset, error));
+    krc_release(batch);
+    return KRC_OK;
+}
+
+static int process_all(krc *consumer, krc_error *error)
+{
+    KRC_TRY(krc_join(consumer, topics, 1, error));
+    for (;;) {
+        krc_batch *batch;
+        int rc = poll_batch(consumer, &batch, error);
+        if (rc == KRC_E_INTERRUPTED)
+            return krc_leave(consumer, error);
+        KRC_TRY(rc == 1 ? process_batch(consumer, batch, error) : rc);
+        if (rc == 1 && any(4) > 0)
+            continue;
+        rc = any(2) ? krc_commit(consumer, error)
+                    : krc_commit_async(consumer, on_commit, NULL, error);
+        if (rc < 0 && rc != KRC_E_BUSY)
+            check_error(error);
+    }
+}
+
+static int consume_in_group(const krc_config *config, krc_error *error)
+{
+    krc *consumer;
+    KRC_TRY(krc_open(&consumer, config, error));
+    int rc = process_all(consumer, error);
+    krc_close(consumer);
+    return rc;
+}
+
+void reader_main(void)
+{
+    static int (*const readers[READERS])(const krc_config *, krc_error *) = {
+        [REPLAY] = replay,
+        [CONSUMER] = consume_into_database,
+        [JOINED_REPLAY] = replay,
+        [JOINED_CONSUMER] = consume_in_group,
+    };
+    krc_config *config = krc_config_new();
+    krc_error error = {0};
+    judge_start();
+    if (configure(config, &error) < 0 || readers[run.plan->reader](config, &error) < 0)
+        check_error(&error);
+    krc_config_free(config);
+}

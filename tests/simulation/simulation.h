@@ -1,0 +1,149 @@
+/*
+ * Runs libkrc against a simulated cluster, network, disk and clock.  README.md has the overview.
+ */
+#ifndef KRC_TESTS_SIMULATION_H
+#define KRC_TESTS_SIMULATION_H
+
+#include <sqlite3.h>
+
+#include "tests/support/coordinator.h"
+
+#define COUNT(array) ((int)(sizeof(array) / sizeof *(array)))
+#define NEVER INT64_MAX
+
+enum {
+    NODES = 3,
+    PARTITIONS = 3,
+    PROCESSES = 3,
+    ACTIONS = 300,
+    BATCHES = 120,
+    OFFSETS = 4 * BATCHES
+};
+enum { SESSION_MS = 6000 };
+
+/* ---- run.c: time, chance and the trace of one run ---- */
+
+enum reader { REPLAY, CONSUMER, JOINED_REPLAY, JOINED_CONSUMER, READERS };
+
+/* All that decides a run.  Any action can be removed. */
+struct plan {
+    uint64_t seed;
+    enum reader reader;
+    int processes, partitions;
+    bool is_classic, is_compacted, has_old_brokers;
+    bool follows; /* otherwise replays end at the present end, and are started again */
+    struct action {
+        int64_t at_ms;
+        int kind;
+        uint64_t seed;
+    } actions[ACTIONS];
+    int count;
+};
+
+struct outcome {
+    int64_t steps, ms, crashes, delivered, lost, histories, misjudged;
+    char violation[1200]; /* "law: details"; "": none */
+};
+
+extern struct run {
+    const struct plan *plan;
+    struct outcome *outcome;
+    bool is_traced;
+    int64_t now_ms, utc_offset_ms;
+    int64_t calm_ms; /* when the last delay ends */
+    uint64_t random;
+} run;
+
+int draw(uint64_t *random, int below);
+int any(int below); /* draws from run.random */
+int64_t end_of_delay(void);
+bool is_joined(const struct plan *plan);
+KRC_PRINTF(1, 2) void trace(const char *format, ...);
+KRC_PRINTF(1, 2) _Noreturn void violated(const char *format, ...);
+
+/* ---- plan.c: what happens, and when ---- */
+
+void plan_make(struct plan *plan, uint64_t seed);
+void plan_run(void);
+
+/* ---- logs.c: producers, replicas, retention; and the truth ---- */
+
+struct batch {
+    enum { PLAIN, IN_TXN, MARKER } kind;
+    int id; /* unique among all replicas; the value of its records */
+    int base, count, epoch, producer;
+    bool is_aborted;
+    bool was_compacted;  /* in some replica */
+    int64_t unlisted_ms; /* when a response first did not list it as aborted; 0: never */
+};
+
+struct truth {
+    int highest_start;       /* of any leader so far */
+    int lowest_fork;         /* all leaders had the same records below it */
+    int64_t first_commit;    /* of the group; -1: none yet */
+    int64_t highest_commit;  /* a late request may replace it by a lower one */
+    bool forks[OFFSETS + 1]; /* offsets where the logs of two leaders diverged */
+};
+extern struct truth truths[PARTITIONS];
+
+struct world_partition *partition_at(int index);
+struct batch *batch_at(int partition, int64_t offset); /* of the leader, also if deleted; NULL */
+const struct batch *batch_by_id(int id);
+void logs_open(void);
+void logs_end_transactions(void);
+void produce(void), transact(void), delete_records(void), compact(void), move_leader(void),
+    fall_behind(void), elect_uncleanly(void), recreate_topic(void);
+
+/* ---- brokers.c: what tests/support/broker.h lacks: timeouts, an assignor, bad habits ---- */
+
+void brokers_open(void);
+void brokers_hear(const struct broker_request *request);
+void brokers_tick(void);
+void brokers_heal(void);
+void freeze_metadata(void), damage_txn_index(void), prefer_follower(void), return_errors(void),
+    deny_commit(void), move_coordinator(void), evict_member(void), reassign(void);
+
+/* ---- process.c: readers as coroutines ---- */
+
+extern int self; /* the process that runs */
+
+void processes_open(void (*main)(void), void (*crashed)(bool loses_power));
+int64_t processes_tick(void); /* returns the next time */
+void processes_heal(void);
+void process_step(void); /* a point where it may crash, or be suspended */
+void process_sleep(int64_t ms);
+void process_wait(int64_t until_ms); /* or until process_wake */
+void process_wake(int process, int64_t at_ms);
+bool process_is_interrupted(void *unused);
+void process_interrupt(void);
+void kill_process(void), cut_power(void), suspend_process(void), interrupt_process(void);
+
+/* ---- network.c: replaces consumer/driver/loop.c ---- */
+
+int64_t network_tick(bool logs_changed); /* returns the next time */
+void network_crash(void);
+void network_heal(void);
+void stop_broker(void), cut_connection(void), spoil_request(void), spoil_commit(void);
+
+/* ---- disk.c: below SQLite ---- */
+
+void disk_open(void);
+const char *disk_path(void); /* of the running process's database */
+void disk_crash(bool loses_power);
+bool disk_has_failed(void);         /* whether the running process ever got an error */
+sqlite3 *disk_inspect(int process); /* its database, read-only; NULL: none */
+void disk_heal(void);
+void fail_disk(void);
+
+/* ---- readers.c: applications of krc.h ---- */
+
+void reader_main(void);
+
+/* ---- judge.c: the law ---- */
+
+void judge_start(void); /* a reader starts, or takes a partition over */
+void judge_event(void *unused, const struct krc_event *event);
+void judge_delivery(int partition, const struct krc_record *record);
+const char *judge(void); /* NULL: the law holds, and everything was read */
+
+#endif
