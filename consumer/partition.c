@@ -14,7 +14,7 @@ static void on_event(void *arg, const struct krc_event *event,
     if (reset != NULL && reset->new_history)
         krc_unacked_clear(&assigned->unacked);
     if (reset != NULL)
-        krc_history_reset(&assigned->history, event, reset);
+        krc_history_reset(&assigned->history, event, reset, &assigned->tracker.left);
     if (event->type == KRC_EVENT_NOTE && strcmp(event->message, KRC_UNPROTECTED) == 0)
         krc_note_unprotected(assigned->krc, &assigned->place);
     else

@@ -179,7 +179,7 @@ static void on_event(void *arg, const struct krc_event *event,
     if (reset != NULL && reset->new_history && writer->rc >= 0)
         writer->rc = end_history(writer, &writer->why);
     if (reset != NULL)
-        krc_history_reset(&writer->history, event, reset);
+        krc_history_reset(&writer->history, event, reset, &writer->tracker.left);
     krc_run_report(writer->run, event);
 }
 

@@ -70,7 +70,6 @@ static void begin_history(struct krc_history *history)
 {
     history->number++;
     history->base = nothing;
-    history->topic_id = history->place->topic_id;
 }
 
 int krc_history_load(struct krc_history *history, struct krc_store *store, const char *group,
@@ -79,7 +78,6 @@ int krc_history_load(struct krc_history *history, struct krc_store *store, const
     struct krc_stored row;
     const struct krc_topic_partition *place = history->place;
     *start = (struct krc_start){.found = false};
-    history->topic_id = place->topic_id;
     int rc = krc_store_load(store, group, place->topic, place->partition, &row, error);
     if (rc <= 0)
         return rc;
@@ -91,8 +89,6 @@ int krc_history_load(struct krc_history *history, struct krc_store *store, const
     history->number = history->stored_history = row.history;
     history->stored_offset = row.offset;
     history->base = row.account;
-    if (!krc_uuid_is_zero(&row.topic_id))
-        history->topic_id = row.topic_id;
     KRC_TRY(load_epochs(history, store, group, row.offset, error));
     start->epochs = history->epochs;
     if (!follows && krc_uuid_differs(&row.topic_id, &place->topic_id))
@@ -102,7 +98,6 @@ int krc_history_load(struct krc_history *history, struct krc_store *store, const
 
 void krc_history_move(struct krc_history *history, struct krc_start *start)
 {
-    history->topic_id = history->place->topic_id;
     history->epochs = (struct krc_epochs){0};
     *start = (struct krc_start){.found = start->found, .offset = start->offset, .epoch = -1};
 }
@@ -110,10 +105,9 @@ void krc_history_move(struct krc_history *history, struct krc_start *start)
 /* ---- What is to be stored ------------------------------------------------------------------ */
 
 void krc_history_reset(struct krc_history *history, const struct krc_event *event,
-                       const struct krc_offset_update *update)
+                       const struct krc_offset_update *update, const struct krc_point *left)
 {
     struct krc_account ended = krc_history_account(history, &event->account);
-    struct krc_uuid ended_id = history->topic_id;
     int32_t ended_history = history->number;
     if (update->new_history)
         begin_history(history);
@@ -129,8 +123,9 @@ void krc_history_reset(struct krc_history *history, const struct krc_event *even
                                           .to = update->to,
                                           .lost_from = forward ? update->from : update->to,
                                           .lost_to = update->to};
-    reset->ended = (struct krc_stored){
-        .history = update->new_history ? ended_history : 0, .topic_id = ended_id, .account = ended};
+    reset->ended = (struct krc_stored){.history = update->new_history ? ended_history : 0,
+                                       .topic_id = left->topic_id,
+                                       .account = ended};
     memcpy(reset->reason, event->message, sizeof reset->reason);
 }
 

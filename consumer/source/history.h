@@ -13,7 +13,6 @@ struct krc_history {
     const struct krc_topic_partition *place;
     int32_t number;                   /* of the present history */
     struct krc_account base;          /* the account of this history before this run */
-    struct krc_uuid topic_id;         /* of this history's topic; all zero: unknown */
     struct krc_epochs epochs;         /* those in the store, at stored_offset */
     int64_t stored_offset;            /* the one that was read or committed last; -1: none */
     int32_t stored_history;           /* its history; 0: none */
@@ -39,7 +38,7 @@ bool krc_history_unprotected(const struct krc_history *history, const struct krc
 /* Keeps a reset for the next commit.  If it begins a new history, so does the account;
  * event->account, of the old history, is stored with the reset. */
 void krc_history_reset(struct krc_history *history, const struct krc_event *event,
-                       const struct krc_offset_update *update);
+                       const struct krc_offset_update *update, const struct krc_point *left);
 
 /* The account of the history, with that of this run. */
 struct krc_account krc_history_account(const struct krc_history *history,
