@@ -11,6 +11,7 @@
 #include "admin/group_records.h"
 #include "admin/state_log.h"
 #include "base/buffer.h"
+#include "base/system.h"
 #include "base/topic_partition.h"
 #include "consumer/private.h"
 #include "groups/subscription.h"
@@ -402,8 +403,8 @@ int krc_group_log_read(const krc *handle, const char *group, krc_committed_list 
         rc = gather(&fold, offsets, groups, error);
     if (rc >= 0 && group != NULL && !fold.found)
         rc = krc_fail(error, KRC_E_NOT_FOUND, "the log folders have no group %s", group);
-    tdestroy(fold.offsets, free);
-    tdestroy(fold.notes, free);
+    krc_tree_free(&fold.offsets, free);
+    krc_tree_free(&fold.notes, free);
     krc_arena_free(&fold.arena);
     return rc;
 }

@@ -6,6 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/system.h"
+
 int krc_buffer_reserve_within(struct krc_buffer *buffer, size_t capacity, size_t limit,
                               krc_error *error)
 {
@@ -56,6 +58,6 @@ void krc_buffer_free(struct krc_buffer *buffer)
 void krc_buffer_wipe(struct krc_buffer *buffer)
 {
     if (buffer->data != NULL)
-        explicit_bzero(buffer->data, buffer->capacity);
+        krc_wipe(buffer->data, buffer->capacity);
     krc_buffer_free(buffer);
 }

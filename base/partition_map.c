@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/error.h"
+#include "base/system.h"
 
 struct mapping {
     const char *topic; /* in the tree, it is stored after the struct */
@@ -47,9 +48,5 @@ const size_t *krc_partition_map_find(const struct krc_partition_map *map, const 
 
 void krc_partition_map_free(struct krc_partition_map *map)
 {
-    while (map->tree != NULL) { /* POSIX has no tdestroy */
-        struct mapping *root = *(struct mapping **)map->tree;
-        tdelete(root, &map->tree, compare);
-        free(root);
-    }
+    krc_tree_free(&map->tree, free);
 }

@@ -4,12 +4,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/system.h"
 #include "config/properties.h"
 
 static void free_text(char *text)
 {
     if (text != NULL)
-        explicit_bzero(text, strlen(text));
+        krc_wipe(text, strlen(text));
     free(text);
 }
 

@@ -7,9 +7,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-void krc_scanner_init(struct krc_scanner *scanner, const struct krc_log *log, int advice)
+void krc_scanner_init(struct krc_scanner *scanner, const struct krc_log *log, bool is_sequential)
 {
-    krc_log_position_init(&scanner->at, log, advice);
+    krc_log_position_init(&scanner->at, log, is_sequential);
     scanner->len = 0;
 }
 
@@ -18,7 +18,7 @@ int krc_scanner_open(struct krc_scanner **scanner, const struct krc_log *log, kr
     *scanner = malloc(sizeof **scanner);
     if (*scanner == NULL)
         return krc_fail_nomem(error, sizeof **scanner);
-    krc_scanner_init(*scanner, log, POSIX_FADV_NORMAL);
+    krc_scanner_init(*scanner, log, false);
     return KRC_OK;
 }
 

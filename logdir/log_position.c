@@ -10,6 +10,7 @@
 
 #include "base/bytes.h"
 #include "base/crc.h"
+#include "base/system.h"
 #include "logdir/load.h"
 #include "records/finder.h"
 
@@ -30,9 +31,11 @@ const char *krc_log_position_check(const struct krc_log_position *at)
     return NULL;
 }
 
-void krc_log_position_init(struct krc_log_position *at, const struct krc_log *log, int advice)
+void krc_log_position_init(struct krc_log_position *at, const struct krc_log *log,
+                           bool is_sequential)
 {
-    *at = (struct krc_log_position){.log = log, .fd = -1, .data_end = -1, .advice = advice};
+    *at = (struct krc_log_position){
+        .log = log, .fd = -1, .data_end = -1, .is_sequential = is_sequential};
     krc_log_position_move_to_segment(at, 0);
 }
 
@@ -124,7 +127,8 @@ static int open_segment(struct krc_log_position *at, krc_error *error)
     at->fd = krc_open_file(path, &size, error);
     if (at->fd < 0)
         return io_error(at, error);
-    posix_fadvise(at->fd, 0, 0, at->advice);
+    if (at->is_sequential)
+        krc_advise_sequential(at->fd);
     at->end = at->log->segments[at->segment].size;
     return size < at->end ? shrink(at, size, error) : KRC_OK;
 }

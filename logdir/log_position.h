@@ -17,7 +17,7 @@ struct krc_log_position {
                             since */
     int64_t data_end;    /* from here to the end the file has only zeros; -1: unknown */
     int64_t claimed;     /* total size that corrupt batches of this segment declare */
-    int advice;          /* for posix_fadvise */
+    bool is_sequential;  /* whole files are read */
     bool ended;
     bool is_torn; /* `tail` is a part of a batch, not padding */
     char tail[512];
@@ -26,7 +26,8 @@ struct krc_log_position {
 /* NULL, or the invariant that is broken. */
 const char *krc_log_position_check(const struct krc_log_position *at);
 
-void krc_log_position_init(struct krc_log_position *at, const struct krc_log *log, int advice);
+void krc_log_position_init(struct krc_log_position *at, const struct krc_log *log,
+                           bool is_sequential);
 void krc_log_position_close(struct krc_log_position *at);
 void krc_log_position_move(struct krc_log_position *at, size_t segment, int64_t position,
                            int64_t last_offset);
@@ -101,7 +102,7 @@ struct krc_scanner {
     size_t len;
     uint8_t window[KRC_SCANNER_WINDOW];
 };
-void krc_scanner_init(struct krc_scanner *scanner, const struct krc_log *log, int advice);
+void krc_scanner_init(struct krc_scanner *scanner, const struct krc_log *log, bool is_sequential);
 int krc_scanner_seek_time(struct krc_scanner *scanner, int64_t timestamp_ms,
                           krc_error *error) KRC_MUST_USE;
 

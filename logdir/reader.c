@@ -27,7 +27,7 @@ int krc_reader_open(struct krc_reader **reader, const struct krc_log *log, int64
     *reader = calloc(1, sizeof **reader);
     if (*reader == NULL)
         return krc_fail_nomem(error, sizeof **reader);
-    krc_scanner_init(&(*reader)->scanner, log, POSIX_FADV_SEQUENTIAL);
+    krc_scanner_init(&(*reader)->scanner, log, true);
     (*reader)->max_batch_bytes = max_batch_bytes;
     (*reader)->read_size = CHUNK;
     return KRC_OK;

@@ -4,6 +4,9 @@
 MISSING := $(strip $(foreach p,$(REQUIRED),$(if $(shell $(PKG) --exists $(p) 2>/dev/null && echo y),,$(p))))
 DEPS_CFLAGS := $(shell $(PKG) --cflags $(REQUIRED) 2>/dev/null)
 
+# Files beyond 2 GiB on 32-bit systems.
+DEPS_CFLAGS += $(if $(filter 4,$(shell echo __SIZEOF_LONG__ | $(CC) $(CFLAGS) -E -P - 2>/dev/null)),-D_FILE_OFFSET_BITS=64)
+
 # On Linux, OpenSSL is loaded at its first use.  LINK_OPENSSL=1 links it instead.
 LINK_OPENSSL ?= $(filter-out Linux,$(shell uname -s))
 LINKED      := $(filter-out $(if $(LINK_OPENSSL),,openssl),$(REQUIRED))

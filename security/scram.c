@@ -8,6 +8,7 @@
 
 #include "base/base64.h"
 #include "base/bytes.h"
+#include "base/system.h"
 #include "base/utf8.h"
 
 /* Kafka does not allow fewer iterations; the maximum takes about a second. */
@@ -237,7 +238,7 @@ static int prove(struct krc_scram *scram, struct krc_bytes server_first, struct 
     int rc = compute(scram, &challenge, &keys, error);
     if (rc == KRC_OK)
         rc = append_final(scram, final_at, keys.proof, out, error);
-    explicit_bzero(&keys, sizeof keys);
+    krc_wipe(&keys, sizeof keys);
     scram->has_proved = rc == KRC_OK;
     return rc < 0 ? rc : 1;
 }
@@ -291,5 +292,5 @@ int krc_scram_step(struct krc_scram *scram, struct krc_bytes from_broker, struct
 void krc_scram_end(struct krc_scram *scram)
 {
     krc_buffer_free(&scram->auth);
-    explicit_bzero(scram, sizeof *scram);
+    krc_wipe(scram, sizeof *scram);
 }

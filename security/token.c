@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/base64.h"
+#include "base/system.h"
 #include "security/json.h"
 #include "security/token_command.h"
 #include "security/token_curl.h"
@@ -29,7 +30,7 @@ static int read_all(FILE *from, const char *path, char **text, krc_error *error)
         rc = krc_fail(error, KRC_E_TOO_LARGE, "invalid token from %s: over %d bytes", path,
                       TOKEN_MOST);
     if (rc < 0) {
-        explicit_bzero(buffer, len);
+        krc_wipe(buffer, len);
         free(buffer);
         return rc;
     }
@@ -234,7 +235,7 @@ int krc_token_get(const struct krc_token_source *source, char **token, krc_error
 void krc_token_free(char *token)
 {
     if (token != NULL)
-        explicit_bzero(token, strlen(token));
+        krc_wipe(token, strlen(token));
     free(token);
 }
 

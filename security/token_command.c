@@ -13,6 +13,10 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/system.h"
+
+extern char **environ; /* NOLINT(readability-redundant-declaration): only Linux declares it */
+
 #define WHAT "sasl.oauthbearer.token.command"
 
 enum { LIMIT_MS = 30000, POLL_MS = 50 };
@@ -120,7 +124,7 @@ int krc_command_output(const char *command, const atomic_bool *cancelled, size_t
 {
     int ends[2];
     pid_t pid;
-    if (pipe2(ends, O_CLOEXEC) != 0)
+    if (krc_pipe(ends) != 0)
         return krc_fail_errno(error, "cannot run " WHAT);
     int rc = spawn(command, ends[1], &pid);
     close(ends[1]);

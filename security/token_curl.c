@@ -36,7 +36,11 @@ static const struct krc_symbol symbols[] = {
 };
 
 static struct krc_library library = {
+#ifdef __APPLE__
+    .file = "libcurl.4.dylib",
+#else
     .file = "libcurl.so.4",
+#endif
     .purpose = "libcurl, which gets tokens",
     .cure = "install libcurl4, or set sasl.oauthbearer.token.command",
     .symbols = symbols,
@@ -154,7 +158,9 @@ int krc_post(const struct krc_post *post, struct krc_buffer *answer, krc_error *
     pthread_sigmask(SIG_BLOCK, &broken_pipe, &before);
     int rc = post_with(curl, post, answer, error);
     lib.cleanup(curl);
+#ifndef __APPLE__ /* there libcurl sets SO_NOSIGPIPE */
     sigtimedwait(&broken_pipe, NULL, &(struct timespec){0});
+#endif
     pthread_sigmask(SIG_SETMASK, &before, NULL);
     return rc;
 }

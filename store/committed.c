@@ -9,6 +9,7 @@
 
 #include "base/names.h"
 #include "base/printable.h"
+#include "base/system.h"
 #include "base/topic_partition.h"
 #include "base/vec.h"
 
@@ -35,16 +36,11 @@ krc_committed_list *krc_committed_new(void)
     return calloc(1, sizeof(krc_committed_list));
 }
 
-static void keep_row(void *row)
-{
-    (void)row;
-}
-
 void krc_committed_free(krc_committed_list *list)
 {
     if (list == NULL)
         return;
-    tdestroy(list->tree, keep_row);
+    krc_tree_free(&list->tree, NULL);
     for (size_t i = 0; i < list->count; i++)
         free(list->rows[i]);
     free(list->rows);

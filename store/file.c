@@ -6,8 +6,13 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#ifdef __linux__
 #include <sys/statfs.h>
 #include <sys/sysmacros.h>
+#else
+#include <sys/param.h>
+#include <sys/mount.h>
+#endif
 
 #include "base/bytes.h"
 #include "store/private.h"
@@ -169,6 +174,8 @@ const char *krc_store_network_file_system(unsigned long f_type, const char *fuse
     return NULL;
 }
 
+#ifdef __linux__
+
 /* The type of the file system on a device: "36 35 98:0 / /mnt opts... - TYPE source opts". */
 static void mounted_type(dev_t device, char type[64])
 {
@@ -188,12 +195,28 @@ static void mounted_type(dev_t device, char type[64])
         fclose(file);
 }
 
+static const char *network_name(const struct statfs *fs, dev_t device)
+{
+    char type[64];
+    mounted_type(device, type);
+    return krc_store_network_file_system((unsigned long)fs->f_type, type);
+}
+
+#else
+
+static const char *network_name(const struct statfs *fs, dev_t device)
+{
+    (void)device;
+    return fs->f_flags & MNT_LOCAL ? NULL : fs->f_fstypename;
+}
+
+#endif
+
 int krc_store_require_local(const char *path, krc_error *error)
 {
     char *folder = krc_store_folder(path);
     struct statfs fs;
     struct stat st;
-    char type[64];
     if (folder == NULL)
         return krc_fail_nomem(error, strlen(path));
     const char *at = stat(path, &st) == 0 ? path : folder;
@@ -202,8 +225,7 @@ int krc_store_require_local(const char *path, krc_error *error)
         rc = krc_fail_errno(error, "cannot create the offset store %s in %s", path, folder);
         goto out;
     }
-    mounted_type(st.st_dev, type);
-    const char *name = krc_store_network_file_system((unsigned long)fs.f_type, type);
+    const char *name = network_name(&fs, st.st_dev);
     if (name != NULL)
         rc = krc_fail(error, KRC_E_STORE,
                       "the offset store %s is on a network file system (%s), where SQLite's "

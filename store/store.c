@@ -11,6 +11,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/system.h"
 #include "store/private.h"
 
 enum { BUSY_MS = 10000, BUSY_AT_END_MS = 1000, BUSY_LOOK_MS = 20 };
@@ -61,7 +62,7 @@ static int sync_folder(struct krc_store *store, krc_error *error)
         return krc_fail_nomem(error, strlen(store->path));
     int rc = KRC_OK;
     int fd = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (fd < 0 || fsync(fd) < 0)
+    if (fd < 0 || krc_sync_folder(fd) < 0)
         rc = krc_fail_errno(error, "cannot sync the folder of the offset store %s", store->path);
     if (fd >= 0)
         close(fd);
@@ -203,7 +204,8 @@ static int connect_to_write(struct krc_store *store, const char *name, enum krc_
     if (sqlite3_db_readonly(store->db, "main"))
         return krc_fail(error, KRC_E_IO, "cannot write to the offset store %s: no write permission",
                         store->path);
-    KRC_TRY(krc_store_execute(store, "PRAGMA synchronous = FULL", "begin a transaction", error));
+    KRC_TRY(krc_store_execute(store, "PRAGMA synchronous = FULL; PRAGMA fullfsync = ON",
+                              "begin a transaction", error));
     sqlite3_int64 version, wal;
     KRC_TRY(krc_store_query_number(store, "PRAGMA user_version", &version, error));
     KRC_TRY(krc_store_query_number(store, "SELECT journal_mode = 'wal' FROM pragma_journal_mode",

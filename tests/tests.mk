@@ -15,6 +15,8 @@ $(BUILD)/tests/%.o: ALL_CFLAGS += $(CHECK_CFLAGS)
 $(UNIT_BIN): $(BUILD)/tests/%: $(BUILD)/tests/%.o $(SUPPORT_OBJ) $(BUILD)/libkrc.a
 	$(Q)$(CC) $(ALL_LDFLAGS) $^ -o $@ $(CHECK_LIBS) $(LIBS)
 
+$(UNIT_BIN): ALL_LDFLAGS += $(if $(MARK_POINTS),,-Xlinker --wrap=_mark_point)
+
 # Makes allocations fail.
 $(BUILD)/tests/fault/test_alloc: ALL_LDFLAGS += -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc \
                                                 -Wl,--wrap=strdup,--wrap=strndup
@@ -225,6 +227,25 @@ check-brokers: $(BUILD)/krc $(EXAMPLES) $(BROKERS)/$(NEWEST)/classes ## compare 
 check-versions: $(BROKERS)/$(CLIENT)/classes $(BROKERS)/$(NEWEST)/classes $(BROKERS)/kfake
 check-versions: $(BUILD)/krc $(OLDER:%=$(BROKERS)/%/libs) ## test with older brokers, and with kfake
 	@$(BROKER_RUN) versions
+
+# ---- Other machines ------------------------------------------------------------------------------
+
+MACHINES ?= s390x armhf arm64 i386 musl macos freebsd
+
+.PHONY: check-arch objects portable
+check-arch: ## build for other processors and systems, and test under qemu: MACHINES="s390x musl"
+	@scripts/setup && scripts/setup arch
+	+@scripts/tally check-arch $(MACHINES:%="sh tests/arch/check.sh %")
+
+objects: $(LIB_OBJ) $(CMD_OBJ)
+
+# The tests that need no other program of the same machine.
+PORTABLE_COMMANDS := read verify txns migrate
+portable: $(UNIT_BIN) $(BUILD)/krc
+	@printf '#!/bin/sh\nexec $(EMULATOR) "$(abspath $(BUILD)/krc)" "$$@"\n' > $(BUILD)/run-krc
+	@chmod +x $(BUILD)/run-krc
+	@KRC=$(BUILD)/run-krc scripts/tally -j $(notdir $(BUILD)) $(UNIT_BIN:%="$(EMULATOR) %") \
+	    $(PORTABLE_COMMANDS:%="sh tests/cmd/%.sh")
 
 # ---- A fresh machine -----------------------------------------------------------------------------
 

@@ -11,6 +11,7 @@
 
 #include "base/names.h"
 #include "base/printable.h"
+#include "base/system.h"
 #include "cluster/broker/backoff.h"
 
 /* The highest version that all brokers since 2.4 have.  Older ones need a second request. */
@@ -416,7 +417,7 @@ int krc_conn_send(struct krc_conn *conn, enum krc_api_name api, int16_t version,
         conn->used_at_ms = now(conn);
     link->io->send(link->io_arg, conn, link->out.data, link->out.len);
     if (api == KRC_API_SASL_AUTHENTICATE)
-        explicit_bzero(link->out.data, link->out.len);
+        krc_wipe(link->out.data, link->out.len);
     return KRC_OK;
 }
 

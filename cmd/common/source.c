@@ -8,7 +8,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
+#ifdef __linux__
 #include <sys/prctl.h>
+#endif
 #include <unistd.h>
 
 #include "cmd/common/report.h"
@@ -66,6 +69,15 @@ static void hide_secret(const krc_config *config, const char *name, char *value)
         memset(value, '*', strlen(value));
 }
 
+static void forbid_core_dumps(void)
+{
+#ifdef __linux__
+    prctl(PR_SET_DUMPABLE, 0);
+#else
+    setrlimit(RLIMIT_CORE, &(struct rlimit){0});
+#endif
+}
+
 /* A process that knows a secret leaves no core dump. */
 static void keep_secrets(const krc_config *config)
 {
@@ -73,7 +85,7 @@ static void keep_secrets(const krc_config *config)
     for (size_t i = 0; krc_config_property(i, &property); i++) {
         const char *now = krc_config_get(config, property.name);
         if (now != NULL && strcmp(now, "[hidden]") == 0)
-            prctl(PR_SET_DUMPABLE, 0);
+            forbid_core_dumps();
     }
 }
 

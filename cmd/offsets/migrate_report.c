@@ -167,16 +167,12 @@ int report_open(struct migrate_report *report, krc_error *error)
     return index_lines(report, error);
 }
 
-static void keep_line(void *line)
-{
-    (void)line; /* it is a part of the text */
-}
-
 void report_close(struct migrate_report *report)
 {
     if (report->out != NULL)
         fclose(report->out);
-    tdestroy(report->lines, keep_line);
+    while (report->lines != NULL)
+        tdelete(*(char **)report->lines, &report->lines, compare_beginnings);
     free(report->text);
 }
 

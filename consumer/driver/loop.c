@@ -12,6 +12,7 @@
 #include <uv.h>
 
 #include "base/clock.h"
+#include "base/system.h"
 #include "cluster/cluster.h"
 #include "consumer/driver/socket.h"
 #include "consumer/driver/tls_link.h"
@@ -332,7 +333,7 @@ static void on_written(uv_write_t *request, int status)
 {
     struct rest *rest = request->data;
     struct krc_conn *conn = rest->link->conn;
-    explicit_bzero(rest->bytes, rest->len); /* it may hold a password */
+    krc_wipe(rest->bytes, rest->len); /* it may hold a password */
     free(rest);
     if (status != 0 && conn != NULL)
         krc_conn_failed(conn, false, "connection lost: %s", uv_strerror(status));

@@ -310,7 +310,7 @@ static int wait_for_time(struct krc_cluster_source *s, krc_error *error)
 }
 
 /* There is no batch: requests more, or returns the reason. */
-static int wait(struct krc_cluster_source *s, struct krc_item *item, krc_error *error)
+static int await_batch(struct krc_cluster_source *s, struct krc_item *item, krc_error *error)
 {
     struct krc_partition_fetch *r = s->fetch;
     int64_t end;
@@ -440,7 +440,7 @@ int krc_cluster_source_fetch(struct krc_source *source, int64_t position, bool s
     if (rc < 0)
         return skip_broken(s, item, rc, error);
     if (rc == 0)
-        return wait(s, item, error);
+        return await_batch(s, item, error);
     rc = find_time_in_batch(s, error);
     return rc <= 0 ? rc : take(s, scratch, item, error);
 }

@@ -9,6 +9,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/system.h"
 #include "consumer/source/history.h"
 #include "replay/sink/target.h"
 
@@ -111,7 +112,7 @@ int krc_target_checkpoint(const struct krc_target *t, krc_error *error)
         rc = replace(t, "cleaner-offset-checkpoint", c.cleaned_count, &c.cleaned, error);
     if (rc >= 0)
         rc = replace(t, "log-start-offset-checkpoint", c.start_count, &c.starts, error);
-    if (rc >= 0 && fsync(t->folder) != 0)
+    if (rc >= 0 && krc_sync_folder(t->folder) != 0)
         rc = krc_fail_errno(error, "cannot flush the folder %s", t->path);
     krc_buffer_free(&c.starts);
     krc_buffer_free(&c.cleaned);

@@ -9,6 +9,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/system.h"
+
 enum {
     SPILL_BYTES = 256 << 10,
     LONG_FRAME_BYTES = 1 << 20, /* zstd's higher levels need more to find their matches in */
@@ -57,7 +59,7 @@ static int cut_to(struct krc_outfile *out, int64_t length, krc_error *error)
                         "%s has %lld bytes, but %lld were committed: restore the file, or start "
                         "again in an empty folder",
                         out->path, (long long)status.st_size, (long long)length);
-    if (status.st_size > length && (ftruncate(out->fd, length) != 0 || fdatasync(out->fd) != 0))
+    if (status.st_size > length && (ftruncate(out->fd, length) != 0 || krc_sync_file(out->fd) != 0))
         return krc_fail_errno(error, "cannot cut %s back to %lld bytes", out->path,
                               (long long)length);
     if (lseek(out->fd, length, SEEK_SET) < 0)
@@ -226,7 +228,7 @@ int krc_outfile_flush(struct krc_outfile *out, krc_error *error)
     KRC_CHECK(krc_outfile_check(out));
     KRC_TRY(hand_on(out, error));
     KRC_TRY(write_frames(out, true, error));
-    if (fdatasync(out->fd) != 0)
+    if (krc_sync_file(out->fd) != 0)
         return krc_fail_errno(error, "cannot flush %s", out->path);
     out->sent = out->length;
     return KRC_OK;

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "base/names.h"
+#include "base/system.h"
 #include "replay/sink/json.h"
 
 enum { HOUR_MS = 3600 * 1000 };
@@ -259,9 +260,9 @@ int krc_sink_begin_flush(struct krc_sink *sink, krc_error *error)
 
 static int flush_entries(struct krc_sink *sink, bool *folder_flushed, krc_error *error)
 {
-    if (sink->new_in_segment_folder && fsync(sink->segment_folder) != 0)
+    if (sink->new_in_segment_folder && krc_sync_folder(sink->segment_folder) != 0)
         return krc_fail_errno(error, "cannot flush the folder of %s", sink->file.path);
-    if (sink->new_in_folder && !*folder_flushed && fsync(sink->run->folder) != 0)
+    if (sink->new_in_folder && !*folder_flushed && krc_sync_folder(sink->run->folder) != 0)
         return krc_fail_errno(error, "cannot flush %s", sink->run->folder_path);
     *folder_flushed |= sink->new_in_folder;
     sink->new_in_folder = sink->new_in_segment_folder = false;

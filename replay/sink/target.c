@@ -13,6 +13,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/system.h"
 #include "consumer/source/history.h"
 
 /* ---- The lock ------------------------------------------------------------------------------ */
@@ -113,7 +114,7 @@ static int sync_parent(const char *path, krc_error *error)
         return KRC_OK; /* the folder is another user's, who also made it */
     if (fd < 0)
         return krc_fail_errno(error, "cannot open %s", parent);
-    int rc = fsync(fd) == 0 ? KRC_OK : krc_fail_errno(error, "cannot flush %s", parent);
+    int rc = krc_sync_folder(fd) == 0 ? KRC_OK : krc_fail_errno(error, "cannot flush %s", parent);
     close(fd);
     return rc;
 }
@@ -123,7 +124,8 @@ static int sync_parent(const char *path, krc_error *error)
 static int sync_folder(const struct krc_target *t, krc_error *error)
 {
     KRC_TRY(sync_parent(t->path, error));
-    return fsync(t->folder) == 0 ? KRC_OK : krc_fail_errno(error, "cannot flush %s", t->path);
+    return krc_sync_folder(t->folder) == 0 ? KRC_OK
+                                           : krc_fail_errno(error, "cannot flush %s", t->path);
 }
 
 static int open_folder(struct krc_target *t, krc_error *error)
@@ -332,7 +334,7 @@ static int remove_if_left(const struct krc_target *t, int folder, const char *en
                           const struct krc_sink_name *name, krc_error *error)
 {
     int rc = is_committed(t, name, error);
-    if (rc == 0 && (unlinkat(folder, entry, 0) != 0 || fsync(folder) != 0))
+    if (rc == 0 && (unlinkat(folder, entry, 0) != 0 || krc_sync_folder(folder) != 0))
         return krc_fail_errno(error, "cannot remove %s from %s", entry, t->path);
     return rc < 0 ? rc : KRC_OK;
 }
