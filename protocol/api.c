@@ -64,6 +64,8 @@ int krc_request_write(struct krc_buffer *out, enum krc_api_name api, int16_t ver
                          .version = version,
                          .out = out};
     size_t start = out->len;
+    if (version < 0)
+        return krc_fail(error, KRC_E_UNSUPPORTED, "no common version of %s", info->name);
     krc_wire_i32(&w, &(int32_t){0}); /* the size, set below */
     write_request_header(&w, info, correlation_id, client_id);
     info->request(&w, only_read(request));

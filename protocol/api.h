@@ -92,7 +92,7 @@ int16_t krc_api_version(enum krc_api_name api, int16_t broker_lowest, int16_t br
 void krc_api_ranges(struct krc_api_range ranges[KRC_API_COUNT],
                     const struct krc_api_versions_response *response);
 
-/* Appends a frame to `out`; after an error, `out` is unchanged. */
+/* Appends a frame to `out`; after an error, `out` is unchanged.  Version -1: KRC_E_UNSUPPORTED. */
 int krc_request_write(struct krc_buffer *out, enum krc_api_name api, int16_t version,
                       int32_t correlation_id, const char *client_id, const void *request,
                       krc_error *error) KRC_MUST_USE;

@@ -259,16 +259,16 @@ static void greeted(void *arg, const struct krc_answer *answer)
         return; /* the connection was closed, and has the error */
     const struct krc_api_versions_response *response = answer->response;
     krc_api_ranges(conn->versions, response);
-    if (response->error_code == KRC_KAFKA_UNSUPPORTED_VERSION) {
+    if (response->error_code == KRC_KAFKA_UNSUPPORTED_VERSION)
         greet_again(conn, answer->version);
-        return;
-    }
-    if (response->error_code != 0)
+    else if (response->error_code != 0)
         fail(conn, KRC_E_UNSUPPORTED, true, "ApiVersions failed: %s",
              krc_kafka_error_name(response->error_code));
     else if (krc_conn_version(conn, KRC_API_FETCH) < 0)
         fail(conn, KRC_E_UNSUPPORTED, true,
              "older than Kafka 0.11, or not a broker: no common version of Fetch");
+    else if (krc_conn_version(conn, KRC_API_METADATA) < 0)
+        fail(conn, KRC_E_UNSUPPORTED, true, "not a broker: no common version of Metadata");
     else if (conn->link->settings.sasl != NULL)
         authenticate(conn);
     else

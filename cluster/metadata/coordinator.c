@@ -104,10 +104,9 @@ static void find(struct krc_coordinator *c, struct krc_conn *conn)
     krc_stall_begin(&c->stall, c->all->link->now_ms);
     c->asking++;
     c->again_ms = c->all->link->now_ms + KRC_CONN_PATIENCE_MS;
-    c->error_code = 0; /* the error may be gone */
-    if (krc_conn_send(conn, KRC_API_FIND_COORDINATOR,
-                      krc_conn_version(conn, KRC_API_FIND_COORDINATOR), &request, 0, found, c,
-                      &error) < 0) {
+    int16_t version = krc_conn_version(conn, KRC_API_FIND_COORDINATOR);
+    c->error_code = version < 0 ? KRC_KAFKA_UNSUPPORTED_VERSION : 0; /* an old error may be gone */
+    if (krc_conn_send(conn, KRC_API_FIND_COORDINATOR, version, &request, 0, found, c, &error) < 0) {
         c->asking--;
         krc_backoff_fail(c->all->link, &c->backoff);
     }
@@ -125,6 +124,8 @@ static void look_for(struct krc_coordinator *c, int64_t *next_ms)
     struct krc_conn *any = c->asking > 0 ? krc_another_conn(all->nodes) : krc_any_conn(all->nodes);
     if (any != NULL)
         find(c, any);
+    if (any != NULL && c->asking == 0) /* it was not sent, so no answer wakes the caller */
+        *next_ms = krc_sooner(*next_ms, c->backoff.not_before_ms);
 }
 
 struct krc_conn *krc_coordinator_conn(struct krc_coordinator *c, enum krc_purpose purpose,

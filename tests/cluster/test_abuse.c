@@ -391,6 +391,14 @@ START_TEST(no_permission_for_a_group)
 }
 END_TEST
 
+START_TEST(a_broker_without_coordinators)
+{
+    world_versions(KRC_API_FIND_COORDINATOR, -1, -1);
+    check_group("fails at -1: KRC_E_REFUSED\n");
+    ck_assert_ptr_nonnull(strstr(readers.list[0].error.message, "UNSUPPORTED_VERSION"));
+}
+END_TEST
+
 START_TEST(no_permission_for_offsets)
 {
     world_fail(KRC_API_OFFSET_FETCH, 0, KRC_KAFKA_TOPIC_AUTHORIZATION_FAILED, 9);
@@ -437,6 +445,7 @@ int main(void)
         pending_offsets,
         offsets_that_stay_pending,
         no_permission_for_a_group,
+        a_broker_without_coordinators,
         no_permission_for_offsets,
         the_coordinator_disappears,
     };

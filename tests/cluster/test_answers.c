@@ -315,6 +315,13 @@ START_TEST(a_broker_that_is_too_old)
 }
 END_TEST
 
+START_TEST(a_server_without_metadata)
+{
+    world_versions(KRC_API_METADATA, -1, -1);
+    check_hopeless("no common version of Metadata");
+}
+END_TEST
+
 START_TEST(a_web_server)
 {
     sim_fate(KRC_API_API_VERSIONS, SIM_HTTP, 100);
@@ -351,6 +358,7 @@ int main(void)
         api_versions_in_an_unknown_version,
         api_versions_without_a_range,
         a_broker_that_is_too_old,
+        a_server_without_metadata,
         a_web_server,
         a_listener_with_tls,
     };
