@@ -156,6 +156,8 @@ int krc_store_each_pending(struct krc_store *store, krc_store_pending_fn *each, 
         rc = has_texts ? krc_check_topic_name(pending.topic, error) : krc_fail_nomem(error, 1);
         if (rc == KRC_E_INVALID)
             rc = krc_store_fail_damaged(store, error, "invalid topic name");
+        if (rc == KRC_OK && (!is_offset(row, 1) || sqlite3_column_int64(row, 1) > INT32_MAX))
+            rc = krc_store_fail_damaged(store, error, "invalid partition");
         if (rc == KRC_OK && (!is_offset(row, 6) || (has_from && !is_offset(row, 5))))
             rc = krc_store_fail_damaged(store, error, "invalid pending offset");
         if (rc == KRC_OK)

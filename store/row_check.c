@@ -104,6 +104,15 @@ static int refuse(struct krc_store *store, sqlite3_stmt *row, const char *table,
                     (int)key->partition, column, text_of(row, at));
 }
 
+/* From from_offset on.  Subtracts, because a sum could overflow. */
+static bool adds_up(sqlite3_stmt *row, int from, int end)
+{
+    int64_t rest = sqlite3_column_int64(row, from + 1) - sqlite3_column_int64(row, from);
+    for (int at = from + 2; at < end && rest >= 0; at++)
+        rest -= sqlite3_column_int64(row, at);
+    return rest == 0;
+}
+
 /* Checks all columns before any is converted, because a conversion changes its type. */
 int krc_store_check_row(struct krc_store *store, sqlite3_stmt *row, enum krc_row_kind kind,
                         int first, const struct krc_row_key *key, krc_error *error)
@@ -113,5 +122,8 @@ int krc_store_check_row(struct krc_store *store, sqlite3_stmt *row, enum krc_row
         if (!is_valid(row, first + i, column))
             return refuse(store, row, tables[kind].name, column->name, first + i, key, error);
     }
+    if (kind == KRC_HISTORIES_ROW && !adds_up(row, first + 1, first + tables[kind].count))
+        return refuse(store, row, tables[kind].name, "the account does not add up: to_offset",
+                      first + 2, key, error);
     return KRC_OK;
 }

@@ -152,6 +152,19 @@ START_TEST(an_invalid_topic_name)
 }
 END_TEST
 
+/* Its lower 32 bits are another partition. */
+START_TEST(an_invalid_partition)
+{
+    static const char sql[] = "PRAGMA ignore_check_constraints = ON;"
+                              "UPDATE pending SET partition = 0x100000002;"
+                              "UPDATE offsets SET partition = 0x100000002";
+    add_pending(1, 0, 10);
+    ck_assert_int_eq(sqlite3_exec(krc_store_connection(store), sql, NULL, NULL, NULL), SQLITE_OK);
+    ck_assert_int_eq(krc_store_each_pending(store, see, NULL, &error), KRC_E_STORE);
+    ck_assert_ptr_nonnull(strstr(error.message, "is damaged (invalid partition"));
+}
+END_TEST
+
 /* SQLite would convert text to 0. */
 START_TEST(an_invalid_previous_offset)
 {
@@ -291,6 +304,7 @@ int main(void)
                             confirming_a_commit,
                             undoing_a_later_commit,
                             an_invalid_topic_name,
+                            an_invalid_partition,
                             an_invalid_previous_offset,
                             partitions_are_independent,
                             pending_commits_survive_a_restart,

@@ -127,6 +127,8 @@ static const struct {
     {"histories", "UPDATE histories SET topic_id = x'01'", "topic_id is"},
     {"histories", "UPDATE histories SET from_offset = 'x'", "from_offset is x"},
     {"histories", "UPDATE histories SET lost = -1", "lost is -1"},
+    {"histories", "UPDATE histories SET delivered = 19", "does not add up"},
+    {"histories", "UPDATE histories SET lost = 0x7fffffffffffffff", "does not add up"},
     {"histories", "DELETE FROM histories", "from_offset is NULL"},
     {"epochs", "UPDATE epochs SET leader_epoch = -1", NULL},
     {"epochs", "UPDATE epochs SET first_offset = -5", "first_offset is -5"},
