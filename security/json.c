@@ -101,6 +101,8 @@ static bool write_text(struct krc_bytes raw, char *text, size_t size)
 
 bool krc_json_text(struct krc_bytes json, const char *name, char *text, size_t size)
 {
+    if (json.len == 0) /* its data may be NULL */
+        return false;
     struct reader r = {(const char *)json.data, (const char *)json.data + json.len};
     struct krc_bytes key, value;
     if (!take(&r, '{'))

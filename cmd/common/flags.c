@@ -77,7 +77,8 @@ int cmd_choice(const struct cmd_flag *flag, const char *typed, const char *value
         if (strncmp(choice, value, len) == 0 && (choice[len] == '|' || choice[len] == '\0'))
             return i;
         choice = strchr(choice, '|');
-        choice += choice != NULL;
+        if (choice != NULL)
+            choice++;
     }
     list_choices(flag->value, text);
     cmd_usage("%s \"%s\": use %s", typed, value, text);
