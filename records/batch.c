@@ -160,7 +160,7 @@ static struct krc_batch_header bare_header(int64_t offset)
 {
     return (struct krc_batch_header){
         .base_offset = offset,
-        .last_offset = offset,
+        .last_offset = offset < INT64_MAX ? offset : -1, /* callers add 1, also after an error */
         .leader_epoch = -1,
         .base_sequence = -1,
         .producer_id = -1,

@@ -90,10 +90,10 @@ static int scan(struct krc_txn_fates *f, const struct krc_partition_fetch *r, kr
 
 /* ---- Deciding -------------------------------------------------------------------------------- */
 
-/* A value in `unseen`: the first offset, and whether the records were left out. */
+/* A value in `unseen`: the first offset; its complement if the records were left out. */
 static int64_t pack(int64_t first, bool dropped)
 {
-    return first * 2 + dropped;
+    return dropped ? ~first : first;
 }
 
 int krc_txn_fates_await(struct krc_txn_fates *f, struct krc_partition_fetch *r,
@@ -145,7 +145,7 @@ int krc_txn_fates_of(struct krc_txn_fates *f, struct krc_partition_fetch *r,
         return KRC_OK;
     /* the list of a later response may lack a transaction that an earlier one had */
     const int64_t *unseen = krc_producers_get(&f->unseen, h->producer_id);
-    *fate = is_listed || (unseen != NULL && *unseen & 1) ? KRC_TXN_ABORTED : KRC_TXN_COMMITTED;
+    *fate = is_listed || (unseen != NULL && *unseen < 0) ? KRC_TXN_ABORTED : KRC_TXN_COMMITTED;
     return decide_unseen(f, h, is_listed, error);
 }
 
@@ -157,8 +157,8 @@ void krc_txn_fates_marker(struct krc_txn_fates *f, struct krc_item *item, bool c
     krc_markers_forget_below(&f->markers, h->base_offset + 1);
     if (unseen == NULL)
         return;
-    bool dropped = *unseen & 1;
-    int64_t first = *unseen / 2;
+    bool dropped = *unseen < 0;
+    int64_t first = dropped ? ~*unseen : *unseen;
     krc_producers_remove(&f->unseen, h->producer_id);
     if (dropped != commit)
         return;

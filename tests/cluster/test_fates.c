@@ -273,6 +273,20 @@ START_TEST(only_the_first_list_has_the_abort)
 }
 END_TEST
 
+START_TEST(a_misjudged_transaction_at_a_huge_offset)
+{
+    world.edit = name_none;
+    sim.settings.fetch_max_bytes = sim.settings.partition_max_bytes = 1;
+    p->start = p->end = INT64_C(5000000000000000000);
+    for (int i = 0; i < 6; i++)
+        put_txn(p, 1, 1);
+    put_abort(p, 1);
+    read_from("t", 0, p->start);
+    sim_run(100);
+    ck_assert_msg(said("misjudged 5000000000000000000 ") == 1, "%s", sim.trace);
+}
+END_TEST
+
 int main(void)
 {
     const TTest *const tests[] = {
@@ -287,6 +301,7 @@ int main(void)
         many_partitions_in_long_transactions,
         a_seek_over_the_marker,
         only_the_first_list_has_the_abort,
+        a_misjudged_transaction_at_a_huge_offset,
     };
     return run_tests("fates", tests, sizeof tests / sizeof *tests, begin, close_readers);
 }

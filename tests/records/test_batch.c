@@ -23,6 +23,7 @@ static void refuse(const uint8_t *bytes, size_t len, int code, const char *text)
     struct krc_batch_header header;
     krc_error error;
     ck_assert_int_eq(krc_batch_parse(bytes, len, &header, &error), code);
+    ck_assert_int_lt(header.last_offset, INT64_MAX);
     ck_assert_msg(strstr(error.message, text) != NULL, "%s", error.message);
 }
 
