@@ -37,6 +37,8 @@ CFLAGS_asan    := -O1 -g -fsanitize=address -fno-omit-frame-pointer
 CFLAGS_ubsan   := -O1 -g -fsanitize=undefined -fno-sanitize-recover=all
 CFLAGS_tsan    := -O1 -g -fsanitize=thread
 CFLAGS_cov     := -O0 -g --coverage
+CFLAGS_fuzz    := -gline-tables-only -fsanitize=fuzzer-no-link,address,undefined \
+                  -fno-sanitize-recover=all
 CHECKED        := $(if $(filter release,$(VARIANT)),,-DKRC_CHECKED)
 ifeq ($(CFLAGS_$(VARIANT)),)
 $(error VARIANT is one of release, asan, ubsan, tsan, cov: not "$(VARIANT)")
@@ -84,7 +86,7 @@ demo: all ## a replay that is killed and continued, with its account
 
 .PHONY: help
 help: ## this list
-	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/\1|\2/p' Makefile tests/tests.mk packaging/install.mk bench/bench.mk | \
+	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/\1|\2/p' $(filter-out %.d,$(MAKEFILE_LIST)) | \
 	    awk -F '|' '{ printf "  make %-14s %s\n", $$1, $$2 }'
 
 .PHONY: layers

@@ -7,8 +7,6 @@ CHECK_LIBS   := $(shell $(PKG) --libs check openssl 2>/dev/null) -lsnappy
 UNIT_SRC    := $(sort $(wildcard tests/*/test_*.c tests/*/*/test_*.c))
 UNIT_BIN    := $(UNIT_SRC:%.c=$(BUILD)/%)
 SUPPORT_OBJ := $(patsubst %.c,$(BUILD)/%.o,$(wildcard tests/support/*.c))
-FUZZ_SRC    := $(sort $(wildcard tests/fuzz/fuzz_*.c))
-FUZZ_NAMES  := $(FUZZ_SRC:tests/fuzz/fuzz_%.c=%)
 EXAMPLES    := $(patsubst %.c,$(BUILD)/%,$(sort $(wildcard examples/*.c))) $(BUILD)/examples/raii
 
 $(BUILD)/tests/%.o: ALL_CFLAGS += $(CHECK_CFLAGS)
@@ -162,35 +160,7 @@ examples: $(EXAMPLES) ## build the examples, and run them with a real log
 
 # ---- Fuzzing -------------------------------------------------------------------------------------
 
-FUZZ_REPLAY := $(FUZZ_NAMES:%=$(BUILD)/fuzz/replay_%)
-
-$(FUZZ_REPLAY): $(BUILD)/fuzz/replay_%: $(BUILD)/tests/fuzz/replay.o \
-                $(BUILD)/tests/fuzz/fuzz_%.o $(BUILD)/libkrc.a
-	@mkdir -p $(@D)
-	$(Q)$(CC) $(ALL_LDFLAGS) $^ -o $@ $(LIBS)
-
-.PHONY: corpora
-corpora: $(FUZZ_REPLAY) ## run each fuzz target with its corpus
-	@scripts/tally -j corpora \
-	    $(foreach name,$(FUZZ_NAMES),"$(BUILD)/fuzz/replay_$(name) tests/fuzz/corpus/$(name)")
-
-FUZZ_SECONDS ?= 60
-FUZZ_TARGETS ?= $(FUZZ_NAMES)
-FUZZ_FLAGS   := -g -O1 -fsanitize=fuzzer,address,undefined -fno-sanitize-recover=all
-
-.PHONY: fuzz
-fuzz: $(BUILD)/crc32c_table.h | deps ## run libFuzzer, FUZZ_SECONDS=60 for each of FUZZ_TARGETS
-	@mkdir -p build/fuzz
-	@for name in $(FUZZ_TARGETS); do \
-	    clang -std=c11 -D_GNU_SOURCE -Iinclude -I. -I$(BUILD) $(DEPS_CFLAGS) $(FUZZ_FLAGS) \
-	        tests/fuzz/fuzz_$$name.c $(LIB_SRC) -o build/fuzz/$$name $(LIBS) || exit 1; \
-	    mkdir -p build/fuzz/corpus/$$name; \
-	    build/fuzz/$$name -max_total_time=$(FUZZ_SECONDS) -timeout=10 -rss_limit_mb=2048 \
-	        -artifact_prefix=build/fuzz/$$name- -print_final_stats=1 build/fuzz/corpus/$$name \
-	        tests/fuzz/corpus/$$name 2>build/fuzz/$$name.log || \
-	        { tail -40 build/fuzz/$$name.log; exit 1; }; \
-	    echo "fuzz $$name: $(FUZZ_SECONDS) s without a finding"; \
-	done
+include tests/fuzz/fuzz.mk
 
 # ---- Real brokers --------------------------------------------------------------------------------
 
@@ -295,5 +265,4 @@ valgrind: $(UNIT_BIN) ## run the unit tests under valgrind
 	@for t in $(UNIT_BIN); do CK_TIMEOUT_MULTIPLIER=60 valgrind -q --leak-check=full \
 	    --errors-for-leak-kinds=definite --error-exitcode=9 $$t || exit 1; done
 
--include $(UNIT_SRC:%.c=$(BUILD)/%.d) $(SUPPORT_OBJ:.o=.d) $(MODEL_OBJ:.o=.d) $(HOSTILE:=.d) \
-         $(FUZZ_SRC:%.c=$(BUILD)/%.d)
+-include $(UNIT_SRC:%.c=$(BUILD)/%.d) $(SUPPORT_OBJ:.o=.d) $(MODEL_OBJ:.o=.d) $(HOSTILE:=.d)

@@ -4,14 +4,7 @@
 #include <stdlib.h>
 
 #include "records/batch.h"
-
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
-
-static void must(bool ok)
-{
-    if (!ok)
-        abort();
-}
+#include "tests/fuzz/fuzz.h"
 
 static void check(const uint8_t *data, size_t size, int rc, const struct krc_batch_header *header)
 {

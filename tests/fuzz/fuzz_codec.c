@@ -6,8 +6,7 @@
 #include <stdlib.h>
 
 #include "records/codec.h"
-
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+#include "tests/fuzz/fuzz.h"
 
 enum { LIMIT = 1 << 18 };
 

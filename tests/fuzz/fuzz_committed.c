@@ -6,7 +6,7 @@
 
 #include <krc-tools.h>
 
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+#include "tests/fuzz/fuzz.h"
 
 static char *written(const krc_committed_list *list, bool json, size_t *len)
 {

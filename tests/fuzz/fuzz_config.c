@@ -5,9 +5,18 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/nearest.h"
 #include "config/config.h"
+#include "tests/fuzz/fuzz.h"
 
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+/* Nearly all names are unknown, and comparing each with hundreds of others would take all the time.
+ * So only the first is compared, and those that begin alike and are about as long. */
+WRAP(void, krc_nearest_consider, struct krc_nearest *nearest, const char *name, size_t len)
+{
+    if (nearest->name == NULL ||
+        (strncmp(nearest->to, name, 4) == 0 && strlen(nearest->to) / 4 == len / 4))
+        __real_krc_nearest_consider(nearest, name, len);
+}
 
 static void check_duration(const char *text)
 {
@@ -30,7 +39,7 @@ static bool is_value(const krc_config *config, const char *name, const char *val
     return strcmp(now, value) == 0 || (value[0] != '\0' && strcmp(now, "[hidden]") == 0);
 }
 
-static void check_set(krc_config *config, const char *name, const char *value)
+static bool check_set(krc_config *config, const char *name, const char *value)
 {
     krc_error error;
     char *before = strdup(value_of(config, name));
@@ -41,32 +50,43 @@ static void check_set(krc_config *config, const char *name, const char *value)
     if (rc < 0 && error.message[0] == '\0')
         abort();
     free(before);
+    return rc == KRC_OK;
 }
 
-static void check_line(krc_config *config, char *line)
+static bool check_line(krc_config *config, char *line)
 {
     char *value = strchr(line, '=');
     check_duration(line);
     if (value == NULL)
-        return;
+        return false;
     *value++ = '\0';
     check_duration(value);
-    check_set(config, line, value);
+    return check_set(config, line, value);
+}
+
+static void check_copy(const krc_config *config)
+{
+    krc_config *copy = krc_config_copy(config);
+    struct krc_property property;
+    for (size_t i = 0; krc_config_property(i, &property); i++)
+        must(strcmp(config->settings[i].text, copy->settings[i].text) == 0);
+    krc_config_free(copy);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
+    static krc_config *config; /* the defaults; reused until an input changes it */
     char *text = strndup((const char *)data, size), *rest = text, *line;
-    krc_config *config = krc_config_new();
-    while (text != NULL && (line = strsep(&rest, "\n")) != NULL)
-        check_line(config, line);
-    krc_config *copy = krc_config_copy(config);
-    struct krc_property property;
-    for (size_t i = 0; krc_config_property(i, &property); i++)
-        if (strcmp(value_of(config, property.name), value_of(copy, property.name)) != 0)
-            abort();
-    krc_config_free(copy);
-    krc_config_free(config);
+    bool is_changed = false;
+    if (config == NULL)
+        config = krc_config_new();
+    while ((line = strsep(&rest, "\n")) != NULL)
+        is_changed |= check_line(config, line);
+    if (is_changed) {
+        check_copy(config);
+        krc_config_free(config);
+        config = krc_config_new();
+    }
     free(text);
     return 0;
 }

@@ -8,8 +8,7 @@
 
 #include "admin/group_records.h"
 #include "admin/transactional_ids.h"
-
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+#include "tests/fuzz/fuzz.h"
 
 static void check_view(struct krc_bytes view, const uint8_t *data, size_t size)
 {

@@ -7,8 +7,7 @@
 #include <string.h>
 
 #include "config/jaas.h"
-
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+#include "tests/fuzz/fuzz.h"
 
 static void write_quoted(FILE *out, const char *text)
 {

@@ -1,7 +1,8 @@
 /*
  * A partition's folder, read through the public API.
  *
- *   uint8   flags: 1 read_uncommitted, 2 Kafka 0.7, 4 keep the checksums
+ *   uint8   flags: 1 read_uncommitted, 2 Kafka 0.7, 4 keep the checksums,
+ *           8 also read a log without errors with "skip.corrupt.batches"
  *   uint16  length of the .index, then it
  *   uint16  length of the .txnindex, then it
  *   the rest is the .log, or the .kafka of 0.7
@@ -10,63 +11,38 @@
  * the delivered records; with "skip.corrupt.batches" there are no errors, and the records before
  * the first corrupt batch are the same as without.
  */
-#include <fcntl.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include <krc.h>
 
 #include "base/bytes.h"
 #include "base/crc.h"
+#include "logdir/cursor.h"
+#include "tests/fuzz/fuzz.h"
 
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
-
-static char folder[64] = "/dev/shm/krc-fuzz-XXXXXX";
-
-static void require(bool holds)
+/* Small reads are faster under a sanitizer, and more batches cross their ends. */
+WRAP(int, krc_reader_open, struct krc_reader **reader, const struct krc_log *log,
+     int64_t max_batch_bytes, krc_error *error)
 {
-    if (!holds)
-        abort();
+    KRC_TRY(__real_krc_reader_open(reader, log, max_batch_bytes, error));
+    krc_reader_set_read_size(*reader, 384);
+    return KRC_OK;
 }
+
+/* Each search for a batch would compute the same tables. */
+#define ONCE(name)                                  \
+    WRAP(void, name, struct krc_crc_powers *powers) \
+    {                                               \
+        static struct krc_crc_powers known;         \
+        if (known.polynomial == 0)                  \
+            __real_##name(&known);                  \
+        *powers = known;                            \
+    }
+ONCE(krc_crc32_powers)
+ONCE(krc_crc32c_powers)
 
 /* ---- The folder, one for all inputs ---------------------------------------------------------- */
-
-static const char *path_of(const char *name)
-{
-    static char path[128];
-    snprintf(path, sizeof path, "%s/t-0/%s", folder, name);
-    return path;
-}
-
-static void remove_folder(void)
-{
-    static const char *const names[] = {"00000000000000000000.log", "00000000000000000000.kafka",
-                                        "00000000000000000000.index",
-                                        "00000000000000000000.txnindex", ""};
-    for (size_t i = 0; i < sizeof names / sizeof *names; i++)
-        (void)remove(path_of(names[i]));
-    (void)remove(folder);
-}
-
-static void make_folder(void)
-{
-    static bool made;
-    if (made)
-        return;
-    made = true;
-    require(mkdtemp(folder) != NULL && mkdir(path_of(""), 0700) == 0);
-    require(atexit(remove_folder) == 0);
-}
-
-static void write_file(const char *name, const uint8_t *data, size_t len)
-{
-    int fd = open(path_of(name), O_WRONLY | O_CREAT | O_TRUNC, 0600);
-    require(fd >= 0 && write(fd, data, len) == (ssize_t)len);
-    close(fd);
-}
 
 /* Corrects the checksum of each batch, so that krc reads its content. */
 static void fix_checksums(uint8_t *log, size_t len)
@@ -85,34 +61,34 @@ static void fix_checksums(uint8_t *log, size_t len)
     }
 }
 
-/* Writes a part that begins with its length; returns its size. */
-static size_t write_part(const char *name, const uint8_t *data, size_t size)
+#define SEGMENT "/t-0/00000000000000000000"
+
+static void write_indexes(struct krc_cursor *in)
 {
-    if (size < 2)
-        return size;
-    size_t len = krc_be16(data);
-    if (len > size - 2)
-        len = size - 2;
-    write_file(name, data + 2, len);
-    if (len == 0)
-        require(remove(path_of(name)) == 0);
-    return 2 + len;
+    static const char *const names[] = {"new" SEGMENT ".index", "new" SEGMENT ".txnindex"};
+    static bool exists[COUNT(names)];
+    for (size_t i = 0; i < COUNT(names); i++) {
+        struct krc_bytes index = fuzz_take(in, fuzz_number(in, 2));
+        if (index.len > 0 || exists[i])
+            fuzz_write(names[i], index.len > 0 ? index : (struct krc_bytes){0});
+        exists[i] = index.len > 0;
+    }
 }
 
 static void write_folder(const uint8_t *data, size_t size, uint8_t choices)
 {
-    static const char *const names[] = {"00000000000000000000.log", "00000000000000000000.kafka"};
+    static const char *const folders[] = {"old", "old/t-0", "new", "new/t-0"};
+    static size_t made;
+    struct krc_cursor in = krc_cursor(data, size);
     bool is_07 = choices & 2;
-    (void)remove(path_of(names[!is_07]));
-    size_t at = write_part("00000000000000000000.index", data, size);
-    at += write_part("00000000000000000000.txnindex", data + at, size - at);
-    size_t len = size - at;
-    uint8_t *log = malloc(len > 0 ? len : 1);
-    require(log != NULL);
-    memcpy(log, data + at, len);
+    while (made < COUNT(folders))
+        fuzz_mkdir(folders[made++]);
+    write_indexes(&in);
+    size_t len = krc_left(&in);
+    uint8_t *log = memcpy(malloc(len + 1), in.p, len);
     if (!is_07 && !(choices & 4))
         fix_checksums(log, len);
-    write_file(names[is_07], log, len);
+    fuzz_write(is_07 ? "old" SEGMENT ".kafka" : "new" SEGMENT ".log", (struct krc_bytes){log, len});
     free(log);
 }
 
@@ -144,7 +120,7 @@ static void take_headers(const struct krc_record *record)
     int32_t count = 0;
     while (krc_header_next(&rest, &header))
         count++;
-    require(count == record->header_count);
+    must(count == record->header_count);
 }
 
 static void take_batch(struct reading *r, krc_batch *batch, int64_t *next)
@@ -154,12 +130,12 @@ static void take_batch(struct reading *r, krc_batch *batch, int64_t *next)
     int32_t count = 0;
     krc_batch_info(batch, &info);
     for (; krc_next(batch, &record) == 1; count++) {
-        require(record.offset >= *next && record.offset < info.next_offset);
+        must(record.offset >= *next && record.offset < info.next_offset);
         *next = record.offset + !r->is_07;
         take_headers(&record);
         take_record(r, &record);
     }
-    require(count == info.records && count > 0);
+    must(count == info.records && count > 0);
     *next = info.next_offset;
     krc_release(batch);
 }
@@ -167,15 +143,15 @@ static void take_batch(struct reading *r, krc_batch *batch, int64_t *next)
 static void check_account(const krc *handle, const struct reading *r, int64_t next)
 {
     struct krc_position at;
-    require(krc_position(handle, "t", 0, &at) == KRC_OK);
+    must(krc_position(handle, "t", 0, &at) == KRC_OK);
     const struct krc_account *a = &at.read;
-    require(a->delivered + a->aborted + a->control + a->absent + a->lost + a->skipped ==
-            a->to - a->from);
-    require(r->is_07 ? a->delivered <= r->records : a->delivered == r->records);
-    require(a->delivered >= 0 && a->aborted >= 0 && a->control >= 0 && a->absent >= 0 &&
-            a->lost >= 0 && a->skipped >= 0);
-    require(at.position == a->to && at.position >= next && at.undecided >= 0);
-    require(r->rc < 0 || at.position <= at.log_end_offset);
+    must(a->delivered + a->aborted + a->control + a->absent + a->lost + a->skipped ==
+         a->to - a->from);
+    must(r->is_07 ? a->delivered <= r->records : a->delivered == r->records);
+    must(a->delivered >= 0 && a->aborted >= 0 && a->control >= 0 && a->absent >= 0 &&
+         a->lost >= 0 && a->skipped >= 0);
+    must(at.position == a->to && at.position >= next && at.undecided >= 0);
+    must(r->rc < 0 || at.position <= at.log_end_offset);
 }
 
 static void read_log(krc *handle, struct reading *r, size_t size)
@@ -183,36 +159,48 @@ static void read_log(krc *handle, struct reading *r, size_t size)
     krc_batch *batch;
     int64_t next = 0;
     size_t batches = 0;
-    require(krc_assign(handle, "t", 0, KRC_EARLIEST, KRC_NO_END, NULL) == KRC_OK);
+    must(krc_assign(handle, "t", 0, KRC_EARLIEST, KRC_NO_END, NULL) == KRC_OK);
     while ((r->rc = krc_poll(handle, 0, &batch)) == 1) {
-        require(++batches <= size);
+        must(++batches <= size);
         take_batch(r, batch, &next);
     }
-    require(r->rc == 0 || krc_last_error(handle)->message[0] != '\0');
+    must(r->rc == 0 || krc_last_error(handle)->message[0] != '\0');
     check_account(handle, r, next);
 }
 
 static void set(krc_config *config, const char *name, const char *value)
 {
-    require(krc_config_set(config, name, value, NULL) == KRC_OK);
+    must(krc_config_set(config, name, value, NULL) == KRC_OK);
 }
 
-static struct reading read_folder(uint8_t choices, bool skip, int64_t limit, size_t size)
+static krc *open_handle(uint8_t choices, bool skip)
 {
-    struct reading r = {.limit = limit, .is_07 = choices & 2};
     krc_config *config = krc_config_new();
     krc *handle;
-    require(config != NULL);
-    set(config, "log.dirs", folder);
+    must(config != NULL);
+    set(config, "log.dirs", fuzz_path(choices & 2 ? "old" : "new"));
     set(config, "isolation.level", choices & 1 ? "read_uncommitted" : "read_committed");
     set(config, "log.format", choices & 2 ? "0.7" : "current");
     set(config, "skip.corrupt.batches", skip ? "true" : "false");
     set(config, "receive.message.max.bytes", "1048576");
     set(config, "decompressed.batch.max.bytes", "1048576");
-    require(krc_open(&handle, config, NULL) == KRC_OK);
-    read_log(handle, &r, size);
-    krc_close(handle);
+    must(krc_open(&handle, config, NULL) == KRC_OK);
     krc_config_free(config);
+    return handle;
+}
+
+/* Handles stay open, because opening takes longer than reading; fuzz_checkpoints.c opens them. */
+static struct reading read_folder(uint8_t choices, bool skip, int64_t limit, size_t size)
+{
+    static krc *handles[4][2];
+    krc **handle = &handles[choices % 4][skip];
+    struct reading r = {.limit = limit, .is_07 = choices & 2};
+    if (*handle == NULL)
+        *handle = open_handle(choices, skip);
+    read_log(*handle, &r, size);
+    for (struct krc_event event; krc_event_next(*handle, &event) == 1;)
+        continue;
+    must(krc_unassign(*handle, "t", 0) == KRC_OK);
     return r;
 }
 
@@ -220,13 +208,14 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     if (size == 0)
         return 0;
-    make_folder();
     write_folder(data + 1, size - 1, data[0]);
     struct reading stopping = read_folder(data[0], false, -1, size);
+    if (stopping.rc == 0 && !(data[0] & 8))
+        return 0;
     struct reading skipping = read_folder(data[0], true, stopping.records, size);
-    require(skipping.rc != KRC_E_CORRUPT);
-    require(skipping.records >= stopping.records);
-    require(stopping.records == 0 || skipping.part == stopping.sum);
-    require(stopping.rc < 0 || skipping.records == stopping.records);
+    must(skipping.rc != KRC_E_CORRUPT);
+    must(skipping.records >= stopping.records);
+    must(stopping.records == 0 || skipping.part == stopping.sum);
+    must(stopping.rc < 0 || skipping.records == stopping.records);
     return 0;
 }

@@ -5,8 +5,7 @@
 #include <string.h>
 
 #include "logdir/files.h"
-
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+#include "tests/fuzz/fuzz.h"
 
 static void snapshot(const uint8_t *file, size_t size)
 {

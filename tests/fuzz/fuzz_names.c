@@ -1,14 +1,15 @@
 /*
  * File names of outputs.  The first byte chooses the options.  A valid name equals the one that is
- * made from its parts.
+ * made from its parts.  The input is also tried as a topic name: if krc accepts it, its files stay
+ * inside the target, and their names lead back to this topic alone.
  */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/names.h"
 #include "replay/sink/sink.h"
-
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+#include "tests/fuzz/fuzz.h"
 
 static void check_name(const krc_replay_options *options, const char *text)
 {
@@ -37,6 +38,40 @@ static void check_stem(const char *text)
         abort();
 }
 
+static bool stays_inside(const char *name)
+{
+    return name[0] != '\0' && strchr(name, '/') == NULL && strcmp(name, ".") != 0 &&
+           strcmp(name, "..") != 0;
+}
+
+static void check_topic(const krc_replay_options *options, const char *topic, int32_t number)
+{
+    char stem[KRC_SINK_NAME_MAX], file[KRC_SINK_NAME_MAX + 40];
+    struct krc_sink_name name;
+    const struct krc_sink_run run = {.options = options};
+    const struct krc_topic_partition place = {.topic = topic, .partition = number};
+    const struct krc_sink sink = {.run = &run, .place = &place, .at = {.history = number}};
+    krc_sink_stem(topic, number, number, stem, sizeof stem);
+    krc_sink_file_name(&sink, file, sizeof file);
+    must(stays_inside(topic) && stays_inside(stem) && stays_inside(file));
+    must(krc_sink_parse_stem(stem, strlen(stem), &name) &&
+         krc_sink_parse_name(options, file, &name));
+    must(strcmp(name.topic, topic) == 0 && name.partition == number && name.history == number);
+}
+
+/* A broker's bytes become a text, which is checked before a file is opened. */
+static void check_foreign(const krc_replay_options *options, struct krc_bytes bytes)
+{
+    struct krc_arena arena = {0};
+    const char *topic = krc_topic_text(&arena, bytes);
+    if (krc_check_topic_name(topic, NULL) == KRC_OK) {
+        must(krc_bytes_are(bytes, topic));
+        check_topic(options, topic, 1);
+        check_topic(options, topic, INT32_MAX);
+    }
+    krc_arena_free(&arena);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     if (size == 0)
@@ -51,6 +86,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     };
     check_name(&options, text);
     check_stem(text);
+    check_foreign(&options, (struct krc_bytes){data + 1, size - 1});
     free(text);
     return 0;
 }

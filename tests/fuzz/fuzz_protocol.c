@@ -8,16 +8,9 @@
 
 #include "protocol/api.h"
 #include "tests/support/rows.h"
-
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+#include "tests/fuzz/fuzz.h"
 
 enum { LIMIT = 1 << 18 };
-
-static void must(bool ok)
-{
-    if (!ok)
-        abort();
-}
 
 struct pick {
     enum krc_api_name api;

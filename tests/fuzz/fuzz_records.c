@@ -7,16 +7,9 @@
 #include <stdlib.h>
 
 #include "records/records.h"
-
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+#include "tests/fuzz/fuzz.h"
 
 enum { LIMIT = 1 << 18 };
-
-static void must(bool ok)
-{
-    if (!ok)
-        abort();
-}
 
 static unsigned sum;
 

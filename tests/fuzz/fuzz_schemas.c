@@ -9,14 +9,7 @@
 #include "base/bytes.h"
 #include "replay/sink/json_value.h"
 #include "schemas/records.h"
-
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
-
-static void must(bool ok)
-{
-    if (!ok)
-        abort();
-}
+#include "tests/fuzz/fuzz.h"
 
 static bool is_json(const char *text, const char *end)
 {

@@ -9,31 +9,29 @@
 
 #include "base/base64.h"
 #include "security/scram.h"
-
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+#include "tests/fuzz/fuzz.h"
 
 #define NONCE "rOprNGfwEbeRWgbNEkqO"
 #define PASSWORD "pencil"
 
-static void must(bool ok)
+/* OpenSSL would take all the time.  A checksum reads and writes the same bytes; the real digests
+ * are tested in tests/security/test_scram.c. */
+WRAP(int, krc_hmac, enum krc_digest digest, struct krc_bytes key, struct krc_bytes data,
+     uint8_t *out, krc_error *error)
 {
-    if (!ok)
-        abort();
+    uint8_t sum = 0;
+    (void)error;
+    for (size_t i = 0; i < key.len + data.len; i++)
+        sum += i < key.len ? key.data[i] : data.data[i - key.len];
+    memset(out, sum, krc_digest_size(digest));
+    return KRC_OK;
 }
 
-/* A valid number of iterations may take too long for a fuzzer. */
-static bool is_slow(struct krc_bytes message)
+WRAP(int, krc_pbkdf2, enum krc_digest digest, struct krc_bytes password, struct krc_bytes salt,
+     int iterations, uint8_t *out, krc_error *error)
 {
-    static const char name[] = ",i=";
-    char digits[8] = "";
-    const uint8_t *at = memmem(message.data, message.len, name, strlen(name));
-    if (at != NULL) {
-        at += strlen(name);
-        size_t len = (size_t)(message.data + message.len - at);
-        memcpy(digits, at, len < sizeof digits ? len : sizeof digits - 1);
-    }
-    int iterations = atoi(digits);
-    return iterations > 5000 && iterations <= 1000000;
+    must(iterations >= 4096 && iterations <= 1000000);
+    return __wrap_krc_hmac(digest, password, salt, out, error);
 }
 
 static int step(struct krc_scram *scram, struct krc_bytes message, struct krc_buffer *out)
@@ -76,8 +74,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
                               line != NULL ? (size_t)(data + size - line) - 1 : 0};
     struct krc_scram scram;
     struct krc_buffer out = {0};
-    if (is_slow(first))
-        return 0;
     must(krc_scram_begin(&scram, &settings, NONCE, &out, NULL) == 1);
     out.len = 0;
     if (step(&scram, first, &out) == 1) {

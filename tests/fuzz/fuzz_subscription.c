@@ -6,16 +6,9 @@
 #include <stdlib.h>
 
 #include "groups/assign.h"
+#include "tests/fuzz/fuzz.h"
 
 enum { LIMIT = 1 << 22, PARTITIONS = 8 };
-
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
-
-static void must(bool holds)
-{
-    if (!holds)
-        abort();
-}
 
 static void check_assigned(const struct krc_assignment *assignments, int32_t members)
 {

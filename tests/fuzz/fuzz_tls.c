@@ -5,8 +5,7 @@
 #include <stdlib.h>
 
 #include "security/tls.h"
-
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+#include "tests/fuzz/fuzz.h"
 
 /* It signed the certificates in the corpus, so that they are checked further. */
 static const char authority[] = "-----BEGIN CERTIFICATE-----\n"
@@ -20,10 +19,9 @@ static const char authority[] = "-----BEGIN CERTIFICATE-----\n"
                                 "JRX55X/3eplUQ5Qrsqvx\n"
                                 "-----END CERTIFICATE-----\n";
 
-static struct krc_tls_context *context;
-
-static void make_context(void)
+static struct krc_tls_context *make_context(bool is_full)
 {
+    struct krc_tls_context *context;
     const struct krc_tls_settings settings = {
         .truststore_location = "",
         .truststore_type = "",
@@ -35,22 +33,32 @@ static void make_context(void)
         .keystore_key = "",
         .keystore_certificate_chain = "",
         .key_password = "",
-        .enabled_protocols = "",
-        .cipher_suites = "",
+        .enabled_protocols = is_full ? "" : "TLSv1.2",
+        .cipher_suites = is_full ? "" : "ECDHE-ECDSA-AES256-GCM-SHA384",
         .checks_host = true,
     };
     krc_error error;
     if (krc_tls_context_new(&context, &settings, &error) < 0)
         abort();
+    return context;
+}
+
+/* A greeting with all versions and suites, and with the new key of TLS 1.3, takes most of the time.
+ * So it is only made if the input has the extension that chooses TLS 1.3. */
+static struct krc_tls_context *context_for(const uint8_t *data, size_t size)
+{
+    static struct krc_tls_context *contexts[2];
+    bool is_full = memmem(data, size, "\0\x2b\0\2\3\4", 6) != NULL;
+    if (contexts[is_full] == NULL)
+        contexts[is_full] = make_context(is_full);
+    return contexts[is_full];
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct krc_tls *tls;
     krc_error error;
-    if (context == NULL)
-        make_context();
-    if (size == 0 || krc_tls_new(&tls, context, "localhost", 9093, &error) < 0)
+    if (size == 0 || krc_tls_new(&tls, context_for(data, size), "localhost", 9093, &error) < 0)
         return 0;
     size_t piece = data[0] != 0 ? data[0] : size;
     int rc = krc_tls_handshake(tls, &error);

@@ -1,0 +1,55 @@
+# The fuzz targets: tests/fuzz/README.md.
+
+FUZZ_NAMES   := $(patsubst tests/fuzz/fuzz_%.c,%,$(sort $(wildcard tests/fuzz/fuzz_*.c)))
+FUZZ_TARGETS ?= $(FUZZ_NAMES)
+FUZZ_SECONDS ?= 60
+FUZZ_FOUND   ?= build/fuzz/found
+
+# Tracing comparisons helps libFuzzer to guess numbers, but takes up to three quarters of the time.
+FUZZ_BUILD  := build/fuzz$(if $(FUZZ_DEEP),-deep)
+FUZZ_FAST   := -O2 -fno-sanitize-coverage=trace-cmp,stack-depth,indirect-calls
+FUZZ_CFLAGS := $(if $(FUZZ_DEEP),-O1,$(FUZZ_FAST))
+
+# The functions that a target replaces (WRAP in fuzz.h).
+WRAP_command := cmd_run migrate_run krc_read_text
+WRAP_config  := krc_nearest_consider
+WRAP_log     := krc_reader_open krc_crc32_powers krc_crc32c_powers
+WRAP_scram   := krc_pbkdf2 krc_hmac
+WRAP_token   := krc_post
+WRAP_session := $(addprefix krc_wire_,bool i16 i32 i64 i32_since i64_since uuid string \
+                  nullable_string bytes nullable_bytes array nullable_array rows)
+
+$(BUILD)/tests/fuzz/shared.a: $(filter-out %/main.o,$(CMD_OBJ)) \
+    $(patsubst %,$(BUILD)/tests/%.o,fuzz/fuzz fuzz/client support/build support/frames)
+	@rm -f $@
+	$(Q)$(AR) rcs $@ $^
+
+FUZZ_BIN := $(FUZZ_NAMES:%=$(BUILD)/tests/fuzz/%)
+$(FUZZ_BIN): $(BUILD)/tests/fuzz/%: $(BUILD)/tests/fuzz/fuzz_%.o $(BUILD)/tests/fuzz/shared.a \
+             $(BUILD)/libkrc.a
+	$(Q)$(CC) $(ALL_LDFLAGS) $(WRAP_$*:%=-Wl,--wrap=%) $^ -o $@ \
+	    -Wl,--as-needed $(CHECK_LIBS) $(LIBS)
+
+# main is libFuzzer's, or one that only runs a corpus.
+ifeq ($(VARIANT),fuzz)
+$(FUZZ_BIN): ALL_LDFLAGS += -fsanitize=fuzzer
+else
+$(FUZZ_BIN): $(BUILD)/tests/fuzz/replay.o
+endif
+
+.PHONY: corpora fuzzers fuzz fuzz-minimise
+corpora: $(FUZZ_BIN) ## run each fuzz target with its corpus
+	@scripts/tally -j corpora \
+	    $(foreach name,$(FUZZ_NAMES),"$(BUILD)/tests/fuzz/$(name) tests/fuzz/corpus/$(name)")
+
+fuzzers:
+	+@$(MAKE) -s VARIANT=fuzz BUILD=$(FUZZ_BUILD) CC=clang CFLAGS="$(FUZZ_CFLAGS)" \
+	    $(FUZZ_TARGETS:%=$(FUZZ_BUILD)/tests/fuzz/%)
+
+fuzz: fuzzers ## run libFuzzer, FUZZ_SECONDS=60 for each of FUZZ_TARGETS
+	@python3 tests/fuzz/run.py $(FUZZ_SECONDS) $(FUZZ_FOUND) $(FUZZ_TARGETS)
+
+fuzz-minimise: fuzzers ## merge what make fuzz has found into the corpora, and minimise them
+	@python3 tests/fuzz/minimise.py $(FUZZ_BUILD) $(FUZZ_FOUND) $(FUZZ_TARGETS)
+
+-include $(wildcard $(BUILD)/tests/fuzz/*.d)
