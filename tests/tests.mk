@@ -25,7 +25,7 @@ $(BUILD)/tests/cluster/test_scale $(BUILD)/tests/store/test_committed: \
 
 # Each target ends with "N passed, N failed", and `check` with the sum (scripts/tally).
 CHECKS := layers documented header $(if $(filter release,$(VARIANT)),hardening abi) unit model command \
-          simulate corpora examples tooling faults
+          simulate corpora limits examples tooling faults
 
 .PHONY: check
 check: ## all tests
@@ -161,6 +161,7 @@ examples: $(EXAMPLES) ## build the examples, and run them with a real log
 # ---- Fuzzing -------------------------------------------------------------------------------------
 
 include tests/fuzz/fuzz.mk
+include tests/limits/limits.mk
 
 # ---- Real brokers --------------------------------------------------------------------------------
 

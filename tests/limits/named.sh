@@ -1,0 +1,7 @@
+# The tests that docs/limits.md names must exist.
+set -eu
+named=$(sed -n 's/.*| `\([a-z_/]*\.c\)`: `\([a-z_]*\)` |$/\1:\2/p' docs/limits.md)
+[ -n "$named" ]
+for test in $named; do
+    grep -q "START_TEST(${test#*:})" "tests/${test%:*}" || { echo "no test $test"; exit 1; }
+done
