@@ -27,7 +27,7 @@ static struct session {
     struct client client;
     unsigned age, steps;
     int32_t epoch;
-    int64_t start, end; /* of the log */
+    int64_t start, end;    /* of the log */
     unsigned lies, honest; /* left in this response; fields before the next lie */
 } s;
 
@@ -145,15 +145,18 @@ static void fetch_partition(const struct krc_fetch_request_partition *q,
     int64_t offset = q->fetch_offset;
     must(offset >= 0);
     *p = (struct krc_fetch_partition){.index = q->index,
-                                      .error_code = offset < s.start || offset > s.end, /* OFFSET_OUT_OF_RANGE */
-                                      .log_start_offset = s.start, .high_watermark = s.end,
+                                      .error_code = offset < s.start ||
+                                                    offset > s.end, /* OFFSET_OUT_OF_RANGE */
+                                      .log_start_offset = s.start,
+                                      .high_watermark = s.end,
                                       .last_stable_offset = s.end,
                                       .preferred_read_replica = -1,
                                       .diverging_epoch = -1,
                                       .diverging_end_offset = -1,
                                       .leader_id = 1,
                                       .leader_epoch = s.epoch};
-    *TAKE(p->aborted, 1) = (struct krc_fetch_aborted){.producer_id = 7, .first_offset = s.start + 6};
+    *TAKE(p->aborted, 1) =
+        (struct krc_fetch_aborted){.producer_id = 7, .first_offset = s.start + 6};
     p->aborted_count = offset <= s.start + 7;
     for (int i = 0; i < 2 && p->error_code == 0 && offset < s.end; i++)
         offset = add_batch(&records, offset);
@@ -189,8 +192,10 @@ static void list_offsets(const struct krc_list_offsets_request *q,
     EACH_PARTITION(q, r)
     {
         const struct krc_list_offsets_request_partition *p = &q->topics[t].partitions[i];
-        r->topics[t].partitions[i] = (struct krc_list_offsets_partition){
-            .index = p->index, .offset = p->timestamp == -1 ? s.end : s.start, .leader_epoch = s.epoch};
+        r->topics[t].partitions[i] =
+            (struct krc_list_offsets_partition){.index = p->index,
+                                                .offset = p->timestamp == -1 ? s.end : s.start,
+                                                .leader_epoch = s.epoch};
     }
 }
 

@@ -14,9 +14,9 @@ BUILD = "build/fuzz-deep" if IS_DEEP else "build/fuzz"
 # With thousands of edges in each run, the entropic schedule takes half of the time.
 # Without detect_leaks, leaks are still reported at the end.
 FASTER = {} if IS_DEEP else {
-    "cluster": ["-entropic=0", "-use_counters=0", "-max_len=256"],
+    "cluster": ["-entropic=0", "-use_counters=0"],
     "session": ["-entropic=0", "-use_counters=0"],
-    "log": ["-entropic=0", "-use_counters=0", "-max_len=256", "-detect_leaks=0"],
+    "log": ["-entropic=0", "-use_counters=0", "-max_len=512"],
     "tls": ["-use_counters=0", "-detect_leaks=0"],
 }
 
