@@ -4,7 +4,6 @@
 #include "cluster/broker/connection.h"
 
 #include <stdarg.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
