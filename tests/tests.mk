@@ -185,12 +185,17 @@ $(BROKERS)/%/classes: $(BROKERS)/%/libs $(wildcard tests/broker/java/*.java)
 	@rm -rf $@
 	@javac -Xlint:all -Werror -cp '$</*' -d $@ tests/broker/java/*.java
 
+ARCHIVE := $(BROKERS)/$(NEWEST)/classes.jsa
+$(ARCHIVE): $(BROKERS)/$(NEWEST)/libs | $(BROKERS)/$(NEWEST)/classes
+	@rm -f $@
+	@BROKERS=$(BROKERS) python3 -B tests/broker/archive.py $@.$$$$ && mv -f $@.$$$$ $@
+
 $(BROKERS)/kfake: $(wildcard tests/broker/kfake/*) | java
 	@command -v go >/dev/null || { echo "kfake needs Go 1.26 or later" >&2; exit 1; }
 	@cd tests/broker/kfake && go build -o $(abspath $@)
 
 .PHONY: check-brokers
-check-brokers: $(BUILD)/krc $(EXAMPLES) $(BROKERS)/$(NEWEST)/classes ## compare krc with Kafka's tools, consumer and broker
+check-brokers: $(BUILD)/krc $(EXAMPLES) $(ARCHIVE) ## compare krc with Kafka's tools, consumer and broker
 	@$(BROKER_RUN) $(SCENARIOS)
 
 # The newest clients do not support brokers before 2.1.
@@ -253,8 +258,10 @@ faults: $(FAULT_DEPS) ## replays with kills, power cuts and full disks: a sample
 	    "KILLS=16 RECORDS=200000 sh tests/fault/kill.sh"
 
 .PHONY: soak
-soak: $(FAULT_DEPS) ## the same at every write, and 200 kills in 200 MB
+soak: $(ARCHIVE)
+soak: $(FAULT_DEPS) ## the same at every write, 200 kills in 200 MB, and the ledger: MINUTES=30, SEED
 	@$(FAULT_RUN) scripts/tally soak \
+	    "MINUTES=$(or $(MINUTES),30) $(BROKER_RUN) ledger" \
 	    "$(IN_MEMORY) STRIDE=1 sh tests/fault/faults.sh" \
 	    "$(IN_MEMORY) sh tests/fault/limits.sh" \
 	    "KILLS=200 RECORDS=2000000 sh tests/fault/kill.sh"

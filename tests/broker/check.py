@@ -10,6 +10,7 @@ from cluster import check_cluster
 from common import attempt, summary
 from elections import check_elections
 from groups import check_groups
+from ledger.scenario import check_ledger
 from migrate import check_migrate
 from offsets import check_offsets
 from processes import end_all
@@ -34,10 +35,11 @@ SCENARIOS = {
     "txns": check_txns,
     "offsets": check_offsets,
     "migrate": check_migrate,
+    "ledger": check_ledger,
     "versions": check_versions,
 }
 DEFAULT = ("segments", "online", "stress", "cluster", "elections", "stalls", "refused", "secure",
-           "groups", "txns", "offsets", "migrate")
+           "groups", "txns", "offsets", "migrate", "ledger")
 
 
 def main():

@@ -283,10 +283,10 @@ def moved(scene):
     scene.check_load("moved", reader)
 
 
-def elect(scene, topic):
+def elect(scene, topic, partition=0):
     """Elects the preferred leader, unless it is the leader already."""
     try:
-        scene.helper("elect", topic, 0)
+        scene.helper("elect", topic, partition)
     except Refused as refused:
         if "ElectionNotNeeded" not in str(refused):
             raise

@@ -173,18 +173,36 @@ class Cluster:
         self.brokers = {i: Node(f"{folder}/{i}", i, "broker", voters, {"PLAINTEXT": ports[i - 1]},
                                 2, metrics=ports[i + 2]) for i in (1, 2, 3)}
         self.bootstrap = ",".join(f"127.0.0.1:{b.port}" for b in self.brokers.values())
+        self.first = [self.controller, self.brokers[1], self.brokers[2]]
 
     def __enter__(self):
-        first = [self.controller, self.brokers[1], self.brokers[2]]
-        for node in first:
+        for node in self.first:
             node.begin()
-        for node in first:
+        for node in self.first:
             node.ready()
         return self
 
     def __exit__(self, *_):
         for node in (self.controller, *self.brokers.values()):
             node.kill()
+
+
+class ProxiedCluster(Cluster):
+    """All three brokers are started. `proxies` has two ports for each: the one that it
+    advertises for a proxy, and the one that the proxy connects to."""
+
+    def __init__(self, folder, more):
+        quorum, *ports = free_ports(10)
+        voters = f"100@127.0.0.1:{quorum}"
+        self.controller = Node(f"{folder}/100", 100, "controller", voters,
+                               {"CONTROLLER": quorum}, 3, more=more)
+        self.proxies = {i: (ports.pop(), ports.pop()) for i in (1, 2, 3)}
+        self.brokers = {i: Node(f"{folder}/{i}", i, "broker", voters,
+                                {"PLAINTEXT": ports.pop(), "PROXIED": proxied}, 3, proxy=proxy,
+                                more=more) for i, (proxy, proxied) in self.proxies.items()}
+        self.bootstrap = ",".join(f"127.0.0.1:{b.port}" for b in self.brokers.values())
+        self.proxied = ",".join(f"127.0.0.1:{proxy}" for proxy, _ in self.proxies.values())
+        self.first = [self.controller, *self.brokers.values()]
 
 
 class Refused(Exception):
@@ -214,6 +232,9 @@ class Helper:
         return self
 
     def __exit__(self, *_):
+        self.kill()
+
+    def kill(self):
         self.process.kill()
         self.process.wait()
         self.output.close()

@@ -45,6 +45,8 @@ def wait_until(what, condition, patience=PATIENCE):
 
 def java(heap, *arguments, version=NEWEST):
     folder = f"{BROKERS}/{version}"
+    archive = f"{folder}/classes.jsa"  # of archive.py; another JDK ignores it
+    shared = [f"-XX:SharedArchiveFile={archive}", "-Xlog:cds*=off"] * os.path.exists(archive)
     return ["java", f"-Xmx{heap}", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", *OPENED,
-            "-Dorg.slf4j.simpleLogger.defaultLogLevel=error",
-            "-cp", f"{folder}/classes:{folder}/libs/*", *arguments]
+            "-Dorg.slf4j.simpleLogger.defaultLogLevel=error", *shared,
+            "-cp", f"{folder}/libs/*:{folder}/classes", *arguments]

@@ -1,7 +1,9 @@
 """A proxy between krc and a broker that delivers bytes in pieces, and breaks connections."""
+import contextlib
 import random
 import socket
 import threading
+import time
 
 LEAST, MOST = 80_000, 300_000  # bytes that a connection carries before it breaks
 PIECES = 20_000  # of these the first come in small pieces
@@ -23,9 +25,13 @@ class Network:
         while True:
             try:
                 near = self.listener.accept()[0]
+            except OSError:
+                return  # closed
+            try:
                 far = socket.create_connection(("127.0.0.1", self.broker))
             except OSError:
-                return  # closed, or the broker has gone
+                near.close()  # the broker is down
+                continue
             self.sockets += [near, far]
             self.begin(near, far)
 
@@ -88,3 +94,48 @@ class Shears(Network):
                 end.shutdown(socket.SHUT_RDWR)
         except OSError:
             pass  # the other direction has shut it down
+
+
+class Switchable(Network):
+    """Has the `fault` that is set, in requests, responses or both (`directions`).
+
+    stall: bytes arrive when the fault ends, even if their sender has given up.
+    black hole: a connection that is used meanwhile stays open, and never carries anything again.
+    cut: a connection is closed in the middle of a message.
+    trickle: a few bytes at a time."""
+
+    FAULTS = ("stall", "black hole", "cut", "trickle")
+    fault, directions = None, ()
+
+    def begin(self, near, far):
+        threading.Thread(target=self.serve, args=(near, far), daemon=True).start()
+
+    def serve(self, near, far):
+        with near, far:
+            back = threading.Thread(target=self.carry, args=(far, near, "responses"), daemon=True)
+            back.start()
+            self.carry(near, far, "requests")
+            back.join()
+
+    def carry(self, source, to, direction):
+        with contextlib.suppress(OSError):  # an end has closed the connection
+            to.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+            while (piece := source.recv(65536)) and self.send(piece, source, to, direction):
+                pass
+        with contextlib.suppress(OSError):
+            to.shutdown(socket.SHUT_RDWR)
+
+    def send(self, piece, source, to, direction):
+        """Returns whether the connection goes on."""
+        while piece:
+            fault = self.fault if direction in self.directions else None
+            size = {None: len(piece), "cut": len(piece) // 2, "trickle": 23}.get(fault, 0)
+            to.sendall(piece[:size])
+            piece = piece[size:]
+            while fault == "black hole" and source.recv(65536):
+                pass
+            if fault in ("black hole", "cut"):
+                return False
+            if fault:
+                time.sleep(0.05)
+        return True

@@ -9,7 +9,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
@@ -26,11 +28,12 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
  */
 public final class Helper {
     final String bootstrap;
-    final Topics topics;
     final Map<String, Load> loads = new HashMap<>();
     final Map<String, KafkaProducer<byte[], byte[]>> committing = new HashMap<>();
     KafkaProducer<byte[], byte[]> plain;
+    Topics topics;
     Scenario scenario;
+    Bank bank;
 
     Helper(String bootstrap) {
         this.bootstrap = bootstrap;
@@ -57,7 +60,8 @@ public final class Helper {
     String run(String command, List<String> words) throws Exception {
         switch (command) {
         case "scenario": return scenario(words);
-        case "read": return read(words.get(0), words.get(1), words.subList(2, words.size()));
+        case "read": return read(words, 1 << 20);
+        case "read-at-once": return read(words, 50 << 20);
         case "send": return send(words);
         case "send-large": return sendLarge(words.get(0), integer(words.get(1)));
         case "open": return open(partition(words, 0), integer(words.get(2)));
@@ -71,8 +75,38 @@ public final class Helper {
             return commitOpen(words.get(0), partition(words, 1), number(words.get(3)));
         case "commit-end": return commitEnd(words.get(0));
         case "bytes-out": return Metric.bytesOut(integer(words.get(0)), words.get(1));
+        case "request-timeout": return requestTimeout(integer(words.get(0)));
+        case "member": return Member.start(bootstrap, words);
+        case "open-bank":
+            bank = new Bank(this, words);
+            return "";
+        case "bank": return bank.run(words.get(0));
         default: return topics.run(command, words);
         }
+    }
+
+    /** How long the admin client waits for a broker, which may be suspended. */
+    String requestTimeout(int ms) {
+        topics.admin.close();
+        topics = new Topics(Admin.create(Map.of(
+            "bootstrap.servers", bootstrap, "request.timeout.ms", ms,
+            "default.api.timeout.ms", 2 * ms)));
+        return "";
+    }
+
+    interface Task {
+        void run() throws Exception;
+    }
+
+    /** Runs a task in a new thread, and again whenever it has ended or failed. */
+    static void repeat(Task task) {
+        Executors.newSingleThreadScheduledExecutor().scheduleWithFixedDelay(() -> {
+            try {
+                task.run();
+            } catch (Exception e) {
+                System.err.println(e);
+            }
+        }, 0, 300, TimeUnit.MILLISECONDS);
     }
 
     static int integer(String word) {
@@ -104,8 +138,10 @@ public final class Helper {
         }
     }
 
-    String read(String level, String to, List<String> topics) throws Exception {
-        Reader.read(bootstrap, level, Path.of(to), topics);
+    /** LEVEL FILE TOPIC... */
+    String read(List<String> words, int fetchBytes) throws Exception {
+        Reader.read(bootstrap, words.get(0), Path.of(words.get(1)), words.subList(2, words.size()),
+                    fetchBytes);
         return "";
     }
 

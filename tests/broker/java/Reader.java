@@ -21,11 +21,12 @@ import org.apache.kafka.common.serialization.ByteArrayDeserializer;
  */
 final class Reader {
     /** Reads these topics, or all except internal ones. */
-    static void read(String bootstrap, String level, Path to, Collection<String> topics)
-        throws IOException {
+    static void read(String bootstrap, String level, Path to, Collection<String> topics,
+                     int fetchBytes) throws IOException {
         Map<String, Object> configs = Map.of("bootstrap.servers", bootstrap, "isolation.level",
                                              level, "auto.offset.reset", "none",
-                                             "enable.auto.commit", "false");
+                                             "enable.auto.commit", "false",
+                                             "max.partition.fetch.bytes", fetchBytes);
         try (KafkaConsumer<byte[], byte[]> consumer = new KafkaConsumer<>(
                  configs, new ByteArrayDeserializer(), new ByteArrayDeserializer());
              BufferedWriter out = Files.newBufferedWriter(to)) {

@@ -41,10 +41,9 @@ final class Topics {
         case "config": return config(topic, words.get(1), words.get(2));
         case "trim": return trim(Helper.partition(words, 0), Helper.number(words.get(2)));
         case "reassign": return reassign(Helper.partition(words, 0), nodes(words.get(2)));
-        case "elect":
-            admin.electLeaders(ElectionType.PREFERRED, Set.of(Helper.partition(words, 0)))
-                .all().get();
-            return "";
+        case "elect": return elect(Helper.partition(words, 0), ElectionType.PREFERRED);
+        case "elect-unclean": return elect(Helper.partition(words, 0), ElectionType.UNCLEAN);
+        case "committed": return committed(Helper.partition(words, 0), words.get(2));
         case "start": return offset(Helper.partition(words, 0), OffsetSpec.earliest());
         case "end": return offset(Helper.partition(words, 0), OffsetSpec.latest());
         case "at":
@@ -113,6 +112,17 @@ final class Topics {
         Optional<NewPartitionReassignment> to = Optional.of(new NewPartitionReassignment(nodes));
         admin.alterPartitionReassignments(Map.of(partition, to)).all().get();
         return "";
+    }
+
+    String elect(TopicPartition partition, ElectionType type) throws Exception {
+        admin.electLeaders(type, Set.of(partition)).all().get();
+        return "";
+    }
+
+    String committed(TopicPartition partition, String group) throws Exception {
+        var offset = admin.listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata().get()
+                         .get(partition);
+        return offset == null ? "-1" : "" + offset.offset();
     }
 
     String offset(TopicPartition partition, OffsetSpec which) throws Exception {
