@@ -236,33 +236,42 @@ check-reproducible: ## build in two folders, and compare what is installed
 # ---- Faults --------------------------------------------------------------------------------------
 
 FAULT_RUN := KRC=$(BUILD)/krc SHIM=$(BUILD)/tests/fault/shim.so GENERATE=$(BUILD)/bench/generate \
-             POWERCUT=$(BUILD)/tests/fault/powercut ASAN_OPTIONS=verify_asan_link_order=0
+             POWERCUT=$(BUILD)/tests/fault/powercut CLUSTER=$(BUILD)/tests/fault/cluster \
+             ASAN_OPTIONS=verify_asan_link_order=0
 FAULT_DEPS := $(BUILD)/krc $(BUILD)/tests/fault/shim.so $(BUILD)/tests/fault/powercut \
-              $(BUILD)/bench/generate
+              $(BUILD)/tests/fault/cluster $(BUILD)/bench/generate
 # Power cuts are simulated from a trace, so no real disk is needed.
 IN_MEMORY := $(if $(wildcard /dev/shm/.),TMPDIR=/dev/shm)
 
-$(BUILD)/tests/fault/shim.so: tests/fault/shim.c
+$(BUILD)/tests/fault/shim.so: $(wildcard tests/fault/shim/*)
 	@mkdir -p $(@D)
-	$(Q)$(CC) -std=c11 -D_GNU_SOURCE -fPIC -O2 $(WARN) -shared $< -o $@ -pthread
+	$(Q)$(CC) -std=c11 -D_GNU_SOURCE -fPIC -O2 $(WARN) -U_FORTIFY_SOURCE -ftls-model=initial-exec \
+	    -shared $(filter %.c,$^) -o $@ -pthread $(shell $(PKG) --cflags --libs sqlite3)
+$(BUILD)/tests/fault/cluster: $(BUILD)/tests/fault/cluster.o $(SUPPORT_OBJ) $(BUILD)/libkrc.a
+	$(Q)$(CC) $(ALL_LDFLAGS) -Wl,--wrap=_mark_point,--wrap=_ck_assert_failed $^ -o $@ \
+	    $(CHECK_LIBS) $(LIBS)
 $(BUILD)/tests/fault/powercut: tests/fault/powercut.c
 	@mkdir -p $(@D)
 	$(Q)$(CC) -std=c11 -D_GNU_SOURCE -O2 $(WARN) $< -o $@
 
 .PHONY: faults
-faults: $(FAULT_DEPS) ## replays with kills, power cuts and full disks: a sample
+faults: $(FAULT_DEPS) ## commands with failing calls, signals and power cuts: a sample
 	@$(FAULT_RUN) scripts/tally faults \
-	    "$(IN_MEMORY) STRIDE=40 sh tests/fault/faults.sh" \
+	    "$(IN_MEMORY) python3 -B tests/fault/faults.py --sample 0" \
 	    "$(IN_MEMORY) sh tests/fault/limits.sh" \
 	    "$(IN_MEMORY) sh tests/fault/sharing.sh" \
 	    "KILLS=16 RECORDS=200000 sh tests/fault/kill.sh"
 
+.PHONY: faults-full
+faults-full: $(FAULT_DEPS) ## every fault at every call, with a table; ONLY='-c COMMAND -f FAULT'
+	@$(FAULT_RUN) $(IN_MEMORY) python3 -B tests/fault/faults.py $(ONLY)
+
 .PHONY: soak
 soak: $(ARCHIVE)
-soak: $(FAULT_DEPS) ## the same at every write, 200 kills in 200 MB, and the ledger: MINUTES=30, SEED
+soak: $(FAULT_DEPS) ## the same, 200 kills in 200 MB, and the ledger: MINUTES=30, SEED
 	@$(FAULT_RUN) scripts/tally soak \
 	    "MINUTES=$(or $(MINUTES),30) $(BROKER_RUN) ledger" \
-	    "$(IN_MEMORY) STRIDE=1 sh tests/fault/faults.sh" \
+	    "$(IN_MEMORY) python3 -B tests/fault/faults.py" \
 	    "$(IN_MEMORY) sh tests/fault/limits.sh" \
 	    "KILLS=200 RECORDS=2000000 sh tests/fault/kill.sh"
 
@@ -273,4 +282,5 @@ valgrind: $(UNIT_BIN) ## run the unit tests under valgrind
 	@for t in $(UNIT_BIN); do CK_TIMEOUT_MULTIPLIER=60 valgrind -q --leak-check=full \
 	    --errors-for-leak-kinds=definite --error-exitcode=9 $$t || exit 1; done
 
--include $(UNIT_SRC:%.c=$(BUILD)/%.d) $(SUPPORT_OBJ:.o=.d) $(MODEL_OBJ:.o=.d) $(HOSTILE:=.d)
+-include $(UNIT_SRC:%.c=$(BUILD)/%.d) $(SUPPORT_OBJ:.o=.d) $(MODEL_OBJ:.o=.d) $(HOSTILE:=.d) \
+         $(BUILD)/tests/fault/cluster.d

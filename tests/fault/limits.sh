@@ -1,9 +1,9 @@
 #!/bin/sh
 # Targets that krc cannot write to: a full disk, a read-only one, or one that another process uses.
 # The error must be one line, nothing may be lost, and the next run must continue once the cause is
-# gone.  Disks are small tmpfs mounts; without permission to mount, only faults.sh tests full disks.
+# gone.  Disks are small tmpfs mounts; without permission to mount, only faults.py tests full disks.
 #
-# SHIM is the built shim.c.
+# SHIM is the built shim/.
 
 me=tests/fault/limits.sh
 . tests/cmd/common

@@ -1,12 +1,12 @@
 /*
  * Builds the content of a disk after a power cut:
  *
- *     powercut TRACE CALLS SEED TO
+ *     powercut TRACE SEED TO
  *
- * applies the first CALLS calls of a trace (shim.c), and creates the folder TO as it is after a
+ * applies the calls of a trace (shim/shim.h), and creates the folder TO as it is after a
  * restart.  Bytes and lengths are on disk after their file was flushed, folder entries after the
  * folder was.  With SEED 0 nothing else is.  Otherwise each written sector and each changed entry
- * may have reached the disk at random, in any order.  Prints the number of applied calls.
+ * may have reached the disk at random, in any order.
  */
 #include <errno.h>
 #include <limits.h>
@@ -277,21 +277,19 @@ static void write_out(int folder, const char *path)
 
 int main(int argc, char **argv)
 {
-    if (argc != 5) {
-        fprintf(stderr, "usage: powercut TRACE CALLS SEED TO\n");
+    if (argc != 4) {
+        fprintf(stderr, "usage: powercut TRACE SEED TO\n");
         return 2;
     }
     FILE *trace = fopen(argv[1], "r");
     if (trace == NULL)
         die(argv[1]);
-    state = strtoull(argv[3], NULL, 10) * 0x9e3779b97f4a7c15u;
+    state = strtoull(argv[2], NULL, 10) * 0x9e3779b97f4a7c15u;
     sector = state & 1 ? 512 : 4096;
     new_file(true);
-    long calls = 0, most = atol(argv[2]);
-    while (calls < most && replay_call(trace))
-        calls++;
+    while (replay_call(trace))
+        continue;
     fclose(trace);
-    write_out(0, argv[4]);
-    printf("%ld\n", calls);
+    write_out(0, argv[3]);
     return 0;
 }

@@ -1,7 +1,7 @@
 #!/bin/sh
 # Threads that share a partition, and partitions that share a commit.
 #
-# SHIM is the built shim.c, GENERATE the built bench/generate.c.
+# SHIM is the built shim/, GENERATE the built bench/generate.c.
 
 me=tests/fault/sharing.sh
 . tests/cmd/common

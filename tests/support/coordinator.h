@@ -46,7 +46,8 @@ extern struct group {
     struct group_member members[GROUP_MEMBERS]; /* m1 is the first */
     int leader;                                 /* -1: none */
     char protocol[24];
-    int32_t interval_ms; /* KIP-848: of heartbeats */
+    int32_t interval_ms;      /* KIP-848: of heartbeats */
+    group_parts first_target; /* KIP-848: the assignment of a new member */
     int next_id;
     /* errors of krc */
     int foreign_commits; /* commits of partitions that another member owns */

@@ -74,6 +74,7 @@ void group_reconcile_all(void)
 static struct group_member *take_in(const struct krc_consumer_group_heartbeat_request *request)
 {
     struct group_member *member = group_add();
+    member->target = group.first_target;
     if (request->member_id.len > 0)
         group_copy(member->id, sizeof member->id, request->member_id);
     if (request->instance_id.data != NULL)

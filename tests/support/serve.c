@@ -2,9 +2,9 @@
 
 #include <arpa/inet.h>
 #include <check.h>
+#include <netinet/tcp.h>
 #include <poll.h>
 #include <pthread.h>
-#include <sched.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -18,6 +18,7 @@ struct client {
     int fd; /* -1: none */
     int32_t node;
     struct krc_buffer in, out;
+    struct tlspeer *tls;           /* NULL: none */
     struct broker_request request; /* one at a time, as in a broker */
     bool waits;
     enum krc_api_name api; /* of the latest request */
@@ -36,6 +37,7 @@ static struct {
     int requests[KRC_API_COUNT];
     enum krc_api_name withheld, lost, unheard;
     int lost_times;
+    const struct tlspeer_settings *tls;
 } serve = {.mutex = PTHREAD_MUTEX_INITIALIZER};
 
 static int64_t now_ms(void)
@@ -58,6 +60,13 @@ void serve_unlock(void)
 const char *serve_address(void)
 {
     return serve.address;
+}
+
+void serve_tls(const struct tlspeer_settings *settings)
+{
+    serve_lock();
+    serve.tls = settings;
+    serve_unlock();
 }
 
 int serve_requests(enum krc_api_name api)
@@ -103,7 +112,7 @@ void serve_reset(void)
     serve.drops = serve.resets = true;
     while (serve.drops) {
         serve_unlock();
-        sched_yield();
+        poll(NULL, 0, 1);
         serve_lock();
     }
     serve.resets = false;
@@ -135,6 +144,8 @@ static void end_client(struct client *c)
     if (serve.resets)
         setsockopt(c->fd, SOL_SOCKET, SO_LINGER, &(struct linger){1, 0}, sizeof(struct linger));
     close(c->fd);
+    if (c->tls != NULL)
+        tlspeer_free(c->tls);
     krc_buffer_free(&c->in);
     krc_buffer_free(&c->out);
     *c = (struct client){.fd = -1};
@@ -164,7 +175,11 @@ static void answer(struct client *c)
         c->waits && c->request.frame.api == KRC_API_FETCH && now_ms() >= c->came_ms + PATIENCE_MS;
     if (!c->waits || world.nodes[c->node].is_mute || (!is_late && !broker_has_news(&c->request)))
         return;
-    broker_answer(&c->request, &c->out);
+    struct krc_buffer plain = {0};
+    broker_answer(&c->request, c->tls == NULL ? &c->out : &plain);
+    if (c->tls != NULL && tlspeer_is_made(c->tls)) /* not after an alert */
+        tlspeer_write(c->tls, plain.data, plain.len, &c->out);
+    krc_buffer_free(&plain);
     broker_drop(&c->request);
     c->waits = false;
     if (c->api != serve.unheard)
@@ -181,17 +196,28 @@ static void accept_client(int32_t node)
     for (int i = 0; fd >= 0 && i < CLIENTS; i++)
         if (serve.clients[i].fd < 0) {
             serve.clients[i] = (struct client){.fd = fd, .node = node, .api = KRC_API_COUNT};
+            serve.clients[i].tls = serve.tls == NULL ? NULL : tlspeer_new(serve.tls);
             return;
         }
     if (fd >= 0)
         close(fd);
 }
 
+static void decrypt(struct client *c, const uint8_t *bytes, size_t len)
+{
+    struct krc_buffer *plain = tlspeer_got(c->tls);
+    tlspeer_run(c->tls, bytes, len, &c->out);
+    build_append(&c->in, plain->data, plain->len);
+    plain->len = 0;
+}
+
 static void receive(struct client *c)
 {
     uint8_t bytes[4096];
     ssize_t n = recv(c->fd, bytes, sizeof bytes, MSG_DONTWAIT);
-    if (n > 0)
+    if (n > 0 && c->tls != NULL)
+        decrypt(c, bytes, (size_t)n);
+    else if (n > 0)
         build_append(&c->in, bytes, (size_t)n);
     else
         end_client(c);
@@ -260,6 +286,7 @@ static void listen_as(int32_t node)
     int fd = socket(AF_INET, SOCK_STREAM, 0);
     ck_assert_int_ge(fd, 0);
     ck_assert_int_eq(bind(fd, (struct sockaddr *)&address, len), 0);
+    ck_assert_int_eq(setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int)), 0);
     ck_assert_int_eq(listen(fd, 16), 0);
     ck_assert_int_eq(getsockname(fd, (struct sockaddr *)&address, &len), 0);
     serve.listeners[node] = fd;

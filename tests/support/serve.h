@@ -6,6 +6,7 @@
 #define KRC_TESTS_SERVE_H
 
 #include "tests/support/broker.h"
+#include "tests/support/tlspeer.h"
 
 /* Call it when the world is open.  Each node listens on a port, which metadata returns. */
 void serve_begin(void);
@@ -17,6 +18,9 @@ const char *serve_address(void);
 /* Between these two calls the test may read and change the world. */
 void serve_lock(void);
 void serve_unlock(void);
+
+/* New connections use TLS with these settings, which must stay valid; NULL: no TLS. */
+void serve_tls(const struct tlspeer_settings *settings);
 
 /* How many requests of an API were received. */
 int serve_requests(enum krc_api_name api);

@@ -1,31 +1,10 @@
 /*
- * Injects faults between a program and the C library (LD_PRELOAD).
- *
- * It counts calls that change something below the folder KRC_FAULT_BELOW: creating, renaming and
- * removing files and folders, writing, truncating, flushing.  KRC_FAULT is the fault:
- *
- *   kill:K      SIGKILL instead of call K
- *   half:K      SIGKILL after half of the bytes of call K, if it has any
- *   stop:K      SIGSTOP before call K
- *   full:K      call K and all later ones that need space fail with ENOSPC
- *   room:BYTES  files cannot grow after this many bytes were written; the last write is short
- *   eio:K       call K fails with EIO if it is a flush
- *   eintr:K     call K fails with EINTR
- *   short       each write of more than a sector writes half of its bytes
- *
- * Every call is appended to the file KRC_FAULT_TRACE, for `powercut`: one line each, with paths
- * relative to KRC_FAULT_BELOW:
- *
- *   make PATH | folder PATH | cut LENGTH PATH | write OFFSET LENGTH PATH, then the bytes and a
- *   newline | flush PATH | rename FROM TO | remove PATH
- *
- * Calls inside the C library (stdio) are not seen: the tested program uses the functions below.
+ * Calls that change something below the folder KRC_FAULT_BELOW, and their trace.
  */
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <pthread.h>
-#include <signal.h>
 #include <stdarg.h>
 #include <stdbool.h>
 #include <stdint.h>
@@ -37,13 +16,9 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
-enum { SECTOR = 512 };
-enum fault { NONE, KILL, HALF, STOP, FULL, ROOM, EIO_AT, EINTR_AT, SHORT };
+#include "shim.h"
 
 static struct {
-    enum fault fault;
-    long at;
-    long calls;
     char below[PATH_MAX];
     size_t below_len;
     int trace;
@@ -52,40 +27,30 @@ static struct {
 /* Locked for each call and its line in the trace, so that both have the same order. */
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
 
-__attribute__((constructor)) static void begin(void)
+__attribute__((constructor(101))) static void begin(void)
 {
-    static const char *const names[] = {
-        [KILL] = "kill:", [HALF] = "half:",  [STOP] = "stop:",      [FULL] = "full:",
-        [ROOM] = "room:", [EIO_AT] = "eio:", [EINTR_AT] = "eintr:", [SHORT] = "short",
-    };
-    const char *fault = getenv("KRC_FAULT"), *trace = getenv("KRC_FAULT_TRACE");
     const char *below = getenv("KRC_FAULT_BELOW");
     if (below == NULL || realpath(below, shim.below) == NULL)
         return;
     shim.below_len = strlen(shim.below);
-    for (int i = KILL; fault != NULL && i <= SHORT; i++)
-        if (strncmp(fault, names[i], strlen(names[i])) == 0) {
-            shim.fault = (enum fault)i;
-            shim.at = atol(fault + strlen(names[i]));
-        }
-    if (trace != NULL)
-        shim.trace = (int)syscall(SYS_openat, AT_FDCWD, trace,
-                                  O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644);
+    shim.trace = shim_open_log("KRC_FAULT_TRACE");
 }
 
 /* ---- Where a call goes -------------------------------------------------------------------- */
 
-/* The path of an open file below the folder; NULL: outside, or removed. */
+/* The path of an open file below the folder; NULL: outside, removed, or of no interest. */
 static const char *path_of(int fd, char path[PATH_MAX])
 {
     char link[64];
     struct stat status;
+    if (shim.trace < 0 && !shim_watches(CREATE, PRINT))
+        return NULL;
     snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
     ssize_t n = shim.below_len == 0 ? -1 : readlink(link, path, PATH_MAX - 1);
     if (n < 0 || (size_t)n < shim.below_len)
         return NULL;
     path[n] = '\0';
-    if (memcmp(path, shim.below, shim.below_len) != 0 || fstat(fd, &status) != 0 ||
+    if (memcmp(path, shim.below, shim.below_len) != 0 || REAL(fstat)(fd, &status) != 0 ||
         status.st_nlink == 0)
         return NULL;
     const char *rest = path + shim.below_len;
@@ -115,63 +80,18 @@ static const char *path_at(int folder, const char *name, char path[PATH_MAX])
 
 /* ---- Faults ------------------------------------------------------------------------------- */
 
-enum need { NOTHING, ROOM_ON_DISK, A_FLUSH };
-
-static void die(void)
-{
-    kill(getpid(), SIGKILL);
-}
-
-/* Counts a call.  0: make it, with `*bytes` bytes; otherwise it fails with this errno. */
-static int meet(enum need need, size_t *bytes)
-{
-    bool now = ++shim.calls == shim.at;
-    switch (shim.fault) {
-    case KILL:
-        if (now)
-            die();
-        return 0;
-    case HALF:
-        *bytes = now ? *bytes / 2 : *bytes;
-        return 0;
-    case STOP:
-        if (now)
-            kill(getpid(), SIGSTOP);
-        return 0;
-    case FULL:
-        return need == ROOM_ON_DISK && shim.calls >= shim.at ? ENOSPC : 0;
-    case ROOM:
-        if (need != ROOM_ON_DISK || *bytes == 0)
-            return 0;
-        *bytes = (long)*bytes > shim.at ? (size_t)shim.at : *bytes;
-        shim.at -= (long)*bytes;
-        return *bytes == 0 ? ENOSPC : 0;
-    case EIO_AT:
-        return now && need == A_FLUSH ? EIO : 0;
-    case EINTR_AT:
-        return now ? EINTR : 0;
-    case SHORT:
-        *bytes = *bytes > SECTOR ? *bytes / 2 : *bytes;
-        return 0;
-    default:
-        return 0;
-    }
-}
-
 /*
  * To be called before and after a call; false: it fails.  In between, the mutex is locked for calls
  * below the folder.  `path` NULL: outside of it.
  */
-static bool enter(const char *path, enum need need, size_t *bytes)
+static bool enter(const char *path, enum kind kind, size_t *bytes)
 {
     if (path == NULL)
         return true;
     pthread_mutex_lock(&mutex);
-    int number = meet(need, bytes);
-    if (number == 0)
+    if (shim_allows(kind, bytes))
         return true;
     pthread_mutex_unlock(&mutex);
-    errno = number;
     return false;
 }
 
@@ -192,8 +112,7 @@ __attribute__((format(printf, 4, 5))) static long leave(const char *path, long r
                                 {(char[]){'\n'}, data == NULL ? 0 : 1}};
         syscall(SYS_writev, shim.trace, parts, 3);
     }
-    if (shim.fault == HALF && shim.calls == shim.at)
-        die();
+    shim_changed();
     pthread_mutex_unlock(&mutex);
     errno = saved;
     return result;
@@ -204,11 +123,10 @@ __attribute__((format(printf, 4, 5))) static long leave(const char *path, long r
 static int open_file(int folder, const char *name, int flags, mode_t mode)
 {
     char buffer[PATH_MAX];
-    size_t bytes = 0;
-    bool there = faccessat(folder, name, F_OK, 0) == 0;
+    bool there = REAL(faccessat)(folder, name, F_OK, 0) == 0;
     bool changes = (flags & (there ? O_TRUNC : O_CREAT)) != 0;
     const char *path = changes ? path_at(folder, name, buffer) : NULL;
-    if (!enter(path, there ? NOTHING : ROOM_ON_DISK, &bytes))
+    if (path == NULL ? !shim_allows(OPEN, NULL) : !enter(path, there ? TRUNCATE : CREATE, NULL))
         return -1;
     long fd = syscall(SYS_openat, folder, name, flags, mode);
     return (int)leave(path, fd, NULL, there ? "cut 0 %s\n" : "make %s\n", path);
@@ -222,14 +140,14 @@ static int open_file(int folder, const char *name, int flags, mode_t mode)
         mode = va_arg(args, mode_t); \
     va_end(args)
 
-#define OPEN(name)                                     \
+#define OPEN_PATH(name)                                \
     int name(const char *path, int flags, ...)         \
     {                                                  \
         MODE(flags);                                   \
         return open_file(AT_FDCWD, path, flags, mode); \
     }
-OPEN(open)
-OPEN(open64)
+OPEN_PATH(open)
+OPEN_PATH(open64)
 
 #define OPENAT(name)                                       \
     int name(int folder, const char *path, int flags, ...) \
@@ -243,9 +161,8 @@ OPENAT(openat64)
 int mkdirat(int folder, const char *name, mode_t mode)
 {
     char buffer[PATH_MAX];
-    size_t bytes = 0;
     const char *path = path_at(folder, name, buffer);
-    if (!enter(path, ROOM_ON_DISK, &bytes))
+    if (!enter(path, CREATE, NULL))
         return -1;
     return (int)leave(path, syscall(SYS_mkdirat, folder, name, mode), NULL, "folder %s\n", path);
 }
@@ -258,9 +175,8 @@ int mkdir(const char *name, mode_t mode)
 int unlinkat(int folder, const char *name, int flags)
 {
     char buffer[PATH_MAX];
-    size_t bytes = 0;
     const char *path = path_at(folder, name, buffer);
-    if (!enter(path, NOTHING, &bytes))
+    if (!enter(path, REMOVE, NULL))
         return -1;
     return (int)leave(path, syscall(SYS_unlinkat, folder, name, flags), NULL, "remove %s\n", path);
 }
@@ -270,13 +186,17 @@ int unlink(const char *name)
     return unlinkat(AT_FDCWD, name, 0);
 }
 
+int rmdir(const char *name)
+{
+    return unlinkat(AT_FDCWD, name, AT_REMOVEDIR);
+}
+
 int renameat(int from_folder, const char *from, int to_folder, const char *to)
 {
     char from_buffer[PATH_MAX], to_buffer[PATH_MAX];
-    size_t bytes = 0;
     const char *old = path_at(from_folder, from, from_buffer);
     const char *new = path_at(to_folder, to, to_buffer);
-    if (!enter(new, NOTHING, &bytes))
+    if (!enter(new, RENAME, NULL))
         return -1;
     long rc = syscall(SYS_renameat, from_folder, from, to_folder, to);
     return (int)leave(new, rc, NULL, "rename %s %s\n", old, new);
@@ -293,10 +213,14 @@ ssize_t write(int fd, const void *data, size_t len)
 {
     char buffer[PATH_MAX];
     const char *path = path_of(fd, buffer);
-    long long at = path == NULL ? 0 : lseek(fd, 0, SEEK_CUR);
-    if (!enter(path, ROOM_ON_DISK, &len))
+    if (path == NULL) {
+        enum kind kind = fd == STDOUT_FILENO ? PRINT : shim_kind_of(fd, OTHER, SEND);
+        return shim_allows(kind, &len) ? syscall(SYS_write, fd, data, len) : -1;
+    }
+    if (!enter(path, WRITE, &len))
         return -1;
     long n = syscall(SYS_write, fd, data, len);
+    long long at = lseek(fd, 0, SEEK_CUR) - n; /* O_APPEND moves it first */
     return leave(path, n, data, "write %lld %ld %s\n", at, n, path);
 }
 
@@ -305,7 +229,7 @@ ssize_t write(int fd, const void *data, size_t len)
     {                                                                               \
         char buffer[PATH_MAX];                                                      \
         const char *path = path_of(fd, buffer);                                     \
-        if (!enter(path, ROOM_ON_DISK, &len))                                       \
+        if (!enter(path, WRITE, &len))                                              \
             return -1;                                                              \
         long n = syscall(SYS_pwrite64, fd, data, len, at);                          \
         return leave(path, n, data, "write %lld %ld %s\n", (long long)at, n, path); \
@@ -317,9 +241,8 @@ PWRITE(pwrite64)
     int name(int fd, off_t length)                                                   \
     {                                                                                \
         char buffer[PATH_MAX];                                                       \
-        size_t bytes = 0;                                                            \
         const char *path = path_of(fd, buffer);                                      \
-        if (!enter(path, NOTHING, &bytes))                                           \
+        if (!enter(path, TRUNCATE, NULL))                                            \
             return -1;                                                               \
         long rc = syscall(SYS_ftruncate, fd, length);                                \
         return (int)leave(path, rc, NULL, "cut %lld %s\n", (long long)length, path); \
@@ -327,16 +250,15 @@ PWRITE(pwrite64)
 FTRUNCATE(ftruncate)
 FTRUNCATE(ftruncate64)
 
-#define FLUSH(name)                                            \
+#define FSYNC(name)                                            \
     int name(int fd)                                           \
     {                                                          \
         char buffer[PATH_MAX];                                 \
-        size_t bytes = 0;                                      \
         const char *path = path_of(fd, buffer);                \
-        if (!enter(path, A_FLUSH, &bytes))                     \
+        if (!enter(path, FLUSH, NULL))                         \
             return -1;                                         \
         long rc = syscall(SYS_##name, fd);                     \
         return (int)leave(path, rc, NULL, "flush %s\n", path); \
     }
-FLUSH(fsync)
-FLUSH(fdatasync)
+FSYNC(fsync)
+FSYNC(fdatasync)

@@ -1,0 +1,145 @@
+/*
+ * The cluster of faults.py: scripted brokers on local sockets.  `cluster CERTIFICATE KEY` prints
+ * its address, and then answers each line of standard input with the group's offsets:
+ *
+ *   begin MODE OFFSETS   a new group with these offsets; MODE: classic, consumer, tls or growing
+ *   expire               closes all connections, and ends the sessions of all members
+ *
+ * OFFSETS has "OFFSET,EPOCH,METADATA;" for each partition of the topics t and copy.
+ */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "tests/support/coordinator.h"
+#include "tests/support/serve.h"
+
+enum { PARTITIONS = 2, ALL = 2 * PARTITIONS, RECORDS = 4 /* in a batch */, STEP_MS = 20 * 60000 };
+#define FIRST_MS INT64_C(1700000000000)
+
+static struct tlspeer_settings tls;
+static void (*serve_edit)(enum krc_api_name api, void *response);
+
+/* Reports a failed assertion of tests/support, without a test runner. */
+void __wrap__ck_assert_failed(const char *file, int line, const char *text, const char *format,
+                              ...);
+
+void __wrap__ck_assert_failed(const char *file, int line, const char *text, const char *format, ...)
+{
+    (void)format;
+    fprintf(stderr, "%s:%d: %s\n", file, line, text);
+    abort();
+}
+
+static struct world_partition *partition(int i)
+{
+    return &world.topics[i / PARTITIONS].partitions[i % PARTITIONS];
+}
+
+static void put_at(struct world_partition *p, int64_t ms, int codec, int64_t producer)
+{
+    struct build_batch batch = {.codec = codec,
+                                .base_timestamp = ms,
+                                .max_timestamp = ms,
+                                .producer_id = producer,
+                                .transactional = producer != 0};
+    put(p, batch, RECORDS);
+}
+
+/* Every codec, two epochs, and transactions that overlap. */
+static void fill(struct world_partition *p)
+{
+    int64_t ms = FIRST_MS;
+    put_at(p, ms, KRC_GZIP, 0);
+    put_at(p, ms += STEP_MS, KRC_SNAPPY, 7);
+    put_at(p, ms += STEP_MS, KRC_NONE, 8);
+    put_at(p, ms += STEP_MS, KRC_LZ4, 7);
+    put_abort(p, 8);
+    world_lead(p, 1);
+    put_at(p, ms += STEP_MS, KRC_ZSTD, 0);
+    put_commit(p, 7);
+    put_at(p, ms + STEP_MS, KRC_NONE, 0);
+}
+
+/* In the mode "growing", all but the first batch arrive after the first fetch. */
+static void grow(enum krc_api_name api, void *response)
+{
+    serve_edit(api, response);
+    for (int i = 0; i < ALL && api == KRC_API_FETCH; i++)
+        partition(i)->high = -1;
+}
+
+static void begin(const char *mode, char *offsets)
+{
+    serve_tls(strcmp(mode, "tls") == 0 ? &tls : NULL);
+    serve_lock();
+    group_close();
+    group_open(strcmp(mode, "consumer") != 0);
+    group.first_target = group_set("t-0 t-1");
+    for (int i = 0; i < ALL; i++) {
+        struct world_partition *p = partition(i);
+        p->high = strcmp(mode, "growing") == 0 ? RECORDS : -1;
+        p->committed = atoll(strsep(&offsets, ","));
+        p->committed_epoch = atoi(strsep(&offsets, ","));
+        snprintf(p->committed_text, sizeof p->committed_text, "%s", strsep(&offsets, ";"));
+    }
+    serve_unlock();
+}
+
+static void expire(void)
+{
+    serve_reset();
+    serve_lock();
+    for (int i = 1; i <= GROUP_MEMBERS; i++)
+        if (group_m(i)->is_there)
+            group_remove(i);
+    serve_unlock();
+}
+
+static void print_offsets(void)
+{
+    serve_lock();
+    for (int i = 0; i < ALL; i++) {
+        const struct world_partition *p = partition(i);
+        printf("%" PRId64 ",%" PRId32 ",%s;", p->committed, p->committed_epoch, p->committed_text);
+    }
+    serve_unlock();
+    putchar('\n');
+}
+
+static void obey(char *line)
+{
+    if (strcmp(strsep(&line, " "), "begin") == 0) {
+        const char *mode = strsep(&line, " ");
+        begin(mode, line);
+    } else {
+        expire();
+    }
+    print_offsets();
+}
+
+int main(int argc, char **argv)
+{
+    char line[2048];
+    if (argc != 3) {
+        fprintf(stderr, "usage: cluster CERTIFICATE KEY\n");
+        return 2;
+    }
+    tls = (struct tlspeer_settings){.certificate = argv[1], .key = argv[2]};
+    world_open();
+    world_topic("t", PARTITIONS);
+    world_topic("copy", PARTITIONS);
+    for (int i = 0; i < ALL; i++)
+        fill(partition(i));
+    serve_begin();
+    serve_lock();
+    serve_edit = world.edit;
+    world.edit = grow;
+    serve_unlock();
+    puts(serve_address());
+    while (fflush(stdout) == 0 && fgets(line, sizeof line, stdin) != NULL)
+        obey(line);
+    serve_end();
+    return 0;
+}

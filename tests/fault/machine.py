@@ -1,0 +1,113 @@
+"""A disk, a cluster, and krc between them.  Each process has one, in its working directory."""
+import os
+import shutil
+import signal
+import subprocess
+from collections import namedtuple
+
+KRC, SHIM, POWERCUT, CLUSTER = (os.path.abspath(os.environ[name])
+                                for name in ("KRC", "SHIM", "POWERCUT", "CLUSTER"))
+LOGS = os.path.abspath("tests/golden/fixtures/kafka-4.3.1")
+ENVIRONMENT = {name: value for name, value in os.environ.items() if name.endswith("SAN_OPTIONS")}
+HANG_S = int(os.environ.get("HANG_S", 120))  # for a run of some milliseconds
+
+# files: (path, bytes) for all below disk/, with None for a folder; offsets: see cluster.c
+State = namedtuple("State", "files offsets")
+EMPTY = State((), "-1,-1,;" * 4)
+# status: negative for a signal; calls: what the shim has logged
+Run = namedtuple("Run", "status out err calls")
+
+
+class Wrong(Exception):
+    """krc has broken a rule."""
+
+
+def read(path):
+    with open(path, "rb", buffering=0) as file:
+        return file.read()
+
+
+def write(path, data):
+    with open(path, "wb") as file:
+        file.write(data)
+
+
+def files_below(folder):
+    for entry in sorted(os.scandir(folder), key=lambda entry: entry.name):
+        yield entry.path, None if entry.is_dir() else read(entry.path)
+        if entry.is_dir():
+            yield from files_below(entry.path)
+
+
+def clear(folder):
+    for entry in list(os.scandir(folder)):
+        if entry.is_dir():
+            clear(entry.path)
+        (os.rmdir if entry.is_dir() else os.unlink)(entry.path)
+
+
+def on_alarm(*_):
+    raise Wrong(f"no end within {HANG_S} s")
+
+
+def wait(pid, while_stopped):
+    try:
+        while True:
+            signal.alarm(HANG_S)
+            status = os.waitpid(pid, os.WUNTRACED)[1]
+            if not os.WIFSTOPPED(status):
+                return os.waitstatus_to_exitcode(status)
+            while_stopped()
+            os.kill(pid, signal.SIGCONT)
+    except BaseException:
+        os.kill(pid, signal.SIGKILL)
+        os.waitpid(pid, 0)
+        raise
+    finally:
+        signal.alarm(0)
+
+
+class Machine:
+    def __init__(self):
+        os.mkdir("disk")
+        os.symlink(LOGS, "logs")
+        signal.signal(signal.SIGALRM, on_alarm)
+        self.cluster = subprocess.Popen([CLUSTER, "../cert.pem", "../key.pem"], text=True,
+                                        bufsize=1, stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+        self.address = self.cluster.stdout.readline().strip()
+
+    def ask(self, line):
+        self.cluster.stdin.write(line + "\n")
+        return next(self.cluster.stdout).rstrip("\n")
+
+    def restore(self, mode, state, trace):
+        clear("disk")
+        for path, data in state.files:
+            os.mkdir(path) if data is None else write(path, data)
+        write("trace", trace)
+        self.ask(f"begin {mode} {state.offsets}")
+
+    def state(self):
+        """Also ends all connections and sessions, so that the state cannot change later."""
+        return State(tuple(files_below("disk")), self.ask("expire"))
+
+    def run(self, line, fault=None, is_traced=False, while_stopped=None, name="run"):
+        environment = dict(ENVIRONMENT)
+        if fault:
+            environment.update(LD_PRELOAD=SHIM, KRC_FAULT=fault, KRC_FAULT_BELOW="disk",
+                               KRC_FAULT_LOG="calls")
+            write("calls", b"")
+        if is_traced:
+            environment.update(KRC_FAULT_TRACE="trace")
+        streams = [(os.POSIX_SPAWN_OPEN, fd, f"{name}.{fd}", os.O_RDWR | os.O_CREAT | os.O_TRUNC,
+                    0o600) for fd in range(3)]
+        pid = os.posix_spawn(KRC, [KRC, *line.replace("BROKER", self.address).split()],
+                             environment, file_actions=streams, setsigdef=[signal.SIGINT])
+        return Run(wait(pid, while_stopped), read(f"{name}.1"),
+                   read(f"{name}.2").decode(errors="replace"),
+                   read("calls").decode().split() if fault else [])
+
+    @staticmethod
+    def cut_power(seed):
+        shutil.rmtree("disk")
+        subprocess.run([POWERCUT, "trace", str(seed), "disk"], check=True)

@@ -1,0 +1,85 @@
+"""The result of a command, as a dictionary: all that must not depend on a fault."""
+import functools
+import os
+import re
+import sqlite3
+from collections import defaultdict
+from contextlib import closing
+
+from machine import Wrong, clear, write
+
+CLOCKS = ("commit_time_ms", "time_ms")
+
+
+def rows(db, table):
+    found = db.execute(f"SELECT * FROM {table}")
+    names = [column[0] for column in found.description]
+    return [{name: value is not None if name in CLOCKS else value
+             for name, value in zip(names, row)} for row in sorted(found, key=repr)]
+
+
+@functools.lru_cache(16)
+def tables(database, wal, journal):
+    """Opens a copy, because SQLite repairs what a crash has left."""
+    os.makedirs("copy", exist_ok=True)
+    clear("copy")
+    for suffix, data in ("", database), ("-wal", wal), ("-journal", journal):
+        if data is not None:
+            write("copy/db" + suffix, data)
+    try:
+        with closing(sqlite3.connect("copy/db")) as db:
+            names = db.execute("SELECT name FROM sqlite_master WHERE type = 'table'").fetchall()
+            return {"integrity": db.execute("PRAGMA integrity_check").fetchall(),
+                    **{name: rows(db, name) for name, in names}}
+    except sqlite3.DatabaseError as error:
+        raise Wrong(f"the store is damaged: {error}") from error
+
+
+def exact(state):
+    """Every byte of every file, every row of the store, and the group's offsets."""
+    files, result = dict(state.files), {"group": state.offsets}
+    for path, data in state.files:
+        if path.endswith(".db"):
+            result.update(tables(data, files.get(path + "-wal"), files.get(path + "-journal")))
+        elif not re.search(r"\.db-(wal|shm|journal)$|[.-]lock$", path):
+            result[path] = data
+    return result
+
+
+def joined(state):
+    """A member has random ids, and begins a file and an account with each assignment."""
+    result, sums = exact(state), defaultdict(int)
+    for path in [path for path in result if path.endswith(".jsonl")]:
+        partition = re.match(r"disk/to/t-\d", path)[0]
+        result[partition] = result.get(partition, b"") + result.pop(path)
+    for row in result.pop("histories", []) + result.pop("stretches", []):
+        for name in "delivered", "aborted", "control", "absent", "lost", "skipped":
+            sums[row["partition"], row["history"], name] += row[name]
+    settings = {row["name"]: row["value"] for row in result.pop("settings", [])}
+    settings.pop("member.id", None)
+    result.pop("sinks", None)
+    group = re.sub(rf"( {settings.pop('sink.id', None)}@)(\d+)(\1\d+)*", r" @\2", state.offsets)
+    return {**result, "accounts": dict(sums), "settings": settings, "group": group}
+
+
+def migrated(state):
+    """Each run appends to the report; the last complete line of a partition counts."""
+    result = exact(state)
+    line = rb'^\{"group"[^{\0\n]*"partition":(\d+)([^{\0\n]*"committed":\w+)[^{\0\n]*\}$'
+    result["disk/report"] = dict(re.findall(line, result.get("disk/report", b""), re.M))
+    return result
+
+
+def records(*outputs):
+    """The complete lines of `read -J`, by partition.  A run may repeat the end of the last one."""
+    result = defaultdict(list)
+    for output in outputs:
+        new = defaultdict(list)
+        for line in output.split(b"\n")[:-1]:
+            new[line.partition(b',"offset"')[0]].append(line)
+        for partition, lines in new.items():
+            old = result[partition]
+            at = old.index(lines[0]) if lines[0] in old else len(old)
+            old += lines[len(old) - at:] if old[at:at + len(lines)] == lines[:len(old) - at] \
+                else lines
+    return dict(result)

@@ -1,0 +1,115 @@
+"""The commands and the faults.  Each command meets each fault, at each call that the fault fits."""
+from collections import namedtuple
+from pathlib import Path
+
+from results import exact, joined, migrated
+
+# line    the arguments of krc; it writes below disk/
+# result  what is compared (results.py)
+# mode    of the cluster (cluster.c)
+# before  a command that prepares disk and group
+# crash   that command is killed at its last call of this kind that leaves work for `line`
+Command = namedtuple("Command", "line result mode before crash",
+                     defaults=(exact, "classic", None, None))
+
+ONLINE = "-b BROKER -F ../quick"
+REPLAY = f"replay {ONLINE} -t t --to disk/to -X commit.interval.bytes=1500"
+SMALL = "-X commit.interval.bytes=300"
+FOLLOW = f"{REPLAY} --follow -c 40"  # all records
+JOIN = f"{REPLAY} -g g --join"
+FOLDER = "replay -d logs -t txns:0 -t trimmed --to disk/to -X commit.interval.bytes=30000"
+READ = f"read {ONLINE} -t t -e -J -g g"
+STORE = "--store disk/krc.db"
+IMPORT = f"offsets import {ONLINE} -g g ../offsets.csv"
+RESET = f"offsets reset {ONLINE} -g g -t t --to-offset 4 --execute"
+MIGRATE = (f"offsets migrate {ONLINE} -g g -t t --map-topic t=copy --to-bootstrap-server BROKER "
+           "--to-command-config ../quick --execute")
+TLS = "-X security.protocol=SSL -X ssl.truststore.location=../cert.pem"
+
+INPUTS = {
+    "quick": b"reconnect.backoff.ms=1\nretry.backoff.ms=1\n"
+             b"request.timeout.ms=600000\ndefault.api.timeout.ms=600000\n",  # no way out of a hang
+    "offsets.csv": b"t,0,13\nt,1,18\n",
+}
+
+COMMANDS = {
+    "jsonl-commit": Command(f"{REPLAY} -g g --commit"),
+    "jsonl-gzip": Command(f"{REPLAY} --compress gzip"),
+    "jsonl-zstd": Command(f"{REPLAY} --compress zstd"),
+    "raw-gzip": Command(f"{REPLAY} --format raw --compress gzip:6"),
+    "raw-zstd": Command(f"{REPLAY} --format raw --compress zstd"),
+    "segment": Command(f"{REPLAY} --format segment {SMALL}"),
+    "sqlite": Command(f"replay {ONLINE} -t t --to sqlite:disk/to.db {SMALL}"),
+    "resume": Command(f"{REPLAY} --rotate 1h", before=f"{REPLAY} --rotate 1h", crash="create"),
+    "follow-jsonl": Command(f"{FOLLOW} --rotate 1KiB", mode="growing"),
+    "follow-raw": Command(f"{FOLLOW} --rotate 1h --format raw", mode="growing"),
+    "join-classic": Command(JOIN, joined),
+    "join-consumer": Command(f"{JOIN} -X group.protocol=consumer", joined, "consumer"),
+    "recover-cut": Command(f"{JOIN} --recover", joined, before=JOIN, crash="send"),
+    "recover-keep": Command(f"{JOIN} --recover", joined, before=JOIN, crash="receive"),
+    "folder-jobs": Command(f"{FOLDER} --jobs 3 --rotate 8KiB"),
+    "folder-segment": Command(f"{FOLDER} -t txns-open --format segment {STORE}"),
+    "read-store": Command(f"{READ} {STORE}"),
+    "read-commit": Command(f"{READ} --commit"),
+    "import-store": Command(f"{IMPORT} {STORE}"),
+    "import-group": Command(IMPORT),
+    "import-tls": Command(f"{IMPORT} {TLS}", mode="tls"),
+    "reset-store": Command(f"{RESET} {STORE}", before=f"{READ} {STORE}"),
+    "reset-group": Command(RESET, before=IMPORT),
+    "migrate-store": Command(f"{MIGRATE} --to-store disk/krc.db --same-offsets", before=IMPORT),
+    "migrate-group": Command(f"{MIGRATE} --report disk/report", migrated, before=IMPORT),
+}
+
+# action  of the shim, at the calls of `kinds` (shim/shim.h)
+# reason  what the message of a failed run must have; None: the run must not fail
+# power   then a power cut loses "all" or "some" of what was not flushed
+# twice   before the power cut, a second run uses what the first has not flushed, and is killed
+Fault = namedtuple("Fault", "action kinds reason power twice", defaults=(None, None, False))
+
+CHANGES = "create write truncate flush rename remove"
+SOCKETS = "connect send receive"
+FILES = f"{CHANGES} open read stat fcntl list map print"
+CALLS = f"{FILES} {SOCKETS}"
+SPACE = "create write flush rename print"
+
+MEMORY = "out of memory|not enough memory|Cannot allocate memory|shared object descriptor"
+IO = "Input/output error|disk I/O error"
+FULL = "No space left on device|disk space|disk is full"
+NETWORK = "connection|no response"
+
+FAULTS = {
+    "malloc": Fault("fail", "malloc", MEMORY),
+    "sqlite": Fault("fail", "sqlite", MEMORY),
+    "codec": Fault("fail", "codec", MEMORY),
+    "libuv": Fault("fail", "libuv", MEMORY),
+    "openssl": Fault("fail", "openssl", f"{MEMORY}|TLS|OpenSSL|certificate"),
+    "eio": Fault("fail", FILES, IO),
+    "socket": Fault("fail", SOCKETS, NETWORK),
+    "short": Fault("short", "read write print send receive"),
+    "eintr": Fault("eintr", CALLS, "Interrupted system call|disk I/O error"),
+    "full": Fault("full", SPACE, FULL),
+    "kill": Fault("kill", CALLS),
+    "torn": Fault("half", "write"),
+    "stop": Fault("stop", CALLS, f"{NETWORK}|is writing to"),
+    "int": Fault("int", CALLS, "interrupted|stopped|did not end in time"),
+    "cut": Fault("kill", f"{CHANGES} {SOCKETS} print", power="all"),
+    "cut-some": Fault("kill", f"{CHANGES} {SOCKETS} print", power="some"),
+    "eio+cut": Fault("fail", CHANGES, IO, "all"),
+    "full+cut": Fault("full", SPACE, FULL, "some"),
+    "kill+cut": Fault("kill", CHANGES, power="all", twice=True),
+    "torn+cut": Fault("half", "write", power="some", twice=True),
+}
+
+# SQLite does not pass on why these calls have failed, but what it concludes.
+SQLITE_REASONS = {
+    "create": "cannot create a file next to it",
+    "open": "no write permission",
+    "stat": "no write permission",
+    "read": "is damaged",
+    "fcntl": "locking protocol|locked by another process",
+}
+
+# These libraries do not survive the failure of some of their own allocations.
+LIBRARY_CRASHES = {("libuv", "libuv"), ("openssl", "libcrypto"), ("openssl", "libssl")}
+
+ALWAYS = [line.split() for line in Path(__file__).with_name("always.txt").read_text().splitlines()]
