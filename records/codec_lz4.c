@@ -2,6 +2,7 @@
  * LZ4: decompresses frames, also those of old Kafka clients.
  */
 #include <lz4frame.h>
+#include <string.h>
 
 #include "base/bytes.h"
 #include "records/codec_job.h"
@@ -24,6 +25,12 @@ static const size_t block_bytes[] = {
     [LZ4F_default] = 64 << 10,  [LZ4F_max64KB] = 64 << 10,     [LZ4F_max256KB] = 256 << 10,
     [LZ4F_max1MB] = 1024 << 10, [LZ4F_max4MB] = LARGEST_BLOCK,
 };
+
+/* The shared library exports only the names of its errors. */
+static bool is_out_of_memory(size_t rc)
+{
+    return LZ4F_isError(rc) && strcmp(LZ4F_getErrorName(rc), "ERROR_allocation_failed") == 0;
+}
 
 static int broken(struct krc_codec_job *job, const char *why)
 {
@@ -86,6 +93,8 @@ static int decode_frame(LZ4F_dctx *dctx, struct krc_bytes *in, struct krc_codec_
         size_t room = krc_codec_space(job), made = room;
         taken = in->len;
         rc = LZ4F_decompress(dctx, job->out->data + job->out->len, &made, in->data, &taken, NULL);
+        if (is_out_of_memory(rc))
+            return krc_fail(job->error, KRC_E_NOMEM, "out of memory for an LZ4 block");
         if (LZ4F_isError(rc))
             return broken(job, LZ4F_getErrorName(rc));
         job->out->len += made;
