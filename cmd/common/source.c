@@ -38,11 +38,17 @@ void cmd_source_free(struct cmd_source *source)
 
 /* ---- Properties ------------------------------------------------------------------------------ */
 
+/* The command line is not to blame if memory or a disk fails. */
+static int refuse(const krc_error *error)
+{
+    bool is_usage = error->code != KRC_E_NOMEM && error->code != KRC_E_IO;
+    return is_usage ? cmd_usage("%s", error->message) : cmd_fail(error);
+}
+
 int cmd_configure(krc_config *config, const char *name, const char *value)
 {
     krc_error error;
-    return krc_config_set(config, name, value, &error) < 0 ? cmd_usage("%s", error.message)
-                                                           : CMD_DONE;
+    return krc_config_set(config, name, value, &error) < 0 ? refuse(&error) : CMD_DONE;
 }
 
 int cmd_set_property(void *target, const struct cmd_flag *flag, const char *typed, char *value)
@@ -139,13 +145,17 @@ int cmd_load_properties(void *target, const struct cmd_flag *flag, const char *t
     if (ignored.out != NULL && fclose(ignored.out) == 0 && ignored.len > 0)
         cmd_say("%s: these properties do not apply and are ignored: %s", path, ignored.names);
     free(ignored.names);
-    return rc < 0 ? cmd_usage("%s", error.message) : CMD_DONE;
+    return rc < 0 ? refuse(&error) : CMD_DONE;
 }
 
 /* ---- Flags ----------------------------------------------------------------------------------- */
 
 int cmd_check_value(const char *typed, const char *value, const char *fault)
 {
+    if (fault != NULL && strstr(fault, "out of memory") != NULL) {
+        cmd_say("%s \"%s\": %s", typed, value, fault);
+        return CMD_FAILED;
+    }
     return fault == NULL ? CMD_DONE : cmd_usage("%s \"%s\": %s", typed, value, fault);
 }
 
@@ -186,7 +196,7 @@ int cmd_add_log_dir(void *target, const struct cmd_flag *flag, const char *typed
         return cmd_usage("%s \"%s\": no such log folder; for debug messages use --log-level debug",
                          typed, path);
     if (krc_config_add_log_dir(source->config, path, &error) < 0)
-        return cmd_usage("%s", error.message);
+        return refuse(&error);
     return CMD_DONE;
 }
 

@@ -95,6 +95,8 @@ int krc_client_open(struct krc_client **out, const krc_config *config, struct uv
     client->cluster.link.note_arg = arg;
     client->cluster.link.now_ms = krc_loop_now_ms();
     rc = krc_parse_servers(config->bootstrap_servers, add_server, &client->cluster, error);
+    if (rc == KRC_E_NOMEM) /* add_server cannot set the error */
+        rc = krc_fail(error, rc, "out of memory for bootstrap.servers");
     if (rc >= 0)
         rc = krc_loop_open(&client->loop, uv, &client->cluster, iterate, arg, error);
     if (rc >= 0)
