@@ -339,7 +339,7 @@ static void on_written(uv_write_t *request, int status)
         krc_conn_failed(conn, false, "connection lost: %s", uv_strerror(status));
 }
 
-/* Out of memory: makes reading report the end of the connection. */
+/* After bytes could not be sent: makes reading report the end of the connection. */
 static void give_up(struct link *link)
 {
     uv_os_fd_t fd;
@@ -359,7 +359,10 @@ static size_t send_now(struct link *link, const uint8_t *bytes, size_t len)
     do
         n = send(fd, bytes, len, MSG_NOSIGNAL);
     while (n < 0 && errno == EINTR);
-    return n >= 0 ? (size_t)n : errno == EAGAIN ? 0 : len;
+    if (n >= 0 || errno == EAGAIN)
+        return n >= 0 ? (size_t)n : 0;
+    give_up(link); /* after ENOBUFS, for example, the connection is still open */
+    return len;
 }
 
 /* Keeps what the socket does not accept at once.  libuv calls on_written before on_closed. */
