@@ -11,6 +11,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "base/files.h"
 #include "base/names.h"
 #include "base/printable.h"
 #include "base/vec.h"
@@ -213,8 +214,11 @@ static int read_cluster(const char *folder, struct family *family, krc_error *er
     if (rc == 1)
         krc_meta_properties_cluster((const char *)text.data, text.len, cluster, sizeof cluster);
     krc_buffer_free(&text);
-    bool clean = krc_has_file(folder, ".kafka_cleanshutdown");
-    bool remote = krc_has_file(folder, "remote-log-index-cache");
+    KRC_TRY(rc);
+    int clean = krc_has_file(folder, ".kafka_cleanshutdown", error);
+    KRC_TRY(clean);
+    int remote = krc_has_file(folder, "remote-log-index-cache", error);
+    KRC_TRY(remote);
     for (size_t i = 0; i < family->count; i++) {
         memcpy(family->list[i].cluster_id, cluster, sizeof cluster);
         family->list[i].data_folder = strdup(folder);
@@ -223,7 +227,7 @@ static int read_cluster(const char *folder, struct family *family, krc_error *er
         family->list[i].stopped_cleanly = clean;
         family->list[i].has_remote_storage = remote;
     }
-    return rc < 0 ? rc : KRC_OK;
+    return KRC_OK;
 }
 
 static int read_broker_files(const char *folder, struct krc_log_place *list, size_t count,
@@ -265,16 +269,16 @@ int krc_log_place_cleaned_to(const struct krc_log_place *place, int64_t *cleaned
 /* 1: the folder has segments, or files that belong to segments. */
 static int is_partition(const char *folder, krc_error *error)
 {
-    if (krc_has_file(folder, "partition.metadata") ||
-        krc_has_file(folder, "leader-epoch-checkpoint"))
-        return 1;
+    int found = krc_has_file(folder, "partition.metadata", error);
+    if (found == 0)
+        found = krc_has_file(folder, "leader-epoch-checkpoint", error);
+    if (found != 0)
+        return found;
     DIR *dir = opendir(folder);
     if (dir == NULL)
         return krc_fail_errno(error, "cannot read the folder %s", folder);
-    const struct dirent *entry;
-    bool found = false;
-    while (!found && (entry = readdir(dir)) != NULL)
-        found = is_segment_name(entry->d_name);
+    for (const char *entry; found == 0 && (found = krc_next_entry(dir, folder, &entry, error)) > 0;)
+        found = is_segment_name(entry);
     closedir(dir);
     return found;
 }
@@ -337,7 +341,9 @@ static int add_subfolder(struct krc_log_places *places, const char *folder, cons
                      folder[strlen(folder) - 1] == '/' ? "" : "/", name);
     if (n >= (int)sizeof path)
         return krc_fail(error, KRC_E_IO, "the path is too long: %s/%s", folder, name);
-    if (stat(path, &st) != 0 || !S_ISDIR(st.st_mode))
+    int exists = krc_path_status(path, &st, error);
+    KRC_TRY(exists);
+    if (!exists || !S_ISDIR(st.st_mode))
         return KRC_OK;
     if (krc_is_topic_name(name, topic_len))
         return add_place(places, path, name, NULL, error);
@@ -367,9 +373,10 @@ static int add_data_folder(struct krc_log_places *places, const char *folder, kr
     int rc = add_subfolders(places, folder, dir, error);
     closedir(dir);
     KRC_TRY(rc);
-    bool kafka = places->count > before;
+    int kafka = places->count > before;
     for (size_t i = 0; !kafka && i < sizeof broker_files / sizeof *broker_files; i++)
-        kafka = krc_has_file(folder, broker_files[i]);
+        kafka = krc_has_file(folder, broker_files[i], error);
+    KRC_TRY(kafka);
     if (!kafka)
         return krc_fail(error, KRC_E_NOT_FOUND,
                         "no Kafka logs in %s: neither segments nor TOPIC-PARTITION folders",

@@ -75,14 +75,6 @@ int64_t krc_segment_name(const char *name, const char *suffix)
     return strcmp(name + 20, suffix) == 0 ? offset : -1;
 }
 
-bool krc_has_file(const char *folder, const char *name)
-{
-    char path[PATH_MAX];
-    struct stat st;
-    snprintf(path, sizeof path, "%s/%s", folder, name);
-    return stat(path, &st) == 0;
-}
-
 int krc_fail_in_file(krc_error *error, int code, const char *folder, const char *name)
 {
     if (error == NULL)

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/files.h"
 #include "base/names.h"
 #include "base/partition_map.h"
 #include "base/vec.h"
@@ -96,8 +97,8 @@ static int find_removed(struct krc_partition_map *removed, const char *folder, k
     if (dir == NULL)
         return krc_fail_errno(error, "cannot read the folder %s", folder);
     int rc = KRC_OK;
-    for (const struct dirent *entry; rc >= 0 && (entry = readdir(dir)) != NULL;)
-        rc = add_removed(removed, entry->d_name, error);
+    for (const char *entry; rc >= 0 && (rc = krc_next_entry(dir, folder, &entry, error)) > 0;)
+        rc = add_removed(removed, entry, error);
     closedir(dir);
     return rc < 0 ? rc : KRC_OK;
 }
@@ -122,10 +123,12 @@ int krc_lost_folders_add(struct krc_lost_folders *lost, const char *folder,
                          krc_has_folder_fn *has_folder, const void *arg, krc_error *error)
 {
     size_t first = lost->count;
+    int clean = krc_has_file(folder, ".kafka_cleanshutdown", error);
+    KRC_TRY(clean);
     struct adding adding = {.lost = lost,
                             .has_folder = has_folder,
                             .arg = arg,
-                            .stopped_cleanly = krc_has_file(folder, ".kafka_cleanshutdown"),
+                            .stopped_cleanly = clean,
                             .error = error};
     KRC_TRY(read_checkpoint(&adding, folder, "recovery-point-offset-checkpoint"));
     if (!adding.stopped_cleanly)

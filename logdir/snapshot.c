@@ -6,6 +6,7 @@
 #include <dirent.h>
 #include <stdio.h>
 
+#include "base/files.h"
 #include "logdir/load.h"
 
 static int newest_name(const char *path, int64_t *newest, krc_error *error)
@@ -13,13 +14,14 @@ static int newest_name(const char *path, int64_t *newest, krc_error *error)
     DIR *folder = opendir(path);
     if (folder == NULL)
         return krc_fail_errno(error, "cannot read the folder %s", path);
-    for (struct dirent *entry; (entry = readdir(folder)) != NULL;) {
-        int64_t offset = krc_segment_name(entry->d_name, ".snapshot");
+    int rc;
+    for (const char *entry; (rc = krc_next_entry(folder, path, &entry, error)) > 0;) {
+        int64_t offset = krc_segment_name(entry, ".snapshot");
         if (offset > *newest)
             *newest = offset;
     }
     closedir(folder);
-    return KRC_OK;
+    return rc;
 }
 
 int krc_snapshot_newest(struct krc_snapshot *snapshot, const struct krc_log *log, krc_error *error)

@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "base/files.h"
 #include "base/vec.h"
 #include "logdir/load.h"
 #include "logdir/verify.h"
@@ -173,8 +174,8 @@ int krc_verify_list_snapshots(struct krc_verify *v, krc_error *error)
     if (dir == NULL)
         return krc_fail_errno(error, "cannot read the folder %s", folder);
     int rc = KRC_OK;
-    for (struct dirent *entry; rc >= 0 && (entry = readdir(dir)) != NULL;) {
-        int64_t offset = krc_segment_name(entry->d_name, ".snapshot");
+    for (const char *entry; rc >= 0 && (rc = krc_next_entry(dir, folder, &entry, error)) > 0;) {
+        int64_t offset = krc_segment_name(entry, ".snapshot");
         if (offset >= 0)
             rc = add_snapshot(v, offset, error);
     }

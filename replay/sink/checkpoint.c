@@ -9,6 +9,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/files.h"
 #include "base/system.h"
 #include "consumer/source/history.h"
 #include "replay/sink/target.h"
@@ -36,12 +37,13 @@ static int find_first_segment(const struct krc_target *t, const char *stem, int6
             close(fd);
         return rc;
     }
-    for (struct dirent *entry; (entry = readdir(dir)) != NULL;)
-        if (krc_sink_parse_name(t->options, entry->d_name, &name) &&
+    int rc;
+    for (const char *entry; (rc = krc_next_entry(dir, stem, &entry, error)) > 0;)
+        if (krc_sink_parse_name(t->options, entry, &name) &&
             (*first < 0 || name.file_offset < *first))
             *first = name.file_offset;
     closedir(dir);
-    return KRC_OK;
+    return rc;
 }
 
 static int add_line(struct krc_buffer *lines, int *count, const char *topic, int32_t partition,

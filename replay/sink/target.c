@@ -13,6 +13,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/files.h"
 #include "base/system.h"
 #include "consumer/source/history.h"
 
@@ -55,7 +56,7 @@ static bool is_missing(const char *path)
 static bool is_empty(const char *path)
 {
     struct stat st;
-    return stat(path, &st) != 0 || st.st_size == 0;
+    return stat(path, &st) == 0 ? st.st_size == 0 : errno == ENOENT;
 }
 
 /* Whether the open file still has that name: a process that failed may have removed it. */
@@ -156,10 +157,12 @@ static bool is_own(const struct krc_target *t, const char *name)
 }
 
 /* Whether a replay was started here; a store elsewhere may be of another folder. */
-static bool is_begun(const struct krc_target *t)
+static int is_begun(const struct krc_target *t, krc_error *error)
 {
-    return access(t->store, F_OK) == 0 &&
-           (t->config->store_file[0] == '\0' || faccessat(t->folder, "krc.lock", F_OK, 0) == 0);
+    struct stat st;
+    int rc = krc_path_status(t->store, &st, error);
+    return rc > 0 && t->config->store_file[0] != '\0' ? krc_has_file(t->path, "krc.lock", error)
+                                                      : rc;
 }
 
 /* A new replay needs an empty folder, because krc removes files there that no commit refers to. */
@@ -170,12 +173,12 @@ static int check_empty(const struct krc_target *t, krc_error *error)
         return t->format->is_table ? KRC_OK
                                    : krc_fail_errno(error, "cannot read the folder %s", t->path);
     int rc = KRC_OK;
-    for (struct dirent *entry; rc >= 0 && (entry = readdir(dir)) != NULL;)
-        if (!is_own(t, entry->d_name))
+    for (const char *entry; rc >= 0 && (rc = krc_next_entry(dir, t->path, &entry, error)) > 0;)
+        if (!is_own(t, entry))
             rc = krc_fail(error, KRC_E_MISMATCH,
                           "%s has %s, but no replay was started there (%s has none, or krc.lock is "
                           "missing): use an empty folder",
-                          t->path, entry->d_name, t->store);
+                          t->path, entry, t->store);
     closedir(dir);
     return rc;
 }
@@ -374,8 +377,8 @@ static int clean(const struct krc_target *t, int folder, const struct krc_sink_n
         return krc_fail_errno(error, "cannot read %s", t->path);
     }
     int rc = KRC_OK;
-    for (struct dirent *entry; rc >= 0 && (entry = readdir(dir)) != NULL;)
-        rc = clean_entry(t, dirfd(dir), entry->d_name, stem, error);
+    for (const char *entry; rc >= 0 && (rc = krc_next_entry(dir, t->path, &entry, error)) > 0;)
+        rc = clean_entry(t, dirfd(dir), entry, stem, error);
     closedir(dir);
     return rc;
 }
@@ -417,13 +420,14 @@ int krc_target_open(struct krc_target *t, const krc_config *config,
     else
         snprintf(t->store, sizeof t->store, "%s/krc.db", path);
     if (options->recover && access(t->store, F_OK) != 0)
-        return krc_fail(error, KRC_E_NOT_FOUND, "%s does not exist: no replay to recover",
-                        t->store);
+        return errno != ENOENT ? krc_fail_errno(error, "cannot access %s", t->store)
+                               : krc_fail(error, KRC_E_NOT_FOUND,
+                                          "%s does not exist: no replay to recover", t->store);
     enum krc_store_mode mode =
         t->format->is_table ? KRC_STORE_CREATE_FOR_RECORDS : KRC_STORE_CREATE;
     bool missing = is_missing(t->store); /* locking creates a SQLite file */
     int rc = t->format->is_table ? KRC_OK : open_folder(t, error);
-    if (rc >= 0 && !t->format->is_table && !is_begun(t))
+    if (rc >= 0 && !t->format->is_table && (rc = is_begun(t, error)) == 0)
         rc = check_empty(t, error); /* before anything is created there */
     if (rc >= 0)
         rc = take_lock(t, error);

@@ -1,0 +1,21 @@
+/*
+ * Questions to the file system, where an error must not pass for "there is nothing".
+ */
+#ifndef KRC_BASE_FILES_H
+#define KRC_BASE_FILES_H
+
+#include <dirent.h>
+#include <sys/stat.h>
+
+#include "base/error.h"
+
+/* 1: `name` is the next entry of the folder at `path`; 0: there are no more. */
+int krc_next_entry(DIR *dir, const char *path, const char **name, krc_error *error) KRC_MUST_USE;
+
+/* 1: the path exists, and `status` describes it; 0: it does not. */
+int krc_path_status(const char *path, struct stat *status, krc_error *error) KRC_MUST_USE;
+
+/* 1: the folder has an entry of that name; 0: it does not. */
+int krc_has_file(const char *folder, const char *name, krc_error *error) KRC_MUST_USE;
+
+#endif
