@@ -8,11 +8,11 @@
 #include "store/private.h"
 #include "store/store.h"
 
-/* SQLite reports ENOSPC as SQLITE_FULL, but not other limits, and does not always keep errno. */
+/* SQLite has SQLITE_FULL only for a write with ENOSPC, and does not always keep errno. */
 static int fail_io(struct krc_store *store, krc_error *error, const char *doing)
 {
     int number = sqlite3_system_errno(store->db);
-    if (number == 0 && (errno == EDQUOT || errno == EFBIG))
+    if (number == 0 && (errno == ENOSPC || errno == EDQUOT || errno == EFBIG))
         number = errno;
     if (number == ENOSPC || number == EDQUOT || number == EFBIG)
         return krc_fail(error, KRC_E_NO_SPACE,

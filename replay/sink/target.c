@@ -60,11 +60,23 @@ static bool is_empty(const char *path)
 }
 
 /* Whether the open file still has that name: a process that failed may have removed it. */
-static bool is_still(int fd, const char *path)
+static int is_still(int fd, const char *path, krc_error *error)
 {
     struct stat open_file, now;
-    return fstat(fd, &open_file) == 0 && stat(path, &now) == 0 && open_file.st_ino == now.st_ino &&
-           open_file.st_dev == now.st_dev;
+    if (fstat(fd, &open_file) != 0)
+        return krc_fail_errno(error, "cannot access %s", path);
+    int rc = krc_path_status(path, &now, error);
+    return rc <= 0 ? rc : open_file.st_ino == now.st_ino && open_file.st_dev == now.st_dev;
+}
+
+static int write_owner(const struct krc_target *t, krc_error *error)
+{
+    char text[32];
+    ssize_t len = snprintf(text, sizeof text, "%ld\n", (long)getpid());
+    ssize_t n = ftruncate(t->lock, 0);
+    for (ssize_t done = 0; n >= 0 && done < len; done += n)
+        n = pwrite(t->lock, text + done, (size_t)(len - done), done);
+    return n < 0 ? krc_fail_errno(error, "cannot write to %s", t->path) : KRC_OK;
 }
 
 /* The kernel releases the lock when the process ends; the number in the file names the owner. */
@@ -80,20 +92,21 @@ static int take_lock(struct krc_target *t, krc_error *error)
                                                   : "cannot make a file in %s, which locks it",
                               t->path);
     if (flock(t->lock, LOCK_EX | LOCK_NB) != 0) {
+        if (errno != EWOULDBLOCK)
+            return krc_fail_errno(error, "cannot lock %s", t->path);
         ssize_t n = pread(t->lock, text, sizeof text - 1, 0);
         text[n > 0 ? strcspn(text, "\n") : 0] = '\0';
         return krc_fail(error, KRC_E_BUSY,
                         "process %s is writing to %s: wait for its end, or use another target",
                         text[0] ? text : "unknown", t->path);
     }
-    t->is_locked = is_still(t->lock, path);
+    int is_same = is_still(t->lock, path, error);
+    KRC_TRY(is_same);
+    t->is_locked = is_same;
     if (!t->is_locked)
         return krc_fail(error, KRC_E_BUSY, "another process was just writing to %s: try again",
                         t->path);
-    int n = snprintf(text, sizeof text, "%ld\n", (long)getpid());
-    if (ftruncate(t->lock, 0) != 0 || pwrite(t->lock, text, (size_t)n, 0) != n)
-        return krc_fail_errno(error, "cannot write to %s", t->path);
-    return KRC_OK;
+    return write_owner(t, error);
 }
 
 /* ---- The folder ---------------------------------------------------------------------------- */
@@ -385,7 +398,8 @@ static int clean(const struct krc_target *t, int folder, const struct krc_sink_n
 
 static int clean_all(const struct krc_target *t, krc_error *error)
 {
-    return clean(t, openat(t->folder, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC), NULL, error);
+    int fd = openat(t->folder, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    return fd < 0 ? krc_fail_errno(error, "cannot read %s", t->path) : clean(t, fd, NULL, error);
 }
 
 int krc_target_clean(struct krc_target *t, const struct krc_topic_partition *place,
