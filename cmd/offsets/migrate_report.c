@@ -11,10 +11,14 @@
 #include "cmd/offsets/migrate_report.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
+#include <libgen.h>
+#include <limits.h>
 #include <search.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "cmd/common/report.h"
 
@@ -183,6 +187,22 @@ int report_add(const struct migrate_report *report, const struct migrate_entry *
         return KRC_OK;
     report_print(report, entry, report->out);
     return fflush(report->out) == 0 ? KRC_OK : fail(report, "write", error);
+}
+
+int report_sync(const struct migrate_report *report, krc_error *error)
+{
+    char path[PATH_MAX];
+    if (report->out == NULL)
+        return KRC_OK;
+    if (fflush(report->out) != 0 || fsync(fileno(report->out)) != 0)
+        return errno == EINVAL ? KRC_OK : fail(report, "flush", error); /* EINVAL: a device */
+    snprintf(path, sizeof path, "%s", report->path);
+    int folder = open(dirname(path), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (folder < 0)
+        return errno == EACCES ? KRC_OK : fail(report, "flush", error);
+    int rc = fsync(folder) == 0 || errno == EINVAL ? KRC_OK : fail(report, "flush", error);
+    close(folder);
+    return rc;
 }
 
 /* ---- An earlier run -------------------------------------------------------------------------- */

@@ -37,6 +37,9 @@ void report_recall(const struct migrate_report *report, struct migrate_entry *en
 int report_add(const struct migrate_report *report, const struct migrate_entry *entry,
                krc_error *error) KRC_MUST_USE;
 
+/* Writes the report to disk, so that a power cut does not undo what it says is committed. */
+int report_sync(const struct migrate_report *report, krc_error *error) KRC_MUST_USE;
+
 void report_print(const struct migrate_report *report, const struct migrate_entry *entry,
                   FILE *out);
 

@@ -405,6 +405,8 @@ int migrate_run(struct migrate *m)
     m->report.from = has_log(&m->from) ? log_name(&m->from) : m->from.store;
     m->report.to = m->to.store != NULL ? m->to.store : log_name(&m->to);
     int rc = migrate(m);
+    if (rc == KRC_OK)
+        rc = report_sync(&m->report, &m->error);
     report_close(&m->report);
     offsets_free(&m->here);
     offsets_free(&m->there);
