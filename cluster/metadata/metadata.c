@@ -118,8 +118,7 @@ static void take_partitions(struct krc_metadata *metadata, struct krc_topic *top
         take_partition(metadata, topic, &p, rows.wire.version);
         krc_arena_reset(arena);
     }
-    if (rows.wire.rc != KRC_OK)
-        krc_metadata_refresh(metadata);
+    metadata->is_partial |= rows.wire.rc != KRC_OK;
     squeeze_replicas(topic);
 }
 
@@ -150,8 +149,7 @@ static struct krc_topic *topic_to_take(struct krc_metadata *metadata, struct krc
     if (topic != NULL || !metadata->all_wanted)
         return topic;
     topic = krc_topics_append(metadata, name);
-    if (topic == NULL)
-        krc_metadata_refresh(metadata); /* out of memory: retry */
+    metadata->is_partial |= topic == NULL;
     return topic;
 }
 
@@ -173,8 +171,7 @@ static void take_topic(struct krc_metadata *metadata, const struct krc_metadata_
     }
     bool is_news = !topic->is_known || count > topic->partition_count;
     if (count < 0 || !grow(topic, count)) {
-        topic->error_code =
-            KRC_KAFKA_UNKNOWN_SERVER_ERROR; /* as if the answer did not include it */
+        metadata->is_partial = true;
         return;
     }
     if (!krc_uuid_is_zero(&from->id))
@@ -193,8 +190,7 @@ static void take_topics(struct krc_metadata *metadata, struct krc_wire_rows rows
         take_topic(metadata, &topic, &arena);
         krc_arena_reset(&arena);
     }
-    if (rows.wire.rc != KRC_OK)
-        krc_metadata_refresh(metadata);
+    metadata->is_partial |= rows.wire.rc != KRC_OK;
     krc_arena_free(&arena);
     krc_topics_sort(metadata);
 }
@@ -253,7 +249,7 @@ static bool is_waited_for(const struct krc_topic *topic)
 /* An answer with all topics leaves out those that do not exist. */
 static void check_unanswered(const struct krc_metadata *metadata, struct krc_topic *topic)
 {
-    if (metadata->has_all && topic->is_wanted && !topic->is_answered)
+    if (metadata->has_all && !metadata->is_partial && topic->is_wanted && !topic->is_answered)
         topic->error_code = KRC_KAFKA_UNKNOWN_TOPIC_OR_PARTITION;
     topic->is_answered = false;
 }
@@ -268,6 +264,7 @@ static void take_metadata(struct krc_metadata *metadata, const struct krc_metada
 {
     bool waiting = false;
     metadata->missing = 0;
+    metadata->is_partial = false;
     take_brokers(metadata, from);
     if (from->cluster_id.data != NULL)
         snprintf(metadata->cluster_id, sizeof metadata->cluster_id, "%.*s",
@@ -278,13 +275,13 @@ static void take_metadata(struct krc_metadata *metadata, const struct krc_metada
         metadata->missing += krc_topic_is_missing(metadata->list[i]);
         waiting |= is_waited_for(metadata->list[i]);
     }
-    metadata->generation++;
-    if (metadata->has_all)
+    metadata->generation += !metadata->is_partial;
+    if (metadata->has_all && !metadata->is_partial)
         metadata->all_generation = metadata->generation;
     metadata->fresh_to_ms = metadata->link->now_ms + metadata->link->settings.metadata_max_age_ms;
     krc_backoff_fail(metadata->link,
                      &metadata->backoff); /* cleared when no request follows for a while */
-    metadata->refresh |= waiting;
+    metadata->refresh |= waiting || metadata->is_partial;
 }
 
 static void answered(struct krc_metadata *metadata, const struct krc_answer *answer)

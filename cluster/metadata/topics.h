@@ -64,6 +64,7 @@ struct krc_metadata {
     int asking;        /* requests in flight... */
     int64_t again_ms;  /* ...and when to ask another broker as well */
     bool has_all;      /* the answer being handled has all topics */
+    bool is_partial;   /* memory ran out while the last answer was read: it does not count */
     struct krc_backoff backoff; /* of consecutive requests */
     int64_t fresh_to_ms;
     int64_t unanswered_since_ms; /* -1: the last request was answered */
