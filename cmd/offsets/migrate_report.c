@@ -110,8 +110,8 @@ static int read_file(struct migrate_report *report, FILE *in, krc_error *error)
     if (report->text == NULL)
         return cmd_error(error, KRC_E_NOMEM, "out of memory");
     rewind(in);
-    size_t len = fread(report->text, 1, (size_t)size, in);
-    report->text[len] = '\0';
+    report->len = fread(report->text, 1, (size_t)size, in);
+    report->text[report->len] = '\0';
     return ferror(in) ? fail(report, "read", error) : KRC_OK;
 }
 
@@ -125,12 +125,14 @@ static int check_text(const struct migrate_report *report, krc_error *error)
                      report->path);
 }
 
-/* Ends a line that a crashed run has left incomplete. */
-static void end_line(const struct migrate_report *report)
+/* Ends lines that a crash has left incomplete.  A power cut leaves zeros for unwritten bytes. */
+static void end_lines(const struct migrate_report *report)
 {
-    size_t len = strlen(report->text);
-    if (len > 0 && report->text[len - 1] != '\n')
+    if (report->len > 0 && report->text[report->len - 1] != '\n')
         putc('\n', report->out);
+    for (size_t i = 0; i < report->len; i++)
+        if (report->text[i] == '\0')
+            report->text[i] = '\n';
 }
 
 static int compare_beginnings(const void *a, const void *b)
@@ -167,7 +169,7 @@ int report_open(struct migrate_report *report, krc_error *error)
         rc = check_text(report, error);
     if (rc < 0)
         return rc;
-    end_line(report);
+    end_lines(report);
     return index_lines(report, error);
 }
 

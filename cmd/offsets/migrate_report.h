@@ -20,8 +20,9 @@ struct migrate_entry {
 struct migrate_report {
     const char *from_group, *from, *to, *to_group; /* as in the lines */
     const char *path;
-    FILE *out;   /* NULL: none is wanted */
-    char *text;  /* the file's content before this run */
+    FILE *out;  /* NULL: none is wanted */
+    char *text; /* the file's content before this run */
+    size_t len;
     void *lines; /* a search tree of the lines in `text` */
 };
 
