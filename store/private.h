@@ -52,6 +52,7 @@ struct krc_store {
     const struct krc_interrupt *interrupt; /* NULL: none */
     int waited_ms;                         /* time spent waiting for a lock... */
     bool ends;                             /* ...since the application asked to stop */
+    bool is_in_doubt;                      /* a commit has failed */
     bool nested;                           /* krc_store_begin found an open transaction */
     sqlite3_stmt *statements[KRC_STATEMENTS];
     struct krc_buffer text; /* the text that the last call returned */

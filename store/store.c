@@ -336,8 +336,15 @@ int krc_store_commit(struct krc_store *store, krc_error *error)
     if (sqlite3_get_autocommit(store->db))
         return krc_fail(error, KRC_E_STATE, "the offset store %s has no open transaction",
                         store->path);
-    return krc_store_execute(store, store->nested ? "RELEASE krc_store" : "COMMIT", "commit",
-                             error);
+    int rc =
+        krc_store_execute(store, store->nested ? "RELEASE krc_store" : "COMMIT", "commit", error);
+    store->is_in_doubt |= rc < 0;
+    return rc;
+}
+
+bool krc_store_is_in_doubt(const struct krc_store *store)
+{
+    return store->is_in_doubt;
 }
 
 /* SQLite may already have rolled back, for example after a full disk. */

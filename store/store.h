@@ -52,6 +52,8 @@ void krc_store_close(struct krc_store *store); /* does not close an application'
  * the store for 10 s.  KRC_E_NO_SPACE: may be tried again. */
 int krc_store_begin(struct krc_store *store, krc_error *error) KRC_MUST_USE;
 int krc_store_commit(struct krc_store *store, krc_error *error) KRC_MUST_USE;
+/* Whether a commit has failed.  It may be on disk nevertheless, and count after a crash. */
+bool krc_store_is_in_doubt(const struct krc_store *store);
 void krc_store_rollback(struct krc_store *store);
 
 /* Ends a transaction whose writes returned `rc`: commits if that is no error, and rolls back after

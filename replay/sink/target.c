@@ -396,8 +396,11 @@ static int clean(const struct krc_target *t, int folder, const struct krc_sink_n
     return rc;
 }
 
+/* After a failed commit, only the next run can know which files are committed. */
 static int clean_all(const struct krc_target *t, krc_error *error)
 {
+    if (krc_store_is_in_doubt(t->db))
+        return KRC_OK;
     int fd = openat(t->folder, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     return fd < 0 ? krc_fail_errno(error, "cannot read %s", t->path) : clean(t, fd, NULL, error);
 }
