@@ -245,12 +245,12 @@ int krc_writer_commit(struct krc_partition_writer *writer, krc_error *error)
     return KRC_OK;
 }
 
-/* A stop commits nothing if commit points have to depend on data alone: the next run goes on
- * from the last one, as after a crash. */
+/* A stop or a failure commits nothing if commit points have to depend on data alone: the next run
+ * goes on from the last one, as after a crash. */
 static bool is_cut_short(const struct krc_partition_writer *writer)
 {
-    return writer->run->stopped && !writer->run->options->follow && !writer->joined.is_member &&
-           writer->tracker.offsets.state != KRC_ENDED;
+    return (writer->run->stopped || writer->run->ends) && !writer->run->options->follow &&
+           !writer->joined.is_member && writer->tracker.offsets.state != KRC_ENDED;
 }
 
 bool krc_writer_shares_commits(const struct krc_partition_writer *writer)
