@@ -196,6 +196,15 @@ static int check_empty(const struct krc_target *t, krc_error *error)
     return rc;
 }
 
+/* This is done without the lock, so the files may be of a replay that has begun just now. */
+static int check_begun_or_empty(const struct krc_target *t, krc_error *error)
+{
+    int rc = is_begun(t, error);
+    if (rc == 0)
+        rc = check_empty(t, error);
+    return rc == KRC_E_MISMATCH && is_begun(t, NULL) > 0 ? KRC_OK : rc;
+}
+
 /* ---- How it was begun ---------------------------------------------------------------------- */
 
 struct setting {
@@ -444,8 +453,8 @@ int krc_target_open(struct krc_target *t, const krc_config *config,
         t->format->is_table ? KRC_STORE_CREATE_FOR_RECORDS : KRC_STORE_CREATE;
     bool missing = is_missing(t->store); /* locking creates a SQLite file */
     int rc = t->format->is_table ? KRC_OK : open_folder(t, error);
-    if (rc >= 0 && !t->format->is_table && (rc = is_begun(t, error)) == 0)
-        rc = check_empty(t, error); /* before anything is created there */
+    if (rc >= 0 && !t->format->is_table)
+        rc = check_begun_or_empty(t, error); /* before anything is created there */
     if (rc >= 0)
         rc = take_lock(t, error);
     t->made_store = rc >= 0 && missing && is_empty(t->store);
