@@ -49,12 +49,15 @@ bool krc_member_owns(const struct krc_membership *member, const struct krc_topic
            owned->phase != KRC_PARTITION_LOST;
 }
 
-/* Without memory it is not begun; but told to us again, after the next heartbeat. */
-void krc_member_add(struct krc_membership *member, struct krc_topic *topic, int32_t partition)
+void krc_member_add(struct krc_membership *member, struct krc_assigned *a)
 {
+    struct krc_topic *topic = a->topic;
+    int32_t partition = a->partition;
     size_t at = place_of(member, topic, partition);
     if (KRC_MAKE_GAP(member->owned, member->owned_count, at, NULL) < 0) {
-        member->reports_all = true;
+        a->topic = NULL;
+        member->unresolved++;
+        krc_metadata_refresh(member->metadata);
         return;
     }
     member->owned_count++;

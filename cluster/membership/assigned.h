@@ -109,8 +109,8 @@ struct krc_owned_partition *krc_member_find(const struct krc_membership *member,
 bool krc_member_owns(const struct krc_membership *member, const struct krc_topic *topic,
                      int32_t partition);
 
-/* Adds an ASSIGNED partition.  Without memory it is retried after the next heartbeat. */
-void krc_member_add(struct krc_membership *member, struct krc_topic *topic, int32_t partition);
+/* Adds an ASSIGNED partition.  Without memory it is retried after the next metadata. */
+void krc_member_add(struct krc_membership *member, struct krc_assigned *a);
 void krc_member_remove(struct krc_membership *member, struct krc_owned_partition *owned);
 
 void krc_member_send(struct krc_membership *member, enum krc_api_name api, const void *body,

@@ -54,9 +54,9 @@ static void share(struct krc_membership *member)
             owned->phase = KRC_PARTITION_REVOKING;
     }
     for (size_t i = 0; i < member->assigned_count; i++) {
-        const struct krc_assigned *a = &member->assigned[i];
+        struct krc_assigned *a = &member->assigned[i];
         if (a->topic != NULL && krc_member_find(member, a->topic, a->partition) == NULL)
-            krc_member_add(member, a->topic, a->partition);
+            krc_member_add(member, a);
     }
     if (member->state == KRC_MEMBER_STABLE && member->changes != before)
         member->reports_owned = true;
