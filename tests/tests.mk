@@ -257,7 +257,7 @@ $(BUILD)/tests/fault/powercut: tests/fault/powercut.c
 .PHONY: faults
 faults: $(FAULT_DEPS) ## commands with failing calls, signals and power cuts: a sample
 	@$(FAULT_RUN) scripts/tally faults \
-	    "$(IN_MEMORY) python3 -B tests/fault/faults.py --sample 0" \
+	    "$(IN_MEMORY) python3 -B tests/fault/faults.py --sample 2" \
 	    "$(IN_MEMORY) sh tests/fault/limits.sh" \
 	    "$(IN_MEMORY) sh tests/fault/sharing.sh" \
 	    "KILLS=16 RECORDS=200000 sh tests/fault/kill.sh"
