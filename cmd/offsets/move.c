@@ -70,7 +70,7 @@ static int load_current(const struct offsets_options *options, krc *source,
     const struct krc_committed *row;
     int rc = offsets_load(options, source, options->group, current, error);
     bool must_be_known = options->dry_run || options->store != NULL;
-    if (rc == KRC_E_NOT_FOUND || (rc < 0 && !must_be_known))
+    if (rc == KRC_E_NOT_FOUND || (rc < 0 && rc != KRC_E_NOMEM && !must_be_known))
         rc = KRC_OK; /* a user who may commit may lack the permission to read */
     for (size_t i = 0; rc == KRC_OK && (row = krc_committed_at(plan, i)) != NULL; i++) {
         const struct krc_group *left_out = krc_groups_find(current->groups, row->group);
