@@ -54,7 +54,8 @@ static int switch_to_wal(struct krc_store *store, krc_error *error)
     return krc_store_fail(store, error, "begin a transaction");
 }
 
-/* Without this, the file could be gone after a power failure, or be undone by its old journal. */
+/* Without this, the file could be gone after a power failure, or be undone by its old journal or
+ * log.  SQLite flushes the folder, too, but ignores a failure. */
 static int sync_folder(struct krc_store *store, krc_error *error)
 {
     char *folder = krc_store_folder(sqlite3_db_filename(store->db, "main"));
@@ -62,7 +63,7 @@ static int sync_folder(struct krc_store *store, krc_error *error)
         return krc_fail_nomem(error, strlen(store->path));
     int rc = KRC_OK;
     int fd = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (fd < 0 || krc_sync_folder(fd) < 0)
+    if (fd < 0 ? errno != EACCES : krc_sync_folder(fd) < 0)
         rc = krc_fail_errno(error, "cannot sync the folder of the offset store %s", store->path);
     if (fd >= 0)
         close(fd);
@@ -212,7 +213,7 @@ static int connect_to_write(struct krc_store *store, const char *name, enum krc_
                                    &wal, error));
     if (version == 0 && mode == KRC_STORE_CREATE_FOR_RECORDS)
         KRC_TRY(krc_store_execute(store, "PRAGMA page_size = 16384", "create the tables", error));
-    return version == 0 || !wal ? make(store, error) : KRC_OK;
+    return version == 0 || !wal ? make(store, error) : sync_folder(store, error);
 }
 
 /*
