@@ -16,6 +16,7 @@
 #include "base/partition_map.h"
 #include "base/pattern.h"
 #include "base/printable.h"
+#include "base/system.h"
 #include "base/uuid.h"
 #include "replay/sink/json_encoding.h"
 

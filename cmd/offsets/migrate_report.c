@@ -196,13 +196,14 @@ int report_sync(const struct migrate_report *report, krc_error *error)
     char path[PATH_MAX];
     if (report->out == NULL)
         return KRC_OK;
-    if (fflush(report->out) != 0 || fsync(fileno(report->out)) != 0)
+    if (fflush(report->out) != 0 || krc_sync_file(fileno(report->out)) != 0)
         return errno == EINVAL ? KRC_OK : fail(report, "flush", error); /* EINVAL: a device */
     snprintf(path, sizeof path, "%s", report->path);
     int folder = open(dirname(path), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (folder < 0)
         return errno == EACCES ? KRC_OK : fail(report, "flush", error);
-    int rc = fsync(folder) == 0 || errno == EINVAL ? KRC_OK : fail(report, "flush", error);
+    int rc =
+        krc_sync_folder(folder) == 0 || errno == EINVAL ? KRC_OK : fail(report, "flush", error);
     close(folder);
     return rc;
 }
