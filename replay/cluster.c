@@ -266,8 +266,7 @@ static void read_partitions(struct krc_replay_job *job)
             krc_job_end_done(job);
             if (is_over(job))
                 return;
-            if (job->run->options->follow || job->run->options->join)
-                commit_quiet(job, now_ms);
+            commit_quiet(job, now_ms);
             begin_new_partitions(job);
             look_ms = now_ms + KRC_REPLAY_LOOK_MS;
         }

@@ -177,8 +177,7 @@ void report_close(struct migrate_report *report)
 {
     if (report->out != NULL)
         fclose(report->out);
-    while (report->lines != NULL)
-        tdelete(*(char **)report->lines, &report->lines, compare_beginnings);
+    krc_tree_free(&report->lines, NULL);
     free(report->text);
 }
 

@@ -3,7 +3,6 @@
  */
 #include "consumer/driver/loop.h"
 
-#include <errno.h>
 #include <netdb.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -347,22 +346,14 @@ static void give_up(struct link *link)
         shutdown(fd, SHUT_RD);
 }
 
-/* How much the socket accepts at once.  Without libuv, which would raise SIGPIPE if the broker has
- * closed the connection; reading reports that. */
+/* How much the socket accepts at once. */
 static size_t send_now(struct link *link, const uint8_t *bytes, size_t len)
 {
     uv_os_fd_t fd;
-    ssize_t n;
     if (uv_stream_get_write_queue_size((uv_stream_t *)&link->tcp) > 0 ||
         uv_fileno((uv_handle_t *)&link->tcp, &fd) != 0)
         return 0;
-    do
-        n = send(fd, bytes, len, MSG_NOSIGNAL);
-    while (n < 0 && errno == EINTR);
-    if (n >= 0 || errno == EAGAIN)
-        return n >= 0 ? (size_t)n : 0;
-    give_up(link); /* after ENOBUFS, for example, the connection is still open */
-    return len;
+    return krc_socket_send(fd, bytes, len);
 }
 
 /* Keeps what the socket does not accept at once.  libuv calls on_written before on_closed. */

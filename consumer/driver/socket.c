@@ -3,6 +3,7 @@
  */
 #include "consumer/driver/socket.h"
 
+#include <errno.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <sys/socket.h>
@@ -44,6 +45,18 @@ int64_t krc_socket_set_low_water(int fd, int *mark, const struct krc_conn *conn,
     if (wanted != *mark && set_mark(fd, wanted))
         *mark = wanted;
     return wanted > 0 ? conn->heard_ms + PATIENCE_MS : INT64_MAX;
+}
+
+size_t krc_socket_send(int fd, const uint8_t *bytes, size_t len)
+{
+    ssize_t n;
+    do
+        n = send(fd, bytes, len, MSG_NOSIGNAL);
+    while (n < 0 && errno == EINTR);
+    if (n >= 0 || errno == EAGAIN)
+        return n >= 0 ? (size_t)n : 0;
+    shutdown(fd, SHUT_RD); /* after ENOBUFS, for example, the connection is still open */
+    return len;
 }
 
 /* Without a byte of the first answer, the other side may have another protocol. */

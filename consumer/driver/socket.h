@@ -11,6 +11,10 @@
  * remembers what was set, and is 0 at first. */
 int64_t krc_socket_set_low_water(int fd, int *mark, const struct krc_conn *conn, bool has_tls);
 
+/* Returns how much the socket accepts at once.  Unlike libuv, it raises no SIGPIPE.  After an error
+ * it returns `len`, and reading reports the end of the connection. */
+size_t krc_socket_send(int fd, const uint8_t *bytes, size_t len);
+
 /* Fails the connection after its socket has ended.  `why` NULL: the other side closed it. */
 void krc_socket_ended(struct krc_conn *conn, const struct krc_tls_link *tls, const char *why);
 

@@ -314,7 +314,8 @@ START_TEST(network_file_systems)
 {
     ck_assert_str_eq(krc_store_network_file_system(0x6969, NULL), "NFS");
     ck_assert_str_eq(krc_store_network_file_system(0xff534d42, NULL), "CIFS");
-    ck_assert_str_eq(krc_store_network_file_system(0xffffffffff534d42, NULL), "CIFS");
+    ck_assert_str_eq(krc_store_network_file_system((unsigned long)0xffffffffff534d42, NULL),
+                     "CIFS");
     ck_assert_str_eq(krc_store_network_file_system(0x01021997, ""), "9p");
     ck_assert_str_eq(krc_store_network_file_system(0x65735546, "fuse.sshfs"), "sshfs");
     ck_assert_ptr_null(krc_store_network_file_system(0x65735546, "fuse.fuse-overlayfs"));
