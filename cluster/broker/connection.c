@@ -93,7 +93,6 @@ static void hang_up(struct krc_conn *conn)
     krc_frame_drop(conn->frame);
     conn->frame = NULL;
     conn->prefix_len = 0;
-    conn->is_answered = false;
     conn->deadline_ms = INT64_MAX;
     conn->throttled_to_ms = 0;
 }
@@ -146,14 +145,15 @@ static void connect_next(struct krc_conn *conn)
 }
 
 /* A listener that requires SASL answers ApiVersions, and closes the connection at the next request.
- * A broker may also stop at any time, so this must happen several times in a row. */
+ * Connections also break, so this must happen several times, and before any broker has answered. */
 static bool wants_sasl(struct krc_conn *conn)
 {
     enum { ENOUGH = 3 };
     if (krc_conn_is_hearing(conn))
         conn->unanswered = 0;
-    return conn->state == KRC_CONN_READY && !conn->is_answered && !krc_conn_is_hearing(conn) &&
-           conn->first != NULL && conn->link->settings.sasl == NULL && ++conn->unanswered >= ENOUGH;
+    return conn->state == KRC_CONN_READY && !conn->link->is_answered &&
+           !krc_conn_is_hearing(conn) && conn->first != NULL && conn->link->settings.sasl == NULL &&
+           ++conn->unanswered >= ENOUGH;
 }
 
 void krc_conn_failed(struct krc_conn *conn, bool refused, const char *format, ...)
@@ -501,8 +501,8 @@ static void handle_response(struct krc_conn *conn, struct krc_inflight *sent,
     }
     if (conn->state == KRC_CONN_READY) {
         conn->used_at_ms = now(conn);
-        conn->is_answered = true;
-        conn->failures = conn->unanswered = 0;
+        conn->link->is_answered = true;
+        conn->failures = 0;
         conn->error[0] = '\0';
         if (!conn->is_server)
             conn->link->lost[0] = '\0';

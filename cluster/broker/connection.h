@@ -92,8 +92,7 @@ struct krc_conn {
 
     struct krc_sasl_exchange sasl; /* AUTHENTICATING */
     int64_t session_ends_ms;       /* when to authenticate again; INT64_MAX: never */
-    bool is_answered;              /* a request other than ApiVersions and SASL was answered */
-    int unanswered; /* consecutive connections that ended before any such answer began */
+    int unanswered;                /* consecutive connections that ended before an answer began */
 
     int64_t overdue_ms;   /* when connecting takes too long */
     int64_t deadline_ms;  /* of connecting, or of fetching a token */

@@ -57,6 +57,7 @@ struct krc_link {
     struct krc_buffer out;  /* a request while it is written */
     void *response;         /* a response while it is handled */
 
+    bool is_answered;  /* a broker has answered a request other than ApiVersions and SASL */
     uint64_t failures; /* counts connections that failed */
     char lost[500];    /* errors of brokers that were forgotten, until another one answers; "" */
 };

@@ -206,6 +206,19 @@ START_TEST(no_sasl_and_a_broker_that_stops)
 }
 END_TEST
 
+/* A first request that waits, such as Fetch or JoinGroup, is often cut on a bad network. */
+START_TEST(no_sasl_and_a_cluster_that_has_answered)
+{
+    sim.settings.sasl = NULL;
+    sim_fate(KRC_API_FETCH, SIM_LOST, 1000);
+    read_from("t", 0, 0);
+    while (sim.requests[KRC_API_FETCH] < 5) {
+        sim_run(10);
+        ck_assert_ptr_null(krc_cluster_auth_failed(&sim.cluster));
+    }
+}
+END_TEST
+
 int main(void)
 {
     const TTest *const tests[] = {
@@ -221,6 +234,7 @@ int main(void)
         a_broker_that_has_no_SaslAuthenticate,
         no_sasl_where_it_is_required,
         no_sasl_and_a_broker_that_stops,
+        no_sasl_and_a_cluster_that_has_answered,
     };
     return run_tests("authentication", tests, sizeof tests / sizeof *tests, begin, close_readers);
 }
