@@ -22,13 +22,14 @@ bool krc_commits_to_group(const krc *handle)
            (handle->store == NULL || handle->config->group_commit);
 }
 
-/* False: the group has its offset already. */
+/* False: the group has its offset already, or it is one of a deleted topic of that name. */
 static bool fill_entry(const struct krc_assigned_partition *assigned, bool mirrors,
                        struct krc_commit_entry *entry)
 {
     const struct krc_offsets *o = &assigned->tracker.offsets;
     int64_t offset = mirrors ? o->committed : o->acknowledged;
     if (o->position < 0 || offset < 0 ||
+        krc_uuid_differs(&assigned->place.topic_id, &assigned->topic->id) ||
         offset == (mirrors ? assigned->mirrored_offset : o->committed))
         return false;
     *entry = (struct krc_commit_entry){.topic = assigned->topic,

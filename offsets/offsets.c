@@ -127,6 +127,8 @@ static void reset(struct krc_offsets *o, const struct krc_offset_event *e,
     u->unsure = e->unsure;
     krc_epochs_cut(read, e->offset);
     int32_t epoch = read->count > 0 ? read->epoch[read->count - 1] : complete ? -1 : e->epoch;
+    if (e->cause == KRC_CAUSE_BEYOND_END && read->end < e->offset)
+        epoch = -1; /* the log ends inside lost offsets */
     reset_to(o, e->offset, epoch, e->cause, u);
     ask(o, u, KRC_ASK_FETCH);
 }
@@ -172,7 +174,7 @@ static void advance(struct krc_offsets *o, const struct krc_offset_event *e,
 static void pass(struct krc_offsets *o, const struct krc_offset_event *e,
                  struct krc_offset_update *u)
 {
-    if (e->epoch >= 0)
+    if (e->epoch >= 0 || e->fate == KRC_LOST || e->fate == KRC_SKIPPED)
         o->epoch = e->epoch;
     read_in_epoch(o, e->epoch, e->offset);
     pass_to(o, e->offset, e->fate);

@@ -45,6 +45,8 @@ static const char *const undo[] = {
     "DELETE FROM resets" OF_PARTITION
     " AND id > (SELECT coalesce(last_reset, 0) FROM pending" OF_PARTITION ")",
     RESTORE("offsets"),
+    "DELETE FROM epochs" OF_PARTITION
+    " AND first_offset >= (SELECT coalesce(max(offset), 0) FROM offsets" OF_PARTITION ")",
     RESTORE("histories"),
     RESTORE("sinks"),
     DELETE_SAVED,

@@ -28,9 +28,9 @@ static const char *const statements[KRC_STATEMENTS] = {
                           " WHERE group_id = ? AND topic = ? AND partition = ?",
     [KRC_DELETE_HISTORIES] = "DELETE FROM @histories"
                              " WHERE group_id = ? AND topic = ? AND partition = ?",
-    [KRC_LOAD_EPOCHS] =
-        "SELECT leader_epoch, first_offset FROM @epochs"
-        " WHERE group_id = ? AND topic = ? AND partition = ? ORDER BY first_offset, leader_epoch",
+    [KRC_LOAD_EPOCHS] = "SELECT leader_epoch, first_offset FROM @epochs"
+                        " WHERE group_id = ? AND topic = ? AND partition = ?"
+                        " ORDER BY first_offset, leader_epoch < 0, leader_epoch",
     [KRC_PUT_EPOCH] = "INSERT INTO @epochs (group_id, topic, partition, leader_epoch, first_offset)"
                       " VALUES (?,?,?,?,?)",
     [KRC_DELETE_EPOCHS] = "DELETE FROM @epochs"

@@ -218,10 +218,10 @@ objects: $(LIB_OBJ) $(CMD_OBJ)
 
 # The tests that need no other program of the same machine.
 PORTABLE_COMMANDS := read verify txns migrate
-portable: $(UNIT_BIN) $(BUILD)/krc
+portable: $(UNIT) $(BUILD)/krc
 	@printf '#!/bin/sh\nexec $(EMULATOR) "$(abspath $(BUILD)/krc)" "$$@"\n' > $(BUILD)/run-krc
 	@chmod +x $(BUILD)/run-krc
-	@KRC=$(BUILD)/run-krc scripts/tally -j $(notdir $(BUILD)) $(UNIT_BIN:%="$(EMULATOR) %") \
+	@KRC=$(BUILD)/run-krc scripts/tally -j $(notdir $(BUILD)) $(UNIT:%="$(EMULATOR) %") \
 	    $(PORTABLE_COMMANDS:%="sh tests/cmd/%.sh")
 
 # ---- A fresh machine -----------------------------------------------------------------------------

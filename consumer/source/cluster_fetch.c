@@ -209,6 +209,7 @@ static int skip_broken(struct krc_cluster_source *s, struct krc_item *item, int 
     if (to < 0)
         return rc;
     krc_set_passed(item, krc_least(to, s->end), KRC_SKIPPED);
+    s->fates.gap_end = to;
     pass(completed, (int32_t)skip);
     s->completed = completed->records.data;
     return KRC_ANSWERED;
@@ -228,6 +229,7 @@ int krc_cluster_source_gap(struct krc_source *source, struct krc_item *item, int
         if (rc <= 0)
             return rc;
     }
+    s->fates.gap_end = to;
     s->lacks_policy |= topic->cleanup == KRC_CLEANUP_REFUSED && !s->compacted;
     krc_set_passed(item, to,
                    topic->cleanup == KRC_CLEANUP_DELETE && !s->compacted ? KRC_LOST : KRC_ABSENT);
@@ -284,6 +286,7 @@ static int pass_hole(struct krc_cluster_source *s, struct krc_item *item, krc_er
     if (!s->compacted && topic->cleanup != KRC_CLEANUP_COMPACT)
         return KRC_NOT_YET;
     krc_set_passed(item, krc_least(end, s->end), KRC_ABSENT);
+    s->fates.gap_end = end;
     return KRC_ANSWERED;
 }
 

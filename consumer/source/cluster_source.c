@@ -101,9 +101,8 @@ static int where(struct krc_source *source, enum krc_ask what, int64_t timestamp
  * waiting for new records there.  It can only get lower. */
 static void doubt_end(struct krc_cluster_source *s)
 {
-    if (s->end < 0)
-        return;
-    s->earlier_end = s->end;
+    if (s->end >= 0)
+        s->earlier_end = s->end;
     s->end = s->present_end = s->time_asked = -1;
 }
 

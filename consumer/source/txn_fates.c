@@ -32,7 +32,7 @@ void krc_txn_fates_forget(struct krc_txn_fates *f)
 {
     krc_txn_fates_discard(f);
     krc_producers_free(&f->unseen);
-    f->unseen = (struct krc_producers){0};
+    f->gap_end = 0;
 }
 
 /* ---- The markers at hand --------------------------------------------------------------------- */
@@ -124,7 +124,8 @@ int krc_txn_fates_await(struct krc_txn_fates *f, struct krc_partition_fetch *r,
 static int decide_unseen(struct krc_txn_fates *f, const struct krc_batch_header *h, bool dropped,
                          krc_error *error)
 {
-    if (krc_producers_get(&f->unseen, h->producer_id) != NULL)
+    const int64_t *unseen = krc_producers_get(&f->unseen, h->producer_id);
+    if (unseen != NULL && (dropped || *unseen >= 0))
         return KRC_OK;
     if (f->unseen.count >= MOST_UNSEEN)
         return krc_fail(error, KRC_E_TOO_LARGE,
@@ -145,8 +146,9 @@ int krc_txn_fates_of(struct krc_txn_fates *f, struct krc_partition_fetch *r,
         return KRC_OK;
     /* the list of a later response may lack a transaction that an earlier one had */
     const int64_t *unseen = krc_producers_get(&f->unseen, h->producer_id);
-    *fate = is_listed || (unseen != NULL && *unseen < 0) ? KRC_TXN_ABORTED : KRC_TXN_COMMITTED;
-    return decide_unseen(f, h, is_listed, error);
+    bool drops = is_listed || (unseen != NULL && *unseen < 0 && ~*unseen >= f->gap_end);
+    *fate = drops ? KRC_TXN_ABORTED : KRC_TXN_COMMITTED;
+    return decide_unseen(f, h, drops, error);
 }
 
 void krc_txn_fates_marker(struct krc_txn_fates *f, struct krc_item *item, bool commit)

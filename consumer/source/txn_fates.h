@@ -22,6 +22,7 @@ struct krc_txn_fates {
     int64_t scanned_to;              /* markers were looked for up to this offset; -1: nowhere */
     int64_t last_marker;             /* the offset of the last one; -1: none */
     struct krc_producers unseen; /* producers whose transactions were decided without a marker */
+    int64_t gap_end;             /* markers may be missing before this offset */
     int64_t awaited;             /* the begin of the last response that was waited for; -1 */
     uint64_t unlisted;           /* aborted batches that the list did not have */
 };

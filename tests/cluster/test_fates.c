@@ -287,6 +287,26 @@ START_TEST(a_misjudged_transaction_at_a_huge_offset)
 }
 END_TEST
 
+static void name_another_once(enum krc_api_name api, void *response)
+{
+    name_another(api, response);
+    name_once(api, response);
+}
+
+START_TEST(a_lost_abort_marker_does_not_hide_the_next_transaction)
+{
+    world.edit = name_another_once;
+    answer_by_batches();
+    put_hole(p, 1);
+    for (int i = 0; i < 3; i++)
+        put_txn(p, 1, 4);
+    put_commit(p, 1);
+    read_from("t", 0, 0);
+    sim_run(100);
+    ck_assert_int_eq(readers.records, 12);
+}
+END_TEST
+
 int main(void)
 {
     const TTest *const tests[] = {
@@ -302,6 +322,7 @@ int main(void)
         a_seek_over_the_marker,
         only_the_first_list_has_the_abort,
         a_misjudged_transaction_at_a_huge_offset,
+        a_lost_abort_marker_does_not_hide_the_next_transaction,
     };
     return run_tests("fates", tests, sizeof tests / sizeof *tests, begin, close_readers);
 }

@@ -417,7 +417,7 @@ START_TEST(replays_with_requests_in_flight)
     for (size_t i = 0; i < sizeof apis / sizeof *apis; i++) {
         teardown_begin(false);
         put_plain(first() + 1, 5);
-        teardown_set("default.api.timeout.ms", "100");
+        teardown_time_out_soon();
         teardown_set("group.id", "g");
         teardown_set("commit.to.group", "true");
         serve_hold(apis[i]);

@@ -642,9 +642,30 @@ START_TEST(a_folder_has_no_groups)
 }
 END_TEST
 
+START_TEST(an_offset_of_a_deleted_topic_is_not_committed_for_its_successor)
+{
+    krc_batch *batch;
+    begin(false);
+    put_plain(p, 5);
+    set("auto.offset.reset", "none");
+    ck_assert_int_eq(krc_open(&handle, config, &error), 0);
+    consume_assign(handle, "t", 0, 0, KRC_NO_END);
+    ck_assert_int_eq(krc_poll(handle, SOON_MS, &batch), 1);
+    ck_assert_int_eq(krc_ack(handle, "t", 0, 5, &error), 0);
+    serve_lock();
+    world_recreate(&world.topics[0]);
+    serve_unlock();
+    ck_assert_int_eq(krc_poll(handle, SOON_MS, &batch), KRC_E_RECREATED);
+    ck_assert_int_eq(krc_commit(handle, &error), 0);
+    ck_assert_int_eq(serve_requests(KRC_API_OFFSET_COMMIT), 0);
+    end();
+}
+END_TEST
+
 int main(void)
 {
-    const TTest *const cases[] = {reads_and_commits,
+    const TTest *const cases[] = {an_offset_of_a_deleted_topic_is_not_committed_for_its_successor,
+                                  reads_and_commits,
                                   revoked,
                                   a_batch_that_is_out_holds_it,
                                   revoked_and_refused,

@@ -208,7 +208,7 @@ START_TEST(unreleased_batches_stop_fetching)
         put_plain(p0, 1);
     open_consumer();
     consume_assign(handle, "t", 0, KRC_EARLIEST, KRC_NO_END);
-    while (krc_poll(handle, 300, &held[count]) == 1)
+    while (krc_poll(handle, count > 2 ? 300 : SOON_MS, &held[count]) == 1)
         count++;
     ck_assert_int_gt(count, 2);
     ck_assert_int_lt(count, 100);

@@ -160,7 +160,7 @@ CLOSED_DURING(a_commit_to_the_group_after_the_store)
     teardown_set("offset.store.file", tempdir_path("store.db"));
     teardown_set("commit.to.group", "true");
     teardown_set("group.id", "g");
-    teardown_set("default.api.timeout.ms", "100");
+    teardown_time_out_soon();
     teardown_assign(KRC_EARLIEST, KRC_NO_END);
     teardown_read();
     serve_hold(KRC_API_OFFSET_COMMIT);
@@ -173,7 +173,7 @@ START_TEST(a_commit_that_timed_out)
 {
     teardown_begin(false);
     commit_three();
-    teardown_set("default.api.timeout.ms", "100");
+    teardown_time_out_soon();
     teardown_assign(KRC_STORED, KRC_NO_END);
     teardown_read();
     serve_hold(KRC_API_OFFSET_COMMIT);
@@ -252,7 +252,7 @@ START_TEST(offset_lookups_that_timed_out)
 {
     struct krc_log_offsets log;
     teardown_begin(false);
-    teardown_set("default.api.timeout.ms", "100");
+    teardown_time_out_soon();
     teardown_assign(KRC_EARLIEST, KRC_NO_END);
     ck_assert_int_eq(krc_load_topics(teardown.handle, &t, 1, &teardown.error), 0);
     serve_hold(KRC_API_LIST_OFFSETS);
@@ -265,7 +265,7 @@ END_TEST
 START_TEST(metadata_that_timed_out)
 {
     teardown_begin(false);
-    teardown_set("default.api.timeout.ms", "100");
+    teardown_time_out_soon();
     serve_hold(KRC_API_METADATA);
     teardown_open();
     ck_assert_int_eq(krc_load_topics(teardown.handle, &t, 1, &teardown.error), KRC_E_TIMEOUT);
@@ -279,7 +279,7 @@ START_TEST(groups_that_timed_out)
                                              KRC_API_CONSUMER_GROUP_DESCRIBE, KRC_API_OFFSET_FETCH};
     for (size_t i = 0; i < sizeof apis / sizeof *apis; i++) {
         teardown_begin(false);
-        teardown_set("default.api.timeout.ms", "100");
+        teardown_time_out_soon();
         group_join("t");
         teardown_open();
         krc_committed_list *offsets = krc_committed_new();

@@ -198,7 +198,7 @@ END_TEST
 
 START_TEST(limits)
 {
-    struct krc_arena small = {.limit = 64};
+    struct krc_arena small = {.limit = 2 * sizeof(struct krc_topic_partitions)};
     struct krc_assignment a;
     const struct krc_bytes many = BYTES(0, 0, 0, 0, 0, 2, 0, 0, 0, 0, 0, 3, 0, 0, 0, 0, 0, 0, 0, 1,
                                         0, 0, 0, 2, 0, 0, 0, 0, 0, 0, 0xff, 0xff, 0xff, 0xff);

@@ -516,6 +516,29 @@ START_TEST(too_many_epochs_are_merged_safely)
 }
 END_TEST
 
+/* The last epoch that was read may end before them, which would seem to be a truncation. */
+START_TEST(offsets_that_were_not_read_have_no_epoch)
+{
+    const struct krc_offset_event passes[] = {
+        EVENT(PASSED, .offset = 30, .fate = KRC_SKIPPED, .epoch = -1),
+        EVENT(PASSED, .offset = 30, .fate = KRC_LOST, .epoch = -1)};
+    for (int i = 0; i < 2; i++) {
+        int64_t log_end = 12 + i;
+        start_at(0);
+        read_some();
+        must(passes[i], KRC_FETCHING, KRC_ASK_FETCH);
+        ck_assert_int_eq(machine.epoch, -1);
+        must(ON(NEW_EPOCH), KRC_VALIDATING, KRC_ASK_EPOCH_END);
+        must(krc_offset_event_for_epoch_end(&machine, KRC_RESET_NONE, 5, 12), KRC_FETCHING,
+             KRC_ASK_FETCH);
+        must(ON(OUT_OF_RANGE), KRC_MEASURING, KRC_ASK_RANGE);
+        must(krc_offset_event_for_range(&machine, KRC_RESET_NEAREST, 0, log_end), KRC_FETCHING,
+             KRC_ASK_FETCH);
+        ck_assert_int_eq(machine.epoch, log_end == 12 ? 5 : -1);
+    }
+}
+END_TEST
+
 int main(void)
 {
     const TTest *const tests[] = {
@@ -542,6 +565,7 @@ int main(void)
         events_for_an_epoch_end,
         an_epoch_that_the_log_does_not_have,
         too_many_epochs_are_merged_safely,
+        offsets_that_were_not_read_have_no_epoch,
     };
     return run_tests("offsets", tests, sizeof tests / sizeof *tests, setup, teardown);
 }

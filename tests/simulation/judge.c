@@ -44,6 +44,8 @@ void judge_event(void *unused, const struct krc_event *e)
     trace("p%d: t-%d %s: %s", self, (int)e->partition, krc_event_name(e->type), e->message);
     if (e->type == KRC_EVENT_NOTE || e->type == KRC_EVENT_CAUGHT_UP)
         return;
+    if (e->type == KRC_EVENT_RESET && e->to > truths[e->partition].highest_start && !was_recreated)
+        violated("a loss without a cause: t-%d up to %d", (int)e->partition, (int)e->to);
     if (e->type != KRC_EVENT_MISJUDGED)
         reopened_ms = run.now_ms;
     for (int64_t offset = e->from; offset >= 0 && offset < e->to; offset++) {
@@ -56,7 +58,10 @@ void judge_delivery(int partition, const struct krc_record *record)
 {
     char value[16];
     snprintf(value, sizeof value, "%.*s", (int)record->value.len, (const char *)record->value.data);
-    claims[partition][record->offset].delivered = batch_by_id(atoi(value));
+    const struct batch *b = batch_by_id(atoi(value));
+    if (b == NULL || b != batch_at(partition, record->offset))
+        violated("an invented record: t-%d@%d", partition, (int)record->offset);
+    claims[partition][record->offset].delivered = b;
 }
 
 /* ---- Records ---- */
@@ -88,11 +93,13 @@ static void check_offset(int p, int offset, bool is_begun)
     bool was_deleted = offset < truths[p].highest_start;
     require(!c->is_lost || was_deleted, "a loss without a cause: t-%d@%d", p, offset);
     counts.lost += c->is_lost;
-    if (is_unknowable(p, offset) || (!is_begun && was_deleted))
+    if (!is_begun && was_deleted)
+        return;
+    require(c->is_counted || b == NULL, "an offset is in no account: t-%d@%d", p, offset);
+    if (is_unknowable(p, offset))
         return;
     require(c->delivered == NULL || c->delivered == b, "a truncation was not noticed: t-%d@%d", p,
             offset);
-    require(c->is_counted || b == NULL, "an offset is in no account: t-%d@%d", p, offset);
     require(!c->is_counted || b != NULL, "an account ends after the log: t-%d@%d", p, offset);
     if (b != NULL && b->kind != MARKER && !b->is_aborted && !b->was_compacted)
         require(c->delivered != NULL || c->is_lost, "a committed record is missing: t-%d@%d", p,
@@ -152,6 +159,8 @@ static void begin_history(const struct account *a)
     require(!replaces || !a->is_of_topic || truth->forks[a->from] ||
                 (lacks_epochs && truth->lowest_fork < OFFSETS),
             "a history without a cause: t-%d@%d", a->p, a->from);
+    require(was_recreated || a->history <= 1 + 2 * truth->elections, /* by epoch, then by log end */
+            "more histories than elections explain: t-%d", a->p);
     counts.histories++;
 }
 

@@ -20,6 +20,7 @@ static struct log {
 static struct batch batches[ACTIONS + PARTITIONS * PRODUCERS];
 static int batch_count;
 struct truth truths[PARTITIONS];
+bool was_recreated;
 
 struct world_partition *partition_at(int index)
 {
@@ -176,6 +177,7 @@ void compact(void)
 void recreate_topic(void)
 {
     trace("t is recreated");
+    was_recreated = true;
     world_recreate(&world.topics[0]);
     logs_open();
 }
@@ -210,6 +212,7 @@ void elect_uncleanly(void)
         fork += old.batches[i]->count;
     logs[p][LEADER] = *next;
     *next = old;
+    truths[p].elections++;
     truths[p].forks[fork] = truths[p].forks[logs[p][LEADER].end] = true;
     if (truths[p].lowest_fork > fork)
         truths[p].lowest_fork = fork;

@@ -79,12 +79,14 @@ struct batch {
 
 struct truth {
     int highest_start;       /* of any leader so far */
+    int elections;           /* unclean ones */
     int lowest_fork;         /* all leaders had the same records below it */
     int64_t first_commit;    /* of the group; -1: none yet */
     int64_t highest_commit;  /* a late request may replace it by a lower one */
     bool forks[OFFSETS + 1]; /* offsets where the logs of two leaders diverged */
 };
 extern struct truth truths[PARTITIONS];
+extern bool was_recreated;
 
 struct world_partition *partition_at(int index);
 struct batch *batch_at(int partition, int64_t offset); /* of the leader, also if deleted; NULL */

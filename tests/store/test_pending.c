@@ -298,9 +298,25 @@ START_TEST(a_second_pending_commit_is_refused)
 }
 END_TEST
 
+START_TEST(undoing_removes_later_epochs)
+{
+    struct krc_stored_epoch rows[] = {{2, 10}, {-1, 10}, {3, 40}};
+    add_pending(1, 10, 40);
+    end(1, true);
+    add_pending(1, 10, 50);
+    ck_assert_int_eq(krc_store_begin(store, &error), 0);
+    ck_assert_int_eq(krc_store_put_epochs(store, "g", "t", 1, rows, 3, &error), 0);
+    ck_assert_int_eq(krc_store_commit(store, &error), 0);
+    end(1, false);
+    ck_assert_int_eq(krc_store_load_epochs(store, "g", "t", 1, rows, 3, &error), 2);
+    ck_assert_int_eq(rows[1].epoch, -1); /* it ends the epoch that has the same first offset */
+}
+END_TEST
+
 int main(void)
 {
-    const TTest *tests[] = {undoing_the_first_commit,
+    const TTest *tests[] = {undoing_removes_later_epochs,
+                            undoing_the_first_commit,
                             confirming_a_commit,
                             undoing_a_later_commit,
                             an_invalid_topic_name,

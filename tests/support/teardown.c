@@ -1,5 +1,6 @@
 #include "tests/support/teardown.h"
 
+#include <stdlib.h>
 #include <check.h>
 #include <unistd.h>
 
@@ -12,6 +13,12 @@ void teardown_set(const char *name, const char *value)
 {
     ck_assert_msg(krc_config_set(teardown.config, name, value, &teardown.error) == 0, "%s",
                   teardown.error.message);
+}
+
+void teardown_time_out_soon(void)
+{
+    teardown_set("default.api.timeout.ms",
+                 getenv("CK_TIMEOUT_MULTIPLIER") != NULL ? "3000" : "300");
 }
 
 void teardown_begin(bool is_embedded)

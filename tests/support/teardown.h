@@ -30,6 +30,7 @@ void teardown_begin(bool is_embedded);
  * application's loop must end without open handles. */
 void teardown_end(void);
 
+void teardown_time_out_soon(void); /* sets default.api.timeout.ms; longer under an emulator */
 void teardown_set(const char *name, const char *value);
 
 /* `callbacks`: for an embedded consumer. */
