@@ -7,7 +7,7 @@ machine=$1
 build=build/arch/$machine
 root=$PWD/$build/root
 packages="libc6-dev libstdc++-12-dev libuv1-dev libsqlite3-dev libzstd-dev liblz4-dev zlib1g-dev
-    libssl-dev libsnappy-dev check"
+    libssl-dev libsnappy-dev check sqlite3"
 
 # Unpacks Debian's libraries for an architecture into $root.  apt gets a state of its own, so nothing
 # is installed.
@@ -39,6 +39,12 @@ run_tests() { # run_tests VARIABLE=VALUE...
 emulate() { # emulate ARCHITECTURE TRIPLE QEMU COMPILER [LDFLAGS]
     make_root "$1"
     libs=$root/usr/lib/$2
+    # Processes that share a store need the same byte order.
+    mkdir -p "$root/wrappers"
+    printf '#!/bin/sh\nexec qemu-%s -L "%s" "%s" "$@"\n' "$3" "$root" "$root/usr/bin/sqlite3" \
+        >"$root/wrappers/sqlite3"
+    chmod +x "$root/wrappers/sqlite3"
+    PATH=$root/wrappers:$PATH
     export PKG_CONFIG_LIBDIR="$libs/pkgconfig" PKG_CONFIG_SYSROOT_DIR="$root"
     run_tests CC="$4 --sysroot=$root" LDFLAGS="-Wl,-rpath-link,$libs:$root/lib/$2 ${5:-}" \
         EMULATOR="qemu-$3 -L $root"

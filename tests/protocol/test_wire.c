@@ -1,6 +1,8 @@
 /*
  * Frames made by hand: malformed ones, and ones that Kafka rarely writes.
  */
+#include <stdio.h>
+
 #include "protocol/api.h"
 #include "tests/support/run.h"
 
@@ -273,15 +275,19 @@ END_TEST
 START_TEST(memory_has_a_limit)
 {
     struct krc_list_offsets_response r;
-    arena.limit = 64;
+    char message[200];
+    arena.limit = 2 * sizeof *r.topics;
     ck_assert_int_eq(
         RESPONSE(LIST_OFFSETS, 1, &r, 0, 0, 0, 1, 0, 0, 0, 2, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0),
         KRC_OK); /* two topics without partitions */
     ck_assert_int_eq(RESPONSE(LIST_OFFSETS, 1, &r, 0, 0, 0, 1, 0, 0, 0, 3, 0, 0, 0, 0, 0, 0, 0, 0,
                               0, 0, 0, 0, 0, 0, 0, 0, 0, 0),
                      KRC_E_CORRUPT);
-    ck_assert_str_eq(error.message, "a ListOffsets response of 26 bytes needs over 64 bytes of "
-                                    "memory: the limit is 4 times its size");
+    snprintf(message, sizeof message,
+             "a ListOffsets response of 26 bytes needs over %zu bytes of "
+             "memory: the limit is 4 times its size",
+             arena.limit);
+    ck_assert_str_eq(error.message, message);
     ck_assert_int_eq(r.topic_count, 0);
     arena.limit = 0;
 }
