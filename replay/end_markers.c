@@ -47,7 +47,8 @@ int krc_end_markers_of_folder(struct krc_partition_writer *writer, krc_error *er
 
 /* ---- A cluster ------------------------------------------------------------------------------ */
 
-/* Finds the producers whose transactions are open at the end of the segments. */
+/* Finds the producers whose transactions are open at the end of the segments.  Their gaps, such as
+ * aborted transactions, hide no markers: they count as compacted, as they will for readers. */
 static int find_open(const struct krc_partition_writer *writer, struct krc_producers *open,
                      krc_error *error)
 {
@@ -61,7 +62,7 @@ static int find_open(const struct krc_partition_writer *writer, struct krc_produ
                                   .folder = path,
                                   .log_start_offset = -1,
                                   .high_watermark = -1,
-                                  .cleaned_to = -1};
+                                  .cleaned_to = writer->tracker.offsets.position};
     KRC_TRY(krc_log_open(&log, &place, false, error));
     int rc = krc_open_producers(log, INT64_MAX, writer->run->config->skip_corrupt, open, error);
     krc_log_close(log);
@@ -161,7 +162,8 @@ int krc_end_markers_of_cluster(struct krc_partition_writer *writer, struct krc_c
     struct krc_log_offsets log;
     struct krc_producers open = {0};
     writer->tracker.source->ops->log_offsets(writer->tracker.source, &log);
-    if (!may_end_inside(writer, log.high_watermark))
+    /* a run that had nothing to fetch does not know the high watermark */
+    if (!may_end_inside(writer, log.high_watermark < 0 ? INT64_MAX : log.high_watermark))
         return KRC_OK;
     int rc = find_open(writer, &open, error);
     if (rc >= 0 && open.count > 0)

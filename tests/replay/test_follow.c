@@ -161,6 +161,95 @@ START_TEST(a_history_never_gets_the_id_of_the_next_topic)
 }
 END_TEST
 
+static bool wants_t1(void *arg, const char *name, int32_t partition)
+{
+    (void)arg;
+    return strcmp(name, "t") == 0 && partition == 1;
+}
+
+static void add_partitions(void *arg, const struct krc_replay_progress *progress)
+{
+    serve_lock();
+    world.topics[0].count = 3;
+    serve_unlock();
+    on_progress(arg, progress);
+}
+
+START_TEST(new_partitions_are_followed_if_they_are_wanted)
+{
+    int64_t wanted = 5;
+    const struct krc_replay_partition part = {"t", 0, KRC_EARLIEST, KRC_NO_END};
+    krc_replay_options options = {.to = tempdir_path("out"),
+                                  .format = KRC_REPLAY_RAW,
+                                  .follow = true,
+                                  .partitions = &part,
+                                  .partition_count = 1,
+                                  .stop = may_stop,
+                                  .wants = wants_t1,
+                                  .arg = &wanted,
+                                  .progress = add_partitions};
+    put_plain(p0, 3);
+    put_plain(p1, 2);
+    topic->partitions[2] = *p1;
+    topic->count = 1;
+    set("metadata.max.age.ms", "20");
+    ck_assert_msg(krc_replay(config, &options, &error) == 0, "%s", error.message);
+    serve_lock();
+    topic->partitions[2].log = (struct krc_buffer){0}; /* it belongs to t-1 */
+    serve_unlock();
+    ck_assert_uint_eq(lines_in("out/t-0.raw"), 3);
+    ck_assert_uint_eq(lines_in("out/t-1.raw"), 2);
+    ck_assert_int_ne(access(tempdir_path("out/t-2.raw"), F_OK), 0);
+}
+END_TEST
+
+/* Replays t-0 to segments, and returns the offsets that a consumer of the segments gets. */
+static const char *replay_to_segments(int64_t until, int64_t max_records)
+{
+    const struct krc_replay_partition part = {"t", 0, KRC_EARLIEST, until};
+    krc_replay_options options = {.to = tempdir_path("out"),
+                                  .format = KRC_REPLAY_SEGMENT,
+                                  .max_records = max_records,
+                                  .partitions = &part,
+                                  .partition_count = 1};
+    ck_assert_msg(krc_replay(config, &options, &error) == 0, "%s", error.message);
+    krc_close(handle);
+    handle = consume_open(tempdir_path("out"), NULL);
+    consume_assign(handle, "t", 0, KRC_EARLIEST, KRC_NO_END);
+    return consume_all(handle);
+}
+
+/* Without the later markers, the transactions would seem to be open. */
+START_TEST(segments_that_end_inside_transactions_get_their_markers)
+{
+    put_txn(p0, 1, 2);
+    put_txn(p0, 2, 2);
+    put_txn(p0, 3, 2);
+    put_abort(p0, 3);
+    put_commit(p0, 2);
+    put_txn(p0, 4, 2); /* the last stable offset is 8 */
+    put_commit(p0, 1);
+    ck_assert_str_eq(replay_to_segments(3, 0), "0-1"); /* whole batches only */
+    ck_assert_str_eq(replay_to_segments(4, 0), "0-3");
+    ck_assert_str_eq(replay_to_segments(4, 0), "0-3");          /* with nothing to fetch */
+    ck_assert_str_eq(replay_to_segments(KRC_NO_END, 0), "0-3"); /* with a gap */
+    ck_assert_str_eq(replay_to_segments(KRC_NO_END, 0), "0-3");
+    serve_lock();
+    put_commit(p0, 4);
+    serve_unlock();
+    ck_assert_str_eq(replay_to_segments(KRC_NO_END, 0), "0-3 8-9");
+}
+END_TEST
+
+START_TEST(segments_end_before_a_batch_with_too_many_records)
+{
+    put_plain(p0, 3);
+    put_plain(p0, 3);
+    ck_assert_str_eq(replay_to_segments(KRC_NO_END, 5), "0-2");
+    ck_assert_str_eq(replay_to_segments(KRC_NO_END, 6), "0-5");
+}
+END_TEST
+
 int main(void)
 {
     const TTest *const tests[] = {
@@ -168,6 +257,9 @@ int main(void)
         requests_are_sent_while_a_response_is_written_slowly,
         a_start_and_a_reset_are_committed_without_a_record,
         a_history_never_gets_the_id_of_the_next_topic,
+        new_partitions_are_followed_if_they_are_wanted,
+        segments_that_end_inside_transactions_get_their_markers,
+        segments_end_before_a_batch_with_too_many_records,
     };
     return run_tests("replay/follow", tests, sizeof tests / sizeof *tests, begin, end);
 }
