@@ -72,10 +72,13 @@ __attribute__((constructor(102))) static void begin(void)
     shim.action = (enum action)find(actions, action);
 }
 
-/* A sanitizer or gcov still has work to do after the program. */
-__attribute__((destructor)) static void end(void)
+/* A sanitizer or gcov still has work to do after the program.  A destructor would run after gcov's,
+ * but the program calls this before. */
+void __cxa_finalize(void *object);
+void __cxa_finalize(void *object)
 {
     shim.action = NONE;
+    REAL(__cxa_finalize)(object);
 }
 
 static void log_call(enum kind kind)
