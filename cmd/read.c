@@ -411,9 +411,9 @@ static int report_accounts(struct reading *r, krc_error *error)
         memcpy(accounts, r->ended, count * sizeof *accounts);
     for (size_t i = 0; i < r->count; i++)
         count += account_of(r, r->parts[i].topic, r->parts[i].partition, &accounts[count]);
-    r->lossy |= cmd_report_accounts(&r->options->source.messages, accounts, count);
+    int rc = cmd_report_accounts(&r->options->source.messages, accounts, count, &r->lossy, error);
     free(accounts);
-    return KRC_OK;
+    return rc;
 }
 
 int read_all(void *arg)

@@ -209,11 +209,13 @@ static int replay_as_member(struct arguments *arguments, krc_error *error)
 
 static void report_accounts(struct arguments *arguments)
 {
+    krc_error error;
     if (arguments->account_count > 0)
         qsort(arguments->accounts, arguments->account_count, sizeof *arguments->accounts,
               compare_accounts);
-    arguments->lossy |= cmd_report_accounts(&arguments->source.messages, arguments->accounts,
-                                            arguments->account_count);
+    if (cmd_report_accounts(&arguments->source.messages, arguments->accounts,
+                            arguments->account_count, &arguments->lossy, &error) < 0)
+        arguments->failed = cmd_fail(&error);
     for (size_t i = 0; i < arguments->account_count; i++)
         free(arguments->names[i]);
     free(arguments->names);

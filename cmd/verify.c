@@ -96,9 +96,9 @@ static int report_accounts(struct verifying *v, krc_error *error)
             accounts[count++] =
                 (struct cmd_account){part->topic, part->partition, p.read, p.undecided};
     }
-    v->lossy |= cmd_report_accounts(&v->source.messages, accounts, count);
+    int rc = cmd_report_accounts(&v->source.messages, accounts, count, &v->lossy, error);
     free(accounts);
-    return KRC_OK;
+    return rc;
 }
 
 /* ---- From begin to end --------------------------------------------------------------------- */

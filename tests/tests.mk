@@ -261,6 +261,7 @@ faults: $(FAULT_DEPS) ## commands with failing calls, signals and power cuts: a 
 	    "$(IN_MEMORY) python3 -B tests/fault/faults.py --sample 2" \
 	    "$(IN_MEMORY) sh tests/fault/limits.sh" \
 	    "$(IN_MEMORY) sh tests/fault/sharing.sh" \
+	    "$(IN_MEMORY) sh tests/fault/reading.sh" \
 	    "KILLS=16 RECORDS=200000 sh tests/fault/kill.sh"
 
 .PHONY: faults-full

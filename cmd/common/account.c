@@ -124,20 +124,19 @@ static void print_json(const struct cmd_account *accounts, size_t count)
     fputs("}\n", stderr);
 }
 
-bool cmd_report_accounts(const struct cmd_messages *messages, const struct cmd_account *accounts,
-                         size_t count)
+int cmd_report_accounts(const struct cmd_messages *messages, const struct cmd_account *accounts,
+                        size_t count, bool *lossy, krc_error *error)
 {
-    bool lossy = false;
-    krc_error error;
+    int rc = KRC_OK;
     if (messages->account_json)
         print_json(accounts, count);
-    else if (!messages->quiet && count > 0 && print_table(accounts, count, &error) < 0)
-        cmd_fail(&error);
+    else if (!messages->quiet && count > 0)
+        rc = print_table(accounts, count, error);
     if (!messages->account_json)
         print_misjudged();
     for (size_t n = 0; n < count; n++)
-        lossy |= accounts[n].account.lost > 0 || accounts[n].account.skipped > 0;
-    return lossy;
+        *lossy |= accounts[n].account.lost > 0 || accounts[n].account.skipped > 0;
+    return rc;
 }
 
 static bool is_lossy(enum krc_event_type type)

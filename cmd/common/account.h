@@ -30,8 +30,8 @@ krc_config *cmd_new_config(struct cmd_messages *messages);
 /* Drops a handle's events: an offset look-up reads records that belong to no account. */
 void cmd_drop_events(krc *handle);
 
-/* Reports the accounts as the flags say.  True: some offsets are lost or skipped. */
-bool cmd_report_accounts(const struct cmd_messages *messages, const struct cmd_account *accounts,
-                         size_t count);
+/* Reports the accounts as the flags say.  Sets `lossy` if some offsets are lost or skipped. */
+int cmd_report_accounts(const struct cmd_messages *messages, const struct cmd_account *accounts,
+                        size_t count, bool *lossy, krc_error *error) KRC_MUST_USE;
 
 #endif

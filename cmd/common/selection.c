@@ -82,6 +82,8 @@ static const char *fill_topic(struct cmd_selection *selection, struct cmd_topic 
                "\".\" or \"..\"";
     if (!is_regex || krc_pattern_new(&topic->pattern, topic->name, &error) >= 0)
         return NULL;
+    if (error.code == KRC_E_NOMEM)
+        return "out of memory";
     const char *quote = strrchr(
         error.message, '"'); /* the part after the quoted text, which the caller's message has */
     snprintf(selection->why, sizeof selection->why, "invalid regular expression%.300s",
