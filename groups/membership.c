@@ -50,9 +50,3 @@ const char *krc_member_state_name(enum krc_member_state state)
     static const char *const names[] = {KRC_MEMBER_STATES(NAME)};
     return names[state];
 }
-
-const char *krc_member_event_name(enum krc_member_event event)
-{
-    static const char *const names[] = {KRC_MEMBER_EVENTS(NAME)};
-    return names[event];
-}

@@ -46,8 +46,6 @@ START_TEST(names)
 {
     ck_assert_str_eq(krc_member_state_name(KRC_MEMBER_OUT), "OUT");
     ck_assert_str_eq(krc_member_state_name(KRC_MEMBER_REFUSED), "REFUSED");
-    ck_assert_str_eq(krc_member_event_name(KRC_MEMBER_ON_JOIN), "JOIN");
-    ck_assert_str_eq(krc_member_event_name(KRC_MEMBER_ON_LEAVE), "LEAVE");
 }
 END_TEST
 
