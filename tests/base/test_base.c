@@ -96,6 +96,9 @@ START_TEST(a_buffer_grows_and_shrinks)
     ck_assert_mem_eq(buffer.data, "abcdef", 6);
     krc_buffer_trim(&buffer, 100);
     ck_assert_uint_eq(buffer.len, 6);
+    krc_buffer_shrink(&buffer);
+    ck_assert_uint_eq(buffer.capacity, 6);
+    ck_assert_mem_eq(buffer.data, "abcdef", 6);
     krc_buffer_trim(&buffer, 1);
     ck_assert_ptr_null(buffer.data);
     ck_assert_int_eq(krc_buffer_reserve_within(&buffer, 60, 100, NULL), KRC_OK);
@@ -147,6 +150,15 @@ START_TEST(an_arena_is_reset)
 }
 END_TEST
 
+START_TEST(every_number_has_a_name_and_a_text)
+{
+    ck_assert_str_eq(krc_code_name(KRC_OK), "KRC_OK");
+    ck_assert_str_eq(krc_code_text(KRC_OK), "no error");
+    ck_assert_str_eq(krc_code_name(-1000), "KRC_E_?");
+    ck_assert_str_eq(krc_code_text(-1000), "no such error code");
+}
+END_TEST
+
 int main(void)
 {
     const TTest *const tests[] = {
@@ -158,6 +170,7 @@ int main(void)
         a_buffer_grows_and_shrinks,
         an_arena_allocates_zeroed_memory_up_to_its_limit,
         an_arena_is_reset,
+        every_number_has_a_name_and_a_text,
     };
     return run_tests("base", tests, sizeof tests / sizeof *tests, NULL, NULL);
 }

@@ -659,6 +659,16 @@ START_TEST(own_names_are_not_foreign)
 }
 END_TEST
 
+START_TEST(assignors_by_name_or_class)
+{
+    const char *name = "partition.assignment.strategy";
+    ck_assert_int_eq(set(name, "range, org.apache.kafka.clients.consumer.StickyAssignor"), KRC_OK);
+    ck_assert_int_eq(set(name, "range,com.example.StickyAssignor"), KRC_E_UNSUPPORTED);
+    check_says(error.message, "unknown assignor \"com.example.StickyAssignor\"");
+    check_refused(name, ",", "must name one to");
+}
+END_TEST
+
 int main(void)
 {
     const TTest *const tests[] = {
@@ -682,6 +692,7 @@ int main(void)
         invalid_files,
         unreadable_files,
         own_names_are_not_foreign,
+        assignors_by_name_or_class,
     };
     return run_tests("config/properties", tests, sizeof tests / sizeof *tests, setup, teardown);
 }

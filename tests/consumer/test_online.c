@@ -417,6 +417,47 @@ START_TEST(invalid_topic_names)
 }
 END_TEST
 
+static void read_one_batch(void)
+{
+    put_plain(p0, 3);
+    open_consumer();
+    consume_assign(handle, "t", 0, KRC_EARLIEST, KRC_NO_END);
+    take_batch(0, 0, 2);
+}
+
+START_TEST(a_host_name_is_resolved)
+{
+    char server[32];
+    snprintf(server, sizeof server, "localhost%s", strchr(serve_address(), ':'));
+    set("bootstrap.servers", server);
+    read_one_batch();
+}
+END_TEST
+
+START_TEST(a_token_is_fetched_again_after_a_failure)
+{
+    char command[600];
+    snprintf(command, sizeof command, "! mkdir '%s' 2>/dev/null && echo a.b",
+             tempdir_path("tried"));
+    world.sasl = (struct world_sasl){"OAUTHBEARER", build_text("n,,\1auth=Bearer a.b\1\1"), 0};
+    set("security.protocol", "SASL_PLAINTEXT");
+    set("sasl.mechanism", "OAUTHBEARER");
+    set("sasl.oauthbearer.token.command", command);
+    read_one_batch();
+}
+END_TEST
+
+START_TEST(topics_that_the_cluster_refuses)
+{
+    topic->error_code = KRC_KAFKA_TOPIC_AUTHORIZATION_FAILED;
+    world_topic("u", 1)->error_code = KRC_KAFKA_INVALID_TOPIC_EXCEPTION;
+    open_consumer();
+    ck_assert_int_eq(krc_load_topics(handle, (const char *[]){"t"}, 1, &error), KRC_E_REFUSED);
+    check_says(error.message, "not authorized to read topic t");
+    ck_assert_int_eq(krc_load_topics(handle, (const char *[]){"u"}, 1, &error), KRC_E_NOT_FOUND);
+}
+END_TEST
+
 int main(void)
 {
     const TTest *const tests[] = {
@@ -441,6 +482,9 @@ int main(void)
         offsets_that_old_brokers_do_not_report,
         a_broker_that_does_not_answer,
         invalid_topic_names,
+        a_host_name_is_resolved,
+        a_token_is_fetched_again_after_a_failure,
+        topics_that_the_cluster_refuses,
     };
     return run_tests("consumer/online", tests, sizeof tests / sizeof *tests, begin, end);
 }

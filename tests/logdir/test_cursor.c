@@ -387,6 +387,41 @@ START_TEST(files_that_cannot_be_opened)
 }
 END_TEST
 
+START_TEST(a_resync_at_the_end_skips_nothing)
+{
+    int rc;
+    struct krc_damage damage;
+    onelog_open(&one, FIXTURES "kafka-4.3.1/txns-open-0");
+    onelog_headers(&one, batches, 1024, &rc, &error);
+    ck_assert_int_eq(krc_reader_resync(one.reader, &damage, &error), KRC_OK);
+    ck_assert(damage.from == 199 && damage.to == 199 && damage.skip_to == 199);
+    ck_assert(damage.bytes == 0 && !damage.maybe_marker);
+    onelog_close(&one);
+}
+END_TEST
+
+/* The reader has read ahead while the second batch was still zeros. */
+START_TEST(a_batch_that_is_written_meanwhile_is_not_corrupt)
+{
+    struct krc_buffer log = {0};
+    build_plain_batch(&log, &(struct build_batch){.base_offset = 0}, 2);
+    size_t first = log.len;
+    build_plain_batch(&log, &(struct build_batch){.base_offset = 2}, 2);
+    tempdir_mkdir("t-0");
+    tempdir_write(FIRST_LOG, log.data, first);
+    ck_assert_int_eq(truncate(tempdir_path(FIRST_LOG), (off_t)log.len), 0);
+    onelog_open(&one, tempdir_path("t-0"));
+    ck_assert_int_eq(krc_reader_next(one.reader, batches, &error), 1);
+    tempdir_write(FIRST_LOG, log.data, log.len);
+    ck_assert_int_eq(krc_reader_next(one.reader, batches, &error), KRC_E_IO);
+    ck_assert_ptr_nonnull(strstr(error.message, "the segment changed while it was read"));
+    ck_assert_int_eq(error.offset, 2);
+    ck_assert_int_eq(error.file_position, (int64_t)first);
+    onelog_close(&one);
+    krc_buffer_free(&log);
+}
+END_TEST
+
 int main(void)
 {
     const TTest *const tests[] = {
@@ -401,6 +436,8 @@ int main(void)
         files_that_shrink,
         files_that_grow,
         files_that_cannot_be_opened,
+        a_resync_at_the_end_skips_nothing,
+        a_batch_that_is_written_meanwhile_is_not_corrupt,
     };
     return run_tests("logdir: cursor", tests, sizeof tests / sizeof *tests, tempdir_make,
                      tempdir_remove);

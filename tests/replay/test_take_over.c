@@ -202,6 +202,23 @@ BOTH(nothing_to_recover)
     (void)is_classic;
 }
 
+BOTH(a_group_that_was_set_back_or_has_expired)
+{
+    joined_ok(joined_replay());
+    for (int has_expired = 0; has_expired <= 1; has_expired++) {
+        serve_lock();
+        joined.p[0].committed = has_expired ? -1 : 2;
+        joined.p[0].committed_text[0] = '\0';
+        serve_unlock();
+        ck_assert_int_eq(joined_replay(), KRC_E_MISMATCH);
+        check_says(joined.error.message, has_expired
+                                             ? "reading from the start would write them again"
+                                             : "was set back to offset 2 of t-0");
+        joined_expect_file("t-0.00000000000000000000.jsonl", 0, JOINED_RECORDS);
+    }
+    (void)is_classic;
+}
+
 int main(void)
 {
     const TTest *const cases[] = {a_group_without_a_lineage,
@@ -214,6 +231,7 @@ int main(void)
                                   a_store_with_an_invalid_topic_name,
                                   somebody_else_has_committed,
                                   a_broker_that_does_not_tell_what_is_being_written,
-                                  nothing_to_recover};
+                                  nothing_to_recover,
+                                  a_group_that_was_set_back_or_has_expired};
     return run_tests("replay/take_over", cases, sizeof cases / sizeof *cases, nothing, nothing);
 }

@@ -61,6 +61,10 @@ START_TEST(files)
     check_none(KRC_E_INVALID, "invalid token from ");
     tempdir_write("token", "a\0b", 3);
     check_got("a"); /* the NUL ends the text */
+    source.file = "/dev/zero";
+    check_none(KRC_E_TOO_LARGE, "invalid token from /dev/zero: over ");
+    source.file = "/";
+    check_none(KRC_E_IO, "cannot read the token from /");
 }
 END_TEST
 

@@ -441,6 +441,34 @@ START_TEST(offsets_that_have_changed_in_the_meantime)
 }
 END_TEST
 
+START_TEST(an_invalid_topic_id_is_refused)
+{
+    const char *text = "[{\"topic\":\"t\",\"partition\":0,\"offset\":1,\"topicId\":\"abc\"}]";
+    ck_assert_ptr_nonnull(strstr(parsed(text, "g"), "\"topicId\" must be 22 base64url characters"));
+}
+END_TEST
+
+START_TEST(rows_without_an_offset_are_not_written)
+{
+    char text[400] = "";
+    krc_committed_list *list = krc_committed_new();
+    for (int i = 0; i < 2; i++) {
+        struct krc_committed row = {
+            .group = "g", .topic = "t", .partition = i, .offset = i - 1, .metadata = ""};
+        ck_assert_int_eq(krc_committed_add(list, &row, &error), KRC_OK);
+    }
+    FILE *out = fmemopen(text, sizeof text, "w");
+    krc_committed_write_csv(list, false, out);
+    fflush(out);
+    ck_assert_str_eq(text, "t,1,0\n\n");
+    rewind(out);
+    krc_committed_write_json(list, out);
+    fclose(out);
+    ck_assert_str_eq(parsed(text, NULL), "g/t/1=0,0,;");
+    krc_committed_free(list);
+}
+END_TEST
+
 int main(void)
 {
     const TTest *const tests[] = {
@@ -453,6 +481,8 @@ int main(void)
         csv_on_a_terminal,
         a_changed_offset_adds_a_reset,
         offsets_that_have_changed_in_the_meantime,
+        an_invalid_topic_id_is_refused,
+        rows_without_an_offset_are_not_written,
     };
     return run_tests("committed", tests, sizeof tests / sizeof *tests, NULL, NULL);
 }

@@ -247,16 +247,10 @@ END_TEST
 /* Runs `body` as a user without root's permissions. */
 static void as_user(void (*body)(void))
 {
-    pid_t child = fork();
-    if (child == 0) {
-        if (geteuid() == 0 && seteuid(65534) != 0)
-            _exit(1);
-        body();
-        _exit(0);
-    }
-    int status;
-    ck_assert_int_eq(waitpid(child, &status, 0), child);
-    ck_assert_int_eq(status, 0);
+    uid_t user = geteuid();
+    ck_assert_int_eq(seteuid(user == 0 ? 65534 : user), 0);
+    body();
+    ck_assert_int_eq(seteuid(user), 0);
 }
 
 static void read_only_folder(void)
