@@ -36,7 +36,7 @@ LDFLAGS_release := -Wl,-z,relro,-z,now
 CFLAGS_asan    := -O1 -g -fsanitize=address -fno-omit-frame-pointer
 CFLAGS_ubsan   := -O1 -g -fsanitize=undefined -fno-sanitize-recover=all
 CFLAGS_tsan    := -O1 -g -fsanitize=thread
-CFLAGS_cov     := -O0 -g --coverage
+CFLAGS_cov     := -O0 -g --coverage -fprofile-exclude-files=^tests/
 CFLAGS_fuzz    := -gline-tables-only -fsanitize=fuzzer-no-link,address,undefined \
                   -fno-sanitize-recover=all
 CHECKED        := $(if $(filter release,$(VARIANT)),,-DKRC_CHECKED)

@@ -277,6 +277,10 @@ soak: $(FAULT_DEPS) ## the same, 200 kills in 200 MB, and the ledger: MINUTES=30
 	    "$(IN_MEMORY) sh tests/fault/limits.sh" \
 	    "KILLS=200 RECORDS=2000000 sh tests/fault/kill.sh"
 
+# ---- Coverage ------------------------------------------------------------------------------------
+
+include tests/coverage/coverage.mk
+
 # ---- valgrind ------------------------------------------------------------------------------------
 
 .PHONY: valgrind
