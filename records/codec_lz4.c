@@ -55,7 +55,8 @@ static size_t read_header_unchecked(LZ4F_dctx *dctx, struct krc_bytes in, size_t
     return rc;
 }
 
-/* Reads a frame's header, of `*taken` bytes, and makes room for its first block. */
+/* Reads `*taken` bytes of a frame's header (of a skippable frame, liblz4 takes only the magic), and
+ * makes room for its first block. */
 static int begin_frame(LZ4F_dctx *dctx, struct krc_bytes in, struct krc_codec_job *job,
                        size_t *taken)
 {
@@ -66,11 +67,12 @@ static int begin_frame(LZ4F_dctx *dctx, struct krc_bytes in, struct krc_codec_jo
     *taken = size;
     LZ4F_resetDecompressionContext(dctx);
     size_t rc = LZ4F_getFrameInfo(dctx, &info, in.data, taken);
-    if (LZ4F_isError(rc) && job->magic == 0)
+    if (LZ4F_isError(rc) && job->magic == 0) {
         rc = read_header_unchecked(dctx, in, size, &info);
+        *taken = size;
+    }
     if (LZ4F_isError(rc))
         return broken(job, LZ4F_getErrorName(rc));
-    *taken = size;
     KRC_TRY(krc_codec_room(job, info.contentSize)); /* so the sum below cannot overflow */
     KRC_TRY(krc_codec_room(job, job->out->len + info.contentSize));
     /* LZ4 decodes in place if there is room for the largest block; otherwise it copies */

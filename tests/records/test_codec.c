@@ -353,6 +353,19 @@ START_TEST(zstd_frames_with_and_without_a_size) /* case 10 */
 }
 END_TEST
 
+START_TEST(skippable_lz4_frames)
+{
+    struct krc_buffer abc = {(uint8_t *)(uintptr_t)"abc", 3, 0};
+    for (int len = 0; len <= 2; len++) {
+        lz4_of_case_9(0x82);
+        build_append(&in, (const uint8_t[10]){0x50, 0x2a, 0x4d, 0x18, (uint8_t)len},
+                     8 + (size_t)len);
+        check(KRC_LZ4, 0, &abc);
+        check(KRC_LZ4, 2, &abc);
+    }
+}
+END_TEST
+
 int main(void)
 {
     const TTest *const tests[] = {
@@ -370,6 +383,7 @@ int main(void)
         a_valid_frame_after_a_corrupt_one,
         a_declared_size_over_the_limit_allocates_nothing,
         zstd_frames_with_and_without_a_size,
+        skippable_lz4_frames,
     };
     return run_tests("records: codec", tests, sizeof tests / sizeof tests[0], setup, teardown);
 }
