@@ -23,10 +23,7 @@ typedef struct inflate_state decoder;
 
 static decoder *decoder_new(void)
 {
-    decoder *state = malloc(sizeof *state);
-    if (state != NULL)
-        isal_inflate_init(state);
-    return state;
+    return malloc(sizeof(decoder));
 }
 
 static void decoder_free(decoder *state)
@@ -39,7 +36,7 @@ static enum outcome inflate_member(decoder *state, struct krc_bytes *in, uint8_t
 {
     uint32_t avail_out = room < UINT32_MAX ? (uint32_t)room : UINT32_MAX; /* ISA-L counts in 32
                                                                              bits */
-    isal_inflate_reset(state);
+    isal_inflate_init(state);
     state->crc_flag = ISAL_GZIP;
     state->next_in = (uint8_t *)(uintptr_t)in->data; /* not const in ISA-L's struct */
     state->avail_in = (uint32_t)in->len;
