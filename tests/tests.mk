@@ -20,6 +20,13 @@ $(UNIT_BIN): ALL_LDFLAGS += $(if $(MARK_POINTS),,-Xlinker --wrap=_mark_point)
 $(BUILD)/tests/fault/test_alloc: ALL_LDFLAGS += -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc \
                                                 -Wl,--wrap=strdup,--wrap=strndup
 
+# The same with tests/support/no_memory.h, and in the compression libraries.
+NO_MEMORY := %/txnfilter/test_markers %/records/test_finder %/records/test_memory
+$(NO_MEMORY): ALL_LDFLAGS += -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc
+%/records/test_memory: ALL_LDFLAGS += -Wl,--wrap=ZSTD_createDCtx,--wrap=ZSTD_createCCtx \
+    -Wl,--wrap=ZSTD_compressCCtx,--wrap=LZ4F_createDecompressionContext,--wrap=deflateInit2_ \
+    -Wl,--wrap=LZ4F_decompress,--wrap=deflate,--wrap=isal_deflate
+
 # Counts the bytes that memmove moves.
 $(BUILD)/tests/cluster/test_scale $(BUILD)/tests/store/test_committed: \
     ALL_LDFLAGS += -Wl,--wrap=memmove

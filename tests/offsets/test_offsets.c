@@ -100,6 +100,7 @@ START_TEST(reading_from_an_offset)
     ck_assert_int_eq(machine.account.absent, 2);
     ck_assert_int_eq(machine.account.control, 2);
     must(ON(END), KRC_ENDED, KRC_ASK_NOTHING);
+    must(ON(NEW_EPOCH), KRC_ENDED, KRC_ASK_NOTHING);
 }
 END_TEST
 
@@ -361,6 +362,18 @@ START_TEST(invalid_acknowledgements)
 }
 END_TEST
 
+START_TEST(acknowledgements_and_commits_may_repeat_but_not_go_back)
+{
+    start_at(10);
+    read_some();
+    for (int i = 0; i < 2; i++) {
+        ck_assert_int_eq(ack(22, (struct krc_account){0}), KRC_OK);
+        ck_assert_int_eq(commit(22), KRC_OK);
+    }
+    check_failed(commit(21), "the committed offset was not acknowledged");
+}
+END_TEST
+
 START_TEST(a_decreasing_log_start_offset)
 {
     start_at(10);
@@ -404,6 +417,28 @@ START_TEST(events_for_a_stored_offset)
         check_event(krc_offset_event_for_stored(policies[i].policy, true, false, 100, 5),
                     policies[i].event, KRC_CAUSE_RECREATED, 100, 5);
     }
+}
+END_TEST
+
+START_TEST(resets_of_a_committed_offset)
+{
+    static const enum krc_ask asks[] = {KRC_ASK_START, KRC_ASK_END, KRC_ASK_NOTHING, KRC_ASK_TIME};
+    for (int i = 0; i < 4; i++) {
+        must(ON(ASSIGN_STORED), KRC_LOADING, KRC_ASK_STORED);
+        must(krc_offset_event_for_stored(policies[i].policy, true, false, 100, 5),
+             asks[i] == KRC_ASK_NOTHING ? KRC_FAILED : KRC_LOCATING, asks[i]);
+        ck_assert_int_eq(machine.position, 100);
+        ck_assert_int_eq(machine.cause, KRC_CAUSE_RECREATED);
+    }
+}
+END_TEST
+
+START_TEST(each_cause_has_its_text)
+{
+    static const char *const words[] = {"no committed", "before", "after", "truncated",
+                                        "recreated"};
+    for (enum krc_reset_cause cause = KRC_CAUSE_NONE; cause <= KRC_CAUSE_RECREATED; cause++)
+        ck_assert_ptr_nonnull(strstr(krc_reset_cause_text(cause), words[cause]));
 }
 END_TEST
 
@@ -486,33 +521,173 @@ START_TEST(an_epoch_that_the_log_does_not_have)
 }
 END_TEST
 
-/* The log has 100 epochs; every third was read. */
-START_TEST(too_many_epochs_are_merged_safely)
+/* ---- Leader epochs -------------------------------------------------------------------------- */
+
+static void fetches_after(struct krc_offset_event event)
 {
-    struct krc_epochs epochs = {0};
-    int64_t end;
-    for (int32_t e = 0; e < 99; e += 3)
-        krc_epochs_add(&epochs, e, 10 * e, 10 * e + 30);
-    ck_assert_int_eq(epochs.count, KRC_EPOCHS_MAX);
-    for (int32_t e = 0; e < 99; e += 3) {
-        int32_t floor = krc_epochs_floor(&epochs, e, &end);
-        ck_assert_int_le(floor, e);
-        ck_assert_int_le(end, 10 * e + 30);
-        ck_assert(floor == e || end <= 10 * e); /* a merged epoch begins earlier */
+    must(event, KRC_FETCHING, KRC_ASK_FETCH);
+}
+
+/* A new leader must be asked whether `epoch` goes on to `offset`. */
+static void validates(int32_t epoch, int64_t offset)
+{
+    must(ON(NEW_EPOCH), KRC_VALIDATING, KRC_ASK_EPOCH_END);
+    ck_assert_int_eq(update.epoch, epoch);
+    ck_assert_int_eq(machine.agreed, offset);
+}
+
+static void truncates(int64_t offset, int32_t epoch_in_log, int32_t epoch)
+{
+    must(ON(NEW_EPOCH), KRC_VALIDATING, KRC_ASK_EPOCH_END);
+    fetches_after(
+        EVENT(RESET_HERE, .offset = offset, .epoch = epoch_in_log, .cause = KRC_CAUSE_TRUNCATED));
+    ck_assert_int_eq(machine.epoch, epoch);
+}
+
+START_TEST(a_new_leader_is_asked_about_the_last_record)
+{
+    start_at(0);
+    fetches_after(EVENT(PASSED, .offset = 5, .epoch = -1));
+    ck_assert_int_eq(krc_offsets_last_epoch(&machine), -1);
+    fetches_after(EVENT(PASSED, .offset = 10, .epoch = 0));
+    fetches_after(EVENT(PASSED, .offset = 12, .epoch = -1, .fate = KRC_ABSENT));
+    validates(0, 12);
+    must(EVENT(RESET_END, .cause = KRC_CAUSE_BELOW_START), KRC_LOCATING, KRC_ASK_END);
+    fetches_after(EVENT(LOCATED, .offset = 40));
+    ck_assert_int_eq(machine.account.lost, 28);
+    validates(0, 10);
+    fetches_after(ON(VALID));
+    read_some();
+    fetches_after(EVENT(BATCH, .offset = 60, .epoch = 0)); /* epochs in a log may decrease */
+    validates(0, 60);
+}
+END_TEST
+
+START_TEST(the_epoch_after_a_truncation)
+{
+    start_at(10);
+    read_some();
+    truncates(21, 3, 5);
+    truncates(20, 3, 4);
+    truncates(10, 3, -1); /* no record that was read is left */
+    truncates(5, 3, 3);   /* no epochs are known, so the log decides */
+    start_at(10);
+    truncates(5, 3, 3); /* also after a seek */
+    must(ON(ASSIGN_STORED), KRC_LOADING, KRC_ASK_STORED);
+    must(EVENT(STORED, .offset = 100, .epoch = 5), KRC_VALIDATING, KRC_ASK_EPOCH_END);
+    truncates(80, 3, 3); /* earlier records were read, in unknown epochs */
+}
+END_TEST
+
+START_TEST(stored_epochs_are_used)
+{
+    struct krc_epochs epochs = three_epochs().epochs;
+    must(ON(ASSIGN_STORED), KRC_LOADING, KRC_ASK_STORED);
+    must(EVENT(STORED, .offset = 100, .epoch = 4, .epochs = &epochs), KRC_VALIDATING,
+         KRC_ASK_EPOCH_END);
+    truncates(15, 3, 2);
+}
+END_TEST
+
+START_TEST(a_new_history_at_a_located_offset_has_no_epochs)
+{
+    for (enum krc_reset_cause cause = KRC_CAUSE_BEYOND_END; cause <= KRC_CAUSE_RECREATED; cause++) {
+        start_at(10);
+        read_some();
+        must(EVENT(RESET_TIME, .cause = cause), KRC_LOCATING, KRC_ASK_TIME);
+        fetches_after(EVENT(LOCATED, .offset = 0));
+        ck_assert(update.reset && update.new_history);
+        ck_assert_int_eq(krc_offsets_last_epoch(&machine), -1);
     }
-    ck_assert_int_eq(krc_epochs_floor(&epochs, 96, &end), 96);
-    ck_assert_int_eq(end, 990);
-    krc_epochs_cut(&epochs, 975);
-    ck_assert_int_eq(krc_epochs_floor(&epochs, 1000, &end), 96);
-    ck_assert_int_eq(end, 975);
-    krc_epochs_cut(&epochs, 960);
-    ck_assert_int_eq(krc_epochs_floor(&epochs, 96, &end), 93);
-    ck_assert_int_eq(end, 960);
-    krc_epochs_add(&epochs, 93, 960, 961); /* continues */
-    krc_epochs_add(&epochs, 90, 961, 962); /* a lower epoch is ignored */
-    krc_epochs_add(&epochs, 97, 970, 980); /* after missing offsets */
-    ck_assert_int_eq(krc_epochs_floor(&epochs, 96, &end), 93);
-    ck_assert_int_eq(end, 962);
+}
+END_TEST
+
+START_TEST(only_an_earlier_epoch_is_asked_for_next)
+{
+    for (int32_t epoch = -1; epoch <= 5; epoch++) {
+        start_at(0);
+        read_some();
+        validates(5, 12);
+        int rc = step(EVENT(DIVERGED, .offset = 7, .epoch = epoch));
+        if (epoch == -1 || epoch == 5)
+            check_failed(rc, "not an earlier one");
+        else
+            ck_assert(rc == KRC_OK && update.epoch == epoch && machine.agreed == 7);
+    }
+}
+END_TEST
+
+static struct krc_offset_event epoch_ends(int32_t found, int64_t end)
+{
+    return krc_offset_event_for_epoch_end(&machine, KRC_RESET_NEAREST, found, end);
+}
+
+START_TEST(zero_is_an_epoch_and_an_end)
+{
+    ck_assert_int_eq(krc_offset_event_for_stored(KRC_RESET_NONE, true, true, 9, 0).type,
+                     KRC_ON_STORED);
+    must(ON(ASSIGN_STORED), KRC_LOADING, KRC_ASK_STORED);
+    must(EVENT(STORED, .offset = 9, .epoch = 0), KRC_VALIDATING, KRC_ASK_EPOCH_END);
+    check_event(epoch_ends(0, 0), KRC_ON_RESET_HERE, KRC_CAUSE_TRUNCATED, 0, 0);
+    fetches_after(ON(VALID));
+    read_some();
+    validates(5, 21);
+    check_event(epoch_ends(2, 7), KRC_ON_DIVERGED, KRC_CAUSE_TRUNCATED, 7, 0);
+    ck_assert(!epoch_ends(0, 7).unsure);
+}
+END_TEST
+
+START_TEST(a_truncation_is_unsure_only_below_the_known_epochs)
+{
+    start_at(10);
+    read_some();
+    validates(5, 22);
+    ck_assert(!epoch_ends(3, 15).unsure);
+    machine.epochs.incomplete = true;
+    ck_assert(epoch_ends(3, 15).unsure);
+}
+END_TEST
+
+/* ---- Invariants ----------------------------------------------------------------------------- */
+
+static void check_broken(const struct krc_offsets *o, const char *what)
+{
+    const char *why = krc_offsets_invariant(o);
+    ck_assert_msg(why != NULL && strstr(why, what) != NULL, "expected: %s", what);
+}
+#define BREAKS(what, ...) (o = machine, __VA_ARGS__, check_broken(&o, what))
+
+START_TEST(each_invariant_is_checked)
+{
+    struct krc_offsets o;
+    BREAKS("position is unknown", o.state = KRC_FETCHING);
+    BREAKS("position is unknown", o.state = KRC_ENDED);
+    BREAKS("position is unknown", o.state = KRC_VALIDATING);
+    BREAKS("position is unknown", o.state = KRC_MEASURING);
+    start_at(10);
+    read_some();
+    BREAKS("start <= acknowledged", o.acknowledged = 9);
+    BREAKS("start <= acknowledged", o.acknowledged = 23);
+    BREAKS("start <= delivered", o.delivered_to = 9);
+    BREAKS("start <= delivered", o.delivered_to = 23);
+    BREAKS("not the markers after them", o.acknowledged = 20);
+    BREAKS("was not acknowledged", o.committed = 11);
+    BREAKS("the offsets read", o.account.from++);
+    BREAKS("the offsets read", o.account.to++);
+    BREAKS("the offsets read", o.account.lost++);
+    BREAKS("the offsets read", o.account.lost++, o.account.skipped--);
+    BREAKS("the acknowledged offsets", o.acked.lost++);
+    BREAKS("an epoch ends after", o.epochs.count = 1, o.epochs.end = 23);
+    BREAKS("unassigned partition has a position", o.state = KRC_UNASSIGNED);
+    machine.agreed = 23; /* has a meaning in one state only */
+    ck_assert_ptr_null(krc_offsets_invariant(&machine));
+    BREAKS("diverge after the position", o.state = KRC_VALIDATING);
+}
+END_TEST
+
+START_TEST(a_step_that_breaks_an_invariant_fails)
+{
+    check_failed(step(EVENT(ASSIGN_OFFSET, .offset = -1)), "the position is unknown");
 }
 END_TEST
 
@@ -564,8 +739,19 @@ int main(void)
         events_for_a_range,
         events_for_an_epoch_end,
         an_epoch_that_the_log_does_not_have,
-        too_many_epochs_are_merged_safely,
         offsets_that_were_not_read_have_no_epoch,
+        a_new_leader_is_asked_about_the_last_record,
+        the_epoch_after_a_truncation,
+        stored_epochs_are_used,
+        a_new_history_at_a_located_offset_has_no_epochs,
+        only_an_earlier_epoch_is_asked_for_next,
+        zero_is_an_epoch_and_an_end,
+        a_truncation_is_unsure_only_below_the_known_epochs,
+        each_invariant_is_checked,
+        a_step_that_breaks_an_invariant_fails,
+        acknowledgements_and_commits_may_repeat_but_not_go_back,
+        resets_of_a_committed_offset,
+        each_cause_has_its_text,
     };
     return run_tests("offsets", tests, sizeof tests / sizeof *tests, setup, teardown);
 }

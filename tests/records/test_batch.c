@@ -24,6 +24,8 @@ static void refuse(const uint8_t *bytes, size_t len, int code, const char *text)
     krc_error error;
     ck_assert_int_eq(krc_batch_parse(bytes, len, &header, &error), code);
     ck_assert_int_lt(header.last_offset, INT64_MAX);
+    ck_assert_int_eq(header.last_offset < 0, strstr(text, "base offset") != NULL);
+    ck_assert_int_eq(header.size == 0, strstr(text, "length field") != NULL);
     ck_assert_msg(strstr(error.message, text) != NULL, "%s", error.message);
 }
 
@@ -88,6 +90,8 @@ START_TEST(incomplete_headers)
         memcpy(exact, b.data, len);
         ck_assert_int_eq(krc_batch_parse(exact, len, &h, NULL), 0);
         ck_assert_int_eq(h.size, len < 12 ? 0 : b.len);
+        ck_assert_int_eq(h.base_offset, len < 8 ? -1 : 5);
+        ck_assert_int_eq(h.magic, len < 17 ? 0 : 2);
         free(exact);
     }
     ck_assert_int_eq(krc_batch_parse(b.data, KRC_BATCH_LOOK, &h, NULL), 1);
@@ -115,7 +119,7 @@ START_TEST(invalid_headers_of_magic_2) /* case 14 and its kin */
         {21, {0, 6}, 2, KRC_E_CORRUPT, "unknown compression codec 6"},
         {21, {0, 7}, 2, KRC_E_CORRUPT, "unknown compression codec 7"},
         {23, {0xff, 0xff, 0xff, 0xff}, 4, KRC_E_CORRUPT, "invalid last offset delta -1"},
-        {57, {0xff, 0xff, 0xff, 0xff}, 4, KRC_E_CORRUPT, "record count -1 does not match"},
+        {57, {0xff, 0xff, 0xff, 0xff}, 4, KRC_E_CORRUPT, "record count -1 does not match its"},
         {57, {0, 0, 0, 3}, 4, KRC_E_CORRUPT, "record count 3 does not match its offsets"},
         {57, {0, 0, 0, 0}, 4, KRC_E_CORRUPT, "record count 0 does not match"},
         {0, {0x80}, 1, KRC_E_CORRUPT, "invalid base offset"},
@@ -158,6 +162,7 @@ START_TEST(errors_have_the_batchs_offsets)
     ck_assert_str_eq(error.message, "batch of offsets 10 to 11: "
                                     "record count 99 does not match its offsets");
     ck_assert_int_eq(error.offset, 10);
+    ck_assert(error.partition == -1 && error.file_position == -1);
     ck_assert_int_eq(h.size, b.len); /* enough to skip the batch */
     ck_assert_int_eq(h.last_offset, 11);
     krc_buffer_free(&b);
@@ -243,6 +248,10 @@ START_TEST(types_of_control_batches)
     b.len = 0;
     build_batch(&b, &(struct build_batch){.control = true, .last_delta = 2, .producer_id = 1});
     ck_assert_int_eq(control_type(&b, &error), KRC_CONTROL_NONE);
+    b.len = 0;
+    build_batch_of(&b, &(struct build_batch){.control = true, .count = 1},
+                   (struct krc_bytes){(const uint8_t *)"\x10\0\0\0\x08\0\0\0\1", 9});
+    ck_assert_int_eq(control_type(&b, &error), KRC_CONTROL_COMMIT); /* only the key is read */
     krc_buffer_free(&b);
 }
 END_TEST
@@ -283,6 +292,7 @@ START_TEST(messages_of_magic_0_and_1)
     ck_assert_int_eq(h.count, 1);
     ck_assert_int_eq(h.leader_epoch, -1);
     ck_assert_int_eq(h.producer_id, -1);
+    ck_assert(h.producer_epoch == -1 && h.base_sequence == -1 && h.base_timestamp == -1);
     ck_assert_int_eq(krc_batch_check_crc(b.data, &h, NULL), KRC_OK);
     b.len = 0;
     build_message(&b, 1, 6, 1234, KRC_GZIP | 8, (struct krc_bytes){0}, build_text("v"));
@@ -308,7 +318,7 @@ START_TEST(invalid_messages_of_magic_0_and_1)
         b.data[17] = 5;
         refuse(b.data, b.len, KRC_E_CORRUPT, "unknown compression codec 5");
         b.data[11] -= 1; /* one byte less than the smallest */
-        refuse(b.data, b.len, KRC_E_CORRUPT, "invalid length field");
+        refuse(b.data, b.len, KRC_E_CORRUPT, magic == 0 ? "length field 13" : "length field 21");
         b.data[11] += 1;
         struct krc_batch_header h;
         ck_assert_int_eq(krc_batch_parse(b.data, magic == 0 ? 17 : 25, &h, NULL), 0);
@@ -337,6 +347,7 @@ START_TEST(messages_of_kafka_07)
     ck_assert_int_eq(h.size, sizeof plain);
     ck_assert_int_eq(h.base_offset, 1000);
     ck_assert_int_eq(h.last_offset, 1017);
+    ck_assert_int_eq(h.count, 1);
     ck_assert_int_eq(krc_batch_check_crc(plain, &h, &error), KRC_OK);
     for (size_t len = 0; len < 9; len++)
         ck_assert_int_eq(krc_batch_parse_07(plain, len, 0, &h, &error), 0);
@@ -362,6 +373,70 @@ START_TEST(messages_of_kafka_07)
 }
 END_TEST
 
+START_TEST(the_limits_of_a_header)
+{
+    struct krc_buffer b = {0};
+    struct krc_batch_header h;
+    build_plain_batch(&b, &(struct build_batch){.base_offset = INT64_MAX - 2}, 2);
+    krc_put_be32(b.data + 8, INT32_MAX - 12);
+    ck_assert_int_eq(parse(&b).last_offset, INT64_MAX - 1);
+    ck_assert_int_eq(parse(&b).size, INT32_MAX);
+    krc_put_be32(b.data + 8, INT32_MAX - 11);
+    refuse(b.data, 12, KRC_E_CORRUPT, "invalid length field");
+    krc_put_be32(b.data + 8, 13);
+    refuse(b.data, 12, KRC_E_CORRUPT, "invalid length field");
+    for (int magic = 0; magic <= 1; magic++) {
+        b.len = 0;
+        build_message(&b, magic, 5, 0, 0, build_text(""), build_text(""));
+        ck_assert_int_eq(krc_batch_parse(b.data, magic == 0 ? 18 : 26, &h, NULL), 1);
+    }
+    krc_buffer_free(&b);
+}
+END_TEST
+
+START_TEST(the_limits_of_a_header_of_kafka_07)
+{
+    static const struct {
+        uint32_t length;
+        uint8_t magic;
+        size_t known;
+        int rc;
+    } cases[] = {
+        {4, 0, 3, 0},
+        {4, 0, 4, KRC_E_CORRUPT},
+        {5, 2, 4, 0},
+        {5, 2, 5, KRC_E_CORRUPT},
+        {5, 0, 9, 1},
+        {INT32_MAX - 4, 1, 10, 1},
+        {INT32_MAX - 3, 1, 4, KRC_E_CORRUPT},
+    };
+    struct krc_batch_header h;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        uint8_t bytes[10] = {[4] = cases[i].magic, KRC_SNAPPY};
+        krc_put_be32(bytes, cases[i].length);
+        int rc = krc_batch_parse_07(bytes, cases[i].known, INT64_MAX - INT32_MAX, &h, NULL);
+        ck_assert_msg(rc == cases[i].rc, "case %zu: %d", i, rc);
+    }
+}
+END_TEST
+
+START_TEST(traces_of_compaction)
+{
+    struct krc_buffer b = {0};
+    build_plain_batch(&b, &(struct build_batch){.base_offset = 7, .codec = KRC_GZIP}, 3);
+    struct krc_batch_header h = parse(&b);
+    ck_assert(!h.transactional && !krc_batch_shows_compaction(&h));
+    h.count--;
+    ck_assert(krc_batch_shows_compaction(&h));
+    h.magic = 1; /* a wrapper's count is unknown */
+    ck_assert(!krc_batch_shows_compaction(&h));
+    h = parse(&b);
+    h.has_delete_horizon = true;
+    ck_assert(krc_batch_shows_compaction(&h));
+    krc_buffer_free(&b);
+}
+END_TEST
+
 int main(void)
 {
     const TTest *const tests[] = {
@@ -378,6 +453,9 @@ int main(void)
         messages_of_magic_0_and_1,
         invalid_messages_of_magic_0_and_1,
         messages_of_kafka_07,
+        the_limits_of_a_header,
+        the_limits_of_a_header_of_kafka_07,
+        traces_of_compaction,
     };
     return run_tests("records: batch", tests, sizeof tests / sizeof tests[0], NULL, NULL);
 }

@@ -46,7 +46,7 @@ static int decompress(int codec, int magic, size_t limit)
 {
     trailing = 12345;
     /* a copy of exactly this size, so that a sanitizer notices reads after the end */
-    uint8_t *exact = malloc(in.len + 1);
+    uint8_t *exact = malloc(in.len > 0 ? in.len : 1);
     memcpy(exact, in.data, in.len);
     int rc = krc_decompress(codecs, codec, magic, (struct krc_bytes){exact, in.len}, limit, &out,
                             &trailing, &error);
@@ -148,10 +148,10 @@ START_TEST(truncated_streams_are_corrupt)
                                       [KRC_LZ4] = "corrupt LZ4 data",
                                       [KRC_ZSTD] = "corrupt zstd data"};
     for (int i = 0; i < ALL; i++) {
-        for (size_t cut = 1; cut < 40; cut++) {
-            in.len = 0;
-            build_compress(&in, all[i], view(&text));
-            in.len = cut < 20 ? in.len - cut : cut - 20;
+        in.len = 0;
+        build_compress(&in, all[i], view(&text));
+        for (size_t cut = 1, whole = in.len; cut < 40; cut++) {
+            in.len = cut < 20 ? whole - cut : cut - 20;
             if (in.len > 0 || all[i] != KRC_ZSTD) /* zero bytes are zero frames */
                 refuse(all[i], 2, KRC_E_CORRUPT, say[all[i]]);
         }
@@ -161,14 +161,17 @@ END_TEST
 
 START_TEST(changed_bytes_are_harmless)
 {
-    for (int i = 0; i < ALL; i++)
+    for (int i = 0; i < ALL; i++) {
+        in.len = 0;
+        build_compress(&in, all[i], view(&text));
         for (size_t at = 0; at < 64; at++) {
-            in.len = 0;
-            build_compress(&in, all[i], view(&text));
-            in.data[at < 32 ? at : in.len * at / 64] ^= (uint8_t)(1 << at % 8);
+            uint8_t *changed = &in.data[at < 32 ? at : in.len * at / 64], was = *changed;
+            *changed ^= (uint8_t)(1 << at % 8);
             int rc = decompress(all[i], 2, LIMIT);
             ck_assert(rc == KRC_OK || rc == KRC_E_CORRUPT || rc == KRC_E_TOO_LARGE);
+            *changed = was;
         }
+    }
 }
 END_TEST
 
@@ -222,7 +225,10 @@ START_TEST(snappy_in_xerial_framing)
     refuse(KRC_SNAPPY, 2, KRC_E_CORRUPT, "a block is longer than the data");
     in.len -= 1;
     refuse(KRC_SNAPPY, 2, KRC_E_CORRUPT, "a block is longer than the data");
+    in.len -= 2;
+    refuse(KRC_SNAPPY, 2, KRC_E_CORRUPT, "a block is longer than the data");
     in.len = 16;
+    check(KRC_SNAPPY, 2, &(struct krc_buffer){.data = text.data}); /* a stream without blocks */
     build_int(&in, 3, 4);
     build_append(&in, "\x05xx", 3);
     refuse(KRC_SNAPPY, 2, KRC_E_CORRUPT, "a block that cannot be decoded");
@@ -260,7 +266,7 @@ START_TEST(lz4_with_the_header_checksum_of_kip_57) /* case 9 */
     refuse(KRC_LZ4, 1, KRC_E_CORRUPT, "ERROR_headerChecksum_invalid");
     refuse(KRC_LZ4, 2, KRC_E_CORRUPT, "ERROR_headerChecksum_invalid");
     in.data[4] = 0xe0; /* version 3 is invalid with any checksum */
-    refuse(KRC_LZ4, 0, KRC_E_CORRUPT, "corrupt LZ4 data");
+    refuse(KRC_LZ4, 0, KRC_E_CORRUPT, "corrupt LZ4 data (ERROR_headerVersion_wrong)");
 }
 END_TEST
 
@@ -353,6 +359,101 @@ START_TEST(zstd_frames_with_and_without_a_size) /* case 10 */
 }
 END_TEST
 
+START_TEST(small_data_takes_little_memory)
+{
+    text.len = 100;
+    append_zstd_stream();
+    check(KRC_ZSTD, 2, &text);
+    for (int i = 0; i < ALL; i++) {
+        in.len = 0;
+        build_compress(&in, all[i], view(&text));
+        check(all[i], 2, &text);
+        ck_assert_uint_le(out.capacity, 64 << 10);
+        krc_buffer_free(&out);
+        ck_assert_int_eq(decompress(all[i], 2, text.len), KRC_OK);
+    }
+}
+END_TEST
+
+START_TEST(what_begins_another_gzip_member)
+{
+    static const uint8_t header_and_trailer[18] = {0x1f, 0x8b, 8};
+    text.len = 100;
+    build_compress(&in, KRC_GZIP, view(&text));
+    build_append(&in, header_and_trailer, 18);
+    refuse(KRC_GZIP, 2, KRC_E_CORRUPT, "corrupt gzip data");
+    for (size_t at = in.len - 18; at < in.len - 15; at++) {
+        in.data[at]++;
+        check(KRC_GZIP, 2, &text);
+        ck_assert_uint_eq(trailing, 18);
+        in.data[at]--;
+    }
+}
+END_TEST
+
+/* The buffer only claims its capacity; the data fits into what it has. */
+START_TEST(gzip_with_more_room_than_32_bits_count)
+{
+    text.len = 100;
+    build_compress(&in, KRC_GZIP, view(&text));
+    check(KRC_GZIP, 2, &text);
+    out.capacity = (size_t)1 << (sizeof(size_t) > 4 ? 32 : 16);
+    ck_assert_int_eq(decompress(KRC_GZIP, 2, out.capacity), KRC_OK);
+}
+END_TEST
+
+START_TEST(the_gzip_level_chooses_the_library)
+{
+    text.len = 20000;
+    build_compress(&in, KRC_GZIP, view(&text)); /* zlib at level 6 */
+    ck_assert_int_eq(krc_compress(codecs, KRC_GZIP, 6, view(&text), &out, &error), KRC_OK);
+    ck_assert(krc_bytes_compare(view(&in), view(&out)) == 0);
+#ifdef KRC_WITH_ISAL
+    ck_assert_int_eq(krc_compress(codecs, KRC_GZIP, 1, view(&text), &out, &error), KRC_OK);
+    ck_assert_ptr_nonnull(memmem(out.data, 200, "\0\0\xff\xff", 4)); /* the first block's flush */
+#endif
+}
+END_TEST
+
+/* The declared size changes the checksum. */
+START_TEST(magic_0_ignores_any_lz4_header_checksum)
+{
+    enum { CHECKSUM_AT = 14 };
+    bool seen[256] = {0};
+    text.len = 0;
+    while (!seen[0] || !seen[255]) {
+        in.len = 0;
+        append_lz4_frame(&(LZ4F_preferences_t){.frameInfo = {.contentSize = ++text.len}});
+        seen[in.data[CHECKSUM_AT]++] = true;
+        check(KRC_LZ4, 0, &text);
+    }
+}
+END_TEST
+
+START_TEST(errors_of_lz4_say_what_is_wrong)
+{
+    lz4_of_case_9(0x82);
+    build_int(&in, 0, 1);
+    refuse(KRC_LZ4, 2, KRC_E_CORRUPT, "no frame header");
+    in.data[9] = 0x7f;
+    refuse(KRC_LZ4, 2, KRC_E_CORRUPT, "ERROR_maxBlockSize_invalid");
+    in.len = 7;
+    refuse(KRC_LZ4, 2, KRC_E_CORRUPT, "truncated");
+    in.len = 6;
+    refuse(KRC_LZ4, 2, KRC_E_CORRUPT, "no frame header");
+    refuse(KRC_LZ4, 0, KRC_E_CORRUPT, "no frame header");
+}
+END_TEST
+
+START_TEST(an_lz4_frame_that_ends_at_the_limit)
+{
+    lz4_of_case_9(0x82);
+    in.len--;
+    ck_assert_int_eq(decompress(KRC_LZ4, 2, 3), KRC_E_TOO_LARGE); /* more might have followed */
+    ck_assert_int_eq(decompress(KRC_LZ4, 2, 4), KRC_E_CORRUPT);
+}
+END_TEST
+
 START_TEST(skippable_lz4_frames)
 {
     struct krc_buffer abc = {(uint8_t *)(uintptr_t)"abc", 3, 0};
@@ -363,6 +464,13 @@ START_TEST(skippable_lz4_frames)
         check(KRC_LZ4, 0, &abc);
         check(KRC_LZ4, 2, &abc);
     }
+}
+END_TEST
+
+START_TEST(garbage_has_no_declared_size)
+{
+    build_append(&in, text.data, 100);
+    refuse(KRC_ZSTD, 2, KRC_E_CORRUPT, "corrupt zstd data");
 }
 END_TEST
 
@@ -383,7 +491,15 @@ int main(void)
         a_valid_frame_after_a_corrupt_one,
         a_declared_size_over_the_limit_allocates_nothing,
         zstd_frames_with_and_without_a_size,
+        small_data_takes_little_memory,
+        what_begins_another_gzip_member,
+        the_gzip_level_chooses_the_library,
+        magic_0_ignores_any_lz4_header_checksum,
+        errors_of_lz4_say_what_is_wrong,
+        an_lz4_frame_that_ends_at_the_limit,
         skippable_lz4_frames,
+        garbage_has_no_declared_size,
+        gzip_with_more_room_than_32_bits_count,
     };
     return run_tests("records: codec", tests, sizeof tests / sizeof tests[0], setup, teardown);
 }

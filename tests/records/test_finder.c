@@ -6,11 +6,12 @@
 #include "base/bytes.h"
 #include "records/finder.h"
 #include "tests/support/build.h"
+#include "tests/support/no_memory.h"
 #include "tests/support/run.h"
 
 static krc_error error;
 static struct krc_buffer bytes;
-static int64_t rejected[64]; /* positions of batches that `accept` rejects */
+static int64_t rejected[256]; /* positions of batches that `accept` rejects */
 static int rejected_count;
 
 static void setup(void)
@@ -97,6 +98,14 @@ static void put_wrong_length(void)
         build_int(&bytes, draw(3), 1);
 }
 
+static void maybe_spoil(size_t at)
+{
+    if (draw(3) == 0)
+        bytes.data[bytes.len - 1] ^= 1;
+    else if (draw(2) == 0)
+        rejected[rejected_count++] = (int64_t)at;
+}
+
 static void put_something(void)
 {
     size_t at = bytes.len;
@@ -113,10 +122,7 @@ static void put_something(void)
         put_wrong_length();
         return;
     }
-    if (draw(3) == 0)
-        bytes.data[bytes.len - 1] ^= 1;
-    else if (draw(2) == 0)
-        rejected[rejected_count++] = (int64_t)at;
+    maybe_spoil(at);
 }
 
 START_TEST(same_result_as_the_naive_search)
@@ -155,6 +161,99 @@ START_TEST(the_first_batch_is_found)
 }
 END_TEST
 
+/* Begins a batch that has all bytes up to end_batch. */
+static size_t begin_batch(int magic)
+{
+    size_t at = bytes.len;
+    if (magic == 2)
+        build_plain_batch(&bytes, &(struct build_batch){0}, 1);
+    else
+        build_message(&bytes, magic, 0, 5, 0, build_text("k"), build_text("v"));
+    return at;
+}
+
+static void end_batch(size_t at)
+{
+    krc_put_be32(bytes.data + at + 8, (uint32_t)(bytes.len - at - KRC_BATCH_PREFIX));
+    build_fix_crc(bytes.data + at);
+}
+
+static void put_nested(int depth)
+{
+    size_t at = begin_batch((int)draw(3));
+    for (uint32_t n = depth > 0 ? draw(4) : 0; n > 0; n--) {
+        put_something();
+        put_nested(depth - 1);
+    }
+    end_batch(at);
+    maybe_spoil(at);
+}
+
+START_TEST(batches_inside_batches)
+{
+    for (int i = 0; i < 100; i++) {
+        setup();
+        seed = (uint32_t)i;
+        put_nested(i % 4);
+        put_nested(1);
+        ck_assert_msg(find(KRC_BATCH_LOOK + draw(300), NULL) == find_slowly(), "seed %d", i);
+    }
+}
+END_TEST
+
+START_TEST(no_batch_begins_in_the_last_bytes_of_a_rejected_one)
+{
+    rejected[rejected_count++] = (int64_t)begin_batch(2);
+    bytes.len--; /* the 0 that ends one batch begins the other */
+    begin_batch(2);
+    ck_assert_int_eq(find(bytes.len, NULL), -1);
+}
+END_TEST
+
+static int fail_to_accept(void *arg, int64_t position, int64_t end, krc_error *why)
+{
+    (void)arg, (void)position, (void)end, (void)why;
+    return KRC_E_IO;
+}
+
+START_TEST(an_error_of_the_caller_ends_the_search)
+{
+    static const struct krc_finder_ops failing = {may_begin, fail_to_accept};
+    struct krc_finder finder;
+    for (int batches = 1; batches <= 2; batches++) {
+        begin_batch(2);
+        krc_finder_begin(&finder, 0, &failing, NULL);
+        ck_assert_int_eq(krc_finder_bytes(&finder, bytes.data, bytes.len, true, NULL), KRC_E_IO);
+        krc_finder_end(&finder);
+    }
+}
+END_TEST
+
+START_TEST(the_last_bytes_of_a_piece_are_passed_again)
+{
+    static const uint8_t zeros[100];
+    struct krc_finder finder;
+    krc_finder_begin(&finder, 0, &ops, NULL);
+    ck_assert(krc_finder_bytes(&finder, zeros, 61, false, &error) == 0 && finder.next == 1);
+    ck_assert(krc_finder_bytes(&finder, zeros, 60, false, &error) == 0 && finder.next == 61);
+    ck_assert(krc_finder_bytes(&finder, zeros, 100, true, &error) == 0 && finder.next == 161);
+    krc_finder_end(&finder);
+}
+END_TEST
+
+START_TEST(without_memory)
+{
+    struct krc_finder finder;
+    begin_batch(2);
+    for (int n = 1; n <= 2; n++) { /* the ring, the heap */
+        krc_finder_begin(&finder, 0, &ops, NULL);
+        failing_allocation = n;
+        ck_assert_int_eq(krc_finder_bytes(&finder, bytes.data, bytes.len, true, NULL), KRC_E_NOMEM);
+        krc_finder_end(&finder);
+    }
+}
+END_TEST
+
 /* ---- Work ----------------------------------------------------------------------------------- */
 
 /* At every eighth byte there is a header that declares `size` bytes. */
@@ -182,14 +281,45 @@ START_TEST(each_byte_is_checksummed_once)
 }
 END_TEST
 
+START_TEST(memory_is_for_open_candidates_only)
+{
+    struct krc_finder finder;
+    put_wrong_lengths(16 << 10, 1000);
+    krc_finder_begin(&finder, 0, &ops, NULL);
+    ck_assert_int_eq(krc_finder_bytes(&finder, bytes.data, bytes.len, true, &error), 0);
+    ck_assert_uint_le(finder.capacity, 512);
+    ck_assert_uint_le(finder.sums[0].capacity + finder.sums[1].capacity, 512);
+    krc_finder_end(&finder);
+}
+END_TEST
+
+/* A damaged batch has a valid one inside, and that one has headers that declare far more. */
+START_TEST(the_search_ends_with_the_last_earlier_candidate)
+{
+    for (int magic = 1; magic <= 2; magic++) {
+        uint64_t checksummed;
+        bytes.len = 0;
+        size_t outer = begin_batch(magic), inner = begin_batch(2);
+        put_wrong_lengths(200, 9000);
+        end_batch(inner);
+        put_wrong_lengths(1000, 9000);
+        end_batch(outer);
+        bytes.data[bytes.len - 1] ^= 1;
+        put_wrong_lengths(10000, 9000);
+        ck_assert_int_eq(find(bytes.len, &checksummed), inner);
+        ck_assert_uint_le(checksummed, KRC_FINDER_SUMS * 1000);
+    }
+}
+END_TEST
+
 START_TEST(too_many_candidates_are_refused)
 {
     struct krc_finder finder;
     put_wrong_lengths(6 << 20, 5 << 20);
     krc_finder_begin(&finder, 0, &ops, NULL);
     ck_assert_int_eq(krc_finder_bytes(&finder, bytes.data, bytes.len, true, &error), KRC_E_CORRUPT);
-    ck_assert_ptr_nonnull(strstr(error.message, "look like the start of one"));
-    ck_assert_uint_le(finder.capacity, KRC_FINDER_CANDIDATES);
+    ck_assert_ptr_nonnull(strstr(error.message, ": 262144 positions before byte"));
+    ck_assert_uint_eq(finder.capacity, KRC_FINDER_CANDIDATES);
     krc_finder_end(&finder);
 }
 END_TEST
@@ -224,6 +354,13 @@ int main(void)
         each_byte_is_checksummed_once,
         too_many_candidates_are_refused,
         over_zeros,
+        batches_inside_batches,
+        the_last_bytes_of_a_piece_are_passed_again,
+        without_memory,
+        memory_is_for_open_candidates_only,
+        the_search_ends_with_the_last_earlier_candidate,
+        no_batch_begins_in_the_last_bytes_of_a_rejected_one,
+        an_error_of_the_caller_ends_the_search,
     };
     return run_tests("finder", tests, sizeof tests / sizeof *tests, setup, teardown);
 }

@@ -179,6 +179,28 @@ START_TEST(invalid_messages)
 }
 END_TEST
 
+START_TEST(invalid_lengths_of_a_value)
+{
+    for (int i = 0; i < 2; i++) { /* -2 is not null; a byte is left over */
+        b.len = 0;
+        build_message(&b, 0, 3, 0, 0, null, build_text(i == 0 ? "" : "v"));
+        krc_put_be32(b.data + 22, i == 0 ? (uint32_t)-2 : 0);
+        build_fix_crc(b.data);
+        refuse("key and value do not match the message length");
+    }
+}
+END_TEST
+
+START_TEST(the_latest_message_need_not_be_the_last)
+{
+    build_message(&set, 1, 0, 2000, 0, null, null);
+    build_message(&set, 1, 1, 1000, 0, null, null);
+    wrap(1, 1, KRC_GZIP);
+    must_open();
+    ck_assert_int_eq(records.max_timestamp, 2000);
+}
+END_TEST
+
 START_TEST(invalid_sets)
 {
     static const int64_t two[] = {0, 1}, twice[] = {1, 1}, negative[] = {-1, 0};
@@ -251,12 +273,14 @@ START_TEST(messages_of_kafka_07)
         build_message_07(&set, KRC_NONE, build_text(texts[i]));
     wrap_07();
     ck_assert_int_eq(open_07(500), KRC_OK);
+    ck_assert_int_eq(records.max_timestamp, -1);
     ck_assert_int_eq(records.count, 3);
     ck_assert_int_eq(records.timestamp_type, KRC_NO_TIMESTAMP);
     ck_assert_int_eq(records.header.last_offset + 1, 500 + (int64_t)b.len);
     for (int i = 0; i < 3; i++) {
         ck_assert(krc_records_next(&records, &record));
         ck_assert_int_eq(record.offset, 500);
+        ck_assert_int_eq(record.leader_epoch, -1);
         ck_assert_int_eq(record.timestamp_ms, -1);
         ck_assert_ptr_null(record.key.data);
         ck_assert_uint_eq(record.value.len, strlen(texts[i]));
@@ -266,6 +290,7 @@ START_TEST(messages_of_kafka_07)
     b.len = 0;
     build_message_07(&b, KRC_NONE, build_text("alone"));
     ck_assert_int_eq(open_07(0), KRC_OK);
+    ck_assert_int_eq(records.max_timestamp, -1);
     ck_assert(krc_records_next(&records, &record));
     ck_assert_mem_eq(record.value.data, "alone", 5);
     ck_assert(!krc_records_next(&records, &record));
@@ -290,6 +315,9 @@ START_TEST(invalid_messages_of_kafka_07)
     wrap_07();
     refuse_07("in the compressed set: batch of offsets 500 to 509: magic byte 9 does not exist in "
               "Kafka 0.7");
+    set.len = 3;
+    wrap_07();
+    refuse_07("in the compressed set: truncated message");
     set.len = 0;
     build_message_07(&set, KRC_GZIP, build_text("x"));
     wrap_07();
@@ -297,13 +325,24 @@ START_TEST(invalid_messages_of_kafka_07)
 }
 END_TEST
 
+START_TEST(snappy_in_kafka_07)
+{
+    build_message_07(&set, KRC_NONE, build_text("one"));
+    build_message_07(&b, KRC_SNAPPY, (struct krc_bytes){set.data, set.len});
+    ck_assert_int_eq(open_07(500), KRC_OK);
+    ck_assert_int_eq(krc_records_count_between(&records, 500, 501), 1);
+}
+END_TEST
+
 int main(void)
 {
     const TTest *const tests[] = {
-        offsets_inside_a_wrapper, offsets_inside_magic_0_are_absolute,
-        times_inside_a_wrapper,   a_plain_message,
-        invalid_messages,         invalid_sets,
-        messages_of_kafka_07,     invalid_messages_of_kafka_07,
+        offsets_inside_a_wrapper,   offsets_inside_magic_0_are_absolute,
+        times_inside_a_wrapper,     a_plain_message,
+        invalid_messages,           invalid_sets,
+        messages_of_kafka_07,       invalid_messages_of_kafka_07,
+        invalid_lengths_of_a_value, the_latest_message_need_not_be_the_last,
+        snappy_in_kafka_07,
     };
     return run_tests("records: legacy", tests, sizeof tests / sizeof tests[0], setup, teardown);
 }

@@ -162,6 +162,19 @@ START_TEST(more_records_than_views_are_kept)
 }
 END_TEST
 
+START_TEST(an_uncompressed_batch_needs_memory_for_its_views_only)
+{
+    build_append(&scratch, "of an earlier batch", 19);
+    build_plain_batch(&b, &(struct build_batch){0}, 2);
+    must_open();
+    ck_assert_uint_eq(scratch.capacity, 2 * sizeof(struct krc_record));
+    b.len = 0;
+    build_plain_batch(&b, &(struct build_batch){0}, KRC_VIEWS + 1);
+    must_open();
+    ck_assert_uint_eq(scratch.capacity, KRC_VIEWS * sizeof(struct krc_record));
+}
+END_TEST
+
 /* Base offset and delta overflow. */
 START_TEST(an_offset_that_overflows)
 {
@@ -220,6 +233,8 @@ START_TEST(timestamps_of_both_types)
     ck_assert_int_eq(got[1], 2000);
     timestamps(&(struct build_batch){.base_timestamp = INT64_MAX}, (const int64_t[]){1, 0}, got);
     ck_assert_int_eq(got[0], INT64_MIN); /* meaningless, but no undefined behaviour */
+    timestamps(&(struct build_batch){0}, (const int64_t[]){9, 3}, got);
+    ck_assert_int_eq(records.max_timestamp, 9);
 }
 END_TEST
 
@@ -234,6 +249,7 @@ START_TEST(counting_between_offsets)
     ck_assert(krc_records_next(&records, &record)); /* makes no difference */
     ck_assert_int_eq(krc_records_count_between(&records, 0, 1000), 3);
     ck_assert_int_eq(krc_records_count_between(&records, 102, 110), 3);
+    ck_assert_int_eq(krc_records_count_between(&records, 102, 109), 2);
     ck_assert_int_eq(krc_records_count_between(&records, 103, 109), 1);
     ck_assert_int_eq(krc_records_count_between(&records, 104, 109), 0);
     ck_assert_int_eq(krc_records_count_between(&records, 109, 121), 1);
@@ -313,6 +329,8 @@ START_TEST(varints_of_too_many_bytes) /* case 14 */
     REFUSE(1, "\x16\0\0\0\1\1\x80\x80\x80\x80\x80\0", WRONG("header count"));
     REFUSE(1, "\x14\0\0\x80\x80\x80\x80\x10\1\1\0", WRONG("offset"));       /* 33 bits */
     REFUSE(1, "\x14\0\0\0\1\1\xff\xff\xff\xff\x0f", WRONG("header count")); /* INT32_MIN */
+    REFUSE(1, "\x14\0\0\xff\xff\xff\xff\x0f\1\1\0",
+           "record 1 of 1, after offset 9, has an offset out of order");
     /* the longest valid ones */
     b.len = 0;
     build_batch_of(&b, &(struct build_batch){.count = 1},
@@ -388,6 +406,7 @@ int main(void)
         garbage_in_a_compressed_batch,
         a_batch_over_the_limit,
         bytes_after_a_gzip_stream_are_counted,
+        an_uncompressed_batch_needs_memory_for_its_views_only,
     };
     return run_tests("records: records", tests, sizeof tests / sizeof tests[0], setup, teardown);
 }

@@ -84,9 +84,34 @@ START_TEST(truncated_and_damaged_blocks)
 }
 END_TEST
 
+START_TEST(an_invalid_element_is_not_skipped)
+{
+    ck_assert(!DECODES("\2\4xy\xf0"));         /* a literal without its length */
+    ck_assert(!DECODES("\2\4xy\0"));           /* a literal without its byte */
+    ck_assert(!DECODES("\2\4xy\1\0"));         /* distance 0 */
+    ck_assert(!DECODES("\2\4xy\3\0\0\0\0"));   /* the same in 4 bytes */
+    ck_assert(!DECODES("\4\4xy\3\1\0\0\0\3")); /* a copy without its distance */
+}
+END_TEST
+
+START_TEST(a_size_has_32_bits)
+{
+    struct krc_cursor sizes = krc_cursor("\xff\xff\xff\xff\x0f\x80\x80\x80\x80\x10", 10);
+    size_t size;
+    ck_assert(krc_snappy_block_size(&sizes, &size) && size == UINT32_MAX);
+    ck_assert(!krc_snappy_block_size(&sizes, &size));
+}
+END_TEST
+
 int main(void)
 {
-    const TTest *const tests[] = {blocks_of_all_sizes, elements_that_the_compressor_does_not_write,
-                                  invalid_blocks, truncated_and_damaged_blocks};
+    const TTest *const tests[] = {
+        blocks_of_all_sizes,
+        elements_that_the_compressor_does_not_write,
+        invalid_blocks,
+        truncated_and_damaged_blocks,
+        an_invalid_element_is_not_skipped,
+        a_size_has_32_bits,
+    };
     return run_tests("snappy_block", tests, sizeof tests / sizeof *tests, NULL, NULL);
 }

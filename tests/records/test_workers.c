@@ -1,7 +1,7 @@
 /*
  * Compression and decompression with helping threads give what one thread gives.
  */
-#include <sched.h>
+#include <poll.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -16,6 +16,11 @@ static struct krc_workers workers;
 static struct krc_worker self, helpers[HELPERS];
 static pthread_t threads[HELPERS];
 static krc_error error;
+
+static void pause_briefly(void)
+{
+    poll(NULL, 0, 1);
+}
 
 static void *help(void *worker)
 {
@@ -32,7 +37,7 @@ static void begin(void)
         ck_assert_int_eq(pthread_create(&threads[i], NULL, help, &helpers[i]), 0);
     }
     while (workers.helpers < HELPERS)
-        sched_yield();
+        pause_briefly();
 }
 
 static void end(void)
@@ -73,7 +78,7 @@ static void meet(struct krc_task *task, struct krc_codecs *codecs)
 {
     (void)task, (void)codecs;
     for (arrived++; arrived < HELPERS + 1;)
-        sched_yield();
+        pause_briefly();
 }
 
 /* No task ends before all have begun. */
@@ -84,9 +89,41 @@ START_TEST(all_threads_work_at_once)
         tasks[i] = (struct krc_task){.run = meet};
         krc_task_submit(&self, &tasks[i]);
     }
+    while (arrived < HELPERS) /* so the last task is run while this thread waits for the first */
+        pause_briefly();
     for (int i = 0; i <= HELPERS; i++)
         krc_task_wait(&self, &tasks[i]);
     ck_assert_int_eq(arrived, HELPERS + 1);
+}
+END_TEST
+
+static void take_a_while(struct krc_task *task, struct krc_codecs *codecs)
+{
+    (void)task, (void)codecs;
+    arrived = 1;
+    while (arrived == 1)
+        pause_briefly();
+    poll(NULL, 0, 20);
+    arrived = 3;
+}
+
+static void check_waits(void (*finish)(const struct krc_worker *, struct krc_task *))
+{
+    struct krc_task task = {.run = take_a_while};
+    krc_task_submit(&self, &task);
+    while (arrived != 1)
+        pause_briefly();
+    arrived = 2;
+    finish(&self, &task);
+    ck_assert_int_eq(arrived, 3);
+}
+
+START_TEST(a_running_task_is_waited_for)
+{
+    for (int i = 0; i < 5; i++) { /* on a busy machine, the task may end before the call */
+        check_waits(krc_task_wait);
+        check_waits(krc_task_cancel);
+    }
 }
 END_TEST
 
@@ -102,9 +139,10 @@ static void check_order(int codec, int level)
         add_noise(&plain, i, i % 10 == 0 ? 100000 : i);
         build_append(&all, plain.data, plain.len);
         ck_assert_int_eq(krc_compressor_put(&compressor, &plain, &error), KRC_OK);
+        ck_assert_uint_eq(plain.len, 0);
         while (krc_compressor_take(&compressor, i == PIECES, &frame, &error) == 1)
             build_append(&frames, frame.data, frame.len);
-        ck_assert_uint_le(compressor.count, 3 * HELPERS);
+        ck_assert_uint_eq(compressor.count, i == PIECES ? 0 : i < 3 * HELPERS ? i : 3 * HELPERS);
     }
     ck_assert_int_eq(
         krc_decompress(self.codecs, codec, 2, bytes_of(&frames), LIMIT, &plain, NULL, &error),
@@ -224,7 +262,12 @@ END_TEST
 
 int main(void)
 {
-    const TTest *const tests[] = {all_threads_work_at_once, frames_come_in_order,
-                                  gzip_does_not_depend_on_its_context, batches_opened_in_advance};
+    const TTest *const tests[] = {
+        all_threads_work_at_once,
+        frames_come_in_order,
+        gzip_does_not_depend_on_its_context,
+        batches_opened_in_advance,
+        a_running_task_is_waited_for,
+    };
     return run_tests("records: workers", tests, sizeof tests / sizeof *tests, begin, end);
 }

@@ -52,7 +52,7 @@ END_TEST
 
 START_TEST(an_empty_list)
 {
-    begin(0);
+    krc_aborted_begin(&aborted, NULL, 0);
     krc_aborted_marker(&aborted, 1, 5);
     ck_assert(!drops(1, 6));
 }
@@ -71,6 +71,18 @@ START_TEST(entries_without_batches)
     ck_assert(!drops(1, 102));
     krc_aborted_marker(&aborted, 1, 110);
     ck_assert(drops(1, 125));
+}
+END_TEST
+
+START_TEST(two_entries_in_the_wrong_order)
+{
+    list[0] = (struct krc_aborted){1, 8};
+    list[1] = (struct krc_aborted){1, 3};
+    list[2] = (struct krc_aborted){1, 9}; /* not in the list */
+    begin(2);
+    ck_assert(drops(1, 3));
+    krc_aborted_marker(&aborted, 1, 8); /* a transaction without records begins at its marker */
+    ck_assert(!drops(1, 9));
 }
 END_TEST
 
@@ -144,7 +156,9 @@ END_TEST
 
 int main(void)
 {
-    const TTest *const tests[] = {commits_between, an_abort_marker_without_an_entry, an_empty_list,
-                                  entries_without_batches, random_logs};
+    const TTest *const tests[] = {
+        commits_between, an_abort_marker_without_an_entry, an_empty_list, entries_without_batches,
+        random_logs,     two_entries_in_the_wrong_order,
+    };
     return run_tests("txnfilter/aborted", tests, sizeof tests / sizeof *tests, nothing, nothing);
 }

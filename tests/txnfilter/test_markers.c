@@ -4,6 +4,7 @@
 #include <check.h>
 #include <string.h>
 
+#include "tests/support/no_memory.h"
 #include "tests/support/run.h"
 #include "txnfilter/markers.h"
 
@@ -45,6 +46,8 @@ START_TEST(the_next_marker_decides)
     ck_assert_int_eq(fate(1, 5), KRC_TXN_COMMITTED);
     ck_assert_int_eq(fate(1, 7), KRC_TXN_UNDECIDED);
     ck_assert_int_eq(fate(2, 1), KRC_TXN_UNDECIDED);
+    ck_assert_int_eq(krc_markers_offset(&markers, 1, 3), 4);
+    ck_assert_int_eq(krc_markers_offset(&markers, 1, 7), -1);
 }
 END_TEST
 
@@ -79,12 +82,42 @@ START_TEST(gaps)
     ck_assert_int_eq(fate(1, 8), KRC_TXN_COMMITTED); /* began after the gap */
     ck_assert_int_eq(fate(3, 8), KRC_TXN_UNDECIDED);
     krc_markers_forget_below(&markers, 8);
+    ck_assert_uint_eq(markers.gap_count, 0);
     ck_assert_int_eq(fate(2, 8), KRC_TXN_ABORTED);
     for (int64_t offset = 100; offset < 200; offset++)
         add_gap(offset);
     ck_assert_int_eq(fate(1, 150), KRC_TXN_UNKNOWN);
     krc_markers_forget_below(&markers, 200);
     ck_assert_int_eq(fate(1, 200), KRC_TXN_UNDECIDED);
+}
+END_TEST
+
+START_TEST(unreadable_bytes_just_before_a_marker)
+{
+    ck_assert_int_eq(krc_markers_add_gap(&markers, 5, 5, NULL), KRC_OK); /* no offset is missing */
+    add(1, 5, true);
+    ck_assert_int_eq(fate(1, 4), KRC_TXN_COMMITTED);
+}
+END_TEST
+
+START_TEST(a_failed_allocation_changes_nothing)
+{
+    for (int n = 1; n <= 2; n++) { /* the ring, the table of producers */
+        failing_allocation = n;
+        ck_assert_int_eq(krc_markers_add(&markers, 1, 5, true, NULL), KRC_E_NOMEM);
+    }
+    failing_allocation = 1;
+    ck_assert_int_eq(krc_markers_add_gap(&markers, 3, 4, NULL), KRC_E_NOMEM);
+    ck_assert_int_eq(fate(1, 0), KRC_TXN_UNDECIDED);
+    add(1, 5, false);
+    ck_assert_int_eq(fate(1, 0), KRC_TXN_ABORTED);
+}
+END_TEST
+
+START_TEST(the_largest_ring_does_not_grow)
+{
+    markers.capacity = markers.end = 1u << 31;
+    ck_assert_int_eq(krc_markers_add(&markers, 1, 5, true, NULL), KRC_E_TOO_LARGE);
 }
 END_TEST
 
@@ -156,7 +189,15 @@ END_TEST
 
 int main(void)
 {
-    const TTest *const tests[] = {the_next_marker_decides, markers_without_data, gaps,
-                                  random_operations, memory_is_bounded_by_the_distance};
+    const TTest *const tests[] = {
+        the_next_marker_decides,
+        markers_without_data,
+        gaps,
+        random_operations,
+        memory_is_bounded_by_the_distance,
+        a_failed_allocation_changes_nothing,
+        the_largest_ring_does_not_grow,
+        unreadable_bytes_just_before_a_marker,
+    };
     return run_tests("txnfilter/markers", tests, sizeof tests / sizeof *tests, setup, teardown);
 }
