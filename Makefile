@@ -39,6 +39,7 @@ CFLAGS_tsan    := -O1 -g -fsanitize=thread
 CFLAGS_cov     := -O0 -g --coverage -fprofile-exclude-files=^tests/
 CFLAGS_fuzz    := -gline-tables-only -fsanitize=fuzzer-no-link,address,undefined \
                   -fno-sanitize-recover=all
+CFLAGS_mutants := -O0 -fsanitize=address
 CHECKED        := $(if $(filter release,$(VARIANT)),,-DKRC_CHECKED)
 ifeq ($(CFLAGS_$(VARIANT)),)
 $(error VARIANT is one of release, asan, ubsan, tsan, cov: not "$(VARIANT)")

@@ -170,6 +170,7 @@ examples: $(EXAMPLES) ## build the examples, and run them with a real log
 
 include tests/fuzz/fuzz.mk
 include tests/limits/limits.mk
+include tests/mutation/mutation.mk
 
 # ---- Real brokers --------------------------------------------------------------------------------
 
