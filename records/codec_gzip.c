@@ -13,7 +13,7 @@
  */
 enum { SMALLEST_MEMBER = 18, LARGEST_WINDOW = 15, GZIP_WRAPPER = 16 };
 
-enum outcome { DECODED, NO_ROOM, BROKEN };
+enum outcome { DECODED, NO_ROOM, NO_MEMORY, BROKEN };
 
 #ifdef KRC_WITH_ISAL
 
@@ -85,7 +85,7 @@ static enum outcome inflate_member(decoder *stream, struct krc_bytes *in, uint8_
     if (rc == Z_BUF_ERROR && stream->avail_out == 0)
         return NO_ROOM;
     if (rc != Z_STREAM_END)
-        return BROKEN;
+        return rc == Z_MEM_ERROR ? NO_MEMORY : BROKEN;
     *made = avail_out - stream->avail_out;
     *in = (struct krc_bytes){stream->next_in, stream->avail_in};
     return DECODED;
@@ -105,6 +105,8 @@ static int decode_member(decoder *state, struct krc_bytes *in, struct krc_codec_
         case NO_ROOM:
             KRC_TRY(krc_codec_more_room(job));
             break;
+        case NO_MEMORY:
+            return krc_fail(job->error, KRC_E_NOMEM, "out of memory for a gzip window");
         case BROKEN:
             return krc_fail(job->error, KRC_E_CORRUPT, "corrupt gzip data");
         }

@@ -25,7 +25,7 @@ NO_MEMORY := %/txnfilter/test_markers %/records/test_finder %/records/test_memor
 $(NO_MEMORY): ALL_LDFLAGS += -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc
 %/records/test_memory: ALL_LDFLAGS += -Wl,--wrap=ZSTD_createDCtx,--wrap=ZSTD_createCCtx \
     -Wl,--wrap=ZSTD_compressCCtx,--wrap=LZ4F_createDecompressionContext,--wrap=deflateInit2_ \
-    -Wl,--wrap=LZ4F_decompress,--wrap=deflate,--wrap=isal_deflate
+    -Wl,--wrap=LZ4F_decompress,--wrap=inflate,--wrap=deflate,--wrap=isal_deflate
 
 # Counts the bytes that memmove moves.
 $(BUILD)/tests/cluster/test_scale $(BUILD)/tests/store/test_committed: \

@@ -24,6 +24,7 @@ MAY_FAIL(int, deflateInit2_,
          (z_stream * z, int level, int method, int bits, int memory, int strategy,
           const char *version, int size),
          (z, level, method, bits, memory, strategy, version, size), Z_MEM_ERROR)
+MAY_FAIL(int, inflate, (z_stream * z, int flush), (z, flush), Z_MEM_ERROR)
 MAY_FAIL(size_t, LZ4F_decompress,
          (LZ4F_dctx * c, void *to, size_t *made, const void *from, size_t *taken,
           const void *options),
