@@ -36,18 +36,19 @@ run_tests() { # run_tests VARIABLE=VALUE...
         UNIT_CFLAGS="-O0 -U_FORTIFY_SOURCE" WITHOUT_ISAL=1 WITHOUT_CURL=1 "$@" portable
 }
 
-emulate() { # emulate ARCHITECTURE TRIPLE QEMU COMPILER [LDFLAGS]
+emulate() { # emulate ARCHITECTURE TRIPLE EMULATOR COMPILER [LDFLAGS]
     make_root "$1"
     libs=$root/usr/lib/$2
+    loader=$(find "$root/lib/$2/" -maxdepth 1 -name 'ld*.so.*')
+    run="$3 $loader --library-path $libs:$root/lib/$2"
     # Processes that share a store need the same byte order.
     mkdir -p "$root/wrappers"
-    printf '#!/bin/sh\nexec qemu-%s -L "%s" "%s" "$@"\n' "$3" "$root" "$root/usr/bin/sqlite3" \
-        >"$root/wrappers/sqlite3"
+    printf '#!/bin/sh\nexec %s "$@"\n' "$run $root/usr/bin/sqlite3" >"$root/wrappers/sqlite3"
     chmod +x "$root/wrappers/sqlite3"
     PATH=$root/wrappers:$PATH
     export PKG_CONFIG_LIBDIR="$libs/pkgconfig" PKG_CONFIG_SYSROOT_DIR="$root"
     run_tests CC="$4 --sysroot=$root" LDFLAGS="-Wl,-rpath-link,$libs:$root/lib/$2 ${5:-}" \
-        EMULATOR="qemu-$3 -L $root"
+        EMULATOR="$run"
 }
 
 # The headers of the libraries, without those of this machine's C library.
@@ -82,10 +83,10 @@ compile_for() { # compile_for TARGET
 }
 
 case $machine in
-s390x) emulate s390x s390x-linux-gnu s390x s390x-linux-gnu-gcc ;;
-armhf) emulate armhf arm-linux-gnueabihf arm arm-linux-gnueabihf-gcc ;;
-arm64) emulate arm64 aarch64-linux-gnu aarch64 "clang --target=aarch64-linux-gnu" -fuse-ld=lld ;;
-i386) emulate i386 i386-linux-gnu i386 "clang --target=x86_64-linux-gnu -m32" -fuse-ld=lld ;;
+s390x) emulate s390x s390x-linux-gnu qemu-s390x s390x-linux-gnu-gcc ;;
+armhf) emulate armhf arm-linux-gnueabihf qemu-arm arm-linux-gnueabihf-gcc ;;
+arm64) emulate arm64 aarch64-linux-gnu qemu-aarch64 "clang --target=aarch64-linux-gnu" -fuse-ld=lld ;;
+i386) emulate i386 i386-linux-gnu "" "clang --target=x86_64-linux-gnu -m32" -fuse-ld=lld ;;
 musl) use_musl ;;
 macos) compile_for aarch64-macos ;;
 freebsd) compile_for "x86_64-freebsd -mcpu=x86_64_v2" ;;

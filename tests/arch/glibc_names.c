@@ -39,11 +39,12 @@ int fcntl64(int fd, int command, void *arg) { return fcntl(fd, command, arg); }
 const char *gnu_get_libc_version(void) { return "2.36"; }
 char __libc_single_threaded;
 
-/* No test cancels a thread, throws an exception, or uses OpenSSL's syslog or coroutines. */
+/* No test cancels a thread, throws an exception, or uses the rest. */
 void __pthread_register_cancel(void) {}
 void __pthread_unregister_cancel(void) {}
 void __pthread_unwind_next(void) { abort(); }
 void _dl_find_object(void) { abort(); }
+void arc4random(void) { abort(); }
 void __syslog_chk(void) { abort(); }
 void getcontext(void) { abort(); }
 void makecontext(void) { abort(); }
