@@ -66,7 +66,7 @@ use_musl() {
     rm -f "$root"/lib/libc.a "$root"/lib/libm.a "$root"/lib/libdl.a "$root"/lib/libpthread.a "$root"/lib/librt.a
     [ ! -e "$root/lib/libuv_a.a" ] || mv "$root/lib/libuv_a.a" "$root/lib/libuv.a"
     ln -sf "$(gcc -print-file-name=libstdc++.a)" "$root/lib"
-    musl-gcc -O2 -fPIC -c tests/arch/glibc_names.c -o "$root/glibc_names.o"
+    musl-gcc -O2 -fPIC -fno-builtin -c tests/arch/glibc_names.c -o "$root/glibc_names.o"
     run_tests CC="musl-gcc -isystem $root/include" LINK_OPENSSL=1 LDFLAGS="-L$root/lib $root/glibc_names.o" \
         LIBS="-luv -lsqlite3 -lzstd -llz4 -lz -lssl -lcrypto -lstdc++"
 }

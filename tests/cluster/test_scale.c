@@ -3,6 +3,8 @@
  * size.
  */
 #include <malloc.h>
+#include <stdio.h>
+#include <sys/resource.h>
 #include <string.h>
 
 #include "cluster/fetch/session.h"
@@ -39,10 +41,16 @@ static void add_brokers(enum krc_api_name api, void *response)
     r->brokers = list;
 }
 
-/* Heap bytes in use. */
+/* Heap bytes in use; the resident ones where the C library does not count them. */
 static size_t in_use(void)
 {
+#ifdef __GLIBC__
     return mallinfo2().uordblks;
+#else
+    struct rusage usage;
+    ck_assert_int_eq(getrusage(RUSAGE_SELF, &usage), 0);
+    return (size_t)usage.ru_maxrss * 1024;
+#endif
 }
 
 START_TEST(a_hundred_thousand_brokers)

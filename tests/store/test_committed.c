@@ -253,8 +253,8 @@ START_TEST(unprintable_texts)
     static const char *const faults[] = {
         "[{\"groupBase64\":\"Yv8\",\"topic\":\"t\",\"partition\":0,\"offset\":1}]",
         "[{\"groupBase64\":\"YQBi\",\"topic\":\"t\",\"partition\":0,\"offset\":1}]",
-        "[{\"groupBase64\":\"Yv8=\",\"group\":\"b\",\"topic\":\"t\",\"partition\":0,\"offset\":1}"
-        "]"};
+        ("[{\"groupBase64\":\"Yv8=\",\"group\":\"b\","
+         "\"topic\":\"t\",\"partition\":0,\"offset\":1}]")};
     for (size_t i = 0; i < 3; i++)
         ck_assert_str_eq(
             entry_fault(faults[i]),
