@@ -80,7 +80,9 @@ static void replay_and_kill(enum krc_api_name api)
 {
     int status;
     serve_hold(api);
+    serve_lock(); /* else the child may inherit a lock that the broker's thread holds */
     pid_t child = fork();
+    serve_unlock();
     ck_assert_int_ge(child, 0);
     if (child == 0) {
         joined.options.stop = NULL; /* the test controls the group here */
