@@ -7,17 +7,18 @@
 #include "tests/support/run.h"
 
 static const char *(*version)(void);
+static double (*root)(double);
 static krc_error error;
 
 static void *load_and_call(void *library)
 {
-    return krc_library_load(library, NULL) == KRC_OK && version()[0] == '1' ? library : NULL;
+    return krc_library_load(library, NULL) == KRC_OK && root(9) == 3 ? library : NULL;
 }
 
 START_TEST(threads_load_at_the_same_time)
 {
-    const struct krc_symbol symbols[] = {{"zlibVersion", &version, NULL}, {0}};
-    struct krc_library library = {.file = "libz.so.1", .symbols = symbols};
+    const struct krc_symbol symbols[] = {{"sqrt", &root, NULL}, {0}};
+    struct krc_library library = {.file = "libm.so.6", .symbols = symbols};
     pthread_t threads[8];
     for (int i = 0; i < 8; i++)
         ck_assert_int_eq(pthread_create(&threads[i], NULL, load_and_call, &library), 0);
@@ -45,7 +46,7 @@ static void expect_missing(const char *file, const char *missing)
 START_TEST(the_error_names_what_is_missing)
 {
     expect_missing("libnone.so.1", "libnone.so.1");
-    expect_missing("libz.so.1", "no_function");
+    expect_missing("libm.so.6", "no_function");
 }
 END_TEST
 

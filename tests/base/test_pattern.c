@@ -28,6 +28,7 @@ static void refuse(const char *text, const char *why)
 
 /* ---- Compared with the C library ------------------------------------------------------------ */
 
+#ifdef __GLIBC__ /* other C libraries have another dialect */
 static const char *const parts[] = {
     "a",         "b",       "_",          ".",       "-",           "^",
     "$",         "|",       "(",          ")",       "*",           "+",
@@ -97,6 +98,7 @@ START_TEST(compared_with_the_c_library)
     }
 }
 END_TEST
+#endif
 
 START_TEST(typical_patterns)
 {
@@ -221,7 +223,9 @@ static void nothing(void)
 int main(void)
 {
     const TTest *const tests[] = {
+#ifdef __GLIBC__
         compared_with_the_c_library,
+#endif
         typical_patterns,
         extensions,
         nested_repetitions,

@@ -4,7 +4,7 @@
  */
 #include <malloc.h>
 #include <stdio.h>
-#include <sys/resource.h>
+#include <unistd.h>
 #include <string.h>
 
 #include "cluster/fetch/session.h"
@@ -47,9 +47,11 @@ static size_t in_use(void)
 #ifdef __GLIBC__
     return mallinfo2().uordblks;
 #else
-    struct rusage usage;
-    ck_assert_int_eq(getrusage(RUSAGE_SELF, &usage), 0);
-    return (size_t)usage.ru_maxrss * 1024;
+    size_t pages;
+    FILE *file = fopen("/proc/self/statm", "r");
+    ck_assert(file != NULL && fscanf(file, "%*u %zu", &pages) == 1);
+    fclose(file);
+    return pages * (size_t)getpagesize();
 #endif
 }
 
