@@ -551,7 +551,8 @@ int krc_loop_open(struct krc_loop **out, struct uv_loop_s *uv, struct krc_cluste
     }
     if (rc != 0) {
         free(loop);
-        return krc_fail(error, KRC_E_IO, "cannot create an event loop: %s", uv_strerror(rc));
+        return krc_fail(error, rc == UV_ENOMEM ? KRC_E_NOMEM : KRC_E_IO,
+                        "cannot create an event loop: %s", uv_strerror(rc));
     }
     *out = loop;
     return KRC_OK;
