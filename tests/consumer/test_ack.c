@@ -398,7 +398,11 @@ START_TEST(the_slower_of_two)
     krc_close(slow);
     krc_close(fast);
     struct krc_stored after = stored_row();
-    ck_assert_mem_eq(&row, &after, sizeof row);
+    ck_assert(row.offset == after.offset && row.leader_epoch == after.leader_epoch &&
+              row.history == after.history && row.commit_time_ms == after.commit_time_ms &&
+              row.settled == after.settled);
+    ck_assert_mem_eq(&row.topic_id, &after.topic_id, sizeof row.topic_id);
+    ck_assert_mem_eq(&row.account, &after.account, sizeof row.account);
 }
 END_TEST
 

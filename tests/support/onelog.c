@@ -3,6 +3,18 @@
 #include <check.h>
 #include <string.h>
 
+static bool are_equal(const struct krc_batch_header *a, const struct krc_batch_header *b)
+{
+    return a->base_offset == b->base_offset && a->last_offset == b->last_offset &&
+           a->size == b->size && a->magic == b->magic && a->codec == b->codec &&
+           a->timestamp_type == b->timestamp_type && a->transactional == b->transactional &&
+           a->control == b->control && a->has_delete_horizon == b->has_delete_horizon &&
+           a->crc == b->crc && a->leader_epoch == b->leader_epoch &&
+           a->base_sequence == b->base_sequence && a->producer_id == b->producer_id &&
+           a->producer_epoch == b->producer_epoch && a->base_timestamp == b->base_timestamp &&
+           a->max_timestamp == b->max_timestamp && a->count == b->count;
+}
+
 static void open_log(struct onelog *one, const char *path, bool format_07)
 {
     krc_error error;
@@ -41,7 +53,7 @@ size_t onelog_headers(struct onelog *one, struct krc_log_batch *batches, size_t 
     size_t n = 0;
     while (n < most && (*end = krc_reader_next(one->reader, &batches[n], error)) == 1) {
         ck_assert_int_eq(krc_scanner_next(one->scanner, &walked, &other), 1);
-        ck_assert_mem_eq(&walked.header, &batches[n].header, sizeof walked.header);
+        ck_assert(are_equal(&walked.header, &batches[n].header));
         ck_assert_uint_eq(walked.segment, batches[n].segment);
         ck_assert_int_eq(walked.file_position, batches[n].file_position);
         ck_assert_int_eq(walked.bytes != NULL, walked.header.size <= KRC_SMALL_BATCH);
