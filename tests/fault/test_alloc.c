@@ -10,6 +10,7 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include <uv.h>
 
 #include "store/store.h"
 #include "tests/support/consume.h"
@@ -372,5 +373,7 @@ int main(void)
                                   a_cluster,
                                   a_member,
                                   administration};
+    /* A static libuv would be wrapped, too, and it aborts without memory. */
+    uv_replace_allocator(__real_malloc, __real_realloc, __real_calloc, free);
     return run_tests("fault/alloc", tests, sizeof tests / sizeof *tests, nothing, nothing);
 }
