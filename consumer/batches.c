@@ -70,14 +70,43 @@ void krc_release(krc_batch *batch)
     krc_batch_recycle(batch);
 }
 
+static inline bool next_of(struct krc_item *item, struct krc_record *record)
+{
+    while (krc_records_next(&item->records, record))
+        if (record->offset >= item->from)
+            return record->offset < item->to;
+    return false;
+}
+
 int krc_next(krc_batch *batch, struct krc_record *record)
 {
-    while (krc_records_next(&batch->item.records, record)) {
-        if (record->offset < batch->item.from)
-            continue;
-        return record->offset < batch->item.to;
+    return next_of(&batch->item, record);
+}
+
+/* Extends `all` to the end of `part`.  In every format, the parts of a batch are in one buffer, in
+ * their order. */
+static inline struct krc_span span_of(struct krc_bytes *all, struct krc_bytes part)
+{
+    if (part.len == 0)
+        return part.data == NULL ? (struct krc_span){-1, -1} : (struct krc_span){0, 0};
+    if (all->data == NULL)
+        all->data = part.data;
+    all->len = (size_t)(part.data - all->data) + part.len;
+    return (struct krc_span){part.data - all->data, (int64_t)all->len};
+}
+
+struct krc_bytes krc_batch_spans(const krc_batch *batch, struct krc_record_spans *spans)
+{
+    struct krc_item rest = batch->item;
+    struct krc_bytes all = {0};
+    for (struct krc_record record; next_of(&rest, &record); spans++) {
+        spans->offset = record.offset;
+        spans->timestamp_ms = record.timestamp_ms;
+        spans->key = span_of(&all, record.key);
+        spans->value = span_of(&all, record.value);
+        spans->headers = span_of(&all, record.headers);
     }
-    return 0;
+    return all;
 }
 
 void krc_batch_info(const krc_batch *batch, struct krc_batch_info *info)

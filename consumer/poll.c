@@ -114,6 +114,17 @@ int krc_poll(krc *handle, int timeout_ms, krc_batch **out)
     return krc_explained(rc, &handle->error);
 }
 
+int krc_descriptor(krc *handle, int *timeout_ms)
+{
+    *timeout_ms = 0;
+    if (handle->client == NULL || handle->is_embedded)
+        return -1;
+    int fd = krc_loop_descriptor(handle->client->loop, timeout_ms);
+    if (handle->has_group_events || krc_fetch_first_ready(&handle->client->cluster.fetching))
+        *timeout_ms = 0;
+    return fd;
+}
+
 const krc_error *krc_last_error(const krc *handle)
 {
     return &handle->error;

@@ -492,6 +492,22 @@ struct krc_batch_info {
 };
 KRC_API void krc_batch_info(const krc_batch *batch, struct krc_batch_info *info);
 
+/* A record as positions in the bytes of its batch: [start, end).  Both -1: null. */
+struct krc_span {
+    int64_t start, end;
+};
+struct krc_record_spans {
+    int64_t offset, timestamp_ms;
+    struct krc_span key, value, headers;
+};
+
+/*
+ * For languages in which a call for each record is slow: describes all records that krc_next has
+ * not returned yet, and returns the bytes that they are in, valid until the batch is released.
+ * `spans` needs room for krc_batch_info.records.  krc_next still returns these records.
+ */
+KRC_API struct krc_bytes krc_batch_spans(const krc_batch *batch, struct krc_record_spans *spans);
+
 /* Releases a batch and its records.  Batches may be released in any order. */
 KRC_API void krc_release(krc_batch *batch);
 
@@ -630,6 +646,16 @@ KRC_API const char *krc_event_name(enum krc_event_type type);
 KRC_API int krc_event_next(krc *krc, struct krc_event *event) KRC_MUST_USE;
 
 /* ---- In an event loop ---------------------------------------------------------------------- */
+
+/*
+ * For any event loop (epoll, GLib, asyncio), with a consumer of krc_open.  Call krc_poll with a
+ * timeout of 0 until it returns 0, then this function.  Poll again when the returned descriptor is
+ * readable, after `*timeout_ms` (-1: no limit), or after any call that changes the consumer.
+ *
+ * The descriptor stays the same until krc_close; neither read nor close it.  Returns -1 and a
+ * timeout of 0 if there is nothing to wait for: log folders, or an embedded consumer.
+ */
+KRC_API int krc_descriptor(krc *krc, int *timeout_ms);
 
 struct uv_loop_s;
 

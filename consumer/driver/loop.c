@@ -138,15 +138,8 @@ static void on_lookup(uv_getaddrinfo_t *lookup, int status, struct addrinfo *fou
     struct link *link = lookup->data;
     struct krc_conn *conn = link->conn;
     struct krc_address list[KRC_ADDRESSES_MOST];
-    size_t count = 0;
+    size_t count = status == 0 ? krc_socket_addresses(found, list) : 0;
     link->has_lookup = false;
-    for (struct addrinfo *a = found; status == 0 && a != NULL && count < KRC_ADDRESSES_MOST;
-         a = a->ai_next) {
-        if (a->ai_addrlen > sizeof list->bytes)
-            continue;
-        memcpy(list[count].bytes, a->ai_addr, a->ai_addrlen);
-        list[count++].len = a->ai_addrlen;
-    }
     uv_freeaddrinfo(found);
     if (conn == NULL) {
         free_link(link);
@@ -399,6 +392,13 @@ void krc_loop_iterate(struct krc_loop *loop, int64_t deadline_ms, bool for_recor
     set_timer(loop, krc_sooner(next_ms, deadline_ms));
     uv_run(loop->uv, waits ? UV_RUN_ONCE : UV_RUN_NOWAIT);
     tick(loop);
+}
+
+int krc_loop_descriptor(struct krc_loop *loop, int *timeout_ms)
+{
+    set_timer(loop, prepare_wait(loop));
+    *timeout_ms = uv_backend_timeout(loop->uv); /* 0 while new sockets are not watched yet */
+    return uv_backend_fd(loop->uv);
 }
 
 static void on_idle(uv_idle_t *idle)

@@ -36,6 +36,9 @@ static inline void krc_loop_wait(struct krc_loop *loop, int64_t deadline_ms)
     krc_loop_iterate(loop, deadline_ms, false);
 }
 
+/* krc's own loop: what krc_loop_wait would wait for, and how long (-1: no limit). */
+int krc_loop_descriptor(struct krc_loop *loop, int *timeout_ms);
+
 /* Whether to run the loop although records are ready.  A reader may need long for the batches of
  * one response; heartbeats cannot wait for that. */
 bool krc_loop_is_overdue(const struct krc_loop *loop);

@@ -6,6 +6,8 @@
 #include <errno.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <netdb.h>
+#include <string.h>
 #include <sys/socket.h>
 
 enum {
@@ -45,6 +47,19 @@ int64_t krc_socket_set_low_water(int fd, int *mark, const struct krc_conn *conn,
     if (wanted != *mark && set_mark(fd, wanted))
         *mark = wanted;
     return wanted > 0 ? conn->heard_ms + PATIENCE_MS : INT64_MAX;
+}
+
+size_t krc_socket_addresses(const struct addrinfo *found,
+                            struct krc_address list[KRC_ADDRESSES_MOST])
+{
+    size_t count = 0;
+    for (; found != NULL && count < KRC_ADDRESSES_MOST; found = found->ai_next) {
+        if (found->ai_addrlen > sizeof list->bytes)
+            continue;
+        memcpy(list[count].bytes, found->ai_addr, found->ai_addrlen);
+        list[count++].len = found->ai_addrlen;
+    }
+    return count;
 }
 
 size_t krc_socket_send(int fd, const uint8_t *bytes, size_t len)

@@ -6,6 +6,11 @@
 
 #include "consumer/driver/tls_link.h"
 
+/* Copies the first addresses that a look-up has found, and returns how many. */
+struct addrinfo;
+size_t krc_socket_addresses(const struct addrinfo *found,
+                            struct krc_address list[KRC_ADDRESSES_MOST]);
+
 /* Saves wake-ups during a large response: makes the socket readable only when much of the rest has
  * arrived (SO_RCVLOWAT).  Call it before each wait; it returns when that wait must end.  `*mark`
  * remembers what was set, and is 0 at first. */

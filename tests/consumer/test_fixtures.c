@@ -102,6 +102,24 @@ static void check_end(krc *handle, const struct topic *topic, const struct expec
         ck_assert_int_eq(at.last_stable_offset, expected->end);
 }
 
+static struct krc_record_spans spans[1024];
+
+static void check_span(struct krc_bytes all, struct krc_span span, struct krc_bytes part)
+{
+    ck_assert((span.start < 0) == (part.data == NULL));
+    ck_assert_int_eq(span.end - span.start, part.len);
+    ck_assert(part.len == 0 || (all.data + span.start == part.data && (size_t)span.end <= all.len));
+}
+
+static void check_spans(struct krc_bytes all, const struct krc_record_spans *got,
+                        const struct krc_record *record)
+{
+    ck_assert(got->offset == record->offset && got->timestamp_ms == record->timestamp_ms);
+    check_span(all, got->key, record->key);
+    check_span(all, got->value, record->value);
+    check_span(all, got->headers, record->headers);
+}
+
 /* Reads a partition from a place on, and compares it with the expected lines from there on. */
 static void check_partition(const char *path, const struct topic *topic, int partition,
                             const char *level, int64_t start, int64_t until)
@@ -120,8 +138,11 @@ static void check_partition(const char *path, const struct topic *topic, int par
     while ((rc = krc_poll(handle, 0, &batch)) == 1) {
         krc_batch_info(batch, &info);
         ck_assert_str_eq(info.topic, topic->name);
-        while (krc_next(batch, &record) == 1) {
+        ck_assert_int_le(info.records, sizeof spans / sizeof *spans);
+        struct krc_bytes all = krc_batch_spans(batch, spans);
+        for (int i = 0; krc_next(batch, &record) == 1; i++) {
             ck_assert(more);
+            check_spans(all, &spans[i], &record);
             expected_check(&expected, &record, (int)info.timestamp_type);
             more = next_of(&expected, partition);
         }

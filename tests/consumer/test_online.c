@@ -1,6 +1,7 @@
 /*
  * Reading from a cluster through the public API, and queries of offsets and topics.
  */
+#include <poll.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <string.h>
@@ -458,9 +459,33 @@ START_TEST(topics_that_the_cluster_refuses)
 }
 END_TEST
 
+/* A missed wake-up hangs this test, and a busy loop exceeds the count. */
+START_TEST(in_any_event_loop)
+{
+    krc_batch *batch;
+    int records = 0, timeout_ms;
+    put_plain(p0, 1);
+    open_consumer();
+    consume_assign(handle, "t", 0, KRC_EARLIEST, KRC_NO_END);
+    for (int waits = 0; records < 5; waits++) {
+        for (; krc_poll(handle, 0, &batch) == 1; records++) {
+            krc_release(batch);
+            serve_drop();
+            serve_lock();
+            put_plain(p0, 1);
+            serve_unlock();
+        }
+        struct pollfd readable = {.fd = krc_descriptor(handle, &timeout_ms), .events = POLLIN};
+        ck_assert_int_ge(poll(&readable, 1, timeout_ms), 0);
+        ck_assert_int_lt(waits, 1000);
+    }
+}
+END_TEST
+
 int main(void)
 {
     const TTest *const tests[] = {
+        in_any_event_loop,
         to_the_present_end,
         a_poll_that_never_waits,
         caught_up_after_a_marker,
