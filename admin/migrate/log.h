@@ -17,6 +17,9 @@ struct krc_migrate_log {
 /* Finds the partition and its log offsets. KRC_E_NOT_FOUND: it does not exist. */
 int krc_migrate_log_find(struct krc_migrate_log *side, krc_error *error) KRC_MUST_USE;
 
+/* The last offset that a group can have committed; after krc_migrate_log_find. */
+int64_t krc_migrate_log_end(const struct krc_migrate_log *side);
+
 /* The topic's number of partitions; only in a cluster, after krc_migrate_log_find. */
 int32_t krc_migrate_log_partitions(const struct krc_migrate_log *side);
 

@@ -287,6 +287,8 @@ static int check_lost(struct migrating *g)
 /* The committed offset may be beyond the last stable one, after reading uncommitted records. */
 static void check_undecided(struct migrating *g)
 {
+    if (g->from.log.last_stable_offset == g->from.log.log_end_offset)
+        return;
     int64_t ahead = g->m->committed - g->from.log.last_stable_offset;
     if (ahead <= 0 || g->m->verdict == KRC_NOT_FOUND)
         return;
@@ -311,9 +313,7 @@ static int find_offset(struct migrating *g)
                            .committed = g->m->committed,
                            .slack_ms = g->options->window_ms,
                            .timed = !g->options->timeless};
-    int64_t end = g->from.log.log_end_offset;
-    if (end < 0) /* a cluster does not report its log end */
-        end = g->from.log.high_watermark;
+    int64_t end = krc_migrate_log_end(&g->from);
     if (g->m->committed > end)
         return conclude(g, KRC_NOT_FOUND, -1,
                         "the committed offset is beyond the end of the log, offset %" PRId64, end);

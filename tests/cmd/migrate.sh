@@ -209,3 +209,12 @@ cp "$copy/cleaner-offset-checkpoint" "$dir/swapped"
 same 'exit status of partitions that are swapped' 3 $?
 same 'partitions that are swapped' 2 "$(grep -c 'not found' "$dir/out")"
 same 'nothing is committed' '' "$(ls "$dir" | grep swapped.db)"
+
+# ---- an archive has nothing of the aborted transactions at its end, where a group may be
+"$KRC" replay -q -d "$LOGS" -t txns:0 --until 11 --to "$dir/archive" --format segment || exit 1
+for case in '11 exact' '12 not found'; do
+    echo "txns,0,${case%% *}" | "$KRC" offsets import --store "$dir/saved.db" -g g >"$dir/plan" 2>&1
+    same "a group at ${case%% *} of an archive" "${case#* }" "$("$KRC" offsets migrate -J -g g \
+        --store "$dir/saved.db" -d "$dir/archive" --to-store "$dir/none.db" --to-log-dir "$copy" \
+        2>"$dir/err" | jq -r .verdict)"
+done
