@@ -79,6 +79,7 @@ $(BUILD)/krc: $(CMD_OBJ) $(BUILD)/libkrc.a
 
 include tests/tests.mk
 include packaging/install.mk
+include python/python.mk
 include bench/bench.mk
 
 .PHONY: demo

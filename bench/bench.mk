@@ -32,11 +32,14 @@ $(PEERS)/rdkafka-wheel: $(RDKAFKA_NEEDS)
 	    -Wl,-rpath,'$$ORIGIN/wheel/confluent_kafka.libs'
 $(PEERS)/franz: $(wildcard bench/peers/franz/*)
 	@cd bench/peers/franz && go build -o $(abspath $@)
+$(PEERS)/python: wheel
+	@python3 -m venv --clear $@
+	@$@/bin/pip install -q --only-binary :all: $(WHEEL) $(WHEELS)/*.whl
 $(PEERS)/%.class: bench/peers/%.java $(JARS)
 	@javac -Xlint:all -Werror -cp '$(JARS)/*' -d $(PEERS) $<
 
 .PHONY: bench-peers
-bench-peers: $(addprefix $(PEERS)/,rdkafka-debian rdkafka-wheel franz JavaReader.class Committer.class)
+bench-peers: $(addprefix $(PEERS)/,rdkafka-debian rdkafka-wheel franz JavaReader.class Committer.class python)
 
 .PHONY: bench
 bench: $(BENCH_BIN) $(BUILD)/krc $(BUILD)/examples/checksum ## compares krc with other clients

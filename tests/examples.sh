@@ -20,7 +20,3 @@ run 228 "$EXAMPLES/to_csv" "$LOGS" txns
 pattern='^[0-9]* '
 run 228 "$EXAMPLES/raii" "$LOGS" txns
 same 'an error in C++' 1 "$("$EXAMPLES/raii" "$dir/none" txns 2>&1 | grep -c "^cannot find $dir/none")"
-ln -s "$(cd "$EXAMPLES/.." && pwd)/libkrc.so" "$dir/libkrc.so.0"
-LD_LIBRARY_PATH=$dir
-export LD_LIBRARY_PATH
-run 228 python3 examples/read.py "$LOGS" txns

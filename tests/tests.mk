@@ -32,8 +32,8 @@ $(BUILD)/tests/cluster/test_scale $(BUILD)/tests/store/test_committed: \
     ALL_LDFLAGS += -Wl,--wrap=memmove
 
 # Each target ends with "N passed, N failed", and `check` with the sum (scripts/tally).
-CHECKS := layers documented header $(if $(filter release,$(VARIANT)),hardening abi) unit model command \
-          simulate corpora limits examples tooling faults
+CHECKS := layers documented header $(if $(filter release,$(VARIANT)),hardening abi python) \
+          unit model command simulate corpora limits examples tooling faults
 
 .PHONY: check
 check: ## all tests

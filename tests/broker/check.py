@@ -14,7 +14,9 @@ from ledger.scenario import check_ledger
 from migrate import check_migrate
 from offsets import check_offsets
 from processes import end_all
+from python import check_python
 from refused import check_refused
+from restore import check_restore
 from secure import check_secure
 from segments import check_segments
 from stalls import check_stalls
@@ -35,11 +37,12 @@ SCENARIOS = {
     "txns": check_txns,
     "offsets": check_offsets,
     "migrate": check_migrate,
+    "restore": check_restore,
+    "python": check_python,
     "ledger": check_ledger,
     "versions": check_versions,
 }
-DEFAULT = ("segments", "online", "stress", "cluster", "elections", "stalls", "refused", "secure",
-           "groups", "txns", "offsets", "migrate", "ledger")
+DEFAULT = [name for name in SCENARIOS if name != "versions"]
 
 
 def main():

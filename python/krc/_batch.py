@@ -1,0 +1,127 @@
+"""Batches and records.
+
+A batch is copied once, as a whole, out of libkrc's buffers.  Keys and values are views of that
+copy, so they stay valid for as long as Python keeps them.
+"""
+import ctypes
+from array import array
+from collections.abc import Iterator
+
+from . import _native
+from ._calls import address
+from ._native import lib
+
+# A struct krc_record_spans as numbers: where each field is, and how many there are.
+OFFSET, TIMESTAMP, KEY, VALUE, HEADERS, ROW = 0, 1, 2, 4, 6, 8
+EMPTY_ROW = array("q", [0] * ROW)
+TIMESTAMP_TYPES = ("NoTimestampType", "CreateTime", "LogAppendTime")
+
+
+class Batch:
+    """Records of one partition.  Iterate over them, or, faster, take a list of each field."""
+
+    __slots__ = ("topic", "partition", "leader_epoch", "next_offset", "timestamp_type", "_rows",
+                 "_data")
+
+    def __init__(self, pointer: ctypes.c_void_p) -> None:
+        info = _native.BatchInfo()
+        lib.krc_batch_info(pointer, info)
+        self.topic: str = info.topic.decode()
+        self.partition: int = info.partition
+        self.leader_epoch: int | None = None if info.leader_epoch < 0 else info.leader_epoch
+        self.next_offset: int = info.next_offset
+        self.timestamp_type: str = TIMESTAMP_TYPES[info.timestamp_type]
+        self._rows: array[int] = EMPTY_ROW * info.records
+        data = lib.krc_batch_spans(pointer, self._rows.buffer_info()[0])
+        self._data = memoryview(ctypes.string_at(data.data, data.len))
+
+    def __len__(self) -> int:
+        return len(self._rows) // ROW
+
+    def __iter__(self) -> Iterator["Record"]:
+        return (Record(self, row) for row in range(0, len(self._rows), ROW))
+
+    def __getitem__(self, index: int) -> "Record":
+        return Record(self, range(len(self))[index] * ROW)
+
+    def __repr__(self) -> str:
+        return (f"<krc.Batch {self.topic}-{self.partition}: {len(self)} records "
+                f"before offset {self.next_offset}>")
+
+    def offsets(self) -> list[int]:
+        return self._rows[OFFSET::ROW].tolist()
+
+    def timestamps_ms(self) -> list[int]:
+        """Since 1970 UTC; -1 in formats without timestamps."""
+        return self._rows[TIMESTAMP::ROW].tolist()
+
+    def keys(self) -> list[memoryview | None]:
+        return self._views(KEY)
+
+    def values(self) -> list[memoryview | None]:
+        return self._views(VALUE)
+
+    def _views(self, field: int) -> list[memoryview | None]:
+        data, rows = self._data, self._rows
+        return [None if start < 0 else data[start:end]
+                for start, end in zip(rows[field::ROW], rows[field + 1::ROW])]
+
+    def _view(self, at: int) -> memoryview | None:
+        start = self._rows[at]
+        return None if start < 0 else self._data[start:self._rows[at + 1]]
+
+
+class Record:
+    """A record.  A null key or value is None.  A view keeps its whole batch in memory; bytes(view)
+    is a copy that does not."""
+
+    __slots__ = ("batch", "_row")
+
+    def __init__(self, batch: Batch, row: int) -> None:
+        self.batch = batch
+        self._row = row
+
+    def __repr__(self) -> str:
+        return f"<krc.Record {self.topic}-{self.partition} at offset {self.offset}>"
+
+    @property
+    def topic(self) -> str:
+        return self.batch.topic
+
+    @property
+    def partition(self) -> int:
+        return self.batch.partition
+
+    @property
+    def offset(self) -> int:
+        return self.batch._rows[self._row + OFFSET]
+
+    @property
+    def next_offset(self) -> int:
+        """The offset to commit when this record is processed."""
+        is_last = self._row + ROW == len(self.batch._rows)
+        return self.batch.next_offset if is_last else self.offset + 1
+
+    @property
+    def timestamp_ms(self) -> int:
+        """Since 1970 UTC; -1 in formats without timestamps."""
+        return self.batch._rows[self._row + TIMESTAMP]
+
+    @property
+    def key(self) -> memoryview | None:
+        return self.batch._view(self._row + KEY)
+
+    @property
+    def value(self) -> memoryview | None:
+        return self.batch._view(self._row + VALUE)
+
+    @property
+    def headers(self) -> list[tuple[str, bytes | None]]:
+        """In their order; names may repeat.  Invalid UTF-8 in a name becomes surrogate escapes."""
+        encoded = bytes(self.batch._view(self._row + HEADERS) or b"")
+        rest, header, headers = _native.Bytes(address(encoded), len(encoded)), _native.Header(), []
+        while lib.krc_header_next(rest, header):
+            name = ctypes.string_at(header.key.data, header.key.len)
+            value = header.value.data and ctypes.string_at(header.value.data, header.value.len)
+            headers.append((name.decode(errors="surrogateescape"), value))
+        return headers

@@ -1,0 +1,150 @@
+"""Calls into libkrc: checked arguments, results as Python values, and Ctrl-C."""
+import ctypes
+import logging
+import os
+import threading
+import weakref
+from collections.abc import Callable, Mapping, Sequence
+from typing import Any
+
+from . import _native, errors
+from ._native import lib
+from ._types import Account, Event, EventType
+
+Path = str | os.PathLike[str]
+Properties = Mapping[str, Path | int | bool]
+
+log = logging.getLogger("krc")
+ERRORS = {kind.code: kind for kind in errors.Error.__subclasses__()}
+ROUTINE = (EventType.CAUGHT_UP, EventType.ASSIGNED, EventType.REVOKED)
+
+
+# ---- Arguments: ctypes would silently cut strings at a NUL, and numbers to their low bits
+
+def text(value: Path) -> bytes:
+    encoded = os.fsencode(value)
+    if b"\0" in encoded:
+        raise errors.InvalidError("names, paths and properties must not contain a NUL character")
+    return encoded
+
+
+def texts(values: Sequence[str]) -> Any:
+    return (ctypes.c_char_p * len(values))(*map(text, values))
+
+
+def integer(value: int, bits: int = 64) -> int:
+    if not -1 << bits - 1 <= value < 1 << bits - 1:
+        raise errors.InvalidError(f"{value} is out of range for a number of {bits} bits")
+    return value
+
+
+def address(data: bytes) -> int:
+    return ctypes.cast(ctypes.c_char_p(data), ctypes.c_void_p).value or 0
+
+
+# ---- Results
+
+def converted(value: Any) -> Any:
+    if isinstance(value, _native.Account):
+        return Account(*(getattr(value, field[0]) for field in value._fields_))
+    if isinstance(value, bytes):
+        return value.decode(errors="replace")
+    return None if value == -1 else value
+
+
+def values_of(struct: ctypes.Structure) -> list[Any]:
+    return [converted(getattr(struct, field[0])) for field in struct._fields_]
+
+
+def exception_of(error: _native.Error) -> errors.Error:
+    code, partition, offset, file_position, topic, message = error.code, *values_of(error)[1:]
+    exception = ERRORS.get(code, errors.Error)(message)
+    exception.topic, exception.partition = topic or None, partition
+    exception.offset, exception.file_position = offset, file_position
+    return exception
+
+
+def call(function: Callable[..., int], *arguments: object) -> None:
+    """For a function whose last parameter is a krc_error."""
+    error = _native.Error()
+    if function(*arguments, error) < 0:
+        raise exception_of(error)
+
+
+def logged_event(struct: _native.Event) -> Event:
+    event = Event(EventType(struct.type), *values_of(struct)[1:])
+    log.log(logging.DEBUG if event.type in ROUTINE else logging.WARNING, "%s", event)
+    return event
+
+
+log_note = _native.OnEvent(lambda _, event: logged_event(event.contents))
+
+
+# ---- Configuration
+
+class Config:
+    """A krc_config, and the flag that interrupts what was opened with it."""
+
+    def __init__(self, properties: Properties, file: Path | None) -> None:
+        self.pointer = lib.krc_config_new()
+        if not self.pointer:
+            raise errors.NoMemoryError("out of memory")
+        weakref.finalize(self, lib.krc_config_free, self.pointer).atexit = False
+        if file is not None:
+            call(lib.krc_config_load, self.pointer, text(file), None, None)
+        for name, value in properties.items():
+            setting = str(value).lower() if isinstance(value, int) else value
+            call(lib.krc_config_set, self.pointer, text(name), text(setting))
+        warning = ctypes.create_string_buffer(1024)
+        if lib.krc_config_warning(self.pointer, warning, len(warning)):
+            log.warning("%s", converted(warning.value))
+        # Python would run signal handlers in a callback of its own, and drop their exceptions.
+        # So the flag is a string, "" or "!", and the callback is strlen.
+        self.flag = ctypes.create_string_buffer(2)
+        lib.krc_config_set_interrupt(self.pointer, lib.strlen, self.flag)
+        lib.krc_config_set_note(self.pointer, log_note, None)
+
+    def has(self, name: str) -> bool:
+        return bool(lib.krc_config_get(self.pointer, text(name)))
+
+    def long_call(self, function: Callable[..., int], *arguments: object) -> None:
+        """call() that Ctrl-C interrupts.  Only the main thread gets signals, and only while it runs
+        Python, so another thread calls."""
+        if threading.current_thread() is not threading.main_thread():
+            return call(function, *arguments)
+        worker = Worker(lambda: call(function, *arguments))
+        try:
+            worker.start()
+            worker.join()
+        except BaseException:
+            self.flag.value = b"!"
+            worker.cancel()
+            self.flag.value = b""
+            raise
+        if worker.error is not None:
+            raise worker.error
+
+
+class Worker(threading.Thread):
+    def __init__(self, work: Callable[[], None]) -> None:
+        super().__init__(name="krc")
+        self.work: Callable[[], None] | None = work
+        self.working = threading.Lock()
+        self.error: Exception | None = None
+
+    def run(self) -> None:
+        with self.working:
+            try:
+                if self.work is not None:
+                    self.work()
+            except Exception as error:
+                self.error = error
+
+    def cancel(self) -> None:
+        """Returns when the work has ended, or will not begin: it uses the caller's memory."""
+        while self.work is not None:
+            try:
+                with self.working:
+                    self.work = None
+            except BaseException:
+                pass  # another signal; the exception of the first one is raised

@@ -1,0 +1,284 @@
+"""The consumer.
+
+libkrc is only polled without waiting.  Python waits, for krc_descriptor, so that signals, other
+threads and asyncio's tasks get their turn.
+"""
+import contextlib
+import ctypes
+import math
+import os
+import select
+import threading
+import time
+import weakref
+from collections.abc import AsyncIterator, Callable, Iterator
+
+from . import _native, errors
+from ._batch import Batch, Record
+from ._calls import (Config, Path, Properties, call, exception_of, integer, logged_event, text,
+                     texts, values_of)
+from ._native import lib
+from ._types import EARLIEST, NO_END, STORED, Event, LogOffsets, Position
+
+LONGEST_WAIT = 0.5  # seconds until a waiting poll notices that the consumer was closed
+
+
+def close_handle(handle: ctypes.c_void_p, _config: Config, pid: int) -> None:
+    """The handle uses the flag of `_config`.  A forked child shares its parent's connections."""
+    pointer, handle.value = handle.value, None
+    if os.getpid() == pid:
+        lib.krc_close(pointer)
+
+
+class Consumer:
+    """Reads partitions of a cluster ("bootstrap.servers") or of data folders ("log.dirs").
+
+    `properties` have Kafka's names, and override those in the Java properties file `config_file`.
+    Polls call `on_event` with resets, losses and changes of the assignment, before they return
+    later records.
+
+    Any thread may call any method.  A forked process needs a consumer of its own.
+    """
+
+    def __init__(self, properties: Properties, *, config_file: Path | None = None,
+                 on_event: Callable[[Event], object] | None = None) -> None:
+        self._config, self._on_event = Config(properties, config_file), on_event
+        self._lock, self._event = threading.RLock(), _native.Event()
+        self._handle, self._batch = ctypes.c_void_p(), ctypes.c_void_p()
+        self._batch_was_returned = self._is_waiting = False
+        self._close = weakref.finalize(self, close_handle, self._handle, self._config, os.getpid())
+        self._close.atexit = False  # a daemon thread may still be using it
+        self._config.long_call(lib.krc_open, self._handle, self._config.pointer)
+
+    def close(self) -> None:
+        """Leaves the group, and commits nothing.  Batches stay valid."""
+        with self._lock:
+            self._close()
+
+    def __enter__(self) -> "Consumer":
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+    @contextlib.contextmanager
+    def _use(self) -> Iterator[ctypes.c_void_p]:
+        with self._lock:
+            if not self._handle:
+                raise errors.StateError("the consumer is closed")
+            try:
+                yield self._handle
+            finally:
+                if self._is_waiting and self._handle:
+                    lib.krc_wakeup(self._handle)
+
+    def _long_call(self, function: Callable[..., int], *arguments: object) -> None:
+        with self._use() as handle:
+            self._config.long_call(function, handle, *arguments)
+
+    def _call_assigned(self, function: Callable[..., int], topic: str, partition: int,
+                       *arguments: object) -> None:
+        with self._use() as handle:
+            if function(handle, text(topic), integer(partition, 32), *arguments) < 0:
+                raise errors.NotFoundError(f"{topic}-{partition} is not assigned")
+
+    # ---- What there is
+
+    def partitions(self, *topics: str) -> list[tuple[str, int]]:
+        """The partitions of these topics, or of all.  NotFoundError: a topic does not exist."""
+        found: list[tuple[str, int]] = []
+        with self._use() as handle:
+            self._long_call(lib.krc_load_topics, texts(topics), len(topics))
+            while lib.krc_source_partition(handle, len(found), one := _native.Partition()):
+                found.append((one.topic.decode(), one.partition))
+        if missing := set(topics) - {topic for topic, _ in found}:
+            raise errors.NotFoundError(f'there is no topic "{min(missing)}"')
+        return [place for place in found if not topics or place[0] in topics]
+
+    def log_offsets(self, topic: str, partition: int) -> LogOffsets:
+        offsets = _native.LogOffsets()
+        self._long_call(lib.krc_load_topics, texts([topic]), 1)
+        self._long_call(lib.krc_log_offsets, text(topic), integer(partition, 32), offsets)
+        return LogOffsets(*values_of(offsets))
+
+    def offset_for_time(self, topic: str, partition: int, timestamp_ms: int) -> int:
+        """The offset of the first record at or after that time; if there is none, the end."""
+        offset = ctypes.c_int64()
+        self._long_call(lib.krc_load_topics, texts([topic]), 1)
+        self._long_call(lib.krc_offset_for_time, text(topic), integer(partition, 32),
+                        integer(timestamp_ms), offset)
+        return offset.value
+
+    # ---- What to read
+
+    def assign(self, topic: str, partition: int, *, start: int | None = None,
+               until: int = NO_END) -> None:
+        """Reads a partition from `start` to before `until`.  By default it starts at STORED if
+        "group.id" or "offset.store.file" is set, else at EARLIEST."""
+        self._long_call(lib.krc_assign, text(topic), integer(partition, 32), self._start(start),
+                        integer(until))
+
+    def subscribe(self, *topics: str, start: int | None = None, until: int = NO_END) -> None:
+        """assign() for all partitions, without joining a group.  In a cluster, that includes those
+        that are created later, and a leading ^ makes a topic a regular expression."""
+        if not topics:
+            raise errors.InvalidError("subscribe() needs at least one topic")
+        if self._config.has("bootstrap.servers"):
+            for topic in topics:
+                self._long_call(lib.krc_subscribe, text(topic), self._start(start), integer(until))
+        else:
+            for topic, partition in self.partitions(*topics):
+                self.assign(topic, partition, start=start, until=until)
+
+    def _start(self, start: int | None) -> int:
+        if start is not None:
+            return integer(start)
+        return STORED if any(map(self._config.has, ("group.id", "offset.store.file"))) else EARLIEST
+
+    def join(self, *topics: str) -> None:
+        """Becomes a member of "group.id", which assigns partitions of these topics.  Polls send the
+        heartbeats: poll more often than "session.timeout.ms".  When a partition is revoked, what
+        is acknowledged by the end of that event is committed."""
+        self._long_call(lib.krc_join, texts(topics), len(topics))
+
+    def leave(self) -> None:
+        """Commits what is acknowledged, and leaves the group."""
+        self._long_call(lib.krc_leave)
+
+    def unassign(self, topic: str, partition: int) -> None:
+        with self._lock:
+            self._call_assigned(lib.krc_unassign, topic, partition)
+            self._drop_batch_of(topic, partition)
+
+    def seek(self, topic: str, partition: int, offset: int) -> None:
+        """Continues at an offset, EARLIEST or LATEST.  The account starts again."""
+        with self._lock:
+            self._long_call(lib.krc_seek, text(topic), integer(partition, 32), integer(offset))
+            self._drop_batch_of(topic, partition)
+
+    def pause(self, topic: str, partition: int) -> None:
+        self._call_assigned(lib.krc_pause, topic, partition)
+
+    def resume(self, topic: str, partition: int) -> None:
+        self._call_assigned(lib.krc_resume, topic, partition)
+
+    # ---- Reading
+
+    @property
+    def ended(self) -> bool:
+        """Whether all partitions have reached their ends or failed, or the consumer is closed."""
+        with self._lock:
+            has_batch = self._batch and not self._batch_was_returned
+            return not self._handle or (not has_batch and lib.krc_ended(self._handle))
+
+    def poll(self, timeout: float = math.inf) -> Batch | None:
+        """The next batch.  None: there is none within `timeout` seconds, or reading has `ended`.
+
+        An Error usually concerns one partition; the next poll continues with the others.  An
+        unreachable cluster is not an error: krc logs it, and keeps trying.
+        """
+        deadline = time.monotonic() + timeout
+        while (batch := self._take()) is None and not self.ended and time.monotonic() < deadline:
+            with self._waiting(deadline) as (descriptor, seconds):
+                poller = select.poll()
+                if descriptor is not None:
+                    poller.register(descriptor, select.POLLIN)
+                poller.poll(seconds * 1000)
+        return batch
+
+    async def poll_async(self, timeout: float = math.inf) -> Batch | None:
+        """poll() for asyncio.  If it is cancelled, no batch is lost."""
+        from . import _asyncio  # here, because asyncio is slow to import
+        deadline = time.monotonic() + timeout
+        while True:
+            with contextlib.ExitStack() as stack:
+                async with _asyncio.holding(self._lock):
+                    batch = self._take()
+                    if batch is not None or self.ended or time.monotonic() >= deadline:
+                        return batch
+                    descriptor, seconds = stack.enter_context(self._waiting(deadline))
+                await _asyncio.readable(descriptor, seconds)
+
+    def __iter__(self) -> Iterator[Batch]:
+        return iter(self.poll, None)
+
+    async def __aiter__(self) -> AsyncIterator[Batch]:
+        while (batch := await self.poll_async()) is not None:
+            yield batch
+
+    def _take(self) -> Batch | None:
+        """libkrc's batch is kept until it was returned, so that an exception of `on_event` loses
+        nothing; and then until the next poll, so that each record can be acknowledged."""
+        with self._lock:
+            if not self._handle:
+                return None
+            if self._batch_was_returned:
+                self._release()
+            try:
+                if not self._batch and lib.krc_poll(self._handle, 0, self._batch) < 0:
+                    raise exception_of(lib.krc_last_error(self._handle).contents)
+            finally:
+                self._report_events()
+            if not self._batch or not self._handle or self._batch_was_returned:
+                return None
+            batch = Batch(self._batch)
+            self._batch_was_returned = True
+            return batch
+
+    def _release(self) -> None:
+        pointer, self._batch.value, self._batch_was_returned = self._batch.value, None, False
+        lib.krc_release(pointer)
+
+    def _drop_batch_of(self, topic: str, partition: int) -> None:
+        if self._batch:
+            lib.krc_batch_info(self._batch, info := _native.BatchInfo())
+            if (info.topic, info.partition) == (text(topic), partition):
+                self._release()
+
+    def _report_events(self) -> None:
+        while self._handle and lib.krc_event_next(self._handle, self._event) == 1:
+            event = logged_event(self._event)
+            if self._on_event is not None:
+                self._on_event(event)
+
+    @contextlib.contextmanager
+    def _waiting(self, deadline: float) -> Iterator[tuple[int | None, float]]:
+        """What to wait for, and how many seconds.  The descriptor is a duplicate, which close()
+        cannot take away.  Folders have none, and wait only while they are paused."""
+        descriptor, ms = None, ctypes.c_int(10)
+        with self._lock:
+            if self._handle and self._config.has("bootstrap.servers"):
+                descriptor = os.dup(lib.krc_descriptor(self._handle, ms))
+            self._is_waiting = True
+        try:
+            due = math.inf if ms.value < 0 else ms.value / 1000
+            yield descriptor, max(0, min(due, deadline - time.monotonic(), LONGEST_WAIT))
+        finally:
+            self._is_waiting = False
+            if descriptor is not None:
+                os.close(descriptor)
+
+    # ---- Offsets
+
+    def ack(self, done: Batch | Record) -> None:
+        """Marks this, and all before it in its partition, as processed.  A record in the middle of
+        a batch counts until the next poll; later, only what is before its batch does."""
+        with self._use() as handle:
+            call(lib.krc_ack, handle, text(done.topic), done.partition, done.next_offset)
+
+    def commit(self, done: Batch | Record | None = None) -> None:
+        """Acknowledges `done`, and commits all that is acknowledged: to "offset.store.file", or
+        else to the group.  Nothing else is ever committed."""
+        if done is not None:
+            self.ack(done)
+        self._long_call(lib.krc_commit)
+
+    async def commit_async(self, done: Batch | Record | None = None) -> None:
+        """commit() in a thread.  If it is cancelled, the commit may still succeed."""
+        import asyncio
+        await asyncio.to_thread(self.commit, done)
+
+    def position(self, topic: str, partition: int) -> Position:
+        """Position, lag, and the account of every offset."""
+        self._call_assigned(lib.krc_position, topic, partition, position := _native.Position())
+        return Position(*values_of(position))

@@ -1,0 +1,165 @@
+"""krc.h for ctypes.  tests/python/test_header.py lets a C compiler compare the two."""
+import ctypes
+import importlib
+import os
+from ctypes import (CFUNCTYPE, POINTER, Structure, c_bool, c_char, c_char_p, c_int, c_int32,
+                    c_int64, c_size_t, c_void_p)
+from typing import Any
+
+
+def fields(kind: Any, names: str) -> list[tuple[str, Any]]:
+    return [(name, kind) for name in names.split()]
+
+
+class Error(Structure):
+    _fields_ = [("code", c_int), ("partition", c_int32), *fields(c_int64, "offset file_position"),
+                ("topic", c_char * 256), ("message", c_char * 1024)]
+
+
+class Bytes(Structure):
+    _fields_ = [("data", c_void_p), ("len", c_size_t)]
+
+
+class Header(Structure):
+    _fields_ = fields(Bytes, "key value")
+
+
+class Account(Structure):
+    _fields_ = fields(c_int64, "from to delivered aborted control absent lost skipped")
+
+
+class Partition(Structure):
+    _fields_ = [("topic", c_char_p), ("partition", c_int32), ("topic_id", c_char * 16),
+                ("path", c_char_p), ("high_watermark", c_int64), ("is_internal", c_bool),
+                *fields(c_int32, "leader leader_epoch"),
+                *fields(c_void_p, "replicas in_sync offline"),
+                *fields(c_int32, "replica_count in_sync_count offline_count"),
+                ("eligible", c_void_p), ("eligible_count", c_int32)]
+
+
+class LogOffsets(Structure):
+    _fields_ = fields(c_int64, "log_start_offset last_stable_offset high_watermark log_end_offset")
+
+
+class BatchInfo(Structure):
+    _fields_ = [("topic", c_char_p), *fields(c_int32, "partition leader_epoch"),
+                *fields(c_int64, "base_offset next_offset"), ("records", c_int32),
+                ("timestamp_type", c_int)]
+
+
+class RecordSpans(Structure):
+    _fields_ = fields(c_int64, "offset timestamp_ms") + fields(c_int64 * 2, "key value headers")
+
+
+class Position(Structure):
+    _fields_ = [*fields(c_int64, "position acknowledged committed last_stable_offset"),
+                *fields(c_int64, "high_watermark log_end_offset lag"), ("leader_epoch", c_int32),
+                ("undecided", c_int64), *fields(Account, "read account")]
+
+
+class Event(Structure):
+    _fields_ = [("type", c_int), ("topic", c_char_p), ("partition", c_int32),
+                *fields(c_int64, "from to"), ("account", Account), ("message", c_char * 512)]
+
+
+class ReplayPartition(Structure):
+    _fields_ = [("topic", c_char_p), ("partition", c_int32), *fields(c_int64, "start until")]
+
+
+class ReplayProgress(Structure):
+    _fields_ = fields(c_int64, "records bytes offsets total_offsets")
+
+
+class ReplayResult(Structure):
+    _fields_ = [("topic", c_char_p), *fields(c_int32, "partition history"), ("account", Account),
+                ("undecided", c_int64)]
+
+
+OnEvent = CFUNCTYPE(None, c_void_p, POINTER(Event))
+
+
+class ReplayOptions(Structure):
+    _fields_ = [("to", c_char_p), *fields(c_int, "format compression compression_level"),
+                ("base64", c_bool), ("delimiter", Bytes), ("rotate_bytes", c_int64),
+                *fields(c_int, "rotate_hours jobs"), ("max_records", c_int64),
+                *fields(c_bool, "new_history follow"), ("follow_until", c_int64),
+                ("partitions", POINTER(ReplayPartition)), ("partition_count", c_size_t),
+                *fields(c_bool, "join recover"), ("topics", POINTER(c_char_p)),
+                ("topic_count", c_size_t), ("stop", CFUNCTYPE(c_bool, c_void_p)),
+                ("wants", CFUNCTYPE(c_bool, c_void_p, c_char_p, c_int32)), ("arg", c_void_p),
+                ("progress", CFUNCTYPE(None, c_void_p, POINTER(ReplayProgress))),
+                ("event", OnEvent), ("result", CFUNCTYPE(None, c_void_p, POINTER(ReplayResult))),
+                ("failure", CFUNCTYPE(None, c_void_p, POINTER(Error)))]
+
+
+P, ERROR = c_void_p, POINTER(Error)
+PARTITION = (P, c_char_p, c_int32)
+FUNCTIONS: dict[str, tuple[Any, ...]] = {  # the result, then the parameters
+    "krc_version": (c_char_p,),
+    "krc_header_next": (c_bool, POINTER(Bytes), POINTER(Header)),
+    "krc_config_new": (P,),
+    "krc_config_free": (None, P),
+    "krc_config_set": (c_int, P, c_char_p, c_char_p, ERROR),
+    "krc_config_get": (c_char_p, P, c_char_p),
+    "krc_config_load": (c_int, P, c_char_p, P, P, ERROR),
+    "krc_config_warning": (c_bool, P, c_char_p, c_size_t),
+    "krc_config_set_interrupt": (None, P, P, P),
+    "krc_config_set_note": (None, P, OnEvent, P),
+    "krc_open": (c_int, POINTER(P), P, ERROR),
+    "krc_close": (None, P),
+    "krc_wakeup": (None, P),
+    "krc_load_topics": (c_int, P, POINTER(c_char_p), c_size_t, ERROR),
+    "krc_source_partition": (c_bool, P, c_size_t, POINTER(Partition)),
+    "krc_log_offsets": (c_int, *PARTITION, POINTER(LogOffsets), ERROR),
+    "krc_offset_for_time": (c_int, *PARTITION, c_int64, POINTER(c_int64), ERROR),
+    "krc_assign": (c_int, *PARTITION, c_int64, c_int64, ERROR),
+    "krc_subscribe": (c_int, P, c_char_p, c_int64, c_int64, ERROR),
+    "krc_join": (c_int, P, POINTER(c_char_p), c_size_t, ERROR),
+    "krc_leave": (c_int, P, ERROR),
+    "krc_unassign": (c_int, *PARTITION),
+    "krc_seek": (c_int, *PARTITION, c_int64, ERROR),
+    "krc_pause": (c_int, *PARTITION),
+    "krc_resume": (c_int, *PARTITION),
+    "krc_poll": (c_int, P, c_int, POINTER(P)),
+    "krc_descriptor": (c_int, P, POINTER(c_int)),
+    "krc_ended": (c_bool, P),
+    "krc_last_error": (ERROR, P),
+    "krc_batch_info": (None, P, POINTER(BatchInfo)),
+    "krc_batch_spans": (Bytes, P, P),
+    "krc_release": (None, P),
+    "krc_ack": (c_int, *PARTITION, c_int64, ERROR),
+    "krc_commit": (c_int, P, ERROR),
+    "krc_position": (c_int, *PARTITION, POINTER(Position)),
+    "krc_event_next": (c_int, P, POINTER(Event)),
+    "krc_replay": (c_int, P, POINTER(ReplayOptions), ERROR),
+}
+
+
+def share_sqlite() -> None:
+    """Makes libkrc use Python's SQLite instead of the wheel's, if that is possible: two copies in
+    one process release each other's locks on a file."""
+    try:
+        file = importlib.import_module("_sqlite3").__file__
+        if ctypes.CDLL(file).sqlite3_libversion_number() >= 3_037_000:
+            ctypes.CDLL(file, ctypes.RTLD_GLOBAL)
+    except (ImportError, AttributeError):
+        pass  # Python has no SQLite, or hides it: docs/guides/python.md has the consequence
+
+
+def load() -> ctypes.CDLL:
+    """The wheel's library, or else the installed one."""
+    name = "libkrc.so.0"
+    if os.path.exists(inside := os.path.join(os.path.dirname(__file__), name)):
+        name = inside
+        share_sqlite()
+    try:
+        library = ctypes.CDLL(name)
+    except OSError as error:
+        raise ImportError(f"cannot load libkrc ({error}); install it, or krc's wheel") from None
+    for name, (result, *parameters) in FUNCTIONS.items():
+        function = getattr(library, name)
+        function.restype, function.argtypes = result, parameters
+    return library
+
+
+lib = load()

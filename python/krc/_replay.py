@@ -1,0 +1,90 @@
+"""Replays: each record exactly once into files or a SQLite table."""
+from collections.abc import Callable, Sequence
+from typing import Any, Literal
+
+from . import _native, errors
+from ._calls import (Config, Path, Properties, address, exception_of, integer, log, logged_event,
+                     text, texts, values_of)
+from ._consumer import Consumer
+from ._native import lib
+from ._types import EARLIEST, NO_END, Event, Progress, ReplayResult
+
+FORMATS = ("jsonl", "raw", "segment")
+COMPRESSIONS = (None, "gzip", "zstd")
+
+
+def replay(properties: Properties, *topics: str, to: Path, config_file: Path | None = None,
+           start: int = EARLIEST, until: int = NO_END,
+           format: Literal["jsonl", "raw", "segment"] = "jsonl",
+           compression: Literal["gzip", "zstd"] | None = None, compression_level: int = 0,
+           base64: bool = False, delimiter: bytes | None = None, rotate_bytes: int = 0,
+           rotate_hours: int = 0, jobs: int = 1, max_records: int = 0, new_history: bool = False,
+           follow: bool = False, join: bool = False, recover: bool = False,
+           stop: Callable[[], bool] = lambda: False,
+           on_event: Callable[[Event], object] = lambda _: None,
+           on_progress: Callable[[Progress], object] = lambda _: None) -> list[ReplayResult]:
+    """Writes these topics to the folder `to`, or to "sqlite:FILE", as `krc replay` does.
+
+    After a crash, call it again: the output is that of one undisturbed call.  It ends at the
+    present end, or with `follow`, when `stop` returns true.  Callbacks run one at a time in any
+    thread; an exception in one stops the replay, and is raised here.  If a partition fails, the
+    others continue, and the first Error is raised.  krc_replay_options in krc.h has the rest.
+    """
+    if not topics:
+        raise errors.InvalidError("replay() needs at least one topic")
+    if join and (start, until) != (EARLIEST, NO_END):
+        raise errors.InvalidError("join excludes start and until: the group's offsets decide")
+    options = _native.ReplayOptions(
+        to=text(to), format=choice(format, FORMATS), compression=choice(compression, COMPRESSIONS),
+        compression_level=integer(compression_level, 32), base64=base64, jobs=integer(jobs, 32),
+        rotate_bytes=integer(rotate_bytes), rotate_hours=integer(rotate_hours, 32),
+        max_records=integer(max_records), new_history=new_history, follow=follow, join=join,
+        recover=recover, follow_until=0 if until == NO_END else integer(until))
+    if delimiter is not None:
+        options.delimiter = _native.Bytes(address(delimiter), len(delimiter))
+    if join:
+        options.topics, options.topic_count = texts(topics), len(topics)
+    else:
+        with Consumer({**properties, "offset.store.file": ""}, config_file=config_file) as source:
+            rows = [_native.ReplayPartition(text(topic), partition, integer(start), until)
+                    for topic, partition in source.partitions(*topics)]
+        options.partitions = (_native.ReplayPartition * len(rows))(*rows)
+        options.partition_count = len(rows)
+    run = Run(options, stop)
+    run.on("wants", lambda topic, _: topic.decode() in topics)
+    run.on("event", lambda event: on_event(logged_event(event.contents)))
+    run.on("progress", lambda progress: on_progress(Progress(*values_of(progress.contents))))
+    return run.run(Config(properties, config_file))
+
+
+def choice(value: object, choices: Sequence[object]) -> int:
+    if value not in choices:
+        raise errors.InvalidError(f"{value!r} is not one of {choices}")
+    return choices.index(value)
+
+
+class Run:
+    """One call of krc_replay, with callbacks that may raise exceptions."""
+
+    def __init__(self, options: _native.ReplayOptions, stop: Callable[[], bool]) -> None:
+        self.options = options
+        self.results: list[ReplayResult] = []
+        self.raised: BaseException | None = None
+        self.on("stop", lambda: self.raised is not None or bool(stop()))
+        self.on("result", lambda got: self.results.append(ReplayResult(*values_of(got.contents))))
+        self.on("failure", lambda error: log.error("%s", exception_of(error.contents)))
+
+    def on(self, name: str, callback: Callable[..., object]) -> None:
+        def guarded(_: object, *arguments: Any) -> object:
+            try:
+                return callback(*arguments)
+            except BaseException as error:
+                self.raised = self.raised or error
+                return False
+        setattr(self.options, name, type(getattr(self.options, name))(guarded))
+
+    def run(self, config: Config) -> list[ReplayResult]:
+        config.long_call(lib.krc_replay, config.pointer, self.options)
+        if self.raised is not None:
+            raise self.raised
+        return sorted(self.results, key=lambda result: (result.topic, result.partition))

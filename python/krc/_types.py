@@ -1,0 +1,104 @@
+"""Offsets, accounts and events.  None stands for "unknown", where krc.h has -1."""
+import enum
+from dataclasses import dataclass
+from typing import Final
+
+LATEST: Final = -1  # start: the end that is visible at the isolation level
+EARLIEST: Final = -2  # start: the log start offset
+STORED: Final = -3  # start: the committed offset; if there is none, "auto.offset.reset" decides
+NO_END: Final = 2**63 - 1  # until: follow the partition
+PRESENT_END: Final = LATEST  # until: the end that is visible when reading begins
+
+
+def until_time(timestamp_ms: int) -> int:
+    """For `until`: the first record with a timestamp at or after this one."""
+    return -2**63 + timestamp_ms
+
+
+@dataclass(frozen=True)
+class Account:
+    """What became of the offsets in [from_offset, to_offset).  Each is counted exactly once."""
+    from_offset: int
+    to_offset: int
+    delivered: int
+    aborted: int
+    control: int  # transaction markers
+    absent: int  # removed by compaction
+    lost: int  # deleted before they were read
+    skipped: int  # corrupt, or in transactions whose outcome is unknown
+
+
+@dataclass(frozen=True)
+class Position:
+    """The offsets of an assigned partition."""
+    position: int | None  # the next offset to read
+    acknowledged: int | None
+    committed: int | None
+    last_stable_offset: int | None
+    high_watermark: int | None
+    log_end_offset: int | None
+    lag: int | None
+    leader_epoch: int | None
+    undecided: int  # offsets in open transactions
+    read: Account  # up to `position`
+    account: Account  # up to `acknowledged`
+
+
+@dataclass(frozen=True)
+class LogOffsets:
+    """Where a log begins and ends.  Clusters do not report the log end offset."""
+    log_start_offset: int
+    last_stable_offset: int
+    high_watermark: int | None
+    log_end_offset: int | None
+
+
+class EventType(enum.Enum):
+    """KRC_EVENTS in krc.h explains each, and its offsets."""
+    CAUGHT_UP = 0
+    RESET = 1
+    LOST = 2
+    SKIPPED = 3
+    TRUNCATED = 4
+    RECREATED = 5
+    NOTE = 6
+    ASSIGNED = 7
+    REVOKED = 8
+    FENCED = 9
+    MISJUDGED = 10
+    INCOMPLETE = 11
+
+
+@dataclass(frozen=True)
+class Event:
+    """Something that happened to a partition, a topic (no partition) or the consumer (topic "")."""
+    type: EventType
+    topic: str
+    partition: int | None
+    from_offset: int | None
+    to_offset: int | None
+    account: Account  # TRUNCATED, RECREATED: the account until then
+    message: str
+
+    def __str__(self) -> str:
+        place = self.topic if self.partition is None else f"{self.topic}-{self.partition}"
+        return f"{place}: {self.message}" if place else self.message
+
+
+@dataclass(frozen=True)
+class Progress:
+    """What this call of replay() has read."""
+    records: int
+    bytes: int
+    offsets: int
+    total_offsets: int  # in the logs that were opened so far
+
+
+@dataclass(frozen=True)
+class ReplayResult:
+    """What all replays have written of a partition to this output."""
+    topic: str
+    partition: int
+    history: int
+    account: Account
+    undecided: int
