@@ -56,7 +56,7 @@ class Topic(collections.namedtuple("Topic", "records partitions value_bytes code
 PLAIN, EMPTY, IDLE = Topic(), Topic(0), Topic(1, 2000)
 BY_CODEC = [Topic(codec=codec) for codec in CODECS]
 FOR_JOBS = [Topic(codec="zstd"), Topic(codec="gzip")]
-FOR_PYTHON = [PLAIN, Topic(codec="zstd")]
+FOR_PYTHON = [PLAIN, Topic(RECORDS * 5), Topic(RECORDS * 5, codec="zstd")]
 LARGE = Topic(RECORDS // 40, value_bytes=10_000)
 BY_SIZE = [Topic(value_bytes=10), LARGE, Topic(RECORDS // 4000, value_bytes=1_000_000)]
 BY_PARTITIONS = [Topic(RECORDS // 2, partitions) for partitions in (10, 100, 1000, 5000)]
@@ -236,14 +236,14 @@ def measure_python(broker, work):
         return say("## Python\n\nMISSING: the packages could not be installed.\n")
     for topic in FOR_PYTHON:
         commands = {way: [python, f"{HERE}/peers/reader.py", broker.bootstrap, topic.name, way]
-                    for way in (KRC, "krc, bytes", "krc, records", "krc, asyncio",
+                    for way in (KRC, "krc, views", "krc, records", "krc, asyncio",
                                 "confluent-kafka, consume", "confluent-kafka, poll")}
         warm_up({KRC: commands[KRC]}, work)
-        rows += reader_rows(topic.codec, measure(broker, commands, work))
+        rows += reader_rows(f"{topic.records:,}, {topic.codec}", measure(broker, commands, work))
     say(f"## Python\n\n{output(python, '-V')}, with its start; the same records. Each reader adds "
-        f"up offsets and the lengths of values.\nkrc: lists of each batch; bytes: with a copy of "
-        f"each value; records: an object for each.\nconsume: 1,000 messages at a time.\n")
-    say(table(["codec", "reader", "M/CPU s", *COLUMNS], rows))
+        f"up offsets and the lengths of values.\nkrc: a list of bytes for each batch; views: of "
+        f"memoryviews; records: an object for each.\nconsume: 1,000 messages at a time.\n")
+    say(table(["records", "reader", "M/CPU s", *COLUMNS], rows))
 
 
 # ---- The command

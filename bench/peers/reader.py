@@ -16,7 +16,7 @@ def of_views(batch):
 
 
 def of_bytes(batch):
-    return len(batch), sum(batch.offsets()) + sum(map(len, map(memoryview.tobytes, batch.values())))
+    return len(batch), sum(batch.offsets()) + sum(map(len, batch.value_bytes()))
 
 
 def of_records(batch):
@@ -27,7 +27,7 @@ def with_asyncio():
     import asyncio
 
     async def read():
-        return [of_views(batch) async for batch in krc_consumer()]
+        return [of_bytes(batch) async for batch in krc_consumer()]
     return asyncio.run(read())
 
 
@@ -61,8 +61,8 @@ def with_poll():
     yield count, total
 
 
-WAYS = {"krc": lambda: map(of_views, krc_consumer()),
-        "krc, bytes": lambda: map(of_bytes, krc_consumer()),
+WAYS = {"krc": lambda: map(of_bytes, krc_consumer()),
+        "krc, views": lambda: map(of_views, krc_consumer()),
         "krc, records": lambda: map(of_records, krc_consumer()),
         "krc, asyncio": with_asyncio,
         "confluent-kafka, consume": with_consume,

@@ -4,11 +4,13 @@ A batch is copied once, as a whole, out of libkrc's buffers.  Keys and values ar
 copy, so they stay valid for as long as Python keeps them.
 """
 import ctypes
+import itertools
 from array import array
 from collections.abc import Iterator
 
 from . import _native
 from ._calls import address
+from ._lists import copies
 from ._native import lib
 
 # A struct krc_record_spans as numbers: where each field is, and how many there are.
@@ -21,7 +23,7 @@ class Batch:
     """Records of one partition.  Iterate over them, or, faster, take a list of each field."""
 
     __slots__ = ("topic", "partition", "leader_epoch", "next_offset", "timestamp_type", "_rows",
-                 "_data")
+                 "_bytes", "_data")
 
     def __init__(self, pointer: ctypes.c_void_p) -> None:
         info = _native.BatchInfo()
@@ -33,13 +35,14 @@ class Batch:
         self.timestamp_type: str = TIMESTAMP_TYPES[info.timestamp_type]
         self._rows: array[int] = EMPTY_ROW * info.records
         data = lib.krc_batch_spans(pointer, self._rows.buffer_info()[0])
-        self._data = memoryview(ctypes.string_at(data.data, data.len))
+        self._bytes = ctypes.string_at(data.data, data.len)
+        self._data = memoryview(self._bytes)
 
     def __len__(self) -> int:
         return len(self._rows) // ROW
 
     def __iter__(self) -> Iterator["Record"]:
-        return (Record(self, row) for row in range(0, len(self._rows), ROW))
+        return map(Record, itertools.repeat(self), range(0, len(self._rows), ROW))
 
     def __getitem__(self, index: int) -> "Record":
         return Record(self, range(len(self))[index] * ROW)
@@ -60,6 +63,13 @@ class Batch:
 
     def values(self) -> list[memoryview | None]:
         return self._views(VALUE)
+
+    def key_bytes(self) -> list[bytes | None]:
+        return copies(self._bytes, self._rows.tobytes(), KEY, ROW)
+
+    def value_bytes(self) -> list[bytes | None]:
+        """Copies.  Small ones cost Python less than views."""
+        return copies(self._bytes, self._rows.tobytes(), VALUE, ROW)
 
     def _views(self, field: int) -> list[memoryview | None]:
         data, rows = self._data, self._rows

@@ -147,15 +147,8 @@ def share_sqlite() -> None:
 
 
 def load() -> ctypes.CDLL:
-    """The wheel's library, or else the installed one."""
-    name = "libkrc.so.0"
-    if os.path.exists(inside := os.path.join(os.path.dirname(__file__), name)):
-        name = inside
-        share_sqlite()
-    try:
-        library = ctypes.CDLL(name)
-    except OSError as error:
-        raise ImportError(f"cannot load libkrc ({error}); install it, or krc's wheel") from None
+    share_sqlite()
+    library = ctypes.CDLL(os.path.join(os.path.dirname(__file__), "libkrc.so.0"))
     for name, (result, *parameters) in FUNCTIONS.items():
         function = getattr(library, name)
         function.restype, function.argtypes = result, parameters

@@ -12,7 +12,7 @@ from processes import start
 
 
 def check_python():
-    wheel, = glob.glob("build/wheel/krc-*-py3-none-manylinux*.whl")
+    wheel, = glob.glob("build/wheel/krc-*-abi3-manylinux*.whl")
     with tempfile.TemporaryDirectory() as folder:
         subprocess.run([sys.executable, "-m", "venv", folder], check=True)
         subprocess.run([f"{folder}/bin/pip", "install", "-q", "--disable-pip-version-check", wheel,

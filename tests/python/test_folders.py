@@ -39,6 +39,7 @@ def test_records_are_those_of_kafka(path):
     for b in batches:
         assert [*zip(b.offsets(), b.timestamps_ms(), b.keys(), b.values())] \
             == [(r.offset, r.timestamp_ms, r.key, r.value) for r in b]
+        assert (b.key_bytes(), b.value_bytes()) == (b.keys(), b.values())
 
 
 def test_each_run_commits_one_record(stored):
