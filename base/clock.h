@@ -1,5 +1,5 @@
 /*
- * Wall-clock time.
+ * Clocks.
  */
 #ifndef KRC_BASE_CLOCK_H
 #define KRC_BASE_CLOCK_H
@@ -8,5 +8,8 @@
 
 /* Milliseconds since 1970-01-01 UTC. */
 int64_t krc_now_ms(void);
+
+/* For durations: it never goes back. */
+int64_t krc_monotonic_ms(void);
 
 #endif

@@ -48,6 +48,7 @@ int krc_cluster_add_server(struct krc_cluster *cluster, const char *host, int32_
 void krc_cluster_close(struct krc_cluster *cluster)
 {
     cluster->link.note = NULL; /* that nothing is answered any more is no news */
+    krc_cluster_set_stats(cluster, NULL);
     krc_member_close(&cluster->member);
     while (cluster->fetching.list != NULL)
         krc_fetch_close(cluster->fetching.list);
@@ -120,6 +121,43 @@ const struct krc_conn *krc_cluster_auth_failed(struct krc_cluster *cluster)
     return NULL;
 }
 
+/* ---- Metrics -------------------------------------------------------------------------------- */
+
+static void set_share(struct krc_cluster *cluster, enum krc_stat stat, uint64_t value)
+{
+    krc_stats_add(cluster->stats, stat, (int64_t)value - cluster->counted[stat]);
+    cluster->counted[stat] = (int64_t)value;
+}
+
+/* Returns when to come again, so that a client that waits does not seem to be blocked. */
+static int64_t update_stats(struct krc_cluster *cluster)
+{
+    const struct krc_membership *member = cluster->member;
+    uint64_t ready = 0;
+    if (cluster->stats == NULL)
+        return INT64_MAX;
+    for (const struct krc_conn *conn = cluster->nodes.conns; conn != NULL; conn = conn->next)
+        ready += conn->state == KRC_CONN_READY;
+    set_share(cluster, KRC_STAT_CONNECTIONS, ready);
+    set_share(cluster, KRC_STAT_CONNECTION_FAILURES, cluster->link.failures);
+    set_share(cluster, KRC_STAT_RESPONSES, cluster->link.answers);
+    set_share(cluster, KRC_STAT_STALLED, cluster->stalls.any);
+    set_share(cluster, KRC_STAT_MEMBERS, member != NULL && member->state == KRC_MEMBER_STABLE);
+    set_share(cluster, KRC_STAT_OWNED, member != NULL ? member->owned_count : 0);
+    set_share(cluster, KRC_STAT_ASSIGNMENTS, cluster->link.assignments);
+    krc_stats_restart(cluster->stats, KRC_STAT_POLL_AGE);
+    return cluster->link.now_ms + 1000;
+}
+
+void krc_cluster_set_stats(struct krc_cluster *cluster, krc_stats *stats)
+{
+    set_share(cluster, KRC_STAT_CONNECTIONS, 0);
+    set_share(cluster, KRC_STAT_STALLED, 0);
+    set_share(cluster, KRC_STAT_MEMBERS, 0);
+    set_share(cluster, KRC_STAT_OWNED, 0);
+    cluster->stats = stats;
+}
+
 /* ---- Time ----------------------------------------------------------------------------------- */
 
 int64_t krc_cluster_tick(struct krc_cluster *cluster)
@@ -133,5 +171,6 @@ int64_t krc_cluster_tick(struct krc_cluster *cluster)
     next_ms =
         krc_sooner(next_ms, krc_metadata_tick(&cluster->metadata)); /* which the others may want */
     next_ms = krc_sooner(next_ms, look_for_stalls(cluster));
+    next_ms = krc_sooner(next_ms, update_stats(cluster));
     return krc_sooner(next_ms, krc_nodes_next_ms(&cluster->nodes));
 }

@@ -38,6 +38,8 @@ struct krc_cluster {
     struct krc_fetching fetching;
     struct krc_membership *member; /* of the group that we join; NULL: none */
     struct krc_stalls stalls;
+    krc_stats *stats;                /* NULL: none */
+    int64_t counted[KRC_STAT_COUNT]; /* its share of these totals */
 };
 
 /* The settings, and what they point to, must stay valid.  Bootstrap servers are used when no
@@ -55,6 +57,9 @@ void krc_cluster_close(struct krc_cluster *cluster);
 /* Does what is due; returns when to call again (INT64_MAX: only when something arrives).  Set
  * cluster->link.now_ms first. */
 int64_t krc_cluster_tick(struct krc_cluster *cluster);
+
+/* Counts in `stats` from now on, and takes its share out of the gauges of the former ones. */
+void krc_cluster_set_stats(struct krc_cluster *cluster, krc_stats *stats);
 
 /* Explains in one sentence why there is no progress, with the last error of each broker; "" if
  * there are no errors. */

@@ -87,7 +87,8 @@ struct krc_config {
     struct krc_interrupt interrupt;
     krc_note_fn *note; /* NULL: none */
     void *note_arg;
-    char *exposed; /* a properties file with secrets that others can read; NULL: none */
+    krc_stats *stats; /* NULL: none */
+    char *exposed;    /* a properties file with secrets that others can read; NULL: none */
 };
 
 /* The value of a property as it was set, even if it is a secret; "": none. */

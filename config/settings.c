@@ -105,6 +105,11 @@ void krc_config_set_note(krc_config *config, krc_note_fn *note, void *arg)
     config->note_arg = arg;
 }
 
+void krc_config_set_stats(krc_config *config, krc_stats *stats)
+{
+    config->stats = stats;
+}
+
 /* ---- Lifetime ------------------------------------------------------------------------------ */
 
 int krc_config_check_source(const krc_config *config, krc_error *error)
@@ -146,6 +151,7 @@ krc_config *krc_config_copy(const krc_config *config)
     copy->interrupt = config->interrupt;
     copy->note = config->note;
     copy->note_arg = config->note_arg;
+    copy->stats = config->stats;
     /* The text of "log.dirs" cannot have paths with a comma, so the paths are copied. */
     krc_log_dirs_free(copy);
     for (size_t i = 0; i < config->log_dir_count; i++)

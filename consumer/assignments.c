@@ -115,6 +115,7 @@ void krc_drop_assigned(struct krc_assigned_partition *assigned)
     handle->last_found = NULL;
     krc_index_remove(&handle->by_key,
                      key_of(assigned->topic, assigned->log, assigned->place.partition));
+    krc_stats_unassign(assigned->tracker.stats);
     free_assigned(assigned);
 }
 

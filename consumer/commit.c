@@ -77,8 +77,11 @@ static int commit_to_store(krc *handle, krc_error *error)
     krc_store_jobs_wait(handle);
     if (krc_count_uncommitted(handle) == 0)
         return KRC_OK;
-    KRC_TRY(krc_store_begin(handle->store, error));
-    KRC_TRY(krc_store_end(handle->store, put_all(handle, error), error));
+    int rc = krc_store_begin(handle->store, error);
+    if (rc >= 0)
+        rc = krc_store_end(handle->store, put_all(handle, error), error);
+    krc_stats_count_store_commit(handle->config->stats, rc);
+    KRC_TRY(rc);
     handle->claims_cluster = false;
     for (struct krc_assigned_partition *a = handle->changed; a != NULL; a = a->next_changed) {
         struct krc_point point = krc_assigned_acked(a);

@@ -171,6 +171,8 @@ static int end_job(krc *handle, int rc, krc_error *error)
     handle->group_job = NULL;
     if (rc >= 0)
         rc = note_result(job, error);
+    if (job->commit.count > 0)
+        krc_stats_count_group_commit(handle->config->stats, rc);
     end_revocations(handle);
     error->code = rc < 0 ? rc : KRC_OK;
     bool was_in_callback = handle->in_callback;

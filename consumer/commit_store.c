@@ -71,6 +71,8 @@ static void note_result(struct krc_store_job *job)
     if (job->is_noted)
         return;
     job->is_noted = true;
+    if (job->handle != NULL && job->count > 0)
+        krc_stats_count_store_commit(job->handle->config->stats, job->rc);
     if (job->rc >= 0 && job->handle != NULL)
         job->handle->claims_cluster = false;
     for (size_t i = 0; job->rc >= 0 && i < job->count; i++) {

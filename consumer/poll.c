@@ -111,6 +111,7 @@ int krc_poll(krc *handle, int timeout_ms, krc_batch **out)
     }
     if (rc < 0)
         handle->error = error;
+    krc_stats_add(handle->config->stats, KRC_STAT_ERRORS, rc < 0 && rc != KRC_E_INTERRUPTED);
     return krc_explained(rc, &handle->error);
 }
 

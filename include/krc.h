@@ -243,6 +243,49 @@ struct krc_property {
 };
 KRC_API bool krc_config_property(size_t i, struct krc_property *property);
 
+/* ---- Metrics ------------------------------------------------------------------------------- */
+
+/*
+ * Counters and gauges of partitions, connections, groups, commits and outputs; docs/metrics.md
+ * lists them.  Any thread may read them at any time, also while a consumer or a replay is blocked,
+ * or after it has ended.  That never makes either wait; so two values may be of different moments.
+ */
+typedef struct krc_stats krc_stats;
+
+KRC_API krc_stats *krc_stats_new(void); /* NULL: out of memory */
+KRC_API void krc_stats_free(krc_stats *stats);
+
+/* Handles and replays that are opened with this configuration later count in `stats`, which must
+ * outlive them; NULL: nothing is counted.  Readers of different partitions may share it. */
+KRC_API void krc_config_set_stats(krc_config *config, krc_stats *stats);
+
+/* The i-th metric, to list them all; false: there are no more. */
+struct krc_metric {
+    const char *name; /* "krc_partition_lag_offsets" */
+    const char *unit; /* "seconds", "bytes", "offsets" or "" */
+    const char *help;
+    bool is_counter;     /* else a gauge */
+    bool has_partitions; /* it has a sample for each partition */
+};
+KRC_API bool krc_stats_metric(size_t i, struct krc_metric *metric);
+
+/* Writes up to `capacity` samples, and returns how many there are; if those are more, call it again
+ * with more room.  A value that is not known has no sample. */
+struct krc_sample {
+    const char *name;  /* of its metric */
+    const char *topic; /* NULL: a total; valid until krc_stats_free */
+    int32_t partition; /* -1: a total */
+    double value;
+};
+KRC_API size_t krc_stats_read(const krc_stats *stats, struct krc_sample *samples, size_t capacity);
+
+/* Writes all samples as text.  Like snprintf, it returns the whole length; if that is `size` or
+ * more, call it again with more room.  `reader`: a label of that name for each sample, up to
+ * 255 bytes; NULL: no such label. */
+enum krc_stats_format { KRC_STATS_PROMETHEUS, KRC_STATS_OPENMETRICS };
+KRC_API size_t krc_stats_text(const krc_stats *stats, enum krc_stats_format format,
+                              const char *reader, char *text, size_t size);
+
 /* ---- A consumer ---------------------------------------------------------------------------- */
 
 typedef struct krc krc;

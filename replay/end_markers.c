@@ -144,6 +144,7 @@ static int find_markers(struct krc_partition_writer *writer, struct krc_codecs *
     krc_config *config = krc_config_copy(writer->run->config);
     if (config == NULL)
         return krc_fail_nomem(error, sizeof *config);
+    config->stats = NULL; /* this only looks ahead */
     int rc = krc_config_set(config, "isolation.level", "read_uncommitted", error);
     if (rc >= 0)
         rc = krc_client_open(&client, config, NULL, NULL, NULL, NULL, error);

@@ -91,6 +91,16 @@ static struct krc_commit commit_of(struct krc_partition_writer *writer,
     };
 }
 
+/* `begun_ms`: when the flush of the output began. */
+static int store_commit(struct krc_replay_run *run, struct krc_commit *commit, int64_t begun_ms,
+                        krc_error *error)
+{
+    int rc = krc_committer_commit(&run->committer, commit, error);
+    krc_stats_count_store_commit(run->config->stats, rc);
+    krc_stats_add(run->config->stats, KRC_STAT_SINK_FLUSH, krc_monotonic_ms() - begun_ms);
+    return rc;
+}
+
 /* Flushes the output, then commits the rows that refer to it. */
 static int write_commit(struct krc_partition_writer *writer, const struct krc_point *point,
                         krc_error *error)
@@ -98,15 +108,22 @@ static int write_commit(struct krc_partition_writer *writer, const struct krc_po
     struct krc_replay_run *run = writer->run;
     struct krc_pending pending;
     bool folder_flushed = false;
+    int64_t begun_ms = krc_monotonic_ms();
     KRC_TRY(krc_sink_flush(&writer->sink, &folder_flushed, error));
     struct krc_commit commit = commit_of(writer, point);
     if (writer->joined.is_member) {
         pending = krc_writer_pending(writer, point->offset);
         commit.pending = &pending;
     }
-    int rc = krc_committer_commit(&run->committer, &commit, error);
+    int rc = store_commit(run, &commit, begun_ms, error);
     writer->sink.in_transaction = false; /* it was committed or rolled back */
     return rc;
+}
+
+static void count_committed(const struct krc_partition_writer *writer)
+{
+    krc_stats_add(writer->run->config->stats, KRC_STAT_SINK_COMMITTED, writer->sink.uncommitted);
+    krc_stats_set(writer->tracker.stats, KRC_STAT_SINK_UNCOMMITTED, 0);
 }
 
 static int after_commit(struct krc_partition_writer *writer, const struct krc_point *point,
@@ -114,6 +131,7 @@ static int after_commit(struct krc_partition_writer *writer, const struct krc_po
 {
     writer->committed = krc_history_account(&writer->history, &point->account);
     krc_history_committed(&writer->history, &writer->history, point);
+    count_committed(writer);
     krc_sink_committed(&writer->sink);
     writer->has_noted = false;
     KRC_TRY(krc_tracker_ack(&writer->tracker, point->offset, point->epoch, &point->account, error));
@@ -164,6 +182,7 @@ static int end_history(struct krc_partition_writer *writer, krc_error *error)
     become_writer(writer);
     KRC_TRY(write_commit(writer, left, error));
     krc_history_committed(&writer->history, &writer->history, left);
+    count_committed(writer);
     return KRC_OK;
 }
 
@@ -196,8 +215,12 @@ static int take(struct krc_partition_writer *writer, struct krc_item *item, krc_
         KRC_TRY(commit(writer, &writer->tracker.before, error));
         writer->sink.full = true;
     }
+    int64_t before = writer->sink.uncommitted;
     if (item->type != KRC_ITEM_END)
         KRC_TRY(krc_sink_take(&writer->sink, item, error));
+    krc_stats_add(writer->run->config->stats, KRC_STAT_SINK_BYTES,
+                  writer->sink.uncommitted - before);
+    krc_stats_set(writer->tracker.stats, KRC_STAT_SINK_UNCOMMITTED, writer->sink.uncommitted);
     report_progress(writer, item);
     struct krc_point now = krc_tracker_point(&writer->tracker);
     return krc_sink_due(&writer->sink) ? commit(writer, &now, error) : KRC_OK;
@@ -263,6 +286,7 @@ static int write_commits(struct krc_partition_writer *const *writers, size_t cou
                          struct krc_commit *commits, krc_error *error)
 {
     bool folder_flushed = false;
+    int64_t begun_ms = krc_monotonic_ms();
     for (size_t i = 0; i < count; i++)
         KRC_TRY(krc_sink_begin_flush(&writers[i]->sink, error));
     for (size_t i = 0; i < count; i++) {
@@ -271,7 +295,7 @@ static int write_commits(struct krc_partition_writer *const *writers, size_t cou
         commits[i] = commit_of(writers[i], &now);
         commits[i].next = i + 1 < count ? &commits[i + 1] : NULL;
     }
-    return krc_committer_commit(&writers[0]->run->committer, commits, error);
+    return store_commit(writers[0]->run, commits, begun_ms, error);
 }
 
 /* After a failure, no writer may try again: a second flush would not report lost pages.  The first
@@ -415,5 +439,7 @@ void krc_writer_close(struct krc_partition_writer *writer)
         writer->run->inserting = NULL;
     krc_sink_close(&writer->sink);
     krc_tracker_close(&writer->tracker);
+    if (writer->joined.is_member)
+        krc_stats_unassign(writer->tracker.stats);
     krc_history_free(&writer->history);
 }

@@ -44,6 +44,7 @@ void krc_run_fail(struct krc_replay_run *run, int rc, const krc_error *error)
         run->ends = true;
         return;
     }
+    krc_stats_add(run->config->stats, KRC_STAT_ERRORS, 1);
     pthread_mutex_lock(&run->mutex);
     bool is_repeated = rc == KRC_E_NO_SPACE && run->rc == rc; /* all partitions fail then */
     if (run->rc >= 0) {

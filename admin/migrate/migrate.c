@@ -202,7 +202,7 @@ static int search(struct migrating *g, struct krc_search *s)
 /* Takes samples of both sides: `here` of this log, searched in the copy; `there` of the copy
  * around the place, searched in this log. */
 static int take_samples(struct migrating *g, struct krc_search *s, struct krc_search *back,
-                        struct krc_sample *here, struct krc_sample *there)
+                        struct krc_copy_sample *here, struct krc_copy_sample *there)
 {
     KRC_TRY(krc_sample_take(s, here, g->error));
     KRC_TRY(krc_search_fill(back, KRC_SAMPLES, g->error));
@@ -212,8 +212,8 @@ static int take_samples(struct migrating *g, struct krc_search *s, struct krc_se
                                          : krc_sample_look_elsewhere(back, there, g->error);
 }
 
-static int compare_samples(struct migrating *g, const struct krc_sample *here,
-                           const struct krc_sample *there)
+static int compare_samples(struct migrating *g, const struct krc_copy_sample *here,
+                           const struct krc_copy_sample *there)
 {
     if (krc_sample_is_elsewhere(here))
         return conclude(
@@ -240,7 +240,7 @@ static int compare_samples(struct migrating *g, const struct krc_sample *here,
  * found in any. */
 static int check_samples(struct migrating *g, struct krc_search *s)
 {
-    struct krc_sample here, there;
+    struct krc_copy_sample here, there;
     struct krc_search back = {.from = &g->to,
                               .to = &g->from,
                               .committed = g->m->offset,

@@ -101,7 +101,7 @@ static bool is_missing(const struct scan *l, const struct krc_slot *slot, struct
     return !slot->met && !is_excused(l, slot, range);
 }
 
-static void keep_misses(const struct scan *l, struct range range, struct krc_sample *sample)
+static void keep_misses(const struct scan *l, struct range range, struct krc_copy_sample *sample)
 {
     const struct krc_window *w = &l->search->window;
     size_t seen = 0;
@@ -114,10 +114,10 @@ static void keep_misses(const struct scan *l, struct range range, struct krc_sam
     }
 }
 
-int krc_sample_take(struct krc_search *s, struct krc_sample *sample, krc_error *error)
+int krc_sample_take(struct krc_search *s, struct krc_copy_sample *sample, krc_error *error)
 {
     struct scan l;
-    *sample = (struct krc_sample){0};
+    *sample = (struct krc_copy_sample){0};
     for (size_t i = 0; i < s->window.slot_count; i++)
         s->window.slots[i].met = false;
     KRC_TRY(scan_log(s, s->to, &l, error));
@@ -130,19 +130,19 @@ int krc_sample_take(struct krc_search *s, struct krc_sample *sample, krc_error *
     return KRC_OK;
 }
 
-bool krc_sample_agrees(const struct krc_sample *sample)
+bool krc_sample_agrees(const struct krc_copy_sample *sample)
 {
     return sample->missing <= sample->there / 2;
 }
 
 /* ---- The other partitions -------------------------------------------------------------------- */
 
-bool krc_sample_is_elsewhere(const struct krc_sample *sample)
+bool krc_sample_is_elsewhere(const struct krc_copy_sample *sample)
 {
     return 2 * sample->elsewhere > sample->miss_count;
 }
 
-static void count_elsewhere(const struct krc_search *s, struct krc_sample *sample)
+static void count_elsewhere(const struct krc_search *s, struct krc_copy_sample *sample)
 {
     sample->elsewhere = 0;
     for (size_t i = 0; i < s->window.slot_count; i++)
@@ -161,7 +161,7 @@ static int scan_partition(struct krc_search *s, const char *topic, int32_t parti
     return rc == KRC_E_NOMEM ? rc : KRC_OK;
 }
 
-static int scan_others(struct krc_search *s, struct krc_sample *sample, krc_error *error)
+static int scan_others(struct krc_search *s, struct krc_copy_sample *sample, krc_error *error)
 {
     struct krc_partition other;
     for (size_t i = 0; krc_source_partition(s->to->handle, i, &other); i++) {
@@ -175,7 +175,7 @@ static int scan_others(struct krc_search *s, struct krc_sample *sample, krc_erro
     return KRC_OK;
 }
 
-int krc_sample_look_elsewhere(const struct krc_search *search, struct krc_sample *sample,
+int krc_sample_look_elsewhere(const struct krc_search *search, struct krc_copy_sample *sample,
                               krc_error *error)
 {
     struct krc_search s = {.to = search->to,

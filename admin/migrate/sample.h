@@ -15,7 +15,7 @@
 
 enum { KRC_SAMPLES = 64, KRC_MISSES = 16 };
 
-struct krc_sample {
+struct krc_copy_sample {
     /* contents of the window, without those before the other log's start or after its end */
     size_t there, missing;
     struct krc_mark misses[KRC_MISSES]; /* some of the missing, evenly spread */
@@ -23,17 +23,17 @@ struct krc_sample {
 };
 
 /* Searches the window's records in `search->to`. */
-int krc_sample_take(struct krc_search *search, struct krc_sample *sample,
+int krc_sample_take(struct krc_search *search, struct krc_copy_sample *sample,
                     krc_error *error) KRC_MUST_USE;
 
 /* Searches the misses in the topic's other partitions there, until most are found. */
-int krc_sample_look_elsewhere(const struct krc_search *search, struct krc_sample *sample,
+int krc_sample_look_elsewhere(const struct krc_search *search, struct krc_copy_sample *sample,
                               krc_error *error) KRC_MUST_USE;
 
 /* Whether most of the misses are in other partitions. */
-bool krc_sample_is_elsewhere(const struct krc_sample *sample);
+bool krc_sample_is_elsewhere(const struct krc_copy_sample *sample);
 
 /* Whether at least two thirds of the records are there. */
-bool krc_sample_agrees(const struct krc_sample *sample);
+bool krc_sample_agrees(const struct krc_copy_sample *sample);
 
 #endif

@@ -151,7 +151,7 @@ static bool wants_sasl(struct krc_conn *conn)
     enum { ENOUGH = 3 };
     if (krc_conn_is_hearing(conn))
         conn->unanswered = 0;
-    return conn->state == KRC_CONN_READY && !conn->link->is_answered &&
+    return conn->state == KRC_CONN_READY && conn->link->answers == 0 &&
            !krc_conn_is_hearing(conn) && conn->first != NULL && conn->link->settings.sasl == NULL &&
            ++conn->unanswered >= ENOUGH;
 }
@@ -501,7 +501,7 @@ static void handle_response(struct krc_conn *conn, struct krc_inflight *sent,
     }
     if (conn->state == KRC_CONN_READY) {
         conn->used_at_ms = now(conn);
-        conn->link->is_answered = true;
+        conn->link->answers++;
         conn->failures = 0;
         conn->error[0] = '\0';
         if (!conn->is_server)

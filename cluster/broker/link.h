@@ -57,9 +57,10 @@ struct krc_link {
     struct krc_buffer out;  /* a request while it is written */
     void *response;         /* a response while it is handled */
 
-    bool is_answered;  /* a broker has answered a request other than ApiVersions and SASL */
-    uint64_t failures; /* counts connections that failed */
-    char lost[500];    /* errors of brokers that were forgotten, until another one answers; "" */
+    uint64_t answers;     /* counts answers to requests other than ApiVersions and SASL */
+    uint64_t failures;    /* counts connections that failed */
+    uint64_t assignments; /* counts partitions that groups have assigned */
+    char lost[500];       /* errors of brokers that were forgotten, until another one answers; "" */
 };
 
 int krc_link_open(struct krc_link *link, const struct krc_cluster_settings *settings,

@@ -11,6 +11,7 @@
 #include "base/index.h"
 #include "cluster/broker/stall.h"
 #include "cluster/metadata/queries.h"
+#include "metrics/stats.h"
 #include "protocol/fetch.h"
 
 struct krc_session;
@@ -32,6 +33,7 @@ struct krc_partition_fetch {
     struct krc_topic *topic;
     int32_t index;
     void *owner;
+    krc_stats *stats;                 /* its row; NULL: none */
     struct krc_partition_query query; /* its open query */
 
     int64_t wanted; /* the next offset to read; -1: fetch nothing */

@@ -187,6 +187,15 @@ static void prefer(struct krc_partition_fetch *r, int32_t replica)
         r->fetching->link->now_ms + r->fetching->link->settings.metadata_max_age_ms;
 }
 
+/* The reader may look at the partition much later, or not at all if it gets no records. */
+static void update_stats(const struct krc_partition_fetch *r)
+{
+    struct krc_log_offsets log = {r->log_start_offset, r->last_stable_offset, r->high_watermark,
+                                  -1};
+    krc_stats_set_log(r->stats, &log, r->fetching->link->settings.read_committed);
+    krc_stats_restart(r->stats, KRC_STAT_FETCH_AGE);
+}
+
 static enum use take_records(struct krc_session *session, struct krc_partition_fetch *r,
                              const struct krc_fetch_partition *p, struct krc_frame *frame,
                              bool alone)
@@ -196,6 +205,7 @@ static enum use take_records(struct krc_session *session, struct krc_partition_f
     r->log_start_offset = p->log_start_offset;
     r->last_stable_offset = p->last_stable_offset;
     r->high_watermark = p->high_watermark;
+    update_stats(r);
     if (p->preferred_read_replica >= 0 && p->records.len == 0) {
         r->empty_at = -1; /* an older answer's end is no longer valid */
         prefer(r, p->preferred_read_replica);
@@ -270,8 +280,10 @@ static void take_silence(struct krc_session *session, bool alone)
     for (size_t i = 0; i < session->count; i++) {
         struct krc_partition_fetch *r = session->members[i];
         if (r != NULL && !r->in_answer && session->id != 0 &&
-            r->sent_generation == r->fetch_generation)
+            r->sent_generation == r->fetch_generation) {
             note_empty(session, r, alone);
+            krc_stats_restart(r->stats, KRC_STAT_FETCH_AGE);
+        }
     }
 }
 

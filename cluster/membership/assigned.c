@@ -65,6 +65,7 @@ void krc_member_add(struct krc_membership *member, struct krc_assigned *a)
                                                      .partition = partition,
                                                      .phase = KRC_PARTITION_ASSIGNED,
                                                      .number = ++member->given};
+    member->link->assignments++;
     member->changes++;
 }
 

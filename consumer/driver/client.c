@@ -91,6 +91,7 @@ int krc_client_open(struct krc_client **out, const krc_config *config, struct uv
         free_client(client);
         return rc;
     }
+    krc_cluster_set_stats(&client->cluster, config->stats);
     client->cluster.link.note = note;
     client->cluster.link.note_arg = arg;
     client->cluster.link.now_ms = krc_loop_now_ms();

@@ -19,6 +19,7 @@ int krc_client_commit(struct krc_client *client, struct krc_group_commit *commit
         krc_client_finished(client);
     if (commit->request.state == KRC_REQUEST_DONE && commit->request.rc < 0)
         rc = krc_group_commit_explain(commit, error);
+    krc_stats_count_group_commit(client->config->stats, rc);
     krc_group_commit_end(commit);
     return rc;
 }

@@ -242,6 +242,8 @@ int krc_cluster_source_new(struct krc_source **source, struct krc_cluster *clust
                            struct krc_topic *topic, int32_t partition, const krc_config *config,
                            struct krc_codecs *codecs, void *owner, krc_error *error)
 {
+    krc_stats *stats;
+    KRC_TRY(krc_stats_partition(config->stats, topic->name, partition, &stats, error));
     struct krc_cluster_source *s = malloc(sizeof *s);
     if (s == NULL)
         return krc_fail_nomem(error, sizeof *s);
@@ -265,6 +267,8 @@ int krc_cluster_source_new(struct krc_source **source, struct krc_cluster *clust
         free(s);
         return rc;
     }
+    s->fetch->stats = stats;
+    krc_stats_restart(stats, KRC_STAT_FETCH_AGE);
     *source = &s->base;
     return KRC_OK;
 }

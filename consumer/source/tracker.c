@@ -8,6 +8,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/clock.h"
+
 void krc_tracker_open(struct krc_tracker *tracker, struct krc_topic_partition *place,
                       struct krc_source *source, krc_tracker_event_fn *on_event, void *arg)
 {
@@ -25,6 +27,7 @@ void krc_tracker_close(struct krc_tracker *tracker)
     if (tracker->source != NULL)
         tracker->source->ops->close(tracker->source);
     tracker->source = NULL;
+    krc_stats_end(tracker->stats);
 }
 
 struct krc_point krc_tracker_point(const struct krc_tracker *tracker)
@@ -35,6 +38,31 @@ struct krc_point krc_tracker_point(const struct krc_tracker *tracker)
                               .epoch = o->epoch,
                               .epochs = o->epochs,
                               .account = o->account};
+}
+
+/* ---- Metrics ------------------------------------------------------------------------------- */
+
+static void count_step(const struct krc_tracker *t, const struct krc_account *before)
+{
+    struct krc_log_offsets log;
+    t->source->ops->log_offsets(t->source, &log);
+    krc_stats_set_position(t->stats, t->offsets.position);
+    krc_stats_set_log(t->stats, &log, krc_reads_committed(t->source));
+    krc_stats_set(t->stats, KRC_STAT_COMMITTED, t->offsets.committed);
+    krc_stats_add_account(t->stats, before, &t->offsets.account);
+    krc_stats_add(t->stats, KRC_STAT_RESETS, t->todo.reset);
+    if (t->todo.reset)
+        krc_stats_set(t->stats, KRC_STAT_LOSS_TIME, krc_now_ms());
+    krc_stats_restart(t->config->stats, KRC_STAT_POLL_AGE);
+}
+
+static void count_item(const struct krc_tracker *t, const struct krc_item *item)
+{
+    bool is_passed = item->type == KRC_ITEM_PASSED;
+    if (item->type == KRC_ITEM_RECORDS || (is_passed && item->batch.bytes != NULL))
+        krc_stats_add(t->stats, KRC_STAT_BYTES, item->batch.header.size);
+    if (is_passed && (item->fate == KRC_LOST || item->fate == KRC_SKIPPED || item->is_misjudged))
+        krc_stats_set(t->stats, KRC_STAT_LOSS_TIME, krc_now_ms());
 }
 
 /* ---- What is told -------------------------------------------------------------------------- */
@@ -196,6 +224,8 @@ static int step(struct krc_tracker *t, struct krc_offset_event event, krc_error 
     int rc = krc_offsets_step(&t->offsets, &event, &t->todo, error);
     krc_error_at(rc < 0 ? error : NULL, t->place->topic, t->place->partition, -1, -1);
     KRC_TRY(rc);
+    if (t->stats != NULL)
+        count_step(t, &before.account);
     if (t->todo.reset) {
         t->left = before;
         t->reported_end = -1;
@@ -324,6 +354,8 @@ static int fetch(struct krc_tracker *t, struct krc_buffer *scratch, struct krc_i
     if (item->type == KRC_ITEM_WAIT)
         return 1;
     t->before = krc_tracker_point(t);
+    if (t->stats != NULL)
+        count_item(t, item);
     if (item->type == KRC_ITEM_PASSED)
         report_passed(t, item);
     if (item->type == KRC_ITEM_PASSED && item->to == item->from)
@@ -396,6 +428,9 @@ int krc_tracker_assign(struct krc_tracker *t, int64_t start, const struct krc_st
     };
     struct krc_offset_event event = {
         .type = start >= 0 ? KRC_ON_ASSIGN_OFFSET : names[-start], .offset = start, .epoch = -1};
+    if (t->stats == NULL)
+        KRC_TRY(krc_stats_partition(t->config->stats, t->place->topic, t->place->partition,
+                                    &t->stats, error));
     t->place->topic_id = t->source->topic_id;
     t->stored = stored == NULL ? (struct krc_start){0} : *stored;
     t->reported_end = -1;
@@ -422,7 +457,9 @@ int krc_tracker_committed(struct krc_tracker *t, uint32_t seek_generation, int64
     struct krc_offset_update nothing;
     struct krc_offset_event event = {
         .type = KRC_ON_COMMITTED, .match = seek_generation, .offset = offset};
-    return krc_offsets_step(&t->offsets, &event, &nothing, error);
+    int rc = krc_offsets_step(&t->offsets, &event, &nothing, error);
+    krc_stats_set(t->stats, KRC_STAT_COMMITTED, t->offsets.committed);
+    return rc;
 }
 
 bool krc_tracker_settled(const struct krc_tracker *t)

@@ -6,6 +6,7 @@
 #define KRC_CONSUMER_SOURCE_TRACKER_H
 
 #include "consumer/source/source.h"
+#include "metrics/stats.h"
 
 /* Called for each event.  `reset`: the machine's update of a RESET, TRUNCATED or RECREATED, which
  * has to be stored with the new offset; else NULL. */
@@ -28,7 +29,8 @@ struct krc_tracker {
     struct krc_topic_partition
         *place; /* belongs to the owner; a recreated topic changes its topic_id */
     const krc_config *config;
-    int64_t now_ms; /* for by_duration */
+    krc_stats *stats; /* the partition's row; NULL: none */
+    int64_t now_ms;   /* for by_duration */
     struct krc_start stored;
     krc_tracker_event_fn *on_event;
     void *arg;

@@ -74,6 +74,11 @@ int64_t krc_now_ms(void)
     return run.now_ms + run.utc_offset_ms;
 }
 
+int64_t krc_monotonic_ms(void)
+{
+    return run.now_ms;
+}
+
 int krc_random_seed(uint64_t *seed, krc_error *error)
 {
     (void)error;

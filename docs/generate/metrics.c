@@ -1,0 +1,27 @@
+/*
+ * Prints docs/metrics.md from the table of metrics.
+ */
+#include <krc.h>
+#include <stdio.h>
+
+static void print_table(const char *title, bool has_partitions)
+{
+    struct krc_metric m;
+    printf("\n## %s\n\n| metric | type | meaning |\n|---|---|---|\n", title);
+    for (size_t i = 0; krc_stats_metric(i, &m); i++)
+        if (m.has_partitions == has_partitions)
+            printf("| `%s` | %s | %s |\n", m.name, m.is_counter ? "counter" : "gauge", m.help);
+}
+
+int main(void)
+{
+    puts("# Metrics\n\n"
+         "<!-- Generated from metrics/table.h by `make docs`; do not edit. -->\n\n"
+         "[The guide](guides/monitoring.md) shows how to get them. Counters begin at 0 in each "
+         "run. A value that is\nnot known has no sample. A partition appears when krc begins to "
+         "read it. Its ages go when reading ends, and\nits offsets and lag when it is unassigned "
+         "or revoked.");
+    print_table("Totals", false);
+    print_table("With the labels `topic` and `partition`", true);
+    return 0;
+}
