@@ -9,11 +9,13 @@
 #include "cmd/common/account.h"
 #include "cmd/common/format.h"
 #include "cmd/common/source.h"
+#include "cmd/metrics/metrics.h"
 
 enum read_output { READ_DELIMITED, READ_FORMAT, READ_JSON, READ_DIGEST };
 
 struct read_options {
     struct cmd_source source;
+    struct metrics_options metrics;
     enum read_output output;
     struct cmd_format format; /* of DELIMITED and FORMAT */
     const char *delimiter, *key_delimiter;

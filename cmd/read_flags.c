@@ -114,6 +114,12 @@ static int check(void *arg)
     return CMD_DONE;
 }
 
+static int run_with_metrics(void *arg)
+{
+    struct read_options *options = arg;
+    return metrics_run(&options->metrics, &options->source, read_all, options);
+}
+
 static int start(const struct cmd_command *self, int argc, char **argv)
 {
     struct read_options options = {.delimiter = "\n"};
@@ -125,6 +131,7 @@ static int start(const struct cmd_command *self, int argc, char **argv)
 static const struct cmd_section sections[] = {
     {"Output", flags, 0, NULL},
     CMD_SOURCE(struct read_options, source, NULL),
+    {"Metrics", metrics_flags, offsetof(struct read_options, metrics), NULL},
     {0},
 };
 
@@ -144,5 +151,5 @@ const struct cmd_command cmd_read = {
     .notes = cmd_record_notes,
     .main = start,
     .check = check,
-    .run = read_all,
+    .run = run_with_metrics,
 };

@@ -1,6 +1,7 @@
 /*
  * krc replay: writes records exactly once into files, segments or a SQLite table.
  */
+#include <krc-tools.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,9 +15,11 @@
 #include "cmd/common/run.h"
 #include "cmd/common/stop.h"
 #include "cmd/common/times.h"
+#include "cmd/metrics/metrics.h"
 
 struct arguments {
     struct cmd_source source;
+    struct metrics_options metrics;
     struct krc_replay_options options;
     struct cmd_progress progress;
     struct cmd_account *accounts;
@@ -185,6 +188,7 @@ static int replay_partitions(struct arguments *arguments, krc *handle, krc_error
     arguments->lossy |= cmd_report_lost_partitions(&arguments->source, handle);
     int rc =
         cmd_list_partitions(&arguments->source, handle, &parts, &count, &arguments->failed, error);
+    krc_swap_stats(handle, NULL); /* nobody looks after its connections from now on */
     arguments->options.partitions = parts;
     arguments->options.partition_count = count;
     if (rc == KRC_OK)
@@ -445,6 +449,12 @@ static int check(void *arg)
     return status == CMD_DONE ? check_follow(arguments) : status;
 }
 
+static int run_with_metrics(void *arg)
+{
+    struct arguments *arguments = arg;
+    return metrics_run(&arguments->metrics, &arguments->source, replay_all, arguments);
+}
+
 static int start(const struct cmd_command *self, int argc, char **argv)
 {
     struct arguments arguments = {.jobs = 1};
@@ -454,6 +464,7 @@ static int start(const struct cmd_command *self, int argc, char **argv)
 static const struct cmd_section sections[] = {
     {"Output", flags, 0, NULL},
     CMD_SOURCE(struct arguments, source, NULL),
+    {"Metrics", metrics_flags, offsetof(struct arguments, metrics), NULL},
     {0},
 };
 
@@ -475,5 +486,5 @@ const struct cmd_command cmd_replay = {
     .notes = cmd_record_notes,
     .main = start,
     .check = check,
-    .run = replay_all,
+    .run = run_with_metrics,
 };

@@ -170,7 +170,7 @@ static const struct cmd_section sections[] = {
      " bootstrap-server topic partition command-config "},
     {NULL, cmd_reading_flags, offsetof(struct aborting, source), " timeout-ms "},
     {"Messages, on stderr", cmd_message_flags, offsetof(struct aborting, source),
-     " log-level quiet "},
+     " log-level log-format quiet "},
     {0},
 };
 

@@ -25,10 +25,19 @@ struct verifying {
 
 /* ---- The log and its other files ------------------------------------------------------------- */
 
+/* Whether the report goes to stderr as JSON lines. */
+static bool is_logged(const struct verifying *v)
+{
+    return v->report == stderr && cmd_log_is_json();
+}
+
 static void report_finding(void *arg, bool fault, const char *sentence)
 {
     struct verifying *v = arg;
-    fprintf(v->report, "%s: %s\n", fault ? "fault" : "note", sentence);
+    if (is_logged(v))
+        cmd_log(&(struct cmd_log_line){.level = fault ? "error" : "info"}, "%s", sentence);
+    else
+        fprintf(v->report, "%s: %s\n", fault ? "fault" : "note", sentence);
     v->failed |= fault;
 }
 
@@ -41,12 +50,17 @@ static void verify_partition(struct verifying *v, const struct krc_replay_partit
             report_finding(v, true, error.message);
         return;
     }
-    fprintf(v->report,
-            "%s-%" PRId32 ": offsets %" PRId64 " to %" PRId64 "; segments %" PRId64
-            ", bytes %" PRId64 ", batches %" PRId64 ", records %" PRId64 ", markers %" PRId64
-            ", faults %" PRId64 ", notes %" PRId64 "\n",
-            part->topic, part->partition, s.log_start_offset, s.log_end_offset, s.segments, s.bytes,
-            s.batches, s.records, s.markers, s.faults, s.notes);
+    char line[640];
+    snprintf(line, sizeof line,
+             "%s-%" PRId32 ": offsets %" PRId64 " to %" PRId64 "; segments %" PRId64
+             ", bytes %" PRId64 ", batches %" PRId64 ", records %" PRId64 ", markers %" PRId64
+             ", faults %" PRId64 ", notes %" PRId64,
+             part->topic, part->partition, s.log_start_offset, s.log_end_offset, s.segments,
+             s.bytes, s.batches, s.records, s.markers, s.faults, s.notes);
+    if (is_logged(v))
+        report_finding(v, false, line);
+    else
+        fprintf(v->report, "%s\n", line);
 }
 
 /* ---- The account: what a reader would see -------------------------------------------------- */

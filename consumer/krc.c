@@ -1,6 +1,7 @@
 /*
  * The consumer's handle: open and close it, assign partitions, pause and seek.
  */
+#include <krc-tools.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -93,6 +94,15 @@ void krc_wakeup(krc *handle)
     atomic_store(&handle->woken, true);
     if (handle->client != NULL)
         krc_loop_wake(handle->client->loop);
+}
+
+krc_stats *krc_swap_stats(krc *handle, krc_stats *stats)
+{
+    krc_stats *former = handle->config->stats;
+    handle->config->stats = stats;
+    if (handle->client != NULL)
+        krc_cluster_set_stats(&handle->client->cluster, stats);
+    return former;
 }
 
 /* ---- Assign --------------------------------------------------------------------------------- */

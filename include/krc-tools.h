@@ -18,10 +18,14 @@
 #include "base/printable.h"
 #include "base/system.h"
 #include "base/uuid.h"
+#include "metrics/stats.h"
 #include "replay/sink/json_encoding.h"
 
 /* Why a property of Kafka's clients is not needed, if it only says what krc does anyway; else NULL. */
 const char *krc_config_needless(const char *name, const char *value);
+
+/* Lets a handle without assigned partitions count in other metrics; returns the former ones. */
+krc_stats *krc_swap_stats(krc *handle, krc_stats *stats);
 
 /* ---- Committed offsets --------------------------------------------------------------------- */
 

@@ -47,6 +47,19 @@ static int print_table(const struct cmd_account *accounts, size_t count, krc_err
     return rc;
 }
 
+static void log_accounts(const struct cmd_account *accounts, size_t count)
+{
+    int64_t numbers[NUMBERS];
+    struct cmd_log_line line = {
+        .level = "info", .event = "account", .names = names, .numbers = numbers, .count = NUMBERS};
+    for (size_t n = 0; n < count; n++) {
+        line.topic = accounts[n].topic;
+        line.partition = accounts[n].partition;
+        numbers_of(&accounts[n], numbers);
+        cmd_log(&line, "account of %s-%" PRId32, line.topic, line.partition);
+    }
+}
+
 /* ---- Transactions that were decided wrongly -------------------------------------------------- */
 
 /* Reported at the end, with the accounts. */
@@ -128,10 +141,14 @@ int cmd_report_accounts(const struct cmd_messages *messages, const struct cmd_ac
                         size_t count, bool *lossy, krc_error *error)
 {
     int rc = KRC_OK;
+    flockfile(stderr); /* the thread of --metrics-file may report a failure */
     if (messages->account_json)
         print_json(accounts, count);
+    else if (!messages->quiet && cmd_log_is_json())
+        log_accounts(accounts, count);
     else if (!messages->quiet && count > 0)
         rc = print_table(accounts, count, error);
+    funlockfile(stderr);
     if (!messages->account_json)
         print_misjudged();
     for (size_t n = 0; n < count; n++)
@@ -176,6 +193,21 @@ static bool is_repeated(const struct krc_event *event)
     return false;
 }
 
+static void log_event(const struct krc_event *event, const char *level)
+{
+    struct cmd_log_line line = {.level = level,
+                                .event = krc_event_name(event->type),
+                                .topic = event->topic,
+                                .partition = event->partition,
+                                .names = (const char *[]){"from", "to"},
+                                .numbers = (int64_t[]){event->from, event->to},
+                                .count = event->from > 0 || event->to > 0 ? 2 : 0};
+    if (event->partition >= 0)
+        cmd_log(&line, "%s-%" PRId32 ": %s", event->topic, event->partition, event->message);
+    else
+        cmd_log(&line, "%s%s%s", event->topic, event->topic[0] != '\0' ? ": " : "", event->message);
+}
+
 bool cmd_report_event(const struct cmd_messages *messages, const struct krc_event *event)
 {
     bool lossy = is_lossy(event->type);
@@ -184,11 +216,11 @@ bool cmd_report_event(const struct cmd_messages *messages, const struct krc_even
     bool may_be_lossy = lossy || event->type == KRC_EVENT_INCOMPLETE;
     bool wanted =
         event->type == KRC_EVENT_CAUGHT_UP ? messages->verbose : may_be_lossy || !messages->quiet;
-    wanted = wanted && !is_repeated(event);
-    if (wanted && event->partition >= 0)
-        cmd_say("%s-%" PRId32 ": %s", event->topic, event->partition, event->message);
-    else if (wanted)
-        cmd_say("%s%s%s", event->topic, event->topic[0] != '\0' ? ": " : "", event->message);
+    const char *level = may_be_lossy                         ? "warn"
+                        : event->type == KRC_EVENT_CAUGHT_UP ? "debug"
+                                                             : "info";
+    if (wanted && !is_repeated(event))
+        log_event(event, level);
     return lossy;
 }
 

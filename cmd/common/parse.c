@@ -121,12 +121,23 @@ static int refuse_operand(const struct parser *parser, const struct cmd_command 
                                  : cmd_usage("%s: unexpected argument \"%s\"", self->name, word);
 }
 
+/* Messages about the flags before --log-format have that format, too. */
+static bool wants_json_log(int argc, char **argv)
+{
+    for (int i = 1; i < argc; i++)
+        if (strcmp(argv[i], "--log-format=json") == 0 ||
+            (strcmp(argv[i - 1], "--log-format") == 0 && strcmp(argv[i], "json") == 0))
+            return true;
+    return false;
+}
+
 int cmd_parse(const struct cmd_command *self, void *arguments, int argc, char **argv)
 {
     struct parser parser;
     char typed[40];
     int option, status = CMD_DONE;
     begin(&parser, self, arguments);
+    cmd_set_json_log(wants_json_log(argc, argv));
     while (status == CMD_DONE &&
            (option = getopt_long(argc, argv, parser.letters, parser.options, NULL)) != -1) {
         if (option == '?' || option == ':')

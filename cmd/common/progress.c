@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "cmd/common/report.h"
 #include "cmd/common/times.h"
 
 enum { EVERY_MS = 200 };
@@ -14,8 +15,10 @@ enum { EVERY_MS = 200 };
 void cmd_progress_begin(struct cmd_progress *progress, bool wanted)
 {
     int64_t now = cmd_clock_ms();
-    *progress = (struct cmd_progress){
-        .wanted = wanted && isatty(STDERR_FILENO), .begun_ms = now, .next_ms = now + EVERY_MS};
+    *progress =
+        (struct cmd_progress){.wanted = wanted && !cmd_log_is_json() && isatty(STDERR_FILENO),
+                              .begun_ms = now,
+                              .next_ms = now + EVERY_MS};
 }
 
 void cmd_progress_wipe(struct cmd_progress *progress)

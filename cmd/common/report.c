@@ -12,7 +12,20 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cmd/common/times.h"
+
 static atomic_bool closed;
+static bool is_json;
+
+void cmd_set_json_log(bool json)
+{
+    is_json = json;
+}
+
+bool cmd_log_is_json(void)
+{
+    return is_json;
+}
 
 /* The formatted text, escaped for a terminal; the caller frees it. NULL: out of memory. */
 KRC_PRINTF(1, 0)
@@ -26,14 +39,66 @@ static char *printable(const char *format, va_list args)
     return copy;
 }
 
+static void print_text(const char *name, const char *text)
+{
+    if (text == NULL)
+        return;
+    fputc(',', stderr);
+    krc_write_json_text(name, text, stderr);
+}
+
+static void print_number(const char *name, int64_t number)
+{
+    if (number >= 0)
+        fprintf(stderr, ",\"%s\":%lld", name, (long long)number);
+}
+
+static void print_json(const struct cmd_log_line *line, const char *message)
+{
+    char now[40];
+    cmd_format_datetime(cmd_now_ms(), now);
+    flockfile(stderr);
+    fprintf(stderr, "{\"time\":\"%s\"", now);
+    print_text("level", line->level);
+    print_text("message", message);
+    print_text("event", line->event);
+    print_text("code", line->code);
+    if (line->topic != NULL && line->topic[0] != '\0') {
+        print_text("topic", line->topic);
+        print_number("partition", line->partition);
+    }
+    for (size_t i = 0; i < line->count; i++)
+        print_number(line->names[i], line->numbers[i]);
+    fputs("}\n", stderr);
+    funlockfile(stderr);
+}
+
+KRC_PRINTF(2, 0)
+static void print_line(const struct cmd_log_line *line, const char *format, va_list args)
+{
+    char *text = printable(format, args);
+    const char *message = text == NULL ? "out of memory for a message" : text;
+    if (is_json)
+        print_json(line, message);
+    else
+        fprintf(stderr, "krc: %s\n", message);
+    free(text);
+}
+
+void cmd_log(const struct cmd_log_line *line, const char *format, ...)
+{
+    va_list args;
+    va_start(args, format);
+    print_line(line, format, args);
+    va_end(args);
+}
+
 void cmd_say(const char *format, ...)
 {
     va_list args;
     va_start(args, format);
-    char *text = printable(format, args);
+    print_line(&(struct cmd_log_line){.level = "warn"}, format, args);
     va_end(args);
-    fprintf(stderr, "krc: %s\n", text == NULL ? "out of memory for a message" : text);
-    free(text);
 }
 
 int cmd_fail(const krc_error *error)
@@ -42,8 +107,15 @@ int cmd_fail(const krc_error *error)
     if (error->code >= 0 || error->message[0] == '\0')
         abort();
 #endif
+    struct cmd_log_line line = {.level = "error",
+                                .code = krc_code_name(error->code),
+                                .topic = error->topic,
+                                .partition = error->partition,
+                                .names = (const char *[]){"offset"},
+                                .numbers = &error->offset,
+                                .count = 1};
     if (error->code != KRC_E_INTERRUPTED || !cmd_output_was_closed())
-        cmd_say("%s", error->message);
+        cmd_log(&line, "%s", error->message);
     return CMD_FAILED;
 }
 
@@ -53,7 +125,8 @@ int cmd_usage(const char *format, ...)
     va_start(args, format);
     char *text = printable(format, args);
     va_end(args);
-    cmd_say("%s (see --help)", text == NULL ? "out of memory for a message" : text);
+    cmd_log(&(struct cmd_log_line){.level = "error"}, "%s (see --help)",
+            text == NULL ? "out of memory for a message" : text);
     free(text);
     return CMD_USAGE;
 }
@@ -74,7 +147,8 @@ int cmd_flush(void)
         return CMD_DONE;
     if (errno == EPIPE || cmd_output_is_closed())
         return CMD_FAILED;
-    cmd_say("cannot write to standard output: %s", strerror(errno));
+    cmd_log(&(struct cmd_log_line){.level = "error"}, "cannot write to standard output: %s",
+            strerror(errno));
     return CMD_FAILED;
 }
 

@@ -18,6 +18,22 @@ enum cmd_status {
  * brokers, files and users put into it is escaped here. */
 void cmd_say(const char *format, ...) KRC_PRINTF(1, 2);
 
+/* --log-format json: each line on stderr is a JSON object.  Set it before any thread starts. */
+void cmd_set_json_log(bool json);
+bool cmd_log_is_json(void);
+
+/* cmd_say, whose level is "warn", with the fields that only JSON shows; NULL: no such field. */
+struct cmd_log_line {
+    const char *level; /* "debug", "info", "warn" or "error" */
+    const char *event, *code;
+    const char *topic; /* also "": none, and no partition */
+    int32_t partition;
+    const char *const *names; /* of `count` numbers; those below 0 are left out */
+    const int64_t *numbers;
+    size_t count;
+};
+void cmd_log(const struct cmd_log_line *line, const char *format, ...) KRC_PRINTF(2, 3);
+
 /* Reports an error in one line: CMD_FAILED.  Silent where a closed output caused it. */
 int cmd_fail(const krc_error *error);
 

@@ -260,6 +260,16 @@ static int set_log_level(void *target, const struct cmd_flag *flag, const char *
     return level < 0 ? CMD_USAGE : CMD_DONE;
 }
 
+static int set_log_format(void *target, const struct cmd_flag *flag, const char *typed, char *value)
+{
+    if (cmd_choice(flag, typed, value) < 0)
+        return CMD_USAGE;
+    if (strcmp(value, "0.7") == 0)
+        return cmd_configure(((struct cmd_source *)target)->config, "log.format", value);
+    cmd_set_json_log(strcmp(value, "json") == 0);
+    return CMD_DONE;
+}
+
 #define AT(field) .at = offsetof(struct cmd_source, field)
 #define CONFIG(name) .set = cmd_set_property, AT(config), .property = name
 
@@ -318,8 +328,6 @@ const struct cmd_flag cmd_reading_flags[] = {
      CONFIG("isolation.level")},
     {0, "skip-corrupt", NULL, "go on after a batch that fails its checks, and count it as skipped",
      CONFIG("skip.corrupt.batches")},
-    {0, "log-format", "0.7", "read Kafka 0.7 logs; the format cannot be detected",
-     CONFIG("log.format")},
     {0, "timeout-ms", "N", "exit if nothing arrives from the cluster for N ms",
      .set = cmd_set_number, AT(timeout_ms), .most = INT32_MAX},
     {0},
@@ -331,6 +339,10 @@ const struct cmd_flag cmd_message_flags[] = {
     {0, "log-level", "warn|info|debug",
      "choose messages: warn has no notes and no account; debug adds where each partition ends",
      .set = set_log_level},
+    {0, "log-format", "text|json|0.7",
+     "print messages as text, or as one JSON object per line; repeatable with 0.7: read Kafka 0.7 "
+     "logs, whose format cannot be detected",
+     .set = set_log_format},
     {'q', "quiet", NULL, "print no notes and no table; errors and losses are always reported",
      .set = cmd_set_true, AT(messages.quiet)},
     {0},

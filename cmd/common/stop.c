@@ -6,7 +6,7 @@
 #include <poll.h>
 #include <signal.h>
 #include <stdatomic.h>
-#include <stddef.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "cmd/common/report.h"
@@ -27,16 +27,19 @@ static void handle(int number, void (*handler)(int))
     sigaction(number, &action, NULL);
 }
 
+#define TOO_LATE                                                                            \
+    "ended in the midst of what did not end in time (a lock, a name that is looked up, an " \
+    "output that nobody reads); what was committed stays"
+
 /* Ends the process, which is as safe as kill -9: nothing is lost or written twice. */
 static void on_alarm(int number)
 {
-    static const char text[] =
-        "krc: ended in the midst of what did not end in time (a lock, a name that is looked up, an "
-        "output that nobody reads); what was committed stays\n";
+    const char *text = cmd_log_is_json() ? "{\"level\":\"error\",\"message\":\"" TOO_LATE "\"}\n"
+                                         : "krc: " TOO_LATE "\n";
     struct pollfd out = {.fd = STDERR_FILENO, .events = POLLOUT};
     (void)number;
     if (poll(&out, 1, 0) == 1) /* otherwise the write could block, too */
-        (void)!write(STDERR_FILENO, text, sizeof text - 1);
+        (void)!write(STDERR_FILENO, text, strlen(text));
     _exit(CMD_FAILED);
 }
 

@@ -135,8 +135,10 @@ int cmd_find_tails(krc *handle, struct krc_replay_partition *list, size_t count,
     int rc = KRC_OK;
     for (size_t i = 0; rc >= 0 && i < count; i++)
         rc = krc_partition_map_add(&s.indexes, list[i].topic, list[i].partition, i, error);
+    krc_stats *stats = krc_swap_stats(handle, NULL); /* these records are not delivered */
     if (rc >= 0)
         rc = search(&s, error);
+    krc_swap_stats(handle, stats);
     krc_partition_map_free(&s.indexes);
     for (size_t i = 0; i < count; i++)
         free(s.tails[i].offsets);

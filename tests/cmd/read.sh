@@ -442,7 +442,7 @@ expect 2 '' "krc: unknown property \"isolation.levl\"; the nearest is isolation.
     read -d "$LOGS" -X isolation.levl=read_committed
 expect 2 '' "krc: invalid isolation.level \"some\": must be one of: read_committed, read_uncommitted$more" \
     read -d "$LOGS" --isolation-level some
-expect 2 '' "krc: invalid log.format \"0.6\": must be one of: current, 0.7$more" \
+expect 2 '' "krc: --log-format \"0.6\": use text, json or 0.7$more" \
     read -d "$LOGS" --log-format 0.6
 expect 2 '' "krc: -X \"isolation.level\": use NAME=VALUE, or -X list$more" \
     read -d "$LOGS" -X isolation.level
