@@ -75,6 +75,10 @@ command: $(BUILD)/krc $(HOSTILE) $(ASSIGN) $(COMPARISONS) ## the tests of the co
 	    $(patsubst %,"sh %",$(filter-out tests/cmd/stop.sh,$(sort $(wildcard tests/cmd/*.sh)))) \
 	    -- "sh tests/cmd/stop.sh"
 
+.PHONY: check-prometheus
+check-prometheus: $(BUILD)/krc ## let promtool check the metrics, the alert rules and the dashboard
+	@KRC=$< sh tests/metrics/prometheus.sh
+
 .PHONY: tooling
 tooling: all ## the tests of scripts/ and make install
 	+@BUILD=$(BUILD) TEST_CFLAGS="$(CFLAGS_$(VARIANT))" scripts/tally tooling $(patsubst %,"sh %",$(sort $(wildcard tests/make/*.sh)))

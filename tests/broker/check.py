@@ -11,6 +11,7 @@ from common import attempt, summary
 from elections import check_elections
 from groups import check_groups
 from ledger.scenario import check_ledger
+from metrics import check_metrics
 from migrate import check_migrate
 from offsets import check_offsets
 from processes import end_all
@@ -30,6 +31,7 @@ SCENARIOS = {
     "stress": check_stress,
     "cluster": check_cluster,
     "elections": check_elections,
+    "metrics": check_metrics,
     "stalls": check_stalls,
     "refused": check_refused,
     "secure": check_secure,

@@ -1,0 +1,61 @@
+# Alert rules for Prometheus: add this file to rule_files, and adapt the limits.
+groups:
+  - name: krc
+    rules:
+      - alert: KrcLagHigh
+        expr: krc_partition_lag_offsets > 100000
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.topic }}-{{ $labels.partition }} is {{ $value }} offsets behind"
+
+      # By default, brokers abort a transaction after 15 minutes at the latest.
+      - alert: KrcTransactionOpen
+        expr: krc_partition_undecided_age_seconds > 1200
+          and krc_partition_fetch_age_seconds < 60
+        labels: {severity: warning}
+        annotations:
+          summary:
+            "an open transaction blocks {{ $labels.topic }}-{{ $labels.partition }}; see krc txns"
+
+      # Not increase(): most losses are found at the start, before the first scrape.
+      - alert: KrcOffsetsLost
+        expr: time() - max_over_time(krc_partition_loss_timestamp_seconds[1h]) < 3600
+        labels: {severity: critical}
+        annotations:
+          summary:
+            "{{ $labels.topic }}-{{ $labels.partition }} may have lost records; see krc's messages"
+
+      - alert: KrcNotFetching
+        expr: krc_partition_fetch_age_seconds > 300
+        labels: {severity: warning}
+        annotations:
+          summary:
+            "{{ $labels.topic }}-{{ $labels.partition }} is not fetched, so its lag is not known"
+
+      - alert: KrcBlocked
+        expr: krc_poll_age_seconds > 120
+        labels: {severity: warning}
+        annotations:
+          summary: "krc waits for its output or its application"
+
+      - alert: KrcClusterStalled
+        expr: krc_stalled_clients > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "krc waits for a broker, a leader or a coordinator"
+
+      - alert: KrcFailed
+        expr: krc_errors_total > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "reading has failed; see krc's messages"
+
+      # A file stays when krc ends. If a timer starts krc, allow more than its interval.
+      - alert: KrcDown
+        expr: up{job="krc"} == 0 or time() - krc_sample_timestamp_seconds > 120
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "krc does not run"
