@@ -342,6 +342,13 @@ void krc_loop_configure(struct krc_loop *loop, struct krc_tls_context *tls,
     (void)loop, (void)tls, (void)token, (void)send_bytes, (void)receive_bytes;
 }
 
+int krc_loop_descriptor(struct krc_loop *loop, int *timeout_ms)
+{
+    (void)loop;
+    *timeout_ms = 0;
+    return -1;
+}
+
 void krc_loop_wake(struct krc_loop *loop)
 {
     (void)loop;
