@@ -3,6 +3,8 @@
  */
 #include "replay/committer.h"
 
+#include "base/clock.h"
+
 void krc_committer_init(struct krc_committer *c, struct krc_store *store, const char *group,
                         const struct krc_new_cluster *cluster)
 {
@@ -18,7 +20,7 @@ void krc_committer_free(struct krc_committer *c)
     pthread_cond_destroy(&c->changed);
 }
 
-/* A replay's rows have no commit time, so that two runs to the same end give the same store. */
+/* A replay's rows have no commit time, so that two runs to the same end give the same rows. */
 static int put(struct krc_committer *c, const struct krc_commit *commit, krc_error *error)
 {
     const struct krc_topic_partition *place = commit->history->place;
@@ -37,6 +39,21 @@ static int put_cluster(struct krc_committer *c, krc_error *error)
     return c->cluster.moved ? krc_store_move(c->store, c->group, c->cluster.id, error) : KRC_OK;
 }
 
+/* One sample for all partitions: its duration is their mean, weighted by records. */
+static int put_sample(struct krc_committer *c, const struct krc_commit *first, krc_error *error)
+{
+    int64_t records = 0, now_ms = krc_now_ms();
+    double weighted_ms = 0;
+    for (const struct krc_commit *commit = first; commit != NULL; commit = commit->next) {
+        records += commit->records;
+        weighted_ms += (double)commit->records * (double)(now_ms - commit->since_ms);
+    }
+    if (records == 0)
+        return KRC_OK;
+    int64_t from_ms = now_ms - (int64_t)(weighted_ms / (double)records);
+    return krc_store_add_sample(c->store, from_ms, now_ms, records, error);
+}
+
 /* `first`: NULL to store the cluster only. */
 static int put_all(struct krc_committer *c, const struct krc_commit *first, krc_error *error)
 {
@@ -45,6 +62,8 @@ static int put_all(struct krc_committer *c, const struct krc_commit *first, krc_
     int rc = put_cluster(c, error);
     for (const struct krc_commit *commit = first; rc >= 0 && commit != NULL; commit = commit->next)
         rc = put(c, commit, error);
+    if (rc >= 0)
+        rc = put_sample(c, first, error);
     rc = krc_store_end(c->store, rc, error);
     if (rc >= 0)
         c->cluster.id[0] = '\0';

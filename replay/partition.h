@@ -27,6 +27,9 @@ struct krc_partition_writer {
     struct krc_topic_partition place;
     struct krc_tracker tracker;
     struct krc_sink sink;
+    struct {
+        int64_t records, since_ms;
+    } sample; /* of the throughput, for the next commit */
     struct krc_history history;
     struct krc_joined joined;
     struct krc_account committed; /* of all that this history's output has */

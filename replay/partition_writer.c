@@ -82,13 +82,27 @@ static int refuse_divergence(const struct krc_partition_writer *writer, krc_erro
 static struct krc_commit commit_of(struct krc_partition_writer *writer,
                                    const struct krc_point *point)
 {
-    return (struct krc_commit){
+    struct krc_commit commit = {
         .history = &writer->history,
         .point = *point,
         .sink = writer->sink.at,
         .settled = krc_tracker_settled(&writer->tracker),
         .in_transaction = writer->sink.in_transaction,
+        .records = writer->sample.records,
+        .since_ms = writer->sample.since_ms,
     };
+    writer->sample.records = 0;
+    writer->sample.since_ms = krc_now_ms();
+    return commit;
+}
+
+/* A sample begins at the last commit, unless the partition has been idle since. */
+static void count_records(struct krc_partition_writer *writer, const struct krc_item *item)
+{
+    enum { IDLE_MS = 5000 };
+    if (writer->sample.records == 0 && krc_now_ms() - writer->sample.since_ms > IDLE_MS)
+        writer->sample.since_ms = krc_now_ms();
+    writer->sample.records += item->type == KRC_ITEM_RECORDS ? item->count : 0;
 }
 
 /* `begun_ms`: when the flush of the output began. */
@@ -221,6 +235,7 @@ static int take(struct krc_partition_writer *writer, struct krc_item *item, krc_
     krc_stats_add(writer->run->config->stats, KRC_STAT_SINK_BYTES,
                   writer->sink.uncommitted - before);
     krc_stats_set(writer->tracker.stats, KRC_STAT_SINK_UNCOMMITTED, writer->sink.uncommitted);
+    count_records(writer, item);
     report_progress(writer, item);
     struct krc_point now = krc_tracker_point(&writer->tracker);
     return krc_sink_due(&writer->sink) ? commit(writer, &now, error) : KRC_OK;

@@ -160,6 +160,11 @@ int krc_store_load_sink(struct krc_store *store, const char *topic, int32_t part
 int krc_store_put_sink(struct krc_store *store, const char *topic, int32_t partition,
                        const struct krc_stored_sink *sink, krc_error *error) KRC_MUST_USE;
 
+/* A replay has written so many records between two times.  The store merges samples, and keeps
+ * at most 512. */
+int krc_store_add_sample(struct krc_store *store, int64_t from_ms, int64_t to_ms, int64_t records,
+                         krc_error *error) KRC_MUST_USE;
+
 /* Whether the store belongs to a sink, that is, has settings or files: 1 or 0. */
 int krc_store_has_sink(struct krc_store *store, krc_error *error) KRC_MUST_USE;
 

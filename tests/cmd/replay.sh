@@ -168,12 +168,12 @@ rm -rf "$to" "$dir/whole"
 run 0 replay -q -d "$LOGS" --to "$dir/whole"
 killed "$to" "$to/*.jsonl" 2>/dev/null
 same 'killed: files' "$(files "$dir/whole")" "$(files "$to")"
-same 'killed: positions and accounts' "$(sqlite3 "$dir/whole/krc.db" .dump)" \
-    "$(sqlite3 "$to/krc.db" .dump)"
+same 'killed: positions and accounts' "$(dump_store "$dir/whole/krc.db")" \
+    "$(dump_store "$to/krc.db")"
 rm -f "$db"*
 run 0 replay -q -d "$LOGS" --to "sqlite:$dir/whole.db"
 killed "sqlite:$db" "$db*" 2>/dev/null
-same 'killed: tables' "$(sqlite3 "$dir/whole.db" .dump | cksum)" "$(sqlite3 "$db" .dump | cksum)"
+same 'killed: tables' "$(dump_store "$dir/whole.db" | cksum)" "$(dump_store "$db" | cksum)"
 
 # ---- where it starts, and accounts
 rm -rf "$to"

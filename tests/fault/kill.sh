@@ -44,7 +44,7 @@ committed() {
 }
 
 dump() {
-    sqlite3 "$(store "$1")" .dump | cksum
+    dump_store "$(store "$1")" | cksum
 }
 
 milliseconds() {

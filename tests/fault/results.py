@@ -12,7 +12,8 @@ CLOCKS = ("commit_time_ms", "time_ms")
 
 
 def rows(db, table):
-    found = db.execute(f"SELECT * FROM {table}")
+    columns = "sum(records)" if table == "throughput" else "*"  # the clock decides its rows
+    found = db.execute(f"SELECT {columns} FROM {table}")
     names = [column[0] for column in found.description]
     return [{name: value is not None if name in CLOCKS else value
              for name, value in zip(names, row)} for row in sorted(found, key=repr)]
@@ -58,6 +59,7 @@ def joined(state):
     settings = {row["name"]: row["value"] for row in result.pop("settings", [])}
     settings.pop("member.id", None)
     result.pop("sinks", None)
+    result.pop("throughput", None)  # it also counts commits that the group has refused
     group = re.sub(rf"( {settings.pop('sink.id', None)}@)(\d+)(\1\d+)*", r" @\2", state.offsets)
     return {**result, "accounts": dict(sums), "settings": settings, "group": group}
 

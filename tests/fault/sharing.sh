@@ -12,7 +12,7 @@ outcome() { # outcome FLAGS...
     "$KRC" replay -d "$dir/log" --to "$dir/to" "$@" 2>&1
     echo "status $?"
     cksum "$dir"/to/bench-*
-    sqlite3 "$dir/to/krc.db" .dump
+    dump_store "$dir/to/krc.db"
 }
 whatever_the_jobs() { # whatever_the_jobs STATUS FLAGS...
     wanted=$1
@@ -74,6 +74,6 @@ limited() { # limited FAULT
 for call in 1000 $(seq 50 4 110); do
     rm -rf "$dir/to"
     limited kill:$call 2>/dev/null || limited none
-    dump=$(sqlite3 "$dir/to/krc.db" .dump)
+    dump=$(dump_store "$dir/to/krc.db")
     same "-c, killed at $call" "${undisturbed:=$dump}" "$dump"
 done
