@@ -217,6 +217,11 @@ static int assign(struct measuring *m, struct krc_lag *lag)
     lag->offsets = lag->records = 0;
     if (from >= to)
         return 0;
+    if (lag->max_read > 0 && to - from > lag->max_read) {
+        lag->offsets = to - from;
+        lag->records = -1;
+        return 0;
+    }
     int rc = krc_assign(m->handle, lag->topic, lag->partition, from, to, m->error);
     if (rc >= 0)
         m->reading[m->reading_count++] = lag;

@@ -17,6 +17,13 @@ bool krc_source_has(const krc *source, const char *topic, int32_t partition, str
     return krc_topic_id_here(&here, topic, partition, id != NULL ? id : &unused);
 }
 
+bool krc_source_is_outdated(const krc *source)
+{
+    struct krc_partition extra;
+    return source->client != NULL &&
+           krc_source_partition(source, source->client->cluster.metadata.listed, &extra);
+}
+
 /* ---- Loading --------------------------------------------------------------------------------- */
 
 struct loading {

@@ -11,6 +11,8 @@ const struct cmd_command *const cmd_commands[] = {
     &cmd_topics,
     &cmd_txns,
     &cmd_txns_abort,
+    &cmd_watch,
+    &cmd_report,
     &cmd_offsets,
     &cmd_offsets_list.command,
     &cmd_offsets_lag.command,

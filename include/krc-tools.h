@@ -192,6 +192,9 @@ int krc_group_cluster_delete_offsets(krc *krc, const krc_committed_list *list,
  * all zero if it has none. */
 bool krc_source_has(const krc *source, const char *topic, int32_t partition, struct krc_uuid *id);
 
+/* Whether it still has partitions that the cluster no longer lists: a handle never forgets one. */
+bool krc_source_is_outdated(const krc *source);
+
 /*
  * Loads a group, or all (NULL), from a store. `source`: the log, or NULL. If the rows were read
  * from another cluster, that is KRC_E_MISMATCH for a named group; otherwise the group is left out,
@@ -228,6 +231,34 @@ int krc_committed_save(const krc_committed_list *list, const struct krc_committe
 int krc_committed_delete(const krc_committed_list *list, const char *store,
                          krc_error *error) KRC_MUST_USE;
 
+/* ---- The past of a store --------------------------------------------------------------------- */
+
+struct krc_survey_key {
+    const char *group, *topic; /* any text; valid during the call */
+    int32_t partition, history;
+};
+
+struct krc_past_reset {
+    int64_t time_ms, from, to, lost; /* below 0: not known */
+};
+
+struct krc_throughput {
+    int64_t from_ms, to_ms, records; /* none is negative, and the times are in order */
+};
+
+struct krc_survey {
+    void (*account)(void *arg, struct krc_survey_key key, const struct krc_account *account);
+    void (*reset)(void *arg, struct krc_survey_key key, const struct krc_past_reset *reset,
+                  const char *reason);
+    void (*sample)(void *arg, const struct krc_throughput *sample);
+    void *arg;
+};
+
+/* Reads, in one transaction, all accounts (also of earlier histories and assignments), all resets,
+ * and a replay's throughput. */
+int krc_survey_store(const char *store, const struct krc_survey *survey,
+                     krc_error *error) KRC_MUST_USE;
+
 /* ---- Lag ----------------------------------------------------------------------------------- */
 
 /* A group's lag in a partition. */
@@ -236,6 +267,7 @@ struct krc_lag {
     int32_t partition;
     struct krc_uuid topic_id; /* the committed topic's; all zero: not known */
     int64_t committed;
+    int64_t max_read; /* a lag of more offsets is assumed to have a record; 0: always read */
 
     /* results; -1: not known */
     struct krc_log_offsets log;

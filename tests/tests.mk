@@ -16,6 +16,9 @@ $(UNIT_BIN): $(BUILD)/tests/%: $(BUILD)/tests/%.o $(SUPPORT_OBJ) $(BUILD)/libkrc
 
 $(UNIT_BIN): ALL_LDFLAGS += $(if $(MARK_POINTS),,-Xlinker --wrap=_mark_point)
 
+$(BUILD)/tests/views/test_views: $(BUILD)/cmd/views/snapshot.o $(BUILD)/cmd/views/past.o
+$(BUILD)/tests/views/test_views: LIBS := $(BUILD)/libkrc.a $(LIBS)
+
 # Makes allocations fail.
 $(BUILD)/tests/fault/test_alloc: ALL_LDFLAGS += -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc \
                                                 -Wl,--wrap=strdup,--wrap=strndup
@@ -210,6 +213,11 @@ $(BROKERS)/kfake: $(wildcard tests/broker/kfake/*) | java
 .PHONY: check-brokers
 check-brokers: $(BUILD)/krc $(EXAMPLES) $(ARCHIVE) ## compare krc with Kafka's tools, consumer and broker
 	@$(BROKER_RUN) $(SCENARIOS)
+
+.PHONY: pictures
+pictures: $(BUILD)/krc $(ARCHIVE) ## make docs/pictures/ with a real broker and a browser
+	@scripts/setup pictures
+	@BROKERS=$(BROKERS) KRC=$(BUILD)/krc scripts/pictures
 
 # The newest clients do not support brokers before 2.1.
 .PHONY: check-versions

@@ -177,6 +177,7 @@ static void take_topic(struct krc_metadata *metadata, const struct krc_metadata_
     if (!krc_uuid_is_zero(&from->id))
         topic->id = from->id;
     metadata->changes += is_news;
+    metadata->listed += (size_t)count;
     topic->is_known = topic->is_known || count > 0;
     if (count > 0)
         take_partitions(metadata, topic, from, arena);
@@ -263,7 +264,7 @@ static void rebootstrap(struct krc_metadata *metadata, const char *why)
 static void take_metadata(struct krc_metadata *metadata, const struct krc_metadata_response *from)
 {
     bool waiting = false;
-    metadata->missing = 0;
+    metadata->missing = metadata->listed = 0;
     metadata->is_partial = false;
     take_brokers(metadata, from);
     if (from->cluster_id.data != NULL)

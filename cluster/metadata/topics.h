@@ -69,6 +69,7 @@ struct krc_metadata {
     int64_t fresh_to_ms;
     int64_t unanswered_since_ms; /* -1: the last request was answered */
     size_t missing;              /* topics with an error in the last answer */
+    size_t listed;               /* partitions in the last answer */
     const char *fault;           /* why the last answer was useless; NULL: it was not */
     struct krc_stall stall;
     uint32_t numbers;        /* of topics, used so far */

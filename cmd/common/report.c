@@ -16,6 +16,14 @@
 
 static atomic_bool closed;
 static bool is_json;
+static _Thread_local bool (*listener)(void *arg, const char *text);
+static _Thread_local void *listener_arg;
+
+void cmd_listen(bool (*listen)(void *arg, const char *text), void *arg)
+{
+    listener = listen;
+    listener_arg = arg;
+}
 
 void cmd_set_json_log(bool json)
 {
@@ -78,9 +86,10 @@ static void print_line(const struct cmd_log_line *line, const char *format, va_l
 {
     char *text = printable(format, args);
     const char *message = text == NULL ? "out of memory for a message" : text;
-    if (is_json)
+    bool prints = listener == NULL || listener(listener_arg, message);
+    if (prints && is_json)
         print_json(line, message);
-    else
+    else if (prints)
         fprintf(stderr, "krc: %s\n", message);
     free(text);
 }

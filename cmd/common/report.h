@@ -34,6 +34,10 @@ struct cmd_log_line {
 };
 void cmd_log(const struct cmd_log_line *line, const char *format, ...) KRC_PRINTF(2, 3);
 
+/* Passes each message of this thread to `listen` (NULL: nobody), which returns whether it is
+ * printed, too. */
+void cmd_listen(bool (*listen)(void *arg, const char *text), void *arg);
+
 /* Reports an error in one line: CMD_FAILED.  Silent where a closed output caused it. */
 int cmd_fail(const krc_error *error);
 

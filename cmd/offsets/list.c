@@ -237,9 +237,8 @@ static struct listing listing_of(const struct offsets_rows *rows, const struct k
     };
 }
 
-/* Adds members' partitions that have no committed offset yet. */
-static int add_owned(const struct offsets_options *options, const struct offsets_rows *rows,
-                     krc_error *error)
+int offsets_add_owned(const struct offsets_options *options, const struct offsets_rows *rows,
+                      krc_error *error)
 {
     const struct krc_group *group;
     for (size_t g = 0; (group = krc_groups_at(rows->groups, g)) != NULL; g++)
@@ -337,7 +336,7 @@ static int list(const struct offsets_options *options, unsigned where)
     if (rc == KRC_OK)
         rc = offsets_load_known(options, source, &rows, &error);
     if (rc == KRC_OK)
-        rc = add_owned(options, &rows, &error);
+        rc = offsets_add_owned(options, &rows, &error);
     if (rc == KRC_OK) {
         report_groups(&rows, where);
         failed = offsets_report_failures(&rows) || offsets_report_missing(options, source, &rows);

@@ -89,6 +89,10 @@ int offsets_load_known(const struct offsets_options *options, krc *source,
                        struct offsets_rows *rows, krc_error *error) KRC_MUST_USE;
 void offsets_free(struct offsets_rows *rows);
 
+/* Adds members' partitions that have no committed offset yet. */
+int offsets_add_owned(const struct offsets_options *options, const struct offsets_rows *rows,
+                      krc_error *error) KRC_MUST_USE;
+
 /* Reports topics that were left out of a list. */
 void offsets_report_left_out(const krc_committed_list *list);
 

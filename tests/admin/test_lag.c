@@ -71,6 +71,10 @@ START_TEST(markers_and_gaps_are_not_lag)
     check(&lags[0], 0, -1, 0);
     check(&lags[1], 10, -1, 0);
     check(&lags[3], 23, -1, 0);
+    for (lags[0].max_read = 8; lags[0].max_read <= 9; lags[0].max_read++) {
+        measure(lags, 1, false);
+        check(&lags[0], lags[0].max_read == 8 ? 9 : 0, -1, 0);
+    }
 }
 END_TEST
 

@@ -24,6 +24,7 @@ from stalls import check_stalls
 from stress import check_stress
 from txns import check_txns
 from versions import check_versions
+from views import check_views
 
 SCENARIOS = {
     "segments": lambda: check_segments(sorted(glob.glob("tests/golden/fixtures/kafka-*"))),
@@ -37,6 +38,7 @@ SCENARIOS = {
     "secure": check_secure,
     "groups": check_groups,
     "txns": check_txns,
+    "views": check_views,
     "offsets": check_offsets,
     "migrate": check_migrate,
     "restore": check_restore,

@@ -30,7 +30,7 @@ for count in $FEW $MANY; do
     python3 -B bench/many.py "$dir/$count" $count || exit 1
 done
 for command in "read --store $dir/%.db" 'read --tail 1' verify topics txns 'offsets lag' \
-    "replay --to $dir/%.out"; do
+    'report --html -' "replay --to $dir/%.out"; do
     flat "$KRC $command -d $dir/%"
 done
 migrate="$KRC offsets migrate --store $dir/%.db -d $dir/% --to-log-dir $dir/% --to-store $dir/%.to"

@@ -224,6 +224,7 @@ START_TEST(serve_for_ever)
     } else if (strcmp(mode, "pending") == 0) {
         world.topics[0].partitions[0].is_pending = true;
     } else if (strcmp(mode, "texts") == 0) {
+        put_txn(&world.topics[0].partitions[0], 7, 1);
         group_target(group_join("t"), "t-0");
         group_rebalance();
     }

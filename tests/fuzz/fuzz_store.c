@@ -9,6 +9,7 @@
  *
  * Rules: errors are explained; what krc returns is in its range, and accounts add up.
  */
+#include <krc-tools.h>
 #include <sqlite3.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -33,6 +34,7 @@ static int write_rows(struct krc_store *store)
     KRC_TRY(krc_store_set_setting(store, "format", "jsonl", &error));
     KRC_TRY(krc_store_add_pending(store, &(struct krc_pending){.topic = "t", .member_id = "m"},
                                   &error));
+    KRC_TRY(krc_store_add_sample(store, 1, 2, 9, &error));
     return krc_store_commit(store, &error);
 }
 
@@ -191,6 +193,25 @@ static int check_pending(void *arg, const struct krc_pending *pending)
     return 0;
 }
 
+static void check_account(void *arg, struct krc_survey_key key, const struct krc_account *account)
+{
+    check_offset(arg, key.group, key.topic, 0,
+                 &(struct krc_stored){.history = 1, .account = *account, .metadata = ""});
+}
+
+static void check_past_reset(void *arg, struct krc_survey_key key,
+                             const struct krc_past_reset *reset, const char *reason)
+{
+    (void)arg, (void)reset;
+    must(key.group != NULL && key.topic != NULL && reason != NULL);
+}
+
+static void check_sample(void *arg, const struct krc_throughput *sample)
+{
+    (void)arg;
+    must(sample->from_ms >= 0 && sample->to_ms >= sample->from_ms && sample->records >= 0);
+}
+
 static bool found(int rc)
 {
     return fuzz_succeeded(rc, &error) && rc > 0;
@@ -240,5 +261,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (flags & 1)
         fuzz_succeeded(recover(store), &error);
     krc_store_close(store);
+    const struct krc_survey survey = {check_account, check_past_reset, check_sample, NULL};
+    fuzz_succeeded(krc_survey_store(fuzz_path("store"), &survey, &error), &error);
     return 0;
 }

@@ -73,7 +73,7 @@ completed() { # completed LINE: what bash completes the line to
         _krc krc "${1##* }" ""; echo "${COMPREPLY[@]}"' "$PREFIX/share/bash-completion/completions/krc" "$1"
 }
 if command -v bash >/dev/null; then
-    same 'commands' 'read replay' "$(completed 'krc re')"
+    same 'commands' 'read replay report' "$(completed 'krc re')"
     same 'actions' 'reset' "$(completed 'krc offsets re')"
     same 'flags' '--to-earliest' "$(completed 'krc offsets reset --to-e')"
     same 'values' 'jsonl' "$(completed 'krc replay --format j')"
@@ -89,7 +89,7 @@ if command -v bash >/dev/null; then # who names a group does not name a command
     same 'a name that is a command' '' "$(ls "$dir" | grep pwned)"
 fi
 if command -v zsh >/dev/null; then
-    for pair in 'rep=replay' 'offsets lis=list' 'read --isol=--isolation-level' "read -d $LOGS -t txns-o=txns-open"; do
+    for pair in 'repl=replay' 'offsets lis=list' 'read --isol=--isolation-level' "read -d $LOGS -t txns-o=txns-open"; do
         same "zsh: ${pair%=*}" "${pair#*=}" \
             "$(timeout 20 zsh -f tests/make/completed.zsh "$PREFIX" "krc ${pair%=*}" | sed 's/ *$//; s/.* //')"
     done

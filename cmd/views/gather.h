@@ -1,0 +1,37 @@
+/*
+ * Takes snapshots of a cluster, of log folders or of a store, with the calls of krc offsets and
+ * krc txns.
+ */
+#ifndef KRC_CMD_VIEWS_GATHER_H
+#define KRC_CMD_VIEWS_GATHER_H
+
+#include "cmd/offsets/offsets.h"
+#include "cmd/views/past.h"
+
+struct gather {
+    struct offsets_options options;
+    struct view_text title; /* names the source */
+    bool has_log;
+    bool is_live; /* messages only go to the snapshot, and a cluster is read less */
+    krc *handle;  /* a cluster's stays open between snapshots; the caller closes it */
+};
+
+extern const struct cmd_flag gather_flags[];
+extern const struct cmd_note gather_notes[];
+
+#define GATHER_SECTIONS(type)                                        \
+    {"What to show (without -t: all topics but __*)", cmd_log_flags, \
+     offsetof(type, gather.options.source), NULL},                   \
+    {                                                                \
+        NULL, gather_flags, offsetof(type, gather.options), NULL     \
+    }
+
+/* Once all flags are set: CMD_DONE, or as reported. */
+int gather_check(struct gather *gather, const char *command);
+
+/* `before`: for rates.  `past`: zeroed, to be filled.  Both may be NULL.  If only some groups or
+ * partitions fail, the snapshot is incomplete.  NULL: an error. */
+struct snapshot *gather_snapshot(struct gather *gather, const struct snapshot *before,
+                                 struct past *past, krc_error *error);
+
+#endif

@@ -1,0 +1,34 @@
+/*
+ * Draws a snapshot as lines of a terminal, and applies keys.  It reads no clock and no terminal.
+ */
+#ifndef KRC_CMD_VIEWS_SCREEN_H
+#define KRC_CMD_VIEWS_SCREEN_H
+
+#include "cmd/views/snapshot.h"
+
+struct screen {
+    int width, height; /* height 0: print all rows, and no keys */
+    bool has_colour, has_utf8;
+    const char *title;
+    const struct snapshot *snapshot; /* NULL: none yet */
+    int64_t stale_s;                 /* its age; 0: it is fresh */
+    const char *problem;             /* why there is no newer one; NULL: not known */
+
+    enum view_kind kind;
+    enum view_order order;
+    bool is_reversed, is_typing;
+    char filter[256];
+    int64_t top; /* the first visible row */
+
+    struct view_rows rows; /* filtered and sorted; the caller frees the list */
+    int name_widths[2];
+};
+
+/* Needed after a new snapshot, and after keys.  False: out of memory. */
+bool screen_arrange(struct screen *screen);
+void screen_draw(struct screen *screen, FILE *out);
+
+/* Applies what a terminal has sent.  False: quit. */
+bool screen_press(struct screen *screen, const char *keys);
+
+#endif

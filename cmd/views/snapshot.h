@@ -1,0 +1,93 @@
+/*
+ * What krc watch and krc report show: partitions with the positions of their groups, at one moment.
+ * Nothing here does I/O.  A number below 0 is not known.  Numbers that are summed are doubles,
+ * because sums of foreign offsets could overflow.
+ */
+#ifndef KRC_CMD_VIEWS_SNAPSHOT_H
+#define KRC_CMD_VIEWS_SNAPSHOT_H
+
+#include <krc-tools.h>
+
+/* The parts of a bar, from the log start to the log end. */
+enum view_part { PART_COMMITTED, PART_LAG, PART_NO_GROUP, PART_UNDECIDED, PARTS };
+
+/* From good to bad: a sum has the worst one of its rows. */
+enum view_state {
+    STATE_NONE,
+    STATE_CAUGHT_UP,
+    STATE_KEEPS_UP,
+    STATE_CATCHING_UP,
+    STATE_BEHIND, /* it is too early to say more */
+    STATE_NEVER,
+    STATE_STALLED,
+    STATE_NO_LOG,
+    STATE_RECREATED,
+    STATE_PAST_END,
+    STATE_LOST,
+};
+
+struct view_mark {
+    int64_t clock_ms, end, committed;
+};
+
+/* A group in a partition, or a sum of such rows. */
+struct view_row {
+    const char *group, *topic; /* NULL: none, or several */
+    int32_t partition;
+    int64_t start, committed, stable, end; /* of a sum: only whether `end` is known */
+    struct view_mark older, newer;         /* rates are measured from the older one */
+    size_t count;                          /* of rows in it */
+    double parts[PARTS], lag;
+    double in, out; /* offsets per second */
+    double catch_up_s;
+    enum view_state state;
+};
+
+struct view_rows {
+    struct view_row *list;
+    size_t count;
+};
+
+enum view_kind { VIEW_PARTITIONS, VIEW_GROUPS, VIEW_TOPICS, VIEW_KINDS };
+enum view_order { BY_NAME, BY_LAG, BY_OPEN, BY_IN, BY_OUT, BY_CATCH_UP, VIEW_ORDERS };
+enum { SNAPSHOT_NOTES = 8 };
+
+struct snapshot {
+    int64_t time_ms, clock_ms;
+    struct view_rows rows[VIEW_KINDS]; /* sorted by name */
+    struct view_rows logs;             /* each partition once, with its slowest group */
+    double lag, undecided;             /* totals */
+    bool is_incomplete;                /* a note says why */
+    char notes[SNAPSHOT_NOTES][400];   /* the first ones */
+    size_t note_count;                 /* all */
+    krc_committed_list *names[2];      /* own the texts of the rows */
+};
+
+/* `group`: NULL for none.  `lag`: as measured, or with a log of -1 if none was named. */
+struct view_row view_row_of(const char *group, const struct krc_lag *lag);
+
+/* Adds rates since `before` (NULL: none), and sums, to the rows of partitions.  False: out of
+ * memory. */
+bool snapshot_finish(struct snapshot *snapshot, const struct snapshot *before);
+void snapshot_free(struct snapshot *snapshot);
+
+/* Names ascend, numbers descend. */
+void view_sort(struct view_rows rows, enum view_order order);
+double view_undecided(const struct view_row *row);
+double view_size(const struct view_row *row);
+
+/* ---- Texts ----------------------------------------------------------------------------------- */
+
+struct view_text {
+    char text[280];
+};
+
+struct view_text view_format(const char *format, ...) KRC_PRINTF(1, 2);
+struct view_text view_count(size_t count, const char *noun); /* "2 groups" */
+struct view_text view_number(double number);                 /* "999", "12.3k", "-" */
+struct view_text view_duration(double seconds);
+struct view_text view_partition(const char *topic, int32_t partition); /* below 0: the topic */
+struct view_text view_state(const struct view_row *row);
+extern const char *const view_part_names[PARTS];
+
+#endif
