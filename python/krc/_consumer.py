@@ -5,6 +5,7 @@ threads and asyncio's tasks get their turn.
 """
 import contextlib
 import ctypes
+import functools
 import math
 import os
 import select
@@ -12,6 +13,7 @@ import threading
 import time
 import weakref
 from collections.abc import AsyncIterator, Callable, Iterator
+from typing import Any, TypeVar, cast
 
 from . import _native, errors
 from ._batch import Batch, Record
@@ -21,6 +23,7 @@ from ._native import lib
 from ._types import EARLIEST, NO_END, STORED, Event, LogOffsets, Position
 
 LONGEST_WAIT = 0.5  # seconds until a waiting poll notices that the consumer was closed
+Method = TypeVar("Method", bound=Callable[..., Any])
 
 
 def close_handle(handle: ctypes.c_void_p, _config: Config, pid: int) -> None:
@@ -30,6 +33,25 @@ def close_handle(handle: ctypes.c_void_p, _config: Config, pid: int) -> None:
         lib.krc_close(pointer)
 
 
+def exclusive(method: Method) -> Method:
+    """For methods that use the handle.  The lock keeps other threads out, but not signal handlers,
+    which run in the thread that holds it."""
+    @functools.wraps(method)
+    def guarded(self: "Consumer", *arguments: object, **named: object) -> object:
+        with self._own_lock():
+            if self._is_busy:
+                raise errors.StateError("the consumer is in a call: a signal handler or a logging "
+                                        "handler may only close it")
+            try:
+                self._is_busy = True
+                return method(self, *arguments, **named)
+            finally:
+                self._is_busy = False
+                if self._is_closing:
+                    self._close()
+    return cast(Method, guarded)
+
+
 class Consumer:
     """Reads partitions of a cluster ("bootstrap.servers") or of data folders ("log.dirs").
 
@@ -37,7 +59,8 @@ class Consumer:
     Polls call `on_event` with resets, losses and changes of the assignment, before they return
     later records.
 
-    Any thread may call any method.  A forked process needs a consumer of its own.
+    Any thread may call any method; a signal handler only close().  A forked process needs a
+    consumer of its own.
     """
 
     def __init__(self, properties: Properties, *, config_file: Path | None = None,
@@ -45,15 +68,23 @@ class Consumer:
         self._config, self._on_event = Config(properties, config_file), on_event
         self._lock, self._event = threading.RLock(), _native.Event()
         self._handle, self._batch = ctypes.c_void_p(), ctypes.c_void_p()
-        self._batch_was_returned = self._is_waiting = False
-        self._close = weakref.finalize(self, close_handle, self._handle, self._config, os.getpid())
+        self._returned_by: object = None  # stands for the poll that has returned `_batch`
+        self._is_waiting = self._is_busy = self._is_closing = False
+        self._pid = os.getpid()
+        self._close = weakref.finalize(self, close_handle, self._handle, self._config, self._pid)
         self._close.atexit = False  # a daemon thread may still be using it
         self._config.long_call(lib.krc_open, self._handle, self._config.pointer)
 
     def close(self) -> None:
-        """Leaves the group, and commits nothing.  Batches stay valid."""
+        """Leaves the group, and commits nothing.  Batches stay valid.  A poll that waits returns
+        None, and other calls that wait raise InterruptError; a commit gets three more seconds."""
+        if os.getpid() != self._pid:
+            return
+        self._is_closing = True
+        self._config.flag.value = b"!"
         with self._lock:
-            self._close()
+            if not self._is_busy:
+                self._close()
 
     def __enter__(self) -> "Consumer":
         return self
@@ -61,16 +92,21 @@ class Consumer:
     def __exit__(self, *_: object) -> None:
         self.close()
 
+    def _own_lock(self) -> "threading.RLock":
+        if os.getpid() != self._pid:
+            raise errors.StateError("the consumer belongs to the parent process: create another "
+                                    "one after the fork")
+        return self._lock
+
     @contextlib.contextmanager
     def _use(self) -> Iterator[ctypes.c_void_p]:
-        with self._lock:
-            if not self._handle:
-                raise errors.StateError("the consumer is closed")
-            try:
-                yield self._handle
-            finally:
-                if self._is_waiting and self._handle:
-                    lib.krc_wakeup(self._handle)
+        if not self._handle:
+            raise errors.StateError("the consumer is closed")
+        try:
+            yield self._handle
+        finally:
+            if self._is_waiting and self._handle:
+                lib.krc_wakeup(self._handle)
 
     def _long_call(self, function: Callable[..., int], *arguments: object) -> None:
         with self._use() as handle:
@@ -84,6 +120,7 @@ class Consumer:
 
     # ---- What there is
 
+    @exclusive
     def partitions(self, *topics: str) -> list[tuple[str, int]]:
         """The partitions of these topics, or of all.  NotFoundError: a topic does not exist."""
         found: list[tuple[str, int]] = []
@@ -95,12 +132,14 @@ class Consumer:
             raise errors.NotFoundError(f'there is no topic "{min(missing)}"')
         return [place for place in found if not topics or place[0] in topics]
 
+    @exclusive
     def log_offsets(self, topic: str, partition: int) -> LogOffsets:
         offsets = _native.LogOffsets()
         self._long_call(lib.krc_load_topics, texts([topic]), 1)
         self._long_call(lib.krc_log_offsets, text(topic), integer(partition, 32), offsets)
         return LogOffsets(*values_of(offsets))
 
+    @exclusive
     def offset_for_time(self, topic: str, partition: int, timestamp_ms: int) -> int:
         """The offset of the first record at or after that time; if there is none, the end."""
         offset = ctypes.c_int64()
@@ -111,6 +150,7 @@ class Consumer:
 
     # ---- What to read
 
+    @exclusive
     def assign(self, topic: str, partition: int, *, start: int | None = None,
                until: int = NO_END) -> None:
         """Reads a partition from `start` to before `until`.  By default it starts at STORED if
@@ -125,51 +165,59 @@ class Consumer:
             raise errors.InvalidError("subscribe() needs at least one topic")
         if self._config.has("bootstrap.servers"):
             for topic in topics:
-                self._long_call(lib.krc_subscribe, text(topic), self._start(start), integer(until))
+                self._subscribe(topic, start, until)
         else:
             for topic, partition in self.partitions(*topics):
                 self.assign(topic, partition, start=start, until=until)
+
+    @exclusive
+    def _subscribe(self, topic: str, start: int | None, until: int) -> None:
+        self._long_call(lib.krc_subscribe, text(topic), self._start(start), integer(until))
 
     def _start(self, start: int | None) -> int:
         if start is not None:
             return integer(start)
         return STORED if any(map(self._config.has, ("group.id", "offset.store.file"))) else EARLIEST
 
+    @exclusive
     def join(self, *topics: str) -> None:
         """Becomes a member of "group.id", which assigns partitions of these topics.  Polls send the
         heartbeats: poll more often than "session.timeout.ms".  When a partition is revoked, what
         is acknowledged by the end of that event is committed."""
         self._long_call(lib.krc_join, texts(topics), len(topics))
 
+    @exclusive
     def leave(self) -> None:
         """Commits what is acknowledged, and leaves the group."""
         self._long_call(lib.krc_leave)
 
+    @exclusive
     def unassign(self, topic: str, partition: int) -> None:
-        with self._lock:
-            self._call_assigned(lib.krc_unassign, topic, partition)
-            self._drop_batch_of(topic, partition)
+        self._call_assigned(lib.krc_unassign, topic, partition)
+        self._drop_batch_of(topic, partition)
 
+    @exclusive
     def seek(self, topic: str, partition: int, offset: int) -> None:
         """Continues at an offset, EARLIEST or LATEST.  The account starts again."""
-        with self._lock:
-            self._long_call(lib.krc_seek, text(topic), integer(partition, 32), integer(offset))
-            self._drop_batch_of(topic, partition)
+        self._long_call(lib.krc_seek, text(topic), integer(partition, 32), integer(offset))
+        self._drop_batch_of(topic, partition)
 
+    @exclusive
     def pause(self, topic: str, partition: int) -> None:
         self._call_assigned(lib.krc_pause, topic, partition)
 
+    @exclusive
     def resume(self, topic: str, partition: int) -> None:
         self._call_assigned(lib.krc_resume, topic, partition)
 
     # ---- Reading
 
     @property
+    @exclusive
     def ended(self) -> bool:
         """Whether all partitions have reached their ends or failed, or the consumer is closed."""
-        with self._lock:
-            has_batch = self._batch and not self._batch_was_returned
-            return not self._handle or (not has_batch and lib.krc_ended(self._handle))
+        has_batch = self._batch and not self._returned_by
+        return not self._handle or (not has_batch and lib.krc_ended(self._handle))
 
     def poll(self, timeout: float = math.inf) -> Batch | None:
         """The next batch.  None: there is none within `timeout` seconds, or reading has `ended`.
@@ -177,14 +225,21 @@ class Consumer:
         An Error usually concerns one partition; the next poll continues with the others.  An
         unreachable cluster is not an error: krc logs it, and keeps trying.
         """
-        deadline = time.monotonic() + timeout
-        while (batch := self._take()) is None and not self.ended and time.monotonic() < deadline:
-            with self._waiting(deadline) as (descriptor, seconds):
-                poller = select.poll()
-                if descriptor is not None:
-                    poller.register(descriptor, select.POLLIN)
-                poller.poll(seconds * 1000)
-        return batch
+        deadline, this_poll = time.monotonic() + timeout, object()
+        try:
+            while True:
+                batch = self._take(this_poll)
+                if batch is not None or self.ended or time.monotonic() >= deadline:
+                    return batch
+                with self._waiting(deadline) as (descriptor, seconds):
+                    poller = select.poll()
+                    if descriptor is not None:
+                        poller.register(descriptor, select.POLLIN)
+                    poller.poll(seconds * 1000)
+        except BaseException:
+            if self._returned_by is this_poll:  # a signal handler has raised it
+                self._returned_by = None
+            raise
 
     async def poll_async(self, timeout: float = math.inf) -> Batch | None:
         """poll() for asyncio.  If it is cancelled, no batch is lost."""
@@ -192,8 +247,8 @@ class Consumer:
         deadline = time.monotonic() + timeout
         while True:
             with contextlib.ExitStack() as stack:
-                async with _asyncio.holding(self._lock):
-                    batch = self._take()
+                async with _asyncio.holding(self._own_lock()):
+                    batch = self._take(object())
                     if batch is not None or self.ended or time.monotonic() >= deadline:
                         return batch
                     descriptor, seconds = stack.enter_context(self._waiting(deadline))
@@ -206,27 +261,40 @@ class Consumer:
         while (batch := await self.poll_async()) is not None:
             yield batch
 
-    def _take(self) -> Batch | None:
+    def _take(self, poll: object) -> Batch | None:
         """libkrc's batch is kept until it was returned, so that an exception of `on_event` loses
         nothing; and then until the next poll, so that each record can be acknowledged."""
-        with self._lock:
-            if not self._handle:
-                return None
-            if self._batch_was_returned:
-                self._release()
+        with self._own_lock():
             try:
-                if not self._batch and lib.krc_poll(self._handle, 0, self._batch) < 0:
-                    raise exception_of(lib.krc_last_error(self._handle).contents)
+                self._fetch()
             finally:
-                self._report_events()
-            if not self._batch or not self._handle or self._batch_was_returned:
-                return None
-            batch = Batch(self._batch)
-            self._batch_was_returned = True
-            return batch
+                while isinstance(found := self._next(poll), Event):
+                    if self._on_event is not None:
+                        self._on_event(found)
+            return found
+
+    @exclusive
+    def _fetch(self) -> None:
+        if not self._handle:
+            return
+        if self._returned_by:
+            self._release()
+        if not self._batch and lib.krc_poll(self._handle, 0, self._batch) < 0:
+            if not self._is_closing:
+                raise exception_of(lib.krc_last_error(self._handle).contents)
+
+    @exclusive
+    def _next(self, poll: object) -> Event | Batch | None:
+        if self._handle and lib.krc_event_next(self._handle, self._event) == 1:
+            return logged_event(self._event)
+        if not self._batch or not self._handle or self._returned_by:
+            return None
+        batch = Batch(self._batch)
+        self._returned_by = poll
+        return batch
 
     def _release(self) -> None:
-        pointer, self._batch.value, self._batch_was_returned = self._batch.value, None, False
+        pointer, self._batch.value, self._returned_by = self._batch.value, None, None
         lib.krc_release(pointer)
 
     def _drop_batch_of(self, topic: str, partition: int) -> None:
@@ -235,21 +303,18 @@ class Consumer:
             if (info.topic, info.partition) == (text(topic), partition):
                 self._release()
 
-    def _report_events(self) -> None:
-        while self._handle and lib.krc_event_next(self._handle, self._event) == 1:
-            event = logged_event(self._event)
-            if self._on_event is not None:
-                self._on_event(event)
+    @exclusive
+    def _descriptor(self, ms: ctypes.c_int) -> int | None:
+        """A duplicate, which close() cannot take away.  Folders have none, and wait only while they
+        are paused."""
+        self._is_waiting = True
+        has_one = self._handle and self._config.has("bootstrap.servers")
+        return os.dup(lib.krc_descriptor(self._handle, ms)) if has_one else None
 
     @contextlib.contextmanager
     def _waiting(self, deadline: float) -> Iterator[tuple[int | None, float]]:
-        """What to wait for, and how many seconds.  The descriptor is a duplicate, which close()
-        cannot take away.  Folders have none, and wait only while they are paused."""
-        descriptor, ms = None, ctypes.c_int(10)
-        with self._lock:
-            if self._handle and self._config.has("bootstrap.servers"):
-                descriptor = os.dup(lib.krc_descriptor(self._handle, ms))
-            self._is_waiting = True
+        """What to wait for, and how many seconds."""
+        descriptor = self._descriptor(ms := ctypes.c_int(10))
         try:
             due = math.inf if ms.value < 0 else ms.value / 1000
             yield descriptor, max(0, min(due, deadline - time.monotonic(), LONGEST_WAIT))
@@ -260,6 +325,7 @@ class Consumer:
 
     # ---- Offsets
 
+    @exclusive
     def ack(self, done: Batch | Record) -> None:
         """Marks this, and all before it in its partition, as processed.  A record in the middle of
         a batch counts until the next poll; later, only what is before its batch does."""
@@ -271,6 +337,10 @@ class Consumer:
         else to the group.  Nothing else is ever committed."""
         if done is not None:
             self.ack(done)
+        self._commit()
+
+    @exclusive
+    def _commit(self) -> None:
         self._long_call(lib.krc_commit)
 
     async def commit_async(self, done: Batch | Record | None = None) -> None:
@@ -278,6 +348,7 @@ class Consumer:
         import asyncio
         await asyncio.to_thread(self.commit, done)
 
+    @exclusive
     def position(self, topic: str, partition: int) -> Position:
         """Position, lag, and the account of every offset."""
         self._call_assigned(lib.krc_position, topic, partition, position := _native.Position())

@@ -1,6 +1,10 @@
 """Signals, threads and tasks get their turn while a cluster does not answer."""
 import asyncio
+import contextlib
+import itertools
 import signal
+import subprocess
+import sys
 import threading
 
 import pytest
@@ -57,3 +61,60 @@ def test_tasks_take_turns_although_records_are_ready(source):
         await asyncio.gather(read(0), read(1))
     asyncio.run(main())
     assert order[:4] == [0, 1, 0, 1]
+
+
+@pytest.mark.parametrize("method, words", [("close", "interrupted"), ("commit", "in a call")])
+def test_a_signal_handler_during_a_long_call(consumer, monkeypatch, method, words):
+    def load_topics(*arguments, real=krc._native.lib.krc_load_topics):
+        signal.setitimer(signal.ITIMER_REAL, 0.05)
+        return real(*arguments)
+    monkeypatch.setattr(krc._native.lib, "krc_load_topics", load_topics)
+    signal.signal(signal.SIGALRM, lambda *_: getattr(consumer, method)())
+    with pytest.raises(krc.Error, match=words):
+        consumer.partitions()
+    assert consumer.ended == (method == "close")
+
+
+def poll_with_handler(consumer, moment, handler):
+    """Runs `handler` at the beginning or end of a call inside the poll, as Python does with a
+    signal handler.  Returns whether the poll had that many moments."""
+    moments = itertools.count()
+
+    def profile(frame, event, _):
+        is_inside = frame.f_globals["__name__"].startswith("krc") and frame.f_code.co_name != "poll"
+        if is_inside and event != "c_call" and next(moments) == moment:
+            handler()
+    with contextlib.suppress(ZeroDivisionError):
+        sys.setprofile(profile)
+        consumer.poll()
+        sys.setprofile(None)
+    return next(moments) > moment
+
+
+@pytest.mark.parametrize("closes", [True, False], ids=["closes", "raises"])
+def test_a_signal_handler_at_each_moment_of_a_poll(source, closes):
+    for moment in itertools.count():
+        with krc.Consumer({"log.dirs": source["log.dirs"] + "/txns-0"}) as consumer:
+            consumer.assign("txns", 0)
+            if not poll_with_handler(consumer, moment, consumer.close if closes else lambda: 1 / 0):
+                break
+            assert sum(map(len, consumer)) == (0 if closes else 106)
+    assert moment > 5
+
+
+def test_close_ends_the_call_of_a_cancelled_task(consumer):
+    async def main():
+        with consumer, pytest.raises(asyncio.TimeoutError):
+            await asyncio.wait_for(asyncio.to_thread(consumer.partitions), 0.2)
+    asyncio.run(main())
+
+
+def output_of(program, properties):
+    begin = f"import atexit, krc, os, sys\nconsumer = krc.Consumer({properties})\n"
+    return subprocess.check_output([sys.executable, "-c", begin + program], text=True)
+
+
+def test_a_forked_child_cannot_take_records(source):
+    assert "parent process" in output_of("""if os.fork() == 0:
+        sys.stderr = sys.stdout
+        consumer.poll()""", source)
