@@ -114,8 +114,7 @@ class Config:
             return call(function, *arguments)
         worker = Worker(lambda: call(function, *arguments))
         try:
-            worker.start()
-            worker.join()
+            worker.finish()
         except BaseException:
             self.flag.value = b"!"
             worker.cancel()
@@ -139,6 +138,16 @@ class Worker(threading.Thread):
                     self.work()
             except Exception as error:
                 self.error = error
+
+    def finish(self) -> None:
+        try:
+            self.start()
+        except RuntimeError as error:
+            if "new thread" not in str(error):
+                raise
+            self.run()  # Python 3.12 starts no thread at exit
+        else:
+            self.join()
 
     def cancel(self) -> None:
         """Returns when the work has ended, or will not begin: it uses the caller's memory."""

@@ -118,3 +118,16 @@ def test_a_forked_child_cannot_take_records(source):
     assert "parent process" in output_of("""if os.fork() == 0:
         sys.stderr = sys.stdout
         consumer.poll()""", source)
+
+
+def test_a_forked_child_exits_after_a_name_was_looked_up():
+    assert output_of("""consumer.subscribe("t")
+consumer.poll(0.1)
+if os.fork() != 0:
+    print(os.wait()[1])""", {"bootstrap.servers": "localhost:1"}) == "0\n"
+
+
+def test_a_call_when_no_thread_can_start(source):
+    assert output_of("""import threading
+threading.stack_size(sys.maxsize // 2)
+atexit.register(lambda: print(len(consumer.partitions("txns"))))""", source) == "2\n"
