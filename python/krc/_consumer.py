@@ -330,7 +330,13 @@ class Consumer:
         """Marks this, and all before it in its partition, as processed.  A record in the middle of
         a batch counts until the next poll; later, only what is before its batch does."""
         with self._use() as handle:
-            call(lib.krc_ack, handle, text(done.topic), done.partition, done.next_offset)
+            place = handle, text(done.topic), done.partition
+            try:
+                call(lib.krc_ack, *place, done.next_offset)
+            except errors.InvalidError:  # polls also acknowledge the markers after a batch
+                lib.krc_position(*place, at := _native.Position())
+                if done.next_offset > at.acknowledged:
+                    raise
 
     def commit(self, done: Batch | Record | None = None) -> None:
         """Acknowledges `done`, and commits all that is acknowledged: to "offset.store.file", or

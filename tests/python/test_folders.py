@@ -127,3 +127,16 @@ def test_sqlite3_may_look_into_an_open_store(stored):
         with contextlib.closing(sqlite3.connect(stored["offset.store.file"])) as db:
             assert db.execute("SELECT count(*) FROM offsets").fetchone()[0] > 0
         assert os.path.exists(f"{stored['offset.store.file']}-wal")
+
+
+def test_a_batch_may_be_acknowledged_again_but_not_before_it_is_read(stored):
+    with krc.Consumer(stored) as consumer:
+        consumer.assign("txns", 0)
+        for batch in consumer:
+            consumer.ack(batch)
+        consumer.commit(batch)
+        assert consumer.position("txns", 0).committed == 189 > batch.next_offset
+        consumer.seek("txns", 0, 0)
+        consumer.poll()
+        with pytest.raises(krc.errors.InvalidError):
+            consumer.ack(batch)
