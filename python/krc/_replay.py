@@ -3,8 +3,8 @@ from collections.abc import Callable, Sequence
 from typing import Any, Literal
 
 from . import _native, errors
-from ._calls import (Config, Path, Properties, address, exception_of, integer, log, logged_event,
-                     text, texts, values_of)
+from ._calls import (Config, Path, Properties, Worker, address, exception_of, integer, log,
+                     logged_event, text, texts, values_of)
 from ._consumer import Consumer
 from ._native import lib
 from ._types import EARLIEST, NO_END, Event, Progress, ReplayResult
@@ -47,7 +47,9 @@ def replay(properties: Properties, *topics: str, to: Path, config_file: Path | N
     else:
         with Consumer({**properties, "offset.store.file": ""}, config_file=config_file) as source:
             rows = [_native.ReplayPartition(text(topic), partition, integer(start), until)
-                    for topic, partition in source.partitions(*topics)]
+                    for topic, partition in partitions_of(source, topics, stop)]
+        if not rows:
+            return []
         options.partitions = (_native.ReplayPartition * len(rows))(*rows)
         options.partition_count = len(rows)
     run = Run(options, stop)
@@ -55,6 +57,22 @@ def replay(properties: Properties, *topics: str, to: Path, config_file: Path | N
     run.on("event", lambda event: on_event(logged_event(event.contents)))
     run.on("progress", lambda progress: on_progress(Progress(*values_of(progress.contents))))
     return run.run(Config(properties, config_file))
+
+
+def partitions_of(source: Consumer, topics: Sequence[str],
+                  stop: Callable[[], bool]) -> list[tuple[str, int]]:
+    """Empty if it was stopped; closing `source` then ends the worker."""
+    found: list[tuple[str, int]] = []
+    worker = Worker(lambda: found.extend(source.partitions(*topics)))
+    worker.start()
+    worker.join(0.1)
+    while worker.is_alive():
+        if stop():
+            return []
+        worker.join(0.1)
+    if worker.error is not None:
+        raise worker.error
+    return found
 
 
 def choice(value: object, choices: Sequence[object]) -> int:

@@ -40,3 +40,9 @@ def test_a_corrupt_batch(damaged, tmp_path):
     first, _ = krc.replay(damaged | {"skip.corrupt.batches": True}, "txns", to=to,
                           on_event=events.append)
     assert first.account.skipped > 0 and krc.EventType.SKIPPED in [event.type for event in events]
+
+
+def test_before_the_partitions_are_known(silent, source, tmp_path):
+    assert krc.replay(silent, "t", to=tmp_path, follow=True, stop=lambda: True) == []
+    with pytest.raises(krc.errors.NotFoundError):
+        krc.replay(source, "t", to=tmp_path)
