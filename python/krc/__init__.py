@@ -14,11 +14,12 @@ from ._batch import Batch, Record
 from ._consumer import Consumer
 from ._native import lib as _lib
 from ._replay import replay
+from ._stats import Stats
 from ._types import (EARLIEST, LATEST, NO_END, PRESENT_END, STORED, Account, Event, EventType,
-                     LogOffsets, Position, Progress, ReplayResult, until_time)
+                     LogOffsets, Position, Progress, ReplayResult, Sample, until_time)
 from .errors import Error
 
 __version__: str = _lib.krc_version().decode().split()[0]
 __all__ = ["EARLIEST", "LATEST", "NO_END", "PRESENT_END", "STORED", "Account", "Batch", "Consumer",
            "Error", "Event", "EventType", "LogOffsets", "Position", "Progress", "Record",
-           "ReplayResult", "errors", "replay", "until_time"]
+           "ReplayResult", "Sample", "Stats", "errors", "replay", "until_time"]

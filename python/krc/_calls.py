@@ -85,7 +85,8 @@ log_note = _native.OnEvent(lambda _, event: logged_event(event.contents))
 class Config:
     """A krc_config, and the flag that interrupts what was opened with it."""
 
-    def __init__(self, properties: Properties, file: Path | None) -> None:
+    def __init__(self, properties: Properties, file: Path | None,
+                 stats: ctypes.c_void_p | None) -> None:
         self.pointer = lib.krc_config_new()
         if not self.pointer:
             raise errors.NoMemoryError("out of memory")
@@ -103,6 +104,8 @@ class Config:
         self.flag = ctypes.create_string_buffer(2)
         lib.krc_config_set_interrupt(self.pointer, lib.strlen, self.flag)
         lib.krc_config_set_note(self.pointer, log_note, None)
+        lib.krc_config_set_stats(self.pointer, stats)
+        self.stats = stats  # must outlive what is opened
 
     def has(self, name: str) -> bool:
         return bool(lib.krc_config_get(self.pointer, text(name)))

@@ -20,6 +20,7 @@ from ._batch import Batch, Record
 from ._calls import (Config, Path, Properties, call, exception_of, integer, logged_event, text,
                      texts, values_of)
 from ._native import lib
+from ._stats import Stats
 from ._types import EARLIEST, NO_END, STORED, Event, LogOffsets, Position
 
 LONGEST_WAIT = 0.5  # seconds until a waiting poll notices that the consumer was closed
@@ -27,7 +28,7 @@ Method = TypeVar("Method", bound=Callable[..., Any])
 
 
 def close_handle(handle: ctypes.c_void_p, _config: Config, pid: int) -> None:
-    """The handle uses the flag of `_config`.  A forked child shares its parent's connections."""
+    """The handle uses memory of `_config`.  A forked child shares its parent's connections."""
     pointer, handle.value = handle.value, None
     if os.getpid() == pid:
         lib.krc_close(pointer)
@@ -64,8 +65,10 @@ class Consumer:
     """
 
     def __init__(self, properties: Properties, *, config_file: Path | None = None,
-                 on_event: Callable[[Event], object] | None = None) -> None:
-        self._config, self._on_event = Config(properties, config_file), on_event
+                 on_event: Callable[[Event], object] | None = None,
+                 stats: Stats | None = None) -> None:
+        self._config = Config(properties, config_file, stats._pointer if stats else None)
+        self._on_event = on_event
         self._lock, self._event = threading.RLock(), _native.Event()
         self._handle, self._batch = ctypes.c_void_p(), ctypes.c_void_p()
         self._returned_by: object = None  # stands for the poll that has returned `_batch`

@@ -76,6 +76,10 @@ class ReplayResult(Structure):
                 ("undecided", c_int64)]
 
 
+class Sample(Structure):
+    _fields_ = [*fields(c_char_p, "name topic"), ("partition", c_int32), ("value", ctypes.c_double)]
+
+
 OnEvent = CFUNCTYPE(None, c_void_p, POINTER(Event))
 
 
@@ -106,6 +110,11 @@ FUNCTIONS: dict[str, tuple[Any, ...]] = {  # the result, then the parameters
     "krc_config_warning": (c_bool, P, c_char_p, c_size_t),
     "krc_config_set_interrupt": (None, P, P, P),
     "krc_config_set_note": (None, P, OnEvent, P),
+    "krc_config_set_stats": (None, P, P),
+    "krc_stats_new": (P,),
+    "krc_stats_free": (None, P),
+    "krc_stats_read": (c_size_t, P, POINTER(Sample), c_size_t),
+    "krc_stats_text": (c_size_t, P, c_int, c_char_p, c_char_p, c_size_t),
     "krc_open": (c_int, POINTER(P), P, ERROR),
     "krc_close": (None, P),
     "krc_wakeup": (None, P),

@@ -7,6 +7,7 @@ from ._calls import (Config, Path, Properties, Worker, address, exception_of, in
                      logged_event, text, texts, values_of)
 from ._consumer import Consumer
 from ._native import lib
+from ._stats import Stats
 from ._types import EARLIEST, NO_END, Event, Progress, ReplayResult
 
 FORMATS = ("jsonl", "raw", "segment")
@@ -20,7 +21,7 @@ def replay(properties: Properties, *topics: str, to: Path, config_file: Path | N
            base64: bool = False, delimiter: bytes | None = None, rotate_bytes: int = 0,
            rotate_hours: int = 0, jobs: int = 1, max_records: int = 0, new_history: bool = False,
            follow: bool = False, join: bool = False, recover: bool = False,
-           stop: Callable[[], bool] = lambda: False,
+           stop: Callable[[], bool] = lambda: False, stats: Stats | None = None,
            on_event: Callable[[Event], object] = lambda _: None,
            on_progress: Callable[[Progress], object] = lambda _: None) -> list[ReplayResult]:
     """Writes these topics to the folder `to`, or to "sqlite:FILE", as `krc replay` does.
@@ -56,7 +57,7 @@ def replay(properties: Properties, *topics: str, to: Path, config_file: Path | N
     run.on("wants", lambda topic, _: topic.decode() in topics)
     run.on("event", lambda event: on_event(logged_event(event.contents)))
     run.on("progress", lambda progress: on_progress(Progress(*values_of(progress.contents))))
-    return run.run(Config(properties, config_file))
+    return run.run(Config(properties, config_file, stats._pointer if stats else None))
 
 
 def partitions_of(source: Consumer, topics: Sequence[str],

@@ -102,3 +102,12 @@ class ReplayResult:
     history: int
     account: Account
     undecided: int
+
+
+@dataclass(frozen=True)
+class Sample:
+    """The value of a metric.  A total has no topic and no partition."""
+    name: str
+    topic: str | None
+    partition: int | None
+    value: float

@@ -6,6 +6,7 @@ import json
 import os
 import pickle
 import sqlite3
+import weakref
 from pathlib import Path
 
 import pytest
@@ -140,3 +141,15 @@ def test_a_batch_may_be_acknowledged_again_but_not_before_it_is_read(stored):
         consumer.poll()
         with pytest.raises(krc.errors.InvalidError):
             consumer.ack(batch)
+
+
+def test_stats(source):
+    with krc.Consumer(source, stats=(stats := krc.Stats())) as consumer:
+        consumer.subscribe("txns")
+        list(consumer)
+        assert krc.Sample("krc_errors_total", None, None, 0) in stats.samples()
+        assert '_position{reader="r",topic="txns",partition="0"} 189\n' in stats.text(reader="r")
+        assert stats.text(openmetrics=True).endswith("# EOF\n")
+        memory = weakref.ref(stats._pointer)
+        del stats
+        assert memory() is not None

@@ -1,0 +1,33 @@
+"""Metrics; docs/metrics.md lists them."""
+import ctypes
+import weakref
+
+from . import _native, errors
+from ._calls import text, values_of
+from ._native import lib
+from ._types import Sample
+
+
+class Stats:
+    """Pass it as `stats` to consumers or replays of different partitions.  Any thread may read it
+    at any time, without waiting for them."""
+
+    def __init__(self) -> None:
+        self._pointer = ctypes.c_void_p(lib.krc_stats_new())
+        if not self._pointer:
+            raise errors.NoMemoryError("out of memory")
+        weakref.finalize(self._pointer, lib.krc_stats_free, self._pointer.value).atexit = False
+
+    def samples(self) -> list[Sample]:
+        """A value that is not known has no sample."""
+        rows = (_native.Sample * 0)()
+        while (count := lib.krc_stats_read(self._pointer, rows, len(rows))) > len(rows):
+            rows = (_native.Sample * (2 * count))()
+        return [Sample(*values_of(row)) for row in rows[:count]]
+
+    def text(self, *, openmetrics: bool = False, reader: str = "") -> str:
+        """In Prometheus' text format.  `reader` adds a label of that name."""
+        out, how = ctypes.create_string_buffer(1), (self._pointer, openmetrics, text(reader))
+        while (length := lib.krc_stats_text(*how, out, len(out))) >= len(out):
+            out = ctypes.create_string_buffer(2 * length)
+        return out.value.decode()
