@@ -333,6 +333,12 @@ const struct cmd_flag cmd_reading_flags[] = {
     {0},
 };
 
+const struct cmd_flag cmd_message_format_flags[] = {
+    {0, "log-format", "text|json", "print messages as text, or as one JSON object per line",
+     .set = set_log_format},
+    {0},
+};
+
 const struct cmd_flag cmd_message_flags[] = {
     {0, "account", "json", "print the account as the last line, instead of a table",
      .set = cmd_set_constant, AT(messages.account_json)},

@@ -35,6 +35,7 @@ void cmd_source_free(struct cmd_source *source);
 
 extern const struct cmd_flag cmd_log_flags[], /* where the logs are, and which partitions */
     cmd_reading_flags[],                      /* from where to where, and how */
+    cmd_message_format_flags[],               /* for commands without the next ones */
     cmd_message_flags[];                      /* what goes to stderr */
 
 cmd_flag_fn cmd_set_servers, cmd_add_log_dir, cmd_load_properties;

@@ -160,6 +160,7 @@ static const struct cmd_section sections[] = {
     {"To", to_log_flags, offsetof(struct migrate, to.source), NULL},
     {NULL, to_flags, 0, NULL},
     {"Other flags", flags, 0, NULL},
+    {NULL, cmd_message_format_flags, 0, NULL},
     {0},
 };
 

@@ -135,6 +135,7 @@ static int start(const struct cmd_command *self, int argc, char **argv)
 
 #define RUN .notes = cmd_exit_notes, .main = start, .check = check, .run = act
 #define LOGS {"Logs and partitions", cmd_log_flags, offsetof(struct offsets_options, source), NULL}
+#define MESSAGES {"Messages, on stderr", cmd_message_format_flags, 0, NULL}
 #define PLACES                                                                                 \
     "The offsets are in a SQLite store (--store; -b or -d then name the log), in a cluster's " \
     "groups (-b), or in a data folder's __consumer_offsets (-d)."
@@ -157,7 +158,8 @@ static const struct cmd_flag list_flags[] = {
     TIMEOUT,
     {0},
 };
-static const struct cmd_section list_sections[] = {{"Flags", list_flags, 0, NULL}, LOGS, {0}};
+static const struct cmd_section list_sections[] = {
+    {"Flags", list_flags, 0, NULL}, LOGS, MESSAGES, {0}};
 
 const struct offsets_action cmd_offsets_list = {
     .command = {.name = "offsets list",
@@ -182,7 +184,8 @@ static const struct cmd_flag lag_flags[] = {
     TIMEOUT,
     {0},
 };
-static const struct cmd_section lag_sections[] = {{"Flags", lag_flags, 0, NULL}, LOGS, {0}};
+static const struct cmd_section lag_sections[] = {
+    {"Flags", lag_flags, 0, NULL}, LOGS, MESSAGES, {0}};
 
 const struct offsets_action cmd_offsets_lag = {
     .command = {.name = "offsets lag",
@@ -207,7 +210,8 @@ static const struct cmd_flag export_flags[] = {
     TIMEOUT,
     {0},
 };
-static const struct cmd_section export_sections[] = {{"Flags", export_flags, 0, NULL}, LOGS, {0}};
+static const struct cmd_section export_sections[] = {
+    {"Flags", export_flags, 0, NULL}, LOGS, MESSAGES, {0}};
 
 const struct offsets_action cmd_offsets_export = {
     .command = {.name = "offsets export",
@@ -231,7 +235,8 @@ static const struct cmd_flag import_flags[] = {
     TIMEOUT,
     {0},
 };
-static const struct cmd_section import_sections[] = {{"Flags", import_flags, 0, NULL}, LOGS, {0}};
+static const struct cmd_section import_sections[] = {
+    {"Flags", import_flags, 0, NULL}, LOGS, MESSAGES, {0}};
 
 const struct offsets_action cmd_offsets_import = {
     .command = {.name = "offsets import",
@@ -278,7 +283,7 @@ static const struct cmd_flag reset_flags[] = {
     {0},
 };
 static const struct cmd_section reset_sections[] = {
-    {"Targets", targets, 0, NULL}, {"Flags", reset_flags, 0, NULL}, LOGS, {0}};
+    {"Targets", targets, 0, NULL}, {"Flags", reset_flags, 0, NULL}, LOGS, MESSAGES, {0}};
 
 const struct offsets_action cmd_offsets_reset = {
     .command = {.name = "offsets reset",
@@ -299,7 +304,7 @@ static const struct cmd_flag at_flags[] = {
     TIMEOUT,
     {0},
 };
-static const struct cmd_section at_sections[] = {{"Flags", at_flags, 0, NULL}, LOGS, {0}};
+static const struct cmd_section at_sections[] = {{"Flags", at_flags, 0, NULL}, LOGS, MESSAGES, {0}};
 
 const struct offsets_action cmd_offsets_at = {
     .command = {.name = "offsets at",
@@ -332,7 +337,8 @@ static const struct cmd_flag delete_flags[] = {
     TIMEOUT,
     {0},
 };
-static const struct cmd_section delete_sections[] = {{"Flags", delete_flags, 0, NULL}, LOGS, {0}};
+static const struct cmd_section delete_sections[] = {
+    {"Flags", delete_flags, 0, NULL}, LOGS, MESSAGES, {0}};
 
 const struct offsets_action cmd_offsets_delete = {
     .command = {.name = "offsets delete",
@@ -356,7 +362,8 @@ static const struct cmd_flag groups_flags[] = {
     TIMEOUT,
     {0},
 };
-static const struct cmd_section groups_sections[] = {{"Flags", groups_flags, 0, NULL}, LOGS, {0}};
+static const struct cmd_section groups_sections[] = {
+    {"Flags", groups_flags, 0, NULL}, LOGS, MESSAGES, {0}};
 
 const struct offsets_action cmd_offsets_groups = {
     .command = {.name = "offsets groups",

@@ -101,3 +101,7 @@ logs 1 '[.level, .code, .topic, .offset]' '["error","KRC_E_CORRUPT","bad",0]' \
 logs 2 '.time | test("^[-0-9]{10}T[:.0-9]{12}Z$")' true read --unknown
 logs 1 .level '"error"' read -d "$(printf 'a"\\\n\377')"
 logs 0 .level '"info"' verify -q -d "$LOGS" -t trimmed --batches
+logs 1 '[.level, .code]' '["error","KRC_E_NOT_FOUND"]' offsets lag -d "$dir/none"
+for action in list export import reset at delete groups migrate; do
+    logs 2 '.message | contains("log-format")' false offsets $action
+done
