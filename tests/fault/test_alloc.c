@@ -105,14 +105,28 @@ static int ask_and_read(krc *handle, const struct job *job, krc_error *error)
     return rc;
 }
 
+static int64_t delivered_in(const krc_stats *stats)
+{
+    struct krc_sample samples[100];
+    size_t count = krc_stats_read(stats, samples, 100);
+    ck_assert_uint_le(count, 100);
+    for (size_t i = 0; i < count; i++)
+        if (strcmp(samples[i].name, "krc_partition_delivered_offsets_total") == 0)
+            return (int64_t)samples[i].value;
+    return -1;
+}
+
 static int run(const struct job *job, struct krc_position *at)
 {
     krc_error error = {0};
     krc *handle = NULL;
     krc_config *config = krc_config_new();
-    int rc = config == NULL ? KRC_E_NOMEM : configure(config, job, &error);
-    if (rc == 0)
+    krc_stats *stats = krc_stats_new();
+    int rc = config == NULL || stats == NULL ? KRC_E_NOMEM : configure(config, job, &error);
+    if (rc == 0) {
+        krc_config_set_stats(config, stats);
         rc = krc_open(&handle, config, &error);
+    }
     if (rc == 0)
         rc = ask_and_read(handle, job, &error);
     if (rc == 0)
@@ -120,7 +134,10 @@ static int run(const struct job *job, struct krc_position *at)
     if (rc < 0 && config != NULL && error.code != KRC_OK)
         ck_assert_int_eq(error.code, rc);
     krc_close(handle);
+    int64_t delivered = stats == NULL ? -1 : delivered_in(stats);
+    krc_stats_free(stats);
     krc_config_free(config);
+    ck_assert(rc < 0 || delivered == job->delivered);
     return rc;
 }
 
@@ -268,6 +285,8 @@ static void check_member(bool is_classic)
     for (long i = 0; !all; i += MEMBER_STEP) {
         put_plain(&joined.p[i % 2], 1);
         records++;
+        krc_stats *stats = krc_stats_new();
+        krc_config_set_stats(joined.config, stats);
         allocations_left = i;
         int rc = krc_replay(joined.config, &joined.options, &joined.error);
         all = allocations_left >= 0;
@@ -279,6 +298,7 @@ static void check_member(bool is_classic)
         joined_ok(joined_replay());
         ck_assert_int_eq(sum("SELECT count(*) FROM records"), records);
         ck_assert_int_eq(sum("SELECT count(*) FROM pending"), 0);
+        krc_stats_free(stats);
     }
     ck_assert_int_gt(failed, 30 / MEMBER_STEP);
     joined_end();
