@@ -34,6 +34,11 @@ int krc_ack(krc *handle, const char *topic, int32_t partition, int64_t next_offs
     if (assigned == NULL)
         return krc_fail(error, KRC_E_NOT_FOUND, "%s-%d is not assigned", topic, (int)partition);
     const struct krc_offsets *offsets = &assigned->tracker.offsets;
+    if (assigned->state == KRC_ASSIGNED_WAITING && offsets->position >= 0) /* a seek at the end */
+        return krc_fail(
+            error, KRC_E_INVALID,
+            "%s-%d: cannot acknowledge offset %lld: nothing was delivered since the seek", topic,
+            (int)partition, (long long)next_offset);
     if (next_offset < offsets->acknowledged || next_offset > offsets->position)
         return krc_fail(error, KRC_E_INVALID,
                         "%s-%d: cannot acknowledge offset %lld: must be from %lld to %lld", topic,

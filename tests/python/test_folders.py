@@ -153,3 +153,12 @@ def test_stats(source):
         memory = weakref.ref(stats._pointer)
         del stats
         assert memory() is not None
+
+
+def test_a_seek_after_the_end_makes_earlier_batches_void(stored):
+    with krc.Consumer(stored) as consumer:
+        consumer.assign("txns", 0)
+        batches = list(consumer)
+        consumer.seek("txns", 0, 0)
+        with pytest.raises(krc.errors.InvalidError, match="nothing was delivered"):
+            consumer.commit(batches[3])
