@@ -49,6 +49,7 @@ def content(records, since):
 def commit_groups(helper, offsets, chance):
     """At both ends, and anywhere between: on markers, in aborted transactions, in gaps."""
     picks = {"first": min, "last": max} | {f"any-{i}": chance.randint for i in range(RANDOM_GROUPS)}
+    picks["*"] = chance.randint  # the shell must not expand names
     groups = {group: {p: pick(o["logStart"], o["end"]) for p, o in offsets.items()}
               for group, pick in picks.items()}
     for group, committed in groups.items():
