@@ -9,7 +9,7 @@
 
 #include "config/jaas.h"
 #include "security/digest.h"
-#include "security/token_curl.h"
+#include "security/http.h"
 
 static bool begins(const char *text, const char *with)
 {
@@ -359,7 +359,7 @@ static int take_token_source(struct krc_security *security, const krc_config *co
         return KRC_OK;
     }
     security->token_source.url = url;
-    KRC_TRY(krc_post_check(error));
+    KRC_TRY(krc_http_check(error));
     return take_client(security, config, error);
 }
 

@@ -21,7 +21,7 @@ else
 LOST += "note: built without ISA-L (libisal-dev): gzip and checksums take two to six times as long"
 endif
 
-# libcurl is not linked, but loaded by security/token_curl.c.
+# libcurl is not linked, but loaded by security/http.c.
 HAVE_CURL := $(if $(WITHOUT_CURL),,$(shell $(PKG) --exists libcurl 2>/dev/null && echo y))
 ifeq ($(HAVE_CURL),y)
 DEPS_CFLAGS += -DKRC_WITH_CURL $(shell $(PKG) --cflags libcurl)

@@ -11,7 +11,7 @@
 #include "base/system.h"
 #include "security/json.h"
 #include "security/token_command.h"
-#include "security/token_curl.h"
+#include "security/http.h"
 
 enum { TOKEN_MOST = 1 << 20 };
 
@@ -179,14 +179,16 @@ static int from_url(const struct krc_token_source *source, char **text, krc_erro
     if (rc >= 0)
         rc = write_form(source->scope, &form, error);
     if (rc >= 0)
-        rc = krc_post(&(struct krc_post){.url = source->url,
-                                         .authorization = (char *)authorization.data,
-                                         .form = (char *)form.data,
-                                         .authorities = source->authorities,
-                                         .connect_ms = source->connect_ms,
-                                         .answer_ms = source->answer_ms,
-                                         .cancelled = source->cancelled},
-                      &answer, error);
+        rc = krc_http_send(&(struct krc_http_request){.url = source->url,
+                                                      .subject = "a token",
+                                                      .server = URL,
+                                                      .authorization = (char *)authorization.data,
+                                                      .form = (char *)form.data,
+                                                      .authorities = source->authorities,
+                                                      .connect_ms = source->connect_ms,
+                                                      .answer_ms = source->answer_ms,
+                                                      .cancelled = source->cancelled},
+                           &answer, error);
     struct krc_bytes got = {answer.data, answer.len};
     if (rc >= 0)
         rc = rc == 200 ? take_answer(got, text, error) : refuse(source, rc, got, error);

@@ -1,17 +1,13 @@
 /*
- * Writes JSON lines; most of the code makes the escaping of strings fast.
+ * Writes JSON lines.
  */
 #include "replay/sink/json.h"
 
 #include <string.h>
-#ifdef __SSE2__
-#include <emmintrin.h>
-#endif
 
-#include "base/base64.h"
 #include "base/bytes.h"
-#include "base/utf8.h"
-#include "replay/sink/json_value.h"
+#include "base/json_string.h"
+#include "base/json_value.h"
 
 /* ---- Into the buffer, where room was made before: each returns the end of what it wrote ----- */
 
@@ -60,189 +56,12 @@ int krc_json_number(struct krc_buffer *buffer, int64_t number, krc_error *error)
     return KRC_OK;
 }
 
-/* ---- Strings ------------------------------------------------------------------------------- */
-
-/* Sets the top bit of each of eight bytes that is a control character, '"', '\', or not ASCII.
- * The subtraction borrows from higher bytes, so only the lowest set bit is reliable. */
-static uint64_t specials(uint64_t v)
-{
-    const uint64_t ones = 0x0101010101010101u, highs = 0x8080808080808080u;
-    uint64_t quote = v ^ ones * '"', slash = v ^ ones * '\\';
-    uint64_t control = (v - ones * 0x20) & ~v;
-    quote = (quote - ones) & ~quote;
-    slash = (slash - ones) & ~slash;
-    return (v | control | quote | slash) & highs;
-}
-
-/* How many of the eight bytes at `p` precede the first special one. */
-static size_t plain_bytes(const uint8_t *p)
-{
-    uint64_t v;
-    memcpy(&v, p, sizeof v);
-#if __BYTE_ORDER__ == __ORDER_BIG_ENDIAN__
-    v = __builtin_bswap64(v);
-#endif
-    uint64_t found = specials(v);
-    return found == 0 ? 8 : (size_t)__builtin_ctzll(found) / 8;
-}
-
-/* A control character: \n and such, or \u00XX. */
-static uint8_t *put_control(uint8_t *out, uint8_t c)
-{
-    static const char hex[] = "0123456789abcdef", letters[] = "btn?fr";
-    if (c >= '\b' && c <= '\r' && c != '\v') {
-        *out++ = '\\';
-        *out++ = (uint8_t)letters[c - '\b'];
-        return out;
-    }
-    out = PUT(out, "\\u00");
-    *out++ = (uint8_t)hex[c >> 4];
-    *out++ = (uint8_t)hex[c & 15];
-    return out;
-}
-
-enum { ESCAPED_MAX = 6, WORD = 8 };
-
-/* Writes one character from `*p`, escaped; NULL: not valid UTF-8. */
-static inline uint8_t *put_character(uint8_t *out, const uint8_t **p, const uint8_t *end)
-{
-    uint8_t c = **p;
-    if (c < 0x80) {
-        ++*p;
-        if (c < 0x20)
-            return put_control(out, c);
-        *out = '\\';
-        out += c == '"' || c == '\\';
-        *out++ = c;
-        return out;
-    }
-    size_t n = krc_utf8_sequence(*p, (size_t)(end - *p));
-    if (n == 0)
-        return NULL;
-    out = put(out, *p, n);
-    *p += n;
-    return out;
-}
-
-#ifdef __SSE2__
-
-enum { BLOCK = 16, SLACK = 2 * BLOCK };
-
-/* A bit for each special byte of the 16 at `p`; the signed comparison also finds bytes above
- * 0x7f. */
-static unsigned block_specials(const uint8_t *p)
-{
-    __m128i v = _mm_loadu_si128((const __m128i *)(const void *)p);
-    __m128i found = _mm_cmplt_epi8(v, _mm_set1_epi8(0x20));
-    found = _mm_or_si128(found, _mm_cmpeq_epi8(v, _mm_set1_epi8('"')));
-    found = _mm_or_si128(found, _mm_cmpeq_epi8(v, _mm_set1_epi8('\\')));
-    return (unsigned)_mm_movemask_epi8(found);
-}
-
-/* Copies blocks whose only special bytes are quotes and backslashes, as in JSON within JSON:
- * each piece together with what follows it. */
-static uint8_t *put_blocks(uint8_t *out, const uint8_t **from, const uint8_t *end)
-{
-    const uint8_t *p = *from;
-    for (; end - p >= 2 * BLOCK; p += BLOCK) {
-        uint8_t *start = out;
-        int at = 0;
-        for (unsigned found = block_specials(p); found != 0; found &= found - 1) {
-            int next = __builtin_ctz(found);
-            if (p[next] != '"' && p[next] != '\\') {
-                *from = p;
-                return start;
-            }
-            memcpy(out, p + at, BLOCK);
-            out += next - at;
-            *out++ = '\\';
-            at = next;
-        }
-        memcpy(out, p + at, BLOCK);
-        out += BLOCK - at;
-    }
-    *from = p;
-    return out;
-}
-
-#else
-
-enum { SLACK = WORD };
-
-static uint8_t *put_blocks(uint8_t *out, const uint8_t **from, const uint8_t *end)
-{
-    (void)from;
-    (void)end;
-    return out;
-}
-
-#endif
-
-/* Writes a text, escaped, into room for the worst case; NULL: not valid UTF-8. Copies whole
- * words before it checks them. */
-static uint8_t *put_characters(uint8_t *out, const uint8_t *p, const uint8_t *end)
-{
-    out = put_blocks(out, &p, end);
-    while (end - p >= WORD) {
-        memcpy(out, p, WORD);
-        size_t n = plain_bytes(p);
-        out += n;
-        p += n;
-        if (n < WORD && (out = put_character(out, &p, end)) == NULL)
-            return NULL;
-    }
-    while (p < end)
-        if ((out = put_character(out, &p, end)) == NULL)
-            return NULL;
-    return out;
-}
-
-/* Appends a JSON string. 1: done; 0: not valid UTF-8, and nothing appended. A long text is
- * split, so that the room for its worst case is never needed at once. */
-static int append_string(struct krc_buffer *buffer, struct krc_bytes text, krc_error *error)
-{
-    enum { PIECE = 64 << 10 };
-    size_t before = buffer->len;
-    const uint8_t *p = text.data, *end = p + text.len;
-    KRC_TRY(krc_buffer_append(buffer, "\"", 1, error));
-    while (p < end) {
-        const uint8_t *stop = end - p > PIECE ? p + PIECE : end;
-        while (stop < end && stop > p && (*stop & 0xc0) == 0x80)
-            stop--; /* not inside a character */
-        if (stop == p)
-            break; /* continuation bytes only: not UTF-8 */
-        size_t room = (size_t)(stop - p) * ESCAPED_MAX + SLACK;
-        KRC_TRY(krc_buffer_reserve(buffer, buffer->len + room, error));
-        uint8_t *out = put_characters(buffer->data + buffer->len, p, stop);
-        if (out == NULL)
-            break;
-        buffer->len = (size_t)(out - buffer->data);
-        p = stop;
-    }
-    if (p < end) {
-        buffer->len = before;
-        return 0;
-    }
-    KRC_TRY(krc_buffer_append(buffer, "\"", 1, error));
-    return 1;
-}
-
 int krc_json_string(struct krc_buffer *out, struct krc_bytes text, krc_error *error)
 {
-    int rc = append_string(out, text, error);
+    int rc = krc_json_quote(out, text, error);
     if (rc == 0)
         return krc_fail(error, KRC_E_INVALID, "a name is not valid UTF-8");
     return rc < 0 ? rc : KRC_OK;
-}
-
-static int append_base64(struct krc_buffer *buffer, struct krc_bytes in, krc_error *error)
-{
-    KRC_TRY(krc_buffer_reserve(buffer, buffer->len + krc_base64_size(in.len) + 2, error));
-    uint8_t *out = PUT(buffer->data + buffer->len, "\"");
-    out = krc_base64_encode(out, in);
-    *out++ = '"';
-    buffer->len = (size_t)(out - buffer->data);
-    return KRC_OK;
 }
 
 /* The name of a member, with what precedes it: `,"key":…`, or `,"keyBase64":…`. */
@@ -264,13 +83,13 @@ __attribute__((always_inline)) static inline int append_member(struct krc_buffer
     if (bytes.data == NULL)
         return krc_buffer_append(out, "null", 4, error);
     if (base64)
-        return append_base64(out, bytes, error);
-    int rc = append_string(out, bytes, error);
+        return krc_json_base64(out, bytes, error);
+    int rc = krc_json_quote(out, bytes, error);
     if (rc != 0)
         return rc < 0 ? rc : KRC_OK;
     out->len = before;
     KRC_TRY(krc_buffer_append(out, name.base64, strlen(name.base64), error));
-    return append_base64(out, bytes, error);
+    return krc_json_base64(out, bytes, error);
 }
 
 /* ---- Lines --------------------------------------------------------------------------------- */

@@ -15,7 +15,7 @@ WRAP_command := cmd_run migrate_run krc_read_text
 WRAP_config  := krc_nearest_consider
 WRAP_log     := krc_reader_open krc_crc32_powers krc_crc32c_powers
 WRAP_scram   := krc_pbkdf2 krc_hmac
-WRAP_token   := krc_post
+WRAP_token   := krc_http_send
 WRAP_session := $(addprefix krc_wire_,bool i16 i32 i64 i32_since i64_since uuid string \
                   nullable_string bytes nullable_bytes array nullable_array rows)
 

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "base/bytes.h"
-#include "replay/sink/json_value.h"
+#include "base/json_value.h"
 #include "schemas/records.h"
 #include "tests/fuzz/fuzz.h"
 

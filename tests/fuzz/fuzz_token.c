@@ -10,7 +10,7 @@
 
 #include "security/sasl.h"
 #include "security/token.h"
-#include "security/token_curl.h"
+#include "security/http.h"
 #include "tests/fuzz/fuzz.h"
 
 #define SECRET "s3cret"
@@ -18,7 +18,8 @@
 static int status;
 static struct krc_bytes body;
 
-WRAP(int, krc_post, const struct krc_post *post, struct krc_buffer *answer, krc_error *error)
+WRAP(int, krc_http_send, const struct krc_http_request *post, struct krc_buffer *answer,
+     krc_error *error)
 {
     (void)post;
     KRC_TRY(krc_buffer_append(answer, body.data, body.len, error));

@@ -10,7 +10,7 @@
 #include "logdir/files.h"
 #include "protocol/api.h"
 #include "records/records.h"
-#include "replay/sink/json_value.h"
+#include "base/json_value.h"
 #include "security/json.h"
 #include "tests/support/build.h"
 

@@ -3,7 +3,7 @@
 # These are compiled again, with a call in each basic block.
 COUNTED := $(patsubst %.c,$(BUILD)/counted/%.o,$(wildcard records/codec*.c groups/assign*.c) \
     base/pattern.c groups/subscription.c logdir/files.c protocol/wire.c records/legacy.c \
-    records/records.c records/snappy_block.c replay/sink/json_value.c security/json.c \
+    records/records.c records/snappy_block.c base/json_value.c security/json.c \
     store/committed.c store/committed_read.c)
 
 $(COUNTED): $(BUILD)/counted/%.o: %.c | deps

@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #include "security/token.h"
-#include "security/token_curl.h"
+#include "security/http.h"
 #include "tests/support/run.h"
 #include "tests/support/tempdir.h"
 
@@ -329,7 +329,7 @@ START_TEST(urls)
     source.url = "https://127.0.0.1/";
     source.client_id = source.client_secret = "x";
     check_none(KRC_E_UNSUPPORTED, "libcurl4-openssl-dev");
-    ck_assert_int_eq(krc_post_check(&error), KRC_E_UNSUPPORTED);
+    ck_assert_int_eq(krc_http_check(&error), KRC_E_UNSUPPORTED);
 }
 END_TEST
 

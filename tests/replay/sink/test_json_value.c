@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "replay/sink/json_value.h"
+#include "base/json_value.h"
 #include "tests/support/run.h"
 
 static struct krc_buffer out;

@@ -1,7 +1,7 @@
 /*
  * HTTP with libcurl, which is loaded at run time.
  */
-#include "security/token_curl.h"
+#include "security/http.h"
 
 #include "base/library.h"
 
@@ -12,8 +12,6 @@
 #include <signal.h>
 #include <string.h>
 #include <time.h>
-
-#define URL "sasl.oauthbearer.token.endpoint.url"
 
 /* libcurl is loaded only if it is needed: with its dependencies it takes 4 MB, and doubles the
  * start time. */
@@ -41,8 +39,8 @@ static struct krc_library library = {
 #else
     .file = "libcurl.so.4",
 #endif
-    .purpose = "libcurl, which gets tokens",
-    .cure = "install libcurl4, or set sasl.oauthbearer.token.command",
+    .purpose = "libcurl, which gets tokens and schemas",
+    .cure = "install libcurl4, or for tokens set sasl.oauthbearer.token.command",
     .symbols = symbols,
 };
 
@@ -51,7 +49,7 @@ static void initialise(void)
     lib.init_result = lib.global_init(CURL_GLOBAL_DEFAULT);
 }
 
-int krc_post_check(krc_error *error)
+int krc_http_check(krc_error *error)
 {
     static pthread_once_t once = PTHREAD_ONCE_INIT;
     KRC_TRY(krc_library_load(&library, error));
@@ -78,19 +76,21 @@ static size_t receive(char *data, size_t size, size_t count, void *arg)
 static int is_cancelled(void *arg, curl_off_t total, curl_off_t now, curl_off_t up_total,
                         curl_off_t up)
 {
-    const atomic_bool *cancelled = arg;
+    const struct krc_http_request *request = arg;
     (void)total, (void)now, (void)up_total, (void)up;
-    return cancelled != NULL && atomic_load(cancelled);
+    return (request->cancelled != NULL && atomic_load(request->cancelled)) ||
+           krc_is_interrupted(&request->interrupt);
 }
 
-static bool set_up(CURL *curl, const struct krc_post *post, struct curl_slist *headers,
+static bool set_up(CURL *curl, const struct krc_http_request *request, struct curl_slist *headers,
                    struct krc_buffer *answer, char *why)
 {
-    long connect_ms = (long)post->connect_ms, all_ms = connect_ms + (long)post->answer_ms;
+    long connect_ms = (long)request->connect_ms, all_ms = connect_ms + (long)request->answer_ms;
     return lib.set(curl, CURLOPT_ERRORBUFFER, why) == CURLE_OK &&
            lib.set(curl, CURLOPT_NOSIGNAL, 1L) == CURLE_OK &&
-           lib.set(curl, CURLOPT_URL, post->url) == CURLE_OK &&
-           lib.set(curl, CURLOPT_POSTFIELDS, post->form) == CURLE_OK &&
+           lib.set(curl, CURLOPT_URL, request->url) == CURLE_OK &&
+           (request->form == NULL ||
+            lib.set(curl, CURLOPT_POSTFIELDS, request->form) == CURLE_OK) &&
            lib.set(curl, CURLOPT_HTTPHEADER, headers) == CURLE_OK &&
            lib.set(curl, CURLOPT_CONNECTTIMEOUT_MS, connect_ms) == CURLE_OK &&
            lib.set(curl, CURLOPT_TIMEOUT_MS, all_ms) == CURLE_OK &&
@@ -98,9 +98,12 @@ static bool set_up(CURL *curl, const struct krc_post *post, struct curl_slist *h
            lib.set(curl, CURLOPT_WRITEDATA, answer) == CURLE_OK &&
            lib.set(curl, CURLOPT_NOPROGRESS, 0L) == CURLE_OK &&
            lib.set(curl, CURLOPT_XFERINFOFUNCTION, is_cancelled) == CURLE_OK &&
-           lib.set(curl, CURLOPT_XFERINFODATA, post->cancelled) == CURLE_OK &&
-           (post->authorities == NULL ||
-            lib.set(curl, CURLOPT_CAINFO, post->authorities) == CURLE_OK);
+           lib.set(curl, CURLOPT_XFERINFODATA, request) == CURLE_OK &&
+           (request->keystore == NULL ||
+            (lib.set(curl, CURLOPT_SSLCERT, request->keystore) == CURLE_OK &&
+             lib.set(curl, CURLOPT_KEYPASSWD, request->key_password) == CURLE_OK)) &&
+           (request->authorities == NULL ||
+            lib.set(curl, CURLOPT_CAINFO, request->authorities) == CURLE_OK);
 }
 
 /* KRC_E_IO and KRC_E_TIMEOUT are retried. */
@@ -112,6 +115,7 @@ static int code_of(CURLcode code)
     case CURLE_PEER_FAILED_VERIFICATION:
         return KRC_E_REFUSED;
     case CURLE_URL_MALFORMAT:
+    case CURLE_SSL_CERTPROBLEM:
     case CURLE_SSL_CACERT_BADFILE:
         return KRC_E_INVALID;
     default:
@@ -119,36 +123,38 @@ static int code_of(CURLcode code)
     }
 }
 
-static int fail(CURLcode code, const char *why, krc_error *error)
+static int fail(const struct krc_http_request *request, CURLcode code, const char *why,
+                krc_error *error)
 {
     if (code == CURLE_WRITE_ERROR)
-        return krc_fail(error, KRC_E_TOO_LARGE, "the response of " URL " is over %d bytes",
-                        KRC_ANSWER_MOST);
-    return krc_fail(error, code_of(code), "cannot get a token from " URL ": %s",
-                    why[0] != '\0' ? why : lib.text_of(code));
+        return krc_fail(error, KRC_E_TOO_LARGE, "the response of %s is over %d bytes",
+                        request->server, KRC_ANSWER_MOST);
+    return krc_fail(error, code_of(code), "cannot get %s from %s: %s", request->subject,
+                    request->server, why[0] != '\0' ? why : lib.text_of(code));
 }
 
-static int post_with(CURL *curl, const struct krc_post *post, struct krc_buffer *answer,
+static int send_with(CURL *curl, const struct krc_http_request *request, struct krc_buffer *answer,
                      krc_error *error)
 {
     char why[CURL_ERROR_SIZE] = "", accept[] = "Accept: application/json";
-    struct curl_slist second = {accept, NULL}, headers = {post->authorization, &second};
+    struct curl_slist second = {accept, NULL}, headers = {request->authorization, &second};
     long status = 0;
-    if (!set_up(curl, post, &headers, answer, why))
+    if (!set_up(curl, request, headers.data != NULL ? &headers : &second, answer, why))
         return krc_fail(error, KRC_E_NOMEM, "out of memory for libcurl");
     CURLcode code = lib.perform(curl);
     if (code != CURLE_OK)
-        return fail(code, why, error);
+        return fail(request, code, why, error);
     lib.get(curl, CURLINFO_RESPONSE_CODE, &status);
     return (int)status;
 }
 
 /* Writing to a closed TLS connection may raise SIGPIPE.  It is blocked and removed, so that the
  * application does not receive it. */
-int krc_post(const struct krc_post *post, struct krc_buffer *answer, krc_error *error)
+int krc_http_send(const struct krc_http_request *request, struct krc_buffer *answer,
+                  krc_error *error)
 {
     sigset_t broken_pipe, before;
-    KRC_TRY(krc_post_check(error));
+    KRC_TRY(krc_http_check(error));
     KRC_TRY(krc_buffer_reserve(answer, KRC_ANSWER_MOST, error));
     CURL *curl = lib.init();
     if (curl == NULL)
@@ -156,7 +162,7 @@ int krc_post(const struct krc_post *post, struct krc_buffer *answer, krc_error *
     sigemptyset(&broken_pipe);
     sigaddset(&broken_pipe, SIGPIPE);
     pthread_sigmask(SIG_BLOCK, &broken_pipe, &before);
-    int rc = post_with(curl, post, answer, error);
+    int rc = send_with(curl, request, answer, error);
     lib.cleanup(curl);
 #ifndef __APPLE__ /* there libcurl sets SO_NOSIGPIPE */
     sigtimedwait(&broken_pipe, NULL, &(struct timespec){0});
@@ -167,18 +173,19 @@ int krc_post(const struct krc_post *post, struct krc_buffer *answer, krc_error *
 
 #else
 
-int krc_post_check(krc_error *error)
+int krc_http_check(krc_error *error)
 {
     return krc_fail(error, KRC_E_UNSUPPORTED,
-                    "krc was built without libcurl, which gets tokens by HTTP; install "
-                    "libcurl4-openssl-dev and build krc again, or set "
+                    "krc was built without libcurl, which gets tokens and schemas; install "
+                    "libcurl4-openssl-dev and build krc again, or for tokens set "
                     "sasl.oauthbearer.token.command");
 }
 
-int krc_post(const struct krc_post *post, struct krc_buffer *answer, krc_error *error)
+int krc_http_send(const struct krc_http_request *request, struct krc_buffer *answer,
+                  krc_error *error)
 {
-    (void)post, (void)answer;
-    return krc_post_check(error);
+    (void)request, (void)answer;
+    return krc_http_check(error);
 }
 
 #endif

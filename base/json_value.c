@@ -1,7 +1,7 @@
 /*
  * Checks JSON while copying it.
  */
-#include "replay/sink/json_value.h"
+#include "base/json_value.h"
 
 #include <string.h>
 

@@ -1,8 +1,8 @@
 /*
  * JSON that a record's value is, put into a line as it is.
  */
-#ifndef KRC_REPLAY_SINK_JSON_VALUE_H
-#define KRC_REPLAY_SINK_JSON_VALUE_H
+#ifndef KRC_BASE_JSON_VALUE_H
+#define KRC_BASE_JSON_VALUE_H
 
 #include "base/buffer.h"
 
