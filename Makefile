@@ -13,7 +13,7 @@ BUILD   := build/$(VARIANT)
 PKG     := pkg-config
 
 ROOMS   := base protocol schemas records txnfilter logdir offsets store security groups config \
-           metrics cluster consumer admin replay
+           metrics decode cluster consumer admin replay
 LIB_SRC := $(sort $(foreach room,$(ROOMS),$(wildcard $(room)/*.c $(room)/*/*.c)))
 CMD_SRC := $(sort $(wildcard cmd/*.c cmd/*/*.c))
 LIB_OBJ := $(LIB_SRC:%.c=$(BUILD)/%.o)

@@ -95,6 +95,20 @@ static int find_partition(struct reading *r, const struct krc_batch_info *info, 
     return KRC_OK;
 }
 
+/* The text of one batch may be very large. */
+static int print_decoded(struct reading *r, const struct krc_batch_info *info,
+                         struct krc_record *record, krc_error *error)
+{
+    krc_error ignored;
+    int rc = krc_text_decode(r->out, info, record, error);
+    if (rc < 0) {
+        r->failed |= read_flush(r, &ignored) < 0; /* the records before it */
+        return rc;
+    }
+    rc = read_print(r, info, record, error);
+    return rc == KRC_OK && krc_text_bytes(r->out).len >= OUT_BYTES ? read_flush(r, error) : rc;
+}
+
 /* Prints a batch's records, up to -c, and acknowledges them. */
 static int take_records(struct reading *r, krc_batch *batch, const struct krc_batch_info *info,
                         krc_error *error)
@@ -106,7 +120,8 @@ static int take_records(struct reading *r, krc_batch *batch, const struct krc_ba
             next = record.offset;
             break;
         }
-        int rc = read_print(r, info, &record, error);
+        int rc = r->decodes ? print_decoded(r, info, &record, error)
+                            : read_print(r, info, &record, error);
         if (rc == KRC_OK && r->options->unbuffered)
             rc = read_flush(r, error);
         if (rc < 0)
@@ -370,14 +385,28 @@ static int assign(struct reading *r, krc_error *error)
     return rc == KRC_OK && more_may_come ? follow(r, error) : rc;
 }
 
+static int begin_output(struct reading *r, krc_error *error)
+{
+    r->out = krc_text_new();
+    if (r->out == NULL)
+        return cmd_error(error, KRC_E_NOMEM, "out of memory");
+    int rc = krc_text_begin_decoding(r->out, r->krc, error);
+    r->decodes = rc == 1;
+    if (r->decodes && r->options->output == READ_DIGEST)
+        rc = cmd_error(error, KRC_E_INVALID, "--digest and --decode exclude each other");
+    r->is_misused = rc == KRC_E_INVALID;
+    return rc < 0 ? rc : KRC_OK;
+}
+
 static int begin(struct reading *r, krc_error *error)
 {
     int rc = krc_open(&r->krc, r->options->source.config, error);
     if (rc == KRC_OK)
+        rc = begin_output(r, error);
+    if (rc == KRC_OK)
         rc = r->options->joins ? join(r, error) : assign(r, error);
-    r->out = krc_text_new();
     r->tallies = calloc(r->count + 1, sizeof *r->tallies);
-    if (rc == KRC_OK && (r->out == NULL || r->tallies == NULL))
+    if (rc == KRC_OK && r->tallies == NULL)
         return cmd_error(error, KRC_E_NOMEM, "out of memory");
     return rc;
 }
@@ -439,17 +468,20 @@ int read_all(void *arg)
         rc = read_records(&r, &error);
     if (rc == KRC_OK) {
         rc = end(&r, &error);
+        krc_text_report_decoding(r.out);
         report_events(&r);
     }
     if (rc == KRC_OK && !cmd_output_was_closed())
         rc = report_accounts(&r, &error);
+    int status = rc != KRC_OK || r.failed ? CMD_FAILED : r.lossy ? CMD_LOSS : CMD_DONE;
     if (rc < 0)
-        cmd_fail_in_time(source, r.gave_up, &error);
+        status = r.is_misused ? cmd_usage("read: %s", error.message)
+                              : cmd_fail_in_time(source, r.gave_up, &error);
     krc_close(r.krc);
     krc_text_free(r.out);
     free(r.ended);
     krc_partition_map_free(&r.indexes);
     free(r.parts);
     free(r.tallies);
-    return rc != KRC_OK || r.failed ? CMD_FAILED : r.lossy ? CMD_LOSS : CMD_DONE;
+    return status;
 }

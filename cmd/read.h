@@ -43,8 +43,9 @@ struct reading {
     size_t count;
     size_t at;    /* the partition of the last batch */
     int64_t left; /* records until -c is reached */
-    bool commits;
-    bool failed; /* an error was reported: exit status 1 */
+    bool commits, decodes;
+    bool failed;     /* an error was reported: exit status 1 */
+    bool is_misused; /* the error is in the flags: exit status 2 */
     bool lossy;
     bool stopped;           /* -c was reached, in partition `at` */
     bool is_group_store;    /* commits go to a cluster's group only */

@@ -2,6 +2,7 @@
  * krc read: its flags.
  */
 #include "cmd/cmd.h"
+#include "cmd/common/decode_flags.h"
 #include "cmd/common/report.h"
 #include "cmd/common/run.h"
 #include "cmd/read.h"
@@ -130,6 +131,7 @@ static int start(const struct cmd_command *self, int argc, char **argv)
 
 static const struct cmd_section sections[] = {
     {"Output", flags, 0, NULL},
+    {NULL, cmd_decode_flags, offsetof(struct read_options, source.config), NULL},
     CMD_SOURCE(struct read_options, source, NULL),
     {"Metrics", metrics_flags, offsetof(struct read_options, metrics), NULL},
     {0},

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "cmd/cmd.h"
+#include "cmd/common/decode_flags.h"
 #include "cmd/common/format.h"
 #include "cmd/common/partitions.h"
 #include "cmd/common/progress.h"
@@ -463,6 +464,7 @@ static int start(const struct cmd_command *self, int argc, char **argv)
 
 static const struct cmd_section sections[] = {
     {"Output", flags, 0, NULL},
+    {NULL, cmd_decode_flags, offsetof(struct arguments, source.config), NULL},
     CMD_SOURCE(struct arguments, source, NULL),
     {"Metrics", metrics_flags, offsetof(struct arguments, metrics), NULL},
     {0},

@@ -14,8 +14,10 @@ static const struct krc_foreign foreign[] = {
     {"check.crcs", "checksums are always checked", true},
     {"enable.auto.commit", "krc commits only when asked", true},
     {"max.poll.records", "krc returns whole batches", true},
-    {"key.deserializer value.deserializer schema.registry. basic.auth. specific.avro.reader",
-     "krc returns keys and values as bytes", true},
+    {"key.deserializer value.deserializer specific.avro.reader",
+     "krc returns keys and values as bytes, or as decode.key and decode.value say", true},
+    {"schema.registry. basic.auth. bearer.auth.",
+     "for a registry, krc uses basic.auth.user.info, bearer.auth.token and PEM files", true},
     {"internal.leave.group.on.close internal.throw.on.fetch.stable.offset.unsupported",
      "it is internal to Kafka's clients", true},
     {"share.acknowledgement.mode share.acquire.mode", "krc joins no share groups", true},
@@ -67,8 +69,13 @@ static const struct krc_foreign foreign[] = {
 static const struct {
     const char *name, *value;
 } needless[] = {
-    {"check.crcs", NULL},       {"enable.auto.commit", "false"}, {"enable.partition.eof", NULL},
-    {"key.deserializer", NULL}, {"value.deserializer", NULL},
+    {"check.crcs", NULL},
+    {"enable.auto.commit", "false"},
+    {"enable.partition.eof", NULL},
+    {"key.deserializer", NULL},
+    {"value.deserializer", NULL},
+    {"basic.auth.credentials.source", "USER_INFO"},
+    {"bearer.auth.credentials.source", "STATIC_TOKEN"},
 };
 
 const char *krc_config_needless(const char *name, const char *value)

@@ -64,6 +64,10 @@ const struct krc_property_row krc_property_table[] = {
         "where to continue if the committed offset is not in the log, or there is none; nearest: "
         "the log start for an offset below it, and for one beyond the end the offset where the "
         "histories diverge; none, error: stop"),
+    SECRET("basic.auth.user.info", "USER:PASSWORD",
+           "credentials for schema.registry.url; a secret, see sasl.password"),
+    SECRET("bearer.auth.token", "text",
+           "token for schema.registry.url; a secret, see sasl.password"),
     PARSED("bootstrap.servers", "HOST:PORT, separated by commas", "", krc_value_servers,
            "brokers to connect to first; IPv6 addresses in brackets"),
     BYTES("buffered.max.bytes", "67108864", buffered_max_bytes, 1, INT64_MAX,
@@ -89,6 +93,13 @@ const struct krc_property_row krc_property_table[] = {
          "commits to group.id anyway"),
     MS("connections.max.idle.ms", "540000", idle_close_ms, -1, INT64_MAX,
        "close a connection after this time without use; -1: never"),
+    KEPT("decode.key", "as decode.value", "bytes", "type of keys; see decode.value"),
+    KEPT(
+        "decode.value",
+        "bytes, avro, avro:FILE, bare-avro:FILE, json, protobuf, string, uuid, letters for numbers",
+        "bytes",
+        "type of values, which krc read and replays decode to JSON (--decode); krc_next always "
+        "returns bytes"),
     BYTES("decompressed.batch.max.bytes", "268435456", max_decompressed_bytes, 1, INT32_MAX,
           "fail on a batch that decompresses to more; the position stays before it"),
     MS("default.api.timeout.ms", "60000", api_timeout_ms, 0, INT32_MAX,
@@ -206,6 +217,16 @@ const struct krc_property_row krc_property_table[] = {
     KEPT("sasl.username", "text", "",
          "user name for PLAIN and SCRAM, as in librdkafka; the same as username in "
          "sasl.jaas.config"),
+    SECRET("schema.registry.ssl.key.password", "text",
+           "password of an encrypted key in schema.registry.ssl.keystore.location; a secret, see "
+           "sasl.password"),
+    KEPT("schema.registry.ssl.keystore.location", "path", "",
+         "PEM file with the client certificate and private key for schema.registry.url"),
+    KEPT("schema.registry.ssl.truststore.location", "path", "",
+         "PEM file with the certificate authorities for schema.registry.url; empty: the system's"),
+    KEPT("schema.registry.url", "URLs, separated by commas", "",
+         "servers of the schema registry for the type avro; empty: use only the schemas in the "
+         "offset store"),
     CHOICE("security.protocol", "PLAINTEXT, SSL, SASL_PLAINTEXT, SASL_SSL", "PLAINTEXT",
            krc_value_choice_of_any_case, security_protocol, "PLAINTEXT SSL SASL_PLAINTEXT SASL_SSL",
            "protocol of the brokers' listener; SSL means TLS"),

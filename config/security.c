@@ -73,8 +73,8 @@ static int resolve(struct krc_security *security, const char *property, const ch
     return KRC_OK;
 }
 
-static int take(struct krc_security *security, const krc_config *config, const char *property,
-                const char **out, krc_error *error)
+int krc_secret_of(struct krc_security *security, const krc_config *config, const char *property,
+                  const char **out, krc_error *error)
 {
     return resolve(security, property, krc_config_text(config, property), out, error);
 }
@@ -167,7 +167,7 @@ static int take_tls(struct krc_security *security, const krc_config *config, krc
         {"ssl.truststore.password", &tls->truststore_password},
     };
     for (size_t i = 0; i < sizeof texts / sizeof *texts; i++)
-        KRC_TRY(take(security, config, texts[i].property, texts[i].to, error));
+        KRC_TRY(krc_secret_of(security, config, texts[i].property, texts[i].to, error));
     tls->keystore_location = krc_config_text(config, "ssl.keystore.location");
     tls->truststore_location = krc_config_text(config, "ssl.truststore.location");
     tls->keystore_type = types[config->keystore_type];
@@ -320,8 +320,8 @@ static int take_client(struct krc_security *security, const krc_config *config, 
     struct krc_token_source *source = &security->token_source;
     const char *id = krc_config_text(config, "sasl.oauthbearer.client.credentials.client.id");
     const char *scope = krc_config_text(config, "sasl.oauthbearer.scope"), *secret;
-    KRC_TRY(take(security, config, "sasl.oauthbearer.client.credentials.client.secret", &secret,
-                 error));
+    KRC_TRY(krc_secret_of(security, config, "sasl.oauthbearer.client.credentials.client.secret",
+                          &secret, error));
     if (is_set(id))
         source->client_id = id;
     if (is_set(secret))
@@ -385,8 +385,8 @@ static int take_sasl(struct krc_security *security, const krc_config *config, kr
                 ", "),
             krc_config_text(config, "security.protocol"));
     sasl->username = krc_config_text(config, "sasl.username");
-    KRC_TRY(take(security, config, "sasl.password", &sasl->password, error));
-    KRC_TRY(take(security, config, "sasl.jaas.config", &jaas, error));
+    KRC_TRY(krc_secret_of(security, config, "sasl.password", &sasl->password, error));
+    KRC_TRY(krc_secret_of(security, config, "sasl.jaas.config", &jaas, error));
     if (is_set(jaas) && (is_set(sasl->username) || is_set(sasl->password)))
         return krc_fail(error, KRC_E_INVALID,
                         "sasl.jaas.config and sasl.username or sasl.password are both set: use "

@@ -27,4 +27,8 @@ int krc_security_of(struct krc_security *security, const krc_config *config,
                     krc_error *error) KRC_MUST_USE;
 void krc_security_free(struct krc_security *security); /* and overwrites the secrets */
 
+/* The value of one property, also from file:PATH or env:NAME; valid until krc_security_free. */
+int krc_secret_of(struct krc_security *security, const krc_config *config, const char *property,
+                  const char **out, krc_error *error) KRC_MUST_USE;
+
 #endif

@@ -17,6 +17,7 @@ int krc_job_open(struct krc_replay_job *job, struct krc_replay_run *run, size_t 
                                    .worker = {&run->workers, krc_codecs_new()},
                                    .sinks = run->sinks};
     job->sinks.compression.worker = job->worker;
+    job->sinks.decoded = &job->decoded;
     job->unpacker = krc_unpacker_new(&job->worker, (size_t)run->config->max_decompressed_bytes);
     if (job->worker.codecs == NULL || job->unpacker == NULL)
         return krc_fail(error, KRC_E_NOMEM, "out of memory for decompression");
@@ -29,6 +30,7 @@ void krc_job_close(struct krc_replay_job *job)
     free(job->writers);
     krc_index_free(&job->begun);
     krc_buffer_free(&job->scratch);
+    krc_decoded_free(&job->decoded);
     krc_unpacker_free(job->unpacker);
     krc_codecs_free(job->worker.codecs);
 }

@@ -14,6 +14,7 @@ struct krc_replay_job {
     struct krc_unpacker *unpacker;
     struct krc_sink_run sinks;
     struct krc_buffer scratch;
+    struct krc_decoded decoded;
     struct krc_partition_writer **writers; /* which have not ended */
     size_t count;
     struct krc_partition_writer

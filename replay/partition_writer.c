@@ -216,6 +216,19 @@ static void on_event(void *arg, const struct krc_event *event,
     krc_run_report(writer->run, event);
 }
 
+/* The position is already after the item.  So nothing may be committed if only a part of it is
+ * written, not even after an interrupt. */
+static int write_item(struct krc_partition_writer *writer, struct krc_item *item, krc_error *error)
+{
+    int rc = krc_sink_take(&writer->sink, item, &writer->why);
+    if (rc >= 0)
+        return rc;
+    if (writer->run->decoder != NULL)
+        krc_run_end(writer->run); /* all partitions need the registry */
+    writer->rc = rc;
+    return failed_before(writer, error);
+}
+
 /* Writes an item, with the commits that are due before and after it. */
 static int take(struct krc_partition_writer *writer, struct krc_item *item, krc_error *error)
 {
@@ -231,7 +244,7 @@ static int take(struct krc_partition_writer *writer, struct krc_item *item, krc_
     }
     int64_t before = writer->sink.uncommitted;
     if (item->type != KRC_ITEM_END)
-        KRC_TRY(krc_sink_take(&writer->sink, item, error));
+        KRC_TRY(write_item(writer, item, error));
     krc_stats_add(writer->run->config->stats, KRC_STAT_SINK_BYTES,
                   writer->sink.uncommitted - before);
     krc_stats_set(writer->tracker.stats, KRC_STAT_SINK_UNCOMMITTED, writer->sink.uncommitted);

@@ -179,7 +179,7 @@ static int open_target(struct krc_replay_run *run, krc_error *error)
 {
     struct krc_cluster_here here = {
         .client = run->client, .places = &run->places, .moved = run->config->moved_cluster};
-    KRC_TRY(krc_target_open(&run->target, run->config, run->options, &here, error));
+    KRC_TRY(krc_target_open(&run->target, run->config, run->options, run->decoder, &here, error));
     if (krc_cluster_id_here(&here)[0] == '\0')
         krc_run_note(run, "",
                      "the logs do not say which cluster they are of (there is no "
@@ -204,6 +204,7 @@ static int prepare(struct krc_replay_run *run, krc_error *error)
         .folder = target->folder,
         .folder_path = target->path,
         .store = target->db,
+        .decoder = run->decoder,
     };
     for (size_t i = 0; i < run->options->partition_count; i++) {
         KRC_TRY(krc_check_interrupt(&config->interrupt, "partitions were looked up", error));
@@ -212,7 +213,9 @@ static int prepare(struct krc_replay_run *run, krc_error *error)
     KRC_TRY(check_listed_once(run->options, error));
     KRC_TRY(count_records(run, error));
     if (target->format->is_table)
-        KRC_TRY(krc_insert_open(&run->sinks.insert, target->db, error));
+        KRC_TRY(krc_insert_open(&run->sinks.insert, target->db, run->decoder != NULL, error));
+    if (!run->options->recover)
+        KRC_TRY(krc_decoder_use_store(run->decoder, target->db, error));
     if (!run->options->join)
         return KRC_OK;
     /* now, because pending commits are compared by the topic ids of the new cluster */
@@ -252,6 +255,24 @@ static int check_source(const krc_config *config, const krc_replay_options *opti
     KRC_TRY(krc_config_check_source(config, error));
     if (config->log_dir_count > 0 && options->follow)
         return krc_fail(error, KRC_E_INVALID, "cannot follow a log folder, which always ends");
+    return KRC_OK;
+}
+
+static void lock_store(void *run, bool locked)
+{
+    struct krc_committer *committer = &((struct krc_replay_run *)run)->committer;
+    if (locked)
+        krc_committer_pause(committer);
+    else
+        krc_committer_resume(committer);
+}
+
+static int open_decoder(struct krc_replay_run *run, krc_error *error)
+{
+    struct krc_decoder_owner owner = {run->config, krc_run_note, lock_store, run};
+    KRC_TRY(krc_decoder_open(&run->decoder, &owner, error));
+    if (run->decoder != NULL && !krc_sink_format_of(run->options)->decodes)
+        return krc_fail(error, KRC_E_INVALID, "--decode needs JSON lines or a SQLite table");
     return KRC_OK;
 }
 
@@ -310,9 +331,13 @@ int krc_replay(const krc_config *config, const krc_replay_options *options, krc_
     if (options->stop != NULL || config->interrupt.is_asked != NULL)
         copy->interrupt = (struct krc_interrupt){krc_run_ask, &run};
     pthread_mutex_init(&run.mutex, NULL); /* finding the source reports notes */
-    int rc = find_source(&run, error);
+    int rc = open_decoder(&run, error);
+    if (rc >= 0)
+        rc = find_source(&run, error);
     if (rc >= 0)
         rc = run_all(&run, error);
+    krc_decoder_report(run.decoder);
+    krc_decoder_close(run.decoder);
     krc_client_close(run.client); /* before the run that its callbacks use */
     krc_log_places_free(&run.places);
     free(run.member_id);

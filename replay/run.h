@@ -20,6 +20,7 @@ struct krc_replay_run {
     const krc_replay_options *options;
     struct krc_log_places places; /* log folders */
     struct krc_client *client;    /* a cluster: the first job's; NULL: log folders */
+    struct krc_decoder *decoder;  /* NULL: none */
     struct krc_target target;
     struct krc_sink_run sinks;
     struct krc_committer committer;

@@ -26,7 +26,7 @@ HAVE_CURL := $(if $(WITHOUT_CURL),,$(shell $(PKG) --exists libcurl 2>/dev/null &
 ifeq ($(HAVE_CURL),y)
 DEPS_CFLAGS += -DKRC_WITH_CURL $(shell $(PKG) --cflags libcurl)
 else
-LOST += "note: built without libcurl (libcurl4-openssl-dev): no OAUTHBEARER tokens by HTTP"
+LOST += "note: built without libcurl (libcurl4-openssl-dev): no tokens or schemas by HTTP"
 endif
 
 .PHONY: deps

@@ -1,5 +1,5 @@
 /*
- * Shared by the store's files.  Only these and the SQLite sink include sqlite3.h.
+ * Shared by the store's files.  Only these, the SQLite sink and decode/ include sqlite3.h.
  */
 #ifndef KRC_STORE_PRIVATE_H
 #define KRC_STORE_PRIVATE_H

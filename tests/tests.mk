@@ -211,6 +211,7 @@ $(BROKERS)/kfake: $(wildcard tests/broker/kfake/*) | java
 	@cd tests/broker/kfake && go build -o $(abspath $@)
 
 .PHONY: check-brokers
+check-brokers: $(BROKERS)/avro/libs
 check-brokers: $(BUILD)/krc $(EXAMPLES) $(ARCHIVE) ## compare krc with Kafka's tools, consumer and broker
 	@$(BROKER_RUN) $(SCENARIOS)
 

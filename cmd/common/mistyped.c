@@ -53,7 +53,7 @@ static const struct {
     {" --consumer.config --consumer-config ", "use -F FILE"},
     {" --consumer-property ", "use -X NAME=VALUE"},
     {" --skip-message-on-error ", "use --skip-corrupt"},
-    {" --key-deserializer --value-deserializer ", "krc prints bytes as they are; -J has base64"},
+    {" --key-deserializer --value-deserializer ", "use --decode key=TYPE,value=TYPE"},
     {" --all-groups ", "krc offsets list, lag and export have all groups without -g"},
     {" --all-topics ", "all topics are the default: leave out -t"},
     {" --files ", "use -d DIR"},

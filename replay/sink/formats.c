@@ -36,14 +36,19 @@ static int put_json(struct krc_buffer *out, const krc_replay_options *options,
 /* A member of a group cannot write segments: the marker that ends a transaction may be in another
  * member's output. */
 static const struct krc_sink_format formats[] = {
-    [KRC_REPLAY_JSONL] =
-        {.name = "jsonl", .extension = "jsonl", .compresses = true, .joins = true, .put = put_json},
+    [KRC_REPLAY_JSONL] = {.name = "jsonl",
+                          .extension = "jsonl",
+                          .compresses = true,
+                          .joins = true,
+                          .decodes = true,
+                          .put = put_json},
     [KRC_REPLAY_RAW] =
         {.name = "raw", .extension = "raw", .compresses = true, .joins = true, .put = put_raw},
     [KRC_REPLAY_SEGMENT] = {.name = "segment", .extension = "log", .whole_batches = true},
 };
 
-static const struct krc_sink_format table = {.name = "sqlite", .is_table = true, .joins = true};
+static const struct krc_sink_format table = {
+    .name = "sqlite", .is_table = true, .joins = true, .decodes = true};
 
 static const struct krc_sink_compression compressions[] = {
     [KRC_REPLAY_PLAIN] = {"none", "", KRC_NONE, 0},

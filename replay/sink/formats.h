@@ -19,6 +19,7 @@ struct krc_sink_format {
     bool whole_batches;    /* as they are in the log: segments, a folder for each partition */
     bool compresses;       /* its files can be compressed */
     bool joins;            /* a member of a group can write it */
+    bool decodes;          /* it can have decoded keys and values */
     krc_put_fn *put;       /* NULL: neither for tables nor for whole batches */
 };
 

@@ -133,9 +133,9 @@ int krc_json_prefix(struct krc_buffer *prefix, const char *topic, int32_t partit
 }
 
 /* The part of the line before the key. */
-static int append_numbers(struct krc_buffer *line, const struct krc_buffer *prefix,
-                          const struct krc_record *record, enum krc_timestamp_type type,
-                          krc_error *error)
+__attribute__((always_inline)) static inline int
+append_numbers(struct krc_buffer *line, const struct krc_buffer *prefix,
+               const struct krc_record *record, enum krc_timestamp_type type, krc_error *error)
 {
     enum { NAMES = 80 };
     KRC_TRY(krc_buffer_reserve(line, line->len + prefix->len + NAMES + 3 * NUMBER_MAX, error));
@@ -164,6 +164,16 @@ static int append_value(struct krc_buffer *line, struct krc_bytes value, krc_err
     return append_member(line, NAME(",", "value"), value, false, error);
 }
 
+__attribute__((always_inline)) static inline int
+append_end(struct krc_buffer *out, const struct krc_record *record, bool base64, krc_error *error)
+{
+    if (record->header_count == 0)
+        return krc_buffer_append(out, ",\"headers\":[]}\n", 15, error);
+    KRC_TRY(krc_buffer_append(out, ",\"headers\":", 11, error));
+    KRC_TRY(krc_json_headers(out, record, base64, error));
+    return krc_buffer_append(out, "}\n", 2, error);
+}
+
 int krc_json_line(struct krc_buffer *out, const struct krc_buffer *prefix,
                   const struct krc_record *record, enum krc_timestamp_type type,
                   enum krc_json_encoding encoding, krc_error *error)
@@ -175,9 +185,54 @@ int krc_json_line(struct krc_buffer *out, const struct krc_buffer *prefix,
         KRC_TRY(append_value(out, record->value, error));
     else
         KRC_TRY(append_member(out, NAME(",", "value"), record->value, base64, error));
-    if (record->header_count == 0)
-        return krc_buffer_append(out, ",\"headers\":[]}\n", 15, error);
-    KRC_TRY(krc_buffer_append(out, ",\"headers\":", 11, error));
-    KRC_TRY(krc_json_headers(out, record, base64, error));
-    return krc_buffer_append(out, "}\n", 2, error);
+    return append_end(out, record, base64, error);
+}
+
+/* ---- Lines with decoded fields ------------------------------------------------------------- */
+
+static int append_name(struct krc_buffer *out, const char *name, const char *suffix,
+                       krc_error *error)
+{
+    char text[32];
+    const char *end = stpcpy(stpcpy(stpcpy(stpcpy(text, ",\""), name), suffix), "\":");
+    return krc_buffer_append(out, text, (size_t)(end - text), error);
+}
+
+static int append_decoded(struct krc_buffer *out, const char *name,
+                          const struct krc_decoded_field *field, krc_error *error)
+{
+    struct krc_bytes text = {field->text.data, field->text.len};
+    if (field->outcome == KRC_DECODED) {
+        KRC_TRY(append_name(out, name, "", error));
+        KRC_TRY(krc_buffer_append(out, text.data, text.len, error));
+    } else {
+        KRC_TRY(append_name(out, name, "Base64", error));
+        KRC_TRY(krc_json_base64(out, field->plain, error));
+        KRC_TRY(append_name(out, name, "Error", error));
+        KRC_TRY(krc_json_string(out, text, error));
+    }
+    if (field->schema_id < 0)
+        return KRC_OK;
+    KRC_TRY(append_name(out, name, "SchemaId", error));
+    return krc_json_number(out, field->schema_id, error);
+}
+
+int krc_json_decoded_line(struct krc_buffer *out, const struct krc_buffer *prefix,
+                          const struct krc_record *record, const struct krc_decoded *decoded,
+                          enum krc_timestamp_type type, enum krc_json_encoding encoding,
+                          krc_error *error)
+{
+    bool base64 = encoding == KRC_JSON_BASE64;
+    KRC_TRY(append_numbers(out, prefix, record, type, error));
+    if (decoded->key.outcome != KRC_NOT_DECODED)
+        KRC_TRY(append_decoded(out, "key", &decoded->key, error));
+    else
+        KRC_TRY(append_member(out, NAME(",", "key"), record->key, base64, error));
+    if (decoded->value.outcome != KRC_NOT_DECODED)
+        KRC_TRY(append_decoded(out, "value", &decoded->value, error));
+    else if (encoding == KRC_JSON_VALUES)
+        KRC_TRY(append_value(out, record->value, error));
+    else
+        KRC_TRY(append_member(out, NAME(",", "value"), record->value, base64, error));
+    return append_end(out, record, base64, error);
 }

@@ -11,6 +11,7 @@
 #define KRC_REPLAY_SINK_JSON_H
 
 #include "base/buffer.h"
+#include "decode/decoded.h"
 #include "replay/sink/json_encoding.h"
 
 /* Makes the beginning of all lines of a partition: `{"topic":…,"partition":…,"offset":`. */
@@ -21,6 +22,13 @@ int krc_json_prefix(struct krc_buffer *prefix, const char *topic, int32_t partit
 int krc_json_line(struct krc_buffer *out, const struct krc_buffer *prefix,
                   const struct krc_record *record, enum krc_timestamp_type type,
                   enum krc_json_encoding encoding, krc_error *error) KRC_MUST_USE;
+
+/* The same with decoded fields: "value":JSON, or "valueBase64":…,"valueError":…; then
+ * "valueSchemaId":… if there is one. */
+int krc_json_decoded_line(struct krc_buffer *out, const struct krc_buffer *prefix,
+                          const struct krc_record *record, const struct krc_decoded *decoded,
+                          enum krc_timestamp_type type, enum krc_json_encoding encoding,
+                          krc_error *error) KRC_MUST_USE;
 
 /* Appends the headers' array alone. */
 int krc_json_headers(struct krc_buffer *out, const struct krc_record *record, bool base64,

@@ -10,13 +10,17 @@
 
 #include "base/bytes.h"
 #include "base/crc.h"
+#include "consumer/private.h"
+#include "decode/decoder.h"
 #include "replay/sink/json.h"
 
 enum { KEPT_BYTES = 4 << 20 }; /* memory that a cleared text keeps */
 
 struct krc_text {
     struct krc_buffer bytes;
-    struct krc_buffer prefix; /* of the JSON lines of the named partition */
+    struct krc_buffer prefix;    /* of the JSON lines of the named partition */
+    struct krc_decoder *decoder; /* NULL: none */
+    struct krc_decoded decoded;
 };
 
 krc_text *krc_text_new(void)
@@ -30,6 +34,8 @@ void krc_text_free(krc_text *text)
         return;
     krc_buffer_free(&text->bytes);
     krc_buffer_free(&text->prefix);
+    krc_decoder_close(text->decoder);
+    krc_decoded_free(&text->decoded);
     free(text);
 }
 
@@ -67,7 +73,33 @@ int krc_text_name_partition(krc_text *text, const char *topic, int32_t partition
 int krc_text_add_json(krc_text *text, const struct krc_record *record, enum krc_timestamp_type type,
                       enum krc_json_encoding encoding, krc_error *error)
 {
+    if (text->decoder != NULL)
+        return krc_json_decoded_line(&text->bytes, &text->prefix, record, &text->decoded, type,
+                                     encoding, error);
     return krc_json_line(&text->bytes, &text->prefix, record, type, encoding, error);
+}
+
+int krc_text_begin_decoding(krc_text *text, krc *handle, krc_error *error)
+{
+    struct krc_decoder_owner owner = {handle->config, krc_note_topic, NULL, handle};
+    KRC_TRY(krc_decoder_open(&text->decoder, &owner, error));
+    KRC_TRY(krc_decoder_use_store(text->decoder, handle->store, error));
+    return text->decoder != NULL;
+}
+
+void krc_text_report_decoding(const krc_text *text)
+{
+    krc_decoder_report(text->decoder);
+}
+
+int krc_text_decode(krc_text *text, const struct krc_batch_info *batch, struct krc_record *record,
+                    krc_error *error)
+{
+    struct krc_topic_partition place = {.topic = batch->topic, .partition = batch->partition};
+    KRC_TRY(krc_decode_record(text->decoder, &place, record, &text->decoded, error));
+    record->key = text->decoded.key.plain;
+    record->value = text->decoded.value.plain;
+    return KRC_OK;
 }
 
 /* Null has the length -1. */

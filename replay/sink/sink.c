@@ -156,22 +156,41 @@ static bool next_record(struct krc_item *item, struct krc_record *record)
     return false;
 }
 
+static int decode_row(struct krc_sink *sink, const struct krc_record *record, krc_error *error)
+{
+    const struct krc_sink_run *run = sink->run;
+    KRC_TRY(krc_decode_record(run->decoder, sink->place, record, run->decoded, error));
+    return krc_insert_decoded(run->insert, run->decoded, &sink->uncommitted, error);
+}
+
 static int take_rows(struct krc_sink *sink, struct krc_item *item, krc_error *error)
 {
     enum krc_timestamp_type type = (enum krc_timestamp_type)item->records.timestamp_type;
     struct krc_record records[KRC_INSERT_ROWS];
+    bool decodes = sink->run->decoder != NULL;
     if (!sink->in_transaction)
         KRC_TRY(krc_store_begin(sink->run->store, error));
     sink->in_transaction = true;
     for (;;) {
         int count = 0;
-        while (count < KRC_INSERT_ROWS && next_record(item, &records[count]))
+        while (count < (decodes ? 1 : KRC_INSERT_ROWS) && next_record(item, &records[count]))
             count++;
         if (count == 0)
             return KRC_OK;
+        if (decodes)
+            KRC_TRY(decode_row(sink, records, error));
         KRC_TRY(krc_insert_rows(sink->run->insert, sink->place, sink->at.history, type, records,
                                 count, &sink->uncommitted, error));
     }
+}
+
+static int put_decoded(struct krc_sink *sink, const struct krc_record *record,
+                       enum krc_timestamp_type type, krc_error *error)
+{
+    const struct krc_sink_run *run = sink->run;
+    KRC_TRY(krc_decode_record(run->decoder, sink->place, record, run->decoded, error));
+    return krc_json_decoded_line(&sink->file.plain, &sink->json_start, record, run->decoded, type,
+                                 run->options->base64 ? KRC_JSON_BASE64 : KRC_JSON_TEXT, error);
 }
 
 static int take_records(struct krc_sink *sink, struct krc_item *item, krc_error *error)
@@ -183,7 +202,10 @@ static int take_records(struct krc_sink *sink, struct krc_item *item, krc_error 
     while (next_record(item, &record)) {
         KRC_TRY(have_file(sink, record.offset, error));
         size_t before = out->len;
-        KRC_TRY(run->format->put(out, run->options, &sink->json_start, &record, type, error));
+        if (run->decoder != NULL)
+            KRC_TRY(put_decoded(sink, &record, type, error));
+        else
+            KRC_TRY(run->format->put(out, run->options, &sink->json_start, &record, type, error));
         sink->uncommitted += (int64_t)(out->len - before);
         KRC_TRY(krc_outfile_spill(&sink->file, error));
     }

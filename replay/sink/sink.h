@@ -9,6 +9,7 @@
 #define KRC_REPLAY_SINK_SINK_H
 
 #include "consumer/source/tracker.h"
+#include "decode/decoder.h"
 #include "replay/sink/formats.h"
 #include "replay/sink/outfile.h"
 #include "store/store.h"
@@ -23,7 +24,9 @@ struct krc_sink_run {
     int folder;              /* DIR's descriptor; -1 for SQLite */
     const char *folder_path; /* DIR */
     struct krc_store *store;
-    struct krc_insert *insert; /* SQLite, else NULL */
+    struct krc_insert *insert;   /* SQLite, else NULL */
+    struct krc_decoder *decoder; /* NULL: none */
+    struct krc_decoded *decoded; /* the job's */
 };
 
 struct krc_sink {
@@ -90,8 +93,8 @@ bool krc_sink_parse_name(const krc_replay_options *options, const char *text,
 
 /* ---- Rows: replay/sink/sqlite_table.c -------------------------------------------------------- */
 
-/* Creates the table of records, and prepares the insert. */
-int krc_insert_open(struct krc_insert **insert, struct krc_store *store,
+/* Creates the table of records, and prepares the insert.  `decodes`: with columns for JSON. */
+int krc_insert_open(struct krc_insert **insert, struct krc_store *store, bool decodes,
                     krc_error *error) KRC_MUST_USE;
 void krc_insert_close(struct krc_insert *insert);
 
@@ -101,6 +104,10 @@ enum { KRC_INSERT_ROWS = 32 };
 int krc_insert_rows(struct krc_insert *insert, const struct krc_topic_partition *place,
                     int32_t history, enum krc_timestamp_type type, const struct krc_record *records,
                     int count, int64_t *bytes, krc_error *error) KRC_MUST_USE;
+
+/* Sets the decoded columns for the next krc_insert_rows, which must insert one row. */
+int krc_insert_decoded(struct krc_insert *insert, const struct krc_decoded *decoded, int64_t *bytes,
+                       krc_error *error) KRC_MUST_USE;
 
 /* Deletes a partition's rows from an offset on, of all histories. */
 int krc_delete_rows(struct krc_store *store, const char *topic, int32_t partition, int64_t from,

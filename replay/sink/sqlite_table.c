@@ -15,14 +15,16 @@ struct krc_insert {
     struct krc_store *store;
     sqlite3_stmt *statements[KRC_INSERT_ROWS + 1]; /* by number of rows; prepared at first use */
     struct krc_buffer headers;
+    bool decodes;
 };
 
 /* The journal that undoes one statement of many rows would otherwise be a temporary file. */
-static const char table[] =
-    "PRAGMA temp_store = MEMORY;"
-    "CREATE TABLE IF NOT EXISTS records(topic TEXT, partition INT, history INT, offset INT,"
-    " timestamp INT, timestamp_type TEXT, leader_epoch INT, key BLOB, value BLOB, headers TEXT,"
-    " PRIMARY KEY(topic,partition,history,offset)) WITHOUT ROWID";
+#define TABLE(more)                                                                          \
+    "PRAGMA temp_store = MEMORY;"                                                            \
+    "CREATE TABLE IF NOT EXISTS records(topic TEXT, partition INT, history INT, offset INT," \
+    " timestamp INT, timestamp_type TEXT, leader_epoch INT, key BLOB, value BLOB, headers "  \
+    "TEXT," more " PRIMARY KEY(topic,partition,history,offset)) WITHOUT ROWID"
+#define DECODED_COLUMNS " key_json TEXT, key_error TEXT, value_json TEXT, value_error TEXT,"
 
 /* The parameters that all rows have in common, and those of each. */
 enum { TOPIC = 1, PARTITION, HISTORY, TIMESTAMP_TYPE, FIRST_ROW };
@@ -31,7 +33,8 @@ enum { OFFSET, TIMESTAMP, LEADER_EPOCH, KEY, VALUE, HEADERS, PER_ROW };
 static bool prepare_insert(struct krc_insert *insert, int rows)
 {
     char sql[64 + 32 * KRC_INSERT_ROWS];
-    char *end = stpcpy(sql, "INSERT INTO records VALUES(?1,?2,?3,?5,?,?4,?,?,?,?)");
+    char *end = stpcpy(sql, "INSERT INTO records VALUES(?1,?2,?3,?5,?,?4,?,?,?,?");
+    end = stpcpy(end, insert->decodes ? ",?,?,?,?)" : ")");
     for (int i = 1; i < rows; i++)
         end = stpcpy(end, ",(?1,?2,?3,?,?,?4,?,?,?,?)");
     return sqlite3_prepare_v3(krc_store_connection(insert->store), sql, -1,
@@ -39,13 +42,15 @@ static bool prepare_insert(struct krc_insert *insert, int rows)
                               NULL) == SQLITE_OK;
 }
 
-int krc_insert_open(struct krc_insert **out, struct krc_store *store, krc_error *error)
+int krc_insert_open(struct krc_insert **out, struct krc_store *store, bool decodes,
+                    krc_error *error)
 {
+    const char *table = decodes ? TABLE(DECODED_COLUMNS) : TABLE("");
     KRC_TRY(krc_store_require_sinks_table(store, "records", error));
     struct krc_insert *insert = malloc(sizeof *insert);
     if (insert == NULL)
         return krc_fail_nomem(error, sizeof *insert);
-    *insert = (struct krc_insert){.store = store};
+    *insert = (struct krc_insert){.store = store, .decodes = decodes};
     sqlite3 *db = krc_store_connection(store);
     int rc = KRC_OK;
     if (sqlite3_exec(db, table, NULL, NULL, NULL) != SQLITE_OK)
@@ -99,6 +104,29 @@ static bool bind_row(sqlite3_stmt *s, int at, const struct krc_record *record,
                 ? bind_text(s, at + HEADERS, "[]", 2)
                 : sqlite3_bind_text64(s, at + HEADERS, (const char *)headers->data, headers->len,
                                       SQLITE_TRANSIENT, SQLITE_UTF8) == SQLITE_OK);
+}
+
+/* Parameters that are not bound are NULL. */
+static bool bind_field(sqlite3_stmt *s, int at, const struct krc_decoded_field *field,
+                       int64_t *bytes)
+{
+    if (field->outcome == KRC_NOT_DECODED)
+        return true;
+    *bytes += (int64_t)field->text.len;
+    return bind_text(s, field->outcome == KRC_DECODED ? at : at + 1, (const char *)field->text.data,
+                     field->text.len);
+}
+
+int krc_insert_decoded(struct krc_insert *insert, const struct krc_decoded *decoded, int64_t *bytes,
+                       krc_error *error)
+{
+    enum { KEY_JSON = FIRST_ROW + PER_ROW, VALUE_JSON = KEY_JSON + 2 };
+    sqlite3_stmt *s = insert->statements[1];
+    sqlite3_clear_bindings(s); /* those of a row that has failed */
+    if (bind_field(s, KEY_JSON, &decoded->key, bytes) &&
+        bind_field(s, VALUE_JSON, &decoded->value, bytes))
+        return KRC_OK;
+    return krc_store_fail(insert->store, error, "insert a record");
 }
 
 int krc_insert_rows(struct krc_insert *insert, const struct krc_topic_partition *place,

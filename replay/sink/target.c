@@ -214,7 +214,7 @@ struct setting {
     const char *once; /* the value for outputs that are older than the setting; NULL: "" */
 };
 
-enum { SETTING_COUNT = 9 };
+enum { SETTING_COUNT = 10 };
 
 /* "1024", "24h", "1024, 1h", "none" */
 static void describe_rotation(const krc_replay_options *o, char *text, size_t size)
@@ -256,6 +256,8 @@ static void describe_run(const struct krc_target *t, const char *cluster_id,
     snprintf(settings[7].value, sizeof settings[7].value, "%s", cluster_id);
     settings[8] = (struct setting){.name = "join", .advice = "--join", .once = "no"};
     snprintf(settings[8].value, sizeof settings[8].value, o->join ? "yes" : "no");
+    settings[9] = (struct setting){.name = "decode", .advice = "--decode", .once = "none"};
+    krc_decoder_describe(t->decoder, settings[9].value, sizeof settings[9].value);
 }
 
 static int refuse_other(const struct krc_target *t, const struct setting *now, const char *then,
@@ -426,11 +428,12 @@ int krc_target_clean(struct krc_target *t, const struct krc_topic_partition *pla
 /* ---- The whole ----------------------------------------------------------------------------- */
 
 int krc_target_open(struct krc_target *t, const krc_config *config,
-                    const krc_replay_options *options, const struct krc_cluster_here *here,
-                    krc_error *error)
+                    const krc_replay_options *options, const struct krc_decoder *decoder,
+                    const struct krc_cluster_here *here, krc_error *error)
 {
     *t = (struct krc_target){.options = options,
                              .config = config,
+                             .decoder = decoder,
                              .format = krc_sink_format_of(options),
                              .folder = -1,
                              .lock = -1};

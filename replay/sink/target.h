@@ -20,9 +20,10 @@ struct krc_target {
     const krc_replay_options *options;
     const krc_config *config;
     const struct krc_sink_format *format;
-    char path[4096];  /* the folder, or the SQLite file */
-    char store[4200]; /* the store's file */
-    int folder;       /* -1 for SQLite */
+    const struct krc_decoder *decoder; /* NULL: none */
+    char path[4096];                   /* the folder, or the SQLite file */
+    char store[4200];                  /* the store's file */
+    int folder;                        /* -1 for SQLite */
     int lock;
     char lock_path[4300];
     bool is_locked, made_folder, made_lock, made_store; /* by this run */
@@ -37,8 +38,8 @@ struct krc_target {
  * those of the first, and removes files that no commit refers to.
  */
 int krc_target_open(struct krc_target *target, const krc_config *config,
-                    const krc_replay_options *options, const struct krc_cluster_here *here,
-                    krc_error *error) KRC_MUST_USE;
+                    const krc_replay_options *options, const struct krc_decoder *decoder,
+                    const struct krc_cluster_here *here, krc_error *error) KRC_MUST_USE;
 /* Removes a partition's files that no commit refers to; none may be open. */
 int krc_target_clean(struct krc_target *target, const struct krc_topic_partition *place,
                      krc_error *error) KRC_MUST_USE;

@@ -8,6 +8,7 @@ import sys
 from broker import check_broker
 from cluster import check_cluster
 from common import attempt, summary
+from decode import check_decode
 from elections import check_elections
 from groups import check_groups
 from ledger.scenario import check_ledger
@@ -29,6 +30,7 @@ from views import check_views
 SCENARIOS = {
     "segments": lambda: check_segments(sorted(glob.glob("tests/golden/fixtures/kafka-*"))),
     "online": check_broker,
+    "decode": check_decode,
     "stress": check_stress,
     "cluster": check_cluster,
     "elections": check_elections,

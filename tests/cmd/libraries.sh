@@ -21,6 +21,10 @@ refused() {
 
 without libsnappy.so.1 libcurl.so.4
 run 0 read -d "$LOGS" -t codec-snappy
+typed=tests/decode/golden
+run 0 read -d $typed/logs -t orders --decode value=avro:$typed/order.avsc
+run 1 read -d $typed/logs -t orders --decode value=avro --registry http://127.0.0.1:1
+same 'a registry without libcurl' 1 "$(grep -c 'libcurl, which gets' "$dir/err")"
 
 [ -z "${LINK_OPENSSL:-}" ] || exit 0
 without libssl.so.3 libcrypto.so.3

@@ -14,7 +14,7 @@ from pathlib import Path
 # The least share that the tests must run, in percent.
 LINES = dict(base=98, records=98, txnfilter=98, offsets=98, store=98, protocol=98, groups=98,
              cluster=98, logdir=98, consumer=95, replay=95, admin=95, security=95, schemas=95,
-             config=95, metrics=95, cmd=0)
+             config=95, metrics=95, decode=95, cmd=0)
 BRANCHES = dict(records=90, txnfilter=90, offsets=90)
 
 Line = namedtuple("Line", "file number function")

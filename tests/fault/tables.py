@@ -24,6 +24,8 @@ IMPORT = f"offsets import {ONLINE} -g g ../offsets.csv"
 RESET = f"offsets reset {ONLINE} -g g -t t --to-offset 4 --execute"
 MIGRATE = (f"offsets migrate {ONLINE} -g g -t t --map-topic t=copy --to-bootstrap-server BROKER "
            "--to-command-config ../quick --execute")
+TYPED = Path("tests/decode/golden").resolve()
+AVRO = f"-d {TYPED}/logs -t orders --decode avro:{TYPED}/order.avsc"
 TLS = "-X security.protocol=SSL -X ssl.truststore.location=../cert.pem"
 
 INPUTS = {
@@ -49,6 +51,7 @@ COMMANDS = {
     "recover-keep": Command(f"{JOIN} --recover", joined, before=JOIN, crash="receive"),
     "folder-jobs": Command(f"{FOLDER} --jobs 3 --rotate 8KiB"),
     "folder-segment": Command(f"{FOLDER} -t txns-open --format segment {STORE}"),
+    "decode": Command(f"replay {AVRO} --to sqlite:disk/to.db"),
     "read-store": Command(f"{READ} {STORE}"),
     "read-commit": Command(f"{READ} --commit"),
     "import-store": Command(f"{IMPORT} {STORE}"),

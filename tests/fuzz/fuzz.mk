@@ -13,6 +13,7 @@ FUZZ_CFLAGS := $(if $(FUZZ_DEEP),-O1,$(FUZZ_FAST))
 # The functions that a target replaces (WRAP in fuzz.h).
 WRAP_command := cmd_run migrate_run krc_read_text
 WRAP_config  := krc_nearest_consider
+WRAP_decode  := krc_http_send
 WRAP_log     := krc_reader_open krc_crc32_powers krc_crc32c_powers
 WRAP_scram   := krc_pbkdf2 krc_hmac
 WRAP_token   := krc_http_send

@@ -17,7 +17,7 @@ static struct krc_insert *insert;
 static void open_table(void)
 {
     ck_assert_int_eq(krc_store_open(&store, tempdir_path("out.db"), KRC_STORE_CREATE, &error), 0);
-    ck_assert_int_eq(krc_insert_open(&insert, store, &error), KRC_OK);
+    ck_assert_int_eq(krc_insert_open(&insert, store, false, &error), KRC_OK);
 }
 
 static void close_table(void)
@@ -102,7 +102,7 @@ START_TEST(a_table_of_another_program)
         sqlite3_exec(krc_store_connection(store), "CREATE TABLE records(what)", NULL, NULL, NULL),
         SQLITE_OK);
     insert = NULL;
-    ck_assert_int_eq(krc_insert_open(&insert, store, &error), KRC_E_STORE);
+    ck_assert_int_eq(krc_insert_open(&insert, store, false, &error), KRC_E_STORE);
     check_says(error.message, "the table records, which is not krc's,");
     close_table();
 }
@@ -126,7 +126,7 @@ START_TEST(a_table_that_is_gone)
         sqlite3_exec(krc_store_connection(store), "DROP TABLE records", NULL, NULL, NULL),
         SQLITE_OK);
     insert = NULL;
-    ck_assert_int_eq(krc_insert_open(&insert, store, &error), KRC_E_STORE);
+    ck_assert_int_eq(krc_insert_open(&insert, store, false, &error), KRC_E_STORE);
     check_says(error.message, tempdir_path("out.db"));
     check_says(error.message, "has no table \"records\"");
     close_table();

@@ -1,0 +1,41 @@
+/*
+ * --decode sets the properties decode.key and decode.value.
+ */
+#include "cmd/common/decode_flags.h"
+
+#include <string.h>
+
+#include "cmd/common/report.h"
+#include "cmd/common/source.h"
+
+static int set_type(krc_config *config, const char *text)
+{
+    if (strncmp(text, "key=", 4) == 0)
+        return cmd_configure(config, "decode.key", text + 4);
+    if (strncmp(text, "value=", 6) == 0)
+        return cmd_configure(config, "decode.value", text + 6);
+    int status = cmd_configure(config, "decode.key", text);
+    return status == CMD_DONE ? cmd_configure(config, "decode.value", text) : status;
+}
+
+static int set_types(void *target, const struct cmd_flag *flag, const char *typed, char *value)
+{
+    int status = CMD_DONE;
+    (void)flag, (void)typed;
+    while (status == CMD_DONE && value != NULL)
+        status = set_type(*(krc_config **)target, strsep(&value, ","));
+    return status;
+}
+
+const struct cmd_flag cmd_decode_flags[] = {
+    {'s', "decode", "TYPES",
+     "decode to JSON: key=TYPE,value=TYPE, or one TYPE for both. avro (by --registry), avro:FILE "
+     "(by an .avsc file), bare-avro:FILE (data without a schema id), json, protobuf (only schema "
+     "id and indexes), string, uuid; or letters for numbers: b h i q (1 to 8 bytes), B H I Q "
+     "(unsigned), f d (float, double), < (little-endian)",
+     .set = set_types},
+    {'r', "registry", "URL",
+     "get Avro schemas from this schema registry, and keep them in the store",
+     .set = cmd_set_property, .property = "schema.registry.url"},
+    {0},
+};

@@ -1,0 +1,29 @@
+/*
+ * The answers of a schema registry, in an offset store.  A write is part of the open transaction,
+ * if there is one.  Texts in buffers end with a NUL.
+ */
+#ifndef KRC_STORE_SCHEMAS_H
+#define KRC_STORE_SCHEMAS_H
+
+#include "base/buffer.h"
+#include "store/store.h"
+
+int krc_store_create_schemas(struct krc_store *store, krc_error *error) KRC_MUST_USE;
+
+/* 1: found; 0: none. */
+int krc_store_load_schema(struct krc_store *store, const char *path, struct krc_buffer *answer,
+                          krc_error *error) KRC_MUST_USE;
+
+/* An empty answer means that there is no such schema; it is dropped if the table is large. */
+int krc_store_put_schema(struct krc_store *store, const char *path, const char *registry,
+                         const char *answer, krc_error *error) KRC_MUST_USE;
+
+/* Replaces `path` by the next one whose schema is not from `registry`.  1: found; 0: none. */
+int krc_store_next_other_schema(struct krc_store *store, const char *registry,
+                                struct krc_buffer *path, krc_error *error) KRC_MUST_USE;
+
+/* Sets the registry of all schemas. */
+int krc_store_move_schemas(struct krc_store *store, const char *registry,
+                           krc_error *error) KRC_MUST_USE;
+
+#endif
