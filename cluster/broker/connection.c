@@ -54,18 +54,16 @@ static int64_t now(const struct krc_conn *conn)
 static void lose_requests(struct krc_conn *conn, int rc, const char *why)
 {
     struct krc_inflight *list = conn->first;
-    size_t came = conn->cut_at;
+    struct krc_answer answer = {
+        .rc = rc, .why = why, .size = conn->refused_size, .came = conn->cut_at};
     conn->first = NULL;
     conn->last = &conn->first;
     conn->in_flight = 0;
     for (struct krc_inflight *lost; (lost = list) != NULL;) {
         list = lost->next;
-        lost->answer(lost->arg, &(struct krc_answer){.rc = rc,
-                                                     .why = why,
-                                                     .size = conn->refused_size,
-                                                     .came = came,
-                                                     .version = lost->version});
-        came = 0;
+        answer.version = lost->version;
+        lost->answer(lost->arg, &answer);
+        answer.came = 0;
         free(lost);
     }
 }
@@ -393,6 +391,7 @@ int krc_conn_send(struct krc_conn *conn, enum krc_api_name api, int16_t version,
     if (sent == NULL)
         return krc_fail_nomem(error, sizeof *sent);
     *sent = (struct krc_inflight){
+        .sent_at_ms = now(conn),
         .api = api,
         .version = version,
         .correlation_id = conn->next_correlation_id,
@@ -512,6 +511,7 @@ static void handle_response(struct krc_conn *conn, struct krc_inflight *sent,
         conn->throttled_to_ms = now(conn) + throttle_ms;
     sent->answer(sent->arg, &(struct krc_answer){.rc = KRC_OK,
                                                  .version = sent->version,
+                                                 .sent_at_ms = sent->sent_at_ms,
                                                  .response = link->response,
                                                  .frame = frame});
 }

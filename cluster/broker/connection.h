@@ -48,6 +48,7 @@ struct krc_answer {
     int32_t size; /* KRC_E_TOO_LARGE: the size of the response */
     size_t came;  /* KRC_E_IO: how many bytes of the response arrived */
     int16_t version;
+    int64_t sent_at_ms;      /* KRC_OK: when the request was sent */
     void *response;          /* the API's struct; valid during the call; it points into... */
     struct krc_frame *frame; /* ...this frame, which may be kept */
 };
@@ -57,6 +58,7 @@ struct krc_inflight {
     struct krc_inflight *next;
     enum krc_api_name api;
     int16_t version;
+    int64_t sent_at_ms;
     int32_t correlation_id;
     int64_t overdue_ms, deadline_ms;
     krc_answer_fn *answer;

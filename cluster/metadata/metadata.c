@@ -285,12 +285,15 @@ static void take_metadata(struct krc_metadata *metadata, const struct krc_metada
     metadata->refresh |= waiting || metadata->is_partial;
 }
 
+/* A slow broker's answer must not override a newer one: a topic id that changed back would look
+ * like another recreation. */
 static void answered(struct krc_metadata *metadata, const struct krc_answer *answer)
 {
+    bool is_useless = answer->rc < 0 || answer->sent_at_ms < metadata->asked_at_ms;
     metadata->asking--;
-    if (answer->rc < 0 && (metadata->asking > 0 || metadata->unanswered_since_ms < 0))
+    if (is_useless && (metadata->asking > 0 || metadata->unanswered_since_ms < 0))
         return; /* another broker answered, or may still */
-    if (answer->rc < 0) {
+    if (is_useless) {
         metadata->refresh = true;
         krc_backoff_fail(metadata->link, &metadata->backoff);
         return;
@@ -312,6 +315,7 @@ static void answered(struct krc_metadata *metadata, const struct krc_answer *ans
     }
     metadata->unanswered_since_ms = -1;
     metadata->fault = NULL;
+    metadata->asked_at_ms = answer->sent_at_ms;
     take_metadata(metadata, response);
 }
 

@@ -66,6 +66,7 @@ struct krc_metadata {
     bool has_all;      /* the answer being handled has all topics */
     bool is_partial;   /* memory ran out while the last answer was read: it does not count */
     struct krc_backoff backoff; /* of consecutive requests */
+    int64_t asked_at_ms;        /* when the metadata in use was requested */
     int64_t fresh_to_ms;
     int64_t unanswered_since_ms; /* -1: the last request was answered */
     size_t missing;              /* topics with an error in the last answer */

@@ -342,9 +342,41 @@ START_TEST(metadata_without_brokers)
 }
 END_TEST
 
+static struct krc_uuid old_id;
+
+static void put_old_id(enum krc_api_name api, void *response)
+{
+    if (api == KRC_API_METADATA)
+        ((struct krc_metadata_response *)response)->topics[0].id = old_id;
+}
+
+/* The slow broker wrote its answer before the topic was recreated. */
+START_TEST(late_metadata_does_not_override_newer)
+{
+    sim_start("n1");
+    sim.cluster.metadata.all_wanted = true;
+    sim_run(3000);
+    sim.cluster.metadata.refresh = true;
+    sim_run(3000);
+    struct krc_conn *slow = krc_any_conn(&sim.cluster.nodes);
+    int node = slow->host[1] - '0';
+    world.nodes[node].is_mute = sim.cluster.metadata.refresh = true;
+    old_id = world.topics[0].id;
+    world.topics[0].id.bytes[0]++;
+    sim_run(2 * KRC_CONN_PATIENCE_MS);
+    const struct krc_uuid *id = &sim.cluster.metadata.list[0]->id;
+    ck_assert(sim.cluster.metadata.asking == 1 && krc_uuid_differs(id, &old_id));
+    world.edit = put_old_id;
+    for (world.nodes[node].is_mute = false; sim.cluster.metadata.asking > 0;)
+        sim_run(1);
+    ck_assert(krc_uuid_differs(id, &old_id));
+}
+END_TEST
+
 int main(void)
 {
     const TTest *const tests[] = {
+        late_metadata_does_not_override_newer,
         unavailable_bootstrap_servers,
         servers_that_do_not_answer,
         metadata_that_does_not_arrive,
