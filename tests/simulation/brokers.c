@@ -129,10 +129,13 @@ void move_coordinator(void)
     group_move(node);
 }
 
+static void notice_members(void);
+
 static void remove_member(int index)
 {
     trace("the coordinator removes m%d", index + 1);
     group_remove(index + 1);
+    notice_members(); /* before another one takes its place */
 }
 
 void evict_member(void)
