@@ -26,6 +26,14 @@ static void refuse(const char *text, const char *why)
     ck_assert_msg(strstr(error.message, why) != NULL, "%s", error.message);
 }
 
+static uint32_t seed;
+
+static uint32_t draw(uint32_t below)
+{
+    seed = seed * 1664525 + 1013904223;
+    return (seed >> 8) % below;
+}
+
 /* ---- Compared with the C library ------------------------------------------------------------ */
 
 #ifdef __GLIBC__ /* other C libraries have another dialect */
@@ -47,14 +55,6 @@ static const char *const names[] = {
     "bb",   "a.b",  "a-b", "aab", "abab", "_a_", "a_b.", "-a-b",        "..",
     "aaaa", "bbab", "a]b", "a)b", "}a",   "a b", "*",    "ab.ab-ab_ab", "bababa",
 };
-
-static uint32_t seed;
-
-static uint32_t draw(uint32_t below)
-{
-    seed = seed * 1664525 + 1013904223;
-    return (seed >> 8) % below;
-}
 
 static void compare(const char *text)
 {
