@@ -96,10 +96,13 @@ static struct krc_commit commit_of(struct krc_partition_writer *writer,
     return commit;
 }
 
-/* A sample begins at the last commit, unless the partition has been idle since. */
+/* A sample begins at the last commit, unless the partition has been idle since.  A SQLite
+ * output gets none: its dump must not depend on the clock. */
 static void count_records(struct krc_partition_writer *writer, const struct krc_item *item)
 {
     enum { IDLE_MS = 5000 };
+    if (writer->sinks->format->is_table)
+        return;
     if (writer->sample.records == 0 && krc_now_ms() - writer->sample.since_ms > IDLE_MS)
         writer->sample.since_ms = krc_now_ms();
     writer->sample.records += item->type == KRC_ITEM_RECORDS ? item->count : 0;

@@ -173,7 +173,7 @@ same 'killed: positions and accounts' "$(dump_store "$dir/whole/krc.db")" \
 rm -f "$db"*
 run 0 replay -q -d "$LOGS" --to "sqlite:$dir/whole.db"
 killed "sqlite:$db" "$db*" 2>/dev/null
-same 'killed: tables' "$(dump_store "$dir/whole.db" | cksum)" "$(dump_store "$db" | cksum)"
+same 'killed: tables' "$(sqlite3 "$dir/whole.db" .dump | cksum)" "$(sqlite3 "$db" .dump | cksum)"
 
 # ---- where it starts, and accounts
 rm -rf "$to"

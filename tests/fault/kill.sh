@@ -44,7 +44,7 @@ committed() {
 }
 
 dump() {
-    dump_store "$(store "$1")" | cksum
+    if [ "$kind" = sqlite ]; then sqlite3 "$1" .dump; else dump_store "$1/krc.db"; fi | cksum
 }
 
 milliseconds() {

@@ -63,8 +63,8 @@ full 'to.db' replay -q -d "$LOGS" --to "sqlite:$disk/to.db"
 larger
 run 0 replay -q -d "$LOGS" --to "sqlite:$disk/to.db"
 run 0 replay -q -d "$LOGS" --to "sqlite:$dir/whole.db"
-same 'rows after a full disk' "$(dump_store "$dir/whole.db" | cksum)" \
-    "$(dump_store "$disk/to.db" | cksum)"
+same 'rows after a full disk' "$(sqlite3 "$dir/whole.db" .dump | cksum)" \
+    "$(sqlite3 "$disk/to.db" .dump | cksum)"
 
 # only the store is full: nothing is committed, and the records are read again
 reading="read -q -d $LOGS -t txns -p 0 -o stored --store $disk/store.db -f %o\n"
