@@ -11,7 +11,7 @@ int krc_store_create_schemas(struct krc_store *store, krc_error *error)
                               "  path TEXT NOT NULL PRIMARY KEY,\n"
                               "  registry TEXT NOT NULL,\n"
                               "  answer TEXT NOT NULL           -- '': no such schema\n"
-                              ") STRICT";
+                              ") STRICT, WITHOUT ROWID";
     return krc_store_execute(store, sql, "create the tables", error);
 }
 

@@ -201,10 +201,17 @@ def wrong_flags(folder, _):
     run("replay", *LOGS, "--to", folder, "--format", "raw").expect(2).expect_word("needs JSON")
 
 
+def the_order_of_requests(folder, registry):
+    """Jobs and brokers decide which id comes first; a dump of the store must not show it."""
+    krc("replay", *log(folder, frame(9), frame(1)), "-r", registry.url, "--to", f"{folder}/to")
+    same("order of rows", ["/schemas/ids/1", "/schemas/ids/9"],
+         [row[0] for row in sql(f"{folder}/to/krc.db", "SELECT * FROM schemas")])
+
+
 def main():
     for test in (golden_records, undecodable_values, unusable_schemas, failures_write_nothing,
                  passing_failures, a_new_schema_arrives_late, the_store_keeps_schemas,
-                 another_registry, another_decode, credentials, wrong_flags):
+                 another_registry, another_decode, credentials, wrong_flags, the_order_of_requests):
         with tempfile.TemporaryDirectory() as folder, Registry() as registry:
             test(folder, registry)
     print(f"tests/cmd/decode.sh: {common.passed} passed, {common.failed} failed")
