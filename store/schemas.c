@@ -12,7 +12,8 @@ int krc_store_create_schemas(struct krc_store *store, krc_error *error)
                               "  registry TEXT NOT NULL,\n"
                               "  answer TEXT NOT NULL           -- '': no such schema\n"
                               ") STRICT, WITHOUT ROWID";
-    return krc_store_execute(store, sql, "create the tables", error);
+    KRC_TRY(krc_store_execute(store, sql, "create the tables", error));
+    return krc_store_require(store, "('schemas')", error); /* a view could have endless rows */
 }
 
 /* `texts`: one for each parameter.  1: `result` has the text of the first row; 0: no row. */

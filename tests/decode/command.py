@@ -145,6 +145,9 @@ def the_store_keeps_schemas(folder, registry):
     same("registered later", [1, 1], values(*flags, "-r", registry.url) + values(*flags))
     sql(f"{folder}/db", "UPDATE schemas SET answer = '{'")
     run(*read).expect(1).expect_word("is damaged")
+    sql(f"{folder}/db", "ALTER TABLE schemas RENAME TO other")
+    sql(f"{folder}/db", "CREATE VIEW schemas AS SELECT * FROM other")
+    run(*read).expect(1).expect_word('has no table "schemas"')
 
 
 def another_registry(folder, registry):
