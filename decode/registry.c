@@ -25,17 +25,25 @@ static const char *next_url(const char *url)
     return *url == '\0' ? NULL : url;
 }
 
+/* Without a host, libcurl would take the path for it, and send the credentials there. */
+static bool has_host(const char *url, const char *scheme)
+{
+    return strncmp(url, scheme, strlen(scheme)) == 0 && strcspn(url + strlen(scheme), "/, ") > 0;
+}
+
 /* The URLs are printed and stored. */
 static int check_urls(const char *urls, krc_error *error)
 {
     if (strchr(urls, '@') != NULL)
         return krc_fail(error, KRC_E_INVALID,
                         "schema.registry.url has credentials: set basic.auth.user.info instead");
+    if (strpbrk(urls, "?#") != NULL)
+        return krc_fail(error, KRC_E_INVALID, "schema.registry.url must not have ? or #");
     for (const char *url = urls; url != NULL; url = next_url(url))
-        if (strncmp(url, "http://", 7) != 0 && strncmp(url, "https://", 8) != 0)
-            return krc_fail(error, KRC_E_INVALID,
-                            "invalid schema.registry.url \"%s\": begin with http:// or https://",
-                            url);
+        if (!has_host(url, "http://") && !has_host(url, "https://"))
+            return krc_fail(
+                error, KRC_E_INVALID,
+                "invalid schema.registry.url \"%s\": begin with http://HOST or https://HOST", url);
     return KRC_OK;
 }
 
@@ -72,6 +80,7 @@ int krc_registry_init(struct krc_registry *r, const struct krc_decoder_owner *ow
     KRC_TRY(krc_secret_of(&r->secrets, config, "bearer.auth.token", &token, error));
     KRC_TRY(krc_secret_of(&r->secrets, config, "schema.registry.ssl.key.password", &r->key_password,
                           error));
+    r->password = strchr(user, ':') != NULL ? strchr(user, ':') + 1 : user;
     return write_authorization(&r->authorization, user, token, error);
 }
 
@@ -114,12 +123,24 @@ static void wait_until(struct krc_registry *r, int64_t end_ms)
 
 /* ---- Requests ------------------------------------------------------------------------------ */
 
+/* NULL: none, or one that repeats the credentials. */
+static const char *find_reason(const struct krc_registry *r, const krc_doc *body)
+{
+    const char *why = krc_doc_text_of(body, "message");
+    const char *header = (const char *)r->authorization.data;
+    if (why == NULL || header == NULL)
+        return why;
+    bool has_password = *r->password != '\0' && strstr(why, r->password) != NULL;
+    return has_password || strstr(why, strrchr(header, ' ') + 1) != NULL ? NULL : why;
+}
+
 /* Only the registry's own code proves that a schema does not exist: a proxy or a wrong URL also
  * yields 404.  KRC_E_IO is retried. */
-static int interpret(const char *url, int status, const krc_doc *body, krc_error *error)
+static int interpret(const struct krc_registry *r, const char *url, int status, const krc_doc *body,
+                     krc_error *error)
 {
     int code = krc_doc_natural(krc_doc_member(body, "error_code"));
-    const char *why = krc_doc_text_of(body, "message");
+    const char *why = find_reason(r, body);
     if (status == 200 && krc_doc_text_of(body, "schema") != NULL)
         return 1;
     if (status == 404 && code >= NO_SUCH_SUBJECT && code <= NO_SUCH_SCHEMA)
@@ -168,7 +189,7 @@ static int ask(struct krc_registry *r, const char *path, struct krc_buffer *answ
     KRC_TRY(krc_buffer_append(answer, "", 1, error));
     int rc = krc_doc_parse(&body, (const char *)answer->data, error);
     if (rc >= 0 || rc == KRC_E_CORRUPT)
-        rc = interpret(url, status, body, error);
+        rc = interpret(r, url, status, body, error);
     krc_doc_free(body);
     return rc;
 }

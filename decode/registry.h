@@ -12,7 +12,7 @@ struct krc_registry {
     const char *urls; /* separated by commas; "": none */
     const char *url;  /* the one of them that is asked next */
     struct krc_security secrets;
-    const char *key_password;
+    const char *password, *key_password;
     struct krc_buffer authorization;
     int64_t note_at_ms; /* when to report that it waits */
     bool is_stopped;    /* by the application */

@@ -196,6 +196,8 @@ def wrong_flags(folder, _):
     for *flags, word in (("avro needs a schema",), ("-s", "int", 'keys as "int"'),
                          ("-s", "value=", 'values as ""'), ("-r", "file:///", "begin with http"),
                          ("-r", "http://a:b@c", "has credentials"),
+                         ("-r", "http://", *NO_RETRY, "http://HOST"),
+                         ("-r", f"{NOBODY}?key=a", *NO_RETRY, "must not have ?"),
                          ("-r", NOBODY, "--digest", "exclude each other"),
                          ("-r", NOBODY, "-Xbearer.auth.token=a\nb", "more than one line"),
                          ("-r", NOBODY, "-Xbearer.auth.token=a", "-Xbasic.auth.user.info=b",
@@ -211,10 +213,19 @@ def the_order_of_requests(folder, registry):
          [row[0] for row in sql(f"{folder}/to/krc.db", "SELECT * FROM schemas")])
 
 
+def repeated_credentials(_, registry):
+    user = "-Xbasic.auth.user.info=me:secret"
+    for flag, text, shown in ((user, "secret", ""), (user, "bWU6c2VjcmV0", ""),
+                              ("-Xbearer.auth.token=abc", "abc", ""), (user, "me", ", not me")):
+        registry.faults = [(401, {"message": f"not {text}"})]
+        run("read", *LOGS, "-r", registry.url, flag).expect(1).expect_word(f"status 401{shown};")
+
+
 def main():
     for test in (golden_records, undecodable_values, unusable_schemas, failures_write_nothing,
                  passing_failures, a_new_schema_arrives_late, the_store_keeps_schemas,
-                 another_registry, another_decode, credentials, wrong_flags, the_order_of_requests):
+                 another_registry, another_decode, credentials, wrong_flags, the_order_of_requests,
+                 repeated_credentials):
         with tempfile.TemporaryDirectory() as folder, Registry() as registry:
             test(folder, registry)
     print(f"tests/cmd/decode.sh: {common.passed} passed, {common.failed} failed")
