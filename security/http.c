@@ -82,6 +82,13 @@ static int is_cancelled(void *arg, curl_off_t total, curl_off_t now, curl_off_t 
            krc_is_interrupted(&request->interrupt);
 }
 
+/* libcurl would also trust the system's folder of CAs, if its TLS library reads folders. */
+static bool trust_only(CURL *curl, const char *authorities)
+{
+    (void)lib.set(curl, CURLOPT_CAPATH, (char *)NULL);
+    return lib.set(curl, CURLOPT_CAINFO, authorities) == CURLE_OK;
+}
+
 static bool set_up(CURL *curl, const struct krc_http_request *request, struct curl_slist *headers,
                    struct krc_buffer *answer, char *why)
 {
@@ -102,8 +109,7 @@ static bool set_up(CURL *curl, const struct krc_http_request *request, struct cu
            (request->keystore == NULL ||
             (lib.set(curl, CURLOPT_SSLCERT, request->keystore) == CURLE_OK &&
              lib.set(curl, CURLOPT_KEYPASSWD, request->key_password) == CURLE_OK)) &&
-           (request->authorities == NULL ||
-            lib.set(curl, CURLOPT_CAINFO, request->authorities) == CURLE_OK);
+           (request->authorities == NULL || trust_only(curl, request->authorities));
 }
 
 /* KRC_E_IO and KRC_E_TIMEOUT are retried. */

@@ -12,7 +12,7 @@ from contextlib import closing
 from pathlib import Path
 
 import common
-from certificates import PASSWORD, Certificates
+from certificates import HERE, PASSWORD, Certificates
 from common import Running, check, differ, krc, run
 from decode import compare, output
 from processes import wait_until
@@ -221,11 +221,25 @@ def repeated_credentials(_, registry):
         run("read", *LOGS, "-r", registry.url, flag).expect(1).expect_word(f"status 401{shown};")
 
 
+def only_the_truststore_counts(folder, _):
+    """The issuer claims to be a CA of the system. The error shows whether krc knows that CA."""
+    files = Certificates(f"{folder}/tls")
+    files.openssl("x509", "-in", min(Path("/etc/ssl/certs").glob("*ECC*.pem")),
+                  "-signkey", "authority.key", "-out", "authority.crt")
+    files.sign("server", HERE)
+    with Registry(files) as registry:
+        read = ("read", *LOGS, *NO_RETRY, "-r", registry.url)
+        unknown = "signed certificate in certificate chain"
+        same("unknown to the system", False, unknown in run(*read).expect(1).err.decode())
+        read += (f"-Xschema.registry.ssl.truststore.location={files.path('stranger.crt')}",)
+        run(*read).expect(1).expect_word(unknown)
+
+
 def main():
     for test in (golden_records, undecodable_values, unusable_schemas, failures_write_nothing,
                  passing_failures, a_new_schema_arrives_late, the_store_keeps_schemas,
                  another_registry, another_decode, credentials, wrong_flags, the_order_of_requests,
-                 repeated_credentials):
+                 repeated_credentials, only_the_truststore_counts):
         with tempfile.TemporaryDirectory() as folder, Registry() as registry:
             test(folder, registry)
     print(f"tests/cmd/decode.sh: {common.passed} passed, {common.failed} failed")
