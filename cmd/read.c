@@ -95,18 +95,22 @@ static int find_partition(struct reading *r, const struct krc_batch_info *info, 
     return KRC_OK;
 }
 
-/* The text of one batch may be very large. */
-static int print_decoded(struct reading *r, const struct krc_batch_info *info,
-                         struct krc_record *record, krc_error *error)
+/* A failure ends the reading before this record, as -c does, so the printed ones are committed. */
+static bool decode(struct reading *r, const struct krc_batch_info *info, struct krc_record *record)
 {
-    krc_error ignored;
-    int rc = krc_text_decode(r->out, info, record, error);
-    if (rc < 0) {
-        r->failed |= read_flush(r, &ignored) < 0; /* the records before it */
-        return rc;
-    }
-    rc = read_print(r, info, record, error);
-    return rc == KRC_OK && krc_text_bytes(r->out).len >= OUT_BYTES ? read_flush(r, error) : rc;
+    krc_error error;
+    if (krc_text_decode(r->out, info, record, &error) == KRC_OK)
+        return true;
+    cmd_fail_in_time(&r->options->source, r->gave_up, &error);
+    r->failed = true;
+    r->left = 0;
+    return false;
+}
+
+/* The decoded text of one batch may be very large. */
+static bool is_flush_due(const struct reading *r)
+{
+    return r->options->unbuffered || (r->decodes && krc_text_bytes(r->out).len >= OUT_BYTES);
 }
 
 /* Prints a batch's records, up to -c, and acknowledges them. */
@@ -116,13 +120,12 @@ static int take_records(struct reading *r, krc_batch *batch, const struct krc_ba
     struct krc_record record;
     int64_t next = info->next_offset;
     while (krc_next(batch, &record) == 1) {
-        if (r->left == 0) {
+        if (r->left == 0 || (r->decodes && !decode(r, info, &record))) {
             next = record.offset;
             break;
         }
-        int rc = r->decodes ? print_decoded(r, info, &record, error)
-                            : read_print(r, info, &record, error);
-        if (rc == KRC_OK && r->options->unbuffered)
+        int rc = read_print(r, info, &record, error);
+        if (rc == KRC_OK && is_flush_due(r))
             rc = read_flush(r, error);
         if (rc < 0)
             return rc;

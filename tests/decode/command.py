@@ -235,11 +235,20 @@ def only_the_truststore_counts(folder, _):
         run(*read).expect(1).expect_word(unknown)
 
 
+def printed_records_are_committed(folder, registry):
+    read = ("read", "-J", *LOGS, "--store", f"{folder}/db", "-r", registry.url)
+    registry.faults = [None, SILENT, (403, {})]
+    running = Running(folder, "silent", *read)
+    wait_until("the second request", lambda: len(registry.faults) < 2)
+    printed = running.interrupt().expect(1).out + run(*read).expect(1).out + krc(*read)
+    same("records of three runs", BY_JAVA.count(b"\n"), printed.count(b"\n"))
+
+
 def main():
     for test in (golden_records, undecodable_values, unusable_schemas, failures_write_nothing,
                  passing_failures, a_new_schema_arrives_late, the_store_keeps_schemas,
                  another_registry, another_decode, credentials, wrong_flags, the_order_of_requests,
-                 repeated_credentials, only_the_truststore_counts):
+                 repeated_credentials, only_the_truststore_counts, printed_records_are_committed):
         with tempfile.TemporaryDirectory() as folder, Registry() as registry:
             test(folder, registry)
     print(f"tests/cmd/decode.sh: {common.passed} passed, {common.failed} failed")
