@@ -2,6 +2,7 @@
  * krc report: writes a snapshot and its past as one HTML page.
  */
 #include <errno.h>
+#include <limits.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
@@ -65,7 +66,8 @@ static int save(const struct report *r)
     int failure = replace(r);
     pthread_sigmask(SIG_SETMASK, &before, NULL);
     if (failure != 0)
-        cmd_say("cannot write %s: %s", r->path, strerror(failure));
+        cmd_log(&(struct cmd_log_line){.level = "error"}, "cannot write %s: %s", r->path,
+                strerror(failure));
     return failure == 0 ? CMD_DONE : CMD_FAILED;
 }
 
@@ -89,22 +91,48 @@ static int run(void *arg)
 
 /* ---- The command line ------------------------------------------------------------------------ */
 
+/* Stores and segments have a zero among their first bytes; no page has. */
+static bool is_binary(const char *path)
+{
+    struct stat status;
+    char head[64];
+    FILE *in = stat(path, &status) == 0 && S_ISREG(status.st_mode) ? fopen(path, "r") : NULL;
+    if (in == NULL)
+        return false;
+    size_t len = fread(head, 1, sizeof head, in);
+    fclose(in);
+    return memchr(head, 0, len) != NULL;
+}
+
+/* These files of SQLite may be empty or absent. */
+static bool belongs_to_store(const char *path)
+{
+    char store[PATH_MAX];
+    const char *end = strrchr(path, '-');
+    if (end == NULL || (strcmp(end, "-wal") != 0 && strcmp(end, "-shm") != 0))
+        return false;
+    snprintf(store, sizeof store, "%.*s", (int)(end - path), path);
+    return is_binary(store);
+}
+
 /* A page keeps the permissions of the one that it replaces. */
 static int check_file(struct report *r)
 {
-    const char *store = r->gather.options.store;
-    struct stat old, other;
+    struct stat old;
     mode_t mask = umask(0);
     umask(mask);
     r->mode = 0666 & ~mask;
-    if (strcmp(r->path, "-") == 0 || lstat(r->path, &old) != 0)
+    if (strcmp(r->path, "-") == 0)
+        return CMD_DONE;
+    if (is_binary(r->path) || belongs_to_store(r->path))
+        return cmd_usage("--html \"%s\": this would replace data, such as an offset store or a "
+                         "log; name another file",
+                         r->path);
+    if (lstat(r->path, &old) != 0)
         return CMD_DONE;
     r->mode = old.st_mode & 0777;
     if (!S_ISREG(old.st_mode))
         return cmd_usage("--html \"%s\": not a regular file; use - for standard output", r->path);
-    if (store != NULL && stat(store, &other) == 0 && other.st_dev == old.st_dev &&
-        other.st_ino == old.st_ino)
-        return cmd_usage("--html \"%s\": this is the offset store; name another file", r->path);
     return CMD_DONE;
 }
 

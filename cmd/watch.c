@@ -69,8 +69,10 @@ static int receive(struct watch *w)
 
 static int print_once(struct watch *w, bool has_rates)
 {
+    w->gather.is_live = has_rates; /* only the snapshot that is printed prints its messages */
     take(w);
-    if (receive(w) == KRC_OK && has_rates && !w->shown->is_incomplete) {
+    if (receive(w) == KRC_OK && has_rates) {
+        w->gather.is_live = false;
         pause_after_taking(w);
         take(w);
         receive(w);
@@ -221,8 +223,7 @@ const struct cmd_command cmd_watch = {
         "Show a bar for each group and partition, from log start to log end: what the group has "
         "committed, its lag up to the last stable offset, and what an open transaction blocks "
         "(OPEN). IN/s and OUT/s are offsets written and committed per second, over at most the "
-        "last "
-        "minute. CATCH-UP is the time until the lag is 0 at these rates.\n"
+        "last minute. CATCH-UP is the time until the lag is 0 at these rates.\n"
         "\n"
         "Keys: Tab changes the view, s the order, r reverses it. / filters, Esc clears the filter. "
         "Arrows, Page Up, Page Down, Home and End scroll, as do j, k, b, Space, g and G. q "

@@ -115,7 +115,8 @@ int krc_store_require(struct krc_store *store, const char *tables, krc_error *er
     char sql[512];
     int len = snprintf(sql, sizeof sql,
                        "WITH wanted(t) AS (VALUES %s) SELECT t FROM wanted WHERE NOT EXISTS (SELECT"
-                       " 1 FROM main.sqlite_schema WHERE type = 'table' AND lower(name) = t)",
+                       " 1 FROM main.sqlite_schema WHERE sql LIKE 'CREATE TABLE%%'"
+                       " AND lower(name) = t)",
                        tables);
     assert((size_t)len < sizeof sql);
     return krc_store_refuse_found(store, sql, fail_missing, error);

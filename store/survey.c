@@ -61,14 +61,14 @@ static int pass_sample(const struct surveying *s)
     return KRC_OK;
 }
 
-/* A missing table has no rows.  A view is not read: it could have rows without end. */
+/* A missing table has no rows.  Views and virtual tables are not read: they could be endless. */
 static int pass_rows(struct surveying *s, const char *select, const char *table,
                      int (*pass)(const struct surveying *s))
 {
     char sql[256];
     sqlite3_int64 exists;
-    snprintf(sql, sizeof sql, "SELECT 1 FROM sqlite_schema WHERE type = 'table' AND name = '%s'",
-             table);
+    snprintf(sql, sizeof sql,
+             "SELECT 1 FROM sqlite_schema WHERE sql LIKE 'CREATE TABLE%%' AND name = '%s'", table);
     KRC_TRY(krc_store_query_number(s->store, sql, &exists, s->error));
     if (!exists)
         return KRC_OK;

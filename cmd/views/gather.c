@@ -31,8 +31,13 @@ static bool keep_note(void *arg, const char *text)
 {
     struct taking *t = arg;
     struct snapshot *s = t->snapshot;
+    char note[sizeof *s->notes] = "";
+    bool is_whole = krc_printable(note, sizeof note, text, strlen(text)) < sizeof note;
+    for (size_t i = 0; is_whole && i < s->note_count && i < SNAPSHOT_NOTES; i++)
+        if (strcmp(s->notes[i], note) == 0)
+            return false; /* a log fails once for each of its groups */
     if (s->note_count < SNAPSHOT_NOTES)
-        krc_printable(s->notes[s->note_count], sizeof *s->notes, text, strlen(text));
+        memcpy(s->notes[s->note_count], note, sizeof note);
     s->note_count++;
     return !t->gather->is_live;
 }
@@ -58,7 +63,7 @@ static int open_logs(struct taking *t)
     if (rc == KRC_OK)
         rc = cmd_load_partitions(source, *handle, &count, &failed, t->error);
     if (rc == KRC_OK)
-        (void)cmd_report_lost_partitions(source, *handle);
+        failed |= cmd_report_lost_partitions(source, *handle);
     t->snapshot->is_incomplete |= failed;
     return rc;
 }
@@ -77,6 +82,8 @@ static int load_groups(struct taking *t)
     int rc = offsets_load_known(t->options, t->gather->handle, &rows, t->error);
     if (rc == KRC_OK) {
         t->snapshot->is_incomplete |= offsets_report_failures(&rows);
+        if (!t->gather->has_log)
+            t->snapshot->is_incomplete |= offsets_report_missing(t->options, NULL, &rows);
         rc = offsets_add_owned(t->options, &rows, t->error);
     } else if (!names_offsets(t->options) && (rc == KRC_E_NOT_FOUND || rc == KRC_E_CORRUPT)) {
         if (rc == KRC_E_CORRUPT)
@@ -138,11 +145,13 @@ static int measure(struct taking *t)
     struct snapshot *s = t->snapshot;
     struct view_rows *rows = &s->rows[VIEW_PARTITIONS];
     size_t grouped = length_of(s->names[0]), count = grouped + length_of(s->names[1]);
+    size_t without_log = 0;
     struct krc_lag *lags = calloc(count + 1, sizeof *lags);
     rows->list = calloc(count + 1, sizeof *rows->list);
     int rc = lags == NULL || rows->list == NULL ? out_of_memory(t) : KRC_OK;
     for (size_t i = 0; rc == KRC_OK && i < count; i++)
         lags[i] = question_of(t, row_at(s, grouped, i));
+    s->has_log = t->gather->has_log;
     s->time_ms = cmd_now_ms();
     s->clock_ms = cmd_clock_ms();
     if (rc == KRC_OK && t->gather->has_log)
@@ -150,9 +159,12 @@ static int measure(struct taking *t)
     for (size_t i = 0; rc == KRC_OK && i < count; i++) {
         const struct krc_committed *row = row_at(s, grouped, i);
         s->is_incomplete |= offsets_report_lag(row, &lags[i]);
+        without_log += lags[i].error.code == KRC_E_NOT_FOUND;
         lags[i].committed = row->offset;
         rows->list[rows->count++] = view_row_of(i < grouped ? row->group : NULL, &lags[i]);
     }
+    if (without_log > 0)
+        cmd_say("sums of lag leave out %s without a log", view_count(without_log, "row").text);
     free(lags);
     return rc;
 }
@@ -359,6 +371,8 @@ int gather_check(struct gather *gather, const char *command)
     gather->title = log != NULL && store != NULL ? view_format("%s, %s", log, store)
                                                  : view_format("%s", log != NULL ? log : store);
     status = gather->has_log ? cmd_source_check(source, command) : CMD_DONE;
+    if (status == CMD_DONE) /* krc_open would create that store, or upgrade it */
+        status = cmd_configure(source->config, "offset.store.file", "");
     return status != CMD_DONE ? status
                               : cmd_configure(source->config, "isolation.level", "read_committed");
 }

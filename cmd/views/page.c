@@ -139,7 +139,7 @@ static void write_rows(FILE *out, struct snapshot *s, enum view_kind kind)
         {"topics", "Topics", "topic", "Each partition counts once, with its slowest group."},
     };
     struct view_rows rows = s->rows[kind];
-    if (rows.count == 0 || s->undecided < 0)
+    if (rows.count == 0 || !s->has_log)
         return;
     view_sort(rows, BY_CATCH_UP);
     begin_section(out, texts[kind].id, texts[kind].title, texts[kind].text);
@@ -452,5 +452,5 @@ void page_write(const char *title, struct snapshot *s, const struct past *past, 
          KRC_VERSION,
          past->has_store ? ""
                          : "Accounts, past resets and throughput need an offset store (--store).",
-         s->undecided >= 0 ? "" : "Lag and transactions need the logs (-b or -d).");
+         s->has_log ? "" : "Lag and transactions need the logs (-b or -d).");
 }

@@ -109,10 +109,13 @@ static void put_left(struct pen *p, const char *style, const char *text, int wid
     pad_to(p, end);
 }
 
-/* After a blank. */
+/* After a blank.  A number is whole or absent: its first digits would mislead. */
 static void put_right(struct pen *p, const char *style, const char *text, int width)
 {
-    pad_to(p, p->column + 1 + width - least(width, width_of(p->screen, text)));
+    int needed = width_of(p->screen, text);
+    pad_to(p, p->column + 1 + width - least(width, needed));
+    if (*text >= '0' && *text <= '9' && p->column + needed > p->screen->width)
+        pad_to(p, p->screen->width);
     put(p, style, text);
 }
 
@@ -145,14 +148,15 @@ static const char *title_of(enum view_kind kind, int column)
     return kind == VIEW_PARTITIONS ? "PARTITION" : "PARTS";
 }
 
-static void lay_out(struct pen *p)
+static void lay_out(struct pen *p, struct screen *s)
 {
-    const struct screen *s = p->screen;
     int *names = memcpy(p->name_widths, s->name_widths, sizeof s->name_widths);
     p->has_rates = s->width >= 72;
     p->has_offsets = s->width >= 140 && s->kind == VIEW_PARTITIONS;
     int room = s->width - 2 - (p->has_rates ? 4 : 1) * (NUMBER_WIDTH + 1) - (STATE_WIDTH + 1) -
                p->has_offsets * 4 * (OFFSET_WIDTH + 1);
+    for (; s->may_widen && room < names[0] + names[1] + LEAST_BAR; room++)
+        s->width++;
     while (names[0] + names[1] > room - least(LEAST_BAR, room / 3) && names[0] + names[1] > 8)
         names[names[1] > names[0]]--;
     room -= names[0] + names[1];
@@ -349,7 +353,7 @@ void screen_draw(struct screen *s, FILE *out)
     scroll(s, 0);
     int64_t count = (int64_t)s->rows.count;
     int64_t end = s->height > 0 && count > page_of(s) ? s->top + page_of(s) : count;
-    lay_out(&p);
+    lay_out(&p, s);
     draw_heading(&p);
     if (s->snapshot != NULL)
         draw_tabs(&p, s->snapshot);

@@ -8,6 +8,7 @@
 
 struct screen {
     int width, height; /* height 0: print all rows, and no keys */
+    bool may_widen;    /* rather than cut names */
     bool has_colour, has_utf8;
     const char *title;
     const struct snapshot *snapshot; /* NULL: none yet */

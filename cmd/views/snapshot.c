@@ -115,13 +115,13 @@ static bool continues(int64_t before, int64_t now)
 }
 
 /* A healthy group has lag, too: what has arrived since its last commit. */
-static enum view_state outlook(const struct view_row *row, int64_t measured_ms)
+static enum view_state outlook(const struct view_row *row, int64_t behind_ms)
 {
     if (row->out > 0 && row->lag <= row->in * COMMIT_S)
         return STATE_KEEPS_UP;
     if (row->out > row->in)
         return STATE_CATCHING_UP;
-    if (measured_ms < COMMIT_S * 1000)
+    if (behind_ms < COMMIT_S * 1000)
         return STATE_BEHIND;
     return row->out > 0 ? STATE_NEVER : STATE_STALLED;
 }
@@ -130,6 +130,7 @@ static enum view_state outlook(const struct view_row *row, int64_t measured_ms)
 static void measure_rates(struct view_row *row, const struct view_row *before, int64_t clock_ms)
 {
     row->older = row->newer = (struct view_mark){clock_ms, row->end, row->committed};
+    row->lag_since_ms = clock_ms;
     if (before == NULL || !continues(before->end, row->end) ||
         !continues(before->committed, row->committed))
         return;
@@ -138,8 +139,10 @@ static void measure_rates(struct view_row *row, const struct view_row *before, i
     row->newer = moves_on ? row->newer : before->newer;
     row->in = rate(row->older.end, row->end, clock_ms - row->older.clock_ms);
     row->out = rate(row->older.committed, row->committed, clock_ms - row->older.clock_ms);
+    if (row->lag > 0)
+        row->lag_since_ms = before->lag_since_ms;
     if (row->state == STATE_BEHIND)
-        row->state = outlook(row, clock_ms - row->older.clock_ms);
+        row->state = outlook(row, clock_ms - row->lag_since_ms);
     if (row->state == STATE_CATCHING_UP)
         row->catch_up_s = row->lag / (row->out - row->in);
 }
@@ -152,6 +155,14 @@ static void add_known(double *sum, double number)
         *sum = (*sum < 0 ? 0 : *sum) + number;
 }
 
+static void keep_worse_state(struct view_row *sum, const struct view_row *row)
+{
+    if (by_state(row, sum) < 0) {
+        sum->state = row->state;
+        sum->catch_up_s = row->catch_up_s;
+    }
+}
+
 static void add_row(struct view_row *sum, const struct view_row *row)
 {
     sum->count++;
@@ -161,10 +172,7 @@ static void add_row(struct view_row *sum, const struct view_row *row)
     add_known(&sum->in, row->in);
     add_known(&sum->out, row->out);
     sum->end = within(sum->end, row->end, INT64_MAX);
-    if (by_state(row, sum) < 0) {
-        sum->state = row->state;
-        sum->catch_up_s = row->catch_up_s;
-    }
+    keep_worse_state(sum, row);
 }
 
 static void sum_up(struct view_rows *sums, struct view_rows rows, enum view_kind kind)
@@ -188,6 +196,8 @@ static void find_slowest(struct view_rows *logs, struct view_rows rows)
     for (size_t i = 0; i < rows.count; i++)
         if (i == 0 || by_log(&rows.list[i - 1], &rows.list[i]) != 0)
             logs->list[logs->count++] = rows.list[i];
+        else
+            keep_worse_state(&logs->list[logs->count - 1], &rows.list[i]);
 }
 
 static const struct view_row *find_row(struct view_rows rows, const struct view_row *row)

@@ -36,6 +36,7 @@ struct view_row {
     int32_t partition;
     int64_t start, committed, stable, end; /* of a sum: only whether `end` is known */
     struct view_mark older, newer;         /* rates are measured from the older one */
+    int64_t lag_since_ms;                  /* when it last had none, or was first seen */
     size_t count;                          /* of rows in it */
     double parts[PARTS], lag;
     double in, out; /* offsets per second */
@@ -55,8 +56,9 @@ enum { SNAPSHOT_NOTES = 8 };
 struct snapshot {
     int64_t time_ms, clock_ms;
     struct view_rows rows[VIEW_KINDS]; /* sorted by name */
-    struct view_rows logs;             /* each partition once, with its slowest group */
+    struct view_rows logs;             /* each partition once: slowest group, worst state */
     double lag, undecided;             /* totals */
+    bool has_log;                      /* a cluster or folders were named */
     bool is_incomplete;                /* a note says why */
     char notes[SNAPSHOT_NOTES][400];   /* the first ones */
     size_t note_count;                 /* all */

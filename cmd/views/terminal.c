@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
+#include <sys/select.h>
 #include <termios.h>
 #include <unistd.h>
 
@@ -32,6 +33,7 @@ static void measure(struct screen *screen)
     (void)ioctl(STDOUT_FILENO, TIOCGWINSZ, &size);
     long width = size.ws_col > 0 ? size.ws_col : strtol(variable("COLUMNS", ""), NULL, 10);
     screen->width = width < 1 ? 80 : width > 1000 ? 1000 : (int)width;
+    screen->may_widen = width < 1 && !isatty(STDOUT_FILENO);
     screen->height = size.ws_row > 0 ? size.ws_row : 24;
 }
 
@@ -44,24 +46,40 @@ void terminal_describe(struct screen *screen)
         MB_CUR_MAX > 1 && (strcasestr(locale, "utf-8") || strcasestr(locale, "utf8"));
 }
 
+/* For a tenth of a second.  On macOS, poll does not work with terminals. */
+static bool wait_for(int fd)
+{
+    fd_set set;
+    FD_ZERO(&set);
+    FD_SET(fd, &set);
+    return select(fd + 1, fd == STDIN_FILENO ? &set : NULL, fd == STDIN_FILENO ? NULL : &set, NULL,
+                  &(struct timeval){.tv_usec = 100000}) > 0;
+}
+
+/* Another program may have left the terminal non-blocking. */
+static bool may_retry(void)
+{
+    return errno == EINTR || errno == EAGAIN;
+}
+
 static void send_text(const char *text)
 {
     while (*text != '\0') {
         ssize_t sent = write(STDOUT_FILENO, text, strlen(text));
-        if (sent < 0 && (errno != EINTR || must_end))
+        if (sent < 0 && (!may_retry() || (!wait_for(STDOUT_FILENO) && must_end)))
             return;
         text += sent > 0 ? sent : 0;
     }
 }
 
-/* The alternate screen, no cursor, no wrapping.  A read waits a tenth of a second. */
+/* The alternate screen, no cursor, no wrapping. */
 static void enter(void)
 {
     struct termios raw = saved;
     raw.c_lflag &= ~(tcflag_t)(ICANON | ECHO);
     raw.c_iflag &= ~(tcflag_t)IXON;
-    raw.c_cc[VMIN] = 0;
-    raw.c_cc[VTIME] = 1;
+    raw.c_cc[VMIN] = 1; /* with 0, a shell would read end-of-file after kill -9, and exit */
+    raw.c_cc[VTIME] = 0;
     must_enter = tcsetattr(STDIN_FILENO, TCSANOW, &raw) != 0; /* stops in the background */
     if (must_enter && errno != EINTR)
         must_end = true;
@@ -73,14 +91,20 @@ static void enter(void)
     shown = NULL;
 }
 
-/* Signal handlers call this, too. */
+/* Signal handlers call this, too.  The shell may have taken the terminal back already, as
+ * when Ctrl-Z has stopped a script around krc: SIGTTOU must not stop us then. */
 static void leave(void)
 {
+    sigset_t blocked, before;
     if (!is_entered)
         return;
+    sigemptyset(&blocked);
+    sigaddset(&blocked, SIGTTOU);
+    pthread_sigmask(SIG_BLOCK, &blocked, &before);
     tcsetattr(STDIN_FILENO, TCSANOW, &saved);
     send_text("\033[m\033[?7h\033[?25h\033[?1049l");
     is_entered = false;
+    pthread_sigmask(SIG_SETMASK, &before, NULL);
 }
 
 /* A signal that is ignored stays so, as under nohup. */
@@ -163,8 +187,9 @@ static void suspend(void)
 
 bool terminal_read(char *keys, size_t size)
 {
-    ssize_t len = is_entered ? read(STDIN_FILENO, keys, size - 1) : 0;
-    bool is_gone = (len < 0 && errno != EINTR) || !isatty(STDIN_FILENO);
+    bool has_keys = is_entered && wait_for(STDIN_FILENO) && !must_end && !must_suspend;
+    ssize_t len = has_keys ? read(STDIN_FILENO, keys, size - 1) : 0;
+    bool is_gone = (len < 0 && !may_retry()) || !isatty(STDIN_FILENO);
     keys[len > 0 ? len : 0] = '\0';
     if (must_suspend)
         suspend();

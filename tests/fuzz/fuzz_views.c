@@ -81,6 +81,7 @@ static size_t count_markup(struct krc_cursor in, const char *name)
     size_t len, count = 0;
     FILE *out = open_memstream(&text, &len);
     struct snapshot *s = take(&in, name, NULL);
+    s->has_log = true;
     page_write(name, s, &past, out);
     fclose(out);
     for (const char *c = text; (c = strpbrk(c, "<>'\"\n\033")) != NULL; c++)

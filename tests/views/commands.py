@@ -9,11 +9,12 @@ import sqlite3
 import subprocess
 import sys
 import tempfile
+import time
 import traceback
 from contextlib import closing, contextmanager
 from pathlib import Path
 
-from looking import KRC, Page, Terminal
+from looking import KRC, PATIENCE, Page, Terminal
 
 LOGS = "tests/golden/fixtures/kafka-4.3.1"
 EVIL = "</b><script>'\"&\x1b[2J\u202e"
@@ -25,11 +26,15 @@ def same(want, got):
     assert want == got, f"expected\n{want}\ngot\n{got}"
 
 
-def krc(line, status=0, **how):
+def run(line, status=0, columns="", **how):
     done = subprocess.run([KRC, *line.split()], capture_output=True, timeout=120,
-                          env={**os.environ, "LC_ALL": "C", "COLUMNS": ""}, **how)
+                          env={**os.environ, "LC_ALL": "C", "COLUMNS": str(columns)}, **how)
     assert done.returncode == status, (done.returncode, done.stderr)
-    return done.stdout
+    return done
+
+
+def krc(line, status=0, **how):
+    return run(line, status, **how).stdout
 
 
 def report(flags, status=0):
@@ -72,6 +77,34 @@ modern  txns-1      ==========================     0     0     -     - caught up
                      krc(f"watch -d {LOGS} --view topics --filter txns --interval-ms 100"))
     krc(f"watch -d {LOGS} -t txns -t nope", 1)
     krc("watch", 2)
+
+
+def test_a_pipe_gets_whole_names(folder):
+    commit(f"{folder}/db", "g" * 99, 5)
+    assert re.search(rb"\ng{99} txns-0 +=+#+ +184 .* behind\n",
+                     krc(f"watch -d {LOGS} --store {folder}/db"))
+
+
+def test_numbers_are_not_cut(_):
+    for columns, numbers in (19, []), (20, [b"649"]):
+        row = krc(f"watch -d {LOGS} -g audit", columns=columns).split(b"\n")[4]
+        same(numbers, row.split()[3:])
+
+
+def test_rates_in_spite_of_a_failure(_):
+    done = run(f"watch -d {LOGS} -t txns -t nope --interval-ms 100", 1)
+    assert re.search(rb" 184 +0 +0 +0 ", done.stdout)
+    same(1, done.stderr.count(b"\n"))
+
+
+def test_messages_as_json(folder):
+    for line in f"watch -d {folder}/none", f"report -d {LOGS} --html {folder}/none/page":
+        same("error", json.loads(run(f"{line} --log-format json", 1).stderr)["level"])
+
+
+def test_no_store_is_created(folder):
+    krc(f"watch -d {LOGS} -X offset.store.file={folder}/db")
+    same([], os.listdir(folder))
 
 
 def test_keys_and_sizes(folder):
@@ -120,6 +153,31 @@ def test_the_terminal_is_restored(folder):
                 t.press("q")
                 t.expect("again 0")
                 same(modes, t.modes())
+
+
+def test_the_terminal_is_restored_from_the_background(folder):
+    with Terminal(folder) as t:
+        modes = t.modes()
+        t.watch(f"-d {LOGS} -g audit")
+        t.expect("^q quit")
+        os.kill(t.pid(), signal.SIGSTOP)
+        t.expect("status 1")
+        os.kill(t.pid(), signal.SIGTERM)
+        os.kill(t.pid(), signal.SIGCONT)
+        end = time.monotonic() + PATIENCE
+        while t.modes() != modes:
+            assert time.monotonic() < end, t.modes()
+            time.sleep(0.05)
+
+
+def test_a_terminal_that_does_not_block(folder):
+    Path(folder, "start.py").write_text(
+        "import os, sys; os.set_blocking(0, False); os.execv(sys.argv[1], sys.argv[1:])")
+    with Terminal(folder, width=1000) as t:
+        t.watch(f"-d {LOGS}", f"{sys.executable} {folder}/start.py")
+        t.expect("^- +txns-segments-0")
+        t.press("Tab")
+        t.expect(r"\[5 groups\]")
 
 
 def test_a_first_failure_ends_it(folder):
@@ -230,6 +288,43 @@ def test_an_incomplete_page_says_so(folder):
     assert "txns-1 15 committed" in page.text("transactions")
 
 
+def test_what_is_missing_is_named(folder):
+    commit(f"{folder}/db", "g", 5, "gone")
+    assert "nope" in report(f"--store {folder}/db -t nope", 1).text("notes")
+    page = report(f"--store {folder}/db -d {LOGS}")
+    same(["gone-0 g – 5 – – – – no log"], page.rows("partitions"))
+    assert "1 row without a log" in page.text("notes") and b"need the logs" not in page.data
+    shutil.copytree(LOGS, f"{folder}/logs", ignore=shutil.ignore_patterns("txns-open-0"))
+    Path(folder, "logs/.kafka_cleanshutdown").touch()
+    assert re.search("incomplete.*txns-open-0", report(f"-d {folder}/logs", 1).text("notes"))
+
+
+def test_a_note_is_not_repeated_for_each_group(folder):
+    shutil.copytree(LOGS, f"{folder}/logs")
+    with open(f"{folder}/logs/txns-0/{0:020}.log", "r+b") as log:
+        log.write(b"X" * 30)
+    same(1, run(f"watch -d {folder}/logs", 1).stderr.count(b"\n"))
+
+
+def test_a_table_without_end(folder):
+    commit(f"{folder}/db", "g", 5)
+    sql(f"{folder}/db", """
+        CREATE VIEW v AS WITH n(i) AS (SELECT 0 UNION ALL SELECT i + 1 FROM n)
+            SELECT i AS rowid, i AS from_ms, i AS to_ms, i AS records FROM n;
+        CREATE VIRTUAL TABLE throughput USING fts5(from_ms, to_ms, records, content=v)""")
+    assert "throughput" not in report(f"--store {folder}/db").sections
+    sql(f"{folder}/db", "DROP TABLE resets; ALTER TABLE throughput RENAME TO resets")
+    assert b"resets" in run(f"watch --store {folder}/db", 1).stderr
+
+
+def test_data_is_not_replaced(folder):
+    commit(f"{folder}/db", "g", 5)
+    shutil.copy(f"{LOGS}/txns-0/{0:020}.log", f"{folder}/log")
+    for name in "db", f"db --store {folder}/db", "db-wal", "db-shm", "log":
+        krc(f"report -d {LOGS} --html {folder}/{name}", 2)
+    krc(f"report -d {LOGS} --html {folder}/db-page")
+
+
 def test_the_file_is_replaced_as_a_whole(folder):
     def small_disk():
         signal.signal(signal.SIGXFSZ, signal.SIG_IGN)
@@ -242,7 +337,7 @@ def test_the_file_is_replaced_as_a_whole(folder):
     krc(f"report -d {LOGS} --html {path}")
     Page(path.read_bytes())
     same((["page"], 0o640), (os.listdir(folder), path.stat().st_mode & 0o777))
-    for flags in "", f"--html {folder}", f"--html {path} --store {path}":
+    for flags in "", f"--html {folder}", "--html /dev/stdout":
         krc(f"report -d {LOGS} {flags}", 2)
 
 

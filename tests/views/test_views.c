@@ -59,6 +59,27 @@ START_TEST(rates_forget_the_past)
 }
 END_TEST
 
+START_TEST(new_lag_in_a_quiet_topic_is_no_alarm)
+{
+    take(0, 5, 5, 5);
+    take(18, 5, 5, 5);
+    expect(take(20, 6, 5, 5), "lag 2 in 0.1 out 0 behind");
+    expect_text(view_state(take(28, 6, 5, 5)), "stalled");
+}
+END_TEST
+
+START_TEST(a_topic_has_the_state_of_its_worst_group)
+{
+    struct view_row *rows = calloc(2, sizeof *rows);
+    rows[0] = view_row_of("a", &(struct krc_lag){"t", .committed = 9, .log = {9, 9, 9, 9}});
+    rows[1] = view_row_of("b", &(struct krc_lag){"t", .committed = 1, .log = {9, 9, 9, 9}});
+    now = calloc(1, sizeof *now);
+    now->rows[VIEW_PARTITIONS] = (struct view_rows){rows, 2};
+    ck_assert(snapshot_finish(now, NULL));
+    expect_text(view_state(now->rows[VIEW_TOPICS].list), "lost");
+}
+END_TEST
+
 START_TEST(numbers_have_five_columns)
 {
     expect_text(view_number(9999), "9999");
@@ -96,7 +117,11 @@ static void teardown(void)
 
 int main(void)
 {
-    const TTest *tests[] = {a_group_catches_up_with_its_last_partition, rates_forget_the_past,
-                            numbers_have_five_columns, a_million_transactions_keep_their_bins};
+    const TTest *tests[] = {a_group_catches_up_with_its_last_partition,
+                            rates_forget_the_past,
+                            new_lag_in_a_quiet_topic_is_no_alarm,
+                            a_topic_has_the_state_of_its_worst_group,
+                            numbers_have_five_columns,
+                            a_million_transactions_keep_their_bins};
     return run_tests("views", tests, sizeof tests / sizeof *tests, NULL, teardown);
 }
