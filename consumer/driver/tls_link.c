@@ -36,26 +36,33 @@ static int take(struct krc_tls_link *link, krc_error *error)
     return n < 0 ? n : n > 0;
 }
 
+/* If OpenSSL had no memory to initialise a part of itself, every later handshake fails, too. */
+static void fail(struct krc_tls_link *link, int rc, const krc_error *error)
+{
+    enum { TRIES = 2 };
+    if (rc == KRC_E_REFUSED || (rc == KRC_E_NOMEM && (*link->conn)->failures >= TRIES))
+        krc_conn_auth_failed(*link->conn, rc, "%s", error->message);
+    else
+        krc_conn_failed(*link->conn, rc == KRC_E_CORRUPT, "%s", error->message);
+}
+
 static void take_all(struct krc_tls_link *link)
 {
     krc_error error;
     int rc = 1;
     while (rc == 1 && *link->conn != NULL)
         rc = link->is_connected ? take(link, &error) : make(link, &error);
-    if (rc >= 0 || *link->conn == NULL)
-        return;
-    if (rc == KRC_E_REFUSED)
-        krc_conn_auth_failed(*link->conn, rc, "%s", error.message);
-    else
-        krc_conn_failed(*link->conn, rc == KRC_E_CORRUPT, "%s", error.message);
+    if (rc < 0 && *link->conn != NULL)
+        fail(link, rc, &error);
 }
 
 void krc_tls_link_begin(struct krc_tls_link *link, struct krc_tls_context *context)
 {
     struct krc_conn *conn = *link->conn;
     krc_error error;
-    if (krc_tls_new(&link->tls, context, conn->host, conn->port, &error) < 0)
-        krc_conn_failed(conn, false, "%s", error.message);
+    int rc = krc_tls_new(&link->tls, context, conn->host, conn->port, &error);
+    if (rc < 0)
+        fail(link, rc, &error);
     else
         take_all(link);
 }
