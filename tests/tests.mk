@@ -12,12 +12,11 @@ EXAMPLES    := $(patsubst %.c,$(BUILD)/%,$(sort $(wildcard examples/*.c))) $(BUI
 $(BUILD)/tests/%.o: ALL_CFLAGS += $(CHECK_CFLAGS)
 $(UNIT_BIN:=.o): ALL_CFLAGS += $(UNIT_CFLAGS)
 $(UNIT_BIN): $(BUILD)/tests/%: $(BUILD)/tests/%.o $(SUPPORT_OBJ) $(BUILD)/libkrc.a
-	$(Q)$(CC) $(ALL_LDFLAGS) $^ -o $@ $(CHECK_LIBS) $(LIBS)
+	$(Q)$(CC) $(ALL_LDFLAGS) $(filter %.o,$^) $(BUILD)/libkrc.a -o $@ $(CHECK_LIBS) $(LIBS)
 
 $(UNIT_BIN): ALL_LDFLAGS += $(if $(MARK_POINTS),,-Xlinker --wrap=_mark_point)
 
 $(BUILD)/tests/views/test_views: $(BUILD)/cmd/views/snapshot.o $(BUILD)/cmd/views/past.o
-$(BUILD)/tests/views/test_views: LIBS := $(BUILD)/libkrc.a $(LIBS)
 
 # Makes allocations fail.
 $(BUILD)/tests/fault/test_alloc: ALL_LDFLAGS += -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc \
@@ -128,6 +127,7 @@ simulate: $(BUILD)/simulate ## readers in a simulated cluster with faults: SEEDS
 
 GENERATED := docs/offsets.md docs/groups.md docs/configuration.md docs/metrics.md docs/reference.md
 .SECONDARY: $(GENERATED:docs/%.md=$(BUILD)/docs/generate/%.o)
+-include $(wildcard $(BUILD)/docs/generate/*.d)
 
 $(BUILD)/docs/reference.md: packaging/reference.awk include/krc.h
 	@mkdir -p $(@D) && awk -f $< -v to=markdown include/krc.h > $@
