@@ -452,7 +452,8 @@ int krc_openssl_connect(struct krc_tls *tls, struct ssl_session_st *resumed, krc
     }
     openssl.BIO_set_data(memory, tls);
     openssl.SSL_set_bio(tls->ssl, memory, memory);
-    openssl.SSL_set_ex_data(tls->ssl, APP_DATA, tls);
+    if (openssl.SSL_set_ex_data(tls->ssl, APP_DATA, tls) != 1)
+        return fail_nomem(error);
     openssl.SSL_set_connect_state(tls->ssl);
     if (!set_host(tls))
         return krc_fail(error, KRC_E_INVALID, "\"%.100s\" is not a valid host name", tls->host);
