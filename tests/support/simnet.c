@@ -314,6 +314,8 @@ static bool deliver(struct sim_link *link)
         if (sim.splits)
             return true;
     }
+    krc_buffer_free(&link->out);
+    link->out_at = 0;
     if (link->conn == NULL || !link->ends)
         return any;
     krc_conn_failed(link->conn,
