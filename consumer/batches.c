@@ -70,17 +70,9 @@ void krc_release(krc_batch *batch)
     krc_batch_recycle(batch);
 }
 
-static inline bool next_of(struct krc_item *item, struct krc_record *record)
-{
-    while (krc_records_next(&item->records, record))
-        if (record->offset >= item->from)
-            return record->offset < item->to;
-    return false;
-}
-
 int krc_next(krc_batch *batch, struct krc_record *record)
 {
-    return next_of(&batch->item, record);
+    return krc_item_next_record(&batch->item, record);
 }
 
 /* Extends `all` to the end of `part`.  In every format, the parts of a batch are in one buffer, in
@@ -99,7 +91,7 @@ struct krc_bytes krc_batch_spans(const krc_batch *batch, struct krc_record_spans
 {
     struct krc_item rest = batch->item;
     struct krc_bytes all = {0};
-    for (struct krc_record record; next_of(&rest, &record); spans++) {
+    for (struct krc_record record; krc_item_next_record(&rest, &record); spans++) {
         spans->offset = record.offset;
         spans->timestamp_ms = record.timestamp_ms;
         spans->key = span_of(&all, record.key);

@@ -38,6 +38,15 @@ struct krc_item {
     char why[512];               /* the reason, if lost, skipped or misjudged */
 };
 
+/* The next record in [from, to); false: there are no more. */
+static inline bool krc_item_next_record(struct krc_item *item, struct krc_record *record)
+{
+    while (krc_records_next(&item->records, record))
+        if (record->offset >= item->from)
+            return record->offset < item->to;
+    return false;
+}
+
 /* A committed offset at which reading continues. */
 struct krc_start {
     bool found;

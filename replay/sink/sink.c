@@ -148,14 +148,6 @@ static int have_file(struct krc_sink *sink, int64_t first_offset, krc_error *err
     return open_file(sink, error);
 }
 
-static bool next_record(struct krc_item *item, struct krc_record *record)
-{
-    while (krc_records_next(&item->records, record) && record->offset < item->to)
-        if (record->offset >= item->from)
-            return true;
-    return false;
-}
-
 static int decode_row(struct krc_sink *sink, const struct krc_record *record, krc_error *error)
 {
     const struct krc_sink_run *run = sink->run;
@@ -173,7 +165,8 @@ static int take_rows(struct krc_sink *sink, struct krc_item *item, krc_error *er
     sink->in_transaction = true;
     for (;;) {
         int count = 0;
-        while (count < (decodes ? 1 : KRC_INSERT_ROWS) && next_record(item, &records[count]))
+        while (count < (decodes ? 1 : KRC_INSERT_ROWS) &&
+               krc_item_next_record(item, &records[count]))
             count++;
         if (count == 0)
             return KRC_OK;
@@ -199,7 +192,7 @@ static int take_records(struct krc_sink *sink, struct krc_item *item, krc_error 
     const struct krc_sink_run *run = sink->run;
     struct krc_buffer *out = &sink->file.plain;
     struct krc_record record;
-    while (next_record(item, &record)) {
+    while (krc_item_next_record(item, &record)) {
         KRC_TRY(have_file(sink, record.offset, error));
         size_t before = out->len;
         if (run->decoder != NULL)
