@@ -138,12 +138,14 @@ void krc_member_mark_assigned(struct krc_membership *member)
     }
 }
 
+/* A partition counts before its reader has begun: JoinGroup has claimed it, so a cooperative leader
+ * gives it to nobody until we join again. */
 enum krc_member_event krc_member_check_assignment(struct krc_membership *member)
 {
     resolve_all(member);
     krc_member_mark_assigned(member);
     for (size_t i = 0; i < member->owned_count; i++)
-        if (member->owned[i].phase != KRC_PARTITION_ASSIGNED && !member->owned[i].is_assigned)
+        if (!member->owned[i].is_assigned)
             return KRC_MEMBER_ON_REVOKED;
     return KRC_MEMBER_ON_ASSIGNED;
 }

@@ -135,6 +135,21 @@ START_TEST(another_member_joins_an_eager_group)
 }
 END_TEST
 
+/* The member has claimed them, so the leader gives them to nobody until it joins again. */
+START_TEST(revoked_before_reading_has_begun)
+{
+    owner.is_unready = true;
+    owner_join("t");
+    owner_until(KRC_MEMBER_STABLE);
+    int number = group_join("t");
+    sim_run(10000);
+    owner.is_unready = false;
+    sim_run(10000);
+    ck_assert_str_eq(owner_has(), "t-0,t-1");
+    ck_assert_int_eq(group_m(number)->has, group_set("t-2 t-3"));
+}
+END_TEST
+
 /* Releasing takes long; heartbeats continue meanwhile. */
 START_TEST(releasing_takes_long)
 {
@@ -583,6 +598,7 @@ int main(void)
                                   in_every_version,
                                   another_member_joins,
                                   another_member_joins_an_eager_group,
+                                  revoked_before_reading_has_begun,
                                   releasing_takes_long,
                                   rebalanced_while_revoking,
                                   rebalanced_while_revoking_all,

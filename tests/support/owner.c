@@ -127,7 +127,8 @@ static void look_at(struct krc_owned_partition *owned)
 {
     switch (owned->phase) {
     case KRC_PARTITION_ASSIGNED:
-        begin(owned);
+        if (!owner.is_unready)
+            begin(owned);
         break;
     case KRC_PARTITION_REVOKING:
         give_up(owned);
@@ -154,10 +155,9 @@ static void turn(void)
         return;
     krc_member_polled(member);
     for (size_t i = 0; i < member->owned_count; i++) { /* a release changes the list */
-        enum krc_owned_phase before = member->owned[i].phase;
         size_t count = member->owned_count;
         look_at(&member->owned[i]);
-        if (member->owned_count != count || before == KRC_PARTITION_ASSIGNED)
+        if (member->owned_count != count)
             i = SIZE_MAX; /* start again */
     }
 }

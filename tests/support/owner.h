@@ -18,6 +18,7 @@ extern struct owner {
     struct krc_member_settings settings; /* may be changed before owner_join */
     struct krc_membership *member;
     bool is_slow;                                       /* it does not release revoked partitions */
+    bool is_unready;                                    /* it does not begin assigned partitions */
     bool is_absent;                                     /* the application does not poll */
     bool is_quiet;                                      /* the trace has no states */
     enum krc_member_state state;                        /* the last one in the trace */
