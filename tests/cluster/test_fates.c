@@ -307,6 +307,27 @@ START_TEST(a_lost_abort_marker_does_not_hide_the_next_transaction)
 }
 END_TEST
 
+/* The new leader has deleted what krc has read, so its epochs do not show the divergence. */
+START_TEST(an_abort_of_another_log_does_not_hide_a_transaction)
+{
+    answer_by_batches();
+    put_txn(p, 2, 5);
+    put_abort(p, 1);
+    read_from("t", 0, 0);
+    sim_run(100);
+    ck_assert_int_eq(said("passed 0-4 aborted"), 1);
+    world_truncate(p, 0);
+    world_lead(p, 2);
+    put_plain(p, 5);
+    world_delete(p, 5);
+    for (int i = 0; i < 3; i++)
+        put_txn(p, 1, 4);
+    put_commit(p, 1);
+    sim_run(5000);
+    ck_assert_msg(readers.records == 12 && said("misjudged") == 0, "%s", sim.trace);
+}
+END_TEST
+
 int main(void)
 {
     const TTest *const tests[] = {
@@ -323,6 +344,7 @@ int main(void)
         only_the_first_list_has_the_abort,
         a_misjudged_transaction_at_a_huge_offset,
         a_lost_abort_marker_does_not_hide_the_next_transaction,
+        an_abort_of_another_log_does_not_hide_a_transaction,
     };
     return run_tests("fates", tests, sizeof tests / sizeof *tests, begin, close_readers);
 }
