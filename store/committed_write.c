@@ -16,13 +16,14 @@
 #include "base/uuid.h"
 
 /* Quotes the same fields as Kafka's writer does: those longer than this, and those with a character
- * up to the comma (in ASCII).  Also those that begin with '[', so that no CSV looks like JSON;
- * Kafka reads them too. */
+ * up to the comma (in ASCII).  Also those that begin with '[', which could look like JSON, or with
+ * a byte order mark, which a reader would drop; Kafka reads them too. */
 #define MAX_QUOTE_CHECK 24
 
 static bool needs_quotes(const char *field)
 {
-    if (strlen(field) > MAX_QUOTE_CHECK || *field == '[')
+    size_t len = strlen(field);
+    if (len > MAX_QUOTE_CHECK || *field == '[' || krc_utf8_mark(field, len) > 0)
         return true;
     for (; *field != '\0'; field++)
         if ((unsigned char)*field <= ',')

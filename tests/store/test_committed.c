@@ -212,6 +212,16 @@ START_TEST(fields_are_quoted_like_in_kafka)
 }
 END_TEST
 
+START_TEST(a_name_that_begins_with_a_byte_order_mark)
+{
+    krc_committed_list *list = krc_committed_new();
+    struct krc_committed row = {.group = "\xef\xbb\xbfg", .topic = "t", .leader_epoch = -1};
+    ck_assert_int_eq(krc_committed_add(list, &row, &error), 0);
+    ck_assert_str_eq(parsed(written(list, 1), NULL), "\xef\xbb\xbfg/t/0=0,-1,-;");
+    krc_committed_free(list);
+}
+END_TEST
+
 /* JSON output is valid for any text, has no unprintable characters, and can be read again. */
 START_TEST(unprintable_texts)
 {
@@ -477,6 +487,7 @@ int main(void)
         csv_errors_have_a_location,
         json_is_read,
         fields_are_quoted_like_in_kafka,
+        a_name_that_begins_with_a_byte_order_mark,
         unprintable_texts,
         csv_on_a_terminal,
         a_changed_offset_adds_a_reset,
