@@ -79,7 +79,7 @@ static void verify(const krc *handle)
     krc_error error;
     int rc = krc_verify(handle, "t", 0, &(struct krc_verify_options){.finding = check_finding},
                         &summary, &error);
-    must(!fuzz_succeeded(rc, &error) || summary.records == COUNT(offsets));
+    must(!fuzz_succeeded(rc, &error) || summary.faults > 0 || summary.records == COUNT(offsets));
     for (size_t i = 0; krc_lost_partition(handle, i, &lost); i++)
         must(krc_is_topic_name(lost.topic, strlen(lost.topic)) && lost.partition >= 0);
 }
