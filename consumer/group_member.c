@@ -112,8 +112,8 @@ static void revoke(krc *handle, struct krc_owned_partition *owned)
     struct krc_assigned_partition *assigned = assigned_of(handle, owned);
     if (assigned == NULL) {
         release(handle, owned);
-    } else if (!owned->seen) {
-        owned->seen = true;
+    } else if (assigned->revocation == KRC_REVOKE_NONE) {
+        assigned->revocation = KRC_REVOKE_REPORTED;
         krc_assigned_pause(assigned, true);
         push_event(
             handle, owned, KRC_EVENT_REVOKED,
@@ -121,7 +121,7 @@ static void revoke(krc *handle, struct krc_owned_partition *owned)
             "krc_poll are committed first");
     } else if (is_out(handle, assigned) || assigned->revocation == KRC_REVOKE_COMMITTING) {
         return;
-    } else if (assigned->revocation == KRC_REVOKE_NONE && !is_committed(assigned)) {
+    } else if (assigned->revocation == KRC_REVOKE_REPORTED && !is_committed(assigned)) {
         assigned->revocation = KRC_REVOKE_WILL_COMMIT;
     } else if (assigned->revocation != KRC_REVOKE_WILL_COMMIT) {
         release(handle, owned);

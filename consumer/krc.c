@@ -171,7 +171,7 @@ static int set_paused(krc *handle, const char *topic, int32_t partition, bool pa
     struct krc_assigned_partition *assigned = krc_find_assigned(handle, topic, partition);
     if (assigned == NULL)
         return KRC_E_NOT_FOUND;
-    krc_assigned_pause(assigned, paused);
+    krc_assigned_pause(assigned, paused || assigned->revocation != KRC_REVOKE_NONE);
     return KRC_OK;
 }
 

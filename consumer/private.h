@@ -41,6 +41,7 @@ struct krc_assigned_partition {
     bool paused;
     enum {
         KRC_REVOKE_NONE,
+        KRC_REVOKE_REPORTED,
         KRC_REVOKE_WILL_COMMIT, /* acknowledged offsets have to be committed before it goes */
         KRC_REVOKE_COMMITTING,
         KRC_REVOKE_TRIED,

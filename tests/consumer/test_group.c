@@ -247,6 +247,24 @@ BOTH(a_batch_that_is_out_holds_it)
     (void)is_classic;
 }
 
+BOTH(resuming_does_not_undo_a_revocation)
+{
+    put_plain(&p[1], 5);
+    join();
+    krc_batch *out = next_batch(1, 0), *batch;
+    another("t-1");
+    give(1, "t-0");
+    wait_for(KRC_EVENT_REVOKED, 1);
+    serve_lock();
+    put_plain(&p[1], 5);
+    serve_unlock();
+    ck_assert_int_eq(krc_resume(handle, "t", 1), KRC_OK);
+    for (int i = 0; i < 80; i++) /* longer than a fetch of t-0 waits */
+        ck_assert_int_eq(krc_poll(handle, 10, &batch), 0);
+    krc_release(out);
+    (void)is_classic;
+}
+
 /* The commit before the release is rejected: the records are delivered again elsewhere. */
 BOTH(revoked_and_refused)
 {
@@ -668,6 +686,7 @@ int main(void)
                                   reads_and_commits,
                                   revoked,
                                   a_batch_that_is_out_holds_it,
+                                  resuming_does_not_undo_a_revocation,
                                   revoked_and_refused,
                                   fenced,
                                   commits_in_the_background,
