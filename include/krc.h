@@ -488,8 +488,8 @@ KRC_API int krc_unassign(krc *krc, const char *topic, int32_t partition) KRC_MUS
 KRC_API int krc_seek(krc *krc, const char *topic, int32_t partition, int64_t offset,
                      krc_error *error) KRC_MUST_USE;
 
-/* While a partition is paused, krc neither fetches nor returns records of it.  KRC_E_NOT_FOUND: not
- * assigned. */
+/* While a partition is paused, krc neither fetches nor returns records of it.  A revoked partition
+ * stays paused.  KRC_E_NOT_FOUND: not assigned. */
 KRC_API int krc_pause(krc *krc, const char *topic, int32_t partition) KRC_MUST_USE;
 KRC_API int krc_resume(krc *krc, const char *topic, int32_t partition) KRC_MUST_USE;
 
@@ -798,7 +798,7 @@ typedef struct krc_replay_options {
                                 was read is committed first; else the next call continues at the
                                 last commit */
     bool (*wants)(void *arg, const char *topic, int32_t partition); /* follow, without join:
-                                whether to read a partition that was created later */
+                                whether to read a partition that `partitions` lacks */
     void *arg; /* for the callbacks; each may be NULL.  They are called one at a time, with several
                   `jobs` from any thread */
     void (*progress)(void *arg, const struct krc_replay_progress *progress);

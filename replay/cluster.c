@@ -90,7 +90,6 @@ static void begin_partitions(struct krc_replay_job *job)
         if (topic != NULL && is_mine(job, p->topic, p->partition))
             krc_job_begin(job, topic, p->partition, p->start, p->until, NULL);
     }
-    job->seen_changes = job->client->cluster.metadata.changes;
 }
 
 /* Also true of one that has ended: it is not begun again. */
@@ -109,8 +108,8 @@ static bool is_wanted(struct krc_replay_run *run, const char *topic, int32_t par
     return wanted;
 }
 
-/* Following: begins partitions created since, at their first offset. A group assigns its
- * members' partitions. */
+/* Following: begins partitions that were created since the caller listed them, at their first
+ * offset. A group assigns its members' partitions. */
 static void begin_new_partitions(struct krc_replay_job *job)
 {
     const krc_replay_options *options = job->run->options;

@@ -203,6 +203,27 @@ START_TEST(new_partitions_are_followed_if_they_are_wanted)
 }
 END_TEST
 
+/* It was created after the caller had listed the partitions. */
+START_TEST(a_wanted_partition_that_exists_at_the_start_is_followed)
+{
+    int64_t wanted = 5;
+    const struct krc_replay_partition part = {"t", 0, KRC_EARLIEST, KRC_NO_END};
+    krc_replay_options options = {.to = tempdir_path("out"),
+                                  .format = KRC_REPLAY_RAW,
+                                  .follow = true,
+                                  .partitions = &part,
+                                  .partition_count = 1,
+                                  .stop = may_stop,
+                                  .wants = wants_t1,
+                                  .arg = &wanted,
+                                  .progress = on_progress};
+    put_plain(p0, 3);
+    put_plain(p1, 2);
+    ck_assert_msg(krc_replay(config, &options, &error) == 0, "%s", error.message);
+    ck_assert_uint_eq(lines_in("out/t-1.raw"), 2);
+}
+END_TEST
+
 /* Replays t-0 to segments, and returns the offsets that a consumer of the segments gets. */
 static const char *replay_to_segments(int64_t until, int64_t max_records)
 {
@@ -258,6 +279,7 @@ int main(void)
         a_start_and_a_reset_are_committed_without_a_record,
         a_history_never_gets_the_id_of_the_next_topic,
         new_partitions_are_followed_if_they_are_wanted,
+        a_wanted_partition_that_exists_at_the_start_is_followed,
         segments_that_end_inside_transactions_get_their_markers,
         segments_end_before_a_batch_with_too_many_records,
     };
