@@ -34,7 +34,6 @@ struct krc_owned_partition {
     struct krc_topic *topic;
     int32_t partition;
     enum krc_owned_phase phase;
-    bool seen;        /* the reader has noticed that it is REVOKING or LOST */
     bool is_assigned; /* included in the newest assignment */
     uint64_t number;  /* unique for each time that a partition is assigned */
 };
@@ -45,6 +44,16 @@ struct krc_assigned {
     struct krc_uuid id;      /* KIP-848 only */
     struct krc_topic *topic; /* NULL: not in our metadata yet */
     int32_t partition;
+};
+
+/* See unassigned.h. */
+struct krc_unassigned {
+    bool is_possible, is_found;
+    uint64_t generation; /* of the metadata, when `partitions` were counted */
+    int64_t partitions;  /* of the subscribed topics */
+    struct krc_bytes group;
+    struct krc_describe_groups_request body;
+    struct krc_request request;
 };
 
 struct krc_membership {
@@ -96,6 +105,7 @@ struct krc_membership {
     struct krc_leader_plan *leader_plan; /* NULL: we are not the leader */
     bool skips_assignment;               /* the leader came back: the group keeps its assignment */
     struct krc_buffer bytes;             /* the subscriptions or assignments in the request */
+    struct krc_unassigned unassigned;
 
     int16_t last_error; /* of the last answer */
     struct krc_stall stall;

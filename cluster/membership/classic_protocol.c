@@ -7,11 +7,12 @@
 
 #include "cluster/membership/leader_plan.h"
 #include "cluster/membership/subscribed.h"
+#include "cluster/membership/unassigned.h"
 
 enum { SUBSCRIPTION_VERSION = KRC_SUBSCRIPTION_NEWEST };
 
 /* All our assignors must be cooperative, because the group may choose any of them. */
-bool krc_member_is_cooperative(const struct krc_membership *member)
+static bool is_cooperative(const struct krc_membership *member)
 {
     for (int i = 0; i < member->settings.assignor_count; i++)
         if (!member->settings.assignors[i]->cooperative)
@@ -19,10 +20,9 @@ bool krc_member_is_cooperative(const struct krc_membership *member)
     return true;
 }
 
-static enum krc_member_event rebalance(const struct krc_membership *member)
+enum krc_member_event krc_member_rebalance_event(const struct krc_membership *member)
 {
-    return krc_member_is_cooperative(member) ? KRC_MEMBER_ON_REBALANCE
-                                             : KRC_MEMBER_ON_REBALANCE_EAGER;
+    return is_cooperative(member) ? KRC_MEMBER_ON_REBALANCE : KRC_MEMBER_ON_REBALANCE_EAGER;
 }
 
 /* Handles error codes that all three answers have in common. */
@@ -30,7 +30,7 @@ static enum krc_answer_action action_for(struct krc_membership *member, int16_t 
 {
     switch (code) {
     case KRC_KAFKA_REBALANCE_IN_PROGRESS:
-        member->event = rebalance(member);
+        member->event = krc_member_rebalance_event(member);
         return KRC_ANSWER_FINAL;
     case KRC_KAFKA_UNKNOWN_MEMBER_ID: /* join with a new id */
         krc_member_forget_id(member);
@@ -76,6 +76,8 @@ static enum krc_answer_action accept(struct krc_membership *member,
     krc_leader_plan_free(member->leader_plan);
     member->leader_plan = leader_plan;
     member->skips_assignment = r->skip_assignment;
+    krc_member_expect_unassigned(member, member->body.join.instance_id.data != NULL &&
+                                             member->body.join.member_id.len == 0);
     member->epoch = r->generation_id;
     member->assignor = krc_assignor_find(r->protocol_name);
     member->event = KRC_MEMBER_ON_ACCEPTED;

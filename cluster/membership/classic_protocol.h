@@ -12,8 +12,8 @@ void krc_member_join_classic(struct krc_membership *member);
 void krc_member_sync_classic(struct krc_membership *member);
 void krc_member_heartbeat_classic(struct krc_membership *member);
 
-/* Whether owned partitions are kept during a rebalance. */
-bool krc_member_is_cooperative(const struct krc_membership *member);
+/* REBALANCE if owned partitions are kept during a rebalance, else REBALANCE_EAGER. */
+enum krc_member_event krc_member_rebalance_event(const struct krc_membership *member);
 
 /* Whether we are the leader and topics or partitions were added since our plan. */
 bool krc_member_plan_is_old(const struct krc_membership *member);

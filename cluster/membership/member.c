@@ -9,6 +9,7 @@
 #include "cluster/membership/classic_protocol.h"
 #include "cluster/membership/consumer_protocol.h"
 #include "cluster/membership/leader_plan.h"
+#include "cluster/membership/unassigned.h"
 
 /* ---- Owned partitions -----------------------------------------------------------------------  */
 
@@ -25,14 +26,10 @@ static void release_all(struct krc_membership *member, enum krc_owned_phase phas
 {
     for (size_t i = member->owned_count; i-- > 0;) {
         struct krc_owned_partition *owned = &member->owned[i];
-        if (owned->phase == KRC_PARTITION_ASSIGNED) {
+        if (owned->phase == KRC_PARTITION_ASSIGNED)
             krc_member_remove(member, owned);
-            continue;
-        }
-        if (owned->phase == phase || owned->phase == KRC_PARTITION_LOST)
-            continue;
-        owned->phase = phase;
-        owned->seen = false;
+        else if (owned->phase != KRC_PARTITION_LOST)
+            owned->phase = phase;
     }
     member->changes++;
 }
@@ -102,6 +99,7 @@ static void rejoin(struct krc_membership *member)
 static void drop_all(struct krc_membership *member)
 {
     krc_request_drop(&member->request);
+    krc_request_drop(&member->unassigned.request);
     release_all(member, KRC_PARTITION_LOST);
     krc_member_forget_assignment(member);
     member->losses++;
@@ -324,8 +322,7 @@ static void follow_metadata(struct krc_membership *member)
     if (!member->settings.is_classic)
         report_topics(member, has_more);
     else if (has_more || krc_member_plan_is_old(member))
-        on(member, krc_member_is_cooperative(member) ? KRC_MEMBER_ON_REBALANCE
-                                                     : KRC_MEMBER_ON_REBALANCE_EAGER);
+        on(member, krc_member_rebalance_event(member));
 }
 
 static int64_t late_ms(const struct krc_membership *member)
@@ -379,6 +376,8 @@ int64_t krc_member_tick(struct krc_membership *member)
     if (member->request.state == KRC_REQUEST_DONE)
         take_answer(member);
     follow_metadata(member);
+    if (member->state == KRC_MEMBER_STABLE && krc_member_finds_unassigned(member))
+        on(member, krc_member_rebalance_event(member));
     heartbeat_early(member);
     if (member->request.state == KRC_REQUEST_IDLE && now_ms >= member->next_heartbeat_ms)
         make_request(member);
@@ -454,6 +453,7 @@ void krc_member_close(struct krc_membership **place)
         return;
     krc_request_drop(&member->request);
     krc_request_drop(&member->leaving.request);
+    krc_request_drop(&member->unassigned.request);
     krc_member_forget_assignment(member);
     krc_leader_plan_free(member->leader_plan);
     krc_member_unsubscribe(member);

@@ -22,6 +22,13 @@ static size_t place_of(const struct krc_membership *member, const char *topic, b
     return at;
 }
 
+bool krc_member_is_subscribed(const struct krc_membership *member, const char *topic)
+{
+    bool found;
+    place_of(member, topic, &found);
+    return found;
+}
+
 static bool add(struct krc_membership *member, const char *topic, size_t at)
 {
     char *copy = strdup(topic);

@@ -476,13 +476,70 @@ START_TEST(a_static_member_returns)
 }
 END_TEST
 
+static void return_as_static_member(void)
+{
+    krc_member_leave(owner.member);
+    sim_run(1000);
+    krc_member_close(&sim.cluster.member);
+    owner_join("t");
+    sim_run(10000);
+}
+
+START_TEST(a_static_member_returns_without_a_rebalance)
+{
+    owner.settings.instance_id = "i";
+    stable_with_all();
+    return_as_static_member();
+    ck_assert_str_eq(owner_has(), "t-0,t-1,t-2,t-3");
+    ck_assert_int_eq(group.epoch, 1);
+}
+END_TEST
+
+START_TEST(partitions_were_added_while_the_static_leader_was_away)
+{
+    owner.settings.instance_id = "i";
+    stable_with_all();
+    krc_member_leave(owner.member);
+    world.topics[0].count = 5;
+    krc_metadata_refresh(&sim.cluster.metadata);
+    return_as_static_member();
+    ck_assert_str_eq(owner_has(), "t-0,t-1,t-2,t-3,t-4");
+}
+END_TEST
+
+START_TEST(a_static_leader_is_not_told_that_it_leads)
+{
+    world_versions(KRC_API_JOIN_GROUP, 0, 7);
+    owner.settings.instance_id = "i";
+    stable_with_all();
+    return_as_static_member();
+    world.topics[0].count = 5;
+    sim_run(310000);
+    ck_assert_str_eq(owner_has(), "t-0,t-1,t-2,t-3,t-4");
+}
+END_TEST
+
+START_TEST(a_static_member_ends_between_two_cooperative_rebalances)
+{
+    owner.settings.instance_id = "i";
+    stable_with_all();
+    owner.is_slow = true;
+    int number = group_join("t");
+    owner_until(KRC_MEMBER_YIELDING);
+    owner.is_slow = false;
+    return_as_static_member();
+    ck_assert_int_eq(group_m(number)->has, group_set("t-2 t-3"));
+}
+END_TEST
+
 START_TEST(a_static_member_is_replaced)
 {
     owner.settings.instance_id = "i";
     stable_with_all();
     group_take_over(1);
     sim_run(5000);
-    check_trace("Heartbeat n1 ?/1\n"
+    check_trace("DescribeGroups n1\n"
+                "Heartbeat n1 ?/1\n"
                 "in REFUSED\n"
                 "lost t-0\n"
                 "lost t-1\n"
@@ -617,6 +674,10 @@ int main(void)
                                   fenced_by_any_request,
                                   the_session_times_out_while_revoking,
                                   a_static_member_returns,
+                                  a_static_member_returns_without_a_rebalance,
+                                  partitions_were_added_while_the_static_leader_was_away,
+                                  a_static_leader_is_not_told_that_it_leads,
+                                  a_static_member_ends_between_two_cooperative_rebalances,
                                   a_static_member_is_replaced,
                                   late_and_back,
                                   a_late_static_member_stays,

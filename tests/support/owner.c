@@ -90,6 +90,7 @@ static void begin(struct krc_owned_partition *owned)
     int place = place_of(owned->topic, owned->partition);
     int64_t from = topic->partitions[owned->partition].committed;
     ck_assert_int_eq(owner.positions[place], -1);
+    owner.yields[place] = false;
     owner.positions[place] = owner.committed[place] = from < 0 ? 0 : from;
     sim_say("has %s from %lld", name_of(owned->topic, owned->partition),
             (long long)owner.positions[place]);
@@ -107,9 +108,9 @@ static void let_go(struct krc_owned_partition *owned, const char *how)
 static void give_up(struct krc_owned_partition *owned)
 {
     int place = place_of(owned->topic, owned->partition);
-    if (!owned->seen)
+    if (!owner.yields[place])
         sim_say("yields %s", name_of(owned->topic, owned->partition));
-    owned->seen = true;
+    owner.yields[place] = true;
     if (owner.is_slow || owner.commits)
         return;
     if (owner.positions[place] == owner.committed[place]) {

@@ -24,7 +24,8 @@ extern struct owner {
     enum krc_member_state state;                        /* the last one in the trace */
     int64_t positions[WORLD_TOPICS * WORLD_PARTITIONS]; /* -1: not read */
     int64_t committed[WORLD_TOPICS * WORLD_PARTITIONS];
-    bool commits; /* a commit is in progress */
+    bool yields[WORLD_TOPICS * WORLD_PARTITIONS]; /* the trace has "yields" already */
+    bool commits;                                 /* a commit is in progress */
     struct krc_group_commit commit;
     struct krc_commit_entry entries[OWNER_ENTRIES];
 } owner;

@@ -1,0 +1,87 @@
+/*
+ * Counts the partitions of the subscribed topics, in the metadata and in the group's assignments.
+ */
+#include "cluster/membership/unassigned.h"
+
+#include "cluster/membership/subscribed.h"
+
+static int64_t count_subscribed(const struct krc_membership *member)
+{
+    int64_t count = 0;
+    for (size_t i = 0; i < member->topic_count; i++) {
+        const struct krc_topic *topic =
+            krc_topic_find(member->metadata, krc_bytes_of(member->topics[i]));
+        if (topic != NULL && topic->error_code == 0)
+            count += topic->partition_count;
+    }
+    return count;
+}
+
+static int64_t count_assigned(const struct krc_membership *member, struct krc_bytes bytes)
+{
+    struct krc_assignment assignment;
+    struct krc_arena arena = {0};
+    int64_t count = 0;
+    bool is_valid = krc_assignment_read(bytes, &assignment, &arena, NULL) == KRC_OK;
+    for (int32_t i = 0; is_valid && i < assignment.topic_count; i++) {
+        const struct krc_topic *topic =
+            krc_topic_find(member->metadata, assignment.topics[i].topic);
+        if (topic != NULL && krc_member_is_subscribed(member, topic->name))
+            count += assignment.topics[i].partition_count;
+    }
+    krc_arena_free(&arena);
+    return count;
+}
+
+/* A group that is not stable has no assignments, and is rebalancing already. */
+static enum krc_answer_action described(struct krc_request *request,
+                                        const struct krc_answer *answer, int16_t *code)
+{
+    struct krc_membership *member = request->arg;
+    const struct krc_describe_groups_response *response = answer->response;
+    if (response->group_count != 1)
+        return KRC_ANSWER_RETRY;
+    const struct krc_described_group *group = response->groups;
+    int64_t assigned = 0;
+    for (int32_t i = 0; i < group->member_count; i++)
+        assigned += count_assigned(member, group->members[i].assignment);
+    *code = group->error_code;
+    member->unassigned.is_found = *code == 0 && assigned < member->unassigned.partitions &&
+                                  krc_bytes_compare(group->state, krc_bytes_of("Stable")) == 0;
+    return krc_request_action(request, *code);
+}
+
+static void ask(struct krc_membership *member)
+{
+    struct krc_unassigned *u = &member->unassigned;
+    krc_request_drop(&u->request);
+    u->group = krc_bytes_of(member->settings.group);
+    u->body = (struct krc_describe_groups_request){.groups = &u->group, .group_count = 1};
+    u->request = (struct krc_request){.coordinator = member->coordinator,
+                                      .node_id = -1,
+                                      .purpose = KRC_FOR_REQUESTS,
+                                      .api = KRC_API_DESCRIBE_GROUPS,
+                                      .body = &u->body,
+                                      .take = described,
+                                      .arg = member};
+    krc_request_begin(member->requests, &u->request);
+}
+
+void krc_member_expect_unassigned(struct krc_membership *member, bool may_have_returned)
+{
+    krc_request_drop(&member->unassigned.request);
+    member->unassigned = (struct krc_unassigned){.is_possible = may_have_returned};
+}
+
+bool krc_member_finds_unassigned(struct krc_membership *member)
+{
+    struct krc_unassigned *u = &member->unassigned;
+    if (!u->is_possible || u->generation == member->metadata->generation)
+        return u->is_found;
+    int64_t before = u->partitions;
+    u->generation = member->metadata->generation;
+    u->partitions = count_subscribed(member);
+    if (u->partitions > before)
+        ask(member);
+    return u->is_found;
+}
