@@ -13,15 +13,18 @@ static struct {
 } frozen;
 static int damaged_index; /* the broker that has one; 0: none */
 static int16_t commit_error;
+static bool is_refused;                  /* the last request: it does not extend a session */
 static int64_t expiry_ms[GROUP_MEMBERS]; /* 0: no member */
 
 /* ---- Misleading answers ---- */
 
-/* Some brokers have not heard of newer leaders yet. */
+/* Some brokers have not heard of newer leaders and partitions yet. */
 static void use_frozen_metadata(struct krc_metadata_topic *topic)
 {
     if (!krc_uuid_equal(&frozen.topic.id, &world.topics[0].id))
         return; /* krc would report another recreation: see README.md */
+    if (topic->partition_count > frozen.topic.count)
+        topic->partition_count = frozen.topic.count;
     for (int i = 0; i < topic->partition_count; i++) {
         topic->partitions[i].leader_id = frozen.topic.partitions[i].leader;
         topic->partitions[i].leader_epoch = frozen.topic.partitions[i].epoch;
@@ -55,6 +58,8 @@ static void edit(enum krc_api_name api, void *response)
 {
     struct krc_metadata_response *metadata = response;
     struct krc_fetch_response *fetch = response;
+    const struct krc_consumer_group_heartbeat_response *heartbeat = response;
+    is_refused = api == KRC_API_CONSUMER_GROUP_HEARTBEAT && heartbeat->error_code != 0;
     if (api == KRC_API_METADATA && metadata->topic_count > 0 && run.now_ms < frozen.until_ms &&
         any(2))
         use_frozen_metadata(metadata->topics);
@@ -85,7 +90,7 @@ void deny_commit(void)
 
 void prefer_follower(void)
 {
-    int index = any(run.plan->partitions);
+    int index = any_partition();
     struct world_partition *p = partition_at(index);
     p->preferred = 1 + any(NODES);
     p->follower_end = any(2) ? -1 : any((int)p->end + 1);
@@ -115,7 +120,7 @@ void return_errors(void)
         {KRC_API_CONSUMER_GROUP_HEARTBEAT, false, KRC_KAFKA_COORDINATOR_LOAD_IN_PROGRESS},
     };
     int i = any(COUNT(errors)), times = 1 + any(4);
-    int partition = errors[i].is_of_partition ? any(run.plan->partitions) : -1;
+    int partition = errors[i].is_of_partition ? any_partition() : -1;
     trace("%s will return error %d %d times", krc_apis[errors[i].api].name, errors[i].code, times);
     world_fail(errors[i].api, partition, errors[i].code, times);
 }
@@ -155,7 +160,7 @@ void reassign(void)
         if (group.members[i].is_there)
             members[count++] = &group.members[i];
     }
-    for (int p = 0; p < run.plan->partitions && count > 0; p++)
+    for (int p = 0; p < world.topics[0].count && count > 0; p++)
         members[any(count)]->target |= 1u << p;
     if (group.is_classic)
         group_rebalance();
@@ -174,7 +179,9 @@ static struct krc_bytes sender_of(const struct broker_request *r)
 
 static void notice_members(void)
 {
-    bool have_changed = false;
+    static int partitions;
+    bool have_changed = partitions != world.topics[0].count;
+    partitions = world.topics[0].count;
     for (int i = 0; i < GROUP_MEMBERS; i++)
         if (group.members[i].is_there != (expiry_ms[i] != 0)) {
             expiry_ms[i] = group.members[i].is_there ? run.now_ms + SESSION_MS : 0;
@@ -196,7 +203,7 @@ void brokers_hear(const struct broker_request *request)
         if (truths[p].highest_commit < partition_at(p)->committed)
             truths[p].highest_commit = partition_at(p)->committed;
     }
-    if (sender != NULL && request->node == world.coordinator)
+    if (sender != NULL && !is_refused && request->node == world.coordinator)
         expiry_ms[sender - group.members] = run.now_ms + SESSION_MS;
 }
 
@@ -232,7 +239,7 @@ void brokers_open(void)
     world.node_count = NODES;
     world.has_sessions = any(4) > 0;
     world.edit = edit;
-    world_topic("t", run.plan->partitions)->cleanup =
+    world_topic("t", run.plan->grows ? 1 : run.plan->partitions)->cleanup =
         run.plan->is_compacted ? "compact,delete" : "delete";
     if (run.plan->has_old_brokers)
         use_old_versions();

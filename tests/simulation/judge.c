@@ -16,7 +16,9 @@ static struct claim {
     bool is_counted, is_lost;
 } claims[PARTITIONS][OFFSETS];
 
+static bool was_delivered[BATCH_IDS][OFFSETS / BATCHES]; /* to a member without a database */
 static bool is_reported_misjudged[PARTITIONS][OFFSETS];
+static int64_t truncated_to[PARTITIONS]; /* the highest offset at which a member has continued */
 static int64_t reopened_ms; /* when a reader last forgot the transactions that it had begun */
 static char complaint[400];
 static struct outcome counts;
@@ -46,6 +48,8 @@ void judge_event(void *unused, const struct krc_event *e)
         return;
     if (e->type == KRC_EVENT_RESET && e->to > truths[e->partition].highest_start && !was_recreated)
         violated("a loss without a cause: t-%d up to %d", (int)e->partition, (int)e->to);
+    if (e->type == KRC_EVENT_TRUNCATED && is_joined(run.plan) && truncated_to[e->partition] < e->to)
+        truncated_to[e->partition] = e->to;
     if (e->type != KRC_EVENT_MISJUDGED)
         reopened_ms = run.now_ms;
     for (int64_t offset = e->from; offset >= 0 && offset < e->to; offset++) {
@@ -59,17 +63,20 @@ void judge_delivery(int partition, const struct krc_record *record)
     char value[16];
     snprintf(value, sizeof value, "%.*s", (int)record->value.len, (const char *)record->value.data);
     const struct batch *b = batch_by_id(atoi(value));
-    if (b == NULL || b != batch_at(partition, record->offset))
+    if (b == NULL || b->partition != partition || record->offset < b->base ||
+        record->offset >= b->base + b->count)
         violated("an invented record: t-%d@%d", partition, (int)record->offset);
-    claims[partition][record->offset].delivered = b;
+    was_delivered[b->id][record->offset - b->base] = true;
 }
 
 /* ---- Records ---- */
 
-/* A leader forgets the epochs below its log start offset, so no client can see a divergence there. */
+/* A leader forgets the epochs below its log start offset, so no client can see a divergence there.
+ * A group keeps only one epoch: its members see that two logs diverge, but not always where. */
 static bool is_unknowable(int p, int offset)
 {
-    return offset >= truths[p].lowest_fork && offset < truths[p].highest_start;
+    return offset >= truths[p].lowest_fork &&
+           (offset < truths[p].highest_start || offset < truncated_to[p]);
 }
 
 /* Also for records that an election has since removed from the log. */
@@ -271,9 +278,12 @@ static void claim_databases(void)
 /* Members without a database have no accounts, only the group's committed offset. */
 static void claim_committed(int p)
 {
-    for (int offset = 0; offset < truths[p].highest_commit; offset++) {
+    for (int offset = 0; offset < OFFSETS; offset++) {
         struct claim *c = &claims[p][offset];
-        c->is_counted = offset >= truths[p].highest_start || offset >= truths[p].first_commit;
+        const struct batch *b = batch_at(p, offset);
+        c->is_counted = b != NULL && offset < truths[p].highest_commit &&
+                        (offset >= truths[p].highest_start || offset >= truths[p].first_commit);
+        c->delivered = b != NULL && was_delivered[b->id][offset - b->base] ? b : NULL;
         if (c->delivered != NULL)
             check_record(p, offset, c->delivered);
     }

@@ -8,7 +8,7 @@
 
 #include "tests/simulation/simulation.h"
 
-enum { PRODUCERS = 3, LEADER = 0 };
+enum { LEADER = 0 };
 
 static struct log {
     struct batch *batches[BATCHES]; /* including the deleted ones */
@@ -17,7 +17,7 @@ static struct log {
     const struct batch *open[PRODUCERS + 1]; /* a batch of each producer's open transaction */
 } logs[PARTITIONS][NODES];
 
-static struct batch batches[ACTIONS + PARTITIONS * PRODUCERS];
+static struct batch batches[BATCH_IDS];
 static int batch_count;
 struct truth truths[PARTITIONS];
 bool was_recreated;
@@ -25,6 +25,11 @@ bool was_recreated;
 struct world_partition *partition_at(int index)
 {
     return &world.topics[0].partitions[index];
+}
+
+int any_partition(void)
+{
+    return any(world.topics[0].count);
 }
 
 struct batch *batch_at(int partition, int64_t offset)
@@ -104,6 +109,7 @@ static void append(int p, struct batch b)
     if (b.kind != MARKER && log->count >= BATCHES - PRODUCERS)
         return; /* the rest is for the markers of open transactions */
     b.id = batch_count++;
+    b.partition = p;
     b.base = log->end;
     b.count = b.kind == MARKER ? 1 : 1 + any(OFFSETS / BATCHES);
     b.epoch = partition_at(p)->epoch;
@@ -118,7 +124,7 @@ static void append(int p, struct batch b)
 
 void produce(void)
 {
-    append(any(run.plan->partitions), (struct batch){.kind = PLAIN});
+    append(any_partition(), (struct batch){.kind = PLAIN});
 }
 
 static void end_transaction(int p, const struct batch *open)
@@ -129,7 +135,7 @@ static void end_transaction(int p, const struct batch *open)
 
 void transact(void)
 {
-    int p = any(run.plan->partitions), producer = 1 + any(PRODUCERS);
+    int p = any_partition(), producer = 1 + any(PRODUCERS);
     const struct batch *open = logs[p][LEADER].open[producer];
     bool is_aborted = open != NULL ? open->is_aborted : any(3) == 0;
     if (open != NULL && any(3) > 0)
@@ -150,7 +156,7 @@ void logs_end_transactions(void)
 
 void delete_records(void)
 {
-    int p = any(run.plan->partitions);
+    int p = any_partition();
     int start = (int)world_stable(partition_at(p)) - any(1 << any(6));
     if (start <= logs[p][LEADER].start)
         return;
@@ -163,7 +169,7 @@ void delete_records(void)
 
 void compact(void)
 {
-    int p = any(run.plan->partitions);
+    int p = any_partition();
     struct log *log = &logs[p][LEADER];
     int64_t stable = world_stable(partition_at(p));
     for (int i = 0; i + 1 < log->count && log->batches[i]->base < stable; i++)
@@ -182,6 +188,12 @@ void recreate_topic(void)
     logs_open();
 }
 
+void add_partition(void)
+{
+    if (world.topics[0].count < run.plan->partitions)
+        trace("t-%d is added", world.topics[0].count++);
+}
+
 /* ---- Elections ---- */
 
 static void elect(int p)
@@ -195,18 +207,18 @@ static void elect(int p)
 
 void move_leader(void)
 {
-    elect(any(run.plan->partitions));
+    elect(any_partition());
 }
 
 void fall_behind(void)
 {
-    int p = any(run.plan->partitions);
+    int p = any_partition();
     logs[p][1 + any(NODES - 1)] = logs[p][LEADER];
 }
 
 void elect_uncleanly(void)
 {
-    int p = any(run.plan->partitions), fork = 0;
+    int p = any_partition(), fork = 0;
     struct log old = logs[p][LEADER], *next = &logs[p][1 + any(NODES - 1)];
     for (int i = 0; i < old.count && old.batches[i] == next->batches[i]; i++)
         fork += old.batches[i]->count;

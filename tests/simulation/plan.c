@@ -13,8 +13,17 @@ static void jump_clock(void)
     run.utc_offset_ms += ms;
 }
 
-/* A group cannot begin a new history; and only topic ids show that a topic was recreated. */
-enum needs { ALWAYS = 1, ALONE = 2, GROUP = 4, COMPACTED = 8, TOPIC_IDS = 16 };
+enum needs {
+    ALWAYS = 1,
+    ALONE = 2,
+    GROUP = 4,
+    COMPACTED = 8,
+    TOPIC_IDS = 16, /* nothing else shows that a topic was recreated */
+    DIVERGES = 32,
+    ONE_LOG = 64, /* the offset of a seek has no leader epoch, so it hides a divergence */
+    GROWS = 128,
+    POLLS = 256
+};
 
 /* clang-format off */
 static const struct {
@@ -27,9 +36,10 @@ static const struct {
     {delete_records,     3, 0},
     {compact,            3, COMPACTED},
     {recreate_topic,     1, ALONE | TOPIC_IDS},
+    {add_partition,      2, GROWS | ALWAYS},
     {move_leader,        4, 0},
-    {fall_behind,        6, ALONE | ALWAYS},
-    {elect_uncleanly,    5, ALONE},
+    {fall_behind,        6, DIVERGES | ALWAYS},
+    {elect_uncleanly,    5, DIVERGES},
     {prefer_follower,    2, 0},
     {damage_txn_index,   1, 0},
     {freeze_metadata,    2, 0},
@@ -42,6 +52,8 @@ static const struct {
     {move_coordinator,   1, GROUP},
     {evict_member,       2, GROUP},
     {reassign,           3, GROUP},
+    {pause_partition,    3, POLLS},
+    {seek_back,          3, POLLS | GROUP | ONE_LOG},
     {kill_process,       2, 0},
     {cut_power,          2, 0},
     {suspend_process,    2, 0},
@@ -51,11 +63,18 @@ static const struct {
 };
 /* clang-format on */
 
+static unsigned what_it_has(const struct plan *plan)
+{
+    bool polls = plan->reader == CONSUMER || plan->reader == JOINED_CONSUMER;
+    return ALWAYS | (is_joined(plan) ? GROUP : ALONE) | (plan->is_compacted ? COMPACTED : 0) |
+           (plan->has_old_brokers ? 0 : TOPIC_IDS) | (plan->diverges ? DIVERGES : ONE_LOG) |
+           (plan->grows ? GROWS : 0) | (polls ? POLLS : 0);
+}
+
 /* Each plan lacks half of the kinds: with all at once, some faults would hide the others. */
 static int choose_weights(const struct plan *plan, int weights[COUNT(kinds)], uint64_t *random)
 {
-    unsigned has = ALWAYS | (is_joined(plan) ? GROUP : ALONE) |
-                   (plan->is_compacted ? COMPACTED : 0) | (plan->has_old_brokers ? 0 : TOPIC_IDS);
+    unsigned has = what_it_has(plan);
     int sum = 0;
     for (int i = 0; i < COUNT(kinds); i++) {
         bool is_used = (kinds[i].needs & ~has) == 0 && (kinds[i].needs & ALWAYS || draw(random, 2));
@@ -88,6 +107,10 @@ void plan_make(struct plan *plan, uint64_t seed)
     plan->has_old_brokers = draw(&seed, 4) == 0;
     plan->is_classic = plan->has_old_brokers || draw(&seed, 3) == 0;
     plan->follows = draw(&seed, 5) > 0;
+    plan->is_static = draw(&seed, 4) == 0;
+    plan->grows = draw(&seed, 4) == 0 && (plan->follows || plan->reader != REPLAY);
+    /* replays in a group cannot begin a new history */
+    plan->diverges = !is_joined(plan) || (plan->reader == JOINED_CONSUMER && draw(&seed, 2));
     choose_actions(plan, &seed);
 }
 

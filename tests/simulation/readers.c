@@ -2,6 +2,7 @@
  * What the processes run: applications that use only krc.h, as its comments advise.
  */
 #include <stdio.h>
+#include <string.h>
 
 #include "tests/simulation/simulation.h"
 
@@ -30,8 +31,11 @@ static void check_error(const krc_error *error)
 {
     int code = error->code;
     bool is_of_disk = code == KRC_E_NO_SPACE || code == KRC_E_STORE;
+    /* a JoinGroup that arrives late looks like a second process with the same name */
+    bool is_replaced = run.plan->is_static && run.plan->is_classic &&
+                       strstr(error->message, "FENCED_INSTANCE_ID") != NULL;
     trace("p%d: %s: %s", self, krc_code_name(code), error->message);
-    if (code != KRC_E_TIMEOUT && code != KRC_E_IO && code != KRC_E_INTERRUPTED &&
+    if (code != KRC_E_TIMEOUT && code != KRC_E_IO && code != KRC_E_INTERRUPTED && !is_replaced &&
         !(code == KRC_E_FENCED && is_joined(run.plan)) && !(is_of_disk && disk_has_failed()))
         violated("%s: %s", krc_code_name(code), error->message);
 }
@@ -44,10 +48,14 @@ static int configure(krc_config *config, krc_error *error)
         if (value != NULL)
             KRC_TRY(krc_config_set(config, properties[i].name, value, error));
     }
+    if (run.plan->grows) /* by default, a new partition may be unknown for five minutes */
+        KRC_TRY(krc_config_set(config, "metadata.max.age.ms", "10000", error));
     krc_config_set_interrupt(config, process_is_interrupted, NULL);
     if (!is_joined(run.plan))
         return KRC_OK;
     KRC_TRY(krc_config_set(config, "group.id", "g", error));
+    if (run.plan->is_static)
+        KRC_TRY(krc_config_set(config, "group.instance.id", (char[]){'p', '0' + self, 0}, error));
     return krc_config_set(config, "group.protocol", run.plan->is_classic ? "classic" : "consumer",
                           error);
 }
@@ -61,11 +69,18 @@ static void on_failure(void *unused, const krc_error *error)
     process_interrupt();
 }
 
+static bool wants_all(void *unused, const char *topic, int32_t partition)
+{
+    (void)unused, (void)topic, (void)partition;
+    return true;
+}
+
 static int replay(const krc_config *config, krc_error *error)
 {
     struct krc_replay_partition partitions[PARTITIONS];
     char to[80];
     bool joins = is_joined(run.plan);
+    int named = joins ? 0 : run.plan->grows ? 1 : run.plan->partitions;
     snprintf(to, sizeof to, "sqlite:%s", disk_path());
     for (int p = 0; p < PARTITIONS; p++)
         partitions[p] = (struct krc_replay_partition){"t", p, KRC_EARLIEST, KRC_NO_END};
@@ -74,12 +89,89 @@ static int replay(const krc_config *config, krc_error *error)
                                   .join = joins,
                                   .new_history = !joins,
                                   .partitions = partitions,
-                                  .partition_count = joins ? 0 : (size_t)run.plan->partitions,
+                                  .partition_count = (size_t)named,
+                                  .wants = run.plan->grows && !joins ? wants_all : NULL,
                                   .topics = topics,
                                   .topic_count = joins,
                                   .event = judge_event,
                                   .failure = on_failure};
     return krc_replay(config, &options, error);
+}
+
+/* ---- Polling, pauses and seeks ---- */
+
+static int64_t resume_ms[PARTITIONS];
+static bool must_seek[PARTITIONS];
+
+/* What a process knows from its calls and events. */
+static struct partition {
+    bool is_paused, is_revoked;
+} known[PROCESSES][PARTITIONS];
+
+void pause_partition(void)
+{
+    resume_ms[any_partition()] = end_of_delay();
+}
+
+void seek_back(void)
+{
+    must_seek[any_partition()] = true;
+}
+
+static void pause_or_resume(krc *consumer, int p)
+{
+    bool pauses = run.now_ms < resume_ms[p];
+    if (pauses == known[self][p].is_paused ||
+        (pauses ? krc_pause : krc_resume)(consumer, "t", p) < 0)
+        return;
+    trace("p%d %s t-%d", self, pauses ? "pauses" : "resumes", p);
+    known[self][p].is_paused = pauses;
+}
+
+static int seek(krc *consumer, int p, krc_error *error)
+{
+    struct krc_position at;
+    if (!must_seek[p] || krc_position(consumer, "t", p, &at) < 0 || at.position <= 0)
+        return KRC_OK;
+    int offset = any((int)at.position);
+    trace("p%d seeks t-%d@%d", self, p, offset);
+    must_seek[p] = false;
+    judge_start();
+    return krc_seek(consumer, "t", p, offset, error);
+}
+
+static void take_events(krc *consumer)
+{
+    for (struct krc_event e; krc_event_next(consumer, &e) == 1; judge_event(NULL, &e))
+        if (e.type == KRC_EVENT_ASSIGNED)
+            known[self][e.partition] = (struct partition){0};
+        else if (e.type == KRC_EVENT_REVOKED || e.type == KRC_EVENT_FENCED)
+            known[self][e.partition].is_revoked = true;
+}
+
+static void check_batch(const krc_batch *batch)
+{
+    struct krc_batch_info info;
+    krc_batch_info(batch, &info);
+    const struct partition *p = &known[self][info.partition];
+    if (p->is_paused || p->is_revoked)
+        violated("records of a %s partition: t-%d", p->is_paused ? "paused" : "revoked",
+                 (int)info.partition);
+}
+
+static int poll_batch(krc *consumer, krc_batch **batch, krc_error *error)
+{
+    for (int p = 0; p < PARTITIONS; p++) {
+        pause_or_resume(consumer, p);
+        KRC_TRY(seek(consumer, p, error));
+    }
+    int rc = krc_poll(consumer, 500, batch);
+    if (rc < 0)
+        *error = *krc_last_error(consumer);
+    take_events(consumer);
+    if (rc == 1)
+        check_batch(*batch);
+    return rc;
 }
 
 /* ---- A consumer that commits records and offsets to its own database ---- */
@@ -89,17 +181,6 @@ static int execute(sqlite3 *db, const char *sql, krc_error *error)
     if (sqlite3_exec(db, sql, NULL, NULL, NULL) != SQLITE_OK)
         return krc_fail(error, KRC_E_STORE, "%s: %s", sql, sqlite3_errmsg(db));
     return KRC_OK;
-}
-
-static int poll_batch(krc *consumer, krc_batch **batch, krc_error *error)
-{
-    struct krc_event event;
-    int rc = krc_poll(consumer, 500, batch);
-    if (rc < 0)
-        *error = *krc_last_error(consumer);
-    while (krc_event_next(consumer, &event) == 1)
-        judge_event(NULL, &event);
-    return rc;
 }
 
 /* Acknowledges and commits record by record, so that positions are also inside batches. */
@@ -215,6 +296,7 @@ void reader_main(void)
     };
     krc_config *config = krc_config_new();
     krc_error error = {0};
+    memset(known[self], 0, sizeof known[self]);
     judge_start();
     if (configure(config, &error) < 0 || readers[run.plan->reader](config, &error) < 0)
         check_error(&error);

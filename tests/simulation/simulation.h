@@ -17,7 +17,9 @@ enum {
     PROCESSES = 3,
     ACTIONS = 300,
     BATCHES = 120,
-    OFFSETS = 4 * BATCHES
+    OFFSETS = 4 * BATCHES,
+    PRODUCERS = 3,
+    BATCH_IDS = ACTIONS + PARTITIONS * PRODUCERS
 };
 enum { SESSION_MS = 6000 };
 
@@ -30,8 +32,10 @@ struct plan {
     uint64_t seed;
     enum reader reader;
     int processes, partitions;
-    bool is_classic, is_compacted, has_old_brokers;
-    bool follows; /* otherwise replays end at the present end, and are started again */
+    bool is_classic, is_static, is_compacted, has_old_brokers;
+    bool diverges; /* there may be unclean elections */
+    bool grows;    /* the topic begins with one partition */
+    bool follows;  /* otherwise replays end at the present end, and are started again */
     struct action {
         int64_t at_ms;
         int kind;
@@ -71,7 +75,7 @@ void plan_run(void);
 struct batch {
     enum { PLAIN, IN_TXN, MARKER } kind;
     int id; /* unique among all replicas; the value of its records */
-    int base, count, epoch, producer;
+    int partition, base, count, epoch, producer;
     bool is_aborted;
     bool was_compacted;  /* in some replica */
     int64_t unlisted_ms; /* when a response first did not list it as aborted; 0: never */
@@ -89,12 +93,13 @@ extern struct truth truths[PARTITIONS];
 extern bool was_recreated;
 
 struct world_partition *partition_at(int index);
+int any_partition(void);
 struct batch *batch_at(int partition, int64_t offset); /* of the leader, also if deleted; NULL */
 const struct batch *batch_by_id(int id);
 void logs_open(void);
 void logs_end_transactions(void);
 void produce(void), transact(void), delete_records(void), compact(void), move_leader(void),
-    fall_behind(void), elect_uncleanly(void), recreate_topic(void);
+    fall_behind(void), elect_uncleanly(void), recreate_topic(void), add_partition(void);
 
 /* ---- brokers.c: what tests/support/broker.h lacks: timeouts, an assignor, bad habits ---- */
 
@@ -140,6 +145,7 @@ void fail_disk(void);
 /* ---- readers.c: applications of krc.h ---- */
 
 void reader_main(void);
+void pause_partition(void), seek_back(void);
 
 /* ---- judge.c: the law ---- */
 
