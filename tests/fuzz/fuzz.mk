@@ -4,11 +4,15 @@ FUZZ_NAMES   := $(patsubst tests/fuzz/fuzz_%.c,%,$(sort $(wildcard tests/fuzz/fu
 FUZZ_TARGETS ?= $(FUZZ_NAMES)
 FUZZ_SECONDS ?= 60
 FUZZ_FOUND   ?= build/fuzz/found
+FUZZ_KIND    ?= plain
+FUZZ_BUILD   := build/fuzz/$(FUZZ_KIND)
 
 # Tracing comparisons helps libFuzzer to guess numbers, but takes up to three quarters of the time.
-FUZZ_BUILD  := build/fuzz$(if $(FUZZ_DEEP),-deep)
-FUZZ_FAST   := -O2 -fno-sanitize-coverage=trace-cmp,stack-depth,indirect-calls
-FUZZ_CFLAGS := $(if $(FUZZ_DEEP),-O1,$(FUZZ_FAST))
+# AddressSanitizer takes up to two thirds of the rest.
+FUZZ_FLAGS_deep  := -O1
+FUZZ_FLAGS_plain := -O2 -fno-sanitize-coverage=trace-cmp,stack-depth,indirect-calls
+FUZZ_FLAGS_light := $(FUZZ_FLAGS_plain) -fno-sanitize=address
+FUZZ_FLAGS        = $(or $(FUZZ_FLAGS_$(FUZZ_KIND)),$(error FUZZ_KIND is plain, deep or light))
 
 # The functions that a target replaces (WRAP in fuzz.h).
 WRAP_command := cmd_run migrate_run krc_read_text
@@ -44,11 +48,11 @@ corpora: $(FUZZ_BIN) ## run each fuzz target with its corpus
 	    $(foreach name,$(FUZZ_NAMES),"$(BUILD)/tests/fuzz/$(name) tests/fuzz/corpus/$(name)")
 
 fuzzers:
-	+@$(MAKE) -s VARIANT=fuzz BUILD=$(FUZZ_BUILD) CC=clang CFLAGS="$(FUZZ_CFLAGS)" \
-	    $(FUZZ_TARGETS:%=$(FUZZ_BUILD)/tests/fuzz/%)
+	+@$(MAKE) -s VARIANT=fuzz BUILD=$(FUZZ_BUILD) CC=clang CFLAGS="$(FUZZ_FLAGS)" \
+	    LDFLAGS="$(FUZZ_FLAGS)" $(FUZZ_TARGETS:%=$(FUZZ_BUILD)/tests/fuzz/%)
 
 fuzz: fuzzers ## run libFuzzer, FUZZ_SECONDS=60 for each of FUZZ_TARGETS
-	@python3 tests/fuzz/run.py $(FUZZ_SECONDS) $(FUZZ_FOUND) $(FUZZ_TARGETS)
+	@python3 tests/fuzz/run.py $(FUZZ_KIND) $(FUZZ_SECONDS) $(FUZZ_FOUND) $(FUZZ_TARGETS)
 
 fuzz-minimise: fuzzers ## merge what make fuzz has found into the corpora, and minimise them
 	@python3 tests/fuzz/minimise.py $(FUZZ_BUILD) $(FUZZ_FOUND) $(FUZZ_TARGETS)

@@ -1,4 +1,4 @@
-"""run.py SECONDS FOUND TARGET...: fuzzes each target; inputs, findings and logs go to FOUND."""
+"""run.py KIND SECONDS FOUND TARGET...: fuzzes each target; inputs, findings and logs go to FOUND."""
 import os
 import re
 import subprocess
@@ -9,11 +9,10 @@ from pathlib import Path
 ASAN = "malloc_context_size=0:quarantine_size_mb=16:allocator_release_to_os_interval_ms=-1"
 FLAGS = ["-timeout=60", "-rss_limit_mb=2048", "-print_final_stats=1", "-reload=0",
          "-entropic_scale_per_exec_time=1"]
-IS_DEEP = bool(os.environ.get("FUZZ_DEEP"))
-BUILD = "build/fuzz-deep" if IS_DEEP else "build/fuzz"
+KIND, SECONDS, FOUND, *TARGETS = sys.argv[1:]
 # With thousands of edges in each run, the entropic schedule takes half of the time.
 # Without detect_leaks, leaks are still reported at the end.
-FASTER = {} if IS_DEEP else {
+FASTER = {} if KIND == "deep" else {
     "cluster": ["-entropic=0", "-use_counters=0"],
     "session": ["-entropic=0", "-use_counters=0"],
     "log": ["-entropic=0", "-use_counters=0", "-max_len=512"],
@@ -27,7 +26,7 @@ def last(pattern, text):
 
 def fuzz(target, seconds, found):
     (found / target).mkdir(parents=True, exist_ok=True)
-    command = [f"{BUILD}/tests/fuzz/{target}", *FLAGS, *FASTER.get(target, []),
+    command = [f"build/fuzz/{KIND}/tests/fuzz/{target}", *FLAGS, *FASTER.get(target, []),
                f"-max_total_time={seconds}", f"-artifact_prefix={found}/{target}-",
                found / target, f"tests/fuzz/corpus/{target}"]
     before = os.times()
@@ -39,9 +38,9 @@ def fuzz(target, seconds, found):
     failed = run.returncode != 0
     if failed:
         print(re.split(r"^#\d+\t.*\n", run.stderr, flags=re.M)[-1], file=sys.stderr)
-    print(f"{target} wall={wall:.0f} cpu={user + system:.1f} executions={runs} "
+    print(f"{target} {KIND} wall={wall:.0f} cpu={user + system:.1f} executions={runs} "
           f"findings={failed:d} edges={edges}", flush=True)
     return failed
 
 
-sys.exit(sum(fuzz(target, sys.argv[1], Path(sys.argv[2])) for target in sys.argv[3:]))
+sys.exit(sum(fuzz(target, SECONDS, Path(FOUND)) for target in TARGETS))
