@@ -201,6 +201,24 @@ def check_killed(folder, bootstrap, helper, strategy):
         [(p, o) for p in range(2) for o in range(200)], written()))
 
 
+def check_static(folder, bootstrap, helper):
+    """A static member returns without a rebalance, but reads a partition that was added meanwhile."""
+    to = f"{folder}/static"
+    flags = ["replay", "-q", "-b", bootstrap, "-t", "static", "-g", "static", "--join", "--to", to,
+             "-X", "group.protocol=classic", "-X", "group.instance.id=only", "--follow"]
+    helper("create", "static", 1)
+    for count in (1, 2):
+        if count > 1:
+            helper("partitions", "static", count)
+        helper("send", "static", count - 1, 0, 100, 20)
+        running = Running(folder, f"static-{count}", *flags)
+        wait_until(f"the records of {count} partitions",
+                   lambda: os.path.isdir(to) and len(places(to)) >= 100 * count, 30)
+        running.interrupt().expect(0)
+    check("each record once, static", differ(
+        [(p, o) for p in range(2) for o in range(100)], sorted(places(to))))
+
+
 # ---- krc and Kafka's consumer in one group
 
 def java_member(folder, bootstrap, group, protocol):
@@ -320,6 +338,7 @@ def check_groups():
         for strategy in ASSIGNORS:
             attempt(f"a killed replay, {strategy}", check_killed, folder, broker.bootstrap, helper,
                     strategy)
+        attempt("a static member", check_static, folder, broker.bootstrap, helper)
         attempt("commits that come late", check_late_commits, folder, broker, helper, PROTOCOLS)
         want = load(helper, folder)
         for chaos in CHAOS:
