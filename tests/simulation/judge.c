@@ -102,6 +102,8 @@ static void check_offset(int p, int offset, bool is_begun)
     counts.lost += c->is_lost;
     if (!is_begun && was_deleted)
         return;
+    if (run.plan->resets_to_start && was_deleted && is_unknowable(p, offset))
+        return; /* a new history begins at the log start offset, maybe after the end of the last */
     require(c->is_counted || b == NULL, "an offset is in no account: t-%d@%d", p, offset);
     if (is_unknowable(p, offset))
         return;

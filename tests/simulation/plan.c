@@ -22,7 +22,8 @@ enum needs {
     DIVERGES = 32,
     ONE_LOG = 64, /* the offset of a seek has no leader epoch, so it hides a divergence */
     GROWS = 128,
-    POLLS = 256
+    POLLS = 256,
+    COMMITS = 512
 };
 
 /* clang-format off */
@@ -47,9 +48,9 @@ static const struct {
     {stop_broker,        1, 0},
     {cut_connection,     2, 0},
     {spoil_request,      6, 0},
-    {spoil_commit,       4, GROUP},
-    {deny_commit,        2, GROUP},
-    {move_coordinator,   1, GROUP},
+    {spoil_commit,       4, COMMITS},
+    {deny_commit,        2, COMMITS},
+    {move_coordinator,   1, COMMITS},
     {evict_member,       2, GROUP},
     {reassign,           3, GROUP},
     {pause_partition,    3, POLLS},
@@ -68,7 +69,7 @@ static unsigned what_it_has(const struct plan *plan)
     bool polls = plan->reader == CONSUMER || plan->reader == JOINED_CONSUMER;
     return ALWAYS | (is_joined(plan) ? GROUP : ALONE) | (plan->is_compacted ? COMPACTED : 0) |
            (plan->has_old_brokers ? 0 : TOPIC_IDS) | (plan->diverges ? DIVERGES : ONE_LOG) |
-           (plan->grows ? GROWS : 0) | (polls ? POLLS : 0);
+           (plan->grows ? GROWS : 0) | (polls ? POLLS : 0) | (plan->commits ? COMMITS : 0);
 }
 
 /* Each plan lacks half of the kinds: with all at once, some faults would hide the others. */
@@ -108,6 +109,8 @@ void plan_make(struct plan *plan, uint64_t seed)
     plan->is_classic = plan->has_old_brokers || draw(&seed, 3) == 0;
     plan->follows = draw(&seed, 5) > 0;
     plan->is_static = draw(&seed, 4) == 0;
+    plan->commits = is_joined(plan) || draw(&seed, 4) == 0;
+    plan->resets_to_start = draw(&seed, 4) == 0;
     plan->grows = draw(&seed, 4) == 0 && (plan->follows || plan->reader != REPLAY);
     /* replays in a group cannot begin a new history */
     plan->diverges = !is_joined(plan) || (plan->reader == JOINED_CONSUMER && draw(&seed, 2));

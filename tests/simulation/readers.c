@@ -50,10 +50,14 @@ static int configure(krc_config *config, krc_error *error)
     }
     if (run.plan->grows) /* by default, a new partition may be unknown for five minutes */
         KRC_TRY(krc_config_set(config, "metadata.max.age.ms", "10000", error));
+    if (run.plan->resets_to_start)
+        KRC_TRY(krc_config_set(config, "auto.offset.reset", "earliest", error));
     krc_config_set_interrupt(config, process_is_interrupted, NULL);
-    if (!is_joined(run.plan))
+    if (!run.plan->commits)
         return KRC_OK;
     KRC_TRY(krc_config_set(config, "group.id", "g", error));
+    if (!is_joined(run.plan))
+        return krc_config_set(config, "commit.to.group", "true", error);
     if (run.plan->is_static)
         KRC_TRY(krc_config_set(config, "group.instance.id", (char[]){'p', '0' + self, 0}, error));
     return krc_config_set(config, "group.protocol", run.plan->is_classic ? "classic" : "consumer",
@@ -106,6 +110,7 @@ static bool must_seek[PARTITIONS];
 /* What a process knows from its calls and events. */
 static struct partition {
     bool is_paused, is_revoked;
+    krc_batch *kept; /* processed, but neither acknowledged nor released yet */
 } known[PROCESSES][PARTITIONS];
 
 void pause_partition(void)
@@ -116,6 +121,13 @@ void pause_partition(void)
 void seek_back(void)
 {
     must_seek[any_partition()] = true;
+}
+
+/* The position has moved, or the partition is gone: it cannot be acknowledged any more. */
+static void drop_kept(int p)
+{
+    krc_release(known[self][p].kept);
+    known[self][p].kept = NULL;
 }
 
 static void pause_or_resume(krc *consumer, int p)
@@ -136,17 +148,20 @@ static int seek(krc *consumer, int p, krc_error *error)
     int offset = any((int)at.position);
     trace("p%d seeks t-%d@%d", self, p, offset);
     must_seek[p] = false;
+    drop_kept(p);
     judge_start();
     return krc_seek(consumer, "t", p, offset, error);
 }
 
-static void take_events(krc *consumer)
+static void take_event(const struct krc_event *e)
 {
-    for (struct krc_event e; krc_event_next(consumer, &e) == 1; judge_event(NULL, &e))
-        if (e.type == KRC_EVENT_ASSIGNED)
-            known[self][e.partition] = (struct partition){0};
-        else if (e.type == KRC_EVENT_REVOKED || e.type == KRC_EVENT_FENCED)
-            known[self][e.partition].is_revoked = true;
+    judge_event(NULL, e);
+    if (e->type == KRC_EVENT_FENCED || e->type == KRC_EVENT_TRUNCATED)
+        drop_kept(e->partition);
+    if (e->type == KRC_EVENT_ASSIGNED)
+        known[self][e->partition] = (struct partition){0};
+    if (e->type == KRC_EVENT_REVOKED || e->type == KRC_EVENT_FENCED)
+        known[self][e->partition].is_revoked = true;
 }
 
 static void check_batch(const krc_batch *batch)
@@ -168,7 +183,8 @@ static int poll_batch(krc *consumer, krc_batch **batch, krc_error *error)
     int rc = krc_poll(consumer, 500, batch);
     if (rc < 0)
         *error = *krc_last_error(consumer);
-    take_events(consumer);
+    for (struct krc_event event; krc_event_next(consumer, &event) == 1;)
+        take_event(&event);
     if (rc == 1)
         check_batch(*batch);
     return rc;
@@ -244,6 +260,17 @@ static void on_commit(void *unused, const krc_error *error)
         check_error(error);
 }
 
+static int acknowledge_kept(krc *consumer, int p, krc_error *error)
+{
+    struct krc_batch_info info;
+    if (known[self][p].kept == NULL)
+        return KRC_OK;
+    krc_batch_info(known[self][p].kept, &info);
+    KRC_TRY(krc_ack(consumer, "t", p, info.next_offset, error));
+    drop_kept(p);
+    return KRC_OK;
+}
+
 static int process_batch(krc *consumer, krc_batch *batch, krc_error *error)
 {
     struct krc_batch_info info;
@@ -254,8 +281,8 @@ static int process_batch(krc *consumer, krc_batch *batch, krc_error *error)
         judge_delivery(info.partition, &record);
     }
     process_sleep(any(50));
-    KRC_TRY(krc_ack(consumer, "t", info.partition, info.next_offset, error));
-    krc_release(batch);
+    KRC_TRY(acknowledge_kept(consumer, info.partition, error));
+    known[self][info.partition].kept = batch;
     return KRC_OK;
 }
 
@@ -268,6 +295,8 @@ static int process_all(krc *consumer, krc_error *error)
         if (rc == KRC_E_INTERRUPTED)
             return krc_leave(consumer, error);
         KRC_TRY(rc == 1 ? process_batch(consumer, batch, error) : rc);
+        for (int p = 0; p < PARTITIONS; p++)
+            KRC_TRY(any(3) > 0 ? acknowledge_kept(consumer, p, error) : KRC_OK);
         if (rc == 1 && any(4) > 0)
             continue;
         rc = any(2) ? krc_commit(consumer, error)

@@ -32,7 +32,8 @@ struct plan {
     uint64_t seed;
     enum reader reader;
     int processes, partitions;
-    bool is_classic, is_static, is_compacted, has_old_brokers;
+    bool is_classic, is_static, is_compacted, has_old_brokers, resets_to_start;
+    bool commits;  /* to the group: as a member, or after the store */
     bool diverges; /* there may be unclean elections */
     bool grows;    /* the topic begins with one partition */
     bool follows;  /* otherwise replays end at the present end, and are started again */
