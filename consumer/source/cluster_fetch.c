@@ -365,8 +365,9 @@ static int take(struct krc_cluster_source *s, struct krc_buffer *scratch, struct
         item->type = KRC_ITEM_WAIT;
         return KRC_NOT_YET;
     }
-    if (item->from <= s->fetch->log_start_offset)
+    if (s->has_new_leader && item->from <= s->fetch->log_start_offset)
         s->fates.gap_end = item->from; /* earlier batches may be of a log that has diverged */
+    s->has_new_leader = false;
     bool awaits = false;
     if (krc_reads_committed(&s->base))
         KRC_TRY(krc_txn_fates_await(&s->fates, s->fetch, &s->header, &awaits, error));

@@ -125,6 +125,7 @@ static enum krc_notice notice(struct krc_source *source)
     r->seen_topic_id = *id;
     if (recreated || new_epoch) {
         s->range_start = -1;
+        s->has_new_leader = true;
         doubt_end(s);
     }
     if (recreated && was_known) {

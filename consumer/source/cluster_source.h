@@ -23,6 +23,7 @@ struct krc_cluster_source {
                             was looked for; -1: none */
     int64_t caught_up_at; /* the offset for which CAUGHT_UP was returned; -1: none */
     bool fetched;         /* since the last seek, a fetch was answered */
+    bool has_new_leader;  /* since the last batch */
     bool compacted;       /* some batches show that the topic is compacted */
     bool lacks_policy;    /* the broker does not report cleanup.policy */
     bool asks_end;        /* no record has that time: the end is requested next */

@@ -273,6 +273,27 @@ START_TEST(only_the_first_list_has_the_abort)
 }
 END_TEST
 
+static void name_once_and_delete(enum krc_api_name api, void *response)
+{
+    name_once(api, response);
+    if (api == KRC_API_FETCH)
+        p->start = 5;
+}
+
+START_TEST(retention_reaches_the_position_in_an_aborted_transaction)
+{
+    world.edit = name_once_and_delete;
+    answer_by_batches();
+    for (int i = 0; i < 4; i++)
+        put_txn(p, 1, 5);
+    put_abort(p, 1);
+    read_from("t", 0, 0);
+    sim_run(100);
+    ck_assert_int_eq(said("caught up 26"), 1);
+    ck_assert_int_eq(readers.records, 0);
+}
+END_TEST
+
 START_TEST(a_misjudged_transaction_at_a_huge_offset)
 {
     world.edit = name_none;
@@ -342,6 +363,7 @@ int main(void)
         many_partitions_in_long_transactions,
         a_seek_over_the_marker,
         only_the_first_list_has_the_abort,
+        retention_reaches_the_position_in_an_aborted_transaction,
         a_misjudged_transaction_at_a_huge_offset,
         a_lost_abort_marker_does_not_hide_the_next_transaction,
         an_abort_of_another_log_does_not_hide_a_transaction,
