@@ -237,6 +237,8 @@ static bool keep_assignment(struct krc_membership *member, const struct krc_assi
         const struct krc_topic_partitions *topic = &from->topics[t];
         if (!krc_topic_name_is_valid(member->metadata, topic->topic))
             continue; /* the leader may send anything */
+        if (krc_member_rejects_topic(member, topic->topic))
+            continue;
         for (int32_t i = 0; i < topic->partition_count; i++)
             if (!krc_member_assign(member, topic->topic, &none, topic->partitions[i]))
                 return false;

@@ -22,10 +22,12 @@ static size_t place_of(const struct krc_membership *member, const char *topic, b
     return at;
 }
 
-bool krc_member_is_subscribed(const struct krc_membership *member, const char *topic)
+bool krc_member_is_subscribed(const struct krc_membership *member, struct krc_bytes name)
 {
-    bool found;
-    place_of(member, topic, &found);
+    const struct krc_topic *topic = krc_topic_find(member->metadata, name);
+    bool found = false;
+    if (topic != NULL)
+        place_of(member, topic->name, &found);
     return found;
 }
 

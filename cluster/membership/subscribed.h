@@ -12,7 +12,7 @@ int krc_member_subscribe(struct krc_membership *member, const char *topic,
                          krc_error *error) KRC_MUST_USE;
 
 void krc_member_unsubscribe(struct krc_membership *member);
-bool krc_member_is_subscribed(const struct krc_membership *member, const char *topic);
+bool krc_member_is_subscribed(const struct krc_membership *member, struct krc_bytes name);
 
 /* Whether metadata has all topics that patterns need.  Then krc_member_find_topics adds matching
  * topics, and returns whether there were new ones.  Deleted topics stay subscribed. */

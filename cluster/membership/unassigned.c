@@ -3,14 +3,19 @@
  */
 #include "cluster/membership/unassigned.h"
 
+#include "cluster/membership/leader_plan.h"
 #include "cluster/membership/subscribed.h"
 
+/* A leader knows the topics of all members. */
 static int64_t count_subscribed(const struct krc_membership *member)
 {
+    const struct krc_leader_plan *plan = member->leader_plan;
+    size_t topics = plan != NULL ? (size_t)plan->topic_count : member->topic_count;
     int64_t count = 0;
-    for (size_t i = 0; i < member->topic_count; i++) {
+    for (size_t i = 0; i < topics; i++) {
         const struct krc_topic *topic =
-            krc_topic_find(member->metadata, krc_bytes_of(member->topics[i]));
+            krc_topic_find(member->metadata,
+                           plan != NULL ? plan->topics[i].name : krc_bytes_of(member->topics[i]));
         if (topic != NULL && topic->error_code == 0)
             count += topic->partition_count;
     }
@@ -23,12 +28,10 @@ static int64_t count_assigned(const struct krc_membership *member, struct krc_by
     struct krc_arena arena = {0};
     int64_t count = 0;
     bool is_valid = krc_assignment_read(bytes, &assignment, &arena, NULL) == KRC_OK;
-    for (int32_t i = 0; is_valid && i < assignment.topic_count; i++) {
-        const struct krc_topic *topic =
-            krc_topic_find(member->metadata, assignment.topics[i].topic);
-        if (topic != NULL && krc_member_is_subscribed(member, topic->name))
+    for (int32_t i = 0; is_valid && i < assignment.topic_count; i++)
+        if (member->leader_plan != NULL ||
+            krc_member_is_subscribed(member, assignment.topics[i].topic))
             count += assignment.topics[i].partition_count;
-    }
     krc_arena_free(&arena);
     return count;
 }
@@ -46,8 +49,8 @@ static enum krc_answer_action described(struct krc_request *request,
     for (int32_t i = 0; i < group->member_count; i++)
         assigned += count_assigned(member, group->members[i].assignment);
     *code = group->error_code;
-    member->unassigned.is_found = *code == 0 && assigned < member->unassigned.partitions &&
-                                  krc_bytes_compare(group->state, krc_bytes_of("Stable")) == 0;
+    member->unassigned.is_found |= *code == 0 && assigned < member->unassigned.partitions &&
+                                   krc_bytes_compare(group->state, krc_bytes_of("Stable")) == 0;
     return krc_request_action(request, *code);
 }
 
@@ -71,6 +74,13 @@ void krc_member_expect_unassigned(struct krc_membership *member, bool may_have_r
 {
     krc_request_drop(&member->unassigned.request);
     member->unassigned = (struct krc_unassigned){.is_possible = may_have_returned};
+}
+
+bool krc_member_rejects_topic(struct krc_membership *member, struct krc_bytes topic)
+{
+    bool rejects = member->unassigned.is_possible && !krc_member_is_subscribed(member, topic);
+    member->unassigned.is_found |= rejects;
+    return rejects;
 }
 
 bool krc_member_finds_unassigned(struct krc_membership *member)

@@ -507,6 +507,30 @@ START_TEST(partitions_were_added_while_the_static_leader_was_away)
 }
 END_TEST
 
+START_TEST(another_members_topic_grew_while_the_static_leader_was_away)
+{
+    owner.settings.instance_id = "i";
+    stable_with_all();
+    int number = group_join("u");
+    sim_run(20000);
+    krc_member_leave(owner.member);
+    world.topics[1].count = 5;
+    krc_metadata_refresh(&sim.cluster.metadata);
+    return_as_static_member();
+    ck_assert_int_eq(group_m(number)->has, group_set("u-0 u-1 u-2 u-3 u-4"));
+}
+END_TEST
+
+START_TEST(a_static_member_returns_with_fewer_topics)
+{
+    owner.settings.instance_id = "i";
+    owner_join("t u");
+    owner_until(KRC_MEMBER_STABLE);
+    return_as_static_member();
+    ck_assert_int_eq(group_m(1)->has, group_set("t-0 t-1 t-2 t-3"));
+}
+END_TEST
+
 START_TEST(a_static_leader_is_not_told_that_it_leads)
 {
     world_versions(KRC_API_JOIN_GROUP, 0, 7);
@@ -676,6 +700,8 @@ int main(void)
                                   a_static_member_returns,
                                   a_static_member_returns_without_a_rebalance,
                                   partitions_were_added_while_the_static_leader_was_away,
+                                  another_members_topic_grew_while_the_static_leader_was_away,
+                                  a_static_member_returns_with_fewer_topics,
                                   a_static_leader_is_not_told_that_it_leads,
                                   a_static_member_ends_between_two_cooperative_rebalances,
                                   a_static_member_is_replaced,
