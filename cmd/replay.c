@@ -71,8 +71,7 @@ static bool is_to_end(void *arg)
 static bool on_found(void *arg, const char *topic, int32_t partition)
 {
     struct arguments *arguments = arg;
-    return strncmp(topic, "__", 2) != 0 &&
-           cmd_selects(&arguments->source.selection, topic, partition);
+    return cmd_wants_new_partition(&arguments->source, topic, partition);
 }
 
 /* The row that begins at the same offset: a group may assign a partition more than once. */

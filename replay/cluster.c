@@ -41,18 +41,23 @@ static int load_topics(struct krc_replay_run *run, struct krc_client *client, kr
     return rc;
 }
 
-int krc_replay_connect(struct krc_replay_run *run, krc_error *error)
+/* Each job checks the partitions: its broker may lag behind that of another job. */
+static int open_client(struct krc_replay_run *run, struct krc_client **client, krc_error *error)
 {
-    KRC_TRY(krc_client_open(&run->client, run->config, NULL, NULL, krc_run_note, run, error));
-    KRC_TRY(load_topics(run, run->client, error));
+    KRC_TRY(krc_client_open(client, run->config, NULL, NULL, krc_run_note, run, error));
+    KRC_TRY(load_topics(run, *client, error));
     for (size_t i = 0; i < run->options->partition_count; i++) {
         const struct krc_replay_partition *p = &run->options->partitions[i];
-        if (krc_topic_with_partition(&run->client->cluster.metadata, p->topic, p->partition) ==
-            NULL)
+        if (krc_topic_with_partition(&(*client)->cluster.metadata, p->topic, p->partition) == NULL)
             return krc_fail(error, KRC_E_NOT_FOUND, "the cluster has no partition %s-%d", p->topic,
                             (int)p->partition);
     }
     return KRC_OK;
+}
+
+int krc_replay_connect(struct krc_replay_run *run, krc_error *error)
+{
+    return open_client(run, &run->client, error);
 }
 
 /* Ends the run, unless `rc` is no error: the whole job has failed, not one partition. */
@@ -87,7 +92,7 @@ static void begin_partitions(struct krc_replay_job *job)
         const struct krc_replay_partition *p = &options->partitions[i];
         struct krc_topic *topic =
             krc_topic_with_partition(&job->client->cluster.metadata, p->topic, p->partition);
-        if (topic != NULL && is_mine(job, p->topic, p->partition))
+        if (is_mine(job, p->topic, p->partition))
             krc_job_begin(job, topic, p->partition, p->start, p->until, NULL);
     }
 }
@@ -293,9 +298,8 @@ void krc_replay_cluster(struct krc_replay_job *job)
     int rc = KRC_OK;
     if (job->number == 0)
         job->client = run->client;
-    else if ((rc = krc_client_open(&job->client, run->config, NULL, NULL, krc_run_note, run,
-                                   &error)) >= 0)
-        rc = load_topics(run, job->client, &error);
+    else
+        rc = open_client(run, &job->client, &error);
     end_run(run, rc, &error); /* without this job its share would be missing */
     if (rc >= 0) {
         begin_partitions(job);

@@ -35,6 +35,17 @@ static bool is_wanted(const struct cmd_source *source, const struct krc_partitio
             strcmp(krc_config_get(source->config, "exclude.internal.topics"), "false") == 0);
 }
 
+/* The metadata of a running replay is out of reach, but Kafka has a fixed list of internal topics. */
+bool cmd_wants_new_partition(const struct cmd_source *source, const char *topic, int32_t partition)
+{
+    bool is_internal = strcmp(topic, "__consumer_offsets") == 0 ||
+                       strcmp(topic, "__transaction_state") == 0 ||
+                       strcmp(topic, "__share_group_state") == 0;
+    return is_wanted(source, &(struct krc_partition){.topic = topic,
+                                                     .partition = partition,
+                                                     .is_internal = is_internal});
+}
+
 bool cmd_next_partition(const struct cmd_source *source, const krc *handle, size_t *at,
                         struct krc_partition *partition)
 {

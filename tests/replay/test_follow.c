@@ -224,6 +224,29 @@ START_TEST(a_wanted_partition_that_exists_at_the_start_is_followed)
 }
 END_TEST
 
+static void (*edit_of_server)(enum krc_api_name api, void *response);
+
+static void lag_behind_after_the_first_answer(enum krc_api_name api, void *response)
+{
+    edit_of_server(api, response);
+    if (api == KRC_API_METADATA)
+        topic->count = 1;
+}
+
+START_TEST(a_job_does_not_leave_out_a_partition_that_its_broker_lacks)
+{
+    const struct krc_replay_partition parts[] = {{"t", 0, 0, KRC_NO_END}, {"t", 1, 0, KRC_NO_END}};
+    krc_replay_options options = {
+        .to = tempdir_path("out"), .jobs = 2, .partitions = parts, .partition_count = 2};
+    serve_lock();
+    edit_of_server = world.edit;
+    world.edit = lag_behind_after_the_first_answer;
+    serve_unlock();
+    ck_assert_int_eq(krc_replay(config, &options, &error), KRC_E_NOT_FOUND);
+    check_says(error.message, "no partition t-1");
+}
+END_TEST
+
 /* Replays t-0 to segments, and returns the offsets that a consumer of the segments gets. */
 static const char *replay_to_segments(int64_t until, int64_t max_records)
 {
@@ -280,6 +303,7 @@ int main(void)
         a_history_never_gets_the_id_of_the_next_topic,
         new_partitions_are_followed_if_they_are_wanted,
         a_wanted_partition_that_exists_at_the_start_is_followed,
+        a_job_does_not_leave_out_a_partition_that_its_broker_lacks,
         segments_that_end_inside_transactions_get_their_markers,
         segments_end_before_a_batch_with_too_many_records,
     };
