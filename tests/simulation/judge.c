@@ -18,7 +18,7 @@ static struct claim {
 
 static bool was_delivered[BATCH_IDS][OFFSETS / BATCHES]; /* to a member without a database */
 static bool is_reported_misjudged[PARTITIONS][OFFSETS];
-static int64_t truncated_to[PARTITIONS]; /* the highest offset at which a member has continued */
+static int64_t unsure_to[PARTITIONS]; /* a member has said that a divergence may begin earlier */
 static int64_t reopened_ms; /* when a reader last forgot the transactions that it had begun */
 static char complaint[400];
 static struct outcome counts;
@@ -48,8 +48,9 @@ void judge_event(void *unused, const struct krc_event *e)
         return;
     if (e->type == KRC_EVENT_RESET && e->to > truths[e->partition].highest_start && !was_recreated)
         violated("a loss without a cause: t-%d up to %d", (int)e->partition, (int)e->to);
-    if (e->type == KRC_EVENT_TRUNCATED && is_joined(run.plan) && truncated_to[e->partition] < e->to)
-        truncated_to[e->partition] = e->to;
+    if (e->type == KRC_EVENT_TRUNCATED && is_joined(run.plan) && e->to <= e->from &&
+        strstr(e->message, "are not known") != NULL && unsure_to[e->partition] < e->to)
+        unsure_to[e->partition] = e->to;
     if (e->type != KRC_EVENT_MISJUDGED)
         reopened_ms = run.now_ms;
     for (int64_t offset = e->from; offset >= 0 && offset < e->to; offset++) {
@@ -76,7 +77,7 @@ void judge_delivery(int partition, const struct krc_record *record)
 static bool is_unknowable(int p, int offset)
 {
     return offset >= truths[p].lowest_fork &&
-           (offset < truths[p].highest_start || offset < truncated_to[p]);
+           (offset < truths[p].highest_start || offset < unsure_to[p]);
 }
 
 /* Also for records that an election has since removed from the log. */
