@@ -97,13 +97,22 @@ static int commit_to_store(krc *handle, krc_error *error)
     return KRC_OK;
 }
 
+/* Its callback has its result.  Only a coordinator that does not answer concerns the next one. */
+static int await_earlier_commit(krc *handle, krc_error *error)
+{
+    handle->awaits_commit = true;
+    int rc = krc_group_job_wait(handle, error);
+    handle->awaits_commit = false;
+    return rc == KRC_E_TIMEOUT || rc == KRC_E_INTERRUPTED ? rc : KRC_OK;
+}
+
 static int commit_to_group(krc *handle, krc_error *error)
 {
     if (handle->is_embedded)
         return krc_fail(error, KRC_E_STATE,
                         "an embedded consumer cannot wait for the group coordinator: use "
                         "krc_commit_async");
-    KRC_TRY(krc_group_job_wait(handle, error));
+    KRC_TRY(await_earlier_commit(handle, error));
     if (krc_count_uncommitted(handle) == 0)
         return KRC_OK;
     KRC_TRY(krc_group_job_begin(handle, KRC_COMMIT_ALL, NULL, NULL, error));

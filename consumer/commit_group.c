@@ -12,7 +12,10 @@ struct krc_group_job {
     struct krc_group_commit commit;
     krc_committed_fn *done; /* NULL: nobody waits for it */
     void *arg;
-    uint32_t *seek_generations; /* of each entry's partition, as it was then */
+    struct generation {
+        uint64_t opening;
+        uint32_t seek;
+    } *generations; /* of each entry's partition, as it was then */
     struct krc_commit_entry entries[];
 };
 
@@ -65,8 +68,10 @@ static void add_entries(struct krc_group_job *job, enum krc_commit_scope scope)
             if (scope == KRC_COMMIT_ALL || a->revocation == KRC_REVOKE_WILL_COMMIT)
                 *count += fill_entry(a, false, &entries[*count]);
     qsort(entries, *count, sizeof *entries, by_topic);
-    for (size_t i = 0; i < *count; i++)
-        job->seek_generations[i] = assigned_of(job, i)->tracker.offsets.seek_generation;
+    for (size_t i = 0; i < *count; i++) {
+        const struct krc_assigned_partition *a = assigned_of(job, i);
+        job->generations[i] = (struct generation){a->opening, a->tracker.offsets.seek_generation};
+    }
 }
 
 static int new_job(krc *handle, struct krc_group_job **out, krc_error *error)
@@ -82,11 +87,10 @@ static int new_job(krc *handle, struct krc_group_job **out, krc_error *error)
     job->commit.member = handle->client->cluster.member;
     job->commit.coordinator = krc_coordinator_of(&handle->client->cluster.coordinators, KRC_GROUP,
                                                  handle->config->group_id);
-    job->seek_generations = calloc(count + 1, sizeof *job->seek_generations);
+    job->generations = calloc(count + 1, sizeof *job->generations);
     *out = job;
-    return job->seek_generations == NULL || job->commit.coordinator == NULL
-               ? krc_fail_nomem(error, size)
-               : KRC_OK;
+    return job->generations == NULL || job->commit.coordinator == NULL ? krc_fail_nomem(error, size)
+                                                                       : KRC_OK;
 }
 
 static void free_job(struct krc_group_job *job)
@@ -94,7 +98,7 @@ static void free_job(struct krc_group_job *job)
     if (job == NULL)
         return;
     krc_group_commit_end(&job->commit);
-    free(job->seek_generations);
+    free(job->generations);
     free(job);
 }
 
@@ -102,7 +106,7 @@ int krc_group_job_begin(krc *handle, enum krc_commit_scope scope, krc_committed_
                         krc_error *error)
 {
     struct krc_group_job *job = NULL;
-    if (handle->group_job != NULL)
+    if (handle->group_job != NULL || handle->awaits_commit)
         return krc_fail(error, KRC_E_BUSY, "a commit is in progress");
     int rc = new_job(handle, &job, error);
     if (rc >= 0) {
@@ -123,32 +127,24 @@ int krc_group_job_begin(krc *handle, enum krc_commit_scope scope, krc_committed_
     return rc;
 }
 
-/* The group took partitions away since then: one that is assigned now was assigned anew. */
-static bool is_outdated(const struct krc_group_job *job)
-{
-    const struct krc_membership *member = job->commit.member;
-    return member != NULL && member->losses != job->commit.losses;
-}
-
 /* A partition that was unassigned, seeked or reset meanwhile ignores the commit. */
 static int note_result(struct krc_group_job *job, krc_error *error)
 {
     int rc = job->commit.request.rc;
-    bool outdated = is_outdated(job);
     if (rc < 0)
         rc = krc_group_commit_explain(&job->commit, error);
     for (size_t i = 0; i < job->commit.count; i++) {
-        struct krc_assigned_partition *assigned = outdated ? NULL : assigned_of(job, i);
+        struct krc_assigned_partition *assigned = assigned_of(job, i);
         bool committed = rc >= 0 || (rc == KRC_E_REFUSED && job->entries[i].error_code == 0);
         krc_error illegal;
-        if (assigned == NULL || !committed)
+        if (assigned == NULL || assigned->opening != job->generations[i].opening || !committed)
             continue;
         assigned->mirrored_offset = job->entries[i].offset;
         if (job->mirrors)
             continue;
         struct krc_point point = krc_assigned_acked(assigned);
         krc_history_committed(&assigned->history, &assigned->history, &point);
-        int noted = krc_tracker_committed(&assigned->tracker, job->seek_generations[i],
+        int noted = krc_tracker_committed(&assigned->tracker, job->generations[i].seek,
                                           job->entries[i].offset, &illegal);
         if (noted < 0 && rc >= 0 && error != NULL)
             *error = illegal;

@@ -28,8 +28,11 @@ static int check_join(const krc *handle, krc_error *error)
                         "cannot join group %s with an offset store: members continue at the "
                         "offsets that the group has committed",
                         handle->config->group_id);
-    if (handle->client->cluster.member != NULL || handle->assigned_count > 0 ||
-        handle->subscriptions != NULL)
+    if (handle->client->cluster.member != NULL)
+        return krc_fail(error, KRC_E_STATE,
+                        "cannot join group %s: a consumer can join only once; open another one",
+                        handle->config->group_id);
+    if (handle->assigned_count > 0 || handle->subscriptions != NULL)
         return krc_fail(error, KRC_E_STATE,
                         "cannot join group %s: partitions are assigned or subscribed to already",
                         handle->config->group_id);

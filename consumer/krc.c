@@ -160,6 +160,7 @@ int krc_unassign(krc *handle, const char *topic, int32_t partition)
     struct krc_assigned_partition *assigned = krc_find_assigned(handle, topic, partition);
     if (assigned == NULL)
         return KRC_E_NOT_FOUND;
+    KRC_TRY(krc_refuse_member(handle, topic, NULL));
     krc_assigned_remove(assigned);
     return KRC_OK;
 }

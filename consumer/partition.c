@@ -65,6 +65,7 @@ int krc_assigned_open(struct krc_assigned_partition *assigned, krc_error *error)
     source->asks_group = handle->client != NULL && handle->store == NULL;
     krc_tracker_open(&assigned->tracker, &assigned->place, source, on_event, assigned);
     assigned->state = KRC_ASSIGNED_OPEN;
+    assigned->opening = ++handle->openings;
     assigned->tracker.now_ms = krc_now_ms();
     if (handle->client != NULL && assigned->paused)
         krc_cluster_source_pause(source, true);

@@ -71,7 +71,14 @@ bool krc_ended(const krc *handle)
 {
     return handle->unfinished == 0 &&
            (handle->client == NULL ||
-            (handle->assigned_count > 0 && handle->client->cluster.member == NULL));
+            (handle->assigned_count > 0 && handle->client->cluster.member == NULL &&
+             krc_subscriptions_have_begun(handle)));
+}
+
+static bool has_nothing_to_wait_for(const krc *handle)
+{
+    return handle->client == NULL ||
+           (krc_ended(handle) && handle->group_job == NULL && handle->store_jobs == NULL);
 }
 
 /* The loop runs at least once, however short the time is. */
@@ -85,7 +92,7 @@ static int poll_until(krc *handle, int64_t deadline_ms, krc_batch **out, krc_err
         int rc = krc_next_batch(handle, out, error);
         if (rc != 0)
             return rc;
-        if (atomic_exchange(&handle->woken, false) || handle->client == NULL || krc_ended(handle) ||
+        if (atomic_exchange(&handle->woken, false) || has_nothing_to_wait_for(handle) ||
             (has_run && krc_loop_now_ms() >= deadline_ms))
             return 0;
         if (has_run)

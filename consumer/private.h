@@ -48,6 +48,7 @@ struct krc_assigned_partition {
     } revocation;            /* while the group takes it away */
     int64_t mirrored_offset; /* the store's offset that the group has, too (commit.to.group); -1 */
     bool loaded;             /* the stored offset was looked up */
+    uint64_t opening; /* of the tracker, unique in the handle: each begins its generations anew */
     struct krc_tracker tracker;
     int64_t start, until;
     struct krc_start stored;
@@ -91,6 +92,7 @@ struct krc {
     /* partitions */
     struct krc_assigned_partition *assigned, **last_assigned; /* in the order of their assignment */
     size_t assigned_count;
+    uint64_t openings;
     size_t unfinished;       /* how many are not DONE */
     struct krc_index by_key; /* by krc_partition_key, or by the place of their log folder */
     struct krc_assigned_partition *last_found; /* by krc_find_assigned */
@@ -109,6 +111,7 @@ struct krc {
     uint64_t seen_generation;        /* of the metadata; 0: it has to be looked at */
     uint64_t followed_changes;       /* of the member, when nothing was left to do for them */
     struct krc_group_job *group_job; /* the commit to the group in progress; NULL: none */
+    bool awaits_commit;              /* krc_commit waits for that one, and is next */
     bool must_mirror;                /* the store has newer offsets than that commit */
     bool has_group_events;           /* partitions were revoked: krc_poll returns at once */
 
@@ -241,6 +244,7 @@ void krc_leave_on_close(krc *handle);
 
 /* Opens and assigns what newer metadata has; krc_follow_group, too. */
 int krc_follow_metadata(krc *handle, krc_error *error) KRC_MUST_USE;
+bool krc_subscriptions_have_begun(const krc *handle);
 void krc_free_subscriptions(krc *handle);
 
 /* ---- list_offsets.c ------------------------------------------------------------------------- */

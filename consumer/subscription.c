@@ -10,9 +10,10 @@
 
 struct krc_topic_subscription {
     char *topic;
-    krc_pattern *pattern; /* NULL: `topic` is a name */
-    bool begun;           /* partitions that existed at first are assigned */
-    uint64_t asked_at;    /* the metadata's generation then: only a later one has all topics */
+    krc_pattern *pattern;   /* NULL: `topic` is a name */
+    bool begun;             /* partitions that existed at first are assigned */
+    uint64_t asked_at;      /* the metadata's generation then: only a later one has all topics */
+    struct krc_index found; /* a topic's number: how many of its partitions were assigned */
     int64_t start, until;
     struct krc_topic_subscription *next;
 };
@@ -22,8 +23,17 @@ struct krc_topic_subscription {
 static void free_subscription(struct krc_topic_subscription *s)
 {
     krc_pattern_free(s->pattern);
+    krc_index_free(&s->found);
     free(s->topic);
     free(s);
+}
+
+bool krc_subscriptions_have_begun(const krc *handle)
+{
+    const struct krc_topic_subscription *s = handle->subscriptions;
+    while (s != NULL && s->begun)
+        s = s->next;
+    return s == NULL;
 }
 
 void krc_free_subscriptions(krc *handle)
@@ -114,19 +124,23 @@ static int assign_found(krc *handle, const struct krc_topic_subscription *s,
     return KRC_OK;
 }
 
-static int assign_topic(krc *handle, const struct krc_topic_subscription *s,
-                        struct krc_topic *topic, krc_error *error)
+/* Each partition only once: the application may unassign it. */
+static int assign_topic(krc *handle, struct krc_topic_subscription *s, struct krc_topic *topic,
+                        krc_error *error)
 {
-    for (int32_t p = 0; p < topic->partition_count; p++)
+    int32_t p = (int32_t)(intptr_t)krc_index_find(&s->found, topic->number);
+    if (p == topic->partition_count)
+        return KRC_OK;
+    for (; p < topic->partition_count; p++)
         KRC_TRY(assign_found(handle, s, topic, p, error));
-    return KRC_OK;
+    return krc_index_put(&s->found, topic->number, (void *)(intptr_t)p, error);
 }
 
 static int find_by_name(krc *handle, struct krc_topic_subscription *s, krc_error *error)
 {
     struct krc_topic *topic =
         krc_topic_find(&handle->client->cluster.metadata, krc_bytes_of(s->topic));
-    if (topic == NULL || !topic->is_known)
+    if (topic == NULL || !(topic->is_known || krc_topic_is_missing(topic)))
         return KRC_OK;
     KRC_TRY(assign_topic(handle, s, topic, error));
     s->begun = true;

@@ -466,7 +466,8 @@ KRC_API int krc_subscribe(krc *krc, const char *topic, int64_t start, int64_t un
  * If the group rejects the member, krc_poll returns KRC_E_REFUSED or KRC_E_UNSUPPORTED.
  * KRC_E_INVALID: log folders, not a valid topic name or regular expression, or, with the classic
  * protocol, "heartbeat.interval.ms" is not less than "session.timeout.ms".  KRC_E_STATE: no
- * "group.id", an offset store, or partitions are assigned or subscribed to.
+ * "group.id", an offset store, partitions are assigned or subscribed to, or the consumer has joined
+ * before (also if it has left).
  */
 KRC_API int krc_join(krc *krc, const char *const *topics, size_t count,
                      krc_error *error) KRC_MUST_USE;
@@ -478,7 +479,8 @@ KRC_API int krc_join(krc *krc, const char *const *topics, size_t count,
 KRC_API int krc_leave(krc *krc, krc_error *error) KRC_MUST_USE;
 
 /* Stops reading a partition.  Uncommitted offsets of it can no longer be committed; its batches
- * stay valid.  KRC_E_NOT_FOUND: it is not assigned. */
+ * stay valid.  A subscription does not assign it again.  KRC_E_NOT_FOUND: it is not assigned.
+ * KRC_E_STATE: the group has assigned it; use krc_pause. */
 KRC_API int krc_unassign(krc *krc, const char *topic, int32_t partition) KRC_MUST_USE;
 
 /* Continues at an offset, KRC_EARLIEST or KRC_LATEST; `until` stays.  Fetches and resets in
@@ -500,7 +502,8 @@ typedef struct krc_batch krc_batch;
  * Returns the next batch of records.
  *   1         a batch
  *   0         no records within `timeout_ms` (-1: no limit); or krc_wakeup was called; or every
- *             assigned partition has ended (krc_ended), as log folders always do
+ *             assigned partition has ended (krc_ended), as log folders always do, and no
+ *             krc_commit_async is in progress
  *   negative  an error, see krc_last_error.  It concerns one partition, which is not read further
  *             and stays at the offset of the error; the next call continues with the others
  *

@@ -118,7 +118,10 @@ class Consumer:
     def _call_assigned(self, function: Callable[..., int], topic: str, partition: int,
                        *arguments: object) -> None:
         with self._use() as handle:
-            if function(handle, text(topic), integer(partition, 32), *arguments) < 0:
+            code = function(handle, text(topic), integer(partition, 32), *arguments)
+            if code == errors.StateError.code:
+                raise errors.StateError(f"the group has assigned {topic}-{partition}; use pause()")
+            if code < 0:
                 raise errors.NotFoundError(f"{topic}-{partition} is not assigned")
 
     # ---- What there is

@@ -591,6 +591,10 @@ BOTH(calls_that_are_no_use)
     ck_assert_int_eq(krc_join(handle, &t, 1, &error), KRC_E_STATE);
     ck_assert_int_eq(krc_assign(handle, "t", 0, 0, KRC_NO_END, &error), KRC_E_STATE);
     ck_assert_int_eq(krc_subscribe(handle, "t", 0, KRC_NO_END, &error), KRC_E_STATE);
+    ck_assert_int_eq(krc_unassign(handle, "t", 0), KRC_E_STATE);
+    ck_assert_int_eq(krc_leave(handle, &error), KRC_OK);
+    ck_assert_int_eq(krc_join(handle, &t, 1, &error), KRC_E_STATE);
+    check_says(error.message, "can join only once");
     krc_close(handle);
     open_consumer();
     ck_assert_int_eq(krc_assign(handle, "t", 0, 0, KRC_NO_END, &error), KRC_OK);

@@ -327,6 +327,49 @@ END_TEST
 
 /* ---- Queries -------------------------------------------------------------------------------- */
 
+START_TEST(a_subscription_after_the_end)
+{
+    serve_lock();
+    put_plain(world_topic("u", 1)->partitions, 5);
+    serve_unlock();
+    open_consumer();
+    consume_assign(handle, "t", 0, 0, KRC_PRESENT_END);
+    ck_assert_str_eq(consume_all(handle), "");
+    ck_assert_int_eq(krc_subscribe(handle, "u", KRC_EARLIEST, KRC_PRESENT_END, &error), 0);
+    ck_assert(!krc_ended(handle));
+    take_batch(0, 0, 4);
+}
+END_TEST
+
+START_TEST(a_subscribed_topic_is_created_later)
+{
+    set("retry.backoff.max.ms", "100");
+    open_consumer();
+    ck_assert_int_eq(krc_subscribe(handle, "u", KRC_LATEST, KRC_NO_END, &error), 0);
+    while (serve_requests(KRC_API_METADATA) < 2)
+        nothing_within(10);
+    serve_lock();
+    put_plain(world_topic("u", 1)->partitions, 5);
+    serve_unlock();
+    take_batch(0, 0, 4);
+}
+END_TEST
+
+START_TEST(a_subscription_does_not_undo_krc_unassign)
+{
+    put_plain(p0, 5);
+    set("metadata.max.age.ms", "20");
+    open_consumer();
+    ck_assert_int_eq(krc_subscribe(handle, "t", KRC_EARLIEST, KRC_NO_END, &error), 0);
+    take_batch(0, 0, 4);
+    ck_assert_int_eq(krc_unassign(handle, "t", 0), 0);
+    for (int before = serve_requests(KRC_API_METADATA);
+         serve_requests(KRC_API_METADATA) < before + 3;)
+        nothing_within(10);
+    ck_assert_int_eq(krc_unassign(handle, "t", 0), KRC_E_NOT_FOUND);
+}
+END_TEST
+
 START_TEST(offsets_of_a_log)
 {
     put_plain(p0, 5);
@@ -503,6 +546,9 @@ int main(void)
         a_configured_fetch_size_does_not_grow,
         woken_from_another_thread,
         new_partitions,
+        a_subscription_after_the_end,
+        a_subscribed_topic_is_created_later,
+        a_subscription_does_not_undo_krc_unassign,
         offsets_of_a_log,
         offsets_that_old_brokers_do_not_report,
         a_broker_that_does_not_answer,

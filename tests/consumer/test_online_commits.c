@@ -178,6 +178,106 @@ START_TEST(offsets_of_a_group)
 }
 END_TEST
 
+/* ---- Commits in the background, and what happens meanwhile ----------------------------------- */
+
+static int answers, answer_code;
+
+static void note_answer(void *arg, const krc_error *answer)
+{
+    (void)arg;
+    answers++;
+    answer_code = answer->code;
+}
+
+static void read_ten_and_commit(void)
+{
+    put_plain(p0, 5);
+    put_plain(p0, 5);
+    set("group.id", "g");
+    open_consumer();
+    consume_assign(handle, "t", 0, 0, KRC_PRESENT_END);
+    ck_assert_str_eq(consume_all(handle), "0-9");
+    ck_assert_int_eq(krc_ack(handle, "t", 0, 10, &error), 0);
+    answers = 0;
+    ck_assert_int_eq(krc_commit_async(handle, note_answer, NULL, &error), 0);
+}
+
+static void check_committed(void)
+{
+    nothing_within(SOON_MS);
+    ck_assert_int_eq(answers, 1);
+    ck_assert_int_eq(answer_code, KRC_OK);
+}
+
+START_TEST(a_commit_to_the_group_after_the_end)
+{
+    read_ten_and_commit();
+    check_committed();
+    ck_assert_int_eq(position(0).committed, 10);
+}
+END_TEST
+
+START_TEST(a_commit_to_the_store_after_the_end)
+{
+    change_store(tempdir_path("store.db"));
+    read_ten_and_commit();
+    check_committed();
+}
+END_TEST
+
+START_TEST(a_seek_at_the_end_during_a_commit)
+{
+    read_ten_and_commit();
+    ck_assert_int_eq(krc_seek(handle, "t", 0, 0, &error), 0);
+    ck_assert_str_eq(consume_all(handle), "0-9");
+    check_committed();
+}
+END_TEST
+
+START_TEST(assigned_again_during_a_commit)
+{
+    read_ten_and_commit();
+    ck_assert_int_eq(krc_unassign(handle, "t", 0), 0);
+    consume_assign(handle, "t", 0, 0, KRC_PRESENT_END);
+    ck_assert_str_eq(consume_all(handle), "0-9");
+    check_committed();
+    ck_assert_int_eq(position(0).committed, -1);
+}
+END_TEST
+
+START_TEST(a_commit_after_one_that_fails)
+{
+    world_fail(KRC_API_OFFSET_COMMIT, 0, KRC_KAFKA_UNKNOWN_SERVER_ERROR, 1);
+    read_ten_and_commit();
+    ck_assert_msg(krc_commit(handle, &error) == 0, "%s", error.message);
+    ck_assert_int_eq(answer_code, KRC_E_REFUSED);
+    ck_assert_int_eq(position(0).committed, 10);
+}
+END_TEST
+
+static void commit_again(void *arg, const krc_error *answer)
+{
+    (void)answer;
+    *(int *)arg = krc_commit_async(handle, commit_again, arg, NULL);
+}
+
+START_TEST(a_callback_cannot_overtake_a_commit_that_waits)
+{
+    int again = KRC_OK;
+    put_plain(p0, 10);
+    set("group.id", "g");
+    open_consumer();
+    consume_assign(handle, "t", 0, 0, KRC_NO_END);
+    next_batch(0, 0, 9);
+    ck_assert_int_eq(krc_ack(handle, "t", 0, 5, &error), 0);
+    ck_assert_int_eq(krc_commit_async(handle, commit_again, &again, &error), 0);
+    ck_assert_int_eq(krc_ack(handle, "t", 0, 10, &error), 0);
+    ck_assert_msg(krc_commit(handle, &error) == 0, "%s", error.message);
+    ck_assert_int_eq(again, KRC_E_BUSY);
+    ck_assert_int_eq(position(0).committed, 10);
+}
+END_TEST
+
 START_TEST(neither_store_nor_group)
 {
     open_consumer();
@@ -196,6 +296,12 @@ int main(void)
         a_store_without_a_cluster_id,
         commits_in_the_background,
         offsets_of_a_group,
+        a_commit_to_the_group_after_the_end,
+        a_commit_to_the_store_after_the_end,
+        a_seek_at_the_end_during_a_commit,
+        assigned_again_during_a_commit,
+        a_commit_after_one_that_fails,
+        a_callback_cannot_overtake_a_commit_that_waits,
         neither_store_nor_group,
     };
     return run_tests("consumer/online_commits", tests, sizeof tests / sizeof *tests, begin, end);
