@@ -37,6 +37,8 @@ int krc_fetch_open(struct krc_partition_fetch **out, struct krc_fetching *fetchi
         .log_start_offset = -1,
         .last_stable_offset = -1,
         .high_watermark = -1,
+        .reported_stable = -1,
+        .reported_high = -1,
         .empty_at = -1,
         .seen_topic_id = topic->id,
     };

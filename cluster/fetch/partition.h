@@ -66,11 +66,12 @@ struct krc_partition_fetch {
     bool gets_older;    /* the last answer had only records before the position */
 
     int64_t log_start_offset, last_stable_offset, high_watermark; /* -1: unknown */
-    int64_t empty_at;  /* a fetch from this offset returned nothing; -1 */
-    int64_t empty_end; /* the visible end at that time; -1: unknown */
-    bool empty_alone;  /* and nothing for any other partition */
-    bool out_of_range; /* the leader says that `wanted` is out of range */
-    int rc;            /* why it cannot be fetched (krc_fetch_explain): at... */
+    int64_t reported_stable, reported_high; /* the newest in its session, also if discarded; -1 */
+    int64_t empty_at;                       /* a fetch from this offset returned nothing; -1 */
+    int64_t empty_end;                      /* the visible end at that time; -1: unknown */
+    bool empty_alone;                       /* and nothing for any other partition */
+    bool out_of_range;                      /* the leader says that `wanted` is out of range */
+    int rc; /* why it cannot be fetched (krc_fetch_explain): at... */
     int64_t failed_at;
     int64_t failed_size;           /* ...because of this size in bytes, or... */
     int16_t failed_code;           /* ...because of this error code */

@@ -224,6 +224,8 @@ static enum use take_partition(struct krc_session *session, struct krc_partition
     bool diverged = p->diverging_epoch >= 0 || p->diverging_end_offset >= 0;
     if (r->session != session || r->in_answer)
         return USELESS; /* not requested, or answered twice */
+    r->reported_stable = p->error_code == 0 ? p->last_stable_offset : -1;
+    r->reported_high = p->error_code == 0 ? p->high_watermark : -1;
     if (r->sent_generation != r->fetch_generation)
         return PUT_OFF; /* requested before a seek */
     r->in_answer = true;
@@ -274,13 +276,18 @@ static void learn_endpoints(struct krc_fetching *fetching,
     }
 }
 
-/* A session's answer leaves out partitions without changes. */
+/* A session's answer leaves out partitions without changes since its last answer.  Other ends, from
+ * an earlier leader or a later ListOffsets, would make records look like a compacted tail. */
 static void take_silence(struct krc_session *session, bool alone)
 {
     for (size_t i = 0; i < session->count; i++) {
         struct krc_partition_fetch *r = session->members[i];
         if (r != NULL && !r->in_answer && session->id != 0 &&
             r->sent_generation == r->fetch_generation) {
+            if (r->reported_stable >= 0)
+                r->last_stable_offset = r->reported_stable;
+            if (r->reported_high >= 0)
+                r->high_watermark = r->reported_high;
             note_empty(session, r, alone);
             krc_stats_restart(r->stats, KRC_STAT_FETCH_AGE);
         }

@@ -360,12 +360,33 @@ START_TEST(a_topic_without_an_id)
 }
 END_TEST
 
+/* The broker does not repeat the end that it has reported in an answer which krc has discarded. */
+START_TEST(the_end_of_a_truncated_log_is_no_compacted_tail)
+{
+    topic->cleanup = "compact";
+    put_plain(p, 5);
+    read_from("t", 1, 0);
+    struct reader *r = read_from("t", 0, 0);
+    sim_run(100);
+    world_truncate(p, 0);
+    world_lead(p, 1);
+    sim_run_until("t-0@0e1");
+    reader_pause(r, true);
+    reader_pause(r, false);
+    sim_run(5000);
+    ck_assert_int_eq(said("t-0 truncated"), 1);
+    ck_assert_int_eq(said("t-0 passed"), 0);
+    ck_assert_int_eq(reader_position(r), 0);
+}
+END_TEST
+
 int main(void)
 {
     const TTest *const tests[] = {
         requests_name_changed_partitions,
         partitions_without_new_data,
         a_paused_partition_is_forgotten,
+        the_end_of_a_truncated_log_is_no_compacted_tail,
         a_closed_partition_is_forgotten,
         many_idle_partitions_are_fetched_less_often,
         not_with_a_larger_fetch_min_bytes,
