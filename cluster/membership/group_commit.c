@@ -51,6 +51,8 @@ static bool is_gone(int16_t code)
 static enum krc_answer_action action_for(struct krc_group_commit *commit, int16_t code)
 {
     struct krc_membership *member = commit->member;
+    if (is_gone(code))
+        krc_metadata_refresh(commit->requests->metadata); /* another id ends the retries */
     if (commit->once && is_gone(code)) {
         commit->request.rc = KRC_E_REFUSED;
         return KRC_ANSWER_FINAL;

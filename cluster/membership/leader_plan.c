@@ -165,9 +165,10 @@ int krc_leader_plan_make(struct krc_leader_plan *leader_plan, const struct krc_m
     struct krc_assignment *plan =
         krc_arena_take(&scratch, ((size_t)leader_plan->member_count + 1) * sizeof *plan);
     int rc = plan == NULL ? krc_fail_nomem(error, sizeof *plan) : KRC_OK;
-    for (int32_t i = 0; i < leader_plan->topic_count; i++)
+    for (int32_t i = 0; i < leader_plan->topic_count && !leader_plan->has_counts; i++)
         leader_plan->topics[i].partition_count =
             partitions_of(metadata, leader_plan->topics[i].name);
+    leader_plan->has_counts = true;
     if (rc >= 0)
         rc = krc_group_assign(assignor, leader_plan->members, leader_plan->member_count,
                               leader_plan->topics, leader_plan->topic_count, plan, &scratch, error);

@@ -15,6 +15,7 @@ struct krc_leader_plan {
     struct krc_assign_topic
         *topics; /* all subscribed topics, sorted, with the partition counts that were used */
     int32_t topic_count;
+    bool has_counts; /* they stay if SyncGroup is sent again: the group may have the first plan */
 };
 
 /* Also requests metadata of the topics.  KRC_E_CORRUPT: a member sent an invalid subscription. */

@@ -269,6 +269,19 @@ START_TEST(leads_while_partitions_are_added)
 }
 END_TEST
 
+/* The coordinator ignores a second plan of the same generation. */
+START_TEST(partitions_are_added_before_sync_is_sent_again)
+{
+    sim_fate(KRC_API_SYNC_GROUP, SIM_DONE, 2);
+    owner_join("t");
+    sim_run_until("SyncGroup");
+    world.topics[0].count = 5;
+    krc_metadata_refresh(&sim.cluster.metadata);
+    sim_run(sim.settings.metadata_max_age_ms + 10000);
+    ck_assert_str_eq(owner_has(), "t-0,t-1,t-2,t-3,t-4");
+}
+END_TEST
+
 START_TEST(leads_eagerly_while_partitions_are_added)
 {
     owner_assignors("range");
@@ -687,6 +700,7 @@ int main(void)
                                   leads_for_topics_of_others,
                                   leads_for_a_topic_that_is_created_later,
                                   leads_while_partitions_are_added,
+                                  partitions_are_added_before_sync_is_sent_again,
                                   leads_eagerly_while_partitions_are_added,
                                   follows,
                                   follows_to_a_new_topic,

@@ -95,6 +95,16 @@ BOTH(the_coordinator_has_moved)
     (void)is_classic;
 }
 
+BOTH(the_topic_was_recreated)
+{
+    world_recreate(&world.topics[0]);
+    owner_reads("t-0", 5);
+    owner_commits("t-0");
+    sim_run(3000);
+    ck_assert_int_eq(said("commit t-0:5 KRC_E_REFUSED"), 1);
+    (void)is_classic;
+}
+
 BOTH(refused)
 {
     static const int16_t codes[] = {KRC_KAFKA_OFFSET_METADATA_TOO_LARGE,
@@ -312,6 +322,7 @@ int main(void)
     const TTest *const tests[] = {a_commit,
                                   a_response_without_the_partition,
                                   the_coordinator_has_moved,
+                                  the_topic_was_recreated,
                                   refused,
                                   suspended_for_too_long,
                                   lost_and_assigned_again,

@@ -26,17 +26,23 @@ static const struct {
     {"partition.assignment.strategy", {"range", "sticky", "cooperative-sticky"}},
 };
 
+/* Faults that look like a wrong configuration: see README.md. */
+static bool is_ambiguous(const krc_error *error)
+{
+    return strstr(error->message, "at the first request, repeatedly") != NULL ||
+           (run.plan->is_static && run.plan->is_classic &&
+            strstr(error->message, "FENCED_INSTANCE_ID") != NULL);
+}
+
 /* Faults may end a reader, but only with an error that a restart cures. */
 static void check_error(const krc_error *error)
 {
     int code = error->code;
     bool is_of_disk = code == KRC_E_NO_SPACE || code == KRC_E_STORE;
-    /* a JoinGroup that arrives late looks like a second process with the same name */
-    bool is_replaced = run.plan->is_static && run.plan->is_classic &&
-                       strstr(error->message, "FENCED_INSTANCE_ID") != NULL;
     trace("p%d: %s: %s", self, krc_code_name(code), error->message);
-    if (code != KRC_E_TIMEOUT && code != KRC_E_IO && code != KRC_E_INTERRUPTED && !is_replaced &&
-        !(code == KRC_E_FENCED && is_joined(run.plan)) && !(is_of_disk && disk_has_failed()))
+    if (code != KRC_E_TIMEOUT && code != KRC_E_IO && code != KRC_E_INTERRUPTED &&
+        !is_ambiguous(error) && !(code == KRC_E_FENCED && is_joined(run.plan)) &&
+        !(is_of_disk && disk_has_failed()))
         violated("%s: %s", krc_code_name(code), error->message);
 }
 
