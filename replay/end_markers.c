@@ -1,8 +1,8 @@
 /*
  * Appends commit markers to segments that end inside a committed transaction (at the last stable
  * offset, or where the user wants): without them the transaction would read as open. They lie past
- * the committed length, so the next run cuts them. A log folder has the markers; from a cluster
- * they are fetched for the transactions that the segments leave open.
+ * the committed length, and are cut when a later run appends a batch. A log folder has the markers;
+ * from a cluster they are fetched for the transactions that the segments leave open.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -37,6 +37,8 @@ int krc_end_markers_of_folder(struct krc_partition_writer *writer, krc_error *er
         return KRC_OK;
     int rc = krc_closing_markers(source->log, writer->tracker.offsets.position,
                                  writer->run->config->skip_corrupt, &markers, &count, error);
+    if (rc >= 0 && count > 0)
+        rc = krc_sink_cut_end_markers(&writer->sink, error);
     for (size_t i = 0; rc >= 0 && i < count; i++)
         rc = append(writer, source, markers[i], error);
     if (rc >= 0 && count > 0)

@@ -298,7 +298,12 @@ static int prepare_and_work(struct krc_replay_run *run, krc_error *error)
         rc = run->rc;
     if (rc >= 0)
         rc = krc_committer_store_cluster(&run->committer, error);
-    return rc < 0 ? rc : krc_target_checkpoint(&run->target, error);
+    if (rc >= 0)
+        return krc_target_checkpoint(&run->target, error);
+    krc_error ignored; /* the other partitions must be readable; the first failure is reported */
+    if (run->progress.offsets > 0)
+        (void)!krc_target_checkpoint(&run->target, &ignored);
+    return rc;
 }
 
 static int run_all(struct krc_replay_run *run, krc_error *error)

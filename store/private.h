@@ -21,6 +21,7 @@ extern const char krc_store_schema[], krc_store_schema_2[], krc_store_sink_schem
 enum krc_statement {
     KRC_LOAD_OFFSET,
     KRC_EACH_OFFSET,
+    KRC_LOAD_FIRST_RANGE,
     KRC_PUT_OFFSET,
     KRC_PUT_HISTORY,
     KRC_DELETE_OFFSET,

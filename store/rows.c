@@ -17,6 +17,8 @@ static const char *const statements[KRC_STATEMENTS] = {
     [KRC_LOAD_OFFSET] = OFFSET_COLUMNS " WHERE o.group_id = ? AND o.topic = ? AND o.partition = ?",
     [KRC_EACH_OFFSET] = OFFSET_COLUMNS
     " WHERE o.group_id = coalesce(?, o.group_id) ORDER BY o.group_id, o.topic, o.partition",
+    [KRC_LOAD_FIRST_RANGE] = "SELECT from_offset, to_offset FROM @histories WHERE group_id = ?"
+                             " AND topic = ? AND partition = ? AND history = 1",
     [KRC_PUT_OFFSET] =
         "REPLACE INTO @offsets (group_id, topic, partition, history, offset,"
         " leader_epoch, metadata, commit_time_ms, settled) VALUES (?,?,?,?,?,?,?,?,?)",
@@ -222,6 +224,20 @@ int krc_store_load(struct krc_store *store, const char *group, const char *topic
         if (kept >= 0)
             kept = keep_text(store, &stored->metadata, error);
         rc = kept < 0 ? kept : rc;
+    }
+    finish(&q);
+    return rc;
+}
+
+int krc_store_load_first_range(struct krc_store *store, const char *group, const char *topic,
+                               int32_t partition, int64_t *from, int64_t *to, krc_error *error)
+{
+    struct query q = query(store, KRC_LOAD_FIRST_RANGE);
+    bind_partition(&q, group, topic, partition);
+    int rc = step(&q, "read an account", error);
+    if (rc == 1) {
+        *from = sqlite3_column_int64(q.statement, 0);
+        *to = sqlite3_column_int64(q.statement, 1);
     }
     finish(&q);
     return rc;

@@ -85,6 +85,10 @@ int krc_store_load(struct krc_store *store, const char *group, const char *topic
                    struct krc_stored *stored, krc_error *error) KRC_MUST_USE;
 int krc_store_put(struct krc_store *store, const char *group, const char *topic, int32_t partition,
                   const struct krc_stored *stored, krc_error *error) KRC_MUST_USE;
+/* The offsets of a partition's first history.  1: found; 0: none. */
+int krc_store_load_first_range(struct krc_store *store, const char *group, const char *topic,
+                               int32_t partition, int64_t *from, int64_t *to,
+                               krc_error *error) KRC_MUST_USE;
 /* Writes only the account of a history that has ended.  Uses `history`, `topic_id` and
  * `account`. */
 int krc_store_put_account(struct krc_store *store, const char *group, const char *topic,

@@ -60,18 +60,18 @@ static int add_partition(void *arg, const char *group, const char *topic, int32_
 {
     struct checkpoints *c = arg;
     char stem[KRC_SINK_NAME_MAX];
-    int64_t first;
-    (void)group;
-    if (row->history > 1) /* its folder is not named as a partition's */
-        return KRC_OK;
-    krc_sink_stem(topic, partition, row->history, stem, sizeof stem);
+    int64_t first, from = row->account.from, to = row->offset;
+    if (row->history > 1) /* only the first one's folder is named as a partition's */
+        KRC_TRY(krc_store_load_first_range(c->target->db, group, topic, partition, &from, &to,
+                                           c->error));
+    krc_sink_stem(topic, partition, 1, stem, sizeof stem);
     KRC_TRY(find_first_segment(c->target, stem, &first, c->error));
-    if (first < 0)
+    if (first < 0 || to < 0)
         return KRC_OK;
-    KRC_TRY(add_line(&c->cleaned, &c->cleaned_count, topic, partition, row->offset, c->error));
-    if (row->account.from <= first)
+    KRC_TRY(add_line(&c->cleaned, &c->cleaned_count, topic, partition, to, c->error));
+    if (from <= first)
         return KRC_OK;
-    return add_line(&c->starts, &c->start_count, topic, partition, row->account.from, c->error);
+    return add_line(&c->starts, &c->start_count, topic, partition, from, c->error);
 }
 
 static int write_file(const struct krc_target *t, const char *temporary, int count,

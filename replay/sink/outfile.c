@@ -49,9 +49,10 @@ void krc_outfile_free(struct krc_outfile *out)
 
 /* Flushes, because the tail of a file that is never written again must not come back after a
  * crash. */
-static int cut_to(struct krc_outfile *out, int64_t length, krc_error *error)
+int krc_outfile_cut(struct krc_outfile *out, int64_t length, krc_error *error)
 {
     struct stat status;
+    out->length = out->sent = length;
     if (fstat(out->fd, &status) != 0)
         return krc_fail_errno(error, "cannot examine %s", out->path);
     if (status.st_size < length)
@@ -86,9 +87,8 @@ int krc_outfile_open(struct krc_outfile *out, int folder, const char *folder_pat
                         name);
     if (out->fd < 0)
         return krc_fail_errno(error, "cannot open %s", out->path);
-    out->length = out->sent = length;
     out->plain.len = 0;
-    int rc = cut_to(out, length, error);
+    int rc = krc_outfile_cut(out, length, error);
     if (rc < 0)
         krc_outfile_close(out);
     return rc;

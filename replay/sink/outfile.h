@@ -38,6 +38,9 @@ int krc_outfile_open(struct krc_outfile *out, int folder, const char *folder_pat
                      int64_t length, krc_error *error) KRC_MUST_USE;
 void krc_outfile_close(struct krc_outfile *out);
 
+/* Continues at `length`; nothing may be waiting to be written. */
+int krc_outfile_cut(struct krc_outfile *out, int64_t length, krc_error *error) KRC_MUST_USE;
+
 /* Callers append to `plain`; krc_outfile_spill writes it once it is large enough. */
 int krc_outfile_spill(struct krc_outfile *out, krc_error *error) KRC_MUST_USE;
 

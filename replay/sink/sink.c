@@ -58,7 +58,19 @@ static int open_file(struct krc_sink *sink, krc_error *error)
     }
     sink->new_in_folder |= sink->at.length == 0 && !is_segment(sink);
     sink->new_in_segment_folder = sink->at.length == 0 && is_segment(sink);
-    return krc_outfile_open(&sink->file, folder, path, name, sink->at.length, error);
+    int64_t length = sink->at.length;
+    if (is_segment(sink) && length > 0)
+        KRC_TRY(krc_sink_skip_end_markers(sink, name, &length, error));
+    sink->has_end_markers = length > sink->at.length;
+    return krc_outfile_open(&sink->file, folder, path, name, length, error);
+}
+
+int krc_sink_cut_end_markers(struct krc_sink *sink, krc_error *error)
+{
+    if (!sink->has_end_markers)
+        return KRC_OK;
+    sink->has_end_markers = false;
+    return krc_outfile_cut(&sink->file, sink->at.length, error);
 }
 
 /* Opens DIR/TOPIC-PARTITION for segments. */
@@ -211,6 +223,7 @@ static int take_bytes(struct krc_sink *sink, const struct krc_item *item, krc_er
     const struct krc_batch_header *header = &item->batch.header;
     int64_t base = item->type == KRC_ITEM_RECORDS && header->magic < 2 ? item->records.first_offset
                                                                        : header->base_offset;
+    KRC_TRY(krc_sink_cut_end_markers(sink, error));
     KRC_TRY(have_file(sink, base, error));
     KRC_TRY(krc_buffer_append(&sink->file.plain, item->batch.bytes, (size_t)header->size, error));
     sink->uncommitted += header->size;

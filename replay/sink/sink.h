@@ -39,8 +39,9 @@ struct krc_sink {
     int64_t uncommitted;          /* bytes of output since the last commit */
     bool new_in_folder;           /* its entry in DIR may not be on disk yet */
     bool new_in_segment_folder;
-    bool full;           /* the next batch begins a new file */
-    bool in_transaction; /* SQLite */
+    bool has_end_markers; /* of the last run, after at.length */
+    bool full;            /* the next batch begins a new file */
+    bool in_transaction;  /* SQLite */
 };
 
 /* `stored`: the partition's row in the store, NULL without one; `history`: the present one. */
@@ -48,6 +49,13 @@ int krc_sink_open(struct krc_sink *sink, const struct krc_sink_run *run,
                   const struct krc_topic_partition *place, const struct krc_stored_sink *stored,
                   int32_t history, krc_error *error) KRC_MUST_USE;
 void krc_sink_close(struct krc_sink *sink);
+
+/* End markers stay until a batch is appended: the log that they came from may be gone. */
+int krc_sink_cut_end_markers(struct krc_sink *sink, krc_error *error) KRC_MUST_USE;
+
+/* Moves `*length` to the end of the segment `name`, if only whole markers follow (tail.c). */
+int krc_sink_skip_end_markers(const struct krc_sink *sink, const char *name, int64_t *length,
+                              krc_error *error) KRC_MUST_USE;
 
 /* Whether a commit is due before this batch. */
 bool krc_sink_due_before(const struct krc_sink *sink, const struct krc_item *item);

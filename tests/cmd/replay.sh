@@ -229,6 +229,29 @@ run 0 replay -q -d "$dir/cut" --to "$to" --new-history
 same 'the old files stay' "$(cat "$dir/want")" "$(cksum <"$to/codec-none-0.jsonl")"
 same 'the new ones' "$(seq 14 749)" "$(jq .offset "$to/codec-none-0.h2.jsonl")"
 
+# ---- segments stay readable, whatever becomes of their source
+archive() { "$KRC" read -q -d "$to" -t txns -p 0 --digest; echo "exit status $?"; }
+copy_txns() {
+    rm -rf "$dir/txns" "$to"
+    mkdir "$dir/txns"
+    cp -r "$LOGS"/txns-[01] "$dir/txns"
+}
+copy_txns
+segments="replay -q -d $dir/txns --to $to --format segment"
+run 0 $segments -t txns:0 --until 50
+archive >"$dir/want"
+sed -i 's/^topic_id: ..../topic_id: ABCD/' "$dir/txns/txns-0/partition.metadata"
+run 1 $segments -t txns:0 --until 50
+same 'end markers after a refusal' "$(cat "$dir/want")" "$(archive)"
+run 3 $segments -t txns:0 --new-history
+same 'the first history after a new one' "$(cat "$dir/want")" "$(archive)"
+copy_txns
+damage "$dir/txns/txns-1/00000000000000000000.log" 3000
+run 1 $segments
+same 'one partition after another has failed' \
+    "$("$KRC" read -q -d "$LOGS" -t txns -p 0 --digest; echo 'exit status 0')" "$(archive)"
+rm -rf "$to"
+
 # ---- another cluster
 mkdir "$dir/moved"
 cp -r "$LOGS/trimmed-0" "$LOGS/meta.properties" "$dir/moved"
