@@ -55,20 +55,7 @@ static bool account_of(const struct reading *r, const char *topic, int32_t parti
     return true;
 }
 
-static void report_events(struct reading *r)
-{
-    struct krc_event event;
-    while (krc_event_next(r->krc, &event) == 1) {
-        r->lossy |= cmd_report_event(&r->options->source.messages, &event);
-        struct cmd_account account = {event.topic, event.partition, event.account, 0};
-        if (event.account.to > event.account.from ||
-            (event.type == KRC_EVENT_REVOKED &&
-             account_of(r, event.topic, event.partition, &account)))
-            keep_account(r, &account);
-    }
-}
-
-static int add_part(struct reading *r, const struct krc_batch_info *info, krc_error *error)
+static int add_part(struct reading *r, const char *topic, int32_t partition, krc_error *error)
 {
     size_t size = (r->count + 1) * sizeof *r->parts, tallies = (r->count + 1) * sizeof *r->tallies;
     struct krc_replay_partition *parts = realloc(r->parts, size);
@@ -79,20 +66,39 @@ static int add_part(struct reading *r, const struct krc_batch_info *info, krc_er
         return cmd_error(error, KRC_E_NOMEM, "out of memory");
     r->tallies = grown;
     r->tallies[r->count] = (struct read_tally){0};
-    r->parts[r->count] = (struct krc_replay_partition){
-        .topic = info->topic, .partition = info->partition, .until = KRC_NO_END};
+    r->parts[r->count] =
+        (struct krc_replay_partition){.topic = topic, .partition = partition, .until = KRC_NO_END};
     r->at = r->count++;
-    return krc_partition_map_add(&r->indexes, info->topic, info->partition, r->at, error);
+    return krc_partition_map_add(&r->indexes, topic, partition, r->at, error);
 }
 
-/* Finds the partition of a batch. It may be a new one. */
-static int find_partition(struct reading *r, const struct krc_batch_info *info, krc_error *error)
+/* Makes it the present one. It may be new. */
+static int find_partition(struct reading *r, const char *topic, int32_t partition, krc_error *error)
 {
-    const size_t *at = krc_partition_map_find(&r->indexes, info->topic, info->partition);
+    const size_t *at = krc_partition_map_find(&r->indexes, topic, partition);
     if (at == NULL)
-        return add_part(r, info, error);
+        return add_part(r, topic, partition, error);
     r->at = *at;
     return KRC_OK;
+}
+
+static void report_events(struct reading *r)
+{
+    struct krc_event event;
+    krc_error error;
+    while (krc_event_next(r->krc, &event) == 1) {
+        r->lossy |= cmd_report_event(&r->options->source.messages, &event);
+        if (event.type == KRC_EVENT_ASSIGNED && /* it has an account, also without records */
+            find_partition(r, event.topic, event.partition, &error) < 0) {
+            r->failed = true;
+            cmd_fail(&error);
+        }
+        struct cmd_account account = {event.topic, event.partition, event.account, 0};
+        if (event.account.to > event.account.from ||
+            (event.type == KRC_EVENT_REVOKED &&
+             account_of(r, event.topic, event.partition, &account)))
+            keep_account(r, &account);
+    }
 }
 
 /* A failure ends the reading before this record, as -c does, so the printed ones are committed. */
@@ -179,7 +185,7 @@ static int take_batch(struct reading *r, krc_batch *batch, krc_error *error)
 {
     struct krc_batch_info info;
     krc_batch_info(batch, &info);
-    int rc = find_partition(r, &info, error);
+    int rc = find_partition(r, info.topic, info.partition, error);
     if (rc == KRC_OK && r->options->output == READ_JSON)
         rc = krc_text_name_partition(r->out, info.topic, info.partition, error);
     if (rc == KRC_OK)
@@ -350,9 +356,13 @@ static int follow(struct reading *r, krc_error *error)
     int64_t start = source->from.kind == CMD_STORED ? KRC_STORED : KRC_EARLIEST;
     int64_t until = source->follows ? KRC_NO_END : KRC_UNTIL_TIME(source->until.number);
     for (size_t i = 0; i < selection->count; i++) {
-        if (!cmd_selects_all_of(selection, i))
-            continue;
-        int rc = krc_subscribe(r->krc, cmd_selected_topic(selection, i), start, until, error);
+        const char *topic = cmd_selected_topic(selection, i);
+        int rc = KRC_OK;
+        if (cmd_selects_all_of(selection, i))
+            rc = krc_subscribe(r->krc, topic, start, until, error);
+        else if (topic[0] == '^' && !source->messages.quiet)
+            cmd_say("partitions are named, so new topics that match \"%s\" will not be read",
+                    topic);
         if (rc < 0)
             return rc;
     }

@@ -159,7 +159,7 @@ static int run(struct arguments *arguments, krc_error *error)
     options->event = on_event;
     options->result = on_result;
     options->failure = on_failure;
-    if (options->follow && !options->join && cmd_selects_more(&arguments->source.selection))
+    if (options->follow && !options->join && cmd_selects_unknown(&arguments->source.selection))
         options->wants = on_found;
     cmd_progress_begin(&arguments->progress, !arguments->source.messages.quiet);
     arguments->last_data_ms = cmd_clock_ms();

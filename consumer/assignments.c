@@ -119,6 +119,12 @@ void krc_drop_assigned(struct krc_assigned_partition *assigned)
     free_assigned(assigned);
 }
 
+void krc_wake_embedded(krc *handle)
+{
+    if (handle->is_embedded)
+        krc_loop_wake(handle->client->loop);
+}
+
 /* ---- What a commit looks at ----------------------------------------------------------------- */
 
 void krc_assigned_changed(struct krc_assigned_partition *assigned)

@@ -57,6 +57,11 @@ void krc_batch_hand_out(struct krc_batch *batch)
         handle->client->cluster.link.frames->held += batch->counted = batch->scratch.capacity;
 }
 
+bool krc_batch_is_overtaken(const struct krc_batch *batch)
+{
+    return batch->assigned == NULL || batch->seeks != batch->assigned->seeks;
+}
+
 void krc_release(krc_batch *batch)
 {
     if (batch == NULL)

@@ -34,11 +34,6 @@ int krc_ack(krc *handle, const char *topic, int32_t partition, int64_t next_offs
     if (assigned == NULL)
         return krc_fail(error, KRC_E_NOT_FOUND, "%s-%d is not assigned", topic, (int)partition);
     const struct krc_offsets *offsets = &assigned->tracker.offsets;
-    if (assigned->state == KRC_ASSIGNED_WAITING && offsets->position >= 0) /* a seek at the end */
-        return krc_fail(
-            error, KRC_E_INVALID,
-            "%s-%d: cannot acknowledge offset %lld: nothing was delivered since the seek", topic,
-            (int)partition, (long long)next_offset);
     if (next_offset < offsets->acknowledged || next_offset > offsets->position)
         return krc_fail(error, KRC_E_INVALID,
                         "%s-%d: cannot acknowledge offset %lld: must be from %lld to %lld", topic,
@@ -122,7 +117,7 @@ static int commit_to_group(krc *handle, krc_error *error)
 static void mirror_and_wait(krc *handle)
 {
     krc_error error;
-    int rc = krc_group_job_wait(handle, &error); /* an earlier one, with older offsets */
+    int rc = await_earlier_commit(handle, &error);
     if (rc >= 0) {
         krc_mirror_to_group(handle);
         rc = krc_group_job_wait(handle, &error);

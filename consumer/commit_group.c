@@ -12,6 +12,7 @@ struct krc_group_job {
     struct krc_group_commit commit;
     krc_committed_fn *done; /* NULL: nobody waits for it */
     void *arg;
+    int64_t deadline_ms; /* 0: the loop has not run since it began */
     struct generation {
         uint64_t opening;
         uint32_t seek;
@@ -187,6 +188,32 @@ bool krc_group_job_over(krc *handle, int *rc, krc_error *error)
     krc_client_finished(handle->client);
     *rc = end_job(handle, KRC_OK, error);
     return true;
+}
+
+/* By the time of the loop's last run: an answer may be waiting for the next one. */
+bool krc_group_job_expires(krc *handle, int *rc, krc_error *error)
+{
+    struct krc_group_job *job = handle->group_job;
+    int64_t timeout_ms = handle->config->api_timeout_ms;
+    if (job != NULL && job->deadline_ms == 0)
+        job->deadline_ms = krc_loop_now_ms() + timeout_ms;
+    if (job == NULL || handle->client->cluster.link.now_ms < job->deadline_ms)
+        return false;
+    *rc = krc_fail(error, KRC_E_TIMEOUT,
+                   "the group coordinator did not accept a commit within %lld ms "
+                   "(default.api.timeout.ms)",
+                   (long long)timeout_ms);
+    end_job(handle, *rc, error);
+    return true;
+}
+
+bool krc_group_job_has(const struct krc_assigned_partition *assigned)
+{
+    const struct krc_group_job *job = assigned->krc->group_job;
+    struct krc_commit_entry key = {.topic = assigned->topic,
+                                   .partition = assigned->place.partition};
+    return job != NULL && !job->mirrors &&
+           bsearch(&key, job->entries, job->commit.count, sizeof key, by_topic) != NULL;
 }
 
 int krc_group_job_wait(krc *handle, krc_error *error)

@@ -145,6 +145,7 @@ int krc_assign(krc *handle, const char *topic, int32_t partition, int64_t start,
         return krc_fail_nomem(error, strlen(topic));
     KRC_TRY(krc_add_assigned(handle, known, log, partition, start, until, &assigned, error));
     handle->seen_generation = 0; /* metadata may have it already */
+    krc_wake_embedded(handle);
     if (handle->client != NULL)
         return KRC_OK;
     int rc = krc_check_store(handle, error);
@@ -173,6 +174,10 @@ static int set_paused(krc *handle, const char *topic, int32_t partition, bool pa
     if (assigned == NULL)
         return KRC_E_NOT_FOUND;
     krc_assigned_pause(assigned, paused || assigned->revocation != KRC_REVOKE_NONE);
+    if (!paused) {
+        handle->current = NULL; /* log folders: it may be before the one that is read */
+        krc_wake_embedded(handle);
+    }
     return KRC_OK;
 }
 
@@ -196,15 +201,10 @@ int krc_seek(krc *handle, const char *topic, int32_t partition, int64_t offset, 
                         (int)partition, (long long)offset);
     krc_unacked_clear(&assigned->unacked);
     krc_assigned_changed(assigned);
+    assigned->seeks++;
+    krc_wake_embedded(handle);
     if (assigned->state == KRC_ASSIGNED_OPEN)
         return krc_tracker_assign(&assigned->tracker, offset, NULL, error);
     assigned->start = offset;
-    if (assigned->state == KRC_ASSIGNED_DONE) {
-        assigned->state = KRC_ASSIGNED_WAITING;
-        handle->unfinished++;
-        handle->current = NULL;
-        handle->seen_generation = 0;
-        handle->reported_end = false;
-    }
-    return KRC_OK;
+    return assigned->state == KRC_ASSIGNED_DONE ? krc_assigned_reopen(assigned, error) : KRC_OK;
 }

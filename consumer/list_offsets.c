@@ -260,17 +260,6 @@ static bool put(krc *handle, struct krc_offset_query *q, struct krc_partition_qu
     return false;
 }
 
-/* There is no offset for a time after the last visible record: the end is requested instead. */
-static bool wants_end(const krc *handle, const struct krc_offset_query *q,
-                      struct krc_partition_query *question)
-{
-    if (q->kind != KRC_OFFSET_FOR_TIME || q->offset >= 0 || q->error.code < 0)
-        return false;
-    question->timestamp = KRC_TIMESTAMP_LATEST;
-    question->read_committed = !handle->config->read_uncommitted;
-    return true;
-}
-
 /* Fills the error of a query that failed. */
 static void explain(const struct krc_partition_query *question, struct krc_offset_query *q)
 {
@@ -287,21 +276,39 @@ static void explain(const struct krc_partition_query *question, struct krc_offse
     krc_error_at(&q->error, q->topic, q->partition, -1, -1);
 }
 
-/* Sends all queries together.  `again`: only those that need the end instead. */
-static int ask_round(krc *handle, struct krc_offset_query *queries, size_t count, bool again,
-                     struct krc_partition_query *questions, struct krc_offset_query **of,
-                     krc_error *error)
+/* Sends the questions together.  An answer without an offset changes nothing. */
+static int ask_round(krc *handle, struct krc_partition_query *questions,
+                     struct krc_offset_query **of, size_t count, krc_error *error)
 {
-    size_t asked = 0;
-    for (size_t i = 0; i < count; i++)
-        if ((!again || queries[i].error.code >= 0) && put(handle, &queries[i], &questions[asked]) &&
-            (!again || wants_end(handle, &queries[i], &questions[asked])))
-            of[asked++] = &queries[i];
-    KRC_TRY(krc_client_ask(handle->client, questions, asked, error));
-    for (size_t i = 0; i < asked; i++) {
-        of[i]->offset = questions[i].rc < 0 ? -1 : questions[i].offset;
+    KRC_TRY(krc_client_ask(handle->client, questions, count, error));
+    for (size_t i = 0; i < count; i++) {
         if (questions[i].rc < 0)
             explain(&questions[i], of[i]);
+        if (questions[i].rc < 0 || questions[i].offset >= 0)
+            of[i]->offset = questions[i].rc < 0 ? -1 : questions[i].offset;
+    }
+    return KRC_OK;
+}
+
+/* There is no offset for a time after the last visible record: the end is used instead.  Then the
+ * time is requested again, because a record of it may have arrived between the two answers. */
+static int ask_rounds(krc *handle, struct krc_offset_query *queries, size_t count,
+                      struct krc_partition_query *questions, struct krc_offset_query **of,
+                      krc_error *error)
+{
+    size_t asked = 0, late = 0;
+    for (size_t i = 0; i < count; i++)
+        if (put(handle, &queries[i], &questions[asked]))
+            of[asked++] = &queries[i];
+    KRC_TRY(ask_round(handle, questions, of, asked, error));
+    for (size_t i = 0; i < asked; i++)
+        if (of[i]->kind == KRC_OFFSET_FOR_TIME && of[i]->offset < 0 && of[i]->error.code >= 0)
+            of[late++] = of[i];
+    for (int again = 0; again < 2; again++) {
+        for (size_t i = 0; i < late; i++)
+            if (put(handle, of[i], &questions[i]) && !again)
+                questions[i].timestamp = KRC_TIMESTAMP_LATEST;
+        KRC_TRY(ask_round(handle, questions, of, late, error));
     }
     return KRC_OK;
 }
@@ -311,10 +318,9 @@ static int ask_cluster(krc *handle, struct krc_offset_query *queries, size_t cou
 {
     struct krc_partition_query *questions = calloc(count + 1, sizeof *questions);
     struct krc_offset_query **of = calloc(count + 1, sizeof *of);
-    int rc =
-        questions == NULL || of == NULL ? krc_fail_nomem(error, count * sizeof *questions) : KRC_OK;
-    for (int again = 0; rc >= 0 && again < 2; again++)
-        rc = ask_round(handle, queries, count, again, questions, of, error);
+    int rc = questions == NULL || of == NULL
+                 ? krc_fail_nomem(error, count * sizeof *questions)
+                 : ask_rounds(handle, queries, count, questions, of, error);
     free(questions);
     free(of);
     return rc;

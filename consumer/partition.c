@@ -66,10 +66,38 @@ int krc_assigned_open(struct krc_assigned_partition *assigned, krc_error *error)
     krc_tracker_open(&assigned->tracker, &assigned->place, source, on_event, assigned);
     assigned->state = KRC_ASSIGNED_OPEN;
     assigned->opening = ++handle->openings;
+    assigned->tracker.is_new = assigned->is_new;
     assigned->tracker.now_ms = krc_now_ms();
     if (handle->client != NULL && assigned->paused)
         krc_cluster_source_pause(source, true);
     return krc_tracker_assign(&assigned->tracker, assigned->start, &assigned->stored, error);
+}
+
+/* Whether the offsets that were read have other records now, although there was no reset. */
+static bool has_diverged(const struct krc_assigned_partition *assigned)
+{
+    enum krc_reset_cause cause = assigned->tracker.offsets.cause;
+    return (cause != KRC_CAUSE_NONE && cause != KRC_CAUSE_BELOW_START) ||
+           (assigned->topic != NULL &&
+            krc_uuid_differs(&assigned->place.topic_id, &assigned->topic->id));
+}
+
+int krc_assigned_reopen(struct krc_assigned_partition *assigned, krc_error *error)
+{
+    krc *handle = assigned->krc;
+    assigned->state = KRC_ASSIGNED_WAITING;
+    handle->unfinished++;
+    handle->current = NULL;
+    handle->seen_generation = 0;
+    handle->reported_end = false;
+    if (assigned->opening == 0)
+        return KRC_OK; /* it has no position, and may not exist */
+    if (has_diverged(assigned))
+        krc_history_begin(&assigned->history);
+    int rc = krc_assigned_open(assigned, error);
+    if (rc < 0)
+        krc_assigned_end(assigned);
+    return rc;
 }
 
 /* ---- Read ----------------------------------------------------------------------------------- */
@@ -101,6 +129,7 @@ int krc_assigned_next(struct krc_assigned_partition *assigned, struct krc_batch 
     if (item->type == KRC_ITEM_RECORDS) {
         batch->assigned = assigned;
         batch->place = assigned->place;
+        batch->seeks = assigned->seeks;
         krc_chunk_hold(item->batch.chunk);
         add_unacked(assigned, batch);
     }

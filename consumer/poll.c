@@ -45,6 +45,8 @@ static int next_of_cluster(krc *handle, struct krc_batch *batch, krc_error *erro
             return 1;
         }
         krc_assigned_end(assigned);
+        if (handle->unfinished == 0)
+            krc_subscriptions_look_last(handle);
         if (rc < 0)
             return rc;
     }
@@ -72,13 +74,12 @@ bool krc_ended(const krc *handle)
     return handle->unfinished == 0 &&
            (handle->client == NULL ||
             (handle->assigned_count > 0 && handle->client->cluster.member == NULL &&
-             krc_subscriptions_have_begun(handle)));
+             krc_subscriptions_are_current(handle)));
 }
 
 static bool has_nothing_to_wait_for(const krc *handle)
 {
-    return handle->client == NULL ||
-           (krc_ended(handle) && handle->group_job == NULL && handle->store_jobs == NULL);
+    return krc_ended(handle) && handle->group_job == NULL && handle->store_jobs == NULL;
 }
 
 /* The loop runs at least once, however short the time is. */
@@ -87,17 +88,24 @@ static int poll_until(krc *handle, int64_t deadline_ms, krc_batch **out, krc_err
     for (bool has_run = false;; has_run = true) {
         if (handle->client != NULL)
             KRC_TRY(krc_follow_metadata(handle, error));
-        if (handle->has_group_events)
+        if (handle->has_group_events || handle->close_asked)
             return 0;
         int rc = krc_next_batch(handle, out, error);
+        if (rc == 1 && krc_batch_is_overtaken(*out)) {
+            krc_release(*out);
+            *out = NULL;
+            continue;
+        }
         if (rc != 0)
             return rc;
-        if (atomic_exchange(&handle->woken, false) || has_nothing_to_wait_for(handle) ||
-            (has_run && krc_loop_now_ms() >= deadline_ms))
+        if (atomic_exchange(&handle->woken, false) || handle->client == NULL)
+            return 0;
+        int64_t until_ms = has_nothing_to_wait_for(handle) ? 0 : deadline_ms;
+        if (has_run && krc_loop_now_ms() >= until_ms)
             return 0;
         if (has_run)
             KRC_TRY(krc_client_check_interrupt(handle->client, "no record has arrived", error));
-        krc_loop_run(handle->client->loop, krc_client_look_ms(handle->client, deadline_ms));
+        krc_loop_run(handle->client->loop, krc_client_look_ms(handle->client, until_ms));
     }
 }
 

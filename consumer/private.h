@@ -39,6 +39,8 @@ struct krc_assigned_partition {
         KRC_ASSIGNED_DONE,
     } state;
     bool paused;
+    bool is_new; /* a subscription has found it after its first metadata */
+    uint32_t seeks;
     enum {
         KRC_REVOKE_NONE,
         KRC_REVOKE_REPORTED,
@@ -70,6 +72,7 @@ struct krc_batch {
     struct krc_item item;
     struct krc_buffer scratch;
     size_t counted;                 /* bytes of `scratch` that count for buffered.max.bytes */
+    uint32_t seeks;                 /* of the partition, when the batch was read */
     uint64_t number;                /* of its range in assigned->unacked */
     struct krc_batch *next, **back; /* in handle->out, or handle->reuse */
 };
@@ -142,6 +145,9 @@ void krc_batch_recycle(struct krc_batch *batch);
 /* It is the application's, until krc_release. */
 void krc_batch_hand_out(struct krc_batch *batch);
 
+/* Whether a callback has seeked or unassigned its partition since it was read. */
+bool krc_batch_is_overtaken(const struct krc_batch *batch);
+
 /* ---- offset_store.c ------------------------------------------------------------------------- */
 
 int krc_open_offset_store(krc *handle, krc_error *error) KRC_MUST_USE;
@@ -170,6 +176,9 @@ int krc_add_assigned(krc *handle, struct krc_topic *topic, const struct krc_log_
 void krc_drop_assigned(struct krc_assigned_partition *assigned);
 void krc_free_assigned(krc *handle); /* all */
 
+/* There may be more to read: the application's loop must not wait. */
+void krc_wake_embedded(krc *handle);
+
 /* It was read or acknowledged: the next commit looks at it. */
 void krc_assigned_changed(struct krc_assigned_partition *assigned);
 
@@ -193,6 +202,10 @@ int krc_group_job_begin(krc *handle, enum krc_commit_scope scope, krc_committed_
 
 /* True, once, when the commit has ended: `done` was called, and `rc` is its result. */
 bool krc_group_job_over(krc *handle, int *rc, krc_error *error);
+/* The same, if it has had no answer for default.api.timeout.ms. */
+bool krc_group_job_expires(krc *handle, int *rc, krc_error *error);
+/* Whether it has an offset of that topic and partition, which is stored nowhere else. */
+bool krc_group_job_has(const struct krc_assigned_partition *assigned);
 int krc_group_job_wait(krc *handle, krc_error *error) KRC_MUST_USE;
 void krc_group_job_forget(krc *handle);
 
@@ -215,6 +228,9 @@ int krc_assigned_load(struct krc_assigned_partition *assigned, krc_error *error)
 
 /* Opens its source; in a cluster, metadata has to have it. */
 int krc_assigned_open(struct krc_assigned_partition *assigned, krc_error *error) KRC_MUST_USE;
+
+/* One that is DONE continues at its `start`. */
+int krc_assigned_reopen(struct krc_assigned_partition *assigned, krc_error *error) KRC_MUST_USE;
 
 /* KRC_ITEM_RECORDS: they are in the batch; KRC_ITEM_WAIT; KRC_ITEM_END; or an error. */
 int krc_assigned_next(struct krc_assigned_partition *assigned, struct krc_batch *batch,
@@ -244,7 +260,13 @@ void krc_leave_on_close(krc *handle);
 
 /* Opens and assigns what newer metadata has; krc_follow_group, too. */
 int krc_follow_metadata(krc *handle, krc_error *error) KRC_MUST_USE;
-bool krc_subscriptions_have_begun(const krc *handle);
+
+/* All partitions have ended.  If that was at a time, the metadata may be too old to have all
+ * partitions with earlier records: requests it again. */
+void krc_subscriptions_look_last(krc *handle);
+
+/* Whether none of them waits for metadata. */
+bool krc_subscriptions_are_current(const krc *handle);
 void krc_free_subscriptions(krc *handle);
 
 /* ---- list_offsets.c ------------------------------------------------------------------------- */

@@ -12,8 +12,9 @@ struct krc_topic_subscription {
     char *topic;
     krc_pattern *pattern;   /* NULL: `topic` is a name */
     bool begun;             /* partitions that existed at first are assigned */
+    bool looks_last;        /* it waits for metadata, before the consumer ends */
     uint64_t asked_at;      /* the metadata's generation then: only a later one has all topics */
-    struct krc_index found; /* a topic's number: how many of its partitions were assigned */
+    struct krc_index found; /* for each topic, how many of its partitions were assigned */
     int64_t start, until;
     struct krc_topic_subscription *next;
 };
@@ -28,10 +29,21 @@ static void free_subscription(struct krc_topic_subscription *s)
     free(s);
 }
 
-bool krc_subscriptions_have_begun(const krc *handle)
+void krc_subscriptions_look_last(krc *handle)
+{
+    struct krc_metadata *metadata = &handle->client->cluster.metadata;
+    for (struct krc_topic_subscription *s = handle->subscriptions; s != NULL; s = s->next)
+        if (krc_until_is_time(s->until)) {
+            s->looks_last = true;
+            s->asked_at = metadata->generation;
+            krc_metadata_want(metadata);
+        }
+}
+
+bool krc_subscriptions_are_current(const krc *handle)
 {
     const struct krc_topic_subscription *s = handle->subscriptions;
-    while (s != NULL && s->begun)
+    while (s != NULL && s->begun && !s->looks_last)
         s = s->next;
     return s == NULL;
 }
@@ -62,13 +74,15 @@ static int check_subscribe(const krc *handle, const char *topic, int64_t start, 
 static int request_topics(struct krc_topic_subscription *s, struct krc_cluster *cluster,
                           krc_error *error)
 {
-    if (s->topic[0] != '^')
-        return krc_topic_want(&cluster->metadata, s->topic) == NULL
-                   ? krc_fail_nomem(error, strlen(s->topic))
-                   : KRC_OK;
-    KRC_TRY(krc_pattern_new(&s->pattern, s->topic, error));
-    cluster->metadata.all_wanted = true;
     s->asked_at = cluster->metadata.generation;
+    if (s->topic[0] == '^') {
+        KRC_TRY(krc_pattern_new(&s->pattern, s->topic, error));
+        cluster->metadata.all_wanted = true;
+    } else {
+        const struct krc_topic *topic = krc_topic_want(&cluster->metadata, s->topic);
+        if (topic == NULL || topic->is_known)
+            return topic == NULL ? krc_fail_nomem(error, strlen(s->topic)) : KRC_OK;
+    }
     krc_metadata_want(&cluster->metadata);
     return KRC_OK;
 }
@@ -92,6 +106,7 @@ int krc_subscribe(krc *handle, const char *topic, int64_t start, int64_t until, 
     handle->subscriptions = s;
     handle->seen_generation = 0;
     handle->reported_end = false;
+    krc_wake_embedded(handle);
     return KRC_OK;
 }
 
@@ -114,6 +129,7 @@ static int assign_found(krc *handle, const struct krc_topic_subscription *s,
         return KRC_OK;
     KRC_TRY(krc_add_assigned(handle, topic, NULL, partition, start, s->until, &assigned, error));
     handle->last_found = assigned;
+    assigned->is_new = is_new;
     if (is_new) {
         struct krc_event event = {.type = KRC_EVENT_ASSIGNED,
                                   .topic = topic->name,
@@ -128,19 +144,28 @@ static int assign_found(krc *handle, const struct krc_topic_subscription *s,
 static int assign_topic(krc *handle, struct krc_topic_subscription *s, struct krc_topic *topic,
                         krc_error *error)
 {
-    int32_t p = (int32_t)(intptr_t)krc_index_find(&s->found, topic->number);
+    uint64_t key = krc_partition_key(topic, topic->recreations);
+    int32_t p = (int32_t)(intptr_t)krc_index_find(&s->found, key);
     if (p == topic->partition_count)
         return KRC_OK;
     for (; p < topic->partition_count; p++)
         KRC_TRY(assign_found(handle, s, topic, p, error));
-    return krc_index_put(&s->found, topic->number, (void *)(intptr_t)p, error);
+    return krc_index_put(&s->found, key, (void *)(intptr_t)p, error);
+}
+
+/* Other errors pass, and do not show whether the topic has records already. */
+static bool is_absent(const struct krc_topic *topic)
+{
+    return topic->error_code == KRC_KAFKA_UNKNOWN_TOPIC_OR_PARTITION ||
+           topic->error_code == KRC_KAFKA_TOPIC_AUTHORIZATION_FAILED ||
+           topic->error_code == KRC_KAFKA_INVALID_TOPIC_EXCEPTION;
 }
 
 static int find_by_name(krc *handle, struct krc_topic_subscription *s, krc_error *error)
 {
-    struct krc_topic *topic =
-        krc_topic_find(&handle->client->cluster.metadata, krc_bytes_of(s->topic));
-    if (topic == NULL || !(topic->is_known || krc_topic_is_missing(topic)))
+    const struct krc_metadata *metadata = &handle->client->cluster.metadata;
+    struct krc_topic *topic = krc_topic_find(metadata, krc_bytes_of(s->topic));
+    if (!topic->is_known && !(is_absent(topic) && metadata->generation > s->asked_at))
         return KRC_OK;
     KRC_TRY(assign_topic(handle, s, topic, error));
     s->begun = true;
@@ -206,11 +231,16 @@ int krc_follow_metadata(krc *handle, krc_error *error)
     KRC_TRY(krc_follow_group(handle, error));
     if (generation == 0 || generation == handle->seen_generation)
         return KRC_OK;
-    for (struct krc_topic_subscription *s = handle->subscriptions; s != NULL; s = s->next)
+    for (struct krc_topic_subscription *s = handle->subscriptions; s != NULL; s = s->next) {
         KRC_TRY(s->pattern == NULL ? find_by_name(handle, s, error)
                                    : find_by_pattern(handle, s, error));
+        s->looks_last &= generation <= s->asked_at;
+    }
     for (struct krc_assigned_partition *a = handle->assigned; a != NULL; a = a->next)
-        KRC_TRY(open_known(a, error));
+        if (a->state == KRC_ASSIGNED_WAITING && a->start == KRC_STORED && krc_group_job_has(a))
+            generation = 0; /* its stored offset is about to change */
+        else
+            KRC_TRY(open_known(a, error));
     handle->seen_generation = generation; /* after an error the rest is still to be looked at */
     return KRC_OK;
 }

@@ -438,7 +438,7 @@ KRC_API int krc_assign(krc *krc, const char *topic, int32_t partition, int64_t s
  * (\1) and repetitions of more than 50,000 steps are not supported.
  *
  * Partitions and topics that are created later are assigned too, from their beginning (KRC_STORED:
- * from the committed offset), each with a KRC_EVENT_ASSIGNED.  A topic that does not exist is read
+ * from a committed offset if any), each with a KRC_EVENT_ASSIGNED.  A topic that does not exist is read
  * once it does; a KRC_EVENT_NOTE reports that it is missing.
  * KRC_E_INVALID: not a valid topic name or regular expression, or log folders.  KRC_E_STATE:
  * KRC_STORED without an offset store and without "group.id".
@@ -726,7 +726,9 @@ struct krc_callbacks {
  *
  * krc_close in a callback takes effect after the callback returns.  The loop must run until it ends
  * by itself, also after krc_open_embedded has failed: it closes the sockets.  krc_commit,
- * krc_assign with KRC_STORED, krc_unassign and krc_close wait for a krc_commit_async in progress.
+ * krc_assign with KRC_STORED, krc_unassign and krc_close wait for a krc_commit_async to an offset
+ * store.  krc_close abandons one to a group: call it in `done`.  After krc_pause in `event`, one
+ * batch that was read already may follow.
  * Errors as krc_open.  KRC_E_INVALID: log folders are read with krc_poll.
  */
 KRC_API int krc_open_embedded(krc **krc, const krc_config *config, struct uv_loop_s *loop,

@@ -13,15 +13,20 @@ enum { QUIET_MS = 1000 }; /* following: commit after so long without data */
 
 /* ---- Which partitions ----------------------------------------------------------------------- */
 
-/* All topics if one is a regular expression; or to recover, because a wanted topic may be gone. */
+/* All topics for a regular expression; or to recover, because a wanted topic may be gone. */
 static int load_joined_topics(const krc_replay_options *options, struct krc_client *client,
                               krc_error *error)
 {
-    size_t count = options->recover ? 0 : options->topic_count;
+    bool has_pattern = false;
     for (size_t i = 0; i < options->topic_count; i++)
-        if (options->topics[i][0] == '^')
-            count = 0;
-    return krc_client_load_topics(client, options->topics, count, error);
+        has_pattern |= options->topics[i][0] == '^';
+    if (!has_pattern || options->recover)
+        return krc_client_load_topics(client, options->topics,
+                                      options->recover ? 0 : options->topic_count, error);
+    for (size_t i = 0; i < options->topic_count; i++)
+        if (options->topics[i][0] != '^')
+            KRC_TRY(krc_client_load_topics(client, &options->topics[i], 1, error));
+    return krc_client_load_topics(client, NULL, 0, error);
 }
 
 static int load_topics(struct krc_replay_run *run, struct krc_client *client, krc_error *error)
@@ -105,6 +110,11 @@ static bool is_begun(const struct krc_replay_job *job, const struct krc_topic *t
            !is_mine(job, topic->name, partition);
 }
 
+static bool looks_for_more(const krc_replay_options *options)
+{
+    return options->follow && !options->join && options->wants != NULL;
+}
+
 static bool is_wanted(struct krc_replay_run *run, const char *topic, int32_t partition)
 {
     pthread_mutex_lock(&run->mutex);
@@ -119,8 +129,7 @@ static void begin_new_partitions(struct krc_replay_job *job)
 {
     const krc_replay_options *options = job->run->options;
     const struct krc_metadata *topics = &job->client->cluster.metadata;
-    bool looks = options->follow && !options->join && options->wants != NULL;
-    if (!looks || job->seen_changes == topics->changes)
+    if (!looks_for_more(options) || job->seen_changes == topics->changes)
         return;
     job->seen_changes = topics->changes;
     for (size_t i = 0; i < topics->count; i++)
@@ -232,15 +241,25 @@ static bool is_late(const krc_replay_options *options)
            krc_now_ms() >= krc_until_time(options->follow_until);
 }
 
-/* With nothing left to read, new partitions may still be found; but a failure ends the run, so
- * that it is seen. */
-static bool is_over(struct krc_replay_job *job)
+/* The metadata may be minutes old, and lack partitions that have records before the end. */
+static void begin_last_partitions(struct krc_replay_job *job)
+{
+    krc_error error;
+    if (job->count > 0 || !looks_for_more(job->run->options) || job->run->ends)
+        return;
+    end_run(job->run, krc_client_load_topics(job->client, NULL, 0, &error), &error);
+    begin_new_partitions(job);
+}
+
+/* With nothing left to read, new partitions may still be found.  But after a failure the run ends
+ * with its last partition, so that the failure is seen. */
+static bool is_over(struct krc_replay_job *job, bool was_late)
 {
     struct krc_replay_run *run = job->run;
     if (run->options->join)
         return run->ends || krc_job_has_read_all(job) || krc_run_is_stopped(run);
-    bool may_come = run->options->follow && run->options->wants != NULL && !has_failed(run) &&
-                    !is_late(run->options);
+    bool may_come =
+        looks_for_more(run->options) && !was_late && (run->writers > 0 || !has_failed(run));
     return run->ends || run->records_left <= 0 || (job->count == 0 && !may_come) ||
            krc_run_is_stopped(run);
 }
@@ -268,7 +287,10 @@ static void read_partitions(struct krc_replay_job *job)
             end_run(job->run, krc_job_follow_group(job, &error), &error);
         if (now_ms >= look_ms || job->count == 0) {
             krc_job_end_done(job);
-            if (is_over(job))
+            bool was_late = is_late(job->run->options);
+            if (was_late)
+                begin_last_partitions(job);
+            if (is_over(job, was_late))
                 return;
             commit_quiet(job, now_ms);
             begin_new_partitions(job);

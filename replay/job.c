@@ -55,6 +55,7 @@ void krc_job_end(struct krc_replay_job *job, struct krc_partition_writer *writer
         rc = krc_end_markers_of_cluster(writer, job->worker.codecs, error);
     job->writers[writer->at] = job->writers[--job->count];
     job->writers[writer->at]->at = writer->at;
+    job->run->writers--;
     krc_writer_close(writer);
     if (rc == KRC_E_FENCED)
         rc = cut_for_owner(job->run, &writer->place, error);
@@ -118,6 +119,7 @@ struct krc_partition_writer *krc_job_add(struct krc_replay_job *job,
     writer->sinks = &job->sinks;
     writer->unpacker = job->unpacker;
     writer->at = job->count++;
+    job->run->writers++;
     return job->writers[writer->at] = writer;
 }
 

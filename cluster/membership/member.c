@@ -9,7 +9,6 @@
 #include "cluster/membership/classic_protocol.h"
 #include "cluster/membership/consumer_protocol.h"
 #include "cluster/membership/leader_plan.h"
-#include "cluster/membership/unassigned.h"
 
 /* ---- Owned partitions -----------------------------------------------------------------------  */
 
@@ -408,6 +407,9 @@ static bool is_stalled(const struct krc_membership *member, char *why, size_t si
                      ? "waiting for the leader's assignment"
                      : "waiting for other members to rejoin, or "
                        "for the sessions of killed ones to time out");
+    else if (member->state == KRC_MEMBER_STABLE && krc_member_seeks_unassigned(member))
+        snprintf(why, size,
+                 "waiting for DescribeGroups, to see whether all partitions are assigned");
     else if (member->unresolved > 0)
         snprintf(why, size, "assigned partitions are not in the metadata yet");
     return *why != '\0';

@@ -22,6 +22,7 @@
 
 #include "cluster/membership/assigned.h"
 #include "cluster/membership/subscribed.h"
+#include "cluster/membership/unassigned.h"
 
 /* `settings` and what they point to must stay valid.  Add topics with krc_member_subscribe. */
 int krc_member_open(struct krc_membership **member, struct krc_requests *requests,

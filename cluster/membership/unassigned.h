@@ -21,4 +21,7 @@ bool krc_member_rejects_topic(struct krc_membership *member, struct krc_bytes to
 /* Asks at first, and again when partitions were added.  True: the group needs a rebalance. */
 bool krc_member_finds_unassigned(struct krc_membership *member);
 
+/* Whether the answer is still to come, or has not led to the rebalance yet. */
+bool krc_member_seeks_unassigned(const struct krc_membership *member);
+
 #endif

@@ -168,6 +168,7 @@ static void take_topic(struct krc_metadata *metadata, const struct krc_metadata_
     if (count >= 0 && krc_uuid_differs(&topic->id, &from->id)) {
         note_missing_partitions(metadata, topic, count);
         forget_leaders(metadata, topic);
+        topic->recreations++;
     }
     bool is_news = !topic->is_known || count > topic->partition_count;
     if (count < 0 || !grow(topic, count)) {

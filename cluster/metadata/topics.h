@@ -35,10 +35,11 @@ struct krc_topic {
     int32_t partition_count, read_count; /* read_count: partitions that are read */
     struct krc_stall stall;              /* of its partitions that are read... */
     struct krc_stall absence;            /* ...and of the topic, when it is missing */
-    int16_t error_code; /* in the newest metadata; UNKNOWN_SERVER_ERROR before any */
-    uint32_t number;    /* unique among topics */
-    uint8_t cleanup;    /* enum krc_cleanup */
-    bool is_known;      /* some metadata listed it */
+    int16_t error_code;  /* in the newest metadata; UNKNOWN_SERVER_ERROR before any */
+    uint32_t number;     /* unique among topics */
+    uint8_t cleanup;     /* enum krc_cleanup */
+    uint8_t recreations; /* wraps around */
+    bool is_known;       /* some metadata listed it */
     bool is_internal;
     bool is_wanted;   /* requested by name */
     bool is_answered; /* in the answer being handled */

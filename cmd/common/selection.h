@@ -42,6 +42,9 @@ bool cmd_selects_by_name(const struct cmd_selection *selection, const char *topi
 bool cmd_selects_all_of(const struct cmd_selection *selection, size_t i);
 bool cmd_selects_more(const struct cmd_selection *selection);
 
+/* Whether that holds, or a regular expression may match a future topic. */
+bool cmd_selects_unknown(const struct cmd_selection *selection);
+
 /* Calls `each` for every partition that is given by name and number, until it returns other than
  * 0, which is returned. */
 int cmd_each_named(const struct cmd_selection *selection,

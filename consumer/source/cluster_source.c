@@ -74,7 +74,7 @@ static int range(struct krc_source *source, int64_t position, int64_t *start, in
 }
 
 /* There is no offset for a time after the last record, or if the first match is not stable yet: the
- * end is used instead. */
+ * end is used instead, unless a record of that time has arrived before the end was known. */
 static int where(struct krc_source *source, enum krc_ask what, int64_t timestamp_ms,
                  int64_t *offset, krc_error *error)
 {
@@ -83,16 +83,22 @@ static int where(struct krc_source *source, enum krc_ask what, int64_t timestamp
                         : what == KRC_ASK_END ? KRC_TIMESTAMP_LATEST
                         : timestamp_ms >= 0   ? timestamp_ms
                                               : 0;
-    if (!s->asks_end) {
-        int rc = krc_source_ask_offset(s, timestamp, krc_reads_committed(&s->base), offset, error);
-        if (rc <= 0 || *offset >= 0)
+    for (;;) {
+        bool asks_end = s->lookup == KRC_LOOKUP_END;
+        int rc = krc_source_ask_offset(s, asks_end ? KRC_TIMESTAMP_LATEST : timestamp,
+                                       krc_reads_committed(&s->base), offset, error);
+        if (rc <= 0)
             return rc;
-        s->asks_end = true;
+        if (asks_end)
+            s->lookup_end = *offset;
+        else if (*offset >= 0 || s->lookup == KRC_LOOKUP_AGAIN)
+            break;
+        s->lookup = asks_end ? KRC_LOOKUP_AGAIN : KRC_LOOKUP_END;
     }
-    int rc = krc_source_ask_offset(s, KRC_TIMESTAMP_LATEST, krc_reads_committed(&s->base), offset,
-                                   error);
-    s->asks_end = rc == KRC_NOT_YET;
-    return rc;
+    if (*offset < 0)
+        *offset = s->lookup_end;
+    s->lookup = KRC_LOOKUP_FIRST;
+    return KRC_ANSWERED;
 }
 
 /* ---- The rest ------------------------------------------------------------------------------- */
@@ -194,7 +200,7 @@ static void moved(struct krc_source *source)
     forget_end(s);
     s->range_start = -1;
     s->caught_up_at = -1;
-    s->asks_end = false;
+    s->lookup = KRC_LOOKUP_FIRST;
     s->fetched = false;
     krc_txn_fates_forget(&s->fates);
     krc_fetch_ready(s->fetch);

@@ -26,8 +26,9 @@ struct krc_cluster_source {
     bool has_new_leader;  /* since the last batch */
     bool compacted;       /* some batches show that the topic is compacted */
     bool lacks_policy;    /* the broker does not report cleanup.policy */
-    bool asks_end;        /* no record has that time: the end is requested next */
-    int64_t range_start;  /* the log start offset, while the end is requested; -1 */
+    enum { KRC_LOOKUP_FIRST, KRC_LOOKUP_END, KRC_LOOKUP_AGAIN } lookup; /* of a start offset */
+    int64_t lookup_end;
+    int64_t range_start;      /* the log start offset, while the end is requested; -1 */
     struct krc_frame *frame;  /* of the last item; it is kept until the next fetch */
     const uint8_t *completed; /* the batches to which fates.aborted belongs */
     size_t completed_len;     /* their size */

@@ -66,7 +66,7 @@ static int load_epochs(struct krc_history *history, struct krc_store *store, con
     return KRC_OK;
 }
 
-static void begin_history(struct krc_history *history)
+void krc_history_begin(struct krc_history *history)
 {
     history->number++;
     history->base = nothing;
@@ -92,7 +92,7 @@ int krc_history_load(struct krc_history *history, struct krc_store *store, const
     KRC_TRY(load_epochs(history, store, group, row.offset, error));
     start->epochs = history->epochs;
     if (!follows && krc_uuid_differs(&row.topic_id, &place->topic_id))
-        begin_history(history);
+        krc_history_begin(history);
     return 1;
 }
 
@@ -110,7 +110,7 @@ void krc_history_reset(struct krc_history *history, const struct krc_event *even
     struct krc_account ended = krc_history_account(history, &event->account);
     int32_t ended_history = history->number;
     if (update->new_history)
-        begin_history(history);
+        krc_history_begin(history);
     if (KRC_GROW(history->resets, history->reset_count, NULL) < 0) {
         history->forgotten = true;
         return;

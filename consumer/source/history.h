@@ -29,6 +29,9 @@ void krc_history_free(struct krc_history *history);
 int krc_history_load(struct krc_history *history, struct krc_store *store, const char *group,
                      bool follows, struct krc_start *start, krc_error *error) KRC_MUST_USE;
 
+/* Begins a new history, with an empty account. */
+void krc_history_begin(struct krc_history *history);
+
 /* The topic was moved to this cluster, and has a new id and new leader epochs. */
 void krc_history_move(struct krc_history *history, struct krc_start *start);
 

@@ -7,7 +7,6 @@ import time
 
 from common import Running, attempt, check, compare, differ, java_read, krc, partition_of, run
 from online import REPLAYS, differ_files, files, rows
-from outputs import places
 from processes import wait_until
 
 MANY = 1 << 40
@@ -183,11 +182,11 @@ def created_later(online):
     """Only Kafka's own topics are internal, not all that begin with two underscores."""
     to = f"{online.folder}/later"
     running = Running(online.folder, "later", "replay", *online.source, "-t", "^__later", "--to", to,
-                      "--follow", "-X", "metadata.max.age.ms=300")
+                      "-t", "until", "-p", 0, "--follow", "-X", "metadata.max.age.ms=300")
     wait_until("the replay's start", lambda: os.path.exists(f"{to}/krc.db"))
     online.helper("create", "__later", 1)
     online.helper("send", "__later", 0, 0, 100, 20)
-    wait_until("the records of the new topic", lambda: len(places(to)) == 100, 30)
+    wait_until("the records of the new topic", lambda: len(jsonl(to).get(("__later", 0), [])) == 100, 30)
     running.interrupt().expect(0)
 
 
@@ -226,8 +225,8 @@ def check_restarted(online):
                               ("transactions that overlap", overlapping),
                               ("krc read that follows", read_follows),
                               ("a replay that waits", followed_to_the_end),
-                              ("a topic that is created later", created_later),
                               ("until a time to come", until_a_time),
+                              ("a topic that is created later", created_later),
                               ("a replay that is interrupted", interrupted),
                               ("a replay that is killed", killed, "files"),
                               ("a replay to SQLite that is killed", killed, "sqlite")):

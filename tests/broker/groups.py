@@ -219,6 +219,17 @@ def check_static(folder, bootstrap, helper):
         [(p, o) for p in range(2) for o in range(100)], sorted(places(to))))
 
 
+def check_idle_account(folder, bootstrap, helper):
+    """A member's account also has the partitions that delivered nothing."""
+    helper("create", "idle", 2)
+    helper("send", "idle", 0, 0, 100, 20)
+    running = Running(folder, "idle", "read", "-b", bootstrap, "-t", "idle", "-g", "idle", "--join",
+                      "--log-level", "debug", "--account", "json")
+    wait_until("both ends", lambda: running.done().err.count(b"the end, at offset") >= 2)
+    check("rows of an idle member", differ(
+        [("idle", 0), ("idle", 1)], sorted(running.interrupt().expect(0).account())))
+
+
 # ---- krc and Kafka's consumer in one group
 
 def java_member(folder, bootstrap, group, protocol):
@@ -339,6 +350,7 @@ def check_groups():
             attempt(f"a killed replay, {strategy}", check_killed, folder, broker.bootstrap, helper,
                     strategy)
         attempt("a static member", check_static, folder, broker.bootstrap, helper)
+        attempt("a member's account", check_idle_account, folder, broker.bootstrap, helper)
         attempt("commits that come late", check_late_commits, folder, broker, helper, PROTOCOLS)
         want = load(helper, folder)
         for chaos in CHAOS:

@@ -30,8 +30,9 @@ static void on_batch(void *arg, krc *consumer, krc_batch *batch)
 static void on_event(void *arg, krc *consumer, const struct krc_event *event)
 {
     struct application *app = arg;
-    (void)consumer;
     app->events += event->type == KRC_EVENT_CAUGHT_UP;
+    if (event->type == KRC_EVENT_LOST)
+        ck_assert_int_eq(krc_seek(consumer, "t", 0, 15, &error), 0);
 }
 
 static void on_failed(void *arg, krc *consumer, const krc_error *why)
@@ -104,12 +105,26 @@ START_TEST(closed_in_a_callback)
 }
 END_TEST
 
+/* The batch after the gap was read before the event is reported. */
+START_TEST(a_seek_in_the_callback_of_an_event)
+{
+    struct application app = {0};
+    put_plain(p0, 5);
+    put_hole(p0, 5);
+    put_plain(p0, 5);
+    put_plain(p0, 2);
+    run_embedded(&app, KRC_PRESENT_END);
+    ck_assert_int_eq(app.records, 7);
+}
+END_TEST
+
 int main(void)
 {
     const TTest *const tests[] = {
         read_to_the_end,
         batches_that_are_released_later,
         closed_in_a_callback,
+        a_seek_in_the_callback_of_an_event,
     };
     return run_tests("consumer/embedded", tests, sizeof tests / sizeof *tests, begin, end);
 }

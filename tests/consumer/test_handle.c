@@ -56,6 +56,22 @@ START_TEST(what_cannot_be_assigned)
 }
 END_TEST
 
+START_TEST(a_resumed_partition_is_read_before_the_end)
+{
+    krc_batch *batch;
+    krc *folder = consume_open("tests/golden/fixtures/kafka-4.3.1", NULL);
+    consume_assign(folder, "txns", 0, 0, KRC_NO_END);
+    consume_assign(folder, "txns", 1, 0, KRC_NO_END);
+    ck_assert_int_eq(krc_pause(folder, "txns", 0), KRC_OK);
+    ck_assert_int_eq(krc_poll(folder, 0, &batch), 1);
+    ck_assert_int_eq(krc_resume(folder, "txns", 0), KRC_OK);
+    while (krc_poll(folder, 0, &batch) == 1)
+        krc_release(batch);
+    ck_assert(krc_ended(folder));
+    krc_close(folder);
+}
+END_TEST
+
 START_TEST(what_cannot_be_opened)
 {
     krc *none = NULL;
@@ -261,9 +277,11 @@ END_TEST
 int main(void)
 {
     const TTest *const tests[] = {
-        what_cannot_be_assigned,   what_cannot_be_opened,    other_files_in_a_data_folder,
-        invalid_leader_epochs,     the_store_of_a_replay,    partitions_of_folders,
-        an_error_of_one_partition, the_end_is_reported_once, events_nobody_reads,
+        what_cannot_be_assigned,  a_resumed_partition_is_read_before_the_end,
+        what_cannot_be_opened,    other_files_in_a_data_folder,
+        invalid_leader_epochs,    the_store_of_a_replay,
+        partitions_of_folders,    an_error_of_one_partition,
+        the_end_is_reported_once, events_nobody_reads,
         handles_in_threads,
     };
     return run_tests("consumer/handle", tests, sizeof tests / sizeof *tests, make_setup,

@@ -327,6 +327,13 @@ END_TEST
 
 /* ---- Queries -------------------------------------------------------------------------------- */
 
+static void await_metadata(int answers)
+{
+    for (int before = serve_requests(KRC_API_METADATA);
+         serve_requests(KRC_API_METADATA) < before + answers;)
+        nothing_within(10);
+}
+
 START_TEST(a_subscription_after_the_end)
 {
     serve_lock();
@@ -346,8 +353,7 @@ START_TEST(a_subscribed_topic_is_created_later)
     set("retry.backoff.max.ms", "100");
     open_consumer();
     ck_assert_int_eq(krc_subscribe(handle, "u", KRC_LATEST, KRC_NO_END, &error), 0);
-    while (serve_requests(KRC_API_METADATA) < 2)
-        nothing_within(10);
+    await_metadata(2);
     serve_lock();
     put_plain(world_topic("u", 1)->partitions, 5);
     serve_unlock();
@@ -363,10 +369,140 @@ START_TEST(a_subscription_does_not_undo_krc_unassign)
     ck_assert_int_eq(krc_subscribe(handle, "t", KRC_EARLIEST, KRC_NO_END, &error), 0);
     take_batch(0, 0, 4);
     ck_assert_int_eq(krc_unassign(handle, "t", 0), 0);
-    for (int before = serve_requests(KRC_API_METADATA);
-         serve_requests(KRC_API_METADATA) < before + 3;)
-        nothing_within(10);
+    await_metadata(3);
     ck_assert_int_eq(krc_unassign(handle, "t", 0), KRC_E_NOT_FOUND);
+}
+END_TEST
+
+static void check_starts_at_the_end(const char *name)
+{
+    wait_for(KRC_EVENT_CAUGHT_UP);
+    ck_assert_int_eq(consume_position(handle, name, 0).read.from, 5);
+}
+
+START_TEST(a_topic_without_a_leader_is_not_new)
+{
+    put_plain(p0, 5);
+    topic->count = 1;
+    topic->error_code = KRC_KAFKA_LEADER_NOT_AVAILABLE;
+    open_consumer();
+    ck_assert_int_eq(krc_subscribe(handle, "t", KRC_LATEST, KRC_NO_END, &error), 0);
+    await_metadata(2);
+    serve_lock();
+    topic->error_code = 0;
+    serve_unlock();
+    check_starts_at_the_end("t");
+}
+END_TEST
+
+START_TEST(a_topic_that_was_missing_before_the_subscription_is_not_new)
+{
+    const char *u = "u";
+    set("retry.backoff.ms", "10");
+    open_consumer();
+    ck_assert_int_eq(krc_load_topics(handle, &u, 1, &error), KRC_E_NOT_FOUND);
+    serve_lock();
+    put_plain(world_topic("u", 1)->partitions, 5);
+    serve_unlock();
+    ck_assert_int_eq(krc_subscribe(handle, "u", KRC_LATEST, KRC_NO_END, &error), 0);
+    check_starts_at_the_end("u");
+}
+END_TEST
+
+START_TEST(an_unassigned_topic_is_recreated)
+{
+    put_plain(p0, 5);
+    set("metadata.max.age.ms", "20");
+    open_consumer();
+    ck_assert_int_eq(krc_subscribe(handle, "^t", KRC_EARLIEST, KRC_NO_END, &error), 0);
+    take_batch(0, 0, 4);
+    ck_assert_int_eq(krc_unassign(handle, "t", 0), 0);
+    serve_lock();
+    world_recreate(topic);
+    put_plain(p0, 3);
+    serve_unlock();
+    take_batch(0, 0, 2);
+}
+END_TEST
+
+START_TEST(a_new_partition_without_a_committed_offset)
+{
+    put_plain(p1, 4);
+    topic->count = 1;
+    set("metadata.max.age.ms", "20");
+    set("auto.offset.reset", "latest");
+    set("group.id", "g");
+    open_consumer();
+    ck_assert_int_eq(krc_subscribe(handle, "t", KRC_STORED, KRC_NO_END, &error), 0);
+    wait_for(KRC_EVENT_CAUGHT_UP);
+    serve_lock();
+    topic->count = 2;
+    serve_unlock();
+    take_batch(1, 0, 3);
+}
+END_TEST
+
+START_TEST(a_topic_that_was_created_just_before_the_end)
+{
+    put_plain(p0, 5);
+    open_consumer();
+    ck_assert_int_eq(krc_subscribe(handle, "^t", KRC_EARLIEST, KRC_UNTIL_TIME(5000), &error), 0);
+    take_batch(0, 0, 4);
+    serve_lock();
+    put_plain(world_topic("t2", 1)->partitions, 3);
+    serve_unlock();
+    take_batch(0, 0, 2);
+    nothing_within(SOON_MS);
+    ck_assert(krc_ended(handle));
+}
+END_TEST
+
+START_TEST(a_poll_at_the_end_runs_the_loop)
+{
+    set("metadata.max.age.ms", "20");
+    open_consumer();
+    consume_assign(handle, "t", 0, 0, KRC_PRESENT_END);
+    ck_assert_str_eq(consume_all(handle), "");
+    await_metadata(2); /* else krc_descriptor would be ready for ever */
+}
+END_TEST
+
+static void (*edit_of_server)(enum krc_api_name api, void *response);
+
+static void append_after_the_first_offset(enum krc_api_name api, void *response)
+{
+    edit_of_server(api, response);
+    if (api == KRC_API_LIST_OFFSETS && p0->end == 3)
+        put(p0, (struct build_batch){.max_timestamp = INT64_C(1) << 50}, 4);
+}
+
+static void open_while_records_arrive(void)
+{
+    put_plain(p0, 3);
+    serve_lock();
+    edit_of_server = world.edit;
+    world.edit = append_after_the_first_offset;
+    serve_unlock();
+    open_consumer();
+}
+
+START_TEST(records_arrive_while_a_time_is_looked_up)
+{
+    int64_t offset;
+    open_while_records_arrive();
+    ck_assert_int_eq(krc_load_topics(handle, NULL, 0, &error), 0);
+    ck_assert_int_eq(krc_offset_for_time(handle, "t", 0, INT64_C(1) << 40, &offset, &error), 0);
+    ck_assert_int_eq(offset, 3);
+}
+END_TEST
+
+START_TEST(records_arrive_during_a_reset_by_duration)
+{
+    set("auto.offset.reset", "by_duration:PT1H");
+    set("group.id", "g");
+    open_while_records_arrive();
+    consume_assign(handle, "t", 0, KRC_STORED, KRC_NO_END);
+    take_batch(0, 3, 6);
 }
 END_TEST
 
@@ -549,6 +685,14 @@ int main(void)
         a_subscription_after_the_end,
         a_subscribed_topic_is_created_later,
         a_subscription_does_not_undo_krc_unassign,
+        a_topic_without_a_leader_is_not_new,
+        a_topic_that_was_missing_before_the_subscription_is_not_new,
+        an_unassigned_topic_is_recreated,
+        a_new_partition_without_a_committed_offset,
+        a_topic_that_was_created_just_before_the_end,
+        a_poll_at_the_end_runs_the_loop,
+        records_arrive_while_a_time_is_looked_up,
+        records_arrive_during_a_reset_by_duration,
         offsets_of_a_log,
         offsets_that_old_brokers_do_not_report,
         a_broker_that_does_not_answer,

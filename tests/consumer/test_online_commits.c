@@ -278,6 +278,94 @@ START_TEST(a_callback_cannot_overtake_a_commit_that_waits)
 }
 END_TEST
 
+START_TEST(the_stored_offset_is_read_after_the_commit_in_progress)
+{
+    world_fail(KRC_API_OFFSET_COMMIT, 0, KRC_KAFKA_COORDINATOR_LOAD_IN_PROGRESS, 1);
+    read_ten_and_commit();
+    ck_assert_int_eq(krc_unassign(handle, "t", 0), 0);
+    consume_assign(handle, "t", 0, KRC_STORED, KRC_PRESENT_END);
+    ck_assert_str_eq(consume_all(handle), "");
+}
+END_TEST
+
+START_TEST(a_commit_in_the_background_times_out)
+{
+    set("default.api.timeout.ms", "300");
+    world_fail_for_ever(KRC_API_OFFSET_COMMIT, 0, KRC_KAFKA_COORDINATOR_LOAD_IN_PROGRESS, 1);
+    read_ten_and_commit();
+    nothing_within(SOON_MS);
+    ck_assert_int_eq(answer_code, KRC_E_TIMEOUT);
+}
+END_TEST
+
+START_TEST(the_group_is_informed_after_an_earlier_failure)
+{
+    change_store(tempdir_path("store.db"));
+    set("commit.to.group", "true");
+    world_fail(KRC_API_OFFSET_COMMIT, 0, KRC_KAFKA_UNKNOWN_SERVER_ERROR, 1);
+    serve_hold(KRC_API_OFFSET_COMMIT);
+    read_ten_and_commit();
+    while (answers == 0)
+        nothing_within(10);
+    serve_hold(KRC_API_COUNT);
+    ck_assert_int_eq(krc_commit(handle, &error), 0);
+    serve_lock();
+    ck_assert_int_eq(p0->committed, 10);
+    serve_unlock();
+}
+END_TEST
+
+static void close_consumer(void *arg, const krc_error *answer)
+{
+    (void)arg, (void)answer;
+    krc_close(handle);
+}
+
+START_TEST(closing_in_the_callback_ends_the_poll)
+{
+    krc_batch *batch;
+    set("group.id", "g");
+    open_consumer();
+    consume_assign(handle, "t", 0, 0, KRC_NO_END);
+    ck_assert_int_eq(krc_commit_async(handle, close_consumer, NULL, &error), 0);
+    ck_assert_int_eq(krc_poll(handle, -1, &batch), KRC_E_STATE);
+}
+END_TEST
+
+START_TEST(a_seek_after_the_end_is_committed)
+{
+    read_ten_and_commit();
+    ck_assert_int_eq(krc_seek(handle, "t", 0, 3, &error), 0);
+    ck_assert_int_eq(krc_commit(handle, &error), 0);
+    ck_assert_int_eq(position(0).committed, 3);
+}
+END_TEST
+
+START_TEST(a_seek_after_a_refused_recreation_begins_a_new_history)
+{
+    struct krc_store *store;
+    struct krc_stored row;
+    krc_batch *batch;
+    commit_five();
+    serve_lock();
+    world_recreate(topic);
+    put_plain(p0, 3);
+    serve_unlock();
+    set("auto.offset.reset", "none");
+    open_consumer();
+    consume_assign(handle, "t", 0, KRC_STORED, KRC_PRESENT_END);
+    ck_assert_int_eq(krc_poll(handle, SOON_MS, &batch), KRC_E_RECREATED);
+    ck_assert_int_eq(krc_seek(handle, "t", 0, KRC_EARLIEST, &error), 0);
+    ck_assert_str_eq(consume_all(handle), "0-2");
+    ck_assert_msg(krc_commit(handle, &error) == 0, "%s", error.message);
+    ck_assert_int_eq(krc_store_open(&store, tempdir_path("store.db"), KRC_STORE_EXISTING, &error),
+                     0);
+    ck_assert_int_eq(krc_store_load(store, "default", "t", 0, &row, &error), 1);
+    ck_assert_int_eq(row.history, 2);
+    krc_store_close(store);
+}
+END_TEST
+
 START_TEST(neither_store_nor_group)
 {
     open_consumer();
@@ -302,6 +390,12 @@ int main(void)
         assigned_again_during_a_commit,
         a_commit_after_one_that_fails,
         a_callback_cannot_overtake_a_commit_that_waits,
+        the_stored_offset_is_read_after_the_commit_in_progress,
+        a_commit_in_the_background_times_out,
+        the_group_is_informed_after_an_earlier_failure,
+        closing_in_the_callback_ends_the_poll,
+        a_seek_after_the_end_is_committed,
+        a_seek_after_a_refused_recreation_begins_a_new_history,
         neither_store_nor_group,
     };
     return run_tests("consumer/online_commits", tests, sizeof tests / sizeof *tests, begin, end);

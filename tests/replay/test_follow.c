@@ -224,6 +224,67 @@ START_TEST(a_wanted_partition_that_exists_at_the_start_is_followed)
 }
 END_TEST
 
+START_TEST(a_partition_that_was_created_just_before_the_end)
+{
+    int64_t wanted = INT64_MAX, until = KRC_UNTIL_TIME(5000);
+    const struct krc_replay_partition part = {"t", 0, KRC_EARLIEST, until};
+    krc_replay_options options = {.to = tempdir_path("out"),
+                                  .format = KRC_REPLAY_RAW,
+                                  .follow = true,
+                                  .follow_until = until,
+                                  .partitions = &part,
+                                  .partition_count = 1,
+                                  .wants = wants_t1,
+                                  .arg = &wanted,
+                                  .progress = add_partitions};
+    put_plain(p0, 3);
+    put_plain(p1, 2);
+    topic->count = 1;
+    ck_assert_msg(krc_replay(config, &options, &error) == 0, "%s", error.message);
+    ck_assert_uint_eq(lines_in("out/t-1.raw"), 2);
+}
+END_TEST
+
+static void add_partitions_after_failure(void *arg, const krc_error *failure)
+{
+    (void)arg, (void)failure;
+    serve_lock();
+    world.topics[0].count = 3;
+    serve_unlock();
+}
+
+static bool wants_t2(void *arg, const char *name, int32_t partition)
+{
+    (void)arg;
+    return strcmp(name, "t") == 0 && partition == 2;
+}
+
+/* t-0 and t-2 belong to the same job. */
+START_TEST(a_job_whose_partitions_have_failed_takes_new_ones)
+{
+    int64_t wanted = 5;
+    const struct krc_replay_partition parts[] = {{"t", 0, 99, KRC_NO_END}, {"t", 1, 0, KRC_NO_END}};
+    krc_replay_options options = {.to = tempdir_path("out"),
+                                  .format = KRC_REPLAY_RAW,
+                                  .follow = true,
+                                  .jobs = 2,
+                                  .partitions = parts,
+                                  .partition_count = 2,
+                                  .stop = may_stop,
+                                  .wants = wants_t2,
+                                  .arg = &wanted,
+                                  .progress = on_progress,
+                                  .failure = add_partitions_after_failure};
+    put_plain(p1, 2);
+    put_plain(&topic->partitions[2], 3);
+    world.has_sessions = false; /* a broker has room for only one */
+    set("metadata.max.age.ms", "20");
+    set("auto.offset.reset", "none");
+    ck_assert_int_eq(krc_replay(config, &options, &error), KRC_E_OUT_OF_RANGE);
+    ck_assert_uint_eq(lines_in("out/t-2.raw"), 3);
+}
+END_TEST
+
 static void (*edit_of_server)(enum krc_api_name api, void *response);
 
 static void lag_behind_after_the_first_answer(enum krc_api_name api, void *response)
@@ -303,6 +364,8 @@ int main(void)
         a_history_never_gets_the_id_of_the_next_topic,
         new_partitions_are_followed_if_they_are_wanted,
         a_wanted_partition_that_exists_at_the_start_is_followed,
+        a_partition_that_was_created_just_before_the_end,
+        a_job_whose_partitions_have_failed_takes_new_ones,
         a_job_does_not_leave_out_a_partition_that_its_broker_lacks,
         segments_that_end_inside_transactions_get_their_markers,
         segments_end_before_a_batch_with_too_many_records,

@@ -391,6 +391,32 @@ BOTH(another_has_our_instance_id)
     (void)is_classic;
 }
 
+BOTH(a_missing_topic_beside_a_pattern)
+{
+    static const char *const topics[] = {"^t", "missing"};
+    joined.options.topics = topics;
+    joined.options.topic_count = 2;
+    ck_assert_int_eq(joined_replay(), KRC_E_NOT_FOUND);
+    check_says(joined.error.message, "no topic \"missing\"");
+    (void)is_classic;
+}
+
+START_TEST(a_static_member_does_not_end_before_it_knows_of_unassigned_partitions)
+{
+    begin(true);
+    joined_set("group.instance.id", "i");
+    world.topics[0].count = 1;
+    joined_ok(joined_replay());
+    serve_lock();
+    world.topics[0].count = 2;
+    world_fail(KRC_API_DESCRIBE_GROUPS, -1, KRC_KAFKA_COORDINATOR_LOAD_IN_PROGRESS, 4);
+    serve_unlock();
+    joined_ok(joined_replay());
+    ck_assert_int_eq(joined.p[1].committed, JOINED_RECORDS);
+    end();
+}
+END_TEST
+
 /* In a new, empty table, pending commits would be forgotten. */
 BOTH(a_table_of_pending_commits_that_is_gone)
 {
@@ -404,20 +430,23 @@ BOTH(a_table_of_pending_commits_that_is_gone)
 
 int main(void)
 {
-    const TTest *const cases[] = {reads_commits_and_leaves,
-                                  a_commit_whose_answer_is_lost,
-                                  a_commit_that_is_lost,
-                                  commits_that_are_always_lost,
-                                  a_replay_that_was_killed,
-                                  a_replay_that_was_killed_while_it_read,
-                                  a_session_that_has_ended,
-                                  a_table_whose_commit_is_refused,
-                                  a_partition_that_cannot_be_read,
-                                  offsets_of_an_earlier_request,
-                                  a_partition_that_is_created_meanwhile,
-                                  a_coordinator_that_answers_again,
-                                  a_coordinator_that_does_not_answer,
-                                  another_has_our_instance_id,
-                                  a_table_of_pending_commits_that_is_gone};
+    const TTest *const cases[] = {
+        reads_commits_and_leaves,
+        a_commit_whose_answer_is_lost,
+        a_commit_that_is_lost,
+        commits_that_are_always_lost,
+        a_replay_that_was_killed,
+        a_replay_that_was_killed_while_it_read,
+        a_session_that_has_ended,
+        a_table_whose_commit_is_refused,
+        a_partition_that_cannot_be_read,
+        offsets_of_an_earlier_request,
+        a_partition_that_is_created_meanwhile,
+        a_coordinator_that_answers_again,
+        a_coordinator_that_does_not_answer,
+        another_has_our_instance_id,
+        a_missing_topic_beside_a_pattern,
+        a_static_member_does_not_end_before_it_knows_of_unassigned_partitions,
+        a_table_of_pending_commits_that_is_gone};
     return run_tests("replay/member", cases, sizeof cases / sizeof *cases, nothing, nothing);
 }
