@@ -37,10 +37,9 @@ int krc_end_markers_of_folder(struct krc_partition_writer *writer, krc_error *er
         return KRC_OK;
     int rc = krc_closing_markers(source->log, writer->tracker.offsets.position,
                                  writer->run->config->skip_corrupt, &markers, &count, error);
-    if (rc >= 0 && count > 0)
-        rc = krc_sink_cut_end_markers(&writer->sink, error);
     for (size_t i = 0; rc >= 0 && i < count; i++)
-        rc = append(writer, source, markers[i], error);
+        if (markers[i] >= writer->sink.markers_end)
+            rc = append(writer, source, markers[i], error);
     if (rc >= 0 && count > 0)
         rc = krc_outfile_flush(&writer->sink.file, error);
     free(markers);

@@ -299,10 +299,9 @@ static int prepare_and_work(struct krc_replay_run *run, krc_error *error)
     if (rc >= 0)
         rc = krc_committer_store_cluster(&run->committer, error);
     if (rc >= 0)
-        return krc_target_checkpoint(&run->target, error);
+        return krc_target_checkpoint(&run->target, false, error);
     krc_error ignored; /* the other partitions must be readable; the first failure is reported */
-    if (run->progress.offsets > 0)
-        (void)!krc_target_checkpoint(&run->target, &ignored);
+    (void)!krc_target_checkpoint(&run->target, true, &ignored);
     return rc;
 }
 

@@ -104,12 +104,14 @@ static int replace(const struct krc_target *t, const char *name, int count,
     return KRC_OK;
 }
 
-int krc_target_checkpoint(const struct krc_target *t, krc_error *error)
+int krc_target_checkpoint(const struct krc_target *t, bool has_failed, krc_error *error)
 {
     struct checkpoints c = {.target = t, .error = error};
     if (!t->format->whole_batches)
         return KRC_OK;
     int rc = krc_store_each(t->db, krc_store_group(t->config), add_partition, &c, error);
+    if (has_failed && c.cleaned_count == 0)
+        return rc; /* nothing is committed, so the folder can be discarded */
     if (rc >= 0)
         rc = replace(t, "cleaner-offset-checkpoint", c.cleaned_count, &c.cleaned, error);
     if (rc >= 0)

@@ -60,17 +60,21 @@ static int open_file(struct krc_sink *sink, krc_error *error)
     sink->new_in_segment_folder = sink->at.length == 0 && is_segment(sink);
     int64_t length = sink->at.length;
     if (is_segment(sink) && length > 0)
-        KRC_TRY(krc_sink_skip_end_markers(sink, name, &length, error));
-    sink->has_end_markers = length > sink->at.length;
-    return krc_outfile_open(&sink->file, folder, path, name, length, error);
+        KRC_TRY(krc_sink_find_end_markers(sink, INT64_MAX, &length, error));
+    KRC_TRY(krc_outfile_open(&sink->file, folder, path, name, length, error));
+    /* the run that wrote the markers may have been killed before it flushed them */
+    return length > sink->at.length ? krc_outfile_flush(&sink->file, error) : KRC_OK;
 }
 
-int krc_sink_cut_end_markers(struct krc_sink *sink, krc_error *error)
+/* Before a batch is appended.  Markers below it stay: the log has lost them. */
+static int cut_end_markers(struct krc_sink *sink, int64_t offset, krc_error *error)
 {
-    if (!sink->has_end_markers)
+    int64_t length;
+    if (sink->markers_end == 0)
         return KRC_OK;
-    sink->has_end_markers = false;
-    return krc_outfile_cut(&sink->file, sink->at.length, error);
+    KRC_TRY(krc_sink_find_end_markers(sink, offset, &length, error));
+    sink->markers_end = 0;
+    return krc_outfile_cut(&sink->file, length, error);
 }
 
 /* Opens DIR/TOPIC-PARTITION for segments. */
@@ -223,7 +227,7 @@ static int take_bytes(struct krc_sink *sink, const struct krc_item *item, krc_er
     const struct krc_batch_header *header = &item->batch.header;
     int64_t base = item->type == KRC_ITEM_RECORDS && header->magic < 2 ? item->records.first_offset
                                                                        : header->base_offset;
-    KRC_TRY(krc_sink_cut_end_markers(sink, error));
+    KRC_TRY(cut_end_markers(sink, base, error));
     KRC_TRY(have_file(sink, base, error));
     KRC_TRY(krc_buffer_append(&sink->file.plain, item->batch.bytes, (size_t)header->size, error));
     sink->uncommitted += header->size;

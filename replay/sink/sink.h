@@ -39,9 +39,9 @@ struct krc_sink {
     int64_t uncommitted;          /* bytes of output since the last commit */
     bool new_in_folder;           /* its entry in DIR may not be on disk yet */
     bool new_in_segment_folder;
-    bool has_end_markers; /* of the last run, after at.length */
-    bool full;            /* the next batch begins a new file */
-    bool in_transaction;  /* SQLite */
+    int64_t markers_end; /* the offset after the end markers of an earlier run; 0: none */
+    bool full;           /* the next batch begins a new file */
+    bool in_transaction; /* SQLite */
 };
 
 /* `stored`: the partition's row in the store, NULL without one; `history`: the present one. */
@@ -50,11 +50,9 @@ int krc_sink_open(struct krc_sink *sink, const struct krc_sink_run *run,
                   int32_t history, krc_error *error) KRC_MUST_USE;
 void krc_sink_close(struct krc_sink *sink);
 
-/* End markers stay until a batch is appended: the log that they came from may be gone. */
-int krc_sink_cut_end_markers(struct krc_sink *sink, krc_error *error) KRC_MUST_USE;
-
-/* Moves `*length` to the end of the segment `name`, if only whole markers follow (tail.c). */
-int krc_sink_skip_end_markers(const struct krc_sink *sink, const char *name, int64_t *length,
+/* Sets markers_end and `*length` after the whole markers that follow at.length, and whose offsets
+ * are lower than `below` (tail.c). */
+int krc_sink_find_end_markers(struct krc_sink *sink, int64_t below, int64_t *length,
                               krc_error *error) KRC_MUST_USE;
 
 /* Whether a commit is due before this batch. */

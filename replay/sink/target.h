@@ -49,6 +49,7 @@ void krc_target_close(struct krc_target *target);
 
 /* Segments: writes the checkpoints that say where logs start, and that missing offsets were left
  * out, not lost, so that the folder reads like a broker's. */
-int krc_target_checkpoint(const struct krc_target *target, krc_error *error) KRC_MUST_USE;
+int krc_target_checkpoint(const struct krc_target *target, bool has_failed,
+                          krc_error *error) KRC_MUST_USE;
 
 #endif

@@ -230,7 +230,7 @@ same 'the old files stay' "$(cat "$dir/want")" "$(cksum <"$to/codec-none-0.jsonl
 same 'the new ones' "$(seq 14 749)" "$(jq .offset "$to/codec-none-0.h2.jsonl")"
 
 # ---- segments stay readable, whatever becomes of their source
-archive() { "$KRC" read -q -d "$to" -t txns -p 0 --digest; echo "exit status $?"; }
+archive() { "$KRC" read -q -d "$to" -t txns -p 0 -f '%o %s\n'; echo "exit status $?"; }
 copy_txns() {
     rm -rf "$dir/txns" "$to"
     mkdir "$dir/txns"
@@ -246,10 +246,23 @@ same 'end markers after a refusal' "$(cat "$dir/want")" "$(archive)"
 run 3 $segments -t txns:0 --new-history
 same 'the first history after a new one' "$(cat "$dir/want")" "$(archive)"
 copy_txns
+run 0 $segments -t txns:0 --until 50
+"$KRC" read -q -d "$to" -t txns -p 0 -f '%o\n' >"$dir/want"
+printf '0\n1\ntxns 0 165\n' >"$dir/txns/log-start-offset-checkpoint"
+run 3 $segments -t txns:0
+same 'end markers after retention' "$(cat "$dir/want")" \
+    "$("$KRC" read -q -d "$to" -t txns -p 0 -f '%o\n' | awk '$1 < 50')"
+copy_txns
+run 0 $segments -t txns:0 --until 50
+archive >"$dir/want"
+truncate -s 10009 "$dir/txns/txns-0/00000000000000000000.log" # between the markers at 60 and 62
+run 0 $segments -t txns:0 --until 50
+same 'end markers after a run from a shorter copy' "$(cat "$dir/want")" "$(archive)"
+copy_txns
 damage "$dir/txns/txns-1/00000000000000000000.log" 3000
 run 1 $segments
 same 'one partition after another has failed' \
-    "$("$KRC" read -q -d "$LOGS" -t txns -p 0 --digest; echo 'exit status 0')" "$(archive)"
+    "$("$KRC" read -q -d "$LOGS" -t txns -p 0 -f '%o %s\n'; echo 'exit status 0')" "$(archive)"
 rm -rf "$to"
 
 # ---- another cluster
