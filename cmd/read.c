@@ -72,7 +72,7 @@ static int add_part(struct reading *r, const char *topic, int32_t partition, krc
     return krc_partition_map_add(&r->indexes, topic, partition, r->at, error);
 }
 
-/* Makes it the present one. It may be new. */
+/* Sets r->at; adds the partition if it is new. */
 static int find_partition(struct reading *r, const char *topic, int32_t partition, krc_error *error)
 {
     const size_t *at = krc_partition_map_find(&r->indexes, topic, partition);

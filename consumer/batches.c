@@ -57,7 +57,7 @@ void krc_batch_hand_out(struct krc_batch *batch)
         handle->client->cluster.link.frames->held += batch->counted = batch->scratch.capacity;
 }
 
-bool krc_batch_is_overtaken(const struct krc_batch *batch)
+bool krc_batch_is_stale(const struct krc_batch *batch)
 {
     return batch->assigned == NULL || batch->seeks != batch->assigned->seeks;
 }

@@ -191,7 +191,7 @@ bool krc_group_job_over(krc *handle, int *rc, krc_error *error)
 }
 
 /* By the time of the loop's last run: an answer may be waiting for the next one. */
-bool krc_group_job_expires(krc *handle, int *rc, krc_error *error)
+bool krc_group_job_expire(krc *handle, int *rc, krc_error *error)
 {
     struct krc_group_job *job = handle->group_job;
     int64_t timeout_ms = handle->config->api_timeout_ms;

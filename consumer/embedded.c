@@ -47,7 +47,7 @@ static bool deliver(krc *handle)
             report_error(handle, &error);
         else if (rc == 0)
             return false;
-        else if (handle->callbacks.batch != NULL && !krc_batch_is_overtaken(batch))
+        else if (handle->callbacks.batch != NULL && !krc_batch_is_stale(batch))
             handle->callbacks.batch(handle->callbacks.arg, handle, batch);
         else
             krc_release(batch);

@@ -202,7 +202,7 @@ int krc_follow_group(krc *handle, krc_error *error)
     struct krc_membership *member = handle->client->cluster.member;
     krc_error why = {0};
     int rc = KRC_OK;
-    if ((krc_group_job_over(handle, &rc, &why) || krc_group_job_expires(handle, &rc, &why)) &&
+    if ((krc_group_job_over(handle, &rc, &why) || krc_group_job_expire(handle, &rc, &why)) &&
         rc < 0)
         krc_note_topic(handle, "", why.message);
     if (handle->must_mirror && handle->group_job == NULL)

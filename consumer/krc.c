@@ -173,11 +173,10 @@ static int set_paused(krc *handle, const char *topic, int32_t partition, bool pa
     struct krc_assigned_partition *assigned = krc_find_assigned(handle, topic, partition);
     if (assigned == NULL)
         return KRC_E_NOT_FOUND;
-    krc_assigned_pause(assigned, paused || assigned->revocation != KRC_REVOKE_NONE);
-    if (!paused) {
+    if (!paused && assigned->paused && assigned != handle->current)
         handle->current = NULL; /* log folders: it may be before the one that is read */
-        krc_wake_embedded(handle);
-    }
+    krc_assigned_pause(assigned, paused || assigned->revocation != KRC_REVOKE_NONE);
+    krc_wake_embedded(handle);
     return KRC_OK;
 }
 

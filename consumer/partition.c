@@ -76,8 +76,7 @@ int krc_assigned_open(struct krc_assigned_partition *assigned, krc_error *error)
 /* Whether the offsets that were read have other records now, although there was no reset. */
 static bool has_diverged(const struct krc_assigned_partition *assigned)
 {
-    enum krc_reset_cause cause = assigned->tracker.offsets.cause;
-    return (cause != KRC_CAUSE_NONE && cause != KRC_CAUSE_BELOW_START) ||
+    return krc_cause_starts_history(assigned->tracker.offsets.cause) ||
            (assigned->topic != NULL &&
             krc_uuid_differs(&assigned->place.topic_id, &assigned->topic->id));
 }

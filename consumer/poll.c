@@ -46,7 +46,7 @@ static int next_of_cluster(krc *handle, struct krc_batch *batch, krc_error *erro
         }
         krc_assigned_end(assigned);
         if (handle->unfinished == 0)
-            krc_subscriptions_look_last(handle);
+            krc_subscriptions_refresh(handle);
         if (rc < 0)
             return rc;
     }
@@ -91,7 +91,7 @@ static int poll_until(krc *handle, int64_t deadline_ms, krc_batch **out, krc_err
         if (handle->has_group_events || handle->close_asked)
             return 0;
         int rc = krc_next_batch(handle, out, error);
-        if (rc == 1 && krc_batch_is_overtaken(*out)) {
+        if (rc == 1 && krc_batch_is_stale(*out)) {
             krc_release(*out);
             *out = NULL;
             continue;

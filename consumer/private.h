@@ -146,7 +146,7 @@ void krc_batch_recycle(struct krc_batch *batch);
 void krc_batch_hand_out(struct krc_batch *batch);
 
 /* Whether a callback has seeked or unassigned its partition since it was read. */
-bool krc_batch_is_overtaken(const struct krc_batch *batch);
+bool krc_batch_is_stale(const struct krc_batch *batch);
 
 /* ---- offset_store.c ------------------------------------------------------------------------- */
 
@@ -203,7 +203,7 @@ int krc_group_job_begin(krc *handle, enum krc_commit_scope scope, krc_committed_
 /* True, once, when the commit has ended: `done` was called, and `rc` is its result. */
 bool krc_group_job_over(krc *handle, int *rc, krc_error *error);
 /* The same, if it has had no answer for default.api.timeout.ms. */
-bool krc_group_job_expires(krc *handle, int *rc, krc_error *error);
+bool krc_group_job_expire(krc *handle, int *rc, krc_error *error);
 /* Whether it has an offset of that topic and partition, which is stored nowhere else. */
 bool krc_group_job_has(const struct krc_assigned_partition *assigned);
 int krc_group_job_wait(krc *handle, krc_error *error) KRC_MUST_USE;
@@ -263,7 +263,7 @@ int krc_follow_metadata(krc *handle, krc_error *error) KRC_MUST_USE;
 
 /* All partitions have ended.  If that was at a time, the metadata may be too old to have all
  * partitions with earlier records: requests it again. */
-void krc_subscriptions_look_last(krc *handle);
+void krc_subscriptions_refresh(krc *handle);
 
 /* Whether none of them waits for metadata. */
 bool krc_subscriptions_are_current(const krc *handle);

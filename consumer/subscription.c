@@ -12,7 +12,7 @@ struct krc_topic_subscription {
     char *topic;
     krc_pattern *pattern;   /* NULL: `topic` is a name */
     bool begun;             /* partitions that existed at first are assigned */
-    bool looks_last;        /* it waits for metadata, before the consumer ends */
+    bool awaits_metadata;   /* it waits for metadata, before the consumer ends */
     uint64_t asked_at;      /* the metadata's generation then: only a later one has all topics */
     struct krc_index found; /* for each topic, how many of its partitions were assigned */
     int64_t start, until;
@@ -29,12 +29,12 @@ static void free_subscription(struct krc_topic_subscription *s)
     free(s);
 }
 
-void krc_subscriptions_look_last(krc *handle)
+void krc_subscriptions_refresh(krc *handle)
 {
     struct krc_metadata *metadata = &handle->client->cluster.metadata;
     for (struct krc_topic_subscription *s = handle->subscriptions; s != NULL; s = s->next)
         if (krc_until_is_time(s->until)) {
-            s->looks_last = true;
+            s->awaits_metadata = true;
             s->asked_at = metadata->generation;
             krc_metadata_want(metadata);
         }
@@ -43,7 +43,7 @@ void krc_subscriptions_look_last(krc *handle)
 bool krc_subscriptions_are_current(const krc *handle)
 {
     const struct krc_topic_subscription *s = handle->subscriptions;
-    while (s != NULL && s->begun && !s->looks_last)
+    while (s != NULL && s->begun && !s->awaits_metadata)
         s = s->next;
     return s == NULL;
 }
@@ -140,20 +140,26 @@ static int assign_found(krc *handle, const struct krc_topic_subscription *s,
     return KRC_OK;
 }
 
+/* The topic was recreated with fewer partitions. */
+static bool is_gone(const struct krc_topic *topic, int32_t partition)
+{
+    return topic->recreations > 0 &&
+           topic->partitions[partition].error_code == KRC_KAFKA_UNKNOWN_TOPIC_OR_PARTITION;
+}
+
 /* Each partition only once: the application may unassign it. */
 static int assign_topic(krc *handle, struct krc_topic_subscription *s, struct krc_topic *topic,
                         krc_error *error)
 {
     uint64_t key = krc_partition_key(topic, topic->recreations);
     int32_t p = (int32_t)(intptr_t)krc_index_find(&s->found, key);
-    if (p == topic->partition_count)
-        return KRC_OK;
-    for (; p < topic->partition_count; p++)
+    int32_t before = p;
+    for (; p < topic->partition_count && !is_gone(topic, p); p++)
         KRC_TRY(assign_found(handle, s, topic, p, error));
-    return krc_index_put(&s->found, key, (void *)(intptr_t)p, error);
+    return p > before ? krc_index_put(&s->found, key, (void *)(intptr_t)p, error) : KRC_OK;
 }
 
-/* Other errors pass, and do not show whether the topic has records already. */
+/* Other errors are temporary: the topic may exist. */
 static bool is_absent(const struct krc_topic *topic)
 {
     return topic->error_code == KRC_KAFKA_UNKNOWN_TOPIC_OR_PARTITION ||
@@ -234,7 +240,7 @@ int krc_follow_metadata(krc *handle, krc_error *error)
     for (struct krc_topic_subscription *s = handle->subscriptions; s != NULL; s = s->next) {
         KRC_TRY(s->pattern == NULL ? find_by_name(handle, s, error)
                                    : find_by_pattern(handle, s, error));
-        s->looks_last &= generation <= s->asked_at;
+        s->awaits_metadata &= generation <= s->asked_at;
     }
     for (struct krc_assigned_partition *a = handle->assigned; a != NULL; a = a->next)
         if (a->state == KRC_ASSIGNED_WAITING && a->start == KRC_STORED && krc_group_job_has(a))

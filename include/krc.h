@@ -438,8 +438,8 @@ KRC_API int krc_assign(krc *krc, const char *topic, int32_t partition, int64_t s
  * (\1) and repetitions of more than 50,000 steps are not supported.
  *
  * Partitions and topics that are created later are assigned too, from their beginning (KRC_STORED:
- * from a committed offset if any), each with a KRC_EVENT_ASSIGNED.  A topic that does not exist is read
- * once it does; a KRC_EVENT_NOTE reports that it is missing.
+ * from a committed offset if any), each with a KRC_EVENT_ASSIGNED.  A topic that does not exist is
+ * read once it does; a KRC_EVENT_NOTE reports that it is missing.
  * KRC_E_INVALID: not a valid topic name or regular expression, or log folders.  KRC_E_STATE:
  * KRC_STORED without an offset store and without "group.id".
  */
@@ -479,8 +479,8 @@ KRC_API int krc_join(krc *krc, const char *const *topics, size_t count,
 KRC_API int krc_leave(krc *krc, krc_error *error) KRC_MUST_USE;
 
 /* Stops reading a partition.  Uncommitted offsets of it can no longer be committed; its batches
- * stay valid.  A subscription does not assign it again.  KRC_E_NOT_FOUND: it is not assigned.
- * KRC_E_STATE: the group has assigned it; use krc_pause. */
+ * stay valid.  A subscription does not assign it again, unless its topic is recreated.
+ * KRC_E_NOT_FOUND: it is not assigned.  KRC_E_STATE: the group has assigned it; use krc_pause. */
 KRC_API int krc_unassign(krc *krc, const char *topic, int32_t partition) KRC_MUST_USE;
 
 /* Continues at an offset, KRC_EARLIEST or KRC_LATEST; `until` stays.  Fetches and resets in

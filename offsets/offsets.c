@@ -71,7 +71,7 @@ static void pass_to(struct krc_offsets *o, int64_t offset, enum krc_fate fate)
         acknowledge_passed(o);
 }
 
-static bool starts_new_history(enum krc_reset_cause cause)
+bool krc_cause_starts_history(enum krc_reset_cause cause)
 {
     return cause == KRC_CAUSE_BEYOND_END || cause == KRC_CAUSE_TRUNCATED ||
            cause == KRC_CAUSE_RECREATED;
@@ -87,7 +87,7 @@ static void reset_to(struct krc_offsets *o, int64_t offset, int32_t epoch,
     u->cause = cause;
     u->from = o->position;
     u->to = offset;
-    u->new_history = starts_new_history(cause);
+    u->new_history = krc_cause_starts_history(cause);
     if (u->new_history) {
         begin_seek_generation(o, offset, epoch);
     } else {
@@ -136,7 +136,7 @@ static void reset(struct krc_offsets *o, const struct krc_offset_event *e,
 static void start_at_located(struct krc_offsets *o, const struct krc_offset_event *e,
                              struct krc_offset_update *u)
 {
-    if (starts_new_history(o->cause))
+    if (krc_cause_starts_history(o->cause))
         o->epochs = (struct krc_epochs){0};
     if (o->cause == KRC_CAUSE_NONE)
         restart_at(o, e->offset);

@@ -156,6 +156,9 @@ struct krc_offset_event krc_offset_event_for_epoch_end(const struct krc_offsets 
 
 const char *krc_offset_state_name(enum krc_offset_state state);
 const char *krc_offset_event_name(enum krc_offset_event_type type);
+/* Whether the offsets have other records after it. */
+bool krc_cause_starts_history(enum krc_reset_cause cause);
+
 const char *krc_reset_cause_text(enum krc_reset_cause cause);
 
 #endif

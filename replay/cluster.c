@@ -13,35 +13,29 @@ enum { QUIET_MS = 1000 }; /* following: commit after so long without data */
 
 /* ---- Which partitions ----------------------------------------------------------------------- */
 
-/* All topics for a regular expression; or to recover, because a wanted topic may be gone. */
-static int load_joined_topics(const krc_replay_options *options, struct krc_client *client,
-                              krc_error *error)
+static bool looks_for_more(const krc_replay_options *options)
 {
-    bool has_pattern = false;
-    for (size_t i = 0; i < options->topic_count; i++)
-        has_pattern |= options->topics[i][0] == '^';
-    if (!has_pattern || options->recover)
-        return krc_client_load_topics(client, options->topics,
-                                      options->recover ? 0 : options->topic_count, error);
-    for (size_t i = 0; i < options->topic_count; i++)
-        if (options->topics[i][0] != '^')
-            KRC_TRY(krc_client_load_topics(client, &options->topics[i], 1, error));
-    return krc_client_load_topics(client, NULL, 0, error);
+    return options->follow && !options->join && options->wants != NULL;
 }
 
+/* The topics that are named, and all if there is a regular expression.  To recover only all: a named
+ * one may be gone. */
 static int load_topics(struct krc_replay_run *run, struct krc_client *client, krc_error *error)
 {
-    if (run->options->join)
-        return load_joined_topics(run->options, client, error);
-    size_t count = run->options->partition_count;
-    const char **names = calloc(count + 1, sizeof *names);
+    const krc_replay_options *options = run->options;
+    size_t given = options->join ? options->topic_count : options->partition_count, count = 0;
+    const char **names = calloc(given + 1, sizeof *names);
     if (names == NULL)
-        return krc_fail_nomem(error, count * sizeof *names);
-    for (size_t i = 0; i < count; i++)
-        names[i] = run->options->partitions[i].topic;
+        return krc_fail_nomem(error, given * sizeof *names);
+    for (size_t i = 0; i < given && !options->recover; i++) {
+        names[count] = options->join ? options->topics[i] : options->partitions[i].topic;
+        count += names[count][0] != '^';
+    }
     int rc = krc_client_load_topics(client, names, count, error);
     free(names);
-    if (run->options->follow && run->options->wants != NULL)
+    if (rc >= 0 && count > 0 && count < given)
+        rc = krc_client_load_topics(client, NULL, 0, error);
+    if (looks_for_more(options))
         client->cluster.metadata.all_wanted = true;
     return rc;
 }
@@ -108,11 +102,6 @@ static bool is_begun(const struct krc_replay_job *job, const struct krc_topic *t
 {
     return krc_index_find(&job->begun, krc_partition_key(topic, partition)) != NULL ||
            !is_mine(job, topic->name, partition);
-}
-
-static bool looks_for_more(const krc_replay_options *options)
-{
-    return options->follow && !options->join && options->wants != NULL;
 }
 
 static bool is_wanted(struct krc_replay_run *run, const char *topic, int32_t partition)

@@ -121,7 +121,7 @@ bool krc_job_has_read_all(const struct krc_replay_job *job)
     const struct krc_membership *member = job->client->cluster.member;
     return !job->run->options->follow && job->count == 0 && member->owned_count > 0 &&
            member->owned_count == member->assigned_count && member->state == KRC_MEMBER_STABLE &&
-           member->changes == job->seen_member_changes && !krc_member_seeks_unassigned(member);
+           member->changes == job->seen_member_changes && !krc_member_checks_unassigned(member);
 }
 
 void krc_job_leave_group(struct krc_replay_job *job)

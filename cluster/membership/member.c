@@ -407,7 +407,7 @@ static bool is_stalled(const struct krc_membership *member, char *why, size_t si
                      ? "waiting for the leader's assignment"
                      : "waiting for other members to rejoin, or "
                        "for the sessions of killed ones to time out");
-    else if (member->state == KRC_MEMBER_STABLE && krc_member_seeks_unassigned(member))
+    else if (member->state == KRC_MEMBER_STABLE && krc_member_checks_unassigned(member))
         snprintf(why, size,
                  "waiting for DescribeGroups, to see whether all partitions are assigned");
     else if (member->unresolved > 0)

@@ -96,7 +96,7 @@ bool krc_member_finds_unassigned(struct krc_membership *member)
     return u->is_found;
 }
 
-bool krc_member_seeks_unassigned(const struct krc_membership *member)
+bool krc_member_checks_unassigned(const struct krc_membership *member)
 {
     const struct krc_unassigned *u = &member->unassigned;
     return u->is_found || u->request.state == KRC_REQUEST_OPEN ||

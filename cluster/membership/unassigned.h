@@ -22,6 +22,6 @@ bool krc_member_rejects_topic(struct krc_membership *member, struct krc_bytes to
 bool krc_member_finds_unassigned(struct krc_membership *member);
 
 /* Whether the answer is still to come, or has not led to the rebalance yet. */
-bool krc_member_seeks_unassigned(const struct krc_membership *member);
+bool krc_member_checks_unassigned(const struct krc_membership *member);
 
 #endif

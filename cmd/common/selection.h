@@ -42,7 +42,7 @@ bool cmd_selects_by_name(const struct cmd_selection *selection, const char *topi
 bool cmd_selects_all_of(const struct cmd_selection *selection, size_t i);
 bool cmd_selects_more(const struct cmd_selection *selection);
 
-/* Whether that holds, or a regular expression may match a future topic. */
+/* Whether future partitions or topics may be selected. */
 bool cmd_selects_unknown(const struct cmd_selection *selection);
 
 /* Calls `each` for every partition that is given by name and number, until it returns other than

@@ -160,5 +160,5 @@ def test_a_seek_after_the_end_makes_earlier_batches_void(stored):
         consumer.assign("txns", 0)
         batches = list(consumer)
         consumer.seek("txns", 0, 0)
-        with pytest.raises(krc.errors.InvalidError, match="nothing was delivered"):
+        with pytest.raises(krc.errors.InvalidError, match="must be from 0 to 0"):
             consumer.commit(batches[3])
