@@ -247,8 +247,8 @@ static bool is_over(struct krc_replay_job *job, bool was_late)
     struct krc_replay_run *run = job->run;
     if (run->options->join)
         return run->ends || krc_job_has_read_all(job) || krc_run_is_stopped(run);
-    bool may_come =
-        looks_for_more(run->options) && !was_late && (run->writers > 0 || !has_failed(run));
+    bool is_read = run->begun_jobs < run->jobs || run->writers > 0;
+    bool may_come = looks_for_more(run->options) && !was_late && (is_read || !has_failed(run));
     return run->ends || run->records_left <= 0 || (job->count == 0 && !may_come) ||
            krc_run_is_stopped(run);
 }
@@ -314,6 +314,7 @@ void krc_replay_cluster(struct krc_replay_job *job)
     end_run(run, rc, &error); /* without this job its share would be missing */
     if (rc >= 0) {
         begin_partitions(job);
+        run->begun_jobs++;
         read_partitions(job);
         end_partitions(job);
     }

@@ -30,6 +30,7 @@ struct krc_replay_run {
     size_t jobs;
     size_t writers_per_commit; /* how many writers of a job may wait for their last commit */
     atomic_size_t threads;     /* that have started */
+    atomic_size_t begun_jobs;  /* of a cluster: they have their first writers */
     atomic_size_t ended_jobs;
     atomic_size_t writers;         /* of all jobs */
     atomic_size_t next_partition;  /* of log folders */
