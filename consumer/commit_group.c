@@ -12,7 +12,7 @@ struct krc_group_job {
     struct krc_group_commit commit;
     krc_committed_fn *done; /* NULL: nobody waits for it */
     void *arg;
-    int64_t deadline_ms; /* 0: the loop has not run since it began */
+    int64_t deadline_ms; /* 0: there was no poll since it began */
     struct generation {
         uint64_t opening;
         uint32_t seek;

@@ -304,13 +304,13 @@ static int ask_rounds(krc *handle, struct krc_offset_query *queries, size_t coun
     for (size_t i = 0; i < asked; i++)
         if (of[i]->kind == KRC_OFFSET_FOR_TIME && of[i]->offset < 0 && of[i]->error.code >= 0)
             of[late++] = of[i];
-    for (int again = 0; again < 2; again++) {
-        for (size_t i = 0; i < late; i++)
-            if (put(handle, of[i], &questions[i]) && !again)
-                questions[i].timestamp = KRC_TIMESTAMP_LATEST;
-        KRC_TRY(ask_round(handle, questions, of, late, error));
-    }
-    return KRC_OK;
+    for (size_t i = 0; i < late; i++)
+        if (put(handle, of[i], &questions[i]))
+            questions[i].timestamp = KRC_TIMESTAMP_LATEST;
+    KRC_TRY(ask_round(handle, questions, of, late, error));
+    for (size_t i = 0; i < late; i++)
+        (void)put(handle, of[i], &questions[i]);
+    return ask_round(handle, questions, of, late, error);
 }
 
 static int ask_cluster(krc *handle, struct krc_offset_query *queries, size_t count,

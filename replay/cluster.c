@@ -18,8 +18,8 @@ static bool looks_for_more(const krc_replay_options *options)
     return options->follow && !options->join && options->wants != NULL;
 }
 
-/* The topics that are named, and all if there is a regular expression.  To recover only all: a named
- * one may be gone. */
+/* The topics that are named, and all if there is a regular expression.  To recover only all: a
+ * named one may be gone. */
 static int load_topics(struct krc_replay_run *run, struct krc_client *client, krc_error *error)
 {
     const krc_replay_options *options = run->options;

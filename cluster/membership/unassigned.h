@@ -2,10 +2,10 @@
  * Finds partitions that a classic group has assigned to nobody.
  *
  * A static member that returns gets its old assignment, without a rebalance.  But one may be due:
- * partitions were added while the leader was away, the member has other topics now, or it was killed
- * between the two rebalances of a cooperative group.  Before Kafka 3.2, a leader that returns is not
- * even told that it leads.  So until its next rebalance, a static member compares its topics with
- * DescribeGroups.
+ * partitions were added while the leader was away, the member has other topics now, or it was
+ * killed between the two rebalances of a cooperative group.  Before Kafka 3.2, a leader that
+ * returns is not even told that it leads.  So until its next rebalance, a static member compares
+ * its topics with DescribeGroups.
  */
 #ifndef KRC_CLUSTER_MEMBERSHIP_UNASSIGNED_H
 #define KRC_CLUSTER_MEMBERSHIP_UNASSIGNED_H

@@ -35,7 +35,7 @@ static bool is_wanted(const struct cmd_source *source, const struct krc_partitio
             strcmp(krc_config_get(source->config, "exclude.internal.topics"), "false") == 0);
 }
 
-/* The metadata of a running replay is out of reach, but Kafka has a fixed list of internal topics. */
+/* A replay does not pass its metadata on, but Kafka has a fixed list of internal topics. */
 bool cmd_wants_new_partition(const struct cmd_source *source, const char *topic, int32_t partition)
 {
     bool is_internal = strcmp(topic, "__consumer_offsets") == 0 ||

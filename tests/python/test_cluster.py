@@ -105,7 +105,7 @@ def test_a_forked_child_does_not_end_the_membership(cluster, java):
             consumer.close()
             os._exit(0)
         os.waitpid(child, 0)
-        with pytest.raises(krc.StateError, match="use pause"):
+        with pytest.raises(krc.errors.StateError, match="use pause"):
             consumer.unassign("mixed", batch.partition)
         consumer.leave()
     assert int(java("committed", "mixed", batch.partition, cluster["group.id"])) > batch[-1].offset
