@@ -122,8 +122,8 @@ static struct krc_topic *find_topic(struct krc_replay_run *run, struct commit *l
         cannot_ask(run, l);
         return NULL;
     }
-    struct krc_topic *topic =
-        krc_topic_with_partition(&run->client->cluster.metadata, name, l->pending.partition);
+    /* a lagging broker may lack the partition; only the coordinator has to know it */
+    struct krc_topic *topic = krc_topic_with_partition(&run->client->cluster.metadata, name, 0);
     int same = topic == NULL ? 0 : is_same_topic(run, l, topic, &l->why);
     if (same > 0)
         return topic;

@@ -116,6 +116,30 @@ BOTH(a_replay_that_was_killed)
     (void)is_classic;
 }
 
+static void (*edit_of_server)(enum krc_api_name api, void *response);
+
+static void lack_the_second_partition(enum krc_api_name api, void *response)
+{
+    edit_of_server(api, response);
+    if (api == KRC_API_METADATA)
+        ((struct krc_metadata_response *)response)->topics[0].partition_count = 1;
+}
+
+BOTH(a_lagging_broker_does_not_make_a_topic_deleted)
+{
+    joined.p[0].committed = world.topics[1].partitions[0].committed = JOINED_RECORDS;
+    replay_and_kill(KRC_API_OFFSET_COMMIT);
+    ck_assert_int_eq(joined_query("SELECT partition FROM pending"), 1);
+    serve_lock();
+    edit_of_server = world.edit;
+    world.edit = lack_the_second_partition;
+    serve_unlock();
+    joined.options.recover = true;
+    joined_ok(joined_replay());
+    ck_assert_int_eq(joined_query("SELECT count(*) FROM pending"), 0);
+    (void)is_classic;
+}
+
 /* The next run removes the killed member, although no commit is pending, and does not wait for its
  * session to time out. */
 BOTH(a_replay_that_was_killed_while_it_read)
@@ -436,6 +460,7 @@ int main(void)
         a_commit_that_is_lost,
         commits_that_are_always_lost,
         a_replay_that_was_killed,
+        a_lagging_broker_does_not_make_a_topic_deleted,
         a_replay_that_was_killed_while_it_read,
         a_session_that_has_ended,
         a_table_whose_commit_is_refused,
