@@ -159,12 +159,17 @@ static int assign_topic(krc *handle, struct krc_topic_subscription *s, struct kr
     return p > before ? krc_index_put(&s->found, key, (void *)(intptr_t)p, error) : KRC_OK;
 }
 
+/* A topic that is not authorized, or has an invalid name, will not appear later. */
+static bool is_refused(const struct krc_topic *topic)
+{
+    return topic->error_code == KRC_KAFKA_TOPIC_AUTHORIZATION_FAILED ||
+           topic->error_code == KRC_KAFKA_INVALID_TOPIC_EXCEPTION;
+}
+
 /* Other errors are temporary: the topic may exist. */
 static bool is_absent(const struct krc_topic *topic)
 {
-    return topic->error_code == KRC_KAFKA_UNKNOWN_TOPIC_OR_PARTITION ||
-           topic->error_code == KRC_KAFKA_TOPIC_AUTHORIZATION_FAILED ||
-           topic->error_code == KRC_KAFKA_INVALID_TOPIC_EXCEPTION;
+    return topic->error_code == KRC_KAFKA_UNKNOWN_TOPIC_OR_PARTITION || is_refused(topic);
 }
 
 static int find_by_name(krc *handle, struct krc_topic_subscription *s, krc_error *error)
@@ -192,7 +197,6 @@ static int find_by_pattern(krc *handle, struct krc_topic_subscription *s, krc_er
 
 /* ---- Partitions that are assigned ----------------------------------------------------------- */
 
-/* A topic that is not authorized, or has an invalid name, will not appear later. */
 static int refuse(struct krc_assigned_partition *assigned, krc_error *error)
 {
     int16_t code = assigned->topic->error_code;
@@ -218,8 +222,7 @@ static int open_known(struct krc_assigned_partition *assigned, krc_error *error)
     if (assigned->state != KRC_ASSIGNED_WAITING)
         return KRC_OK;
     int rc = KRC_OK;
-    if (topic->error_code == KRC_KAFKA_TOPIC_AUTHORIZATION_FAILED ||
-        topic->error_code == KRC_KAFKA_INVALID_TOPIC_EXCEPTION)
+    if (is_refused(topic))
         rc = refuse(assigned, error);
     else if (topic->is_known && krc_partition_info(topic, assigned->place.partition) != NULL)
         rc = krc_assigned_open(assigned, error);

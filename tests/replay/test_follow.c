@@ -167,6 +167,22 @@ static bool wants_t1(void *arg, const char *name, int32_t partition)
     return strcmp(name, "t") == 0 && partition == 1;
 }
 
+static krc_replay_options following_t0_and_wanting_t1(void)
+{
+    static int64_t wanted;
+    static const struct krc_replay_partition part = {"t", 0, KRC_EARLIEST, KRC_NO_END};
+    wanted = 5;
+    return (krc_replay_options){.to = tempdir_path("out"),
+                                .format = KRC_REPLAY_RAW,
+                                .follow = true,
+                                .partitions = &part,
+                                .partition_count = 1,
+                                .stop = may_stop,
+                                .wants = wants_t1,
+                                .arg = &wanted,
+                                .progress = on_progress};
+}
+
 static void add_partitions(void *arg, const struct krc_replay_progress *progress)
 {
     serve_lock();
@@ -177,17 +193,8 @@ static void add_partitions(void *arg, const struct krc_replay_progress *progress
 
 START_TEST(new_partitions_are_followed_if_they_are_wanted)
 {
-    int64_t wanted = 5;
-    const struct krc_replay_partition part = {"t", 0, KRC_EARLIEST, KRC_NO_END};
-    krc_replay_options options = {.to = tempdir_path("out"),
-                                  .format = KRC_REPLAY_RAW,
-                                  .follow = true,
-                                  .partitions = &part,
-                                  .partition_count = 1,
-                                  .stop = may_stop,
-                                  .wants = wants_t1,
-                                  .arg = &wanted,
-                                  .progress = add_partitions};
+    krc_replay_options options = following_t0_and_wanting_t1();
+    options.progress = add_partitions;
     put_plain(p0, 3);
     put_plain(p1, 2);
     topic->partitions[2] = *p1;
@@ -206,17 +213,7 @@ END_TEST
 /* It was created after the caller had listed the partitions. */
 START_TEST(a_wanted_partition_that_exists_at_the_start_is_followed)
 {
-    int64_t wanted = 5;
-    const struct krc_replay_partition part = {"t", 0, KRC_EARLIEST, KRC_NO_END};
-    krc_replay_options options = {.to = tempdir_path("out"),
-                                  .format = KRC_REPLAY_RAW,
-                                  .follow = true,
-                                  .partitions = &part,
-                                  .partition_count = 1,
-                                  .stop = may_stop,
-                                  .wants = wants_t1,
-                                  .arg = &wanted,
-                                  .progress = on_progress};
+    krc_replay_options options = following_t0_and_wanting_t1();
     put_plain(p0, 3);
     put_plain(p1, 2);
     ck_assert_msg(krc_replay(config, &options, &error) == 0, "%s", error.message);
