@@ -159,24 +159,13 @@ static int assign_topic(krc *handle, struct krc_topic_subscription *s, struct kr
     return p > before ? krc_index_put(&s->found, key, (void *)(intptr_t)p, error) : KRC_OK;
 }
 
-/* A topic that is not authorized, or has an invalid name, will not appear later. */
-static bool is_refused(const struct krc_topic *topic)
-{
-    return topic->error_code == KRC_KAFKA_TOPIC_AUTHORIZATION_FAILED ||
-           topic->error_code == KRC_KAFKA_INVALID_TOPIC_EXCEPTION;
-}
-
-/* Other errors are temporary: the topic may exist. */
-static bool is_absent(const struct krc_topic *topic)
-{
-    return topic->error_code == KRC_KAFKA_UNKNOWN_TOPIC_OR_PARTITION || is_refused(topic);
-}
-
 static int find_by_name(krc *handle, struct krc_topic_subscription *s, krc_error *error)
 {
     const struct krc_metadata *metadata = &handle->client->cluster.metadata;
     struct krc_topic *topic = krc_topic_find(metadata, krc_bytes_of(s->topic));
-    if (!topic->is_known && !(is_absent(topic) && metadata->generation > s->asked_at))
+    bool is_absent = topic->error_code != 0 && !krc_topic_is_pending(topic);
+    s->awaits_metadata &= metadata->generation <= s->asked_at;
+    if (!topic->is_known && !(is_absent && metadata->generation > s->asked_at))
         return KRC_OK;
     KRC_TRY(assign_topic(handle, s, topic, error));
     s->begun = true;
@@ -192,6 +181,7 @@ static int find_by_pattern(krc *handle, struct krc_topic_subscription *s, krc_er
         if (topics->list[i]->is_known && matches(handle, s, topics->list[i]))
             KRC_TRY(assign_topic(handle, s, topics->list[i], error));
     s->begun = true;
+    s->awaits_metadata = false;
     return KRC_OK;
 }
 
@@ -222,7 +212,7 @@ static int open_known(struct krc_assigned_partition *assigned, krc_error *error)
     if (assigned->state != KRC_ASSIGNED_WAITING)
         return KRC_OK;
     int rc = KRC_OK;
-    if (is_refused(topic))
+    if (krc_topic_is_refused(topic))
         rc = refuse(assigned, error);
     else if (topic->is_known && krc_partition_info(topic, assigned->place.partition) != NULL)
         rc = krc_assigned_open(assigned, error);
@@ -240,11 +230,9 @@ int krc_follow_metadata(krc *handle, krc_error *error)
     KRC_TRY(krc_follow_group(handle, error));
     if (generation == 0 || generation == handle->seen_generation)
         return KRC_OK;
-    for (struct krc_topic_subscription *s = handle->subscriptions; s != NULL; s = s->next) {
+    for (struct krc_topic_subscription *s = handle->subscriptions; s != NULL; s = s->next)
         KRC_TRY(s->pattern == NULL ? find_by_name(handle, s, error)
                                    : find_by_pattern(handle, s, error));
-        s->awaits_metadata &= generation <= s->asked_at;
-    }
     for (struct krc_assigned_partition *a = handle->assigned; a != NULL; a = a->next)
         if (a->state == KRC_ASSIGNED_WAITING && a->start == KRC_STORED && krc_group_job_has(a))
             generation = 0; /* its stored offset is about to change */

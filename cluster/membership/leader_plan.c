@@ -115,7 +115,7 @@ static int32_t partitions_of(const struct krc_metadata *metadata, struct krc_byt
     if (!krc_is_topic_name(name.data, name.len))
         return 0;
     const struct krc_topic *topic = krc_topic_find(metadata, name);
-    if (topic == NULL || (!topic->is_known && topic->error_code == KRC_KAFKA_UNKNOWN_SERVER_ERROR))
+    if (topic == NULL || topic->error_code == KRC_TOPIC_UNANSWERED)
         return -1;
     return topic->partition_count;
 }

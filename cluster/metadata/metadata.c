@@ -233,15 +233,8 @@ static void take_brokers(struct krc_metadata *metadata, const struct krc_metadat
 
 static bool is_waited_for(const struct krc_topic *topic)
 {
-    switch (topic->error_code) {
-    case 0:
-        break;
-    case KRC_KAFKA_INVALID_TOPIC_EXCEPTION:
-    case KRC_KAFKA_TOPIC_AUTHORIZATION_FAILED:
-        return false;
-    default:
-        return topic->is_wanted;
-    }
+    if (topic->error_code != 0)
+        return krc_topic_is_pending(topic) || (topic->is_wanted && !krc_topic_is_refused(topic));
     for (int32_t i = 0; i < topic->partition_count; i++)
         if (topic->partitions[i].is_read && topic->partitions[i].leader_id < 0)
             return true;
@@ -251,7 +244,8 @@ static bool is_waited_for(const struct krc_topic *topic)
 /* An answer with all topics leaves out those that do not exist. */
 static void check_unanswered(const struct krc_metadata *metadata, struct krc_topic *topic)
 {
-    if (metadata->has_all && !metadata->is_partial && topic->is_wanted && !topic->is_answered)
+    if (metadata->has_all && !metadata->is_partial && !topic->is_answered &&
+        (topic->is_wanted || !topic->is_known))
         topic->error_code = KRC_KAFKA_UNKNOWN_TOPIC_OR_PARTITION;
     topic->is_answered = false;
 }
@@ -264,7 +258,7 @@ static void rebootstrap(struct krc_metadata *metadata, const char *why)
 
 static void take_metadata(struct krc_metadata *metadata, const struct krc_metadata_response *from)
 {
-    bool waiting = false;
+    bool waiting = false, pending = false;
     metadata->missing = metadata->listed = 0;
     metadata->is_partial = false;
     take_brokers(metadata, from);
@@ -276,9 +270,10 @@ static void take_metadata(struct krc_metadata *metadata, const struct krc_metada
         check_unanswered(metadata, metadata->list[i]);
         metadata->missing += krc_topic_is_missing(metadata->list[i]);
         waiting |= is_waited_for(metadata->list[i]);
+        pending |= krc_topic_is_pending(metadata->list[i]);
     }
     metadata->generation += !metadata->is_partial;
-    if (metadata->has_all && !metadata->is_partial)
+    if (metadata->has_all && !metadata->is_partial && !pending)
         metadata->all_generation = metadata->generation;
     metadata->fresh_to_ms = metadata->link->now_ms + metadata->link->settings.metadata_max_age_ms;
     krc_backoff_fail(metadata->link,

@@ -95,7 +95,7 @@ struct krc_topic *krc_topics_append(struct krc_metadata *metadata, struct krc_by
     if (topic == NULL)
         return NULL;
     memcpy(topic->name, name.data, name.len);
-    topic->error_code = KRC_KAFKA_UNKNOWN_SERVER_ERROR;
+    topic->error_code = KRC_TOPIC_UNANSWERED;
     topic->number = metadata->numbers++;
     metadata->list[metadata->count++] = topic;
     return topic;
@@ -201,8 +201,21 @@ void krc_metadata_want(struct krc_metadata *metadata)
     metadata->backoff.failures = 0;
 }
 
+bool krc_topic_is_refused(const struct krc_topic *topic)
+{
+    return topic->error_code == KRC_KAFKA_TOPIC_AUTHORIZATION_FAILED ||
+           topic->error_code == KRC_KAFKA_INVALID_TOPIC_EXCEPTION;
+}
+
+bool krc_topic_is_pending(const struct krc_topic *topic)
+{
+    return !topic->is_known && topic->error_code != 0 && !krc_topic_is_refused(topic) &&
+           topic->error_code != KRC_KAFKA_UNKNOWN_TOPIC_OR_PARTITION;
+}
+
 bool krc_topic_is_missing(const struct krc_topic *topic)
 {
-    return (topic->is_wanted || topic->is_known) && topic->error_code != 0 &&
-           topic->error_code != KRC_KAFKA_UNKNOWN_SERVER_ERROR;
+    if (!topic->is_wanted && !topic->is_known)
+        return krc_topic_is_pending(topic);
+    return topic->error_code != 0 && topic->error_code != KRC_TOPIC_UNANSWERED;
 }

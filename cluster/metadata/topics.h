@@ -27,7 +27,9 @@ enum krc_cleanup {
     KRC_CLEANUP_REFUSED /* the broker refused to describe it */
 };
 
-/* And of these. */
+enum { KRC_TOPIC_UNANSWERED = INT16_MIN }; /* not an error code of Kafka */
+
+/* Clusters may have millions of these, too. */
 struct krc_topic {
     struct krc_uuid id; /* all zero: unknown */
     struct krc_partition_info *partitions;
@@ -35,7 +37,7 @@ struct krc_topic {
     int32_t partition_count, read_count; /* read_count: partitions that are read */
     struct krc_stall stall;              /* of its partitions that are read... */
     struct krc_stall absence;            /* ...and of the topic, when it is missing */
-    int16_t error_code;  /* in the newest metadata; UNKNOWN_SERVER_ERROR before any */
+    int16_t error_code;  /* in the newest metadata; KRC_TOPIC_UNANSWERED before any */
     uint32_t number;     /* unique among topics */
     uint8_t cleanup;     /* enum krc_cleanup */
     uint8_t recreations; /* wraps around */
@@ -76,7 +78,7 @@ struct krc_metadata {
     struct krc_stall stall;
     uint32_t numbers;        /* of topics, used so far */
     uint64_t generation;     /* counts answers */
-    uint64_t all_generation; /* generation of the newest answer with all topics; 0: none */
+    uint64_t all_generation; /* of the newest answer with all topics, none pending; 0: none */
     uint64_t changes;        /* counts answers that added topics or partitions */
     bool noted_bad_name;     /* reported an invalid topic name */
     bool noted_many_brokers; /* reported too many brokers */
@@ -91,6 +93,12 @@ bool krc_topic_name_is_valid(struct krc_metadata *metadata, struct krc_bytes nam
 
 /* Requests a topic from now on.  `name` is valid.  NULL: out of memory. */
 struct krc_topic *krc_topic_want(struct krc_metadata *metadata, const char *name);
+
+/* Whether it is not authorized, or has an invalid name: it will not appear later. */
+bool krc_topic_is_refused(const struct krc_topic *topic);
+
+/* Whether it may exist, but its partitions are unknown: all answers had temporary errors. */
+bool krc_topic_is_pending(const struct krc_topic *topic);
 
 /* Whether the last answer about it was an error. */
 bool krc_topic_is_missing(const struct krc_topic *topic);

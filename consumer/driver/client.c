@@ -270,11 +270,14 @@ int krc_client_load_topics(struct krc_client *client, const char *const *names, 
     krc_metadata_want(&cluster->metadata);
     for (;;) {
         uint64_t answers = cluster->metadata.generation - before;
-        int rc = answers == 0 ? 0 : check_topics(client, names, count, (unsigned)answers, error);
+        bool is_answered = count > 0 ? answers > 0 : cluster->metadata.all_generation > before;
+        int rc = is_answered ? check_topics(client, names, count, (unsigned)answers, error) : 0;
         if (rc != 0)
             return rc < 0 ? rc : KRC_OK;
         KRC_TRY(krc_client_wait(client, deadline_ms,
-                                "the cluster did not answer the metadata request", error));
+                                answers == 0 ? "the cluster did not answer the metadata request"
+                                             : "the cluster did not describe all topics",
+                                error));
     }
 }
 

@@ -380,18 +380,41 @@ static void check_starts_at_the_end(const char *name)
     ck_assert_int_eq(consume_position(handle, name, 0).read.from, 5);
 }
 
-START_TEST(a_topic_without_a_leader_is_not_new)
+static void check_waits_for_the_leader(const char *subscription)
 {
     put_plain(p0, 5);
     topic->count = 1;
     topic->error_code = KRC_KAFKA_LEADER_NOT_AVAILABLE;
     open_consumer();
-    ck_assert_int_eq(krc_subscribe(handle, "t", KRC_LATEST, KRC_NO_END, &error), 0);
+    ck_assert_int_eq(krc_subscribe(handle, subscription, KRC_LATEST, KRC_NO_END, &error), 0);
     await_metadata(2);
     serve_lock();
     topic->error_code = 0;
     serve_unlock();
     check_starts_at_the_end("t");
+}
+
+START_TEST(a_topic_without_a_leader_is_not_new)
+{
+    check_waits_for_the_leader("t");
+}
+END_TEST
+
+START_TEST(a_pattern_waits_for_a_topic_without_a_leader)
+{
+    check_waits_for_the_leader("^t");
+}
+END_TEST
+
+START_TEST(a_topic_with_an_error_is_not_left_out_of_all_topics)
+{
+    topic->error_code = KRC_KAFKA_UNKNOWN_SERVER_ERROR;
+    set("default.api.timeout.ms", "1000");
+    open_consumer();
+    ck_assert_int_eq(krc_load_topics(handle, NULL, 0, &error), KRC_E_TIMEOUT);
+    ck_assert_msg(strstr(error.message, "t: UNKNOWN_SERVER_ERROR") != NULL, "%s", error.message);
+    ck_assert_int_eq(krc_load_topics(handle, (const char *[]){"t"}, 1, &error), KRC_E_TIMEOUT);
+    ck_assert_msg(strstr(error.message, "t: UNKNOWN_SERVER_ERROR") != NULL, "%s", error.message);
 }
 END_TEST
 
@@ -686,6 +709,8 @@ int main(void)
         a_subscribed_topic_is_created_later,
         a_subscription_does_not_undo_krc_unassign,
         a_topic_without_a_leader_is_not_new,
+        a_pattern_waits_for_a_topic_without_a_leader,
+        a_topic_with_an_error_is_not_left_out_of_all_topics,
         a_topic_that_was_missing_before_the_subscription_is_not_new,
         an_unassigned_topic_is_recreated,
         a_new_partition_without_a_committed_offset,
