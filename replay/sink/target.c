@@ -196,9 +196,25 @@ static int check_empty(const struct krc_target *t, krc_error *error)
     return rc;
 }
 
+/* Whoever can write to the folder must not make krc write elsewhere. */
+static int refuse_linked_store(const struct krc_target *t, krc_error *error)
+{
+    struct stat st;
+    if (t->config->store_file[0] != '\0')
+        return KRC_OK;
+    if (lstat(t->store, &st) != 0)
+        return errno == ENOENT ? KRC_OK : krc_fail_errno(error, "cannot access %s", t->store);
+    if (!S_ISLNK(st.st_mode))
+        return KRC_OK;
+    return krc_fail(error, KRC_E_IO,
+                    "%s is a symbolic link: to use a store elsewhere, name it with --store",
+                    t->store);
+}
+
 /* This is done without the lock, so the files may be of a replay that has begun just now. */
 static int check_begun_or_empty(const struct krc_target *t, krc_error *error)
 {
+    KRC_TRY(refuse_linked_store(t, error));
     int rc = is_begun(t, error);
     if (rc == 0)
         rc = check_empty(t, error);

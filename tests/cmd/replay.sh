@@ -310,6 +310,11 @@ for name in link.db link2.db links/real.db links/../links/real.db; do
     flock "$dir/links/real.db-lock" "$KRC" replay -q -d "$LOGS" --to "sqlite:$dir/$name" 2>"$dir/err"
     same "busy by the name $name" "1 1" "$? $(grep -c 'is writing to' "$dir/err")"
 done
+mkdir "$dir/planted"
+ln -s ../victim.db "$dir/planted/krc.db"
+expect 1 "" "krc: DIR/planted/krc.db is a symbolic link: to use a store elsewhere, name it with --store" \
+    replay -d "$LOGS" --to "$dir/planted"
+same 'nothing is written through the link' '' "$(find "$dir" -name 'victim*')"
 mkdir "$dir/full"
 echo x >"$dir/full/x"
 expect 1 "" "krc: DIR/full has x, but no replay was started there (DIR/full/krc.db has none, or krc.lock is missing): use an empty folder" \
