@@ -68,10 +68,10 @@ static bool is_to_end(void *arg)
 }
 
 /* Whether to replay a partition that was found while following. */
-static bool on_found(void *arg, const char *topic, int32_t partition)
+static bool on_found(void *arg, const struct krc_partition *partition)
 {
     struct arguments *arguments = arg;
-    return cmd_wants_new_partition(&arguments->source, topic, partition);
+    return cmd_is_selected(&arguments->source, partition);
 }
 
 /* The row that begins at the same offset: a group may assign a partition more than once. */

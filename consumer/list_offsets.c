@@ -44,27 +44,6 @@ static void describe_log(const struct krc_log_place *place, struct krc_partition
                                         .eligible_count = -1};
 }
 
-static void describe(const struct krc_topic *topic, int32_t index, struct krc_partition *partition)
-{
-    const struct krc_partition_info *p = &topic->partitions[index];
-    struct krc_replica_lists lists = krc_replicas_get(&topic->replicas, p->replicas);
-    *partition = (struct krc_partition){.topic = topic->name,
-                                        .partition = index,
-                                        .topic_id = topic->id,
-                                        .high_watermark = -1,
-                                        .is_internal = topic->is_internal,
-                                        .leader = p->leader_id,
-                                        .leader_epoch = p->leader_epoch,
-                                        .replicas = lists.ids[KRC_REPLICAS],
-                                        .in_sync = lists.ids[KRC_IN_SYNC],
-                                        .offline = lists.ids[KRC_OFFLINE],
-                                        .replica_count = lists.counts[KRC_REPLICAS],
-                                        .in_sync_count = lists.counts[KRC_IN_SYNC],
-                                        .offline_count = lists.counts[KRC_OFFLINE],
-                                        .eligible = lists.ids[KRC_ELIGIBLE],
-                                        .eligible_count = lists.counts[KRC_ELIGIBLE]};
-}
-
 /* Callers list the partitions in their order: continue after the last one. */
 static void begin_listing(struct krc_listed *listed, const struct krc_metadata *topics, size_t i)
 {
@@ -82,7 +61,7 @@ static bool list_partition(struct krc_client *client, size_t i, struct krc_parti
         const struct krc_topic *topic = topics->list[listed->topic];
         size_t count = (size_t)topic->partition_count;
         if (i - listed->first < count) {
-            describe(topic, (int32_t)(i - listed->first), partition);
+            krc_describe_partition(topic, (int32_t)(i - listed->first), partition);
             return true;
         }
         listed->first += count;
@@ -111,7 +90,7 @@ bool krc_source_find(const krc *handle, const char *topic, int32_t number,
     const struct krc_topic *found =
         krc_topic_with_partition(&handle->client->cluster.metadata, topic, number);
     if (found != NULL)
-        describe(found, number, partition);
+        krc_describe_partition(found, number, partition);
     return found != NULL;
 }
 

@@ -802,7 +802,7 @@ typedef struct krc_replay_options {
     bool (*stop)(void *arg); /* called several times a second; true: end.  With `follow`, all that
                                 was read is committed first; else the next call continues at the
                                 last commit */
-    bool (*wants)(void *arg, const char *topic, int32_t partition); /* follow, without join:
+    bool (*wants)(void *arg, const struct krc_partition *partition); /* follow, without join:
                                 whether to read a partition that `partitions` lacks */
     void *arg; /* for the callbacks; each may be NULL.  They are called one at a time, with several
                   `jobs` from any thread */

@@ -104,10 +104,12 @@ static bool is_begun(const struct krc_replay_job *job, const struct krc_topic *t
            !is_mine(job, topic->name, partition);
 }
 
-static bool is_wanted(struct krc_replay_run *run, const char *topic, int32_t partition)
+static bool is_wanted(struct krc_replay_run *run, const struct krc_topic *topic, int32_t index)
 {
+    struct krc_partition partition;
+    krc_describe_partition(topic, index, &partition);
     pthread_mutex_lock(&run->mutex);
-    bool wanted = run->options->wants(run->options->arg, topic, partition);
+    bool wanted = run->options->wants(run->options->arg, &partition);
     pthread_mutex_unlock(&run->mutex);
     return wanted;
 }
@@ -124,7 +126,7 @@ static void begin_new_partitions(struct krc_replay_job *job)
     for (size_t i = 0; i < topics->count; i++)
         for (int32_t p = 0; p < topics->list[i]->partition_count; p++) {
             struct krc_topic *topic = topics->list[i];
-            if (!is_begun(job, topic, p) && is_wanted(job->run, topic->name, p))
+            if (!is_begun(job, topic, p) && is_wanted(job->run, topic, p))
                 krc_job_begin(job, topic, p, KRC_EARLIEST,
                               options->follow_until != 0 ? options->follow_until : KRC_NO_END,
                               NULL);

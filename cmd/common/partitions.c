@@ -24,7 +24,7 @@ struct listing {
     bool failed;
 };
 
-static bool is_wanted(const struct cmd_source *source, const struct krc_partition *partition)
+bool cmd_is_selected(const struct cmd_source *source, const struct krc_partition *partition)
 {
     const struct cmd_selection *selection = &source->selection;
     if (selection->count == 0)
@@ -35,23 +35,12 @@ static bool is_wanted(const struct cmd_source *source, const struct krc_partitio
             strcmp(krc_config_get(source->config, "exclude.internal.topics"), "false") == 0);
 }
 
-/* A replay does not pass its metadata on, but Kafka has a fixed list of internal topics. */
-bool cmd_wants_new_partition(const struct cmd_source *source, const char *topic, int32_t partition)
-{
-    bool is_internal = strcmp(topic, "__consumer_offsets") == 0 ||
-                       strcmp(topic, "__transaction_state") == 0 ||
-                       strcmp(topic, "__share_group_state") == 0;
-    return is_wanted(source, &(struct krc_partition){.topic = topic,
-                                                     .partition = partition,
-                                                     .is_internal = is_internal});
-}
-
 bool cmd_next_partition(const struct cmd_source *source, const krc *handle, size_t *at,
                         struct krc_partition *partition)
 {
     while (krc_source_partition(handle, *at, partition)) {
         ++*at;
-        if (is_wanted(source, partition))
+        if (cmd_is_selected(source, partition))
             return true;
     }
     return false;
@@ -293,7 +282,7 @@ bool cmd_report_lost_partitions(const struct cmd_source *source, const krc *hand
         struct krc_partition partition = {.topic = lost.topic,
                                           .partition = lost.partition,
                                           .is_internal = strncmp(lost.topic, "__", 2) == 0};
-        if (!is_wanted(source, &partition))
+        if (!cmd_is_selected(source, &partition))
             continue;
         snprintf(name, sizeof name, "%s-%" PRId32, lost.topic, lost.partition);
         cmd_leave_out(&names, name);

@@ -17,8 +17,8 @@ int cmd_load_partitions(const struct cmd_source *source, krc *handle, size_t *co
 bool cmd_next_partition(const struct cmd_source *source, const krc *handle, size_t *at,
                         struct krc_partition *partition);
 
-/* Whether a partition is selected that was created after the start. */
-bool cmd_wants_new_partition(const struct cmd_source *source, const char *topic, int32_t partition);
+/* Whether -t and -p select it.  Internal topics have to be named. */
+bool cmd_is_selected(const struct cmd_source *source, const struct krc_partition *partition);
 
 /*
  * The selected partitions with their start and end offsets; the caller frees the list.  Partitions

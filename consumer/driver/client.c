@@ -281,6 +281,28 @@ int krc_client_load_topics(struct krc_client *client, const char *const *names, 
     }
 }
 
+void krc_describe_partition(const struct krc_topic *topic, int32_t index,
+                            struct krc_partition *partition)
+{
+    const struct krc_partition_info *p = &topic->partitions[index];
+    struct krc_replica_lists lists = krc_replicas_get(&topic->replicas, p->replicas);
+    *partition = (struct krc_partition){.topic = topic->name,
+                                        .partition = index,
+                                        .topic_id = topic->id,
+                                        .high_watermark = -1,
+                                        .is_internal = topic->is_internal,
+                                        .leader = p->leader_id,
+                                        .leader_epoch = p->leader_epoch,
+                                        .replicas = lists.ids[KRC_REPLICAS],
+                                        .in_sync = lists.ids[KRC_IN_SYNC],
+                                        .offline = lists.ids[KRC_OFFLINE],
+                                        .replica_count = lists.counts[KRC_REPLICAS],
+                                        .in_sync_count = lists.counts[KRC_IN_SYNC],
+                                        .offline_count = lists.counts[KRC_OFFLINE],
+                                        .eligible = lists.ids[KRC_ELIGIBLE],
+                                        .eligible_count = lists.counts[KRC_ELIGIBLE]};
+}
+
 /* ---- Questions ------------------------------------------------------------------------------ */
 
 static size_t answered(const struct krc_partition_query *queries, size_t count)

@@ -39,6 +39,10 @@ int krc_client_check(struct krc_client *client, krc_error *error) KRC_MUST_USE;
 int krc_client_load_topics(struct krc_client *client, const char *const *names, size_t count,
                            krc_error *error) KRC_MUST_USE;
 
+/* What the metadata has about a partition, as krc.h shows it. */
+void krc_describe_partition(const struct krc_topic *topic, int32_t index,
+                            struct krc_partition *partition);
+
 /* Runs the loop once, for a caller that waits for something.  `what` did not happen if this fails:
  * KRC_E_TIMEOUT, KRC_E_IO (no broker can be reached), KRC_E_INTERRUPTED. */
 int krc_client_wait(struct krc_client *client, int64_t deadline_ms, const char *what,

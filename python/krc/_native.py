@@ -91,7 +91,7 @@ class ReplayOptions(Structure):
                 ("partitions", POINTER(ReplayPartition)), ("partition_count", c_size_t),
                 *fields(c_bool, "join recover"), ("topics", POINTER(c_char_p)),
                 ("topic_count", c_size_t), ("stop", CFUNCTYPE(c_bool, c_void_p)),
-                ("wants", CFUNCTYPE(c_bool, c_void_p, c_char_p, c_int32)), ("arg", c_void_p),
+                ("wants", CFUNCTYPE(c_bool, c_void_p, POINTER(Partition))), ("arg", c_void_p),
                 ("progress", CFUNCTYPE(None, c_void_p, POINTER(ReplayProgress))),
                 ("event", OnEvent), ("result", CFUNCTYPE(None, c_void_p, POINTER(ReplayResult))),
                 ("failure", CFUNCTYPE(None, c_void_p, POINTER(Error)))]

@@ -54,7 +54,7 @@ def replay(properties: Properties, *topics: str, to: Path, config_file: Path | N
         options.partitions = (_native.ReplayPartition * len(rows))(*rows)
         options.partition_count = len(rows)
     run = Run(options, stop)
-    run.on("wants", lambda topic, _: topic.decode() in topics)
+    run.on("wants", lambda partition: partition.contents.topic.decode() in topics)
     run.on("event", lambda event: on_event(logged_event(event.contents)))
     run.on("progress", lambda progress: on_progress(Progress(*values_of(progress.contents))))
     return run.run(Config(properties, config_file, stats._pointer if stats else None))

@@ -161,10 +161,10 @@ START_TEST(a_history_never_gets_the_id_of_the_next_topic)
 }
 END_TEST
 
-static bool wants_t1(void *arg, const char *name, int32_t partition)
+static bool wants_t1(void *arg, const struct krc_partition *partition)
 {
     (void)arg;
-    return strcmp(name, "t") == 0 && partition == 1;
+    return strcmp(partition->topic, "t") == 0 && partition->partition == 1;
 }
 
 static krc_replay_options following_t0_and_wanting_t1(void)
@@ -250,10 +250,10 @@ static void add_partitions_after_failure(void *arg, const krc_error *failure)
     serve_unlock();
 }
 
-static bool wants_t2(void *arg, const char *name, int32_t partition)
+static bool wants_t2(void *arg, const struct krc_partition *partition)
 {
     (void)arg;
-    return strcmp(name, "t") == 0 && partition == 2;
+    return strcmp(partition->topic, "t") == 0 && partition->partition == 2;
 }
 
 /* t-0 and t-2 belong to the same job. */

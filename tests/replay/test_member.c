@@ -276,9 +276,9 @@ END_TEST
 
 /* ---- Partitions of others ------------------------------------------------------------------- */
 
-static bool wants_all(void *arg, const char *topic, int32_t partition)
+static bool wants_all(void *arg, const struct krc_partition *partition)
 {
-    (void)arg, (void)topic, (void)partition;
+    (void)arg, (void)partition;
     return true;
 }
 

@@ -12,6 +12,7 @@ static struct {
     struct world_topic topic;
 } frozen;
 static int damaged_index; /* the broker that has one; 0: none */
+static int answering;     /* the broker whose response is edited */
 static int16_t commit_error;
 static bool is_refused;                  /* the last request: it does not extend a session */
 static int64_t expiry_ms[GROUP_MEMBERS]; /* 0: no member */
@@ -35,7 +36,7 @@ static void use_frozen_metadata(struct krc_metadata_topic *topic)
 /* The look-up in the transaction index stops too early. */
 static void unlist_aborted(struct krc_fetch_partition *p)
 {
-    if (partition_at(p->index)->leader != damaged_index || p->aborted_count <= 0)
+    if (answering != damaged_index || p->aborted_count <= 0)
         return;
     const struct krc_fetch_aborted *last = &p->aborted[--p->aborted_count];
     for (struct batch *b = batch_at(p->index, last->first_offset);
@@ -191,15 +192,17 @@ static void notice_members(void)
         reassign();
 }
 
-void brokers_hear(const struct broker_request *request)
+void brokers_answer(struct broker_request *request, struct krc_buffer *frame)
 {
+    answering = request->node;
+    broker_answer(request, frame);
     const struct group_member *sender = group_find(sender_of(request));
-    if (request->frame.api == KRC_API_OFFSET_FETCH)
-        judge_start();
     notice_members();
     for (int p = 0; p < PARTITIONS; p++) {
-        if (truths[p].first_commit < 0)
-            truths[p].first_commit = partition_at(p)->committed;
+        if (truths[p].group_start < 0) /* until it commits, it begins anew at the log start */
+            truths[p].group_start = partition_at(p)->committed < truths[p].highest_start
+                                        ? partition_at(p)->committed
+                                        : truths[p].highest_start;
         if (truths[p].highest_commit < partition_at(p)->committed)
             truths[p].highest_commit = partition_at(p)->committed;
     }

@@ -18,8 +18,8 @@ static struct claim {
 
 static bool was_delivered[BATCH_IDS][OFFSETS / BATCHES]; /* to a member without a database */
 static bool is_reported_misjudged[PARTITIONS][OFFSETS];
-static int64_t unsure_to[PARTITIONS]; /* a member has said that a divergence may begin earlier */
-static int64_t reopened_ms; /* when a reader last forgot the transactions that it had begun */
+static int64_t unsure_to[PARTITIONS];   /* a member has said that a divergence may begin earlier */
+static int64_t reopened_ms[PARTITIONS]; /* when a reader last forgot the open transactions */
 static char complaint[400];
 static struct outcome counts;
 
@@ -35,9 +35,9 @@ KRC_PRINTF(2, 3) static void require(bool holds, const char *format, ...)
 
 /* ---- While the readers run ---- */
 
-void judge_start(void)
+void judge_start(int partition)
 {
-    reopened_ms = run.now_ms;
+    reopened_ms[partition] = run.now_ms;
 }
 
 void judge_event(void *unused, const struct krc_event *e)
@@ -52,7 +52,7 @@ void judge_event(void *unused, const struct krc_event *e)
         strstr(e->message, "are not known") != NULL && unsure_to[e->partition] < e->to)
         unsure_to[e->partition] = e->to;
     if (e->type != KRC_EVENT_MISJUDGED)
-        reopened_ms = run.now_ms;
+        judge_start(e->partition);
     for (int64_t offset = e->from; offset >= 0 && offset < e->to; offset++) {
         is_reported_misjudged[e->partition][offset] |= e->type == KRC_EVENT_MISJUDGED;
         claims[e->partition][offset].is_lost |= e->type == KRC_EVENT_RESET;
@@ -90,7 +90,7 @@ static void check_record(int p, int offset, const struct batch *b)
         return;
     counts.misjudged++;
     require(b->unlisted_ms != 0, "an aborted record was delivered: t-%d@%d", p, offset);
-    require(is_reported_misjudged[p][offset] || reopened_ms >= b->unlisted_ms,
+    require(is_reported_misjudged[p][offset] || reopened_ms[p] >= b->unlisted_ms,
             "a wrong list of aborted transactions was not reported: t-%d@%d", p, offset);
 }
 
@@ -114,6 +114,17 @@ static void check_offset(int p, int offset, bool is_begun)
     if (b != NULL && b->kind != MARKER && !b->is_aborted && !b->was_compacted)
         require(c->delivered != NULL || c->is_lost, "a committed record is missing: t-%d@%d", p,
                 offset);
+}
+
+static void check_partition(int p)
+{
+    int first = 0;
+    while (first < OFFSETS && !claims[p][first].is_counted)
+        first++;
+    require(first == OFFSETS || run.plan->reader == JOINED_CONSUMER || truths[p].starts[first],
+            "reading began after the log start offset: t-%d@%d", p, first);
+    for (int offset = 0; offset < OFFSETS; offset++)
+        check_offset(p, offset, offset >= first);
 }
 
 /* ---- Accounts ---- */
@@ -213,6 +224,8 @@ static void claim_losses(sqlite3 *db, const struct account *a)
 static void check_undelivered(const struct account *a)
 {
     int control = 0, aborted = 0, compacted = 0;
+    require(a->delivered + a->lost + a->control + a->aborted + a->absent == a->to - a->from,
+            "an account does not add up: t-%d", a->p);
     for (int offset = a->from; offset < a->to; offset++) {
         const struct batch *b = batch_at(a->p, offset);
         if (claims[a->p][offset].delivered != NULL || claims[a->p][offset].is_lost)
@@ -223,8 +236,7 @@ static void check_undelivered(const struct account *a)
         aborted += b->kind != MARKER && b->is_aborted;
         compacted += b->was_compacted;
     }
-    require(a->control == control && a->aborted <= aborted && a->absent <= compacted &&
-                a->delivered + a->lost + a->control + a->aborted + a->absent == a->to - a->from,
+    require(a->control == control && a->aborted <= aborted && a->absent <= compacted,
             "a wrong account: t-%d has %d control, %d aborted, %d absent, not %d, %d, %d", a->p,
             control, aborted, compacted, a->control, a->aborted, a->absent);
 }
@@ -284,8 +296,8 @@ static void claim_committed(int p)
     for (int offset = 0; offset < OFFSETS; offset++) {
         struct claim *c = &claims[p][offset];
         const struct batch *b = batch_at(p, offset);
-        c->is_counted = b != NULL && offset < truths[p].highest_commit &&
-                        (offset >= truths[p].highest_start || offset >= truths[p].first_commit);
+        c->is_counted =
+            b != NULL && offset < truths[p].highest_commit && offset >= truths[p].group_start;
         c->delivered = b != NULL && was_delivered[b->id][offset - b->base] ? b : NULL;
         if (c->delivered != NULL)
             check_record(p, offset, c->delivered);
@@ -299,11 +311,9 @@ const char *judge(void)
     if (run.plan->reader != JOINED_CONSUMER)
         claim_databases();
     for (int p = 0; p < run.plan->partitions; p++) {
-        bool is_begun = false;
         if (run.plan->reader == JOINED_CONSUMER)
             claim_committed(p);
-        for (int offset = 0; offset < OFFSETS; offset++)
-            check_offset(p, offset, is_begun |= claims[p][offset].is_counted);
+        check_partition(p);
     }
     require(group.foreign_commits == 0, "a member committed another member's partition: %d times",
             group.foreign_commits);

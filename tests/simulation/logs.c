@@ -50,7 +50,7 @@ void logs_open(void)
 {
     memset(logs, 0, sizeof logs);
     for (int p = 0; p < PARTITIONS; p++) {
-        truths[p] = (struct truth){.lowest_fork = OFFSETS, .first_commit = -1};
+        truths[p] = (struct truth){.lowest_fork = OFFSETS, .group_start = -1, .starts = {true}};
         partition_at(p)->leader = 1 + any(NODES);
     }
 }
@@ -162,6 +162,7 @@ void delete_records(void)
         return;
     trace("t-%d: the log start offset is %d", p, start);
     logs[p][LEADER].start = start;
+    truths[p].starts[start] = true;
     if (truths[p].highest_start < start)
         truths[p].highest_start = start;
     publish(p);

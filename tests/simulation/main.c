@@ -108,6 +108,16 @@ static void add(struct outcome *sum, const struct outcome *one)
     sum->misjudged += one->misjudged;
 }
 
+/* Faults that have no effect prove nothing. */
+static bool has_effects(const struct outcome *sum, uint64_t seeds)
+{
+    if (seeds < 100 || (sum->crashes > 0 && sum->histories > 0 && sum->delivered > 0 &&
+                        sum->misjudged > 0 && sum->lost > 0))
+        return true;
+    puts("some kind of fault had no effect: a count is 0");
+    return false;
+}
+
 static bool try_seeds(uint64_t first, uint64_t count)
 {
     struct outcome sum = {0};
@@ -130,7 +140,7 @@ static bool try_seeds(uint64_t first, uint64_t count)
            " records delivered, %" PRId64 " misjudged, %" PRId64 " offsets lost\n",
            count, failed, sum.steps, sum.ms / 60000, sum.crashes, sum.histories, sum.delivered,
            sum.misjudged, sum.lost);
-    return failed == 0;
+    return failed == 0 && has_effects(&sum, count);
 }
 
 static uint64_t number(const char *text)

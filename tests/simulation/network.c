@@ -93,9 +93,8 @@ static void answer(struct link *link)
     enum spoil spoil = link->requests->spoil;
     frame.len = 0;
     swap_session(link);
-    broker_answer(&link->request, &frame);
+    brokers_answer(&link->request, &frame);
     swap_session(link);
-    brokers_hear(&link->request);
     end_request(link);
     size_t head = (size_t)any((int)frame.len);
     push(&link->responses, DATA, frame.data, head);

@@ -164,6 +164,7 @@ void plan_run(void)
     run.now_ms = START_MS;
     run.utc_offset_ms = INT64_C(1700000000000);
     run.random = ~run.plan->seed;
+    run.calm_ms = run.plan->count > 0 ? run.plan->actions[run.plan->count - 1].at_ms : 0;
     brokers_open();
     logs_open();
     processes_open(reader_main, crash);

@@ -2,6 +2,7 @@
  * What the processes run: applications that use only krc.h, as its comments advise.
  */
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "tests/simulation/simulation.h"
@@ -34,7 +35,10 @@ static bool is_ambiguous(const krc_error *error)
             strstr(error->message, "FENCED_INSTANCE_ID") != NULL);
 }
 
-/* Faults may end a reader, but only with an error that a restart cures. */
+static int64_t api_timeout_ms;
+
+/* Faults may end a reader, but only with an error that a restart cures, and only in a call that
+ * began before they were over. */
 static void check_error(const krc_error *error)
 {
     int code = error->code;
@@ -44,6 +48,8 @@ static void check_error(const krc_error *error)
         !is_ambiguous(error) && !(code == KRC_E_FENCED && is_joined(run.plan)) &&
         !(is_of_disk && disk_has_failed()))
         violated("%s: %s", krc_code_name(code), error->message);
+    if (run.now_ms > run.calm_ms + api_timeout_ms)
+        violated("an error without a fault: %s", error->message);
 }
 
 static int configure(krc_config *config, krc_error *error)
@@ -54,6 +60,7 @@ static int configure(krc_config *config, krc_error *error)
         if (value != NULL)
             KRC_TRY(krc_config_set(config, properties[i].name, value, error));
     }
+    api_timeout_ms = atoi(krc_config_get(config, "default.api.timeout.ms"));
     if (run.plan->grows) /* by default, a new partition may be unknown for five minutes */
         KRC_TRY(krc_config_set(config, "metadata.max.age.ms", "10000", error));
     if (run.plan->resets_to_start)
@@ -79,9 +86,9 @@ static void on_failure(void *unused, const krc_error *error)
     process_interrupt();
 }
 
-static bool wants_all(void *unused, const char *topic, int32_t partition)
+static bool wants_all(void *unused, const struct krc_partition *partition)
 {
-    (void)unused, (void)topic, (void)partition;
+    (void)unused, (void)partition;
     return true;
 }
 
@@ -155,7 +162,7 @@ static int seek(krc *consumer, int p, krc_error *error)
     trace("p%d seeks t-%d@%d", self, p, offset);
     must_seek[p] = false;
     drop_kept(p);
-    judge_start();
+    judge_start(p);
     return krc_seek(consumer, "t", p, offset, error);
 }
 
@@ -332,7 +339,8 @@ void reader_main(void)
     krc_config *config = krc_config_new();
     krc_error error = {0};
     memset(known[self], 0, sizeof known[self]);
-    judge_start();
+    for (int p = 0; p < PARTITIONS; p++)
+        judge_start(p);
     if (configure(config, &error) < 0 || readers[run.plan->reader](config, &error) < 0)
         check_error(&error);
     krc_config_free(config);

@@ -55,7 +55,7 @@ extern struct run {
     struct outcome *outcome;
     bool is_traced;
     int64_t now_ms, utc_offset_ms;
-    int64_t calm_ms; /* when the last delay ends */
+    int64_t calm_ms; /* when the last fault or delay ends */
     uint64_t random;
 } run;
 
@@ -83,12 +83,13 @@ struct batch {
 };
 
 struct truth {
-    int highest_start;       /* of any leader so far */
-    int elections;           /* unclean ones */
-    int lowest_fork;         /* all leaders had the same records below it */
-    int64_t first_commit;    /* of the group; -1: none yet */
-    int64_t highest_commit;  /* a late request may replace it by a lower one */
-    bool forks[OFFSETS + 1]; /* offsets where the logs of two leaders diverged */
+    int highest_start;      /* of any leader so far */
+    int elections;          /* unclean ones */
+    int lowest_fork;        /* all leaders had the same records below it */
+    int64_t group_start;    /* the group answers for the offsets from here on; -1: no commit yet */
+    int64_t highest_commit; /* a late request may replace it by a lower one */
+    bool starts[OFFSETS + 1]; /* offsets that were the log start offset of some leader */
+    bool forks[OFFSETS + 1];  /* offsets where the logs of two leaders diverged */
 };
 extern struct truth truths[PARTITIONS];
 extern bool was_recreated;
@@ -105,7 +106,7 @@ void produce(void), transact(void), delete_records(void), compact(void), move_le
 /* ---- brokers.c: what tests/support/broker.h lacks: timeouts, an assignor, bad habits ---- */
 
 void brokers_open(void);
-void brokers_hear(const struct broker_request *request);
+void brokers_answer(struct broker_request *request, struct krc_buffer *frame);
 void brokers_tick(void);
 void brokers_heal(void);
 void freeze_metadata(void), damage_txn_index(void), prefer_follower(void), return_errors(void),
@@ -150,7 +151,7 @@ void pause_partition(void), seek_back(void);
 
 /* ---- judge.c: the law ---- */
 
-void judge_start(void); /* a reader starts, or takes a partition over */
+void judge_start(int partition); /* a reader begins it at some offset */
 void judge_event(void *unused, const struct krc_event *event);
 void judge_delivery(int partition, const struct krc_record *record);
 const char *judge(void); /* NULL: the law holds, and everything was read */
