@@ -189,7 +189,7 @@ static void leave_others(struct krc_session *session, struct krc_partition_fetch
             krc_session_leave(list[i]->session, list[i]);
         list[i]->mark = mark;
     }
-    krc_session_remember(session, mark);
+    krc_session_check_returned(session, mark);
 }
 
 /*

@@ -111,13 +111,13 @@ static bool is_named(const struct krc_session *session, const struct krc_forgott
            (!session->by_id || krc_uuid_equal(&f->topic_id, &f->topic->id));
 }
 
-void krc_session_remember(struct krc_session *session, uint32_t mark)
+void krc_session_check_returned(struct krc_session *session, uint32_t mark)
 {
-    size_t kept = 0;
     for (size_t i = 0; i < session->forgotten_count; i++)
-        if (!is_named(session, &session->forgotten[i], mark))
-            session->forgotten[kept++] = session->forgotten[i];
-    session->forgotten_count = kept;
+        if (is_named(session, &session->forgotten[i], mark)) {
+            krc_session_reset(session, session->id);
+            return;
+        }
 }
 
 void krc_session_leave(struct krc_session *session, struct krc_partition_fetch *fetch)

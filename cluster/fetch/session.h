@@ -61,9 +61,9 @@ void krc_session_leave(struct krc_session *session, struct krc_partition_fetch *
  * close; 0: none. */
 void krc_session_reset(struct krc_session *session, int32_t id);
 
-/* Partitions with this mark are requested again, so they are not removed: brokers add first, then
- * remove. */
-void krc_session_remember(struct krc_session *session, uint32_t mark);
+/* Begins a new session if a partition with this mark returns before the broker has removed it.  The
+ * broker would leave it out of its answer, and we no longer know which ends it has reported. */
+void krc_session_check_returned(struct krc_session *session, uint32_t mark);
 
 /* Has the broker remove it with the next request.  KRC_E_NOMEM. */
 int krc_session_forget(struct krc_session *session, const struct krc_partition_fetch *fetch);

@@ -380,12 +380,65 @@ START_TEST(the_end_of_a_truncated_log_is_no_compacted_tail)
 }
 END_TEST
 
+/* The leader reports its end when it names the follower again; the follower's session is silent. */
+START_TEST(the_end_of_the_leader_is_no_compacted_tail_of_a_follower)
+{
+    topic->cleanup = "compact";
+    sim.settings.rack = "r";
+    sim.settings.metadata_max_age_ms = 5000;
+    p->preferred = 2;
+    put_plain(p, 5);
+    struct reader *r = read_from("t", 0, 0);
+    sim_run(4000);
+    r->is_held = true; /* the application is busy */
+    put_plain(p, 5);
+    p->follower_end = 10;
+    put_plain(p, 5);
+    sim_run(1500);
+    r->is_held = false;
+    sim_run(1500);
+    p->follower_end = -1;
+    sim_run(20000);
+    ck_assert_str_eq(reader_account(r), "0-15: delivered 15");
+}
+END_TEST
+
+/* Node 1 still has t-0 in its session, with the end that it has again. */
+START_TEST(the_end_of_another_leader_is_no_compacted_tail)
+{
+    topic->cleanup = "compact";
+    put_plain(p, 5);
+    struct reader *r = read_from("t", 0, 0);
+    sim_run(1200);
+    reader_pause(r, true);
+    sim_run(1000);
+    world_lead(p, 2);
+    put_plain(p, 5);
+    krc_metadata_refresh(&sim.cluster.metadata);
+    sim_run(1000);
+    reader_pause(r, false);
+    sim_run(1000);
+    reader_pause(r, true);
+    sim_run(1000);
+    world_truncate(p, 5);
+    world_lead(p, 1);
+    krc_metadata_refresh(&sim.cluster.metadata);
+    sim_run(1000);
+    reader_pause(r, false);
+    sim_run(5000);
+    ck_assert_int_eq(said("passed"), 0);
+    ck_assert_int_eq(reader_position(r), 5);
+}
+END_TEST
+
 int main(void)
 {
     const TTest *const tests[] = {
         requests_name_changed_partitions,
         partitions_without_new_data,
         a_paused_partition_is_forgotten,
+        the_end_of_the_leader_is_no_compacted_tail_of_a_follower,
+        the_end_of_another_leader_is_no_compacted_tail,
         the_end_of_a_truncated_log_is_no_compacted_tail,
         a_closed_partition_is_forgotten,
         many_idle_partitions_are_fetched_less_often,

@@ -24,7 +24,10 @@ static void set_part(struct world_part *parts, int *count, const struct world_pa
     while (i < *count && !is_same_part(&parts[i], part))
         i++;
     ck_assert_int_lt(i, WORLD_PARTS);
+    struct world_part known = i < *count ? parts[i] : *part;
     parts[i] = *part;
+    parts[i].told_high = known.told_high; /* a broker remembers what it has reported */
+    parts[i].told_start = known.told_start;
     *count += i == *count;
 }
 
