@@ -250,7 +250,9 @@ static bool is_over(struct krc_replay_job *job, bool was_late)
     if (run->options->join)
         return run->ends || krc_job_has_read_all(job) || krc_run_is_stopped(run);
     bool is_read = run->begun_jobs < run->jobs || run->writers > 0;
-    bool may_come = looks_for_more(run->options) && !was_late && (is_read || !has_failed(run));
+    bool may_come = looks_for_more(run->options) && !was_late;
+    if (may_come && !is_read && has_failed(run))
+        krc_run_end(run);
     return run->ends || run->records_left <= 0 || (job->count == 0 && !may_come) ||
            krc_run_is_stopped(run);
 }

@@ -13,8 +13,8 @@
 
 static bool may_end_inside(const struct krc_partition_writer *writer, int64_t log_end)
 {
-    return writer->run->target.format->whole_batches && !writer->run->config->read_uncommitted &&
-           writer->sink.file.fd >= 0 && writer->tracker.offsets.position < log_end;
+    return !writer->run->config->read_uncommitted && writer->sink.file.fd >= 0 &&
+           writer->tracker.offsets.position < log_end;
 }
 
 /* ---- A folder ------------------------------------------------------------------------------- */
@@ -24,24 +24,21 @@ static int append(struct krc_partition_writer *writer, struct krc_folder_source 
 {
     struct krc_log_batch batch;
     KRC_TRY(krc_folder_source_batch_at(source, offset, &batch, error));
-    return krc_buffer_append(&writer->sink.file.plain, batch.bytes, (size_t)batch.header.size,
-                             error);
+    return krc_sink_add_end_marker(&writer->sink, batch.bytes, &batch.header, error);
 }
 
-int krc_end_markers_of_folder(struct krc_partition_writer *writer, krc_error *error)
+static int add_from_folder(struct krc_partition_writer *writer, krc_error *error)
 {
     struct krc_folder_source *source = krc_folder_source_of(writer->tracker.source);
     int64_t *markers;
     size_t count;
-    if (source == NULL || !may_end_inside(writer, source->log_end))
+    if (!may_end_inside(writer, source->log_end))
         return KRC_OK;
     int rc = krc_closing_markers(source->log, writer->tracker.offsets.position,
                                  writer->run->config->skip_corrupt, &markers, &count, error);
     for (size_t i = 0; rc >= 0 && i < count; i++)
         if (markers[i] >= writer->sink.markers_end)
             rc = append(writer, source, markers[i], error);
-    if (rc >= 0 && count > 0)
-        rc = krc_outfile_flush(&writer->sink.file, error);
     free(markers);
     return rc;
 }
@@ -83,8 +80,7 @@ static int take(struct krc_partition_writer *writer, const struct krc_item *item
     if (type != KRC_CONTROL_COMMIT)
         return KRC_OK;
     krc_producers_remove(open, batch->header.producer_id);
-    return krc_buffer_append(&writer->sink.file.plain, batch->bytes, (size_t)batch->header.size,
-                             error);
+    return krc_sink_add_end_marker(&writer->sink, batch->bytes, &batch->header, error);
 }
 
 static void no_event(void *arg, const struct krc_event *event,
@@ -158,8 +154,7 @@ static int find_markers(struct krc_partition_writer *writer, struct krc_codecs *
     return rc;
 }
 
-int krc_end_markers_of_cluster(struct krc_partition_writer *writer, struct krc_codecs *codecs,
-                               krc_error *error)
+static int add_from_cluster(struct krc_partition_writer *writer, krc_error *error)
 {
     struct krc_log_offsets log;
     struct krc_producers open = {0};
@@ -169,11 +164,24 @@ int krc_end_markers_of_cluster(struct krc_partition_writer *writer, struct krc_c
         return KRC_OK;
     int rc = find_open(writer, &open, error);
     if (rc >= 0 && open.count > 0)
-        rc = find_markers(writer, codecs, &open, error);
+        rc = find_markers(writer, writer->tracker.source->codecs, &open, error);
     if (rc >= 0 && open.count > 0)
         report_unfound(writer, open.count);
-    if (rc >= 0 && writer->sink.file.plain.len > 0)
-        rc = krc_outfile_flush(&writer->sink.file, error);
     krc_producers_free(&open);
     return rc;
+}
+
+/* ---- Both ----------------------------------------------------------------------------------- */
+
+int krc_append_end_markers(struct krc_partition_writer *writer, krc_error *error)
+{
+    int rc = KRC_OK;
+    if (!writer->run->target.format->whole_batches)
+        return KRC_OK;
+    if (krc_folder_source_of(writer->tracker.source) != NULL)
+        rc = add_from_folder(writer, error);
+    else if (writer->tracker.offsets.state == KRC_ENDED)
+        rc = add_from_cluster(writer, error);
+    int flushed = krc_sink_flush_end_markers(&writer->sink, rc < 0 ? NULL : error);
+    return rc < 0 ? rc : flushed;
 }

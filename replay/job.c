@@ -49,10 +49,7 @@ static int cut_for_owner(struct krc_replay_run *run, const struct krc_topic_part
 void krc_job_end(struct krc_replay_job *job, struct krc_partition_writer *writer, int rc,
                  krc_error *error)
 {
-    bool whole = rc >= 0 && writer->tracker.offsets.state == KRC_ENDED;
     rc = krc_writer_finish(writer, rc, error);
-    if (rc >= 0 && whole && job->client != NULL)
-        rc = krc_end_markers_of_cluster(writer, job->worker.codecs, error);
     job->writers[writer->at] = job->writers[--job->count];
     job->writers[writer->at]->at = writer->at;
     job->run->writers--;

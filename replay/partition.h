@@ -75,9 +75,7 @@ void krc_writer_close(struct krc_partition_writer *writer);
 
 /* ---- After its last commit: replay/end_markers.c --------------------------------------------- */
 
-int krc_end_markers_of_folder(struct krc_partition_writer *writer, krc_error *error) KRC_MUST_USE;
-int krc_end_markers_of_cluster(struct krc_partition_writer *writer, struct krc_codecs *codecs,
-                               krc_error *error) KRC_MUST_USE;
+int krc_append_end_markers(struct krc_partition_writer *writer, krc_error *error) KRC_MUST_USE;
 
 /* ---- "commit.to.group": replay/group_note.c -------------------------------------------------- */
 

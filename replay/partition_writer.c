@@ -353,7 +353,7 @@ static int finish(struct krc_partition_writer *writer, krc_error *error)
     if (is_cut_short(writer))
         return KRC_OK;
     KRC_TRY(krc_writer_commit(writer, error));
-    return krc_end_markers_of_folder(writer, error);
+    return krc_append_end_markers(writer, error);
 }
 
 /* Whether a failure is of one partition's log, and not of the output. */

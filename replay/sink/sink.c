@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/bytes.h"
 #include "base/names.h"
 #include "base/system.h"
 #include "replay/sink/json.h"
@@ -60,21 +61,11 @@ static int open_file(struct krc_sink *sink, krc_error *error)
     sink->new_in_segment_folder = sink->at.length == 0 && is_segment(sink);
     int64_t length = sink->at.length;
     if (is_segment(sink) && length > 0)
-        KRC_TRY(krc_sink_find_end_markers(sink, INT64_MAX, &length, error));
+        KRC_TRY(krc_sink_read_end_markers(sink, name, error));
+    length += (int64_t)(sink->markers_end > 0 ? sink->end_markers.len : 0);
     KRC_TRY(krc_outfile_open(&sink->file, folder, path, name, length, error));
     /* the run that wrote the markers may have been killed before it flushed them */
     return length > sink->at.length ? krc_outfile_flush(&sink->file, error) : KRC_OK;
-}
-
-/* Before a batch is appended.  Markers below it stay: the log has lost them. */
-static int cut_end_markers(struct krc_sink *sink, int64_t offset, krc_error *error)
-{
-    int64_t length;
-    if (sink->markers_end == 0)
-        return KRC_OK;
-    KRC_TRY(krc_sink_find_end_markers(sink, offset, &length, error));
-    sink->markers_end = 0;
-    return krc_outfile_cut(&sink->file, length, error);
 }
 
 /* Opens DIR/TOPIC-PARTITION for segments. */
@@ -129,6 +120,7 @@ void krc_sink_close(struct krc_sink *sink)
     if (sink->segment_folder >= 0)
         close(sink->segment_folder);
     krc_buffer_free(&sink->json_start);
+    krc_buffer_free(&sink->end_markers);
 }
 
 /* ---- Taking -------------------------------------------------------------------------------- */
@@ -227,7 +219,9 @@ static int take_bytes(struct krc_sink *sink, const struct krc_item *item, krc_er
     const struct krc_batch_header *header = &item->batch.header;
     int64_t base = item->type == KRC_ITEM_RECORDS && header->magic < 2 ? item->records.first_offset
                                                                        : header->base_offset;
-    KRC_TRY(cut_end_markers(sink, base, error));
+    if (sink->markers_end == 0 && krc_sink_markers_below(sink, base) > 0)
+        KRC_TRY(have_file(sink, (int64_t)krc_be64(sink->end_markers.data), error));
+    KRC_TRY(krc_sink_pass_end_markers(sink, base, error));
     KRC_TRY(have_file(sink, base, error));
     KRC_TRY(krc_buffer_append(&sink->file.plain, item->batch.bytes, (size_t)header->size, error));
     sink->uncommitted += header->size;

@@ -39,9 +39,10 @@ struct krc_sink {
     int64_t uncommitted;          /* bytes of output since the last commit */
     bool new_in_folder;           /* its entry in DIR may not be on disk yet */
     bool new_in_segment_folder;
-    int64_t markers_end; /* the offset after the end markers of an earlier run; 0: none */
-    bool full;           /* the next batch begins a new file */
-    bool in_transaction; /* SQLite */
+    struct krc_buffer end_markers; /* of an earlier run, above the last batch */
+    int64_t markers_end;           /* the offset after them, while they are in the file; else 0 */
+    bool full;                     /* the next batch begins a new file */
+    bool in_transaction;           /* SQLite */
 };
 
 /* `stored`: the partition's row in the store, NULL without one; `history`: the present one. */
@@ -49,11 +50,6 @@ int krc_sink_open(struct krc_sink *sink, const struct krc_sink_run *run,
                   const struct krc_topic_partition *place, const struct krc_stored_sink *stored,
                   int32_t history, krc_error *error) KRC_MUST_USE;
 void krc_sink_close(struct krc_sink *sink);
-
-/* Sets markers_end and `*length` after the whole markers that follow at.length, and whose offsets
- * are lower than `below` (tail.c). */
-int krc_sink_find_end_markers(struct krc_sink *sink, int64_t below, int64_t *length,
-                              krc_error *error) KRC_MUST_USE;
 
 /* Whether a commit is due before this batch. */
 bool krc_sink_due_before(const struct krc_sink *sink, const struct krc_item *item);
@@ -75,6 +71,24 @@ int krc_sink_begin_flush(struct krc_sink *sink, krc_error *error) KRC_MUST_USE;
 int krc_sink_flush(struct krc_sink *sink, bool *folder_flushed, krc_error *error) KRC_MUST_USE;
 void krc_sink_committed(struct krc_sink *sink);
 void krc_sink_roll_back(struct krc_sink *sink); /* the transaction, if one is open */
+
+/* ---- End markers of segments: replay/sink/tail.c --------------------------------------------- */
+
+/* Reads those that follow at.length in the present file. */
+int krc_sink_read_end_markers(struct krc_sink *sink, const char *name,
+                              krc_error *error) KRC_MUST_USE;
+
+/* The size in bytes of those with a lower offset. */
+size_t krc_sink_markers_below(const struct krc_sink *sink, int64_t offset);
+
+/* Before a batch is appended.  Markers below it are written, because the log has lost them; those
+ * above it are cut from the file, and stay in memory. */
+int krc_sink_pass_end_markers(struct krc_sink *sink, int64_t offset, krc_error *error) KRC_MUST_USE;
+
+/* After the last commit: add markers in the order of their offsets, then flush. */
+int krc_sink_add_end_marker(struct krc_sink *sink, const uint8_t *bytes,
+                            const struct krc_batch_header *header, krc_error *error) KRC_MUST_USE;
+int krc_sink_flush_end_markers(struct krc_sink *sink, krc_error *error) KRC_MUST_USE;
 
 /* ---- Names of files: replay/sink/file_names.c ------------------------------------------------ */
 

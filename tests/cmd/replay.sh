@@ -258,6 +258,15 @@ archive >"$dir/want"
 truncate -s 10009 "$dir/txns/txns-0/00000000000000000000.log" # between the markers at 60 and 62
 run 0 $segments -t txns:0 --until 50
 same 'end markers after a run from a shorter copy' "$(cat "$dir/want")" "$(archive)"
+for flag in -q --skip-corrupt; do
+    copy_txns
+    run 0 $segments -t txns:0 --until 50
+    "$KRC" read -q -d "$to" -t txns -p 0 -f '%o\n' >"$dir/want"
+    damage "$dir/txns/txns-0/00000000000000000000.log" 10150 # the marker at 62
+    run "$([ $flag = -q ] && echo 1 || echo 3)" $segments -t txns:0 $flag
+    same "an end marker that is corrupt in the log, with $flag" "$(cat "$dir/want")" \
+        "$("$KRC" read -q -d "$to" -t txns -p 0 -f '%o\n' | awk '$1 < 50')"
+done
 copy_txns
 damage "$dir/txns/txns-1/00000000000000000000.log" 3000
 run 1 $segments
