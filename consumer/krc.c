@@ -201,6 +201,7 @@ int krc_seek(krc *handle, const char *topic, int32_t partition, int64_t offset, 
     krc_unacked_clear(&assigned->unacked);
     krc_assigned_changed(assigned);
     assigned->seeks++;
+    assigned->tracker.has_sought = true;
     krc_wake_embedded(handle);
     if (assigned->state == KRC_ASSIGNED_OPEN)
         return krc_tracker_assign(&assigned->tracker, offset, NULL, error);

@@ -15,6 +15,8 @@ static void on_event(void *arg, const struct krc_event *event,
         krc_unacked_clear(&assigned->unacked);
     if (reset != NULL)
         krc_history_reset(&assigned->history, event, reset, &assigned->tracker.left);
+    else if (event->type == KRC_EVENT_RECREATED)
+        krc_history_begin(&assigned->history);
     if (event->type == KRC_EVENT_NOTE && strcmp(event->message, KRC_UNPROTECTED) == 0)
         krc_note_unprotected(assigned->krc, &assigned->place);
     else
@@ -52,7 +54,7 @@ int krc_assigned_open(struct krc_assigned_partition *assigned, krc_error *error)
 {
     krc *handle = assigned->krc;
     struct krc_source *source;
-    if (assigned->topic != NULL)
+    if (assigned->topic != NULL && assigned->opening == 0)
         assigned->place.topic_id = assigned->topic->id;
     if (handle->client != NULL)
         krc_store_jobs_wait(handle); /* they use the store, too */
@@ -61,10 +63,13 @@ int krc_assigned_open(struct krc_assigned_partition *assigned, krc_error *error)
     int rc = new_source(assigned, &source, error);
     krc_error_at(rc < 0 ? error : NULL, assigned->place.topic, assigned->place.partition, -1, -1);
     KRC_TRY(rc);
+    if (assigned->topic != NULL)
+        krc_cluster_source_expect(source, &assigned->place.topic_id);
     source->until = assigned->until;
     source->asks_group = handle->client != NULL && handle->store == NULL;
     krc_tracker_open(&assigned->tracker, &assigned->place, source, on_event, assigned);
     assigned->state = KRC_ASSIGNED_OPEN;
+    assigned->tracker.has_sought = assigned->opening > 0;
     assigned->opening = ++handle->openings;
     assigned->tracker.is_new = assigned->is_new;
     assigned->tracker.now_ms = krc_now_ms();
@@ -73,12 +78,12 @@ int krc_assigned_open(struct krc_assigned_partition *assigned, krc_error *error)
     return krc_tracker_assign(&assigned->tracker, assigned->start, &assigned->stored, error);
 }
 
-/* Whether the offsets that were read have other records now, although there was no reset. */
-static bool has_diverged(const struct krc_assigned_partition *assigned)
+/* The application has got an error for a truncated or recreated log, and its seek is the answer. */
+static void accept_divergence(struct krc_assigned_partition *assigned)
 {
-    return krc_cause_starts_history(assigned->tracker.offsets.cause) ||
-           (assigned->topic != NULL &&
-            krc_uuid_differs(&assigned->place.topic_id, &assigned->topic->id));
+    krc_history_begin(&assigned->history);
+    if (assigned->topic != NULL)
+        assigned->place.topic_id = assigned->topic->id;
 }
 
 int krc_assigned_reopen(struct krc_assigned_partition *assigned, krc_error *error)
@@ -91,8 +96,8 @@ int krc_assigned_reopen(struct krc_assigned_partition *assigned, krc_error *erro
     handle->reported_end = false;
     if (assigned->opening == 0)
         return KRC_OK; /* it has no position, and may not exist */
-    if (has_diverged(assigned))
-        krc_history_begin(&assigned->history);
+    if (krc_cause_starts_history(assigned->tracker.offsets.cause))
+        accept_divergence(assigned);
     int rc = krc_assigned_open(assigned, error);
     if (rc < 0)
         krc_assigned_end(assigned);

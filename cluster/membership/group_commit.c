@@ -48,12 +48,25 @@ static bool is_gone(int16_t code)
     return code == KRC_KAFKA_UNKNOWN_TOPIC_OR_PARTITION || code == KRC_KAFKA_UNKNOWN_TOPIC_ID;
 }
 
+/* Otherwise the coordinator may just lag.  Before version 10, the next topic of the same name would
+ * accept the offsets of this one. */
+static bool has_deleted_topic(const struct krc_group_commit *commit)
+{
+    for (int32_t t = 0; t < commit->body.topic_count; t++) {
+        const struct krc_offset_commit_request_topic *sent = &commit->body.topics[t];
+        const struct krc_topic *topic = krc_topic_find(commit->requests->metadata, sent->name);
+        if (is_gone(topic->error_code) || krc_uuid_differs(&sent->id, &topic->id))
+            return true;
+    }
+    return false;
+}
+
 static enum krc_answer_action action_for(struct krc_group_commit *commit, int16_t code)
 {
     struct krc_membership *member = commit->member;
     if (is_gone(code))
-        krc_metadata_refresh(commit->requests->metadata); /* another id ends the retries */
-    if (commit->once && is_gone(code)) {
+        krc_metadata_refresh(commit->requests->metadata);
+    if (is_gone(code) && (commit->once || has_deleted_topic(commit))) {
         commit->request.rc = KRC_E_REFUSED;
         return KRC_ANSWER_FINAL;
     }

@@ -279,3 +279,8 @@ int krc_cluster_source_new(struct krc_source **source, struct krc_cluster *clust
     *source = &s->base;
     return KRC_OK;
 }
+
+void krc_cluster_source_expect(struct krc_source *source, const struct krc_uuid *topic_id)
+{
+    source->topic_id = krc_cluster_source_of(source)->fetch->seen_topic_id = *topic_id;
+}

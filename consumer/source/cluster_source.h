@@ -49,6 +49,9 @@ static inline struct krc_cluster_source *krc_cluster_source_of(struct krc_source
     return (struct krc_cluster_source *)source;
 }
 
+/* The offsets that it is asked for are of the topic with this id: another one is a recreation. */
+void krc_cluster_source_expect(struct krc_source *source, const struct krc_uuid *topic_id);
+
 /* Pauses or resumes fetching.  The last item stays valid only if the caller holds its chunk. */
 void krc_cluster_source_pause(struct krc_source *source, bool paused);
 

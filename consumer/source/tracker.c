@@ -249,6 +249,10 @@ static int handle_notice(struct krc_tracker *t, krc_error *error)
     case KRC_NOTICE_RECREATED:
         if (t->offsets.position < 0 || t->todo.ask == KRC_ASK_STORED) {
             t->place->topic_id = t->source->topic_id;
+            if (t->has_sought)
+                report(t, KRC_EVENT_RECREATED, -1, -1,
+                       "the topic was recreated: the seek is in the new topic, and a new history "
+                       "begins (see krc --help)");
             return KRC_OK;
         }
         return step(t,

@@ -31,6 +31,7 @@ struct krc_tracker {
     const krc_config *config;
     krc_stats *stats; /* the partition's row; NULL: none */
     int64_t now_ms;   /* for by_duration */
+    bool has_sought;  /* the application has moved the position since it was assigned */
     bool is_new; /* the partition was created later: it starts at the log start if none is stored */
     struct krc_start stored;
     krc_tracker_event_fn *on_event;

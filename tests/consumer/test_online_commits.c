@@ -376,6 +376,73 @@ START_TEST(neither_store_nor_group)
 }
 END_TEST
 
+/* Before version 10 (Kafka 4.2), a commit names its topic by name. */
+START_TEST(a_commit_is_not_repeated_for_a_recreated_topic)
+{
+    world_versions(KRC_API_OFFSET_COMMIT, 2, 9);
+    world_fail(KRC_API_OFFSET_COMMIT, 0, KRC_KAFKA_UNKNOWN_TOPIC_OR_PARTITION, 4);
+    read_ten_and_commit();
+    while (serve_requests(KRC_API_OFFSET_COMMIT) == 0)
+        nothing_within(10);
+    serve_lock();
+    world_recreate(topic);
+    put_plain(p0, 15);
+    serve_unlock();
+    nothing_within(SOON_MS);
+    krc_close(handle);
+    open_consumer();
+    consume_assign(handle, "t", 0, KRC_STORED, KRC_PRESENT_END);
+    ck_assert_str_eq(consume_all(handle), "0-14");
+}
+END_TEST
+
+static void recreate_unnoticed(void)
+{
+    serve_lock();
+    world_recreate(topic);
+    put_plain(p0, 15);
+    serve_unlock();
+    ck_assert_int_eq(krc_load_topics(handle, NULL, 0, &error), 0);
+}
+
+START_TEST(a_seek_after_the_end_reports_a_recreation)
+{
+    struct consume_events events;
+    put_plain(p0, 10);
+    open_consumer();
+    consume_assign(handle, "t", 0, 0, KRC_PRESENT_END);
+    ck_assert_str_eq(consume_all(handle), "0-9");
+    recreate_unnoticed();
+    ck_assert_int_eq(krc_seek(handle, "t", 0, 10, &error), 0);
+    ck_assert_str_eq(consume_all(handle), "0-14");
+    consume_events(handle, &events);
+    ck_assert_ptr_nonnull(strstr(events.text, "recreated"));
+}
+END_TEST
+
+START_TEST(a_seek_before_a_recreation_is_noticed_begins_a_new_history)
+{
+    struct krc_store *store;
+    struct krc_stored row;
+    commit_five();
+    open_consumer();
+    consume_assign(handle, "t", 0, KRC_STORED, KRC_NO_END);
+    take_batch(0, 5, 9);
+    ck_assert_int_eq(krc_pause(handle, "t", 0), 0);
+    recreate_unnoticed();
+    ck_assert_int_eq(krc_seek(handle, "t", 0, KRC_EARLIEST, &error), 0);
+    ck_assert_int_eq(krc_resume(handle, "t", 0), 0);
+    take_batch(0, 0, 14);
+    ck_assert_int_eq(krc_ack(handle, "t", 0, 15, &error), 0);
+    ck_assert_msg(krc_commit(handle, &error) == 0, "%s", error.message);
+    ck_assert_int_eq(krc_store_open(&store, tempdir_path("store.db"), KRC_STORE_EXISTING, &error),
+                     0);
+    ck_assert_int_eq(krc_store_load(store, "default", "t", 0, &row, &error), 1);
+    ck_assert_int_eq(row.history, 2);
+    krc_store_close(store);
+}
+END_TEST
+
 int main(void)
 {
     const TTest *const tests[] = {
@@ -395,6 +462,9 @@ int main(void)
         the_group_is_informed_after_an_earlier_failure,
         closing_in_the_callback_ends_the_poll,
         a_seek_after_the_end_is_committed,
+        a_commit_is_not_repeated_for_a_recreated_topic,
+        a_seek_after_the_end_reports_a_recreation,
+        a_seek_before_a_recreation_is_noticed_begins_a_new_history,
         a_seek_after_a_refused_recreation_begins_a_new_history,
         neither_store_nor_group,
     };
