@@ -34,20 +34,20 @@ def starts(machine, command):
     """Puts the machine into each state that the command could start from, the best one first."""
     machine.restore(command.mode, EMPTY, b"")
     if command.before:
-        run = must_succeed(machine.run(command.before, "count", True), "the preparation")
+        run = must_succeed(machine.run(command.before, "count"), "the preparation")
     if not command.crash:
         yield machine.state()
         return
     for number in range(run.calls.count(command.crash), 0, -1):
         machine.restore(command.mode, EMPTY, b"")
-        machine.run(command.before, f"kill:{number}:{command.crash}", True)
+        machine.run(command.before, f"kill:{number}:{command.crash}")
         yield machine.state()
 
 
 def make_plan(machine, command):
     for start in starts(machine, command):
         trace = read("trace")
-        run = must_succeed(machine.run(command.line, "count", True), "the undisturbed run")
+        run = must_succeed(machine.run(command.line, "count"), "the undisturbed run")
         result = command.result(machine.state())
         if result != command.result(start):
             machine.cut_power(0)
@@ -79,21 +79,33 @@ class Judge:
         """Returns how the run has ended, or raises Wrong."""
         machine, fault = self.machine, self.fault
         seed = zlib.crc32(f"{kind}:{number}".encode())
-        machine.restore(self.command.mode, self.plan.start, self.plan.trace if fault.power else b"")
-        run = machine.run(self.command.line, f"{fault.action}:{number}:{kind}", bool(fault.power),
-                          self.while_stopped)
+        machine.restore(self.command.mode, self.plan.start, self.plan.trace)
+        run = machine.run(self.command.line, f"{fault.action}:{number}:{kind}", self.while_stopped)
         ending = self.ending(run, kind)
         outputs = [run.out, self.kill_again(seed)] if fault.twice else [run.out]
-        if fault.power:
-            machine.cut_power(seed if fault.power == "some" else 0)
-        state = machine.state()
-        ends_early = fault.action == "int" and "--follow" in self.command.line  # its normal end
-        if run.status == 0 and not ends_early and not fault.twice:
-            self.check_success(run, state)
-        outputs.append(self.rerun(state))
-        if self.prints_records:
-            must_equal(records(self.plan.out), records(*outputs), "in the output of all runs")
+        for state, loss in self.states_after(seed).items():
+            try:
+                self.check_state(run, state, outputs)
+            except Wrong as wrong:
+                raise Wrong(f"a power cut loses {loss}: {wrong}") from wrong
         return ending if run.calls else "not reached"
+
+    def states_after(self, seed):
+        """The different states that power cuts can leave."""
+        states = {}
+        for loss in self.fault.power.split():
+            if loss != "nothing":
+                self.machine.cut_power(seed if loss == "some" else 0)
+            states.setdefault(self.machine.state(), loss)
+        return states
+
+    def check_state(self, run, state, outputs):
+        ends_early = self.fault.action == "int" and "--follow" in self.command.line  # normal end
+        if run.status == 0 and not ends_early and not self.fault.twice:
+            self.check_success(run, state)
+        rest = self.rerun(state)
+        if self.prints_records:
+            must_equal(records(self.plan.out), records(*outputs, rest), "in the output of all runs")
 
     def ending(self, run, kind):
         if run.status == 0:
@@ -101,7 +113,7 @@ class Judge:
         if (self.fault.action, -run.status) in (("kill", signal.SIGKILL), ("half", signal.SIGKILL),
                                                 ("int", signal.SIGINT)):
             return "killed"
-        if run.status < 0 and (kind, crashed_in(run)) in LIBRARY_CRASHES:
+        if (kind, crashed_in(run), -run.status) in LIBRARY_CRASHES:
             return "ended by a library"
         if run.status == 3 and re.search(f"not found .*({self.fault.reason})", run.out.decode()):
             return "failed"  # a migration has the cause in its table, and goes on with the rest
@@ -126,6 +138,7 @@ class Judge:
         """Many faults leave the same bytes.  One good rerun stands for them, in all processes."""
         known = f"../{fingerprint(self.command, state)}"
         if not os.path.exists(known):
+            self.machine.restore(self.command.mode, state, b"")
             run = must_succeed(self.machine.run(self.command.line), "the rerun")
             result = self.command.result(self.machine.state())
             must_equal(self.plan.result, result, "after the rerun")
@@ -137,13 +150,13 @@ class Judge:
         """The cluster gives up on the process, and somebody starts a replay a second time."""
         self.machine.ask("expire")
         if self.command.line.startswith("replay"):
-            self.ending(self.machine.run(self.command.line, name="rival"), None)
+            self.ending(self.machine.run(self.command.line, "none", name="rival"), None)
 
     def kill_again(self, seed):
         """Every second time early, when the run has just taken over what the first one left."""
         changes = sum(self.plan.calls[kind] for kind in CHANGES.split())
         number = 1 + seed // 2 % (changes if seed % 2 else 24)
         self.machine.ask("expire")
-        run = self.machine.run(self.command.line, f"kill:{number}", True)
+        run = self.machine.run(self.command.line, f"kill:{number}")
         self.ending(run, None)
         return run.out

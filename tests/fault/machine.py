@@ -91,21 +91,20 @@ class Machine:
         """Also ends all connections and sessions, so that the state cannot change later."""
         return State(tuple(files_below("disk")), self.ask("expire"))
 
-    def run(self, line, fault=None, is_traced=False, while_stopped=None, name="run"):
+    def run(self, line, fault=None, while_stopped=None, name="run"):
+        """With a fault, the changes on the disk are appended to the trace."""
         environment = dict(ENVIRONMENT)
         if fault:
             environment.update(LD_PRELOAD=SHIM, KRC_FAULT=fault, KRC_FAULT_BELOW="disk",
-                               KRC_FAULT_LOG="calls")
-            write("calls", b"")
-        if is_traced:
-            environment.update(KRC_FAULT_TRACE="trace")
+                               KRC_FAULT_LOG=f"{name}.calls", KRC_FAULT_TRACE="trace")
+            write(f"{name}.calls", b"")
         streams = [(os.POSIX_SPAWN_OPEN, fd, f"{name}.{fd}", os.O_RDWR | os.O_CREAT | os.O_TRUNC,
                     0o600) for fd in range(3)]
         pid = os.posix_spawn(KRC, [KRC, *line.replace("BROKER", self.address).split()],
                              environment, file_actions=streams, setsigdef=[signal.SIGINT])
         return Run(wait(pid, while_stopped), read(f"{name}.1"),
                    read(f"{name}.2").decode(errors="replace"),
-                   read("calls").decode().split() if fault else [])
+                   read(f"{name}.calls").decode().split() if fault else [])
 
     @staticmethod
     def cut_power(seed):

@@ -1,5 +1,6 @@
 """The result of a command, as a dictionary: all that must not depend on a fault."""
 import functools
+import gzip
 import os
 import re
 import sqlite3
@@ -45,6 +46,14 @@ def exact(state):
         elif not re.search(r"\.db-(wal|shm|journal)$|[.-]lock$", path):
             result[path] = data
     return result
+
+
+def decompressed(state):
+    """A replay that follows also commits when it stops, and each commit ends a gzip member."""
+    result = exact(state)
+    for path in [path for path in result if path.endswith(".gz")]:
+        result[path] = gzip.decompress(result[path])
+    return {**result, "sinks": [{**row, "length": None} for row in result.get("sinks", [])]}
 
 
 def joined(state):

@@ -1,8 +1,9 @@
 """The commands and the faults.  Each command meets each fault, at each call that the fault fits."""
 from collections import namedtuple
 from pathlib import Path
+from signal import SIGABRT, SIGSEGV
 
-from results import exact, joined, migrated
+from results import decompressed, exact, joined, migrated
 
 # line    the arguments of krc; it writes below disk/
 # result  what is compared (results.py)
@@ -45,8 +46,12 @@ COMMANDS = {
     "resume": Command(f"{REPLAY} --rotate 1h", before=f"{REPLAY} --rotate 1h", crash="create"),
     "follow-jsonl": Command(f"{FOLLOW} --rotate 1KiB", mode="growing"),
     "follow-raw": Command(f"{FOLLOW} --rotate 1h --format raw", mode="growing"),
+    "follow-gzip": Command(f"{FOLLOW} --rotate 1h --compress gzip", decompressed, "growing"),
+    "follow-segment": Command(f"{FOLLOW} --rotate 1h --format segment", mode="growing"),
     "join-classic": Command(JOIN, joined),
     "join-consumer": Command(f"{JOIN} -X group.protocol=consumer", joined, "consumer"),
+    "join-sqlite": Command(f"replay {ONLINE} -t t --to sqlite:disk/to.db {SMALL} -g g --join",
+                           joined),
     "recover-cut": Command(f"{JOIN} --recover", joined, before=JOIN, crash="send"),
     "recover-keep": Command(f"{JOIN} --recover", joined, before=JOIN, crash="receive"),
     "folder-jobs": Command(f"{FOLDER} --jobs 3 --rotate 8KiB"),
@@ -65,9 +70,10 @@ COMMANDS = {
 
 # action  of the shim, at the calls of `kinds` (shim/shim.h)
 # reason  what the message of a failed run must have; None: the run must not fail
-# power   then a power cut loses "all" or "some" of what was not flushed
+# power   what a power cut after the run loses of all that was not flushed; each is tried
 # twice   before the power cut, a second run uses what the first has not flushed, and is killed
-Fault = namedtuple("Fault", "action kinds reason power twice", defaults=(None, None, False))
+Fault = namedtuple("Fault", "action kinds reason power twice",
+                   defaults=(None, "nothing some", False))
 
 CHANGES = "create write truncate flush rename remove"
 SOCKETS = "connect send receive"
@@ -86,21 +92,17 @@ FAULTS = {
     "codec": Fault("fail", "codec", MEMORY),
     "libuv": Fault("fail", "libuv", MEMORY),
     "openssl": Fault("fail", "openssl", f"{MEMORY}|TLS|OpenSSL|certificate"),
-    "eio": Fault("fail", FILES, IO),
+    "eio": Fault("fail", FILES, IO, "nothing some all"),
     "socket": Fault("fail", SOCKETS, NETWORK),
     "short": Fault("short", "read write print send receive"),
     "eintr": Fault("eintr", CALLS, "Interrupted system call|disk I/O error"),
     "full": Fault("full", SPACE, FULL),
-    "kill": Fault("kill", CALLS),
+    "kill": Fault("kill", CALLS, power="nothing some all"),
     "torn": Fault("half", "write"),
     "stop": Fault("stop", CALLS, f"{NETWORK}|is writing to"),
     "int": Fault("int", CALLS, "interrupted|stopped|did not end in time"),
-    "cut": Fault("kill", f"{CHANGES} {SOCKETS} print", power="all"),
-    "cut-some": Fault("kill", f"{CHANGES} {SOCKETS} print", power="some"),
-    "eio+cut": Fault("fail", CHANGES, IO, "all"),
-    "full+cut": Fault("full", SPACE, FULL, "some"),
-    "kill+cut": Fault("kill", CHANGES, power="all", twice=True),
-    "torn+cut": Fault("half", "write", power="some", twice=True),
+    "kill-twice": Fault("kill", CHANGES, power="all", twice=True),
+    "torn-twice": Fault("half", "write", power="some", twice=True),
 }
 
 # SQLite does not pass on why these calls have failed, but what it concludes.
@@ -113,6 +115,7 @@ SQLITE_REASONS = {
 }
 
 # These libraries do not survive the failure of some of their own allocations.
-LIBRARY_CRASHES = {("libuv", "libuv"), ("openssl", "libcrypto"), ("openssl", "libssl")}
+LIBRARY_CRASHES = {("libuv", "libuv", SIGABRT), ("openssl", "libcrypto", SIGSEGV),
+                   ("openssl", "libssl", SIGSEGV)}
 
 ALWAYS = [line.split() for line in Path(__file__).with_name("always.txt").read_text().splitlines()]

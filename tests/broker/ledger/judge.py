@@ -9,7 +9,7 @@ import common
 from common import attempt, check, differ
 from ledger.evidence import (OUTPUTS, Reset, grouped, json_records, lines, misjudged, place, query,
                              resets)
-from ledger.readers import SLEEPER, WAYS, WITNESS, readers_of
+from ledger.readers import PROTOCOLS, SLEEPER, WAYS, WITNESS, readers_of
 from ledger.truth import Truth, check_none, check_totals, of_topic, transaction
 
 # The only reasons for exit status 1: the cluster is unavailable at the start or for a minute; or,
@@ -37,6 +37,8 @@ def is_explained(run):
         return UNAVAILABLE.search(said) or run.signal == signal.SIGINT and INTERRUPTED.search(said)
     if status not in (0, 3):
         return status == -run.signal
+    if run.follows and not run.signal:
+        return False
     run.done.account()  # checks that it adds up
     has_lost = re.search(r'"lost":[1-9]', said)  # also in an earlier run with this store
     return (status == 3) == bool(resets(said) or misjudged(said) or has_lost)
@@ -51,13 +53,19 @@ def check_runs(truth, reader):
         reset for reset in resets(messages([reader]))
         if not (reset.after < reset.before if reset.topic == "unclean" else
                 reset.before < reset.after <= truth.deleted[place(reset)])))
+    forks = {reset.after for reset in resets(messages([reader])) if reset.topic == "unclean"}
+    check_none(f"{reader.name}: more truncations than elections explain",  # by epoch, then by end
+               sorted(forks)[2 * truth.elections:])
 
 
 def check_delivered(truth, team, records, lost):
     """The law: committed records only, and each of them, unless it was reported as lost."""
     way, admitted = team[0].way, misjudged(messages(team))
-    records = {record for record in records
-               if record[:3] not in admitted or transaction(record) in truth.commits}
+    excused = {record for record in records
+               if record[:3] in admitted and transaction(record) not in truth.commits}
+    records = {*records} - excused
+    check_none(f"{way.name}: more misjudged records than a broker's mistakes explain",
+               sorted(excused)[len(truth.aborted) // 20:])
     check_none(f"{way.name}: records that were not committed",
                itertools.filterfalse(truth.is_truncated, records - truth.committed))
     check_none(f"{way.name}: records that are neither delivered nor reported as lost", (
@@ -168,6 +176,8 @@ def check_effects(folder):
     effects = {"truncation": stored_resets(readers_of(folder, WITNESS)),
                "deletion": counted(sleeper, "lost"), "compaction": counted(sleeper, "absent")}
     check_none("effects that krc did not see", (name for name in effects if not effects[name]))
+    check_none("groups in which Java's member read nothing", (
+        name for name in PROTOCOLS if not any(lines(f"{folder}/readers/read-{name}.java.*"))))
 
 
 def show(what, kinds):

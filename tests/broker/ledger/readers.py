@@ -41,7 +41,7 @@ WITNESS = Way("witness", "jsonl", ("unclean",), "--new-history", follows=False)
 SLEEPER = Way("sleeper", "jsonl", ALL, "--new-history", follows=False)
 WAYS = (*DISTURBED, WITNESS, SLEEPER)
 
-Run = collections.namedtuple("Run", "path signal done")
+Run = collections.namedtuple("Run", "path signal follows done")
 
 
 class Reader:
@@ -52,7 +52,7 @@ class Reader:
         self.name = f"{way.name}_{number}"
         self.to = f"{self.folder}/{self.name}"
         self.store = self.to if way.output in ("stdout", "sqlite") else f"{self.to}/krc.db"
-        self.running, self.starts = None, 0
+        self.running, self.starts, self.follows = None, 0, False
 
     def arguments(self, follows):
         way = self.way
@@ -69,11 +69,15 @@ class Reader:
 
     def begin(self, follows, *more):
         self.starts += 1
+        self.follows = follows
         self.running = Running(self.folder, f"{self.name}.{self.starts:04}",
                                *self.arguments(follows), *more)
 
+    def has_exited(self):
+        return self.running and self.running.process.poll() is not None
+
     def keep_running(self):
-        if self.running and self.running.process.poll() is not None:
+        if self.has_exited():
             self.end()
         if not self.running:
             self.begin(self.way.follows)
@@ -88,7 +92,7 @@ class Reader:
         except subprocess.TimeoutExpired:
             process.send_signal(signal.SIGABRT)
         with open(f"{self.to}.runs", "a") as runs:
-            print(f"{self.starts:04}", int(sent), process.wait(), file=runs)
+            print(f"{self.starts:04}", int(sent), process.wait(), int(self.follows), file=runs)
         return process.returncode
 
     def run_to_end(self, *more):
@@ -100,10 +104,10 @@ class Reader:
         raise SystemExit(f"{self.name}: three runs did not reach the end")
 
     def runs(self):
-        for number, sent, status in map(str.split, lines(f"{self.to}.runs")):
+        for number, sent, status, follows in map(str.split, lines(f"{self.to}.runs")):
             path = f"{self.to}.{number}"
             with open(f"{path}.err", "rb") as err:
-                yield Run(path, int(sent),
+                yield Run(path, int(sent), follows == "1",
                           Done([f"{self.name}.{number}"], int(status), b"", err.read()))
 
 

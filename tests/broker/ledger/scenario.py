@@ -141,11 +141,13 @@ def committed(scene, reader, partition):
 def finish(scene, team, last):
     """Readers that follow must reach the end by themselves: a restart would hide a hang."""
     def has_passed(partition):
-        for reader in team:
-            reader.keep_running()
+        if any(reader.has_exited() for reader in team):
+            raise SystemExit("a reader has exited after the last disturbance")
         return committed(scene, team[0], partition) > last[partition]
 
     way = team[0].way
+    for reader in team if way.follows else ():
+        reader.keep_running()
     for partition in last:
         if way.follows and partition[0] in way.topics:
             persist(f"the end of {partition}", lambda: has_passed(partition))

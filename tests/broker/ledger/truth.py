@@ -40,6 +40,7 @@ class Truth:
         compacted = sorted(of_topic(self.committed, "compacted"))
         newest = {record.key: record for record in compacted}
         self.required = self.committed - {*compacted} | {*newest.values()}
+        self.elections = sum("elect_unclean" in line for line in lines(f"{folder}/schedule"))
         self.deleted = collections.defaultdict(int)  # the highest log start that was asked for
         for partition, offset in (map(int, line.split()) for line in lines(f"{folder}/deleted")):
             self.deleted["trimmed", partition] = max(offset, self.deleted["trimmed", partition])
