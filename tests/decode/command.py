@@ -99,6 +99,31 @@ def unusable_schemas(folder, registry):
     run("read", *log(folder, frame(49)), "-r", registry.url).expect(1).expect_word("the reference")
 
 
+def long(number):
+    """Avro's encoding of a number that is not negative."""
+    groups = [2 * number >> shift & 127 for shift in range(0, number.bit_length() + 1, 7)]
+    return bytes([*(128 | group for group in groups[:-1]), groups[-1]])
+
+
+def the_json_is_bounded(folder, registry):
+    def nulls(count, padding=0):
+        return frame(3, long(padding) + b"x" * padding + long(count) + b"\0")
+
+    registry.add(3, json.dumps({"type": "record", "name": "R", "fields": [
+        {"name": "a", "type": "string"}, {"name": "b", "type": {"type": "array", "items": "null"}}]}))
+    sizes = (13000, 0), (14000, 0), (63000, 1000), (66000, 1000), (13500000, 300000)
+    decoded = values(*log(folder, *(nulls(*size) for size in sizes)), "-r", registry.url)
+    same("values that are decoded", [True, False, True, False, False],
+         ["too large" not in value for value in decoded])
+
+
+def all_schemas_are_bounded(folder, registry):
+    for number in range(3, 103):
+        registry.add(number, json.dumps({"type": "enum", "name": "E", "symbols": ["x" * 900000]}))
+    done = run("read", "-f", "%o", *log(folder, *map(frame, range(3, 103))), "-r", registry.url)
+    done.expect(1).expect_word("the schemas need over 67108864 bytes")
+
+
 def failures_write_nothing(folder, registry):
     replay = ("replay", *LOGS, "--to", f"{folder}/to", *NO_RETRY, "-r", registry.url)
     krc(*replay, "-c", 2)
@@ -245,7 +270,8 @@ def printed_records_are_committed(folder, registry):
 
 
 def main():
-    for test in (golden_records, undecodable_values, unusable_schemas, failures_write_nothing,
+    for test in (golden_records, undecodable_values, unusable_schemas, the_json_is_bounded,
+                 all_schemas_are_bounded, failures_write_nothing,
                  passing_failures, a_new_schema_arrives_late, the_store_keeps_schemas,
                  another_registry, another_decode, credentials, wrong_flags, the_order_of_requests,
                  repeated_credentials, only_the_truststore_counts, printed_records_are_committed):

@@ -1,7 +1,8 @@
 # The tests that docs/limits.md names must exist.
 set -eu
-named=$(sed -n 's/.*| `\([a-z_/]*\.c\)`: `\([a-z_]*\)` |$/\1:\2/p' docs/limits.md)
+named=$(sed -n 's/.*| `\([a-z_/.]*\)`: `\([a-z_]*\)` |$/\1:\2/p' docs/limits.md)
 [ -n "$named" ]
 for test in $named; do
-    grep -q "START_TEST(${test#*:})" "tests/${test%:*}" || { echo "no test $test"; exit 1; }
+    grep -q -e "START_TEST(${test#*:})" -e "def ${test#*:}(" "tests/${test%:*}" ||
+        { echo "no test $test"; exit 1; }
 done

@@ -84,6 +84,14 @@ class Blocked(unittest.TestCase):
         self.assertEqual(first.recv(1), b"")
         self.finish()
 
+    def test_the_ninth_client_replaces_the_first(self):
+        self.start()
+        clients = [self.connect(b"") for _ in range(9)]
+        self.assertEqual(clients[0].recv(1), b"")
+        clients[1].sendall(GET)
+        self.assertEqual(clients[1].recv(12, socket.MSG_WAITALL), b"HTTP/1.1 200")
+        self.finish()
+
     def test_a_port_in_use(self):
         self.start()
         other = subprocess.run([*READ, "--metrics-listen", f"127.0.0.1:{self.port}"],

@@ -109,6 +109,17 @@ START_TEST(a_million_transactions_keep_their_bins)
 }
 END_TEST
 
+START_TEST(open_transactions_are_limited)
+{
+    for (int i = 1000; i > 0; i--)
+        past_add_open(&past, view_partition("t", 0), NULL,
+                      &(struct krc_transaction){.first_time_ms = i});
+    ck_assert_uint_eq(past.open.total, 1000);
+    ck_assert_uint_eq(past.open.count, 100);
+    ck_assert_int_eq(past.open.entries[99].transaction.first_time_ms, 100); /* the oldest stay */
+}
+END_TEST
+
 static void teardown(void)
 {
     snapshot_free(now);
@@ -122,6 +133,7 @@ int main(void)
                             new_lag_in_a_quiet_topic_is_no_alarm,
                             a_topic_has_the_state_of_its_worst_group,
                             numbers_have_five_columns,
-                            a_million_transactions_keep_their_bins};
+                            a_million_transactions_keep_their_bins,
+                            open_transactions_are_limited};
     return run_tests("views", tests, sizeof tests / sizeof *tests, NULL, teardown);
 }
