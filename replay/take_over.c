@@ -81,10 +81,10 @@ static int compare(const struct krc_partition_writer *writer, const struct krc_s
 static void report_moved(const struct krc_partition_writer *writer, int64_t from)
 {
     int64_t to = writer->joined.start.offset;
-    krc_run_event(writer->run, KRC_EVENT_NOTE, &writer->place, from, to,
+    krc_run_event(writer->run, KRC_EVENT_RESET, &writer->place, from, to,
                   "offsets %lld to %lld are not written here: group %.200s was moved past them, "
                   "and it is not known who has them",
-                  (long long)from, (long long)to, writer->run->config->group_id);
+                  (long long)from, (long long)to - 1, writer->run->config->group_id);
 }
 
 int krc_writer_take_over(struct krc_partition_writer *writer, struct krc_start *start,

@@ -95,7 +95,7 @@ BOTH(moved_forward_by_hand)
     joined.p[0].committed = JOINED_RECORDS + 2;
     joined.p[0].committed_text[0] = '\0';
     joined_ok(joined_replay());
-    check_says(joined.notes, "t-0: offsets 5 to 7 are not written here");
+    check_says(joined.notes, "reset: t-0: offsets 5 to 6 are not written here");
     joined_expect_file("t-0.00000000000000000007.jsonl", JOINED_RECORDS + 2, 2 * JOINED_RECORDS);
     (void)is_classic;
 }

@@ -32,8 +32,8 @@ static void note(void *arg, const struct krc_event *event)
 {
     (void)arg;
     size_t len = strlen(joined.notes);
-    snprintf(joined.notes + len, sizeof joined.notes - len, "%s-%d: %s\n", event->topic,
-             (int)event->partition, event->message);
+    snprintf(joined.notes + len, sizeof joined.notes - len, "%s: %s-%d: %s\n",
+             krc_event_name(event->type), event->topic, (int)event->partition, event->message);
 }
 
 int joined_replay(void)
