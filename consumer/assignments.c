@@ -42,7 +42,8 @@ static void append(krc *handle, struct krc_assigned_partition *assigned)
 {
     KRC_LIST_INSERT(handle->last_assigned, assigned, next, back);
     handle->last_assigned = &assigned->next;
-    handle->assigned_count++;
+    if (++handle->assigned_count > handle->most_assigned)
+        handle->most_assigned = handle->assigned_count;
     handle->unfinished++;
     handle->reported_end = false;
 }

@@ -2,6 +2,7 @@
  * Events: kept in a ring until the application reads them.
  */
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/printable.h"
@@ -9,18 +10,35 @@
 
 static void drop_oldest(krc *handle)
 {
-    handle->event_first = (handle->event_first + 1) % KRC_EVENTS_KEPT;
+    handle->event_first = (handle->event_first + 1) % handle->event_capacity;
     handle->event_count--;
+}
+
+/* One poll may revoke, assign or reset all partitions, and the application has to hear of each. */
+static bool grow(krc *handle)
+{
+    enum krc_event_type oldest = handle->events[handle->event_first].type;
+    size_t old = handle->event_capacity;
+    if (oldest == KRC_EVENT_NOTE || oldest == KRC_EVENT_CAUGHT_UP ||
+        old >= KRC_EVENTS_PER_PARTITION * handle->most_assigned)
+        return false;
+    struct krc_event *events = realloc(handle->events, 2 * old * sizeof *events);
+    if (events == NULL)
+        return false;
+    memcpy(events + old, events, handle->event_first * sizeof *events);
+    handle->events = events;
+    handle->event_capacity = 2 * old;
+    return true;
 }
 
 void krc_push_event(krc *handle, const struct krc_event *event)
 {
-    if (handle->event_count == KRC_EVENTS_KEPT) {
+    if (handle->event_count == handle->event_capacity && !grow(handle)) {
         drop_oldest(handle);
         handle->events_dropped++;
     }
     struct krc_event *last =
-        &handle->events[(handle->event_first + handle->event_count++) % KRC_EVENTS_KEPT];
+        &handle->events[(handle->event_first + handle->event_count++) % handle->event_capacity];
     *last = *event;
     krc_make_printable(last->message, sizeof last->message);
 }

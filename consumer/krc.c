@@ -35,6 +35,7 @@ int krc_open_handle(krc **out, const krc_config *config, struct uv_loop_s *loop,
     handle->last_assigned = &handle->assigned;
     handle->config = krc_config_copy(config);
     handle->codecs = krc_codecs_new();
+    handle->event_capacity = KRC_EVENTS_KEPT;
     handle->events = malloc(KRC_EVENTS_KEPT * sizeof *handle->events);
     if (handle->config == NULL || handle->codecs == NULL || handle->events == NULL)
         rc = krc_fail_nomem(error, KRC_EVENTS_KEPT * sizeof *handle->events);

@@ -94,7 +94,7 @@ struct krc {
 
     /* partitions */
     struct krc_assigned_partition *assigned, **last_assigned; /* in the order of their assignment */
-    size_t assigned_count;
+    size_t assigned_count, most_assigned;
     uint64_t openings;
     size_t unfinished;       /* how many are not DONE */
     struct krc_index by_key; /* by krc_partition_key, or by the place of their log folder */
@@ -106,7 +106,7 @@ struct krc {
     struct krc_batch *out, *reuse;
     int reuse_count;
     struct krc_event *events; /* a ring */
-    size_t event_first, event_count, events_dropped;
+    size_t event_capacity, event_first, event_count, events_dropped;
     bool noted_unprotected, noted_lack_of_times; /* each is told once */
 
     /* a cluster */
@@ -126,7 +126,7 @@ struct krc {
 
 /* ---- events.c ------------------------------------------------------------------------------- */
 
-enum { KRC_EVENTS_KEPT = 1024 };
+enum { KRC_EVENTS_KEPT = 1024, KRC_EVENTS_PER_PARTITION = 4 };
 
 void krc_push_event(krc *handle, const struct krc_event *event);
 

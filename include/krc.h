@@ -653,7 +653,7 @@ KRC_API int krc_position(const krc *krc, const char *topic, int32_t partition,
 /* Events, and the meaning of their offsets. */
 #define KRC_EVENTS(X)                                                                             \
     X(KRC_EVENT_CAUGHT_UP, "caught up")   /* at the end, or at `until`: at `from` */              \
-    X(KRC_EVENT_RESET, "reset")           /* from `from` to `to`, by "auto.offset.reset" */       \
+    X(KRC_EVENT_RESET, "reset")           /* from `from` to `to`, e.g. by "auto.offset.reset" */  \
     X(KRC_EVENT_LOST, "lost")             /* [from, to) was deleted before it was read */         \
     X(KRC_EVENT_SKIPPED, "skipped")       /* [from, to) is corrupt, or its outcome is unknown */  \
     X(KRC_EVENT_TRUNCATED, "truncated")   /* the log was truncated: from `from` back to `to` */   \
@@ -688,7 +688,9 @@ struct krc_event {
 /* "reset", "lost" and so on. */
 KRC_API const char *krc_event_name(enum krc_event_type type);
 
-/* The next event: 1 an event, 0 no more.  krc_poll raises them. */
+/* The next event: 1 an event, 0 no more.  krc_poll raises them; read them after each call.  Beyond
+ * 1,024 unread ones, the oldest NOTE and CAUGHT_UP events are dropped, and a NOTE says so; of the
+ * others, at least four for each partition are kept. */
 KRC_API int krc_event_next(krc *krc, struct krc_event *event) KRC_MUST_USE;
 
 /* ---- In an event loop ---------------------------------------------------------------------- */

@@ -5,6 +5,7 @@
 #include <pthread.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "tests/support/consume.h"
@@ -232,6 +233,28 @@ START_TEST(events_nobody_reads)
 }
 END_TEST
 
+START_TEST(more_partitions_have_room_for_more_events)
+{
+    struct krc_event event;
+    for (int i = 0; i < 1500; i++)
+        make_plain(i * 10, 1);
+    make_segment(0);
+    for (int p = 1; p < 400; p++)
+        ck_assert_int_eq(mkdir(tempdir_path("data/t-%d", p), 0700), 0);
+    handle = consume_open(tempdir_path("data"), NULL);
+    for (int p = 0; p < 400; p++)
+        consume_assign(handle, "t", p, KRC_EARLIEST, KRC_NO_END);
+    poll_batches(2);
+    for (int i = 0; i < 1499; i++) {
+        ck_assert_int_eq(krc_event_next(handle, &event), 1);
+        ck_assert_int_eq(event.from, i * 10 + 1);
+        if (i == 0) /* the ring wraps around before it grows */
+            consume_all(handle);
+    }
+    krc_close(handle);
+}
+END_TEST
+
 /* ---- Threads --------------------------------------------------------------------------------- */
 
 static void *read_topic(void *topic)
@@ -277,11 +300,17 @@ END_TEST
 int main(void)
 {
     const TTest *const tests[] = {
-        what_cannot_be_assigned,  a_resumed_partition_is_read_before_the_end,
-        what_cannot_be_opened,    other_files_in_a_data_folder,
-        invalid_leader_epochs,    the_store_of_a_replay,
-        partitions_of_folders,    an_error_of_one_partition,
-        the_end_is_reported_once, events_nobody_reads,
+        what_cannot_be_assigned,
+        a_resumed_partition_is_read_before_the_end,
+        what_cannot_be_opened,
+        other_files_in_a_data_folder,
+        invalid_leader_epochs,
+        the_store_of_a_replay,
+        partitions_of_folders,
+        an_error_of_one_partition,
+        the_end_is_reported_once,
+        events_nobody_reads,
+        more_partitions_have_room_for_more_events,
         handles_in_threads,
     };
     return run_tests("consumer/handle", tests, sizeof tests / sizeof *tests, make_setup,
