@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster/metadata/time_search.h"
 #include "consumer/private.h"
 #include "consumer/source/newest_record.h"
 
@@ -220,9 +221,7 @@ static bool put(krc *handle, struct krc_offset_query *q, struct krc_partition_qu
     case KRC_HIGH_WATERMARK:
         question->timestamp = KRC_TIMESTAMP_LATEST;
         return true;
-    case KRC_OFFSET_FOR_TIME:
-        question->read_committed = !handle->config->read_uncommitted;
-        question->timestamp = q->timestamp_ms < 0 ? 0 : q->timestamp_ms;
+    case KRC_OFFSET_FOR_TIME: /* its search has the question */
         return true;
     case KRC_MAX_TIMESTAMP_OFFSET:
         question->timestamp = KRC_TIMESTAMP_MAX;
@@ -255,53 +254,63 @@ static void explain(const struct krc_partition_query *question, struct krc_offse
     krc_error_at(&q->error, q->topic, q->partition, -1, -1);
 }
 
-/* Sends the questions together.  An answer without an offset changes nothing. */
-static int ask_round(krc *handle, struct krc_partition_query *questions,
-                     struct krc_offset_query **of, size_t count, krc_error *error)
+struct open_query {
+    struct krc_offset_query *query;
+    struct krc_time_search search;
+};
+
+/* False: it needs another question. */
+static bool take_answer(krc *handle, struct open_query *open,
+                        const struct krc_partition_query *answer)
 {
-    KRC_TRY(krc_client_ask(handle->client, questions, count, error));
-    for (size_t i = 0; i < count; i++) {
-        if (questions[i].rc < 0)
-            explain(&questions[i], of[i]);
-        if (questions[i].rc < 0 || questions[i].offset >= 0)
-            of[i]->offset = questions[i].rc < 0 ? -1 : questions[i].offset;
-    }
-    return KRC_OK;
+    struct krc_offset_query *q = open->query;
+    bool is_search = q->kind == KRC_OFFSET_FOR_TIME;
+    int rc = is_search ? krc_time_search_take(&open->search, answer, &handle->client->cluster.link)
+                       : answer->rc;
+    if (rc < 0)
+        explain(answer, q);
+    else if (is_search && open->search.step != KRC_SEARCH_DONE)
+        return false;
+    else
+        q->offset = is_search ? open->search.offset : answer->offset;
+    return true;
 }
 
-/* There is no offset for a time after the last visible record: the end is used instead.  Then the
- * time is requested again, because a record of it may have arrived between the two answers. */
-static int ask_rounds(krc *handle, struct krc_offset_query *queries, size_t count,
-                      struct krc_partition_query *questions, struct krc_offset_query **of,
-                      krc_error *error)
+/* Sends a question for each query, all together, and keeps the queries that need another. */
+static int ask_round(krc *handle, struct open_query *open, size_t *count,
+                     struct krc_partition_query *questions, krc_error *error)
 {
-    size_t asked = 0, late = 0;
-    for (size_t i = 0; i < count; i++)
-        if (put(handle, &queries[i], &questions[asked]))
-            of[asked++] = &queries[i];
-    KRC_TRY(ask_round(handle, questions, of, asked, error));
+    size_t asked = 0;
+    for (size_t i = 0; i < *count; i++) {
+        if (!put(handle, open[i].query, &questions[asked]))
+            continue;
+        if (open[i].query->kind == KRC_OFFSET_FOR_TIME)
+            krc_time_search_ask(&open[i].search, &questions[asked]);
+        open[asked++] = open[i];
+    }
+    KRC_TRY(krc_client_ask(handle->client, questions, asked, error));
+    *count = 0;
     for (size_t i = 0; i < asked; i++)
-        if (of[i]->kind == KRC_OFFSET_FOR_TIME && of[i]->offset < 0 && of[i]->error.code >= 0)
-            of[late++] = of[i];
-    for (size_t i = 0; i < late; i++)
-        if (put(handle, of[i], &questions[i]))
-            questions[i].timestamp = KRC_TIMESTAMP_LATEST;
-    KRC_TRY(ask_round(handle, questions, of, late, error));
-    for (size_t i = 0; i < late; i++)
-        (void)put(handle, of[i], &questions[i]);
-    return ask_round(handle, questions, of, late, error);
+        if (!take_answer(handle, &open[i], &questions[i]))
+            open[(*count)++] = open[i];
+    return KRC_OK;
 }
 
 static int ask_cluster(krc *handle, struct krc_offset_query *queries, size_t count,
                        krc_error *error)
 {
     struct krc_partition_query *questions = calloc(count + 1, sizeof *questions);
-    struct krc_offset_query **of = calloc(count + 1, sizeof *of);
-    int rc = questions == NULL || of == NULL
-                 ? krc_fail_nomem(error, count * sizeof *questions)
-                 : ask_rounds(handle, queries, count, questions, of, error);
+    struct open_query *open = calloc(count + 1, sizeof *open);
+    int rc = questions == NULL || open == NULL ? krc_fail_nomem(error, count * sizeof *questions)
+                                               : KRC_OK;
+    for (size_t i = 0; rc >= 0 && i < count; i++)
+        open[i] = (struct open_query){&queries[i],
+                                      {.time_ms = queries[i].timestamp_ms,
+                                       .read_committed = !handle->config->read_uncommitted}};
+    while (rc >= 0 && count > 0)
+        rc = ask_round(handle, open, &count, questions, error);
     free(questions);
-    free(of);
+    free(open);
     return rc;
 }
 

@@ -57,7 +57,7 @@ static void reset(struct krc_partition_fetch *r)
 static void act_on_error(struct krc_partition_fetch *r, const struct krc_fetch_partition *p)
 {
     enum krc_error_action action = krc_fetch_error_action(p->error_code);
-    r->last_error = action == KRC_DO_RESET ? 0 : p->error_code; /* handled below */
+    r->last_error = p->error_code;
     switch (action) {
     case KRC_DO_RESET:
         reset(r);
@@ -313,6 +313,7 @@ static void take_response(struct krc_session *session, const struct krc_fetch_re
     uint64_t queue_end = fetching->queue_end;
     krc_sizing_answered(session, bytes, filled);
     session->nothing_came = alone;
+    session->is_throttled = response->throttle_time_ms > 0 && response->topic_count == 0;
     learn_endpoints(fetching, response);
     for (int32_t t = 0; t < response->topic_count; t++)
         for (int32_t i = 0; i < response->topics[t].partition_count; i++) {

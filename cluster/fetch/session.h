@@ -28,6 +28,7 @@ struct krc_session {
     int64_t sent_at_ms; /* when the last request was sent... */
     int32_t wait_ms;    /* ...and how long the broker may delay its answer */
     bool nothing_came;  /* the last answer had neither records nor errors */
+    bool is_throttled;  /* it was empty because of a quota */
     bool is_cut;        /* we are closing its connection */
     unsigned undrained; /* responses that are not read completely */
     struct krc_backoff backoff;

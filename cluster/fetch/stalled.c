@@ -12,11 +12,17 @@ static void look_at_session(struct krc_look *look, struct krc_session *session,
                             const struct krc_node *node)
 {
     char name[240];
-    if (session->error_code == 0 || node == NULL) {
+    bool is_throttled = session->is_throttled && session->fetchable_count > 0;
+    if ((session->error_code == 0 && !is_throttled) || node == NULL) {
         krc_look_fine(look, &session->stall);
         return;
     }
     krc_node_name(node, name, sizeof name);
+    if (session->error_code == 0) {
+        krc_look_found(look, &session->stall, "", "%s: fetches are throttled: a quota is exceeded",
+                       name);
+        return;
+    }
     krc_look_found(look, &session->stall, "", "%s: Fetch failed: %s (%s)", name,
                    krc_kafka_error_name(session->error_code),
                    krc_kafka_error_text(session->error_code));
@@ -25,7 +31,7 @@ static void look_at_session(struct krc_look *look, struct krc_session *session,
 /* ---- Partitions ----------------------------------------------------------------------------- */
 
 /* Why a partition makes no progress. */
-enum cause { NOTHING, NO_LEADER, OLDER_RECORDS, FETCH_ERROR, QUERY_ERROR };
+enum cause { NOTHING, NO_LEADER, OLDER_RECORDS, NO_RECORDS, FETCH_ERROR, QUERY_ERROR };
 
 static enum cause cause_of(const struct krc_partition_fetch *r, int16_t *code)
 {
@@ -37,11 +43,15 @@ static enum cause cause_of(const struct krc_partition_fetch *r, int16_t *code)
         return NOTHING;
     if (p != NULL && p->leader_id < 0)
         return NO_LEADER;
+    asks &= r->query.last_error != 0 || r->last_error != KRC_KAFKA_OFFSET_OUT_OF_RANGE;
     *code = asks ? r->query.last_error : r->last_error;
     if (*code == KRC_KAFKA_UNSTABLE_OFFSET_COMMIT)
         return NOTHING; /* noted by committed_query.c */
     if (*code != 0)
         return asks ? QUERY_ERROR : FETCH_ERROR;
+    if (r->empty_alone && r->empty_at == r->wanted && r->completed_count == 0 &&
+        r->empty_at < r->empty_end)
+        return NO_RECORDS;
     return r->gets_older ? OLDER_RECORDS : NOTHING;
 }
 
@@ -79,6 +89,11 @@ static void report_partitions(struct krc_look *look, struct krc_topic *topic, en
     case OLDER_RECORDS:
         krc_look_found(look, &topic->stall, topic->name,
                        "partition%s %s: the broker returns only records before the position",
+                       plural, list->text);
+        return;
+    case NO_RECORDS:
+        krc_look_found(look, &topic->stall, topic->name,
+                       "partition%s %s: the broker returns no records, but its log ends later",
                        plural, list->text);
         return;
     default:

@@ -100,9 +100,13 @@ static void take_offsets(struct krc_query_batch *batch, const struct krc_answer 
     for (int32_t t = 0; t < r->topic_count; t++) {
         struct krc_topic *topic = krc_topic_find(batch->queries->metadata, r->topics[t].name);
         const struct krc_list_offsets_partition *p = r->topics[t].partitions;
-        for (int32_t i = 0; i < r->topics[t].partition_count; i++, p++)
+        for (int32_t i = 0; i < r->topics[t].partition_count; i++, p++) {
+            struct krc_partition_query *q = krc_query_batch_find(batch, topic, p->index);
+            if (q != NULL)
+                q->found_timestamp = p->timestamp;
             take_answer(batch, topic, p->index, p->offset, p->leader_epoch,
                         krc_list_offsets_error_action(p->error_code), p->error_code);
+        }
     }
 }
 

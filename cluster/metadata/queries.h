@@ -31,9 +31,10 @@ struct krc_partition_query {
     bool is_put_off;
     int16_t last_error; /* of the last answer */
 
-    int rc;              /* DONE: KRC_OK, or an error (krc_query_explain) */
-    int64_t offset;      /* -1: none */
-    int32_t found_epoch; /* -1: unknown */
+    int rc;                  /* DONE: KRC_OK, or an error (krc_query_explain) */
+    int64_t offset;          /* -1: none */
+    int32_t found_epoch;     /* -1: unknown */
+    int64_t found_timestamp; /* OFFSET: of the record there; -1: unknown */
     struct krc_uuid
         topic_id;    /* COMMITTED: the id used in the request; all zero: the name was used */
     char **metadata; /* COMMITTED: receives the metadata text, to be freed; NULL: not needed */

@@ -270,6 +270,44 @@ static int find_visible_end(struct krc_cluster_source *s, int64_t *end, krc_erro
     return KRC_ANSWERED;
 }
 
+/* Brokers that cannot say where their local log starts have no remote storage. */
+static int begin_tail(struct krc_cluster_source *s, int64_t end, krc_error *error)
+{
+    struct krc_tail tail = {end, 0,
+                            krc_partition_info(s->fetch->topic, s->fetch->index)->leader_epoch};
+    int rc =
+        krc_source_ask_offset(s, KRC_TIMESTAMP_EARLIEST_LOCAL, false, &tail.local_start, error);
+    if (rc <= 0 && rc != KRC_E_UNSUPPORTED)
+        return rc;
+    s->tail = tail;
+    return KRC_ANSWERED;
+}
+
+/* With the epoch of an earlier batch, the next election would look like a truncation.  The leader
+ * still knows the epochs of compacted batches. */
+static int find_tail_epoch(struct krc_cluster_source *s, krc_error *error)
+{
+    const struct krc_partition_query *answer = &s->fetch->query;
+    while (s->tail.epoch > 0) {
+        struct krc_partition_query before = {.type = KRC_QUERY_EPOCH_END,
+                                             .epoch = s->tail.epoch - 1};
+        int rc = krc_source_ask(s, before, error);
+        if (rc <= 0 || (answer->offset >= 0 && answer->offset < s->tail.end))
+            return rc;
+        s->tail.epoch = answer->found_epoch <= before.epoch ? answer->found_epoch : -1;
+    }
+    return KRC_ANSWERED;
+}
+
+/* Whether the offsets up to `to` are gone: remote storage that is slow also makes responses empty. */
+static int confirm_tail(struct krc_cluster_source *s, int64_t from, int64_t to, krc_error *error)
+{
+    int rc = s->tail.end == to ? KRC_ANSWERED : begin_tail(s, to, error);
+    if (rc <= 0)
+        return rc;
+    return from < s->tail.local_start ? KRC_NOT_YET : find_tail_epoch(s, error);
+}
+
 /* The response was empty, but the visible end is after the position.  If the topic is compacted,
  * and the partition was fetched alone, all offsets up to that end were compacted away. */
 static int pass_hole(struct krc_cluster_source *s, struct krc_item *item, krc_error *error)
@@ -285,7 +323,11 @@ static int pass_hole(struct krc_cluster_source *s, struct krc_item *item, krc_er
     }
     if (!s->compacted && topic->cleanup != KRC_CLEANUP_COMPACT)
         return KRC_NOT_YET;
-    krc_set_passed(item, krc_least(end, s->end), KRC_ABSENT);
+    int rc = confirm_tail(s, item->from, krc_least(end, s->end), error);
+    if (rc <= 0)
+        return rc;
+    item->epoch = s->tail.epoch;
+    krc_set_passed(item, s->tail.end, KRC_ABSENT);
     s->fates.gap_end = end;
     return KRC_ANSWERED;
 }
@@ -343,6 +385,17 @@ static int await_batch(struct krc_cluster_source *s, struct krc_item *item, krc_
     return KRC_ANSWERED;
 }
 
+/* A broker notes its ends before it reads, so new records may be beyond them.  The next request has
+ * asked for later ones already. */
+static int fetch_again(struct krc_cluster_source *s, struct krc_item *item, krc_error *error)
+{
+    krc_fetch_discard(s->fetch);
+    if (s->unstable_at == item->from)
+        krc_fetch_wait(s->fetch);
+    s->unstable_at = item->from;
+    return await_batch(s, item, error);
+}
+
 /* Reports a marker to s->fates. */
 static void note_marker(struct krc_cluster_source *s, struct krc_item *item)
 {
@@ -357,14 +410,12 @@ static int take(struct krc_cluster_source *s, struct krc_buffer *scratch, struct
 {
     struct krc_completed_fetch *completed = &s->fetch->completed[0];
     s->fetched = true;
+    s->tail.end = 0;
     item->type = KRC_ITEM_END;
     if (item->from >= s->end)
         return KRC_ANSWERED;
-    if (is_unstable(s)) {
-        end_completed(s, item->from);
-        item->type = KRC_ITEM_WAIT;
-        return KRC_NOT_YET;
-    }
+    if (is_unstable(s))
+        return fetch_again(s, item, error);
     if (s->has_new_leader && item->from <= s->fetch->log_start_offset)
         s->fates.gap_end = item->from; /* earlier batches may be of a log that has diverged */
     s->has_new_leader = false;
@@ -399,6 +450,7 @@ static void note_discarded(struct krc_cluster_source *s)
     if (s->fetch_generation == s->fetch->fetch_generation)
         return;
     s->completed = s->bytes = NULL;
+    s->tail.end = 0;
     s->fetch_generation = s->fetch->fetch_generation;
     krc_txn_fates_discard(&s->fates);
 }

@@ -73,32 +73,33 @@ static int range(struct krc_source *source, int64_t position, int64_t *start, in
     return KRC_ANSWERED;
 }
 
-/* There is no offset for a time after the last record, or if the first match is not stable yet: the
- * end is used instead, unless a record of that time has arrived before the end was known. */
+static int search_time(struct krc_cluster_source *s, int64_t time_ms, int64_t *offset,
+                       krc_error *error)
+{
+    s->search.time_ms = time_ms;
+    s->search.read_committed = krc_reads_committed(&s->base);
+    while (s->search.step != KRC_SEARCH_DONE) {
+        struct krc_partition_query query = {0};
+        krc_time_search_ask(&s->search, &query);
+        int rc = krc_source_ask(s, query, error);
+        if (rc == KRC_NOT_YET ||
+            krc_time_search_take(&s->search, &s->fetch->query, s->fetch->fetching->link) < 0)
+            return rc;
+    }
+    *offset = s->search.offset;
+    s->search.step = KRC_SEARCH_TIME;
+    return KRC_ANSWERED;
+}
+
 static int where(struct krc_source *source, enum krc_ask what, int64_t timestamp_ms,
                  int64_t *offset, krc_error *error)
 {
     struct krc_cluster_source *s = krc_cluster_source_of(source);
-    int64_t timestamp = what == KRC_ASK_START ? KRC_TIMESTAMP_EARLIEST
-                        : what == KRC_ASK_END ? KRC_TIMESTAMP_LATEST
-                        : timestamp_ms >= 0   ? timestamp_ms
-                                              : 0;
-    for (;;) {
-        bool asks_end = s->lookup == KRC_LOOKUP_END;
-        int rc = krc_source_ask_offset(s, asks_end ? KRC_TIMESTAMP_LATEST : timestamp,
-                                       krc_reads_committed(&s->base), offset, error);
-        if (rc <= 0)
-            return rc;
-        if (asks_end)
-            s->lookup_end = *offset;
-        else if (*offset >= 0 || s->lookup == KRC_LOOKUP_AGAIN)
-            break;
-        s->lookup = asks_end ? KRC_LOOKUP_AGAIN : KRC_LOOKUP_END;
-    }
-    if (*offset < 0)
-        *offset = s->lookup_end;
-    s->lookup = KRC_LOOKUP_FIRST;
-    return KRC_ANSWERED;
+    if (what == KRC_ASK_TIME)
+        return search_time(s, timestamp_ms, offset, error);
+    return krc_source_ask_offset(
+        s, what == KRC_ASK_START ? KRC_TIMESTAMP_EARLIEST : KRC_TIMESTAMP_LATEST,
+        krc_reads_committed(source), offset, error);
 }
 
 /* ---- The rest ------------------------------------------------------------------------------- */
@@ -194,13 +195,14 @@ static void moved(struct krc_source *source)
     krc_query_drop(&s->fetch->query);
     krc_fetch_discard(s->fetch);
     s->fetch->rc = KRC_OK;
+    s->fetch->last_error = 0;
     s->fetch->until = INT64_MAX;
     s->completed = NULL;
     s->bytes = NULL;
     forget_end(s);
     s->range_start = -1;
     s->caught_up_at = -1;
-    s->lookup = KRC_LOOKUP_FIRST;
+    s->search.step = KRC_SEARCH_TIME;
     s->fetched = false;
     krc_txn_fates_forget(&s->fates);
     krc_fetch_ready(s->fetch);
@@ -212,6 +214,7 @@ static void reset(struct krc_source *source)
     struct krc_cluster_source *s = krc_cluster_source_of(source);
     if (source->until == KRC_PRESENT_END || krc_until_is_time(source->until))
         forget_end(s);
+    s->fetch->last_error = 0; /* the position is no longer out of range */
     s->caught_up_at = -1;
     s->fetched = false;
     krc_txn_fates_forget(&s->fates);
@@ -265,6 +268,7 @@ int krc_cluster_source_new(struct krc_source **source, struct krc_cluster *clust
         .earlier_end = KRC_NO_END,
         .present_end = -1,
         .time_asked = -1,
+        .unstable_at = -1,
         .caught_up_at = -1,
         .range_start = -1,
     };

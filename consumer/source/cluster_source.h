@@ -9,6 +9,7 @@
 #define KRC_CONSUMER_SOURCE_CLUSTER_SOURCE_H
 
 #include "cluster/cluster.h"
+#include "cluster/metadata/time_search.h"
 #include "consumer/source/txn_fates.h"
 #include "consumer/source/source.h"
 
@@ -26,8 +27,13 @@ struct krc_cluster_source {
     bool has_new_leader;  /* since the last batch */
     bool compacted;       /* some batches show that the topic is compacted */
     bool lacks_policy;    /* the broker does not report cleanup.policy */
-    enum { KRC_LOOKUP_FIRST, KRC_LOOKUP_END, KRC_LOOKUP_AGAIN } lookup; /* of a start offset */
-    int64_t lookup_end;
+    struct krc_time_search search; /* for the start offset */
+    struct krc_tail {              /* offsets for which the broker returns no records */
+        int64_t end;               /* 0: none */
+        int64_t local_start;       /* earlier offsets are in remote storage */
+        int32_t epoch;             /* of its last offset, or a later one while that is requested */
+    } tail;
+    int64_t unstable_at;      /* where a response last had records beyond its end; -1: nowhere */
     int64_t range_start;      /* the log start offset, while the end is requested; -1 */
     struct krc_frame *frame;  /* of the last item; it is kept until the next fetch */
     const uint8_t *completed; /* the batches to which fates.aborted belongs */

@@ -4,10 +4,11 @@ import random
 import re
 import subprocess
 import tempfile
+import time
 
 from common import KRC, Done, Running, attempt, check, compare, differ, java_read, run
 from follow import as_text, jsonl
-from kafka import Cluster, Helper, Refused
+from kafka import Broker, Cluster, Helper, Refused
 from processes import start, wait_until
 
 BASE64 = ("-J", "--encoding", "base64")
@@ -375,8 +376,23 @@ def unclean(scene):
     scene.check_whole("unclean", {("unclean", 0): second})
 
 
-PARTS = (large, made_again, grown, found, trimmed, retained, follower, moved, killed,
-         follower_killed, unclean)
+def deleted_time(scene):
+    """Until retention removes a segment of deleted records, the broker finds no earlier time."""
+    folder = tempfile.mkdtemp(dir=scene.folder)
+    with Broker(folder, more="log.retention.check.interval.ms=3600000\n") as broker, \
+            Helper(broker.bootstrap, folder) as helper:
+        helper("create", "t", 1, "segment.ms=1")
+        for number in range(3):
+            helper("send", "t", 0, number, 1, 10)
+            time.sleep(0.05)
+        helper("trim", "t", 0, 1)
+        for start in (["-o", "@-1h"], ["-g", "g", "-X", "auto.offset.reset=by_duration:PT1H"]):
+            done = run("read", "-b", broker.bootstrap, "-t", "t", "-e", "-f", "%o ", *start)
+            check(f"deleted time, {start}", differ([b"1 2 "], [done.expect(0).out]))
+
+
+PARTS = (deleted_time, large, made_again, grown, found, trimmed, retained, follower, moved,
+         killed, follower_killed, unclean)
 
 
 def check_cluster():

@@ -122,7 +122,7 @@ static void check_partition(int p)
     while (first < OFFSETS && !claims[p][first].is_counted)
         first++;
     require(first == OFFSETS || run.plan->reader == JOINED_CONSUMER || truths[p].starts[first] ||
-                truths[p].forks[first],
+                first >= truths[p].lowest_fork,
             "reading began after the log start offset: t-%d@%d", p, first);
     for (int offset = 0; offset < OFFSETS; offset++)
         check_offset(p, offset, offset >= first);

@@ -173,7 +173,7 @@ void compact(void)
     int p = any_partition();
     struct log *log = &logs[p][LEADER];
     int64_t stable = world_stable(partition_at(p));
-    for (int i = 0; i + 1 < log->count && log->batches[i]->base < stable; i++)
+    for (int i = 0; i < log->count && log->batches[i]->base < stable; i++)
         if (log->batches[i]->kind != MARKER && !log->is_compacted[i] && any(3) == 0) {
             trace("t-%d: batch %d is compacted away", p, log->batches[i]->id);
             log->is_compacted[i] = log->batches[i]->was_compacted = true;

@@ -109,14 +109,32 @@ static void answer_metadata(const struct broker_request *r, struct krc_metadata_
 
 /* ---- ListOffsets, OffsetForLeaderEpoch ------------------------------------------------------ */
 
+/* Looks only into the first segment with a header of that time, even if it has no such record. */
 static int64_t offset_for_time(const struct world_partition *p, int64_t timestamp)
 {
     struct krc_batch_header h;
+    int64_t segment_end = INT64_MAX;
+    for (size_t at = 0; at < p->log.len; at += (size_t)h.size) {
+        if (krc_batch_parse(p->log.data + at, p->log.len - at, &h, NULL) != 1 ||
+            h.max_timestamp < timestamp)
+            continue;
+        if (h.base_offset < p->roll)
+            segment_end = p->roll;
+        if (h.count != 0 && h.base_offset < segment_end)
+            return h.base_offset;
+    }
+    return -1;
+}
+
+static int64_t newest_time(const struct world_partition *p)
+{
+    struct krc_batch_header h;
+    int64_t newest = -1;
     for (size_t at = 0; at < p->log.len; at += (size_t)h.size)
         if (krc_batch_parse(p->log.data + at, p->log.len - at, &h, NULL) == 1 &&
-            h.max_timestamp >= timestamp)
-            return h.base_offset;
-    return -1;
+            h.max_timestamp > newest)
+            newest = h.max_timestamp;
+    return newest;
 }
 
 static int64_t find_offset(const struct world_partition *p, int64_t timestamp, bool committed)
@@ -124,10 +142,12 @@ static int64_t find_offset(const struct world_partition *p, int64_t timestamp, b
     int64_t end = committed ? world_stable(p) : world_high(p);
     if (timestamp == KRC_TIMESTAMP_LATEST)
         return end;
+    if (timestamp == KRC_TIMESTAMP_EARLIEST_LOCAL && p->local_start > p->start)
+        return p->local_start;
     if (timestamp == KRC_TIMESTAMP_EARLIEST || timestamp == KRC_TIMESTAMP_EARLIEST_LOCAL)
         return p->start;
     if (timestamp == KRC_TIMESTAMP_MAX)
-        return end - 1;
+        return offset_for_time(p, newest_time(p)) < end ? end - 1 : -1;
     if (timestamp == KRC_TIMESTAMP_LATEST_TIERED)
         return -1;
     int64_t offset = offset_for_time(p, timestamp);
@@ -150,6 +170,8 @@ tell_offset(const struct broker_request *r, const struct krc_list_offsets_reques
     if (answer.error_code == 0) {
         answer.offset = find_offset(p, asked->timestamp, request->isolation_level == 1);
         answer.leader_epoch = p->epoch;
+        if (asked->timestamp == KRC_TIMESTAMP_MAX)
+            answer.timestamp = newest_time(p);
     }
     return answer;
 }

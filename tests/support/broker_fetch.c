@@ -186,13 +186,17 @@ static void tell_leader(const struct broker_request *r, const struct world_parti
     to->leader_epoch = p->epoch;
 }
 
-static struct krc_fetch_partition look(const struct broker_request *r,
-                                       const struct world_part *part, size_t budget, bool is_first)
+static struct world_partition *log_of(const struct broker_request *r, const struct world_part *part)
 {
     struct world_topic *topic =
         r->frame.version > 12 ? world_find_id(&part->id) : world_find(build_text(part->name));
-    struct world_partition *p =
-        topic == NULL || part->index >= topic->count ? NULL : &topic->partitions[part->index];
+    return topic == NULL || part->index >= topic->count ? NULL : &topic->partitions[part->index];
+}
+
+static struct krc_fetch_partition look(const struct broker_request *r,
+                                       const struct world_part *part, size_t budget, bool is_first)
+{
+    struct world_partition *p = log_of(r, part);
     struct krc_fetch_partition to = {.index = part->index,
                                      .high_watermark = -1,
                                      .last_stable_offset = -1,
@@ -216,7 +220,10 @@ static struct krc_fetch_partition look(const struct broker_request *r,
         to.preferred_read_replica = p->preferred;
         return to;
     }
-    to.records = slice(r, p, part, budget, is_first);
+    if (part->offset >= p->local_start)
+        to.records = slice(r, p, part, budget, is_first);
+    if (to.records.len > 0 && p->earlier_end > 0) /* a broker takes its ends before it reads */
+        to.high_watermark = to.last_stable_offset = p->earlier_end;
     if (body_of(r)->isolation_level == 1)
         to.aborted_count = world_aborted(p, part->offset, world_high(p), &to.aborted);
     return to;
@@ -306,7 +313,10 @@ void broker_answer_fetch(struct broker_request *r, struct krc_fetch_response *re
     response->session_id = r->session == NULL ? 0 : r->session->id;
     response->topics = krc_arena_take(&world.arena, WORLD_PARTS * sizeof *response->topics);
     response->endpoints = krc_arena_take(&world.arena, WORLD_NODES * sizeof *response->endpoints);
-    for (int i = 0; i < r->count && r->error_code == 0; i++) {
+    response->throttle_time_ms = world.throttle_ms;
+    if (world.throttle_ms > 0 && r->is_full)
+        response->session_id = 0;
+    for (int i = 0; i < r->count && r->error_code == 0 && world.throttle_ms == 0; i++) {
         struct world_part *known = r->session == NULL ? NULL : find_known(r->session, &r->parts[i]);
         struct krc_fetch_partition p = look(r, &r->parts[i], budget, is_first);
         int16_t fault = world_fault(KRC_API_FETCH, r->parts[i].index);
@@ -322,6 +332,8 @@ void broker_answer_fetch(struct broker_request *r, struct krc_fetch_response *re
             add_topic(response, &r->parts[i], &p);
         if (p.records.len > 0 && known != NULL)
             make_last(r->session, known);
+        if (p.records.len > 0)
+            log_of(r, &r->parts[i])->earlier_end = 0;
         is_first = is_first && p.records.len == 0;
         budget -= p.records.len < budget ? p.records.len : budget;
     }

@@ -203,21 +203,32 @@ struct epochs {
         int64_t start;
     } list[64];
     int count;
+    int64_t hole; /* the cleaner leaves the cache alone */
+    int32_t hole_epoch;
 };
+
+static void add_epoch(struct epochs *e, int32_t epoch, int64_t start)
+{
+    if (e->count == 0 || e->list[e->count - 1].epoch != epoch) {
+        e->list[e->count].epoch = epoch;
+        e->list[e->count++].start = start;
+    }
+}
 
 static void note_epoch(void *arg, const struct krc_batch_header *h, const uint8_t *bytes)
 {
     struct epochs *e = arg;
     (void)bytes;
-    if (e->count == 0 || e->list[e->count - 1].epoch != h->leader_epoch) {
-        e->list[e->count].epoch = h->leader_epoch;
-        e->list[e->count++].start = h->base_offset;
+    if (e->hole_epoch > 0 && e->hole < h->base_offset) {
+        add_epoch(e, e->hole_epoch, e->hole);
+        e->hole_epoch = 0;
     }
+    add_epoch(e, h->leader_epoch, h->base_offset);
 }
 
 void world_epoch_end(const struct world_partition *p, int32_t epoch, int32_t *found, int64_t *end)
 {
-    struct epochs e = {.count = 0};
+    struct epochs e = {.hole = p->hole, .hole_epoch = p->hole_epoch};
     walk(p, &e, note_epoch);
     note_epoch(&e, &(struct krc_batch_header){.leader_epoch = p->epoch, .base_offset = p->end},
                NULL);
@@ -253,6 +264,7 @@ void world_truncate(struct world_partition *p, int64_t end)
             break;
     }
     p->log.len = at;
+    p->hole_epoch = p->hole < end ? p->hole_epoch : 0;
     p->end = end;
 }
 
@@ -325,5 +337,7 @@ void put_emptied(struct world_partition *p, int32_t count)
 
 void put_hole(struct world_partition *p, int32_t count)
 {
+    p->hole = p->end;
+    p->hole_epoch = p->epoch;
     p->end += count;
 }

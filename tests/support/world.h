@@ -19,7 +19,12 @@ struct world_partition {
     int32_t leader, epoch; /* node, 1..; -1: none */
     int32_t preferred;     /* the preferred read replica for consumers with a rack; -1: none */
     int64_t follower_end;  /* the log end of followers; -1: the same */
-    int64_t committed;     /* the group's offset; -1: none */
+    int64_t local_start; /* earlier offsets are in remote storage, which does not answer in time */
+    int64_t earlier_end; /* the next response with records reports this end; 0: the present one */
+    int64_t roll;        /* the second segment begins here; 0: there is only one */
+    int64_t hole;        /* the epoch cache still has the epoch of the last hole, from here... */
+    int32_t hole_epoch;  /* ...on; 0: none */
+    int64_t committed;   /* the group's offset; -1: none */
     int32_t committed_epoch;
     char committed_text[2048]; /* its metadata */
     bool is_pending;           /* a newer commit is in an open transaction */
@@ -87,6 +92,7 @@ extern struct world {
     struct world_fault faults[8];
     int fault_count;
     bool is_hasty;          /* fetches are answered at once, also without new data */
+    int32_t throttle_ms;    /* a quota is exceeded: fetches are answered without partitions */
     bool is_blind;          /* fetches are not checked, and may have more partitions than exist */
     bool is_hidden;         /* the newest topic is not in metadata yet */
     int64_t missing_stable; /* brokers do not report the last stable offset */
