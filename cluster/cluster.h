@@ -20,6 +20,7 @@
 #include "cluster/metadata/metadata.h"
 #include "cluster/metadata/queries.h"
 #include "cluster/metadata/request.h"
+#include "cluster/metadata/time_search.h"
 
 /* When errors that last were looked for, in all parts: once a second while there are any, and when
  * something arrives. */

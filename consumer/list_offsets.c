@@ -6,7 +6,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cluster/metadata/time_search.h"
 #include "consumer/private.h"
 #include "consumer/source/newest_record.h"
 

@@ -70,6 +70,7 @@ struct krc_partition_fetch {
     int64_t empty_at;                       /* a fetch from this offset returned nothing; -1 */
     int64_t empty_end;                      /* the visible end at that time; -1: unknown */
     bool empty_alone;                       /* and nothing for any other partition */
+    bool empty_again;                       /* so was the answer before it, with the same end */
     bool out_of_range;                      /* the leader says that `wanted` is out of range */
     int rc; /* why it cannot be fetched (krc_fetch_explain): at... */
     int64_t failed_at;

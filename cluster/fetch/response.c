@@ -161,8 +161,10 @@ static void note_empty(struct krc_session *session, struct krc_partition_fetch *
     if (was_patient(session))
         krc_backoff_clear(&r->backoff);
     int64_t end = krc_fetch_visible_end(r);
-    if (r->empty_at == r->sent_offset && r->empty_alone == alone && r->empty_end == end)
+    bool is_same = r->empty_at == r->sent_offset && r->empty_alone == alone && r->empty_end == end;
+    if (is_same && (r->empty_again || end <= r->empty_at))
         return;
+    r->empty_again = is_same;
     r->empty_at = r->sent_offset;
     r->empty_end = end;
     r->empty_alone = alone;

@@ -42,7 +42,8 @@ int krc_time_search_take(struct krc_time_search *search, const struct krc_partit
         is_done = search->step == KRC_SEARCH_TIME && query->offset >= 0;
         break;
     case KRC_SEARCH_NEWEST:
-        search->newest = query->rc >= 0 && query->found_timestamp >= search->time_ms ? query->offset : -1;
+        search->newest =
+            query->rc >= 0 && query->found_timestamp >= search->time_ms ? query->offset : -1;
         break;
     case KRC_SEARCH_AGAIN:
         if (query->offset >= 0 && query->offset < search->offset)

@@ -309,12 +309,13 @@ static int confirm_tail(struct krc_cluster_source *s, int64_t from, int64_t to, 
 }
 
 /* The response was empty, but the visible end is after the position.  If the topic is compacted,
- * and the partition was fetched alone, all offsets up to that end were compacted away. */
+ * and the partition was fetched alone, all offsets up to that end were compacted away.  One response does not
+ * prove that: a broker might have noted its end after it had read. */
 static int pass_hole(struct krc_cluster_source *s, struct krc_item *item, krc_error *error)
 {
     struct krc_topic *topic = s->fetch->topic;
     int64_t end = s->fetch->empty_end;
-    if (!s->fetch->empty_alone || end <= item->from)
+    if (!s->fetch->empty_alone || !s->fetch->empty_again || end <= item->from)
         return KRC_NOT_YET;
     if (topic->cleanup == KRC_CLEANUP_UNKNOWN && !s->compacted) {
         int rc = krc_source_ask(s, (struct krc_partition_query){.type = KRC_QUERY_CLEANUP}, error);
@@ -368,8 +369,9 @@ static int await_batch(struct krc_cluster_source *s, struct krc_item *item, krc_
         return KRC_ANSWERED;
     }
     bool is_empty = r->empty_at == item->from;
+    bool has_tail = is_empty && r->empty_end > item->from;
     s->fetched = s->fetched || is_empty;
-    if (!s->fetched || s->caught_up_at == item->from)
+    if (!s->fetched || (s->caught_up_at == item->from && !has_tail))
         return awaits_time(s) ? wait_for_time(s, error) : KRC_NOT_YET;
     if (item->from >= s->end) {
         item->type = KRC_ITEM_END;

@@ -9,7 +9,6 @@
 #define KRC_CONSUMER_SOURCE_CLUSTER_SOURCE_H
 
 #include "cluster/cluster.h"
-#include "cluster/metadata/time_search.h"
 #include "consumer/source/txn_fates.h"
 #include "consumer/source/source.h"
 

@@ -155,6 +155,42 @@ START_TEST(a_truncation_inside_a_compacted_tail_is_found)
 }
 END_TEST
 
+START_TEST(a_tail_appears_after_the_reader_has_caught_up)
+{
+    topic->cleanup = "compact";
+    put_plain(p, 5);
+    struct reader *r = read_from("t", 0, 0);
+    sim_run(3000);
+    put_hole(p, 5);
+    sim_run(3000);
+    ck_assert_str_eq(reader_account(r), "0-10: delivered 5, absent 5");
+}
+END_TEST
+
+/* Once, as if the records had arrived between reading and noting the ends. */
+static void leave_records_out(enum krc_api_name api, void *body)
+{
+    struct krc_fetch_response *response = body;
+    if (api != KRC_API_FETCH || response->topic_count == 0)
+        return;
+    response->topics->partitions->records.len = 0;
+    world.edit = NULL;
+}
+
+START_TEST(one_empty_response_is_no_compacted_tail)
+{
+    topic->cleanup = "compact";
+    put_plain(p, 5);
+    struct reader *r = read_from("t", 0, 0);
+    sim_run(3000);
+    world.edit = leave_records_out;
+    put_plain(p, 5);
+    sim_run(3000);
+    ck_assert(world.edit == NULL);
+    ck_assert_str_eq(reader_account(r), "0-10: delivered 10");
+}
+END_TEST
+
 /* The first segment ends with the emptied last batch of a producer. */
 START_TEST(a_time_for_which_the_broker_finds_nothing)
 {
@@ -181,6 +217,8 @@ int main(void)
                                   a_quota_that_never_suffices_is_noted,
                                   a_compacted_tail_of_a_later_epoch_is_no_truncation,
                                   a_truncation_inside_a_compacted_tail_is_found,
+                                  a_tail_appears_after_the_reader_has_caught_up,
+                                  one_empty_response_is_no_compacted_tail,
                                   a_time_for_which_the_broker_finds_nothing};
     return run_tests("rare_answers", tests, sizeof tests / sizeof *tests, begin, close_readers);
 }
