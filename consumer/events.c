@@ -8,8 +8,14 @@
 #include "base/printable.h"
 #include "consumer/private.h"
 
+static bool is_minor(const struct krc_event *event)
+{
+    return event->type == KRC_EVENT_NOTE || event->type == KRC_EVENT_CAUGHT_UP;
+}
+
 static void drop_oldest(krc *handle)
 {
+    handle->minor_events -= is_minor(&handle->events[handle->event_first]);
     handle->event_first = (handle->event_first + 1) % handle->event_capacity;
     handle->event_count--;
 }
@@ -17,10 +23,8 @@ static void drop_oldest(krc *handle)
 /* One poll may revoke, assign or reset all partitions, and the application has to hear of each. */
 static bool grow(krc *handle)
 {
-    enum krc_event_type oldest = handle->events[handle->event_first].type;
     size_t old = handle->event_capacity;
-    if (oldest == KRC_EVENT_NOTE || oldest == KRC_EVENT_CAUGHT_UP ||
-        old >= KRC_EVENTS_PER_PARTITION * handle->most_assigned)
+    if (old - handle->minor_events > KRC_EVENTS_PER_PARTITION * handle->most_assigned)
         return false;
     struct krc_event *events = realloc(handle->events, 2 * old * sizeof *events);
     if (events == NULL)
@@ -33,6 +37,10 @@ static bool grow(krc *handle)
 
 void krc_push_event(krc *handle, const struct krc_event *event)
 {
+    if (is_minor(event) && handle->minor_events == KRC_EVENTS_KEPT) {
+        handle->events_dropped++;
+        return;
+    }
     if (handle->event_count == handle->event_capacity && !grow(handle)) {
         drop_oldest(handle);
         handle->events_dropped++;
@@ -40,6 +48,7 @@ void krc_push_event(krc *handle, const struct krc_event *event)
     struct krc_event *last =
         &handle->events[(handle->event_first + handle->event_count++) % handle->event_capacity];
     *last = *event;
+    handle->minor_events += is_minor(event);
     krc_make_printable(last->message, sizeof last->message);
 }
 
@@ -84,7 +93,7 @@ int krc_event_next(krc *handle, struct krc_event *event)
     if (handle->events_dropped > 0) {
         *event = (struct krc_event){.type = KRC_EVENT_NOTE, .topic = "", .partition = -1};
         snprintf(event->message, sizeof event->message,
-                 "%zu older events were dropped because nobody read them (the accounts have all "
+                 "%zu events were dropped because nobody read them (the accounts have all "
                  "of them)",
                  handle->events_dropped);
         handle->events_dropped = 0;

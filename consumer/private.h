@@ -107,6 +107,7 @@ struct krc {
     int reuse_count;
     struct krc_event *events; /* a ring */
     size_t event_capacity, event_first, event_count, events_dropped;
+    size_t minor_events;                         /* NOTE and CAUGHT_UP */
     bool noted_unprotected, noted_lack_of_times; /* each is told once */
 
     /* a cluster */

@@ -688,9 +688,9 @@ struct krc_event {
 /* "reset", "lost" and so on. */
 KRC_API const char *krc_event_name(enum krc_event_type type);
 
-/* The next event: 1 an event, 0 no more.  krc_poll raises them; read them after each call.  Beyond
- * 1,024 unread ones, the oldest NOTE and CAUGHT_UP events are dropped, and a NOTE says so; of the
- * others, at least four for each partition are kept. */
+/* The next event: 1 an event, 0 no more.  krc_poll raises them; read them after each call.  Of unread
+ * events, krc keeps up to 1,024 of NOTE and CAUGHT_UP, and at least four others for each partition;
+ * a NOTE says how many it has dropped. */
 KRC_API int krc_event_next(krc *krc, struct krc_event *event) KRC_MUST_USE;
 
 /* ---- In an event loop ---------------------------------------------------------------------- */

@@ -377,6 +377,8 @@ static void go_on(struct krc_session *session, int32_t id)
         session->alone--;
     if (session->epoch == 0 || id == 0)
         session->id = id;
+    if (session->id == 0)
+        session->forgotten_count = 0; /* there is no session to remove them from */
     session->epoch = session->id == 0 ? 0 : session->epoch == INT32_MAX ? 1 : session->epoch + 1;
 }
 

@@ -125,6 +125,6 @@ void krc_session_leave(struct krc_session *session, struct krc_partition_fetch *
     session->members[fetch->member_at] = NULL;
     fetch->session = NULL;
     krc_fetch_answered(fetch);
-    if (session->id != 0 && krc_session_forget(session, fetch) < 0)
+    if ((session->id != 0 || session->in_flight) && krc_session_forget(session, fetch) < 0)
         krc_session_reset(session, session->id);
 }

@@ -48,16 +48,12 @@ static bool is_gone(int16_t code)
     return code == KRC_KAFKA_UNKNOWN_TOPIC_OR_PARTITION || code == KRC_KAFKA_UNKNOWN_TOPIC_ID;
 }
 
-/* Otherwise the coordinator may just lag.  Before version 10, the next topic of the same name would
- * accept the offsets of this one. */
+/* Otherwise the coordinator may just lag. */
 static bool has_deleted_topic(const struct krc_group_commit *commit)
 {
-    for (int32_t t = 0; t < commit->body.topic_count; t++) {
-        const struct krc_offset_commit_request_topic *sent = &commit->body.topics[t];
-        const struct krc_topic *topic = krc_topic_find(commit->requests->metadata, sent->name);
-        if (is_gone(topic->error_code) || krc_uuid_differs(&sent->id, &topic->id))
+    for (size_t i = 0; i < commit->count; i++)
+        if (is_gone(commit->entries[i].topic->error_code))
             return true;
-    }
     return false;
 }
 
@@ -219,6 +215,21 @@ static bool put_entries(struct krc_group_commit *commit)
     return true;
 }
 
+/* Before version 10, the next topic of the same name would accept the offsets of this one. */
+static bool has_recreated_topic(struct krc_request *request)
+{
+    struct krc_group_commit *commit = request->arg;
+    struct krc_commit_entry *entry = commit->entries;
+    for (int32_t t = 0; t < commit->body.topic_count; t++) {
+        if (krc_uuid_differs(&commit->body.topics[t].id, &entry->topic->id)) {
+            request->error_code = entry->error_code = KRC_KAFKA_UNKNOWN_TOPIC_ID;
+            return true;
+        }
+        entry += commit->body.topics[t].partition_count;
+    }
+    return false;
+}
+
 /* From version 10 on, topics are named by id. */
 static bool all_have_ids(const struct krc_group_commit *commit)
 {
@@ -267,6 +278,7 @@ int krc_group_commit_begin(struct krc_group_commit *commit, struct krc_requests 
                              .body = &commit->body,
                              .resend = commit->once ? KRC_RESEND_IF_ANSWERED : KRC_RESEND_ALWAYS,
                              .take = committed,
+                             .is_obsolete = has_recreated_topic,
                              .arg = commit};
     krc_request_begin(requests, &commit->request);
     return KRC_OK;

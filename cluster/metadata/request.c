@@ -220,6 +220,8 @@ static void try_to_send(struct krc_requests *requests, struct krc_request *reque
     request->version = version_for(request, conn);
     if (request->version < 0)
         done(request, KRC_E_UNSUPPORTED);
+    else if (request->is_obsolete != NULL && request->is_obsolete(request))
+        done(request, KRC_E_REFUSED);
     else
         send(requests, request, conn);
 }

@@ -270,16 +270,28 @@ static int find_visible_end(struct krc_cluster_source *s, int64_t *end, krc_erro
     return KRC_ANSWERED;
 }
 
-/* Brokers that cannot say where their local log starts have no remote storage. */
+void krc_source_forget_tail(struct krc_cluster_source *s)
+{
+    if (s->tail.is_asked)
+        krc_query_drop(&s->fetch->query);
+    s->tail = (struct krc_tail){0};
+}
+
+/* Only the leader says where its local log starts; a follower's may start after any tiered offset.
+ * Brokers that cannot answer have no remote storage. */
 static int begin_tail(struct krc_cluster_source *s, int64_t end, krc_error *error)
 {
-    struct krc_tail tail = {end, 0,
-                            krc_partition_info(s->fetch->topic, s->fetch->index)->leader_epoch};
-    int rc =
-        krc_source_ask_offset(s, KRC_TIMESTAMP_EARLIEST_LOCAL, false, &tail.local_start, error);
+    const struct krc_partition_fetch *r = s->fetch;
+    bool is_follower = r->preferred >= 0;
+    int64_t offset = -1;
+    int rc = krc_source_ask_offset(
+        s, is_follower ? KRC_TIMESTAMP_LATEST_TIERED : KRC_TIMESTAMP_EARLIEST_LOCAL, false, &offset,
+        error);
     if (rc <= 0 && rc != KRC_E_UNSUPPORTED)
         return rc;
-    s->tail = tail;
+    s->tail.end = end;
+    s->tail.local_start = offset + (is_follower && offset < INT64_MAX);
+    s->tail.epoch = krc_partition_info(r->topic, r->index)->leader_epoch;
     return KRC_ANSWERED;
 }
 
@@ -303,9 +315,14 @@ static int find_tail_epoch(struct krc_cluster_source *s, krc_error *error)
 static int confirm_tail(struct krc_cluster_source *s, int64_t from, int64_t to, krc_error *error)
 {
     int rc = s->tail.end == to ? KRC_ANSWERED : begin_tail(s, to, error);
-    if (rc <= 0)
-        return rc;
-    return from < s->tail.local_start ? KRC_NOT_YET : find_tail_epoch(s, error);
+    if (rc > 0 && from < s->tail.local_start) {
+        s->tail.is_asked = false;
+        return KRC_NOT_YET;
+    }
+    if (rc > 0)
+        rc = find_tail_epoch(s, error);
+    s->tail.is_asked = rc == KRC_NOT_YET;
+    return rc;
 }
 
 /* The response was empty, but the visible end is after the position.  If the topic is compacted,
@@ -412,7 +429,7 @@ static int take(struct krc_cluster_source *s, struct krc_buffer *scratch, struct
 {
     struct krc_completed_fetch *completed = &s->fetch->completed[0];
     s->fetched = true;
-    s->tail.end = 0;
+    krc_source_forget_tail(s);
     item->type = KRC_ITEM_END;
     if (item->from >= s->end)
         return KRC_ANSWERED;
@@ -452,7 +469,7 @@ static void note_discarded(struct krc_cluster_source *s)
     if (s->fetch_generation == s->fetch->fetch_generation)
         return;
     s->completed = s->bytes = NULL;
-    s->tail.end = 0;
+    krc_source_forget_tail(s);
     s->fetch_generation = s->fetch->fetch_generation;
     krc_txn_fates_discard(&s->fates);
 }

@@ -133,6 +133,7 @@ static enum krc_notice notice(struct krc_source *source)
     if (recreated || new_epoch) {
         s->range_start = -1;
         s->has_new_leader = true;
+        krc_source_forget_tail(s);
         doubt_end(s);
     }
     if (recreated && was_known) {
@@ -192,6 +193,7 @@ static bool remark(const struct krc_source *source, int i, struct krc_event *eve
 static void moved(struct krc_source *source)
 {
     struct krc_cluster_source *s = krc_cluster_source_of(source);
+    krc_source_forget_tail(s);
     krc_query_drop(&s->fetch->query);
     krc_fetch_discard(s->fetch);
     s->fetch->rc = KRC_OK;

@@ -31,6 +31,7 @@ struct krc_cluster_source {
         int64_t end;               /* 0: none */
         int64_t local_start;       /* earlier offsets are in remote storage */
         int32_t epoch;             /* of its last offset, or a later one while that is requested */
+        bool is_asked;             /* the query is about it */
     } tail;
     int64_t unstable_at;      /* where a response last had records beyond its end; -1: nowhere */
     int64_t range_start;      /* the log start offset, while the end is requested; -1 */
@@ -69,6 +70,9 @@ int krc_source_ask(struct krc_cluster_source *source, struct krc_partition_query
 /* The same for ListOffsets. */
 int krc_source_ask_offset(struct krc_cluster_source *source, int64_t timestamp, bool read_committed,
                           int64_t *offset, krc_error *error) KRC_MUST_USE;
+
+/* Records or a new leader have come: the answers about the tail would be old at the next one. */
+void krc_source_forget_tail(struct krc_cluster_source *source);
 
 /* Sets `end` to the offset of `until`. */
 int krc_source_find_end(struct krc_cluster_source *source, krc_error *error) KRC_MUST_USE;

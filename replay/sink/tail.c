@@ -1,7 +1,8 @@
 /*
  * Keeps the end markers (replay/end_markers.c) that an earlier run has left after the committed
  * length of a segment.  The log may have lost them since, so each is dropped only when the log
- * supplies it again.
+ * supplies it again.  But from the first new batch until the partition ends they are only in
+ * memory: after a kill or a stop in between, the next run needs them from the log.
  */
 #include <errno.h>
 #include <fcntl.h>

@@ -207,9 +207,113 @@ START_TEST(a_time_for_which_the_broker_finds_nothing)
 }
 END_TEST
 
+/* ---- Answers that are old, or of another broker ---------------------------------------------- */
+
+/* The answer about the local log start is not read, because records have come with it. */
+START_TEST(an_old_local_start_is_not_used)
+{
+    put(p, (struct build_batch){.last_delta = 4}, 3);
+    for (int i = 0; i < 8; i++)
+        put_plain(p, 5);
+    sim.settings.partition_max_bytes = 1;
+    struct reader *r = read_from("t", 0, 0);
+    sim_run_until("records 0-2");
+    p->local_start = 15;
+    sim_run_until("ListOffsets");
+    r->is_held = true; /* the application is busy */
+    sim_run(100);
+    p->local_start = 0; /* remote storage answers */
+    sim_run(2000);
+    r->is_held = false;
+    krc_fetch_ready(r->fetch);
+    sim_run_until("records 20-24");
+    p->local_start = 40; /* more is tiered, and it is slow again */
+    sim_run(2000);
+    p->local_start = 0;
+    sim_run(2000);
+    ck_assert_str_eq(reader_account(r), "0-45: delivered 43, absent 2");
+}
+END_TEST
+
+static void keep_all_on_the_leader(enum krc_api_name api, void *response)
+{
+    struct krc_list_offsets_response *r = response;
+    if (api == KRC_API_LIST_OFFSETS && r->topics[0].partitions[0].offset == p->local_start)
+        r->topics[0].partitions[0].offset = 0;
+}
+
+/* Each replica has a local log start of its own. */
+START_TEST(slow_remote_storage_of_a_follower_is_no_compacted_tail)
+{
+    put(p, (struct build_batch){.last_delta = 4}, 3);
+    for (int i = 0; i < 4; i++)
+        put_plain(p, 5);
+    sim.settings.partition_max_bytes = 1;
+    sim.settings.rack = "r";
+    p->preferred = 2;
+    world.edit = keep_all_on_the_leader;
+    struct reader *r = read_from("t", 0, 0);
+    sim_run_until("records 0-2");
+    p->local_start = 20;
+    sim_run(2000);
+    p->local_start = 0;
+    sim_run(2000);
+    ck_assert_str_eq(reader_account(r), "0-25: delivered 23, absent 2");
+}
+END_TEST
+
+/* u-1 is unassigned while the request that opens the session is held by the broker. */
+START_TEST(a_partition_leaves_before_the_session_has_an_id)
+{
+    struct world_topic *u = world_topic("u", 2);
+    struct world_partition *stays = &u->partitions[0], *leaves = &u->partitions[1];
+    u->cleanup = "compact";
+    struct reader *r = read_from("u", 0, 0), *other = read_from("u", 1, 0);
+    sim_run(100);
+    krc_tracker_close(&other->tracker); /* unassigned */
+    other->is_done = true;
+    other->fetch = NULL;
+    sim_run(1000);
+    put_plain(leaves, 5);
+    put_plain(stays, 1);
+    put_hole(stays, 4);
+    sim.is_quiet = true;
+    sim_run(60000);
+    ck_assert_msg(reader_position(r) == 5 && world.nodes[1].session.count == 1,
+                  "position %d, %d in the session, %d fetches, noted: %s", (int)reader_position(r),
+                  world.nodes[1].session.count, sim.requests[KRC_API_FETCH], sim.noted);
+}
+END_TEST
+
+/* The follower's first answer is still due when t-0 goes back to the leader. */
+START_TEST(the_leaders_end_is_no_tail_in_a_first_session_of_a_follower)
+{
+    topic->cleanup = "compact";
+    sim.settings.rack = "r";
+    sim.settings.metadata_max_age_ms = 5000;
+    p->preferred = 2;
+    put_plain(p, 5);
+    p->follower_end = 5;
+    struct reader *r = read_from("t", 0, 5);
+    sim_run(100);
+    put_plain(p, 5);
+    krc_fetch_discard(r->fetch);
+    r->fetch->preferred = -1; /* as in leader_changed */
+    krc_fetch_ready(r->fetch);
+    sim_run(3000);
+    p->follower_end = -1;
+    sim_run(20000);
+    ck_assert_msg(readers.records == 5, "%s\n%.200s", reader_account(r), sim.trace);
+}
+END_TEST
+
 int main(void)
 {
-    const TTest *const tests[] = {the_end_moves_while_the_broker_reads,
+    const TTest *const tests[] = {an_old_local_start_is_not_used,
+                                  slow_remote_storage_of_a_follower_is_no_compacted_tail,
+                                  a_partition_leaves_before_the_session_has_an_id,
+                                  the_leaders_end_is_no_tail_in_a_first_session_of_a_follower,
+                                  the_end_moves_while_the_broker_reads,
                                   the_end_moves_and_the_next_response_reaches_until,
                                   slow_remote_storage_is_no_compacted_tail,
                                   slow_remote_storage_is_noted,

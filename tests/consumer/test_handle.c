@@ -223,7 +223,7 @@ START_TEST(events_nobody_reads)
     consume_all(handle);
     ck_assert_int_eq(krc_event_next(handle, &event), 1);
     ck_assert_int_eq(event.type, KRC_EVENT_NOTE);
-    check_says(event.message, "476 older events were dropped"); /* of 1499 and the end */
+    check_says(event.message, "476 events were dropped"); /* of 1499 and the end */
     while (krc_event_next(handle, &event) == 1)
         count++;
     ck_assert_int_eq(count, 1024);
@@ -251,6 +251,27 @@ START_TEST(more_partitions_have_room_for_more_events)
         if (i == 0) /* the ring wraps around before it grows */
             consume_all(handle);
     }
+    krc_close(handle);
+}
+END_TEST
+
+START_TEST(caught_up_events_do_not_displace_a_loss)
+{
+    struct krc_event event;
+    int lost = 0;
+    make_plain(0, 1);
+    make_plain(10, 1);
+    make_segment(0);
+    handle = consume_open(tempdir_path("data"), NULL);
+    consume_assign(handle, "t", 0, KRC_EARLIEST, KRC_NO_END);
+    consume_all(handle);
+    for (int i = 0; i < 1100; i++) {
+        ck_assert_int_eq(krc_seek(handle, "t", 0, 10, NULL), 0);
+        consume_all(handle);
+    }
+    while (krc_event_next(handle, &event) == 1)
+        lost += event.type == KRC_EVENT_LOST;
+    ck_assert_int_eq(lost, 1);
     krc_close(handle);
 }
 END_TEST
@@ -311,6 +332,7 @@ int main(void)
         the_end_is_reported_once,
         events_nobody_reads,
         more_partitions_have_room_for_more_events,
+        caught_up_events_do_not_displace_a_loss,
         handles_in_threads,
     };
     return run_tests("consumer/handle", tests, sizeof tests / sizeof *tests, make_setup,

@@ -443,6 +443,24 @@ START_TEST(a_seek_before_a_recreation_is_noticed_begins_a_new_history)
 }
 END_TEST
 
+/* krc knows of the new topic before it sends the commit again. */
+START_TEST(a_waiting_commit_is_not_sent_to_a_recreated_topic)
+{
+    world_versions(KRC_API_OFFSET_COMMIT, 2, 9);
+    world_fail(KRC_API_OFFSET_COMMIT, 0, KRC_KAFKA_COORDINATOR_LOAD_IN_PROGRESS, 3);
+    read_ten_and_commit();
+    while (serve_requests(KRC_API_OFFSET_COMMIT) == 0)
+        nothing_within(10);
+    recreate_unnoticed();
+    ck_assert_int_lt(serve_requests(KRC_API_OFFSET_COMMIT), 4);
+    nothing_within(2000);
+    krc_close(handle);
+    open_consumer();
+    consume_assign(handle, "t", 0, KRC_STORED, KRC_PRESENT_END);
+    ck_assert_str_eq(consume_all(handle), "0-14");
+}
+END_TEST
+
 int main(void)
 {
     const TTest *const tests[] = {
@@ -462,6 +480,7 @@ int main(void)
         the_group_is_informed_after_an_earlier_failure,
         closing_in_the_callback_ends_the_poll,
         a_seek_after_the_end_is_committed,
+        a_waiting_commit_is_not_sent_to_a_recreated_topic,
         a_commit_is_not_repeated_for_a_recreated_topic,
         a_seek_after_the_end_reports_a_recreation,
         a_seek_before_a_recreation_is_noticed_begins_a_new_history,

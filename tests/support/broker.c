@@ -149,7 +149,7 @@ static int64_t find_offset(const struct world_partition *p, int64_t timestamp, b
     if (timestamp == KRC_TIMESTAMP_MAX)
         return offset_for_time(p, newest_time(p)) < end ? end - 1 : -1;
     if (timestamp == KRC_TIMESTAMP_LATEST_TIERED)
-        return -1;
+        return p->local_start - 1;
     int64_t offset = offset_for_time(p, timestamp);
     return offset < end ? offset : -1;
 }
