@@ -136,7 +136,8 @@ static int note_result(struct krc_group_job *job, krc_error *error)
         rc = krc_group_commit_explain(&job->commit, error);
     for (size_t i = 0; i < job->commit.count; i++) {
         struct krc_assigned_partition *assigned = assigned_of(job, i);
-        bool committed = rc >= 0 || (rc == KRC_E_REFUSED && job->entries[i].error_code == 0);
+        bool committed = rc >= 0 || (rc == KRC_E_REFUSED && job->commit.is_answered &&
+                                     job->entries[i].error_code == 0);
         krc_error illegal;
         if (assigned == NULL || assigned->opening != job->generations[i].opening || !committed)
             continue;

@@ -55,6 +55,15 @@ static bool is_us(const struct krc_membership *member, struct krc_bytes id)
     return krc_bytes_compare(id, krc_bytes_of(member->member_id)) == 0;
 }
 
+/* A static member stays in a group that rebalances without it, and others may have got its
+ * partitions.  A group without a leader is one of KIP-848, whose generations may jump. */
+static bool has_missed_rebalance(const struct krc_membership *member,
+                                 const struct krc_join_group_response *r)
+{
+    return member->settings.instance_id[0] != '\0' && member->owned_count > 0 &&
+           r->leader.len > 0 && r->generation_id > (int64_t)member->epoch + 1;
+}
+
 static enum krc_answer_action accept(struct krc_membership *member,
                                      const struct krc_join_group_response *r)
 {
@@ -62,6 +71,10 @@ static enum krc_answer_action accept(struct krc_membership *member,
     struct krc_leader_plan *leader_plan = NULL;
     if (!krc_member_set_id(member, r->member_id))
         return KRC_ANSWER_RETRY;
+    if (has_missed_rebalance(member, r)) {
+        member->event = KRC_MEMBER_ON_FENCED;
+        return KRC_ANSWER_FINAL;
+    }
     if (is_us(member, r->leader)) {
         int rc = krc_leader_plan_new(&leader_plan, member->metadata, r, &error);
         if (rc == KRC_E_NOMEM)

@@ -15,6 +15,8 @@ enum { INTERVAL_LEAST_MS = 100 }; /* minimum between heartbeats, whatever the co
 static bool keep_assignment(struct krc_membership *member,
                             const struct krc_consumer_group_heartbeat_response *r)
 {
+    /* an unresolved partition may be revoked, and then the coordinator waits for our list */
+    member->reports_owned |= member->unresolved > 0;
     krc_member_forget_assignment(member);
     for (int32_t t = 0; t < r->assignment_count; t++)
         for (int32_t i = 0; i < r->assignment[t].partition_count; i++)
@@ -65,6 +67,11 @@ static enum krc_answer_action heard(struct krc_request *request, const struct kr
     case KRC_KAFKA_FENCED_MEMBER_EPOCH:
         member->event = KRC_MEMBER_ON_FENCED;
         return KRC_ANSWER_FINAL;
+    case KRC_KAFKA_GROUP_ID_NOT_FOUND:
+        if (member->epoch == KRC_MEMBER_JOINS)
+            break; /* a group of another kind has this name */
+        member->event = KRC_MEMBER_ON_FENCED;
+        return KRC_ANSWER_FINAL;
     case KRC_KAFKA_UNRELEASED_INSTANCE_ID:
         return wait_for_predecessor(member);
     default:
@@ -78,12 +85,27 @@ static enum krc_answer_action heard(struct krc_request *request, const struct kr
 
 /* ---- The request ---------------------------------------------------------------------------- */
 
+/* They may be resolved and read before the answer comes.  The coordinator gives a partition that is
+ * not listed to another member at once. */
+static void put_unresolved(struct krc_membership *member,
+                           struct krc_consumer_group_heartbeat_request *r, int32_t *partitions)
+{
+    for (size_t i = 0; i < member->assigned_count; i++) {
+        const struct krc_assigned *a = &member->assigned[i];
+        if (a->topic != NULL)
+            continue;
+        *partitions = a->partition;
+        r->topics[r->topic_count++] = (struct krc_consumer_group_heartbeat_topic){
+            .id = a->id, .partitions = partitions++, .partition_count = 1};
+    }
+}
+
 /* Adds the owned partitions, grouped by topic. */
 static bool put_owned(struct krc_membership *member, struct krc_consumer_group_heartbeat_request *r)
 {
-    r->topics = krc_arena_take(&member->arena, (member->owned_count + 1) * sizeof *r->topics);
-    int32_t *partitions =
-        krc_arena_take(&member->arena, (member->owned_count + 1) * sizeof *partitions);
+    size_t most = member->owned_count + member->assigned_count + 1;
+    r->topics = krc_arena_take(&member->arena, most * sizeof *r->topics);
+    int32_t *partitions = krc_arena_take(&member->arena, most * sizeof *partitions);
     if (r->topics == NULL || partitions == NULL)
         return false;
     r->topic_count = 0;
@@ -95,6 +117,7 @@ static bool put_owned(struct krc_membership *member, struct krc_consumer_group_h
         partitions[i] = owned->partition;
         r->topics[r->topic_count - 1].partition_count++;
     }
+    put_unresolved(member, r, &partitions[member->owned_count]);
     return true;
 }
 

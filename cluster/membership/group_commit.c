@@ -31,7 +31,7 @@ static bool is_of_another_generation(int16_t code)
 static bool is_fenced(int16_t code)
 {
     return code == KRC_KAFKA_UNKNOWN_MEMBER_ID || code == KRC_KAFKA_FENCED_INSTANCE_ID ||
-           code == KRC_KAFKA_FENCED_MEMBER_EPOCH;
+           code == KRC_KAFKA_FENCED_MEMBER_EPOCH || code == KRC_KAFKA_GROUP_ID_NOT_FOUND;
 }
 
 /* Whether a newer generation of ours is possible. */
@@ -141,6 +141,7 @@ static enum krc_answer_action committed(struct krc_request *request,
                                         const struct krc_answer *answer, int16_t *code)
 {
     struct krc_group_commit *commit = request->arg;
+    commit->is_answered = true;
     *code = take_entries(commit, commit->requests->metadata, answer->response, answer->version);
     if (*code == 0)
         return KRC_ANSWER_FINAL;
@@ -222,7 +223,9 @@ static bool has_recreated_topic(struct krc_request *request)
     struct krc_commit_entry *entry = commit->entries;
     for (int32_t t = 0; t < commit->body.topic_count; t++) {
         if (krc_uuid_differs(&commit->body.topics[t].id, &entry->topic->id)) {
-            request->error_code = entry->error_code = KRC_KAFKA_UNKNOWN_TOPIC_ID;
+            request->error_code = KRC_KAFKA_UNKNOWN_TOPIC_ID;
+            if (commit->is_answered)
+                entry->error_code = request->error_code;
             return true;
         }
         entry += commit->body.topics[t].partition_count;

@@ -28,7 +28,8 @@ struct krc_group_commit {
     struct krc_request request; /* DONE: see krc_group_commit_begin */
     struct krc_offset_commit_request body;
     struct krc_arena arena;
-    uint64_t losses; /* of the member when the commit started */
+    uint64_t losses;  /* of the member when the commit started */
+    bool is_answered; /* else the error codes of the entries mean nothing */
 };
 
 /* Starts a commit.  Set the first fields up to `once`; the others are zero.  The request's `rc`:

@@ -22,12 +22,14 @@ static void introduction(void)
          "- consumer (KIP-848): all requests are ConsumerGroupHeartbeat. In JOINING, its epoch is "
          "0. A response with an\n  assignment is ASSIGNED or REVOKED. Revoked partitions are "
          "released before the next heartbeat reports the\n  owned ones (`report`). "
-         "UNKNOWN_MEMBER_ID and FENCED_MEMBER_EPOCH are FENCED. LEAVE and LATE send epoch -1,\n  "
+         "UNKNOWN_MEMBER_ID, FENCED_MEMBER_EPOCH and, after joining,\n  GROUP_ID_NOT_FOUND are "
+         "FENCED. LEAVE and LATE send epoch -1,\n  "
          "or -2 for a static member.\n"
          "- classic: JOINING sends JoinGroup, SYNCING SyncGroup, other states Heartbeat. "
          "MEMBER_ID_REQUIRED is NAMED.\n  REBALANCE_IN_PROGRESS is REBALANCE, or REBALANCE_EAGER "
          "if one of our assignors is not cooperative.\n  UNKNOWN_MEMBER_ID and ILLEGAL_GENERATION "
-         "are FENCED. LEAVE and LATE send LeaveGroup, except for a static\n  member.\n\n"
+         "are FENCED, and so is a generation that a static member has\n  missed while it owned "
+         "partitions. LEAVE and LATE send LeaveGroup, except for a static member.\n\n"
          "After a retriable error, the request is sent again, and the state does not change. Other "
          "errors are DENIED.\n");
 }

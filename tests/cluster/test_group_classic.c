@@ -635,6 +635,25 @@ START_TEST(a_late_static_member_stays)
 }
 END_TEST
 
+/* The group goes on without it, and another member reads its partitions.  It is still a member. */
+START_TEST(a_static_member_misses_a_rebalance)
+{
+    owner.settings.instance_id = "i";
+    stable_with_all();
+    owner_reads("t-3", 7);
+    sim_fate(KRC_API_JOIN_GROUP, SIM_LOST, 1);
+    group_target(1, "t-0 t-1");
+    group_target(group_join("t"), "t-2 t-3");
+    owner_until(KRC_MEMBER_JOINING);
+    group_end_wait();
+    ck_assert_int_eq(group_m(2)->has, group_set("t-2 t-3"));
+    world.topics[0].partitions[3].committed = 50;
+    sim_run(20000);
+    ck_assert_int_eq(world.topics[0].partitions[3].committed, 50);
+    ck_assert_str_eq(owner_has(), "t-0,t-1");
+}
+END_TEST
+
 /* The application polls again before LeaveGroup could be sent. */
 START_TEST(late_without_a_coordinator)
 {
@@ -721,6 +740,7 @@ int main(void)
                                   a_static_member_is_replaced,
                                   late_and_back,
                                   a_late_static_member_stays,
+                                  a_static_member_misses_a_rebalance,
                                   late_without_a_coordinator,
                                   leaves_while_it_joins,
                                   leaves_before_it_has_joined};

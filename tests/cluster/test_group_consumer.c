@@ -187,6 +187,49 @@ START_TEST(a_new_topic)
 }
 END_TEST
 
+/* v-1 is assigned to the member, whose metadata lacks the topic. */
+static void assigned_an_unknown_topic(void)
+{
+    stable_with("t-0");
+    ck_assert_int_eq(krc_member_subscribe(owner.member, "v", NULL), KRC_OK);
+    world_topic("v", 2);
+    world.is_hidden = true;
+    group_target(1, "t-0 v-1");
+    sim_run(5000);
+    ck_assert_int_eq(group_m(1)->has, group_set("t-0 v-1"));
+}
+
+/* The coordinator waits for a list of the owned partitions, though that has not changed. */
+START_TEST(an_unknown_partition_is_revoked)
+{
+    assigned_an_unknown_topic();
+    group_target(1, "t-0 t-1");
+    group_target(group_join("v"), "v-1");
+    sim_run(60000);
+    ck_assert_int_eq(group_m(2)->has, group_set("v-1"));
+    ck_assert_str_eq(owner_has(), "t-0,t-1");
+}
+END_TEST
+
+/* The coordinator takes a partition that a heartbeat does not list as released. */
+START_TEST(a_partition_becomes_known_during_a_heartbeat)
+{
+    assigned_an_unknown_topic();
+    forget_trace();
+    group_target(1, "t-0 t-1 v-1");
+    sim.beat_delay_ms = 2500;
+    sim_run_until("holds t-0,t-1");
+    group_target(1, "t-0 t-1");
+    group_target(group_join("v"), "v-1");
+    world.is_hidden = false;
+    sim_run_until("has v-1");
+    owner_reads("v-1", 7);
+    sim_run(20000);
+    ck_assert_int_eq(group_m(2)->has, group_set("v-1"));
+    ck_assert_int_eq(group.foreign_commits, 0);
+}
+END_TEST
+
 /* The topic was deleted; the coordinator knows that before krc. */
 START_TEST(a_topic_that_is_deleted)
 {
@@ -374,6 +417,21 @@ START_TEST(fenced)
 }
 END_TEST
 
+/* The session has timed out, and then the empty group, which had no offsets. */
+START_TEST(the_group_has_expired)
+{
+    stable_with("t-0");
+    owner_reads("t-0", 5);
+    group_remove(1);
+    group.is_deleted = true;
+    owner_commits("t-0");
+    sim_run(5000);
+    ck_assert_int_eq(owner.member->state, KRC_MEMBER_STABLE);
+    ck_assert_int_eq(said("commit t-0:5 KRC_E_FENCED"), 1);
+    ck_assert_int_eq(said("lost t-0"), 1);
+}
+END_TEST
+
 START_TEST(fenced_in_each_state)
 {
     static const int16_t codes[] = {KRC_KAFKA_UNKNOWN_MEMBER_ID, KRC_KAFKA_FENCED_MEMBER_EPOCH};
@@ -550,6 +608,8 @@ int main(void)
                                   more_is_revoked_while_releasing,
                                   not_released_yet,
                                   a_new_topic,
+                                  an_unknown_partition_is_revoked,
+                                  a_partition_becomes_known_during_a_heartbeat,
                                   a_topic_that_is_deleted,
                                   by_a_regular_expression,
                                   by_two_regular_expressions,
@@ -564,6 +624,7 @@ int main(void)
                                   a_lost_response_with_a_revocation,
                                   a_lost_response_with_an_assignment,
                                   fenced,
+                                  the_group_has_expired,
                                   fenced_in_each_state,
                                   fenced_while_the_application_is_busy,
                                   a_static_member_returns,

@@ -260,6 +260,13 @@ START_TEST(groups_that_reject_us)
 }
 END_TEST
 
+START_TEST(heartbeats_that_keep_failing)
+{
+    check_group(true, KRC_API_HEARTBEAT, KRC_KAFKA_COORDINATOR_LOAD_IN_PROGRESS,
+                "group g: Heartbeat failed: COORDINATOR_LOAD_IN_PROGRESS");
+}
+END_TEST
+
 /* For example because it was killed.  That the first JoinGroup only gives us an id is not why. */
 START_TEST(a_group_that_waits_for_another_member)
 {
@@ -293,6 +300,7 @@ int main(void)
                                   records_before_the_position,
                                   a_pattern_that_matches_nothing,
                                   groups_that_reject_us,
+                                  heartbeats_that_keep_failing,
                                   a_group_that_waits_for_another_member};
     return run_tests("stalls", tests, sizeof tests / sizeof *tests, nothing, nothing);
 }

@@ -381,6 +381,23 @@ BOTH(a_store_with_commits_to_the_group)
     (void)is_classic;
 }
 
+/* FindCoordinator fails, so no partition has an error code. */
+START_TEST(a_commit_without_a_coordinator_does_not_count)
+{
+    begin(true);
+    put_plain(&p[0], 5);
+    world_fail_for_ever(KRC_API_FIND_COORDINATOR, -1, KRC_KAFKA_GROUP_AUTHORIZATION_FAILED, 1);
+    open_consumer();
+    ck_assert_int_eq(krc_assign(handle, "t", 0, 0, KRC_NO_END, &error), 0);
+    krc_release(next_batch(0, 0));
+    ck_assert_int_eq(krc_ack(handle, "t", 0, 5, &error), 0);
+    ck_assert_int_eq(krc_commit(handle, &error), KRC_E_REFUSED);
+    ck_assert_int_eq(krc_commit(handle, &error), KRC_E_REFUSED);
+    ck_assert_int_eq(committed(0), -1);
+    end();
+}
+END_TEST
+
 /* The answer to a commit arrives after the partition was lost, and assigned again. */
 BOTH(committed_before_it_was_fenced)
 {
@@ -696,6 +713,7 @@ int main(void)
                                   commits_in_the_background,
                                   a_store_with_commits_to_the_group,
                                   committed_before_it_was_fenced,
+                                  a_commit_without_a_coordinator_does_not_count,
                                   closed,
                                   closed_without_an_answer,
                                   connections_that_end,

@@ -205,6 +205,8 @@ static int16_t check_commit(const struct broker_request *r, struct group_member 
         is_empty &= !group.members[i].is_there;
     if (request->member_epoch < 0 && is_empty)
         return 0;
+    if (group.is_deleted)
+        return r->frame.version >= 9 ? KRC_KAFKA_GROUP_ID_NOT_FOUND : KRC_KAFKA_ILLEGAL_GENERATION;
     int16_t code = group_check_member(request->member_id, request->instance_id, member);
     if (code != 0)
         return code;

@@ -41,6 +41,7 @@ struct group_member {
 
 extern struct group {
     bool is_classic;
+    bool is_deleted; /* KIP-848: it was empty, and has expired; until a member joins */
     enum { GROUP_EMPTY, GROUP_PREPARING, GROUP_COMPLETING, GROUP_STABLE } state; /* classic */
     int32_t epoch;                              /* the generation, or the target's epoch */
     struct group_member members[GROUP_MEMBERS]; /* m1 is the first */
@@ -75,6 +76,8 @@ void group_remove(int number);
 void group_target(int number, const char *set);
 /* Rebalances a classic group. */
 void group_rebalance(void);
+/* The rebalance of a classic group times out: members that have not joined are left out. */
+void group_end_wait(void);
 /* Another client takes over a static member. */
 void group_take_over(int number);
 /* Moves the group to another coordinator. */

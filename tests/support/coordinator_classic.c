@@ -338,13 +338,23 @@ static void list_members(struct krc_join_group_response *response)
     }
 }
 
-/* Members that have not joined in time are removed. */
-static void end_wait(void)
+static bool is_missing(const struct group_member *member)
+{
+    return is_in(member) && !member->joins && (!member->is_scripted || member->is_stuck);
+}
+
+/* Static members stay, with the subscription that they sent last, but do not lead. */
+void group_end_wait(void)
 {
     for (int i = 0; i < GROUP_MEMBERS && group.state == GROUP_PREPARING; i++)
-        if (is_in(&group.members[i]) && !group.members[i].joins &&
-            (!group.members[i].is_scripted || group.members[i].is_stuck))
+        if (is_missing(&group.members[i]) && group.members[i].instance[0] == '\0')
             group_forget(&group.members[i]);
+    for (int i = 0; i < GROUP_MEMBERS && group.state == GROUP_PREPARING; i++)
+        if (is_in(&group.members[i]) && !is_missing(&group.members[i])) {
+            if (group.leader < 0 || is_missing(&group.members[group.leader]))
+                group.leader = i;
+            complete_join();
+        }
 }
 
 void group_answer_join(struct broker_request *r, struct krc_join_group_response *response)
@@ -359,7 +369,7 @@ void group_answer_join(struct broker_request *r, struct krc_join_group_response 
     if (r->error_code != 0)
         return;
     if (member != NULL && member->joins)
-        end_wait();
+        group_end_wait();
     if (member == NULL || group.state == GROUP_PREPARING) {
         response->error_code =
             member == NULL ? KRC_KAFKA_UNKNOWN_MEMBER_ID : KRC_KAFKA_REBALANCE_IN_PROGRESS;

@@ -10,7 +10,8 @@ static group_parts set_of(const struct krc_consumer_group_heartbeat_topic *topic
 {
     group_parts set = 0;
     for (int32_t t = 0; t < count; t++)
-        for (int32_t i = 0; i < topics[t].partition_count; i++)
+        for (int32_t i = 0; i < topics[t].partition_count && world_find_id(&topics[t].id) != NULL;
+             i++)
             set |=
                 (group_parts)1 << group_bit(world_find_id(&topics[t].id), topics[t].partitions[i]);
     return set;
@@ -79,6 +80,7 @@ static struct group_member *take_in(const struct krc_consumer_group_heartbeat_re
         group_copy(member->id, sizeof member->id, request->member_id);
     if (request->instance_id.data != NULL)
         group_copy(member->instance, sizeof member->instance, request->instance_id);
+    group.is_deleted = false;
     group.epoch++;
     return member;
 }
@@ -182,7 +184,9 @@ void group_beat(struct broker_request *r, struct krc_consumer_group_heartbeat_re
     response->assignment_count = -1;
     response->heartbeat_interval_ms = group.interval_ms;
     response->error_code = r->error_code;
-    if (r->error_code == 0)
+    if (r->error_code == 0 && group.is_deleted && request->member_epoch != KRC_MEMBER_JOINS)
+        response->error_code = KRC_KAFKA_GROUP_ID_NOT_FOUND;
+    else if (r->error_code == 0)
         response->error_code = request->member_epoch < 0 ? leave(request) : beat(request, response);
 }
 

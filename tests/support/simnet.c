@@ -271,10 +271,15 @@ static void put_on_the_way(struct sim_link *link, struct broker_request *request
     cut_wire(link);
 }
 
+static int64_t soonest_ms(const struct pending *p)
+{
+    bool is_beat = p->request.frame.api == KRC_API_CONSUMER_GROUP_HEARTBEAT;
+    return p->came_ms + 1 + sim.delay_ms + (is_beat ? sim.beat_delay_ms : 0);
+}
+
 static bool may_answer(const struct pending *p)
 {
-    return sim.now_ms >= p->came_ms + 1 + sim.delay_ms &&
-           (sim.now_ms >= p->due_ms || broker_has_news(&p->request));
+    return sim.now_ms >= soonest_ms(p) && (sim.now_ms >= p->due_ms || broker_has_news(&p->request));
 }
 
 /* Whether the response is due. */
@@ -380,7 +385,7 @@ static int64_t next_arrival(void)
         bool answers = !link->is_silent && !world.nodes[link->node].is_mute;
         if (link->pending_count > 0 && answers) { /* later ones wait for the first */
             const struct pending *p = &link->pending[0];
-            int64_t soon = p->came_ms + 1 + sim.delay_ms;
+            int64_t soon = soonest_ms(p);
             bool waits = sim.now_ms >= soon && sim.now_ms < p->due_ms;
             next_ms = krc_sooner(next_ms, waits ? p->due_ms : soon);
         }

@@ -37,11 +37,12 @@ extern struct sim {
         const char *addresses; /* "n1", "refuses", "hangs", separated by blanks; "": unknown */
     } hosts[8];
     int host_count;
-    bool splits;      /* responses arrive byte by byte */
-    bool is_reversed; /* two responses are swapped */
-    int64_t delay_ms; /* before each response */
-    size_t cut_after; /* connections close after this many bytes; 0: never */
-    bool stalls;      /* they stay open then, but no more bytes arrive */
+    bool splits;           /* responses arrive byte by byte */
+    bool is_reversed;      /* two responses are swapped */
+    int64_t delay_ms;      /* before each response */
+    int64_t beat_delay_ms; /* more, before each ConsumerGroupHeartbeat */
+    size_t cut_after;      /* connections close after this many bytes; 0: never */
+    bool stalls;           /* they stay open then, but no more bytes arrive */
     struct {
         enum krc_api_name api;
         enum sim_fate fate;
