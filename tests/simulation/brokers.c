@@ -11,6 +11,7 @@ static struct {
     int64_t until_ms;
     struct world_topic topic;
 } frozen;
+static int64_t slow_until_ms, throttled_until_ms;
 static int damaged_index; /* the broker that has one; 0: none */
 static int answering;     /* the broker whose response is edited */
 static int16_t commit_error;
@@ -80,6 +81,27 @@ void damage_txn_index(void)
 {
     damaged_index = 1 + any(NODES);
     trace("n%d leaves aborted transactions out of its lists", damaged_index);
+}
+
+void note_ends_early(void)
+{
+    int p = any_partition();
+    partition_at(p)->earlier_end = world_stable(partition_at(p));
+    trace("t-%d: the next records come with the present end", p);
+}
+
+void slow_down_remote_storage(void)
+{
+    int p = any_partition();
+    slow_until_ms = end_of_delay();
+    partition_at(p)->local_start = any((int)partition_at(p)->end + 1);
+    trace("t-%d: remote storage does not answer below %d", p, (int)partition_at(p)->local_start);
+}
+
+void throttle(void)
+{
+    throttled_until_ms = end_of_delay();
+    trace("fetches are throttled");
 }
 
 void deny_commit(void)
@@ -185,7 +207,7 @@ static void notice_members(void)
     partitions = world.topics[0].count;
     for (int i = 0; i < GROUP_MEMBERS; i++)
         if (group.members[i].is_there != (expiry_ms[i] != 0)) {
-            expiry_ms[i] = group.members[i].is_there ? run.now_ms + SESSION_MS : 0;
+            expiry_ms[i] = group.members[i].is_there ? run.now_ms + run.plan->session_ms : 0;
             have_changed = true;
         }
     if (have_changed && !group.is_classic)
@@ -209,17 +231,20 @@ void brokers_answer(struct broker_request *request, struct krc_buffer *frame)
             truths[p].highest_commit = partition_at(p)->committed;
     }
     if (sender != NULL && !is_refused && request->node == world.coordinator)
-        expiry_ms[sender - group.members] = run.now_ms + SESSION_MS;
+        expiry_ms[sender - group.members] = run.now_ms + run.plan->session_ms;
 }
 
 /* Members in the last places expire at once, so that there is always room for more. */
 void brokers_tick(void)
 {
+    world.throttle_ms = run.now_ms < throttled_until_ms ? 300 : 0;
+    for (int p = 0; p < PARTITIONS; p++)
+        partition_at(p)->is_remote_fast = run.now_ms >= slow_until_ms;
     notice_members();
     for (int i = 0; i < GROUP_MEMBERS; i++) {
         const struct group_member *m = &group.members[i];
         if (m->joins || m->syncs)
-            expiry_ms[i] = run.now_ms + SESSION_MS;
+            expiry_ms[i] = run.now_ms + run.plan->session_ms;
         if (m->is_there && (expiry_ms[i] <= run.now_ms || i >= GROUP_MEMBERS - PROCESSES))
             remove_member(i);
     }

@@ -93,6 +93,7 @@ static void publish(int p)
     const struct log *log = &logs[p][LEADER];
     struct world_partition *to = partition_at(p);
     to->log.len = 0;
+    to->earlier_end = 0;
     to->start = log->start;
     to->end = log->end;
     for (int i = 0; i < log->count; i++)
@@ -225,6 +226,7 @@ void elect_uncleanly(void)
         fork += old.batches[i]->count;
     logs[p][LEADER] = *next;
     *next = old;
+    partition_at(p)->local_start = 0;
     truths[p].elections++;
     truths[p].forks[fork] = truths[p].forks[logs[p][LEADER].end] = true;
     if (truths[p].lowest_fork > fork)

@@ -43,6 +43,9 @@ static const struct {
     {elect_uncleanly,    5, DIVERGES},
     {prefer_follower,    2, 0},
     {damage_txn_index,   1, 0},
+    {note_ends_early,    4, 0},
+    {slow_down_remote_storage, 1, TOPIC_IDS},
+    {throttle,           1, 0},
     {freeze_metadata,    2, 0},
     {return_errors,      4, 0},
     {stop_broker,        1, 0},
@@ -114,6 +117,8 @@ void plan_make(struct plan *plan, uint64_t seed)
     plan->grows = draw(&seed, 4) == 0 && (plan->follows || plan->reader != REPLAY);
     /* replays in a group cannot begin a new history */
     plan->diverges = !is_joined(plan) || (plan->reader == JOINED_CONSUMER && draw(&seed, 2));
+    /* a longer one than max.poll.interval.ms lets a static member miss a rebalance */
+    plan->session_ms = plan->is_static && draw(&seed, 2) ? 20000 : 6000;
     choose_actions(plan, &seed);
 }
 

@@ -29,14 +29,14 @@ void processes_open(void (*main_function)(void), void (*crashed)(bool loses_powe
     on_crash = crashed;
 }
 
-/* As a service manager would. */
+/* As a service manager would.  After the last fault it waits longer: each start disturbs a group. */
 static void restart_for_ever(void)
 {
     for (;;) {
         trace("p%d starts", self);
         processes[self].is_interrupted = false;
         process_main();
-        process_sleep(1 + any(2000));
+        process_sleep(1 + any(run.now_ms > run.calm_ms ? 8000 : 2000));
     }
 }
 

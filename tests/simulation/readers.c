@@ -14,7 +14,6 @@ static const struct {
     const char *name, *values[3];
 } properties[] = {
     {"bootstrap.servers", {"n1:9092", "n2:9092,n3:9092", "n1:9092,n2:9092,n3:9092"}},
-    {"session.timeout.ms", {"6000", "6000", "6000"}},
     {"heartbeat.interval.ms", {"500", "1000", "2000"}},
     {"max.poll.interval.ms", {"8000", "15000", "30000"}},
     {"request.timeout.ms", {"2000", "5000"}},
@@ -55,11 +54,14 @@ static void check_error(const krc_error *error)
 static int configure(krc_config *config, krc_error *error)
 {
     uint64_t random = run.plan->seed << 32;
+    char session[16];
     for (int i = 0; i < COUNT(properties); i++) {
         const char *value = properties[i].values[draw(&random, 3)];
         if (value != NULL)
             KRC_TRY(krc_config_set(config, properties[i].name, value, error));
     }
+    snprintf(session, sizeof session, "%d", run.plan->session_ms);
+    KRC_TRY(krc_config_set(config, "session.timeout.ms", session, error));
     api_timeout_ms = atoi(krc_config_get(config, "default.api.timeout.ms"));
     if (run.plan->grows) /* by default, a new partition may be unknown for five minutes */
         KRC_TRY(krc_config_set(config, "metadata.max.age.ms", "10000", error));

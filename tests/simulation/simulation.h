@@ -21,7 +21,6 @@ enum {
     PRODUCERS = 3,
     BATCH_IDS = ACTIONS + PARTITIONS * PRODUCERS
 };
-enum { SESSION_MS = 6000 };
 
 /* ---- run.c: time, chance and the trace of one run ---- */
 
@@ -31,7 +30,7 @@ enum reader { REPLAY, CONSUMER, JOINED_REPLAY, JOINED_CONSUMER, READERS };
 struct plan {
     uint64_t seed;
     enum reader reader;
-    int processes, partitions;
+    int processes, partitions, session_ms;
     bool is_classic, is_static, is_compacted, has_old_brokers, resets_to_start;
     bool commits;  /* to the group: as a member, or after the store */
     bool diverges; /* there may be unclean elections */
@@ -110,7 +109,8 @@ void brokers_answer(struct broker_request *request, struct krc_buffer *frame);
 void brokers_tick(void);
 void brokers_heal(void);
 void freeze_metadata(void), damage_txn_index(void), prefer_follower(void), return_errors(void),
-    deny_commit(void), move_coordinator(void), evict_member(void), reassign(void);
+    deny_commit(void), note_ends_early(void), slow_down_remote_storage(void), throttle(void),
+    move_coordinator(void), evict_member(void), reassign(void);
 
 /* ---- process.c: readers as coroutines ---- */
 

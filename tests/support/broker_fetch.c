@@ -220,7 +220,7 @@ static struct krc_fetch_partition look(const struct broker_request *r,
         to.preferred_read_replica = p->preferred;
         return to;
     }
-    if (part->offset >= p->local_start)
+    if (part->offset >= p->local_start || p->is_remote_fast)
         to.records = slice(r, p, part, budget, is_first);
     if (to.records.len > 0 && p->earlier_end > 0) /* a broker takes its ends before it reads */
         to.high_watermark = to.last_stable_offset = p->earlier_end;

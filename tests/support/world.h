@@ -20,6 +20,7 @@ struct world_partition {
     int32_t preferred;     /* the preferred read replica for consumers with a rack; -1: none */
     int64_t follower_end;  /* the log end of followers; -1: the same */
     int64_t local_start; /* earlier offsets are in remote storage, which does not answer in time */
+    bool is_remote_fast; /* it does */
     int64_t earlier_end; /* the next response with records reports this end; 0: the present one */
     int64_t roll;        /* the second segment begins here; 0: there is only one */
     int64_t hole;        /* the epoch cache still has the epoch of the last hole, from here... */
