@@ -28,6 +28,18 @@ struct krc_completed_fetch {
 
 enum { KRC_COMPLETED_MOST = 2 };
 
+/*
+ * Why a broker has returned no records.  Before the end, other partitions may have used up the
+ * response, even with a read from remote storage that brought nothing; or the broker has noted its
+ * end after it had read.  So the partition is requested again, alone.
+ */
+enum krc_emptiness {
+    KRC_EMPTY_USUAL, /* at the end, or other partitions had records */
+    KRC_EMPTY_SUSPECT,
+    KRC_EMPTY_PROBED,
+    KRC_EMPTY_CONFIRMED /* it has none to return up to `empty_end` */
+};
+
 struct krc_partition_fetch {
     struct krc_fetching *fetching;
     struct krc_topic *topic;
@@ -69,10 +81,10 @@ struct krc_partition_fetch {
     int64_t reported_stable, reported_high; /* the newest in its session, also if discarded; -1 */
     int64_t empty_at;                       /* a fetch from this offset returned nothing; -1 */
     int64_t empty_end;                      /* the visible end at that time; -1: unknown */
-    bool empty_alone;                       /* and nothing for any other partition */
-    bool empty_again;                       /* so was the answer before it, with the same end */
-    bool out_of_range;                      /* the leader says that `wanted` is out of range */
-    int rc; /* why it cannot be fetched (krc_fetch_explain): at... */
+    int32_t empty_node;                     /* the broker that answered */
+    enum krc_emptiness emptiness;
+    bool out_of_range; /* the leader says that `wanted` is out of range */
+    int rc;            /* why it cannot be fetched (krc_fetch_explain): at... */
     int64_t failed_at;
     int64_t failed_size;           /* ...because of this size in bytes, or... */
     int16_t failed_code;           /* ...because of this error code */

@@ -50,6 +50,13 @@ static size_t most_partitions(const struct krc_session *session)
     return session->most_bytes > 0 ? 1 + (size_t)session->most_bytes / PARTITION_BYTES : SIZE_MAX;
 }
 
+enum { PROBE_WAIT_MS = 10 }; /* the other partitions wait meanwhile */
+
+static bool needs_probe(const struct krc_partition_fetch *r)
+{
+    return r->emptiness == KRC_EMPTY_SUSPECT && r->empty_at == krc_fetch_next_offset(r);
+}
+
 /* The partitions to request from this broker, in the order in which it should serve them. */
 static size_t choose(struct krc_fetching *fetching, struct krc_node *node,
                      struct krc_session *session, struct krc_partition_fetch **list)
@@ -59,8 +66,13 @@ static size_t choose(struct krc_fetching *fetching, struct krc_node *node,
     for (size_t i = 0; i < fetching->count && count < most; i++, r = r->next) {
         if (r == NULL)
             r = fetching->list;
-        if (is_fetchable(r) && node_of(r) == node)
-            list[count++] = r;
+        if (!is_fetchable(r) || node_of(r) != node)
+            continue;
+        if (needs_probe(r)) {
+            list[0] = r;
+            return krc_sizing_select(session, list, 1);
+        }
+        list[count++] = r;
     }
     return krc_sizing_select(session, list, count);
 }
@@ -221,6 +233,10 @@ static int send(struct krc_session *session, struct krc_conn *conn,
         krc_session_reset(session, session->id);
     session->by_id = by_id;
     int32_t wait_ms = fetch_wait_ms(session, count);
+    if (count == 1 && needs_probe(*list)) {
+        wait_ms = (int32_t)krc_sooner(wait_ms, PROBE_WAIT_MS);
+        (*list)->emptiness = KRC_EMPTY_PROBED;
+    }
     struct krc_fetch_request request = {
         .max_wait_ms = wait_ms,
         .min_bytes = s->fetch_min_bytes,

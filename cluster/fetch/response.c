@@ -161,13 +161,21 @@ static void note_empty(struct krc_session *session, struct krc_partition_fetch *
     if (was_patient(session))
         krc_backoff_clear(&r->backoff);
     int64_t end = krc_fetch_visible_end(r);
-    bool is_same = r->empty_at == r->sent_offset && r->empty_alone == alone && r->empty_end == end;
-    if (is_same && (r->empty_again || end <= r->empty_at))
+    bool is_same = r->empty_at == r->sent_offset && r->empty_node == session->node_id;
+    bool is_proof = r->emptiness == KRC_EMPTY_CONFIRMED ||
+                    (r->emptiness == KRC_EMPTY_PROBED && session->sent_count == 1);
+    enum krc_emptiness emptiness = end <= r->sent_offset ? KRC_EMPTY_USUAL
+                                   : is_same && is_proof ? KRC_EMPTY_CONFIRMED
+                                   : alone               ? KRC_EMPTY_SUSPECT
+                                                         : KRC_EMPTY_USUAL;
+    if (emptiness == KRC_EMPTY_CONFIRMED)
+        end = krc_sooner(end, r->empty_end);
+    if (is_same && r->emptiness == emptiness && r->empty_end == end)
         return;
-    r->empty_again = is_same;
     r->empty_at = r->sent_offset;
     r->empty_end = end;
-    r->empty_alone = alone;
+    r->empty_node = session->node_id;
+    r->emptiness = emptiness;
     krc_fetch_ready(r);
 }
 

@@ -49,8 +49,7 @@ static enum cause cause_of(const struct krc_partition_fetch *r, int16_t *code)
         return NOTHING; /* noted by committed_query.c */
     if (*code != 0)
         return asks ? QUERY_ERROR : FETCH_ERROR;
-    if (r->empty_alone && r->empty_at == r->wanted && r->completed_count == 0 &&
-        r->empty_at < r->empty_end)
+    if (r->emptiness == KRC_EMPTY_CONFIRMED && r->empty_at == r->wanted && r->completed_count == 0)
         return NO_RECORDS;
     return r->gets_older ? OLDER_RECORDS : NOTHING;
 }

@@ -48,21 +48,12 @@ static bool is_gone(int16_t code)
     return code == KRC_KAFKA_UNKNOWN_TOPIC_OR_PARTITION || code == KRC_KAFKA_UNKNOWN_TOPIC_ID;
 }
 
-/* Otherwise the coordinator may just lag. */
-static bool has_deleted_topic(const struct krc_group_commit *commit)
-{
-    for (size_t i = 0; i < commit->count; i++)
-        if (is_gone(commit->entries[i].topic->error_code))
-            return true;
-    return false;
-}
-
 static enum krc_answer_action action_for(struct krc_group_commit *commit, int16_t code)
 {
     struct krc_membership *member = commit->member;
     if (is_gone(code))
         krc_metadata_refresh(commit->requests->metadata);
-    if (is_gone(code) && (commit->once || has_deleted_topic(commit))) {
+    if (commit->once && is_gone(code)) {
         commit->request.rc = KRC_E_REFUSED;
         return KRC_ANSWER_FINAL;
     }
@@ -118,7 +109,8 @@ static int16_t take_entries(struct krc_group_commit *commit, const struct krc_me
 {
     struct krc_index index = index_entries(commit);
     for (size_t i = 0; i < commit->count; i++) /* for entries that the answer lacks */
-        commit->entries[i].error_code = KRC_KAFKA_UNKNOWN_SERVER_ERROR;
+        if (!commit->entries[i].is_dropped)
+            commit->entries[i].error_code = KRC_KAFKA_UNKNOWN_SERVER_ERROR;
     for (int32_t t = 0; t < r->topic_count; t++) {
         const struct krc_topic *topic = version >= 10
                                             ? krc_topic_find_id(metadata, &r->topics[t].id)
@@ -133,7 +125,8 @@ static int16_t take_entries(struct krc_group_commit *commit, const struct krc_me
     krc_index_free(&index);
     int16_t worst = 0;
     for (size_t i = 0; i < commit->count; i++)
-        worst = worse(worst, commit->entries[i].error_code);
+        if (!commit->entries[i].is_dropped)
+            worst = worse(worst, commit->entries[i].error_code);
     return worst;
 }
 
@@ -143,6 +136,8 @@ static enum krc_answer_action committed(struct krc_request *request,
     struct krc_group_commit *commit = request->arg;
     commit->is_answered = true;
     *code = take_entries(commit, commit->requests->metadata, answer->response, answer->version);
+    if (*code == 0 && commit->has_dropped)
+        request->rc = KRC_E_REFUSED;
     if (*code == 0)
         return KRC_ANSWER_FINAL;
     enum krc_answer_action action = action_for(commit, *code);
@@ -216,21 +211,35 @@ static bool put_entries(struct krc_group_commit *commit)
     return true;
 }
 
-/* Before version 10, the next topic of the same name would accept the offsets of this one. */
-static bool has_recreated_topic(struct krc_request *request)
+/* If only the coordinator lacks the topic, it may just lag. */
+static bool is_deleted(const struct krc_commit_entry *entry, const struct krc_uuid *id)
+{
+    return krc_uuid_differs(id, &entry->topic->id) ||
+           (is_gone(entry->error_code) && is_gone(entry->topic->error_code));
+}
+
+/* Before version 10, the next topic of the same name would accept the offsets of a deleted one.
+ * True: nothing is left to send. */
+static bool drop_deleted(struct krc_request *request)
 {
     struct krc_group_commit *commit = request->arg;
-    struct krc_commit_entry *entry = commit->entries;
-    for (int32_t t = 0; t < commit->body.topic_count; t++) {
-        if (krc_uuid_differs(&commit->body.topics[t].id, &entry->topic->id)) {
-            request->error_code = KRC_KAFKA_UNKNOWN_TOPIC_ID;
-            if (commit->is_answered)
-                entry->error_code = request->error_code;
-            return true;
+    struct krc_offset_commit_request *r = &commit->body;
+    int32_t kept = 0;
+    for (size_t at = 0, t = 0, count; at < commit->count; at += count) {
+        struct krc_commit_entry *entries = &commit->entries[at];
+        count = same_topic(commit, at);
+        if (entries->is_dropped)
+            continue;
+        bool drops = is_deleted(entries, &r->topics[t].id);
+        for (size_t i = 0; drops && i < count; i++) {
+            entries[i].is_dropped = commit->has_dropped = true;
+            entries[i].error_code = KRC_KAFKA_UNKNOWN_TOPIC_ID;
         }
-        entry += commit->body.topics[t].partition_count;
+        r->topics[kept] = r->topics[t++];
+        kept += !drops;
     }
-    return false;
+    r->topic_count = kept;
+    return kept == 0;
 }
 
 /* From version 10 on, topics are named by id. */
@@ -281,7 +290,7 @@ int krc_group_commit_begin(struct krc_group_commit *commit, struct krc_requests 
                              .body = &commit->body,
                              .resend = commit->once ? KRC_RESEND_IF_ANSWERED : KRC_RESEND_ALWAYS,
                              .take = committed,
-                             .is_obsolete = has_recreated_topic,
+                             .is_obsolete = drop_deleted,
                              .arg = commit};
     krc_request_begin(requests, &commit->request);
     return KRC_OK;

@@ -14,6 +14,7 @@ struct krc_commit_entry {
     int32_t epoch;        /* leader epoch of the previous record; -1: unknown */
     const char *metadata; /* NULL: "" */
     int16_t error_code;   /* in the answer */
+    bool is_dropped;      /* its topic was deleted, so it is no longer sent */
     bool may_arrive;      /* krc_client_commit_one: the request was sent */
 };
 
@@ -29,6 +30,7 @@ struct krc_group_commit {
     struct krc_offset_commit_request body;
     struct krc_arena arena;
     uint64_t losses;  /* of the member when the commit started */
+    bool has_dropped; /* some entries */
     bool is_answered; /* else the error codes of the entries mean nothing */
 };
 

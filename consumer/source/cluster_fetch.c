@@ -282,16 +282,21 @@ void krc_source_forget_tail(struct krc_cluster_source *s)
 static int begin_tail(struct krc_cluster_source *s, int64_t end, krc_error *error)
 {
     const struct krc_partition_fetch *r = s->fetch;
-    bool is_follower = r->preferred >= 0;
+    const struct krc_partition_info *p = krc_partition_info(r->topic, r->index);
+    bool is_follower = r->empty_node != p->leader_id && !s->tail.lacks_tiered;
     int64_t offset = -1;
     int rc = krc_source_ask_offset(
         s, is_follower ? KRC_TIMESTAMP_LATEST_TIERED : KRC_TIMESTAMP_EARLIEST_LOCAL, false, &offset,
         error);
+    if (rc == KRC_E_UNSUPPORTED && is_follower) {
+        s->tail.lacks_tiered = true;
+        return begin_tail(s, end, error);
+    }
     if (rc <= 0 && rc != KRC_E_UNSUPPORTED)
         return rc;
     s->tail.end = end;
     s->tail.local_start = offset + (is_follower && offset < INT64_MAX);
-    s->tail.epoch = krc_partition_info(r->topic, r->index)->leader_epoch;
+    s->tail.epoch = p->leader_epoch;
     return KRC_ANSWERED;
 }
 
@@ -325,14 +330,13 @@ static int confirm_tail(struct krc_cluster_source *s, int64_t from, int64_t to, 
     return rc;
 }
 
-/* The response was empty, but the visible end is after the position.  If the topic is compacted,
- * and the partition was fetched alone, all offsets up to that end were compacted away.  One response does not
- * prove that: a broker might have noted its end after it had read. */
+/* The response was empty, but the visible end is after the position.  In a compacted topic, all
+ * offsets up to that end may have been compacted away. */
 static int pass_hole(struct krc_cluster_source *s, struct krc_item *item, krc_error *error)
 {
     struct krc_topic *topic = s->fetch->topic;
     int64_t end = s->fetch->empty_end;
-    if (!s->fetch->empty_alone || !s->fetch->empty_again || end <= item->from)
+    if (s->fetch->emptiness != KRC_EMPTY_CONFIRMED)
         return KRC_NOT_YET;
     if (topic->cleanup == KRC_CLEANUP_UNKNOWN && !s->compacted) {
         int rc = krc_source_ask(s, (struct krc_partition_query){.type = KRC_QUERY_CLEANUP}, error);

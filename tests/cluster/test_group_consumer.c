@@ -598,6 +598,19 @@ START_TEST(late_without_a_coordinator)
 }
 END_TEST
 
+START_TEST(failing_heartbeats_are_noted_after_waiting_for_a_predecessor)
+{
+    owner.settings.instance_id = "i";
+    world_fail(KRC_API_CONSUMER_GROUP_HEARTBEAT, -1, KRC_KAFKA_UNRELEASED_INSTANCE_ID, 1);
+    stable_with("t-0");
+    sim.is_quiet = true;
+    world_fail_for_ever(KRC_API_CONSUMER_GROUP_HEARTBEAT, -1,
+                        KRC_KAFKA_COORDINATOR_LOAD_IN_PROGRESS, 1);
+    sim_run(60000);
+    ck_assert_msg(strstr(sim.noted, "COORDINATOR_LOAD_IN_PROGRESS") != NULL, "%s", sim.noted);
+}
+END_TEST
+
 int main(void)
 {
     const TTest *const tests[] = {alone,
@@ -625,6 +638,7 @@ int main(void)
                                   a_lost_response_with_an_assignment,
                                   fenced,
                                   the_group_has_expired,
+                                  failing_heartbeats_are_noted_after_waiting_for_a_predecessor,
                                   fenced_in_each_state,
                                   fenced_while_the_application_is_busy,
                                   a_static_member_returns,

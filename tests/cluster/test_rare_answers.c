@@ -307,9 +307,103 @@ START_TEST(the_leaders_end_is_no_tail_in_a_first_session_of_a_follower)
 }
 END_TEST
 
+static struct reader *read_from_a_follower(void)
+{
+    put(p, (struct build_batch){.last_delta = 4}, 3);
+    for (int i = 0; i < 4; i++)
+        put_plain(p, 5);
+    sim.settings.partition_max_bytes = 1;
+    sim.settings.rack = "r";
+    p->preferred = 2;
+    struct reader *r = read_from("t", 0, 0);
+    sim_run_until("records 0-2");
+    p->local_start = 20;
+    return r;
+}
+
+/* Kafka 3.6 to 3.8 have remote storage, but cannot be asked for the last tiered offset. */
+START_TEST(slow_remote_storage_of_a_follower_before_kafka_3_9)
+{
+    world_versions(KRC_API_LIST_OFFSETS, 1, 8);
+    struct reader *r = read_from_a_follower();
+    sim_run(2000);
+    p->local_start = 0;
+    sim_run(2000);
+    ck_assert_str_eq(reader_account(r), "0-25: delivered 23, absent 2");
+}
+END_TEST
+
+/* The empty answers are the follower's, but it is no longer preferred when they are looked at. */
+START_TEST(the_follower_is_gone_after_its_empty_answers)
+{
+    world_topic("u", 1);
+    world.edit = keep_all_on_the_leader;
+    struct reader *r = read_from_a_follower();
+    read_from("u", 0, 0); /* its long poll is at the leader */
+    sim_run(100);
+    r->is_held = true; /* the application is busy */
+    sim_run(2200);
+    sim_down(2);
+    sim_run(1);
+    r->is_held = false;
+    krc_fetch_ready(r->fetch);
+    sim_run(100);
+    p->local_start = 0;
+    p->preferred = -1;
+    sim_run(5000);
+    ck_assert_str_eq(reader_account(r), "0-25: delivered 23, absent 2");
+}
+END_TEST
+
+/* t-0 is not tiered, but u-0 is, and has used up the response. */
+START_TEST(slow_remote_storage_of_a_neighbour_is_no_compacted_tail)
+{
+    struct world_partition *tiered = &world_topic("u", 1)->partitions[0];
+    world.reserves_for_remote = true;
+    topic->cleanup = "compact";
+    put_plain(tiered, 5);
+    tiered->local_start = 5;
+    put_plain(p, 5);
+    struct reader *r = read_from("t", 0, 0);
+    sim_run(3000);
+    read_from("u", 0, 0);
+    sim_run(3000);
+    for (int i = 0; i < 2; i++) {
+        put_plain(p, 5);
+        sim_run(3000);
+    }
+    tiered->is_remote_fast = true;
+    sim_run(3000);
+    ck_assert_str_eq(reader_account(r), "0-15: delivered 15");
+}
+END_TEST
+
+/* Every other response has a record of t's neighbour. */
+START_TEST(a_tail_is_passed_beside_a_trickle)
+{
+    struct world_partition *other = &world_topic("u", 1)->partitions[0];
+    topic->cleanup = "compact";
+    put_plain(p, 5);
+    put_hole(p, 5);
+    sim.is_quiet = true;
+    struct reader *r = read_to("t", 0, 0, 10);
+    read_from("u", 0, 0);
+    for (int i = 0; i < 150; i++) {
+        sim_run(800);
+        put_plain(other, 1);
+    }
+    ck_assert_msg(reader_position(r) == 10, "position %d, noted: %s", (int)reader_position(r),
+                  sim.noted);
+}
+END_TEST
+
 int main(void)
 {
-    const TTest *const tests[] = {an_old_local_start_is_not_used,
+    const TTest *const tests[] = {slow_remote_storage_of_a_follower_before_kafka_3_9,
+                                  the_follower_is_gone_after_its_empty_answers,
+                                  slow_remote_storage_of_a_neighbour_is_no_compacted_tail,
+                                  a_tail_is_passed_beside_a_trickle,
+                                  an_old_local_start_is_not_used,
                                   slow_remote_storage_of_a_follower_is_no_compacted_tail,
                                   a_partition_leaves_before_the_session_has_an_id,
                                   the_leaders_end_is_no_tail_in_a_first_session_of_a_follower,

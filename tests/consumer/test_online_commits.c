@@ -447,13 +447,12 @@ END_TEST
 START_TEST(a_waiting_commit_is_not_sent_to_a_recreated_topic)
 {
     world_versions(KRC_API_OFFSET_COMMIT, 2, 9);
-    world_fail(KRC_API_OFFSET_COMMIT, 0, KRC_KAFKA_COORDINATOR_LOAD_IN_PROGRESS, 3);
+    world_fail(KRC_API_OFFSET_COMMIT, 0, KRC_KAFKA_COORDINATOR_LOAD_IN_PROGRESS, 5);
     read_ten_and_commit();
     while (serve_requests(KRC_API_OFFSET_COMMIT) == 0)
         nothing_within(10);
     recreate_unnoticed();
-    ck_assert_int_lt(serve_requests(KRC_API_OFFSET_COMMIT), 4);
-    nothing_within(2000);
+    nothing_within(SOON_MS);
     krc_close(handle);
     open_consumer();
     consume_assign(handle, "t", 0, KRC_STORED, KRC_PRESENT_END);
@@ -461,9 +460,35 @@ START_TEST(a_waiting_commit_is_not_sent_to_a_recreated_topic)
 }
 END_TEST
 
+START_TEST(a_recreated_topic_does_not_stop_the_commit_of_another)
+{
+    struct world_partition *other = &world_topic("u", 1)->partitions[0];
+    put_plain(p0, 5);
+    put_plain(other, 5);
+    set("group.id", "g");
+    open_consumer();
+    consume_assign(handle, "t", 0, 0, KRC_PRESENT_END);
+    consume_assign(handle, "u", 0, 0, KRC_PRESENT_END);
+    consume_all(handle);
+    ck_assert_int_eq(krc_ack(handle, "t", 0, 5, &error), 0);
+    ck_assert_int_eq(krc_ack(handle, "u", 0, 5, &error), 0);
+    serve_lock();
+    world_fail(KRC_API_OFFSET_COMMIT, 0, KRC_KAFKA_COORDINATOR_LOAD_IN_PROGRESS, 6);
+    serve_unlock();
+    ck_assert_int_eq(krc_commit_async(handle, note_answer, NULL, &error), 0);
+    while (serve_requests(KRC_API_OFFSET_COMMIT) == 0)
+        nothing_within(10);
+    recreate_unnoticed();
+    nothing_within(SOON_MS);
+    ck_assert_int_eq(other->committed, 5);
+    ck_assert_int_eq(p0->committed, -1);
+}
+END_TEST
+
 int main(void)
 {
     const TTest *const tests[] = {
+        a_recreated_topic_does_not_stop_the_commit_of_another,
         reading_continues_at_the_stored_offset,
         a_store_of_another_cluster,
         a_store_without_a_cluster_id,

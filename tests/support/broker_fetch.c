@@ -334,7 +334,11 @@ void broker_answer_fetch(struct broker_request *r, struct krc_fetch_response *re
             make_last(r->session, known);
         if (p.records.len > 0)
             log_of(r, &r->parts[i])->earlier_end = 0;
-        is_first = is_first && p.records.len == 0;
-        budget -= p.records.len < budget ? p.records.len : budget;
+        size_t used = p.records.len;
+        if (world.reserves_for_remote && p.error_code == 0 &&
+            r->parts[i].offset < log_of(r, &r->parts[i])->local_start)
+            used = (size_t)r->parts[i].max_bytes;
+        is_first = is_first && used == 0;
+        budget -= used < budget ? used : budget;
     }
 }

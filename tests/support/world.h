@@ -92,11 +92,13 @@ extern struct world {
     int32_t next_session_id;
     struct world_fault faults[8];
     int fault_count;
-    bool is_hasty;          /* fetches are answered at once, also without new data */
-    int32_t throttle_ms;    /* a quota is exceeded: fetches are answered without partitions */
-    bool is_blind;          /* fetches are not checked, and may have more partitions than exist */
-    bool is_hidden;         /* the newest topic is not in metadata yet */
-    int64_t missing_stable; /* brokers do not report the last stable offset */
+    bool is_hasty; /* fetches are answered at once, also without new data */
+    bool
+        reserves_for_remote; /* Kafka 4.2: a remote read counts with its limit, whatever it brings */
+    int32_t throttle_ms;     /* a quota is exceeded: fetches are answered without partitions */
+    bool is_blind;           /* fetches are not checked, and may have more partitions than exist */
+    bool is_hidden;          /* the newest topic is not in metadata yet */
+    int64_t missing_stable;  /* brokers do not report the last stable offset */
     void (*edit)(enum krc_api_name api,
                  void *response); /* may change a response before it is sent */
     struct krc_arena arena;       /* of the current response */
