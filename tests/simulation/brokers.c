@@ -93,6 +93,9 @@ void note_ends_early(void)
 void slow_down_remote_storage(void)
 {
     int p = any_partition();
+    const struct batch *last = batch_at(p, partition_at(p)->end - 1);
+    if (last == NULL || last->was_compacted)
+        return; /* see README.md */
     slow_until_ms = end_of_delay();
     partition_at(p)->local_start = any((int)partition_at(p)->end + 1);
     trace("t-%d: remote storage does not answer below %d", p, (int)partition_at(p)->local_start);

@@ -174,6 +174,8 @@ void compact(void)
     int p = any_partition();
     struct log *log = &logs[p][LEADER];
     int64_t stable = world_stable(partition_at(p));
+    if (partition_at(p)->local_start > 0)
+        return; /* Kafka does not compact tiered topics */
     for (int i = 0; i < log->count && log->batches[i]->base < stable; i++)
         if (log->batches[i]->kind != MARKER && !log->is_compacted[i] && any(3) == 0) {
             trace("t-%d: batch %d is compacted away", p, log->batches[i]->id);

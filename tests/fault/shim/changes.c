@@ -128,7 +128,10 @@ static int open_file(int folder, const char *name, int flags, mode_t mode)
     const char *path = changes ? path_at(folder, name, buffer) : NULL;
     if (path == NULL ? !shim_allows(OPEN, NULL) : !enter(path, there ? TRUNCATE : CREATE, NULL))
         return -1;
+    there = REAL(faccessat)(folder, name, F_OK, 0) == 0; /* a rival may have come during a stop */
     long fd = syscall(SYS_openat, folder, name, flags, mode);
+    if (there && !(flags & O_TRUNC))
+        return (int)leave(path, fd, NULL, "%s", "");
     return (int)leave(path, fd, NULL, there ? "cut 0 %s\n" : "make %s\n", path);
 }
 
