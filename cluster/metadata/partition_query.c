@@ -49,8 +49,8 @@ static bool is_no_answer(const struct krc_partition_query *q, int64_t offset,
 }
 
 static void take_answer(struct krc_query_batch *batch, struct krc_topic *topic, int32_t partition,
-                        int64_t offset, int32_t epoch, enum krc_error_action action,
-                        int16_t error_code)
+                        int64_t offset, int32_t epoch, int64_t timestamp,
+                        enum krc_error_action action, int16_t error_code)
 {
     struct krc_partition_query *q = krc_query_batch_find(batch, topic, partition);
     if (q == NULL)
@@ -61,6 +61,7 @@ static void take_answer(struct krc_query_batch *batch, struct krc_topic *topic, 
     }
     q->offset = offset;
     q->found_epoch = epoch;
+    q->found_timestamp = timestamp;
     act_on_error(batch->queries, q, action, error_code);
 }
 
@@ -100,13 +101,9 @@ static void take_offsets(struct krc_query_batch *batch, const struct krc_answer 
     for (int32_t t = 0; t < r->topic_count; t++) {
         struct krc_topic *topic = krc_topic_find(batch->queries->metadata, r->topics[t].name);
         const struct krc_list_offsets_partition *p = r->topics[t].partitions;
-        for (int32_t i = 0; i < r->topics[t].partition_count; i++, p++) {
-            struct krc_partition_query *q = krc_query_batch_find(batch, topic, p->index);
-            if (q != NULL)
-                q->found_timestamp = p->timestamp;
-            take_answer(batch, topic, p->index, p->offset, p->leader_epoch,
+        for (int32_t i = 0; i < r->topics[t].partition_count; i++, p++)
+            take_answer(batch, topic, p->index, p->offset, p->leader_epoch, p->timestamp,
                         krc_list_offsets_error_action(p->error_code), p->error_code);
-        }
     }
 }
 
@@ -156,7 +153,7 @@ static void take_epochs(struct krc_query_batch *batch, const struct krc_answer *
         struct krc_topic *topic = krc_topic_find(batch->queries->metadata, r->topics[t].name);
         const struct krc_epoch_partition *p = r->topics[t].partitions;
         for (int32_t i = 0; i < r->topics[t].partition_count; i++, p++)
-            take_answer(batch, topic, p->index, p->end_offset, p->leader_epoch,
+            take_answer(batch, topic, p->index, p->end_offset, p->leader_epoch, -1,
                         krc_epoch_error_action(p->error_code), p->error_code);
     }
 }

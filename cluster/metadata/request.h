@@ -36,8 +36,8 @@ struct krc_request {
      * after an error code.  A request that is not resent ends with KRC_E_IO. */
     enum { KRC_RESEND_ALWAYS, KRC_RESEND_IF_ANSWERED, KRC_RESEND_NEVER } resend;
     krc_answer_taker *take;
-    bool (*is_obsolete)(
-        struct krc_request *request); /* true: KRC_E_REFUSED, instead of sending; may be NULL */
+    /* Called before each send, if not NULL.  True: it ends with KRC_E_REFUSED instead. */
+    bool (*is_obsolete)(struct krc_request *request);
     void *arg;
 
     enum { KRC_REQUEST_IDLE, KRC_REQUEST_OPEN, KRC_REQUEST_SENT, KRC_REQUEST_DONE } state;

@@ -60,9 +60,10 @@ static int open_file(struct krc_sink *sink, krc_error *error)
     sink->new_in_folder |= sink->at.length == 0 && !is_segment(sink);
     sink->new_in_segment_folder = sink->at.length == 0 && is_segment(sink);
     int64_t length = sink->at.length;
-    if (is_segment(sink) && length > 0)
+    if (is_segment(sink) && length > 0) {
         KRC_TRY(krc_sink_read_end_markers(sink, name, error));
-    length += (int64_t)(sink->markers_end > 0 ? sink->end_markers.len : 0);
+        length += (int64_t)sink->end_markers.len;
+    }
     KRC_TRY(krc_outfile_open(&sink->file, folder, path, name, length, error));
     /* the run that wrote the markers may have been killed before it flushed them */
     return length > sink->at.length ? krc_outfile_flush(&sink->file, error) : KRC_OK;

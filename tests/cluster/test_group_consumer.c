@@ -166,7 +166,8 @@ END_TEST
 
 /* ---- Topics --------------------------------------------------------------------------------- */
 
-START_TEST(a_new_topic)
+/* v-1 is assigned to the member, whose metadata lacks the topic. */
+static void assigned_an_unknown_topic(void)
 {
     stable_with("t-0");
     ck_assert_int_eq(krc_member_subscribe(owner.member, "v", NULL), KRC_OK);
@@ -174,6 +175,12 @@ START_TEST(a_new_topic)
     world.is_hidden = true;
     group_target(1, "t-0 v-1");
     sim_run(5000);
+    ck_assert_int_eq(group_m(1)->has, group_set("t-0 v-1"));
+}
+
+START_TEST(a_new_topic)
+{
+    assigned_an_unknown_topic();
     ck_assert_str_eq(owner_has(), "t-0");
     int beats = sim.requests[KRC_API_CONSUMER_GROUP_HEARTBEAT];
     int asked = sim.requests[KRC_API_METADATA];
@@ -186,18 +193,6 @@ START_TEST(a_new_topic)
     ck_assert_int_eq(said("ConsumerGroupHeartbeat n1 4 holds t-0,v-1"), 1);
 }
 END_TEST
-
-/* v-1 is assigned to the member, whose metadata lacks the topic. */
-static void assigned_an_unknown_topic(void)
-{
-    stable_with("t-0");
-    ck_assert_int_eq(krc_member_subscribe(owner.member, "v", NULL), KRC_OK);
-    world_topic("v", 2);
-    world.is_hidden = true;
-    group_target(1, "t-0 v-1");
-    sim_run(5000);
-    ck_assert_int_eq(group_m(1)->has, group_set("t-0 v-1"));
-}
 
 /* The coordinator waits for a list of the owned partitions, though that has not changed. */
 START_TEST(an_unknown_partition_is_revoked)

@@ -242,8 +242,7 @@ static void keep_all_on_the_leader(enum krc_api_name api, void *response)
         r->topics[0].partitions[0].offset = 0;
 }
 
-/* Each replica has a local log start of its own. */
-START_TEST(slow_remote_storage_of_a_follower_is_no_compacted_tail)
+static struct reader *read_from_a_follower(void)
 {
     put(p, (struct build_batch){.last_delta = 4}, 3);
     for (int i = 0; i < 4; i++)
@@ -251,10 +250,17 @@ START_TEST(slow_remote_storage_of_a_follower_is_no_compacted_tail)
     sim.settings.partition_max_bytes = 1;
     sim.settings.rack = "r";
     p->preferred = 2;
-    world.edit = keep_all_on_the_leader;
     struct reader *r = read_from("t", 0, 0);
     sim_run_until("records 0-2");
     p->local_start = 20;
+    return r;
+}
+
+/* Each replica has a local log start of its own. */
+START_TEST(slow_remote_storage_of_a_follower_is_no_compacted_tail)
+{
+    world.edit = keep_all_on_the_leader;
+    struct reader *r = read_from_a_follower();
     sim_run(2000);
     p->local_start = 0;
     sim_run(2000);
@@ -306,20 +312,6 @@ START_TEST(the_leaders_end_is_no_tail_in_a_first_session_of_a_follower)
     ck_assert_msg(readers.records == 5, "%s\n%.200s", reader_account(r), sim.trace);
 }
 END_TEST
-
-static struct reader *read_from_a_follower(void)
-{
-    put(p, (struct build_batch){.last_delta = 4}, 3);
-    for (int i = 0; i < 4; i++)
-        put_plain(p, 5);
-    sim.settings.partition_max_bytes = 1;
-    sim.settings.rack = "r";
-    p->preferred = 2;
-    struct reader *r = read_from("t", 0, 0);
-    sim_run_until("records 0-2");
-    p->local_start = 20;
-    return r;
-}
 
 /* Kafka 3.6 to 3.8 have remote storage, but cannot be asked for the last tiered offset. */
 START_TEST(slow_remote_storage_of_a_follower_before_kafka_3_9)

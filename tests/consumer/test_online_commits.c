@@ -341,28 +341,48 @@ START_TEST(a_seek_after_the_end_is_committed)
 }
 END_TEST
 
-START_TEST(a_seek_after_a_refused_recreation_begins_a_new_history)
+static void recreate_with(int records)
+{
+    serve_lock();
+    world_recreate(topic);
+    put_plain(p0, records);
+    serve_unlock();
+}
+
+static void check_commits_second_history(void)
 {
     struct krc_store *store;
     struct krc_stored row;
-    krc_batch *batch;
-    commit_five();
-    serve_lock();
-    world_recreate(topic);
-    put_plain(p0, 3);
-    serve_unlock();
-    set("auto.offset.reset", "none");
-    open_consumer();
-    consume_assign(handle, "t", 0, KRC_STORED, KRC_PRESENT_END);
-    ck_assert_int_eq(krc_poll(handle, SOON_MS, &batch), KRC_E_RECREATED);
-    ck_assert_int_eq(krc_seek(handle, "t", 0, KRC_EARLIEST, &error), 0);
-    ck_assert_str_eq(consume_all(handle), "0-2");
     ck_assert_msg(krc_commit(handle, &error) == 0, "%s", error.message);
     ck_assert_int_eq(krc_store_open(&store, tempdir_path("store.db"), KRC_STORE_EXISTING, &error),
                      0);
     ck_assert_int_eq(krc_store_load(store, "default", "t", 0, &row, &error), 1);
     ck_assert_int_eq(row.history, 2);
     krc_store_close(store);
+}
+
+/* After the commit has ended. */
+static void check_next_reader_gets_all(void)
+{
+    nothing_within(SOON_MS);
+    krc_close(handle);
+    open_consumer();
+    consume_assign(handle, "t", 0, KRC_STORED, KRC_PRESENT_END);
+    ck_assert_str_eq(consume_all(handle), "0-14");
+}
+
+START_TEST(a_seek_after_a_refused_recreation_begins_a_new_history)
+{
+    krc_batch *batch;
+    commit_five();
+    recreate_with(3);
+    set("auto.offset.reset", "none");
+    open_consumer();
+    consume_assign(handle, "t", 0, KRC_STORED, KRC_PRESENT_END);
+    ck_assert_int_eq(krc_poll(handle, SOON_MS, &batch), KRC_E_RECREATED);
+    ck_assert_int_eq(krc_seek(handle, "t", 0, KRC_EARLIEST, &error), 0);
+    ck_assert_str_eq(consume_all(handle), "0-2");
+    check_commits_second_history();
 }
 END_TEST
 
@@ -384,24 +404,14 @@ START_TEST(a_commit_is_not_repeated_for_a_recreated_topic)
     read_ten_and_commit();
     while (serve_requests(KRC_API_OFFSET_COMMIT) == 0)
         nothing_within(10);
-    serve_lock();
-    world_recreate(topic);
-    put_plain(p0, 15);
-    serve_unlock();
-    nothing_within(SOON_MS);
-    krc_close(handle);
-    open_consumer();
-    consume_assign(handle, "t", 0, KRC_STORED, KRC_PRESENT_END);
-    ck_assert_str_eq(consume_all(handle), "0-14");
+    recreate_with(15);
+    check_next_reader_gets_all();
 }
 END_TEST
 
 static void recreate_unnoticed(void)
 {
-    serve_lock();
-    world_recreate(topic);
-    put_plain(p0, 15);
-    serve_unlock();
+    recreate_with(15);
     ck_assert_int_eq(krc_load_topics(handle, NULL, 0, &error), 0);
 }
 
@@ -422,8 +432,6 @@ END_TEST
 
 START_TEST(a_seek_before_a_recreation_is_noticed_begins_a_new_history)
 {
-    struct krc_store *store;
-    struct krc_stored row;
     commit_five();
     open_consumer();
     consume_assign(handle, "t", 0, KRC_STORED, KRC_NO_END);
@@ -434,12 +442,7 @@ START_TEST(a_seek_before_a_recreation_is_noticed_begins_a_new_history)
     ck_assert_int_eq(krc_resume(handle, "t", 0), 0);
     take_batch(0, 0, 14);
     ck_assert_int_eq(krc_ack(handle, "t", 0, 15, &error), 0);
-    ck_assert_msg(krc_commit(handle, &error) == 0, "%s", error.message);
-    ck_assert_int_eq(krc_store_open(&store, tempdir_path("store.db"), KRC_STORE_EXISTING, &error),
-                     0);
-    ck_assert_int_eq(krc_store_load(store, "default", "t", 0, &row, &error), 1);
-    ck_assert_int_eq(row.history, 2);
-    krc_store_close(store);
+    check_commits_second_history();
 }
 END_TEST
 
@@ -452,11 +455,7 @@ START_TEST(a_waiting_commit_is_not_sent_to_a_recreated_topic)
     while (serve_requests(KRC_API_OFFSET_COMMIT) == 0)
         nothing_within(10);
     recreate_unnoticed();
-    nothing_within(SOON_MS);
-    krc_close(handle);
-    open_consumer();
-    consume_assign(handle, "t", 0, KRC_STORED, KRC_PRESENT_END);
-    ck_assert_str_eq(consume_all(handle), "0-14");
+    check_next_reader_gets_all();
 }
 END_TEST
 
