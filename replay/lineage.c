@@ -107,12 +107,17 @@ const struct krc_ownership *krc_lineage_owner(const struct krc_lineage *lineage,
     return NULL;
 }
 
+static bool is_complete(const struct krc_lineage *lineage)
+{
+    return lineage->count > 0 && !lineage->is_cut;
+}
+
 /* An ownership without a committed offset is in no lineage: the group is still where it began,
  * or another sink has begun there, or after it if the group itself began there. */
 static bool was_never_taken(const struct krc_lineage *lineage, int64_t committed,
                             int64_t owned_from)
 {
-    bool covered = lineage->count > 0 && !lineage->is_cut;
+    bool covered = is_complete(lineage);
     for (int i = 0; i < lineage->count; i++)
         covered |= lineage->ownerships[i].from <= owned_from;
     return committed == owned_from || (committed > owned_from && covered);
@@ -128,8 +133,11 @@ enum krc_verdict_on_commit krc_lineage_judge(const struct krc_lineage *lineage, 
         return KRC_TAKEN;
     if (end >= 0)
         return end == from ? KRC_NOT_TAKEN : KRC_UNDECIDABLE;
+    /* Of two members that look up the start of a new partition, either may find the later one. */
+    if (from < 0 && (committed < 0 || is_complete(lineage)))
+        return KRC_NOT_TAKEN;
     if (committed < 0)
-        return from < 0 ? KRC_NOT_TAKEN : KRC_UNDECIDABLE;
+        return KRC_UNDECIDABLE;
     bool was_not = was_first ? was_never_taken(lineage, committed, owned_from) : committed == from;
     return was_not ? KRC_NOT_TAKEN : KRC_UNDECIDABLE;
 }

@@ -108,7 +108,7 @@ START_TEST(decisions_from_lineages)
         {"", 50, 0, 50, 90, KRC_NOT_TAKEN},
         {"", 20, 0, 50, 90, KRC_UNDECIDABLE}, /* reset, whatever the lineage was */
         {NULL, -1, 0, 50, 90, KRC_UNDECIDABLE},
-        {"krc1 " C "@0", 40, 100, -1, 150, KRC_UNDECIDABLE},
+        {"krc1 ... " C "@0", 40, 100, -1, 150, KRC_UNDECIDABLE},
         {"krc1 " C "@0", 60, 100, 60, 150, KRC_UNDECIDABLE},
         {"krc1 " A "@0", 40, 0, 50, 90, KRC_UNDECIDABLE},
         {"krc1 " B "@70", 200, 0, 50, 90, KRC_UNDECIDABLE},
@@ -116,6 +116,7 @@ START_TEST(decisions_from_lineages)
         {"krc1 ... " B "@500 " C "@600", 700, 0, 50, 90, KRC_UNDECIDABLE},
         {"krc1 ... " B "@500", 700, 400, -1, 450, KRC_UNDECIDABLE},
         {"krc1 " B "@500", 700, 400, -1, 450, KRC_NOT_TAKEN}, /* retention deleted up to 500 */
+        {"krc1 " B "@0", 0, 1, -1, 1, KRC_NOT_TAKEN}, /* B looked up the start before it moved */
     };
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         read_text(cases[i].text);

@@ -97,7 +97,9 @@ void slow_down_remote_storage(void)
     if (last == NULL || last->was_compacted)
         return; /* see README.md */
     slow_until_ms = end_of_delay();
-    partition_at(p)->local_start = any((int)partition_at(p)->end + 1);
+    int64_t start = any((int)partition_at(p)->end + 1);
+    if (partition_at(p)->local_start < start) /* a broker does not get segments back */
+        partition_at(p)->local_start = start;
     trace("t-%d: remote storage does not answer below %d", p, (int)partition_at(p)->local_start);
 }
 
