@@ -134,12 +134,16 @@ class Judge:
         view = records if self.prints_records else lambda out: {"the output": out}
         must_equal(view(self.plan.out), view(run.out), "after status 0")
 
+    def run_again(self, fault=None):
+        run, done = self.machine.run(self.command.line, fault), self.command.done
+        return run._replace(status=0) if run.status == 1 and done and done in run.err else run
+
     def rerun(self, state):
         """Many faults leave the same bytes.  One good rerun stands for them, in all processes."""
         known = f"../{fingerprint(self.command, state)}"
         if not os.path.exists(known):
             self.machine.restore(self.command.mode, state, b"")
-            run = must_succeed(self.machine.run(self.command.line), "the rerun")
+            run = must_succeed(self.run_again(), "the rerun")
             result = self.command.result(self.machine.state())
             must_equal(self.plan.result, result, "after the rerun")
             write("output", run.out if self.prints_records else b"")
@@ -157,6 +161,6 @@ class Judge:
         changes = sum(self.plan.calls[kind] for kind in CHANGES.split())
         number = 1 + seed // 2 % (changes if seed % 2 else 24)
         self.machine.ask("expire")
-        run = self.machine.run(self.command.line, f"kill:{number}")
+        run = self.run_again(f"kill:{number}")
         self.ending(run, None)
         return run.out

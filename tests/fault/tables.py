@@ -10,8 +10,9 @@ from results import decompressed, exact, joined, migrated
 # mode    of the cluster (cluster.c)
 # before  a command that prepares disk and group
 # crash   that command is killed at its last call of this kind that leaves work for `line`
-Command = namedtuple("Command", "line result mode before crash",
-                     defaults=(exact, "classic", None, None))
+# done    the error of a second run if the first has done the work
+Command = namedtuple("Command", "line result mode before crash done",
+                     defaults=(exact, "classic", None, None, None))
 
 ONLINE = "-b BROKER -F ../quick"
 REPLAY = f"replay {ONLINE} -t t --to disk/to -X commit.interval.bytes=1500"
@@ -64,6 +65,10 @@ COMMANDS = {
     "import-tls": Command(f"{IMPORT} {TLS}", mode="tls"),
     "reset-store": Command(f"{RESET} {STORE}", before=f"{READ} {STORE}"),
     "reset-group": Command(RESET, before=IMPORT),
+    "delete-store": Command(f"offsets delete {STORE} -g g --execute", before=f"{READ} {STORE}",
+                            done="nothing to delete"),
+    "delete-group": Command(f"offsets delete {ONLINE} -g g -t t --execute", before=IMPORT,
+                            done="has no committed offset"),
     "migrate-store": Command(f"{MIGRATE} --to-store disk/krc.db --same-offsets", before=IMPORT),
     "migrate-group": Command(f"{MIGRATE} --report disk/report", migrated, before=IMPORT),
 }
