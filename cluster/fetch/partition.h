@@ -31,14 +31,16 @@ enum { KRC_COMPLETED_MOST = 2 };
 /*
  * Why a broker has returned no records.  Before the end, other partitions may have used up the
  * response, even with a read from remote storage that brought nothing; or the broker has noted its
- * end after it had read.  So the partition is requested again, alone.
+ * end after it had read.  So the partition is probed: requested again, alone.
  */
 enum krc_emptiness {
-    KRC_EMPTY_USUAL, /* at the end, or other partitions had records */
-    KRC_EMPTY_SUSPECT,
-    KRC_EMPTY_PROBED,
-    KRC_EMPTY_CONFIRMED /* it has none to return up to `empty_end` */
+    KRC_EMPTY_USUAL,    /* at the end, or other partitions had records */
+    KRC_EMPTY_SUSPECT,  /* no partition had records, or it has had none until `probe_ms` */
+    KRC_EMPTY_PROBED,   /* the probe was sent */
+    KRC_EMPTY_CONFIRMED /* it has none to return up to `empty_end`; probed again at `probe_ms` */
 };
+
+enum { KRC_PROBE_INTERVAL_MS = 5000 };
 
 struct krc_partition_fetch {
     struct krc_fetching *fetching;
@@ -83,6 +85,7 @@ struct krc_partition_fetch {
     int64_t empty_end;                      /* the visible end at that time; -1: unknown */
     int32_t empty_node;                     /* the broker that answered */
     enum krc_emptiness emptiness;
+    int64_t probe_ms;
     bool out_of_range; /* the leader says that `wanted` is out of range */
     int rc;            /* why it cannot be fetched (krc_fetch_explain): at... */
     int64_t failed_at;

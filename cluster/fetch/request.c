@@ -50,11 +50,33 @@ static size_t most_partitions(const struct krc_session *session)
     return session->most_bytes > 0 ? 1 + (size_t)session->most_bytes / PARTITION_BYTES : SIZE_MAX;
 }
 
-enum { PROBE_WAIT_MS = 10 }; /* the other partitions wait meanwhile */
+/* The other partitions wait during a probe, which remote storage can make longer than we ask. */
+enum { PROBE_WAIT_MS = 10, PROBES_IN_A_ROW_MS = 500 };
 
 static bool needs_probe(const struct krc_partition_fetch *r)
 {
-    return r->emptiness == KRC_EMPTY_SUSPECT && r->empty_at == krc_fetch_next_offset(r);
+    bool is_due = r->emptiness == KRC_EMPTY_CONFIRMED && r->fetching->link->now_ms >= r->probe_ms;
+    return (r->emptiness == KRC_EMPTY_SUSPECT || is_due) && r->empty_at == krc_fetch_next_offset(r);
+}
+
+static bool may_probe(const struct krc_session *session)
+{
+    return session->probes_to_ms == 0 || session->fetching->link->now_ms < session->probes_to_ms;
+}
+
+/* Returns the wait.  A repeated probe has the usual one: Kafka 3.6 and 3.7 give remote storage no
+ * more time than that. */
+static int32_t begin_probe(struct krc_session *session, struct krc_partition_fetch *r,
+                           int32_t usual_ms)
+{
+    int64_t now_ms = session->fetching->link->now_ms;
+    if (session->probes_to_ms == 0)
+        session->probes_to_ms = now_ms + PROBES_IN_A_ROW_MS;
+    r->probe_ms = now_ms + KRC_PROBE_INTERVAL_MS;
+    if (r->emptiness == KRC_EMPTY_CONFIRMED)
+        return usual_ms;
+    r->emptiness = KRC_EMPTY_PROBED;
+    return (int32_t)krc_sooner(usual_ms, PROBE_WAIT_MS);
 }
 
 /* The partitions to request from this broker, in the order in which it should serve them. */
@@ -68,7 +90,7 @@ static size_t choose(struct krc_fetching *fetching, struct krc_node *node,
             r = fetching->list;
         if (!is_fetchable(r) || node_of(r) != node)
             continue;
-        if (needs_probe(r)) {
+        if (needs_probe(r) && may_probe(session)) {
             list[0] = r;
             return krc_sizing_select(session, list, 1);
         }
@@ -233,10 +255,10 @@ static int send(struct krc_session *session, struct krc_conn *conn,
         krc_session_reset(session, session->id);
     session->by_id = by_id;
     int32_t wait_ms = fetch_wait_ms(session, count);
-    if (count == 1 && needs_probe(*list)) {
-        wait_ms = (int32_t)krc_sooner(wait_ms, PROBE_WAIT_MS);
-        (*list)->emptiness = KRC_EMPTY_PROBED;
-    }
+    if (count == 1 && needs_probe(*list))
+        wait_ms = begin_probe(session, *list, wait_ms);
+    else
+        session->probes_to_ms = 0;
     struct krc_fetch_request request = {
         .max_wait_ms = wait_ms,
         .min_bytes = s->fetch_min_bytes,

@@ -155,6 +155,21 @@ static bool was_patient(const struct krc_session *session)
     return session->wait_ms > 0 && waited_ms >= session->wait_ms / 2;
 }
 
+/* After one more empty answer of the same broker, at the same offset before the end. */
+static enum krc_emptiness empty_again(const struct krc_session *session,
+                                      const struct krc_partition_fetch *r, bool alone)
+{
+    switch (r->emptiness) {
+    case KRC_EMPTY_USUAL:
+        return alone || session->fetching->link->now_ms >= r->probe_ms ? KRC_EMPTY_SUSPECT
+                                                                       : KRC_EMPTY_USUAL;
+    case KRC_EMPTY_PROBED:
+        return session->sent_count == 1 ? KRC_EMPTY_CONFIRMED : KRC_EMPTY_SUSPECT;
+    default:
+        return r->emptiness;
+    }
+}
+
 /* There are no records at the requested offset yet. */
 static void note_empty(struct krc_session *session, struct krc_partition_fetch *r, bool alone)
 {
@@ -162,10 +177,10 @@ static void note_empty(struct krc_session *session, struct krc_partition_fetch *
         krc_backoff_clear(&r->backoff);
     int64_t end = krc_fetch_visible_end(r);
     bool is_same = r->empty_at == r->sent_offset && r->empty_node == session->node_id;
-    bool is_proof = r->emptiness == KRC_EMPTY_CONFIRMED ||
-                    (r->emptiness == KRC_EMPTY_PROBED && session->sent_count == 1);
+    if (!is_same || end <= r->sent_offset)
+        r->probe_ms = session->fetching->link->now_ms + KRC_PROBE_INTERVAL_MS;
     enum krc_emptiness emptiness = end <= r->sent_offset ? KRC_EMPTY_USUAL
-                                   : is_same && is_proof ? KRC_EMPTY_CONFIRMED
+                                   : is_same             ? empty_again(session, r, alone)
                                    : alone               ? KRC_EMPTY_SUSPECT
                                                          : KRC_EMPTY_USUAL;
     if (emptiness == KRC_EMPTY_CONFIRMED)

@@ -203,11 +203,12 @@ static void take_cleanups(struct krc_query_batch *batch, const struct krc_answer
     for (int32_t i = 0; i < r->result_count; i++) {
         struct krc_topic *topic = krc_topic_find(batch->queries->metadata, r->results[i].name);
         struct krc_partition_query *q = batch->list, *next;
-        if (topic != NULL && !krc_kafka_error_retriable(r->results[i].error_code))
-            topic->cleanup = cleanup_of(&r->results[i]);
+        if (topic == NULL || krc_kafka_error_retriable(r->results[i].error_code))
+            continue;
+        topic->cleanup = cleanup_of(&r->results[i]);
         for (; q != NULL; q = next) {
             next = q->next;
-            if (q->topic == topic && topic->cleanup != KRC_CLEANUP_UNKNOWN)
+            if (q->topic == topic)
                 krc_query_done(q);
         }
     }

@@ -277,26 +277,25 @@ void krc_source_forget_tail(struct krc_cluster_source *s)
     s->tail = (struct krc_tail){0};
 }
 
-/* Only the leader says where its local log starts; a follower's may start after any tiered offset.
- * Brokers that cannot answer have no remote storage. */
+/* Finds out which offsets may be in remote storage.  Only the leader says where its local log
+ * starts; brokers that cannot answer have no remote storage.  A follower's whole log may be there,
+ * unless the topic is compacted now: Kafka does not tier such topics. */
 static int begin_tail(struct krc_cluster_source *s, int64_t end, krc_error *error)
 {
     const struct krc_partition_fetch *r = s->fetch;
     const struct krc_partition_info *p = krc_partition_info(r->topic, r->index);
-    bool is_follower = r->empty_node != p->leader_id && !s->tail.lacks_tiered;
-    int64_t offset = -1;
-    int rc = krc_source_ask_offset(
-        s, is_follower ? KRC_TIMESTAMP_LATEST_TIERED : KRC_TIMESTAMP_EARLIEST_LOCAL, false, &offset,
-        error);
-    if (rc == KRC_E_UNSUPPORTED && is_follower) {
-        s->tail.lacks_tiered = true;
-        return begin_tail(s, end, error);
-    }
+    bool is_leader = r->empty_node == p->leader_id;
+    int64_t local_start = -1;
+    int rc =
+        is_leader
+            ? krc_source_ask_offset(s, KRC_TIMESTAMP_EARLIEST_LOCAL, false, &local_start, error)
+            : krc_source_ask(s, (struct krc_partition_query){.type = KRC_QUERY_CLEANUP}, error);
     if (rc <= 0 && rc != KRC_E_UNSUPPORTED)
         return rc;
-    s->tail.end = end;
-    s->tail.local_start = offset + (is_follower && offset < INT64_MAX);
-    s->tail.epoch = p->leader_epoch;
+    if (!is_leader && r->topic->cleanup != KRC_CLEANUP_COMPACT)
+        local_start = INT64_MAX;
+    s->tail = (struct krc_tail){
+        .end = end, .node = r->empty_node, .local_start = local_start, .epoch = p->leader_epoch};
     return KRC_ANSWERED;
 }
 
@@ -319,7 +318,8 @@ static int find_tail_epoch(struct krc_cluster_source *s, krc_error *error)
 /* Whether the offsets up to `to` are gone: remote storage that is slow also makes responses empty. */
 static int confirm_tail(struct krc_cluster_source *s, int64_t from, int64_t to, krc_error *error)
 {
-    int rc = s->tail.end == to ? KRC_ANSWERED : begin_tail(s, to, error);
+    bool is_begun = s->tail.end == to && s->tail.node == s->fetch->empty_node;
+    int rc = is_begun ? KRC_ANSWERED : begin_tail(s, to, error);
     if (rc > 0 && from < s->tail.local_start) {
         s->tail.is_asked = false;
         return KRC_NOT_YET;

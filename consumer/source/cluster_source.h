@@ -29,10 +29,10 @@ struct krc_cluster_source {
     struct krc_time_search search; /* for the start offset */
     struct krc_tail {              /* offsets for which the broker returns no records */
         int64_t end;               /* 0: none */
-        int64_t local_start;       /* earlier offsets are in remote storage */
+        int32_t node;              /* that broker */
+        int64_t local_start;       /* earlier offsets may be in remote storage */
         int32_t epoch;             /* of its last offset, or a later one while that is requested */
         bool is_asked;             /* the query is about it */
-        bool lacks_tiered;         /* before Kafka 3.9: only the leader's local start is known */
     } tail;
     int64_t unstable_at;      /* where a response last had records beyond its end; -1: nowhere */
     int64_t range_start;      /* the log start offset, while the end is requested; -1 */

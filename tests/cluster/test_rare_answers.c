@@ -313,15 +313,30 @@ START_TEST(the_leaders_end_is_no_tail_in_a_first_session_of_a_follower)
 }
 END_TEST
 
-/* Kafka 3.6 to 3.8 have remote storage, but cannot be asked for the last tiered offset. */
-START_TEST(slow_remote_storage_of_a_follower_before_kafka_3_9)
+/* The first answer about the policy was "compact". */
+START_TEST(a_topic_is_tiered_while_a_follower_is_read)
 {
-    world_versions(KRC_API_LIST_OFFSETS, 1, 8);
+    world.edit = keep_all_on_the_leader;
     struct reader *r = read_from_a_follower();
+    r->fetch->topic->cleanup = KRC_CLEANUP_COMPACT;
     sim_run(2000);
     p->local_start = 0;
     sim_run(2000);
     ck_assert_str_eq(reader_account(r), "0-25: delivered 23, absent 2");
+}
+END_TEST
+
+START_TEST(a_tail_is_passed_on_a_follower)
+{
+    topic->cleanup = "compact";
+    sim.settings.rack = "r";
+    p->preferred = 2;
+    put_plain(p, 5);
+    put_hole(p, 5);
+    struct reader *r = read_from("t", 0, 0);
+    sim_run(3000);
+    ck_assert_int_eq(r->fetch->preferred, 2);
+    ck_assert_str_eq(reader_account(r), "0-10: delivered 5, absent 5");
 }
 END_TEST
 
@@ -370,8 +385,7 @@ START_TEST(slow_remote_storage_of_a_neighbour_is_no_compacted_tail)
 }
 END_TEST
 
-/* Every other response has a record of t's neighbour. */
-START_TEST(a_tail_is_passed_beside_a_trickle)
+static void pass_a_tail_beside_a_record_every(int ms)
 {
     struct world_partition *other = &world_topic("u", 1)->partitions[0];
     topic->cleanup = "compact";
@@ -381,17 +395,84 @@ START_TEST(a_tail_is_passed_beside_a_trickle)
     struct reader *r = read_to("t", 0, 0, 10);
     read_from("u", 0, 0);
     for (int i = 0; i < 150; i++) {
-        sim_run(800);
+        sim_run(ms);
         put_plain(other, 1);
     }
-    ck_assert_msg(reader_position(r) == 10, "position %d, noted: %s", (int)reader_position(r),
-                  sim.noted);
+    ck_assert_int_eq(reader_position(r), 10);
+}
+
+/* Every other response has a record of t's neighbour. */
+START_TEST(a_tail_is_passed_beside_a_trickle)
+{
+    pass_a_tail_beside_a_record_every(800);
+}
+END_TEST
+
+/* Every response has one. */
+START_TEST(a_tail_is_passed_beside_a_busy_partition)
+{
+    pass_a_tail_beside_a_record_every(100);
+}
+END_TEST
+
+START_TEST(slow_probes_do_not_hold_up_other_partitions)
+{
+    enum { TIERED = 7 };
+    struct world_topic *u = world_topic("u", TIERED);
+    sim.is_quiet = true;
+    read_from("t", 0, 0);
+    for (int i = 0; i < TIERED; i++)
+        read_from("u", i, 0);
+    sim_run(3000);
+    sim.delay_ms = 500; /* remote.fetch.max.wait.ms */
+    for (int i = 0; i < TIERED; i++) {
+        put_plain(&u->partitions[i], 5);
+        u->partitions[i].local_start = 5;
+    }
+    sim_run(1200);
+    put_plain(p, 1);
+    sim_run(1700);
+    ck_assert_int_eq(readers.records, 1);
+}
+END_TEST
+
+/* A broker reads only the first partition of a request from remote storage. */
+static void one_of_two_recovers(int which)
+{
+    struct world_partition *both[] = {&world_topic("u", 1)->partitions[0], p};
+    world.reserves_for_remote = true;
+    sim.is_quiet = true;
+    for (int i = 0; i < 2; i++) {
+        put_plain(both[i], 5);
+        both[i]->local_start = 5;
+        read_from(i == 0 ? "u" : "t", 0, 0);
+        sim_run(3000);
+    }
+    both[which]->is_remote_fast = true;
+    sim_run(20000);
+    ck_assert_int_eq(readers.records, 5);
+}
+
+START_TEST(the_first_tiered_partition_recovers)
+{
+    one_of_two_recovers(0);
+}
+END_TEST
+
+START_TEST(the_second_tiered_partition_recovers)
+{
+    one_of_two_recovers(1);
 }
 END_TEST
 
 int main(void)
 {
-    const TTest *const tests[] = {slow_remote_storage_of_a_follower_before_kafka_3_9,
+    const TTest *const tests[] = {a_topic_is_tiered_while_a_follower_is_read,
+                                  a_tail_is_passed_on_a_follower,
+                                  a_tail_is_passed_beside_a_busy_partition,
+                                  slow_probes_do_not_hold_up_other_partitions,
+                                  the_first_tiered_partition_recovers,
+                                  the_second_tiered_partition_recovers,
                                   the_follower_is_gone_after_its_empty_answers,
                                   slow_remote_storage_of_a_neighbour_is_no_compacted_tail,
                                   a_tail_is_passed_beside_a_trickle,
