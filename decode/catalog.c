@@ -143,9 +143,22 @@ static int is_same_schema(const char *path, const char *then, const char *now, k
     return rc;
 }
 
+/* The store may come from somebody else, and requests carry the user's credentials. */
+static bool is_path_of_schema(const char *path)
+{
+    int len = 0;
+    (void)sscanf(path, "/schemas/ids/%*[-0-9]%n", &len);
+    (void)sscanf(path, "/subjects/%*[-A-Za-z0-9._%]/versions/%*[0-9]?deleted=true%n", &len);
+    return len > 0 && path[len] == '\0';
+}
+
 static int compare(struct krc_catalog *c, const char *path, krc_error *error)
 {
     struct krc_buffer then = {0}, now = {0};
+    if (!is_path_of_schema(path))
+        return krc_fail(
+            error, KRC_E_STORE,
+            "the store's table \"schemas\" has an invalid path; delete that row: %.200s", path);
     int rc = load(c, path, &then, error);
     if (rc == 1)
         rc = krc_registry_get(&c->registry, path, 0, &now, error);

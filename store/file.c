@@ -2,10 +2,12 @@
  * Checks the store's file and its file system.
  */
 #include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 #ifdef __linux__
 #include <sys/statfs.h>
 #include <sys/sysmacros.h>
@@ -136,6 +138,40 @@ int krc_store_check_file(const char *path, krc_error *error)
         return 0;
     KRC_TRY(check_owner(path, header, size, error));
     return check_size(path, header, size, error);
+}
+
+/*
+ * The journal of a transaction in several databases ends with the name of a "super-journal", which
+ * SQLite deletes after a rollback.  krc has no such transactions, and the name may be of any file.
+ *      name, its length uint32, its checksum uint32, the 8 bytes that begin a journal
+ */
+static int check_open_journal(int fd, const char *path, krc_error *error)
+{
+    static const uint8_t magic[] = {0xd9, 0xd5, 0x05, 0xf9, 0x20, 0xa1, 0x63, 0xd7};
+    uint8_t end[sizeof magic] = {0};
+    struct stat st;
+    if (fstat(fd, &st) < 0)
+        return krc_fail_errno(error, "cannot access %s", path);
+    off_t at = st.st_size - (off_t)sizeof end;
+    if (S_ISREG(st.st_mode) && at > 0 && pread(fd, end, sizeof end, at) < 0)
+        return krc_fail_errno(error, "cannot read %s", path);
+    if (S_ISREG(st.st_mode) && memcmp(end, magic, sizeof magic) != 0)
+        return KRC_OK;
+    return krc_fail(error, KRC_E_STORE,
+                    "%s is not a journal that krc has written, and is not safe to use; remove it, "
+                    "or restore the offset store from a backup",
+                    path);
+}
+
+int krc_store_check_journal(sqlite3 *db, krc_error *error)
+{
+    const char *path = sqlite3_filename_journal(sqlite3_db_filename(db, "main"));
+    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK); /* a FIFO would wait for a writer */
+    if (fd < 0)
+        return errno == ENOENT ? KRC_OK : krc_fail_errno(error, "cannot open %s", path);
+    int rc = check_open_journal(fd, path, error);
+    close(fd);
+    return rc;
 }
 
 char *krc_store_folder(const char *path)

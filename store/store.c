@@ -130,11 +130,13 @@ static char *immutable_uri(const char *name)
     return uri;
 }
 
-/* The file may come from somebody else, so its triggers, views and checks may call only functions
- * without side effects. */
+/* The file may come from somebody else, so its triggers and checks may call only functions without
+ * side effects.  Its views could have endless rows. */
 static int distrust(sqlite3 *db)
 {
     int rc = sqlite3_db_config(db, SQLITE_DBCONFIG_TRUSTED_SCHEMA, 0, NULL);
+    if (rc == SQLITE_OK)
+        rc = sqlite3_db_config(db, SQLITE_DBCONFIG_ENABLE_VIEW, 0, NULL);
     return rc == SQLITE_OK ? sqlite3_db_config(db, SQLITE_DBCONFIG_DEFENSIVE, 1, NULL) : rc;
 }
 
@@ -155,7 +157,8 @@ static int on_busy(void *arg, int tries)
     return 1;
 }
 
-static int connect(struct krc_store *store, const char *name, int flags)
+/* Returns SQLite's code, which is positive, or an error of krc. */
+static int connect(struct krc_store *store, const char *name, int flags, krc_error *error)
 {
     flags |= SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_EXRESCODE;
     int rc = sqlite3_open_v2(name, &store->db, flags, NULL);
@@ -163,6 +166,7 @@ static int connect(struct krc_store *store, const char *name, int flags)
         rc = distrust(store->db); /* must come before SQLite reads the schema */
     if (rc != SQLITE_OK)
         return rc;
+    KRC_TRY(krc_store_check_journal(store->db, error));
     sqlite3_busy_handler(store->db, on_busy, store);
     return sqlite3_exec(store->db, "SELECT 1 FROM sqlite_schema", NULL, NULL, NULL);
 }
@@ -176,7 +180,8 @@ static int connect(struct krc_store *store, const char *name, int flags)
 static int connect_to_read(struct krc_store *store, const char *name, krc_error *error)
 {
     bool local = krc_store_require_local(store->path, NULL) == KRC_OK;
-    int rc = connect(store, name, local ? SQLITE_OPEN_READWRITE : SQLITE_OPEN_READONLY);
+    int rc = connect(store, name, local ? SQLITE_OPEN_READWRITE : SQLITE_OPEN_READONLY, error);
+    KRC_TRY(rc);
     if (rc == SQLITE_OK)
         return krc_store_execute(store, "PRAGMA query_only = ON", "read", error);
     if ((rc & 0xff) != SQLITE_CANTOPEN && (rc & 0xff) != SQLITE_READONLY)
@@ -191,17 +196,18 @@ static int connect_to_read(struct krc_store *store, const char *name, krc_error 
     char *uri = immutable_uri(name);
     if (uri == NULL)
         return krc_fail_nomem(error, strlen(name));
-    rc = connect(store, uri, SQLITE_OPEN_READONLY | SQLITE_OPEN_URI);
+    rc = connect(store, uri, SQLITE_OPEN_READONLY | SQLITE_OPEN_URI, error);
     free(uri);
-    return rc == SQLITE_OK ? KRC_OK : krc_store_fail(store, error, "read");
+    return rc <= SQLITE_OK ? rc : krc_store_fail(store, error, "read");
 }
 
 static int connect_to_write(struct krc_store *store, const char *name, enum krc_store_mode mode,
                             krc_error *error)
 {
     KRC_TRY(krc_store_require_local(store->path, error));
-    if (connect(store, name, SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE) != SQLITE_OK)
-        return krc_store_fail(store, error, "begin a transaction");
+    int rc = connect(store, name, SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE, error);
+    if (rc != SQLITE_OK)
+        return rc < 0 ? rc : krc_store_fail(store, error, "begin a transaction");
     if (sqlite3_db_readonly(store->db, "main"))
         return krc_fail(error, KRC_E_IO, "cannot write to the offset store %s: no write permission",
                         store->path);

@@ -104,8 +104,9 @@ static int set_named_property(void *target, const struct cmd_flag *flag, const c
     (void)flag;
     if (strcmp(value, "list") == 0)
         return list_properties();
-    if (equals == NULL)
-        return cmd_usage("%s \"%s\": use NAME=VALUE, or %s list", typed, value, typed);
+    if (equals == NULL) /* after a wrong separator, there may be a secret */
+        return cmd_usage("%s \"%.*s\": use NAME=VALUE, or %s list", typed,
+                         (int)strcspn(value, ": "), value, typed);
     *equals = '\0';
     const char *needless = krc_config_needless(value, equals + 1);
     if (needless != NULL)

@@ -5,6 +5,7 @@
 
 #include <inttypes.h>
 #include <krc-tools.h>
+#include <limits.h>
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,14 +13,16 @@
 
 #include "cmd/common/report.h"
 
-/* The width of a text on a terminal, as far as the locale knows (see main). */
+enum { WIDEST = 300 }; /* a longer cell does not widen the other rows */
+
+/* The width of a text on a terminal, as far as the locale knows (see main); about WIDEST at most. */
 static int columns_of(const char *text)
 {
     int columns = 0;
     mbstate_t state = {0};
-    for (wchar_t c; *text != '\0';) {
-        size_t n = mbrtowc(&c, text, strlen(text), &state);
-        bool is_known = n > 0 && n <= strlen(text) && wcwidth(c) >= 0;
+    for (wchar_t c; *text != '\0' && columns < WIDEST;) {
+        size_t len = strnlen(text, MB_LEN_MAX), n = mbrtowc(&c, text, len, &state);
+        bool is_known = n > 0 && n <= len && wcwidth(c) >= 0;
         columns += is_known ? wcwidth(c) : 1;
         text += is_known ? n : 1;
         if (!is_known)

@@ -433,6 +433,11 @@ duplicate or lose records; replay into another target" \
     delete --store "$db" -g default --execute
 sql "SELECT offset FROM offsets WHERE topic = 't' AND partition = 0" 8
 
+# ---- one long name does not widen every row
+python3 -c "print('g' * 30000 + ',t,0,1'); [print(f'g,t,{p},1') for p in range(100)]" >"$dir/long.csv"
+same 'a plan of less than 100 KB' 1 \
+    $(($("$KRC" offsets import "$dir/long.csv" --store "$dir/long.db" 2>/dev/null | wc -c) / 50000 == 1))
+
 # ---- what cannot be written is said
 "$KRC" offsets list --store "$db" >/dev/full 2>"$dir/err"
 same 'exit status of a full disk' 1 $?

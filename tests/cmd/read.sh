@@ -446,6 +446,8 @@ expect 2 '' "krc: --log-format \"0.6\": use text, json or 0.7$more" \
     read -d "$LOGS" --log-format 0.6
 expect 2 '' "krc: -X \"isolation.level\": use NAME=VALUE, or -X list$more" \
     read -d "$LOGS" -X isolation.level
+expect 2 '' "krc: -X \"sasl.password\": use NAME=VALUE, or -X list$more" \
+    read -d "$LOGS" -X sasl.password:secret
 for where in x -x --1 1x '' @ @x s@ @2026-13-01T00:00 @-10 @10m; do
     expect 2 '' "krc: -o \"$where\": use stored, earliest, latest, N, -N, @MS, @YYYY-MM-DD[Thh:mm:ss], @now \
 or @-10m$more" \

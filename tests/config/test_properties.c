@@ -204,6 +204,7 @@ START_TEST(invalid_values)
          "invalid security.protocol \"TLS\": must be one of: PLAINTEXT, SSL, SASL_PLAINTEXT, "
          "SASL_SSL"},
         {"sasl.oauthbearer.token.endpoint.url", "ftp://auth/token", "file:///PATH, https://HOST/"},
+        {"sasl.oauthbearer.token.endpoint.url", "HTTPS://id:secret@auth/", "\"[hidden]\""},
         {"sasl.oauthbearer.header.urlencode", "yes", "false, true"},
         {"sasl.login.read.timeout.ms", "0", "from 1 to 1073741823"},
         {"sasl.mechanism", "plain", "PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER"},

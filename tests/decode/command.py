@@ -188,6 +188,9 @@ def another_registry(folder, registry):
         other.asked = []
         krc(*replay, other.url)
         same("requests after the move", [], other.asked)
+        sql(f"{folder}/to/krc.db", "INSERT INTO schemas VALUES ('/../admin', 'elsewhere', '{}')")
+        run(*replay, other.url).expect(1).expect_word("invalid path")
+        same("requests that a store has made up", [], other.asked)
 
 
 def another_decode(folder, _):

@@ -3,6 +3,9 @@
  */
 #include <check.h>
 #include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include "store/private.h"
 #include "store/store.h"
@@ -72,6 +75,81 @@ START_TEST(all_modes_distrust_the_schema)
         ck_assert_int_eq(defends, 1);
         krc_store_close(store);
     }
+}
+END_TEST
+
+static void check_refused_in_all_modes(const char *says)
+{
+    struct krc_store *store;
+    for (int mode = KRC_STORE_CREATE; mode <= KRC_STORE_READ_ONLY; mode++) {
+        int rc = krc_store_open(&store, tempdir_path("krc.db"), (enum krc_store_mode)mode, &error);
+        ck_assert_int_eq(rc, KRC_E_STORE);
+        check_says(error.message, says);
+    }
+}
+
+/* A second row in the schema makes the view look like a table. */
+START_TEST(a_view_without_end)
+{
+    prepare(
+        "DROP TABLE resets; CREATE VIEW resets AS WITH n(i) AS (SELECT 0 UNION ALL SELECT i + 1"
+        " FROM n) SELECT i FROM n; PRAGMA writable_schema = ON; INSERT INTO sqlite_schema VALUES"
+        " ('table', 'resets', 'resets', 0, 'CREATE TABLE IF NOT EXISTS resets(x)')");
+    struct krc_store *store = opened(KRC_STORE_READ_ONLY);
+    ck_assert_int_eq(krc_store_execute(store, "SELECT * FROM resets LIMIT 1", "read", &error),
+                     KRC_E_STORE);
+    krc_store_close(store);
+}
+END_TEST
+
+/* ---- Journals ------------------------------------------------------------------------------- */
+
+static void put_number(FILE *file, uint32_t number)
+{
+    for (int shift = 24; shift >= 0; shift -= 8)
+        putc((int)(number >> shift & 0xff), file);
+}
+
+/* An empty journal that names `other` as its super-journal (sqlite.org/fileformat.html). */
+static void write_journal(const char *other)
+{
+    static const char magic[] = "\xd9\xd5\x05\xf9\x20\xa1\x63\xd7";
+    struct stat st;
+    uint32_t sum = 0;
+    ck_assert_int_eq(stat(tempdir_path("krc.db"), &st), 0);
+    FILE *file = fopen(tempdir_path("krc.db-journal"), "w");
+    const uint32_t header[126] = {0, 0, (uint32_t)st.st_size / 4096, 512, 4096};
+    fputs(magic, file);
+    for (size_t i = 0; i < sizeof header / sizeof *header; i++)
+        put_number(file, header[i]);
+    put_number(file, 0x40001);
+    for (const char *c = other; *c != '\0'; sum += (uint32_t)*c++)
+        putc(*c, file);
+    put_number(file, (uint32_t)strlen(other));
+    put_number(file, sum);
+    fputs(magic, file);
+    ck_assert_int_eq(fclose(file), 0);
+}
+
+START_TEST(a_journal_that_names_another_file)
+{
+    char other[512];
+    snprintf(other, sizeof other, "%s", tempdir_path("other"));
+    FILE *file = fopen(other, "w");
+    fputs("text\n", file);
+    fclose(file);
+    prepare("");
+    write_journal(other);
+    check_refused_in_all_modes("krc.db-journal is not a journal that krc has written");
+    ck_assert_int_eq(access(other, F_OK), 0);
+}
+END_TEST
+
+START_TEST(a_journal_that_is_a_fifo)
+{
+    prepare("");
+    ck_assert_int_eq(mkfifo(tempdir_path("krc.db-journal"), 0600), 0);
+    check_refused_in_all_modes("krc.db-journal is not a journal that krc has written");
 }
 END_TEST
 
@@ -176,6 +254,9 @@ int main(void)
     tcase_add_checked_fixture(tc, tempdir_make, tempdir_remove);
     tcase_add_test(tc, functions_in_triggers);
     tcase_add_test(tc, all_modes_distrust_the_schema);
+    tcase_add_test(tc, a_view_without_end);
+    tcase_add_test(tc, a_journal_that_names_another_file);
+    tcase_add_test(tc, a_journal_that_is_a_fifo);
     tcase_add_loop_test(tc, invalid_rows, 0, sizeof changes / sizeof *changes);
     tcase_add_test(tc, invalid_epochs);
     SRunner *runner = srunner_create(suite);
