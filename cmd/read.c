@@ -341,13 +341,6 @@ static int leave(struct reading *r, krc_error *error)
 
 /* ---- From begin to end --------------------------------------------------------------------- */
 
-/* A cluster is read until a time to come. */
-static bool awaits_time(const struct cmd_source *source)
-{
-    return cmd_source_is_cluster(source) && source->until.kind == CMD_TIME &&
-           source->until.number > cmd_now_ms();
-}
-
 /* Also reads topics and partitions that are created later, from their start. */
 static int follow(struct reading *r, krc_error *error)
 {
@@ -394,7 +387,7 @@ static int assign(struct reading *r, krc_error *error)
         if (rc == KRC_OK)
             rc = krc_partition_map_add(&r->indexes, part->topic, part->partition, i, error);
     }
-    bool more_may_come = source->follows || awaits_time(source);
+    bool more_may_come = source->follows || cmd_awaits_time(source);
     return rc == KRC_OK && more_may_come ? follow(r, error) : rc;
 }
 

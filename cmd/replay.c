@@ -399,6 +399,9 @@ static int check_group(struct arguments *arguments)
 static int check_follow(struct arguments *arguments)
 {
     const struct cmd_source *source = &arguments->source;
+    if (!arguments->options.follow && !arguments->options.join && cmd_awaits_time(source) &&
+        cmd_selects_unknown(&source->selection) && !source->messages.quiet)
+        cmd_say("partitions that are created before the end will not be read: add --follow");
     if (!arguments->options.follow)
         return CMD_DONE;
     if (!cmd_source_is_cluster(source))

@@ -441,6 +441,12 @@ bool cmd_source_is_cluster(const struct cmd_source *source)
     return krc_config_get(source->config, "bootstrap.servers") != NULL;
 }
 
+bool cmd_awaits_time(const struct cmd_source *source)
+{
+    return cmd_source_is_cluster(source) && source->until.kind == CMD_TIME &&
+           source->until.number > cmd_now_ms();
+}
+
 int cmd_source_check(struct cmd_source *source, const char *command)
 {
     int status = cmd_choose_source(source, !source->only_folders);

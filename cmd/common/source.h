@@ -62,6 +62,9 @@ int cmd_choose_source(struct cmd_source *source, bool needs_one);
 /* Whether the source is a cluster, once it is chosen. */
 bool cmd_source_is_cluster(const struct cmd_source *source);
 
+/* Whether a cluster is read until a time to come. */
+bool cmd_awaits_time(const struct cmd_source *source);
+
 /* Whether all the flags together make sense, and name a source. */
 int cmd_source_check(struct cmd_source *source, const char *command);
 

@@ -61,6 +61,11 @@ for command in topics txns 'offsets list -g g' 'offsets lag -g g' 'offsets expor
 done
 same 'export of g' 't,0,5 u,0,3' "$("$KRC" offsets export -b "$b" -g g 2>/dev/null | xargs)"
 
+# ---- an end that is to come
+run 1 replay -b "$b" -t t --to "$to" --until @2200-01-01 --timeout-ms 300
+told 1 'will not be read: add --follow'
+untouched 'an end to come'
+
 # ---- the command line
 rule="not a valid topic name: use 1 to 249 letters, digits, '.', '_' and '-', but not \".\" or \"..\""
 for topic in ../../x .. . /tmp/x 'a b' ''; do
