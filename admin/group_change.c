@@ -11,6 +11,7 @@
 #include "consumer/private.h"
 
 struct change {
+    const krc *handle;
     struct krc_client *client;
     const krc_committed_list *list;
     krc_error *error;
@@ -33,10 +34,14 @@ static int put_entry(struct change *c, const struct krc_committed *row,
         return krc_fail(c->error, KRC_E_NOT_FOUND,
                         "the cluster has no partition %s-%d: no offset was committed", row->topic,
                         (int)row->partition);
+    KRC_TRY(krc_committed_check_topic(row, c->handle, c->error));
+    /* with an epoch of the future, a Java consumer would ignore the cluster's metadata as old */
+    int32_t newest = krc_partition_info(topic, row->partition)->leader_epoch;
+    bool is_reached = newest < 0 || row->leader_epoch <= newest;
     *entry = (struct krc_commit_entry){.topic = topic,
                                        .partition = row->partition,
                                        .offset = row->offset,
-                                       .epoch = row->leader_epoch,
+                                       .epoch = is_reached ? row->leader_epoch : -1,
                                        .metadata = row->metadata};
     return KRC_OK;
 }
@@ -154,7 +159,7 @@ static int each_group(struct change *c, rows_fn *each)
 
 int krc_group_cluster_commit(krc *handle, const krc_committed_list *list, krc_error *error)
 {
-    struct change c = {.client = handle->client, .list = list, .error = error};
+    struct change c = {.handle = handle, .client = handle->client, .list = list, .error = error};
     if (handle->client == NULL)
         return krc_fail(error, KRC_E_STATE, "log folders have no coordinators");
     KRC_TRY(krc_load_topics(handle, NULL, 0, error));

@@ -171,27 +171,31 @@ static bool is_another_topic(const struct krc_stored *stored, const struct krc_u
     return krc_uuid_differs(&stored->topic_id, topic_id);
 }
 
+int krc_committed_check_topic(const struct krc_committed *row, const krc *source, krc_error *error)
+{
+    char given[KRC_UUID_LETTERS + 1], found[KRC_UUID_LETTERS + 1];
+    struct krc_uuid there;
+    if (source == NULL || !krc_source_has(source, row->topic, row->partition, &there) ||
+        !krc_uuid_differs(&there, &row->topic_id))
+        return KRC_OK;
+    krc_uuid_format(&row->topic_id, given);
+    krc_uuid_format(&there, found);
+    return krc_fail(
+        error, KRC_E_MISMATCH,
+        "%s-%d: offset %lld is of topic id %s, and the topic here has id %s: it was recreated, "
+        "or this is another cluster; leave out the topic id if the offset is valid here",
+        row->topic, (int)row->partition, (long long)row->offset, given, found);
+}
+
 /* Adds the present topic's id, because the offset will be read there. */
 static int find_topic_id(const struct saving *s, const struct krc_committed *row,
                          struct krc_uuid *topic_id)
 {
-    char given[KRC_UUID_LETTERS + 1], found[KRC_UUID_LETTERS + 1];
-    *topic_id = row->topic_id;
-    if (s->to->source == NULL)
-        return KRC_OK;
-    struct krc_uuid there;
-    (void)krc_source_has(s->to->source, row->topic, row->partition, &there);
-    if (krc_uuid_differs(&there, topic_id)) {
-        krc_uuid_format(topic_id, given);
-        krc_uuid_format(&there, found);
-        return krc_fail(
-            s->error, KRC_E_MISMATCH,
-            "%s-%d: offset %lld is of topic id %s, and the topic here has id %s: it was recreated, "
-            "or this is another cluster; leave out the topic id if the offset is valid here",
-            row->topic, (int)row->partition, (long long)row->offset, given, found);
-    }
-    if (!krc_uuid_is_zero(&there))
-        *topic_id = there;
+    struct krc_uuid there = {0};
+    KRC_TRY(krc_committed_check_topic(row, s->to->source, s->error));
+    if (s->to->source != NULL)
+        (void)krc_source_has(s->to->source, row->topic, row->partition, &there);
+    *topic_id = krc_uuid_is_zero(&there) ? row->topic_id : there;
     return KRC_OK;
 }
 

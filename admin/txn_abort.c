@@ -6,10 +6,11 @@
 #include "admin/calls.h"
 #include "consumer/private.h"
 
-/* The marker may be in the log: sent again, it could abort the producer's next transaction. */
+/* The marker may be in the log: sent again, it could abort the producer's next transaction.  A
+ * leader may be replaced while it waits for its followers. */
 static bool may_be_written(int16_t code)
 {
-    return code == KRC_KAFKA_REQUEST_TIMED_OUT ||
+    return code == KRC_KAFKA_REQUEST_TIMED_OUT || code == KRC_KAFKA_NOT_LEADER_OR_FOLLOWER ||
            code == KRC_KAFKA_NOT_ENOUGH_REPLICAS_AFTER_APPEND;
 }
 

@@ -56,14 +56,15 @@ find_answer(const struct krc_describe_producers_response *r, const struct query 
     return &r->topics[0].partitions[0];
 }
 
-static bool is_open_in(const struct krc_describe_producers_partition *p,
-                       const struct krc_transaction *t)
+/* NULL: the transaction has ended. */
+static const struct krc_described_producer *
+producer_of(const struct krc_describe_producers_partition *p, const struct krc_transaction *t)
 {
     for (int32_t i = 0; i < p->producer_count; i++)
         if (p->producers[i].producer_id == t->producer_id &&
             p->producers[i].current_txn_start_offset == t->first_offset)
-            return true;
-    return false;
+            return &p->producers[i];
+    return NULL;
 }
 
 static int add_open(struct krc_open_transactions *to,
@@ -94,14 +95,20 @@ static int add_open(struct krc_open_transactions *to,
 
 /* Removes transactions that have ended meanwhile. The coordinator adds a partition before its
  * first write, and removes it after the marker. So one that it does not know is hanging if it is
- * still open, and has ended otherwise. */
+ * still open, and has ended otherwise. If its producer has written again, a coordinator has it. */
 static void remove_ended(struct krc_open_transactions *of,
                          const struct krc_describe_producers_partition *p)
 {
     size_t kept = 0;
-    for (size_t i = 0; i < of->count; i++)
-        if (of->list[i].state != KRC_TRANSACTION_HANGING || is_open_in(p, &of->list[i]))
-            of->list[kept++] = of->list[i];
+    for (size_t i = 0; i < of->count; i++) {
+        struct krc_transaction t = of->list[i];
+        const struct krc_described_producer *now = producer_of(p, &t);
+        if (now != NULL &&
+            (now->last_timestamp != t.last_time_ms || now->producer_epoch != t.producer_epoch))
+            t.state = KRC_TRANSACTION_OPEN;
+        if (now != NULL || t.state != KRC_TRANSACTION_HANGING)
+            of->list[kept++] = t;
+    }
     of->count = kept;
 }
 
@@ -475,8 +482,8 @@ int krc_list_open_transactions(krc *handle, struct krc_open_transactions *partit
     KRC_TRY(describe_producers(&a));
     KRC_TRY(list_ids_of_open(&a));
     KRC_TRY(describe_ids(&a));
-    KRC_TRY(describe_producers(&a));
     read_times(&a);
+    KRC_TRY(describe_producers(&a));
     return request_offsets(&a);
 }
 

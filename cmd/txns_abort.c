@@ -29,12 +29,12 @@ struct aborting {
 /* Why it may still end by itself; NULL: it is hanging. */
 static const char *doubt(const struct aborting *a, const struct krc_transaction *t)
 {
-    int64_t since_ms = t->first_time_ms >= 0 ? t->first_time_ms : t->last_time_ms;
+    int64_t since_ms = t->first_time_ms > t->last_time_ms ? t->first_time_ms : t->last_time_ms;
     if (t->state != KRC_TRANSACTION_HANGING)
         return "its coordinator is going to end it";
     if (krc_transactional_id(a->rows.ids, t->producer_id) == NULL &&
         (since_ms < 0 || a->rows.now_ms - since_ms <= LONGEST_MS))
-        return "its records are not older than 15 minutes, and it may have a transactional id that "
+        return "it has records of the last 15 minutes, and may have a transactional id that "
                "we have no permission to DESCRIBE";
     return NULL;
 }

@@ -166,12 +166,17 @@ int krc_group_log_read(const krc *krc, const char *group, krc_committed_list *of
 int krc_group_cluster_read(krc *krc, const char *group, krc_committed_list *offsets,
                            krc_groups *groups, krc_error *error) KRC_MUST_USE;
 
+/* KRC_E_MISMATCH: the row's topic id is not that of `source` (NULL: none). */
+int krc_committed_check_topic(const struct krc_committed *row, const krc *source,
+                              krc_error *error) KRC_MUST_USE;
+
 /*
- * Commits a list to a cluster's groups, without being a member. First checks that all partitions
- * exist (KRC_E_NOT_FOUND), and that no group has members (KRC_E_BUSY, which names them). Later
- * errors say what was committed until then: KRC_E_BUSY: members have joined since. KRC_E_REFUSED:
- * the coordinator has refused some. KRC_E_TIMEOUT, KRC_E_IO: no answer; it is not known whether the
- * offsets were committed.
+ * Commits a list to a cluster's groups, without being a member; a leader epoch that the partition
+ * has not reached is left out. First checks that all partitions exist (KRC_E_NOT_FOUND) with the
+ * same topic ids (KRC_E_MISMATCH), and that no group has members (KRC_E_BUSY, which names them).
+ * Later errors say what was committed until then: KRC_E_BUSY: members have joined since.
+ * KRC_E_REFUSED: the coordinator has refused some. KRC_E_TIMEOUT, KRC_E_IO: no answer; it is not
+ * known whether the offsets were committed.
  */
 int krc_group_cluster_commit(krc *krc, const krc_committed_list *list,
                              krc_error *error) KRC_MUST_USE;

@@ -78,13 +78,13 @@ static bool may_be_another(const struct krc_search *s)
     return !s->timed && match->is_unique && others <= 0 && s->from->log.log_start_offset > 0;
 }
 
-/* The copy begins with a record that is still to be read. */
+/* The copy begins after the next record. */
 static int take_begin(struct migrating *g, int64_t first)
 {
     g->m->reprocessed = 0;
-    return conclude(g, KRC_EXACT, first,
-                    "the processed records are gone there: its log begins at offset %" PRId64
-                    " with a record that is still to be read here",
+    return conclude(g, KRC_BY_TIMESTAMP, first,
+                    "unread records are missing there: its log begins at offset %" PRId64
+                    ", with a later record than the next one here",
                     first);
 }
 

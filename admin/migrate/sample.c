@@ -34,7 +34,7 @@ static int scan_record(void *arg, const struct krc_record *record, enum krc_time
 static int scan_log(struct krc_search *s, const struct krc_migrate_log *side, struct scan *l,
                     krc_error *error)
 {
-    int64_t time_ms = s->timed || !s->is_back ? s->early - s->slack_ms : -1, from;
+    int64_t time_ms = s->timed ? s->early - s->slack_ms : -1, from;
     *l = (struct scan){.search = s, .first_ms = -1, .last_ms = -1};
     for (size_t i = 0; i < s->window.slot_count; i++)
         l->left += !s->window.slots[i].met;

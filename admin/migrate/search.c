@@ -163,14 +163,14 @@ static int match_record(void *arg, const struct krc_record *record, enum krc_tim
     return !more || is_past(s);
 }
 
-/* Reads the copy. A copied record is appended after the original, even if it has another
- * timestamp. */
+/* Reads the copy; all of it if its timestamps are its own, because those are of another clock. */
 static int scan_copy(struct krc_search *s, krc_error *error)
 {
     krc_match_init(&s->match, &s->window);
     s->first_seen = -1;
     s->late_in_a_row = 0;
-    KRC_TRY(krc_migrate_log_find_time(s->to, s->early - s->slack_ms, &s->scan_start, error));
+    int64_t time_ms = s->timed ? s->early - s->slack_ms : -1;
+    KRC_TRY(krc_migrate_log_find_time(s->to, time_ms, &s->scan_start, error));
     KRC_TRY(krc_migrate_log_read(s->to, s->scan_start, INT64_MAX, match_record, s, error));
     krc_match_end(&s->match);
     return KRC_OK;

@@ -79,8 +79,8 @@ static const struct cmd_flag flags[] = {
     {0, "timeout-ms", "N", "exit if no answer arrives for N ms", .set = cmd_set_number,
      AT(from.source.timeout_ms), .most = INT32_MAX},
     {0, "ignore-timestamps", NULL,
-     "expect other timestamps in the copies (detected for LogAppendTime). This reads much: the "
-     "whole logs here, and there from the record's time to the end",
+     "expect other timestamps in the copies (detected for LogAppendTime). This reads the whole "
+     "logs, here and there",
      .set = cmd_set_true, AT(options.timeless)},
     {0, "same-offsets", NULL,
      "copy the offsets as they are; the default if cluster and topic have the same ids",

@@ -209,6 +209,7 @@ int report_sync(const struct migrate_report *report, krc_error *error)
 
 /* ---- An earlier run -------------------------------------------------------------------------- */
 
+/* Other verdicts depend on the flags, so they only count when they were committed. */
 static void recall(const char *line, struct migrate_entry *entry)
 {
     struct krc_migration *m = &entry->result;
@@ -218,8 +219,10 @@ static void recall(const char *line, struct migrate_entry *entry)
                &offset, verdict, committed) != 3 ||
         offset < 0)
         return;
+    bool is_committed = strcmp(committed, "true") == 0;
     for (int i = KRC_NOT_FOUND + 1; i <= KRC_SAME; i++)
-        if (strcmp(verdict, krc_verdict_name((enum krc_verdict)i)) == 0) {
+        if ((i == KRC_EXACT || is_committed) &&
+            strcmp(verdict, krc_verdict_name((enum krc_verdict)i)) == 0) {
             *m = (struct krc_migration){.topic = entry->row->topic,
                                         .to_topic = entry->to_topic,
                                         .partition = entry->row->partition,
@@ -230,7 +233,7 @@ static void recall(const char *line, struct migrate_entry *entry)
                                         .reprocessed = -1,
                                         .evidence = "an earlier run has found it"};
             entry->was_reported = true;
-            entry->committed = strcmp(committed, "true") == 0;
+            entry->committed = is_committed;
         }
 }
 

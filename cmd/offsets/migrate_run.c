@@ -212,7 +212,7 @@ static int look_up_all(struct migrate *m)
         if (rc < 0)
             return rc;
         m->skipped |= m->entries[i].result.verdict == KRC_NOT_FOUND;
-        if (m->json)
+        if (m->json && !m->execute)
             report_print(&m->report, &m->entries[i], stdout);
     }
     return KRC_OK;
@@ -332,6 +332,7 @@ static int commit(struct migrate *m, const krc_committed_list *list)
     return rc < 0 ? rc : note_committed(m, list);
 }
 
+/* A dry run plans, too: it reports the offsets that would stay. */
 static int carry_out(struct migrate *m)
 {
     offsets_free(&m->there); /* it may have changed since */
@@ -343,7 +344,7 @@ static int carry_out(struct migrate *m)
     if (list == NULL)
         return cmd_error(&m->error, KRC_E_NOMEM, "out of memory");
     rc = plan(m, list);
-    if (rc == KRC_OK)
+    if (rc == KRC_OK && m->execute)
         rc = commit(m, list);
     krc_committed_free(list);
     return rc;
@@ -358,6 +359,16 @@ static void report_members(const struct migrate *m)
         cmd_say("group %s has %zu active members here: offsets that they commit from now on are "
                 "not moved",
                 group->id, group->member_count);
+}
+
+static int finish(struct migrate *m)
+{
+    int rc = carry_out(m);
+    for (size_t i = 0; m->json && m->execute && i < m->count; i++)
+        report_print(&m->report, &m->entries[i], stdout);
+    if (rc == KRC_OK && !m->execute)
+        cmd_say("dry run: nothing changed; use --execute to apply");
+    return rc;
 }
 
 static int migrate(struct migrate *m)
@@ -385,11 +396,7 @@ static int migrate(struct migrate *m)
         rc = look_up_all(m);
     if (rc == KRC_OK && !m->json)
         rc = print_table(m, error);
-    if (rc == KRC_OK && m->execute)
-        return carry_out(m);
-    if (rc == KRC_OK)
-        cmd_say("dry run: nothing changed; use --execute to apply");
-    return rc;
+    return rc < 0 ? rc : finish(m);
 }
 
 /* For the report. */

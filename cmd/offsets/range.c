@@ -141,13 +141,16 @@ static void keep_inside(struct krc_committed *row, const struct krc_lag *lag)
     if (lag->error.code < 0)
         cmd_say("%s-%" PRId32 ": cannot check offset %" PRId64 " against the log: %s", row->topic,
                 row->partition, row->offset, lag->error.message);
-    else if (!lag->is_recreated &&
-             offsets_keep_inside(row->topic, row->partition, &lag->log, &row->offset))
+    else if (offsets_keep_inside(row->topic, row->partition, &lag->log, &row->offset))
         row->leader_epoch = -1;
 }
 
 int offsets_keep_all_inside(krc *source, krc_committed_list **list, krc_error *error)
 {
+    const struct krc_committed *row;
+    for (size_t i = 0; (row = krc_committed_at(*list, i)) != NULL; i++)
+        if (krc_committed_check_topic(row, source, error) < 0)
+            return error->code;
     if (source != NULL)
         return change_all(source, list, keep_inside, error);
     offsets_report_unchecked();

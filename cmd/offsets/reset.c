@@ -96,6 +96,16 @@ static int choose_selected(struct planning *planning)
     return rc == KRC_OK ? check_selected(planning) : rc;
 }
 
+static int choose_row(struct planning *planning, const struct krc_committed *row)
+{
+    if (strcmp(row->group, planning->group) != 0)
+        return cmd_error(planning->error, KRC_E_INVALID,
+                         "%s has offsets of group \"%s\": name it with -g",
+                         planning->options->target_value, row->group);
+    int rc = krc_committed_check_topic(row, planning->source, planning->error);
+    return rc < 0 ? rc : choose(planning, row->topic, row->partition, row->offset);
+}
+
 static int choose_of_file(struct planning *planning)
 {
     const struct offsets_options *options = planning->options;
@@ -103,11 +113,7 @@ static int choose_of_file(struct planning *planning)
     krc_committed_list *list;
     int rc = offsets_read(options, options->target_value, options->group, &list, planning->error);
     for (size_t i = 0; rc == KRC_OK && (row = krc_committed_at(list, i)) != NULL; i++)
-        rc = strcmp(row->group, planning->group) == 0
-                 ? choose(planning, row->topic, row->partition, row->offset)
-                 : cmd_error(planning->error, KRC_E_INVALID,
-                             "%s has offsets of group \"%s\": name it with -g",
-                             options->target_value, row->group);
+        rc = choose_row(planning, row);
     krc_committed_free(list);
     return rc;
 }

@@ -347,6 +347,31 @@ START_TEST(an_empty_group_is_moved)
 }
 END_TEST
 
+START_TEST(an_offset_of_another_topic_is_refused)
+{
+    struct krc_committed row = {.group = "g", .topic = "t", .topic_id = {{0xee}}};
+    ck_assert_int_eq(krc_committed_add(offsets, &row, &error), KRC_OK);
+    ck_assert_msg(krc_open(&handle, config, &error) == 0, "%s", error.message);
+    ck_assert_int_eq(krc_group_cluster_commit(handle, offsets, &error), KRC_E_MISMATCH);
+    ck_assert_int_eq(serve_requests(KRC_API_OFFSET_COMMIT), 0);
+}
+END_TEST
+
+START_TEST(an_epoch_of_the_future_is_left_out)
+{
+    for (int32_t i = 0; i < 2; i++) {
+        struct krc_committed row = {
+            .group = "g", .topic = "t", .partition = i, .offset = 5, .leader_epoch = i};
+        ck_assert_int_eq(krc_committed_add(offsets, &row, &error), KRC_OK);
+    }
+    ck_assert_msg(krc_open(&handle, config, &error) == 0, "%s", error.message);
+    ck_assert_int_eq(krc_group_cluster_commit(handle, offsets, &error), KRC_OK);
+    check_committed(5, 5);
+    ck_assert_int_eq(topic->partitions[0].committed_epoch, 0);
+    ck_assert_int_eq(topic->partitions[1].committed_epoch, -1);
+}
+END_TEST
+
 START_TEST(members_are_not_moved)
 {
     for (int i = 0; i < GROUP_MEMBERS; i++)
@@ -504,6 +529,8 @@ int main(void)
                                   of_folders,
                                   an_empty_group_is_moved,
                                   members_are_not_moved,
+                                  an_offset_of_another_topic_is_refused,
+                                  an_epoch_of_the_future_is_left_out,
                                   members_that_join_meanwhile,
                                   some_offsets_are_rejected,
                                   no_permission_to_change_a_group,

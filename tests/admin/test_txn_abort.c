@@ -33,9 +33,9 @@ START_TEST(a_hanging_transaction_is_aborted)
 }
 END_TEST
 
-START_TEST(the_leader_has_moved)
+START_TEST(the_broker_no_longer_has_the_partition)
 {
-    world_fail(KRC_API_WRITE_TXN_MARKERS, 0, KRC_KAFKA_NOT_LEADER_OR_FOLLOWER, 1);
+    world_fail(KRC_API_WRITE_TXN_MARKERS, 0, KRC_KAFKA_UNKNOWN_TOPIC_OR_PARTITION, 1);
     ck_assert_msg(abort_it() == KRC_OK, "%s", error.message);
     ck_assert_int_eq(stable(), 4);
     ck_assert_int_eq(serve_requests(KRC_API_WRITE_TXN_MARKERS), 2);
@@ -50,6 +50,12 @@ static void answer_after_writing(int16_t code)
     check_says(error.message, "it is not known whether it was aborted");
     ck_assert_int_eq(serve_requests(KRC_API_WRITE_TXN_MARKERS), 1);
 }
+
+START_TEST(the_leader_has_moved)
+{
+    answer_after_writing(KRC_KAFKA_NOT_LEADER_OR_FOLLOWER);
+}
+END_TEST
 
 START_TEST(a_marker_without_enough_replicas)
 {
@@ -97,6 +103,7 @@ int main(void)
     const TTest *const tests[] = {
         a_hanging_transaction_is_aborted,
         the_leader_has_moved,
+        the_broker_no_longer_has_the_partition,
         no_permission_to_abort,
         no_answer_to_a_marker,
         a_broker_without_markers,

@@ -14,7 +14,7 @@
 #define BOTH_HANG "7 hanging since 700, blocks; 8 hanging since 800; "
 
 /* What happens to the first request of an API, apart from Kafka's error codes. */
-enum { EMPTY = 1000, TOO_OLD, SEVEN_ENDS, OTHER_PARTITION, NO_LEADER };
+enum { EMPTY = 1000, TOO_OLD, SEVEN_ENDS, SEVEN_WRITES, OTHER_PARTITION, NO_LEADER };
 
 static const struct row {
     enum krc_api_name api;
@@ -32,6 +32,7 @@ static const struct row {
     {LIST, TOO_OLD, KRC_E_UNSUPPORTED, 0, "it has no ListTransactions"},
     {STATES, KRC_KAFKA_NOT_COORDINATOR, 0, 0, USUAL},
     {STATES, SEVEN_ENDS, 0, 0, "8 open since 888, blocks; "},
+    {STATES, SEVEN_WRITES, 0, 0, "7 open since 700, blocks; 8 open since 888; "},
     {STATES, OTHER_PARTITION, 0, 0, BOTH_HANG},
     {STATES, KRC_KAFKA_TRANSACTIONAL_ID_NOT_FOUND, 0, 0, BOTH_HANG},
     {STATES, KRC_KAFKA_TRANSACTIONAL_ID_AUTHORIZATION_FAILED, KRC_E_REFUSED, 0,
@@ -50,6 +51,7 @@ static void answer_producers(struct krc_describe_producers_response *r, int16_t 
         {.producer_id = 8, .current_txn_start_offset = 5},
         {.producer_id = 9, .current_txn_start_offset = -1},
         {.producer_id = 7}};
+    producers[2].last_timestamp = p0->end;
     producers[2].current_txn_start_offset = world_stable(p0) == 2 ? 2 : -1;
     r->topics[0].partitions[0] = (struct krc_describe_producers_partition){
         .error_code = code_of(fault), .producers = producers, .producer_count = 3};
@@ -80,6 +82,8 @@ static void answer_states(struct krc_describe_transactions_response *r, int16_t 
     r->transaction_count = fault != EMPTY;
     if (fault == SEVEN_ENDS)
         put_commit(p0, 7);
+    if (fault == SEVEN_WRITES)
+        put_txn(p0, 7, 1);
 }
 
 static void (*add_ports)(enum krc_api_name api, void *response);

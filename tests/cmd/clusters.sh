@@ -78,7 +78,11 @@ sql "$dir/none.db" 'SELECT count(*) FROM clusters' 0
 "$KRC" offsets export --store "$s" --json >"$dir/a.json"
 expect 1 '' 'krc: txns-0: offset 189 is of topic id Q1AAAAAAAAAAAAAAAAAAAA, and the topic here has id g1AAAAAAAAAAAAAAAAAAAA: it was recreated, or this is another cluster; leave out the topic id if the offset is valid here' \
     offsets import --store "$dir/json.db" -d "$b" "$dir/a.json"
-same 'nothing was committed' 0 "$(sqlite3 "$dir/json.db" 'SELECT count(*) FROM offsets')"
+same 'nothing was committed' '' "$(sqlite3 "$dir/json.db" 'SELECT * FROM offsets' 2>/dev/null)"
+for command in 'import --dry-run' 'reset -g one --execute --from-file'; do
+    run 1 offsets $command "$dir/a.json" --store "$dir/none.db" -d "$b"
+    same "$command" 1 "$(grep -c 'offset 189 is of topic id Q1' "$dir/err")"
+done
 expect 0 "$shown        189
 one   txns          1              -        212" '' offsets import --store "$dir/json.db" -d "$a" "$dir/a.json"
 

@@ -140,11 +140,19 @@ sqlite3 "$dir/to.db" 'UPDATE offsets SET offset = 100 WHERE partition = 0'
 expect 3 "$title
 txns 0 72 72 exact 0 $found" 'krc: txns-0 stays at offset 100 there, beyond offset 72; --force moves '\
 'it back' $from -t txns:0 $to --execute
+run 3 offsets migrate $from -t txns:0 $to
+same 'a dry run says so, too' 1 "$(grep -c 'stays at offset 100' "$dir/err")"
 sql "$dir/to.db" 'SELECT offset FROM offsets WHERE partition = 0' 100
 expect 0 "$title
 txns 0 72 72 exact 0 $found" '' $from -t txns:0 $to --execute --force
 sql "$dir/to.db" 'SELECT offset FROM offsets WHERE partition = 0' 72
 sql "$dir/to.db" "SELECT DISTINCT reason FROM resets" 'migrated by the user'
+
+# ---- a report does not pass on what other flags have found; -J says what was committed
+flags="offsets migrate $from -t txns:0 --to-log-dir $copy --to-store $dir/flags.db --report $dir/flags.report -J"
+run 0 $flags --same-offsets
+run 0 $flags --execute
+same 'without --same-offsets' 'exact true' "$(jq -r '"\(.verdict) \(.committed)"' "$dir/out")"
 
 # ---- what is read there is what would have been read here
 "$KRC" read -q -d "$LOGS" -t txns --store "$dir/from.db" -g billing -f '%p %o %s\n' >"$dir/here"

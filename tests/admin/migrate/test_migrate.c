@@ -212,10 +212,39 @@ END_TEST
 
 START_TEST(a_copy_that_begins_later)
 {
-    struct krc_migration m = migrate("a b | c d e", "@7 d e", "exact 7, 0 before, 0 after");
-    check_says(m.evidence, "its log begins at offset 7");
+    struct krc_migration m = migrate("a b | c d e", "@7 d e", "by timestamp 7, 0 again");
+    check_says(m.evidence, "unread records are missing there: its log begins at offset 7");
     migrate("a b | c d e", "@7 x d e", "by timestamp 8, 0 again");
-    migrate("a b | c d e", "@7 ~b ! d e", "exact 10, 0 before, 0 after");
+    migrate("a b | c d e", "@7 ~b ! d e", "by timestamp 10, 0 again");
+    migrate("a b | c d e", "@7 c d e", "exact 7, 0 before, 2 after");
+}
+END_TEST
+
+/* The same records, one a second. */
+static void write_seconds(const char *side, int64_t first_ms, bool is_appended)
+{
+    struct krc_buffer log = {0};
+    for (int i = 0; i < 600; i++) {
+        char text[16];
+        snprintf(text, sizeof text, "%d", i);
+        struct build_record record = {.value = build_text(text)};
+        build_batch(&log, &(struct build_batch){.base_offset = i,
+                                                .base_timestamp = first_ms + 1000 * i,
+                                                .max_timestamp = first_ms + 1000 * i,
+                                                .log_append_time = is_appended,
+                                                .records = &record,
+                                                .count = 1});
+    }
+    write_segment(side, 0, &log);
+    krc_buffer_free(&log);
+}
+
+START_TEST(the_producers_clock_is_ahead_of_that_of_the_copy)
+{
+    write_seconds("from", 1200000, false);
+    write_seconds("to", 1000000, true);
+    struct krc_migration m = migrate_offset(200);
+    ck_assert_str_eq(describe(&m), "exact 200, 8 before, 8 after");
 }
 END_TEST
 
@@ -319,7 +348,7 @@ START_TEST(times_that_go_back)
 {
     options.window_ms = 26000;
     migrate("z b | a y c", "z b a y c", "exact 2, 2 before, 2 after");
-    migrate("z b | y a c", "a c", "exact 0, 0 before, 0 after");
+    migrate("z b | y a c", "a c", "by timestamp 0, 0 again");
 }
 END_TEST
 
@@ -365,7 +394,7 @@ START_TEST(thousands_of_one_time)
     m = migrate_offset(MANY);
     ck_assert_str_eq(describe(&m), "exact 19000, 8 before, 0 after");
     m = migrate_offset(100); /* its neighbours are missing, too */
-    ck_assert_str_eq(describe(&m), "exact 0, 0 before, 0 after");
+    ck_assert_str_eq(describe(&m), "by timestamp 0, 0 again");
 }
 END_TEST
 
@@ -418,6 +447,7 @@ int main(void)
         neighbours_decide_between_repeated_records,
         records_compacted_in_the_copy,
         a_copy_that_begins_later,
+        the_producers_clock_is_ahead_of_that_of_the_copy,
         a_copy_that_lags,
         an_empty_copy,
         logs_without_records,
