@@ -108,7 +108,7 @@ static int commit_to_group(krc *handle, krc_error *error)
                         "an embedded consumer cannot wait for the group coordinator: use "
                         "krc_commit_async");
     KRC_TRY(await_earlier_commit(handle, error));
-    if (krc_count_uncommitted(handle) == 0 && !krc_renews_offsets(handle))
+    if (krc_count_uncommitted(handle) == 0)
         return KRC_OK;
     KRC_TRY(krc_group_job_begin(handle, KRC_COMMIT_ALL, NULL, NULL, error));
     return krc_group_job_wait(handle, error);

@@ -26,21 +26,6 @@ bool krc_commits_to_group(const krc *handle)
            (handle->store == NULL || handle->config->group_commit);
 }
 
-/* Kafka deletes an offset 7 days after its commit (offsets.retention.minutes), unless a member
- * subscribes to the topic.  So other consumers also commit offsets that have not changed. */
-enum { RENEWAL_MS = 60 * 60 * 1000 };
-
-bool krc_renews_offsets(const krc *handle)
-{
-    return handle->client->cluster.member == NULL;
-}
-
-static bool must_renew(const struct krc_assigned_partition *assigned)
-{
-    return krc_renews_offsets(assigned->krc) &&
-           assigned->krc->client->cluster.link.now_ms >= assigned->renewal_ms;
-}
-
 /* False: the group has its offset already, or it is one of a deleted topic of that name. */
 static bool fill_entry(const struct krc_assigned_partition *assigned, bool mirrors,
                        struct krc_commit_entry *entry)
@@ -49,7 +34,7 @@ static bool fill_entry(const struct krc_assigned_partition *assigned, bool mirro
     int64_t offset = mirrors ? o->committed : o->acknowledged;
     if (o->position < 0 || offset < 0 ||
         krc_uuid_differs(&assigned->place.topic_id, &assigned->topic->id) ||
-        (offset == (mirrors ? assigned->mirrored_offset : o->committed) && !must_renew(assigned)))
+        offset == (mirrors ? assigned->mirrored_offset : o->committed))
         return false;
     *entry = (struct krc_commit_entry){.topic = assigned->topic,
                                        .partition = assigned->place.partition,
@@ -75,9 +60,9 @@ static void add_entries(struct krc_group_job *job, enum krc_commit_scope scope)
     const krc *handle = job->handle;
     struct krc_commit_entry *entries = job->entries;
     size_t *count = &job->commit.count;
-    if (job->mirrors || krc_renews_offsets(handle))
+    if (job->mirrors)
         for (const struct krc_assigned_partition *a = handle->assigned; a != NULL; a = a->next)
-            *count += fill_entry(a, job->mirrors, &entries[*count]);
+            *count += fill_entry(a, true, &entries[*count]);
     else
         for (const struct krc_assigned_partition *a = handle->changed; a != NULL;
              a = a->next_changed)
@@ -157,7 +142,6 @@ static int note_result(struct krc_group_job *job, krc_error *error)
         if (assigned == NULL || assigned->opening != job->generations[i].opening || !committed)
             continue;
         assigned->mirrored_offset = job->entries[i].offset;
-        assigned->renewal_ms = job->handle->client->cluster.link.now_ms + RENEWAL_MS;
         if (job->mirrors)
             continue;
         struct krc_point point = krc_assigned_acked(assigned);

@@ -49,7 +49,6 @@ struct krc_assigned_partition {
         KRC_REVOKE_TRIED,
     } revocation;            /* while the group takes it away */
     int64_t mirrored_offset; /* the store's offset that the group has, too (commit.to.group); -1 */
-    int64_t renewal_ms;      /* from then on, an unchanged offset is committed to the group again */
     bool loaded;             /* the stored offset was looked up */
     uint64_t opening; /* of the tracker, unique in the handle: each begins its generations anew */
     struct krc_tracker tracker;
@@ -195,9 +194,6 @@ bool krc_assigned_settled(const struct krc_assigned_partition *assigned);
 
 /* Whether group.id in the cluster is the offset store, or has a copy of it. */
 bool krc_commits_to_group(const krc *handle);
-
-/* Whether offsets in the group would expire if only changes were committed. */
-bool krc_renews_offsets(const krc *handle);
 
 /* Begins to commit acknowledged offsets, or those of the offset store if there is one.
  * KRC_E_BUSY: a commit is in progress.  KRC_E_FENCED. */

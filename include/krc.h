@@ -576,8 +576,8 @@ KRC_API int krc_ack(krc *krc, const char *topic, int32_t partition, int64_t next
  * To an offset store, if there is one: offsets, accounts and resets in one transaction on disk.
  * With "commit.to.group" krc then commits the same offsets to the group in the cluster; if that
  * fails, there is only a KRC_EVENT_NOTE.  Without an offset store, to the group: offsets and leader
- * epochs, but no accounts.  Kafka lets old offsets of a consumer that is no member expire, so the
- * first commit to the group, and then one an hour, includes those that have not changed.
+ * epochs, but no accounts.  Only offsets that have changed are committed, so Kafka may let that of
+ * an idle partition expire (offsets.retention.minutes, 7 days) unless a member subscribes to it.
  *
  * KRC_E_STATE: neither an offset store nor "group.id" with a cluster, or a replay uses the store.
  * KRC_E_MISMATCH: the stored offset is not the one that this handle has read or committed last:

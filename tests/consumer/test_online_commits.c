@@ -4,7 +4,6 @@
 #include <sqlite3.h>
 #include <string.h>
 
-#include "consumer/private.h"
 #include "store/store.h"
 #include "tests/support/online.h"
 
@@ -176,32 +175,6 @@ START_TEST(offsets_of_a_group)
     consume_assign(handle, "t", 1, KRC_STORED, KRC_PRESENT_END);
     ck_assert_str_eq(consume_all(handle), "7-9");
     ck_assert_int_eq(position(1).position, 0);
-}
-END_TEST
-
-static int commits_after_another(void)
-{
-    ck_assert_msg(krc_commit(handle, &error) == 0, "%s", error.message);
-    return serve_requests(KRC_API_OFFSET_COMMIT);
-}
-
-START_TEST(an_unchanged_offset_is_renewed)
-{
-    put_plain(p0, 10);
-    p0->committed = 10;
-    p0->committed_epoch = 0;
-    set("group.id", "g");
-    open_consumer();
-    consume_assign(handle, "t", 0, KRC_STORED, KRC_PRESENT_END);
-    ck_assert_str_eq(consume_all(handle), "");
-    ck_assert_int_eq(commits_after_another(), 1);
-    ck_assert_int_eq(commits_after_another(), 1);
-    handle->assigned->renewal_ms -= 60 * 60 * 1000;
-    ck_assert_int_eq(commits_after_another(), 2);
-    serve_lock();
-    ck_assert_int_eq(p0->committed, 10);
-    ck_assert_int_eq(p0->committed_epoch, 0);
-    serve_unlock();
 }
 END_TEST
 
@@ -520,7 +493,6 @@ int main(void)
         a_store_without_a_cluster_id,
         commits_in_the_background,
         offsets_of_a_group,
-        an_unchanged_offset_is_renewed,
         a_commit_to_the_group_after_the_end,
         a_commit_to_the_store_after_the_end,
         a_seek_at_the_end_during_a_commit,
