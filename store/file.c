@@ -145,33 +145,47 @@ int krc_store_check_file(const char *path, krc_error *error)
  * SQLite deletes after a rollback.  krc has no such transactions, and the name may be of any file.
  *      name, its length uint32, its checksum uint32, the 8 bytes that begin a journal
  */
-static int check_open_journal(int fd, const char *path, krc_error *error)
+static int names_another_file(const char *path, off_t size, krc_error *error)
 {
     static const uint8_t magic[] = {0xd9, 0xd5, 0x05, 0xf9, 0x20, 0xa1, 0x63, 0xd7};
     uint8_t end[sizeof magic] = {0};
+    if (size <= (off_t)sizeof end)
+        return 0;
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0) /* another process may just have committed */
+        return errno == ENOENT ? 0 : krc_fail_errno(error, "cannot open %s", path);
+    int rc = pread(fd, end, sizeof end, size - (off_t)sizeof end) < 0
+                 ? krc_fail_errno(error, "cannot read %s", path)
+                 : memcmp(end, magic, sizeof magic) == 0;
+    close(fd);
+    return rc;
+}
+
+/* SQLite would wait for the other end of a FIFO. */
+static int check_companion(const char *store, const char *suffix, krc_error *error)
+{
+    char path[4096];
     struct stat st;
-    if (fstat(fd, &st) < 0)
-        return krc_fail_errno(error, "cannot access %s", path);
-    off_t at = st.st_size - (off_t)sizeof end;
-    if (S_ISREG(st.st_mode) && at > 0 && pread(fd, end, sizeof end, at) < 0)
-        return krc_fail_errno(error, "cannot read %s", path);
-    if (S_ISREG(st.st_mode) && memcmp(end, magic, sizeof magic) != 0)
-        return KRC_OK;
+    snprintf(path, sizeof path, "%s%s", store, suffix);
+    if (lstat(path, &st) < 0)
+        return errno == ENOENT ? KRC_OK : krc_fail_errno(error, "cannot access %s", path);
+    int is_foreign = !S_ISREG(st.st_mode);
+    if (!is_foreign && strcmp(suffix, "-journal") == 0)
+        is_foreign = names_another_file(path, st.st_size, error);
+    if (is_foreign <= 0)
+        return is_foreign;
     return krc_fail(error, KRC_E_STORE,
-                    "%s is not a journal that krc has written, and is not safe to use; remove it, "
-                    "or restore the offset store from a backup",
+                    "%s was not written by krc, and is not safe to use; remove it, or restore the "
+                    "offset store from a backup",
                     path);
 }
 
-int krc_store_check_journal(sqlite3 *db, krc_error *error)
+int krc_store_check_companions(sqlite3 *db, krc_error *error)
 {
-    const char *path = sqlite3_filename_journal(sqlite3_db_filename(db, "main"));
-    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK); /* a FIFO would wait for a writer */
-    if (fd < 0)
-        return errno == ENOENT ? KRC_OK : krc_fail_errno(error, "cannot open %s", path);
-    int rc = check_open_journal(fd, path, error);
-    close(fd);
-    return rc;
+    const char *store = sqlite3_db_filename(db, "main");
+    KRC_TRY(check_companion(store, "-journal", error));
+    KRC_TRY(check_companion(store, "-wal", error));
+    return check_companion(store, "-shm", error);
 }
 
 char *krc_store_folder(const char *path)

@@ -97,8 +97,8 @@ int krc_store_require_tables(struct krc_store *store, krc_error *error) KRC_MUST
  */
 int krc_store_check_file(const char *path, krc_error *error) KRC_MUST_USE;
 
-/* Checks the rollback journal of a database that is open, before SQLite reads it. */
-int krc_store_check_journal(sqlite3 *db, krc_error *error) KRC_MUST_USE;
+/* Checks the files beside a database that is open, before SQLite reads them. */
+int krc_store_check_companions(sqlite3 *db, krc_error *error) KRC_MUST_USE;
 
 /* `finding`: only the last line is reported. */
 int krc_store_fail_damaged(struct krc_store *store, krc_error *error, const char *finding);

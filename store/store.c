@@ -131,12 +131,14 @@ static char *immutable_uri(const char *name)
 }
 
 /* The file may come from somebody else, so its triggers and checks may call only functions without
- * side effects.  Its views could have endless rows. */
+ * side effects.  Its views could have endless rows, and its virtual tables nest without end. */
 static int distrust(sqlite3 *db)
 {
     int rc = sqlite3_db_config(db, SQLITE_DBCONFIG_TRUSTED_SCHEMA, 0, NULL);
     if (rc == SQLITE_OK)
         rc = sqlite3_db_config(db, SQLITE_DBCONFIG_ENABLE_VIEW, 0, NULL);
+    if (rc == SQLITE_OK)
+        rc = sqlite3_drop_modules(db, NULL);
     return rc == SQLITE_OK ? sqlite3_db_config(db, SQLITE_DBCONFIG_DEFENSIVE, 1, NULL) : rc;
 }
 
@@ -166,7 +168,7 @@ static int connect(struct krc_store *store, const char *name, int flags, krc_err
         rc = distrust(store->db); /* must come before SQLite reads the schema */
     if (rc != SQLITE_OK)
         return rc;
-    KRC_TRY(krc_store_check_journal(store->db, error));
+    KRC_TRY(krc_store_check_companions(store->db, error));
     sqlite3_busy_handler(store->db, on_busy, store);
     return sqlite3_exec(store->db, "SELECT 1 FROM sqlite_schema", NULL, NULL, NULL);
 }

@@ -102,6 +102,15 @@ START_TEST(a_view_without_end)
 }
 END_TEST
 
+START_TEST(a_virtual_table)
+{
+    prepare("CREATE VIRTUAL TABLE words USING fts5(word)");
+    struct krc_store *store = opened(KRC_STORE_READ_ONLY);
+    ck_assert_int_eq(krc_store_execute(store, "SELECT * FROM words", "read", &error), KRC_E_STORE);
+    krc_store_close(store);
+}
+END_TEST
+
 /* ---- Journals ------------------------------------------------------------------------------- */
 
 static void put_number(FILE *file, uint32_t number)
@@ -140,16 +149,17 @@ START_TEST(a_journal_that_names_another_file)
     fclose(file);
     prepare("");
     write_journal(other);
-    check_refused_in_all_modes("krc.db-journal is not a journal that krc has written");
+    check_refused_in_all_modes("krc.db-journal was not written by krc");
     ck_assert_int_eq(access(other, F_OK), 0);
 }
 END_TEST
 
-START_TEST(a_journal_that_is_a_fifo)
+START_TEST(a_fifo_beside_the_store)
 {
+    static const char *const names[] = {"krc.db-journal", "krc.db-wal", "krc.db-shm"};
     prepare("");
-    ck_assert_int_eq(mkfifo(tempdir_path("krc.db-journal"), 0600), 0);
-    check_refused_in_all_modes("krc.db-journal is not a journal that krc has written");
+    ck_assert_int_eq(mkfifo(tempdir_path("%s", names[_i]), 0400), 0);
+    check_refused_in_all_modes("was not written by krc");
 }
 END_TEST
 
@@ -255,8 +265,9 @@ int main(void)
     tcase_add_test(tc, functions_in_triggers);
     tcase_add_test(tc, all_modes_distrust_the_schema);
     tcase_add_test(tc, a_view_without_end);
+    tcase_add_test(tc, a_virtual_table);
     tcase_add_test(tc, a_journal_that_names_another_file);
-    tcase_add_test(tc, a_journal_that_is_a_fifo);
+    tcase_add_loop_test(tc, a_fifo_beside_the_store, 0, 3);
     tcase_add_loop_test(tc, invalid_rows, 0, sizeof changes / sizeof *changes);
     tcase_add_test(tc, invalid_epochs);
     SRunner *runner = srunner_create(suite);
