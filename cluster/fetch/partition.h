@@ -34,10 +34,10 @@ enum { KRC_COMPLETED_MOST = 2 };
  * end after it had read.  So the partition is probed: requested again, alone.
  */
 enum krc_emptiness {
-    KRC_EMPTY_USUAL,    /* at the end, or other partitions had records */
-    KRC_EMPTY_SUSPECT,  /* no partition had records, or it has had none until `probe_ms` */
-    KRC_EMPTY_PROBED,   /* the probe was sent */
-    KRC_EMPTY_CONFIRMED /* it has none to return up to `empty_end`; probed again at `probe_ms` */
+    KRC_EMPTY_USUAL,   /* at the end, or other partitions had records */
+    KRC_EMPTY_SUSPECT, /* no partition had records, or it has had none until `probe_ms` */
+    KRC_EMPTY_PROBED,  /* the probe was sent */
+    KRC_EMPTY_CONFIRMED /* it has none to return up to `empty_end`; probed again in turn, by `probe_ms` */
 };
 
 enum { KRC_PROBE_INTERVAL_MS = 5000 };

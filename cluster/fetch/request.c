@@ -53,10 +53,9 @@ static size_t most_partitions(const struct krc_session *session)
 /* The other partitions wait during a probe, which remote storage can make longer than we ask. */
 enum { PROBE_WAIT_MS = 10, PROBES_IN_A_ROW_MS = 500 };
 
-static bool needs_probe(const struct krc_partition_fetch *r)
+static bool is_empty(const struct krc_partition_fetch *r, enum krc_emptiness emptiness)
 {
-    bool is_due = r->emptiness == KRC_EMPTY_CONFIRMED && r->fetching->link->now_ms >= r->probe_ms;
-    return (r->emptiness == KRC_EMPTY_SUSPECT || is_due) && r->empty_at == krc_fetch_next_offset(r);
+    return r->emptiness == emptiness && r->empty_at == krc_fetch_next_offset(r);
 }
 
 static bool may_probe(const struct krc_session *session)
@@ -64,19 +63,30 @@ static bool may_probe(const struct krc_session *session)
     return session->probes_to_ms == 0 || session->fetching->link->now_ms < session->probes_to_ms;
 }
 
-/* Returns the wait.  A repeated probe has the usual one: Kafka 3.6 and 3.7 give remote storage no
- * more time than that. */
-static int32_t begin_probe(struct krc_session *session, struct krc_partition_fetch *r,
-                           int32_t usual_ms)
+/* Returns the wait of a request for one partition.  A repeated probe has the usual one: Kafka 3.6
+ * and 3.7 give remote storage no more time than that.  So it is rare, to take a tenth of the time. */
+static int32_t note_probe(struct krc_session *session, struct krc_partition_fetch *r,
+                          int32_t usual_ms)
 {
     int64_t now_ms = session->fetching->link->now_ms;
+    if (is_empty(r, KRC_EMPTY_CONFIRMED)) {
+        r->probe_ms = now_ms;
+        session->next_probe_ms = now_ms + KRC_PROBE_INTERVAL_MS + 10 * (int64_t)usual_ms;
+    }
+    if (!is_empty(r, KRC_EMPTY_SUSPECT))
+        return usual_ms;
     if (session->probes_to_ms == 0)
         session->probes_to_ms = now_ms + PROBES_IN_A_ROW_MS;
-    r->probe_ms = now_ms + KRC_PROBE_INTERVAL_MS;
-    if (r->emptiness == KRC_EMPTY_CONFIRMED)
-        return usual_ms;
     r->emptiness = KRC_EMPTY_PROBED;
     return (int32_t)krc_sooner(usual_ms, PROBE_WAIT_MS);
+}
+
+/* Of two partitions, the one that has waited longer for a repeated probe; NULL: neither needs one. */
+static struct krc_partition_fetch *next_to_probe(struct krc_partition_fetch *first,
+                                                 struct krc_partition_fetch *r)
+{
+    bool is_due = is_empty(r, KRC_EMPTY_CONFIRMED) && r->probe_ms <= r->fetching->link->now_ms;
+    return is_due && (first == NULL || r->probe_ms < first->probe_ms) ? r : first;
 }
 
 /* The partitions to request from this broker, in the order in which it should serve them. */
@@ -84,19 +94,23 @@ static size_t choose(struct krc_fetching *fetching, struct krc_node *node,
                      struct krc_session *session, struct krc_partition_fetch **list)
 {
     size_t count = 0, most = most_partitions(session);
-    struct krc_partition_fetch *r = fetching->rotation;
+    struct krc_partition_fetch *r = fetching->rotation, *probe = NULL;
     for (size_t i = 0; i < fetching->count && count < most; i++, r = r->next) {
         if (r == NULL)
             r = fetching->list;
         if (!is_fetchable(r) || node_of(r) != node)
             continue;
-        if (needs_probe(r) && may_probe(session)) {
-            list[0] = r;
-            return krc_sizing_select(session, list, 1);
+        if (is_empty(r, KRC_EMPTY_SUSPECT) && may_probe(session)) {
+            probe = r;
+            break;
         }
+        if (fetching->link->now_ms >= session->next_probe_ms)
+            probe = next_to_probe(probe, r);
         list[count++] = r;
     }
-    return krc_sizing_select(session, list, count);
+    if (probe != NULL)
+        list[0] = probe;
+    return krc_sizing_select(session, list, probe != NULL ? 1 : count);
 }
 
 /* ---- The request ---------------------------------------------------------------------------- */
@@ -255,10 +269,10 @@ static int send(struct krc_session *session, struct krc_conn *conn,
         krc_session_reset(session, session->id);
     session->by_id = by_id;
     int32_t wait_ms = fetch_wait_ms(session, count);
-    if (count == 1 && needs_probe(*list))
-        wait_ms = begin_probe(session, *list, wait_ms);
-    else
+    if (count > 1 || !is_empty(*list, KRC_EMPTY_SUSPECT))
         session->probes_to_ms = 0;
+    if (count == 1)
+        wait_ms = note_probe(session, *list, wait_ms);
     struct krc_fetch_request request = {
         .max_wait_ms = wait_ms,
         .min_bytes = s->fetch_min_bytes,

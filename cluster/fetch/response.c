@@ -177,7 +177,7 @@ static void note_empty(struct krc_session *session, struct krc_partition_fetch *
         krc_backoff_clear(&r->backoff);
     int64_t end = krc_fetch_visible_end(r);
     bool is_same = r->empty_at == r->sent_offset && r->empty_node == session->node_id;
-    if (!is_same || end <= r->sent_offset)
+    if (!is_same || r->empty_end <= r->sent_offset) /* it has just fallen behind */
         r->probe_ms = session->fetching->link->now_ms + KRC_PROBE_INTERVAL_MS;
     enum krc_emptiness emptiness = end <= r->sent_offset ? KRC_EMPTY_USUAL
                                    : is_same             ? empty_again(session, r, alone)

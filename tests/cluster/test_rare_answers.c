@@ -436,6 +436,50 @@ START_TEST(slow_probes_do_not_hold_up_other_partitions)
 }
 END_TEST
 
+/* Without probes, each batch would take 6 ms. */
+START_TEST(repeated_probes_leave_time_for_a_backlog)
+{
+    enum { STUCK = 7, BATCHES = 2500 };
+    struct world_topic *u = world_topic("u", STUCK);
+    sim.is_quiet = true;
+    sim.settings.fetch_max_bytes = sim.settings.fetch_grown_bytes = 100;
+    read_from("t", 0, 0);
+    for (int i = 0; i < STUCK; i++) {
+        put_hole(&u->partitions[i], 5);
+        read_from("u", i, 0);
+    }
+    sim_run(30000);
+    sim.delay_ms = 5;
+    for (int i = 0; i < BATCHES; i++)
+        put_plain(p, 1);
+    sim_run(20000);
+    ck_assert_int_eq(readers.records, BATCHES);
+}
+END_TEST
+
+/* The first response is full, and comes more than five seconds after the one before. */
+START_TEST(a_burst_after_a_long_wait_is_not_probed)
+{
+    enum { PARTITIONS = 8 };
+    struct world_topic *u = world_topic("u", PARTITIONS);
+    sim.is_quiet = true;
+    sim.settings.fetch_max_bytes = 100;
+    sim.settings.fetch_grown_bytes = 2400;
+    sim.settings.fetch_max_wait_ms = 6000;
+    for (int i = 0; i < PARTITIONS; i++)
+        read_from("u", i, 0);
+    sim_run(30000);
+    sim.delay_ms = 50;
+    for (int sent = sim.requests[KRC_API_FETCH]; sim.requests[KRC_API_FETCH] == sent;)
+        sim_run(10);
+    sim_run(5500);
+    for (int i = 0; i < PARTITIONS; i++)
+        put_plain(&u->partitions[i], 1);
+    sim_run(250);
+    ck_assert_int_eq(readers.records, PARTITIONS);
+}
+END_TEST
+
 /* A broker reads only the first partition of a request from remote storage. */
 static void one_of_two_recovers(int which)
 {
@@ -449,7 +493,7 @@ static void one_of_two_recovers(int which)
         sim_run(3000);
     }
     both[which]->is_remote_fast = true;
-    sim_run(20000);
+    sim_run(30000);
     ck_assert_int_eq(readers.records, 5);
 }
 
@@ -471,6 +515,8 @@ int main(void)
                                   a_tail_is_passed_on_a_follower,
                                   a_tail_is_passed_beside_a_busy_partition,
                                   slow_probes_do_not_hold_up_other_partitions,
+                                  repeated_probes_leave_time_for_a_backlog,
+                                  a_burst_after_a_long_wait_is_not_probed,
                                   the_first_tiered_partition_recovers,
                                   the_second_tiered_partition_recovers,
                                   the_follower_is_gone_after_its_empty_answers,
