@@ -134,11 +134,12 @@ static char *immutable_uri(const char *name)
  * side effects.  Its views could have endless rows, and its virtual tables nest without end. */
 static int distrust(sqlite3 *db)
 {
+    static const char *for_headers[] = {"json_each", "json_tree", NULL}; /* in a user's triggers */
     int rc = sqlite3_db_config(db, SQLITE_DBCONFIG_TRUSTED_SCHEMA, 0, NULL);
     if (rc == SQLITE_OK)
         rc = sqlite3_db_config(db, SQLITE_DBCONFIG_ENABLE_VIEW, 0, NULL);
     if (rc == SQLITE_OK)
-        rc = sqlite3_drop_modules(db, NULL);
+        rc = sqlite3_drop_modules(db, for_headers);
     return rc == SQLITE_OK ? sqlite3_db_config(db, SQLITE_DBCONFIG_DEFENSIVE, 1, NULL) : rc;
 }
 

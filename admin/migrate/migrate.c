@@ -69,15 +69,6 @@ static int take_exact(struct migrating *g, const struct krc_search *s)
                     match->before, match->after, timing(s));
 }
 
-/* Whether the match may be a copy of another record: without timestamps records are often alike,
- * and some may be gone here. */
-static bool may_be_another(const struct krc_search *s)
-{
-    const struct krc_match *match = &s->match;
-    int others = match->before + match->after - !krc_window_has_record(&s->window);
-    return !s->timed && match->is_unique && others <= 0 && s->from->log.log_start_offset > 0;
-}
-
 /* The copy begins after the next record. */
 static int take_begin(struct migrating *g, int64_t first)
 {
@@ -95,6 +86,25 @@ static int take_earlier(struct migrating *g, int64_t offset, int64_t again, cons
         return conclude(g, KRC_BY_TIMESTAMP, offset, "%s", why);
     return conclude(g, KRC_BY_TIMESTAMP, offset, "%s: at most %" PRId64 " records are read again",
                     why, again);
+}
+
+/* Without timestamps records are often alike, so the match may be a copy of another record that is
+ * gone here. */
+static int take_found(struct migrating *g, struct krc_search *s)
+{
+    const struct krc_match *match = &s->match;
+    if (s->timed || !match->is_unique || s->from->log.log_start_offset <= 0)
+        return take_exact(g, s);
+    if (match->before + match->after - !krc_window_has_record(&s->window) <= 0)
+        return take_earlier(g, match->found, -1,
+                            "an equal record is there, but none of its neighbours, and other equal "
+                            "ones may be gone here");
+    int is_repeated = krc_search_finds_another(s, g->error);
+    KRC_TRY(is_repeated);
+    return is_repeated
+               ? take_earlier(g, match->found, -1,
+                              "several equal records are there, and the first may be gone here")
+               : take_exact(g, s);
 }
 
 static int take_related(struct migrating *g, const struct krc_search *s)
@@ -188,12 +198,8 @@ static int search(struct migrating *g, struct krc_search *s)
     if (s->match.stray >= 0 && s->match.stray < place_of(&s->match))
         return take_earlier(g, s->match.stray, s->match.since_stray,
                             "records have another order there");
-    if (s->match.found >= 0 && may_be_another(s))
-        return take_earlier(g, s->match.found, -1,
-                            "an equal record is there, but none of its neighbours, and other equal "
-                            "ones may be gone here");
     if (s->match.found >= 0)
-        return take_exact(g, s);
+        return take_found(g, s);
     return s->match.has_matched ? take_related(g, s) : take_unrelated(g, s);
 }
 

@@ -205,6 +205,33 @@ int krc_search_run(struct krc_search *s, size_t most, krc_error *error)
     return search(s, most, error);
 }
 
+struct another {
+    struct krc_search *search;
+    const struct krc_content *content;
+    bool is_found;
+};
+
+static int find_another(void *arg, const struct krc_record *record, enum krc_timestamp_type type,
+                        krc_error *error)
+{
+    struct another *a = arg;
+    struct krc_content content;
+    (void)type;
+    KRC_TRY(krc_search_content(a->search, record, &content, error));
+    a->is_found = krc_same_content(&content, a->content);
+    return a->is_found;
+}
+
+int krc_search_finds_another(struct krc_search *s, krc_error *error)
+{
+    const struct krc_window *w = &s->window;
+    bool has_record = krc_window_has_record(w);
+    struct another a = {.search = s, .content = &w->marks[w->split - !has_record].content};
+    KRC_TRY(krc_migrate_log_read(s->to, s->match.found + has_record, INT64_MAX, find_another, &a,
+                                 error));
+    return a.is_found;
+}
+
 void krc_search_free(struct krc_search *s)
 {
     krc_window_free(&s->window);

@@ -32,6 +32,9 @@ struct krc_search {
 int krc_search_run(struct krc_search *search, size_t most, krc_error *error) KRC_MUST_USE;
 void krc_search_free(struct krc_search *search);
 
+/* After the place was found: 1 if the copy has the record that has decided once more, later. */
+int krc_search_finds_another(struct krc_search *search, krc_error *error) KRC_MUST_USE;
+
 /* ---- For samples: admin/migrate/sample.c ----------------------------------------------------- */
 
 /* Only fills the window and its range of timestamps. */

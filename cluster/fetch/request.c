@@ -63,20 +63,19 @@ static bool may_probe(const struct krc_session *session)
     return session->probes_to_ms == 0 || session->fetching->link->now_ms < session->probes_to_ms;
 }
 
-/* Returns the wait of a request for one partition.  A repeated probe has the usual one: Kafka 3.6
- * and 3.7 give remote storage no more time than that.  So it is rare, to take a tenth of the time. */
-static int32_t note_probe(struct krc_session *session, struct krc_partition_fetch *r,
-                          int32_t usual_ms)
+/* Returns the wait.  A repeated probe has the usual one: Kafka 3.6 and 3.7 give remote storage no
+ * more time than that.  So those that bring nothing may take a tenth of the time at most. */
+static int32_t begin_probe(struct krc_session *session, struct krc_partition_fetch *r,
+                           int32_t usual_ms)
 {
     int64_t now_ms = session->fetching->link->now_ms;
-    if (is_empty(r, KRC_EMPTY_CONFIRMED)) {
-        r->probe_ms = now_ms;
-        session->next_probe_ms = now_ms + KRC_PROBE_INTERVAL_MS + 10 * (int64_t)usual_ms;
-    }
-    if (!is_empty(r, KRC_EMPTY_SUSPECT))
-        return usual_ms;
+    r->probe_ms = now_ms + KRC_PROBE_INTERVAL_MS;
     if (session->probes_to_ms == 0)
         session->probes_to_ms = now_ms + PROBES_IN_A_ROW_MS;
+    if (r->emptiness == KRC_EMPTY_CONFIRMED) {
+        session->next_probe_ms = r->probe_ms + 10 * (int64_t)usual_ms;
+        return usual_ms;
+    }
     r->emptiness = KRC_EMPTY_PROBED;
     return (int32_t)krc_sooner(usual_ms, PROBE_WAIT_MS);
 }
@@ -269,10 +268,10 @@ static int send(struct krc_session *session, struct krc_conn *conn,
         krc_session_reset(session, session->id);
     session->by_id = by_id;
     int32_t wait_ms = fetch_wait_ms(session, count);
-    if (count > 1 || !is_empty(*list, KRC_EMPTY_SUSPECT))
+    if (count == 1 && (is_empty(*list, KRC_EMPTY_SUSPECT) || is_empty(*list, KRC_EMPTY_CONFIRMED)))
+        wait_ms = begin_probe(session, *list, wait_ms);
+    else
         session->probes_to_ms = 0;
-    if (count == 1)
-        wait_ms = note_probe(session, *list, wait_ms);
     struct krc_fetch_request request = {
         .max_wait_ms = wait_ms,
         .min_bytes = s->fetch_min_bytes,

@@ -319,9 +319,12 @@ static void take_silence(struct krc_session *session, bool alone)
     }
 }
 
-/* Backs off if the broker answers immediately without anything new. */
+/* Backs off if the broker answers immediately without anything new.  After a probe that has
+ * brought records, the next one need not wait. */
 static void pace(struct krc_session *session, enum use use)
 {
+    if (use == PROGRESS && session->probes_to_ms != 0)
+        session->next_probe_ms = 0;
     if (use == PROGRESS || was_patient(session))
         krc_backoff_clear(&session->backoff);
     else if (use == USELESS)

@@ -338,6 +338,10 @@ static int carry_out(struct migrate *m)
     offsets_free(&m->there); /* it may have changed since */
     m->there = (struct offsets_rows){0};
     int rc = load_target(m);
+    if (rc == KRC_E_REFUSED && !m->execute) {
+        cmd_say("cannot tell whether the group is further on there: %s", m->error.message);
+        return KRC_OK;
+    }
     if (rc < 0)
         return rc;
     krc_committed_list *list = krc_committed_new();

@@ -148,13 +148,14 @@ static void keep_inside(struct krc_committed *row, const struct krc_lag *lag)
 int offsets_keep_all_inside(krc *source, krc_committed_list **list, krc_error *error)
 {
     const struct krc_committed *row;
-    for (size_t i = 0; (row = krc_committed_at(*list, i)) != NULL; i++)
-        if (krc_committed_check_topic(row, source, error) < 0)
-            return error->code;
-    if (source != NULL)
-        return change_all(source, list, keep_inside, error);
-    offsets_report_unchecked();
-    return KRC_OK;
+    int rc = KRC_OK;
+    if (source == NULL) {
+        offsets_report_unchecked();
+        return KRC_OK;
+    }
+    for (size_t i = 0; rc == KRC_OK && (row = krc_committed_at(*list, i)) != NULL; i++)
+        rc = krc_committed_check_topic(row, source, error);
+    return rc < 0 ? rc : change_all(source, list, keep_inside, error);
 }
 
 void offsets_report_unchecked(void)

@@ -107,6 +107,7 @@ START_TEST(a_virtual_table)
     prepare("CREATE VIRTUAL TABLE words USING fts5(word)");
     struct krc_store *store = opened(KRC_STORE_READ_ONLY);
     ck_assert_int_eq(krc_store_execute(store, "SELECT * FROM words", "read", &error), KRC_E_STORE);
+    ck_assert_int_eq(krc_store_execute(store, "SELECT * FROM json_each('[]')", "read", &error), 0);
     krc_store_close(store);
 }
 END_TEST

@@ -220,6 +220,15 @@ START_TEST(a_copy_that_begins_later)
 }
 END_TEST
 
+START_TEST(the_copy_has_older_records_that_are_equal)
+{
+    appended = true;
+    migrate("@4 a b | c d", "a b c d a b c d", "by timestamp 2, -1 again");
+    migrate("@4 a b | c d", "w x y z a b c d", "exact 6, 2 before, 1 after");
+    migrate("@4 a b c |", "a b c z a b c", "by timestamp 3, -1 again");
+}
+END_TEST
+
 /* The same records, one a second. */
 static void write_seconds(const char *side, int64_t first_ms, bool is_appended)
 {
@@ -447,6 +456,7 @@ int main(void)
         neighbours_decide_between_repeated_records,
         records_compacted_in_the_copy,
         a_copy_that_begins_later,
+        the_copy_has_older_records_that_are_equal,
         the_producers_clock_is_ahead_of_that_of_the_copy,
         a_copy_that_lags,
         an_empty_copy,
