@@ -266,9 +266,9 @@ struct view_text view_number(double number)
         return view_format("-");
     if (number < 9999.5)
         return view_format("%.*f", number > 0 && number < 1 ? 2 : 0, number);
-    for (number /= 1000; number >= 999.5 && unit[1] != '\0'; unit++)
+    for (; number >= 999500 && unit[1] != '\0'; unit++)
         number /= 1000;
-    return view_format("%.*f%c", number < 99.95, number, *unit);
+    return view_format("%.*f%c", number < 99950, number / 1000, *unit);
 }
 
 struct view_text view_duration(double seconds)
