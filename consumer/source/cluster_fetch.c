@@ -278,18 +278,21 @@ void krc_source_forget_tail(struct krc_cluster_source *s)
 }
 
 /* Finds out which offsets may be in remote storage.  Only the leader says where its local log
- * starts; brokers that cannot answer have no remote storage.  A follower's whole log may be there,
- * unless the topic is compacted now: Kafka does not tier such topics. */
+ * starts; brokers that cannot answer have no remote storage.  A follower's may start anywhere, so
+ * the topic must also be compacted now: Apache Kafka does not tier such topics. */
 static int begin_tail(struct krc_cluster_source *s, int64_t end, krc_error *error)
 {
     const struct krc_partition_fetch *r = s->fetch;
     const struct krc_partition_info *p = krc_partition_info(r->topic, r->index);
     bool is_leader = r->empty_node == p->leader_id;
     int64_t local_start = -1;
-    int rc =
-        is_leader
-            ? krc_source_ask_offset(s, KRC_TIMESTAMP_EARLIEST_LOCAL, false, &local_start, error)
-            : krc_source_ask(s, (struct krc_partition_query){.type = KRC_QUERY_CLEANUP}, error);
+    if (!is_leader && !s->tail.has_policy) {
+        int rc = krc_source_ask(s, (struct krc_partition_query){.type = KRC_QUERY_CLEANUP}, error);
+        if (rc <= 0)
+            return rc;
+        s->tail.has_policy = true;
+    }
+    int rc = krc_source_ask_offset(s, KRC_TIMESTAMP_EARLIEST_LOCAL, false, &local_start, error);
     if (rc <= 0 && rc != KRC_E_UNSUPPORTED)
         return rc;
     if (!is_leader && r->topic->cleanup != KRC_CLEANUP_COMPACT)

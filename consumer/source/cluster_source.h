@@ -32,6 +32,7 @@ struct krc_cluster_source {
         int32_t node;              /* that broker */
         int64_t local_start;       /* earlier offsets may be in remote storage */
         int32_t epoch;             /* of its last offset, or a later one while that is requested */
+        bool has_policy;           /* cleanup.policy was requested again; the local start is next */
         bool is_asked;             /* the query is about it */
     } tail;
     int64_t unstable_at;      /* where a response last had records beyond its end; -1: nowhere */
