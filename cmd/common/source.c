@@ -164,7 +164,8 @@ int cmd_set_servers(void *target, const struct cmd_flag *flag, const char *typed
 {
     struct cmd_source *source = target;
     (void)flag;
-    (void)typed;
+    if (value[0] == '\0')
+        return cmd_usage("%s is empty: use HOST:PORT", typed);
     source->has_servers = true;
     return cmd_configure(source->config, "bootstrap.servers", value);
 }

@@ -11,6 +11,7 @@ expect 2 '' "krc: txns --all: a cluster reports open transactions only: name a l
     txns -b localhost:9092 --all
 expect 1 '' 'krc: cannot reach the cluster: 127.0.0.1:1: cannot connect: connection refused' \
     txns -b 127.0.0.1:1
+expect 2 '' "krc: -b is empty: use HOST:PORT$more" txns -b '' -d "$LOGS"
 expect 2 '' "krc: txns: unexpected argument \"x\"; did you mean -t x?$more" txns -d "$LOGS" x
 expect 1 '' 'krc: cannot find DIR/none: No such file or directory' txns -d "$dir/none"
 run 0 txns --help
