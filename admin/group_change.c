@@ -12,7 +12,6 @@
 
 struct change {
     const krc *handle;
-    struct krc_client *client;
     const krc_committed_list *list;
     krc_error *error;
 };
@@ -29,7 +28,7 @@ static int put_entry(struct change *c, const struct krc_committed *row,
                      struct krc_commit_entry *entry)
 {
     struct krc_topic *topic =
-        krc_topic_with_partition(&c->client->cluster.metadata, row->topic, row->partition);
+        krc_topic_with_partition(&c->handle->client->cluster.metadata, row->topic, row->partition);
     if (topic == NULL)
         return krc_fail(c->error, KRC_E_NOT_FOUND,
                         "the cluster has no partition %s-%d: no offset was committed", row->topic,
@@ -51,7 +50,7 @@ static int check_group(struct change *c, const struct rows *rows)
     struct krc_commit_entry entry;
     for (size_t i = 0; i < rows->count; i++)
         KRC_TRY(put_entry(c, krc_committed_at(c->list, rows->first + i), &entry));
-    return krc_group_check_idle(c->client, rows->group, c->error);
+    return krc_group_check_idle(c->handle->client, rows->group, c->error);
 }
 
 /* ---- Committing ------------------------------------------------------------------------------ */
@@ -107,17 +106,18 @@ static int commit_entries(struct change *c, const struct rows *rows,
                           struct krc_commit_entry *entries)
 {
     struct krc_group_commit commit = {
-        .coordinator = krc_coordinator_of(&c->client->cluster.coordinators, KRC_GROUP, rows->group),
+        .coordinator =
+            krc_coordinator_of(&c->handle->client->cluster.coordinators, KRC_GROUP, rows->group),
         .entries = entries,
         .count = rows->count};
     krc_error why;
     if (commit.coordinator == NULL)
         return krc_fail_nomem(c->error, 1);
-    int rc = krc_client_commit(c->client, &commit, &why);
+    int rc = krc_client_commit(c->handle->client, &commit, &why);
     if (rc < 0 &&
         commit.request.error_code == KRC_KAFKA_UNKNOWN_MEMBER_ID) { /* members have joined since */
         krc_error members;
-        rc = krc_group_check_idle(c->client, rows->group, &members);
+        rc = krc_group_check_idle(c->handle->client, rows->group, &members);
         if (rc < 0)
             why = members;
         rc = why.code;
@@ -159,7 +159,7 @@ static int each_group(struct change *c, rows_fn *each)
 
 int krc_group_cluster_commit(krc *handle, const krc_committed_list *list, krc_error *error)
 {
-    struct change c = {.handle = handle, .client = handle->client, .list = list, .error = error};
+    struct change c = {.handle = handle, .list = list, .error = error};
     if (handle->client == NULL)
         return krc_fail(error, KRC_E_STATE, "log folders have no coordinators");
     KRC_TRY(krc_load_topics(handle, NULL, 0, error));
