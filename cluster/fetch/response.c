@@ -231,15 +231,15 @@ static enum use take_records(struct krc_session *session, struct krc_partition_f
     r->last_stable_offset = p->last_stable_offset;
     r->high_watermark = p->high_watermark;
     update_stats(r);
-    if (p->preferred_read_replica >= 0 && p->records.len == 0) {
-        r->empty_at = -1; /* an older answer's end is no longer valid */
-        prefer(r, p->preferred_read_replica);
-        return PUT_OFF; /* such an answer has no records, and is not the end of the log */
+    if (p->records.len == 0 && p->preferred_read_replica < 0) {
+        note_empty(session, r, alone);
+        return USELESS;
     }
+    r->empty_at = -1; /* what earlier empty answers have shown is no longer valid */
     if (p->records.len > 0)
         return keep_completed(session, r, p, frame);
-    note_empty(session, r, alone);
-    return USELESS;
+    prefer(r, p->preferred_read_replica);
+    return PUT_OFF;
 }
 
 static enum use take_partition(struct krc_session *session, struct krc_partition_fetch *r,

@@ -393,7 +393,7 @@ static int await_batch(struct krc_cluster_source *s, struct krc_item *item, krc_
         return KRC_ANSWERED;
     }
     bool is_empty = r->empty_at == item->from;
-    bool has_tail = is_empty && r->empty_end > item->from;
+    bool has_tail = is_empty && krc_least(r->empty_end, krc_fetch_visible_end(r)) > item->from;
     s->fetched = s->fetched || is_empty;
     if (!s->fetched || (s->caught_up_at == item->from && !has_tail))
         return awaits_time(s) ? wait_for_time(s, error) : KRC_NOT_YET;

@@ -191,6 +191,38 @@ START_TEST(one_empty_response_is_no_compacted_tail)
 }
 END_TEST
 
+static void take_the_end_back(enum krc_api_name api, void *body)
+{
+    struct krc_fetch_response *response = body;
+    if (api != KRC_API_FETCH || response->topic_count == 0)
+        return;
+    struct krc_fetch_partition *answer = response->topics->partitions;
+    answer->records.len = 3;
+    answer->last_stable_offset = answer->high_watermark = 5;
+    world.edit = NULL;
+}
+
+static void leave_out_then_take_back(enum krc_api_name api, void *body)
+{
+    leave_records_out(api, body);
+    if (world.edit == NULL)
+        world.edit = take_the_end_back;
+}
+
+/* The reader is at the newest end, and before that of the last empty response. */
+START_TEST(an_end_that_goes_back_is_no_busy_loop)
+{
+    put_plain(p, 5);
+    struct reader *r = read_from("t", 0, 0);
+    sim_run(3000);
+    world.edit = leave_out_then_take_back;
+    put_plain(p, 5);
+    sim_run(3000);
+    ck_assert(world.edit == NULL);
+    ck_assert_str_eq(reader_account(r), "0-10: delivered 10");
+}
+END_TEST
+
 /* The first segment ends with the emptied last batch of a producer. */
 START_TEST(a_time_for_which_the_broker_finds_nothing)
 {
@@ -536,6 +568,7 @@ int main(void)
                                   a_truncation_inside_a_compacted_tail_is_found,
                                   a_tail_appears_after_the_reader_has_caught_up,
                                   one_empty_response_is_no_compacted_tail,
+                                  an_end_that_goes_back_is_no_busy_loop,
                                   a_time_for_which_the_broker_finds_nothing};
     return run_tests("rare_answers", tests, sizeof tests / sizeof *tests, begin, close_readers);
 }
