@@ -33,11 +33,12 @@ int krc_open_file(const char *path, int64_t *size, krc_error *error)
     return rc;
 }
 
-static int read_all(int fd, struct krc_buffer *out, krc_error *error)
+/* The file may have grown since it had `size` bytes. */
+static int read_all(int fd, int64_t size, struct krc_buffer *out, krc_error *error)
 {
     out->len = 0;
-    for (;;) {
-        KRC_TRY(krc_buffer_reserve(out, out->len + PIECE, error));
+    while (size <= MOST && out->len <= MOST) {
+        KRC_TRY(krc_buffer_reserve_within(out, out->len + PIECE, MOST + PIECE, error));
         ssize_t n = read(fd, out->data + out->len, out->capacity - out->len);
         if (n < 0 && errno == EINTR)
             continue;
@@ -46,9 +47,8 @@ static int read_all(int fd, struct krc_buffer *out, krc_error *error)
         if (n == 0)
             return KRC_OK;
         out->len += (size_t)n;
-        if (out->len > MOST)
-            return krc_fail(error, KRC_E_TOO_LARGE, "the file has more than %d bytes", MOST);
     }
+    return krc_fail(error, KRC_E_TOO_LARGE, "the file has more than %d bytes", MOST);
 }
 
 int krc_load_file(const char *folder, const char *name, struct krc_buffer *out, krc_error *error)
@@ -59,7 +59,7 @@ int krc_load_file(const char *folder, const char *name, struct krc_buffer *out, 
     int fd = krc_open_file(path, &size, error);
     if (fd < 0)
         return fd == KRC_E_NOT_FOUND ? 0 : fd;
-    int rc = read_all(fd, out, error);
+    int rc = read_all(fd, size, out, error);
     close(fd);
     return rc < 0 ? krc_fail_in_file(error, rc, folder, name) : 1;
 }

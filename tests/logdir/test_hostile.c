@@ -7,6 +7,7 @@
 
 #include "base/bytes.h"
 #include "logdir/cursor.h"
+#include "logdir/load.h"
 #include "tests/support/build.h"
 #include "tests/support/onelog.h"
 #include "tests/support/run.h"
@@ -151,6 +152,15 @@ START_TEST(a_hole_of_a_terabyte)
 }
 END_TEST
 
+START_TEST(a_huge_index_is_not_read)
+{
+    tempdir_write("t-0/index", "", 0);
+    ck_assert_int_eq(truncate(tempdir_path("t-0/index"), (256 << 20) + 1), 0);
+    ck_assert_int_eq(krc_load_file(tempdir_path("t-0"), "index", &bytes, &error), KRC_E_TOO_LARGE);
+    ck_assert_uint_eq(bytes.capacity, 0);
+}
+END_TEST
+
 int main(void)
 {
     const TTest *const tests[] = {
@@ -158,6 +168,7 @@ int main(void)
         every_batch_is_damaged,
         positions_that_look_like_batches,
         a_hole_of_a_terabyte,
+        a_huge_index_is_not_read,
     };
     return run_tests("logdir: hostile", tests, sizeof tests / sizeof *tests, setup, teardown);
 }
