@@ -27,7 +27,7 @@ static int find_first_segment(const struct krc_target *t, const char *stem, int6
 {
     struct krc_sink_name name;
     *first = -1;
-    int fd = openat(t->folder, stem, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    int fd = openat(t->folder, stem, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
     if (fd < 0 && errno == ENOENT)
         return KRC_OK; /* no output yet */
     DIR *dir = fd < 0 ? NULL : fdopendir(fd);

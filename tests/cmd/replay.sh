@@ -324,6 +324,15 @@ ln -s ../victim.db "$dir/planted/krc.db"
 expect 1 "" "krc: DIR/planted/krc.db is a symbolic link: to use a store elsewhere, name it with --store" \
     replay -d "$LOGS" --to "$dir/planted"
 same 'nothing is written through the link' '' "$(find "$dir" -name 'victim*')"
+for name in krc.lock txns-0 'txns-0/*.log'; do
+    rm -rf "$dir/planted" "$dir/victim" "$dir/unharmed"
+    run 0 replay -q -d "$LOGS" -t txns:0 --until 20 --format segment --to "$dir/planted"
+    set -- "$dir"/planted/$name
+    echo x >"$dir/planted/txns-0/00000000000000099999.log" # as if it was not committed
+    mv "$1" "$dir/victim" && ln -s "$dir/victim" "$1" && cp -R "$dir/victim" "$dir/unharmed"
+    run 1 replay -q -d "$LOGS" -t txns:0 --format segment --to "$dir/planted"
+    same "what a link at $name leads to" '' "$(diff -r "$dir/unharmed" "$dir/victim")"
+done
 mkdir "$dir/full"
 echo x >"$dir/full/x"
 expect 1 "" "krc: DIR/full has x, but no replay was started there (DIR/full/krc.db has none, or krc.lock is missing): use an empty folder" \
