@@ -642,7 +642,8 @@ START_TEST(a_token_is_fetched_again_after_a_failure)
     char command[600];
     snprintf(command, sizeof command, "! mkdir '%s' 2>/dev/null && echo a.b",
              tempdir_path("tried"));
-    world.sasl = (struct world_sasl){"OAUTHBEARER", build_text("n,,\1auth=Bearer a.b\1\1"), 0};
+    world.sasl = (struct world_sasl){.mechanism = "OAUTHBEARER",
+                                     .message = build_text("n,,\1auth=Bearer a.b\1\1")};
     set("security.protocol", "SASL_PLAINTEXT");
     set("sasl.mechanism", "OAUTHBEARER");
     set("sasl.oauthbearer.token.command", command);

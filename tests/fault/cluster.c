@@ -2,12 +2,14 @@
  * The cluster of faults.py: scripted brokers on local sockets.  `cluster CERTIFICATE KEY` prints
  * its address, and then answers each line of standard input with the group's offsets:
  *
- *   begin MODE OFFSETS   a new group with these offsets; MODE: classic, consumer, tls or growing
+ *   begin MODE OFFSETS   a new group with these offsets; MODE: classic, consumer, tls, scram, growing
  *   expire               closes all connections, and ends the sessions of all members
  *
  * OFFSETS has "OFFSET,EPOCH,METADATA;" for each partition of the topics t and copy.
  */
 #include <inttypes.h>
+#include <openssl/evp.h>
+#include <openssl/hmac.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -70,10 +72,36 @@ static void grow(enum krc_api_name api, void *response)
         partition(i)->high = -1;
 }
 
+/* The server's side of SCRAM-SHA-256 (RFC 5802) for "user" and "pencil".  It keeps no state, and
+ * does not check the client's proof. */
+static struct krc_bytes respond_scram(struct krc_bytes message)
+{
+    static char response[256];
+    char text[512], nonce[128];
+    uint8_t salted[32], key[32], signature[32];
+    snprintf(text, sizeof text, "%.*s", (int)message.len, (const char *)message.data);
+    if (sscanf(strstr(text, ",r="), ",r=%127[^,]", nonce) != 1)
+        abort();
+    if (text[0] == 'n') {
+        snprintf(response, sizeof response, "r=%sx,s=c2FsdA==,i=4096", nonce);
+        return build_text(response);
+    }
+    int len = snprintf(text, sizeof text, "n=user,r=%.*s,r=%s,s=c2FsdA==,i=4096,c=biws,r=%s",
+                       (int)strlen(nonce) - 1, nonce, nonce, nonce);
+    PKCS5_PBKDF2_HMAC("pencil", 6, (const uint8_t *)"salt", 4, 4096, EVP_sha256(), 32, salted);
+    HMAC(EVP_sha256(), salted, 32, (const uint8_t *)"Server Key", 10, key, NULL);
+    HMAC(EVP_sha256(), key, 32, (const uint8_t *)text, (size_t)len, signature, NULL);
+    strcpy(response, "v=");
+    EVP_EncodeBlock((uint8_t *)response + 2, signature, 32);
+    return build_text(response);
+}
+
 static void begin(const char *mode, char *offsets)
 {
     serve_tls(strcmp(mode, "tls") == 0 ? &tls : NULL);
     serve_lock();
+    world.sasl.mechanism = strcmp(mode, "scram") == 0 ? "SCRAM-SHA-256" : NULL;
+    world.sasl.respond = respond_scram;
     group_close();
     group_open(strcmp(mode, "consumer") != 0);
     group.first_target = group_set("t-0 t-1");

@@ -59,9 +59,10 @@ def decompressed(state):
 def joined(state):
     """A member has random ids, and begins a file and an account with each assignment."""
     result, sums = exact(state), defaultdict(int)
-    for path in [path for path in result if path.endswith(".jsonl")]:
-        partition = re.match(r"disk/to/t-\d", path)[0]
-        result[partition] = result.get(partition, b"") + result.pop(path)
+    for path in [path for path in result if ".jsonl" in path]:
+        partition, data = re.match(r"disk/to/t-\d", path)[0], result.pop(path)
+        data = gzip.decompress(data) if path.endswith(".gz") else data
+        result[partition] = result.get(partition, b"") + data
     for row in result.pop("histories", []) + result.pop("stretches", []):
         for name in "delivered", "aborted", "control", "absent", "lost", "skipped":
             sums[row["partition"], row["history"], name] += row[name]

@@ -17,8 +17,11 @@ Command = namedtuple("Command", "line result mode before crash done",
 ONLINE = "-b BROKER -F ../quick"
 REPLAY = f"replay {ONLINE} -t t --to disk/to -X commit.interval.bytes=1500"
 SMALL = "-X commit.interval.bytes=300"
+TABLE = f"replay {ONLINE} -t t --to sqlite:disk/to.db {SMALL}"
 FOLLOW = f"{REPLAY} --follow -c 40"  # all records
 JOIN = f"{REPLAY} -g g --join"
+JOIN_CONSUMER = f"{JOIN} -X group.protocol=consumer"
+JOIN_TABLE = f"{TABLE} -g g --join"
 FOLDER = "replay -d logs -t txns:0 -t trimmed --to disk/to -X commit.interval.bytes=30000"
 READ = f"read {ONLINE} -t t -e -J -g g"
 STORE = "--store disk/krc.db"
@@ -29,6 +32,8 @@ MIGRATE = (f"offsets migrate {ONLINE} -g g -t t --map-topic t=copy --to-bootstra
 TYPED = Path("tests/decode/golden").resolve()
 AVRO = f"-d {TYPED}/logs -t orders --decode avro:{TYPED}/order.avsc"
 TLS = "-X security.protocol=SSL -X ssl.truststore.location=../cert.pem"
+SCRAM = ("-X security.protocol=SASL_PLAINTEXT -X sasl.mechanism=SCRAM-SHA-256 "
+         "-X sasl.username=user -X sasl.password=pencil")
 
 INPUTS = {
     "quick": b"reconnect.backoff.ms=1\nretry.backoff.ms=1\n"
@@ -43,18 +48,22 @@ COMMANDS = {
     "raw-gzip": Command(f"{REPLAY} --format raw --compress gzip:6"),
     "raw-zstd": Command(f"{REPLAY} --format raw --compress zstd"),
     "segment": Command(f"{REPLAY} --format segment {SMALL}"),
-    "sqlite": Command(f"replay {ONLINE} -t t --to sqlite:disk/to.db {SMALL}"),
+    "sqlite": Command(TABLE),
     "resume": Command(f"{REPLAY} --rotate 1h", before=f"{REPLAY} --rotate 1h", crash="create"),
     "follow-jsonl": Command(f"{FOLLOW} --rotate 1KiB", mode="growing"),
     "follow-raw": Command(f"{FOLLOW} --rotate 1h --format raw", mode="growing"),
     "follow-gzip": Command(f"{FOLLOW} --rotate 1h --compress gzip", decompressed, "growing"),
     "follow-segment": Command(f"{FOLLOW} --rotate 1h --format segment", mode="growing"),
+    "follow-sqlite": Command(f"{TABLE} --follow -c 40", mode="growing"),
     "join-classic": Command(JOIN, joined),
-    "join-consumer": Command(f"{JOIN} -X group.protocol=consumer", joined, "consumer"),
-    "join-sqlite": Command(f"replay {ONLINE} -t t --to sqlite:disk/to.db {SMALL} -g g --join",
-                           joined),
+    "join-consumer": Command(JOIN_CONSUMER, joined, "consumer"),
+    "join-sqlite": Command(JOIN_TABLE, joined),
+    "join-gzip": Command(f"{JOIN} --compress gzip", joined),
     "recover-cut": Command(f"{JOIN} --recover", joined, before=JOIN, crash="send"),
     "recover-keep": Command(f"{JOIN} --recover", joined, before=JOIN, crash="receive"),
+    "recover-consumer": Command(f"{JOIN_CONSUMER} --recover", joined, "consumer",
+                                before=JOIN_CONSUMER, crash="receive"),
+    "recover-sqlite": Command(f"{JOIN_TABLE} --recover", joined, before=JOIN_TABLE, crash="send"),
     "folder-jobs": Command(f"{FOLDER} --jobs 3 --rotate 8KiB"),
     "folder-segment": Command(f"{FOLDER} -t txns-open --format segment {STORE}"),
     "decode": Command(f"replay {AVRO} --to sqlite:disk/to.db"),
@@ -63,6 +72,7 @@ COMMANDS = {
     "import-store": Command(f"{IMPORT} {STORE}"),
     "import-group": Command(IMPORT),
     "import-tls": Command(f"{IMPORT} {TLS}", mode="tls"),
+    "import-scram": Command(f"{IMPORT} {SCRAM}", mode="scram"),
     "reset-store": Command(f"{RESET} {STORE}", before=f"{READ} {STORE}"),
     "reset-group": Command(RESET, before=IMPORT),
     "delete-store": Command(f"offsets delete {STORE} -g g --execute", before=f"{READ} {STORE}",

@@ -354,7 +354,9 @@ static void answer_sasl_authenticate(const struct broker_request *r,
                                      struct krc_sasl_authenticate_response *response)
 {
     const struct krc_sasl_authenticate_request *request = r->frame.body;
-    if (!is_same(request->auth_bytes, world.sasl.message)) {
+    if (world.sasl.respond != NULL) {
+        response->auth_bytes = world.sasl.respond(request->auth_bytes);
+    } else if (!is_same(request->auth_bytes, world.sasl.message)) {
         response->error_code = KRC_KAFKA_SASL_AUTHENTICATION_FAILED;
         response->error_message = build_text("Invalid credentials");
     }

@@ -76,9 +76,10 @@ struct world_fault {
 
 /* The SASL settings of all nodes. */
 struct world_sasl {
-    const char *mechanism;    /* NULL: no SASL */
-    struct krc_bytes message; /* the expected one */
-    int64_t lifetime_ms;      /* of a session; 0: no limit */
+    const char *mechanism;                                 /* NULL: no SASL */
+    struct krc_bytes message;                              /* the expected one */
+    int64_t lifetime_ms;                                   /* of a session; 0: no limit */
+    struct krc_bytes (*respond)(struct krc_bytes message); /* in place of `message` */
 };
 
 extern struct world {
