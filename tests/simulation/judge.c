@@ -184,6 +184,7 @@ static void begin_history(const struct account *a)
     require(was_recreated || a->history <= 1 + 2 * truth->elections, /* by epoch, then by log end */
             "more histories than elections explain: t-%d", a->p);
     counts.histories++;
+    counts.fourth_histories += a->history == 4 && !was_recreated && truth->elections >= 3;
 }
 
 static void claim_records(sqlite3 *db, const struct account *a)

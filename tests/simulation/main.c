@@ -105,13 +105,14 @@ static void add(struct outcome *sum, const struct outcome *one)
     sum->delivered += one->delivered;
     sum->lost += one->lost;
     sum->histories += one->histories;
+    sum->fourth_histories += one->fourth_histories;
     sum->misjudged += one->misjudged;
 }
 
 /* Faults that have no effect prove nothing. */
 static bool has_effects(const struct outcome *sum, uint64_t seeds)
 {
-    if (seeds < 100 || (sum->crashes > 0 && sum->histories > 0 && sum->delivered > 0 &&
+    if (seeds < 200 || (sum->crashes > 0 && sum->fourth_histories > 0 && sum->delivered > 0 &&
                         sum->misjudged > 0 && sum->lost > 0))
         return true;
     puts("some kind of fault had no effect: a count is 0");
@@ -136,10 +137,11 @@ static bool try_seeds(uint64_t first, uint64_t count)
         }
     }
     printf("%" PRIu64 " seeds, %" PRIu64 " failed: %" PRId64 " steps in %" PRId64
-           " virtual minutes, %" PRId64 " crashes, %" PRId64 " new histories; %" PRId64
-           " records delivered, %" PRId64 " misjudged, %" PRId64 " offsets lost\n",
-           count, failed, sum.steps, sum.ms / 60000, sum.crashes, sum.histories, sum.delivered,
-           sum.misjudged, sum.lost);
+           " virtual minutes, %" PRId64 " crashes, %" PRId64 " new histories (%" PRId64
+           " after three divergences); %" PRId64 " records delivered, %" PRId64
+           " misjudged, %" PRId64 " offsets lost\n",
+           count, failed, sum.steps, sum.ms / 60000, sum.crashes, sum.histories,
+           sum.fourth_histories, sum.delivered, sum.misjudged, sum.lost);
     return failed == 0 && has_effects(&sum, count);
 }
 

@@ -46,7 +46,8 @@ struct plan {
 
 struct outcome {
     int64_t steps, ms, crashes, delivered, lost, histories, misjudged;
-    char violation[1200]; /* "law: details"; "": none */
+    int64_t fourth_histories; /* a reader has met three divergences */
+    char violation[1200];     /* "law: details"; "": none */
 };
 
 extern struct run {
