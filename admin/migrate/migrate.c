@@ -93,9 +93,13 @@ static int take_earlier(struct migrating *g, int64_t offset, int64_t again, cons
 static int take_found(struct migrating *g, struct krc_search *s)
 {
     const struct krc_match *match = &s->match;
-    if (s->timed || !match->is_unique || s->from->log.log_start_offset <= 0)
+    bool is_trimmed = s->from->log.log_start_offset > 0;
+    if (s->timed || (!match->is_unique && !is_trimmed))
         return take_exact(g, s);
-    if (match->before + match->after - !krc_window_has_record(&s->window) <= 0)
+    if (!match->is_unique)
+        return take_earlier(g, match->found, -1,
+                            "equal records are there, and earlier ones may be gone here");
+    if (is_trimmed && match->before + match->after - !krc_window_has_record(&s->window) <= 0)
         return take_earlier(g, match->found, -1,
                             "an equal record is there, but none of its neighbours, and other equal "
                             "ones may be gone here");
@@ -298,7 +302,7 @@ static void check_undecided(struct migrating *g)
     int64_t ahead = g->m->committed - g->from.log.last_stable_offset;
     if (ahead <= 0 || g->m->verdict == KRC_NOT_FOUND)
         return;
-    (void)take_earlier(g, g->m->offset, g->m->reprocessed + ahead,
+    (void)take_earlier(g, g->m->offset, g->m->reprocessed < 0 ? -1 : g->m->reprocessed + ahead,
                        "the committed offset is in transactions that are still open");
 }
 

@@ -224,6 +224,8 @@ START_TEST(the_copy_has_older_records_that_are_equal)
 {
     appended = true;
     migrate("@4 a b | c d", "a b c d a b c d", "by timestamp 2, -1 again");
+    migrate("- - - - a b | c d", "a b c d a b c d", "by timestamp 2, -1 again");
+    migrate("@5 a b | c c d", "a b c c d a b c c d", "by timestamp 2, -1 again");
     migrate("@4 a b | c d", "w x y z a b c d", "exact 6, 2 before, 1 after");
     migrate("@4 a b c |", "a b c z a b c", "by timestamp 3, -1 again");
 }
