@@ -22,8 +22,8 @@ struct krc_completed_fetch {
     struct krc_bytes records; /* not read yet */
     struct krc_fetch_aborted *aborted;
     int32_t aborted_count;
-    int64_t begin, end;         /* offsets [begin, end) are in whole batches */
-    int64_t last_stable_offset; /* -1: unknown */
+    int64_t begin, end;                         /* offsets [begin, end) are in whole batches */
+    int64_t last_stable_offset, high_watermark; /* -1: unknown */
 };
 
 enum { KRC_COMPLETED_MOST = 2 };
@@ -76,8 +76,9 @@ struct krc_partition_fetch {
     int64_t preferred_to_ms;
     int32_t max_bytes; /* in one answer; raised when a batch needs more */
     struct krc_backoff backoff;
-    int16_t last_error; /* of the last answer, when it is retried */
-    bool gets_older;    /* the last answer had only records before the position */
+    int16_t last_error;  /* of the last answer, when it is retried */
+    bool is_misdirected; /* the last answer named a replica that is unknown, or itself */
+    bool gets_older;     /* the last answer had only records before the position */
 
     int64_t log_start_offset, last_stable_offset, high_watermark; /* -1: unknown */
     int64_t reported_stable, reported_high; /* the newest in its session, also if discarded; -1 */

@@ -132,6 +132,7 @@ static enum use keep_completed(struct krc_session *session, struct krc_partition
         .begin = r->sent_offset,
         .end = end,
         .last_stable_offset = p->last_stable_offset,
+        .high_watermark = p->high_watermark,
     };
     r->queued_at = ++r->fetching->queue_end;
     r->is_stuck = false;
@@ -170,11 +171,16 @@ static enum krc_emptiness empty_again(const struct krc_session *session,
     }
 }
 
+enum { PREFERRED_LEAST_MS = 5000 }; /* until the leader is asked again which replica to read */
+
 /* There are no records at the requested offset yet. */
 static void note_empty(struct krc_session *session, struct krc_partition_fetch *r, bool alone)
 {
     if (was_patient(session))
         krc_backoff_clear(&r->backoff);
+    if (r->until != INT64_MAX) /* a follower may have stopped replicating before that end */
+        r->preferred_to_ms =
+            krc_sooner(r->preferred_to_ms, session->fetching->link->now_ms + PREFERRED_LEAST_MS);
     int64_t end = krc_fetch_visible_end(r);
     bool is_same = r->empty_at == r->sent_offset && r->empty_node == session->node_id;
     if (!is_same || r->empty_end <= r->sent_offset) /* it has just fallen behind */
@@ -200,7 +206,8 @@ static void prefer(struct krc_partition_fetch *r, int32_t replica)
     struct krc_node *node = krc_node_find(r->fetching->nodes, replica);
     if (node == NULL)
         krc_metadata_refresh(r->fetching->metadata);
-    if (node == NULL || krc_node_is_out_of_reach(node) || replica == r->preferred) {
+    r->is_misdirected = node == NULL || replica == r->preferred;
+    if (r->is_misdirected || krc_node_is_out_of_reach(node)) {
         krc_fetch_wait(r);
         return;
     }
@@ -208,8 +215,9 @@ static void prefer(struct krc_partition_fetch *r, int32_t replica)
         krc_fetch_repeat(r);
     r->preferred = replica;
     r->fetching->unplaced = true;
+    int64_t age_ms = r->fetching->link->settings.metadata_max_age_ms;
     r->preferred_to_ms =
-        r->fetching->link->now_ms + r->fetching->link->settings.metadata_max_age_ms;
+        r->fetching->link->now_ms + (age_ms > PREFERRED_LEAST_MS ? age_ms : PREFERRED_LEAST_MS);
 }
 
 /* The reader may look at the partition much later, or not at all if it gets no records. */
@@ -226,7 +234,7 @@ static enum use take_records(struct krc_session *session, struct krc_partition_f
                              bool alone)
 {
     r->last_error = 0;
-    r->gets_older = false;
+    r->gets_older = r->is_misdirected = false;
     r->log_start_offset = p->log_start_offset;
     r->last_stable_offset = p->last_stable_offset;
     r->high_watermark = p->high_watermark;

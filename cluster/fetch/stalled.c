@@ -31,7 +31,24 @@ static void look_at_session(struct krc_look *look, struct krc_session *session,
 /* ---- Partitions ----------------------------------------------------------------------------- */
 
 /* Why a partition makes no progress. */
-enum cause { NOTHING, NO_LEADER, OLDER_RECORDS, NO_RECORDS, FETCH_ERROR, QUERY_ERROR };
+enum cause {
+    NOTHING,
+    NO_LEADER,
+    NO_REPLICA,
+    NO_RESULT,
+    OLDER_RECORDS,
+    NO_RECORDS,
+    FETCH_ERROR,
+    QUERY_ERROR
+};
+
+static const char *const cause_texts[] = {
+    [NO_LEADER] = "no leader",
+    [NO_REPLICA] = "the broker names a replica to read from that krc cannot use",
+    [NO_RESULT] = "the broker answers a query without a result",
+    [OLDER_RECORDS] = "the broker returns only records before the position",
+    [NO_RECORDS] = "the broker returns no records, but its log ends later",
+};
 
 static enum cause cause_of(const struct krc_partition_fetch *r, int16_t *code)
 {
@@ -49,6 +66,10 @@ static enum cause cause_of(const struct krc_partition_fetch *r, int16_t *code)
         return NOTHING; /* noted by committed_query.c */
     if (*code != 0)
         return asks ? QUERY_ERROR : FETCH_ERROR;
+    if (asks && r->query.had_answer)
+        return NO_RESULT;
+    if (r->is_misdirected)
+        return NO_REPLICA;
     if (r->emptiness == KRC_EMPTY_CONFIRMED && r->empty_at == r->wanted && r->completed_count == 0)
         return NO_RECORDS;
     return r->gets_older ? OLDER_RECORDS : NOTHING;
@@ -79,27 +100,13 @@ static void report_partitions(struct krc_look *look, struct krc_topic *topic, en
                               int16_t code, const struct partitions *list)
 {
     const char *plural = list->count > 1 ? "s" : "";
-    const char *name = krc_kafka_error_name(code), *text = krc_kafka_error_text(code);
-    switch (cause) {
-    case NO_LEADER:
-        krc_look_found(look, &topic->stall, topic->name, "partition%s %s: no leader", plural,
-                       list->text);
-        return;
-    case OLDER_RECORDS:
-        krc_look_found(look, &topic->stall, topic->name,
-                       "partition%s %s: the broker returns only records before the position",
-                       plural, list->text);
-        return;
-    case NO_RECORDS:
-        krc_look_found(look, &topic->stall, topic->name,
-                       "partition%s %s: the broker returns no records, but its log ends later",
-                       plural, list->text);
-        return;
-    default:
+    if (code == 0)
+        krc_look_found(look, &topic->stall, topic->name, "partition%s %s: %s", plural, list->text,
+                       cause_texts[cause]);
+    else
         krc_look_found(look, &topic->stall, topic->name, "partition%s %s: %s failed: %s (%s)",
-                       plural, list->text, cause == FETCH_ERROR ? "Fetch" : "a query", name, text);
-        return;
-    }
+                       plural, list->text, cause == FETCH_ERROR ? "Fetch" : "a query",
+                       krc_kafka_error_name(code), krc_kafka_error_text(code));
 }
 
 /* One sentence for each topic: the partitions with the first cause found. */

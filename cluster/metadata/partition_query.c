@@ -203,13 +203,15 @@ static void take_cleanups(struct krc_query_batch *batch, const struct krc_answer
     for (int32_t i = 0; i < r->result_count; i++) {
         struct krc_topic *topic = krc_topic_find(batch->queries->metadata, r->results[i].name);
         struct krc_partition_query *q = batch->list, *next;
-        if (topic == NULL || krc_kafka_error_retriable(r->results[i].error_code))
-            continue;
-        topic->cleanup = cleanup_of(&r->results[i]);
-        for (; q != NULL; q = next) {
+        bool is_final = !krc_kafka_error_retriable(r->results[i].error_code);
+        if (topic != NULL && is_final)
+            topic->cleanup = cleanup_of(&r->results[i]);
+        for (; topic != NULL && q != NULL; q = next) {
             next = q->next;
-            if (q->topic == topic)
+            if (q->topic == topic && is_final)
                 krc_query_done(q);
+            else if (q->topic == topic)
+                krc_query_retry(batch->queries, q, r->results[i].error_code);
         }
     }
 }

@@ -25,6 +25,7 @@ void krc_query_ask(struct krc_queries *queries, struct krc_partition_query *q)
     krc_backoff_clear(&q->backoff);
     q->kind = queries->kinds[q->type];
     q->last_error = 0;
+    q->had_answer = false;
     q->is_put_off = false;
     put_open(queries, q);
 }
@@ -140,6 +141,8 @@ static void answered(void *arg, const struct krc_answer *answer)
 {
     struct krc_query_batch *batch = arg;
     index_batch(batch);
+    for (struct krc_partition_query *q = batch->list; q != NULL; q = q->next)
+        q->had_answer = answer->rc >= 0;
     if (answer->rc >= 0 || batch->coordinator != NULL)
         batch->kind->take(batch, answer);
     end_batch(batch);

@@ -30,6 +30,7 @@ struct krc_partition_query {
     struct krc_backoff backoff;
     bool is_put_off;
     int16_t last_error; /* of the last answer */
+    bool had_answer;    /* the last request got a response, so that is why it is repeated */
 
     int rc;                  /* DONE: KRC_OK, or an error (krc_query_explain) */
     int64_t offset;          /* -1: none */

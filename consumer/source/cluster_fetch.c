@@ -65,6 +65,30 @@ static void end_completed(struct krc_cluster_source *s, int64_t position)
     s->bytes = NULL;
 }
 
+/* The checksum does not cover the base offset.  One that is too high would look like a gap. */
+static int refuse_offsets(struct krc_cluster_source *s, const char *what, int64_t offset,
+                          krc_error *error)
+{
+    int rc = krc_batch_fail(&s->header, error, KRC_E_CORRUPT, "these offsets are wrong: %s %lld",
+                            what, (long long)offset);
+    s->header.last_offset = -1;
+    s->bytes = NULL;
+    return rc;
+}
+
+/* A batch after a gap must end before the next one begins. */
+static int check_order(struct krc_cluster_source *s, struct krc_bytes records, int64_t position,
+                       krc_error *error)
+{
+    struct krc_batch_header next;
+    size_t size = (size_t)s->header.size;
+    if (s->header.base_offset <= position ||
+        krc_batch_parse(records.data + size, records.len - size, &next, NULL) != 1 ||
+        next.base_offset <= position || next.base_offset > s->header.last_offset)
+        return KRC_OK;
+    return refuse_offsets(s, "the next batch begins at", next.base_offset, error);
+}
+
 /* 1: s->bytes is the next batch that ends after the position.  0: there is none.  Responses may
  * begin with earlier batches. */
 static int have_batch(struct krc_cluster_source *s, int64_t position, krc_error *error)
@@ -93,6 +117,7 @@ static int have_batch(struct krc_cluster_source *s, int64_t position, krc_error 
         if (rc > 0)
             rc = krc_batch_check_crc(completed->records.data, &s->header, error);
         KRC_TRY(rc);
+        KRC_TRY(check_order(s, completed->records, position, error));
         s->bytes = completed->records.data;
     }
     return s->bytes != NULL;
@@ -254,6 +279,13 @@ static bool is_unstable(const struct krc_cluster_source *s)
     return krc_reads_committed(&s->base) && stable >= 0 && s->header.base_offset >= stable;
 }
 
+/* Whether a gap before the batch would reach the high watermark. */
+static bool skips_to_the_end(const struct krc_cluster_source *s, int64_t position)
+{
+    int64_t end = s->fetch->completed[0].high_watermark;
+    return end >= 0 && s->header.base_offset >= end && s->header.base_offset > position;
+}
+
 /* The visible end, from the newest response, or by a request: Kafka 2.0.0 does not always report
  * it. */
 static int find_visible_end(struct krc_cluster_source *s, int64_t *end, krc_error *error)
@@ -286,6 +318,8 @@ static int begin_tail(struct krc_cluster_source *s, int64_t end, krc_error *erro
     const struct krc_partition_info *p = krc_partition_info(r->topic, r->index);
     bool is_leader = r->empty_node == p->leader_id;
     int64_t local_start = -1;
+    if (!s->tail.is_asked)
+        krc_query_drop(&s->fetch->query); /* it may have an old answer */
     if (!is_leader && !s->tail.has_policy) {
         int rc = krc_source_ask(s, (struct krc_partition_query){.type = KRC_QUERY_CLEANUP}, error);
         if (rc <= 0)
@@ -412,11 +446,17 @@ static int await_batch(struct krc_cluster_source *s, struct krc_item *item, krc_
 }
 
 /* A broker notes its ends before it reads, so new records may be beyond them.  The next request has
- * asked for later ones already. */
+ * asked for later ones already.  A batch that stays beyond the high watermark is corrupt. */
 static int fetch_again(struct krc_cluster_source *s, struct krc_item *item, krc_error *error)
 {
+    enum { MOST_REPEATS = 3 };
+    int64_t end = s->fetch->completed[0].high_watermark;
+    bool is_repeated = s->unstable_at == item->from;
+    s->repeats = is_repeated && skips_to_the_end(s, item->from) ? s->repeats + 1 : 0;
+    if (s->repeats >= MOST_REPEATS)
+        return skip_broken(s, item, refuse_offsets(s, "the high watermark is", end, error), error);
     krc_fetch_discard(s->fetch);
-    if (s->unstable_at == item->from)
+    if (is_repeated)
         krc_fetch_wait(s->fetch);
     s->unstable_at = item->from;
     return await_batch(s, item, error);
@@ -440,7 +480,7 @@ static int take(struct krc_cluster_source *s, struct krc_buffer *scratch, struct
     item->type = KRC_ITEM_END;
     if (item->from >= s->end)
         return KRC_ANSWERED;
-    if (is_unstable(s))
+    if (is_unstable(s) || skips_to_the_end(s, item->from))
         return fetch_again(s, item, error);
     if (s->has_new_leader && item->from <= s->fetch->log_start_offset)
         s->fates.gap_end = item->from; /* earlier batches may be of a log that has diverged */

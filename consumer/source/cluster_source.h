@@ -36,6 +36,7 @@ struct krc_cluster_source {
         bool is_asked;             /* the query is about it */
     } tail;
     int64_t unstable_at;      /* where a response last had records beyond its end; -1: nowhere */
+    int repeats;              /* of that, with a gap before them */
     int64_t range_start;      /* the log start offset, while the end is requested; -1 */
     struct krc_frame *frame;  /* of the last item; it is kept until the next fetch */
     const uint8_t *completed; /* the batches to which fates.aborted belongs */

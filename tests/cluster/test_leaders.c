@@ -354,15 +354,15 @@ END_TEST
 /* krc asks the leader for a read replica again after metadata.max.age.ms. */
 START_TEST(a_follower_for_a_time)
 {
-    sim.settings.metadata_max_age_ms = 2000;
+    sim.settings.metadata_max_age_ms = 6000;
     follow(2);
-    sim_run(1900);
+    sim_run(5900);
     ck_assert_int_eq(said("Fetch n1"), 1);
     sim_run(700);
     ck_assert_int_eq(said("Fetch n1"), 2);
     p->preferred = -1;
     forget_trace();
-    sim_run(3000);
+    sim_run(7000);
     put_plain(p, 5);
     sim_run(600);
     ck_assert_int_eq(said("Fetch n1 t-0@10"), 1);

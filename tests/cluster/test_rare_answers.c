@@ -541,6 +541,182 @@ START_TEST(the_second_tiered_partition_recovers)
 }
 END_TEST
 
+/* The answer about the first gap was "compact". */
+START_TEST(the_policy_of_an_earlier_gap_is_not_used_for_a_tail)
+{
+    topic->cleanup = "compact";
+    world.edit = keep_all_on_the_leader;
+    sim.settings.rack = "r";
+    sim.is_quiet = true;
+    p->preferred = 2;
+    put_plain(p, 5);
+    put_hole(p, 2);
+    put_plain(p, 3);
+    struct reader *r = read_from("t", 0, 0);
+    sim_run(3000);
+    topic->cleanup = "delete";
+    for (int i = 0; i < 4; i++)
+        put_plain(p, 5);
+    p->local_start = 25;
+    sim_run(3000);
+    p->local_start = 0;
+    sim_run(10000);
+    ck_assert_str_eq(reader_account(r), "0-30: delivered 28, absent 2");
+}
+END_TEST
+
+/* ---- Offsets that no checksum covers ---------------------------------------------------------- */
+
+static int64_t damaged_offset;
+
+static void damage_the_batch_at_5(enum krc_api_name api, void *body)
+{
+    struct krc_fetch_response *response = body;
+    if (api != KRC_API_FETCH || response->topic_count == 0)
+        return;
+    struct krc_bytes *records = &response->topics->partitions->records;
+    uint8_t *copy = (uint8_t *)krc_arena_text(&world.arena, *records);
+    for (size_t at = 0; at < records->len; at += 12 + krc_be32(copy + at + 8))
+        if (krc_be64(copy + at) == 5)
+            krc_put_be64(copy + at, (uint64_t)damaged_offset);
+    records->data = copy;
+}
+
+static struct reader *read_damaged(int batches, int64_t offset)
+{
+    topic->cleanup = "compact";
+    damaged_offset = offset;
+    world.edit = damage_the_batch_at_5;
+    for (int i = 0; i < batches; i++)
+        put_plain(p, 5);
+    struct reader *r = read_to("t", 0, 0, KRC_PRESENT_END);
+    sim_run(10000);
+    return r;
+}
+
+static void check_corrupt(struct reader *r, const char *words)
+{
+    ck_assert_int_eq(r->error.code, KRC_E_CORRUPT);
+    ck_assert_msg(strstr(r->error.message, words) != NULL, "%s", r->error.message);
+    ck_assert_str_eq(reader_account(r), "0-5: delivered 5");
+}
+
+START_TEST(a_base_offset_is_that_of_later_records)
+{
+    check_corrupt(read_damaged(4, 13), "the next batch begins at 10");
+}
+END_TEST
+
+START_TEST(the_last_base_offset_is_beyond_the_end)
+{
+    check_corrupt(read_damaged(2, INT64_C(1) << 32), "the high watermark is 10");
+}
+END_TEST
+
+START_TEST(the_same_without_isolation)
+{
+    reader_set("isolation.level", "read_uncommitted");
+    sim.settings.read_committed = false;
+    check_corrupt(read_damaged(2, INT64_C(1) << 32), "the high watermark is 10");
+}
+END_TEST
+
+START_TEST(a_wrong_base_offset_is_skipped)
+{
+    reader_set("skip.corrupt.batches", "true");
+    ck_assert_str_eq(reader_account(read_damaged(4, INT64_C(1) << 32)),
+                     "0-20: delivered 15, skipped 5");
+}
+END_TEST
+
+START_TEST(a_wrapper_ends_after_its_records)
+{
+    struct krc_buffer set = {0}, wrapper = {0};
+    for (int i = 0; i < 3; i++)
+        build_message(&set, 0, i, -1, 0, build_text("k"), build_text("v"));
+    build_wrapper(&wrapper, 0, 4, -1, KRC_GZIP, (struct krc_bytes){set.data, set.len});
+    put_bytes(p, &wrapper, 5);
+    krc_buffer_free(&set);
+    krc_buffer_free(&wrapper);
+    struct reader *r = read_to("t", 0, 0, KRC_PRESENT_END);
+    sim_run(1000);
+    ck_assert_str_eq(reader_account(r), "0-5: delivered 3, lost 2");
+}
+END_TEST
+
+/* ---- Answers that do not help ---------------------------------------------------------------- */
+
+START_TEST(an_error_about_the_policy_is_noted)
+{
+    put_hole(p, 2);
+    put_plain(p, 5);
+    world_fail_for_ever(KRC_API_DESCRIBE_CONFIGS, -1, KRC_KAFKA_UNKNOWN_TOPIC_OR_PARTITION, 1);
+    check_noted("a query failed: UNKNOWN_TOPIC_OR_PARTITION");
+}
+END_TEST
+
+static void leave_the_policy_out(enum krc_api_name api, void *body)
+{
+    if (api == KRC_API_DESCRIBE_CONFIGS)
+        ((struct krc_describe_configs_response *)body)->result_count = 0;
+}
+
+START_TEST(an_answer_without_a_result_is_noted)
+{
+    put_hole(p, 2);
+    put_plain(p, 5);
+    world.edit = leave_the_policy_out;
+    check_noted("without a result");
+}
+END_TEST
+
+static void name_an_unknown_replica(enum krc_api_name api, void *body)
+{
+    struct krc_fetch_response *response = body;
+    if (api != KRC_API_FETCH || response->topic_count == 0)
+        return;
+    response->topics->partitions->records.len = 0;
+    response->topics->partitions->preferred_read_replica = 9;
+}
+
+START_TEST(an_unknown_replica_is_noted)
+{
+    sim.settings.rack = "r";
+    put_plain(p, 5);
+    world.edit = name_an_unknown_replica;
+    check_noted("names a replica");
+}
+END_TEST
+
+START_TEST(a_follower_is_read_if_metadata_expires_at_once)
+{
+    sim.settings.rack = "r";
+    sim.settings.metadata_max_age_ms = 0;
+    sim.is_quiet = true;
+    p->preferred = 2;
+    put_plain(p, 5);
+    read_from("t", 0, 0);
+    sim_run(1000);
+    ck_assert_int_eq(readers.records, 5);
+}
+END_TEST
+
+START_TEST(a_follower_stops_before_the_end)
+{
+    sim.settings.rack = "r";
+    p->preferred = 2;
+    p->follower_end = 5;
+    put_plain(p, 5);
+    put_plain(p, 5);
+    struct reader *r = read_to("t", 0, 0, KRC_PRESENT_END);
+    sim_run(1000);
+    ck_assert_int_eq(readers.records, 5);
+    p->preferred = -1; /* it is no longer in sync */
+    sim_run(6000);
+    ck_assert_str_eq(reader_account(r), "0-10: delivered 10");
+}
+END_TEST
+
 int main(void)
 {
     const TTest *const tests[] = {a_topic_is_tiered_while_a_follower_is_read,
@@ -569,6 +745,17 @@ int main(void)
                                   a_tail_appears_after_the_reader_has_caught_up,
                                   one_empty_response_is_no_compacted_tail,
                                   an_end_that_goes_back_is_no_busy_loop,
-                                  a_time_for_which_the_broker_finds_nothing};
+                                  a_time_for_which_the_broker_finds_nothing,
+                                  the_policy_of_an_earlier_gap_is_not_used_for_a_tail,
+                                  a_base_offset_is_that_of_later_records,
+                                  the_last_base_offset_is_beyond_the_end,
+                                  the_same_without_isolation,
+                                  a_wrong_base_offset_is_skipped,
+                                  a_wrapper_ends_after_its_records,
+                                  an_error_about_the_policy_is_noted,
+                                  an_answer_without_a_result_is_noted,
+                                  an_unknown_replica_is_noted,
+                                  a_follower_is_read_if_metadata_expires_at_once,
+                                  a_follower_stops_before_the_end};
     return run_tests("rare_answers", tests, sizeof tests / sizeof *tests, begin, close_readers);
 }
