@@ -178,10 +178,11 @@ static void note_empty(struct krc_session *session, struct krc_partition_fetch *
 {
     if (was_patient(session))
         krc_backoff_clear(&r->backoff);
-    if (r->until != INT64_MAX) /* a follower may have stopped replicating before that end */
+    int64_t end = krc_fetch_visible_end(r);
+    r->is_misdirected = false;
+    if (r->has_end && end <= r->sent_offset) /* a follower may have stopped replicating */
         r->preferred_to_ms =
             krc_sooner(r->preferred_to_ms, session->fetching->link->now_ms + PREFERRED_LEAST_MS);
-    int64_t end = krc_fetch_visible_end(r);
     bool is_same = r->empty_at == r->sent_offset && r->empty_node == session->node_id;
     if (!is_same || r->empty_end <= r->sent_offset) /* it has just fallen behind */
         r->probe_ms = session->fetching->link->now_ms + KRC_PROBE_INTERVAL_MS;

@@ -122,9 +122,11 @@ int krc_item_of_batch(struct krc_source *s, const struct krc_batch_view *batch, 
             *taken = rc >= 0;
             return rc;
         }
-        /* a wrapper of magic 0 may end after its records: the rest is a gap */
-        base = item->records.last_offset < item->from ? to : item->records.first_offset;
-        to = krc_least(item->records.last_offset + 1, until);
+        base = to; /* a wrapper of magic 0 may end after its records: the rest is a gap */
+        if (item->records.last_offset >= item->from) {
+            base = item->records.first_offset;
+            to = krc_least(item->records.last_offset + 1, until);
+        }
     }
     item->epoch = h->leader_epoch; /* also for a gap before the batch: it has no other */
     if (base > item->from)

@@ -36,6 +36,7 @@ static void begin_completed(struct krc_cluster_source *s,
     s->completed = completed->records.data;
     s->completed_len = completed->records.len;
     s->claimed = 0;
+    s->previous_offset = -1;
     krc_aborted_begin(&s->fates.aborted, (struct krc_aborted *)(void *)completed->aborted,
                       (size_t)completed->aborted_count);
 }
@@ -50,6 +51,7 @@ static void pass(struct krc_completed_fetch *completed, int32_t size)
 static void finish_batch(struct krc_cluster_source *s, struct krc_completed_fetch *completed)
 {
     pass(completed, s->header.size);
+    s->previous_offset = s->header.last_offset;
     s->completed = completed->records.data;
     s->bytes = NULL;
 }
@@ -65,28 +67,32 @@ static void end_completed(struct krc_cluster_source *s, int64_t position)
     s->bytes = NULL;
 }
 
-/* The checksum does not cover the base offset.  One that is too high would look like a gap. */
+/* The checksum does not cover the base offset, and a wrong one would look like a gap. */
 static int refuse_offsets(struct krc_cluster_source *s, const char *what, int64_t offset,
                           krc_error *error)
 {
-    int rc = krc_batch_fail(&s->header, error, KRC_E_CORRUPT, "these offsets are wrong: %s %lld",
-                            what, (long long)offset);
-    s->header.last_offset = -1;
     s->bytes = NULL;
-    return rc;
+    return krc_batch_fail(&s->header, error, KRC_E_CORRUPT, "these offsets are wrong: %s %lld",
+                          what, (long long)offset);
 }
 
-/* A batch after a gap must end before the next one begins. */
+/* A batch must not overlap one neighbour while it leaves a gap to the other. */
 static int check_order(struct krc_cluster_source *s, struct krc_bytes records, int64_t position,
                        krc_error *error)
 {
-    struct krc_batch_header next;
-    size_t size = (size_t)s->header.size;
-    if (s->header.base_offset <= position ||
-        krc_batch_parse(records.data + size, records.len - size, &next, NULL) != 1 ||
-        next.base_offset <= position || next.base_offset > s->header.last_offset)
+    struct krc_batch_header *h = &s->header, next;
+    bool may_be_high = h->base_offset > position;
+    bool may_be_low = h->magic >= 2 && h->base_offset <= s->previous_offset;
+    if (!may_be_high && !may_be_low)
         return KRC_OK;
-    return refuse_offsets(s, "the next batch begins at", next.base_offset, error);
+    if (krc_batch_parse(records.data + h->size, records.len - (size_t)h->size, &next, NULL) != 1 ||
+        next.base_offset <= position)
+        return KRC_OK;
+    if (may_be_high ? next.base_offset > h->last_offset : next.base_offset - 1 <= h->last_offset)
+        return KRC_OK;
+    int rc = refuse_offsets(s, "the next batch begins at", next.base_offset, error);
+    h->last_offset = next.base_offset - 1; /* for skip_broken */
+    return rc;
 }
 
 /* 1: s->bytes is the next batch that ends after the position.  0: there is none.  Responses may
@@ -108,6 +114,8 @@ static int have_batch(struct krc_cluster_source *s, int64_t position, krc_error 
             end_completed(s, position); /* the last batch is incomplete */
             continue;
         }
+        if (rc > 0)
+            KRC_TRY(check_order(s, completed->records, position, error));
         if (rc > 0 && s->header.last_offset < position) {
             if (s->header.control)
                 krc_aborted_marker(&s->fates.aborted, s->header.producer_id, s->header.base_offset);
@@ -117,7 +125,6 @@ static int have_batch(struct krc_cluster_source *s, int64_t position, krc_error 
         if (rc > 0)
             rc = krc_batch_check_crc(completed->records.data, &s->header, error);
         KRC_TRY(rc);
-        KRC_TRY(check_order(s, completed->records, position, error));
         s->bytes = completed->records.data;
     }
     return s->bytes != NULL;
@@ -279,11 +286,11 @@ static bool is_unstable(const struct krc_cluster_source *s)
     return krc_reads_committed(&s->base) && stable >= 0 && s->header.base_offset >= stable;
 }
 
-/* Whether a gap before the batch would reach the high watermark. */
+/* Whether the batch follows a gap, and ends beyond the high watermark. */
 static bool skips_to_the_end(const struct krc_cluster_source *s, int64_t position)
 {
     int64_t end = s->fetch->completed[0].high_watermark;
-    return end >= 0 && s->header.base_offset >= end && s->header.base_offset > position;
+    return end >= 0 && s->header.last_offset >= end && s->header.base_offset > position;
 }
 
 /* The visible end, from the newest response, or by a request: Kafka 2.0.0 does not always report
@@ -453,8 +460,11 @@ static int fetch_again(struct krc_cluster_source *s, struct krc_item *item, krc_
     int64_t end = s->fetch->completed[0].high_watermark;
     bool is_repeated = s->unstable_at == item->from;
     s->repeats = is_repeated && skips_to_the_end(s, item->from) ? s->repeats + 1 : 0;
-    if (s->repeats >= MOST_REPEATS)
-        return skip_broken(s, item, refuse_offsets(s, "the high watermark is", end, error), error);
+    if (s->repeats >= MOST_REPEATS) {
+        int rc = refuse_offsets(s, "the high watermark is", end, error);
+        s->header.last_offset = -1; /* for skip_broken */
+        return skip_broken(s, item, rc, error);
+    }
     krc_fetch_discard(s->fetch);
     if (is_repeated)
         krc_fetch_wait(s->fetch);

@@ -100,5 +100,6 @@ int krc_source_find_end(struct krc_cluster_source *s, krc_error *error)
         s->end = s->base.until;
     if (rc == KRC_ANSWERED)
         s->fetch->until = s->end = krc_sooner(s->end, s->earlier_end);
+    s->fetch->has_end = s->end >= 0 && s->end != KRC_NO_END;
     return rc;
 }

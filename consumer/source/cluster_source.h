@@ -41,6 +41,7 @@ struct krc_cluster_source {
     struct krc_frame *frame;  /* of the last item; it is kept until the next fetch */
     const uint8_t *completed; /* the batches to which fates.aborted belongs */
     size_t completed_len;     /* their size */
+    int64_t previous_offset;  /* the last one of the batch before, among them; -1: none */
     size_t claimed;           /* the sum of the sizes in the headers of corrupt batches */
     struct krc_txn_fates fates;
     struct krc_batch_header header; /* of the present batch */

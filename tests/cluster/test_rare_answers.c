@@ -607,6 +607,12 @@ START_TEST(a_base_offset_is_that_of_later_records)
 }
 END_TEST
 
+START_TEST(a_base_offset_is_that_of_earlier_records)
+{
+    check_corrupt(read_damaged(4, 1), "the next batch begins at 10");
+}
+END_TEST
+
 START_TEST(the_last_base_offset_is_beyond_the_end)
 {
     check_corrupt(read_damaged(2, INT64_C(1) << 32), "the high watermark is 10");
@@ -617,7 +623,7 @@ START_TEST(the_same_without_isolation)
 {
     reader_set("isolation.level", "read_uncommitted");
     sim.settings.read_committed = false;
-    check_corrupt(read_damaged(2, INT64_C(1) << 32), "the high watermark is 10");
+    check_corrupt(read_damaged(2, 7), "the high watermark is 10");
 }
 END_TEST
 
@@ -638,9 +644,11 @@ START_TEST(a_wrapper_ends_after_its_records)
     put_bytes(p, &wrapper, 5);
     krc_buffer_free(&set);
     krc_buffer_free(&wrapper);
-    struct reader *r = read_to("t", 0, 0, KRC_PRESENT_END);
+    struct reader *r = read_from("t", 0, 0);
     sim_run(1000);
-    ck_assert_str_eq(reader_account(r), "0-5: delivered 3, lost 2");
+    put_plain(p, 5);
+    sim_run(1000);
+    ck_assert_str_eq(reader_account(r), "0-10: delivered 8, lost 2");
 }
 END_TEST
 
@@ -701,19 +709,55 @@ START_TEST(a_follower_is_read_if_metadata_expires_at_once)
 }
 END_TEST
 
-START_TEST(a_follower_stops_before_the_end)
+START_TEST(an_unknown_replica_is_forgotten)
+{
+    char text[200];
+    sim.settings.rack = "r";
+    sim.is_quiet = true;
+    read_from("t", 0, 0);
+    sim_run(1000);
+    p->preferred = 9;
+    sim_run(700);
+    p->preferred = -1;
+    sim_run(10000);
+    krc_cluster_describe(&sim.cluster, text, sizeof text);
+    ck_assert_str_eq(text, "");
+}
+END_TEST
+
+/* The marker of the transaction is in another response than its first batch. */
+START_TEST(the_leader_is_asked_if_a_follower_stops_before_the_end)
 {
     sim.settings.rack = "r";
+    sim.settings.partition_max_bytes = 1;
     p->preferred = 2;
-    p->follower_end = 5;
+    p->follower_end = 11;
+    put_txn(p, 7, 5);
+    put_txn(p, 7, 5);
+    put_commit(p, 7);
     put_plain(p, 5);
+    read_to("t", 0, 0, KRC_PRESENT_END);
+    sim_run(7000);
+    ck_assert_int_eq(said("Fetch n1"), 2);
+}
+END_TEST
+
+START_TEST(a_tail_is_passed_on_a_busy_follower)
+{
+    struct world_partition *busy = &world_topic("u", 1)->partitions[0];
+    topic->cleanup = "compact";
+    sim.settings.rack = "r";
+    sim.is_quiet = true;
+    p->preferred = busy->preferred = 2;
     put_plain(p, 5);
+    put_hole(p, 5);
     struct reader *r = read_to("t", 0, 0, KRC_PRESENT_END);
-    sim_run(1000);
-    ck_assert_int_eq(readers.records, 5);
-    p->preferred = -1; /* it is no longer in sync */
-    sim_run(6000);
-    ck_assert_str_eq(reader_account(r), "0-10: delivered 10");
+    read_from("u", 0, 0);
+    for (int i = 0; i < 70; i++) {
+        put_plain(busy, 1);
+        sim_run(100);
+    }
+    ck_assert_str_eq(reader_account(r), "0-10: delivered 5, absent 5");
 }
 END_TEST
 
@@ -756,6 +800,9 @@ int main(void)
                                   an_answer_without_a_result_is_noted,
                                   an_unknown_replica_is_noted,
                                   a_follower_is_read_if_metadata_expires_at_once,
-                                  a_follower_stops_before_the_end};
+                                  an_unknown_replica_is_forgotten,
+                                  the_leader_is_asked_if_a_follower_stops_before_the_end,
+                                  a_tail_is_passed_on_a_busy_follower,
+                                  a_base_offset_is_that_of_earlier_records};
     return run_tests("rare_answers", tests, sizeof tests / sizeof *tests, begin, close_readers);
 }
