@@ -26,7 +26,10 @@ int krc_cluster_open(struct krc_cluster *cluster, const struct krc_cluster_setti
     *cluster = (struct krc_cluster){
         .metadata = {.link = link, .nodes = nodes, .unanswered_since_ms = -1, .refresh = true},
         .coordinators = {.link = link, .nodes = nodes},
-        .requests = {link, nodes, metadata, &cluster->coordinators, NULL},
+        .requests = {.link = link,
+                     .nodes = nodes,
+                     .metadata = metadata,
+                     .coordinators = &cluster->coordinators},
         .queries = {.link = link,
                     .nodes = nodes,
                     .metadata = metadata,
@@ -66,6 +69,9 @@ static void look_through(struct krc_cluster *cluster, struct krc_look *look)
     krc_nodes_look(&cluster->nodes, look);
     krc_metadata_look(&cluster->metadata, look);
     krc_fetching_look(&cluster->fetching, look);
+    krc_queries_look(&cluster->queries, look);
+    krc_requests_look(&cluster->requests,
+                      cluster->member != NULL ? &cluster->member->request : NULL, look);
     if (cluster->member != NULL)
         krc_member_look(cluster->member, look);
 }

@@ -201,10 +201,12 @@ static int take_batch(struct reading *r, krc_batch *batch, krc_error *error)
 /* How long to wait for data: up to --timeout-ms, or until the next commit. */
 static int wait_ms(const struct reading *r)
 {
+    enum { LEAST_MS = 20 }; /* auto.commit.interval.ms may be 0 */
     int64_t asked = r->options->source.timeout_ms, now = cmd_clock_ms();
     int64_t wait = asked < 0 ? INT32_MAX : r->last_data_ms + asked - now;
-    if (r->commits && r->commit_at_ms - now < wait)
-        wait = r->commit_at_ms - now;
+    int64_t to_commit = r->commit_at_ms - now > LEAST_MS ? r->commit_at_ms - now : LEAST_MS;
+    if (r->commits && to_commit < wait)
+        wait = to_commit;
     return wait < 0 ? 0 : (int)wait;
 }
 

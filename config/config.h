@@ -161,6 +161,18 @@ typedef int krc_server_fn(void *arg, const char *host, uint16_t port);
 int krc_parse_servers(const char *text, krc_server_fn *each, void *arg,
                       krc_error *error) KRC_MUST_USE;
 
+/* The first and the longest pause before a retry.  A pause of 0 could not grow. */
+static inline int64_t krc_config_backoff_ms(const krc_config *config)
+{
+    return config->retry_backoff_ms > 0 ? config->retry_backoff_ms : 1;
+}
+
+static inline int64_t krc_config_backoff_max_ms(const krc_config *config)
+{
+    int64_t first_ms = krc_config_backoff_ms(config);
+    return config->retry_backoff_max_ms > first_ms ? config->retry_backoff_max_ms : first_ms;
+}
+
 /* An ISO 8601 duration of weeks, days, hours, minutes and seconds ("P1DT2H", "PT0.5S"). */
 bool krc_parse_duration(const char *text, int64_t *ms);
 

@@ -92,7 +92,7 @@ const struct krc_property_row krc_property_table[] = {
          "(offset.store.file, or a replay's own), for others to see; without an offset store, krc "
          "commits to group.id anyway"),
     MS("connections.max.idle.ms", "540000", idle_close_ms, -1, INT64_MAX,
-       "close a connection after this time without use; -1: never"),
+       "close a connection after this time without use, a second at least; -1: never"),
     KEPT("decode.key", "as decode.value", "bytes", "type of keys; see decode.value"),
     KEPT(
         "decode.value",

@@ -198,7 +198,7 @@ int krc_registry_get(struct krc_registry *r, const char *path, int64_t doubt_ms,
                      struct krc_buffer *answer, krc_error *error)
 {
     const krc_config *config = r->owner->config;
-    int64_t start_ms = krc_monotonic_ms(), backoff_ms = config->retry_backoff_ms;
+    int64_t start_ms = krc_monotonic_ms(), backoff_ms = krc_config_backoff_ms(config);
     r->note_at_ms = start_ms + FIRST_NOTE_MS;
     for (int failures = 0; !stops_waiting(r);) {
         int rc = ask(r, path, answer, error);
@@ -211,7 +211,7 @@ int krc_registry_get(struct krc_registry *r, const char *path, int64_t doubt_ms,
         if (rc < 0 && failures++ == 0)
             note_wait(r, error->message);
         wait_until(r, least(now_ms + backoff_ms, end_ms));
-        backoff_ms = least(2 * backoff_ms, config->retry_backoff_max_ms);
+        backoff_ms = least(2 * backoff_ms, krc_config_backoff_max_ms(config));
         r->url = next_url(r->url) != NULL ? next_url(r->url) : r->urls;
     }
     return krc_fail(error, KRC_E_INTERRUPTED, "stopped while waiting for the schema registry");

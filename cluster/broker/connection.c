@@ -188,7 +188,7 @@ void krc_conn_want(struct krc_conn *conn)
         return;
     }
     conn->state = KRC_CONN_RESOLVING;
-    conn->used_at_ms = now(conn);
+    conn->used_at_ms = INT64_MAX; /* until it is ready */
     conn->overdue_ms = now(conn) + KRC_CONN_PATIENCE_MS;
     conn->link->io->resolve(conn->link->io_arg, conn);
 }
@@ -246,6 +246,7 @@ static void greet_again(struct krc_conn *conn, int16_t tried)
 static void become_ready(struct krc_conn *conn)
 {
     conn->state = KRC_CONN_READY;
+    conn->used_at_ms = krc_sooner(conn->used_at_ms, now(conn));
     conn->refused = conn->auth_failed = false;
 }
 
@@ -324,6 +325,8 @@ static void begin_sasl(struct krc_conn *conn, const char *token)
 static void authenticate(struct krc_conn *conn)
 {
     struct krc_link *link = conn->link;
+    if (conn->state == KRC_CONN_READY) /* its session ends */
+        conn->overdue_ms = now(conn) + KRC_CONN_PATIENCE_MS;
     conn->state = KRC_CONN_AUTHENTICATING;
     end_sasl(conn);
     if (krc_conn_version(conn, KRC_API_SASL_HANDSHAKE) < 1 ||

@@ -292,6 +292,13 @@ struct krc_conn *krc_another_conn(struct krc_nodes *nodes)
 
 /* ---- What is wrong -------------------------------------------------------------------------- */
 
+/* Fetch sessions report their own quota. */
+static bool is_throttled(const struct krc_conn *conn)
+{
+    return conn->purpose != KRC_FOR_FETCHING && conn->state == KRC_CONN_READY &&
+           conn->throttled_to_ms > conn->link->now_ms;
+}
+
 static const char *what_it_does(const struct krc_conn *conn)
 {
     static const char *const states[] = {
@@ -302,6 +309,8 @@ static const char *what_it_does(const struct krc_conn *conn)
         [KRC_CONN_AUTHENTICATING] = "authenticating",
         [KRC_CONN_READY] = "no response",
     };
+    if (conn->error[0] == '\0' && is_throttled(conn))
+        return "requests are throttled: a quota is exceeded";
     return conn->error[0] != '\0' ? conn->error : states[conn->state];
 }
 
@@ -316,7 +325,7 @@ static bool is_wanted(const struct krc_conn *conn)
 /* `describing`: includes what is only not finished yet, except fetches, which may wait. */
 static bool is_stalled(const struct krc_conn *conn, bool describing)
 {
-    bool is_ill = conn->error[0] != '\0' || krc_conn_is_overdue(conn);
+    bool is_ill = conn->error[0] != '\0' || krc_conn_is_overdue(conn) || is_throttled(conn);
     bool is_awaited =
         conn->state != KRC_CONN_READY || (conn->first != NULL && conn->purpose != KRC_FOR_FETCHING);
     return is_wanted(conn) && (is_ill || (describing && is_awaited));

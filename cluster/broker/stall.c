@@ -35,6 +35,16 @@ void krc_look_found(struct krc_look *look, struct krc_stall *stall, const char *
         look->more++;
 }
 
+void krc_look_failed(struct krc_look *look, struct krc_stall *stall, enum krc_api_name api,
+                     int16_t error_code)
+{
+    if (error_code == 0)
+        krc_look_found(look, stall, "", "%s is answered without a result", krc_apis[api].name);
+    else
+        krc_look_found(look, stall, "", "%s failed: %s (%s)", krc_apis[api].name,
+                       krc_kafka_error_name(error_code), krc_kafka_error_text(error_code));
+}
+
 void krc_look_fine(const struct krc_look *look, struct krc_stall *stall)
 {
     if (look->text == NULL)

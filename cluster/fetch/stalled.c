@@ -58,7 +58,7 @@ static enum cause cause_of(const struct krc_partition_fetch *r, int16_t *code)
     *code = 0;
     if (r->rc < 0 || r->paused || (r->wanted < 0 && !asks))
         return NOTHING;
-    if (p != NULL && p->leader_id < 0)
+    if (p != NULL && krc_node_find(r->fetching->nodes, p->leader_id) == NULL)
         return NO_LEADER;
     asks &= r->query.last_error != 0 || r->last_error != KRC_KAFKA_OFFSET_OUT_OF_RANGE;
     *code = asks ? r->query.last_error : r->last_error;

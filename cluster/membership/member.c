@@ -397,8 +397,7 @@ static bool is_stalled(const struct krc_membership *member, char *why, size_t si
     *why = '\0';
     if (has_none && krc_membership_owns(member->state))
         snprintf(why, size, "no topic matches the pattern");
-    else if ((is_joining || member->state == KRC_MEMBER_STABLE) && member->last_error != 0 &&
-             member->last_error != KRC_KAFKA_UNRELEASED_INSTANCE_ID)
+    else if ((is_joining || member->state == KRC_MEMBER_STABLE) && member->last_error != 0)
         snprintf(why, size, "%s failed: %s (%s)", krc_apis[request->api].name,
                  krc_kafka_error_name(member->last_error),
                  krc_kafka_error_text(member->last_error));

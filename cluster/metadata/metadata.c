@@ -164,6 +164,8 @@ static void take_topic(struct krc_metadata *metadata, const struct krc_metadata_
     if (from->error_code != 0)
         return;
     int32_t count = count_partitions(from, arena);
+    if (count == 0 && topic->is_wanted && !topic->is_known)
+        topic->error_code = KRC_KAFKA_LEADER_NOT_AVAILABLE;
     topic->is_internal = from->is_internal;
     if (count >= 0 && krc_uuid_differs(&topic->id, &from->id)) {
         note_missing_partitions(metadata, topic, count);
@@ -271,6 +273,8 @@ static void take_metadata(struct krc_metadata *metadata, const struct krc_metada
         metadata->missing += krc_topic_is_missing(metadata->list[i]);
         waiting |= is_waited_for(metadata->list[i]);
         pending |= krc_topic_is_pending(metadata->list[i]);
+        if (metadata->list[i]->is_wanted && metadata->list[i]->error_code == KRC_TOPIC_UNANSWERED)
+            metadata->fault = "a broker's metadata leaves out a topic that krc asks for";
     }
     metadata->generation += !metadata->is_partial;
     if (metadata->has_all && !metadata->is_partial && !pending)
@@ -298,6 +302,7 @@ static void answered(struct krc_metadata *metadata, const struct krc_answer *ans
     if (response->error_code == KRC_KAFKA_REBOOTSTRAP_REQUIRED &&
         metadata->link->settings.rebootstrap) {
         metadata->refresh = true;
+        metadata->fault = krc_kafka_error_text(response->error_code);
         krc_backoff_repeat(metadata->link, &metadata->backoff);
         rebootstrap(metadata, "the broker asks to begin with the bootstrap servers again");
         return;

@@ -134,6 +134,7 @@ static void end_batch(struct krc_query_batch *batch)
     struct krc_partition_query *q;
     while ((q = batch->list) != NULL)
         krc_query_retry(batch->queries, q, q->last_error);
+    KRC_LIST_REMOVE(batch, next, back);
     free(batch);
 }
 
@@ -247,6 +248,7 @@ static void ask_together(struct krc_queries *queries, struct krc_partition_query
     }
     *batch = (struct krc_query_batch){
         .queries = queries, .kind = first->kind, .coordinator = coordinator};
+    KRC_LIST_INSERT(&queries->sent, batch, next, back);
     krc_arena_reset(&queries->link->arena);
     if (!gather(batch, first, conn))
         krc_query_retry(queries, first, 0);
@@ -303,4 +305,26 @@ int64_t krc_queries_tick(struct krc_queries *queries)
     while (ask_one_group(queries, &next_ms))
         ;
     return next_ms;
+}
+
+/* ---- What is wrong -------------------------------------------------------------------------- */
+
+/* Pending commits are noted by committed_query.c. */
+static const struct krc_partition_query *first_failed(const struct krc_partition_query *q)
+{
+    while (q != NULL && (q->owner != NULL || !q->had_answer ||
+                         q->last_error == KRC_KAFKA_UNSTABLE_OFFSET_COMMIT))
+        q = q->next;
+    return q;
+}
+
+void krc_queries_look(struct krc_queries *queries, struct krc_look *look)
+{
+    const struct krc_partition_query *q = first_failed(queries->open);
+    for (const struct krc_query_batch *b = queries->sent; b != NULL && q == NULL; b = b->next)
+        q = first_failed(b->list);
+    if (q == NULL)
+        krc_look_fine(look, &queries->retry_stall);
+    else
+        krc_look_failed(look, &queries->retry_stall, q->kind->api, q->last_error);
 }

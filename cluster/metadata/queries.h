@@ -54,6 +54,8 @@ struct krc_queries {
     const struct krc_query_kind *const *kinds; /* by type */
 
     struct krc_partition_query *open;
+    struct krc_query_batch *sent;
+    struct krc_stall retry_stall;
     char pending[400]; /* committed offsets in open transactions, as a sentence; "": none */
     struct krc_stall stall;
 };
@@ -70,6 +72,9 @@ void krc_query_drop(struct krc_partition_query *query);
 /* Explains `rc`, and returns it. */
 int krc_query_explain(const struct krc_partition_query *query, krc_error *error);
 
+/* Finds a query that is repeated after an answer, and has no owner to explain that. */
+void krc_queries_look(struct krc_queries *queries, struct krc_look *look);
+
 /* Sends what is due; returns when to call again. */
 int64_t krc_queries_tick(struct krc_queries *queries);
 
@@ -83,6 +88,7 @@ struct krc_query_batch {
     struct krc_partition_query *list; /* queries without an answer, sorted by topic and partition */
     size_t count;                     /* as it was sent; then as its answer has come */
     struct krc_partition_query **sorted; /* the list as an array, to search in the answer */
+    struct krc_query_batch *next, **back;
 };
 
 /* How a kind of query is sent and answered. */

@@ -31,8 +31,8 @@ static void put_open(struct krc_requests *requests, struct krc_request *request)
 
 const char *krc_request_check(const struct krc_request *request)
 {
-    if ((request->state == KRC_REQUEST_OPEN) != (request->back != NULL))
-        return "the open requests are those in the list";
+    if ((request->state == KRC_REQUEST_OPEN || request->sent != NULL) != (request->back != NULL))
+        return "the open and the sent requests are those in the lists";
     if ((request->state == KRC_REQUEST_SENT) != (request->sent != NULL))
         return "only a request that was sent awaits an answer";
     return NULL;
@@ -128,6 +128,7 @@ static void answered(void *arg, const struct krc_answer *answer)
     free(sent);
     if (request == NULL)
         return;
+    unlink_request(request);
     request->sent = NULL;
     request->error_code = 0;
     if (answer->rc < 0) {
@@ -187,6 +188,7 @@ static void send(struct krc_requests *requests, struct krc_request *request, str
     }
     *sent = (struct krc_request_sent){requests, request};
     unlink_request(request);
+    KRC_LIST_INSERT(&requests->sent, request, next, back);
     request->state = KRC_REQUEST_SENT;
     request->sent = sent;
     int rc = krc_conn_send(conn, request->api, request->version, request->body, request->wait_ms,
@@ -195,6 +197,7 @@ static void send(struct krc_requests *requests, struct krc_request *request, str
     if (rc >= 0)
         return;
     free(sent);
+    unlink_request(request);
     request->sent = NULL;
     snprintf(request->why, sizeof request->why, "%.199s", error.message);
     if (rc == KRC_E_NOMEM)
@@ -236,4 +239,26 @@ int64_t krc_requests_tick(struct krc_requests *requests)
             next_ms = requests->link->now_ms + 1;
     }
     return next_ms;
+}
+
+/* ---- What is wrong -------------------------------------------------------------------------- */
+
+static const struct krc_request *first_failed(const struct krc_request *request,
+                                              const struct krc_request *explained)
+{
+    while (request != NULL && (request->error_code == 0 || request == explained))
+        request = request->next;
+    return request;
+}
+
+void krc_requests_look(struct krc_requests *requests, const struct krc_request *explained,
+                       struct krc_look *look)
+{
+    const struct krc_request *request = first_failed(requests->open, explained);
+    if (request == NULL)
+        request = first_failed(requests->sent, explained);
+    if (request == NULL)
+        krc_look_fine(look, &requests->stall);
+    else
+        krc_look_failed(look, &requests->stall, request->api, request->error_code);
 }

@@ -56,7 +56,8 @@ struct krc_requests {
     struct krc_nodes *nodes;
     struct krc_metadata *metadata;
     struct krc_coordinators *coordinators;
-    struct krc_request *open;
+    struct krc_request *open, *sent;
+    struct krc_stall stall;
 };
 
 /* NULL, or the law that does not hold (base/check.h). */
@@ -74,6 +75,10 @@ int krc_request_explain(const struct krc_request *request, krc_error *error);
 
 /* What to do about an error code of a coordinator.  After a final error `rc` is KRC_E_REFUSED. */
 enum krc_answer_action krc_request_action(struct krc_request *request, int16_t error_code);
+
+/* Finds a request that is repeated after an error, other than `explained`. */
+void krc_requests_look(struct krc_requests *requests, const struct krc_request *explained,
+                       struct krc_look *look);
 
 /* Sends what is due; returns when to call again. */
 int64_t krc_requests_tick(struct krc_requests *requests);

@@ -30,11 +30,13 @@ static struct krc_cluster_settings settings_of(const krc_config *c)
         .connect_timeout_max_ms = c->connect_timeout_max_ms,
         .reconnect_backoff_ms = c->reconnect_backoff_ms,
         .reconnect_backoff_max_ms = c->reconnect_backoff_max_ms,
-        .retry_backoff_ms = c->retry_backoff_ms,
-        .retry_backoff_max_ms = c->retry_backoff_max_ms,
+        .retry_backoff_ms = krc_config_backoff_ms(c),
+        .retry_backoff_max_ms = krc_config_backoff_max_ms(c),
         .metadata_max_age_ms = c->metadata_max_age_ms,
         .rebootstrap_trigger_ms = c->rebootstrap_trigger_ms,
-        .idle_close_ms = c->idle_close_ms < 0 ? KRC_LONGEST_MS : c->idle_close_ms,
+        .idle_close_ms = c->idle_close_ms < 0      ? KRC_LONGEST_MS
+                         : c->idle_close_ms < 1000 ? 1000
+                                                   : c->idle_close_ms,
         .many_partitions = 250,
         .fetch_grown_bytes = krc_config_given(c, "fetch.max.bytes") != NULL ? 0 : 6 << 20,
         .spare_partitions = 8,
@@ -149,6 +151,9 @@ enum { LOOK_MS = 50, FINISH_MS = 3000 };
 
 int64_t krc_client_look_ms(const struct krc_client *client, int64_t deadline_ms)
 {
+    if (client->cluster.member != NULL) /* waiting is polling, but only the caller says so */
+        deadline_ms = krc_sooner(deadline_ms, krc_loop_now_ms() +
+                                                  (client->config->max_poll_interval_ms + 1) / 2);
     return client->config->interrupt.is_asked == NULL
                ? deadline_ms
                : krc_sooner(deadline_ms, krc_loop_now_ms() + LOOK_MS);

@@ -501,7 +501,7 @@ START_TEST(a_static_member_before_the_old_one_times_out)
     sim_run(20000);
     ck_assert_int_eq(owner.member->state, KRC_MEMBER_JOINING);
     ck_assert_int_ge(said("ConsumerGroupHeartbeat n1 0"), 5);
-    ck_assert_int_eq(said("note of "), 1);
+    ck_assert_int_eq(said("note of "), 2); /* at once, and after five seconds */
     group_remove(1);
     sim_run(5000);
     ck_assert_int_eq(owner.member->state, KRC_MEMBER_STABLE);

@@ -70,7 +70,8 @@ START_TEST(of_a_request)
     struct krc_request request = {0};
     ck_assert_ptr_null(krc_request_check(&request));
     request.state = KRC_REQUEST_OPEN;
-    ck_assert_str_eq(krc_request_check(&request), "the open requests are those in the list");
+    ck_assert_str_eq(krc_request_check(&request),
+                     "the open and the sent requests are those in the lists");
     request.state = KRC_REQUEST_SENT;
     ck_assert_str_eq(krc_request_check(&request), "only a request that was sent awaits an answer");
 }

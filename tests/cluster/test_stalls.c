@@ -278,6 +278,137 @@ START_TEST(a_group_that_waits_for_another_member)
 }
 END_TEST
 
+START_TEST(a_static_member_whose_id_is_in_use)
+{
+    owner_open(false);
+    owner.settings.instance_id = "i";
+    world_fail_for_ever(KRC_API_CONSUMER_GROUP_HEARTBEAT, -1, KRC_KAFKA_UNRELEASED_INSTANCE_ID, 1);
+    owner_join("t");
+    sim_run(3000);
+    forget_trace(); /* the first note comes at once */
+    said_in_time("UNRELEASED_INSTANCE_ID");
+    owner_close();
+}
+END_TEST
+
+/* Heartbeats succeed meanwhile. */
+START_TEST(commits_that_keep_failing)
+{
+    owner_open(true);
+    owner_join("t");
+    sim_run(5000);
+    owner_reads("t-0", 3);
+    world_fail_for_ever(KRC_API_OFFSET_COMMIT, 0, KRC_KAFKA_REQUEST_TIMED_OUT, 1);
+    owner_commits("t-0");
+    said_in_time("OffsetCommit failed: REQUEST_TIMED_OUT");
+    memset(world.faults, 0, sizeof world.faults);
+    well_again();
+    owner_close();
+}
+END_TEST
+
+static struct krc_partition_query *ask(enum krc_query_type type)
+{
+    static struct krc_partition_query query;
+    read_from("t", 0, 0);
+    sim_run(1000);
+    query = (struct krc_partition_query){
+        .type = type, .topic = krc_topic_find(&sim.cluster.metadata, krc_bytes_of("t"))};
+    krc_query_ask(&sim.cluster.queries, &query);
+    return &query;
+}
+
+START_TEST(a_query_without_a_reader)
+{
+    begin();
+    world_fail_for_ever(KRC_API_LIST_OFFSETS, 0, KRC_KAFKA_OFFSET_NOT_AVAILABLE, 1);
+    ask(KRC_QUERY_OFFSET);
+    said_in_time("ListOffsets failed: OFFSET_NOT_AVAILABLE");
+    memset(world.faults, 0, sizeof world.faults);
+    well_again();
+    close_readers();
+}
+END_TEST
+
+START_TEST(a_new_sasl_session_is_no_silence)
+{
+    static const struct krc_sasl_settings plain = {
+        .mechanism = KRC_SASL_PLAIN, .username = "u", .password = "p"};
+    begin();
+    sim.settings.sasl = &plain;
+    world.sasl = (struct world_sasl){
+        .mechanism = "PLAIN", .message = {(const uint8_t *)"\0u\0p", 4}, .lifetime_ms = 20000};
+    ask(KRC_QUERY_COMMITTED);
+    well_again();
+    ck_assert_int_eq(sim.requests[KRC_API_FIND_COORDINATOR], 1);
+    close_readers();
+}
+END_TEST
+
+START_TEST(a_slow_handshake_is_not_idle_time)
+{
+    begin();
+    sim.settings.idle_close_ms = 1000;
+    sim.delay_ms = 1200;
+    read_from("t", 0, 0);
+    sim_run(20000);
+    ck_assert_int_eq(readers.records, 5);
+    close_readers();
+}
+END_TEST
+
+static enum { UNKNOWN_LEADER, REBOOTSTRAP, NO_TOPIC, NO_PARTITIONS } flaw;
+
+static void spoil_metadata(enum krc_api_name api, void *body)
+{
+    struct krc_metadata_response *response = body;
+    if (api != KRC_API_METADATA || response->topic_count == 0)
+        return;
+    if (flaw == UNKNOWN_LEADER)
+        response->topics->partitions->leader_id = 9;
+    else if (flaw == REBOOTSTRAP)
+        response->error_code = KRC_KAFKA_REBOOTSTRAP_REQUIRED;
+    else if (flaw == NO_TOPIC)
+        response->topic_count = 0;
+    else
+        response->topics->partition_count = 0;
+}
+
+START_TEST(metadata_that_does_not_help)
+{
+    static const char *const words[] = {[REBOOTSTRAP] = "bootstrap",
+                                        [NO_TOPIC] = "leaves out a topic",
+                                        [NO_PARTITIONS] = "waiting for the topic"};
+    begin();
+    world.edit = spoil_metadata;
+    flaw = UNKNOWN_LEADER;
+    check("no leader");
+    for (flaw = REBOOTSTRAP; flaw <= NO_PARTITIONS; flaw++) {
+        owner_open(true);
+        world.edit = spoil_metadata;
+        owner_join("t");
+        said_in_time(words[flaw]);
+        owner_close();
+    }
+}
+END_TEST
+
+static void throttle_joins(enum krc_api_name api, void *body)
+{
+    if (api == KRC_API_JOIN_GROUP)
+        ((struct krc_join_group_response *)body)->throttle_time_ms = INT32_MAX;
+}
+
+START_TEST(a_quota_on_requests)
+{
+    owner_open(true);
+    world.edit = throttle_joins;
+    owner_join("t");
+    said_in_time("requests are throttled");
+    owner_close();
+}
+END_TEST
+
 static void nothing(void)
 {
 }
@@ -301,6 +432,13 @@ int main(void)
                                   a_pattern_that_matches_nothing,
                                   groups_that_reject_us,
                                   heartbeats_that_keep_failing,
-                                  a_group_that_waits_for_another_member};
+                                  a_group_that_waits_for_another_member,
+                                  a_static_member_whose_id_is_in_use,
+                                  commits_that_keep_failing,
+                                  a_query_without_a_reader,
+                                  a_new_sasl_session_is_no_silence,
+                                  a_slow_handshake_is_not_idle_time,
+                                  metadata_that_does_not_help,
+                                  a_quota_on_requests};
     return run_tests("stalls", tests, sizeof tests / sizeof *tests, nothing, nothing);
 }
