@@ -77,7 +77,7 @@ def check_delivered(truth, team, records, lost):
 # ---- krc read: at least once
 
 def check_sequence(reader):
-    """A run goes back only where it says so. With a store, so does the run after a clean end."""
+    """A run goes back only where it says so. So does the run after a clean end."""
     position, went_back, wrong = {}, [], []
     for run in reader.runs():
         went_back += [(*place(reset), reset.after) for reset in resets(run.done.err.decode())]
@@ -85,7 +85,7 @@ def check_sequence(reader):
             if record.offset <= position.get(place(record), -1) and record[:3] not in went_back:
                 wrong.append((run.path, record))
             position[place(record)] = record.offset
-        if run.done.status not in (0, 3) or "--store" not in reader.way.flags:
+        if run.done.status not in (0, 3):
             position, went_back = {}, []
     check_none(f"{reader.name}: records that are repeated or out of order", wrong)
 

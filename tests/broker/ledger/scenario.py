@@ -132,10 +132,14 @@ def settle(scene):
 
 
 def committed(scene, reader, partition):
-    if reader.way.members > 1 or not os.path.exists(reader.store):
-        return int(scene.helper("committed", *partition, reader.way.name))
-    return query(reader.store, "SELECT offset FROM offsets WHERE topic = ? AND partition = ?",
-                 *partition)[0][0]
+    """With --commit, a replay has both a store and a group: the lower offset counts."""
+    way, offsets = reader.way, []
+    if way.members > 1 or "--commit" in way.flags:
+        offsets.append(int(scene.helper("committed", *partition, way.name)))
+    if way.members == 1 and os.path.exists(reader.store):
+        offsets += query(reader.store, "SELECT offset FROM offsets "
+                         "WHERE topic = ? AND partition = ?", *partition)[0]
+    return min(offsets)
 
 
 def finish(scene, team, last):
