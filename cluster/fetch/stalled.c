@@ -50,6 +50,12 @@ static const char *const cause_texts[] = {
     [NO_RECORDS] = "the broker returns no records, but its log ends later",
 };
 
+/* If no broker can be reached, all are forgotten: that says nothing about leaders. */
+static bool lacks_leader(struct krc_nodes *nodes, const struct krc_partition_info *p)
+{
+    return p->leader_id < 0 || (nodes->count > 0 && krc_node_find(nodes, p->leader_id) == NULL);
+}
+
 static enum cause cause_of(const struct krc_partition_fetch *r, int16_t *code)
 {
     const struct krc_partition_info *p = krc_partition_info(r->topic, r->index);
@@ -58,7 +64,7 @@ static enum cause cause_of(const struct krc_partition_fetch *r, int16_t *code)
     *code = 0;
     if (r->rc < 0 || r->paused || (r->wanted < 0 && !asks))
         return NOTHING;
-    if (p != NULL && krc_node_find(r->fetching->nodes, p->leader_id) == NULL)
+    if (p != NULL && lacks_leader(r->fetching->nodes, p))
         return NO_LEADER;
     asks &= r->query.last_error != 0 || r->last_error != KRC_KAFKA_OFFSET_OUT_OF_RANGE;
     *code = asks ? r->query.last_error : r->last_error;

@@ -273,7 +273,7 @@ static void take_metadata(struct krc_metadata *metadata, const struct krc_metada
         metadata->missing += krc_topic_is_missing(metadata->list[i]);
         waiting |= is_waited_for(metadata->list[i]);
         pending |= krc_topic_is_pending(metadata->list[i]);
-        if (metadata->list[i]->is_wanted && metadata->list[i]->error_code == KRC_TOPIC_UNANSWERED)
+        if (metadata->list[i]->was_asked && metadata->list[i]->error_code == KRC_TOPIC_UNANSWERED)
             metadata->fault = "a broker's metadata leaves out a topic that krc asks for";
     }
     metadata->generation += !metadata->is_partial;
@@ -340,9 +340,12 @@ static int fill_names(struct krc_metadata *metadata, struct krc_metadata_request
         krc_arena_take(&metadata->link->arena, (metadata->count + 1) * sizeof *request->topics);
     if (request->topics == NULL)
         return KRC_E_NOMEM;
-    for (size_t i = 0; i < metadata->count; i++)
-        if (metadata->list[i]->is_wanted)
-            request->topics[request->topic_count++].name = krc_bytes_of(metadata->list[i]->name);
+    for (size_t i = 0; i < metadata->count; i++) {
+        struct krc_topic *topic = metadata->list[i];
+        topic->was_asked = topic->is_wanted;
+        if (topic->is_wanted)
+            request->topics[request->topic_count++].name = krc_bytes_of(topic->name);
+    }
     return KRC_OK;
 }
 

@@ -44,6 +44,7 @@ struct krc_topic {
     bool is_known;       /* some metadata listed it */
     bool is_internal;
     bool is_wanted;   /* requested by name */
+    bool was_asked;   /* by name, in the newest request */
     bool is_answered; /* in the answer being handled */
     char name[];
 };

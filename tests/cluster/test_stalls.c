@@ -393,6 +393,20 @@ START_TEST(metadata_that_does_not_help)
 }
 END_TEST
 
+START_TEST(a_cluster_out_of_reach_has_leaders)
+{
+    begin();
+    read_from("t", 0, 0);
+    sim_run(1000);
+    for (int32_t node = 1; node <= world.node_count; node++)
+        sim_down(node);
+    sim_run(40000);
+    ck_assert_int_gt(said("note of"), 0);
+    ck_assert_ptr_null(strstr(sim.trace, "no leader"));
+    close_readers();
+}
+END_TEST
+
 static void throttle_joins(enum krc_api_name api, void *body)
 {
     if (api == KRC_API_JOIN_GROUP)
@@ -439,6 +453,7 @@ int main(void)
                                   a_new_sasl_session_is_no_silence,
                                   a_slow_handshake_is_not_idle_time,
                                   metadata_that_does_not_help,
-                                  a_quota_on_requests};
+                                  a_quota_on_requests,
+                                  a_cluster_out_of_reach_has_leaders};
     return run_tests("stalls", tests, sizeof tests / sizeof *tests, nothing, nothing);
 }
