@@ -239,17 +239,23 @@ objects: $(LIB_OBJ) $(CMD_OBJ)
 
 # The tests that need no other program of the same machine.
 PORTABLE_COMMANDS := read verify txns migrate
-portable: $(UNIT) $(BUILD)/krc
+portable: $(UNIT) $(BUILD)/krc $(FUZZ_BIN)
 	@printf '#!/bin/sh\nexec $(EMULATOR) "$(abspath $(BUILD)/krc)" "$$@"\n' > $(BUILD)/run-krc
 	@chmod +x $(BUILD)/run-krc
 	@KRC=$(BUILD)/run-krc scripts/tally -j $(notdir $(BUILD)) $(UNIT:%="$(EMULATOR) %") \
-	    $(PORTABLE_COMMANDS:%="sh tests/cmd/%.sh")
+	    $(PORTABLE_COMMANDS:%="sh tests/cmd/%.sh") \
+	    $(foreach name,$(FUZZ_NAMES),"$(EMULATOR) $(BUILD)/tests/fuzz/$(name) tests/fuzz/corpus/$(name)")
 
 # ---- A fresh machine -----------------------------------------------------------------------------
 
 .PHONY: check-fresh
 check-fresh: ## run README.md's commands in new roots of Debian 12 and 13, with all compilers; as root
 	@scripts/check-fresh
+
+.PHONY: check-slow
+check-slow: ## what takes too long for each change; run it before a release
+	+@scripts/tally check-slow $(patsubst %,"$(MAKE) --no-print-directory %", \
+	    coverage mutants check-reproducible check-arch soak)
 
 .PHONY: check-reproducible
 check-reproducible: ## build in two folders, and compare what is installed
