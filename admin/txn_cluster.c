@@ -380,9 +380,9 @@ static int describe_ids(struct listing *a)
 /* ---- Offsets and times ----------------------------------------------------------------------- */
 
 /* The timestamp of the record at an offset; -1: not available. */
-static int64_t read_time(krc *handle, const struct krc_open_transactions *p, int64_t offset)
+static int64_t read_time(krc *handle, const struct krc_open_transactions *p, int64_t offset,
+                         int timeout_ms)
 {
-    int timeout_ms = (int)krc_least(handle->config->api_timeout_ms, INT32_MAX);
     int64_t time_ms = -1;
     struct krc_record record;
     krc_batch *batch;
@@ -400,11 +400,16 @@ static int64_t read_time(krc *handle, const struct krc_open_transactions *p, int
 /* Reads the start time from the log if no coordinator has it. */
 static void read_times(struct listing *a)
 {
+    int64_t deadline_ms =
+        krc_loop_now_ms() + krc_least(a->handle->config->api_timeout_ms, INT32_MAX);
     for (size_t i = 0; i < a->count; i++) {
         const struct krc_open_transactions *p = &a->partitions[i];
-        for (size_t t = 0; p->error.code >= 0 && t < p->count; t++)
+        for (size_t t = 0; p->error.code >= 0 && t < p->count; t++) {
+            int left_ms = (int)(deadline_ms - krc_loop_now_ms());
             if (p->list[t].state == KRC_TRANSACTION_HANGING)
-                p->list[t].first_time_ms = read_time(a->handle, p, p->list[t].first_offset);
+                p->list[t].first_time_ms =
+                    left_ms > 0 ? read_time(a->handle, p, p->list[t].first_offset, left_ms) : -1;
+        }
     }
 }
 

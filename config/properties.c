@@ -168,7 +168,7 @@ const struct krc_property_row krc_property_table[] = {
           "SO_RCVBUF; -1: the system's choice, which grows as needed, while a number is a limit "
           "(default of Kafka's clients: 65536)"),
     BYTES("receive.message.max.bytes", "100000000", max_message_bytes, 1024, INT32_MAX,
-          "fail on a stored batch that is larger; the position stays before it"),
+          "fail on a stored batch or a response that is larger; the position stays before it"),
     MS("reconnect.backoff.max.ms", "1000", reconnect_backoff_max_ms, 0, INT64_MAX,
        "longest wait before the next attempt to connect to a broker"),
     MS("reconnect.backoff.ms", "50", reconnect_backoff_ms, 0, INT64_MAX,

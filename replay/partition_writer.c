@@ -70,6 +70,11 @@ static void report_result(struct krc_partition_writer *writer)
 static int refuse_divergence(const struct krc_partition_writer *writer, krc_error *error)
 {
     bool recreated = writer->diverged == KRC_EVENT_RECREATED;
+    if (!recreated && writer->committed.to < 0)
+        return krc_fail(
+            error, KRC_E_TRUNCATED,
+            "%s-%d ends before the start offset, and nothing was replayed: choose an earlier one",
+            writer->place.topic, (int)writer->place.partition);
     return krc_fail(
         error, recreated ? KRC_E_RECREATED : KRC_E_TRUNCATED,
         "%s-%d was %s after offsets up to %lld were replayed: %s; existing output stays",

@@ -19,7 +19,7 @@ extern char **environ; /* NOLINT(readability-redundant-declaration): only Linux 
 
 #define WHAT "sasl.oauthbearer.token.command"
 
-enum { LIMIT_MS = 30000, POLL_MS = 50 };
+enum { LIMIT_MS = 30000, POLL_MS = 50, EXIT_POLL_MS = 5 };
 
 static int64_t now_ms(void)
 {
@@ -71,22 +71,31 @@ static int spawn(const char *command, int output, pid_t *pid)
 
 /* ---- Output --------------------------------------------------------------------------------- */
 
+static bool may_wait(int64_t deadline_ms, const atomic_bool *cancelled)
+{
+    return now_ms() < deadline_ms && (cancelled == NULL || !atomic_load(cancelled));
+}
+
+static int fail_late(krc_error *error)
+{
+    return krc_fail(error, KRC_E_TIMEOUT, WHAT " did not end within %d s", LIMIT_MS / 1000);
+}
+
 /* 1: there is output, or its end. */
 static int wait_for_output(int fd, int64_t deadline_ms, const atomic_bool *cancelled,
                            krc_error *error)
 {
     struct pollfd poll_fd = {.fd = fd, .events = POLLIN};
-    while (now_ms() < deadline_ms && (cancelled == NULL || !atomic_load(cancelled)))
+    while (may_wait(deadline_ms, cancelled))
         if (poll(&poll_fd, 1, POLL_MS) > 0)
             return 1;
-    return krc_fail(error, KRC_E_TIMEOUT, WHAT " did not end within %d s", LIMIT_MS / 1000);
+    return fail_late(error);
 }
 
 /* Reads up to one byte more than `most`, to recognise longer output. */
-static int read_output(int fd, const atomic_bool *cancelled, size_t most, struct krc_buffer *out,
-                       krc_error *error)
+static int read_output(int fd, int64_t deadline_ms, const atomic_bool *cancelled, size_t most,
+                       struct krc_buffer *out, krc_error *error)
 {
-    int64_t deadline_ms = now_ms() + LIMIT_MS;
     ssize_t n;
     KRC_TRY(krc_buffer_reserve(out, most + 1, error));
     do {
@@ -101,6 +110,19 @@ static int read_output(int fd, const atomic_bool *cancelled, size_t most, struct
 }
 
 /* ---- End ------------------------------------------------------------------------------------ */
+
+/* A command may close its output, and go on.  Leaves the exit status for check_exit. */
+static int wait_for_exit(pid_t pid, int64_t deadline_ms, const atomic_bool *cancelled,
+                         krc_error *error)
+{
+    siginfo_t info = {0};
+    while (waitid(P_PID, (id_t)pid, &info, WEXITED | WNOHANG | WNOWAIT) == 0 && info.si_pid == 0) {
+        if (!may_wait(deadline_ms, cancelled))
+            return fail_late(error);
+        poll(NULL, 0, EXIT_POLL_MS);
+    }
+    return KRC_OK;
+}
 
 /* If the application ignores SIGCHLD or waits for all children itself, the exit status is unknown;
  * then any output is accepted. */
@@ -133,7 +155,10 @@ int krc_command_output(const char *command, const atomic_bool *cancelled, size_t
         errno = rc;
         return krc_fail_errno(error, "cannot run " WHAT);
     }
-    rc = read_output(ends[0], cancelled, most, out, error);
+    int64_t deadline_ms = now_ms() + LIMIT_MS;
+    rc = read_output(ends[0], deadline_ms, cancelled, most, out, error);
+    if (rc >= 0)
+        rc = wait_for_exit(pid, deadline_ms, cancelled, error);
     if (rc < 0)
         kill(-pid, SIGKILL);
     close(ends[0]);

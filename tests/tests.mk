@@ -239,12 +239,13 @@ objects: $(LIB_OBJ) $(CMD_OBJ)
 
 # The tests that need no other program of the same machine.
 PORTABLE_COMMANDS := read verify txns migrate
-portable: $(UNIT) $(BUILD)/krc $(FUZZ_BIN)
+PORTABLE_CORPORA  := $(filter-out command,$(FUZZ_NAMES)) # it assigns to stdout, which musl forbids
+portable: $(UNIT) $(BUILD)/krc $(PORTABLE_CORPORA:%=$(BUILD)/tests/fuzz/%)
 	@printf '#!/bin/sh\nexec $(EMULATOR) "$(abspath $(BUILD)/krc)" "$$@"\n' > $(BUILD)/run-krc
 	@chmod +x $(BUILD)/run-krc
 	@KRC=$(BUILD)/run-krc scripts/tally -j $(notdir $(BUILD)) $(UNIT:%="$(EMULATOR) %") \
 	    $(PORTABLE_COMMANDS:%="sh tests/cmd/%.sh") \
-	    $(foreach name,$(FUZZ_NAMES),"$(EMULATOR) $(BUILD)/tests/fuzz/$(name) tests/fuzz/corpus/$(name)")
+	    $(foreach name,$(PORTABLE_CORPORA),"$(EMULATOR) $(BUILD)/tests/fuzz/$(name) tests/fuzz/corpus/$(name)")
 
 # ---- A fresh machine -----------------------------------------------------------------------------
 

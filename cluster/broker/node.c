@@ -264,10 +264,9 @@ static bool try_another(struct krc_nodes *nodes, struct krc_node *const *list, s
     for (size_t i = 0; i < count; i++) {
         struct krc_node *node = list[(first + i) % count];
         const struct krc_conn *conn = node->conns[KRC_FOR_REQUESTS];
-        if (conn != NULL && conn->state != KRC_CONN_CLOSED)
-            continue; /* overdue */
-        conn = want_conn(node, KRC_FOR_REQUESTS);
-        if (conn != NULL && conn->state != KRC_CONN_CLOSED)
+        bool is_overdue = conn != NULL && conn->state != KRC_CONN_CLOSED;
+        conn = want_conn(node, KRC_FOR_REQUESTS); /* only wanted connections are reported */
+        if (!is_overdue && conn != NULL && conn->state != KRC_CONN_CLOSED)
             return true;
     }
     return false;
@@ -306,7 +305,7 @@ static const char *what_it_does(const struct krc_conn *conn)
         [KRC_CONN_RESOLVING] = "resolving the host name",
         [KRC_CONN_CONNECTING] = "cannot connect yet",
         [KRC_CONN_GREETING] = "connected, but no response",
-        [KRC_CONN_AUTHENTICATING] = "authenticating",
+        [KRC_CONN_AUTHENTICATING] = "authenticating: waiting for the broker or a token",
         [KRC_CONN_READY] = "no response",
     };
     if (conn->error[0] == '\0' && is_throttled(conn))

@@ -52,7 +52,11 @@ struct krc_partition_fetch {
 
     int64_t wanted; /* the next offset to read; -1: fetch nothing */
     int64_t until;  /* fetch nothing from this offset on */
-    bool has_end;   /* the reader has one, also if it needs a marker from beyond */
+    enum {
+        KRC_END_NONE,
+        KRC_END_GIVEN,
+        KRC_END_REPORTED /* by the leader */
+    } end_kind;          /* the reader's */
     bool paused;
     uint32_t fetch_generation; /* counts discards: answers to older requests are dropped */
 

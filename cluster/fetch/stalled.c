@@ -38,6 +38,7 @@ enum cause {
     NO_RESULT,
     OLDER_RECORDS,
     NO_RECORDS,
+    EARLIER_END,
     FETCH_ERROR,
     QUERY_ERROR
 };
@@ -48,6 +49,7 @@ static const char *const cause_texts[] = {
     [NO_RESULT] = "the broker answers a query without a result",
     [OLDER_RECORDS] = "the broker returns only records before the position",
     [NO_RECORDS] = "the broker returns no records, but its log ends later",
+    [EARLIER_END] = "the broker's log ends before the end that the leader has reported",
 };
 
 /* If no broker can be reached, all are forgotten: that says nothing about leaders. */
@@ -76,8 +78,12 @@ static enum cause cause_of(const struct krc_partition_fetch *r, int16_t *code)
         return NO_RESULT;
     if (r->is_misdirected)
         return NO_REPLICA;
-    if (r->emptiness == KRC_EMPTY_CONFIRMED && r->empty_at == r->wanted && r->completed_count == 0)
+    bool is_empty = r->empty_at == r->wanted && r->completed_count == 0;
+    if (is_empty && r->emptiness == KRC_EMPTY_CONFIRMED)
         return NO_RECORDS;
+    if (is_empty && r->end_kind == KRC_END_REPORTED && r->empty_end >= 0 &&
+        r->empty_end <= r->wanted)
+        return EARLIER_END;
     return r->gets_older ? OLDER_RECORDS : NOTHING;
 }
 

@@ -361,9 +361,13 @@ int krc_client_ask(struct krc_client *client, struct krc_partition_query *querie
 int krc_client_load_eligible(struct krc_client *client, krc_error *error)
 {
     struct krc_eligible_leaders d = {.metadata = &client->cluster.metadata};
+    int64_t deadline_ms = krc_loop_now_ms() + client->config->api_timeout_ms;
     int rc = KRC_OK;
     while (rc >= 0 && !d.is_over) {
-        rc = krc_eligible_leaders_put(&d, error);
+        rc = krc_loop_now_ms() > deadline_ms ? krc_fail(error, KRC_E_TIMEOUT,
+                                                        "the pages of DescribeTopicPartitions did "
+                                                        "not end within default.api.timeout.ms")
+                                             : krc_eligible_leaders_put(&d, error);
         if (rc >= 0)
             rc = krc_client_request(client, &d.request, error);
     }

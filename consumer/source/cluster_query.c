@@ -100,6 +100,8 @@ int krc_source_find_end(struct krc_cluster_source *s, krc_error *error)
         s->end = s->base.until;
     if (rc == KRC_ANSWERED)
         s->fetch->until = s->end = krc_sooner(s->end, s->earlier_end);
-    s->fetch->has_end = s->end >= 0 && s->end != KRC_NO_END;
+    s->fetch->end_kind = s->end < 0 || s->end == KRC_NO_END ? KRC_END_NONE
+                         : s->end == s->base.until          ? KRC_END_GIVEN
+                                                            : KRC_END_REPORTED;
     return rc;
 }

@@ -199,7 +199,7 @@ static void moved(struct krc_source *source)
     s->fetch->rc = KRC_OK;
     s->fetch->last_error = 0;
     s->fetch->until = INT64_MAX;
-    s->fetch->has_end = false;
+    s->fetch->end_kind = KRC_END_NONE;
     s->completed = NULL;
     s->bytes = NULL;
     forget_end(s);

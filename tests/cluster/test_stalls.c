@@ -110,6 +110,16 @@ START_TEST(a_server_that_does_not_answer)
 }
 END_TEST
 
+START_TEST(a_server_that_drops_packets)
+{
+    begin();
+    sim.settings.connect_timeout_ms = sim.settings.connect_timeout_max_ms = 100000;
+    sim_host("wall", "hangs");
+    sim_start("wall");
+    check("wall:9092: cannot connect yet");
+}
+END_TEST
+
 START_TEST(unreadable_responses)
 {
     begin();
@@ -402,7 +412,32 @@ START_TEST(a_cluster_out_of_reach_has_leaders)
         sim_down(node);
     sim_run(40000);
     ck_assert_int_gt(said("note of"), 0);
-    ck_assert_ptr_null(strstr(sim.trace, "no leader"));
+    ck_assert_int_eq(said("note of t"), 0);
+    close_readers();
+}
+END_TEST
+
+static void report_a_later_end(enum krc_api_name api, void *body)
+{
+    if (api == KRC_API_LIST_OFFSETS)
+        ((struct krc_list_offsets_response *)body)->topics->partitions->offset = 100;
+}
+
+START_TEST(an_end_that_fetches_do_not_reach)
+{
+    begin();
+    world.edit = report_a_later_end;
+    read_to("t", 0, 0, KRC_PRESENT_END);
+    said_in_time("ends before the end that the leader has reported");
+    close_readers();
+}
+END_TEST
+
+START_TEST(an_end_that_is_not_written_yet)
+{
+    begin();
+    read_to("t", 0, 0, 100);
+    well_again();
     close_readers();
 }
 END_TEST
@@ -434,6 +469,7 @@ int main(void)
                                   a_leader_that_stops,
                                   a_leader_that_stops_answering,
                                   a_server_that_does_not_answer,
+                                  a_server_that_drops_packets,
                                   unreadable_responses,
                                   empty_metadata,
                                   an_error_of_all,
@@ -454,6 +490,8 @@ int main(void)
                                   a_slow_handshake_is_not_idle_time,
                                   metadata_that_does_not_help,
                                   a_quota_on_requests,
+                                  an_end_that_fetches_do_not_reach,
+                                  an_end_that_is_not_written_yet,
                                   a_cluster_out_of_reach_has_leaders};
     return run_tests("stalls", tests, sizeof tests / sizeof *tests, nothing, nothing);
 }

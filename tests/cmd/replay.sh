@@ -212,6 +212,8 @@ same 'the rest' "$("$KRC" read -q -d "$dir/damaged" -t codec-zstd --skip-corrupt
 
 # ---- another history
 rm -rf "$to"
+run 1 replay -q -d "$LOGS" -t trimmed -o 1000 --to "$dir/beyond"
+same 'a start beyond the end' 1 "$(grep -c 'trimmed-0 ends before the start offset' "$dir/err")"
 mkdir "$dir/cut"
 cp -r "$LOGS/codec-none-0" "$LOGS/trimmed-0" "$LOGS"/*checkpoint "$dir/cut"
 run 0 replay -q -d "$dir/cut" --to "$to"

@@ -93,6 +93,24 @@ START_TEST(a_command_that_is_cancelled)
 }
 END_TEST
 
+static atomic_bool is_cancelled;
+
+static void cancel(int number)
+{
+    (void)number;
+    atomic_store(&is_cancelled, true);
+}
+
+START_TEST(a_command_that_closes_its_output_and_stays)
+{
+    signal(SIGUSR1, cancel);
+    source.cancelled = &is_cancelled;
+    source.command = "echo abc; exec >&-; sleep 0.2; kill -USR1 $PPID; sleep 1000";
+    check_none(KRC_E_TIMEOUT, "did not end");
+    signal(SIGUSR1, SIG_DFL);
+}
+END_TEST
+
 /* If the application ignores SIGCHLD, the exit status is unknown. */
 START_TEST(a_command_without_an_exit_status)
 {
@@ -341,6 +359,7 @@ int main(void)
         files,
         commands,
         a_command_that_is_cancelled,
+        a_command_that_closes_its_output_and_stays,
         a_command_without_an_exit_status,
 #ifdef KRC_WITH_CURL
         requests,
