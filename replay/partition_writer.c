@@ -71,10 +71,10 @@ static int refuse_divergence(const struct krc_partition_writer *writer, krc_erro
 {
     bool recreated = writer->diverged == KRC_EVENT_RECREATED;
     if (!recreated && writer->committed.to < 0)
-        return krc_fail(
-            error, KRC_E_TRUNCATED,
-            "%s-%d ends before the start offset, and nothing was replayed: choose an earlier one",
-            writer->place.topic, (int)writer->place.partition);
+        return krc_fail(error, KRC_E_TRUNCATED,
+                        "%s-%d ends before the start offset, or was truncated before the first "
+                        "commit: run the replay again, with an offset that the log has",
+                        writer->place.topic, (int)writer->place.partition);
     return krc_fail(
         error, recreated ? KRC_E_RECREATED : KRC_E_TRUNCATED,
         "%s-%d was %s after offsets up to %lld were replayed: %s; existing output stays",

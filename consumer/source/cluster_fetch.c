@@ -286,11 +286,11 @@ static bool is_unstable(const struct krc_cluster_source *s)
     return krc_reads_committed(&s->base) && stable >= 0 && s->header.base_offset >= stable;
 }
 
-/* Whether the batch follows a gap, and ends beyond the high watermark. */
+/* Whether a gap before the batch would reach the high watermark, which may be inside a batch. */
 static bool skips_to_the_end(const struct krc_cluster_source *s, int64_t position)
 {
     int64_t end = s->fetch->completed[0].high_watermark;
-    return end >= 0 && s->header.last_offset >= end && s->header.base_offset > position;
+    return end >= 0 && s->header.base_offset >= end && s->header.base_offset > position;
 }
 
 /* The visible end, from the newest response, or by a request: Kafka 2.0.0 does not always report
@@ -439,6 +439,7 @@ static int await_batch(struct krc_cluster_source *s, struct krc_item *item, krc_
     if (!s->fetched || (s->caught_up_at == item->from && !has_tail))
         return awaits_time(s) ? wait_for_time(s, error) : KRC_NOT_YET;
     if (item->from >= s->end) {
+        krc_fetch_want(r, -1);
         item->type = KRC_ITEM_END;
         return KRC_ANSWERED;
     }

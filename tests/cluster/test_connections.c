@@ -99,7 +99,9 @@ START_TEST(a_name_with_several_addresses)
     check_trace("connect b refuses\n"
                 "connect b hangs\n");
     sim_run_until("caught up");
-    check_trace("connect b n1\n"
+    ck_assert_str_eq(sim.noted, "b:9092: cannot connect yet");
+    check_trace("note of \n"
+                "connect b n1\n"
                 "connect n1 n1\n"
                 "Fetch n1 t-0@0\n"
                 "Fetch n1 t-0@5\n"

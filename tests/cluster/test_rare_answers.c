@@ -623,7 +623,7 @@ START_TEST(the_same_without_isolation)
 {
     reader_set("isolation.level", "read_uncommitted");
     sim.settings.read_committed = false;
-    check_corrupt(read_damaged(2, 7), "the high watermark is 10");
+    check_corrupt(read_damaged(2, 10), "the high watermark is 10");
 }
 END_TEST
 
