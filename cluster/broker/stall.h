@@ -47,7 +47,7 @@ struct krc_look {
 void krc_look_found(struct krc_look *look, struct krc_stall *stall, const char *topic,
                     const char *format, ...) KRC_PRINTF(4, 5);
 
-/* The same for a request that is repeated after this error code; 0: after an answer without a result. */
+/* The same for a request that is repeated after this error code; 0: it got no result. */
 void krc_look_failed(struct krc_look *look, struct krc_stall *stall, enum krc_api_name api,
                      int16_t error_code);
 

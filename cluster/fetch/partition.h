@@ -42,6 +42,9 @@ enum krc_emptiness {
 
 enum { KRC_PROBE_INTERVAL_MS = 5000 };
 
+/* Where the reader stops: nowhere, at an offset that it was given, or at one from the leader. */
+enum krc_end_kind { KRC_END_NONE, KRC_END_GIVEN, KRC_END_REPORTED };
+
 struct krc_partition_fetch {
     struct krc_fetching *fetching;
     struct krc_topic *topic;
@@ -52,11 +55,7 @@ struct krc_partition_fetch {
 
     int64_t wanted; /* the next offset to read; -1: fetch nothing */
     int64_t until;  /* fetch nothing from this offset on */
-    enum {
-        KRC_END_NONE,
-        KRC_END_GIVEN,
-        KRC_END_REPORTED /* by the leader */
-    } end_kind;          /* the reader's */
+    enum krc_end_kind end_kind;
     bool paused;
     uint32_t fetch_generation; /* counts discards: answers to older requests are dropped */
 

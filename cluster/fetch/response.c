@@ -180,8 +180,7 @@ static void note_empty(struct krc_session *session, struct krc_partition_fetch *
         krc_backoff_clear(&r->backoff);
     int64_t end = krc_fetch_visible_end(r);
     r->is_misdirected = false;
-    if (r->end_kind != KRC_END_NONE &&
-        end <= r->sent_offset) /* a follower may have stopped replicating */
+    if (r->end_kind != KRC_END_NONE && end <= r->sent_offset) /* a follower may have stopped */
         r->preferred_to_ms =
             krc_sooner(r->preferred_to_ms, session->fetching->link->now_ms + PREFERRED_LEAST_MS);
     bool is_same = r->empty_at == r->sent_offset && r->empty_node == session->node_id;

@@ -151,9 +151,9 @@ enum { LOOK_MS = 50, FINISH_MS = 3000 };
 
 int64_t krc_client_look_ms(const struct krc_client *client, int64_t deadline_ms)
 {
-    if (client->cluster.member != NULL) /* waiting is polling, but only the caller says so */
-        deadline_ms = krc_sooner(deadline_ms, krc_loop_now_ms() +
-                                                  (client->config->max_poll_interval_ms + 1) / 2);
+    int64_t poll_ms = (client->config->max_poll_interval_ms + 1) / 2;
+    if (client->cluster.member != NULL) /* the caller must tell it in time that it still polls */
+        deadline_ms = krc_sooner(deadline_ms, krc_loop_now_ms() + poll_ms);
     return client->config->interrupt.is_asked == NULL
                ? deadline_ms
                : krc_sooner(deadline_ms, krc_loop_now_ms() + LOOK_MS);
@@ -364,10 +364,10 @@ int krc_client_load_eligible(struct krc_client *client, krc_error *error)
     int64_t deadline_ms = krc_loop_now_ms() + client->config->api_timeout_ms;
     int rc = KRC_OK;
     while (rc >= 0 && !d.is_over) {
-        rc = krc_loop_now_ms() > deadline_ms ? krc_fail(error, KRC_E_TIMEOUT,
-                                                        "the pages of DescribeTopicPartitions did "
-                                                        "not end within default.api.timeout.ms")
-                                             : krc_eligible_leaders_put(&d, error);
+        rc = krc_eligible_leaders_put(&d, error);
+        if (rc >= 0 && krc_loop_now_ms() > deadline_ms)
+            rc = krc_fail(error, KRC_E_TIMEOUT,
+                          "DescribeTopicPartitions has no last page within default.api.timeout.ms");
         if (rc >= 0)
             rc = krc_client_request(client, &d.request, error);
     }
