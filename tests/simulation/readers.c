@@ -47,6 +47,8 @@ static void check_error(const krc_error *error)
         !is_ambiguous(error) && !(code == KRC_E_FENCED && is_joined(run.plan)) &&
         !(is_of_disk && disk_has_failed()))
         violated("%s: %s", krc_code_name(code), error->message);
+    if (code == KRC_E_INTERRUPTED && run.plan->reader == CONSUMER && process_is_interrupted(NULL))
+        return; /* krc_poll notices it only when it waits, which a backlog delays */
     if (run.now_ms > run.calm_ms + api_timeout_ms)
         violated("an error without a fault: %s", error->message);
 }
