@@ -340,6 +340,22 @@ START_TEST(a_query_without_a_reader)
 }
 END_TEST
 
+static void leave_offsets_out(enum krc_api_name api, void *body)
+{
+    if (api == KRC_API_LIST_OFFSETS)
+        ((struct krc_list_offsets_response *)body)->topic_count = 0;
+}
+
+START_TEST(a_query_without_a_reader_or_a_result)
+{
+    begin();
+    world.edit = leave_offsets_out;
+    ask(KRC_QUERY_OFFSET);
+    said_in_time("ListOffsets is answered without a result");
+    close_readers();
+}
+END_TEST
+
 START_TEST(a_new_sasl_session_is_no_silence)
 {
     static const struct krc_sasl_settings plain = {
@@ -486,6 +502,7 @@ int main(void)
                                   a_static_member_whose_id_is_in_use,
                                   commits_that_keep_failing,
                                   a_query_without_a_reader,
+                                  a_query_without_a_reader_or_a_result,
                                   a_new_sasl_session_is_no_silence,
                                   a_slow_handshake_is_not_idle_time,
                                   metadata_that_does_not_help,
