@@ -204,9 +204,11 @@ static void take_cleanups(struct krc_query_batch *batch, const struct krc_answer
         struct krc_topic *topic = krc_topic_find(batch->queries->metadata, r->results[i].name);
         struct krc_partition_query *q = batch->list, *next;
         bool is_final = !krc_kafka_error_retriable(r->results[i].error_code);
-        if (topic != NULL && is_final)
+        if (topic == NULL)
+            continue;
+        if (is_final)
             topic->cleanup = cleanup_of(&r->results[i]);
-        for (; topic != NULL && q != NULL; q = next) {
+        for (; q != NULL; q = next) {
             next = q->next;
             if (q->topic == topic && is_final)
                 krc_query_done(q);

@@ -167,13 +167,20 @@ START_TEST(a_tail_appears_after_the_reader_has_caught_up)
 }
 END_TEST
 
+/* NULL: not a fetch response, or one without partitions. */
+static struct krc_fetch_partition *first_partition(enum krc_api_name api, void *body)
+{
+    struct krc_fetch_response *response = body;
+    return api == KRC_API_FETCH && response->topic_count > 0 ? response->topics->partitions : NULL;
+}
+
 /* Once, as if the records had arrived between reading and noting the ends. */
 static void leave_records_out(enum krc_api_name api, void *body)
 {
-    struct krc_fetch_response *response = body;
-    if (api != KRC_API_FETCH || response->topic_count == 0)
+    struct krc_fetch_partition *answer = first_partition(api, body);
+    if (answer == NULL)
         return;
-    response->topics->partitions->records.len = 0;
+    answer->records.len = 0;
     world.edit = NULL;
 }
 
@@ -193,10 +200,9 @@ END_TEST
 
 static void take_the_end_back(enum krc_api_name api, void *body)
 {
-    struct krc_fetch_response *response = body;
-    if (api != KRC_API_FETCH || response->topic_count == 0)
+    struct krc_fetch_partition *answer = first_partition(api, body);
+    if (answer == NULL)
         return;
-    struct krc_fetch_partition *answer = response->topics->partitions;
     answer->records.len = 3;
     answer->last_stable_offset = answer->high_watermark = 5;
     world.edit = NULL;
@@ -571,10 +577,10 @@ static int64_t damaged_offset;
 
 static void damage_the_batch_at_5(enum krc_api_name api, void *body)
 {
-    struct krc_fetch_response *response = body;
-    if (api != KRC_API_FETCH || response->topic_count == 0)
+    struct krc_fetch_partition *answer = first_partition(api, body);
+    if (answer == NULL)
         return;
-    struct krc_bytes *records = &response->topics->partitions->records;
+    struct krc_bytes *records = &answer->records;
     uint8_t *copy = (uint8_t *)krc_arena_text(&world.arena, *records);
     for (size_t at = 0; at < records->len; at += 12 + krc_be32(copy + at + 8))
         if (krc_be64(copy + at) == 5)
@@ -680,11 +686,11 @@ END_TEST
 
 static void name_an_unknown_replica(enum krc_api_name api, void *body)
 {
-    struct krc_fetch_response *response = body;
-    if (api != KRC_API_FETCH || response->topic_count == 0)
+    struct krc_fetch_partition *answer = first_partition(api, body);
+    if (answer == NULL)
         return;
-    response->topics->partitions->records.len = 0;
-    response->topics->partitions->preferred_read_replica = 9;
+    answer->records.len = 0;
+    answer->preferred_read_replica = 9;
 }
 
 START_TEST(an_unknown_replica_is_noted)
