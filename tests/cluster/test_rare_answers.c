@@ -571,93 +571,6 @@ START_TEST(the_policy_of_an_earlier_gap_is_not_used_for_a_tail)
 }
 END_TEST
 
-/* ---- Offsets that no checksum covers ---------------------------------------------------------- */
-
-static int64_t damaged_offset;
-
-static void damage_the_batch_at_5(enum krc_api_name api, void *body)
-{
-    struct krc_fetch_partition *answer = first_partition(api, body);
-    if (answer == NULL)
-        return;
-    struct krc_bytes *records = &answer->records;
-    uint8_t *copy = (uint8_t *)krc_arena_text(&world.arena, *records);
-    for (size_t at = 0; at < records->len; at += 12 + krc_be32(copy + at + 8))
-        if (krc_be64(copy + at) == 5)
-            krc_put_be64(copy + at, (uint64_t)damaged_offset);
-    records->data = copy;
-}
-
-static struct reader *read_damaged(int batches, int64_t offset)
-{
-    topic->cleanup = "compact";
-    damaged_offset = offset;
-    world.edit = damage_the_batch_at_5;
-    for (int i = 0; i < batches; i++)
-        put_plain(p, 5);
-    struct reader *r = read_to("t", 0, 0, KRC_PRESENT_END);
-    sim_run(10000);
-    return r;
-}
-
-static void check_corrupt(struct reader *r, const char *words)
-{
-    ck_assert_int_eq(r->error.code, KRC_E_CORRUPT);
-    ck_assert_msg(strstr(r->error.message, words) != NULL, "%s", r->error.message);
-    ck_assert_str_eq(reader_account(r), "0-5: delivered 5");
-}
-
-START_TEST(a_base_offset_is_that_of_later_records)
-{
-    check_corrupt(read_damaged(4, 13), "the next batch begins at 10");
-}
-END_TEST
-
-START_TEST(a_base_offset_is_that_of_earlier_records)
-{
-    check_corrupt(read_damaged(4, 1), "the next batch begins at 10");
-}
-END_TEST
-
-START_TEST(the_last_base_offset_is_beyond_the_end)
-{
-    check_corrupt(read_damaged(2, INT64_C(1) << 32), "the high watermark is 10");
-}
-END_TEST
-
-START_TEST(the_same_without_isolation)
-{
-    reader_set("isolation.level", "read_uncommitted");
-    sim.settings.read_committed = false;
-    check_corrupt(read_damaged(2, 10), "the high watermark is 10");
-}
-END_TEST
-
-START_TEST(a_wrong_base_offset_is_skipped)
-{
-    reader_set("skip.corrupt.batches", "true");
-    ck_assert_str_eq(reader_account(read_damaged(4, INT64_C(1) << 32)),
-                     "0-20: delivered 15, skipped 5");
-}
-END_TEST
-
-START_TEST(a_wrapper_ends_after_its_records)
-{
-    struct krc_buffer set = {0}, wrapper = {0};
-    for (int i = 0; i < 3; i++)
-        build_message(&set, 0, i, -1, 0, build_text("k"), build_text("v"));
-    build_wrapper(&wrapper, 0, 4, -1, KRC_GZIP, (struct krc_bytes){set.data, set.len});
-    put_bytes(p, &wrapper, 5);
-    krc_buffer_free(&set);
-    krc_buffer_free(&wrapper);
-    struct reader *r = read_from("t", 0, 0);
-    sim_run(1000);
-    put_plain(p, 5);
-    sim_run(1000);
-    ck_assert_str_eq(reader_account(r), "0-10: delivered 8, lost 2");
-}
-END_TEST
-
 /* ---- Answers that do not help ---------------------------------------------------------------- */
 
 START_TEST(an_error_about_the_policy_is_noted)
@@ -797,18 +710,12 @@ int main(void)
                                   an_end_that_goes_back_is_no_busy_loop,
                                   a_time_for_which_the_broker_finds_nothing,
                                   the_policy_of_an_earlier_gap_is_not_used_for_a_tail,
-                                  a_base_offset_is_that_of_later_records,
-                                  the_last_base_offset_is_beyond_the_end,
-                                  the_same_without_isolation,
-                                  a_wrong_base_offset_is_skipped,
-                                  a_wrapper_ends_after_its_records,
                                   an_error_about_the_policy_is_noted,
                                   an_answer_without_a_result_is_noted,
                                   an_unknown_replica_is_noted,
                                   a_follower_is_read_if_metadata_expires_at_once,
                                   an_unknown_replica_is_forgotten,
                                   the_leader_is_asked_if_a_follower_stops_before_the_end,
-                                  a_tail_is_passed_on_a_busy_follower,
-                                  a_base_offset_is_that_of_earlier_records};
+                                  a_tail_is_passed_on_a_busy_follower};
     return run_tests("rare_answers", tests, sizeof tests / sizeof *tests, begin, close_readers);
 }

@@ -26,6 +26,10 @@
  *
  * "hostile elsewhere": t alone, of 8 records and with another id, in another cluster.
  *
+ * "hostile unlisted": t alone; offsets 5 and 6 are aborted at 10, which no response lists.
+ *
+ * "hostile grows": t alone, which gets a second partition of 5 records after the first Fetch.
+ *
  * "hostile texts": t alone, a group with a member, and an open transaction; racks, groups, members,
  * metadata and transactional ids are such texts.
  */
@@ -156,6 +160,18 @@ static void spoil_texts(enum krc_api_name api, void *response)
         spoil_transactions(response);
 }
 
+static void unlist_aborted(struct krc_fetch_response *r)
+{
+    if (r->topic_count > 0)
+        r->topics[0].partitions[0].aborted_count = 0;
+}
+
+static void grow(struct world_topic *topic)
+{
+    if (topic->count == 1)
+        put_plain(&topic->partitions[topic->count++], 5);
+}
+
 static void spoil(enum krc_api_name api, void *response)
 {
     serves(api, response);
@@ -165,6 +181,10 @@ static void spoil(enum krc_api_name api, void *response)
         spoil_numbers(api, response);
     else if (strcmp(mode, "texts") == 0)
         spoil_texts(api, response);
+    else if (strcmp(mode, "unlisted") == 0 && api == KRC_API_FETCH)
+        unlist_aborted(response);
+    else if (strcmp(mode, "grows") == 0 && api == KRC_API_FETCH)
+        grow(&world.topics[0]);
     else if (strcmp(mode, "elsewhere") == 0 && api == KRC_API_METADATA)
         ((struct krc_metadata_response *)response)->cluster_id = build_text("elsewhere");
 }
@@ -223,6 +243,11 @@ START_TEST(serve_for_ever)
         world.topics[0].partitions[0].committed = 4;
     } else if (strcmp(mode, "pending") == 0) {
         world.topics[0].partitions[0].is_pending = true;
+    } else if (strcmp(mode, "unlisted") == 0) {
+        put_txn(&world.topics[0].partitions[0], 7, 2);
+        for (int i = 0; i < 3; i++)
+            put_plain(&world.topics[0].partitions[0], 1);
+        put_abort(&world.topics[0].partitions[0], 7);
     } else if (strcmp(mode, "texts") == 0) {
         put_txn(&world.topics[0].partitions[0], 7, 1);
         group_target(group_join("t"), "t-0");

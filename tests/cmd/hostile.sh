@@ -222,3 +222,27 @@ same 'in their order' "$(seq 0 2499 | cksum)" "$(jq .partition "$dir/out" | cksu
 run 1 topics -b "$b" -t t -p 1999-2501
 same 'some of them' 1999,2499 "$(awk 'NR > 1 { print $2 }' "$dir/out" | sed -n '1p;$p' | paste -sd,)"
 told 1 'the cluster has no partition'
+
+# ---- an aborted transaction that the broker does not list
+serve unlisted
+run 0 read -b "$b" -t t -e -f '%o '
+same 'with the marker in the same response' '0 1 2 3 4 7 8 9 ' "$(cat "$dir/out")"
+for command in 'read -e' "replay --to $dir/unlisted"; do
+    run 3 $command -q -b "$b" -t t -X max.partition.fetch.bytes=1
+    told 1 't-0: misjudged: a transaction from offset 5 on, by its marker at 10'
+done
+run 3 read -b "$b" -t t -e -X max.partition.fetch.bytes=1 --account json
+same 'in the account' '[{"topic":"t","partition":0,"from":5,"marker":10}]' \
+    "$(tail -n 1 "$dir/err" | jq -c .misjudged)"
+
+# ---- a new partition
+serve grows
+"$KRC" replay -q -b "$b" -t t --to "$dir/grows" --follow -X metadata.max.age.ms=100 &
+follower=$!
+for _ in $(seq 600); do
+    [ -s "$dir/grows/t-1.jsonl" ] && break
+    sleep 0.1
+done
+kill -INT $follower
+wait $follower
+same 'a new partition is followed' '0 5' "$? $(wc -l <"$dir/grows/t-1.jsonl")"

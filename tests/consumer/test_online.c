@@ -64,6 +64,16 @@ START_TEST(caught_up_after_a_marker)
 }
 END_TEST
 
+START_TEST(connections_that_may_never_be_idle)
+{
+    set("connections.max.idle.ms", "0");
+    put_plain(p0, 5);
+    open_consumer();
+    consume_assign(handle, "t", 0, KRC_EARLIEST, KRC_NO_END);
+    take_batch(0, 0, 4);
+}
+END_TEST
+
 START_TEST(connections_that_end)
 {
     put_plain(p0, 5);
@@ -554,6 +564,63 @@ START_TEST(offsets_of_a_log)
 }
 END_TEST
 
+static void (*serves)(enum krc_api_name api, void *response);
+static int32_t pages, last_page;
+
+/* Page n has t-n, whose eligible leader is broker n + 2. */
+static void turn_page(enum krc_api_name api, void *response)
+{
+    static int32_t eligible;
+    static struct krc_described_partition partition;
+    static struct krc_described_topic t;
+    struct krc_describe_topic_partitions_response *r = response;
+    serves(api, response);
+    if (api != KRC_API_DESCRIBE_TOPIC_PARTITIONS)
+        return;
+    eligible = pages + 2;
+    partition = (struct krc_described_partition){
+        .index = pages, .eligible = &eligible, .eligible_count = 1};
+    t = (struct krc_described_topic){
+        .name = build_text("t"), .partitions = &partition, .partition_count = 1};
+    *r = (struct krc_describe_topic_partitions_response){.topics = &t, .topic_count = 1};
+    if (pages++ < last_page)
+        r->next = (struct krc_topic_cursor){.topic = t.name, .partition = pages};
+}
+
+static int load_pages(int32_t last)
+{
+    const char *name = "t";
+    serve_lock();
+    serves = world.edit;
+    world.edit = turn_page;
+    pages = 0;
+    last_page = last;
+    serve_unlock();
+    open_consumer();
+    ck_assert_msg(krc_load_topics(handle, &name, 1, &error) == 0, "%s", error.message);
+    return krc_load_eligible_leaders(handle, &error);
+}
+
+START_TEST(eligible_leaders_on_two_pages)
+{
+    struct krc_partition partition;
+    ck_assert_int_eq(load_pages(1), KRC_OK);
+    for (size_t i = 0; i < 2; i++) {
+        ck_assert(krc_source_partition(handle, i, &partition));
+        ck_assert_int_eq(partition.eligible_count, 1);
+        ck_assert_int_eq(partition.eligible[0], partition.partition + 2);
+    }
+}
+END_TEST
+
+START_TEST(pages_that_never_end)
+{
+    set("default.api.timeout.ms", "2000");
+    ck_assert_int_eq(load_pages(INT32_MAX), KRC_E_TIMEOUT);
+    check_says(error.message, "DescribeTopicPartitions");
+}
+END_TEST
+
 /* Each kind of offset needs another version of ListOffsets; the others are answered. */
 START_TEST(offsets_that_old_brokers_do_not_report)
 {
@@ -692,6 +759,7 @@ int main(void)
         to_the_present_end,
         a_poll_that_never_waits,
         caught_up_after_a_marker,
+        connections_that_may_never_be_idle,
         connections_that_end,
         connections_that_were_reset,
         partitions_are_read_in_rotation,
@@ -720,6 +788,8 @@ int main(void)
         records_arrive_while_a_time_is_looked_up,
         records_arrive_during_a_reset_by_duration,
         offsets_of_a_log,
+        eligible_leaders_on_two_pages,
+        pages_that_never_end,
         offsets_that_old_brokers_do_not_report,
         a_broker_that_does_not_answer,
         invalid_topic_names,
