@@ -585,7 +585,8 @@ KRC_API int krc_ack(krc *krc, const char *topic, int32_t partition, int64_t next
  * close the handle.  KRC_E_NO_SPACE, KRC_E_STORE, KRC_E_IO: nothing was committed; try again.
  * Committing to a group: KRC_E_FENCED: another member has a partition.  KRC_E_REFUSED: the
  * coordinator rejects the offsets, for example because the group has active members.
- * KRC_E_TIMEOUT: it is unknown whether the offsets were committed.
+ * KRC_E_TIMEOUT: it is unknown whether the offsets were committed.  They may still be, even after
+ * a newer commit; then the group reads some records again.
  */
 KRC_API int krc_commit(krc *krc, krc_error *error) KRC_MUST_USE;
 

@@ -16,6 +16,7 @@ static int damaged_index; /* the broker that has one; 0: none */
 static int answering;     /* the broker whose response is edited */
 static int16_t commit_error;
 static bool is_refused;                  /* the last request: it does not extend a session */
+static bool is_elected;                  /* its sender leads the group */
 static int64_t expiry_ms[GROUP_MEMBERS]; /* 0: no member */
 
 /* ---- Misleading answers ---- */
@@ -61,6 +62,9 @@ static void edit(enum krc_api_name api, void *response)
     struct krc_metadata_response *metadata = response;
     struct krc_fetch_response *fetch = response;
     const struct krc_consumer_group_heartbeat_response *heartbeat = response;
+    const struct krc_join_group_response *join = response;
+    is_elected = api == KRC_API_JOIN_GROUP && join->error_code == 0 &&
+                 krc_bytes_compare(join->leader, join->member_id) == 0;
     is_refused = api == KRC_API_CONSUMER_GROUP_HEARTBEAT && heartbeat->error_code != 0;
     if (api == KRC_API_METADATA && metadata->topic_count > 0 && run.now_ms < frozen.until_ms &&
         any(2))
@@ -219,10 +223,34 @@ static void notice_members(void)
         reassign();
 }
 
-void brokers_answer(struct broker_request *request, struct krc_buffer *frame)
+void brokers_begin(struct broker_request *request, struct sender from)
 {
+    broker_begin(request);
+    if (request->frame.api == KRC_API_JOIN_GROUP && request->error_code == 0)
+        late_take_join(&from);
+}
+
+static void answer(struct broker_request *request, const struct sender *from,
+                   struct krc_buffer *frame)
+{
+    const struct krc_consumer_group_heartbeat_request *heartbeat = request->frame.body;
+    int foreign_commits = group.foreign_commits;
     answering = request->node;
+    late_note_owners();
     broker_answer(request, frame);
+    if (request->frame.api == KRC_API_CONSUMER_GROUP_HEARTBEAT && !is_refused &&
+        heartbeat->member_epoch == KRC_MEMBER_JOINS)
+        late_take_join(from);
+    if (is_elected)
+        late_elect(from);
+    if (group.foreign_commits > foreign_commits &&
+        late_explains_foreign_commit(request->frame.body, from))
+        group.foreign_commits = foreign_commits;
+}
+
+void brokers_answer(struct broker_request *request, struct sender from, struct krc_buffer *frame)
+{
+    answer(request, &from, frame);
     const struct group_member *sender = group_find(sender_of(request));
     notice_members();
     for (int p = 0; p < PARTITIONS; p++) {

@@ -16,7 +16,7 @@ enum spoil { NONE, LATE_REQUEST, LATE_RESPONSE, LOST_REQUEST, CUT_RESPONSE, SPOI
 
 struct packet {
     struct packet *next;
-    int64_t arrival_ms;
+    int64_t sent_ms, arrival_ms;
     enum { DATA, ACCEPTED, REFUSED, CLOSED } type;
     enum spoil spoil;
     struct krc_buffer bytes;
@@ -41,7 +41,8 @@ static struct packet *push(struct packet **queue, int type, const uint8_t *bytes
     while (*queue != NULL)
         queue = &(*queue)->next;
     *queue = malloc(sizeof **queue);
-    **queue = (struct packet){.arrival_ms = run.now_ms + 1 + any(1 << any(7)), .type = type};
+    **queue = (struct packet){
+        .sent_ms = run.now_ms, .arrival_ms = run.now_ms + 1 + any(1 << any(7)), .type = type};
     build_append(&(*queue)->bytes, bytes, len);
     return *queue;
 }
@@ -86,6 +87,11 @@ static void swap_session(struct link *link)
     link->session = other;
 }
 
+static struct sender sender_of(const struct link *link)
+{
+    return (struct sender){link->process, link->requests->sent_ms, link->conn == NULL};
+}
+
 /* The response travels in two packets. */
 static void answer(struct link *link)
 {
@@ -93,7 +99,7 @@ static void answer(struct link *link)
     enum spoil spoil = link->requests->spoil;
     frame.len = 0;
     swap_session(link);
-    brokers_answer(&link->request, &frame);
+    brokers_answer(&link->request, sender_of(link), &frame);
     swap_session(link);
     end_request(link);
     size_t head = (size_t)any((int)frame.len);
@@ -141,7 +147,7 @@ static void begin_request(struct link *link)
         cut(link);
         return;
     }
-    broker_begin(&link->request);
+    brokers_begin(&link->request, sender_of(link));
     if (broker_has_news(&link->request))
         answer(link);
     answer_waiting(false); /* the request may have completed a rebalance */

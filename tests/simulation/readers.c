@@ -30,11 +30,8 @@ static const struct {
 static bool is_ambiguous(const krc_error *error)
 {
     return strstr(error->message, "at the first request, repeatedly") != NULL ||
-           (run.plan->is_static && run.plan->is_classic &&
-            strstr(error->message, "FENCED_INSTANCE_ID") != NULL);
+           (late_explains_fencing() && strstr(error->message, "FENCED_INSTANCE_ID") != NULL);
 }
-
-static int64_t api_timeout_ms;
 
 /* Faults may end a reader, but only with an error that a restart cures, and only in a call that
  * began before they were over. */
@@ -49,7 +46,9 @@ static void check_error(const krc_error *error)
         violated("%s: %s", krc_code_name(code), error->message);
     if (code == KRC_E_INTERRUPTED && run.plan->reader == CONSUMER && process_is_interrupted(NULL))
         return; /* krc_poll notices it only when it waits, which a backlog delays */
-    if (run.now_ms > run.calm_ms + api_timeout_ms)
+    int64_t began_ms = run.now_ms - run.api_timeout_ms; /* at the earliest */
+    bool is_slow_commit = code == KRC_E_TIMEOUT && strstr(error->message, "OffsetCommit") != NULL;
+    if (began_ms > run.calm_ms && !(is_slow_commit && late_explains_slow_commit(began_ms)))
         violated("an error without a fault: %s", error->message);
 }
 
@@ -64,7 +63,7 @@ static int configure(krc_config *config, krc_error *error)
     }
     snprintf(session, sizeof session, "%d", run.plan->session_ms);
     KRC_TRY(krc_config_set(config, "session.timeout.ms", session, error));
-    api_timeout_ms = atoi(krc_config_get(config, "default.api.timeout.ms"));
+    run.api_timeout_ms = atoi(krc_config_get(config, "default.api.timeout.ms"));
     if (run.plan->grows) /* by default, a new partition may be unknown for five minutes */
         KRC_TRY(krc_config_set(config, "metadata.max.age.ms", "10000", error));
     if (run.plan->resets_to_start)
@@ -343,6 +342,7 @@ void reader_main(void)
     krc_config *config = krc_config_new();
     krc_error error = {0};
     memset(known[self], 0, sizeof known[self]);
+    late_restart();
     for (int p = 0; p < PARTITIONS; p++)
         judge_start(p);
     if (configure(config, &error) < 0 || readers[run.plan->reader](config, &error) < 0)

@@ -56,6 +56,7 @@ extern struct run {
     bool is_traced;
     int64_t now_ms, utc_offset_ms;
     int64_t calm_ms; /* when the last fault or delay ends */
+    int64_t api_timeout_ms;
     uint64_t random;
 } run;
 
@@ -103,10 +104,28 @@ void logs_end_transactions(void);
 void produce(void), transact(void), delete_records(void), compact(void), move_leader(void),
     fall_behind(void), elect_uncleanly(void), recreate_topic(void), add_partition(void);
 
+/* ---- late.c: what requests that nobody waits for may cause ---- */
+
+struct sender {
+    int process;
+    int64_t sent_ms;
+    bool has_closed; /* the connection, or has died */
+};
+
+void late_take_join(const struct sender *from); /* the coordinator has accepted it */
+void late_elect(const struct sender *leader);
+void late_note_owners(void);
+void late_restart(void);
+bool late_explains_fencing(void);
+bool late_explains_slow_commit(int64_t began_ms);
+bool late_explains_foreign_commit(const struct krc_offset_commit_request *commit,
+                                  const struct sender *from);
+
 /* ---- brokers.c: what tests/support/broker.h lacks: timeouts, an assignor, bad habits ---- */
 
 void brokers_open(void);
-void brokers_answer(struct broker_request *request, struct krc_buffer *frame);
+void brokers_begin(struct broker_request *request, struct sender from);
+void brokers_answer(struct broker_request *request, struct sender from, struct krc_buffer *frame);
 void brokers_tick(void);
 void brokers_heal(void);
 void freeze_metadata(void), damage_txn_index(void), prefer_follower(void), return_errors(void),
