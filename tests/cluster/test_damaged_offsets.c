@@ -101,6 +101,9 @@ END_TEST
 
 int main(void)
 {
-    const TTest *const tests[] = {a_base_offset_is_that_of_later_records, a_base_offset_is_that_of_earlier_records, the_last_base_offset_is_beyond_the_end, the_same_without_isolation, a_wrong_base_offset_is_skipped, a_wrapper_ends_after_its_records};
+    const TTest *const tests[] = {
+        a_base_offset_is_that_of_later_records, a_base_offset_is_that_of_earlier_records,
+        the_last_base_offset_is_beyond_the_end, the_same_without_isolation,
+        a_wrong_base_offset_is_skipped,         a_wrapper_ends_after_its_records};
     return run_tests("damaged_offsets", tests, sizeof tests / sizeof *tests, begin, close_readers);
 }

@@ -5,12 +5,13 @@
 #include <malloc.h>
 #include <stdlib.h>
 
+#include "base/json_value.h"
 #include "base/pattern.h"
+#include "decode/document.h"
 #include "groups/assign.h"
 #include "logdir/files.h"
 #include "protocol/api.h"
 #include "records/records.h"
-#include "base/json_value.h"
 #include "security/json.h"
 #include "tests/support/build.h"
 
@@ -150,6 +151,18 @@ static void text(int letter)
     build_int(&input, 0, 1);
 }
 
+static void arrays(int depth)
+{
+    build_append(&input, "[", 1);
+    while (input.len < n) {
+        repeat(&input, '[', (size_t)depth);
+        build_append(&input, "0", 1);
+        repeat(&input, ']', (size_t)depth);
+        build_append(&input, ",", 1);
+    }
+    build_append(&input, "0]", 3);
+}
+
 /* ---- Readers --------------------------------------------------------------------------------- */
 
 static int read_batch(void)
@@ -217,6 +230,14 @@ static int read_value(void)
     return krc_json_copy(&out, bytes_of(&input), NULL);
 }
 
+static int read_document(void)
+{
+    krc_doc *root = NULL;
+    int rc = krc_doc_parse(&root, (char *)input.data, NULL);
+    krc_doc_free(root);
+    return rc;
+}
+
 static int match(void)
 {
     krc_pattern *pattern;
@@ -254,6 +275,8 @@ static const struct row {
     {"many_offsets", offsets, 999999, read_offsets, KRC_OK},
     {"deep_token", text, '[', read_token, false},
     {"deep_value", text, '[', read_value, false},
+    {"tiny_values", arrays, 0, read_document, KRC_OK},
+    {"tiny_arrays", arrays, 10, read_document, KRC_OK},
     {"ambiguous_match", text, 'a', match, false},
 };
 

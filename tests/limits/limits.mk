@@ -4,7 +4,7 @@
 COUNTED := $(patsubst %.c,$(BUILD)/counted/%.o,$(wildcard records/codec*.c groups/assign*.c) \
     base/pattern.c groups/subscription.c logdir/files.c protocol/wire.c records/legacy.c \
     records/records.c records/snappy_block.c base/json_value.c security/json.c \
-    store/committed.c store/committed_read.c)
+    decode/document.c store/committed.c store/committed_read.c)
 
 $(COUNTED): $(BUILD)/counted/%.o: %.c | deps
 	@mkdir -p $(@D)

@@ -93,7 +93,7 @@ END_TEST
 /* The time line grows at both ends. */
 START_TEST(a_million_transactions_keep_their_bins)
 {
-    static int64_t wanted[PAST_BINS][2];
+    static int64_t wanted[160][2];
     for (int i = 0; i < 1000000; i++) {
         struct krc_transaction t = {.state =
                                         i % 7 ? KRC_TRANSACTION_COMMITTED : KRC_TRANSACTION_ABORTED,
@@ -105,7 +105,7 @@ START_TEST(a_million_transactions_keep_their_bins)
     ck_assert_mem_eq(past.lanes[0].bins, wanted, sizeof wanted);
     for (int i = 1; i < 100; i++)
         past_add_ended(&past, view_partition("t", i).text, &(struct krc_transaction){0});
-    ck_assert_int_eq(past.lanes[PAST_LANES].total[0], 100 - PAST_LANES);
+    ck_assert_int_eq(past.lanes[24].total[0], 100 - 24);
 }
 END_TEST
 
