@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <pthread.h>
+#include <signal.h>
 #include <stdarg.h>
 #include <stdbool.h>
 #include <stdint.h>
@@ -25,7 +26,15 @@ static struct {
 } shim = {.trace = -1};
 
 /* Locked for each call and its line in the trace, so that both have the same order. */
-static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
+static pthread_mutex_t mutex = PTHREAD_RECURSIVE_MUTEX_INITIALIZER_NP;
+
+int shim_raise(int number)
+{
+    pthread_mutex_lock(&mutex);
+    int rc = raise(number);
+    pthread_mutex_unlock(&mutex);
+    return rc;
+}
 
 __attribute__((constructor(101))) static void begin(void)
 {

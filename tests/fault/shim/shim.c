@@ -106,9 +106,9 @@ static int at_fault(enum kind kind, size_t *bytes)
     case INTERRUPT:
         return EINTR;
     case KILL:
-        return raise(SIGKILL);
+        return shim_raise(SIGKILL);
     case STOP:
-        return raise(SIGSTOP);
+        return shim_raise(SIGSTOP);
     case INT:
         return kill(getpid(), SIGINT);
     default:

@@ -65,6 +65,9 @@ bool shim_allows(enum kind kind, size_t *bytes);
 /* To be called after a change was made and traced. */
 void shim_changed(void);
 
+/* Raises a signal when no other thread is between a change and the end of its trace. */
+int shim_raise(int number);
+
 /* The kind of a read or write on a descriptor.  Pipes between threads cannot fail: OTHER. */
 enum kind shim_kind_of(int fd, enum kind of_file, enum kind of_socket);
 
