@@ -54,6 +54,12 @@ class Sides:
         found = {content(record): record["offset"] for record in there}
         return {r["offset"]: found[content(r)] for r in here if content(r) in found}
 
+    def is_ambiguous(self, partition, committed):
+        """Without timestamps, an equal record there may be the copy of one that is deleted here."""
+        deciding = (self.left(partition, committed) or self.done(partition, committed)[::-1])[0]
+        return (partition[0] in TIMELESS and self.offsets[partition]["logStart"] > 0
+                and list(map(content, self.there[partition])).count(content(deciding)) > 1)
+
     def first_left(self, partition, committed):
         contents = {content(r) for r in self.left(partition, committed)}
         return min((r["offset"] for r in self.there.get(partition, []) if content(r) in contents),
@@ -103,7 +109,8 @@ def check_row(name, sides, row, counts):
     first = sides.first_left(partition, row["fromOffset"])
     counts[row["verdict"]] = counts.get(row["verdict"], 0) + 1
     if place is not None:
-        check(f"{name}, exact", None if ["exact", place] == [row["verdict"], row["toOffset"]]
+        verdicts = ["exact"] + ["by timestamp"] * sides.is_ambiguous(partition, row["fromOffset"])
+        check(f"{name}, exact", None if row["verdict"] in verdicts and row["toOffset"] == place
               else f"{place} expected, got {row}")
     elif row["verdict"] != "not found":
         check(f"{name}, nothing is left out", None if first is None or row["toOffset"] <= first
