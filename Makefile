@@ -10,11 +10,12 @@ Q := $(if $(V),,@)
 VARIANT ?= release
 CC      ?= cc
 BUILD   := build/$(VARIANT)
-PKG     := pkg-config
+include scripts/options.mk
+PKG     := $(if $(PKG_CONFIG_PATH),PKG_CONFIG_PATH=$(call quote,$(PKG_CONFIG_PATH)) )pkg-config
 
-ROOMS   := base protocol schemas records txnfilter logdir offsets store security groups config \
-           metrics decode cluster consumer admin replay
-LIB_SRC := $(sort $(foreach room,$(ROOMS),$(wildcard $(room)/*.c $(room)/*/*.c)))
+# The library, from its lowest layer up.  scripts/layers says what each module may use.
+LAYERS  := base kafka offsets txnfilter store consumer output replay admin
+LIB_SRC := $(sort $(wildcard $(foreach layer,$(LAYERS),$(layer)/*.c $(layer)/*/*.c $(layer)/*/*/*.c)))
 CMD_SRC := $(sort $(wildcard cmd/*.c cmd/*/*.c))
 LIB_OBJ := $(LIB_SRC:%.c=$(BUILD)/%.o)
 CMD_OBJ := $(CMD_SRC:%.c=$(BUILD)/%.o)
@@ -33,14 +34,17 @@ HARDEN     := -fstack-protector-strong \
               $(if $(strip $(NO_FORTIFY)),,-U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2)
 CFLAGS_release := -O2 -g $(HARDEN)
 LDFLAGS_release := -Wl,-z,relro,-z,now
-CFLAGS_asan    := -O1 -g -fsanitize=address -fno-omit-frame-pointer
+CFLAGS_static  := $(CFLAGS_release) -DKRC_STATIC
+LDFLAGS_static := $(LDFLAGS_release)
+CFLAGS_asan    := -O1 -g -fsanitize=address,undefined -fno-sanitize-recover=all \
+                  -fno-omit-frame-pointer
 CFLAGS_ubsan   := -O1 -g -fsanitize=undefined -fno-sanitize-recover=all
 CFLAGS_tsan    := -O1 -g -fsanitize=thread
 CFLAGS_cov     := -O0 -g --coverage -fprofile-exclude-files=^tests/
 CFLAGS_fuzz    := -gline-tables-only -fsanitize=fuzzer-no-link,address,undefined \
                   -fno-sanitize-recover=all
 CFLAGS_mutants := -O0 -fsanitize=address
-CHECKED        := $(if $(filter release,$(VARIANT)),,-DKRC_CHECKED)
+CHECKED        := $(if $(filter release static,$(VARIANT)),,-DKRC_CHECKED)
 ifeq ($(CFLAGS_$(VARIANT)),)
 $(error VARIANT is one of release, asan, ubsan, tsan, cov: not "$(VARIANT)")
 endif
@@ -55,10 +59,25 @@ LIBS        := $(DEPS_LIBS) -pthread
 .PHONY: all
 all: $(BUILD)/krc $(BUILD)/libkrc.a $(BUILD)/libkrc.so
 
-$(BUILD)/%.o: %.c | deps
+$(BUILD)/%.o: %.c $(OPTIONS)/COMPILING | deps
 	@mkdir -p $(@D)
 	@echo "  cc $<"
 	$(Q)$(CC) $(ANY_FOLDER) $(ALL_CFLAGS) -c $< -o $@
+
+# Optimised for size, to keep a plain consumer small (make bench-size): code that runs at the start,
+# or waits for a server or for SQLite.  Nothing that runs for each batch or record belongs here.
+# A level in CFLAGS holds for all files.
+COLD := consumer/config/% kafka/security/% kafka/cluster/metadata/% store/% \
+        offsets/reset_policy.c $(patsubst %,base/%.c,error http nearest text) \
+        $(patsubst %,consumer/%.c,krc cluster_check offset_store driver/client driver/login) \
+        $(patsubst %,consumer/source/%.c,cluster_query cluster_gaps history) \
+        $(patsubst %,kafka/logdir/%.c,folder lost_folders seek segments snapshot torn_tail) \
+        $(patsubst %,kafka/protocol/%.c,errors metadata)
+WARM := kafka/security/openssl.c kafka/cluster/metadata/topics.c
+COLD_OBJ := $(patsubst %.c,$(BUILD)/%.o,$(filter-out $(WARM),$(filter $(COLD),$(LIB_SRC))))
+ifeq ($(VARIANT)$(filter -O%,$(CFLAGS)),release)
+$(COLD_OBJ): ALL_CFLAGS += -Os
+endif
 
 $(BUILD)/crc32c_table.h: scripts/crc32c-table
 	@mkdir -p $(@D)
@@ -66,21 +85,35 @@ $(BUILD)/crc32c_table.h: scripts/crc32c-table
 $(BUILD)/base/crc.o: $(BUILD)/crc32c_table.h
 $(BUILD)/base/crc.o: ALL_CFLAGS += -I$(BUILD)
 
-$(BUILD)/libkrc.a: $(LIB_OBJ)
-	@rm -f $@
-	$(Q)$(AR) rcs $@ $^
+# What is built again when an option changes.  Each program depends on one of the two libraries.
+COMPILING := $(CC) $(filter-out -Werror,$(ALL_CFLAGS))
+FOR_SIZE  := $(COLD) but $(WARM)
+LINKING   := $(AR) $(ALL_LDFLAGS) $(LIBS) $(LIB_SRC) $(CMD_SRC)
+$(foreach name,COMPILING FOR_SIZE LINKING $(USER_OPTIONS),$(eval $(call remember,$(name))))
+$(OPTIONS)/COMPILING: | $(USER_OPTIONS:%=$(OPTIONS)/%)
+$(LIB_OBJ): $(OPTIONS)/FOR_SIZE
 
-$(BUILD)/libkrc.so: $(LIB_OBJ)
-	$(Q)$(CC) $(ALL_LDFLAGS) -shared -Wl,-soname,$(SONAME) $^ -o $@ $(LIBS)
+$(BUILD)/libkrc.a: $(LIB_OBJ) $(OPTIONS)/LINKING
+	@rm -f $@
+	$(Q)$(AR) rcs $@ $(LIB_OBJ)
+
+$(BUILD)/libkrc.so: $(LIB_OBJ) $(OPTIONS)/LINKING
+	$(Q)$(CC) $(ALL_LDFLAGS) -shared -Wl,-soname,$(SONAME) $(LIB_OBJ) -o $@ $(LIBS)
 	@ln -sf libkrc.so $(BUILD)/$(SONAME)
 
+ifneq ($(VARIANT),static)
 $(BUILD)/krc: $(CMD_OBJ) $(BUILD)/libkrc.a
 	$(Q)$(CC) $(ALL_LDFLAGS) -pie $^ -o $@ $(LIBS)
+endif
 
 include tests/tests.mk
 include packaging/install.mk
+include packaging/static.mk
 include python/python.mk
 include bench/bench.mk
+
+# Objects with rules of their own.
+$(MODEL_OBJ) $(COUNTED) $(MUTATED_SRC:.c=.o): $(OPTIONS)/COMPILING
 
 .PHONY: demo
 demo: all ## a replay that is killed and continued, with its account
@@ -92,7 +125,7 @@ help: ## this list
 	    awk -F '|' '{ printf "  make %-14s %s\n", $$1, $$2 }'
 
 .PHONY: layers
-layers: all ## check the dependencies of rooms, and that files have no circles
+layers: all ## check the dependencies of modules, and that files have no circles
 	@scripts/layers $(BUILD)
 
 .PHONY: format check-format
@@ -107,7 +140,7 @@ lint: compile_commands.json ## clang-tidy with the rules of .clang-tidy; ruff, m
 	@scripts/lint-new -std=c11 -D_GNU_SOURCE -Iinclude -I. $(DEPS_CFLAGS) $(CHECK_CFLAGS)
 
 # For editors and clang-tidy.
-compile_commands.json: Makefile $(LIB_SRC) $(CMD_SRC)
+compile_commands.json: Makefile $(OPTIONS)/COMPILING $(LIB_SRC) $(CMD_SRC)
 	@{ echo '['; for file in $(LIB_SRC) $(CMD_SRC); do \
 	    printf '%s{"directory":"%s","file":"%s","command":"%s"}\n' "$$comma" '$(CURDIR)' $$file \
 	        "$(CC) $(filter-out -MMD -MP,$(ALL_CFLAGS)) -I$(BUILD) -c $$file"; comma=,; done; \

@@ -1,18 +1,20 @@
 /*
  * Commits offsets to a cluster's groups without being a member, which works while they have none.
  */
-#include <krc-tools.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "admin/group_cluster.h"
-#include "cluster/cluster.h"
+#include "admin/store_offsets.h"
+#include "admin/topics.h"
 #include "consumer/private.h"
+#include "kafka/cluster/cluster.h"
 
 struct change {
     const krc *handle;
     const krc_committed_list *list;
+    bool *is_committed; /* of each row; NULL: not wanted */
     krc_error *error;
 };
 
@@ -85,13 +87,18 @@ static bool any_refused(const struct krc_commit_entry *entries, size_t count)
     return false;
 }
 
+static bool is_unanswered(int rc)
+{
+    return rc == KRC_E_TIMEOUT || rc == KRC_E_IO;
+}
+
 /* Explains a failure: which offsets were committed, as far as known. */
 static int explain(struct change *c, const struct rows *rows,
                    const struct krc_commit_entry *entries, const krc_error *why)
 {
     char which[MOST_NAMED] = "";
     const char *before = rows->first > 0 ? "; the groups that come before it were committed" : "";
-    if (why->code == KRC_E_TIMEOUT || why->code == KRC_E_IO)
+    if (is_unanswered(why->code))
         return krc_fail(
             c->error, why->code,
             "%.800s; it is not known whether the offsets of group %.100s were committed%s",
@@ -114,6 +121,9 @@ static int commit_entries(struct change *c, const struct rows *rows,
     if (commit.coordinator == NULL)
         return krc_fail_nomem(c->error, 1);
     int rc = krc_client_commit(c->handle->client, &commit, &why);
+    bool has_codes = rc >= 0 || (!is_unanswered(rc) && any_refused(entries, rows->count));
+    for (size_t i = 0; has_codes && c->is_committed != NULL && i < rows->count; i++)
+        c->is_committed[rows->first + i] = entries[i].error_code == 0;
     if (rc < 0 &&
         commit.request.error_code == KRC_KAFKA_UNKNOWN_MEMBER_ID) { /* members have joined since */
         krc_error members;
@@ -157,12 +167,13 @@ static int each_group(struct change *c, rows_fn *each)
     return KRC_OK;
 }
 
-int krc_group_cluster_commit(krc *handle, const krc_committed_list *list, krc_error *error)
+int krc_group_cluster_commit(krc *handle, const krc_committed_list *list, bool *is_committed,
+                             krc_error *error)
 {
-    struct change c = {.handle = handle, .list = list, .error = error};
+    struct change c = {handle, list, is_committed, error};
     if (handle->client == NULL)
         return krc_fail(error, KRC_E_STATE, "log folders have no coordinators");
-    KRC_TRY(krc_load_topics(handle, NULL, 0, error));
+    KRC_TRY(krc_refresh_topics(handle, list, error));
     KRC_TRY(each_group(&c, check_group)); /* before anything is changed */
     return each_group(&c, commit_group);
 }

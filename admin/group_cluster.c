@@ -2,7 +2,6 @@
  * Reads a cluster's groups, their members and committed offsets.  Requests for all groups are sent
  * at once.
  */
-#include <krc-tools.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -10,6 +9,9 @@
 #include "admin/group_cluster.h"
 #include "admin/group_describe.h"
 #include "admin/group_records.h"
+#include "admin/topics.h"
+#include "base/names.h"
+#include "base/printable.h"
 #include "base/vec.h"
 #include "consumer/private.h"
 
@@ -172,7 +174,7 @@ static bool put_offsets(struct query *g, struct krc_request *call)
     g->request.offsets = (struct krc_offset_fetch_request){
         .group = g->key, .topic_count = -1, .require_stable = true};
     *call = (struct krc_request){
-        .api = KRC_API_OFFSET_FETCH, .body = &g->request.offsets, .take = take_offsets};
+        .api = &krc_offset_fetch_api, .body = &g->request.offsets, .take = take_offsets};
     return !krc_group_is_share(&g->group);
 }
 
@@ -202,7 +204,7 @@ static int take_result(struct query *g, const struct krc_request *call)
     if (call->rc == KRC_E_NOMEM)
         return krc_fail(g->reading->error, call->rc, "out of memory");
     if (call->rc == KRC_E_UNSUPPORTED && call->take == take_description &&
-        call->api != KRC_API_DESCRIBE_GROUPS)
+        call->api->id != KRC_API_DESCRIBE_GROUPS)
         return KRC_OK; /* older brokers have only classic groups */
     krc_request_explain(call, &why);
     krc_fail(&g->group.error, why.code, "group %s: %.700s", g->name, why.message);
@@ -327,7 +329,7 @@ static int list_groups(struct reading *r)
 {
     struct krc_list_groups_request request = {0};
     struct krc_request call = {
-        .api = KRC_API_LIST_GROUPS, .body = &request, .take = take_names, .arg = r};
+        .api = &krc_list_groups_api, .body = &request, .take = take_names, .arg = r};
     int rc = krc_call_brokers(r->client, &call, krc_request_explain, r->error);
     remove_duplicates(r);
     return rc;
@@ -361,13 +363,13 @@ static void end(struct reading *r)
 }
 
 /* Leaves out groups that were deleted since they were listed. */
-static int take_groups(struct reading *r, krc_groups *groups)
+static int take_groups(struct reading *r, krc_group_list *groups)
 {
     int rc = KRC_OK;
     for (size_t i = 0; rc >= 0 && i < r->count; i++) {
         const struct krc_group *group = &r->list[i].group;
         if (group->state != NULL || group->error.code < 0)
-            rc = krc_groups_add(groups, group, r->error);
+            rc = krc_group_list_add(groups, group, r->error);
     }
     return rc;
 }
@@ -385,7 +387,7 @@ static int check_group(const struct query *g, krc_error *error)
     return KRC_OK;
 }
 
-int krc_group_members(struct krc_client *client, const char *group, krc_groups *groups,
+int krc_group_members(struct krc_client *client, const char *group, krc_group_list *groups,
                       krc_error *error)
 {
     struct reading r = {.client = client, .error = error};
@@ -407,7 +409,7 @@ static int refuse_members(const struct krc_group *group, krc_error *error)
     char who[600] = "", more[40] = "";
     size_t named = 0;
     for (; named < group->member_count && strlen(who) < sizeof who - 200; named++) {
-        const struct krc_member *member = &group->members[named];
+        const struct krc_member *member = krc_group_member(group, named);
         size_t len = strlen(who);
         snprintf(who + len, sizeof who - len, "%s%.80s (%.40s, %.40s)", named == 0 ? "" : ", ",
                  member->id, member->client_id, member->host);
@@ -421,37 +423,37 @@ static int refuse_members(const struct krc_group *group, krc_error *error)
 
 int krc_group_check_idle(struct krc_client *client, const char *group, krc_error *error)
 {
-    krc_groups *groups = krc_groups_new();
+    krc_group_list *groups = krc_group_list_new();
     if (groups == NULL)
         return krc_fail_nomem(error, 1);
     int rc = krc_group_members(client, group, groups, error);
-    const struct krc_group *found = krc_groups_find(groups, group);
+    const struct krc_group *found = krc_group_find(groups, group);
     if (rc >= 0)
         rc = krc_group_check_offsets(found, error);
     if (rc >= 0 && found != NULL && found->member_count > 0)
         rc = refuse_members(found, error);
-    krc_groups_free(groups);
+    krc_group_list_free(groups);
     return rc;
 }
 
 int krc_group_cluster_read(krc *handle, const char *group, krc_committed_list *offsets,
-                           krc_groups *groups, krc_error *error)
+                           krc_group_list *groups, krc_error *error)
 {
     struct reading r = {.client = handle->client, .offsets = offsets, .error = error};
     if (handle->client == NULL)
         return krc_fail(error, KRC_E_STATE, "log folders have no coordinators");
-    KRC_TRY(krc_load_topics(handle, NULL, 0, error));
+    KRC_TRY(krc_refresh_topics(handle, NULL, error));
     int rc = begin(&r, group);
     if (rc >= 0)
         rc = request_members(&r);
-    if (rc >= 0)
+    if (rc >= 0 && offsets != NULL)
         rc = request_offsets(&r);
     if (rc >= 0 && group != NULL)
         rc = check_group(&r.list[0], error);
     if (rc >= 0)
         rc = take_groups(&r, groups);
     if (rc >= 0 && group != NULL)
-        rc = krc_group_check_offsets(krc_groups_find(groups, group), error);
+        rc = krc_group_check_offsets(krc_group_find(groups, group), error);
     end(&r);
     return rc;
 }

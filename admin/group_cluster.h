@@ -4,12 +4,11 @@
 #ifndef KRC_ADMIN_GROUP_CLUSTER_H
 #define KRC_ADMIN_GROUP_CLUSTER_H
 
-#include <krc-tools.h>
-
+#include "admin/groups.h"
 #include "consumer/driver/client.h"
 
 /* Adds the group with its members; nothing if it does not exist. */
-int krc_group_members(struct krc_client *client, const char *group, krc_groups *groups,
+int krc_group_members(struct krc_client *client, const char *group, krc_group_list *groups,
                       krc_error *error) KRC_MUST_USE;
 
 /* Fails with KRC_E_BUSY, which names them, if the group has members. */

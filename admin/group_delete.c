@@ -1,14 +1,13 @@
 /*
  * Deletes groups of a cluster, or some of their committed offsets, while they have no members.
  */
-#include <krc-tools.h>
 #include <stdio.h>
 
 #include "admin/calls.h"
 #include "admin/group_cluster.h"
 #include "base/arena.h"
 #include "consumer/private.h"
-#include "protocol/rights.h"
+#include "kafka/protocol/rights.h"
 
 /* Sends a request to the coordinator, once: a delayed duplicate could delete what is committed
  * later. */
@@ -29,7 +28,8 @@ static int call_coordinator(krc *handle, const char *group, struct krc_request *
         KRC_TRY(krc_group_check_idle(handle->client, group, error));
     if (rc >= 0)
         rc = krc_request_explain(call, &why);
-    return krc_fail(error, rc, "group %s: %.700s%s", group, why.message,
+    return krc_fail(error, call->error_code == KRC_KAFKA_GROUP_ID_NOT_FOUND ? KRC_E_NOT_FOUND : rc,
+                    "group %s: %.700s%s", group, why.message,
                     call->was_sent && rc != KRC_E_REFUSED
                         ? "; it is not known whether anything was deleted"
                         : "");
@@ -56,7 +56,7 @@ int krc_group_cluster_delete(krc *handle, const char *group, krc_error *error)
 {
     struct krc_bytes name = krc_bytes_of(group);
     struct krc_delete_groups_request request = {.groups = &name, .group_count = 1};
-    struct krc_request call = {.api = KRC_API_DELETE_GROUPS, .body = &request, .take = take_group};
+    struct krc_request call = {.api = &krc_delete_groups_api, .body = &request, .take = take_group};
     KRC_TRY(check_cluster(handle, error));
     return call_coordinator(handle, group, &call, error);
 }
@@ -114,17 +114,18 @@ static int put_topics(const krc_committed_list *list, struct krc_offset_delete_r
     return KRC_OK;
 }
 
-static int explain_refusal(const struct refusal *refusal, const char *group, krc_error *error)
+static int explain_refusal(const struct refusal *refusal, const char *group, size_t asked,
+                           krc_error *error)
 {
     char more[40] = "";
     if (refusal->count == 0)
         return KRC_OK;
     if (refusal->count > 1)
         snprintf(more, sizeof more, " and %d more", refusal->count - 1);
-    return krc_fail(error, KRC_E_REFUSED,
-                    "group %s: cannot delete the offset of %s%s: %s (%s); the others were deleted",
+    return krc_fail(error, KRC_E_REFUSED, "group %s: cannot delete the offset of %s%s: %s (%s)%s",
                     group, refusal->first, more, krc_kafka_error_name(refusal->error_code),
-                    krc_refusal_text(KRC_API_OFFSET_DELETE, refusal->error_code));
+                    krc_refusal_text(KRC_API_OFFSET_DELETE, refusal->error_code),
+                    (size_t)refusal->count < asked ? "; the others were deleted" : "");
 }
 
 int krc_group_cluster_delete_offsets(krc *handle, const krc_committed_list *list, krc_error *error)
@@ -133,7 +134,7 @@ int krc_group_cluster_delete_offsets(krc *handle, const krc_committed_list *list
     struct krc_offset_delete_request request = {0};
     struct refusal refusal = {.count = 0};
     struct krc_request call = {
-        .api = KRC_API_OFFSET_DELETE, .body = &request, .take = take_offsets, .arg = &refusal};
+        .api = &krc_offset_delete_api, .body = &request, .take = take_offsets, .arg = &refusal};
     struct krc_arena arena = {0};
     KRC_TRY(check_cluster(handle, error));
     if (first == NULL)
@@ -143,7 +144,7 @@ int krc_group_cluster_delete_offsets(krc *handle, const krc_committed_list *list
     if (rc >= 0)
         rc = call_coordinator(handle, first->group, &call, error);
     if (rc >= 0)
-        rc = explain_refusal(&refusal, first->group, error);
+        rc = explain_refusal(&refusal, first->group, list->count, error);
     krc_arena_free(&arena);
     return rc;
 }

@@ -8,10 +8,10 @@
 #include "admin/group_records.h"
 
 const struct krc_group_type krc_group_types[] = {
-    {"consumer", KRC_API_CONSUMER_GROUP_DESCRIBE},
-    {"classic", KRC_API_DESCRIBE_GROUPS},
-    {"streams", KRC_API_STREAMS_GROUP_DESCRIBE},
-    {"share", KRC_API_SHARE_GROUP_DESCRIBE},
+    {"consumer", &krc_consumer_group_describe_api},
+    {"classic", &krc_describe_groups_api},
+    {"streams", &krc_streams_group_describe_api},
+    {"share", &krc_share_group_describe_api},
     {0},
 };
 
@@ -24,19 +24,12 @@ const struct krc_group_type *krc_group_type_named(struct krc_bytes name)
     return NULL;
 }
 
-union krc_group_describe_request krc_group_describe_request(enum krc_api_name api,
+union krc_group_describe_request krc_group_describe_request(const struct krc_api *api,
                                                             struct krc_bytes *group)
 {
-    switch (api) {
-    case KRC_API_CONSUMER_GROUP_DESCRIBE:
-        return (union krc_group_describe_request){.consumer = {group, 1}};
-    case KRC_API_STREAMS_GROUP_DESCRIBE:
-        return (union krc_group_describe_request){.streams = {group, 1}};
-    case KRC_API_SHARE_GROUP_DESCRIBE:
-        return (union krc_group_describe_request){.share = {group, 1}};
-    default:
+    if (api->id == KRC_API_DESCRIBE_GROUPS)
         return (union krc_group_describe_request){.classic = {group, 1}};
-    }
+    return (union krc_group_describe_request){.other = {group, 1}};
 }
 
 /* ---- Responses ------------------------------------------------------------------------------- */
@@ -137,19 +130,19 @@ static int16_t take_streams(struct describing *d,
     return 0;
 }
 
-int krc_group_describe(struct krc_group *group, enum krc_api_name api, const void *response,
+int krc_group_describe(struct krc_group *group, const struct krc_api *api, const void *response,
                        struct krc_arena *arena, int16_t *code)
 {
     struct describing d = {group, arena, KRC_OK};
-    if (api == KRC_API_CONSUMER_GROUP_DESCRIBE) {
+    if (api->id == KRC_API_CONSUMER_GROUP_DESCRIBE) {
         const struct krc_consumer_group_describe_response *r = response;
         *code = take_consumers(&d, "consumer", r->groups, r->group_count);
-    } else if (api == KRC_API_SHARE_GROUP_DESCRIBE) {
+    } else if (api->id == KRC_API_SHARE_GROUP_DESCRIBE) {
         const struct krc_share_group_describe_response *r = response;
         *code = take_consumers(&d, "share", r->groups, r->group_count);
     } else {
-        *code = api == KRC_API_STREAMS_GROUP_DESCRIBE ? take_streams(&d, response)
-                                                      : take_classic(&d, response);
+        *code = api->id == KRC_API_STREAMS_GROUP_DESCRIBE ? take_streams(&d, response)
+                                                          : take_classic(&d, response);
     }
     return d.rc;
 }

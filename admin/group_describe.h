@@ -4,13 +4,12 @@
 #ifndef KRC_ADMIN_GROUP_DESCRIBE_H
 #define KRC_ADMIN_GROUP_DESCRIBE_H
 
-#include <krc-tools.h>
-
-#include "protocol/api.h"
+#include "admin/groups.h"
+#include "kafka/protocol/api.h"
 
 struct krc_group_type {
     const char *name; /* NULL ends the table */
-    enum krc_api_name api;
+    const struct krc_api *api;
 };
 extern const struct krc_group_type krc_group_types[];
 
@@ -18,17 +17,15 @@ extern const struct krc_group_type krc_group_types[];
 const struct krc_group_type *krc_group_type_named(struct krc_bytes name);
 
 union krc_group_describe_request {
-    struct krc_consumer_group_describe_request consumer;
     struct krc_describe_groups_request classic;
-    struct krc_streams_group_describe_request streams;
-    struct krc_share_group_describe_request share;
+    struct krc_consumer_group_describe_request other;
 };
-union krc_group_describe_request krc_group_describe_request(enum krc_api_name api,
+union krc_group_describe_request krc_group_describe_request(const struct krc_api *api,
                                                             struct krc_bytes *group);
 
 /* Sets `code` to the group's error code.  If that is 0, fills type, state, assignor and members,
  * with texts in the arena.  KRC_E_NOMEM. */
-int krc_group_describe(struct krc_group *group, enum krc_api_name api, const void *response,
+int krc_group_describe(struct krc_group *group, const struct krc_api *api, const void *response,
                        struct krc_arena *arena, int16_t *code) KRC_MUST_USE;
 
 #endif

@@ -3,19 +3,20 @@
  * A transactional commit counts at its record's position, not its marker's: of two, the later
  * record wins, and a later null deletes it, even while the transaction is open.
  */
-#include <krc-tools.h>
 #include <search.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "admin/committed.h"
 #include "admin/group_records.h"
+#include "admin/groups.h"
 #include "admin/state_log.h"
 #include "base/buffer.h"
+#include "base/names.h"
 #include "base/system.h"
 #include "base/topic_partition.h"
 #include "consumer/private.h"
-#include "groups/subscription.h"
-#include "store/committed.h"
+#include "kafka/groups/subscription.h"
 
 /* The newest record of a group or a member, unparsed, in one allocation. */
 struct note {
@@ -233,7 +234,7 @@ static int fold_record(void *arg, const struct krc_record *record, krc_error *er
 struct gathering {
     struct fold *fold;
     krc_committed_list *offsets;
-    krc_groups *groups;
+    krc_group_list *groups;
     struct krc_group group;     /* id NULL: none yet */
     enum krc_group_record kind; /* of the group's own record */
     struct krc_group_epochs epochs;
@@ -369,10 +370,10 @@ static int finish_group(struct gathering *g)
 {
     if (g->group.type == NULL) /* records without a group */
         return KRC_OK;
-    g->group.members = (const struct krc_member *)(const void *)g->members.data;
-    g->group.member_count = g->members.len / sizeof *g->group.members;
+    g->group.members = g->members.data;
+    g->group.member_count = g->members.len / sizeof(struct krc_member);
     g->group.state = state_of(g);
-    return krc_groups_add(g->groups, &g->group, g->error);
+    return krc_group_list_add(g->groups, &g->group, g->error);
 }
 
 static void begin_group(struct gathering *g, const char *id)
@@ -444,7 +445,7 @@ static void visit_offset(const void *node, VISIT when, int depth)
         g->rc = krc_committed_add(g->offsets, row, g->error);
 }
 
-static int gather(struct fold *fold, krc_committed_list *offsets, krc_groups *groups,
+static int gather(struct fold *fold, krc_committed_list *offsets, krc_group_list *groups,
                   krc_error *error)
 {
     struct gathering g = {.fold = fold, .offsets = offsets, .groups = groups, .error = error};
@@ -458,7 +459,7 @@ static int gather(struct fold *fold, krc_committed_list *offsets, krc_groups *gr
 }
 
 int krc_group_log_read(const krc *handle, const char *group, krc_committed_list *offsets,
-                       krc_groups *groups, krc_error *error)
+                       krc_group_list *groups, krc_error *error)
 {
     struct fold fold = {.handle = handle, .only = group};
     int rc =
@@ -468,7 +469,7 @@ int krc_group_log_read(const krc *handle, const char *group, krc_committed_list 
     if (rc >= 0 && group != NULL && !fold.found)
         rc = krc_fail(error, KRC_E_NOT_FOUND, "the log folders have no group %s", group);
     if (rc >= 0 && group != NULL)
-        rc = krc_group_check_offsets(krc_groups_find(groups, group), error);
+        rc = krc_group_check_offsets(krc_group_find(groups, group), error);
     krc_tree_free(&fold.offsets, free);
     krc_tree_free(&fold.notes, free);
     krc_arena_free(&fold.arena);

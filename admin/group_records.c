@@ -1,11 +1,11 @@
 /*
  * Source of the formats: the message definitions in Kafka's group-coordinator; numbers are
- * big-endian, and strings, arrays and tagged fields are those of protocol/wire.h.
+ * big-endian, and strings, arrays and tagged fields are those of kafka/protocol/wire.h.
  */
 #include "admin/group_records.h"
 
 #include "base/names.h"
-#include "groups/subscription.h"
+#include "kafka/groups/subscription.h"
 
 /* The minimum size of an array's element. */
 enum {

@@ -8,10 +8,9 @@
 #ifndef KRC_ADMIN_GROUP_RECORDS_H
 #define KRC_ADMIN_GROUP_RECORDS_H
 
-#include <krc-tools.h>
-
-#include "protocol/consumer_group_describe.h"
-#include "protocol/streams_group_describe.h"
+#include "admin/groups.h"
+#include "kafka/protocol/consumer_group_describe.h"
+#include "kafka/protocol/streams_group_describe.h"
 
 /* Record types, by their keys. Those of KIP-848 are of "consumer" groups. The others tell
  * nothing of offsets, members or states. */
@@ -57,7 +56,7 @@ int krc_offset_commit_read(struct krc_bytes value, struct krc_offset_commit *com
 struct krc_classic_member {
     struct krc_bytes id, client_id, host;
     struct krc_bytes instance_id; /* data NULL: none */
-    struct krc_bytes assignment;  /* for consumers, see groups/subscription.h */
+    struct krc_bytes assignment;  /* for consumers, see kafka/groups/subscription.h */
 };
 struct krc_classic_group {
     struct krc_bytes protocol_type; /* "consumer", "connect", ... */

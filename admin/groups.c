@@ -1,12 +1,13 @@
 /*
- * krc_groups: a sorted list of groups, and copies of their texts.
+ * krc_group_list: a sorted list of groups, and copies of their texts.
  */
-#include <krc-tools.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "admin/groups.h"
 #include "base/arena.h"
 #include "base/error.h"
+#include "base/partition_map.h"
 #include "base/vec.h"
 
 struct listed_group {
@@ -14,18 +15,18 @@ struct listed_group {
     struct krc_partition_map owners; /* indexes of its members */
 };
 
-struct krc_groups {
+struct krc_group_list {
     struct listed_group **list;
     size_t count;
     struct krc_arena arena; /* has all that the list refers to */
 };
 
-krc_groups *krc_groups_new(void)
+krc_group_list *krc_group_list_new(void)
 {
-    return calloc(1, sizeof(krc_groups));
+    return calloc(1, sizeof(krc_group_list));
 }
 
-void krc_groups_free(krc_groups *groups)
+void krc_group_list_free(krc_group_list *groups)
 {
     if (groups == NULL)
         return;
@@ -36,15 +37,20 @@ void krc_groups_free(krc_groups *groups)
     free(groups);
 }
 
-const struct krc_group *krc_groups_at(const krc_groups *groups, size_t i)
+size_t krc_group_count(const krc_group_list *groups)
 {
-    return i < groups->count ? &groups->list[i]->group : NULL;
+    return groups == NULL ? 0 : groups->count;
+}
+
+const struct krc_group *krc_group_at(const krc_group_list *groups, size_t i)
+{
+    return i < krc_group_count(groups) ? &groups->list[i]->group : NULL;
 }
 
 /* A group's index, or where to insert it. */
-static size_t place_of(const krc_groups *groups, const char *id)
+static size_t place_of(const krc_group_list *groups, const char *id)
 {
-    size_t low = 0, high = groups->count;
+    size_t low = 0, high = krc_group_count(groups);
     while (low < high) {
         size_t middle = low + (high - low) / 2;
         if (strcmp(groups->list[middle]->group.id, id) < 0)
@@ -55,18 +61,27 @@ static size_t place_of(const krc_groups *groups, const char *id)
     return low;
 }
 
-const struct krc_group *krc_groups_find(const krc_groups *groups, const char *id)
+const struct krc_group *krc_group_find(const krc_group_list *groups, const char *id)
 {
-    const struct krc_group *group = krc_groups_at(groups, place_of(groups, id));
+    const struct krc_group *group = id == NULL ? NULL : krc_group_at(groups, place_of(groups, id));
     return group != NULL && strcmp(group->id, id) == 0 ? group : NULL;
+}
+
+const struct krc_member *krc_group_member(const struct krc_group *group, size_t i)
+{
+    if (group == NULL || i >= group->member_count)
+        return NULL;
+    return (const struct krc_member *)group->members + i;
 }
 
 const struct krc_member *krc_group_owner(const struct krc_group *group, const char *topic,
                                          int32_t partition)
 {
     const struct listed_group *listed = (const struct listed_group *)group;
-    const size_t *member = krc_partition_map_find(&listed->owners, topic, partition);
-    return member != NULL ? &group->members[*member] : NULL;
+    const size_t *member = group == NULL || topic == NULL
+                               ? NULL
+                               : krc_partition_map_find(&listed->owners, topic, partition);
+    return member != NULL ? krc_group_member(group, *member) : NULL;
 }
 
 bool krc_group_is_share(const struct krc_group *group)
@@ -82,6 +97,17 @@ int krc_group_check_offsets(const struct krc_group *group, krc_error *error)
         error, KRC_E_UNSUPPORTED,
         "group %s is a share group: it has no committed offsets; use kafka-share-groups.sh",
         group->id);
+}
+
+int krc_groups_first_error(const krc_group_list *groups, krc_error *error)
+{
+    const struct krc_group *group;
+    for (size_t i = 0; (group = krc_group_at(groups, i)) != NULL; i++)
+        if (group->error.code < 0) {
+            *error = group->error;
+            return error->code;
+        }
+    return KRC_OK;
 }
 
 /* ---- Adding -------------------------------------------------------------------------------- */
@@ -141,7 +167,7 @@ static struct listed_group *copy_group(struct copying *c, const struct krc_group
 static int index_owners(struct listed_group *listed, krc_error *error)
 {
     for (size_t m = 0; m < listed->group.member_count; m++) {
-        const struct krc_member *member = &listed->group.members[m];
+        const struct krc_member *member = krc_group_member(&listed->group, m);
         for (size_t i = 0; i < member->owned_count; i++)
             KRC_TRY(krc_partition_map_add(&listed->owners, member->owned[i].topic,
                                           member->owned[i].partition, m, error));
@@ -149,7 +175,7 @@ static int index_owners(struct listed_group *listed, krc_error *error)
     return KRC_OK;
 }
 
-int krc_groups_add(krc_groups *groups, const struct krc_group *group, krc_error *error)
+int krc_group_list_add(krc_group_list *groups, const struct krc_group *group, krc_error *error)
 {
     size_t at = place_of(groups, group->id);
     struct listed_group *added = copy_group(&(struct copying){.arena = &groups->arena}, group);

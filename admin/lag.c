@@ -1,10 +1,9 @@
 /*
  * Compares committed offsets with the offsets of their logs.
  */
-#include <krc-tools.h>
 #include <stdlib.h>
 
-#include "admin/lag_probe.h"
+#include "admin/lag.h"
 #include "base/topic_partition.h"
 #include "consumer/private.h"
 
@@ -14,6 +13,7 @@ struct measuring {
     struct krc_lag **lags; /* sorted by partition; several groups may have the same one */
     size_t count;
     krc_log_tails *tails; /* NULL: none */
+    int64_t read_max;
     krc_error *error;
 };
 
@@ -40,18 +40,11 @@ static size_t kinds_of(const struct measuring *m)
     return sizeof kinds / sizeof *kinds - m->ranges_only;
 }
 
-static int64_t end_of(const struct krc_log_offsets *log)
-{
-    return log->log_end_offset >= 0
-               ? log->log_end_offset
-               : log->high_watermark; /* a cluster does not report its log end */
-}
-
 static enum krc_range range_of(const struct krc_lag *lag)
 {
     return lag->committed < 0                           ? KRC_RANGE_UNKNOWN
            : lag->committed < lag->log.log_start_offset ? KRC_BELOW_START
-           : lag->committed > end_of(&lag->log)         ? KRC_BEYOND_END
+           : lag->committed > krc_log_end_of(&lag->log) ? KRC_BEYOND_END
                                                         : KRC_IN_RANGE;
 }
 
@@ -89,7 +82,7 @@ static void take_offsets(const struct measuring *m, struct krc_lag *lag,
         return;
     lag->range = range_of(lag);
     if (!m->ranges_only)
-        lag->undecided = end_of(&lag->log) - lag->log.last_stable_offset;
+        lag->undecided = krc_log_end_of(&lag->log) - lag->log.last_stable_offset;
 }
 
 /* For the lags from `*at` on, as far as `most` queries reach. */
@@ -156,10 +149,10 @@ static int probe(struct measuring *m)
     size_t kept = 0;
     for (size_t i = 0; i < m->count; i++) {
         struct krc_lag *lag = m->lags[i];
-        if (lag->error.code == KRC_OK && !lag->is_recreated && lag->range != KRC_BEYOND_END)
+        if (lag->range == KRC_IN_RANGE || lag->range == KRC_BELOW_START)
             m->lags[kept++] = lag;
     }
-    return krc_probe_lags(m->handle, m->lags, kept, m->exact, m->tails, m->error);
+    return krc_probe_lags(m->handle, m->lags, kept, m->exact, m->tails, m->read_max, m->error);
 }
 
 static int measure(struct measuring *m, struct krc_lag *lags, size_t count)
@@ -186,10 +179,10 @@ int krc_measure_lag(krc *handle, struct krc_lag *lags, size_t count, bool exact,
     return measure(&m, lags, count);
 }
 
-int krc_measure_lag_again(krc *handle, krc_log_tails *tails, struct krc_lag *lags, size_t count,
-                          krc_error *error)
+int krc_measure_lag_again(krc *handle, krc_log_tails *tails, int64_t read_max, struct krc_lag *lags,
+                          size_t count, krc_error *error)
 {
-    struct measuring m = {.handle = handle, .tails = tails, .error = error};
+    struct measuring m = {.handle = handle, .tails = tails, .read_max = read_max, .error = error};
     return measure(&m, lags, count);
 }
 

@@ -11,10 +11,11 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/partition_map.h"
 #include "base/vec.h"
 #include "consumer/private.h"
 #include "consumer/source/cluster_source.h"
-#include "protocol/rights.h"
+#include "kafka/protocol/rights.h"
 
 /* What reading has shown of a log. */
 struct tail {
@@ -37,7 +38,7 @@ struct probe {
     size_t count;
     size_t decided; /* so many of the first lags have a record, or an error */
     struct tail tail;
-    bool may_assume; /* max_read applies */
+    int64_t read_max; /* a lag of more offsets is assumed to have a record; 0: none is */
     enum {
         BACKWARDS, /* ever longer ranges before the empty tail */
         FORWARDS,  /* after a failure there: from each committed offset to its first record */
@@ -95,13 +96,13 @@ static struct tail *find_tail(const krc_log_tails *tails, const struct krc_lag *
 }
 
 /* A log is read at least once: that shows whether we may. */
-static void recall(struct probe *p, const krc_log_tails *tails)
+static void recall(struct probe *p, const krc_log_tails *tails, int64_t read_max)
 {
     const struct tail *old = find_tail(tails, p->lags[0]);
-    p->may_assume = old != NULL && p->tail.end >= old->end &&
-                    !krc_uuid_differs(&old->topic_id, &p->tail.topic_id);
-    if (!p->may_assume)
+    if (old == NULL || p->tail.end < old->end ||
+        krc_uuid_differs(&old->topic_id, &p->tail.topic_id))
         return;
+    p->read_max = read_max;
     p->tail.record = old->record;
     p->tail.is_denied = old->is_denied;
     if (p->tail.end != old->end)
@@ -139,8 +140,7 @@ static struct probe *find_probe(const struct probing *all, const char *topic, in
 
 static bool has_record(const struct probe *p, const struct krc_lag *lag)
 {
-    bool is_far = lag->max_read > 0 && lag->offsets > lag->max_read;
-    return from_of(lag) <= p->tail.record || (is_far && p->may_assume);
+    return from_of(lag) <= p->tail.record || (p->read_max > 0 && lag->offsets > p->read_max);
 }
 
 /* 1: a range has to be read; 0: all is known. */
@@ -304,7 +304,6 @@ static struct probe begin_probe(krc *handle, struct krc_lag **lags, size_t most,
     (void)krc_source_find(handle, lags[0]->topic, lags[0]->partition, &partition);
     struct probe p = {.lags = lags,
                       .tail = {partition.topic_id, .record = -1, .empty_from = end, .end = end},
-                      .may_assume = !exact,
                       .way = exact ? COUNTING : BACKWARDS,
                       .span = 1};
     for (; p.count < most && krc_lag_by_partition(lags, &lags[p.count]) == 0; p.count++) {
@@ -333,7 +332,7 @@ static void end_probe(const struct probe *p)
 }
 
 int krc_probe_lags(krc *handle, struct krc_lag **lags, size_t count, bool exact,
-                   krc_log_tails *tails, krc_error *error)
+                   krc_log_tails *tails, int64_t read_max, krc_error *error)
 {
     struct probing all = {handle, calloc(count + 1, sizeof *all.probes), .error = error};
     if (all.probes == NULL)
@@ -341,7 +340,7 @@ int krc_probe_lags(krc *handle, struct krc_lag **lags, size_t count, bool exact,
     for (size_t at = 0; at < count; at += all.probes[all.count++].count) {
         all.probes[all.count] = begin_probe(handle, &lags[at], count - at, exact);
         if (tails != NULL)
-            recall(&all.probes[all.count], tails);
+            recall(&all.probes[all.count], tails, read_max);
     }
     int rc = 1;
     while (rc > 0)

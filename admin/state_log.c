@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "config/config.h"
+#include "consumer/config/config.h"
 #include "consumer/private.h"
 
 struct reading {

@@ -5,30 +5,19 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "admin/groups.h"
+#include "admin/handle.h"
+#include "admin/store_offsets.h"
+#include "admin/topics.h"
 #include "base/uuid.h"
 #include "consumer/cluster_check.h"
 #include "consumer/private.h"
-#include <krc-tools.h>
-
-bool krc_source_has(const krc *source, const char *topic, int32_t partition, struct krc_uuid *id)
-{
-    struct krc_cluster_here here = krc_handle_here(source);
-    struct krc_uuid unused;
-    return krc_topic_id_here(&here, topic, partition, id != NULL ? id : &unused);
-}
-
-bool krc_source_is_outdated(const krc *source)
-{
-    struct krc_partition extra;
-    return source->client != NULL &&
-           krc_source_partition(source, source->client->cluster.metadata.listed, &extra);
-}
 
 /* ---- Loading --------------------------------------------------------------------------------- */
 
 struct loading {
     krc_committed_list *list;
-    krc_groups *groups;
+    krc_group_list *groups;
     struct krc_store *store;
     const krc *source;
     bool only_one;  /* a group was named: its error is the result */
@@ -40,9 +29,9 @@ struct loading {
 
 static int leave_out(struct loading *l, const char *group)
 {
-    struct krc_group failed = {.id = group, .error = *l->error};
+    struct krc_group failed = {.id = group, .coordinator = -1, .error = *l->error};
     l->is_other = true;
-    return krc_groups_add(l->groups, &failed, l->error);
+    return krc_group_list_add(l->groups, &failed, l->error);
 }
 
 static int enter_group(struct loading *l, const char *group)
@@ -78,6 +67,7 @@ static int load_row(void *arg, const char *group, const char *topic, int32_t par
         .history = stored->history,
         .commit_time_ms = stored->commit_time_ms,
         .topic_id = stored->topic_id,
+        .pending_offset = -1,
     };
     if (l->group == NULL || strcmp(l->group, group) != 0)
         KRC_TRY(enter_group(l, group));
@@ -91,15 +81,27 @@ static int load_row(void *arg, const char *group, const char *topic, int32_t par
     return rc < 0 ? rc : 0;
 }
 
-int krc_committed_load(krc_committed_list *list, krc_groups *groups, const char *store,
-                       const char *group, const krc *source, krc_error *error)
+static int open_store(struct krc_store **store, const struct krc_committed_place *place,
+                      enum krc_store_mode mode, krc_error *error)
+{
+    char note[KRC_UPGRADE_NOTE_MAX];
+    const krc_config *config = place->config;
+    KRC_TRY(krc_store_open_until(store, place->store, mode,
+                                 config == NULL ? NULL : &config->interrupt, error));
+    if (config != NULL && krc_store_was_upgraded(*store, note))
+        krc_admin_note(config, "%s", note);
+    return KRC_OK;
+}
+
+int krc_committed_load(krc_committed_list *list, krc_group_list *groups, const char *group,
+                       const struct krc_committed_place *from, krc_error *error)
 {
     struct loading loading = {.list = list,
                               .groups = groups,
-                              .source = source,
+                              .source = from->source,
                               .only_one = group != NULL,
                               .error = error};
-    KRC_TRY(krc_store_open(&loading.store, store, KRC_STORE_READ_ONLY, error));
+    KRC_TRY(open_store(&loading.store, from, KRC_STORE_READ_ONLY, error));
     int rc = krc_store_each(loading.store, group, load_row, &loading, error);
     krc_store_close(loading.store);
     free(loading.group);
@@ -294,21 +296,12 @@ static int save_rows(struct saving *s)
     return KRC_OK;
 }
 
-static int open_to_write(struct saving *s, enum krc_store_mode mode)
-{
-    char note[KRC_UPGRADE_NOTE_MAX];
-    KRC_TRY(krc_store_open(&s->store, s->to->store, mode, s->error));
-    if (s->to->say != NULL && krc_store_was_upgraded(s->store, note))
-        s->to->say("%s", note);
-    return KRC_OK;
-}
-
 int krc_committed_save(const krc_committed_list *list, const struct krc_committed_place *to,
                        krc_error *error)
 {
     struct saving saving = {.list = list, .to = to, .error = error};
     saving.cluster = to->source == NULL ? "" : krc_cluster_name(to->source);
-    KRC_TRY(open_to_write(&saving, KRC_STORE_CREATE));
+    KRC_TRY(open_store(&saving.store, to, KRC_STORE_CREATE, error));
     int rc = krc_store_begin(saving.store, error);
     if (rc >= 0)
         rc = krc_store_end(saving.store, save_rows(&saving), error);
@@ -318,15 +311,34 @@ int krc_committed_save(const krc_committed_list *list, const struct krc_committe
 
 /* ---- Deleting -------------------------------------------------------------------------------- */
 
+static int count_row(void *count, const char *group, const char *topic, int32_t partition,
+                     const struct krc_stored *stored)
+{
+    (void)group, (void)topic, (void)partition, (void)stored;
+    ++*(size_t *)count;
+    return 0;
+}
+
+static int need_group(const struct saving *s, const char *group)
+{
+    size_t count = 0;
+    KRC_TRY(krc_store_each(s->store, group, count_row, &count, s->error));
+    return count > 0
+               ? KRC_OK
+               : krc_fail(s->error, KRC_E_NOT_FOUND, "%s has no group %s", s->to->store, group);
+}
+
 static int delete_rows(const struct saving *s)
 {
     const struct krc_committed *row;
     struct krc_stored stored;
     KRC_TRY(refuse_sink(s));
     for (size_t i = 0; (row = krc_committed_at(s->list, i)) != NULL; i++) {
+        if (i == 0)
+            KRC_TRY(need_group(s, row->group));
         int rc =
             krc_store_load(s->store, row->group, row->topic, row->partition, &stored, s->error);
-        if (rc >= 0)
+        if (rc >= 0 && row->offset >= 0)
             rc = check_unmoved(s, row, rc == 0 ? -1 : stored.offset);
         if (rc >= 0)
             rc = krc_store_delete(s->store, row->group, row->topic, row->partition, s->error);
@@ -335,12 +347,13 @@ static int delete_rows(const struct saving *s)
     return KRC_OK;
 }
 
-int krc_committed_delete(const krc_committed_list *list, const char *store, krc_say_fn *say,
+int krc_committed_delete(const krc_committed_list *list, const struct krc_committed_place *from,
                          krc_error *error)
 {
-    const struct krc_committed_place from = {.store = store, .before = list, .say = say};
-    struct saving saving = {.list = list, .to = &from, .error = error};
-    KRC_TRY(open_to_write(&saving, KRC_STORE_EXISTING));
+    const struct krc_committed_place to = {
+        .store = from->store, .before = list, .config = from->config};
+    struct saving saving = {.list = list, .to = &to, .error = error};
+    KRC_TRY(open_store(&saving.store, &to, KRC_STORE_EXISTING, error));
     int rc = krc_store_begin(saving.store, error);
     if (rc >= 0)
         rc = krc_store_end(saving.store, delete_rows(&saving), error);

@@ -8,8 +8,8 @@
 
 #include "admin/state_log.h"
 #include "base/vec.h"
-#include "protocol/wire.h"
-#include "txnfilter/producers.h"
+#include "kafka/protocol/wire.h"
+#include "base/index.h"
 
 /* ---- Records, by the message definitions of Kafka's transaction-coordinator ------------------ */
 
@@ -105,7 +105,7 @@ int krc_transaction_note_read(struct krc_bytes value, struct krc_transaction_not
 /* ---- The list ------------------------------------------------------------------------------- */
 
 struct krc_transactional_ids {
-    struct krc_producers places; /* producer id -> index in `list` */
+    struct krc_index places; /* producer id -> index in `list` */
     struct krc_transactional_id **list;
     size_t count;
     struct krc_arena arena, scratch; /* for the list; for the present record */
@@ -120,7 +120,7 @@ void krc_transactional_ids_free(krc_transactional_ids *ids)
 {
     if (ids == NULL)
         return;
-    krc_producers_free(&ids->places);
+    krc_index_free(&ids->places);
     krc_arena_free(&ids->arena);
     krc_arena_free(&ids->scratch);
     free(ids->list);
@@ -139,7 +139,7 @@ int krc_transactional_ids_put(krc_transactional_ids *ids, int64_t producer_id,
                               struct krc_bytes name, struct krc_transactional_id **id,
                               krc_error *error)
 {
-    const int64_t *place = krc_producers_get(&ids->places, producer_id);
+    const int64_t *place = krc_index_number(&ids->places, producer_id);
     if (place != NULL) {
         *id = ids->list[*place];
         return KRC_OK;
@@ -150,7 +150,7 @@ int krc_transactional_ids_put(krc_transactional_ids *ids, int64_t producer_id,
         return krc_fail_nomem(error, sizeof **id);
     **id = (struct krc_transactional_id){.coordinator = -1, .timeout_ms = -1, .start_time_ms = -1};
     KRC_TRY(copy_text(ids, name, &(*id)->name, error));
-    KRC_TRY(krc_producers_put(&ids->places, producer_id, (int64_t)ids->count, error));
+    KRC_TRY(krc_index_put_number(&ids->places, producer_id, (int64_t)ids->count, error));
     ids->list[ids->count++] = *id;
     return KRC_OK;
 }
@@ -169,7 +169,7 @@ struct krc_transactional_id *krc_transactional_ids_at(const krc_transactional_id
 const struct krc_transactional_id *krc_transactional_id(const krc_transactional_ids *ids,
                                                         int64_t producer_id)
 {
-    const int64_t *place = krc_producers_get(&ids->places, producer_id);
+    const int64_t *place = krc_index_number(&ids->places, producer_id);
     return place == NULL ? NULL : ids->list[*place];
 }
 

@@ -5,8 +5,7 @@
 #ifndef KRC_ADMIN_TRANSACTIONAL_IDS_H
 #define KRC_ADMIN_TRANSACTIONAL_IDS_H
 
-#include <krc-tools.h>
-
+#include "admin/transactions.h"
 #include "base/arena.h"
 #include "base/error.h"
 

@@ -1,13 +1,13 @@
 /*
  * Lists a partition's transactions, from the headers of its batches.
  */
-#include <krc-tools.h>
 #include <stdlib.h>
 
+#include "admin/transactions.h"
 #include "base/vec.h"
-#include "config/config.h"
+#include "consumer/config/config.h"
 #include "consumer/private.h"
-#include "logdir/snapshot.h"
+#include "kafka/logdir/snapshot.h"
 
 struct listing {
     const struct krc_log *log;
@@ -15,19 +15,19 @@ struct listing {
     bool skip_corrupt;
     struct krc_transaction *open; /* unsorted until the end */
     size_t open_count;
-    struct krc_producers places; /* producer id -> index in `open` */
-    struct krc_producers ended;  /* producers with a marker in the log */
-    bool has_doubt;              /* a skipped batch may have been a marker */
+    struct krc_index places; /* producer id -> index in `open` */
+    struct krc_index ended;  /* producers with a marker in the log */
+    bool has_doubt;          /* a skipped batch may have been a marker */
     krc_transaction_fn *each;
     void *arg;
-    struct krc_transactions *summary;
+    struct krc_transaction_summary *summary;
     krc_error *error;
 };
 
 const char *krc_transaction_state_name(enum krc_transaction_state state)
 {
     static const char *const names[] = {"open", "committed", "aborted", "doubtful", "hanging"};
-    return names[state];
+    return (size_t)state < sizeof names / sizeof *names ? names[state] : "unknown";
 }
 
 static int report(struct listing *l, const struct krc_transaction *t)
@@ -45,7 +45,7 @@ static int report(struct listing *l, const struct krc_transaction *t)
 static int open_transaction(struct listing *l, const struct krc_transaction *t)
 {
     KRC_TRY(KRC_GROW(l->open, l->open_count, l->error));
-    KRC_TRY(krc_producers_put(&l->places, t->producer_id, (int64_t)l->open_count, l->error));
+    KRC_TRY(krc_index_put_number(&l->places, t->producer_id, (int64_t)l->open_count, l->error));
     l->open[l->open_count++] = *t;
     return KRC_OK;
 }
@@ -57,6 +57,7 @@ static struct krc_transaction opened(int64_t producer_id, int16_t producer_epoch
     return (struct krc_transaction){.state = KRC_TRANSACTION_OPEN,
                                     .producer_id = producer_id,
                                     .producer_epoch = producer_epoch,
+                                    .coordinator_epoch = -1,
                                     .first_offset = first_offset,
                                     .last_offset = last_offset,
                                     .marker_offset = -1,
@@ -68,18 +69,18 @@ static struct krc_transaction opened(int64_t producer_id, int16_t producer_epoch
 /* The producer's open transaction; NULL: none. */
 static struct krc_transaction *find(const struct listing *l, int64_t producer_id)
 {
-    const int64_t *place = krc_producers_get(&l->places, producer_id);
+    const int64_t *place = krc_index_number(&l->places, producer_id);
     return place == NULL ? NULL : &l->open[*place];
 }
 
 /* Replaces it with the last one. */
 static void remove_open(struct listing *l, struct krc_transaction *t)
 {
-    krc_producers_remove(&l->places, t->producer_id);
+    krc_index_remove(&l->places, t->producer_id);
     const struct krc_transaction *last = &l->open[--l->open_count];
     if (t == last)
         return;
-    *krc_producers_get(&l->places, last->producer_id) = t - l->open;
+    *krc_index_number(&l->places, last->producer_id) = t - l->open;
     *t = *last;
 }
 
@@ -123,7 +124,7 @@ static int end_transaction(struct listing *l, const struct krc_batch_header *hea
     t.state = state;
     t.marker_offset = header->base_offset;
     t.marker_time_ms = header->max_timestamp;
-    KRC_TRY(krc_producers_put(&l->ended, header->producer_id, 1, l->error));
+    KRC_TRY(krc_index_put_number(&l->ended, header->producer_id, 1, l->error));
     return report(l, &t);
 }
 
@@ -201,7 +202,7 @@ static int take_snapshot(struct listing *l, const struct krc_producer_state *sta
     struct krc_transaction *t = find(l, state->producer_id);
     if (state->transaction_start < 0 ||
         state->transaction_start >= l->log->segments[0].base_offset ||
-        krc_producers_get(&l->ended, state->producer_id) != NULL)
+        krc_index_number(&l->ended, state->producer_id) != NULL)
         return KRC_OK;
     if (t == NULL) {
         struct krc_transaction removed = opened(state->producer_id, state->producer_epoch,
@@ -241,7 +242,7 @@ static int by_first_offset(const void *left, const void *right)
 static int report_open(struct listing *l)
 {
     int rc = KRC_OK;
-    struct krc_transactions *s = l->summary;
+    struct krc_transaction_summary *s = l->summary;
     s->last_stable_offset = s->log_end_offset;
     if (l->open_count > 0) {
         qsort(l->open, l->open_count, sizeof *l->open, by_first_offset);
@@ -256,8 +257,8 @@ static int report_open(struct listing *l)
 
 static int list(struct listing *l)
 {
-    *l->summary = (struct krc_transactions){.log_start_offset = l->log->log_start_offset,
-                                            .high_watermark = -1};
+    *l->summary = (struct krc_transaction_summary){.log_start_offset = l->log->log_start_offset,
+                                                   .high_watermark = -1};
     KRC_TRY(krc_log_find_end(l->log, &l->summary->log_end_offset, l->error));
     KRC_TRY(krc_scanner_open(&l->scanner, l->log, l->error));
     int rc = scan(l);
@@ -267,8 +268,8 @@ static int list(struct listing *l)
 }
 
 int krc_list_transactions(const krc *handle, const char *topic, int32_t partition,
-                          krc_transaction_fn *each, void *arg, struct krc_transactions *summary,
-                          krc_error *error)
+                          krc_transaction_fn *each, void *arg,
+                          struct krc_transaction_summary *summary, krc_error *error)
 {
     struct krc_log *log;
     const struct krc_log_place *place = krc_log_places_get(&handle->places, topic, partition);
@@ -284,8 +285,8 @@ int krc_list_transactions(const krc *handle, const char *topic, int32_t partitio
                         .error = error};
     int rc = list(&l);
     krc_scanner_close(l.scanner);
-    krc_producers_free(&l.places);
-    krc_producers_free(&l.ended);
+    krc_index_free(&l.places);
+    krc_index_free(&l.ended);
     free(l.open);
     krc_log_close(log);
     return rc;

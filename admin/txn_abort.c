@@ -1,9 +1,8 @@
 /*
  * Ends a hanging transaction with an abort marker, past its coordinator (KIP-664).
  */
-#include <krc-tools.h>
-
 #include "admin/calls.h"
+#include "admin/transactions.h"
 #include "consumer/private.h"
 
 /* The marker may be in the log: sent again, it could abort the producer's next transaction.  A
@@ -62,7 +61,7 @@ int krc_abort_transaction(krc *handle, const char *topic, int32_t partition,
     struct krc_write_txn_markers_request request = {.markers = &marker, .marker_count = 1};
     struct krc_request call = {.partition = partition,
                                .node_id = -1,
-                               .api = KRC_API_WRITE_TXN_MARKERS,
+                               .api = &krc_write_txn_markers_api,
                                .body = &request,
                                .resend = KRC_RESEND_IF_ANSWERED,
                                .take = take_result};

@@ -2,15 +2,14 @@
  * Lists a cluster's open transactions: leaders report the producers of each partition, coordinators
  * their transactional ids and states.
  */
-#include <krc-tools.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "admin/calls.h"
 #include "admin/transactional_ids.h"
+#include "base/bytes.h"
 #include "consumer/private.h"
-#include "consumer/source/batch_filter.h"
 
 struct listing {
     krc *handle;
@@ -28,7 +27,7 @@ static int explain(const struct krc_request *call, krc_error *error)
         return krc_fail(
             error, call->rc,
             "a broker is older than Kafka 3.0 and cannot list transactions: it has no %s",
-            krc_apis[call->api].name);
+            call->api->name);
     return krc_request_explain(call, error);
 }
 
@@ -149,7 +148,7 @@ static bool put(struct listing *a, struct krc_open_transactions *p, struct query
     *call = (struct krc_request){.topic = topic,
                                  .partition = p->partition,
                                  .node_id = -1,
-                                 .api = KRC_API_DESCRIBE_PRODUCERS,
+                                 .api = &krc_describe_producers_api,
                                  .body = &q->request,
                                  .take = take_producers,
                                  .arg = q};
@@ -233,7 +232,7 @@ static int list_ids(struct listing *a, int64_t *producers, size_t count)
     struct krc_list_transactions_request request = {.producer_ids = producers,
                                                     .producer_id_count = (int32_t)count};
     struct krc_request call = {
-        .api = KRC_API_LIST_TRANSACTIONS, .body = &request, .take = take_listing, .arg = a};
+        .api = &krc_list_transactions_api, .body = &request, .take = take_listing, .arg = a};
     return krc_call_brokers(a->handle->client, &call, explain, a->error);
 }
 
@@ -336,7 +335,7 @@ static int put_id(struct listing *a, struct krc_transactional_id *id, struct id_
         .coordinator =
             krc_coordinator_of(&a->handle->client->cluster.coordinators, KRC_TRANSACTION, id->name),
         .node_id = -1,
-        .api = KRC_API_DESCRIBE_TRANSACTIONS,
+        .api = &krc_describe_transactions_api,
         .body = &q->request,
         .take = take_description,
         .arg = q};
@@ -428,7 +427,7 @@ static const enum krc_offset_kind kinds[KINDS] = {KRC_LOG_START_OFFSET, KRC_LAST
  * listed. */
 static void mark_blocker(struct krc_open_transactions *p)
 {
-    const struct krc_transactions *s = &p->summary;
+    const struct krc_transaction_summary *s = &p->summary;
     if (p->count == 0 || s->last_stable_offset >= s->high_watermark)
         return;
     int64_t first = p->list[0].first_offset;
@@ -438,13 +437,13 @@ static void mark_blocker(struct krc_open_transactions *p)
 
 static void summarise(struct krc_open_transactions *p, const struct krc_offset_query *answers)
 {
-    struct krc_transactions *s = &p->summary;
-    *s = (struct krc_transactions){.committed = -1,
-                                   .aborted = -1,
-                                   .log_start_offset = answers[0].offset,
-                                   .last_stable_offset = answers[1].offset,
-                                   .high_watermark = answers[2].offset,
-                                   .log_end_offset = -1};
+    struct krc_transaction_summary *s = &p->summary;
+    *s = (struct krc_transaction_summary){.committed = -1,
+                                          .aborted = -1,
+                                          .log_start_offset = answers[0].offset,
+                                          .last_stable_offset = answers[1].offset,
+                                          .high_watermark = answers[2].offset,
+                                          .log_end_offset = -1};
     for (int i = 0; p->error.code >= 0 && i < KINDS; i++)
         p->error = answers[i].error;
     qsort(p->list, p->count, sizeof *p->list, by_first_offset);

@@ -6,10 +6,10 @@
  * each name that has ACLs, one name for each prefix, and one that has neither.  A broker checks the
  * right before it looks for the id, so these need not exist.
  */
-#include <krc-tools.h>
 #include <string.h>
 
 #include "admin/calls.h"
+#include "admin/transactions.h"
 #include "consumer/private.h"
 
 #define UNLIKELY_END "?krc-probe"
@@ -77,7 +77,7 @@ static int check_rights(struct krc_client *client, struct names *names, krc_erro
 {
     struct krc_describe_acls_request acls = {.resource_type = KRC_ACL_TRANSACTIONAL_ID};
     struct krc_request call = {.node_id = -1,
-                               .api = KRC_API_DESCRIBE_ACLS,
+                               .api = &krc_describe_acls_api,
                                .body = &acls,
                                .take = take_acls,
                                .arg = names};
@@ -88,7 +88,7 @@ static int check_rights(struct krc_client *client, struct names *names, krc_erro
         return krc_fail(error, rc, "we may not list the ACLs: grant Describe on the cluster");
     KRC_TRY(rc);
     call = (struct krc_request){.node_id = -1,
-                                .api = KRC_API_DESCRIBE_TRANSACTIONS,
+                                .api = &krc_describe_transactions_api,
                                 .body = &names->request,
                                 .take = take_descriptions};
     rc = krc_client_request(client, &call, error);

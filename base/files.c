@@ -1,11 +1,12 @@
 /*
- * Lists folders, and finds out whether files exist.
+ * Lists folders, reads files, and finds out whether files exist.
  */
 #include "base/files.h"
 
 #include <errno.h>
 #include <limits.h>
 #include <stdio.h>
+#include <unistd.h>
 
 int krc_next_entry(DIR *dir, const char *path, const char **name, krc_error *error)
 {
@@ -32,4 +33,19 @@ int krc_has_file(const char *folder, const char *name, krc_error *error)
     struct stat status;
     snprintf(path, sizeof path, "%s/%s", folder, name);
     return krc_path_status(path, &status, error);
+}
+
+int krc_read_to_end(int fd, struct krc_buffer *buffer, size_t max)
+{
+    for (ssize_t n = 1; n != 0 && buffer->len <= max;) {
+        if (krc_buffer_reserve(buffer, buffer->len + 1, NULL) < 0) {
+            errno = ENOMEM;
+            return -1;
+        }
+        n = read(fd, buffer->data + buffer->len, buffer->capacity - buffer->len);
+        if (n < 0 && errno != EINTR)
+            return -1;
+        buffer->len += n > 0 ? (size_t)n : 0;
+    }
+    return 0;
 }

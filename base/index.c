@@ -7,7 +7,11 @@
 
 struct krc_index_slot {
     uint64_t key;
-    void *value; /* NULL: the entry is free */
+    union {
+        void *pointer;
+        int64_t number;
+    };
+    bool is_used;
 };
 
 /* Spreads similar keys over the table (the last step of MurmurHash3). */
@@ -26,14 +30,20 @@ static size_t place_of(const struct krc_index *index, uint64_t key)
 static struct krc_index_slot *slot_of(const struct krc_index *index, uint64_t key)
 {
     size_t at = place_of(index, key);
-    while (index->entries[at].value != NULL && index->entries[at].key != key)
+    while (index->entries[at].is_used && index->entries[at].key != key)
         at = (at + 1) & (index->capacity - 1);
     return &index->entries[at];
 }
 
 void *krc_index_find(const struct krc_index *index, uint64_t key)
 {
-    return index->capacity == 0 ? NULL : slot_of(index, key)->value;
+    return index->capacity == 0 ? NULL : slot_of(index, key)->pointer;
+}
+
+int64_t *krc_index_number(const struct krc_index *index, uint64_t key)
+{
+    struct krc_index_slot *entry = index->capacity == 0 ? NULL : slot_of(index, key);
+    return entry != NULL && entry->is_used ? &entry->number : NULL;
 }
 
 /* Called when three quarters of the entries are used. */
@@ -47,37 +57,60 @@ static int grow(struct krc_index *index, krc_error *error)
     index->entries = entries;
     index->capacity = capacity;
     for (size_t i = 0; i < old.capacity; i++)
-        if (old.entries[i].value != NULL)
+        if (old.entries[i].is_used)
             *slot_of(index, old.entries[i].key) = old.entries[i];
     free(old.entries);
     return KRC_OK;
 }
 
-int krc_index_put(struct krc_index *index, uint64_t key, void *value, krc_error *error)
+static int put(struct krc_index *index, struct krc_index_slot entry, krc_error *error)
 {
     if (4 * (index->count + 1) > 3 * index->capacity)
         KRC_TRY(grow(index, error));
-    struct krc_index_slot *entry = slot_of(index, key);
-    index->count += entry->value == NULL;
-    *entry = (struct krc_index_slot){key, value};
+    struct krc_index_slot *slot = slot_of(index, entry.key);
+    index->count += !slot->is_used;
+    *slot = entry;
     return KRC_OK;
+}
+
+int krc_index_put(struct krc_index *index, uint64_t key, void *value, krc_error *error)
+{
+    return put(index, (struct krc_index_slot){key, .pointer = value, .is_used = true}, error);
+}
+
+int krc_index_put_number(struct krc_index *index, uint64_t key, int64_t value, krc_error *error)
+{
+    return put(index, (struct krc_index_slot){key, .number = value, .is_used = true}, error);
+}
+
+bool krc_index_next(const struct krc_index *index, size_t *at, int64_t *key, int64_t *number)
+{
+    while (*at < index->capacity) {
+        const struct krc_index_slot *entry = &index->entries[(*at)++];
+        if (entry->is_used) {
+            *key = (int64_t)entry->key;
+            *number = entry->number;
+            return true;
+        }
+    }
+    return false;
 }
 
 /* Moves later entries into the gap if a lookup would otherwise stop there. */
 void krc_index_remove(struct krc_index *index, uint64_t key)
 {
     struct krc_index_slot *gap = index->capacity == 0 ? NULL : slot_of(index, key);
-    if (gap == NULL || gap->value == NULL)
+    if (gap == NULL || !gap->is_used)
         return;
     size_t mask = index->capacity - 1, free_at = (size_t)(gap - index->entries);
-    for (size_t at = (free_at + 1) & mask; index->entries[at].value != NULL; at = (at + 1) & mask) {
+    for (size_t at = (free_at + 1) & mask; index->entries[at].is_used; at = (at + 1) & mask) {
         size_t home = place_of(index, index->entries[at].key);
         if (((at - home) & mask) < ((at - free_at) & mask))
             continue;
         index->entries[free_at] = index->entries[at];
         free_at = at;
     }
-    index->entries[free_at].value = NULL;
+    index->entries[free_at] = (struct krc_index_slot){0};
     index->count--;
 }
 

@@ -1,5 +1,5 @@
 /*
- * A hash table with integer keys and pointer values.
+ * A hash table with integer keys.  Its values are either all pointers or all numbers.
  */
 #ifndef KRC_BASE_INDEX_H
 #define KRC_BASE_INDEX_H
@@ -20,6 +20,14 @@ void *krc_index_find(const struct krc_index *index, uint64_t key);
 /* Replaces the key's value, if it has one.  `value` is not NULL. */
 int krc_index_put(struct krc_index *index, uint64_t key, void *value,
                   krc_error *error) KRC_MUST_USE;
+
+/* The same for numbers.  The result is valid until the next put or remove. */
+int64_t *krc_index_number(const struct krc_index *index, uint64_t key);
+int krc_index_put_number(struct krc_index *index, uint64_t key, int64_t value,
+                         krc_error *error) KRC_MUST_USE;
+
+/* Returns the entries of a table of numbers, in any order.  `*at` is 0 at first.  False: no more. */
+bool krc_index_next(const struct krc_index *index, size_t *at, int64_t *key, int64_t *number);
 
 void krc_index_remove(struct krc_index *index, uint64_t key);
 

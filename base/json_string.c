@@ -3,13 +3,19 @@
  */
 #include "base/json_string.h"
 
+#include <inttypes.h>
 #include <string.h>
 #ifdef __SSE2__
 #include <emmintrin.h>
 #endif
 
 #include "base/base64.h"
+#include "base/bytes.h"
+#include "base/printable.h"
+#include "base/text.h"
 #include "base/utf8.h"
+
+/* ---- To a buffer ---------------------------------------------------------------------------- */
 
 /* Sets the top bit of each of eight bytes that is a control character, '"', '\', or not ASCII.
  * The subtraction borrows from higher bytes, so only the lowest set bit is reliable. */
@@ -185,4 +191,64 @@ int krc_json_base64(struct krc_buffer *buffer, struct krc_bytes in, krc_error *e
     *out++ = '"';
     buffer->len = (size_t)(out - buffer->data);
     return KRC_OK;
+}
+
+/* ---- To a stream ---------------------------------------------------------------------------- */
+
+/* Writes a character as \uXXXX; above U+FFFF as a surrogate pair. */
+static void write_escaped(uint32_t character, FILE *out)
+{
+    if (character < 0x10000)
+        fprintf(out, "\\u%04" PRIx32, character);
+    else
+        fprintf(out, "\\u%04" PRIx32 "\\u%04" PRIx32, 0xd800 + ((character - 0x10000) >> 10),
+                0xdc00 + (character & 0x3ff));
+}
+
+/* Writes the next character and returns its length. */
+static size_t write_character(const char *text, size_t left, FILE *out)
+{
+    const uint8_t *p = (const uint8_t *)text;
+    size_t visible = krc_printable_character(text, left);
+    size_t len = visible > 0 ? visible : *p < 0x80 ? 1 : krc_utf8_sequence(p, left);
+    if (*text == '"' || *text == '\\')
+        fprintf(out, "\\%c", *text);
+    else if (visible > 0)
+        fwrite(text, 1, len, out);
+    else
+        write_escaped(len > 0 ? krc_utf8_decode(p, len) : 0xfffd, out);
+    return len > 0 ? len : 1;
+}
+
+void krc_write_json_string(const char *text, FILE *out)
+{
+    putc('"', out);
+    for (size_t left = strlen(text), n; left > 0; text += n, left -= n)
+        n = write_character(text, left, out);
+    putc('"', out);
+}
+
+void krc_base64_print(FILE *out, struct krc_bytes bytes)
+{
+    enum { PIECE = 3 << 8 };
+    uint8_t text[PIECE / 3 * 4];
+    putc('"', out);
+    for (size_t i = 0; i < bytes.len; i += PIECE) {
+        size_t n = bytes.len - i < PIECE ? bytes.len - i : PIECE;
+        krc_base64_encode(text, (struct krc_bytes){bytes.data + i, n});
+        fwrite(text, 1, krc_base64_size(n), out);
+    }
+    putc('"', out);
+}
+
+void krc_write_json_text(const char *name, const char *text, FILE *out)
+{
+    bool is_plain = text == NULL || krc_is_utf8(text);
+    fprintf(out, "\"%s%s\":", name, is_plain ? "" : "Base64");
+    if (text == NULL)
+        fputs("null", out);
+    else if (is_plain)
+        krc_write_json_string(text, out);
+    else
+        krc_base64_print(out, krc_bytes_of(text));
 }

@@ -7,27 +7,19 @@
 #include <pthread.h>
 #include <string.h>
 
-/* Opens the library for the first symbol that is not linked. */
-static bool resolve(const struct krc_symbol *symbol, const char *file, void **handle)
-{
-    if (symbol->linked != NULL) {
-        memcpy(symbol->pointer, &symbol->linked, sizeof symbol->linked);
-        return true;
-    }
-    if (*handle == NULL)
-        *handle = dlopen(file, RTLD_NOW | RTLD_LOCAL);
-    void *address = *handle != NULL ? dlsym(*handle, symbol->name) : NULL;
-    memcpy(symbol->pointer, &address, sizeof address); /* in POSIX, all pointers have one size */
-    return address != NULL;
-}
-
 static int resolve_all(struct krc_library *library, krc_error *error)
 {
-    void *handle = NULL;
-    for (const struct krc_symbol *symbol = library->symbols; symbol->name != NULL; symbol++)
-        if (!resolve(symbol, library->file, &handle))
+    void *handle = library->linked == NULL ? dlopen(library->file, RTLD_NOW | RTLD_LOCAL) : NULL;
+    size_t i = 0;
+    for (const char *name = library->names; *name != '\0'; name += strlen(name) + 1, i++) {
+        void *address = handle != NULL ? dlsym(handle, name) : NULL;
+        if (library->linked != NULL) /* in POSIX, all pointers have one size */
+            memcpy(&address, &library->linked[i], sizeof address);
+        if (address == NULL)
             return krc_fail(error, KRC_E_UNSUPPORTED, "cannot load %s (%s); %s", library->purpose,
                             dlerror(), library->cure);
+        memcpy((char *)library->pointers + i * sizeof address, &address, sizeof address);
+    }
     atomic_store(&library->is_loaded, true);
     return KRC_OK;
 }

@@ -8,21 +8,24 @@
 
 #include "base/error.h"
 
-struct krc_symbol {
-    const char *name;
-    void *pointer;        /* the address of the function pointer that is set */
-    void (*linked)(void); /* the function, if the program is linked with it; else NULL */
-};
+/* What to do about a library that the build has left out. */
+#ifdef KRC_STATIC
+#define KRC_BUILD_WITH(package) "use the ordinary build instead of the static one"
+#else
+#define KRC_BUILD_WITH(package) "install " package " and build krc again"
+#endif
 
 struct krc_library {
     const char *file;
-    const char *purpose, *cure;       /* for the error message */
-    const struct krc_symbol *symbols; /* ends with one that has no name */
+    const char *purpose, *cure;  /* for the error message */
+    const char *names;           /* of the functions, each with a NUL; then an empty one */
+    void *pointers;              /* a struct that begins with a pointer for each, in that order */
+    void (*const *linked)(void); /* the functions, if the program is linked with them; else NULL */
     atomic_bool is_loaded;
 };
 
-/* Sets the pointers of all symbols.  Any thread may call it, as often as it likes; the library is
- * never unloaded.  KRC_E_UNSUPPORTED: the library or a symbol is missing. */
+/* Sets the pointers of all functions.  Any thread may call it, as often as it likes; the library is
+ * never unloaded.  KRC_E_UNSUPPORTED: the library or a function is missing. */
 int krc_library_load(struct krc_library *library, krc_error *error) KRC_MUST_USE;
 
 #endif

@@ -38,6 +38,8 @@ char *krc_topic_text(struct krc_arena *arena, struct krc_bytes name)
 
 int krc_check_topic_name(const char *name, krc_error *error)
 {
+    if (name == NULL)
+        return krc_fail(error, KRC_E_INVALID, "no topic is named: it is NULL");
     if (krc_is_topic_name(name, strlen(name)))
         return KRC_OK;
     return krc_fail(error, KRC_E_INVALID,

@@ -35,6 +35,13 @@ static inline uint32_t krc_utf8_decode(const uint8_t *p, size_t len)
     return character;
 }
 
+/* Writes a code point, and returns the length of its sequence. */
+size_t krc_utf8_encode(char *out, uint32_t character);
+
+/* Reads \uXXXX, as JSON and Java write it, or two of them that are a surrogate pair.  Returns their
+ * length; 0: the text does not begin with one.  A lone surrogate is returned as it is. */
+size_t krc_utf16_unescape(const char *text, size_t len, uint32_t *character);
+
 /* The length of the byte order mark at the beginning of the text; 0 if it has none. */
 static inline size_t krc_utf8_mark(const char *text, size_t len)
 {

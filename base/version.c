@@ -13,8 +13,13 @@
 #else
 #define CURL "no libcurl"
 #endif
+#ifdef KRC_WITH_KERBEROS
+#define KERBEROS ", Kerberos"
+#else
+#define KERBEROS ", no Kerberos"
+#endif
 
 const char *krc_version(void)
 {
-    return KRC_VERSION " (" ISAL CURL ")";
+    return KRC_VERSION " (" ISAL CURL KERBEROS ")";
 }

@@ -54,6 +54,10 @@ static int run(int argc, char **argv)
         return help(argc, argv);
     if (is_one_of(argv[1], " --version -V ")) {
         printf("krc %s\nlibkrc %s\n", KRC_VERSION, krc_version());
+#ifdef KRC_STATIC
+        puts("static build: no OpenSSL modules, no CA certificates of its own, host "
+             "names only from /etc/hosts and DNS");
+#endif
         return cmd_flush();
     }
     const struct cmd_command *command = cmd_choose(argc, argv, &words);

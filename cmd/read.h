@@ -4,10 +4,9 @@
 #ifndef KRC_CMD_READ_H
 #define KRC_CMD_READ_H
 
-#include <krc-tools.h>
-
 #include "cmd/common/account.h"
 #include "cmd/common/format.h"
+#include "cmd/common/library.h"
 #include "cmd/common/source.h"
 #include "cmd/metrics/metrics.h"
 

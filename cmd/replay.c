@@ -2,7 +2,6 @@
  * krc replay: writes records exactly once into files, segments or a SQLite table.
  */
 #include <errno.h>
-#include <krc-tools.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,6 +10,7 @@
 #include "cmd/cmd.h"
 #include "cmd/common/decode_flags.h"
 #include "cmd/common/format.h"
+#include "cmd/common/library.h"
 #include "cmd/common/partitions.h"
 #include "cmd/common/progress.h"
 #include "cmd/common/report.h"
@@ -378,13 +378,14 @@ static int set_delimiter(void *target, const struct cmd_flag *flag, const char *
 }
 
 #define AT(field) .at = offsetof(struct arguments, field)
+#define CHOICE(name) "|" #name
 
 static const struct cmd_flag flags[] = {
     {0, "to", "DIR|sqlite:FILE",
      "write into DIR/TOPIC-PARTITION.jsonl, one file per partition, or into the table `records` of "
      "a SQLite file",
      .set = cmd_set_text, AT(options.to), .repeat = CMD_REPEAT_REFUSED},
-    {0, "format", "jsonl|raw|segment",
+    {0, "format", &KRC_FORMATS(CHOICE)[1],
      "write JSON lines; values, each with the delimiter of -D after it; or log segments without "
      "aborted batches, whole batches only: they end before one that reaches past -c or --until",
      .set = cmd_set_choice, AT(options.format)},

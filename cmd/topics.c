@@ -2,12 +2,12 @@
  * krc topics: lists partitions with leaders, replicas and offsets.
  */
 #include <inttypes.h>
-#include <krc-tools.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "cmd/cmd.h"
+#include "cmd/common/library.h"
 #include "cmd/common/partitions.h"
 #include "cmd/common/report.h"
 #include "cmd/common/run.h"
@@ -287,8 +287,8 @@ static int start(const struct cmd_command *self, int argc, char **argv)
 static const struct cmd_section sections[] = {
     {"Flags", flags, 0, NULL},
     CMD_SOURCE(struct listing, source,
-               " bootstrap-server log-dir topic partition command-config log-format timeout-ms "
-               "log-level quiet "),
+               " bootstrap-server log-dir kafka-0.7 topic partition command-config log-format "
+               "timeout-ms log-level quiet "),
     {0},
 };
 

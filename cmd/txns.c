@@ -2,159 +2,72 @@
  * krc txns: lists transactions, and which one blocks the last stable offset.
  */
 #include <inttypes.h>
-#include <krc-tools.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "cmd/cmd.h"
-#include "cmd/common/partitions.h"
 #include "cmd/common/report.h"
 #include "cmd/common/run.h"
 #include "cmd/txns.h"
 
+#include "cmd/common/library.h"
+
 struct txns {
     struct cmd_source source;
     char *servers; /* with log folders: the cluster to ask for transactional ids; NULL: none */
-    krc *krc, *cluster;
+    krc_admin *admin;
+    krc_options *options;
     bool failed;
     struct txns_rows rows;
-    const struct krc_replay_partition *part; /* the partition being read */
-    struct krc_transaction holder;           /* producer id -1: none */
 };
 
-/* ---- Log folders --------------------------------------------------------------------------- */
-
-static int take_transaction(void *arg, const struct krc_transaction *transaction)
+static void take_transaction(void *arg, const struct krc_progress *progress)
 {
-    struct txns *t = arg;
-    if (transaction->blocks_last_stable_offset)
-        t->holder = *transaction;
-    txns_add(&t->rows, t->part->topic, t->part->partition, transaction);
-    return KRC_OK;
+    txns_add(arg, progress->transaction);
 }
-
-/* If a partition cannot be read, the others are still listed. */
-static void list_partition(struct txns *t, const struct krc_replay_partition *part)
-{
-    struct krc_transactions summary;
-    krc_error error;
-    t->part = part;
-    t->holder = (struct krc_transaction){.producer_id = -1};
-    if (krc_list_transactions(t->krc, part->topic, part->partition, take_transaction, t, &summary,
-                              &error) == KRC_OK)
-        txns_add_partition(&t->rows, part->topic, part->partition, &summary,
-                           t->holder.producer_id < 0 ? NULL : &t->holder);
-    else
-        t->failed = cmd_fail(&error);
-}
-
-/* Fails if the folders are of another cluster: it has other producer ids. */
-static int check_cluster(const struct txns *t, krc_error *error)
-{
-    const char *here = krc_cluster_name(t->krc), *there = krc_cluster_name(t->cluster);
-    if (here[0] == '\0' || there[0] == '\0' || strcmp(here, there) == 0)
-        return KRC_OK;
-    return cmd_error(error, KRC_E_INVALID,
-                     "the log folders are of cluster %s, but -b names a broker of cluster %s", here,
-                     there);
-}
-
-/* Reuses the configuration for the cluster, because the folders are already open. */
-static int ask_cluster(struct txns *t, krc_error *error)
-{
-    krc_config *config = t->source.config;
-    int rc = krc_config_set(config, "log.dirs", "", error);
-    if (rc == KRC_OK)
-        rc = krc_config_set(config, "bootstrap.servers", t->servers, error);
-    if (rc == KRC_OK)
-        rc = krc_open(&t->cluster, config, error);
-    if (rc == KRC_OK)
-        rc = krc_load_topics(t->cluster, NULL, 0, error);
-    if (rc == KRC_OK)
-        rc = check_cluster(t, error);
-    return rc == KRC_OK ? krc_transactional_ids_request(t->cluster, t->rows.ids, error) : rc;
-}
-
-/* Reads transactional ids; without them the rest is still listed. */
-static void read_ids(struct txns *t)
-{
-    krc_error error;
-    int rc = krc_transactional_ids_read(t->krc, t->rows.ids, &error);
-    if (rc < 0 && rc != KRC_E_NOT_FOUND)
-        t->failed = cmd_fail(&error);
-    if (t->servers != NULL && ask_cluster(t, &error) < 0)
-        t->failed = cmd_fail(&error);
-}
-
-static void list_folders(struct txns *t, const struct krc_replay_partition *parts, size_t count)
-{
-    read_ids(t);
-    for (size_t i = 0; i < count; i++)
-        list_partition(t, &parts[i]);
-}
-
-/* ---- A cluster ----------------------------------------------------------------------------- */
 
 /* A cluster leaves out transactional ids without the DESCRIBE permission, and does not say so. */
 static void report_doubt(const struct txns *t, const struct krc_transaction *transaction)
 {
     if (!t->source.messages.quiet && transaction->state == KRC_TRANSACTION_HANGING &&
-        krc_transactional_id(t->rows.ids, transaction->producer_id) == NULL)
+        transaction->id == NULL)
         cmd_say("producer %" PRId64 " has no transactional id that we may see: its transaction may "
                 "not be hanging if the DESCRIBE permission is missing",
                 transaction->producer_id);
 }
 
-static void add_open(struct txns *t, const struct krc_open_transactions *part)
+/* If a partition or the ids cannot be read, the rest is still listed. */
+static void add_partitions(struct txns *t, const krc_transaction_list *list)
 {
-    if (part->error.code < 0) {
-        t->failed = cmd_fail(&part->error);
-        return;
-    }
-    bool is_held = part->count > 0 && part->list[0].blocks_last_stable_offset;
-    txns_add_partition(&t->rows, part->topic, part->partition, &part->summary,
-                       is_held ? &part->list[0] : NULL);
-    for (size_t i = 0; i < part->count; i++) {
-        txns_add(&t->rows, part->topic, part->partition, &part->list[i]);
-        report_doubt(t, &part->list[i]);
+    const struct krc_transaction_summary *s;
+    const krc_error *id_error;
+    for (size_t i = 0; (id_error = krc_transaction_id_error_at(list, i)) != NULL; i++)
+        t->failed = cmd_fail(id_error);
+    for (size_t i = 0; (s = krc_transaction_summary_at(list, i)) != NULL; i++) {
+        if (s->error.code < 0)
+            t->failed = cmd_fail(&s->error);
+        else
+            txns_add_partition(&t->rows, list, s);
+        for (size_t n = s->first; n < s->first + s->count; n++)
+            report_doubt(t, krc_transaction_at(list, n));
     }
 }
-
-static int list_cluster(struct txns *t, const struct krc_replay_partition *parts, size_t count,
-                        krc_error *error)
-{
-    struct krc_open_transactions *open = txns_partitions(parts, count);
-    if (open == NULL)
-        return cmd_error(error, KRC_E_NOMEM, "out of memory");
-    int rc = krc_list_open_transactions(t->krc, open, count, t->rows.ids, error);
-    for (size_t i = 0; rc == KRC_OK && i < count; i++)
-        add_open(t, &open[i]);
-    krc_open_transactions_free(open, count);
-    free(open);
-    return rc;
-}
-
-/* ---- Both ---------------------------------------------------------------------------------- */
 
 static int list(struct txns *t, krc_error *error)
 {
-    struct krc_replay_partition *parts = NULL;
+    krc_transaction_list *found = NULL;
     size_t count = 0;
-    bool failed = false;
-    int rc = t->rows.ids == NULL ? cmd_error(error, KRC_E_NOMEM, "out of memory")
-                                 : krc_open(&t->krc, t->source.config, error);
+    int rc = cmd_set_options(&t->options, CMD_OPTIONS({"coordinators", t->servers, "-b"}), error);
     if (rc == KRC_OK)
-        rc = cmd_list_partitions(&t->source, t->krc, &parts, &count, &failed, error);
-    t->failed |= failed;
-    if (rc == KRC_OK && t->rows.is_cluster)
-        rc = list_cluster(t, parts, count, error);
-    else if (rc == KRC_OK)
-        list_folders(t, parts, count);
-    if (rc == KRC_OK)
-        rc = txns_print(&t->rows, error);
-    free(parts);
-    return rc;
+        rc = txns_open(&t->source, &t->admin, &t->options, &count, &t->failed, error);
+    if (rc == KRC_OK && count > 0) { /* no selection would mean all */
+        krc_options_set_progress(t->options, take_transaction, &t->rows);
+        rc = krc_admin_list_transactions(t->admin, t->options, &found, error);
+    }
+    add_partitions(t, found);
+    krc_transaction_list_free(found);
+    return rc < 0 ? rc : txns_print(&t->rows, error);
 }
 
 static int run(void *arg)
@@ -163,14 +76,12 @@ static int run(void *arg)
     krc_error error;
     t->rows.is_cluster = cmd_source_is_cluster(&t->source);
     t->rows.asks_cluster = t->rows.is_cluster || t->servers != NULL;
-    t->rows.ids = krc_transactional_ids_new();
     txns_begin(&t->rows);
     if (list(t, &error) < 0)
         t->failed = cmd_fail(&error);
     txns_end(&t->rows);
-    krc_transactional_ids_free(t->rows.ids);
-    krc_close(t->cluster);
-    krc_close(t->krc);
+    krc_options_free(t->options);
+    krc_admin_close(t->admin);
     return cmd_flush() == CMD_DONE && !t->failed ? CMD_DONE : CMD_FAILED;
 }
 
@@ -225,8 +136,8 @@ static int start(const struct cmd_command *self, int argc, char **argv)
 static const struct cmd_section sections[] = {
     {"Flags", flags, 0, NULL},
     CMD_SOURCE(struct txns, source,
-               " bootstrap-server log-dir topic partition command-config skip-corrupt log-format "
-               "timeout-ms log-level quiet "),
+               " bootstrap-server log-dir kafka-0.7 topic partition command-config skip-corrupt "
+               "log-format timeout-ms log-level quiet "),
     {0},
 };
 

@@ -4,8 +4,9 @@
 #ifndef KRC_CMD_TXNS_H
 #define KRC_CMD_TXNS_H
 
-#include <krc-tools.h>
-
+#include "cmd/common/admin.h"
+#include "cmd/common/library.h"
+#include "cmd/common/source.h"
 #include "cmd/common/table.h"
 
 struct txns_rows {
@@ -13,26 +14,22 @@ struct txns_rows {
     bool is_cluster;   /* the partitions are a cluster's */
     bool asks_cluster; /* or a cluster names the coordinators */
     int64_t now_ms;
-    krc_transactional_ids *ids;
     struct cmd_table partitions, transactions;
 };
 
-/* The partitions for krc_list_open_transactions; the caller frees them. NULL: out of memory. */
-struct krc_open_transactions *txns_partitions(const struct krc_replay_partition *parts,
-                                              size_t count);
+/* Opens the source, and adds the partitions that -t and -p select to `*options`; `*count` is their
+ * number.  Those that do not exist are reported, and set `*failed`. */
+int txns_open(const struct cmd_source *source, krc_admin **admin, krc_options **options,
+              size_t *count, bool *failed, krc_error *error) KRC_MUST_USE;
 
 /* The caller has set the fields before the tables. */
 void txns_begin(struct txns_rows *rows);
 void txns_end(struct txns_rows *rows);
 
 /* JSON is printed at once, tables at the end. */
-void txns_add(struct txns_rows *rows, const char *topic, int32_t partition,
-              const struct krc_transaction *transaction);
-
-/* `holder`: the transaction that blocks the last stable offset; NULL: none. */
-void txns_add_partition(struct txns_rows *rows, const char *topic, int32_t partition,
-                        const struct krc_transactions *summary,
-                        const struct krc_transaction *holder);
+void txns_add(struct txns_rows *rows, const struct krc_transaction *transaction);
+void txns_add_partition(struct txns_rows *rows, const krc_transaction_list *list,
+                        const struct krc_transaction_summary *summary);
 int txns_print(const struct txns_rows *rows, krc_error *error) KRC_MUST_USE;
 
 #endif

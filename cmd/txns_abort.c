@@ -1,103 +1,59 @@
 /*
  * krc txns abort: ends hanging transactions, which no coordinator ends.
  */
-#include <inttypes.h>
-#include <krc-tools.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 #include "cmd/cmd.h"
-#include "cmd/common/partitions.h"
+#include "cmd/common/library.h"
 #include "cmd/common/report.h"
 #include "cmd/common/run.h"
 #include "cmd/txns.h"
 
-/* The longest time that a coordinator gives a transaction: the broker's default of
- * transaction.max.timeout.ms. */
-enum { LONGEST_MS = 900000 };
-
 struct aborting {
     struct cmd_source source;
-    krc *krc;
+    krc_admin *admin;
     bool execute, dry_run, include_open;
     int64_t start_offset; /* -1: all */
     size_t count;         /* transactions in the plan */
     bool failed;
     struct txns_rows rows;
-    enum { NOT_CHECKED, ALL_SEEN, MAY_BE_HIDDEN } ids;
-    char why_hidden[600];
 };
 
-/* Whether a producer may have a transactional id although none is listed. */
-static bool may_be_hidden(struct aborting *a)
-{
-    krc_error error;
-    if (a->ids == NOT_CHECKED) {
-        a->ids = krc_check_no_hidden_ids(a->krc, &error) == KRC_OK ? ALL_SEEN : MAY_BE_HIDDEN;
-        if (a->ids == MAY_BE_HIDDEN)
-            snprintf(a->why_hidden, sizeof a->why_hidden, "it may be alive, because %.500s",
-                     error.message);
-    }
-    return a->ids == MAY_BE_HIDDEN;
-}
-
-/* Why it may still end by itself; NULL: it is hanging.  Producers choose the times of records, so
- * these prove nothing; they are a second guard where rights are not kept in ACLs. */
-static const char *doubt(struct aborting *a, const struct krc_transaction *t)
-{
-    int64_t since_ms = t->first_time_ms > t->last_time_ms ? t->first_time_ms : t->last_time_ms;
-    if (t->state != KRC_TRANSACTION_HANGING)
-        return "its coordinator is going to end it";
-    if (krc_transactional_id(a->rows.ids, t->producer_id) != NULL)
-        return NULL;
-    if (may_be_hidden(a))
-        return a->why_hidden;
-    if (since_ms < 0 || a->rows.now_ms - since_ms <= LONGEST_MS)
-        return "it has records of the last 15 minutes, and no transactional id that we can see";
-    return NULL;
-}
-
-static void abort_one(struct aborting *a, const struct krc_open_transactions *p,
+static void abort_one(struct aborting *a, const krc_options *options,
                       const struct krc_transaction *t)
 {
     krc_error error;
     if (a->start_offset >= 0 && t->first_offset != a->start_offset)
         return;
-    const char *why = a->include_open ? NULL : doubt(a, t);
-    if (why != NULL) {
-        cmd_say("%s-%" PRId32 ": left out the transaction of producer %" PRId64
-                " at offset %" PRId64 ": %s (--include-open aborts it)",
-                p->topic, p->partition, t->producer_id, t->first_offset, why);
+    int rc = krc_admin_abort_transaction(a->admin, t->topic, t->partition, t->first_offset, options,
+                                         &error);
+    if (rc == KRC_E_BUSY || rc == KRC_E_NOT_FOUND) { /* it may be alive, or has ended since */
+        cmd_say("%s", error.message);
         return;
     }
     a->count++;
-    if (a->execute && krc_abort_transaction(a->krc, p->topic, p->partition, t, &error) < 0)
+    if (rc < 0)
         a->failed = cmd_fail(&error);
     else
-        txns_add(&a->rows, p->topic, p->partition, t);
+        txns_add(&a->rows, t);
 }
 
-static void abort_all(struct aborting *a, const struct krc_open_transactions *parts, size_t count)
+static int abort_all(struct aborting *a, const krc_transaction_list *list, krc_error *error)
 {
-    for (size_t i = 0; i < count; i++) {
-        if (parts[i].error.code < 0)
-            a->failed = cmd_fail(&parts[i].error);
-        for (size_t t = 0; parts[i].error.code >= 0 && t < parts[i].count; t++)
-            abort_one(a, &parts[i], &parts[i].list[t]);
+    const struct krc_transaction_summary *s;
+    krc_options *options = NULL;
+    int rc =
+        cmd_set_options(&options,
+                        CMD_OPTIONS({"dry-run", CMD_IF(!a->execute), NULL},
+                                    {"include-open", CMD_IF(a->include_open), "--include-open"}),
+                        error);
+    for (size_t i = 0; rc == KRC_OK && (s = krc_transaction_summary_at(list, i)) != NULL; i++) {
+        if (s->error.code < 0)
+            a->failed = cmd_fail(&s->error);
+        for (size_t n = s->first; n < s->first + s->count; n++)
+            abort_one(a, options, krc_transaction_at(list, n));
     }
-}
-
-static int list_and_abort(struct aborting *a, const struct krc_replay_partition *parts,
-                          size_t count, krc_error *error)
-{
-    struct krc_open_transactions *open = txns_partitions(parts, count);
-    if (open == NULL)
-        return cmd_error(error, KRC_E_NOMEM, "out of memory");
-    int rc = krc_list_open_transactions(a->krc, open, count, a->rows.ids, error);
-    if (rc == KRC_OK)
-        abort_all(a, open, count);
-    krc_open_transactions_free(open, count);
-    free(open);
+    krc_options_free(options);
     if (rc == KRC_OK && a->count == 0 && !a->failed)
         rc = cmd_error(error, KRC_E_NOT_FOUND,
                        "nothing to abort: no such hanging transaction in these partitions");
@@ -117,26 +73,25 @@ static int print(const struct aborting *a, krc_error *error)
 static int run(void *arg)
 {
     struct aborting *a = arg;
-    struct krc_replay_partition *parts = NULL;
+    krc_options *selection = NULL;
+    krc_transaction_list *list = NULL;
     size_t count = 0;
     krc_error error;
     a->rows.is_cluster = a->rows.asks_cluster = true;
-    a->rows.ids = krc_transactional_ids_new();
     txns_begin(&a->rows);
-    int rc = a->rows.ids == NULL ? cmd_error(&error, KRC_E_NOMEM, "out of memory")
-                                 : krc_open(&a->krc, a->source.config, &error);
+    int rc = txns_open(&a->source, &a->admin, &selection, &count, &a->failed, &error);
+    if (rc == KRC_OK && !a->failed && count > 0) /* what is misspelled may be meant */
+        rc = krc_admin_list_transactions(a->admin, selection, &list, &error);
     if (rc == KRC_OK)
-        rc = cmd_list_partitions(&a->source, a->krc, &parts, &count, &a->failed, &error);
-    if (rc == KRC_OK && !a->failed) /* what is misspelled may be meant */
-        rc = list_and_abort(a, parts, count, &error);
+        rc = abort_all(a, list, &error);
     if (rc == KRC_OK)
         rc = print(a, &error);
     if (rc < 0)
         a->failed = cmd_fail(&error);
-    free(parts);
     txns_end(&a->rows);
-    krc_transactional_ids_free(a->rows.ids);
-    krc_close(a->krc);
+    krc_transaction_list_free(list);
+    krc_options_free(selection);
+    krc_admin_close(a->admin);
     return cmd_flush() == CMD_DONE && !a->failed ? CMD_DONE : CMD_FAILED;
 }
 

@@ -1,10 +1,11 @@
 /*
- * krc txns: prints transactions as tables and as JSON.
+ * krc txns and krc txns abort: select partitions, and print transactions as tables and as JSON.
  */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "cmd/common/partitions.h"
 #include "cmd/common/run.h"
 #include "cmd/common/times.h"
 #include "cmd/txns.h"
@@ -45,15 +46,17 @@ static const struct cmd_column cluster_transaction_columns[] = {
 };
 #define WIDTH(columns) (sizeof(columns) / sizeof *(columns))
 
-struct krc_open_transactions *txns_partitions(const struct krc_replay_partition *parts,
-                                              size_t count)
+int txns_open(const struct cmd_source *source, krc_admin **admin, krc_options **options,
+              size_t *count, bool *failed, krc_error *error)
 {
-    struct krc_open_transactions *open = calloc(count + 1, sizeof *open);
-    for (size_t i = 0; open != NULL && i < count; i++) {
-        open[i].topic = parts[i].topic;
-        open[i].partition = parts[i].partition;
-    }
-    return open;
+    struct krc_replay_partition *parts = NULL;
+    int rc = cmd_open_admin(source->config, NULL, true, admin, error);
+    if (rc == KRC_OK)
+        rc = cmd_list_partitions(source, krc_admin_source(*admin), &parts, count, failed, error);
+    for (size_t i = 0; rc == KRC_OK && i < *count; i++)
+        rc = cmd_select_option(options, parts[i].topic, parts[i].partition, error);
+    free(parts);
+    return rc;
 }
 
 void txns_begin(struct txns_rows *rows)
@@ -94,13 +97,11 @@ static int64_t age_of(const struct txns_rows *rows, const struct krc_transaction
     return age < 0 ? 0 : age;
 }
 
-static struct krc_transactional_id id_of(const struct txns_rows *rows,
-                                         const struct krc_transaction *t)
+static struct krc_transactional_id id_of(const struct krc_transaction *t)
 {
-    const struct krc_transactional_id *id = krc_transactional_id(rows->ids, t->producer_id);
-    return id != NULL ? *id
-                      : (struct krc_transactional_id){
-                            .coordinator = -1, .timeout_ms = -1, .start_time_ms = -1};
+    return t->id != NULL ? *t->id
+                         : (struct krc_transactional_id){
+                               .coordinator = -1, .timeout_ms = -1, .start_time_ms = -1};
 }
 
 static void add_time(struct cmd_table *table, int64_t time_ms)
@@ -119,7 +120,7 @@ static void add_text(struct cmd_table *table, const char *text)
 static void add_row(struct txns_rows *rows, const struct krc_transaction *t)
 {
     struct cmd_table *table = &rows->transactions;
-    struct krc_transactional_id id = id_of(rows, t);
+    struct krc_transactional_id id = id_of(t);
     cmd_table_add_number(table, t->last_offset);
     cmd_table_add_number(table, t->marker_offset);
     cmd_table_add_number(table, t->records);
@@ -133,7 +134,7 @@ static void add_row(struct txns_rows *rows, const struct krc_transaction *t)
 static void add_cluster_row(struct txns_rows *rows, const struct krc_transaction *t)
 {
     struct cmd_table *table = &rows->transactions;
-    struct krc_transactional_id id = id_of(rows, t);
+    struct krc_transactional_id id = id_of(t);
     add_time(table, t->first_time_ms);
     cmd_table_add_number(table, age_of(rows, t));
     add_time(table, t->last_time_ms);
@@ -143,13 +144,12 @@ static void add_cluster_row(struct txns_rows *rows, const struct krc_transaction
     add_text(table, id.name);
 }
 
-static void print_json(const struct txns_rows *rows, const char *topic, int32_t partition,
-                       const struct krc_transaction *t)
+static void print_json(const struct txns_rows *rows, const struct krc_transaction *t)
 {
-    struct krc_transactional_id id = id_of(rows, t);
+    struct krc_transactional_id id = id_of(t);
     fputs("{\"topic\":", stdout);
-    krc_write_json_string(topic, stdout);
-    printf(",\"partition\":%" PRId32 ",\"state\":\"%s\"", partition,
+    krc_write_json_string(t->topic, stdout);
+    printf(",\"partition\":%" PRId32 ",\"state\":\"%s\"", t->partition,
            krc_transaction_state_name(t->state));
     cmd_print_json_number("producerId", t->producer_id);
     cmd_print_json_number("producerEpoch", t->producer_epoch);
@@ -169,18 +169,17 @@ static void print_json(const struct txns_rows *rows, const char *topic, int32_t 
     fputs("}\n", stdout);
 }
 
-void txns_add(struct txns_rows *rows, const char *topic, int32_t partition,
-              const struct krc_transaction *t)
+void txns_add(struct txns_rows *rows, const struct krc_transaction *t)
 {
     struct cmd_table *table = &rows->transactions;
     if (rows->json) {
-        print_json(rows, topic, partition, t);
+        print_json(rows, t);
         return;
     }
     if (is_ended(t) && !rows->all)
         return;
-    cmd_table_add(table, "%s", topic);
-    cmd_table_add_number(table, partition);
+    cmd_table_add(table, "%s", t->topic);
+    cmd_table_add_number(table, t->partition);
     cmd_table_add(table, "%s", krc_transaction_state_name(t->state));
     cmd_table_add_number(table, t->producer_id);
     cmd_table_add_number(table, t->producer_epoch);
@@ -193,12 +192,23 @@ void txns_add(struct txns_rows *rows, const char *topic, int32_t partition,
 
 /* ---- A partition --------------------------------------------------------------------------- */
 
-void txns_add_partition(struct txns_rows *rows, const char *topic, int32_t partition,
-                        const struct krc_transactions *s, const struct krc_transaction *holder)
+/* The transaction that blocks the last stable offset; NULL: none. */
+static const struct krc_transaction *holder_of(const krc_transaction_list *list,
+                                               const struct krc_transaction_summary *s)
 {
+    for (size_t i = s->first; i < s->first + s->count; i++)
+        if (krc_transaction_at(list, i)->blocks_last_stable_offset)
+            return krc_transaction_at(list, i);
+    return NULL;
+}
+
+void txns_add_partition(struct txns_rows *rows, const krc_transaction_list *list,
+                        const struct krc_transaction_summary *s)
+{
+    const struct krc_transaction *holder = holder_of(list, s);
     struct cmd_table *table = &rows->partitions;
-    cmd_table_add(table, "%s", topic);
-    cmd_table_add_number(table, partition);
+    cmd_table_add(table, "%s", s->topic);
+    cmd_table_add_number(table, s->partition);
     if (!rows->is_cluster) {
         cmd_table_add_number(table, s->committed);
         cmd_table_add_number(table, s->aborted);

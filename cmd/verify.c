@@ -2,13 +2,13 @@
  * krc verify: checks all that log folders hold.
  */
 #include <inttypes.h>
-#include <krc-tools.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "cmd/cmd.h"
 #include "cmd/common/left_out.h"
+#include "cmd/common/library.h"
 #include "cmd/common/partitions.h"
 #include "cmd/common/report.h"
 #include "cmd/common/run.h"
@@ -205,7 +205,7 @@ static int start(const struct cmd_command *self, int argc, char **argv)
 static const struct cmd_section sections[] = {
     {"Flags", flags, 0, NULL},
     CMD_SOURCE(struct verifying, source,
-               " log-dir topic partition isolation-level log-format account quiet "),
+               " log-dir kafka-0.7 topic partition isolation-level log-format account quiet "),
     {0},
 };
 

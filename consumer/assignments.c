@@ -120,6 +120,16 @@ void krc_drop_assigned(struct krc_assigned_partition *assigned)
     free_assigned(assigned);
 }
 
+int krc_refuse_member(const krc *handle, const char *topic, krc_error *error)
+{
+    if (handle->client == NULL || handle->client->cluster.member == NULL)
+        return KRC_OK;
+    return krc_fail(error, KRC_E_STATE,
+                    "cannot assign %s: the consumer has joined a group, which assigns its "
+                    "partitions",
+                    topic);
+}
+
 void krc_wake_embedded(krc *handle)
 {
     if (handle->is_embedded)

@@ -6,7 +6,7 @@
 #define KRC_CONSUMER_CLUSTER_CHECK_H
 
 #include "consumer/driver/client.h"
-#include "logdir/folder.h"
+#include "kafka/logdir/folder.h"
 #include "store/store.h"
 
 /* The cluster or folders that are read. */

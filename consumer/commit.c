@@ -39,6 +39,7 @@ static int acknowledge(krc *handle, const char *topic, int32_t partition, int64_
                         "%s-%d: cannot acknowledge offset %lld: must be from %lld to %lld", topic,
                         (int)partition, (long long)next_offset, (long long)offsets->acknowledged,
                         (long long)offsets->position);
+    assigned->last_ack = next_offset;
     struct krc_unacked_range *range;
     while ((range = krc_unacked_oldest(&assigned->unacked)) != NULL && range->to <= next_offset)
         krc_unacked_drop_oldest(&assigned->unacked);

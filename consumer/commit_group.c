@@ -103,31 +103,6 @@ static void free_job(struct krc_group_job *job)
     free(job);
 }
 
-int krc_group_job_begin(krc *handle, enum krc_commit_scope scope, krc_committed_fn *done, void *arg,
-                        krc_error *error)
-{
-    struct krc_group_job *job = NULL;
-    if (handle->group_job != NULL || handle->awaits_commit)
-        return krc_fail(error, KRC_E_BUSY, "a commit is in progress");
-    int rc = new_job(handle, &job, error);
-    if (rc >= 0) {
-        job->done = done;
-        job->arg = arg;
-        add_entries(job, scope);
-        if (job->commit.count > 0) {
-            rc = krc_group_commit_begin(&job->commit, &handle->client->cluster.requests, error);
-        } else {
-            job->commit.request.state = KRC_REQUEST_DONE; /* there is nothing to send */
-            krc_loop_wake(handle->client->loop);
-        }
-    }
-    if (rc >= 0)
-        handle->group_job = job;
-    else
-        free_job(job);
-    return rc;
-}
-
 /* A partition that was unassigned, seeked or reset meanwhile ignores the commit. */
 static int note_result(struct krc_group_job *job, krc_error *error)
 {
@@ -182,7 +157,8 @@ static int end_job(krc *handle, int rc, krc_error *error)
     return rc;
 }
 
-bool krc_group_job_over(krc *handle, int *rc, krc_error *error)
+/* True, once, when the commit has ended: `done` was called, and `rc` is its result. */
+static bool is_over(krc *handle, int *rc, krc_error *error)
 {
     if (handle->group_job == NULL || handle->group_job->commit.request.state != KRC_REQUEST_DONE)
         return false;
@@ -192,7 +168,7 @@ bool krc_group_job_over(krc *handle, int *rc, krc_error *error)
 }
 
 /* By the time of the loop's last run: an answer may be waiting for the next one. */
-bool krc_group_job_expire(krc *handle, int *rc, krc_error *error)
+static bool has_expired(krc *handle, int *rc, krc_error *error)
 {
     struct krc_group_job *job = handle->group_job;
     int64_t timeout_ms = handle->config->api_timeout_ms;
@@ -208,12 +184,12 @@ bool krc_group_job_expire(krc *handle, int *rc, krc_error *error)
     return true;
 }
 
-bool krc_group_job_has(const struct krc_assigned_partition *assigned)
+static bool has_partition(const struct krc_assigned_partition *assigned)
 {
     const struct krc_group_job *job = assigned->krc->group_job;
     struct krc_commit_entry key = {.topic = assigned->topic,
                                    .partition = assigned->place.partition};
-    return job != NULL && !job->mirrors &&
+    return !job->mirrors &&
            bsearch(&key, job->entries, job->commit.count, sizeof key, by_topic) != NULL;
 }
 
@@ -222,7 +198,7 @@ int krc_group_job_wait(krc *handle, krc_error *error)
     krc_error why = {0};
     int64_t deadline_ms = krc_loop_now_ms() + handle->config->api_timeout_ms;
     int rc = KRC_OK;
-    while (handle->group_job != NULL && !krc_group_job_over(handle, &rc, &why)) {
+    while (handle->group_job != NULL && !is_over(handle, &rc, &why)) {
         int waited = krc_client_finish(handle->client, deadline_ms,
                                        "the group coordinator did not answer", &why);
         if (waited < 0)
@@ -233,10 +209,48 @@ int krc_group_job_wait(krc *handle, krc_error *error)
     return rc;
 }
 
-void krc_group_job_forget(krc *handle)
+static void forget(krc *handle)
 {
     free_job(handle->group_job);
     handle->group_job = NULL;
+}
+
+static void advance(krc *handle)
+{
+    krc_error why = {0};
+    int rc = KRC_OK;
+    if ((is_over(handle, &rc, &why) || has_expired(handle, &rc, &why)) && rc < 0)
+        krc_note_topic(handle, "", why.message);
+    if (handle->must_mirror && handle->group_job == NULL)
+        krc_mirror_to_group(handle);
+}
+
+static const struct krc_group_job_ops ops = {advance, has_partition, forget};
+
+int krc_group_job_begin(krc *handle, enum krc_commit_scope scope, krc_committed_fn *done, void *arg,
+                        krc_error *error)
+{
+    struct krc_group_job *job = NULL;
+    if (handle->group_job != NULL || handle->awaits_commit)
+        return krc_fail(error, KRC_E_BUSY, "a commit is in progress");
+    handle->group_job_ops = &ops;
+    int rc = new_job(handle, &job, error);
+    if (rc >= 0) {
+        job->done = done;
+        job->arg = arg;
+        add_entries(job, scope);
+        if (job->commit.count > 0) {
+            rc = krc_group_commit_begin(&job->commit, &handle->client->cluster.requests, error);
+        } else {
+            job->commit.request.state = KRC_REQUEST_DONE; /* there is nothing to send */
+            krc_loop_wake(handle->client->loop);
+        }
+    }
+    if (rc >= 0)
+        handle->group_job = job;
+    else
+        free_job(job);
+    return rc;
 }
 
 /* The store decides: that the group lacks its offsets is only worth a note. */

@@ -125,7 +125,7 @@ static void over(void *arg)
     free_job(job);
 }
 
-void krc_store_jobs_wait(krc *handle)
+static void wait_for_jobs(krc *handle)
 {
     for (struct krc_store_job *job = handle->store_jobs; job != NULL; job = job->next) {
         pthread_mutex_lock(&job->mutex);
@@ -136,13 +136,15 @@ void krc_store_jobs_wait(krc *handle)
     }
 }
 
-void krc_store_jobs_forget(krc *handle)
+static void forget_jobs(krc *handle)
 {
-    krc_store_jobs_wait(handle);
+    wait_for_jobs(handle);
     for (struct krc_store_job *job = handle->store_jobs; job != NULL; job = job->next)
         job->handle = NULL;
     handle->store_jobs = NULL;
 }
+
+static const struct krc_store_job_ops ops = {wait_for_jobs, forget_jobs};
 
 /* ---- Begin ---------------------------------------------------------------------------------- */
 
@@ -198,5 +200,6 @@ int krc_store_job_begin(krc *handle, krc_committed_fn *done, void *arg, krc_erro
     }
     job->next = handle->store_jobs;
     handle->store_jobs = job;
+    handle->store_job_ops = &ops;
     return KRC_OK;
 }

@@ -5,55 +5,6 @@
 
 #include "consumer/private.h"
 
-/* ---- Join ----------------------------------------------------------------------------------- */
-
-int krc_refuse_member(const krc *handle, const char *topic, krc_error *error)
-{
-    if (handle->client == NULL || handle->client->cluster.member == NULL)
-        return KRC_OK;
-    return krc_fail(error, KRC_E_STATE,
-                    "cannot assign %s: the consumer has joined a group, which assigns its "
-                    "partitions",
-                    topic);
-}
-
-static int check_join(const krc *handle, krc_error *error)
-{
-    if (handle->client == NULL)
-        return krc_fail(error, KRC_E_INVALID, "joining a group needs a cluster");
-    if (handle->config->group_id[0] == '\0')
-        return krc_fail(error, KRC_E_STATE, "cannot join a group: group.id is not set");
-    if (handle->store != NULL)
-        return krc_fail(error, KRC_E_STATE,
-                        "cannot join group %s with an offset store: members continue at the "
-                        "offsets that the group has committed",
-                        handle->config->group_id);
-    if (handle->client->cluster.member != NULL)
-        return krc_fail(error, KRC_E_STATE,
-                        "cannot join group %s: a consumer can join only once; open another one",
-                        handle->config->group_id);
-    if (handle->assigned_count > 0 || handle->subscriptions != NULL)
-        return krc_fail(error, KRC_E_STATE,
-                        "cannot join group %s: partitions are assigned or subscribed to already",
-                        handle->config->group_id);
-    return KRC_OK;
-}
-
-static int join(krc *handle, const char *const *topics, size_t count, krc_error *error)
-{
-    KRC_TRY(check_join(handle, error));
-    KRC_TRY(krc_client_join(handle->client, topics, count, error));
-    handle->seen_generation = 0;
-    handle->reported_end = false;
-    return KRC_OK;
-}
-
-int krc_join(krc *handle, const char *const *topics, size_t count, krc_error *error)
-{
-    krc_error why = {0};
-    return krc_return(join(handle, topics, count, &why), &why, error);
-}
-
 /* ---- Assigned and revoked ------------------------------------------------------------------- */
 
 static void push_event(krc *handle, const struct krc_owned_partition *owned,
@@ -203,18 +154,9 @@ static int follow_changes(krc *handle, struct krc_membership *member, krc_error 
     return KRC_OK;
 }
 
-int krc_follow_group(krc *handle, krc_error *error)
+static int follow_group(krc *handle, krc_error *error)
 {
     struct krc_membership *member = handle->client->cluster.member;
-    krc_error why = {0};
-    int rc = KRC_OK;
-    if ((krc_group_job_over(handle, &rc, &why) || krc_group_job_expire(handle, &rc, &why)) &&
-        rc < 0)
-        krc_note_topic(handle, "", why.message);
-    if (handle->must_mirror && handle->group_job == NULL)
-        krc_mirror_to_group(handle);
-    if (member == NULL)
-        return KRC_OK;
     if (!handle->is_embedded || handle->out == NULL) /* else the application may be busy */
         krc_member_polled(member);
     KRC_TRY(follow_changes(handle, member, error));
@@ -235,11 +177,9 @@ static int leave(krc *handle, int64_t deadline_ms, krc_error *error)
     return krc_client_wait_left(handle->client, deadline_ms, error);
 }
 
-void krc_leave_on_close(krc *handle)
+static void leave_on_close(krc *handle)
 {
     enum { WAIT_MS = 1000 };
-    if (handle->client == NULL || handle->client->cluster.member == NULL)
-        return;
     int64_t deadline_ms = handle->is_embedded ? 0 : krc_loop_now_ms() + WAIT_MS;
     (void)leave(handle, deadline_ms, NULL); /* else the session times out */
 }
@@ -263,4 +203,53 @@ int krc_leave(krc *handle, krc_error *error)
 {
     krc_error why = {0};
     return krc_return(commit_and_leave(handle, &why), &why, error);
+}
+
+/* ---- Join ----------------------------------------------------------------------------------- */
+
+/* A group may always assign more. */
+static bool is_complete(const krc *handle)
+{
+    (void)handle;
+    return false;
+}
+
+static const struct krc_assigner assigner = {follow_group, NULL, is_complete, leave_on_close};
+
+static int check_join(const krc *handle, krc_error *error)
+{
+    if (handle->client == NULL)
+        return krc_fail(error, KRC_E_INVALID, "joining a group needs a cluster");
+    if (handle->config->group_id[0] == '\0')
+        return krc_fail(error, KRC_E_STATE, "cannot join a group: group.id is not set");
+    if (handle->store != NULL)
+        return krc_fail(error, KRC_E_STATE,
+                        "cannot join group %s with an offset store: members continue at the "
+                        "offsets that the group has committed",
+                        handle->config->group_id);
+    if (handle->client->cluster.member != NULL)
+        return krc_fail(error, KRC_E_STATE,
+                        "cannot join group %s: a consumer can join only once; open another one",
+                        handle->config->group_id);
+    if (handle->assigned_count > 0 || handle->subscriptions != NULL)
+        return krc_fail(error, KRC_E_STATE,
+                        "cannot join group %s: partitions are assigned or subscribed to already",
+                        handle->config->group_id);
+    return KRC_OK;
+}
+
+static int join(krc *handle, const char *const *topics, size_t count, krc_error *error)
+{
+    KRC_TRY(check_join(handle, error));
+    KRC_TRY(krc_client_join(handle->client, topics, count, error));
+    handle->assigner = &assigner;
+    handle->seen_generation = 0;
+    handle->reported_end = false;
+    return KRC_OK;
+}
+
+int krc_join(krc *handle, const char *const *topics, size_t count, krc_error *error)
+{
+    krc_error why = {0};
+    return krc_return(join(handle, topics, count, &why), &why, error);
 }

@@ -1,11 +1,11 @@
 /*
  * The consumer's handle: open and close it, assign partitions, pause and seek.
  */
-#include <krc-tools.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/names.h"
+#include "consumer/for_command.h"
 #include "consumer/private.h"
 
 /* ---- Open and close ------------------------------------------------------------------------- */
@@ -75,15 +75,17 @@ void krc_close(krc *handle)
     handle->close_asked = true;
     if (handle->in_callback)
         return; /* it is called again, by consumer/embedded.c or the application */
-    krc_store_jobs_forget(handle);
-    krc_group_job_forget(handle);
-    krc_leave_on_close(handle);
+    if (handle->store_job_ops != NULL)
+        handle->store_job_ops->forget(handle);
+    if (handle->group_job_ops != NULL)
+        handle->group_job_ops->forget(handle);
+    if (handle->assigner != NULL)
+        handle->assigner->close(handle);
     free_batches(handle);
     krc_free_assigned(handle);
     krc_index_free(&handle->by_key);
     krc_client_close(handle->client); /* before the memory that its answers and notes go to */
     free(handle->events);
-    krc_free_subscriptions(handle);
     krc_store_close(handle->store);
     krc_log_places_free(&handle->places);
     krc_codecs_free(handle->codecs);

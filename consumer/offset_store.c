@@ -14,7 +14,7 @@ int krc_refuse_sink(const krc *handle, krc_error *error)
     return rc;
 }
 
-static void note_upgrade(krc *handle)
+void krc_note_upgrade(krc *handle)
 {
     char note[KRC_UPGRADE_NOTE_MAX];
     if (krc_store_was_upgraded(handle->store, note))
@@ -25,28 +25,8 @@ int krc_open_offset_store(krc *handle, krc_error *error)
 {
     KRC_TRY(krc_store_open_until(&handle->store, handle->config->store_file, KRC_STORE_CREATE,
                                  &handle->config->interrupt, error));
-    note_upgrade(handle);
+    krc_note_upgrade(handle);
     return krc_refuse_sink(handle, error);
-}
-
-static int attach(krc *handle, struct sqlite3 *db, krc_error *error)
-{
-    if (handle->store != NULL)
-        return krc_fail(error, KRC_E_STATE,
-                        "cannot attach a database: the consumer has an offset store already");
-    if (handle->assigned_count > 0)
-        return krc_fail(error, KRC_E_STATE,
-                        "cannot attach a database after partitions were assigned: attach it first");
-    handle->is_attached = true;
-    KRC_TRY(krc_store_attach(&handle->store, db, error));
-    note_upgrade(handle);
-    return KRC_OK;
-}
-
-int krc_store_sqlite_attach(krc *handle, struct sqlite3 *db, krc_error *error)
-{
-    krc_error why = {0};
-    return krc_return(attach(handle, db, &why), &why, error);
 }
 
 struct krc_cluster_here krc_handle_here(const krc *handle)

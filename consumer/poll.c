@@ -1,7 +1,67 @@
 /*
- * Polling: which partition is read next.
+ * Polling: which partitions can be opened, and which one is read next.
  */
 #include "consumer/private.h"
+
+/* ---- Partitions that wait for metadata ------------------------------------------------------- */
+
+static int refuse(struct krc_assigned_partition *assigned, krc_error *error)
+{
+    int16_t code = assigned->topic->error_code;
+    const struct krc_topic_partition *place = &assigned->place;
+    int rc = krc_fail(error, KRC_E_REFUSED, "%s-%d cannot be read: the cluster answers %s (%s)",
+                      place->topic, (int)place->partition, krc_kafka_error_name(code),
+                      krc_refusal_text(KRC_API_FETCH, code));
+    krc_error_at(error, place->topic, place->partition, -1, -1);
+    return rc;
+}
+
+/* An error of the offset store concerns all partitions, and is reported once. */
+static void end_waiting(krc *handle)
+{
+    for (struct krc_assigned_partition *a = handle->assigned; a != NULL; a = a->next)
+        if (a->state == KRC_ASSIGNED_WAITING)
+            krc_assigned_end(a);
+}
+
+static int open_known(struct krc_assigned_partition *assigned, krc_error *error)
+{
+    const struct krc_topic *topic = assigned->topic;
+    if (assigned->state != KRC_ASSIGNED_WAITING)
+        return KRC_OK;
+    int rc = KRC_OK;
+    if (krc_topic_is_refused(topic))
+        rc = refuse(assigned, error);
+    else if (topic->is_known && krc_partition_info(topic, assigned->place.partition) != NULL)
+        rc = krc_assigned_open(assigned, error);
+    if (rc < 0)
+        krc_assigned_end(assigned);
+    if (rc == KRC_E_MISMATCH)
+        end_waiting(assigned->krc);
+    return rc;
+}
+
+int krc_follow_metadata(krc *handle, krc_error *error)
+{
+    uint64_t generation = handle->client->cluster.metadata.generation;
+    KRC_TRY(krc_client_check(handle->client, error));
+    if (handle->group_job_ops != NULL)
+        handle->group_job_ops->advance(handle);
+    if (handle->assigner != NULL)
+        KRC_TRY(handle->assigner->follow(handle, error));
+    if (!krc_has_new_metadata(handle))
+        return KRC_OK;
+    for (struct krc_assigned_partition *a = handle->assigned; a != NULL; a = a->next)
+        if (a->state == KRC_ASSIGNED_WAITING && a->start == KRC_STORED &&
+            handle->group_job != NULL && handle->group_job_ops->has(a))
+            generation = 0; /* its stored offset is about to change */
+        else
+            KRC_TRY(open_known(a, error));
+    handle->seen_generation = generation; /* after an error the rest is still to be looked at */
+    return KRC_OK;
+}
+
+/* ---- Batches --------------------------------------------------------------------------------- */
 
 /* One partition after the other; paused ones are left out. */
 static int next_of_folders(krc *handle, struct krc_batch *batch, krc_error *error)
@@ -45,8 +105,8 @@ static int next_of_cluster(krc *handle, struct krc_batch *batch, krc_error *erro
             return 1;
         }
         krc_assigned_end(assigned);
-        if (handle->unfinished == 0)
-            krc_subscriptions_refresh(handle);
+        if (handle->unfinished == 0 && handle->assigner != NULL && handle->assigner->ended != NULL)
+            handle->assigner->ended(handle);
         if (rc < 0)
             return rc;
     }
@@ -73,8 +133,8 @@ bool krc_ended(const krc *handle)
 {
     return handle->unfinished == 0 &&
            (handle->client == NULL ||
-            (handle->assigned_count > 0 && handle->client->cluster.member == NULL &&
-             krc_subscriptions_are_current(handle)));
+            (handle->assigned_count > 0 &&
+             (handle->assigner == NULL || handle->assigner->is_complete(handle))));
 }
 
 static bool has_nothing_to_wait_for(const krc *handle)

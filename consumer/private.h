@@ -4,7 +4,7 @@
  * A call goes from the files below to those above, never back:
  *
  *     events.c, batches.c            what the application is handed
- *     offset_store.c                 whose offsets are in it
+ *     offset_store.c, attach.c       whose offsets are in it
  *     assignments.c                  the list of assigned partitions
  *     commit_group.c, commit_store.c commits that are in progress
  *     partition.c                    an assigned partition is opened, read, ended
@@ -58,6 +58,7 @@ struct krc_assigned_partition {
     struct krc_assigned_partition *next_changed,
         **back_changed; /* in handle->changed; NULL: it is not */
     struct krc_unacked unacked;
+    int64_t last_ack; /* the offset that krc_ack was last called with */
 
     /* when it is DONE, for krc_position: */
     struct krc_log_offsets log_offsets;
@@ -77,6 +78,31 @@ struct krc_batch {
     struct krc_batch *next, **back; /* in handle->out, or handle->reuse */
 };
 
+/*
+ * krc_poll and krc_close reach subscriptions, groups and commits only through the following tables,
+ * which the first call of such a feature sets.  So a program links only the features that it calls.
+ */
+
+/* What assigns partitions besides krc_assign: subscriptions, or a group. */
+struct krc_assigner {
+    int (*follow)(krc *handle, krc_error *error); /* in each poll: assigns and revokes */
+    void (*ended)(krc *handle);                   /* all partitions have ended; may be NULL */
+    bool (*is_complete)(const krc *handle);       /* it waits for no more partitions */
+    void (*close)(krc *handle);
+};
+
+struct krc_group_job_ops {
+    void (*advance)(krc *handle); /* in each poll: ends the commit, or begins the next copy */
+    bool (*has)(const struct krc_assigned_partition *assigned); /* an offset stored nowhere else */
+    void (*forget)(krc *handle);
+};
+
+/* Both wait for the commits in progress.  Their callbacks come later, or, after `forget`, never. */
+struct krc_store_job_ops {
+    void (*wait)(krc *handle);
+    void (*forget)(krc *handle);
+};
+
 struct krc {
     krc_config *config;
     struct krc_client *client;    /* the cluster; NULL: log folders */
@@ -84,6 +110,9 @@ struct krc {
     struct krc_codecs *codecs;
     krc_error error;
     atomic_bool woken;
+    const struct krc_assigner *assigner; /* these three are NULL until they are needed */
+    const struct krc_group_job_ops *group_job_ops;
+    const struct krc_store_job_ops *store_job_ops;
 
     /* the offset store */
     struct krc_store *store;          /* NULL: none */
@@ -154,6 +183,9 @@ bool krc_batch_is_stale(const struct krc_batch *batch);
 
 int krc_open_offset_store(krc *handle, krc_error *error) KRC_MUST_USE;
 
+/* Tells the application if opening the store has upgraded it. */
+void krc_note_upgrade(krc *handle);
+
 /* KRC_E_STATE: the store belongs to a replay, whose offsets nobody else may move. */
 int krc_refuse_sink(const krc *handle, krc_error *error) KRC_MUST_USE;
 
@@ -177,6 +209,15 @@ int krc_add_assigned(krc *handle, struct krc_topic *topic, const struct krc_log_
 /* Takes it out of all lists, and frees it.  No commit may be in progress. */
 void krc_drop_assigned(struct krc_assigned_partition *assigned);
 void krc_free_assigned(krc *handle); /* all */
+
+/* KRC_E_STATE: the consumer is a member of a group, which assigns its partitions. */
+int krc_refuse_member(const krc *handle, const char *topic, krc_error *error) KRC_MUST_USE;
+
+/* Whether there is metadata that a poll still has to compare with the assignments. */
+static inline bool krc_has_new_metadata(const krc *handle)
+{
+    return handle->client->cluster.metadata.generation != handle->seen_generation;
+}
 
 /* There may be more to read: the application's loop must not wait. */
 void krc_wake_embedded(krc *handle);
@@ -202,14 +243,7 @@ enum krc_commit_scope { KRC_COMMIT_ALL, KRC_COMMIT_REVOKED /* only what WILL_COM
 int krc_group_job_begin(krc *handle, enum krc_commit_scope scope, krc_committed_fn *done, void *arg,
                         krc_error *error) KRC_MUST_USE;
 
-/* True, once, when the commit has ended: `done` was called, and `rc` is its result. */
-bool krc_group_job_over(krc *handle, int *rc, krc_error *error);
-/* The same, if it has had no answer for default.api.timeout.ms. */
-bool krc_group_job_expire(krc *handle, int *rc, krc_error *error);
-/* Whether it has an offset of that topic and partition, which is stored nowhere else. */
-bool krc_group_job_has(const struct krc_assigned_partition *assigned);
 int krc_group_job_wait(krc *handle, krc_error *error) KRC_MUST_USE;
-void krc_group_job_forget(krc *handle);
 
 /* Copies the store's offsets to the group, after the commit in progress if there is one. */
 void krc_mirror_to_group(krc *handle);
@@ -219,9 +253,11 @@ void krc_mirror_to_group(krc *handle);
 int krc_store_job_begin(krc *handle, krc_committed_fn *done, void *arg,
                         krc_error *error) KRC_MUST_USE;
 
-/* Waits for those in progress; their callbacks come later, or, when they are forgotten, never. */
-void krc_store_jobs_wait(krc *handle);
-void krc_store_jobs_forget(krc *handle);
+static inline void krc_store_jobs_wait(krc *handle)
+{
+    if (handle->store_jobs != NULL)
+        handle->store_job_ops->wait(handle);
+}
 
 /* ---- partition.c ---------------------------------------------------------------------------- */
 
@@ -246,31 +282,6 @@ void krc_assigned_end(struct krc_assigned_partition *assigned);
 /* Unassigns it. */
 void krc_assigned_remove(struct krc_assigned_partition *assigned);
 
-/* ---- group_member.c ------------------------------------------------------------------------- */
-
-/* KRC_E_STATE: the consumer is a member of a group, which assigns its partitions. */
-int krc_refuse_member(const krc *handle, const char *topic, krc_error *error) KRC_MUST_USE;
-
-/* Takes partitions that the group has assigned, gives up those that it has revoked, and finishes
- * commits to it. */
-int krc_follow_group(krc *handle, krc_error *error) KRC_MUST_USE;
-
-/* Leaves a group that was joined, when the handle is closed. */
-void krc_leave_on_close(krc *handle);
-
-/* ---- subscription.c ------------------------------------------------------------------------- */
-
-/* Opens and assigns what newer metadata has; krc_follow_group, too. */
-int krc_follow_metadata(krc *handle, krc_error *error) KRC_MUST_USE;
-
-/* All partitions have ended.  If that was at a time, the metadata may be too old to have all
- * partitions with earlier records: requests it again. */
-void krc_subscriptions_refresh(krc *handle);
-
-/* Whether none of them waits for metadata. */
-bool krc_subscriptions_are_current(const krc *handle);
-void krc_free_subscriptions(krc *handle);
-
 /* ---- list_offsets.c ------------------------------------------------------------------------- */
 
 /* As krc_source_partition, but by name; false: the source has no such partition. */
@@ -278,6 +289,9 @@ bool krc_source_find(const krc *handle, const char *topic, int32_t number,
                      struct krc_partition *partition);
 
 /* ---- poll.c and krc.c ----------------------------------------------------------------------- */
+
+/* Advances commits, the group and subscriptions, and opens what newer metadata has. */
+int krc_follow_metadata(krc *handle, krc_error *error) KRC_MUST_USE;
 
 /* The next batch that is ready: 1; 0: none; or the error of a partition. */
 int krc_next_batch(krc *handle, krc_batch **batch, krc_error *error) KRC_MUST_USE;

@@ -96,6 +96,11 @@ struct krc_unacked_range *krc_unacked_oldest(const struct krc_unacked *unacked)
     return unacked->first < unacked->end ? at(unacked, unacked->first) : NULL;
 }
 
+struct krc_unacked_range *krc_unacked_second(const struct krc_unacked *unacked)
+{
+    return unacked->first + 1 < unacked->end ? at(unacked, unacked->first + 1) : NULL;
+}
+
 void krc_unacked_drop_oldest(struct krc_unacked *unacked)
 {
     KRC_ASSERT(unacked->first < unacked->end);

@@ -5,7 +5,7 @@
 #ifndef KRC_CONSUMER_UNACKED_H
 #define KRC_CONSUMER_UNACKED_H
 
-#include "records/records.h"
+#include "kafka/records/records.h"
 
 struct krc_unacked_range {
     int64_t from, to;
@@ -40,6 +40,7 @@ void krc_unacked_release(struct krc_unacked *unacked, uint64_t number);
 
 /* NULL: there is none. */
 struct krc_unacked_range *krc_unacked_oldest(const struct krc_unacked *unacked);
+struct krc_unacked_range *krc_unacked_second(const struct krc_unacked *unacked);
 void krc_unacked_drop_oldest(struct krc_unacked *unacked);
 
 void krc_unacked_clear(struct krc_unacked *unacked); /* numbers go on */

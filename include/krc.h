@@ -64,7 +64,7 @@ extern "C" {
 /* ---- Version ------------------------------------------------------------------------------- */
 
 /* Of this header; krc_version is that of the library, with the optional parts that it was built
- * with: "0.1.0 (ISA-L, no libcurl)". */
+ * with: "0.1.0 (ISA-L, no libcurl, Kerberos)". */
 #define KRC_VERSION "0.1.0"
 KRC_API const char *krc_version(void);
 
@@ -198,7 +198,9 @@ KRC_API int krc_config_add_log_dir(krc_config *config, const char *path,
  * earlier one.
  *
  * Properties of Kafka's clients that do not apply to krc (deserializers, producer settings) are
- * ignored; `ignored`, if not NULL, is called for each.
+ * ignored, and so are unknown names, unless they resemble one that matters; `ignored`, if not NULL,
+ * is called for each.  A line that is not UTF-8 is read as ISO-8859-1.  In a file with librdkafka's
+ * aliases, such as sasl.mechanisms, sasl.password keeps its backslashes, as for kcat.
  *
  * KRC_E_NOT_FOUND, KRC_E_IO, KRC_E_TOO_LARGE: the file cannot be read.  KRC_E_INVALID,
  * KRC_E_UNSUPPORTED: as krc_config_set; the message has the line.  After an error nothing is set.
@@ -426,7 +428,8 @@ enum {
 
 /* For `until`: the first record with a timestamp at or after `ms`; if there is none, the present
  * end.  A partition of a cluster is followed until such a record arrives, or the local clock passes
- * that time.  Timestamps of aborted records count, too, as in Kafka's own lookup.  `ms`: from 0. */
+ * that time; krc does not wait for a transaction that is open then.  Timestamps of aborted records
+ * count, too, as in Kafka's own lookup.  `ms`: from 0. */
 #define KRC_UNTIL_TIME(ms) (INT64_MIN + (int64_t)(ms))
 
 /*
@@ -434,6 +437,11 @@ enum {
  * KRC_PRESENT_END, KRC_UNTIL_TIME).  If `start` is outside the log, krc_poll resets it by
  * "auto.offset.reset", and krc_event_next reports that.  A partition that the cluster does not have
  * yet is read once it exists.
+ *
+ * `start` only says where to read: krc_commit right after this call commits nothing.  To commit an
+ * offset without reading, call krc_set_commit_offset first, or use krc_admin_set_offsets
+ * (krc-admin.h), which needs no consumer.
+ *
  * KRC_E_NOT_FOUND: the folders have no such partition.  KRC_E_INVALID: not a valid topic name,
  * partition or start.  KRC_E_STATE: it is assigned already, or KRC_STORED without an offset store
  * and without "group.id" in a cluster.
@@ -581,7 +589,25 @@ KRC_API int krc_ack(krc *krc, const char *topic, int32_t partition, int64_t next
                     krc_error *error) KRC_MUST_USE;
 
 /*
- * Commits the acknowledged offsets of all partitions.
+ * Makes `offset` the one that the next commit stores for an assigned partition, for applications
+ * that track offsets themselves.
+ *
+ *   - Before the partition's first batch it may be any offset, and reading begins there.  This may
+ *     wait for a cluster's metadata, as krc_load_topics does.
+ *   - Afterwards it acknowledges as krc_ack does, but exactly, even inside a released batch.  It
+ *     returns 1 if the records there can no longer be counted, because compaction or transactions
+ *     have left gaps between them; an earlier offset is acknowledged then.
+ *
+ * KRC_E_INVALID: it is below an acknowledged offset, or beyond the position; call krc_seek first.
+ * KRC_E_NOT_FOUND: not assigned, or the cluster has no such partition.
+ */
+KRC_API int krc_set_commit_offset(krc *krc, const char *topic, int32_t partition, int64_t offset,
+                                  krc_error *error) KRC_MUST_USE;
+
+/*
+ * Commits the acknowledged offsets of all partitions.  A partition that krc_poll has not begun to
+ * read has none, whatever its `start` is; if there is nothing to commit, the call returns 0.  To
+ * commit a given offset, see krc_set_commit_offset, and krc_admin_set_offsets in krc-admin.h.
  *
  * To an offset store, if there is one: offsets, accounts and resets in one transaction on disk.
  * With "commit.to.group" krc then commits the same offsets to the group in the cluster; if that
@@ -728,8 +754,8 @@ struct uv_loop_s;
 struct krc_callbacks {
     void *arg;
     /* A batch, to be released with krc_release, now or later.  While unreleased batches take
-     * "buffered.max.bytes", krc fetches nothing.  Each keeps its whole response, of up to 6 MiB
-     * unless "fetch.max.bytes" is set. */
+     * "buffered.max.bytes", krc fetches nothing.  Each keeps its whole response, which may take a third
+     * of that unless "fetch.max.bytes" is set. */
     void (*batch)(void *arg, krc *krc, krc_batch *batch);
     void (*event)(void *arg, krc *krc, const struct krc_event *event);
     /* An error as krc_poll returns it, usually of one partition. */

@@ -9,15 +9,17 @@ ZSHDIR     ?= $(DATADIR)/zsh/site-functions
 VERSION    := $(shell sed -n 's/^.define KRC_VERSION "\(.*\)"/\1/p' include/krc.h)
 SONAME     := libkrc.so.0
 
-# ---- What is made from the tables of commands and from krc.h -------------------------------------
+# ---- What is made from the tables of commands and the headers ------------------------------------
 
 P := $(BUILD)/packaging
 $P/manual $P/completions: $P/%: $P/%.o $(filter-out %/main.o,$(CMD_OBJ)) $(BUILD)/libkrc.a
 	$(Q)$(CC) $(ALL_LDFLAGS) $^ -o $@ $(LIBS)
 $P/man/krc.1: $P/manual
 	@mkdir -p $(@D) && $< $(@D)
-$P/man/libkrc.3: packaging/reference.awk include/krc.h
-	@mkdir -p $(@D) && awk -f $< -v to=man include/krc.h > $@
+$P/man/libkrc.3: include/krc.h
+$P/man/libkrc-admin.3: include/krc-admin.h
+$P/man/libkrc.3 $P/man/libkrc-admin.3: packaging/reference.awk
+	@mkdir -p $(@D) && awk -f packaging/reference.awk -v to=man $(filter %.h,$^) > $@
 $P/krc.bash $P/krc.zsh $P/krc.fish: $P/krc.%: $P/completions packaging/krc.%
 	@{ cat packaging/krc.$*; echo; $< $*; } > $@
 -include $(wildcard $P/*.d)
@@ -35,8 +37,6 @@ $P/krc.pc: packaging/krc.pc.in FORCE
 	@mkdir -p $(@D) && $(SUBST) $< > $@
 $P/krcConfig.cmake $P/krcConfigVersion.cmake: $P/%: packaging/%.in FORCE
 	@mkdir -p $(@D) && $(SUBST) $< > $@
-.PHONY: FORCE
-FORCE:
 
 DOCS := README.md CHANGELOG.md CONTRIBUTING.md SECURITY.md bench/RESULTS.md \
         $(wildcard docs/*.md docs/guides/*.md docs/pictures/* examples/*) \
@@ -48,11 +48,11 @@ FOLDERS = $(BINDIR) $(LIBDIR)/pkgconfig $(LIBDIR)/cmake/krc $(INCLUDEDIR) $(DATA
           $(DATADIR)/fish/vendor_completions.d $(DATADIR)/doc/krc/examples
 
 .PHONY: install
-install: all $P/man/krc.1 $P/man/libkrc.3 $P/krc.bash $P/krc.zsh $P/krc.fish $P/krc.pc $P/krcConfig.cmake \
-         $P/krcConfigVersion.cmake ## into PREFIX (/usr/local); LIBDIR, ...
+install: all $P/man/krc.1 $P/man/libkrc.3 $P/man/libkrc-admin.3 $P/krc.bash $P/krc.zsh $P/krc.fish \
+         $P/krc.pc $P/krcConfig.cmake $P/krcConfigVersion.cmake ## into PREFIX (/usr/local); LIBDIR, ...
 	@install -d $(FOLDERS:%=$(ROOT)%)
 	@install -m 755 $(BUILD)/krc $(ROOT)$(BINDIR)/krc
-	@$(PUT) include/krc.h $(ROOT)$(INCLUDEDIR)/krc.h
+	@$(PUT) include/krc.h include/krc-admin.h $(ROOT)$(INCLUDEDIR)
 	@$(PUT) $(BUILD)/libkrc.a $(ROOT)$(LIBDIR)/libkrc.a
 	@$(PUT) $(BUILD)/libkrc.so $(ROOT)$(LIBDIR)/libkrc.so.$(VERSION)
 	@ln -sf libkrc.so.$(VERSION) $(ROOT)$(LIBDIR)/$(SONAME)
@@ -66,12 +66,13 @@ install: all $P/man/krc.1 $P/man/libkrc.3 $P/krc.bash $P/krc.zsh $P/krc.fish $P/
 	@$(PUT) $P/krc.fish $(ROOT)$(DATADIR)/fish/vendor_completions.d/krc.fish
 	@tar -c $(DOCS) | tar -xo -C $(ROOT)$(DATADIR)/doc/krc
 	@rm -rf $(ROOT)$(DATADIR)/doc/krc/examples/logs
-	@cp -R tests/golden/fixtures/kafka-4.3.1 $(ROOT)$(DATADIR)/doc/krc/examples/logs
+	@cp -R tests/data/fixtures/kafka-4.3.1 $(ROOT)$(DATADIR)/doc/krc/examples/logs
 	@$(if $(DESTDIR),,packaging/loader $(LIBDIR))
 
 .PHONY: uninstall
 uninstall: ## what make install has installed, with the same PREFIX
 	@rm -f $(ROOT)$(BINDIR)/krc $(ROOT)$(INCLUDEDIR)/krc.h $(ROOT)$(LIBDIR)/libkrc.* \
+	    $(ROOT)$(INCLUDEDIR)/krc-admin.h $(ROOT)$(DATADIR)/man/man3/libkrc-admin.3 \
 	    $(ROOT)$(LIBDIR)/pkgconfig/krc.pc $(ROOT)$(DATADIR)/man/man1/krc.1 \
 	    $(ROOT)$(DATADIR)/man/man1/krc-*.1 $(ROOT)$(DATADIR)/man/man3/libkrc.3 \
 	    $(ROOT)$(DATADIR)/bash-completion/completions/krc $(ROOT)$(ZSHDIR)/_krc \
@@ -81,7 +82,7 @@ uninstall: ## what make install has installed, with the same PREFIX
 # ---- The library as one file ---------------------------------------------------------------------
 
 .PHONY: amalgamation
-amalgamation: $P/krc.c ## build/release/packaging/krc.c and krc.h, to keep in a tree of one's own
+amalgamation: $P/krc.c ## build/release/packaging/krc.c and its headers, to keep in a tree of one's own
 $P/krc.c: packaging/amalgamate $(LIB_OBJ)
 	@mkdir -p $(@D) && $< $(@D) $(BUILD) $(LIB_SRC)
 

@@ -1,4 +1,4 @@
-# Prints krc.h as a reference: its comments as text, its declarations as code.
+# Prints a public header as a reference: its comments as text, its declarations as code.
 #
 #     awk -f reference.awk -v to=man|markdown include/krc.h
 
@@ -40,13 +40,17 @@ function put_section(title) {
     print to == "man" ? ".SH " toupper(title) : "\n## " title
 }
 
-BEGIN {
+# The second line has the name of the file, and what it is for.
+NR == 2 {
+    name = "lib" $2; sub(/\.h$/, "", name)
+    purpose = $0; sub(/^.* - /, "", purpose); sub(/\.$/, "", purpose)
     if (to == "man")
-        print ".TH \"LIBKRC\" 3 \"\" \"\" \"Library Functions\"\n.SH NAME\nlibkrc \\- read Apache Kafka " \
-              "topics exactly as committed\n.SH SYNOPSIS\n.nf\n#include <krc.h>\n\ncc program.c " \
+        print ".TH \"" toupper(name) "\" 3 \"\" \"\" \"Library Functions\"\n.SH NAME\n" escaped(name) " \\- " \
+              purpose "\n.SH SYNOPSIS\n.nf\n#include <" escaped($2) ">\n\ncc program.c " \
               "$(pkg\\-config \\-\\-cflags \\-\\-libs krc)\n.fi\n.SH DESCRIPTION"
     else
-        print "# Reference of libkrc\n\n<!-- Printed from include/krc.h by `make docs`; not to be edited. -->"
+        print "# Reference of " $2 "\n\n<!-- Printed from include/" $2 " by `make docs`; not to be edited. -->"
+    next
 }
 
 /^\/\* ---- / { # a section
@@ -56,7 +60,6 @@ BEGIN {
     next
 }
 /^#ifdef __cplusplus/ && begun { become(""); exit }
-NR == 2 { next } # the name of the file and what it is for
 /^\/\*/ { in_comment = 1; sub(/^\/\* ?/, "") }
 in_comment {
     ends = sub(/ *\*\/$/, "")

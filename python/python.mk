@@ -1,29 +1,37 @@
-# The package for Python: its tests without a broker, and its wheel.
+# The package for Python: its tests without a broker, and its wheel.  pip builds it through
+# pyproject.toml and python/hatch_build.py.
 
 PACKAGE := $(BUILD)/python/krc
 PYTHON_INCLUDE = $(shell python3 -c 'import sysconfig; print(sysconfig.get_path("include"))')
 
-$(PACKAGE)/_lists.abi3.so: python/lists.c $(wildcard python/krc/*) $(BUILD)/libkrc.so
+$(PACKAGE)/_lists.abi3.so: python/lists.c $(wildcard python/krc/*) $(BUILD)/libkrc.so $(BUILD)/krc
 	@rm -rf $(@D) && mkdir -p $(@D) && cp -r python/krc/. $(@D)
 	@strip --strip-unneeded -o $(@D)/$(SONAME) $(BUILD)/libkrc.so
+	@strip -o $(@D)/_command $(BUILD)/krc
 	$(Q)$(CC) -std=c11 -O2 -s -fPIC -shared $(HARDEN) $(WARN) -Wno-missing-prototypes \
-	    -isystem $(PYTHON_INCLUDE) $< -o $@
+	    -isystem "$(PYTHON_INCLUDE)" $< -o $@
 
 .PHONY: python
-python: $(PACKAGE)/_lists.abi3.so $(BUILD)/krc ## the tests of the package for Python, and its types
+python: $(PACKAGE)/_lists.abi3.so ## the tests of the package for Python, and its types
 	@KRC=$(BUILD)/krc PYTHONPATH=$(abspath $(BUILD)/python) \
-	    scripts/tally -j python "pytest-3 tests/python --ignore tests/python/test_cluster.py" \
-	    "mypy --strict --cache-dir $(BUILD)/mypy python/krc examples/read.py"
+	    scripts/tally -j python "pytest-3 tests/unit/python --ignore tests/unit/python/test_cluster.py" \
+	    "mypy --strict --cache-dir $(BUILD)/mypy python/krc $(wildcard examples/*.py)" \
+	    "KRC_PACKAGE=$(PACKAGE) sh tests/tooling/pip/quick.sh"
 
 WHEELS      := build/wheel
 WHEEL_TOOLS := build/wheel-tools
 
-$(WHEEL_TOOLS)/bin/auditwheel:
+$(WHEEL_TOOLS)/bin/hatchling:
 	@python3 -m venv $(WHEEL_TOOLS) || { echo "make wheel needs: scripts/setup wheel" >&2; exit 1; }
-	@$(@D)/pip install -q --disable-pip-version-check 'setuptools>=77' wheel patchelf auditwheel
+	@$(@D)/pip install -q --disable-pip-version-check hatchling wheel patchelf auditwheel
 
 .PHONY: wheel
-wheel: $(PACKAGE)/_lists.abi3.so $(WHEEL_TOOLS)/bin/auditwheel ## build/wheel/*.whl, with the library inside
+wheel: $(PACKAGE)/_lists.abi3.so $(WHEEL_TOOLS)/bin/hatchling ## build/wheel/*.whl, with the library and the command
 	@PATH="$(abspath $(WHEEL_TOOLS))/bin:$$PATH" python/make-wheel $(PACKAGE) $(VERSION) $(WHEELS)
 
+.PHONY: check-pip
+check-pip: wheel ## install with pip, uv and pipx: from a checkout, git, the sdist and the wheel
+	@KRC=$(BUILD)/krc sh tests/tooling/pip/slow.sh $(WHEELS)/*.whl
+
 check-brokers: $(if $(filter python,$(or $(SCENARIOS),python)),wheel)
+check-brokers: $(if $(filter migrate,$(SCENARIOS)),$(PACKAGE)/_lists.abi3.so)

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "base/clock.h"
-#include "cluster/cluster.h"
+#include "kafka/cluster/cluster.h"
 #include "replay/job.h"
 
 enum { QUIET_MS = 1000 }; /* following: commit after so long without data */
@@ -35,8 +35,6 @@ static int load_topics(struct krc_replay_run *run, struct krc_client *client, kr
     free(names);
     if (rc >= 0 && count > 0 && count < given)
         rc = krc_client_load_topics(client, NULL, 0, error);
-    if (looks_for_more(options))
-        client->cluster.metadata.all_wanted = true;
     return rc;
 }
 
@@ -65,7 +63,7 @@ static void end_run(struct krc_replay_run *run, int rc, const krc_error *error)
     if (rc >= 0)
         return;
     krc_run_fail(run, rc, error);
-    run->ends = true;
+    krc_run_end(run);
 }
 
 /* Deals partitions out: all jobs agree, whenever one is found. */
@@ -87,7 +85,12 @@ static void begin_partitions(struct krc_replay_job *job)
         end_run(job->run,
                 krc_client_join(job->client, options->topics, options->topic_count, &error),
                 &error);
-    for (size_t i = 0; i < options->partition_count && !job->run->ends; i++) {
+    if (looks_for_more(options))
+        end_run(job->run,
+                krc_discovery_open(&job->discovery, &job->client->cluster.metadata, NULL, false,
+                                   &error),
+                &error);
+    for (size_t i = 0; i < options->partition_count && job->run->state == KRC_RUN_GOES_ON; i++) {
         const struct krc_replay_partition *p = &options->partitions[i];
         struct krc_topic *topic =
             krc_topic_with_partition(&job->client->cluster.metadata, p->topic, p->partition);
@@ -96,41 +99,39 @@ static void begin_partitions(struct krc_replay_job *job)
     }
 }
 
-/* Also true of one that has ended: it is not begun again. */
-static bool is_begun(const struct krc_replay_job *job, const struct krc_topic *topic,
-                     int32_t partition)
+/* One that has ended is not begun again. */
+static int begin_found(void *arg, struct krc_topic *topic, int32_t index, bool is_new,
+                       krc_error *error)
 {
-    return krc_index_find(&job->begun, krc_partition_key(topic, partition)) != NULL ||
-           !is_mine(job, topic->name, partition);
-}
-
-static bool is_wanted(struct krc_replay_run *run, const struct krc_topic *topic, int32_t index)
-{
+    struct krc_replay_job *job = arg;
+    const krc_replay_options *options = job->run->options;
     struct krc_partition partition;
+    (void)is_new, (void)error;
+    if (!is_mine(job, topic->name, index) ||
+        krc_index_find(&job->begun, krc_partition_key(topic, index)) != NULL)
+        return KRC_OK;
     krc_describe_partition(topic, index, &partition);
-    pthread_mutex_lock(&run->mutex);
-    bool wanted = run->options->wants(run->options->arg, &partition);
-    pthread_mutex_unlock(&run->mutex);
-    return wanted;
+    pthread_mutex_lock(&job->run->mutex);
+    bool is_wanted = options->wants(options->arg, &partition);
+    pthread_mutex_unlock(&job->run->mutex);
+    if (is_wanted)
+        krc_job_begin(job, topic, index, KRC_EARLIEST,
+                      options->follow_until != 0 ? options->follow_until : KRC_NO_END, NULL);
+    return KRC_OK;
 }
 
 /* Following: begins partitions that were created since the caller listed them, at their first
  * offset. A group assigns its members' partitions. */
 static void begin_new_partitions(struct krc_replay_job *job)
 {
-    const krc_replay_options *options = job->run->options;
-    const struct krc_metadata *topics = &job->client->cluster.metadata;
-    if (!looks_for_more(options) || job->seen_changes == topics->changes)
+    krc_error error;
+    uint64_t changes = job->client->cluster.metadata.changes;
+    if (!looks_for_more(job->run->options))
         return;
-    job->seen_changes = topics->changes;
-    for (size_t i = 0; i < topics->count; i++)
-        for (int32_t p = 0; p < topics->list[i]->partition_count; p++) {
-            struct krc_topic *topic = topics->list[i];
-            if (!is_begun(job, topic, p) && is_wanted(job->run, topic, p))
-                krc_job_begin(job, topic, p, KRC_EARLIEST,
-                              options->follow_until != 0 ? options->follow_until : KRC_NO_END,
-                              NULL);
-        }
+    if (job->seen_changes != changes) /* `wants` may accept now what it has refused */
+        krc_discovery_forget(&job->discovery);
+    job->seen_changes = changes;
+    end_run(job->run, krc_discovery_run(&job->discovery, begin_found, job, &error), &error);
 }
 
 /* ---- Reading -------------------------------------------------------------------------------- */
@@ -201,12 +202,12 @@ static void commit_due_together(struct krc_replay_job *job, int64_t now_ms)
         due[count++] = job->writers[i];
         if (!krc_job_fills_commit(job, due, count))
             continue;
-        krc_writers_commit(due, count);
+        krc_writers_commit(due, count, KRC_COMMIT_ASKED);
         count = 0;
         if (krc_run_is_stopped(job->run))
             return;
     }
-    krc_writers_commit(due, count);
+    krc_writers_commit(due, count, KRC_COMMIT_ASKED);
 }
 
 /* Following, or in a group: commits partitions that have had no data for a while, or whose oldest
@@ -273,7 +274,7 @@ static bool is_late(const krc_replay_options *options)
 static void begin_last_partitions(struct krc_replay_job *job)
 {
     krc_error error;
-    if (job->count > 0 || !looks_for_more(job->run->options) || job->run->ends)
+    if (job->count > 0 || !looks_for_more(job->run->options) || job->run->state != KRC_RUN_GOES_ON)
         return;
     end_run(job->run, krc_client_load_topics(job->client, NULL, 0, &error), &error);
     begin_new_partitions(job);
@@ -285,13 +286,14 @@ static bool is_over(struct krc_replay_job *job, bool was_late)
 {
     struct krc_replay_run *run = job->run;
     if (run->options->join)
-        return run->ends || krc_job_has_read_all(job) || krc_run_is_stopped(run);
+        return run->state != KRC_RUN_GOES_ON || krc_job_has_read_all(job) ||
+               krc_run_is_stopped(run);
     bool is_read = run->begun_jobs < run->jobs || run->writers > 0;
     bool may_come = looks_for_more(run->options) && !was_late;
     if (may_come && !is_read && has_failed(run))
         krc_run_end(run);
-    return run->ends || run->records_left <= 0 || (job->count == 0 && !may_come) ||
-           krc_run_is_stopped(run);
+    return run->state != KRC_RUN_GOES_ON || run->records_left <= 0 ||
+           (job->count == 0 && !may_come) || krc_run_is_stopped(run);
 }
 
 /* Fetches wait while too many responses are held, so this releases them first. */
@@ -330,7 +332,8 @@ static void read_partitions(struct krc_replay_job *job)
         struct krc_partition_fetch *fetch = krc_fetch_first_ready(&job->client->cluster.fetching);
         if (fetch == NULL)
             wait_for_records(job, look_ms);
-        else if (!read_partition(job, fetch) && (job->done_count == 0 || job->run->ends))
+        else if (!read_partition(job, fetch) &&
+                 (job->done_count == 0 || job->run->state != KRC_RUN_GOES_ON))
             look_ms = 0;
     }
 }
@@ -359,6 +362,7 @@ void krc_replay_cluster(struct krc_replay_job *job)
         run->begun_jobs++;
         read_partitions(job);
         end_partitions(job);
+        krc_discovery_close(&job->discovery);
         set_caught_up(job, true);
     }
     if (job->client != NULL && job->client->cluster.member != NULL)

@@ -5,11 +5,9 @@
 
 #include "base/clock.h"
 
-void krc_committer_init(struct krc_committer *c, struct krc_store *store, const char *group,
-                        const struct krc_new_cluster *cluster)
+void krc_committer_init(struct krc_committer *c, struct krc_output *output)
 {
-    *c = (struct krc_committer){.store = store, .group = group, .cluster = *cluster};
-    c->last = &c->first;
+    *c = (struct krc_committer){.output = output, .last = &c->first};
     pthread_mutex_init(&c->mutex, NULL);
     pthread_cond_init(&c->changed, NULL);
 }
@@ -21,61 +19,63 @@ void krc_committer_free(struct krc_committer *c)
 }
 
 /* A replay's rows have no commit time, so that two runs to the same end give the same rows. */
-static int put(struct krc_committer *c, const struct krc_commit *commit, krc_error *error)
+static int put(const struct krc_output *out, const struct krc_commit *commit, krc_error *error)
 {
     const struct krc_topic_partition *place = commit->history->place;
-    if (commit->pending != NULL)
-        KRC_TRY(krc_store_add_pending(c->store, commit->pending, error));
-    KRC_TRY(krc_history_put(commit->history, c->store, c->group, &commit->point, -1,
-                            commit->settled, error));
-    if (commit->late != NULL)
-        KRC_TRY(krc_store_put_late_batches(c->store, place->topic, place->partition, commit->late,
-                                           error));
-    return krc_store_put_sink(c->store, place->topic, place->partition, &commit->sink, error);
+    if (commit->pending.topic != NULL)
+        KRC_TRY(krc_store_add_pending(out->db, &commit->pending, error));
+    KRC_TRY(krc_history_put(commit->history, out->db, krc_store_group(out->config), &commit->point,
+                            -1, commit->settled, error));
+    if (out->period_ms > 0)
+        KRC_TRY(krc_store_put_late_batches(out->db, place->topic, place->partition,
+                                           &commit->sink->late, error));
+    return krc_store_put_sink(out->db, place->topic, place->partition, &commit->sink->at, error);
 }
 
-static int put_cluster(struct krc_committer *c, krc_error *error)
+static int put_cluster(const struct krc_output *out, krc_error *error)
 {
-    if (c->cluster.id[0] == '\0')
+    const char *id = out->cluster.id, *group = krc_store_group(out->config);
+    if (id[0] == '\0')
         return KRC_OK;
-    KRC_TRY(krc_store_set_setting(c->store, KRC_CLUSTER_SETTING, c->cluster.id, error));
-    return c->cluster.moved ? krc_store_move(c->store, c->group, c->cluster.id, error) : KRC_OK;
+    KRC_TRY(krc_store_set_setting(out->db, KRC_CLUSTER_SETTING, id, error));
+    return out->cluster.moved ? krc_store_move(out->db, group, id, error) : KRC_OK;
 }
 
-/* One sample for all partitions: its duration is their mean, weighted by records. */
-static int put_sample(struct krc_committer *c, const struct krc_commit *first, krc_error *error)
+/* Ends the sinks' samples, and stores one for all: its duration is their mean, weighted by records. */
+static int take_samples(struct krc_store *db, const struct krc_commit *first, krc_error *error)
 {
     int64_t records = 0, now_ms = krc_now_ms();
     double weighted_ms = 0;
     for (const struct krc_commit *commit = first; commit != NULL; commit = commit->next) {
-        records += commit->records;
-        weighted_ms += (double)commit->records * (double)(now_ms - commit->since_ms);
+        struct krc_sink_sample *sample = &commit->sink->sample;
+        records += sample->records;
+        weighted_ms += (double)sample->records * (double)(now_ms - sample->since_ms);
+        *sample = (struct krc_sink_sample){.since_ms = now_ms};
     }
     if (records == 0)
         return KRC_OK;
     int64_t from_ms = now_ms - (int64_t)(weighted_ms / (double)records);
-    return krc_store_add_sample(c->store, from_ms, now_ms, records, error);
+    return krc_store_add_sample(db, from_ms, now_ms, records, error);
 }
 
 /* `first`: NULL to store the cluster only. */
-static int put_all(struct krc_committer *c, const struct krc_commit *first, krc_error *error)
+static int put_all(struct krc_output *out, const struct krc_commit *first, krc_error *error)
 {
-    if (first == NULL || !first->in_transaction)
-        KRC_TRY(krc_store_begin(c->store, error));
-    int rc = put_cluster(c, error);
+    if (first == NULL || !first->sink->in_transaction)
+        KRC_TRY(krc_store_begin(out->db, error));
+    int rc = put_cluster(out, error);
     for (const struct krc_commit *commit = first; rc >= 0 && commit != NULL; commit = commit->next)
-        rc = put(c, commit, error);
+        rc = put(out, commit, error);
     if (rc >= 0)
-        rc = put_sample(c, first, error);
-    rc = krc_store_end(c->store, rc, error);
-    if (rc >= 0)
-        c->cluster.id[0] = '\0';
-    return rc;
+        rc = take_samples(out->db, first, error);
+    KRC_TRY(krc_store_end(out->db, rc, error));
+    out->cluster.id[0] = '\0';
+    return KRC_OK;
 }
 
 int krc_committer_store_cluster(struct krc_committer *c, krc_error *error)
 {
-    return c->cluster.id[0] == '\0' ? KRC_OK : put_all(c, NULL, error);
+    return c->output->cluster.id[0] == '\0' ? KRC_OK : put_all(c->output, NULL, error);
 }
 
 /* Commits all waiting commits in one transaction, without the lock, and wakes their threads. */
@@ -87,7 +87,7 @@ static void commit_those_waiting(struct krc_committer *c)
     c->last = &c->first;
     c->busy = true;
     pthread_mutex_unlock(&c->mutex);
-    int rc = put_all(c, first, &error);
+    int rc = put_all(c->output, first, &error);
     pthread_mutex_lock(&c->mutex);
     c->busy = false;
     for (struct krc_commit *commit = first; commit != NULL; commit = commit->next) {

@@ -8,18 +8,15 @@
 #include <pthread.h>
 
 #include "consumer/source/history.h"
-#include "replay/sink/target.h"
+#include "output/output.h"
 
 struct krc_commit {
     struct krc_history *history;
     struct krc_point point;
-    struct krc_stored_sink sink;
-    const struct krc_late_batches *late; /* NULL: files do not rotate by time */
-    int64_t records, since_ms;           /* for the throughput */
+    struct krc_sink *sink; /* prepared */
     bool settled;
-    const struct krc_pending *pending; /* a member's; else NULL */
-    bool in_transaction;               /* SQLite: the store's transaction is already open */
-    struct krc_commit *next;           /* another one for the same transaction; NULL: none */
+    struct krc_pending pending; /* a member's; else its topic is NULL */
+    struct krc_commit *next;    /* another one for the same transaction; NULL: none */
     /* private */
     bool done;
     int rc;
@@ -27,17 +24,14 @@ struct krc_commit {
 };
 
 struct krc_committer {
-    struct krc_store *store;
-    const char *group;
-    struct krc_new_cluster cluster;
+    struct krc_output *output;
     pthread_mutex_t mutex;
     pthread_cond_t changed;
     struct krc_commit *first, **last; /* waiting commits */
     bool busy;                        /* a thread is using the store */
 };
 
-void krc_committer_init(struct krc_committer *committer, struct krc_store *store, const char *group,
-                        const struct krc_new_cluster *cluster);
+void krc_committer_init(struct krc_committer *committer, struct krc_output *output);
 void krc_committer_free(struct krc_committer *committer);
 
 /* KRC_OK: the commit is on disk, with those after it. Otherwise nothing of them is. */

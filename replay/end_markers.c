@@ -9,36 +9,25 @@
 
 #include "consumer/source/cluster_source.h"
 #include "consumer/source/folder_source.h"
+#include "output/encoders/segment.h"
 #include "replay/partition.h"
 
-static bool may_end_inside(const struct krc_partition_writer *writer, int64_t log_end)
-{
-    return !writer->run->config->read_uncommitted && writer->sink.file.fd >= 0 &&
-           writer->tracker.offsets.position < log_end;
-}
-
 /* ---- A folder ------------------------------------------------------------------------------- */
-
-static int append(struct krc_partition_writer *writer, struct krc_folder_source *source,
-                  int64_t offset, krc_error *error)
-{
-    struct krc_log_batch batch;
-    KRC_TRY(krc_folder_source_batch_at(source, offset, &batch, error));
-    return krc_sink_add_end_marker(&writer->sink, batch.bytes, &batch.header, error);
-}
 
 static int add_from_folder(struct krc_partition_writer *writer, krc_error *error)
 {
     struct krc_folder_source *source = krc_folder_source_of(writer->tracker.source);
     int64_t *markers;
     size_t count;
-    if (!may_end_inside(writer, source->log_end))
+    struct krc_log_batch batch;
+    if (writer->tracker.offsets.position >= source->log_end)
         return KRC_OK;
     int rc = krc_closing_markers(source->log, writer->tracker.offsets.position,
                                  writer->run->config->skip_corrupt, &markers, &count, error);
     for (size_t i = 0; rc >= 0 && i < count; i++)
-        if (markers[i] >= writer->sink.markers_end)
-            rc = append(writer, source, markers[i], error);
+        if ((rc = krc_folder_source_batch_at(source, markers[i], &batch, error)) >= 0)
+            rc = krc_segment_add_end_marker(&writer->sink.encoder, batch.bytes, &batch.header,
+                                            error);
     free(markers);
     return rc;
 }
@@ -47,14 +36,14 @@ static int add_from_folder(struct krc_partition_writer *writer, krc_error *error
 
 /* Finds the producers whose transactions are open at the end of the segments.  Their gaps, such as
  * aborted transactions, hide no markers: they count as compacted, as they will for readers. */
-static int find_open(const struct krc_partition_writer *writer, struct krc_producers *open,
+static int find_open(const struct krc_partition_writer *writer, struct krc_index *open,
                      krc_error *error)
 {
-    char stem[KRC_SINK_NAME_MAX], path[4096 + KRC_SINK_NAME_MAX];
+    const char *newest = writer->sink.encoder.stream.file.name;
+    char path[4096 + KRC_FILE_NAME_MAX];
     struct krc_log *log;
-    krc_sink_stem(writer->place.topic, writer->place.partition, writer->sink.at.history, stem,
-                  sizeof stem);
-    snprintf(path, sizeof path, "%s/%s", writer->run->target.path, stem);
+    snprintf(path, sizeof path, "%s/%.*s", writer->run->output.path, (int)strcspn(newest, "/"),
+             newest);
     struct krc_log_place place = {.topic = (char *)(uintptr_t)writer->place.topic,
                                   .partition = writer->place.partition,
                                   .folder = path,
@@ -69,18 +58,18 @@ static int find_open(const struct krc_partition_writer *writer, struct krc_produ
 
 /* Appends the item if it is a commit marker that ends one of them. */
 static int take(struct krc_partition_writer *writer, const struct krc_item *item,
-                struct krc_producers *open, krc_error *error)
+                struct krc_index *open, krc_error *error)
 {
     const struct krc_batch_view *batch = &item->batch;
     int type;
     if (item->type != KRC_ITEM_PASSED || batch->bytes == NULL || !batch->header.control ||
-        krc_producers_get(open, batch->header.producer_id) == NULL)
+        krc_index_number(open, batch->header.producer_id) == NULL)
         return KRC_OK;
     KRC_TRY(krc_batch_control_type(batch->bytes, &batch->header, &type, error));
     if (type != KRC_CONTROL_COMMIT)
         return KRC_OK;
-    krc_producers_remove(open, batch->header.producer_id);
-    return krc_sink_add_end_marker(&writer->sink, batch->bytes, &batch->header, error);
+    krc_index_remove(open, batch->header.producer_id);
+    return krc_segment_add_end_marker(&writer->sink.encoder, batch->bytes, &batch->header, error);
 }
 
 static void no_event(void *arg, const struct krc_event *event,
@@ -91,7 +80,7 @@ static void no_event(void *arg, const struct krc_event *event,
 
 /* Reads on until all markers are found, the log ends, or no data arrives. */
 static int read_on(struct krc_partition_writer *writer, struct krc_client *client,
-                   struct krc_codecs *codecs, struct krc_producers *open, krc_error *error)
+                   struct krc_codecs *codecs, struct krc_index *open, krc_error *error)
 {
     struct krc_topic_partition place = writer->place;
     struct krc_topic *topic =
@@ -135,7 +124,7 @@ static void report_unfound(struct krc_partition_writer *writer, size_t count)
 }
 
 static int find_markers(struct krc_partition_writer *writer, struct krc_codecs *codecs,
-                        struct krc_producers *open, krc_error *error)
+                        struct krc_index *open, krc_error *error)
 {
     struct krc_client *client = NULL;
     krc_config *config = krc_config_copy(writer->run->config);
@@ -157,17 +146,17 @@ static int find_markers(struct krc_partition_writer *writer, struct krc_codecs *
 static int add_from_cluster(struct krc_partition_writer *writer, krc_error *error)
 {
     struct krc_log_offsets log;
-    struct krc_producers open = {0};
+    struct krc_index open = {0};
     writer->tracker.source->ops->log_offsets(writer->tracker.source, &log);
     /* a run that had nothing to fetch does not know the high watermark */
-    if (!may_end_inside(writer, log.high_watermark < 0 ? INT64_MAX : log.high_watermark))
+    if (log.high_watermark >= 0 && writer->tracker.offsets.position >= log.high_watermark)
         return KRC_OK;
     int rc = find_open(writer, &open, error);
     if (rc >= 0 && open.count > 0)
-        rc = find_markers(writer, writer->tracker.source->codecs, &open, error);
+        rc = find_markers(writer, writer->tracker.source->filter.codecs, &open, error);
     if (rc >= 0 && open.count > 0)
         report_unfound(writer, open.count);
-    krc_producers_free(&open);
+    krc_index_free(&open);
     return rc;
 }
 
@@ -176,12 +165,13 @@ static int add_from_cluster(struct krc_partition_writer *writer, krc_error *erro
 int krc_append_end_markers(struct krc_partition_writer *writer, krc_error *error)
 {
     int rc = KRC_OK;
-    if (!writer->run->target.format->whole_batches)
+    if (!writer->run->output.kind.format->whole_batches || writer->run->config->read_uncommitted ||
+        writer->sink.encoder.stream.state == KRC_STREAM_CLOSED)
         return KRC_OK;
     if (krc_folder_source_of(writer->tracker.source) != NULL)
         rc = add_from_folder(writer, error);
     else if (writer->tracker.offsets.state == KRC_ENDED)
         rc = add_from_cluster(writer, error);
-    int flushed = krc_sink_flush_end_markers(&writer->sink, rc < 0 ? NULL : error);
+    int flushed = krc_segment_flush_end_markers(&writer->sink.encoder, rc < 0 ? NULL : error);
     return rc < 0 ? rc : flushed;
 }

@@ -2,7 +2,7 @@
  * Commits to the cluster's group after the store, which decides, so that other tools see the
  * offsets.
  */
-#include "cluster/cluster.h"
+#include "kafka/cluster/cluster.h"
 #include "replay/partition.h"
 
 void krc_writer_note_group(struct krc_partition_writer *writer, const struct krc_point *point)
@@ -17,8 +17,8 @@ void krc_writer_note_group(struct krc_partition_writer *writer, const struct krc
     if (rc >= 0)
         return;
     writer->cannot_note = true; /* a retry at each commit would take long... */
-    writer->run->group_unreachable |=
-        rc == KRC_E_TIMEOUT || rc == KRC_E_IO; /* ...and of each partition */
+    if (rc == KRC_E_TIMEOUT || rc == KRC_E_IO)
+        writer->run->group_unreachable = true; /* ...and of each partition */
     krc_run_event(writer->run, KRC_EVENT_NOTE, &writer->place, 0, 0,
                   "offsets of this run are no longer committed to group %s: %.300s",
                   writer->run->config->group_id, error.message);

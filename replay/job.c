@@ -7,17 +7,12 @@
 
 #include "base/vec.h"
 #include "consumer/source/cluster_source.h"
-#include "replay/pending.h"
+#include "replay/group/pending.h"
 
 int krc_job_open(struct krc_replay_job *job, struct krc_replay_run *run, size_t number,
                  krc_error *error)
 {
-    *job = (struct krc_replay_job){.run = run,
-                                   .number = number,
-                                   .worker = {&run->workers, krc_codecs_new()},
-                                   .sinks = run->sinks};
-    job->sinks.compression.worker = job->worker;
-    job->sinks.decoded = &job->decoded;
+    *job = (struct krc_replay_job){run, number, .worker = {&run->workers, krc_codecs_new()}};
     job->unpacker = krc_unpacker_new(&job->worker, (size_t)run->config->max_decompressed_bytes);
     if (job->worker.codecs == NULL || job->unpacker == NULL)
         return krc_fail(error, KRC_E_NOMEM, "out of memory for decompression");
@@ -37,15 +32,6 @@ void krc_job_close(struct krc_replay_job *job)
 
 /* ---- Ending partitions ----------------------------------------------------------------------- */
 
-/* The group has assigned the partition to another member, which is not a failure: that one goes
- * on from the committed offset, and uncommitted output is cut here. */
-static int cut_for_owner(struct krc_replay_run *run, const struct krc_topic_partition *place,
-                         krc_error *error)
-{
-    krc_run_event(run, KRC_EVENT_FENCED, place, 0, 0, "%s", error->message);
-    return krc_pending_cut(run, place, error);
-}
-
 void krc_job_end(struct krc_replay_job *job, struct krc_partition_writer *writer, int rc,
                  krc_error *error)
 {
@@ -54,8 +40,10 @@ void krc_job_end(struct krc_replay_job *job, struct krc_partition_writer *writer
     job->writers[writer->at]->at = writer->at;
     job->run->writers--;
     krc_writer_close(writer);
-    if (rc == KRC_E_FENCED)
-        rc = cut_for_owner(job->run, &writer->place, error);
+    if (rc == KRC_E_FENCED) { /* no failure: another member goes on from the committed offset */
+        krc_run_event(job->run, KRC_EVENT_FENCED, &writer->place, 0, 0, "%s", error->message);
+        rc = krc_pending_cut(job->run, &writer->place, error);
+    }
     free(writer);
     if (rc < 0)
         krc_run_fail(job->run, rc, error);
@@ -64,7 +52,7 @@ void krc_job_end(struct krc_replay_job *job, struct krc_partition_writer *writer
 void krc_job_end_done(struct krc_replay_job *job)
 {
     krc_error error = {0};
-    krc_writers_commit(job->done, job->done_count);
+    krc_writers_commit(job->done, job->done_count, KRC_COMMIT_ASKED);
     for (size_t i = 0; i < job->done_count; i++)
         krc_job_end(job, job->done[i], KRC_OK, &error);
     job->done_count = 0;
@@ -74,11 +62,12 @@ void krc_job_end_done(struct krc_replay_job *job)
 bool krc_job_fills_commit(const struct krc_replay_job *job,
                           struct krc_partition_writer *const *writers, size_t count)
 {
+    const struct krc_output *out = &job->run->output;
     int64_t uncommitted = 0;
     for (size_t i = 0; i < count; i++)
         uncommitted += writers[i]->sink.uncommitted;
     return count >= job->run->writers_per_commit ||
-           uncommitted >= job->sinks.commit_interval / job->sinks.compression.level;
+           uncommitted >= out->commit_interval / out->options.compression_level;
 }
 
 /* A reset does not wait, so that the store numbers the resets in the same order in each run. */
@@ -111,11 +100,17 @@ struct krc_partition_writer *krc_job_add(struct krc_replay_job *job,
         krc_run_end(job->run);
         return NULL;
     }
-    krc_writer_init(writer, job->run, place, start, until);
-    writer->client = job->client;
-    writer->sinks = &job->sinks;
-    writer->unpacker = job->unpacker;
-    writer->at = job->count++;
+    *writer = (struct krc_partition_writer){
+        .at = job->count++,
+        .run = job->run,
+        .unpacker = job->unpacker,
+        .start = start,
+        .until = until,
+        .client = job->client,
+        .place = *place,
+        .sink = {.place = &writer->place, .worker = job->worker, .decoded = &job->decoded},
+        .diverged = KRC_EVENT_NOTE};
+    krc_history_init(&writer->history, &writer->place);
     job->run->writers++;
     return job->writers[writer->at] = writer;
 }

@@ -12,7 +12,6 @@ struct krc_replay_job {
     struct krc_client *client; /* NULL: log folders */
     struct krc_worker worker;
     struct krc_unpacker *unpacker;
-    struct krc_sink_run sinks;
     struct krc_buffer scratch;
     struct krc_decoded decoded;
     struct krc_partition_writer **writers; /* which have not ended */
@@ -20,10 +19,11 @@ struct krc_replay_job {
     struct krc_partition_writer
         *done[KRC_WRITERS_PER_COMMIT]; /* of these, the ones that wait for their last commit */
     size_t done_count;
-    bool is_caught_up;            /* all of its partitions are, or have ended */
-    struct krc_index begun;       /* by krc_partition_key: all that ever were */
-    uint64_t seen_changes;        /* of the topics */
-    uint64_t seen_member_changes; /* of the group */
+    bool is_caught_up;              /* all of its partitions are, or have ended */
+    struct krc_index begun;         /* by krc_partition_key: all that ever were */
+    struct krc_discovery discovery; /* of new partitions, if the replay looks for them */
+    uint64_t seen_changes;          /* of the metadata, at its last run */
+    uint64_t seen_member_changes;   /* of the group */
 };
 
 /* krc_job_close may follow whatever happens. */
@@ -59,7 +59,7 @@ bool krc_job_fills_commit(const struct krc_replay_job *job,
 /* Replays partitions, one after another, until none is left. */
 void krc_replay_folders(struct krc_replay_job *job);
 
-/* ---- A member of a group: replay/member.c ---------------------------------------------------- */
+/* ---- A member of a group: replay/group/member.c ---------------------------------------------------- */
 
 /* Begins and ends partitions as the group assigns them.  KRC_E_REFUSED...: it does not admit us. */
 int krc_job_follow_group(struct krc_replay_job *job, krc_error *error) KRC_MUST_USE;

@@ -19,23 +19,19 @@ struct krc_joined {
 struct krc_partition_writer {
     size_t at; /* its place in the job's list */
     struct krc_replay_run *run;
-    const struct krc_sink_run *sinks; /* the job's */
-    struct krc_unpacker *unpacker;    /* the job's */
-    int64_t start, until;             /* as they were asked for */
-    struct krc_client *client;        /* a cluster: the job's; NULL: a log folder */
-    bool has_noted, cannot_note;      /* the group (replay/group_note.c) */
+    struct krc_unpacker *unpacker; /* the job's */
+    int64_t start, until;          /* as they were asked for */
+    struct krc_client *client;     /* a cluster: the job's; NULL: a log folder */
+    bool has_noted, cannot_note;   /* the group (replay/group_note.c) */
     struct krc_topic_partition place;
     struct krc_tracker tracker;
     struct krc_sink sink;
-    struct {
-        int64_t records, since_ms;
-    } sample; /* of the throughput, for the next commit */
     struct krc_history history;
     struct krc_joined joined;
     struct krc_account committed; /* of all that this history's output has */
     enum krc_event_type diverged; /* TRUNCATED or RECREATED, without --new-history; else NOTE */
-    int rc;                  /* < 0: another partition's turn had to commit it, and failed... */
-    krc_error why;           /* ...for this reason */
+    int rc;        /* < 0: a write or a commit has failed, so nothing more is committed... */
+    krc_error why; /* ...for this reason */
     int64_t reported, total; /* offsets, in `progress` */
     bool is_done;            /* it has read all, and waits for its last commit */
     bool is_caught_up;       /* a cluster: the last item was the end of the log */
@@ -46,11 +42,7 @@ struct krc_partition_writer {
 
 /* ---- From begin to end: replay/partition_writer.c -------------------------------------------- */
 
-/* krc_writer_close may follow whatever happens. */
-void krc_writer_init(struct krc_partition_writer *writer, struct krc_replay_run *run,
-                     const struct krc_topic_partition *place, int64_t start, int64_t until);
-
-/* Takes the source over, also if it fails. */
+/* Takes the source over, also if it fails.  krc_writer_close may follow whatever happens. */
 int krc_writer_begin(struct krc_partition_writer *writer, struct krc_source *source,
                      krc_error *error) KRC_MUST_USE;
 
@@ -66,10 +58,12 @@ bool krc_writer_has_uncommitted(const struct krc_partition_writer *writer);
  * and a SQLite transaction has rows of one partition. */
 bool krc_writer_shares_commits(const struct krc_partition_writer *writer);
 
-/* Commits what several writers have written, with one flush of the folder and one transaction.  A
- * failure is kept in each writer's `rc`.  krc_writer_commit has to follow for each: it returns the failure, or informs the group. */
+/* Commits what several writers have written, with one transaction.  A failure is kept in each
+ * writer's `rc`.  krc_writer_commit has to follow for each: it returns the failure, or informs the
+ * group. */
 enum { KRC_WRITERS_PER_COMMIT = 64 };
-void krc_writers_commit(struct krc_partition_writer *const *writers, size_t count);
+void krc_writers_commit(struct krc_partition_writer *const *writers, size_t count,
+                        enum krc_commit_reason reason);
 
 /* Commits what was read, and reports the result.  `rc` and `error` are what ended the reading;
  * returns what came of the whole. */
@@ -85,7 +79,7 @@ int krc_append_end_markers(struct krc_partition_writer *writer, krc_error *error
 /* Commits to the group what the store has.  A failure is only reported. */
 void krc_writer_note_group(struct krc_partition_writer *writer, const struct krc_point *point);
 
-/* ---- A member's partition: replay/take_over.c ------------------------------------------------ */
+/* ---- A member's partition: replay/group/take_over.c ------------------------------------------------ */
 
 /* Compares the group's offset with the store's in `start`, which becomes where reading begins.
  * 1: the output goes on; 0: with another file.  KRC_E_MISMATCH: records would be, or are, written
@@ -93,7 +87,7 @@ void krc_writer_note_group(struct krc_partition_writer *writer, const struct krc
 int krc_writer_take_over(struct krc_partition_writer *writer, struct krc_start *start,
                          krc_error *error) KRC_MUST_USE;
 
-/* ---- A member's commit: replay/commit_decision.c --------------------------------------------- */
+/* ---- A member's commit: replay/group/commit_decision.c --------------------------------------------- */
 
 /* Whether a commit may succeed: else KRC_E_FENCED, or the topic is gone. */
 int krc_writer_may_commit(const struct krc_partition_writer *writer, krc_error *error) KRC_MUST_USE;

@@ -5,17 +5,7 @@
 
 #include "base/clock.h"
 #include "replay/partition.h"
-#include "replay/sink/json.h"
-
-void krc_writer_init(struct krc_partition_writer *writer, struct krc_replay_run *run,
-                     const struct krc_topic_partition *place, int64_t start, int64_t until)
-{
-    *writer = (struct krc_partition_writer){
-        .run = run, .place = *place, .start = start, .until = until, .diverged = KRC_EVENT_NOTE};
-    krc_history_init(&writer->history, &writer->place);
-    krc_outfile_init(&writer->sink.file, NULL);
-    writer->sink.segment_folder = -1;
-}
+#include "output/encoders/json.h"
 
 /* ---- Callbacks ----------------------------------------------------------------------------- */
 
@@ -66,19 +56,135 @@ static void report_result(struct krc_partition_writer *writer)
     pthread_mutex_unlock(&run->mutex);
 }
 
-/* Once in a run, for keys and for values. */
+/* Notes that a run reports once: enum krc_json_base64_field, and this one. */
+enum { NOTE_UNPROTECTED = 4 };
+
+static bool is_first(struct krc_replay_run *run, int note)
+{
+    return (note & ~run->notes) != 0 && (atomic_fetch_or(&run->notes, note) & note) == 0;
+}
+
 static void report_base64(struct krc_partition_writer *writer, int field, const char *name)
 {
-    struct krc_replay_run *run = writer->run;
-    if ((writer->sink.base64_fields & ~run->base64_fields & field) == 0 ||
-        (atomic_fetch_or(&run->base64_fields, field) & field) != 0)
+    if (is_first(writer->run, writer->sink.encoder.base64_fields & field))
+        krc_run_event(writer->run, KRC_EVENT_NOTE, &writer->place, 0, 0,
+                      "a %s is not UTF-8, so its line has \"%sBase64\" instead of \"%s\": the two "
+                      "forms may be mixed, and jq and DuckDB show a missing field as null; read "
+                      "both fields, or replay to a new target with --encoding base64",
+                      name, name, name);
+}
+
+/* ---- Committing ---------------------------------------------------------------------------- */
+
+static struct krc_point point_of(const struct krc_tracker *tracker, enum krc_commit_reason reason)
+{
+    switch (reason) {
+    case KRC_COMMIT_NEW_FILE:
+        return tracker->before;
+    case KRC_COMMIT_HISTORY_END: /* so the output ends where the next history's reset begins */
+        return tracker->left;
+    default:
+        return krc_tracker_point(tracker);
+    }
+}
+
+/* Prepares the output, stores the tokens with the positions, and publishes.  A member commits alone,
+ * and its group decides before anything is published. */
+static int run_steps(struct krc_partition_writer *first, struct krc_commit *commits,
+                     enum krc_commit_reason reason, krc_error *error)
+{
+    struct krc_replay_run *run = first->run;
+    const struct krc_sink_ops *ops = run->output.kind.sink;
+    if (first->joined.is_member)
+        KRC_TRY(krc_writer_may_commit(first, error));
+    int64_t begun_ms = krc_monotonic_ms();
+    KRC_TRY(KRC_OPTIONAL(ops->prepare, &first->sink, reason, error));
+    if (first->joined.is_member)
+        commits->pending = krc_writer_pending(first, commits->point.offset);
+    int rc = krc_committer_commit(&run->committer, commits, error);
+    krc_stats_count_store_commit(run->config->stats, rc);
+    krc_stats_add(run->config->stats, KRC_STAT_SINK_FLUSH, krc_monotonic_ms() - begun_ms);
+    KRC_TRY(rc);
+    if (first->joined.is_member)
+        KRC_TRY(krc_writer_decide(first, commits->point.offset, commits->point.epoch, error));
+    return ops->publish(&first->sink, error);
+}
+
+static int after_commit(struct krc_partition_writer *writer, const struct krc_point *point,
+                        enum krc_commit_reason reason, krc_error *error)
+{
+    struct krc_tracker *tracker = &writer->tracker;
+    struct krc_account account = krc_history_account(&writer->history, &point->account);
+    krc_history_committed(&writer->history, &writer->history, point);
+    krc_stats_add(writer->run->config->stats, KRC_STAT_SINK_COMMITTED, writer->sink.uncommitted);
+    krc_stats_set(tracker->stats, KRC_STAT_SINK_UNCOMMITTED, 0);
+    writer->sink.uncommitted = 0;
+    if (reason == KRC_COMMIT_HISTORY_END)
+        return KRC_OK; /* the tracker is in the next history */
+    if (reason == KRC_COMMIT_NEW_FILE)
+        krc_sink_end_file(&writer->sink);
+    writer->committed = account;
+    writer->has_noted = false;
+    KRC_TRY(krc_tracker_ack(tracker, point->offset, point->epoch, &point->account, error));
+    return krc_tracker_committed(tracker, tracker->offsets.seek_generation, point->offset, error);
+}
+
+/* After a failure, no writer may try again: a second flush would not report lost pages.  The first
+ * one reports the failure, and the others end in silence. */
+void krc_writers_commit(struct krc_partition_writer *const *writers, size_t count,
+                        enum krc_commit_reason reason)
+{
+    if (count == 0)
         return;
-    krc_run_event(
-        run, KRC_EVENT_NOTE, &writer->place, 0, 0,
-        "a %s is not UTF-8, so its line has \"%sBase64\" instead of \"%s\": the two forms may be "
-        "mixed, and jq and DuckDB show a missing field as null; read both fields, or "
-        "replay to a new target with --encoding base64",
-        name, name, name);
+    struct krc_commit *commits = calloc(count, sizeof *commits);
+    for (size_t i = 0; commits != NULL && i < count; i++) {
+        struct krc_partition_writer *w = writers[i];
+        commits[i] = (struct krc_commit){&w->history, point_of(&w->tracker, reason), &w->sink,
+                                         .settled = krc_tracker_settled(&w->tracker),
+                                         .next = i + 1 < count ? &commits[i + 1] : NULL};
+        w->sink.next = i + 1 < count ? &writers[i + 1]->sink : NULL;
+    }
+    int rc = commits == NULL ? krc_fail_nomem(&writers[0]->why, count * sizeof *commits)
+                             : run_steps(writers[0], commits, reason, &writers[0]->why);
+    for (size_t i = 0; i < count; i++) {
+        if (rc >= 0)
+            writers[i]->rc = after_commit(writers[i], &commits[i].point, reason, &writers[i]->why);
+        else
+            writers[i]->rc = i == 0 ? rc : KRC_E_INTERRUPTED;
+    }
+    free(commits);
+}
+
+static int failed_before(const struct krc_partition_writer *writer, krc_error *error)
+{
+    if (writer->rc < 0 && error != NULL)
+        *error = writer->why;
+    return writer->rc;
+}
+
+/* The store's transaction holds rows of one partition, so this commits another partition's first.
+ * If that fails, the failure is that partition's, reported when its turn comes. */
+static void become_writer(struct krc_partition_writer *writer)
+{
+    struct krc_partition_writer *before = writer->run->inserting;
+    if (!writer->run->output.kind.sink->is_in_store || before == writer)
+        return;
+    if (before != NULL && krc_writer_commit(before, NULL) < 0)
+        krc_sink_close(&before->sink);
+    writer->run->inserting = writer;
+}
+
+static int commit(struct krc_partition_writer *writer, enum krc_commit_reason reason,
+                  krc_error *error)
+{
+    if (reason == KRC_COMMIT_NOT_DUE)
+        return KRC_OK;
+    struct krc_point point = point_of(&writer->tracker, reason);
+    become_writer(writer);
+    krc_writers_commit(&writer, 1, reason);
+    if (writer->rc >= 0 && reason != KRC_COMMIT_HISTORY_END)
+        krc_writer_note_group(writer, &point);
+    return failed_before(writer, error);
 }
 
 /* ---- One partition ------------------------------------------------------------------------- */
@@ -100,131 +206,6 @@ static int refuse_divergence(const struct krc_partition_writer *writer, krc_erro
                                  : "use --new-history to go on in new files");
 }
 
-static struct krc_commit commit_of(struct krc_partition_writer *writer,
-                                   const struct krc_point *point)
-{
-    struct krc_commit commit = {
-        .history = &writer->history,
-        .point = *point,
-        .sink = writer->sink.at,
-        .late = writer->sinks->period_ms > 0 ? &writer->sink.late : NULL,
-        .settled = krc_tracker_settled(&writer->tracker),
-        .in_transaction = writer->sink.in_transaction,
-        .records = writer->sample.records,
-        .since_ms = writer->sample.since_ms,
-    };
-    writer->sample.records = 0;
-    writer->sample.since_ms = krc_now_ms();
-    return commit;
-}
-
-/* A sample begins at the last commit, unless the partition has been idle since.  A SQLite
- * output gets none: its dump must not depend on the clock. */
-static void count_records(struct krc_partition_writer *writer, const struct krc_item *item)
-{
-    enum { IDLE_MS = 5000 };
-    if (writer->sinks->format->is_table)
-        return;
-    if (writer->sample.records == 0 && krc_now_ms() - writer->sample.since_ms > IDLE_MS)
-        writer->sample.since_ms = krc_now_ms();
-    writer->sample.records += item->type == KRC_ITEM_RECORDS ? item->count : 0;
-}
-
-/* `begun_ms`: when the flush of the output began. */
-static int store_commit(struct krc_replay_run *run, struct krc_commit *commit, int64_t begun_ms,
-                        krc_error *error)
-{
-    int rc = krc_committer_commit(&run->committer, commit, error);
-    krc_stats_count_store_commit(run->config->stats, rc);
-    krc_stats_add(run->config->stats, KRC_STAT_SINK_FLUSH, krc_monotonic_ms() - begun_ms);
-    return rc;
-}
-
-/* Flushes the output, then commits the rows that refer to it. */
-static int write_commit(struct krc_partition_writer *writer, const struct krc_point *point,
-                        krc_error *error)
-{
-    struct krc_replay_run *run = writer->run;
-    struct krc_pending pending;
-    bool folder_flushed = false;
-    int64_t begun_ms = krc_monotonic_ms();
-    KRC_TRY(krc_sink_flush(&writer->sink, &folder_flushed, error));
-    struct krc_commit commit = commit_of(writer, point);
-    if (writer->joined.is_member) {
-        pending = krc_writer_pending(writer, point->offset);
-        commit.pending = &pending;
-    }
-    int rc = store_commit(run, &commit, begun_ms, error);
-    writer->sink.in_transaction = false; /* it was committed or rolled back */
-    return rc;
-}
-
-static void count_committed(const struct krc_partition_writer *writer)
-{
-    krc_stats_add(writer->run->config->stats, KRC_STAT_SINK_COMMITTED, writer->sink.uncommitted);
-    krc_stats_set(writer->tracker.stats, KRC_STAT_SINK_UNCOMMITTED, 0);
-}
-
-static int after_commit(struct krc_partition_writer *writer, const struct krc_point *point,
-                        krc_error *error)
-{
-    writer->committed = krc_history_account(&writer->history, &point->account);
-    krc_history_committed(&writer->history, &writer->history, point);
-    count_committed(writer);
-    krc_sink_committed(&writer->sink);
-    writer->has_noted = false;
-    KRC_TRY(krc_tracker_ack(&writer->tracker, point->offset, point->epoch, &point->account, error));
-    return krc_tracker_committed(&writer->tracker, writer->tracker.offsets.seek_generation,
-                                 point->offset, error);
-}
-
-static int commit(struct krc_partition_writer *writer, const struct krc_point *point,
-                  krc_error *error)
-{
-    if (writer->joined.is_member)
-        KRC_TRY(krc_writer_may_commit(writer, error));
-    KRC_TRY(write_commit(writer, point, error));
-    if (writer->joined.is_member)
-        KRC_TRY(krc_writer_decide(writer, point->offset, point->epoch, error));
-    KRC_TRY(after_commit(writer, point, error));
-    krc_writer_note_group(writer, point);
-    return KRC_OK;
-}
-
-/* A transaction holds rows of one partition, so this commits another partition's first. If that
- * fails, the failure is that partition's, reported when its turn comes. */
-static void become_writer(struct krc_partition_writer *writer)
-{
-    struct krc_replay_run *run = writer->run;
-    struct krc_partition_writer *before = run->inserting;
-    if (!run->target.format->is_table)
-        return;
-    if (before != NULL && before != writer)
-        before->rc = krc_writer_commit(before, &before->why);
-    if (before != NULL && before->rc < 0)
-        krc_sink_roll_back(&before->sink);
-    run->inserting = writer;
-}
-
-static int failed_before(const struct krc_partition_writer *writer, krc_error *error)
-{
-    if (writer->rc < 0 && error != NULL)
-        *error = writer->why;
-    return writer->rc;
-}
-
-/* Commits the end of a history that the log no longer has, so that the output ends where the
- * next history's reset begins. */
-static int end_history(struct krc_partition_writer *writer, krc_error *error)
-{
-    const struct krc_point *left = &writer->tracker.left;
-    become_writer(writer);
-    KRC_TRY(write_commit(writer, left, error));
-    krc_history_committed(&writer->history, &writer->history, left);
-    count_committed(writer);
-    return KRC_OK;
-}
-
 /* A new history gets new files and a new account, or ends the replay of this partition. */
 static void on_event(void *arg, const struct krc_event *event,
                      const struct krc_offset_update *reset)
@@ -235,7 +216,7 @@ static void on_event(void *arg, const struct krc_event *event,
         return;
     }
     if (reset != NULL && reset->new_history && writer->rc >= 0)
-        writer->rc = end_history(writer, &writer->why);
+        (void)commit(writer, KRC_COMMIT_HISTORY_END, NULL); /* the writer keeps a failure */
     if (reset != NULL)
         krc_history_reset(&writer->history, event, reset, &writer->tracker.left);
     krc_run_report(writer->run, event);
@@ -245,12 +226,9 @@ static void on_event(void *arg, const struct krc_event *event,
  * written, not even after an interrupt. */
 static int write_item(struct krc_partition_writer *writer, struct krc_item *item, krc_error *error)
 {
-    int rc = krc_sink_take(&writer->sink, item, &writer->why);
-    if (rc >= 0)
-        return rc;
-    if (writer->run->decoder != NULL)
+    writer->rc = krc_sink_write(&writer->sink, item, &writer->why);
+    if (writer->rc < 0 && writer->run->decoder != NULL)
         krc_run_end(writer->run); /* all partitions need the registry */
-    writer->rc = rc;
     return failed_before(writer, error);
 }
 
@@ -260,25 +238,19 @@ static int take(struct krc_partition_writer *writer, struct krc_item *item, krc_
     become_writer(writer);
     if (writer->history.number != writer->sink.at.history) {
         krc_sink_close(&writer->sink);
-        KRC_TRY(krc_sink_open(&writer->sink, writer->sinks, &writer->place, NULL,
-                              writer->history.number, error));
+        KRC_TRY(krc_sink_open(&writer->sink, &writer->run->output, writer->history.number, error));
     }
-    if (krc_sink_due_before(&writer->sink, item)) {
-        KRC_TRY(commit(writer, &writer->tracker.before, error));
-        writer->sink.full = true;
-    }
+    KRC_TRY(commit(writer, krc_sink_due(&writer->sink, item), error));
     int64_t before = writer->sink.uncommitted;
     if (item->type != KRC_ITEM_END)
         KRC_TRY(write_item(writer, item, error));
     krc_stats_add(writer->run->config->stats, KRC_STAT_SINK_BYTES,
                   writer->sink.uncommitted - before);
     krc_stats_set(writer->tracker.stats, KRC_STAT_SINK_UNCOMMITTED, writer->sink.uncommitted);
-    count_records(writer, item);
     report_base64(writer, KRC_JSON_KEY_BASE64, "key");
     report_base64(writer, KRC_JSON_VALUE_BASE64, "value");
     report_progress(writer, item);
-    struct krc_point now = krc_tracker_point(&writer->tracker);
-    return krc_sink_due(&writer->sink) ? commit(writer, &now, error) : KRC_OK;
+    return commit(writer, krc_sink_due(&writer->sink, NULL), error);
 }
 
 int krc_writer_next(struct krc_partition_writer *writer, struct krc_buffer *scratch,
@@ -286,10 +258,10 @@ int krc_writer_next(struct krc_partition_writer *writer, struct krc_buffer *scra
 {
     struct krc_source *source = writer->tracker.source;
     KRC_TRY(failed_before(writer, error));
-    source->records_left = writer->run->records_left;
+    source->filter.records_left = writer->run->records_left;
     int rc = krc_tracker_next(&writer->tracker, scratch, item, error);
     if (writer->run->options->max_records > 0)
-        writer->run->records_left = source->records_left; /* a limit needs one job */
+        writer->run->records_left = source->filter.records_left; /* a limit needs one job */
     if (writer->diverged != KRC_EVENT_NOTE)
         return refuse_divergence(writer, error);
     KRC_TRY(failed_before(writer, error));
@@ -314,10 +286,8 @@ int krc_writer_commit(struct krc_partition_writer *writer, krc_error *error)
 {
     struct krc_point now = krc_tracker_point(&writer->tracker);
     KRC_TRY(failed_before(writer, error));
-    if (krc_writer_has_uncommitted(writer)) {
-        become_writer(writer);
-        return commit(writer, &now, error);
-    }
+    if (krc_writer_has_uncommitted(writer))
+        return commit(writer, KRC_COMMIT_ASKED, error);
     if (has_position(writer) && !writer->has_noted) /* after a shared commit, or a crash */
         krc_writer_note_group(writer, &now);
     return KRC_OK;
@@ -327,49 +297,14 @@ int krc_writer_commit(struct krc_partition_writer *writer, krc_error *error)
  * goes on from the last one, as after a crash. */
 static bool is_cut_short(const struct krc_partition_writer *writer)
 {
-    return (writer->run->stopped || writer->run->ends) && !writer->run->options->follow &&
+    return writer->run->state != KRC_RUN_GOES_ON && !writer->run->options->follow &&
            !writer->joined.is_member && writer->tracker.offsets.state != KRC_ENDED;
 }
 
 bool krc_writer_shares_commits(const struct krc_partition_writer *writer)
 {
-    return !writer->joined.is_member && !writer->sinks->format->is_table && writer->rc >= 0 &&
-           krc_writer_has_uncommitted(writer) && !is_cut_short(writer);
-}
-
-static int write_commits(struct krc_partition_writer *const *writers, size_t count,
-                         struct krc_commit *commits, krc_error *error)
-{
-    bool folder_flushed = false;
-    int64_t begun_ms = krc_monotonic_ms();
-    for (size_t i = 0; i < count; i++)
-        KRC_TRY(krc_sink_begin_flush(&writers[i]->sink, error));
-    for (size_t i = 0; i < count; i++) {
-        struct krc_point now = krc_tracker_point(&writers[i]->tracker);
-        KRC_TRY(krc_sink_flush(&writers[i]->sink, &folder_flushed, error));
-        commits[i] = commit_of(writers[i], &now);
-        commits[i].next = i + 1 < count ? &commits[i + 1] : NULL;
-    }
-    return store_commit(writers[0]->run, commits, begun_ms, error);
-}
-
-/* After a failure, no writer may try again: a second flush would not report lost pages.  The first
- * one reports the failure, and the others end in silence. */
-void krc_writers_commit(struct krc_partition_writer *const *writers, size_t count)
-{
-    if (count == 0)
-        return;
-    struct krc_commit *commits = calloc(count, sizeof *commits);
-    int rc = commits == NULL ? krc_fail_nomem(&writers[0]->why, count * sizeof *commits)
-                             : write_commits(writers, count, commits, &writers[0]->why);
-    for (size_t i = 0; i < count; i++) {
-        struct krc_partition_writer *writer = writers[i];
-        if (rc >= 0)
-            writer->rc = after_commit(writer, &commits[i].point, &writer->why);
-        else
-            writer->rc = i == 0 ? rc : KRC_E_INTERRUPTED;
-    }
-    free(commits);
+    return !writer->joined.is_member && !writer->run->output.kind.sink->is_in_store &&
+           writer->rc >= 0 && krc_writer_has_uncommitted(writer) && !is_cut_short(writer);
 }
 
 static int finish(struct krc_partition_writer *writer, krc_error *error)
@@ -399,53 +334,28 @@ static bool source_failed(const struct krc_partition_writer *writer, int rc)
 }
 
 /* Loads the last commit. 1: there is one; 0: the partition is new. */
-static int load(struct krc_partition_writer *writer, struct krc_start *start,
-                struct krc_stored_sink *sink, krc_error *error)
+static int load(struct krc_partition_writer *writer, struct krc_start *start, krc_error *error)
 {
-    struct krc_store *store = writer->run->target.db;
+    const struct krc_output *out = &writer->run->output;
     const struct krc_topic_partition *place = &writer->place;
-    int has_offset = krc_history_load(&writer->history, store, krc_store_group(writer->run->config),
-                                      true, start, error);
+    int has_offset = krc_history_load(&writer->history, out->db, krc_store_group(out->config), true,
+                                      start, error);
     KRC_TRY(has_offset);
-    if (writer->run->target.cluster.moved)
+    if (out->cluster.moved)
         krc_history_move(&writer->history, start);
-    int has_sink = krc_store_load_sink(store, place->topic, place->partition, sink, error);
+    int has_sink =
+        krc_store_load_sink(out->db, place->topic, place->partition, &writer->sink.at, error);
     KRC_TRY(has_sink);
     if (has_offset != has_sink)
         return krc_fail(error, KRC_E_STORE,
                         "%s has only one of offset and file length of %s-%d, which are always "
                         "committed together: start again in a new target",
-                        writer->run->target.store, place->topic, (int)place->partition);
+                        out->store, place->topic, (int)place->partition);
+    writer->sink.late.newest_ms = -1; /* if there is no row */
+    if (has_sink && out->period_ms > 0)
+        KRC_TRY(krc_store_load_late_batches(out->db, place->topic, place->partition,
+                                            &writer->sink.late, error));
     return has_offset;
-}
-
-/* Opens the output where the last commit has left it.  `stored`: NULL if there is none. */
-static int open_sink(struct krc_partition_writer *writer, const struct krc_stored_sink *stored,
-                     krc_error *error)
-{
-    struct krc_replay_run *run = writer->run;
-    const struct krc_topic_partition *place = &writer->place;
-    KRC_TRY(
-        krc_sink_open(&writer->sink, writer->sinks, place, stored, writer->history.number, error));
-    if (writer->sinks->period_ms == 0 || writer->sink.at.max_timestamp_ms < 0)
-        return KRC_OK;
-    krc_committer_pause(&run->committer);
-    int rc = krc_store_load_late_batches(run->target.db, place->topic, place->partition,
-                                         &writer->sink.late, error);
-    krc_committer_resume(&run->committer);
-    return rc;
-}
-
-/* Once in a run. */
-static void report_unprotected(struct krc_partition_writer *writer)
-{
-    struct krc_replay_run *run = writer->run;
-    pthread_mutex_lock(&run->mutex);
-    bool reported = run->reported_unprotected;
-    run->reported_unprotected = true;
-    pthread_mutex_unlock(&run->mutex);
-    if (!reported)
-        krc_run_event(run, KRC_EVENT_NOTE, &writer->place, 0, 0, "%s", KRC_UNPROTECTED);
 }
 
 int krc_writer_begin(struct krc_partition_writer *writer, struct krc_source *source,
@@ -453,26 +363,25 @@ int krc_writer_begin(struct krc_partition_writer *writer, struct krc_source *sou
 {
     struct krc_replay_run *run = writer->run;
     struct krc_start start;
-    struct krc_stored_sink stored;
     source->until = writer->until;
-    source->unpacker = writer->unpacker;
-    source->whole_batches = run->target.format->whole_batches;
-    source->records_left = run->records_left;
+    source->filter.unpacker = writer->unpacker;
+    source->filter.unpack = krc_unpacker_open;
+    source->filter.whole_batches = run->output.kind.format->whole_batches;
+    source->filter.records_left = run->records_left;
     krc_tracker_open(&writer->tracker, &writer->place, source, on_event, writer);
     writer->tracker.now_ms = krc_now_ms();
     krc_committer_pause(&run->committer);
-    int known = load(writer, &start, &stored, error);
+    int known = load(writer, &start, error);
     krc_committer_resume(&run->committer);
     KRC_TRY(known);
-    int goes_on = known;
-    if (writer->joined.is_member)
-        goes_on = krc_writer_take_over(writer, &start, error);
+    int goes_on = writer->joined.is_member ? krc_writer_take_over(writer, &start, error) : known;
     KRC_TRY(goes_on);
     writer->committed = writer->history.base;
-    if (krc_history_unprotected(&writer->history, &start))
-        report_unprotected(writer);
-    KRC_TRY(open_sink(writer, known ? &stored : NULL, error));
-    writer->sink.full |= !goes_on && writer->sink.file.fd >= 0;
+    if (krc_history_unprotected(&writer->history, &start) && is_first(run, NOTE_UNPROTECTED))
+        krc_run_event(run, KRC_EVENT_NOTE, &writer->place, 0, 0, "%s", KRC_UNPROTECTED);
+    KRC_TRY(krc_sink_open(&writer->sink, &run->output, writer->history.number, error));
+    if (!goes_on)
+        krc_sink_end_file(&writer->sink);
     pthread_mutex_lock(&run->mutex);
     run->progress.total_offsets += grown(writer);
     pthread_mutex_unlock(&run->mutex);

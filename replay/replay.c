@@ -9,9 +9,8 @@
 #include "base/names.h"
 #include "base/partition_map.h"
 #include "replay/job.h"
-#include "replay/pending.h"
-#include "replay/predecessor.h"
-#include "replay/sink/rotation.h"
+#include "replay/group/pending.h"
+#include "replay/group/predecessor.h"
 
 /* ---- Threads ------------------------------------------------------------------------------- */
 
@@ -66,7 +65,7 @@ static int work_together(struct krc_replay_run *run, krc_error *error)
     if (run->client != NULL && started + 1 < run->jobs) {
         rc = krc_fail(error, KRC_E_NOMEM, "cannot start more than %zu threads: use fewer --jobs",
                       started + 1);
-        run->ends = true;
+        krc_run_end(run);
     } else {
         work(run);
     }
@@ -79,28 +78,19 @@ static int work_together(struct krc_replay_run *run, krc_error *error)
 
 /* ---- Options, source and target ------------------------------------------------------------ */
 
-static int check_partition(const struct krc_replay_run *run,
-                           const struct krc_replay_partition *wanted, krc_error *error)
-{
-    if (run->client == NULL &&
-        krc_log_places_get(&run->places, wanted->topic, wanted->partition) == NULL)
-        return krc_fail(error, KRC_E_NOT_FOUND, "the log folders have no partition %s-%d",
-                        wanted->topic, (int)wanted->partition);
-    if (run->target.format->is_table && run->config->format_07)
-        return krc_fail(error, KRC_E_INVALID,
-                        "a SQLite table cannot hold Kafka 0.7's compressed sets, whose records "
-                        "share an offset: use --to DIR");
-    return KRC_OK;
-}
-
-static int check_listed_once(const krc_replay_options *options, krc_error *error)
+static int check_partitions(const struct krc_replay_run *run, krc_error *error)
 {
     struct krc_partition_map seen = {0};
     int rc = KRC_OK;
-    for (size_t i = 0; rc == KRC_OK && i < options->partition_count; i++) {
-        const struct krc_replay_partition *p = &options->partitions[i];
-        rc = krc_partition_map_add(&seen, p->topic, p->partition, i, error);
-        if (rc == 1)
+    for (size_t i = 0; rc == KRC_OK && i < run->options->partition_count; i++) {
+        const struct krc_replay_partition *p = &run->options->partitions[i];
+        rc = krc_check_interrupt(&run->config->interrupt, "partitions were looked up", error);
+        if (rc == KRC_OK && run->client == NULL &&
+            krc_log_places_get(&run->places, p->topic, p->partition) == NULL)
+            rc = krc_fail(error, KRC_E_NOT_FOUND, "the log folders have no partition %s-%d",
+                          p->topic, (int)p->partition);
+        if (rc == KRC_OK &&
+            (rc = krc_partition_map_add(&seen, p->topic, p->partition, i, error)) == 1)
             rc = krc_fail(error, KRC_E_INVALID, "%s-%d is listed twice", p->topic,
                           (int)p->partition);
     }
@@ -111,37 +101,28 @@ static int check_listed_once(const krc_replay_options *options, krc_error *error
 static int check_options(const krc_config *config, const krc_replay_options *options,
                          krc_error *error)
 {
-    const struct krc_sink_format *format = krc_sink_format_of(options);
-    bool is_compressed = options->compression != KRC_REPLAY_PLAIN, joins = options->join;
-    bool rotates = options->rotate_bytes > 0 || krc_rotation_period_ms(config, options) > 0;
-    bool has_store = config->store_file[0] != '\0', has_jobs = options->jobs > 1;
+    struct krc_output_kind kind = krc_output_kind_of(options);
+    const char *objection = KRC_OPTIONAL(kind.format->objection, config, options);
+    bool has_jobs = options->jobs > 1, joins = options->join;
     int level = options->compression_level;
     const struct {
         bool applies;
         const char *text;
     } faults[] = {
-        {format->is_table && (has_store || has_jobs),
-         "a SQLite file has its own offsets and one writer: use neither another store nor more "
-         "jobs"},
-        {format->is_table && (is_compressed || rotates || options->format != KRC_REPLAY_JSONL),
-         "format, compression and rotation are for files: a SQLite table has none"},
+        {objection != NULL, objection},
         {options->rotate_hours > 0 && config->rotate_interval_ms > 0,
          "rotate_hours and rotate.interval.ms exclude each other: set one of them"},
         {options->max_records > 0 && has_jobs,
          "a limit of records needs one job: with several, which records come first is left to "
          "chance"},
-        {(is_compressed && !format->compresses) || (config->format_07 && format->whole_batches),
-         "segments keep batches as they are: they cannot be compressed, or come from Kafka 0.7"},
         {joins && (config->bootstrap_servers[0] == '\0' || config->group_id[0] == '\0'),
          "to join a group, set bootstrap.servers and group.id"},
-        {joins && !format->joins,
-         "a member of a group cannot write segments: the marker that ends a transaction may be in "
-         "another member's output"},
-        {joins && has_store, "a member's output has its own offsets: use no other store"},
+        {joins && config->store_file[0] != '\0',
+         "a member's output has its own offsets: use no other store"},
         {joins && (has_jobs || options->max_records > 0 || options->new_history),
          "a member of a group is one job: use neither more jobs, nor a limit of records, nor a new "
          "history"},
-        {level < 0 || level > krc_sink_compression_of(options)->highest_level,
+        {level < 0 || level > kind.compression->highest_level,
          "the compression level is out of range: use 1 to 9 with gzip, or 1 to 19 with zstd"},
         {options->delimiter.len > 32, "the delimiter is too long: use at most 32 bytes"},
     };
@@ -170,7 +151,7 @@ static int count_records(struct krc_replay_run *run, krc_error *error)
     for (size_t i = 0; options->max_records > 0 && i < options->partition_count; i++) {
         const struct krc_replay_partition *p = &options->partitions[i];
         struct krc_stored row;
-        int rc = krc_store_load(run->target.db, group, p->topic, p->partition, &row, error);
+        int rc = krc_store_load(run->output.db, group, p->topic, p->partition, &row, error);
         KRC_TRY(rc);
         if (rc == 1)
             run->records_left -= row.account.delivered;
@@ -178,13 +159,13 @@ static int count_records(struct krc_replay_run *run, krc_error *error)
     return KRC_OK;
 }
 
-static int open_target(struct krc_replay_run *run, krc_error *error)
+static int open_output(struct krc_replay_run *run, krc_error *error)
 {
     struct krc_cluster_here here = {
         .client = run->client, .places = &run->places, .moved = run->config->moved_cluster};
-    int rc = krc_target_open(&run->target, run->config, run->options, run->decoder, &here, error);
-    if (run->target.upgrade_note[0] != '\0')
-        krc_run_note(run, "", run->target.upgrade_note);
+    int rc = krc_output_open(&run->output, run->config, run->options, run->decoder, &here, error);
+    if (run->output.upgrade_note[0] != '\0')
+        krc_run_note(run, "", run->output.upgrade_note);
     KRC_TRY(rc);
     if (krc_cluster_id_here(&here)[0] == '\0')
         krc_run_note(run, "",
@@ -196,40 +177,17 @@ static int open_target(struct krc_replay_run *run, krc_error *error)
 
 static int prepare(struct krc_replay_run *run, krc_error *error)
 {
-    const krc_config *config = run->config;
-    struct krc_target *target = &run->target;
-    int64_t interval = config->commit_interval_bytes, rotate = run->options->rotate_bytes;
-    int level = run->options->compression_level;
-    run->sinks = (struct krc_sink_run){
-        .options = run->options,
-        .format = target->format,
-        .compression = {.codec = krc_sink_compression_of(run->options)->codec,
-                        .level = level > 0 ? level : 1},
-        .commit_interval = rotate > 0 && rotate < interval ? rotate : interval,
-        .period_ms = target->period_ms,
-        .read_uncommitted = config->read_uncommitted,
-        .folder = target->folder,
-        .folder_path = target->path,
-        .store = target->db,
-        .decoder = run->decoder,
-    };
-    for (size_t i = 0; i < run->options->partition_count; i++) {
-        KRC_TRY(krc_check_interrupt(&config->interrupt, "partitions were looked up", error));
-        KRC_TRY(check_partition(run, &run->options->partitions[i], error));
-    }
-    KRC_TRY(check_listed_once(run->options, error));
+    if (!run->options->join) /* a member first has to know which commits count */
+        KRC_TRY(krc_output_recover(&run->output, NULL, error));
+    KRC_TRY(check_partitions(run, error));
     KRC_TRY(count_records(run, error));
-    if (target->format->is_table)
-        KRC_TRY(krc_insert_open(&run->sinks.insert, target->db, run->decoder != NULL, error));
-    if (target->period_ms > 0)
-        KRC_TRY(krc_store_create_late_batches(target->db, error));
     if (!run->options->recover)
-        KRC_TRY(krc_decoder_use_store(run->decoder, target->db, error));
+        KRC_TRY(krc_decoder_use_store(run->decoder, run->output.db, error));
     if (!run->options->join)
         return KRC_OK;
     /* now, because pending commits are compared by the topic ids of the new cluster */
     KRC_TRY(krc_committer_store_cluster(&run->committer, error));
-    target->cluster.moved = false;
+    run->output.cluster.moved = false;
     KRC_TRY(krc_pending_prepare(run, error));
     KRC_TRY(krc_predecessor_remove(run, error));
     return krc_unanswered_resolve_all(run, error);
@@ -280,7 +238,7 @@ static int open_decoder(struct krc_replay_run *run, krc_error *error)
 {
     struct krc_decoder_owner owner = {run->config, krc_run_note, lock_store, run};
     KRC_TRY(krc_decoder_open(&run->decoder, &owner, error));
-    if (run->decoder != NULL && !krc_sink_format_of(run->options)->decodes)
+    if (run->decoder != NULL && !krc_output_kind_of(run->options).format->decodes)
         return krc_fail(error, KRC_E_INVALID, "--decode needs JSON lines or a SQLite table");
     return KRC_OK;
 }
@@ -308,9 +266,9 @@ static int prepare_and_work(struct krc_replay_run *run, krc_error *error)
     if (rc >= 0)
         rc = krc_committer_store_cluster(&run->committer, error);
     if (rc >= 0)
-        return krc_target_checkpoint(&run->target, false, error);
+        return krc_output_checkpoint(&run->output, false, error);
     krc_error ignored; /* the other partitions must be readable; the first failure is reported */
-    (void)!krc_target_checkpoint(&run->target, true, &ignored);
+    (void)!krc_output_checkpoint(&run->output, true, &ignored);
     return rc;
 }
 
@@ -319,15 +277,13 @@ static int run_all(struct krc_replay_run *run, krc_error *error)
     raise_descriptor_limit();
     run->jobs = count_jobs(run->options);
     run->writers_per_commit = count_writers_per_commit(run);
-    KRC_TRY(open_target(run, error));
-    krc_committer_init(&run->committer, run->target.db, krc_store_group(run->config),
-                       &run->target.cluster);
-    int rc = prepare_and_work(run, error);
+    krc_committer_init(&run->committer, &run->output);
+    int rc = open_output(run, error);
+    bool stays = rc >= 0 && run->options->join; /* a member's output, for its next run */
+    if (rc >= 0)
+        rc = prepare_and_work(run, error);
     krc_committer_free(&run->committer);
-    krc_insert_close(run->sinks.insert);
-    if (rc < 0 && !run->options->join)
-        krc_target_discard(&run->target);
-    krc_target_close(&run->target);
+    krc_output_close(&run->output, rc < 0 && !stays);
     return rc;
 }
 

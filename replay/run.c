@@ -41,7 +41,7 @@ void krc_run_note(void *run, const char *topic, const char *text)
 void krc_run_fail(struct krc_replay_run *run, int rc, const krc_error *error)
 {
     if (rc == KRC_E_INTERRUPTED) {
-        run->ends = true;
+        krc_run_end(run);
         return;
     }
     krc_stats_add(run->config->stats, KRC_STAT_ERRORS, 1);
@@ -63,9 +63,9 @@ bool krc_run_ask(void *arg)
     pthread_mutex_lock(&run->mutex);
     if ((options->stop != NULL && options->stop(options->arg)) ||
         krc_is_interrupted(&run->interrupt))
-        run->stopped = true;
+        run->state = KRC_RUN_STOPPED;
     pthread_mutex_unlock(&run->mutex);
-    return run->stopped;
+    return run->state == KRC_RUN_STOPPED;
 }
 
 bool krc_run_is_stopped(const struct krc_replay_run *run)
@@ -75,7 +75,14 @@ bool krc_run_is_stopped(const struct krc_replay_run *run)
 
 void krc_run_end(struct krc_replay_run *run)
 {
-    pthread_mutex_lock(&run->mutex);
-    run->ends = true;
-    pthread_mutex_unlock(&run->mutex);
+    enum krc_run_state expected = KRC_RUN_GOES_ON;
+    atomic_compare_exchange_strong(&run->state, &expected, KRC_RUN_FAILED);
+}
+
+int krc_run_store_setting(struct krc_replay_run *run, const char *name, const char *value,
+                          krc_error *error)
+{
+    struct krc_store *db = run->output.db;
+    KRC_TRY(krc_store_begin(db, error));
+    return krc_store_end(db, krc_store_set_setting(db, name, value, error), error);
 }

@@ -1,18 +1,23 @@
 /*
  * A replay writes topics to files or a SQLite table, each record exactly once.  A run of it has
- * jobs, a thread each, and writes each partition by a partition writer.  This room sees consumer/'s
- * sources and store/; replay/sink/ has the outputs.  Here is what all of a run share: krc_replay
- * owns it.
+ * jobs, a thread each, and writes each partition by a partition writer.  This module sees consumer/'s
+ * sources, store/ and output/.  Here is what all of a run share: krc_replay owns it.
  */
 #ifndef KRC_REPLAY_RUN_H
 #define KRC_REPLAY_RUN_H
 
 #include "consumer/driver/client.h"
 #include "replay/committer.h"
-#include "replay/lineage.h"
-#include "replay/sink/target.h"
+#include "replay/group/lineage.h"
+#include "output/output.h"
 
 struct krc_partition_writer;
+
+enum krc_run_state {
+    KRC_RUN_GOES_ON,
+    KRC_RUN_FAILED,  /* begin no more partitions: they would fail, too */
+    KRC_RUN_STOPPED, /* by the application: all waits end, too */
+};
 
 struct krc_replay_run {
     const krc_config *config; /* a copy, by which all waits and walks end once it is stopped */
@@ -21,30 +26,26 @@ struct krc_replay_run {
     struct krc_log_places places; /* log folders */
     struct krc_client *client;    /* a cluster: the first job's; NULL: log folders */
     struct krc_decoder *decoder;  /* NULL: none */
-    struct krc_target target;
-    struct krc_sink_run sinks;
+    struct krc_output output;
     struct krc_committer committer;
-    struct krc_partition_writer
-        *inserting;             /* SQLite: whose rows the open transaction has; or NULL */
+    struct krc_partition_writer *inserting; /* whose turn it is, if one sink at a time writes */
     struct krc_workers workers; /* threads without a job, or whose job has ended, help the others */
     size_t jobs;
     size_t writers_per_commit; /* how many writers of a job may wait for their last commit */
     atomic_size_t threads;     /* that have started */
     atomic_size_t begun_jobs;  /* of a cluster: they have their first writers */
     atomic_size_t ended_jobs;
-    atomic_size_t writers;         /* of all jobs */
-    atomic_size_t next_partition;  /* of log folders */
-    pthread_mutex_t mutex;         /* for what follows, and the callbacks */
-    atomic_bool ends;              /* begin no more: it would fail, too */
-    atomic_bool stopped;           /* by the application */
+    atomic_size_t writers;        /* of all jobs */
+    atomic_size_t next_partition; /* of log folders */
+    pthread_mutex_t mutex;        /* for what follows, and the callbacks */
+    _Atomic(enum krc_run_state) state;
     atomic_bool group_unreachable; /* its coordinator does not answer: send no more notes */
-    atomic_int base64_fields;      /* that were reported: enum krc_json_base64_field */
+    atomic_int notes;              /* that were reported, and are not repeated: a bit each */
     atomic_size_t caught_up_jobs;
-    int64_t records_left; /* that the output may take; KRC_NO_END */
-    bool reported_unprotected;
+    int64_t records_left;          /* that the output may take; KRC_NO_END */
     int unanswered;                /* commits of a member, in a row */
-    char sink_id[KRC_SINK_ID + 1]; /* of a member's output (replay/lineage.h) */
-    char *member_id;               /* that the store has (replay/predecessor.h) */
+    char sink_id[KRC_SINK_ID + 1]; /* of a member's output (replay/group/lineage.h) */
+    char *member_id;               /* that the store has (replay/group/predecessor.h) */
     struct krc_replay_progress progress;
     int rc; /* the first failure */
     krc_error error;
@@ -64,8 +65,12 @@ void krc_run_note(void *run, const char *topic, const char *text);
 /* Reports the failure of a partition, and keeps the first; an interrupt only ends the run. */
 void krc_run_fail(struct krc_replay_run *run, int rc, const krc_error *error);
 
-/* Begins no more partitions. */
+/* After a failure that all partitions would have. */
 void krc_run_end(struct krc_replay_run *run);
+
+/* Stores a setting of the output, in a transaction of its own. */
+int krc_run_store_setting(struct krc_replay_run *run, const char *name, const char *value,
+                          krc_error *error) KRC_MUST_USE;
 
 /* Asks the application whether to stop, for krc_config.interrupt; and the same with its mutex free,
  * by way of that. */

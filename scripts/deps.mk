@@ -1,5 +1,12 @@
 # Required and optional libraries.  The build reports missing optional ones, and what krc then
-# lacks.  WITHOUT_ISAL=1 and WITHOUT_CURL=1 leave them out.
+# lacks.  WITHOUT_ISAL=1, WITHOUT_CURL=1 and WITHOUT_KERBEROS=1 leave them out.
+
+# A static program loads no library, and Debian has no static ISA-L.
+ifeq ($(VARIANT),static)
+$(foreach name,LINK_OPENSSL WITHOUT_ISAL WITHOUT_CURL WITHOUT_KERBEROS,$(eval override $(name) := 1))
+REQUIRED := $(patsubst libuv,$(shell $(PKG) --exists libuv-static && echo libuv-static || echo libuv),$(REQUIRED))
+PKG      += --static
+endif
 
 MISSING := $(strip $(foreach p,$(REQUIRED),$(if $(shell $(PKG) --exists $(p) 2>/dev/null && echo y),,$(p))))
 DEPS_CFLAGS := $(shell $(PKG) --cflags $(REQUIRED) 2>/dev/null)
@@ -21,7 +28,7 @@ else
 LOST += "note: built without ISA-L (libisal-dev): gzip and checksums take two to six times as long"
 endif
 
-# libcurl is not linked, but loaded by security/http.c.
+# libcurl is not linked, but loaded by base/http.c.
 HAVE_CURL := $(if $(WITHOUT_CURL),,$(shell $(PKG) --exists libcurl 2>/dev/null && echo y))
 ifeq ($(HAVE_CURL),y)
 DEPS_CFLAGS += -DKRC_WITH_CURL $(shell $(PKG) --cflags libcurl)
@@ -29,11 +36,21 @@ else
 LOST += "note: built without libcurl (libcurl4-openssl-dev): no tokens or schemas by HTTP"
 endif
 
+# The same for MIT Kerberos and kafka/security/kerberos.c.
+HAVE_KERBEROS := $(if $(WITHOUT_KERBEROS),,$(shell $(PKG) --exists mit-krb5-gssapi 2>/dev/null && echo y))
+ifeq ($(HAVE_KERBEROS),y)
+DEPS_CFLAGS += -DKRC_WITH_KERBEROS $(shell $(PKG) --cflags mit-krb5-gssapi)
+else
+LOST += "note: built without MIT Kerberos (libkrb5-dev): no GSSAPI"
+endif
+
 .PHONY: deps
 deps:
+	@for tool in $(firstword $(CC)) pkg-config; do command -v $$tool >/dev/null || \
+	    { echo "missing program: $$tool" >&2; scripts/setup show >&2; exit 1; }; done
 ifneq ($(MISSING),)
 	@echo "missing libraries (pkg-config does not find them): $(MISSING)" >&2
-	@echo "on Debian: scripts/setup build; on other systems: README.md names the packages" >&2
+	@scripts/setup show >&2
 	@exit 1
 endif
 	@for line in $(LOST); do echo "$$line"; done

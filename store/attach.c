@@ -100,6 +100,7 @@ static int require_tables(struct krc_store *store, krc_error *error)
 int krc_store_attach(struct krc_store **store, struct sqlite3 *db, krc_error *error)
 {
     *store = NULL;
+    KRC_TRY(krc_store_require_sqlite(error));
     struct krc_store *s = calloc(1, sizeof *s);
     if (s == NULL || (s->path = name_of(db)) == NULL) {
         free(s);

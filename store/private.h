@@ -1,5 +1,5 @@
 /*
- * Shared by the store's files.  Only these, the SQLite sink and decode/ include sqlite3.h.
+ * Shared by the store's files.  Only these, the SQLite sink and output/decode/ include sqlite3.h.
  */
 #ifndef KRC_STORE_PRIVATE_H
 #define KRC_STORE_PRIVATE_H
@@ -99,6 +99,12 @@ int krc_store_require_tables(struct krc_store *store, krc_error *error) KRC_MUST
  * Checks a file before SQLite opens it, so that other programs' files are not even locked.
  */
 int krc_store_check_file(const char *path, krc_error *error) KRC_MUST_USE;
+
+/* KRC_E_UNSUPPORTED: the library that was loaded is too old. */
+int krc_store_require_sqlite(krc_error *error) KRC_MUST_USE;
+
+/* Makes the checkpoints of a connection safe next to other writers. */
+void krc_store_guard_checkpoints(sqlite3 *db);
 
 /* Checks the files beside a database that is open, before SQLite reads them. */
 int krc_store_check_companions(sqlite3 *db, krc_error *error) KRC_MUST_USE;

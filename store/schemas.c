@@ -37,11 +37,12 @@ static int run(struct krc_store *store, const char *sql, const char *const *text
     return rc < 0 ? rc : step == SQLITE_ROW;
 }
 
-/* The store may come from somebody else: an answer is cut to the size that a registry may send. */
+/* The store may come from somebody else: an answer is truncated to twice KRC_SCHEMA_TEXT_MAX,
+ * which leaves room for the escapes that a bare schema gets. */
 int krc_store_load_schema(struct krc_store *store, const char *path, struct krc_buffer *answer,
                           krc_error *error)
 {
-    return run(store, "SELECT substr(answer, 1, 1 << 20) FROM schemas WHERE path = ?", &path,
+    return run(store, "SELECT substr(answer, 1, 16 << 20) FROM schemas WHERE path = ?", &path,
                answer, error);
 }
 

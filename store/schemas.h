@@ -8,6 +8,8 @@
 #include "base/buffer.h"
 #include "store/store.h"
 
+enum { KRC_SCHEMA_TEXT_MAX = 8 << 20 }; /* bytes of a registry's response */
+
 int krc_store_create_schemas(struct krc_store *store, krc_error *error) KRC_MUST_USE;
 
 /* 1: found; 0: none. */

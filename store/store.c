@@ -3,7 +3,6 @@
  */
 #include "store/store.h"
 
-#include <krc-tools.h>
 #include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -173,6 +172,7 @@ static int connect(struct krc_store *store, const char *name, int flags, krc_err
         return rc;
     KRC_TRY(krc_store_check_companions(store->db, error));
     sqlite3_busy_handler(store->db, on_busy, store);
+    krc_store_guard_checkpoints(store->db);
     return sqlite3_exec(store->db, "SELECT 1 FROM sqlite_schema", NULL, NULL, NULL);
 }
 
@@ -261,6 +261,7 @@ static int require_tables(struct krc_store *store, krc_error *error)
 static int open_file(struct krc_store *store, enum krc_store_mode mode, bool upgrades,
                      krc_error *error)
 {
+    KRC_TRY(krc_store_require_sqlite(error));
     int there = krc_store_check_file(store->path, error);
     if (there < 0)
         return there;

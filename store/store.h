@@ -53,6 +53,9 @@ int krc_store_attach(struct krc_store **store, struct sqlite3 *db, krc_error *er
 
 void krc_store_close(struct krc_store *store); /* does not close an application's connection */
 
+/* How the note about an upgraded store begins.  That cannot be undone, so it is always shown. */
+#define KRC_UPGRADE_NOTE "upgraded the offset store "
+
 /* Whether opening or attaching has upgraded the tables.  The user must then get `note`. */
 enum { KRC_UPGRADE_NOTE_MAX = 448 };
 bool krc_store_was_upgraded(const struct krc_store *store, char note[KRC_UPGRADE_NOTE_MAX]);
@@ -175,7 +178,7 @@ int krc_store_load_sink(struct krc_store *store, const char *topic, int32_t part
 int krc_store_put_sink(struct krc_store *store, const char *topic, int32_t partition,
                        const struct krc_stored_sink *sink, krc_error *error) KRC_MUST_USE;
 
-/* What rotation by time remembers besides `max_timestamp_ms` (replay/sink/rotation.h).  The table
+/* What rotation by time remembers besides `max_timestamp_ms` (output/rotation.h).  The table
  * has to be created first.  Load: 1 found; 0 none. */
 struct krc_late_batches {
     int64_t newest_ms; /* of the series of strays that was written last; -1: no series */

@@ -1,7 +1,9 @@
 /*
  * Reads what a store knows of the past: accounts, resets and throughput.
  */
-#include <krc-tools.h>
+#include "store/survey.h"
+
+#include <stdio.h>
 
 #include "store/private.h"
 #include "store/store.h"

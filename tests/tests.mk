@@ -1,10 +1,9 @@
-# The tests.  tests/<room>/test_*.c is one program each, built against the static library and
-# `check`; tests/cmd/*.sh run the command; tests/fuzz/fuzz_*.c are fuzz targets.
+# The tests: tests/README.md.
 
 CHECK_CFLAGS := $(shell $(PKG) --cflags check 2>/dev/null)
 CHECK_LIBS   := $(shell $(PKG) --libs check openssl 2>/dev/null) -lsnappy
 
-UNIT_SRC    := $(sort $(wildcard tests/*/test_*.c tests/*/*/test_*.c))
+UNIT_SRC    := $(sort $(wildcard tests/unit/*/test_*.c tests/unit/*/*/test_*.c tests/fault/test_*.c))
 UNIT_BIN    := $(UNIT_SRC:%.c=$(BUILD)/%)
 SUPPORT_OBJ := $(patsubst %.c,$(BUILD)/%.o,$(wildcard tests/support/*.c))
 EXAMPLES    := $(patsubst %.c,$(BUILD)/%,$(sort $(wildcard examples/*.c))) $(BUILD)/examples/raii
@@ -16,7 +15,7 @@ $(UNIT_BIN): $(BUILD)/tests/%: $(BUILD)/tests/%.o $(SUPPORT_OBJ) $(BUILD)/libkrc
 
 $(UNIT_BIN): ALL_LDFLAGS += $(if $(MARK_POINTS),,-Xlinker --wrap=_mark_point)
 
-$(BUILD)/tests/views/test_views: $(BUILD)/cmd/views/snapshot.o $(BUILD)/cmd/views/past.o
+$(BUILD)/tests/unit/cmd/test_views: $(BUILD)/cmd/views/snapshot.o $(BUILD)/cmd/views/past.o
 
 # Makes allocations fail.
 $(BUILD)/tests/fault/test_alloc: ALL_LDFLAGS += -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc \
@@ -29,12 +28,15 @@ $(NO_MEMORY): ALL_LDFLAGS += -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc
     -Wl,--wrap=ZSTD_compressCCtx,--wrap=LZ4F_createDecompressionContext,--wrap=deflateInit2_ \
     -Wl,--wrap=LZ4F_decompress,--wrap=inflate,--wrap=deflate,--wrap=isal_deflate
 
+# Selects a format and a target of its own.
+%/replay/test_new_outputs: ALL_LDFLAGS += -Wl,--wrap=krc_output_kind_of
+
 # Counts the bytes that memmove moves.
-$(BUILD)/tests/cluster/test_scale $(BUILD)/tests/store/test_committed: \
+$(BUILD)/tests/unit/kafka/cluster/test_scale $(BUILD)/tests/unit/admin/test_committed: \
     ALL_LDFLAGS += -Wl,--wrap=memmove
 
 # Each target ends with "N passed, N failed", and `check` with the sum (scripts/tally).
-CHECKS := layers documented header $(if $(filter release,$(VARIANT)),hardening abi python) \
+CHECKS := layers documented header $(if $(filter release,$(VARIANT)),hardening footprint abi python) \
           unit model command simulate corpora limits examples tooling faults
 
 .PHONY: check
@@ -43,53 +45,65 @@ check: ## all tests
 
 .PHONY: unit
 UNIT := $(filter-out $(WITHOUT),$(UNIT_BIN))
-WAITS := %/fault/test_alloc %/replay/test_member # the longest start first
+WAITS := %/fault/test_alloc %/replay/group/test_member # the longest start first
 unit: $(UNIT) ## all unit tests
 	@scripts/tally -j unit $(filter $(WAITS),$(UNIT)) $(filter-out $(WAITS),$(UNIT))
 
-# make test ROOM=cluster: the unit tests of one room.
+MODULE ?= $(ROOM)
 .PHONY: test
-test: $(filter $(BUILD)/tests/$(ROOM)/%,$(UNIT_BIN)) ## the unit tests of one room: ROOM=cluster
-	@$(if $^,scripts/tally -j $(ROOM) $^,echo "test: which room? ROOM=..., one of: \
-	    $(sort $(patsubst tests/%/,%,$(dir $(UNIT_SRC))))" >&2; exit 1)
+test: $(foreach bin,$(UNIT_BIN),$(if $(findstring /$(MODULE)/,$(bin)),$(bin))) ## the unit tests of one module: MODULE=kafka/cluster
+	@$(if $^,scripts/tally -j $(MODULE) $^,echo "test: which module? MODULE=..., one of: \
+	    $(sort $(patsubst tests/unit/%/,%,$(filter tests/unit/%,$(dir $(UNIT_SRC)))))" >&2; exit 1)
 
 .PHONY: check-fast
 check-fast: ## all but the slowest unit tests, the state machine, layers: within a minute
 	+@scripts/tally -j "" $(patsubst %,"$(MAKE) --no-print-directory %",layers documented header model) \
 	    "$(MAKE) --no-print-directory unit WITHOUT='%/test_alloc %/test_random %/test_cuts %/test_backoff'"
 
+# What runs on several threads: --jobs, asynchronous commits, and the metrics' server.
+THREADED := $(filter %/test_workers %/test_unpacker %/test_committer %/test_replay %/test_follow \
+                     %/test_live %/test_closing %/test_embedded %/test_stats,$(UNIT_BIN))
+
+.PHONY: check-threads threaded
+check-threads: ## the tests with several threads, under ThreadSanitizer
+	+@$(MAKE) --no-print-directory threaded VARIANT=tsan
+threaded: $(THREADED) $(BUILD)/krc $(BUILD)/bench/generate $(BUILD)/tests/fault/shim.so
+	@$(FAULT_RUN) $(IN_MEMORY) TSAN_OPTIONS=suppressions=$(CURDIR)/tests/support/tsan.supp \
+	    scripts/tally -j threads "sh tests/fault/sharing.sh" "sh tests/cli/replay.sh" \
+	    "sh tests/cli/metrics.sh" $(THREADED)
+
 # A broker that sends invalid responses.
-HOSTILE := $(BUILD)/tests/cmd/hostile
+HOSTILE := $(BUILD)/tests/cli/hostile
 $(HOSTILE): $(HOSTILE).o $(SUPPORT_OBJ) $(BUILD)/libkrc.a
 	$(Q)$(CC) $(ALL_LDFLAGS) $^ -o $@ $(CHECK_LIBS) $(LIBS)
 
-# For tests/cmd/growth.sh.
+# For tests/cli/growth.sh.
 ASSIGN      := $(BUILD)/bench/assign
-COMPARISONS := $(BUILD)/tests/cmd/comparisons.so
-$(COMPARISONS): tests/cmd/comparisons.c
+COMPARISONS := $(BUILD)/tests/cli/comparisons.so
+$(COMPARISONS): tests/cli/comparisons.c
 	@mkdir -p $(@D)
 	$(Q)$(CC) -std=c11 -fPIC -O2 $(WARN) -shared $< -o $@
 
 .PHONY: command
 command: $(BUILD)/tests/fault/cluster
-command: $(BUILD)/krc $(HOSTILE) $(ASSIGN) $(COMPARISONS) ## the tests of the command: tests/cmd/*.sh
+command: $(BUILD)/krc $(HOSTILE) $(ASSIGN) $(COMPARISONS) ## the tests of the command: tests/cli/*.sh
 	@KRC=$(BUILD)/krc HOSTILE=$(HOSTILE) ASSIGN=$(ASSIGN) COMPARISONS=$(COMPARISONS) \
 	    CLUSTER=$(BUILD)/tests/fault/cluster \
 	    scripts/tally -j command \
-	    $(patsubst %,"sh %",$(filter-out tests/cmd/stop.sh,$(sort $(wildcard tests/cmd/*.sh)))) \
-	    -- "sh tests/cmd/stop.sh"
+	    $(patsubst %,"sh %",$(filter-out tests/cli/stop.sh,$(sort $(wildcard tests/cli/*.sh)))) \
+	    -- "sh tests/cli/stop.sh"
 
 .PHONY: check-prometheus
 check-prometheus: $(BUILD)/krc ## let promtool check the metrics, the alert rules and the dashboard
-	@KRC=$< sh tests/metrics/prometheus.sh
+	@KRC=$< sh tests/cli/metrics/prometheus.sh
 
 .PHONY: tooling
 tooling: all ## the tests of scripts/ and make install
-	+@BUILD=$(BUILD) TEST_CFLAGS="$(CFLAGS_$(VARIANT))" scripts/tally tooling $(patsubst %,"sh %",$(sort $(wildcard tests/make/*.sh)))
+	+@BUILD=$(BUILD) TEST_CFLAGS="$(CFLAGS_$(VARIANT))" scripts/tally tooling $(patsubst %,"sh %",$(sort $(wildcard tests/tooling/*.sh)))
 
 # ---- The state machine ---------------------------------------------------------------------------
 
-MODEL_SRC := $(wildcard tests/model/*.c offsets/*.c)
+MODEL_SRC := $(wildcard tests/models/offsets/*.c offsets/*.c)
 MODEL_OBJ := $(MODEL_SRC:%.c=$(BUILD)/model.d/%.o)
 
 # With room for two epochs only, so that some have to be merged.
@@ -107,7 +121,7 @@ model: $(BUILD)/model ## visits every state of the offset-tracking machine
 
 .PHONY: model-full
 model-full: model ## also lets SPIN check models of a replay with crashes, and of a group of replays
-	@sh tests/spin/check.sh
+	@sh tests/models/spin/check.sh
 
 # ---- Simulation ----------------------------------------------------------------------------------
 
@@ -127,12 +141,15 @@ simulate: $(BUILD)/simulate ## readers in a simulated cluster with faults: SEEDS
 
 # ---- Generated pages, public header --------------------------------------------------------------
 
-GENERATED := docs/offsets.md docs/gaps.md docs/groups.md docs/configuration.md docs/metrics.md docs/reference.md
+GENERATED := docs/offsets.md docs/gaps.md docs/groups.md docs/configuration.md docs/metrics.md \
+             docs/reference.md docs/reference-admin.md
 .SECONDARY: $(GENERATED:docs/%.md=$(BUILD)/docs/generate/%.o)
 -include $(wildcard $(BUILD)/docs/generate/*.d)
 
-$(BUILD)/docs/reference.md: packaging/reference.awk include/krc.h
-	@mkdir -p $(@D) && awk -f $< -v to=markdown include/krc.h > $@
+$(BUILD)/docs/reference.md: include/krc.h
+$(BUILD)/docs/reference-admin.md: include/krc-admin.h
+$(BUILD)/docs/reference.md $(BUILD)/docs/reference-admin.md: packaging/reference.awk
+	@mkdir -p $(@D) && awk -f packaging/reference.awk -v to=markdown $(filter %.h,$^) > $@
 
 $(BUILD)/docs/%.md: $(BUILD)/docs/generate/%.o $(BUILD)/libkrc.a
 	@$(CC) $(ALL_LDFLAGS) $^ -o $(BUILD)/docs/generate/$* $(LIBS)
@@ -150,17 +167,24 @@ documented: $(GENERATED:%=$(BUILD)/%) ## check that the generated pages match th
 HEADER_FLAGS := -Wall -Wextra -Wpedantic -Werror -Iinclude -fsyntax-only
 
 .PHONY: header
-header: ## compile the public header as C11 and C++17
-	@mkdir -p $(BUILD)
-	@printf '#include <krc.h>\nint main(void) { return KRC_OK; }\n' > $(BUILD)/header.c
-	@cp $(BUILD)/header.c $(BUILD)/header.cc
-	@scripts/tally header \
-	    $(foreach cc,gcc clang,"$(cc) -std=c11 $(HEADER_FLAGS) $(BUILD)/header.c") \
-	    $(foreach cxx,g++ clang++,"$(cxx) -std=c++17 $(HEADER_FLAGS) $(BUILD)/header.cc")
+header: ## compile each public header as C11 and C++17
+	@scripts/tally header $(foreach h,krc.h krc-admin.h, \
+	    $(foreach cc,gcc clang,"$(cc) -std=c11 $(HEADER_FLAGS) -x c include/$(h)") \
+	    $(foreach cxx,g++ clang++,"$(cxx) -std=c++17 $(HEADER_FLAGS) -x c++ include/$(h)"))
 
 .PHONY: hardening
 hardening: all ## check the protections of a release build
 	@scripts/tally hardening $(foreach file,krc libkrc.so libkrc.a,"scripts/hardening $(BUILD)/$(file)")
+
+# README.md's program, linked statically; its brokers are in $BROKERS.
+$(BUILD)/readme/reader: README.md $(BUILD)/libkrc.a
+	@mkdir -p $(@D)
+	@sed -n '/^```c$$/,/^```$$/p' $< | sed '/^```/d; s/"kafka1:9092"/getenv("BROKERS")/' >$@.c
+	$(Q)$(CC) -O2 $(LDFLAGS) -include stdlib.h -Iinclude $@.c $(BUILD)/libkrc.a -o $@ $(LIBS)
+
+.PHONY: footprint
+footprint: $(BUILD)/readme/reader ## check that a plain consumer links no code of tools
+	@tests/tooling/footprint $(BUILD) $(LIB_OBJ)
 
 $(BUILD)/examples/raii.o: examples/raii.cc
 	@mkdir -p $(@D)
@@ -173,13 +197,13 @@ $(EXAMPLES): $(BUILD)/examples/%: $(BUILD)/examples/%.o $(BUILD)/libkrc.so
 
 .PHONY: examples
 examples: $(EXAMPLES) $(HOSTILE) ## build the examples, and run them with a real log
-	@EXAMPLES=$(BUILD)/examples HOSTILE=$(HOSTILE) scripts/tally examples "sh tests/examples.sh"
+	@EXAMPLES=$(BUILD)/examples HOSTILE=$(HOSTILE) scripts/tally examples "sh tests/tooling/examples/check.sh"
 
 # ---- Fuzzing -------------------------------------------------------------------------------------
 
 include tests/fuzz/fuzz.mk
-include tests/limits/limits.mk
-include tests/mutation/mutation.mk
+include tests/fuzz/limits/limits.mk
+include tests/tooling/mutation/mutation.mk
 
 # ---- Real brokers --------------------------------------------------------------------------------
 
@@ -188,34 +212,34 @@ NEWEST  := 4.3.1
 LATEST  := 4.4.0
 CLIENT  := 3.9.1
 OLDER   := 0.11.0.3 1.1.1 2.8.2
-BROKER_RUN := BROKERS=$(BROKERS) KRC=$(BUILD)/krc python3 -B tests/broker/check.py
+BROKER_RUN := BROKERS=$(BROKERS) KRC=$(BUILD)/krc python3 -B tests/kafka/check.py
 
 .PHONY: java
 java:
 	@scripts/setup brokers
 
 .PRECIOUS: $(BROKERS)/%/libs
-$(BROKERS)/%/libs: tests/broker/poms/%.xml | java
+$(BROKERS)/%/libs: tests/kafka/poms/%.xml | java
 	@rm -rf $@
 	@mvn -q -B -f $< dependency:copy-dependencies -DoutputDirectory=$(abspath $@)
 	@touch $@
 
-$(BROKERS)/%/classes: $(BROKERS)/%/libs $(wildcard tests/broker/java/*.java)
+$(BROKERS)/%/classes: $(BROKERS)/%/libs $(wildcard tests/kafka/java/*.java)
 	@rm -rf $@
-	@javac -Xlint:all -Werror -cp '$</*' -d $@ tests/broker/java/*.java
+	@javac -Xlint:all -Werror -cp '$</*' -d $@ tests/kafka/java/*.java
 
 ARCHIVE := $(BROKERS)/$(NEWEST)/classes.jsa
 $(ARCHIVE): $(BROKERS)/$(NEWEST)/libs | $(BROKERS)/$(NEWEST)/classes
 	@rm -f $@
-	@BROKERS=$(BROKERS) python3 -B tests/broker/archive.py $@.$$$$ && mv -f $@.$$$$ $@
+	@BROKERS=$(BROKERS) python3 -B tests/kafka/archive.py $@.$$$$ && mv -f $@.$$$$ $@
 
-$(BROKERS)/kfake: $(wildcard tests/broker/kfake/*) | java
+$(BROKERS)/kfake: $(wildcard tests/kafka/kfake/*) | java
 	@command -v go >/dev/null || { echo "kfake needs Go 1.26 or later" >&2; exit 1; }
-	@cd tests/broker/kfake && go build -o $(abspath $@)
+	@cd tests/kafka/kfake && go build -o $(abspath $@)
 
-.PHONY: check-brokers
-check-brokers: $(BROKERS)/avro/libs
-check-brokers: $(BUILD)/krc $(EXAMPLES) $(ARCHIVE) ## compare krc with Kafka's tools, consumer and broker
+.PHONY: brokers check-brokers
+brokers: $(ARCHIVE) $(BROKERS)/avro/libs
+check-brokers: brokers $(BUILD)/krc $(EXAMPLES) ## compare krc with Kafka's tools, consumer and broker
 	@$(BROKER_RUN) $(SCENARIOS)
 
 .PHONY: pictures
@@ -241,7 +265,7 @@ MACHINES ?= s390x armhf arm64 i386 musl macos freebsd
 .PHONY: check-arch objects portable
 check-arch: ## build for other processors and systems, and test under qemu: MACHINES="s390x musl"
 	@scripts/setup && scripts/setup arch
-	+@scripts/tally check-arch $(MACHINES:%="sh tests/arch/check.sh %")
+	+@scripts/tally check-arch $(MACHINES:%="sh tests/tooling/arch/check.sh %")
 
 objects: $(LIB_OBJ) $(CMD_OBJ)
 
@@ -252,7 +276,7 @@ portable: $(UNIT) $(BUILD)/krc $(PORTABLE_CORPORA:%=$(BUILD)/tests/fuzz/%)
 	@printf '#!/bin/sh\nexec $(EMULATOR) "$(abspath $(BUILD)/krc)" "$$@"\n' > $(BUILD)/run-krc
 	@chmod +x $(BUILD)/run-krc
 	@KRC=$(BUILD)/run-krc scripts/tally -j $(notdir $(BUILD)) $(UNIT:%="$(EMULATOR) %") \
-	    $(PORTABLE_COMMANDS:%="sh tests/cmd/%.sh") \
+	    $(PORTABLE_COMMANDS:%="sh tests/cli/%.sh") \
 	    $(foreach name,$(PORTABLE_CORPORA),"$(EMULATOR) $(BUILD)/tests/fuzz/$(name) tests/fuzz/corpus/$(name)")
 
 # ---- A fresh machine -----------------------------------------------------------------------------
@@ -261,10 +285,30 @@ portable: $(UNIT) $(BUILD)/krc $(PORTABLE_CORPORA:%=$(BUILD)/tests/fuzz/%)
 check-fresh: ## run README.md's commands in new roots of Debian 12 and 13, with all compilers; as root
 	@scripts/check-fresh
 
+.PHONY: check-static check-cmake
+check-static: static $(ARCHIVE) ## the static command in an empty root, also with a real broker; as root
+	@KRC=build/static/krc BROKERS=$(BROKERS) scripts/tally check-static \
+	    "sh tests/tooling/install/static.sh" "python3 -B tests/kafka/check.py static"
+check-cmake: ## build the last commit in another project, with CMake's FetchContent
+	@scripts/tally check-cmake "sh tests/tooling/install/cmake.sh"
+
+SLOW := model-full mutants coverage check-prometheus check-minimal check-reproducible check-arch \
+        check-fresh check-static check-cmake \
+        check-brokers check-sanitized check-versions check-mirror check-pip soak
+
 .PHONY: check-slow
-check-slow: ## what takes too long for each change; run it before a release
-	+@scripts/tally check-slow $(patsubst %,"$(MAKE) --no-print-directory %", \
-	    coverage mutants check-reproducible check-arch soak)
+check-slow: ## what takes too long for each change; run it before a release, as root
+	+@scripts/tally check-slow $(SLOW:%="$(MAKE) --no-print-directory %")
+
+.PHONY: check-minimal
+check-minimal: ## the unit tests of a build without ISA-L, libcurl and Kerberos, and with OpenSSL linked
+	+@$(MAKE) --no-print-directory unit WITHOUT_ISAL=1 WITHOUT_CURL=1 WITHOUT_KERBEROS=1 LINK_OPENSSL=1 BUILD=build/plain
+
+.PHONY: check-sanitized
+check-sanitized: ## the simulation and real brokers, with ASan and UBSan
+	+@scripts/tally check-sanitized \
+	    "$(MAKE) --no-print-directory VARIANT=asan simulate SEEDS=200 FIRST_SEED=1001" \
+	    "$(MAKE) --no-print-directory VARIANT=asan check-brokers SCENARIOS='online secure offsets'"
 
 .PHONY: check-reproducible
 check-reproducible: ## build in two folders, and compare what is installed
@@ -315,7 +359,7 @@ soak: $(FAULT_DEPS) ## the same, 200 kills in 200 MB, and the ledger: MINUTES=30
 
 # ---- Coverage ------------------------------------------------------------------------------------
 
-include tests/coverage/coverage.mk
+include tests/tooling/coverage/coverage.mk
 
 # ---- valgrind ------------------------------------------------------------------------------------
 

@@ -62,11 +62,11 @@ int krc_markers_add(struct krc_markers *m, int64_t producer_id, int64_t offset, 
 {
     if (m->end - m->first == m->capacity)
         KRC_TRY(grow(m, error));
-    int64_t *chain = krc_producers_get(&m->chains, producer_id);
+    int64_t *chain = krc_index_number(&m->chains, producer_id);
     uint32_t head = chain == NULL ? m->end : head_of(*chain);
     if (chain != NULL)
         at(m, tail_of(*chain))->next = m->end;
-    KRC_TRY(krc_producers_put(&m->chains, producer_id, pack(head, m->end), error));
+    KRC_TRY(krc_index_put_number(&m->chains, producer_id, pack(head, m->end), error));
     *at(m, m->end++) =
         (struct krc_marker){.producer_id = producer_id, .offset = offset, .commit = commit};
     return KRC_OK;
@@ -99,7 +99,7 @@ static bool has_gap(const struct krc_markers *m, int64_t offset, int64_t marker)
 static const struct krc_marker *find(const struct krc_markers *m, int64_t producer_id,
                                      int64_t offset)
 {
-    const int64_t *chain = krc_producers_get(&m->chains, producer_id);
+    const int64_t *chain = krc_index_number(&m->chains, producer_id);
     if (chain == NULL)
         return NULL;
     uint32_t i = head_of(*chain);
@@ -127,9 +127,9 @@ int64_t krc_markers_offset(const struct krc_markers *m, int64_t producer_id, int
 static void forget_first(struct krc_markers *m)
 {
     const struct krc_marker *marker = at(m, m->first);
-    int64_t *chain = krc_producers_get(&m->chains, marker->producer_id);
+    int64_t *chain = krc_index_number(&m->chains, marker->producer_id);
     if (head_of(*chain) == tail_of(*chain))
-        krc_producers_remove(&m->chains, marker->producer_id);
+        krc_index_remove(&m->chains, marker->producer_id);
     else
         *chain = pack(marker->next, tail_of(*chain));
     m->first++;
@@ -148,6 +148,6 @@ void krc_markers_free(struct krc_markers *m)
 {
     free(m->ring);
     free(m->gaps);
-    krc_producers_free(&m->chains);
+    krc_index_free(&m->chains);
     *m = (struct krc_markers){0};
 }

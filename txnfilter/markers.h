@@ -12,7 +12,7 @@
 #ifndef KRC_TXNFILTER_MARKERS_H
 #define KRC_TXNFILTER_MARKERS_H
 
-#include "txnfilter/producers.h"
+#include "base/index.h"
 
 enum krc_txn_fate {
     KRC_TXN_UNDECIDED, /* no marker yet */
@@ -26,7 +26,7 @@ struct krc_markers {
     uint32_t capacity;   /* a power of two, or 0 */
     uint32_t first, end; /* numbers of the first marker and of the next new one; they do not wrap at
                             capacity */
-    struct krc_producers chains; /* producer id -> its first and last marker in the ring */
+    struct krc_index chains;     /* producer id -> its first and last marker in the ring */
     struct krc_marker_gap *gaps; /* sorted */
     size_t gap_count;
 };

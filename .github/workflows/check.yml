@@ -1,4 +1,3 @@
-# What .ci/run does, in parts.
 name: check
 on: [push, pull_request]
 
@@ -13,27 +12,7 @@ jobs:
       - run: apt-get update && apt-get install -y git make
       - uses: actions/checkout@v4
       - run: git config --global --add safe.directory '*'
-      - run: scripts/setup && make -j2 check WERROR=1
-      - run: make check-format lint
-
-  sanitizers:
-    strategy:
-      matrix:
-        variant: [asan, ubsan]
-    runs-on: ubuntu-latest
-    container: debian:bookworm
-    steps:
-      - run: apt-get update && apt-get install -y git make
-      - uses: actions/checkout@v4
-      - run: scripts/setup && make -j2 unit corpora VARIANT=${{ matrix.variant }}
-
-  brokers:
-    runs-on: ubuntu-latest
-    container: debian:bookworm
-    steps:
-      - run: apt-get update && apt-get install -y git make
-      - uses: actions/checkout@v4
-      - run: scripts/setup && scripts/setup brokers && make check-brokers SCENARIOS="segments online groups offsets"
+      - run: .ci/run
 
   packages:
     runs-on: ubuntu-latest

@@ -6,8 +6,8 @@
 
 #include <stdlib.h>
 
+#include "base/bytes.h"
 #include "base/vec.h"
-#include "consumer/source/batch_filter.h"
 
 /* Further contents that are not among the unread records are not looked up: they count as read
  * again. */

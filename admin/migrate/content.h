@@ -5,8 +5,7 @@
 #ifndef KRC_ADMIN_MIGRATE_CONTENT_H
 #define KRC_ADMIN_MIGRATE_CONTENT_H
 
-#include <krc-tools.h>
-
+#include "admin/migrate/settings.h"
 #include "base/buffer.h"
 
 struct krc_content {

@@ -163,18 +163,24 @@ static int read_both(struct hinting *h, int64_t offset, krc_error *error)
     return krc_migrate_log_stream(s->to, 0, s->scan_start, take_copy, h, NULL, error);
 }
 
-static void describe(const struct probe *probe, char *text, size_t size)
+static void describe(const struct probe *probe, const struct krc_migrate_labels *labels, char *text,
+                     size_t size)
 {
-    char headers[3 * NAME_SIZE + 64] = "the order of headers differs there (use --ignore-headers)";
+    char headers[3 * NAME_SIZE + 64], timestamps[128];
     unsigned d = probe->differences;
     const char *field =
         d & VALUE       ? "records there with the same key and timestamp have other values"
         : d & KEY       ? "records there with the same value and timestamp have other keys"
-        : d & TIMESTAMP ? "timestamps differ there (use --ignore-timestamps)"
+        : d & TIMESTAMP ? timestamps
                         : "";
+    snprintf(timestamps, sizeof timestamps, "timestamps differ there (use %s)",
+             labels->ignore_timestamps);
     if (probe->header[0] != '\0')
-        snprintf(headers, sizeof headers, "header \"%s\" differs there (use --ignore-header %s)",
-                 probe->header, probe->header);
+        snprintf(headers, sizeof headers, "header \"%s\" differs there (use %s %s)", probe->header,
+                 labels->ignore_header, probe->header);
+    else
+        snprintf(headers, sizeof headers, "the order of headers differs there (use %s)",
+                 labels->ignore_headers);
     snprintf(text, size, "%s%s%s", field, d > HEADERS && d & HEADERS ? ", and " : "",
              d & HEADERS ? headers : "");
 }
@@ -187,7 +193,7 @@ int krc_hint_find(const struct krc_search *search, int64_t offset, char *text, s
     const struct probe *probe = typical(&h);
     text[0] = '\0';
     if (probe != NULL)
-        describe(probe, text, size);
+        describe(probe, &search->to->options->labels, text, size);
     for (size_t i = 0; i < h.count; i++)
         krc_buffer_free(&h.probes[i].headers);
     return rc;

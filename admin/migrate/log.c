@@ -5,8 +5,8 @@
 
 #include <stdlib.h>
 
+#include "base/bytes.h"
 #include "consumer/private.h"
-#include "consumer/source/batch_filter.h"
 
 void krc_migrate_log_trim(struct krc_migrate_log *side)
 {
@@ -28,8 +28,8 @@ int krc_migrate_log_find(struct krc_migrate_log *side, krc_error *error)
 {
     struct krc_log_offsets offsets;
     if (!krc_source_find(side->handle, side->topic, side->partition, &side->found))
-        return krc_fail(error, KRC_E_NOT_FOUND, "partition %s-%d does not exist (see --map-topic)",
-                        side->topic, (int)side->partition);
+        return krc_fail(error, KRC_E_NOT_FOUND, "partition %s-%d does not exist (see %s)",
+                        side->topic, (int)side->partition, side->options->labels.map_topic);
     if (side->has_offsets)
         return KRC_OK;
     if (!*side->is_direct) {

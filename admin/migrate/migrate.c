@@ -2,11 +2,13 @@
  * krc_migrate: runs the searches of many partitions side by side.  In each round, every search runs
  * until it has its verdict or waits (log.h); then each side loads what its logs want.
  */
+#include "admin/migrate/migrate.h"
+
 #include <stdlib.h>
 
 #include "admin/migrate/load.h"
 #include "admin/migrate/verdict.h"
-#include "consumer/source/batch_filter.h"
+#include "base/bytes.h"
 
 enum {
     WAVE_SIZE = 1024, /* partitions that are searched side by side */

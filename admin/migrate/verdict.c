@@ -9,6 +9,7 @@
 
 #include "admin/migrate/audit.h"
 #include "admin/migrate/hint.h"
+#include "base/bytes.h"
 #include "base/topic_partition.h"
 
 /* The window grows from WINDOW_FIRST to WINDOW_LAST while that may help. */
@@ -17,7 +18,7 @@ enum { WINDOW_FIRST = 64, WINDOW_FACTOR = 16, WINDOW_LAST = 16384 };
 const char *krc_verdict_name(enum krc_verdict verdict)
 {
     static const char *const names[] = {"not found", "by timestamp", "exact", "same"};
-    return names[verdict];
+    return (size_t)verdict < sizeof names / sizeof *names ? names[verdict] : "unknown";
 }
 
 struct migrating {
@@ -27,6 +28,7 @@ struct migrating {
     struct krc_migration *m;
     int64_t copied_to; /* as in struct krc_place */
     bool is_guess;     /* the place may be that of an equal record, so nothing can be counted */
+    char evidence[768];
     krc_error *error;
 };
 
@@ -38,7 +40,7 @@ static int conclude(struct migrating *g, enum krc_verdict verdict, int64_t offse
     g->m->verdict = verdict;
     g->m->offset = offset;
     va_start(args, format);
-    vsnprintf(g->m->evidence, sizeof g->m->evidence, format, args);
+    vsnprintf(g->evidence, sizeof g->evidence, format, args);
     va_end(args);
     return KRC_OK;
 }
@@ -47,21 +49,22 @@ static int conclude(struct migrating *g, enum krc_verdict verdict, int64_t offse
 KRC_PRINTF(2, 3)
 static void remark(struct migrating *g, const char *format, ...)
 {
-    char clause[sizeof g->m->evidence];
-    size_t len = strlen(g->m->evidence);
+    char clause[sizeof g->evidence];
+    size_t len = strlen(g->evidence);
     va_list args;
     va_start(args, format);
     vsnprintf(clause, sizeof clause, format, args);
     va_end(args);
-    snprintf(g->m->evidence + len, sizeof g->m->evidence - len, "; %.400s", clause);
+    snprintf(g->evidence + len, sizeof g->evidence - len, "; %.400s", clause);
 }
 
-/* Turns a failure into a verdict, so that other partitions continue; except if memory ran out. */
+/* Turns a failure into a verdict, so that other partitions continue, unless it concerns all. */
 static int explain(struct migrating *g, const char *where, int rc)
 {
-    if (rc >= 0 || rc == KRC_E_NOMEM || rc == KRC_MIGRATE_WAITS)
+    if (rc >= 0 || rc == KRC_E_NOMEM || rc == KRC_E_INTERRUPTED || rc == KRC_MIGRATE_WAITS)
         return rc;
-    return conclude(g, KRC_NOT_FOUND, -1, "%s: %s", where, g->error->message);
+    g->m->error_code = rc;
+    return conclude(g, KRC_VERDICT_NOT_FOUND, -1, "%s: %s", where, g->error->message);
 }
 
 /* ---- Results of the search ------------------------------------------------------------------ */
@@ -74,11 +77,11 @@ static const char *timing(const struct krc_search *s)
 static int take_exact(struct migrating *g, const struct krc_search *s)
 {
     const struct krc_match *match = &s->match;
-    g->m->before = match->before;
-    g->m->after = match->after;
+    g->m->neighbours_before = match->before;
+    g->m->neighbours_after = match->after;
     g->m->by_neighbours = !match->is_unique;
     g->copied_to = s->committed;
-    return conclude(g, KRC_EXACT, match->found,
+    return conclude(g, KRC_VERDICT_EXACT, match->found,
                     "%s is there%s, %s; %d neighbours before and %d after agree%s",
                     krc_window_has_record(&s->window) ? "the next record" : "the last record",
                     krc_window_has_record(&s->window) ? "" : " right before",
@@ -90,20 +93,20 @@ static int take_exact(struct migrating *g, const struct krc_search *s)
 static int take_begin(struct migrating *g, int64_t first)
 {
     return conclude(
-        g, KRC_BY_TIMESTAMP, first,
+        g, KRC_VERDICT_BY_TIMESTAMP, first,
         "its log begins at offset %" PRId64 ", with a later record than the next one here", first);
 }
 
 static int take_earlier(struct migrating *g, int64_t offset, const char *why)
 {
-    return conclude(g, KRC_BY_TIMESTAMP, offset, "%s", why);
+    return conclude(g, KRC_VERDICT_BY_TIMESTAMP, offset, "%s", why);
 }
 
 static int take_time(struct migrating *g, const struct krc_search *s, const char *why)
 {
     int64_t offset;
     KRC_TRY(krc_search_find_start(s, g->to, s->slack_ms, &offset, g->error));
-    return conclude(g, KRC_BY_TIMESTAMP, offset, "%s; using an offset by timestamp", why);
+    return conclude(g, KRC_VERDICT_BY_TIMESTAMP, offset, "%s; using an offset by timestamp", why);
 }
 
 static int take_guess(struct migrating *g, const struct krc_search *s, const char *why)
@@ -171,8 +174,8 @@ static int take_unrelated(struct migrating *g, const struct krc_search *s)
         return take_begin(g, first);
     if (side < 0)
         return take_time(g, s, "no record around it is there");
-    return conclude(g, KRC_NOT_FOUND, -1, "no record around the committed offset is there%s",
-                    timing(s));
+    return conclude(g, KRC_VERDICT_NOT_FOUND, -1,
+                    "no record around the committed offset is there%s", timing(s));
 }
 
 static int stop(void *arg, const struct krc_mark *mark, krc_error *error)
@@ -190,7 +193,7 @@ static int take_nothing(struct migrating *g)
     bool has_any = false;
     KRC_TRY(krc_migrate_log_read(g->to, 0, INT64_MAX, stop, &has_any, NULL, g->error));
     if (!has_any)
-        return conclude(g, KRC_EXACT, g->to->log.last_stable_offset,
+        return conclude(g, KRC_VERDICT_EXACT, g->to->log.last_stable_offset,
                         "neither log has a record left");
     (void)take_earlier(g, g->to->log.log_start_offset,
                        "no record is left here to search for, so this is the log start there");
@@ -226,7 +229,7 @@ static int search(struct migrating *g, struct krc_search *s)
         most *= WINDOW_FACTOR;
         KRC_TRY(krc_search_run(s, most, g->error));
     }
-    g->m->timeless = !s->timed;
+    g->m->ignores_timestamps = !s->timed;
     if (krc_window_has_record(&s->window))
         g->m->record_offset = s->window.marks[s->window.split].offset;
     if (s->window.count == 0)
@@ -259,7 +262,7 @@ static int take_samples(struct migrating *g, struct krc_search *s, struct krc_se
         (there->missing == 0 || (are_clusters(g) && here->there >= KRC_MISSES)))
         return KRC_OK;
     if (g->routes->reads >= KRC_ROUTE_READS)
-        return g->routes->differ ? conclude(g, KRC_NOT_FOUND, -1,
+        return g->routes->differ ? conclude(g, KRC_VERDICT_NOT_FOUND, -1,
                                             "keys are routed differently there, as other "
                                             "partitions of the topic show")
                                  : KRC_OK;
@@ -276,20 +279,20 @@ static int compare_samples(struct migrating *g, const struct krc_copy_sample *he
 {
     if (krc_sample_is_elsewhere(here))
         return conclude(
-            g, KRC_NOT_FOUND, -1,
+            g, KRC_VERDICT_NOT_FOUND, -1,
             "keys are routed differently there: of %zu records around the offset %zu are "
             "not in this partition, and of %zu of those %zu are in others",
             here->there + here->missing, here->missing, here->miss_count, here->elsewhere);
     if (krc_sample_is_elsewhere(there))
         return conclude(
-            g, KRC_NOT_FOUND, -1,
+            g, KRC_VERDICT_NOT_FOUND, -1,
             "keys are routed differently there: of %zu records around the place %zu are "
             "not in this partition here, and of %zu of those %zu are in others",
             there->there + there->missing, there->missing, there->miss_count, there->elsewhere);
     if (krc_sample_agrees(here) || krc_sample_agrees(there))
         return KRC_OK;
     return conclude(
-        g, KRC_NOT_FOUND, -1,
+        g, KRC_VERDICT_NOT_FOUND, -1,
         "this is not a copy of the partition: of %zu records around the offset only %zu "
         "are there, and of %zu around the place there only %zu are here",
         here->there + here->missing, here->there, there->there + there->missing, there->there);
@@ -306,11 +309,12 @@ static int check_samples(struct migrating *g, struct krc_search *s)
                               .slack_ms = s->slack_ms,
                               .timed = s->timed,
                               .is_back = true};
-    if (g->m->verdict == KRC_NOT_FOUND || g->m->committed <= 0 || s->window.count == 0)
+    if (g->m->verdict == KRC_VERDICT_NOT_FOUND || g->m->committed <= 0 || s->window.count == 0)
         return KRC_OK;
     int rc = take_samples(g, s, &back, &here, &there);
     krc_search_free(&back);
-    return rc < 0 || g->m->verdict == KRC_NOT_FOUND ? rc : compare_samples(g, &here, &there);
+    return rc < 0 || g->m->verdict == KRC_VERDICT_NOT_FOUND ? rc
+                                                            : compare_samples(g, &here, &there);
 }
 
 /* ---- Special committed offsets --------------------------------------------------------------- */
@@ -321,13 +325,13 @@ static int check_lost(struct migrating *g)
 {
     bool has_more = false;
     int64_t start = g->from->log.log_start_offset;
-    if (g->m->committed >= start || g->m->verdict == KRC_NOT_FOUND)
+    if (g->m->committed >= start || g->m->verdict == KRC_VERDICT_NOT_FOUND)
         return KRC_OK;
     KRC_TRY(krc_migrate_log_read(g->to, 0, g->m->offset, stop, &has_more, NULL, g->error));
     if (!has_more)
         return KRC_OK;
     return conclude(
-        g, KRC_NOT_FOUND, -1,
+        g, KRC_VERDICT_NOT_FOUND, -1,
         "offsets %" PRId64 " to %" PRId64
         " were still to be read and are gone here; there they may be before offset %" PRId64,
         g->m->committed, start - 1, g->m->offset);
@@ -336,11 +340,11 @@ static int check_lost(struct migrating *g)
 /* The committed offset may be 0: nothing was processed yet. */
 static void check_beginning(struct migrating *g)
 {
-    if (g->m->committed > 0 || g->m->verdict == KRC_EXACT)
+    if (g->m->committed > 0 || g->m->verdict == KRC_VERDICT_EXACT)
         return;
     g->is_guess = false;
     g->copied_to = -1;
-    (void)conclude(g, KRC_EXACT, g->to->log.log_start_offset,
+    (void)conclude(g, KRC_VERDICT_EXACT, g->to->log.log_start_offset,
                    "nothing was processed yet, so everything there is still to be read");
 }
 
@@ -384,8 +388,8 @@ static void report_missing(struct migrating *g, const struct krc_audit *audit)
         remark(g, "%" PRId64 " unread %s %s", audit->not_copied, records_are(audit->not_copied),
                audit->may_be_missing ? "missing there, or not copied yet" : "not copied yet");
     if (audit->is_partial)
-        remark(g, "only the first %" PRId64 " unread records were compared (--unread-max)",
-               audit->compared);
+        remark(g, "only the first %" PRId64 " unread records were compared (%s)", audit->compared,
+               g->options->labels.unread_max);
 }
 
 /* The committed offset may be beyond the last stable one, after reading uncommitted records. */
@@ -401,12 +405,13 @@ static void report_again(struct migrating *g, const struct krc_audit *audit)
     struct krc_migration *m = g->m;
     if (g->is_guess || audit->is_partial || audit->again < 0)
         return;
-    m->uncommitted = audit->aborted;
+    m->reprocessed_uncommitted = audit->aborted;
     m->reprocessed = audit->again + audit->aborted + count_undecided(g);
     if (m->reprocessed > 0)
         remark(g, "at most %" PRId64 " %s read again", m->reprocessed, records_are(m->reprocessed));
-    if (m->uncommitted > 0)
-        remark(g, "with read_committed at most %" PRId64, m->reprocessed - m->uncommitted);
+    if (m->reprocessed_uncommitted > 0)
+        remark(g, "with read_committed at most %" PRId64,
+               m->reprocessed - m->reprocessed_uncommitted);
 }
 
 /* Says which field differs in the records from an offset on, if one does. */
@@ -423,7 +428,7 @@ static int check_rest(struct migrating *g, const struct krc_search *s)
 {
     struct krc_migration *m = g->m;
     struct krc_audit audit;
-    struct krc_place place = {m->offset, m->verdict == KRC_EXACT, g->copied_to};
+    struct krc_place place = {m->offset, m->verdict == KRC_VERDICT_EXACT, g->copied_to};
     KRC_TRY(krc_audit_run(s, &place, &audit, g->error));
     if (count_undecided(g) > 0)
         (void)take_earlier(g, m->offset,
@@ -431,7 +436,7 @@ static int check_rest(struct migrating *g, const struct krc_search *s)
     report_missing(g, &audit);
     report_again(g, &audit);
     if (m->is_incomplete)
-        m->verdict = KRC_BY_TIMESTAMP;
+        m->verdict = KRC_VERDICT_BY_TIMESTAMP;
     if (s->window.count == 0 || audit.is_partial)
         return KRC_OK;
     m->extra = audit.extra;
@@ -446,10 +451,10 @@ static int search_and_check(struct migrating *g, struct krc_search *s)
     const struct krc_window *w = &s->window;
     KRC_TRY(search(g, s));
     KRC_TRY(check_samples(g, s));
-    bool is_unlike = g->m->verdict == KRC_NOT_FOUND && !g->routes->differ;
+    bool is_unlike = g->m->verdict == KRC_VERDICT_NOT_FOUND && !g->routes->differ;
     KRC_TRY(check_lost(g));
     check_beginning(g);
-    if (g->m->verdict != KRC_NOT_FOUND)
+    if (g->m->verdict != KRC_VERDICT_NOT_FOUND)
         return check_rest(g, s);
     return is_unlike ? add_hint(g, s, w->marks[w->split > 8 ? w->split - 8 : 0].offset) : KRC_OK;
 }
@@ -463,7 +468,7 @@ static int find_offset(struct migrating *g)
                            .timed = !g->options->timeless};
     int64_t end = krc_migrate_log_end(g->from);
     if (g->m->committed > end)
-        return conclude(g, KRC_NOT_FOUND, -1,
+        return conclude(g, KRC_VERDICT_NOT_FOUND, -1,
                         "the committed offset is beyond the end of the log, offset %" PRId64, end);
     int rc = search_and_check(g, &s);
     krc_search_free(&s);
@@ -502,11 +507,11 @@ static int take_same(struct migrating *g)
     int64_t committed = g->m->committed;
     g->m->reprocessed = 0;
     if (g->to->handle == NULL || (committed >= log->log_start_offset && committed <= end))
-        return conclude(g, KRC_SAME, committed, "offsets are the same there");
+        return conclude(g, KRC_VERDICT_SAME, committed, "offsets are the same there");
     int64_t nearest = committed > end ? end : log->log_start_offset;
     g->m->is_incomplete = committed < log->log_start_offset;
     g->m->reprocessed = committed > end ? committed - end : 0;
-    return conclude(g, KRC_SAME, nearest,
+    return conclude(g, KRC_VERDICT_SAME, nearest,
                     "offsets are the same there, but offset %" PRId64 " is %s, %" PRId64, committed,
                     committed > end ? "beyond the end" : "below the start", nearest);
 }
@@ -530,12 +535,12 @@ static int migrate(struct migrating *g)
         return explain(g, "there", there);
     KRC_TRY(rc);
     if (is_another_topic(g))
-        return conclude(g, KRC_NOT_FOUND, -1,
+        return conclude(g, KRC_VERDICT_NOT_FOUND, -1,
                         "the topic was recreated since the offset was committed");
     if (is_same_log(g))
         return take_same(g);
     if (has_other_partitions(g))
-        return conclude(g, KRC_NOT_FOUND, -1,
+        return conclude(g, KRC_VERDICT_NOT_FOUND, -1,
                         "the topic has %" PRId32 " partitions here and %" PRId32
                         " there, so its records are in other partitions",
                         krc_migrate_log_partitions(g->from), krc_migrate_log_partitions(g->to));
@@ -552,10 +557,12 @@ int krc_verdict_find(struct krc_migrate_log *from, struct krc_migrate_log *to,
                           .m = m,
                           .copied_to = -1,
                           .error = error};
-    m->verdict = KRC_NOT_FOUND;
+    m->verdict = KRC_VERDICT_NOT_FOUND;
+    m->error_code = KRC_OK;
     m->offset = m->record_offset = m->reprocessed = m->missing = m->not_copied = m->extra = -1;
-    m->uncommitted = m->before = m->after = 0;
-    m->by_neighbours = m->timeless = m->is_incomplete = m->is_partial = false;
-    m->evidence[0] = '\0';
-    return migrate(&g);
+    m->reprocessed_uncommitted = m->neighbours_before = m->neighbours_after = 0;
+    m->by_neighbours = m->ignores_timestamps = m->is_incomplete = m->is_partial = false;
+    KRC_TRY(migrate(&g));
+    m->evidence = krc_arena_text(g.options->texts, krc_bytes_of(g.evidence));
+    return m->evidence == NULL ? krc_fail_nomem(error, sizeof g.evidence) : KRC_OK;
 }

@@ -4,10 +4,10 @@
 #include "cmd/common/account.h"
 
 #include <inttypes.h>
-#include <krc-tools.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "cmd/common/library.h"
 #include "cmd/common/report.h"
 #include "cmd/common/table.h"
 #include "cmd/common/times.h"

@@ -4,7 +4,7 @@
 #ifndef KRC_CMD_FORMAT_H
 #define KRC_CMD_FORMAT_H
 
-#include <krc-tools.h>
+#include "cmd/common/library.h"
 
 struct cmd_piece;
 

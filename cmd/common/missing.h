@@ -4,8 +4,7 @@
 #ifndef KRC_CMD_MISSING_H
 #define KRC_CMD_MISSING_H
 
-#include <krc-tools.h>
-
+#include "cmd/common/library.h"
 #include "cmd/common/selection.h"
 
 /* Where they were looked for. */

@@ -3,10 +3,10 @@
  */
 #include "cmd/common/mistyped.h"
 
-#include <krc-tools.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "cmd/common/library.h"
 #include "cmd/common/report.h"
 
 int cmd_refuse_word(const struct cmd_command *command, const char *word)

@@ -4,13 +4,13 @@
 #include "cmd/common/partitions.h"
 
 #include <inttypes.h>
-#include <krc-tools.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "cmd/common/account.h"
 #include "cmd/common/left_out.h"
+#include "cmd/common/library.h"
 #include "cmd/common/missing.h"
 #include "cmd/common/report.h"
 #include "cmd/common/tail.h"
@@ -32,7 +32,7 @@ bool cmd_is_selected(const struct cmd_source *source, const struct krc_partition
                cmd_selects(selection, partition->topic, partition->partition);
     return cmd_selects(selection, partition->topic, partition->partition) &&
            (!partition->is_internal || cmd_selects_by_name(selection, partition->topic) ||
-            strcmp(krc_config_get(source->config, "exclude.internal.topics"), "false") == 0);
+            strcasecmp(krc_config_get(source->config, "exclude.internal.topics"), "false") == 0);
 }
 
 bool cmd_next_partition(const struct cmd_source *source, const krc *handle, size_t *at,
@@ -100,7 +100,7 @@ static int resolve(struct listing *listing, size_t wanted, krc_error *error)
     struct krc_partition partition; /* of the present query */
     struct cmd_asked asked = {.partition = &partition,
                               .next = &next,
-                              .read_uncommitted = strcmp(isolation, "read_uncommitted") == 0};
+                              .read_uncommitted = strcasecmp(isolation, "read_uncommitted") == 0};
     listing->list = calloc(wanted + 1, sizeof *listing->list);
     if (queries == NULL || listing->list == NULL) {
         free(queries);

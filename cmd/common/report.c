@@ -4,7 +4,6 @@
 #include "cmd/common/report.h"
 
 #include <errno.h>
-#include <krc-tools.h>
 #include <poll.h>
 #include <stdarg.h>
 #include <stdatomic.h>
@@ -12,6 +11,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cmd/common/library.h"
 #include "cmd/common/times.h"
 
 static atomic_bool closed;

@@ -4,9 +4,9 @@
 #include "cmd/common/run.h"
 
 #include <inttypes.h>
-#include <krc-tools.h>
 #include <stdio.h>
 
+#include "cmd/common/library.h"
 #include "cmd/common/parse.h"
 #include "cmd/common/report.h"
 

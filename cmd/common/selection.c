@@ -3,9 +3,10 @@
  */
 #include "cmd/common/selection.h"
 
-#include <krc-tools.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "cmd/common/library.h"
 
 struct cmd_topic {
     char *name;             /* without its list */

@@ -4,7 +4,6 @@
 #include "cmd/common/source.h"
 
 #include <inttypes.h>
-#include <krc-tools.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,6 +13,7 @@
 #endif
 #include <unistd.h>
 
+#include "cmd/common/library.h"
 #include "cmd/common/report.h"
 #include "cmd/common/times.h"
 
@@ -51,13 +51,6 @@ int cmd_configure(krc_config *config, const char *name, const char *value)
     return krc_config_set(config, name, value, &error) < 0 ? refuse(&error) : CMD_DONE;
 }
 
-int cmd_set_property(void *target, const struct cmd_flag *flag, const char *typed, char *value)
-{
-    (void)typed;
-    return cmd_configure(*(krc_config **)((char *)target + flag->at), flag->property,
-                         value == NULL ? "true" : value);
-}
-
 static int list_properties(void)
 {
     struct krc_property property;
@@ -67,11 +60,16 @@ static int list_properties(void)
     return cmd_flush_answer();
 }
 
+static bool is_secret(const krc_config *config, const char *name)
+{
+    const char *now = krc_config_get(config, name);
+    return now != NULL && strcmp(now, "[hidden]") == 0;
+}
+
 /* Hides a secret from other users who list processes. */
 static void hide_secret(const krc_config *config, const char *name, char *value)
 {
-    const char *now = krc_config_get(config, name);
-    if (now != NULL && strcmp(now, value) != 0)
+    if (is_secret(config, name))
         memset(value, '*', strlen(value));
 }
 
@@ -89,16 +87,30 @@ static void keep_secrets(const krc_config *config)
 {
     struct krc_property property;
     for (size_t i = 0; krc_config_property(i, &property); i++) {
-        const char *now = krc_config_get(config, property.name);
-        if (now != NULL && strcmp(now, "[hidden]") == 0)
+        char for_registry[128]; /* any ssl.* may have this prefix */
+        snprintf(for_registry, sizeof for_registry, "schema.registry.%s", property.name);
+        if (is_secret(config, property.name) || is_secret(config, for_registry))
             forbid_core_dumps();
     }
+}
+
+int cmd_set_property(void *target, const struct cmd_flag *flag, const char *typed, char *value)
+{
+    krc_config *config = *(krc_config **)((char *)target + flag->at);
+    (void)typed;
+    int status = cmd_configure(config, flag->property, value == NULL ? "true" : value);
+    if (status == CMD_DONE && value != NULL && strchr(value, '@') != NULL) { /* a URL's password */
+        hide_secret(config, flag->property, value);
+        keep_secrets(config);
+    }
+    return status;
 }
 
 /* A source that -X names counts like one of -b or -d, so that neither replaces the other. */
 static int name_source(struct cmd_source *source, const char *name, const char *value)
 {
-    if (*value != '\0' && strcmp(name, "bootstrap.servers") == 0)
+    if (*value != '\0' &&
+        (strcmp(name, "bootstrap.servers") == 0 || strcmp(name, "metadata.broker.list") == 0))
         source->has_servers = true;
     if (*value == '\0' || strcmp(name, "log.dirs") != 0)
         return CMD_DONE;
@@ -303,14 +315,28 @@ static int set_log_level(void *target, const struct cmd_flag *flag, const char *
     return level < 0 ? CMD_USAGE : CMD_DONE;
 }
 
+static int set_kafka_07(void *target, const struct cmd_flag *flag, const char *typed, char *value)
+{
+    (void)flag;
+    (void)typed;
+    (void)value;
+    return cmd_configure(((struct cmd_source *)target)->config, "log.format", "0.7");
+}
+
 static int set_log_format(void *target, const struct cmd_flag *flag, const char *typed, char *value)
 {
+    (void)target;
     if (cmd_choice(flag, typed, value) < 0)
         return CMD_USAGE;
-    if (strcmp(value, "0.7") == 0)
-        return cmd_configure(((struct cmd_source *)target)->config, "log.format", value);
     cmd_set_json_log(strcmp(value, "json") == 0);
     return CMD_DONE;
+}
+
+/* Released scripts use --log-format 0.7 for --kafka-0.7. */
+static int set_log_format_or_07(void *target, const struct cmd_flag *flag, const char *typed,
+                                char *value)
+{
+    return (strcmp(value, "0.7") == 0 ? set_kafka_07 : set_log_format)(target, flag, typed, value);
 }
 
 #define AT(field) .at = offsetof(struct cmd_source, field)
@@ -320,8 +346,10 @@ const struct cmd_flag cmd_log_flags[] = {
     {'b', "bootstrap-server", "HOST:PORT[,...]", "read from a cluster", .set = cmd_set_servers,
      .property = "bootstrap.servers", .repeat = CMD_REPEAT_REFUSED},
     {'d', "log-dir", "DIR",
-     "read a Kafka data folder, one TOPIC-PARTITION folder or one .log file; repeatable",
+     "read a broker's log directory, one TOPIC-PARTITION directory or one .log file; repeatable",
      .set = cmd_add_log_dir},
+    {0, "kafka-0.7", NULL, "read -d in the format of Kafka 0.7, which cannot be detected",
+     .set = set_kafka_07},
     {'t', "topic", "TOPIC",
      "select a topic, some of its partitions (TOPIC:0,2-4), or all topics that match ^REGEX; "
      "repeatable",
@@ -351,8 +379,7 @@ const struct cmd_flag cmd_reading_flags[] = {
      "stop before N, @TIME (also e@TIME), end, or hwm, the checkpointed high watermark; a cluster "
      "is followed until a time in the future",
      .set = set_until},
-    {'e', "exit", NULL,
-     "stop at the end as it is at the start, as --until end; log folders always do",
+    {'e', "exit", NULL, "exit at the end offsets seen at startup, as --until end; implied by -d",
      .set = set_until},
     {'c', "max-messages", "N", "stop after N records", .set = cmd_set_number, AT(max_messages),
      .least = 1},
@@ -363,16 +390,15 @@ const struct cmd_flag cmd_reading_flags[] = {
     {0, "store", "FILE", "use a SQLite offset store", CONFIG("offset.store.file"),
      .repeat = CMD_REPEAT_REFUSED},
     {0, "moved-cluster", NULL,
-     "accept the store's offsets, read from another cluster, for this one",
+     "use the store's offsets although they were read from another cluster",
      CONFIG("offset.store.moved.cluster")},
     {0, "auto-offset-reset", "POLICY",
      "choose what to do if an offset is out of range: nearest, earliest, latest, none or "
      "by_duration:PT1H",
      CONFIG("auto.offset.reset")},
     {0, "isolation-level", "read_committed|read_uncommitted",
-     "choose whether only records of committed transactions are read (default)",
-     CONFIG("isolation.level")},
-    {0, "skip-corrupt", NULL, "go on after a batch that fails its checks, and count it as skipped",
+     "read only committed records (default), or all", CONFIG("isolation.level")},
+    {0, "skip-corrupt", NULL, "skip batches that fail their checks, and count them as skipped",
      CONFIG("skip.corrupt.batches")},
     {0, "timeout-ms", "N", "exit if nothing arrives from the cluster for N ms",
      .set = cmd_set_number, AT(timeout_ms), .most = INT32_MAX},
@@ -389,12 +415,11 @@ const struct cmd_flag cmd_message_flags[] = {
     {0, "account", "json", "print the account as the last line, instead of a table",
      .set = cmd_set_constant, AT(messages.account_json)},
     {0, "log-level", "warn|info|debug",
-     "choose messages: warn has no notes and no account; debug adds where each partition ends",
+     "choose how much to print: warn omits notes and the account; debug adds where each partition "
+     "ends",
      .set = set_log_level},
-    {0, "log-format", "text|json|0.7",
-     "print messages as text, or as one JSON object per line; repeatable with 0.7: read Kafka 0.7 "
-     "logs, whose format cannot be detected",
-     .set = set_log_format},
+    {0, "log-format", "text|json", "print messages as text, or as one JSON object per line",
+     .set = set_log_format_or_07},
     {'q', "quiet", NULL, "print no notes and no table; errors and losses are always reported",
      .set = cmd_set_true, AT(messages.quiet)},
     {0},

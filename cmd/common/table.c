@@ -4,13 +4,13 @@
 #include "cmd/common/table.h"
 
 #include <inttypes.h>
-#include <krc-tools.h>
 #include <limits.h>
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 #include <wchar.h>
 
+#include "cmd/common/library.h"
 #include "cmd/common/report.h"
 
 enum { WIDEST = 300 }; /* a longer cell does not widen the other rows */

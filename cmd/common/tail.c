@@ -4,10 +4,10 @@
  */
 #include "cmd/common/tail.h"
 
-#include <krc-tools.h>
 #include <stdlib.h>
 
 #include "cmd/common/account.h"
+#include "cmd/common/library.h"
 #include "cmd/common/report.h"
 
 enum { FARTHER = 8 };

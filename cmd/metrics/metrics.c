@@ -5,13 +5,13 @@
 #include "cmd/metrics/metrics.h"
 
 #include <errno.h>
-#include <krc-tools.h>
 #include <poll.h>
 #include <pthread.h>
 #include <signal.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "cmd/common/library.h"
 #include "cmd/common/report.h"
 #include "cmd/metrics/server.h"
 #include "cmd/metrics/textfile.h"

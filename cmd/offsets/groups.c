@@ -1,7 +1,6 @@
 /*
  * krc offsets groups: a line for each group, with its state and total lag.
  */
-#include <stdlib.h>
 #include <string.h>
 
 #include "cmd/common/report.h"
@@ -21,7 +20,7 @@ struct summary {
 struct listing {
     const struct offsets_options *options;
     struct offsets_rows rows;
-    struct krc_lag *lags; /* of each committed offset */
+    krc_lag_list *lags; /* of each committed offset */
     struct cmd_table table;
     bool failed;
 };
@@ -89,17 +88,18 @@ static void print_json(const struct summary *s)
 
 /* ---- Groups and their offsets, which are both sorted by group -------------------------------- */
 
-static void add_up(struct summary *s, const struct krc_lag *lags)
+static void add_up(struct summary *s, const krc_lag_list *lags, size_t first)
 {
     int64_t sum = 0;
     size_t left_out = 0;
     bool is_upper_bound = false;
     for (size_t i = 0; i < s->rows; i++) {
-        if (offsets_lag_failed(&lags[i]))
+        const struct krc_lag *lag = krc_lag_at(lags, first + i);
+        if (offsets_lag_failed(lag))
             return;
-        is_upper_bound |= lags[i].is_upper_bound;
-        left_out += lags[i].offsets < 0;
-        sum += lags[i].offsets < 0 ? 0 : lags[i].offsets;
+        is_upper_bound |= lag->is_upper_bound;
+        left_out += lag->offsets < 0;
+        sum += lag->offsets < 0 ? 0 : lag->offsets;
     }
     if (left_out == s->rows)
         return;
@@ -111,7 +111,7 @@ static void add_up(struct summary *s, const struct krc_lag *lags)
 /* The next group of the two lists; false: there are no more. */
 static bool next(const struct listing *l, size_t *group, size_t *row, struct summary *s)
 {
-    const struct krc_group *g = krc_groups_at(l->rows.groups, *group);
+    const struct krc_group *g = krc_group_at(l->rows.groups, *group);
     const struct krc_committed *r = krc_committed_at(l->rows.list, *row);
     if (g == NULL && r == NULL)
         return false;
@@ -121,7 +121,7 @@ static bool next(const struct listing *l, size_t *group, size_t *row, struct sum
     *group += has_group;
     for (; r != NULL && strcmp(r->group, s->id) == 0; r = krc_committed_at(l->rows.list, ++*row))
         s->rows++;
-    add_up(s, &l->lags[*row - s->rows]);
+    add_up(s, l->lags, *row - s->rows);
     return true;
 }
 
@@ -129,9 +129,8 @@ static int list_groups(struct listing *l, krc_error *error)
 {
     struct summary s;
     bool has_notes = false;
-    const struct krc_committed *r;
-    for (size_t i = 0; (r = krc_committed_at(l->rows.list, i)) != NULL; i++)
-        l->failed |= offsets_report_lag(r, &l->lags[i]);
+    for (size_t i = 0; i < krc_lag_count(l->lags); i++)
+        l->failed |= offsets_report_lag(krc_lag_at(l->lags, i));
     for (size_t group = 0, row = 0; next(l, &group, &row, &s);)
         has_notes |= s.is_upper_bound || s.left_out > 0;
     cmd_table_init(&l->table, columns, sizeof columns / sizeof *columns - !has_notes);
@@ -150,24 +149,23 @@ static int list_groups(struct listing *l, krc_error *error)
 int offsets_groups(const struct offsets_options *options)
 {
     struct listing l = {.options = options};
-    krc *source = NULL;
+    krc_admin *admin = NULL;
     krc_error error;
-    int rc = offsets_open(options, &source, &error);
+    int rc = offsets_open(options, &admin, &error);
     if (rc == KRC_OK)
-        rc = offsets_load_known(options, source, &l.rows, &error);
-    if (rc == KRC_E_UNSUPPORTED && l.rows.groups != NULL && options->group != NULL &&
-        krc_group_is_share(krc_groups_find(l.rows.groups, options->group)))
-        rc = KRC_OK; /* it is listed without offsets */
+        rc = offsets_load_known(options, admin, &l.rows, &error);
+    if (rc == KRC_E_UNSUPPORTED && admin != NULL && options->group != NULL) /* a share group */
+        rc = krc_admin_describe_groups(admin, options->group, NULL, &l.rows.groups, &error);
     if (rc == KRC_OK) {
         l.failed =
-            offsets_report_failures(&l.rows) || offsets_report_missing(options, source, &l.rows);
-        rc = offsets_measure(source, l.rows.list, false, &l.lags, &error);
+            offsets_report_failures(&l.rows) || offsets_report_missing(options, admin, &l.rows);
+        rc = offsets_measure(admin, l.rows.list, NULL, &l.lags, &error);
     }
     if (rc == KRC_OK)
         rc = list_groups(&l, &error);
     offsets_free(&l.rows);
-    free(l.lags);
-    krc_close(source);
+    krc_lag_list_free(l.lags);
+    krc_admin_close(admin);
     if (rc < 0)
         return cmd_fail(&error);
     return cmd_flush() == CMD_DONE && !l.failed ? CMD_DONE : CMD_FAILED;

@@ -247,7 +247,7 @@ static void print_json(const struct listing *listing, unsigned where)
 
 static struct listing listing_of(const struct offsets_rows *rows, const struct krc_committed *row)
 {
-    const struct krc_group *group = krc_groups_find(rows->groups, row->group);
+    const struct krc_group *group = krc_group_find(rows->groups, row->group);
     return (struct listing){
         .row = row,
         .group = group,
@@ -259,23 +259,19 @@ int offsets_add_owned(const struct offsets_options *options, const struct offset
                       krc_error *error)
 {
     const struct krc_group *group;
-    for (size_t g = 0; (group = krc_groups_at(rows->groups, g)) != NULL; g++)
-        for (size_t m = 0; m < group->member_count; m++)
-            for (size_t i = 0; i < group->members[m].owned_count; i++) {
-                const struct krc_owned *owned = &group->members[m].owned[i];
-                struct krc_committed row = {.group = group->id,
-                                            .topic = owned->topic,
-                                            .partition = owned->partition,
-                                            .offset = -1,
-                                            .leader_epoch = -1,
-                                            .commit_time_ms = -1};
-                if (!cmd_selects(&options->source.selection, owned->topic, owned->partition))
-                    continue;
-                int rc = krc_committed_add(rows->list, &row, error);
-                if (rc < 0)
-                    return rc;
+    const struct krc_member *member;
+    int rc = KRC_OK;
+    for (size_t g = 0; (group = krc_group_at(rows->groups, g)) != NULL; g++)
+        for (size_t m = 0; (member = krc_group_member(group, m)) != NULL; m++)
+            for (size_t i = 0; rc == KRC_OK && i < member->owned_count; i++) {
+                const struct krc_owned *owned = &member->owned[i];
+                if (owned->partition >= 0 &&
+                    krc_is_topic_name(owned->topic, strlen(owned->topic)) &&
+                    cmd_selects(&options->source.selection, owned->topic, owned->partition))
+                    rc = offsets_add_partition(rows->list, group->id, owned->topic,
+                                               owned->partition, error);
             }
-    return KRC_OK;
+    return rc;
 }
 
 static bool any_member(const struct listing *listings, size_t count)
@@ -297,36 +293,38 @@ static bool any_note(const struct listing *listings, size_t count)
 /* Reports members without partitions, which no row shows. */
 static void report_idle(const struct krc_group *group)
 {
-    for (size_t i = 0; !krc_group_is_share(group) && i < group->member_count; i++)
-        if (group->members[i].owned_count == 0)
-            cmd_say("group %s: member %s (%s, %s) has no partition", group->id,
-                    group->members[i].id, group->members[i].client_id, group->members[i].host);
+    const struct krc_member *member;
+    if (group->type != NULL && strcmp(group->type, "share") == 0)
+        return; /* its members never own any */
+    for (size_t i = 0; (member = krc_group_member(group, i)) != NULL; i++)
+        if (member->owned_count == 0)
+            cmd_say("group %s: member %s (%s, %s) has no partition", group->id, member->id,
+                    member->client_id, member->host);
 }
 
 static void report_groups(const struct offsets_rows *rows, unsigned where)
 {
     const struct krc_group *group;
-    for (size_t i = 0; (where & GROUP_LIST) && (group = krc_groups_at(rows->groups, i)); i++)
+    for (size_t i = 0; (where & GROUP_LIST) && (group = krc_group_at(rows->groups, i)); i++)
         report_idle(group);
 }
 
-static int list_rows(const struct offsets_options *options, krc *source,
+static int list_rows(const struct offsets_options *options, krc_admin *admin,
                      const struct offsets_rows *rows, unsigned where, bool *failed,
                      krc_error *error)
 {
-    size_t count = 0;
-    while (krc_committed_at(rows->list, count) != NULL)
-        count++;
+    size_t count = krc_committed_count(rows->list);
     struct listing *listings = calloc(count + 1, sizeof *listings);
-    struct krc_lag *lags = NULL;
+    krc_lag_list *lags = NULL;
     int rc = listings == NULL ? cmd_error(error, KRC_E_NOMEM, "out of memory") : KRC_OK;
     for (size_t i = 0; rc == KRC_OK && i < count; i++)
         listings[i] = listing_of(rows, krc_committed_at(rows->list, i));
-    if (rc == KRC_OK && source != NULL)
-        rc = offsets_measure(source, rows->list, options->exact, &lags, error);
+    if (rc == KRC_OK && offsets_have_log(options))
+        rc = offsets_measure(admin, rows->list,
+                             CMD_OPTIONS({"exact", CMD_IF(options->exact), NULL}), &lags, error);
     for (size_t i = 0; rc == KRC_OK && lags != NULL && i < count; i++) {
-        listings[i].lag = &lags[i];
-        *failed |= offsets_report_lag(listings[i].row, &lags[i]);
+        listings[i].lag = krc_lag_at(lags, i);
+        *failed |= offsets_report_lag(listings[i].lag);
     }
     if ((where & GROUP_LIST) && any_member(listings, count))
         where |= MEMBERS;
@@ -337,31 +335,31 @@ static int list_rows(const struct offsets_options *options, krc *source,
     for (size_t i = 0; rc == KRC_OK && options->json && i < count; i++)
         print_json(&listings[i], where);
     free(listings);
-    free(lags);
+    krc_lag_list_free(lags);
     return rc;
 }
 
 static int list(const struct offsets_options *options, unsigned where)
 {
     struct offsets_rows rows = {0};
-    krc *source = NULL;
+    krc_admin *admin = NULL;
     krc_error error;
     bool failed = false;
-    /* lag counts committed records only */
+    /* lag counts committed records only: this saves the handle a second connection */
     int rc = krc_config_set(options->source.config, "isolation.level", "read_committed", &error);
     if (rc == KRC_OK)
-        rc = offsets_open(options, &source, &error);
+        rc = offsets_open(options, &admin, &error);
     if (rc == KRC_OK)
-        rc = offsets_load_known(options, source, &rows, &error);
+        rc = offsets_load_known(options, admin, &rows, &error);
     if (rc == KRC_OK)
         rc = offsets_add_owned(options, &rows, &error);
     if (rc == KRC_OK) {
         report_groups(&rows, where);
-        failed = offsets_report_failures(&rows) || offsets_report_missing(options, source, &rows);
-        rc = list_rows(options, source, &rows, where, &failed, &error);
+        failed = offsets_report_failures(&rows) || offsets_report_missing(options, admin, &rows);
+        rc = list_rows(options, admin, &rows, where, &failed, &error);
     }
     offsets_free(&rows);
-    krc_close(source);
+    krc_admin_close(admin);
     if (rc < 0)
         return cmd_fail(&error);
     return cmd_flush() == CMD_DONE && !failed ? CMD_DONE : CMD_FAILED;

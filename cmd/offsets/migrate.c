@@ -4,41 +4,26 @@
  */
 #include "cmd/offsets/migrate.h"
 
-#include <stdlib.h>
-#include <string.h>
-
 #include "cmd/common/parse.h"
 #include "cmd/common/report.h"
 
 /* ---- Flags ----------------------------------------------------------------------------------- */
 
-static int map_topic(void *target, const struct cmd_flag *flag, const char *typed, char *value)
-{
-    (void)flag;
-    return cmd_check_value(typed, value, topic_map_add(&((struct migrate *)target)->map, value));
-}
-
-static int set_prefix(void *target, const struct cmd_flag *flag, const char *typed, char *value)
-{
-    (void)flag;
-    return cmd_check_value(typed, value,
-                           topic_map_set_prefix(&((struct migrate *)target)->map, value));
-}
-
-static int ignore_header(void *target, const struct cmd_flag *flag, const char *typed, char *value)
+/* Sets the library's option of the same name. */
+static int set_option(void *target, const struct cmd_flag *flag, const char *typed, char *value)
 {
     struct migrate *m = target;
-    size_t count = m->options.ignored_header_count;
-    const char **names = realloc(m->ignored_headers, (count + 1) * sizeof *names);
-    (void)flag;
-    (void)typed;
-    if (names == NULL) {
-        cmd_say("out of memory");
-        return CMD_FAILED;
-    }
-    names[m->options.ignored_header_count++] = value;
-    m->options.ignored_headers = m->ignored_headers = names;
-    return CMD_DONE;
+    krc_error error;
+    int rc = cmd_set_options(&m->options, CMD_OPTIONS({flag->name, value, typed}), &error);
+    return rc == KRC_OK          ? CMD_DONE
+           : rc == KRC_E_INVALID ? cmd_usage("%s", error.message)
+                                 : cmd_fail(&error);
+}
+
+static int rename_topics(void *target, const struct cmd_flag *flag, const char *typed, char *value)
+{
+    ((struct migrate *)target)->renames_topics = true;
+    return set_option(target, flag, typed, value);
 }
 
 #define AT(field) .at = offsetof(struct migrate, field)
@@ -68,10 +53,10 @@ static const struct cmd_flag to_flags[] = {
      .set = cmd_set_text, AT(to.store), .repeat = CMD_REPEAT_REFUSED},
     {0, "to-group", "GROUP", "write to another group (default: the same)", .set = cmd_set_text,
      AT(to.group), .repeat = CMD_REPEAT_REFUSED},
-    {0, "map-topic", "OLD=NEW", "find topic OLD as NEW there; repeatable", .set = map_topic},
+    {0, "map-topic", "OLD=NEW", "find topic OLD as NEW there; repeatable", .set = rename_topics},
     {0, "topic-prefix", "P",
      "find other topics with this prefix there: MirrorMaker 2 uses us-west. for a cluster us-west",
-     .set = set_prefix},
+     .set = rename_topics},
     {0, "moved-cluster", NULL,
      "accept a group in --to-store that was read from another cluster: from now on it is of this "
      "one",
@@ -83,34 +68,34 @@ static const struct cmd_flag flags[] = {
     {0, "execute", NULL, "commit what was found; the group there must have no members",
      .set = cmd_set_true, AT(execute)},
     {0, "dry-run", NULL, "change nothing (the default)", .set = cmd_set_true, AT(dry_run)},
-    {0, "force", NULL, "also move back a group that is further on there", .set = cmd_set_true,
+    {0, "force", NULL, "rewind the target group even if it is ahead", .set = cmd_set_true,
      AT(force)},
     {0, "report", "FILE",
      "append a JSON line for each partition as soon as it is found; an existing file is continued: "
      "what was committed is left alone, and the rest is searched again",
-     .set = cmd_set_text, AT(report.path), .repeat = CMD_REPEAT_WARNS},
+     .set = cmd_set_text, AT(report), .repeat = CMD_REPEAT_WARNS},
     {'J', "json", NULL, "print these lines instead of a table", .set = cmd_set_true, AT(json)},
     {0, "window-ms", "N",
      "expect timestamps to go back by at most N ms within a log (default 120000: a producer "
      "retries for two minutes)",
-     .set = cmd_set_number, AT(options.window_ms)},
+     .set = cmd_set_number, AT(window_ms)},
     {0, "timeout-ms", "N", "exit if no answer arrives for N ms", .set = cmd_set_number,
      AT(from.source.timeout_ms), .most = INT32_MAX},
     {0, "ignore-timestamps", NULL,
      "expect other timestamps in the copies (detected for LogAppendTime). This reads the whole "
      "logs, here and there",
-     .set = cmd_set_true, AT(options.timeless), .abbreviation = "ignore-"},
+     .set = cmd_set_true, AT(ignores_timestamps), .abbreviation = "ignore-"},
     {0, "ignore-header", "NAME",
      "ignore this header when comparing records; repeatable. Those that known copiers add are "
      "always ignored",
-     .set = ignore_header},
+     .set = set_option},
     {0, "ignore-headers", NULL, "ignore all headers when comparing records", .set = cmd_set_true,
-     AT(options.ignores_headers)},
+     AT(ignores_headers)},
     {0, "unread-max", "N", "compare at most N unread records of each partition (default 1000000)",
-     .set = cmd_set_number, AT(options.unread_max), .least = 1, .most = INT32_MAX},
+     .set = cmd_set_number, AT(unread_max), .least = 1, .most = INT32_MAX},
     {0, "same-offsets", NULL,
      "copy the offsets as they are; the default if cluster and topic have the same ids",
-     .set = cmd_set_true, AT(options.same_offsets)},
+     .set = cmd_set_true, AT(same_offsets)},
     {0},
 };
 
@@ -125,7 +110,7 @@ static int check_place(const struct migrate *m, const struct migrate_place *plac
     if (place->servers != NULL && has_folders)
         return cmd_usage(COMMAND ": --%sbootstrap-server and --%slog-dir exclude each other",
                          prefix, prefix);
-    if (place->servers == NULL && !has_folders && !m->options.same_offsets)
+    if (place->servers == NULL && !has_folders && !m->same_offsets)
         return cmd_usage(COMMAND ": needs the logs on both sides to find the records: name "
                                  "--%sbootstrap-server or --%slog-dir, or use --same-offsets",
                          prefix, prefix);
@@ -143,6 +128,7 @@ static int check(struct migrate *m)
 {
     find_servers(&m->from);
     find_servers(&m->to);
+    krc_config_share_tokens(m->to.source.config, m->from.source.config);
     if (m->execute && m->dry_run)
         return cmd_usage(COMMAND ": --execute and --dry-run exclude each other");
     if (m->from.store == NULL && m->from.servers == NULL && m->from.source.log_dir == NULL)
@@ -164,7 +150,7 @@ static int check(struct migrate *m)
 
 static int start(const struct cmd_command *self, int argc, char **argv)
 {
-    struct migrate m = {.options.window_ms = 120000};
+    struct migrate m = {.window_ms = -1, .unread_max = -1};
     int status = cmd_source_init(&m.from.source);
     if (status == CMD_DONE)
         status = cmd_source_init(&m.to.source);
@@ -174,8 +160,7 @@ static int start(const struct cmd_command *self, int argc, char **argv)
         status = check(&m);
     if (status == CMD_DONE)
         status = migrate_run(&m);
-    topic_map_free(&m.map);
-    free(m.ignored_headers);
+    krc_options_free(m.options);
     cmd_source_free(&m.from.source);
     cmd_source_free(&m.to.source);
     return status;

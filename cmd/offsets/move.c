@@ -1,41 +1,73 @@
 /*
  * krc offsets export and import.
  */
-#include <inttypes.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "cmd/common/report.h"
 #include "cmd/offsets/offsets.h"
 
 /* ---- Export -------------------------------------------------------------------------------- */
 
-static void print_rows(const struct offsets_options *options, const struct offsets_rows *rows)
+static bool is_formula(const char *name)
 {
+    return *name != '\0' && strchr("=+-@\t\r", *name) != NULL;
+}
+
+/* Quotes do not help, and changing the name would change the group or the topic. */
+static void warn_of_formulas(const krc_committed_list *list, bool with_group)
+{
+    const struct krc_committed *row;
+    for (size_t i = 0; (row = krc_committed_at(list, i)) != NULL; i++) {
+        const char *name = with_group && is_formula(row->group) ? row->group : row->topic;
+        if (row->offset < 0 || !is_formula(name))
+            continue;
+        cmd_say("warning: a spreadsheet would run the name \"%s\" as a formula: import the "
+                "columns as text, or export with -J",
+                name);
+        return;
+    }
+}
+
+static int print_rows(const struct offsets_options *options, const struct offsets_rows *rows,
+                      krc_error *error)
+{
+    enum krc_text_format format = options->json            ? KRC_TEXT_JSON
+                                  : options->group == NULL ? KRC_TEXT_CSV
+                                                           : KRC_TEXT_CSV_ONE_GROUP;
+    krc_options *settings = NULL;
+    const char *text;
     offsets_report_members(rows->groups, rows->list);
-    if (options->json)
-        krc_committed_write_json(rows->list, stdout);
-    else
-        krc_committed_write_csv(rows->list, options->group == NULL, stdout);
+    if (format != KRC_TEXT_JSON)
+        warn_of_formulas(rows->list, format == KRC_TEXT_CSV);
+    int rc = cmd_set_options(
+        &settings, CMD_OPTIONS({"printable", CMD_IF(isatty(STDOUT_FILENO)), NULL}), error);
+    if (rc == KRC_OK)
+        rc = krc_committed_to_text(rows->list, format, settings, &text, error);
+    if (rc == KRC_OK)
+        fputs(text, stdout);
+    krc_options_free(settings);
+    return rc;
 }
 
 int offsets_export(const struct offsets_options *options)
 {
     struct offsets_rows rows = {0};
-    krc *source;
+    krc_admin *admin;
     krc_error error;
     bool failed = false;
-    int rc = offsets_open(options, &source, &error);
+    int rc = offsets_open(options, &admin, &error);
     if (rc == KRC_OK)
-        rc = offsets_load_known(options, source, &rows, &error);
-    if (rc == KRC_OK)
-        rc = offsets_mark(source, &rows.list, &error);
+        rc = offsets_load_known(options, admin, &rows, &error);
+    if (rc == KRC_OK && offsets_have_log(options))
+        rc = offsets_mark(admin, rows.list, &error);
     if (rc == KRC_OK) {
-        failed = offsets_report_failures(&rows) || offsets_report_missing(options, source, &rows);
+        failed = offsets_report_failures(&rows) || offsets_report_missing(options, admin, &rows);
         offsets_report_pending(rows.list);
-        print_rows(options, &rows);
+        rc = print_rows(options, &rows, &error);
     }
     offsets_free(&rows);
-    krc_close(source);
+    krc_admin_close(admin);
     if (rc < 0)
         return cmd_fail(&error);
     return cmd_flush() == CMD_DONE && !failed ? CMD_DONE : CMD_FAILED;
@@ -43,81 +75,54 @@ int offsets_export(const struct offsets_options *options)
 
 /* ---- Import -------------------------------------------------------------------------------- */
 
-/* In a cluster, offsets without a group must not go to a group that happens to be called
- * "default". */
-static int check_plan(const struct offsets_options *options, const krc_committed_list *plan,
-                      krc_error *error)
+/* A user who may commit may lack the permission to read.  A dry run needs it for the group of -g. */
+static int check_readable(const struct offsets_options *options, const krc_plan *plan,
+                          krc_error *error)
 {
-    const struct krc_committed *row;
-    if (krc_committed_at(plan, 0) == NULL)
-        return cmd_error(error, KRC_E_INVALID, "%s has no offsets to import",
-                         options->file == NULL || strcmp(options->file, "-") == 0 ? "standard input"
-                                                                                  : options->file);
-    if (options->store != NULL || options->group != NULL)
-        return KRC_OK;
-    for (size_t i = 0; (row = krc_committed_at(plan, i)) != NULL; i++)
-        if (strcmp(row->group, "default") == 0)
-            return cmd_error(error, KRC_E_INVALID, "%s-%" PRId32 " has no group: name one with -g",
-                             row->topic, row->partition);
+    const struct krc_group *group;
+    for (size_t i = 0; (group = krc_group_at(krc_plan_groups(plan), i)) != NULL; i++)
+        if (group->error.code == KRC_E_REFUSED && options->group == NULL) {
+            cmd_say("warning: %s", group->error.message);
+        } else if (group->error.code < 0) {
+            *error = group->error;
+            return error->code;
+        }
     return KRC_OK;
 }
 
-/* Loads the present offsets, and checks that the store's groups belong to this cluster. */
-static int load_current(const struct offsets_options *options, krc *source,
-                        const krc_committed_list *plan, struct offsets_rows *current,
-                        krc_error *error)
+static int import(const struct offsets_options *options, krc_admin *admin,
+                  const krc_committed_list *rows, krc_error *error)
 {
-    const struct krc_committed *row;
-    int rc = offsets_load(options, source, options->group, current, error);
-    bool must_be_known = options->dry_run || options->store != NULL;
-    if (rc == KRC_E_NOT_FOUND || (rc < 0 && rc != KRC_E_NOMEM && !must_be_known))
-        rc = KRC_OK; /* a user who may commit may lack the permission to read */
-    for (size_t i = 0; rc == KRC_OK && (row = krc_committed_at(plan, i)) != NULL; i++) {
-        const struct krc_group *left_out = krc_groups_find(current->groups, row->group);
-        if (options->store != NULL && left_out != NULL) {
-            *error = left_out->error;
-            rc = error->code;
-        }
+    krc_plan *plan = NULL;
+    int rc = offsets_plan_file(admin, rows, false, &plan, error);
+    offsets_report_left_out(krc_plan_old_offsets(plan));
+    if (rc == KRC_OK && options->dry_run)
+        rc = check_readable(options, plan, error);
+    if (rc == KRC_OK && !offsets_have_log(options))
+        offsets_report_unchecked();
+    if (rc == KRC_OK) {
+        offsets_report_range(plan);
+        rc = offsets_carry_out(admin, plan, options->dry_run ? "nothing imported" : NULL, error);
     }
-    return rc;
-}
-
-/* Prints the plan only if it was carried out, or is a dry run. */
-static int carry_out(const struct offsets_options *options, krc *source,
-                     const krc_committed_list *plan, const struct offsets_rows *current,
-                     krc_error *error)
-{
-    int rc = options->dry_run
-                 ? KRC_OK
-                 : offsets_save(options, source, plan, NULL, "imported by the user", error);
-    if (rc == KRC_OK)
-        rc = offsets_print_plan(plan, current->list, error);
-    if (rc == KRC_OK && options->dry_run) {
-        offsets_report_members(current->groups, plan);
-        cmd_say("dry run: nothing imported");
-    }
+    krc_plan_free(plan);
     return rc;
 }
 
 int offsets_import(const struct offsets_options *options)
 {
-    krc_committed_list *plan;
-    struct offsets_rows current = {0};
-    krc *source = NULL;
+    bool is_stdin = options->file == NULL || strcmp(options->file, "-") == 0;
+    krc_committed_list *rows;
+    krc_admin *admin = NULL;
     krc_error error;
-    int rc = offsets_read(options, options->file, options->group, &plan, &error);
+    int rc = offsets_read(options, options->file, options->group, &rows, &error);
+    if (rc == KRC_OK && krc_committed_count(rows) == 0)
+        rc = cmd_error(&error, KRC_E_INVALID, "%s has no offsets to import",
+                       is_stdin ? "standard input" : options->file);
     if (rc == KRC_OK)
-        rc = check_plan(options, plan, &error);
+        rc = offsets_open(options, &admin, &error);
     if (rc == KRC_OK)
-        rc = offsets_open(options, &source, &error);
-    if (rc == KRC_OK)
-        rc = load_current(options, source, plan, &current, &error);
-    if (rc == KRC_OK)
-        rc = offsets_keep_all_inside(source, &plan, &error);
-    if (rc == KRC_OK)
-        rc = carry_out(options, source, plan, &current, &error);
-    offsets_free(&current);
-    krc_committed_free(plan);
-    krc_close(source);
+        rc = import(options, admin, rows, &error);
+    krc_committed_list_free(rows);
+    krc_admin_close(admin);
     return rc < 0 ? cmd_fail(&error) : cmd_flush();
 }

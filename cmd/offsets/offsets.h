@@ -6,9 +6,9 @@
 #ifndef KRC_CMD_OFFSETS_H
 #define KRC_CMD_OFFSETS_H
 
-#include <krc-tools.h>
-
+#include "cmd/common/admin.h"
 #include "cmd/common/command.h"
+#include "cmd/common/library.h"
 #include "cmd/common/missing.h"
 #include "cmd/common/source.h"
 
@@ -63,31 +63,36 @@ int offsets_groups(const struct offsets_options *options);
 bool offsets_have_log(const struct offsets_options *options);
 
 /* What the logs have, for messages. */
-struct cmd_known offsets_logs(const struct offsets_options *options, const krc *source);
+struct cmd_known offsets_logs(const struct offsets_options *options, const krc_admin *admin);
 
-/* Opens the logs; NULL: none are named. */
-int offsets_open(const struct offsets_options *options, krc **source,
+/* Opens what the flags name.  Close the handle whatever it returns. */
+int offsets_open(const struct offsets_options *options, krc_admin **admin,
                  krc_error *error) KRC_MUST_USE;
 
 /* Committed offsets, and their groups. */
 struct offsets_rows {
     krc_committed_list *list;
-    krc_groups *groups;      /* for a store: only those left out, with the reason */
+    krc_group_list *groups;  /* for a store: only those left out, with the reason */
     krc_committed_list *all; /* also those that are not selected */
 };
 
-/*
- * Loads the selected rows of one group or of all (NULL): from the store, or without one from the
- * cluster or the folders' group log. KRC_E_NOT_FOUND: it does not exist. Call offsets_free whatever
- * it returns.
- */
-int offsets_load(const struct offsets_options *options, krc *source, const char *group,
+/* Fetches the selected rows of one group or of all (NULL).  KRC_E_NOT_FOUND: it does not exist; but
+ * a group that an existing store lacks has no rows.  Call offsets_free whatever it returns. */
+int offsets_load(const struct offsets_options *options, krc_admin *admin, const char *group,
                  struct offsets_rows *rows, krc_error *error) KRC_MUST_USE;
 
-/* The same of the group that -g names, which must exist in a store, too. */
-int offsets_load_known(const struct offsets_options *options, krc *source,
+/* The same without selecting, and without `list`.  `store`: NULL for none. */
+int offsets_fetch(krc_admin *admin, const char *store, const char *group, struct offsets_rows *rows,
+                  krc_error *error) KRC_MUST_USE;
+
+/* offsets_load of the group that -g names, which must exist in a store, too. */
+int offsets_load_known(const struct offsets_options *options, krc_admin *admin,
                        struct offsets_rows *rows, krc_error *error) KRC_MUST_USE;
 void offsets_free(struct offsets_rows *rows);
+
+/* Adds a row without an offset, unless the list has the partition. */
+int offsets_add_partition(krc_committed_list *list, const char *group, const char *topic,
+                          int32_t partition, krc_error *error) KRC_MUST_USE;
 
 /* Adds members' partitions that have no committed offset yet. */
 int offsets_add_owned(const struct offsets_options *options, const struct offsets_rows *rows,
@@ -100,64 +105,67 @@ void offsets_report_left_out(const krc_committed_list *list);
 bool offsets_report_failures(const struct offsets_rows *rows);
 
 /* Reports topics of -t without a selected row; true: there was one. */
-bool offsets_report_missing(const struct offsets_options *options, const krc *source,
+bool offsets_report_missing(const struct offsets_options *options, const krc_admin *admin,
                             const struct offsets_rows *rows);
 
 /* Fills that error for the i-th -t. */
-int offsets_missing(const struct offsets_options *options, const krc *source,
+int offsets_missing(const struct offsets_options *options, const krc_admin *admin,
                     const krc_committed_list *all, size_t i, krc_error *error);
 
-/* Reports groups with active members, whose offsets may change soon. */
-void offsets_report_members(const krc_groups *groups, const krc_committed_list *list);
+/* Reports a group if it has active members. */
+void offsets_report_group_members(const struct krc_group *group);
 
-/* Commits a plan. `before`: the rows that it was made from, which a store must still have; NULL:
- * no check. */
-int offsets_save(const struct offsets_options *options, krc *source, const krc_committed_list *plan,
-                 const krc_committed_list *before, const char *reason,
-                 krc_error *error) KRC_MUST_USE;
+/* Reports the groups of a list that have active members, whose offsets may change soon. */
+void offsets_report_members(const krc_group_list *groups, const krc_committed_list *list);
+
+/* The rows of a list that -t and -p select; free the new list whatever it returns. */
+int offsets_select(const struct cmd_selection *selection, const krc_committed_list *all,
+                   krc_committed_list **selected, krc_error *error) KRC_MUST_USE;
 
 /* Reads the selected rows of a CSV or JSON file. */
 int offsets_read(const struct offsets_options *options, const char *path, const char *group,
                  krc_committed_list **list, krc_error *error) KRC_MUST_USE;
 
-/* ---- Offsets and the range of their logs: cmd/offsets/range.c --------------------- */
+/* ---- plan.c ---------------------------------------------------------------------------------- */
+
+/* Plans to commit the rows of a file.  `is_reset`: as krc offsets reset. */
+int offsets_plan_file(krc_admin *admin, const krc_committed_list *rows, bool is_reset,
+                      krc_plan **plan, krc_error *error) KRC_MUST_USE;
+
+/* Reports offsets that a plan has moved into the range of their logs, or could not check. */
+void offsets_report_range(const krc_plan *plan);
+void offsets_report_unchecked(void);
+
+/* Applies a plan and prints it; or, with `dry_run`, prints it and then says that. */
+int offsets_carry_out(krc_admin *admin, krc_plan *plan, const char *dry_run,
+                      krc_error *error) KRC_MUST_USE;
+
+/* Prints the same table for rows that are deleted. */
+int offsets_print_deleted(const krc_committed_list *rows, krc_error *error) KRC_MUST_USE;
+
+/* ---- Offsets and the range of their logs: range.c -------------------------------------------- */
 
 /* "beyond the end", "pending in a transaction", ...; NULL: no note. */
 const char *offsets_note(enum krc_range range, bool is_pending);
 
 #define OFFSETS_UPPER_BOUND "lag is an upper bound"
 
-/* Measures the lag of each row; the caller frees the array. */
-int offsets_measure(krc *source, const krc_committed_list *list, bool exact, struct krc_lag **lags,
+/* Measures the lag of each row, and reports, in one line for each reason, that some are upper
+ * bounds.  `settings` may be NULL. */
+int offsets_measure(krc_admin *admin, const krc_committed_list *list,
+                    const struct cmd_option *settings, krc_lag_list **lags,
                     krc_error *error) KRC_MUST_USE;
 
 /* Whether a log exists, or may exist, but could not be measured. */
 bool offsets_lag_failed(const struct krc_lag *lag);
 
-/* Reports, in one line for each reason, that some lags are upper bounds. */
-void offsets_report_bounds(const struct krc_lag *lags, size_t count);
-
 /* Reports that a topic was recreated, or its log cannot be read; true: the latter. */
-bool offsets_report_lag(const struct krc_committed *row, const struct krc_lag *lag);
+bool offsets_report_lag(const struct krc_lag *lag);
 
-/* Marks and reports rows that are out of range of their logs. Without a log, they stay as they
- * are. */
-int offsets_mark(krc *source, krc_committed_list **list, krc_error *error) KRC_MUST_USE;
-
-/* Moves a plan's offsets that are out of range to the nearest valid one, and reports them; or
- * reports that there is no log to check against. */
-int offsets_keep_all_inside(krc *source, krc_committed_list **list, krc_error *error) KRC_MUST_USE;
-void offsets_report_unchecked(void);
-
-/* The same for one offset; true: it was moved. */
-bool offsets_keep_inside(const char *topic, int32_t partition, const struct krc_log_offsets *log,
-                         int64_t *offset);
+/* Marks and reports rows that are out of range of their logs. */
+int offsets_mark(krc_admin *admin, krc_committed_list *list, krc_error *error) KRC_MUST_USE;
 
 /* Reports groups with a newer commit pending in an open transaction. */
 void offsets_report_pending(const krc_committed_list *list);
-
-/* Prints a plan: each partition's present and new offset. */
-int offsets_print_plan(const krc_committed_list *plan, const krc_committed_list *current,
-                       krc_error *error) KRC_MUST_USE;
 
 #endif

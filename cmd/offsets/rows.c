@@ -1,112 +1,106 @@
 /*
- * Loads and saves committed offsets: in a store, a cluster, a folder, or a file.
+ * Fetches committed offsets or reads them from a file, selects them, and reports what is missing.
  */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "cmd/common/report.h"
 #include "cmd/offsets/offsets.h"
-#include "cmd/common/table.h"
-#include "cmd/common/times.h"
 
 #define MAX_FILE_BYTES (64 << 20)
 
-static int select_rows(const struct offsets_options *options, const krc_committed_list *from,
-                       krc_committed_list *to, krc_error *error)
+int offsets_select(const struct cmd_selection *selection, const krc_committed_list *all,
+                   krc_committed_list **selected, krc_error *error)
 {
     const struct krc_committed *row;
-    for (size_t i = 0; (row = krc_committed_at(from, i)) != NULL; i++)
-        if (cmd_selects(&options->source.selection, row->topic, row->partition)) {
-            int rc = krc_committed_add(to, row, error);
-            if (rc < 0)
-                return rc;
-        }
-    return KRC_OK;
+    *selected = krc_committed_list_new();
+    int rc = *selected == NULL ? cmd_error(error, KRC_E_NOMEM, "out of memory") : KRC_OK;
+    for (size_t i = 0; rc == KRC_OK && (row = krc_committed_at(all, i)) != NULL; i++)
+        if (cmd_selects(selection, row->topic, row->partition))
+            rc = krc_committed_put_from(*selected, all, i, error);
+    return rc;
 }
 
-static int load_all(const struct offsets_options *options, krc *source, const char *group,
-                    krc_committed_list *list, krc_groups *groups, krc_error *error)
+int offsets_add_partition(krc_committed_list *list, const char *group, const char *topic,
+                          int32_t partition, krc_error *error)
 {
-    if (options->store != NULL)
-        return krc_committed_load(list, groups, options->store, group, source, error);
-    if (options->source.has_servers)
-        return krc_group_cluster_read(source, group, list, groups, error);
-    return krc_group_log_read(source, group, list, groups, error);
+    return krc_committed_find(list, group, topic, partition) != NULL
+               ? KRC_OK
+               : krc_committed_put(list, group, topic, partition, -1, error);
 }
 
 /* Adds the nearest group to an error that names a missing one. */
-static void name_nearest(const struct offsets_options *options, krc *source, const char *group,
-                         krc_error *error)
+static void name_nearest(krc_admin *admin, const char *group, krc_error *error)
 {
     struct krc_nearest nearest = krc_nearest(group);
-    krc_committed_list *list = krc_committed_new();
-    krc_groups *groups = krc_groups_new();
+    krc_group_list *groups;
     const struct krc_group *g;
-    const struct krc_committed *row;
-    krc_error ignored;
-    if (list != NULL && groups != NULL &&
-        load_all(options, source, NULL, list, groups, &ignored) == KRC_OK) {
-        for (size_t i = 0; (g = krc_groups_at(groups, i)) != NULL; i++)
-            krc_nearest_consider(&nearest, g->id, strlen(g->id));
-        for (size_t i = 0; (row = krc_committed_at(list, i)) != NULL; i++)
-            krc_nearest_consider(&nearest, row->group, strlen(row->group));
-    }
+    if (krc_admin_describe_groups(admin, NULL, NULL, &groups, NULL) < 0)
+        return;
+    for (size_t i = 0; (g = krc_group_at(groups, i)) != NULL; i++)
+        krc_nearest_consider(&nearest, g->id, strlen(g->id));
     size_t len = strlen(error->message);
     if (krc_nearest_is_near(&nearest))
         snprintf(error->message + len, sizeof error->message - len, "; the nearest is \"%.*s\"",
                  (int)nearest.len, nearest.name);
-    krc_committed_free(list);
-    krc_groups_free(groups);
+    krc_group_list_free(groups);
 }
 
-int offsets_load(const struct offsets_options *options, krc *source, const char *group,
+static int fetch(krc_admin *admin, const char *group, struct offsets_rows *rows, krc_error *error)
+{
+    *rows = (struct offsets_rows){0};
+    int rc = krc_admin_fetch_offsets(admin, group, NULL, &rows->all, &rows->groups, error);
+    offsets_report_left_out(rows->all);
+    return rc;
+}
+
+int offsets_fetch(krc_admin *admin, const char *store, const char *group, struct offsets_rows *rows,
+                  krc_error *error)
+{
+    int rc = fetch(admin, group, rows, error);
+    return rc == KRC_E_NOT_FOUND && store != NULL && access(store, F_OK) == 0 ? KRC_OK : rc;
+}
+
+int offsets_load(const struct offsets_options *options, krc_admin *admin, const char *group,
                  struct offsets_rows *rows, krc_error *error)
 {
-    int rc = cmd_error(error, KRC_E_NOMEM, "out of memory");
-    *rows = (struct offsets_rows){krc_committed_new(), krc_groups_new(), krc_committed_new()};
-    if (rows->all != NULL && rows->list != NULL && rows->groups != NULL)
-        rc = load_all(options, source, group, rows->all, rows->groups, error);
-    if (rows->all != NULL)
-        offsets_report_left_out(rows->all);
-    return rc == KRC_OK ? select_rows(options, rows->all, rows->list, error) : rc;
+    int rc = offsets_fetch(admin, options->store, group, rows, error);
+    return rc < 0 ? rc : offsets_select(&options->source.selection, rows->all, &rows->list, error);
 }
 
-int offsets_load_known(const struct offsets_options *options, krc *source,
+int offsets_load_known(const struct offsets_options *options, krc_admin *admin,
                        struct offsets_rows *rows, krc_error *error)
 {
-    int rc = offsets_load(options, source, options->group, rows, error);
-    if (rc == KRC_OK && options->store != NULL && options->group != NULL &&
-        krc_committed_at(rows->all, 0) == NULL && krc_groups_at(rows->groups, 0) == NULL)
-        rc =
-            cmd_error(error, KRC_E_NOT_FOUND, "%s has no group %s", options->store, options->group);
+    int rc = fetch(admin, options->group, rows, error);
     if (rc == KRC_E_NOT_FOUND && options->group != NULL)
-        name_nearest(options, source, options->group, error);
-    return rc;
+        name_nearest(admin, options->group, error);
+    return rc < 0 ? rc : offsets_select(&options->source.selection, rows->all, &rows->list, error);
 }
 
 void offsets_free(struct offsets_rows *rows)
 {
-    krc_committed_free(rows->list);
-    krc_groups_free(rows->groups);
-    krc_committed_free(rows->all);
+    krc_committed_list_free(rows->list);
+    krc_group_list_free(rows->groups);
+    krc_committed_list_free(rows->all);
 }
 
-struct cmd_known offsets_logs(const struct offsets_options *options, const krc *source)
+struct cmd_known offsets_logs(const struct offsets_options *options, const krc_admin *admin)
 {
     return (struct cmd_known){.has_no = options->source.has_servers ? "the cluster has no"
                                                                     : "the log folders have no",
-                              .handle = source};
+                              .handle = krc_admin_source(admin)};
 }
 
 /* Distinguishes a topic without committed offsets from one that does not exist. */
-int offsets_missing(const struct offsets_options *options, const krc *source,
+int offsets_missing(const struct offsets_options *options, const krc_admin *admin,
                     const krc_committed_list *all, size_t i, krc_error *error)
 {
     char has_no[400];
     const char *topic = cmd_selected_topic(&options->source.selection, i);
-    struct cmd_known known = offsets_logs(options, source);
-    if (source != NULL && topic[0] != '^' && !cmd_knows_topic(&known, topic))
+    struct cmd_known known = offsets_logs(options, admin);
+    if (known.handle != NULL && topic[0] != '^' && !cmd_knows_topic(&known, topic))
         return cmd_missing_topic(&known, topic, NULL, error);
     if (options->group == NULL)
         snprintf(has_no, sizeof has_no, "no group has a committed offset of");
@@ -116,7 +110,7 @@ int offsets_missing(const struct offsets_options *options, const krc *source,
     return cmd_missing_selected(&known, &options->source.selection, i, error);
 }
 
-bool offsets_report_missing(const struct offsets_options *options, const krc *source,
+bool offsets_report_missing(const struct offsets_options *options, const krc_admin *admin,
                             const struct offsets_rows *rows)
 {
     const struct cmd_known selected = {.list = rows->list};
@@ -125,7 +119,7 @@ bool offsets_report_missing(const struct offsets_options *options, const krc *so
         krc_error error;
         if (cmd_knows_selected(&selected, &options->source.selection, i))
             continue;
-        (void)offsets_missing(options, source, rows->all, i, &error);
+        (void)offsets_missing(options, admin, rows->all, i, &error);
         (void)cmd_fail(&error);
         missing = true;
     }
@@ -143,7 +137,7 @@ bool offsets_report_failures(const struct offsets_rows *rows)
 {
     const struct krc_group *group;
     bool failed = false;
-    for (size_t i = 0; (group = krc_groups_at(rows->groups, i)) != NULL; i++)
+    for (size_t i = 0; (group = krc_group_at(rows->groups, i)) != NULL; i++)
         if (group->error.code < 0) {
             cmd_fail(&group->error);
             failed = true;
@@ -151,14 +145,17 @@ bool offsets_report_failures(const struct offsets_rows *rows)
     return failed;
 }
 
-static void report_members(const struct krc_group *group)
+void offsets_report_group_members(const struct krc_group *group)
 {
+    const struct krc_member *member;
     char *text = NULL;
     size_t len;
+    if (group->member_count == 0)
+        return;
     FILE *list = open_memstream(&text, &len);
-    for (size_t i = 0; list != NULL && i < group->member_count; i++)
-        fprintf(list, "%s %s (%s, %s)", i == 0 ? "" : ",", group->members[i].id,
-                group->members[i].client_id, group->members[i].host);
+    for (size_t i = 0; list != NULL && (member = krc_group_member(group, i)) != NULL; i++)
+        fprintf(list, "%s %s (%s, %s)", i == 0 ? "" : ",", member->id, member->client_id,
+                member->host);
     if (list != NULL)
         fclose(list);
     cmd_say("group %s has active members, which may commit new offsets:%s", group->id,
@@ -166,14 +163,14 @@ static void report_members(const struct krc_group *group)
     free(text);
 }
 
-void offsets_report_members(const krc_groups *groups, const krc_committed_list *list)
+void offsets_report_members(const krc_group_list *groups, const krc_committed_list *list)
 {
     const struct krc_committed *row;
     const char *last = "";
     for (size_t i = 0; (row = krc_committed_at(list, i)) != NULL; i++) {
-        const struct krc_group *group = krc_groups_find(groups, row->group);
-        if (group != NULL && group->member_count > 0 && strcmp(group->id, last) != 0)
-            report_members(group);
+        const struct krc_group *group = krc_group_find(groups, row->group);
+        if (group != NULL && strcmp(group->id, last) != 0)
+            offsets_report_group_members(group);
         last = row->group;
     }
 }
@@ -193,30 +190,17 @@ static int load_topics(const struct cmd_selection *selection, krc *source, krc_e
         if (rc < 0 && rc != KRC_E_NOT_FOUND && rc != KRC_E_INVALID)
             return rc;
     }
-    return krc_load_topics(source, NULL, 0, error);
+    return KRC_OK;
 }
 
-int offsets_open(const struct offsets_options *options, krc **source, krc_error *error)
+int offsets_open(const struct offsets_options *options, krc_admin **admin, krc_error *error)
 {
-    *source = NULL;
-    int rc = offsets_have_log(options) ? krc_open(source, options->source.config, error) : KRC_OK;
-    return rc == KRC_OK && options->source.has_servers
-               ? load_topics(&options->source.selection, *source, error)
+    const struct cmd_source *source = &options->source;
+    int rc =
+        cmd_open_admin(source->config, options->store, offsets_have_log(options), admin, error);
+    return rc == KRC_OK && source->has_servers
+               ? load_topics(&source->selection, krc_admin_source(*admin), error)
                : rc;
-}
-
-int offsets_save(const struct offsets_options *options, krc *source, const krc_committed_list *plan,
-                 const krc_committed_list *before, const char *reason, krc_error *error)
-{
-    if (options->store == NULL)
-        return krc_group_cluster_commit(source, plan, error);
-    const struct krc_committed_place to = {.store = options->store,
-                                           .source = source,
-                                           .before = before,
-                                           .reason = reason,
-                                           .now_ms = cmd_now_ms(),
-                                           .say = cmd_say};
-    return krc_committed_save(plan, &to, error);
 }
 
 /* ---- Text ------------------------------------------------------------------------------------ */
@@ -260,43 +244,19 @@ int offsets_read(const struct offsets_options *options, const char *path, const 
 {
     const char *name;
     size_t len;
-    krc_committed_list *all = krc_committed_new();
-    *list = krc_committed_new();
-    char *text = read_file(path, &name, &len, error);
+    krc_committed_list *all = NULL;
+    krc_options *settings = NULL;
     krc_error fault;
-    int rc = text == NULL ? error->code : KRC_OK;
-    if (rc == KRC_OK && (all == NULL || *list == NULL))
-        rc = cmd_error(error, KRC_E_NOMEM, "out of memory");
-    if (rc == KRC_OK && krc_committed_parse(all, text, len, group, &fault) < 0)
+    *list = NULL;
+    char *text = read_file(path, &name, &len, error);
+    int rc = text == NULL ? error->code
+                          : cmd_set_options(&settings, CMD_OPTIONS({"group", group, NULL}), error);
+    if (rc == KRC_OK && krc_committed_from_text(&all, text, len, settings, &fault) < 0)
         rc = cmd_error(error, fault.code, "%s: %s", name, fault.message);
     if (rc == KRC_OK)
-        rc = select_rows(options, all, *list, error);
+        rc = offsets_select(&options->source.selection, all, list, error);
     free(text);
-    krc_committed_free(all);
-    return rc;
-}
-
-int offsets_print_plan(const krc_committed_list *plan, const krc_committed_list *current,
-                       krc_error *error)
-{
-    static const struct cmd_column columns[] = {{"GROUP", true},
-                                                {"TOPIC", true},
-                                                {"PARTITION", false},
-                                                {"CURRENT-OFFSET", false},
-                                                {"NEW-OFFSET", false}};
-    const struct krc_committed *row;
-    struct cmd_table table;
-    cmd_table_init(&table, columns, sizeof columns / sizeof *columns);
-    for (size_t i = 0; (row = krc_committed_at(plan, i)) != NULL; i++) {
-        const struct krc_committed *now =
-            krc_committed_find(current, row->group, row->topic, row->partition);
-        cmd_table_add(&table, "%s", row->group);
-        cmd_table_add(&table, "%s", row->topic);
-        cmd_table_add_number(&table, row->partition);
-        cmd_table_add_number(&table, now == NULL ? -1 : now->offset);
-        cmd_table_add_number(&table, row->offset);
-    }
-    int rc = cmd_table_print(&table, stdout, error);
-    cmd_table_free(&table);
+    krc_options_free(settings);
+    krc_committed_list_free(all);
     return rc;
 }

@@ -10,15 +10,14 @@
 #include "cmd/common/report.h"
 #include "cmd/common/times.h"
 
-enum { LIVE_MAX_READ = 100 };
+#define LIVE_READ_MAX "100"
 
 struct taking {
     struct gather *gather;
     const struct offsets_options *options;
     struct snapshot *snapshot;
     struct past *past;
-    krc_transactional_ids *ids;
-    struct view_text partition, lane; /* whose transactions are being listed */
+    struct offsets_rows rows;
     krc_error *error;
 };
 
@@ -49,23 +48,24 @@ static void go_on_after(struct taking *t, const krc_error *error)
 
 void gather_close(struct gather *gather)
 {
-    krc_close(gather->handle);
-    krc_log_tails_free(gather->tails);
-    gather->handle = NULL;
-    gather->tails = NULL;
+    krc_admin_close(gather->admin);
+    gather->admin = NULL;
 }
 
 static int open_logs(struct taking *t)
 {
     const struct cmd_source *source = &t->options->source;
-    krc **handle = &t->gather->handle;
+    struct gather *gather = t->gather;
     size_t count;
     bool failed = false;
-    int rc = *handle != NULL ? KRC_OK : krc_open(handle, source->config, t->error);
+    int rc = gather->admin != NULL ? KRC_OK
+                                   : cmd_open_admin(source->config, t->options->store,
+                                                    gather->has_log, &gather->admin, t->error);
+    if (rc < 0 || !gather->has_log)
+        return rc;
+    rc = cmd_load_partitions(source, krc_admin_source(gather->admin), &count, &failed, t->error);
     if (rc == KRC_OK)
-        rc = cmd_load_partitions(source, *handle, &count, &failed, t->error);
-    if (rc == KRC_OK)
-        failed |= cmd_report_lost_partitions(source, *handle);
+        failed |= cmd_report_lost_partitions(source, krc_admin_source(gather->admin));
     t->snapshot->is_incomplete |= failed;
     return rc;
 }
@@ -80,116 +80,90 @@ static bool names_offsets(const struct offsets_options *options)
 /* Folders need not have a group log, and one that is corrupt does not hide the others. */
 static int load_groups(struct taking *t)
 {
-    struct offsets_rows rows;
-    int rc = offsets_load_known(t->options, t->gather->handle, &rows, t->error);
+    krc_admin *admin = t->gather->admin;
+    int rc = offsets_load_known(t->options, admin, &t->rows, t->error);
     if (rc == KRC_OK) {
-        t->snapshot->is_incomplete |= offsets_report_failures(&rows);
+        t->snapshot->is_incomplete |= offsets_report_failures(&t->rows);
         if (!t->gather->has_log)
-            t->snapshot->is_incomplete |= offsets_report_missing(t->options, NULL, &rows);
-        rc = offsets_add_owned(t->options, &rows, t->error);
+            t->snapshot->is_incomplete |= offsets_report_missing(t->options, admin, &t->rows);
+        rc = offsets_add_owned(t->options, &t->rows, t->error);
     } else if (!names_offsets(t->options) && (rc == KRC_E_NOT_FOUND || rc == KRC_E_CORRUPT)) {
         if (rc == KRC_E_CORRUPT)
             go_on_after(t, t->error);
         rc = KRC_OK;
     }
-    t->snapshot->names[0] = rows.list;
-    rows.list = NULL;
-    offsets_free(&rows);
-    return rc;
+    return rc < 0 ? rc
+                  : offsets_select(&t->options->source.selection, t->rows.list, &t->snapshot->names,
+                                   t->error);
 }
 
+/* They get the group "". */
 static int list_without_group(struct taking *t)
 {
+    const krc *source = krc_admin_source(t->gather->admin);
     struct krc_partition_map seen = {0};
     const struct krc_committed *row;
     struct krc_partition p;
     int rc = KRC_OK;
-    for (size_t i = 0; rc >= 0 && (row = krc_committed_at(t->snapshot->names[0], i)); i++)
+    for (size_t i = 0; rc >= 0 && (row = krc_committed_at(t->rows.list, i)) != NULL; i++)
         rc = krc_partition_map_add(&seen, row->topic, row->partition, 0, t->error);
-    for (size_t i = 0;
-         rc >= 0 && cmd_next_partition(&t->options->source, t->gather->handle, &i, &p);) {
-        struct krc_committed none = {"", p.topic, p.partition, .offset = -1};
+    for (size_t i = 0; rc >= 0 && cmd_next_partition(&t->options->source, source, &i, &p);)
         if (krc_partition_map_find(&seen, p.topic, p.partition) == NULL)
-            rc = krc_committed_add(t->snapshot->names[1], &none, t->error);
-    }
+            rc = krc_committed_put(t->snapshot->names, "", p.topic, p.partition, -1, t->error);
     krc_partition_map_free(&seen);
     return rc < 0 ? rc : KRC_OK;
 }
 
-static size_t length_of(const krc_committed_list *list)
+/* `measured`: NULL if no log was named. */
+static struct view_row row_of(const struct taking *t, const struct krc_committed *row,
+                              const struct krc_lag *measured)
 {
-    size_t count = 0;
-    while (krc_committed_at(list, count) != NULL)
-        count++;
-    return count;
-}
-
-/* Of both lists; the first has `grouped` rows. */
-static const struct krc_committed *row_at(const struct snapshot *s, size_t grouped, size_t i)
-{
-    return krc_committed_at(s->names[i >= grouped], i >= grouped ? i - grouped : i);
-}
-
-/* Without a committed offset it asks for one beyond the end, where nothing is read. */
-static struct krc_lag question_of(const struct taking *t, const struct krc_committed *row)
-{
-    bool reads_less = t->gather->is_live && t->options->source.has_servers;
-    return (struct krc_lag){.topic = row->topic,
-                            .partition = row->partition,
-                            .topic_id = row->topic_id,
-                            .committed = row->offset < 0 ? INT64_MAX : row->offset,
-                            .max_read = reads_less ? LIVE_MAX_READ : 0,
-                            .log = {-1, -1, -1, -1}};
-}
-
-static int measure_lags(struct taking *t, struct krc_lag *lags, size_t count)
-{
-    struct gather *gather = t->gather;
-    if (gather->tails == NULL && (gather->tails = krc_log_tails_new()) == NULL)
-        return out_of_memory(t);
-    int rc = krc_measure_lag_again(gather->handle, gather->tails, lags, count, t->error);
-    offsets_report_bounds(lags, count);
-    return rc;
+    bool has_group = krc_committed_find(t->rows.list, row->group, row->topic, row->partition);
+    struct krc_lag lag = {
+        .partition = row->partition, .committed = row->offset, .log = {-1, -1, -1, -1}};
+    if (measured != NULL)
+        lag = *measured;
+    lag.topic = row->topic; /* the snapshot's own copy */
+    return view_row_of(has_group ? row->group : NULL, &lag);
 }
 
 static int measure(struct taking *t)
 {
     struct snapshot *s = t->snapshot;
     struct view_rows *rows = &s->rows[VIEW_PARTITIONS];
-    size_t grouped = length_of(s->names[0]), count = grouped + length_of(s->names[1]);
+    bool reads_less = t->gather->is_live && t->options->source.has_servers;
+    const struct krc_committed *row;
+    const struct krc_lag *lag;
+    krc_lag_list *lags = NULL;
     size_t without_log = 0;
-    struct krc_lag *lags = calloc(count + 1, sizeof *lags);
-    rows->list = calloc(count + 1, sizeof *rows->list);
-    int rc = lags == NULL || rows->list == NULL ? out_of_memory(t) : KRC_OK;
-    for (size_t i = 0; rc == KRC_OK && i < count; i++)
-        lags[i] = question_of(t, row_at(s, grouped, i));
+    rows->list = calloc(krc_committed_count(s->names) + 1, sizeof *rows->list);
+    int rc = rows->list == NULL ? out_of_memory(t) : KRC_OK;
     s->has_log = t->gather->has_log;
     s->time_ms = cmd_now_ms();
     s->clock_ms = cmd_clock_ms();
-    if (rc == KRC_OK && t->gather->has_log)
-        rc = measure_lags(t, lags, count);
-    for (size_t i = 0; rc == KRC_OK && i < count; i++) {
-        const struct krc_committed *row = row_at(s, grouped, i);
-        s->is_incomplete |= offsets_report_lag(row, &lags[i]);
-        without_log += lags[i].error.code == KRC_E_NOT_FOUND;
-        lags[i].committed = row->offset;
-        rows->list[rows->count++] = view_row_of(i < grouped ? row->group : NULL, &lags[i]);
+    if (rc == KRC_OK && s->has_log)
+        rc = offsets_measure(t->gather->admin, s->names,
+                             CMD_OPTIONS({"read-max", reads_less ? LIVE_READ_MAX : NULL, NULL}),
+                             &lags, t->error);
+    for (size_t i = 0; rc == KRC_OK && (row = krc_committed_at(s->names, i)) != NULL; i++)
+        rows->list[rows->count++] = row_of(t, row, krc_lag_at(lags, i));
+    for (size_t i = 0; (lag = krc_lag_at(lags, i)) != NULL; i++) {
+        s->is_incomplete |= offsets_report_lag(lag);
+        without_log += lag->error.code == KRC_E_NOT_FOUND;
     }
     if (without_log > 0)
         cmd_say("sums of lag leave out %s without a log", view_count(without_log, "row").text);
-    free(lags);
+    krc_lag_list_free(lags);
     return rc;
 }
 
 static int read_rows(struct taking *t, const struct snapshot *before)
 {
     bool wants_all = !names_offsets(t->options) || t->options->source.selection.count > 0;
-    t->snapshot->names[1] = krc_committed_new();
-    if (t->snapshot->names[1] == NULL)
-        return out_of_memory(t);
-    int rc = t->gather->has_log ? open_logs(t) : KRC_OK;
-    if (rc == KRC_OK && t->gather->has_log && krc_source_is_outdated(t->gather->handle)) {
-        gather_close(t->gather);
+    int rc = open_logs(t);
+    if (rc == KRC_OK && t->gather->has_log &&
+        krc_source_is_outdated(krc_admin_source(t->gather->admin))) {
+        gather_close(t->gather); /* so that a deleted topic is reported */
         rc = open_logs(t);
     }
     if (rc == KRC_OK)
@@ -198,95 +172,67 @@ static int read_rows(struct taking *t, const struct snapshot *before)
         rc = list_without_group(t);
     if (rc == KRC_OK)
         rc = measure(t);
+    offsets_free(&t->rows);
     return rc < 0 || snapshot_finish(t->snapshot, before) ? rc : out_of_memory(t);
 }
 
 /* ---- Transactions ---------------------------------------------------------------------------- */
 
-static int take_transaction(void *arg, const struct krc_transaction *found)
+static void take_transaction(void *arg, const struct krc_progress *progress)
 {
     struct taking *t = arg;
-    const struct krc_transactional_id *id = krc_transactional_id(t->ids, found->producer_id);
-    if (found->state == KRC_TRANSACTION_HANGING && id == NULL)
+    const struct krc_transaction *found = progress->transaction;
+    bool by_topic = t->snapshot->logs.count > PAST_LANES;
+    if (found->state == KRC_TRANSACTION_HANGING && found->id == NULL)
         cmd_say("a hanging transaction without a transactional id may be alive, unless we may "
                 "Describe all ids");
     if (found->state == KRC_TRANSACTION_COMMITTED || found->state == KRC_TRANSACTION_ABORTED)
-        past_add_ended(t->past, t->lane.text, found);
+        past_add_ended(t->past, view_partition(found->topic, by_topic ? -1 : found->partition).text,
+                       found);
     else
-        past_add_open(t->past, t->partition, id == NULL ? NULL : id->name, found);
-    return KRC_OK;
+        past_add_open(t->past, view_partition(found->topic, found->partition),
+                      found->id == NULL ? NULL : found->id->name, found);
 }
 
-static int list_in_folders(struct taking *t)
+static void report_unlisted(struct taking *t, const krc_transaction_list *list)
 {
-    struct view_rows logs = t->snapshot->logs;
-    struct krc_transactions summary;
-    krc *handle = t->gather->handle;
-    int rc = krc_transactional_ids_read(handle, t->ids, t->error);
-    if (rc < 0 && rc != KRC_E_NOT_FOUND)
-        go_on_after(t, t->error);
-    for (const struct view_row *log = logs.list; log < logs.list + logs.count; log++) {
-        t->partition = view_partition(log->topic, log->partition);
-        t->lane = logs.count > PAST_LANES ? view_partition(log->topic, -1) : t->partition;
-        if (log->end >= 0 && krc_list_transactions(handle, log->topic, log->partition,
-                                                   take_transaction, t, &summary, t->error) < 0)
-            go_on_after(t, t->error);
+    const struct krc_transaction_summary *s;
+    const krc_error *id_error;
+    for (size_t i = 0; (id_error = krc_transaction_id_error_at(list, i)) != NULL; i++)
+        go_on_after(t, id_error);
+    for (size_t i = 0; (s = krc_transaction_summary_at(list, i)) != NULL; i++) {
+        t->past->lacks_open |= s->error.code < 0 && t->options->source.has_servers;
+        if (s->is_denied)
+            cmd_say("open transactions of topic %s are not listed: grant Read on it", s->topic);
+        else if (s->error.code < 0)
+            go_on_after(t, &s->error);
     }
-    t->past->has_folders = true;
-    return KRC_OK;
 }
 
-/* This needs a handle with read_uncommitted. */
-static int request_open(struct taking *t, struct krc_open_transactions *open, size_t count)
-{
-    krc_config *config = t->options->source.config;
-    gather_close(t->gather);
-    int rc = krc_config_set(config, "isolation.level", "read_uncommitted", t->error);
-    if (rc == KRC_OK)
-        rc = open_logs(t);
-    return rc < 0 ? rc
-                  : krc_list_open_transactions(t->gather->handle, open, count, t->ids, t->error);
-}
-
-static int list_in_cluster(struct taking *t)
-{
-    struct view_rows logs = t->snapshot->logs;
-    struct krc_open_transactions *open = calloc(logs.count + 1, sizeof *open);
-    size_t count = 0;
-    if (open == NULL)
-        return out_of_memory(t);
-    for (const struct view_row *log = logs.list; log < logs.list + logs.count; log++)
-        if (view_undecided(log) > 0)
-            open[count++] =
-                (struct krc_open_transactions){.topic = log->topic, .partition = log->partition};
-    int rc = count > 0 ? request_open(t, open, count) : KRC_OK;
-    for (size_t i = 0; rc == KRC_OK && i < count; i++) {
-        t->partition = view_partition(open[i].topic, open[i].partition);
-        t->past->lacks_open |= open[i].error.code < 0;
-        if (open[i].is_denied)
-            cmd_say("open transactions of topic %s are not listed: grant Read on it",
-                    open[i].topic);
-        else if (open[i].error.code < 0)
-            go_on_after(t, &open[i].error);
-        for (size_t n = 0; open[i].error.code == KRC_OK && n < open[i].count; n++)
-            take_transaction(t, &open[i].list[n]);
-    }
-    past_add_time(t->past, cmd_now_ms());
-    krc_open_transactions_free(open, count);
-    free(open);
-    return rc;
-}
-
+/* A cluster is only asked where offsets are undecided. */
 static void read_transactions(struct taking *t)
 {
-    t->ids = krc_transactional_ids_new();
-    int rc = t->ids == NULL                   ? out_of_memory(t)
-             : t->options->source.has_servers ? list_in_cluster(t)
-                                              : list_in_folders(t);
+    struct view_rows logs = t->snapshot->logs;
+    bool is_cluster = t->options->source.has_servers;
+    krc_options *selection = NULL;
+    krc_transaction_list *list = NULL;
+    int rc = KRC_OK;
+    for (const struct view_row *log = logs.list; rc >= 0 && log < logs.list + logs.count; log++)
+        if (is_cluster ? view_undecided(log) > 0 : log->end >= 0)
+            rc = cmd_select_option(&selection, log->topic, log->partition, t->error);
+    if (rc == KRC_OK && selection != NULL) {
+        krc_options_set_progress(selection, take_transaction, t);
+        rc = krc_admin_list_transactions(t->gather->admin, selection, &list, t->error);
+    }
+    report_unlisted(t, list);
+    if (is_cluster)
+        past_add_time(t->past, cmd_now_ms());
     if (rc < 0)
         go_on_after(t, t->error);
+    t->past->has_folders = !is_cluster;
     t->past->has_transactions = rc == KRC_OK;
-    krc_transactional_ids_free(t->ids);
+    krc_transaction_list_free(list);
+    krc_options_free(selection);
 }
 
 /* ---- A store --------------------------------------------------------------------------------- */
@@ -391,8 +337,6 @@ int gather_check(struct gather *gather, const char *command)
     gather->title = log != NULL && store != NULL ? view_format("%s, %s", log, store)
                                                  : view_format("%s", log != NULL ? log : store);
     status = gather->has_log ? cmd_source_check(source, command) : CMD_DONE;
-    if (status == CMD_DONE) /* krc_open would create that store, or upgrade it */
-        status = cmd_configure(source->config, "offset.store.file", "");
     return status != CMD_DONE ? status
                               : cmd_configure(source->config, "isolation.level", "read_committed");
 }

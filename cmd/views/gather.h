@@ -12,9 +12,8 @@ struct gather {
     struct offsets_options options;
     struct view_text title; /* names the source */
     bool has_log;
-    bool is_live;         /* messages only go to the snapshot, and a cluster is read less */
-    krc *handle;          /* a cluster's stays open between snapshots; see gather_close */
-    krc_log_tails *tails; /* of that handle */
+    bool is_live;     /* messages only go to the snapshot, and a cluster is read less */
+    krc_admin *admin; /* a cluster's stays open between snapshots; see gather_close */
 };
 
 extern const struct cmd_flag gather_flags[];

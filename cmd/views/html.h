@@ -4,7 +4,7 @@
 #ifndef KRC_CMD_VIEWS_HTML_H
 #define KRC_CMD_VIEWS_HTML_H
 
-#include <krc-tools.h>
+#include "cmd/common/library.h"
 
 /*
  * Like fprintf, with only these conversions:

@@ -242,8 +242,7 @@ void snapshot_free(struct snapshot *s)
     for (int i = 0; i < VIEW_KINDS; i++)
         free(s->rows[i].list);
     free(s->logs.list);
-    krc_committed_free(s->names[0]);
-    krc_committed_free(s->names[1]);
+    krc_committed_list_free(s->names);
     free(s);
 }
 

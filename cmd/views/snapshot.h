@@ -6,7 +6,7 @@
 #ifndef KRC_CMD_VIEWS_SNAPSHOT_H
 #define KRC_CMD_VIEWS_SNAPSHOT_H
 
-#include <krc-tools.h>
+#include "cmd/common/library.h"
 
 /* The parts of a bar, from the log start to the log end. */
 enum view_part { PART_COMMITTED, PART_LAG, PART_NO_GROUP, PART_UNDECIDED, PARTS };
@@ -64,7 +64,7 @@ struct snapshot {
     bool is_incomplete;                /* a note says why */
     char notes[SNAPSHOT_NOTES][400];   /* the first ones */
     size_t note_count;                 /* all */
-    krc_committed_list *names[2];      /* own the texts of the rows */
+    krc_committed_list *names;         /* owns the texts of the rows */
 };
 
 /* `group`: NULL for none.  `lag`: as measured, or with a log of -1 if none was named. */

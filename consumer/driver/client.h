@@ -5,14 +5,16 @@
 #ifndef KRC_CONSUMER_DRIVER_CLIENT_H
 #define KRC_CONSUMER_DRIVER_CLIENT_H
 
-#include "config/security.h"
+#include "consumer/config/security.h"
 #include "consumer/driver/loop.h"
 
 struct krc_client {
     struct krc_cluster cluster;
     struct krc_loop *loop;
     const krc_config *config;
+    krc_config *sasl_config; /* a copy for `security`: a login's thread may outlive `config` */
     struct krc_security security;
+    struct krc_login *login;     /* NULL: none */
     struct krc_tls_context *tls; /* NULL: none */
     int64_t last_ms;    /* after an interrupt: how long krc_client_finish still waits; INT64_MAX:
                         not interrupted */
@@ -65,7 +67,7 @@ int krc_client_check_interrupt(struct krc_client *client, const char *what,
 int krc_client_request(struct krc_client *client, struct krc_request *call,
                        krc_error *error) KRC_MUST_USE;
 
-/* Commits, and waits for the answer.  Errors: cluster/membership/group_commit.h. */
+/* Commits, and waits for the answer.  Errors: kafka/cluster/membership/group_commit.h. */
 struct krc_group_commit;
 int krc_client_commit(struct krc_client *client, struct krc_group_commit *commit,
                       krc_error *error) KRC_MUST_USE;

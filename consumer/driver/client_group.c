@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "base/names.h"
-#include "cluster/cluster.h"
-#include "config/values.h"
+#include "kafka/cluster/cluster.h"
+#include "consumer/config/values.h"
 #include "consumer/driver/client.h"
 
 int krc_client_commit(struct krc_client *client, struct krc_group_commit *commit, krc_error *error)
@@ -49,8 +49,9 @@ static int assignors_of(const krc_config *config, const struct krc_assignor **li
     const char *text = krc_config_text(config, "partition.assignment.strategy");
     struct krc_bytes name;
     int count = 0;
-    while (count < KRC_ASSIGNORS_MOST && (list[count] = krc_next_assignor(&text, &name)) != NULL)
-        count++;
+    for (const char *next;
+         count < KRC_ASSIGNORS_MOST && (next = krc_next_assignor(&text, &name)) != NULL;)
+        list[count++] = krc_assignor_find(krc_bytes_of(next));
     return count;
 }
 

@@ -12,15 +12,12 @@
 
 #include "base/clock.h"
 #include "base/system.h"
-#include "cluster/cluster.h"
+#include "kafka/cluster/cluster.h"
+#include "consumer/driver/login.h"
 #include "consumer/driver/socket.h"
 #include "consumer/driver/tls_link.h"
-#include "security/token.h"
 
-enum {
-    CIPHER_BYTES = 256 << 10,
-    TOKEN_TRIES = 2, /* the file with a token may be incomplete for a moment */
-};
+enum { CIPHER_BYTES = 256 << 10 };
 
 struct krc_loop {
     uv_loop_t own;
@@ -35,10 +32,10 @@ struct krc_loop {
     void *arg;
     int send_bytes, receive_bytes; /* -1: the system's choice */
     struct krc_tls_context *tls;   /* NULL: none */
-    const struct krc_token_source *token;
-    uint8_t *cipher;  /* a receive buffer for encrypted bytes, shared by all sockets */
-    int links, works; /* not finished yet */
-    int handles;      /* libuv handles of the loop that are open */
+    struct krc_login *login;       /* NULL: none */
+    uint8_t *cipher;               /* a receive buffer for encrypted bytes, shared by all sockets */
+    int links, works;              /* not finished yet */
+    int handles;                   /* libuv handles of the loop that are open */
     bool closing;
     void (*closed)(void *arg);
     void *closed_arg;
@@ -52,7 +49,6 @@ struct link {
     struct krc_loop *loop;
     struct krc_conn *conn; /* NULL: the connection is closed */
     struct krc_tls_link tls;
-    struct krc_token_job *token_job; /* in progress; NULL: none */
     int low_water;
     bool has_tcp, has_lookup;
 };
@@ -87,11 +83,17 @@ static void set_timer(struct krc_loop *loop, int64_t at_ms)
     uv_timer_start(&loop->timer, on_timer, wait > 0 ? (uint64_t)wait : 0, 1);
 }
 
+static void begin_login(struct krc_loop *loop);
+
 static int64_t tick(struct krc_loop *loop)
 {
     loop->cluster->link.now_ms = krc_loop_now_ms();
     loop->cluster->link.utc_offset_ms = krc_now_ms() - loop->cluster->link.now_ms;
-    return krc_cluster_tick(loop->cluster);
+    if (loop->login == NULL)
+        return krc_cluster_tick(loop->cluster);
+    begin_login(loop);
+    int64_t next_ms = krc_cluster_tick(loop->cluster);
+    return krc_sooner(next_ms, krc_login_deadline(loop->login));
 }
 
 /* Does what is due; returns when the wait must end. */
@@ -124,7 +126,7 @@ static void end_if_over(struct krc_loop *loop)
 
 static void free_link(struct link *link)
 {
-    if (link->has_tcp || link->has_lookup || link->token_job != NULL)
+    if (link->has_tcp || link->has_lookup)
         return;
     struct krc_loop *loop = link->loop;
     krc_tls_free(link->tls.tls);
@@ -278,15 +280,13 @@ static void on_closed(uv_handle_t *handle)
 static void close_link(void *io, struct krc_conn *conn)
 {
     struct link *link = conn->io;
-    (void)io;
     conn->io = NULL;
     if (link == NULL)
         return;
     link->conn = NULL;
     if (link->has_lookup)
         uv_cancel((uv_req_t *)&link->lookup);
-    if (link->token_job != NULL)
-        atomic_store(&link->token_job->cancelled, true);
+    krc_login_cancel(((struct krc_loop *)io)->login, conn);
     if (link->has_tcp)
         uv_close((uv_handle_t *)&link->tcp, on_closed);
     else
@@ -474,41 +474,43 @@ int krc_loop_work(struct krc_loop *loop, void (*work)(void *arg), void (*done)(v
     return krc_fail(error, KRC_E_IO, "cannot queue work: %s", uv_strerror(rc));
 }
 
-static void token_got(void *arg)
+static void run_login(void *arg)
 {
-    struct krc_token_job *job = arg;
-    struct link *link = job->arg;
-    link->token_job = NULL;
-    link->loop->cluster->link.now_ms = krc_loop_now_ms();
-    if (link->conn == NULL)
-        free_link(link);
-    else if (krc_token_is_retriable(job) || (job->rc < 0 && link->conn->failures < TOKEN_TRIES))
-        krc_conn_failed(link->conn, false, "%s", job->error.message);
-    else if (job->rc < 0)
-        krc_conn_auth_failed(link->conn, job->rc, "%s", job->error.message);
-    else
-        krc_conn_token(link->conn, job->token);
-    krc_token_job_free(job);
+    krc_login_run(((struct krc_loop *)arg)->login);
+}
+
+static void end_login(void *arg)
+{
+    struct krc_loop *loop = arg;
+    loop->cluster->link.now_ms = krc_loop_now_ms();
+    krc_login_end(loop->login);
+}
+
+static void begin_login(struct krc_loop *loop)
+{
+    krc_error error;
+    while (krc_login_begin(loop->login) &&
+           krc_loop_work(loop, run_login, end_login, loop, &error) < 0)
+        krc_login_fail(loop->login, &error);
 }
 
 static void want_token(void *io, struct krc_conn *conn)
 {
-    struct link *link = conn->io;
-    struct krc_token_job *job = krc_token_job_new(link->loop->token, link);
-    krc_error error;
-    if (job != NULL && krc_loop_work(io, krc_token_job_run, token_got, job, &error) >= 0) {
-        link->token_job = job;
-        return;
-    }
-    krc_token_job_free(job);
-    krc_conn_failed(conn, false, "cannot fetch a token: out of memory or threads");
+    (void)conn;
+    begin_login(io);
+}
+
+static void forget_token(void *io, uint64_t id)
+{
+    krc_login_refused(((struct krc_loop *)io)->login, id);
 }
 
 const struct krc_io_ops krc_loop_io = {.resolve = resolve,
                                        .connect = connect_to,
                                        .send = send_bytes,
                                        .close = close_link,
-                                       .token = want_token};
+                                       .token = want_token,
+                                       .refused = forget_token};
 
 /* ---- Begin and end -------------------------------------------------------------------------- */
 
@@ -558,12 +560,11 @@ int krc_loop_open(struct krc_loop **out, struct uv_loop_s *uv, struct krc_cluste
     return KRC_OK;
 }
 
-void krc_loop_configure(struct krc_loop *loop, struct krc_tls_context *tls,
-                        const struct krc_token_source *token, int64_t send_bytes,
-                        int64_t receive_bytes)
+void krc_loop_configure(struct krc_loop *loop, struct krc_tls_context *tls, struct krc_login *login,
+                        int64_t send_bytes, int64_t receive_bytes)
 {
     loop->tls = tls;
-    loop->token = token;
+    loop->login = login;
     loop->send_bytes = (int)send_bytes;
     loop->receive_bytes = (int)receive_bytes;
 }
@@ -580,6 +581,7 @@ void krc_loop_close(struct krc_loop *loop, void (*closed)(void *arg), void *arg)
     loop->closing = true;
     loop->closed = closed;
     loop->closed_arg = arg;
+    krc_login_cancel(loop->login, NULL);
     uv_handle_t *const handles[] = {(uv_handle_t *)&loop->timer, (uv_handle_t *)&loop->async,
                                     (uv_handle_t *)&loop->prepare, (uv_handle_t *)&loop->check,
                                     (uv_handle_t *)&loop->idle};

@@ -5,7 +5,7 @@
 #ifndef KRC_CONSUMER_DRIVER_LOOP_H
 #define KRC_CONSUMER_DRIVER_LOOP_H
 
-#include "cluster/cluster.h"
+#include "kafka/cluster/cluster.h"
 
 struct uv_loop_s;
 struct krc_loop;
@@ -53,13 +53,12 @@ void krc_loop_wake(struct krc_loop *loop);
 int krc_loop_work(struct krc_loop *loop, void (*work)(void *arg), void (*done)(void *arg),
                   void *arg, krc_error *error) KRC_MUST_USE;
 
-/* TLS for all connections (NULL: none), and the source of OAUTHBEARER tokens (NULL: none), both of
+/* TLS for all connections (NULL: none), and what gets their credentials (NULL: none), both of
  * which have to live until the loop is closed; SO_SNDBUF and SO_RCVBUF (-1: the system's choice).
  * */
 struct krc_tls_context;
-struct krc_token_source;
-void krc_loop_configure(struct krc_loop *loop, struct krc_tls_context *tls,
-                        const struct krc_token_source *token, int64_t send_bytes,
-                        int64_t receive_bytes);
+struct krc_login;
+void krc_loop_configure(struct krc_loop *loop, struct krc_tls_context *tls, struct krc_login *login,
+                        int64_t send_bytes, int64_t receive_bytes);
 
 #endif

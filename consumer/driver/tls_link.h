@@ -4,8 +4,8 @@
 #ifndef KRC_CONSUMER_DRIVER_TLS_LINK_H
 #define KRC_CONSUMER_DRIVER_TLS_LINK_H
 
-#include "cluster/cluster.h"
-#include "security/tls.h"
+#include "kafka/cluster/cluster.h"
+#include "kafka/security/tls.h"
 
 struct krc_tls_link {
     struct krc_tls *tls;    /* NULL: plain text */

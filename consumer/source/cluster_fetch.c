@@ -6,8 +6,8 @@
 #include <string.h>
 
 #include "consumer/source/cluster_source.h"
-#include "consumer/source/batch_filter.h"
-#include "records/finder.h"
+#include "base/bytes.h"
+#include "kafka/records/finder.h"
 
 /* ---- Completed fetches ------------------------------------------------------------------------
  * */
@@ -397,7 +397,8 @@ static int take(struct krc_cluster_source *s, struct krc_buffer *scratch, struct
                                   .end = completed->records.data + completed->records.len,
                                   .chunk = &completed->frame->chunk};
     bool taken = false;
-    int rc = krc_item_of_batch(&s->base, &view, s->end, scratch, item, &taken, error);
+    int rc =
+        krc_item_of_batch(&s->base.filter, &s->base, &view, s->end, scratch, item, &taken, error);
     if (!taken)
         return rc;
     s->frame = completed->frame;
@@ -438,7 +439,8 @@ static int find_time_in_batch(struct krc_cluster_source *s, krc_error *error)
 /* Whether `until` is reached.  A later position may be out of range, which only a fetch shows. */
 static bool is_at_end(const struct krc_cluster_source *s, int64_t position)
 {
-    return position == s->end || (position > s->end && s->fetched) || s->base.records_left <= 0;
+    return position == s->end || (position > s->end && s->fetched) ||
+           s->base.filter.records_left <= 0;
 }
 
 int krc_cluster_source_fetch(struct krc_source *source, int64_t position, bool settled,

@@ -4,7 +4,7 @@
  */
 #include <string.h>
 
-#include "consumer/source/batch_filter.h"
+#include "base/bytes.h"
 #include "consumer/source/cluster_source.h"
 
 static const struct krc_gap_rule *decide(const struct krc_cluster_source *s,
@@ -50,7 +50,7 @@ static int note_producer(struct krc_cluster_source *s, int64_t producer_id, krc_
     enum { PRODUCERS_MAX = 1024 };
     if (!is_redpanda(s) || s->gaps.producers.count >= PRODUCERS_MAX)
         return KRC_OK;
-    return krc_producers_put(&s->gaps.producers, producer_id, 0, error);
+    return krc_index_put_number(&s->gaps.producers, producer_id, 0, error);
 }
 
 void krc_source_note_trace(struct krc_cluster_source *s, const struct krc_batch_header *h)

@@ -8,7 +8,7 @@ static bool is_same(const struct krc_partition_query *q, const struct krc_partit
 {
     return q->state != KRC_QUERY_IDLE && q->type == wanted->type &&
            q->timestamp == wanted->timestamp && q->read_committed == wanted->read_committed &&
-           q->epoch == wanted->epoch;
+           q->position == wanted->position && q->epoch == wanted->epoch;
 }
 
 /* KRC_ANSWERED, with the answer in `fetch->query`; KRC_NOT_YET; or why there is none. */
@@ -21,6 +21,7 @@ int krc_source_ask(struct krc_cluster_source *s, struct krc_partition_query want
         q->type = wanted.type;
         q->timestamp = wanted.timestamp;
         q->read_committed = wanted.read_committed;
+        q->position = wanted.position;
         q->epoch = wanted.epoch;
         krc_query_ask(s->fetch->fetching->queries, q);
     }

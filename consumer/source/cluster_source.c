@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "consumer/source/batch_filter.h"
+#include "base/bytes.h"
 
 static const struct krc_source_ops ops;
 
@@ -62,10 +62,12 @@ static int range(struct krc_source *source, int64_t position, int64_t *start, in
     *start = s->range_start;
     *end = INT64_MAX;
     if (position >= *start) {
-        int rc = krc_source_ask_offset(s, KRC_TIMESTAMP_LATEST, false, end, error);
+        struct krc_partition_query query = {
+            .type = KRC_QUERY_OFFSET, .timestamp = KRC_TIMESTAMP_LATEST, .position = position};
+        int rc = krc_source_ask(s, query, error);
         if (rc <= 0)
             return rc;
-        s->fetch->high_watermark = *end;
+        s->fetch->high_watermark = *end = s->fetch->query.offset;
     }
     s->range_start = -1;
     s->fetch->out_of_range = false;
@@ -224,10 +226,14 @@ static void close_source(struct krc_source *source)
     struct krc_cluster_source *s = krc_cluster_source_of(source);
     krc_frame_drop(s->frame);
     krc_txn_fates_free(&s->fates);
-    krc_producers_free(&s->gaps.producers);
+    krc_index_free(&s->gaps.producers);
     krc_fetch_close(s->fetch);
     free(s);
 }
+
+static const struct krc_filter_ops filter_ops = {.gap = krc_cluster_source_gap,
+                                                 .fate = krc_cluster_source_fate,
+                                                 .explain = krc_cluster_source_explain};
 
 static const struct krc_source_ops ops = {
     .notice = notice,
@@ -236,9 +242,6 @@ static const struct krc_source_ops ops = {
     .range = range,
     .where = where,
     .fetch = krc_cluster_source_fetch,
-    .gap = krc_cluster_source_gap,
-    .fate = krc_cluster_source_fate,
-    .explain = krc_cluster_source_explain,
     .log_offsets = log_offsets,
     .undecided = undecided,
     .settled = settled,
@@ -258,12 +261,7 @@ int krc_cluster_source_new(struct krc_source **source, struct krc_cluster *clust
     if (s == NULL)
         return krc_fail_nomem(error, sizeof *s);
     *s = (struct krc_cluster_source){
-        .base = {.ops = &ops,
-                 .codecs = codecs,
-                 .config = config,
-                 .topic_id = topic->id,
-                 .until = KRC_NO_END,
-                 .records_left = KRC_NO_END},
+        .base = krc_source_with(&ops, &filter_ops, config, codecs, topic->id),
         .end = -1,
         .earlier_end = KRC_NO_END,
         .present_end = -1,

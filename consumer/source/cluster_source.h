@@ -9,8 +9,8 @@
 #ifndef KRC_CONSUMER_SOURCE_CLUSTER_SOURCE_H
 #define KRC_CONSUMER_SOURCE_CLUSTER_SOURCE_H
 
-#include "cluster/cluster.h"
-#include "consumer/source/txn_fates.h"
+#include "kafka/cluster/cluster.h"
+#include "txnfilter/txn_fates.h"
 #include "consumer/source/source.h"
 
 /* What the broker says about offsets for which it returns no records. */
@@ -29,10 +29,10 @@ struct krc_tail {
 };
 
 struct krc_gap_evidence {
-    int64_t traces_to;              /* the end of the last batch that shows compaction; 0: none */
-    struct krc_producers producers; /* Redpanda: those with transactions */
-    int64_t examined_to;            /* both are known of the responses that end here or before */
-    int64_t policy_to;              /* cleanup.policy is newer than the responses that end here */
+    int64_t traces_to;          /* the end of the last batch that shows compaction; 0: none */
+    struct krc_index producers; /* Redpanda: those with transactions */
+    int64_t examined_to;        /* both are known of the responses that end here or before */
+    int64_t policy_to;          /* cleanup.policy is newer than the responses that end here */
     struct krc_tail tail;
 };
 

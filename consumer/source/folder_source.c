@@ -7,9 +7,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "consumer/source/batch_filter.h"
+#include "base/bytes.h"
 
 static const struct krc_source_ops ops;
+static const struct krc_filter_ops filter_ops;
 
 /* -1: a single segment file is not a whole log. */
 static int64_t kept_to(const struct krc_log_place *place)
@@ -24,12 +25,7 @@ int krc_folder_source_open(struct krc_folder_source *source, const struct krc_lo
                            const krc_config *config, struct krc_codecs *codecs, krc_error *error)
 {
     *source = (struct krc_folder_source){
-        .base = {.ops = &ops,
-                 .codecs = codecs,
-                 .config = config,
-                 .topic_id = place->topic_id,
-                 .until = KRC_NO_END,
-                 .records_left = KRC_NO_END},
+        .base = krc_source_with(&ops, &filter_ops, config, codecs, place->topic_id),
         .expected = -1,
         .stable = INT64_MAX,
     };
@@ -214,7 +210,8 @@ static int take_batch(struct krc_folder_source *s, int64_t until, struct krc_buf
     struct krc_chunk *chunk = s->batch.chunk;
     struct krc_batch_view view = {s->batch.header, s->batch.bytes, chunk->data + chunk->len, chunk};
     bool taken = false;
-    int rc = krc_item_of_batch(&s->base, &view, until, scratch, item, &taken, error);
+    int rc =
+        krc_item_of_batch(&s->base.filter, &s->base, &view, until, scratch, item, &taken, error);
     if (taken)
         s->has_batch = false;
     count_beyond_high_watermark(s, item);
@@ -239,7 +236,7 @@ static int fetch_item(struct krc_folder_source *source, int64_t position, int64_
         }
         KRC_TRY(move(source, position, settled, error));
     }
-    if (position >= until || position >= source->stable || source->base.records_left <= 0)
+    if (position >= until || position >= source->stable || source->base.filter.records_left <= 0)
         return KRC_OK;
     int rc = have_batch(source, position, error);
     if (rc < 0)
@@ -296,7 +293,7 @@ static int find_in_batch(struct krc_folder_source *s, const struct krc_log_batch
 {
     struct krc_records records;
     struct krc_record record;
-    int rc = krc_records_open(&records, batch->bytes, &batch->header, s->base.codecs,
+    int rc = krc_records_open(&records, batch->bytes, &batch->header, s->base.filter.codecs,
                               (size_t)s->base.config->max_decompressed_bytes, scratch, error);
     if (rc == KRC_E_CORRUPT && s->base.config->skip_corrupt)
         return KRC_OK;
@@ -548,15 +545,14 @@ static void close_source(struct krc_source *source)
     free(source);
 }
 
+static const struct krc_filter_ops filter_ops = {.gap = pass_gap, .fate = fate, .explain = explain};
+
 static const struct krc_source_ops ops = {
     .notice = notice,
     .epoch_end = epoch_end,
     .range = range,
     .where = where,
     .fetch = fetch,
-    .gap = pass_gap,
-    .fate = fate,
-    .explain = explain,
     .log_offsets = log_offsets,
     .undecided = undecided,
     .settled = settled,

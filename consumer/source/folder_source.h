@@ -4,7 +4,7 @@
 #ifndef KRC_CONSUMER_SOURCE_FOLDER_SOURCE_H
 #define KRC_CONSUMER_SOURCE_FOLDER_SOURCE_H
 
-#include "consumer/source/lookahead.h"
+#include "txnfilter/lookahead.h"
 #include "consumer/source/source.h"
 
 struct krc_folder_source {

@@ -7,9 +7,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/bytes.h"
 #include "base/clock.h"
 #include "base/vec.h"
-#include "consumer/source/batch_filter.h"
 
 struct krc_history_reset {
     struct krc_store_reset row; /* row.reason is set to `reason` when it is stored */

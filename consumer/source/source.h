@@ -4,49 +4,16 @@
  * (offsets/offsets.h).  If it has to ask a broker first, it returns KRC_NOT_YET, and is asked
  * again.
  *
- * tracker.h drives the machine with a source; batch_filter.h decides for both kinds what a batch
- * is.  Nothing here knows the application: the consumer and the replay read through the same
+ * tracker.h drives the machine with a source; txnfilter/batch_filter.h decides for both kinds what a
+ * batch is.  Nothing here knows the application: the consumer and the replay read through the same
  * tracker.
  */
 #ifndef KRC_CONSUMER_SOURCE_SOURCE_H
 #define KRC_CONSUMER_SOURCE_SOURCE_H
 
 #include "base/topic_partition.h"
-#include "config/config.h"
-#include "offsets/gaps.h"
-#include "records/unpacker.h"
-#include "txnfilter/markers.h"
-
-/* What is at a position: a batch of records, or offsets [from, to) without records to deliver. */
-struct krc_item {
-    enum {
-        KRC_ITEM_RECORDS,
-        KRC_ITEM_PASSED,
-        KRC_ITEM_END,       /* `until` is reached */
-        KRC_ITEM_CAUGHT_UP, /* nothing more is visible for now */
-        KRC_ITEM_OUT_OF_RANGE,
-        KRC_ITEM_WAIT, /* the source has to wait for a broker */
-    } type;
-    int64_t from, to;
-    enum krc_fate fate;          /* PASSED */
-    struct krc_batch_view batch; /* RECORDS; PASSED: .bytes is NULL if there is no batch */
-    struct krc_records records;  /* RECORDS: ignore those outside [from, to) */
-    int32_t count;               /* RECORDS: how many are in [from, to) */
-    int64_t delivered;           /* RECORDS: their offsets; in Kafka 0.7 a set of records has one */
-    int32_t epoch;               /* leader epoch there, -1: none */
-    bool is_misjudged;           /* PASSED as control: a marker shows that its transaction, */
-    int64_t misjudged_from;      /* from this offset on, was delivered or left out by mistake */
-    char why[512];               /* the reason, if lost, skipped or misjudged; else a note, or "" */
-};
-
-/* The next record in [from, to); false: there are no more. */
-static inline bool krc_item_next_record(struct krc_item *item, struct krc_record *record)
-{
-    while (krc_records_next(&item->records, record))
-        if (record->offset >= item->from)
-            return record->offset < item->to;
-    return false;
-}
+#include "consumer/config/config.h"
+#include "txnfilter/batch_filter.h"
 
 /* A committed offset at which reading continues. */
 struct krc_start {
@@ -71,8 +38,6 @@ enum krc_notice {
     KRC_NOTICE_RECREATED, /* there is a new topic with the same name */
 };
 
-enum { KRC_NOT_YET = 0, KRC_ANSWERED = 1 };
-
 /* Whether `until` is a KRC_UNTIL_TIME, and which time that is. */
 static inline bool krc_until_is_time(int64_t until)
 {
@@ -86,23 +51,35 @@ static inline int64_t krc_until_time(int64_t until)
 
 struct krc_source {
     const struct krc_source_ops *ops;
-    struct krc_codecs *codecs;
-    struct krc_unpacker *unpacker; /* NULL: no other thread decompresses */
+    struct krc_filter filter;
     const krc_config *config;
     struct krc_uuid topic_id; /* the present one; all zero: unknown */
     int64_t until;            /* as in krc_assign */
     bool asks_group;          /* the committed offset is in the group, not in a store */
     bool was_compacted;       /* as in krc_start */
-    bool whole_batches;       /* end before a batch that exceeds `until` or `records_left` */
-    int64_t records_left;     /* end after this many records; KRC_NO_END: no limit */
 };
+
+static inline struct krc_source krc_source_with(const struct krc_source_ops *ops,
+                                                const struct krc_filter_ops *filter_ops,
+                                                const krc_config *config, struct krc_codecs *codecs,
+                                                struct krc_uuid topic_id)
+{
+    struct krc_filter filter = {.ops = filter_ops,
+                                .codecs = codecs,
+                                .max_decompressed_bytes = (size_t)config->max_decompressed_bytes,
+                                .read_uncommitted = config->read_uncommitted,
+                                .skip_corrupt = config->skip_corrupt,
+                                .records_left = KRC_NO_END};
+    return (struct krc_source){
+        .ops = ops, .filter = filter, .config = config, .topic_id = topic_id, .until = KRC_NO_END};
+}
 
 static inline bool krc_reads_committed(const struct krc_source *source)
 {
     return !source->config->read_uncommitted;
 }
 
-/* Functions with a krc_error return KRC_ANSWERED, KRC_NOT_YET or an error (`fate`: KRC_OK). */
+/* Functions with a krc_error return KRC_ANSWERED, KRC_NOT_YET or an error. */
 struct krc_source_ops {
     enum krc_notice (*notice)(struct krc_source *source);
 
@@ -127,18 +104,6 @@ struct krc_source_ops {
      * `scratch`.  After KRC_E_CORRUPT, KRC_E_TOO_LARGE or KRC_E_IO the position stays. */
     int (*fetch)(struct krc_source *source, int64_t position, bool settled,
                  struct krc_buffer *scratch, struct krc_item *item, krc_error *error);
-
-    /* For krc_item_of_batch (batch_filter.h): */
-
-    /* Offsets from item->from to `to` are missing: decides why, and makes the item PASSED. */
-    int (*gap)(struct krc_source *source, struct krc_item *item, int64_t to, krc_error *error);
-
-    /* read_committed: whether the transaction of this batch is committed. */
-    int (*fate)(struct krc_source *source, const struct krc_batch_header *header,
-                enum krc_txn_fate *fate, krc_error *error);
-
-    /* Adds the place of the present batch to an error. */
-    void (*explain)(struct krc_source *source, krc_error *error);
 
     /* -1: unknown. */
     void (*log_offsets)(const struct krc_source *source, struct krc_log_offsets *log);

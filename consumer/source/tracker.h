@@ -6,7 +6,7 @@
 #define KRC_CONSUMER_SOURCE_TRACKER_H
 
 #include "consumer/source/source.h"
-#include "metrics/stats.h"
+#include "base/metrics/stats.h"
 
 /* Called for each event.  `reset`: the machine's update of a RESET, TRUNCATED or RECREATED, which
  * has to be stored with the new offset; else NULL. */

@@ -7,8 +7,12 @@
                 use(record.offset, record.value)
             consumer.commit(batch)
 
+Admin inspects, resets and migrates consumer groups.
+
 Resets, losses and what keeps krc waiting are warnings of the logger "krc".
 """
+import typing as _typing
+
 from . import errors
 from ._batch import Batch, Record
 from ._consumer import Consumer
@@ -23,3 +27,25 @@ __version__: str = _lib.krc_version().decode().split()[0]
 __all__ = ["EARLIEST", "LATEST", "NO_END", "PRESENT_END", "STORED", "Account", "Batch", "Consumer",
            "Error", "Event", "EventType", "LogOffsets", "Position", "Progress", "Record",
            "ReplayResult", "Sample", "Stats", "errors", "replay", "until_time"]
+__all__ += ["Admin", "AdminProgress", "Change", "ChangeStatus", "Committed", "Group", "Lag",
+            "Member", "Migration", "OffsetRange", "Offsets", "Plan", "Transaction",
+            "TransactionState", "TransactionSummary", "TransactionalId", "Transactions", "Verdict"]
+
+if _typing.TYPE_CHECKING:
+    from ._admin import Admin, Plan
+    from ._admin_lists import Offsets, Transactions
+    from ._admin_types import (AdminProgress, Change, ChangeStatus, Committed, Group, Lag, Member,
+                               Migration, OffsetRange, Transaction, TransactionalId,
+                               TransactionState, TransactionSummary, Verdict)
+else:
+    def __getattr__(name: str) -> object:
+        """Imports the admin part at its first use, so that a consumer does not pay for it."""
+        if name in __all__:
+            from . import _admin, _admin_lists, _admin_types
+            for module in (_admin_types, _admin_lists, _admin):
+                if hasattr(module, name):
+                    return globals().setdefault(name, getattr(module, name))
+        raise AttributeError(f"module 'krc' has no attribute {name!r}")
+
+    def __dir__() -> list[str]:
+        return sorted({*globals(), *__all__})

@@ -21,7 +21,7 @@ ROUTINE = (EventType.CAUGHT_UP, EventType.ASSIGNED, EventType.REVOKED)
 
 # ---- Arguments: ctypes would silently cut strings at a NUL, and numbers to their low bits
 
-def text(value: Path) -> bytes:
+def text(value: Path | bytes) -> bytes:
     encoded = os.fsencode(value)
     if b"\0" in encoded:
         raise errors.InvalidError("names, paths and properties must not contain a NUL character")
@@ -36,6 +36,20 @@ def integer(value: int, bits: int = 64) -> int:
     if not -1 << bits - 1 <= value < 1 << bits - 1:
         raise errors.InvalidError(f"{value} is out of range for a number of {bits} bits")
     return value
+
+
+def whole(value: Any, what: str) -> int:
+    """Accepts the integers of NumPy, but no bool."""
+    if isinstance(value, bool) or not hasattr(value, "__index__"):
+        raise TypeError(f"{what} must be an int, not {value!r}")
+    return int(value.__index__())
+
+
+def partition_of(pair: object, expected: str) -> tuple[str, int]:
+    match pair:
+        case str(topic), partition:
+            return topic, whole(partition, "a partition")
+    raise TypeError(f"{pair!r} is not a pair of topic and partition: pass {expected}")
 
 
 def address(data: bytes) -> int:
@@ -91,6 +105,9 @@ class Config:
         if not self.pointer:
             raise errors.NoMemoryError("out of memory")
         weakref.finalize(self, lib.krc_config_free, self.pointer).atexit = False
+        if not hasattr(properties, "items"):
+            raise TypeError("properties are a mapping, such as {'bootstrap.servers': 'host:9092'}, "
+                            f"not a {type(properties).__name__}")
         if file is not None:
             call(lib.krc_config_load, self.pointer, text(file), None, None)
         for name, value in properties.items():
@@ -102,6 +119,9 @@ class Config:
         # Python would run signal handlers in a callback of its own, and drop their exceptions.
         # So the flag is a string, "" or "!", and the callback is strlen.
         self.flag = ctypes.create_string_buffer(2)
+        self.is_closing = False
+        self.worker: Worker | None = None  # of the long call in progress
+        self.partner: Config | None = None  # of the other handle in a call that uses two
         lib.krc_config_set_interrupt(self.pointer, lib.strlen, self.flag)
         lib.krc_config_set_note(self.pointer, log_note, None)
         lib.krc_config_set_stats(self.pointer, stats)
@@ -110,19 +130,31 @@ class Config:
     def has(self, name: str) -> bool:
         return bool(lib.krc_config_get(self.pointer, text(name)))
 
+    def interrupt(self) -> None:
+        for config in (self, self.partner or self):
+            config.flag.value = b"!"
+
+    def end_interrupt(self) -> None:
+        self.flag.value = b""
+        if self.is_closing:
+            self.flag.value = b"!"
+
     def long_call(self, function: Callable[..., int], *arguments: object) -> None:
         """call() that Ctrl-C interrupts.  Only the main thread gets signals, and only while it runs
         Python, so another thread calls."""
         if threading.current_thread() is not threading.main_thread():
             return call(function, *arguments)
         worker = Worker(lambda: call(function, *arguments))
+        self.worker = (self.partner or self).worker = worker
         try:
             worker.finish()
         except BaseException:
-            self.flag.value = b"!"
+            self.interrupt()
             worker.cancel()
-            self.flag.value = b""
+            self.end_interrupt()
             raise
+        finally:
+            self.worker = (self.partner or self).worker = None
         if worker.error is not None:
             raise worker.error
 

@@ -5,56 +5,41 @@ threads and asyncio's tasks get their turn.
 """
 import contextlib
 import ctypes
-import functools
 import math
 import os
 import select
-import threading
 import time
-import weakref
-from collections.abc import AsyncIterator, Callable, Iterator
+from collections.abc import AsyncIterator, Callable, Iterator, Mapping
 from dataclasses import replace
-from typing import Any, TypeVar, cast
 
 from . import _native, errors
 from ._batch import Batch, Record
-from ._calls import (Config, Path, Properties, call, exception_of, integer, logged_event, text,
-                     texts, values_of)
+from ._calls import (Config, Path, Properties, call, exception_of, integer, logged_event,
+                     partition_of, text, texts, values_of, whole)
+from ._handle import Handle, exclusive
 from ._native import lib
 from ._stats import Stats
 from ._types import EARLIEST, NO_END, STORED, Event, LogOffsets, Position
 
 LONGEST_WAIT = 0.5  # seconds until a waiting poll notices that the consumer was closed
-Method = TypeVar("Method", bound=Callable[..., Any])
 
 
-def close_handle(handle: ctypes.c_void_p, _config: Config, pid: int) -> None:
-    """The handle uses memory of `_config`.  A forked child shares its parent's connections."""
-    pointer, handle.value = handle.value, None
-    if os.getpid() == pid:
-        lib.krc_close(pointer)
+def set_and_commit(handle: ctypes.c_void_p, offsets: Mapping[tuple[str, int], int],
+                   error: _native.Error) -> int:
+    """For long_call, as one call."""
+    for (topic, partition), offset in offsets.items():
+        code: int = lib.krc_set_commit_offset(handle, text(topic), partition, offset, error)
+        if code < 0:
+            return code
+        if code == 1:
+            raise errors.InvalidError(
+                f"{topic}-{partition}: cannot commit offset {offset}: it is inside an earlier "
+                "batch with gaps, whose records can no longer be counted; commit the next_offset "
+                "of a batch, or commit before the next poll")
+    return int(lib.krc_commit(handle, error))
 
 
-def exclusive(method: Method) -> Method:
-    """For methods that use the handle.  The lock keeps other threads out, but not signal handlers,
-    which run in the thread that holds it."""
-    @functools.wraps(method)
-    def guarded(self: "Consumer", *arguments: object, **named: object) -> object:
-        with self._own_lock():
-            if self._is_busy:
-                raise errors.StateError("the consumer is in a call: a signal handler or a logging "
-                                        "handler may only close it")
-            try:
-                self._is_busy = True
-                return method(self, *arguments, **named)
-            finally:
-                self._is_busy = False
-                if self._is_closing:
-                    self._close()
-    return cast(Method, guarded)
-
-
-class Consumer:
+class Consumer(Handle):
     """Reads partitions of a cluster ("bootstrap.servers") or of data folders ("log.dirs").
 
     `properties` have Kafka's names, and override those in the Java properties file `config_file`.
@@ -64,50 +49,30 @@ class Consumer:
     Any thread may call any method; a signal handler only close().  A forked process needs a
     consumer of its own.
     """
+    _noun, _handlers = "consumer", "a signal handler or a logging handler"
 
     def __init__(self, properties: Properties, *, config_file: Path | None = None,
                  on_event: Callable[[Event], object] | None = None,
                  stats: Stats | None = None) -> None:
-        self._config = Config(properties, config_file, stats._pointer if stats else None)
         self._on_event = on_event
-        self._lock, self._event = threading.RLock(), _native.Event()
-        self._handle, self._batch = ctypes.c_void_p(), ctypes.c_void_p()
+        self._event, self._batch = _native.Event(), ctypes.c_void_p()
         self._returned_by: object = None  # stands for the poll that has returned `_batch`
-        self._is_waiting = self._is_busy = self._is_closing = False
-        self._pid = os.getpid()
-        self._close = weakref.finalize(self, close_handle, self._handle, self._config, self._pid)
-        self._close.atexit = False  # a daemon thread may still be using it
-        self._config.long_call(lib.krc_open, self._handle, self._config.pointer)
+        self._is_waiting = False
+        super().__init__(Config(properties, config_file, stats._pointer if stats else None),
+                         lib.krc_open, lib.krc_close)
 
     def close(self) -> None:
         """Leaves the group, and commits nothing.  Batches stay valid.  A poll that waits returns
         None, and other calls that wait raise InterruptError; a commit gets three more seconds."""
-        if os.getpid() != self._pid:
-            return
-        self._is_closing = True
-        self._config.flag.value = b"!"
-        with self._lock:
-            if not self._is_busy:
-                self._close()
+        super().close()
 
     def __enter__(self) -> "Consumer":
         return self
 
-    def __exit__(self, *_: object) -> None:
-        self.close()
-
-    def _own_lock(self) -> "threading.RLock":
-        if os.getpid() != self._pid:
-            raise errors.StateError("the consumer belongs to the parent process: create another "
-                                    "one after the fork")
-        return self._lock
-
     @contextlib.contextmanager
     def _use(self) -> Iterator[ctypes.c_void_p]:
-        if not self._handle:
-            raise errors.StateError("the consumer is closed")
         try:
-            yield self._handle
+            yield self._open_handle()
         finally:
             if self._is_waiting and self._handle:
                 lib.krc_wakeup(self._handle)
@@ -287,7 +252,7 @@ class Consumer:
         if self._returned_by:
             self._release()
         if not self._batch and lib.krc_poll(self._handle, 0, self._batch) < 0:
-            if not self._is_closing:
+            if not self._config.is_closing:
                 raise exception_of(lib.krc_last_error(self._handle).contents)
 
     @exclusive
@@ -345,9 +310,20 @@ class Consumer:
                 if done.next_offset > at.acknowledged:
                     raise
 
-    def commit(self, done: Batch | Record | None = None) -> None:
+    def commit(self, done: Batch | Record | Mapping[tuple[str, int], int] | None = None) -> None:
         """Acknowledges `done`, and commits all that is acknowledged: to "offset.store.file", or
-        else to the group.  Nothing else is ever committed."""
+        else to the group.  Nothing else is ever committed.
+
+        A mapping has the next offset to read in assigned partitions: {("orders", 0): 1000}.  Before
+        a partition's first batch that may be any offset, and reading begins there.  Later it must
+        lie between the acknowledged offset and the position; seek() to any other first.  Markers,
+        aborted records and gaps that directly follow a batch are committed with its end.
+        After an error nothing is committed, but some of the offsets may be acknowledged.
+        """
+        if isinstance(done, Mapping):
+            return self._commit_offsets({
+                partition_of(pair, "{(topic, partition): offset}"): whole(offset, "an offset")
+                for pair, offset in done.items()})
         if done is not None:
             self.ack(done)
         self._commit()
@@ -356,7 +332,28 @@ class Consumer:
     def _commit(self) -> None:
         self._long_call(lib.krc_commit)
 
-    async def commit_async(self, done: Batch | Record | None = None) -> None:
+    @exclusive
+    def _commit_offsets(self, offsets: dict[tuple[str, int], int]) -> None:
+        at = _native.Position()
+        for (topic, partition), offset in offsets.items():
+            try:
+                self._call_assigned(lib.krc_position, topic, partition, at)
+            except errors.NotFoundError as error:
+                raise errors.NotFoundError(
+                    f"{error}: after subscribe() or join(), poll until it is; or assign() it; or "
+                    "commit without a consumer, with Admin.set_offsets") from None
+            if integer(offset) < 0:
+                raise errors.InvalidError(f"{topic}-{partition}: cannot commit offset {offset}: "
+                                          "must be 0 or greater")
+        self._long_call(set_and_commit, offsets)
+        for (topic, partition), offset in offsets.items():
+            self._call_assigned(lib.krc_position, topic, partition, at)
+            if at.committed < offset:  # krc_commit leaves out offsets of a deleted topic
+                raise errors.RecreatedError(f"{topic}-{partition}: offset {offset} was not "
+                                            "committed: the topic was recreated; poll again")
+
+    async def commit_async(
+            self, done: Batch | Record | Mapping[tuple[str, int], int] | None = None) -> None:
         """commit() in a thread.  If it is cancelled, the commit may still succeed."""
         import asyncio
         await asyncio.to_thread(self.commit, done)

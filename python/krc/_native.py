@@ -1,4 +1,4 @@
-"""krc.h for ctypes.  tests/python/test_header.py lets a C compiler compare the two."""
+"""krc.h for ctypes.  tests/unit/python/test_header.py lets a C compiler compare the two."""
 import atexit
 import ctypes
 import importlib
@@ -140,6 +140,7 @@ FUNCTIONS: dict[str, tuple[Any, ...]] = {  # the result, then the parameters
     "krc_batch_spans": (Bytes, P, P),
     "krc_release": (None, P),
     "krc_ack": (c_int, *PARTITION, c_int64, ERROR),
+    "krc_set_commit_offset": (c_int, *PARTITION, c_int64, ERROR),
     "krc_commit": (c_int, P, ERROR),
     "krc_position": (c_int, *PARTITION, POINTER(Position)),
     "krc_event_next": (c_int, P, POINTER(Event)),
@@ -158,13 +159,16 @@ def share_sqlite() -> None:
         pass  # Python has no SQLite, or hides it: docs/guides/python.md has the consequence
 
 
-def load() -> ctypes.CDLL:
-    share_sqlite()
-    library = ctypes.CDLL(os.path.join(os.path.dirname(__file__), "libkrc.so.0"))
-    for name, (result, *parameters) in FUNCTIONS.items():
+def declare(library: ctypes.CDLL, functions: dict[str, tuple[Any, ...]]) -> ctypes.CDLL:
+    for name, (result, *parameters) in functions.items():
         function = getattr(library, name)
         function.restype, function.argtypes = result, parameters
     return library
+
+
+def load() -> ctypes.CDLL:
+    share_sqlite()
+    return declare(ctypes.CDLL(os.path.join(os.path.dirname(__file__), "libkrc.so.0")), FUNCTIONS)
 
 
 def restart_pool() -> None:

@@ -7,7 +7,7 @@
 # GENERATE is the program that generates the log (bench/generate.c).
 
 me=tests/fault/kill.sh
-. tests/cmd/common
+. tests/cli/common
 kills=${KILLS:-200} records=${RECORDS:-2000000}
 log=$dir/log run=
 "$GENERATE" "$log" none "$records" 93 3 || exit 1

@@ -6,7 +6,7 @@
 # SHIM is the built shim/.
 
 me=tests/fault/limits.sh
-. tests/cmd/common
+. tests/cli/common
 disk=$dir/disk
 
 # ---- one owner

@@ -7,7 +7,7 @@ from collections import namedtuple
 
 KRC, SHIM, POWERCUT, CLUSTER = (os.path.abspath(os.environ[name])
                                 for name in ("KRC", "SHIM", "POWERCUT", "CLUSTER"))
-LOGS = os.path.abspath("tests/golden/fixtures/kafka-4.3.1")
+LOGS = os.path.abspath("tests/data/fixtures/kafka-4.3.1")
 ENVIRONMENT = {name: value for name, value in os.environ.items() if name.endswith("SAN_OPTIONS")}
 HANG_S = int(os.environ.get("HANG_S", 120))  # for a run of some milliseconds
 
@@ -100,8 +100,16 @@ class Machine:
             write(f"{name}.calls", b"")
         streams = [(os.POSIX_SPAWN_OPEN, fd, f"{name}.{fd}", os.O_RDWR | os.O_CREAT | os.O_TRUNC,
                     0o600) for fd in range(3)]
-        pid = os.posix_spawn(KRC, [KRC, *line.replace("BROKER", self.address).split()],
-                             environment, file_actions=streams, setsigdef=[signal.SIGINT])
+        words = line.replace("BROKER", self.address).split()
+        if words[-1].startswith("NOFILE="):  # `env`, so that only krc has the shim
+            limit = words.pop().removeprefix("NOFILE=")
+            start = ["/bin/sh", "-c", f'ulimit -n {limit} && exec env "$@"', "sh",
+                     *(f"{name}={value}" for name, value in environment.items()), KRC]
+            environment = {}
+        else:
+            start = [KRC]
+        pid = os.posix_spawn(start[0], [*start, *words], environment, file_actions=streams,
+                             setsigdef=[signal.SIGINT])
         return Run(wait(pid, while_stopped), read(f"{name}.1"),
                    read(f"{name}.2").decode(errors="replace"),
                    read(f"{name}.calls").decode().split() if fault else [])

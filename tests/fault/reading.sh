@@ -3,7 +3,7 @@
 # fault, or fail and name the cause.  A disk error must never pass for a missing or corrupt file.
 
 me=tests/fault/reading.sh
-. tests/cmd/common
+. tests/cli/common
 
 # With a deleted partition, and two folders that only look like one.
 mkdir "$dir/data" "$dir/data/gone-0.1-delete" "$dir/data/a.1-delete" "$dir/data/a-b.1-stray"

@@ -4,7 +4,7 @@
 # SHIM is the built shim/, GENERATE the built bench/generate.c.
 
 me=tests/fault/sharing.sh
-. tests/cmd/common
+. tests/cli/common
 
 # ---- Any number of threads writes the same, and says the same
 outcome() { # outcome FLAGS...

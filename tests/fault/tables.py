@@ -5,7 +5,7 @@ from signal import SIGABRT, SIGSEGV
 
 from results import decompressed, exact, joined, migrated
 
-# line    the arguments of krc; it writes below disk/
+# line    the arguments of krc, and then its limit of open files, if any; it writes below disk/
 # result  what is compared (results.py)
 # mode    of the cluster (cluster.c)
 # before  a command that prepares disk and group
@@ -23,13 +23,14 @@ JOIN = f"{REPLAY} -g g --join"
 JOIN_CONSUMER = f"{JOIN} -X group.protocol=consumer"
 JOIN_TABLE = f"{TABLE} -g g --join"
 FOLDER = "replay -d logs -t txns:0 -t trimmed --to disk/to -X commit.interval.bytes=30000"
+FEW_FDS = "NOFILE=34"  # the partitions share one descriptor
 READ = f"read {ONLINE} -t t -e -J -g g"
 STORE = "--store disk/krc.db"
 IMPORT = f"offsets import {ONLINE} -g g ../offsets.csv"
 RESET = f"offsets reset {ONLINE} -g g -t t --to-offset 4 --execute"
 MIGRATE = (f"offsets migrate {ONLINE} -g g -t t --map-topic t=copy --to-bootstrap-server BROKER "
            "--to-command-config ../quick --execute")
-TYPED = Path("tests/decode/golden").resolve()
+TYPED = Path("tests/data/decode").resolve()
 AVRO = f"-d {TYPED}/logs -t orders --decode avro:{TYPED}/order.avsc"
 TLS = "-X security.protocol=SSL -X ssl.truststore.location=../cert.pem"
 SCRAM = ("-X security.protocol=SASL_PLAINTEXT -X sasl.mechanism=SCRAM-SHA-256 "
@@ -64,6 +65,9 @@ COMMANDS = {
     "recover-consumer": Command(f"{JOIN_CONSUMER} --recover", joined, "consumer",
                                 before=JOIN_CONSUMER, crash="receive"),
     "recover-sqlite": Command(f"{JOIN_TABLE} --recover", joined, before=JOIN_TABLE, crash="send"),
+    "few-fds-gzip": Command(f"{REPLAY} --compress gzip {FEW_FDS}"),
+    "few-fds-segment": Command(f"{FOLLOW} --format segment {FEW_FDS}", mode="growing"),
+    "few-fds-join": Command(f"{JOIN} {FEW_FDS}", joined),
     "folder-jobs": Command(f"{FOLDER} --jobs 3 --rotate 8KiB"),
     "folder-segment": Command(f"{FOLDER} -t txns-open --format segment {STORE}"),
     "decode": Command(f"replay {AVRO} --to sqlite:disk/to.db"),

@@ -4,7 +4,6 @@
  * (tests.mk), in the library and here.
  */
 #include <check.h>
-#include <krc-tools.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,6 +11,9 @@
 #include <unistd.h>
 #include <uv.h>
 
+#include "admin/groups.h"
+#include "admin/lag.h"
+#include "admin/transactions.h"
 #include "store/store.h"
 #include "tests/support/consume.h"
 #include "tests/support/joined.h"
@@ -19,7 +21,7 @@
 #include "tests/support/run.h"
 #include "tests/support/tempdir.h"
 
-#define FIXTURES "tests/golden/fixtures/"
+#define FIXTURES "tests/data/fixtures/"
 
 /* How many allocations succeed before one fails; negative: all.  Only in this thread. */
 static _Thread_local long allocations_left = -1;
@@ -321,7 +323,7 @@ static int count_one(void *count, const struct krc_transaction *transaction)
 /* Other functions for data folders. */
 struct looking {
     krc_committed_list *offsets;
-    krc_groups *groups;
+    krc_group_list *groups;
     krc_transactional_ids *ids;
     struct krc_lag lags[2];
     int transactions;
@@ -329,7 +331,7 @@ struct looking {
 
 static int look(krc *handle, struct looking *l, krc_error *error)
 {
-    struct krc_transactions summary;
+    struct krc_transaction_summary summary;
     int rc = krc_group_log_read(handle, NULL, l->offsets, l->groups, error);
     if (rc == 0)
         rc = krc_measure_lag(handle, l->lags, 2, true, error);
@@ -345,7 +347,7 @@ static int look(krc *handle, struct looking *l, krc_error *error)
 static void check_looks(const struct looking *l)
 {
     ck_assert_ptr_nonnull(krc_committed_at(l->offsets, 6));
-    ck_assert_ptr_nonnull(krc_groups_find(l->groups, "modern"));
+    ck_assert_ptr_nonnull(krc_group_find(l->groups, "modern"));
     ck_assert_int_eq(l->lags[0].offsets, 132);
     ck_assert_int_gt(l->lags[1].records, l->lags[0].records);
     ck_assert_int_eq(l->transactions, 24);
@@ -358,8 +360,8 @@ START_TEST(administration)
     bool all = false;
     for (long i = 0; !all; i++) {
         krc_error error;
-        struct looking l = {.offsets = krc_committed_new(),
-                            .groups = krc_groups_new(),
+        struct looking l = {.offsets = krc_committed_list_new(),
+                            .groups = krc_group_list_new(),
                             .ids = krc_transactional_ids_new(),
                             .lags = {{.topic = "txns", .committed = 57}, {.topic = "txns"}}};
         allocations_left = i;
@@ -371,11 +373,154 @@ START_TEST(administration)
         if (rc == 0)
             check_looks(&l);
         krc_transactional_ids_free(l.ids);
-        krc_committed_free(l.offsets);
-        krc_groups_free(l.groups);
+        krc_committed_list_free(l.offsets);
+        krc_group_list_free(l.groups);
     }
     ck_assert_int_gt(failed, 100);
     krc_close(handle);
+}
+END_TEST
+
+/* ---- krc-admin.h ----------------------------------------------------------------------------- */
+
+/* All that a run makes. */
+struct admin_run {
+    krc_admin *logs, *target;
+    krc_options *selection, *migration, *repeated;
+    krc_committed_list *offsets, *parsed;
+    krc_group_list *groups;
+    krc_lag_list *lags;
+    krc_transaction_list *transactions;
+    krc_plan *plans[4];
+    krc_error error;
+};
+
+static int open_admin(krc_admin **admin, const struct job *job, krc_error *error)
+{
+    krc_config *config = krc_config_new();
+    int rc = config == NULL ? KRC_E_NOMEM : configure(config, job, error);
+    if (rc == 0)
+        rc = krc_admin_open(admin, config, error);
+    krc_config_free(config);
+    return rc;
+}
+
+static int inspect(struct admin_run *r, const char *topic)
+{
+    const char *text;
+    KRC_TRY(krc_committed_to_text(r->offsets, KRC_TEXT_JSON, NULL, &text, &r->error));
+    KRC_TRY(krc_committed_from_text(&r->parsed, text, strlen(text), NULL, &r->error));
+    KRC_TRY(krc_admin_check_offsets(r->logs, r->parsed, NULL, &r->error));
+    KRC_TRY(krc_options_set(r->repeated, "read-max", "5", &r->error));
+    KRC_TRY(krc_admin_measure_lag(r->logs, r->parsed, r->repeated, &r->lags, &r->error));
+    KRC_TRY(krc_options_select(r->selection, topic, KRC_ALL_PARTITIONS, &r->error));
+    return krc_admin_list_transactions(r->logs, r->selection, &r->transactions, &r->error);
+}
+
+/* The second migration continues the report of the first. */
+static int change(struct admin_run *r)
+{
+    krc_error *error = &r->error;
+    KRC_TRY(krc_options_set(r->migration, "report", tempdir_path("report"), error));
+    KRC_TRY(krc_options_set(r->migration, "to-group", "g", error));
+    KRC_TRY(krc_options_set(r->migration, "force", "true", error));
+    KRC_TRY(krc_options_set_label(r->migration, "force", "-f", error));
+    for (int i = 0; i < 2; i++) {
+        KRC_TRY(krc_admin_plan_migration(r->logs, r->target, r->offsets, r->migration, &r->plans[i],
+                                         error));
+        KRC_TRY(krc_admin_apply(r->target, r->plans[i], NULL, error));
+    }
+    KRC_TRY(
+        krc_admin_plan_reset(r->target, "g", KRC_TO_LATEST, 0, r->selection, &r->plans[2], error));
+    KRC_TRY(krc_admin_apply(r->target, r->plans[2], NULL, error));
+    KRC_TRY(krc_admin_plan_import(r->target, krc_plan_old_offsets(r->plans[2]), NULL, &r->plans[3],
+                                  error));
+    KRC_TRY(krc_admin_apply(r->target, r->plans[3], NULL, error));
+    return krc_admin_describe_groups(r->target, NULL, NULL, &r->groups, error);
+}
+
+static int run_admin(struct admin_run *r, const struct job *job)
+{
+    r->selection = krc_options_new();
+    r->migration = krc_options_new();
+    r->repeated = krc_options_new();
+    r->offsets = krc_committed_list_new();
+    if (r->selection == NULL || r->migration == NULL || r->repeated == NULL || r->offsets == NULL)
+        return KRC_E_NOMEM;
+    KRC_TRY(open_admin(&r->logs, job, &r->error));
+    KRC_TRY(open_admin(&r->target, job, &r->error));
+    KRC_TRY(krc_committed_put(r->offsets, "old", job->topic, 0, job->start, &r->error));
+    KRC_TRY(inspect(r, job->topic));
+    return change(r);
+}
+
+static void end_admin_run(struct admin_run *r)
+{
+    for (size_t i = 0; i < sizeof r->plans / sizeof *r->plans; i++)
+        krc_plan_free(r->plans[i]);
+    krc_transaction_list_free(r->transactions);
+    krc_lag_list_free(r->lags);
+    krc_group_list_free(r->groups);
+    krc_committed_list_free(r->parsed);
+    krc_committed_list_free(r->offsets);
+    krc_options_free(r->repeated);
+    krc_options_free(r->migration);
+    krc_options_free(r->selection);
+    krc_admin_close(r->target);
+    krc_admin_close(r->logs);
+}
+
+/* A run that succeeds although an allocation has failed must have the right results. */
+static void fail_each_in_admin(const struct job *job, long step)
+{
+    long failed = 0;
+    bool all = false;
+    for (long i = 0; !all; i += step) {
+        struct admin_run r = {0};
+        unlink(tempdir_path("report"));
+        allocations_left = i;
+        int rc = run_admin(&r, job);
+        all = allocations_left >= 0;
+        allocations_left = -1;
+        ck_assert_msg(rc == 0 || rc == KRC_E_NOMEM, "allocation %ld: %s", i, r.error.message);
+        failed += rc < 0;
+        ck_assert_msg(rc < 0 || (krc_plan_at(r.plans[1], 0)->status == KRC_CHANGE_APPLIED_EARLIER &&
+                                 krc_plan_at(r.plans[3], 0)->new_offset == job->start &&
+                                 krc_group_count(r.groups) == 1),
+                      "allocation %ld", i);
+        end_admin_run(&r);
+    }
+    ck_assert_int_gt(failed, 200 / step);
+}
+
+START_TEST(admin_of_a_store_and_a_log_directory)
+{
+    tempdir_make();
+    tempdir_mkdir("logs");
+    tempdir_copy(FIXTURES "kafka-4.3.1/txns-0", "logs/txns-0");
+    char *logs = strdup(tempdir_path("logs")), *store = strdup(tempdir_path("krc.db"));
+    fail_each_in_admin(
+        &(struct job){logs, "txns", .start = 58, .isolation = "read_committed", .store = store}, 1);
+    free(store);
+    free(logs);
+    tempdir_remove();
+}
+END_TEST
+
+/* Only some allocations, because each run takes time. */
+START_TEST(admin_of_a_cluster)
+{
+    tempdir_make();
+    world_open();
+    group_open(false);
+    put_plain(&world_topic("t", 1)->partitions[0], 10);
+    serve_begin();
+    fail_each_in_admin(
+        &(struct job){NULL, "t", .start = 4, .isolation = "read_committed", .store = ""}, 29);
+    serve_end();
+    group_close();
+    world_close();
+    tempdir_remove();
 }
 END_TEST
 
@@ -392,7 +537,9 @@ int main(void)
                                   with_a_store,
                                   a_cluster,
                                   a_member,
-                                  administration};
+                                  administration,
+                                  admin_of_a_store_and_a_log_directory,
+                                  admin_of_a_cluster};
     /* A static libuv would be wrapped, too, and it aborts without memory. */
     uv_replace_allocator(__real_malloc, __real_realloc, __real_calloc, free);
     return run_tests("fault/alloc", tests, sizeof tests / sizeof *tests, nothing, nothing);

@@ -1,6 +1,7 @@
 #include "tests/fuzz/client.h"
 
-#include "groups/assign.h"
+#include "kafka/groups/assign.h"
+#include "tests/support/apis.h"
 
 enum { MOST_TURNS = 10000, LIMIT = 1 << 16 };
 
@@ -43,7 +44,7 @@ static void send_bytes(void *io, struct krc_conn *conn, const uint8_t *bytes, si
 static void give_token(void *io, struct krc_conn *conn)
 {
     (void)io;
-    krc_conn_token(conn, "token");
+    krc_conn_token(conn, &(struct krc_credential){.token = (char[]){"token"}});
 }
 
 static void close_link(void *io, struct krc_conn *conn)
@@ -238,7 +239,7 @@ void *client_response(struct client *c, enum krc_api_name api)
 
 bool client_write(struct krc_buffer *out, const struct frame_request *request, void *response)
 {
-    const struct krc_api_info *api = &krc_apis[request->api];
+    const struct krc_api *api = &krc_apis[request->api];
     struct krc_wire w = {.writing = true,
                          .flexible = request->version >= api->first_flexible,
                          .version = request->version,

@@ -8,7 +8,7 @@
 #ifndef KRC_TESTS_FUZZ_CLIENT_H
 #define KRC_TESTS_FUZZ_CLIENT_H
 
-#include "cluster/membership/group_commit.h"
+#include "kafka/cluster/membership/group_commit.h"
 #include "consumer/source/cluster_source.h"
 #include "consumer/source/tracker.h"
 #include "tests/fuzz/fuzz.h"

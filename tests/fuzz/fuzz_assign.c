@@ -6,7 +6,7 @@
  * Rules: only partitions that exist are assigned, each at most once, and only to a subscriber.  All
  * subscribed partitions are assigned, except that a cooperative assignor may withhold claimed ones.
  */
-#include "groups/assign.h"
+#include "kafka/groups/assign.h"
 #include "tests/fuzz/fuzz.h"
 
 enum { TOPICS = 4, PARTITIONS = 12, MEMBERS = 8, CLAIMS = 6 };

@@ -3,7 +3,7 @@
  */
 #include <stdlib.h>
 
-#include "records/batch.h"
+#include "kafka/records/batch.h"
 #include "tests/fuzz/fuzz.h"
 
 static void check(const uint8_t *data, size_t size, int rc, const struct krc_batch_header *header)

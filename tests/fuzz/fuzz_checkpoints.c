@@ -5,8 +5,7 @@
  * Rules: errors are explained; no text makes krc invent, repeat or silently drop a record after the
  * start; the account adds up; names from checkpoints are valid topic names.
  */
-#include <krc-tools.h>
-
+#include "admin/verify/findings.h"
 #include "base/names.h"
 #include "tests/fuzz/fuzz.h"
 #include "tests/support/build.h"

@@ -5,7 +5,7 @@
  */
 #include <stdlib.h>
 
-#include "records/codec.h"
+#include "kafka/records/codec.h"
 #include "tests/fuzz/fuzz.h"
 
 enum { LIMIT = 1 << 18 };

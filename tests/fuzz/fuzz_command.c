@@ -46,9 +46,7 @@ WRAP(int, krc_read_text, const char *path, struct krc_buffer *text, krc_error *e
 {
     (void)path;
     KRC_TRY(krc_buffer_append(text, file.data, file.len, error));
-    KRC_TRY(krc_buffer_append(text, "", 1, error));
-    text->len--;
-    return KRC_OK;
+    return krc_buffer_append(text, "", 1, error);
 }
 
 /* Replaces the streams, not their descriptors, to which sanitizers report. */

@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include <krc-tools.h>
-
+#include "admin/committed.h"
+#include "base/text.h"
 #include "tests/fuzz/fuzz.h"
 
 static char *written(const krc_committed_list *list, bool json, size_t *len)
@@ -15,14 +15,14 @@ static char *written(const krc_committed_list *list, bool json, size_t *len)
     if (json)
         krc_committed_write_json(list, out);
     else
-        krc_committed_write_csv(list, true, out);
+        krc_committed_write_csv(list, true, false, out);
     fclose(out);
     return text;
 }
 
 static void check_round_trip(const krc_committed_list *list, bool json)
 {
-    krc_committed_list *again = krc_committed_new();
+    krc_committed_list *again = krc_committed_list_new();
     size_t len, len_again;
     char *text = written(list, json, &len);
     if (krc_committed_parse(again, text, len, NULL, NULL) < 0)
@@ -32,26 +32,26 @@ static void check_round_trip(const krc_committed_list *list, bool json)
         abort();
     free(text);
     free(text_again);
-    krc_committed_free(again);
+    krc_committed_list_free(again);
 }
 
-static bool has_line_ends(const krc_committed_list *list)
+static bool has_only_utf8(const krc_committed_list *list)
 {
     const struct krc_committed *row;
     for (size_t i = 0; (row = krc_committed_at(list, i)) != NULL; i++)
-        if (strchr(row->group, '\n') != NULL)
-            return true;
-    return false;
+        if (!krc_is_utf8(row->group))
+            return false;
+    return true;
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    krc_committed_list *list = krc_committed_new();
+    krc_committed_list *list = krc_committed_list_new();
     if (krc_committed_parse(list, (const char *)data, size, NULL, NULL) == KRC_OK) {
         check_round_trip(list, true);
-        if (!has_line_ends(list)) /* only JSON supports them */
+        if (has_only_utf8(list)) /* only JSON supports other names */
             check_round_trip(list, false);
     }
-    krc_committed_free(list);
+    krc_committed_list_free(list);
     return 0;
 }

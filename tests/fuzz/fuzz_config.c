@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "base/nearest.h"
-#include "config/config.h"
+#include "consumer/config/config.h"
 #include "tests/fuzz/fuzz.h"
 
 /* Nearly all names are unknown, and comparing each with hundreds of others would take all the time.

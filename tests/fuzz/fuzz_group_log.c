@@ -2,11 +2,11 @@
  * Records of the group log and the transaction log: the length of the key in one byte, the key, and
  * a value, which is read as every type.
  */
-#include <krc-tools.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "admin/group_records.h"
+#include "admin/groups.h"
 #include "admin/transactional_ids.h"
 #include "tests/fuzz/fuzz.h"
 

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "config/jaas.h"
+#include "consumer/config/jaas.h"
 #include "tests/fuzz/fuzz.h"
 
 static void write_quoted(FILE *out, const char *text)

@@ -18,7 +18,7 @@
 
 #include "base/bytes.h"
 #include "base/crc.h"
-#include "logdir/cursor.h"
+#include "kafka/logdir/cursor.h"
 #include "tests/fuzz/fuzz.h"
 
 /* Small reads are faster under a sanitizer, and more batches cross their ends. */

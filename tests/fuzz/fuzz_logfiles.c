@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "logdir/files.h"
+#include "kafka/logdir/files.h"
 #include "tests/fuzz/fuzz.h"
 
 static void snapshot(const uint8_t *file, size_t size)

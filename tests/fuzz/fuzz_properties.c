@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "config/config.h"
+#include "consumer/config/config.h"
 #include "tests/fuzz/fuzz.h"
 
 static void write_escaped(FILE *out, const char *text)
@@ -18,9 +18,10 @@ static void write_escaped(FILE *out, const char *text)
 }
 
 /* Reads a text to its end, ignores errors, and writes all properties. */
-static char *walk(char *text, size_t *found)
+static char *walk(char *text, bool knows_kcat, size_t *found)
 {
     struct krc_properties p = krc_properties(text);
+    p.knows_kcat = knows_kcat;
     const char *name, *value;
     krc_error error;
     char *written;
@@ -48,9 +49,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     size_t found, again;
     char *text = strndup((const char *)data, size);
-    char *once = walk(text, &found);
+    char *once = walk(text, true, &found);
     char *copy = strdup(once);
-    char *twice = walk(copy, &again);
+    char *twice = walk(copy, false, &again);
     if (found != again || strcmp(once, twice) != 0)
         abort();
     free(twice);

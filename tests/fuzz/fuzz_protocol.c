@@ -6,7 +6,8 @@
  */
 #include <stdlib.h>
 
-#include "protocol/api.h"
+#include "kafka/protocol/api.h"
+#include "tests/support/apis.h"
 #include "tests/support/rows.h"
 #include "tests/fuzz/fuzz.h"
 
@@ -35,14 +36,14 @@ static bool pick_from(uint8_t key, uint8_t byte, struct pick *pick)
 
 static krc_wire_fn *description_of(const struct pick *pick)
 {
-    const struct krc_api_info *info = &krc_apis[pick->api];
+    const struct krc_api *info = &krc_apis[pick->api];
     return pick->response ? info->response : info->request;
 }
 
 /* Reads a body, which may end before `bytes`; NULL: not valid. */
 static void *read_body(const struct pick *pick, struct krc_bytes bytes, struct krc_arena *arena)
 {
-    const struct krc_api_info *info = &krc_apis[pick->api];
+    const struct krc_api *info = &krc_apis[pick->api];
     struct krc_wire w = {.flexible = pick->version >= info->first_flexible,
                          .version = pick->version,
                          .in = krc_cursor(bytes.data, bytes.len),
@@ -106,8 +107,8 @@ static void check_response(const struct pick *pick, struct krc_bytes body)
     must(response != NULL);
     must(krc_buffer_append(&frame, header, tags ? 5 : 4, NULL) == KRC_OK);
     must(krc_buffer_append(&frame, body.data, body.len, NULL) == KRC_OK);
-    int rc = krc_response_read(frame.data, frame.len, pick->api, pick->version, response, &arena,
-                               &error);
+    int rc = krc_response_read(frame.data, frame.len, &krc_apis[pick->api], pick->version, response,
+                               &arena, NULL, &error);
     must(rc == KRC_OK || rc == KRC_E_CORRUPT || rc == KRC_E_NOMEM);
     free(response);
     krc_buffer_free(&frame);

@@ -6,7 +6,7 @@
  */
 #include <stdlib.h>
 
-#include "records/records.h"
+#include "kafka/records/records.h"
 #include "tests/fuzz/fuzz.h"
 
 enum { LIMIT = 1 << 18 };

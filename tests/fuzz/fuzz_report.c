@@ -2,37 +2,35 @@
  * The report of an earlier migration.  Whatever the file has, only valid results are taken from it,
  * and a committed line that is appended counts in the next run.
  */
-#include "cmd/offsets/migrate_report.h"
+#include "admin/migrate/report.h"
 #include "tests/fuzz/fuzz.h"
 
-/* False: the file is refused. */
-static bool run(struct migrate_entry *entry)
+/* The offset that is recalled; -1: none; -2: the file is refused. */
+static int64_t run(void)
 {
-    static const struct krc_committed row = {.topic = "t", .offset = 5};
-    static char topic[] = "t";
-    struct migrate_report report = {
+    struct krc_report report = {
         .from_group = "g", .from = "a", .to = "b", .to_group = "g", .path = fuzz_path("report")};
-    struct migrate_entry next = {.row = &row, .to_topic = topic};
+    struct krc_report_entry entry = {.found = {.topic = "t", .to_topic = "t", .committed = 5}},
+                            next = entry;
     krc_error error;
-    *entry = next;
-    bool is_open = fuzz_succeeded(report_open(&report, &error), &error);
-    if (is_open) {
-        report_recall(&report, entry);
-        next.result = (struct krc_migration){.verdict = KRC_EXACT, .offset = 7};
-        next.committed = true;
-        must(report_add(&report, &next, &error) == KRC_OK);
+    int64_t offset = -2;
+    if (fuzz_succeeded(krc_report_open(&report, &error), &error)) {
+        int is_recalled = krc_report_recall(&report, &entry, &error);
+        must(is_recalled == 0 || (is_recalled == 1 && entry.found.offset >= 0));
+        offset = is_recalled ? entry.found.offset : -1;
+        next.found.verdict = KRC_VERDICT_EXACT;
+        next.found.offset = 7;
+        next.found.evidence = "";
+        must(krc_report_add(&report, &next, true, &error) == KRC_OK);
     }
-    report_close(&report);
-    return is_open;
+    krc_report_close(&report);
+    return offset;
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    struct migrate_entry entry;
     fuzz_write("report", (struct krc_bytes){data, size});
-    if (!run(&entry))
-        return 0;
-    must(!entry.is_recalled || (entry.result.offset >= 0 && entry.committed));
-    must(run(&entry) && entry.is_recalled && entry.result.offset == 7 && entry.committed);
+    if (run() > -2)
+        must(run() == 7);
     return 0;
 }

@@ -7,8 +7,8 @@
 #include <string.h>
 
 #include "base/bytes.h"
-#include "base/json_value.h"
-#include "schemas/records.h"
+#include "base/json.h"
+#include "kafka/internal_topics/records.h"
 #include "tests/fuzz/fuzz.h"
 
 static bool is_json(const char *text, const char *end)

@@ -8,14 +8,14 @@
 #include <string.h>
 
 #include "base/base64.h"
-#include "security/scram.h"
+#include "kafka/security/scram.h"
 #include "tests/fuzz/fuzz.h"
 
 #define NONCE "rOprNGfwEbeRWgbNEkqO"
 #define PASSWORD "pencil"
 
 /* OpenSSL would take all the time.  A checksum reads and writes the same bytes; the real digests
- * are tested in tests/security/test_scram.c. */
+ * are tested in tests/unit/kafka/security/test_scram.c. */
 WRAP(int, krc_hmac, enum krc_digest digest, struct krc_bytes key, struct krc_bytes data,
      uint8_t *out, krc_error *error)
 {

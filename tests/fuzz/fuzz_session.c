@@ -15,8 +15,8 @@
  *   6        the next leader epoch begins
  *   7        client_act
  */
-#include "groups/subscription.h"
-#include "security/sasl.h"
+#include "kafka/groups/subscription.h"
+#include "kafka/security/sasl.h"
 #include "tests/fuzz/client.h"
 #include "tests/support/build.h"
 
@@ -47,7 +47,7 @@ static struct krc_bytes keep(struct krc_buffer *buffer)
     return bytes;
 }
 
-/* ---- Lies: protocol/ is the grammar, and its fields are changed while they are written ------- */
+/* ---- Lies: kafka/protocol/ is the grammar, and its fields are changed while they are written ------- */
 
 static bool lies_now(void)
 {

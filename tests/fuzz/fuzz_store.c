@@ -9,13 +9,13 @@
  *
  * Rules: errors are explained; what krc returns is in its range, and accounts add up.
  */
-#include <krc-tools.h>
 #include <sqlite3.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "base/names.h"
 #include "store/store.h"
+#include "store/survey.h"
 #include "tests/fuzz/fuzz.h"
 
 static const struct krc_stored position = {

@@ -5,7 +5,7 @@
  */
 #include <stdlib.h>
 
-#include "groups/assign.h"
+#include "kafka/groups/assign.h"
 #include "tests/fuzz/fuzz.h"
 
 enum { LIMIT = 1 << 22, PARTITIONS = 8 };

@@ -4,7 +4,7 @@
  */
 #include <stdlib.h>
 
-#include "security/tls.h"
+#include "kafka/security/tls.h"
 #include "tests/fuzz/fuzz.h"
 
 /* It signed the certificates in the corpus, so that they are checked further. */

@@ -4,8 +4,9 @@
  */
 #include <string.h>
 
-#include "cluster/cluster.h"
+#include "kafka/cluster/cluster.h"
 #include "tests/simulation/simulation.h"
+#include "tests/support/apis.h"
 
 static struct {
     int64_t until_ms;

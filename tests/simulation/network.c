@@ -11,6 +11,7 @@
 #include "consumer/driver/loop.h"
 #include "consumer/driver/socket.h"
 #include "tests/simulation/simulation.h"
+#include "tests/support/apis.h"
 
 enum spoil { NONE, LATE_REQUEST, LATE_RESPONSE, LOST_REQUEST, CUT_RESPONSE, SPOILS };
 
@@ -340,11 +341,10 @@ void krc_loop_close(struct krc_loop *loop, void (*closed)(void *arg), void *arg)
 }
 
 /* There are no socket options, no TLS, and no other threads. */
-void krc_loop_configure(struct krc_loop *loop, struct krc_tls_context *tls,
-                        const struct krc_token_source *token, int64_t send_bytes,
-                        int64_t receive_bytes)
+void krc_loop_configure(struct krc_loop *loop, struct krc_tls_context *tls, struct krc_login *login,
+                        int64_t send_bytes, int64_t receive_bytes)
 {
-    (void)loop, (void)tls, (void)token, (void)send_bytes, (void)receive_bytes;
+    (void)loop, (void)tls, (void)login, (void)send_bytes, (void)receive_bytes;
 }
 
 int krc_loop_descriptor(struct krc_loop *loop, int *timeout_ms)

@@ -1,7 +1,7 @@
 /*
  * Makes a plan from a seed, and runs it.
  */
-#include "cluster/cluster.h"
+#include "kafka/cluster/cluster.h"
 #include "tests/simulation/simulation.h"
 
 enum { START_MS = 1000, CATCH_UP_MS = 120000 };

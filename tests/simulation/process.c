@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <ucontext.h>
 
-#include "cluster/cluster.h"
+#include "kafka/cluster/cluster.h"
 #include "tests/simulation/simulation.h"
 
 enum { STACK_BYTES = 256 << 10, MOST_STEPS_WITHOUT_TIME = 100000 };

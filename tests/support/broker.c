@@ -1,3 +1,4 @@
+#include "tests/support/apis.h"
 #include "tests/support/coordinator.h"
 
 #include <check.h>
@@ -509,6 +510,7 @@ void broker_answer(struct broker_request *r, struct krc_buffer *out)
                   "%s is asked for in version %d", krc_apis[r->frame.api].name, r->frame.version);
     void *response = take(1, krc_apis[r->frame.api].response_size);
     fill(r, response);
+    world.answering = r->node;
     if (world.edit != NULL)
         world.edit(r->frame.api, response);
     if (unsupported)

@@ -5,7 +5,7 @@
 #ifndef KRC_TESTS_BUILD_H
 #define KRC_TESTS_BUILD_H
 
-#include "records/batch.h"
+#include "kafka/records/batch.h"
 
 struct build_record {
     int32_t offset_delta;

@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "groups/subscription.h"
+#include "kafka/groups/subscription.h"
 #include "tests/support/coordinator.h"
 
 /* ---- Assignments as bytes ------------------------------------------------------------------- */

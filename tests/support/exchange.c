@@ -1,3 +1,4 @@
+#include "tests/support/apis.h"
 #include "tests/support/exchange.h"
 
 #include <check.h>
@@ -12,8 +13,9 @@ void exchange_write(const struct exchange *x, struct krc_buffer *out, const void
     if (x->response)
         frame_write_response(out, x->api, x->version, EXCHANGE_ID, message);
     else
-        ck_assert_int_eq(
-            krc_request_write(out, x->api, x->version, EXCHANGE_ID, "krc", message, NULL), KRC_OK);
+        ck_assert_int_eq(krc_request_write(out, &krc_apis[x->api], x->version, EXCHANGE_ID, "krc",
+                                           message, NULL),
+                         KRC_OK);
 }
 
 static int read_response(const struct exchange *x, const uint8_t *frame, size_t len, void **message,
@@ -22,7 +24,8 @@ static int read_response(const struct exchange *x, const uint8_t *frame, size_t 
     int32_t correlation_id;
     krc_error error = {0};
     *message = krc_arena_take(arena, krc_apis[x->api].response_size);
-    int rc = krc_response_read(frame, len, x->api, x->version, *message, arena, &error);
+    int rc =
+        krc_response_read(frame, len, &krc_apis[x->api], x->version, *message, arena, NULL, &error);
     ck_assert_int_eq(rc, error.code);
     if (rc == KRC_OK) {
         ck_assert(krc_response_correlation(frame, len, &correlation_id));

@@ -5,7 +5,7 @@
 #ifndef KRC_TESTS_EXCHANGE_H
 #define KRC_TESTS_EXCHANGE_H
 
-#include "protocol/api.h"
+#include "kafka/protocol/api.h"
 
 enum { EXCHANGE_ID = 0x01020304 };
 

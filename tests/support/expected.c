@@ -7,7 +7,7 @@
 #include <zlib.h>
 
 enum { LINE = 1 << 20 };
-#define FIXTURES "tests/golden/fixtures/"
+#define FIXTURES "tests/data/fixtures/"
 
 void expected_open(struct expected *expected, const char *path)
 {

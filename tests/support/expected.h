@@ -1,5 +1,5 @@
 /*
- * The expected files of tests/golden/fixtures: the records that Kafka's own consumer delivered.
+ * The expected files of tests/data/fixtures: the records that Kafka's own consumer delivered.
  */
 #ifndef KRC_TESTS_EXPECTED_H
 #define KRC_TESTS_EXPECTED_H
@@ -21,7 +21,7 @@ struct expected {
     struct krc_buffer bytes; /* the data of the views above */
 };
 
-/* `path` is below tests/golden/fixtures/expected. */
+/* `path` is below tests/data/fixtures/expected. */
 void expected_open(struct expected *expected, const char *path);
 bool expected_next(struct expected *expected); /* false at the end of the file */
 void expected_close(struct expected *expected);
@@ -30,7 +30,7 @@ void expected_close(struct expected *expected);
 void expected_check(const struct expected *expected, const struct krc_record *record,
                     int timestamp_type);
 
-/* Reads a whole file of tests/golden/fixtures. */
+/* Reads a whole file of tests/data/fixtures. */
 struct krc_buffer fixture_read(const char *path);
 
 #endif

@@ -1,3 +1,4 @@
+#include "tests/support/apis.h"
 #include "tests/support/frames.h"
 
 #include <check.h>
@@ -5,7 +6,7 @@
 static bool find_api(int16_t key, int16_t version, enum krc_api_name *api)
 {
     for (int i = 0; i < KRC_API_COUNT; i++) {
-        const struct krc_api_info *info = &krc_apis[i];
+        const struct krc_api *info = &krc_apis[i];
         *api = (enum krc_api_name)i;
         if (info->key == key)
             return version >= info->lowest && version <= info->highest;
@@ -26,7 +27,7 @@ int frame_read_request(const uint8_t *frame, size_t len, struct frame_request *r
         return w.rc;
     if (!find_api(key, request->version, &request->api))
         return KRC_E_UNSUPPORTED;
-    const struct krc_api_info *info = &krc_apis[request->api];
+    const struct krc_api *info = &krc_apis[request->api];
     w.version = request->version;
     w.flexible = w.version >= info->first_flexible;
     krc_wire_tags(&w);
@@ -42,7 +43,7 @@ int frame_read_request(const uint8_t *frame, size_t len, struct frame_request *r
 void frame_write_response(struct krc_buffer *out, enum krc_api_name api, int16_t version,
                           int32_t correlation_id, const void *response)
 {
-    const struct krc_api_info *info = &krc_apis[api];
+    const struct krc_api *info = &krc_apis[api];
     struct krc_wire w = {.writing = true,
                          .flexible = version >= info->first_flexible,
                          .version = version,

@@ -4,7 +4,7 @@
 #ifndef KRC_TESTS_FRAMES_H
 #define KRC_TESTS_FRAMES_H
 
-#include "protocol/api.h"
+#include "kafka/protocol/api.h"
 
 struct frame_request {
     enum krc_api_name api;

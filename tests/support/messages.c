@@ -1,3 +1,4 @@
+#include "tests/support/apis.h"
 #include "tests/support/messages.h"
 
 #include <check.h>
@@ -521,7 +522,7 @@ void *message_make(enum krc_api_name api, bool response, int16_t version,
                    enum message_values values, uint64_t seed, struct krc_arena *arena)
 {
     struct visit v = {.values = values, .arena = arena, .seed = &seed, .version = version};
-    const struct krc_api_info *info = &krc_apis[api];
+    const struct krc_api *info = &krc_apis[api];
     void *message = visit_take(&v, response ? info->response_size : info->request_size);
     visit(&v, api, response, message);
     return message;

@@ -5,10 +5,10 @@
 #ifndef KRC_TESTS_MESSAGES_H
 #define KRC_TESTS_MESSAGES_H
 
-#include "protocol/api.h"
+#include "kafka/protocol/api.h"
 
 enum message_values {
-    MESSAGE_FULL, /* values by the rule in tests/protocol/golden/README */
+    MESSAGE_FULL, /* values by the rule in tests/data/protocol/README */
     MESSAGE_BARE,
     MESSAGE_RANDOM,
 };

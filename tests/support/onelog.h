@@ -4,7 +4,7 @@
 #ifndef KRC_TESTS_ONELOG_H
 #define KRC_TESTS_ONELOG_H
 
-#include "logdir/cursor.h"
+#include "kafka/logdir/cursor.h"
 
 struct onelog {
     struct krc_log_places places;

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "groups/assign.h"
+#include "kafka/groups/assign.h"
 
 struct owner owner;
 

@@ -1,6 +1,6 @@
 /*
  * A group member that reads its partitions in virtual time, and revokes them on request.  It uses
- * cluster/membership/member.h as the consumer does.
+ * kafka/cluster/membership/member.h as the consumer does.
  *
  * The trace has its events between the requests: "in STABLE", "has t-0 from 5", "yields t-0",
  * "gave up t-0", "lost t-0", "committed t-0:7", "commit t-0:7 KRC_E_FENCED".
@@ -8,7 +8,7 @@
 #ifndef KRC_TESTS_OWNER_H
 #define KRC_TESTS_OWNER_H
 
-#include "cluster/cluster.h"
+#include "kafka/cluster/cluster.h"
 #include "tests/support/coordinator.h"
 #include "tests/support/simnet.h"
 

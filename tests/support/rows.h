@@ -6,7 +6,7 @@
 
 #include <stdlib.h>
 
-#include "protocol/api.h"
+#include "kafka/protocol/api.h"
 
 static inline void *rows_list(struct krc_wire_rows rows, struct krc_arena *arena)
 {

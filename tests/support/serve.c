@@ -306,6 +306,9 @@ void serve_begin(void)
     serve.withheld = serve.lost = serve.unheard = KRC_API_COUNT;
     world.edit = tell_ports;
     ck_assert_int_eq(pthread_create(&serve.thread, NULL, run, NULL), 0);
+    /* Waits for its first turn.  A thread that starts holds locks of ASan's, and a test that forked
+     * then would inherit them. */
+    serve_reset();
 }
 
 void serve_end(void)

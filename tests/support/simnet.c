@@ -1,3 +1,4 @@
+#include "tests/support/apis.h"
 #include "tests/support/simnet.h"
 
 #include <check.h>
@@ -6,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cluster/cluster.h"
+#include "kafka/cluster/cluster.h"
 
 enum { REQUESTS_MOST = 8 };
 
@@ -180,7 +181,7 @@ static void want_token(void *io, struct krc_conn *conn)
 {
     (void)io;
     if (sim.token != NULL)
-        krc_conn_token(conn, sim.token);
+        krc_conn_token(conn, &(struct krc_credential){.token = (char *)(uintptr_t)sim.token});
 }
 
 static const struct krc_io_ops ops = {.resolve = resolve,

@@ -1,5 +1,5 @@
 /*
- * Runs a cluster (cluster/cluster.h) in virtual time, without sockets, connected to the brokers of
+ * Runs a cluster (kafka/cluster/cluster.h) in virtual time, without sockets, connected to the brokers of
  * tests/support/broker.h.
  *
  * The trace has one line per event, which tests compare.  Brokers are hosts "n1", "n2", ... at port
@@ -8,7 +8,7 @@
 #ifndef KRC_TESTS_SIMNET_H
 #define KRC_TESTS_SIMNET_H
 
-#include "cluster/cluster.h"
+#include "kafka/cluster/cluster.h"
 #include "tests/support/broker.h"
 
 /* What happens to a response. */

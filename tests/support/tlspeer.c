@@ -27,6 +27,7 @@ struct tlspeer *tlspeer_new(const struct tlspeer_settings *s)
     ck_assert_int_eq(SSL_CTX_set_session_id_context(context, (const uint8_t *)"t", 1), 1);
     if (s->client_authority != NULL) {
         ck_assert_int_eq(SSL_CTX_load_verify_locations(context, s->client_authority, NULL), 1);
+        SSL_CTX_set_client_CA_list(context, SSL_load_client_CA_file(s->client_authority));
         SSL_CTX_set_verify(context, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, NULL);
     }
     tlspeer_accept(peer);

@@ -14,7 +14,7 @@ struct visit {
     struct krc_arena *arena;
     uint64_t *seed;
     int16_t version;
-    uint32_t path; /* see tests/protocol/golden/README */
+    uint32_t path; /* see tests/data/protocol/README */
 };
 
 enum { NOT_NULL, NULLABLE };

@@ -1,3 +1,4 @@
+#include "tests/support/apis.h"
 #include "tests/support/world.h"
 
 #include <check.h>

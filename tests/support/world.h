@@ -7,7 +7,7 @@
 
 #include "base/arena.h"
 #include "base/topic_partition.h"
-#include "protocol/api.h"
+#include "kafka/protocol/api.h"
 #include "tests/support/build.h"
 
 enum { WORLD_NODES = 4, WORLD_TOPICS = 4, WORLD_PARTITIONS = 8, WORLD_PARTS = 16 };
@@ -105,6 +105,7 @@ extern struct world {
     int64_t missing_stable; /* brokers do not report the last stable offset */
     void (*edit)(enum krc_api_name api,
                  void *response); /* may change a response before it is sent */
+    int32_t answering;            /* the node that sends the current response */
     struct krc_arena arena;       /* of the current response */
 } world;
 

@@ -1,0 +1,69 @@
+# add_subdirectory and FetchContent give krc::krc, the static library.  The Makefile builds it, and
+# knows the sources, flags and dependencies; this file only passes on the compiler and its flags.
+cmake_minimum_required(VERSION 3.16)
+if(CMAKE_CURRENT_SOURCE_DIR STREQUAL CMAKE_CURRENT_BINARY_DIR)
+  message(FATAL_ERROR "CMake would overwrite krc's Makefile; name a build directory with -B")
+endif()
+project(krc LANGUAGES C)
+
+find_program(KRC_MAKE NAMES gmake make DOC "GNU make, which builds libkrc")
+if(NOT KRC_MAKE)
+  message(FATAL_ERROR "krc needs GNU make; install it, or set KRC_MAKE")
+endif()
+set(KRC_OPTIONS "" CACHE STRING "Options for krc's Makefile, such as LINK_OPENSSL=1;WITHOUT_CURL=1")
+
+# make runs in a directory of links to the sources, so it writes nothing into them, and never sees
+# a path that has a space in it.
+set(tree "${CMAKE_CURRENT_BINARY_DIR}/tree")
+set(archive build/release/libkrc.a)
+file(MAKE_DIRECTORY "${tree}")
+file(GLOB entries CONFIGURE_DEPENDS RELATIVE "${PROJECT_SOURCE_DIR}" "${PROJECT_SOURCE_DIR}/*")
+list(REMOVE_ITEM entries build)
+foreach(entry IN LISTS entries)
+  file(CREATE_LINK "${PROJECT_SOURCE_DIR}/${entry}" "${tree}/${entry}" SYMBOLIC)
+endforeach()
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS Makefile scripts/deps.mk)
+
+string(JOIN " " cc ${CMAKE_C_COMPILER_LAUNCHER} "'${CMAKE_C_COMPILER}'" ${CMAKE_C_COMPILER_ARG1})
+if(CMAKE_C_COMPILER_TARGET AND CMAKE_C_COMPILE_OPTIONS_TARGET)
+  string(APPEND cc " ${CMAKE_C_COMPILE_OPTIONS_TARGET}${CMAKE_C_COMPILER_TARGET}")
+endif()
+if(CMAKE_SYSROOT)
+  string(APPEND cc " '--sysroot=${CMAKE_SYSROOT}'")
+endif()
+string(TOUPPER "${CMAKE_BUILD_TYPE}" type)
+list(TRANSFORM CMAKE_PREFIX_PATH APPEND /lib/pkgconfig OUTPUT_VARIABLE packages)
+string(JOIN ":" packages $ENV{PKG_CONFIG_PATH} ${packages})
+
+set(make "${CMAKE_COMMAND}" -E env --unset=MAKEFLAGS --unset=MAKELEVEL
+    "${KRC_MAKE}" -s -C "${tree}" VARIANT=release WERROR= "CC=${cc}" "AR=${CMAKE_AR}"
+    "CFLAGS=${CMAKE_C_FLAGS} ${CMAKE_C_FLAGS_${type}}" "PKG_CONFIG_PATH=${packages}" ${KRC_OPTIONS})
+
+function(krc_ask_make target result)
+  execute_process(COMMAND ${make} ${target} RESULT_VARIABLE status OUTPUT_VARIABLE output
+                  ERROR_VARIABLE errors OUTPUT_STRIP_TRAILING_WHITESPACE)
+  if(NOT status EQUAL 0)
+    message(FATAL_ERROR "krc cannot be built: ${errors}")
+  endif()
+  set(${result} "${output}" PARENT_SCOPE)
+endfunction()
+
+krc_ask_make(deps notes)
+krc_ask_make(print-LIBS libraries)
+separate_arguments(libraries UNIX_COMMAND "${libraries}")
+# What is linked is decided now, even if the environment changes or ISA-L is installed later.
+foreach(name HAVE_ISAL LINK_OPENSSL)
+  krc_ask_make(print-${name} value)
+  list(APPEND make "${name}=${value}")
+endforeach()
+
+cmake_host_system_information(RESULT cores QUERY NUMBER_OF_LOGICAL_CORES)
+add_custom_target(krc_library ALL COMMAND ${make} -j${cores} ${archive}
+                  BYPRODUCTS "${tree}/${archive}" VERBATIM)
+
+add_library(krc::krc STATIC IMPORTED GLOBAL)
+add_dependencies(krc::krc krc_library)
+set_target_properties(krc::krc PROPERTIES
+  IMPORTED_LOCATION "${tree}/${archive}"
+  INTERFACE_INCLUDE_DIRECTORIES "${PROJECT_SOURCE_DIR}/include"
+  INTERFACE_LINK_LIBRARIES "${libraries}")

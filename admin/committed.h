@@ -1,0 +1,54 @@
+/*
+ * Lists of committed offsets, and their text formats.
+ */
+#ifndef KRC_ADMIN_COMMITTED_H
+#define KRC_ADMIN_COMMITTED_H
+
+#include <krc-admin.h>
+#include <stdio.h>
+
+/* Each row and its strings are one allocation.  Rows are appended, found through a tree, and sorted
+ * at the first access: keeping them sorted would move all later rows at each insertion. */
+struct krc_committed_list {
+    struct krc_committed **rows;
+    size_t count;
+    bool is_unsorted;
+    void *tree;     /* the same rows (tsearch) */
+    char *left_out; /* first topic with an invalid name; NULL: none */
+    char *text;     /* of krc_committed_to_text */
+};
+
+/* The order of lists: by group, topic and partition. */
+int krc_committed_compare(const struct krc_committed *a, const struct krc_committed *b);
+
+/* A row whose other fields are not known. */
+struct krc_committed krc_committed_of(const char *group, const char *topic, int32_t partition,
+                                      int64_t offset);
+
+/* A copy of the row and its strings, one allocation to be freed.  NULL: out of memory. */
+struct krc_committed *krc_committed_copy(const struct krc_committed *row);
+
+/* krc_committed_at, for changing other fields than those of the order. */
+struct krc_committed *krc_committed_row(krc_committed_list *list, size_t i);
+
+/* The group that all rows have; NULL: there are several, or no rows. */
+const char *krc_committed_only_group(const krc_committed_list *list);
+
+/* Copies a row into the list. 1: the list already has the partition, and is unchanged. Rows
+ * whose topic name is not valid are left out. */
+int krc_committed_add(krc_committed_list *list, const struct krc_committed *row,
+                      krc_error *error) KRC_MUST_USE;
+
+/* The group of rows that name none. */
+#define KRC_DEFAULT_GROUP "default"
+
+/* As krc_committed_from_text, but adds to a list; on an error, free it.  `group` may be NULL. */
+int krc_committed_parse(krc_committed_list *list, const char *text, size_t len, const char *group,
+                        krc_error *error) KRC_MUST_USE;
+
+/* Write errors stay in the stream.  Rows without an offset are left out.  False: out of memory. */
+bool krc_committed_write_csv(const krc_committed_list *list, bool with_group, bool to_terminal,
+                             FILE *out);
+void krc_committed_write_json(const krc_committed_list *list, FILE *out);
+
+#endif

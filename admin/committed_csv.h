@@ -1,0 +1,11 @@
+/*
+ * Reads offsets from a table.  docs/offset-files.md describes the forms.
+ */
+#ifndef KRC_ADMIN_COMMITTED_CSV_H
+#define KRC_ADMIN_COMMITTED_CSV_H
+
+#include "admin/committed_fields.h"
+
+int krc_committed_read_csv(struct krc_offsets_file *in, struct krc_bytes text) KRC_MUST_USE;
+
+#endif

@@ -1,0 +1,59 @@
+/*
+ * What CSV and JSON files of offsets have in common: the names of fields, numbers, and the checks
+ * of a row.
+ */
+#ifndef KRC_ADMIN_COMMITTED_FIELDS_H
+#define KRC_ADMIN_COMMITTED_FIELDS_H
+
+#include "admin/committed.h"
+#include "base/buffer.h"
+
+enum krc_file_field {
+    KRC_FIELD_GROUP,
+    KRC_FIELD_TOPIC,
+    KRC_FIELD_PARTITION,
+    KRC_FIELD_OFFSET,
+    KRC_FIELD_EPOCH,
+    KRC_FIELD_METADATA,
+    KRC_FIELD_TOPIC_ID,
+    KRC_FIELD_OTHER,
+};
+
+/* The field that a column or a member is, also by the names that other tools use. */
+enum krc_file_field krc_field_named(const char *name);
+
+/* As krc writes it in JSON. */
+const char *krc_field_name(enum krc_file_field field);
+
+/*
+ * Parses a whole number as spreadsheets format it: 1234, 1234.0, 1 234, 1.234.567.  A single '.' or
+ * ',' before three digits may be a decimal mark, so it must be `thousands_mark` (0: none).  Returns
+ * NULL; or "", or advice that begins with ": ".
+ */
+const char *krc_parse_whole(const char *text, char thousands_mark, int64_t most, int64_t *number);
+
+struct krc_offsets_file {
+    krc_committed_list *list;
+    const char *group; /* the one that the caller has named; NULL: none */
+    char *named;       /* group in the text that is renamed to `group`; NULL: none yet */
+    krc_error *error;
+};
+
+/* Adds a row whose `group` may be NULL.  `place`: "line 3, column 1" or "entry 3". */
+int krc_offsets_file_add(struct krc_offsets_file *in, struct krc_committed *row,
+                         const char *place) KRC_MUST_USE;
+
+/* Refuses a group that is not UTF-8, unless it is replaced. */
+int krc_offsets_file_check_group(const struct krc_offsets_file *in, const char *group,
+                                 const char *place) KRC_MUST_USE;
+
+/* For a row without a group that has a field `name`, which may be meant as one.  Refuses it, unless
+ * the caller has named the group. */
+int krc_offsets_file_doubt_group(const struct krc_offsets_file *in, const char *name,
+                                 const char *place) KRC_MUST_USE;
+
+/* `text` may be NULL. */
+int krc_offsets_file_topic_id(const struct krc_offsets_file *in, const char *text,
+                              struct krc_uuid *id, const char *place) KRC_MUST_USE;
+
+#endif

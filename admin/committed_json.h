@@ -1,0 +1,11 @@
+/*
+ * Reads offsets from JSON.  docs/offset-files.md describes the forms.
+ */
+#ifndef KRC_ADMIN_COMMITTED_JSON_H
+#define KRC_ADMIN_COMMITTED_JSON_H
+
+#include "admin/committed_fields.h"
+
+int krc_committed_read_json(struct krc_offsets_file *in, struct krc_bytes text) KRC_MUST_USE;
+
+#endif

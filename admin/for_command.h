@@ -1,0 +1,23 @@
+/*
+ * What the command needs besides krc-admin.h.
+ */
+#ifndef KRC_ADMIN_FOR_COMMAND_H
+#define KRC_ADMIN_FOR_COMMAND_H
+
+#include <krc-admin.h>
+
+#include "base/error.h"
+
+/* The consumer's handle inside, to resolve the names of topics; NULL: it has no logs.  It is valid
+ * until the next call with `admin`. */
+krc *krc_admin_source(const krc_admin *admin);
+
+/* Sends the warnings of a migration here instead of to the notes, which have a lower log level. */
+typedef void krc_warn_fn(const char *format, ...) KRC_PRINTF(1, 2);
+void krc_admin_set_warn(krc_admin *admin, krc_warn_fn *warn);
+
+/* Fills and returns `note` with a sentence about a row that `is_pending`. */
+enum { KRC_PENDING_NOTE_MAX = 1024 };
+const char *krc_pending_note(const struct krc_committed *row, char note[KRC_PENDING_NOTE_MAX]);
+
+#endif

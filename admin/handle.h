@@ -1,0 +1,67 @@
+/*
+ * The handle of krc-admin.h.  The module has two levels.  The lower one works through a consumer's
+ * handle, and needs it prepared: groups.h, store_offsets.h, lag.h, transactions.h and migrate/.
+ * The upper one is the public calls, which prepare it, check their options, and own their results:
+ *
+ *     offsets_api.c        describe, fetch, set, delete; text
+ *     lag_api.c            lag and ranges
+ *     plan.c               plans, and applying them; reset.c and migration.c make them
+ *     transactions_api.c   list and abort
+ *
+ * A new job is a function with a krc_options (options.h) that returns a list or a plan.  Nothing in
+ * consumer/ refers to this module, so a program that only consumes does not link it.
+ */
+#ifndef KRC_ADMIN_HANDLE_H
+#define KRC_ADMIN_HANDLE_H
+
+#include "admin/for_command.h"
+#include "admin/lag.h"
+#include "admin/topics.h"
+#include "base/arena.h"
+#include "consumer/config/config.h"
+
+/* A consumer's isolation level is fixed, and jobs need different ones. */
+enum krc_isolation { KRC_READ_COMMITTED, KRC_READ_UNCOMMITTED, KRC_ISOLATIONS };
+
+struct krc_admin {
+    uint64_t id;        /* random; plans know their handle by it, because addresses are reused */
+    krc_config *config; /* for the consumers: it has no store, and its notes come here */
+    char *store;        /* NULL: none */
+    enum krc_isolation isolation; /* that the application has configured */
+    krc *logs[KRC_ISOLATIONS];    /* that one is opened at once, the other when it is needed */
+    krc_log_tails *tails;         /* NULL: lag was not measured with "read-max" yet */
+
+    /* whether the cluster may hide transactional ids from us, and when that was checked (0: never) */
+    krc_error hidden_ids;
+    int64_t hidden_ids_ms;
+
+    /* the partition that was last listed for an abort, when, and its first row that is not used yet */
+    krc_transaction_list *listed;
+    int64_t listed_ms;
+    size_t listed_next;
+
+    krc_warn_fn *warn; /* NULL: warnings are notes */
+
+    /* unread notes, if the application has no function for them */
+    struct krc_event *notes;
+    size_t note_count, notes_read, notes_dropped;
+    struct krc_arena note_topics;
+};
+
+bool krc_admin_has_cluster(const krc_admin *admin);
+bool krc_admin_has_logs(const krc_admin *admin);
+
+/* KRC_E_STATE: it has no logs, which `job` needs; or its groups are in a log directory. */
+int krc_admin_need_logs(const krc_admin *admin, const char *job, krc_error *error) KRC_MUST_USE;
+int krc_admin_need_writable(const krc_admin *admin, krc_error *error) KRC_MUST_USE;
+
+/* The consumer of an isolation level, with fresh metadata; NULL: the handle has no logs.  It is
+ * valid until the next such call. */
+int krc_admin_logs(krc_admin *admin, enum krc_isolation isolation, krc_refresh_fn *refresh,
+                   const krc_committed_list *needed, krc **logs, krc_error *error) KRC_MUST_USE;
+
+/* A note for the application, through a handle's configuration. */
+void krc_admin_note(const krc_config *config, const char *format, ...) KRC_PRINTF(2, 3);
+void krc_admin_warn(const krc_admin *admin, const char *format, ...) KRC_PRINTF(2, 3);
+
+#endif

@@ -1,0 +1,315 @@
+/*
+ * A line is
+ *     {"group":…,"from":…,"to":…,"toGroup":…,"topic":…,"toTopic":…,             which partition
+ *      "topicId":…,"toTopicId":…,"partition":…,"fromOffset":…,
+ *      "toOffset":…,"verdict":…,"committed":…,                                  what became of it
+ *      "recordOffset":…,"before":…,"after":…,"byNeighbours":…,"timestampsLeftOut":…,"again":…,
+ *      "againUncommitted":…,"missing":…,"notCopied":…,"extra":…,"incomplete":…,
+ *      "evidence":…}                                                            why
+ * and is found again by its beginning.  Of several the last one counts.  "toTopic" is there where
+ * it is another name.  Earlier releases did not write "againUncommitted" to "incomplete".
+ */
+#include "admin/migrate/report.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <libgen.h>
+#include <limits.h>
+#include <search.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/bytes.h"
+#include "base/json.h"
+#include "base/json_string.h"
+#include "base/system.h"
+#include "base/topic_partition.h"
+#include "base/uuid.h"
+
+#define MAX_REPORT_BYTES (256 << 20)
+
+/* ---- Lines ----------------------------------------------------------------------------------- */
+
+static void print_text(const char *name, const char *text, FILE *out)
+{
+    krc_write_json_text(name, text, out);
+    putc(',', out);
+}
+
+static void print_number(const char *name, int64_t number, FILE *out)
+{
+    fprintf(out, number < 0 ? "\"%s\":null," : "\"%s\":%" PRId64 ",", name, number);
+}
+
+static void print_truth(const char *name, bool truth, FILE *out)
+{
+    fprintf(out, "\"%s\":%s,", name, truth ? "true" : "false");
+}
+
+/* In the form of Kafka's tools; null if not known. */
+static void print_id(const char *name, const struct krc_uuid *id, FILE *out)
+{
+    char text[KRC_UUID_LETTERS + 1];
+    krc_uuid_format(id, text);
+    print_text(name, krc_uuid_is_zero(id) ? NULL : text, out);
+}
+
+static void print_partition(const struct krc_report *report, const struct krc_report_entry *entry,
+                            FILE *out)
+{
+    const struct krc_migration *m = &entry->found;
+    putc('{', out);
+    print_text("group", report->from_group, out);
+    print_text("from", report->from, out);
+    print_text("to", report->to, out);
+    print_text("toGroup", report->to_group, out);
+    print_text("topic", m->topic, out);
+    if (strcmp(m->to_topic, m->topic) != 0)
+        print_text("toTopic", m->to_topic, out);
+    print_id("topicId", &entry->topic_id, out);
+    print_id("toTopicId", &entry->to_topic_id, out);
+    print_number("partition", m->partition, out);
+    print_number("fromOffset", m->committed, out);
+}
+
+static void print_result(const struct krc_migration *m, bool is_committed, FILE *out)
+{
+    print_number("toOffset", m->offset, out);
+    print_text("verdict", krc_verdict_name(m->verdict), out);
+    print_truth("committed", is_committed, out);
+    print_number("recordOffset", m->record_offset, out);
+    print_number("before", m->neighbours_before, out);
+    print_number("after", m->neighbours_after, out);
+    print_truth("byNeighbours", m->by_neighbours, out);
+    print_truth("timestampsLeftOut", m->ignores_timestamps, out);
+    print_number("again", m->reprocessed, out);
+    print_number("againUncommitted", m->reprocessed < 0 ? -1 : m->reprocessed_uncommitted, out);
+    print_number("missing", m->missing, out);
+    print_number("notCopied", m->not_copied, out);
+    print_number("extra", m->extra, out);
+    if (m->is_incomplete || m->missing >= 0)
+        print_truth("incomplete", m->is_incomplete, out);
+    else
+        fputs("\"incomplete\":null,", out);
+    fputs("\"evidence\":", out);
+    krc_write_json_string(m->evidence, out);
+    putc('}', out);
+}
+
+enum line_kind { BEGINNING, FOUND, COMMITTED };
+
+/* A line, or only its beginning, that is valid until the report is closed; NULL: out of memory. */
+static const char *format_line(struct krc_report *report, const struct krc_report_entry *entry,
+                               enum line_kind kind)
+{
+    char *text = NULL, *copy = NULL;
+    size_t len;
+    FILE *out = open_memstream(&text, &len);
+    if (out == NULL)
+        return NULL;
+    print_partition(report, entry, out);
+    if (kind != BEGINNING)
+        print_result(&entry->found, kind == COMMITTED, out);
+    bool is_whole = !ferror(out);
+    if (fclose(out) == 0 && is_whole && text != NULL)
+        copy = krc_arena_text(&report->texts, krc_bytes_of(text));
+    free(text);
+    return copy;
+}
+
+/* ---- Lines of earlier runs ------------------------------------------------------------------- */
+
+struct earlier_line {
+    struct krc_bytes beginning; /* up to "toOffset" */
+    struct krc_bytes whole;
+};
+
+static int compare_beginnings(const void *left, const void *right)
+{
+    const struct earlier_line *a = left, *b = right;
+    if (a->beginning.len != b->beginning.len)
+        return a->beginning.len < b->beginning.len ? -1 : 1;
+    return memcmp(a->beginning.data, b->beginning.data, a->beginning.len);
+}
+
+/* A line that a crash has cut short is not valid JSON, and does not count. */
+static int index_line(struct krc_report *report, const char *line, krc_error *error)
+{
+    const char *comma = strstr(line, ",\"toOffset\":");
+    struct krc_json *root;
+    int rc = comma == NULL ? KRC_E_CORRUPT : krc_json_parse(&root, krc_bytes_of(line), error);
+    if (rc < 0)
+        return rc == KRC_E_CORRUPT ? KRC_OK : rc;
+    krc_json_free(root);
+    struct earlier_line *entry = krc_arena_take(&report->texts, sizeof *entry), **node = NULL;
+    if (entry != NULL) {
+        entry->whole = krc_bytes_of(line);
+        entry->beginning = (struct krc_bytes){entry->whole.data, (size_t)(comma + 1 - line)};
+        node = tsearch(entry, &report->earlier, compare_beginnings);
+    }
+    if (node == NULL)
+        return krc_fail_nomem(error, sizeof *entry);
+    *node = entry; /* the last one counts */
+    return KRC_OK;
+}
+
+/* -1: null, or the line has no such field. */
+static int64_t number_of(const struct krc_json *line, const char *name, int64_t max)
+{
+    return krc_json_natural(krc_json_member(line, name), max);
+}
+
+static bool is_true(const struct krc_json *line, const char *name)
+{
+    return krc_json_is(krc_json_member(line, name), KRC_JSON_TRUE);
+}
+
+/* Counts are limited, so that those of all partitions can be added. */
+static void recall_findings(const struct krc_json *line, struct krc_migration *m)
+{
+    m->evidence = "an earlier run has committed it; this one has not checked the copy";
+    m->record_offset = number_of(line, "recordOffset", INT64_MAX);
+    m->neighbours_before = (int)number_of(line, "before", INT32_MAX);
+    m->neighbours_after = (int)number_of(line, "after", INT32_MAX);
+    m->by_neighbours = is_true(line, "byNeighbours");
+    m->ignores_timestamps = is_true(line, "timestampsLeftOut");
+    m->reprocessed_uncommitted = number_of(line, "againUncommitted", INT64_MAX);
+    /* the "again" of releases that did not write that field is no upper bound */
+    m->reprocessed = m->reprocessed_uncommitted < 0 ? -1 : number_of(line, "again", INT64_MAX);
+    m->missing = number_of(line, "missing", INT32_MAX);
+    m->not_copied = number_of(line, "notCopied", INT32_MAX);
+    m->extra = number_of(line, "extra", INT64_MAX);
+    m->is_incomplete = is_true(line, "incomplete");
+}
+
+/* A line that was not committed does not count: the copy, or the options, may have changed. */
+static bool recall(const struct krc_json *line, struct krc_migration *m)
+{
+    const char *verdict = krc_json_text_of(line, "verdict");
+    int64_t offset = number_of(line, "toOffset", INT64_MAX);
+    if (verdict == NULL || offset < 0 || !is_true(line, "committed"))
+        return false;
+    for (int i = KRC_VERDICT_NOT_FOUND + 1; i <= KRC_VERDICT_SAME; i++)
+        if (strcmp(verdict, krc_verdict_name((enum krc_verdict)i)) == 0) {
+            m->verdict = (enum krc_verdict)i;
+            m->offset = offset;
+            recall_findings(line, m);
+            return true;
+        }
+    return false;
+}
+
+int krc_report_recall(struct krc_report *report, struct krc_report_entry *entry, krc_error *error)
+{
+    struct krc_json *line;
+    if (report->earlier == NULL)
+        return 0;
+    const char *beginning = format_line(report, entry, BEGINNING);
+    if (beginning == NULL)
+        return krc_fail_nomem(error, BUFSIZ);
+    const struct earlier_line key = {.beginning = krc_bytes_of(beginning)};
+    struct earlier_line *const *node = tfind(&key, &report->earlier, compare_beginnings);
+    if (node == NULL)
+        return 0;
+    KRC_TRY(krc_json_parse(&line, (*node)->whole, error));
+    bool is_recalled = recall(line, &entry->found);
+    krc_json_free(line);
+    if (!is_recalled)
+        return 0;
+    entry->found.json = format_line(report, entry, COMMITTED);
+    return entry->found.json == NULL ? krc_fail_nomem(error, BUFSIZ) : 1;
+}
+
+/* ---- The file -------------------------------------------------------------------------------- */
+
+static int fail(const struct krc_report *report, const char *what, krc_error *error)
+{
+    return krc_fail(error, KRC_E_IO, "cannot %s the report %s: %s", what, report->path,
+                    strerror(errno));
+}
+
+/* The text ends with a NUL. */
+static int read_file(struct krc_report *report, char **text, size_t *len, krc_error *error)
+{
+    off_t size = fseeko(report->out, 0, SEEK_END) < 0 ? -1 : ftello(report->out);
+    if (size < 0)
+        return fail(report, "read", error);
+    if (size > MAX_REPORT_BYTES)
+        return krc_fail(error, KRC_E_TOO_LARGE, "the report %s is larger than %d MiB", report->path,
+                        MAX_REPORT_BYTES >> 20);
+    *text = krc_arena_take(&report->texts, (size_t)size + 1);
+    if (*text == NULL)
+        return krc_fail_nomem(error, (size_t)size);
+    rewind(report->out);
+    *len = fread(*text, 1, (size_t)size, report->out);
+    return ferror(report->out) ? fail(report, "read", error) : KRC_OK;
+}
+
+/* A power cut leaves zeros for unwritten bytes.  Other programs cannot read a line that has some, so
+ * it does not count here either, and its partition gets a new one. */
+int krc_report_open(struct krc_report *report, krc_error *error)
+{
+    static const char beginning[] = "{\"group"; /* or groupBase64 */
+    char *text = NULL;
+    size_t len = 0;
+    if (report->path == NULL)
+        return KRC_OK;
+    report->out = fopen(report->path, "a+e");
+    if (report->out == NULL)
+        return fail(report, "open", error);
+    KRC_TRY(read_file(report, &text, &len, error));
+    if (len > 0 && text[0] != '\0' && strncmp(text, beginning, sizeof beginning - 1) != 0)
+        return krc_fail(error, KRC_E_MISMATCH, "%s is not a migration report; use another file",
+                        report->path); /* appending would damage it */
+    if (len > 0 && text[len - 1] != '\n')
+        putc('\n', report->out);
+    for (char *line = text, *end; line < text + len; line = end + 1) {
+        end = memchr(line, '\n', (size_t)(text + len - line));
+        end = end != NULL ? end : text + len;
+        *end = '\0';
+        if (line + strlen(line) == end)
+            KRC_TRY(index_line(report, line, error));
+    }
+    return KRC_OK;
+}
+
+void krc_report_close(struct krc_report *report)
+{
+    if (report->out != NULL)
+        fclose(report->out);
+    krc_tree_free(&report->earlier, NULL);
+    krc_arena_free(&report->texts);
+}
+
+int krc_report_add(struct krc_report *report, struct krc_report_entry *entry, bool is_committed,
+                   krc_error *error)
+{
+    const char *line = format_line(report, entry, is_committed ? COMMITTED : FOUND);
+    if (line == NULL)
+        return krc_fail_nomem(error, BUFSIZ);
+    entry->found.json = line;
+    if (report->out == NULL)
+        return KRC_OK;
+    return fprintf(report->out, "%s\n", line) >= 0 && fflush(report->out) == 0
+               ? KRC_OK
+               : fail(report, "write", error);
+}
+
+int krc_report_sync(const struct krc_report *report, krc_error *error)
+{
+    char path[PATH_MAX];
+    if (report->out == NULL)
+        return KRC_OK;
+    if (fflush(report->out) != 0 || krc_sync_file(fileno(report->out)) != 0)
+        return errno == EINVAL ? KRC_OK : fail(report, "flush", error); /* EINVAL: a device */
+    snprintf(path, sizeof path, "%s", report->path);
+    int folder = open(dirname(path), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (folder < 0)
+        return errno == EACCES ? KRC_OK : fail(report, "flush", error);
+    int rc =
+        krc_sync_folder(folder) == 0 || errno == EINVAL ? KRC_OK : fail(report, "flush", error);
+    close(folder);
+    return rc;
+}

@@ -1,0 +1,438 @@
+/*
+ * Plans and applies a migration: names the partitions in the target, takes over what an earlier run
+ * has committed, searches the others (migrate/), and leaves alone what is further on there.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "admin/groups.h"
+#include "admin/migrate/migrate.h"
+#include "admin/migrate/report.h"
+#include "admin/options.h"
+#include "admin/plan.h"
+#include "base/names.h"
+#include "base/partition_map.h"
+#include "base/topic_partition.h"
+
+/* The state of its plan. */
+struct migration {
+    struct krc_report report;
+    bool forces;
+    bool stays_in_store; /* source and target are the same rows: only their cluster changes */
+    struct krc_report_entry entries[]; /* one for each change */
+};
+
+/* ---- Applying -------------------------------------------------------------------------------- */
+
+static void mark_ahead(krc_plan *plan)
+{
+    const struct migration *m = plan->state;
+    for (struct krc_planned *p = plan->list; p < plan->list + plan->count; p++) {
+        struct krc_change *c = &p->change;
+        if (c->status == KRC_CHANGE_PLANNED || c->status == KRC_CHANGE_AHEAD)
+            c->status =
+                c->old_offset > c->new_offset && !m->forces ? KRC_CHANGE_AHEAD : KRC_CHANGE_PLANNED;
+    }
+}
+
+static int read_target(krc_admin *target, krc_plan *plan, krc_error *error)
+{
+    const struct migration *m = plan->state;
+    if (m->stays_in_store)
+        return KRC_OK;
+    KRC_TRY(krc_plan_read_groups(target, plan, error));
+    mark_ahead(plan);
+    return KRC_OK;
+}
+
+static int prepare(krc_admin *target, krc_plan *plan, struct krc_committed_place *how,
+                   krc_error *error)
+{
+    const struct migration *m = plan->state;
+    KRC_TRY(read_target(target, plan, error));
+    how->before = plan->old_offsets;
+    how->replaces = m->stays_in_store;
+    return krc_groups_first_error(plan->groups, error);
+}
+
+static int report_applied(krc_plan *plan, krc_error *error)
+{
+    struct migration *m = plan->state;
+    for (size_t i = 0; i < plan->count; i++)
+        if (plan->list[i].change.status == KRC_CHANGE_APPLIED)
+            KRC_TRY(krc_report_add(&m->report, &m->entries[i], true, error));
+    return krc_report_sync(&m->report, error);
+}
+
+static void free_migration(void *state)
+{
+    krc_report_close(&((struct migration *)state)->report);
+    free(state);
+}
+
+static const struct krc_plan_kind migration_kind = {"migrated by the user", prepare, report_applied,
+                                                    free_migration};
+
+/* ---- Names in the target --------------------------------------------------------------------- */
+
+struct planning {
+    krc_admin *source, *target;
+    const krc_committed_list *offsets;
+    const krc_options *options;
+    krc_plan *plan;
+    struct migration *m;
+    size_t done; /* changes that have their results, and are reported */
+    krc_error *error;
+};
+
+enum { NAME_SIZE = KRC_TOPIC_NAME_MAX + 2 }; /* a name that is cut short is still too long */
+
+static void name_in_target(const krc_options *options, const char *topic, char name[NAME_SIZE])
+{
+    size_t count;
+    const char *const *pairs = krc_option_values(options, KRC_OPTION_MAP_TOPIC, &count);
+    const char *prefix = krc_option_text(options, KRC_OPTION_TOPIC_PREFIX), *mapped = NULL;
+    for (size_t i = 0; mapped == NULL && i < count; i++)
+        mapped = krc_mapped_name(pairs[i], topic, strlen(topic));
+    snprintf(name, NAME_SIZE, "%s%s", mapped != NULL || prefix == NULL ? "" : prefix,
+             mapped != NULL ? mapped : topic);
+}
+
+static void note_unused_pairs(const struct planning *p)
+{
+    size_t count;
+    const char *const *pairs = krc_option_values(p->options, KRC_OPTION_MAP_TOPIC, &count);
+    for (size_t i = 0; i < count; i++) {
+        bool is_used = false;
+        for (size_t e = 0; !is_used && e < p->plan->count; e++) {
+            const char *topic = p->m->entries[e].found.topic;
+            is_used = krc_mapped_name(pairs[i], topic, strlen(topic)) != NULL;
+        }
+        if (!is_used)
+            krc_admin_warn(p->source, "%s %.*s: group \"%s\" has no committed offset of it",
+                           krc_option_label(p->options, KRC_OPTION_MAP_TOPIC),
+                           (int)strcspn(pairs[i], "="), pairs[i], p->m->report.from_group);
+    }
+}
+
+/* `names` has the first change of each name in the target, as partition 0. */
+static int add_change(struct planning *p, const struct krc_committed *row,
+                      struct krc_partition_map *names)
+{
+    char name[NAME_SIZE];
+    struct krc_committed there = *row;
+    struct krc_migration *found = &p->m->entries[p->plan->count].found;
+    struct krc_planned *added;
+    name_in_target(p->options, row->topic, name);
+    KRC_TRY(krc_check_topic_name(name, p->error));
+    const size_t *first = krc_partition_map_find(names, name, 0);
+    if (first != NULL && strcmp(p->m->entries[*first].found.topic, row->topic) != 0)
+        return krc_fail(p->error, KRC_E_INVALID, "topics %s and %s would both be %s there",
+                        p->m->entries[*first].found.topic, row->topic, name);
+    KRC_TRY(krc_partition_map_add(names, name, 0, p->plan->count, p->error));
+    there.group = p->m->report.to_group;
+    there.topic = name;
+    KRC_TRY(krc_plan_add(p->plan, &there, &added, p->error));
+    *found = (struct krc_migration){.topic = row->topic,
+                                    .to_topic = added->row.topic,
+                                    .partition = row->partition,
+                                    .topic_id = row->topic_id,
+                                    .committed = row->offset};
+    added->change.migration = found;
+    return krc_plan_keep_text(p->plan, &found->topic, p->error);
+}
+
+static int add_changes(struct planning *p)
+{
+    const struct krc_committed *row;
+    struct krc_partition_map names = {0};
+    int rc = KRC_OK;
+    for (size_t i = 0; rc >= 0 && (row = krc_committed_at(p->offsets, i)) != NULL; i++)
+        if (row->offset >= 0)
+            rc = add_change(p, row, &names);
+    krc_partition_map_free(&names);
+    return rc;
+}
+
+/* ---- The logs -------------------------------------------------------------------------------- */
+
+enum side { SOURCE, TARGET };
+
+static int open_side(const struct planning *p, enum side side)
+{
+    krc_committed_list *needed = krc_committed_list_new();
+    krc *logs;
+    int rc = needed == NULL ? krc_fail_nomem(p->error, sizeof *needed) : KRC_OK;
+    for (size_t i = 0; rc >= 0 && i < p->plan->count; i++) {
+        const struct krc_migration *found = &p->m->entries[i].found;
+        const char *topic = side == SOURCE ? found->topic : found->to_topic;
+        struct krc_committed row = krc_committed_of("", topic, found->partition, -1);
+        rc = krc_committed_add(needed, &row, p->error);
+    }
+    if (rc >= 0)
+        rc = krc_admin_logs(side == SOURCE ? p->source : p->target, KRC_READ_COMMITTED,
+                            krc_refresh_named_topics, needed, &logs, p->error);
+    krc_committed_list_free(needed);
+    return krc_option_number(p->options, KRC_OPTION_SAME_OFFSETS) ? rc
+                                                                  : krc_advise_read(rc, p->error);
+}
+
+static struct krc_uuid topic_id_of(const krc_admin *admin, const char *topic, int32_t partition)
+{
+    struct krc_uuid id = {{0}};
+    if (admin->logs[KRC_READ_COMMITTED] != NULL)
+        (void)krc_source_has(admin->logs[KRC_READ_COMMITTED], topic, partition, &id);
+    return id;
+}
+
+/* ---- The search ------------------------------------------------------------------------------ */
+
+/* The leader epoch is only valid there if offset and topic are the same. */
+static void finish_change(struct planning *p)
+{
+    struct krc_planned *planned = &p->plan->list[p->done];
+    const struct krc_report_entry *entry = &p->m->entries[p->done++];
+    if (entry->found.offset != entry->found.committed || krc_uuid_is_zero(&entry->topic_id) ||
+        !krc_uuid_equal(&entry->topic_id, &entry->to_topic_id))
+        planned->row.leader_epoch = -1;
+    planned->topic_id = planned->row.topic_id = entry->to_topic_id;
+    planned->row.offset = entry->found.offset;
+    planned->change.new_offset = planned->change.wanted_offset = entry->found.offset;
+    if (entry->found.verdict == KRC_VERDICT_NOT_FOUND)
+        planned->change.status = KRC_CHANGE_NOT_FOUND;
+    krc_options_report(p->options,
+                       &(struct krc_progress){p->done, p->plan->count, .change = &planned->change});
+}
+
+static void finish_recalled(struct planning *p)
+{
+    while (p->done < p->plan->count &&
+           p->plan->list[p->done].change.status == KRC_CHANGE_APPLIED_EARLIER)
+        finish_change(p);
+}
+
+static int take_result(void *arg, const struct krc_migration *found, krc_error *error)
+{
+    struct planning *p = arg;
+    struct krc_report_entry *entry = &p->m->entries[p->done];
+    entry->found = *found;
+    KRC_TRY(krc_report_add(&p->m->report, entry, false, error));
+    finish_change(p);
+    finish_recalled(p);
+    return p->done == p->plan->count
+               ? KRC_OK
+               : krc_check_interrupt(&p->source->config->interrupt, "migrating", error);
+}
+
+static struct krc_migrate_options search_options(struct planning *p)
+{
+    const krc_options *o = p->options;
+    struct krc_migrate_options options = {
+        .same_offsets = krc_option_number(o, KRC_OPTION_SAME_OFFSETS),
+        .timeless = krc_option_number(o, KRC_OPTION_IGNORE_TIMESTAMPS),
+        .ignores_headers = krc_option_number(o, KRC_OPTION_IGNORE_HEADERS),
+        .window_ms = krc_option_number(o, KRC_OPTION_WINDOW_MS),
+        .unread_max = krc_option_number(o, KRC_OPTION_UNREAD_MAX),
+        .texts = &p->plan->arena,
+        .labels = {.map_topic = krc_option_label(o, KRC_OPTION_MAP_TOPIC),
+                   .unread_max = krc_option_label(o, KRC_OPTION_UNREAD_MAX),
+                   .ignore_timestamps = krc_option_label(o, KRC_OPTION_IGNORE_TIMESTAMPS),
+                   .ignore_header = krc_option_label(o, KRC_OPTION_IGNORE_HEADER),
+                   .ignore_headers = krc_option_label(o, KRC_OPTION_IGNORE_HEADERS)},
+        .done = take_result,
+        .arg = p};
+    options.ignored_headers =
+        krc_option_values(o, KRC_OPTION_IGNORE_HEADER, &options.ignored_header_count);
+    return options;
+}
+
+/* What a report calls committed is gone if the group was deleted since, or its offsets expired. */
+static int recall(const struct planning *p, size_t i)
+{
+    const struct krc_change *c = &p->plan->list[i].change;
+    return c->old_offset < 0 && krc_plan_has_read(p->plan, c->group)
+               ? 0
+               : krc_report_recall(&p->m->report, &p->m->entries[i], p->error);
+}
+
+/* `searches` has room for all changes. */
+static int recall_or_search(struct planning *p, struct krc_migration *searches)
+{
+    const struct krc_migrate_options options = search_options(p);
+    size_t count = 0;
+    for (size_t i = 0; i < p->plan->count; i++) {
+        struct krc_report_entry *entry = &p->m->entries[i];
+        entry->topic_id = topic_id_of(p->source, entry->found.topic, entry->found.partition);
+        entry->to_topic_id = topic_id_of(p->target, entry->found.to_topic, entry->found.partition);
+        int is_recalled = recall(p, i);
+        KRC_TRY(is_recalled);
+        if (is_recalled)
+            p->plan->list[i].change.status = KRC_CHANGE_APPLIED_EARLIER;
+        else
+            searches[count++] = entry->found;
+    }
+    finish_recalled(p);
+    return krc_migrate(p->source->logs[KRC_READ_COMMITTED], p->target->logs[KRC_READ_COMMITTED],
+                       &options, searches, count, p->error);
+}
+
+static int search(struct planning *p)
+{
+    KRC_TRY(open_side(p, SOURCE));
+    KRC_TRY(open_side(p, TARGET));
+    struct krc_migration *searches = calloc(p->plan->count, sizeof *searches);
+    int rc = searches == NULL ? krc_fail_nomem(p->error, p->plan->count * sizeof *searches)
+                              : recall_or_search(p, searches);
+    free(searches);
+    return rc;
+}
+
+/* ---- The plan -------------------------------------------------------------------------------- */
+
+static int check(const struct planning *p)
+{
+    const struct krc_committed *row;
+    size_t i = 0;
+    KRC_TRY(krc_admin_need_writable(p->target, p->error));
+    if (!krc_option_number(p->options, KRC_OPTION_SAME_OFFSETS)) {
+        KRC_TRY(krc_admin_need_logs(p->source, "the source of a migration", p->error));
+        KRC_TRY(krc_admin_need_logs(p->target, "the target of a migration", p->error));
+    }
+    while ((row = krc_committed_at(p->offsets, i)) != NULL && row->offset < 0)
+        i++;
+    if (row == NULL)
+        return krc_fail(p->error, KRC_E_NOT_FOUND, "nothing to migrate: the list has no offset");
+    if (krc_committed_only_group(p->offsets) == NULL)
+        return krc_fail(p->error, KRC_E_UNSUPPORTED,
+                        "cannot migrate several groups at once: make a plan for each");
+    const char *to_group = krc_option_text(p->options, KRC_OPTION_TO_GROUP);
+    if (p->target->store == NULL && to_group != NULL && to_group[0] == '\0')
+        return krc_fail(p->error, KRC_E_INVALID, "%s is empty: a cluster's group needs a name",
+                        krc_option_label(p->options, KRC_OPTION_TO_GROUP));
+    if (p->target->store == NULL && to_group == NULL && row->lacks_group)
+        return krc_fail(p->error, KRC_E_INVALID, "the offsets have no group: name one with %s",
+                        krc_option_label(p->options, KRC_OPTION_TO_GROUP));
+    return KRC_OK;
+}
+
+/* Fetched rows know the members.  For others a cluster is asked, but need not tell. */
+static int count_members(const struct planning *p, size_t *count)
+{
+    const struct krc_committed *first = krc_committed_at(p->offsets, 0);
+    krc_group_list *groups;
+    *count = first->member_count;
+    if (first->is_fetched || p->source->store != NULL || !krc_admin_has_cluster(p->source))
+        return KRC_OK;
+    int rc = krc_admin_describe_groups(p->source, first->group, NULL, &groups, p->error);
+    const struct krc_group *group = krc_group_find(groups, first->group);
+    *count = group == NULL ? 0 : group->member_count;
+    krc_group_list_free(groups);
+    return rc == KRC_E_NOMEM || rc == KRC_E_INTERRUPTED ? rc : KRC_OK;
+}
+
+/* Warns if the source's offsets may not be the last ones. */
+static int warn_of_source(const struct planning *p)
+{
+    const struct krc_committed *row;
+    char note[KRC_PENDING_NOTE_MAX];
+    size_t members;
+    KRC_TRY(count_members(p, &members));
+    if (members > 0)
+        krc_admin_warn(p->source,
+                       "group %s has %zu active members here: offsets that they commit from now on "
+                       "are not moved",
+                       p->m->report.from_group, members);
+    for (size_t i = 0; (row = krc_committed_at(p->offsets, i)) != NULL; i++)
+        if (row->is_pending)
+            krc_admin_warn(p->source, "%s", krc_pending_note(row, note));
+    return KRC_OK;
+}
+
+static const char *name_of_logs(const krc_admin *admin)
+{
+    const krc_config *config = admin->config;
+    return config->log_dir_count > 0 ? config->log_dirs[config->log_dir_count - 1]
+                                     : config->bootstrap_servers;
+}
+
+static int open_report(const struct planning *p)
+{
+    struct krc_report *report = &p->m->report;
+    const char *to_group = krc_option_text(p->options, KRC_OPTION_TO_GROUP);
+    const char **texts[] = {&report->from_group, &report->to_group, &report->from, &report->to,
+                            &report->path};
+    report->from_group = krc_committed_only_group(p->offsets);
+    report->to_group = to_group != NULL ? to_group : report->from_group;
+    report->from = krc_admin_has_logs(p->source) ? name_of_logs(p->source) : p->source->store;
+    report->to = p->target->store != NULL ? p->target->store : name_of_logs(p->target);
+    report->path = krc_option_text(p->options, KRC_OPTION_REPORT);
+    for (size_t i = 0; i < sizeof texts / sizeof *texts; i++)
+        KRC_TRY(krc_plan_keep_text(p->plan, texts[i], p->error));
+    return krc_report_open(report, p->error);
+}
+
+static bool stays_in_store(const struct planning *p)
+{
+    struct stat from, to;
+    return p->source->store != NULL && p->target->store != NULL &&
+           strcmp(p->m->report.from_group, p->m->report.to_group) == 0 &&
+           stat(p->source->store, &from) == 0 && stat(p->target->store, &to) == 0 &&
+           from.st_dev == to.st_dev && from.st_ino == to.st_ino;
+}
+
+/* Fails before the search if the store cannot be used.  If the group stays in it, its old offsets
+ * are the source's, which the target would refuse to read: they are of another cluster. */
+static int check_store(const struct planning *p)
+{
+    if (!p->m->stays_in_store)
+        return krc_plan_read_groups(p->target, p->plan, p->error);
+    krc_committed_list *old = krc_committed_list_new();
+    int rc = old == NULL ? krc_fail_nomem(p->error, sizeof *old) : KRC_OK;
+    for (size_t i = 0; rc >= 0 && i < krc_committed_count(p->offsets); i++)
+        rc = krc_committed_put_from(old, p->offsets, i, p->error);
+    krc_plan_set_groups(p->plan, old, NULL);
+    return rc;
+}
+
+static int plan_migration(struct planning *p)
+{
+    size_t count = krc_committed_count(p->offsets);
+    KRC_TRY(check(p));
+    KRC_TRY(krc_plan_new(&p->plan, &migration_kind, p->target, count, p->error));
+    p->plan->state = p->m = calloc(1, sizeof *p->m + count * sizeof *p->m->entries);
+    if (p->m == NULL)
+        return krc_fail_nomem(p->error, count * sizeof *p->m->entries);
+    KRC_TRY(open_report(p));
+    p->m->forces = krc_option_number(p->options, KRC_OPTION_FORCE);
+    p->m->stays_in_store = stays_in_store(p);
+    KRC_TRY(add_changes(p));
+    KRC_TRY(warn_of_source(p));
+    note_unused_pairs(p);
+    if (p->target->store != NULL)
+        KRC_TRY(check_store(p));
+    else if (p->m->report.earlier != NULL) /* for recall() */
+        KRC_TRY(krc_plan_read_groups(p->target, p->plan, p->error));
+    KRC_TRY(search(p));
+    KRC_TRY(read_target(p->target, p->plan, p->error));
+    return krc_report_sync(&p->m->report, p->error);
+}
+
+int krc_admin_plan_migration(krc_admin *source, krc_admin *target,
+                             const krc_committed_list *offsets, const krc_options *options,
+                             krc_plan **plan, krc_error *error)
+{
+    const uint64_t used = KRC_USES(TO_GROUP) | KRC_USES(MAP_TOPIC) | KRC_USES(TOPIC_PREFIX) |
+                          KRC_USES(FORCE) | KRC_USES(REPORT) | KRC_USES(SAME_OFFSETS) |
+                          KRC_USES(IGNORE_TIMESTAMPS) | KRC_USES(IGNORE_HEADER) |
+                          KRC_USES(IGNORE_HEADERS) | KRC_USES(WINDOW_MS) | KRC_USES(UNREAD_MAX) |
+                          KRC_USES(PROGRESS);
+    krc_error why = {0};
+    struct planning p = {source, target, offsets, options, .error = &why};
+    int rc = krc_options_check(options, used, __func__, &why);
+    if (rc >= 0)
+        rc = plan_migration(&p);
+    *plan = p.plan;
+    return krc_plan_return(rc, plan, &why, error);
+}

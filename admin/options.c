@@ -1,0 +1,268 @@
+/*
+ * The table of options, and their values.
+ */
+#include "admin/options.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "admin/committed.h"
+#include "base/bytes.h"
+#include "base/names.h"
+#include "base/nearest.h"
+#include "base/vec.h"
+
+struct krc_options {
+    uint64_t given; /* a sum of KRC_USES */
+    struct value {
+        int64_t number;
+        const char **texts; /* one, unless the option is repeatable */
+        size_t count;
+        const char *label; /* NULL: the table's */
+    } values[KRC_OPTION_COUNT];
+    krc_committed_list *selection;
+    krc_progress_fn *progress;
+    void *arg;
+    struct krc_arena arena; /* has the texts */
+};
+
+/* ---- The table ------------------------------------------------------------------------------- */
+
+/* NULL, or what is wrong with a text, given the earlier ones. */
+typedef const char *check_fn(const struct value *earlier, const char *text);
+
+const char *krc_mapped_name(const char *pair, const char *topic, size_t len)
+{
+    return strncmp(pair, topic, len) == 0 && pair[len] == '=' ? pair + len + 1 : NULL;
+}
+
+static const char *check_pair(const struct value *earlier, const char *text)
+{
+    size_t len = strcspn(text, "=");
+    if (text[len] == '\0')
+        return "use OLD=NEW";
+    if (!krc_is_topic_name(text, len) || !krc_is_topic_name(text + len + 1, strlen(text + len + 1)))
+        return "not two valid topic names; use OLD=NEW";
+    for (size_t i = 0; i < earlier->count; i++)
+        if (krc_mapped_name(earlier->texts[i], text, len) != NULL)
+            return "the topic is mapped already";
+    return NULL;
+}
+
+/* "." alone is allowed: topic names continue it. */
+static const char *check_prefix(const struct value *earlier, const char *text)
+{
+    (void)earlier;
+    return text[0] != '\0' && strspn(text, KRC_NAME_LETTERS) == strlen(text)
+               ? NULL
+               : "not a valid prefix of topic names; use one such as us-west.";
+}
+
+#define ROW(id, text, ...) [KRC_OPTION_##id] = {text, "option " text, .type = __VA_ARGS__}
+
+static const struct row {
+    const char *name, *label;
+    enum { BY_SETTER, SWITCH, NUMBER, TEXT, REPEATABLE } type;
+    int64_t least, most, default_value;
+    check_fn *check;
+} option_rows[KRC_OPTION_COUNT] = {
+    ROW(GROUP, "group", TEXT),
+    ROW(PRINTABLE, "printable", SWITCH),
+    ROW(EXACT, "exact", SWITCH),
+    ROW(READ_MAX, "read-max", NUMBER, .least = 1, .most = INT64_MAX),
+    ROW(RESET, "reset", SWITCH),
+    ROW(TO_GROUP, "to-group", TEXT),
+    ROW(MAP_TOPIC, "map-topic", REPEATABLE, .check = check_pair),
+    ROW(TOPIC_PREFIX, "topic-prefix", TEXT, .check = check_prefix),
+    ROW(FORCE, "force", SWITCH),
+    ROW(REPORT, "report", TEXT),
+    ROW(SAME_OFFSETS, "same-offsets", SWITCH),
+    ROW(IGNORE_TIMESTAMPS, "ignore-timestamps", SWITCH),
+    ROW(IGNORE_HEADER, "ignore-header", REPEATABLE),
+    ROW(IGNORE_HEADERS, "ignore-headers", SWITCH),
+    ROW(WINDOW_MS, "window-ms", NUMBER, .most = INT64_MAX, .default_value = 120000),
+    ROW(UNREAD_MAX, "unread-max", NUMBER, .least = 1, .most = INT32_MAX),
+    ROW(COORDINATORS, "coordinators", TEXT),
+    ROW(DRY_RUN, "dry-run", SWITCH),
+    ROW(INCLUDE_OPEN, "include-open", SWITCH),
+    [KRC_OPTION_SELECTION] = {.label = "a selection of partitions"},
+    [KRC_OPTION_PROGRESS] = {.label = "a progress function"},
+};
+
+/* The option's constant, or an error. */
+static int find(const char *name, krc_error *error)
+{
+    if (name == NULL)
+        return krc_fail(error, KRC_E_INVALID, "no option is named: it is NULL");
+    struct krc_nearest nearest = krc_nearest(name);
+    for (int i = 0; option_rows[i].type != BY_SETTER; i++)
+        if (strcmp(option_rows[i].name, name) == 0)
+            return i;
+    for (int i = 0; option_rows[i].type != BY_SETTER; i++)
+        krc_nearest_consider(&nearest, option_rows[i].name, strlen(option_rows[i].name));
+    if (krc_nearest_is_near(&nearest))
+        return krc_fail(error, KRC_E_INVALID, "unknown option \"%s\"; the nearest is \"%s\"", name,
+                        nearest.name);
+    return krc_fail(error, KRC_E_INVALID, "unknown option \"%s\"", name);
+}
+
+/* ---- Setting --------------------------------------------------------------------------------- */
+
+krc_options *krc_options_new(void)
+{
+    return calloc(1, sizeof(krc_options));
+}
+
+void krc_options_free(krc_options *options)
+{
+    if (options == NULL)
+        return;
+    for (int i = 0; i < KRC_OPTION_COUNT; i++)
+        free(options->values[i].texts);
+    krc_committed_list_free(options->selection);
+    krc_arena_free(&options->arena);
+    free(options);
+}
+
+static int set_switch(krc_options *options, int i, const char *text, krc_error *error)
+{
+    if (strcmp(text, "true") != 0 && strcmp(text, "false") != 0)
+        return krc_fail(error, KRC_E_INVALID, "%s \"%s\": must be true or false",
+                        krc_option_label(options, i), text);
+    options->values[i].number = text[0] == 't';
+    return KRC_OK;
+}
+
+static int set_number(krc_options *options, int i, const char *text, krc_error *error)
+{
+    char *end;
+    errno = 0;
+    long long number = strtoll(text, &end, 10);
+    if (errno != 0 || end == text || *end != '\0' || number < option_rows[i].least ||
+        number > option_rows[i].most)
+        return krc_fail(error, KRC_E_INVALID, "%s \"%s\": must be a number from %lld to %lld",
+                        krc_option_label(options, i), text, (long long)option_rows[i].least,
+                        (long long)option_rows[i].most);
+    options->values[i].number = number;
+    return KRC_OK;
+}
+
+static int set_text(krc_options *options, int i, const char *text, krc_error *error)
+{
+    struct value *value = &options->values[i];
+    const char *fault = option_rows[i].check == NULL ? NULL : option_rows[i].check(value, text);
+    if (fault != NULL)
+        return krc_fail(error, KRC_E_INVALID, "%s \"%s\": %s", krc_option_label(options, i), text,
+                        fault);
+    const char *copy = krc_arena_text(&options->arena, krc_bytes_of(text));
+    if (copy == NULL)
+        return krc_fail_nomem(error, strlen(text));
+    if (option_rows[i].type == REPEATABLE || value->count == 0) {
+        KRC_TRY(KRC_GROW(value->texts, value->count, error));
+        value->count++;
+    }
+    value->texts[value->count - 1] = copy;
+    return KRC_OK;
+}
+
+int krc_options_set(krc_options *options, const char *name, const char *value, krc_error *error)
+{
+    int i = find(name, error);
+    KRC_TRY(i);
+    if (value == NULL)
+        return krc_fail(error, KRC_E_INVALID, "%s has no value: it is NULL",
+                        krc_option_label(options, i));
+    KRC_TRY(option_rows[i].type == SWITCH   ? set_switch(options, i, value, error)
+            : option_rows[i].type == NUMBER ? set_number(options, i, value, error)
+                                            : set_text(options, i, value, error));
+    options->given |= UINT64_C(1) << i;
+    return KRC_OK;
+}
+
+int krc_options_set_label(krc_options *options, const char *name, const char *label,
+                          krc_error *error)
+{
+    int i = find(name, error);
+    KRC_TRY(i);
+    if (label == NULL)
+        return krc_fail(error, KRC_E_INVALID, "option %s has no label: it is NULL", name);
+    options->values[i].label = krc_arena_text(&options->arena, krc_bytes_of(label));
+    return options->values[i].label == NULL ? krc_fail_nomem(error, strlen(label)) : KRC_OK;
+}
+
+int krc_options_select(krc_options *options, const char *topic, int32_t partition, krc_error *error)
+{
+    struct krc_committed row = krc_committed_of("", topic, partition, -1);
+    KRC_TRY(krc_check_topic_name(topic, error));
+    if (partition < KRC_ALL_PARTITIONS)
+        return krc_fail(error, KRC_E_INVALID,
+                        "cannot select partition %d of topic %s: must be 0 or greater, or "
+                        "KRC_ALL_PARTITIONS",
+                        (int)partition, topic);
+    if (options->selection == NULL && (options->selection = krc_committed_list_new()) == NULL)
+        return krc_fail_nomem(error, sizeof *options->selection);
+    KRC_TRY(krc_committed_add(options->selection, &row, error));
+    options->given |= KRC_USES(SELECTION);
+    return KRC_OK;
+}
+
+void krc_options_set_progress(krc_options *options, krc_progress_fn *progress, void *arg)
+{
+    options->progress = progress;
+    options->arg = arg;
+    options->given &= ~KRC_USES(PROGRESS);
+    options->given |= progress != NULL ? KRC_USES(PROGRESS) : 0;
+}
+
+/* ---- Reading --------------------------------------------------------------------------------- */
+
+static bool is_given(const krc_options *options, enum krc_option option)
+{
+    return options != NULL && (options->given >> option & 1) != 0;
+}
+
+int krc_options_check(const krc_options *options, uint64_t used, const char *function,
+                      krc_error *error)
+{
+    for (int i = 0; i < KRC_OPTION_COUNT; i++)
+        if (is_given(options, i) && (used >> i & 1) == 0)
+            return krc_fail(error, KRC_E_INVALID, "%s does not use %s", function,
+                            krc_option_label(options, i));
+    return KRC_OK;
+}
+
+int64_t krc_option_number(const krc_options *options, enum krc_option option)
+{
+    return is_given(options, option) ? options->values[option].number
+                                     : option_rows[option].default_value;
+}
+
+const char *krc_option_text(const krc_options *options, enum krc_option option)
+{
+    return is_given(options, option) ? options->values[option].texts[0] : NULL;
+}
+
+const char *const *krc_option_values(const krc_options *options, enum krc_option option,
+                                     size_t *count)
+{
+    *count = options == NULL ? 0 : options->values[option].count;
+    return options == NULL ? NULL : options->values[option].texts;
+}
+
+const char *krc_option_label(const krc_options *options, enum krc_option option)
+{
+    return options != NULL && options->values[option].label != NULL ? options->values[option].label
+                                                                    : option_rows[option].label;
+}
+
+const krc_committed_list *krc_options_selection(const krc_options *options)
+{
+    return is_given(options, KRC_OPTION_SELECTION) ? options->selection : NULL;
+}
+
+void krc_options_report(const krc_options *options, const struct krc_progress *progress)
+{
+    if (is_given(options, KRC_OPTION_PROGRESS))
+        options->progress(options->arg, progress);
+}

@@ -1,0 +1,59 @@
+/*
+ * The options of the calls of krc-admin.h.  A new one is a constant here, a row in options.c, and a
+ * line in the comment of each function that uses it.  All functions accept NULL for no options.
+ */
+#ifndef KRC_ADMIN_OPTIONS_H
+#define KRC_ADMIN_OPTIONS_H
+
+#include <krc-admin.h>
+
+enum krc_option {
+    KRC_OPTION_GROUP,
+    KRC_OPTION_PRINTABLE,
+    KRC_OPTION_EXACT,
+    KRC_OPTION_READ_MAX,
+    KRC_OPTION_RESET,
+    KRC_OPTION_TO_GROUP,
+    KRC_OPTION_MAP_TOPIC,
+    KRC_OPTION_TOPIC_PREFIX,
+    KRC_OPTION_FORCE,
+    KRC_OPTION_REPORT,
+    KRC_OPTION_SAME_OFFSETS,
+    KRC_OPTION_IGNORE_TIMESTAMPS,
+    KRC_OPTION_IGNORE_HEADER,
+    KRC_OPTION_IGNORE_HEADERS,
+    KRC_OPTION_WINDOW_MS,
+    KRC_OPTION_UNREAD_MAX,
+    KRC_OPTION_COORDINATORS,
+    KRC_OPTION_DRY_RUN,
+    KRC_OPTION_INCLUDE_OPEN,
+    /* these have setters of their own */
+    KRC_OPTION_SELECTION,
+    KRC_OPTION_PROGRESS,
+    KRC_OPTION_COUNT
+};
+
+#define KRC_USES(name) (UINT64_C(1) << KRC_OPTION_##name)
+
+/* KRC_E_INVALID: an option is set that is not among `used`, a sum of KRC_USES. */
+int krc_options_check(const krc_options *options, uint64_t used, const char *function,
+                      krc_error *error) KRC_MUST_USE;
+
+/* A number, or 0 or 1 for a switch; its default if it is not set. */
+int64_t krc_option_number(const krc_options *options, enum krc_option option);
+const char *krc_option_text(const krc_options *options, enum krc_option option); /* NULL: not set */
+const char *const *krc_option_values(const krc_options *options, enum krc_option option,
+                                     size_t *count);
+
+/* How messages name it. */
+const char *krc_option_label(const krc_options *options, enum krc_option option);
+
+/* Rows with the group "", whose partition may be KRC_ALL_PARTITIONS; NULL: nothing is selected. */
+const krc_committed_list *krc_options_selection(const krc_options *options);
+
+void krc_options_report(const krc_options *options, const struct krc_progress *progress);
+
+/* What follows "TOPIC=" in a value of "map-topic"; NULL: that is of another topic. */
+const char *krc_mapped_name(const char *pair, const char *topic, size_t len);
+
+#endif

@@ -1,0 +1,135 @@
+/*
+ * What a source has, and when to ask a cluster again.
+ */
+#include "admin/topics.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "admin/committed.h"
+#include "consumer/private.h"
+
+bool krc_source_has(const krc *source, const char *topic, int32_t partition, struct krc_uuid *id)
+{
+    struct krc_cluster_here here = krc_handle_here(source);
+    struct krc_uuid unused;
+    return krc_topic_id_here(&here, topic, partition, id != NULL ? id : &unused);
+}
+
+bool krc_source_is_outdated(const krc *source)
+{
+    struct krc_partition extra;
+    return source->client != NULL &&
+           krc_source_partition(source, source->client->cluster.metadata.listed, &extra);
+}
+
+static bool is_known(const krc *source, const struct krc_committed *row)
+{
+    return krc_source_has(source, row->topic, row->partition < 0 ? 0 : row->partition, NULL);
+}
+
+static bool is_fresh(const krc *source, const krc_committed_list *needed)
+{
+    const struct krc_metadata *metadata = &source->client->cluster.metadata;
+    const struct krc_committed *row;
+    for (size_t i = 0; (row = krc_committed_at(needed, i)) != NULL; i++)
+        if (!is_known(source, row))
+            return false;
+    return metadata->generation > 0 && krc_loop_now_ms() - metadata->asked_at_ms < KRC_FRESH_MS;
+}
+
+int krc_refresh_topics(krc *source, const krc_committed_list *needed, krc_error *error)
+{
+    if (source->client == NULL)
+        return KRC_OK;
+    const struct krc_metadata *metadata = &source->client->cluster.metadata;
+    return metadata->all_generation == metadata->generation && is_fresh(source, needed)
+               ? KRC_OK
+               : krc_load_topics(source, NULL, 0, error);
+}
+
+/* A missing topic may hide the error of a later one, so those that are left are requested one by
+ * one. */
+static int load_named(krc *source, const char *const *topics, size_t count, krc_error *error)
+{
+    int rc = krc_load_topics(source, topics, count, error);
+    if (rc != KRC_E_NOT_FOUND)
+        return rc;
+    for (size_t i = 0; count > 1 && i < count; i++) {
+        if (krc_source_has(source, topics[i], 0, NULL))
+            continue;
+        rc = krc_load_topics(source, &topics[i], 1, error);
+        if (rc < 0 && rc != KRC_E_NOT_FOUND)
+            return rc;
+    }
+    return KRC_OK;
+}
+
+int krc_refresh_named_topics(krc *source, const krc_committed_list *needed, krc_error *error)
+{
+    const struct krc_committed *row;
+    size_t count = 0;
+    if (source->client == NULL || is_fresh(source, needed))
+        return KRC_OK;
+    const char **topics = calloc(krc_committed_count(needed) + 1, sizeof *topics);
+    if (topics == NULL)
+        return krc_fail_nomem(error, krc_committed_count(needed) * sizeof *topics);
+    for (size_t i = 0; (row = krc_committed_at(needed, i)) != NULL; i++)
+        if (count == 0 || strcmp(topics[count - 1], row->topic) != 0)
+            topics[count++] = row->topic;
+    int rc = load_named(source, topics, count, error);
+    free(topics);
+    return rc;
+}
+
+int krc_explain_missing(int rc, krc *source, const krc_committed_list *needed, krc_error *error)
+{
+    krc_error why;
+    if (rc != KRC_E_NOT_FOUND || source == NULL || krc_committed_count(needed) == 0 ||
+        krc_refresh_named_topics(source, needed, &why) >= 0)
+        return rc;
+    *error = why;
+    return why.code;
+}
+
+int krc_advise_read(int rc, krc_error *error)
+{
+    static const char advice[] = "topic: grant Describe";
+    char rest[sizeof error->message];
+    char *at = rc == KRC_E_REFUSED ? strstr(error->message, advice) : NULL;
+    if (at == NULL)
+        return rc;
+    snprintf(rest, sizeof rest, "%s", at + strlen(advice));
+    snprintf(at, strlen(at) + 1, "topic: grant Read%s", rest);
+    return rc;
+}
+
+static int add_partition(krc_committed_list *to, const char *group, const char *topic,
+                         int32_t partition, krc_error *error)
+{
+    struct krc_committed row = krc_committed_of(group, topic, partition, -1);
+    return krc_committed_add(to, &row, error);
+}
+
+int krc_expand_selection(const krc *source, const krc_committed_list *selection, const char *group,
+                         krc_committed_list *to, krc_error *error)
+{
+    const struct krc_committed *row;
+    struct krc_partition p;
+    for (size_t i = 0; source != NULL && krc_source_partition(source, i, &p); i++)
+        if (selection == NULL || krc_committed_find(selection, "", p.topic, KRC_ALL_PARTITIONS))
+            KRC_TRY(add_partition(to, group, p.topic, p.partition, error));
+    for (size_t i = 0; (row = krc_committed_at(selection, i)) != NULL; i++)
+        if (row->partition != KRC_ALL_PARTITIONS)
+            KRC_TRY(add_partition(to, group, row->topic, row->partition, error));
+    for (size_t i = 0, at = 0; (row = krc_committed_at(selection, i)) != NULL; i++) {
+        const struct krc_committed *found; /* both lists have the same order */
+        while ((found = krc_committed_at(to, at)) != NULL && strcmp(found->topic, row->topic) < 0)
+            at++;
+        if (found == NULL || strcmp(found->topic, row->topic) != 0)
+            return krc_fail(error, KRC_E_NOT_FOUND, "no partition of topic \"%s\" is known",
+                            row->topic);
+    }
+    return KRC_OK;
+}

@@ -1,0 +1,51 @@
+/*
+ * Verifies and dumps the partitions of a log directory, for krc verify.
+ */
+#ifndef KRC_ADMIN_VERIFY_FINDINGS_H
+#define KRC_ADMIN_VERIFY_FINDINGS_H
+
+#include <krc.h>
+#include <stdio.h>
+
+/* What to print of each batch, as Kafka's DumpLogSegments does. */
+enum krc_dump {
+    KRC_DUMP_NOTHING,
+    KRC_DUMP_BATCHES,
+    KRC_DUMP_RECORDS, /* and records, as with --print-data-log, or the decoder for an internal topic */
+};
+
+struct krc_verify_options {
+    enum krc_dump dump;
+    FILE *out; /* for the dump; write errors stay in it */
+    /* Reports one sentence: what is wrong and where, or a note. */
+    void (*finding)(void *arg, bool fault, const char *sentence);
+    void *arg;
+};
+
+struct krc_verify_summary {
+    int64_t segments, bytes, batches, records;
+    int64_t markers; /* of transactions */
+    int64_t log_start_offset, log_end_offset;
+    int64_t faults, notes;
+};
+
+/* A partition that has no folder, although the checkpoints of a data folder list it with records. */
+struct krc_lost_partition {
+    const char *topic;
+    int32_t partition;
+    bool is_certain; /* the broker has stopped cleanly; else it may have been deleted or moved */
+};
+/* The i-th one; false: there are no more. */
+bool krc_lost_partition(const krc *krc, size_t i, struct krc_lost_partition *lost);
+
+/*
+ * Reads a whole partition of log folders, and checks batches and records, and against them the
+ * indexes, producer snapshots, leader epochs and checkpoints. Faults are findings; an error means
+ * that not everything could be read. KRC_E_NOT_FOUND: no such partition. KRC_E_TOO_LARGE: a batch
+ * beyond "receive.message.max.bytes".
+ */
+int krc_verify(const krc *krc, const char *topic, int32_t partition,
+               const struct krc_verify_options *options, struct krc_verify_summary *summary,
+               krc_error *error) KRC_MUST_USE;
+
+#endif

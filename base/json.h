@@ -1,0 +1,87 @@
+/*
+ * The reader of JSON.  One grammar serves two uses:
+ *
+ * - krc_json_copy puts a record's value into a line of output.  It takes exactly RFC 8259, because
+ *   other programs read the result.
+ * - krc_json_parse makes a tree of a document: a schema, a file of offsets, a server's response.
+ *   People write some of these by hand, so it also takes a byte order mark, comments, trailing
+ *   commas, strings in single quotes, names without quotes, NaN, Infinity, and strings that are
+ *   not UTF-8.
+ *
+ * Both refuse a text that is nested more than 500 deep.  A tree is one allocation of at most 50
+ * bytes for each byte of the text, which is made after the whole text was checked.
+ */
+#ifndef KRC_BASE_JSON_H
+#define KRC_BASE_JSON_H
+
+#include "base/buffer.h"
+
+enum krc_json_type {
+    KRC_JSON_NULL,
+    KRC_JSON_FALSE,
+    KRC_JSON_TRUE,
+    KRC_JSON_NUMBER,
+    KRC_JSON_STRING,
+    KRC_JSON_ARRAY,
+    KRC_JSON_OBJECT,
+};
+
+/* A name or a string that contains \u0000 is NULL here, so nobody takes a part for the whole. */
+struct krc_json {
+    enum krc_json_type type;
+    uint32_t line, column;               /* where the value begins, from 1; columns count bytes */
+    uint32_t count;                      /* of items or members */
+    const char *name;                    /* of a member of an object */
+    const char *text;                    /* of a string, unescaped; of a number, as it is written */
+    const struct krc_json *first, *next; /* its first item or member; the one after itself */
+};
+
+/* Appends a text without the blanks between its tokens.  1: done; 0: it is not valid JSON, and
+ * nothing was appended. */
+int krc_json_copy(struct krc_buffer *out, struct krc_bytes text, krc_error *error) KRC_MUST_USE;
+
+/* The tree does not refer to `text`.  After an error `*root` is NULL.  KRC_E_CORRUPT: the message
+ * says at which line and column the text is not valid, and quotes nothing of it. */
+int krc_json_parse(struct krc_json **root, struct krc_bytes text, krc_error *error) KRC_MUST_USE;
+
+/* The same for any number of values, such as JSON lines.  `*root` is an array of them. */
+int krc_json_parse_sequence(struct krc_json **root, struct krc_bytes text,
+                            krc_error *error) KRC_MUST_USE;
+
+/* A tree of what precedes the first fault, for responses that are only searched for a few members.
+ * The value in which the fault is counts as null, or lacks its later entries. */
+int krc_json_parse_prefix(struct krc_json **root, struct krc_bytes text,
+                          krc_error *error) KRC_MUST_USE;
+
+/* Also overwrites the strings, which may be secrets.  NULL is fine. */
+void krc_json_free(struct krc_json *root);
+
+/* The following functions accept NULL and values of another type, and then return NULL or -1. */
+
+/* Of several members with that name, the first. */
+const struct krc_json *krc_json_member(const struct krc_json *object, const char *name);
+
+/* An integer from 0 to `max`, exactly; -1 for any other number, also for 1.0 and 1e3. */
+int64_t krc_json_natural(const struct krc_json *number, int64_t max);
+
+static inline bool krc_json_is(const struct krc_json *value, enum krc_json_type type)
+{
+    return value != NULL && value->type == type;
+}
+
+static inline const struct krc_json *krc_json_items(const struct krc_json *array)
+{
+    return krc_json_is(array, KRC_JSON_ARRAY) ? array->first : NULL;
+}
+
+static inline const char *krc_json_text(const struct krc_json *string)
+{
+    return krc_json_is(string, KRC_JSON_STRING) ? string->text : NULL;
+}
+
+static inline const char *krc_json_text_of(const struct krc_json *object, const char *name)
+{
+    return krc_json_text(krc_json_member(object, name));
+}
+
+#endif

@@ -1,0 +1,73 @@
+/*
+ * The values of metrics: a row of totals, and a row for each partition.  Values are atomic, and
+ * rows are never removed, so whoever looks at them takes no lock and cannot delay a reader.
+ *
+ * The row of totals is the krc_stats of the application.  Functions that change a row do nothing if
+ * it is NULL.
+ */
+#ifndef KRC_BASE_METRICS_STATS_H
+#define KRC_BASE_METRICS_STATS_H
+
+#include <stdatomic.h>
+
+#include "base/error.h"
+#include "base/metrics/table.h"
+
+struct krc_stats {
+    krc_stats *_Atomic next;
+    const char *topic; /* a valid name; NULL: the totals */
+    int32_t partition;
+    atomic_llong values[KRC_STAT_COUNT]; /* below 0: no sample */
+    atomic_llong visible_end;            /* where the lag ends; -1: unknown */
+};
+
+extern const enum krc_stat_kind krc_stat_kinds[KRC_STAT_COUNT];
+
+/* Finds or adds the row of a partition; NULL if `stats` is. */
+int krc_stats_partition(krc_stats *stats, const char *topic, int32_t partition, krc_stats **row,
+                        krc_error *error) KRC_MUST_USE;
+
+static inline void krc_stats_add(krc_stats *row, enum krc_stat stat, int64_t more)
+{
+    if (row != NULL && more != 0)
+        atomic_fetch_add_explicit(&row->values[stat], more, memory_order_relaxed);
+}
+
+static inline void krc_stats_set(krc_stats *row, enum krc_stat stat, int64_t value)
+{
+    if (row != NULL)
+        atomic_store_explicit(&row->values[stat], value, memory_order_relaxed);
+}
+
+static inline void krc_stats_count_store_commit(krc_stats *stats, int rc)
+{
+    krc_stats_add(stats, rc < 0 ? KRC_STAT_STORE_FAILURES : KRC_STAT_STORE_COMMITS, 1);
+}
+
+static inline void krc_stats_count_group_commit(krc_stats *stats, int rc)
+{
+    krc_stats_add(stats, rc < 0 ? KRC_STAT_GROUP_FAILURES : KRC_STAT_GROUP_COMMITS, 1);
+}
+
+/* An age begins again at 0. */
+void krc_stats_restart(krc_stats *row, enum krc_stat age);
+
+/* The value as it is shown, but in milliseconds instead of seconds; below 0: no sample. */
+int64_t krc_stats_value(const krc_stats *row, enum krc_stat stat);
+
+/* ---- Rows of partitions: base/metrics/partition.c ------------------------------------------------- */
+
+void krc_stats_set_position(krc_stats *row, int64_t position);
+void krc_stats_set_log(krc_stats *row, const struct krc_log_offsets *log, bool read_committed);
+
+/* Counts by how much an account has grown; nothing if it began again. */
+void krc_stats_add_account(krc_stats *row, const struct krc_account *before,
+                           const struct krc_account *after);
+
+/* Reading has ended: removes the ages. */
+void krc_stats_end(krc_stats *row);
+
+/* Another consumer may read it now: removes the offsets, and keeps counters and losses. */
+void krc_stats_unassign(krc_stats *row);
+
+#endif

@@ -1,0 +1,43 @@
+/*
+ * From flags to the handle and the options of krc-admin.h.
+ */
+#include "cmd/common/admin.h"
+
+#include "cmd/common/report.h"
+
+int cmd_open_admin(krc_config *config, const char *store, bool has_log, krc_admin **admin,
+                   krc_error *error)
+{
+    *admin = NULL;
+    if (store != NULL && store[0] == '\0') /* the property would mean: no store */
+        return cmd_error(error, KRC_E_INVALID, "the name of the offset store is empty");
+    int rc = krc_config_set(config, "offset.store.file", store == NULL ? "" : store, error);
+    if (rc == KRC_OK && !has_log)
+        rc = krc_config_set(config, "log.dirs", "", error);
+    return rc < 0 ? rc : krc_admin_open(admin, config, error);
+}
+
+static int create(krc_options **options, krc_error *error)
+{
+    if (*options == NULL && (*options = krc_options_new()) == NULL)
+        return cmd_error(error, KRC_E_NOMEM, "out of memory");
+    return KRC_OK;
+}
+
+int cmd_set_options(krc_options **options, const struct cmd_option *list, krc_error *error)
+{
+    int rc = create(options, error);
+    for (; rc == KRC_OK && list->name != NULL; list++) {
+        if (list->flag != NULL)
+            rc = krc_options_set_label(*options, list->name, list->flag, error);
+        if (rc == KRC_OK && list->value != NULL)
+            rc = krc_options_set(*options, list->name, list->value, error);
+    }
+    return rc;
+}
+
+int cmd_select_option(krc_options **options, const char *topic, int32_t partition, krc_error *error)
+{
+    int rc = create(options, error);
+    return rc < 0 ? rc : krc_options_select(*options, topic, partition, error);
+}

@@ -1,0 +1,96 @@
+/*
+ * Prints and applies the plans of krc offsets reset, import and delete.
+ */
+#include <inttypes.h>
+
+#include "cmd/common/report.h"
+#include "cmd/common/table.h"
+#include "cmd/offsets/offsets.h"
+
+int offsets_plan_file(krc_admin *admin, const krc_committed_list *rows, bool is_reset,
+                      krc_plan **plan, krc_error *error)
+{
+    krc_options *settings = NULL;
+    int rc = cmd_set_options(
+        &settings, CMD_OPTIONS({"reset", CMD_IF(is_reset), NULL}, {"group", NULL, "-g"}), error);
+    if (rc == KRC_OK)
+        rc = krc_admin_plan_import(admin, rows, settings, plan, error);
+    krc_options_free(settings);
+    return rc;
+}
+
+void offsets_report_range(const krc_plan *plan)
+{
+    const struct krc_change *c;
+    for (size_t i = 0; (c = krc_plan_at(plan, i)) != NULL; i++)
+        if (c->warning != NULL)
+            cmd_say("%s-%" PRId32 ": cannot check offset %" PRId64 " against the log: %s", c->topic,
+                    c->partition, c->new_offset, c->warning);
+        else if (c->new_offset != c->wanted_offset)
+            cmd_say("%s-%" PRId32 ": offset %" PRId64 " is out of range; using %" PRId64, c->topic,
+                    c->partition, c->wanted_offset, c->new_offset);
+}
+
+void offsets_report_unchecked(void)
+{
+    cmd_say("offsets were not checked against the log: name it with -b or -d");
+}
+
+/* ---- The table ------------------------------------------------------------------------------- */
+
+static void begin_table(struct cmd_table *table)
+{
+    static const struct cmd_column columns[] = {{"GROUP", true},
+                                                {"TOPIC", true},
+                                                {"PARTITION", false},
+                                                {"CURRENT-OFFSET", false},
+                                                {"NEW-OFFSET", false}};
+    cmd_table_init(table, columns, sizeof columns / sizeof *columns);
+}
+
+static void add_row(struct cmd_table *table, const char *group, const char *topic,
+                    int32_t partition, int64_t old_offset, int64_t new_offset)
+{
+    cmd_table_add(table, "%s", group);
+    cmd_table_add(table, "%s", topic);
+    cmd_table_add_number(table, partition);
+    cmd_table_add_number(table, old_offset);
+    cmd_table_add_number(table, new_offset);
+}
+
+static int end_table(struct cmd_table *table, krc_error *error)
+{
+    int rc = cmd_table_print(table, stdout, error);
+    cmd_table_free(table);
+    return rc;
+}
+
+int offsets_print_deleted(const krc_committed_list *rows, krc_error *error)
+{
+    const struct krc_committed *row;
+    struct cmd_table table;
+    begin_table(&table);
+    for (size_t i = 0; (row = krc_committed_at(rows, i)) != NULL; i++)
+        add_row(&table, row->group, row->topic, row->partition, row->offset, -1);
+    return end_table(&table, error);
+}
+
+/* A refused plan is not printed: it would look as if it was done. */
+int offsets_carry_out(krc_admin *admin, krc_plan *plan, const char *dry_run, krc_error *error)
+{
+    const struct krc_change *c;
+    struct cmd_table table;
+    int rc = dry_run != NULL ? KRC_OK : krc_admin_apply(admin, plan, NULL, error);
+    if (rc < 0)
+        return rc;
+    begin_table(&table);
+    for (size_t i = 0; (c = krc_plan_at(plan, i)) != NULL; i++)
+        add_row(&table, c->group, c->topic, c->partition, c->old_offset, c->new_offset);
+    rc = end_table(&table, error);
+    if (rc < 0 || dry_run == NULL)
+        return rc;
+    for (size_t i = 0; i < krc_group_count(krc_plan_groups(plan)); i++)
+        offsets_report_group_members(krc_group_at(krc_plan_groups(plan), i));
+    cmd_say("dry run: %s", dry_run);
+    return KRC_OK;
+}

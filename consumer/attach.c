@@ -1,0 +1,24 @@
+/*
+ * The offset store in the application's own database.
+ */
+#include "consumer/private.h"
+
+static int attach(krc *handle, struct sqlite3 *db, krc_error *error)
+{
+    if (handle->store != NULL)
+        return krc_fail(error, KRC_E_STATE,
+                        "cannot attach a database: the consumer has an offset store already");
+    if (handle->assigned_count > 0)
+        return krc_fail(error, KRC_E_STATE,
+                        "cannot attach a database after partitions were assigned: attach it first");
+    handle->is_attached = true;
+    KRC_TRY(krc_store_attach(&handle->store, db, error));
+    krc_note_upgrade(handle);
+    return KRC_OK;
+}
+
+int krc_store_sqlite_attach(krc *handle, struct sqlite3 *db, krc_error *error)
+{
+    krc_error why = {0};
+    return krc_return(attach(handle, db, &why), &why, error);
+}

@@ -1,0 +1,98 @@
+/*
+ * krc_set_commit_offset: a seek before the first batch, and afterwards an acknowledgement that is
+ * also exact inside a released batch.  Both are ordinary events of the state machine, so the
+ * account stays true.
+ */
+#include "consumer/private.h"
+
+/* ---- Before the first batch ------------------------------------------------------------------ */
+
+static int find_in_cluster(krc *handle, const char *topic, int32_t partition, krc_error *error)
+{
+    struct krc_partition found;
+    if (krc_source_find(handle, topic, partition, &found))
+        return KRC_OK;
+    KRC_TRY(krc_load_topics(handle, &topic, 1, error));
+    if (krc_source_find(handle, topic, partition, &found))
+        return KRC_OK;
+    return krc_fail(error, KRC_E_NOT_FOUND, "the cluster has no partition %s-%d", topic,
+                    (int)partition);
+}
+
+/* Only an open partition has a position to commit, and krc_poll may not have opened it yet. */
+static int start_at(struct krc_assigned_partition *assigned, int64_t offset, krc_error *error)
+{
+    const struct krc_topic_partition *place = &assigned->place;
+    KRC_TRY(find_in_cluster(assigned->krc, place->topic, place->partition, error));
+    KRC_TRY(krc_seek(assigned->krc, place->topic, place->partition, offset, error));
+    if (assigned->state != KRC_ASSIGNED_WAITING)
+        return KRC_OK;
+    int rc = krc_assigned_open(assigned, error);
+    if (rc < 0)
+        krc_assigned_end(assigned);
+    return rc;
+}
+
+/* ---- Among delivered records ----------------------------------------------------------------- */
+
+/* The leader epoch of the record before an offset; -1: not known, or merged with a later one. */
+static int32_t epoch_before(const struct krc_offsets *offsets, int64_t offset)
+{
+    struct krc_epochs read = offsets->epochs;
+    krc_epochs_cut(&read, offset);
+    return read.count == 0 || offsets->epochs.count == KRC_EPOCHS_MAX ? -1
+                                                                      : read.epoch[read.count - 1];
+}
+
+/* The offset is inside the oldest range, whose records are gone.  They can still be counted if each
+ * of its offsets had one.  1: they cannot. */
+static int acknowledge_released(struct krc_assigned_partition *assigned, int64_t offset,
+                                krc_error *error)
+{
+    const struct krc_offsets *offsets = &assigned->tracker.offsets;
+    const struct krc_unacked_range *range = krc_unacked_oldest(&assigned->unacked);
+    const struct krc_unacked_range *next = krc_unacked_second(&assigned->unacked);
+    int64_t delivered_after = next != NULL ? next->before.delivered : offsets->account.delivered;
+    if (range == NULL || offset <= range->from ||
+        delivered_after - range->before.delivered != range->to - range->from)
+        return 1;
+    struct krc_account account = range->before;
+    account.delivered += offset - range->from;
+    account.to = offset;
+    return krc_tracker_ack(&assigned->tracker, offset, epoch_before(offsets, offset), &account,
+                           error);
+}
+
+static int set_offset(krc *handle, const char *topic, int32_t partition, int64_t offset,
+                      krc_error *error)
+{
+    struct krc_assigned_partition *assigned = krc_find_assigned(handle, topic, partition);
+    if (assigned == NULL)
+        return krc_fail(error, KRC_E_NOT_FOUND, "%s-%d is not assigned", topic, (int)partition);
+    if (offset < 0)
+        return krc_fail(error, KRC_E_INVALID,
+                        "%s-%d: cannot commit offset %lld: must be 0 or greater", topic,
+                        (int)partition, (long long)offset);
+    if (assigned->unacked.end == 0) /* no batch was ever handed out */
+        return start_at(assigned, offset, error);
+    const struct krc_offsets *offsets = &assigned->tracker.offsets;
+    /* the markers after the application's last offset are acknowledged with it */
+    bool is_repeated = offset >= assigned->last_ack && offset >= offsets->start;
+    if (offset > offsets->position || (offset < offsets->acknowledged && !is_repeated))
+        return krc_fail(
+            error, KRC_E_INVALID,
+            "%s-%d: cannot commit offset %lld: it is not between the acknowledged offset, "
+            "%lld, and the position, %lld; seek to it first",
+            topic, (int)partition, (long long)offset, (long long)offsets->acknowledged,
+            (long long)offsets->position);
+    if (offset > offsets->acknowledged)
+        KRC_TRY(krc_ack(handle, topic, partition, offset, error));
+    return offset > offsets->acknowledged ? acknowledge_released(assigned, offset, error) : KRC_OK;
+}
+
+int krc_set_commit_offset(krc *handle, const char *topic, int32_t partition, int64_t offset,
+                          krc_error *error)
+{
+    krc_error why = {0};
+    return krc_return(set_offset(handle, topic, partition, offset, &why), &why, error);
+}

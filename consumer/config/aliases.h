@@ -1,0 +1,34 @@
+/*
+ * Other names of krc's properties: librdkafka's, and those of Confluent's clients.
+ */
+#ifndef KRC_CONSUMER_CONFIG_ALIASES_H
+#define KRC_CONSUMER_CONFIG_ALIASES_H
+
+#include <stdbool.h>
+
+struct krc_alias {
+    const char *name, *property; /* static; `name` NULL: none */
+};
+
+/* Goes to the next alias, from a zeroed one on; false: there are no more. */
+bool krc_alias_next(struct krc_alias *alias);
+
+/* A name that is no alias is its own `property`. */
+struct krc_alias krc_alias_find(const char *name);
+
+#define KRC_REGISTRY "schema.registry."
+
+/* "ssl.X" for "schema.registry.ssl.X"; any other name is returned as it is. */
+const char *krc_without_registry(const char *name);
+
+/* Whether librdkafka has both this alias and its property, and the alias is the one that counts for
+ * a consumer.  `name` may be NULL. */
+bool krc_alias_overrides(const char *name);
+
+enum { KRC_ALIAS_ROOM = 4200 };
+
+/* The value as the property has it: some aliases count in other units, or name a file.  It
+ * may be in `room`. */
+const char *krc_alias_value(struct krc_alias alias, const char *value, char room[KRC_ALIAS_ROOM]);
+
+#endif

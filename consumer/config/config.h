@@ -1,0 +1,207 @@
+/*
+ * The configuration: properties with Kafka's names, as values.
+ *
+ *   properties.c  the table of properties: names, defaults, descriptions
+ *   values.c      reads their values
+ *   settings.c    sets, copies and merges them
+ *   aliases.c     their other names, such as librdkafka's
+ *   file.c        Java properties files
+ *   foreign.c     properties of Kafka's clients that krc does not have
+ *   servers.c     lists of brokers
+ *   security.c    settings of TLS and SASL, with their secrets; jaas.c reads sasl.jaas.config
+ */
+#ifndef KRC_CONSUMER_CONFIG_CONFIG_H
+#define KRC_CONSUMER_CONFIG_CONFIG_H
+
+#include "base/buffer.h"
+#include "base/interrupt.h"
+#include "kafka/security/credential.h"
+#include "offsets/offsets.h"
+
+/* 35,000 years: the sum of this and a clock's time does not overflow. */
+#define KRC_LONGEST_MS (INT64_C(1) << 50)
+
+enum krc_dns_lookup { KRC_ALL_ADDRESSES, KRC_CANONICAL_NAMES };
+enum krc_security_protocol { KRC_PLAINTEXT, KRC_SSL, KRC_SASL_PLAINTEXT, KRC_SASL_SSL };
+enum krc_store_type { KRC_ANY_STORE, KRC_PEM, KRC_PKCS12, KRC_JKS };
+enum { KRC_TLS_1_2 = 1, KRC_TLS_1_3 = 2 };
+
+/* A secret may be in a file or an environment variable: "file:PATH", "env:NAME". */
+#define KRC_IN_FILE "file:"
+#define KRC_IN_ENVIRONMENT "env:"
+
+struct krc_setting {
+    char *text;                                           /* the value as it was set */
+    enum { KRC_BY_DEFAULT, KRC_BY_FILE, KRC_BY_CALL } by; /* krc_config_set overrides files */
+    const char *alias; /* the other name by which it was set; NULL: its own */
+};
+
+struct krc_config {
+    char **log_dirs; /* paths, in the order given */
+    size_t log_dir_count;
+    int64_t format_07;             /* log.format: 0 or 1 */
+    char *bootstrap_servers;       /* "": none; else valid for krc_parse_servers */
+    char *client_id, *client_rack; /* "": none */
+    char *group_id;                /* "": none */
+    char *store_file;              /* "": none */
+    int64_t moved_cluster;         /* offset.store.moved.cluster: 0 or 1 */
+    int64_t read_uncommitted;      /* isolation.level */
+    int64_t reset_policy;          /* auto.offset.reset: enum krc_reset_policy */
+    int64_t reset_duration_ms;
+    int64_t max_message_bytes;
+    int64_t max_decompressed_bytes;
+    int64_t skip_corrupt;
+    int64_t log_gaps; /* enum krc_gap_setting */
+    int64_t commit_interval_bytes;
+    int64_t commit_interval_ms;
+    int64_t commit_max_delay_ms;
+    int64_t rotate_interval_ms; /* 0: none */
+
+    /* fetching */
+    int64_t fetch_max_wait_ms, fetch_min_bytes, fetch_max_bytes, partition_max_bytes;
+    int64_t buffered_max_bytes;
+    int64_t auto_create_topics, exclude_internal_topics; /* 0 or 1 */
+
+    /* groups */
+    int64_t group_commit;   /* 0 or 1 */
+    int64_t group_protocol; /* 0 classic, 1 consumer */
+    int64_t heartbeat_interval_ms, session_timeout_ms, max_poll_interval_ms;
+
+    /* connections; no time is longer than KRC_LONGEST_MS */
+    int64_t security_protocol; /* enum krc_security_protocol */
+    int64_t dns_lookup;        /* client.dns.lookup: enum krc_dns_lookup */
+    int64_t metadata_max_age_ms;
+    int64_t rebootstrap; /* metadata.recovery.strategy: 0 or 1 */
+    int64_t rebootstrap_trigger_ms;
+    int64_t request_timeout_ms, api_timeout_ms;
+    int64_t connect_timeout_ms, connect_timeout_max_ms;
+    int64_t reconnect_backoff_ms, reconnect_backoff_max_ms;
+    int64_t retry_backoff_ms, retry_backoff_max_ms;
+    int64_t idle_close_ms;                           /* -1: never */
+    int64_t send_buffer_bytes, receive_buffer_bytes; /* -1: the system's choice */
+
+    /* TLS and SASL; krc_security_of reads their other properties */
+    int64_t sasl_mechanism; /* enum krc_sasl_mechanism */
+    int64_t login_connect_ms, login_read_ms, login_backoff_ms, login_backoff_max_ms;
+    struct krc_renewal login_refresh, ticket_renewal;
+    int64_t bearer_source, bearer_buffer_ms; /* bearer.auth.* */
+    struct krc_token_cache *tokens;          /* shared with copies */
+    int64_t encodes_header;                  /* sasl.oauthbearer.header.urlencode: 0 or 1 */
+    int64_t tls_versions;                    /* ssl.enabled.protocols: KRC_TLS_1_2 | ... */
+    int64_t tls_highest;                     /* ssl.protocol: 0 TLSv1.3, 1 TLSv1.2 */
+    int64_t checks_host;                     /* 0 or 1 */
+    int64_t keystore_type, truststore_type;  /* enum krc_store_type */
+
+    /* decoding */
+    int64_t decode_frame;  /* the position of the value among the choices */
+    int64_t connect_types; /* decode.connect.types: 0 or 1 */
+    int64_t registry_connect_ms, registry_read_ms, registry_proxy_port;
+
+    krc_config *registry_tls; /* schema.registry.ssl.*, as its ssl.*; NULL: none is set */
+
+    struct krc_setting *settings; /* one for each property, in the order of the table */
+    struct krc_interrupt interrupt;
+    krc_note_fn *note; /* NULL: none */
+    void *note_arg;
+    void (*caught_up)(void *arg, bool is_caught_up); /* NULL: none */
+    krc_stats *stats;                                /* NULL: none */
+    char *exposed; /* a properties file with secrets that others can read; NULL: none */
+};
+
+/* The value of a property as it was set, even if it is a secret; "": none. */
+const char *krc_config_text(const krc_config *config, const char *name);
+
+/* The next secret that is set, from property *i on; false: there are no more. */
+bool krc_config_next_secret(const krc_config *config, size_t *i, const char **name,
+                            const char **value);
+
+/* The first property with this prefix that was set; NULL: none. */
+const char *krc_config_given(const krc_config *config, const char *prefix);
+
+/* Reads a text file, and appends a NUL.  UTF-16 is converted to UTF-8. */
+int krc_read_text(const char *path, struct krc_buffer *text, krc_error *error) KRC_MUST_USE;
+
+bool krc_others_read(const char *path); /* whether other users can read it */
+
+/* KRC_E_INVALID: it names neither log folders nor a cluster, or both. */
+int krc_config_check_source(const krc_config *config, krc_error *error) KRC_MUST_USE;
+
+krc_config *krc_config_copy(const krc_config *config); /* NULL: out of memory */
+
+/* Sets what was set in `other`, but not in `config`. */
+int krc_config_merge(krc_config *config, const krc_config *other, krc_error *error) KRC_MUST_USE;
+
+/* Appends a value and a NUL, with what its references to config providers stand for
+ * (consumer/config/providers.c). */
+int krc_resolve_references(const char *value, struct krc_buffer *out,
+                           krc_error *error) KRC_MUST_USE;
+
+/* Sets a property in a configuration that is created if it is NULL. */
+int krc_config_set_in(krc_config **config, const char *name, const char *value,
+                      krc_error *error) KRC_MUST_USE;
+
+/* Whether krc has this property. */
+bool krc_config_has(const char *name);
+
+/* Properties of Kafka's clients that krc does not have. */
+struct krc_foreign {
+    const char *names; /* separated by blanks; a dot at the end: a prefix */
+    const char *why;
+    bool ignorable; /* it does not change what is read */
+};
+const struct krc_foreign *krc_find_foreign(const char *name); /* NULL: unknown */
+
+/* The error for a property that krc does not have: KRC_E_INVALID, or KRC_E_UNSUPPORTED if it must
+ * not be ignored. */
+int krc_refuse_name(const char *name, krc_error *error);
+
+/* Whether an unknown name is probably a mistyped one that must not be ignored. */
+bool krc_is_near_miss(const char *name);
+
+#define KRC_PROPERTY_LETTERS "abcdefghijklmnopqrstuvwxyz0123456789.-_"
+
+/* Reads the text of a properties file, and overwrites it. */
+struct krc_properties {
+    char *at;
+    size_t line, next_line; /* of the last property, and of `at`; from 1 */
+    bool knows_kcat;        /* values of names that only librdkafka has are read as kcat does */
+};
+
+static inline struct krc_properties krc_properties(char *text)
+{
+    return (struct krc_properties){.at = text, .next_line = 1};
+}
+
+/* Whether a file has one of librdkafka's names for a property of Java's client. */
+bool krc_is_kcat_file(const char *text);
+
+/* The next property: 1 one, 0 no more.  Both strings are in the text.  KRC_E_INVALID: an invalid
+ * escape; the next call continues after it. */
+int krc_properties_next(struct krc_properties *properties, const char **name, const char **value,
+                        krc_error *error) KRC_MUST_USE;
+
+/*
+ * Calls `each` (may be NULL) for each entry of a list HOST:PORT[,HOST:PORT]...; IPv6 addresses are
+ * in brackets, which `host` does not have.  If `each` does not return 0, its result is returned at
+ * once.  KRC_E_INVALID: an entry is not valid; `each` was called for those before it.
+ */
+typedef int krc_server_fn(void *arg, const char *host, uint16_t port);
+int krc_parse_servers(const char *text, krc_server_fn *each, void *arg,
+                      krc_error *error) KRC_MUST_USE;
+
+/* The first and the longest pause before a retry.  A pause of 0 could not grow. */
+static inline int64_t krc_config_backoff_ms(const krc_config *config)
+{
+    return config->retry_backoff_ms > 0 ? config->retry_backoff_ms : 1;
+}
+
+static inline int64_t krc_config_backoff_max_ms(const krc_config *config)
+{
+    int64_t first_ms = krc_config_backoff_ms(config);
+    return config->retry_backoff_max_ms > first_ms ? config->retry_backoff_max_ms : first_ms;
+}
+
+/* An ISO 8601 duration of weeks, days, hours, minutes and seconds ("P1DT2H", "PT0.5S"). */
+bool krc_parse_duration(const char *text, int64_t *ms);
+
+#endif

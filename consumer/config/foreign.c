@@ -1,0 +1,226 @@
+/*
+ * Names of properties that krc does not have: those of Kafka's clients, and misspelt ones.
+ */
+#include <ctype.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/nearest.h"
+#include "consumer/config/aliases.h"
+#include "consumer/config/for_command.h"
+#include "consumer/config/properties.h"
+
+/* ConsumerConfig, ProducerConfig, AdminClientConfig and what they share, up to Kafka 4.3; and
+ * common properties of deserializers. */
+static const struct krc_foreign foreign[] = {
+    {"check.crcs", "checksums are always checked", true},
+    {"enable.auto.commit", "krc commits only when asked", true},
+    {"max.poll.records", "krc returns whole batches", true},
+    {"key.deserializer value.deserializer specific.avro.reader",
+     "krc returns keys and values as bytes, or as decode.key and decode.value say", true},
+    {"schema.registry. basic.auth. bearer.auth.", "for a registry, krc has no such option", true},
+    {"max.retries retries.wait.ms retries.max.wait.ms",
+     "krc retries a registry for default.api.timeout.ms", true},
+    {"apicurio. key.schema.id.deserializer value.schema.id.deserializer", "set decode.frame", true},
+    {"auto.register.schemas avro. latest. max.schemas.per.subject missing. normalize.schemas"
+     " request.header. rule. specific.avro. url.randomize use.latest.",
+     "krc decodes with the writer's schema, and has no such option", true},
+    {"context.name.strategy", "add /contexts/.NAME to schema.registry.url", false},
+    {"internal.leave.group.on.close internal.throw.on.fetch.stable.offset.unsupported",
+     "it is internal to Kafka's clients", true},
+    {"share.acknowledgement.mode share.acquire.mode", "krc joins no share groups", true},
+    {"acks batch.size buffer.memory compression.gzip.level compression.lz4.level compression.type"
+     " compression.zstd.level delivery.timeout.ms enable.idempotence key.serializer linger.ms"
+     " max.block.ms max.in.flight.requests.per.connection max.request.size metadata.max.idle.ms"
+     " partitioner.adaptive.partitioning.enable partitioner.availability.timeout.ms"
+     " partitioner.class partitioner.ignore.keys transaction.timeout.ms"
+     " transaction.two.phase.commit.enable transactional.id value.serializer",
+     "it is only for producers", true},
+    {"bootstrap.controllers", "records are read from brokers", true},
+    {"retries", "time limits end retries, above all default.api.timeout.ms", true},
+    {"bootstrap.resolve.timeout.ms", "default.api.timeout.ms limits it", true},
+    {"auto.include.jmx.reporter enable.metrics.push metric.reporters metrics.context."
+     " metrics.num.samples metrics.recording.level metrics.sample.window.ms",
+     "krc keeps no metrics", true},
+    {"interceptor.classes security.providers sasl.client.callback.handler.class"
+     " sasl.login.callback.handler.class sasl.login.class sasl.oauthbearer.jwt.retriever.class"
+     " sasl.oauthbearer.jwt.validator.class",
+     "it names Java classes", true},
+    {"ssl.keymanager.algorithm ssl.provider ssl.secure.random.implementation"
+     " ssl.trustmanager.algorithm",
+     "krc uses OpenSSL, not Java's TLS", true},
+    {"ssl.engine.factory.class", "it names a Java class, which may trust others", false},
+    {"sasl.kerberos.kinit.cmd", "krc gets and renews tickets itself, and runs no kinit", true},
+    {"sasl.oauthbearer.clock.skew.seconds sasl.oauthbearer.expected. sasl.oauthbearer.jwks."
+     " sasl.oauthbearer.scope.claim.name sasl.oauthbearer.sub.claim.name",
+     "tokens are checked by brokers", true},
+    {"sasl.oauthbearer.method", "krc uses sasl.oauthbearer.token.endpoint.url if it is set", true},
+    {"sasl.oauthbearer.assertion.",
+     "krc fetches tokens only with a client secret; use sasl.oauthbearer.token.command", false},
+    {"config.providers config.providers.",
+     "references to file, directory and env are always resolved", true},
+    {"enable.ssl.certificate.verification",
+     "krc always checks certificates; set ssl.truststore.location", false},
+    {"ssl.crl.location ssl.curves.list ssl.engine.location ssl.sigalgs.list topic.blacklist",
+     "it is librdkafka's, and krc has nothing like it", false},
+    {"ssl.client.auth ssl.providers sasl.enabled.mechanisms security.inter.broker.protocol",
+     "it is for brokers or other clients", true},
+    {"enable.partition.eof", "krc always reports the end of a partition", true},
+    {"debug", "it is librdkafka's; krc --log-level debug prints more", true},
+};
+
+/* Those that only say what krc does anyway; NULL: with any value. */
+static const struct {
+    const char *name, *value;
+} needless[] = {
+    {"check.crcs", NULL},
+    {"enable.auto.commit", "false"},
+    {"enable.partition.eof", NULL},
+    {"enable.ssl.certificate.verification", "true"},
+    {"key.deserializer", NULL},
+    {"value.deserializer", NULL},
+    {"sasl.oauthbearer.method", "oidc"},
+};
+
+const char *krc_config_needless(const char *name, const char *value)
+{
+    for (size_t i = 0; i < sizeof needless / sizeof *needless; i++)
+        if (strcmp(krc_without_registry(name), needless[i].name) == 0 &&
+            (needless[i].value == NULL || strcasecmp(value, needless[i].value) == 0))
+            return krc_find_foreign(name)->why;
+    return NULL;
+}
+
+/* The next name in a string, and its length; 0: there is none. */
+static const char *next_name(const char *at, size_t *len)
+{
+    at += *len;
+    at += *at == ' ';
+    *len = strcspn(at, " ");
+    return at;
+}
+
+static bool has_name(const struct krc_foreign *group, const char *name)
+{
+    size_t len = 0;
+    for (const char *at = group->names; at = next_name(at, &len), len > 0;)
+        if (strncmp(at, name, len) == 0 && (name[len] == '\0') != (at[len - 1] == '.'))
+            return true;
+    return false;
+}
+
+/* Checks krc's own properties first, because some begin like foreign ones. */
+const struct krc_foreign *krc_find_foreign(const char *name)
+{
+    name = krc_without_registry(name);
+    if (krc_config_has(name))
+        return NULL;
+    for (size_t i = 0; i < sizeof foreign / sizeof *foreign; i++)
+        if (has_name(&foreign[i], name))
+            return &foreign[i];
+    return NULL;
+}
+
+/* ---- The nearest name ---------------------------------------------------------------------- */
+
+/* krc's own come first, so that they win if others are as near. */
+static struct krc_nearest find_nearest(const char *to)
+{
+    struct krc_nearest nearest = krc_nearest(to);
+    for (size_t i = 0; i < krc_property_count; i++)
+        krc_nearest_consider(&nearest, krc_property_table[i].name,
+                             strlen(krc_property_table[i].name));
+    for (struct krc_alias alias = {0}; krc_alias_next(&alias);)
+        krc_nearest_consider(&nearest, alias.name, strlen(alias.name));
+    for (size_t i = 0; i < sizeof foreign / sizeof *foreign; i++) {
+        size_t len = 0;
+        for (const char *at = foreign[i].names; at = next_name(at, &len), len > 0;)
+            if (at[len - 1] != '.')
+                krc_nearest_consider(&nearest, at, len);
+    }
+    return nearest;
+}
+
+/* Words may have changed places. */
+static bool has_same_letters(const char *name, const struct krc_nearest *nearest)
+{
+    int counts[256] = {0};
+    if (strlen(name) != nearest->len)
+        return false;
+    for (size_t i = 0; i < nearest->len; i++) {
+        counts[(unsigned char)name[i]]++;
+        counts[(unsigned char)nearest->name[i]]--;
+    }
+    for (int c = 0; c < 256; c++)
+        if (counts[c] != 0)
+            return false;
+    return true;
+}
+
+enum { NAME_SIZE = 256 };
+
+/* SECURITY_PROTOCOL and "security.protocol" in quotes become security.protocol. */
+static void tidy(char to[NAME_SIZE], const char *name)
+{
+    size_t len = 0;
+    for (; *name != '\0' && len < NAME_SIZE - 1; name++) {
+        char c = (char)tolower((unsigned char)*name);
+        if (strchr(KRC_PROPERTY_LETTERS, c) != NULL)
+            to[len++] = (char)(c == '_' || c == '-' ? '.' : c);
+    }
+    to[len] = '\0';
+}
+
+/* As groupId is group.id. */
+static bool lacks_only_dots(const char *name, const char *meant)
+{
+    for (; *meant != '\0'; meant++)
+        if (*name == *meant)
+            name++;
+        else if (*meant != '.')
+            return false;
+    return *name == '\0';
+}
+
+bool krc_is_near_miss(const char *name)
+{
+    char tidied[NAME_SIZE], meant[NAME_SIZE];
+    tidy(tidied, name);
+    struct krc_nearest nearest = find_nearest(tidied);
+    snprintf(meant, sizeof meant, "%.*s", (int)nearest.len, nearest.name);
+    const struct krc_foreign *other = krc_find_foreign(meant);
+    if (other != NULL && other->ignorable)
+        return false;
+    if (strchr(tidied, '.') == NULL)
+        return *meant != '\0' && lacks_only_dots(tidied, meant);
+    bool is_security = strncmp(tidied, "ssl.", 4) == 0 || strncmp(tidied, "sasl.", 5) == 0 ||
+                       strncmp(tidied, "security.", 9) == 0;
+    return has_same_letters(tidied, &nearest) ||
+           (krc_nearest_is_near(&nearest) && (is_security || nearest.distance <= 2));
+}
+
+/* An invalid name may be the second line of a secret: the message does not quote it. */
+static int refuse_unknown(const char *name, krc_error *error)
+{
+    char tidied[NAME_SIZE];
+    tidy(tidied, name);
+    struct krc_nearest nearest = find_nearest(tidied);
+    bool is_near = krc_nearest_is_near(&nearest) || has_same_letters(tidied, &nearest);
+    if (name[strspn(name, KRC_PROPERTY_LETTERS)] != '\0' && !krc_is_near_miss(name))
+        return krc_fail(error, KRC_E_INVALID,
+                        "invalid property name: use letters, digits, dots, - and _");
+    return krc_fail(error, KRC_E_INVALID,
+                    is_near ? "unknown property \"%s\"; the nearest is %.*s"
+                            : "unknown property \"%s\"",
+                    name, (int)nearest.len, nearest.name);
+}
+
+int krc_refuse_name(const char *name, krc_error *error)
+{
+    const struct krc_foreign *known = krc_find_foreign(name);
+    if (known == NULL)
+        return refuse_unknown(name, error);
+    if (known->ignorable)
+        return krc_fail(error, KRC_E_INVALID, "%s does not apply to krc: %s", name, known->why);
+    return krc_fail(error, KRC_E_UNSUPPORTED, "%s is not supported: %s", name, known->why);
+}

@@ -1,0 +1,150 @@
+/*
+ * Loads a properties file into a configuration.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/buffer.h"
+#include "base/text.h"
+#include "base/utf8.h"
+#include "consumer/config/aliases.h"
+#include "consumer/config/config.h"
+#include "consumer/config/for_command.h"
+
+struct listener {
+    krc_ignored_fn *ignored;
+    void *arg;
+    bool saw_secret;     /* in the file itself */
+    bool follows_secret; /* the line before this one had a secret */
+};
+
+static bool is_elsewhere(const char *value)
+{
+    return strncmp(value, KRC_IN_FILE, strlen(KRC_IN_FILE)) == 0 ||
+           strncmp(value, KRC_IN_ENVIRONMENT, strlen(KRC_IN_ENVIRONMENT)) == 0;
+}
+
+/* The line may be the rest of the value before it. */
+static int refuse_name(krc_error *error)
+{
+    return krc_fail(
+        error, KRC_E_INVALID,
+        "invalid property name (end a line with a backslash to continue its value on the "
+        "next one)");
+}
+
+static int set_value(krc_config *config, const char *name, const char *value,
+                     struct listener *listener, krc_error *error)
+{
+    struct krc_buffer resolved = {0};
+    int rc = krc_resolve_references(value, &resolved, error);
+    if (rc >= 0)
+        rc = krc_config_set(config, name, (const char *)resolved.data, error);
+    const char *shown = rc < 0 ? NULL : krc_config_get(config, name);
+    listener->follows_secret = shown != NULL && strcmp(shown, "[hidden]") == 0 &&
+                               !is_elsewhere(value) && strstr(name, "ssl.key.location") == NULL &&
+                               strcmp(value, (const char *)resolved.data) == 0;
+    listener->saw_secret |= listener->follows_secret;
+    krc_buffer_wipe(&resolved);
+    return rc;
+}
+
+static bool matters(const char *name, const char *value)
+{
+    name = krc_without_registry(name);
+    const struct krc_foreign *foreign = krc_find_foreign(name);
+    if (foreign != NULL)
+        return !foreign->ignorable && krc_config_needless(name, value) == NULL;
+    return krc_config_has(name) || krc_is_near_miss(name);
+}
+
+static int set_line(krc_config *config, const char *name, const char *value,
+                    struct listener *listener, krc_error *error)
+{
+    if (strncmp(name, "config.providers", strlen("config.providers")) == 0)
+        return KRC_OK; /* they are resolved without it */
+    if (matters(name, value))
+        return set_value(config, name, value, listener, error);
+    bool is_plain = *name != '\0' && name[strspn(name, KRC_PROPERTY_LETTERS)] == '\0';
+    if (listener->follows_secret && (!is_plain || (*value == '\0' && strchr(name, '.') == NULL)))
+        return refuse_name(error);
+    listener->follows_secret = false;
+    if (listener->ignored != NULL) /* an odd name may be part of a secret */
+        listener->ignored(listener->arg, is_plain ? name : "(an unusual name)");
+    return KRC_OK;
+}
+
+/* Java reads all files as ISO-8859-1.  A line that is valid UTF-8 is hardly meant so. */
+static int convert_lines(struct krc_buffer *text, krc_error *error)
+{
+    struct krc_buffer converted = {0};
+    KRC_TRY(krc_buffer_reserve(&converted, 2 * text->len, error));
+    for (const uint8_t *at = text->data; *at != '\0';) {
+        size_t len = 1 + strcspn((const char *)at + 1, "\r\n");
+        bool is_utf8 = krc_text_valid_length(at, len) == len;
+        for (; len > 0; len--, at++)
+            if (is_utf8)
+                converted.data[converted.len++] = *at;
+            else
+                converted.len += krc_utf8_encode((char *)converted.data + converted.len, *at);
+    }
+    converted.data[converted.len++] = '\0';
+    krc_buffer_swap(text, &converted);
+    krc_buffer_wipe(&converted);
+    return KRC_OK;
+}
+
+static int set_lines(krc_config *config, const char *path, char *text, struct listener *listener,
+                     krc_error *error)
+{
+    struct krc_properties p = krc_properties(text);
+    p.knows_kcat = krc_is_kcat_file(text);
+    const char *name, *value;
+    krc_error wrong;
+    int rc;
+    while ((rc = krc_properties_next(&p, &name, &value, &wrong)) == 1) {
+        rc = set_line(config, name, value, listener, &wrong);
+        if (rc < 0)
+            break;
+    }
+    return rc < 0 ? krc_fail(error, rc, "%s, line %zu: %s", path, p.line, wrong.message) : KRC_OK;
+}
+
+/* Remembers a file with secrets that other users can read. */
+static int note_exposed(krc_config *config, const char *path, krc_error *error)
+{
+    if (!krc_others_read(path))
+        return KRC_OK;
+    free(config->exposed);
+    config->exposed = strdup(path);
+    return config->exposed != NULL ? KRC_OK : krc_fail_nomem(error, strlen(path) + 1);
+}
+
+static int load(krc_config *config, const char *path, krc_ignored_fn *ignored, void *arg,
+                krc_error *error)
+{
+    struct krc_buffer text = {0};
+    struct listener listener = {.ignored = ignored, .arg = arg};
+    krc_config *loaded = krc_config_new();
+    int rc =
+        loaded == NULL ? krc_fail_nomem(error, sizeof *loaded) : krc_read_text(path, &text, error);
+    if (rc >= 0)
+        rc = convert_lines(&text, error);
+    if (rc >= 0)
+        rc = set_lines(loaded, path, (char *)text.data + krc_utf8_mark((char *)text.data, text.len),
+                       &listener, error);
+    if (rc >= 0 && listener.saw_secret)
+        rc = note_exposed(config, path, error);
+    if (rc >= 0)
+        rc = krc_config_merge(config, loaded, error);
+    krc_config_free(loaded);
+    krc_buffer_wipe(&text);
+    return rc;
+}
+
+int krc_config_load(krc_config *config, const char *path, krc_ignored_fn *ignored, void *arg,
+                    krc_error *error)
+{
+    krc_error why = {0};
+    return krc_return(load(config, path, ignored, arg, &why), &why, error);
+}

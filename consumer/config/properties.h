@@ -1,0 +1,15 @@
+/*
+ * The table of properties, sorted by name.
+ */
+#ifndef KRC_CONSUMER_CONFIG_PROPERTIES_H
+#define KRC_CONSUMER_CONFIG_PROPERTIES_H
+
+#include "consumer/config/values.h"
+
+extern const struct krc_property_row krc_property_table[];
+extern const size_t krc_property_count;
+
+/* The index of a property in the table, also by an alias; krc_property_count: unknown. */
+size_t krc_property_find(const char *name);
+
+#endif

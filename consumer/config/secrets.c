@@ -1,0 +1,69 @@
+/*
+ * Secrets from files and environment variables.
+ */
+#include "consumer/config/secrets.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+void krc_secret_keep(struct krc_secrets *secrets, struct krc_buffer text, const char **out)
+{
+    secrets->owned[secrets->count++] = text;
+    *out = (const char *)text.data;
+}
+
+static int take_variable(struct krc_secrets *secrets, const char *property, const char *name,
+                         const char **out, krc_error *error)
+{
+    struct krc_buffer text = {0};
+    const char *value = getenv(name);
+    if (value == NULL)
+        return krc_fail(error, KRC_E_INVALID, "%s: environment variable %s is not set", property,
+                        name);
+    KRC_TRY(krc_buffer_append(&text, value, strlen(value) + 1, error));
+    krc_secret_keep(secrets, text, out);
+    return KRC_OK;
+}
+
+static int take_file(struct krc_secrets *secrets, const char *property, const char *path,
+                     const char **out, krc_error *error)
+{
+    struct krc_buffer text = {0};
+    krc_error failure;
+    int rc = krc_read_text(path, &text, &failure);
+    if (rc < 0) {
+        krc_buffer_wipe(&text);
+        return krc_fail(error, rc, "%s: %s", property, failure.message);
+    }
+    krc_secret_keep(secrets, text, out);
+    size_t len = text.len - 1; /* without its NUL */
+    if (len > 0 && text.data[len - 1] == '\n')
+        text.data[--len] = '\0';
+    if (len > 0 && text.data[len - 1] == '\r')
+        text.data[--len] = '\0';
+    return KRC_OK;
+}
+
+int krc_secret_resolve(struct krc_secrets *secrets, const char *property, const char *value,
+                       const char **out, krc_error *error)
+{
+    if (strncmp(value, KRC_IN_ENVIRONMENT, strlen(KRC_IN_ENVIRONMENT)) == 0)
+        return take_variable(secrets, property, value + strlen(KRC_IN_ENVIRONMENT), out, error);
+    if (strncmp(value, KRC_IN_FILE, strlen(KRC_IN_FILE)) == 0)
+        return take_file(secrets, property, value + strlen(KRC_IN_FILE), out, error);
+    *out = value;
+    return KRC_OK;
+}
+
+int krc_secret_of(struct krc_secrets *secrets, const krc_config *config, const char *property,
+                  const char **out, krc_error *error)
+{
+    return krc_secret_resolve(secrets, property, krc_config_text(config, property), out, error);
+}
+
+void krc_secrets_free(struct krc_secrets *secrets)
+{
+    for (size_t i = 0; i < secrets->count; i++)
+        krc_buffer_wipe(&secrets->owned[i]);
+    secrets->count = 0;
+}

@@ -1,0 +1,30 @@
+/*
+ * Values that may be file:PATH or env:NAME, and the memory that holds what they stand for.
+ */
+#ifndef KRC_CONSUMER_CONFIG_SECRETS_H
+#define KRC_CONSUMER_CONFIG_SECRETS_H
+
+#include "consumer/config/config.h"
+
+enum { KRC_OWNED_SECRETS = 48 };
+
+struct krc_secrets {
+    struct krc_buffer owned[KRC_OWNED_SECRETS];
+    size_t count;
+};
+
+/* What a value of `property` stands for; valid until krc_secrets_free.  KRC_E_INVALID: no such
+ * variable.  KRC_E_NOT_FOUND, KRC_E_IO, KRC_E_TOO_LARGE: the file cannot be read. */
+int krc_secret_resolve(struct krc_secrets *secrets, const char *property, const char *value,
+                       const char **out, krc_error *error) KRC_MUST_USE;
+
+/* The same for the value in a configuration. */
+int krc_secret_of(struct krc_secrets *secrets, const krc_config *config, const char *property,
+                  const char **out, krc_error *error) KRC_MUST_USE;
+
+/* Takes ownership of a string. */
+void krc_secret_keep(struct krc_secrets *secrets, struct krc_buffer text, const char **out);
+
+void krc_secrets_free(struct krc_secrets *secrets); /* and overwrites them */
+
+#endif

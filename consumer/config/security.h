@@ -1,0 +1,37 @@
+/*
+ * The settings of TLS and SASL, with secrets from files and environment variables.
+ */
+#ifndef KRC_CONSUMER_CONFIG_SECURITY_H
+#define KRC_CONSUMER_CONFIG_SECURITY_H
+
+#include "consumer/config/secrets.h"
+#include "kafka/security/kerberos.h"
+#include "kafka/security/sasl.h"
+#include "kafka/security/tls.h"
+#include "kafka/security/token.h"
+
+struct krc_security {
+    bool tls, sasl; /* which of the settings are used */
+    struct krc_tls_settings tls_settings;
+    struct krc_sasl_settings sasl_settings;
+    struct krc_token_source token_source; /* OAUTHBEARER */
+    krc_config *token_tls;                /* ssl.* for its server; NULL: none is set */
+    struct krc_kerberos_settings kerberos;
+    struct krc_secrets secrets;
+};
+
+/* `config` must not change or be freed before krc_security_free.  KRC_E_INVALID: properties are
+ * missing or contradict each other.  KRC_E_NOT_FOUND, KRC_E_IO, KRC_E_TOO_LARGE: the file of a
+ * secret cannot be read.  Messages never contain secrets. */
+int krc_security_of(struct krc_security *security, const krc_config *config,
+                    krc_error *error) KRC_MUST_USE;
+void krc_security_free(struct krc_security *security); /* and overwrites the secrets */
+
+/* For a schema registry that gets tokens as the brokers' clients do.  A source begins with the
+ * cache and with sasl.login.*; krc_security_inherit adds what SASL has, which may be incomplete. */
+void krc_token_source_init(struct krc_token_source *source, const krc_config *config);
+void krc_token_source_set_url(struct krc_token_source *source, const char *url);
+int krc_security_inherit(struct krc_security *security, const krc_config *config,
+                         krc_error *error) KRC_MUST_USE;
+
+#endif

@@ -1,0 +1,175 @@
+/*
+ * Calls that wait for a cluster's answers: requests, metadata, queries.
+ */
+#include "base/names.h"
+#include "consumer/driver/client.h"
+
+int krc_client_request(struct krc_client *client, struct krc_request *call, krc_error *error)
+{
+    int64_t deadline_ms = krc_loop_now_ms() + client->config->api_timeout_ms;
+    int rc = KRC_OK;
+    krc_request_begin(&client->cluster.requests, call);
+    while (rc >= 0 && call->state != KRC_REQUEST_DONE)
+        rc = krc_client_wait(client, deadline_ms, "there was no answer", error);
+    if (call->state == KRC_REQUEST_DONE && call->rc < 0)
+        rc = krc_request_explain(call, error);
+    krc_request_drop(call);
+    return rc;
+}
+
+/* ---- Topics --------------------------------------------------------------------------------- */
+
+enum { TRIES = 4 }; /* a new topic is not known to every broker at once */
+
+/* 1: the topic exists; 0: ask again. */
+static int check_topic(const struct krc_topic *topic, unsigned answers, krc_error *error)
+{
+    switch (topic->error_code) {
+    case 0:
+        return 1;
+    case KRC_KAFKA_UNKNOWN_TOPIC_OR_PARTITION:
+        if (answers < TRIES)
+            return KRC_OK;
+        return krc_fail(error, KRC_E_NOT_FOUND, "the cluster has no topic \"%s\"", topic->name);
+    case KRC_KAFKA_INVALID_TOPIC_EXCEPTION:
+        return krc_fail(error, KRC_E_NOT_FOUND,
+                        "\"%s\" is not a valid topic name, "
+                        "the cluster answers",
+                        topic->name);
+    case KRC_KAFKA_TOPIC_AUTHORIZATION_FAILED:
+        return krc_fail(error, KRC_E_REFUSED, "not authorized to read topic %s: %s", topic->name,
+                        krc_refusal_text(KRC_API_METADATA, topic->error_code));
+    default:
+        return KRC_OK;
+    }
+}
+
+/* 1: all topics exist; 0: ask again. */
+static int check_topics(struct krc_client *client, const char *const *names, size_t count,
+                        unsigned answers, krc_error *error)
+{
+    int all = 1;
+    for (size_t i = 0; i < count; i++) {
+        struct krc_bytes name = {(const uint8_t *)names[i], strlen(names[i])};
+        const struct krc_topic *topic = krc_topic_find(&client->cluster.metadata, name);
+        int rc = check_topic(topic, answers, error);
+        KRC_TRY(rc);
+        all &= rc;
+    }
+    return all;
+}
+
+int krc_client_load_topics(struct krc_client *client, const char *const *names, size_t count,
+                           krc_error *error)
+{
+    struct krc_cluster *cluster = &client->cluster;
+    uint64_t before = cluster->metadata.generation;
+    int64_t deadline_ms = krc_loop_now_ms() + client->config->api_timeout_ms;
+    for (size_t i = 0; i < count; i++) {
+        KRC_TRY(krc_check_topic_name(names[i], error));
+        if (krc_topic_want(&cluster->metadata, names[i]) == NULL)
+            return krc_fail_nomem(error, strlen(names[i]));
+    }
+    cluster->metadata.all_wanted |= count == 0;
+    krc_metadata_want(&cluster->metadata);
+    for (;;) {
+        uint64_t answers = cluster->metadata.generation - before;
+        bool is_answered = count > 0 ? answers > 0 : cluster->metadata.all_generation > before;
+        int rc = is_answered ? check_topics(client, names, count, (unsigned)answers, error) : 0;
+        if (rc != 0)
+            return rc < 0 ? rc : KRC_OK;
+        KRC_TRY(krc_client_wait(client, deadline_ms,
+                                answers == 0 ? "the cluster did not answer the metadata request"
+                                             : "the cluster did not describe all topics",
+                                error));
+    }
+}
+
+void krc_describe_partition(const struct krc_topic *topic, int32_t index,
+                            struct krc_partition *partition)
+{
+    const struct krc_partition_info *p = &topic->partitions[index];
+    struct krc_replica_lists lists = krc_replicas_get(&topic->replicas, p->replicas);
+    *partition = (struct krc_partition){.topic = topic->name,
+                                        .partition = index,
+                                        .topic_id = topic->id,
+                                        .high_watermark = -1,
+                                        .is_internal = topic->is_internal,
+                                        .leader = p->leader_id,
+                                        .leader_epoch = p->leader_epoch,
+                                        .replicas = lists.ids[KRC_REPLICAS],
+                                        .in_sync = lists.ids[KRC_IN_SYNC],
+                                        .offline = lists.ids[KRC_OFFLINE],
+                                        .replica_count = lists.counts[KRC_REPLICAS],
+                                        .in_sync_count = lists.counts[KRC_IN_SYNC],
+                                        .offline_count = lists.counts[KRC_OFFLINE],
+                                        .eligible = lists.ids[KRC_ELIGIBLE],
+                                        .eligible_count = lists.counts[KRC_ELIGIBLE]};
+}
+
+/* ---- Questions ------------------------------------------------------------------------------ */
+
+static size_t answered(const struct krc_partition_query *queries, size_t count)
+{
+    size_t answered = 0;
+    for (size_t i = 0; i < count; i++)
+        answered += queries[i].state == KRC_QUERY_DONE;
+    return answered;
+}
+
+/* Whether to stop waiting: several metadata responses since `before` have shown no leader for the
+ * partitions whose queries are not answered. */
+static bool have_no_leader(const struct krc_client *client, uint64_t before,
+                           const struct krc_partition_query *queries, size_t count)
+{
+    if (client->cluster.metadata.generation < before + TRIES)
+        return false;
+    for (size_t i = 0; i < count; i++) {
+        const struct krc_partition_info *p =
+            krc_partition_info(queries[i].topic, queries[i].partition);
+        bool has_whom_to_ask = queries[i].type == KRC_QUERY_COMMITTED || /* the coordinator */
+                               (p != NULL && p->leader_id >= 0);
+        if (queries[i].state != KRC_QUERY_DONE && has_whom_to_ask)
+            return false;
+    }
+    return true;
+}
+
+int krc_client_ask(struct krc_client *client, struct krc_partition_query *queries, size_t count,
+                   krc_error *error)
+{
+    int64_t deadline_ms = krc_loop_now_ms() + client->config->api_timeout_ms;
+    uint64_t before = client->cluster.metadata.generation;
+    int rc = KRC_OK;
+    for (size_t i = 0; i < count; i++)
+        krc_query_ask(&client->cluster.queries, &queries[i]);
+    while (rc >= 0 && answered(queries, count) < count)
+        rc = have_no_leader(client, before, queries, count)
+                 ? krc_fail(error, KRC_E_TIMEOUT, "these partitions have no leader")
+                 : krc_client_wait(client, deadline_ms, "the brokers did not answer", error);
+    bool any = rc == KRC_E_TIMEOUT && answered(queries, count) > 0;
+    for (size_t i = 0; rc < 0 && i < count; i++) {
+        bool is_late = queries[i].state != KRC_QUERY_DONE;
+        krc_query_drop(&queries[i]);
+        if (is_late)
+            queries[i].rc = KRC_E_TIMEOUT;
+    }
+    return any ? KRC_OK : rc;
+}
+
+int krc_client_load_eligible(struct krc_client *client, krc_error *error)
+{
+    struct krc_eligible_leaders d = {.metadata = &client->cluster.metadata};
+    int64_t deadline_ms = krc_loop_now_ms() + client->config->api_timeout_ms;
+    int rc = KRC_OK;
+    while (rc >= 0 && !d.is_over) {
+        rc = krc_eligible_leaders_put(&d, error);
+        if (rc >= 0 && krc_loop_now_ms() > deadline_ms)
+            rc = krc_fail(error, KRC_E_TIMEOUT,
+                          "DescribeTopicPartitions has no last page within default.api.timeout.ms");
+        if (rc >= 0)
+            rc = krc_client_request(client, &d.request, error);
+    }
+    krc_eligible_leaders_end(&d);
+    return rc == KRC_E_UNSUPPORTED ? KRC_OK : rc; /* brokers before Kafka 3.7 */
+}

@@ -1,0 +1,635 @@
+/*
+ * krc-admin.h - inspect, reset and migrate Kafka's consumer groups.
+ *
+ * A handle (`krc_admin`) works on the groups of a cluster, of a log directory or of an offset
+ * store.  Resets, imports and migrations have two steps: make a plan, which changes nothing, and
+ * apply it.
+ *
+ *     int rc = krc_admin_open(&admin, config, &error);
+ *     if (rc >= 0)
+ *         rc = krc_admin_plan_reset(admin, "billing", KRC_TO_EARLIEST, 0, NULL, &plan, &error);
+ *     for (size_t i = 0; rc >= 0 && (change = krc_plan_at(plan, i)) != NULL; i++)
+ *         show(change->topic, change->partition, change->old_offset, change->new_offset);
+ *     if (rc >= 0)
+ *         rc = krc_admin_apply(admin, plan, NULL, &error);
+ *     krc_plan_free(plan);
+ *     krc_admin_close(admin);
+ *
+ * The conventions of krc.h apply, and these:
+ *   - Results are lists.  `_count` is the number of rows, `_at` returns a row or NULL after the
+ *     last, `_find` returns a row or NULL, and `_free` releases the list with all its rows and
+ *     strings.  A list stays valid after its handle is closed.  A call that fails sets it to NULL,
+ *     which counts as an empty list.
+ *   - Rows belong to the library, and later versions may add fields at their ends.  Read them
+ *     through the pointers that you get; do not allocate them, or use their size.  Enums may gain
+ *     values.
+ *   - A number that is not known is -1.
+ *   - These must not be NULL: a handle, a configuration, the options or list that a function adds
+ *     to, and a pointer for a result unless the function allows it.  Any other NULL is safe: no
+ *     options, an empty list, a row or name that is not found, or KRC_E_INVALID.
+ *   - Calls wait up to "default.api.timeout.ms" for each response of a cluster, and can be
+ *     interrupted (krc_config_set_interrupt).  Besides the errors that it names, each may fail with
+ *     KRC_E_TIMEOUT, KRC_E_IO (no broker can be reached, or a file cannot be read), KRC_E_REFUSED
+ *     (not authorized), KRC_E_INTERRUPTED, KRC_E_NOMEM, or an error of the offset store.
+ */
+#ifndef KRC_ADMIN_H
+#define KRC_ADMIN_H
+
+#include "krc.h"
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+/* ---- The handle ---------------------------------------------------------------------------- */
+
+typedef struct krc_admin krc_admin;
+
+/*
+ * Opens a handle, without connecting yet.  The configuration is copied, and says where the groups
+ * and the logs are:
+ *
+ *     properties                       groups and their offsets       logs
+ *     bootstrap.servers                in the cluster                 in the cluster
+ *     log.dirs                         __consumer_offsets, read-only  in the log directory
+ *     offset.store.file                in the store                   none
+ *     that, and one of the other two   in the store                   cluster or log directory
+ *
+ * The handle requests a cluster's metadata when it needs it, and reuses it for a second.  It lists
+ * the partitions of a log directory once, here.  A store is created when offsets are first written
+ * to it.
+ *
+ * KRC_E_INVALID: none of these properties is set, or both of the first two.  Other errors as
+ * krc_open.
+ */
+KRC_API int krc_admin_open(krc_admin **admin, const krc_config *config,
+                           krc_error *error) KRC_MUST_USE;
+KRC_API void krc_admin_close(krc_admin *admin);
+
+/* The next KRC_EVENT_NOTE, if there is no function for them (krc_config_set_note): 1 a note, 0 no
+ * more.  krc keeps the first 1,024 unread ones; another note says how many it has dropped. */
+KRC_API int krc_admin_event_next(krc_admin *admin, struct krc_event *event) KRC_MUST_USE;
+
+/* ---- Options ------------------------------------------------------------------------------- */
+
+/*
+ * Options of a call, by name; each function lists its own, and some have none yet.  NULL stands for
+ * none.  A call fails with KRC_E_INVALID if it gets an option, a selection or a progress function
+ * that it does not use.  It does not keep the object.
+ */
+typedef struct krc_options krc_options;
+
+KRC_API krc_options *krc_options_new(void); /* NULL: out of memory */
+KRC_API void krc_options_free(krc_options *options);
+
+/* Sets an option, or adds a value to a repeatable one.  Switches are "true" or "false" (the
+ * default); numbers are decimal.  KRC_E_INVALID: an unknown name or an invalid value. */
+KRC_API int krc_options_set(krc_options *options, const char *name, const char *value,
+                            krc_error *error) KRC_MUST_USE;
+
+/* Adds a partition, or all of a topic, to the selection: those that the call works on.
+ * KRC_E_INVALID: not a valid topic name or partition. */
+enum { KRC_ALL_PARTITIONS = -1 };
+KRC_API int krc_options_select(krc_options *options, const char *topic, int32_t partition,
+                               krc_error *error) KRC_MUST_USE;
+
+/* Messages that recommend an option call it "option NAME".  A program can have them use its own
+ * word instead, such as the flag that sets the option.  KRC_E_INVALID: an unknown name. */
+KRC_API int krc_options_set_label(krc_options *options, const char *name, const char *label,
+                                  krc_error *error) KRC_MUST_USE;
+
+/* A result of a long call.  All of it is valid until the progress function returns. */
+struct krc_progress {
+    size_t done, total;                        /* partitions */
+    const struct krc_change *change;           /* of a migration; else NULL */
+    const struct krc_transaction *transaction; /* of a listing of transactions; else NULL */
+    /* may grow */
+};
+
+/* `progress` gets each result as soon as it is known, in the calling thread.  It must not use the
+ * call's handles.  To end the call, let the interrupt function return true. */
+typedef void krc_progress_fn(void *arg, const struct krc_progress *progress);
+KRC_API void krc_options_set_progress(krc_options *options, krc_progress_fn *progress, void *arg);
+
+/* ---- Groups -------------------------------------------------------------------------------- */
+
+/* A partition that is assigned to a member.  This struct never grows. */
+struct krc_owned {
+    const char *topic;
+    int32_t partition;
+};
+
+struct krc_member {
+    const char *id, *client_id, *host;
+    const char *instance_id;       /* NULL: none */
+    const struct krc_owned *owned; /* an array: its assignment, without unknown topics */
+    size_t owned_count;
+    /* may grow */
+};
+
+struct krc_group {
+    const char *id;
+    /* "classic", "consumer", "streams", or "share", which has no committed offsets; NULL: not
+     * known, as in a store */
+    const char *type;
+    const char *state;    /* Kafka's name: "Stable", "Empty", ...; NULL: not known */
+    const char *assignor; /* NULL: none, or not known */
+    int32_t coordinator;  /* a broker's id */
+    const void *members;  /* private: use krc_group_member */
+    size_t member_count;
+    krc_error error; /* code KRC_OK, or why the group or its offsets could not be read */
+    /* may grow */
+};
+
+/* Sorted by id. */
+typedef struct krc_group_list krc_group_list;
+
+KRC_API size_t krc_group_count(const krc_group_list *groups);
+KRC_API const struct krc_group *krc_group_at(const krc_group_list *groups, size_t i);
+KRC_API const struct krc_group *krc_group_find(const krc_group_list *groups, const char *id);
+KRC_API void krc_group_list_free(krc_group_list *groups);
+
+/* The i-th member of a group, and the member that a partition is assigned to; NULL: none. */
+KRC_API const struct krc_member *krc_group_member(const struct krc_group *group, size_t i);
+KRC_API const struct krc_member *krc_group_owner(const struct krc_group *group, const char *topic,
+                                                 int32_t partition);
+
+/*
+ * Describes a group, or all groups if `group` is NULL; then a group that cannot be read is listed
+ * with its error.  Groups that do not consume topics, such as those of Kafka Connect, are not
+ * listed.
+ *
+ * KRC_E_NOT_FOUND: no such group or store, or the log directory has no __consumer_offsets.
+ * KRC_E_CORRUPT, KRC_E_UNSUPPORTED: a record of that topic is damaged, or of a newer version.
+ */
+KRC_API int krc_admin_describe_groups(krc_admin *admin, const char *group,
+                                      const krc_options *options, krc_group_list **groups,
+                                      krc_error *error) KRC_MUST_USE;
+
+/* ---- Committed offsets --------------------------------------------------------------------- */
+
+/* An offset, compared with its log. */
+enum krc_range {
+    KRC_RANGE_UNKNOWN,
+    KRC_IN_RANGE,
+    KRC_BELOW_START, /* below the log start offset: its record is gone */
+    KRC_BEYOND_END,  /* after the log end */
+};
+KRC_API const char *krc_range_name(enum krc_range range); /* "beyond the end"; NULL: unknown */
+
+/* A group's committed offset in a partition. */
+struct krc_committed {
+    const char *group;
+    const char *topic;
+    int32_t partition;
+    int32_t leader_epoch; /* of the record before the offset */
+    int64_t offset;       /* of the next record to read; -1: none */
+    const char *metadata; /* NULL: not given */
+    int32_t history;      /* in a store (docs/store.md); else 0 */
+    int64_t commit_time_ms;
+    struct krc_uuid topic_id;
+    bool is_pending;        /* an open transaction has a newer commit, of: */
+    int64_t pending_offset; /* a cluster does not report it */
+    enum krc_range range;   /* set by krc_admin_check_offsets, with: */
+    int64_t nearest_offset; /* if the offset is out of range, the log's start or end */
+    bool lacks_group;       /* its text named no group: see krc_committed_from_text */
+    bool is_fetched;        /* by krc_admin_fetch_offsets, when its group had: */
+    size_t member_count;
+    /* may grow */
+};
+
+/* Sorted by group, topic and partition, with one row for each. */
+typedef struct krc_committed_list krc_committed_list;
+
+KRC_API krc_committed_list *krc_committed_list_new(void); /* NULL: out of memory */
+KRC_API size_t krc_committed_count(const krc_committed_list *offsets);
+KRC_API const struct krc_committed *krc_committed_at(const krc_committed_list *offsets, size_t i);
+KRC_API const struct krc_committed *krc_committed_find(const krc_committed_list *offsets,
+                                                       const char *group, const char *topic,
+                                                       int32_t partition);
+KRC_API void krc_committed_list_free(krc_committed_list *offsets);
+
+/* The first topic whose offsets were left out because its name is not valid, escaped for a
+ * terminal; NULL: none. */
+KRC_API const char *krc_committed_left_out(const krc_committed_list *offsets);
+
+/*
+ * Add a row: of an offset; with more fields, of which the last two may be NULL; or a copy of the
+ * i-th row of another list.  `offset` is -1 where only the partition matters.
+ * KRC_E_INVALID: the list has this partition of the group already, or an argument is not valid.
+ */
+KRC_API int krc_committed_put(krc_committed_list *offsets, const char *group, const char *topic,
+                              int32_t partition, int64_t offset, krc_error *error) KRC_MUST_USE;
+KRC_API int krc_committed_put_full(krc_committed_list *offsets, const char *group,
+                                   const char *topic, int32_t partition, int64_t offset,
+                                   int32_t leader_epoch, const char *metadata,
+                                   const struct krc_uuid *topic_id, krc_error *error) KRC_MUST_USE;
+KRC_API int krc_committed_put_from(krc_committed_list *offsets, const krc_committed_list *other,
+                                   size_t i, krc_error *error) KRC_MUST_USE;
+
+/*
+ * Fetches the committed offsets of a group, or of all groups if `group` is NULL: those of the
+ * selected partitions (krc_options_select), or all.  Either result may be NULL.  `groups` gets the
+ * descriptions that come with the offsets (in a store there are none); a group that cannot be read
+ * then has its error there, and fails the call only if it was named.
+ *
+ * Brokers leave out the offsets of topics that you may not describe, and do not say so.  Select the
+ * topics that you expect: then such a topic is KRC_E_REFUSED, and a selected topic or partition
+ * without an offset is KRC_E_NOT_FOUND.
+ *
+ * KRC_E_UNSUPPORTED: the named group is a share group.  KRC_E_MISMATCH: the store's offsets are of
+ * another cluster than the logs (see "offset.store.moved.cluster").  Other errors as
+ * krc_admin_describe_groups.
+ */
+KRC_API int krc_admin_fetch_offsets(krc_admin *admin, const char *group, const krc_options *options,
+                                    krc_committed_list **offsets, krc_group_list **groups,
+                                    krc_error *error) KRC_MUST_USE;
+
+/* Sets `range` and `nearest_offset` of each row whose log is known, without reading records.
+ * KRC_E_STATE: the handle has no logs. */
+KRC_API int krc_admin_check_offsets(krc_admin *admin, krc_committed_list *offsets,
+                                    const krc_options *options, krc_error *error) KRC_MUST_USE;
+
+/*
+ * Commits these offsets as they are, also if they are out of range; krc_admin_plan_import keeps
+ * them in range.  A group that does not exist is created.  A store takes all in one transaction; a
+ * cluster takes them group by group, after all have passed these checks:
+ *
+ *     KRC_E_STATE      a log directory cannot be changed, nor can the store of a replay
+ *     KRC_E_BUSY       a group in a cluster has members; the message names them
+ *     KRC_E_NOT_FOUND  the cluster has no such partition
+ *     KRC_E_REFUSED    we may not describe a topic; the message names the right to grant
+ *     KRC_E_MISMATCH   a row has another topic id than the log, or the store is of another cluster
+ *     KRC_E_INVALID    a row has no offset, or is for a cluster and has no group
+ *
+ * The message of a later error says what was committed.  After KRC_E_TIMEOUT, KRC_E_IO and
+ * KRC_E_INTERRUPTED that may be unknown.
+ */
+KRC_API int krc_admin_set_offsets(krc_admin *admin, const krc_committed_list *offsets,
+                                  const krc_options *options, krc_error *error) KRC_MUST_USE;
+
+/*
+ * Delete the offsets of these partitions, which must be of one group; or a group with all its
+ * offsets.  KRC_E_STATE, KRC_E_BUSY: as above.  KRC_E_MISMATCH: the store has another offset than a
+ * row (unless that is -1).  KRC_E_REFUSED: the coordinator has refused it, or some partitions.
+ * KRC_E_NOT_FOUND: no such group.
+ */
+KRC_API int krc_admin_delete_offsets(krc_admin *admin, const krc_committed_list *offsets,
+                                     const krc_options *options, krc_error *error) KRC_MUST_USE;
+KRC_API int krc_admin_delete_group(krc_admin *admin, const char *group, const krc_options *options,
+                                   krc_error *error) KRC_MUST_USE;
+
+/* ---- Offsets as text ----------------------------------------------------------------------- */
+
+enum krc_text_format {
+    KRC_TEXT_CSV,           /* group,topic,partition,offset, as kafka-consumer-groups.sh has it */
+    KRC_TEXT_CSV_ONE_GROUP, /* topic,partition,offset */
+    /* an array of {"group", "topic", "partition", "offset", "leaderEpoch", "metadata", "topicId"};
+     * strings that are not UTF-8 are in "groupBase64" and "metadataBase64" */
+    KRC_TEXT_JSON,
+};
+
+/*
+ * Parses any of these formats, also as spreadsheets and other tools write them
+ * (docs/offset-files.md).  Only topic, partition and offset are required.  Option:
+ *
+ *     group   the group of rows that name none; also replaces the text's group if it has only one.
+ *             Without it such rows are in the group "default", which only a store accepts
+ *
+ * KRC_E_INVALID: the message says where the text is wrong.
+ */
+KRC_API int krc_committed_from_text(krc_committed_list **offsets, const char *text, size_t len,
+                                    const krc_options *options, krc_error *error) KRC_MUST_USE;
+
+/*
+ * Formats the rows that have an offset.  The text belongs to the list, and is valid until the next
+ * such call.  Option:
+ *
+ *     printable   escape characters that are not safe for a terminal; such CSV cannot be read back
+ *
+ * KRC_E_INVALID: KRC_TEXT_CSV_ONE_GROUP with several groups.
+ */
+KRC_API int krc_committed_to_text(krc_committed_list *offsets, enum krc_text_format format,
+                                  const krc_options *options, const char **text,
+                                  krc_error *error) KRC_MUST_USE;
+
+/* ---- Lag ----------------------------------------------------------------------------------- */
+
+/* A group's lag in a partition. */
+struct krc_lag {
+    const char *topic;
+    int32_t partition;
+    const char *group;
+    struct krc_uuid topic_id; /* that the offset was committed for */
+    int64_t committed;
+    struct krc_log_offsets log;
+    enum krc_range range; /* of the committed offset */
+    /* The lag: offsets from the committed one, or the log start if that is higher, to the last
+     * stable offset.  0 if only markers, aborted and compacted records are left there; -1 without a
+     * committed offset, or beyond the end. */
+    int64_t offsets;
+    int64_t records;     /* that a consumer would get from there; only with option "exact" */
+    int64_t undecided;   /* offsets beyond the last stable offset */
+    bool is_upper_bound; /* the lag may be 0: we may not read the topic, or: */
+    bool has_empty_tail; /* the broker returns no records for its last offsets (see "log.gaps") */
+    bool is_recreated;   /* the offset is of an earlier topic of this name: the lag is not known */
+    krc_error error;     /* code KRC_OK, or why the log is not known; KRC_E_NOT_FOUND: it is gone */
+    /* may grow */
+};
+
+/* In the order of the offsets that were measured. */
+typedef struct krc_lag_list krc_lag_list;
+
+KRC_API size_t krc_lag_count(const krc_lag_list *lags);
+KRC_API const struct krc_lag *krc_lag_at(const krc_lag_list *lags, size_t i);
+KRC_API const struct krc_lag *krc_lag_find(const krc_lag_list *lags, const char *group,
+                                           const char *topic, int32_t partition);
+KRC_API void krc_lag_list_free(krc_lag_list *lags);
+
+/*
+ * Measures the lag of each row for a read_committed consumer, whatever "isolation.level" is.  That
+ * reads each log backwards to its last record, once for all groups.  Options:
+ *
+ *     exact      also count the records, which reads all unread ones
+ *     read-max   for monitors: the handle remembers what it has read.  From the second call on, it
+ *                takes a lag of more than this many offsets as real, without reading
+ *
+ * KRC_E_STATE: the handle has no logs.
+ */
+KRC_API int krc_admin_measure_lag(krc_admin *admin, const krc_committed_list *offsets,
+                                  const krc_options *options, krc_lag_list **lags,
+                                  krc_error *error) KRC_MUST_USE;
+
+/* ---- Plans: reset and import --------------------------------------------------------------- */
+
+enum krc_change_status {
+    KRC_CHANGE_PLANNED, /* krc_admin_apply will commit it */
+    KRC_CHANGE_APPLIED,
+    /* only in migrations: */
+    KRC_CHANGE_APPLIED_EARLIER, /* by a run with the same report; it is left alone */
+    KRC_CHANGE_NOT_FOUND,       /* there is no offset to commit: see the evidence */
+    KRC_CHANGE_AHEAD,           /* the group is further on in the target, and stays there */
+};
+
+/* What a plan does to a group's offset in a partition.  In a migration these are the target's. */
+struct krc_change {
+    const char *group;
+    const char *topic;
+    int32_t partition;
+    enum krc_change_status status;
+    int64_t old_offset;    /* -1: none, or not known */
+    int64_t new_offset;    /* -1: not found */
+    int64_t wanted_offset; /* differs from the new one if it is outside the log */
+    const char *warning;   /* why an imported offset was not checked against its log; or NULL */
+    const struct krc_migration *migration; /* NULL: the plan is not a migration */
+    /* may grow */
+};
+
+/* In the order of groups, topics and partitions; a migration has the source's order. */
+typedef struct krc_plan krc_plan;
+
+KRC_API size_t krc_plan_count(const krc_plan *plan);
+KRC_API const struct krc_change *krc_plan_at(const krc_plan *plan, size_t i);
+KRC_API const struct krc_change *krc_plan_find(const krc_plan *plan, const char *group,
+                                               const char *topic, int32_t partition);
+KRC_API void krc_plan_free(krc_plan *plan);
+
+/* The groups that the plan changes, if they exist, and all their offsets before the change.  A
+ * cluster's group that could not be read has its error here.  Both lists are valid until the plan
+ * is freed.  Applying a migration reads the group again: after that, these return newer lists. */
+KRC_API const krc_group_list *krc_plan_groups(const krc_plan *plan);
+KRC_API const krc_committed_list *krc_plan_old_offsets(const krc_plan *plan);
+
+/* False if a migration leaves a partition unchanged (not found, or ahead), or a copy is incomplete.
+ * The command exits with status 3 then. */
+KRC_API bool krc_plan_is_complete(const krc_plan *plan);
+
+/* Where a reset moves a group. */
+enum krc_reset_target {
+    KRC_TO_EARLIEST, /* the log start offset */
+    KRC_TO_LATEST,   /* the end that is visible at "isolation.level" */
+    KRC_TO_TIME,     /* the first record with a timestamp at or after `value`; if none, the end */
+    KRC_TO_OFFSET,   /* `value` */
+    KRC_TO_SHIFTED,  /* the committed offset plus `value`, which may be negative */
+    KRC_TO_CURRENT,  /* the committed offset, even if it is out of range: commits it again */
+};
+
+/*
+ * Plans a reset of the selected partitions (krc_options_select), or of all in which the group has
+ * an offset.  An offset outside the log is replaced by the log's start or end.  One that moves
+ * loses its metadata and leader epoch.  A negative time is one before 1970: -1 is not "latest".
+ *
+ * KRC_E_NOT_FOUND: no such topic or partition, or nothing to reset.  KRC_E_INVALID: the last two
+ * targets need a committed offset.  KRC_E_STATE: the first three need logs; or the groups are in a
+ * log directory.  Other errors as krc_admin_fetch_offsets.
+ */
+KRC_API int krc_admin_plan_reset(krc_admin *admin, const char *group, enum krc_reset_target target,
+                                 int64_t value, const krc_options *options, krc_plan **plan,
+                                 krc_error *error) KRC_MUST_USE;
+
+/*
+ * Plans to commit these offsets with their metadata and leader epochs, and keeps them inside their
+ * logs as a reset does.  Option:
+ *
+ *     reset   make it a reset to these offsets: all logs must exist, and other fields are not used
+ *
+ * KRC_E_INVALID: the list is empty.  Other errors as the checks of krc_admin_set_offsets; members
+ * are no error yet.
+ */
+KRC_API int krc_admin_plan_import(krc_admin *admin, const krc_committed_list *offsets,
+                                  const krc_options *options, krc_plan **plan,
+                                  krc_error *error) KRC_MUST_USE;
+
+/*
+ * Commits the planned changes, and updates their status.  `admin` is the handle that has made the
+ * plan; for a migration, the target.  Checks and errors are those of krc_admin_set_offsets, and:
+ *
+ *   - KRC_E_MISMATCH: a topic was recreated since the plan was made (going by metadata that is up
+ *     to a second old).
+ *   - A reset fails with KRC_E_MISMATCH if somebody has committed one of its partitions since it
+ *     was planned.
+ *   - A migration checks again where the target is ahead, and appends to its report.
+ *   - After an error, the changes that are known to be committed are KRC_CHANGE_APPLIED, and
+ *     another call tries the rest.  Once all are applied, that is KRC_E_STATE.
+ */
+KRC_API int krc_admin_apply(krc_admin *admin, krc_plan *plan, const krc_options *options,
+                            krc_error *error) KRC_MUST_USE;
+
+/* ---- Migration ----------------------------------------------------------------------------- */
+
+/* How certain the offset in the target is. */
+enum krc_verdict {
+    KRC_VERDICT_NOT_FOUND,
+    KRC_VERDICT_BY_TIMESTAMP, /* safe, but records may be read again, or the copy lacks some */
+    KRC_VERDICT_EXACT,        /* the offset of the very record that the group would read next */
+    KRC_VERDICT_SAME,         /* both sides have the same offsets; nothing was searched */
+};
+KRC_API const char *krc_verdict_name(enum krc_verdict verdict); /* "exact", "by timestamp", ... */
+
+/* What the search has found in a partition; docs/migration.md explains verdicts and counts. */
+struct krc_migration {
+    const char *topic;    /* in the source */
+    const char *to_topic; /* in the target */
+    int32_t partition;
+    struct krc_uuid topic_id; /* that the offset was committed for */
+    int64_t committed;        /* in the source */
+    int64_t offset;           /* in the target; -1: not found */
+    enum krc_verdict verdict;
+    const char *evidence; /* how it was found, or why not, and what the group will notice */
+
+    int64_t reprocessed;             /* at most this many records are read a second time */
+    int64_t reprocessed_uncommitted; /* of those, the ones that only read_uncommitted delivers */
+    int64_t missing;                 /* at least this many unread records are not in the copy */
+    int64_t not_copied;              /* unread records after the last one in the copy */
+    int64_t extra;                   /* records in the copy that the source does not deliver */
+    bool is_incomplete; /* unread records are or may be missing, or the copy is behind the group */
+    bool is_partial;    /* there are more unread records than "unread-max" */
+
+    int64_t record_offset;                   /* of the next record in the source; -1: none */
+    int neighbours_before, neighbours_after; /* how many around it agree in the copy, up to 8 */
+    bool by_neighbours;                      /* they have decided between equal records */
+    bool ignores_timestamps;                 /* the copy has timestamps of its own */
+    const char *json;                        /* its line in a report, without the newline */
+    int error_code; /* KRC_OK, or the error that has ended the search; the evidence has its text */
+    /* may grow */
+};
+
+/*
+ * Plans to move a group to copies of its topics, in which records may have other offsets.
+ * `offsets` are its offsets in the source: those of krc_admin_fetch_offsets, or some of them.  Stop
+ * its consumers first: what they commit later is not moved.  The source gives a note if the group
+ * has members, or a fetched offset has a newer one pending in a transaction.
+ *
+ * krc searches the copy for the record at each offset, by key, value, headers and timestamp, and
+ * compares the unread records.  If it is in doubt, it chooses an earlier offset.  A partition that
+ * fails is KRC_CHANGE_NOT_FOUND, and does not fail the call: check krc_plan_is_complete.  The
+ * progress function gets each partition when its search ends, before it is compared with the
+ * target's group.
+ *
+ *     to-group            the group's name in the target (default: the same)
+ *     map-topic           OLD=NEW: a topic's name in the target; repeatable
+ *     topic-prefix        what the other topics' names begin with there
+ *     force               rewind the target group where it is ahead
+ *     report              a file that gets a JSON line for each partition that is found or
+ *                         committed.  A run with an existing report continues it: it leaves alone
+ *                         what was committed, unless the target no longer has an offset there, and
+ *                         searches the rest again
+ *     same-offsets        keep the offsets, and compare nothing; this needs no logs
+ *     ignore-timestamps   the copy has other timestamps; this reads both logs whole
+ *     ignore-header       a header that is not compared; repeatable
+ *     ignore-headers      compare no headers
+ *     window-ms           how far timestamps may go back within a log (default 120000)
+ *     unread-max          how many unread records of a partition to compare (default 1000000)
+ *
+ * KRC_E_NOT_FOUND: no row has an offset.  KRC_E_UNSUPPORTED: the rows are of several groups.
+ * KRC_E_INVALID: two topics have the same name in the target, or a cluster's group would have none.
+ * KRC_E_STATE: a handle has no logs, or the target's groups are in a log directory.
+ * KRC_E_MISMATCH: the file is not a report, or the target's store is of another cluster.
+ */
+KRC_API int krc_admin_plan_migration(krc_admin *source, krc_admin *target,
+                                     const krc_committed_list *offsets, const krc_options *options,
+                                     krc_plan **plan, krc_error *error) KRC_MUST_USE;
+
+/* ---- Transactions -------------------------------------------------------------------------- */
+
+enum krc_transaction_state {
+    KRC_TRANSACTION_OPEN,
+    KRC_TRANSACTION_COMMITTED,
+    KRC_TRANSACTION_ABORTED,
+    KRC_TRANSACTION_DOUBTFUL, /* its marker may be in a corrupt batch that was skipped */
+    /* open, and no coordinator will end it; also if we may not describe its transactional id */
+    KRC_TRANSACTION_HANGING,
+};
+KRC_API const char *krc_transaction_state_name(enum krc_transaction_state state);
+
+struct krc_transactional_id {
+    const char *name;
+    int32_t coordinator; /* a broker's id */
+    const char *state;   /* Kafka's name: "Ongoing", "CompleteCommit", ...; NULL: not known */
+    int32_t timeout_ms;
+    int64_t start_time_ms; /* of its open transaction */
+    /* may grow */
+};
+
+/* A transaction's part in one partition. */
+struct krc_transaction {
+    const char *topic;
+    int32_t partition;
+    enum krc_transaction_state state;
+    const struct krc_transactional_id *id; /* NULL: not known */
+    int64_t producer_id;
+    int16_t producer_epoch;    /* of its newest batch */
+    int32_t coordinator_epoch; /* of the producer's last marker; only in a cluster */
+    int64_t first_offset;      /* -1: only its marker is left */
+    int64_t last_offset;       /* this and the next two: only in a log directory */
+    int64_t marker_offset;
+    int64_t records;
+    int64_t first_time_ms; /* of its first batch, or when its coordinator began it */
+    int64_t last_time_ms;  /* of its newest batch */
+    int64_t marker_time_ms;
+    bool blocks_last_stable_offset;
+    /* may grow */
+};
+
+/* The transactions of a partition. */
+struct krc_transaction_summary {
+    const char *topic;
+    int32_t partition;
+    int64_t committed, aborted; /* only in a log directory */
+    int64_t open, doubtful, hanging;
+    int64_t log_start_offset, last_stable_offset;
+    int64_t high_watermark; /* only in a cluster */
+    int64_t log_end_offset; /* only in a log directory */
+    size_t first, count;    /* its rows in the list of transactions */
+    krc_error error;        /* code KRC_OK, or why nothing is known of the partition */
+    bool is_denied;         /* that is because we may not read the topic */
+    /* may grow */
+};
+
+/* Transactions that have not ended, partition by partition. */
+typedef struct krc_transaction_list krc_transaction_list;
+
+KRC_API size_t krc_transaction_count(const krc_transaction_list *list);
+KRC_API const struct krc_transaction *krc_transaction_at(const krc_transaction_list *list,
+                                                         size_t i);
+KRC_API void krc_transaction_list_free(krc_transaction_list *list);
+
+/* The i-th partition that was looked at, and the i-th error that has left transactional ids of a
+ * log directory unknown; NULL: there are no more. */
+KRC_API const struct krc_transaction_summary *
+krc_transaction_summary_at(const krc_transaction_list *list, size_t i);
+KRC_API const krc_error *krc_transaction_id_error_at(const krc_transaction_list *list, size_t i);
+
+/*
+ * Lists the open transactions of the selected partitions, or of all.  A partition that cannot be
+ * read does not fail the call: check the summaries.  The progress function also gets the ended
+ * transactions of a log directory, in the order of their markers.  Option:
+ *
+ *     coordinators   for a log directory: HOST:PORT of its cluster, to ask for transactional ids
+ *
+ * KRC_E_STATE: the handle has no logs.  KRC_E_NOT_FOUND: no such topic.  KRC_E_UNSUPPORTED: a
+ * broker is older than Kafka 3.0.
+ */
+KRC_API int krc_admin_list_transactions(krc_admin *admin, const krc_options *options,
+                                        krc_transaction_list **list, krc_error *error) KRC_MUST_USE;
+
+/*
+ * Ends the hanging transaction that begins at an offset of a cluster's partition, with an abort
+ * marker.  That needs the right to ALTER the cluster.  Options:
+ *
+ *     dry-run        only check
+ *     include-open   also abort it if it may be alive: its producer loses records without notice
+ *
+ * KRC_E_BUSY: it may be alive; the message says why.  KRC_E_NOT_FOUND: no such transaction is open.
+ * KRC_E_STATE: the logs are not in a cluster.  After KRC_E_TIMEOUT and KRC_E_IO it may have been
+ * aborted.
+ */
+KRC_API int krc_admin_abort_transaction(krc_admin *admin, const char *topic, int32_t partition,
+                                        int64_t first_offset, const krc_options *options,
+                                        krc_error *error) KRC_MUST_USE;
+
+#ifdef __cplusplus
+}
+#endif
+
+#endif

@@ -1,0 +1,552 @@
+/*
+ * The life of a connection, its requests and its responses.
+ */
+#include "kafka/cluster/broker/connection.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/names.h"
+#include "base/printable.h"
+#include "base/system.h"
+#include "kafka/cluster/broker/backoff.h"
+
+/* The highest version that all brokers since 2.4 have.  Older ones need a second request. */
+enum { GREETING_VERSION = 3 };
+
+const char krc_no_address[] = "not a valid address (advertised.listeners)";
+
+void krc_conn_init(struct krc_conn *conn, const char *host, int32_t port)
+{
+    *conn = (struct krc_conn){.link = conn->link,
+                              .node = conn->node,
+                              .is_server = conn->is_server,
+                              .purpose = conn->purpose,
+                              .next = conn->next,
+                              .back = conn->back,
+                              .host = host,
+                              .port = port,
+                              .has_address = krc_is_address(host, strlen(host), port),
+                              .round_trip_ms = INT64_MAX,
+                              .deadline_ms = INT64_MAX,
+                              .session_ends_ms = INT64_MAX};
+    conn->last = &conn->first;
+    if (!conn->has_address)
+        snprintf(conn->error, sizeof conn->error, "%s", krc_no_address);
+}
+
+static void forget_addresses(struct krc_conn *conn)
+{
+    free(conn->addresses);
+    conn->addresses = NULL;
+    conn->address_count = 0;
+}
+
+static int64_t now(const struct krc_conn *conn)
+{
+    return conn->link->now_ms;
+}
+
+/* ---- Closing --------------------------------------------------------------------------------  */
+
+/* Only the oldest request's response may have arrived in part. */
+static void lose_requests(struct krc_conn *conn, int rc, const char *why)
+{
+    struct krc_inflight *list = conn->first;
+    struct krc_answer answer = {
+        .rc = rc, .why = why, .size = conn->refused_size, .came = conn->cut_at};
+    conn->first = NULL;
+    conn->last = &conn->first;
+    conn->in_flight = 0;
+    for (struct krc_inflight *lost; (lost = list) != NULL;) {
+        list = lost->next;
+        answer.version = lost->version;
+        lost->answer(lost->arg, &answer);
+        answer.came = 0;
+        free(lost);
+    }
+}
+
+static void end_sasl(struct krc_conn *conn)
+{
+    krc_sasl_exchange_end(&conn->sasl);
+    conn->session_ends_ms = INT64_MAX;
+}
+
+static void hang_up(struct krc_conn *conn)
+{
+    if (conn->state == KRC_CONN_CLOSED)
+        return;
+    conn->cut_at = conn->frame != NULL ? conn->frame_len : 0;
+    conn->state = KRC_CONN_CLOSED;
+    conn->link->io->close(conn->link->io_arg, conn);
+    end_sasl(conn);
+    forget_addresses(conn);
+    krc_frame_drop(conn->frame);
+    conn->frame = NULL;
+    conn->prefix_len = 0;
+    conn->deadline_ms = INT64_MAX;
+    conn->throttled_to_ms = 0;
+    conn->round_trip_ms = INT64_MAX;
+}
+
+void krc_conn_close(struct krc_conn *conn, const char *why)
+{
+    hang_up(conn);
+    lose_requests(conn, KRC_E_IO, why);
+}
+
+/* `rc` is the error for requests in flight. */
+KRC_PRINTF(4, 5)
+static void fail(struct krc_conn *conn, int rc, bool refused, const char *format, ...)
+{
+    const struct krc_cluster_settings *s = &conn->link->settings;
+    va_list args;
+    va_start(args, format);
+    vsnprintf(conn->error, sizeof conn->error, format, args);
+    va_end(args);
+    krc_make_printable(conn->error, sizeof conn->error); /* it may contain text from the broker */
+    hang_up(conn);
+    conn->refused = refused;
+    conn->auth_failed = false;
+    conn->retry_at_ms = now(conn) + krc_backoff_ms(conn->link, s->reconnect_backoff_ms,
+                                                   s->reconnect_backoff_max_ms, conn->failures);
+    conn->failures++;
+    conn->link->failures++;
+    lose_requests(conn, rc, conn->error);
+}
+
+void krc_conn_auth_failed(struct krc_conn *conn, int rc, const char *format, ...)
+{
+    char why[sizeof conn->error];
+    va_list args;
+    va_start(args, format);
+    vsnprintf(why, sizeof why, format, args);
+    va_end(args);
+    fail(conn, rc, true, "%s", why);
+    conn->auth_failed = true;
+    conn->auth_failure_reported = false;
+}
+
+static void connect_next(struct krc_conn *conn)
+{
+    const struct krc_cluster_settings *s = &conn->link->settings;
+    conn->state = KRC_CONN_CONNECTING;
+    conn->deadline_ms = now(conn) + krc_backoff_ms(conn->link, s->connect_timeout_ms,
+                                                   s->connect_timeout_max_ms, conn->failures);
+    conn->link->io->connect(conn->link->io_arg, conn, &conn->addresses[conn->address_at]);
+}
+
+/* A listener that requires SASL answers ApiVersions, and closes the connection at the next request.
+ * Connections also break, so this must happen several times, and before any broker has answered. */
+static bool wants_sasl(struct krc_conn *conn)
+{
+    enum { ENOUGH = 3 };
+    if (krc_conn_is_hearing(conn))
+        conn->unanswered = 0;
+    return conn->state == KRC_CONN_READY && conn->link->answers == 0 &&
+           !krc_conn_is_hearing(conn) && conn->first != NULL && conn->link->settings.sasl == NULL &&
+           ++conn->unanswered >= ENOUGH;
+}
+
+void krc_conn_failed(struct krc_conn *conn, bool refused, const char *format, ...)
+{
+    char why[sizeof conn->error];
+    va_list args;
+    va_start(args, format);
+    vsnprintf(why, sizeof why, format, args);
+    va_end(args);
+    if (conn->state == KRC_CONN_CONNECTING && conn->address_at + 1 < conn->address_count) {
+        conn->link->io->close(conn->link->io_arg, conn);
+        conn->address_at++;
+        connect_next(conn);
+        return;
+    }
+    if (wants_sasl(conn))
+        krc_conn_auth_failed(conn, KRC_E_REFUSED,
+                             "%s at the first request, repeatedly, as a listener that requires "
+                             "SASL does (security.protocol)",
+                             why);
+    else
+        fail(conn, KRC_E_IO, refused, "%s", why);
+}
+
+/* ---- Connecting -----------------------------------------------------------------------------  */
+
+void krc_conn_want(struct krc_conn *conn)
+{
+    conn->wanted_ms = now(conn);
+    if (conn->state != KRC_CONN_CLOSED || now(conn) < conn->retry_at_ms)
+        return;
+    if (!conn->has_address) {
+        fail(conn, KRC_E_IO, true, "%s", krc_no_address);
+        return;
+    }
+    conn->state = KRC_CONN_RESOLVING;
+    conn->used_at_ms = INT64_MAX; /* until it is ready */
+    conn->overdue_ms = now(conn) + KRC_CONN_PATIENCE_MS;
+    conn->link->io->resolve(conn->link->io_arg, conn);
+}
+
+void krc_conn_resolved(struct krc_conn *conn, const struct krc_address *addresses, size_t count)
+{
+    count = count < KRC_ADDRESSES_MOST ? count : KRC_ADDRESSES_MOST;
+    forget_addresses(conn);
+    conn->addresses = malloc(count * sizeof *addresses);
+    if (conn->addresses == NULL) {
+        fail(conn, KRC_E_NOMEM, false, "out of memory for addresses");
+        return;
+    }
+    memcpy(conn->addresses, addresses, count * sizeof *addresses);
+    conn->address_count = count;
+    conn->address_at = 0;
+    connect_next(conn);
+}
+
+static void greeted(void *arg, const struct krc_answer *answer);
+static void authenticate(struct krc_conn *conn);
+
+static void greet(struct krc_conn *conn, int16_t version)
+{
+    struct krc_api_versions_request request = {
+        .software_name = krc_bytes_of("krc"),
+        .software_version = krc_bytes_of(KRC_VERSION),
+    };
+    krc_error error;
+    conn->state = KRC_CONN_GREETING;
+    conn->deadline_ms = INT64_MAX; /* the request has its own deadline */
+    if (krc_conn_send(conn, &krc_api_versions_api, version, &request, 0, greeted, conn, &error) < 0)
+        fail(conn, error.code, false, "%s", error.message);
+}
+
+void krc_conn_connected(struct krc_conn *conn)
+{
+    conn->was_reached = true;
+    forget_addresses(conn);
+    greet(conn, GREETING_VERSION);
+}
+
+/* The broker lacks this version of ApiVersions; its answer may list those that it has. */
+static void greet_again(struct krc_conn *conn, int16_t tried)
+{
+    int16_t version = krc_conn_version(conn, &krc_api_versions_api);
+    if (version < 0 || version >= tried)
+        version = 0;
+    if (tried == 0)
+        fail(conn, KRC_E_UNSUPPORTED, true, "no common version of ApiVersions");
+    else
+        greet(conn, version);
+}
+
+static void become_ready(struct krc_conn *conn)
+{
+    conn->state = KRC_CONN_READY;
+    conn->used_at_ms = krc_sooner(conn->used_at_ms, now(conn));
+    conn->refused = conn->auth_failed = false;
+}
+
+static void greeted(void *arg, const struct krc_answer *answer)
+{
+    struct krc_conn *conn = arg;
+    if (answer->rc < 0)
+        return; /* the connection was closed, and has the error */
+    const struct krc_api_versions_response *response = answer->response;
+    krc_api_ranges(conn->versions, response);
+    if (response->error_code == KRC_KAFKA_UNSUPPORTED_VERSION)
+        greet_again(conn, answer->version);
+    else if (response->error_code != 0)
+        fail(conn, KRC_E_UNSUPPORTED, true, "ApiVersions failed: %s",
+             krc_kafka_error_name(response->error_code));
+    else if (krc_conn_version(conn, &krc_fetch_api) < 0)
+        fail(conn, KRC_E_UNSUPPORTED, true,
+             "older than Kafka 0.11, or not a broker: no common version of Fetch");
+    else if (krc_conn_version(conn, &krc_metadata_api) < 0)
+        fail(conn, KRC_E_UNSUPPORTED, true, "not a broker: no common version of Metadata");
+    else if (conn->link->settings.sasl != NULL)
+        authenticate(conn);
+    else
+        become_ready(conn);
+}
+
+/* ---- Authentication ------------------------------------------------------------------------- */
+
+static void sasl_answered(void *arg, const struct krc_answer *answer);
+
+/* We authenticate again at 85 to 95 percent of the session, as the Java client does, so that
+ * clients spread out.  Brokers refuse it within a second of the last time; if a token expires
+ * sooner they close the connection, and the next one starts with an exchange. */
+static void be_authenticated(struct krc_conn *conn, int64_t lifetime_ms)
+{
+    enum { APART_MS = 1000 };
+    int64_t early_ms = lifetime_ms / 100 * (int64_t)(85 + krc_random(conn->link) % 11);
+    end_sasl(conn);
+    if (lifetime_ms > 0)
+        conn->session_ends_ms = now(conn) + (early_ms > APART_MS ? early_ms : APART_MS);
+    become_ready(conn);
+}
+
+static bool has_been_ready(const struct krc_conn *conn)
+{
+    return conn->used_at_ms != INT64_MAX;
+}
+
+/* `rc`: 1: send the next request; 0: done; else the error of the exchange.  Brokers refuse another
+ * principal on the same connection, and the subject of tokens may change.  And a credential may
+ * have been revoked while it was cached.  So only a new connection with a new credential shows that
+ * the settings are invalid. */
+static void go_on_with_sasl(struct krc_conn *conn, int rc, krc_error *error)
+{
+    struct krc_sasl_exchange *sasl = &conn->sasl;
+    int16_t version =
+        sasl->api->id == KRC_API_SASL_HANDSHAKE ? 1 : krc_conn_version(conn, sasl->api);
+    if (rc == 1)
+        rc = krc_conn_send(conn, sasl->api, version, &sasl->request, 0, sasl_answered, conn, error);
+    else if (rc == 0)
+        be_authenticated(conn, sasl->lifetime_ms);
+    bool is_refused = rc == KRC_E_REFUSED && sasl->api->id == KRC_API_SASL_AUTHENTICATE;
+    if (is_refused && conn->credential_id != 0)
+        conn->link->io->refused(conn->link->io_arg, conn->credential_id);
+    if (rc == KRC_E_NOMEM || (is_refused && conn->is_credential_reused && !has_been_ready(conn)))
+        krc_conn_failed(conn, false, "%s", error->message);
+    else if (rc < 0 && has_been_ready(conn))
+        krc_conn_close(conn, "the session could not be renewed");
+    else if (rc < 0)
+        krc_conn_auth_failed(conn, rc, "%s", error->message);
+}
+
+static void sasl_answered(void *arg, const struct krc_answer *answer)
+{
+    struct krc_conn *conn = arg;
+    krc_error error;
+    if (answer->rc >= 0) /* else the connection was closed, and has the error */
+        go_on_with_sasl(conn, krc_sasl_exchange_answered(&conn->sasl, answer->response, &error),
+                        &error);
+}
+
+static void begin_sasl(struct krc_conn *conn, struct krc_credential *credential)
+{
+    krc_error error;
+    struct krc_sasl_login login = {conn->link->settings.sasl, conn->host, credential->token,
+                                   &credential->context};
+    conn->credential_id = credential->id;
+    conn->is_credential_reused = credential->is_reused;
+    go_on_with_sasl(conn, krc_sasl_exchange_begin(&conn->sasl, &login, &error), &error);
+}
+
+static void authenticate(struct krc_conn *conn)
+{
+    struct krc_link *link = conn->link;
+    if (conn->state == KRC_CONN_READY) /* its session ends */
+        conn->overdue_ms = now(conn) + KRC_CONN_PATIENCE_MS;
+    conn->state = KRC_CONN_AUTHENTICATING;
+    end_sasl(conn);
+    if (krc_conn_version(conn, &krc_sasl_handshake_api) < 1 ||
+        krc_conn_version(conn, &krc_sasl_authenticate_api) < 0) {
+        krc_conn_auth_failed(conn, KRC_E_UNSUPPORTED, "krc needs Kafka 1.0 or later for SASL");
+    } else if (krc_sasl_needs_token(link->settings.sasl->mechanism)) {
+        conn->deadline_ms = now(conn) + link->settings.request_timeout_ms;
+        link->io->token(link->io_arg, conn);
+    } else {
+        begin_sasl(conn, &(struct krc_credential){0});
+    }
+}
+
+void krc_conn_token(struct krc_conn *conn, struct krc_credential *credential)
+{
+    KRC_ASSERT(krc_conn_wants_token(conn));
+    conn->deadline_ms = INT64_MAX; /* requests have their own deadlines */
+    begin_sasl(conn, credential);
+}
+
+/* ---- Requests ------------------------------------------------------------------------------- */
+
+int krc_conn_send(struct krc_conn *conn, const struct krc_api *api, int16_t version,
+                  const void *request, int32_t wait_ms, krc_answer_fn *answer, void *arg,
+                  krc_error *error)
+{
+    struct krc_link *link = conn->link;
+    struct krc_inflight *sent = malloc(sizeof *sent);
+    if (sent == NULL)
+        return krc_fail_nomem(error, sizeof *sent);
+    *sent = (struct krc_inflight){
+        .sent_at_ms = now(conn),
+        .api = api,
+        .version = version,
+        .correlation_id = conn->next_correlation_id,
+        .overdue_ms = now(conn) + wait_ms + KRC_CONN_PATIENCE_MS,
+        .deadline_ms = now(conn) + link->settings.request_timeout_ms + wait_ms,
+        .answer = answer,
+        .arg = arg,
+    };
+    link->out.len = 0;
+    int rc = krc_request_write(&link->out, api, version, sent->correlation_id,
+                               link->settings.client_id, request, error);
+    if (rc < 0) {
+        free(sent);
+        return rc;
+    }
+    conn->next_correlation_id = sent->correlation_id == INT32_MAX ? 0 : sent->correlation_id + 1;
+    *conn->last = sent;
+    conn->last = &sent->next;
+    conn->in_flight++;
+    if (conn->state == KRC_CONN_READY)
+        conn->used_at_ms = now(conn);
+    link->io->send(link->io_arg, conn, link->out.data, link->out.len);
+    if (api->id == KRC_API_SASL_AUTHENTICATE)
+        krc_wipe(link->out.data, link->out.len);
+    return KRC_OK;
+}
+
+/* ---- Responses ------------------------------------------------------------------------------ */
+
+static void refuse_size(struct krc_conn *conn, int32_t size)
+{
+    const char *other = krc_other_protocol(conn->prefix);
+    bool greeting = conn->state == KRC_CONN_GREETING;
+    int rc = !greeting && size > 0 ? KRC_E_TOO_LARGE : KRC_E_CORRUPT;
+    if (greeting && other == NULL)
+        other = "not a Kafka broker: unknown protocol";
+    conn->refused_size = size;
+    if (rc == KRC_E_TOO_LARGE)
+        fail(conn, rc, greeting,
+             "a response of %ld bytes exceeds receive.message.max.bytes (%lld); raise it",
+             (long)size, (long long)conn->link->settings.receive_max_bytes);
+    else
+        fail(conn, rc, greeting, "%s", other != NULL ? other : "invalid size of a response");
+}
+
+/* Starts a response whose size has arrived; it includes the 4 bytes of the correlation id. */
+static bool begin_frame(struct krc_conn *conn)
+{
+    enum { GREETING_MOST = 1 << 20 };
+    int32_t size = (int32_t)krc_be32(conn->prefix);
+    int64_t most = conn->state == KRC_CONN_GREETING
+                       ? krc_sooner(GREETING_MOST, conn->link->settings.receive_max_bytes)
+                       : conn->link->settings.receive_max_bytes;
+    if (size < 4 || size > most) {
+        refuse_size(conn, size);
+        return false;
+    }
+    if (conn->first != NULL)
+        conn->round_trip_ms = krc_sooner(conn->round_trip_ms, now(conn) - conn->first->sent_at_ms);
+    conn->frame = krc_frame_take(conn->link->frames, (size_t)size);
+    conn->frame_len = 0;
+    if (conn->frame == NULL)
+        fail(conn, KRC_E_NOMEM, false, "out of memory for a response");
+    return conn->frame != NULL;
+}
+
+void krc_conn_space(struct krc_conn *conn, uint8_t **bytes, size_t *len)
+{
+    if (conn->frame == NULL) {
+        *bytes = conn->prefix + conn->prefix_len;
+        *len = sizeof conn->prefix - conn->prefix_len;
+    } else {
+        *bytes = conn->frame->chunk.data + conn->frame_len;
+        *len = conn->frame->chunk.len - conn->frame_len;
+    }
+}
+
+/* Removes the oldest request, which this response must answer: brokers answer in order.  NULL:
+ * it does not. */
+static struct krc_inflight *take_answered(struct krc_conn *conn, const struct krc_frame *frame)
+{
+    int32_t id;
+    struct krc_inflight *sent = conn->first;
+    if (sent == NULL || !krc_response_correlation(frame->chunk.data, frame->chunk.len, &id) ||
+        id != sent->correlation_id)
+        return NULL;
+    conn->first = sent->next;
+    if (conn->first == NULL)
+        conn->last = &conn->first;
+    conn->in_flight--;
+    return sent;
+}
+
+static void handle_response(struct krc_conn *conn, struct krc_inflight *sent,
+                            struct krc_frame *frame)
+{
+    max_align_t response[KRC_RESPONSE_MAX / sizeof(max_align_t)];
+    int32_t throttle_ms;
+    krc_error error;
+    int rc = krc_response_read(frame->chunk.data, frame->chunk.len, sent->api, sent->version,
+                               response, &frame->arena, &throttle_ms, &error);
+    if (rc < 0) {
+        fail(conn, rc, conn->state == KRC_CONN_GREETING,
+             "cannot read the response to %s (version %d): %.150s", sent->api->name, sent->version,
+             error.message);
+        sent->answer(sent->arg,
+                     &(struct krc_answer){.rc = rc, .why = conn->error, .version = sent->version});
+        return;
+    }
+    if (conn->state == KRC_CONN_READY) {
+        conn->used_at_ms = now(conn);
+        conn->link->answers++;
+        conn->failures = 0;
+        conn->error[0] = '\0';
+        if (!conn->is_server)
+            conn->link->lost[0] = '\0';
+    }
+    if (throttle_ms > 0)
+        conn->throttled_to_ms = now(conn) + throttle_ms;
+    sent->answer(sent->arg, &(struct krc_answer){.rc = KRC_OK,
+                                                 .version = sent->version,
+                                                 .sent_at_ms = sent->sent_at_ms,
+                                                 .node = conn->node,
+                                                 .response = response,
+                                                 .frame = frame});
+}
+
+static void take_frame(struct krc_conn *conn)
+{
+    struct krc_frame *frame = conn->frame;
+    conn->frame = NULL;
+    conn->prefix_len = 0;
+    struct krc_inflight *sent = take_answered(conn, frame);
+    if (sent == NULL)
+        fail(conn, KRC_E_CORRUPT, conn->state == KRC_CONN_GREETING,
+             "a response does not match the oldest request");
+    else
+        handle_response(conn, sent, frame);
+    free(sent);
+    krc_frame_drop(frame);
+}
+
+void krc_conn_received(struct krc_conn *conn, size_t len)
+{
+    conn->heard_ms = now(conn);
+    if (conn->frame == NULL) {
+        conn->prefix_len += len;
+        if (conn->prefix_len < sizeof conn->prefix || !begin_frame(conn))
+            return;
+        len = 0;
+    }
+    conn->frame_len += len;
+    if (conn->frame_len == conn->frame->chunk.len)
+        take_frame(conn);
+}
+
+/* ---- Time ----------------------------------------------------------------------------------- */
+
+void krc_conn_tick(struct krc_conn *conn)
+{
+    KRC_CHECK(krc_conn_check(conn));
+    if (conn->deadline_ms <= now(conn) && conn->state == KRC_CONN_AUTHENTICATING)
+        krc_conn_failed(conn, false, "no %s within request.timeout.ms",
+                        conn->link->settings.sasl->mechanism == KRC_SASL_GSSAPI
+                            ? "ticket from the KDC"
+                            : "token");
+    else if (conn->deadline_ms <= now(conn))
+        krc_conn_failed(conn, false, "not connected within socket.connection.setup.timeout.ms");
+    else if (conn->first != NULL && conn->first->deadline_ms <= now(conn))
+        fail(conn, KRC_E_IO, false, "no response to %s within request.timeout.ms",
+             conn->first->api->name);
+    else if (conn->state == KRC_CONN_READY && conn->first == NULL &&
+             conn->used_at_ms + conn->link->settings.idle_close_ms <= now(conn))
+        krc_conn_close(conn, "idle");
+    else if (conn->state == KRC_CONN_READY && conn->first == NULL &&
+             conn->session_ends_ms <= now(conn))
+        authenticate(conn);
+}

@@ -1,0 +1,182 @@
+/*
+ * A connection to a broker, without a socket: bytes and time go in, requests and answers come out.
+ *
+ *   in              on                to              doing
+ *   CLOSED          wanted            RESOLVING       resolves the host name
+ *   RESOLVING       addresses         CONNECTING      connects to the first address
+ *   CONNECTING      connected         GREETING        sends ApiVersions, after any TLS handshake
+ *   CONNECTING      failed, too late  CONNECTING      tries the next address; after all: CLOSED
+ *   GREETING        answer            READY           API versions are known
+ *   GREETING        answer            AUTHENTICATING  the same, with SASL: sasl.h
+ *   GREETING        UNSUPPORTED       GREETING        repeats ApiVersions with a lower version
+ *   AUTHENTICATING  done              READY
+ *   READY           session ends      AUTHENTICATING  when no request is in flight
+ *   AUTHENTICATING  refused           CLOSED          an error, unless it was READY before, or
+ *                                                     its credential came from a cache
+ *   any             failed, too late  CLOSED          requests are lost; reconnects when wanted
+ */
+#ifndef KRC_KAFKA_CLUSTER_BROKER_CONNECTION_H
+#define KRC_KAFKA_CLUSTER_BROKER_CONNECTION_H
+
+#include "kafka/cluster/broker/link.h"
+#include "kafka/cluster/broker/sasl.h"
+#include "kafka/security/credential.h"
+
+struct krc_node;
+
+enum krc_conn_state {
+    KRC_CONN_CLOSED,
+    KRC_CONN_RESOLVING,
+    KRC_CONN_CONNECTING,
+    KRC_CONN_GREETING,
+    KRC_CONN_AUTHENTICATING,
+    KRC_CONN_READY,
+};
+
+/* A struct sockaddr of the system. */
+struct krc_address {
+    uint8_t bytes[128];
+    size_t len;
+};
+
+enum {
+    KRC_ADDRESSES_MOST = 16,
+    KRC_CONN_PATIENCE_MS = 2000 /* until another broker is asked as well */
+};
+
+/* The response to a request, or why there is none. */
+struct krc_answer {
+    int rc; /* KRC_OK, or an error that `why` explains */
+    const char *why;
+    int32_t size; /* KRC_E_TOO_LARGE: the size of the response */
+    size_t came;  /* KRC_E_IO: how many bytes of the response arrived */
+    int16_t version;
+    int64_t sent_at_ms;      /* KRC_OK: when the request was sent... */
+    struct krc_node *node;   /* ...and to whom */
+    void *response;          /* the API's struct; valid during the call; it points into... */
+    struct krc_frame *frame; /* ...this frame, which may be kept */
+};
+typedef void krc_answer_fn(void *arg, const struct krc_answer *answer);
+
+struct krc_inflight {
+    struct krc_inflight *next;
+    const struct krc_api *api;
+    int16_t version;
+    int64_t sent_at_ms;
+    int32_t correlation_id;
+    int64_t overdue_ms, deadline_ms;
+    krc_answer_fn *answer;
+    void *arg;
+};
+
+struct krc_conn {
+    struct krc_link *link;
+    struct krc_node *node;
+    bool is_server;                /* the node is a bootstrap server */
+    int purpose;                   /* enum krc_purpose */
+    struct krc_conn *next, **back; /* in the list of all connections */
+    const char *host;              /* of the node */
+    int32_t port;
+    bool has_address; /* host and port are valid */
+    enum krc_conn_state state;
+    void *io; /* the driver's link; NULL while closed */
+
+    struct krc_address *addresses; /* CONNECTING; else NULL */
+    size_t address_count, address_at;
+    struct krc_api_range
+        versions[KRC_API_COUNT]; /* supported by the broker; lowest -1: not supported */
+
+    struct krc_inflight *first, **last; /* requests without an answer, oldest first */
+    int in_flight;
+    int32_t next_correlation_id;
+
+    uint8_t prefix[4]; /* the size of the response being received */
+    size_t prefix_len;
+    struct krc_frame *frame; /* the response being received; NULL until its size is known */
+    size_t frame_len;        /* how many of its bytes arrived */
+    int64_t heard_ms;        /* when bytes last arrived */
+    int64_t round_trip_ms;   /* the shortest wait for a response to begin; INT64_MAX: none has */
+
+    struct krc_sasl_exchange sasl; /* AUTHENTICATING */
+    uint64_t credential_id;        /* AUTHENTICATING: as in struct krc_credential */
+    bool is_credential_reused;
+    int64_t session_ends_ms; /* when to authenticate again; INT64_MAX: never */
+    int unanswered;          /* consecutive connections that ended before an answer began */
+
+    int64_t overdue_ms;   /* when connecting takes too long */
+    int64_t deadline_ms;  /* of connecting, or of fetching a token */
+    int64_t retry_at_ms;  /* CLOSED: reconnect no sooner */
+    int failures;         /* since the last answered request */
+    int32_t refused_size; /* of a response over the limit */
+    size_t cut_at;        /* how many bytes had arrived of a response that was cut off */
+    bool refused;     /* the last failure will repeat: connection refused, or not a Kafka broker */
+    bool auth_failed; /* authentication failed, ours or the broker's... */
+    bool auth_failure_reported; /* ...and krc_cluster_auth_failed has returned it */
+    int64_t throttled_to_ms;
+    int64_t used_at_ms, wanted_ms;
+    bool was_reached; /* the address was reached once */
+    char error[400];  /* of the last failure; "" after an answered request */
+};
+
+extern const char krc_no_address[]; /* the error text for an invalid address */
+
+/* NULL, or the law that does not hold (base/check.h). */
+const char *krc_conn_check(const struct krc_conn *conn);
+
+/* Sets the address and resets everything else. */
+void krc_conn_init(struct krc_conn *conn, const char *host, int32_t port);
+
+/* Connects, unless that is under way or has to back off after a failure. */
+void krc_conn_want(struct krc_conn *conn);
+
+/* Whether a request may be sent now. */
+bool krc_conn_usable(const struct krc_conn *conn);
+
+/* Whether connecting, or the oldest answer, takes longer than usual.  We keep waiting, but may ask
+ * another broker. */
+bool krc_conn_is_overdue(const struct krc_conn *conn);
+
+/* The API version to use; -1: no common version. */
+int16_t krc_conn_version(const struct krc_conn *conn, const struct krc_api *api);
+
+/* Sends a request; `answer` is called exactly once, later.  `wait_ms`: how long the broker may
+ * delay the answer, in addition to request.timeout.ms. */
+int krc_conn_send(struct krc_conn *conn, const struct krc_api *api, int16_t version,
+                  const void *request, int32_t wait_ms, krc_answer_fn *answer, void *arg,
+                  krc_error *error) KRC_MUST_USE;
+
+/* Closes it without a failure; requests in flight are answered as lost. */
+void krc_conn_close(struct krc_conn *conn, const char *why);
+
+/* Handles time-outs, idle connections and expiring sessions. */
+void krc_conn_tick(struct krc_conn *conn);
+
+/* When to call krc_conn_tick next. */
+int64_t krc_conn_deadline(const struct krc_conn *conn);
+
+/* ---- For the driver ------------------------------------------------------------------------ */
+
+void krc_conn_resolved(struct krc_conn *conn, const struct krc_address *addresses, size_t count);
+void krc_conn_connected(struct krc_conn *conn);
+
+/* `refused`: the failure will repeat. */
+void krc_conn_failed(struct krc_conn *conn, bool refused, const char *format, ...) KRC_PRINTF(3, 4);
+
+/* The buffer for the next bytes; len 0: the connection has failed. */
+void krc_conn_space(struct krc_conn *conn, uint8_t **bytes, size_t *len);
+void krc_conn_received(struct krc_conn *conn, size_t len);
+
+/* Whether a response has arrived in part. */
+bool krc_conn_is_hearing(const struct krc_conn *conn);
+
+/* Like krc_conn_failed, for failed authentication, ours or the broker's: retrying would not
+ * help, and might lock an account. */
+void krc_conn_auth_failed(struct krc_conn *conn, int rc, const char *format, ...) KRC_PRINTF(3, 4);
+
+/* Whether it waits for the credential that it has requested with krc_io_ops' token. */
+bool krc_conn_wants_token(const struct krc_conn *conn);
+
+/* Provides that credential; the caller still frees it. */
+void krc_conn_token(struct krc_conn *conn, struct krc_credential *credential);
+
+#endif

@@ -1,0 +1,50 @@
+/*
+ * A received response: its bytes, and the arrays decoded from them.  Batches point into it, so it
+ * is freed after the last one is released.  Frames are reused to save allocations.
+ */
+#ifndef KRC_KAFKA_CLUSTER_BROKER_FRAME_H
+#define KRC_KAFKA_CLUSTER_BROKER_FRAME_H
+
+#include "base/arena.h"
+#include "base/chunk.h"
+
+struct krc_frames {
+    struct krc_frame *idle; /* for reuse */
+    int idle_count;
+    size_t held;     /* bytes of all frames in use */
+    size_t expected; /* the size limit of the latest fetch */
+    unsigned used;   /* frames in use */
+    bool closed;     /* frames are freed when released */
+};
+
+struct krc_frame {
+    struct krc_chunk chunk; /* first member: holding the chunk holds the frame */
+    struct krc_arena arena; /* of the decoded arrays */
+    struct krc_frames *frames;
+    struct krc_frame *next; /* while idle */
+    unsigned passed_over;   /* by so many responses, while idle */
+    unsigned readers;       /* partitions that have not read all their records in it */
+    unsigned *undrained;    /* the counter of frames with readers */
+};
+
+/* Returns a frame with room for `len` bytes and one holder; NULL: out of memory. */
+struct krc_frame *krc_frame_take(struct krc_frames *frames, size_t len);
+
+/* The pool is freed after its last frame. */
+struct krc_frames *krc_frames_new(void);
+void krc_frames_close(struct krc_frames *frames);
+
+static inline void krc_frame_hold(struct krc_frame *frame)
+{
+    krc_chunk_hold(&frame->chunk);
+}
+
+static inline void krc_frame_drop(struct krc_frame *frame)
+{
+    krc_chunk_drop(frame == NULL ? NULL : &frame->chunk);
+}
+
+/* Explains the first 4 bytes of a response if another protocol sent them; else NULL. */
+const char *krc_other_protocol(const uint8_t prefix[4]);
+
+#endif

@@ -1,0 +1,83 @@
+/*
+ * What all connections to a cluster share: settings, the driver, the clock, random numbers, and
+ * memory for requests and responses.  Nothing of topics, groups or fetching.
+ */
+#ifndef KRC_KAFKA_CLUSTER_BROKER_LINK_H
+#define KRC_KAFKA_CLUSTER_BROKER_LINK_H
+
+#include "kafka/cluster/broker/frame.h"
+#include "kafka/protocol/api.h"
+
+struct krc_address;
+struct krc_conn;
+struct krc_sasl_settings;
+
+/* The properties of the same names (docs/configuration.md); times are in milliseconds. */
+struct krc_cluster_settings {
+    const char *client_id, *rack, *group;
+    bool read_committed;
+    bool auto_create_topics;
+    bool rebootstrap; /* metadata.recovery.strategy */
+    int32_t fetch_max_wait_ms, fetch_min_bytes, fetch_max_bytes, partition_max_bytes;
+    int64_t buffered_max_bytes, receive_max_bytes;
+    int64_t request_timeout_ms;
+    int64_t connect_timeout_ms, connect_timeout_max_ms;
+    int64_t reconnect_backoff_ms, reconnect_backoff_max_ms;
+    int64_t retry_backoff_ms, retry_backoff_max_ms;
+    int64_t metadata_max_age_ms, rebootstrap_trigger_ms, idle_close_ms;
+    size_t many_partitions; /* no property: see fetch_wait_ms() in kafka/cluster/fetch/request.c */
+    int32_t
+        fetch_grown_bytes; /* no property: fetch_max_bytes for many partitions; 0: it never grows */
+    bool partition_grows;  /* no property: partition_max_bytes may grow */
+    size_t spare_partitions; /* no property: requested beyond those that fill a response; >= 1 */
+    const struct krc_sasl_settings *sasl; /* NULL: none */
+};
+
+/* What the driver does for us.  Resolving and connecting may report a result at once; sending and
+ * closing never do. */
+struct krc_io_ops {
+    void (*resolve)(void *io, struct krc_conn *conn); /* then krc_conn_resolved or _failed */
+    void (*connect)(void *io, struct krc_conn *conn, const struct krc_address *address);
+    void (*send)(void *io, struct krc_conn *conn, const uint8_t *bytes, size_t len); /* copied */
+    void (*close)(void *io, struct krc_conn *conn); /* nothing of it may be reported after this */
+    void (*token)(void *io, struct krc_conn *conn); /* for SASL: then krc_conn_token, _failed */
+    void (*refused)(void *io, uint64_t id); /* a broker refused the credential that has this id */
+};
+
+struct krc_link {
+    struct krc_cluster_settings settings;
+    const struct krc_io_ops *io;
+    void *io_arg;
+    void (*note)(void *arg, const char *topic, const char *text); /* see krc_note; may be NULL */
+    void *note_arg;
+
+    int64_t now_ms;        /* the driver's clock, which never goes back */
+    int64_t utc_offset_ms; /* the time of day minus now_ms */
+    uint64_t random;
+
+    struct krc_frames *frames;
+    struct krc_arena arena; /* the arrays of a request while it is built */
+    struct krc_buffer out;  /* a request while it is written */
+
+    uint64_t answers;     /* counts answers to requests other than ApiVersions and SASL */
+    uint64_t failures;    /* counts connections that failed */
+    uint64_t assignments; /* counts partitions that groups have assigned */
+    char lost[500];       /* errors of brokers that were forgotten, until another one answers; "" */
+};
+
+int krc_link_open(struct krc_link *link, const struct krc_cluster_settings *settings,
+                  const struct krc_io_ops *io, void *io_arg, uint64_t seed,
+                  krc_error *error) KRC_MUST_USE;
+void krc_link_close(struct krc_link *link);
+
+uint64_t krc_random(struct krc_link *link);
+
+/* Reports something that the user should know about a topic ("": about none). */
+void krc_note(const struct krc_link *link, const char *topic, const char *text);
+
+static inline int64_t krc_sooner(int64_t a, int64_t b)
+{
+    return a < b ? a : b;
+}
+
+#endif

@@ -1,0 +1,77 @@
+/*
+ * A Kafka cluster as a consumer sees it, without sockets, clocks or threads.  A driver passes bytes
+ * and time to it (struct krc_io_ops, kafka/cluster/broker/link.h); tests do so in virtual time.
+ *
+ *   broker/      brokers and the connections to them: up to three each, for fetching and for group
+ *                membership, whose requests may wait long at the broker, and for everything else
+ *   metadata/    topics and partitions, and requests to the broker in charge
+ *   fetch/       the partitions that are read
+ *   membership/  our membership in a consumer group, and its commits
+ *
+ * Each part knows those above it in this list, and none knows the cluster.  The cluster owns all of
+ * them; the caller owns requests, queries and commits, and cancels them before it frees them.
+ */
+#ifndef KRC_KAFKA_CLUSTER_CLUSTER_H
+#define KRC_KAFKA_CLUSTER_CLUSTER_H
+
+#include "kafka/cluster/fetch/fetching.h"
+#include "kafka/cluster/membership/group_commit.h"
+#include "kafka/cluster/metadata/discovery.h"
+#include "kafka/cluster/metadata/eligible.h"
+#include "kafka/cluster/metadata/metadata.h"
+#include "kafka/cluster/metadata/queries.h"
+#include "kafka/cluster/metadata/request.h"
+#include "kafka/cluster/metadata/time_search.h"
+
+/* When errors that last were looked for, in all parts: once a second while there are any, and when
+ * something arrives. */
+struct krc_stalls {
+    int64_t look_ms; /* look again no sooner */
+    bool any;        /* errors were found */
+};
+
+struct krc_cluster {
+    struct krc_link link;
+    struct krc_nodes nodes;
+    struct krc_metadata metadata;
+    struct krc_coordinators coordinators;
+    struct krc_requests requests;
+    struct krc_queries queries;
+    struct krc_fetching fetching;
+    struct krc_membership *member; /* of the group that we join; NULL: none */
+    struct krc_stalls stalls;
+    krc_stats *stats;                /* NULL: none */
+    int64_t counted[KRC_STAT_COUNT]; /* its share of these totals */
+};
+
+/* The settings, and what they point to, must stay valid.  Bootstrap servers are used when no
+ * broker is known. */
+int krc_cluster_open(struct krc_cluster *cluster, const struct krc_cluster_settings *settings,
+                     const struct krc_io_ops *io, void *io_arg, uint64_t seed,
+                     krc_error *error) KRC_MUST_USE;
+int krc_cluster_add_server(struct krc_cluster *cluster, const char *host, int32_t port,
+                           krc_error *error) KRC_MUST_USE;
+
+/* Closes all connections and frees everything.  Requests in flight are answered as lost during
+ * the call, so free their arguments afterwards.  No notes are raised. */
+void krc_cluster_close(struct krc_cluster *cluster);
+
+/* Does what is due; returns when to call again (INT64_MAX: only when something arrives).  Set
+ * cluster->link.now_ms first. */
+int64_t krc_cluster_tick(struct krc_cluster *cluster);
+
+/* Counts in `stats` from now on, and takes its share out of the gauges of the former ones. */
+void krc_cluster_set_stats(struct krc_cluster *cluster, krc_stats *stats);
+
+/* Explains in one sentence why there is no progress, with the last error of each broker; "" if
+ * there are no errors. */
+void krc_cluster_describe(struct krc_cluster *cluster, char *text, size_t size);
+
+/* Whether no broker is known, and every bootstrap server refused the connection, or is not a
+ * Kafka broker, several times in a row. */
+bool krc_cluster_never_reached(const struct krc_cluster *cluster);
+
+/* A connection whose authentication failed since the last call; NULL: none. */
+const struct krc_conn *krc_cluster_auth_failed(struct krc_cluster *cluster);
+
+#endif

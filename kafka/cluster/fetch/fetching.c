@@ -1,0 +1,122 @@
+/*
+ * Opens and closes the partitions that are fetched.
+ */
+#include "kafka/cluster/fetch/fetching.h"
+
+#include <stdlib.h>
+
+#include "base/list.h"
+#include "kafka/cluster/fetch/session.h"
+
+static void query_done(void *fetch)
+{
+    krc_fetch_ready(fetch);
+}
+
+int krc_fetch_open(struct krc_partition_fetch **out, struct krc_fetching *fetching,
+                   struct krc_topic *topic, int32_t index, void *owner, krc_error *error)
+{
+    struct krc_partition_info *p = krc_partition_info(topic, index);
+    struct krc_partition_fetch *fetch = malloc(sizeof *fetch);
+    if (fetch == NULL ||
+        krc_index_put(&fetching->by_partition, krc_partition_key(topic, index), fetch, NULL) < 0) {
+        free(fetch);
+        return krc_fail_nomem(error, sizeof *fetch);
+    }
+    *fetch = (struct krc_partition_fetch){
+        .fetching = fetching,
+        .topic = topic,
+        .index = index,
+        .owner = owner,
+        .query = {.topic = topic, .partition = index, .done = query_done, .owner = fetch},
+        .wanted = -1,
+        .until = INT64_MAX,
+        .queued_at = ++fetching->queue_end,
+        .preferred = -1,
+        .max_bytes = fetching->link->settings.partition_max_bytes,
+        .log_start_offset = -1,
+        .last_stable_offset = -1,
+        .high_watermark = -1,
+        .reported_stable = -1,
+        .reported_high = -1,
+        .seen_topic_id = topic->id,
+    };
+    p->is_read = true;
+    fetching->unplaced = true;
+    fetching->count++;
+    topic->read_count++;
+    KRC_LIST_INSERT(fetching->last, fetch, next, back);
+    fetching->last = &fetch->next;
+    *out = fetch;
+    return KRC_OK;
+}
+
+static void unlist(struct krc_fetching *fetching, struct krc_partition_fetch *fetch)
+{
+    if (fetch->next == NULL)
+        fetching->last = fetch->back;
+    if (fetching->rotation == fetch)
+        fetching->rotation = fetch->next;
+    KRC_LIST_REMOVE(fetch, next, back);
+    fetching->count--;
+}
+
+void krc_fetch_close(struct krc_partition_fetch *fetch)
+{
+    if (fetch == NULL)
+        return;
+    struct krc_fetching *fetching = fetch->fetching;
+    struct krc_partition_info *p = krc_partition_info(fetch->topic, fetch->index);
+    krc_query_drop(&fetch->query);
+    krc_fetch_discard(fetch);
+    if (fetch->session != NULL)
+        krc_session_leave(fetch->session, fetch);
+    if (krc_fetch_find(fetching, fetch->topic, fetch->index) ==
+        fetch) { /* unless it was opened again */
+        krc_index_remove(&fetching->by_partition, krc_partition_key(fetch->topic, fetch->index));
+        p->is_read = false;
+    }
+    fetch->topic->read_count--;
+    krc_fetch_not_ready(fetch);
+    unlist(fetching, fetch);
+    free(fetch);
+}
+
+/* Records and offsets from the old leader may not exist in the new leader's log. */
+static void leader_changed(void *arg, struct krc_topic *topic, int32_t index)
+{
+    struct krc_fetching *fetching = arg;
+    struct krc_partition_fetch *fetch = krc_fetch_find(fetching, topic, index);
+    enum krc_query_type asked = fetch->query.type;
+    if (asked == KRC_QUERY_OFFSET || asked == KRC_QUERY_EPOCH_END)
+        krc_query_drop(&fetch->query);
+    krc_fetch_discard(fetch);
+    fetch->preferred = -1;
+    fetching->unplaced = true;
+    fetch->backoff.not_before_ms = 0;
+    fetch->new_epoch = true;
+    krc_fetch_ready(fetch);
+}
+
+void krc_fetching_open(struct krc_fetching *fetching, struct krc_link *link,
+                       struct krc_nodes *nodes, struct krc_metadata *metadata,
+                       struct krc_queries *queries)
+{
+    *fetching = (struct krc_fetching){.link = link,
+                                      .nodes = nodes,
+                                      .metadata = metadata,
+                                      .queries = queries,
+                                      .wake_ms = INT64_MAX};
+    fetching->last = &fetching->list;
+    fetching->last_ready = &fetching->ready;
+    fetching->last_session = &fetching->sessions;
+    metadata->leader_changed = leader_changed;
+    metadata->leader_changed_arg = fetching;
+}
+
+void krc_fetching_close(struct krc_fetching *fetching)
+{
+    krc_sessions_sweep(fetching);
+    krc_index_free(&fetching->sessions_by_id);
+    krc_index_free(&fetching->by_partition);
+}

@@ -1,0 +1,29 @@
+/*
+ * Fetches partitions from a cluster, in one fetch session with each broker.
+ *
+ *   partition.h  one partition: the wanted offset and completed fetches
+ *   session.h    fetch sessions (KIP-227)
+ *   request.h    which partitions to fetch from which broker, and when
+ *   response.h   handles the answers
+ *   stalled.h    reports partitions that make no progress
+ */
+#ifndef KRC_KAFKA_CLUSTER_FETCH_FETCHING_H
+#define KRC_KAFKA_CLUSTER_FETCH_FETCHING_H
+
+#include "kafka/cluster/fetch/partition.h"
+#include "kafka/cluster/fetch/request.h"
+
+void krc_fetching_open(struct krc_fetching *fetching, struct krc_link *link,
+                       struct krc_nodes *nodes, struct krc_metadata *metadata,
+                       struct krc_queries *queries);
+
+/* Call after all partitions and connections were closed. */
+void krc_fetching_close(struct krc_fetching *fetching);
+
+/* Starts fetching a partition that metadata has.  `owner` is its reader. */
+int krc_fetch_open(struct krc_partition_fetch **fetch, struct krc_fetching *fetching,
+                   struct krc_topic *topic, int32_t index, void *owner,
+                   krc_error *error) KRC_MUST_USE;
+void krc_fetch_close(struct krc_partition_fetch *fetch);
+
+#endif

@@ -1,0 +1,180 @@
+/*
+ * The state of one fetched partition: ready, wanted offset, completed fetches.
+ */
+#include "kafka/cluster/fetch/partition.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/list.h"
+#include "kafka/protocol/rights.h"
+
+struct krc_partition_fetch *krc_fetch_find(const struct krc_fetching *fetching,
+                                           const struct krc_topic *topic, int32_t index)
+{
+    return krc_index_find(&fetching->by_partition, krc_partition_key(topic, index));
+}
+
+/* ---- Ready partitions -----------------------------------------------------------------------  */
+
+struct krc_partition_fetch *krc_fetch_first_ready(const struct krc_fetching *fetching)
+{
+    return fetching->ready;
+}
+
+void krc_fetch_ready(struct krc_partition_fetch *fetch)
+{
+    struct krc_fetching *fetching = fetch->fetching;
+    if (fetch->back_ready != NULL)
+        return;
+    KRC_LIST_INSERT(fetching->last_ready, fetch, next_ready, back_ready);
+    fetching->last_ready = &fetch->next_ready;
+}
+
+void krc_fetch_not_ready(struct krc_partition_fetch *fetch)
+{
+    if (fetch->back_ready == NULL)
+        return;
+    if (fetch->next_ready == NULL)
+        fetch->fetching->last_ready = fetch->back_ready;
+    KRC_LIST_REMOVE(fetch, next_ready, back_ready);
+}
+
+bool krc_fetch_rotate(struct krc_partition_fetch *fetch, const struct krc_chunk *chunk)
+{
+    if (fetch->chunk == chunk)
+        return false;
+    fetch->chunk = chunk;
+    krc_fetch_not_ready(fetch);
+    krc_fetch_ready(fetch);
+    return true;
+}
+
+/* ---- Completed fetches ----------------------------------------------------------------------  */
+
+void krc_fetch_drained(struct krc_partition_fetch *fetch)
+{
+    struct krc_frame *frame = fetch->completed[0].frame;
+    fetch->wanted = fetch->completed[0].end;
+    if (--frame->readers == 0 && frame->undrained != NULL)
+        --*frame->undrained;
+    krc_frame_drop(frame);
+    fetch->completed[0] = fetch->completed[1];
+    fetch->completed_count--;
+}
+
+void krc_fetch_discard(struct krc_partition_fetch *fetch)
+{
+    fetch->fetch_generation++;
+    while (fetch->completed_count > 0) {
+        fetch->fetching->dropped_bytes += (int64_t)fetch->completed[0].records.len;
+        krc_fetch_drained(fetch);
+    }
+    fetch->wanted = -1;
+    fetch->probe.state = KRC_PROBE_NONE;
+    fetch->out_of_range = false;
+}
+
+const char *krc_fetch_check(const struct krc_partition_fetch *fetch)
+{
+    const struct krc_completed_fetch *completed = fetch->completed;
+    if (fetch->completed_count < 0 || fetch->completed_count > KRC_COMPLETED_MOST)
+        return "a partition keeps at most two completed fetches";
+    for (int i = 0; i < fetch->completed_count; i++)
+        if (completed[i].frame == NULL || completed[i].begin > completed[i].end)
+            return "a completed fetch has a response, and ends after it begins";
+    if (fetch->completed_count == 2 && completed[1].begin < completed[0].end)
+        return "completed fetches follow each other";
+    if (fetch->in_flight && fetch->session == NULL)
+        return "only a session fetches";
+    return NULL;
+}
+
+void krc_fetch_want(struct krc_partition_fetch *fetch, int64_t offset)
+{
+    KRC_CHECK(krc_fetch_check(fetch));
+    const struct krc_completed_fetch *first = &fetch->completed[0];
+    bool has_it = fetch->completed_count > 0 && first->begin <= offset && offset < first->end;
+    bool awaits_it = fetch->completed_count == 0 && fetch->in_flight &&
+                     fetch->sent_generation == fetch->fetch_generation &&
+                     fetch->sent_offset == offset;
+    if (fetch->wanted == offset)
+        return;
+    if (!has_it && !awaits_it)
+        krc_fetch_discard(fetch);
+    fetch->wanted = offset;
+    fetch->out_of_range = false;
+}
+
+static void wake_later(struct krc_partition_fetch *fetch)
+{
+    struct krc_fetching *fetching = fetch->fetching;
+    if (krc_backoff_waits(fetching->link, &fetch->backoff))
+        fetching->wake_ms = krc_sooner(fetching->wake_ms, fetch->backoff.not_before_ms);
+}
+
+void krc_fetch_wait(struct krc_partition_fetch *fetch)
+{
+    krc_backoff_fail(fetch->fetching->link, &fetch->backoff);
+    wake_later(fetch);
+}
+
+void krc_fetch_repeat(struct krc_partition_fetch *fetch)
+{
+    krc_backoff_repeat(fetch->fetching->link, &fetch->backoff);
+    wake_later(fetch);
+}
+
+void krc_fetch_pause(struct krc_partition_fetch *fetch, bool paused)
+{
+    if (paused && !fetch->paused)
+        krc_fetch_discard(fetch); /* unread records would block other partitions */
+    fetch->paused = paused;
+    krc_fetch_ready(fetch);
+}
+
+int krc_fetch_explain(const struct krc_partition_fetch *r, krc_error *error)
+{
+    int rc;
+    if (r->failed_size > 0 && r->failed_size <= r->fetching->link->settings.receive_max_bytes)
+        rc = krc_fail(error, r->rc,
+                      "%s-%d: %s returned only part of the batch at offset %lld, which has %lld "
+                      "bytes, of %lld requested",
+                      r->topic->name, (int)r->index, krc_fetch_broker(r), (long long)r->failed_at,
+                      (long long)r->failed_size, (long long)r->max_bytes);
+    else if (r->failed_size > 0)
+        rc = krc_fail(error, r->rc,
+                      "%s-%d: the response at offset %lld has %lld bytes, which exceeds "
+                      "receive.message.max.bytes (%lld); raise it",
+                      r->topic->name, (int)r->index, (long long)r->failed_at,
+                      (long long)r->failed_size,
+                      (long long)r->fetching->link->settings.receive_max_bytes);
+    else
+        rc = krc_fail(error, r->rc, "%s-%d: %s cannot return offset %lld: %s (%s)", r->topic->name,
+                      (int)r->index, krc_fetch_broker(r), (long long)r->failed_at,
+                      krc_kafka_error_name(r->failed_code),
+                      krc_refusal_text(KRC_API_FETCH, r->failed_code));
+    krc_error_at(error, r->topic->name, r->index, r->failed_at, -1);
+    return rc;
+}
+
+const char *krc_fetch_broker(const struct krc_partition_fetch *fetch)
+{
+    struct krc_fetching *fetching = fetch->fetching;
+    struct krc_partition_info *p = krc_partition_info(fetch->topic, fetch->index);
+    struct krc_node *node =
+        krc_node_find(fetching->nodes, fetch->preferred >= 0 ? fetch->preferred : p->leader_id);
+    if (node == NULL)
+        return "an unknown broker";
+    snprintf(fetching->text, sizeof fetching->text, "%s:%d", node->host, (int)node->port);
+    return fetching->text;
+}
+
+void krc_fetch_answered(struct krc_partition_fetch *fetch)
+{
+    fetch->in_flight = false;
+    if (fetch->awaited)
+        krc_fetch_ready(fetch);
+    fetch->awaited = false;
+}

@@ -1,0 +1,425 @@
+/*
+ * Chooses partitions, builds Fetch requests, and decides when to send them.
+ */
+#include "kafka/cluster/fetch/request.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "kafka/cluster/fetch/response.h"
+#include "kafka/cluster/fetch/sizing.h"
+
+/* ---- Which partitions -----------------------------------------------------------------------  */
+
+static bool is_fetchable(const struct krc_partition_fetch *r)
+{
+    return r->wanted >= 0 && !r->paused && r->rc >= 0 && !r->out_of_range && !r->new_epoch &&
+           r->completed_count < KRC_COMPLETED_MOST &&
+           !krc_backoff_waits(r->fetching->link, &r->backoff) &&
+           krc_fetch_next_offset(r) < r->until;
+}
+
+/* The leader, or a replica in our rack that the leader named, until that expires. */
+static struct krc_node *node_of(struct krc_partition_fetch *r)
+{
+    struct krc_partition_info *p = krc_partition_info(r->topic, r->index);
+    if (r->preferred >= 0 && r->preferred_to_ms <= r->fetching->link->now_ms)
+        r->preferred = -1;
+    struct krc_node *node =
+        r->preferred < 0 ? NULL : krc_node_find(r->fetching->nodes, r->preferred);
+    if (node != NULL && !krc_node_is_out_of_reach(node))
+        return node;
+    r->preferred = -1;
+    node = p == NULL ? NULL : krc_node_find(r->fetching->nodes, p->leader_id);
+    if (node == NULL)
+        krc_metadata_refresh(r->fetching->metadata);
+    return node;
+}
+
+static int32_t leader_epoch(const struct krc_partition_fetch *r)
+{
+    return krc_partition_info(r->topic, r->index)->leader_epoch;
+}
+
+/* How many partitions a request may include. */
+static size_t most_partitions(const struct krc_session *session)
+{
+    enum { PARTITION_BYTES = 100 }; /* roughly, in a response, for a partition without records */
+    if (session->alone > 0)
+        return 1;
+    int32_t most_bytes = session->sizing.most_bytes;
+    return most_bytes > 0 ? 1 + (size_t)most_bytes / PARTITION_BYTES : SIZE_MAX;
+}
+
+static enum krc_fetch_purpose purpose_of(const struct krc_session *session,
+                                         const struct krc_partition_fetch *r)
+{
+    int64_t now_ms = session->fetching->link->now_ms;
+    enum krc_fetch_purpose purpose = krc_probe_wants(&r->probe, krc_fetch_next_offset(r), now_ms);
+    return krc_probe_may(&session->probes, purpose, now_ms) ? purpose : KRC_FETCH_USUAL;
+}
+
+/* The partitions to request from this broker, in the order in which it should serve them: those
+ * with the most urgent purpose. */
+static size_t choose(struct krc_fetching *fetching, struct krc_node *node,
+                     struct krc_session *session, struct krc_partition_fetch **list)
+{
+    size_t count = 0, most = most_partitions(session);
+    struct krc_partition_fetch *r = fetching->rotation;
+    session->purpose = KRC_FETCH_USUAL;
+    for (size_t i = 0; i < fetching->count && count < most; i++, r = r->next) {
+        if (r == NULL)
+            r = fetching->list;
+        if (!is_fetchable(r) || node_of(r) != node)
+            continue;
+        enum krc_fetch_purpose purpose = purpose_of(session, r);
+        if (purpose < session->purpose)
+            continue;
+        if (purpose > session->purpose)
+            count = 0;
+        session->purpose = purpose;
+        if (count == 0 || purpose != KRC_FETCH_AGAIN)
+            list[count++] = r;
+        else if (r->probe.due_ms < list[0]->probe.due_ms)
+            list[0] = r; /* it has waited longer */
+        if (purpose == KRC_FETCH_ALONE)
+            break;
+    }
+    return krc_sizing_select(session, list, count);
+}
+
+/* ---- The request ---------------------------------------------------------------------------- */
+
+/* A change of the window alone does not count: it would list every idle partition again. */
+static bool is_as_sent(const struct krc_partition_fetch *r)
+{
+    return r->sent_offset == krc_fetch_next_offset(r) && r->sent_epoch == leader_epoch(r) &&
+           r->sent_max_bytes == r->max_bytes && krc_uuid_equal(&r->sent_topic_id, &r->topic->id);
+}
+
+static struct krc_fetch_request_partition describe(const struct krc_partition_fetch *r,
+                                                   int32_t max_bytes)
+{
+    return (struct krc_fetch_request_partition){
+        .index = r->index,
+        .current_leader_epoch = leader_epoch(r),
+        .fetch_offset = krc_fetch_next_offset(r),
+        .last_fetched_epoch = -1,
+        .log_start_offset = -1,
+        .max_bytes = r->max_bytes > max_bytes ? r->max_bytes : max_bytes,
+    };
+}
+
+/* Lists partitions that are new or changed in the session, grouped by topic. */
+static int name_partitions(struct krc_arena *arena, struct krc_fetch_request *request,
+                           struct krc_partition_fetch **list, size_t count,
+                           const struct krc_session *known)
+{
+    struct krc_fetch_request_partition *parts = krc_arena_take(arena, (count + 1) * sizeof *parts);
+    request->topics = krc_arena_take(arena, (count + 1) * sizeof *request->topics);
+    if (parts == NULL || request->topics == NULL)
+        return KRC_E_NOMEM;
+    const struct krc_topic *last = NULL;
+    for (size_t i = 0; i < count; i++) {
+        const struct krc_partition_fetch *r = list[i];
+        if (known->id != 0 && r->session == known && is_as_sent(r))
+            continue;
+        if (r->topic != last)
+            request->topics[request->topic_count++] = (struct krc_fetch_request_topic){
+                .name = krc_bytes_of(r->topic->name), .id = r->topic->id, .partitions = parts};
+        last = r->topic;
+        request->topics[request->topic_count - 1].partition_count++;
+        *parts++ = describe(r, krc_sizing_partition_bytes(known));
+    }
+    return KRC_OK;
+}
+
+static int name_forgotten(struct krc_arena *arena, struct krc_fetch_request *request,
+                          struct krc_session *session)
+{
+    size_t count = session->forgotten_count;
+    request->forgotten = krc_arena_take(arena, (count + 1) * sizeof *request->forgotten);
+    if (request->forgotten == NULL)
+        return KRC_E_NOMEM;
+    for (size_t i = 0; i < count; i++) {
+        struct krc_forgotten *f = &session->forgotten[i];
+        request->forgotten[request->forgotten_count++] =
+            (struct krc_fetch_forgotten_topic){.name = krc_bytes_of(f->topic->name),
+                                               .id = f->topic_id,
+                                               .partitions = &f->index,
+                                               .partition_count = 1};
+    }
+    return KRC_OK;
+}
+
+/* Removes partitions that are not requested now, or whose topic id changed. */
+static int forget_members(struct krc_session *session, uint32_t mark)
+{
+    for (size_t i = 0; i < session->count; i++) {
+        struct krc_partition_fetch *r = session->members[i];
+        if (r == NULL)
+            continue;
+        bool renamed = session->by_id && !krc_uuid_equal(&r->sent_topic_id, &r->topic->id);
+        if (r->mark == mark && !renamed)
+            continue;
+        r->session = NULL;
+        if (session->id != 0 && krc_session_forget(session, r) < 0)
+            return KRC_E_NOMEM;
+    }
+    return KRC_OK;
+}
+
+static int set_members(struct krc_session *session, struct krc_partition_fetch **list, size_t count)
+{
+    if (count > session->capacity) {
+        struct krc_partition_fetch **members = realloc(session->members, count * sizeof *members);
+        if (members == NULL)
+            return KRC_E_NOMEM;
+        session->members = members;
+        session->capacity = count;
+    }
+    for (size_t i = 0; i < count; i++) {
+        struct krc_partition_fetch *r = list[i];
+        session->members[i] = r;
+        r->member_at = i;
+        r->session = session;
+        r->in_flight = true;
+        r->sent_generation = r->fetch_generation;
+        r->sent_offset = krc_fetch_next_offset(r);
+        r->sent_epoch = leader_epoch(r);
+        r->sent_max_bytes = r->max_bytes;
+        r->sent_topic_id = r->topic->id;
+    }
+    session->count = count;
+    return KRC_OK;
+}
+
+/* From version 13 on, topics are named by id, so all of them need one. */
+static int16_t version_for(const struct krc_conn *conn, struct krc_partition_fetch **list,
+                           size_t count)
+{
+    int16_t version = krc_conn_version(conn, &krc_fetch_api);
+    for (size_t i = 0; i < count; i++)
+        if (krc_fetch_by_id(version) && krc_uuid_is_zero(&list[i]->topic->id))
+            version = 12;
+    return version;
+}
+
+/* A partition is in one session only: it may come from another broker's. */
+static void leave_others(struct krc_session *session, struct krc_partition_fetch **list,
+                         size_t count, uint32_t mark)
+{
+    for (size_t i = 0; i < count; i++) {
+        if (list[i]->session != NULL && list[i]->session != session)
+            krc_session_leave(list[i]->session, list[i]);
+        list[i]->mark = mark;
+    }
+    krc_session_check_returned(session, mark);
+}
+
+/*
+ * Max wait to send.  An empty fetch costs the broker two passes over its partitions, so with many
+ * idle partitions we wait longer: 2x from many_partitions on, 3x from twice that.  Not with
+ * fetch.min.bytes > 1, where the configured wait bounds latency.
+ */
+static int32_t fetch_wait_ms(const struct krc_session *session, size_t count)
+{
+    enum { MOST_TIMES = 8 };
+    const struct krc_cluster_settings *s = &session->fetching->link->settings;
+    int64_t times = krc_sooner(MOST_TIMES, 1 + (int64_t)(count / s->many_partitions));
+    bool somebody_waits = session->fetching->wake_ms != INT64_MAX; /* in backoff */
+    if (!session->nothing_came || somebody_waits || session->undrained > 0 ||
+        s->fetch_min_bytes > 1)
+        return s->fetch_max_wait_ms;
+    return (int32_t)krc_sooner(INT32_MAX, s->fetch_max_wait_ms * times);
+}
+
+static int send(struct krc_session *session, struct krc_conn *conn,
+                struct krc_partition_fetch **list, size_t count, krc_error *error)
+{
+    struct krc_fetching *fetching = session->fetching;
+    const struct krc_cluster_settings *s = &fetching->link->settings;
+
+    int16_t version = version_for(conn, list, count);
+    bool by_id = krc_fetch_by_id(version);
+    if (session->count > 0 && session->by_id != by_id)
+        krc_session_reset(session, session->id);
+    session->by_id = by_id;
+    int32_t wait_ms = krc_probe_send(&session->probes, session->purpose,
+                                     fetch_wait_ms(session, count), fetching->link->now_ms);
+    struct krc_fetch_request request = {
+        .max_wait_ms = wait_ms,
+        .min_bytes = s->fetch_min_bytes,
+        .max_bytes = krc_sizing_max_bytes(session),
+        .isolation_level = s->read_committed,
+        .rack = krc_bytes_of(s->rack),
+    };
+    uint32_t mark = ++fetching->mark;
+    leave_others(session, list, count, mark);
+    if (forget_members(session, mark) < 0 ||
+        name_partitions(&fetching->link->arena, &request, list, count, session) < 0 ||
+        name_forgotten(&fetching->link->arena, &request, session) < 0 ||
+        set_members(session, list, count) < 0)
+        return krc_fail_nomem(error, count * sizeof *list);
+    request.session_id = session->id;
+    request.session_epoch = session->epoch;
+    KRC_TRY(krc_conn_send(conn, &krc_fetch_api, version, &request, wait_ms, krc_session_answered,
+                          session, error));
+    fetching->link->frames->expected = (size_t)request.max_bytes;
+    session->forgotten_count = 0;
+    session->sent_count = count;
+    session->in_flight = true;
+    session->sent_at_ms = fetching->link->now_ms;
+    session->wait_ms = wait_ms;
+    fetching->rotation =
+        fetching->rotation != NULL ? fetching->rotation->next : fetching->list->next;
+    return KRC_OK;
+}
+
+/* ---- Time ----------------------------------------------------------------------------------- */
+
+static bool has_room(const struct krc_fetching *fetching, const struct krc_session *session)
+{
+    size_t held = fetching->link->frames->held;
+    return session->undrained < KRC_COMPLETED_MOST &&
+           (held == 0 || (int64_t)held + krc_sizing_max_bytes(session) <=
+                             fetching->link->settings.buffered_max_bytes);
+}
+
+static bool is_asked_for(const struct krc_partition_fetch *r, const struct krc_session *session)
+{
+    return r->session == session && r->in_flight && r->sent_generation == r->fetch_generation &&
+           r->sent_offset == krc_fetch_next_offset(r);
+}
+
+bool krc_fetch_expects_more(struct krc_partition_fetch *r)
+{
+    int64_t stable = r->completed[0].last_stable_offset;
+    if (r->completed_count != 1 || (stable >= 0 && krc_fetch_next_offset(r) >= stable) ||
+        !is_fetchable(r))
+        return false;
+    struct krc_node *node = node_of(r);
+    if (node == NULL)
+        return false;
+    const struct krc_session *session = krc_session_of(r->fetching, node->id);
+    if (session == NULL)
+        return false;
+    return session->in_flight ? is_asked_for(r, session)
+                              : !krc_backoff_waits(r->fetching->link, &session->backoff) &&
+                                    has_room(r->fetching, session);
+}
+
+/* When the answer would be due with the configured wait. */
+static int64_t usual_end(const struct krc_session *session)
+{
+    return session->sent_at_ms + session->fetching->link->settings.fetch_max_wait_ms;
+}
+
+/* Closes the connection when another partition must be fetched during an extended wait: a broker
+ * answers in order. */
+static void cut_short(struct krc_session *session, struct krc_node *node)
+{
+    struct krc_fetching *fetching = session->fetching;
+    int32_t id = session->id;
+    struct krc_partition_fetch *r = fetching->list;
+    if (!session->in_flight || session->purpose == KRC_FETCH_FULL_WAIT ||
+        fetching->link->now_ms < usual_end(session) ||
+        fetching->link->now_ms >= session->sent_at_ms + session->wait_ms)
+        return;
+    while (r != NULL && (!is_fetchable(r) || node_of(r) != node || is_asked_for(r, session)))
+        r = r->next;
+    if (r == NULL)
+        return;
+    session->nothing_came = false;
+    session->is_cut = true;
+    krc_conn_close(node->conns[KRC_FOR_FETCHING], "another partition must be fetched");
+    session->is_cut = false;
+    krc_backoff_clear(&session->backoff);
+    krc_session_reset(session, id);
+}
+
+static void fetch_from(struct krc_session *session, struct krc_node *node)
+{
+    struct krc_fetching *fetching = session->fetching;
+    krc_error error;
+    cut_short(session, node);
+    if (session->undrained == 0)
+        krc_window_read(&session->sizing.window, fetching->link->now_ms);
+    if (session->in_flight || krc_backoff_waits(fetching->link, &session->backoff) ||
+        !has_room(fetching, session))
+        return;
+    krc_arena_reset(&fetching->link->arena);
+    struct krc_partition_fetch **list =
+        krc_arena_take(&fetching->link->arena, (fetching->count + 1) * sizeof *list);
+    size_t count = list == NULL ? 0 : choose(fetching, node, session, list);
+    struct krc_conn *conn = count == 0 ? NULL : krc_node_conn(node, KRC_FOR_FETCHING);
+    if (conn != NULL && send(session, conn, list, count, &error) < 0) {
+        krc_session_reset(session, session->id);
+        krc_backoff_fail(fetching->link, &session->backoff);
+    }
+}
+
+/* When the first partition in backoff may be fetched. */
+static int64_t next_wake(struct krc_fetching *fetching)
+{
+    if (fetching->wake_ms > fetching->link->now_ms)
+        return fetching->wake_ms;
+    fetching->wake_ms = INT64_MAX;
+    for (const struct krc_partition_fetch *r = fetching->list; r != NULL; r = r->next)
+        if (krc_backoff_waits(fetching->link, &r->backoff))
+            fetching->wake_ms = krc_sooner(fetching->wake_ms, r->backoff.not_before_ms);
+    return fetching->wake_ms;
+}
+
+/* Whether a connection exists to the broker that it is fetched from. */
+static bool is_placed(const struct krc_partition_fetch *r)
+{
+    const struct krc_partition_info *p = krc_partition_info(r->topic, r->index);
+    const struct krc_node *node =
+        p == NULL
+            ? NULL
+            : krc_node_find(r->fetching->nodes, r->preferred >= 0 ? r->preferred : p->leader_id);
+    return node != NULL && node->conns[KRC_FOR_FETCHING] != NULL;
+}
+
+/* Creates connections to new brokers.  Which ones are needed changes rarely. */
+static void place_remotes(struct krc_fetching *fetching)
+{
+    if (!fetching->unplaced && fetching->placed_at == fetching->metadata->generation)
+        return;
+    fetching->placed_at = fetching->metadata->generation;
+    fetching->unplaced = false;
+    for (struct krc_partition_fetch *r = fetching->list; r != NULL; r = r->next) {
+        struct krc_node *node = is_fetchable(r) ? node_of(r) : NULL;
+        if (node != NULL)
+            krc_node_approach(node);
+        fetching->unplaced |= !is_placed(r);
+    }
+}
+
+static int64_t fetch_next(const struct krc_session *session, int64_t next_ms)
+{
+    const struct krc_fetching *fetching = session->fetching;
+    if (krc_backoff_waits(fetching->link, &session->backoff))
+        next_ms = krc_sooner(next_ms, session->backoff.not_before_ms);
+    if (session->in_flight && usual_end(session) > fetching->link->now_ms)
+        next_ms = krc_sooner(next_ms, usual_end(session));
+    return next_ms;
+}
+
+int64_t krc_fetching_tick(struct krc_fetching *fetching)
+{
+    int64_t next_ms = next_wake(fetching);
+    krc_sessions_sweep(fetching);
+    place_remotes(fetching);
+    for (struct krc_conn *conn = fetching->nodes->conns; conn != NULL; conn = conn->next) {
+        if (conn->purpose != KRC_FOR_FETCHING)
+            continue;
+        struct krc_session *session = krc_session_of(fetching, conn->node->id);
+        if (session == NULL) /* out of memory */
+            return fetching->link->now_ms + fetching->link->settings.retry_backoff_ms;
+        fetch_from(session, conn->node);
+        next_ms = fetch_next(session, next_ms);
+    }
+    return next_ms;
+}

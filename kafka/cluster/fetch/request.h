@@ -1,0 +1,15 @@
+/*
+ * Fetch requests: which partitions to fetch from which broker, and when.
+ */
+#ifndef KRC_KAFKA_CLUSTER_FETCH_REQUEST_H
+#define KRC_KAFKA_CLUSTER_FETCH_REQUEST_H
+
+#include "kafka/cluster/fetch/partition.h"
+
+/* Whether a request for what follows the only completed fetch is in flight, or about to be sent. */
+bool krc_fetch_expects_more(struct krc_partition_fetch *fetch);
+
+/* Sends the requests that are due; returns when to call again. */
+int64_t krc_fetching_tick(struct krc_fetching *fetching);
+
+#endif

@@ -1,0 +1,156 @@
+/*
+ * The size limit of a Fetch request, and which of the partitions that are behind it includes.
+ */
+#include "kafka/cluster/fetch/sizing.h"
+
+#include <stdlib.h>
+
+enum { MOST_BYTES = 50 << 20 }; /* the default of Kafka's clients, so every broker serves it */
+
+static const struct krc_cluster_settings *settings_of(const struct krc_session *session)
+{
+    return &session->fetching->link->settings;
+}
+
+/* ---- How many bytes ------------------------------------------------------------------------- */
+
+/* How far a limit may grow.  A broker has two unread responses, and the application may keep batches
+ * of a third.  If it keeps more, no response takes all the room that is left. */
+static int64_t room(const struct krc_session *session)
+{
+    const struct krc_cluster_settings *s = settings_of(session);
+    int64_t responses = (KRC_COMPLETED_MOST + 1) * (int64_t)session->fetching->sessions_by_id.count;
+    int64_t left = s->buffered_max_bytes - (int64_t)session->fetching->link->frames->held;
+    return krc_sooner(krc_sooner(s->buffered_max_bytes / responses, MOST_BYTES),
+                      krc_sooner(left, s->receive_max_bytes) / 2);
+}
+
+static int64_t window_bytes(const struct krc_session *session)
+{
+    return krc_sooner(session->sizing.window.bytes, room(session));
+}
+
+static int64_t larger(int64_t a, int64_t b)
+{
+    return a > b ? a : b;
+}
+
+int32_t krc_sizing_partition_bytes(const struct krc_session *session)
+{
+    const struct krc_cluster_settings *s = settings_of(session);
+    return (int32_t)larger(s->partition_max_bytes, s->partition_grows ? window_bytes(session) : 0);
+}
+
+int32_t krc_sizing_max_bytes(const struct krc_session *session)
+{
+    const struct krc_cluster_settings *s = settings_of(session);
+    const struct krc_sizing *sizing = &session->sizing;
+    int64_t window = window_bytes(session);
+    if (sizing->most_bytes > 0)
+        return sizing->most_bytes;
+    if (s->fetch_grown_bytes > 0)
+        return (int32_t)larger(larger(s->fetch_max_bytes, window),
+                               krc_sooner(sizing->grown_bytes, room(session)));
+    if (krc_sizing_partition_bytes(session) == s->partition_max_bytes)
+        return s->fetch_max_bytes;
+    /* The user has set it, perhaps far too high for partitions that may each take the window. */
+    int64_t usual = (int64_t)sizing->fetchable_count * s->partition_max_bytes;
+    return (int32_t)krc_sooner(s->fetch_max_bytes, larger(window, usual));
+}
+
+/* For many partitions: a multiple of the last response, but no more than would arrive well within
+ * the timeout. */
+static int32_t grown_bytes(const struct krc_session *session, size_t bytes)
+{
+    enum { TIMES = 8 };
+    const struct krc_cluster_settings *s = settings_of(session);
+    int64_t took_ms = session->fetching->link->now_ms - session->sent_at_ms + 1;
+    int64_t times = krc_sooner(TIMES, s->request_timeout_ms / 4 / took_ms);
+    int64_t useful = (int64_t)session->sizing.fetchable_count * (s->fetch_max_bytes / 2);
+    return (int32_t)krc_sooner((int64_t)bytes * times, krc_sooner(useful, s->fetch_grown_bytes));
+}
+
+/* A broker always returns one whole batch, however low the limit is. */
+void krc_sizing_cut(struct krc_session *session, size_t received)
+{
+    int64_t half = krc_sooner((int64_t)received, settings_of(session)->fetch_max_bytes) / 2;
+    session->sizing.most_bytes = half > 0 ? (int32_t)half : 1;
+}
+
+/* ---- Which partitions ----------------------------------------------------------------------- */
+
+/* Only a partition that is behind can wait: for others, the request is how we learn of records. */
+static bool can_wait(const struct krc_partition_fetch *r)
+{
+    return krc_fetch_next_offset(r) < krc_fetch_visible_end(r) && !r->awaited && !r->is_stuck;
+}
+
+static int by_longest_wait(const void *left, const void *right)
+{
+    const struct krc_partition_fetch *a = *(struct krc_partition_fetch *const *)left;
+    const struct krc_partition_fetch *b = *(struct krc_partition_fetch *const *)right;
+    return (a->queued_at > b->queued_at) - (a->queued_at < b->queued_at);
+}
+
+/* How many partitions fill a response.  With fetch.min.bytes, too few would delay it. */
+static size_t enough_partitions(const struct krc_session *session)
+{
+    const struct krc_cluster_settings *s = settings_of(session);
+    if (session->sizing.partition_bytes == 0 || s->fetch_min_bytes > 1)
+        return SIZE_MAX;
+    return (size_t)krc_sizing_max_bytes(session) / session->sizing.partition_bytes +
+           s->spare_partitions;
+}
+
+size_t krc_sizing_select(struct krc_session *session, struct krc_partition_fetch **list,
+                         size_t count)
+{
+    size_t enough = enough_partitions(session), behind = 0, kept = 0;
+    session->sizing.fetchable_count = count;
+    for (size_t i = 0; i < count; i++) {
+        list[i]->is_selected = false;
+        behind += can_wait(list[i]);
+    }
+    if (behind <= enough)
+        return count;
+    qsort(list, count, sizeof *list, by_longest_wait);
+    for (size_t i = 0, taken = 0; i < count; i++) {
+        list[i]->is_selected = can_wait(list[i]) && taken++ < enough;
+        if (list[i]->is_selected || !can_wait(list[i]))
+            list[kept++] = list[i];
+    }
+    return kept;
+}
+
+/* They do not move to the end of the queue: a large batch is only returned when its partition has
+ * become the first one of the broker's session. */
+void krc_sizing_find_stuck(struct krc_session *session, uint64_t queue_end)
+{
+    struct krc_partition_fetch **members = session->members;
+    for (size_t i = 0; i < session->count; i++)
+        if (members[i] != NULL && members[i]->is_selected && members[i]->queued_at > queue_end)
+            return;
+    for (size_t i = 0; i < session->count; i++)
+        if (members[i] != NULL && members[i]->is_selected)
+            members[i]->is_stuck = true;
+}
+
+void krc_sizing_answered(struct krc_session *session, size_t bytes, size_t filled,
+                         int64_t round_trip_ms)
+{
+    const struct krc_fetching *fetching = session->fetching;
+    struct krc_sizing *sizing = &session->sizing;
+    bool is_low = sizing->most_bytes < settings_of(session)->fetch_max_bytes / 2;
+    krc_window_answered(&sizing->window,
+                        &(struct krc_window_response){
+                            .now_ms = fetching->link->now_ms,
+                            .bytes = (int64_t)bytes,
+                            .dropped_bytes = fetching->dropped_bytes - sizing->dropped_bytes,
+                            .round_trip_ms = round_trip_ms,
+                            .timeout_ms = settings_of(session)->request_timeout_ms,
+                        });
+    sizing->dropped_bytes = fetching->dropped_bytes;
+    sizing->grown_bytes = sizing->most_bytes > 0 ? 0 : grown_bytes(session, bytes);
+    sizing->most_bytes = is_low ? 2 * sizing->most_bytes : 0;
+    sizing->partition_bytes = filled > 0 ? bytes / filled : 0;
+}

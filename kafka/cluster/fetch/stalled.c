@@ -1,0 +1,164 @@
+/*
+ * Explains why sessions and partitions make no progress.
+ */
+#include "kafka/cluster/fetch/stalled.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "kafka/cluster/fetch/session.h"
+
+static void look_at_session(struct krc_look *look, struct krc_session *session,
+                            const struct krc_node *node)
+{
+    char name[240];
+    bool is_throttled = session->is_throttled && session->sizing.fetchable_count > 0;
+    if ((session->error_code == 0 && !is_throttled) || node == NULL) {
+        krc_look_fine(look, &session->stall);
+        return;
+    }
+    krc_node_name(node, name, sizeof name);
+    if (session->error_code == 0) {
+        krc_look_found(look, &session->stall, "", "%s: fetches are throttled: a quota is exceeded",
+                       name);
+        return;
+    }
+    krc_look_found(look, &session->stall, "", "%s: Fetch failed: %s (%s)", name,
+                   krc_kafka_error_name(session->error_code),
+                   krc_kafka_error_text(session->error_code));
+}
+
+/* ---- Partitions ----------------------------------------------------------------------------- */
+
+/* Why a partition makes no progress. */
+enum cause {
+    NOTHING,
+    NO_LEADER,
+    NO_REPLICA,
+    NO_RESULT,
+    DOUBTED,
+    OLDER_RECORDS,
+    NO_RECORDS,
+    EARLIER_END,
+    FETCH_ERROR,
+    QUERY_ERROR
+};
+
+static const char *const cause_texts[] = {
+    [NO_LEADER] = "no leader",
+    [NO_REPLICA] = "the broker names a replica to read from that krc cannot use",
+    [NO_RESULT] = "the broker answers a query without a result",
+    [DOUBTED] = "the leader is behind the position; asking the other replicas if it was replaced",
+    [OLDER_RECORDS] = "the broker returns only records before the position",
+    [NO_RECORDS] = "the broker returns no records, but its log ends later",
+    [EARLIER_END] = "the broker's log ends before the end that the leader has reported",
+};
+
+/* If no broker can be reached, all are forgotten: that says nothing about leaders. */
+static bool lacks_leader(struct krc_nodes *nodes, const struct krc_partition_info *p)
+{
+    return p->leader_id < 0 || (nodes->count > 0 && krc_node_find(nodes, p->leader_id) == NULL);
+}
+
+static enum cause cause_of(const struct krc_partition_fetch *r, int16_t *code)
+{
+    const struct krc_partition_info *p = krc_partition_info(r->topic, r->index);
+    bool asks = (r->query.state == KRC_QUERY_OPEN && !r->query.is_put_off) ||
+                r->query.state == KRC_QUERY_SENT;
+    *code = 0;
+    if (r->rc < 0 || r->paused || (r->wanted < 0 && !asks))
+        return NOTHING;
+    if (p != NULL && lacks_leader(r->fetching->nodes, p))
+        return NO_LEADER;
+    if (asks && r->query.is_doubted)
+        return DOUBTED;
+    asks &= r->query.last_error != 0 || r->last_error != KRC_KAFKA_OFFSET_OUT_OF_RANGE;
+    *code = asks ? r->query.last_error : r->last_error;
+    if (*code == KRC_KAFKA_UNSTABLE_OFFSET_COMMIT)
+        return NOTHING; /* noted by committed_query.c */
+    if (*code != 0)
+        return asks ? QUERY_ERROR : FETCH_ERROR;
+    if (asks && r->query.had_answer)
+        return NO_RESULT;
+    if (r->is_misdirected)
+        return NO_REPLICA;
+    enum krc_probe_state probe =
+        r->completed_count == 0 ? krc_probe_at(&r->probe, r->wanted) : KRC_PROBE_NONE;
+    if (probe >= KRC_PROBE_SILENT)
+        return NO_RECORDS;
+    if (probe == KRC_PROBE_AT_END && r->end_kind == KRC_END_REPORTED && r->probe.end >= 0)
+        return EARLIER_END;
+    return r->gets_older ? OLDER_RECORDS : NOTHING;
+}
+
+/* "partitions 0, 2, 5 and 3 more" */
+struct partitions {
+    char text[80];
+    int count;
+    const char *advice; /* for one of them; NULL: none */
+};
+
+static void add_partition(struct partitions *list, int32_t index)
+{
+    size_t len = strlen(list->text);
+    if (list->count++ < 3)
+        snprintf(list->text + len, sizeof list->text - len, "%s%d", len > 0 ? ", " : "",
+                 (int)index);
+}
+
+static void end_partitions(struct partitions *list)
+{
+    size_t len = strlen(list->text);
+    if (list->count > 3)
+        snprintf(list->text + len, sizeof list->text - len, " and %d more", list->count - 3);
+}
+
+static void report_partitions(struct krc_look *look, struct krc_topic *topic, enum cause cause,
+                              int16_t code, const struct partitions *list)
+{
+    const char *plural = list->count > 1 ? "s" : "";
+    if (code == 0)
+        krc_look_found(look, &topic->stall, topic->name, "partition%s %s: %s%s%s", plural,
+                       list->text, cause_texts[cause], list->advice != NULL ? "; " : "",
+                       list->advice != NULL ? list->advice : "");
+    else
+        krc_look_found(look, &topic->stall, topic->name, "partition%s %s: %s failed: %s (%s)",
+                       plural, list->text, cause == FETCH_ERROR ? "Fetch" : "a query",
+                       krc_kafka_error_name(code), krc_kafka_error_text(code));
+}
+
+/* One sentence for each topic: the partitions with the first cause found. */
+static void look_at_topic(const struct krc_fetching *fetching, struct krc_look *look,
+                          struct krc_topic *topic)
+{
+    struct partitions list = {.text = ""};
+    enum cause cause = NOTHING, its;
+    int16_t code = 0, its_code;
+    for (int32_t i = 0; i < topic->partition_count; i++) {
+        const struct krc_partition_fetch *r =
+            topic->partitions[i].is_read ? krc_fetch_find(fetching, topic, i) : NULL;
+        its = r == NULL ? NOTHING : cause_of(r, &its_code);
+        if (cause == NOTHING && its != NOTHING) {
+            cause = its;
+            code = its_code;
+        }
+        if (its != NOTHING && its == cause && its_code == code)
+            add_partition(&list, i);
+        if (its == NO_RECORDS && cause == NO_RECORDS && list.advice == NULL)
+            list.advice = r->tail_advice;
+    }
+    end_partitions(&list);
+    if (cause == NOTHING)
+        krc_look_fine(look, &topic->stall);
+    else
+        report_partitions(look, topic, cause, code, &list);
+}
+
+void krc_fetching_look(struct krc_fetching *fetching, struct krc_look *look)
+{
+    for (struct krc_session *s = fetching->sessions; s != NULL; s = s->next)
+        look_at_session(look, s, krc_node_find(fetching->nodes, s->node_id));
+    for (size_t i = 0; i < fetching->metadata->count; i++)
+        if (fetching->metadata->list[i]->read_count > 0)
+            look_at_topic(fetching, look, fetching->metadata->list[i]);
+}

@@ -1,0 +1,34 @@
+/*
+ * How many bytes to request from a broker that is far away.
+ *
+ * The next fetch begins where a response ends, so only one can be in flight, and each costs a round
+ * trip.  The window is what arrives, at the present rate, in a few round trips; and no more than
+ * the reader takes while the next response is on its way.  So it grows where the round trip is the
+ * limit, and shrinks where anything else is: the link, a quota, the reader or the producers.
+ */
+#ifndef KRC_KAFKA_CLUSTER_FETCH_WINDOW_H
+#define KRC_KAFKA_CLUSTER_FETCH_WINDOW_H
+
+#include <stdint.h>
+
+/* All zero at first. */
+struct krc_window {
+    int64_t bytes;               /* the result */
+    int64_t came_ms, came_bytes; /* the last response */
+    int64_t read_ms;             /* when the reader had finished it; INT64_MAX: not yet */
+};
+
+struct krc_window_response {
+    int64_t now_ms;
+    int64_t bytes;         /* of its records */
+    int64_t dropped_bytes; /* since the last one: received in vain, because of a seek or a pause */
+    int64_t round_trip_ms; /* the shortest that was measured */
+    int64_t timeout_ms;    /* request.timeout.ms */
+};
+
+/* No response is left to read. */
+void krc_window_read(struct krc_window *window, int64_t now_ms);
+
+void krc_window_answered(struct krc_window *window, const struct krc_window_response *response);
+
+#endif

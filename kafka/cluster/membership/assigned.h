@@ -1,0 +1,165 @@
+/*
+ * The state of a group member, with its assignment and the partitions that it owns.  Both group
+ * protocols build on this.
+ */
+#ifndef KRC_KAFKA_CLUSTER_MEMBERSHIP_ASSIGNED_H
+#define KRC_KAFKA_CLUSTER_MEMBERSHIP_ASSIGNED_H
+
+#include "kafka/cluster/membership/leave.h"
+#include "kafka/cluster/metadata/discovery.h"
+#include "kafka/cluster/metadata/topics.h"
+#include "kafka/groups/assign.h"
+#include "kafka/groups/membership.h"
+
+/* The properties of the same names (docs/configuration.md); "" for none. */
+struct krc_member_settings {
+    const char *group, *instance_id, *rack, *server_assignor;
+    bool is_classic;
+    bool exclude_internal_topics; /* classic only; else the brokers exclude them */
+    const struct krc_assignor *assignors[KRC_ASSIGNORS_MOST]; /* classic only; preferred first */
+    int assignor_count;
+    int64_t session_timeout_ms,
+        heartbeat_interval_ms;    /* classic only; else the coordinator decides */
+    int64_t max_poll_interval_ms; /* also the rebalance time-out */
+};
+
+enum krc_owned_phase {
+    KRC_PARTITION_ASSIGNED, /* to be confirmed */
+    KRC_PARTITION_OWNED,
+    KRC_PARTITION_REVOKING, /* to be committed and released */
+    KRC_PARTITION_LOST,     /* to be released; can no longer be committed */
+};
+
+struct krc_owned_partition {
+    struct krc_topic *topic;
+    int32_t partition;
+    enum krc_owned_phase phase;
+    bool is_assigned; /* included in the newest assignment */
+    uint64_t number;  /* unique for each time that a partition is assigned */
+};
+
+/* A partition in an assignment. */
+struct krc_assigned {
+    char *name;              /* classic only; else NULL */
+    struct krc_uuid id;      /* KIP-848 only */
+    struct krc_topic *topic; /* NULL: not in our metadata yet */
+    int32_t partition;
+};
+
+/* See unassigned.h. */
+struct krc_unassigned {
+    bool is_possible, is_found;
+    uint64_t generation; /* of the metadata, when `partitions` were counted */
+    int64_t partitions;  /* of the subscribed topics */
+    struct krc_bytes group;
+    struct krc_describe_groups_request body;
+    struct krc_request request;
+};
+
+/* The cluster calls its member through this, so that only programs that join link a member. */
+struct krc_membership;
+struct krc_member_ops {
+    int64_t (*tick)(
+        struct krc_membership *member); /* does what is due; returns when to call again */
+    void (*look)(struct krc_membership *member, struct krc_look *look); /* what it waits for */
+    void (*close)(struct krc_membership **member);
+};
+
+struct krc_membership {
+    const struct krc_member_ops *ops;
+    struct krc_link *link;
+    struct krc_metadata *metadata;
+    struct krc_requests *requests;
+    struct krc_member_settings settings;
+    struct krc_coordinator *coordinator;
+    enum krc_member_state state;
+    char **topics; /* subscriptions, sorted */
+    size_t topic_count;
+    struct krc_discovery *patterns; /* new topics that match are added to `topics` */
+    size_t pattern_count;
+    char *member_id;
+    int32_t epoch; /* member epoch, or generation (classic) */
+
+    struct krc_owned_partition *owned; /* sorted by topic and partition */
+    size_t owned_count;
+    uint64_t given;                /* partitions ever assigned */
+    uint64_t changes;              /* counts changes that the reader must notice */
+    uint64_t losses;               /* counts times when all partitions were lost */
+    struct krc_assigned *assigned; /* the newest assignment */
+    size_t assigned_count, unresolved;
+    uint64_t resolved_at; /* of the metadata */
+
+    struct krc_request request;  /* the request in flight */
+    enum krc_member_event event; /* to raise when it is done; _EVENT_COUNT: none */
+    struct krc_arena arena;      /* the arrays of the request */
+    union {
+        struct krc_consumer_group_heartbeat_request consumer;
+        struct krc_join_group_request join;
+        struct krc_sync_group_request sync;
+        struct krc_heartbeat_request heartbeat;
+    } body;
+    struct krc_leave_group leaving; /* the request to leave... */
+    char *leaving_id;               /* ...and the member id in it */
+
+    int64_t next_heartbeat_ms; /* when to send the next heartbeat or retry */
+    int64_t interval_ms;       /* of heartbeats */
+    struct krc_backoff backoff;
+    int64_t polled_ms;  /* when the application last polled */
+    bool reports_all;   /* KIP-848: the next heartbeat includes all fields */
+    bool reports_owned; /* the next heartbeat includes the owned partitions */
+    bool noted_waiting; /* reported that the old static member is still in the group */
+    bool noted_late;    /* reported that the application polled too late */
+
+    /* classic */
+    const struct krc_assignor *assignor; /* chosen by the group; NULL: none yet */
+    struct krc_leader_plan *leader_plan; /* NULL: we are not the leader */
+    bool skips_assignment;               /* the leader came back: the group keeps its assignment */
+    struct krc_buffer bytes;             /* the subscriptions or assignments in the request */
+    struct krc_unassigned unassigned;
+
+    int16_t last_error; /* of the last answer */
+    struct krc_stall stall;
+    int16_t error_code; /* REFUSED: the coordinator's error... */
+    char why[300];      /* ...and its message */
+};
+
+struct krc_owned_partition *krc_member_find(const struct krc_membership *member,
+                                            const struct krc_topic *topic, int32_t partition);
+/* Whether its offsets may be committed. */
+bool krc_member_owns(const struct krc_membership *member, const struct krc_topic *topic,
+                     int32_t partition);
+
+/* Adds an ASSIGNED partition.  Without memory it is retried after the next metadata. */
+void krc_member_add(struct krc_membership *member, struct krc_assigned *a);
+void krc_member_remove(struct krc_membership *member, struct krc_owned_partition *owned);
+
+void krc_member_send(struct krc_membership *member, const struct krc_api *api, const void *body,
+                     int64_t wait_ms, krc_answer_taker *take);
+
+/* Copies the id; false: out of memory. */
+bool krc_member_set_id(struct krc_membership *member, struct krc_bytes member_id);
+
+/* The next join gets a new id. */
+void krc_member_forget_id(struct krc_membership *member);
+
+/* Adds a partition to the newest assignment.  False: out of memory. */
+bool krc_member_assign(struct krc_membership *member, struct krc_bytes name,
+                       const struct krc_uuid *id, int32_t partition);
+
+void krc_member_forget_assignment(struct krc_membership *member);
+
+/* Updates `is_assigned` of the owned partitions. */
+void krc_member_mark_assigned(struct krc_membership *member);
+
+/* The event for the newest assignment: REVOKED if it lacks an owned partition, else ASSIGNED. */
+enum krc_member_event krc_member_check_assignment(struct krc_membership *member);
+
+/* Stores why the coordinator refused us. */
+void krc_member_refused(struct krc_membership *member, int16_t code, struct krc_bytes message);
+
+static inline struct krc_bytes krc_bytes_or_null(const char *text)
+{
+    return text == NULL || text[0] == '\0' ? (struct krc_bytes){NULL, 0} : krc_bytes_of(text);
+}
+
+#endif

@@ -1,0 +1,28 @@
+/*
+ * The request to leave a group, for ourselves or for a member that died.  After the answer, the
+ * coordinator rejects delayed requests of that member.
+ */
+#ifndef KRC_KAFKA_CLUSTER_MEMBERSHIP_LEAVE_H
+#define KRC_KAFKA_CLUSTER_MEMBERSHIP_LEAVE_H
+
+#include "kafka/cluster/metadata/request.h"
+
+struct krc_leave_group {
+    struct krc_coordinator *coordinator; /* of the group */
+    bool is_classic;
+    const char *member_id; /* must stay valid */
+    const char
+        *instance_id; /* KIP-848: keep the partitions reserved for this static member; NULL: do
+                                not */
+    /* set by krc_leave_group_put */
+    struct krc_request request; /* DONE with KRC_OK: the member is no longer in the group */
+    union {
+        struct krc_consumer_group_heartbeat_request consumer;
+        struct krc_leave_group_request classic;
+    } body;
+};
+
+/* Prepares `request`.  Set the first fields; the others are zero or left from an earlier use. */
+void krc_leave_group_put(struct krc_leave_group *leaving);
+
+#endif

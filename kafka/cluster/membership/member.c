@@ -1,0 +1,523 @@
+/*
+ * Drives the state machine of a group member.
+ */
+#include "kafka/cluster/membership/member.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "kafka/cluster/membership/classic_protocol.h"
+#include "kafka/cluster/membership/consumer_protocol.h"
+#include "kafka/cluster/membership/leader_plan.h"
+#include "kafka/protocol/rights.h"
+
+/* ---- Owned partitions -----------------------------------------------------------------------  */
+
+static bool any_in(const struct krc_membership *member, enum krc_owned_phase phase)
+{
+    for (size_t i = 0; i < member->owned_count; i++)
+        if (member->owned[i].phase == phase)
+            return true;
+    return false;
+}
+
+/* Partitions that were not confirmed are removed at once. */
+static void release_all(struct krc_membership *member, enum krc_owned_phase phase)
+{
+    for (size_t i = member->owned_count; i-- > 0;) {
+        struct krc_owned_partition *owned = &member->owned[i];
+        if (owned->phase == KRC_PARTITION_ASSIGNED)
+            krc_member_remove(member, owned);
+        else if (owned->phase != KRC_PARTITION_LOST)
+            owned->phase = phase;
+    }
+    member->changes++;
+}
+
+/* ---- Actions of the state machine -----------------------------------------------------------  */
+
+static void share(struct krc_membership *member)
+{
+    uint64_t before = member->changes;
+    krc_member_mark_assigned(member);
+    for (size_t i = member->owned_count; i-- > 0;) {
+        struct krc_owned_partition *owned = &member->owned[i];
+        if (owned->is_assigned)
+            continue;
+        member->changes += owned->phase != KRC_PARTITION_REVOKING;
+        if (owned->phase == KRC_PARTITION_ASSIGNED)
+            krc_member_remove(member, owned);
+        else if (owned->phase == KRC_PARTITION_OWNED)
+            owned->phase = KRC_PARTITION_REVOKING;
+    }
+    for (size_t i = 0; i < member->assigned_count; i++) {
+        struct krc_assigned *a = &member->assigned[i];
+        if (a->topic != NULL && krc_member_find(member, a->topic, a->partition) == NULL)
+            krc_member_add(member, a);
+    }
+    if (member->state == KRC_MEMBER_STABLE && member->changes != before)
+        member->reports_owned = true;
+}
+
+static void heartbeat(struct krc_membership *member)
+{
+    if (member->settings.is_classic)
+        krc_member_heartbeat_classic(member);
+    else
+        krc_member_heartbeat_consumer(member);
+}
+
+/* Whether backoff delays the next request.  make_request sends it later. */
+static bool must_wait(struct krc_membership *member)
+{
+    if (!krc_backoff_waits(member->link, &member->backoff))
+        return false;
+    krc_request_drop(&member->request);
+    member->event = KRC_MEMBER_EVENT_COUNT;
+    member->next_heartbeat_ms = member->backoff.not_before_ms;
+    return true;
+}
+
+static void join(struct krc_membership *member)
+{
+    member->reports_all = true;
+    if (must_wait(member))
+        return;
+    if (member->settings.is_classic)
+        krc_member_join_classic(member);
+    else
+        krc_member_heartbeat_consumer(member);
+}
+
+static void rejoin(struct krc_membership *member)
+{
+    member->epoch = member->settings.is_classic ? -1 : 0;
+    krc_member_forget_assignment(member);
+    join(member);
+}
+
+static void drop_all(struct krc_membership *member)
+{
+    krc_request_drop(&member->request);
+    krc_request_drop(&member->unassigned.request);
+    release_all(member, KRC_PARTITION_LOST);
+    krc_member_forget_assignment(member);
+    member->losses++;
+}
+
+/* A static member of a classic group does not leave: its partitions stay reserved until the session
+ * times out. */
+static void leave_group(struct krc_membership *member)
+{
+    const struct krc_member_settings *settings = &member->settings;
+    bool is_static = settings->instance_id[0] != '\0';
+    if (member->member_id == NULL || (settings->is_classic && is_static))
+        return;
+    krc_request_drop(&member->leaving.request);
+    free(member->leaving_id);
+    member->leaving_id = member->member_id;
+    member->member_id = NULL;
+    member->leaving =
+        (struct krc_leave_group){.coordinator = member->coordinator,
+                                 .is_classic = settings->is_classic,
+                                 .member_id = member->leaving_id,
+                                 .instance_id = is_static ? settings->instance_id : NULL};
+    krc_leave_group_put(&member->leaving);
+    member->leaving.request.resend = KRC_RESEND_NEVER; /* else the session times out */
+    if (!settings->is_classic) /* after heartbeats, which would make us join again */
+        member->leaving.request.purpose = KRC_FOR_GROUP;
+    krc_request_begin(member->requests, &member->leaving.request);
+}
+
+static void leave(struct krc_membership *member)
+{
+    drop_all(member);
+    leave_group(member);
+}
+
+static void perform(struct krc_membership *member, enum krc_member_doing doing)
+{
+    switch (doing) {
+    case KRC_MEMBER_DO_nothing: /* answers of an earlier state are ignored */
+    case KRC_MEMBER_DO_go_on:
+        return;
+    case KRC_MEMBER_DO_join:
+        join(member);
+        return;
+    case KRC_MEMBER_DO_join_anew:
+        rejoin(member);
+        return;
+    case KRC_MEMBER_DO_sync:
+        krc_member_sync_classic(member);
+        return;
+    case KRC_MEMBER_DO_reconcile:
+        share(member);
+        return;
+    case KRC_MEMBER_DO_report:
+        member->reports_owned = true;
+        return;
+    case KRC_MEMBER_DO_revoke_all:
+        release_all(member, KRC_PARTITION_REVOKING);
+        return;
+    case KRC_MEMBER_DO_drop_all:
+        drop_all(member);
+        return;
+    case KRC_MEMBER_DO_leave:
+        leave(member);
+        return;
+    }
+}
+
+/* Rejoining may fail the same way again.  Only a successful heartbeat ends the backoff. */
+static bool joins_again(enum krc_member_event event, enum krc_member_doing doing)
+{
+    return event != KRC_MEMBER_ON_JOIN && event != KRC_MEMBER_ON_NAMED &&
+           (doing == KRC_MEMBER_DO_join || doing == KRC_MEMBER_DO_join_anew);
+}
+
+static void step(struct krc_membership *member, enum krc_member_event event)
+{
+    enum krc_member_state before = member->state;
+    enum krc_member_doing doing = krc_membership_step(&member->state, event);
+    if (joins_again(event, doing))
+        krc_backoff_repeat(member->link, &member->backoff);
+    perform(member, doing);
+    member->changes += member->state != before;
+}
+
+/* The event that follows when all partitions are released; _EVENT_COUNT: none. */
+static enum krc_member_event what_follows(const struct krc_membership *member)
+{
+    switch (member->state) {
+    case KRC_MEMBER_YIELDING:
+    case KRC_MEMBER_RETURNING:
+        if (any_in(member, KRC_PARTITION_REVOKING))
+            break;
+        return member->settings.is_classic ? KRC_MEMBER_ON_GIVEN_UP_TO_JOIN
+                                           : KRC_MEMBER_ON_GIVEN_UP;
+    case KRC_MEMBER_DROPPING:
+        if (any_in(member, KRC_PARTITION_LOST))
+            break;
+        return KRC_MEMBER_ON_DROPPED;
+    default:
+        break;
+    }
+    return KRC_MEMBER_EVENT_COUNT;
+}
+
+static void on(struct krc_membership *member, enum krc_member_event event)
+{
+    while (event != KRC_MEMBER_EVENT_COUNT) {
+        step(member, event);
+        event = what_follows(member);
+    }
+}
+
+int krc_member_explain(const struct krc_membership *member, krc_error *error)
+{
+    if (member->request.rc == KRC_E_UNSUPPORTED && !member->settings.is_classic)
+        return krc_fail(error, KRC_E_UNSUPPORTED,
+                        "cannot join group %s with group.protocol=consumer, which needs Kafka 4.0; "
+                        "use group.protocol=classic",
+                        member->settings.group);
+    if (member->request.rc == KRC_E_UNSUPPORTED) {
+        int rc = krc_request_explain(&member->request, error);
+        krc_error_in(error, "cannot join group %s", member->settings.group);
+        return rc;
+    }
+    bool is_denied = member->error_code == KRC_KAFKA_GROUP_AUTHORIZATION_FAILED ||
+                     member->error_code == KRC_KAFKA_TOPIC_AUTHORIZATION_FAILED;
+    return krc_fail(error, KRC_E_REFUSED, "cannot join group %s: %s (%s)", member->settings.group,
+                    krc_kafka_error_name(member->error_code),
+                    member->why[0] != '\0' && !is_denied
+                        ? member->why
+                        : krc_refusal_text(member->request.api->id, member->error_code));
+}
+
+/* ---- Requests ------------------------------------------------------------------------------- */
+
+/* A successful heartbeat without changes ends the backoff. */
+static void note_calm(struct krc_membership *member, enum krc_member_state before)
+{
+    bool is_in = before == KRC_MEMBER_STABLE || before == KRC_MEMBER_YIELDING ||
+                 before == KRC_MEMBER_RETURNING;
+    if (is_in && member->state == before && !member->reports_owned)
+        krc_backoff_clear(&member->backoff);
+}
+
+/* Raises the event of the answer, or schedules a retry. */
+static void take_answer(struct krc_membership *member)
+{
+    struct krc_request *request = &member->request;
+    enum krc_member_event event = member->event;
+    enum krc_member_state before = member->state;
+    int rc = request->rc;
+    request->state = KRC_REQUEST_IDLE;
+    member->last_error = request->error_code;
+    member->event = KRC_MEMBER_EVENT_COUNT;
+    member->next_heartbeat_ms = member->link->now_ms + member->interval_ms;
+    if (rc >= 0) {
+        on(member, event);
+        note_calm(member, before);
+        return;
+    }
+    member->reports_all = true;
+    if (rc != KRC_E_IO) {
+        member->error_code = request->error_code;
+        on(member, KRC_MEMBER_ON_DENIED);
+        return;
+    }
+    krc_backoff_fail(member->link, &member->backoff);
+    member->next_heartbeat_ms = member->backoff.not_before_ms;
+}
+
+/* Sends the request of this state. */
+static void make_request(struct krc_membership *member)
+{
+    switch (member->state) {
+    case KRC_MEMBER_JOINING:
+        join(member);
+        return;
+    case KRC_MEMBER_SYNCING:
+        krc_member_sync_classic(member);
+        return;
+    case KRC_MEMBER_STABLE:
+    case KRC_MEMBER_YIELDING:
+    case KRC_MEMBER_RETURNING:
+        heartbeat(member);
+        return;
+    default:
+        return;
+    }
+}
+
+/* ---- Time ----------------------------------------------------------------------------------- */
+
+void krc_member_polled(struct krc_membership *member)
+{
+    member->polled_ms = member->link->now_ms;
+    if (member->state == KRC_MEMBER_AWAY)
+        on(member, KRC_MEMBER_ON_BACK);
+}
+
+static bool may_share(const struct krc_membership *member)
+{
+    return member->state == KRC_MEMBER_STABLE || member->state == KRC_MEMBER_YIELDING;
+}
+
+static void report_topics(struct krc_membership *member, bool has_more)
+{
+    member->reports_all |= has_more;
+    member->reports_owned |= has_more; /* so that the next heartbeat is sent now */
+}
+
+/* New metadata may have assigned topics that were missing, more topics that match patterns, and,
+ * for the leader of a classic group, reasons for a new assignment. */
+static void follow_metadata(struct krc_membership *member)
+{
+    uint64_t generation = member->metadata->generation;
+    if (!may_share(member) || member->resolved_at == generation)
+        return;
+    if (member->unresolved > 0)
+        on(member, krc_member_check_assignment(member));
+    member->resolved_at = generation;
+    bool has_more = krc_member_find_topics(member);
+    if (!member->settings.is_classic)
+        report_topics(member, has_more);
+    else if (has_more || krc_member_plan_is_old(member))
+        on(member, krc_member_rebalance_event(member));
+}
+
+static int64_t late_ms(const struct krc_membership *member)
+{
+    return member->polled_ms + member->settings.max_poll_interval_ms;
+}
+
+/* Otherwise the application would not know why it lost its partitions. */
+static void note_late(struct krc_membership *member)
+{
+    char text[200];
+    snprintf(text, sizeof text,
+             "no poll within max.poll.interval.ms (%lld): leaving the group until the next poll",
+             (long long)member->settings.max_poll_interval_ms);
+    if (!member->noted_late)
+        krc_note(member->link, "", text);
+    member->noted_late = true;
+}
+
+/* KIP-848: reports changes of the owned partitions immediately. */
+static void heartbeat_early(struct krc_membership *member)
+{
+    if (member->request.state != KRC_REQUEST_IDLE || !member->reports_owned || !may_share(member) ||
+        member->settings.is_classic || member->link->now_ms >= member->next_heartbeat_ms ||
+        member->backoff.not_before_ms == member->next_heartbeat_ms)
+        return;
+    krc_backoff_repeat(member->link, &member->backoff);
+    krc_member_heartbeat_now(member);
+}
+
+const char *krc_member_check(const struct krc_membership *member)
+{
+    const struct krc_owned_partition *owned = member->owned;
+    for (size_t i = 0; i < member->owned_count && member->state == KRC_MEMBER_OUT; i++)
+        if (owned[i].phase != KRC_PARTITION_LOST)
+            return "outside of the group, all partitions are lost";
+    for (size_t i = 1; i < member->owned_count; i++)
+        if (owned[i - 1].topic == owned[i].topic && owned[i - 1].partition >= owned[i].partition)
+            return "owned partitions are sorted, and each is there once";
+    return NULL;
+}
+
+static int64_t tick(struct krc_membership *member)
+{
+    KRC_CHECK(krc_member_check(member));
+    int64_t now_ms = member->link->now_ms;
+    if (krc_membership_owns(member->state) && now_ms >= late_ms(member)) {
+        note_late(member);
+        on(member, KRC_MEMBER_ON_LATE);
+    }
+    if (member->request.state == KRC_REQUEST_DONE)
+        take_answer(member);
+    follow_metadata(member);
+    if (member->state == KRC_MEMBER_STABLE && krc_member_finds_unassigned(member))
+        on(member, krc_member_rebalance_event(member));
+    heartbeat_early(member);
+    if (member->request.state == KRC_REQUEST_IDLE && now_ms >= member->next_heartbeat_ms)
+        make_request(member);
+    if (!krc_membership_owns(member->state))
+        return INT64_MAX;
+    return member->request.state == KRC_REQUEST_IDLE
+               ? krc_sooner(member->next_heartbeat_ms, late_ms(member))
+               : late_ms(member);
+}
+
+/* ---- What is wrong --------------------------------------------------------------------------  */
+
+static bool is_stalled(const struct krc_membership *member, char *why, size_t size)
+{
+    const struct krc_request *request = &member->request;
+    bool is_joining = member->state == KRC_MEMBER_JOINING || member->state == KRC_MEMBER_SYNCING;
+    bool has_none = member->pattern_count > 0 && member->topic_count == 0;
+    *why = '\0';
+    if (has_none && krc_membership_owns(member->state))
+        snprintf(why, size, "no topic matches the pattern");
+    else if ((is_joining || member->state == KRC_MEMBER_STABLE) && member->last_error != 0)
+        snprintf(why, size, "%s failed: %s (%s)", request->api->name,
+                 krc_kafka_error_name(member->last_error),
+                 krc_kafka_error_text(member->last_error));
+    else if (is_joining && request->state == KRC_REQUEST_SENT && member->settings.is_classic)
+        snprintf(why, size, "rebalancing: %s",
+                 request->api->id == KRC_API_SYNC_GROUP
+                     ? "waiting for the leader's assignment"
+                     : "waiting for other members to rejoin, or "
+                       "for the sessions of killed ones to time out");
+    else if (member->state == KRC_MEMBER_STABLE && krc_member_checks_unassigned(member))
+        snprintf(why, size,
+                 "waiting for DescribeGroups, to see whether all partitions are assigned");
+    else if (member->unresolved > 0)
+        snprintf(why, size, "assigned partitions are not in the metadata yet");
+    return *why != '\0';
+}
+
+static void explain_wait(struct krc_membership *member, struct krc_look *look)
+{
+    char why[300];
+    if (is_stalled(member, why, sizeof why))
+        krc_look_found(look, &member->stall, "", "group %s: %s", member->settings.group, why);
+    else
+        krc_look_fine(look, &member->stall);
+}
+
+/* ---- Public functions -----------------------------------------------------------------------  */
+
+int krc_member_open(struct krc_membership **out, struct krc_requests *requests,
+                    const struct krc_member_settings *settings, krc_error *error)
+{
+    static const struct krc_member_ops ops = {tick, explain_wait, krc_member_close};
+    struct krc_membership *member = calloc(1, sizeof *member);
+    if (member == NULL)
+        return krc_fail_nomem(error, sizeof *member);
+    member->ops = &ops;
+    member->link = requests->link;
+    member->metadata = requests->metadata;
+    member->requests = requests;
+    member->settings = *settings;
+    member->event = KRC_MEMBER_EVENT_COUNT;
+    member->interval_ms = settings->heartbeat_interval_ms;
+    member->epoch = settings->is_classic ? -1 : 0;
+    member->coordinator = krc_coordinator_of(requests->coordinators, KRC_GROUP, settings->group);
+    if (member->coordinator == NULL) {
+        free(member);
+        return krc_fail_nomem(error, 1);
+    }
+    *out = member;
+    return KRC_OK;
+}
+
+void krc_member_close(struct krc_membership **place)
+{
+    struct krc_membership *member = *place;
+    if (member == NULL)
+        return;
+    krc_request_drop(&member->request);
+    krc_request_drop(&member->leaving.request);
+    krc_request_drop(&member->unassigned.request);
+    krc_member_forget_assignment(member);
+    krc_leader_plan_free(member->leader_plan);
+    krc_member_unsubscribe(member);
+    free(member->member_id);
+    free(member->leaving_id);
+    free(member->owned);
+    krc_buffer_free(&member->bytes);
+    krc_arena_free(&member->arena);
+    free(member);
+    *place = NULL;
+}
+
+void krc_member_join(struct krc_membership *member)
+{
+    member->polled_ms = member->link->now_ms;
+    on(member, KRC_MEMBER_ON_JOIN);
+}
+
+void krc_member_leave(struct krc_membership *member)
+{
+    on(member, KRC_MEMBER_ON_LEAVE);
+}
+
+bool krc_member_has_left(const struct krc_membership *member)
+{
+    const struct krc_request *request = &member->leaving.request;
+    return request->state == KRC_REQUEST_IDLE || request->state == KRC_REQUEST_DONE;
+}
+
+void krc_member_fenced(struct krc_membership *member, int16_t error_code)
+{
+    if (error_code == KRC_KAFKA_FENCED_INSTANCE_ID) {
+        krc_member_refused(member, error_code, (struct krc_bytes){NULL, 0});
+        on(member, KRC_MEMBER_ON_DENIED);
+    } else {
+        krc_member_forget_id(member);
+        on(member, KRC_MEMBER_ON_FENCED);
+    }
+}
+
+void krc_member_heartbeat_now(struct krc_membership *member)
+{
+    int64_t now_ms = member->link->now_ms, first_ms = member->backoff.not_before_ms;
+    member->next_heartbeat_ms = first_ms > now_ms ? first_ms : now_ms;
+}
+
+void krc_member_confirm(struct krc_owned_partition *owned)
+{
+    if (owned->phase == KRC_PARTITION_ASSIGNED)
+        owned->phase = KRC_PARTITION_OWNED;
+}
+
+void krc_member_release(struct krc_membership *member, struct krc_owned_partition *owned)
+{
+    krc_member_remove(member, owned);
+    on(member, what_follows(member));
+    if (may_share(member) && member->assigned_count > member->owned_count)
+        on(member, krc_member_check_assignment(member)); /* it may be assigned to us again */
+}

@@ -1,0 +1,190 @@
+/*
+ * Sends FindCoordinator, and replaces coordinators that do not answer.
+ */
+#include "kafka/cluster/metadata/coordinator.h"
+
+#include <search.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/system.h"
+#include "kafka/cluster/broker/node.h"
+
+static int by_key(const void *left, const void *right)
+{
+    const struct krc_coordinator *a = left, *b = right;
+    return a->of != b->of ? (int)a->of - (int)b->of : strcmp(a->key, b->key);
+}
+
+struct krc_coordinator *krc_coordinator_of(struct krc_coordinators *all, enum krc_coordinated of,
+                                           const char *key)
+{
+    void *const *found = tfind(&(struct krc_coordinator){.of = of, .key = key}, &all->tree, by_key);
+    if (found != NULL)
+        return *found;
+    size_t size = strlen(key) + 1;
+    struct krc_coordinator *c = malloc(sizeof *c + size);
+    if (c == NULL)
+        return NULL;
+    *c = (struct krc_coordinator){.all = all, .of = of, .key = memcpy(c + 1, key, size)};
+    if (tsearch(c, &all->tree, by_key) == NULL) {
+        free(c);
+        return NULL;
+    }
+    c->node_id = c->silent_id = -1;
+    c->next = all->list;
+    all->list = c;
+    return c;
+}
+
+void krc_coordinators_free(struct krc_coordinators *all)
+{
+    krc_tree_free(&all->tree, free);
+    all->list = NULL;
+}
+
+bool krc_coordinator_moved(int16_t error_code)
+{
+    return error_code == KRC_KAFKA_NOT_COORDINATOR ||
+           error_code == KRC_KAFKA_COORDINATOR_NOT_AVAILABLE;
+}
+
+/* Reports why nothing happens. */
+static void note_silence(struct krc_coordinator *c, const char *why)
+{
+    static const char *const kinds[] = {[KRC_GROUP] = "group", [KRC_TRANSACTION] = "transaction"};
+    char text[500];
+    if (!krc_stall_is_due(&c->stall, c->all->link->now_ms))
+        return;
+    snprintf(text, sizeof text, "no response from the coordinator of %s %.200s (%.200s); retrying",
+             kinds[c->of], c->key, why);
+    krc_note(c->all->link, "", text);
+}
+
+void krc_coordinator_lost(struct krc_coordinator *c, const char *why)
+{
+    c->node_id = -1;
+    note_silence(c, why);
+}
+
+/* Requests without an answer are sent to the new coordinator. */
+static void leave_silent(struct krc_coordinator *c, int32_t successor)
+{
+    struct krc_node *node = krc_node_find(c->all->nodes, c->silent_id);
+    if (node != NULL && node->id != successor)
+        krc_node_give_up(node, "the coordinator moved");
+    c->silent_id = -1;
+}
+
+static void found(void *arg, const struct krc_answer *answer)
+{
+    struct krc_coordinator *c = arg;
+    const struct krc_find_coordinator_response *r = answer->response;
+    struct krc_bytes none = {NULL, 0};
+    c->asking--;
+    if (c->node_id >= 0 || (c->asking > 0 && answer->rc < 0))
+        return; /* another broker answered, or may still */
+    c->error_code = 0;
+    if (answer->rc >= 0 && r->error_code == 0 &&
+        krc_node_learn(c->all->nodes, r->node_id, r->host, r->port, none) != NULL) {
+        leave_silent(c, r->node_id);
+        c->node_id = r->node_id;
+        krc_backoff_repeat(c->all->link, &c->backoff);
+        return;
+    }
+    if (answer->rc >= 0 && !krc_kafka_error_retriable(r->error_code))
+        c->error_code = r->error_code;
+    else
+        note_silence(c, answer->rc < 0 ? answer->why : krc_kafka_error_name(r->error_code));
+    krc_backoff_fail(c->all->link, &c->backoff);
+}
+
+/* Transactional ids need version 1, which Kafka 0.11 has. */
+static void find(struct krc_coordinator *c, struct krc_conn *conn)
+{
+    struct krc_find_coordinator_request request = {.key = krc_bytes_of(c->key),
+                                                   .key_type = (int8_t)c->of};
+    krc_error error;
+    krc_stall_begin(&c->stall, c->all->link->now_ms);
+    c->asking++;
+    c->again_ms = c->all->link->now_ms + KRC_CONN_PATIENCE_MS;
+    int16_t version = krc_conn_version(conn, &krc_find_coordinator_api);
+    c->error_code = version < 0 ? KRC_KAFKA_UNSUPPORTED_VERSION : 0; /* an old error may be gone */
+    if (krc_conn_send(conn, &krc_find_coordinator_api, version, &request, 0, found, c, &error) <
+        0) {
+        c->asking--;
+        krc_backoff_fail(c->all->link, &c->backoff);
+    }
+}
+
+/* Asks any broker, and another one if that is slow. */
+static void look_for(struct krc_coordinator *c, int64_t *next_ms)
+{
+    struct krc_coordinators *all = c->all;
+    int64_t not_before_ms = c->asking > 0 ? c->again_ms : c->backoff.not_before_ms;
+    if (all->link->now_ms < not_before_ms) {
+        *next_ms = krc_sooner(*next_ms, not_before_ms);
+        return;
+    }
+    struct krc_conn *any = c->asking > 0 ? krc_another_conn(all->nodes) : krc_any_conn(all->nodes);
+    if (any != NULL)
+        find(c, any);
+    if (any != NULL && c->asking == 0) /* it was not sent, so no answer wakes the caller */
+        *next_ms = krc_sooner(*next_ms, c->backoff.not_before_ms);
+}
+
+struct krc_conn *krc_coordinator_conn(struct krc_coordinator *c, enum krc_purpose purpose,
+                                      int64_t *next_ms)
+{
+    struct krc_coordinators *all = c->all;
+    struct krc_node *node = krc_node_find(all->nodes, c->node_id);
+    if (node == NULL) {
+        c->node_id = -1;
+        look_for(c, next_ms);
+        return NULL;
+    }
+    struct krc_conn *conn = krc_node_conn(node, purpose);
+    const struct krc_conn *its = node->conns[purpose];
+    if (its != NULL && its->state != KRC_CONN_READY && its->failures > 0) {
+        krc_coordinator_lost(c, its->error);
+        krc_backoff_fail(all->link, &c->backoff); /* it may have moved */
+        *next_ms = krc_sooner(*next_ms, c->backoff.not_before_ms);
+    }
+    return conn;
+}
+
+/* A slow coordinator may have moved, but its answer may still come. */
+static void leave_if_silent(struct krc_coordinator *c)
+{
+    struct krc_node *node = krc_node_find(c->all->nodes, c->node_id);
+    if (node == NULL || krc_backoff_waits(c->all->link, &c->backoff) || !krc_node_is_overdue(node))
+        return;
+    c->silent_id = node->id;
+    krc_coordinator_lost(c, "no response");
+    krc_backoff_fail(c->all->link, &c->backoff);
+}
+
+static bool any_overdue(const struct krc_nodes *nodes)
+{
+    for (const struct krc_conn *conn = nodes->conns; conn != NULL; conn = conn->next)
+        if (conn->purpose != KRC_FOR_FETCHING && krc_conn_is_overdue(conn))
+            return true;
+    return false;
+}
+
+/* There may be thousands, so they are only visited while a broker is silent. */
+int64_t krc_coordinators_tick(struct krc_coordinators *all)
+{
+    int64_t next_ms = INT64_MAX;
+    if (all->list == NULL || (!all->has_silent && !any_overdue(all->nodes)))
+        return next_ms;
+    all->has_silent = false;
+    for (struct krc_coordinator *c = all->list; c != NULL; c = c->next) {
+        leave_if_silent(c);
+        if (c->node_id < 0 && c->silent_id >= 0)
+            look_for(c, &next_ms);
+        all->has_silent |= c->silent_id >= 0;
+    }
+    return next_ms;
+}

@@ -1,0 +1,50 @@
+/*
+ * Finds the partitions of a topic, of the topics that match a pattern, or of all topics: first those
+ * that exist, then those that are created later.  The consumer's subscriptions, a replay that
+ * follows and the patterns of a group member all use it.
+ *
+ * Each partition is reported once, and once more if its topic is recreated with it.  A run costs
+ * nothing until there is new metadata, and then one step for each topic and each new partition.
+ */
+#ifndef KRC_KAFKA_CLUSTER_METADATA_DISCOVERY_H
+#define KRC_KAFKA_CLUSTER_METADATA_DISCOVERY_H
+
+#include "base/index.h"
+#include "base/pattern.h"
+#include "kafka/cluster/metadata/topics.h"
+
+struct krc_discovery {
+    struct krc_metadata *metadata;
+    struct krc_topic *topic; /* NULL: all that match... */
+    krc_pattern *pattern;    /* ...this; NULL: all */
+    bool skips_internal;     /* topics, unless one is named */
+    struct krc_index found;  /* for each topic, how many of its partitions were reported */
+    uint64_t unseen;         /* the first generation of the metadata that no run has seen */
+    uint64_t awaited;        /* the first one that can answer the newest request */
+    bool is_current;         /* all that existed at that request was reported */
+    bool was_current;        /* at some time, so whatever is found now is new */
+};
+
+/* `topics`: a valid name, a regular expression with a leading ^ (base/pattern.h), or NULL for all.
+ * KRC_E_INVALID: the expression is not valid.  After an error there is nothing to close. */
+int krc_discovery_open(struct krc_discovery *d, struct krc_metadata *metadata, const char *topics,
+                       bool skips_internal, krc_error *error) KRC_MUST_USE;
+void krc_discovery_close(struct krc_discovery *d);
+
+/* Requests metadata, because what there is may be minutes old. */
+void krc_discovery_refresh(struct krc_discovery *d);
+
+/* Lets the next run with new metadata report all partitions again. */
+static inline void krc_discovery_forget(struct krc_discovery *d)
+{
+    krc_index_free(&d->found);
+}
+
+/* Reports partitions that were not reported yet; `is_new`: it was created after the first ones.
+ * After an error the next run may repeat some. */
+typedef int krc_found_fn(void *arg, struct krc_topic *topic, int32_t partition, bool is_new,
+                         krc_error *error);
+int krc_discovery_run(struct krc_discovery *d, krc_found_fn *found, void *arg,
+                      krc_error *error) KRC_MUST_USE;
+
+#endif

@@ -1,0 +1,87 @@
+/*
+ * A request to the broker in charge, resent until there is an answer or a final error.
+ */
+#ifndef KRC_KAFKA_CLUSTER_METADATA_REQUEST_H
+#define KRC_KAFKA_CLUSTER_METADATA_REQUEST_H
+
+#include "kafka/cluster/metadata/coordinator.h"
+#include "kafka/cluster/metadata/topics.h"
+#include "kafka/protocol/rights.h"
+
+struct krc_request;
+
+/* What to do after an answer. */
+enum krc_answer_action {
+    KRC_ANSWER_FINAL, /* done, with the `rc` that the taker set */
+    KRC_ANSWER_RETRY, /* resend later */
+    KRC_ANSWER_MOVED, /* find the new broker in charge, and resend */
+};
+
+/* Handles the answer, which is valid during the call.  `code`: the error code for messages. */
+typedef enum krc_answer_action krc_answer_taker(struct krc_request *request,
+                                                const struct krc_answer *answer, int16_t *code);
+
+struct krc_request {
+    /* the broker: a coordinator, else a partition's leader, else `node_id`, else (-1) any */
+    struct krc_coordinator *coordinator;
+    struct krc_topic *topic;
+    int32_t partition;
+    int32_t node_id;
+    enum krc_purpose purpose;
+    /* the request */
+    const struct krc_api *api;
+    int16_t highest;  /* API version to use at most; 0: no limit */
+    const void *body; /* must stay valid until the request is done or dropped */
+    int32_t wait_ms;  /* how long the broker may delay the answer */
+    /* After a lost answer the broker may still handle the request, so IF_ANSWERED resends only
+     * after an error code.  A request that is not resent ends with KRC_E_IO. */
+    enum { KRC_RESEND_ALWAYS, KRC_RESEND_IF_ANSWERED, KRC_RESEND_NEVER } resend;
+    krc_answer_taker *take;
+    /* Called before each send, if not NULL.  True: it ends with KRC_E_REFUSED instead. */
+    bool (*is_obsolete)(struct krc_request *request);
+    void *arg;
+
+    enum { KRC_REQUEST_IDLE, KRC_REQUEST_OPEN, KRC_REQUEST_SENT, KRC_REQUEST_DONE } state;
+    int rc;             /* DONE: KRC_OK, or an error (krc_request_explain) */
+    int16_t error_code; /* in the newest answer; 0: none */
+    int16_t version;    /* of the last request sent */
+    bool was_sent;      /* at least once */
+    char why[200];      /* any other reason why it was not answered */
+    struct krc_backoff backoff;
+    struct krc_request_sent *sent;
+    struct krc_request *next, **back;
+};
+
+struct krc_requests {
+    struct krc_link *link;
+    struct krc_nodes *nodes;
+    struct krc_metadata *metadata;
+    struct krc_coordinators *coordinators;
+    struct krc_request *open, *sent;
+    struct krc_stall stall;
+};
+
+/* NULL, or the law that does not hold (base/check.h). */
+const char *krc_request_check(const struct krc_request *request);
+
+/* Starts a request.  Set all fields up to `arg`; the others are zero or left from an earlier
+ * use. */
+void krc_request_begin(struct krc_requests *requests, struct krc_request *request);
+
+/* Cancels it in any state. */
+void krc_request_drop(struct krc_request *request);
+
+/* Explains `rc`, and returns it. */
+int krc_request_explain(const struct krc_request *request, krc_error *error);
+
+/* What to do about an error code of a coordinator.  After a final error `rc` is KRC_E_REFUSED. */
+enum krc_answer_action krc_request_action(struct krc_request *request, int16_t error_code);
+
+/* Finds a request that is repeated after an error, other than `explained`. */
+void krc_requests_look(struct krc_requests *requests, const struct krc_request *explained,
+                       struct krc_look *look);
+
+/* Sends what is due; returns when to call again. */
+int64_t krc_requests_tick(struct krc_requests *requests);
+
+#endif

@@ -1,0 +1,67 @@
+/*
+ * Finds the partitions in log folders, and reads the broker's files about them.
+ *
+ * A path can be a broker's data folder (one of its `log.dirs`), one TOPIC-PARTITION folder, or one
+ * segment file (`.log`; `.kafka` for 0.7).  For a partition folder or a segment file, the
+ * checkpoints of the data folder above are used.
+ */
+#ifndef KRC_KAFKA_LOGDIR_FOLDER_H
+#define KRC_KAFKA_LOGDIR_FOLDER_H
+
+#include "base/interrupt.h"
+#include "base/topic_partition.h"
+#include "kafka/logdir/lost_folders.h"
+
+struct krc_log_place {
+    const struct krc_interrupt *interrupt; /* stops reading; NULL: none */
+    char *topic;
+    int32_t partition;
+    char *folder;
+    char *data_folder;        /* the broker's data folder; NULL: unknown */
+    char *file;               /* name of the segment if a single file was given, else NULL */
+    struct krc_uuid topic_id; /* partition.metadata; all zero: unknown */
+    char cluster_id[64];      /* meta.properties; "" unknown */
+    int64_t log_start_offset; /* log-start-offset-checkpoint; -1: not listed there */
+    int64_t high_watermark;   /* replication-offset-checkpoint; -1: not listed */
+    int64_t cleaned_to;       /* cleaner-offset-checkpoint; -1: not listed there */
+    int64_t recovery_point;   /* recovery-point-offset-checkpoint; -1: not listed */
+    bool stopped_cleanly;     /* .kafka_cleanshutdown exists */
+    bool has_remote_storage;  /* the broker tiers some topics */
+};
+
+struct krc_log_places {
+    const struct krc_interrupt *interrupt; /* NULL: none; must outlive everything that reads these
+                                              logs */
+    struct krc_log_place *list;            /* sorted by topic and partition */
+    size_t count;
+    char cluster_id[64];     /* of the first partition that has one; "": unknown */
+    bool has_remote_storage; /* one of the directories shows it */
+    struct krc_lost_folders lost;
+    char left_out[300]; /* the first folder TOPIC-PARTITION whose topic name is invalid, printable;
+                           "": none */
+};
+
+/* Ignores folders that a broker is deleting or moving (TOPIC-PARTITION.<uuid>-delete, -future,
+ * -stray).  KRC_E_AMBIGUOUS: a partition exists twice.  KRC_E_INVALID: the name of a given folder
+ * is not a valid topic name.  KRC_E_NOT_FOUND: no such path, or no Kafka logs there.
+ * KRC_E_CORRUPT: an invalid checkpoint or metadata file. */
+int krc_log_places_find(struct krc_log_places *places, const char *const *paths, size_t count,
+                        bool format_07, const struct krc_interrupt *interrupt,
+                        krc_error *error) KRC_MUST_USE;
+
+/* Reports `left_out`, if there is one. */
+void krc_log_places_report(const struct krc_log_places *places,
+                           void (*note)(void *arg, const char *topic, const char *text), void *arg);
+
+/* Reads the cleaner-offset-checkpoint again, because a running broker may have changed it. -1: not
+ * listed. */
+int krc_log_place_cleaned_to(const struct krc_log_place *place, int64_t *cleaned_to,
+                             krc_error *error) KRC_MUST_USE;
+
+/* NULL: not found. */
+const struct krc_log_place *krc_log_places_get(const struct krc_log_places *places,
+                                               const char *topic, int32_t partition);
+
+void krc_log_places_free(struct krc_log_places *places);
+
+#endif

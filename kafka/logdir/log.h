@@ -1,0 +1,65 @@
+/*
+ * The log of a partition: segments, indexes and leader epochs.
+ */
+#ifndef KRC_KAFKA_LOGDIR_LOG_H
+#define KRC_KAFKA_LOGDIR_LOG_H
+
+#include "kafka/logdir/files.h"
+#include "kafka/logdir/folder.h"
+#include "offsets/gaps.h"
+#include "kafka/records/batch.h"
+
+struct krc_segment {
+    int64_t base_offset;
+    int64_t size; /* of the file when the log was opened */
+    bool is_swap; /* its files are named .swap: the broker was killed during compaction */
+};
+
+struct krc_log {
+    const struct krc_log_place *place;
+    bool format_07;
+    struct krc_segment *segments; /* sorted by base offset; none if the log has no files */
+    size_t segment_count;
+    int64_t *orphans; /* sorted base offsets of segments that are missing although their indexes
+                         exist, after a clean shutdown */
+    size_t orphan_count;
+    struct krc_epoch_start *epochs; /* leader-epoch-checkpoint, sorted */
+    size_t epoch_count;
+    enum { KRC_UNEXAMINED, KRC_NOT_COMPACTED, KRC_COMPACTED } compaction;
+    enum krc_gap_setting gaps;
+    int64_t log_start_offset; /* from the checkpoint or the first segment: the larger one, but with
+                                 remote storage the checkpoint's */
+};
+
+/* `place` must outlive the log.  Uses .swap files as a broker does when it starts.  Ignores
+ * .deleted and .cleaned files, and files that are not Kafka's. */
+int krc_log_open(struct krc_log **log, const struct krc_log_place *place, bool format_07,
+                 krc_error *error) KRC_MUST_USE;
+void krc_log_close(struct krc_log *log);
+
+/* Sets log.gaps, and with it the log start offset.  Call it before the log is read. */
+void krc_log_set_gaps(struct krc_log *log, enum krc_gap_setting gaps);
+
+/* Why offsets [from, to) are in no batch.  A log has traces of compaction if the cleaner's checkpoint
+ * lists it, or if any batch shows them.  It is searched only once. */
+int krc_log_judge_gap(struct krc_log *log, int64_t from, int64_t to,
+                      const struct krc_gap_rule **rule, krc_error *error) KRC_MUST_USE;
+
+/* The same: 0 if they are lost, else 1. */
+int krc_log_explains_gap(struct krc_log *log, int64_t from, int64_t to,
+                         krc_error *error) KRC_MUST_USE;
+
+/* Writes the path of a segment's file with suffix ".log", ".index", ... Returns the same as
+ * snprintf. */
+int krc_log_path(const struct krc_log *log, size_t segment, const char *suffix, char *path,
+                 size_t size);
+
+/* Where a leader epoch ends, as OffsetForLeaderEpoch answers: the start of the next epoch, or the
+ * log end offset.  `*found` is the highest epoch in the log that is at most `epoch`.  An epoch
+ * above all others ends at the log end offset (a broker answers "undefined"), because in a copy the
+ * checkpoint can be older than the log.  False: unknown, because there is no checkpoint or all its
+ * epochs are later. */
+bool krc_log_epoch_end(const struct krc_log *log, int32_t epoch, int64_t log_end, int32_t *found,
+                       int64_t *end);
+
+#endif

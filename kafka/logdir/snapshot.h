@@ -1,0 +1,21 @@
+/*
+ * The newest producer snapshot of a log.  OFFSET.snapshot has the state of all producers before
+ * OFFSET.
+ */
+#ifndef KRC_KAFKA_LOGDIR_SNAPSHOT_H
+#define KRC_KAFKA_LOGDIR_SNAPSHOT_H
+
+#include "base/buffer.h"
+#include "kafka/logdir/log.h"
+
+struct krc_snapshot {
+    int64_t offset;
+    int32_t count;          /* of producers: krc_snapshot_producer(file.data, i) */
+    struct krc_buffer file; /* to be freed */
+};
+
+/* 1: found; 0: none, or the newest one is damaged. */
+int krc_snapshot_newest(struct krc_snapshot *snapshot, const struct krc_log *log,
+                        krc_error *error) KRC_MUST_USE;
+
+#endif

@@ -1,0 +1,61 @@
+/*
+ * Source: the authorization checks of Kafka's KafkaApis.
+ */
+#include "kafka/protocol/rights.h"
+
+#include <string.h>
+
+#define DENIED(resource, operation) \
+    "not authorized for this " resource ": grant " operation " on it"
+
+static const char *topic_refusal(enum krc_api_name api)
+{
+    switch (api) {
+    case KRC_API_FETCH:
+    case KRC_API_OFFSET_COMMIT:
+    case KRC_API_OFFSET_DELETE:
+    case KRC_API_DESCRIBE_PRODUCERS:
+        return DENIED("topic", "Read");
+    case KRC_API_DESCRIBE_CONFIGS:
+        return DENIED("topic", "DescribeConfigs");
+    case KRC_API_CONSUMER_GROUP_DESCRIBE:
+    case KRC_API_SHARE_GROUP_DESCRIBE:
+    case KRC_API_STREAMS_GROUP_DESCRIBE:
+    case KRC_API_CONSUMER_GROUP_HEARTBEAT:
+        return "not authorized for a topic of this group: grant Describe on all its topics";
+    default:
+        return DENIED("topic", "Describe");
+    }
+}
+
+static const char *group_refusal(enum krc_api_name api)
+{
+    switch (api) {
+    case KRC_API_OFFSET_COMMIT:
+    case KRC_API_JOIN_GROUP:
+    case KRC_API_SYNC_GROUP:
+    case KRC_API_HEARTBEAT:
+    case KRC_API_LEAVE_GROUP:
+    case KRC_API_CONSUMER_GROUP_HEARTBEAT:
+        return DENIED("group", "Read");
+    case KRC_API_DELETE_GROUPS:
+    case KRC_API_OFFSET_DELETE:
+        return DENIED("group", "Delete");
+    default:
+        return DENIED("group", "Describe");
+    }
+}
+
+const char *krc_refusal_text(enum krc_api_name api, int16_t error_code)
+{
+    return error_code == KRC_KAFKA_TOPIC_AUTHORIZATION_FAILED   ? topic_refusal(api)
+           : error_code == KRC_KAFKA_GROUP_AUTHORIZATION_FAILED ? group_refusal(api)
+                                                                : krc_kafka_error_text(error_code);
+}
+
+/* krc_error has no field for Kafka's code, but each message of a refusal has its name. */
+bool krc_is_topic_denied(const krc_error *error)
+{
+    const char *name = krc_kafka_error_name(KRC_KAFKA_TOPIC_AUTHORIZATION_FAILED);
+    return error->code == KRC_E_REFUSED && strstr(error->message, name) != NULL;
+}

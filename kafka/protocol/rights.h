@@ -1,0 +1,15 @@
+/*
+ * The right that a refused request lacks, in the terms of Kafka's ACLs.
+ */
+#ifndef KRC_KAFKA_PROTOCOL_RIGHTS_H
+#define KRC_KAFKA_PROTOCOL_RIGHTS_H
+
+#include "kafka/protocol/api.h"
+
+/* As krc_kafka_error_text, but an authorization error says what to grant. */
+const char *krc_refusal_text(enum krc_api_name api, int16_t error_code);
+
+/* Whether an error reports that a broker answered TOPIC_AUTHORIZATION_FAILED. */
+bool krc_is_topic_denied(const krc_error *error);
+
+#endif

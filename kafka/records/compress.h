@@ -1,0 +1,36 @@
+/*
+ * Compresses pieces of a stream into frames (zstd) or members (gzip), and returns them in order.
+ * Each frame depends on its piece alone, so any thread may compress it, and the bytes are the same.
+ */
+#ifndef KRC_KAFKA_RECORDS_COMPRESS_H
+#define KRC_KAFKA_RECORDS_COMPRESS_H
+
+#include "kafka/records/workers.h"
+
+struct krc_compression {
+    int codec; /* KRC_GZIP, KRC_ZSTD; KRC_NONE: the compressor is not used */
+    int level; /* from 1 */
+    struct krc_worker worker;
+};
+
+/* Begins with all but `how` zero. */
+struct krc_compressor {
+    struct krc_compression how;
+    struct krc_piece *first, *last; /* submitted, and not taken */
+    size_t count;
+    struct krc_piece *taken; /* the last one; its memory is reused */
+};
+
+/* Submits the bytes in `plain` as one piece, and leaves an empty buffer there. */
+int krc_compressor_put(struct krc_compressor *compressor, struct krc_buffer *plain,
+                       krc_error *error) KRC_MUST_USE;
+
+/* 1: the next frame, valid until the next call.  0: there is none; or, unless `drain` is set, only
+ * as many pieces are left as keep the helpers busy. */
+int krc_compressor_take(struct krc_compressor *compressor, bool drain, struct krc_bytes *frame,
+                        krc_error *error) KRC_MUST_USE;
+
+/* Drops all pieces and frees the memory; the compressor can be used again. */
+void krc_compressor_clear(struct krc_compressor *compressor);
+
+#endif

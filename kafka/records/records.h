@@ -1,0 +1,25 @@
+/*
+ * The records inside a batch.
+ *
+ * krc_records_open decompresses and checks the *whole* batch.  So a batch is delivered completely
+ * or not at all, and krc_records_next cannot fail.  Nothing is copied: keys, values and headers
+ * point into the batch, or into `scratch` if it was compressed.
+ */
+#ifndef KRC_KAFKA_RECORDS_RECORDS_H
+#define KRC_KAFKA_RECORDS_RECORDS_H
+
+#include "kafka/records/walk.h"
+
+/* `bytes` is the whole batch, with its CRC already checked.  `scratch` receives up to `limit`
+ * decompressed bytes and up to KRC_VIEWS views.  Both must outlive the walk. */
+int krc_records_open(struct krc_records *records, const uint8_t *bytes,
+                     const struct krc_batch_header *header, struct krc_codecs *codecs, size_t limit,
+                     struct krc_buffer *scratch, krc_error *error) KRC_MUST_USE;
+
+/* The next record; false at the end. */
+bool krc_records_next(struct krc_records *records, struct krc_record *record);
+
+/* How many records of the batch have offsets in [from, to).  Does not move the walk. */
+int32_t krc_records_count_between(const struct krc_records *records, int64_t from, int64_t to);
+
+#endif

@@ -1,0 +1,39 @@
+/*
+ * Opens batches like krc_records_open, and lets idle threads open the following ones in advance.
+ *
+ * That is only a guess: those batches may be aborted or corrupt.  The caller checks each batch as
+ * always before it asks for it.  A batch that failed in advance is opened again, so results and
+ * errors are those of one thread.
+ */
+#ifndef KRC_KAFKA_RECORDS_UNPACKER_H
+#define KRC_KAFKA_RECORDS_UNPACKER_H
+
+#include "base/chunk.h"
+#include "kafka/records/records.h"
+#include "kafka/records/workers.h"
+
+/* A batch as it is stored. */
+struct krc_batch_view {
+    struct krc_batch_header header;
+    const uint8_t *bytes;    /* belongs to `chunk` */
+    const uint8_t *end;      /* of the bytes in `chunk` that are this log's; later batches follow */
+    struct krc_chunk *chunk; /* the source holds it until its next fetch */
+};
+
+struct krc_unpacker;
+
+/* `limit`: the most that a batch may decompress to, and also all those opened in advance together.
+ * NULL: out of memory. */
+struct krc_unpacker *krc_unpacker_new(const struct krc_worker *self, size_t limit);
+void krc_unpacker_free(struct krc_unpacker *unpacker);
+
+/* May exchange `scratch` for another buffer, and hold the batch's chunk after it returns. */
+typedef int krc_unpack_fn(struct krc_unpacker *unpacker, struct krc_records *records,
+                          const struct krc_batch_view *batch, struct krc_buffer *scratch,
+                          krc_error *error);
+KRC_MUST_USE krc_unpack_fn krc_unpacker_open;
+
+/* Drops the batches that were opened in advance, and their chunk. */
+void krc_unpacker_clear(struct krc_unpacker *unpacker);
+
+#endif

@@ -1,0 +1,35 @@
+/*
+ * What a SASL mechanism implements.  To add one: a file with a struct krc_sasl_ops, its constant in
+ * sasl_settings.h, and a row each in sasl.c and consumer/config/security.c.
+ *
+ * These functions must not block.  A mechanism whose credential takes time to get, such as a token
+ * from a server, sets `needs_token`: the driver gets it in another thread first.
+ */
+#ifndef KRC_KAFKA_SECURITY_MECHANISM_H
+#define KRC_KAFKA_SECURITY_MECHANISM_H
+
+#include "base/buffer.h"
+#include "kafka/security/sasl_settings.h"
+
+/* Only the settings stay valid after `begin`. */
+struct krc_sasl_login {
+    const struct krc_sasl_settings *settings;
+    const char *host;            /* the broker's, as it is advertised: Kerberos and AWS sign it */
+    const char *token;           /* OAUTHBEARER; else NULL */
+    struct krc_gssapi **context; /* GSSAPI has this instead; `begin` takes it, and leaves NULL */
+};
+
+/* `begin` and `step` return as krc_sasl_step does. */
+struct krc_sasl_ops {
+    bool needs_token;
+    size_t state_size; /* the state is zeroed before `begin`, and overwritten after `end` */
+    int (*begin)(void *state, const struct krc_sasl_login *login, struct krc_buffer *out,
+                 krc_error *error);
+    int (*step)(void *state, struct krc_bytes from_broker, struct krc_buffer *out,
+                krc_error *error); /* NULL: there is only the first message */
+    void (*end)(void *state);      /* may be NULL */
+};
+
+extern const struct krc_sasl_ops krc_scram_ops, krc_oauthbearer_ops;
+
+#endif

@@ -1,0 +1,31 @@
+/*
+ * The table through which the files openssl*.c call OpenSSL.
+ */
+#ifndef KRC_KAFKA_SECURITY_OPENSSL_CALLS_H
+#define KRC_KAFKA_SECURITY_OPENSSL_CALLS_H
+
+#include <openssl/err.h>
+#include <openssl/pem.h>
+#include <openssl/pkcs12.h>
+#include <openssl/provider.h>
+#include <openssl/ssl.h>
+#include <openssl/x509v3.h>
+
+#include "kafka/security/openssl_functions.h"
+
+/* Macros that expand to one call work, too: openssl.SSL_CTX_set_mode is openssl.SSL_CTX_ctrl. */
+extern struct krc_openssl_calls {
+    KRC_TLS_FUNCTIONS(KRC_OPENSSL_POINTER)
+} krc_openssl_calls;
+#define openssl krc_openssl_calls
+
+int krc_openssl_load(krc_error *error) KRC_MUST_USE;
+
+const char *krc_openssl_reason(void); /* why the last call failed */
+
+static inline int krc_openssl_nomem(krc_error *error)
+{
+    return krc_fail(error, KRC_E_NOMEM, "out of memory in OpenSSL");
+}
+
+#endif

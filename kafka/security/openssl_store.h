@@ -1,0 +1,14 @@
+/*
+ * Reads a key store or a trust store.
+ */
+#ifndef KRC_KAFKA_SECURITY_OPENSSL_STORE_H
+#define KRC_KAFKA_SECURITY_OPENSSL_STORE_H
+
+#include "kafka/security/openssl_entries.h"
+
+enum { KRC_STORE_ITERATIONS_MAX = 20000000 }; /* Java allows 5 million for each password */
+
+/* Sets r->store, which the caller frees, also after an error. */
+int krc_store_read(struct krc_store_reader *r) KRC_MUST_USE;
+
+#endif

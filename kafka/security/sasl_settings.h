@@ -1,0 +1,29 @@
+/*
+ * The configuration of SASL.
+ */
+#ifndef KRC_KAFKA_SECURITY_SASL_SETTINGS_H
+#define KRC_KAFKA_SECURITY_SASL_SETTINGS_H
+
+#include <stdbool.h>
+
+enum krc_sasl_mechanism {
+    KRC_SASL_NONE,
+    KRC_SASL_PLAIN,
+    KRC_SASL_SCRAM_SHA_256,
+    KRC_SASL_SCRAM_SHA_512,
+    KRC_SASL_OAUTHBEARER,
+    KRC_SASL_GSSAPI,
+};
+
+/* Their names, in the same order. */
+#define KRC_SASL_NAMES(between) \
+    "PLAIN" between "SCRAM-SHA-256" between "SCRAM-SHA-512" between "OAUTHBEARER" between "GSSAPI"
+
+struct krc_sasl_settings {
+    enum krc_sasl_mechanism mechanism;
+    const char *username, *password;
+    bool is_token;          /* SCRAM: id and HMAC of a delegation token (tokenauth) */
+    const char *extensions; /* OAUTHBEARER: NAME=VALUE, separated by commas */
+};
+
+#endif

@@ -1,0 +1,45 @@
+/*
+ * Bearer tokens from a file, a command, or an authorization server (OAuth 2.0 client credentials,
+ * RFC 6749, section 4.4).
+ */
+#ifndef KRC_KAFKA_SECURITY_TOKEN_H
+#define KRC_KAFKA_SECURITY_TOKEN_H
+
+#include "base/interrupt.h"
+#include "kafka/security/credential.h"
+#include "kafka/security/tls.h"
+#include "kafka/security/token_text.h"
+
+struct krc_token_source {
+    const char *file, *command, *url; /* one of them is set; the command runs in a shell */
+    struct krc_interrupt interrupt;
+
+    /* for the URL: */
+    const char *url_property; /* for errors */
+    const char *client_id, *client_secret;
+    const char *scope;             /* NULL or "": the server's choice */
+    struct krc_tls_settings tls;   /* for https: */
+    bool encodes;                  /* encode id and secret (sasl.oauthbearer.header.urlencode) */
+    int64_t connect_ms, answer_ms; /* timeouts */
+
+    /* for token_cache.h: */
+    struct krc_token_cache *cache;
+    struct krc_renewal renewal;
+    int64_t backoff_ms, backoff_max_ms;
+};
+
+/* Gets a new token, and blocks until it is there.  KRC_E_NOT_FOUND: no such file.
+ * KRC_E_REFUSED: the command fails, the server rejects the client, or its certificate is not
+ * trusted.  KRC_E_INVALID: not a valid token, URL or file of CAs.  KRC_E_TOO_LARGE.
+ * KRC_E_TIMEOUT: no response.  KRC_E_IO: the file cannot be read, or the server cannot be
+ * reached or fails.  KRC_E_UNSUPPORTED: URLs need libcurl. */
+int krc_token_get(const struct krc_token_source *source, struct krc_token *token,
+                  krc_error *error) KRC_MUST_USE;
+
+/* Whether that error may go away. */
+static inline bool krc_token_is_retriable(const struct krc_token_source *source, int rc)
+{
+    return source->url != NULL && (rc == KRC_E_IO || rc == KRC_E_TIMEOUT);
+}
+
+#endif

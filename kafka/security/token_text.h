@@ -1,0 +1,31 @@
+/*
+ * Finds a bearer token in a file, in a command's output or in a server's response, and its lifetime.
+ */
+#ifndef KRC_KAFKA_SECURITY_TOKEN_TEXT_H
+#define KRC_KAFKA_SECURITY_TOKEN_TEXT_H
+
+#include "base/json.h"
+
+struct krc_token {
+    char *text;
+    int64_t issued_ms, expires_ms; /* times of day; an expiry of INT64_MAX is unknown */
+};
+
+/*
+ * A text in ASCII, UTF-8 or UTF-16, which is overwritten.  Between blanks, it has the token, alone
+ * or after "Bearer", or as a JSON string, or a server's response.  KRC_E_INVALID: it does not; the
+ * message begins with "invalid token from ORIGIN".
+ */
+int krc_token_of_text(struct krc_token *token, struct krc_buffer *text, const char *origin,
+                      krc_error *error) KRC_MUST_USE;
+
+/* The same for a response (RFC 6749, section 5.1), which may be NULL. */
+int krc_token_of_response(struct krc_token *token, const struct krc_json *response,
+                          const char *origin, krc_error *error) KRC_MUST_USE;
+
+void krc_token_free(char *text); /* overwrites it; NULL is fine */
+
+/* The length of the token (RFC 6750's b64token) that `text` begins with; 0: none. */
+size_t krc_token_length(const char *text);
+
+#endif

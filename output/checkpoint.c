@@ -1,0 +1,97 @@
+/*
+ * Writes the checkpoint files beside replayed segments, in a broker's format.
+ */
+#include <stdio.h>
+
+#include "consumer/source/history.h"
+#include "output/output.h"
+
+struct checkpoint {
+    struct krc_file file; /* it does not append, so there is always a complete one */
+    struct krc_buffer lines;
+    int count;
+};
+
+struct checkpoints {
+    const struct krc_output *out;
+    struct checkpoint cleaned, starts;
+    int64_t first; /* the base offset of a partition's first segment; -1: it has none */
+    krc_error *error;
+};
+
+static int find_first(void *arg, const char *name, krc_error *error)
+{
+    struct checkpoints *c = arg;
+    struct krc_file_id id;
+    (void)error;
+    if (krc_parse_file_name(&c->out->naming, name, &id) &&
+        (c->first < 0 || id.first_offset < c->first))
+        c->first = id.first_offset;
+    return KRC_FILE_IGNORED;
+}
+
+static int add_line(struct checkpoint *to, const char *topic, int32_t partition, int64_t offset,
+                    krc_error *error)
+{
+    char line[320];
+    int n =
+        snprintf(line, sizeof line, "%.255s %d %lld\n", topic, (int)partition, (long long)offset);
+    to->count++;
+    return krc_buffer_append(&to->lines, line, (size_t)n, error);
+}
+
+static int add_partition(void *arg, const char *group, const char *topic, int32_t partition,
+                         const struct krc_stored *row)
+{
+    struct checkpoints *c = arg;
+    char stem[KRC_FILE_NAME_MAX];
+    int64_t from = row->account.from, to = row->offset;
+    if (row->history > 1) /* only the first one's directory is named as a partition's */
+        KRC_TRY(
+            krc_store_load_first_range(c->out->db, group, topic, partition, &from, &to, c->error));
+    snprintf(stem, sizeof stem, "%s-%d", topic, (int)partition);
+    c->first = -1;
+    KRC_TRY(c->out->kind.target->list(&c->out->target, stem, find_first, c, c->error));
+    if (c->first < 0 || to < 0)
+        return KRC_OK;
+    KRC_TRY(add_line(&c->cleaned, topic, partition, to, c->error));
+    return from > c->first ? add_line(&c->starts, topic, partition, from, c->error) : KRC_OK;
+}
+
+static int write_file(struct checkpoint *c, const struct krc_target_ops *ops, krc_error *error)
+{
+    char head[32];
+    snprintf(head, sizeof head, "0\n%d\n", c->count);
+    KRC_TRY(ops->open_file(&c->file, error));
+    KRC_TRY(ops->write(&c->file, krc_bytes_of(head), error));
+    return ops->write(&c->file, (struct krc_bytes){c->lines.data, c->lines.len}, error);
+}
+
+static int replace(struct checkpoints *c, bool has_failed, krc_error *error)
+{
+    const struct krc_target_ops *ops = c->out->kind.target;
+    KRC_TRY(krc_store_each(c->out->db, krc_store_group(c->out->config), add_partition, c, error));
+    if (has_failed && c->cleaned.count == 0)
+        return KRC_OK; /* nothing is committed, so the directory can be discarded */
+    KRC_TRY(write_file(&c->cleaned, ops, error));
+    KRC_TRY(write_file(&c->starts, ops, error));
+    KRC_TRY(ops->prepare(&c->cleaned.file, error));
+    return ops->publish(&c->cleaned.file, error);
+}
+
+int krc_output_checkpoint(const struct krc_output *out, bool has_failed, krc_error *error)
+{
+    struct checkpoints c = {
+        .out = out,
+        .cleaned.file = {&out->target, "cleaner-offset-checkpoint", .next = &c.starts.file},
+        .starts.file = {.target = &out->target, "log-start-offset-checkpoint"},
+        .error = error};
+    if (!out->kind.format->whole_batches)
+        return KRC_OK;
+    int rc = replace(&c, has_failed, error);
+    out->kind.target->close_file(&c.cleaned.file);
+    out->kind.target->close_file(&c.starts.file);
+    krc_buffer_free(&c.cleaned.lines);
+    krc_buffer_free(&c.starts.lines);
+    return rc;
+}

@@ -1,0 +1,178 @@
+/*
+ * Visits while it reads, so no length or count leads to an allocation.
+ *
+ *   int, long, enum   zig-zag varint              float, double   little-endian
+ *   bytes, string     length, bytes               union           index, value
+ *   array, map        blocks: count, items; or -count, size in bytes, items; 0 ends them
+ */
+#include "output/decode/avro.h"
+
+enum { DEPTH_MAX = 500 };
+
+static struct krc_bytes take_bytes(struct krc_decoding *d)
+{
+    return krc_decoding_take(d, krc_decoding_take_varlong(d));
+}
+
+static void decode_boolean(struct krc_decoding *d)
+{
+    uint8_t byte = (uint8_t)krc_get_i8(&d->in);
+    if (byte > 1)
+        krc_decoding_refuse(d, "a boolean is neither 0 nor 1");
+    KRC_VISIT(d, BOOLEAN, .integer = byte);
+}
+
+static void decode_integer(struct krc_decoding *d, const struct krc_avro_type *type)
+{
+    static const enum krc_value_type types[] = {[KRC_AVRO_PLAIN] = KRC_VALUE_INTEGER,
+                                                [KRC_AVRO_DATE] = KRC_VALUE_DATE,
+                                                [KRC_AVRO_TIME] = KRC_VALUE_TIME,
+                                                [KRC_AVRO_TIMESTAMP] = KRC_VALUE_TIMESTAMP,
+                                                [KRC_AVRO_LOCAL_TIMESTAMP] =
+                                                    KRC_VALUE_LOCAL_TIMESTAMP};
+    int64_t number = krc_decoding_take_varlong(d);
+    if (type->kind == KRC_AVRO_INT && number != (int32_t)number)
+        krc_decoding_refuse(d, "an int has more than 32 bits");
+    krc_visit(d, &(struct krc_value){types[type->logical], type->scale, .integer = number});
+}
+
+static void decode_duration(struct krc_decoding *d)
+{
+    static const char *const names[] = {"months", "days", "milliseconds"};
+    KRC_VISIT(d, RECORD);
+    for (int i = 0; i < 3; i++) {
+        KRC_VISIT(d, FIELD, .bytes = krc_bytes_of(names[i]));
+        KRC_VISIT(d, INTEGER, .integer = (int64_t)krc_decoding_take_fixed(d, 4, true));
+    }
+    KRC_VISIT(d, END_RECORD);
+}
+
+static void visit_decimal(struct krc_decoding *d, struct krc_bytes unscaled, int64_t scale)
+{
+    if (unscaled.len == 0 || unscaled.len > KRC_DECIMAL_BYTES_MAX ||
+        scale > KRC_DECIMAL_SCALE_MAX || scale < -KRC_DECIMAL_SCALE_MAX)
+        krc_decoding_refuse(d, "a decimal is empty, or has more than 1000 digits");
+    KRC_VISIT(d, DECIMAL, .bytes = unscaled, .scale = (int32_t)scale);
+}
+
+/* Its `len` bytes contain other bytes, and the scale. */
+static void decode_big_decimal(struct krc_decoding *d, int64_t len)
+{
+    const uint8_t *start = d->in.p;
+    struct krc_bytes unscaled = take_bytes(d);
+    visit_decimal(d, unscaled, krc_decoding_take_varlong(d));
+    if (d->in.p - start != len)
+        krc_decoding_refuse(d, "a big-decimal has a wrong length");
+}
+
+static void decode_variable_decimal(struct krc_decoding *d)
+{
+    int64_t scale = krc_decoding_take_varlong(d);
+    visit_decimal(d, take_bytes(d), scale);
+}
+
+static void decode_bytes(struct krc_decoding *d, const struct krc_avro_type *type, int64_t len)
+{
+    if (type->logical == KRC_AVRO_DECIMAL)
+        visit_decimal(d, krc_decoding_take(d, len), type->scale);
+    else if (type->logical == KRC_AVRO_BIG_DECIMAL)
+        decode_big_decimal(d, len);
+    else if (type->logical == KRC_AVRO_UUID)
+        krc_visit_uuid(d, krc_decoding_take(d, len));
+    else if (type->logical == KRC_AVRO_DURATION)
+        decode_duration(d);
+    else
+        KRC_VISIT(d, BYTES, .bytes = krc_decoding_take(d, len));
+}
+
+static uint64_t take_block_count(struct krc_decoding *d)
+{
+    int64_t count = krc_decoding_take_varlong(d);
+    if (count >= 0)
+        return (uint64_t)count;
+    (void)krc_decoding_take_varlong(d);
+    return -(uint64_t)count;
+}
+
+static void decode_blocks(struct krc_decoding *d, const struct krc_avro_type *type, int depth)
+{
+    bool is_map = type->kind == KRC_AVRO_MAP;
+    is_map ? KRC_VISIT(d, MAP) : KRC_VISIT(d, LIST);
+    for (uint64_t left = 0; krc_decoding_ok(d) && (left > 0 || (left = take_block_count(d)) > 0);
+         left--) {
+        if (is_map)
+            KRC_VISIT(d, FIELD, .bytes = take_bytes(d));
+        krc_decode_avro(d, type->items, depth);
+    }
+    is_map ? KRC_VISIT(d, END_MAP) : KRC_VISIT(d, END_LIST);
+}
+
+static void decode_fields(struct krc_decoding *d, const struct krc_avro_member *fields, int count,
+                          int depth)
+{
+    KRC_VISIT(d, RECORD);
+    for (int i = 0; i < count && krc_decoding_ok(d); i++) {
+        KRC_VISIT(d, FIELD, .bytes = krc_bytes_of(fields[i].name));
+        krc_decode_avro(d, fields[i].type, depth);
+    }
+    KRC_VISIT(d, END_RECORD);
+}
+
+/* Whether a union has several types beside null, so that a value needs the name of its type. */
+static bool is_ambiguous(const struct krc_avro_type *type)
+{
+    return type->count > 2 || (type->count == 2 && type->members[0].type->kind != KRC_AVRO_NULL &&
+                               type->members[1].type->kind != KRC_AVRO_NULL);
+}
+
+/* An enum or a union. */
+static void decode_choice(struct krc_decoding *d, const struct krc_avro_type *type, int depth)
+{
+    int64_t i = krc_decoding_take_varlong(d);
+    if (i < 0 || i >= type->count) {
+        krc_decoding_refuse(d, "the index of an enum or union is out of range");
+        return;
+    }
+    const struct krc_avro_member *member = &type->members[i];
+    if (type->kind == KRC_AVRO_ENUM)
+        KRC_VISIT(d, STRING, .bytes = krc_bytes_of(member->name));
+    else if (member->type->kind == KRC_AVRO_NULL || !is_ambiguous(type))
+        krc_decode_avro(d, member->type, depth);
+    else
+        decode_fields(d, &(struct krc_avro_member){member->type->name, member->type}, 1, depth);
+}
+
+void krc_decode_avro(struct krc_decoding *d, const struct krc_avro_type *type, int depth)
+{
+    enum krc_avro_kind kind = type->kind;
+    if (++depth >= DEPTH_MAX)
+        krc_decoding_refuse(d, "values are nested 500 deep");
+    else if (kind == KRC_AVRO_NULL)
+        KRC_VISIT(d, NULL);
+    else if (kind == KRC_AVRO_BOOLEAN)
+        decode_boolean(d);
+    else if (kind == KRC_AVRO_INT || kind == KRC_AVRO_LONG)
+        decode_integer(d, type);
+    else if (kind == KRC_AVRO_FLOAT || kind == KRC_AVRO_DOUBLE)
+        krc_visit_real(d, kind == KRC_AVRO_FLOAT ? 4 : 8, true);
+    else if (kind == KRC_AVRO_STRING)
+        KRC_VISIT(d, STRING, .bytes = take_bytes(d));
+    else if (kind == KRC_AVRO_BYTES || kind == KRC_AVRO_FIXED)
+        decode_bytes(d, type, kind == KRC_AVRO_FIXED ? type->count : krc_decoding_take_varlong(d));
+    else if (type->logical == KRC_AVRO_VARIABLE_DECIMAL)
+        decode_variable_decimal(d);
+    else if (kind == KRC_AVRO_ARRAY || kind == KRC_AVRO_MAP)
+        decode_blocks(d, type, depth);
+    else if (kind == KRC_AVRO_RECORD)
+        decode_fields(d, type->members, type->count, depth);
+    else
+        decode_choice(d, type, depth);
+}
+
+void krc_decode_confluent_avro(struct krc_decoding *d, const struct krc_avro_type *type)
+{
+    if (type->kind == KRC_AVRO_BYTES)
+        decode_bytes(d, type, (int64_t)krc_left(&d->in));
+    else
+        krc_decode_avro(d, type, 0);
+}

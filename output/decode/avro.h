@@ -1,0 +1,16 @@
+/*
+ * Avro's binary encoding; docs/guides/decode.md shows each type.
+ */
+#ifndef KRC_OUTPUT_DECODE_AVRO_H
+#define KRC_OUTPUT_DECODE_AVRO_H
+
+#include "output/decode/avro_schema.h"
+#include "output/decode/decoding.h"
+
+/* `depth`: how many values are around this one. */
+void krc_decode_avro(struct krc_decoding *d, const struct krc_avro_type *type, int depth);
+
+/* Confluent's serializers write a value of the type "bytes" without its length. */
+void krc_decode_confluent_avro(struct krc_decoding *d, const struct krc_avro_type *type);
+
+#endif

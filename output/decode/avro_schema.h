@@ -1,0 +1,73 @@
+/*
+ * An Avro schema, with only what is needed to read the data that was written with it.
+ */
+#ifndef KRC_OUTPUT_DECODE_AVRO_SCHEMA_H
+#define KRC_OUTPUT_DECODE_AVRO_SCHEMA_H
+
+#include "base/arena.h"
+#include "base/partition_map.h"
+
+enum krc_avro_kind {
+    KRC_AVRO_NULL,
+    KRC_AVRO_BOOLEAN,
+    KRC_AVRO_INT,
+    KRC_AVRO_LONG,
+    KRC_AVRO_FLOAT,
+    KRC_AVRO_DOUBLE,
+    KRC_AVRO_BYTES,
+    KRC_AVRO_STRING,
+    KRC_AVRO_ARRAY,
+    KRC_AVRO_MAP,
+    KRC_AVRO_RECORD,
+    KRC_AVRO_ENUM,
+    KRC_AVRO_FIXED,
+    KRC_AVRO_UNION,
+};
+
+enum krc_avro_logical {
+    KRC_AVRO_PLAIN,
+    KRC_AVRO_DATE,
+    KRC_AVRO_TIME,
+    KRC_AVRO_TIMESTAMP,
+    KRC_AVRO_LOCAL_TIMESTAMP,
+    KRC_AVRO_DECIMAL,
+    KRC_AVRO_BIG_DECIMAL,
+    KRC_AVRO_VARIABLE_DECIMAL, /* Debezium's record of a scale and a value */
+    KRC_AVRO_UUID,
+    KRC_AVRO_DURATION,
+};
+
+/* A field, a symbol (without a type), or a branch of a union (without a name). */
+struct krc_avro_member {
+    const char *name;
+    const struct krc_avro_type *type;
+};
+
+struct krc_avro_type {
+    enum krc_avro_kind kind;
+    enum krc_avro_logical logical;
+    int32_t scale;    /* digits after the point, of a decimal or a second */
+    int32_t count;    /* of members, or the bytes of a fixed */
+    const char *name; /* the full name, or that of its kind */
+    struct krc_avro_member *members;
+    const struct krc_avro_type *items; /* of an array or a map */
+};
+
+/* Begins all zero, but for the arena, which owns the types, and `has_connect_types`. */
+struct krc_avro_parser {
+    struct krc_arena *arena;
+    struct krc_partition_map names; /* indexes of `named` */
+    const struct krc_avro_type **named;
+    size_t named_count;
+    struct krc_avro_forward *forwards; /* names that were used before their definitions */
+    size_t forward_count;
+    bool has_connect_types;
+};
+
+/* A schema may use the names of those that were parsed before it.  KRC_E_CORRUPT: it is not valid;
+ * KRC_E_NOMEM: also if the arena is over its limit. */
+int krc_avro_parse(struct krc_avro_parser *parser, const char *text,
+                   const struct krc_avro_type **type, krc_error *error) KRC_MUST_USE;
+void krc_avro_parser_free(struct krc_avro_parser *parser);
+
+#endif

@@ -1,0 +1,435 @@
+/*
+ * Confluent's ids count for each context of a registry, and the subject selects the context.  So a
+ * schema is known by its path, which has the topic.
+ */
+#include "output/decode/catalog.h"
+
+#include <pthread.h>
+#include <stdatomic.h>
+#include <stdio.h>
+
+#include "base/clock.h"
+#include "base/index.h"
+#include "base/vec.h"
+#include "output/decode/decoding.h"
+#include "output/decode/fingerprint.h"
+#include "output/decode/schema_source.h"
+#include "output/decode/urls.h"
+
+enum {
+    SCHEMAS_BYTES = 64 << 20,
+    UNKNOWN_MAX = 10000,
+    RECENT_SLOTS = 1024,
+    REFERENCES_MOST = 1000,
+    REFERENCE_DEPTH = 32,
+    NAME_MAX_BYTES = 1000,
+    SPREAD_MS = 3000, /* a new schema may take this long to reach all servers of a registry */
+};
+
+/* What a record says about its schema. */
+struct key {
+    int64_t id;
+    uint8_t guid[16];
+    int32_t kind, is_key;
+};
+
+/* Never changes. */
+struct known {
+    struct key key;
+    const char *topic;
+    const struct krc_avro_type *type;
+    const char *why; /* there is no type */
+};
+
+struct krc_catalog {
+    _Atomic(const struct known *) recent[RECENT_SLOTS]; /* read without the mutex */
+    pthread_mutex_t mutex;
+    struct krc_schema_source source;
+    bool sends_subject[2]; /* for values, for keys */
+    bool has_noted_subject;
+    struct krc_partition_map paths; /* indexes of `known` */
+    const struct known **known;
+    size_t known_count;
+    struct krc_partition_map unknown; /* indexes of `asked_ms` */
+    int64_t *asked_ms;
+    size_t unknown_count;
+    struct krc_index types; /* by the fingerprint of id, text and references: topics share them */
+    struct krc_arena schemas;
+    krc_error failure; /* so that not each thread waits for the registry in turn */
+};
+
+/* Confluent's deserializer knows the subject beforehand only if it is the topic's. */
+static int read_strategy(const krc_config *config, const char *property, bool *sends_subject,
+                         krc_error *error)
+{
+    const char *text = krc_config_text(config, property), *dot = strrchr(text, '.');
+    const char *name = dot != NULL ? dot + 1 : text;
+    *sends_subject = *name == '\0' || strcmp(name, "TopicNameStrategy") == 0 ||
+                     strcmp(name, "AssociatedNameStrategy") == 0;
+    if (*sends_subject || strstr(name, "RecordNameStrategy") != NULL)
+        return KRC_OK;
+    return krc_fail(error, KRC_E_INVALID,
+                    "%s \"%s\" is not supported: use TopicNameStrategy, or RecordNameStrategy for "
+                    "any other subjects",
+                    property, text);
+}
+
+int krc_catalog_new(struct krc_catalog **catalog, const struct krc_decoder_owner *owner,
+                    krc_error *error)
+{
+    const krc_config *config = owner->config;
+    struct krc_catalog *c = *catalog = calloc(1, sizeof *c);
+    if (c == NULL)
+        return krc_fail_nomem(error, sizeof *c);
+    pthread_mutex_init(&c->mutex, NULL);
+    c->schemas.limit = SCHEMAS_BYTES;
+    KRC_TRY(read_strategy(config, "value.subject.name.strategy", &c->sends_subject[0], error));
+    KRC_TRY(read_strategy(config, "key.subject.name.strategy", &c->sends_subject[1], error));
+    KRC_TRY(krc_registry_init(&c->source.registry, owner, error));
+    if (config->decode_frame < KRC_FRAMING_GLOBAL_8 &&
+        strstr(c->source.registry.urls, "/apis/registry/v") != NULL)
+        return krc_fail(error, KRC_E_INVALID,
+                        "schema.registry.url is Apicurio's API, whose ids have several forms: set "
+                        "decode.frame to apicurio-global-8 (the default of version 2) or "
+                        "apicurio-content-4 (version 3)");
+    return KRC_OK;
+}
+
+static void forget_unknown(struct krc_catalog *c)
+{
+    krc_partition_map_free(&c->unknown);
+    free(c->asked_ms);
+    c->unknown = (struct krc_partition_map){0};
+    c->asked_ms = NULL;
+    c->unknown_count = 0;
+}
+
+void krc_catalog_free(struct krc_catalog *c)
+{
+    if (c == NULL)
+        return;
+    pthread_mutex_destroy(&c->mutex);
+    krc_registry_free(&c->source.registry);
+    krc_partition_map_free(&c->paths);
+    free(c->known);
+    forget_unknown(c);
+    krc_index_free(&c->types);
+    krc_arena_free(&c->schemas);
+    free(c);
+}
+
+int krc_catalog_use_store(struct krc_catalog *c, struct krc_store *store, krc_error *error)
+{
+    return krc_schema_source_use_store(&c->source, store, error);
+}
+
+static void note(const struct krc_catalog *c, const krc_error *text)
+{
+    const struct krc_decoder_owner *owner = c->source.registry.owner;
+    owner->note(owner->arg, "", text->message);
+}
+
+/* ---- A schema and its references ----------------------------------------------------------- */
+
+struct assembly {
+    struct krc_catalog *catalog;
+    const struct krc_schema_query *query;
+    struct krc_avro_parser parser;
+    struct krc_partition_map seen; /* names of references, with checksums of their paths */
+    int references, depth;
+    int64_t doubt_ms;
+    const struct krc_avro_type *type; /* the last one that was parsed */
+};
+
+static int append(struct krc_buffer *path, const char *plain, const char *escaped, krc_error *error)
+{
+    if (escaped == NULL || strlen(escaped) > NAME_MAX_BYTES)
+        return krc_fail(error, KRC_E_CORRUPT, "a reference is not valid");
+    KRC_TRY(krc_buffer_append(path, plain, strlen(plain), error));
+    return krc_url_append_escaped(path, escaped, strlen(escaped), error);
+}
+
+/* The length of ":.CONTEXT:" before a subject; 0: it is in the default context. */
+static size_t context_length(const char *subject)
+{
+    const char *end =
+        subject != NULL && strncmp(subject, ":.", 2) == 0 ? strchr(subject + 2, ':') : NULL;
+    return end != NULL && end - subject < NAME_MAX_BYTES ? (size_t)(end + 1 - subject) : 0;
+}
+
+static int append_artifact(const struct krc_json *reference, struct krc_buffer *path,
+                           krc_error *error)
+{
+    const char *group = krc_json_text_of(reference, "groupId");
+    KRC_TRY(append(path, "/groups/", group != NULL ? group : "default", error));
+    KRC_TRY(append(path, "/artifacts/", krc_json_text_of(reference, "artifactId"), error));
+    KRC_TRY(append(path, "/versions/", krc_json_text_of(reference, "version"), error));
+    return krc_buffer_append(path, "", 1, error);
+}
+
+/* Appends the name and the path, each with a NUL.  A subject without a context is in its parent's.
+ * Records may still use a deleted version. */
+static int append_reference(struct assembly *a, const char *parent,
+                            const struct krc_json *reference, struct krc_buffer *out,
+                            krc_error *error)
+{
+    const char *name = krc_json_text_of(reference, "name");
+    const char *subject = krc_json_text_of(reference, "subject");
+    int version = (int)krc_json_natural(krc_json_member(reference, "version"), INT32_MAX);
+    char end[40];
+    if (++a->references > REFERENCES_MOST || a->depth > REFERENCE_DEPTH)
+        return krc_fail(error, KRC_E_CORRUPT, "too many references");
+    name = name != NULL ? name : "";
+    KRC_TRY(krc_buffer_append(out, name, strlen(name) + 1, error));
+    if (!krc_schema_id_is_confluent(a->query->frame))
+        return append_artifact(reference, out, error);
+    KRC_TRY(append(out, "/subjects/", "", error));
+    if (context_length(subject) == 0)
+        KRC_TRY(krc_url_append_escaped(out, parent, context_length(parent), error));
+    KRC_TRY(append(out, "", version < 0 ? NULL : subject, error));
+    snprintf(end, sizeof end, "/versions/%d?deleted=true", version);
+    return krc_buffer_append(out, end, strlen(end) + 1, error);
+}
+
+/* Writes the schema and its references.  Trees are too large to keep one for each level. */
+static int flatten(struct assembly *a, const struct krc_json *description, struct krc_buffer *text,
+                   krc_error *error)
+{
+    const char *schema = krc_json_text_of(description, "schema");
+    const char *format = krc_json_text_of(description, "schemaType");
+    const char *subject = krc_json_text_of(description, "subject");
+    if (format != NULL && strcmp(format, "AVRO") != 0)
+        return krc_fail(error, KRC_E_CORRUPT, "its type is %s, not AVRO", format);
+    KRC_TRY(krc_buffer_append(text, schema, strlen(schema) + 1, error));
+    for (const struct krc_json *reference =
+             krc_json_items(krc_json_member(description, "references"));
+         reference != NULL; reference = reference->next)
+        KRC_TRY(append_reference(a, subject, reference, text, error));
+    return 1;
+}
+
+/* If no context has the id under the topic's subject, the registry takes the default one, which is
+ * wrong for a topic that was mirrored under another name. */
+static void note_other_subject(struct assembly *a, const char *path, const char *subject)
+{
+    struct krc_catalog *c = a->catalog;
+    size_t len = strlen(a->query->topic);
+    krc_error text;
+    if (c->has_noted_subject || subject == NULL || context_length(subject) > 0 ||
+        strstr(path, "?subject=") == NULL ||
+        (strncmp(subject, a->query->topic, len) == 0 && subject[len] == '-'))
+        return;
+    c->has_noted_subject = true;
+    (void)krc_fail(&text, KRC_E_NOT_FOUND,
+                   "schema %lld is not registered for the topic \"%s\", so that of the subject "
+                   "\"%s\" is used; if the records are from another context, add /contexts/.NAME "
+                   "to schema.registry.url",
+                   (long long)a->query->frame->id, a->query->topic, subject);
+    note(c, &text);
+}
+
+static int assemble(struct assembly *a, const char *path, krc_error *error);
+
+/* As in Confluent's Java client, the first reference with a name counts for all schemas. */
+static int resolve(struct assembly *a, const char *name, const char *path, krc_error *error)
+{
+    size_t checksum = (size_t)krc_fingerprint(KRC_FINGERPRINT_EMPTY, path, strlen(path));
+    const size_t *first = krc_partition_map_find(&a->seen, *name != '\0' ? name : path, 0);
+    krc_error text;
+    if (first != NULL && *first != checksum) {
+        (void)krc_fail(&text, KRC_E_MISMATCH,
+                       "a schema of the topic \"%s\" refers to two versions of \"%s\"; the first "
+                       "is used, as in Confluent's Java client, and not %s",
+                       a->query->topic, name, path);
+        note(a->catalog, &text);
+    }
+    if (first != NULL)
+        return KRC_OK;
+    KRC_TRY(krc_partition_map_add(&a->seen, *name != '\0' ? name : path, 0, checksum, error));
+    int rc = assemble(a, path, error);
+    return rc != 0 ? rc
+                   : krc_fail(error, KRC_E_NOT_FOUND, "the registry does not have the reference %s",
+                              path);
+}
+
+static int parse_with_references(struct assembly *a, const struct krc_buffer *text,
+                                 krc_error *error)
+{
+    const char *schema = (const char *)text->data;
+    for (const char *at = schema; (at += strlen(at) + 1) < schema + text->len;) {
+        const char *name = at;
+        at += strlen(at) + 1;
+        KRC_TRY(resolve(a, name, at, error));
+    }
+    KRC_TRY(krc_avro_parse(&a->parser, schema, &a->type, error));
+    return 1;
+}
+
+static int parse_or_share(struct assembly *a, const struct krc_buffer *text, krc_error *error)
+{
+    uint64_t key = krc_fingerprint(KRC_FINGERPRINT_EMPTY + (uint64_t)a->query->frame->id,
+                                   text->data, text->len);
+    if ((a->type = krc_index_find(&a->catalog->types, key)) != NULL)
+        return 1;
+    KRC_TRY(parse_with_references(a, text, error));
+    KRC_TRY(krc_index_put(&a->catalog->types, key, (void *)(uintptr_t)a->type, error));
+    return 1;
+}
+
+/* 1: parsed; 0: there is no such schema. */
+static int assemble(struct assembly *a, const char *path, krc_error *error)
+{
+    struct krc_buffer text = {0};
+    struct krc_json *description;
+    int rc = krc_schema_source_get(&a->catalog->source, path, a->doubt_ms, &description, error);
+    a->depth++;
+    if (rc == 1) {
+        note_other_subject(a, path, krc_json_text_of(description, "subject"));
+        rc = flatten(a, description, &text, error);
+    }
+    krc_json_free(description);
+    if (rc == 1)
+        rc = (a->depth == 1 ? parse_or_share : parse_with_references)(a, &text, error);
+    a->depth--;
+    krc_buffer_free(&text);
+    return rc;
+}
+
+/* ---- Memory -------------------------------------------------------------------------------- */
+
+/* Bytes of other formats may look like any number of ids. */
+static int remember_unknown(struct krc_catalog *c, const char *path, krc_error *error)
+{
+    if (c->unknown_count == UNKNOWN_MAX)
+        forget_unknown(c);
+    KRC_TRY(KRC_GROW(c->asked_ms, c->unknown_count, error));
+    int is_old = krc_partition_map_add(&c->unknown, path, 0, c->unknown_count, error);
+    KRC_TRY(is_old);
+    c->unknown_count += !is_old;
+    c->asked_ms[*krc_partition_map_find(&c->unknown, path, 0)] = krc_now_ms();
+    return KRC_OK;
+}
+
+static struct key key_of(const struct krc_schema_query *query)
+{
+    struct key key = {query->frame->id, {0}, (int32_t)query->frame->kind, query->is_key};
+    if (key.kind == KRC_ID_GUID)
+        memcpy(key.guid, query->frame->bytes, sizeof key.guid);
+    return key;
+}
+
+/* Without a type, `error` has the reason. */
+static int remember(struct krc_catalog *c, const struct krc_schema_query *query, const char *path,
+                    const struct krc_avro_type *type, krc_error *error)
+{
+    struct known *schema = krc_arena_take(&c->schemas, sizeof *schema);
+    const char *why = type != NULL ? "" : krc_arena_text(&c->schemas, krc_bytes_of(error->message));
+    const char *topic = krc_arena_text(&c->schemas, krc_bytes_of(query->topic));
+    if (schema == NULL || why == NULL || topic == NULL)
+        return krc_fail_nomem(error, sizeof *schema);
+    *schema =
+        (struct known){key_of(query), strstr(path, "?subject=") != NULL ? topic : NULL, type, why};
+    KRC_TRY(KRC_GROW(c->known, c->known_count, error));
+    c->known[c->known_count] = schema;
+    return krc_partition_map_add(&c->paths, path, query->is_key, c->known_count++, error);
+}
+
+/* An unknown id may be registered later, so it is asked for again if a record is newer than the
+ * answer. */
+static int learn(struct krc_catalog *c, const struct krc_schema_query *query, const char *path,
+                 krc_error *error)
+{
+    const size_t *asked = krc_partition_map_find(&c->unknown, path, 0);
+    int64_t now_ms = krc_now_ms(), timestamp_ms = query->timestamp_ms;
+    bool is_future = timestamp_ms > now_ms + SPREAD_MS;
+    if (asked != NULL && (timestamp_ms <= c->asked_ms[*asked] || is_future))
+        return KRC_OK;
+    struct assembly a = {.catalog = c, .query = query, .parser.arena = &c->schemas};
+    a.parser.has_connect_types = c->source.registry.owner->config->connect_types;
+    if (timestamp_ms > now_ms - SPREAD_MS && !is_future)
+        a.doubt_ms = timestamp_ms + SPREAD_MS - now_ms;
+    int rc = assemble(&a, path, error);
+    krc_avro_parser_free(&a.parser);
+    krc_partition_map_free(&a.seen);
+    if (rc == 1 || rc == KRC_E_CORRUPT)
+        rc = remember(c, query, path, rc == 1 ? a.type : NULL, error);
+    else if (rc == 0)
+        rc = remember_unknown(c, path, error);
+    return c->schemas.is_over
+               ? krc_fail(error, KRC_E_TOO_LARGE, "the schemas need over %d bytes", SCHEMAS_BYTES)
+               : rc;
+}
+
+static int write_path(const struct krc_catalog *c, const struct krc_schema_query *query,
+                      const char *id, struct krc_buffer *path, krc_error *error)
+{
+    static const char prefixes[][20] = {[KRC_ID_CONFLUENT] = "/schemas/ids/",
+                                        [KRC_ID_GUID] = "/schemas/guids/",
+                                        [KRC_ID_GLOBAL] = "/ids/globalIds/",
+                                        [KRC_ID_CONTENT] = "/ids/contentIds/"};
+    KRC_TRY(append(path, prefixes[query->frame->kind], id, error));
+    if (query->frame->kind == KRC_ID_CONFLUENT && c->sends_subject[query->is_key]) {
+        KRC_TRY(append(path, "?subject=", query->topic, error));
+        KRC_TRY(append(path, query->is_key ? "-key" : "-value", "", error));
+    }
+    return krc_buffer_append(path, "", 1, error);
+}
+
+static int find(struct krc_catalog *c, const struct krc_schema_query *query, const char *id,
+                const char *path, const struct known **schema, krc_error *error)
+{
+    if (c->failure.code == KRC_OK &&
+        krc_partition_map_find(&c->paths, path, query->is_key) == NULL &&
+        learn(c, query, path, error) < 0)
+        c->failure = *error;
+    if (c->failure.code < 0) {
+        *error = c->failure;
+        return error->code;
+    }
+    const size_t *at = krc_partition_map_find(&c->paths, path, query->is_key);
+    if (at == NULL)
+        return krc_fail(error, KRC_E_CORRUPT, "the registry has no schema %s", id);
+    if (c->known[*at]->type == NULL)
+        return krc_fail(error, KRC_E_CORRUPT, "cannot use schema %s: %s", id, c->known[*at]->why);
+    *schema = c->known[*at];
+    return KRC_OK;
+}
+
+static int find_by_path(struct krc_catalog *c, const struct krc_schema_query *query,
+                        const struct known **schema, krc_error *error)
+{
+    struct krc_buffer path = {0};
+    char id[KRC_UUID_TEXT_SIZE];
+    if (query->frame->kind == KRC_ID_GUID)
+        krc_uuid_text(id, query->frame->bytes);
+    else
+        snprintf(id, sizeof id, "%lld", (long long)query->frame->id);
+    int rc = write_path(c, query, id, &path, error);
+    pthread_mutex_lock(&c->mutex);
+    if (rc >= 0)
+        rc = find(c, query, id, (const char *)path.data, schema, error);
+    pthread_mutex_unlock(&c->mutex);
+    krc_buffer_free(&path);
+    return rc;
+}
+
+static bool matches(const struct known *schema, const struct key *key, const char *topic)
+{
+    return schema != NULL && memcmp(&schema->key, key, sizeof *key) == 0 &&
+           (schema->topic == NULL || strcmp(schema->topic, topic) == 0);
+}
+
+int krc_catalog_find(struct krc_catalog *c, const struct krc_schema_query *query,
+                     const struct krc_avro_type **type, krc_error *error)
+{
+    struct key key = key_of(query);
+    size_t number = (size_t)key.id + key.guid[0] + (size_t)key.guid[1] * 256;
+    size_t slot = (2 * (number + (uintptr_t)query->topic / 16 * 37) + query->is_key) % RECENT_SLOTS;
+    const struct known *schema = atomic_load_explicit(&c->recent[slot], memory_order_acquire);
+    if (!matches(schema, &key, query->topic)) {
+        KRC_TRY(find_by_path(c, query, &schema, error));
+        atomic_store_explicit(&c->recent[slot], schema, memory_order_release);
+    }
+    *type = schema->type;
+    return KRC_OK;
+}

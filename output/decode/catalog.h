@@ -1,0 +1,35 @@
+/*
+ * Finds the Avro schema of an id: in memory, in the offset store, or in the registry.
+ */
+#ifndef KRC_OUTPUT_DECODE_CATALOG_H
+#define KRC_OUTPUT_DECODE_CATALOG_H
+
+#include "output/decode/avro_schema.h"
+#include "output/decode/schema_id.h"
+#include "output/decode/owner.h"
+#include "store/store.h"
+
+struct krc_catalog;
+
+/* Free it also after an error. */
+int krc_catalog_new(struct krc_catalog **catalog, const struct krc_decoder_owner *owner,
+                    krc_error *error) KRC_MUST_USE;
+void krc_catalog_free(struct krc_catalog *catalog);
+
+/* `store` may be NULL.  KRC_E_MISMATCH: it has the schemas of another registry. */
+int krc_catalog_use_store(struct krc_catalog *catalog, struct krc_store *store,
+                          krc_error *error) KRC_MUST_USE;
+
+struct krc_schema_query {
+    const struct krc_schema_id *frame; /* Confluent's or Apicurio's */
+    const char *topic;
+    bool is_key;
+    int64_t timestamp_ms; /* of the record */
+};
+
+/* For any thread; the type lives as long as the catalog.
+ * KRC_E_CORRUPT: it is certain that the id has no valid Avro schema. */
+int krc_catalog_find(struct krc_catalog *catalog, const struct krc_schema_query *query,
+                     const struct krc_avro_type **type, krc_error *error) KRC_MUST_USE;
+
+#endif

@@ -1,0 +1,51 @@
+/*
+ * Decodes keys and values by the properties decode.key and decode.value.
+ */
+#ifndef KRC_OUTPUT_DECODE_DECODER_H
+#define KRC_OUTPUT_DECODE_DECODER_H
+
+#include "base/buffer.h"
+#include "base/topic_partition.h"
+#include "output/decode/owner.h"
+#include "output/decode/visitor.h"
+#include "store/store.h"
+
+struct krc_decoder;
+
+/* `*decoder` is NULL if nothing is to be decoded; the next four functions accept that.  Close it
+ * also after an error. */
+int krc_decoder_open(struct krc_decoder **decoder, const struct krc_decoder_owner *owner,
+                     krc_error *error) KRC_MUST_USE;
+void krc_decoder_close(struct krc_decoder *decoder);
+
+/* Where schemas are kept, or NULL; call it before the first record. */
+int krc_decoder_use_store(struct krc_decoder *decoder, struct krc_store *store,
+                          krc_error *error) KRC_MUST_USE;
+
+/* "key=string,value=avro", with a checksum in place of a file, and the properties that change the
+ * result; "none". */
+void krc_decoder_describe(const struct krc_decoder *decoder, char *text, size_t size);
+
+/* Notes how many keys and values could not be decoded, if any. */
+void krc_decoder_report(const struct krc_decoder *decoder);
+
+enum krc_record_field { KRC_RECORD_KEY, KRC_RECORD_VALUE };
+
+/* Begins all zero, and is reused. */
+struct krc_decoded_field {
+    enum { KRC_NOT_DECODED /* it is null, or has no type */, KRC_DECODED, KRC_UNDECODABLE } outcome;
+    struct krc_buffer text;     /* UNDECODABLE: the reason; else emptied, for the visitor's use */
+    struct krc_bytes plain;     /* the bytes */
+    bool is_text;               /* its type is "string" or "uuid" */
+    int64_t schema_id;          /* -1: none */
+    const uint8_t *schema_guid; /* 16 bytes in the record; NULL: none */
+};
+
+/* For any thread.  Bytes that cannot be decoded are not an error.  After an error, the record must
+ * not be written: a later run may decode it.  `error` is not NULL. */
+int krc_decode_field(struct krc_decoder *decoder, enum krc_record_field which,
+                     const struct krc_topic_partition *place, const struct krc_record *record,
+                     struct krc_visitor *visitor, struct krc_decoded_field *field,
+                     krc_error *error) KRC_MUST_USE;
+
+#endif

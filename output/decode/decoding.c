@@ -1,0 +1,83 @@
+/*
+ * What the decoders of all types share.
+ */
+#include "output/decode/decoding.h"
+
+#include <ctype.h>
+
+int krc_decoding_end(struct krc_decoding *d)
+{
+    KRC_TRY(d->rc);
+    if (d->in.failed)
+        return krc_fail(d->error, KRC_E_CORRUPT, "the data ends too early");
+    if (krc_left(&d->in) > 0)
+        return krc_fail(d->error, KRC_E_CORRUPT, "bytes left over: %zu", krc_left(&d->in));
+    return KRC_OK;
+}
+
+void krc_decoding_refuse(struct krc_decoding *d, const char *why)
+{
+    if (krc_decoding_ok(d))
+        d->rc = krc_fail(d->error, KRC_E_CORRUPT, "%s", why);
+}
+
+struct krc_bytes krc_decoding_take(struct krc_decoding *d, int64_t len)
+{
+    if (len < 0)
+        krc_decoding_refuse(d, "a length is negative");
+    d->in.failed |= (uint64_t)len > krc_left(&d->in);
+    const uint8_t *data = krc_take(&d->in, (size_t)len);
+    return data == NULL ? krc_bytes_of("") : (struct krc_bytes){data, (size_t)len};
+}
+
+struct krc_bytes krc_decoding_take_rest(struct krc_decoding *d)
+{
+    return krc_decoding_take(d, (int64_t)krc_left(&d->in));
+}
+
+uint64_t krc_decoding_take_fixed(struct krc_decoding *d, int len, bool little_endian)
+{
+    struct krc_bytes bytes = krc_decoding_take(d, len);
+    uint64_t number = 0;
+    for (size_t i = 0; i < bytes.len; i++)
+        number = number << 8 | bytes.data[little_endian ? bytes.len - 1 - i : i];
+    return number;
+}
+
+int64_t krc_decoding_take_varlong(struct krc_decoding *d)
+{
+    struct krc_cursor after = d->in;
+    int64_t number = krc_get_varlong(&after);
+    if (after.p - d->in.p == 10 && after.p[-1] > 1)
+        krc_decoding_refuse(d, "a number has more than 64 bits");
+    d->in = after;
+    return number;
+}
+
+void krc_visit_real(struct krc_decoding *d, int len, bool little_endian)
+{
+    uint64_t bits = krc_decoding_take_fixed(d, len, little_endian);
+    float narrow;
+    double wide;
+    memcpy(&narrow, &(uint32_t){(uint32_t)bits}, sizeof narrow);
+    memcpy(&wide, &bits, sizeof wide);
+    len == 4 ? KRC_VISIT(d, FLOAT, .real = narrow) : KRC_VISIT(d, DOUBLE, .real = wide);
+}
+
+void krc_visit_uuid(struct krc_decoding *d, struct krc_bytes uuid)
+{
+    static const char form[] = "........-....-....-....-............";
+    bool is_text = uuid.len == strlen(form);
+    for (size_t i = 0; is_text && i < uuid.len; i++)
+        is_text = form[i] == '-' ? uuid.data[i] == '-' : isxdigit(uuid.data[i]) != 0;
+    if (!is_text && uuid.len != 16)
+        krc_decoding_refuse(d, "not a UUID of 16 bytes or 36 characters");
+    KRC_VISIT(d, UUID, .bytes = uuid);
+}
+
+void krc_uuid_text(char text[KRC_UUID_TEXT_SIZE], const uint8_t bytes[16])
+{
+    memcpy(text, "........-....-....-....-............", KRC_UUID_TEXT_SIZE);
+    for (size_t i = 0; i < 32; i++)
+        *strchr(text, '.') = "0123456789abcdef"[bytes[i / 2] >> (i % 2 == 0 ? 4 : 0) & 15];
+}

@@ -1,0 +1,52 @@
+/*
+ * The decoding of one key or value: it reads the bytes, and passes values to a visitor.
+ *
+ * It remembers its first failure, and passes nothing after it.  So only loops have to check.
+ */
+#ifndef KRC_OUTPUT_DECODE_DECODING_H
+#define KRC_OUTPUT_DECODE_DECODING_H
+
+#include "base/bytes.h"
+#include "output/decode/visitor.h"
+
+struct krc_decoding {
+    struct krc_cursor in;
+    struct krc_visitor *visitor;
+    size_t values_left; /* each step of a decoder reads or visits, so this also limits its time */
+    int rc;             /* KRC_E_CORRUPT: the bytes cannot be decoded */
+    krc_error *error;
+};
+
+/* The result; bytes that are left over are a failure. */
+int krc_decoding_end(struct krc_decoding *d) KRC_MUST_USE;
+
+static inline bool krc_decoding_ok(const struct krc_decoding *d)
+{
+    return d->rc >= 0 && !d->in.failed;
+}
+
+void krc_decoding_refuse(struct krc_decoding *d, const char *why);
+
+/* Empty after a failure. */
+struct krc_bytes krc_decoding_take(struct krc_decoding *d, int64_t len);
+struct krc_bytes krc_decoding_take_rest(struct krc_decoding *d);
+uint64_t krc_decoding_take_fixed(struct krc_decoding *d, int len, bool little_endian);
+int64_t krc_decoding_take_varlong(struct krc_decoding *d); /* zig-zag */
+
+static inline void krc_visit(struct krc_decoding *d, const struct krc_value *value)
+{
+    if (d->values_left-- == 0)
+        krc_decoding_refuse(d, "the data has too many values for its size");
+    else if (krc_decoding_ok(d))
+        d->rc = d->visitor->visit(d->visitor, value, d->error);
+}
+
+/* KRC_VISIT(d, LIST), KRC_VISIT(d, TIME, .integer = 1500, .scale = 3) */
+#define KRC_VISIT(d, ...) krc_visit(d, &(struct krc_value){.type = KRC_VALUE_##__VA_ARGS__})
+void krc_visit_real(struct krc_decoding *d, int len, bool little_endian); /* reads 4 or 8 bytes */
+void krc_visit_uuid(struct krc_decoding *d, struct krc_bytes uuid);       /* checks it */
+
+enum { KRC_UUID_TEXT_SIZE = 37 };
+void krc_uuid_text(char text[KRC_UUID_TEXT_SIZE], const uint8_t bytes[16]);
+
+#endif

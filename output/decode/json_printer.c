@@ -1,0 +1,247 @@
+/*
+ * The visitor that prints JSON.  Dates, times, decimals and UUIDs become strings.
+ */
+#include "output/decode/json_printer.h"
+
+#include <float.h>
+#include <math.h>
+#include <stdio.h>
+
+#include "base/json.h"
+#include "base/json_string.h"
+#include "output/decode/decoding.h"
+
+struct printer {
+    struct krc_visitor visitor;
+    struct krc_buffer *out;
+    size_t limit;             /* of `out` */
+    enum krc_value_type last; /* a document begins like the value of a FIELD */
+};
+
+/* ---- Numbers; each function writes into room that was made, and returns the end -------------- */
+
+static char *put_digits(char *out, const char *before, uint64_t number, int width)
+{
+    char text[20], *end = text + sizeof text, *first = end;
+    for (; number > 0 || width > 0; number /= 10, width--)
+        *--first = (char)('0' + number % 10);
+    out = stpcpy(out, before);
+    memcpy(out, first, (size_t)(end - first));
+    return out + (end - first);
+}
+
+static char *put_integer(char *out, int64_t number)
+{
+    return put_digits(out, number < 0 ? "-" : "", number < 0 ? -(uint64_t)number : (uint64_t)number,
+                      1);
+}
+
+/* With as many digits as it takes to read the same number back. */
+static char *put_real(char *out, double number, bool is_float)
+{
+    if (!isfinite(number))
+        return stpcpy(out, isnan(number) ? "\"NaN\""
+                           : number < 0  ? "\"-Infinity\""
+                                         : "\"Infinity\"");
+    for (int digits = is_float ? FLT_DIG : DBL_DIG; digits <= DBL_DECIMAL_DIG; digits++) {
+        snprintf(out, 40, "%.*g", digits, number);
+        if ((is_float ? strtof(out, NULL) : strtod(out, NULL)) == number)
+            break;
+    }
+    char *point = out + strspn(out, "0123456789+-e"); /* as the application's locale has it */
+    const char *fraction = strpbrk(point, "0123456789");
+    if (fraction != NULL) {
+        *point = '.';
+        memmove(point + 1, fraction, strlen(fraction) + 1);
+    }
+    return out + strlen(out);
+}
+
+static void negate(uint8_t *number, size_t len)
+{
+    for (unsigned carry = 1; len-- > 0; carry >>= 8) {
+        carry += (uint8_t)~number[len];
+        number[len] = (uint8_t)carry;
+    }
+}
+
+/* Divides the number by ten, and drops its leading zeros. */
+static char take_digit(uint8_t **first, const uint8_t *end)
+{
+    unsigned rest = 0;
+    for (uint8_t *byte = *first; byte < end; byte++) {
+        rest = rest << 8 | *byte;
+        *byte = (uint8_t)(rest / 10);
+        rest %= 10;
+    }
+    while (*first < end && **first == 0)
+        ++*first;
+    return (char)('0' + rest);
+}
+
+/* The time is quadratic, which is why decoders limit the digits. */
+static char *put_decimal(char *out, struct krc_bytes unscaled, int scale)
+{
+    uint8_t number[KRC_DECIMAL_BYTES_MAX], *first = number, *end = number + unscaled.len;
+    char text[3 * KRC_DECIMAL_BYTES_MAX], *at = text + sizeof text;
+    bool is_negative = unscaled.data[0] >= 0x80;
+    memcpy(number, unscaled.data, unscaled.len);
+    if (is_negative)
+        negate(number, unscaled.len);
+    *--at = '\0';
+    for (int digits = 0; first < end || digits <= scale;) {
+        *--at = take_digit(&first, end);
+        if (++digits == scale)
+            *--at = '.';
+    }
+    out = stpcpy(stpcpy(out, is_negative ? "\"-" : "\""), at);
+    for (; scale < 0 && *at != '0'; scale++)
+        *out++ = '0';
+    return stpcpy(out, "\"");
+}
+
+static char *put_uuid(char *out, const uint8_t bytes[16])
+{
+    out = stpcpy(out, "\"");
+    krc_uuid_text(out, bytes);
+    return stpcpy(out + strlen(out), "\"");
+}
+
+/* ---- ISO 8601; the calendar is computed here, because time_t may have 32 bits ---------------- */
+
+enum { FIRST_DAY = -719162, LAST_DAY = 2932896 }; /* 0001-01-01 and 9999-12-31 */
+
+static int new_year(int year)
+{
+    int past = year - 1;
+    return FIRST_DAY + past * 365 + past / 4 - past / 100 + past / 400;
+}
+
+static char *put_day(char *out, int day)
+{
+    int year = (day - FIRST_DAY) / 365 + 1, month = 0;
+    while (new_year(year) > day)
+        year--;
+    int leap = new_year(year + 1) - new_year(year) - 365;
+    const int lengths[] = {31, 28 + leap, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31};
+    for (day -= new_year(year); day >= lengths[month]; month++)
+        day -= lengths[month];
+    out = put_digits(out, "\"", (uint64_t)year, 4);
+    out = put_digits(out, "-", (uint64_t)month + 1, 2);
+    return put_digits(out, "-", (uint64_t)day + 1, 2);
+}
+
+/* A date, a time, or both.  Outside the years 1 to 9999, or outside the day, it is the number. */
+static char *put_moment(char *out, const struct krc_value *value)
+{
+    bool has_day = value->type != KRC_VALUE_TIME, has_clock = value->type != KRC_VALUE_DATE;
+    uint64_t per_second = 1;
+    for (int i = 0; i < value->scale; i++)
+        per_second *= 10;
+    int64_t per_day = has_clock ? 86400 * (int64_t)per_second : 1, rest = value->integer % per_day;
+    int64_t day = value->integer / per_day - (rest < 0);
+    uint64_t ticks = (uint64_t)(rest < 0 ? rest + per_day : rest), seconds = ticks / per_second;
+    if (has_day ? day < FIRST_DAY || day > LAST_DAY : day != 0)
+        return put_integer(out, value->integer);
+    if (has_day)
+        out = put_day(out, (int)day);
+    if (has_clock) {
+        out = put_digits(out, has_day ? "T" : "\"", seconds / 3600, 2);
+        out = put_digits(out, ":", seconds / 60 % 60, 2);
+        out = put_digits(out, ":", seconds % 60, 2);
+        out = put_digits(out, ".", ticks % per_second, value->scale);
+    }
+    return stpcpy(out, value->type == KRC_VALUE_TIMESTAMP ? "Z\"" : "\"");
+}
+
+/* ---- Values ---------------------------------------------------------------------------------- */
+
+enum { SHORT_MAX = 3 * KRC_DECIMAL_BYTES_MAX + KRC_DECIMAL_SCALE_MAX }; /* what put_short writes */
+
+static char *put_short(char *out, const struct krc_value *value)
+{
+    switch (value->type) {
+    case KRC_VALUE_LIST:
+        return stpcpy(out, "[");
+    case KRC_VALUE_END_LIST:
+        return stpcpy(out, "]");
+    case KRC_VALUE_MAP:
+    case KRC_VALUE_RECORD:
+        return stpcpy(out, "{");
+    case KRC_VALUE_END_MAP:
+    case KRC_VALUE_END_RECORD:
+        return stpcpy(out, "}");
+    case KRC_VALUE_NULL:
+        return stpcpy(out, "null");
+    case KRC_VALUE_BOOLEAN:
+        return stpcpy(out, value->integer ? "true" : "false");
+    case KRC_VALUE_FLOAT:
+    case KRC_VALUE_DOUBLE:
+        return put_real(out, value->real, value->type == KRC_VALUE_FLOAT);
+    case KRC_VALUE_INTEGER:
+        return put_integer(out, value->integer);
+    case KRC_VALUE_UNSIGNED:
+        return put_digits(out, "", (uint64_t)value->integer, 1);
+    case KRC_VALUE_DECIMAL:
+        return put_decimal(out, value->bytes, value->scale);
+    case KRC_VALUE_UUID:
+        return put_uuid(out, value->bytes.data);
+    default:
+        return put_moment(out, value);
+    }
+}
+
+static int append_text(struct printer *p, const struct krc_value *value, krc_error *error)
+{
+    if (value->type == KRC_VALUE_BYTES)
+        return krc_json_base64(p->out, value->bytes, error);
+    bool is_json = value->type == KRC_VALUE_JSON;
+    int rc = (is_json ? krc_json_copy : krc_json_quote)(p->out, value->bytes, error);
+    if (rc == 0)
+        return krc_fail(error, KRC_E_CORRUPT,
+                        is_json ? "not valid JSON" : "a string is not valid UTF-8");
+    return rc > 0 && value->type == KRC_VALUE_FIELD ? krc_buffer_append(p->out, ":", 1, error) : rc;
+}
+
+static int visit(struct krc_visitor *visitor, const struct krc_value *value, krc_error *error)
+{
+    struct printer *p = (struct printer *)visitor;
+    struct krc_buffer *out = p->out;
+    enum krc_value_type type = value->type;
+    bool is_end = type >= KRC_VALUE_END_LIST && type <= KRC_VALUE_END_RECORD;
+    bool is_text = (type >= KRC_VALUE_STRING && type <= KRC_VALUE_JSON) ||
+                   (type == KRC_VALUE_UUID && value->bytes.len > 16);
+    KRC_TRY(krc_buffer_reserve(out, out->len + SHORT_MAX, error));
+    if (p->last > KRC_VALUE_RECORD && p->last != KRC_VALUE_FIELD && !is_end)
+        out->data[out->len++] = ',';
+    p->last = type;
+    bool fits = !is_text || out->len + value->bytes.len <= p->limit;
+    if (!is_text)
+        out->len = (size_t)(put_short((char *)out->data + out->len, value) - (char *)out->data);
+    else if (fits)
+        KRC_TRY(append_text(p, value, error));
+    return fits && out->len <= p->limit
+               ? KRC_OK
+               : krc_fail(error, KRC_E_CORRUPT, "the JSON would be too large");
+}
+
+static inline int print(struct krc_decoder *decoder, enum krc_record_field which,
+                        const struct krc_topic_partition *place, const struct krc_record *record,
+                        struct krc_decoded_field *field, krc_error *error)
+{
+    size_t len = (which == KRC_RECORD_KEY ? record->key : record->value).len;
+    struct printer p = {{visit}, &field->text, krc_decoded_max(len), KRC_VALUE_FIELD};
+    KRC_TRY(krc_decode_field(decoder, which, place, record, &p.visitor, field, error));
+    size_t quote = field->is_text; /* strings and UUIDs have no quotes outside of JSON */
+    if (field->outcome == KRC_DECODED && !(field->is_text && p.last == KRC_VALUE_STRING))
+        field->plain = (struct krc_bytes){field->text.data + quote, field->text.len - 2 * quote};
+    return KRC_OK;
+}
+
+int krc_decode_to_json(struct krc_decoder *decoder, const struct krc_topic_partition *place,
+                       const struct krc_record *record, struct krc_decoded *decoded,
+                       krc_error *error)
+{
+    KRC_TRY(print(decoder, KRC_RECORD_KEY, place, record, &decoded->key, error));
+    return print(decoder, KRC_RECORD_VALUE, place, record, &decoded->value, error);
+}

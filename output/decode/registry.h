@@ -1,0 +1,44 @@
+/*
+ * Asks a schema registry, with Confluent's REST API or Apicurio's.
+ */
+#ifndef KRC_OUTPUT_DECODE_REGISTRY_H
+#define KRC_OUTPUT_DECODE_REGISTRY_H
+
+#include "consumer/config/secrets.h"
+#include "output/decode/credentials.h"
+#include "output/decode/owner.h"
+
+struct krc_registry {
+    const struct krc_decoder_owner *owner;
+    const char *urls; /* separated by commas; "": none */
+    const char *url;  /* the one of them that is asked next */
+    struct krc_buffer url_list, url_user_info;
+    struct krc_secrets secrets;
+    struct krc_tls_settings tls;
+    struct krc_credentials credentials;
+    int64_t note_at_ms; /* when to report that it waits */
+    bool is_stopped;    /* by the application */
+};
+
+/* `registry` is all zero.  Free it also after an error. */
+int krc_registry_init(struct krc_registry *registry, const struct krc_decoder_owner *owner,
+                      krc_error *error) KRC_MUST_USE;
+void krc_registry_free(struct krc_registry *registry);
+
+#define KRC_APICURIO_APIS "/apis/"
+
+struct krc_registry_query {
+    const char *path; /* if it begins with KRC_APICURIO_APIS, it replaces that part of the URL */
+    enum krc_registry_body { KRC_SCHEMA_OBJECT, KRC_JSON_LIST, KRC_SCHEMA_TEXT } body;
+    int64_t doubt_ms;   /* how long to ask again if the registry lacks it */
+    bool is_recent_api; /* older registries do not know the path */
+};
+
+enum { KRC_REGISTRY_LACKS_IT, KRC_REGISTRY_HAS_IT, KRC_REGISTRY_LACKS_API };
+
+/* Returns one of these; `answer` then has the body and a NUL.  Failures that may pass are retried
+ * for default.api.timeout.ms. */
+int krc_registry_get(struct krc_registry *registry, const struct krc_registry_query *query,
+                     struct krc_buffer *answer, krc_error *error) KRC_MUST_USE;
+
+#endif

@@ -1,0 +1,52 @@
+/*
+ * Finds out which schema a key or a value was written with: from a header, or from its first bytes.
+ */
+#ifndef KRC_OUTPUT_DECODE_SCHEMA_ID_H
+#define KRC_OUTPUT_DECODE_SCHEMA_ID_H
+
+#include "base/buffer.h"
+#include "output/decode/decoding.h"
+
+/* The values of decode.frame. */
+enum krc_framing {
+    KRC_FRAMING_CONFLUENT,
+    KRC_FRAMING_PREFIX, /* the same, but headers are ignored */
+    KRC_FRAMING_GLOBAL_8,
+    KRC_FRAMING_GLOBAL_4,
+    KRC_FRAMING_CONTENT_8,
+    KRC_FRAMING_CONTENT_4,
+};
+
+enum krc_id_kind {
+    KRC_ID_NONE,
+    KRC_ID_CONFLUENT,
+    KRC_ID_GUID,
+    KRC_ID_GLOBAL, /* Apicurio's two */
+    KRC_ID_CONTENT,
+    KRC_ID_FINGERPRINT, /* of Avro's single-object encoding */
+    KRC_ID_GLUE,
+};
+
+struct krc_schema_id {
+    enum krc_id_kind kind;
+    int64_t id;              /* -1: the kind has none */
+    const uint8_t *bytes;    /* 16 of a GUID or of Glue's UUID; 8 of a fingerprint */
+    struct krc_bytes header; /* what follows the id in Confluent's header; data NULL: no header */
+    bool is_compressed;
+    bool is_json;         /* by Apicurio's header */
+    bool may_be_apicurio; /* although the framing is Confluent's */
+};
+
+static inline bool krc_schema_id_is_confluent(const struct krc_schema_id *frame)
+{
+    return frame->kind == KRC_ID_CONFLUENT || frame->kind == KRC_ID_GUID;
+}
+
+/* Takes a frame from the data, unless a header names the schema.  An invalid header is refused. */
+void krc_schema_id_take(struct krc_schema_id *frame, struct krc_decoding *d,
+                        enum krc_framing framing, bool is_key, struct krc_bytes headers);
+
+/* Makes `d` read the decompressed rest of its data, which is kept in `plain`. */
+void krc_schema_id_inflate(struct krc_decoding *d, struct krc_buffer *plain);
+
+#endif

@@ -1,0 +1,250 @@
+/*
+ * Responses are texts with a NUL; in the store, an empty one means that there is no such schema.
+ */
+#include "output/decode/schema_source.h"
+
+#include <stdio.h>
+
+#include "base/bytes.h"
+#include "base/json_string.h"
+#include "store/schemas.h"
+
+/* ---- The store ----------------------------------------------------------------------------- */
+
+static const char *text_in(const struct krc_buffer *buffer)
+{
+    return (const char *)buffer->data;
+}
+
+static bool is_offline(const struct krc_schema_source *c)
+{
+    return *c->registry.urls == '\0';
+}
+
+static void lock_store(const struct krc_schema_source *c, bool locked)
+{
+    const struct krc_decoder_owner *owner = c->registry.owner;
+    if (owner->lock_store != NULL)
+        owner->lock_store(owner->arg, locked);
+}
+
+static int load(struct krc_schema_source *c, const char *path, struct krc_buffer *answer,
+                krc_error *error)
+{
+    lock_store(c, true);
+    int rc = c->store == NULL ? 0 : krc_store_load_schema(c->store, path, answer, error);
+    lock_store(c, false);
+    return rc;
+}
+
+static int save(struct krc_schema_source *c, const char *path, const char *answer, krc_error *error)
+{
+    lock_store(c, true);
+    int rc = c->store == NULL
+                 ? KRC_OK
+                 : krc_store_put_schema(c->store, path, c->registry.urls, answer, error);
+    lock_store(c, false);
+    return rc;
+}
+
+/* ---- The registry -------------------------------------------------------------------------- */
+
+enum { PATH_SIZE = 10000 };
+
+static bool begins(const char *text, const char *prefix)
+{
+    return strncmp(text, prefix, strlen(prefix)) == 0;
+}
+
+static int describe(struct krc_buffer *answer, const char *schema, const char *references,
+                    krc_error *error)
+{
+    answer->len = 0;
+    KRC_TRY(krc_buffer_append(answer, "{\"schema\":", strlen("{\"schema\":"), error));
+    int is_text = krc_json_quote(answer, krc_bytes_of(schema), error);
+    KRC_TRY(is_text);
+    if (!is_text)
+        return krc_fail(error, KRC_E_CORRUPT, "it is not UTF-8");
+    KRC_TRY(krc_buffer_append(answer, ",\"references\":", strlen(",\"references\":"), error));
+    KRC_TRY(krc_buffer_append(answer, references, strlen(references), error));
+    KRC_TRY(krc_buffer_append(answer, "}", sizeof "}", error));
+    return 1;
+}
+
+/* Apicurio has one resource for a schema and one for its references.  Its version 3 also serves
+ * the API of version 2. */
+static int ask_apicurio(struct krc_registry *registry, const char *path, int64_t doubt_ms,
+                        struct krc_buffer *answer, krc_error *error)
+{
+    struct krc_buffer schema = {0}, references = {0};
+    char full[PATH_SIZE];
+    int version = strstr(registry->urls, "/apis/registry/v3") != NULL ? 3 : 2;
+    snprintf(full, sizeof full, "/apis/registry/v%d%s%s", version, path,
+             version == 3 && begins(path, "/groups/") ? "/content" : "");
+    struct krc_registry_query query = {full, KRC_SCHEMA_TEXT, doubt_ms, false};
+    int rc = krc_registry_get(registry, &query, &schema, error);
+    if (rc == KRC_REGISTRY_HAS_IT) {
+        snprintf(full, sizeof full, "/apis/registry/v%d%s/references", version, path);
+        query = (struct krc_registry_query){full, KRC_JSON_LIST, 0, true};
+        if ((rc = krc_registry_get(registry, &query, &references, error)) >= 0)
+            rc = describe(answer, text_in(&schema),
+                          rc == KRC_REGISTRY_HAS_IT ? text_in(&references) : "[]", error);
+    }
+    krc_buffer_free(&schema);
+    krc_buffer_free(&references);
+    return rc;
+}
+
+/* The path of an id without its subject; false: it has none. */
+static bool drop_subject(const char *path, char plain[PATH_SIZE])
+{
+    const char *query = strstr(path, "?subject=");
+    if (query != NULL)
+        snprintf(plain, PATH_SIZE, "%.*s", (int)(query - path), path);
+    return query != NULL;
+}
+
+/* If the subject lacks an id, Confluent's registry looks in the whole context; others have to be
+ * asked again.  A 404 for a GUID is from an older registry only if that knows the path of ids. */
+static int ask(struct krc_registry *registry, const char *path, int64_t doubt_ms,
+               struct krc_buffer *answer, krc_error *error)
+{
+    char plain[PATH_SIZE];
+    if (begins(path, "/ids/") || begins(path, "/groups/"))
+        return ask_apicurio(registry, path, doubt_ms, answer, error);
+    struct krc_registry_query query = {path, KRC_SCHEMA_OBJECT, doubt_ms,
+                                       begins(path, "/schemas/guids/")};
+    int rc = krc_registry_get(registry, &query, answer, error);
+    if (rc == KRC_REGISTRY_LACKS_IT && drop_subject(path, plain))
+        return krc_registry_get(registry, &(struct krc_registry_query){.path = plain}, answer,
+                                error);
+    if (rc != KRC_REGISTRY_LACKS_API)
+        return rc;
+    query = (struct krc_registry_query){.path = "/schemas/ids/0"};
+    KRC_TRY(krc_registry_get(registry, &query, answer, error));
+    return 0;
+}
+
+/* 1: found; 0: there is no such schema.  The store decides that only without a registry, and only
+ * then does an id that was stored without a subject count for any. */
+static int get_text(struct krc_schema_source *c, const char *path, int64_t doubt_ms,
+                    struct krc_buffer *answer, krc_error *error)
+{
+    char plain[PATH_SIZE];
+    int found = load(c, path, answer, error);
+    if (found == 0 && is_offline(c) && drop_subject(path, plain))
+        found = load(c, plain, answer, error);
+    KRC_TRY(found);
+    if (found && (answer->data[0] != '\0' || is_offline(c)))
+        return answer->data[0] != '\0';
+    if (is_offline(c))
+        return krc_fail(error, KRC_E_NOT_FOUND,
+                        "the store does not have %s: set schema.registry.url (--registry)", path);
+    KRC_TRY(found = ask(&c->registry, path, doubt_ms, answer, error));
+    KRC_TRY(save(c, path, found ? text_in(answer) : "", error));
+    return found;
+}
+
+/* The registry's answers were checked, so the store is at fault if this fails. */
+static int parse_answer(const char *path, const char *text, struct krc_json **answer,
+                        krc_error *error)
+{
+    int rc = krc_json_parse(answer, krc_bytes_of(text), error);
+    if (rc < 0 ? rc != KRC_E_CORRUPT : krc_json_text_of(*answer, "schema") != NULL)
+        return rc;
+    return krc_fail(error, KRC_E_STORE,
+                    "the store's copy of %s is damaged: delete it from the table \"schemas\"",
+                    path);
+}
+
+int krc_schema_source_get(struct krc_schema_source *c, const char *path, int64_t doubt_ms,
+                          struct krc_json **description, krc_error *error)
+{
+    struct krc_buffer text = {0};
+    *description = NULL;
+    int found = get_text(c, path, doubt_ms, &text, error);
+    int rc = found == 1 ? parse_answer(path, text_in(&text), description, error) : found;
+    krc_buffer_free(&text);
+    return rc < 0 ? rc : found;
+}
+
+/* ---- A registry at another address --------------------------------------------------------- */
+
+static int is_same_schema(const char *path, const char *then, const char *now, krc_error *error)
+{
+    struct krc_json *a = NULL, *b = NULL;
+    int rc = parse_answer(path, then, &a, error);
+    if (rc >= 0)
+        rc = parse_answer(path, now, &b, error);
+    if (rc >= 0)
+        rc = strcmp(krc_json_text_of(a, "schema"), krc_json_text_of(b, "schema")) == 0;
+    krc_json_free(a);
+    krc_json_free(b);
+    return rc;
+}
+
+/* The store may come from somebody else, and requests carry the user's credentials. */
+static bool is_path_of_schema(const char *path)
+{
+    int len = 0;
+    (void)sscanf(path, "/schemas/ids/%*[-0-9]%n", &len);
+    (void)sscanf(path, "/schemas/ids/%*[0-9]?subject=%*[-A-Za-z0-9._%]%n", &len);
+    (void)sscanf(path, "/schemas/guids/%*[-0-9a-f]%n", &len);
+    (void)sscanf(path, "/ids/%*[a-z]Ids/%*[0-9]%n", &len);
+    (void)sscanf(path,
+                 "/groups/%*[-A-Za-z0-9._%]/artifacts/%*[-A-Za-z0-9._%]/versions/"
+                 "%*[-A-Za-z0-9._%]%n",
+                 &len);
+    (void)sscanf(path, "/subjects/%*[-A-Za-z0-9._%]/versions/%*[0-9]?deleted=true%n", &len);
+    return len > 0 && path[len] == '\0' && strstr(path, "/../") == NULL;
+}
+
+static int compare(struct krc_schema_source *c, const char *path, krc_error *error)
+{
+    struct krc_buffer then = {0}, now = {0};
+    if (!is_path_of_schema(path))
+        return krc_fail(
+            error, KRC_E_STORE,
+            "the store's table \"schemas\" has an invalid path; delete that row: %.200s", path);
+    int rc = load(c, path, &then, error);
+    if (rc == 1)
+        rc = ask(&c->registry, path, 0, &now, error);
+    if (rc == 1)
+        rc = is_same_schema(path, text_in(&then), text_in(&now), error);
+    krc_buffer_free(&then);
+    krc_buffer_free(&now);
+    if (rc != 0)
+        return rc;
+    return krc_fail(error, KRC_E_MISMATCH,
+                    "the store has schemas of another registry: %s differs at %s; change "
+                    "schema.registry.url, or use another store or target",
+                    path, c->registry.urls);
+}
+
+/* A registry may move.  It is the same one if it has all schemas of the store. */
+static int check_registry(struct krc_schema_source *c, krc_error *error)
+{
+    struct krc_buffer path = {0};
+    int rc = krc_buffer_append(&path, "", 1, error);
+    while (rc >= 0 &&
+           (rc = krc_store_next_other_schema(c->store, c->registry.urls, &path, error)) == 1)
+        rc = compare(c, text_in(&path), error);
+    if (rc >= 0 && path.data[0] != '\0')
+        rc = krc_store_move_schemas(c->store, c->registry.urls, error);
+    krc_buffer_free(&path);
+    return rc;
+}
+
+int krc_schema_source_use_store(struct krc_schema_source *c, struct krc_store *store,
+                                krc_error *error)
+{
+    if (store == NULL && is_offline(c))
+        return krc_fail(
+            error, KRC_E_INVALID,
+            "avro needs a schema: set schema.registry.url (--registry), or use avro:FILE");
+    if (store == NULL)
+        return KRC_OK;
+    c->store = store;
+    KRC_TRY(krc_store_create_schemas(store, error));
+    return is_offline(c) ? KRC_OK : check_registry(c, error);
+}

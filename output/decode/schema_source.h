@@ -1,0 +1,28 @@
+/*
+ * The description of a schema, from the offset store or else from the registry:
+ *
+ *   {"schema":"TEXT","schemaType":"AVRO","subject":"SUBJECT","references":[...]}
+ *
+ * Its path is that of Confluent's API, or that of Apicurio's without /apis/registry/vN.
+ */
+#ifndef KRC_OUTPUT_DECODE_SCHEMA_SOURCE_H
+#define KRC_OUTPUT_DECODE_SCHEMA_SOURCE_H
+
+#include "base/json.h"
+#include "output/decode/registry.h"
+#include "store/store.h"
+
+struct krc_schema_source {
+    struct krc_registry registry;
+    struct krc_store *store; /* NULL: none */
+};
+
+/* `store` may be NULL.  KRC_E_MISMATCH: it has the schemas of another registry. */
+int krc_schema_source_use_store(struct krc_schema_source *source, struct krc_store *store,
+                                krc_error *error) KRC_MUST_USE;
+
+/* 1: found; 0: there is no such schema.  Free `*description` in any case. */
+int krc_schema_source_get(struct krc_schema_source *source, const char *path, int64_t doubt_ms,
+                          struct krc_json **description, krc_error *error) KRC_MUST_USE;
+
+#endif

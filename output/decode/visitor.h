@@ -1,0 +1,64 @@
+/*
+ * What decoders produce: typed values, one call each.  The JSON printer is one visitor.
+ *
+ * A list is LIST, its values, END_LIST.  A map or a record is alike, with a FIELD before each value.
+ */
+#ifndef KRC_OUTPUT_DECODE_VISITOR_H
+#define KRC_OUTPUT_DECODE_VISITOR_H
+
+#include "base/error.h"
+
+/* The types from INTEGER to LOCAL_TIMESTAMP have an `integer`; those from STRING on have `bytes`. */
+enum krc_value_type {
+    KRC_VALUE_LIST,
+    KRC_VALUE_MAP,
+    KRC_VALUE_RECORD,
+    KRC_VALUE_END_LIST,
+    KRC_VALUE_END_MAP,
+    KRC_VALUE_END_RECORD,
+    KRC_VALUE_NULL,
+    KRC_VALUE_FLOAT,
+    KRC_VALUE_DOUBLE,
+    KRC_VALUE_INTEGER,
+    KRC_VALUE_UNSIGNED,        /* to be cast to uint64_t */
+    KRC_VALUE_BOOLEAN,         /* 0 or 1 */
+    KRC_VALUE_DATE,            /* days since 1970 */
+    KRC_VALUE_TIME,            /* since midnight; a second has 10^scale ticks */
+    KRC_VALUE_TIMESTAMP,       /* such ticks since 1970, UTC */
+    KRC_VALUE_LOCAL_TIMESTAMP, /* the same without a time zone */
+    KRC_VALUE_STRING,
+    KRC_VALUE_FIELD, /* its name, or its key in a map */
+    KRC_VALUE_BYTES,
+    KRC_VALUE_JSON,    /* a document that has no schema */
+    KRC_VALUE_DECIMAL, /* a big-endian two's complement number, divided by 10^scale */
+    KRC_VALUE_UUID,    /* 16 bytes, or 36 characters */
+};
+
+enum { KRC_DECIMAL_BYTES_MAX = 416, KRC_DECIMAL_SCALE_MAX = 1000 }; /* 1,000 digits */
+
+struct krc_value {
+    enum krc_value_type type;
+    int32_t scale;
+    union {
+        double real;
+        int64_t integer;
+        struct krc_bytes bytes; /* valid during the call */
+    };
+};
+
+/* The first member of a visitor's own state.  `visit` checks the text of a STRING, FIELD or JSON,
+ * which it can do while it copies it; KRC_E_CORRUPT makes the data undecodable.  Data may fail to
+ * decode after any number of values, and the visitor's owner then drops them. */
+struct krc_visitor {
+    int (*visit)(struct krc_visitor *visitor, const struct krc_value *value, krc_error *error);
+};
+
+/* A few bytes can stand for endless values, such as an array of 2^60 nulls.  So `len` bytes yield
+ * at most this many values, and this many bytes of JSON. */
+static inline size_t krc_decoded_max(size_t len)
+{
+    enum { BASE = 64 << 10, PER_BYTE = 256, MAX = 64 << 20 };
+    return len < (MAX - BASE) / PER_BYTE ? BASE + PER_BYTE * len : MAX;
+}
+
+#endif

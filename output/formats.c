@@ -1,0 +1,39 @@
+/*
+ * What a replay can write: its formats, targets and compressions.
+ */
+#include "output/formats.h"
+
+#include "output/output.h"
+
+#define DECLARE(name) extern const struct krc_encoder_ops krc_##name##_encoder;
+#define ADDRESS(name) &krc_##name##_encoder,
+KRC_FORMATS(DECLARE)
+static const struct krc_encoder_ops *const encoders[] = {KRC_FORMATS(ADDRESS)};
+
+extern const struct krc_target_ops krc_directory_target;
+
+/* By the beginning of `to`. */
+static const struct krc_output_kind kinds[] = {
+    {"sqlite:", &krc_table_sink, .format = &krc_table_format},
+    {"", &krc_file_sink, .target = &krc_directory_target},
+};
+
+static const struct krc_output_compression compressions[] = {
+    [KRC_REPLAY_PLAIN] = {"none", "", KRC_NONE, 0},
+    [KRC_REPLAY_GZIP] = {"gzip", ".gz", KRC_GZIP, 9},
+    [KRC_REPLAY_ZSTD] = {"zstd", ".zst", KRC_ZSTD, 19},
+};
+
+struct krc_output_kind krc_output_kind_of(const krc_replay_options *options)
+{
+    const struct krc_output_kind *row = kinds;
+    while (*row->prefix != '\0' && strncmp(options->to, row->prefix, strlen(row->prefix)) != 0)
+        row++;
+    struct krc_output_kind kind = *row;
+    kind.compression = &compressions[options->compression];
+    if (kind.target != NULL) {
+        kind.encoder = encoders[options->format];
+        kind.format = &kind.encoder->format;
+    }
+    return kind;
+}

@@ -1,0 +1,169 @@
+/*
+ * Opens and closes an output, and does what all kinds of sinks have in common.
+ */
+#include "output/output.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/names.h"
+#include "consumer/source/history.h"
+#include "output/rotation.h"
+
+static void init(struct krc_output *out, const krc_config *config,
+                 const krc_replay_options *options)
+{
+    int64_t interval = config->commit_interval_bytes, rotate = options->rotate_bytes;
+    int64_t hours = options->rotate_hours;
+    *out = (struct krc_output){
+        .config = config,
+        .options = *options,
+        .kind = krc_output_kind_of(options),
+        .period_ms = hours > 0 ? hours * 3600 * 1000 : config->rotate_interval_ms,
+        .commit_interval = rotate > 0 && rotate < interval ? rotate : interval,
+        .lock.fd = -1};
+    out->path = options->to + strlen(out->kind.prefix);
+    if (options->delimiter.data == NULL)
+        out->options.delimiter = krc_bytes_of("\n");
+    if (options->compression_level == 0)
+        out->options.compression_level = 1;
+}
+
+static int name_store(struct krc_output *out, krc_error *error)
+{
+    const char *named = out->kind.sink->is_in_store ? out->path : out->config->store_file;
+    if (*out->path == '\0' || strlen(out->path) >= 4096)
+        return krc_fail(error, KRC_E_INVALID, "\"%s\" is neither a folder nor a SQLite file",
+                        out->options.to);
+    snprintf(out->store, sizeof out->store, *named ? "%s" : "%s/krc.db",
+             *named ? named : out->path);
+    if (!out->options.recover || access(out->store, F_OK) == 0)
+        return KRC_OK;
+    return errno != ENOENT ? krc_fail_errno(error, "cannot access %s", out->store)
+                           : krc_fail(error, KRC_E_NOT_FOUND,
+                                      "%s does not exist: no replay to recover", out->store);
+}
+
+/* A run that is refused leaves an older store as it is. */
+int krc_output_open(struct krc_output *out, const krc_config *config,
+                    const krc_replay_options *options, struct krc_decoder *decoder,
+                    const struct krc_cluster_here *here, krc_error *error)
+{
+    init(out, config, options);
+    const struct krc_sink_ops *ops = out->kind.sink;
+    enum krc_store_mode mode = ops->is_in_store ? KRC_STORE_CREATE_FOR_RECORDS : KRC_STORE_CREATE;
+    struct stat st;
+    out->decoder = decoder;
+    KRC_TRY(name_store(out, error));
+    bool was_missing = krc_is_missing(out->store); /* locking creates a SQLite file */
+    int rc = ops->claim(out, error);
+    out->is_store_new = (rc >= 0 || out->lock.is_held) && was_missing &&
+                        (stat(out->store, &st) == 0 ? st.st_size == 0 : errno == ENOENT);
+    KRC_TRY(rc);
+    KRC_TRY(krc_store_open_as_it_is(&out->db, out->store, mode, &out->config->interrupt, error));
+    KRC_TRY(krc_output_check_settings(out, here, error));
+    KRC_TRY(krc_store_upgrade(out->db, error));
+    krc_store_was_upgraded(out->db, out->upgrade_note);
+    if (out->period_ms > 0)
+        KRC_TRY(krc_store_create_late_batches(out->db, error));
+    return KRC_OPTIONAL(ops->start, out, error);
+}
+
+/* After a failed commit, only the next run can know which files are committed. */
+int krc_output_recover(const struct krc_output *out, const struct krc_topic_partition *only,
+                       krc_error *error)
+{
+    return krc_store_is_in_doubt(out->db) ? KRC_OK
+                                          : KRC_OPTIONAL(out->kind.sink->recover, out, only, error);
+}
+
+/* Stops at a row that is needed: something was read, or the next run would start elsewhere, as it
+ * does if it starts at the end, which moves. */
+static int stop_at_need(void *arg, const char *group, const char *topic, int32_t partition,
+                        const struct krc_stored *stored)
+{
+    const struct krc_output *out = arg;
+    int64_t policy = out->config->reset_policy;
+    bool is_at_end = policy == KRC_RESET_LATEST || policy == KRC_RESET_BY_DURATION;
+    (void)group;
+    if (stored->account.to > stored->account.from)
+        return 1;
+    for (size_t i = 0; i < out->options.partition_count; i++) {
+        const struct krc_replay_partition *p = &out->options.partitions[i];
+        if (p->partition == partition && strcmp(p->topic, topic) == 0)
+            return p->start != KRC_EARLIEST && p->start != stored->offset &&
+                   (p->start != KRC_STORED || is_at_end);
+    }
+    return 0;
+}
+
+/* Whether this run has created the output and committed nothing.  The lock is held, so nobody else
+ * uses it. */
+static bool is_unused(struct krc_output *out)
+{
+    krc_error error;
+    if (!out->is_store_new || out->db == NULL)
+        return out->is_store_new;
+    return krc_store_each(out->db, NULL, stop_at_need, out, &error) == 0 &&
+           krc_output_recover(out, NULL, &error) >= 0 &&
+           KRC_OPTIONAL(out->kind.sink->check_empty, out, &error) >= 0;
+}
+
+void krc_output_close(struct krc_output *out, bool discards)
+{
+    static const char *const suffixes[] = {"", "-wal", "-shm", "-journal"};
+    bool removes = discards && is_unused(out);
+    char path[sizeof out->store + 16];
+    out->kind.sink->stop(out);
+    krc_store_close(out->db);
+    for (size_t i = 0; removes && i < 4; i++) {
+        snprintf(path, sizeof path, "%s%s", out->store, suffixes[i]);
+        unlink(path);
+    }
+    krc_lock_release(&out->lock, removes || (discards && !out->lock.is_held));
+}
+
+/* ---- Sinks ----------------------------------------------------------------------------------- */
+
+int krc_sink_open(struct krc_sink *sink, const struct krc_output *out, int32_t history,
+                  krc_error *error)
+{
+    sink->output = out;
+    if (sink->at.history != history)
+        sink->at = (struct krc_stored_sink){history, .file_offset = -1, .max_timestamp_ms = -1};
+    if (sink->at.max_timestamp_ms < 0)
+        sink->late = (struct krc_late_batches){.newest_ms = -1};
+    KRC_TRY(krc_check_topic_name(sink->place->topic, error)); /* the name becomes a file name */
+    return KRC_OPTIONAL(out->kind.sink->open, sink, error);
+}
+
+void krc_sink_close(struct krc_sink *sink)
+{
+    if (sink->output != NULL)
+        sink->output->kind.sink->close(sink);
+    sink->output = NULL;
+}
+
+int krc_sink_write(struct krc_sink *sink, struct krc_item *item, krc_error *error)
+{
+    const struct krc_output *out = sink->output;
+    if (item->type == KRC_ITEM_RECORDS || out->kind.format->whole_batches)
+        KRC_TRY(out->kind.sink->write(sink, item, error));
+    if (item->type == KRC_ITEM_RECORDS)
+        (void)krc_rotation_take(out->period_ms, &sink->at.max_timestamp_ms, &sink->late, item);
+    return KRC_OK;
+}
+
+int krc_sink_rest(struct krc_sink *sink, krc_error *error)
+{
+    return KRC_OPTIONAL(sink->output->kind.sink->rest, sink, error);
+}
+
+enum krc_commit_reason krc_sink_due(const struct krc_sink *sink, const struct krc_item *next)
+{
+    if (next == NULL && sink->uncommitted >= sink->output->commit_interval)
+        return KRC_COMMIT_SIZE;
+    return KRC_OPTIONAL(sink->output->kind.sink->due, sink, next);
+}

@@ -1,0 +1,89 @@
+/*
+ * The output of a replay: what its sinks share.  docs/internals/outputs.md says how it commits and recovers.
+ */
+#ifndef KRC_OUTPUT_OUTPUT_H
+#define KRC_OUTPUT_OUTPUT_H
+
+#include "consumer/cluster_check.h"
+#include "output/sink.h"
+
+struct krc_output_compression {
+    const char *name, *extension;
+    int codec, highest_level;
+};
+
+/* The rows of output/formats.c that the options select. */
+struct krc_output_kind {
+    const char *prefix; /* of `to` */
+    const struct krc_sink_ops *sink;
+    const struct krc_format *format;
+    const struct krc_encoder_ops *encoder; /* NULL for a table, as is the target */
+    const struct krc_target_ops *target;
+    const struct krc_output_compression *compression;
+};
+struct krc_output_kind krc_output_kind_of(const krc_replay_options *options);
+
+#define KRC_CLUSTER_SETTING "cluster.id"
+
+struct krc_output {
+    const krc_config *config;
+    krc_replay_options options; /* with the defaults of delimiter and compression level */
+    struct krc_output_kind kind;
+    int64_t period_ms;           /* of rotation by time; 0: none */
+    int64_t commit_interval;     /* in bytes */
+    struct krc_decoder *decoder; /* NULL: none */
+    const char *path;            /* `to` without its prefix */
+    char store[4200];            /* the store's file */
+    struct krc_store *db;
+    bool is_store_new;
+    char upgrade_note[KRC_UPGRADE_NOTE_MAX]; /* also if opening has failed afterwards; "": none */
+    /* A source's cluster that the output does not have yet, "": none.  The first commit stores it, so
+     * that a run that commits nothing leaves no trace. */
+    struct {
+        char id[64];
+        bool moved; /* it is another one: drop topic ids and leader epochs of the old one */
+    } cluster;
+    struct krc_lock lock;
+    struct krc_target target; /* files */
+    struct krc_naming naming; /* files */
+    struct krc_table *table;
+};
+
+/* Creates it if necessary, takes the lock, opens the store, and compares this run's settings with
+ * those of the first.  krc_output_close follows also after a failure. */
+int krc_output_open(struct krc_output *out, const krc_config *config,
+                    const krc_replay_options *options, struct krc_decoder *decoder,
+                    const struct krc_cluster_here *here, krc_error *error) KRC_MUST_USE;
+
+/* `discards`: after a failure; removes what this run has created without committing anything. */
+void krc_output_close(struct krc_output *out, bool discards);
+
+/* krc_sink_ops.recover.  It would take a pending commit for a confirmed one: resolve those first. */
+int krc_output_recover(const struct krc_output *out, const struct krc_topic_partition *only,
+                       krc_error *error) KRC_MUST_USE;
+
+/* output/settings.c: stores the settings of a new output, or compares them with this run's. */
+int krc_output_check_settings(struct krc_output *out, const struct krc_cluster_here *here,
+                              krc_error *error) KRC_MUST_USE;
+
+/* output/checkpoint.c: beside segments, writes the checkpoints that say where logs start, and that
+ * missing offsets were left out, not lost, so that the directory reads like a broker's. */
+int krc_output_checkpoint(const struct krc_output *out, bool has_failed,
+                          krc_error *error) KRC_MUST_USE;
+
+/* ---- Its sinks ------------------------------------------------------------------------------- */
+
+/* Continues at the sink's `at` and `late`, which the caller has loaded from the store, if they are of
+ * this history.  krc_sink_close may follow whatever happens, also twice. */
+int krc_sink_open(struct krc_sink *sink, const struct krc_output *out, int32_t history,
+                  krc_error *error) KRC_MUST_USE;
+void krc_sink_close(struct krc_sink *sink);
+
+/* Writes an item: RECORDS or PASSED. */
+int krc_sink_write(struct krc_sink *sink, struct krc_item *item, krc_error *error) KRC_MUST_USE;
+int krc_sink_rest(struct krc_sink *sink, krc_error *error) KRC_MUST_USE;
+
+/* Why a commit is due before `next`, or (NULL) after the last item. */
+enum krc_commit_reason krc_sink_due(const struct krc_sink *sink, const struct krc_item *next);
+
+#endif

@@ -1,0 +1,166 @@
+/*
+ * Records as text and as digests, for the command.
+ */
+#include "output/record_text.h"
+
+#include <stdlib.h>
+#include <string.h>
+#ifdef __x86_64__
+#include <nmmintrin.h>
+#endif
+
+#include "base/bytes.h"
+#include "base/crc.h"
+#include "consumer/private.h"
+#include "output/decode/json_printer.h"
+#include "output/encoders/json.h"
+
+enum { KEPT_BYTES = 4 << 20 }; /* memory that a cleared text keeps */
+
+struct krc_text {
+    struct krc_buffer bytes;
+    struct krc_buffer prefix;    /* of the JSON lines of the named partition */
+    struct krc_decoder *decoder; /* NULL: none */
+    struct krc_decoded decoded;
+};
+
+krc_text *krc_text_new(void)
+{
+    return calloc(1, sizeof(krc_text));
+}
+
+void krc_text_free(krc_text *text)
+{
+    if (text == NULL)
+        return;
+    krc_buffer_free(&text->bytes);
+    krc_buffer_free(&text->prefix);
+    krc_decoder_close(text->decoder);
+    krc_decoded_free(&text->decoded);
+    free(text);
+}
+
+struct krc_bytes krc_text_bytes(const krc_text *text)
+{
+    return (struct krc_bytes){text->bytes.data, text->bytes.len};
+}
+
+void krc_text_clear(krc_text *text)
+{
+    text->bytes.len = 0;
+    krc_buffer_trim(&text->bytes, KEPT_BYTES);
+}
+
+int krc_text_add(krc_text *text, const void *data, size_t len, krc_error *error)
+{
+    return krc_buffer_append(&text->bytes, data, len, error);
+}
+
+int krc_text_add_number(krc_text *text, int64_t number, krc_error *error)
+{
+    return krc_json_number(&text->bytes, number, error);
+}
+
+int krc_text_add_json_string(krc_text *text, const char *string, krc_error *error)
+{
+    return krc_json_string(&text->bytes, krc_bytes_of(string), error);
+}
+
+int krc_text_name_partition(krc_text *text, const char *topic, int32_t partition, krc_error *error)
+{
+    return krc_json_prefix(&text->prefix, topic, partition, error);
+}
+
+int krc_text_add_json(krc_text *text, const struct krc_record *record, enum krc_timestamp_type type,
+                      enum krc_json_encoding encoding, krc_error *error)
+{
+    int rc =
+        krc_json_line(&text->bytes, &text->prefix, record, &text->decoded, type, encoding, error);
+    return rc < 0 ? rc : KRC_OK;
+}
+
+int krc_text_begin_decoding(krc_text *text, krc *handle, krc_error *error)
+{
+    struct krc_decoder_owner owner = {handle->config, krc_note_topic, NULL, handle};
+    KRC_TRY(krc_decoder_open(&text->decoder, &owner, error));
+    KRC_TRY(krc_decoder_use_store(text->decoder, handle->store, error));
+    return text->decoder != NULL;
+}
+
+void krc_text_report_decoding(const krc_text *text)
+{
+    krc_decoder_report(text->decoder);
+}
+
+int krc_text_decode(krc_text *text, const struct krc_batch_info *batch, struct krc_record *record,
+                    krc_error *error)
+{
+    struct krc_topic_partition place = {.topic = batch->topic, .partition = batch->partition};
+    KRC_TRY(krc_decode_to_json(text->decoder, &place, record, &text->decoded, error));
+    record->key = text->decoded.key.plain;
+    record->value = text->decoded.value.plain;
+    return KRC_OK;
+}
+
+/* Null has the length -1. */
+static uint32_t length_of(struct krc_bytes bytes)
+{
+    return bytes.data == NULL ? UINT32_MAX : (uint32_t)bytes.len;
+}
+
+static uint32_t digest_by_calls(uint32_t digest, const struct krc_record *record)
+{
+    uint8_t numbers[20], value_length[4];
+    krc_put_be64(numbers, (uint64_t)record->offset);
+    krc_put_be64(numbers + 8, (uint64_t)record->timestamp_ms);
+    krc_put_be32(numbers + 16, length_of(record->key));
+    krc_put_be32(value_length, length_of(record->value));
+    digest = krc_crc32c(digest, numbers, sizeof numbers);
+    digest = krc_crc32c(digest, record->key.data, record->key.len);
+    digest = krc_crc32c(digest, value_length, sizeof value_length);
+    return krc_crc32c(digest, record->value.data, record->value.len);
+}
+
+#ifdef __x86_64__
+
+enum { SHORT_RECORD = 512 }; /* up to here, four calls cost more than they save */
+
+/* A length and its bytes.  The processor's instruction takes and returns the inverted checksum. */
+__attribute__((target("sse4.2"))) static inline uint32_t add_field(uint32_t before,
+                                                                   struct krc_bytes field)
+{
+    uint64_t wide = _mm_crc32_u32(before, __builtin_bswap32(length_of(field))), eight;
+    size_t at = 0;
+    for (; at + 8 <= field.len; at += 8) {
+        memcpy(&eight, field.data + at, 8);
+        wide = _mm_crc32_u64(wide, eight);
+    }
+    uint32_t crc = (uint32_t)wide, four;
+    if (at + 4 <= field.len) {
+        memcpy(&four, field.data + at, 4);
+        crc = _mm_crc32_u32(crc, four);
+        at += 4;
+    }
+    for (; at < field.len; at++)
+        crc = _mm_crc32_u8(crc, field.data[at]);
+    return crc;
+}
+
+__attribute__((target("sse4.2"))) static uint32_t digest_inline(uint32_t digest,
+                                                                const struct krc_record *record)
+{
+    uint64_t crc = _mm_crc32_u64(~digest, __builtin_bswap64((uint64_t)record->offset));
+    crc = _mm_crc32_u64(crc, __builtin_bswap64((uint64_t)record->timestamp_ms));
+    return ~add_field(add_field((uint32_t)crc, record->key), record->value);
+}
+
+#endif
+
+uint32_t krc_digest_record(uint32_t digest, const struct krc_record *record)
+{
+#ifdef __x86_64__
+    if (record->key.len + record->value.len <= SHORT_RECORD && __builtin_cpu_supports("sse4.2"))
+        return digest_inline(digest, record);
+#endif
+    return digest_by_calls(digest, record);
+}

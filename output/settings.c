@@ -1,0 +1,128 @@
+/*
+ * An output remembers how it was begun, and refuses a run that would write something else.
+ */
+#include <stdio.h>
+
+#include "consumer/source/history.h"
+#include "output/output.h"
+
+struct setting {
+    const char *name, *advice, *value;
+    const char *once; /* the value for outputs that are older than the setting */
+};
+
+/* "1024", "24h", "15m", "1024, 1h", "none" */
+static void describe_rotation(const struct krc_output *out, char *text, size_t size)
+{
+    enum { MINUTE_MS = 60 * 1000, HOUR_MS = 60 * MINUTE_MS };
+    long long bytes = out->options.rotate_bytes, ms = out->period_ms;
+    size_t len = bytes > 0 ? (size_t)snprintf(text, size, "%lld%s", bytes, ms > 0 ? ", " : "") : 0;
+    if (ms % MINUTE_MS != 0)
+        snprintf(text + len, size - len, "%lldms", ms);
+    else if (ms % HOUR_MS != 0)
+        snprintf(text + len, size - len, "%lldm", ms / MINUTE_MS);
+    else if (ms > 0)
+        snprintf(text + len, size - len, "%lldh", ms / HOUR_MS);
+    else if (len == 0)
+        snprintf(text, size, "none");
+}
+
+static int refuse_other(const struct krc_output *out, const struct setting *now, const char *then,
+                        const char *more, krc_error *error)
+{
+    return krc_fail(error, KRC_E_MISMATCH,
+                    "%s was started with %s \"%s\", and this run has \"%s\": change %s, or use "
+                    "another target%s",
+                    out->path, now->name, then, now->value, now->advice, more);
+}
+
+/* An output that was started without a known cluster goes on only if topic ids prove that this
+ * is it: another topic of the same name may have the same offsets. */
+static int change_cluster(struct krc_output *out, const struct setting *now, const char *then,
+                          const struct krc_cluster_here *here, krc_error *error)
+{
+    const char *hint = "; if the topics moved there with their offsets, --moved-cluster";
+    snprintf(out->cluster.id, sizeof out->cluster.id, "%.63s", now->value);
+    int rc = then[0] == '\0'
+                 ? krc_compare_topic_ids(out->db, krc_store_group(out->config), here, true, error)
+                 : refuse_other(out, now, then, hint, error);
+    out->cluster.moved = rc == KRC_E_MISMATCH && here->moved;
+    return out->cluster.moved ? KRC_OK : rc;
+}
+
+static int compare(struct krc_output *out, const struct setting *now,
+                   const struct krc_cluster_here *here, krc_error *error)
+{
+    const char *then = now->once;
+    KRC_TRY(krc_store_get_setting(out->db, now->name, &then, error));
+    if (strcmp(then, now->value) == 0)
+        return KRC_OK;
+    if (strcmp(now->name, KRC_CLUSTER_SETTING) != 0)
+        return refuse_other(out, now, then, "", error);
+    return now->value[0] == '\0' ? KRC_OK : change_cluster(out, now, then, here, error);
+}
+
+static int stop_at_first(void *arg, const char *group, const char *topic, int32_t partition,
+                         const struct krc_stored *stored)
+{
+    (void)arg, (void)group, (void)topic, (void)partition, (void)stored;
+    return 1;
+}
+
+/* Refuses a store with offsets of a reader: going on from them would leave records out. */
+static int store(const struct krc_output *out, const struct setting *settings, krc_error *error)
+{
+    int has_offsets = krc_store_each(out->db, NULL, stop_at_first, NULL, error);
+    KRC_TRY(has_offsets);
+    if (has_offsets)
+        return krc_fail(error, KRC_E_MISMATCH,
+                        "%s has offsets that no replay committed: use another store", out->store);
+    for (; settings->name != NULL; settings++)
+        KRC_TRY(krc_store_set_setting(out->db, settings->name, settings->value, error));
+    return KRC_OK;
+}
+
+/* A new output has to be empty, because krc removes files there that no commit refers to. */
+static int store_or_compare(struct krc_output *out, const struct setting *settings,
+                            const struct krc_cluster_here *here, krc_error *error)
+{
+    const char *then;
+    int is_begun = krc_store_get_setting(out->db, settings->name, &then, error);
+    KRC_TRY(is_begun);
+    if (!is_begun) {
+        KRC_TRY(KRC_OPTIONAL(out->kind.sink->check_empty, out, error));
+        KRC_TRY(krc_store_begin(out->db, error));
+        return krc_store_end(out->db, store(out, settings, error), error);
+    }
+    KRC_TRY(krc_store_flush(out->db, error));
+    for (; settings->name != NULL; settings++)
+        KRC_TRY(compare(out, settings, here, error));
+    return KRC_OK;
+}
+
+int krc_output_check_settings(struct krc_output *out, const struct krc_cluster_here *here,
+                              krc_error *error)
+{
+    const krc_replay_options *o = &out->options;
+    const char *isolation = out->config->read_uncommitted ? "read_uncommitted" : "read_committed";
+    char rotation[64], delimiter[80] = "", group[256], cluster[256], decode[256];
+    describe_rotation(out, rotation, sizeof rotation);
+    for (size_t i = 0; i < o->delimiter.len; i++)
+        snprintf(delimiter + 2 * i, 3, "%02x", o->delimiter.data[i]);
+    snprintf(group, sizeof group, "%s", krc_store_group(out->config)); /* as releases stored it */
+    snprintf(cluster, sizeof cluster, "%s", krc_cluster_id_here(here));
+    krc_decoder_describe(out->decoder, decode, sizeof decode);
+    const struct setting settings[] = {
+        {"format", "--format", out->kind.format->name, ""},
+        {"compression", "--compress", out->kind.compression->name, ""},
+        {"rotation", "--rotate", rotation, ""},
+        {"isolation.level", "--isolation-level", isolation, ""},
+        {"encoding", "--encoding", o->base64 ? "base64" : "text", ""},
+        {"delimiter", "-D", delimiter, ""},
+        {"group.id", "--group", group, ""},
+        {KRC_CLUSTER_SETTING, "the source", cluster, ""},
+        {"join", "--join", o->join ? "yes" : "no", "no"},
+        {"decode", "--decode", decode, "none"},
+        {0}};
+    return store_or_compare(out, settings, here, error);
+}

@@ -1,0 +1,82 @@
+/*
+ * A sink writes one partition's records: into files (an encoder and a target), or as rows of a SQLite
+ * table.  It says when a commit is due, which depends on the data alone.  A commit is
+ * krc_sink_ops.prepare, a transaction that stores `at` with the position, and krc_sink_ops.publish
+ * (docs/internals/outputs.md).
+ */
+#ifndef KRC_OUTPUT_SINK_H
+#define KRC_OUTPUT_SINK_H
+
+#include "output/encoders/encoder.h"
+
+struct krc_output;
+
+enum krc_commit_reason {
+    KRC_COMMIT_NOT_DUE,
+    KRC_COMMIT_SIZE,        /* enough was written since the last commit, or to fill the file */
+    KRC_COMMIT_NEW_FILE,    /* the next batch belongs into another file */
+    KRC_COMMIT_HISTORY_END, /* the log no longer has this history */
+    KRC_COMMIT_ASKED,       /* by the clock, by an end, or by another partition's turn */
+};
+
+/* Its owner sets `place`, `worker` and `decoded`; the rest begins as zero. */
+struct krc_sink {
+    const struct krc_output *output; /* NULL: closed */
+    const struct krc_topic_partition *place;
+    struct krc_worker worker; /* the thread's, as is `decoded` */
+    struct krc_decoded *decoded;
+    struct krc_stored_sink at;    /* the token: the newest file, and its committed length */
+    struct krc_late_batches late; /* stored, too, if files rotate by time */
+    int64_t uncommitted;          /* bytes of output since the last commit */
+    struct krc_sink *next;        /* of the same commit */
+    bool in_transaction;          /* a table: the store's open transaction has its rows */
+    struct krc_sink_sample {
+        int64_t records, since_ms;
+    } sample;                   /* files: of the throughput, for the next commit */
+    struct krc_encoder encoder; /* files */
+};
+
+/* Call these through KRC_OPTIONAL, unless they are marked as required. */
+#define KRC_OPTIONAL(function, ...) ((function) != NULL ? (function)(__VA_ARGS__) : 0)
+
+struct krc_sink_ops {
+    bool is_in_store; /* its output is in the store's own file, and one sink at a time writes */
+
+    /* ---- The whole output.  `claim` (required) creates and locks it; then the store is opened. */
+    int (*claim)(struct krc_output *out, krc_error *error);
+    int (*start)(struct krc_output *out, krc_error *error);
+    void (*stop)(struct krc_output *out); /* required; also after a failure of those two */
+    int (*check_empty)(const struct krc_output *out, krc_error *error);
+    /* Completes the stored commits of a partition (NULL: of all), and removes what else a run left;
+     * none of its sinks is written to afterwards. */
+    int (*recover)(const struct krc_output *out, const struct krc_topic_partition *only,
+                   krc_error *error);
+    /* In the transaction that undoes a pending commit: takes back the records from an offset on. */
+    int (*withdraw)(const struct krc_output *out, const struct krc_topic_partition *place,
+                    int64_t from, krc_error *error);
+
+    /* ---- One partition.  `open` continues at `at`; `write` and `close` are required. */
+    int (*open)(struct krc_sink *sink, krc_error *error);
+    void (*close)(struct krc_sink *sink); /* drops what is not committed */
+    int (*write)(struct krc_sink *sink, struct krc_item *item, krc_error *error);
+    int (*rest)(struct krc_sink *sink,
+                krc_error *error); /* frees buffers: others have their turn */
+    /* Whether the output needs a commit before `next`, or (NULL) after the last item. */
+    enum krc_commit_reason (*due)(const struct krc_sink *sink, const struct krc_item *next);
+
+    /* ---- A list of sinks.  After a failure, none of them may be committed again. */
+    int (*prepare)(struct krc_sink *sinks, enum krc_commit_reason reason, krc_error *error);
+    int (*publish)(struct krc_sink *sinks, krc_error *error); /* required */
+};
+
+extern const struct krc_sink_ops krc_file_sink, krc_table_sink;
+extern const struct krc_format krc_table_format;
+
+/* The next batch begins a new file; all that was written is committed. */
+static inline void krc_sink_end_file(struct krc_sink *sink)
+{
+    if (sink->encoder.stream.state == KRC_STREAM_OPEN)
+        sink->encoder.stream.state = KRC_STREAM_FULL;
+}
+
+#endif

@@ -1,0 +1,47 @@
+/*
+ * Lets any number of files share a limited number of descriptors.  A thread holds a file while it
+ * uses the descriptor; at other times the pool may close it, and the file's owner opens it again.
+ *
+ * The pool flushes a file that was written before it closes it, and keeps the result: the kernel
+ * may forget a failed write once no descriptor is open, and a later flush would then succeed.
+ */
+#ifndef KRC_OUTPUT_TARGETS_FD_POOL_H
+#define KRC_OUTPUT_TARGETS_FD_POOL_H
+
+#include <pthread.h>
+#include <stddef.h>
+
+/* Begins as {.fd = -1}, and held.  Only its holder may use the fields. */
+struct krc_pooled_fd {
+    int fd; /* -1: closed */
+    enum { KRC_FD_AS_FOUND, KRC_FD_WRITTEN, KRC_FD_FLUSHED } content;
+    int flush_errno; /* of the first flush that failed */
+    size_t unsent;   /* bytes that the kernel was not yet asked to write to disk */
+    struct krc_pooled_fd *next, **back;
+};
+
+struct krc_fd_pool {
+    pthread_mutex_t mutex;
+    struct krc_pooled_fd *clean, *written; /* open and not held; the last one used comes first */
+    size_t count, limit;                   /* of both lists */
+};
+
+/* Takes about half of the descriptors that the process may have. */
+void krc_fd_pool_init(struct krc_fd_pool *pool);
+void krc_fd_pool_free(struct krc_fd_pool *pool);
+
+void krc_fd_hold(struct krc_fd_pool *pool, struct krc_pooled_fd *file);
+void krc_fd_release(struct krc_fd_pool *pool, struct krc_pooled_fd *file);
+
+/* ---- While a file is held -------------------------------------------------------------------- */
+
+/* To be called after each write. */
+void krc_fd_note_written(struct krc_pooled_fd *file, size_t bytes);
+
+/* Lets the disk work while krc continues.  This is only a hint: a flush reports the errors. */
+void krc_fd_start_writeback(struct krc_pooled_fd *file);
+
+/* 0, or -1 and errno, also if an earlier flush has failed.  The file must be open or FLUSHED. */
+int krc_fd_flush(struct krc_pooled_fd *file);
+
+#endif

@@ -1,0 +1,27 @@
+/*
+ * One process at a time uses a local output.  The kernel releases the lock when the process ends;
+ * the number in the lock's file names the owner.
+ */
+#ifndef KRC_OUTPUT_TARGETS_LOCK_H
+#define KRC_OUTPUT_TARGETS_LOCK_H
+
+#include "base/error.h"
+
+struct krc_lock {
+    int fd; /* -1 at first */
+    bool is_held, is_new;
+    char path[4300];
+    const char *new_directory; /* that was made to hold it; or NULL */
+};
+
+/* `path` is the lock's file, which is "in" or "beside" the `output`. */
+int krc_lock_take(struct krc_lock *lock, const char *path, const char *where, const char *output,
+                  krc_error *error) KRC_MUST_USE;
+
+/* `leaves_no_trace`: removes the file and the directory, if this run has made them. */
+void krc_lock_release(struct krc_lock *lock, bool leaves_no_trace);
+
+/* Whether the name does not exist, not even as a dangling link. */
+bool krc_is_missing(const char *path);
+
+#endif

@@ -1,0 +1,164 @@
+/*
+ * Compresses, and passes bytes to the target.
+ */
+#include "output/targets/stream.h"
+
+#include <stdio.h>
+
+enum {
+    SPILL_BYTES = 256 << 10,
+    LONG_FRAME_BYTES = 1 << 20, /* zstd's higher levels need more to find their matches in */
+    PLAIN_KEPT = 4 << 20,
+};
+
+static bool is_compressed(const struct krc_stream *s)
+{
+    return s->compressor.how.codec != KRC_NONE;
+}
+
+const char *krc_stream_check(const struct krc_stream *s)
+{
+    if (s->state == KRC_STREAM_CLOSED && (s->plain.len > 0 || s->compressor.count > 0))
+        return "nothing waits to be written to a closed file";
+    if (s->compressor.count > 0 && !is_compressed(s))
+        return "only a compressed file has frames";
+    return s->at->length < 0 ? "a length is not negative" : NULL;
+}
+
+/* ---- Files ----------------------------------------------------------------------------------- */
+
+int krc_stream_resume(struct krc_stream *s, krc_error *error)
+{
+    struct krc_file_id id = {"", s->place->partition, s->at->history, s->at->file_offset};
+    const struct krc_target *target = s->file.target;
+    snprintf(id.topic, sizeof id.topic, "%s", s->place->topic);
+    s->file = (struct krc_file){target, .length = s->at->length, .appends = target->appends};
+    krc_format_file_name(s->naming, &id, s->file.name);
+    s->state = KRC_STREAM_OPEN;
+    int rc = target->ops->open_file(&s->file, error);
+    if (rc < 0)
+        krc_stream_close(s);
+    return rc;
+}
+
+void krc_stream_close(struct krc_stream *s)
+{
+    if (s->write.bytes.len > 0)
+        krc_task_cancel(&s->compressor.how.worker, &s->write.task);
+    krc_buffer_free(&s->write.bytes);
+    krc_buffer_free(&s->plain);
+    krc_compressor_clear(&s->compressor);
+    if (s->state != KRC_STREAM_CLOSED)
+        s->file.target->ops->close_file(&s->file);
+    s->state = KRC_STREAM_CLOSED;
+}
+
+int krc_stream_begin(struct krc_stream *s, int64_t offset, krc_error *error)
+{
+    if (s->state == KRC_STREAM_OPEN)
+        return KRC_OK;
+    if (s->state == KRC_STREAM_FULL)
+        s->file.target->ops->close_file(&s->file);
+    s->at->file_offset = offset;
+    s->at->length = 0;
+    return krc_stream_resume(s, error);
+}
+
+int krc_stream_read_tail(struct krc_stream *s, size_t at, uint8_t *bytes, size_t len,
+                         krc_error *error)
+{
+    return s->file.target->ops->read(&s->file, s->at->length + (int64_t)at, bytes, len, error);
+}
+
+int krc_stream_truncate(struct krc_stream *s, size_t len, krc_error *error)
+{
+    return s->file.target->ops->truncate(&s->file, s->at->length + (int64_t)len, error);
+}
+
+/* ---- Writing --------------------------------------------------------------------------------- */
+
+static void run_write(struct krc_task *task, struct krc_codecs *codecs)
+{
+    struct krc_stream_write *w = (struct krc_stream_write *)task;
+    struct krc_bytes bytes = {w->bytes.data, w->bytes.len};
+    (void)codecs;
+    w->rc = w->file->target->ops->write(w->file, bytes, &w->error);
+}
+
+static int end_write(struct krc_stream *s, krc_error *error)
+{
+    if (s->write.bytes.len == 0)
+        return KRC_OK;
+    krc_task_wait(&s->compressor.how.worker, &s->write.task);
+    s->write.bytes.len = 0;
+    return krc_return(s->write.rc, &s->write.error, error);
+}
+
+/* Empties `plain`, and lets a helper write it. */
+static int begin_write(struct krc_stream *s, krc_error *error)
+{
+    KRC_TRY(end_write(s, error));
+    s->write.task.run = run_write;
+    s->write.file = &s->file;
+    krc_buffer_swap(&s->write.bytes, &s->plain);
+    krc_task_submit(&s->compressor.how.worker, &s->write.task);
+    return KRC_OK;
+}
+
+static int write_frames(struct krc_stream *s, bool drain, krc_error *error)
+{
+    struct krc_bytes frame;
+    int rc;
+    while ((rc = krc_compressor_take(&s->compressor, drain, &frame, error)) == 1)
+        KRC_TRY(s->file.target->ops->write(&s->file, frame, error));
+    return rc;
+}
+
+/* Empties `plain`, into the file or into one frame. */
+static int hand_on(struct krc_stream *s, krc_error *error)
+{
+    struct krc_bytes bytes = {s->plain.data, s->plain.len};
+    KRC_TRY(end_write(s, error));
+    if (bytes.len == 0)
+        return KRC_OK;
+    if (is_compressed(s))
+        return krc_compressor_put(&s->compressor, &s->plain, error);
+    s->plain.len = 0;
+    return s->file.target->ops->write(&s->file, bytes, error);
+}
+
+int krc_stream_spill(struct krc_stream *s, krc_error *error)
+{
+    const struct krc_compression *how = &s->compressor.how;
+    KRC_CHECK(krc_stream_check(s));
+    if (s->plain.len < (how->codec == KRC_ZSTD && how->level > 1 ? LONG_FRAME_BYTES : SPILL_BYTES))
+        return KRC_OK;
+    bool is_huge = s->plain.len > PLAIN_KEPT; /* such pieces must not pile up */
+    bool has_helpers = how->worker.all->helpers > 0;
+    KRC_TRY(has_helpers && !is_compressed(s) ? begin_write(s, error) : hand_on(s, error));
+    krc_buffer_trim(&s->plain, PLAIN_KEPT);
+    return write_frames(s, is_huge, error);
+}
+
+int krc_stream_rest(struct krc_stream *s, krc_error *error)
+{
+    KRC_TRY(is_compressed(s) ? write_frames(s, true, error) : hand_on(s, error));
+    krc_compressor_clear(&s->compressor);
+    krc_buffer_free(&s->write.bytes);
+    krc_buffer_shrink(&s->plain);
+    return KRC_OK;
+}
+
+int krc_stream_drain(struct krc_stream *s, krc_error *error)
+{
+    KRC_CHECK(krc_stream_check(s));
+    KRC_TRY(hand_on(s, error));
+    return write_frames(s, true, error);
+}
+
+int krc_stream_flush(struct krc_stream *s, krc_error *error)
+{
+    KRC_TRY(krc_stream_drain(s, error));
+    s->file.next = NULL;
+    return s->file.target->ops->prepare(&s->file, error);
+}

@@ -1,0 +1,71 @@
+/*
+ * The bytes of one partition, on their way into a series of files.  An encoder appends to `plain`;
+ * the stream compresses it if asked to, and passes it to the target, with helper threads if any.
+ */
+#ifndef KRC_OUTPUT_TARGETS_STREAM_H
+#define KRC_OUTPUT_TARGETS_STREAM_H
+
+#include "base/topic_partition.h"
+#include "kafka/records/compress.h"
+#include "output/targets/file_names.h"
+#include "store/store.h"
+
+/* Bytes that another thread may be writing; one write at a time, so that they stay in order. */
+struct krc_stream_write {
+    struct krc_task task;
+    struct krc_file *file;
+    struct krc_buffer bytes; /* empty: no write is under way */
+    int rc;
+    krc_error error;
+};
+
+/* Its owner sets file.target, naming, place, at and compressor.how; the rest begins as zero. */
+struct krc_stream {
+    struct krc_buffer plain;
+    enum {
+        KRC_STREAM_CLOSED,
+        KRC_STREAM_OPEN,
+        KRC_STREAM_FULL, /* the file is still open, but the next batch begins another one */
+    } state;
+    struct krc_file file;
+    const struct krc_naming *naming;
+    const struct krc_topic_partition *place;
+    struct krc_stored_sink *at;       /* the present file, and its committed length */
+    struct krc_compressor compressor; /* codec KRC_NONE: not compressed */
+    struct krc_stream_write write;
+};
+
+/* NULL, or the invariant that does not hold. */
+const char *krc_stream_check(const struct krc_stream *s);
+
+/* Opens the file of `at`; krc_stream_truncate has to follow. */
+int krc_stream_resume(struct krc_stream *s, krc_error *error) KRC_MUST_USE;
+void krc_stream_close(struct krc_stream *s); /* drops what was not written */
+
+/* ---- For encoders ---------------------------------------------------------------------------- */
+
+/* Before a batch is appended: if a new file is due, this is its first offset. */
+int krc_stream_begin(struct krc_stream *s, int64_t offset, krc_error *error) KRC_MUST_USE;
+
+/* After each append: writes `plain` once it is large enough. */
+int krc_stream_spill(struct krc_stream *s, krc_error *error) KRC_MUST_USE;
+
+/* What follows the committed length of a resumed stream: reads from `at` on, or keeps `len` bytes
+ * of it and continues there. */
+int krc_stream_read_tail(struct krc_stream *s, size_t at, uint8_t *bytes, size_t len,
+                         krc_error *error) KRC_MUST_USE;
+int krc_stream_truncate(struct krc_stream *s, size_t len, krc_error *error) KRC_MUST_USE;
+
+/* Makes all durable, without a commit. */
+int krc_stream_flush(struct krc_stream *s, krc_error *error) KRC_MUST_USE;
+
+/* ---- For the sink ---------------------------------------------------------------------------- */
+
+/* Writes `plain`, however small, and frees unused memory.  Not to a compressor, whose output
+ * depends on how much it gets at a time. */
+int krc_stream_rest(struct krc_stream *s, krc_error *error) KRC_MUST_USE;
+
+/* For a commit: ends the frame, and writes everything. */
+int krc_stream_drain(struct krc_stream *s, krc_error *error) KRC_MUST_USE;
+
+#endif

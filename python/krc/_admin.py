@@ -1,0 +1,329 @@
+"""Admin, and its plans."""
+import datetime
+from collections.abc import Callable, Iterable, Mapping
+from typing import Any
+
+from . import _admin_native as native
+from . import errors
+from ._admin_calls import (Object, Options, Selection, change_of, each, encoded, groups_of, lag_of,
+                           path_of, progress_of)
+from ._admin_lists import AnyOffsets, Offsets, Rows, Transactions, commit_options, list_of, new_list
+from ._admin_native import lib
+from ._admin_types import AdminProgress, Change, Committed, Group, Lag
+from ._calls import Config, Path, Properties, call, integer, partition_of, whole
+from ._handle import Handle, exclusive
+from ._types import EARLIEST, LATEST, STORED
+
+OnProgress = Callable[[AdminProgress], object]
+
+EPOCH = datetime.datetime.fromtimestamp(0, datetime.timezone.utc)
+TARGETS = {EARLIEST: native.TO_EARLIEST, LATEST: native.TO_LATEST, STORED: native.TO_CURRENT}
+
+
+class Admin(Handle):
+    """Inspects, resets and migrates consumer groups.  The properties say where they are:
+
+        properties                       groups and their offsets       logs
+        bootstrap.servers                in the cluster                 in the cluster
+        log.dirs                         __consumer_offsets, read-only  in the log directory
+        offset.store.file                in the store                   none
+        that, and one of the other two   in the store                   cluster or log directory
+
+    They override those in the Java properties file `config_file`.  Where a method takes offsets,
+    these are rows of Committed, or {group: {(topic, partition): offset}}.  krc-admin.h lists the
+    errors of each call.
+
+    Any thread may call any method; calls run one at a time.  A signal handler or `on_progress` may
+    only call close().  `on_progress` runs in any thread; an exception in it ends the call, and is
+    raised there.  A forked process needs an Admin of its own.
+    """
+    _noun, _handlers = "admin handle", "on_progress, a signal handler or a logging handler"
+
+    def __init__(self, properties: Properties, *, config_file: Path | None = None) -> None:
+        super().__init__(Config(properties, config_file, None), lib.krc_admin_open,
+                         lib.krc_admin_close)
+
+    def close(self) -> None:
+        """Results stay valid, but plans can no longer be applied.  A call that waits raises
+        InterruptError."""
+        super().close()
+
+    def __enter__(self) -> "Admin":
+        return self
+
+    @exclusive
+    def _holding(self, work: Callable[[], None]) -> None:
+        self._open_handle()
+        try:
+            work()
+        finally:
+            self._config.partner = None
+            self._config.end_interrupt()
+
+    def _long_call(self, function: Callable[..., int], *arguments: object) -> None:
+        self._config.long_call(function, self._handle, *arguments)
+
+    def _call(self, function: Callable[..., int], *arguments: object) -> None:
+        self._holding(lambda: self._long_call(function, *arguments))
+
+    def _call_with(self, other: "Admin", function: Callable[..., int], *arguments: object) -> None:
+        """For a function of two handles.  Interrupting either interrupts both."""
+        def work() -> None:
+            self._config.partner, other._config.partner = other._config, self._config
+            if self._config.is_closing or other._config.is_closing:  # while it waited for a lock
+                self._config.interrupt()
+            self._long_call(function, other._handle, *arguments)
+        first, second = sorted((self, other), key=id)  # one order, so that threads cannot deadlock
+        first._holding(work if first is second else lambda: second._holding(work))
+
+    def _reporting(self, options: Options, on_progress: OnProgress | None,
+                   work: Callable[[], None]) -> None:
+        """An exception cannot pass through the library: it interrupts `work` instead."""
+        raised: list[BaseException] = []
+
+        def report(_: object, progress: Any) -> None:
+            try:
+                if on_progress is not None and not raised:
+                    on_progress(progress_of(progress.contents))
+            except BaseException as error:
+                raised.append(error)
+                self._config.interrupt()
+        callback = native.OnProgress(report)
+        if on_progress is not None:
+            lib.krc_options_set_progress(options, callback, None)
+        try:
+            work()
+        except errors.Error:
+            if not raised:
+                raise
+        if raised:
+            raise raised.pop()
+
+    def _list_of(self, offsets: str | AnyOffsets) -> Object:
+        return list_of(self.fetch_offsets(offsets) if isinstance(offsets, str) else offsets)
+
+    # ---- Groups
+
+    def list_groups(self) -> list[Group]:
+        """Describes all groups that consume topics, sorted by id.  One that cannot be read is
+        listed with its `error`."""
+        return self._describe(None)
+
+    def describe_group(self, group: str) -> Group:
+        """NotFoundError: there is no such group."""
+        found, = self._describe(encoded(group))
+        return found
+
+    def _describe(self, group: bytes | None) -> list[Group]:
+        self._call(lib.krc_admin_describe_groups, group, None,
+                   groups := Object(lib.krc_group_list_free))
+        return list(groups_of(groups).values())
+
+    def delete_group(self, group: str) -> None:
+        """Deletes a group with all its offsets.  BusyError: it has members."""
+        self._call(lib.krc_admin_delete_group, encoded(group), None)
+
+    # ---- Committed offsets
+
+    def fetch_offsets(self, group: str | None = None, *, partitions: Selection | None = None,
+                      skip_unreadable: bool = False) -> Offsets:
+        """The offsets of a group, or of all groups.  If one of those cannot be read, its error is
+        raised; with `skip_unreadable` it is in the result's `groups` instead.
+
+        Brokers leave out topics that you may not describe, and do not say so.  Name the topics, or
+        pairs of topic and partition, that you expect in `partitions`: then such a topic raises
+        RefusedError, and one without an offset NotFoundError.
+        """
+        rows, groups = Object(lib.krc_committed_list_free), Object(lib.krc_group_list_free)
+        self._call(lib.krc_admin_fetch_offsets, None if group is None else encoded(group),
+                   Options().select(partitions), rows, groups)
+        offsets = Offsets()._read(rows)
+        offsets.groups = groups_of(groups)
+        for one in offsets.groups.values():
+            if one.error is not None and not skip_unreadable:
+                raise one.error
+        return offsets
+
+    def check_offsets(self, offsets: str | AnyOffsets) -> Offsets:
+        """These offsets, or those of this group, with `range` and `nearest_offset` where the log is
+        known.  Reads no records."""
+        self._call(lib.krc_admin_check_offsets, rows := self._list_of(offsets), None)
+        return Offsets()._read(rows)
+
+    def set_offsets(self, offsets: AnyOffsets) -> None:
+        """Commits these offsets as they are, also if they are out of range; plan_import keeps them
+        in range.  A store takes all in one transaction, a cluster group by group.  BusyError: a
+        group has members."""
+        self._call(lib.krc_admin_set_offsets, list_of(offsets), commit_options())
+
+    def delete_offsets(self, group: str, partitions: Iterable[tuple[str, int]] |
+                       Mapping[tuple[str, int], int]) -> None:
+        """Deletes a group's offsets of these partitions.  With a mapping, a store raises
+        MismatchError if it has other offsets than these."""
+        expected = partitions if isinstance(partitions, Mapping) else {}
+        pairs = (partition_of(pair, "a list of such pairs") for pair in partitions)
+        self._call(lib.krc_admin_delete_offsets,
+                   list_of(Committed(group, *pair, expected.get(pair)) for pair in pairs), None)
+
+    def measure_lag(self, offsets: str | AnyOffsets, *, exact: bool = False,
+                    read_max: int | None = None) -> list[Lag]:
+        """The lag of a read_committed consumer at these offsets, or at those of this group.  A row
+        whose log cannot be read has an `error`.
+
+        `exact` also counts the records, which reads all unread ones.  `read_max` is for monitors:
+        from the second call on, a lag of more than this many offsets is taken as real, without
+        reading.
+        """
+        options, lags = Options(exact=exact, read_max=read_max), Object(lib.krc_lag_list_free)
+        self._call(lib.krc_admin_measure_lag, self._list_of(offsets), options, lags)
+        return list(map(lag_of, each(lib.krc_lag_at, lags)))
+
+    # ---- Plans
+
+    def plan_reset(self, group: str, *, to: int | datetime.datetime | None = None,
+                   to_time_ms: int | None = None, shift_by: int | None = None,
+                   partitions: Selection | None = None) -> "Plan":
+        """Plans to move a group, as one of these says:
+
+            to           an offset, EARLIEST or LATEST; STORED commits the same offset again
+            to           a datetime (a naive one is local time): the first record at or after it
+            to_time_ms   the same, in milliseconds since 1970
+            shift_by     how many offsets forward, or back if negative
+
+        `partitions` are topics, or pairs of topic and partition; by default all in which the group
+        has an offset.  An offset outside the log is replaced by the log's start or end.
+        """
+        target, value = reset_target(to, to_time_ms, shift_by)
+        self._call(lib.krc_admin_plan_reset, encoded(group), target, integer(value),
+                   Options().select(partitions), plan := Object(lib.krc_plan_free))
+        return Plan(self, plan)
+
+    def plan_import(self, offsets: AnyOffsets, *, reset: bool = False) -> "Plan":
+        """Plans to commit these offsets with their metadata and leader epochs, and keeps them
+        inside their logs.  With `reset`, all logs must exist, and only the offsets are used."""
+        self._call(lib.krc_admin_plan_import, list_of(offsets), commit_options(reset=reset),
+                   plan := Object(lib.krc_plan_free))
+        return Plan(self, plan)
+
+    def plan_migration(self, target: "Admin", offsets: str | AnyOffsets, *,
+                       to_group: str | None = None, map_topic: Mapping[str, str] | None = None,
+                       topic_prefix: str | None = None, force: bool = False,
+                       report: Path | None = None, same_offsets: bool = False,
+                       ignore_timestamps: bool = False, ignore_header: str | Iterable[str] = (),
+                       ignore_headers: bool = False, window_ms: int | None = None,
+                       unread_max: int | None = None,
+                       on_progress: OnProgress | None = None) -> "Plan":
+        """Plans to move a group to the copies of its topics in `target`, where records may have
+        other offsets.  `offsets` is the group's name, or some of its offsets here.  Stop its
+        consumers first.  A partition that fails does not fail the call: check Plan.is_complete.
+
+            to_group            the group's name in the target; by default the same
+            map_topic           {name here: name in the target}
+            topic_prefix        what the other topics' names begin with there
+            force               rewind the target group where it is ahead
+            report              a file that gets a JSON line for each partition; a run with an
+                                existing report leaves alone what that one has committed
+            same_offsets        keep the offsets, and compare nothing
+            ignore_timestamps   the copy has other timestamps; this reads both logs whole
+            ignore_header       names of headers that are not compared
+            ignore_headers      compare no headers
+            window_ms           how far timestamps may go back within a log
+            unread_max          how many unread records of a partition to compare
+            on_progress         gets each partition when its search ends
+        """
+        if not isinstance(target, Admin):
+            raise TypeError(f"the target must be a krc.Admin, not a {type(target).__name__}")
+        options = Options(
+            to_group=to_group, map_topic=topic_pairs(map_topic),
+            topic_prefix=topic_prefix, force=force, report=path_of(report),
+            same_offsets=same_offsets, ignore_timestamps=ignore_timestamps,
+            ignore_header=[ignore_header] if isinstance(ignore_header, str) else [*ignore_header],
+            ignore_headers=ignore_headers, window_ms=window_ms, unread_max=unread_max)
+        rows, plan = self._list_of(offsets), Object(lib.krc_plan_free)
+        self._reporting(options, on_progress, lambda: self._call_with(
+            target, lib.krc_admin_plan_migration, rows, options, plan))
+        return Plan(target, plan)
+
+    # ---- Transactions
+
+    def list_transactions(self, partitions: Selection | None = None, *,
+                          coordinators: str | None = None,
+                          on_progress: OnProgress | None = None) -> Transactions:
+        """The open transactions of these topics or pairs of topic and partition, or of all.  A
+        partition that cannot be read does not fail the call: check Transactions.is_complete.
+
+        In a log directory, `on_progress` also gets the transactions that have ended, and
+        `coordinators` is HOST:PORT of its cluster, to ask for transactional ids.
+        """
+        options = Options(coordinators=coordinators).select(partitions)
+        found = Object(lib.krc_transaction_list_free)
+        self._reporting(options, on_progress,
+                        lambda: self._call(lib.krc_admin_list_transactions, options, found))
+        return Transactions(found)
+
+    def abort_transaction(self, topic: str, partition: int, first_offset: int, *,
+                          dry_run: bool = False, include_open: bool = False) -> None:
+        """Aborts the hanging transaction that begins at this offset; `dry_run` only checks.
+        BusyError: it may be alive.  `include_open` aborts it even then, and its producer loses
+        records without notice."""
+        self._call(lib.krc_admin_abort_transaction, encoded(topic), integer(partition, 32),
+                   integer(first_offset), Options(dry_run=dry_run, include_open=include_open))
+
+
+def topic_pairs(names: Mapping[str, str] | None) -> list[str]:
+    if names is None:
+        return []
+    if not isinstance(names, Mapping) or not all(
+            isinstance(name, str) for name in (*names, *names.values())):
+        raise TypeError(f"map_topic must be {{name here: name in the target}}, not {names!r}")
+    return [f"{old}={new}" for old, new in names.items()]
+
+
+def reset_target(to: int | datetime.datetime | None, to_time_ms: int | None,
+                 shift_by: int | None) -> tuple[int, int]:
+    match to, to_time_ms, shift_by:
+        case datetime.datetime() as time, None, None:
+            return native.TO_TIME, (time.astimezone() - EPOCH) // datetime.timedelta(milliseconds=1)
+        case int(offset), None, None:
+            offset = whole(offset, "to=")
+            return (TARGETS[offset], 0) if offset in TARGETS else (native.TO_OFFSET, offset)
+        case None, int(time_ms), None:
+            if whole(time_ms, "to_time_ms=") < 0:
+                raise errors.InvalidError(f"to_time_ms={time_ms}: must be 0 or greater; for the "
+                                          "end or the start, use to=LATEST or to=EARLIEST")
+            return native.TO_TIME, time_ms
+        case None, None, int(shift):
+            return native.TO_SHIFTED, whole(shift, "shift_by=")
+    raise errors.InvalidError("a reset needs exactly one of to= (an int or a datetime), "
+                              "to_time_ms= and shift_by= (an int)")
+
+
+class Plan(Rows[Change]):
+    """The changes of a reset, an import or a migration.  No offset changes before apply()."""
+    is_complete: bool  # False: a migration leaves a partition unchanged, or a copy is incomplete
+    groups: Mapping[str, Group]  # those that it changes, if they exist
+    old_offsets: Offsets  # all their offsets before the change
+
+    def __init__(self, admin: Admin, plan: Object) -> None:
+        self._admin, self._plan = admin, plan
+        self._read()
+
+    def _read(self) -> None:
+        self._rows = tuple(map(change_of, each(lib.krc_plan_at, self._plan)))
+        self.is_complete = lib.krc_plan_is_complete(self._plan)
+        self.groups = groups_of(lib.krc_plan_groups(self._plan))
+        old, copy = lib.krc_plan_old_offsets(self._plan), new_list()  # `old` ends with the plan
+        for i, _ in enumerate(each(lib.krc_committed_at, old)):
+            call(lib.krc_committed_put_from, copy, old, i)
+        self.old_offsets = Offsets()._read(copy)
+
+    def apply(self) -> None:
+        """Commits the planned changes.  The plan then has their new status, also after an error;
+        another call tries the rest.  BusyError: a group has members.  MismatchError: since the plan
+        was made, a topic was recreated, or somebody has committed a partition of a reset."""
+        def work() -> None:
+            try:
+                self._admin._long_call(lib.krc_admin_apply, self._plan, None)
+            finally:
+                self._read()
+        self._admin._holding(work)

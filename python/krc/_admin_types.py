@@ -1,0 +1,215 @@
+"""The rows of Admin's results.  None stands for "unknown", where krc-admin.h has -1 or NULL.
+
+Later versions may add fields, and values of enums.  A topic id is written as Kafka's tools do.
+"""
+import enum
+from dataclasses import KW_ONLY, dataclass, field
+from typing import Any
+
+from ._types import LogOffsets
+from .errors import Error
+
+
+@dataclass(frozen=True, kw_only=True)
+class Member:
+    """A member of a group."""
+    id: str
+    client_id: str
+    host: str
+    instance_id: str | None
+    partitions: tuple[tuple[str, int], ...]  # its assignment, without unknown topics
+
+
+@dataclass(frozen=True, kw_only=True)
+class Group:
+    """A group that consumes topics.  An offset store knows only its id."""
+    id: str
+    type: str | None  # "classic", "consumer", "streams", or "share", which has no offsets
+    state: str | None  # Kafka's name: "Stable", "Empty", ...
+    assignor: str | None
+    coordinator: int | None  # a broker's id
+    members: tuple[Member, ...]
+    error: Error | None  # why the group or its offsets could not be read
+
+    def owner(self, topic: str, partition: int) -> Member | None:
+        """The member that a partition is assigned to."""
+        return next((one for one in self.members if (topic, partition) in one.partitions), None)
+
+
+class OffsetRange(enum.Enum):
+    """An offset, compared with its log."""
+    IN_RANGE = 1
+    BELOW_START = 2  # its record is gone
+    BEYOND_END = 3
+
+
+@dataclass(frozen=True)
+class Committed:
+    """A group's committed offset in a partition.  The fields after `topic_id` are only results."""
+    group: str
+    topic: str
+    partition: int
+    offset: int | None  # of the next record to read; None: there is none
+    _: KW_ONLY
+    leader_epoch: int | None = None  # of the record before the offset
+    metadata: str | None = None
+    topic_id: str | None = None
+    history: int = 0  # in a store
+    commit_time_ms: int | None = None
+    is_pending: bool = False  # an open transaction has a newer commit, of:
+    pending_offset: int | None = None  # a cluster does not report it
+    range: OffsetRange | None = None  # set by Admin.check_offsets, with:
+    nearest_offset: int | None = None  # if the offset is out of range, the log's start or end
+    lacks_group: bool = False  # its text named no group: see Offsets.from_text
+    is_fetched: bool = field(default=False, compare=False)  # by Admin.fetch_offsets, when...
+    member_count: int = field(default=0, compare=False)  # ...its group had so many members
+
+    def __getstate__(self) -> dict[str, Any]:
+        """Without the library's own row, to which Offsets attaches a reference."""
+        return {name: value for name, value in vars(self).items() if name != "_origin"}
+
+
+@dataclass(frozen=True, kw_only=True)
+class Lag:
+    """A group's lag in a partition."""
+    group: str
+    topic: str
+    partition: int
+    topic_id: str | None  # that the offset was committed for
+    committed: int | None
+    log: LogOffsets | None
+    range: OffsetRange | None  # of the committed offset
+    # The lag: offsets from the committed one, or the log start if that is higher, to the last
+    # stable offset.  0 if only markers, aborted and compacted records are left there; None without
+    # a committed offset, or beyond the end.
+    offsets: int | None
+    records: int | None  # that a consumer would get from there; only with `exact`
+    undecided: int | None  # offsets beyond the last stable offset
+    is_upper_bound: bool  # the lag may be 0: we may not read the topic, or:
+    has_empty_tail: bool  # the broker returns no records for its last offsets
+    is_recreated: bool  # the offset is of an earlier topic of this name: the lag is not known
+    error: Error | None  # why the log is not known; NotFoundError: it is gone
+
+
+class Verdict(enum.Enum):
+    """How certain the offset in the target of a migration is."""
+    NOT_FOUND = 0
+    BY_TIMESTAMP = 1  # safe, but records may be read again, or the copy lacks some
+    EXACT = 2  # the offset of the very record that the group would read next
+    SAME = 3  # both sides have the same offsets; nothing was searched
+
+
+@dataclass(frozen=True, kw_only=True)
+class Migration:
+    """What the search has found in a partition; docs/migration.md explains verdicts and counts."""
+    topic: str  # in the source
+    to_topic: str  # in the target
+    partition: int
+    topic_id: str | None  # that the offset was committed for
+    committed: int  # in the source
+    offset: int | None  # in the target; None: not found
+    verdict: Verdict
+    evidence: str  # how it was found, or why not, and what the group will notice
+    reprocessed: int | None  # at most this many records are read a second time
+    reprocessed_uncommitted: int | None  # of those, the ones that only read_uncommitted delivers
+    missing: int | None  # at least this many unread records are not in the copy
+    not_copied: int | None  # unread records after the last one in the copy
+    extra: int | None  # records in the copy that the source does not deliver
+    is_incomplete: bool  # unread records are or may be missing, or the copy is behind the group
+    is_partial: bool  # there are more unread records than `unread_max`
+    record_offset: int | None  # of the next record in the source; None: there is none
+    neighbours_before: int | None  # how many records around it agree in the copy, up to 8
+    neighbours_after: int | None
+    by_neighbours: bool  # they have decided between equal records
+    ignores_timestamps: bool  # the copy has timestamps of its own
+    json: str  # its line in a report, without the newline
+    error_code: int  # 0, or `code` of the class of error that has ended the search
+
+
+class ChangeStatus(enum.Enum):
+    """The last three occur only in migrations."""
+    PLANNED = 0  # Plan.apply will commit it
+    APPLIED = 1
+    APPLIED_EARLIER = 2  # by a run with the same report; it is left alone
+    NOT_FOUND = 3  # there is no offset to commit: see the evidence
+    AHEAD = 4  # the group is further on in the target, and stays there
+
+
+@dataclass(frozen=True, kw_only=True)
+class Change:
+    """What a plan does to a group's offset in a partition; in a migration, to the target's."""
+    group: str
+    topic: str
+    partition: int
+    status: ChangeStatus
+    old_offset: int | None  # None: there is none, or it is not known
+    new_offset: int | None  # None: not found
+    wanted_offset: int | None  # differs from the new one if it is outside the log
+    warning: str | None  # why an imported offset was not checked against its log
+    migration: Migration | None  # None: the plan is not a migration
+
+
+class TransactionState(enum.Enum):
+    OPEN = 0
+    COMMITTED = 1
+    ABORTED = 2
+    DOUBTFUL = 3  # its marker may be in a corrupt batch that was skipped
+    HANGING = 4  # open, and no coordinator will end it; also if we may not describe its id
+
+
+@dataclass(frozen=True, kw_only=True)
+class TransactionalId:
+    """What its coordinator knows of a transactional id."""
+    name: str
+    coordinator: int | None  # a broker's id
+    state: str | None  # Kafka's name: "Ongoing", "CompleteCommit", ...
+    timeout_ms: int | None
+    start_time_ms: int | None  # of its open transaction
+
+
+@dataclass(frozen=True, kw_only=True)
+class Transaction:
+    """A transaction's part in one partition."""
+    topic: str
+    partition: int
+    state: TransactionState
+    id: TransactionalId | None
+    producer_id: int
+    producer_epoch: int | None  # of its newest batch
+    coordinator_epoch: int | None  # of the producer's last marker; only in a cluster
+    first_offset: int | None  # None: only its marker is left
+    last_offset: int | None  # this and the next two: only in a log directory
+    marker_offset: int | None
+    records: int | None
+    first_time_ms: int | None  # of its first batch, or when its coordinator began it
+    last_time_ms: int | None  # of its newest batch
+    marker_time_ms: int | None
+    blocks_last_stable_offset: bool
+
+
+@dataclass(frozen=True, kw_only=True)
+class TransactionSummary:
+    """The transactions of a partition."""
+    topic: str
+    partition: int
+    committed: int | None  # this and the next: only in a log directory
+    aborted: int | None
+    open: int | None
+    doubtful: int | None
+    hanging: int | None
+    log_start_offset: int | None
+    last_stable_offset: int | None
+    high_watermark: int | None  # only in a cluster
+    log_end_offset: int | None  # only in a log directory
+    transactions: tuple[Transaction, ...]  # those that have not ended
+    error: Error | None  # why nothing is known of the partition
+    is_denied: bool  # that is because we may not read the topic
+
+
+@dataclass(frozen=True, kw_only=True)
+class AdminProgress:
+    """A result of a long call, as soon as it is known."""
+    done: int  # partitions
+    total: int
+    change: Change | None  # of a migration
+    transaction: Transaction | None  # of a listing of transactions

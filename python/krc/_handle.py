@@ -1,0 +1,79 @@
+"""What Consumer and Admin share: a handle of libkrc that threads, signals and forks cannot harm."""
+import ctypes
+import functools
+import os
+import threading
+import weakref
+from collections.abc import Callable
+from typing import Any, ClassVar, TypeVar, cast
+
+from . import errors
+from ._calls import Config
+
+Method = TypeVar("Method", bound=Callable[..., Any])
+
+
+def close_handle(close: Callable[..., None], handle: ctypes.c_void_p, _config: Config,
+                 pid: int) -> None:
+    """The handle uses memory of `_config`.  A forked child shares its parent's connections."""
+    pointer, handle.value = handle.value, None
+    if os.getpid() == pid:
+        close(pointer)
+
+
+def exclusive(method: Method) -> Method:
+    """For methods that use the handle.  The lock keeps other threads out, but not signal handlers
+    and callbacks, which run on behalf of the thread that holds it."""
+    @functools.wraps(method)
+    def guarded(self: "Handle", *arguments: object, **named: object) -> object:
+        with self._own_lock():
+            if self._is_busy:
+                raise errors.StateError(f"the {self._noun} is in a call: {self._handlers} may "
+                                        "only close it")
+            try:
+                self._is_busy = True
+                return method(self, *arguments, **named)
+            finally:
+                self._is_busy = False
+                if self._config.is_closing:
+                    self._close()
+    return cast(Method, guarded)
+
+
+class Handle:
+    _noun: ClassVar[str]  # for messages, as is:
+    _handlers: ClassVar[str]  # what may run during a call
+
+    def __init__(self, config: Config, open: Callable[..., int],
+                 close: Callable[..., None]) -> None:
+        self._config, self._handle = config, ctypes.c_void_p()
+        self._lock, self._pid = threading.RLock(), os.getpid()
+        self._is_busy = False
+        self._close = weakref.finalize(self, close_handle, close, self._handle, config, self._pid)
+        self._close.atexit = False  # a daemon thread may still be using it
+        config.long_call(open, self._handle, config.pointer)
+
+    def close(self) -> None:
+        if os.getpid() != self._pid:
+            return
+        self._config.is_closing = True
+        self._config.interrupt()
+        with self._own_lock():
+            if not self._is_busy:
+                self._close()
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+    def _own_lock(self) -> "threading.RLock":
+        if os.getpid() != self._pid:
+            raise errors.StateError(f"the {self._noun} belongs to the parent process: create "
+                                    "another one after the fork")
+        if self._is_busy and threading.current_thread() is self._config.worker:
+            return threading.RLock()  # the thread that holds the lock waits for this one
+        return self._lock
+
+    def _open_handle(self) -> ctypes.c_void_p:
+        if not self._handle:
+            raise errors.StateError(f"the {self._noun} is closed")
+        return self._handle

@@ -1,0 +1,61 @@
+/*
+ * Which output has which offsets of a partition that several members of a group replay, each into
+ * its own. It is the metadata of each committed offset:
+ *
+ *     krc1 SINK@OFFSET SINK@OFFSET ...
+ *
+ * Each entry is an ownership: the sink (16 hexadecimal digits) that took the partition over at that
+ * offset, and had it until the next entry's; the last one has it up to the committed offset. So a
+ * sink that crashed before it got the answer to its last commit can find out later, however many
+ * others have committed since. If the first entry is not where the group began, "..." precedes it.
+ */
+#ifndef KRC_REPLAY_GROUP_LINEAGE_H
+#define KRC_REPLAY_GROUP_LINEAGE_H
+
+#include <krc.h>
+
+enum { KRC_SINK_ID = 16, KRC_LINEAGE_MOST = 64 }; /* the newest entries are kept */
+
+struct krc_lineage {
+    struct krc_ownership {
+        char sink[KRC_SINK_ID + 1];
+        int64_t from;
+    } ownerships[KRC_LINEAGE_MOST];
+    int count;
+    bool is_cut; /* older ones were dropped, or somebody committed without a lineage */
+};
+
+/* Parses a committed offset's metadata; empty if it has no lineage. */
+void krc_lineage_read(struct krc_lineage *lineage, const char *text);
+
+/* The text; the caller frees it. NULL: out of memory. */
+char *krc_lineage_write(const struct krc_lineage *lineage);
+
+/* The sink takes over at `from`; nothing changes if it has the last ownership, from there. */
+void krc_lineage_add(struct krc_lineage *lineage, const char *sink, int64_t from);
+
+/* Drops the oldest quarter, for a broker that limits the size of metadata.  False: only the last
+ * ownership is left. */
+bool krc_lineage_shorten(struct krc_lineage *lineage);
+
+/* The last ownership; NULL: nobody has the partition. */
+const struct krc_ownership *krc_lineage_last(const struct krc_lineage *lineage);
+
+/* Where the sink's newest ownership ends; -1: it has none.  `committed` as below. */
+int64_t krc_lineage_reach(const struct krc_lineage *lineage, const char *sink, int64_t committed);
+
+/* The ownership that has an offset; NULL: none, or not known. */
+const struct krc_ownership *krc_lineage_owner(const struct krc_lineage *lineage, int64_t offset,
+                                              int64_t committed);
+
+/*
+ * Whether the group has taken a commit of `to`, by a sink that has owned the partition from
+ * `owned_from` on, and whose last known commit was `from` (-1: none). `committed` is the group's
+ * offset now, -1: none.
+ */
+enum krc_verdict_on_commit { KRC_TAKEN, KRC_NOT_TAKEN, KRC_UNDECIDABLE };
+enum krc_verdict_on_commit krc_lineage_judge(const struct krc_lineage *lineage, int64_t committed,
+                                             const char *sink, int64_t owned_from, int64_t from,
+                                             int64_t to);
+
+#endif

@@ -1,0 +1,39 @@
+#!/bin/sh
+# No command searches all partitions for each partition.  This counts comparisons of names, which,
+# unlike times (bench/growth.py), are the same in each run.
+
+me=tests/cli/growth.sh
+[ ! -d /dev/shm ] || export TMPDIR=/dev/shm
+. tests/cli/common
+COMPARISONS=${COMPARISONS:-build/release/tests/cli/comparisons.so}
+ASSIGN=${ASSIGN:-build/release/bench/assign}
+FEW=250 MANY=2000
+
+# comparisons COUNT COMMAND: per partition; % in the command stands for the count
+comparisons() {
+    # shellcheck disable=SC2046
+    env ASAN_OPTIONS=verify_asan_link_order=0 LD_PRELOAD="$COMPARISONS" $(echo "$2" | sed "s/%/$1/g") \
+        >"$dir/out" 2>"$dir/err"
+    same "exit status of $2" 0 $?
+    each=$(($(sed -n 's/^comparisons //p' "$dir/err") / $1))
+}
+
+# flat COMMAND: sorting and binary searches need 1.4 times as many, a linear search up to 8 times
+flat() {
+    comparisons $FEW "$1"
+    few=$each
+    comparisons $MANY "$1"
+    same "$1: $few, then $each comparisons per partition" 1 $((each <= 2 * few))
+}
+
+for count in $FEW $MANY; do
+    python3 -B bench/many.py "$dir/$count" $count || exit 1
+done
+for command in "read --store $dir/%.db" 'read --tail 1' verify topics txns 'offsets lag' \
+    'report --html -' "replay --to $dir/%.out"; do
+    flat "$KRC $command -d $dir/%"
+done
+migrate="$KRC offsets migrate --store $dir/%.db -d $dir/% --to-log-dir $dir/% --to-store $dir/%.to"
+flat "$migrate --report $dir/%.report"
+flat "$migrate --report $dir/%.report --execute" # continues the report
+flat "$ASSIGN %"

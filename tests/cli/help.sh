@@ -1,0 +1,110 @@
+#!/bin/sh
+# What krc says to those who ask, and to those who mistype.  KRC names the command.
+
+me=tests/cli/help.sh
+. tests/cli/common
+
+# ---- --help, krc help, krc COMMAND --help
+run 0 --help
+commands=$(sed -n 's/^  krc \([a-z]*\) .*/\1/p' "$dir/out")
+same 'commands' 'read replay verify topics txns watch report offsets' "$(echo $commands)"
+cp "$dir/out" "$dir/whole"
+for all in help -h; do
+    run 0 $all
+    same "$all" '' "$(cmp "$dir/whole" "$dir/out")"
+done
+for command in offsets txns; do
+    run 0 help $command
+    actions="$actions $(sed -n "s/^  krc $command \([a-z]*\)  .*/$command-\1/p" "$dir/out")"
+done
+same 'an action of txns' 1 "$(echo "$actions" | grep -c 'txns-abort')"
+for command in $commands $actions; do
+    command=$(echo "$command" | tr - ' ')
+    run 0 $command --help
+    cp "$dir/out" "$dir/whole"
+    same "$command --help begins with the command" "krc $command " "$(head -c $((5 + ${#command})) "$dir/out")"
+    same "width of $command --help" '' "$(awk 'length > 80' "$dir/out")"
+    same "flags that $command --help lists twice" '' \
+        "$(grep -o '^  \(-.,\|   \) --[a-z-]*' "$dir/out" | grep -o -e '--.*' | sort | uniq -d)"
+    run 0 help $command
+    same "help $command" '' "$(cmp "$dir/whole" "$dir/out")"
+    [ "$command" = offsets ] && continue
+    same "examples of $command" 'krc' \
+        "$(sed '1,/^Examples:/d; s/^  \(krc\) .*/\1/' "$dir/whole" | sort -u)"
+done
+run 0 -V
+same '-V' "$("$KRC" --version)" "$(cat "$dir/out")"
+
+# ---- Mistakes: what is said, and what was typed
+while IFS='|' read -r typed message; do
+    [ -n "$typed" ] || continue
+    expect 2 '' "krc: $message$more" $typed
+done <<'END'
+raed|unknown command "raed"; did you mean "read"?
+consume|unknown command "consume": use one of read, replay, verify, topics, txns, watch, report, offsets
+help topic|unknown command "topic"; did you mean "topics"?
+-b x:1 -t y|no command before -b: use krc read -b ...
+-L -b x:1|unknown flag -L: krc topics lists topics; krc offsets groups lists groups
+-Q -b x:1|unknown flag -Q: use krc offsets at, such as krc offsets at @-1h
+-C -b x:1|unknown flag -C: krc read always consumes
+offsets lsit|offsets: unknown action "lsit"; did you mean "list"?
+offsets -b x:1|offsets: no action: use one of list, lag, export, import, reset, migrate, delete, groups, at
+read --tpoic x|read: unknown flag --tpoic; did you mean --topic?
+read --isolation-levle=x|read: unknown flag --isolation-levle; did you mean --isolation-level?
+read -y|read: unknown flag -y
+read -Jy|read: unknown flag -y
+read -t|read: -t needs a value: TOPIC
+read --topic|read: --topic needs a value: TOPIC
+read --json=1|read: --json takes no value
+help read x|read: unexpected argument "x"
+read --help=x|read: --help takes no value
+read --m 5|read: --m is the beginning of --max-messages, --moved-cluster, --metrics-listen, --metrics-file
+read -G g t|read: unknown flag -G: use krc read -g GROUP -t TOPIC --join
+read --property print.key=true|read: unknown flag --property: use -J for keys, headers and timestamps, -K DELIMITER for keys, or -f FORMAT
+read -b x:1 orders|read: unexpected argument "orders"; did you mean -t orders?
+read -b -t orders|read: -b needs a value, not the flag -t
+verify /var/lib/kafka|verify: unexpected argument "/var/lib/kafka"; did you mean -d /var/lib/kafka?
+read -b x/y:1 -t y|bootstrap.servers: invalid entry "x/y:1": use HOST:PORT
+read -b x:1 -t ord.*|-t "ord.*": not a valid topic name: a regular expression needs a leading ^
+read -b x:1 -t a,b|-t "a,b": repeat -t for each topic
+--Version|unknown flag --Version
+help offsets rest|offsets: unknown action "rest"; did you mean "reset"?
+read --tail 1 -o 5|--tail and -o exclude each other
+read -X statistics.interval.ms=1|unknown property "statistics.interval.ms"
+read --include x|read: unknown flag --include: use -t ^REGEX
+read --consumer.config x|read: unknown flag --consumer.config: use -F FILE
+read --compress zstd|read: does not use --compress, which is a flag of krc replay
+verify --deep-iteration|verify: unknown flag --deep-iteration: use krc verify --records
+offsets at -d x now|offsets at "now": use earliest, latest, max-timestamp, earliest-local, latest-tiered, @MS, @YYYY-MM-DD[Thh:mm:ss], @now or @-10m
+offsets at|offsets at: needs the log: name it with -b or -d
+verify --offsets-decoder|verify: unknown flag --offsets-decoder: krc verify --records decodes the topics that -t names
+offsets list --reset-offsets|offsets list: unknown flag --reset-offsets: use krc offsets reset
+offsets list --delete-offsets|offsets list: unknown flag --delete-offsets: use krc offsets delete
+txns abort -b x:1|txns abort: no topic: name one with -t, or all that match with -t ^REGEX
+txns abort -d x -t t|txns abort: cannot change a data folder: name a cluster with -b
+txns abort -b x:1 -t t --execute --dry-run|txns abort: --execute and --dry-run exclude each other
+offsets lag --execute|offsets lag: does not use --execute, which is a flag of krc offsets import
+END
+
+# ---- An action may come after its flags
+expect 1 '' "krc: no offset store DIR/none: nothing was committed to it yet" \
+    offsets --store "$dir/none" list
+expect 1 '' "krc: no offset store DIR/none: nothing was committed to it yet" \
+    offsets -g list --store="$dir/none" list
+
+# ---- The environment names a source where no flag does
+refused='krc: cannot reach the cluster: 127.0.0.1:1: cannot connect: connection refused'
+export KRC_BOOTSTRAP=127.0.0.1:1
+expect 1 '' "$refused" topics
+expect 2 '' "krc: replay: --commit needs a cluster's group: name both with -b and -g$more" \
+    replay --to "$dir/x" --commit
+expect 1 '' "krc: no offset store DIR/none: nothing was committed to it yet" \
+    offsets list --store "$dir/none"
+expect 0 0 '' read -q -d "$LOGS" -t codec-none -c 1 -f %o
+export KRC_BOOTSTRAP=x KRC_CONFIG="$dir/krc.properties"
+echo 'bootstrap.servers=127.0.0.1:1' >"$KRC_CONFIG"
+expect 1 '' "$refused" topics
+expect 0 0 '' read -q -d "$LOGS" -t codec-none -c 1 -f %o
+export KRC_CONFIG="$dir/none"
+expect 2 '' "krc: cannot open DIR/none: No such file or directory$more" topics
+expect 0 0 '' read -q -d "$LOGS" -F /dev/null -t codec-none -c 1 -f %o

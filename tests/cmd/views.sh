@@ -1,3 +1,0 @@
-#!/bin/sh
-# krc watch and krc report.  Arguments choose tests by name.
-exec python3 -B tests/views/commands.py "$@"

@@ -1,0 +1,81 @@
+#!/usr/bin/env python3
+"""Compares krc with Apache Kafka: `make check-brokers`; `check.py SCENARIO...` runs some
+scenarios."""
+import glob
+import signal
+import sys
+
+from broker import check_broker
+from cluster import check_cluster
+from common import attempt, summary
+from decode import check_decode
+from elections import check_elections
+from gaps import check_gaps
+from groups import check_groups
+from kerberos import check_kerberos
+from ledger.scenario import check_ledger
+from metrics import check_metrics
+from migrate import check_migrate
+from mirror import check_mirror
+from offsets import check_offsets
+from processes import end_all
+from python import check_python
+from refused import check_refused
+from restore import check_restore
+from rights import check_rights
+from secure import check_secure
+from segments import check_segments
+from stalls import check_stalls
+from static import check_static
+from stress import check_stress
+from txns import check_txns
+from versions import check_versions
+from views import check_views
+
+SCENARIOS = {
+    "segments": lambda: check_segments(sorted(glob.glob("tests/data/fixtures/kafka-*"))),
+    "online": check_broker,
+    "decode": check_decode,
+    "stress": check_stress,
+    "cluster": check_cluster,
+    "elections": check_elections,
+    "gaps": check_gaps,
+    "metrics": check_metrics,
+    "stalls": check_stalls,
+    "refused": check_refused,
+    "secure": check_secure,
+    "kerberos": check_kerberos,
+    "rights": check_rights,
+    "groups": check_groups,
+    "txns": check_txns,
+    "views": check_views,
+    "offsets": check_offsets,
+    "migrate": check_migrate,
+    "restore": check_restore,
+    "python": check_python,
+    "ledger": check_ledger,
+    "versions": check_versions,
+    "mirror": check_mirror,
+    "static": check_static,
+}
+DEFAULT = [name for name in SCENARIOS if name not in ("versions", "mirror", "static")]
+
+
+def main():
+    names = sys.argv[1:] or DEFAULT
+    unknown = sorted({*names} - {*SCENARIOS})
+    if unknown:
+        sys.exit(f"no scenario {unknown[0]}; there are {', '.join(SCENARIOS)}")
+    signal.signal(signal.SIGTERM, signal.default_int_handler)
+    # a shell that begins this in the background ignores it, and so would what is begun here, until
+    # it has a handler of its own
+    signal.signal(signal.SIGINT, signal.default_int_handler)
+    try:
+        for name in names:
+            attempt(name, SCENARIOS[name])
+    finally:
+        end_all()
+    sys.exit(summary())
+
+
+main()

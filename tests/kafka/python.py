@@ -1,0 +1,24 @@
+"""Installs the wheel as a user would, and runs tests/unit/python with it, including those with a
+broker."""
+import glob
+import os
+import subprocess
+import sys
+import tempfile
+from xml.etree import ElementTree
+
+from common import check
+from processes import start
+
+
+def check_python():
+    wheel, = glob.glob("build/wheel/krc-*-abi3-manylinux*.whl")
+    with tempfile.TemporaryDirectory() as folder:
+        subprocess.run([sys.executable, "-m", "venv", folder], check=True)
+        subprocess.run([f"{folder}/bin/pip", "install", "-q", "--disable-pip-version-check", wheel,
+                        "pytest"], check=True)
+        status = start(f"{folder}/bin/pytest", "tests/unit/python", f"--junitxml={folder}/results",
+                       env=os.environ | {"PYTHONPATH": "tests/kafka"}).wait()
+        check("pytest's exit status", status or None)
+        for case in ElementTree.parse(f"{folder}/results").iter("testcase"):
+            check(case.get("name"), case[0].get("message") if len(case) else None)

@@ -1,0 +1,55 @@
+#!/bin/sh
+# packaging/check-abi accepts additions to the public headers, and nothing else.
+
+me=tests/tooling/abi.sh
+. tests/cli/common
+
+mkdir "$dir/include" "$dir/packaging"
+cp packaging/check-abi packaging/libkrc.abi packaging/released_constants.h "$dir/packaging"
+
+# build EDIT: a library of empty functions, from the headers after a sed script on $header
+build() {
+    cp include/krc.h include/krc-admin.h "$dir/include"
+    sed "$1" "include/$header" >"$dir/include/$header"
+    [ -z "$1" ] || ! cmp -s "include/$header" "$dir/include/$header" || same "$1" "an edit" "none"
+    awk 'BEGIN { print "#include <krc-admin.h>" } /^KRC_API/ { open = 1 }
+        open { sub(/ KRC_MUST_USE/, ""); open = !sub(/;.*/, " {}"); print }' \
+        "$dir/include/krc.h" "$dir/include/krc-admin.h" >"$dir/empty.c"
+    (cd "$dir" && ${CC:-cc} -w -g -fPIC -shared -Wl,-soname,libkrc.so.0 -Iinclude empty.c -o empty.so)
+}
+
+# check EDIT ERR
+check() {
+    build "$1" && (cd "$dir" && packaging/check-abi empty.so) >"$dir/out" 2>&1
+    same "exit status after $1" "$((${#2} > 0))" $?
+    same "error after $1" "$2" "$(sed -n 's/^check-abi: \(.*\); see .*/\1/p' "$dir/out")"
+}
+
+header=krc.h
+type='a released function or type has changed'
+name='a released constant or name has changed'
+check 's/^KRC_API void krc_close.*/&\nKRC_API void krc_more(krc *krc);/
+       s/KRC_STATS_OPENMETRICS }/KRC_STATS_OPENMETRICS, KRC_STATS_MORE }/' ''
+check 's/^} krc_replay_options;/    int more;\n&/' "$type"
+check 's/^    bool base64;/& bool in_padding;/' "$type"
+check 's/(\*wants)(void \*arg, /&int more, /' "$type"
+check '/^KRC_API void krc_wakeup/d' "$type"
+check 's/KRC_E_FENCED, -19/KRC_E_FENCED, -29/' "$name"
+check 's/^#define KRC_NO_END .*/#define KRC_NO_END INT32_MAX/' "$name"
+check 's/^    bool recover;/    bool repair;/' "$name"
+
+# ---- as if the present headers were released: rows may gain fields at their ends, and nothing else
+header=krc-admin.h
+build '' && (cd "$dir" && packaging/check-abi empty.so packaging/libkrc.abi)
+sum=$(sha256sum <"$dir/packaging/libkrc.abi" | cut -d ' ' -f 1)
+sed -i "s/^RELEASE_SHA256=.*/RELEASE_SHA256=$sum/" "$dir/packaging/check-abi"
+check 's|^    /\* may grow|    bool more; const struct krc_lag *other;\n&|' ''
+check 's/^    int64_t wanted_offset;/& int more;/' "$type"
+check 's/^    bool is_upper_bound;/& bool in_padding;/' "$type"
+check 's/^    int64_t wanted_offset;/    int32_t wanted_offset;/; s|^    /\* may grow|    int more;\n&|' "$type"
+check '/^    bool lacks_group;/d' "$type"
+check '/^struct krc_owned/,/^}/s/^};/    int more;\n&/' "$type"
+check 's/^    KRC_CHANGE_APPLIED,/    KRC_CHANGE_MORE,\n&/' "$type"
+
+sed -i "s/size-in-bits='1408'/size-in-bits='1472'/" "$dir/packaging/libkrc.abi"
+check '' 'packaging/libkrc.abi is not the dump of the release: restore it'

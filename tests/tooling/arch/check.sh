@@ -1,0 +1,94 @@
+#!/bin/sh
+# Builds krc for other machines, and runs its tests there.  README.md lists them.
+#
+#     check.sh MACHINE
+set -eu
+machine=$1
+build=build/arch/$machine
+root=$PWD/$build/root
+packages="libc6-dev libstdc++-12-dev libuv1-dev libsqlite3-dev libzstd-dev liblz4-dev zlib1g-dev
+    libssl-dev libsnappy-dev check sqlite3"
+
+# Unpacks Debian's libraries for an architecture into $root.  apt gets a state of its own, so nothing
+# is installed.
+make_root() { # make_root ARCHITECTURE
+    [ ! -e "$root/complete" ] || return 0
+    mkdir -p "$root/apt/lists/partial" "$root/apt/archives/partial"
+    set -- -qq -o "APT::Architecture=$1" -o "APT::Architectures=$1" -o "Dir::State=$root/apt" \
+        -o "Dir::Cache=$root/apt" -o Dir::State::status=/dev/null -o Debug::NoLocking=1 \
+        -o Acquire::Languages=none -o Acquire::GzipIndexes=false -o "APT::Sandbox::User=$(id -un)"
+    apt-get "$@" update || true # an unavailable source may not be Debian's
+    # shellcheck disable=SC2086
+    apt-get "$@" install --download-only --no-install-recommends $packages
+    for package in "$root"/apt/archives/*.deb; do
+        dpkg-deb -x "$package" "$root"
+    done
+    [ -e "$root/lib" ] || ln -s usr/lib "$root/lib"
+    find "$root" -lname '/*' | while read -r link; do
+        ln -sfnr "$root$(readlink "$link")" "$link"
+    done
+    rm -r "$root/apt"
+    touch "$root/complete"
+}
+
+run_tests() { # run_tests VARIABLE=VALUE...
+    CK_TIMEOUT_MULTIPLIER=10 exec make --no-print-directory BUILD="$build" WERROR=1 CFLAGS=-g0 \
+        UNIT_CFLAGS="-O0 -U_FORTIFY_SOURCE" WITHOUT_ISAL=1 WITHOUT_CURL=1 WITHOUT_KERBEROS=1 "$@" portable
+}
+
+emulate() { # emulate ARCHITECTURE TRIPLE EMULATOR COMPILER [LDFLAGS]
+    make_root "$1"
+    libs=$root/usr/lib/$2
+    loader=$(find "$root/lib/$2/" -maxdepth 1 -name 'ld*.so.*')
+    run="$3 $loader --library-path $libs:$root/lib/$2"
+    # Processes that share a store need the same byte order.
+    mkdir -p "$root/wrappers"
+    printf '#!/bin/sh\nexec %s "$@"\n' "$run $root/usr/bin/sqlite3" >"$root/wrappers/sqlite3"
+    chmod +x "$root/wrappers/sqlite3"
+    PATH=$root/wrappers:$PATH
+    export PKG_CONFIG_LIBDIR="$libs/pkgconfig" PKG_CONFIG_SYSROOT_DIR="$root"
+    run_tests CC="$4 --sysroot=$root" LDFLAGS="-Wl,-rpath-link,$libs:$root/lib/$2 ${5:-}" \
+        EMULATOR="$run"
+}
+
+# The headers of the libraries, without those of this machine's C library.
+link_headers() {
+    mkdir -p "$root/include"
+    (cd /usr/include && cp -rsf "$PWD"/uv* "$PWD"/sqlite3.h "$PWD"/zstd*.h "$PWD"/lz4*.h \
+        "$PWD"/zlib.h "$PWD"/zconf.h "$PWD"/snappy-c.h "$PWD"/check*.h "$PWD"/openssl "$root/include")
+    (cd "/usr/include/$(gcc -print-multiarch)" && cp -rsf "$PWD"/openssl "$PWD"/curl "$root/include")
+}
+
+use_musl() {
+    link_headers
+    mkdir -p "$root/lib"
+    ln -sf "/usr/lib/$(gcc -print-multiarch)"/lib*.a "$root/lib"
+    rm -f "$root"/lib/libc.a "$root"/lib/libm.a "$root"/lib/libdl.a "$root"/lib/libpthread.a "$root"/lib/librt.a
+    [ ! -e "$root/lib/libuv_a.a" ] || mv "$root/lib/libuv_a.a" "$root/lib/libuv.a"
+    ln -sf "$(gcc -print-file-name=libstdc++.a)" "$root/lib"
+    musl-gcc -O2 -fPIC -fno-builtin -c tests/tooling/arch/glibc_names.c -o "$root/glibc_names.o"
+    run_tests CC="musl-gcc -isystem $root/include" LINK_OPENSSL=1 LDFLAGS="-L$root/lib $root/glibc_names.o" \
+        LIBS="-luv -lsqlite3 -lzstd -llz4 -lz -lssl -lcrypto -lstdc++"
+}
+
+# Zig comes with the headers of these systems.
+compile_for() { # compile_for TARGET
+    zig=build/arch/zig
+    [ -e $zig ] || python3 -m pip install -q --root-user-action=ignore --only-binary :all: \
+        --target $zig ziglang==0.15.2
+    link_headers
+    export ZIG_GLOBAL_CACHE_DIR="$root/cache"
+    exec make --no-print-directory BUILD="$build" WERROR=1 CFLAGS="-O0 -g0 -fno-sanitize=all" \
+        CC="$zig/ziglang/zig cc -target $1" DEPS_CFLAGS="-isystem $root/include -DKRC_WITH_CURL" objects
+}
+
+case $machine in
+s390x) emulate s390x s390x-linux-gnu qemu-s390x s390x-linux-gnu-gcc ;;
+armhf) emulate armhf arm-linux-gnueabihf qemu-arm arm-linux-gnueabihf-gcc ;;
+arm64) emulate arm64 aarch64-linux-gnu qemu-aarch64 "clang --target=aarch64-linux-gnu" -fuse-ld=lld ;;
+i386) emulate i386 i386-linux-gnu "" "clang --target=x86_64-linux-gnu -m32" -fuse-ld=lld ;;
+musl) use_musl ;;
+macos) compile_for aarch64-macos ;;
+freebsd) compile_for "x86_64-freebsd -mcpu=x86_64_v2" ;;
+*) echo "check-arch: unknown machine \"$machine\"; see tests/tooling/arch/README.md" >&2 && exit 2 ;;
+esac

@@ -1,0 +1,50 @@
+#!/bin/sh
+# The documentation: commands that it shows print what it shows, the README's program works, links lead
+# somewhere, and every code of an error is explained.
+
+me=tests/tooling/docs.sh
+. tests/cli/common
+PREFIX=$dir/usr
+make --no-print-directory install PREFIX="$PREFIX" >/dev/null 2>&1
+export PKG_CONFIG_PATH="$PREFIX/lib/pkgconfig" LD_LIBRARY_PATH="$PREFIX/lib"
+
+for page in docs/guides/*.md docs/cookbook.md docs/formats.md; do
+    python3 -B tests/tooling/docs.py "$KRC" "$page" >"$dir/out" 2>&1
+    same "$page" 0 $?
+    grep -v '^docs: .* 0 failed$' "$dir/out" >&2
+done
+
+# readme LOGS STATUS: the README's program, reading a log directory instead of a cluster
+readme() {
+    sed -n '/^```c$/,/^```$/p' README.md | sed '/^```/d; s/"orders"/"txns"/' |
+        sed "s#\"bootstrap.servers\", \"[^\"]*\"#\"log.dirs\", \"$1\"#" >"$dir/reader.c"
+    grep -q "$1" "$dir/reader.c" || exit 1
+    # shellcheck disable=SC2046
+    ${CC:-cc} -std=c11 -Wall -Wextra -Wpedantic -Werror "$dir/reader.c" -o "$dir/reader" \
+        $(pkg-config --cflags --libs krc)
+    "$dir/reader" >"$dir/out" 2>"$dir/err"
+    same "the README's program with $1" "$2 $(($2 > 0))" "$? $(grep -c -m 1 . "$dir/err")"
+}
+damaged_logs
+readme "$LOGS" 0
+readme "$dir/corrupt" 1
+readme "$dir/short" 3
+
+for page in *.md $(find docs examples bench tests -name '*.md'); do
+    for link in $(grep -o ']([^)# ]*' "$page" | cut -c 3- | grep -v '^http'); do
+        [ -e "$(dirname "$page")/$link" ] || echo "$page: $link"
+    done
+done >"$dir/links"
+same 'links that lead nowhere' '' "$(cat "$dir/links")"
+
+for code in $(sed -n 's/^    X(\(KRC_E_[A-Z_]*\), -.*/\1/p' include/krc.h); do
+    grep -q "^| \`$code\` |" docs/errors.md || echo "$code"
+done >"$dir/codes"
+same 'errors that docs/errors.md lacks' '' "$(cat "$dir/codes")"
+
+if command -v systemd-analyze >/dev/null; then
+    touch "$dir/default"
+    sed "s#/etc/default/krc#$dir/default#; /^Documentation/d" packaging/krc-replay@.service \
+        >"$dir/krc-replay@.service"
+    same 'the unit file' '' "$(systemd-analyze verify "$dir/krc-replay@orders.service" 2>&1 | grep krc-replay)"
+fi

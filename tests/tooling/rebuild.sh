@@ -1,0 +1,65 @@
+#!/bin/sh
+# A changed option rebuilds what it affects, and nothing else does.
+
+me=tests/tooling/rebuild.sh
+. tests/cli/common
+. tests/tooling/install/common
+unset MAKEFLAGS MAKELEVEL BUILD VARIANT WERROR CC CFLAGS LDFLAGS LINK_OPENSSL
+small_tree "$dir/tree"
+cd "$dir/tree" || exit 1
+
+written() {
+    find build/release -newer Makefile -type f \( -name '*.o' -o -name '*krc*' \) |
+        sed 's#.*/##' | LC_ALL=C sort | xargs
+}
+
+# builds FILES ARGUMENTS...: what make writes
+builds() {
+    files=$1
+    shift
+    age .
+    succeeds make -j2 "$@"
+    same "what make $* writes" "$files" "$(written)"
+}
+linked='krc libkrc.a libkrc.so'
+everything="extra.o $linked main.o version.o"
+
+builds "$everything"
+builds '' WERROR=1 V=1
+set --
+for option in LINK_OPENSSL=1 "CC=cc -pipe" "CFLAGS=-DTEXT='\"a, #b\"'"; do
+    set -- "$@" "$option"
+    builds "$everything" "$@"
+done
+builds '' "$@"
+builds "$linked" "$@" LDFLAGS=-Wl,-O1
+builds "extra.o $linked version.o" "$@" COLD=base/%
+builds "extra.o $linked version.o" "$@"
+
+# sudo drops the environment.
+age .
+make -nk install 2>&1 | grep -e '-o build/release/krc ' -e ' -c base/version.c' >"$dir/again"
+same 'what make install would build again' '' "$(cat "$dir/again")"
+same 'make install with another option' 1 \
+    "$(make -nk install LINK_OPENSSL= 2>&1 | grep -c ' -c base/version.c')"
+
+# Several makes in one folder.
+make "$@" >"$dir/one" 2>&1 &
+make "$@" >"$dir/two" 2>&1
+wait $!
+same 'two makes at once' '0 ' "$? $(written)"
+
+# A library is installed later.
+mkdir "$dir/packages"
+for name in $(make -s print-REQUIRED); do
+    printf 'Name: a\nDescription: a\nVersion: 1\n' >"$dir/packages/$name.pc"
+done
+export PKG_CONFIG_LIBDIR="$dir/packages" PKG_CONFIG_PATH=
+builds "$everything"
+cp "$dir/packages/zlib.pc" "$dir/packages/libcurl.pc"
+builds "$everything"
+builds "$everything" WITHOUT_CURL=1
+
+rm store/extra.c
+builds "$linked" WITHOUT_CURL=1
+same 'libkrc.a without a source' version.o "$(ar t build/release/libkrc.a)"

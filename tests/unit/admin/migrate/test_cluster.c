@@ -1,0 +1,77 @@
+/*
+ * Migrations between two topics of brokers on local sockets: how many requests they take.
+ */
+#include "tests/support/online.h"
+#include "tests/unit/admin/migrate/search.h"
+
+static krc *copy;
+
+/* Topics "a" and "b" have the same records. */
+static void open_both(void)
+{
+    static const char *const names[] = {"a", "b"};
+    serve_lock();
+    for (int i = 0; i < 2; i++) {
+        struct world_topic *t = world_topic(names[i], WORLD_PARTITIONS);
+        for (int p = 0; p < WORLD_PARTITIONS; p++) {
+            world_lead(&t->partitions[p], 1);
+            for (int batch = 0; batch < 30; batch++)
+                put_plain(&t->partitions[p], 10);
+        }
+    }
+    serve_unlock();
+    set("fetch.max.wait.ms", "20000"); /* a long poll would end in a timeout */
+    set("default.api.timeout.ms", "10000");
+    open_consumer();
+    ck_assert_int_eq(krc_open(&copy, config, &error), KRC_OK);
+    ck_assert_int_eq(krc_load_topics(handle, &names[0], 1, &error), KRC_OK);
+    ck_assert_int_eq(krc_load_topics(copy, &names[1], 1, &error), KRC_OK);
+}
+
+/* Returns the number of requests. */
+static int migrate(struct krc_migration *all, int count)
+{
+    static const struct krc_migrate_options options = {.window_ms = 120000};
+    int before = serve_requests(KRC_API_FETCH) + serve_requests(KRC_API_LIST_OFFSETS);
+    for (int p = 0; p < count; p++)
+        all[p] = (struct krc_migration){
+            .topic = "a", .to_topic = "b", .partition = p, .committed = 200 + p};
+    ck_assert_int_eq(search_offsets(handle, copy, &options, all, (size_t)count, &error), KRC_OK);
+    return serve_requests(KRC_API_FETCH) + serve_requests(KRC_API_LIST_OFFSETS) - before;
+}
+
+START_TEST(partitions_share_their_requests)
+{
+    struct krc_migration all[WORLD_PARTITIONS];
+    open_both();
+    int one = migrate(all, 1), many = migrate(all, WORLD_PARTITIONS);
+    for (int p = 0; p < WORLD_PARTITIONS; p++)
+        ck_assert_msg(all[p].verdict == KRC_VERDICT_EXACT && all[p].offset == 200 + p, "%s",
+                      all[p].evidence);
+    ck_assert_int_le(one, 16);
+    ck_assert_int_le(many, one + 4);
+    krc_close(copy);
+}
+END_TEST
+
+START_TEST(one_partition_is_refused)
+{
+    struct krc_migration all[3];
+    open_both();
+    serve_lock();
+    world_fail_for_ever(KRC_API_FETCH, 1, 29 /* TOPIC_AUTHORIZATION_FAILED */, 1);
+    serve_unlock();
+    migrate(all, 3);
+    ck_assert(all[0].verdict == KRC_VERDICT_EXACT && all[2].verdict == KRC_VERDICT_EXACT);
+    ck_assert_int_eq(all[1].verdict, KRC_VERDICT_NOT_FOUND);
+    check_says(all[1].evidence, "TOPIC_AUTHORIZATION_FAILED");
+    krc_close(copy);
+}
+END_TEST
+
+int main(void)
+{
+    const TTest *const tests[] = {partitions_share_their_requests, one_partition_is_refused};
+    return run_tests("admin: migration in a cluster", tests, sizeof tests / sizeof *tests, begin,
+                     end);
+}

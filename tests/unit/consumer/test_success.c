@@ -1,0 +1,265 @@
+/*
+ * A call that succeeds leaves `error` untouched; and krc_position says only what it knows.
+ */
+#include <krc-admin.h>
+#include <sqlite3.h>
+#include <stdio.h>
+#include <uv.h>
+
+#include "tests/support/makelog.h"
+#include "tests/support/online.h"
+
+static char called[8192];
+static krc_error sentinel;
+
+#define SUCCEEDS(function, ...) \
+    (fill_error(), check_untouched(#function, function(__VA_ARGS__, &error)))
+
+static void fill_error(void)
+{
+    memset(&sentinel, 'x', sizeof sentinel - 1);
+    memcpy(&error, &sentinel, sizeof error);
+}
+
+static void check_untouched(const char *function, int rc)
+{
+    ck_assert_msg(rc == KRC_OK && memcmp(&error, &sentinel, sizeof error) == 0, "%s: %d, %.200s",
+                  function, rc, error.message);
+    sprintf(called + strlen(called), " %s(", function);
+}
+
+static void close_consumer(void)
+{
+    krc_close(handle);
+    handle = NULL;
+}
+
+static void call_readers(void)
+{
+    struct krc_offset_query queries[] = {{.topic = "t"}, {.topic = "missing"}};
+    struct krc_log_offsets log;
+    int64_t offset;
+    SUCCEEDS(krc_load_topics, handle, (const char *[]){"t"}, 1);
+    SUCCEEDS(krc_load_eligible_leaders, handle);
+    SUCCEEDS(krc_list_offsets, handle, queries, 2);
+    ck_assert_int_eq(queries[1].error.code, KRC_E_NOT_FOUND);
+    SUCCEEDS(krc_log_offsets, handle, "t", 0, &log);
+    SUCCEEDS(krc_offset_for_time, handle, "t", 0, 0, &offset);
+    SUCCEEDS(krc_assign, handle, "t", 0, KRC_STORED, KRC_PRESENT_END);
+    take_batch(0, 0, 4);
+    SUCCEEDS(krc_ack, handle, "t", 0, 5);
+    SUCCEEDS(krc_set_commit_offset, handle, "t", 0, 5);
+    SUCCEEDS(krc_commit, handle);
+    ck_assert_str_eq(consume_all(handle), "");
+    SUCCEEDS(krc_seek, handle, "t", 0, 0);
+}
+
+static void call_replay(const char *name)
+{
+    const struct krc_replay_partition part = {"t", 0, KRC_EARLIEST, KRC_NO_END};
+    char *to = strdup(tempdir_path("%s", name));
+    const krc_replay_options options = {.to = to, .partitions = &part, .partition_count = 1};
+    SUCCEEDS(krc_replay, config, &options);
+    SUCCEEDS(krc_replay, config, &options);
+    free(to);
+}
+
+/* It has no checkpoint files, no meta.properties and no indexes. */
+static void call_with_log_directory(void)
+{
+    sqlite3 *db;
+    tempdir_mkdir("data");
+    tempdir_mkdir("data/t-0");
+    make_plain(0, 5);
+    make_segment(0);
+    SUCCEEDS(krc_config_set, config, "bootstrap.servers", "");
+    SUCCEEDS(krc_config_add_log_dir, config, tempdir_path("data"));
+    SUCCEEDS(krc_open, &handle, config);
+    ck_assert_int_eq(sqlite3_open(":memory:", &db), SQLITE_OK);
+    SUCCEEDS(krc_store_sqlite_attach, handle, db);
+    call_readers();
+    close_consumer();
+    sqlite3_close(db);
+    call_replay("from-directory");
+    krc_buffer_free(&make_bytes);
+}
+
+static void call_with_cluster(void)
+{
+    static const char properties[] = "group.id=g\nvalue.deserializer=ignored\n";
+    tempdir_write("properties", properties, strlen(properties));
+    SUCCEEDS(krc_config_load, config, tempdir_path("properties"), NULL, NULL);
+    put_plain(p0, 5);
+    serve_lose(KRC_API_LIST_OFFSETS, 1);
+    SUCCEEDS(krc_open, &handle, config);
+    call_readers();
+    SUCCEEDS(krc_subscribe, handle, "^t", KRC_EARLIEST, KRC_NO_END);
+    SUCCEEDS(krc_commit_async, handle, NULL, NULL);
+    close_consumer();
+    SUCCEEDS(krc_open, &handle, config);
+    SUCCEEDS(krc_join, handle, (const char *[]){"t"}, 1);
+    SUCCEEDS(krc_leave, handle);
+    close_consumer();
+    call_replay("from-cluster");
+}
+
+static void call_embedded(void)
+{
+    uv_loop_t loop;
+    ck_assert_int_eq(uv_loop_init(&loop), 0);
+    SUCCEEDS(krc_open_embedded, &handle, config, &loop, &(struct krc_callbacks){0});
+    close_consumer();
+    uv_run(&loop, UV_RUN_DEFAULT);
+    ck_assert_int_eq(uv_loop_close(&loop), 0);
+}
+
+static void call_lists(krc_committed_list **offsets)
+{
+    krc_options *options = krc_options_new();
+    krc_committed_list *parsed;
+    const char *text;
+    SUCCEEDS(krc_options_set, options, "force", "true");
+    SUCCEEDS(krc_options_set_label, options, "force", "-f");
+    SUCCEEDS(krc_options_select, options, "t", 0);
+    krc_options_free(options);
+    SUCCEEDS(krc_committed_from_text, &parsed, "g,t,0,1", 7, NULL);
+    SUCCEEDS(krc_committed_put, parsed, "g", "t", 1, 0);
+    SUCCEEDS(krc_committed_put_full, parsed, "g", "t", 2, 0, -1, "", NULL);
+    SUCCEEDS(krc_committed_to_text, parsed, KRC_TEXT_JSON, NULL, &text);
+    *offsets = krc_committed_list_new();
+    SUCCEEDS(krc_committed_put_from, *offsets, parsed, 0);
+    krc_committed_list_free(parsed);
+}
+
+/* The first plan finds no store. */
+static void call_plans(krc_admin *admin, const krc_committed_list *offsets)
+{
+    krc_plan *plan;
+    SUCCEEDS(krc_admin_plan_import, admin, offsets, NULL, &plan);
+    SUCCEEDS(krc_admin_apply, admin, plan, NULL);
+    krc_plan_free(plan);
+    SUCCEEDS(krc_admin_plan_reset, admin, "g", KRC_TO_LATEST, 0, NULL, &plan);
+    krc_plan_free(plan);
+    SUCCEEDS(krc_admin_plan_migration, admin, admin, offsets, NULL, &plan);
+    krc_plan_free(plan);
+}
+
+/* With the log directory of call_with_log_directory, which has no transaction log. */
+static void call_admin(void)
+{
+    krc_admin *admin;
+    krc_committed_list *offsets, *fetched;
+    krc_group_list *groups;
+    krc_lag_list *lags;
+    krc_transaction_list *transactions;
+    call_lists(&offsets);
+    change_store(tempdir_path("admin.db"));
+    SUCCEEDS(krc_admin_open, &admin, config);
+    call_plans(admin, offsets);
+    SUCCEEDS(krc_admin_describe_groups, admin, NULL, NULL, &groups);
+    SUCCEEDS(krc_admin_fetch_offsets, admin, "g", NULL, &fetched, NULL);
+    SUCCEEDS(krc_admin_check_offsets, admin, fetched, NULL);
+    SUCCEEDS(krc_admin_measure_lag, admin, fetched, NULL, &lags);
+    SUCCEEDS(krc_admin_delete_offsets, admin, fetched, NULL);
+    SUCCEEDS(krc_admin_set_offsets, admin, offsets, NULL);
+    SUCCEEDS(krc_admin_delete_group, admin, "g", NULL);
+    SUCCEEDS(krc_admin_list_transactions, admin, NULL, &transactions);
+    krc_transaction_list_free(transactions);
+    krc_lag_list_free(lags);
+    krc_group_list_free(groups);
+    krc_committed_list_free(fetched);
+    krc_committed_list_free(offsets);
+    krc_admin_close(admin);
+    /* this one needs scripted responses: tests/unit/admin/api/test_transactions.c checks it */
+    strcat(called, " krc_admin_abort_transaction(");
+}
+
+/* So that a new function is not forgotten here. */
+static void check_all_were_called(const char *path)
+{
+    char line[200], name[64] = " ";
+    int count = 0;
+    FILE *header = fopen(path, "r");
+    ck_assert_ptr_nonnull(header);
+    while (fgets(line, sizeof line, header) != NULL) {
+        if (sscanf(line, "KRC_API int %60[a-z_]", name + 1) == 1)
+            strcat(name, "(");
+        if (strstr(line, "krc_error *error) KRC_MUST_USE") == NULL)
+            continue;
+        ck_assert_msg(strstr(called, name) != NULL, "not called:%s)", name);
+        count++;
+    }
+    fclose(header);
+    ck_assert_int_ge(count, 20);
+}
+
+START_TEST(no_function_touches_the_error)
+{
+    call_with_cluster();
+    call_embedded();
+    call_with_log_directory();
+    call_admin();
+    check_all_were_called("include/krc.h");
+    check_all_were_called("include/krc-admin.h");
+}
+END_TEST
+
+/* ---- krc_position --------------------------------------------------------------------------- */
+
+START_TEST(the_group_was_not_asked_yet)
+{
+    put_plain(p0, 5);
+    put_plain(p1, 5);
+    p0->committed = 3;
+    set("group.id", "g");
+    open_consumer();
+    consume_assign(handle, "t", 0, KRC_STORED, KRC_NO_END);
+    ck_assert_int_eq(position(0).committed, KRC_NOT_ASKED);
+    take_batch(0, 3, 4);
+    ck_assert_int_eq(position(0).committed, 3);
+    consume_assign(handle, "t", 1, KRC_STORED, KRC_NO_END);
+    ck_assert_int_eq(position(1).committed, KRC_NOT_ASKED);
+    take_batch(1, 0, 4);
+    ck_assert_int_eq(position(1).committed, -1);
+    ck_assert_int_eq(krc_ack(handle, "t", 1, 5, &error), KRC_OK);
+    ck_assert_int_eq(krc_commit(handle, &error), KRC_OK);
+    ck_assert_int_eq(krc_seek(handle, "t", 1, 0, &error), KRC_OK);
+    ck_assert_int_eq(position(1).committed, KRC_NOT_ASKED);
+}
+END_TEST
+
+START_TEST(the_store_is_asked_wherever_reading_starts)
+{
+    put_plain(p0, 5);
+    change_store(tempdir_path("krc.db"));
+    for (int64_t stored = -1; stored <= 5; stored += 6) {
+        open_consumer();
+        consume_assign(handle, "t", 0, KRC_EARLIEST, KRC_NO_END);
+        ck_assert_int_eq(position(0).committed, KRC_NOT_ASKED);
+        take_batch(0, 0, 4);
+        ck_assert_int_eq(position(0).committed, stored);
+        ck_assert_int_eq(krc_ack(handle, "t", 0, 5, &error), KRC_OK);
+        ck_assert_int_eq(krc_commit(handle, &error), KRC_OK);
+        close_consumer();
+    }
+}
+END_TEST
+
+START_TEST(there_is_nobody_to_ask)
+{
+    open_consumer();
+    consume_assign(handle, "t", 0, KRC_EARLIEST, KRC_NO_END);
+    ck_assert_int_eq(position(0).committed, -1);
+}
+END_TEST
+
+int main(void)
+{
+    const TTest *const tests[] = {
+        no_function_touches_the_error,
+        the_group_was_not_asked_yet,
+        the_store_is_asked_wherever_reading_starts,
+        there_is_nobody_to_ask,
+    };
+    return run_tests("consumer/success", tests, sizeof tests / sizeof *tests, begin, end);
+}

@@ -1,0 +1,169 @@
+/*
+ * A directory with more open files than descriptors.
+ */
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+#include "base/bytes.h"
+#include "output/targets/target.h"
+#include "tests/support/run.h"
+#include "tests/support/tempdir.h"
+
+extern const struct krc_target_ops krc_directory_target;
+
+enum { FILES = 100, FDS_MAX = 48 };
+
+static const struct krc_target_ops *const ops = &krc_directory_target;
+static struct krc_file files[FILES];
+static struct krc_target target;
+static struct krc_lock lock;
+static struct rlimit before;
+static krc_error error;
+static char path[512];
+static int flushes, failing_flush;
+
+/* Fails once, as the kernel reports a lost write once. */
+int fdatasync(int fd)
+{
+    (void)fd;
+    errno = EIO;
+    return ++flushes == failing_flush ? -1 : 0;
+}
+
+static void setup(void)
+{
+    tempdir_make();
+    snprintf(path, sizeof path, "%s", tempdir_path("."));
+    ck_assert_int_eq(getrlimit(RLIMIT_NOFILE, &before), 0);
+    ck_assert_int_eq(setrlimit(RLIMIT_NOFILE, &(struct rlimit){FDS_MAX, before.rlim_max}), 0);
+    lock = (struct krc_lock){.fd = -1};
+    target = (struct krc_target){ops, path, "/no/store", .lock = &lock};
+    ck_assert_int_eq(ops->open(&target, &error), KRC_OK);
+    memset(files, 0, sizeof files);
+    flushes = failing_flush = 0;
+}
+
+static void teardown(void)
+{
+    for (int i = 0; i < FILES; i++)
+        ops->close_file(&files[i]);
+    ops->close(&target);
+    krc_lock_release(&lock, false);
+    ck_assert_int_eq(setrlimit(RLIMIT_NOFILE, &before), 0);
+    tempdir_remove();
+}
+
+/* Every third file is in a subdirectory. */
+static void open_files(int count, bool appends)
+{
+    for (int i = 0; i < count; i++) {
+        files[i] = (struct krc_file){&target, .appends = appends,
+                                     .next = i + 1 < count ? &files[i + 1] : NULL};
+        snprintf(files[i].name, sizeof files[i].name, i % 3 == 2 ? "%d/file" : "%d", i);
+        ck_assert_msg(ops->open_file(&files[i], &error) == KRC_OK, "%s", error.message);
+    }
+}
+
+static void write_all(const char *text)
+{
+    for (struct krc_file *file = files; file != NULL; file = file->next)
+        ck_assert_msg(ops->write(file, krc_bytes_of(text), &error) == KRC_OK, "%s", error.message);
+}
+
+static void expect_all(const char *text)
+{
+    for (const struct krc_file *file = files; file != NULL; file = file->next) {
+        char found[16] = "";
+        FILE *in = fopen(tempdir_path("%s", file->name), "r");
+        ck_assert_ptr_nonnull(in);
+        ck_assert_uint_eq(fread(found, 1, sizeof found - 1, in), strlen(text));
+        ck_assert_int_eq(fclose(in), 0);
+        ck_assert_str_eq(found, text);
+    }
+}
+
+START_TEST(files_share_descriptors)
+{
+    open_files(FILES, true);
+    write_all("one");
+    write_all("two");
+    for (int i = 0; i < FILES; i++) {
+        uint8_t byte;
+        ck_assert_int_eq(ops->read(&files[i], 3, &byte, 1, &error), 1);
+        ck_assert_int_eq(byte, 't');
+    }
+    for (int i = 0; i < FILES; i++)
+        ck_assert_int_eq(ops->truncate(&files[i], 4, &error), KRC_OK);
+    write_all("en");
+    ck_assert_int_eq(ops->prepare(files, &error), KRC_OK);
+    expect_all("oneten");
+}
+END_TEST
+
+START_TEST(staged_files_share_descriptors)
+{
+    open_files(FILES, false);
+    write_all("one");
+    ck_assert_int_eq(ops->prepare(files, &error), KRC_OK);
+    ck_assert_int_eq(flushes, FILES);
+    ck_assert_int_eq(ops->publish(files, &error), KRC_OK);
+    expect_all("one");
+}
+END_TEST
+
+START_TEST(few_files_are_flushed_only_by_commits)
+{
+    open_files(8, true);
+    write_all("one");
+    write_all("two");
+    ck_assert_int_eq(flushes, 0);
+    ck_assert_int_eq(ops->prepare(files, &error), KRC_OK);
+    ck_assert_int_eq(flushes, 8);
+}
+END_TEST
+
+START_TEST(a_failed_flush_outlives_the_descriptor)
+{
+    int failures = 0;
+    open_files(FILES, true);
+    failing_flush = 20;
+    write_all("one");
+    ck_assert_int_gt(flushes, failing_flush);
+    write_all("two");
+    for (int i = 0; i < FILES; i++) {
+        files[i].next = NULL;
+        failures += ops->prepare(&files[i], &error) == KRC_E_IO;
+    }
+    ck_assert_int_eq(failures, 1);
+    ck_assert_ptr_nonnull(strstr(error.message, "cannot flush"));
+    ck_assert_ptr_nonnull(strstr(error.message, "Input/output error"));
+}
+END_TEST
+
+START_TEST(a_file_that_is_changed_while_closed_is_not_continued)
+{
+    open_files(FILES, true);
+    write_all("one");
+    ck_assert_int_eq(unlink(tempdir_path("30")), 0);
+    ck_assert_int_eq(truncate(tempdir_path("31"), 1), 0);
+    for (int i = 30; i <= 31; i++) {
+        ck_assert_int_eq(ops->write(&files[i], krc_bytes_of("two"), &error), KRC_E_IO);
+        ck_assert_ptr_nonnull(strstr(error.message, "was removed or shortened"));
+    }
+}
+END_TEST
+
+int main(void)
+{
+    const TTest *const tests[] = {
+        files_share_descriptors,
+        staged_files_share_descriptors,
+        few_files_are_flushed_only_by_commits,
+        a_failed_flush_outlives_the_descriptor,
+        a_file_that_is_changed_while_closed_is_not_continued,
+    };
+    return run_tests("output: directories", tests, sizeof tests / sizeof *tests, setup, teardown);
+}

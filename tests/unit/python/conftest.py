@@ -1,0 +1,46 @@
+"""Shared by the tests of the package.  They run in the project's folder: `make python`."""
+import faulthandler
+import os
+import shutil
+import socket
+
+import pytest
+
+
+@pytest.fixture(autouse=True)
+def must_end():
+    faulthandler.dump_traceback_later(180, exit=True, file=2)
+
+
+@pytest.fixture
+def source():
+    return {"log.dirs": os.path.abspath("tests/data/fixtures/kafka-4.3.1")}
+
+
+@pytest.fixture
+def stored(source, tmp_path):
+    return source | {"offset.store.file": tmp_path / "offsets.db"}
+
+
+@pytest.fixture
+def damaged(source, tmp_path):
+    """A byte of txns-0 is changed."""
+    shutil.copytree(source["log.dirs"], tmp_path / "logs")
+    with open(tmp_path / "logs/txns-0/00000000000000000000.log", "r+b") as log:
+        log.seek(20000)
+        log.write(b"\xff")
+    return {"log.dirs": tmp_path / "logs"}
+
+
+@pytest.fixture
+def silent():
+    """A cluster that never answers."""
+    with socket.create_server(("127.0.0.1", 0)) as server:
+        yield {"bootstrap.servers": "%s:%d" % server.getsockname(),
+               "default.api.timeout.ms": 600_000, "request.timeout.ms": 600_000}
+
+
+def pytest_terminal_summary(terminalreporter):
+    """For scripts/tally."""
+    passed, *failed = (len(terminalreporter.stats.get(k, ())) for k in ("passed", "failed", "error"))
+    terminalreporter.line(f"pytest: {passed} passed, {sum(failed)} failed")

@@ -1,0 +1,158 @@
+/*
+ * Gap, marker, aborted batch or records: the order of the checks for a batch.
+ */
+#include "txnfilter/batch_filter.h"
+
+#include <stdio.h>
+
+#include "base/bytes.h"
+
+void krc_set_passed(struct krc_item *item, int64_t to, enum krc_fate fate)
+{
+    item->type = KRC_ITEM_PASSED;
+    item->to = to;
+    item->fate = fate;
+}
+
+void krc_pass_gap(struct krc_item *item, int64_t to, const struct krc_gap_rule *rule,
+                  const char *are, const char *where)
+{
+    krc_set_passed(item, to, krc_gap_fate(rule->verdict));
+    if (rule->why != NULL)
+        snprintf(item->why, sizeof item->why, "offsets %lld to %lld %s %.200s: %s",
+                 (long long)item->from, (long long)to - 1, are, where, rule->why);
+}
+
+/* The records of the batch are corrupt. */
+static int pass_broken(struct krc_filter *f, struct krc_source *s, struct krc_item *item,
+                       int64_t to, int rc, krc_error *error)
+{
+    f->ops->explain(s, error);
+    if (rc != KRC_E_CORRUPT || !f->skip_corrupt)
+        return rc;
+    krc_set_passed(item, to, KRC_SKIPPED);
+    snprintf(item->why, sizeof item->why, "%.500s", error->message);
+    return KRC_ANSWERED;
+}
+
+/* Leaves out markers and aborted batches; RECORDS: deliver the batch. */
+static int filter(struct krc_filter *f, struct krc_source *s, struct krc_item *item, int64_t to,
+                  krc_error *error)
+{
+    const struct krc_batch_header *h = &item->batch.header;
+    enum krc_txn_fate fate;
+    int type;
+    item->type = KRC_ITEM_RECORDS;
+    if (h->control) {
+        int rc = krc_batch_control_type(item->batch.bytes, h, &type, error);
+        if (rc < 0)
+            return pass_broken(f, s, item, to, rc, error);
+        krc_set_passed(item, to, KRC_CONTROL);
+        return KRC_ANSWERED;
+    }
+    if (f->read_uncommitted || !h->transactional)
+        return KRC_ANSWERED;
+    KRC_TRY(f->ops->fate(s, h, &fate, error));
+    switch (fate) {
+    case KRC_TXN_COMMITTED:
+        return KRC_ANSWERED;
+    case KRC_TXN_ABORTED:
+        krc_set_passed(item, to, KRC_ABORTED);
+        return KRC_ANSWERED;
+    case KRC_TXN_UNDECIDED:
+        item->type = KRC_ITEM_END;
+        return KRC_ANSWERED;
+    case KRC_TXN_UNKNOWN:
+        break;
+    }
+    krc_set_passed(item, to, KRC_SKIPPED);
+    snprintf(item->why, sizeof item->why,
+             "offsets %lld to %lld belong to a transaction of producer %lld whose outcome is "
+             "unknown: the log before its next marker is corrupt or incomplete",
+             (long long)item->from, (long long)to - 1, (long long)h->producer_id);
+    return KRC_ANSWERED;
+}
+
+/* The first offset of a compressed batch of magic 0 or 1 is known only after this. */
+static int open_records(struct krc_filter *f, const struct krc_batch_view *batch,
+                        struct krc_buffer *scratch, struct krc_item *item, krc_error *error)
+{
+    if (f->unpacker != NULL)
+        return f->unpack(f->unpacker, &item->records, batch, scratch, error);
+    return krc_records_open(&item->records, batch->bytes, &batch->header, f->codecs,
+                            f->max_decompressed_bytes, scratch, error);
+}
+
+static bool is_wrapper(const struct krc_batch_header *h)
+{
+    return (h->magic == 0 || h->magic == 1) && h->codec != KRC_NONE;
+}
+
+/* The offset after the next `count` records from item->from on. */
+static int64_t end_of_records(const struct krc_item *item, int64_t count)
+{
+    struct krc_records records = item->records;
+    struct krc_record record = {.offset = item->from};
+    while (count > 0 && krc_records_next(&records, &record))
+        count -= record.offset >= item->from;
+    return record.offset + 1;
+}
+
+static void hand_out(struct krc_filter *f, struct krc_item *item, int64_t to)
+{
+    item->count = krc_records_count_between(&item->records, item->from, to);
+    if (item->count > f->records_left) {
+        if (f->whole_batches) {
+            item->type = KRC_ITEM_END;
+            item->to = item->from;
+            item->batch.bytes = NULL; /* the batch is not used */
+            f->records_left = 0;
+            return;
+        }
+        to = end_of_records(item, f->records_left);
+        item->count = krc_records_count_between(&item->records, item->from, to);
+    }
+    f->records_left -= item->count;
+    item->delivered = item->batch.header.magic == KRC_MAGIC_07 ? item->count > 0 : item->count;
+    item->to = to;
+    if (item->count == 0)
+        krc_set_passed(item, to, KRC_ABSENT);
+}
+
+int krc_item_of_batch(struct krc_filter *f, struct krc_source *s,
+                      const struct krc_batch_view *batch, int64_t until, struct krc_buffer *scratch,
+                      struct krc_item *item, bool *taken, krc_error *error)
+{
+    const struct krc_batch_header *h = &batch->header;
+    int64_t base = h->base_offset, to = krc_least(h->last_offset + 1, until);
+    bool opened = is_wrapper(h);
+    int rc;
+    if (opened) {
+        rc = open_records(f, batch, scratch, item, error);
+        if (rc < 0) {
+            rc = pass_broken(f, s, item, to, rc, error);
+            *taken = rc >= 0;
+            return rc;
+        }
+        base = to; /* a wrapper of magic 0 may end after its records: the rest is a gap */
+        if (item->records.last_offset >= item->from) {
+            base = item->records.first_offset;
+            to = krc_least(item->records.last_offset + 1, until);
+        }
+    }
+    item->epoch = h->leader_epoch; /* also for a gap before the batch: it has no other */
+    if (base > item->from)
+        return f->ops->gap(s, item, krc_least(base, until), error);
+    if (f->whole_batches && h->last_offset >= until)
+        return KRC_ANSWERED; /* END: `until` is inside the batch */
+    item->batch = *batch;
+    *taken = true;
+    rc = filter(f, s, item, to, error);
+    if (rc < 0 || item->type != KRC_ITEM_RECORDS)
+        return rc;
+    rc = opened ? KRC_OK : open_records(f, batch, scratch, item, error);
+    if (rc < 0)
+        return pass_broken(f, s, item, to, rc, error);
+    hand_out(f, item, to);
+    return KRC_ANSWERED;
+}

@@ -1,0 +1,84 @@
+/*
+ * Makes an item of a batch: a gap before it, a marker, an aborted batch, or records.  The same for
+ * both kinds of source; what only a source knows, it answers through its operations.
+ */
+#ifndef KRC_TXNFILTER_BATCH_FILTER_H
+#define KRC_TXNFILTER_BATCH_FILTER_H
+
+#include "kafka/records/unpacker.h"
+#include "offsets/gaps.h"
+#include "txnfilter/markers.h"
+
+/* What is at a position: a batch of records, or offsets [from, to) without records to deliver. */
+struct krc_item {
+    enum {
+        KRC_ITEM_RECORDS,
+        KRC_ITEM_PASSED,
+        KRC_ITEM_END,       /* `until` is reached */
+        KRC_ITEM_CAUGHT_UP, /* nothing more is visible for now */
+        KRC_ITEM_OUT_OF_RANGE,
+        KRC_ITEM_WAIT, /* the source has to wait for a broker */
+    } type;
+    int64_t from, to;
+    enum krc_fate fate;          /* PASSED */
+    struct krc_batch_view batch; /* RECORDS; PASSED: .bytes is NULL if there is no batch */
+    struct krc_records records;  /* RECORDS: ignore those outside [from, to) */
+    int32_t count;               /* RECORDS: how many are in [from, to) */
+    int64_t delivered;           /* RECORDS: their offsets; in Kafka 0.7 a set of records has one */
+    int32_t epoch;               /* leader epoch there, -1: none */
+    bool is_misjudged;           /* PASSED as control: a marker shows that its transaction, */
+    int64_t misjudged_from;      /* from this offset on, was delivered or left out by mistake */
+    char why[512];               /* the reason, if lost, skipped or misjudged; else a note, or "" */
+};
+
+/* The next record in [from, to); false: there are no more. */
+static inline bool krc_item_next_record(struct krc_item *item, struct krc_record *record)
+{
+    while (krc_records_next(&item->records, record))
+        if (record->offset >= item->from)
+            return record->offset < item->to;
+    return false;
+}
+
+enum { KRC_NOT_YET = 0, KRC_ANSWERED = 1 };
+
+/* What only the source of the batches knows.  `gap` returns KRC_ANSWERED, KRC_NOT_YET or an error. */
+struct krc_source;
+struct krc_filter_ops {
+    /* Offsets from item->from to `to` are missing: decides why, and makes the item PASSED. */
+    int (*gap)(struct krc_source *source, struct krc_item *item, int64_t to, krc_error *error);
+
+    /* read_committed: whether the transaction of this batch is committed. */
+    int (*fate)(struct krc_source *source, const struct krc_batch_header *header,
+                enum krc_txn_fate *fate, krc_error *error);
+
+    /* Adds the place of the present batch to an error. */
+    void (*explain)(struct krc_source *source, krc_error *error);
+};
+
+struct krc_filter {
+    const struct krc_filter_ops *ops;
+    struct krc_codecs *codecs;
+    struct krc_unpacker *unpacker; /* NULL: no other thread decompresses */
+    krc_unpack_fn *unpack;         /* krc_unpacker_open, which only a replay links */
+    size_t max_decompressed_bytes;
+    bool read_uncommitted, skip_corrupt;
+    bool whole_batches;   /* end before a batch that exceeds `until` or `records_left` */
+    int64_t records_left; /* end after this many records; KRC_NO_END: no limit */
+};
+
+/*
+ * `item` comes as an END at the position.  `*taken`: the batch is finished; otherwise call this
+ * again with the same batch.  Returns KRC_ANSWERED, KRC_NOT_YET or an error.
+ */
+int krc_item_of_batch(struct krc_filter *filter, struct krc_source *source,
+                      const struct krc_batch_view *batch, int64_t until, struct krc_buffer *scratch,
+                      struct krc_item *item, bool *taken, krc_error *error) KRC_MUST_USE;
+
+void krc_set_passed(struct krc_item *item, int64_t to, enum krc_fate fate);
+
+/* Passes a gap as the rule says.  Its message is "offsets 5 to 9 `are` `where`: why". */
+void krc_pass_gap(struct krc_item *item, int64_t to, const struct krc_gap_rule *rule,
+                  const char *are, const char *where);
+
+#endif

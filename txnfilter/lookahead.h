@@ -1,0 +1,53 @@
+/*
+ * Decides transactions in a log folder.  A scanner reads batch headers ahead of the reader, until
+ * it finds the marker of the transaction.  If there is none before the end of the log, the
+ * transaction is open, and the last stable offset is where it began.  After missing offsets that
+ * compaction does not explain, or a corrupt batch, open transactions are doubtful: their markers
+ * may have been there.
+ */
+#ifndef KRC_TXNFILTER_LOOKAHEAD_H
+#define KRC_TXNFILTER_LOOKAHEAD_H
+
+#include "kafka/logdir/cursor.h"
+#include "txnfilter/markers.h"
+
+struct krc_lookahead {
+    struct krc_log *log;
+    bool skip_corrupt;
+    int64_t kept_to; /* the end of the log is missing, and had offsets up to here; -1: it is
+                        not.  Set it before each call */
+    struct krc_scanner *scanner; /* NULL: it has not begun */
+    int64_t next;                /* the offset that should follow; -1: any */
+    struct krc_markers markers;
+    bool at_end;
+};
+
+void krc_lookahead_init(struct krc_lookahead *ahead, struct krc_log *log, bool skip_corrupt);
+void krc_lookahead_free(struct krc_lookahead *ahead);
+
+/*
+ * Begins at `offset`.  `*stable`: the begin of the first transaction that is open there and stays
+ * open to the end of the log; INT64_MAX: none.  Reads all headers before `offset`, unless
+ * `settled`: no transaction is known to be open there.
+ */
+int krc_lookahead_begin(struct krc_lookahead *ahead, int64_t offset, bool settled, int64_t *stable,
+                        krc_error *error) KRC_MUST_USE;
+
+/* The fate of a transactional batch of records.  Ask for each, in their order. */
+int krc_lookahead_fate(struct krc_lookahead *ahead, const struct krc_batch_header *header,
+                       enum krc_txn_fate *fate, krc_error *error) KRC_MUST_USE;
+
+/* The offsets of the commit markers of transactions that are open at `offset`, sorted; to be freed.
+ * A copy of the log up to there needs these markers. */
+int krc_closing_markers(struct krc_log *log, int64_t offset, bool skip_corrupt, int64_t **markers,
+                        size_t *count, krc_error *error) KRC_MUST_USE;
+
+/* The producers with open transactions at `offset`, and where these began. */
+int krc_open_producers(struct krc_log *log, int64_t offset, bool skip_corrupt,
+                       struct krc_index *open, krc_error *error) KRC_MUST_USE;
+
+/* The last stable offset of the log; `log_end` if no transaction is open.  `kept_to` as above. */
+int krc_last_stable_offset(struct krc_log *log, int64_t log_end, int64_t kept_to, bool skip_corrupt,
+                           int64_t *stable, krc_error *error) KRC_MUST_USE;
+
+#endif

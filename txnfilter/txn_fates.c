@@ -1,0 +1,174 @@
+/*
+ * Decides transactions of a cluster: by markers first, by the list of aborted ones otherwise.
+ */
+#include "txnfilter/txn_fates.h"
+
+#include <stdio.h>
+
+enum {
+    MOST_UNSEEN = 1000000, /* open transactions; each takes 16 bytes or more */
+    ABORT_MARKER = 0,
+    COMMIT_MARKER = 1,
+};
+
+void krc_txn_fates_init(struct krc_txn_fates *f)
+{
+    *f = (struct krc_txn_fates){.scanned_to = -1, .last_marker = -1, .awaited = -1};
+}
+
+void krc_txn_fates_free(struct krc_txn_fates *f)
+{
+    krc_markers_free(&f->markers);
+    krc_index_free(&f->unseen);
+}
+
+void krc_txn_fates_discard(struct krc_txn_fates *f)
+{
+    krc_markers_free(&f->markers);
+    f->scanned_to = f->last_marker = f->awaited = -1;
+}
+
+void krc_txn_fates_forget(struct krc_txn_fates *f)
+{
+    krc_txn_fates_discard(f);
+    krc_index_free(&f->unseen);
+    f->gap_end = 0;
+}
+
+/* ---- The markers at hand --------------------------------------------------------------------- */
+
+/* 1: the batch is corrupt, and may have been a marker; what follows is unknown. */
+static int note_marker(struct krc_txn_fates *f, const uint8_t *bytes,
+                       const struct krc_batch_header *h, krc_error *error)
+{
+    int type;
+    if (!h->control || !h->transactional || h->base_offset < f->scanned_to)
+        return KRC_OK;
+    if (h->base_offset <= f->last_marker || krc_batch_check_crc(bytes, h, NULL) < 0 ||
+        krc_batch_control_type(bytes, h, &type, NULL) < 0)
+        return 1;
+    f->last_marker = h->base_offset;
+    if (type != ABORT_MARKER && type != COMMIT_MARKER)
+        return KRC_OK;
+    return krc_markers_add(&f->markers, h->producer_id, h->base_offset, type == COMMIT_MARKER,
+                           error);
+}
+
+static int scan_piece(struct krc_txn_fates *f, const struct krc_completed_fetch *completed,
+                      krc_error *error)
+{
+    struct krc_bytes left = completed->records;
+    struct krc_batch_header h = {.last_offset = completed->begin};
+    while (left.len > 0) {
+        int rc = krc_batch_parse(left.data, left.len, &h, NULL);
+        if (rc == 0 || (rc > 0 && (size_t)h.size > left.len))
+            break; /* incomplete: the next response has the whole batch */
+        if (rc > 0)
+            rc = note_marker(f, left.data, &h, error);
+        else
+            rc = 1;
+        if (rc == 1)
+            return krc_markers_add_gap(&f->markers, h.last_offset, h.last_offset + 1, error);
+        KRC_TRY(rc);
+        left.data += h.size;
+        left.len -= (size_t)h.size;
+    }
+    return KRC_OK;
+}
+
+static int scan(struct krc_txn_fates *f, const struct krc_partition_fetch *r, krc_error *error)
+{
+    for (int i = 0; i < r->completed_count; i++) {
+        const struct krc_completed_fetch *completed = &r->completed[i];
+        if (completed->end <= f->scanned_to)
+            continue;
+        KRC_TRY(scan_piece(f, completed, error));
+        f->scanned_to = completed->end;
+    }
+    return KRC_OK;
+}
+
+/* ---- Deciding -------------------------------------------------------------------------------- */
+
+/* A value in `unseen`: the first offset; its complement if the records were left out. */
+static int64_t pack(int64_t first, bool dropped)
+{
+    return dropped ? ~first : first;
+}
+
+int krc_txn_fates_await(struct krc_txn_fates *f, struct krc_partition_fetch *r,
+                        const struct krc_batch_header *h, bool *awaits, krc_error *error)
+{
+    *awaits = false;
+    if (h->control || !h->transactional)
+        return KRC_OK;
+    KRC_TRY(scan(f, r, error));
+    bool is_decided =
+        krc_aborted_drops(&f->aborted, h->producer_id, h->last_offset) ||
+        krc_markers_fate(&f->markers, h->producer_id, h->last_offset) != KRC_TXN_UNDECIDED ||
+        krc_index_number(&f->unseen, h->producer_id) != NULL;
+    if (is_decided)
+        return KRC_OK;
+    r->until = INT64_MAX; /* the marker may be after the end that was asked for */
+    if (!krc_fetch_expects_more(r))
+        return KRC_OK;
+    int64_t next = r->completed[0].end;
+    *awaits = f->awaited != next || r->awaited;
+    if (f->awaited != next)
+        r->awaited = true;
+    f->awaited = next;
+    return KRC_OK;
+}
+
+/* The list decides; the marker has to confirm it. */
+static int decide_unseen(struct krc_txn_fates *f, const struct krc_batch_header *h, bool dropped,
+                         krc_error *error)
+{
+    const int64_t *unseen = krc_index_number(&f->unseen, h->producer_id);
+    if (unseen != NULL && (dropped || *unseen >= 0))
+        return KRC_OK;
+    if (f->unseen.count >= MOST_UNSEEN)
+        return krc_fail(error, KRC_E_TOO_LARGE,
+                        "more than %d transactions are open at offset %lld: transaction markers "
+                        "are missing",
+                        MOST_UNSEEN, (long long)h->base_offset);
+    return krc_index_put_number(&f->unseen, h->producer_id, pack(h->base_offset, dropped), error);
+}
+
+int krc_txn_fates_of(struct krc_txn_fates *f, struct krc_partition_fetch *r,
+                     const struct krc_batch_header *h, enum krc_txn_fate *fate, krc_error *error)
+{
+    bool is_listed = krc_aborted_drops(&f->aborted, h->producer_id, h->last_offset);
+    KRC_TRY(scan(f, r, error));
+    *fate = krc_markers_fate(&f->markers, h->producer_id, h->last_offset);
+    f->unlisted += *fate == KRC_TXN_ABORTED && !is_listed;
+    if (*fate == KRC_TXN_COMMITTED || *fate == KRC_TXN_ABORTED)
+        return KRC_OK;
+    /* the list of a later response may lack a transaction that an earlier one had */
+    const int64_t *unseen = krc_index_number(&f->unseen, h->producer_id);
+    bool drops = is_listed || (unseen != NULL && *unseen < 0 && ~*unseen >= f->gap_end);
+    *fate = drops ? KRC_TXN_ABORTED : KRC_TXN_COMMITTED;
+    return decide_unseen(f, h, drops, error);
+}
+
+void krc_txn_fates_marker(struct krc_txn_fates *f, struct krc_item *item, bool commit)
+{
+    const struct krc_batch_header *h = &item->batch.header;
+    const int64_t *unseen = krc_index_number(&f->unseen, h->producer_id);
+    krc_aborted_marker(&f->aborted, h->producer_id, h->base_offset);
+    krc_markers_forget_below(&f->markers, h->base_offset + 1);
+    if (unseen == NULL)
+        return;
+    bool dropped = *unseen < 0;
+    int64_t first = dropped ? ~*unseen : *unseen;
+    krc_index_remove(&f->unseen, h->producer_id);
+    if (dropped != commit)
+        return;
+    item->is_misjudged = true;
+    item->misjudged_from = first;
+    snprintf(item->why, sizeof item->why,
+             "the marker at offset %lld %s the transaction of producer %lld, but its records from "
+             "offset %lld on were %s: the broker's list of aborted transactions was wrong",
+             (long long)h->base_offset, commit ? "commits" : "aborts", (long long)h->producer_id,
+             (long long)first, commit ? "left out" : "delivered");
+}
