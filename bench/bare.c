@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "bench/decode.h"
-#include "records/codec.h"
+#include "kafka/records/codec.h"
 
 int main(int argc, char **argv)
 {

@@ -2,7 +2,7 @@
 
 B := $(BUILD)/bench
 PEERS := $(BUILD)/peers
-BENCH_BIN := $(addprefix $B/,generate bare escape wall measure krc_reader commits assign)
+BENCH_BIN := $(addprefix $B/,generate bare escape wall measure delay krc_reader commits assign)
 WHEEL := confluent-kafka==2.16.1
 JARS  := $(BROKERS)/$(NEWEST)/libs
 
@@ -14,7 +14,7 @@ $B/krc_reader $B/commits $B/assign: $B/%: $B/%.o $(BUILD)/libkrc.a
 	$(Q)$(CC) $(ALL_LDFLAGS) $^ -o $@ $(LIBS)
 $B/escape: $B/escape.o $(BUILD)/libkrc.a
 	$(Q)$(CC) $(ALL_LDFLAGS) $^ -o $@ $(LIBS)
-$B/measure: $B/measure.o
+$B/measure $B/delay: %: %.o
 	$(Q)$(CC) $(ALL_LDFLAGS) $^ -o $@
 
 # The other clients.  Each may be missing if its library, its language or the network is.
@@ -48,6 +48,7 @@ bench: $(BENCH_BIN) $(BUILD)/krc $(BUILD)/examples/checksum ## compares krc with
 	@$(MAKE) -s $(BROKERS)/$(NEWEST)/classes
 	@BUILD=$(BUILD) python3 -B bench/folders.py >$B/folders.md
 	@$(MAKE) -s bench-growth >>$B/folders.md
+	@$(MAKE) -s bench-size >>$B/folders.md
 	@$(MAKE) -s bench-groups >>$B/folders.md
 	@$(MAKE) -s bench-migrate >>$B/folders.md
 	@BUILD=$(BUILD) BROKERS=$(BROKERS) JARS=$(JARS) python3 -B bench/peers.py $B/folders.md
@@ -55,6 +56,10 @@ bench: $(BENCH_BIN) $(BUILD)/krc $(BUILD)/examples/checksum ## compares krc with
 .PHONY: bench-growth
 bench-growth: $B/measure $B/assign $(BUILD)/krc ## the cost of a partition, from 10 to 100,000; fails if it grows
 	@BUILD=$(BUILD) python3 -B bench/growth.py
+
+.PHONY: bench-size
+bench-size: $(BUILD)/readme/reader $(BROKERS)/$(NEWEST)/classes ## the code and memory of the README's program; fails above 450 KB
+	@BUILD=$(BUILD) BROKERS=$(BROKERS) python3 -B bench/size.py
 
 .PHONY: bench-groups
 bench-groups: $B/measure $(BUILD)/krc $(BROKERS)/$(NEWEST)/classes ## the time to list thousands of lagging groups

@@ -9,7 +9,7 @@
 
 #include "base/bytes.h"
 #include "base/crc.h"
-#include "records/codec.h"
+#include "kafka/records/codec.h"
 
 static inline int64_t varint(const uint8_t **p)
 {

@@ -10,8 +10,8 @@
 #include <sys/mman.h>
 #include <sys/stat.h>
 
-#include "records/records.h"
-#include "replay/sink/json.h"
+#include "kafka/records/records.h"
+#include "output/encoders/json.h"
 
 enum { ABORTING_PRODUCER = 2, OTHER_BYTES = 150 };
 

@@ -11,7 +11,7 @@ import sys
 import tempfile
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path.insert(0, f"{HERE}/../tests/broker")
+sys.path.insert(0, f"{HERE}/../tests/kafka")
 
 from many import mixed, write_folder  # noqa: E402
 from measure import BUILD, Runs, both, table  # noqa: E402
@@ -65,7 +65,7 @@ def growth_row(name, runs):
 
 
 def start_table():
-    read = [KRC, "read", "-d", f"{HERE}/../tests/golden/fixtures/kafka-4.3.1", "-t"]
+    read = [KRC, "read", "-d", f"{HERE}/../tests/data/fixtures/kafka-4.3.1", "-t"]
     starts = {"true (an empty program)": ["true"], "krc --version": [KRC, "--version"],
               "krc read, 228 records of a folder": [*read, "txns"]}
     runs = {name: Runs() for name in starts}

@@ -8,7 +8,7 @@ import statistics
 import sys
 import tempfile
 
-sys.path.insert(0, f"{os.path.dirname(os.path.abspath(__file__))}/../tests/broker")
+sys.path.insert(0, f"{os.path.dirname(os.path.abspath(__file__))}/../tests/kafka")
 
 from kafka import Broker, Helper  # noqa: E402
 from measure import BUILD, Runs, both, table  # noqa: E402

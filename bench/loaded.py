@@ -26,10 +26,12 @@ transaction.state.log.min.isr=1
 group.initial.rebalance.delay.ms=0
 log.retention.ms=-1
 """
-# The same with another listener, for TLS.
+# The same with more listeners: for TLS, and behind the proxy of far.py.
 TLS = """\
-listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,TLS:SSL
-listeners=PLAINTEXT://127.0.0.1:{port},CONTROLLER://127.0.0.1:{controller},TLS://127.0.0.1:{tls}
+listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,TLS:SSL,FAR:PLAINTEXT
+listeners=PLAINTEXT://127.0.0.1:{port},CONTROLLER://127.0.0.1:{controller},TLS://127.0.0.1:{tls},\
+FAR://127.0.0.1:{far}
+advertised.listeners=PLAINTEXT://127.0.0.1:{port},TLS://127.0.0.1:{tls},FAR://127.0.0.1:{proxy}
 listener.name.tls.ssl.keystore.type=PEM
 listener.name.tls.ssl.keystore.location={certificate}
 """
@@ -52,13 +54,14 @@ class Broker(Server):
 
     def __init__(self, folder, topics, certificate=None):
         os.makedirs(folder)
-        port, controller, tls = free_ports(3)
+        port, controller, tls, far, proxy = free_ports(5)
+        self.far_ports = proxy, far
         self.topics, self.properties = topics, f"{folder}/server.properties"
         self.bootstrap, self.secure = f"127.0.0.1:{port}", f"127.0.0.1:{tls}"
         with open(self.properties, "w") as out:
             out.write(PROPERTIES.format(folder=folder, port=port, controller=controller))
             if certificate is not None: # of two settings the last one counts
-                out.write(TLS.format(port=port, controller=controller, tls=tls,
+                out.write(TLS.format(port=port, controller=controller, tls=tls, far=far, proxy=proxy,
                                      certificate=certificate))
         super().__init__(folder, port, java("kafka.Kafka", self.properties))
 

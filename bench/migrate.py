@@ -10,7 +10,7 @@ import sys
 import tempfile
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path.insert(0, f"{HERE}/../tests/broker")
+sys.path.insert(0, f"{HERE}/../tests/kafka")
 
 from kafka import Broker, Helper  # noqa: E402
 from measure import BUILD, Runs, both, ratio, table  # noqa: E402

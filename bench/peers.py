@@ -4,10 +4,9 @@
     peers.py [MORE]         writes bench/RESULTS.md, and appends the Markdown file MORE
 
 BENCH_RECORDS, BENCH_RUNS, BENCH_CODECS ("none zstd"), BENCH_SECTIONS and BENCH_DIR narrow it.
+BENCH_BEFORE names the build folder of another commit, whose reader then runs as well.
 """
-import collections
 import contextlib
-import datetime
 import os
 import platform
 import re
@@ -19,39 +18,23 @@ import sys
 import tempfile
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path.insert(0, f"{HERE}/../tests/broker")
+sys.path.insert(0, f"{HERE}/../tests/kafka")
 
 from certificates import Certificates  # noqa: E402
+from far import FAR_TOPICS, measure_far  # noqa: E402
 from loaded import Broker, generate  # noqa: E402
 from measure import BUILD, Runs, both, ratio, table  # noqa: E402
-from processes import BROKERS, NEWEST, end_all, start, wait_until  # noqa: E402
+from processes import NEWEST, end_all, start, wait_until  # noqa: E402
+from readers import (ENOUGH_SECONDS, JAVA, KRC, LIBRDKAFKA, NATIVE, PEERS, READERS,  # noqa: E402
+                     RECORDS, RUNS, WARM_UP_SECONDS, Topic, measure, present, readers, rotation,
+                     same_records, warm_up)
+from results import headline, page, say  # noqa: E402
 
-RECORDS = int(os.environ.get("BENCH_RECORDS", 2_000_000))
-RUNS = int(os.environ.get("BENCH_RUNS", 5))
 CODECS = os.environ.get("BENCH_CODECS", "none lz4 snappy zstd gzip").split()
-JARS = os.environ.get("JARS", f"{BROKERS}/{NEWEST}/libs")
 RESULTS = os.environ.get("BENCH_RESULTS", f"{HERE}/RESULTS.md")
 MEMORY = "/dev/shm"
-ENOUGH_SECONDS = 4  # a command that has run this long in all is not repeated
-WARM_UP_SECONDS = 2
 IDLE_SECONDS, LATENCY_SECONDS, FOLLOW_RUNS = 6, 5, min(RUNS, 2)
 TRANSACTIONS_A_SECOND = 100
-
-
-class Topic(collections.namedtuple("Topic", "records partitions value_bytes codec",
-                                   defaults=(RECORDS, 1, 93, "none"))):
-    """A generated topic. Values of 93 bytes make records of about 107."""
-
-    @property
-    def name(self):
-        return "-".join(map(str, self))
-
-    def folders(self, work):
-        """With fewer records than partitions, the first partitions are empty."""
-        filled = min(self.records, self.partitions)
-        return [None] * (self.partitions - filled) + generate(
-            BUILD, f"{work}/{self.name}", self.codec, self.records, self.value_bytes, filled)
-
 
 PLAIN, EMPTY, IDLE = Topic(), Topic(0), Topic(1, 2000)
 BY_CODEC = [Topic(codec=codec) for codec in CODECS]
@@ -63,27 +46,9 @@ BY_PARTITIONS = [Topic(RECORDS // 2, partitions) for partitions in (10, 100, 100
 BY_LENGTH = [Topic(RECORDS // 20), PLAIN, Topic(RECORDS * 5), Topic(RECORDS, 100),
              Topic(RECORDS * 5, 100)]
 
-KRC = "krc"
-JAVA = ["java", "-Dorg.slf4j.simpleLogger.defaultLogLevel=error", "-cp", f"{BUILD}/peers:{JARS}/*"]
-READERS = {
-    KRC: [f"{BUILD}/bench/krc_reader"],
-    "librdkafka, Debian's": [f"{BUILD}/peers/rdkafka-debian"],
-    "librdkafka, PyPI's": [f"{BUILD}/peers/rdkafka-wheel"],
-    "franz-go": [f"{BUILD}/peers/franz"],
-    "Java": [*JAVA, "JavaReader"],
-}
-LIBRDKAFKA = ("librdkafka, Debian's", "librdkafka, PyPI's")
-NATIVE = (KRC, *LIBRDKAFKA, "franz-go")
-BUILT = {"Java": f"{BUILD}/peers/JavaReader.class"}  # where it is not the command
 KCAT = "kcat"
 AT_THE_END = ["-X", "fetch.wait.max.ms=10"]  # a broker would keep the last, empty answer for 500
 COLUMNS = ["runs", "CPU s", "CPU × krc", "wall s", "wall × krc", "broker's CPU s", "peak MB"]
-report = []
-
-
-def say(text):
-    print(text, flush=True)
-    report.append(text)
 
 
 def include(path):
@@ -93,18 +58,13 @@ def include(path):
 
 # ---- The clients
 
-def present(names=tuple(READERS)):
-    return {name: READERS[name] for name in names
-            if os.path.exists(BUILT.get(name, READERS[name][0]))}
-
-
 def output(*command):
     done = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=True)
     return done.stdout.decode().strip()
 
 
 def introduce():
-    say(f"# krc beside other clients\n\nMade by `make bench`, {datetime.date.today()}. "
+    say(f"## The machine and the clients\n\n"
         f"{os.cpu_count()} processors: {processor()}; Linux {platform.release()}.\n"
         f"Broker: Apache Kafka {NEWEST}, on the same machine, over loopback.\n")
     there = present()
@@ -130,43 +90,7 @@ def kcat_version():
     return re.search(r"Version (\S+.*)", output(KCAT, "-V"))[1]
 
 
-def readers(server, topic, names=tuple(READERS), *mode):
-    """The commands that read a topic."""
-    return {name: [*command, server, topic.name, str(topic.partitions), *mode]
-            for name, command in present(names).items()}
-
-
-# ---- Runs and rows
-
-def rotation(taken):
-    """The name of the command to run next, until each has enough runs."""
-    for _ in range(RUNS):
-        yield from [name for name, runs in taken.items() if sum(runs.wall) < ENOUGH_SECONDS]
-
-
-def measure(broker, commands, work):
-    taken = {name: Runs(broker) for name in commands}
-    for name in rotation(taken):
-        taken[name].run(commands[name], work)
-    return taken
-
-
-def warm_up(commands, work):
-    """Lets the broker compile the code that these readers use."""
-    for command in commands.values():
-        runs = Runs()
-        while sum(runs.wall) < WARM_UP_SECONDS:
-            runs.run(command, work)
-
-
-def same_records(taken, words=4):
-    """The number of records; ends the benchmark if the last words of the outputs differ."""
-    said = {tuple(line.split()[-words:]): name
-            for name, runs in taken.items() for line in runs.said}
-    if len(said) != 1:
-        raise SystemExit(f"the readers have read different things: {said}")
-    return int(next(iter(said))[0])
-
+# ---- Rows
 
 def cells(runs, krc):
     """For COLUMNS."""
@@ -196,7 +120,12 @@ def measure_readers(broker, work):
     warm_up(readers(broker.bootstrap, BY_CODEC[0], NATIVE), work)
     for topic in BY_CODEC:
         commands = readers(broker.bootstrap, topic) | wall(broker, topic)
-        rows += reader_rows(topic.codec, measure(broker, commands, work))
+        taken = measure(broker, commands, work)
+        rows += reader_rows(topic.codec, taken)
+        if topic.codec in ("none", "zstd"):
+            headline(f"one partition, compression {topic.codec}", "CPU s", taken)
+        if topic.codec == "none":
+            headline("one partition, compression none", "peak MB", taken)
     say(f"## Readers\n\n{RECORDS:,} records of about 107 bytes in transactions of 20,000, of "
         f"which 6 % are aborted,\nin batches of 16 KB in one partition. Every reader computes a "
         f"checksum of offset, timestamp, lengths\nand first byte of each record. M/CPU s: million "
@@ -213,6 +142,8 @@ def measure_sizes(broker, work):
         commands |= {f"{name}, check.crcs": command for name, command in checking.items()}
         taken = measure(broker, commands | wall(broker, topic), work)
         rows += reader_rows(f"{topic.value_bytes:,}", taken, gigabytes(broker, topic))
+        if topic == LARGE:
+            headline("records of 10 KB", "CPU s", taken)
     say("## Records of other sizes\n\nUncompressed. GB/CPU s: gigabytes of the log per CPU "
         "second.\n")
     say(table(["value bytes", "reader", "GB/CPU s", *COLUMNS], rows))
@@ -266,7 +197,7 @@ def command_rows(taken):
 
 def measure_digests(broker, source, work):
     krc = {"krc read --digest": [f"{BUILD}/krc", "read", *source, "-e", "--digest"]}
-    taken = measure(broker, krc | readers(broker.bootstrap, PLAIN, NATIVE[1:], "digest"), work)
+    taken = measure(broker, krc | readers(broker.bootstrap, PLAIN, PEERS, "digest"), work)
     same_records(taken, words=2)
     return taken
 
@@ -330,7 +261,10 @@ def measure_partitions(broker, work):
     warm_up(readers(broker.bootstrap, BY_PARTITIONS[-1], NATIVE), work)
     for topic in BY_PARTITIONS:
         commands = readers(broker.bootstrap, topic, READERS if topic.partitions > 100 else NATIVE)
-        rows += reader_rows(f"{topic.partitions:,}", measure(broker, commands, work))
+        taken = measure(broker, commands, work)
+        rows += reader_rows(f"{topic.partitions:,}", taken)
+        if topic.partitions == 1000:
+            headline("1,000 partitions", "CPU s", taken)
     say(f"## Many partitions\n\n{BY_PARTITIONS[0].records:,} records of about 107 bytes in all, "
         f"uncompressed. About 6 % of the transactions are aborted.\n")
     say(table(["partitions", "reader", "M/CPU s", *COLUMNS], rows))
@@ -415,7 +349,7 @@ def measure_commits(_broker, work):
 
 def write():
     with open(RESULTS, "w") as out:
-        out.write("\n".join(report).rstrip() + "\n")
+        out.write(page())
 
 
 # Each section with its topics. The sections of a group share a broker; thousands of partitions get
@@ -423,7 +357,7 @@ def write():
 GROUPS = [
     {"readers": (measure_readers, BY_CODEC), "sizes": (measure_sizes, BY_SIZE),
      "tls": (measure_tls, [PLAIN, LARGE]), "command": (measure_commands, [PLAIN]),
-     "python": (measure_python, FOR_PYTHON),
+     "far": (measure_far, FAR_TOPICS), "python": (measure_python, FOR_PYTHON),
      "jobs": (measure_jobs, FOR_JOBS), "latency": (measure_latency, [EMPTY])},
     {"partitions": (measure_partitions, BY_PARTITIONS), "idle": (measure_idle, [IDLE]),
      "growth": (measure_growth, BY_LENGTH)},

@@ -18,7 +18,7 @@
 #include <unistd.h>
 
 #include "bench/decode.h"
-#include "records/codec.h"
+#include "kafka/records/codec.h"
 
 enum { READ_BYTES = 1 << 20, BATCH_MAX = 1 << 20 };
 

@@ -31,6 +31,18 @@ static void set(rd_kafka_conf_t *conf, const char *name, const char *value)
         die(why);
 }
 
+/* Larger fetches; the queue then takes as many bytes, and does not make fetching pause. */
+static void tune(rd_kafka_conf_t *conf, const char *bytes)
+{
+    char kilobytes[24];
+    snprintf(kilobytes, sizeof kilobytes, "%ld", atol(bytes) / 1024);
+    set(conf, "fetch.max.bytes", bytes);
+    set(conf, "max.partition.fetch.bytes", bytes);
+    set(conf, "queued.max.messages.kbytes", kilobytes);
+    set(conf, "queued.min.messages", "10000000");
+    set(conf, "fetch.queue.backoff.ms", "1"); /* since 2.2 */
+}
+
 /* Waits until the leaders are known.  Without that, or with a start at the log start offset, librdkafka
  * waits half a second before it looks for them again. */
 static void load_metadata(rd_kafka_t *consumer, const char *name)
@@ -57,6 +69,8 @@ static rd_kafka_t *open_topic(char **argv, int partitions, bool to_the_end, bool
         set(conf, "security.protocol", "ssl");
         set(conf, "ssl.ca.location", getenv("BENCH_CA"));
     }
+    if (getenv("BENCH_FETCH_BYTES") != NULL)
+        tune(conf, getenv("BENCH_FETCH_BYTES"));
     if (to_the_end) /* which it knows by an empty answer, that the broker would keep for 500 ms */
         set(conf, "fetch.wait.max.ms", "10");
     rd_kafka_t *consumer = rd_kafka_new(RD_KAFKA_CONSUMER, conf, why, sizeof why);

@@ -79,6 +79,9 @@ func open(server, topic string, partitions int) (*kgo.Client, error) {
 	options := []kgo.Opt{kgo.SeedBrokers(server), kgo.KeepControlRecords(),
 		kgo.FetchIsolationLevel(kgo.ReadCommitted()),
 		kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{topic: offsets})}
+	if bytes, err := strconv.Atoi(os.Getenv("BENCH_FETCH_BYTES")); err == nil {
+		options = append(options, kgo.FetchMaxBytes(int32(bytes)), kgo.FetchMaxPartitionBytes(int32(bytes)))
+	}
 	if file := os.Getenv("BENCH_CA"); file != "" {
 		authority, err := os.ReadFile(file)
 		if err != nil {

@@ -1,0 +1,64 @@
+"""Measures the code and the memory of README.md's program, which reads from a real broker.  Prints
+Markdown, and fails if the code is larger than CODE_MAX_KB.
+
+    make bench-size
+"""
+import os
+import re
+import subprocess
+import sys
+import tempfile
+
+sys.path.insert(0, f"{os.path.dirname(os.path.abspath(__file__))}/../tests/kafka")
+
+from kafka import Broker, Helper  # noqa: E402
+from measure import BUILD, table  # noqa: E402
+from processes import NEWEST, end_all, start  # noqa: E402
+
+READER = f"{BUILD}/readme/reader"
+CODE_MAX_KB = 450
+RECORDS, RECORD_BYTES = 200_000, 200
+BUFFERED = 1000  # at most so many of the last lines wait in the program's stdout
+
+
+def code_kb() -> float:
+    """What `size` calls text: code, constants, and the tables for unwinding and relocation."""
+    lines = subprocess.check_output(["size", READER], text=True).splitlines()
+    return int(lines[1].split()[0]) / 1000
+
+
+def peak_mb(bootstrap: str) -> float:
+    """The program follows the topic for ever, so it is measured while it runs."""
+    reader = start("env", f"BROKERS={bootstrap}", READER, stdout=subprocess.PIPE)
+    for _ in range(RECORDS - BUFFERED):
+        if not reader.stdout.readline():
+            raise SystemExit(f"{READER} has ended too early")
+    with open(f"/proc/{reader.pid}/status") as status:
+        peak = int(re.findall(r"VmHWM:\s*(\d+)", status.read())[0])
+    reader.kill()
+    reader.wait()
+    return peak / 1024
+
+
+def main() -> None:
+    with tempfile.TemporaryDirectory() as folder, Broker(folder) as broker, \
+            Helper(broker.bootstrap, folder) as helper:
+        helper("create", "orders", 1)
+        helper("send", "orders", 0, 0, RECORDS, RECORD_BYTES)
+        peak = peak_mb(broker.bootstrap)
+    print(f"""
+## A plain consumer
+
+The README's C program, linked with `libkrc.a` and no special flags (`make bench-size`).
+Code is the text that `size` reports; other libraries are shared.
+It reads {RECORDS:,} records of {RECORD_BYTES} bytes from Apache Kafka {NEWEST}.
+""")
+    print(table(["code KB", "peak MB"], [[f"{code_kb():.0f}", f"{peak:.1f}"]]), end="")
+    if code_kb() > CODE_MAX_KB:
+        raise SystemExit(f"size: the code is larger than {CODE_MAX_KB} KB")
+
+
+try:
+    main()
+finally:
+    end_all()
