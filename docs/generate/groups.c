@@ -2,7 +2,7 @@
  * Prints docs/groups.md from the table of the group membership state machine.
  */
 #include "docs/generate/transitions.h"
-#include "groups/membership.h"
+#include "kafka/groups/membership.h"
 
 static const struct transition table[] = {
 #define TRANSITION(from, event, to, action) {#from, #event, #to, #action},
@@ -14,9 +14,11 @@ enum { TRANSITIONS = sizeof table / sizeof *table };
 
 static void introduction(void)
 {
-    puts("# Group membership\n\n<!-- Generated from groups/table.h by `make docs`; do not edit. -->"
+    puts("# Group membership\n\n<!-- Generated from kafka/groups/table.h by `make docs`; do not "
+         "edit. -->"
          "\n\n`krc_membership_step(state, event)` changes the state of a group member, without "
-         "I/O, clock or allocation\n(`groups/membership.h`). `cluster/membership/member.c` drives "
+         "I/O, clock or allocation\n(`kafka/groups/membership.h`). "
+         "`kafka/cluster/membership/member.c` drives "
          "it. An event that is not in the table for a\nstate changes nothing.\n\n"
          "Both of Kafka's protocols use the same table:\n\n"
          "- consumer (KIP-848): all requests are ConsumerGroupHeartbeat. In JOINING, its epoch is "

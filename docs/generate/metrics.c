@@ -16,7 +16,7 @@ static void print_table(const char *title, bool has_partitions)
 int main(void)
 {
     puts("# Metrics\n\n"
-         "<!-- Generated from metrics/table.h by `make docs`; do not edit. -->\n\n"
+         "<!-- Generated from base/metrics/table.h by `make docs`; do not edit. -->\n\n"
          "[The guide](guides/monitoring.md) shows how to get them. Counters begin at 0 in each "
          "run. A value that is\nnot known has no sample. A partition appears when krc begins to "
          "read it. Its ages go when reading ends, and\nits offsets and lag when it is unassigned "
