@@ -25,7 +25,7 @@ struct krc_sizing {
     int32_t grown_bytes;    /* the limit that the number of partitions calls for */
     size_t partition_bytes; /* the mean of the partitions with records in the last response */
     size_t fetchable_count; /* how many partitions the last request could have asked for */
-    struct krc_window window;
+    struct krc_fetch_window window;
     int64_t dropped_bytes; /* of krc_fetching, at the last response */
 };
 

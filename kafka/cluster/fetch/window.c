@@ -19,24 +19,26 @@ static int64_t at_rate(int64_t bytes, int64_t took_ms, int64_t span_ms)
     return bytes * span_ms / (took_ms + 1);
 }
 
-void krc_window_read(struct krc_window *window, int64_t now_ms)
+void krc_window_read(struct krc_fetch_window *window, int64_t now_ms)
 {
     window->read_ms = krc_least(window->read_ms, now_ms);
 }
 
-void krc_window_answered(struct krc_window *window, const struct krc_window_response *response)
+void krc_window_answered(struct krc_fetch_window *window,
+                         const struct krc_window_response *response)
 {
     int64_t trip_ms = response->round_trip_ms > NEAR_MS ? response->round_trip_ms : 0;
     int64_t span_ms = krc_least(PATH_TRIPS * trip_ms, response->timeout_ms / TIMEOUT_PARTS);
-    int64_t read_bytes = window->came_bytes - krc_least(response->dropped_bytes, window->came_bytes);
+    int64_t read_bytes =
+        window->came_bytes - krc_least(response->dropped_bytes, window->came_bytes);
     krc_window_read(window, response->now_ms);
     int64_t carried = at_rate(response->bytes, response->now_ms - window->came_ms, span_ms);
     int64_t consumed = at_rate(read_bytes, window->read_ms - window->came_ms,
                                krc_least(READER_TRIPS * trip_ms, span_ms));
     int64_t before = window->bytes > response->bytes ? window->bytes : response->bytes;
     int64_t grown = before + before * krc_least(trip_ms, span_ms) / DOUBLING_MS;
-    *window = (struct krc_window){.bytes = krc_least(krc_least(carried, consumed), grown),
-                                  .came_ms = response->now_ms,
-                                  .came_bytes = response->bytes,
-                                  .read_ms = INT64_MAX};
+    *window = (struct krc_fetch_window){.bytes = krc_least(krc_least(carried, consumed), grown),
+                                        .came_ms = response->now_ms,
+                                        .came_bytes = response->bytes,
+                                        .read_ms = INT64_MAX};
 }

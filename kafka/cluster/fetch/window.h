@@ -12,7 +12,7 @@
 #include <stdint.h>
 
 /* All zero at first. */
-struct krc_window {
+struct krc_fetch_window {
     int64_t bytes;               /* the result */
     int64_t came_ms, came_bytes; /* the last response */
     int64_t read_ms;             /* when the reader had finished it; INT64_MAX: not yet */
@@ -27,8 +27,9 @@ struct krc_window_response {
 };
 
 /* No response is left to read. */
-void krc_window_read(struct krc_window *window, int64_t now_ms);
+void krc_window_read(struct krc_fetch_window *window, int64_t now_ms);
 
-void krc_window_answered(struct krc_window *window, const struct krc_window_response *response);
+void krc_window_answered(struct krc_fetch_window *window,
+                         const struct krc_window_response *response);
 
 #endif

@@ -12,7 +12,7 @@ static struct model {
     int64_t available;   /* for each response */
     int64_t throttle_ms; /* before each request */
     bool drops;          /* the reader seeks instead of reading */
-    struct krc_window window;
+    struct krc_fetch_window window;
     int64_t now_ms, read_to_ms, last_bytes;
     int64_t total, largest, longest_ms;
 } m;
