@@ -43,7 +43,9 @@ function(krc_ask_make target result)
   execute_process(COMMAND ${make} ${target} RESULT_VARIABLE status OUTPUT_VARIABLE output
                   ERROR_VARIABLE errors OUTPUT_STRIP_TRAILING_WHITESPACE)
   if(NOT status EQUAL 0)
-    message(FATAL_ERROR "krc cannot be built: ${errors}")
+    # CMake wraps text that is not indented, and the line that installs packages must stay whole.
+    string(REPLACE "\n" "\n " errors "\n${errors}")
+    message(FATAL_ERROR "krc cannot be built:${errors}")
   endif()
   set(${result} "${output}" PARENT_SCOPE)
 endfunction()

@@ -46,4 +46,5 @@ done
 same 'the source tree' "$files" "$(find "$tree")"
 
 PKG_CONFIG_LIBDIR=$dir PKG_CONFIG_PATH='' cmake -S "$tree" -B "$dir/lacking" >"$dir/out" 2>&1
-same 'a missing library is named' '1 1' "$? $(grep -c libzstd "$dir/out")"
+same 'a missing library is named' '1 1' "$? $(grep -c 'missing libraries.* libzstd ' "$dir/out")"
+same 'the line that installs it is whole' 1 "$(grep -cF "$(scripts/setup show)" "$dir/out")"
