@@ -18,6 +18,7 @@
 #include "cmd/common/stop.h"
 #include "cmd/common/times.h"
 #include "cmd/metrics/metrics.h"
+#include "cmd/replay_accounts.h"
 
 enum { MINUTE_MS = 60 * 1000, HOUR_MS = 60 * MINUTE_MS };
 
@@ -26,9 +27,7 @@ struct arguments {
     struct metrics_options metrics;
     struct krc_replay_options options;
     struct cmd_progress progress;
-    struct cmd_account *accounts;
-    char **names; /* the accounts' topics, in the order of the results */
-    size_t account_count;
+    struct replay_accounts accounts;
     int64_t jobs;
     int64_t period_ms; /* of --rotate; 0: none */
     bool commits;      /* to the group, too */
@@ -87,61 +86,14 @@ static bool on_found(void *arg, const struct krc_partition *partition)
     return cmd_is_selected(&arguments->source, partition);
 }
 
-/* The row that begins at the same offset: a group may assign a partition more than once. */
-static struct cmd_account *find_account(const struct arguments *arguments,
-                                        const struct krc_replay_result *result)
-{
-    for (size_t i = 0; arguments->options.join && i < arguments->account_count; i++) {
-        struct cmd_account *a = &arguments->accounts[i];
-        if (a->partition == result->partition && a->account.from == result->account.from &&
-            strcmp(a->topic, result->topic) == 0)
-            return a;
-    }
-    return NULL;
-}
-
 static void on_result(void *arg, const struct krc_replay_result *result)
 {
     struct arguments *arguments = arg;
     cmd_progress_wipe(&arguments->progress);
     cmd_stop_goes_on("committing what was taken");
-    struct cmd_account *known = find_account(arguments, result);
-    if (known != NULL) {
-        known->account = result->account;
-        known->undecided = result->undecided;
-        return;
-    }
-    size_t count = arguments->account_count;
-    struct cmd_account *accounts = realloc(arguments->accounts, (count + 1) * sizeof *accounts);
-    char **names = realloc(arguments->names, (count + 1) * sizeof *names);
-    char *topic = strdup(result->topic);
-    if (accounts != NULL)
-        arguments->accounts = accounts;
-    if (names != NULL)
-        arguments->names = names;
-    if (accounts == NULL || names == NULL || topic == NULL) {
-        krc_error error;
-        cmd_error(&error, KRC_E_NOMEM, "out of memory for the account of %s-%d", result->topic,
-                  (int)result->partition);
-        free(topic);
+    krc_error error;
+    if (replay_accounts_add(&arguments->accounts, result, &error) < 0)
         on_failure(arguments, &error);
-        return;
-    }
-    names[count] = topic;
-    accounts[count] =
-        (struct cmd_account){topic, result->partition, result->account, result->undecided};
-    arguments->account_count++;
-}
-
-/* Sorts, because with --jobs partitions end in any order, and in a group more than once. */
-static int compare_accounts(const void *a, const void *b)
-{
-    const struct cmd_account *x = a, *y = b;
-    int64_t from = x->account.from, other = y->account.from;
-    int c = strcmp(x->topic, y->topic);
-    if (c == 0)
-        c = (x->partition > y->partition) - (x->partition < y->partition);
-    return c != 0 ? c : (from > other) - (from < other);
 }
 
 /* ---- From begin to end --------------------------------------------------------------------- */
@@ -226,44 +178,6 @@ static int replay_as_member(struct arguments *arguments, krc_error *error)
     return rc;
 }
 
-/* The accounts cover all runs, so they may be the only reason for the exit status. */
-static void report_earlier_losses(const struct arguments *arguments)
-{
-    const struct cmd_account *first = NULL;
-    int64_t lost = 0, skipped = 0;
-    size_t count = 0;
-    for (size_t i = 0; i < arguments->account_count; i++) {
-        const struct cmd_account *a = &arguments->accounts[i];
-        if (a->account.lost == 0 && a->account.skipped == 0)
-            continue;
-        first = count++ == 0 ? a : first;
-        lost += a->account.lost;
-        skipped += a->account.skipped;
-    }
-    if (first != NULL)
-        cmd_say("%s-%d%s: earlier runs counted %lld offsets as lost and %lld as skipped; only a "
-                "replay into a new output counts them anew",
-                first->topic, (int)first->partition, count > 1 ? " and others" : "",
-                (long long)lost, (long long)skipped);
-}
-
-static void report_accounts(struct arguments *arguments)
-{
-    krc_error error;
-    if (arguments->account_count > 0)
-        qsort(arguments->accounts, arguments->account_count, sizeof *arguments->accounts,
-              compare_accounts);
-    if (!arguments->lossy)
-        report_earlier_losses(arguments);
-    if (cmd_report_accounts(&arguments->source.messages, arguments->accounts,
-                            arguments->account_count, &arguments->lossy, &error) < 0)
-        arguments->failed = cmd_fail(&error);
-    for (size_t i = 0; i < arguments->account_count; i++)
-        free(arguments->names[i]);
-    free(arguments->names);
-    free(arguments->accounts);
-}
-
 static int replay_all(void *arg)
 {
     struct arguments *arguments = arg;
@@ -290,7 +204,9 @@ static int replay_all(void *arg)
         status = arguments->reported
                      ? CMD_FAILED
                      : cmd_fail_in_time(&arguments->source, arguments->gave_up, &error);
-    report_accounts(arguments);
+    if (replay_accounts_finish(&arguments->accounts, &arguments->source.messages, &arguments->lossy,
+                               &error) < 0)
+        arguments->failed = cmd_fail(&error);
     krc_close(handle);
     if (status != CMD_DONE)
         return status;
