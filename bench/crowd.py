@@ -102,7 +102,8 @@ class Broker:
         replicas = array([pack("i", 1)], True)
         partitions = (pack("hiii", 0, number, 1, 0) + 2 * replicas + b"\1\0"
                       for number in self.topics[topic])
-        return b"\0\0" + compact(topic) + self.ids[topic] + b"\0" + array(partitions, True) + bytes(5)
+        return (b"\0\0" + compact(topic) + self.ids[topic] + b"\0" + array(partitions, True) +
+                bytes(5))
 
     def metadata(self, request: Request) -> bytes:
         count = request.varint() - 1
@@ -143,8 +144,9 @@ class Broker:
     def committed(self, request: Request) -> bytes:
         def answer(topic: str) -> bytes:
             numbers = request.take(f"{request.varint() - 1}ib")[:-1]
-            return compact(topic) + array((pack("iqibhb", number, self.offsets.get((topic, number), -1),
-                                                -1, 1, 0, 0) for number in numbers), True) + b"\0"
+            partitions = (pack("iqibhb", number, self.offsets.get((topic, number), -1), -1, 1, 0, 0)
+                          for number in numbers)
+            return compact(topic) + array(partitions, True) + b"\0"
 
         request.compact()
         topics = (answer(request.compact()) for _ in range(request.varint() - 1))
@@ -188,8 +190,8 @@ class Broker:
         topics = (self.ids[topic] + array((pack("i", number) for number in numbers), True) + b"\0"
                   for topic, numbers in by_topic(self.assigned).items())
         assignment = b"\1" + array(topics, True) + b"\0" if 0 <= epoch < self.epoch else b"\xff"
-        return (bytes(7) + compact(member) + pack("ii", self.epoch if epoch >= 0 else epoch, HEARTBEAT_MS) +
-                assignment + b"\0")
+        return (bytes(7) + compact(member) +
+                pack("ii", self.epoch if epoch >= 0 else epoch, HEARTBEAT_MS) + assignment + b"\0")
 
 
 class Connection(socketserver.StreamRequestHandler):
@@ -199,7 +201,8 @@ class Connection(socketserver.StreamRequestHandler):
     def handle(self) -> None:
         try:
             while len(size := self.rfile.read(4)) == 4:
-                self.wfile.write(blob(self.answer(Request(self.rfile.read(int.from_bytes(size, "big"))))))
+                request = Request(self.rfile.read(int.from_bytes(size, "big")))
+                self.wfile.write(blob(self.answer(request)))
         except ConnectionError:
             pass  # krc has exited
 

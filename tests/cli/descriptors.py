@@ -18,14 +18,15 @@ CROWD = Crowd(mixed(int(COUNT)))
 def replay(name, flags, limit):
     to = Path(WORK, name)
     CROWD.broker.reset()
-    subprocess.run(["sh", "-c", f'{limit} exec "$@"', "sh", KRC, "replay", "-q", "-b", CROWD.address,
-                    "-t", "^t", "--to", to, *flags.split()], check=True)
+    subprocess.run(["sh", "-c", f'{limit} exec "$@"', "sh", KRC, "replay", "-q",
+                    "-b", CROWD.address, "-t", "^t", "--to", to, *flags.split()], check=True)
     return {path.relative_to(to): path.read_bytes()
             for path in [*to.glob("t*.*"), *to.glob("t*/*.log")]}
 
 
-for i, flags in enumerate(["", "--jobs 3 --compress zstd", "--format segment", f"--follow -c {COUNT}",
-                           "--join -g g --compress gzip"]):
+for i, flags in enumerate(["", "--jobs 3 --compress zstd", "--format segment",
+                           f"--follow -c {COUNT}", "--join -g g --compress gzip"]):
     wanted = replay(f"{i}.free", flags, "")
-    if len(wanted) != int(COUNT) or replay(f"{i}.limited", flags, f"ulimit -n {LIMIT} &&") != wanted:
+    limited = replay(f"{i}.limited", flags, f"ulimit -n {LIMIT} &&")
+    if len(wanted) != int(COUNT) or limited != wanted:
         sys.exit(f"replay {flags}: files are missing, or differ")
