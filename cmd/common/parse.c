@@ -161,6 +161,9 @@ static int check_repeat(struct parser *parser, const struct cmd_command *self, i
 static int refuse_operand(const struct parser *parser, const struct cmd_command *self,
                           const char *word)
 {
+    if (strstr(word, u8"\u2013") == word || strstr(word, u8"\u2014") == word)
+        return cmd_usage("%s: \"%s\" begins with a typographic dash: type - or --", self->name,
+                         word);
     bool is_path = strchr(word, '/') != NULL || access(word, F_OK) == 0;
     const char *flag = is_path ? "-d" : "-t";
     return is_flag(parser, flag) ? cmd_usage("%s: unexpected argument \"%s\"; did you mean %s %s?",

@@ -62,6 +62,7 @@ read --m 5|read: --m is the beginning of --max-messages, --moved-cluster, --metr
 read -G g t|read: unknown flag -G: use krc read -g GROUP -t TOPIC --join
 read --property print.key=true|read: unknown flag --property: use -J for keys, headers and timestamps, -K DELIMITER for keys, or -f FORMAT
 read -b x:1 orders|read: unexpected argument "orders"; did you mean -t orders?
+read —topic orders|read: "—topic" begins with a typographic dash: type - or --
 read -b -t orders|read: -b needs a value, not the flag -t
 verify /var/lib/kafka|verify: unexpected argument "/var/lib/kafka"; did you mean -d /var/lib/kafka?
 read -b x/y:1 -t y|bootstrap.servers: invalid entry "x/y:1": use HOST:PORT
