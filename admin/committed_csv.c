@@ -41,7 +41,7 @@ static bool has_offsets(const struct krc_cells *c)
 }
 
 /* A header names at least two of group, topic, partition and offset, and has no number.  The lines
- * that are drawn in a table count as empty. */
+ * that are drawn in or around a table count as empty. */
 static enum kind kind_of(const struct krc_cells *c)
 {
     size_t names = 0, numbers = 0, texts = 0;
@@ -49,7 +49,7 @@ static enum kind kind_of(const struct krc_cells *c)
         const char *text = krc_cell_text(c, i);
         numbers += begins_with_digit(text);
         names += numbers == 0 && krc_field_named(text) <= KRC_FIELD_OFFSET;
-        texts += text[strspn(text, "-=+|: ")] != '\0';
+        texts += text[strspn(text, "-=+|:` ")] != '\0';
     }
     if (c->fault != NULL)
         return OTHER;
@@ -95,7 +95,8 @@ struct table {
     size_t rows, numeric_topics, zero_topics, split_offsets;
     size_t row_numbers; /* groups that count the rows from 0, as pandas' index does */
 
-    size_t group_title; /* a line that is skipped, and speaks of a group; 0: none */
+    size_t group_title;  /* a line that is skipped, and speaks of a group; 0: none */
+    uint64_t offset_sum; /* of the rows so far that cannot be totals */
 };
 
 static const char *place_at(struct table *t, const struct krc_cell *cell)
@@ -294,6 +295,21 @@ static int check_doubts(const struct table *t)
                              : "and the last field something else: remove that");
 }
 
+/* A spreadsheet's row of totals has the form of an offset if its label is where topics are. */
+static int check_total(struct table *t, int64_t offset)
+{
+    size_t column = t->columns[KRC_FIELD_TOPIC];
+    const char *topic = text_of(t, KRC_FIELD_TOPIC);
+    if (!krc_is_total_label(topic))
+        t->offset_sum += (uint64_t)offset;
+    else if (offset > 0 && (uint64_t)offset == t->offset_sum && !t->cells.list[column].is_quoted)
+        return krc_fail(t->in->error, KRC_E_INVALID,
+                        "%s: \"%s\" has the sum of the offsets above it: remove the row, or put "
+                        "the name in quotes if it is a topic",
+                        place_of(t, column), topic);
+    return KRC_OK;
+}
+
 static int take_offsets(struct table *t)
 {
     int64_t partition, offset, epoch = -1;
@@ -307,6 +323,7 @@ static int take_offsets(struct table *t)
     KRC_TRY(read_number(t, KRC_FIELD_OFFSET, INT64_MAX, &offset));
     if (optional(t, KRC_FIELD_EPOCH) != NULL)
         KRC_TRY(read_number(t, KRC_FIELD_EPOCH, INT32_MAX, &epoch));
+    KRC_TRY(check_total(t, offset));
     KRC_TRY(check_group(t));
     if (t->header.count == 0 && t->rows == 0)
         KRC_TRY(check_first_row(t));

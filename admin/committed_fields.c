@@ -30,6 +30,11 @@ static const struct {
     [KRC_FIELD_TOPIC_ID] = {"topicId", ""},
 };
 
+bool krc_is_total_label(const char *text)
+{
+    return strcmp(text, "Total") == 0 || strcmp(text, "Sum") == 0;
+}
+
 const char *krc_field_name(enum krc_file_field field)
 {
     return fields[field].name;

@@ -22,6 +22,9 @@ enum krc_file_field {
 /* The field that a column or a member is, also by the names that other tools use. */
 enum krc_file_field krc_field_named(const char *name);
 
+/* Whether spreadsheets give this name to a row of totals. */
+bool krc_is_total_label(const char *text);
+
 /* As krc writes it in JSON. */
 const char *krc_field_name(enum krc_file_field field);
 

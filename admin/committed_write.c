@@ -7,6 +7,7 @@
 
 #include "admin/cells.h"
 #include "admin/committed.h"
+#include "admin/committed_fields.h"
 #include "base/json_string.h"
 #include "base/printable.h"
 #include "base/topic_partition.h"
@@ -74,7 +75,7 @@ bool krc_committed_write_csv(const krc_committed_list *list, bool with_group, bo
             continue;
         if (with_group && !write_csv_field(row->group, to_terminal, out))
             return false;
-        if (with_group && may_seem_shifted(row))
+        if ((with_group && may_seem_shifted(row)) || krc_is_total_label(row->topic))
             fprintf(out, "\"%s\",", row->topic);
         else if (!write_csv_field(row->topic, to_terminal, out))
             return false;

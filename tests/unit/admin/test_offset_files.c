@@ -40,6 +40,7 @@ static const char *const same_offset[] = {
     "billing\torders\t0\t12\xe2\x80\xaf"
     "345\n",
     "billing orders 0 12345\n",
+    "```csv\nbilling,orders,0,12345\n```\n",
     "billing:orders:0:12345\n",
     "billing,orders,0.0,\"12,345\"\n",
     "billing;orders;0,00;12'345,00\n",
@@ -103,6 +104,7 @@ static const char *const refusals[][2] = {
     {HEADER "billing,orders,0,\n", "\"\" is not a valid offset"},
     {HEADER ",orders,0,5\n", "empty group name"},
     {HEADER "billing,orders,0,5\nTotal,,,5\n", "line 3, column 8"},
+    {"orders,0,5\norders,1,7\nTotal,1,12\n", "line 3, column 1: \"Total\" has the sum"},
     {HEADER "#NAME?,orders,0,5\n", "a spreadsheet's error"},
     {"b\xfcro,orders,0,5\n", "is not UTF-8, but in an encoding such as Windows-1252"},
     {"orders;1;7\norders,0,5\norders,2,5\n", "line 1, column 1: 1 fields"},
@@ -154,6 +156,8 @@ START_TEST(odd_names_survive_an_export)
     for (size_t i = 0; i < COUNT(exports); i++)
         ck_assert_str_eq(read_text(exports[i], NULL), exports[i]);
     ck_assert_str_eq(read_text(HEADER "g,7,12,345\n", NULL), exports[1]);
+    const char *totals = "g,A,0,5\ng,\"Total\",0,5\ng,total,0,5\n\n";
+    ck_assert_str_eq(read_text(totals, NULL), totals);
 }
 END_TEST
 
