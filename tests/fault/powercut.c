@@ -6,7 +6,7 @@
  * applies the calls of a trace (shim/shim.h), and creates the folder TO as it is after a
  * restart.  Bytes and lengths are on disk after their file was flushed, folder entries after the
  * folder was.  With SEED 0 nothing else is.  Otherwise each written sector and each changed entry
- * may have reached the disk at random, in any order.
+ * may have reached the disk at random, in any order.  A rename is atomic, also between folders.
  */
 #include <errno.h>
 #include <limits.h>
@@ -145,20 +145,47 @@ static void remove_entry(const char *path)
         drop(&disk, folder, name);
 }
 
+/* Renames between folders that are not on disk yet: the old entry, then the new one. */
+static struct tree moves;
+
+static void add_move(int folder, const char *name, int file)
+{
+    moves.list = grow(moves.list, (size_t)(moves.count + 1) * sizeof *moves.list);
+    struct entry *entry = &moves.list[moves.count++];
+    *entry = (struct entry){.folder = folder, .file = file};
+    snprintf(entry->name, sizeof entry->name, "%s", name);
+}
+
+static void flush_moves(int folder)
+{
+    for (int i = 0; i < moves.count; i += 2) {
+        struct entry *from = &moves.list[i], *to = from + 1;
+        if (from->folder != folder && to->folder != folder)
+            continue;
+        drop(&disk, from->folder, from->name);
+        put(&disk, to->folder, to->name, to->file);
+        from->folder = to->folder = -1;
+    }
+}
+
 static void rename_entry(const char *from, const char *to)
 {
     char old[NAME_MAX + 1], new[NAME_MAX + 1];
     int file = file_of(from), from_folder = folder_of(from, old), to_folder = folder_of(to, new);
     drop(&now, from_folder, old);
     put(&now, to_folder, new, file);
-    if (!by_chance())
-        return;
-    drop(&disk, from_folder, old);
-    put(&disk, to_folder, new, file);
+    if (by_chance()) {
+        drop(&disk, from_folder, old);
+        put(&disk, to_folder, new, file);
+    } else if (from_folder != to_folder) {
+        add_move(from_folder, old, file);
+        add_move(to_folder, new, file);
+    }
 }
 
 static void flush_folder(int folder)
 {
+    flush_moves(folder);
     for (int i = disk.count - 1; i >= 0; i--)
         if (disk.list[i].folder == folder)
             disk.list[i] = disk.list[--disk.count];
