@@ -36,12 +36,13 @@ static void decode_integer(struct krc_decoding *d, const struct krc_avro_type *t
     krc_visit(d, &(struct krc_value){types[type->logical], type->scale, .integer = number});
 }
 
+const char *const krc_avro_duration_fields[3] = {"months", "days", "milliseconds"};
+
 static void decode_duration(struct krc_decoding *d)
 {
-    static const char *const names[] = {"months", "days", "milliseconds"};
     KRC_VISIT(d, RECORD);
     for (int i = 0; i < 3; i++) {
-        KRC_VISIT(d, FIELD, .bytes = krc_bytes_of(names[i]));
+        KRC_VISIT(d, FIELD, .bytes = krc_bytes_of(krc_avro_duration_fields[i]));
         KRC_VISIT(d, INTEGER, .integer = (int64_t)krc_decoding_take_fixed(d, 4, true));
     }
     KRC_VISIT(d, END_RECORD);
@@ -107,10 +108,10 @@ static void decode_blocks(struct krc_decoding *d, const struct krc_avro_type *ty
     is_map ? KRC_VISIT(d, END_MAP) : KRC_VISIT(d, END_LIST);
 }
 
-static void decode_fields(struct krc_decoding *d, const struct krc_avro_member *fields, int count,
-                          int depth)
+static void decode_fields(struct krc_decoding *d, const char *name,
+                          const struct krc_avro_member *fields, int count, int depth)
 {
-    KRC_VISIT(d, RECORD);
+    KRC_VISIT(d, RECORD, .name = name);
     for (int i = 0; i < count && krc_decoding_ok(d); i++) {
         KRC_VISIT(d, FIELD, .bytes = krc_bytes_of(fields[i].name));
         krc_decode_avro(d, fields[i].type, depth);
@@ -139,7 +140,8 @@ static void decode_choice(struct krc_decoding *d, const struct krc_avro_type *ty
     else if (member->type->kind == KRC_AVRO_NULL || !is_ambiguous(type))
         krc_decode_avro(d, member->type, depth);
     else
-        decode_fields(d, &(struct krc_avro_member){member->type->name, member->type}, 1, depth);
+        decode_fields(d, NULL, &(struct krc_avro_member){member->type->name, member->type}, 1,
+                      depth);
 }
 
 void krc_decode_avro(struct krc_decoding *d, const struct krc_avro_type *type, int depth)
@@ -164,7 +166,7 @@ void krc_decode_avro(struct krc_decoding *d, const struct krc_avro_type *type, i
     else if (kind == KRC_AVRO_ARRAY || kind == KRC_AVRO_MAP)
         decode_blocks(d, type, depth);
     else if (kind == KRC_AVRO_RECORD)
-        decode_fields(d, type->members, type->count, depth);
+        decode_fields(d, type->name, type->members, type->count, depth);
     else
         decode_choice(d, type, depth);
 }

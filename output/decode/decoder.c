@@ -98,13 +98,14 @@ static bool has_other_fingerprint(const struct task *t)
     return t->frame.kind == KRC_ID_FINGERPRINT && fingerprint != t->rule->fingerprint;
 }
 
-static void decode_avro(struct task *t)
+/* Takes the frame.  The result counts only if the decoding has not failed. */
+static const void *find_avro(struct task *t)
 {
     const struct krc_avro_type *schema = t->rule->schema;
     const struct krc_schema_query query = {&t->frame, t->topic, t->rule == &t->decoder->key,
                                            t->record->timestamp_ms};
     if (!require_frame(t))
-        return;
+        return NULL;
     if (t->frame.is_json)
         krc_decoding_refuse(&t->d,
                             "Apicurio's header says that the data is JSON; decode it as json");
@@ -115,6 +116,12 @@ static void decode_avro(struct task *t)
                             "the data has the fingerprint of another schema than the file's");
     else if (schema == NULL)
         t->d.rc = krc_catalog_find(t->decoder->catalog, &query, &schema, t->d.error);
+    return schema;
+}
+
+static void decode_avro(struct task *t)
+{
+    const struct krc_avro_type *schema = find_avro(t);
     if (krc_decoding_ok(&t->d) && krc_schema_id_is_confluent(&t->frame))
         krc_decode_confluent_avro(&t->d, schema);
     else if (krc_decoding_ok(&t->d))
@@ -165,22 +172,40 @@ static void decode_protobuf(struct task *t)
     KRC_VISIT(d, END_RECORD);
 }
 
+/* Of a type without a schema, by its name. */
+static void describe_named(const void *name, struct krc_types *all, struct krc_type *type)
+{
+    (void)all;
+    type->kind = KRC_TYPE_JSON;
+    if (strcmp(name, "uuid") == 0)
+        type->kind = KRC_TYPE_UUID;
+    else if (strcmp(name, "string") == 0)
+        type->kind = KRC_TYPE_STRING;
+}
+
 struct type_row {
     const char *name;
     void (*decode)(struct task *t);
     enum { NO_SCHEMA, IN_FILE, IN_REGISTRY } schema; /* a file's path follows the name */
+    /* Gets the schema, or without one the rule's setting. */
+    void (*describe)(const void *self, struct krc_types *all, struct krc_type *type);
+    const void *(*find)(struct task *t); /* NULL: all records have the same schema */
 };
 
 static const struct type_row types[] = {
-    {"string", decode_string, NO_SCHEMA},     {"s", decode_string, NO_SCHEMA},
-    {"uuid", decode_uuid, NO_SCHEMA},         {"json", decode_json, NO_SCHEMA},
-    {"protobuf", decode_protobuf, NO_SCHEMA}, {"avro", decode_avro, IN_REGISTRY},
-    {"avro:", decode_avro, IN_FILE},          {"bare-avro:", decode_bare_avro, IN_FILE},
+    {"string", decode_string, NO_SCHEMA, describe_named, NULL},
+    {"s", decode_string, NO_SCHEMA, krc_describe_pack, NULL},
+    {"uuid", decode_uuid, NO_SCHEMA, describe_named, NULL},
+    {"json", decode_json, NO_SCHEMA, describe_named, NULL},
+    {"protobuf", decode_protobuf, NO_SCHEMA, describe_named, NULL},
+    {"avro", decode_avro, IN_REGISTRY, krc_describe_avro, find_avro},
+    {"avro:", decode_avro, IN_FILE, krc_describe_avro, NULL},
+    {"bare-avro:", decode_bare_avro, IN_FILE, krc_describe_avro, NULL},
 };
 
 static const struct type_row *find_type(const char *text)
 {
-    static const struct type_row pack = {"", decode_pack, NO_SCHEMA};
+    static const struct type_row pack = {"", decode_pack, NO_SCHEMA, krc_describe_pack, NULL};
     for (size_t i = 0; i < sizeof types / sizeof *types; i++)
         if (strncmp(text, types[i].name, strlen(types[i].name) + (types[i].schema != IN_FILE)) == 0)
             return &types[i];
@@ -285,6 +310,62 @@ void krc_decoder_describe(const struct krc_decoder *d, char *text, size_t size)
              has_frame ? krc_config_text(config, "decode.frame") : "");
 }
 
+/* ---- Schemas ------------------------------------------------------------------------------- */
+
+static bool finds_schemas(const struct rule *rule)
+{
+    return rule->row != NULL && rule->row->find != NULL;
+}
+
+bool krc_decoder_has_schemas(const struct krc_decoder *d)
+{
+    return d != NULL && (finds_schemas(&d->key) || finds_schemas(&d->value));
+}
+
+bool krc_decoder_decodes(const struct krc_decoder *d, enum krc_record_field which,
+                         struct krc_schema *schema)
+{
+    if (d == NULL)
+        return false;
+    const struct rule *rule = which == KRC_RECORD_KEY ? &d->key : &d->value;
+    if (rule->row == NULL)
+        return false;
+    schema->self = rule->row->schema == NO_SCHEMA ? (const void *)rule->setting : rule->schema;
+    schema->describe = rule->row->describe;
+    return true;
+}
+
+static void explain(krc_error *error, const struct rule *rule,
+                    const struct krc_topic_partition *place, const struct krc_record *record)
+{
+    krc_error_in(error, "%s-%d: cannot decode the %s at offset %lld", place->topic,
+                 (int)place->partition, rule->name, (long long)record->offset);
+}
+
+int krc_decoder_find_schema(struct krc_decoder *d, enum krc_record_field which,
+                            const struct krc_topic_partition *place,
+                            const struct krc_record *record, struct krc_schema *schema,
+                            krc_error *error)
+{
+    const struct rule *rule = which == KRC_RECORD_KEY ? &d->key : &d->value;
+    struct krc_bytes in = which == KRC_RECORD_KEY ? record->key : record->value;
+    if (!finds_schemas(rule) || in.data == NULL)
+        return 0;
+    struct task t = {{krc_cursor(in.data, in.len), .error = error},
+                     rule,
+                     d,
+                     record,
+                     place->topic,
+                     .frame.id = -1};
+    *schema = (struct krc_schema){rule->row->find(&t), rule->row->describe};
+    if (t.frame.is_compressed)
+        krc_buffer_free(&t.inflated);
+    if (t.d.rc >= 0 || t.d.rc == KRC_E_CORRUPT)
+        return krc_decoding_ok(&t.d);
+    explain(error, rule, place, record);
+    return t.d.rc;
+}
+
 /* ---- Records ------------------------------------------------------------------------------- */
 
 void krc_decoder_report(const struct krc_decoder *d)
@@ -333,8 +414,7 @@ int krc_decode_field(struct krc_decoder *d, enum krc_record_field which,
     KRC_TRY(krc_buffer_append(&field->text, error->message, strlen(error->message), error));
     if (rc == KRC_E_CORRUPT && ++rule->failures > NOTES_MOST)
         return KRC_OK;
-    krc_error_in(error, "%s-%d: cannot decode the %s at offset %lld", place->topic,
-                 (int)place->partition, rule->name, (long long)record->offset);
+    explain(error, rule, place, record);
     if (rc != KRC_E_CORRUPT)
         return rc;
     d->owner.note(d->owner.arg, "", error->message);

@@ -7,6 +7,7 @@
 #include "base/buffer.h"
 #include "base/topic_partition.h"
 #include "output/decode/owner.h"
+#include "output/decode/type.h"
 #include "output/decode/visitor.h"
 #include "store/store.h"
 
@@ -29,7 +30,21 @@ void krc_decoder_describe(const struct krc_decoder *decoder, char *text, size_t 
 /* Notes how many keys and values could not be decoded, if any. */
 void krc_decoder_report(const struct krc_decoder *decoder);
 
+/* Whether the types of the values depend on schemas that records name.  NULL is fine. */
+bool krc_decoder_has_schemas(const struct krc_decoder *decoder);
+
 enum krc_record_field { KRC_RECORD_KEY, KRC_RECORD_VALUE };
+
+/* Whether the field is decoded, and by which schema; its `self` is NULL if each record names its
+ * own.  `decoder` may be NULL. */
+bool krc_decoder_decodes(const struct krc_decoder *decoder, enum krc_record_field which,
+                         struct krc_schema *schema);
+
+/* The schema that a record names: 1 found; 0 none.  `error` is not NULL. */
+int krc_decoder_find_schema(struct krc_decoder *decoder, enum krc_record_field which,
+                            const struct krc_topic_partition *place,
+                            const struct krc_record *record, struct krc_schema *schema,
+                            krc_error *error) KRC_MUST_USE;
 
 /* Begins all zero, and is reused. */
 struct krc_decoded_field {

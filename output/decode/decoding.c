@@ -64,13 +64,18 @@ void krc_visit_real(struct krc_decoding *d, int len, bool little_endian)
     len == 4 ? KRC_VISIT(d, FLOAT, .real = narrow) : KRC_VISIT(d, DOUBLE, .real = wide);
 }
 
-void krc_visit_uuid(struct krc_decoding *d, struct krc_bytes uuid)
+bool krc_is_uuid_text(struct krc_bytes uuid)
 {
     static const char form[] = "........-....-....-....-............";
     bool is_text = uuid.len == strlen(form);
     for (size_t i = 0; is_text && i < uuid.len; i++)
         is_text = form[i] == '-' ? uuid.data[i] == '-' : isxdigit(uuid.data[i]) != 0;
-    if (!is_text && uuid.len != 16)
+    return is_text;
+}
+
+void krc_visit_uuid(struct krc_decoding *d, struct krc_bytes uuid)
+{
+    if (!krc_is_uuid_text(uuid) && uuid.len != 16)
         krc_decoding_refuse(d, "not a UUID of 16 bytes or 36 characters");
     KRC_VISIT(d, UUID, .bytes = uuid);
 }

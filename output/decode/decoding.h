@@ -7,6 +7,7 @@
 #define KRC_OUTPUT_DECODE_DECODING_H
 
 #include "base/bytes.h"
+#include "output/decode/type.h"
 #include "output/decode/visitor.h"
 
 struct krc_decoding {
@@ -47,6 +48,7 @@ void krc_visit_real(struct krc_decoding *d, int len, bool little_endian); /* rea
 void krc_visit_uuid(struct krc_decoding *d, struct krc_bytes uuid);       /* checks it */
 
 enum { KRC_UUID_TEXT_SIZE = 37 };
+bool krc_is_uuid_text(struct krc_bytes uuid);
 void krc_uuid_text(char text[KRC_UUID_TEXT_SIZE], const uint8_t bytes[16]);
 
 #endif

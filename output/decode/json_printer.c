@@ -7,16 +7,10 @@
 #include <math.h>
 #include <stdio.h>
 
+#include "base/calendar.h"
 #include "base/json.h"
 #include "base/json_string.h"
 #include "output/decode/decoding.h"
-
-struct printer {
-    struct krc_visitor visitor;
-    struct krc_buffer *out;
-    size_t limit;             /* of `out` */
-    enum krc_value_type last; /* a document begins like the value of a FIELD */
-};
 
 /* ---- Numbers; each function writes into room that was made, and returns the end -------------- */
 
@@ -107,28 +101,14 @@ static char *put_uuid(char *out, const uint8_t bytes[16])
     return stpcpy(out + strlen(out), "\"");
 }
 
-/* ---- ISO 8601; the calendar is computed here, because time_t may have 32 bits ---------------- */
-
-enum { FIRST_DAY = -719162, LAST_DAY = 2932896 }; /* 0001-01-01 and 9999-12-31 */
-
-static int new_year(int year)
-{
-    int past = year - 1;
-    return FIRST_DAY + past * 365 + past / 4 - past / 100 + past / 400;
-}
+/* ---- ISO 8601 -------------------------------------------------------------------------------- */
 
 static char *put_day(char *out, int day)
 {
-    int year = (day - FIRST_DAY) / 365 + 1, month = 0;
-    while (new_year(year) > day)
-        year--;
-    int leap = new_year(year + 1) - new_year(year) - 365;
-    const int lengths[] = {31, 28 + leap, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31};
-    for (day -= new_year(year); day >= lengths[month]; month++)
-        day -= lengths[month];
-    out = put_digits(out, "\"", (uint64_t)year, 4);
-    out = put_digits(out, "-", (uint64_t)month + 1, 2);
-    return put_digits(out, "-", (uint64_t)day + 1, 2);
+    struct krc_date date = krc_date_of(day);
+    out = put_digits(out, "\"", (uint64_t)date.year, 4);
+    out = put_digits(out, "-", (uint64_t)date.month, 2);
+    return put_digits(out, "-", (uint64_t)date.day, 2);
 }
 
 /* A date, a time, or both.  Outside the years 1 to 9999, or outside the day, it is the number. */
@@ -141,7 +121,7 @@ static char *put_moment(char *out, const struct krc_value *value)
     int64_t per_day = has_clock ? 86400 * (int64_t)per_second : 1, rest = value->integer % per_day;
     int64_t day = value->integer / per_day - (rest < 0);
     uint64_t ticks = (uint64_t)(rest < 0 ? rest + per_day : rest), seconds = ticks / per_second;
-    if (has_day ? day < FIRST_DAY || day > LAST_DAY : day != 0)
+    if (has_day ? day < KRC_FIRST_DAY || day > KRC_LAST_DAY : day != 0)
         return put_integer(out, value->integer);
     if (has_day)
         out = put_day(out, (int)day);
@@ -191,7 +171,7 @@ static char *put_short(char *out, const struct krc_value *value)
     }
 }
 
-static int append_text(struct printer *p, const struct krc_value *value, krc_error *error)
+static int append_text(struct krc_json_printer *p, const struct krc_value *value, krc_error *error)
 {
     if (value->type == KRC_VALUE_BYTES)
         return krc_json_base64(p->out, value->bytes, error);
@@ -205,7 +185,7 @@ static int append_text(struct printer *p, const struct krc_value *value, krc_err
 
 static int visit(struct krc_visitor *visitor, const struct krc_value *value, krc_error *error)
 {
-    struct printer *p = (struct printer *)visitor;
+    struct krc_json_printer *p = (struct krc_json_printer *)visitor;
     struct krc_buffer *out = p->out;
     enum krc_value_type type = value->type;
     bool is_end = type >= KRC_VALUE_END_LIST && type <= KRC_VALUE_END_RECORD;
@@ -225,12 +205,17 @@ static int visit(struct krc_visitor *visitor, const struct krc_value *value, krc
                : krc_fail(error, KRC_E_CORRUPT, "the JSON would be too large");
 }
 
+struct krc_json_printer krc_json_printer_to(struct krc_buffer *out, size_t limit)
+{
+    return (struct krc_json_printer){{visit}, out, limit, KRC_VALUE_FIELD};
+}
+
 static inline int print(struct krc_decoder *decoder, enum krc_record_field which,
                         const struct krc_topic_partition *place, const struct krc_record *record,
                         struct krc_decoded_field *field, krc_error *error)
 {
     size_t len = (which == KRC_RECORD_KEY ? record->key : record->value).len;
-    struct printer p = {{visit}, &field->text, krc_decoded_max(len), KRC_VALUE_FIELD};
+    struct krc_json_printer p = krc_json_printer_to(&field->text, krc_decoded_max(len));
     KRC_TRY(krc_decode_field(decoder, which, place, record, &p.visitor, field, error));
     size_t quote = field->is_text; /* strings and UUIDs have no quotes outside of JSON */
     if (field->outcome == KRC_DECODED && !(field->is_text && p.last == KRC_VALUE_STRING))

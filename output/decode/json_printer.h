@@ -6,6 +6,15 @@
 
 #include "output/decode/decoder.h"
 
+/* The visitor that appends one document to a buffer. */
+struct krc_json_printer {
+    struct krc_visitor visitor;
+    struct krc_buffer *out;
+    size_t limit;             /* of `out` */
+    enum krc_value_type last; /* a document begins like the value of a FIELD */
+};
+struct krc_json_printer krc_json_printer_to(struct krc_buffer *out, size_t limit);
+
 /* Begins all zero, and is reused for the records of one thread. */
 struct krc_decoded {
     struct krc_decoded_field key, value;

@@ -43,3 +43,16 @@ void krc_decode_pack(struct krc_decoding *d, const char *letters)
     if (is_list)
         KRC_VISIT(d, END_LIST);
 }
+
+void krc_describe_pack(const void *letters, struct krc_types *types, struct krc_type *type)
+{
+    static const enum krc_type_kind kinds[] = {KRC_TYPE_INT32,  KRC_TYPE_INT32,  KRC_TYPE_INT32,
+                                               KRC_TYPE_INT64,  KRC_TYPE_INT32,  KRC_TYPE_INT32,
+                                               KRC_TYPE_INT64,  KRC_TYPE_UINT64, KRC_TYPE_FLOAT,
+                                               KRC_TYPE_DOUBLE, KRC_TYPE_STRING, KRC_TYPE_STRING};
+    static const char values[] = VALUES;
+    const char *first = strpbrk(letters, values);
+    (void)types;
+    type->kind =
+        strpbrk(first + 1, values) != NULL ? KRC_TYPE_JSON : kinds[strchr(values, *first) - values];
+}

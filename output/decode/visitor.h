@@ -43,6 +43,7 @@ struct krc_value {
         double real;
         int64_t integer;
         struct krc_bytes bytes; /* valid during the call */
+        const char *name;       /* of a RECORD's type; NULL: none */
     };
 };
 

@@ -1,0 +1,91 @@
+/*
+ * Lays out the columns of a type.  Members of lists and maps get the names that Parquet expects.
+ */
+#include "output/columns/column.h"
+
+#include <stdlib.h>
+
+static size_t span_of(const struct krc_type *type)
+{
+    size_t span = type->kind == KRC_TYPE_MAP ? 2 : 1;
+    for (const struct krc_type *member = type->first; member != NULL; member = member->next)
+        span += span_of(member);
+    return span;
+}
+
+/* Returns the column after those of the type. */
+static struct krc_column *lay_out(struct krc_column *c, const struct krc_type *type,
+                                  const char *name, const struct krc_column *parent)
+{
+    static const struct krc_type key = {.kind = KRC_TYPE_STRING, .is_required = true};
+    struct krc_column *next = c + 1;
+    *c = (struct krc_column){*type, parent, .name_len = strlen(name)};
+    c->type.name = name;
+    c->type.first = c->type.next = NULL;
+    if (parent != NULL) {
+        bool is_item = parent->type.kind != KRC_TYPE_RECORD;
+        c->defined = (uint8_t)(parent->defined + is_item + !type->is_required);
+        c->repeated = (uint8_t)(parent->repeated + is_item);
+    }
+    if (type->kind == KRC_TYPE_MAP)
+        next = lay_out(lay_out(next, &key, "key", c), type->first, "value", c);
+    else if (type->kind == KRC_TYPE_LIST)
+        next = lay_out(next, type->first, "element", c);
+    else
+        for (const struct krc_type *field = type->first; field != NULL; field = field->next)
+            next = lay_out(next, field, field->name, c);
+    c->span = (size_t)(next - c);
+    return next;
+}
+
+struct krc_column *krc_columns_new(const struct krc_type *row)
+{
+    struct krc_column *columns = malloc(span_of(row) * sizeof *columns);
+    if (columns != NULL)
+        lay_out(columns, row, row->name, NULL);
+    return columns;
+}
+
+void krc_columns_free(struct krc_column *row)
+{
+    for (size_t i = 0; row != NULL && i < row->span; i++) {
+        free(row[i].numbers);
+        krc_buffer_free(&row[i].bytes);
+    }
+    free(row);
+}
+
+int krc_columns_check(const struct krc_column *row, krc_error *error)
+{
+    for (size_t i = 0; i < row->span; i++)
+        if (row[i].has_failed)
+            return krc_fail(error, KRC_E_NOMEM, "out of memory for the column %s",
+                            row[i].type.name);
+    return KRC_OK;
+}
+
+void krc_column_clear(struct krc_column *leaf)
+{
+    enum { KEPT_BYTES = 2 << 20 };
+    krc_buffer_trim(&leaf->bytes, KEPT_BYTES);
+    leaf->entries = leaf->values = leaf->bytes.len = 0;
+}
+
+/* One allocation has the numbers, and then both kinds of levels. */
+bool krc_column_grow(struct krc_column *leaf)
+{
+    size_t before = leaf->capacity, capacity = before > 0 ? 2 * before : 16, size;
+    int64_t *numbers = __builtin_mul_overflow(capacity, sizeof *numbers + 2, &size)
+                           ? NULL
+                           : realloc(leaf->numbers, size);
+    if (numbers == NULL) {
+        leaf->has_failed = true;
+        return false;
+    }
+    leaf->numbers = numbers;
+    leaf->capacity = capacity;
+    leaf->repetitions = memcpy(numbers + capacity, numbers + before, before);
+    leaf->definitions =
+        memcpy(leaf->repetitions + capacity, (uint8_t *)(numbers + before) + before, before);
+    return true;
+}
