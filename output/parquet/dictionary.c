@@ -1,0 +1,140 @@
+/*
+ * A hash table with linear probing.  Files must not depend on chance, so the hash has no secret.
+ * Instead, strings that were chosen to collide close the dictionary.
+ */
+#include "output/parquet/dictionary.h"
+
+#include <stdlib.h>
+
+#include "base/crc.h"
+#include "output/parquet/encodings.h"
+
+enum {
+    PAGE_BYTES_MAX = 1 << 20,
+    STRINGS_MAX = 1 << 17,
+    PROBES_MAX = 128,
+    LENGTH_BYTES = 4,
+};
+
+struct krc_pq_slot {
+    uint32_t at; /* of the string in the page; 0: the slot is free */
+    uint32_t index;
+};
+
+static struct krc_bytes string_at(const struct krc_pq_dictionary *d, uint32_t at)
+{
+    const uint8_t *length = d->page.data + at - LENGTH_BYTES;
+    return (struct krc_bytes){d->page.data + at,
+                              (size_t)(length[0] | length[1] << 8 | length[2] << 16)};
+}
+
+static bool are_equal(struct krc_bytes a, struct krc_bytes b)
+{
+    return a.len == b.len && memcmp(a.data, b.data, a.len) == 0;
+}
+
+/* The string's slot, or the free one for it; NULL: there are too many collisions. */
+static struct krc_pq_slot *find(const struct krc_pq_dictionary *d, struct krc_bytes string)
+{
+    uint32_t hash = krc_crc32c(0, string.data, string.len) * UINT32_C(0x9e3779b1) >> 12;
+    for (uint32_t i = 0; i < PROBES_MAX; i++) {
+        struct krc_pq_slot *slot = &d->slots[(hash + i) & (d->capacity - 1)];
+        if (slot->at == 0 || are_equal(string_at(d, slot->at), string))
+            return slot;
+    }
+    return NULL;
+}
+
+/* These return 1, or 0 if the dictionary is full. */
+static int grow(struct krc_pq_dictionary *d, krc_error *error)
+{
+    if (d->count == STRINGS_MAX)
+        return 0;
+    free(d->slots);
+    d->capacity = d->capacity > 0 ? 4 * d->capacity : 64;
+    if ((d->slots = calloc(d->capacity, sizeof *d->slots)) == NULL)
+        return krc_fail_nomem(error, d->capacity * sizeof *d->slots);
+    for (uint32_t i = 0, at = LENGTH_BYTES; i < d->count; i++) {
+        struct krc_bytes string = string_at(d, at);
+        struct krc_pq_slot *slot = find(d, string);
+        if (slot == NULL)
+            return 0;
+        *slot = (struct krc_pq_slot){at, i};
+        at += (uint32_t)string.len + LENGTH_BYTES;
+    }
+    return 1;
+}
+
+static int index_of(struct krc_pq_dictionary *d, struct krc_bytes string, uint32_t *index,
+                    krc_error *error)
+{
+    int rc = 2 * d->count < d->capacity ? 1 : grow(d, error);
+    if (rc <= 0)
+        return rc;
+    struct krc_pq_slot *slot = find(d, string);
+    size_t at = d->page.len + LENGTH_BYTES;
+    if (slot == NULL || (slot->at == 0 && at + string.len > PAGE_BYTES_MAX))
+        return 0;
+    if (slot->at == 0) {
+        KRC_TRY(krc_buffer_reserve(&d->page, at + string.len, error));
+        memcpy(krc_pq_little_endian(d->page.data + d->page.len, string.len, LENGTH_BYTES),
+               string.data, string.len);
+        d->page.len = at + string.len;
+        *slot = (struct krc_pq_slot){(uint32_t)at, d->count++};
+    }
+    *index = slot->index;
+    return 1;
+}
+
+static bool is_constant(const struct krc_column *leaf, const uint8_t *bytes)
+{
+    size_t len = (size_t)leaf->numbers[0];
+    return memcmp(leaf->numbers, leaf->numbers + 1, (leaf->values - 1) * sizeof(int64_t)) == 0 &&
+           memcmp(bytes, bytes + len, leaf->bytes.len - len) == 0;
+}
+
+static int index_all(struct krc_pq_dictionary *d, const struct krc_column *leaf, uint32_t *indexes,
+                     krc_error *error)
+{
+    const uint8_t *bytes = leaf->bytes.len > 0 ? leaf->bytes.data : (const uint8_t *)"";
+    size_t different = is_constant(leaf, bytes) ? 1 : leaf->values, i = 0;
+    for (; i < different; bytes += leaf->numbers[i++]) {
+        struct krc_bytes string = {bytes, (size_t)leaf->numbers[i]};
+        int rc = index_of(d, string, &indexes[i], error);
+        if (rc <= 0)
+            return rc;
+    }
+    for (uint32_t first = indexes[0]; i < leaf->values; i++)
+        indexes[i] = first;
+    return 1;
+}
+
+/* A page that is the only one pays if half of its values are repeats.  Of several pages, the first
+ * has the fewest, so a few repeats promise many. */
+static bool pays(size_t values, size_t distinct, bool is_last)
+{
+    return values - distinct > values / (is_last ? 2 : 32);
+}
+
+int krc_pq_look_up(struct krc_pq_dictionary *d, const struct krc_column *leaf, bool is_last,
+                   uint32_t *indexes, krc_error *error)
+{
+    uint32_t count = d->count;
+    size_t len = d->page.len;
+    int rc = d->is_closed ? 0 : index_all(d, leaf, indexes, error);
+    if (rc < 0 || (rc > 0 && (count > 0 || pays(leaf->values, d->count, is_last))))
+        return rc;
+    free(d->slots);
+    d->page.len = len;
+    if (len == 0)
+        krc_buffer_free(&d->page);
+    *d = (struct krc_pq_dictionary){d->page, count, .is_closed = true};
+    return 0;
+}
+
+void krc_pq_dictionary_clear(struct krc_pq_dictionary *d)
+{
+    krc_buffer_free(&d->page);
+    free(d->slots);
+    *d = (struct krc_pq_dictionary){0};
+}

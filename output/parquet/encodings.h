@@ -1,0 +1,44 @@
+/*
+ * How Parquet packs numbers (Encodings.md of apache/parquet-format).  Each function writes into room
+ * that was made, and returns the end.
+ */
+#ifndef KRC_OUTPUT_PARQUET_ENCODINGS_H
+#define KRC_OUTPUT_PARQUET_ENCODINGS_H
+
+#include <stddef.h>
+#include <stdint.h>
+
+enum krc_pq_encoding {
+    KRC_PQ_PLAIN = 0,
+    KRC_PQ_RLE = 3,
+    KRC_PQ_DELTA_BINARY_PACKED = 5,
+    KRC_PQ_DELTA_LENGTH_BYTE_ARRAY = 6,
+    KRC_PQ_RLE_DICTIONARY = 8,
+};
+
+/* The room for any encoding of `count` numbers of `size` bytes. */
+static inline size_t krc_pq_room(size_t count, size_t size)
+{
+    return count * (size + 1) + 512;
+}
+
+static inline int krc_pq_width(uint64_t largest)
+{
+    return largest == 0 ? 0 : 64 - __builtin_clzll(largest);
+}
+
+uint8_t *krc_pq_varint(uint8_t *out, uint64_t number);
+uint8_t *krc_pq_zigzag(uint8_t *out, int64_t number);
+uint8_t *krc_pq_little_endian(uint8_t *out, uint64_t number, size_t size);
+
+/* Numbers of `width` bits, from the lowest bit of each byte on.  That is also their PLAIN form. */
+uint8_t *krc_pq_pack(uint8_t *out, const int64_t *numbers, size_t count, int width);
+
+/* The hybrid of runs and packed groups.  Levels get their length in front. */
+uint8_t *krc_pq_levels(uint8_t *out, const uint8_t *levels, size_t count, int largest);
+uint8_t *krc_pq_indexes(uint8_t *out, const uint32_t *indexes, size_t count, uint32_t largest);
+
+/* DELTA_BINARY_PACKED, for numbers of 4 or 8 bytes; there is at least one. */
+uint8_t *krc_pq_deltas(uint8_t *out, const int64_t *numbers, size_t count, size_t size);
+
+#endif

@@ -1,0 +1,38 @@
+/*
+ * What follows the row groups of a file: column indexes, offset indexes and FileMetaData.
+ */
+#ifndef KRC_OUTPUT_PARQUET_FOOTER_H
+#define KRC_OUTPUT_PARQUET_FOOTER_H
+
+#include "output/parquet/page.h"
+
+/* A leaf's part of a row group. */
+struct krc_pq_chunk {
+    const struct krc_column *leaf;
+    int64_t rows, position;
+    struct krc_pq_page dictionary; /* all zero: none */
+    struct krc_pq_page *pages;
+    size_t page_count;
+    struct krc_pq_range {
+        int64_t position, len;
+    } column_index, offset_index; /* the footer's own */
+};
+
+struct krc_pq_property {
+    const char *name, *value;
+};
+
+struct krc_pq_footer {
+    const struct krc_column *row;
+    int codec; /* enum krc_codec */
+    size_t leaves;
+    struct krc_pq_chunk *chunks; /* so many for each row group */
+    size_t chunk_count;
+    int64_t position; /* of the next byte in the file */
+};
+
+/* `t` is empty.  Returns the length of FileMetaData. */
+size_t krc_pq_put_footer(struct krc_thrift *t, struct krc_pq_footer *footer,
+                         const struct krc_pq_property *properties, size_t count);
+
+#endif

@@ -1,0 +1,141 @@
+/*
+ *   page        PageHeader, compressed body
+ *   data page   repetition levels, definition levels, the values that are not null
+ */
+#include "output/parquet/page.h"
+
+#include <lz4.h>
+
+#include "base/crc.h"
+#include "output/parquet/schema.h"
+
+enum page_type { DATA_PAGE = 0, DICTIONARY_PAGE = 2 };
+
+/* Parquet has bare blocks of LZ4, not the frames of Kafka. */
+static int compress_lz4(struct krc_bytes in, struct krc_buffer *out, krc_error *error)
+{
+    int room = LZ4_compressBound((int)in.len);
+    KRC_TRY(krc_buffer_reserve(out, (size_t)room, error));
+    out->len =
+        (size_t)LZ4_compress_default((const char *)in.data, (char *)out->data, (int)in.len, room);
+    return KRC_OK;
+}
+
+static int compress_body(struct krc_pq_pager *p, krc_error *error)
+{
+    const struct krc_compression *how = &p->how;
+    if (p->body.len > LZ4_MAX_INPUT_SIZE) /* so that any result has a length of 31 bits */
+        return krc_fail(error, KRC_E_TOO_LARGE,
+                        "a record of 2 GB does not fit into a page of Parquet: use another format");
+    if (how->codec == KRC_NONE)
+        return KRC_OK;
+    KRC_TRY(how->codec == KRC_LZ4 ? compress_lz4(p->body, &p->compressed, error)
+                                  : krc_compress(how->worker.codecs, how->codec, how->level,
+                                                 p->body, &p->compressed, error));
+    p->body = (struct krc_bytes){p->compressed.data, p->compressed.len};
+    return KRC_OK;
+}
+
+static int finish_page(struct krc_pq_pager *p, enum page_type type, const struct krc_buffer *plain,
+                       struct krc_pq_page *page, krc_error *error)
+{
+    struct krc_thrift *t = &p->header;
+    p->body = (struct krc_bytes){plain->data, plain->len};
+    KRC_TRY(compress_body(p, error));
+    t->bytes.len = 0;
+    krc_thrift_begin(t, KRC_THRIFT_ITEM);
+    krc_thrift_i32(t, 1, type);
+    krc_thrift_i32(t, 2, (int64_t)plain->len);
+    krc_thrift_i32(t, 3, (int64_t)p->body.len);
+    krc_thrift_i32(t, 4, krc_crc32(0, p->body.data, p->body.len));
+    krc_thrift_begin(t, type == DATA_PAGE ? 5 : 7);
+    krc_thrift_i32(t, 1, page->entries);
+    krc_thrift_i32(t, 2, page->encoding);
+    if (type == DATA_PAGE) { /* the encodings of both kinds of levels */
+        krc_thrift_i32(t, 3, KRC_PQ_RLE);
+        krc_thrift_i32(t, 4, KRC_PQ_RLE);
+    }
+    krc_thrift_end(t);
+    krc_thrift_end(t);
+    page->plain_bytes = (int64_t)(t->bytes.len + plain->len);
+    page->stored_bytes = (int64_t)(t->bytes.len + p->body.len);
+    return krc_thrift_check(t, error);
+}
+
+/* Returns an enum krc_pq_encoding. */
+static int choose_encoding(struct krc_pq_pager *p, const struct krc_column *leaf,
+                           struct krc_pq_dictionary *dictionary, bool is_last, krc_error *error)
+{
+    enum krc_pq_type type = krc_pq_type_of(leaf);
+    if (leaf->values == 0)
+        return KRC_PQ_PLAIN;
+    if (type != KRC_PQ_BYTE_ARRAY)
+        return type == KRC_PQ_INT32 || type == KRC_PQ_INT64 ? KRC_PQ_DELTA_BINARY_PACKED
+                                                            : KRC_PQ_PLAIN;
+    KRC_TRY(krc_buffer_reserve(&p->indexes, leaf->values * sizeof(uint32_t), error));
+    int rc = krc_pq_look_up(dictionary, leaf, is_last, (uint32_t *)p->indexes.data, error);
+    KRC_TRY(rc);
+    return rc > 0 ? KRC_PQ_RLE_DICTIONARY : KRC_PQ_DELTA_LENGTH_BYTE_ARRAY;
+}
+
+static uint8_t *put_values(uint8_t *out, const struct krc_column *leaf, int encoding)
+{
+    static const int plain_widths[KRC_PQ_FIXED_LEN_BYTE_ARRAY + 1] = {
+        [KRC_PQ_BOOLEAN] = 1, [KRC_PQ_FLOAT] = 32, [KRC_PQ_DOUBLE] = 64};
+    enum krc_pq_type type = krc_pq_type_of(leaf);
+    if (encoding == KRC_PQ_PLAIN)
+        out = krc_pq_pack(out, leaf->numbers, leaf->values, plain_widths[type]);
+    else
+        out = krc_pq_deltas(out, leaf->numbers, leaf->values, type == KRC_PQ_INT64 ? 8 : 4);
+    if (leaf->bytes.len > 0)
+        memcpy(out, leaf->bytes.data, leaf->bytes.len);
+    return out + leaf->bytes.len;
+}
+
+static void find_bounds(const struct krc_column *leaf, struct krc_pq_page *page)
+{
+    int64_t min = INT64_MAX, max = INT64_MIN;
+    for (size_t i = 0; i < leaf->values; i++) {
+        min = leaf->numbers[i] < min ? leaf->numbers[i] : min;
+        max = leaf->numbers[i] > max ? leaf->numbers[i] : max;
+    }
+    page->min = min;
+    page->max = max;
+}
+
+int krc_pq_data_page(struct krc_pq_pager *p, const struct krc_column *leaf,
+                     struct krc_pq_dictionary *dictionary, bool is_last, struct krc_pq_page *page,
+                     krc_error *error)
+{
+    size_t room = 2 * krc_pq_room(leaf->entries, 1) + krc_pq_room(leaf->values, sizeof(int64_t));
+    int encoding = choose_encoding(p, leaf, dictionary, is_last, error);
+    KRC_TRY(encoding);
+    KRC_TRY(krc_buffer_reserve(&p->plain, room + leaf->bytes.len, error));
+    uint8_t *out = krc_pq_levels(p->plain.data, leaf->repetitions, leaf->entries, leaf->repeated);
+    out = krc_pq_levels(out, leaf->definitions, leaf->entries, leaf->defined);
+    if (encoding == KRC_PQ_RLE_DICTIONARY)
+        out = krc_pq_indexes(out, (uint32_t *)p->indexes.data, leaf->values, dictionary->count - 1);
+    else
+        out = put_values(out, leaf, encoding);
+    p->plain.len = (size_t)(out - p->plain.data);
+    *page = (struct krc_pq_page){(enum krc_pq_encoding)encoding, .entries = (int64_t)leaf->entries,
+                                 .values = (int64_t)leaf->values};
+    if (krc_pq_bound_size(leaf) > 0)
+        find_bounds(leaf, page);
+    return finish_page(p, DATA_PAGE, &p->plain, page, error);
+}
+
+int krc_pq_dictionary_page(struct krc_pq_pager *p, const struct krc_pq_dictionary *dictionary,
+                           struct krc_pq_page *page, krc_error *error)
+{
+    *page = (struct krc_pq_page){KRC_PQ_PLAIN, .entries = dictionary->count};
+    return finish_page(p, DICTIONARY_PAGE, &dictionary->page, page, error);
+}
+
+void krc_pq_pager_trim(struct krc_pq_pager *p, size_t kept)
+{
+    krc_buffer_trim(&p->header.bytes, kept);
+    krc_buffer_trim(&p->indexes, kept);
+    krc_buffer_trim(&p->plain, kept);
+    krc_buffer_trim(&p->compressed, kept);
+}

@@ -1,0 +1,39 @@
+/*
+ * Encodes and compresses pages.  Data pages are of version 1, which all readers know.
+ */
+#ifndef KRC_OUTPUT_PARQUET_PAGE_H
+#define KRC_OUTPUT_PARQUET_PAGE_H
+
+#include "kafka/records/compress.h"
+#include "output/parquet/dictionary.h"
+#include "output/parquet/encodings.h"
+#include "output/parquet/thrift.h"
+
+/* What the footer says of a page. */
+struct krc_pq_page {
+    enum krc_pq_encoding encoding;
+    int64_t entries, values;
+    int64_t min, max;                  /* if there are values, and krc_pq_bound_size is not 0 */
+    int64_t plain_bytes, stored_bytes; /* both with the header */
+    int64_t first_row;                 /* in its row group; the caller sets it */
+};
+
+/* Begins all zero, but for `how`.  The last page is `header.bytes` and then `body`. */
+struct krc_pq_pager {
+    struct krc_compression how;
+    struct krc_thrift header;
+    struct krc_bytes body;
+    struct krc_buffer indexes, plain, compressed;
+};
+
+/* Of all entries of the leaf; `is_last`: of its chunk. */
+int krc_pq_data_page(struct krc_pq_pager *p, const struct krc_column *leaf,
+                     struct krc_pq_dictionary *dictionary, bool is_last, struct krc_pq_page *page,
+                     krc_error *error) KRC_MUST_USE;
+int krc_pq_dictionary_page(struct krc_pq_pager *p, const struct krc_pq_dictionary *dictionary,
+                           struct krc_pq_page *page, krc_error *error) KRC_MUST_USE;
+
+/* Frees the buffers that have more than `kept` bytes. */
+void krc_pq_pager_trim(struct krc_pq_pager *p, size_t kept);
+
+#endif

@@ -1,0 +1,158 @@
+/*
+ *   file        "PAR1", row groups, footer, length of its metadata, "PAR1"
+ *   row group   a chunk for each leaf: its dictionary page, if any, and its data pages
+ *
+ * Rows fill all leaves at once, so compressed pages wait in spools until their row group ends.
+ */
+#include "output/parquet/writer.h"
+
+#include "base/vec.h"
+
+enum {
+    PAGE_ROWS = 16 << 10, /* an index can skip no finer than this */
+    PAGE_BYTES = 960 << 10,
+    ALL_PAGES_BYTES = 4 << 20, /* of a wide row's leaves together */
+    GROUP_ROWS = 1 << 20,
+    GROUP_BYTES = 66 << 20, /* a file of the default size has two */
+    LOOK_ROWS = 256,        /* the sizes are looked at after so many rows or bytes */
+    LOOK_BYTES = 32 << 10,
+    KEPT_BYTES = 4 << 20,
+};
+
+struct open_chunk {
+    struct krc_column *leaf;
+    struct krc_pq_dictionary dictionary;
+    struct krc_spool spool;
+    struct krc_pq_chunk chunk; /* its `rows` are those in pages */
+};
+
+struct krc_pq_writer {
+    struct krc_stream *out;
+    struct krc_pq_pager pager;
+    struct krc_pq_footer footer;
+    int64_t rows, bytes, looked_at_bytes; /* of the row group */
+    struct open_chunk chunks[];
+};
+
+static int emit(struct krc_pq_writer *w, const void *bytes, size_t len, krc_error *error)
+{
+    w->footer.position += (int64_t)len;
+    return krc_buffer_append(&w->out->plain, bytes, len, error);
+}
+
+int krc_pq_writer_new(struct krc_pq_writer **writer, struct krc_column *row,
+                      const struct krc_compression *how, struct krc_scratch *scratch,
+                      struct krc_stream *out, krc_error *error)
+{
+    struct krc_pq_writer *w = *writer = calloc(1, sizeof *w + row->span * sizeof *w->chunks);
+    if (w == NULL)
+        return krc_fail_nomem(error, row->span * sizeof *w->chunks);
+    w->out = out;
+    w->pager.how = *how;
+    w->footer = (struct krc_pq_footer){row, .codec = how->codec};
+    for (struct krc_column *c = row; c < row + row->span; c++)
+        if (c->span == 1)
+            w->chunks[w->footer.leaves++] = (struct open_chunk){c, .spool.scratch = scratch};
+    return emit(w, "PAR1", 4, error);
+}
+
+void krc_pq_writer_free(struct krc_pq_writer *w)
+{
+    if (w == NULL)
+        return;
+    for (size_t i = 0; i < w->footer.leaves; i++) {
+        krc_pq_dictionary_clear(&w->chunks[i].dictionary);
+        krc_spool_clear(&w->chunks[i].spool);
+        free(w->chunks[i].chunk.pages);
+    }
+    for (size_t i = 0; i < w->footer.chunk_count; i++)
+        free(w->footer.chunks[i].pages);
+    free(w->footer.chunks);
+    krc_pq_pager_trim(&w->pager, 0);
+    free(w);
+}
+
+static int end_page(struct krc_pq_writer *w, struct open_chunk *c, bool is_last, krc_error *error)
+{
+    struct krc_pq_pager *p = &w->pager;
+    KRC_TRY(krc_columns_check(c->leaf, error));
+    if (c->chunk.rows == w->rows)
+        return KRC_OK;
+    KRC_TRY(KRC_GROW(c->chunk.pages, c->chunk.page_count, error));
+    struct krc_pq_page *page = &c->chunk.pages[c->chunk.page_count++];
+    KRC_TRY(krc_pq_data_page(p, c->leaf, &c->dictionary, is_last, page, error));
+    page->first_row = c->chunk.rows;
+    c->chunk.rows = w->rows;
+    krc_column_clear(c->leaf);
+    KRC_TRY(krc_spool_append(&c->spool, p->header.bytes.data, p->header.bytes.len, error));
+    KRC_TRY(krc_spool_append(&c->spool, p->body.data, p->body.len, error));
+    krc_pq_pager_trim(p, KEPT_BYTES);
+    return KRC_OK;
+}
+
+static int end_chunk(struct krc_pq_writer *w, struct open_chunk *c, krc_error *error)
+{
+    struct krc_pq_footer *footer = &w->footer;
+    int rc;
+    KRC_TRY(end_page(w, c, true, error));
+    c->chunk.leaf = c->leaf;
+    c->chunk.position = footer->position;
+    if (c->dictionary.count > 0) {
+        KRC_TRY(krc_pq_dictionary_page(&w->pager, &c->dictionary, &c->chunk.dictionary, error));
+        KRC_TRY(emit(w, w->pager.header.bytes.data, w->pager.header.bytes.len, error));
+        KRC_TRY(emit(w, w->pager.body.data, w->pager.body.len, error));
+    }
+    krc_pq_dictionary_clear(&c->dictionary);
+    KRC_TRY(KRC_GROW(footer->chunks, footer->chunk_count, error));
+    footer->chunks[footer->chunk_count++] = c->chunk;
+    c->chunk = (struct krc_pq_chunk){0};
+    footer->position += krc_spool_length(&c->spool);
+    while ((rc = krc_spool_take(&c->spool, &w->out->plain, error)) > 0)
+        KRC_TRY(krc_stream_spill(w->out, error));
+    return rc;
+}
+
+static int end_group(struct krc_pq_writer *w, krc_error *error)
+{
+    for (size_t i = 0; w->rows > 0 && i < w->footer.leaves; i++)
+        KRC_TRY(end_chunk(w, &w->chunks[i], error));
+    w->rows = w->bytes = w->looked_at_bytes = 0;
+    return KRC_OK;
+}
+
+static int end_full_pages(struct krc_pq_writer *w, krc_error *error)
+{
+    struct open_chunk *c, *end = w->chunks + w->footer.leaves;
+    size_t total = 0;
+    for (c = w->chunks; c < end; c++)
+        total += krc_column_size(c->leaf);
+    for (c = w->chunks; c < end; c++)
+        if (total >= ALL_PAGES_BYTES || w->rows - c->chunk.rows >= PAGE_ROWS ||
+            c->leaf->bytes.len >= PAGE_BYTES)
+            KRC_TRY(end_page(w, c, false, error));
+    return KRC_OK;
+}
+
+int krc_pq_end_row(struct krc_pq_writer *w, size_t size, krc_error *error)
+{
+    w->bytes += (int64_t)size;
+    if (++w->rows % LOOK_ROWS != 0 && w->bytes - w->looked_at_bytes < LOOK_BYTES)
+        return KRC_OK;
+    w->looked_at_bytes = w->bytes;
+    return w->rows >= GROUP_ROWS || w->bytes >= GROUP_BYTES ? end_group(w, error)
+                                                            : end_full_pages(w, error);
+}
+
+int krc_pq_end_file(struct krc_pq_writer *w, const struct krc_pq_property *properties, size_t count,
+                    krc_error *error)
+{
+    struct krc_thrift *t = &w->pager.header;
+    uint8_t len[4];
+    KRC_TRY(end_group(w, error));
+    t->bytes.len = 0;
+    krc_pq_little_endian(len, krc_pq_put_footer(t, &w->footer, properties, count), sizeof len);
+    KRC_TRY(krc_thrift_check(t, error));
+    KRC_TRY(emit(w, t->bytes.data, t->bytes.len, error));
+    KRC_TRY(emit(w, len, sizeof len, error));
+    return emit(w, "PAR1", 4, error);
+}

@@ -1,0 +1,26 @@
+/*
+ * Writes columns as one Parquet file, after the specification in apache/parquet-format.  It knows
+ * nothing of Kafka.  Where pages and row groups end depends on the rows alone.
+ */
+#ifndef KRC_OUTPUT_PARQUET_WRITER_H
+#define KRC_OUTPUT_PARQUET_WRITER_H
+
+#include "output/parquet/footer.h"
+#include "output/targets/spool.h"
+#include "output/targets/stream.h"
+
+struct krc_pq_writer;
+
+/* The stream's file has begun.  Free the writer also after a failure. */
+int krc_pq_writer_new(struct krc_pq_writer **writer, struct krc_column *row,
+                      const struct krc_compression *how, struct krc_scratch *scratch,
+                      struct krc_stream *out, krc_error *error) KRC_MUST_USE;
+void krc_pq_writer_free(struct krc_pq_writer *writer);
+
+/* After a row of about `size` bytes was put into the columns. */
+int krc_pq_end_row(struct krc_pq_writer *writer, size_t size, krc_error *error) KRC_MUST_USE;
+
+int krc_pq_end_file(struct krc_pq_writer *writer, const struct krc_pq_property *properties,
+                    size_t count, krc_error *error) KRC_MUST_USE;
+
+#endif

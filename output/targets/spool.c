@@ -1,0 +1,184 @@
+/*
+ * Blocks have numbers: the low ones are in memory, the others in the file.  One table links the
+ * blocks of each spool, and the free ones.  So a gigabyte in the file costs 256 KiB of memory.
+ */
+#include "output/targets/spool.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <pthread.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "base/vec.h"
+
+#define NO_BLOCK UINT32_MAX
+
+struct krc_scratch {
+    const char *directory;
+    uint32_t memory_blocks;
+    pthread_mutex_t mutex; /* for what follows */
+    int fd;                /* -1: not needed yet */
+    uint32_t count, *next; /* all blocks */
+    uint32_t free_in_memory, free_in_file;
+    uint8_t *memory[]; /* each is allocated at its first use, by the block's owner */
+};
+
+struct krc_scratch *krc_scratch_new(const char *directory, int64_t memory_bytes)
+{
+    uint32_t blocks = (uint32_t)(memory_bytes / KRC_SPOOL_BLOCK);
+    struct krc_scratch *s = calloc(1, sizeof *s + blocks * sizeof *s->memory);
+    if (s == NULL)
+        return NULL;
+    s->directory = directory;
+    s->memory_blocks = blocks;
+    s->fd = -1;
+    s->free_in_memory = s->free_in_file = NO_BLOCK;
+    pthread_mutex_init(&s->mutex, NULL);
+    return s;
+}
+
+void krc_scratch_free(struct krc_scratch *s)
+{
+    if (s == NULL)
+        return;
+    for (uint32_t i = 0; i < s->memory_blocks; i++)
+        free(s->memory[i]);
+    if (s->fd >= 0)
+        close(s->fd);
+    pthread_mutex_destroy(&s->mutex);
+    free(s->next);
+    free(s);
+}
+
+static int open_nameless(const char *directory)
+{
+    char path[4200];
+    int fd;
+#ifdef O_TMPFILE
+    fd = open(directory, O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
+    if (fd >= 0 || (errno != EOPNOTSUPP && errno != EISDIR))
+        return fd;
+#endif
+    snprintf(path, sizeof path, "%s/.krc-scratch-XXXXXX", directory);
+    if ((fd = mkostemp(path, O_CLOEXEC)) >= 0)
+        unlink(path);
+    return fd;
+}
+
+/* ---- Blocks ---------------------------------------------------------------------------------- */
+
+static int allocate(struct krc_scratch *s, uint32_t *block, krc_error *error)
+{
+    uint32_t *list = s->free_in_memory != NO_BLOCK ? &s->free_in_memory : &s->free_in_file;
+    if (*list != NO_BLOCK) {
+        *block = *list;
+        *list = s->next[*block];
+        return KRC_OK;
+    }
+    if (s->count >= s->memory_blocks && s->fd < 0 && (s->fd = open_nameless(s->directory)) < 0)
+        return krc_fail_errno(error, "cannot create a scratch file in %s", s->directory);
+    KRC_TRY(KRC_GROW(s->next, s->count, error));
+    *block = s->count++;
+    return KRC_OK;
+}
+
+static int add_block(struct krc_spool *spool, krc_error *error)
+{
+    struct krc_scratch *s = spool->scratch;
+    uint32_t block = NO_BLOCK;
+    pthread_mutex_lock(&s->mutex);
+    int rc = allocate(s, &block, error);
+    if (rc >= 0) {
+        *(spool->blocks++ > 0 ? &s->next[spool->last] : &spool->first) = block;
+        spool->last = block;
+    }
+    pthread_mutex_unlock(&s->mutex);
+    return rc;
+}
+
+static void drop_block(struct krc_spool *spool)
+{
+    struct krc_scratch *s = spool->scratch;
+    uint32_t block = spool->first;
+    uint32_t *list = block < s->memory_blocks ? &s->free_in_memory : &s->free_in_file;
+    pthread_mutex_lock(&s->mutex);
+    spool->first = --spool->blocks > 0 ? s->next[block] : NO_BLOCK;
+    s->next[block] = *list;
+    *list = block;
+    pthread_mutex_unlock(&s->mutex);
+}
+
+/* Writes `from` to a block of the file, or reads it into `to`. */
+static int transfer(const struct krc_scratch *s, uint32_t block, const uint8_t *from, uint8_t *to,
+                    krc_error *error)
+{
+    for (size_t done = 0; done < KRC_SPOOL_BLOCK;) {
+        off_t at = (off_t)(block - s->memory_blocks) * KRC_SPOOL_BLOCK + (off_t)done;
+        errno = EIO; /* if the file ends early */
+        ssize_t n = from != NULL ? pwrite(s->fd, from + done, KRC_SPOOL_BLOCK - done, at)
+                                 : pread(s->fd, to + done, KRC_SPOOL_BLOCK - done, at);
+        if (n <= 0 && errno != EINTR)
+            return krc_fail_errno(error, "cannot %s the scratch file in %s",
+                                  from != NULL ? "write" : "read", s->directory);
+        done += n > 0 ? (size_t)n : 0;
+    }
+    return KRC_OK;
+}
+
+static int store_tail(struct krc_spool *spool, krc_error *error)
+{
+    struct krc_scratch *s = spool->scratch;
+    KRC_TRY(add_block(spool, error));
+    spool->tail.len = 0;
+    if (spool->last >= s->memory_blocks)
+        return transfer(s, spool->last, spool->tail.data, NULL, error);
+    uint8_t *unused = s->memory[spool->last];
+    s->memory[spool->last] = spool->tail.data;
+    spool->tail = (struct krc_buffer){unused, 0, unused != NULL ? KRC_SPOOL_BLOCK : 0};
+    return KRC_OK;
+}
+
+/* ---- Spools ---------------------------------------------------------------------------------- */
+
+int krc_spool_append(struct krc_spool *spool, const void *data, size_t len, krc_error *error)
+{
+    struct krc_buffer *tail = &spool->tail;
+    for (size_t done = 0, n; done < len; done += n) {
+        n = len - done < KRC_SPOOL_BLOCK - tail->len ? len - done : KRC_SPOOL_BLOCK - tail->len;
+        if (tail->len + n > tail->capacity)
+            KRC_TRY(krc_buffer_reserve_within(tail, tail->len + n, KRC_SPOOL_BLOCK, error));
+        memcpy(tail->data + tail->len, (const uint8_t *)data + done, n);
+        tail->len += n;
+        if (tail->len == KRC_SPOOL_BLOCK)
+            KRC_TRY(store_tail(spool, error));
+    }
+    return KRC_OK;
+}
+
+int krc_spool_take(struct krc_spool *spool, struct krc_buffer *to, krc_error *error)
+{
+    const struct krc_scratch *s = spool->scratch;
+    if (spool->blocks == 0) {
+        bool has_tail = spool->tail.len > 0;
+        KRC_TRY(krc_buffer_append(to, spool->tail.data, spool->tail.len, error));
+        krc_buffer_free(&spool->tail);
+        return has_tail;
+    }
+    KRC_TRY(krc_buffer_reserve(to, to->len + KRC_SPOOL_BLOCK, error));
+    if (spool->first < s->memory_blocks)
+        memcpy(to->data + to->len, s->memory[spool->first], KRC_SPOOL_BLOCK);
+    else
+        KRC_TRY(transfer(s, spool->first, NULL, to->data + to->len, error));
+    to->len += KRC_SPOOL_BLOCK;
+    drop_block(spool);
+    return 1;
+}
+
+void krc_spool_clear(struct krc_spool *spool)
+{
+    while (spool->blocks > 0)
+        drop_block(spool);
+    krc_buffer_free(&spool->tail);
+}
