@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "cmd/cmd.h"
+#include "cmd/common/archive.h"
 #include "cmd/common/decode_flags.h"
 #include "cmd/common/format.h"
 #include "cmd/common/library.h"
@@ -153,6 +154,7 @@ static int replay_partitions(struct arguments *arguments, krc *handle, krc_error
     struct krc_replay_partition *parts = NULL;
     size_t count = 0;
     arguments->lossy |= cmd_report_lost_partitions(&arguments->source, handle);
+    arguments->lossy |= cmd_report_lacking_segments(&arguments->source);
     int rc =
         cmd_list_partitions(&arguments->source, handle, &parts, &count, &arguments->failed, error);
     krc_swap_stats(handle, NULL); /* nobody looks after its connections from now on */
@@ -302,17 +304,23 @@ static const struct cmd_flag flags[] = {
      "a SQLite file",
      .set = cmd_set_text, AT(options.to), .repeat = CMD_REPEAT_REFUSED},
     {0, "format", &KRC_FORMATS(CHOICE)[1],
-     "write JSON lines; values, each with the delimiter of -D after it; or log segments without "
-     "aborted batches, whole batches only: they end before one that reaches past -c or --until",
+     "write JSON lines; values, each with the delimiter of -D after it; log segments without "
+     "aborted batches, whole batches only: they end before one that reaches past -c or --until; or "
+     "Parquet files in DIR/TOPIC/",
      .set = cmd_set_choice, AT(options.format)},
     {'D', NULL, "DELIMITER",
      "write this after each value instead of a newline (--format raw); \\n \\t \\r \\xNN",
      .set = set_delimiter},
     {0, "encoding", "base64", "write all keys, values and headers in base64 (--format jsonl)",
      .set = cmd_set_constant, AT(options.base64)},
-    {0, "compress", "gzip|zstd",
-     "compress the files, at the fastest level, or at another: gzip:1 to gzip:9, zstd:1 to zstd:19",
+    {0, "compress", "gzip|zstd|lz4|none",
+     "compress the files, at the fastest level, or at another: gzip:1 to gzip:9, zstd:1 to "
+     "zstd:19. Parquet has zstd by default, and only it has lz4",
      .set = set_compression},
+    {0, "partition-by", "day|hour",
+     "write each record into DIR/TOPIC/dt=YYYY-MM-DD/hour=HH/ of its own timestamp (UTC)",
+     .set = cmd_set_property, AT(source.config), .property = "partition.by",
+     .repeat = CMD_REPEAT_WARNS},
     {0, "rotate", "1GiB|1h",
      "begin a new file when one has N bytes (also KiB, MiB, GiB, TiB, KB, MB, GB, TB), or when "
      "a batch's time enters a later period of N minutes, hours or days (m, h, d; UTC)",
@@ -323,7 +331,7 @@ static const struct cmd_flag flags[] = {
      .set = cmd_set_number, AT(jobs), .least = 1, .most = 1024},
     {0, "follow", NULL,
      "go on after the present end of a cluster, until Ctrl-C or --until @TIME; commit each record "
-     "within 5 s (commit.max.delay.ms)",
+     "within 5 s, or within 10 minutes for Parquet and --partition-by (commit.max.delay.ms)",
      .set = cmd_set_true, AT(options.follow)},
     {0, "new-history", NULL,
      "go on into TOPIC-PARTITION.h2... where the log was truncated below what was written, or the "
@@ -470,6 +478,7 @@ const struct cmd_command cmd_replay = {
         "records, over all partitions.\n",
     .examples = "  krc replay -b localhost:9092 -t orders --to archive --compress zstd\n"
                 "  krc replay -b localhost:9092 -t orders --to sqlite:orders.db --follow\n"
+                "  krc replay -b localhost:9092 -t orders --to lake --format parquet\n"
                 "  krc replay -d /var/lib/kafka --to segments --format segment",
     .sections = sections,
     .notes = cmd_record_notes,

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "cmd/cmd.h"
+#include "cmd/common/archive.h"
 #include "cmd/common/left_out.h"
 #include "cmd/common/library.h"
 #include "cmd/common/partitions.h"
@@ -136,6 +137,8 @@ static int verify(struct verifying *v, krc_error *error)
         rc = krc_open(&v->krc, v->source.config, error);
     if (rc == KRC_OK)
         v->lossy |= cmd_report_lost_partitions(&v->source, v->krc);
+    if (rc == KRC_OK)
+        v->lossy |= cmd_report_lacking_segments(&v->source);
     if (rc == KRC_OK)
         rc = cmd_list_partitions(&v->source, v->krc, &v->parts, &v->count, &v->failed, error);
     for (size_t i = 0; rc == KRC_OK && i < v->count; i++)

@@ -794,8 +794,15 @@ enum krc_replay_format {
     KRC_REPLAY_JSONL,   /* one JSON object per line */
     KRC_REPLAY_RAW,     /* values, each followed by a delimiter */
     KRC_REPLAY_SEGMENT, /* log segments: whole batches, without aborted ones */
+    KRC_REPLAY_PARQUET, /* each commit ends a file, which appears complete or not at all */
 };
-enum krc_replay_compression { KRC_REPLAY_PLAIN, KRC_REPLAY_GZIP, KRC_REPLAY_ZSTD };
+enum krc_replay_compression {
+    KRC_REPLAY_PLAIN, /* the format's default: zstd for Parquet, else none */
+    KRC_REPLAY_GZIP,
+    KRC_REPLAY_ZSTD,
+    KRC_REPLAY_LZ4, /* only Parquet */
+    KRC_REPLAY_UNCOMPRESSED,
+};
 
 struct krc_replay_partition {
     const char *topic;
@@ -867,6 +874,10 @@ typedef struct krc_replay_options {
  * Runs a replay.  Offsets are stored in "offset.store.file", or in krc.db in the output folder, or
  * in the SQLite file itself.  If a partition fails, the others continue; the first error is
  * returned.
+ *
+ * The property "partition.by" sorts records into directories by their timestamps.  With it, and
+ * with Parquet, a commit ends a partition's files: after `rotate_bytes` of records (default 128 MiB),
+ * and with `follow` or `join` within 10 minutes.
  *
  * With `join`, several replays share topics as members of a group, each with its own output.  The
  * group's committed offset decides: krc flushes the output, stores it as pending, commits to the

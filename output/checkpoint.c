@@ -5,6 +5,7 @@
 
 #include "consumer/source/history.h"
 #include "output/output.h"
+#include "store/files.h"
 
 struct checkpoint {
     struct krc_file file; /* it does not append, so there is always a complete one */
@@ -15,19 +16,14 @@ struct checkpoint {
 struct checkpoints {
     const struct krc_output *out;
     struct checkpoint cleaned, starts;
-    int64_t first; /* the base offset of a partition's first segment; -1: it has none */
     krc_error *error;
 };
 
-static int find_first(void *arg, const char *name, krc_error *error)
+static int take_first(void *first, const struct krc_stored_file *file, krc_error *error)
 {
-    struct checkpoints *c = arg;
-    struct krc_file_id id;
     (void)error;
-    if (krc_parse_file_name(&c->out->naming, name, &id) &&
-        (c->first < 0 || id.first_offset < c->first))
-        c->first = id.first_offset;
-    return KRC_FILE_IGNORED;
+    *(int64_t *)first = file->first_offset;
+    return KRC_OK;
 }
 
 static int add_line(struct checkpoint *to, const char *topic, int32_t partition, int64_t offset,
@@ -44,18 +40,16 @@ static int add_partition(void *arg, const char *group, const char *topic, int32_
                          const struct krc_stored *row)
 {
     struct checkpoints *c = arg;
-    char stem[KRC_FILE_NAME_MAX];
-    int64_t from = row->account.from, to = row->offset;
+    struct krc_stored_file any = {topic, partition, .history = 1, .first_offset = -1};
+    int64_t first = -1, from = row->account.from, to = row->offset;
     if (row->history > 1) /* only the first one's directory is named as a partition's */
         KRC_TRY(
             krc_store_load_first_range(c->out->db, group, topic, partition, &from, &to, c->error));
-    snprintf(stem, sizeof stem, "%s-%d", topic, (int)partition);
-    c->first = -1;
-    KRC_TRY(c->out->kind.target->list(&c->out->target, stem, find_first, c, c->error));
-    if (c->first < 0 || to < 0)
+    KRC_TRY(krc_store_find_file(c->out->db, &any, take_first, &first, c->error));
+    if (first < 0 || to < 0)
         return KRC_OK;
     KRC_TRY(add_line(&c->cleaned, topic, partition, to, c->error));
-    return from > c->first ? add_line(&c->starts, topic, partition, from, c->error) : KRC_OK;
+    return from > first ? add_line(&c->starts, topic, partition, from, c->error) : KRC_OK;
 }
 
 static int write_file(struct checkpoint *c, const struct krc_target_ops *ops, krc_error *error)

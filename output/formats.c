@@ -15,16 +15,19 @@ extern const struct krc_target_ops krc_directory_target;
 /* By the beginning of `to`. */
 static const struct krc_output_kind kinds[] = {
     {"sqlite:", &krc_table_sink, .format = &krc_table_format},
-    {"", &krc_file_sink, .target = &krc_directory_target},
+    {"", &krc_growing_sink, .target = &krc_directory_target},
 };
 
 static const struct krc_output_compression compressions[] = {
     [KRC_REPLAY_PLAIN] = {"none", "", KRC_NONE, 0},
     [KRC_REPLAY_GZIP] = {"gzip", ".gz", KRC_GZIP, 9},
     [KRC_REPLAY_ZSTD] = {"zstd", ".zst", KRC_ZSTD, 19},
+    [KRC_REPLAY_LZ4] = {"lz4", "", KRC_LZ4, 1},
+    [KRC_REPLAY_UNCOMPRESSED] = {"none", "", KRC_NONE, 0},
 };
 
-struct krc_output_kind krc_output_kind_of(const krc_replay_options *options)
+struct krc_output_kind krc_output_kind_of(const krc_config *config,
+                                          const krc_replay_options *options)
 {
     const struct krc_output_kind *row = kinds;
     while (*row->prefix != '\0' && strncmp(options->to, row->prefix, strlen(row->prefix)) != 0)
@@ -34,6 +37,11 @@ struct krc_output_kind krc_output_kind_of(const krc_replay_options *options)
     if (kind.target != NULL) {
         kind.encoder = encoders[options->format];
         kind.format = &kind.encoder->format;
+        if (!kind.encoder->is_appendable || kind.target->truncate == NULL ||
+            config->partition_by != KRC_BY_NOTHING)
+            kind.sink = &krc_whole_sink;
     }
+    if (kind.format->compresses && options->compression == KRC_REPLAY_PLAIN)
+        kind.compression = &compressions[KRC_REPLAY_ZSTD];
     return kind;
 }

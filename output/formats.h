@@ -5,6 +5,6 @@
 #ifndef KRC_OUTPUT_FORMATS_H
 #define KRC_OUTPUT_FORMATS_H
 
-#define KRC_FORMATS(ROW) ROW(jsonl) ROW(raw) ROW(segment)
+#define KRC_FORMATS(ROW) ROW(jsonl) ROW(raw) ROW(segment) ROW(parquet)
 
 #endif

@@ -8,22 +8,43 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/bytes.h"
+#include "base/clock.h"
 #include "base/names.h"
 #include "consumer/source/history.h"
 #include "output/rotation.h"
+#include "store/files.h"
+
+/* If each commit ends files, the defaults that suit growing files would leave them tiny. */
+static void choose_commits(struct krc_output *out)
+{
+    enum { FILE_BYTES = 128 << 20, FILE_MS = 10 * 60 * 1000 };
+    const krc_config *config = out->config;
+    int64_t rotate = out->options.rotate_bytes, bytes = config->commit_interval_bytes;
+    out->commit_delay_ms = config->commit_max_delay_ms;
+    if (out->kind.sink->commit_ends_files) {
+        if (krc_config_given(config, "commit.interval.bytes") == NULL)
+            bytes = rotate > 0 ? rotate : FILE_BYTES;
+        if (krc_config_given(config, "commit.max.delay.ms") == NULL)
+            out->commit_delay_ms =
+                out->period_ms > 0 ? krc_least(out->period_ms, FILE_MS) : FILE_MS;
+        if (out->kind.encoder->file_bytes > 0)
+            bytes = krc_least(bytes, out->kind.encoder->file_bytes);
+    }
+    out->commit_interval = rotate > 0 ? krc_least(rotate, bytes) : bytes;
+}
 
 static void init(struct krc_output *out, const krc_config *config,
                  const krc_replay_options *options)
 {
-    int64_t interval = config->commit_interval_bytes, rotate = options->rotate_bytes;
     int64_t hours = options->rotate_hours;
-    *out = (struct krc_output){
-        .config = config,
-        .options = *options,
-        .kind = krc_output_kind_of(options),
-        .period_ms = hours > 0 ? hours * 3600 * 1000 : config->rotate_interval_ms,
-        .commit_interval = rotate > 0 && rotate < interval ? rotate : interval,
-        .lock.fd = -1};
+    *out = (struct krc_output){.config = config,
+                               .options = *options,
+                               .kind = krc_output_kind_of(config, options),
+                               .period_ms =
+                                   hours > 0 ? hours * 3600 * 1000 : config->rotate_interval_ms,
+                               .lock.fd = -1};
+    choose_commits(out);
     out->path = options->to + strlen(out->kind.prefix);
     if (options->delimiter.data == NULL)
         out->options.delimiter = krc_bytes_of("\n");
@@ -56,6 +77,7 @@ int krc_output_open(struct krc_output *out, const krc_config *config,
     enum krc_store_mode mode = ops->is_in_store ? KRC_STORE_CREATE_FOR_RECORDS : KRC_STORE_CREATE;
     struct stat st;
     out->decoder = decoder;
+    snprintf(out->cluster_id, sizeof out->cluster_id, "%s", krc_cluster_id_here(here));
     KRC_TRY(name_store(out, error));
     bool was_missing = krc_is_missing(out->store); /* locking creates a SQLite file */
     int rc = ops->claim(out, error);
@@ -127,12 +149,40 @@ void krc_output_close(struct krc_output *out, bool discards)
 
 /* ---- Sinks ----------------------------------------------------------------------------------- */
 
+static int take_file(void *arg, const struct krc_stored_file *file, krc_error *error)
+{
+    struct krc_sink *sink = arg;
+    sink->is_finished = file->is_finished;
+    return file->columns == NULL
+               ? KRC_OK
+               : krc_buffer_append(&sink->memo, file->columns, strlen(file->columns) + 1, error);
+}
+
+int krc_sink_load(struct krc_sink *sink, const struct krc_output *out, krc_error *error)
+{
+    const char *topic = sink->place->topic;
+    int32_t partition = sink->place->partition;
+    int found = krc_store_load_sink(out->db, topic, partition, &sink->at, error);
+    sink->late.newest_ms = -1; /* if there is no row */
+    if (found <= 0)
+        return found;
+    if (out->period_ms > 0)
+        KRC_TRY(krc_store_load_late_batches(out->db, topic, partition, &sink->late, error));
+    struct krc_stored_file key = {topic, partition, sink->at.history,
+                                  .first_offset = sink->at.file_offset};
+    if (out->kind.target != NULL && key.first_offset >= 0)
+        KRC_TRY(krc_store_find_file(out->db, &key, take_file, sink, error));
+    return 1;
+}
+
 int krc_sink_open(struct krc_sink *sink, const struct krc_output *out, int32_t history,
                   krc_error *error)
 {
     sink->output = out;
-    if (sink->at.history != history)
+    if (sink->at.history != history) {
         sink->at = (struct krc_stored_sink){history, .file_offset = -1, .max_timestamp_ms = -1};
+        krc_buffer_free(&sink->memo);
+    }
     if (sink->at.max_timestamp_ms < 0)
         sink->late = (struct krc_late_batches){.newest_ms = -1};
     KRC_TRY(krc_check_topic_name(sink->place->topic, error)); /* the name becomes a file name */
@@ -144,6 +194,19 @@ void krc_sink_close(struct krc_sink *sink)
     if (sink->output != NULL)
         sink->output->kind.sink->close(sink);
     sink->output = NULL;
+    krc_buffer_free(&sink->memo);
+}
+
+/* A sample begins at the last commit, unless the partition has been idle since.  A table gets no
+ * samples: its dump must not depend on the clock. */
+static void add_to_sample(struct krc_sink *sink, int32_t records)
+{
+    enum { IDLE_MS = 5000 };
+    if (sink->output->kind.sink->is_in_store)
+        return;
+    if (sink->sample.records == 0 && krc_now_ms() - sink->sample.since_ms > IDLE_MS)
+        sink->sample.since_ms = krc_now_ms();
+    sink->sample.records += records;
 }
 
 int krc_sink_write(struct krc_sink *sink, struct krc_item *item, krc_error *error)
@@ -151,8 +214,10 @@ int krc_sink_write(struct krc_sink *sink, struct krc_item *item, krc_error *erro
     const struct krc_output *out = sink->output;
     if (item->type == KRC_ITEM_RECORDS || out->kind.format->whole_batches)
         KRC_TRY(out->kind.sink->write(sink, item, error));
-    if (item->type == KRC_ITEM_RECORDS)
+    if (item->type == KRC_ITEM_RECORDS) {
         (void)krc_rotation_take(out->period_ms, &sink->at.max_timestamp_ms, &sink->late, item);
+        add_to_sample(sink, item->count);
+    }
     return KRC_OK;
 }
 

@@ -21,7 +21,8 @@ struct krc_output_kind {
     const struct krc_target_ops *target;
     const struct krc_output_compression *compression;
 };
-struct krc_output_kind krc_output_kind_of(const krc_replay_options *options);
+struct krc_output_kind krc_output_kind_of(const krc_config *config,
+                                          const krc_replay_options *options);
 
 #define KRC_CLUSTER_SETTING "cluster.id"
 
@@ -31,6 +32,8 @@ struct krc_output {
     struct krc_output_kind kind;
     int64_t period_ms;           /* of rotation by time; 0: none */
     int64_t commit_interval;     /* in bytes */
+    int64_t commit_delay_ms;     /* the longest that a record waits, if the clock matters */
+    char cluster_id[256];        /* the source's; "": unknown */
     struct krc_decoder *decoder; /* NULL: none */
     const char *path;            /* `to` without its prefix */
     char store[4200];            /* the store's file */
@@ -46,6 +49,7 @@ struct krc_output {
     struct krc_lock lock;
     struct krc_target target; /* files */
     struct krc_naming naming; /* files */
+    struct krc_whole_output *whole;
     struct krc_table *table;
 };
 
@@ -73,8 +77,12 @@ int krc_output_checkpoint(const struct krc_output *out, bool has_failed,
 
 /* ---- Its sinks ------------------------------------------------------------------------------- */
 
-/* Continues at the sink's `at` and `late`, which the caller has loaded from the store, if they are of
- * this history.  krc_sink_close may follow whatever happens, also twice. */
+/* Loads the partition's last commit: 1 found, 0 none.  No other thread may use the store. */
+int krc_sink_load(struct krc_sink *sink, const struct krc_output *out,
+                  krc_error *error) KRC_MUST_USE;
+
+/* Continues at that commit, if it is of this history.  krc_sink_close may follow whatever happens,
+ * also twice. */
 int krc_sink_open(struct krc_sink *sink, const struct krc_output *out, int32_t history,
                   krc_error *error) KRC_MUST_USE;
 void krc_sink_close(struct krc_sink *sink);

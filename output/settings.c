@@ -103,14 +103,14 @@ static int store_or_compare(struct krc_output *out, const struct setting *settin
 int krc_output_check_settings(struct krc_output *out, const struct krc_cluster_here *here,
                               krc_error *error)
 {
+    static const char *const periods[] = {"none", "day", "hour"};
     const krc_replay_options *o = &out->options;
     const char *isolation = out->config->read_uncommitted ? "read_uncommitted" : "read_committed";
-    char rotation[64], delimiter[80] = "", group[256], cluster[256], decode[256];
+    char rotation[64], delimiter[80] = "", group[256], decode[256];
     describe_rotation(out, rotation, sizeof rotation);
     for (size_t i = 0; i < o->delimiter.len; i++)
         snprintf(delimiter + 2 * i, 3, "%02x", o->delimiter.data[i]);
     snprintf(group, sizeof group, "%s", krc_store_group(out->config)); /* as releases stored it */
-    snprintf(cluster, sizeof cluster, "%s", krc_cluster_id_here(here));
     krc_decoder_describe(out->decoder, decode, sizeof decode);
     const struct setting settings[] = {
         {"format", "--format", out->kind.format->name, ""},
@@ -120,9 +120,10 @@ int krc_output_check_settings(struct krc_output *out, const struct krc_cluster_h
         {"encoding", "--encoding", o->base64 ? "base64" : "text", ""},
         {"delimiter", "-D", delimiter, ""},
         {"group.id", "--group", group, ""},
-        {KRC_CLUSTER_SETTING, "the source", cluster, ""},
+        {KRC_CLUSTER_SETTING, "the source", out->cluster_id, ""},
         {"join", "--join", o->join ? "yes" : "no", "no"},
         {"decode", "--decode", decode, "none"},
+        {"partition.by", "--partition-by", periods[out->config->partition_by], "none"},
         {0}};
     return store_or_compare(out, settings, here, error);
 }

@@ -19,6 +19,11 @@ enum krc_commit_reason {
     KRC_COMMIT_ASKED,       /* by the clock, by an end, or by another partition's turn */
 };
 
+struct krc_written {
+    int64_t records, last_offset;
+};
+#define KRC_NOTHING_WRITTEN ((struct krc_written){0, -1})
+
 /* Its owner sets `place`, `worker` and `decoded`; the rest begins as zero. */
 struct krc_sink {
     const struct krc_output *output; /* NULL: closed */
@@ -32,8 +37,15 @@ struct krc_sink {
     bool in_transaction;          /* a table: the store's open transaction has its rows */
     struct krc_sink_sample {
         int64_t records, since_ms;
-    } sample;                   /* files: of the throughput, for the next commit */
-    struct krc_encoder encoder; /* files */
+    } sample;                 /* files: of the throughput, for the next commit */
+    struct krc_origin origin; /* its owner sets this before each commit */
+
+    /* files */
+    struct krc_encoder encoder;
+    struct krc_written written; /* into the present file, since the last commit */
+    bool is_finished;           /* the token's file, as of the last commit */
+    struct krc_buffer memo;     /* the encoder's */
+    struct krc_whole_files *whole;
 };
 
 /* Call these through KRC_OPTIONAL, unless they are marked as required. */
@@ -41,6 +53,7 @@ struct krc_sink {
 
 struct krc_sink_ops {
     bool is_in_store; /* its output is in the store's own file, and one sink at a time writes */
+    bool commit_ends_files; /* so commits have to be rare */
 
     /* ---- The whole output.  `claim` (required) creates and locks it; then the store is opened. */
     int (*claim)(struct krc_output *out, krc_error *error);
@@ -66,10 +79,12 @@ struct krc_sink_ops {
 
     /* ---- A list of sinks.  After a failure, none of them may be committed again. */
     int (*prepare)(struct krc_sink *sinks, enum krc_commit_reason reason, krc_error *error);
+    /* For each of them, in the transaction, before its token is stored. */
+    int (*store)(const struct krc_sink *sink, krc_error *error);
     int (*publish)(struct krc_sink *sinks, krc_error *error); /* required */
 };
 
-extern const struct krc_sink_ops krc_file_sink, krc_table_sink;
+extern const struct krc_sink_ops krc_growing_sink, krc_whole_sink, krc_table_sink;
 extern const struct krc_format krc_table_format;
 
 /* The next batch begins a new file; all that was written is committed. */

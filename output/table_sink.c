@@ -216,9 +216,11 @@ static const char *objection(const krc_config *config, const krc_replay_options 
     if (config->store_file[0] != '\0' || o->jobs > 1)
         return "a SQLite file has its own offsets and one writer: use neither another store nor "
                "more jobs";
-    if (o->format != KRC_REPLAY_JSONL || o->compression != KRC_REPLAY_PLAIN ||
-        o->rotate_bytes > 0 || o->rotate_hours > 0 || config->rotate_interval_ms > 0)
+    if (o->format != KRC_REPLAY_JSONL || krc_asks_for_compression(o) || o->rotate_bytes > 0 ||
+        o->rotate_hours > 0 || config->rotate_interval_ms > 0)
         return "format, compression and rotation are for files: a SQLite table has none";
+    if (config->partition_by != KRC_BY_NOTHING)
+        return "--partition-by is for files: a SQLite table has no directories";
     return config->format_07 ? "a SQLite table cannot hold Kafka 0.7's compressed sets, whose "
                                "records share an offset: use --to DIR"
                              : NULL;

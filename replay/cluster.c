@@ -184,12 +184,15 @@ static bool read_partition(struct krc_replay_job *job, struct krc_partition_fetc
     return false;
 }
 
-/* A fifth of the delay is left for the commit itself. */
+/* A fifth of the delay is left for the commit itself.  A pause is no reason to end a file. */
 static bool is_due(const struct krc_partition_writer *writer, int64_t now_ms)
 {
-    int64_t delay_ms = writer->run->config->commit_max_delay_ms;
-    return writer->taken.first_ms != 0 && (now_ms - writer->taken.last_ms >= QUIET_MS ||
-                                           now_ms - writer->taken.first_ms >= delay_ms * 4 / 5);
+    const struct krc_output *out = &writer->run->output;
+    bool ends_files = out->kind.sink->commit_ends_files && writer->sink.uncommitted > 0;
+    bool is_quiet = now_ms - writer->taken.last_ms >= QUIET_MS;
+    return writer->taken.first_ms != 0 &&
+           ((is_quiet && !ends_files) ||
+            now_ms - writer->taken.first_ms >= out->commit_delay_ms * 4 / 5);
 }
 
 static void commit_due_together(struct krc_replay_job *job, int64_t now_ms)
@@ -325,6 +328,7 @@ static void read_partitions(struct krc_replay_job *job)
             if (is_over(job, was_late))
                 return;
             commit_due(job, now_ms);
+            end_run(job->run, krc_job_finish_idle_files(job, now_ms, &error), &error);
             begin_new_partitions(job);
             report_caught_up(job);
             look_ms = now_ms + KRC_REPLAY_LOOK_MS;
@@ -358,6 +362,7 @@ void krc_replay_cluster(struct krc_replay_job *job)
         rc = open_client(run, &job->client, &error);
     end_run(run, rc, &error); /* without this job its share would be missing */
     if (rc >= 0) {
+        job->opened_ms = job->swept_ms = krc_loop_now_ms();
         begin_partitions(job);
         run->begun_jobs++;
         read_partitions(job);

@@ -29,6 +29,7 @@ static int put(const struct krc_output *out, const struct krc_commit *commit, kr
     if (out->period_ms > 0)
         KRC_TRY(krc_store_put_late_batches(out->db, place->topic, place->partition,
                                            &commit->sink->late, error));
+    KRC_TRY(KRC_OPTIONAL(out->kind.sink->store, commit->sink, error));
     return krc_store_put_sink(out->db, place->topic, place->partition, &commit->sink->at, error);
 }
 

@@ -5,6 +5,7 @@
 
 #include <stdlib.h>
 
+#include "base/bytes.h"
 #include "base/vec.h"
 #include "consumer/source/cluster_source.h"
 #include "replay/group/pending.h"
@@ -67,7 +68,8 @@ bool krc_job_fills_commit(const struct krc_replay_job *job,
     for (size_t i = 0; i < count; i++)
         uncommitted += writers[i]->sink.uncommitted;
     return count >= job->run->writers_per_commit ||
-           uncommitted >= out->commit_interval / out->options.compression_level;
+           uncommitted >= krc_least(out->commit_interval, out->config->commit_interval_bytes) /
+                              out->options.compression_level;
 }
 
 /* A reset does not wait, so that the store numbers the resets in the same order in each run. */
@@ -131,6 +133,7 @@ void krc_job_begin(struct krc_replay_job *job, struct krc_topic *topic, int32_t 
     struct krc_partition_writer *writer = krc_job_add(job, &place, start, until_of(run, until));
     if (writer == NULL)
         return;
+    writer->wrote_ms = krc_loop_now_ms();
     if (joined != NULL)
         writer->joined = *joined;
     int rc = krc_index_put(&job->begun, krc_partition_key(topic, partition), topic, &error);

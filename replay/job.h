@@ -24,6 +24,7 @@ struct krc_replay_job {
     struct krc_discovery discovery; /* of new partitions, if the replay looks for them */
     uint64_t seen_changes;          /* of the metadata, at its last run */
     uint64_t seen_member_changes;   /* of the group */
+    int64_t opened_ms, swept_ms;    /* a cluster: when it began, and last looked for idle files */
 };
 
 /* krc_job_close may follow whatever happens. */
@@ -77,5 +78,11 @@ int krc_replay_connect(struct krc_replay_run *run, krc_error *error) KRC_MUST_US
 
 /* Runs a job from begin to end. */
 void krc_replay_cluster(struct krc_replay_job *job);
+
+/* ---- replay/idle_files.c --------------------------------------------------------------------- */
+
+/* Following: finishes files that have had no records for rotate.idle.ms.  Call it often. */
+int krc_job_finish_idle_files(struct krc_replay_job *job, int64_t now_ms,
+                              krc_error *error) KRC_MUST_USE;
 
 #endif

@@ -35,9 +35,10 @@ struct krc_partition_writer {
     int64_t reported, total; /* offsets, in `progress` */
     bool is_done;            /* it has read all, and waits for its last commit */
     bool is_caught_up;       /* a cluster: the last item was the end of the log */
+    int64_t wrote_ms;        /* a cluster: when it began, or its output last grew */
     struct {
         int64_t first_ms, last_ms;
-    } taken; /* a cluster: when the items since the last commit by time came; 0: there are none */
+    } taken; /* a cluster: when the items since the last commit came; 0: there are none */
 };
 
 /* ---- From begin to end: replay/partition_writer.c -------------------------------------------- */

@@ -88,6 +88,23 @@ static struct krc_point point_of(const struct krc_tracker *tracker, enum krc_com
     }
 }
 
+static struct krc_origin origin_of(const struct krc_partition_writer *writer,
+                                   const struct krc_point *point)
+{
+    struct krc_account now = krc_history_account(&writer->history, &point->account);
+    const struct krc_account *then = &writer->committed;
+    if (writer->history.stored_history == writer->history.number && then->from == now.from)
+        now = (struct krc_account){.from = then->to,
+                                   .to = now.to,
+                                   .delivered = now.delivered - then->delivered,
+                                   .aborted = now.aborted - then->aborted,
+                                   .control = now.control - then->control,
+                                   .absent = now.absent - then->absent,
+                                   .lost = now.lost - then->lost,
+                                   .skipped = now.skipped - then->skipped};
+    return (struct krc_origin){writer->run->output.cluster_id, point->topic_id, now};
+}
+
 /* Prepares the output, stores the tokens with the positions, and publishes.  A member commits alone,
  * and its group decides before anything is published. */
 static int run_steps(struct krc_partition_writer *first, struct krc_commit *commits,
@@ -119,6 +136,10 @@ static int after_commit(struct krc_partition_writer *writer, const struct krc_po
     krc_stats_add(writer->run->config->stats, KRC_STAT_SINK_COMMITTED, writer->sink.uncommitted);
     krc_stats_set(tracker->stats, KRC_STAT_SINK_UNCOMMITTED, 0);
     writer->sink.uncommitted = 0;
+    if (reason != KRC_COMMIT_ASKED)
+        writer->taken.first_ms = 0;
+    report_base64(writer, KRC_JSON_KEY_BASE64, "key");
+    report_base64(writer, KRC_JSON_VALUE_BASE64, "value");
     if (reason == KRC_COMMIT_HISTORY_END)
         return KRC_OK; /* the tracker is in the next history */
     if (reason == KRC_COMMIT_NEW_FILE)
@@ -142,6 +163,7 @@ void krc_writers_commit(struct krc_partition_writer *const *writers, size_t coun
         commits[i] = (struct krc_commit){&w->history, point_of(&w->tracker, reason), &w->sink,
                                          .settled = krc_tracker_settled(&w->tracker),
                                          .next = i + 1 < count ? &commits[i + 1] : NULL};
+        w->sink.origin = origin_of(w, &commits[i].point);
         w->sink.next = i + 1 < count ? &writers[i + 1]->sink : NULL;
     }
     int rc = commits == NULL ? krc_fail_nomem(&writers[0]->why, count * sizeof *commits)
@@ -232,6 +254,16 @@ static int write_item(struct krc_partition_writer *writer, struct krc_item *item
     return failed_before(writer, error);
 }
 
+/* The first file may take minutes, and the end of a log moves on.  After a crash in that time, a run
+ * that starts at the end would start later, and leave records out. */
+static bool must_store_start(const struct krc_partition_writer *writer, const struct krc_item *next)
+{
+    const struct krc_replay_run *run = writer->run;
+    return run->options->follow && run->output.kind.sink->commit_ends_files &&
+           writer->history.stored_offset < 0 && writer->start != KRC_EARLIEST &&
+           next->type == KRC_ITEM_RECORDS;
+}
+
 /* Writes an item, with the commits that are due before and after it. */
 static int take(struct krc_partition_writer *writer, struct krc_item *item, krc_error *error)
 {
@@ -240,6 +272,8 @@ static int take(struct krc_partition_writer *writer, struct krc_item *item, krc_
         krc_sink_close(&writer->sink);
         KRC_TRY(krc_sink_open(&writer->sink, &writer->run->output, writer->history.number, error));
     }
+    if (must_store_start(writer, item))
+        KRC_TRY(commit(writer, KRC_COMMIT_NEW_FILE, error));
     KRC_TRY(commit(writer, krc_sink_due(&writer->sink, item), error));
     int64_t before = writer->sink.uncommitted;
     if (item->type != KRC_ITEM_END)
@@ -247,8 +281,8 @@ static int take(struct krc_partition_writer *writer, struct krc_item *item, krc_
     krc_stats_add(writer->run->config->stats, KRC_STAT_SINK_BYTES,
                   writer->sink.uncommitted - before);
     krc_stats_set(writer->tracker.stats, KRC_STAT_SINK_UNCOMMITTED, writer->sink.uncommitted);
-    report_base64(writer, KRC_JSON_KEY_BASE64, "key");
-    report_base64(writer, KRC_JSON_VALUE_BASE64, "value");
+    if (writer->client != NULL && writer->sink.uncommitted > before)
+        writer->wrote_ms = krc_loop_now_ms();
     report_progress(writer, item);
     return commit(writer, krc_sink_due(&writer->sink, NULL), error);
 }
@@ -343,18 +377,13 @@ static int load(struct krc_partition_writer *writer, struct krc_start *start, kr
     KRC_TRY(has_offset);
     if (out->cluster.moved)
         krc_history_move(&writer->history, start);
-    int has_sink =
-        krc_store_load_sink(out->db, place->topic, place->partition, &writer->sink.at, error);
+    int has_sink = krc_sink_load(&writer->sink, out, error);
     KRC_TRY(has_sink);
     if (has_offset != has_sink)
         return krc_fail(error, KRC_E_STORE,
                         "%s has only one of offset and file length of %s-%d, which are always "
                         "committed together: start again in a new target",
                         out->store, place->topic, (int)place->partition);
-    writer->sink.late.newest_ms = -1; /* if there is no row */
-    if (has_sink && out->period_ms > 0)
-        KRC_TRY(krc_store_load_late_batches(out->db, place->topic, place->partition,
-                                            &writer->sink.late, error));
     return has_offset;
 }
 

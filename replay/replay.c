@@ -101,7 +101,7 @@ static int check_partitions(const struct krc_replay_run *run, krc_error *error)
 static int check_options(const krc_config *config, const krc_replay_options *options,
                          krc_error *error)
 {
-    struct krc_output_kind kind = krc_output_kind_of(options);
+    struct krc_output_kind kind = krc_output_kind_of(config, options);
     const char *objection = KRC_OPTIONAL(kind.format->objection, config, options);
     bool has_jobs = options->jobs > 1, joins = options->join;
     int level = options->compression_level;
@@ -122,6 +122,8 @@ static int check_options(const krc_config *config, const krc_replay_options *opt
         {joins && (has_jobs || options->max_records > 0 || options->new_history),
          "a member of a group is one job: use neither more jobs, nor a limit of records, nor a new "
          "history"},
+        {options->compression == KRC_REPLAY_LZ4 && !kind.format->compresses,
+         "lz4 is only for Parquet: use gzip or zstd"},
         {level < 0 || level > kind.compression->highest_level,
          "the compression level is out of range: use 1 to 9 with gzip, or 1 to 19 with zstd"},
         {options->delimiter.len > 32, "the delimiter is too long: use at most 32 bytes"},
@@ -238,8 +240,9 @@ static int open_decoder(struct krc_replay_run *run, krc_error *error)
 {
     struct krc_decoder_owner owner = {run->config, krc_run_note, lock_store, run};
     KRC_TRY(krc_decoder_open(&run->decoder, &owner, error));
-    if (run->decoder != NULL && !krc_output_kind_of(run->options).format->decodes)
-        return krc_fail(error, KRC_E_INVALID, "--decode needs JSON lines or a SQLite table");
+    if (run->decoder != NULL && !krc_output_kind_of(run->config, run->options).format->decodes)
+        return krc_fail(error, KRC_E_INVALID,
+                        "--decode needs JSON lines, Parquet or a SQLite table");
     return KRC_OK;
 }
 

@@ -44,6 +44,9 @@ enum krc_statement {
     KRC_HAS_SINK,
     KRC_GET_SETTING,
     KRC_SET_SETTING,
+    KRC_FIND_FILE, /* these three: store/files.c */
+    KRC_PUT_FILE,
+    KRC_FINISH_FILE,
     KRC_STATEMENTS
 };
 

@@ -258,6 +258,8 @@ check-versions: $(BUILD)/krc $(OLDER:%=$(BROKERS)/%/libs) ## test with Kafka 0.1
 check-mirror: $(BUILD)/krc $(ARCHIVE) $(BROKERS)/mirror/libs ## migrate groups to copies by MirrorMaker 2
 	@$(BROKER_RUN) mirror
 
+include tests/formats/formats.mk
+
 # ---- Other machines ------------------------------------------------------------------------------
 
 MACHINES ?= s390x armhf arm64 i386 musl macos freebsd

@@ -23,6 +23,7 @@
 #include "base/uuid.h"
 #include "consumer/config/for_command.h"
 #include "consumer/for_command.h"
+#include "output/archive.h"
 #include "output/formats.h"
 #include "output/record_text.h"
 #include "store/store.h"

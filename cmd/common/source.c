@@ -355,7 +355,7 @@ const struct cmd_flag cmd_log_flags[] = {
      "repeatable",
      .set = select_topic},
     {'p', "partition", "LIST", "select partitions: 0 or 0,3 or 0-7", .set = select_partitions,
-     .repeat = CMD_REPEAT_WARNS},
+     .repeat = CMD_REPEAT_WARNS, .abbreviation = "partitio"},
     {'X', NULL, "NAME=VALUE", "set a property by Kafka's name; -X list prints all",
      .set = set_named_property, .repeat = CMD_REPEAT_BY_NAME},
     {'F', "command-config", "FILE",

@@ -55,7 +55,9 @@ struct krc_config {
     int64_t commit_interval_bytes;
     int64_t commit_interval_ms;
     int64_t commit_max_delay_ms;
-    int64_t rotate_interval_ms; /* 0: none */
+    int64_t rotate_interval_ms, rotate_idle_ms; /* 0: none */
+    int64_t partition_by;                       /* enum krc_partition_by */
+    int64_t spool_memory_bytes;
 
     /* fetching */
     int64_t fetch_max_wait_ms, fetch_min_bytes, fetch_max_bytes, partition_max_bytes;

@@ -16,4 +16,7 @@ void krc_config_set_caught_up(krc_config *config, void (*caught_up)(void *arg, b
 /* Lets `config` use the OAuth tokens of `other`, where it would get them in the same way. */
 void krc_config_share_tokens(krc_config *config, const krc_config *other);
 
+/* NULL: there are no more. */
+const char *krc_config_log_dir(const krc_config *config, size_t i);
+
 #endif

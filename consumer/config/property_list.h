@@ -93,10 +93,12 @@ enum {
         "rack of this client, as in the brokers' broker.rack; brokers with a replica selector " \
         "then let it fetch from replicas in the same rack"), \
     P_BYTES("commit.interval.bytes", "4194304", commit_interval_bytes, 1, INT64_MAX, \
-        "krc replay commits at the end of the batch that completes this much output"), \
+        "krc replay commits at the end of the batch that completes this much output; " \
+        "where commits end files, the default is 128 MiB of records"), \
     P_MS("commit.max.delay.ms", "5000", commit_max_delay_ms, 0, INT32_MAX, \
         "a replay that follows, or is a member of a group, commits a record within this time of " \
-        "its arrival; the commit begins after four fifths of it"), \
+        "its arrival; the commit begins after four fifths of it; where commits end files, the " \
+        "default is 10 minutes"), \
     P_FLAG("commit.to.group", "false", group_commit, \
         "true: also commit to group.id in the cluster what was committed to an offset store " \
         "(offset.store.file, or a replay's own), for others to see; without an offset store, " \
@@ -192,6 +194,9 @@ enum {
         "range,cooperative-sticky", krc_value_assignors, \
         "group.protocol=classic: assignors in order of preference, separated by commas; all " \
         "members need one in common. Kafka's class names work, too"), \
+    P_CHOICE("partition.by", "none, day, hour", "none", krc_value_choice, partition_by, \
+        "none day hour", \
+        "a replay writes each record into the directory of its timestamp (--partition-by)"), \
     P_BYTES("receive.buffer.bytes", "-1", receive_buffer_bytes, -1, INT32_MAX, \
         "SO_RCVBUF; -1: the system's choice, which grows as needed, while a number is a limit " \
         "(default of Kafka's clients: 65536)"), \
@@ -207,6 +212,9 @@ enum {
         "longest wait before a request is retried"), \
     P_MS("retry.backoff.ms", "100", retry_backoff_ms, 0, INT64_MAX, \
         "first wait before a retry; doubles with each failure"), \
+    P_MS("rotate.idle.ms", "600000", rotate_idle_ms, 0, INT32_MAX, \
+        "a replay that follows finishes a file that has had no records for so long; a file of " \
+        "--rotate TIME also waits for the end of its period; 0: never"), \
     P_MS("rotate.interval.ms", "0", rotate_interval_ms, 0, INT64_MAX, \
         "a replay begins a new file when the time of the batches enters a later period of this " \
         "length since 1970 (--rotate 15m); 0: never"), \
@@ -308,6 +316,9 @@ enum {
         "longest time limit for connecting to a broker"), \
     P_MS("socket.connection.setup.timeout.ms", "10000", connect_timeout_ms, 0, INT64_MAX, \
         "first time limit for connecting; doubles with each failure"), \
+    P_BYTES("spool.memory.bytes", "12582912", spool_memory_bytes, 0, INT32_MAX, \
+        "memory for records and pages that wait for the end of their file; the rest waits in a " \
+        "scratch file"), \
     P_KEPT("ssl.cipher.suites", "names, separated by commas", "", \
         "allowed cipher suites, by their names in the TLS standards; empty: OpenSSL's choice"), \
     P_PARSED("ssl.enabled.protocols", "TLSv1.2, TLSv1.3", "TLSv1.2,TLSv1.3", \

@@ -161,6 +161,11 @@ int krc_config_add_log_dir(krc_config *config, const char *path, krc_error *erro
     return krc_return(add_log_dir(config, path, &why), &why, error);
 }
 
+const char *krc_config_log_dir(const krc_config *config, size_t i)
+{
+    return i < config->log_dir_count ? config->log_dirs[i] : NULL;
+}
+
 static int merge(krc_config *config, const krc_config *other, krc_error *error)
 {
     for (size_t i = 0; i < krc_property_count; i++)

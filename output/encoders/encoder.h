@@ -7,6 +7,7 @@
 
 #include "consumer/source/source.h"
 #include "output/decode/json_printer.h"
+#include "output/targets/spool.h"
 #include "output/targets/stream.h"
 
 /* What a replay has to know of a format, also of the SQLite table's. */
@@ -14,8 +15,28 @@ struct krc_format {
     const char *name;   /* as --format has it, and the store's settings */
     bool decodes;       /* it can have decoded keys and values */
     bool whole_batches; /* as they are in the log, markers too; else records */
+    bool compresses;    /* inside its files, with zstd by default; else the stream does */
     /* Why it cannot be written with these options; NULL: it can.  The function may be NULL. */
     const char *(*objection)(const krc_config *config, const krc_replay_options *options);
+};
+
+static inline bool krc_asks_for_compression(const krc_replay_options *options)
+{
+    return options->compression != KRC_REPLAY_PLAIN &&
+           options->compression != KRC_REPLAY_UNCOMPRESSED;
+}
+
+/* By this size, whole files end.  It is known before anything is encoded. */
+static inline size_t krc_record_size(const struct krc_record *record)
+{
+    return 2 * sizeof(int64_t) + record->key.len + record->value.len + record->headers.len;
+}
+
+/* What a file can say about the commit that ends it. */
+struct krc_origin {
+    const char *cluster_id; /* "": unknown */
+    struct krc_uuid topic_id;
+    struct krc_account account; /* since the commit before */
 };
 
 /* One partition's.  It writes one file at a time. */
@@ -24,8 +45,12 @@ struct krc_encoder {
     const krc_replay_options *options;
     struct krc_decoder *decoder; /* NULL: none */
     struct krc_decoded *decoded; /* the thread's */
+    struct krc_compression compression;
+    struct krc_scratch *scratch; /* only if commits end the files */
+    struct krc_buffer
+        *memo; /* a text with its NUL, or empty; a commit stores it for the next run */
     struct krc_stream stream;
-    int64_t bytes;     /* `write` adds what it has encoded, before compression */
+    int64_t bytes;     /* an appendable format adds what it has encoded, before compression */
     int base64_fields; /* that its lines have had: enum krc_json_base64_field */
     void *state;       /* `state_size` bytes, zero at first */
 };
@@ -35,14 +60,18 @@ struct krc_encoder_ops {
     const char *extension;
     enum krc_name_pattern pattern;    /* KRC_STEM gets an offset if there may be several files */
     int64_t file_bytes, file_offsets; /* the most that a file may have; 0: no limit */
-    bool is_appendable;               /* a file can go on after `seal`; else a commit ends it */
+    bool is_appendable;               /* a file can go on after a commit */
     size_t state_size;
 
-    /* Appends an item of RECORDS; with `whole_batches` also a PASSED one. */
-    int (*write)(struct krc_encoder *e, struct krc_item *item, krc_error *error);
+    /* Appends a record; or, with `whole_batches`, an item that is RECORDS or PASSED. */
+    int (*write_record)(struct krc_encoder *e, const struct krc_record *record,
+                        enum krc_timestamp_type type, krc_error *error);
+    int (*write_batch)(struct krc_encoder *e, struct krc_item *item, krc_error *error);
 
-    /* The others may be NULL.  Before a commit: appends what completes the data, such as a footer. */
-    int (*seal)(struct krc_encoder *e, krc_error *error);
+    /* The others may be NULL.  Completes a file that is not appendable, for example with a footer. */
+    int (*seal)(struct krc_encoder *e, const struct krc_origin *origin, krc_error *error);
+    /* If records name their schemas: sees all records of a commit before the first is written. */
+    int (*preview)(struct krc_encoder *e, const struct krc_record *record, krc_error *error);
     /* Truncates the stream of an earlier run, for a format that keeps some of the uncommitted tail. */
     int (*resume)(struct krc_encoder *e, krc_error *error);
     void (*close)(struct krc_encoder *e); /* frees what the state points to */

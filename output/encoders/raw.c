@@ -3,20 +3,22 @@
  */
 #include "output/encoders/encoder.h"
 
-static int write_values(struct krc_encoder *e, struct krc_item *item, krc_error *error)
+static int write_value(struct krc_encoder *e, const struct krc_record *record,
+                       enum krc_timestamp_type type, krc_error *error)
 {
     struct krc_bytes delimiter = e->options->delimiter;
     struct krc_stream *out = &e->stream;
-    struct krc_record record;
-    while (krc_item_next_record(item, &record)) {
-        KRC_TRY(krc_stream_begin(out, record.offset, error));
-        KRC_TRY(krc_buffer_append(&out->plain, record.value.data, record.value.len, error));
-        KRC_TRY(krc_buffer_append(&out->plain, delimiter.data, delimiter.len, error));
-        e->bytes += (int64_t)(record.value.len + delimiter.len);
-        KRC_TRY(krc_stream_spill(out, error));
-    }
-    return KRC_OK;
+    (void)type;
+    KRC_TRY(krc_stream_begin(out, record->offset, error));
+    KRC_TRY(krc_buffer_append(&out->plain, record->value.data, record->value.len, error));
+    KRC_TRY(krc_buffer_append(&out->plain, delimiter.data, delimiter.len, error));
+    e->bytes += (int64_t)(record->value.len + delimiter.len);
+    return krc_stream_spill(out, error);
 }
 
 const struct krc_encoder_ops krc_raw_encoder = {
-    .format = {.name = "raw"}, .extension = ".raw", .is_appendable = true, .write = write_values};
+    .format = {.name = "raw"},
+    .extension = ".raw",
+    .is_appendable = true,
+    .write_record = write_value,
+};

@@ -113,9 +113,12 @@ static void close_segment(struct krc_encoder *e)
 
 static const char *objection(const krc_config *config, const krc_replay_options *options)
 {
-    if (options->compression != KRC_REPLAY_PLAIN || config->format_07)
+    if (krc_asks_for_compression(options) || config->format_07)
         return "segments keep batches as they are: they cannot be compressed, or come from Kafka "
                "0.7";
+    if (config->partition_by != KRC_BY_NOTHING)
+        return "segments keep batches whole, so they cannot be sorted into directories by time: "
+               "use --rotate, or another format";
     return options->join ? "a member of a group cannot write segments: the marker that ends a "
                            "transaction may be in another member's output"
                          : NULL;
@@ -129,7 +132,7 @@ const struct krc_encoder_ops krc_segment_encoder = {
     .file_offsets = INT32_MAX,
     .is_appendable = true,
     .state_size = sizeof(struct end_markers),
-    .write = write_batch,
+    .write_batch = write_batch,
     .resume = resume,
     .close = close_segment,
 };

@@ -1,7 +1,6 @@
 /*
- * A local directory.  A file that does not append is written as NAME.tmp, and renamed when it is
- * published.  Whoever can write to the directory must not make krc write elsewhere, so symbolic
- * links in it are not followed.
+ * A local directory.  Whoever can write to it must not make krc write elsewhere, so symbolic links
+ * in it are not followed.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -13,9 +12,8 @@
 #include "base/files.h"
 #include "base/system.h"
 #include "output/targets/fd_pool.h"
-#include "output/targets/target.h"
+#include "output/targets/staged.h"
 
-#define STAGED ".tmp"
 enum { PATH_SIZE = 4096 + KRC_FILE_NAME_MAX + 8 };
 enum { AS_DIRECTORY = O_RDONLY | O_DIRECTORY | O_CLOEXEC };
 
@@ -39,17 +37,6 @@ static int flush_directory(int fd, const char *path, krc_error *error)
     return krc_sync_folder(fd) == 0 ? KRC_OK : krc_fail_errno(error, "cannot flush %s", path);
 }
 
-/* Gives a staged file its name, unless it has it already. */
-static int reveal(const struct krc_target *t, int directory, const char *staged, krc_error *error)
-{
-    char name[KRC_FILE_NAME_MAX];
-    snprintf(name, sizeof name, "%.*s", (int)(strlen(staged) - strlen(STAGED)), staged);
-    if (renameat(directory, staged, directory, name) == 0 ||
-        (errno == ENOENT && faccessat(directory, name, F_OK, 0) == 0))
-        return KRC_OK;
-    return krc_fail_errno(error, "cannot rename %s in %s", staged, t->path);
-}
-
 /* ---- Walking --------------------------------------------------------------------------------- */
 
 struct walk {
@@ -66,8 +53,9 @@ static int walk(const struct walk *w, const char *directory, krc_error *error);
 static int visit(const struct walk *w, const char *directory, int fd, const char *entry,
                  krc_error *error)
 {
-    char name[2 * KRC_FILE_NAME_MAX];
-    int len = snprintf(name, sizeof name, "%s%s%s", directory, *directory ? "/" : "", entry);
+    struct krc_file file = {.target = w->target};
+    char *name = file.name;
+    int len = snprintf(name, sizeof file.name, "%s%s%s", directory, *directory ? "/" : "", entry);
     int cut = len - (int)strlen(w->suffix);
     bool matters = cut > 0 && strcmp(name + cut, w->suffix) == 0;
     name[matters ? cut : len] = '\0';
@@ -75,7 +63,7 @@ static int visit(const struct walk *w, const char *directory, int fd, const char
     if (rc == KRC_FILE_DIRECTORY)
         return walk(w, name, error);
     if (matters && rc == KRC_FILE_COMMITTED && cut < len)
-        return reveal(w->target, fd, entry, error);
+        return krc_publish_staged(fd, &file, error);
     if (matters && rc == KRC_FILE_UNCOMMITTED &&
         (unlinkat(fd, entry, 0) != 0 || krc_sync_folder(fd) != 0))
         return krc_fail_errno(error, "cannot remove %s from %s", entry, w->target->path);
@@ -100,26 +88,20 @@ static int walk(const struct walk *w, const char *directory, krc_error *error)
     return rc;
 }
 
-static int list(const struct krc_target *t, const char *directory, krc_file_fn *each, void *arg,
-                krc_error *error)
-{
-    return walk(&(struct walk){t, "", each, arg}, directory, error);
-}
-
 static int recover(const struct krc_target *t, krc_file_fn *judge, void *arg, krc_error *error)
 {
-    return walk(&(struct walk){t, t->appends ? "" : STAGED, judge, arg}, "", error);
+    return walk(&(struct walk){t, t->appends ? "" : KRC_STAGED, judge, arg}, "", error);
 }
 
 /* ---- The directory --------------------------------------------------------------------------- */
 
 /* Accepts the lock, the store and the files that SQLite keeps beside it. */
-static int refuse_foreign(void *target, const char *name, krc_error *error)
+static int refuse_foreign(void *target, char name[KRC_FILE_NAME_MAX], krc_error *error)
 {
     static const char *const others[] = {".", "..", "lost+found", "krc.lock"};
     static const char *const suffixes[] = {"", "-wal", "-shm", "-journal"};
     const struct krc_target *t = target;
-    const char *slash = strrchr(t->store, '/'), *store = slash == NULL ? t->store : slash + 1;
+    const char *store = krc_last_part(t->store);
     size_t len = strlen(store);
     for (size_t i = 0; i < 4; i++)
         if (strcmp(name, others[i]) == 0 ||
@@ -134,7 +116,7 @@ static int refuse_foreign(void *target, const char *name, krc_error *error)
 static int check_empty(const struct krc_target *t, krc_error *error)
 {
     struct krc_target copy = *t;
-    return list(t, "", refuse_foreign, &copy, error);
+    return walk(&(struct walk){t, "", refuse_foreign, &copy}, "", error);
 }
 
 /* Whether a replay was started here; a store elsewhere may be of another directory. */
@@ -218,7 +200,7 @@ struct open_file {
 
 static bool is_below(const struct krc_file *file)
 {
-    return strchr(file->name, '/') != NULL;
+    return file->appends && strchr(file->name, '/') != NULL;
 }
 
 static void name_subdirectory(const struct krc_file *file, char name[KRC_FILE_NAME_MAX])
@@ -358,13 +340,15 @@ static int truncate_file(struct krc_file *file, int64_t length, krc_error *error
 static int open_file(struct krc_file *file, krc_error *error)
 {
     const struct krc_target *t = file->target;
-    size_t path_size = strlen(t->path) + strlen(file->name) + sizeof "/" STAGED;
+    size_t path_size = strlen(t->path) + strlen(file->name) + sizeof "/" KRC_STAGED;
     struct open_file *f = file->state = malloc(sizeof *f + path_size);
     bool is_new = file->length == 0;
     if (f == NULL)
         return krc_fail_nomem(error, sizeof *f + path_size);
     *f = (struct open_file){.pooled.fd = -1, .is_new_in_root = is_new};
-    snprintf(f->path, path_size, "%s/%s%s", t->path, file->name, file->appends ? "" : STAGED);
+    snprintf(f->path, path_size, "%s/%s%s", t->path,
+             file->appends ? file->name : krc_last_part(file->name),
+             file->appends ? "" : KRC_STAGED);
     f->entry = strrchr(f->path, '/') + 1;
     if (is_below(file))
         KRC_TRY(make_subdirectory(file, error));
@@ -458,28 +442,15 @@ static int prepare(struct krc_file *files, krc_error *error)
     return KRC_OK;
 }
 
-/* The files of one commit all append, or none does. */
 static int publish(struct krc_file *files, krc_error *error)
 {
-    for (const struct krc_file *file = files; file != NULL && !file->appends; file = file->next) {
-        const struct open_file *f = file->state;
-        bool shares_flush = !is_below(file) && file->next != NULL && !is_below(file->next);
-        int parent = open_parent(file, error);
-        KRC_TRY(parent);
-        int rc = reveal(file->target, parent, f->entry, error);
-        if (rc >= 0 && !shares_flush && krc_sync_folder(parent) != 0)
-            rc = krc_fail_errno(error, "cannot flush the folder %s", file->target->path);
-        close_parent(file, parent);
-        KRC_TRY(rc);
-    }
-    return KRC_OK;
+    return files != NULL ? krc_publish_staged(root_of(files->target), files, error) : KRC_OK;
 }
 
 const struct krc_target_ops krc_directory_target = {
     .open = open_directory,
     .close = close_directory,
     .check_empty = check_empty,
-    .list = list,
     .recover = recover,
     .open_file = open_file,
     .close_file = close_file,

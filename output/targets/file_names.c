@@ -8,16 +8,40 @@
 
 enum { OFFSET_DIGITS = 20 };
 
-static void format_stem(const struct krc_file_id *id, char text[KRC_FILE_NAME_MAX])
+static void format_stem(const struct krc_file_id *id, char *text)
 {
     int len = sprintf(text, "%s-%d", id->topic, (int)id->partition);
     if (id->history > 1)
         sprintf(text + len, ".h%d", (int)id->history);
 }
 
+struct krc_file_id krc_file_id_of(const char *topic, int32_t partition, int32_t history,
+                                  int64_t first_offset)
+{
+    struct krc_file_id id = {"", partition, history, first_offset, KRC_NO_PERIOD};
+    snprintf(id.topic, sizeof id.topic, "%s", topic);
+    return id;
+}
+
+/* Engines expect all files at the same depth, and read Hive's default as null. */
+static char *put_period(char *text, enum krc_partition_by by, int32_t period)
+{
+    if (period == KRC_NO_PERIOD) {
+        text = stpcpy(text, "dt=__HIVE_DEFAULT_PARTITION__/");
+        return by == KRC_BY_HOUR ? stpcpy(text, "hour=__HIVE_DEFAULT_PARTITION__/") : text;
+    }
+    struct krc_date date = krc_date_of(by == KRC_BY_HOUR ? period / 24 : period);
+    text += sprintf(text, "dt=%04d-%02d-%02d/", date.year, date.month, date.day);
+    return by == KRC_BY_HOUR ? text + sprintf(text, "hour=%02d/", (int)period % 24) : text;
+}
+
 void krc_format_file_name(const struct krc_naming *naming, const struct krc_file_id *id,
                           char text[KRC_FILE_NAME_MAX])
 {
+    if (naming->pattern == KRC_TOPIC_DIRECTORY)
+        text += sprintf(text, "%s/", id->topic);
+    if (naming->by != KRC_BY_NOTHING)
+        text = put_period(text, naming->by, id->period);
     format_stem(id, text);
     char *end = text + strlen(text);
     if (naming->pattern != KRC_STEM)
@@ -39,6 +63,7 @@ bool krc_parse_stem(const char *text, size_t len, struct krc_file_id *id)
     id->history =
         strncmp(end, ".h", 2) == 0 && end < text + len ? (int32_t)strtol(end + 2, NULL, 10) : 1;
     id->first_offset = -1;
+    id->period = KRC_NO_PERIOD;
     format_stem(id, again);
     return strlen(again) == len && memcmp(again, text, len) == 0;
 }
@@ -46,6 +71,9 @@ bool krc_parse_stem(const char *text, size_t len, struct krc_file_id *id)
 bool krc_parse_file_name(const struct krc_naming *naming, const char *text, struct krc_file_id *id)
 {
     char again[KRC_FILE_NAME_MAX];
+    bool is_nested = naming->pattern == KRC_TOPIC_DIRECTORY;
+    if (is_nested)
+        text = krc_last_part(text);
     size_t offset = naming->pattern == KRC_STEM ? 0 : 1 + OFFSET_DIGITS;
     size_t len = strlen(text), tail = offset + strlen(naming->extension);
     if (len <= tail || !krc_parse_stem(text, len - tail, id))
@@ -53,5 +81,5 @@ bool krc_parse_file_name(const struct krc_naming *naming, const char *text, stru
     if (offset > 0 && (id->first_offset = strtoll(text + len - tail + 1, NULL, 10)) < 0)
         return false;
     krc_format_file_name(naming, id, again);
-    return strcmp(again, text) == 0;
+    return strcmp(is_nested ? krc_last_part(again) : again, text) == 0;
 }

@@ -6,17 +6,35 @@
 #ifndef KRC_OUTPUT_TARGETS_FILE_NAMES_H
 #define KRC_OUTPUT_TARGETS_FILE_NAMES_H
 
+#include "base/calendar.h"
 #include "output/targets/target.h"
 
 enum krc_name_pattern {
-    KRC_STEM,           /* STEM.EXTENSION: a partition has one file */
-    KRC_STEM_OFFSET,    /* STEM.OFFSET.EXTENSION */
-    KRC_STEM_DIRECTORY, /* STEM/OFFSET.EXTENSION */
+    KRC_STEM,            /* STEM.EXTENSION: a partition has one file */
+    KRC_STEM_OFFSET,     /* STEM.OFFSET.EXTENSION */
+    KRC_STEM_DIRECTORY,  /* STEM/OFFSET.EXTENSION */
+    KRC_TOPIC_DIRECTORY, /* TOPIC/[dt=YYYY-MM-DD/[hour=HH/]]STEM.OFFSET.EXTENSION */
 };
+
+/* The values of the property partition.by. */
+enum krc_partition_by { KRC_BY_NOTHING, KRC_BY_DAY, KRC_BY_HOUR };
+
+/* A *period* is the number of a day or an hour since 1970.  A timestamp that is missing, or beyond
+ * the year 9999 as those in microseconds are, has none. */
+enum { KRC_NO_PERIOD = -1 };
+
+static inline int32_t krc_period_of(enum krc_partition_by by, int64_t timestamp_ms)
+{
+    if (by == KRC_BY_NOTHING || timestamp_ms < 0)
+        return KRC_NO_PERIOD;
+    int64_t hour = timestamp_ms / 3600000, day = hour / 24;
+    return day > KRC_LAST_DAY ? KRC_NO_PERIOD : (int32_t)(by == KRC_BY_DAY ? day : hour);
+}
 
 struct krc_naming {
     enum krc_name_pattern pattern;
     char extension[24]; /* ".jsonl.zst" */
+    enum krc_partition_by by;
 };
 
 /* What a name says. */
@@ -24,12 +42,17 @@ struct krc_file_id {
     char topic[256];
     int32_t partition, history;
     int64_t first_offset; /* -1: none in the name */
+    int32_t period;
 };
+
+struct krc_file_id krc_file_id_of(const char *topic, int32_t partition, int32_t history,
+                                  int64_t first_offset);
 
 void krc_format_file_name(const struct krc_naming *naming, const struct krc_file_id *id,
                           char text[KRC_FILE_NAME_MAX]);
 
-/* Both return false unless the text is exactly what krc would write. */
+/* Both return false unless the text is exactly what krc would write.  With
+ * KRC_TOPIC_DIRECTORY, only the last part of the name is read, so the id has no period. */
 bool krc_parse_stem(const char *text, size_t len, struct krc_file_id *id);
 bool krc_parse_file_name(const struct krc_naming *naming, const char *text, struct krc_file_id *id);
 

@@ -3,8 +3,6 @@
  */
 #include "output/targets/stream.h"
 
-#include <stdio.h>
-
 enum {
     SPILL_BYTES = 256 << 10,
     LONG_FRAME_BYTES = 1 << 20, /* zstd's higher levels need more to find their matches in */
@@ -29,9 +27,10 @@ const char *krc_stream_check(const struct krc_stream *s)
 
 int krc_stream_resume(struct krc_stream *s, krc_error *error)
 {
-    struct krc_file_id id = {"", s->place->partition, s->at->history, s->at->file_offset};
+    struct krc_file_id id =
+        krc_file_id_of(s->place->topic, s->place->partition, s->at->history, s->at->file_offset);
     const struct krc_target *target = s->file.target;
-    snprintf(id.topic, sizeof id.topic, "%s", s->place->topic);
+    id.period = s->period;
     s->file = (struct krc_file){target, .length = s->at->length, .appends = target->appends};
     krc_format_file_name(s->naming, &id, s->file.name);
     s->state = KRC_STREAM_OPEN;
@@ -51,6 +50,13 @@ void krc_stream_close(struct krc_stream *s)
     if (s->state != KRC_STREAM_CLOSED)
         s->file.target->ops->close_file(&s->file);
     s->state = KRC_STREAM_CLOSED;
+}
+
+struct krc_file krc_stream_take_file(struct krc_stream *s)
+{
+    s->state = KRC_STREAM_CLOSED;
+    krc_stream_close(s);
+    return s->file;
 }
 
 int krc_stream_begin(struct krc_stream *s, int64_t offset, krc_error *error)

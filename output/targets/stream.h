@@ -28,6 +28,7 @@ struct krc_stream {
         KRC_STREAM_FULL, /* the file is still open, but the next batch begins another one */
     } state;
     struct krc_file file;
+    int32_t period; /* of that file, if its name has one */
     const struct krc_naming *naming;
     const struct krc_topic_partition *place;
     struct krc_stored_sink *at;       /* the present file, and its committed length */
@@ -67,5 +68,8 @@ int krc_stream_rest(struct krc_stream *s, krc_error *error) KRC_MUST_USE;
 
 /* For a commit: ends the frame, and writes everything. */
 int krc_stream_drain(struct krc_stream *s, krc_error *error) KRC_MUST_USE;
+
+/* After that: closes the stream, and leaves its file for the caller to close. */
+struct krc_file krc_stream_take_file(struct krc_stream *s);
 
 #endif

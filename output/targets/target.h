@@ -5,9 +5,17 @@
 #ifndef KRC_OUTPUT_TARGETS_TARGET_H
 #define KRC_OUTPUT_TARGETS_TARGET_H
 
+#include <string.h>
+
 #include "output/targets/lock.h"
 
-enum { KRC_FILE_NAME_MAX = 360 };
+enum { KRC_FILE_NAME_MAX = 640 };
+
+static inline const char *krc_last_part(const char *name)
+{
+    const char *slash = strrchr(name, '/');
+    return slash != NULL ? slash + 1 : name;
+}
 
 struct krc_target {
     const struct krc_target_ops *ops;
@@ -21,16 +29,17 @@ struct krc_target {
 /* Its name and its length are the token that a commit stores. */
 struct krc_file {
     const struct krc_target *target;
-    char name[KRC_FILE_NAME_MAX]; /* NAME or DIRECTORY/NAME */
+    char name[KRC_FILE_NAME_MAX]; /* with its directories */
     int64_t length;               /* the target keeps it up to date */
     bool appends;                 /* readers see it grow; else it appears whole, when published */
     struct krc_file *next;        /* of the same commit */
     void *state;                  /* the target's */
 };
 
-/* What a name stands for.  The function returns one of these, or an error, which ends the walk. */
+/* What a name stands for.  The function returns one of these, or an error, which ends the walk.
+ * If it gets only the last part of a COMMITTED file's name, it adds the directories. */
 enum { KRC_FILE_IGNORED, KRC_FILE_DIRECTORY, KRC_FILE_COMMITTED, KRC_FILE_UNCOMMITTED };
-typedef int krc_file_fn(void *arg, const char *name, krc_error *error);
+typedef int krc_file_fn(void *arg, char name[KRC_FILE_NAME_MAX], krc_error *error);
 
 /* Each `close` is also called if its `open` has failed or has not run; `state` begins as NULL.  Any
  * thread may work on a file, and a list of files may be empty. */
@@ -40,9 +49,6 @@ struct krc_target_ops {
     void (*close)(struct krc_target *target);
     /* KRC_E_MISMATCH if it has anything but the store and the lock. */
     int (*check_empty)(const struct krc_target *target, krc_error *error);
-    /* Passes what readers see in a directory to `each`, which returns IGNORED. */
-    int (*list)(const struct krc_target *target, const char *directory, krc_file_fn *each,
-                void *arg, krc_error *error);
     /* Publishes the files that `judge` finds COMMITTED, and removes UNCOMMITTED ones for good. */
     int (*recover)(const struct krc_target *target, krc_file_fn *judge, void *arg,
                    krc_error *error);
@@ -53,7 +59,8 @@ struct krc_target_ops {
     int (*write)(struct krc_file *file, struct krc_bytes bytes, krc_error *error);
     /* Makes the files durable.  Those that do not append stay out of sight. */
     int (*prepare)(struct krc_file *files, krc_error *error);
-    /* After the commit is stored: lets readers see them.  It may be repeated. */
+    /* After the commit is stored: lets readers see those.  They may be closed by then, and have
+     * no `state`.  It may be repeated. */
     int (*publish)(struct krc_file *files, krc_error *error);
 
     /* Both NULL if files cannot be continued.  `read` returns how many bytes it has found.

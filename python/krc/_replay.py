@@ -10,14 +10,15 @@ from ._native import lib
 from ._stats import Stats
 from ._types import EARLIEST, NO_END, Event, Progress, ReplayResult
 
-FORMATS = ("jsonl", "raw", "segment")
-COMPRESSIONS = (None, "gzip", "zstd")
+FORMATS = ("jsonl", "raw", "segment", "parquet")
+COMPRESSIONS = (None, "gzip", "zstd", "lz4", "none")
 
 
 def replay(properties: Properties, *topics: str, to: Path, config_file: Path | None = None,
            start: int = EARLIEST, until: int = NO_END,
-           format: Literal["jsonl", "raw", "segment"] = "jsonl",
-           compression: Literal["gzip", "zstd"] | None = None, compression_level: int = 0,
+           format: Literal["jsonl", "raw", "segment", "parquet"] = "jsonl",
+           compression: Literal["gzip", "zstd", "lz4", "none"] | None = None,
+           compression_level: int = 0, partition_by: Literal["day", "hour"] | None = None,
            base64: bool = False, delimiter: bytes | None = None, rotate_bytes: int = 0,
            rotate_hours: int = 0, jobs: int = 1, max_records: int = 0, new_history: bool = False,
            follow: bool = False, join: bool = False, recover: bool = False,
@@ -35,6 +36,8 @@ def replay(properties: Properties, *topics: str, to: Path, config_file: Path | N
         raise errors.InvalidError("replay() needs at least one topic")
     if join and (start, until) != (EARLIEST, NO_END):
         raise errors.InvalidError("join excludes start and until: the group's offsets decide")
+    if partition_by is not None:
+        properties = {**properties, "partition.by": partition_by}
     options = _native.ReplayOptions(
         to=text(to), format=choice(format, FORMATS), compression=choice(compression, COMPRESSIONS),
         compression_level=integer(compression_level, 32), base64=base64, jobs=integer(jobs, 32),

@@ -45,7 +45,7 @@ static int cut_file(void *arg, const char *group, const char *topic, int32_t par
     struct krc_sink sink = {
         .place = &(struct krc_topic_partition){.topic = topic, .partition = partition}};
     (void)group, (void)row;
-    int rc = krc_store_load_sink(c->out->db, topic, partition, &sink.at, c->error);
+    int rc = krc_sink_load(&sink, c->out, c->error);
     if (rc > 0)
         rc = krc_sink_open(&sink, c->out, sink.at.history, c->error);
     krc_sink_close(&sink);

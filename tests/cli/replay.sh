@@ -396,9 +396,9 @@ usage() { # usage MESSAGE ARGUMENTS...
 }
 usage 'replay: no output: name a folder or sqlite:FILE with --to'
 usage 'replay: unexpected argument "x"; did you mean -t x?' --to "$to" x
-usage '--format "csv": use jsonl, raw or segment' --format csv
-usage '--compress "lz4": use gzip or zstd' --compress lz4
-usage '--compress "lz4": use gzip or zstd' --compress lz4:1
+usage '--format "csv": use jsonl, raw, segment or parquet' --format csv
+usage '--compress "xz": use gzip, zstd, lz4 or none' --compress xz
+usage '--compress "xz": use gzip, zstd, lz4 or none' --compress xz:1
 for value in zstd: zstd:0 zstd:-1 zstd:fast zstd:1:2 zstd:4294967297; do
     usage "--compress \"$value\": not a valid level; use one such as zstd:6" --compress $value
 done

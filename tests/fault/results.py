@@ -53,16 +53,22 @@ def decompressed(state):
     result = exact(state)
     for path in [path for path in result if path.endswith(".gz")]:
         result[path] = gzip.decompress(result[path])
+    result["files"] = [{**row, "bytes": None} for row in result.get("files", [])]
     return {**result, "sinks": [{**row, "length": None} for row in result.get("sinks", [])]}
 
 
 def joined(state):
     """A member has random ids, and begins a file and an account with each assignment."""
     result, sums = exact(state), defaultdict(int)
+    listed = {("disk/to/" + row["name"], row["bytes"], row["records"])
+              for row in result.pop("files", [])}
     for path in [path for path in result if ".jsonl" in path]:
-        partition, data = re.match(r"disk/to/t-\d", path)[0], result.pop(path)
-        data = gzip.decompress(data) if path.endswith(".gz") else data
+        partition, stored = re.match(r"disk/to/.*t-\d", path)[0], result.pop(path)
+        data = gzip.decompress(stored) if path.endswith(".gz") else stored
         result[partition] = result.get(partition, b"") + data
+        listed ^= {(path, len(stored), data.count(b"\n"))}
+    result["not as listed"] = listed
+    result.pop("pending_files", None)  # it counts only with a row in "pending"
     for row in result.pop("histories", []) + result.pop("stretches", []):
         for name in "delivered", "aborted", "control", "absent", "lost", "skipped":
             sums[row["partition"], row["history"], name] += row[name]

@@ -11,7 +11,7 @@
 #include "output/targets/file_names.h"
 #include "tests/fuzz/fuzz.h"
 
-static const struct krc_naming stem_only = {KRC_STEM, ""};
+static const struct krc_naming stem_only = {KRC_STEM, .extension = ""};
 
 static void check_name(const struct krc_naming *naming, const char *text)
 {
@@ -33,7 +33,7 @@ static bool stays_inside(const char *name)
 static void check_topic(const struct krc_naming *naming, const char *topic, int32_t number)
 {
     char stem[KRC_FILE_NAME_MAX], file[KRC_FILE_NAME_MAX];
-    struct krc_file_id id = {"", number, number, 0}, parsed;
+    struct krc_file_id id = {"", number, number, 0, KRC_NO_PERIOD}, parsed;
     snprintf(id.topic, sizeof id.topic, "%s", topic);
     krc_format_file_name(&stem_only, &id, stem);
     krc_format_file_name(naming, &id, file);

@@ -26,7 +26,7 @@ static void setup(void)
     ck_assert_msg(rc == KRC_OK, "%s", error.message);
     config = krc_config_new();
     ck_assert_int_eq(krc_config_set(config, "group.id", "g", &error), KRC_OK);
-    output = (struct krc_output){.config = config, .db = store};
+    output = (struct krc_output){.config = config, .kind.sink = &krc_table_sink, .db = store};
     krc_committer_init(&committer, &output);
 }
 

@@ -34,24 +34,23 @@ static int before(enum step step, krc_error *error)
 
 /* ---- The format: a line for each value, and then "end COUNT" ----------------------------------- */
 
-static int write_lines(struct krc_encoder *e, struct krc_item *item, krc_error *error)
+static int write_line(struct krc_encoder *e, const struct krc_record *record,
+                      enum krc_timestamp_type type, krc_error *error)
 {
-    struct krc_record record;
-    while (krc_item_next_record(item, &record)) {
-        KRC_TRY(krc_stream_begin(&e->stream, record.offset, error));
-        build_append(&e->stream.plain, record.value.data, record.value.len);
-        build_append(&e->stream.plain, "\n", 1);
-        e->bytes += (int64_t)record.value.len + 1;
-        ++*(int *)e->state;
-    }
+    (void)type;
+    KRC_TRY(krc_stream_begin(&e->stream, record->offset, error));
+    build_append(&e->stream.plain, record->value.data, record->value.len);
+    build_append(&e->stream.plain, "\n", 1);
+    ++*(int *)e->state;
     return krc_stream_spill(&e->stream, error);
 }
 
-static int write_footer(struct krc_encoder *e, krc_error *error)
+static int write_footer(struct krc_encoder *e, const struct krc_origin *origin, krc_error *error)
 {
     char footer[32];
     int *count = e->state, len = snprintf(footer, sizeof footer, "end %d\n", *count);
     KRC_TRY(before(SEALING, error));
+    ck_assert_int_eq(origin->account.delivered, *count);
     *count = 0;
     return krc_buffer_append(&e->stream.plain, footer, (size_t)len, error);
 }
@@ -59,7 +58,7 @@ static int write_footer(struct krc_encoder *e, krc_error *error)
 static const struct krc_encoder_ops footed = {.format = {.name = "footed"},
                                               .extension = ".footed",
                                               .state_size = sizeof(int),
-                                              .write = write_lines,
+                                              .write_record = write_line,
                                               .seal = write_footer};
 
 /* ---- The target: an object is in memory, then in uploads/, then in out/ ------------------------ */
@@ -148,7 +147,8 @@ static int recover(const struct krc_target *target, krc_file_fn *judge, void *ar
     glob_t uploads = find("uploads/*");
     (void)target;
     for (size_t i = 0; i < uploads.gl_pathc; i++) {
-        const char *name = strrchr(uploads.gl_pathv[i], '/') + 1;
+        char name[KRC_FILE_NAME_MAX];
+        snprintf(name, sizeof name, "%s", krc_last_part(uploads.gl_pathv[i]));
         int fate = judge(arg, name, error);
         ck_assert(fate == KRC_FILE_COMMITTED || fate == KRC_FILE_UNCOMMITTED);
         if (fate == KRC_FILE_COMMITTED)
@@ -193,18 +193,19 @@ static int publish(struct krc_file *files, krc_error *error)
 }
 
 struct krc_output_kind
-test_kind_of(const krc_replay_options *options) __asm__("__wrap_krc_output_kind_of");
+test_kind_of(const krc_config *config,
+             const krc_replay_options *options) __asm__("__wrap_krc_output_kind_of");
 
-struct krc_output_kind test_kind_of(const krc_replay_options *options)
+struct krc_output_kind test_kind_of(const krc_config *config, const krc_replay_options *options)
 {
     static const struct krc_output_compression none = {"none", "", KRC_NONE, 0};
     static struct krc_target_ops interrupted;
-    (void)options;
+    (void)config, (void)options;
     interrupted = *target;
     interrupted.prepare = prepare;
     interrupted.publish = publish;
-    return (struct krc_output_kind){"",      &krc_file_sink, &encoder->format,
-                                    encoder, &interrupted,   &none};
+    return (struct krc_output_kind){"",      &krc_whole_sink, &encoder->format,
+                                    encoder, &interrupted,    &none};
 }
 
 /* ---- Replays ----------------------------------------------------------------------------------- */
@@ -223,7 +224,7 @@ static int replay(void)
     ck_assert_int_eq(krc_config_add_log_dir(config, tempdir_path("data"), &error), KRC_OK);
     ck_assert_int_eq(krc_config_set(config, "offset.store.file", tempdir_path("krc.db"), &error),
                      0);
-    ck_assert_int_eq(krc_config_set(config, "commit.interval.bytes", "12", &error), KRC_OK);
+    ck_assert_int_eq(krc_config_set(config, "commit.interval.bytes", "72", &error), KRC_OK);
     int rc = krc_replay(config, &options, &error);
     krc_config_free(config);
     int status = rc == KRC_OK ? 0 : (int)strtol(error.message, NULL, 10);

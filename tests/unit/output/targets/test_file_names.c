@@ -27,17 +27,18 @@ static const char *const topics[] = {
 };
 enum { TOPICS = sizeof topics / sizeof *topics };
 
-static const struct krc_naming plain = {KRC_STEM, ".jsonl"}, rotated = {KRC_STEM_OFFSET, ".jsonl"},
-                               packed = {KRC_STEM, ".jsonl.gz"},
-                               segment = {KRC_STEM_DIRECTORY, ".log"},
-                               longest = {KRC_STEM_OFFSET, ".jsonl.zst"},
-                               stem_only = {KRC_STEM, ""};
+static const struct krc_naming plain = {KRC_STEM, .extension = ".jsonl"},
+                               rotated = {KRC_STEM_OFFSET, .extension = ".jsonl"},
+                               packed = {KRC_STEM, .extension = ".jsonl.gz"},
+                               segment = {KRC_STEM_DIRECTORY, .extension = ".log"},
+                               longest = {KRC_STEM_OFFSET, .extension = ".jsonl.zst"},
+                               stem_only = {KRC_STEM, .extension = ""};
 
 static const char *file_name(const struct krc_naming *naming, const char *topic, int32_t partition,
                              int32_t history, int64_t offset)
 {
     static char name[KRC_FILE_NAME_MAX];
-    struct krc_file_id id = {"", partition, history, offset};
+    struct krc_file_id id = {"", partition, history, offset, KRC_NO_PERIOD};
     strcpy(id.topic, topic);
     krc_format_file_name(naming, &id, name);
     return name;

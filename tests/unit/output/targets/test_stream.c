@@ -29,7 +29,7 @@ static char path[512];
 static void setup(void)
 {
     static const struct krc_topic_partition place = {.topic = "t"};
-    static const struct krc_naming naming = {KRC_STEM, ""};
+    static const struct krc_naming naming = {KRC_STEM, .extension = ""};
     krc_workers_init(&workers);
     worker = (struct krc_worker){&workers, krc_codecs_new()};
     tempdir_make();

@@ -1,0 +1,50 @@
+/*
+ * Reports the first file that is lacking, and counts the others.
+ */
+#include "cmd/common/archive.h"
+
+#include "cmd/common/partitions.h"
+#include "cmd/common/report.h"
+
+bool cmd_is_file_selected(const struct cmd_source *source, const struct krc_archived_file *file)
+{
+    struct krc_partition partition = {.topic = file->row.topic, .partition = file->row.partition};
+    return cmd_is_selected(source, &partition);
+}
+
+bool cmd_report_lacking_files(const struct cmd_source *source, const struct krc_archive *archive,
+                              bool is_shipping)
+{
+    const struct krc_archived_file *first = NULL;
+    size_t count = 0;
+    for (size_t i = 0; i < archive->count; i++) {
+        const struct krc_archived_file *file = &archive->files[i];
+        bool is_shipped = is_shipping && file->row.is_finished;
+        bool lacks = file->state == KRC_ARCHIVED_SHORT ||
+                     (file->state == KRC_ARCHIVED_MISSING && !is_shipped);
+        if (lacks && cmd_is_file_selected(source, file) && count++ == 0)
+            first = file;
+    }
+    if (first != NULL)
+        cmd_say("%s lacks %zu of its %zu committed files: %s %s", archive->directory, count,
+                archive->count, first->row.name,
+                first->state == KRC_ARCHIVED_SHORT ? "is too short" : "was moved or deleted");
+    return first != NULL;
+}
+
+bool cmd_report_lacking_segments(const struct cmd_source *source)
+{
+    bool lacks = false;
+    const char *directory;
+    for (size_t i = 0; (directory = krc_config_log_dir(source->config, i)) != NULL; i++) {
+        struct krc_archive archive;
+        krc_error error;
+        int rc = krc_archive_open(&archive, directory, NULL, &error);
+        if (rc >= 0)
+            lacks |= cmd_report_lacking_files(source, &archive, false);
+        else if (rc != KRC_E_NOT_FOUND)
+            cmd_say("cannot tell whether %s has all its files: %s", directory, error.message);
+        krc_archive_close(&archive);
+    }
+    return lacks;
+}

@@ -1,0 +1,36 @@
+/*
+ * Looks at the files of a replay, which may be running.  It takes no lock, and changes nothing.
+ */
+#ifndef KRC_OUTPUT_ARCHIVE_H
+#define KRC_OUTPUT_ARCHIVE_H
+
+#include "base/arena.h"
+#include "store/files.h"
+
+struct krc_archived_file {
+    struct krc_stored_file row;
+    const char *path; /* the directory, as it was given, and the name */
+    enum {
+        KRC_ARCHIVED_PRESENT, /* one that is not finished may have more than its committed bytes */
+        KRC_ARCHIVED_STAGED,  /* committed; this run or the next will give it its name */
+        KRC_ARCHIVED_MISSING, /* it was moved or deleted */
+        KRC_ARCHIVED_SHORT,   /* it has fewer bytes than were committed */
+    } state;
+};
+
+struct krc_archive {
+    const char *directory;
+    struct krc_store *store;         /* read-only; output/settings.c lists its settings */
+    struct krc_archived_file *files; /* by topic, partition, history and first offset */
+    size_t count;
+    bool is_listed; /* else see output/unlisted.h */
+    struct krc_arena texts;
+};
+
+/* `store`: NULL or "" for the directory's krc.db.  KRC_E_NOT_FOUND: there is no replay to files.
+ * krc_archive_close follows also after a failure. */
+int krc_archive_open(struct krc_archive *archive, const char *directory, const char *store,
+                     krc_error *error) KRC_MUST_USE;
+void krc_archive_close(struct krc_archive *archive);
+
+#endif

@@ -1,0 +1,119 @@
+/*
+ * A record in the spool is a struct head, its key, its value and its headers.  A backlog of several
+ * periods is sorted by dealing it out to smaller ones, each for a range of periods: ten years of
+ * hours take three rounds.
+ */
+#include "output/backlog.h"
+
+enum { WAYS = 64 };
+
+struct head {
+    int64_t offset, timestamp_ms;
+    int32_t leader_epoch, header_count;
+    int32_t lengths[3]; /* -1: null */
+    signed period : 30;
+    unsigned timestamp_type : 2;
+};
+
+static int32_t length_of(struct krc_bytes bytes)
+{
+    return bytes.data != NULL ? (int32_t)bytes.len : -1;
+}
+
+int krc_backlog_add(struct krc_backlog *b, const struct krc_waiting_record *waiting,
+                    krc_error *error)
+{
+    const struct krc_record *r = &waiting->record;
+    struct head head = {r->offset,
+                        r->timestamp_ms,
+                        r->leader_epoch,
+                        r->header_count,
+                        {length_of(r->key), length_of(r->value), length_of(r->headers)},
+                        waiting->period,
+                        waiting->timestamp_type};
+    bool is_first = krc_spool_length(&b->spool) == 0;
+    if (is_first || waiting->period < b->first_period)
+        b->first_period = waiting->period;
+    if (is_first || waiting->period > b->last_period)
+        b->last_period = waiting->period;
+    KRC_TRY(krc_spool_append(&b->spool, &head, sizeof head, error));
+    KRC_TRY(krc_spool_append(&b->spool, r->key.data, r->key.len, error));
+    KRC_TRY(krc_spool_append(&b->spool, r->value.data, r->value.len, error));
+    return krc_spool_append(&b->spool, r->headers.data, r->headers.len, error);
+}
+
+/* Returns the size of the first record; 0: it is not complete. */
+static size_t parse(const uint8_t *bytes, size_t len, struct krc_waiting_record *waiting)
+{
+    struct head head;
+    struct krc_bytes parts[3] = {{0}};
+    size_t size = sizeof head;
+    if (len < size)
+        return 0;
+    memcpy(&head, bytes, size);
+    for (int i = 0; i < 3 && size <= len; i++) {
+        if (head.lengths[i] >= 0)
+            parts[i] = (struct krc_bytes){bytes + size, (size_t)head.lengths[i]};
+        size += parts[i].len;
+    }
+    waiting->record =
+        (struct krc_record){head.offset, head.timestamp_ms, head.leader_epoch, head.header_count,
+                            parts[0],    parts[1],          parts[2]};
+    waiting->timestamp_type = (enum krc_timestamp_type)head.timestamp_type;
+    waiting->period = head.period;
+    return size <= len ? size : 0;
+}
+
+/* Passes the complete records on, and keeps the rest. */
+static int pass_complete(struct krc_buffer *bytes, krc_backlog_fn *each, void *arg,
+                         krc_error *error)
+{
+    struct krc_waiting_record waiting;
+    size_t at = 0, size;
+    for (; (size = parse(bytes->data + at, bytes->len - at, &waiting)) > 0; at += size)
+        KRC_TRY(each(arg, &waiting, error));
+    bytes->len -= at;
+    if (at > 0)
+        memmove(bytes->data, bytes->data + at, bytes->len);
+    return KRC_OK;
+}
+
+static int drain_unsorted(struct krc_backlog *b, krc_backlog_fn *each, void *arg, krc_error *error)
+{
+    struct krc_buffer bytes = {0};
+    int rc = KRC_OK;
+    while (rc >= 0 && (rc = krc_spool_take(&b->spool, &bytes, error)) > 0)
+        rc = pass_complete(&bytes, each, arg, error);
+    krc_buffer_free(&bytes);
+    krc_spool_clear(&b->spool);
+    return rc;
+}
+
+struct dealing {
+    int32_t first_period, periods_each;
+    struct krc_backlog parts[WAYS];
+};
+
+static int deal(void *arg, const struct krc_waiting_record *waiting, krc_error *error)
+{
+    struct dealing *d = arg;
+    int32_t part = (waiting->period - d->first_period) / d->periods_each;
+    return krc_backlog_add(&d->parts[part], waiting, error);
+}
+
+int krc_backlog_drain(struct krc_backlog *b, krc_backlog_fn *each, void *arg, krc_error *error)
+{
+    if (b->first_period == b->last_period)
+        return drain_unsorted(b, each, arg, error);
+    struct dealing d = {.first_period = b->first_period,
+                        .periods_each = (b->last_period - b->first_period) / WAYS + 1};
+    for (int i = 0; i < WAYS; i++)
+        d.parts[i].spool.scratch = b->spool.scratch;
+    int rc = drain_unsorted(b, deal, &d, error);
+    for (int i = 0; i < WAYS; i++) {
+        if (rc >= 0)
+            rc = krc_backlog_drain(&d.parts[i], each, arg, error);
+        krc_spool_clear(&d.parts[i].spool);
+    }
+    return rc;
+}

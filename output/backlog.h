@@ -1,0 +1,31 @@
+/*
+ * Records that wait to be encoded.  They come back sorted by their period of time, and within a
+ * period in the order in which they came.  The memory for that does not depend on their number, nor
+ * on the number of periods.
+ */
+#ifndef KRC_OUTPUT_BACKLOG_H
+#define KRC_OUTPUT_BACKLOG_H
+
+#include "output/targets/spool.h"
+
+/* Begins all zero, but for spool.scratch. */
+struct krc_backlog {
+    struct krc_spool spool;
+    int32_t first_period, last_period; /* unless it is empty */
+};
+
+struct krc_waiting_record {
+    struct krc_record record;
+    enum krc_timestamp_type timestamp_type;
+    int32_t period; /* krc_period_of */
+};
+
+int krc_backlog_add(struct krc_backlog *backlog, const struct krc_waiting_record *waiting,
+                    krc_error *error) KRC_MUST_USE;
+
+/* Passes all records to `each`, and leaves the backlog empty, also after an error. */
+typedef int krc_backlog_fn(void *arg, const struct krc_waiting_record *waiting, krc_error *error);
+int krc_backlog_drain(struct krc_backlog *backlog, krc_backlog_fn *each, void *arg,
+                      krc_error *error) KRC_MUST_USE;
+
+#endif

@@ -1,0 +1,105 @@
+/*
+ * Parquet: joins records as rows (output/columns/) to the writer (output/parquet/), and says in each
+ * file's metadata where its records are from.  docs/parquet.md describes the files.
+ */
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "base/uuid.h"
+#include "output/columns/rows.h"
+#include "output/encoders/encoder.h"
+#include "output/parquet/writer.h"
+
+#define FORMAT_VERSION "1" /* of the columns and the metadata */
+
+/* Between files it is small, because there may be thousands of partitions. */
+struct parquet {
+    struct krc_census census;
+    struct krc_rows *rows;
+    struct krc_pq_writer *writer;
+    int64_t last_offset;
+};
+
+static int preview(struct krc_encoder *e, const struct krc_record *record, krc_error *error)
+{
+    struct parquet *p = e->state;
+    return krc_census_add(&p->census, e->decoder, e->stream.place, record, error);
+}
+
+static int begin_file(struct krc_encoder *e, int64_t offset, krc_error *error)
+{
+    struct parquet *p = e->state;
+    if ((p->rows = malloc(sizeof *p->rows)) == NULL)
+        return krc_fail_nomem(error, sizeof *p->rows);
+    KRC_TRY(krc_rows_open(p->rows, e->decoder, &p->census, e->memo, error));
+    KRC_TRY(krc_stream_begin(&e->stream, offset, error));
+    return krc_pq_writer_new(&p->writer, p->rows->columns, &e->compression, e->scratch, &e->stream,
+                             error);
+}
+
+static int write_row(struct krc_encoder *e, const struct krc_record *record,
+                     enum krc_timestamp_type type, krc_error *error)
+{
+    struct parquet *p = e->state;
+    if (p->rows == NULL)
+        KRC_TRY(begin_file(e, record->offset, error));
+    p->last_offset = record->offset;
+    KRC_TRY(krc_rows_add(p->rows, e->stream.place, record, type, error));
+    return krc_pq_end_row(p->writer, krc_record_size(record), error);
+}
+
+static void close_file(struct krc_encoder *e)
+{
+    struct parquet *p = e->state;
+    krc_pq_writer_free(p->writer);
+    if (p->rows != NULL)
+        krc_rows_close(p->rows);
+    free(p->rows);
+    krc_census_clear(&p->census);
+    *p = (struct parquet){0};
+}
+
+static const char *decimal(char text[24], int64_t number)
+{
+    snprintf(text, 24, "%" PRId64, number);
+    return text;
+}
+
+static int seal(struct krc_encoder *e, const struct krc_origin *origin, krc_error *error)
+{
+    struct parquet *p = e->state;
+    const struct krc_account *a = &origin->account;
+    char topic_id[KRC_UUID_LETTERS + 1] = "", numbers[4][24], account[300];
+    if (!krc_uuid_is_zero(&origin->topic_id))
+        krc_uuid_format(&origin->topic_id, topic_id);
+    snprintf(account, sizeof account,
+             "{\"from\":%" PRId64 ",\"to\":%" PRId64 ",\"delivered\":%" PRId64
+             ",\"aborted\":%" PRId64 ",\"control\":%" PRId64 ",\"absent\":%" PRId64
+             ",\"lost\":%" PRId64 ",\"skipped\":%" PRId64 "}",
+             a->from, a->to, a->delivered, a->aborted, a->control, a->absent, a->lost, a->skipped);
+    const struct krc_pq_property properties[] = {
+        {"krc.format.version", FORMAT_VERSION},
+        {"krc.cluster.id", origin->cluster_id},
+        {"krc.topic", e->stream.place->topic},
+        {"krc.topic.id", topic_id},
+        {"krc.partition", decimal(numbers[0], e->stream.place->partition)},
+        {"krc.history", decimal(numbers[1], e->stream.at->history)},
+        {"krc.first.offset", decimal(numbers[2], e->stream.at->file_offset)},
+        {"krc.last.offset", decimal(numbers[3], p->last_offset)},
+        {"krc.account", account},
+    };
+    KRC_TRY(krc_pq_end_file(p->writer, properties, sizeof properties / sizeof *properties, error));
+    close_file(e);
+    return KRC_OK;
+}
+
+const struct krc_encoder_ops krc_parquet_encoder = {
+    .format = {.name = "parquet", .decodes = true, .compresses = true},
+    .extension = ".parquet",
+    .pattern = KRC_TOPIC_DIRECTORY,
+    .state_size = sizeof(struct parquet),
+    .write_record = write_row,
+    .seal = seal,
+    .preview = preview,
+    .close = close_file,
+};

@@ -1,0 +1,202 @@
+/*
+ * An output of files: its target, the names of its files, and their list in the store.
+ */
+#include "output/file_output.h"
+
+#include <stdio.h>
+
+#include "output/rotation.h"
+#include "output/unlisted.h"
+
+static struct krc_naming naming_of(const struct krc_output *out)
+{
+    const struct krc_encoder_ops *encoder = out->kind.encoder;
+    struct krc_naming naming = {encoder->pattern,
+                                .by = (enum krc_partition_by)out->config->partition_by};
+    /* a member of a group has parts of a partition, and other members have what is between */
+    bool has_several = out->options.rotate_bytes > 0 || out->period_ms > 0 || out->options.join ||
+                       !out->target.appends;
+    if (naming.by != KRC_BY_NOTHING)
+        naming.pattern = KRC_TOPIC_DIRECTORY;
+    else if (naming.pattern == KRC_STEM && has_several)
+        naming.pattern = KRC_STEM_OFFSET;
+    snprintf(naming.extension, sizeof naming.extension, "%s%s", encoder->extension,
+             encoder->format.compresses ? "" : out->kind.compression->extension);
+    return naming;
+}
+
+int krc_files_claim(struct krc_output *out, krc_error *error)
+{
+    out->target = (struct krc_target){.ops = out->kind.target,
+                                      .path = out->path,
+                                      .store = out->store,
+                                      .is_store_named = out->config->store_file[0] != '\0',
+                                      .appends = !out->kind.sink->commit_ends_files,
+                                      .lock = &out->lock};
+    out->naming = naming_of(out);
+    return out->kind.target->open(&out->target, error);
+}
+
+static int put_file(void *store, const struct krc_stored_file *file, krc_error *error)
+{
+    return krc_store_put_file(store, file, error);
+}
+
+static int create_list(const struct krc_output *out, krc_error *error)
+{
+    KRC_TRY(krc_store_create_files(out->db, error));
+    KRC_TRY(krc_each_unlisted_file(out->db, out->path, put_file, out->db, error));
+    return krc_store_save_earlier_files(out->db, error);
+}
+
+int krc_files_start(struct krc_output *out, krc_error *error)
+{
+    int has_list = krc_store_has_files(out->db, error);
+    if (has_list != 0)
+        return has_list < 0 ? has_list : KRC_OK;
+    KRC_TRY(krc_store_begin(out->db, error));
+    return krc_store_end(out->db, create_list(out, error), error);
+}
+
+void krc_files_stop(struct krc_output *out)
+{
+    out->kind.target->close(&out->target);
+}
+
+int krc_files_check_empty(const struct krc_output *out, krc_error *error)
+{
+    return out->kind.target->check_empty(&out->target, error);
+}
+
+/* ---- Recovery -------------------------------------------------------------------------------- */
+
+struct recovery {
+    const struct krc_output *out;
+    const struct krc_topic_partition *only;
+};
+
+static int complete_name(void *name, const struct krc_stored_file *file, krc_error *error)
+{
+    (void)error;
+    snprintf(name, KRC_FILE_NAME_MAX, "%s", file->name);
+    return KRC_FILE_COMMITTED;
+}
+
+/* The token names a partition's newest file, so all earlier ones are committed, too. */
+static int judge(void *arg, char name[KRC_FILE_NAME_MAX], krc_error *error)
+{
+    const struct recovery *r = arg;
+    struct krc_stored_sink at;
+    struct krc_file_id id;
+    if (r->out->naming.pattern == KRC_STEM_DIRECTORY && krc_parse_stem(name, strlen(name), &id))
+        return KRC_FILE_DIRECTORY;
+    if (!krc_parse_file_name(&r->out->naming, name, &id) ||
+        (r->only != NULL &&
+         (id.partition != r->only->partition || strcmp(id.topic, r->only->topic) != 0)))
+        return KRC_FILE_IGNORED;
+    int found = krc_store_load_sink(r->out->db, id.topic, id.partition, &at, error);
+    KRC_TRY(found);
+    if (!found || id.history > at.history ||
+        (id.history == at.history && (at.file_offset < 0 || id.first_offset > at.file_offset)))
+        return KRC_FILE_UNCOMMITTED;
+    if (r->out->target.appends)
+        return KRC_FILE_COMMITTED;
+    struct krc_stored_file key = {id.topic, id.partition, id.history,
+                                  .first_offset = id.first_offset};
+    found = krc_store_find_file(r->out->db, &key, complete_name, name, error);
+    return found != 0 ? found : KRC_FILE_UNCOMMITTED;
+}
+
+int krc_files_recover(const struct krc_output *out, const struct krc_topic_partition *only,
+                      krc_error *error)
+{
+    return out->kind.target->recover(&out->target, judge, &(struct recovery){out, only}, error);
+}
+
+int krc_files_withdraw(const struct krc_output *out, const struct krc_topic_partition *place,
+                       int64_t from, krc_error *error)
+{
+    struct krc_stored_file key = {.topic = place->topic, .partition = place->partition};
+    (void)from;
+    return krc_store_restore_files(out->db, &key, error);
+}
+
+/* ---- One partition --------------------------------------------------------------------------- */
+
+int krc_files_open_encoder(struct krc_sink *sink, krc_error *error)
+{
+    const struct krc_output *out = sink->output;
+    const struct krc_encoder_ops *ops = out->kind.encoder;
+    struct krc_encoder *e = &sink->encoder;
+    *e = (struct krc_encoder){
+        .config = out->config,
+        .options = &out->options,
+        .decoder = out->decoder,
+        .decoded = sink->decoded,
+        .compression = {out->kind.compression->codec, out->options.compression_level, sink->worker},
+        .memo = &sink->memo,
+        .stream = {.file.target = &out->target,
+                   .naming = &out->naming,
+                   .place = sink->place,
+                   .at = &sink->at}};
+    e->stream.compressor.how = e->compression;
+    if (ops->format.compresses)
+        e->stream.compressor.how.codec = KRC_NONE;
+    sink->written = KRC_NOTHING_WRITTEN;
+    if (ops->state_size > 0 && (e->state = calloc(1, ops->state_size)) == NULL)
+        return krc_fail_nomem(error, ops->state_size);
+    return KRC_OK;
+}
+
+void krc_files_close_encoder(struct krc_sink *sink)
+{
+    krc_stream_close(&sink->encoder.stream);
+    if (sink->encoder.state != NULL && sink->output->kind.encoder->close != NULL)
+        sink->output->kind.encoder->close(&sink->encoder);
+    free(sink->encoder.state);
+    sink->encoder.state = NULL;
+}
+
+struct krc_stored_file krc_files_key(const struct krc_sink *sink)
+{
+    return (struct krc_stored_file){sink->place->topic, sink->place->partition, sink->at.history,
+                                    .first_offset = sink->at.file_offset};
+}
+
+static int encode_records(struct krc_sink *sink, struct krc_item *item, krc_error *error)
+{
+    const struct krc_encoder_ops *ops = sink->output->kind.encoder;
+    enum krc_timestamp_type type = (enum krc_timestamp_type)item->records.timestamp_type;
+    struct krc_record record;
+    while (krc_item_next_record(item, &record)) {
+        KRC_TRY(ops->write_record(&sink->encoder, &record, type, error));
+        sink->written = (struct krc_written){sink->written.records + 1, record.offset};
+    }
+    return KRC_OK;
+}
+
+static int encode_batch(struct krc_sink *sink, struct krc_item *item, krc_error *error)
+{
+    if (item->type == KRC_ITEM_RECORDS)
+        sink->written = (struct krc_written){sink->written.records + item->count, item->to - 1};
+    return sink->output->kind.encoder->write_batch(&sink->encoder, item, error);
+}
+
+int krc_files_encode(struct krc_sink *sink, struct krc_item *item, krc_error *error)
+{
+    sink->encoder.bytes = 0;
+    KRC_TRY(sink->output->kind.format->whole_batches ? encode_batch(sink, item, error)
+                                                     : encode_records(sink, item, error));
+    sink->uncommitted += sink->encoder.bytes;
+    return KRC_OK;
+}
+
+bool krc_files_rotates(const struct krc_sink *sink, const struct krc_item *next)
+{
+    int64_t period_ms = sink->output->period_ms, newest_ms = sink->at.max_timestamp_ms;
+    int64_t offsets = sink->output->kind.encoder->file_offsets;
+    struct krc_late_batches late = sink->late;
+    return next->type == KRC_ITEM_RECORDS &&
+           ((offsets > 0 && next->batch.header.last_offset - sink->at.file_offset > offsets) ||
+            krc_rotation_take(period_ms, &newest_ms, &late, next));
+}

@@ -1,0 +1,118 @@
+/*
+ * Finds files by the names that those releases gave them.
+ */
+#include "output/unlisted.h"
+
+#include <stdio.h>
+
+#include "base/files.h"
+#include "output/targets/file_names.h"
+
+struct finding {
+    struct krc_store *store;
+    const char *directory;
+    krc_stored_file_fn *each;
+    void *arg;
+    krc_error *error;
+    struct krc_naming naming;
+};
+
+static int load_naming(struct finding *f)
+{
+    enum { SEGMENT, RAW, GZIP, ZSTD, UNROTATED, MEMBER, FACTS };
+    static const char *const facts[FACTS][2] = {{"format", "segment"},   {"format", "raw"},
+                                                {"compression", "gzip"}, {"compression", "zstd"},
+                                                {"rotation", "none"},    {"join", "yes"}};
+    bool is[FACTS];
+    for (int i = 0; i < FACTS; i++) {
+        const char *value = "";
+        KRC_TRY(krc_store_get_setting(f->store, facts[i][0], &value, f->error));
+        is[i] = strcmp(value, facts[i][1]) == 0;
+    }
+    f->naming.pattern = is[UNROTATED] && !is[MEMBER] ? KRC_STEM : KRC_STEM_OFFSET;
+    snprintf(f->naming.extension, sizeof f->naming.extension, "%s%s%s", is[RAW] ? ".raw" : ".jsonl",
+             is[GZIP] ? ".gz" : "", is[ZSTD] ? ".zst" : "");
+    if (is[SEGMENT])
+        f->naming = (struct krc_naming){KRC_STEM_DIRECTORY, .extension = ".log"};
+    return KRC_OK;
+}
+
+static int pass(const struct finding *f, const struct krc_file_id *id, int64_t bytes,
+                bool is_finished)
+{
+    char name[KRC_FILE_NAME_MAX];
+    krc_format_file_name(&f->naming, id, name);
+    struct krc_stored_file file = {
+        id->topic,         id->partition, id->history,    id->first_offset,
+        .last_offset = -1, .records = -1, .bytes = bytes, .is_finished = is_finished,
+        .name = name};
+    return f->each(f->arg, &file, f->error);
+}
+
+static int pass_newest(void *arg, const char *group, const char *topic, int32_t partition,
+                       const struct krc_stored *stored)
+{
+    const struct finding *f = arg;
+    struct krc_stored_sink at;
+    (void)group, (void)stored;
+    int found = krc_store_load_sink(f->store, topic, partition, &at, f->error);
+    if (found <= 0 || at.file_offset < 0)
+        return found < 0 ? found : KRC_OK;
+    struct krc_file_id id = krc_file_id_of(topic, partition, at.history, at.file_offset);
+    return pass(f, &id, at.length, false);
+}
+
+static int pass_if_older(const struct finding *f, struct krc_file_id *id, const char *path)
+{
+    struct krc_stored_sink at;
+    struct stat status;
+    int found = krc_store_load_sink(f->store, id->topic, id->partition, &at, f->error);
+    if (found <= 0)
+        return found;
+    bool is_older =
+        id->history < at.history ||
+        (id->history == at.history && id->first_offset >= 0 && id->first_offset < at.file_offset);
+    found = is_older ? krc_path_status(path, &status, f->error) : 0;
+    if (id->first_offset < 0) /* the name has none; this is a lower bound */
+        id->first_offset = 0;
+    return found > 0 ? pass(f, id, status.st_size, true) : found;
+}
+
+static int pass_older(const struct finding *f, const char *directory)
+{
+    char path[4200 + KRC_FILE_NAME_MAX];
+    const char *entry, *name = path + strlen(f->directory) + 1;
+    struct krc_file_id id;
+    DIR *dir = opendir(directory);
+    int rc = KRC_OK;
+    if (dir == NULL)
+        return krc_fail_errno(f->error, "cannot read the directory %s", directory);
+    while (rc == KRC_OK && (rc = krc_next_entry(dir, directory, &entry, f->error)) > 0) {
+        snprintf(path, sizeof path, "%s/%s", directory, entry);
+        if (f->naming.pattern == KRC_STEM_DIRECTORY && krc_parse_stem(name, strlen(name), &id))
+            rc = pass_older(f, path);
+        else
+            rc = krc_parse_file_name(&f->naming, name, &id) ? pass_if_older(f, &id, path) : KRC_OK;
+    }
+    closedir(dir);
+    return rc;
+}
+
+static int stop_at_first(void *arg, const char *group, const char *topic, int32_t partition,
+                         const struct krc_stored *stored)
+{
+    (void)arg, (void)group, (void)topic, (void)partition, (void)stored;
+    return 1;
+}
+
+int krc_each_unlisted_file(struct krc_store *store, const char *directory, krc_stored_file_fn *each,
+                           void *arg, krc_error *error)
+{
+    struct finding f = {store, directory, each, arg, .error = error};
+    int rc = krc_store_each(store, NULL, stop_at_first, NULL, error);
+    if (rc <= 0)
+        return rc;
+    KRC_TRY(load_naming(&f));
+    rc = pass_older(&f, directory);
+    return rc != KRC_OK ? rc : krc_store_each(store, NULL, pass_newest, &f, error);
+}

@@ -1,0 +1,14 @@
+/*
+ * The releases b05461f and 6145e273 stored only a partition's newest file.  The others are found in
+ * the directory, so one that was removed before cannot be missed, and their records are not counted.
+ */
+#ifndef KRC_OUTPUT_UNLISTED_H
+#define KRC_OUTPUT_UNLISTED_H
+
+#include "store/files.h"
+
+/* Passes the committed files to `each`, in any order.  Pending commits count. */
+int krc_each_unlisted_file(struct krc_store *store, const char *directory, krc_stored_file_fn *each,
+                           void *arg, krc_error *error) KRC_MUST_USE;
+
+#endif

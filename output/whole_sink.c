@@ -1,0 +1,286 @@
+/*
+ * The sink of whole files: a commit ends a file for each period of time that has records.
+ *
+ * An encoder at work needs megabytes, and there may be thousands of partitions and periods.  So
+ * records wait in a backlog, and the commit encodes one file after the other.  To save that detour, a
+ * few busy sinks are *direct*: they encode the records of one period as they come.  The encoder gets
+ * the same records either way, so the bytes do not depend on which sinks those are.
+ */
+#include <stdatomic.h>
+
+#include "base/vec.h"
+#include "output/backlog.h"
+#include "output/file_output.h"
+
+enum {
+    DIRECT_SINKS = 4,       /* and one for each thread */
+    BUSY_BYTES = 256 << 10, /* of backlog, with which a sink may become direct */
+    FILES_AT_ONCE = 32,     /* that the target prepares or publishes together */
+};
+
+struct krc_whole_output {
+    struct krc_scratch *scratch;
+    atomic_int direct_left;
+};
+
+/* Small, because a commit may have a hundred thousand. */
+struct ended_file {
+    int64_t first_offset, bytes;
+    struct krc_written written;
+    int32_t period;
+};
+
+struct krc_whole_files {
+    struct krc_backlog backlog;
+    bool is_direct;
+    struct ended_file *ended; /* by the commit that is under way */
+    size_t count;
+};
+
+static int start(struct krc_output *out, krc_error *error)
+{
+    if ((out->whole = calloc(1, sizeof *out->whole)) == NULL ||
+        (out->whole->scratch = krc_scratch_new(out->path, out->config->spool_memory_bytes)) == NULL)
+        return krc_fail_nomem(error, sizeof *out->whole);
+    out->whole->direct_left = DIRECT_SINKS + out->options.jobs;
+    return krc_files_start(out, error);
+}
+
+static void stop(struct krc_output *out)
+{
+    krc_files_stop(out);
+    if (out->whole != NULL)
+        krc_scratch_free(out->whole->scratch);
+    free(out->whole);
+}
+
+static int open_sink(struct krc_sink *sink, krc_error *error)
+{
+    KRC_TRY(krc_files_open_encoder(sink, error));
+    if ((sink->whole = calloc(1, sizeof *sink->whole)) == NULL)
+        return krc_fail_nomem(error, sizeof *sink->whole);
+    sink->whole->backlog.spool.scratch = sink->encoder.scratch = sink->output->whole->scratch;
+    return KRC_OK;
+}
+
+static void clear(struct krc_sink *sink)
+{
+    struct krc_whole_files *w = sink->whole;
+    sink->output->whole->direct_left += w->is_direct;
+    krc_spool_clear(&w->backlog.spool);
+    free(w->ended);
+    *w = (struct krc_whole_files){.backlog.spool = w->backlog.spool};
+}
+
+static void close_sink(struct krc_sink *sink)
+{
+    krc_files_close_encoder(sink);
+    if (sink->whole != NULL)
+        clear(sink);
+    free(sink->whole);
+    sink->whole = NULL;
+}
+
+/* ---- Writing --------------------------------------------------------------------------------- */
+
+static int encode(void *arg, const struct krc_waiting_record *r, krc_error *error)
+{
+    struct krc_sink *sink = arg;
+    sink->encoder.stream.period = r->period;
+    sink->written = (struct krc_written){sink->written.records + 1, r->record.offset};
+    return sink->output->kind.encoder->write_record(&sink->encoder, &r->record, r->timestamp_type,
+                                                    error);
+}
+
+/* Whether the encoder has to see all records of a commit before it writes the first. */
+static bool previews(const struct krc_output *out)
+{
+    return out->kind.encoder->preview != NULL && krc_decoder_has_schemas(out->decoder);
+}
+
+static int try_direct(struct krc_sink *sink, krc_error *error)
+{
+    struct krc_whole_files *w = sink->whole;
+    atomic_int *left = &sink->output->whole->direct_left;
+    int expected = *left;
+    if (w->is_direct || expected == 0 || krc_spool_length(&w->backlog.spool) < BUSY_BYTES ||
+        w->backlog.first_period != w->backlog.last_period ||
+        !atomic_compare_exchange_strong(left, &expected, expected - 1))
+        return KRC_OK;
+    w->is_direct = true;
+    return krc_backlog_drain(&w->backlog, encode, sink, error);
+}
+
+static int write_item(struct krc_sink *sink, struct krc_item *item, krc_error *error)
+{
+    const struct krc_output *out = sink->output;
+    struct krc_whole_files *w = sink->whole;
+    if (out->kind.format->whole_batches)
+        return krc_files_encode(sink, item, error);
+    struct krc_waiting_record r = {.timestamp_type =
+                                       (enum krc_timestamp_type)item->records.timestamp_type};
+    bool is_previewed = previews(out);
+    while (krc_item_next_record(item, &r.record)) {
+        r.period = krc_period_of(out->naming.by, r.record.timestamp_ms);
+        sink->uncommitted += (int64_t)krc_record_size(&r.record);
+        if (is_previewed)
+            KRC_TRY(out->kind.encoder->preview(&sink->encoder, &r.record, error));
+        KRC_TRY(w->is_direct && r.period == sink->encoder.stream.period
+                    ? encode(sink, &r, error)
+                    : krc_backlog_add(&w->backlog, &r, error));
+    }
+    return is_previewed ? KRC_OK : try_direct(sink, error);
+}
+
+static int rest(struct krc_sink *sink, krc_error *error)
+{
+    return krc_stream_rest(&sink->encoder.stream, error);
+}
+
+static enum krc_commit_reason due(const struct krc_sink *sink, const struct krc_item *next)
+{
+    return next != NULL && sink->uncommitted > 0 && krc_files_rotates(sink, next)
+               ? KRC_COMMIT_NEW_FILE
+               : KRC_COMMIT_NOT_DUE;
+}
+
+/* ---- Committing ------------------------------------------------------------------------------ */
+
+/* Files on their way to the target. */
+struct file_batch {
+    const struct krc_target_ops *ops;
+    struct krc_sink *sink; /* whose turn it is */
+    size_t count;
+    struct krc_file files[FILES_AT_ONCE];
+};
+
+static struct krc_file *link_files(struct file_batch *b)
+{
+    for (size_t i = 0; i < b->count; i++)
+        b->files[i].next = i + 1 < b->count ? &b->files[i + 1] : NULL;
+    return b->count > 0 ? b->files : NULL;
+}
+
+/* Closes the files; unless `rc` is an error, it prepares them first. */
+static int prepare_batch(struct file_batch *b, int rc, krc_error *error)
+{
+    if (rc >= 0)
+        rc = b->ops->prepare(link_files(b), error);
+    while (b->count > 0)
+        b->ops->close_file(&b->files[--b->count]);
+    return rc;
+}
+
+static int end_file(struct file_batch *b, krc_error *error)
+{
+    struct krc_sink *sink = b->sink;
+    struct krc_whole_files *w = sink->whole;
+    struct krc_stream *stream = &sink->encoder.stream;
+    if (stream->state == KRC_STREAM_CLOSED)
+        return KRC_OK;
+    KRC_TRY(KRC_OPTIONAL(sink->output->kind.encoder->seal, &sink->encoder, &sink->origin, error));
+    KRC_TRY(krc_stream_drain(stream, error));
+    KRC_TRY(KRC_GROW(w->ended, w->count, error));
+    w->ended[w->count++] = (struct ended_file){sink->at.file_offset, stream->file.length,
+                                               sink->written, stream->period};
+    sink->written = KRC_NOTHING_WRITTEN;
+    b->files[b->count++] = krc_stream_take_file(stream);
+    return b->count == FILES_AT_ONCE ? prepare_batch(b, KRC_OK, error) : KRC_OK;
+}
+
+static int encode_sorted(void *arg, const struct krc_waiting_record *r, krc_error *error)
+{
+    struct file_batch *b = arg;
+    if (r->period != b->sink->encoder.stream.period)
+        KRC_TRY(end_file(b, error));
+    return encode(b->sink, r, error);
+}
+
+/* The token names the file that begins last. */
+static int end_files(struct file_batch *b, krc_error *error)
+{
+    struct krc_whole_files *w = b->sink->whole;
+    struct krc_stored_sink *at = &b->sink->at;
+    KRC_TRY(krc_backlog_drain(&w->backlog, encode_sorted, b, error));
+    KRC_TRY(end_file(b, error));
+    for (size_t i = 0; i < w->count; i++)
+        if (w->ended[i].first_offset >= at->file_offset) {
+            at->file_offset = w->ended[i].first_offset;
+            at->length = w->ended[i].bytes;
+        }
+    return KRC_OK;
+}
+
+static int prepare(struct krc_sink *sinks, enum krc_commit_reason reason, krc_error *error)
+{
+    struct file_batch b = {.ops = sinks->output->kind.target};
+    int rc = KRC_OK;
+    (void)reason;
+    for (b.sink = sinks; rc >= 0 && b.sink != NULL; b.sink = b.sink->next)
+        rc = end_files(&b, error);
+    return prepare_batch(&b, rc, error);
+}
+
+static struct krc_file closed_file(const struct krc_sink *sink, const struct ended_file *ended)
+{
+    struct krc_file file = {&sink->output->target, .length = ended->bytes};
+    struct krc_file_id id = krc_file_id_of(sink->place->topic, sink->place->partition,
+                                           sink->at.history, ended->first_offset);
+    id.period = ended->period;
+    krc_format_file_name(&sink->output->naming, &id, file.name);
+    return file;
+}
+
+static int store(const struct krc_sink *sink, krc_error *error)
+{
+    struct krc_stored_file row = krc_files_key(sink);
+    if (sink->output->options.join)
+        KRC_TRY(krc_store_save_files(sink->output->db, &row, error));
+    for (size_t i = 0; i < sink->whole->count; i++) {
+        const struct ended_file *ended = &sink->whole->ended[i];
+        struct krc_file file = closed_file(sink, ended);
+        row.first_offset = ended->first_offset;
+        row.last_offset = ended->written.last_offset;
+        row.records = ended->written.records;
+        row.bytes = ended->bytes;
+        row.is_finished = true;
+        row.name = file.name;
+        row.columns = row.first_offset == sink->at.file_offset ? (char *)sink->memo.data : NULL;
+        KRC_TRY(krc_store_put_file(sink->output->db, &row, error));
+    }
+    return KRC_OK;
+}
+
+static int publish(struct krc_sink *sinks, krc_error *error)
+{
+    struct file_batch b = {.ops = sinks->output->kind.target};
+    for (struct krc_sink *sink = sinks; sink != NULL; sink = sink->next) {
+        for (size_t i = 0; i < sink->whole->count; i++) {
+            if (b.count == FILES_AT_ONCE) {
+                KRC_TRY(b.ops->publish(link_files(&b), error));
+                b.count = 0;
+            }
+            b.files[b.count++] = closed_file(sink, &sink->whole->ended[i]);
+        }
+        clear(sink);
+    }
+    return b.ops->publish(link_files(&b), error);
+}
+
+const struct krc_sink_ops krc_whole_sink = {
+    .commit_ends_files = true,
+    .claim = krc_files_claim,
+    .start = start,
+    .stop = stop,
+    .check_empty = krc_files_check_empty,
+    .recover = krc_files_recover,
+    .withdraw = krc_files_withdraw,
+    .open = open_sink,
+    .close = close_sink,
+    .write = write_item,
+    .rest = rest,
+    .due = due,
+    .prepare = prepare,
+    .store = store,
+    .publish = publish,
+};

@@ -1,0 +1,65 @@
+/*
+ * The list of a replay's files.  A row stays when its file is moved or deleted, so the list tells
+ * whether an archive is complete.  Only outputs of files have these tables, and those that an
+ * earlier release began get them with their next run (output/unlisted.h).
+ */
+#ifndef KRC_STORE_FILES_H
+#define KRC_STORE_FILES_H
+
+#include "store/store.h"
+
+struct krc_stored_file {
+    const char *topic;
+    int32_t partition, history;
+    int64_t first_offset; /* the key ends here */
+    int64_t last_offset;  /* of a record; -1: none, or unknown */
+    int64_t records;      /* -1: unknown */
+    int64_t bytes;        /* committed */
+    bool is_finished;     /* it will never be written or opened again */
+    const char *name;     /* relative to the output */
+    const char
+        *columns; /* what the partition's next file inherits (krc_encoder.memo); NULL: none */
+};
+
+/* Returns 0 to continue; any other value ends the walk and is returned.  The texts are valid during
+ * the call. */
+typedef int krc_stored_file_fn(void *arg, const struct krc_stored_file *file, krc_error *error);
+
+int krc_store_has_files(struct krc_store *store, krc_error *error) KRC_MUST_USE; /* 1 or 0 */
+
+/* Sorted by their keys, and without the effects of pending commits. */
+int krc_store_each_file(struct krc_store *store, krc_stored_file_fn *each, void *arg,
+                        krc_error *error) KRC_MUST_USE;
+
+/* The same for those that are not finished.  No commit may be pending. */
+int krc_store_each_open_file(struct krc_store *store, krc_stored_file_fn *each, void *arg,
+                             krc_error *error) KRC_MUST_USE;
+
+/* Calls `found` for the file with this key, if there is one; with a `first_offset` of -1, for the
+ * first one of the history. */
+int krc_store_find_file(struct krc_store *store, const struct krc_stored_file *key,
+                        krc_stored_file_fn *found, void *arg, krc_error *error) KRC_MUST_USE;
+
+/* ---- Inside a transaction -------------------------------------------------------------------- */
+
+int krc_store_create_files(struct krc_store *store, krc_error *error) KRC_MUST_USE;
+
+/* Adds a file, or `records` more records to it. */
+int krc_store_put_file(struct krc_store *store, const struct krc_stored_file *file,
+                       krc_error *error) KRC_MUST_USE;
+
+/* Finishes the file that the partition's stored token names, unless it has this key. */
+int krc_store_finish_other_file(struct krc_store *store, const struct krc_stored_file *key,
+                                krc_error *error) KRC_MUST_USE;
+
+/* For a pending commit of the key's partition: saves the list before the commit changes it, and
+ * restores it if the group refuses. */
+int krc_store_save_files(struct krc_store *store, const struct krc_stored_file *key,
+                         krc_error *error) KRC_MUST_USE;
+int krc_store_restore_files(struct krc_store *store, const struct krc_stored_file *key,
+                            krc_error *error) KRC_MUST_USE;
+
+/* Saves a new list as it was before the commits that are pending already. */
+int krc_store_save_earlier_files(struct krc_store *store, krc_error *error) KRC_MUST_USE;
+
+#endif

@@ -1,0 +1,16 @@
+# What other people's programs read from krc's files.  They come from PyPI and Maven Central.
+
+JUDGES := build/judges
+
+$(JUDGES)/installed: tests/formats/requirements.txt | java
+	@python3 -m venv $(@D) && $(@D)/bin/pip install -q --disable-pip-version-check --only-binary :all: -r $<
+	@touch $@
+
+$(JUDGES)/ReadParquet.class: tests/formats/ReadParquet.java $(BROKERS)/parquet/libs
+	@javac -proc:none -cp '$(BROKERS)/parquet/libs/*' -d $(@D) $<
+
+.PHONY: judges check-formats
+judges: $(JUDGES)/installed
+check-formats: all judges $(JUDGES)/ReadParquet.class ## let pyarrow, DuckDB, Polars and parquet-java read krc's files
+	@KRC=$(BUILD)/krc CLASSPATH='$(JUDGES):$(BROKERS)/parquet/libs/*' \
+	    $(JUDGES)/bin/python -B -m pytest -q -p no:cacheprovider tests/formats $(ONLY)

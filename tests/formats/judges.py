@@ -1,0 +1,88 @@
+"""Each judge returns the rows of Parquet files, with timestamps as numbers."""
+import json
+import subprocess
+from base64 import b64decode
+
+import duckdb
+import polars
+import pyarrow
+import pyarrow.parquet
+
+from logs import krc
+
+
+def parquet_files(directory):
+    return sorted(map(str, directory.rglob("*.parquet")))
+
+
+def connect():
+    return duckdb.connect(config={"autoinstall_known_extensions": False})
+
+
+def by_pyarrow(files):
+    table = pyarrow.concat_tables(
+        pyarrow.parquet.ParquetFile(file, page_checksum_verification=True).read() for file in files)
+    table.validate(full=True)
+    return table.set_column(3, "timestamp", table["timestamp"].cast("int64")).to_pylist()
+
+
+def by_duckdb(files):
+    found = connect().execute(
+        "SELECT * REPLACE (epoch_ms(timestamp) AS timestamp) "
+        "FROM read_parquet(?, hive_partitioning = false, union_by_name = true)", [files])
+    names = [column[0] for column in found.description]
+    return [dict(zip(names, row, strict=True)) for row in found.fetchall()]
+
+
+def by_polars(files):
+    frame = polars.read_parquet(files, hive_partitioning=False)
+    return frame.with_columns(polars.col("timestamp").cast(polars.Int64)).to_dicts()
+
+
+def from_base64(text):
+    return None if text is None else b64decode(text)
+
+
+def java_rows(files, offset=0):
+    run = subprocess.run(["java", "-XX:TieredStopAtLevel=1", "ReadParquet", str(offset), *files],
+                         capture_output=True)
+    assert run.returncode == 0, run.stderr.decode()
+    return [json.loads(line) for line in run.stdout.splitlines()]
+
+
+def by_java(files, offset=0):
+    def decoded(row, texts):
+        row = {name: b64decode(v) if isinstance(v, str) else v for name, v in row.items()}
+        return row | {name: row[name].decode() for name in texts}
+    return [decoded(row, ["topic", "timestamp_type"]) |
+            {"headers": [decoded(item["element"], ["key"]) for item in row["headers"]["list"]]}
+            for row in java_rows(files, offset)]
+
+
+JUDGES = [by_pyarrow, by_duckdb, by_polars, by_java]
+INVALID = dict.fromkeys(range(0xDC80, 0xDD00), "\ufffd")
+
+
+def header_of(header):
+    key = b64decode(header["key"])
+    text = key.decode(errors="surrogateescape").translate(INVALID)
+    return {"key": text, "value": from_base64(header["value"]),
+            "key_bytes": None if text.encode() == key else key}
+
+
+def by_krc_read(*source):
+    lines = krc("read", *source, "-J", "--encoding", "base64").stdout.splitlines()
+    return [{"topic": r["topic"], "partition": r["partition"], "offset": r["offset"],
+             "timestamp": None if r["timestamp"] == -1 else r["timestamp"],
+             "timestamp_type": r["timestampType"], "leader_epoch": r["leaderEpoch"],
+             "key": from_base64(r["key"]), "value": from_base64(r["value"]),
+             "headers": [header_of(header) for header in r["headers"]]}
+            for r in map(json.loads, lines)]
+
+
+def assert_same(expected, got):
+    def ordered(rows):
+        return sorted(rows, key=lambda row: (row["topic"], row["partition"], row["offset"]))
+    assert len(got) == len(expected) > 0, (len(got), len(expected))
+    for one, other in zip(ordered(expected), ordered(got), strict=True):
+        assert one == other, f"{str(one)[:500]}\n{str(other)[:500]}"

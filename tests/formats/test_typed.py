@@ -1,0 +1,188 @@
+"""Decoded values as columns.  fastavro writes the records, and the registry is a mock."""
+import http.server
+import io
+import json
+import random
+import sqlite3
+import struct
+import threading
+from datetime import date, datetime, time, timezone
+from decimal import Decimal
+from uuid import UUID
+
+import fastavro
+import pyarrow.parquet
+import pytest
+
+from judges import by_duckdb, by_polars, by_pyarrow, java_rows, parquet_files
+from logs import Record, contents, krc, write_log
+
+
+class Registry(http.server.BaseHTTPRequestHandler):
+    schemas = [None]
+
+    def do_GET(self):
+        schema = self.schemas[int(self.path.split("?")[0].split("/")[-1])]
+        self.send_response(200)
+        self.end_headers()
+        self.wfile.write(json.dumps({"schema": json.dumps(schema)}).encode())
+
+
+@pytest.fixture(scope="module")
+def avro():
+    with http.server.HTTPServer(("127.0.0.1", 0), Registry) as server:
+        threading.Thread(target=server.serve_forever).start()
+        yield ["--decode", "value=avro", "--registry", f"http://127.0.0.1:{server.server_port}"]
+        server.shutdown()
+
+
+def framed(schema, value):
+    if schema not in Registry.schemas:
+        Registry.schemas.append(schema)
+    data = io.BytesIO()
+    fastavro.schemaless_writer(data, schema, value)
+    return struct.pack(">bi", 0, Registry.schemas.index(schema)) + data.getvalue()
+
+
+def record(name, /, **fields):
+    return {"type": "record", "name": name,
+            "fields": [{"name": field, "type": type} for field, type in fields.items()]}
+
+
+def logical(type, name, **more):
+    return {"type": type, "logicalType": name, **more}
+
+
+def array(items):
+    return {"type": "array", "items": items}
+
+
+def replay(work, values, *flags, to="out", per_batch=50):
+    write_log(work / "logs", [Record(value) for value in values], per_batch=per_batch)
+    krc("replay", "-d", work / "logs", "--to", work / to, "--format", "parquet", *flags)
+    return parquet_files(work / to)
+
+
+def test_logical_types(tmp_path, avro):
+    moment = datetime(1969, 7, 20, 20, 17, 40, 123000)
+    fields = {
+        "flag": ("boolean", True, "bool"),
+        "small": ("int", -2**31, "int32"),
+        "large": ("long", 2**63 - 1, "int64"),
+        "narrow": ("float", -1.5, "float"),
+        "wide": ("double", 0.1, "double"),
+        "text": ("string", "größe", "string"),
+        "data": ({"type": "fixed", "name": "F", "size": 2}, b"\xff\0", "binary"),
+        "symbol": ({"type": "enum", "name": "E", "symbols": ["A", "B"]}, "B", "string"),
+        "price": (logical("bytes", "decimal", precision=9, scale=2), Decimal("-12.34"),
+                  "decimal128(38, 2)"),
+        "day": (logical("int", "date"), date(1900, 2, 28), "date32[day]"),
+        "clock": (logical("int", "time-millis"), moment.time(), "time32[ms]"),
+        "fine": (logical("long", "time-micros"), time(1, 2, 3, 4), "time64[us]"),
+        "at": (logical("long", "timestamp-micros"), moment.replace(tzinfo=timezone.utc),
+               "timestamp[us, tz=UTC]"),
+        "local": (logical("long", "local-timestamp-millis"), moment, "timestamp[ms]"),
+        "id": (logical("string", "uuid"), UUID("f0e1d2c3-b4a5-4697-8879-6a5b4c3d2e1f"),
+               "extension<arrow.uuid>"),
+    }
+    schema = record("All", **{name: ["null", field[0]] for name, field in fields.items()})
+    values = [{name: field[1] for name, field in fields.items()}, dict.fromkeys(fields)]
+    files = replay(tmp_path, [framed(schema, value) for value in values], *avro)
+    columns = pyarrow.parquet.read_schema(files[0]).field("value").type
+    assert [str(column.type) for column in columns] == [field[2] for field in fields.values()]
+    for judge in by_pyarrow, by_duckdb:
+        assert [row["value"] for row in judge(files)] == values
+    assert by_polars(files)[0]["value"]["price"] == values[0]["price"]
+    assert [row["value"]["small"] for row in java_rows(files)] == [-2**31, None]
+
+
+def test_nested_values(tmp_path, avro):
+    rng = random.Random(1)
+
+    def some(make):
+        return rng.choice([None, [], [make() for _ in range(rng.randint(1, 3))]])
+
+    def line():
+        return rng.choice([None, {"n": rng.randint(-2**31, 2**31 - 1), "ok": rng.random() < 0.5,
+                                  "grid": some(lambda: some(lambda: rng.randint(-2**63, 2**62)))}])
+    lines = array(["null", record("Line", n="int", ok="boolean",
+                                  grid=["null", array(["null", array("long")])])])
+    schema = record("Order", lines=["null", lines],
+                    tags={"type": "map", "values": ["null", array("string")]})
+    values = [{"lines": some(line),
+               "tags": {key: some(lambda: "x") for key in "abc"[:rng.randrange(4)]}}
+              for _ in range(3000)]
+    data = [framed(schema, value) for value in values]
+    files = replay(tmp_path, [v for whole in data for v in (whole, whole[:-1])], *avro)
+    rows = by_duckdb(files)
+    assert [row["value"] for row in rows[::2]] == values
+    assert [(row["value"], row["value_bytes"]) for row in rows[1::2]] == [
+        (None, whole[:-1]) for whole in data]
+    for judge in by_pyarrow, by_polars:
+        assert [row["value"]["lines"] for row in judge(files)[::2]] == [v["lines"] for v in values]
+    assert len(java_rows(files)) == len(rows)
+
+
+def test_versions_widen_the_columns(tmp_path, avro):
+    one = framed(record("a.Order", id="int", old="string", sum="float"),
+                 {"id": 1, "old": "x", "sum": 0.5})
+    two = framed(record("b.Order", sum="double", new=array("int"), id="long"),
+                 {"sum": 0.1, "new": [7], "id": 2**40})
+    conflict = framed(record("Order", id="string"), {"id": "1"})
+    other = framed(record("Refund", id="int"), {"id": 3})
+    batches = [[None] * 3, [other, one, one], [one, two, conflict], [other, other, one]]
+    values, flags = sum(batches, []), [*avro, "--rotate", 1]
+    files = replay(tmp_path, values, *flags, per_batch=3)
+    expected = {one: {"id": 1, "old": "x", "sum": 0.5, "new": None},
+                two: {"id": 2**40, "old": None, "sum": 0.1, "new": [7]}}
+    rows = by_duckdb(files)
+    assert len(files) == len(batches)
+    assert [row["value"] for row in rows] == [expected.get(value) for value in values]
+    assert [row["value_bytes"] for row in rows] == [None if v in expected else v for v in values]
+    assert [row["value_schema_id"] for row in rows] == [value and value[4] for value in values]
+    assert rows[3]["value_error"] == 'the type is "Refund", but the columns are for "a.Order"'
+    assert rows[8]["value_error"] == 'the data does not fit the type of the column "id"'
+    for until in 3, 6, 9, 12:
+        replay(tmp_path, values, *flags, "--until", until, to="steps", per_batch=3)
+    assert contents(tmp_path / "steps") == contents(tmp_path / "out")
+
+
+@pytest.mark.parametrize("columns", ["", "[", '["LIST",0,"",""] 1', '["TIME",4,"",""]'])
+def test_damaged_columns_in_the_store(tmp_path, avro, columns):
+    replay(tmp_path, [framed("int", 1)] * 2, *avro, "--until", 1)
+    with sqlite3.connect(tmp_path / "out/krc.db") as store:
+        store.execute("UPDATE files SET columns = ?", [columns])
+    run = krc("replay", "-d", tmp_path / "logs", "--to", tmp_path / "out", "--format", "parquet",
+              *avro, status=1)
+    assert b"the store's table files has invalid columns" in run.stderr
+
+
+def test_unions_and_recursive_types(tmp_path, avro):
+    schema = record("Node", label=["null", "int", "string"], next=["null", "Node"],
+                    nothing=record("Empty"))
+    last = {"label": None, "next": None, "nothing": {}}
+    row, = by_duckdb(replay(tmp_path, [framed(schema, last | {"label": "a", "next": last})], *avro))
+    assert row["value"]["label"] == {"int": None, "string": "a"}
+    assert (json.loads(row["value"]["next"]), row["value"]["nothing"]) == (last, "{}")
+
+
+def test_decimals_are_exact_or_bytes(tmp_path, avro):
+    def decimal(unscaled, scale):
+        schema = record("D", d=logical("bytes", "decimal", precision=60, scale=scale))
+        return framed(schema, {"d": unscaled.to_bytes(20, "big", signed=True)})
+    fit = [(10**38 - 1, 2), (1 - 10**38, 2), (-7, 0), (10**36 - 1, 0)]
+    beyond = [decimal(*d) for d in [(10**38, 2), (-10**38, 2), (-10**36, 0), (2**150, 2)]]
+    rows = by_pyarrow(replay(tmp_path, [decimal(*d) for d in fit] + beyond, *avro))
+    assert [row["value"]["d"] for row in rows[:4]] == [Decimal(f"{n}E-{s}") for n, s in fit]
+    assert [row["value_bytes"] for row in rows[4:]] == beyond
+
+
+@pytest.mark.parametrize("type, data, value", [
+    ("string", "größe".encode(), "größe"), ("json", b'{"a": [1]}', '{"a":[1]}'),
+    ("uuid", bytes(range(16)), UUID(bytes=bytes(range(16)))), ("i", b"\xff" * 4, -1),
+    ("Q", b"\xff" * 8, 2**64 - 1), ("d", struct.pack(">d", 0.1), 0.1), ("bb", b"\1\2", "[1,2]")])
+def test_types_without_a_schema(tmp_path, type, data, value):
+    files = replay(tmp_path, [data, None, b"\xff"], "--decode", type)
+    for judge in by_pyarrow, by_duckdb:
+        assert [(r["value"], r["value_bytes"], bool(r["value_error"])) for r in judge(files)] == [
+            (value, None, False), (None, None, False), (None, b"\xff", True)]
