@@ -83,6 +83,21 @@ static int print_files(const struct listing *l, const struct krc_archive *archiv
     return rc;
 }
 
+/* A mistyped topic must not look like one that has nothing to ship. */
+static int check_selection(const struct listing *l, const struct krc_archive *archive,
+                           krc_error *error)
+{
+    for (size_t i = 0; i < archive->count; i++)
+        if (cmd_is_file_selected(&l->source, &archive->files[i]))
+            return KRC_OK;
+    return archive->count == 0
+               ? KRC_OK
+               : cmd_error(
+                     error, KRC_E_NOT_FOUND,
+                     "%s has no file of the selected partitions: leave out -t and -p to see all",
+                     l->directory);
+}
+
 static int list(void *arg)
 {
     const struct listing *l = arg;
@@ -90,6 +105,8 @@ static int list(void *arg)
     krc_error error;
     const char *store = krc_config_get(l->source.config, "offset.store.file");
     int rc = krc_archive_open(&archive, l->directory, store, &error);
+    if (rc >= 0)
+        rc = check_selection(l, &archive, &error);
     if (rc >= 0)
         rc = print_files(l, &archive, &error);
     if (rc >= 0 && !archive.is_listed && archive.count > 0 && !l->source.messages.quiet)

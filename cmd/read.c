@@ -12,10 +12,6 @@
 #include "cmd/common/stop.h"
 #include "cmd/common/times.h"
 
-enum {
-    OUT_BYTES = 256 << 10, /* written at once */
-};
-
 /* ---- Reading ------------------------------------------------------------------------------- */
 
 /* Whether the library should stop what it is doing; it asks while it waits. */
@@ -31,6 +27,16 @@ static bool is_to_end(void *arg)
     return cmd_stop_is_due(r->last_data_ms, r->options->source.timeout_ms, &r->gave_up);
 }
 
+/* Moves the count of filtered records into an account that has ended. */
+static void add_filtered(struct reading *r, struct cmd_account *account)
+{
+    const size_t *at = krc_partition_map_find(&r->indexes, account->topic, account->partition);
+    if (at == NULL)
+        return;
+    account->filtered = r->tallies[*at].filtered;
+    r->tallies[*at].filtered = 0;
+}
+
 /* Keeps the account of a history that has ended, or of a partition that the group has revoked. */
 static void keep_account(struct reading *r, const struct cmd_account *account)
 {
@@ -42,7 +48,8 @@ static void keep_account(struct reading *r, const struct cmd_account *account)
         return;
     }
     r->ended = ended;
-    ended[r->ended_count++] = *account;
+    ended[r->ended_count] = *account;
+    add_filtered(r, &ended[r->ended_count++]);
 }
 
 /* The present account; false for a partition that was not started, or is no longer assigned. */
@@ -52,7 +59,7 @@ static bool account_of(const struct reading *r, const char *topic, int32_t parti
     struct krc_position p;
     if (krc_position(r->krc, topic, partition, &p) != KRC_OK || p.position < 0)
         return false;
-    *account = (struct cmd_account){topic, partition, p.account, p.undecided};
+    *account = (struct cmd_account){topic, partition, p.account, p.undecided, 0};
     return true;
 }
 
@@ -94,52 +101,12 @@ static void report_events(struct reading *r)
             r->failed = true;
             cmd_fail(&error);
         }
-        struct cmd_account account = {event.topic, event.partition, event.account, 0};
+        struct cmd_account account = {event.topic, event.partition, event.account, 0, 0};
         if (event.account.to > event.account.from ||
             (event.type == KRC_EVENT_REVOKED &&
              account_of(r, event.topic, event.partition, &account)))
             keep_account(r, &account);
     }
-}
-
-/* A failure ends the reading before this record, as -c does, so the printed ones are committed. */
-static bool decode(struct reading *r, const struct krc_batch_info *info, struct krc_record *record)
-{
-    krc_error error;
-    if (krc_text_decode(r->out, info, record, &error) == KRC_OK)
-        return true;
-    cmd_fail_in_time(&r->options->source, r->gave_up, &error);
-    r->failed = true;
-    r->left = 0;
-    return false;
-}
-
-/* The decoded text of one batch may be very large. */
-static bool is_flush_due(const struct reading *r)
-{
-    return r->options->unbuffered || (r->decodes && krc_text_bytes(r->out).len >= OUT_BYTES);
-}
-
-/* Prints a batch's records, up to -c, and acknowledges them. */
-static int take_records(struct reading *r, krc_batch *batch, const struct krc_batch_info *info,
-                        krc_error *error)
-{
-    struct krc_record record;
-    int64_t next = info->next_offset;
-    while (krc_next(batch, &record) == 1) {
-        if (r->left == 0 || (r->decodes && !decode(r, info, &record))) {
-            next = record.offset;
-            break;
-        }
-        int rc = read_print(r, info, &record, error);
-        if (rc == KRC_OK && is_flush_due(r))
-            rc = read_flush(r, error);
-        if (rc < 0)
-            return rc;
-        r->left--;
-    }
-    r->stopped = r->left == 0;
-    return krc_ack(r->krc, info->topic, info->partition, next, error);
 }
 
 /* Commits what was acknowledged, after stdout has it. */
@@ -190,11 +157,11 @@ static int take_batch(struct reading *r, krc_batch *batch, krc_error *error)
     if (rc == KRC_OK && r->options->output == READ_JSON)
         rc = krc_text_name_partition(r->out, info.topic, info.partition, error);
     if (rc == KRC_OK)
-        rc = take_records(r, batch, &info, error);
+        rc = read_print_batch(r, batch, &info, error);
     krc_release(batch);
     if (rc == KRC_OK && r->commits && cmd_clock_ms() >= r->commit_at_ms)
         return commit_meanwhile(r, error);
-    if (rc == KRC_OK && krc_text_bytes(r->out).len >= OUT_BYTES)
+    if (rc == KRC_OK && krc_text_bytes(r->out).len >= READ_OUT_BYTES)
         return read_flush(r, error);
     return rc;
 }
@@ -410,6 +377,8 @@ static int begin_output(struct reading *r, krc_error *error)
     r->decodes = rc == 1;
     if (r->decodes && r->options->output == READ_DIGEST)
         rc = cmd_error(error, KRC_E_INVALID, "--digest and --decode exclude each other");
+    if (rc >= 0)
+        rc = krc_selection_new(&r->selection, r->options->source.config, error);
     r->is_misused = rc == KRC_E_INVALID;
     return rc < 0 ? rc : KRC_OK;
 }
@@ -430,6 +399,8 @@ static int begin(struct reading *r, krc_error *error)
 static int end(struct reading *r, krc_error *error)
 {
     int rc = acknowledge_rest(r, error);
+    if (rc == KRC_OK && r->options->latest_per_key)
+        rc = read_print_latest(r, error);
     if (rc == KRC_OK && r->options->output == READ_DIGEST)
         rc = read_print_digests(r, error);
     if (rc == KRC_OK)
@@ -455,7 +426,8 @@ static int report_accounts(struct reading *r, krc_error *error)
     if (count > 0)
         memcpy(accounts, r->ended, count * sizeof *accounts);
     for (size_t i = 0; i < r->count; i++)
-        count += account_of(r, r->parts[i].topic, r->parts[i].partition, &accounts[count]);
+        if (account_of(r, r->parts[i].topic, r->parts[i].partition, &accounts[count]))
+            add_filtered(r, &accounts[count++]);
     int rc = cmd_report_accounts(&r->options->source.messages, accounts, count, &r->lossy, error);
     free(accounts);
     return rc;
@@ -498,6 +470,9 @@ int read_all(void *arg)
     free(r.ended);
     krc_partition_map_free(&r.indexes);
     free(r.parts);
+    for (size_t i = 0; r.tallies != NULL && i < r.count; i++)
+        read_latest_free(&r.tallies[i].latest);
     free(r.tallies);
+    krc_selection_free(r.selection);
     return status;
 }

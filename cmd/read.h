@@ -9,6 +9,9 @@
 #include "cmd/common/library.h"
 #include "cmd/common/source.h"
 #include "cmd/metrics/metrics.h"
+#include "cmd/read_latest.h"
+
+enum { READ_OUT_BYTES = 256 << 10 }; /* written at once */
 
 enum read_output { READ_DELIMITED, READ_FORMAT, READ_JSON, READ_DIGEST };
 
@@ -22,18 +25,22 @@ struct read_options {
     bool unbuffered;
     bool shows_offsets; /* at the end */
     bool commits, joins;
+    bool latest_per_key;
 };
 
 /* What was delivered of a partition. */
 struct read_tally {
     int64_t records;
     uint32_t digest;
+    int64_t filtered; /* since its present account began */
+    struct read_latest latest;
 };
 
 struct reading {
     const struct read_options *options;
     krc *krc;
-    krc_text *out; /* not yet written to stdout */
+    struct krc_selection *selection; /* NULL: all records */
+    krc_text *out;                   /* not yet written to stdout */
     struct krc_replay_partition *parts;
     struct krc_partition_map indexes; /* of `parts` */
     struct cmd_account *ended;        /* of histories that have ended, and revoked partitions */
@@ -57,9 +64,12 @@ struct reading {
     bool ending;          /* everything is read and committed */
 };
 
-/* Prints one record, into `out`. */
-int read_print(struct reading *r, const struct krc_batch_info *batch,
-               const struct krc_record *record, krc_error *error) KRC_MUST_USE;
+/* Prints the selected records of a batch of partition `at`, up to -c, and acknowledges the batch. */
+int read_print_batch(struct reading *r, krc_batch *batch, const struct krc_batch_info *info,
+                     krc_error *error) KRC_MUST_USE;
+
+/* At the end: prints what --latest-per-key has kept. */
+int read_print_latest(struct reading *r, krc_error *error) KRC_MUST_USE;
 
 /* Lines at the end, into `out`: --digest's and -O's. */
 int read_print_digests(struct reading *r, krc_error *error) KRC_MUST_USE;

@@ -3,6 +3,7 @@
  */
 #include "cmd/cmd.h"
 #include "cmd/common/decode_flags.h"
+#include "cmd/common/filter_flags.h"
 #include "cmd/common/report.h"
 #include "cmd/common/run.h"
 #include "cmd/read.h"
@@ -67,6 +68,24 @@ static const struct cmd_flag flags[] = {
     {0},
 };
 
+static const struct cmd_flag latest_flags[] = {
+    {0, "latest-per-key", NULL,
+     "print, at the end, the last record of each key in its partition, unless it is a tombstone",
+     .set = cmd_set_true, AT(latest_per_key)},
+    {0},
+};
+
+static int check_latest(const struct read_options *options)
+{
+    if (options->joins || options->commits ||
+        krc_config_get(options->source.config, "offset.store.file") != NULL)
+        return cmd_usage(
+            "read: --latest-per-key commits no offsets: leave out --store, --commit and --join");
+    return options->source.follows
+               ? cmd_usage("read: --latest-per-key needs an end: add -e or --until")
+               : CMD_DONE;
+}
+
 /* Checks the store or the group that offsets come from. */
 static int check_offsets(struct read_options *options, bool is_cluster)
 {
@@ -112,7 +131,9 @@ static int check(void *arg)
         cmd_error(&error, KRC_E_NOMEM, "out of memory");
         return cmd_fail(&error);
     }
-    return CMD_DONE;
+    options->source.messages.shows_filtered =
+        options->latest_per_key || krc_config_get(options->source.config, "record.filter") != NULL;
+    return options->latest_per_key ? check_latest(options) : CMD_DONE;
 }
 
 static int run_with_metrics(void *arg)
@@ -132,6 +153,8 @@ static int start(const struct cmd_command *self, int argc, char **argv)
 static const struct cmd_section sections[] = {
     {"Output", flags, 0, NULL},
     {NULL, cmd_decode_flags, offsetof(struct read_options, source.config), NULL},
+    {CMD_FILTER_TITLE, cmd_filter_flags, offsetof(struct read_options, source.config), NULL},
+    {NULL, latest_flags, 0, NULL},
     CMD_SOURCE(struct read_options, source, NULL),
     {"Metrics", metrics_flags, offsetof(struct read_options, metrics), NULL},
     {0},

@@ -25,8 +25,8 @@ int read_flush(struct reading *r, krc_error *error)
     return KRC_OK;
 }
 
-int read_print(struct reading *r, const struct krc_batch_info *batch,
-               const struct krc_record *record, krc_error *error)
+static int format_record(struct reading *r, const struct krc_batch_info *batch,
+                         const struct krc_record *record, krc_error *error)
 {
     struct read_tally *tally = &r->tallies[r->at];
     tally->records++;
@@ -40,6 +40,88 @@ int read_print(struct reading *r, const struct krc_batch_info *batch,
     default:
         return cmd_format_record(&r->options->format, batch, record, r->out, error);
     }
+}
+
+/* A failure ends the reading before this record, as -c does, so the printed ones are committed. */
+static bool decode(struct reading *r, const struct krc_batch_info *info, struct krc_record *record)
+{
+    krc_error error;
+    if (krc_text_decode(r->out, info, record, &error) == KRC_OK)
+        return true;
+    cmd_fail_in_time(&r->options->source, r->gave_up, &error);
+    r->failed = true;
+    r->left = 0;
+    return false;
+}
+
+/* 1: printed; 0: the output ends before this record.  The decoded text of one batch may be very
+ * large, so it is written in between. */
+static inline int print_record(struct reading *r, const struct krc_batch_info *info,
+                               struct krc_record *record, krc_error *error)
+{
+    if (r->decodes && !decode(r, info, record))
+        return 0;
+    int rc = format_record(r, info, record, error);
+    if (rc == KRC_OK &&
+        (r->options->unbuffered || (r->decodes && krc_text_bytes(r->out).len >= READ_OUT_BYTES)))
+        rc = read_flush(r, error);
+    r->left--;
+    return rc < 0 ? rc : 1;
+}
+
+/* Returns the same.  A record that is kept for the end counts as filtered until it is printed. */
+static int take_record(struct reading *r, const struct krc_batch_info *info,
+                       struct krc_record *record, krc_error *error)
+{
+    bool is_selected = r->selection == NULL || krc_is_selected(r->selection, record);
+    if (is_selected && !r->options->latest_per_key)
+        return print_record(r, info, record, error);
+    struct read_tally *tally = &r->tallies[r->at];
+    tally->filtered++;
+    if (r->options->latest_per_key)
+        KRC_TRY(read_latest_take(&tally->latest, record, info->timestamp_type, is_selected, error));
+    return 1;
+}
+
+int read_print_batch(struct reading *r, krc_batch *batch, const struct krc_batch_info *info,
+                     krc_error *error)
+{
+    struct krc_record record;
+    int rc = 1;
+    while (rc == 1 && krc_next(batch, &record) == 1)
+        rc = r->left > 0 ? take_record(r, info, &record, error) : 0;
+    KRC_TRY(rc);
+    r->stopped = r->left == 0;
+    return krc_ack(r->krc, info->topic, info->partition,
+                   rc == 1 ? info->next_offset : record.offset, error);
+}
+
+static int print_kept(struct reading *r, krc_error *error)
+{
+    struct read_tally *tally = &r->tallies[r->at];
+    struct krc_batch_info info = {r->parts[r->at].topic, .partition = r->parts[r->at].partition};
+    KRC_TRY(krc_text_name_partition(r->out, info.topic, info.partition, error));
+    for (const struct read_kept *k = tally->latest.oldest; k != NULL && r->left > 0; k = k->newer) {
+        struct krc_record record = k->record;
+        info.timestamp_type = k->timestamp_type;
+        int printed = print_record(r, &info, &record, error);
+        KRC_TRY(printed);
+        tally->filtered -= printed;
+        if (krc_text_bytes(r->out).len >= READ_OUT_BYTES)
+            KRC_TRY(read_flush(r, error));
+    }
+    return KRC_OK;
+}
+
+int read_print_latest(struct reading *r, krc_error *error)
+{
+    if (r->failed) {
+        cmd_say("no records are printed: the end was not reached, so they may not be the latest");
+        return KRC_OK;
+    }
+    for (r->at = 0; r->at < r->count; r->at++)
+        KRC_TRY(print_kept(r, error));
+    return KRC_OK;
 }
 
 static int add_text(struct reading *r, const char *text, krc_error *error)

@@ -10,6 +10,7 @@
 #include "cmd/cmd.h"
 #include "cmd/common/archive.h"
 #include "cmd/common/decode_flags.h"
+#include "cmd/common/filter_flags.h"
 #include "cmd/common/format.h"
 #include "cmd/common/library.h"
 #include "cmd/common/partitions.h"
@@ -423,6 +424,7 @@ static int check(void *arg)
     options->join |= options->recover;
     source->any_topic = options->recover;
     source->follows = options->follow;
+    source->messages.shows_filtered = krc_config_get(source->config, "record.filter") != NULL;
     if (options->to == NULL || options->to[0] == '\0')
         return cmd_usage("replay: no output: name a folder or sqlite:FILE with --to");
     note_folder(options->to);
@@ -459,6 +461,7 @@ static int start(const struct cmd_command *self, int argc, char **argv)
 static const struct cmd_section sections[] = {
     {"Output", flags, 0, NULL},
     {NULL, cmd_decode_flags, offsetof(struct arguments, source.config), NULL},
+    {CMD_FILTER_TITLE, cmd_filter_flags, offsetof(struct arguments, source.config), NULL},
     CMD_SOURCE(struct arguments, source, NULL),
     {"Metrics", metrics_flags, offsetof(struct arguments, metrics), NULL},
     {0},

@@ -48,7 +48,8 @@ static const struct account_entry *entry_of(struct replay_accounts *accounts,
 int replay_accounts_add(struct replay_accounts *accounts, const struct krc_replay_result *result,
                         krc_error *error)
 {
-    struct cmd_account row = {result->topic, result->partition, result->account, result->undecided};
+    struct cmd_account row = {result->topic, result->partition, result->account, result->undecided,
+                              krc_replay_filtered(result)};
     const struct account_entry *entry =
         KRC_GROW(accounts->rows, accounts->count, NULL) < 0 ? NULL : entry_of(accounts, &row);
     if (entry == NULL)

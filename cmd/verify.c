@@ -109,7 +109,7 @@ static int report_accounts(struct verifying *v, krc_error *error)
         struct krc_position p;
         if (krc_position(v->krc, part->topic, part->partition, &p) == KRC_OK && p.position >= 0)
             accounts[count++] =
-                (struct cmd_account){part->topic, part->partition, p.read, p.undecided};
+                (struct cmd_account){part->topic, part->partition, p.read, p.undecided, 0};
     }
     int rc = cmd_report_accounts(&v->source.messages, accounts, count, &v->lossy, error);
     free(accounts);

@@ -828,6 +828,10 @@ struct krc_replay_result {
     int64_t undecided;
 };
 
+/* How many of the delivered records the property "record.filter" has left out.  Pass the pointer
+ * that the callback `result` got, during that call. */
+KRC_API int64_t krc_replay_filtered(const struct krc_replay_result *result);
+
 typedef struct krc_replay_options {
     const char *to; /* a folder, created if missing, or "sqlite:FILE" */
     enum krc_replay_format format;

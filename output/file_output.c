@@ -168,7 +168,7 @@ static int encode_records(struct krc_sink *sink, struct krc_item *item, krc_erro
     const struct krc_encoder_ops *ops = sink->output->kind.encoder;
     enum krc_timestamp_type type = (enum krc_timestamp_type)item->records.timestamp_type;
     struct krc_record record;
-    while (krc_item_next_record(item, &record)) {
+    while (krc_sink_next_record(sink, item, &record)) {
         KRC_TRY(ops->write_record(&sink->encoder, &record, type, error));
         sink->written = (struct krc_written){sink->written.records + 1, record.offset};
     }

@@ -14,6 +14,7 @@
 #include "consumer/source/history.h"
 #include "output/rotation.h"
 #include "store/files.h"
+#include "store/filtered.h"
 
 /* If each commit ends files, the defaults that suit growing files would leave them tiny. */
 static void choose_commits(struct krc_output *out)
@@ -78,6 +79,7 @@ int krc_output_open(struct krc_output *out, const krc_config *config,
     struct stat st;
     out->decoder = decoder;
     snprintf(out->cluster_id, sizeof out->cluster_id, "%s", krc_cluster_id_here(here));
+    KRC_TRY(krc_selection_new(&out->selection, config, error));
     KRC_TRY(name_store(out, error));
     bool was_missing = krc_is_missing(out->store); /* locking creates a SQLite file */
     int rc = ops->claim(out, error);
@@ -90,6 +92,8 @@ int krc_output_open(struct krc_output *out, const krc_config *config,
     krc_store_was_upgraded(out->db, out->upgrade_note);
     if (out->period_ms > 0)
         KRC_TRY(krc_store_create_late_batches(out->db, error));
+    if (out->selection != NULL)
+        KRC_TRY(krc_store_create_filtered(out->db, error));
     return KRC_OPTIONAL(ops->start, out, error);
 }
 
@@ -140,6 +144,7 @@ void krc_output_close(struct krc_output *out, bool discards)
     char path[sizeof out->store + 16];
     out->kind.sink->stop(out);
     krc_store_close(out->db);
+    krc_selection_free(out->selection);
     for (size_t i = 0; removes && i < 4; i++) {
         snprintf(path, sizeof path, "%s%s", out->store, suffixes[i]);
         unlink(path);
@@ -168,6 +173,9 @@ int krc_sink_load(struct krc_sink *sink, const struct krc_output *out, krc_error
         return found;
     if (out->period_ms > 0)
         KRC_TRY(krc_store_load_late_batches(out->db, topic, partition, &sink->late, error));
+    if (out->selection != NULL)
+        KRC_TRY(krc_store_load_filtered(out->db, krc_store_group(out->config), topic, partition,
+                                        &sink->filtered, error));
     struct krc_stored_file key = {topic, partition, sink->at.history,
                                   .first_offset = sink->at.file_offset};
     if (out->kind.target != NULL && key.first_offset >= 0)
@@ -182,6 +190,7 @@ int krc_sink_open(struct krc_sink *sink, const struct krc_output *out, int32_t h
     if (sink->at.history != history) {
         sink->at = (struct krc_stored_sink){history, .file_offset = -1, .max_timestamp_ms = -1};
         krc_buffer_free(&sink->memo);
+        sink->filtered = 0;
     }
     if (sink->at.max_timestamp_ms < 0)
         sink->late = (struct krc_late_batches){.newest_ms = -1};

@@ -5,6 +5,7 @@
 #define KRC_OUTPUT_OUTPUT_H
 
 #include "consumer/cluster_check.h"
+#include "output/selection.h"
 #include "output/sink.h"
 
 struct krc_output_compression {
@@ -30,13 +31,14 @@ struct krc_output {
     const krc_config *config;
     krc_replay_options options; /* with the defaults of delimiter and compression level */
     struct krc_output_kind kind;
-    int64_t period_ms;           /* of rotation by time; 0: none */
-    int64_t commit_interval;     /* in bytes */
-    int64_t commit_delay_ms;     /* the longest that a record waits, if the clock matters */
-    char cluster_id[256];        /* the source's; "": unknown */
-    struct krc_decoder *decoder; /* NULL: none */
-    const char *path;            /* `to` without its prefix */
-    char store[4200];            /* the store's file */
+    int64_t period_ms;               /* of rotation by time; 0: none */
+    int64_t commit_interval;         /* in bytes */
+    int64_t commit_delay_ms;         /* the longest that a record waits, if the clock matters */
+    char cluster_id[256];            /* the source's; "": unknown */
+    struct krc_decoder *decoder;     /* NULL: none */
+    struct krc_selection *selection; /* NULL: all records */
+    const char *path;                /* `to` without its prefix */
+    char store[4200];                /* the store's file */
     struct krc_store *db;
     bool is_store_new;
     char upgrade_note[KRC_UPGRADE_NOTE_MAX]; /* also if opening has failed afterwards; "": none */
@@ -90,6 +92,17 @@ void krc_sink_close(struct krc_sink *sink);
 /* Writes an item: RECORDS or PASSED. */
 int krc_sink_write(struct krc_sink *sink, struct krc_item *item, krc_error *error) KRC_MUST_USE;
 int krc_sink_rest(struct krc_sink *sink, krc_error *error) KRC_MUST_USE;
+
+/* For krc_sink_ops.write: the item's next record that is to be written. */
+static inline bool krc_sink_next_record(struct krc_sink *sink, struct krc_item *item,
+                                        struct krc_record *record)
+{
+    const struct krc_selection *selection = sink->output->selection;
+    for (; krc_item_next_record(item, record); sink->filtered++)
+        if (selection == NULL || krc_is_selected(selection, record))
+            return true;
+    return false;
+}
 
 /* Why a commit is due before `next`, or (NULL) after the last item. */
 enum krc_commit_reason krc_sink_due(const struct krc_sink *sink, const struct krc_item *next);

@@ -30,10 +30,11 @@ static void describe_rotation(const struct krc_output *out, char *text, size_t s
 static int refuse_other(const struct krc_output *out, const struct setting *now, const char *then,
                         const char *more, krc_error *error)
 {
-    return krc_fail(error, KRC_E_MISMATCH,
-                    "%s was started with %s \"%s\", and this run has \"%s\": change %s, or use "
-                    "another target%s",
-                    out->path, now->name, then, now->value, now->advice, more);
+    return krc_fail(
+        error, KRC_E_MISMATCH,
+        "%s was started with %s \"%.255s\", and this run has \"%.255s\": change %s, or use "
+        "another target%s",
+        out->path, now->name, then, now->value, now->advice, more);
 }
 
 /* An output that was started without a known cluster goes on only if topic ids prove that this
@@ -124,6 +125,7 @@ int krc_output_check_settings(struct krc_output *out, const struct krc_cluster_h
         {"join", "--join", o->join ? "yes" : "no", "no"},
         {"decode", "--decode", decode, "none"},
         {"partition.by", "--partition-by", periods[out->config->partition_by], "none"},
+        {"filter", "--key, --header and --grep", krc_selection_text(out->selection), "none"},
         {0}};
     return store_or_compare(out, settings, here, error);
 }

@@ -33,6 +33,7 @@ struct krc_sink {
     struct krc_stored_sink at;    /* the token: the newest file, and its committed length */
     struct krc_late_batches late; /* stored, too, if files rotate by time */
     int64_t uncommitted;          /* bytes of output since the last commit */
+    int64_t filtered;             /* of the history's delivered records */
     struct krc_sink *next;        /* of the same commit */
     bool in_transaction;          /* a table: the store's open transaction has its rows */
     struct krc_sink_sample {

@@ -171,7 +171,7 @@ static int write_rows(struct krc_sink *sink, struct krc_item *item, krc_error *e
     for (;;) {
         int count = 0;
         while (count < (decoder != NULL ? 1 : ROWS_MAX) &&
-               krc_item_next_record(item, &records[count]))
+               krc_sink_next_record(sink, item, &records[count]))
             count++;
         if (count == 0)
             return KRC_OK;

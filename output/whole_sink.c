@@ -120,7 +120,7 @@ static int write_item(struct krc_sink *sink, struct krc_item *item, krc_error *e
     struct krc_waiting_record r = {.timestamp_type =
                                        (enum krc_timestamp_type)item->records.timestamp_type};
     bool is_previewed = previews(out);
-    while (krc_item_next_record(item, &r.record)) {
+    while (krc_sink_next_record(sink, item, &r.record)) {
         r.period = krc_period_of(out->naming.by, r.record.timestamp_ms);
         sink->uncommitted += (int64_t)krc_record_size(&r.record);
         if (is_previewed)

@@ -4,6 +4,7 @@
 #include "replay/committer.h"
 
 #include "base/clock.h"
+#include "store/filtered.h"
 
 void krc_committer_init(struct krc_committer *c, struct krc_output *output)
 {
@@ -29,6 +30,10 @@ static int put(const struct krc_output *out, const struct krc_commit *commit, kr
     if (out->period_ms > 0)
         KRC_TRY(krc_store_put_late_batches(out->db, place->topic, place->partition,
                                            &commit->sink->late, error));
+    if (out->selection != NULL)
+        KRC_TRY(krc_store_put_filtered(
+            out->db, krc_store_group(out->config), place->topic, place->partition, commit->filtered,
+            commit->pending.topic != NULL ? commit->pending.from : -1, error));
     KRC_TRY(KRC_OPTIONAL(out->kind.sink->store, commit->sink, error));
     return krc_store_put_sink(out->db, place->topic, place->partition, &commit->sink->at, error);
 }

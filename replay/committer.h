@@ -15,6 +15,7 @@ struct krc_commit {
     struct krc_point point;
     struct krc_sink *sink; /* prepared */
     bool settled;
+    int64_t filtered;           /* of the history, up to the point */
     struct krc_pending pending; /* a member's; else its topic is NULL */
     struct krc_commit *next;    /* another one for the same transaction; NULL: none */
     /* private */

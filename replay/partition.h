@@ -29,6 +29,7 @@ struct krc_partition_writer {
     struct krc_history history;
     struct krc_joined joined;
     struct krc_account committed; /* of all that this history's output has */
+    int64_t committed_filtered;   /* of its delivered records */
     enum krc_event_type diverged; /* TRUNCATED or RECREATED, without --new-history; else NOTE */
     int rc;        /* < 0: a write or a commit has failed, so nothing more is committed... */
     krc_error why; /* ...for this reason */

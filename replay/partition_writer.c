@@ -37,6 +37,17 @@ static void report_progress(struct krc_partition_writer *writer, const struct kr
     pthread_mutex_unlock(&run->mutex);
 }
 
+/* A public struct cannot grow. */
+struct full_result {
+    struct krc_replay_result result;
+    int64_t filtered;
+};
+
+int64_t krc_replay_filtered(const struct krc_replay_result *result)
+{
+    return ((const struct full_result *)result)->filtered;
+}
+
 static void report_result(struct krc_partition_writer *writer)
 {
     struct krc_replay_run *run = writer->run;
@@ -49,10 +60,11 @@ static void report_result(struct krc_partition_writer *writer)
                        : writer->committed,
         .undecided = writer->tracker.source->ops->undecided(writer->tracker.source),
     };
+    struct full_result full = {result, writer->committed_filtered};
     if (run->options->result == NULL)
         return;
     pthread_mutex_lock(&run->mutex);
-    run->options->result(run->options->arg, &result);
+    run->options->result(run->options->arg, &full.result);
     pthread_mutex_unlock(&run->mutex);
 }
 
@@ -88,6 +100,12 @@ static struct krc_point point_of(const struct krc_tracker *tracker, enum krc_com
     }
 }
 
+/* The sink follows the writer into a new history only with the first item. */
+static int64_t filtered_of(const struct krc_partition_writer *writer)
+{
+    return writer->sink.at.history == writer->history.number ? writer->sink.filtered : 0;
+}
+
 static struct krc_origin origin_of(const struct krc_partition_writer *writer,
                                    const struct krc_point *point)
 {
@@ -102,7 +120,8 @@ static struct krc_origin origin_of(const struct krc_partition_writer *writer,
                                    .absent = now.absent - then->absent,
                                    .lost = now.lost - then->lost,
                                    .skipped = now.skipped - then->skipped};
-    return (struct krc_origin){writer->run->output.cluster_id, point->topic_id, now};
+    return (struct krc_origin){writer->run->output.cluster_id, point->topic_id, now,
+                               krc_selection_text(writer->run->output.selection)};
 }
 
 /* Prepares the output, stores the tokens with the positions, and publishes.  A member commits alone,
@@ -145,6 +164,7 @@ static int after_commit(struct krc_partition_writer *writer, const struct krc_po
     if (reason == KRC_COMMIT_NEW_FILE)
         krc_sink_end_file(&writer->sink);
     writer->committed = account;
+    writer->committed_filtered = filtered_of(writer);
     writer->has_noted = false;
     KRC_TRY(krc_tracker_ack(tracker, point->offset, point->epoch, &point->account, error));
     return krc_tracker_committed(tracker, tracker->offsets.seek_generation, point->offset, error);
@@ -160,8 +180,11 @@ void krc_writers_commit(struct krc_partition_writer *const *writers, size_t coun
     struct krc_commit *commits = calloc(count, sizeof *commits);
     for (size_t i = 0; commits != NULL && i < count; i++) {
         struct krc_partition_writer *w = writers[i];
-        commits[i] = (struct krc_commit){&w->history, point_of(&w->tracker, reason), &w->sink,
+        commits[i] = (struct krc_commit){&w->history,
+                                         point_of(&w->tracker, reason),
+                                         &w->sink,
                                          .settled = krc_tracker_settled(&w->tracker),
+                                         .filtered = filtered_of(w),
                                          .next = i + 1 < count ? &commits[i + 1] : NULL};
         w->sink.origin = origin_of(w, &commits[i].point);
         w->sink.next = i + 1 < count ? &writers[i + 1]->sink : NULL;
@@ -248,7 +271,10 @@ static void on_event(void *arg, const struct krc_event *event,
  * written, not even after an interrupt. */
 static int write_item(struct krc_partition_writer *writer, struct krc_item *item, krc_error *error)
 {
+    int64_t filtered = writer->sink.filtered;
     writer->rc = krc_sink_write(&writer->sink, item, &writer->why);
+    if (writer->run->options->max_records > 0)
+        writer->run->records_left += writer->sink.filtered - filtered;
     if (writer->rc < 0 && writer->run->decoder != NULL)
         krc_run_end(writer->run); /* all partitions need the registry */
     return failed_before(writer, error);
@@ -397,6 +423,8 @@ int krc_writer_begin(struct krc_partition_writer *writer, struct krc_source *sou
     source->filter.unpack = krc_unpacker_open;
     source->filter.whole_batches = run->output.kind.format->whole_batches;
     source->filter.records_left = run->records_left;
+    source->filter.selection = run->output.selection;
+    source->filter.is_selected = krc_is_selected;
     krc_tracker_open(&writer->tracker, &writer->place, source, on_event, writer);
     writer->tracker.now_ms = krc_now_ms();
     krc_committer_pause(&run->committer);
@@ -411,6 +439,9 @@ int krc_writer_begin(struct krc_partition_writer *writer, struct krc_source *sou
     KRC_TRY(krc_sink_open(&writer->sink, &run->output, writer->history.number, error));
     if (!goes_on)
         krc_sink_end_file(&writer->sink);
+    if (start.offset != writer->committed.to) /* another member was in between: a new account */
+        writer->sink.filtered = 0;
+    writer->committed_filtered = writer->sink.filtered;
     pthread_mutex_lock(&run->mutex);
     run->progress.total_offsets += grown(writer);
     pthread_mutex_unlock(&run->mutex);

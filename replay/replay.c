@@ -11,6 +11,7 @@
 #include "replay/job.h"
 #include "replay/group/pending.h"
 #include "replay/group/predecessor.h"
+#include "store/filtered.h"
 
 /* ---- Threads ------------------------------------------------------------------------------- */
 
@@ -153,10 +154,14 @@ static int count_records(struct krc_replay_run *run, krc_error *error)
     for (size_t i = 0; options->max_records > 0 && i < options->partition_count; i++) {
         const struct krc_replay_partition *p = &options->partitions[i];
         struct krc_stored row;
+        int64_t filtered = 0;
         int rc = krc_store_load(run->output.db, group, p->topic, p->partition, &row, error);
         KRC_TRY(rc);
+        if (run->output.selection != NULL)
+            KRC_TRY(krc_store_load_filtered(run->output.db, group, p->topic, p->partition,
+                                            &filtered, error));
         if (rc == 1)
-            run->records_left -= row.account.delivered;
+            run->records_left -= row.account.delivered - filtered;
     }
     return KRC_OK;
 }

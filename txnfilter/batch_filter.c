@@ -89,13 +89,15 @@ static bool is_wrapper(const struct krc_batch_header *h)
 }
 
 /* The offset after the next `count` records from item->from on. */
-static int64_t end_of_records(const struct krc_item *item, int64_t count)
+static int64_t end_of_records(const struct krc_filter *f, const struct krc_item *item)
 {
+    int64_t count = f->records_left;
     struct krc_records records = item->records;
     struct krc_record record = {.offset = item->from};
     while (count > 0 && krc_records_next(&records, &record))
-        count -= record.offset >= item->from;
-    return record.offset + 1;
+        count -= record.offset >= item->from &&
+                 (f->selection == NULL || f->is_selected(f->selection, &record));
+    return count > 0 ? INT64_MAX : record.offset + 1;
 }
 
 static void hand_out(struct krc_filter *f, struct krc_item *item, int64_t to)
@@ -109,7 +111,7 @@ static void hand_out(struct krc_filter *f, struct krc_item *item, int64_t to)
             f->records_left = 0;
             return;
         }
-        to = end_of_records(item, f->records_left);
+        to = krc_least(to, end_of_records(f, item));
         item->count = krc_records_count_between(&item->records, item->from, to);
     }
     f->records_left -= item->count;

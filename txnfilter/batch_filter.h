@@ -65,6 +65,8 @@ struct krc_filter {
     bool read_uncommitted, skip_corrupt;
     bool whole_batches;   /* end before a batch that exceeds `until` or `records_left` */
     int64_t records_left; /* end after this many records; KRC_NO_END: no limit */
+    const struct krc_selection *selection; /* NULL: all records count for that limit */
+    bool (*is_selected)(const struct krc_selection *selection, const struct krc_record *record);
 };
 
 /*

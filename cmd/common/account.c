@@ -12,34 +12,35 @@
 #include "cmd/common/table.h"
 #include "cmd/common/times.h"
 
-static const char *const titles[] = {"FROM",      "TO",   "DELIVERED", "ABORTED",    "CONTROL",
-                                     "COMPACTED", "LOST", "SKIPPED",   "IN-OPEN-TXN"};
-static const char *const names[] = {"from",   "to",   "delivered", "aborted",  "control",
-                                    "absent", "lost", "skipped",   "undecided"};
+static const char *const titles[] = {"FROM",      "TO",   "DELIVERED", "ABORTED",     "CONTROL",
+                                     "COMPACTED", "LOST", "SKIPPED",   "IN-OPEN-TXN", "FILTERED"};
+static const char *const names[] = {"from",   "to",   "delivered", "aborted",   "control",
+                                    "absent", "lost", "skipped",   "undecided", "filtered"};
 
 enum { NUMBERS = sizeof titles / sizeof *titles };
 
 static void numbers_of(const struct cmd_account *a, int64_t numbers[NUMBERS])
 {
     const struct krc_account *k = &a->account;
-    const int64_t all[NUMBERS] = {k->from,   k->to,   k->delivered, k->aborted,  k->control,
-                                  k->absent, k->lost, k->skipped,   a->undecided};
+    const int64_t all[NUMBERS] = {k->from,   k->to,   k->delivered, k->aborted,   k->control,
+                                  k->absent, k->lost, k->skipped,   a->undecided, a->filtered};
     memcpy(numbers, all, sizeof all);
 }
 
-static int print_table(const struct cmd_account *accounts, size_t count, krc_error *error)
+static int print_table(const struct cmd_account *accounts, size_t count, size_t shown,
+                       krc_error *error)
 {
     struct cmd_column columns[2 + NUMBERS] = {{"TOPIC", true}, {"PARTITION", false}};
     struct cmd_table table;
     int64_t numbers[NUMBERS];
-    for (size_t i = 0; i < NUMBERS; i++)
+    for (size_t i = 0; i < shown; i++)
         columns[2 + i] = (struct cmd_column){titles[i], false};
-    cmd_table_init(&table, columns, 2 + NUMBERS);
+    cmd_table_init(&table, columns, 2 + shown);
     for (size_t n = 0; n < count; n++) {
         cmd_table_add(&table, "%s", accounts[n].topic);
         cmd_table_add(&table, "%" PRId32, accounts[n].partition);
         numbers_of(&accounts[n], numbers);
-        for (size_t i = 0; i < NUMBERS; i++)
+        for (size_t i = 0; i < shown; i++)
             cmd_table_add(&table, "%" PRId64, numbers[i]);
     }
     int rc = cmd_table_print(&table, stderr, error);
@@ -47,11 +48,11 @@ static int print_table(const struct cmd_account *accounts, size_t count, krc_err
     return rc;
 }
 
-static void log_accounts(const struct cmd_account *accounts, size_t count)
+static void log_accounts(const struct cmd_account *accounts, size_t count, size_t shown)
 {
     int64_t numbers[NUMBERS];
     struct cmd_log_line line = {
-        .level = "info", .event = "account", .names = names, .numbers = numbers, .count = NUMBERS};
+        .level = "info", .event = "account", .names = names, .numbers = numbers, .count = shown};
     for (size_t n = 0; n < count; n++) {
         line.topic = accounts[n].topic;
         line.partition = accounts[n].partition;
@@ -118,7 +119,7 @@ static void print_misjudged_json(void)
 
 /* ---- Accounts -------------------------------------------------------------------------------- */
 
-static void print_json(const struct cmd_account *accounts, size_t count)
+static void print_json(const struct cmd_account *accounts, size_t count, size_t shown)
 {
     int64_t numbers[NUMBERS];
     fputs("{\"partitions\":[", stderr);
@@ -127,7 +128,7 @@ static void print_json(const struct cmd_account *accounts, size_t count)
         krc_write_json_string(accounts[n].topic, stderr);
         fprintf(stderr, ",\"partition\":%" PRId32, accounts[n].partition);
         numbers_of(&accounts[n], numbers);
-        for (size_t i = 0; i < NUMBERS; i++)
+        for (size_t i = 0; i < shown; i++)
             fprintf(stderr, ",\"%s\":%" PRId64, names[i], numbers[i]);
         fputc('}', stderr);
     }
@@ -140,14 +141,15 @@ static void print_json(const struct cmd_account *accounts, size_t count)
 int cmd_report_accounts(const struct cmd_messages *messages, const struct cmd_account *accounts,
                         size_t count, bool *lossy, krc_error *error)
 {
+    size_t shown = messages->shows_filtered ? NUMBERS : NUMBERS - 1;
     int rc = KRC_OK;
     flockfile(stderr); /* the thread of --metrics-file may report a failure */
     if (messages->account_json)
-        print_json(accounts, count);
+        print_json(accounts, count, shown);
     else if (!messages->quiet && cmd_log_is_json())
-        log_accounts(accounts, count);
+        log_accounts(accounts, count, shown);
     else if (!messages->quiet && count > 0)
-        rc = print_table(accounts, count, error);
+        rc = print_table(accounts, count, shown, error);
     funlockfile(stderr);
     if (!messages->account_json)
         print_misjudged();

@@ -8,9 +8,10 @@
 
 /* Which messages the user wants. */
 struct cmd_messages {
-    bool quiet;        /* neither notes nor the account as a table */
-    bool verbose;      /* where each partition ends, too */
-    bool account_json; /* the account as the last line of stderr */
+    bool quiet;          /* neither notes nor the account as a table */
+    bool verbose;        /* where each partition ends, too */
+    bool account_json;   /* the account as the last line of stderr */
+    bool shows_filtered; /* records are selected, so accounts have that figure */
 };
 
 struct cmd_account {
@@ -18,6 +19,7 @@ struct cmd_account {
     int32_t partition;
     struct krc_account account;
     int64_t undecided;
+    int64_t filtered; /* of the delivered records */
 };
 
 /* Reports an event in one line, unless it is a note that is not wanted.  True: offsets were lost or

@@ -26,6 +26,7 @@
 #include "output/archive.h"
 #include "output/formats.h"
 #include "output/record_text.h"
+#include "output/selection.h"
 #include "store/store.h"
 #include "store/survey.h"
 

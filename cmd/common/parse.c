@@ -13,11 +13,11 @@
 #include "cmd/common/mistyped.h"
 #include "cmd/common/report.h"
 
-enum { FLAGS_MOST = 64, ABBREVIATIONS_MAX = 16 };
+enum { FLAGS_MOST = 64, ABBREVIATIONS_MAX = 32 };
 
 /* What getopt_long needs, and what its numbers mean. */
 struct parser {
-    struct option options[FLAGS_MOST + ABBREVIATIONS_MAX + 2];
+    struct option options[FLAGS_MOST + ABBREVIATIONS_MAX + 4];
     int option_count;
     char abbreviations[ABBREVIATIONS_MAX][ABBREVIATIONS_MAX + 1];
     int abbreviation_count;
@@ -61,7 +61,10 @@ static void begin(struct parser *parser, const struct cmd_command *self, void *a
     for (const struct cmd_section *s = self->sections; s != NULL && s->flags != NULL; s++)
         for (const struct cmd_flag *flag = s->flags; flag->set != NULL; flag++)
             add_flag(parser, flag, (char *)arguments + s->at);
-    parser->options[parser->option_count] = (struct option){"help", no_argument, NULL, 'h'};
+    static const char *const help[] = {"help", "he", "h"}; /* --header came in a later release */
+    for (int i = 0; i < 3; i++)
+        parser->options[parser->option_count + i] =
+            (struct option){help[i], no_argument, NULL, 'h'};
 }
 
 /* The flag of getopt's number, and how the user may have typed it. */

@@ -134,6 +134,8 @@ static int set_named_property(void *target, const struct cmd_flag *flag, const c
         return cmd_usage("%s \"%.*s\": use NAME=VALUE, or %s list", typed,
                          (int)strcspn(value, ": "), value, typed);
     *equals = '\0';
+    if (strcmp(value, "record.filter") == 0 && krc_config_get(source->config, value) != NULL)
+        return cmd_usage("%s %s would replace the filters before it: put it first", typed, value);
     const char *needless = krc_config_needless(value, equals + 1);
     if (needless != NULL)
         cmd_say("%s %s is not needed: %s", typed, value, needless);
@@ -386,7 +388,7 @@ const struct cmd_flag cmd_reading_flags[] = {
     {'g', "group", "GROUP",
      "use the offsets of a group: in the store (default: \"default\"), or without one in the "
      "cluster",
-     CONFIG("group.id"), .repeat = CMD_REPEAT_REFUSED},
+     CONFIG("group.id"), .repeat = CMD_REPEAT_REFUSED, .abbreviation = "gr"},
     {0, "store", "FILE", "use a SQLite offset store", CONFIG("offset.store.file"),
      .repeat = CMD_REPEAT_REFUSED},
     {0, "moved-cluster", NULL,

@@ -206,6 +206,9 @@ enum {
         "longest wait before the next attempt to connect to a broker"), \
     P_MS("reconnect.backoff.ms", "50", reconnect_backoff_ms, 0, INT64_MAX, \
         "first wait before reconnecting; doubles with each failure"), \
+    P_KEPT("record.filter", "key=K&header=N=V&grep=T", "", \
+        "the records that krc read and replays select (--key, --header, --grep), with %XX for " \
+        "any byte; krc_next returns all records"), \
     P_MS("request.timeout.ms", "30000", request_timeout_ms, 0, INT32_MAX, \
         "fail a request that is not answered within this time, and close its connection"), \
     P_MS("retry.backoff.max.ms", "1000", retry_backoff_max_ms, 0, INT64_MAX, \

@@ -37,6 +37,7 @@ struct krc_origin {
     const char *cluster_id; /* "": unknown */
     struct krc_uuid topic_id;
     struct krc_account account; /* since the commit before */
+    const char *filter;         /* krc_selection_text */
 };
 
 /* One partition's.  It writes one file at a time. */

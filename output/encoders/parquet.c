@@ -87,6 +87,7 @@ static int seal(struct krc_encoder *e, const struct krc_origin *origin, krc_erro
         {"krc.first.offset", decimal(numbers[2], e->stream.at->file_offset)},
         {"krc.last.offset", decimal(numbers[3], p->last_offset)},
         {"krc.account", account},
+        {"krc.filter", origin->filter},
     };
     KRC_TRY(krc_pq_end_file(p->writer, properties, sizeof properties / sizeof *properties, error));
     close_file(e);

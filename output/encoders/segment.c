@@ -116,6 +116,9 @@ static const char *objection(const krc_config *config, const krc_replay_options 
     if (krc_asks_for_compression(options) || config->format_07)
         return "segments keep batches as they are: they cannot be compressed, or come from Kafka "
                "0.7";
+    if (*krc_config_text(config, "record.filter") != '\0')
+        return "segments keep batches whole, so they take no --key, --header or --grep: use "
+               "another format";
     if (config->partition_by != KRC_BY_NOTHING)
         return "segments keep batches whole, so they cannot be sorted into directories by time: "
                "use --rotate, or another format";

@@ -29,7 +29,7 @@ struct krc_target {
 /* Its name and its length are the token that a commit stores. */
 struct krc_file {
     const struct krc_target *target;
-    char name[KRC_FILE_NAME_MAX]; /* with its directories */
+    char name[KRC_FILE_NAME_MAX]; /* its last part is unique, unless it appends */
     int64_t length;               /* the target keeps it up to date */
     bool appends;                 /* readers see it grow; else it appears whole, when published */
     struct krc_file *next;        /* of the same commit */

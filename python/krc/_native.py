@@ -144,6 +144,7 @@ FUNCTIONS: dict[str, tuple[Any, ...]] = {  # the result, then the parameters
     "krc_commit": (c_int, P, ERROR),
     "krc_position": (c_int, *PARTITION, POINTER(Position)),
     "krc_event_next": (c_int, P, POINTER(Event)),
+    "krc_replay_filtered": (c_int64, POINTER(ReplayResult)),
     "krc_replay": (c_int, P, POINTER(ReplayOptions), ERROR),
 }
 

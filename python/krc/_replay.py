@@ -93,7 +93,8 @@ class Run:
         self.results: list[ReplayResult] = []
         self.raised: BaseException | None = None
         self.on("stop", lambda: self.raised is not None or bool(stop()))
-        self.on("result", lambda got: self.results.append(ReplayResult(*values_of(got.contents))))
+        self.on("result", lambda got: self.results.append(
+            ReplayResult(*[*values_of(got.contents), lib.krc_replay_filtered(got)])))
         self.on("failure", lambda error: log.error("%s", exception_of(error.contents)))
 
     def on(self, name: str, callback: Callable[..., object]) -> None:

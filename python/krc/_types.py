@@ -103,6 +103,7 @@ class ReplayResult:
     history: int
     account: Account
     undecided: int
+    filtered: int = 0  # delivered, but left out by the property record.filter
 
 
 @dataclass(frozen=True)

@@ -53,6 +53,7 @@ COMMANDS = {
     "parquet": Command(f"{REPLAY} --format parquet {SMALL}"),
     "parquet-avro": Command(f"replay {AVRO} --to disk/to --format parquet --compress gzip"),
     "parquet-spool": Command(f"{FOLDER} --format parquet --jobs 2 -X spool.memory.bytes=0"),
+    "filter": Command(f"{REPLAY} --grep 1 {SMALL}"),
     "hours": Command(f"{REPLAY} --partition-by hour --compress zstd {SMALL}"),
     "join-days": Command(f"{JOIN} --partition-by day {SMALL}", joined),
     "resume": Command(f"{REPLAY} --rotate 1h", before=f"{REPLAY} --rotate 1h", crash="create"),

@@ -62,7 +62,7 @@ static void open_files(int count, bool appends)
     for (int i = 0; i < count; i++) {
         files[i] = (struct krc_file){&target, .appends = appends,
                                      .next = i + 1 < count ? &files[i + 1] : NULL};
-        snprintf(files[i].name, sizeof files[i].name, i % 3 == 2 ? "%d/file" : "%d", i);
+        snprintf(files[i].name, sizeof files[i].name, i % 3 == 2 ? "%d/file%d" : "%d", i, i);
         ck_assert_msg(ops->open_file(&files[i], &error) == KRC_OK, "%s", error.message);
     }
 }

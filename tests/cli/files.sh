@@ -1,0 +1,92 @@
+#!/bin/sh
+# krc files, and finished files that are shipped between the runs of a replay.
+
+me=tests/cli/files.sh
+. tests/cli/common
+
+ship() {
+    run 0 files "$dir/to" --finished
+    while read -r path; do
+        same "$path is shipped once" '' "$(ls "$dir/cold/${path#"$dir"/to/}" 2>/dev/null)"
+        install -D "$path" "$dir/cold/${path#"$dir"/to/}" && rm "$path"
+    done <"$dir/out"
+    find "$dir/to" -type d -empty -delete
+}
+
+ships() {
+    rm -rf "$dir/to" "$dir/kept" "$dir/cold"
+    for until in 40 41 100 160 hwm; do
+        for to in to kept; do
+            run 0 replay -d "$LOGS" -t txns --to "$dir/$to" --rotate 2KiB --until $until "$@"
+        done
+        ship
+    done
+    run 3 files "$dir/to" -J
+    same "$*: what is missing" "$(find "$dir/cold" -type f | wc -l)" "$(grep -c missing "$dir/out")"
+    cp -r "$dir/cold/." "$dir/to"
+    same "$*: the files together" '' "$(diff -r -x 'krc.*' "$dir/to" "$dir/kept")"
+    run 0 files "$dir/to/" -J
+    same "$*: the records" 228 "$(jq -s 'map(.records) | add' "$dir/out")"
+    same "$*: the names and sizes" \
+        "$(find "$dir/to" -type f -path '*txns*' -printf '%p %s\n' | sort)" \
+        "$(jq -r '"\(.path) \(.bytes)"' "$dir/out" | sort)"
+}
+
+ships --format raw --compress zstd
+ships --format parquet
+ships --format raw --partition-by day --compress gzip
+ships --partition-by hour
+ships
+same 'the offsets' "$(for file in "$dir"/to/*.jsonl; do jq -sc 'map(.offset) | [min, max]' "$file"; done)" \
+    "$(jq -c '[.firstOffset, .lastOffset]' "$dir/out")"
+run 0 files "$dir/to" -t txns:1 -J
+same 'a selection' 1 "$(jq .partition "$dir/out" | uniq)"
+
+# ---- an archive that lacks a segment is not taken for complete
+ships --format segment
+run 0 read -d "$dir/to"
+rm "$("$KRC" files "$dir/to" --finished | sed -n 2p)"
+run 3 read -d "$dir/to"
+same 'the message' 1 "$(grep -c "lacks 1 of its .* files: txns-0/.*log was moved or deleted" "$dir/err")"
+run 3 verify -d "$dir/to"
+run 0 read -d "$dir/to" -t txns:1
+
+# ---- a file that is not finished; one that is committed, but not published
+run 0 replay -d "$LOGS" -t txns --to "$dir/one" --store "$dir/one.db"
+expect 0 '' '' files "$dir/one" --store "$dir/one.db" --finished
+truncate -s 1 "$dir/one/txns-1.jsonl"
+expect 3 '' 'krc: DIR/one lacks 1 of its 2 committed files: txns-1.jsonl is too short' \
+    files "$dir/one" --store "$dir/one.db" --finished
+run 0 replay -d "$LOGS" -t txns:0 --to "$dir/days" --partition-by day -c 1
+path=$("$KRC" files "$dir/days" --finished)
+mv "$path" "$dir/days/${path##*/}.tmp"
+expect 0 '' '' files "$dir/days" --finished
+run 0 replay -d "$LOGS" -t txns:0 --to "$dir/days" --partition-by day -c 1
+same 'the next run publishes it' "$path" "$(find "$dir/days" -name 'txns-*')"
+
+# ---- the store of a release has no list, and gets one
+for format in jsonl segment; do
+    run 0 replay -d "$LOGS" -t txns --to "$dir/$format" --format $format --rotate 2KiB --until 100
+    listed=$("$KRC" files "$dir/$format" -J | jq -c '[.path, .bytes]')
+    sqlite3 "$dir/$format/krc.db" 'DROP TABLE files; DROP TABLE pending_files'
+    for notes in 1 0; do
+        run 0 files "$dir/$format" -J
+        same "$format, with $notes notes" "$listed $notes" \
+            "$(jq -c '[.path, .bytes]' "$dir/out") $(grep -c 'kept no list' "$dir/err")"
+        run 0 replay -d "$LOGS" -t txns --to "$dir/$format" --format $format --rotate 2KiB --until 100
+    done
+done
+
+# ---- errors
+run 1 replay -d "$LOGS" -t txns:0 --to "$dir/days" --partition-by hour
+for flags in '--format segment --partition-by day' '--compress lz4' '--partition-by week'; do
+    # shellcheck disable=SC2086
+    run 2 replay -d "$LOGS" --to "$dir/never" $flags
+done
+run 2 replay -d "$LOGS" --to "sqlite:$dir/never" --partition-by day
+run 2 files
+run 1 files "$dir/one"
+run 1 files "$dir/days" -t tnxs
+sqlite3 "$dir/days/krc.db" "UPDATE files SET name = '../one.db'"
+run 1 files "$dir/days" --finished
+same 'no name leads outside' '' "$(cat "$dir/out")"
