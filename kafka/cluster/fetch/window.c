@@ -7,6 +7,7 @@
 
 enum {
     NEAR_MS = 1,       /* a clock of milliseconds may measure this on loopback */
+    IDLE_MIN_MS = 5,   /* a fetch also waits for the broker, unlike the shortest round trip */
     PATH_TRIPS = 8,    /* the link idles for one of these */
     READER_TRIPS = 3,  /* reading hides the round trip, so the reader needs fewer */
     TIMEOUT_PARTS = 4, /* a response should take only one of these */
@@ -28,13 +29,14 @@ void krc_window_answered(struct krc_fetch_window *window,
                          const struct krc_window_response *response)
 {
     int64_t trip_ms = response->round_trip_ms > NEAR_MS ? response->round_trip_ms : 0;
-    int64_t span_ms = krc_least(PATH_TRIPS * trip_ms, response->timeout_ms / TIMEOUT_PARTS);
+    int64_t idle_ms = trip_ms > 0 && trip_ms < IDLE_MIN_MS ? IDLE_MIN_MS : trip_ms;
+    int64_t span_ms = krc_least(PATH_TRIPS * idle_ms, response->timeout_ms / TIMEOUT_PARTS);
     int64_t read_bytes =
         window->came_bytes - krc_least(response->dropped_bytes, window->came_bytes);
     krc_window_read(window, response->now_ms);
     int64_t carried = at_rate(response->bytes, response->now_ms - window->came_ms, span_ms);
     int64_t consumed = at_rate(read_bytes, window->read_ms - window->came_ms,
-                               krc_least(READER_TRIPS * trip_ms, span_ms));
+                               krc_least(READER_TRIPS * idle_ms, span_ms));
     int64_t before = window->bytes > response->bytes ? window->bytes : response->bytes;
     int64_t grown = before + before * krc_least(trip_ms, span_ms) / DOUBLING_MS;
     *window = (struct krc_fetch_window){.bytes = krc_least(krc_least(carried, consumed), grown),

@@ -31,12 +31,18 @@ static int64_t limit(void)
     return m.window.bytes < LEAST ? LEAST : krc_least(m.window.bytes, MOST);
 }
 
+/* Until a response begins: a broker needs some milliseconds for a fetch, however near it is. */
+static int64_t wait_ms(int64_t round_trip_ms)
+{
+    return round_trip_ms > 5 ? round_trip_ms : 5;
+}
+
 /* As in krc's loop: a request leaves when a response arrives, and the next response is noticed only
  * after that one was read. */
 static void fetch(void)
 {
     int64_t bytes = krc_least(limit(), m.available);
-    int64_t took_ms = m.round_trip_ms + bytes / m.link_rate;
+    int64_t took_ms = wait_ms(m.round_trip_ms) + bytes / m.link_rate;
     m.now_ms += m.throttle_ms + took_ms;
     m.now_ms = m.now_ms > m.read_to_ms ? m.now_ms : m.read_to_ms;
     krc_window_read(&m.window, m.read_to_ms);
@@ -104,8 +110,8 @@ START_TEST(the_round_trip_is_never_the_limit)
     for (size_t i = 0; i < sizeof trips / sizeof *trips; i++)
         for (int64_t link = FAST; link > 500; link /= 3)
             for (int64_t reader = FAST; reader > 500; reader /= 3) {
-                int64_t slower = krc_least(link, reader), carried = slower * trips[i];
-                int64_t possible = krc_least(reader, MOST / (trips[i] + MOST / link));
+                int64_t slower = krc_least(link, reader), carried = slower * wait_ms(trips[i]);
+                int64_t possible = krc_least(reader, MOST / (wait_ms(trips[i]) + MOST / link));
                 begin();
                 m.round_trip_ms = trips[i];
                 m.link_rate = link;
