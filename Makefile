@@ -71,7 +71,8 @@ COLD := consumer/config/% kafka/security/% kafka/cluster/metadata/% store/% \
         offsets/reset_policy.c $(patsubst %,base/%.c,error http nearest text) \
         $(patsubst %,consumer/%.c,krc cluster_check offset_store driver/client driver/login) \
         $(patsubst %,consumer/source/%.c,cluster_query cluster_gaps history) \
-        $(patsubst %,kafka/logdir/%.c,folder lost_folders seek segments snapshot torn_tail) \
+        $(patsubst %,kafka/logdir/%.c,folder load lost_folders resync seek segments snapshot torn_tail) \
+        $(patsubst %,kafka/cluster/%.c,broker/node broker/sasl broker/stall fetch/stalled) \
         $(patsubst %,kafka/protocol/%.c,errors metadata)
 WARM := kafka/security/openssl.c kafka/cluster/metadata/topics.c
 COLD_OBJ := $(patsubst %.c,$(BUILD)/%.o,$(filter-out $(WARM),$(filter $(COLD),$(LIB_SRC))))

@@ -71,6 +71,30 @@ static struct krc_conn *want_conn(struct krc_node *node, enum krc_purpose purpos
     return conn;
 }
 
+static void set_conn(struct krc_node *node, enum krc_purpose purpose, struct krc_conn *conn)
+{
+    node->conns[purpose] = conn;
+    conn->node = node;
+    conn->host = node->host;
+    conn->is_server = node->is_server;
+    conn->purpose = (int)purpose;
+}
+
+/* A new broker takes over the connection to the bootstrap server that has its address. */
+static void adopt_conn(struct krc_node *node)
+{
+    for (size_t i = 0; i < node->nodes->server_count; i++) {
+        struct krc_node *server = node->nodes->servers[i];
+        struct krc_conn *conn = server->conns[KRC_FOR_REQUESTS];
+        if (conn == NULL || conn->state != KRC_CONN_READY || server->port != node->port ||
+            strcmp(server->host, node->host) != 0)
+            continue;
+        server->conns[KRC_FOR_REQUESTS] = NULL;
+        set_conn(node, KRC_FOR_REQUESTS, conn);
+        return;
+    }
+}
+
 static void close_conns(struct krc_node *node, const char *why)
 {
     for (int i = 0; i < KRC_PURPOSES; i++)
@@ -168,6 +192,8 @@ struct krc_node *krc_node_learn(struct krc_nodes *nodes, int32_t id, struct krc_
         node = new_node(nodes, id, name, port);
         if (node != NULL && !add_node(nodes, node))
             node = NULL;
+        if (node != NULL)
+            adopt_conn(node);
     } else if (strcmp(node->host, name) != 0 || node->port != port) {
         move(node, name, port);
     } else {
@@ -201,6 +227,18 @@ struct krc_conn *krc_node_conn(struct krc_node *node, enum krc_purpose purpose)
 {
     struct krc_conn *conn = want_conn(node, purpose);
     return conn != NULL && krc_conn_usable(conn) ? conn : NULL;
+}
+
+struct krc_conn *krc_node_first_fetch_conn(struct krc_node *node)
+{
+    struct krc_conn *usable = krc_node_conn(node, KRC_FOR_FETCHING);
+    struct krc_conn *own = node->conns[KRC_FOR_FETCHING], *other = node->conns[KRC_FOR_REQUESTS];
+    if (usable != NULL || own == NULL || own->failures > 0 || other == NULL ||
+        other->in_flight > 0 || !krc_conn_usable(other))
+        return usable;
+    set_conn(node, KRC_FOR_REQUESTS, own);
+    set_conn(node, KRC_FOR_FETCHING, other);
+    return krc_node_conn(node, KRC_FOR_FETCHING);
 }
 
 static bool is_overdue(const struct krc_node *node, int purpose)

@@ -77,6 +77,10 @@ void krc_nodes_sweep(struct krc_nodes *nodes);
 /* A connection that can be used now; else NULL, and it is being connected. */
 struct krc_conn *krc_node_conn(struct krc_node *node, enum krc_purpose purpose);
 
+/* The same for the first fetch, which does not wait for its connection if the one for requests is
+ * idle: the two change places. */
+struct krc_conn *krc_node_first_fetch_conn(struct krc_node *node);
+
 /* Whether a connection that is not for fetching is overdue; and closes such connections. */
 bool krc_node_is_overdue(const struct krc_node *node);
 void krc_node_give_up(struct krc_node *node, const char *why);

@@ -309,6 +309,23 @@ bool krc_fetch_expects_more(struct krc_partition_fetch *r)
                                     has_room(r->fetching, session);
 }
 
+/* A search for something to fetch visits all partitions, and a reader may tick once for each of
+ * them.  So after a burst of searches that found nothing, the next one waits for a time that is in
+ * proportion to their cost.  An idle client ticks too rarely for that, and needs no timer. */
+enum { MISSES_MAX = 8, PARTITIONS_PER_REST_MS = 512 };
+
+static void note_miss(struct krc_session *session)
+{
+    int64_t now_ms = session->fetching->link->now_ms;
+    session->misses = now_ms < session->rest_to_ms ? session->misses + 1 : 1;
+    session->rest_to_ms = now_ms + (int64_t)(session->fetching->count / PARTITIONS_PER_REST_MS);
+}
+
+static bool is_resting(const struct krc_session *session)
+{
+    return session->misses >= MISSES_MAX && session->fetching->link->now_ms < session->rest_to_ms;
+}
+
 /* When the answer would be due with the configured wait. */
 static int64_t usual_end(const struct krc_session *session)
 {
@@ -328,8 +345,10 @@ static void cut_short(struct krc_session *session, struct krc_node *node)
         return;
     while (r != NULL && (!is_fetchable(r) || node_of(r) != node || is_asked_for(r, session)))
         r = r->next;
-    if (r == NULL)
+    if (r == NULL) {
+        note_miss(session);
         return;
+    }
     session->nothing_came = false;
     session->is_cut = true;
     krc_conn_close(node->conns[KRC_FOR_FETCHING], "another partition must be fetched");
@@ -342,9 +361,11 @@ static void fetch_from(struct krc_session *session, struct krc_node *node)
 {
     struct krc_fetching *fetching = session->fetching;
     krc_error error;
-    cut_short(session, node);
     if (session->undrained == 0)
         krc_window_read(&session->sizing.window, fetching->link->now_ms);
+    if (is_resting(session))
+        return;
+    cut_short(session, node);
     if (session->in_flight || krc_backoff_waits(fetching->link, &session->backoff) ||
         !has_room(fetching, session))
         return;
@@ -352,7 +373,12 @@ static void fetch_from(struct krc_session *session, struct krc_node *node)
     struct krc_partition_fetch **list =
         krc_arena_take(&fetching->link->arena, (fetching->count + 1) * sizeof *list);
     size_t count = list == NULL ? 0 : choose(fetching, node, session, list);
-    struct krc_conn *conn = count == 0 ? NULL : krc_node_conn(node, KRC_FOR_FETCHING);
+    if (count == 0) {
+        note_miss(session);
+        return;
+    }
+    struct krc_conn *conn = session->sent_count == 0 ? krc_node_first_fetch_conn(node)
+                                                     : krc_node_conn(node, KRC_FOR_FETCHING);
     if (conn != NULL && send(session, conn, list, count, &error) < 0) {
         krc_session_reset(session, session->id);
         krc_backoff_fail(fetching->link, &session->backoff);
@@ -382,7 +408,8 @@ static bool is_placed(const struct krc_partition_fetch *r)
     return node != NULL && node->conns[KRC_FOR_FETCHING] != NULL;
 }
 
-/* Creates connections to new brokers.  Which ones are needed changes rarely. */
+/* Creates connections to new brokers, already while a partition's offsets are being looked up.
+ * Which ones are needed changes rarely. */
 static void place_remotes(struct krc_fetching *fetching)
 {
     if (!fetching->unplaced && fetching->placed_at == fetching->metadata->generation)
@@ -390,7 +417,8 @@ static void place_remotes(struct krc_fetching *fetching)
     fetching->placed_at = fetching->metadata->generation;
     fetching->unplaced = false;
     for (struct krc_partition_fetch *r = fetching->list; r != NULL; r = r->next) {
-        struct krc_node *node = is_fetchable(r) ? node_of(r) : NULL;
+        bool is_starting = r->query.state == KRC_QUERY_OPEN || r->query.state == KRC_QUERY_SENT;
+        struct krc_node *node = is_starting || is_fetchable(r) ? node_of(r) : NULL;
         if (node != NULL)
             krc_node_approach(node);
         fetching->unplaced |= !is_placed(r);
@@ -402,6 +430,8 @@ static int64_t fetch_next(const struct krc_session *session, int64_t next_ms)
     const struct krc_fetching *fetching = session->fetching;
     if (krc_backoff_waits(fetching->link, &session->backoff))
         next_ms = krc_sooner(next_ms, session->backoff.not_before_ms);
+    if (is_resting(session))
+        next_ms = krc_sooner(next_ms, session->rest_to_ms);
     if (session->in_flight && usual_end(session) > fetching->link->now_ms)
         next_ms = krc_sooner(next_ms, usual_end(session));
     return next_ms;

@@ -54,6 +54,9 @@ struct krc_session {
     size_t sent_count; /* how many partitions the last request asked for */
     struct krc_forgotten *forgotten;
     size_t forgotten_count;
+
+    int misses;         /* searches in quick succession that found no partition to fetch */
+    int64_t rest_to_ms; /* until when the next one counts as such */
 };
 
 /* NULL, or the law that does not hold (base/check.h). */

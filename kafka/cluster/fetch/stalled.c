@@ -133,7 +133,7 @@ static void look_at_topic(const struct krc_fetching *fetching, struct krc_look *
 {
     struct partitions list = {.text = ""};
     enum cause cause = NOTHING, its;
-    int16_t code = 0, its_code;
+    int16_t code = 0, its_code = 0;
     for (int32_t i = 0; i < topic->partition_count; i++) {
         const struct krc_partition_fetch *r =
             topic->partitions[i].is_read ? krc_fetch_find(fetching, topic, i) : NULL;

@@ -43,13 +43,13 @@ START_TEST(sasl_comes_first)
                 "SaslHandshake n1\n"
                 "SaslAuthenticate n1\n"
                 "Metadata\n"
-                "ApiVersions n1\n"
-                "SaslHandshake n1\n"
-                "SaslAuthenticate n1\n"
                 "Fetch n1 t-0@0\n"
+                "ApiVersions n1\n" /* the second connection */
                 "Fetch n1 t-0@5\n"
                 "records 0-4\n"
-                "caught up 5\n");
+                "caught up 5\n"
+                "SaslHandshake n1\n"
+                "SaslAuthenticate n1\n");
 }
 END_TEST
 
@@ -60,7 +60,7 @@ START_TEST(again_before_the_session_ends)
     sim_run(8000);
     ck_assert_int_eq(sim.requests[KRC_API_SASL_AUTHENTICATE], 2);
     sim_run(2000);
-    ck_assert_int_eq(sim.requests[KRC_API_SASL_AUTHENTICATE], 3); /* also the fetching connection */
+    ck_assert_int_eq(sim.requests[KRC_API_SASL_AUTHENTICATE], 4); /* both connections again */
     ck_assert_int_eq(fetching()->state, KRC_CONN_READY);
     put_plain(&world.topics[0].partitions[0], 5);
     sim_run(1000);
@@ -151,6 +151,7 @@ static void refuse_after_a_session(int times)
     world.sasl.lifetime_ms = 10000;
     read_from("t", 0, 0);
     sim_run(1000);
+    krc_conn_close(fetching()->node->conns[KRC_FOR_REQUESTS], "leaves one session to renew");
     refusals = times;
     world.edit = refuse_logins;
 }

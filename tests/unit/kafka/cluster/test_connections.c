@@ -16,6 +16,37 @@ static void begin(void)
     sim.shows_connects = true;
 }
 
+/* ---- Round trips ---------------------------------------------------------------------------- */
+
+/* Responses that are awaited one after the other, until the first record. */
+static const struct {
+    const char *server;
+    int64_t start, until, responses;
+} starts[] = {
+    {"n1", 0, KRC_NO_END, 3},            /* ApiVersions, Metadata, Fetch */
+    {"n1", KRC_EARLIEST, KRC_NO_END, 4}, /* and ListOffsets */
+    {"n1", 0, KRC_PRESENT_END, 5},
+    {"n2", 0, KRC_NO_END, 4}, /* and ApiVersions of the leader */
+    {"n2", KRC_EARLIEST, KRC_NO_END, 5},
+    {"alias", 0, KRC_NO_END, 4}, /* another name may lead to any broker */
+};
+
+START_TEST(round_trips_to_the_first_record)
+{
+    for (size_t i = 0; i < sizeof starts / sizeof *starts; i++) {
+        int64_t began_ms = sim.now_ms;
+        sim.delay_ms = 100;
+        sim_host("alias", "n1");
+        sim_start(starts[i].server);
+        read_to("t", 0, starts[i].start, starts[i].until);
+        sim_run_until("records 0-4");
+        ck_assert_int_eq((sim.now_ms - began_ms) / sim.delay_ms, starts[i].responses);
+        close_readers();
+        begin();
+    }
+}
+END_TEST
+
 /* ---- Addresses ------------------------------------------------------------------------------ */
 
 START_TEST(unavailable_bootstrap_servers)
@@ -190,8 +221,7 @@ START_TEST(a_fetch_that_is_not_answered)
     sim_run(2490); /* and fetch.max.wait.ms */
     check_trace("");
     sim_run(300);
-    check_handed_out("connect n2 n2\n" /* for metadata */
-                     "connect n1 n1\n"
+    check_handed_out("connect n1 n1\n"
                      "records 0-4\n"
                      "caught up 5\n");
 }
@@ -379,6 +409,7 @@ int main(void)
 {
     const TTest *const tests[] = {
         late_metadata_does_not_override_newer,
+        round_trips_to_the_first_record,
         unavailable_bootstrap_servers,
         servers_that_do_not_answer,
         metadata_that_does_not_arrive,

@@ -81,6 +81,8 @@ START_TEST(buffered_bytes_are_limited)
     q->leader = 2;
     sim.settings.buffered_max_bytes = 2500;
     sim.settings.fetch_max_bytes = sim.settings.partition_max_bytes = 1000;
+    sim_host("alias", "n1");
+    sim_start("alias"); /* neither broker has a head start */
     struct reader *r[] = {read_from("t", 0, 0), read_from("t", 1, 0)};
     hold(r[0]);
     hold(r[1]);

@@ -234,8 +234,8 @@ START_TEST(leads_for_topics_of_others)
     check_trace("Heartbeat n1 m1/1\n"
                 "JoinGroup n1 m1 cooperative-sticky:t owns t-0,t-1,t-2,t-3/1\n"
                 "in JOINING\n"
-                "in SYNCING\n"
                 "Metadata\n"
+                "in SYNCING\n"
                 "SyncGroup n1 m1/2 m1:t-0,t-1,t-2,t-3 m2:u-0,u-1,u-2,u-3\n"
                 "in STABLE\n");
 }
@@ -576,8 +576,8 @@ START_TEST(a_static_member_is_replaced)
     stable_with_all();
     group_take_over(1);
     sim_run(5000);
-    check_trace("DescribeGroups n1\n"
-                "Heartbeat n1 ?/1\n"
+    ck_assert_int_eq(sim.requests[KRC_API_DESCRIBE_GROUPS], 1);
+    check_trace("Heartbeat n1 ?/1\n"
                 "in REFUSED\n"
                 "lost t-0\n"
                 "lost t-1\n"

@@ -137,6 +137,30 @@ static void close_all(struct krc_partition_fetch **list, int step)
     ck_assert_uint_le(moved, PARTITIONS);
 }
 
+/* A reader ticks for each partition that it reads, so not every tick may visit them all. */
+START_TEST(searches_that_find_nothing_are_spaced_out)
+{
+    struct krc_partition_fetch *fetch = NULL;
+    world.edit = add_partitions;
+    sim_start("n1");
+    struct krc_topic *topic = krc_topic_want(&sim.cluster.metadata, "t");
+    sim_run(1000);
+    for (int i = 10000; i-- > 0;)
+        ck_assert_int_eq(krc_fetch_open(&fetch, &sim.cluster.fetching, topic, i, NULL, NULL), 0);
+    krc_node_approach(krc_node_find(&sim.cluster.nodes, 2));
+    sim_run(1000);
+    ck_assert_int_eq(krc_fetching_tick(&sim.cluster.fetching), INT64_MAX); /* idle: no timer */
+    for (int i = 0; i < 100; i++)
+        krc_fetching_tick(&sim.cluster.fetching);
+    ck_assert_int_eq(krc_session_of(&sim.cluster.fetching, 2)->misses, 8);
+    krc_fetch_want(fetch, 0);
+    sim_fate(KRC_API_FETCH, SIM_SILENT, 1);
+    ck_assert_int_le(krc_fetching_tick(&sim.cluster.fetching), sim.now_ms + 20);
+    sim_run(25);
+    ck_assert(fetch->in_flight);
+}
+END_TEST
+
 /* The order does not matter, nor that the broker has to forget them. */
 START_TEST(a_hundred_thousand_partitions_are_closed)
 {
@@ -262,6 +286,7 @@ int main(void)
     const TTest *const tests[] = {
         a_hundred_thousand_brokers,
         a_million_brokers_are_too_many,
+        searches_that_find_nothing_are_spaced_out,
         a_hundred_thousand_partitions_are_closed,
         partitions_take_little_more_than_their_answer,
         twenty_thousand_topics_are_sorted_once,
