@@ -39,7 +39,7 @@ static void release(krc *handle, struct krc_owned_partition *owned)
     struct krc_assigned_partition *assigned = assigned_of(handle, owned);
     if (assigned != NULL)
         krc_assigned_remove(assigned);
-    krc_member_release(handle->client->cluster.member, owned);
+    krc_member_release(owned);
 }
 
 static void drop_lost(krc *handle, struct krc_owned_partition *owned)
@@ -122,16 +122,18 @@ static int follow(krc *handle, struct krc_owned_partition *owned, krc_error *err
     return KRC_OK;
 }
 
-/* From the end, because a release moves later ones.  If it changes others, begin again. */
+/* A sweep may change the partitions that are left, or add some. */
 static int follow_all(krc *handle, struct krc_membership *member, krc_error *error)
 {
-    for (size_t i = member->owned_count; i-- > 0;) {
-        uint64_t before = member->changes;
-        KRC_TRY(follow(handle, &member->owned[i], error));
-        if (member->changes != before)
-            i = member->owned_count;
-    }
-    return KRC_OK;
+    int rc = KRC_OK;
+    uint64_t before;
+    do {
+        before = member->changes;
+        for (size_t i = member->owned_count; rc >= 0 && i-- > 0;)
+            rc = follow(handle, &member->owned[i], error);
+        krc_member_sweep(member);
+    } while (rc >= 0 && member->changes != before);
+    return rc;
 }
 
 static bool are_all_owned(const struct krc_membership *member)
@@ -172,8 +174,9 @@ static int leave(krc *handle, int64_t deadline_ms, krc_error *error)
 {
     struct krc_membership *member = handle->client->cluster.member;
     krc_member_leave(member);
-    while (member->owned_count > 0)
-        release(handle, &member->owned[member->owned_count - 1]); /* from the end: nothing moves */
+    for (size_t i = 0; i < member->owned_count; i++)
+        release(handle, &member->owned[i]);
+    krc_member_sweep(member);
     return krc_client_wait_left(handle->client, deadline_ms, error);
 }
 

@@ -158,9 +158,7 @@ static int count_wanted(struct listing *listing, size_t *count, krc_error *error
     *count = 0;
     for (size_t at = 0; cmd_next_partition(listing->source, listing->handle, &at, &partition);) {
         ++*count;
-        for (size_t i = 0; i < selection->count; i++)
-            found[i] |=
-                !found[i] && cmd_selects_by(selection, i, partition.topic, partition.partition);
+        cmd_mark_selecting(selection, partition.topic, partition.partition, found);
     }
     for (size_t i = 0; i < selection->count; i++)
         if (!found[i] && !may_come(listing, i))
@@ -204,7 +202,7 @@ static int name_missing(const struct listing *listing, krc_error *error)
         return KRC_E_NOT_FOUND;
     for (size_t i = 0; i < selection->count; i++) {
         const char *topic = cmd_selected_topic(selection, i);
-        if (topic[0] != '^' && !cmd_knows_topic(&listing->known, topic))
+        if (topic[0] != '^' && !krc_source_has(listing->handle, topic, 0, NULL))
             return cmd_missing_topic(&listing->known, topic, NULL, error);
     }
     return KRC_E_NOT_FOUND;

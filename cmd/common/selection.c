@@ -6,12 +6,17 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/vec.h"
 #include "cmd/common/library.h"
+
+/* Topics of the same name form a chain, and so do all regular expressions, under this name. */
+static const char patterns[] = "^";
 
 struct cmd_topic {
     char *name;             /* without its list */
     const char *partitions; /* NULL: no list of its own */
     krc_pattern *pattern;   /* NULL: a plain name */
+    size_t next;            /* in its chain; SIZE_MAX: none */
 };
 
 /* The next "N" or "N-M" of a list; false: its end, or not valid. */
@@ -92,14 +97,46 @@ static const char *fill_topic(struct cmd_selection *selection, struct cmd_topic 
     return selection->why;
 }
 
+static size_t first_in_chain(const struct cmd_selection *selection, const char *name)
+{
+    const size_t *first = krc_partition_map_find(&selection->chains, name, 0);
+    return first != NULL ? *first : SIZE_MAX;
+}
+
+static int add_to_chain(struct cmd_selection *selection, size_t i)
+{
+    struct cmd_topic *topics = selection->topics;
+    const char *name = topics[i].pattern != NULL ? patterns : topics[i].name;
+    size_t first = first_in_chain(selection, name);
+    if (first == SIZE_MAX)
+        return krc_partition_map_add(&selection->chains, name, 0, i, NULL);
+    topics[i].next = topics[first].next;
+    topics[first].next = i;
+    return KRC_OK;
+}
+
 const char *cmd_select_topic(struct cmd_selection *selection, const char *text)
 {
-    struct cmd_topic *topics = realloc(selection->topics, (selection->count + 1) * sizeof *topics);
-    if (topics == NULL)
+    if (KRC_GROW(selection->topics, selection->count, NULL) < 0)
         return "out of memory";
-    selection->topics = topics;
-    topics[selection->count] = (struct cmd_topic){0};
-    return fill_topic(selection, &topics[selection->count++], text);
+    size_t i = selection->count++;
+    selection->topics[i] = (struct cmd_topic){.next = SIZE_MAX};
+    const char *wrong = fill_topic(selection, &selection->topics[i], text);
+    return wrong == NULL && add_to_chain(selection, i) < 0 ? "out of memory" : wrong;
+}
+
+/* The topics that may select this name: those that have it, then the regular expressions. */
+static size_t first_candidate(const struct cmd_selection *selection, const char *name)
+{
+    size_t first = first_in_chain(selection, name);
+    return first != SIZE_MAX ? first : first_in_chain(selection, patterns);
+}
+
+static size_t next_candidate(const struct cmd_selection *selection, size_t i)
+{
+    const struct cmd_topic *topic = &selection->topics[i];
+    bool is_last_name = topic->next == SIZE_MAX && topic->pattern == NULL;
+    return is_last_name ? first_in_chain(selection, patterns) : topic->next;
 }
 
 static bool matches(const struct cmd_topic *topic, const char *name)
@@ -127,10 +164,8 @@ const char **cmd_selected_topics(const struct cmd_selection *selection)
 
 bool cmd_selects_by_name(const struct cmd_selection *selection, const char *topic)
 {
-    for (size_t i = 0; i < selection->count; i++)
-        if (selection->topics[i].pattern == NULL && strcmp(selection->topics[i].name, topic) == 0)
-            return true;
-    return false;
+    size_t first = first_in_chain(selection, topic);
+    return first != SIZE_MAX && selection->topics[first].pattern == NULL;
 }
 
 bool cmd_selects_all_of(const struct cmd_selection *selection, size_t i)
@@ -167,11 +202,20 @@ const char *cmd_selected_partitions(const struct cmd_selection *selection, size_
 
 bool cmd_selects(const struct cmd_selection *selection, const char *topic, int32_t partition)
 {
-    for (size_t i = 0; i < selection->count; i++)
+    for (size_t i = first_candidate(selection, topic); i != SIZE_MAX;
+         i = next_candidate(selection, i))
         if (cmd_selects_by(selection, i, topic, partition))
             return true;
     return selection->count == 0 &&
            (selection->partitions == NULL || in_list(selection->partitions, partition));
+}
+
+void cmd_mark_selecting(const struct cmd_selection *selection, const char *topic, int32_t partition,
+                        bool *found)
+{
+    for (size_t i = first_candidate(selection, topic); i != SIZE_MAX;
+         i = next_candidate(selection, i))
+        found[i] = found[i] || cmd_selects_by(selection, i, topic, partition);
 }
 
 int cmd_each_named(const struct cmd_selection *selection,
@@ -200,5 +244,6 @@ void cmd_selection_free(struct cmd_selection *selection)
         free(selection->topics[i].name);
     }
     free(selection->topics);
+    krc_partition_map_free(&selection->chains);
     *selection = (struct cmd_selection){0};
 }

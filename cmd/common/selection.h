@@ -8,13 +8,16 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/partition_map.h"
+
 struct cmd_topic;
 
 struct cmd_selection {
     struct cmd_topic *topics;
-    size_t count;           /* 0: every topic */
-    const char *partitions; /* NULL: every partition */
-    char why[400];          /* what is wrong with a regular expression */
+    size_t count;                    /* 0: every topic */
+    struct krc_partition_map chains; /* the first topic of each name, and the first regex */
+    const char *partitions;          /* NULL: every partition */
+    char why[400];                   /* what is wrong with a regular expression */
 };
 
 /* Both return NULL, or what is wrong.  The texts must outlive the selection. */
@@ -23,7 +26,11 @@ const char *cmd_select_partitions(struct cmd_selection *selection, const char *l
 
 bool cmd_selects(const struct cmd_selection *selection, const char *topic, int32_t partition);
 
-/* The same for the i-th topic alone; and its name, or regular expression. */
+/* Sets found[i] if the i-th topic selects the partition. */
+void cmd_mark_selecting(const struct cmd_selection *selection, const char *topic, int32_t partition,
+                        bool *found);
+
+/* cmd_selects for the i-th topic alone; and its name, or regular expression. */
 bool cmd_selects_by(const struct cmd_selection *selection, size_t i, const char *topic,
                     int32_t partition);
 const char *cmd_selected_topic(const struct cmd_selection *selection, size_t i);

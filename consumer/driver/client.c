@@ -175,14 +175,19 @@ int64_t krc_client_look_ms(const struct krc_client *client, int64_t deadline_ms)
                : krc_sooner(deadline_ms, krc_loop_now_ms() + LOOK_MS);
 }
 
-int krc_client_check_interrupt(struct krc_client *client, const char *what, krc_error *error)
+/* Visits all partitions, so it is only for an error that is returned. */
+static int explain_interrupt(struct krc_client *client, const char *what, krc_error *error)
 {
     char who[700];
-    if (!krc_is_interrupted(&client->config->interrupt))
-        return KRC_OK;
     krc_cluster_describe(&client->cluster, who, sizeof who);
     return krc_fail(error, KRC_E_INTERRUPTED, "interrupted: %s%s%s", what,
                     who[0] == '\0' ? "" : ": ", who);
+}
+
+int krc_client_check_interrupt(struct krc_client *client, const char *what, krc_error *error)
+{
+    bool is_interrupted = krc_is_interrupted(&client->config->interrupt);
+    return is_interrupted ? explain_interrupt(client, what, error) : KRC_OK;
 }
 
 /* After an interrupt the loop still runs once, to send what is ready. */
@@ -206,14 +211,13 @@ int krc_client_wait(struct krc_client *client, int64_t deadline_ms, const char *
 int krc_client_finish(struct krc_client *client, int64_t deadline_ms, const char *what,
                       krc_error *error)
 {
-    int interrupted = krc_client_check_interrupt(client, what, error);
     int64_t now_ms = krc_loop_now_ms();
-    if (interrupted == KRC_OK)
+    if (!krc_is_interrupted(&client->config->interrupt))
         client->last_ms = INT64_MAX;
     else if (client->last_ms == INT64_MAX)
         client->last_ms = now_ms + FINISH_MS;
-    return run_once(client, deadline_ms, what, now_ms < client->last_ms ? KRC_OK : interrupted,
-                    error);
+    int interrupted = now_ms < client->last_ms ? KRC_OK : explain_interrupt(client, what, error);
+    return run_once(client, deadline_ms, what, interrupted, error);
 }
 
 void krc_client_finished(struct krc_client *client)

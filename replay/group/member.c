@@ -13,11 +13,9 @@
 static struct krc_partition_writer *writer_of(const struct krc_replay_job *job,
                                               const struct krc_owned_partition *owned)
 {
-    for (size_t i = 0; i < job->count; i++)
-        if (job->writers[i]->place.topic == owned->topic->name &&
-            job->writers[i]->place.partition == owned->partition)
-            return job->writers[i];
-    return NULL;
+    const struct krc_partition_fetch *fetch =
+        krc_fetch_find(&job->client->cluster.fetching, owned->topic, owned->partition);
+    return fetch != NULL ? fetch->owner : NULL;
 }
 
 static void begin(struct krc_replay_job *job, struct krc_owned_partition *owned,
@@ -88,22 +86,28 @@ static void release(struct krc_replay_job *job, const struct krc_owned_partition
                     &error);
     struct krc_owned_partition *still = krc_member_find(member, topic, partition);
     if (still != NULL && still->phase != KRC_PARTITION_ASSIGNED)
-        krc_member_release(member, still);
+        krc_member_release(still);
 }
 
-static struct krc_owned_partition *first_to_go(const struct krc_membership *member)
+/* False: there was none.  If the list changes meanwhile, some may be left for another call. */
+static bool release_leaving(struct krc_replay_job *job)
 {
-    for (size_t i = 0; i < member->owned_count; i++)
-        if (member->owned[i].phase == KRC_PARTITION_REVOKING ||
-            member->owned[i].phase == KRC_PARTITION_LOST)
-            return &member->owned[i];
-    return NULL;
+    struct krc_membership *member = job->client->cluster.member;
+    bool any = false;
+    for (size_t i = 0; i < member->owned_count; i++) {
+        const struct krc_owned_partition *owned = &member->owned[i];
+        if (owned->phase != KRC_PARTITION_REVOKING && owned->phase != KRC_PARTITION_LOST)
+            continue;
+        release(job, owned);
+        any = true;
+    }
+    krc_member_sweep(member);
+    return any;
 }
 
 int krc_job_follow_group(struct krc_replay_job *job, krc_error *error)
 {
     struct krc_membership *member = job->client->cluster.member;
-    const struct krc_owned_partition *owned;
     krc_member_polled(member);
     KRC_TRY(krc_predecessor_store(job->run, error));
     if (member->state == KRC_MEMBER_REFUSED)
@@ -111,8 +115,8 @@ int krc_job_follow_group(struct krc_replay_job *job, krc_error *error)
     if (member->changes == job->seen_member_changes)
         return KRC_OK;
     job->seen_member_changes = member->changes;
-    while ((owned = first_to_go(member)) != NULL)
-        release(job, owned);
+    while (release_leaving(job))
+        ;
     return begin_new(job, error);
 }
 

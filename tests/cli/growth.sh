@@ -9,10 +9,12 @@ COMPARISONS=${COMPARISONS:-build/release/tests/cli/comparisons.so}
 ASSIGN=${ASSIGN:-build/release/bench/assign}
 FEW=250 MANY=2000
 
-# comparisons COUNT COMMAND: per partition; % in the command stands for the count
+# comparisons COUNT COMMAND: per partition; % in the command stands for the count, and
+# EACH_TOPIC for a -t flag for each topic of one partition
 comparisons() {
     # shellcheck disable=SC2046
-    env ASAN_OPTIONS=verify_asan_link_order=0 LD_PRELOAD="$COMPARISONS" $(echo "$2" | sed "s/%/$1/g") \
+    env ASAN_OPTIONS=verify_asan_link_order=0 LD_PRELOAD="$COMPARISONS" \
+        $(echo "$2" | sed "s/%/$1/g; s/EACH_TOPIC/$(seq -s ' ' -f -tt%g 0 $(($1 / 2 - 1)))/") \
         >"$dir/out" 2>"$dir/err"
     same "exit status of $2" 0 $?
     each=$(($(sed -n 's/^comparisons //p' "$dir/err") / $1))
@@ -30,7 +32,7 @@ for count in $FEW $MANY; do
     python3 -B bench/many.py "$dir/$count" $count || exit 1
 done
 for command in "read --store $dir/%.db" 'read --tail 1' verify topics txns 'offsets lag' \
-    'report --html -' "replay --to $dir/%.out"; do
+    'read EACH_TOPIC' 'report --html -' "replay --to $dir/%.out"; do
     flat "$KRC $command -d $dir/%"
 done
 migrate="$KRC offsets migrate --store $dir/%.db -d $dir/% --to-log-dir $dir/% --to-store $dir/%.to"

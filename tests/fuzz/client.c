@@ -131,7 +131,8 @@ static void own(struct krc_membership *member)
         if (member->owned[i].phase == KRC_PARTITION_ASSIGNED)
             krc_member_confirm(&member->owned[i]);
         else
-            krc_member_release(member, &member->owned[i]);
+            krc_member_release(&member->owned[i]);
+        krc_member_sweep(member);
         i = SIZE_MAX; /* the list has changed */
     }
 }

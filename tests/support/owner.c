@@ -101,7 +101,8 @@ static void let_go(struct krc_owned_partition *owned, const char *how)
 {
     sim_say("%s %s", how, name_of(owned->topic, owned->partition));
     owner.positions[place_of(owned->topic, owned->partition)] = -1;
-    krc_member_release(owner.member, owned);
+    krc_member_release(owned);
+    krc_member_sweep(owner.member);
 }
 
 /* Commits the position first, and tries that once. */

@@ -69,11 +69,13 @@ void krc_member_add(struct krc_membership *member, struct krc_assigned *a)
     member->changes++;
 }
 
-void krc_member_remove(struct krc_membership *member, struct krc_owned_partition *owned)
+void krc_member_remove_released(struct krc_membership *member)
 {
-    size_t after = member->owned_count - (size_t)(owned - member->owned) - 1;
-    memmove(owned, owned + 1, after * sizeof *owned);
-    member->owned_count--;
+    size_t kept = 0;
+    for (size_t i = 0; i < member->owned_count; i++)
+        if (!member->owned[i].is_released)
+            member->owned[kept++] = member->owned[i];
+    member->owned_count = kept;
 }
 
 /* ---- What is assigned ----------------------------------------------------------------------- */

@@ -35,6 +35,7 @@ struct krc_owned_partition {
     int32_t partition;
     enum krc_owned_phase phase;
     bool is_assigned; /* included in the newest assignment */
+    bool is_released; /* the next sweep removes it */
     uint64_t number;  /* unique for each time that a partition is assigned */
 };
 
@@ -131,7 +132,7 @@ bool krc_member_owns(const struct krc_membership *member, const struct krc_topic
 
 /* Adds an ASSIGNED partition.  Without memory it is retried after the next metadata. */
 void krc_member_add(struct krc_membership *member, struct krc_assigned *a);
-void krc_member_remove(struct krc_membership *member, struct krc_owned_partition *owned);
+void krc_member_remove_released(struct krc_membership *member);
 
 void krc_member_send(struct krc_membership *member, const struct krc_api *api, const void *body,
                      int64_t wait_ms, krc_answer_taker *take);

@@ -27,10 +27,11 @@ static void release_all(struct krc_membership *member, enum krc_owned_phase phas
     for (size_t i = member->owned_count; i-- > 0;) {
         struct krc_owned_partition *owned = &member->owned[i];
         if (owned->phase == KRC_PARTITION_ASSIGNED)
-            krc_member_remove(member, owned);
+            krc_member_release(owned);
         else if (owned->phase != KRC_PARTITION_LOST)
             owned->phase = phase;
     }
+    krc_member_remove_released(member);
     member->changes++;
 }
 
@@ -46,10 +47,11 @@ static void share(struct krc_membership *member)
             continue;
         member->changes += owned->phase != KRC_PARTITION_REVOKING;
         if (owned->phase == KRC_PARTITION_ASSIGNED)
-            krc_member_remove(member, owned);
+            krc_member_release(owned);
         else if (owned->phase == KRC_PARTITION_OWNED)
             owned->phase = KRC_PARTITION_REVOKING;
     }
+    krc_member_remove_released(member);
     for (size_t i = 0; i < member->assigned_count; i++) {
         struct krc_assigned *a = &member->assigned[i];
         if (a->topic != NULL && krc_member_find(member, a->topic, a->partition) == NULL)
@@ -514,9 +516,17 @@ void krc_member_confirm(struct krc_owned_partition *owned)
         owned->phase = KRC_PARTITION_OWNED;
 }
 
-void krc_member_release(struct krc_membership *member, struct krc_owned_partition *owned)
+void krc_member_release(struct krc_owned_partition *owned)
 {
-    krc_member_remove(member, owned);
+    owned->is_released = true;
+}
+
+void krc_member_sweep(struct krc_membership *member)
+{
+    size_t before = member->owned_count;
+    krc_member_remove_released(member);
+    if (member->owned_count == before)
+        return;
     on(member, what_follows(member));
     if (may_share(member) && member->assigned_count > member->owned_count)
         on(member, krc_member_check_assignment(member)); /* it may be assigned to us again */

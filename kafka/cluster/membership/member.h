@@ -15,7 +15,7 @@
  *
  * Whoever reads the partitions looks at `owned` when `changes` has changed.  It calls
  * krc_member_confirm for ASSIGNED partitions, and krc_member_release for REVOKING ones, after
- * committing them, and for LOST ones.
+ * committing them, and for LOST ones; then krc_member_sweep.
  */
 #ifndef KRC_KAFKA_CLUSTER_MEMBERSHIP_MEMBER_H
 #define KRC_KAFKA_CLUSTER_MEMBERSHIP_MEMBER_H
@@ -51,8 +51,10 @@ void krc_member_fenced(struct krc_membership *member, int16_t error_code);
 void krc_member_polled(struct krc_membership *member);
 
 void krc_member_confirm(struct krc_owned_partition *owned);
-void krc_member_release(struct krc_membership *member,
-                        struct krc_owned_partition *owned); /* frees `owned` */
+void krc_member_release(struct krc_owned_partition *owned);
+
+/* Removes all released partitions from `owned` in one pass, and lets the rebalance continue. */
+void krc_member_sweep(struct krc_membership *member);
 
 /* Sends the next heartbeat now, because the coordinator has changes for us. */
 void krc_member_heartbeat_now(struct krc_membership *member);
