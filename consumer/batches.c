@@ -75,9 +75,21 @@ void krc_release(krc_batch *batch)
     krc_batch_recycle(batch);
 }
 
+/* Not inline, so that krc_next saves no registers. */
+__attribute__((noinline)) static int next_without_view(struct krc_item *item,
+                                                       struct krc_record *record)
+{
+    return krc_item_next_record(item, record);
+}
+
 int krc_next(krc_batch *batch, struct krc_record *record)
 {
-    return krc_item_next_record(&batch->item, record);
+    struct krc_item *item = &batch->item;
+    const struct krc_record *view = krc_records_next_view(&item->records, item->from, item->to);
+    if (view == NULL)
+        return next_without_view(item, record);
+    *record = *view;
+    return 1;
 }
 
 /* Extends `all` to the end of `part`.  In every format, the parts of a batch are in one buffer, in

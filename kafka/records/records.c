@@ -177,15 +177,104 @@ static int fail_record(const struct krc_batch_header *header, int32_t index, int
                           index + 1, header->count, after, what);
 }
 
+/* ---- Small records --------------------------------------------------------------------------- */
+
+/*
+ * Parsing matters where records are small: their numbers have one or two bytes, and none is negative
+ * but the length of a null.  So all numbers of a record are checked at once, with one mask.  This
+ * only accepts; read_record judges whatever else there is.
+ */
+enum {
+    SMALL_MASK = 0x3ffe, /* the bits that such a number may have */
+    SMALL_PREFIX = 9,    /* the most bytes before the key */
+};
+
+/* Two bytes must be readable.  A longer number sets a bit outside of SMALL_MASK. */
+static inline struct number small_varint(const uint8_t *p)
+{
+    if (p[0] < 0x80)
+        return (struct number){p + 1, p[0]};
+    return (struct number){p + 2, p[0] - 0x80u + ((uint64_t)p[1] << 7)};
+}
+
+static inline struct krc_bytes small_view(struct number len)
+{
+    return (struct krc_bytes){len.raw == 1 ? NULL : len.next, len.raw >> 1};
+}
+
+static inline uint64_t unless_null(struct number len)
+{
+    return len.raw == 1 ? 0 : len.raw;
+}
+
+/* Returns where the next record begins; NULL: this one is not small, or not valid. */
+static inline const uint8_t *read_small(const struct base *base, const uint8_t *p,
+                                        const uint8_t *end, struct krc_record *record)
+{
+    if (end - p < SMALL_PREFIX)
+        return NULL;
+    struct number len = small_varint(p), time = small_varint(len.next + 1);
+    struct number offset = small_varint(time.next), key = small_varint(offset.next);
+    if (((len.raw | time.raw | offset.raw | unless_null(key)) & ~(uint64_t)SMALL_MASK) != 0 ||
+        (ptrdiff_t)(len.raw >> 1) > end - len.next)
+        return NULL;
+    end = len.next + (len.raw >> 1);
+    record->offset = (int64_t)((uint64_t)base->offset + (offset.raw >> 1));
+    record->timestamp_ms = (int64_t)((uint64_t)base->timestamp + (time.raw >> 1));
+    record->leader_epoch = base->leader_epoch;
+    record->key = small_view(key);
+    if ((ptrdiff_t)(key.raw >> 1) + 2 > end - key.next)
+        return NULL;
+    struct number value = small_varint(key.next + (key.raw >> 1));
+    if ((unless_null(value) & ~(uint64_t)SMALL_MASK) != 0 ||
+        (ptrdiff_t)(value.raw >> 1) >= end - value.next)
+        return NULL;
+    record->value = small_view(value);
+    p = value.next + (value.raw >> 1);
+    uint8_t count = *p++;
+    record->header_count = count >> 1;
+    record->headers = (struct krc_bytes){p, (size_t)(end - p)};
+    if (__builtin_expect(count != 0, 0))
+        p = (count & 0x81) == 0 ? skip_headers(p, end, count >> 1) : NULL;
+    return p == end ? end : NULL;
+}
+
+/* Makes views of the small records at the start of a batch, and returns their number.  Not inline:
+ * the loop needs all registers. */
+__attribute__((noinline)) static int32_t view_small(struct krc_records *records,
+                                                    struct krc_record *views, int32_t most)
+{
+    const struct base base = base_of(&records->header);
+    const uint8_t *p = records->start, *end = records->end;
+    int64_t at = base.offset - 1, latest = -1;
+    struct krc_record *record = views, *stop = base.is_append_time ? views : views + most;
+    for (; record < stop && (p = read_small(&base, p, end, record)) != NULL; record++) {
+        if (record->offset <= at || record->offset > records->header.last_offset)
+            break;
+        at = record->offset;
+        latest = record->timestamp_ms > latest ? record->timestamp_ms : latest;
+    }
+    records->max_timestamp = latest;
+    return (int32_t)(record - views);
+}
+
+/* ---- Batches --------------------------------------------------------------------------------- */
+
+static const uint8_t *end_of_view(const struct krc_record *view)
+{
+    return view->headers.data + view->headers.len;
+}
+
 static int read_all(struct krc_records *records, struct krc_record *views, int32_t kept,
                     krc_error *error)
 {
     const struct krc_batch_header *header = &records->header;
     const struct base base = base_of(header);
-    const uint8_t *p = records->start, *end = records->end;
-    int64_t at = header->base_offset - 1, latest = -1;
-    struct krc_record other, *record = views;
-    for (int32_t i = 0; i < header->count; i++) {
+    int32_t i = view_small(records, views, kept - 1);
+    const uint8_t *p = i > 0 ? end_of_view(&views[i - 1]) : records->start, *end = records->end;
+    int64_t at = i > 0 ? views[i - 1].offset : base.offset - 1, latest = records->max_timestamp;
+    struct krc_record other, *record = &views[i];
+    for (; i < header->count; i++) {
         const char *wrong;
         p = read_record(&base, p, end, record, &wrong);
         if (p == NULL)
@@ -202,7 +291,7 @@ static int read_all(struct krc_records *records, struct krc_record *views, int32
                               header->count);
     records->views = views;
     records->viewed = kept;
-    records->start = views[kept - 1].headers.data + views[kept - 1].headers.len;
+    records->start = end_of_view(&views[kept - 1]);
     records->count = header->count;
     records->first_offset = views[0].offset;
     records->last_offset = at;

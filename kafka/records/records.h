@@ -19,6 +19,21 @@ int krc_records_open(struct krc_records *records, const uint8_t *bytes,
 /* The next record; false at the end. */
 bool krc_records_next(struct krc_records *records, struct krc_record *record);
 
+/* The same without a call, if the next record has a view and an offset in [from, to).  Otherwise
+ * NULL, and the walk has not moved. */
+static inline const struct krc_record *krc_records_next_view(struct krc_records *records,
+                                                             int64_t from, int64_t to)
+{
+    int32_t index = records->count - records->left;
+    if (index >= records->viewed)
+        return NULL;
+    const struct krc_record *view = &records->views[index];
+    if (view->offset < from || view->offset >= to)
+        return NULL;
+    records->left--;
+    return view;
+}
+
 /* How many records of the batch have offsets in [from, to).  Does not move the walk. */
 int32_t krc_records_count_between(const struct krc_records *records, int64_t from, int64_t to);
 

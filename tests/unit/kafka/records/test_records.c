@@ -389,6 +389,51 @@ START_TEST(bytes_after_a_gzip_stream_are_counted)
 }
 END_TEST
 
+/* What the payload is read as, without its first record. */
+static void describe_payload(char *text, size_t size)
+{
+    struct krc_record r;
+    b.len = 0;
+    build_batch_of(&b, &(struct build_batch){.count = 4, .last_delta = 200, .base_timestamp = 9},
+                   (struct krc_bytes){payload.data, payload.len});
+    if (open_batch(LIMIT) < 0) {
+        snprintf(text, size, "%s", error.message);
+        return;
+    }
+    int len = snprintf(text, size, "%lld", (long long)records.max_timestamp);
+    ck_assert(krc_records_next(&records, &r));
+    while (krc_records_next(&records, &r))
+        len += snprintf(text + len, size - (size_t)len, "; %lld %lld %p+%zu %p+%zu %d %p+%zu",
+                        (long long)r.offset, (long long)r.timestamp_ms, (const void *)r.key.data,
+                        r.key.len, (const void *)r.value.data, r.value.len, (int)r.header_count,
+                        (const void *)r.headers.data, r.headers.len);
+}
+
+/* After a negative timestamp delta, the general parser reads the rest of a batch. */
+START_TEST(both_parsers_agree_on_every_changed_byte)
+{
+    enum { FIRST_DELTA_AT = 2, SECOND_AT = 7 };
+    static const uint8_t zeros[64];
+    const struct krc_header header = {build_text("h"), build_text("v")};
+    const struct build_record list[] = {
+        {0},
+        {1, 3, build_text("k"), {NULL, 0}, &header, 1},
+        {100, 300, {NULL, 0}, {zeros, sizeof zeros}, NULL, 0},
+        {101, 5, build_text(""), build_text(""), NULL, 0},
+    };
+    char texts[2][sizeof error.message];
+    build_records(&payload, list, 4);
+    for (size_t i = SECOND_AT * 256; i < payload.len * 256; i++) {
+        payload.data[i / 256]++;
+        for (uint8_t is_negative = 0; is_negative < 2; is_negative++) {
+            payload.data[FIRST_DELTA_AT] = is_negative;
+            describe_payload(texts[is_negative], sizeof *texts);
+        }
+        ck_assert_str_eq(texts[0], texts[1]);
+    }
+}
+END_TEST
+
 int main(void)
 {
     const TTest *const tests[] = {
@@ -401,6 +446,7 @@ int main(void)
         counting_between_offsets,
         a_control_batch,
         invalid_records,
+        both_parsers_agree_on_every_changed_byte,
         varints_of_too_many_bytes,
         a_large_header_count_without_headers,
         garbage_in_a_compressed_batch,
