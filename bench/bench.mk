@@ -48,10 +48,24 @@ bench: $(BENCH_BIN) $(BUILD)/krc $(BUILD)/examples/checksum ## compares krc with
 	@$(MAKE) -s $(BROKERS)/$(NEWEST)/classes
 	@BUILD=$(BUILD) python3 -B bench/folders.py >$B/folders.md
 	@$(MAKE) -s bench-growth >>$B/folders.md
+	@$(MAKE) -s bench-rebalances >>$B/folders.md
 	@$(MAKE) -s bench-size >>$B/folders.md
 	@$(MAKE) -s bench-groups >>$B/folders.md
 	@$(MAKE) -s bench-migrate >>$B/folders.md
 	@BUILD=$(BUILD) BROKERS=$(BROKERS) JARS=$(JARS) python3 -B bench/peers.py $B/folders.md
+
+# Single sections, beside the clients that `make bench-peers` has built.  BENCH_BEFORE=DIR adds
+# another build of krc.
+.PHONY: bench-far bench-first bench-headlines
+bench-far: ## reading from a broker that is 2 to 60 ms away; BENCH_TUNED=0 leaves out the tuned clients
+bench-first: ## round trips until the first record, and of some commands
+bench-headlines: ## the first table of bench/RESULTS.md
+bench-far bench-first bench-headlines: bench-%: $(BENCH_BIN) $(BUILD)/krc $(BROKERS)/$(NEWEST)/classes
+	@BUILD=$(BUILD) BROKERS=$(BROKERS) BENCH_SECTIONS=$* BENCH_RESULTS=$B/$*.md python3 -B bench/peers.py
+
+.PHONY: bench-rebalances
+bench-rebalances: $B/measure $(BUILD)/krc ## 1,000 and 10,000 partitions of a cluster, also in a group
+	@BUILD=$(BUILD) python3 -B bench/rebalances.py
 
 .PHONY: bench-growth
 bench-growth: $B/measure $B/assign $(BUILD)/krc ## the cost of a partition, from 10 to 100,000; fails if it grows

@@ -239,6 +239,8 @@ class Crowd(socketserver.ThreadingTCPServer):
     def prepare(self, command: list[str], work: str) -> list[str]:
         """Empties the groups, and returns a command that can be stopped after its rebalance."""
         def stop() -> None:
+            if "replay" in command and not self.broker.offsets.keys() >= {*self.broker.assigned}:
+                return  # it might not commit them all in the seconds that SIGINT leaves it
             self.broker.on_rebalanced = lambda: None
             with open(f"{work}/pid") as file:
                 os.kill(int(file.read()), signal.SIGINT)

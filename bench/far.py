@@ -1,5 +1,6 @@
 """Readers whose broker is far away: behind a proxy that delays (delay.c)."""
 import contextlib
+import os
 from collections.abc import Iterator
 
 from kafka import listens
@@ -7,12 +8,12 @@ from loaded import Broker
 from measure import BUILD, Runs, both, ratio, table
 from processes import start, wait_until
 from readers import KRC, NATIVE, Commands, Topic, measure, readers, same_records, warm_up
-from results import headline, say
+from results import say
 
 FAR_TOPICS = [Topic(), Topic(partitions=12)]
 ROUND_TRIPS_MS = (2, 20, 60)
 TUNABLE = ("librdkafka, PyPI's", "franz-go")  # Debian's cannot shorten its pause at a full queue
-FETCH_MB = (2, 4, 8, 16, 32)
+FETCH_MB = () if os.environ.get("BENCH_TUNED") == "0" else (2, 4, 8, 16, 32)
 MOST_MB = 72
 
 
@@ -41,15 +42,12 @@ def tuned(name: str, command: list[str], work: str) -> Commands:
 
 
 def far_rows(broker: Broker, topic: Topic, round_trip_ms: int, work: str) -> list[list[object]]:
-    with delayed(broker.far_ports, round_trip_ms) as server:
+    with delayed(broker.far_ports["PLAINTEXT"], round_trip_ms) as server:
         commands = readers(server, topic, NATIVE)
         for name, command in readers(server, topic, TUNABLE).items():
             commands |= tuned(name, command, work)
         taken = measure(broker, commands, work)
     same_records(taken)
-    if round_trip_ms > ROUND_TRIPS_MS[0]:
-        partitions = f"{topic.partitions} partitions" if topic.partitions > 1 else "one partition"
-        headline(f"{partitions}, {round_trip_ms} ms away", "wall s", taken)
     return [[round_trip_ms, topic.partitions, name, len(runs.wall), both(runs.wall),
              ratio(runs.wall, taken[KRC].wall), both(runs.cpu), f"{max(runs.peak):.0f}"]
             for name, runs in taken.items()]

@@ -6,7 +6,8 @@
  *     krc_reader HOST:PORT TOPIC PARTITIONS asleep      sleeps for 2 s after the first batch
  *     krc_reader HOST:PORT TOPIC PARTITIONS SECONDS     follows it for SECONDS (bench/arrival.h)
  *
- * With BENCH_CA in the environment it uses TLS, and trusts that CA.
+ * With BENCH_CA in the environment it uses TLS, and trusts that CA.  With BENCH_USER too, it logs
+ * in with SASL PLAIN, and that name as its password.
  */
 #include <krc.h>
 #include <stdio.h>
@@ -28,16 +29,29 @@ static void add_batch(struct checksum *partitions, krc_batch *batch)
     partitions[info.partition] = checksum;
 }
 
+static int configure(krc_config *config, const char *server, krc_error *error)
+{
+    const char *authority = getenv("BENCH_CA"), *user = getenv("BENCH_USER");
+    const char *secure = user != NULL ? "SASL_SSL" : "SSL";
+    const char *settings[][2] = {
+        {"bootstrap.servers", server},
+        {"security.protocol", authority != NULL ? secure : NULL},
+        {"ssl.truststore.location", authority},
+        {"sasl.mechanism", user != NULL ? "PLAIN" : NULL},
+        {"sasl.username", user},
+        {"sasl.password", user},
+    };
+    int rc = KRC_OK;
+    for (size_t i = 0; rc >= 0 && i < sizeof settings / sizeof *settings; i++)
+        if (settings[i][1] != NULL)
+            rc = krc_config_set(config, settings[i][0], settings[i][1], error);
+    return rc;
+}
+
 static int open_topic(krc **consumer, char **argv, int partitions, int64_t until, krc_error *error)
 {
     krc_config *config = krc_config_new();
-    const char *authority = getenv("BENCH_CA");
-    int rc =
-        config == NULL ? KRC_E_NOMEM : krc_config_set(config, "bootstrap.servers", argv[1], error);
-    if (rc >= 0 && authority != NULL)
-        rc = krc_config_set(config, "security.protocol", "SSL", error);
-    if (rc >= 0 && authority != NULL)
-        rc = krc_config_set(config, "ssl.truststore.location", authority, error);
+    int rc = config == NULL ? KRC_E_NOMEM : configure(config, argv[1], error);
     if (rc >= 0)
         rc = krc_open(consumer, config, error);
     for (int i = 0; rc >= 0 && i < partitions; i++)

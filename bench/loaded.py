@@ -26,15 +26,18 @@ transaction.state.log.min.isr=1
 group.initial.rebalance.delay.ms=0
 log.retention.ms=-1
 """
-# The same with more listeners: for TLS, and behind the proxy of far.py.
+# The same with more listeners: for TLS, and behind the proxies of far.py.
 TLS = """\
-listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,TLS:SSL,FAR:PLAINTEXT
-listeners=PLAINTEXT://127.0.0.1:{port},CONTROLLER://127.0.0.1:{controller},TLS://127.0.0.1:{tls},\
-FAR://127.0.0.1:{far}
-advertised.listeners=PLAINTEXT://127.0.0.1:{port},TLS://127.0.0.1:{tls},FAR://127.0.0.1:{proxy}
-listener.name.tls.ssl.keystore.type=PEM
-listener.name.tls.ssl.keystore.location={certificate}
+listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,TLS:SSL,{protocols}
+listeners=PLAINTEXT://127.0.0.1:{port},CONTROLLER://127.0.0.1:{controller},TLS://127.0.0.1:{tls},{far}
+advertised.listeners=PLAINTEXT://127.0.0.1:{port},TLS://127.0.0.1:{tls},{proxies}
+ssl.keystore.type=PEM
+ssl.keystore.location={certificate}
+sasl.enabled.mechanisms=PLAIN
+listener.name.far_sasl_ssl.plain.sasl.jaas.config=\
+org.apache.kafka.common.security.plain.PlainLoginModule required user_bench="bench";
 """
+FAR_PROTOCOLS = ("PLAINTEXT", "SSL", "SASL_SSL")
 LEFT_BY_THE_BROKER = ("*.log", "*.index", "*.timeindex", "*.snapshot", "leader-epoch-checkpoint")
 LOAD_SECONDS = 300  # thousands of partitions on a slow disk
 
@@ -54,14 +57,17 @@ class Broker(Server):
 
     def __init__(self, folder, topics, certificate=None):
         os.makedirs(folder)
-        port, controller, tls, far, proxy = free_ports(5)
-        self.far_ports = proxy, far
+        port, controller, tls, *far = free_ports(3 + 2 * len(FAR_PROTOCOLS))
+        self.far_ports = {name: (far.pop(), far.pop()) for name in FAR_PROTOCOLS}
         self.topics, self.properties = topics, f"{folder}/server.properties"
         self.bootstrap, self.secure = f"127.0.0.1:{port}", f"127.0.0.1:{tls}"
         with open(self.properties, "w") as out:
             out.write(PROPERTIES.format(folder=folder, port=port, controller=controller))
             if certificate is not None: # of two settings the last one counts
-                out.write(TLS.format(port=port, controller=controller, tls=tls, far=far, proxy=proxy,
+                proxies, own = (",".join(f"FAR_{name}://127.0.0.1:{ports[i]}"
+                                         for name, ports in self.far_ports.items()) for i in (0, 1))
+                out.write(TLS.format(port=port, controller=controller, tls=tls, far=own, proxies=proxies,
+                                     protocols=",".join(f"FAR_{name}:{name}" for name in FAR_PROTOCOLS),
                                      certificate=certificate))
         super().__init__(folder, port, java("kafka.Kafka", self.properties))
 

@@ -22,13 +22,15 @@ sys.path.insert(0, f"{HERE}/../tests/kafka")
 
 from certificates import Certificates  # noqa: E402
 from far import FAR_TOPICS, measure_far  # noqa: E402
+from first import SHORT, measure_first  # noqa: E402
+from headlines import HEADLINE_TOPICS, measure_headlines  # noqa: E402
 from loaded import Broker, generate  # noqa: E402
 from measure import BUILD, Runs, both, ratio, table  # noqa: E402
 from processes import NEWEST, end_all, start, wait_until  # noqa: E402
 from readers import (ENOUGH_SECONDS, JAVA, KRC, LIBRDKAFKA, NATIVE, PEERS, READERS,  # noqa: E402
                      RECORDS, RUNS, WARM_UP_SECONDS, Topic, measure, present, readers, rotation,
                      same_records, warm_up)
-from results import headline, page, say  # noqa: E402
+from results import page, say  # noqa: E402
 
 CODECS = os.environ.get("BENCH_CODECS", "none lz4 snappy zstd gzip").split()
 RESULTS = os.environ.get("BENCH_RESULTS", f"{HERE}/RESULTS.md")
@@ -122,10 +124,6 @@ def measure_readers(broker, work):
         commands = readers(broker.bootstrap, topic) | wall(broker, topic)
         taken = measure(broker, commands, work)
         rows += reader_rows(topic.codec, taken)
-        if topic.codec in ("none", "zstd"):
-            headline(f"one partition, compression {topic.codec}", "CPU s", taken)
-        if topic.codec == "none":
-            headline("one partition, compression none", "peak MB", taken)
     say(f"## Readers\n\n{RECORDS:,} records of about 107 bytes in transactions of 20,000, of "
         f"which 6 % are aborted,\nin batches of 16 KB in one partition. Every reader computes a "
         f"checksum of offset, timestamp, lengths\nand first byte of each record. M/CPU s: million "
@@ -142,8 +140,6 @@ def measure_sizes(broker, work):
         commands |= {f"{name}, check.crcs": command for name, command in checking.items()}
         taken = measure(broker, commands | wall(broker, topic), work)
         rows += reader_rows(f"{topic.value_bytes:,}", taken, gigabytes(broker, topic))
-        if topic == LARGE:
-            headline("records of 10 KB", "CPU s", taken)
     say("## Records of other sizes\n\nUncompressed. GB/CPU s: gigabytes of the log per CPU "
         "second.\n")
     say(table(["value bytes", "reader", "GB/CPU s", *COLUMNS], rows))
@@ -263,8 +259,6 @@ def measure_partitions(broker, work):
         commands = readers(broker.bootstrap, topic, READERS if topic.partitions > 100 else NATIVE)
         taken = measure(broker, commands, work)
         rows += reader_rows(f"{topic.partitions:,}", taken)
-        if topic.partitions == 1000:
-            headline("1,000 partitions", "CPU s", taken)
     say(f"## Many partitions\n\n{BY_PARTITIONS[0].records:,} records of about 107 bytes in all, "
         f"uncompressed. About 6 % of the transactions are aborted.\n")
     say(table(["partitions", "reader", "M/CPU s", *COLUMNS], rows))
@@ -355,9 +349,11 @@ def write():
 # Each section with its topics. The sections of a group share a broker; thousands of partitions get
 # their own, because they keep it busy.
 GROUPS = [
+    {"headlines": (measure_headlines, HEADLINE_TOPICS)},
     {"readers": (measure_readers, BY_CODEC), "sizes": (measure_sizes, BY_SIZE),
      "tls": (measure_tls, [PLAIN, LARGE]), "command": (measure_commands, [PLAIN]),
-     "far": (measure_far, FAR_TOPICS), "python": (measure_python, FOR_PYTHON),
+     "far": (measure_far, FAR_TOPICS), "first": (measure_first, [SHORT]),
+     "python": (measure_python, FOR_PYTHON),
      "jobs": (measure_jobs, FOR_JOBS), "latency": (measure_latency, [EMPTY])},
     {"partitions": (measure_partitions, BY_PARTITIONS), "idle": (measure_idle, [IDLE]),
      "growth": (measure_growth, BY_LENGTH)},
@@ -385,12 +381,14 @@ def place_for(group):
     """A broker flushes several files for each partition, which takes minutes on a slow disk. Readers
     get the logs from memory in either case."""
     fits = os.path.isdir(MEMORY) and shutil.disk_usage(MEMORY).free > 2000 * RECORDS + 10**9
-    return os.environ.get("BENCH_DIR", MEMORY if "partitions" in group and fits else None)
+    has_many = "partitions" in group or "headlines" in group
+    return os.environ.get("BENCH_DIR", MEMORY if has_many and fits else None)
 
 
 def main():
     signal.signal(signal.SIGTERM, signal.default_int_handler)
-    introduce()
+    if "BENCH_SECTIONS" not in os.environ:
+        introduce()
     for group in GROUPS:
         with tempfile.TemporaryDirectory(dir=place_for(group)) as work:
             try:

@@ -69,6 +69,12 @@ static rd_kafka_t *open_topic(char **argv, int partitions, bool to_the_end, bool
         set(conf, "security.protocol", "ssl");
         set(conf, "ssl.ca.location", getenv("BENCH_CA"));
     }
+    if (getenv("BENCH_USER") != NULL) {
+        set(conf, "security.protocol", "sasl_ssl");
+        set(conf, "sasl.mechanism", "PLAIN");
+        set(conf, "sasl.username", getenv("BENCH_USER"));
+        set(conf, "sasl.password", getenv("BENCH_USER"));
+    }
     if (getenv("BENCH_FETCH_BYTES") != NULL)
         tune(conf, getenv("BENCH_FETCH_BYTES"));
     if (to_the_end) /* which it knows by an empty answer, that the broker would keep for 500 ms */

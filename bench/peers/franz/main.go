@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/sasl/plain"
 )
 
 type checksum struct{ sum, count uint64 }
@@ -90,6 +91,9 @@ func open(server, topic string, partitions int) (*kgo.Client, error) {
 		authorities := x509.NewCertPool()
 		authorities.AppendCertsFromPEM(authority)
 		options = append(options, kgo.DialTLSConfig(&tls.Config{RootCAs: authorities}))
+	}
+	if user := os.Getenv("BENCH_USER"); user != "" {
+		options = append(options, kgo.SASL(plain.Auth{User: user, Pass: user}.AsMechanism()))
 	}
 	return kgo.NewClient(options...)
 }
