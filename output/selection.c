@@ -214,7 +214,9 @@ bool krc_is_selected(const struct krc_selection *s, const struct krc_record *rec
     const struct term *headers = s->terms + s->counts[BY_KEY];
     const struct term *texts = headers + s->counts[BY_HEADER];
     struct term key = {BY_KEY, .bytes = record->key};
-    if (s->counts[BY_KEY] > 0 &&
+    if (s->counts[BY_KEY] == 1 && !are_equal(record->key, s->terms->bytes))
+        return false;
+    if (s->counts[BY_KEY] > 1 &&
         (record->key.data == NULL ||
          bsearch(&key, s->terms, s->counts[BY_KEY], sizeof key, compare_terms) == NULL))
         return false;

@@ -89,3 +89,40 @@ bool krc_column_grow(struct krc_column *leaf)
         memcpy(leaf->repetitions + capacity, (uint8_t *)(numbers + before) + before, before);
     return true;
 }
+
+/* Repeats the `size` bytes before `end`. */
+static void repeat_bytes(void *end, size_t size, size_t count)
+{
+    uint8_t *first = (uint8_t *)end - size;
+    for (size_t done = size, total = size * (count + 1); done < total; done *= 2)
+        memcpy(first + done, first, done < total - done ? done : total - done);
+}
+
+static bool repeat_entry(struct krc_column *leaf, size_t count)
+{
+    while (leaf->entries + count > leaf->capacity)
+        if (!krc_column_grow(leaf))
+            return false;
+    uint8_t definition = leaf->definitions[leaf->entries - 1];
+    memset(leaf->repetitions + leaf->entries, 0, count);
+    memset(leaf->definitions + leaf->entries, definition, count);
+    leaf->entries += count;
+    if (definition < leaf->defined)
+        return true;
+    repeat_bytes(leaf->numbers + leaf->values, sizeof *leaf->numbers, count);
+    leaf->values += count;
+    size_t len = leaf->type.kind > KRC_TYPE_DOUBLE ? (size_t)leaf->numbers[leaf->values - 1] : 0;
+    if (krc_buffer_reserve(&leaf->bytes, leaf->bytes.len + len * count, NULL) < 0)
+        return false;
+    if (len > 0)
+        repeat_bytes(leaf->bytes.data + leaf->bytes.len, len, count);
+    leaf->bytes.len += len * count;
+    return true;
+}
+
+void krc_column_repeat(struct krc_column *column, size_t count)
+{
+    for (struct krc_column *end = column + column->span; count > 0 && column < end; column++)
+        if (column->span == 1 && !column->has_failed)
+            column->has_failed = !repeat_entry(column, count);
+}

@@ -45,6 +45,9 @@ int krc_columns_check(const struct krc_column *row, krc_error *error) KRC_MUST_U
 void krc_column_clear(struct krc_column *leaf);
 bool krc_column_grow(struct krc_column *leaf);
 
+/* Repeats the last entry of each leaf, which is a whole row. */
+void krc_column_repeat(struct krc_column *column, size_t count);
+
 static inline size_t krc_column_size(const struct krc_column *leaf)
 {
     return leaf->entries * 2 + leaf->values * sizeof(int64_t) + leaf->bytes.len;

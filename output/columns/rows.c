@@ -5,6 +5,7 @@
 
 #include "base/bytes.h"
 #include "base/json.h"
+#include "base/timestamp_type.h"
 #include "base/vec.h"
 #include "output/columns/scalar.h"
 
@@ -227,17 +228,41 @@ static int put_decoded(struct krc_rows *r, enum krc_record_field which,
     return KRC_OK;
 }
 
+void krc_rows_flush(struct krc_rows *r)
+{
+    size_t more = r->run.rows > 0 ? r->run.rows - 1 : 0;
+    krc_column_repeat(r->at[AT_TOPIC], more);
+    krc_column_repeat(r->at[AT_PARTITION], more);
+    krc_column_repeat(r->at[AT_TIMESTAMP_TYPE], more);
+    krc_column_repeat(r->at[AT_LEADER_EPOCH], more);
+    krc_column_repeat(r->at[AT_HEADERS], r->run.has_headers ? 0 : more);
+    r->run = (struct krc_row_run){0};
+}
+
+static void begin_run(struct krc_rows *r, struct krc_row_run run)
+{
+    krc_rows_flush(r);
+    r->run = run;
+    krc_put_bytes(r->at[AT_TOPIC], 0, krc_bytes_of(run.topic));
+    krc_put_number(r->at[AT_PARTITION], 0, run.partition);
+    krc_put_bytes(r->at[AT_TIMESTAMP_TYPE], 0, krc_bytes_of(krc_timestamp_type_name(run.type)));
+    put_known(r->at[AT_LEADER_EPOCH], run.leader_epoch);
+}
+
 int krc_rows_add(struct krc_rows *r, const struct krc_topic_partition *place,
                  const struct krc_record *record, enum krc_timestamp_type type, krc_error *error)
 {
-    static const char *const type_names[] = {"NoTimestampType", "CreateTime", "LogAppendTime"};
-    krc_put_bytes(r->at[AT_TOPIC], 0, krc_bytes_of(place->topic));
-    krc_put_number(r->at[AT_PARTITION], 0, place->partition);
+    struct krc_row_run *run = &r->run;
+    bool has_headers = record->header_count > 0;
+    if (run->topic != place->topic || run->partition != place->partition ||
+        run->leader_epoch != record->leader_epoch || run->type != type ||
+        run->has_headers != has_headers)
+        begin_run(r, (struct krc_row_run){place->topic, place->partition, record->leader_epoch,
+                                          type, has_headers, 0});
+    if (run->rows++ == 0 || has_headers)
+        put_headers(r->at[AT_HEADERS], record->headers);
     krc_put_number(r->at[AT_OFFSET], 0, record->offset);
     put_known(r->at[AT_TIMESTAMP], record->timestamp_ms);
-    krc_put_bytes(r->at[AT_TIMESTAMP_TYPE], 0, krc_bytes_of(type_names[type]));
-    put_known(r->at[AT_LEADER_EPOCH], record->leader_epoch);
-    put_headers(r->at[AT_HEADERS], record->headers);
     if (r->decoder != NULL) {
         KRC_TRY(put_decoded(r, KRC_RECORD_KEY, place, record, error));
         return put_decoded(r, KRC_RECORD_VALUE, place, record, error);

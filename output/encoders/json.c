@@ -114,14 +114,6 @@ int krc_json_headers(struct krc_buffer *out, const struct krc_record *record, bo
     return krc_buffer_append(out, "]", 1, error);
 }
 
-const char *krc_timestamp_type_name(enum krc_timestamp_type type)
-{
-    static const char *const names[] = {[KRC_NO_TIMESTAMP] = "NoTimestampType",
-                                        [KRC_CREATE_TIME] = "CreateTime",
-                                        [KRC_LOG_APPEND_TIME] = "LogAppendTime"};
-    return names[type];
-}
-
 int krc_json_prefix(struct krc_buffer *prefix, const char *topic, int32_t partition,
                     krc_error *error)
 {

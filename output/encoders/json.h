@@ -11,6 +11,7 @@
 #define KRC_OUTPUT_ENCODERS_JSON_H
 
 #include "base/buffer.h"
+#include "base/timestamp_type.h"
 #include "output/decode/json_printer.h"
 #include "output/encoders/json_encoding.h"
 
@@ -38,8 +39,5 @@ int krc_json_string(struct krc_buffer *out, struct krc_bytes text, krc_error *er
 
 /* Appends a number in decimal. */
 int krc_json_number(struct krc_buffer *out, int64_t number, krc_error *error) KRC_MUST_USE;
-
-/* "CreateTime", "LogAppendTime", "NoTimestampType" */
-const char *krc_timestamp_type_name(enum krc_timestamp_type type);
 
 #endif

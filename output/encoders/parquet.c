@@ -12,12 +12,15 @@
 
 #define FORMAT_VERSION "1" /* of the columns and the metadata */
 
+enum { ROWS_AT_ONCE = 512, BYTES_AT_ONCE = 64 << 10 };
+
 /* Between files it is small, because there may be thousands of partitions. */
 struct parquet {
     struct krc_census census;
     struct krc_rows *rows;
     struct krc_pq_writer *writer;
     int64_t last_offset;
+    size_t new_rows, new_bytes; /* that the writer does not know of */
 };
 
 static int preview(struct krc_encoder *e, const struct krc_record *record, krc_error *error)
@@ -37,6 +40,14 @@ static int begin_file(struct krc_encoder *e, int64_t offset, krc_error *error)
                              error);
 }
 
+static int pass_rows(struct parquet *p, krc_error *error)
+{
+    krc_rows_flush(p->rows);
+    KRC_TRY(krc_pq_add_rows(p->writer, p->new_rows, p->new_bytes, error));
+    p->new_rows = p->new_bytes = 0;
+    return KRC_OK;
+}
+
 static int write_row(struct krc_encoder *e, const struct krc_record *record,
                      enum krc_timestamp_type type, krc_error *error)
 {
@@ -45,7 +56,9 @@ static int write_row(struct krc_encoder *e, const struct krc_record *record,
         KRC_TRY(begin_file(e, record->offset, error));
     p->last_offset = record->offset;
     KRC_TRY(krc_rows_add(p->rows, e->stream.place, record, type, error));
-    return krc_pq_end_row(p->writer, krc_record_size(record), error);
+    p->new_bytes += krc_record_size(record);
+    return ++p->new_rows < ROWS_AT_ONCE && p->new_bytes < BYTES_AT_ONCE ? KRC_OK
+                                                                        : pass_rows(p, error);
 }
 
 static void close_file(struct krc_encoder *e)
@@ -89,6 +102,7 @@ static int seal(struct krc_encoder *e, const struct krc_origin *origin, krc_erro
         {"krc.account", account},
         {"krc.filter", origin->filter},
     };
+    KRC_TRY(pass_rows(p, error));
     KRC_TRY(krc_pq_end_file(p->writer, properties, sizeof properties / sizeof *properties, error));
     close_file(e);
     return KRC_OK;

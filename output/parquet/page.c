@@ -4,44 +4,18 @@
  */
 #include "output/parquet/page.h"
 
-#include <lz4.h>
-
 #include "base/crc.h"
 #include "output/parquet/schema.h"
 
 enum page_type { DATA_PAGE = 0, DICTIONARY_PAGE = 2 };
 
-/* Parquet has bare blocks of LZ4, not the frames of Kafka. */
-static int compress_lz4(struct krc_bytes in, struct krc_buffer *out, krc_error *error)
-{
-    int room = LZ4_compressBound((int)in.len);
-    KRC_TRY(krc_buffer_reserve(out, (size_t)room, error));
-    out->len =
-        (size_t)LZ4_compress_default((const char *)in.data, (char *)out->data, (int)in.len, room);
-    return KRC_OK;
-}
-
-static int compress_body(struct krc_pq_pager *p, krc_error *error)
-{
-    const struct krc_compression *how = &p->how;
-    if (p->body.len > LZ4_MAX_INPUT_SIZE) /* so that any result has a length of 31 bits */
-        return krc_fail(error, KRC_E_TOO_LARGE,
-                        "a record of 2 GB does not fit into a page of Parquet: use another format");
-    if (how->codec == KRC_NONE)
-        return KRC_OK;
-    KRC_TRY(how->codec == KRC_LZ4 ? compress_lz4(p->body, &p->compressed, error)
-                                  : krc_compress(how->worker.codecs, how->codec, how->level,
-                                                 p->body, &p->compressed, error));
-    p->body = (struct krc_bytes){p->compressed.data, p->compressed.len};
-    return KRC_OK;
-}
-
-static int finish_page(struct krc_pq_pager *p, enum page_type type, const struct krc_buffer *plain,
+static int finish_page(struct krc_pq_pager *p, struct krc_pq_column *c, enum page_type type,
                        struct krc_pq_page *page, krc_error *error)
 {
     struct krc_thrift *t = &p->header;
+    const struct krc_buffer *plain = type == DATA_PAGE ? &p->plain : &c->dictionary.page;
     p->body = (struct krc_bytes){plain->data, plain->len};
-    KRC_TRY(compress_body(p, error));
+    KRC_TRY(krc_pq_compress(&p->compressor, &c->table, &p->body, error));
     t->bytes.len = 0;
     krc_thrift_begin(t, KRC_THRIFT_ITEM);
     krc_thrift_i32(t, 1, type);
@@ -103,18 +77,19 @@ static void find_bounds(const struct krc_column *leaf, struct krc_pq_page *page)
     page->max = max;
 }
 
-int krc_pq_data_page(struct krc_pq_pager *p, const struct krc_column *leaf,
-                     struct krc_pq_dictionary *dictionary, bool is_last, struct krc_pq_page *page,
-                     krc_error *error)
+int krc_pq_data_page(struct krc_pq_pager *p, struct krc_pq_column *c, bool is_last,
+                     struct krc_pq_page *page, krc_error *error)
 {
+    const struct krc_column *leaf = c->leaf;
     size_t room = 2 * krc_pq_room(leaf->entries, 1) + krc_pq_room(leaf->values, sizeof(int64_t));
-    int encoding = choose_encoding(p, leaf, dictionary, is_last, error);
+    int encoding = choose_encoding(p, leaf, &c->dictionary, is_last, error);
     KRC_TRY(encoding);
     KRC_TRY(krc_buffer_reserve(&p->plain, room + leaf->bytes.len, error));
     uint8_t *out = krc_pq_levels(p->plain.data, leaf->repetitions, leaf->entries, leaf->repeated);
     out = krc_pq_levels(out, leaf->definitions, leaf->entries, leaf->defined);
     if (encoding == KRC_PQ_RLE_DICTIONARY)
-        out = krc_pq_indexes(out, (uint32_t *)p->indexes.data, leaf->values, dictionary->count - 1);
+        out =
+            krc_pq_indexes(out, (uint32_t *)p->indexes.data, leaf->values, c->dictionary.count - 1);
     else
         out = put_values(out, leaf, encoding);
     p->plain.len = (size_t)(out - p->plain.data);
@@ -122,14 +97,14 @@ int krc_pq_data_page(struct krc_pq_pager *p, const struct krc_column *leaf,
                                  .values = (int64_t)leaf->values};
     if (krc_pq_bound_size(leaf) > 0)
         find_bounds(leaf, page);
-    return finish_page(p, DATA_PAGE, &p->plain, page, error);
+    return finish_page(p, c, DATA_PAGE, page, error);
 }
 
-int krc_pq_dictionary_page(struct krc_pq_pager *p, const struct krc_pq_dictionary *dictionary,
+int krc_pq_dictionary_page(struct krc_pq_pager *p, struct krc_pq_column *c,
                            struct krc_pq_page *page, krc_error *error)
 {
-    *page = (struct krc_pq_page){KRC_PQ_PLAIN, .entries = dictionary->count};
-    return finish_page(p, DICTIONARY_PAGE, &dictionary->page, page, error);
+    *page = (struct krc_pq_page){KRC_PQ_PLAIN, .entries = c->dictionary.count};
+    return finish_page(p, c, DICTIONARY_PAGE, page, error);
 }
 
 void krc_pq_pager_trim(struct krc_pq_pager *p, size_t kept)
@@ -137,5 +112,5 @@ void krc_pq_pager_trim(struct krc_pq_pager *p, size_t kept)
     krc_buffer_trim(&p->header.bytes, kept);
     krc_buffer_trim(&p->indexes, kept);
     krc_buffer_trim(&p->plain, kept);
-    krc_buffer_trim(&p->compressed, kept);
+    krc_buffer_trim(&p->compressor.out, kept);
 }

@@ -4,7 +4,7 @@
 #ifndef KRC_OUTPUT_PARQUET_PAGE_H
 #define KRC_OUTPUT_PARQUET_PAGE_H
 
-#include "kafka/records/compress.h"
+#include "output/parquet/compression.h"
 #include "output/parquet/dictionary.h"
 #include "output/parquet/encodings.h"
 #include "output/parquet/thrift.h"
@@ -18,19 +18,25 @@ struct krc_pq_page {
     int64_t first_row;                 /* in its row group; the caller sets it */
 };
 
-/* Begins all zero, but for `how`.  The last page is `header.bytes` and then `body`. */
+/* A leaf, and what its pages share.  Begins all zero, but for `leaf`. */
+struct krc_pq_column {
+    struct krc_column *leaf;
+    struct krc_pq_dictionary dictionary;
+    enum krc_pq_table table;
+};
+
+/* Begins all zero, but for compressor.how.  The last page is `header.bytes` and then `body`. */
 struct krc_pq_pager {
-    struct krc_compression how;
+    struct krc_pq_compressor compressor;
     struct krc_thrift header;
     struct krc_bytes body;
-    struct krc_buffer indexes, plain, compressed;
+    struct krc_buffer indexes, plain;
 };
 
 /* Of all entries of the leaf; `is_last`: of its chunk. */
-int krc_pq_data_page(struct krc_pq_pager *p, const struct krc_column *leaf,
-                     struct krc_pq_dictionary *dictionary, bool is_last, struct krc_pq_page *page,
-                     krc_error *error) KRC_MUST_USE;
-int krc_pq_dictionary_page(struct krc_pq_pager *p, const struct krc_pq_dictionary *dictionary,
+int krc_pq_data_page(struct krc_pq_pager *p, struct krc_pq_column *c, bool is_last,
+                     struct krc_pq_page *page, krc_error *error) KRC_MUST_USE;
+int krc_pq_dictionary_page(struct krc_pq_pager *p, struct krc_pq_column *c,
                            struct krc_pq_page *page, krc_error *error) KRC_MUST_USE;
 
 /* Frees the buffers that have more than `kept` bytes. */

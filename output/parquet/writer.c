@@ -14,14 +14,11 @@ enum {
     ALL_PAGES_BYTES = 4 << 20, /* of a wide row's leaves together */
     GROUP_ROWS = 1 << 20,
     GROUP_BYTES = 66 << 20, /* a file of the default size has two */
-    LOOK_ROWS = 256,        /* the sizes are looked at after so many rows or bytes */
-    LOOK_BYTES = 32 << 10,
     KEPT_BYTES = 4 << 20,
 };
 
 struct open_chunk {
-    struct krc_column *leaf;
-    struct krc_pq_dictionary dictionary;
+    struct krc_pq_column column;
     struct krc_spool spool;
     struct krc_pq_chunk chunk; /* its `rows` are those in pages */
 };
@@ -30,7 +27,7 @@ struct krc_pq_writer {
     struct krc_stream *out;
     struct krc_pq_pager pager;
     struct krc_pq_footer footer;
-    int64_t rows, bytes, looked_at_bytes; /* of the row group */
+    int64_t rows, bytes; /* of the row group */
     struct open_chunk chunks[];
 };
 
@@ -48,11 +45,12 @@ int krc_pq_writer_new(struct krc_pq_writer **writer, struct krc_column *row,
     if (w == NULL)
         return krc_fail_nomem(error, row->span * sizeof *w->chunks);
     w->out = out;
-    w->pager.how = *how;
+    w->pager.compressor.how = *how;
     w->footer = (struct krc_pq_footer){row, .codec = how->codec};
     for (struct krc_column *c = row; c < row + row->span; c++)
         if (c->span == 1)
-            w->chunks[w->footer.leaves++] = (struct open_chunk){c, .spool.scratch = scratch};
+            w->chunks[w->footer.leaves++] =
+                (struct open_chunk){.column.leaf = c, .spool.scratch = scratch};
     return emit(w, "PAR1", 4, error);
 }
 
@@ -61,7 +59,7 @@ void krc_pq_writer_free(struct krc_pq_writer *w)
     if (w == NULL)
         return;
     for (size_t i = 0; i < w->footer.leaves; i++) {
-        krc_pq_dictionary_clear(&w->chunks[i].dictionary);
+        krc_pq_dictionary_clear(&w->chunks[i].column.dictionary);
         krc_spool_clear(&w->chunks[i].spool);
         free(w->chunks[i].chunk.pages);
     }
@@ -69,21 +67,22 @@ void krc_pq_writer_free(struct krc_pq_writer *w)
         free(w->footer.chunks[i].pages);
     free(w->footer.chunks);
     krc_pq_pager_trim(&w->pager, 0);
+    krc_pq_compressor_free(&w->pager.compressor);
     free(w);
 }
 
 static int end_page(struct krc_pq_writer *w, struct open_chunk *c, bool is_last, krc_error *error)
 {
     struct krc_pq_pager *p = &w->pager;
-    KRC_TRY(krc_columns_check(c->leaf, error));
+    KRC_TRY(krc_columns_check(c->column.leaf, error));
     if (c->chunk.rows == w->rows)
         return KRC_OK;
     KRC_TRY(KRC_GROW(c->chunk.pages, c->chunk.page_count, error));
     struct krc_pq_page *page = &c->chunk.pages[c->chunk.page_count++];
-    KRC_TRY(krc_pq_data_page(p, c->leaf, &c->dictionary, is_last, page, error));
+    KRC_TRY(krc_pq_data_page(p, &c->column, is_last, page, error));
     page->first_row = c->chunk.rows;
     c->chunk.rows = w->rows;
-    krc_column_clear(c->leaf);
+    krc_column_clear(c->column.leaf);
     KRC_TRY(krc_spool_append(&c->spool, p->header.bytes.data, p->header.bytes.len, error));
     KRC_TRY(krc_spool_append(&c->spool, p->body.data, p->body.len, error));
     krc_pq_pager_trim(p, KEPT_BYTES);
@@ -95,14 +94,14 @@ static int end_chunk(struct krc_pq_writer *w, struct open_chunk *c, krc_error *e
     struct krc_pq_footer *footer = &w->footer;
     int rc;
     KRC_TRY(end_page(w, c, true, error));
-    c->chunk.leaf = c->leaf;
+    c->chunk.leaf = c->column.leaf;
     c->chunk.position = footer->position;
-    if (c->dictionary.count > 0) {
-        KRC_TRY(krc_pq_dictionary_page(&w->pager, &c->dictionary, &c->chunk.dictionary, error));
+    if (c->column.dictionary.count > 0) {
+        KRC_TRY(krc_pq_dictionary_page(&w->pager, &c->column, &c->chunk.dictionary, error));
         KRC_TRY(emit(w, w->pager.header.bytes.data, w->pager.header.bytes.len, error));
         KRC_TRY(emit(w, w->pager.body.data, w->pager.body.len, error));
     }
-    krc_pq_dictionary_clear(&c->dictionary);
+    krc_pq_dictionary_clear(&c->column.dictionary);
     KRC_TRY(KRC_GROW(footer->chunks, footer->chunk_count, error));
     footer->chunks[footer->chunk_count++] = c->chunk;
     c->chunk = (struct krc_pq_chunk){0};
@@ -116,7 +115,7 @@ static int end_group(struct krc_pq_writer *w, krc_error *error)
 {
     for (size_t i = 0; w->rows > 0 && i < w->footer.leaves; i++)
         KRC_TRY(end_chunk(w, &w->chunks[i], error));
-    w->rows = w->bytes = w->looked_at_bytes = 0;
+    w->rows = w->bytes = 0;
     return KRC_OK;
 }
 
@@ -125,20 +124,18 @@ static int end_full_pages(struct krc_pq_writer *w, krc_error *error)
     struct open_chunk *c, *end = w->chunks + w->footer.leaves;
     size_t total = 0;
     for (c = w->chunks; c < end; c++)
-        total += krc_column_size(c->leaf);
+        total += krc_column_size(c->column.leaf);
     for (c = w->chunks; c < end; c++)
         if (total >= ALL_PAGES_BYTES || w->rows - c->chunk.rows >= PAGE_ROWS ||
-            c->leaf->bytes.len >= PAGE_BYTES)
+            c->column.leaf->bytes.len >= PAGE_BYTES)
             KRC_TRY(end_page(w, c, false, error));
     return KRC_OK;
 }
 
-int krc_pq_end_row(struct krc_pq_writer *w, size_t size, krc_error *error)
+int krc_pq_add_rows(struct krc_pq_writer *w, size_t rows, size_t bytes, krc_error *error)
 {
-    w->bytes += (int64_t)size;
-    if (++w->rows % LOOK_ROWS != 0 && w->bytes - w->looked_at_bytes < LOOK_BYTES)
-        return KRC_OK;
-    w->looked_at_bytes = w->bytes;
+    w->rows += (int64_t)rows;
+    w->bytes += (int64_t)bytes;
     return w->rows >= GROUP_ROWS || w->bytes >= GROUP_BYTES ? end_group(w, error)
                                                             : end_full_pages(w, error);
 }

@@ -17,8 +17,9 @@ int krc_pq_writer_new(struct krc_pq_writer **writer, struct krc_column *row,
                       struct krc_stream *out, krc_error *error) KRC_MUST_USE;
 void krc_pq_writer_free(struct krc_pq_writer *writer);
 
-/* After a row of about `size` bytes was put into the columns. */
-int krc_pq_end_row(struct krc_pq_writer *writer, size_t size, krc_error *error) KRC_MUST_USE;
+/* After rows of about so many bytes were put into the columns.  Pages end only here. */
+int krc_pq_add_rows(struct krc_pq_writer *writer, size_t rows, size_t bytes,
+                    krc_error *error) KRC_MUST_USE;
 
 int krc_pq_end_file(struct krc_pq_writer *writer, const struct krc_pq_property *properties,
                     size_t count, krc_error *error) KRC_MUST_USE;

@@ -1,0 +1,25 @@
+/*
+ * Compresses the bodies of pages.
+ */
+#ifndef KRC_OUTPUT_PARQUET_COMPRESSION_H
+#define KRC_OUTPUT_PARQUET_COMPRESSION_H
+
+#include "kafka/records/compress.h"
+
+/* zstd's level 1 is faster with a hash table that fits the processor's first cache.  Events lose
+ * nothing by that, but prose does.  So a column's first large page is compressed both ways. */
+enum krc_pq_table { KRC_PQ_TABLE_UNTRIED, KRC_PQ_TABLE_SMALL, KRC_PQ_TABLE_USUAL };
+
+/* Begins all zero, but for `how`. */
+struct krc_pq_compressor {
+    struct krc_compression how;
+    void *small_table;
+    struct krc_buffer out;
+};
+
+/* Replaces `*body` with bytes that are valid until the next call. */
+int krc_pq_compress(struct krc_pq_compressor *c, enum krc_pq_table *table, struct krc_bytes *body,
+                    krc_error *error) KRC_MUST_USE;
+void krc_pq_compressor_free(struct krc_pq_compressor *c);
+
+#endif
