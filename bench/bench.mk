@@ -52,6 +52,7 @@ bench: $(BENCH_BIN) $(BUILD)/krc $(BUILD)/examples/checksum ## compares krc with
 	@$(MAKE) -s bench-size >>$B/folders.md
 	@$(MAKE) -s bench-groups >>$B/folders.md
 	@$(MAKE) -s bench-migrate >>$B/folders.md
+	@$(MAKE) -s bench-archives >>$B/folders.md
 	@BUILD=$(BUILD) BROKERS=$(BROKERS) JARS=$(JARS) python3 -B bench/peers.py $B/folders.md
 
 # Single sections, beside the clients that `make bench-peers` has built.  BENCH_BEFORE=DIR adds
@@ -82,5 +83,9 @@ bench-groups: $B/measure $(BUILD)/krc $(BROKERS)/$(NEWEST)/classes ## the time t
 .PHONY: bench-migrate
 bench-migrate: $B/measure $(BUILD)/krc $(BROKERS)/$(NEWEST)/classes ## a migration of up to 1,000 partitions, beside reading them
 	@BUILD=$(BUILD) BROKERS=$(BROKERS) python3 -B bench/migrate.py
+
+.PHONY: bench-archives
+bench-archives: $B/measure $B/generate $(BUILD)/krc judges $(BROKERS)/$(NEWEST)/classes ## Parquet beside pyarrow, and filters
+	@BUILD=$(BUILD) BROKERS=$(BROKERS) python3 -B bench/archives.py
 
 -include $(wildcard $B/*.d)

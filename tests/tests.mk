@@ -238,7 +238,7 @@ $(BROKERS)/kfake: $(wildcard tests/kafka/kfake/*) | java
 	@cd tests/kafka/kfake && go build -o $(abspath $@)
 
 .PHONY: brokers check-brokers
-brokers: $(ARCHIVE) $(BROKERS)/avro/libs
+brokers: judges $(ARCHIVE) $(BROKERS)/avro/libs
 check-brokers: brokers $(BUILD)/krc $(EXAMPLES) ## compare krc with Kafka's tools, consumer and broker
 	@$(BROKER_RUN) $(SCENARIOS)
 
@@ -351,7 +351,7 @@ faults-full: $(FAULT_DEPS) ## every fault at every call, with a table; ONLY='-c 
 	@$(FAULT_RUN) $(IN_MEMORY) python3 -B tests/fault/faults.py $(ONLY)
 
 .PHONY: soak
-soak: $(ARCHIVE)
+soak: judges $(ARCHIVE)
 soak: $(FAULT_DEPS) ## the same, 200 kills in 200 MB, and the ledger: MINUTES=30, SEED
 	@$(FAULT_RUN) scripts/tally soak \
 	    "MINUTES=$(or $(MINUTES),30) $(BROKER_RUN) ledger" \

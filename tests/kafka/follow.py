@@ -5,6 +5,7 @@ import json
 import os
 import time
 
+from archives import check_archives
 from common import Running, attempt, check, compare, differ, java_read, krc, partition_of, run
 from online import REPLAYS, differ_files, files, rows
 from processes import wait_until
@@ -242,5 +243,6 @@ def check_restarted(online):
                               ("a replay that is killed", killed, "files"),
                               ("a replay to SQLite that is killed", killed, "sqlite")):
         attempt(what, part, online, *more)
+    check_archives(online)
     online.broker.stop()
     attempt("a replay begun online", continue_offline, online)

@@ -20,3 +20,9 @@ def places(to):
                                   stdout=subprocess.PIPE, check=True).stdout
             found += [(int(p), int(o)) for p, o in PLACE.findall(data)]
     return found
+
+
+def parquet_rows(to):
+    """As JSON lines, by pyarrow."""
+    return subprocess.check_output(["build/judges/bin/python", "tests/formats/as_json.py",
+                                    to]).splitlines()

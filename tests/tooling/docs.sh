@@ -9,6 +9,7 @@ make --no-print-directory install PREFIX="$PREFIX" >/dev/null 2>&1
 export PKG_CONFIG_PATH="$PREFIX/lib/pkgconfig" LD_LIBRARY_PATH="$PREFIX/lib"
 
 for page in docs/guides/*.md docs/cookbook.md docs/formats.md; do
+    [ "$page" != docs/guides/query.md ] || continue # it needs DuckDB: make check-formats runs it
     python3 -B tests/tooling/docs.py "$KRC" "$page" >"$dir/out" 2>&1
     same "$page" 0 $?
     grep -v '^docs: .* 0 failed$' "$dir/out" >&2

@@ -8,7 +8,7 @@ import re
 import sqlite3
 import subprocess
 
-from outputs import UNPACK
+from outputs import UNPACK, parquet_rows
 from processes import java
 
 Record = collections.namedtuple("Record", "topic partition offset timestamp key value")
@@ -88,4 +88,10 @@ def from_segments(to):
                                             found[3], found[4])
 
 
-OUTPUTS = {"jsonl": from_jsonl, "sqlite": from_sqlite, "segment": from_segments}
+def from_parquet(to):
+    rows = parquet_rows(to)
+    return zip((json.loads(row)["history"] for row in rows), json_records(rows))
+
+
+OUTPUTS = {"parquet": from_parquet,
+           "jsonl": from_jsonl, "sqlite": from_sqlite, "segment": from_segments}

@@ -15,6 +15,7 @@ COMMON = ("--account json -X request.timeout.ms=5000 -X auto.commit.interval.ms=
           "-X commit.interval.bytes=8000 -X max.poll.interval.ms=15000")
 CALM = "-X fetch.min.bytes=20000 -X fetch.max.wait.ms=1500"  # few fetches save the brokers' CPU
 SMALL = "-X max.partition.fetch.bytes=4000"
+PARQUET = "--format parquet -X commit.max.delay.ms=5000"
 SESSION = "session.timeout.ms=6000 heartbeat.interval.ms=1000"
 PROTOCOLS = {"classic": f"group.protocol=classic {SESSION}", "consumer": "group.protocol=consumer"}
 JOIN = {name: " -X ".join([f"--join {CALM}", *settings.split()])
@@ -32,6 +33,8 @@ DISTURBED = (
         follows=False),
     Way("replay-sqlite", "sqlite", ALL, f"--new-history {CALM} -X client.rack=rack-3"),
     Way("replay-segment", "segment", ALL, f"--new-history --format segment {CALM}"),
+    Way("replay-parquet", "parquet", ALL, f"--new-history {PARQUET} {CALM}"),
+    Way("replay-members", "parquet", CLEAN, f"{JOIN['consumer']} {PARQUET}", 2),
     Way("replay-classic", "jsonl", CLEAN, f"{JOIN['classic']} --compress zstd "
         "-X partition.assignment.strategy=cooperative-sticky", 2),
     Way("replay-consumer", "sqlite", CLEAN, JOIN["consumer"], 2))
