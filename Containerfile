@@ -1,15 +1,16 @@
-# The command krc, with libcurl, Kerberos and CA certificates: docs/guides/install.md.
+# The command krc, with libcurl, Kerberos, Protobuf and CA certificates: docs/guides/install.md.
 
 FROM debian:12-slim AS build
 WORKDIR /src
 COPY . .
-RUN scripts/setup build && make -j"$(nproc)" build/release/krc && strip build/release/krc
+RUN scripts/setup build && make -j"$(nproc)" && strip build/release/krc build/release/krc-protobuf.so
 
 FROM debian:12-slim
 RUN apt-get update -qq && \
     apt-get install -y -qq --no-install-recommends ca-certificates libcurl4 libgssapi-krb5-2 \
-        libisal2 liblz4-1 libsqlite3-0 libssl3 libuv1 libzstd1 zlib1g && \
+        libisal2 liblz4-1 libprotobuf32 libsqlite3-0 libssl3 libuv1 libzstd1 zlib1g && \
     rm -rf /var/lib/apt/lists/*
 COPY --from=build /src/build/release/krc /usr/local/bin/krc
+COPY --from=build /src/build/release/krc-protobuf.so /usr/local/libexec/krc/krc-protobuf.so
 USER 65534:65534
 ENTRYPOINT ["krc"]

@@ -107,6 +107,7 @@ $(BUILD)/krc: $(CMD_OBJ) $(BUILD)/libkrc.a
 	$(Q)$(CC) $(ALL_LDFLAGS) -pie $^ -o $@ $(LIBS)
 endif
 
+include scripts/protobuf.mk
 include tests/tests.mk
 include packaging/install.mk
 include packaging/static.mk
@@ -138,6 +139,7 @@ check-format: ## fail if a C file is not formatted
 .PHONY: lint
 lint: compile_commands.json ## clang-tidy with the rules of .clang-tidy; ruff, mypy and shellcheck
 	@scripts/lint $(LIB_SRC) $(CMD_SRC)
+	@COMPILER_FLAGS="$(PROTOBUF_FLAGS)" scripts/lint $(PROTOBUF_SRC)
 	@scripts/lint-new -std=c11 -D_GNU_SOURCE -Iinclude -I. $(DEPS_CFLAGS) $(CHECK_CFLAGS)
 
 # For editors and clang-tidy.

@@ -42,6 +42,8 @@ DOCS := README.md CHANGELOG.md CONTRIBUTING.md SECURITY.md bench/RESULTS.md \
         $(wildcard docs/*.md docs/guides/*.md docs/pictures/* examples/*) \
         packaging/krc-replay@.service
 PUT  := install -m 644
+# The command and the library each find their module, because they are packaged apart.
+MODULE_DIRS = $(dir $(BINDIR))libexec/krc $(LIBDIR)/krc
 ROOT := $(DESTDIR)
 FOLDERS = $(BINDIR) $(LIBDIR)/pkgconfig $(LIBDIR)/cmake/krc $(INCLUDEDIR) $(DATADIR)/man/man1 \
           $(DATADIR)/man/man3 $(DATADIR)/bash-completion/completions $(ZSHDIR) \
@@ -57,6 +59,7 @@ install: all $P/man/krc.1 $P/man/libkrc.3 $P/man/libkrc-admin.3 $P/krc.bash $P/k
 	@$(PUT) $(BUILD)/libkrc.so $(ROOT)$(LIBDIR)/libkrc.so.$(VERSION)
 	@ln -sf libkrc.so.$(VERSION) $(ROOT)$(LIBDIR)/$(SONAME)
 	@ln -sf $(SONAME) $(ROOT)$(LIBDIR)/libkrc.so
+	@for to in $(if $(PROTOBUF),$(MODULE_DIRS)); do install -d $(ROOT)$$to && $(PUT) $(PROTOBUF) $(ROOT)$$to || exit 1; done
 	@$(PUT) $P/krc.pc $(ROOT)$(LIBDIR)/pkgconfig/krc.pc
 	@$(PUT) $P/krcConfig.cmake $P/krcConfigVersion.cmake $(ROOT)$(LIBDIR)/cmake/krc
 	@$(PUT) $P/man/*.1 $(ROOT)$(DATADIR)/man/man1
@@ -77,6 +80,7 @@ uninstall: ## what make install has installed, with the same PREFIX
 	    $(ROOT)$(DATADIR)/man/man1/krc-*.1 $(ROOT)$(DATADIR)/man/man3/libkrc.3 \
 	    $(ROOT)$(DATADIR)/bash-completion/completions/krc $(ROOT)$(ZSHDIR)/_krc \
 	    $(ROOT)$(DATADIR)/fish/vendor_completions.d/krc.fish
+	@rm -f $(MODULE_DIRS:%=$(ROOT)%/krc-protobuf.so)
 	@rm -rf $(ROOT)$(LIBDIR)/cmake/krc $(ROOT)$(DATADIR)/doc/krc
 
 # ---- The library as one file ---------------------------------------------------------------------

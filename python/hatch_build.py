@@ -76,6 +76,10 @@ class MakeHook(BuildHookInterface):
         files = build_data["force_include"]
         files[str(script)] = f"krc-{self.metadata.version}.data/scripts/krc"
         files.update({str(package / name): f"krc/{name}" for name in NATIVE_FILES})
+        if (module := package / "krc-protobuf.so").exists():
+            files[str(module)] = f"krc/{module.name}"
+            files[shutil.copy(module, self.work.name)] = (
+                f"krc-{self.metadata.version}.data/data/libexec/krc/{module.name}")
         platform = next(tag.platform for tag in sys_tags() if tag.platform.startswith("linux"))
         build_data.update(pure_python=False, tag=f"cp310-abi3-{platform}")
 

@@ -3,7 +3,7 @@
 
 OPTIONS      := $(BUILD)/options
 USER_OPTIONS := CC AR CFLAGS LDFLAGS PKG_CONFIG_PATH LINK_OPENSSL WITHOUT_ISAL WITHOUT_CURL \
-                WITHOUT_KERBEROS
+                WITHOUT_KERBEROS WITHOUT_PROTOBUF
 
 quote  = '$(subst ','\'',$1)'
 stored = $(strip $(file <$(OPTIONS)/$1))

@@ -239,7 +239,7 @@ $(BROKERS)/kfake: $(wildcard tests/kafka/kfake/*) | java
 
 .PHONY: brokers check-brokers
 brokers: judges $(ARCHIVE) $(BROKERS)/avro/libs
-check-brokers: brokers $(BUILD)/krc $(EXAMPLES) ## compare krc with Kafka's tools, consumer and broker
+check-brokers: brokers $(BUILD)/krc $(PROTOBUF) $(EXAMPLES) ## compare krc with Kafka's tools, consumer and broker
 	@$(BROKER_RUN) $(SCENARIOS)
 
 .PHONY: pictures

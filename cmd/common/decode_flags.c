@@ -29,13 +29,14 @@ static int set_types(void *target, const struct cmd_flag *flag, const char *type
 
 const struct cmd_flag cmd_decode_flags[] = {
     {'s', "decode", "TYPES",
-     "decode to JSON: key=TYPE,value=TYPE, or one TYPE for both. avro (by --registry), avro:FILE "
-     "(by an .avsc file), bare-avro:FILE (data without a schema id), json, protobuf (only schema "
-     "id and indexes), string, uuid; or letters for numbers: b h i q (1 to 8 bytes), B H I Q "
-     "(unsigned), f d (float, double), < (little-endian)",
+     "decode to JSON, or to the columns of Parquet: key=TYPE,value=TYPE, or one TYPE for both. "
+     "avro (by --registry), avro:FILE (by an .avsc file), bare-avro:FILE (data without a schema "
+     "id), protobuf:registry, protobuf:FILE (by a .proto file or a descriptor set), "
+     "bare-protobuf:FILE:MESSAGE, protobuf (only schema id and indexes), json, string, uuid; or "
+     "letters for numbers: b h i q (1 to 8 bytes), B H I Q (unsigned), f d (float, double), < "
+     "(little-endian)",
      .set = set_types},
-    {'r', "registry", "URL",
-     "get Avro schemas from this schema registry, and keep them in the store",
+    {'r', "registry", "URL", "get schemas from this schema registry, and keep them in the store",
      .set = cmd_set_property, .property = "schema.registry.url", .repeat = CMD_REPEAT_WARNS},
     {0},
 };

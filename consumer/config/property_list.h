@@ -116,8 +116,8 @@ enum {
         "apicurio-...: in Apicurio's headers, or else a global or content id of 8 or 4 bytes"), \
     P_KEPT("decode.key", "as decode.value", "bytes", "type of keys; see decode.value"), \
     P_KEPT("decode.value", \
-        "bytes, avro, avro:FILE, bare-avro:FILE, json, protobuf, string, uuid, letters for " \
-        "numbers", "bytes", \
+        "bytes, avro, avro:FILE, bare-avro:FILE, json, protobuf, protobuf:registry, protobuf:FILE, " \
+        "bare-protobuf:FILE:MESSAGE, string, uuid, letters for numbers", "bytes", \
         "type of values, which krc read and replays decode to JSON (--decode); krc_next always " \
         "returns bytes"), \
     P_BYTES("decompressed.batch.max.bytes", "268435456", max_decompressed_bytes, 1, INT32_MAX, \

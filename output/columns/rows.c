@@ -223,7 +223,7 @@ static int put_decoded(struct krc_rows *r, enum krc_record_field which,
     }
     if (field->outcome == KRC_NOT_DECODED)
         put_nullable(at[AT_FIELDS], 0, bytes);
-    krc_put_null(at[AT_BYTES], 0);
+    put_nullable(at[AT_BYTES], 0, field->is_partial ? bytes : (struct krc_bytes){0});
     krc_put_null(at[AT_ERRORS], 0);
     return KRC_OK;
 }

@@ -142,9 +142,14 @@ static int visit(struct krc_visitor *visitor, const struct krc_value *value, krc
                                                         : refuse(c, value, error);
 }
 
+static bool is_typed(const struct krc_visitor *visitor)
+{
+    return ((const struct krc_shredder *)visitor)->top->target->type.kind != KRC_TYPE_JSON;
+}
+
 void krc_shredder_begin(struct krc_shredder *s, struct krc_column *column, size_t len)
 {
-    s->visitor.visit = visit;
+    s->visitor = (struct krc_visitor){visit, is_typed};
     s->top = s->frames;
     s->top->target = column;
     s->budget = (int64_t)krc_decoded_max(len);

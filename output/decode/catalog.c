@@ -13,11 +13,13 @@
 #include "base/vec.h"
 #include "output/decode/decoding.h"
 #include "output/decode/fingerprint.h"
+#include "output/decode/protobuf.h"
 #include "output/decode/schema_source.h"
 #include "output/decode/urls.h"
 
 enum {
     SCHEMAS_BYTES = 64 << 20,
+    POOL_BYTES_PER_BYTE = 8, /* a rough measure of what libprotobuf makes of a text */
     UNKNOWN_MAX = 10000,
     RECENT_SLOTS = 1024,
     REFERENCES_MOST = 1000,
@@ -37,7 +39,7 @@ struct key {
 struct known {
     struct key key;
     const char *topic;
-    const struct krc_avro_type *type;
+    const void *type;
     const char *why; /* there is no type */
 };
 
@@ -55,6 +57,8 @@ struct krc_catalog {
     size_t unknown_count;
     struct krc_index types; /* by the fingerprint of id, text and references: topics share them */
     struct krc_arena schemas;
+    struct krc_proto_pool **pools;
+    size_t pool_count, pool_text_bytes;
     krc_error failure; /* so that not each thread waits for the registry in turn */
 };
 
@@ -115,6 +119,9 @@ void krc_catalog_free(struct krc_catalog *c)
     forget_unknown(c);
     krc_index_free(&c->types);
     krc_arena_free(&c->schemas);
+    for (size_t i = 0; i < c->pool_count; i++)
+        krc_protobuf_free(c->pools[i]);
+    free(c->pools);
     free(c);
 }
 
@@ -135,10 +142,11 @@ struct assembly {
     struct krc_catalog *catalog;
     const struct krc_schema_query *query;
     struct krc_avro_parser parser;
+    struct krc_proto_pool *pool;
     struct krc_partition_map seen; /* names of references, with checksums of their paths */
     int references, depth;
     int64_t doubt_ms;
-    const struct krc_avro_type *type; /* the last one that was parsed */
+    const void *type; /* the last one that was parsed */
 };
 
 static int append(struct krc_buffer *path, const char *plain, const char *escaped, krc_error *error)
@@ -198,8 +206,10 @@ static int flatten(struct assembly *a, const struct krc_json *description, struc
     const char *schema = krc_json_text_of(description, "schema");
     const char *format = krc_json_text_of(description, "schemaType");
     const char *subject = krc_json_text_of(description, "subject");
-    if (format != NULL && strcmp(format, "AVRO") != 0)
-        return krc_fail(error, KRC_E_CORRUPT, "its type is %s, not AVRO", format);
+    const char *wanted = a->query->is_protobuf ? "PROTOBUF" : "AVRO";
+    format = format != NULL ? format : "AVRO";
+    if (strcmp(format, wanted) != 0)
+        return krc_fail(error, KRC_E_CORRUPT, "its type is %s, not %s", format, wanted);
     KRC_TRY(krc_buffer_append(text, schema, strlen(schema) + 1, error));
     for (const struct krc_json *reference =
              krc_json_items(krc_json_member(description, "references"));
@@ -228,7 +238,7 @@ static void note_other_subject(struct assembly *a, const char *path, const char 
     note(c, &text);
 }
 
-static int assemble(struct assembly *a, const char *path, krc_error *error);
+static int assemble(struct assembly *a, const char *name, const char *path, krc_error *error);
 
 /* As in Confluent's Java client, the first reference with a name counts for all schemas. */
 static int resolve(struct assembly *a, const char *name, const char *path, krc_error *error)
@@ -246,14 +256,27 @@ static int resolve(struct assembly *a, const char *name, const char *path, krc_e
     if (first != NULL)
         return KRC_OK;
     KRC_TRY(krc_partition_map_add(&a->seen, *name != '\0' ? name : path, 0, checksum, error));
-    int rc = assemble(a, path, error);
+    int rc = assemble(a, name, path, error);
     return rc != 0 ? rc
                    : krc_fail(error, KRC_E_NOT_FOUND, "the registry does not have the reference %s",
                               path);
 }
 
-static int parse_with_references(struct assembly *a, const struct krc_buffer *text,
-                                 krc_error *error)
+static int parse_one(struct assembly *a, const char *name, const char *schema, krc_error *error)
+{
+    struct krc_catalog *c = a->catalog;
+    const struct krc_avro_type *avro = NULL;
+    if (a->query->is_protobuf &&
+        (c->pool_text_bytes += strlen(schema)) > SCHEMAS_BYTES / POOL_BYTES_PER_BYTE)
+        return krc_fail(error, KRC_E_TOO_LARGE, "the schemas need over %d bytes", SCHEMAS_BYTES);
+    KRC_TRY(a->query->is_protobuf ? krc_protobuf_add(&a->pool, name, schema, error)
+                                  : krc_avro_parse(&a->parser, schema, &avro, error));
+    a->type = a->query->is_protobuf ? (const void *)a->pool : avro;
+    return 1;
+}
+
+static int parse_with_references(struct assembly *a, const char *own_name,
+                                 const struct krc_buffer *text, krc_error *error)
 {
     const char *schema = (const char *)text->data;
     for (const char *at = schema; (at += strlen(at) + 1) < schema + text->len;) {
@@ -261,23 +284,24 @@ static int parse_with_references(struct assembly *a, const struct krc_buffer *te
         at += strlen(at) + 1;
         KRC_TRY(resolve(a, name, at, error));
     }
-    KRC_TRY(krc_avro_parse(&a->parser, schema, &a->type, error));
-    return 1;
+    return parse_one(a, own_name, schema, error);
 }
 
-static int parse_or_share(struct assembly *a, const struct krc_buffer *text, krc_error *error)
+static int parse_or_share(struct assembly *a, const char *name, const struct krc_buffer *text,
+                          krc_error *error)
 {
-    uint64_t key = krc_fingerprint(KRC_FINGERPRINT_EMPTY + (uint64_t)a->query->frame->id,
+    uint64_t key = krc_fingerprint(KRC_FINGERPRINT_EMPTY + 2 * (uint64_t)a->query->frame->id +
+                                       a->query->is_protobuf,
                                    text->data, text->len);
     if ((a->type = krc_index_find(&a->catalog->types, key)) != NULL)
         return 1;
-    KRC_TRY(parse_with_references(a, text, error));
+    KRC_TRY(parse_with_references(a, name, text, error));
     KRC_TRY(krc_index_put(&a->catalog->types, key, (void *)(uintptr_t)a->type, error));
     return 1;
 }
 
 /* 1: parsed; 0: there is no such schema. */
-static int assemble(struct assembly *a, const char *path, krc_error *error)
+static int assemble(struct assembly *a, const char *name, const char *path, krc_error *error)
 {
     struct krc_buffer text = {0};
     struct krc_json *description;
@@ -289,7 +313,7 @@ static int assemble(struct assembly *a, const char *path, krc_error *error)
     }
     krc_json_free(description);
     if (rc == 1)
-        rc = (a->depth == 1 ? parse_or_share : parse_with_references)(a, &text, error);
+        rc = (a->depth == 1 ? parse_or_share : parse_with_references)(a, name, &text, error);
     a->depth--;
     krc_buffer_free(&text);
     return rc;
@@ -320,7 +344,7 @@ static struct key key_of(const struct krc_schema_query *query)
 
 /* Without a type, `error` has the reason. */
 static int remember(struct krc_catalog *c, const struct krc_schema_query *query, const char *path,
-                    const struct krc_avro_type *type, krc_error *error)
+                    const void *type, krc_error *error)
 {
     struct known *schema = krc_arena_take(&c->schemas, sizeof *schema);
     const char *why = type != NULL ? "" : krc_arena_text(&c->schemas, krc_bytes_of(error->message));
@@ -348,7 +372,10 @@ static int learn(struct krc_catalog *c, const struct krc_schema_query *query, co
     a.parser.has_connect_types = c->source.registry.owner->config->connect_types;
     if (timestamp_ms > now_ms - SPREAD_MS && !is_future)
         a.doubt_ms = timestamp_ms + SPREAD_MS - now_ms;
-    int rc = assemble(&a, path, error);
+    KRC_TRY(KRC_GROW(c->pools, c->pool_count, error));
+    int rc = assemble(&a, "the schema", path, error);
+    if (a.pool != NULL)
+        c->pools[c->pool_count++] = a.pool;
     krc_avro_parser_free(&a.parser);
     krc_partition_map_free(&a.seen);
     if (rc == 1 || rc == KRC_E_CORRUPT)
@@ -419,8 +446,8 @@ static bool matches(const struct known *schema, const struct key *key, const cha
            (schema->topic == NULL || strcmp(schema->topic, topic) == 0);
 }
 
-int krc_catalog_find(struct krc_catalog *c, const struct krc_schema_query *query,
-                     const struct krc_avro_type **type, krc_error *error)
+int krc_catalog_find(struct krc_catalog *c, const struct krc_schema_query *query, const void **type,
+                     krc_error *error)
 {
     struct key key = key_of(query);
     size_t number = (size_t)key.id + key.guid[0] + (size_t)key.guid[1] * 256;

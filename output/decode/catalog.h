@@ -1,5 +1,5 @@
 /*
- * Finds the Avro schema of an id: in memory, in the offset store, or in the registry.
+ * Finds the schema of an id: in memory, in the offset store, or in the registry.
  */
 #ifndef KRC_OUTPUT_DECODE_CATALOG_H
 #define KRC_OUTPUT_DECODE_CATALOG_H
@@ -25,11 +25,13 @@ struct krc_schema_query {
     const char *topic;
     bool is_key;
     int64_t timestamp_ms; /* of the record */
+    bool is_protobuf;     /* else Avro; the same for all keys, and for all values */
 };
 
-/* For any thread; the type lives as long as the catalog.
- * KRC_E_CORRUPT: it is certain that the id has no valid Avro schema. */
+/* For any thread; the type is a struct krc_avro_type or krc_proto_pool, and lives as long as
+ * the catalog.
+ * KRC_E_CORRUPT: it is certain that the id has no valid schema of that format. */
 int krc_catalog_find(struct krc_catalog *catalog, const struct krc_schema_query *query,
-                     const struct krc_avro_type **type, krc_error *error) KRC_MUST_USE;
+                     const void **type, krc_error *error) KRC_MUST_USE;
 
 #endif

@@ -1,6 +1,5 @@
 /*
- * The table of types.  After Confluent's id (schema_id.c), Protobuf has message indexes: varints, their
- * count and then each.  A count of 0 means [0].
+ * The table of types.
  */
 #include "output/decode/decoder.h"
 
@@ -14,17 +13,19 @@
 #include "output/decode/catalog.h"
 #include "output/decode/fingerprint.h"
 #include "output/decode/pack.h"
+#include "output/decode/protobuf.h"
 
 enum { NOTES_MOST = 3, SETTING_SIZE = 100, KEPT_BYTES = 4 << 20 };
 
 /* How keys, or values, are decoded. */
 struct rule {
-    const char *name;                   /* "key", "value" */
-    const struct type_row *row;         /* NULL: they stay bytes */
-    char setting[SETTING_SIZE];         /* the type, as a replay stores it */
-    const struct krc_avro_type *schema; /* of a file */
+    const char *name;            /* "key", "value" */
+    const struct type_row *row;  /* NULL: they stay bytes */
+    char setting[SETTING_SIZE];  /* the type, as a replay stores it */
+    const void *schema;          /* of a file, if all records have the same */
+    struct krc_proto_pool *pool; /* of a file */
     uint64_t fingerprint;
-    _Atomic(long long) failures;
+    _Atomic(long long) failures, partial;
 };
 
 struct krc_decoder {
@@ -44,6 +45,7 @@ struct task {
     const char *topic;
     struct krc_schema_id frame;
     struct krc_buffer inflated;
+    bool is_partial;
 };
 
 /* ---- Types --------------------------------------------------------------------------------- */
@@ -98,12 +100,19 @@ static bool has_other_fingerprint(const struct task *t)
     return t->frame.kind == KRC_ID_FINGERPRINT && fingerprint != t->rule->fingerprint;
 }
 
+static const void *ask_catalog(struct task *t, bool is_protobuf)
+{
+    const void *schema = NULL;
+    const struct krc_schema_query query = {&t->frame, t->topic, t->rule == &t->decoder->key,
+                                           t->record->timestamp_ms, is_protobuf};
+    t->d.rc = krc_catalog_find(t->decoder->catalog, &query, &schema, t->d.error);
+    return schema;
+}
+
 /* Takes the frame.  The result counts only if the decoding has not failed. */
 static const void *find_avro(struct task *t)
 {
-    const struct krc_avro_type *schema = t->rule->schema;
-    const struct krc_schema_query query = {&t->frame, t->topic, t->rule == &t->decoder->key,
-                                           t->record->timestamp_ms};
+    const void *schema = t->rule->schema;
     if (!require_frame(t))
         return NULL;
     if (t->frame.is_json)
@@ -115,7 +124,7 @@ static const void *find_avro(struct task *t)
         krc_decoding_refuse(&t->d,
                             "the data has the fingerprint of another schema than the file's");
     else if (schema == NULL)
-        t->d.rc = krc_catalog_find(t->decoder->catalog, &query, &schema, t->d.error);
+        schema = ask_catalog(t, false);
     return schema;
 }
 
@@ -133,26 +142,37 @@ static void decode_bare_avro(struct task *t)
     krc_decode_avro(&t->d, t->rule->schema, 0);
 }
 
-static int64_t take_index(struct krc_decoding *d)
+static bool require_confluent_frame(struct task *t)
 {
-    int64_t number = krc_decoding_take_varlong(d);
-    if (number < 0 || number > INT32_MAX)
-        krc_decoding_refuse(d, "the message indexes are not valid");
-    return number;
+    if (require_frame(t) && !krc_schema_id_is_confluent(&t->frame))
+        krc_decoding_refuse(&t->d, "the frame is not Confluent's");
+    return krc_decoding_ok(&t->d);
+}
+
+static const void *find_message(struct task *t)
+{
+    const struct krc_proto_pool *pool = t->rule->pool;
+    if (require_confluent_frame(t) && pool == NULL)
+        pool = ask_catalog(t, true);
+    return krc_decoding_ok(&t->d) ? krc_take_message(&t->d, t->frame.header, pool) : NULL;
+}
+
+static void decode_message(struct task *t)
+{
+    const void *message = t->rule->schema != NULL ? t->rule->schema : find_message(t);
+    t->is_partial = krc_decode_protobuf(&t->d, message);
 }
 
 static void decode_protobuf(struct task *t)
 {
     struct krc_decoding *d = &t->d;
-    if (!require_frame(t))
+    if (!require_confluent_frame(t))
         return;
-    if (!krc_schema_id_is_confluent(&t->frame))
-        krc_decoding_refuse(d, "the frame is not Confluent's");
     struct krc_cursor message = d->in;
     bool has_header = t->frame.header.data != NULL, has_guid = t->frame.kind == KRC_ID_GUID;
     if (has_header)
         d->in = krc_cursor(t->frame.header.data, t->frame.header.len);
-    int64_t count = take_index(d);
+    int64_t count = krc_take_message_index(d);
     KRC_VISIT(d, RECORD);
     KRC_VISIT(d, FIELD, .bytes = krc_bytes_of(has_guid ? "schemaGuid" : "schemaId"));
     if (has_guid)
@@ -162,7 +182,7 @@ static void decode_protobuf(struct task *t)
     KRC_VISIT(d, FIELD, .bytes = krc_bytes_of("messageIndexes"));
     KRC_VISIT(d, LIST);
     do
-        KRC_VISIT(d, INTEGER, .integer = count == 0 ? 0 : take_index(d));
+        KRC_VISIT(d, INTEGER, .integer = count == 0 ? 0 : krc_take_message_index(d));
     while (krc_decoding_ok(d) && --count > 0);
     KRC_VISIT(d, END_LIST);
     if (has_header && krc_decoding_ok(d))
@@ -198,6 +218,9 @@ static const struct type_row types[] = {
     {"uuid", decode_uuid, NO_SCHEMA, describe_named, NULL},
     {"json", decode_json, NO_SCHEMA, describe_named, NULL},
     {"protobuf", decode_protobuf, NO_SCHEMA, describe_named, NULL},
+    {"protobuf:registry", decode_message, IN_REGISTRY, krc_describe_protobuf, find_message},
+    {"protobuf:", decode_message, IN_FILE, krc_describe_protobuf, find_message},
+    {"bare-protobuf:", decode_message, IN_FILE, krc_describe_protobuf, NULL},
     {"avro", decode_avro, IN_REGISTRY, krc_describe_avro, find_avro},
     {"avro:", decode_avro, IN_FILE, krc_describe_avro, NULL},
     {"bare-avro:", decode_bare_avro, IN_FILE, krc_describe_avro, NULL},
@@ -221,7 +244,9 @@ static int parse_file(struct krc_decoder *d, struct rule *rule, const char *text
                                      .has_connect_types = d->owner.config->connect_types};
     struct krc_buffer compact = {0};
     text += krc_utf8_mark(text, strlen(text));
-    int rc = krc_avro_parse(&parser, text, &rule->schema, error);
+    const struct krc_avro_type *type = NULL;
+    int rc = krc_avro_parse(&parser, text, &type, error);
+    rule->schema = type;
     if (rc >= 0)
         rc = krc_avro_fingerprint(rule->schema, &rule->fingerprint, error);
     if (rc >= 0 && (rc = krc_json_copy(&compact, krc_bytes_of(text), error)) >= 0)
@@ -245,6 +270,18 @@ static int read_file(struct krc_decoder *d, struct rule *rule, const char *path,
     return rc < 0 ? rc : KRC_OK;
 }
 
+static int read_proto(struct rule *rule, const char *argument, krc_error *error)
+{
+    const struct krc_proto_message *message = NULL;
+    uint32_t checksum;
+    KRC_TRY(krc_protobuf_read(&rule->pool, argument, rule->row->find == NULL ? &message : NULL,
+                              &checksum, error));
+    rule->schema = message;
+    snprintf(rule->setting, sizeof rule->setting, "%s(CRC-32C %08x)", rule->row->name,
+             (unsigned)checksum);
+    return KRC_OK;
+}
+
 static int set_rule(struct krc_decoder *d, struct rule *rule, const char *text, krc_error *error)
 {
     snprintf(rule->setting, sizeof rule->setting, "%s", text);
@@ -254,12 +291,18 @@ static int set_rule(struct krc_decoder *d, struct rule *rule, const char *text, 
     if (rule->row == NULL)
         return krc_fail(error, KRC_E_INVALID,
                         "cannot decode %ss as \"%s\": use avro, avro:FILE, bare-avro:FILE, json, "
-                        "protobuf, string, uuid, bytes, or letters for numbers such as i or q",
+                        "protobuf:registry, protobuf:FILE, bare-protobuf:FILE:MESSAGE, protobuf, "
+                        "string, uuid, bytes, or letters for numbers such as i or q",
                         rule->name, text);
     if (rule->row->schema == NO_SCHEMA)
         return KRC_OK;
+    bool is_protobuf = rule->row->decode == decode_message;
+    const char *argument = text + strlen(rule->row->name);
+    if (is_protobuf)
+        KRC_TRY(krc_protobuf_load(error));
     if (rule->row->schema == IN_FILE)
-        return read_file(d, rule, text + strlen(rule->row->name), error);
+        return is_protobuf ? read_proto(rule, argument, error)
+                           : read_file(d, rule, argument, error);
     return d->catalog != NULL ? KRC_OK : krc_catalog_new(&d->catalog, &d->owner, error);
 }
 
@@ -275,6 +318,10 @@ int krc_decoder_open(struct krc_decoder **decoder, const struct krc_decoder_owne
     if (d == NULL)
         return krc_fail_nomem(error, sizeof *d);
     *d = (struct krc_decoder){.owner = *owner, .key.name = "key", .value.name = "value"};
+    if (strcmp(key, "protobuf") == 0 || strcmp(value, "protobuf") == 0)
+        owner->note(owner->arg, "",
+                    "protobuf shows only the frame: to decode the message, use protobuf:registry "
+                    "or protobuf:FILE");
     KRC_TRY(set_rule(d, &d->key, key, error));
     return set_rule(d, &d->value, value, error);
 }
@@ -284,6 +331,8 @@ void krc_decoder_close(struct krc_decoder *d)
     if (d == NULL)
         return;
     krc_catalog_free(d->catalog);
+    krc_protobuf_free(d->key.pool);
+    krc_protobuf_free(d->value.pool);
     krc_arena_free(&d->schemas);
     free(d);
 }
@@ -372,6 +421,12 @@ void krc_decoder_report(const struct krc_decoder *d)
 {
     char text[128];
     long long keys = d == NULL ? 0 : d->key.failures, values = d == NULL ? 0 : d->value.failures;
+    if (d != NULL && d->key.partial + d->value.partial > 0) {
+        snprintf(text, sizeof text,
+                 "%lld keys or values have fields that their schema lacks; those are not decoded",
+                 d->key.partial + d->value.partial);
+        d->owner.note(d->owner.arg, "", text);
+    }
     if (keys + values == 0)
         return;
     snprintf(text, sizeof text, "%lld key%s and %lld value%s could not be decoded, and stay bytes",
@@ -386,6 +441,7 @@ int krc_decode_field(struct krc_decoder *d, enum krc_record_field which,
     struct rule *rule = which == KRC_RECORD_KEY ? &d->key : &d->value;
     struct krc_bytes in = which == KRC_RECORD_KEY ? record->key : record->value;
     field->outcome = KRC_NOT_DECODED;
+    field->is_partial = false;
     field->plain = in;
     field->schema_id = -1;
     field->schema_guid = NULL;
@@ -398,8 +454,7 @@ int krc_decode_field(struct krc_decoder *d, enum krc_record_field which,
                      d,
                      record,
                      place->topic,
-                     {.id = -1},
-                     {0}};
+                     .frame.id = -1};
     rule->row->decode(&t);
     int rc = krc_decoding_end(&t.d);
     field->is_text = rule->row->decode == decode_string || rule->row->decode == decode_uuid;
@@ -407,6 +462,8 @@ int krc_decode_field(struct krc_decoder *d, enum krc_record_field which,
     field->schema_guid = t.frame.kind != KRC_ID_FINGERPRINT ? t.frame.bytes : NULL;
     if (t.frame.is_compressed)
         krc_buffer_free(&t.inflated);
+    if ((field->is_partial = t.is_partial))
+        rule->partial++;
     field->outcome = rc == KRC_OK ? KRC_DECODED : KRC_UNDECODABLE;
     if (rc == KRC_OK)
         return KRC_OK;

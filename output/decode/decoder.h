@@ -52,6 +52,7 @@ struct krc_decoded_field {
     struct krc_buffer text;     /* UNDECODABLE: the reason; else emptied, for the visitor's use */
     struct krc_bytes plain;     /* the bytes */
     bool is_text;               /* its type is "string" or "uuid" */
+    bool is_partial;            /* DECODED, but without the fields that its schema lacks */
     int64_t schema_id;          /* -1: none */
     const uint8_t *schema_guid; /* 16 bytes in the record; NULL: none */
 };

@@ -207,7 +207,7 @@ static int visit(struct krc_visitor *visitor, const struct krc_value *value, krc
 
 struct krc_json_printer krc_json_printer_to(struct krc_buffer *out, size_t limit)
 {
-    return (struct krc_json_printer){{visit}, out, limit, KRC_VALUE_FIELD};
+    return (struct krc_json_printer){{.visit = visit}, out, limit, KRC_VALUE_FIELD};
 }
 
 static inline int print(struct krc_decoder *decoder, enum krc_record_field which,

@@ -239,9 +239,9 @@ int krc_schema_source_use_store(struct krc_schema_source *c, struct krc_store *s
                                 krc_error *error)
 {
     if (store == NULL && is_offline(c))
-        return krc_fail(
-            error, KRC_E_INVALID,
-            "avro needs a schema: set schema.registry.url (--registry), or use avro:FILE");
+        return krc_fail(error, KRC_E_INVALID,
+                        "decoding needs a schema: set schema.registry.url (--registry), or use "
+                        "avro:FILE or protobuf:FILE");
     if (store == NULL)
         return KRC_OK;
     c->store = store;

@@ -52,14 +52,17 @@ struct krc_value {
  * decode after any number of values, and the visitor's owner then drops them. */
 struct krc_visitor {
     int (*visit)(struct krc_visitor *visitor, const struct krc_value *value, krc_error *error);
+    /* Whether the next value keeps its type; else, or if this is NULL, it becomes JSON.  Protobuf has
+     * rules of its own for that. */
+    bool (*is_typed)(const struct krc_visitor *visitor);
 };
 
 /* A few bytes can stand for endless values, such as an array of 2^60 nulls.  So `len` bytes yield
  * at most this many values, and this many bytes of JSON. */
 static inline size_t krc_decoded_max(size_t len)
 {
-    enum { BASE = 64 << 10, PER_BYTE = 256, MAX = 64 << 20 };
-    return len < (MAX - BASE) / PER_BYTE ? BASE + PER_BYTE * len : MAX;
+    const size_t base = 64 << 10, per_byte = 256, max = 64 << 20;
+    return len < (max - base) / per_byte ? base + per_byte * len : max;
 }
 
 #endif

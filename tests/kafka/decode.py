@@ -11,6 +11,7 @@ from pathlib import Path
 from common import Running, check, differ, krc
 from kafka import Broker
 from processes import BROKERS, java, wait_until
+from protobuf_topic import check_protobuf
 from registry import GOLDEN, SILENT, Registry
 
 TOPICS = ("orders", "types")
@@ -68,5 +69,6 @@ def check_decode():
         compare("read", by_java, krc("read", *flags, "-e", "-J"))
         check_interrupted(folder, registry, by_java, "follower", *flags)
         check_interrupted(folder, registry, by_java, "member", *flags, "-g", "g", "--join")
+        check_protobuf(broker, folder, seed)
         if is_golden:
             save_golden(broker, by_java)

@@ -235,7 +235,7 @@ def credentials(folder, _):
 
 
 def wrong_flags(folder, _):
-    for *flags, word in (("avro needs a schema",), ("-s", "int", 'keys as "int"'),
+    for *flags, word in (("decoding needs a schema",), ("-s", "int", 'keys as "int"'),
                          ("-s", "value=", 'values as ""'), ("-r", "file:///", "begin with http"),
                          ("-r", "http://a:b/x@c", "with credentials"),
                          ("-r", "http://", *NO_RETRY, "http://HOST"),

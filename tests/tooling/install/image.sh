@@ -25,7 +25,7 @@ step() { # step INSTRUCTION ARGUMENTS
         ;;
     'WORKDIR /'*) workdir=$2 && mkdir -p "$root$2" ;;
     'COPY . .') tar -c --anchored --exclude-from="$dir/ignored" . | tar -x -C "$root$workdir" ;;
-    'COPY --from='*) set -- $2 && cp -p "$dir/stage-${1#--from=}$2" "$root$3" ;;
+    'COPY --from='*) set -- $2 && mkdir -p "$root${3%/*}" && cp -p "$dir/stage-${1#--from=}$2" "$root$3" ;;
     'RUN '*) inside sh -c "$2" ;;
     'USER '*) user=$2 ;;
     'ENTRYPOINT '*) entrypoint=$(echo "$2" | jq -er '.[]') ;;

@@ -219,7 +219,7 @@ static int sum(struct krc_visitor *visitor, const struct krc_value *value, krc_e
 static struct summer visit(const char *type, struct krc_bytes in, const char *reason)
 {
     krc_config *config = krc_config_new();
-    struct summer s = {.visitor = {sum}};
+    struct summer s = {.visitor = {.visit = sum}};
     struct krc_record record = {.value = in};
     struct krc_decoded_field field = {0};
     struct krc_decoder *decoder;

@@ -1,0 +1,152 @@
+/*
+ * Finds the module, and turns its failures into errors.
+ */
+#include "output/decode/protobuf.h"
+
+#include <dlfcn.h>
+#include <libgen.h>
+#include <pthread.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "base/crc.h"
+#include "base/library.h"
+
+#define MODULE_FILE "krc-protobuf.so"
+
+static const struct krc_protobuf_ops *module;
+static char module_path[4200]; /* "": it was not found */
+
+#ifdef KRC_STATIC
+static void find_module(void)
+{
+}
+#else
+static bool is_module_in(const char *directory, const char *below)
+{
+    snprintf(module_path, sizeof module_path, "%.4096s/%s" MODULE_FILE, directory, below);
+    if (access(module_path, F_OK) != 0)
+        module_path[0] = '\0';
+    return module_path[0] != '\0';
+}
+
+static bool is_module_near(const char *file)
+{
+    char path[4096];
+    const char *directory = realpath(file, path) != NULL ? dirname(path) : NULL;
+    return directory != NULL && (is_module_in(directory, "") || is_module_in(directory, "krc/") ||
+                                 is_module_in(directory, "../libexec/krc/"));
+}
+
+/* Near libkrc.so or the program, so that an installation works wherever it is.  For a program,
+ * dladdr has only argv[0]. */
+static void find_module(void)
+{
+    Dl_info self;
+    bool is_shared = dladdr(module_path, &self) != 0 && strstr(self.dli_fname, "/libkrc") != NULL;
+    if (!is_module_near(is_shared ? self.dli_fname : "/proc/self/exe") &&
+        !is_module_in("/usr/local", "libexec/krc/"))
+        (void)is_module_in("/usr", "libexec/krc/");
+}
+#endif
+
+int krc_protobuf_load(krc_error *error)
+{
+    static pthread_once_t once = PTHREAD_ONCE_INIT;
+    static struct krc_library library = {.file = module_path,
+                                         .purpose = "the module for Protobuf",
+                                         .cure = "install libprotobuf, or install krc again",
+                                         .names = KRC_PROTOBUF_SYMBOL "\0",
+                                         .pointers = &module};
+    pthread_once(&once, find_module);
+    if (module_path[0] == '\0')
+        return krc_fail(error, KRC_E_UNSUPPORTED,
+                        "cannot decode Protobuf: " MODULE_FILE
+                        " is not installed; " KRC_BUILD_WITH("g++, libprotobuf-dev and libprotoc-dev"));
+    return krc_library_load(&library, error);
+}
+
+static int pass_on(int rc, const krc_error *why, krc_error *error)
+{
+    return rc < 0 ? krc_fail(error, rc, "%s", why->message) : KRC_OK;
+}
+
+int krc_protobuf_add(struct krc_proto_pool **pool, const char *name, const char *text,
+                     krc_error *error)
+{
+    krc_error why;
+    return pass_on(module->add(pool, name, text, &why), &why, error);
+}
+
+void krc_protobuf_free(struct krc_proto_pool *pool)
+{
+    if (pool != NULL)
+        module->free(pool);
+}
+
+int krc_protobuf_read(struct krc_proto_pool **pool, const char *argument,
+                      const struct krc_proto_message **message, uint32_t *checksum,
+                      krc_error *error)
+{
+    const char *end = strrchr(argument, message != NULL ? ':' : '\0');
+    char path[4096];
+    krc_error why;
+    if (end == NULL)
+        return krc_fail(error, KRC_E_INVALID,
+                        "bare-protobuf needs a message: use bare-protobuf:%s:PACKAGE.MESSAGE",
+                        argument);
+    snprintf(path, sizeof path, "%.*s", (int)(end - argument), argument);
+    int rc = module->load(pool, path, &why);
+    if (rc < 0)
+        return krc_fail(error, rc == KRC_E_CORRUPT ? KRC_E_INVALID : rc,
+                        "cannot use the Protobuf schema %s: %s", path, why.message);
+    if (message != NULL && (*message = module->named(*pool, end + 1)) == NULL)
+        return krc_fail(error, KRC_E_INVALID,
+                        "%s has no message \"%s\": use its full name, such as shop.Order", path,
+                        end + 1);
+    struct krc_bytes definitions = module->definitions(*pool);
+    *checksum = krc_crc32c(krc_crc32c(0, definitions.data, definitions.len), end, strlen(end));
+    return KRC_OK;
+}
+
+int64_t krc_take_message_index(struct krc_decoding *d)
+{
+    int64_t number = krc_decoding_take_varlong(d);
+    if (number < 0 || number > INT32_MAX)
+        krc_decoding_refuse(d, "the message indexes are not valid");
+    return number;
+}
+
+const struct krc_proto_message *krc_take_message(struct krc_decoding *d, struct krc_bytes header,
+                                                 const struct krc_proto_pool *pool)
+{
+    const struct krc_proto_message *message = NULL;
+    struct krc_cursor data = d->in;
+    if (header.data != NULL)
+        d->in = krc_cursor(header.data, header.len);
+    int64_t count = krc_take_message_index(d);
+    do {
+        int index = count == 0 ? 0 : (int)krc_take_message_index(d);
+        if (krc_decoding_ok(d) && (message = module->nested(pool, message, index)) == NULL)
+            krc_decoding_refuse(d, "the schema has no message at the record's message indexes");
+    } while (krc_decoding_ok(d) && --count > 0);
+    if (header.data != NULL && krc_decoding_ok(d))
+        d->in = data;
+    return message;
+}
+
+bool krc_decode_protobuf(struct krc_decoding *d, const struct krc_proto_message *message)
+{
+    krc_error why;
+    if (!krc_decoding_ok(d))
+        return false;
+    int rc = module->decode(message, krc_decoding_take_rest(d), d->visitor, &why);
+    d->rc = pass_on(rc, &why, d->error);
+    return rc == 1;
+}
+
+void krc_describe_protobuf(const void *message, struct krc_types *types, struct krc_type *type)
+{
+    module->describe(message, krc_type_nest, types, type);
+}

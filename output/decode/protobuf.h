@@ -1,0 +1,35 @@
+/*
+ * Protobuf, by the module of protobuf_module.h.
+ */
+#ifndef KRC_OUTPUT_DECODE_PROTOBUF_H
+#define KRC_OUTPUT_DECODE_PROTOBUF_H
+
+#include "output/decode/decoding.h"
+#include "output/decode/protobuf_module.h"
+
+/* Comes before all other functions.  KRC_E_UNSUPPORTED: the module is not installed. */
+int krc_protobuf_load(krc_error *error) KRC_MUST_USE;
+
+int krc_protobuf_add(struct krc_proto_pool **pool, const char *name, const char *text,
+                     krc_error *error) KRC_MUST_USE;
+void krc_protobuf_free(struct krc_proto_pool *pool); /* NULL is always fine */
+
+/* Reads FILE, or FILE:MESSAGE unless `message` is NULL.  The checksum is of the definitions and of
+ * that name.  Free the pool also after an error. */
+int krc_protobuf_read(struct krc_proto_pool **pool, const char *argument,
+                      const struct krc_proto_message **message, uint32_t *checksum,
+                      krc_error *error) KRC_MUST_USE;
+
+/* Confluent's message indexes are varints: their count, and then each.  A count of 0 means [0].  They
+ * follow the id: in `header`, unless its data is NULL, or else before the message. */
+int64_t krc_take_message_index(struct krc_decoding *d);
+const struct krc_proto_message *krc_take_message(struct krc_decoding *d, struct krc_bytes header,
+                                                 const struct krc_proto_pool *pool);
+
+/* Returns whether fields were left out, because the schema lacks them. */
+bool krc_decode_protobuf(struct krc_decoding *d, const struct krc_proto_message *message);
+
+/* For a struct krc_schema, whose `self` is a struct krc_proto_message. */
+void krc_describe_protobuf(const void *message, struct krc_types *types, struct krc_type *type);
+
+#endif

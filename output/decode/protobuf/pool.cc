@@ -1,0 +1,220 @@
+/*
+ * Finds the imports of files, and prepares all their messages, so that decoding takes no lock.
+ */
+#include "output/decode/protobuf/pool.hh"
+
+#include <google/protobuf/stubs/strutil.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstdio>
+#include <memory>
+
+namespace
+{
+
+enum { FILE_BYTES_MAX = 16 << 20, IMPORT_DEPTH_MAX = 64, MESSAGES_MAX = 2000 };
+
+struct FirstBuildError : pb::DescriptorPool::ErrorCollector {
+    std::string text;
+    void AddError(const std::string &file, const std::string &element, const pb::Message *,
+                  ErrorLocation, const std::string &message) override
+    {
+        if (text.empty())
+            text = file + ": " + element + ": " + message;
+    }
+};
+
+std::string read_file(const std::filesystem::path &path)
+{
+    std::unique_ptr<FILE, int (*)(FILE *)> file(fopen(path.c_str(), "re"), fclose);
+    std::string bytes;
+    char part[4096];
+    for (size_t n = 0; file && (n = fread(part, 1, sizeof part, file.get())) > 0;)
+        if (bytes.append(part, n).size() > FILE_BYTES_MAX)
+            throw Failure{path.string() + " has more than 16 MiB"};
+    if (!file || ferror(file.get()))
+        throw Failure{"cannot read " + path.string() + ": " + strerror(errno), KRC_E_IO};
+    if (bytes.rfind("\xff\xfe", 0) == 0 || bytes.rfind("\xfe\xff", 0) == 0)
+        throw Failure{path.string() + " is in UTF-16; save it as UTF-8"};
+    return bytes;
+}
+
+/* Confluent's deserializer counts only the messages that a registry's text spells out, and not those
+ * that the parser has made for map<K, V>. */
+void move_made_entries_last(pb::RepeatedPtrField<pb::DescriptorProto> &messages)
+{
+    std::stable_partition(messages.pointer_begin(), messages.pointer_end(),
+                          [](const pb::DescriptorProto *m) { return !m->options().map_entry(); });
+    for (pb::DescriptorProto &message : messages)
+        move_made_entries_last(*message.mutable_nested_type());
+}
+
+/* A schema may define other messages by these names, so the fields are compared, too. */
+Form form_of(const pb::Descriptor *message)
+{
+    static const std::map<std::string, Form> forms = {
+        {"google.protobuf.Timestamp", Form::TIMESTAMP},
+        {"google.protobuf.Duration", Form::DURATION},
+        {"google.protobuf.FieldMask", Form::MASK},
+        {"google.protobuf.Any", Form::ANY},
+        {"google.protobuf.Struct", Form::JSON},
+        {"google.protobuf.Value", Form::JSON},
+        {"google.protobuf.ListValue", Form::JSON},
+        {"google.type.Date int32 int32 int32", Form::DATE},
+        {"google.type.TimeOfDay int32 int32 int32 int32", Form::TIME},
+        {"confluent.type.Decimal bytes uint32 int32", Form::DECIMAL},
+    };
+    std::string signature = message->full_name();
+    if (message->file()->pool() != pb::DescriptorPool::generated_pool())
+        for (int i = 0; i < message->field_count(); i++)
+            signature.append(message->field(i)->is_repeated() ? " repeated " : " ")
+                .append(message->field(i)->type_name());
+    else if (message->file()->name() == "google/protobuf/wrappers.proto")
+        return Form::WRAPPER;
+    auto found = forms.find(signature);
+    return found != forms.end() && message->field_count() > 0 ? found->second : Form::FIELDS;
+}
+
+} // namespace
+
+/* ---- Messages -------------------------------------------------------------------------------- */
+
+/* libprotobuf recurses along the fields of messages when it makes a prototype. */
+krc_proto_message *krc_proto_pool::learn(const pb::Descriptor *descriptor)
+{
+    auto [at, is_new] = messages.try_emplace(descriptor);
+    if (messages.size() > MESSAGES_MAX)
+        throw Failure{"it has more than 2000 messages"};
+    if (is_new)
+        at->second = {this, descriptor, nullptr, form_of(descriptor), {}};
+    return &at->second;
+}
+
+void krc_proto_pool::add_field(const pb::FieldDescriptor *field)
+{
+    const pb::Descriptor *type = field->message_type();
+    learn(field->containing_type())
+        ->fields.push_back({field,
+                            field->is_extension() ? "[" + field->full_name() + "]" : field->name(),
+                            type != nullptr ? learn(type) : nullptr});
+}
+
+void krc_proto_pool::learn_fields(const pb::Descriptor *descriptor)
+{
+    learn(descriptor);
+    for (int i = 0; i < descriptor->field_count(); i++)
+        add_field(descriptor->field(i));
+    for (int i = 0; i < descriptor->nested_type_count(); i++)
+        learn_fields(descriptor->nested_type(i));
+    for (int i = 0; i < descriptor->extension_count(); i++)
+        add_field(descriptor->extension(i));
+}
+
+void krc_proto_pool::learn_file(const pb::FileDescriptor *file)
+{
+    if (!learned.insert(file).second)
+        return;
+    for (int i = 0; i < file->dependency_count(); i++)
+        learn_file(file->dependency(i));
+    for (int i = 0; i < file->message_type_count(); i++)
+        learn_fields(file->message_type(i));
+    for (int i = 0; i < file->extension_count(); i++)
+        add_field(file->extension(i));
+    if (file->name() == "google/protobuf/any.proto") /* it may hold them without an import */
+        for (const char *name :
+             {"duration", "empty", "field_mask", "struct", "timestamp", "wrappers"})
+            learn_file(
+                descriptors.FindFileByName(std::string("google/protobuf/") + name + ".proto"));
+    for (auto &[descriptor, message] : messages)
+        if (message.prototype == nullptr)
+            message.prototype = factory.GetPrototype(descriptor);
+}
+
+const krc_proto_message *krc_proto_pool::named(const std::string &name) const
+{
+    auto found = messages.find(descriptors.FindMessageTypeByName(name));
+    return found != messages.end() ? &found->second : nullptr;
+}
+
+const krc_proto_message *krc_proto_pool::nested(const krc_proto_message *outer, int index) const
+{
+    if (index >= (outer ? outer->descriptor->nested_type_count() : own->message_type_count()))
+        return nullptr;
+    const pb::Descriptor *found =
+        outer ? outer->descriptor->nested_type(index) : own->message_type(index);
+    return found->options().map_entry() ? nullptr : &messages.at(found);
+}
+
+/* ---- Files ----------------------------------------------------------------------------------- */
+
+/* One that is not found counts as empty: it may only define options. */
+void krc_proto_pool::import(const std::string &name, int depth)
+{
+    if (descriptors.FindFileByName(name) != nullptr)
+        return;
+    if (depth > IMPORT_DEPTH_MAX)
+        throw Failure{name + " imports itself, or imports are nested too deep"};
+    if (auto found = of_set.find(name); found != of_set.end()) {
+        build(found->second, depth);
+        return;
+    }
+    std::error_code ignored;
+    auto in = std::find_if(import_paths.begin(), import_paths.end(), [&](const auto &directory) {
+        return std::filesystem::is_regular_file(directory / name, ignored);
+    });
+    std::string text = in != import_paths.end() ? read_file(*in / name) : builtin_proto(name);
+    if (text.empty())
+        missing_imports += " The import \"" + name + "\" was not found.";
+    build(parse_proto(name, text), depth);
+}
+
+const pb::FileDescriptor *krc_proto_pool::build(pb::FileDescriptorProto file, int depth)
+{
+    const pb::FileDescriptor *built = descriptors.FindFileByName(file.name());
+    if (built == nullptr) {
+        FirstBuildError error;
+        for (const std::string &name : file.dependency())
+            import(name, depth + 1);
+        if ((built = descriptors.BuildFileCollectingErrors(file, &error)) == nullptr)
+            throw Failure{error.text + missing_imports};
+    }
+    learn_file(built);
+    file.clear_name();
+    file.clear_source_code_info();
+    definitions += file.SerializePartialAsString();
+    return built;
+}
+
+/* Some clients register a file's descriptor, in base64. */
+void krc_proto_pool::add(const std::string &name, const std::string &text)
+{
+    pb::FileDescriptorProto file;
+    std::string bytes;
+    if (!pb::Base64Unescape(text, &bytes) || !file.ParseFromString(bytes)) {
+        file = parse_proto(name, text);
+        move_made_entries_last(*file.mutable_message_type());
+    }
+    file.set_name(name);
+    own = build(file, 0);
+}
+
+/* An import names a path from a root, which is the file's directory or one above it. */
+void krc_proto_pool::load(const std::filesystem::path &path)
+{
+    std::string bytes = read_file(path);
+    pb::FileDescriptorSet set;
+    for (auto at = std::filesystem::absolute(path).lexically_normal(); at.has_relative_path();)
+        import_paths.push_back(at = at.parent_path());
+    import_paths.emplace_back(".");
+    if (!set.ParseFromString(bytes) || set.file().empty() || !set.file(0).has_name()) {
+        own = build(parse_proto(path, bytes), 0);
+    } else {
+        for (const pb::FileDescriptorProto &file : set.file())
+            of_set[file.name()] = file;
+        for (const pb::FileDescriptorProto &file : set.file())
+            own = build(file, 0);
+    }
+    if (messages.empty())
+        throw Failure{"it has no message"};
+}

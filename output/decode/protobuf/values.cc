@@ -1,0 +1,380 @@
+/*
+ * libprotobuf parses a message, and this passes its values to a visitor.  For JSON they are those of
+ * Protobuf's canonical mapping.  For columns, numbers and times keep their types, and a field without
+ * presence has its default.
+ */
+#include <google/protobuf/util/field_mask_util.h>
+#include <google/protobuf/util/time_util.h>
+
+#include <ctime>
+
+#include "output/decode/protobuf/pool.hh"
+
+namespace
+{
+
+using Field = krc_proto_message::Field;
+using pb::util::TimeUtil;
+
+constexpr int64_t NANOS = 1'000'000'000;
+enum { DEPTH_MAX = 100, ANY_DEPTH = 10 /* what an Any counts, because it copies its bytes */ };
+
+/* Two bytes of data can stand for a message of a thousand fields. */
+thread_local size_t arena_bytes_left;
+
+void *allocate_block(size_t size)
+{
+    if (size > arena_bytes_left)
+        throw Failure{"the data has too many values for its size"};
+    arena_bytes_left -= size;
+    return ::operator new(size);
+}
+
+/* A parsed message. */
+struct Node {
+    const krc_proto_message &type;
+    const pb::Message &data;
+    int depth;
+    const pb::Reflection *r = data.GetReflection();
+
+    const pb::FieldDescriptor *at(int i) const
+    {
+        return type.descriptor->field(i);
+    }
+    int int32(int i) const
+    {
+        return r->GetInt32(data, at(i));
+    }
+    int64_t seconds() const
+    {
+        return r->GetInt64(data, at(0));
+    }
+    std::string text(int i) const
+    {
+        return r->GetString(data, at(i));
+    }
+
+    bool has(const pb::FieldDescriptor *f) const
+    {
+        return f->is_repeated() ? r->FieldSize(data, f) > 0 : r->HasField(data, f);
+    }
+
+    void require(bool is_valid) const
+    {
+        if (!is_valid)
+            throw Failure{"a " + type.descriptor->full_name() + " is out of range"};
+    }
+};
+
+/* The value of a field of `n`, or the one at index `i` if that is not -1. */
+#define GET(Type) (i < 0 ? n.r->Get##Type(n.data, f) : n.r->GetRepeated##Type(n.data, f, i))
+
+krc_value value_of(krc_value_type type, int64_t integer = 0, int scale = 0)
+{
+    return {type, scale, {.integer = integer}};
+}
+
+krc_value value_of(krc_value_type type, std::string_view text, int scale = 0)
+{
+    return {type, scale, {.bytes = {reinterpret_cast<const uint8_t *>(text.data()), text.size()}}};
+}
+
+krc_value number_of(const Node &n, const pb::FieldDescriptor *f, int i)
+{
+    switch (f->cpp_type()) {
+    case pb::FieldDescriptor::CPPTYPE_BOOL:
+        return value_of(KRC_VALUE_BOOLEAN, GET(Bool));
+    case pb::FieldDescriptor::CPPTYPE_INT32:
+        return value_of(KRC_VALUE_INTEGER, GET(Int32));
+    case pb::FieldDescriptor::CPPTYPE_UINT32:
+        return value_of(KRC_VALUE_INTEGER, GET(UInt32));
+    case pb::FieldDescriptor::CPPTYPE_INT64:
+        return value_of(KRC_VALUE_INTEGER, GET(Int64));
+    case pb::FieldDescriptor::CPPTYPE_UINT64:
+        return value_of(KRC_VALUE_UNSIGNED, static_cast<int64_t>(GET(UInt64)));
+    case pb::FieldDescriptor::CPPTYPE_FLOAT:
+        return {KRC_VALUE_FLOAT, 0, {.real = GET(Float)}};
+    default:
+        return {KRC_VALUE_DOUBLE, 0, {.real = GET(Double)}};
+    }
+}
+
+std::string text_of(const krc_value &integer)
+{
+    if (integer.type == KRC_VALUE_BOOLEAN)
+        return integer.integer != 0 ? "true" : "false";
+    return integer.type == KRC_VALUE_UNSIGNED
+               ? std::to_string(static_cast<uint64_t>(integer.integer))
+               : std::to_string(integer.integer);
+}
+
+/* ---- Well-known messages --------------------------------------------------------------------- */
+
+template <typename Time> std::string time_text(const Node &n, bool is_valid)
+{
+    Time time;
+    n.require(is_valid && n.int32(1) > -NANOS && n.int32(1) < NANOS);
+    time.set_seconds(n.seconds());
+    time.set_nanos(n.int32(1));
+    return TimeUtil::ToString(time);
+}
+
+std::string canonical_text(const Node &n)
+{
+    if (n.type.form == Form::MASK) {
+        pb::FieldMask mask;
+        std::string text;
+        n.require(mask.ParseFromString(n.data.SerializeAsString()) &&
+                  pb::util::FieldMaskUtil::ToJsonString(mask, &text));
+        return text;
+    }
+    int64_t seconds = n.seconds(), nanos = n.int32(1);
+    if (n.type.form == Form::TIMESTAMP)
+        return time_text<pb::Timestamp>(n, seconds >= TimeUtil::kTimestampMinSeconds &&
+                                               seconds <= TimeUtil::kTimestampMaxSeconds &&
+                                               nanos >= 0);
+    return time_text<pb::Duration>(
+        n, seconds >= TimeUtil::kDurationMinSeconds && seconds <= TimeUtil::kDurationMaxSeconds &&
+               (seconds == 0 || nanos == 0 || (seconds < 0) == (nanos < 0)));
+}
+
+krc_value timestamp_of(const Node &n)
+{
+    int64_t ticks = 0;
+    if (__builtin_mul_overflow(n.seconds(), NANOS, &ticks) ||
+        __builtin_add_overflow(ticks, n.int32(1), &ticks))
+        throw Failure{"a timestamp is outside the years 1678 to 2261, which its column holds"};
+    return value_of(KRC_VALUE_TIMESTAMP, ticks, 9);
+}
+
+krc_value date_of(const Node &n)
+{
+    std::tm date{};
+    n.require(n.int32(0) >= 1 && n.int32(0) <= 9999 && n.int32(1) >= 1 && n.int32(1) <= 12);
+    date.tm_year = n.int32(0) - 1900;
+    date.tm_mon = n.int32(1) - 1;
+    date.tm_mday = n.int32(2);
+    time_t seconds = timegm(&date);
+    n.require(seconds != -1 && date.tm_mday == n.int32(2));
+    return value_of(KRC_VALUE_DATE, seconds / 86400);
+}
+
+krc_value time_of(const Node &n)
+{
+    const int64_t units[] = {24, 60, 60, NANOS};
+    int64_t ticks = 0;
+    for (int i = 0; i < 4; i++) {
+        n.require(n.int32(i) >= 0 && n.int32(i) < units[i]);
+        ticks = ticks * units[i] + n.int32(i);
+    }
+    return value_of(KRC_VALUE_TIME, ticks, 9);
+}
+
+/* ---- The walk -------------------------------------------------------------------------------- */
+
+struct Walk {
+    krc_visitor *visitor;
+    pb::Arena &arena;
+    bool has_unknown = false;
+
+    bool is_typed() const
+    {
+        return visitor->is_typed != nullptr && visitor->is_typed(visitor);
+    }
+    void visit(const krc_value &value) const;
+    Node parse(const krc_proto_message &type, std::string_view bytes, int depth);
+    void message(const Node &n);
+    void typed(const Node &n);
+    void canonical(const Node &n);
+    void any(const Node &n);
+    void record(const Node &n, bool with_defaults, const std::string *type_url = nullptr);
+    void field(const Node &n, const Field &field);
+    void map(const Node &n, const Field &field);
+    void item(const Node &n, const Field &field, int i);
+    void symbol(const pb::EnumDescriptor *type, int number) const;
+};
+
+void Walk::visit(const krc_value &value) const
+{
+    krc_error error;
+    if (int rc = visitor->visit(visitor, &value, &error); rc < 0)
+        throw Failure{error.message, rc};
+}
+
+/* A required field may be missing, as in Google's library for Python. */
+Node Walk::parse(const krc_proto_message &type, std::string_view bytes, int depth)
+{
+    pb::Message *data = type.prototype->New(&arena);
+    if (!data->ParsePartialFromArray(bytes.data(), static_cast<int>(bytes.size())))
+        throw Failure{"the data is not a valid " + type.descriptor->full_name()};
+    return {type, *data, depth};
+}
+
+void Walk::symbol(const pb::EnumDescriptor *type, int number) const
+{
+    if (type->full_name() == "google.protobuf.NullValue")
+        visit(value_of(KRC_VALUE_NULL));
+    else if (const pb::EnumValueDescriptor *known = type->FindValueByNumber(number))
+        visit(value_of(KRC_VALUE_STRING, known->name()));
+    else if (is_typed())
+        visit(value_of(KRC_VALUE_STRING, std::to_string(number)));
+    else
+        visit(value_of(KRC_VALUE_INTEGER, number));
+}
+
+void Walk::item(const Node &n, const Field &field, int i)
+{
+    const pb::FieldDescriptor *f = field.descriptor;
+    std::string spare;
+    switch (f->cpp_type()) {
+    case pb::FieldDescriptor::CPPTYPE_MESSAGE:
+        return message({*field.message, GET(Message), n.depth + 1});
+    case pb::FieldDescriptor::CPPTYPE_ENUM:
+        return symbol(f->enum_type(), GET(EnumValue));
+    case pb::FieldDescriptor::CPPTYPE_STRING:
+        return visit(value_of(f->type() == pb::FieldDescriptor::TYPE_BYTES ? KRC_VALUE_BYTES
+                                                                           : KRC_VALUE_STRING,
+                              i < 0 ? n.r->GetStringReference(n.data, f, &spare)
+                                    : n.r->GetRepeatedStringReference(n.data, f, i, &spare)));
+    case pb::FieldDescriptor::CPPTYPE_INT64:
+    case pb::FieldDescriptor::CPPTYPE_UINT64:
+        if (!is_typed())
+            return visit(value_of(KRC_VALUE_STRING, text_of(number_of(n, f, i))));
+        [[fallthrough]];
+    default:
+        return visit(number_of(n, f, i));
+    }
+}
+
+/* Sorted, so that the output does not depend on a hash table.  The last entry of a key counts. */
+void Walk::map(const Node &n, const Field &field)
+{
+    std::map<std::string, const pb::Message *> entries;
+    for (int i = 0, count = n.r->FieldSize(n.data, field.descriptor); i < count; i++) {
+        Node entry{*field.message, n.r->GetRepeatedMessage(n.data, field.descriptor, i), n.depth};
+        bool is_text = entry.at(0)->cpp_type() == pb::FieldDescriptor::CPPTYPE_STRING;
+        if (entry.r->GetUnknownFields(entry.data).empty())
+            entries[is_text ? entry.text(0) : text_of(number_of(entry, entry.at(0), -1))] =
+                &entry.data;
+        else
+            has_unknown = true; /* such as a value that a closed enum lacks */
+    }
+    visit(value_of(KRC_VALUE_MAP));
+    for (const auto &[key, entry] : entries) {
+        visit(value_of(KRC_VALUE_FIELD, key));
+        item({*field.message, *entry, n.depth}, field.message->fields[1], -1);
+    }
+    visit(value_of(KRC_VALUE_END_MAP));
+}
+
+void Walk::field(const Node &n, const Field &field)
+{
+    if (!field.descriptor->is_repeated())
+        return item(n, field, -1);
+    if (field.descriptor->is_map())
+        return map(n, field);
+    visit(value_of(KRC_VALUE_LIST));
+    for (int i = 0, count = n.r->FieldSize(n.data, field.descriptor); i < count; i++)
+        item(n, field, i);
+    visit(value_of(KRC_VALUE_END_LIST));
+}
+
+void Walk::record(const Node &n, bool with_defaults, const std::string *type_url)
+{
+    visit({KRC_VALUE_RECORD, 0, {.name = n.type.descriptor->full_name().c_str()}});
+    if (type_url != nullptr) {
+        visit(value_of(KRC_VALUE_FIELD, "@type"));
+        visit(value_of(KRC_VALUE_STRING, *type_url));
+    }
+    if (type_url != nullptr && n.type.form >= Form::WRAPPER && n.type.form <= Form::JSON) {
+        visit(value_of(KRC_VALUE_FIELD, "value"));
+        message(n);
+    } else {
+        for (const Field &each : n.type.fields)
+            if ((with_defaults && !each.descriptor->has_presence()) || n.has(each.descriptor)) {
+                visit(value_of(KRC_VALUE_FIELD, each.name));
+                field(n, each);
+            }
+    }
+    visit(value_of(KRC_VALUE_END_RECORD));
+}
+
+void Walk::any(const Node &n)
+{
+    std::string url = n.text(0), bytes = n.text(1);
+    if (url.empty() && bytes.empty())
+        return record(n, false);
+    const krc_proto_message *type = n.type.pool->named(url.substr(url.rfind('/') + 1));
+    if (type == nullptr)
+        throw Failure{"an Any holds \"" + url + "\", which the schema does not import"};
+    Node inner = parse(*type, bytes, n.depth + ANY_DEPTH);
+    has_unknown |= !inner.r->GetUnknownFields(inner.data).empty();
+    record(inner, false, &url);
+}
+
+void Walk::canonical(const Node &n)
+{
+    switch (n.type.form) {
+    case Form::TIMESTAMP:
+    case Form::DURATION:
+    case Form::MASK:
+        return visit(value_of(KRC_VALUE_STRING, canonical_text(n)));
+    case Form::ANY:
+        return any(n);
+    case Form::WRAPPER:
+    case Form::JSON: /* the only field, or the one that is set */
+        for (const Field &each : n.type.fields)
+            if (n.type.fields.size() == 1 || n.has(each.descriptor))
+                return field(n, each);
+        return visit(value_of(KRC_VALUE_NULL));
+    default:
+        return record(n, false);
+    }
+}
+
+void Walk::typed(const Node &n)
+{
+    switch (n.type.form) {
+    case Form::WRAPPER:
+        return field(n, n.type.fields[0]);
+    case Form::TIMESTAMP:
+        return visit(timestamp_of(n));
+    case Form::DATE:
+        return visit(date_of(n));
+    case Form::TIME:
+        return visit(time_of(n));
+    case Form::DECIMAL: {
+        std::string unscaled = n.has(n.at(0)) ? n.text(0) : std::string(1, '\0');
+        n.require(!unscaled.empty() && unscaled.size() <= KRC_DECIMAL_BYTES_MAX &&
+                  n.int32(2) >= -KRC_DECIMAL_SCALE_MAX && n.int32(2) <= KRC_DECIMAL_SCALE_MAX);
+        return visit(value_of(KRC_VALUE_DECIMAL, unscaled, n.int32(2)));
+    }
+    default:
+        return record(n, true);
+    }
+}
+
+void Walk::message(const Node &n)
+{
+    if (n.depth > DEPTH_MAX)
+        throw Failure{"messages are nested too deep"};
+    has_unknown |= !n.r->GetUnknownFields(n.data).empty();
+    return is_typed() ? typed(n) : canonical(n);
+}
+
+} // namespace
+
+bool visit_data(const krc_proto_message &message, krc_bytes data, krc_visitor *visitor)
+{
+    alignas(std::max_align_t) char first_block[8192];
+    pb::ArenaOptions options;
+    options.initial_block = first_block;
+    options.initial_block_size = sizeof first_block;
+    options.block_alloc = allocate_block;
+    options.block_dealloc = [](void *block, size_t) { ::operator delete(block); };
+    arena_bytes_left = 2 * krc_decoded_max(data.len);
+    pb::Arena arena(options);
+    Walk walk{visitor, arena};
+    walk.message(walk.parse(message, {reinterpret_cast<const char *>(data.data), data.len}, 0));
+    return walk.has_unknown;
+}

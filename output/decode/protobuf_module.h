@@ -1,0 +1,44 @@
+/*
+ * The interface of krc-protobuf.so, which wraps Google's libprotobuf (output/decode/protobuf/).  It is
+ * C++, so libkrc loads it on first use.  It calls libkrc only through the pointers that it is given.
+ */
+#ifndef KRC_OUTPUT_DECODE_PROTOBUF_MODULE_H
+#define KRC_OUTPUT_DECODE_PROTOBUF_MODULE_H
+
+#include "output/decode/type.h"
+#include "output/decode/visitor.h"
+
+/* The name of the table.  Raise its number when this header or the two above change. */
+#define KRC_PROTOBUF_SYMBOL "krc_protobuf_1"
+
+struct krc_proto_pool;    /* a file and its imports; it owns their messages */
+struct krc_proto_message; /* a type of message */
+
+typedef struct krc_type *krc_nest_fn(struct krc_types *types, struct krc_type *type,
+                                     enum krc_type_kind kind, size_t count, int depth);
+
+/* A failure fills in only the message of the error, which is not safe to print yet.
+ * KRC_E_CORRUPT: the schema or the data is not valid. */
+struct krc_protobuf_ops {
+    /* Both create `*pool` if it is NULL; the file that was added last is the pool's own.  `add` takes
+     * a registry's text, after its references; `load` a .proto file or a descriptor set. */
+    int (*add)(struct krc_proto_pool **pool, const char *name, const char *text, krc_error *error);
+    int (*load)(struct krc_proto_pool **pool, const char *path, krc_error *error);
+    void (*free)(struct krc_proto_pool *pool);
+
+    /* The rest is for any thread.  All of the pool's definitions, without comments. */
+    struct krc_bytes (*definitions)(const struct krc_proto_pool *pool);
+
+    /* A message in another one, or (NULL) in the pool's own file; one by its full name.  NULL: none. */
+    const struct krc_proto_message *(*nested)(const struct krc_proto_pool *pool,
+                                              const struct krc_proto_message *outer, int index);
+    const struct krc_proto_message *(*named)(const struct krc_proto_pool *pool, const char *name);
+
+    /* 1: the data has fields that the schema lacks, which are left out; else 0. */
+    int (*decode)(const struct krc_proto_message *message, struct krc_bytes data,
+                  struct krc_visitor *visitor, krc_error *error);
+    void (*describe)(const struct krc_proto_message *message, krc_nest_fn *nest,
+                     struct krc_types *types, struct krc_type *type);
+};
+
+#endif
