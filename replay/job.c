@@ -33,21 +33,54 @@ void krc_job_close(struct krc_replay_job *job)
 
 /* ---- Ending partitions ----------------------------------------------------------------------- */
 
-void krc_job_end(struct krc_replay_job *job, struct krc_partition_writer *writer, int rc,
-                 krc_error *error)
+/* KRC_E_FENCED: the caller must truncate the partition's output. */
+static int end_writer(struct krc_replay_job *job, struct krc_partition_writer *writer, int rc,
+                      krc_error *error)
 {
     rc = krc_writer_finish(writer, rc, error);
     job->writers[writer->at] = job->writers[--job->count];
     job->writers[writer->at]->at = writer->at;
     job->run->writers--;
     krc_writer_close(writer);
-    if (rc == KRC_E_FENCED) { /* no failure: another member goes on from the committed offset */
+    if (rc == KRC_E_FENCED) /* no failure: another member goes on from the committed offset */
         krc_run_event(job->run, KRC_EVENT_FENCED, &writer->place, 0, 0, "%s", error->message);
-        rc = krc_pending_cut(job->run, &writer->place, error);
-    }
-    free(writer);
-    if (rc < 0)
+    else if (rc < 0)
         krc_run_fail(job->run, rc, error);
+    free(writer);
+    return rc;
+}
+
+void krc_job_end(struct krc_replay_job *job, struct krc_partition_writer *writer, int rc,
+                 krc_error *error)
+{
+    struct krc_topic_partition place = writer->place;
+    if (end_writer(job, writer, rc, error) == KRC_E_FENCED &&
+        (rc = krc_pending_cut(job->run, &place, error)) < 0)
+        krc_run_fail(job->run, rc, error);
+}
+
+static int stop_at_pending(void *arg, const struct krc_pending *pending)
+{
+    (void)arg, (void)pending;
+    return 1;
+}
+
+/* A commit that is still pending has ended the run.  The walk would publish its files, so it is then
+ * left to the next run. */
+void krc_job_end_lost(struct krc_replay_job *job)
+{
+    krc_error error;
+    while (job->count > 0)
+        end_writer(job, job->writers[job->count - 1],
+                   krc_fail(&error, KRC_E_FENCED,
+                            "the group has assigned it to another member, which writes what is "
+                            "not committed here"),
+                   &error);
+    int rc = krc_store_each_pending(job->run->output.db, stop_at_pending, NULL, &error);
+    if (rc == 0)
+        rc = krc_pending_cut(job->run, NULL, &error);
+    if (rc < 0)
+        krc_run_fail(job->run, rc, &error);
 }
 
 void krc_job_end_done(struct krc_replay_job *job)

@@ -51,6 +51,9 @@ void krc_job_end(struct krc_replay_job *job, struct krc_partition_writer *writer
 void krc_job_end_soon(struct krc_replay_job *job, struct krc_partition_writer *writer);
 void krc_job_end_done(struct krc_replay_job *job);
 
+/* A member loses all its partitions at once: ends them, and walks the output only once. */
+void krc_job_end_lost(struct krc_replay_job *job);
+
 /* Whether no more writers should share a commit with these. */
 bool krc_job_fills_commit(const struct krc_replay_job *job,
                           struct krc_partition_writer *const *writers, size_t count);

@@ -21,7 +21,10 @@ static const char tables[] =
     "CREATE TABLE IF NOT EXISTS pending_histories AS SELECT * FROM histories LIMIT 0;\n"
     "CREATE TABLE IF NOT EXISTS pending_sinks AS SELECT * FROM sinks LIMIT 0;\n"
     /* accounts of earlier assignments */
-    "CREATE TABLE IF NOT EXISTS stretches AS SELECT * FROM histories LIMIT 0;\n";
+    "CREATE TABLE IF NOT EXISTS stretches AS SELECT * FROM histories LIMIT 0;\n"
+    /* Their keys begin with the group, which the statements below do not name. */
+    "CREATE INDEX IF NOT EXISTS offsets_by_partition ON offsets (topic, partition);\n"
+    "CREATE INDEX IF NOT EXISTS histories_by_partition ON histories (topic, partition);\n";
 
 #define OF_PARTITION " WHERE topic = ?1 AND partition = ?2"
 #define SAVE(table) "INSERT INTO pending_" table " SELECT * FROM " table OF_PARTITION

@@ -76,14 +76,10 @@ static void release(struct krc_replay_job *job, const struct krc_owned_partition
     int32_t partition = owned->partition;
     struct krc_partition_writer *writer = writer_of(job, owned);
     krc_error error;
-    if (writer != NULL)
-        krc_job_end(job, writer,
-                    owned->phase == KRC_PARTITION_LOST
-                        ? krc_fail(&error, KRC_E_FENCED,
-                                   "the group has assigned it to another member, which writes what "
-                                   "is not committed here")
-                        : KRC_OK,
-                    &error);
+    if (writer != NULL && owned->phase == KRC_PARTITION_LOST)
+        krc_job_end_lost(job);
+    else if (writer != NULL)
+        krc_job_end(job, writer, KRC_OK, &error);
     struct krc_owned_partition *still = krc_member_find(member, topic, partition);
     if (still != NULL && still->phase != KRC_PARTITION_ASSIGNED)
         krc_member_release(still);
