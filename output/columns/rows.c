@@ -50,7 +50,7 @@ int krc_census_add(struct krc_census *c, struct krc_decoder *decoder,
 {
     enum { SCHEMAS_MAX = 1024 }; /* further ones add no columns */
     for (enum krc_record_field which = KRC_RECORD_KEY; which <= KRC_RECORD_VALUE; which++) {
-        struct krc_schema schema;
+        struct krc_writer_schema schema;
         size_t i = c->count[which];
         int found = krc_decoder_find_schema(decoder, which, place, record, &schema, error);
         KRC_TRY(found);
@@ -108,7 +108,7 @@ static int choose_types(struct krc_rows *r, const struct krc_census *census,
     if (memo->len > 0)
         KRC_TRY(recall(&r->types, fields, (const char *)memo->data, error));
     for (enum krc_record_field which = KRC_RECORD_KEY; which <= KRC_RECORD_VALUE; which++) {
-        struct krc_schema schema;
+        struct krc_writer_schema schema;
         if (!krc_decoder_decodes(r->decoder, which, &schema))
             fields[which] = (struct krc_type){fields[which].name, .kind = KRC_TYPE_BYTES};
         else if (schema.self != NULL)

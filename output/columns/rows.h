@@ -9,7 +9,7 @@
 /* The schemas that records name, for keys and for values.  Begins all zero. */
 struct krc_census {
     struct krc_schema_count {
-        struct krc_schema schema;
+        struct krc_writer_schema schema;
         int64_t records;
     } *seen[2];
     size_t count[2];

@@ -13,7 +13,7 @@ void krc_decode_avro(struct krc_decoding *d, const struct krc_avro_type *type, i
 /* Confluent's serializers write a value of the type "bytes" without its length. */
 void krc_decode_confluent_avro(struct krc_decoding *d, const struct krc_avro_type *type);
 
-/* For a struct krc_schema, whose `self` is a struct krc_avro_type. */
+/* For a struct krc_writer_schema, whose `self` is a struct krc_avro_type. */
 void krc_describe_avro(const void *avro, struct krc_types *types, struct krc_type *type);
 
 extern const char *const krc_avro_duration_fields[3];

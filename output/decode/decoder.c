@@ -372,7 +372,7 @@ bool krc_decoder_has_schemas(const struct krc_decoder *d)
 }
 
 bool krc_decoder_decodes(const struct krc_decoder *d, enum krc_record_field which,
-                         struct krc_schema *schema)
+                         struct krc_writer_schema *schema)
 {
     if (d == NULL)
         return false;
@@ -393,7 +393,7 @@ static void explain(krc_error *error, const struct rule *rule,
 
 int krc_decoder_find_schema(struct krc_decoder *d, enum krc_record_field which,
                             const struct krc_topic_partition *place,
-                            const struct krc_record *record, struct krc_schema *schema,
+                            const struct krc_record *record, struct krc_writer_schema *schema,
                             krc_error *error)
 {
     const struct rule *rule = which == KRC_RECORD_KEY ? &d->key : &d->value;
@@ -406,7 +406,7 @@ int krc_decoder_find_schema(struct krc_decoder *d, enum krc_record_field which,
                      record,
                      place->topic,
                      .frame.id = -1};
-    *schema = (struct krc_schema){rule->row->find(&t), rule->row->describe};
+    *schema = (struct krc_writer_schema){rule->row->find(&t), rule->row->describe};
     if (t.frame.is_compressed)
         krc_buffer_free(&t.inflated);
     if (t.d.rc >= 0 || t.d.rc == KRC_E_CORRUPT)

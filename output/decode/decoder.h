@@ -38,12 +38,12 @@ enum krc_record_field { KRC_RECORD_KEY, KRC_RECORD_VALUE };
 /* Whether the field is decoded, and by which schema; its `self` is NULL if each record names its
  * own.  `decoder` may be NULL. */
 bool krc_decoder_decodes(const struct krc_decoder *decoder, enum krc_record_field which,
-                         struct krc_schema *schema);
+                         struct krc_writer_schema *schema);
 
 /* The schema that a record names: 1 found; 0 none.  `error` is not NULL. */
 int krc_decoder_find_schema(struct krc_decoder *decoder, enum krc_record_field which,
                             const struct krc_topic_partition *place,
-                            const struct krc_record *record, struct krc_schema *schema,
+                            const struct krc_record *record, struct krc_writer_schema *schema,
                             krc_error *error) KRC_MUST_USE;
 
 /* Begins all zero, and is reused. */

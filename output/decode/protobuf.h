@@ -29,7 +29,7 @@ const struct krc_proto_message *krc_take_message(struct krc_decoding *d, struct 
 /* Returns whether fields were left out, because the schema lacks them. */
 bool krc_decode_protobuf(struct krc_decoding *d, const struct krc_proto_message *message);
 
-/* For a struct krc_schema, whose `self` is a struct krc_proto_message. */
+/* For a struct krc_writer_schema, whose `self` is a struct krc_proto_message. */
 void krc_describe_protobuf(const void *message, struct krc_types *types, struct krc_type *type);
 
 #endif

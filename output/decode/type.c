@@ -100,7 +100,8 @@ static void widen(struct krc_types *types, struct krc_type *type, const struct k
     }
 }
 
-void krc_type_widen(struct krc_types *types, struct krc_type *type, const struct krc_schema *schema)
+void krc_type_widen(struct krc_types *types, struct krc_type *type,
+                    const struct krc_writer_schema *schema)
 {
     struct krc_types described = {0};
     struct krc_type other = {0};

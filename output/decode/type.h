@@ -9,12 +9,13 @@
 
 /* Stores have these names.  NOTHING: no schema was seen yet.  JSON takes any value, such as one of a
  * recursive type.  A DECIMAL has 38 digits, so that a new precision changes no column. */
-#define KRC_TYPE_KINDS(X)                                                                 \
-    X(NOTHING)                                                                            \
-    X(BOOLEAN)                                                                            \
-    X(INT32)                                                                              \
-    X(INT64) X(UINT64) X(DATE) X(TIME) X(TIMESTAMP) X(LOCAL_TIMESTAMP) X(FLOAT) X(DOUBLE) \
-        X(DECIMAL) X(UUID) X(STRING) X(JSON) X(BYTES) X(LIST) X(MAP) X(RECORD)
+#define KRC_TYPE_KINDS(X)                                                                   \
+    X(NOTHING)                                                                              \
+    X(BOOLEAN)                                                                              \
+    X(INT32)                                                                                \
+    X(INT64)                                                                                \
+    X(UINT64) X(DATE) X(TIME) X(TIMESTAMP) X(LOCAL_TIMESTAMP) X(FLOAT) X(DOUBLE) X(DECIMAL) \
+        X(UUID) X(STRING) X(JSON) X(BYTES) X(LIST) X(MAP) X(RECORD)
 
 enum krc_type_kind {
 #define KRC_TYPE_CONSTANT(kind) KRC_TYPE_##kind,
@@ -47,7 +48,7 @@ struct krc_type *krc_type_nest(struct krc_types *types, struct krc_type *type,
                                enum krc_type_kind kind, size_t count, int depth);
 
 /* A schema, which lives as long as its decoder.  `describe` fills in all of a type but its name. */
-struct krc_schema {
+struct krc_writer_schema {
     const void *self; /* identifies it */
     void (*describe)(const void *self, struct krc_types *types, struct krc_type *type);
 };
@@ -57,7 +58,7 @@ bool krc_is_same_record(const char *name, const char *other);
 
 /* Adds a schema's fields to a type, and widens its numbers.  What conflicts is left out. */
 void krc_type_widen(struct krc_types *types, struct krc_type *type,
-                    const struct krc_schema *schema);
+                    const struct krc_writer_schema *schema);
 
 /* As JSON, for a store.  KRC_E_CORRUPT: the text is not valid. */
 int krc_type_print(const struct krc_type *type, struct krc_buffer *text,

@@ -11,7 +11,7 @@ enum { UNSET = -1 };
 static const struct {
     enum krc_pq_type physical;
     int converted, logical;
-} kinds[] = {
+} annotations[] = {
     [KRC_TYPE_NOTHING] = {KRC_PQ_INT32, UNSET, 11},
     [KRC_TYPE_BOOLEAN] = {KRC_PQ_BOOLEAN, UNSET, UNSET},
     [KRC_TYPE_INT32] = {KRC_PQ_INT32, UNSET, UNSET},
@@ -36,7 +36,7 @@ static const struct {
 enum krc_pq_type krc_pq_type_of(const struct krc_column *leaf)
 {
     bool is_millis = leaf->type.kind == KRC_TYPE_TIME && leaf->type.scale == 3;
-    return is_millis ? KRC_PQ_INT32 : kinds[leaf->type.kind].physical;
+    return is_millis ? KRC_PQ_INT32 : annotations[leaf->type.kind].physical;
 }
 
 size_t krc_pq_bound_size(const struct krc_column *leaf)
@@ -58,7 +58,7 @@ static const char *group_in(const struct krc_column *c)
 static void put_annotations(struct krc_thrift *t, const struct krc_type *type)
 {
     enum { MILLIS = 1, MICROS, NANOS };
-    int converted = kinds[type->kind].converted, logical = kinds[type->kind].logical;
+    int converted = annotations[type->kind].converted, logical = annotations[type->kind].logical;
     bool is_time = type->kind >= KRC_TYPE_TIME && type->kind <= KRC_TYPE_LOCAL_TIMESTAMP;
     int unit = is_time ? type->scale / 3 : 0;
     if (logical == UNSET)

@@ -198,4 +198,4 @@ def test_an_installed_command_finds_its_module(tmp_path):
     shutil.copy(f"{KRC}-protobuf.so", tmp_path / "libexec/krc")
     logs = write_log(tmp_path / "logs", [Record(b"\x18\1")])
     assert subprocess.check_output(["krc", "read", "-d", logs, "--decode", ALL],
-                                   env={"PATH": tmp_path / "bin"}) == b'{"a_int32":1}\n'
+                                   env={"PATH": f"{tmp_path}/bin"}) == b'{"a_int32":1}\n'
