@@ -140,7 +140,7 @@ check-format: ## fail if a C file is not formatted
 lint: compile_commands.json ## clang-tidy with the rules of .clang-tidy; ruff, mypy and shellcheck
 	@scripts/lint $(LIB_SRC) $(CMD_SRC)
 	@COMPILER_FLAGS="$(PROTOBUF_FLAGS)" scripts/lint $(PROTOBUF_SRC)
-	@scripts/lint-new -std=c11 -D_GNU_SOURCE -Iinclude -I. $(DEPS_CFLAGS) $(CHECK_CFLAGS)
+	@scripts/lint-new -std=c11 -D_GNU_SOURCE -Iinclude -I. $(DEPS_CFLAGS) $(CHECK_CFLAGS) -isystem $(PYTHON_INCLUDE)
 
 # For editors and clang-tidy.
 compile_commands.json: Makefile $(OPTIONS)/COMPILING $(LIB_SRC) $(CMD_SRC)

@@ -1,4 +1,5 @@
-"""Parquet beside pyarrow, and filters beside a plain read: `make bench-archives`."""
+"""Parquet and Arrow beside pyarrow and confluent-kafka, and filters: `make bench-archives`."""
+import json
 import os
 import shutil
 import sys
@@ -11,9 +12,12 @@ sys.path.insert(0, f"{HERE}/../tests/kafka")
 
 from loaded import Broker, generate  # noqa: E402
 from measure import BUILD, Runs, both, ratio, table  # noqa: E402
+from registry import Registry  # noqa: E402
 
-RECORDS, RUNS = 2_000_000, 5
-KRC, PEERS = f"{BUILD}/krc", ["build/judges/bin/python", "-B", f"{HERE}/parquet_peers.py"]
+RECORDS, ORDERS, RUNS = 2_000_000, 200_000, 5
+KRC = f"{BUILD}/krc"
+PYTHON = ["env", f"PYTHONPATH={BUILD}/python:tests/formats", "build/judges/bin/python", "-B",
+          f"{HERE}/python_ways.py"]
 FILTERS = ["", "--key k000123", "--header trace", "--grep refund", "--grep 556048239312",
            "--latest-per-key"]
 
@@ -22,21 +26,62 @@ def megabytes(directory: str) -> str:
     return f"{sum(path.stat().st_size for path in Path(directory).rglob('*.parquet')) / 1e6:.1f}"
 
 
+def timed(runs: Runs) -> list[float]:
+    """As python_ways.py says; of a replay, the whole process."""
+    return [float(said.split()[0]) for said in runs.said if said] or runs.cpu
+
+
+def record(name: str, /, **fields: object) -> dict[str, object]:
+    return {"type": "record", "name": name,
+            "fields": [{"name": field, "type": type} for field, type in fields.items()]}
+
+
+ORDER = record("Order", order_id="long", placed_at="long",
+               customer=record("Customer", name="string", country="string"),
+               lines={"type": "array", "items": record("Line", item="string", count="int")})
+
+
+def typed_rows(server: str, registry: str, work: str) -> list[list[str]]:
+    def ways(name: str) -> list[list[str]]:
+        return [[*PYTHON, f"{client}_{name}", server, "one"] for client in ("krc", "confluent")]
+
+    def to_parquet(topic: str, type: str) -> list[list[str]]:
+        return [[KRC, "replay", "-b", server, "-t", topic, "--format", "parquet", "--to",
+                 f"{work}/typed", "-r", registry, "--decode", f"value={type}"],
+                [*PYTHON, "confluent_parquet", f"{work}/typed.parquet", server, topic, registry]]
+    jobs = {"into an Arrow table": ways("table"), "record objects": ways("records"),
+            "Avro into Parquet": to_parquet("avro", "avro"),
+            "Protobuf into Parquet":
+                to_parquet("protobuf", "protobuf:tests/data/decode/proto/shop/order.proto")}
+    rows = []
+    for job, commands in jobs.items():
+        ours, theirs = Runs(), Runs()
+        for _ in range(3):
+            shutil.rmtree(f"{work}/typed", ignore_errors=True)
+            ours.run(commands[0], work)
+            theirs.run(commands[1], work)
+        records, = {said.split()[1] for said in ours.said + theirs.said if said}
+        rows.append([job, f"{int(records):,}", both(timed(ours)), both(timed(theirs)),
+                     ratio(timed(theirs), timed(ours))])
+    return rows
+
+
 def parquet_rows(server: str, work: str) -> list[list[str]]:
     def replay(topic: str, to: str, *more: str) -> list[str]:
         return [KRC, "replay", "-b", server, "-t", topic, "--format", "parquet", "--to",
                 f"{work}/{to}", *more]
     commands = {"one": replay("one", "one"),
                 "read": [KRC, "read", "-b", server, "-t", "one", "-e", "-f", ""],
-                "write": [*PEERS, "write", f"{work}/one/one", f"{work}/write/all.parquet"],
+                "write": [*PYTHON, "write_table", f"{work}/one/one", f"{work}/write/all.parquet"],
                 "many": replay("many", "many", "--partition-by", "hour"),
-                "consume": [*PEERS, "consume", server, "one", f"{work}/consume/all.parquet"]}
+                "consume": [*PYTHON, "confluent_parquet", f"{work}/consume/a.parquet", server,
+                            "one"]}
     runs: dict[str, Runs] = defaultdict(Runs)
     for name in [*commands] + ["one", "read", "write"] * (RUNS - 1):
         shutil.rmtree(f"{work}/{name}", ignore_errors=True)
         os.mkdir(f"{work}/{name}")
         runs[name].run(commands[name], work)
-    base = [*map(float, runs["write"].said)]
+    base = timed(runs["write"])
     writing = [a - b for a, b in zip(runs["one"].cpu, runs["read"].cpu, strict=True)]
     return [[label, str(len(cpu)), both(cpu), ratio(cpu, base), megabytes(f"{work}/{name}"),
              f"{max(runs[name].peak):.0f}"] for label, name, cpu in [
@@ -44,7 +89,7 @@ def parquet_rows(server: str, work: str) -> list[list[str]]:
         ("krc's writing: the replay less the read", "one", writing),
         ("the whole replay", "one", runs["one"].cpu),
         ("the same, 1,000 partitions, by hour", "many", runs["many"].cpu),
-        ("confluent-kafka and pyarrow", "consume", [*map(float, runs["consume"].said)])]]
+        ("confluent-kafka and pyarrow", "consume", timed(runs["consume"]))]]
 
 
 def filter_rows(server: str, work: str) -> list[list[str]]:
@@ -57,18 +102,26 @@ def filter_rows(server: str, work: str) -> list[list[str]]:
 
 
 def main() -> None:
-    with tempfile.TemporaryDirectory() as work:
+    with tempfile.TemporaryDirectory() as work, Registry() as registry:
+        registry.add(7, json.dumps(ORDER))
+        Runs().run([*PYTHON, "generate", work, json.dumps(ORDER), str(ORDERS)], work)
         topics = {name: generate(BUILD, f"{work}/{name}", "none", RECORDS, 93, partitions)
                   for name, partitions in (("one", 1), ("many", 1000))}
+        topics |= {name: [f"{work}/{name}-0"] for name in ("avro", "protobuf")}
         with Broker(f"{work}/broker", topics) as broker:
             filters = filter_rows(broker.bootstrap, work)
             parquet = parquet_rows(broker.bootstrap, work)
+            typed = typed_rows(broker.bootstrap, registry.url, work)
     print(f"## Parquet\n\n`make bench-archives`: {RECORDS:,} records of about 107 bytes from a "
           "broker, with zstd's level 1 on one thread. Only krc\nflushes its files and writes page "
           "checksums and indexes. Python's start and imports are not counted.\n")
     print(table(["way", "runs", "CPU s", "× pyarrow", "file MB", "peak MB"], parquet))
     print("## Filters\n\nThe same records, read with `-f ''`, which prints nothing.\n")
     print(table(["filter", "CPU s", "× none", "peak MB"], filters))
+    print("## Tables and typed values\n\nCPU seconds of three runs, beside confluent-kafka with its "
+          "own deserializers and pyarrow. The typed records are orders\nwith a customer and up to "
+          "four lines; the registry is a mock.\n")
+    print(table(["job", "records", "krc", "confluent-kafka", "× krc"], typed))
 
 
 main()

@@ -85,7 +85,7 @@ bench-migrate: $B/measure $(BUILD)/krc $(BROKERS)/$(NEWEST)/classes ## a migrati
 	@BUILD=$(BUILD) BROKERS=$(BROKERS) python3 -B bench/migrate.py
 
 .PHONY: bench-archives
-bench-archives: $B/measure $B/generate $(BUILD)/krc judges $(BROKERS)/$(NEWEST)/classes ## Parquet beside pyarrow, and filters
+bench-archives: $B/measure $B/generate $(PACKAGE)/_lists.abi3.so judges $(BROKERS)/$(NEWEST)/classes ## Parquet, Arrow, typed values and filters
 	@BUILD=$(BUILD) BROKERS=$(BROKERS) python3 -B bench/archives.py
 
 -include $(wildcard $B/*.d)

@@ -902,6 +902,47 @@ typedef struct krc_replay_options {
 KRC_API int krc_replay(const krc_config *config, const krc_replay_options *options,
                        krc_error *error) KRC_MUST_USE;
 
+/* ---- Arrow ----------------------------------------------------------------------------------- */
+
+/*
+ * Collects records in the columns of docs/parquet.md, and hands them out through Arrow's C data
+ * interface.  "decode.key", "decode.value" and "record.filter" apply.  Notes go to the function of
+ * krc_config_set_note.  One thread at a time may use it.  After a failure to decode or to get memory,
+ * all its calls fail.
+ */
+typedef struct krc_arrow krc_arrow;
+struct ArrowSchema;
+struct ArrowArray;
+KRC_API int krc_arrow_new(krc_arrow **arrow, const krc_config *config,
+                          krc_error *error) KRC_MUST_USE;
+KRC_API void krc_arrow_free(krc_arrow *arrow);
+
+/*
+ * If records name their schemas, the columns are those of the batches that are previewed first, as
+ * krc_batch_spans describes them.  Each call below these two fixes the columns; a value that does not
+ * fit them goes to "value_bytes".
+ */
+KRC_API bool krc_arrow_needs_preview(const krc_arrow *arrow);
+KRC_API int krc_arrow_preview(krc_arrow *arrow, const struct krc_batch_info *info,
+                              const uint8_t *data, const struct krc_record_spans *spans,
+                              krc_error *error) KRC_MUST_USE;
+
+/* Adds the records of such a batch. */
+KRC_API int krc_arrow_add(krc_arrow *arrow, const struct krc_batch_info *info, const uint8_t *data,
+                          const struct krc_record_spans *spans, krc_error *error) KRC_MUST_USE;
+
+/* Polls for up to `timeout_ms` (0 or more), and adds the records; it acknowledges none.  1: there are
+ * enough for an array, about 8 MiB; 0: not yet.  Errors and events are those of krc_poll. */
+KRC_API int krc_arrow_fill(krc_arrow *arrow, krc *consumer, int timeout_ms,
+                           krc_error *error) KRC_MUST_USE;
+
+/* The columns, as a struct; and the records that were added since the last call, which are dropped if
+ * `array` is NULL.  The caller releases both, and may keep them after krc_arrow_free. */
+KRC_API int krc_arrow_schema(krc_arrow *arrow, struct ArrowSchema *schema,
+                             krc_error *error) KRC_MUST_USE;
+KRC_API int krc_arrow_take(krc_arrow *arrow, struct ArrowArray *array,
+                           krc_error *error) KRC_MUST_USE;
+
 #ifdef __cplusplus
 }
 #endif

@@ -1,9 +1,7 @@
 /*
- * The one loop over records that is too slow in Python.  All calls of libkrc go through ctypes.
+ * The module, and lists of the keys or values of a batch.
  */
-#define PY_SSIZE_T_CLEAN
-#define Py_LIMITED_API 0x030A0000
-#include <Python.h>
+#include "python/extension.h"
 
 static PyObject *copy_of(const char *data, Py_ssize_t len, const char *span)
 {
@@ -37,7 +35,14 @@ static PyObject *copies(PyObject *Py_UNUSED(module), PyObject *arguments)
 
 PyMODINIT_FUNC PyInit__lists(void)
 {
-    static PyMethodDef methods[] = {{"copies", copies, METH_VARARGS, NULL}, {0}};
-    static PyModuleDef module = {PyModuleDef_HEAD_INIT, .m_name = "_lists", .m_methods = methods};
-    return PyModuleDef_Init(&module);
+    static PyMethodDef methods[] = {{"copies", copies, METH_VARARGS, NULL},
+                                    {"records", records, METH_O, NULL},
+                                    {"arrow_stream", arrow_stream, METH_O, NULL},
+                                    {0}};
+    static PyModuleDef definition = {PyModuleDef_HEAD_INIT, .m_name = "_lists", .m_size = -1,
+                                     .m_methods = methods};
+    PyObject *module = PyModule_Create(&definition);
+    if (module != NULL && add_record_types(module) < 0)
+        Py_CLEAR(module);
+    return module;
 }

@@ -4,13 +4,13 @@
 PACKAGE := $(BUILD)/python/krc
 PYTHON_INCLUDE = $(shell python3 -c 'import sysconfig; print(sysconfig.get_path("include"))')
 
-$(PACKAGE)/_lists.abi3.so: python/lists.c $(wildcard python/krc/*) $(BUILD)/libkrc.so $(BUILD)/krc $(PROTOBUF)
+$(PACKAGE)/_lists.abi3.so: $(wildcard python/*.[ch] python/krc/*) $(BUILD)/libkrc.so $(BUILD)/krc $(PROTOBUF)
 	@rm -rf $(@D) && mkdir -p $(@D) && cp -r python/krc/. $(@D)
 	@strip --strip-unneeded -o $(@D)/$(SONAME) $(BUILD)/libkrc.so
 	@$(if $(PROTOBUF),strip --strip-unneeded -o $(@D)/$(notdir $(PROTOBUF)) $(PROTOBUF))
 	@strip -o $(@D)/_command $(BUILD)/krc
 	$(Q)$(CC) -std=c11 -O2 -s -fPIC -shared $(HARDEN) $(WARN) -Wno-missing-prototypes \
-	    -isystem "$(PYTHON_INCLUDE)" $< -o $@
+	    -fvisibility=hidden -Iinclude -I. -isystem "$(PYTHON_INCLUDE)" $(filter %.c,$^) -o $@
 
 .PHONY: python
 python: $(PACKAGE)/_lists.abi3.so ## the tests of the package for Python, and its types

@@ -18,7 +18,7 @@ static struct krc_column *lay_out(struct krc_column *c, const struct krc_type *t
                                   const char *name, const struct krc_column *parent)
 {
     static const struct krc_type key = {.kind = KRC_TYPE_STRING, .is_required = true};
-    struct krc_column *next = c + 1;
+    struct krc_column *next = c + 1, *member;
     *c = (struct krc_column){*type, parent, .name_len = strlen(name)};
     c->type.name = name;
     c->type.first = c->type.next = NULL;
@@ -35,6 +35,8 @@ static struct krc_column *lay_out(struct krc_column *c, const struct krc_type *t
         for (const struct krc_type *field = type->first; field != NULL; field = field->next)
             next = lay_out(next, field, field->name, c);
     c->span = (size_t)(next - c);
+    KRC_EACH_MEMBER (member, c)
+        c->members++;
     return next;
 }
 

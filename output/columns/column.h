@@ -12,7 +12,8 @@
 struct krc_column {
     struct krc_type type; /* without members */
     const struct krc_column *parent;
-    size_t span;      /* itself and all below it; 1: a leaf */
+    size_t span; /* itself and all below it; 1: a leaf */
+    size_t members;
     uint8_t defined;  /* the definition level at which it is not null */
     uint8_t repeated; /* how many lists and maps are around it */
 

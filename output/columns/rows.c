@@ -253,7 +253,7 @@ int krc_rows_add(struct krc_rows *r, const struct krc_topic_partition *place,
                  const struct krc_record *record, enum krc_timestamp_type type, krc_error *error)
 {
     struct krc_row_run *run = &r->run;
-    bool has_headers = record->header_count > 0;
+    bool has_headers = record->headers.len > 0;
     if (run->topic != place->topic || run->partition != place->partition ||
         run->leader_epoch != record->leader_epoch || run->type != type ||
         run->has_headers != has_headers)

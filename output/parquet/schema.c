@@ -87,10 +87,7 @@ static void put_annotations(struct krc_thrift *t, const struct krc_type *type)
 
 static void put_elements(struct krc_thrift *t, const struct krc_column *c)
 {
-    const struct krc_column *member;
-    int members = 0;
-    KRC_EACH_MEMBER (member, c)
-        members++;
+    int64_t members = (int64_t)c->members;
     krc_thrift_begin(t, KRC_THRIFT_ITEM);
     if (members == 0)
         krc_thrift_i32(t, 1, krc_pq_type_of(c));

@@ -7,6 +7,8 @@
                 use(record.offset, record.value)
             consumer.commit(batch)
 
+read() gives a topic to pyarrow, Polars, pandas or DuckDB.
+
 Admin inspects, resets and migrates consumer groups.
 
 Resets, losses and what keeps krc waiting are warnings of the logger "krc".
@@ -14,9 +16,11 @@ Resets, losses and what keeps krc waiting are warnings of the logger "krc".
 import typing as _typing
 
 from . import errors
-from ._batch import Batch, Record
+from ._batch import Batch
 from ._consumer import Consumer
+from ._lists import Record
 from ._native import lib as _lib
+from ._read import Range, read
 from ._replay import replay
 from ._stats import Stats
 from ._types import (EARLIEST, LATEST, NO_END, PRESENT_END, STORED, Account, Event, EventType,
@@ -26,7 +30,7 @@ from .errors import Error
 __version__: str = _lib.krc_version().decode().split()[0]
 __all__ = ["EARLIEST", "LATEST", "NO_END", "PRESENT_END", "STORED", "Account", "Batch", "Consumer",
            "Error", "Event", "EventType", "LogOffsets", "Position", "Progress", "Record",
-           "ReplayResult", "Sample", "Stats", "errors", "replay", "until_time"]
+           "Range", "ReplayResult", "Sample", "Stats", "errors", "read", "replay", "until_time"]
 __all__ += ["Admin", "AdminProgress", "Change", "ChangeStatus", "Committed", "Group", "Lag",
             "Member", "Migration", "OffsetRange", "Offsets", "Plan", "Transaction",
             "TransactionState", "TransactionSummary", "TransactionalId", "Transactions", "Verdict"]

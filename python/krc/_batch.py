@@ -4,13 +4,13 @@ A batch is copied once, as a whole, out of libkrc's buffers.  Keys and values ar
 copy, so they stay valid for as long as Python keeps them.
 """
 import ctypes
-import itertools
 from array import array
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 
 from . import _native
-from ._calls import address
-from ._lists import copies
+from ._arrow import Builder
+from ._calls import address, call
+from ._lists import Record, copies, records
 from ._native import lib
 
 # A struct krc_record_spans as numbers: where each field is, and how many there are.
@@ -23,10 +23,11 @@ class Batch:
     """Records of one partition.  Iterate over them, or, faster, take a list of each field."""
 
     __slots__ = ("topic", "partition", "leader_epoch", "next_offset", "timestamp_type", "_rows",
-                 "_bytes", "_data")
+                 "_bytes", "_data", "_info", "_builder")
 
-    def __init__(self, pointer: ctypes.c_void_p) -> None:
-        info = _native.BatchInfo()
+    def __init__(self, pointer: ctypes.c_void_p, builder: Builder) -> None:
+        self._builder = builder
+        self._info = info = _native.BatchInfo()
         lib.krc_batch_info(pointer, info)
         self.topic: str = info.topic.decode()
         self.partition: int = info.partition
@@ -42,7 +43,7 @@ class Batch:
         return len(self._rows) // ROW
 
     def __iter__(self) -> Iterator["Record"]:
-        return map(Record, itertools.repeat(self), range(0, len(self._rows), ROW))
+        return records(self)
 
     def __getitem__(self, index: int) -> "Record":
         return Record(self, range(len(self))[index] * ROW)
@@ -76,59 +77,19 @@ class Batch:
         return [None if start < 0 else data[start:end]
                 for start, end in zip(rows[field::ROW], rows[field + 1::ROW])]
 
-    def _view(self, at: int) -> memoryview | None:
-        start = self._rows[at]
-        return None if start < 0 else self._data[start:self._rows[at + 1]]
+    def __arrow_c_stream__(self, requested_schema: object = None) -> object:
+        """For pyarrow.table() and the like.  All batches of a consumer have the same columns, which
+        the first one that is used in this way decides."""
+        self._pass_to(lib.krc_arrow_preview, self._builder)
+        return self._builder.stream(lambda: self._pass_to(lib.krc_arrow_add, self._builder))
 
+    def _pass_to(self, function: Callable[..., int], builder: Builder) -> None:
+        with builder.lock:
+            self._info.topic = self.topic.encode()  # the consumer's own copy may be gone
+            call(function, builder.pointer, self._info, self._bytes, self._rows.buffer_info()[0])
 
-class Record:
-    """A record.  A null key or value is None.  A view keeps its whole batch in memory; bytes(view)
-    is a copy that does not."""
-
-    __slots__ = ("batch", "_row")
-
-    def __init__(self, batch: Batch, row: int) -> None:
-        self.batch = batch
-        self._row = row
-
-    def __repr__(self) -> str:
-        return f"<krc.Record {self.topic}-{self.partition} at offset {self.offset}>"
-
-    @property
-    def topic(self) -> str:
-        return self.batch.topic
-
-    @property
-    def partition(self) -> int:
-        return self.batch.partition
-
-    @property
-    def offset(self) -> int:
-        return self.batch._rows[self._row + OFFSET]
-
-    @property
-    def next_offset(self) -> int:
-        """The offset to commit when this record is processed."""
-        is_last = self._row + ROW == len(self.batch._rows)
-        return self.batch.next_offset if is_last else self.offset + 1
-
-    @property
-    def timestamp_ms(self) -> int:
-        """Since 1970 UTC; -1 in formats without timestamps."""
-        return self.batch._rows[self._row + TIMESTAMP]
-
-    @property
-    def key(self) -> memoryview | None:
-        return self.batch._view(self._row + KEY)
-
-    @property
-    def value(self) -> memoryview | None:
-        return self.batch._view(self._row + VALUE)
-
-    @property
-    def headers(self) -> list[tuple[str, bytes | None]]:
-        """In their order; names may repeat.  Invalid UTF-8 in a name becomes surrogate escapes."""
-        encoded = bytes(self.batch._view(self._row + HEADERS) or b"")
+    def _headers(self, row: int) -> list[tuple[str, bytes | None]]:
+        encoded = self._bytes[self._rows[row + HEADERS]:self._rows[row + HEADERS + 1]]
         rest, header, headers = _native.Bytes(address(encoded), len(encoded)), _native.Header(), []
         while lib.krc_header_next(rest, header):
             name = ctypes.string_at(header.key.data, header.key.len)

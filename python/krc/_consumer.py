@@ -13,10 +13,12 @@ from collections.abc import AsyncIterator, Callable, Iterator, Mapping
 from dataclasses import replace
 
 from . import _native, errors
-from ._batch import Batch, Record
+from ._arrow import Builder
+from ._batch import Batch
 from ._calls import (Config, Path, Properties, call, exception_of, integer, logged_event,
                      partition_of, text, texts, values_of, whole)
 from ._handle import Handle, exclusive
+from ._lists import Record
 from ._native import lib
 from ._stats import Stats
 from ._types import EARLIEST, NO_END, STORED, Event, LogOffsets, Position
@@ -60,6 +62,7 @@ class Consumer(Handle):
         self._is_waiting = False
         super().__init__(Config(properties, config_file, stats._pointer if stats else None),
                          lib.krc_open, lib.krc_close)
+        self._builder = Builder(self._config)
 
     def close(self) -> None:
         """Leaves the group, and commits nothing.  Batches stay valid.  A poll that waits returns
@@ -261,7 +264,7 @@ class Consumer(Handle):
             return logged_event(self._event)
         if not self._batch or not self._handle or self._returned_by:
             return None
-        batch = Batch(self._batch)
+        batch = Batch(self._batch, self._builder)
         self._returned_by = poll
         return batch
 

@@ -145,6 +145,14 @@ FUNCTIONS: dict[str, tuple[Any, ...]] = {  # the result, then the parameters
     "krc_position": (c_int, *PARTITION, POINTER(Position)),
     "krc_event_next": (c_int, P, POINTER(Event)),
     "krc_replay_filtered": (c_int64, POINTER(ReplayResult)),
+    "krc_arrow_new": (c_int, POINTER(P), P, ERROR),
+    "krc_arrow_free": (None, P),
+    "krc_arrow_needs_preview": (c_bool, P),
+    "krc_arrow_preview": (c_int, P, POINTER(BatchInfo), P, P, ERROR),
+    "krc_arrow_add": (c_int, P, POINTER(BatchInfo), P, P, ERROR),
+    "krc_arrow_fill": (c_int, P, P, c_int, ERROR),
+    "krc_arrow_schema": (c_int, P, P, ERROR),
+    "krc_arrow_take": (c_int, P, P, ERROR),
     "krc_replay": (c_int, P, POINTER(ReplayOptions), ERROR),
 }
 

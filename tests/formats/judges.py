@@ -8,6 +8,7 @@ import polars
 import pyarrow
 import pyarrow.parquet
 
+from krc import read
 from logs import krc
 
 
@@ -86,3 +87,17 @@ def assert_same(expected, got):
     assert len(got) == len(expected) > 0, (len(got), len(expected))
     for one, other in zip(ordered(expected), ordered(got), strict=True):
         assert one == other, f"{str(one)[:500]}\n{str(other)[:500]}"
+
+
+def assert_same_as_arrow(file, logs, flags):
+    """krc.read has the columns and the values of a replay with these flags."""
+    flags = dict(zip(flags[::2], flags[1::2], strict=True))
+    field, _, type = flags["--decode"].rpartition("=")
+    records = read({"log.dirs": logs, "decode.value": type, "decode.key": "bytes" if field else type,
+                    "schema.registry.url": flags.get("--registry", "")}, "t")
+    table, stored = pyarrow.table(records), pyarrow.parquet.ParquetFile(file).read()
+    table.validate(full=True)
+    assert table.schema == stored.schema, table.schema
+    assert str(table.to_pylist()) == str(stored.to_pylist())  # as text, because of NaN
+    assert len(polars.DataFrame(records)) == len(table)
+    assert len(connect().sql("FROM records").fetchall()) == len(table)

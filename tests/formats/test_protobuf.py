@@ -11,7 +11,7 @@ import pytest
 from confluent_kafka.schema_registry.common import protobuf as confluent
 from google.protobuf import descriptor_pb2, descriptor_pool, message_factory
 
-from judges import by_duckdb, by_pyarrow, java_rows, parquet_files
+from judges import assert_same_as_arrow, by_duckdb, by_pyarrow, java_rows, parquet_files
 from logs import KRC, Record, krc, write_log
 from messages import DESCRIPTOR_SET, PROTO, All, Order, canonical, fill
 
@@ -78,6 +78,7 @@ def test_damaged_messages_are_decoded_or_kept(tmp_path, samples):
 
 def test_columns(tmp_path, samples):
     files = to_parquet(tmp_path, [message.SerializeToString() for message in samples], ALL)
+    assert_same_as_arrow(files[0], tmp_path / "logs", ["--decode", f"value={ALL}"])
     for row, message in zip(by_duckdb(files), samples, strict=True):
         value = row["value"]
         for name in "a_int64", "a_uint64", "a_uint32", "a_string", "a_bytes", "a_bool", "numbers":

@@ -14,7 +14,9 @@ import fastavro
 import pyarrow.parquet
 import pytest
 
-from judges import by_duckdb, by_polars, by_pyarrow, java_rows, parquet_files
+from krc import read
+from judges import (assert_same_as_arrow, by_duckdb, by_polars, by_pyarrow, java_rows,
+                    parquet_files)
 from logs import Record, contents, krc, write_log
 
 
@@ -60,7 +62,10 @@ def array(items):
 def replay(work, values, *flags, to="out", per_batch=50):
     write_log(work / "logs", [Record(value) for value in values], per_batch=per_batch)
     krc("replay", "-d", work / "logs", "--to", work / to, "--format", "parquet", *flags)
-    return parquet_files(work / to)
+    files = parquet_files(work / to)
+    if len(files) == 1 and "--until" not in flags:
+        assert_same_as_arrow(files[0], work / "logs", flags)
+    return files
 
 
 def test_logical_types(tmp_path, avro):
@@ -186,3 +191,12 @@ def test_types_without_a_schema(tmp_path, type, data, value):
     for judge in by_pyarrow, by_duckdb:
         assert [(r["value"], r["value_bytes"], bool(r["value_error"])) for r in judge(files)] == [
             (value, None, False), (None, None, False), (None, b"\xff", True)]
+
+
+def test_a_stream_has_the_columns_of_both_ends(tmp_path, avro):
+    first, middle, last = (framed(record("R", **{name: "int"}), {name: 1}) for name in "abc")
+    write_log(tmp_path, [*map(Record, [first] * 2000 + [middle] + [last] * 2000)])
+    table = pyarrow.table(read({"log.dirs": tmp_path, "decode.value": "avro",
+                                "schema.registry.url": avro[-1]}, "t"))
+    assert table["value"][1999:2002].to_pylist() == [{"a": 1, "c": None}, None, {"a": None, "c": 1}]
+    assert table["value_bytes"].drop_null().to_pylist() == [middle]

@@ -1,0 +1,203 @@
+/*
+ * krc_arrow: collects records as rows (output/columns/), and hands them out as Arrow arrays.
+ */
+#include <stdio.h>
+
+#include "base/clock.h"
+#include "consumer/config/config.h"
+#include "output/arrow/export.h"
+#include "output/columns/rows.h"
+#include "output/selection.h"
+
+enum { ARRAY_BYTES = 8 << 20 };
+
+struct krc_arrow {
+    krc_config *config;
+    struct krc_store *store; /* of schemas; NULL: none */
+    struct krc_decoder *decoder;
+    struct krc_selection *selection;
+    struct krc_census census;
+    struct krc_rows rows; /* without columns until they are fixed */
+    krc_error failure;    /* that has left a row incomplete */
+};
+
+static void pass_note(void *arg, const char *topic, const char *text)
+{
+    const krc_config *config = arg;
+    struct krc_event event = {KRC_EVENT_NOTE, topic, .partition = -1, .from = -1, .to = -1};
+    snprintf(event.message, sizeof event.message, "%s", text);
+    if (config->note != NULL)
+        config->note(config->note_arg, &event);
+}
+
+static int open_builder(krc_arrow *a, const krc_config *config, krc_error *error)
+{
+    if (a == NULL || (a->config = krc_config_copy(config)) == NULL)
+        return krc_fail_nomem(error, sizeof *a);
+    struct krc_decoder_owner owner = {a->config, pass_note, NULL, a->config};
+    KRC_TRY(krc_selection_new(&a->selection, config, error));
+    KRC_TRY(krc_decoder_open(&a->decoder, &owner, error));
+    if (krc_decoder_has_schemas(a->decoder) && config->store_file[0] != '\0')
+        KRC_TRY(krc_store_open_as_it_is(&a->store, config->store_file, KRC_STORE_CREATE,
+                                        &a->config->interrupt, error));
+    return krc_decoder_use_store(a->decoder, a->store, error);
+}
+
+int krc_arrow_new(krc_arrow **arrow, const krc_config *config, krc_error *error)
+{
+    krc_error why = {0};
+    int rc = open_builder(*arrow = calloc(1, sizeof **arrow), config, &why);
+    if (rc < 0) {
+        krc_arrow_free(*arrow);
+        *arrow = NULL;
+    }
+    return krc_return(rc, &why, error);
+}
+
+void krc_arrow_free(krc_arrow *a)
+{
+    if (a == NULL)
+        return;
+    krc_decoder_report(a->decoder);
+    krc_rows_close(&a->rows);
+    krc_census_clear(&a->census);
+    krc_decoder_close(a->decoder);
+    krc_store_close(a->store);
+    krc_selection_free(a->selection);
+    krc_config_free(a->config);
+    free(a);
+}
+
+/* Keeps the first failure, which all later calls return. */
+static int keep_failure(krc_arrow *a, int rc, const krc_error *why, krc_error *error)
+{
+    if (rc < 0)
+        a->failure = *why;
+    return krc_return(a->failure.code, &a->failure, error);
+}
+
+static int fix_columns(krc_arrow *a, krc_error *error)
+{
+    struct krc_buffer memo = {0};
+    krc_error why;
+    int rc = KRC_OK;
+    if (a->rows.columns == NULL && a->failure.code == KRC_OK)
+        rc = krc_rows_open(&a->rows, a->decoder, &a->census, &memo, &why);
+    krc_buffer_free(&memo);
+    return keep_failure(a, rc, &why, error);
+}
+
+/* ---- Adding ---------------------------------------------------------------------------------- */
+
+/* Until the columns are fixed, it only counts the record's schemas. */
+static int take_record(krc_arrow *a, const struct krc_batch_info *info,
+                       const struct krc_record *record, krc_error *error)
+{
+    struct krc_topic_partition place = {.topic = info->topic, .partition = info->partition};
+    if (a->selection != NULL && !krc_is_selected(a->selection, record))
+        return KRC_OK;
+    return a->rows.columns != NULL
+               ? krc_rows_add(&a->rows, &place, record, info->timestamp_type, error)
+               : krc_census_add(&a->census, a->decoder, &place, record, error);
+}
+
+static struct krc_bytes bytes_in(const uint8_t *data, struct krc_span span)
+{
+    if (span.start < 0)
+        return (struct krc_bytes){0};
+    return (struct krc_bytes){data + span.start, (size_t)(span.end - span.start)};
+}
+
+static int take_spans(krc_arrow *a, const struct krc_batch_info *info, const uint8_t *data,
+                      const struct krc_record_spans *spans, krc_error *error)
+{
+    krc_error why;
+    int rc = KRC_OK;
+    for (const struct krc_record_spans *s = spans; rc >= 0 && s < spans + info->records; s++) {
+        struct krc_record record = {s->offset,
+                                    s->timestamp_ms,
+                                    info->leader_epoch,
+                                    .key = bytes_in(data, s->key),
+                                    .value = bytes_in(data, s->value),
+                                    .headers = bytes_in(data, s->headers)};
+        rc = take_record(a, info, &record, &why);
+    }
+    return keep_failure(a, rc, &why, error);
+}
+
+bool krc_arrow_needs_preview(const krc_arrow *a)
+{
+    return a->rows.columns == NULL && krc_decoder_has_schemas(a->decoder);
+}
+
+int krc_arrow_preview(krc_arrow *a, const struct krc_batch_info *info, const uint8_t *data,
+                      const struct krc_record_spans *spans, krc_error *error)
+{
+    return krc_arrow_needs_preview(a) ? take_spans(a, info, data, spans, error) : KRC_OK;
+}
+
+int krc_arrow_add(krc_arrow *a, const struct krc_batch_info *info, const uint8_t *data,
+                  const struct krc_record_spans *spans, krc_error *error)
+{
+    KRC_TRY(fix_columns(a, error));
+    KRC_TRY(take_spans(a, info, data, spans, error));
+    krc_rows_flush(&a->rows);
+    return KRC_OK;
+}
+
+static int take_batch(krc_arrow *a, krc_batch *batch, krc_error *error)
+{
+    struct krc_batch_info info;
+    struct krc_record record;
+    krc_error why;
+    int rc = KRC_OK;
+    krc_batch_info(batch, &info);
+    while (rc >= 0 && krc_next(batch, &record) == 1)
+        rc = take_record(a, &info, &record, &why);
+    krc_rows_flush(&a->rows);
+    krc_release(batch);
+    return keep_failure(a, rc, &why, error);
+}
+
+static bool is_full(const struct krc_column *row)
+{
+    size_t size = 0;
+    for (size_t i = 0; i < row->span; i++)
+        size += krc_column_size(&row[i]);
+    return size >= ARRAY_BYTES;
+}
+
+int krc_arrow_fill(krc_arrow *a, krc *consumer, int timeout_ms, krc_error *error)
+{
+    int64_t end_ms = krc_monotonic_ms() + timeout_ms, left_ms = timeout_ms;
+    KRC_TRY(fix_columns(a, error));
+    for (; left_ms >= 0 && !is_full(a->rows.columns); left_ms = end_ms - krc_monotonic_ms()) {
+        krc_batch *batch;
+        int rc = krc_poll(consumer, (int)left_ms, &batch);
+        if (rc <= 0)
+            return krc_return(rc, krc_last_error(consumer), error);
+        KRC_TRY(take_batch(a, batch, error));
+    }
+    return is_full(a->rows.columns);
+}
+
+/* ---- Taking ---------------------------------------------------------------------------------- */
+
+int krc_arrow_schema(krc_arrow *a, struct ArrowSchema *schema, krc_error *error)
+{
+    KRC_TRY(fix_columns(a, error));
+    return krc_export_schema(a->rows.columns, schema) ? KRC_OK : krc_fail_nomem(error, 1);
+}
+
+int krc_arrow_take(krc_arrow *a, struct ArrowArray *array, krc_error *error)
+{
+    krc_error why;
+    KRC_TRY(fix_columns(a, error));
+    struct krc_column *row = a->rows.columns;
+    int rc = krc_columns_check(row, &why);
+    if (rc >= 0 && array != NULL && !krc_export_array(row, array))
+        rc = krc_fail(&why, KRC_E_NOMEM, "out of memory for an Arrow array, or it exceeds 2 GiB");
+    for (size_t i = 0; i < row->span; i++)
+        krc_column_clear(&row[i]);
+    return keep_failure(a, rc, &why, error);
+}

@@ -1,0 +1,16 @@
+/*
+ * Columns as Arrow's structs.  Each child owns its memory, because a reader may move it elsewhere.
+ * Both return false if memory has run out; `out` is then released.
+ */
+#ifndef KRC_OUTPUT_ARROW_EXPORT_H
+#define KRC_OUTPUT_ARROW_EXPORT_H
+
+#include "output/arrow/abi.h"
+#include "output/columns/column.h"
+
+bool krc_export_schema(const struct krc_column *row, struct ArrowSchema *out);
+
+/* Takes the bytes out of the leaves, which must be cleared afterwards. */
+bool krc_export_array(struct krc_column *row, struct ArrowArray *out);
+
+#endif

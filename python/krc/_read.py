@@ -1,0 +1,105 @@
+"""A range of records as one table."""
+from collections import Counter
+
+from . import _native, errors
+from ._arrow import Builder
+from ._calls import ROUTINE, Config, Path, Properties, exception_of
+from ._consumer import Consumer
+from ._native import lib
+from ._types import EARLIEST, NO_END, PRESENT_END, STORED, Account, Event, EventType, until_time
+
+SAMPLE = 1000  # records at each end of a partition, whose schemas choose the columns
+FILL_MS = 100  # then Python handles signals
+
+
+def read(properties: Properties, *topics: str, config_file: Path | None = None,
+         start: int = EARLIEST, until: int = PRESENT_END, allow_loss: bool = False) -> "Range":
+    """The committed records of these topics, for pyarrow.table(), polars.DataFrame(),
+    pandas.DataFrame.from_arrow() or a query of DuckDB.  `start` and `until` hold for each partition.
+
+    The properties "decode.key", "decode.value" and "record.filter" apply.  If offsets are lost or
+    skipped, reading fails; with `allow_loss`, that is only logged, and is in Range.accounts.
+    """
+    if not topics:
+        raise errors.InvalidError("read() needs at least one topic")
+    if until == NO_END:
+        raise errors.InvalidError("read() needs an end: to follow a topic, use a Consumer's batches")
+    return Range(properties, config_file, topics, start, until, allow_loss)
+
+
+class Range:
+    """Each use reads the records again, a few megabytes at a time, and commits nothing."""
+
+    def __init__(self, properties: Properties, config_file: Path | None, topics: tuple[str, ...],
+                 start: int, until: int, allow_loss: bool) -> None:
+        self.accounts: dict[tuple[str, int], Account] = {}  # of the last use that reached the end
+        self._start, self._until, self._allow_loss = start, until, allow_loss
+        with Consumer(properties, config_file=config_file) as consumer:
+            self._properties, self._config_file = dict(properties), config_file
+            self._partitions = consumer.partitions(*topics)
+            self._builder = Builder(Config(properties, config_file, None))
+            if lib.krc_arrow_needs_preview(self._builder.pointer):
+                self._sample(consumer)
+
+    def __arrow_c_stream__(self, requested_schema: object = None) -> object:
+        return self._builder.stream(Reading(self).fill)
+
+    def _assign(self, consumer: Consumer) -> None:
+        for topic, partition in self._partitions:
+            consumer.assign(topic, partition, start=self._start, until=self._until)
+
+    def _end(self, consumer: Consumer, topic: str, partition: int) -> int:
+        if self._until < STORED:
+            return consumer.offset_for_time(topic, partition, self._until - until_time(0))
+        end = consumer.log_offsets(topic, partition).last_stable_offset or 0
+        return min(end, self._until) if self._until >= 0 else end
+
+    def _sample(self, consumer: Consumer) -> None:
+        """The newest version of a schema is at the end of a partition."""
+        seen: Counter[tuple[str, int]] = Counter()
+        self._assign(consumer)
+        for batch in consumer:
+            place = batch.topic, batch.partition
+            batch._pass_to(lib.krc_arrow_preview, self._builder)
+            if seen[place] < SAMPLE <= seen[place] + len(batch):
+                if (tail := self._end(consumer, *place) - SAMPLE) > batch.next_offset:
+                    consumer.seek(*place, tail)
+            seen[place] += len(batch)
+
+
+class Reading:
+    """One use of a Range.  It connects late, because some readers only want the columns."""
+
+    def __init__(self, range: Range) -> None:
+        self.range = range
+        self.consumer: Consumer | None = None
+
+    def fill(self) -> bool:
+        if self.consumer is None:
+            self.consumer = Consumer(self.range._properties, config_file=self.range._config_file)
+            self.range._assign(self.consumer)
+        while not self.consumer.ended:
+            if self.poll(self.consumer):
+                return True
+        with self.consumer:
+            self.range.accounts = {place: self.consumer.position(*place).read
+                                   for place in self.range._partitions}
+        for (topic, partition), account in self.range.accounts.items():
+            if missing := account.lost + account.skipped:
+                self.report_loss(f"{topic}-{partition}: {missing} offsets were lost or skipped")
+        return False
+
+    def poll(self, consumer: Consumer) -> bool:
+        """Whether an array is full."""
+        error = _native.Error()
+        code: int = lib.krc_arrow_fill(self.range._builder.pointer, consumer._handle, FILL_MS, error)
+        while isinstance(event := consumer._next(self), Event):
+            if event.type not in (*ROUTINE, EventType.NOTE):
+                self.report_loss(str(event))
+        if code < 0:
+            raise exception_of(error)
+        return code == 1
+
+    def report_loss(self, what: str) -> None:
+        if not self.range._allow_loss:
+            raise errors.IncompleteError(f"{what}; to read the rest, pass allow_loss=True")

@@ -1,0 +1,108 @@
+"""pyarrow, Polars, pandas and DuckDB take krc.read() and a consumer's batches."""
+import doctest
+import os
+import random
+import shutil
+import subprocess
+import sys
+
+import pandas
+import polars
+import pyarrow
+import pytest
+
+import krc
+from judges import assert_same, by_krc_read, connect
+from logs import FIXTURES, Record, write_log
+from test_parquet import some_records
+
+LOGS = FIXTURES / "kafka-4.3.1"
+READERS = {
+    "pyarrow": pyarrow.table,
+    "polars": lambda records: polars.DataFrame(records).to_arrow(),
+    "pandas": lambda records: pyarrow.table(pandas.DataFrame.from_arrow(records)),
+    "duckdb": lambda records: pyarrow.table(connect().sql("FROM records")),
+}
+
+
+def rows(table):
+    table.validate(full=True)
+    times = table["timestamp"].cast(pyarrow.timestamp("ms", "UTC")).cast("int64")
+    return table.set_column(3, "timestamp", times).to_pylist()
+
+
+@pytest.mark.parametrize("reader", READERS)
+def test_a_topic(reader):
+    records = krc.read({"log.dirs": LOGS}, "txns", "compacted")
+    expected = by_krc_read("-d", LOGS, "-t", "txns", "-t", "compacted")
+    for _ in range(2):
+        assert_same(expected, rows(READERS[reader](records)))
+    assert sum(account.delivered for account in records.accounts.values()) == len(expected)
+
+
+def test_several_arrays_and_streams(tmp_path):
+    for partition in range(8):
+        write_log(tmp_path, some_records(random.Random(partition), 2000, 6000), f"t-{partition}")
+    records, expected = krc.read({"log.dirs": tmp_path}, "t"), by_krc_read("-d", tmp_path)
+    streams = [pyarrow.RecordBatchReader.from_stream(records) for _ in range(2)]
+    for arrays in zip(*zip(*streams, strict=True), strict=True):
+        assert len(arrays) > 1 and max(array.nbytes for array in arrays) < 10 << 20
+        assert_same(expected, rows(pyarrow.Table.from_batches(arrays)))
+
+
+def test_batches_outlive_their_consumer():
+    with krc.Consumer({"log.dirs": LOGS}) as consumer:
+        consumer.subscribe("txns")
+        batches = [*consumer]
+    del consumer
+    assert_same(by_krc_read("-d", LOGS, "-t", "txns"),
+                rows(pyarrow.concat_tables(map(pyarrow.table, batches))))
+
+
+@pytest.mark.parametrize("reader", READERS)
+def test_a_part(reader):
+    records = krc.read({"log.dirs": LOGS, "record.filter": "key=k31"}, "txns", start=5, until=160)
+    assert_same(by_krc_read("-d", LOGS, "-t", "txns", "-o", 5, "--until", 160, "--key", "k31"),
+                rows(READERS[reader](records)))
+    assert READERS[reader](krc.read({"log.dirs": LOGS}, "txns", until=0)).shape == (0, 9)
+
+
+@pytest.mark.parametrize("reader", READERS)
+def test_loss_is_never_silent(tmp_path, reader, caplog):
+    shutil.copytree(LOGS / "txns-0", tmp_path / "txns-0")
+    with open(next(tmp_path.rglob("*.log")), "r+b") as log:
+        os.pwrite(log.fileno(), b"XXXX", 15000)
+    with pytest.raises(BaseException, match="CorruptError"):
+        READERS[reader](krc.read({"log.dirs": tmp_path}, "txns", allow_loss=True))
+    skipping = {"log.dirs": tmp_path, "skip.corrupt.batches": True}
+    with pytest.raises(BaseException, match="pass allow_loss=True"):
+        READERS[reader](krc.read(skipping, "txns"))
+    caplog.clear()
+    records = krc.read(skipping, "txns", allow_loss=True)
+    assert len(READERS[reader](records)) == records.accounts["txns", 0].delivered
+    assert records.accounts["txns", 0].skipped > 0 and "txns-0" in caplog.text
+
+
+def test_mistakes_are_raised_at_once():
+    with pytest.raises(krc.errors.NotFoundError):
+        krc.read({"log.dirs": LOGS}, "tnxs")
+    with pytest.raises(krc.errors.InvalidError, match="needs an end"):
+        krc.read({"log.dirs": LOGS}, "txns", until=krc.NO_END)
+    with pytest.raises(krc.errors.InvalidError, match="schema.registry.url"):
+        krc.read({"log.dirs": LOGS, "decode.value": "avro"}, "txns")
+
+
+def test_python_ends_with_an_unfinished_stream(tmp_path):
+    write_log(tmp_path, [Record(bytes(100_000))] * 200, per_batch=5)
+    subprocess.run([sys.executable, "-B", "-c", f"""if True:
+        import duckdb, krc, pyarrow
+        records = krc.read({{"log.dirs": "{tmp_path}"}}, "t")
+        stream = pyarrow.RecordBatchReader.from_stream(records)
+        array, unused = next(stream), records.__arrow_c_stream__()
+        assert duckdb.sql('SELECT "offset" FROM records LIMIT 1').fetchall() == [(0,)]"""],
+        check=True, timeout=60)
+
+
+def test_guide():
+    failed, tried = doctest.testfile("docs/guides/arrow.md", module_relative=False)
+    assert tried and not failed
