@@ -11,6 +11,8 @@ enum { WIDE = 16 }; /* the bytes of a decimal or a UUID */
 size_t krc_utf8_prefix(struct krc_bytes text)
 {
     size_t at = 0;
+    while (at < text.len % 8 && text.data[at] < 0x80)
+        at++;
     for (size_t n = 1; n > 0 && at < text.len; at += n) {
         uint64_t word = UINT64_MAX;
         if (text.len - at >= sizeof word)

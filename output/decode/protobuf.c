@@ -62,8 +62,8 @@ int krc_protobuf_load(krc_error *error)
     pthread_once(&once, find_module);
     if (module_path[0] == '\0')
         return krc_fail(error, KRC_E_UNSUPPORTED,
-                        "cannot decode Protobuf: " MODULE_FILE
-                        " is not installed; " KRC_BUILD_WITH("g++, libprotobuf-dev and libprotoc-dev"));
+                        "cannot decode Protobuf: " MODULE_FILE " is not installed; " KRC_BUILD_WITH(
+                            "g++, libprotobuf-dev and libprotoc-dev"));
     return krc_library_load(&library, error);
 }
 

@@ -39,6 +39,8 @@ static const char *short_name(const char *name)
 
 bool krc_is_same_record(const char *name, const char *other)
 {
+    if (name != NULL && other != NULL && strcmp(name, other) == 0)
+        return true;
     return strcmp(short_name(name), short_name(other)) == 0;
 }
 

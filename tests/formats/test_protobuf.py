@@ -11,7 +11,7 @@ import pytest
 from confluent_kafka.schema_registry.common import protobuf as confluent
 from google.protobuf import descriptor_pb2, descriptor_pool, message_factory
 
-from judges import assert_same_as_arrow, by_duckdb, by_pyarrow, java_rows, parquet_files
+from judges import assert_same_as_arrow, by_duckdb, by_pyarrow, connect, java_rows, parquet_files
 from logs import KRC, Record, krc, write_log
 from messages import DESCRIPTOR_SET, PROTO, All, Order, canonical, fill
 
@@ -89,6 +89,24 @@ def test_columns(tmp_path, samples):
             assert (value[name] is not None) == message.HasField(name)
         for name in "next", "any", "struct":
             assert json.loads(value[name] or "null") == canonical(message).get(name)
+
+
+def test_the_shortcut_agrees_with_libprotobuf(tmp_path):
+    """An unknown field in front leaves the whole message to libprotobuf."""
+    rng, values = random.Random(2), []
+    for _ in range(2000):
+        message = fill(rng, All())
+        for name in "by_text", "by_number", "by_flag", "next", "struct", "any":
+            message.ClearField(name)
+        data = message.SerializeToString()
+        values += [data, data + All(right={"count": 1}).SerializeToString()]
+        for at in rng.choices(range(len(data)), k=4):
+            values.append(data[:at] + rng.randbytes(1) + data[at + 1:])
+    files = to_parquet(tmp_path, values + [b"\xf8\x07\x01" + data for data in values], ALL)
+    rows = connect().execute("SELECT value::VARCHAR FROM read_parquet(?)", [files]).fetchall()
+    assert rows.count((None,)) < len(values)
+    for short, long in zip(rows[:len(values)], rows[len(values):], strict=True):
+        assert short == long
 
 
 def test_logical_columns(tmp_path):

@@ -87,7 +87,7 @@ krc_proto_message *krc_proto_pool::learn(const pb::Descriptor *descriptor)
     if (messages.size() > MESSAGES_MAX)
         throw Failure{"it has more than 2000 messages"};
     if (is_new)
-        at->second = {this, descriptor, nullptr, form_of(descriptor), {}};
+        at->second = {this, descriptor, nullptr, form_of(descriptor), {}, {}};
     return &at->second;
 }
 
@@ -127,8 +127,12 @@ void krc_proto_pool::learn_file(const pb::FileDescriptor *file)
             learn_file(
                 descriptors.FindFileByName(std::string("google/protobuf/") + name + ".proto"));
     for (auto &[descriptor, message] : messages)
-        if (message.prototype == nullptr)
+        if (message.prototype == nullptr || message.by_number.size() < message.fields.size()) {
             message.prototype = factory.GetPrototype(descriptor);
+            message.by_number = message.fields;
+            std::sort(message.by_number.begin(), message.by_number.end(),
+                      [](const auto &a, const auto &b) { return a.number < b.number; });
+        }
 }
 
 const krc_proto_message *krc_proto_pool::named(const std::string &name) const

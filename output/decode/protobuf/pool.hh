@@ -39,8 +39,12 @@ struct krc_proto_message {
         const pb::FieldDescriptor *descriptor;
         std::string name; /* an extension's is in brackets */
         const krc_proto_message *message;
+        /* the descriptor is slow to say these */
+        pb::FieldDescriptor::Type type = descriptor->type();
+        uint64_t number = static_cast<uint64_t>(descriptor->number());
+        bool has_presence = descriptor->has_presence(), is_map = descriptor->is_map();
     };
-    std::vector<Field> fields;
+    std::vector<Field> fields, by_number;
 };
 
 struct krc_proto_pool {

@@ -8,76 +8,26 @@
 
 #include <ctime>
 
-#include "output/decode/protobuf/pool.hh"
+#include "output/decode/protobuf/walk.hh"
 
 namespace
 {
 
-using Field = krc_proto_message::Field;
 using pb::util::TimeUtil;
 
 constexpr int64_t NANOS = 1'000'000'000;
 enum { DEPTH_MAX = 100, ANY_DEPTH = 10 /* what an Any counts, because it copies its bytes */ };
 
-/* Two bytes of data can stand for a message of a thousand fields. */
-thread_local size_t arena_bytes_left;
+thread_local size_t bytes_left;
 
 void *allocate_block(size_t size)
 {
-    if (size > arena_bytes_left)
-        throw Failure{"the data has too many values for its size"};
-    arena_bytes_left -= size;
+    spend(size);
     return ::operator new(size);
 }
 
-/* A parsed message. */
-struct Node {
-    const krc_proto_message &type;
-    const pb::Message &data;
-    int depth;
-    const pb::Reflection *r = data.GetReflection();
-
-    const pb::FieldDescriptor *at(int i) const
-    {
-        return type.descriptor->field(i);
-    }
-    int int32(int i) const
-    {
-        return r->GetInt32(data, at(i));
-    }
-    int64_t seconds() const
-    {
-        return r->GetInt64(data, at(0));
-    }
-    std::string text(int i) const
-    {
-        return r->GetString(data, at(i));
-    }
-
-    bool has(const pb::FieldDescriptor *f) const
-    {
-        return f->is_repeated() ? r->FieldSize(data, f) > 0 : r->HasField(data, f);
-    }
-
-    void require(bool is_valid) const
-    {
-        if (!is_valid)
-            throw Failure{"a " + type.descriptor->full_name() + " is out of range"};
-    }
-};
-
 /* The value of a field of `n`, or the one at index `i` if that is not -1. */
 #define GET(Type) (i < 0 ? n.r->Get##Type(n.data, f) : n.r->GetRepeated##Type(n.data, f, i))
-
-krc_value value_of(krc_value_type type, int64_t integer = 0, int scale = 0)
-{
-    return {type, scale, {.integer = integer}};
-}
-
-krc_value value_of(krc_value_type type, std::string_view text, int scale = 0)
-{
-    return {type, scale, {.bytes = {reinterpret_cast<const uint8_t *>(text.data()), text.size()}}};
-}
 
 krc_value number_of(const Node &n, const pb::FieldDescriptor *f, int i)
 {
@@ -138,15 +88,6 @@ std::string canonical_text(const Node &n)
                (seconds == 0 || nanos == 0 || (seconds < 0) == (nanos < 0)));
 }
 
-krc_value timestamp_of(const Node &n)
-{
-    int64_t ticks = 0;
-    if (__builtin_mul_overflow(n.seconds(), NANOS, &ticks) ||
-        __builtin_add_overflow(ticks, n.int32(1), &ticks))
-        throw Failure{"a timestamp is outside the years 1678 to 2261, which its column holds"};
-    return value_of(KRC_VALUE_TIMESTAMP, ticks, 9);
-}
-
 krc_value date_of(const Node &n)
 {
     std::tm date{};
@@ -170,41 +111,38 @@ krc_value time_of(const Node &n)
     return value_of(KRC_VALUE_TIME, ticks, 9);
 }
 
-/* ---- The walk -------------------------------------------------------------------------------- */
+} // namespace
 
-struct Walk {
-    krc_visitor *visitor;
-    pb::Arena &arena;
-    bool has_unknown = false;
-
-    bool is_typed() const
-    {
-        return visitor->is_typed != nullptr && visitor->is_typed(visitor);
-    }
-    void visit(const krc_value &value) const;
-    Node parse(const krc_proto_message &type, std::string_view bytes, int depth);
-    void message(const Node &n);
-    void typed(const Node &n);
-    void canonical(const Node &n);
-    void any(const Node &n);
-    void record(const Node &n, bool with_defaults, const std::string *type_url = nullptr);
-    void field(const Node &n, const Field &field);
-    void map(const Node &n, const Field &field);
-    void item(const Node &n, const Field &field, int i);
-    void symbol(const pb::EnumDescriptor *type, int number) const;
-};
-
-void Walk::visit(const krc_value &value) const
+krc_value timestamp_of(int64_t seconds, int nanos)
 {
-    krc_error error;
-    if (int rc = visitor->visit(visitor, &value, &error); rc < 0)
-        throw Failure{error.message, rc};
+    int64_t ticks = 0;
+    if (__builtin_mul_overflow(seconds, NANOS, &ticks) ||
+        __builtin_add_overflow(ticks, nanos, &ticks))
+        throw Failure{"a timestamp is outside the years 1678 to 2261, which its column holds"};
+    return value_of(KRC_VALUE_TIMESTAMP, ticks, 9);
 }
+
+void spend(size_t bytes)
+{
+    if (bytes > bytes_left)
+        throw Failure{"the data has too many values for its size"};
+    bytes_left -= bytes;
+}
+
+/* ---- The walk -------------------------------------------------------------------------------- */
 
 /* A required field may be missing, as in Google's library for Python. */
 Node Walk::parse(const krc_proto_message &type, std::string_view bytes, int depth)
 {
-    pb::Message *data = type.prototype->New(&arena);
+    if (!arena) {
+        pb::ArenaOptions options;
+        options.initial_block = first_block.data();
+        options.initial_block_size = first_block.size();
+        options.block_alloc = allocate_block;
+        options.block_dealloc = [](void *block, size_t) { ::operator delete(block); };
+        arena.emplace(options);
+    }
+    pb::Message *data = type.prototype->New(&*arena);
     if (!data->ParsePartialFromArray(bytes.data(), static_cast<int>(bytes.size())))
         throw Failure{"the data is not a valid " + type.descriptor->full_name()};
     return {type, *data, depth};
@@ -271,7 +209,7 @@ void Walk::field(const Node &n, const Field &field)
 {
     if (!field.descriptor->is_repeated())
         return item(n, field, -1);
-    if (field.descriptor->is_map())
+    if (field.is_map)
         return map(n, field);
     visit(value_of(KRC_VALUE_LIST));
     for (int i = 0, count = n.r->FieldSize(n.data, field.descriptor); i < count; i++)
@@ -291,7 +229,7 @@ void Walk::record(const Node &n, bool with_defaults, const std::string *type_url
         message(n);
     } else {
         for (const Field &each : n.type.fields)
-            if ((with_defaults && !each.descriptor->has_presence()) || n.has(each.descriptor)) {
+            if ((with_defaults && !each.has_presence) || n.has(each.descriptor)) {
                 visit(value_of(KRC_VALUE_FIELD, each.name));
                 field(n, each);
             }
@@ -338,7 +276,7 @@ void Walk::typed(const Node &n)
     case Form::WRAPPER:
         return field(n, n.type.fields[0]);
     case Form::TIMESTAMP:
-        return visit(timestamp_of(n));
+        return visit(timestamp_of(n.seconds(), n.int32(1)));
     case Form::DATE:
         return visit(date_of(n));
     case Form::TIME:
@@ -362,19 +300,11 @@ void Walk::message(const Node &n)
     return is_typed() ? typed(n) : canonical(n);
 }
 
-} // namespace
-
 bool visit_data(const krc_proto_message &message, krc_bytes data, krc_visitor *visitor)
 {
     alignas(std::max_align_t) char first_block[8192];
-    pb::ArenaOptions options;
-    options.initial_block = first_block;
-    options.initial_block_size = sizeof first_block;
-    options.block_alloc = allocate_block;
-    options.block_dealloc = [](void *block, size_t) { ::operator delete(block); };
-    arena_bytes_left = 2 * krc_decoded_max(data.len);
-    pb::Arena arena(options);
-    Walk walk{visitor, arena};
-    walk.message(walk.parse(message, {reinterpret_cast<const char *>(data.data), data.len}, 0));
+    Walk walk{visitor, first_block};
+    bytes_left = 2 * krc_decoded_max(data.len);
+    walk.encoded(message, {reinterpret_cast<const char *>(data.data), data.len}, 0);
     return walk.has_unknown;
 }

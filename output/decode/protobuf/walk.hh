@@ -1,0 +1,100 @@
+/*
+ * Passes the values of one record's message to a visitor.
+ */
+#ifndef KRC_OUTPUT_DECODE_PROTOBUF_WALK_HH
+#define KRC_OUTPUT_DECODE_PROTOBUF_WALK_HH
+
+#include <optional>
+#include <span>
+
+#include "output/decode/protobuf/pool.hh"
+
+using Field = krc_proto_message::Field;
+
+inline krc_value value_of(krc_value_type type, int64_t integer = 0, int scale = 0)
+{
+    return {type, scale, {.integer = integer}};
+}
+
+inline krc_value value_of(krc_value_type type, std::string_view text, int scale = 0)
+{
+    return {type, scale, {.bytes = {reinterpret_cast<const uint8_t *>(text.data()), text.size()}}};
+}
+
+krc_value timestamp_of(int64_t seconds, int nanos);
+
+/* Counts memory against the record's limit: two bytes can stand for a thousand fields. */
+void spend(size_t bytes);
+
+/* A parsed message. */
+struct Node {
+    const krc_proto_message &type;
+    const pb::Message &data;
+    int depth;
+    const pb::Reflection *r = data.GetReflection();
+
+    const pb::FieldDescriptor *at(int i) const
+    {
+        return type.descriptor->field(i);
+    }
+    int int32(int i) const
+    {
+        return r->GetInt32(data, at(i));
+    }
+    int64_t seconds() const
+    {
+        return r->GetInt64(data, at(0));
+    }
+    std::string text(int i) const
+    {
+        return r->GetString(data, at(i));
+    }
+
+    bool has(const pb::FieldDescriptor *f) const
+    {
+        return f->is_repeated() ? r->FieldSize(data, f) > 0 : r->HasField(data, f);
+    }
+
+    void require(bool is_valid) const
+    {
+        if (!is_valid)
+            throw Failure{"a " + type.descriptor->full_name() + " is out of range"};
+    }
+};
+
+struct Walk {
+    krc_visitor *visitor;
+    std::span<char> first_block;
+    std::optional<pb::Arena> arena = {}; /* made when it is needed */
+    bool has_unknown = false;
+
+    bool is_typed() const
+    {
+        return visitor->is_typed != nullptr && visitor->is_typed(visitor);
+    }
+    void visit(const krc_value &value) const;
+    Node parse(const krc_proto_message &type, std::string_view bytes, int depth);
+    void message(const Node &n);
+    void typed(const Node &n);
+    void canonical(const Node &n);
+    void any(const Node &n);
+    void record(const Node &n, bool with_defaults, const std::string *type_url = nullptr);
+    void field(const Node &n, const Field &field);
+    void map(const Node &n, const Field &field);
+    void item(const Node &n, const Field &field, int i);
+    void symbol(const pb::EnumDescriptor *type, int number) const;
+
+    /* wire.cc */
+    void encoded(const krc_proto_message &type, std::string_view bytes, int depth);
+    void plain_list(const Field &field, struct Wire &wire, int depth);
+    void plain_item(const Field &field, const struct Wire &wire, int depth);
+};
+
+inline void Walk::visit(const krc_value &value) const
+{
+    krc_error error;
+    if (int rc = visitor->visit(visitor, &value, &error); rc < 0)
+        throw Failure{error.message, rc};
+}
+
+#endif

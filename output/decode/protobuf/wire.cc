@@ -1,0 +1,207 @@
+/*
+ * A shortcut into columns.  Serializers write a message's fields once, in the order of their numbers.
+ * Such a message is visited straight from its bytes, because reflection is slow.  All others
+ * go to libprotobuf, which knows how repeats merge, and what is invalid.
+ *
+ *   field   varint (number << 3 | wire type); a varint, 8 bytes, 4 bytes, or a length and bytes
+ */
+#include <google/protobuf/wire_format.h>
+
+#include <bit>
+
+#include "output/decode/protobuf/walk.hh"
+
+using Lite = pb::internal::WireFormatLite;
+
+struct Wire {
+    std::string_view rest;
+    uint64_t tag = 0, bits = 0; /* of the present field; tag 0: there is none */
+    std::string_view bytes = "";
+
+    uint64_t number() const
+    {
+        return tag >> 3;
+    }
+    int type() const
+    {
+        return tag & 7;
+    }
+
+    bool take_varint(uint64_t &value, size_t longest)
+    {
+        value = 0;
+        for (size_t i = 0; i < longest && i < rest.size(); i++) {
+            value |= static_cast<uint64_t>(rest[i] & 0x7f) << 7 * i;
+            if ((rest[i] & 0x80) == 0) {
+                rest.remove_prefix(i + 1);
+                return true;
+            }
+        }
+        return false;
+    }
+
+    bool take_bytes(uint64_t len)
+    {
+        if (len > rest.size())
+            return false;
+        bytes = rest.substr(0, len);
+        rest.remove_prefix(len);
+        return true;
+    }
+
+    bool take_value(int wire_type)
+    {
+        if (wire_type == Lite::WIRETYPE_VARINT)
+            return take_varint(bits, 10);
+        if (wire_type == Lite::WIRETYPE_LENGTH_DELIMITED)
+            return take_varint(bits, 4) && take_bytes(bits);
+        if ((wire_type != Lite::WIRETYPE_FIXED64 && wire_type != Lite::WIRETYPE_FIXED32) ||
+            !take_bytes(wire_type == Lite::WIRETYPE_FIXED64 ? 8 : 4))
+            return false;
+        bits = 0;
+        for (size_t i = bytes.size(); i-- > 0;)
+            bits = bits << 8 | static_cast<uint8_t>(bytes[i]);
+        return true;
+    }
+
+    bool next()
+    {
+        return take_varint(tag, 4) && take_value(type());
+    }
+};
+
+namespace
+{
+
+int wire_type_of(const Field &field)
+{
+    return pb::internal::WireFormat::WireTypeForFieldType(field.type);
+}
+
+/* proto2 counts a value that its enum lacks as an unknown field. */
+bool is_plain_field(const Field &field, const Wire &wire)
+{
+    const pb::FieldDescriptor *f = field.descriptor;
+    if (field.type == pb::FieldDescriptor::TYPE_ENUM &&
+        f->file()->syntax() != pb::FileDescriptor::SYNTAX_PROTO3)
+        return wire.type() == Lite::WIRETYPE_VARINT &&
+               f->enum_type()->FindValueByNumber(static_cast<int>(wire.bits)) != nullptr;
+    if (wire.type() == wire_type_of(field))
+        return !field.is_map;
+    return wire.type() == Lite::WIRETYPE_LENGTH_DELIMITED && f->is_packable();
+}
+
+bool is_plain(const krc_proto_message &type, Wire wire)
+{
+    auto at = type.by_number.begin();
+    for (uint64_t last = 0, oneofs = 0; !wire.rest.empty(); last = wire.number()) {
+        if (!wire.next())
+            return false;
+        while (at != type.by_number.end() && at->number < wire.number())
+            ++at;
+        if (at == type.by_number.end() || at->number != wire.number() || !is_plain_field(*at, wire))
+            return false;
+        const pb::OneofDescriptor *oneof = at->descriptor->containing_oneof();
+        uint64_t bit = oneof != nullptr ? uint64_t{1} << oneof->index() % 64 : 0;
+        if ((oneofs & bit) != 0 || (at->number == last && !at->descriptor->is_repeated()))
+            return false;
+        oneofs |= bit;
+    }
+    return true;
+}
+
+krc_value scalar_of(pb::FieldDescriptor::Type type, const Wire &wire)
+{
+    using F = pb::FieldDescriptor;
+    auto low = static_cast<uint32_t>(wire.bits);
+    switch (type) {
+    case F::TYPE_STRING:
+        return value_of(KRC_VALUE_STRING, wire.bytes);
+    case F::TYPE_BYTES:
+        return value_of(KRC_VALUE_BYTES, wire.bytes);
+    case F::TYPE_BOOL:
+        return value_of(KRC_VALUE_BOOLEAN, wire.bits != 0);
+    case F::TYPE_FLOAT:
+        return {KRC_VALUE_FLOAT, 0, {.real = std::bit_cast<float>(low)}};
+    case F::TYPE_DOUBLE:
+        return {KRC_VALUE_DOUBLE, 0, {.real = std::bit_cast<double>(wire.bits)}};
+    case F::TYPE_INT32:
+    case F::TYPE_SFIXED32:
+        return value_of(KRC_VALUE_INTEGER, static_cast<int32_t>(low));
+    case F::TYPE_UINT32:
+        return value_of(KRC_VALUE_INTEGER, low);
+    case F::TYPE_SINT32:
+        return value_of(KRC_VALUE_INTEGER, Lite::ZigZagDecode32(low));
+    case F::TYPE_SINT64:
+        return value_of(KRC_VALUE_INTEGER, Lite::ZigZagDecode64(wire.bits));
+    case F::TYPE_UINT64:
+    case F::TYPE_FIXED64:
+        return value_of(KRC_VALUE_UNSIGNED, static_cast<int64_t>(wire.bits));
+    default:
+        return value_of(KRC_VALUE_INTEGER, static_cast<int64_t>(wire.bits));
+    }
+}
+
+krc_value plain_timestamp(Wire wire)
+{
+    uint64_t parts[2] = {};
+    while (wire.next())
+        parts[wire.number() == 2] = wire.bits;
+    return timestamp_of(static_cast<int64_t>(parts[0]), static_cast<int>(parts[1]));
+}
+
+} // namespace
+
+void Walk::plain_item(const Field &field, const Wire &wire, int depth)
+{
+    if (field.message != nullptr)
+        encoded(*field.message, wire.bytes, depth + 1);
+    else if (field.type == pb::FieldDescriptor::TYPE_ENUM)
+        symbol(field.descriptor->enum_type(), static_cast<int>(wire.bits));
+    else
+        visit(scalar_of(field.type, wire));
+}
+
+void Walk::plain_list(const Field &field, Wire &wire, int depth)
+{
+    visit(value_of(field.is_map ? KRC_VALUE_MAP : KRC_VALUE_LIST));
+    for (; wire.number() == field.number; wire.next()) {
+        if (wire.type() == wire_type_of(field)) {
+            plain_item(field, wire, depth);
+            continue;
+        }
+        for (Wire packed{wire.bytes}; !packed.rest.empty(); plain_item(field, packed, depth))
+            if (!packed.take_value(wire_type_of(field)))
+                throw Failure{"the data is not a valid " + field.descriptor->full_name()};
+    }
+    visit(value_of(field.is_map ? KRC_VALUE_END_MAP : KRC_VALUE_END_LIST));
+}
+
+/* Columns nest only 16 deep, which ends the recursion. */
+void Walk::encoded(const krc_proto_message &type, std::string_view bytes, int depth)
+{
+    Wire wire{bytes};
+    if ((type.form != Form::FIELDS && type.form != Form::TIMESTAMP) || !is_typed() ||
+        !is_plain(type, wire))
+        return message(parse(type, bytes, depth));
+    if (type.form == Form::TIMESTAMP)
+        return visit(plain_timestamp(wire));
+    spend(type.fields.size() * sizeof(int64_t));
+    visit({KRC_VALUE_RECORD, 0, {.name = type.descriptor->full_name().c_str()}});
+    wire.next();
+    for (const Field &field : type.by_number) {
+        bool is_there = wire.number() == field.number;
+        if (!is_there && field.has_presence)
+            continue;
+        visit(value_of(KRC_VALUE_FIELD, field.name));
+        if (field.descriptor->is_repeated()) {
+            plain_list(field, wire, depth);
+        } else if (is_there) {
+            plain_item(field, wire, depth);
+            wire.next();
+        } else {
+            plain_item(field, Wire{}, depth);
+        }
+    }
+    visit(value_of(KRC_VALUE_END_RECORD));
+}
