@@ -73,7 +73,8 @@ COLD := consumer/config/% kafka/security/% kafka/cluster/metadata/% store/% \
         $(patsubst %,consumer/source/%.c,cluster_query cluster_gaps history) \
         $(patsubst %,kafka/logdir/%.c,folder load lost_folders resync seek segments snapshot torn_tail) \
         $(patsubst %,kafka/cluster/%.c,broker/node broker/sasl broker/stall fetch/stalled) \
-        $(patsubst %,kafka/protocol/%.c,errors metadata)
+        $(patsubst %,kafka/protocol/%.c,errors metadata rights api_versions describe_configs \
+                                        find_coordinator)
 WARM := kafka/security/openssl.c kafka/cluster/metadata/topics.c
 COLD_OBJ := $(patsubst %.c,$(BUILD)/%.o,$(filter-out $(WARM),$(filter $(COLD),$(LIB_SRC))))
 ifeq ($(VARIANT)$(filter -O%,$(CFLAGS)),release)

@@ -2,7 +2,8 @@
  * The requests that krc sends, their versions, and how frames are written and read.
  *
  * The highest version that both sides support is used.  The lowest ones are those of Kafka 0.11,
- * the first with transactions.
+ * the first with transactions.  The APIs from Produce on serve only a restore, which needs Kafka
+ * 2.4; their newest versions belong to another protocol of transactions (KIP-890).
  *
  *   request frame   size int32, api key int16, api version int16, correlation id int32,
  *                   client id nullable string (int16 length in all header versions),
@@ -13,9 +14,11 @@
 #ifndef KRC_KAFKA_PROTOCOL_API_H
 #define KRC_KAFKA_PROTOCOL_API_H
 
+#include "kafka/protocol/add_partitions_to_txn.h"
 #include "kafka/protocol/api_versions.h"
 #include "kafka/protocol/consumer_group_describe.h"
 #include "kafka/protocol/consumer_group_heartbeat.h"
+#include "kafka/protocol/create_topics.h"
 #include "kafka/protocol/delete_groups.h"
 #include "kafka/protocol/describe_acls.h"
 #include "kafka/protocol/describe_configs.h"
@@ -23,10 +26,13 @@
 #include "kafka/protocol/describe_producers.h"
 #include "kafka/protocol/describe_topic_partitions.h"
 #include "kafka/protocol/describe_transactions.h"
+#include "kafka/protocol/end_txn.h"
 #include "kafka/protocol/errors.h"
 #include "kafka/protocol/fetch.h"
 #include "kafka/protocol/find_coordinator.h"
 #include "kafka/protocol/heartbeat.h"
+#include "kafka/protocol/incremental_alter_configs.h"
+#include "kafka/protocol/init_producer_id.h"
 #include "kafka/protocol/join_group.h"
 #include "kafka/protocol/leave_group.h"
 #include "kafka/protocol/list_groups.h"
@@ -37,6 +43,7 @@
 #include "kafka/protocol/offset_delete.h"
 #include "kafka/protocol/offset_fetch.h"
 #include "kafka/protocol/offset_for_leader_epoch.h"
+#include "kafka/protocol/produce.h"
 #include "kafka/protocol/sasl_authenticate.h"
 #include "kafka/protocol/sasl_handshake.h"
 #include "kafka/protocol/share_group_describe.h"
@@ -75,7 +82,13 @@
     X(DESCRIBE_TOPIC_PARTITIONS, describe_topic_partitions, "DescribeTopicPartitions", 75, 0, 0, \
       0)                                                                                         \
     X(SHARE_GROUP_DESCRIBE, share_group_describe, "ShareGroupDescribe", 77, 1, 1, 0)             \
-    X(STREAMS_GROUP_DESCRIBE, streams_group_describe, "StreamsGroupDescribe", 89, 0, 0, 0)
+    X(STREAMS_GROUP_DESCRIBE, streams_group_describe, "StreamsGroupDescribe", 89, 0, 0, 0)       \
+    X(PRODUCE, produce, "Produce", 0, 7, 9, 9)                                                   \
+    X(CREATE_TOPICS, create_topics, "CreateTopics", 19, 4, 7, 5)                                 \
+    X(INIT_PRODUCER_ID, init_producer_id, "InitProducerId", 22, 1, 4, 2)                         \
+    X(ADD_PARTITIONS_TO_TXN, add_partitions_to_txn, "AddPartitionsToTxn", 24, 1, 3, 3)           \
+    X(END_TXN, end_txn, "EndTxn", 26, 1, 3, 3)                                                   \
+    X(INCREMENTAL_ALTER_CONFIGS, incremental_alter_configs, "IncrementalAlterConfigs", 44, 0, 1, 1)
 
 enum krc_api_name {
 #define KRC_API_ENUM(NAME, name, text, key, lowest, highest, flexible) KRC_API_##NAME,

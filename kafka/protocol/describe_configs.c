@@ -75,7 +75,7 @@ static void entry(struct krc_wire *w, void *element)
     krc_wire_string(w, &e->name);
     krc_wire_nullable_string(w, &e->value);
     krc_wire_bool(w, &(bool){false});
-    krc_wire_i8(w, &(int8_t){0});
+    krc_wire_i8(w, &e->source);
     krc_wire_bool(w, &(bool){false});
     if (w->version >= 1)
         synonyms(w);

@@ -5,6 +5,7 @@
 #include "kafka/protocol/wire.h"
 
 enum { KRC_RESOURCE_TOPIC = 2, KRC_RESOURCE_BROKER = 4 };
+enum { KRC_SOURCE_TOPIC = 1 }; /* the topic overrides the brokers' default */
 
 struct krc_describe_configs_resource {
     int8_t type;
@@ -22,7 +23,8 @@ struct krc_describe_configs_request {
 struct krc_config_entry {
     struct krc_bytes name;
     struct krc_bytes value; /* nullable */
-    /* read only, source (or is default), sensitive, synonyms, type, documentation: ignored */
+    int8_t source;          /* v0: whether it is the default */
+    /* read only, sensitive, synonyms, type, documentation: ignored */
 };
 
 struct krc_config_result {

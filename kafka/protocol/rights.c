@@ -16,6 +16,9 @@ static const char *topic_refusal(enum krc_api_name api)
     case KRC_API_OFFSET_DELETE:
     case KRC_API_DESCRIBE_PRODUCERS:
         return DENIED("topic", "Read");
+    case KRC_API_PRODUCE:
+    case KRC_API_ADD_PARTITIONS_TO_TXN:
+        return DENIED("topic", "Write");
     case KRC_API_DESCRIBE_CONFIGS:
         return DENIED("topic", "DescribeConfigs");
     case KRC_API_CONSUMER_GROUP_DESCRIBE:

@@ -4,6 +4,7 @@
 #include <check.h>
 
 #include "tests/support/group_messages.h"
+#include "tests/support/restore_messages.h"
 
 NUMBERS(partitions, "partitions")
 NUMBERS(partition_indexes, "partition_indexes")

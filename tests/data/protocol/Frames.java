@@ -125,12 +125,17 @@ public class Frames {
         return list;
     }
 
+    boolean isFixed(String name) {
+        boolean isUsed = message.startsWith("create_topics") && name.equals("replication_factor");
+        return FIXED.containsKey(name) && !isUsed && !variant.equals("rich");
+    }
+
     Struct struct(Schema schema, int path) {
         Struct struct = new Struct(schema);
         for (BoundField field : schema.fields())
             if (field.def.type instanceof TaggedFields)
                 struct.set(field, tags((TaggedFields) field.def.type, path));
-            else if (FIXED.containsKey(field.def.name) && !variant.equals("rich"))
+            else if (isFixed(field.def.name))
                 struct.set(field, FIXED.get(field.def.name));
             else
                 struct.set(field, value(field.def.type, field.def.name, path));
