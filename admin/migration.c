@@ -87,19 +87,6 @@ struct planning {
     krc_error *error;
 };
 
-enum { NAME_SIZE = KRC_TOPIC_NAME_MAX + 2 }; /* a name that is cut short is still too long */
-
-static void name_in_target(const krc_options *options, const char *topic, char name[NAME_SIZE])
-{
-    size_t count;
-    const char *const *pairs = krc_option_values(options, KRC_OPTION_MAP_TOPIC, &count);
-    const char *prefix = krc_option_text(options, KRC_OPTION_TOPIC_PREFIX), *mapped = NULL;
-    for (size_t i = 0; mapped == NULL && i < count; i++)
-        mapped = krc_mapped_name(pairs[i], topic, strlen(topic));
-    snprintf(name, NAME_SIZE, "%s%s", mapped != NULL || prefix == NULL ? "" : prefix,
-             mapped != NULL ? mapped : topic);
-}
-
 static void note_unused_pairs(const struct planning *p)
 {
     size_t count;
@@ -121,11 +108,11 @@ static void note_unused_pairs(const struct planning *p)
 static int add_change(struct planning *p, const struct krc_committed *row,
                       struct krc_partition_map *names)
 {
-    char name[NAME_SIZE];
+    char name[KRC_TARGET_NAME_SIZE];
     struct krc_committed there = *row;
     struct krc_migration *found = &p->m->entries[p->plan->count].found;
     struct krc_planned *added;
-    name_in_target(p->options, row->topic, name);
+    krc_name_in_target(p->options, row->topic, name);
     KRC_TRY(krc_check_topic_name(name, p->error));
     const size_t *first = krc_partition_map_find(names, name, 0);
     if (first != NULL && strcmp(p->m->entries[*first].found.topic, row->topic) != 0)

@@ -4,6 +4,7 @@
 #include "admin/options.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -86,6 +87,17 @@ static const struct row {
     ROW(COORDINATORS, "coordinators", TEXT),
     ROW(DRY_RUN, "dry-run", SWITCH),
     ROW(INCLUDE_OPEN, "include-open", SWITCH),
+    ROW(LOG_DIR, "log-dir", REPEATABLE),
+    ROW(JSONL, "jsonl", REPEATABLE),
+    ROW(BASE64, "base64", SWITCH),
+    ROW(START, "start", NUMBER, .most = INT64_MAX / 2, .default_value = -1),
+    ROW(START_MS, "start-ms", NUMBER, .most = INT64_MAX / 2, .default_value = -1),
+    ROW(UNTIL, "until", NUMBER, .most = INT64_MAX / 2, .default_value = -1),
+    ROW(UNTIL_MS, "until-ms", NUMBER, .most = INT64_MAX / 2, .default_value = -1),
+    ROW(UNTIL_HWM, "until-hwm", SWITCH),
+    ROW(STORE, "store", TEXT),
+    ROW(TRANSACTIONAL_ID_PREFIX, "transactional-id-prefix", TEXT),
+    ROW(NO_TRANSACTIONS, "no-transactions", SWITCH),
     [KRC_OPTION_SELECTION] = {.label = "a selection of partitions"},
     [KRC_OPTION_PROGRESS] = {.label = "a progress function"},
 };
@@ -265,4 +277,16 @@ void krc_options_report(const krc_options *options, const struct krc_progress *p
 {
     if (is_given(options, KRC_OPTION_PROGRESS))
         options->progress(options->arg, progress);
+}
+
+void krc_name_in_target(const krc_options *options, const char *topic,
+                        char name[KRC_TARGET_NAME_SIZE])
+{
+    size_t count;
+    const char *const *pairs = krc_option_values(options, KRC_OPTION_MAP_TOPIC, &count);
+    const char *prefix = krc_option_text(options, KRC_OPTION_TOPIC_PREFIX), *mapped = NULL;
+    for (size_t i = 0; mapped == NULL && i < count; i++)
+        mapped = krc_mapped_name(pairs[i], topic, strlen(topic));
+    snprintf(name, KRC_TARGET_NAME_SIZE, "%s%s", mapped != NULL || prefix == NULL ? "" : prefix,
+             mapped != NULL ? mapped : topic);
 }

@@ -7,6 +7,8 @@
 
 #include <krc-admin.h>
 
+#include "base/names.h"
+
 enum krc_option {
     KRC_OPTION_GROUP,
     KRC_OPTION_PRINTABLE,
@@ -27,6 +29,17 @@ enum krc_option {
     KRC_OPTION_COORDINATORS,
     KRC_OPTION_DRY_RUN,
     KRC_OPTION_INCLUDE_OPEN,
+    KRC_OPTION_LOG_DIR,
+    KRC_OPTION_JSONL,
+    KRC_OPTION_BASE64,
+    KRC_OPTION_START,
+    KRC_OPTION_START_MS,
+    KRC_OPTION_UNTIL,
+    KRC_OPTION_UNTIL_MS,
+    KRC_OPTION_UNTIL_HWM,
+    KRC_OPTION_STORE,
+    KRC_OPTION_TRANSACTIONAL_ID_PREFIX,
+    KRC_OPTION_NO_TRANSACTIONS,
     /* these have setters of their own */
     KRC_OPTION_SELECTION,
     KRC_OPTION_PROGRESS,
@@ -55,5 +68,10 @@ void krc_options_report(const krc_options *options, const struct krc_progress *p
 
 /* What follows "TOPIC=" in a value of "map-topic"; NULL: that is of another topic. */
 const char *krc_mapped_name(const char *pair, const char *topic, size_t len);
+
+/* A topic's name by "map-topic" and "topic-prefix".  One that is cut short is still too long. */
+enum { KRC_TARGET_NAME_SIZE = KRC_TOPIC_NAME_MAX + 2 };
+void krc_name_in_target(const krc_options *options, const char *topic,
+                        char name[KRC_TARGET_NAME_SIZE]);
 
 #endif

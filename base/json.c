@@ -274,8 +274,11 @@ static bool take_value(struct reader *r, struct krc_json *value)
         return false;
     if (value != NULL) {
         value->type = (enum krc_json_type)type;
+        const char *text = r->strings;
         if (type == KRC_JSON_STRING || type == KRC_JSON_NUMBER)
             value->text = keep_text(r, token);
+        if (type == KRC_JSON_STRING)
+            value->count = (uint32_t)(r->strings - text - 1);
     }
     skip_blanks(r);
     return true;

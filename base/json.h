@@ -30,7 +30,7 @@ enum krc_json_type {
 struct krc_json {
     enum krc_json_type type;
     uint32_t line, column;               /* where the value begins, from 1; columns count bytes */
-    uint32_t count;                      /* of items or members */
+    uint32_t count;                      /* of items or members; of a string's bytes */
     const char *name;                    /* of a member of an object */
     const char *text;                    /* of a string, unescaped; of a number, as it is written */
     const struct krc_json *first, *next; /* its first item or member; the one after itself */
@@ -82,6 +82,14 @@ static inline const char *krc_json_text(const struct krc_json *string)
 static inline const char *krc_json_text_of(const struct krc_json *object, const char *name)
 {
     return krc_json_text(krc_json_member(object, name));
+}
+
+/* All bytes of a string that krc_json_member has found, also if it contains \u0000.  They are stored
+ * after its name. */
+static inline struct krc_bytes krc_json_member_bytes(const struct krc_json *string)
+{
+    return (struct krc_bytes){(const uint8_t *)string->name + strlen(string->name) + 1,
+                              string->count};
 }
 
 #endif

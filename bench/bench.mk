@@ -53,6 +53,7 @@ bench: $(BENCH_BIN) $(BUILD)/krc $(BUILD)/examples/checksum ## compares krc with
 	@$(MAKE) -s bench-groups >>$B/folders.md
 	@$(MAKE) -s bench-migrate >>$B/folders.md
 	@$(MAKE) -s bench-archives >>$B/folders.md
+	@$(MAKE) -s bench-restore >>$B/folders.md
 	@BUILD=$(BUILD) BROKERS=$(BROKERS) JARS=$(JARS) python3 -B bench/peers.py $B/folders.md
 
 # Single sections, beside the clients that `make bench-peers` has built.  BENCH_BEFORE=DIR adds
@@ -87,5 +88,9 @@ bench-migrate: $B/measure $(BUILD)/krc $(BROKERS)/$(NEWEST)/classes ## a migrati
 .PHONY: bench-archives
 bench-archives: $B/measure $B/generate $(PACKAGE)/_lists.abi3.so judges $(BROKERS)/$(NEWEST)/classes ## Parquet, Arrow, typed values and filters
 	@BUILD=$(BUILD) BROKERS=$(BROKERS) python3 -B bench/archives.py
+
+.PHONY: bench-restore
+bench-restore: $B/measure $B/generate $(BUILD)/krc $(BROKERS)/$(NEWEST)/classes ## restoring a compressed archive, beside kcat -P
+	@BUILD=$(BUILD) BROKERS=$(BROKERS) python3 -B bench/restoring.py
 
 -include $(wildcard $B/*.d)

@@ -21,6 +21,7 @@
 #include "cmd/common/times.h"
 #include "cmd/metrics/metrics.h"
 #include "cmd/replay_accounts.h"
+#include "cmd/replay_groups.h"
 
 enum { MINUTE_MS = 60 * 1000, HOUR_MS = 60 * MINUTE_MS };
 
@@ -30,6 +31,8 @@ struct arguments {
     struct krc_replay_options options;
     struct cmd_progress progress;
     struct replay_accounts accounts;
+    bool with_groups;
+    struct replay_groups *groups;
     int64_t jobs;
     int64_t period_ms; /* of --rotate; 0: none */
     bool commits;      /* to the group, too */
@@ -45,11 +48,13 @@ static void on_progress(void *arg, const struct krc_replay_progress *progress)
 {
     struct arguments *arguments = arg;
     arguments->last_data_ms = cmd_clock_ms();
+    replay_groups_begin(arguments->groups);
     cmd_progress_show(&arguments->progress, progress);
 }
 
 static void on_caught_up(void *arg, bool is_caught_up)
 {
+    replay_groups_begin(((struct arguments *)arg)->groups);
     cmd_progress_set_caught_up(&((struct arguments *)arg)->progress, is_caught_up);
 }
 
@@ -92,6 +97,7 @@ static void on_result(void *arg, const struct krc_replay_result *result)
 {
     struct arguments *arguments = arg;
     cmd_progress_wipe(&arguments->progress);
+    replay_groups_begin(arguments->groups);
     cmd_stop_goes_on("committing what was taken");
     krc_error error;
     if (replay_accounts_add(&arguments->accounts, result, &error) < 0)
@@ -161,8 +167,14 @@ static int replay_partitions(struct arguments *arguments, krc *handle, krc_error
     krc_swap_stats(handle, NULL); /* nobody looks after its connections from now on */
     arguments->options.partitions = parts;
     arguments->options.partition_count = count;
+    if (rc == KRC_OK && arguments->with_groups)
+        rc = replay_groups_open(&arguments->groups, &arguments->source, arguments->options.to,
+                                error);
     if (rc == KRC_OK)
         rc = run(arguments, error);
+    krc_error unsaved;
+    if (replay_groups_close(arguments->groups, &arguments->lossy, &unsaved) < 0)
+        arguments->failed = cmd_fail(&unsaved);
     free(parts);
     return rc;
 }
@@ -338,6 +350,9 @@ static const struct cmd_flag flags[] = {
      "go on into TOPIC-PARTITION.h2... where the log was truncated below what was written, or the "
      "topic was recreated",
      .set = cmd_set_true, AT(options.new_history)},
+    {0, "with-groups", NULL,
+     "also save the topics' settings and all groups' offsets, for krc restore (--format segment)",
+     .set = cmd_set_true, AT(with_groups)},
     {0, "commit", NULL, "also commit to the cluster's group (-g); the store decides",
      .set = cmd_set_true, AT(commits)},
     {0, "join", NULL,
@@ -363,6 +378,9 @@ static int check_group(struct arguments *arguments)
     if ((options->join || arguments->commits) && !has_group)
         return cmd_usage("replay: --%s needs a cluster's group: name both with -b and -g",
                          options->join ? "join" : "commit");
+    if (arguments->with_groups &&
+        (options->format != KRC_REPLAY_SEGMENT || !cmd_source_is_cluster(source)))
+        return cmd_usage("replay: --with-groups needs --format segment, and a cluster (-b)");
     if (options->join && arguments->commits)
         return cmd_usage("replay: --join commits to the group: leave out --commit");
     if (options->join)

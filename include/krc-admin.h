@@ -1,5 +1,5 @@
 /*
- * krc-admin.h - inspect, reset and migrate Kafka's consumer groups.
+ * krc-admin.h - inspect, reset and migrate Kafka's consumer groups, and restore backups.
  *
  * A handle (`krc_admin`) works on the groups of a cluster, of a log directory or of an offset
  * store.  Resets, imports and migrations have two steps: make a plan, which changes nothing, and
@@ -103,6 +103,7 @@ struct krc_progress {
     size_t done, total;                        /* partitions */
     const struct krc_change *change;           /* of a migration; else NULL */
     const struct krc_transaction *transaction; /* of a listing of transactions; else NULL */
+    const struct krc_restored *restored;       /* of a restore; else NULL */
     /* may grow */
 };
 
@@ -365,7 +366,7 @@ KRC_API int krc_admin_measure_lag(krc_admin *admin, const krc_committed_list *of
 enum krc_change_status {
     KRC_CHANGE_PLANNED, /* krc_admin_apply will commit it */
     KRC_CHANGE_APPLIED,
-    /* only in migrations: */
+    /* only in migrations and restores: */
     KRC_CHANGE_APPLIED_EARLIER, /* by a run with the same report; it is left alone */
     KRC_CHANGE_NOT_FOUND,       /* there is no offset to commit: see the evidence */
     KRC_CHANGE_AHEAD,           /* the group is further on in the target, and stays there */
@@ -529,6 +530,101 @@ struct krc_migration {
 KRC_API int krc_admin_plan_migration(krc_admin *source, krc_admin *target,
                                      const krc_committed_list *offsets, const krc_options *options,
                                      krc_plan **plan, krc_error *error) KRC_MUST_USE;
+
+/* ---- Backup and restore -------------------------------------------------------------------- */
+
+/*
+ * Saves the settings of the selected topics (krc_options_select), and all groups' offsets in them,
+ * for a restore.  `directory` is that of a replay of segments; call this after krc_replay.  Brokers
+ * leave out groups that you may not describe, and do not say so.
+ *
+ * Returns how many groups and topics' settings it was refused; a note names each.
+ * KRC_E_STATE: the handle's groups are not in a cluster.  KRC_E_NOT_FOUND: no such topic or directory.
+ * KRC_E_BUSY: another process is saving there.
+ */
+KRC_API int krc_admin_save_groups(krc_admin *admin, const char *directory,
+                                  const krc_options *options, krc_error *error) KRC_MUST_USE;
+
+/* A partition of a restore. */
+struct krc_restored {
+    const char *topic;    /* in the backup */
+    const char *to_topic; /* in the target */
+    int32_t partition;
+    int64_t records;              /* in the backup */
+    int64_t bytes;                /* of their batches */
+    int64_t found;                /* records that the target had when the plan was made */
+    int64_t restored;             /* records that it is known to have now */
+    const char *transactional_id; /* NULL: it is written without transactions */
+    bool creates_topic;
+    /* may grow */
+};
+
+enum krc_severity {
+    KRC_SEVERITY_WARNING,
+    KRC_SEVERITY_INCOMPLETE, /* the target will differ from the original; the command exits with 3 */
+    KRC_SEVERITY_OBSTACLE,   /* krc_admin_restore will not begin */
+};
+
+/* What would go wrong, or has. */
+struct krc_restore_finding {
+    enum krc_severity severity;
+    const char *topic; /* in the backup; "": none */
+    const char *message;
+    /* may grow */
+};
+
+/* The plan of a restore, and then its result; sorted by topic and partition. */
+typedef struct krc_restore krc_restore;
+
+KRC_API size_t krc_restore_count(const krc_restore *restore);
+KRC_API const struct krc_restored *krc_restore_at(const krc_restore *restore, size_t i);
+KRC_API void krc_restore_free(krc_restore *restore);
+
+/* The i-th finding, and the i-th saved offset of a group; NULL: there are no more.
+ * krc_admin_restore appends findings, and sets the new offsets.  The changes of a group that is
+ * left out have the reason in `warning`. */
+KRC_API const struct krc_restore_finding *krc_restore_finding_at(const krc_restore *restore,
+                                                                 size_t i);
+KRC_API const struct krc_change *krc_restore_change_at(const krc_restore *restore, size_t i);
+
+/*
+ * Plans to write the committed records of a backup into the handle's cluster: those of the selected
+ * partitions, or of all topics but "__*".  This reads the whole backup, and compares it with what
+ * the target has.  Check the findings.  "skip.corrupt.batches" and "log.format" apply to the backup.
+ *
+ *     log-dir             an archive of segments, or a broker's log directory; repeatable
+ *     jsonl               or JSON lines: a file, a replay's directory, or "-"; repeatable.  The
+ *                         plan keeps their records, compressed, in a temporary file
+ *     base64              the lines have all bytes in base64; a replay's directory knows that
+ *     start, start-ms     start at this offset, or at the first record of this time
+ *     until, until-ms     stop before it
+ *     until-hwm           stop at the checkpointed high watermark
+ *     map-topic           OLD=NEW: a topic's name in the target; repeatable
+ *     topic-prefix        what the other topics' names begin with there
+ *     store               a SQLite file for the progress, so that the next plan compares less
+ *     force               accept settings that delete records or replace timestamps, and rewind
+ *                         groups that are ahead
+ *     transactional-id-prefix   what precedes a topic's name in its id (default "krc-restore-")
+ *     no-transactions     write as without the right to use that id
+ *
+ * KRC_E_CORRUPT: the message names the file, and the byte or line.  KRC_E_UNSUPPORTED: the backup
+ * does not have the original bytes.  KRC_E_NOT_FOUND: no such file, or it lacks a named topic.
+ * KRC_E_STATE: the handle's groups are not in a cluster.  KRC_E_MISMATCH: the store is not a restore's.
+ */
+KRC_API int krc_admin_plan_restore(krc_admin *target, const krc_options *options,
+                                   krc_restore **restore, krc_error *error) KRC_MUST_USE;
+
+/*
+ * Creates missing topics, writes the records, commits the groups, and applies saved settings.  After
+ * an error or a crash, plan and call it again: each record is committed once
+ * (docs/guides/restore.md).  The progress function gets partitions between transactions.
+ *
+ * KRC_E_STATE: the plan has an obstacle.  KRC_E_MISMATCH, KRC_E_BUSY: somebody else has written to a
+ * partition.  KRC_E_FENCED: another restore has taken over.  KRC_E_TOO_LARGE, KRC_E_REFUSED: a
+ * broker rejects a record.  KRC_E_TRUNCATED, KRC_E_RECREATED: the target has lost records.
+ */
+KRC_API int krc_admin_restore(krc_admin *target, krc_restore *restore, const krc_options *options,
+                              krc_error *error) KRC_MUST_USE;
 
 /* ---- Transactions -------------------------------------------------------------------------- */
 

@@ -128,13 +128,13 @@ model-full: model ## also lets SPIN check models of a replay with crashes, and o
 SIMULATION_OBJ := $(patsubst %.c,$(BUILD)/%.o,$(wildcard tests/simulation/*.c \
                   $(patsubst %,tests/support/%.c,broker* coordinator* world build frames)))
 FIRST_SEED ?= 1
-SEEDS      ?= 1000
+SEEDS      ?= 1250
 
 $(BUILD)/simulate: $(SIMULATION_OBJ) $(BUILD)/libkrc.a
 	$(Q)$(CC) $(ALL_LDFLAGS) $^ -o $@ -lsnappy $(LIBS)
 
 .PHONY: simulate
-simulate: $(BUILD)/simulate ## readers in a simulated cluster with faults: SEEDS=1000 FIRST_SEED=1
+simulate: $(BUILD)/simulate ## readers and restores in a simulated cluster with faults: SEEDS=1250 FIRST_SEED=1
 	@$(IN_MEMORY) $< $(FIRST_SEED) $(SEEDS)
 
 -include $(SIMULATION_OBJ:.o=.d)

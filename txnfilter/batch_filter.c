@@ -152,6 +152,13 @@ int krc_item_of_batch(struct krc_filter *f, struct krc_source *s,
     rc = filter(f, s, item, to, error);
     if (rc < 0 || item->type != KRC_ITEM_RECORDS)
         return rc;
+    if (f->leaves_packed && h->magic == 2 && base == item->from && h->count == to - base &&
+        to > h->last_offset) {
+        item->records.count = item->records.left = 0;
+        item->delivered = item->count = h->count;
+        item->to = to;
+        return KRC_ANSWERED;
+    }
     rc = opened ? KRC_OK : open_records(f, batch, scratch, item, error);
     if (rc < 0)
         return pass_broken(f, s, item, to, rc, error);

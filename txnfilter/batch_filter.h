@@ -63,6 +63,7 @@ struct krc_filter {
     krc_unpack_fn *unpack;         /* krc_unpacker_open, which only a replay links */
     size_t max_decompressed_bytes;
     bool read_uncommitted, skip_corrupt;
+    bool leaves_packed;   /* the `records` of whole batches of magic 2 stay empty, and unchecked */
     bool whole_batches;   /* end before a batch that exceeds `until` or `records_left` */
     int64_t records_left; /* end after this many records; KRC_NO_END: no limit */
     const struct krc_selection *selection; /* NULL: all records count for that limit */

@@ -10,6 +10,7 @@
 #include <stdio.h>
 
 #include "admin/for_command.h"
+#include "admin/restore/for_command.h"
 #include "admin/topics.h"
 #include "admin/verify/findings.h"
 #include "base/json_string.h"

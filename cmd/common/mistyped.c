@@ -46,7 +46,7 @@ static const struct {
     {" -Q ", "use krc offsets at, such as krc offsets at @-1h"},
     {" --reset-offsets ", "use krc offsets reset"},
     {" --delete --delete-offsets ", "use krc offsets delete"},
-    {" -P --producer.config ", "krc only reads"},
+    {" -P --producer.config ", "krc only reads, except for krc restore"},
     {" --property --formatter --formatter-property ",
      "use -J for keys, headers and timestamps, -K DELIMITER for keys, or -f FORMAT"},
     {" --include --whitelist ", "use -t ^REGEX"},

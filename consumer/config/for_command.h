@@ -18,5 +18,7 @@ void krc_config_share_tokens(krc_config *config, const krc_config *other);
 
 /* NULL: there are no more. */
 const char *krc_config_log_dir(const krc_config *config, size_t i);
+/* As in config.h. */
+krc_config *krc_config_copy(const krc_config *config);
 
 #endif

@@ -9,7 +9,7 @@
 
 read() gives a topic to pyarrow, Polars, pandas or DuckDB.
 
-Admin inspects, resets and migrates consumer groups.
+Admin inspects, resets and migrates consumer groups, and restores backups.
 
 Resets, losses and what keeps krc waiting are warnings of the logger "krc".
 """
@@ -34,13 +34,15 @@ __all__ = ["EARLIEST", "LATEST", "NO_END", "PRESENT_END", "STORED", "Account", "
 __all__ += ["Admin", "AdminProgress", "Change", "ChangeStatus", "Committed", "Group", "Lag",
             "Member", "Migration", "OffsetRange", "Offsets", "Plan", "Transaction",
             "TransactionState", "TransactionSummary", "TransactionalId", "Transactions", "Verdict"]
+__all__ += ["Restore", "RestoreFinding", "Restored", "Severity"]
 
 if _typing.TYPE_CHECKING:
-    from ._admin import Admin, Plan
+    from ._admin import Admin, Plan, Restore
     from ._admin_lists import Offsets, Transactions
     from ._admin_types import (AdminProgress, Change, ChangeStatus, Committed, Group, Lag, Member,
-                               Migration, OffsetRange, Transaction, TransactionalId,
-                               TransactionState, TransactionSummary, Verdict)
+                               Migration, OffsetRange, Restored, RestoreFinding, Severity,
+                               Transaction, TransactionalId, TransactionState, TransactionSummary,
+                               Verdict)
 else:
     def __getattr__(name: str) -> object:
         """Imports the admin part at its first use, so that a consumer does not pay for it."""

@@ -6,10 +6,11 @@ from typing import Any
 from . import _admin_native as native
 from . import errors
 from ._admin_calls import (Object, Options, Selection, change_of, each, encoded, groups_of, lag_of,
-                           path_of, progress_of)
+                           path_of, paths_of, progress_of, row_of)
 from ._admin_lists import AnyOffsets, Offsets, Rows, Transactions, commit_options, list_of, new_list
 from ._admin_native import lib
-from ._admin_types import AdminProgress, Change, Committed, Group, Lag
+from ._admin_types import (AdminProgress, Change, Committed, Group, Lag, Restored, RestoreFinding,
+                           Severity)
 from ._calls import Config, Path, Properties, call, integer, partition_of, whole
 from ._handle import Handle, exclusive
 from ._types import EARLIEST, LATEST, STORED
@@ -244,6 +245,56 @@ class Admin(Handle):
             target, lib.krc_admin_plan_migration, rows, options, plan))
         return Plan(target, plan)
 
+    # ---- Backup and restore
+
+    def save_groups(self, directory: Path, topics: Selection) -> int:
+        """Saves the settings of these topics, and all groups' offsets in them, for a restore.
+        `directory` is that of a replay of segments; call this after krc.replay.  Returns how many
+        groups and topics' settings it was refused; the logger names each."""
+        results: list[int] = []
+
+        def save(*arguments: object) -> int:
+            results.append(lib.krc_admin_save_groups(*arguments))
+            return results[-1]
+        self._call(save, path_of(directory), Options().select(topics))
+        return results[-1]
+
+    def plan_restore(self, *, log_dir: Path | Iterable[Path] = (),
+                     jsonl: Path | Iterable[Path] = (), base64: bool = False,
+                     partitions: Selection | None = None, start: int | None = None,
+                     start_ms: int | None = None, until: int | None = None,
+                     until_ms: int | None = None, until_hwm: bool = False,
+                     map_topic: Mapping[str, str] | None = None, topic_prefix: str | None = None,
+                     store: Path | None = None, force: bool = False,
+                     transactional_id_prefix: str | None = None,
+                     no_transactions: bool = False) -> "Restore":
+        """Plans to write the committed records of a backup into this cluster, exactly once.  This
+        reads the whole backup.  Check Restore.findings.
+
+            log_dir             archives of segments, or a broker's log directories
+            jsonl               or JSON lines: files, directories of replays, or "-"
+            base64              the lines have all bytes in base64; a replay's directory knows that
+            partitions          topics, or pairs of topic and partition; by default all but "__*"
+            start, start_ms     start at this offset, or at the first record of this time
+            until, until_ms     stop before it
+            until_hwm           stop at the checkpointed high watermark
+            map_topic           {name in the backup: name in the cluster}
+            topic_prefix        what the other topics' names begin with there
+            store               a SQLite file for the progress, so that the next plan compares less
+            force               accept settings that delete records or replace timestamps, and
+                                rewind groups that are ahead
+            transactional_id_prefix   what precedes a topic's name in its id
+            no_transactions     write as without the right to use that id
+        """
+        options = Options(
+            log_dir=paths_of(log_dir), jsonl=paths_of(jsonl), base64=base64, start=start,
+            start_ms=start_ms, until=until, until_ms=until_ms, until_hwm=until_hwm,
+            map_topic=topic_pairs(map_topic), topic_prefix=topic_prefix, store=path_of(store),
+            force=force, transactional_id_prefix=transactional_id_prefix,
+            no_transactions=no_transactions).select(partitions)
+        self._call(lib.krc_admin_plan_restore, options, plan := Object(lib.krc_restore_free))
+        return Restore(self, plan)
+
     # ---- Transactions
 
     def list_transactions(self, partitions: Selection | None = None, *,
@@ -327,3 +378,37 @@ class Plan(Rows[Change]):
             finally:
                 self._read()
         self._admin._holding(work)
+
+
+class Restore(Rows[Restored]):
+    """The partitions of a restore.  Nothing is written before apply()."""
+    findings: tuple[RestoreFinding, ...]
+    changes: tuple[Change, ...]  # the saved offsets of groups; apply() sets the new ones
+
+    def __init__(self, admin: Admin, plan: Object) -> None:
+        self._admin, self._plan = admin, plan
+        self._read()
+
+    def _read(self) -> None:
+        self._rows = tuple(row_of(Restored, one) for one in each(lib.krc_restore_at, self._plan))
+        self.findings = tuple(row_of(RestoreFinding, one, severity=Severity(one.severity))
+                              for one in each(lib.krc_restore_finding_at, self._plan))
+        self.changes = tuple(map(change_of, each(lib.krc_restore_change_at, self._plan)))
+
+    @property
+    def is_complete(self) -> bool:
+        """False if a finding is more than a warning."""
+        return all(one.severity is Severity.WARNING for one in self.findings)
+
+    def apply(self, *, on_progress: OnProgress | None = None) -> None:
+        """Creates missing topics, writes the records, commits the groups, and applies saved
+        settings.  After an error or a crash, plan and apply again.  StateError: a finding is an
+        obstacle.  MismatchError: somebody else has written to a partition."""
+        options = Options()
+
+        def work() -> None:
+            try:
+                self._admin._long_call(lib.krc_admin_restore, self._plan, options)
+            finally:
+                self._read()
+        self._admin._reporting(options, on_progress, lambda: self._admin._holding(work))

@@ -12,9 +12,9 @@ from . import _admin_native as native
 from . import _native, errors
 from ._admin_native import lib
 from ._admin_types import (AdminProgress, Change, ChangeStatus, Committed, Group, Lag, Member,
-                           Migration, OffsetRange, Transaction, TransactionalId, TransactionState,
-                           Verdict)
-from ._calls import call, exception_of, integer, partition_of, text, values_of
+                           Migration, OffsetRange, Restored, Transaction, TransactionalId,
+                           TransactionState, Verdict)
+from ._calls import Path, call, exception_of, integer, partition_of, text, values_of
 from ._types import LogOffsets
 
 Selection = str | Iterable[str | tuple[str, int]]  # a topic stands for all its partitions
@@ -58,7 +58,7 @@ def setting_of(value: int | str | bytes) -> bytes:
 class Options(Object):
     """A krc_options.  Messages call each option by its keyword."""
 
-    def __init__(self, **values: bool | int | str | bytes | list[str] | None) -> None:
+    def __init__(self, **values: bool | int | str | bytes | list[Any] | None) -> None:
         super().__init__(lib.krc_options_free, lib.krc_options_new)
         for keyword, value in values.items():
             name = text(keyword.replace("_", "-"))
@@ -84,6 +84,10 @@ class Options(Object):
 
 def path_of(path: str | os.PathLike[str] | None) -> bytes | None:
     return None if path is None else text(path)
+
+
+def paths_of(paths: Path | Iterable[Path]) -> list[bytes]:
+    return [text(paths)] if isinstance(paths, (str, bytes, os.PathLike)) else [*map(text, paths)]
 
 
 # ---- Results
@@ -160,4 +164,5 @@ def transaction_of(struct: native.Transaction) -> Transaction:
 def progress_of(struct: native.Progress) -> AdminProgress:
     change, transaction = struct.change, struct.transaction
     return row_of(AdminProgress, struct, change=change_of(change.contents) if change else None,
-                  transaction=transaction_of(transaction.contents) if transaction else None)
+                  transaction=transaction_of(transaction.contents) if transaction else None,
+                  restored=row_of(Restored, struct.restored.contents) if struct.restored else None)

@@ -86,9 +86,19 @@ class TransactionSummary(Structure):
                 ("error", Error), ("is_denied", c_bool)]
 
 
+class Restored(Structure):
+    _fields_ = [*fields(c_char_p, "topic to_topic"), ("partition", c_int32),
+                *fields(c_int64, "records bytes found restored"), ("transactional_id", c_char_p),
+                ("creates_topic", c_bool)]
+
+
+class RestoreFinding(Structure):
+    _fields_ = [("severity", c_int), *fields(c_char_p, "topic message")]
+
+
 class Progress(Structure):
     _fields_ = [*fields(c_size_t, "done total"), ("change", POINTER(Change)),
-                ("transaction", POINTER(Transaction))]
+                ("transaction", POINTER(Transaction)), ("restored", POINTER(Restored))]
 
 
 OnProgress = CFUNCTYPE(None, P, POINTER(Progress))
@@ -133,6 +143,13 @@ FUNCTIONS: dict[str, tuple[Any, ...]] = {  # the result, then the parameters
     "krc_admin_plan_import": (c_int, P, P, P, OUT, ERROR),
     "krc_admin_plan_migration": (c_int, P, P, P, P, OUT, ERROR),
     "krc_admin_apply": (c_int, P, P, P, ERROR),
+    "krc_admin_save_groups": (c_int, P, c_char_p, P, ERROR),
+    "krc_restore_at": (POINTER(Restored), P, c_size_t),
+    "krc_restore_free": (None, P),
+    "krc_restore_finding_at": (POINTER(RestoreFinding), P, c_size_t),
+    "krc_restore_change_at": (POINTER(Change), P, c_size_t),
+    "krc_admin_plan_restore": (c_int, P, P, OUT, ERROR),
+    "krc_admin_restore": (c_int, P, P, P, ERROR),
     "krc_transaction_at": (POINTER(Transaction), P, c_size_t),
     "krc_transaction_list_free": (None, P),
     "krc_transaction_summary_at": (POINTER(TransactionSummary), P, c_size_t),

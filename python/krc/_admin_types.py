@@ -127,7 +127,7 @@ class Migration:
 
 
 class ChangeStatus(enum.Enum):
-    """The last three occur only in migrations."""
+    """The last three occur only in migrations and restores."""
     PLANNED = 0  # Plan.apply will commit it
     APPLIED = 1
     APPLIED_EARLIER = 2  # by a run with the same report; it is left alone
@@ -147,6 +147,35 @@ class Change:
     wanted_offset: int | None  # differs from the new one if it is outside the log
     warning: str | None  # why an imported offset was not checked against its log
     migration: Migration | None  # None: the plan is not a migration
+
+
+@dataclass(frozen=True, kw_only=True)
+class Restored:
+    """A partition of a restore."""
+    topic: str  # in the backup
+    to_topic: str  # in the target
+    partition: int
+    records: int  # in the backup
+    bytes: int  # of their batches
+    found: int  # records that the target had when the plan was made
+    restored: int  # records that it is known to have now
+    transactional_id: str | None  # None: it is written without transactions
+    creates_topic: bool
+
+
+class Severity(enum.Enum):
+    """How much a finding of a restore matters."""
+    WARNING = 0
+    INCOMPLETE = 1  # the target will differ from the original
+    OBSTACLE = 2  # Restore.apply will not begin
+
+
+@dataclass(frozen=True, kw_only=True)
+class RestoreFinding:
+    """What would go wrong in a restore, or has."""
+    severity: Severity
+    topic: str  # in the backup; "": none
+    message: str
 
 
 class TransactionState(enum.Enum):
@@ -213,3 +242,4 @@ class AdminProgress:
     total: int
     change: Change | None  # of a migration
     transaction: Transaction | None  # of a listing of transactions
+    restored: Restored | None = None  # of a restore

@@ -5,7 +5,8 @@
  *   begin MODE OFFSETS   a new group with these offsets; MODE: classic, consumer, tls, scram, growing
  *   expire               closes all connections, and ends the sessions of all members
  *
- * OFFSETS has "OFFSET,EPOCH,METADATA;" for each partition of the topics t and copy.
+ * OFFSETS has "OFFSET,EPOCH,METADATA;" for each partition of the topics t and copy.  Once a
+ * restore has created a topic, "|CONTENT|BYTES" follows: what a judge compares, and all its state.
  */
 #include <inttypes.h>
 #include <openssl/evp.h>
@@ -14,6 +15,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/base64.h"
+#include "base/json_string.h"
+#include "tests/support/broker_produce.h"
 #include "tests/support/coordinator.h"
 #include "tests/support/serve.h"
 
@@ -96,12 +100,68 @@ static struct krc_bytes respond_scram(struct krc_bytes message)
     return build_text(response);
 }
 
+/* ---- The topic of a restore ---- */
+
+static struct world_topic *const restored = &world.topics[2];
+
+static void print_bytes(const void *bytes, size_t len)
+{
+    putchar(' ');
+    krc_base64_print(stdout, (struct krc_bytes){bytes, len});
+}
+
+static void print_restored(void)
+{
+    struct world_topic copy = *restored;
+    putchar('|');
+    for (int i = 0; i < copy.setting_count; i++)
+        printf("%s=%s,", copy.settings[i].name, copy.settings[i].value);
+    for (struct world_partition *p = copy.partitions; p < copy.partitions + copy.count; p++) {
+        printf("%s;", world_committed_text(p, 0));
+        printf("%s;", p->committed < 0 ? "no group" : world_committed_text(p, p->committed));
+        p->log = (struct krc_buffer){0};
+    }
+    printf("|%d", world.producer_epoch);
+    print_bytes(&copy, sizeof copy);
+    for (int i = 0; i < copy.count; i++)
+        print_bytes(restored->partitions[i].log.data, restored->partitions[i].log.len);
+}
+
+static struct krc_bytes take_bytes(char **text)
+{
+    static uint8_t bytes[1 << 16];
+    size_t len;
+    (void)strsep(text, "\"");
+    if (!krc_base64_decode(bytes, &len, build_text(strsep(text, "\""))))
+        abort();
+    return (struct krc_bytes){bytes, len};
+}
+
+/* `text` is "|BYTES", or NULL if there is no such topic. */
+static void load_restored(char *text)
+{
+    for (int i = 0; i < restored->count; i++)
+        krc_buffer_free(&restored->partitions[i].log);
+    memset(restored, 0, sizeof *restored);
+    world.topic_count = text == NULL ? 2 : 3;
+    world.producer_epoch = text == NULL ? 0 : (int16_t)atoi(strsep(&text, " ") + 1);
+    if (text != NULL)
+        memcpy(restored, take_bytes(&text).data, sizeof *restored);
+    for (int i = 0; i < restored->count; i++) {
+        struct krc_bytes log = take_bytes(&text);
+        build_append(&restored->partitions[i].log, log.data, log.len);
+    }
+}
+
+/* ---- Commands ---- */
+
 static void begin(const char *mode, char *offsets)
 {
     serve_tls(strcmp(mode, "tls") == 0 ? &tls : NULL);
     serve_lock();
     world.sasl.mechanism = strcmp(mode, "scram") == 0 ? "SCRAM-SHA-256" : NULL;
     world.sasl.respond = respond_scram;
+    load_restored(strrchr(offsets, '|'));
     group_close();
     group_open(strcmp(mode, "consumer") != 0);
     group.first_target = group_set("t-0 t-1");
@@ -132,6 +192,8 @@ static void print_offsets(void)
         const struct world_partition *p = partition(i);
         printf("%" PRId64 ",%" PRId32 ",%s;", p->committed, p->committed_epoch, p->committed_text);
     }
+    if (restored->count > 0)
+        print_restored();
     serve_unlock();
     putchar('\n');
 }
@@ -149,13 +211,14 @@ static void obey(char *line)
 
 int main(int argc, char **argv)
 {
-    char line[2048];
+    static char line[1 << 17];
     if (argc != 3) {
         fprintf(stderr, "usage: cluster CERTIFICATE KEY\n");
         return 2;
     }
     tls = (struct tlspeer_settings){.certificate = argv[1], .key = argv[2]};
     world_open();
+    world.takes_records = true;
     world_topic("t", PARTITIONS);
     world_topic("copy", PARTITIONS);
     for (int i = 0; i < ALL; i++)

@@ -101,3 +101,8 @@ def records(*outputs):
             old += lines[len(old) - at:] if old[at:at + len(lines)] == lines[:len(old) - at] \
                 else lines
     return dict(result)
+
+
+def restored(state):
+    """The new topic's settings, its committed records, and those that the group will read."""
+    return {"topic": state.offsets.split("|")[1:2]}

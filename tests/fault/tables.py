@@ -3,7 +3,7 @@ from collections import namedtuple
 from pathlib import Path
 from signal import SIGABRT, SIGSEGV
 
-from results import decompressed, exact, joined, migrated
+from results import decompressed, exact, joined, migrated, restored
 
 # line    the arguments of krc, and then its limit of open files, if any; it writes below disk/
 # result  what is compared (results.py)
@@ -30,6 +30,8 @@ IMPORT = f"offsets import {ONLINE} -g g ../offsets.csv"
 RESET = f"offsets reset {ONLINE} -g g -t t --to-offset 4 --execute"
 MIGRATE = (f"offsets migrate {ONLINE} -g g -t t --map-topic t=copy --to-bootstrap-server BROKER "
            "--to-command-config ../quick --execute")
+BACKUP = f"{REPLAY} --format segment --with-groups"
+RESTORE = f"restore {ONLINE} --map-topic t=new --execute -q"
 TYPED = Path("tests/data/decode").resolve()
 AVRO = f"-d {TYPED}/logs -t orders --decode avro:{TYPED}/order.avsc"
 TLS = "-X security.protocol=SSL -X ssl.truststore.location=../cert.pem"
@@ -91,6 +93,10 @@ COMMANDS = {
                             done="has no committed offset"),
     "migrate-store": Command(f"{MIGRATE} --to-store disk/krc.db --same-offsets", before=IMPORT),
     "migrate-group": Command(f"{MIGRATE} --report disk/report", migrated, before=IMPORT),
+    "with-groups": Command(BACKUP, before=IMPORT),
+    "restore": Command(f"{RESTORE} -d disk/to {STORE}", restored, before=f"{BACKUP} -g g --commit"),
+    "restore-jsonl": Command(f"{RESTORE} --jsonl disk/to", restored,
+                             before=f"{REPLAY} --compress zstd --rotate 1h"),
 }
 
 # action  of the shim, at the calls of `kinds` (shim/shim.h)

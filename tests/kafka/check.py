@@ -22,6 +22,7 @@ from processes import end_all
 from python import check_python
 from refused import check_refused
 from restore import check_restore
+from restore_kills import check_restore_kills
 from rights import check_rights
 from secure import check_secure
 from segments import check_segments
@@ -52,6 +53,7 @@ SCENARIOS = {
     "offsets": check_offsets,
     "migrate": check_migrate,
     "restore": check_restore,
+    "restore-kills": check_restore_kills,
     "python": check_python,
     "ledger": check_ledger,
     "versions": check_versions,

@@ -1,55 +1,49 @@
 """Runs the commands of docs/guides/restore.md with two clusters; the old one is killed before the
 restore.  Kafka's consumer then has to read what it would have read there."""
+import json
 import os
 import random
 import re
 import shlex
+import shutil
 import subprocess
 import tempfile
 from pathlib import Path
 
 from broker import compacted
-from common import KRC, check, compare, java_read
+from common import KRC, Running, attempt, check, compare, differ, java_read, krc, run
 from kafka import Broker, Helper
-from processes import BROKERS, NEWEST, java, start, wait_until
+from processes import java, start, wait_until
+from rights import Rights, tables
 
-HOME = os.path.abspath(f"{BROKERS}/{NEWEST}")
-TOOLS = {"kafka-topics.sh": "TopicCommand", "kafka-console-producer.sh": "ConsoleProducer"}
-ARCHIVE, PREPARE, LOAD, COMPARE, MIGRATE, ARCHIVE_LINES, LOAD_LINES = re.findall(
-    r"^```sh\n(.*?)^```", Path("docs/guides/restore.md").read_text(), re.M | re.S)
-TOPICS = {"mixed": (3, LOAD), "compacted": (1, LOAD_LINES), "trimmed": (1, LOAD)}
+BACK_UP, RESTORE = re.findall(r"^```sh\nkrc (.*?)\n```", Path("docs/guides/restore.md").read_text(),
+                              re.M | re.S)
+TOPICS = ("mixed", "compacted", "trimmed", "appended", "large")
 RANDOM_GROUPS = 8
+LINES = {"zstd": ["--compress", "zstd", "--rotate", "16KiB"],
+         "base64": ["--compress", "gzip", "--encoding", "base64"],
+         "hours": ["--partition-by", "hour"]}
 
 
-def shell(folder, topic, commands, **variables):
-    """Kafka's scripts are not in its jars; functions start the same classes."""
-    tools = "".join(f'{script}() {{ java -XX:TieredStopAtLevel=1 -cp "${{CLASSPATH-}}:{HOME}/libs/*" '
-                    f'-Dorg.slf4j.simpleLogger.defaultLogLevel=error org.apache.kafka.tools.{name} '
-                    f'"$@"; }}\n' for script, name in TOOLS.items())
-    tools += f'krc() {{ {shlex.quote(os.path.abspath(KRC))} "$@"; }}\n'
-    variables |= {"TOPIC": topic, "PARTITIONS": str(TOPICS[topic][0]), "KAFKA_HOME": HOME,
-                  "EXAMPLES": os.path.abspath("examples")}
-    os.makedirs(f"{folder}/{topic}", exist_ok=True)
-    bash = start("bash", "-euo", "pipefail", "-c", tools + commands, cwd=f"{folder}/{topic}",
-                 env=os.environ | variables, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
-    output = bash.communicate(timeout=300)[0].decode()
-    check(f"{topic}: {commands[:40]}", output[-3000:] if bash.returncode else None)
+def guide(line, folder, cluster):
+    words = {"archive": f"{folder}/archive", "old:9092": cluster, "new:9092": cluster}
+    return run(*(words.get(word, word) for word in shlex.split(line)))
 
 
-def read(helper, folder):
-    helper("read", "read_committed", f"{folder}/read", *TOPICS)
+def read(helper, folder, topics, level="read_committed"):
+    helper("read", level, f"{folder}/read", *topics)
     return java_read(f"{folder}/read")
 
 
-def content(records, since):
-    return {p: [(r["timestamp"], r["key"], r["value"], r["headers"])
-                for r in rows if r["offset"] >= since.get(p, 0)] for p, rows in records.items()}
+def content(records, since=None, prefix=""):
+    return {(prefix + topic, p): [(r["timestamp"], r["key"], r["value"], r["headers"])
+                                  for r in rows if since is None or r["offset"] >= since[topic, p]]
+            for (topic, p), rows in records.items()}
 
 
 def commit_groups(helper, offsets, chance):
     """At both ends, and anywhere between: on markers, in aborted transactions, in gaps."""
     picks = {"first": min, "last": max} | {f"any-{i}": chance.randint for i in range(RANDOM_GROUPS)}
-    picks["*"] = chance.randint  # the shell must not expand names
     groups = {group: {p: pick(o["logStart"], o["end"]) for p, o in offsets.items()}
               for group, pick in picks.items()}
     for group, committed in groups.items():
@@ -58,38 +52,170 @@ def commit_groups(helper, offsets, chance):
     return groups
 
 
-def archive(folder, seed):
-    with Broker(f"{folder}/old") as old, Helper(old.bootstrap, folder) as helper:
+def compare_groups(helper, groups, records, restored, prefix=""):
+    for group, before in groups.items():
+        after = {(prefix + topic, p): int(helper("committed", prefix + topic, p, group))
+                 for topic, p in before}
+        check(f"{group} has offsets", None if min(after.values()) >= 0 else after)
+        compare(f"left for {group}", content(records, before, prefix), content(restored, after))
+
+
+def check_following(folder, cluster):
+    """A replay that never ends has saved the groups, too."""
+    replay = Running(folder, "follow", "replay", "-b", cluster, "-t", "trimmed", "--follow", "--to",
+                     f"{folder}/followed", "--format", "segment", "--with-groups")
+    saved = Path(f"{folder}/followed/krc-topics/trimmed.json")
+    wait_until("saved groups", saved.exists)
+    replay.interrupt().expect(0)
+    check("saved groups",
+          differ([RANDOM_GROUPS + 2], [len(json.loads(saved.read_text())["offsets"])]))
+
+
+def back_up(folder, seed):
+    with Broker(f"{folder}/old", more="log.flush.start.offset.checkpoint.interval.ms=100\n") \
+            as old, Helper(old.bootstrap, folder) as helper:
         helper("scenario", "begin", seed)
         helper("scenario", "end")
         helper("scenario", "commit")
         helper("abort-twice", "mixed", 0)  # the archive ends before the group "last"
+        helper("create", "large", 2, "max.message.bytes=3000000", "retention.ms=86400000")
+        helper("send-large", "large", 2_000_000)
         wait_until("compaction", lambda: compacted(old.logs))
-        records, offsets = read(helper, folder)
+        helper("config", "compacted", "min.compaction.lag.ms", 1 << 50)  # on both sides
+        records, offsets = read(helper, folder, TOPICS)
         groups = commit_groups(helper, offsets, random.Random(seed))
+        guide(BACK_UP, folder, old.bootstrap).expect(0)
+        check_following(folder, old.bootstrap)
+        for name, flags in LINES.items():
+            krc("replay", "-b", old.bootstrap, "-t", "^.*", "--to", f"{folder}/{name}", *flags)
+        return records, groups, {topic: helper("settings", topic).split() for topic in TOPICS}
+
+
+class Target:
+    def __init__(self, it, records, groups, settings):
+        self.it, self.helper, self.folder = it, it.helper, it.folder
+        self.records, self.groups, self.settings = records, groups, settings
+        self.archive = ["-d", f"{it.folder}/archive"]
+
+    def restore(self, prefix, *flags):
+        return run("restore", "--to-bootstrap-server", self.it.admin, "--topic-prefix", prefix,
+                   "--execute", *flags)
+
+    def compare(self, prefix, topics=TOPICS, keeps=lambda _: True):
+        """Nothing has disturbed these restores, so they have no aborted records either."""
+        restored, _ = read(self.helper, self.folder, [prefix + topic for topic in topics],
+                           "read_uncommitted")
+        wanted = {p: [*filter(keeps, rows)] for p, rows in self.records.items() if p[0] in topics}
+        compare("restored", content(wanted, None, prefix), content(restored))
+        return restored
+
+    def check_guide(self):
+        guide(RESTORE.replace("--execute", ""), self.folder, self.it.admin).expect(0)
+        run("topics", "-b", self.it.admin, "-t", "mixed").expect(1)
+        guide(RESTORE, self.folder, self.it.admin).expect(0)
+        compare_groups(self.helper, self.groups, self.records, self.compare(""))
         for topic in TOPICS:
-            shell(folder, topic, ARCHIVE + ARCHIVE_LINES, OLD=old.bootstrap)
-    return records, groups
-
-
-def restore(folder, records, groups):
-    with Broker(f"{folder}/new") as new, Helper(new.bootstrap, folder) as helper:
-        for topic, (_, load) in TOPICS.items():
-            shell(folder, topic, PREPARE + load + COMPARE + MIGRATE, NEW=new.bootstrap)
-        restored, _ = read(helper, folder)
-        compare("restored", content(records, {}), content(restored, {}))
-        for group, before in groups.items():
-            after = {p: int(helper("committed", *p, group)) for p in before}
-            check(f"{group} has offsets", None if min(after.values()) >= 0 else after)
-            compare(f"left for {group}", content(records, before), content(restored, after))
-        member = start(*java("200m", "Onward", new.bootstrap, "any-0", f"{folder}/onward", *TOPICS))
+            check(f"settings of {topic}",
+                  differ(self.settings[topic], self.helper("settings", topic).split()))
+        onward = f"{self.folder}/onward"
+        member = start(*java("200m", "Onward", self.it.admin, "any-0", onward, *TOPICS))
         check("a member's exit status", member.wait(120) or None)
-        compare("a member continues", content(records, groups["any-0"]),
-                content(java_read(f"{folder}/onward")[0], {}))
+        compare("a member continues", content(self.records, self.groups["any-0"]),
+                content(java_read(onward)[0]))
+        guide(RESTORE, self.folder, self.it.admin).expect(0).expect_word("restored 0 records")
+
+    def check_other_backups(self):
+        self.restore("dead.", "-d", f"{self.folder}/old/logs").expect(0)
+        for name in LINES:
+            self.restore(f"{name}.", "--jsonl", f"{self.folder}/{name}").expect(0)
+        subprocess.run([KRC, "restore", "--jsonl", "-", "-b", self.it.admin, "--topic-prefix",
+                        "piped.", "--execute"], input=krc("read", "-J", *self.archive), check=True,
+                       capture_output=True)
+        for name in ("dead", "piped", *LINES):
+            self.compare(f"{name}.")
+
+    def check_range(self):
+        for prefix, backup in (("a.", self.archive), ("b.", ["--jsonl", f"{self.folder}/zstd"])):
+            self.restore(prefix, *backup, "-t", "mixed", "-o", 33, "--until", 177).expect(0)
+            self.compare(prefix, ["mixed"], lambda record: 33 <= record["offset"] < 177)
+            self.restore(prefix, *backup, "-t", "mixed", "-o", 33).expect(0)
+            self.compare(prefix, ["mixed"], lambda record: record["offset"] >= 33)
+
+    def check_obstacles(self):
+        cases = {"too few partitions": [2], "delete old records": [3, "retention.ms=1000"],
+                 "LogAppendTime": [3, "message.timestamp.type=LogAppendTime"],
+                 "reject old records": [3, "message.timestamp.before.max.ms=1000"],
+                 "is not empty": [3]}
+        for i, (word, how) in enumerate(cases.items()):
+            self.helper("create", f"{i}.mixed", *how)
+            if word == "is not empty":
+                self.helper("send", f"{i}.mixed", 2, 0, 1, 8)
+            self.restore(f"{i}.", *self.archive, "-t", "mixed").expect(1).expect_word(word)
+            check(f"{word}: nothing is written",
+                  differ(["0"], [self.helper("end", f"{i}.mixed", 0)]))
+
+    def check_small_batches(self):
+        """The broker decompresses them, so krc learns only from its rejections what fits."""
+        self.helper("create", "plain", 1)
+        self.helper("send", "plain", 0, 0, 3000, 100)
+        self.records |= read(self.helper, self.folder, ["plain"])[0]
+        lines = self.it.write("plain", krc("read", "-b", self.it.admin, "-t", "plain", "-eJ").decode())
+        for i, more in enumerate((["max.message.bytes=2000"],
+                                  ["max.message.bytes=100000", "compression.type=uncompressed"])):
+            self.helper("create", f"{i}.plain", 1, *more)
+            self.restore(f"{i}.", "--jsonl", lines).expect(0)
+            self.compare(f"{i}.", ["plain"])
+
+    def check_missing_file(self):
+        shutil.copytree(f"{self.folder}/archive", f"{self.folder}/partial")
+        shutil.rmtree(f"{self.folder}/partial/mixed-2")
+        self.restore("partial.", "-d", f"{self.folder}/partial", "-t", "mixed").expect(3)
+        self.compare("partial.", ["mixed"], lambda record: record["partition"] < 2)
+
+    def run_with(self, acls, *flags):
+        name = self.it.user({}, *acls)
+        line = f"restore TO-USER -d {self.archive[1]} -t trimmed --topic-prefix {name}. "
+        return name, self.it.run(name, line + " ".join(flags))
+
+    def check_rights(self):
+        """With those of docs/clusters.md, and without each; the plan already says what to grant."""
+        rows = {}
+        for right, status, _ in tables()[2]:
+            operation, resource = re.fullmatch(r"(\w+) on (?:the|each) (.*)", right).groups()
+            acl = f"{operation.replace('Configs', '_CONFIGS')},{resource.replace(' ', '_')}"
+            rows[f"ALLOW,{acl},*"] = operation, int(status)
+        name, done = self.run_with(rows, "--execute", "-q")
+        check("with all rights", done.expect(0).err or None)
+        for acl, (operation, status) in rows.items():
+            others = [other for other in rows if other != acl]
+            self.run_with(others)[1].expect(status).expect_word(f"grant {operation} on")
+            name, done = self.run_with(others, "--execute")
+            if done.expect(status).status != 1:
+                self.compare(f"{name}.", ["trimmed"])
+        name = self.it.user({"TOPIC": "Write"})
+        self.helper("create", f"{name}.mixed", 3)
+        self.it.run(name, f"restore TO-USER --jsonl {self.folder}/zstd -t mixed --execute "
+                          f"--topic-prefix {name}.").expect(0).expect_word("grant DescribeConfigs")
+        self.compare(f"{name}.", ["mixed"])
+
+    def check_rights_to_save(self):
+        line = "replay USER -t trimmed --to DIR --format segment --with-groups"
+        rights = {"TOPIC": "Read"}, "ALLOW,Describe,GROUP,*"
+        self.it.run(self.it.user(*rights), line).expect(3).expect_word("grant DescribeConfigs")
+        self.it.run(self.it.user(*rights, "ALLOW,DESCRIBE_CONFIGS,TOPIC,*"), line).expect(0)
+
+
+def choose_seed():
+    seed = int(os.environ.get("SEED", random.randrange(1 << 31)))
+    print(f"check-brokers: SEED={seed} makes this scenario again", flush=True)
+    return seed
 
 
 def check_restore():
-    seed = int(os.environ.get("SEED", random.randrange(1 << 31)))
-    print(f"check-brokers: SEED={seed} makes this scenario again", flush=True)
     with tempfile.TemporaryDirectory() as folder:
-        restore(folder, *archive(folder, seed))
+        saved = back_up(folder, choose_seed())
+        with Rights(folder) as it, Helper(it.admin, folder) as it.helper:
+            target = Target(it, *saved)
+            for name in vars(Target):
+                if name.startswith("check_"):
+                    attempt(f"restore: {name}", getattr(target, name))

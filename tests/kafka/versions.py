@@ -11,6 +11,7 @@ from group_types import SETTINGS, check_group_types
 from kafka import Broker, Helper
 from online import differ_files, files
 from processes import NEWEST, wait_until
+from restore import content, read
 from segments import check_internal_topics
 from zookeeper import Kfake, OldBroker
 
@@ -149,6 +150,22 @@ class Version:
             [row[name] for name in ("partition", "state", "transactionalId",
                                     "holdsLastStableOffset")] for row in rows]))
 
+    def check_restore(self):
+        archive = f"{self.folder}/archive"
+        krc("replay", *self.source, "-t", "txns", "--to", archive, "--format", "segment",
+            "--with-groups")
+        done = run("restore", "-d", archive, *self.source, "--topic-prefix", "new.", "--execute")
+        if self.name < "2.4":
+            done.expect(1).expect_word("too old")
+            return
+        done.expect(0)
+        compare(f"{self.name}, restore", content(self.java("read_committed")[0], None, "new."),
+                content(read(self.helper, self.folder, ["new.txns"])[0]))
+        check(f"{self.name}, restored settings", differ(
+            *(self.helper("settings", topic).split() for topic in ("txns", "new.txns"))))
+        krc("offsets", "delete", "-b", self.broker.bootstrap, "-g", "group", "-t", "new.txns",
+            "--execute")
+
     def check_stopped(self):
         committed = self.offsets("export")
         self.broker.stop()
@@ -172,7 +189,7 @@ def check_version(name, make):
             attempt(f"{name}: types of groups", check_group_types, broker, helper, folder, version)
         for part in (it.check_levels, it.check_undecided, it.check_committed, it.check_open,
                      it.check_store, it.check_following, it.check_lost, it.replay,
-                     it.check_joined, it.check_stopped):
+                     it.check_joined, it.check_restore, it.check_stopped):
             attempt(f"{name}: {part.__name__}", part)
 
 

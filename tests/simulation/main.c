@@ -4,8 +4,8 @@
  *
  * Each run is a child process, so it starts from the same memory, and may crash.
  */
-#include <dirent.h>
 #include <err.h>
+#include <ftw.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -26,12 +26,15 @@ int __lsan_is_turned_off(void)
     return true;
 }
 
+static int remove_entry(const char *path, const struct stat *status, int type, struct FTW *place)
+{
+    (void)status, (void)type;
+    return place->level > 0 ? remove(path) : 0;
+}
+
 static void empty_folder(void)
 {
-    DIR *folder = opendir(".");
-    for (struct dirent *entry; (entry = readdir(folder)) != NULL;)
-        unlink(entry->d_name);
-    closedir(folder);
+    nftw(".", remove_entry, 4, FTW_DEPTH | FTW_PHYS);
 }
 
 static _Noreturn void be_child(const struct plan *plan, bool is_traced)
@@ -87,8 +90,8 @@ static void shrink(struct plan *plan, const char *violation)
 
 static bool show(const struct plan *plan)
 {
-    static const char *const readers[READERS] = {"replay", "consumer", "joined replay",
-                                                 "joined consumer"};
+    static const char *const readers[] = {"replay", "consumer", "joined replay", "joined consumer",
+                                          "restore"};
     printf("seed %" PRIu64 ": %d x %s, %d partitions, %d actions\n", plan->seed, plan->processes,
            readers[plan->reader], plan->partitions, plan->count);
     struct outcome outcome = try_plan(plan, true);
@@ -103,6 +106,7 @@ static void add(struct outcome *sum, const struct outcome *one)
     sum->ms += one->ms;
     sum->crashes += one->crashes;
     sum->delivered += one->delivered;
+    sum->restored += one->restored;
     sum->lost += one->lost;
     sum->histories += one->histories;
     sum->fourth_histories += one->fourth_histories;
@@ -113,7 +117,7 @@ static void add(struct outcome *sum, const struct outcome *one)
 static bool has_effects(const struct outcome *sum, uint64_t seeds)
 {
     if (seeds < 200 || (sum->crashes > 0 && sum->fourth_histories > 0 && sum->delivered > 0 &&
-                        sum->misjudged > 0 && sum->lost > 0))
+                        sum->misjudged > 0 && sum->lost > 0 && sum->restored > 0))
         return true;
     puts("some kind of fault had no effect: a count is 0");
     return false;
@@ -139,9 +143,9 @@ static bool try_seeds(uint64_t first, uint64_t count)
     printf("%" PRIu64 " seeds, %" PRIu64 " failed: %" PRId64 " steps in %" PRId64
            " virtual minutes, %" PRId64 " crashes, %" PRId64 " new histories (%" PRId64
            " after three divergences); %" PRId64 " records delivered, %" PRId64
-           " misjudged, %" PRId64 " offsets lost\n",
+           " misjudged, %" PRId64 " offsets lost; %" PRId64 " complete restores\n",
            count, failed, sum.steps, sum.ms / 60000, sum.crashes, sum.histories,
-           sum.fourth_histories, sum.delivered, sum.misjudged, sum.lost);
+           sum.fourth_histories, sum.delivered, sum.misjudged, sum.lost, sum.restored);
     return failed == 0 && has_effects(&sum, count);
 }
 

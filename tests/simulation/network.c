@@ -258,7 +258,10 @@ static void connect_to(void *io, struct krc_conn *conn, const struct krc_address
 static void send_frame(void *io, struct krc_conn *conn, const uint8_t *bytes, size_t len)
 {
     struct link *link = conn->io;
-    bool is_commit = krc_be16(bytes + 4) == krc_apis[KRC_API_OFFSET_COMMIT].key;
+    int key = krc_be16(bytes + 4);
+    bool is_commit = key == krc_apis[KRC_API_OFFSET_COMMIT].key ||
+                     key == krc_apis[KRC_API_END_TXN].key ||
+                     (key == krc_apis[KRC_API_PRODUCE].key && any(4) == 0);
     enum spoil *spoil = is_commit ? &next_commit : &next_request;
     (void)io;
     if (link->is_cut)

@@ -23,7 +23,9 @@ enum needs {
     ONE_LOG = 64, /* the offset of a seek has no leader epoch, so it hides a divergence */
     GROWS = 128,
     POLLS = 256,
-    COMMITS = 512
+    COMMITS = 512,
+    READS = 1024,
+    RESTORES = 2048
 };
 
 /* clang-format off */
@@ -32,18 +34,18 @@ static const struct {
     int weight;
     unsigned needs;
 } kinds[] = {
-    {produce,           20, ALWAYS},
-    {transact,          40, 0},
-    {delete_records,     3, 0},
+    {produce,           20, READS | ALWAYS},
+    {transact,          40, READS},
+    {delete_records,     3, READS},
     {compact,            3, COMPACTED},
     {recreate_topic,     1, ALONE | TOPIC_IDS},
     {add_partition,      2, GROWS | ALWAYS},
-    {move_leader,        4, 0},
+    {move_leader,        4, READS},
     {fall_behind,        6, DIVERGES | ALWAYS},
     {elect_uncleanly,    5, DIVERGES},
-    {prefer_follower,    2, 0},
-    {damage_txn_index,   1, 0},
-    {note_ends_early,    4, 0},
+    {prefer_follower,    2, READS},
+    {damage_txn_index,   1, READS},
+    {note_ends_early,    4, READS},
     {slow_down_remote_storage, 1, TOPIC_IDS},
     {throttle,           1, 0},
     {freeze_metadata,    2, 0},
@@ -64,15 +66,24 @@ static const struct {
     {interrupt_process,  2, 0},
     {fail_disk,          1, 0},
     {jump_clock,         1, 0},
+    {grow_backup,        3, RESTORES | ALWAYS},
+    {move_target_leader, 4, RESTORES},
+    {fail_produce,       4, RESTORES},
+    {expire_producers,   2, RESTORES},
+    {time_out_transaction, 1, RESTORES},
+    {write_as_stranger,  1, RESTORES},
 };
 /* clang-format on */
 
 static unsigned what_it_has(const struct plan *plan)
 {
     bool polls = plan->reader == CONSUMER || plan->reader == JOINED_CONSUMER;
-    return ALWAYS | (is_joined(plan) ? GROUP : ALONE) | (plan->is_compacted ? COMPACTED : 0) |
-           (plan->has_old_brokers ? 0 : TOPIC_IDS) | (plan->diverges ? DIVERGES : ONE_LOG) |
-           (plan->grows ? GROWS : 0) | (polls ? POLLS : 0) | (plan->commits ? COMMITS : 0);
+    if (plan->reader == RESTORE)
+        return ALWAYS | RESTORES | COMMITS;
+    return ALWAYS | READS | (is_joined(plan) ? GROUP : ALONE) |
+           (plan->is_compacted ? COMPACTED : 0) | (plan->has_old_brokers ? 0 : TOPIC_IDS) |
+           (plan->diverges ? DIVERGES : ONE_LOG) | (plan->grows ? GROWS : 0) | (polls ? POLLS : 0) |
+           (plan->commits ? COMMITS : 0);
 }
 
 /* Each plan lacks half of the kinds: with all at once, some faults would hide the others. */
@@ -102,7 +113,16 @@ static void choose_actions(struct plan *plan, uint64_t *random)
     }
 }
 
-void plan_make(struct plan *plan, uint64_t seed)
+static void plan_restore(struct plan *plan, uint64_t seed)
+{
+    *plan = (struct plan){.seed = seed, .reader = RESTORE, .is_classic = true};
+    plan->processes = 1 + (draw(&seed, 4) == 0);
+    plan->partitions = 1 + draw(&seed, PARTITIONS);
+    plan->has_old_brokers = draw(&seed, 4) == 0;
+    choose_actions(plan, &seed);
+}
+
+static void plan_readers(struct plan *plan, uint64_t seed)
 {
     *plan = (struct plan){.seed = seed, .reader = (enum reader)(seed % READERS)};
     plan->processes = is_joined(plan) ? 1 + draw(&seed, PROCESSES) : 1;
@@ -124,6 +144,11 @@ void plan_make(struct plan *plan, uint64_t seed)
     plan->hides_policy = draw(&seed, 3) == 0;
     plan->states_gaps = plan->hides_policy && plan->is_compacted && draw(&seed, 3) == 0;
     choose_actions(plan, &seed);
+}
+
+void plan_make(struct plan *plan, uint64_t seed)
+{
+    (seed % 5 == 0 ? plan_restore : plan_readers)(plan, seed);
 }
 
 /* ---- Running ---- */
@@ -162,7 +187,7 @@ static void await_verdict(void)
     pass_time(run.calm_ms);
     for (int64_t wait_ms = 4000; wait_ms <= CATCH_UP_MS; wait_ms *= 2) {
         pass_time(run.now_ms + wait_ms);
-        if ((complaint = judge()) == NULL)
+        if ((complaint = run.plan->reader == RESTORE ? restore_judge() : judge()) == NULL)
             return;
     }
     violated("%s", complaint);
@@ -176,7 +201,9 @@ void plan_run(void)
     run.calm_ms = run.plan->count > 0 ? run.plan->actions[run.plan->count - 1].at_ms : 0;
     brokers_open();
     logs_open();
-    processes_open(reader_main, crash);
+    if (run.plan->reader == RESTORE)
+        restore_open();
+    processes_open(run.plan->reader == RESTORE ? restore_main : reader_main, crash);
     for (const struct action *a = run.plan->actions; a < run.plan->actions + run.plan->count; a++) {
         pass_time(a->at_ms);
         run.random = a->seed; /* so it does the same if others are removed */

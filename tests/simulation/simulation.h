@@ -24,7 +24,7 @@ enum {
 
 /* ---- run.c: time, chance and the trace of one run ---- */
 
-enum reader { REPLAY, CONSUMER, JOINED_REPLAY, JOINED_CONSUMER, READERS };
+enum reader { REPLAY, CONSUMER, JOINED_REPLAY, JOINED_CONSUMER, READERS, RESTORE = READERS };
 
 /* All that decides a run.  Any action can be removed. */
 struct plan {
@@ -48,7 +48,7 @@ struct plan {
 };
 
 struct outcome {
-    int64_t steps, ms, crashes, delivered, lost, histories, misjudged;
+    int64_t steps, ms, crashes, delivered, lost, histories, misjudged, restored;
     int64_t fourth_histories; /* a reader has met three divergences */
     char violation[1200];     /* "law: details"; "": none */
 };
@@ -172,6 +172,14 @@ void fail_disk(void);
 
 void reader_main(void);
 void pause_partition(void), seek_back(void);
+
+/* ---- restore.c: an application that writes, with faults and a judge of its own ---- */
+
+void restore_open(void);
+void restore_main(void);
+const char *restore_judge(void);
+void grow_backup(void), move_target_leader(void), time_out_transaction(void),
+    expire_producers(void), fail_produce(void), write_as_stranger(void);
 
 /* ---- judge.c: the law ---- */
 

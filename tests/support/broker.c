@@ -1,4 +1,5 @@
 #include "tests/support/apis.h"
+#include "tests/support/broker_produce.h"
 #include "tests/support/coordinator.h"
 
 #include <check.h>
@@ -322,7 +323,11 @@ static void answer_describe_configs(const struct broker_request *r,
                                                   : 0;
         if (to->error_code != 0)
             continue;
-        to->entries = take(1, sizeof *to->entries);
+        to->entries = take(1 + (size_t)topic->setting_count, sizeof *to->entries);
+        for (const struct world_setting *s = topic->settings;
+             s < topic->settings + topic->setting_count; s++)
+            to->entries[to->entry_count++] = (struct krc_config_entry){
+                build_text(s->name), build_text(s->value), KRC_SOURCE_TOPIC};
         to->entries[to->entry_count++] = (struct krc_config_entry){
             .name = build_text("cleanup.policy"), .value = build_text(topic->cleanup)};
     }
@@ -490,7 +495,7 @@ static void fill(struct broker_request *r, void *response)
         answer_write_txn_markers(r, response);
         break;
     default: /* other requests have empty responses */
-        if (group_knows(r->frame.api))
+        if (!broker_answer_producer(r, response) && group_knows(r->frame.api))
             group_answer(r, response);
     }
 }

@@ -158,7 +158,7 @@ struct txns {
     struct txn {
         int64_t producer, first, last; /* last: the marker's offset, -1: open */
         bool is_aborted;
-    } list[64];
+    } list[256];
     int count;
 };
 

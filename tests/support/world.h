@@ -29,6 +29,8 @@ struct world_partition {
     int32_t committed_epoch;
     char committed_text[2048]; /* its metadata */
     bool is_pending;           /* a newer commit is in an open transaction */
+    bool is_in_transaction;    /* of a restore */
+    int64_t expired_to;        /* the leader has forgotten the producers of earlier batches */
 };
 
 struct world_topic {
@@ -38,6 +40,10 @@ struct world_topic {
     const char *cleanup; /* cleanup.policy; NULL: the broker does not return it */
     struct world_partition partitions[WORLD_PARTITIONS];
     int32_t count;
+    struct world_setting {
+        char name[40], value[24];
+    } settings[12];
+    int setting_count;
 };
 
 /* A partition in a fetch request. */
@@ -107,6 +113,12 @@ extern struct world {
                  void *response); /* may change a response before it is sent */
     int32_t answering;            /* the node that sends the current response */
     struct krc_arena arena;       /* of the current response */
+
+    /* for broker_produce.h: */
+    bool takes_records, denies_transactions;
+    size_t batch_max; /* 0: no limit */
+    int16_t producer_epoch;
+    int producers;
 } world;
 
 /* Two running nodes, and no topics. */

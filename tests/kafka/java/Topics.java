@@ -39,6 +39,7 @@ final class Topics {
             admin.createPartitions(Map.of(topic, NewPartitions.increaseTo(count))).all().get();
             return "";
         case "config": return config(topic, words.get(1), words.get(2));
+        case "settings": return settings(topic);
         case "trim": return trim(Helper.partition(words, 0), Helper.number(words.get(2)));
         case "reassign": return reassign(Helper.partition(words, 0), nodes(words.get(2)));
         case "elect": return elect(Helper.partition(words, 0), ElectionType.PREFERRED);
@@ -100,6 +101,17 @@ final class Topics {
             new AlterConfigOp(new ConfigEntry(name, value), AlterConfigOp.OpType.SET);
         admin.incrementalAlterConfigs(Map.of(resource, List.of(set))).all().get();
         return "";
+    }
+
+    /** NAME=VALUE of all its settings, sorted. */
+    String settings(String topic) throws Exception {
+        ConfigResource resource = new ConfigResource(ConfigResource.Type.TOPIC, topic);
+        List<String> pairs = new ArrayList<>();
+        for (ConfigEntry entry :
+             admin.describeConfigs(List.of(resource)).all().get().get(resource).entries())
+            pairs.add(entry.name() + "=" + entry.value());
+        pairs.sort(null);
+        return String.join(" ", pairs);
     }
 
     String trim(TopicPartition partition, long offset) throws Exception {

@@ -194,3 +194,19 @@ def test_commit_a_mapping(cluster, java, protocol):
         with pytest.raises(krc.errors.InvalidError):
             consumer.commit({(topic, 1): 0, (topic, 0): 11})
     assert (committed(0), committed(1)) == (4, 1000)
+
+
+def test_backup_and_restore(broker, java, mixed, tmp_path):
+    servers = {"bootstrap.servers": broker.bootstrap}
+    java("commit", "restored", "mixed", *mixed[7][:2])
+    krc.replay(servers, "mixed", to=tmp_path, format="segment")
+    with krc.Admin(servers) as admin:
+        assert admin.save_groups(tmp_path, "mixed") == 0
+        restore, seen = admin.plan_restore(log_dir=tmp_path, map_topic={"mixed": "again"}), []
+        assert all(row.creates_topic and row.restored == 0 for row in restore)
+        restore.apply(on_progress=seen.append)
+    assert seen[-1].done == 3 and seen[-1].restored == restore[2]
+    assert [one.new_offset for one in restore.changes if one.group == "restored"] == [7]
+    java("read", "read_committed", tmp_path / "again", "again")
+    records, _ = java_read(tmp_path / "again")
+    assert [r["value"] for p in sorted(records) for r in records[p]] == [row[2] for row in mixed]

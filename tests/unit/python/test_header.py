@@ -14,7 +14,7 @@ from krc import _admin_native, _native
 HEADER = Path("include/krc.h").read_text()
 ADMIN = re.sub(r"/\*.*?\*/", "", Path("include/krc-admin.h").read_text(), flags=re.S)
 ENUMS = {"range": ("", krc.OffsetRange), "change_status": ("CHANGE_", krc.ChangeStatus),
-         "verdict": ("VERDICT_", krc.Verdict),
+         "verdict": ("VERDICT_", krc.Verdict), "severity": ("SEVERITY_", krc.Severity),
          "transaction_state": ("TRANSACTION_", krc.TransactionState)}
 
 
@@ -80,7 +80,7 @@ def test_python_has_all_of_the_admin_header():
         values = re.findall(r"KRC_(\w+)", re.search(rf"enum krc_{name} {{(.*?)}}", ADMIN, re.S)[1])
         assert set(values) - {"RANGE_UNKNOWN"} == {prefix + one.name for one in kind}
     for name in ("Member", "Group", "Committed", "Lag", "Migration", "Change", "TransactionalId",
-                 "Transaction", "TransactionSummary", "Progress"):
+                 "Transaction", "TransactionSummary", "Progress", "Restored", "RestoreFinding"):
         body = re.search(rf"^struct krc{snake(name)} {{(.*?)}}", ADMIN, re.S | re.M)[1]
         row = getattr(krc, "AdminProgress" if name == "Progress" else name)
         as_tuples = {"owned", "owned_count", "member_count", "first", "count"}

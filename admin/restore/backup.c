@@ -1,0 +1,142 @@
+/*
+ * What all kinds of backup share: the list of partitions, cursors, and the survey.
+ */
+#include "admin/restore/backup.h"
+
+#include "base/bytes.h"
+#include "base/vec.h"
+
+int krc_backup_part(struct krc_backup *b, const char *topic, int32_t partition,
+                    struct krc_backup_part **part, krc_error *error)
+{
+    const size_t *found = krc_partition_map_find(&b->by_name, topic, partition);
+    if (found != NULL) {
+        *part = &b->parts[*found];
+        return KRC_OK;
+    }
+    const char *name = krc_arena_text(&b->arena, krc_bytes_of(topic));
+    if (name == NULL)
+        return krc_fail_nomem(error, strlen(topic));
+    KRC_TRY(KRC_GROW(b->parts, b->count, error));
+    KRC_TRY(krc_partition_map_add(&b->by_name, topic, partition, b->count, error));
+    *part = &b->parts[b->count++];
+    **part = (struct krc_backup_part){.topic = name,
+                                      .partition = partition,
+                                      .is_selected = b->selects(b->selection, topic, partition),
+                                      .until = KRC_NO_END,
+                                      .oldest_ms = -1,
+                                      .newest_ms = -1};
+    return KRC_OK;
+}
+
+/* ---- Cursors --------------------------------------------------------------------------------- */
+
+int krc_backup_seek(struct krc_backup_cursor *c, struct krc_backup *backup,
+                    const struct krc_backup_part *part, int64_t offset, krc_error *error)
+{
+    *c = (struct krc_backup_cursor){.backup = backup, .part = part};
+    return offset == part->until ? KRC_OK : backup->ops->seek(c, offset, error);
+}
+
+int krc_backup_next(struct krc_backup_cursor *c, krc_error *error)
+{
+    KRC_TRY(krc_check_interrupt(&c->backup->config->interrupt, "restoring", error));
+    return c->state == NULL ? 0 : c->backup->ops->next(c, error);
+}
+
+void krc_backup_end(struct krc_backup_cursor *c)
+{
+    if (c->state != NULL)
+        c->backup->ops->end(c);
+    c->state = NULL;
+    krc_buffer_free(&c->scratch);
+}
+
+int krc_backup_unpack(struct krc_backup_cursor *c, krc_error *error)
+{
+    struct krc_item *item = &c->item;
+    if (item->records.count > 0)
+        return KRC_OK;
+    int rc =
+        krc_records_open(&item->records, item->batch.bytes, &item->batch.header, c->backup->codecs,
+                         (size_t)c->backup->config->max_decompressed_bytes, &c->scratch, error);
+    if (rc < 0)
+        krc_error_in(error, "%s-%d", c->part->topic, (int)c->part->partition);
+    return rc;
+}
+
+/* ---- The survey ------------------------------------------------------------------------------ */
+
+static void count_time(struct krc_backup_part *part, int64_t ms)
+{
+    if (ms >= 0 && (part->oldest_ms < 0 || ms < part->oldest_ms))
+        part->oldest_ms = ms;
+    if (ms > part->newest_ms)
+        part->newest_ms = ms;
+}
+
+/* Of the timestamps, only the first and the highest of each batch are seen. */
+static void count_item(struct krc_backup_part *part, struct krc_item *item)
+{
+    const struct krc_batch_header *header = &item->batch.header;
+    struct krc_record first;
+    count_time(part, header->max_timestamp);
+    if (krc_item_next_record(item, &first))
+        count_time(part, first.timestamp_ms);
+    else if (header->timestamp_type == KRC_CREATE_TIME && !header->has_delete_horizon)
+        count_time(part, header->base_timestamp);
+    if (header->count == 1 && header->size > part->largest_record)
+        part->largest_record = header->size;
+    if (header->size > part->largest_batch)
+        part->largest_batch = header->size;
+    part->records += item->count;
+    part->bytes += header->size;
+}
+
+/* Narrows the range to the records that are there now, so that the backup may grow meanwhile. */
+static int survey(struct krc_backup *b, struct krc_backup_part *part, krc_error *error)
+{
+    struct krc_backup_cursor c;
+    int64_t from = 0, until = 0;
+    int rc = krc_backup_seek(&c, b, part, part->from, error);
+    while (rc >= 0 && (rc = krc_backup_next(&c, error)) == 1) {
+        from = part->records == 0 ? c.item.from : from;
+        until = c.item.to;
+        count_item(part, &c.item);
+    }
+    krc_backup_end(&c);
+    part->from = from;
+    part->until = until;
+    return rc;
+}
+
+static int by_partition(const void *left, const void *right)
+{
+    const struct krc_backup_part *a = left, *b = right;
+    int order = strcmp(a->topic, b->topic);
+    return order != 0 ? order : (a->partition > b->partition) - (a->partition < b->partition);
+}
+
+int krc_backup_open(struct krc_backup *b, const char *const *paths, size_t count, krc_error *error)
+{
+    if ((b->codecs = krc_codecs_new()) == NULL)
+        return krc_fail_nomem(error, 1);
+    int rc = b->ops->open(b, paths, count, error);
+    krc_partition_map_free(&b->by_name);
+    if (b->count > 0)
+        qsort(b->parts, b->count, sizeof *b->parts, by_partition);
+    for (size_t i = 0; rc >= 0 && i < b->count; i++)
+        if (b->parts[i].is_selected)
+            rc = survey(b, &b->parts[i], error);
+    b->is_surveyed = true;
+    return rc;
+}
+
+void krc_backup_close(struct krc_backup *b)
+{
+    if (b->state != NULL)
+        b->ops->close(b);
+    krc_codecs_free(b->codecs);
+    krc_arena_free(&b->arena);
+    free(b->parts);
+}

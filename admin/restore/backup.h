@@ -1,0 +1,102 @@
+/*
+ * What a restore reads: partitions of committed batches.  A kind of backup is one
+ * struct krc_backup_ops; nothing else in a restore knows files.
+ */
+#ifndef KRC_ADMIN_RESTORE_BACKUP_H
+#define KRC_ADMIN_RESTORE_BACKUP_H
+
+#include "admin/options.h"
+#include "admin/restore/findings.h"
+#include "admin/restore/for_command.h"
+#include "base/arena.h"
+#include "base/partition_map.h"
+#include "consumer/config/config.h"
+#include "txnfilter/batch_filter.h"
+
+struct krc_backup_part {
+    const char *topic;
+    int32_t partition;
+    bool is_selected; /* others only show how many partitions the topic had */
+    bool
+        is_vouched_for; /* by a replay's store: all its batches are committed, and its gaps are known */
+    int64_t from, until; /* offsets; before the survey, anything that `seek` understands */
+    void *state;         /* of the kind of backup */
+
+    /* what the survey has found there: */
+    int64_t records, bytes;
+    int64_t oldest_ms, newest_ms;          /* -1: no record has a timestamp */
+    int32_t largest_batch, largest_record; /* bytes; only of records that fill a batch */
+};
+
+/* Which records are wanted; -1: no limit. */
+struct krc_backup_range {
+    int64_t from, from_ms, until, until_ms;
+    bool ends_at_high_watermark;
+};
+
+struct krc_backup {
+    /* set before krc_backup_open: */
+    const struct krc_backup_ops *ops;
+    const krc_config *config;
+    struct krc_restore_findings *findings;
+    struct krc_backup_range range;
+    krc_restore_selects_fn *selects; /* this and the next two: only valid while the plan is made */
+    const void *selection;
+    const krc_options *options;
+
+    struct krc_backup_part *parts; /* sorted by topic and partition once it is open */
+    size_t count;
+    struct krc_partition_map by_name; /* until then */
+    bool is_surveyed;
+    struct krc_codecs *codecs;
+    struct krc_arena arena;
+    void *state;
+};
+
+struct krc_backup_cursor {
+    struct krc_backup *backup;
+    const struct krc_backup_part *part;
+    struct krc_item item; /* the present batch */
+    struct krc_buffer scratch;
+    void *state;
+};
+
+struct krc_backup_ops {
+    const char *unit; /* what messages call an offset */
+
+    /* Adds the partitions, and reports what is missing. */
+    int (*open)(struct krc_backup *backup, const char *const *paths, size_t count,
+                krc_error *error);
+    void (*close)(struct krc_backup *backup);
+
+    /* `offset` is the part's `from`, or where an item has begun or ended.  `end` also follows an error. */
+    int (*seek)(struct krc_backup_cursor *cursor, int64_t offset, krc_error *error);
+    int (*next)(struct krc_backup_cursor *cursor, krc_error *error); /* 1: an item; 0: the end */
+    void (*end)(struct krc_backup_cursor *cursor);
+
+    /* Appends a small file, by its name in the backup.  1: done; 0: there is none.  May be NULL. */
+    int (*load)(struct krc_backup *backup, const char *name, struct krc_buffer *text,
+                krc_error *error);
+};
+
+/* Opens it, and surveys the selected partitions: that reads and checks all their batches.  Close it
+ * after an error, too. */
+int krc_backup_open(struct krc_backup *backup, const char *const *paths, size_t count,
+                    krc_error *error) KRC_MUST_USE;
+void krc_backup_close(struct krc_backup *backup);
+
+/* For `open`: finds or adds a partition, which stays in place until the next one is added. */
+int krc_backup_part(struct krc_backup *backup, const char *topic, int32_t partition,
+                    struct krc_backup_part **part, krc_error *error) KRC_MUST_USE;
+
+/* End a cursor after an error, too.  One that is all zero, or has ended, may be ended. */
+int krc_backup_seek(struct krc_backup_cursor *cursor, struct krc_backup *backup,
+                    const struct krc_backup_part *part, int64_t offset,
+                    krc_error *error) KRC_MUST_USE;
+int krc_backup_next(struct krc_backup_cursor *cursor, krc_error *error) KRC_MUST_USE;
+void krc_backup_end(struct krc_backup_cursor *cursor);
+
+/* Prepares the present item for krc_item_next_record. */
+int krc_backup_unpack(struct krc_backup_cursor *cursor, krc_error *error) KRC_MUST_USE;
+
+#endif

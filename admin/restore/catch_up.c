@@ -1,0 +1,185 @@
+/*
+ * Compares the target's committed records with the backup, byte for byte.
+ */
+#include "admin/restore/restore.h"
+
+static bool is_same(struct krc_bytes a, struct krc_bytes b)
+{
+    return (a.data == NULL) == (b.data == NULL) && krc_bytes_compare(a, b) == 0;
+}
+
+/* The first field that differs; NULL: none. */
+static const char *difference(const struct krc_record *a, const struct krc_record *b,
+                              bool has_own_time)
+{
+    if (!is_same(a->key, b->key))
+        return "key";
+    if (!is_same(a->value, b->value))
+        return "value";
+    if (krc_bytes_compare(a->headers, b->headers) != 0)
+        return "headers";
+    return has_own_time || a->timestamp_ms == b->timestamp_ms ? NULL : "timestamp";
+}
+
+static int fail_different(krc_restore *r, const struct krc_restore_walk *w,
+                          const struct krc_record *there, const struct krc_record *wanted,
+                          const char *field)
+{
+    const struct krc_restored *row = &w->partition->row;
+    krc_fail(r->error, KRC_E_MISMATCH,
+             "%s-%d is not empty, and its offset %lld differs in the %s from %s %lld of the "
+             "backup, after %lld "
+             "equal records: somebody else has written there, or records were deleted; delete the "
+             "topic, or restore under another name",
+             row->to_topic, (int)row->partition, (long long)there->offset, field,
+             r->backup.ops->unit, (long long)wanted->offset, (long long)w->at.records);
+    krc_error_at(r->error, row->to_topic, row->partition, there->offset, -1);
+    return KRC_E_MISMATCH;
+}
+
+/* 1: the target has more records than the backup. */
+static int compare_batch(krc_restore *r, struct krc_restore_walk *w, krc_batch *batch)
+{
+    struct krc_batch_info info;
+    struct krc_record there, wanted;
+    krc_batch_info(batch, &info);
+    while (krc_next(batch, &there) == 1) {
+        int has_record = krc_restore_walk_record(w, &wanted, r->error);
+        KRC_TRY(has_record);
+        if (!has_record) {
+            w->partition->end_offset = there.offset;
+            return 1;
+        }
+        const char *field =
+            difference(&there, &wanted, r->forces && info.timestamp_type == KRC_LOG_APPEND_TIME);
+        if (field != NULL)
+            return fail_different(r, w, &there, &wanted, field);
+        krc_restore_walk_pass(w, wanted.offset, there.offset, 1);
+    }
+    return 0;
+}
+
+/* The comparison finds what is lost, but not aborted records that a broker passes off as committed. */
+static int check_events(krc_restore *r)
+{
+    struct krc_event event;
+    while (krc_event_next(r->logs, &event) == 1)
+        if (event.type == KRC_EVENT_MISJUDGED || event.type == KRC_EVENT_TRUNCATED ||
+            event.type == KRC_EVENT_RECREATED)
+            return krc_fail(r->error, KRC_E_MISMATCH, "cannot rely on the target's log: %s",
+                            event.message);
+    return KRC_OK;
+}
+
+static int compare_assigned(krc_restore *r, struct krc_restore_walk *w)
+{
+    int rc = 0, timeout_ms = (int)krc_least(r->config->api_timeout_ms, INT32_MAX);
+    while (rc == 0 && !krc_ended(r->logs)) {
+        krc_batch *batch;
+        KRC_TRY(
+            krc_return(krc_poll(r->logs, timeout_ms, &batch), krc_last_error(r->logs), r->error));
+        if (batch == NULL && !krc_ended(r->logs))
+            return krc_fail(r->error, KRC_E_TIMEOUT,
+                            "no records of %s within %d ms (default.api.timeout.ms)",
+                            w->partition->row.to_topic, timeout_ms);
+        if ((rc = check_events(r)) == 0 && batch != NULL)
+            rc = compare_batch(r, w, batch);
+        krc_release(batch);
+    }
+    return rc;
+}
+
+/* Returns as compare_batch. */
+static int compare(krc_restore *r, struct krc_restore_partition *p, int64_t until)
+{
+    struct krc_restore_walk w;
+    struct krc_position read = {0};
+    KRC_TRY(
+        krc_assign(r->logs, p->row.to_topic, p->row.partition, p->done.target, until, r->error));
+    int rc = krc_restore_walk_begin(r, p, &w);
+    if (rc >= 0)
+        rc = compare_assigned(r, &w);
+    (void)!krc_position(r->logs, p->row.to_topic, p->row.partition, &read);
+    (void)!krc_unassign(r->logs, p->row.to_topic, p->row.partition);
+    krc_backup_end(&w.cursor);
+    KRC_TRY(rc);
+    w.at.target = rc == 1 ? p->end_offset : until;
+    krc_restore_walk_keep(&w);
+    p->markers = 0;
+    if (read.read.aborted > 0)
+        KRC_TRY(KRC_REPORT(
+            r, WARNING, p->row.topic,
+            "topic %s has aborted records, as an interrupted restore leaves them: consumers "
+            "need isolation.level=read_committed to get each record once",
+            p->row.to_topic));
+    return rc;
+}
+
+static int check_start(krc_restore *r, struct krc_restore_partition *p, int64_t start)
+{
+    if (start <= p->done.target)
+        return KRC_OK;
+    if (p->done.records > 0 || p->was_stored)
+        return krc_fail(r->error, KRC_E_MISMATCH,
+                        "%s-%d: restored records were deleted, up to offset %lld; check the "
+                        "topic's retention, and delete the topic to begin again",
+                        p->row.to_topic, (int)p->row.partition, (long long)start);
+    p->done.target = start;
+    return KRC_REPORT(r, WARNING, p->row.topic,
+                      "topic %s has had records that are deleted now; if an earlier restore wrote "
+                      "them, they are written again",
+                      p->row.to_topic);
+}
+
+int krc_restore_catch_up(krc_restore *r, const struct krc_restore_topic *t,
+                         struct krc_restore_partition *p)
+{
+    struct krc_log_offsets log;
+    struct krc_uuid id = {{0}};
+    int index = (int)p->row.partition;
+    KRC_TRY(krc_log_offsets(r->logs, t->to_name, index, &log, r->error));
+    if (krc_source_has(r->logs, t->to_name, index, &id) && krc_uuid_differs(&id, &t->facts.id))
+        return krc_fail(r->error, KRC_E_RECREATED,
+                        "topic %s was recreated during the restore; run it again", t->to_name);
+    KRC_TRY(check_start(r, p, log.log_start_offset));
+    if (log.high_watermark - p->markers < p->done.target)
+        return krc_fail(
+            r->error, KRC_E_TRUNCATED,
+            "%s-%d ends at offset %lld, although it was restored up to %lld; run the restore again",
+            t->to_name, index, (long long)log.high_watermark, (long long)p->done.target);
+    p->end_offset = log.high_watermark;
+    int has_more = log.last_stable_offset - p->markers > p->done.target
+                       ? compare(r, p, log.last_stable_offset)
+                       : 0;
+    KRC_TRY(has_more);
+    if (has_more)
+        return KRC_REPORT(r, INCOMPLETE, t->name,
+                          "%s-%d has all records of the backup, and others from offset %lld on",
+                          t->to_name, index, (long long)p->end_offset);
+    if (log.last_stable_offset != log.high_watermark)
+        return krc_fail(r->error, KRC_E_BUSY,
+                        "%s-%d: somebody else writes there, or has a transaction open at offset "
+                        "%lld (see krc txns)",
+                        t->to_name, index, (long long)log.last_stable_offset);
+    return KRC_OK;
+}
+
+int krc_restore_find_progress(krc_restore *r, const struct krc_restore_topic *t,
+                              struct krc_restore_partition *p)
+{
+    const struct krc_restore_place beginning = p->done;
+    int rc = krc_restore_load_progress(r, t, p);
+    KRC_TRY(rc);
+    if (rc == 1) {
+        p->was_stored = true;
+        int64_t stored = p->done.records;
+        rc = krc_restore_catch_up(r, t, p);
+        bool is_about_log =
+            rc >= 0 || rc == KRC_E_BUSY || rc == KRC_E_MISMATCH || rc == KRC_E_TRUNCATED;
+        if (p->done.records > stored || !is_about_log)
+            return rc;
+        p->done = beginning;
+        p->row.restored = 0;
+    }
+    return krc_restore_catch_up(r, t, p);
+}

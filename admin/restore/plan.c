@@ -1,0 +1,203 @@
+/*
+ * Lists what a restore will write where, and finds what would go wrong.  It changes nothing.
+ */
+#include "admin/restore/restore.h"
+#include "admin/restore/transaction.h"
+#include "base/names.h"
+
+static int join(krc_restore *r, const char *prefix, const char *name, const char **joined)
+{
+    size_t size = strlen(prefix) + strlen(name) + 1;
+    char *text = krc_arena_take(&r->arena, size);
+    if (text == NULL)
+        return krc_fail_nomem(r->error, size);
+    snprintf(text, size, "%s%s", prefix, name);
+    *joined = text;
+    return KRC_OK;
+}
+
+/* ---- Topics and partitions ------------------------------------------------------------------- */
+
+static int name_topic(krc_restore *r, struct krc_restore_topic *t)
+{
+    char name[KRC_TARGET_NAME_SIZE];
+    const char *prefix = krc_option_text(r->options, KRC_OPTION_TRANSACTIONAL_ID_PREFIX);
+    krc_name_in_target(r->options, t->name, name);
+    KRC_TRY(krc_check_topic_name(name, r->error));
+    if (strcmp(name, "__consumer_offsets") == 0 || strcmp(name, "__transaction_state") == 0)
+        return krc_fail(r->error, KRC_E_INVALID, "cannot restore %s: only its brokers write there",
+                        name);
+    for (const struct krc_restore_topic *other = r->topics; other < t; other++)
+        if (strcmp(other->to_name, name) == 0)
+            return krc_fail(r->error, KRC_E_INVALID, "topics %s and %s would both be %s there",
+                            other->name, t->name, name);
+    KRC_TRY(join(r, "", name, &t->to_name));
+    return krc_option_number(r->options, KRC_OPTION_NO_TRANSACTIONS)
+               ? KRC_OK
+               : join(r, prefix != NULL ? prefix : "krc-restore-", name, &t->transactional_id);
+}
+
+static int load_saved(krc_restore *r, struct krc_restore_topic *t)
+{
+    char name[sizeof KRC_SAVED_NAME + KRC_TOPIC_NAME_MAX];
+    struct krc_buffer text = {0};
+    snprintf(name, sizeof name, KRC_SAVED_NAME, t->name);
+    int rc =
+        r->backup.ops->load == NULL ? 0 : r->backup.ops->load(&r->backup, name, &text, r->error);
+    if (rc == 1 && (rc = krc_saved_topic_parse(&t->saved, (struct krc_bytes){text.data, text.len},
+                                               &r->arena, r->error)) < 0)
+        krc_error_in(r->error, "%s", name);
+    krc_buffer_free(&text);
+    if (t->partition_count < t->saved.partitions)
+        t->partition_count = t->saved.partitions;
+    return rc;
+}
+
+/* `parts`: all that the backup has of one topic. */
+static int add_topic(krc_restore *r, const struct krc_backup_part *parts, size_t count)
+{
+    struct krc_restore_topic *t = &r->topics[r->topic_count];
+    *t = (struct krc_restore_topic){
+        .name = parts->topic,
+        .partitions = &r->partitions[r->count],
+        .partition_count = (int32_t)krc_least(parts[count - 1].partition + INT64_C(1), INT32_MAX)};
+    for (const struct krc_backup_part *part = parts; part < parts + count; part++)
+        if (part->is_selected)
+            t->partitions[t->count++] =
+                (struct krc_restore_partition){.row = {.topic = part->topic,
+                                                       .partition = part->partition,
+                                                       .records = part->records,
+                                                       .bytes = part->bytes},
+                                               .part = part,
+                                               .done = {.source = part->from}};
+    if (t->count == 0)
+        return KRC_OK;
+    r->count += t->count;
+    r->topic_count++;
+    KRC_TRY(name_topic(r, t));
+    KRC_TRY(load_saved(r, t));
+    for (size_t i = 0; i < t->count; i++)
+        t->partitions[i].row.to_topic = t->to_name;
+    return count >= (size_t)t->partition_count
+               ? KRC_OK
+               : KRC_REPORT(r, WARNING, t->name,
+                            "the backup has only %zu of the %d partitions of topic %s", count,
+                            (int)t->partition_count, t->name);
+}
+
+static int add_topics(krc_restore *r)
+{
+    const struct krc_backup *b = &r->backup;
+    r->topics = krc_arena_take(&r->arena, (b->count + 1) * sizeof *r->topics);
+    r->partitions = krc_arena_take(&r->arena, (b->count + 1) * sizeof *r->partitions);
+    if (r->topics == NULL || r->partitions == NULL)
+        return krc_fail_nomem(r->error, b->count * sizeof *r->partitions);
+    for (size_t first = 0, end = 0; first < b->count; first = end) {
+        while (end < b->count && strcmp(b->parts[end].topic, b->parts[first].topic) == 0)
+            end++;
+        KRC_TRY(add_topic(r, &b->parts[first], end - first));
+    }
+    return KRC_OK;
+}
+
+/* A mistyped name would leave a topic out, or restore it under its old name. */
+static int check_names(krc_restore *r)
+{
+    const struct krc_committed *row;
+    size_t count, k;
+    const char *const *pairs = krc_option_values(r->options, KRC_OPTION_MAP_TOPIC, &count);
+    for (size_t i = 0; (row = krc_committed_at(krc_options_selection(r->options), i)) != NULL;
+         i++) {
+        for (k = 0; k < r->count; k++)
+            if (strcmp(r->partitions[k].row.topic, row->topic) == 0 &&
+                (row->partition < 0 || r->partitions[k].row.partition == row->partition))
+                break;
+        if (k == r->count)
+            return row->partition < 0
+                       ? krc_fail(r->error, KRC_E_NOT_FOUND, "the backup has no topic \"%s\"",
+                                  row->topic)
+                       : krc_fail(r->error, KRC_E_NOT_FOUND, "the backup has no partition %s-%d",
+                                  row->topic, (int)row->partition);
+    }
+    for (size_t i = 0; i < count; i++) {
+        for (k = 0; k < r->backup.count; k++)
+            if (krc_mapped_name(pairs[i], r->backup.parts[k].topic,
+                                strlen(r->backup.parts[k].topic)) != NULL)
+                break;
+        if (k == r->backup.count)
+            return krc_fail(r->error, KRC_E_NOT_FOUND, "%s %s: the backup has no such topic",
+                            krc_option_label(r->options, KRC_OPTION_MAP_TOPIC), pairs[i]);
+    }
+    return r->count > 0
+               ? KRC_OK
+               : krc_fail(r->error, KRC_E_NOT_FOUND, "nothing to restore: the backup has no %s",
+                          r->backup.count == 0 ? "records" : "selected partition");
+}
+
+/* ---- The target ------------------------------------------------------------------------------ */
+
+static int check_transactions(krc_restore *r, struct krc_restore_topic *t)
+{
+    const struct krc_restore_txn txn = {.client = r->client, .id = t->transactional_id};
+    int is_allowed = txn.id == NULL ? 1 : krc_restore_txn_is_allowed(&txn, t->to_name, r->error);
+    if (is_allowed != 0)
+        return is_allowed;
+    t->transactional_id = NULL;
+    return KRC_REPORT(r, WARNING, t->name,
+                      "topic %s is written without transactions, so a delayed request can spoil "
+                      "it; grant Write on transactional id %s",
+                      t->to_name, txn.id);
+}
+
+/* An open transaction is probably that of a run that was killed, which the first round ends. */
+static int check_logs(krc_restore *r, struct krc_restore_topic *t)
+{
+    for (size_t i = 0; i < t->count && t->partitions[i].row.partition < t->facts.partitions; i++) {
+        struct krc_restore_partition *p = &t->partitions[i];
+        int rc = krc_restore_find_progress(r, t, p);
+        p->row.found = p->row.restored;
+        if (rc == KRC_E_REFUSED)
+            krc_error_in(r->error, "cannot compare topic %s, which is not empty, with the backup",
+                         t->to_name);
+        if (rc == KRC_E_MISMATCH || rc == KRC_E_REFUSED)
+            return KRC_REPORT(r, OBSTACLE, t->name, "%s", r->error->message);
+        if (rc == KRC_E_BUSY)
+            rc = KRC_REPORT(r, WARNING, t->name,
+                            "topic %s has an open transaction; the restore ends it if it is that "
+                            "of an earlier run",
+                            t->to_name);
+        KRC_TRY(rc);
+    }
+    return KRC_OK;
+}
+
+static int check_target(krc_restore *r, struct krc_restore_topic *t)
+{
+    bool lacks_records = false;
+    KRC_TRY(krc_restore_check_topic(r, t));
+    KRC_TRY(check_transactions(r, t));
+    KRC_TRY(check_logs(r, t));
+    for (size_t i = 0; i < t->count; i++) {
+        struct krc_restored *row = &t->partitions[i].row;
+        row->creates_topic = t->facts.partitions == 0;
+        row->transactional_id = t->transactional_id;
+        lacks_records |= row->found < row->records;
+    }
+    return lacks_records && t->facts.partitions > 0 ? krc_restore_check_settings(r, t) : KRC_OK;
+}
+
+int krc_restore_make_plan(krc_restore *r)
+{
+    const char *store = krc_option_text(r->options, KRC_OPTION_STORE);
+    r->forces = krc_option_number(r->options, KRC_OPTION_FORCE);
+    KRC_TRY(join(r, "", krc_option_label(r->options, KRC_OPTION_FORCE), &r->force_label));
+    if (store != NULL)
+        KRC_TRY(join(r, "", store, &r->store_path));
+    KRC_TRY(add_topics(r));
+    KRC_TRY(check_names(r));
+    KRC_TRY(krc_restore_open_store(r, false));
+    KRC_TRY(krc_restore_plan_groups(r));
+    for (size_t i = 0; i < r->topic_count; i++)
+        KRC_TRY(check_target(r, &r->topics[i]));
+    return KRC_OK;
+}

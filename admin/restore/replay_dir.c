@@ -1,0 +1,171 @@
+/*
+ * A path may also be a file or a directory inside a replay's.
+ */
+#include "admin/restore/replay_dir.h"
+
+#include <limits.h>
+#include <stdio.h>
+
+#include "output/archive.h"
+
+struct replay_dir {
+    struct krc_backup *backup;
+    struct krc_archive archive;
+    const char *path, *inside; /* as it was given; its name in the archive, "" for all of it */
+    bool is_base64, is_committed;
+    krc_error *error;
+};
+
+static bool is_meant(const struct replay_dir *d, const char *name)
+{
+    size_t len = strlen(d->inside);
+    return len == 0 ||
+           (strncmp(name, d->inside, len) == 0 && (name[len] == '\0' || name[len] == '/'));
+}
+
+/* 1: it has this value, or is older than the setting. */
+static int has_setting(const struct replay_dir *d, const char *name, const char *wanted)
+{
+    const char *value = wanted;
+    KRC_TRY(krc_store_get_setting(d->archive.store, name, &value, d->error));
+    return strcmp(value, wanted) == 0;
+}
+
+static int refuse(const struct replay_dir *d, const char *flag, const char *value, const char *why)
+{
+    return krc_fail(d->error, KRC_E_UNSUPPORTED, "%s was written with %s%s, %s", d->path, flag,
+                    value, why);
+}
+
+#define NO_BACKUP \
+    "so it cannot give the original records back; only segments and plain JSON lines are backups"
+
+static int check_settings(struct replay_dir *d, const char *wanted)
+{
+    const char *format = "";
+    int rc;
+    KRC_TRY(krc_store_get_setting(d->archive.store, "format", &format, d->error));
+    bool is_lines = strcmp(format, "jsonl") == 0;
+    if (!is_lines && strcmp(format, "segment") != 0)
+        return refuse(d, "--format ", format, NO_BACKUP);
+    if (strcmp(format, wanted) != 0)
+        return krc_fail(
+            d->error, KRC_E_UNSUPPORTED, "%s has %s: name it with %s", d->path,
+            is_lines ? "JSON lines" : "segments",
+            krc_option_label(d->backup->options, is_lines ? KRC_OPTION_JSONL : KRC_OPTION_LOG_DIR));
+    if ((rc = has_setting(d, "decode", "none")) <= 0)
+        return rc < 0 ? rc : refuse(d, "--decode", "", NO_BACKUP);
+    KRC_TRY(rc = has_setting(d, "encoding", "text"));
+    d->is_base64 = !rc;
+    KRC_TRY(rc = has_setting(d, "isolation.level", "read_committed"));
+    d->is_committed = rc;
+    if (is_lines && !d->is_committed)
+        return refuse(d, "--isolation-level ", "read_uncommitted",
+                      "so its aborted records cannot be told from the committed ones");
+    if ((rc = has_setting(d, "filter", "none")) != 0)
+        return rc;
+    return krc_restore_report(d->backup->findings, KRC_SEVERITY_WARNING, "", d->error,
+                              "%s has only the records that a filter has selected", d->path);
+}
+
+/* Empty partitions have no file, and lost offsets leave no trace in one. */
+static int add_partition(void *arg, const char *group, const char *topic, int32_t partition,
+                         const struct krc_stored *stored)
+{
+    const struct replay_dir *d = arg;
+    struct krc_backup_part *part;
+    long long missing = stored->account.lost + stored->account.skipped;
+    (void)group;
+    KRC_TRY(krc_backup_part(d->backup, topic, partition, &part, d->error));
+    if (!part->is_selected || missing == 0)
+        return KRC_OK;
+    return krc_restore_report(
+        d->backup->findings, KRC_SEVERITY_INCOMPLETE, topic, d->error,
+        "%s lacks %lld offsets of %s-%d, which were lost or skipped when it was written", d->path,
+        missing, topic, (int)partition);
+}
+
+/* 1: the file is to be read. */
+static int check_file(const struct replay_dir *d, const struct krc_archived_file *file)
+{
+    static const char *const faults[] = {
+        [KRC_ARCHIVED_STAGED] = "is not published yet; run the replay again",
+        [KRC_ARCHIVED_MISSING] = "is missing",
+        [KRC_ARCHIVED_SHORT] = "is truncated",
+    };
+    const struct krc_stored_file *row = &file->row;
+    const struct krc_backup_range *range = &d->backup->range;
+    struct krc_backup_part *part;
+    KRC_TRY(krc_backup_part(d->backup, row->topic, row->partition, &part, d->error));
+    part->is_vouched_for = d->is_committed && d->archive.is_listed;
+    if (!part->is_selected || (range->until >= 0 && row->first_offset >= range->until) ||
+        (row->last_offset >= 0 && row->last_offset < range->from))
+        return 0;
+    bool is_other_log = row->history > 1 && strcmp(row->name, d->inside) != 0;
+    const char *fault = is_other_log ? "is left out: it belongs to a later history of the partition"
+                                     : faults[file->state];
+    if (fault != NULL)
+        KRC_TRY(krc_restore_report(d->backup->findings, KRC_SEVERITY_INCOMPLETE, row->topic,
+                                   d->error, "%s %s", file->path, fault));
+    return !is_other_log &&
+           (file->state == KRC_ARCHIVED_PRESENT || file->state == KRC_ARCHIVED_SHORT);
+}
+
+static int read_archive(struct replay_dir *d, const char *format, krc_replayed_file_fn *each,
+                        void *arg)
+{
+    const struct krc_archive *a = &d->archive;
+    bool is_ours = d->inside[0] == '\0';
+    for (size_t i = 0; i < a->count; i++)
+        is_ours |= is_meant(d, a->files[i].row.name);
+    if (!is_ours)
+        return 0;
+    KRC_TRY(check_settings(d, format));
+    if (d->inside[0] == '\0')
+        KRC_TRY(krc_store_each(a->store, NULL, add_partition, d, d->error));
+    for (size_t i = 0; i < a->count; i++) {
+        const struct krc_archived_file *file = &a->files[i];
+        int is_read = is_meant(d, file->row.name) ? check_file(d, file) : 0;
+        KRC_TRY(is_read);
+        if (is_read)
+            KRC_TRY(each(
+                arg,
+                &(struct krc_replayed_file){
+                    file->path, file->row.is_finished ? INT64_MAX : file->row.bytes, d->is_base64},
+                d->error));
+    }
+    return 1;
+}
+
+static int try_directory(struct replay_dir *d, const char *directory, const char *format,
+                         krc_replayed_file_fn *each, void *arg)
+{
+    int rc = krc_archive_open(&d->archive, directory, NULL, d->error);
+    if (rc >= 0)
+        rc = read_archive(d, format, each, arg);
+    else if (rc == KRC_E_NOT_FOUND || (rc == KRC_E_STORE && d->inside[0] != '\0'))
+        rc = 0;
+    krc_archive_close(&d->archive);
+    return rc;
+}
+
+int krc_replay_dir_read(struct krc_backup *backup, const char *path, const char *format,
+                        krc_replayed_file_fn *each, void *arg, krc_error *error)
+{
+    enum { DEPTH_MAX = 4 }; /* TOPIC/dt=.../hour=.../FILE */
+    char whole[PATH_MAX], above[PATH_MAX];
+    struct replay_dir d = {backup, .path = path, .inside = "", .error = error};
+    int rc = try_directory(&d, path, format, each, arg);
+    if (rc != 0 || realpath(path, whole) == NULL) /* a pipe; or its reader will say what is wrong */
+        return rc;
+    snprintf(above, sizeof above, "%s", whole);
+    for (int depth = 0; rc == 0 && depth < DEPTH_MAX; depth++) {
+        char *slash = strrchr(above, '/');
+        if (slash == NULL || slash == above)
+            break;
+        *slash = '\0';
+        d.inside = whole + (slash - above) + 1;
+        rc = try_directory(&d, above, format, each, arg);
+    }
+    return rc;
+}

@@ -1,0 +1,159 @@
+/*
+ * krc_admin_save_groups: replaces the file of each topic, atomically and durably.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "admin/committed.h"
+#include "admin/handle.h"
+#include "admin/options.h"
+#include "admin/restore/saved.h"
+#include "consumer/private.h"
+
+struct saving {
+    krc_admin *admin;
+    const char *directory;
+    krc *logs;
+    krc_committed_list *offsets; /* of all topics */
+    int omissions;
+    krc_error *error;
+};
+
+static int sync_directory(const char *path, krc_error *error)
+{
+    int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    int rc = fd < 0 || fsync(fd) != 0 ? krc_fail_errno(error, "cannot flush %s", path) : KRC_OK;
+    if (fd >= 0)
+        close(fd);
+    return rc;
+}
+
+static int write_file(const char *path, const struct krc_saved_topic *saved, krc_error *error)
+{
+    (void)unlink(path); /* what a killed run has left; a link is not followed */
+    FILE *out = fopen(path, "wxe");
+    if (out == NULL)
+        return krc_fail_errno(error, "cannot create %s", path);
+    krc_saved_topic_write(saved, out);
+    int rc = fflush(out) != 0 || ferror(out) || fsync(fileno(out)) != 0
+                 ? krc_fail_errno(error, "cannot write %s", path)
+                 : KRC_OK;
+    return fclose(out) != 0 && rc >= 0 ? krc_fail_errno(error, "cannot write %s", path) : rc;
+}
+
+static int replace_file(const struct saving *s, const char *topic,
+                        const struct krc_saved_topic *saved)
+{
+    char path[PATH_MAX], temporary[PATH_MAX];
+    snprintf(path, sizeof path, "%s/" KRC_SAVED_NAME, s->directory, topic);
+    snprintf(temporary, sizeof temporary, "%s/" KRC_SAVED_DIRECTORY "/%s.new", s->directory, topic);
+    KRC_TRY(write_file(temporary, saved, s->error));
+    return rename(temporary, path) == 0 ? KRC_OK
+                                        : krc_fail_errno(s->error, "cannot replace %s", path);
+}
+
+static int describe(struct saving *s, const char *topic, struct krc_saved_topic *saved,
+                    struct krc_arena *arena)
+{
+    const struct krc_committed *row;
+    struct krc_partition partition;
+    for (; krc_source_find(s->logs, topic, saved->partitions, &partition); saved->partitions++)
+        if (saved->partitions == 0 || partition.replica_count < saved->replicas)
+            saved->replicas = partition.replica_count; /* a reassignment adds some for a while */
+    if (saved->partitions == 0)
+        return krc_fail(s->error, KRC_E_NOT_FOUND, "the cluster has no topic \"%s\"", topic);
+    if ((saved->offsets = krc_committed_list_new()) == NULL)
+        return krc_fail_nomem(s->error, sizeof *saved->offsets);
+    for (size_t i = 0; (row = krc_committed_at(s->offsets, i)) != NULL; i++)
+        if (strcmp(row->topic, topic) == 0)
+            KRC_TRY(krc_committed_add(saved->offsets, row, s->error));
+    int rc = krc_topic_read_settings(s->logs->client, topic, arena, &saved->settings, s->error);
+    if (rc != KRC_E_REFUSED)
+        return rc;
+    krc_admin_warn(s->admin, "the settings of topic %s are not saved: %s", topic,
+                   s->error->message);
+    s->omissions++;
+    return KRC_OK;
+}
+
+static int save_topic(struct saving *s, const char *topic)
+{
+    struct krc_saved_topic saved = {0};
+    struct krc_arena arena = {0};
+    int rc = describe(s, topic, &saved, &arena);
+    if (rc >= 0)
+        rc = replace_file(s, topic, &saved);
+    krc_saved_topic_free(&saved);
+    krc_arena_free(&arena);
+    return rc;
+}
+
+/* A group that is only unavailable fails the call, so that its saved offsets stay. */
+static int fetch_groups(struct saving *s)
+{
+    krc_group_list *groups;
+    const struct krc_group *group;
+    int rc = krc_admin_fetch_offsets(s->admin, NULL, NULL, &s->offsets, &groups, s->error);
+    for (size_t i = 0; rc >= 0 && (group = krc_group_at(groups, i)) != NULL; i++)
+        if (group->error.code == KRC_E_REFUSED) {
+            krc_admin_warn(s->admin, "group %s is not saved: %s", group->id, group->error.message);
+            s->omissions++;
+        } else if (group->error.code != KRC_E_NOT_FOUND) {
+            rc = krc_return(group->error.code, &group->error, s->error);
+        }
+    krc_group_list_free(groups);
+    return rc;
+}
+
+/* The replay's own lock has ended by now.  A file system without locks is no reason to fail. */
+static int save_topics(struct saving *s, const char *path, const krc_committed_list *selection)
+{
+    const struct krc_committed *row;
+    int rc = KRC_OK, lock = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (lock < 0)
+        return krc_fail_errno(s->error, "cannot open %s", path);
+    if (flock(lock, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)
+        rc = krc_fail(s->error, KRC_E_BUSY, "another process is writing to %s", path);
+    for (size_t i = 0; rc >= 0 && (row = krc_committed_at(selection, i)) != NULL; i++)
+        if (i == 0 || strcmp(krc_committed_at(selection, i - 1)->topic, row->topic) != 0)
+            rc = save_topic(s, row->topic);
+    close(lock);
+    return rc < 0 ? rc : sync_directory(path, s->error);
+}
+
+static int save(struct saving *s, const krc_committed_list *selection)
+{
+    char path[PATH_MAX];
+    if (s->admin->store != NULL || !krc_admin_has_cluster(s->admin))
+        return krc_fail(
+            s->error, KRC_E_STATE,
+            "groups are saved from a cluster: set bootstrap.servers, and no offset.store.file");
+    if (s->directory == NULL || s->directory[0] == '\0' || selection == NULL)
+        return krc_fail(s->error, KRC_E_INVALID,
+                        "cannot save groups: name a directory, and select topics");
+    KRC_TRY(fetch_groups(s));
+    KRC_TRY(krc_admin_logs(s->admin, s->admin->isolation, krc_refresh_named_topics, selection,
+                           &s->logs, s->error));
+    snprintf(path, sizeof path, "%s/" KRC_SAVED_DIRECTORY, s->directory);
+    if (mkdir(path, 0777) != 0 && errno != EEXIST)
+        return krc_fail_errno(s->error, "cannot create %s", path);
+    KRC_TRY(save_topics(s, path, selection));
+    KRC_TRY(sync_directory(s->directory, s->error));
+    return s->omissions;
+}
+
+int krc_admin_save_groups(krc_admin *admin, const char *directory, const krc_options *options,
+                          krc_error *error)
+{
+    krc_error why = {0};
+    struct saving s = {admin, directory, .error = &why};
+    int rc = krc_options_check(options, KRC_USES(SELECTION), __func__, &why);
+    if (rc >= 0)
+        rc = save(&s, krc_options_selection(options));
+    krc_committed_list_free(s.offsets);
+    return krc_return(rc, &why, error);
+}

@@ -1,0 +1,98 @@
+/*
+ * The file is also a file of offsets, for krc offsets import.
+ */
+#include "admin/restore/saved.h"
+
+#include "admin/committed.h"
+#include "base/json.h"
+#include "base/json_string.h"
+
+enum { SAVED_VERSION = 1 };
+
+static void write_settings(const struct krc_topic_settings *settings, bool is_override, FILE *out)
+{
+    const char *separator = "\n";
+    fprintf(out, "\"%s\":{", is_override ? "settings" : "defaults");
+    for (size_t i = 0; i < settings->count; i++) {
+        if (settings->list[i].is_override != is_override)
+            continue;
+        fputs(separator, out);
+        krc_write_json_string(settings->list[i].name, out);
+        fputc(':', out);
+        krc_write_json_string(settings->list[i].value, out);
+        separator = ",\n";
+    }
+    fputs("\n},\n", out);
+}
+
+void krc_saved_topic_write(const struct krc_saved_topic *saved, FILE *out)
+{
+    fprintf(out, "{\"version\":%d,\"partitionCount\":%d,\"replicationFactor\":%d,\n", SAVED_VERSION,
+            (int)saved->partitions, (int)saved->replicas);
+    write_settings(&saved->settings, true, out);
+    write_settings(&saved->settings, false, out);
+    fputs("\"offsets\":", out);
+    krc_committed_write_json(saved->offsets, out);
+    fputs("}\n", out);
+}
+
+static int read_settings(struct krc_topic_settings *settings, const struct krc_json *root,
+                         bool is_override, struct krc_arena *arena, krc_error *error)
+{
+    const char *name = is_override ? "settings" : "defaults";
+    const struct krc_json *object = krc_json_member(root, name);
+    if (!krc_json_is(object, KRC_JSON_OBJECT))
+        return krc_fail(error, KRC_E_CORRUPT, "\"%s\" is missing, or not an object", name);
+    for (const struct krc_json *m = object->first; m != NULL; m = m->next) {
+        if (m->name == NULL || m->text == NULL)
+            return krc_fail(error, KRC_E_CORRUPT, "the setting at line %u is not a string",
+                            (unsigned)m->line);
+        struct krc_topic_setting setting = {krc_arena_text(arena, krc_bytes_of(m->name)),
+                                            krc_arena_text(arena, krc_bytes_of(m->text)),
+                                            is_override};
+        if (setting.name == NULL || setting.value == NULL)
+            return krc_fail_nomem(error, strlen(m->text));
+        KRC_TRY(krc_settings_add(settings, setting, error));
+    }
+    return KRC_OK;
+}
+
+/* 1: it has offsets. */
+static int read_topic(struct krc_saved_topic *saved, const struct krc_json *root,
+                      struct krc_arena *arena, krc_error *error)
+{
+    int64_t version = krc_json_natural(krc_json_member(root, "version"), INT32_MAX);
+    const struct krc_json *offsets = krc_json_member(root, "offsets");
+    if (version > SAVED_VERSION)
+        return krc_fail(error, KRC_E_UNSUPPORTED, "version %d needs a newer krc", (int)version);
+    saved->partitions =
+        (int32_t)krc_json_natural(krc_json_member(root, "partitionCount"), INT32_MAX);
+    saved->replicas =
+        (int32_t)krc_json_natural(krc_json_member(root, "replicationFactor"), INT16_MAX);
+    if (version < 1 || saved->partitions < 1 || saved->replicas < 0 ||
+        !krc_json_is(offsets, KRC_JSON_ARRAY))
+        return krc_fail(
+            error, KRC_E_CORRUPT,
+            "version, partitionCount, replicationFactor or offsets is missing, or not valid");
+    KRC_TRY(read_settings(&saved->settings, root, true, arena, error));
+    KRC_TRY(read_settings(&saved->settings, root, false, arena, error));
+    return offsets->count > 0;
+}
+
+int krc_saved_topic_parse(struct krc_saved_topic *saved, struct krc_bytes text,
+                          struct krc_arena *arena, krc_error *error)
+{
+    struct krc_json *root;
+    KRC_TRY(krc_json_parse(&root, text, error));
+    int rc = read_topic(saved, root, arena, error);
+    krc_json_free(root);
+    return rc <= 0 ? rc
+                   : krc_committed_from_text(&saved->offsets, (const char *)text.data, text.len,
+                                             NULL, error);
+}
+
+void krc_saved_topic_free(struct krc_saved_topic *saved)
+{
+    free(saved->settings.list);
+    krc_committed_list_free(saved->offsets);
+}

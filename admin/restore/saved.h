@@ -1,0 +1,30 @@
+/*
+ * The file in which krc_admin_save_groups keeps a topic's settings and its groups' offsets
+ * (docs/formats.md).
+ */
+#ifndef KRC_ADMIN_RESTORE_SAVED_H
+#define KRC_ADMIN_RESTORE_SAVED_H
+
+#include <krc-admin.h>
+#include <stdio.h>
+
+#include "admin/restore/topic_calls.h"
+
+#define KRC_SAVED_DIRECTORY "krc-topics"
+#define KRC_SAVED_NAME KRC_SAVED_DIRECTORY "/%s.json"
+
+/* All zero: nothing is saved. */
+struct krc_saved_topic {
+    int32_t partitions, replicas;
+    struct krc_topic_settings settings; /* also those that it had from the brokers */
+    krc_committed_list *offsets;
+};
+
+void krc_saved_topic_write(const struct krc_saved_topic *saved, FILE *out);
+
+/* Free it after an error, too. */
+int krc_saved_topic_parse(struct krc_saved_topic *saved, struct krc_bytes text,
+                          struct krc_arena *arena, krc_error *error) KRC_MUST_USE;
+void krc_saved_topic_free(struct krc_saved_topic *saved);
+
+#endif

@@ -1,0 +1,401 @@
+/*
+ * krc restore: writes a backup into a cluster, exactly once.
+ */
+#include <inttypes.h>
+#include <string.h>
+
+#include "cmd/cmd.h"
+#include "cmd/common/admin.h"
+#include "cmd/common/library.h"
+#include "cmd/common/partitions.h"
+#include "cmd/common/progress.h"
+#include "cmd/common/report.h"
+#include "cmd/common/run.h"
+#include "cmd/common/stop.h"
+#include "cmd/common/table.h"
+
+struct restore {
+    struct cmd_source source; /* the selection, and the target's configuration */
+    krc_options *options;
+    bool has_segments, has_lines, execute, dry_run, json;
+    enum { AS_TEXT, AS_BASE64 } encoding;
+    krc_restore *plan;
+    size_t reported; /* findings */
+    enum krc_severity worst;
+    struct cmd_progress progress;
+};
+
+/* ---- Results --------------------------------------------------------------------------------- */
+
+static void report_findings(struct restore *r)
+{
+    const struct krc_restore_finding *f;
+    for (; (f = krc_restore_finding_at(r->plan, r->reported)) != NULL; r->reported++) {
+        const struct cmd_log_line line = {f->severity == KRC_SEVERITY_OBSTACLE ? "error" : "warn",
+                                          .topic = f->topic, .partition = -1};
+        cmd_log(&line, "%s%s", f->severity == KRC_SEVERITY_WARNING ? "warning: " : "", f->message);
+        r->worst = f->severity > r->worst ? f->severity : r->worst;
+    }
+}
+
+static const char *status_of(const struct krc_change *c)
+{
+    if (c->warning != NULL)
+        return "left out";
+    return c->status == KRC_CHANGE_PLANNED ? "planned"
+           : c->status == KRC_CHANGE_AHEAD ? "ahead"
+                                           : "committed";
+}
+
+static void print_json(const krc_restore *plan)
+{
+    const struct krc_restored *p;
+    const struct krc_change *c;
+    for (size_t i = 0; (p = krc_restore_at(plan, i)) != NULL; i++) {
+        printf("{\"topic\":\"%s\",\"partition\":%" PRId32, p->topic, p->partition);
+        cmd_print_json_text("toTopic", p->to_topic);
+        cmd_print_json_number("records", p->records);
+        cmd_print_json_number("bytes", p->bytes);
+        cmd_print_json_number("found", p->found);
+        cmd_print_json_number("restored", p->restored);
+        cmd_print_json_text("transactionalId", p->transactional_id);
+        printf(",\"createsTopic\":%s}\n", p->creates_topic ? "true" : "false");
+    }
+    for (size_t i = 0; (c = krc_restore_change_at(plan, i)) != NULL; i++) {
+        printf("{\"toTopic\":\"%s\",\"partition\":%" PRId32, c->topic, c->partition);
+        cmd_print_json_text("group", c->group);
+        cmd_print_json_number("offset", c->new_offset);
+        printf(",\"status\":\"%s\"}\n", status_of(c));
+    }
+}
+
+static int print_plan(const krc_restore *plan, krc_error *error)
+{
+    static const struct cmd_column columns[] = {{"TOPIC", true},    {"PARTITION", false},
+                                                {"RECORDS", false}, {"BYTES", false},
+                                                {"FOUND", false},   {"TO-TOPIC", true}};
+    const struct krc_restored *p;
+    struct cmd_table table;
+    cmd_table_init(&table, columns, sizeof columns / sizeof *columns);
+    for (size_t i = 0; (p = krc_restore_at(plan, i)) != NULL; i++) {
+        cmd_table_add(&table, "%s", p->topic);
+        cmd_table_add_number(&table, p->partition);
+        cmd_table_add_number(&table, p->records);
+        cmd_table_add_number(&table, p->bytes);
+        cmd_table_add_number(&table, p->found);
+        cmd_table_add(&table, "%s%s", p->to_topic, p->creates_topic ? " (new)" : "");
+    }
+    int rc = cmd_table_print(&table, stdout, error);
+    cmd_table_free(&table);
+    fflush(stdout);
+    return rc;
+}
+
+/* Of the records that the target lacked.  Their bytes are estimated. */
+static struct krc_replay_progress sum_up(const krc_restore *plan)
+{
+    const struct krc_restored *p;
+    struct krc_replay_progress sum = {0};
+    for (size_t i = 0; (p = krc_restore_at(plan, i)) != NULL; i++) {
+        sum.offsets = sum.records += p->restored - p->found;
+        sum.bytes += p->records == 0 ? 0 : p->bytes / p->records * (p->restored - p->found);
+        sum.total_offsets += p->records - p->found;
+    }
+    return sum;
+}
+
+static void summarise(const struct restore *r)
+{
+    const struct cmd_log_line info = {.level = "info"};
+    const struct krc_change *c;
+    const char *last = NULL;
+    size_t groups = 0;
+    for (size_t i = 0; (c = krc_restore_change_at(r->plan, i)) != NULL; i++)
+        if (c->warning == NULL && c->status != KRC_CHANGE_AHEAD) {
+            groups += last == NULL || strcmp(last, c->group) != 0;
+            last = c->group;
+        }
+    if (!r->execute)
+        cmd_say("dry run: nothing changed; use --execute to restore %" PRId64
+                " records and %zu groups",
+                sum_up(r->plan).total_offsets, groups);
+    else if (!r->source.messages.quiet)
+        cmd_log(&info, "restored %" PRId64 " records and %zu groups", sum_up(r->plan).records,
+                groups);
+}
+
+/* ---- Running --------------------------------------------------------------------------------- */
+
+static void show_progress(void *arg, const struct krc_progress *progress)
+{
+    struct restore *r = arg;
+    struct krc_replay_progress sum = sum_up(r->plan);
+    (void)progress;
+    cmd_progress_show(&r->progress, &sum);
+}
+
+static bool is_stopped(void *arg)
+{
+    (void)arg;
+    return cmd_stop_asked();
+}
+
+static bool selects(const void *source, const char *topic, int32_t index)
+{
+    const struct krc_partition partition = {
+        .topic = topic, .partition = index, .is_internal = strncmp(topic, "__", 2) == 0};
+    return cmd_is_selected(source, &partition);
+}
+
+struct naming {
+    krc_options **options;
+    int left; /* of a range such as 0-2000000000, the first ones show that it is wrong */
+    krc_error *error;
+};
+
+static int name_partition(void *arg, const char *topic, int32_t partition)
+{
+    struct naming *n = arg;
+    return n->left-- == 0 ? 1 : cmd_select_option(n->options, topic, partition, n->error);
+}
+
+/* What is selected by name must exist. */
+static int set_options(struct restore *r, krc_error *error)
+{
+    const struct cmd_offset_spec *from = &r->source.from, *until = &r->source.until;
+    char first[24], end[24];
+    snprintf(first, sizeof first, "%" PRId64, from->number < 0 ? 0 : from->number);
+    snprintf(end, sizeof end, "%" PRId64, until->number < 0 ? 0 : until->number);
+    for (size_t i = 0; i < r->source.selection.count; i++) {
+        const char *topic = cmd_selected_topic(&r->source.selection, i);
+        if (topic[0] != '^')
+            KRC_TRY(cmd_select_option(&r->options, topic, KRC_ALL_PARTITIONS, error));
+    }
+    KRC_TRY(cmd_each_named(&r->source.selection, name_partition,
+                           &(struct naming){&r->options, 100000, error}));
+    return cmd_set_options(
+        &r->options,
+        CMD_OPTIONS({"start", from->kind == CMD_OFFSET ? first : NULL, "-o"},
+                    {"start-ms", from->kind == CMD_TIME ? first : NULL, "-o"},
+                    {"until", until->kind == CMD_OFFSET ? end : NULL, "--until"},
+                    {"until-ms", until->kind == CMD_TIME ? end : NULL, "--until"},
+                    {"until-hwm", CMD_IF(until->kind == CMD_HIGH_WATERMARK), "--until hwm"},
+                    {"base64", CMD_IF(r->encoding == AS_BASE64), "--encoding base64"},
+                    {"force", NULL, "--force"}, {"log-dir", NULL, "-d"}, {"jsonl", NULL, "--jsonl"},
+                    {"store", krc_config_get(r->source.config, "offset.store.file"), "--store"}),
+        error);
+}
+
+static int execute(struct restore *r, krc_admin *target, krc_error *error)
+{
+    krc_options *options = krc_options_new();
+    if (options == NULL)
+        return cmd_error(error, KRC_E_NOMEM, "out of memory");
+    cmd_progress_begin(&r->progress, !r->source.messages.quiet);
+    if (r->progress.wanted)
+        krc_options_set_progress(options, show_progress, r);
+    int rc = krc_admin_restore(target, r->plan, options, error);
+    cmd_progress_wipe(&r->progress);
+    report_findings(r);
+    krc_options_free(options);
+    return rc;
+}
+
+static int plan_and_execute(struct restore *r, krc_admin **target, krc_error *error)
+{
+    KRC_TRY(set_options(r, error));
+    KRC_TRY(cmd_open_admin(r->source.config, NULL, false, target, error));
+    KRC_TRY(krc_plan_selected_restore(*target, r->options, selects, &r->source, &r->plan, error));
+    if (!r->json && !(r->execute && r->source.messages.quiet))
+        KRC_TRY(print_plan(r->plan, error));
+    report_findings(r);
+    if (r->worst == KRC_SEVERITY_OBSTACLE)
+        return cmd_error(error, KRC_E_STATE, "cannot restore; nothing changed");
+    return r->execute ? execute(r, *target, error) : KRC_OK;
+}
+
+static int run(void *arguments)
+{
+    struct restore *r = arguments;
+    krc_admin *target = NULL;
+    krc_error error;
+    cmd_stop_begin();
+    krc_config_set_interrupt(r->source.config, is_stopped, NULL);
+    int rc = plan_and_execute(r, &target, &error);
+    if (r->json)
+        print_json(r->plan);
+    if (rc >= 0)
+        summarise(r);
+    krc_restore_free(r->plan);
+    krc_admin_close(target);
+    if (rc == KRC_E_INTERRUPTED)
+        cmd_error(&error, rc, "interrupted; the same command continues the restore");
+    if (rc < 0)
+        return cmd_fail(&error);
+    return cmd_flush() == CMD_FAILED             ? CMD_FAILED
+           : r->worst == KRC_SEVERITY_INCOMPLETE ? CMD_LOSS
+                                                 : CMD_DONE;
+}
+
+/* ---- Flags ----------------------------------------------------------------------------------- */
+
+/* Sets the library's option of the same name. */
+static int set_option(void *target, const struct cmd_flag *flag, const char *typed, char *value)
+{
+    struct restore *r = target;
+    krc_error error;
+    if (value != NULL && value[0] == '\0')
+        return cmd_usage("%s is empty", typed);
+    int rc = cmd_set_options(
+        &r->options, CMD_OPTIONS({flag->name, value != NULL ? value : "true", typed}), &error);
+    return rc == KRC_OK          ? CMD_DONE
+           : rc == KRC_E_INVALID ? cmd_usage("%s", error.message)
+                                 : cmd_fail(&error);
+}
+
+static int add_backup(void *target, const struct cmd_flag *flag, const char *typed, char *value)
+{
+    cmd_set_true(target, flag, typed, NULL);
+    return set_option(target, flag, typed, value);
+}
+
+/* Does what the flag of that name does in other commands. */
+static int set_common(void *target, const struct cmd_flag *flag, const char *typed, char *value)
+{
+    static const struct cmd_flag *const tables[] = {cmd_log_flags, cmd_reading_flags,
+                                                    cmd_message_flags};
+    for (size_t i = 0; i < sizeof tables / sizeof *tables; i++)
+        for (const struct cmd_flag *f = tables[i]; f->set != NULL; f++)
+            if (flag->letter != 0 ? f->letter == flag->letter
+                                  : f->name != NULL && strcmp(f->name, flag->name) == 0)
+                return f->set(&((struct restore *)target)->source, f, typed, value);
+    return cmd_usage("unknown flag %s", typed);
+}
+
+#define AT(field) .at = offsetof(struct restore, field)
+
+static const struct cmd_flag from_flags[] = {
+    {'d', "log-dir", "DIR", "read an archive of segments, or a broker's log directory; repeatable",
+     .set = add_backup, AT(has_segments)},
+    {0, "jsonl", "PATH",
+     "read JSON lines, also compressed: a file, a replay's directory, or - for standard input; "
+     "repeatable",
+     .set = add_backup, AT(has_lines)},
+    {0, "encoding", "text|base64",
+     "read lines that were written with this --encoding; a replay's directory knows it",
+     .set = cmd_set_choice, AT(encoding)},
+    {'t', "topic", "TOPIC",
+     "select a topic, some of its partitions (TOPIC:0,2-4), or all topics that match ^REGEX; "
+     "repeatable",
+     .set = set_common},
+    {'p', "partition", "LIST", "select partitions: 0 or 0,3 or 0-7", .set = set_common,
+     .repeat = CMD_REPEAT_WARNS},
+    {'o', "offset", "WHERE", "start at earliest (default), offset N or @TIME", .set = set_common},
+    {0, "until", "WHERE",
+     "stop before end (default), offset N, @TIME, or hwm, the checkpointed high watermark",
+     .set = set_common},
+    {0, "skip-corrupt", NULL, "skip batches of -d that fail their checks", .set = set_common},
+    {0, "kafka-0.7", NULL, "read -d in the format of Kafka 0.7", .set = set_common},
+    {0},
+};
+
+static const struct cmd_flag to_flags[] = {
+    {'b', "to-bootstrap-server", "HOST:PORT[,...]", "write to this cluster", .set = set_common,
+     .property = "bootstrap.servers", .repeat = CMD_REPEAT_REFUSED},
+    {'F', "to-command-config", "FILE", "load a Java properties file", .set = set_common},
+    {'X', NULL, "NAME=VALUE", "set a property by Kafka's name; -X list prints all",
+     .set = set_common, .repeat = CMD_REPEAT_BY_NAME},
+    {0, "map-topic", "OLD=NEW", "restore topic OLD as NEW; repeatable", .set = set_option},
+    {0, "topic-prefix", "P", "put this before the names of the other topics", .set = set_option},
+    {0, "transactional-id-prefix", "P",
+     "write each topic with the transactional id P + its name (default krc-restore-)",
+     .set = set_option, .repeat = CMD_REPEAT_REFUSED},
+    {0, "no-transactions", NULL,
+     "write without transactions, and stop at the first unexpected offset", .set = set_option},
+    {0},
+};
+
+static const struct cmd_flag flags[] = {
+    {0, "execute", NULL, "carry out the plan", .set = cmd_set_true, AT(execute)},
+    {0, "dry-run", NULL, "only print the plan (the default)", .set = cmd_set_true, AT(dry_run)},
+    {0, "force", NULL,
+     "accept settings that delete records or replace timestamps, and rewind groups that are ahead",
+     .set = set_option},
+    {0, "store", "FILE",
+     "keep the progress in a SQLite file, so that the next run need not read the whole target",
+     .set = set_common, .property = "offset.store.file", .repeat = CMD_REPEAT_REFUSED},
+    {0, "timeout-ms", "N", "exit if no response arrives for N ms", .set = set_common},
+    {'J', "json", NULL, "print a JSON line for each partition and each group's offset, at the end",
+     .set = cmd_set_true, AT(json)},
+    {'q', "quiet", NULL, "print only warnings and errors", .set = set_common},
+    {0},
+};
+
+/* The environment is not asked for a cluster: it usually names the one that is read. */
+static int check(void *arguments)
+{
+    struct restore *r = arguments;
+    const struct cmd_offset_spec *from = &r->source.from, *until = &r->source.until;
+    if (r->has_segments == r->has_lines)
+        return cmd_usage(
+            "restore: name one kind of backup: segments with -d, or JSON lines with --jsonl");
+    if (!cmd_source_is_cluster(&r->source))
+        return cmd_usage("restore: no target: name a cluster with --to-bootstrap-server");
+    if (r->execute && r->dry_run)
+        return cmd_usage("restore: --execute and --dry-run exclude each other");
+    if (from->kind == CMD_STORED || from->kind == CMD_END || from->kind == CMD_BEFORE_END)
+        return cmd_usage("restore: -o takes earliest, an offset or @TIME");
+    if (from->kind == until->kind && from->number > until->number)
+        return cmd_usage("restore: -o is after --until");
+    if (r->has_lines &&
+        (until->kind == CMD_HIGH_WATERMARK ||
+         strcmp(krc_config_get(r->source.config, "skip.corrupt.batches"), "true") == 0))
+        return cmd_usage("restore: --until hwm and --skip-corrupt need -d");
+    if (r->has_segments && r->encoding == AS_BASE64)
+        return cmd_usage("restore: --encoding needs --jsonl");
+    return cmd_limit_timeout(r->source.config, r->source.timeout_ms);
+}
+
+static int start(const struct cmd_command *self, int argc, char **argv)
+{
+    struct restore r = {0};
+    int status = cmd_run(self, &r, &r.source, argc, argv);
+    krc_options_free(r.options);
+    return status;
+}
+
+static const struct cmd_section sections[] = {
+    {"From (without -t: all topics but __*)", from_flags, 0, NULL},
+    {"To", to_flags, 0, NULL},
+    {"Other flags", flags, 0, NULL},
+    {NULL, cmd_message_format_flags, 0, NULL},
+    {0},
+};
+
+static const struct cmd_note notes[] = {
+    {"Exit status", "0 done, 1 failed, or the plan has an obstacle, 2 wrong usage, 3 done, but the "
+                    "backup lacks records, the target has others, "
+                    "or a group or a setting was not restored.\n"},
+    {0},
+};
+
+const struct cmd_command cmd_restore = {
+    .name = "restore",
+    .summary = "write a backup into a cluster, exactly once",
+    .usage = "-d DIR --to-bootstrap-server HOST:PORT [flags]\n--jsonl PATH --to-bootstrap-server "
+             "HOST:PORT [flags]",
+    .text = "Write the committed records of a backup into a cluster, with their partitions, order, "
+            "timestamps, keys, values and headers. "
+            "Missing topics are created. Groups and settings that krc replay --with-groups has "
+            "saved come back, too.\n"
+            "\n"
+            "Without --execute, krc only checks the backup and the target, and prints its plan. "
+            "After any interruption, the same command "
+            "continues: FOUND counts the records that the target has already.\n",
+    .examples = "  krc restore -d archive --to-bootstrap-server new:9092 --execute",
+    .sections = sections,
+    .notes = notes,
+    .main = start,
+    .check = check,
+    .run = run,
+};

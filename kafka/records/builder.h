@@ -1,0 +1,44 @@
+/*
+ * Writes batches of magic 2, for a restore.
+ */
+#ifndef KRC_KAFKA_RECORDS_BUILDER_H
+#define KRC_KAFKA_RECORDS_BUILDER_H
+
+#include "kafka/records/batch.h"
+
+/* Begins all zero. */
+struct krc_builder {
+    struct krc_buffer plain; /* room for the header, then the records */
+    int32_t count;
+    int64_t base_offset, base_timestamp, max_timestamp;
+};
+
+/* Whether the batch stays within `limit` bytes with this record.  The first one always fits. */
+bool krc_builder_fits(const struct krc_builder *builder, const struct krc_record *record,
+                      size_t limit);
+
+/* Records get consecutive offsets, from that of the first one. */
+int krc_builder_add(struct krc_builder *builder, const struct krc_record *record,
+                    krc_error *error) KRC_MUST_USE;
+
+/* Ends the batch, which is valid until the next call.  `codec` is KRC_NONE, KRC_GZIP or KRC_ZSTD,
+ * and is not used unless it saves bytes. */
+int krc_builder_finish(struct krc_builder *builder, struct krc_codecs *codecs, int codec,
+                       struct krc_buffer *scratch, struct krc_bytes *batch,
+                       krc_error *error) KRC_MUST_USE;
+
+/* Appends a header in the form of krc_record.headers. */
+int krc_header_append(struct krc_buffer *headers, const struct krc_header *header,
+                      krc_error *error) KRC_MUST_USE;
+
+struct krc_batch_stamp {
+    int64_t producer_id;
+    int16_t producer_epoch;
+    int32_t base_sequence;
+    bool is_transactional;
+};
+
+/* Makes a stored batch one that this producer can send.  Only its header changes. */
+void krc_batch_stamp(uint8_t *batch, size_t size, const struct krc_batch_stamp *stamp);
+
+#endif

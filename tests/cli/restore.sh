@@ -1,0 +1,70 @@
+#!/bin/sh
+# krc restore: what it refuses before it connects to a cluster.
+# shellcheck disable=SC2034,SC2154
+me=tests/cli/restore.sh
+# shellcheck source=/dev/null
+. tests/cli/common
+
+# A port of our own, which accepts no connection.
+mkfifo "$dir/port"
+python3 -c 'import socket, time
+s = socket.socket()
+s.bind(("127.0.0.1", 0))
+print(s.getsockname()[1], flush=True)
+time.sleep(600)' >"$dir/port" &
+on_exit="kill $!"
+read -r port <"$dir/port"
+
+# refused STATUS TEXT ARGUMENTS...
+refused() {
+    wanted=$1 text=$2
+    shift 2
+    run "$wanted" restore --to-bootstrap-server "127.0.0.1:$port" --execute "$@"
+    same "errors of $*" "$text" "$(grep -oF -- "$text" "$dir/err" || cat "$dir/err")"
+}
+
+refused 2 "one kind of backup"
+refused 2 "one kind of backup" -d "$LOGS" --jsonl -
+refused 2 "-o takes" -d "$LOGS" -o -5
+refused 2 "need -d" --jsonl - --skip-corrupt
+refused 1 "has no records" --jsonl -
+refused 1 'no topic "txn"' -d "$LOGS" -t txn -t txns
+refused 1 'no partition txns-2' -d "$LOGS" -t txns:0,2
+refused 1 "no such topic" -d "$LOGS" --map-topic txn=new
+refused 1 "would both be" -d "$LOGS" --map-topic txns=trimmed
+refused 1 "only its brokers" -d "$LOGS" -t __consumer_offsets
+run 2 restore -d "$LOGS"
+run 2 replay -d "$LOGS" --to "$dir/to" --format segment --with-groups
+
+damaged_logs
+refused 1 "of $dir/corrupt/txns-0/00000000000000000000.log" -d "$dir/corrupt"
+
+for flags in --format=raw --format=parquet --decode=string --isolation-level=read_uncommitted; do
+    run 0 replay -d "$LOGS" -t txns --to "$dir/$flags" "$flags"
+    refused 1 "was written with ${flags%=*}" --jsonl "$dir/$flags"
+done
+refused 1 "was written with --decode" --jsonl "$dir/--decode=string/txns-0.jsonl"
+refused 1 "was written with --format parquet" -d "$dir/--format=parquet"
+
+for codec in gzip zstd; do
+    run 0 replay -d "$LOGS" -t txns:0 --to "$dir/$codec" --compress $codec
+    refused 1 "name it with --jsonl" -d "$dir/$codec"
+    head -c 3000 "$dir/$codec"/txns-0.* >"$dir/cut"
+    refused 1 "is truncated" --jsonl "$dir/cut"
+done
+
+while IFS='|' read -r line message; do
+    printf '{"topic":"t","partition":0,"offset":5,"value":""}\n\n{"topic":"t",%s\n' "$line" >"$dir/lines"
+    refused 1 "$dir/lines, line 3: $message" --jsonl "$dir/lines"
+done <<'END'
+"partition":0,"value":"cut|not valid JSON at column 40
+"value":""}|"partition" is missing
+"partition":0,"payload":"x"}|the record has neither
+"partition":0,"value":{"id":1}}|"value" shows that the record was decoded
+"partition":0,"value":"x","valueSchemaId":1}|"valueSchemaId" shows
+"partition":0,"valueBase64":"x"}|"valueBase64" is not valid base64
+"partition":0,"value":"","timestamp":1.5}|"timestamp" is not an integer
+"partition":0,"value":"","headers":{}}|"headers" is not an array
+"partition":0,"value":"","headers":[{"value":""}]}|a header has no "key"
+"partition":0,"value":"","offset":4}|offset 4 follows offset 5
+END

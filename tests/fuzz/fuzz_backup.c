@@ -1,0 +1,64 @@
+/*
+ * A file of JSON lines, plain or compressed; the same bytes also as a topic's saved file.
+ *
+ * Rule: a line that is accepted becomes a valid batch with the same record.
+ */
+#include "admin/restore/json_record.h"
+#include "admin/restore/line_reader.h"
+#include "admin/restore/saved.h"
+#include "kafka/records/builder.h"
+#include "kafka/records/records.h"
+#include "tests/fuzz/fuzz.h"
+
+static void check_batch(struct krc_record record)
+{
+    struct krc_builder builder = {0};
+    struct krc_buffer scratch = {0};
+    struct krc_bytes batch;
+    struct krc_batch_header header;
+    struct krc_records records;
+    struct krc_record back;
+    record.offset = 0;
+    must(krc_builder_add(&builder, &record, NULL) == KRC_OK);
+    must(krc_builder_finish(&builder, NULL, KRC_NONE, NULL, &batch, NULL) == KRC_OK);
+    must(krc_batch_parse(batch.data, batch.len, &header, NULL) == 1);
+    must(krc_batch_check_crc(batch.data, &header, NULL) == KRC_OK);
+    must(krc_records_open(&records, batch.data, &header, NULL, 0, &scratch, NULL) == KRC_OK);
+    must(krc_records_next(&records, &back) && back.timestamp_ms == record.timestamp_ms);
+    must(krc_bytes_compare(back.key, record.key) == 0 && !back.key.data == !record.key.data);
+    must(krc_bytes_compare(back.value, record.value) == 0 &&
+         !back.value.data == !record.value.data);
+    must(krc_bytes_compare(back.headers, record.headers) == 0);
+    krc_buffer_free(&builder.plain);
+    krc_buffer_free(&scratch);
+}
+
+static void read_lines(void)
+{
+    struct krc_line_reader *reader;
+    struct krc_json_record parsed = {0};
+    struct krc_bytes line;
+    krc_error error;
+    int rc = krc_line_reader_open(&reader, fuzz_path("lines"), INT64_MAX, NULL, &error);
+    for (int i = 0; rc >= 0 && i < 100 && (rc = krc_line_reader_next(reader, &line, &error)) == 1;
+         i++)
+        if (fuzz_succeeded(krc_json_record_parse(&parsed, line, i % 2, &error), &error))
+            check_batch(parsed.record);
+    (void)fuzz_succeeded(rc, &error);
+    krc_json_record_free(&parsed);
+    krc_line_reader_close(reader);
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    const struct krc_bytes bytes = {data, size};
+    struct krc_saved_topic saved = {0};
+    struct krc_arena arena = {0};
+    krc_error error;
+    fuzz_write("lines", bytes);
+    read_lines();
+    (void)fuzz_succeeded(krc_saved_topic_parse(&saved, bytes, &arena, &error), &error);
+    krc_saved_topic_free(&saved);
+    krc_arena_free(&arena);
+    return 0;
+}

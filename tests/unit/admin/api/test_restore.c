@@ -1,0 +1,330 @@
+/*
+ * Restores into the scripted cluster.  Faults in any order are left to tests/simulation/.
+ */
+#include <unistd.h>
+
+#include "tests/support/broker_produce.h"
+#include "tests/unit/admin/api/api.h"
+
+#define LINE(rest) "{\"topic\":\"new\",\"partition\":0," rest "}\n"
+#define TIMED(offset, value) \
+    LINE("\"offset\":" #offset ",\"timestamp\":" #offset ",\"value\":\"" #value "\"")
+
+static krc_restore *restore;
+static struct world_topic *const created = &world.topics[1];
+static struct world_partition *const target = &world.topics[1].partitions[0];
+
+static void set_up(void)
+{
+    setup();
+    serve_lock();
+    world.takes_records = true;
+    serve_unlock();
+    open_admin(&admin, CLUSTER);
+}
+
+static void tear_down(void)
+{
+    krc_restore_free(restore);
+    teardown();
+}
+
+static int make_plan(void)
+{
+    krc_restore_free(restore);
+    return krc_admin_plan_restore(admin, options, &restore, &error);
+}
+
+/* Taking the lock lets the test see what the brokers' thread has done. */
+static int run_restore(void)
+{
+    serve_lock();
+    serve_unlock();
+    OK(make_plan());
+    int rc = krc_admin_restore(admin, restore, NULL, &error);
+    serve_lock();
+    serve_unlock();
+    return rc;
+}
+
+static void use_lines(const char *text)
+{
+    tempdir_write_text("lines", text);
+    with("jsonl", tempdir_path("lines"), NULL);
+}
+
+static void option(const char *name, const char *value)
+{
+    OK(krc_options_set(options, name, value, &error));
+}
+
+/* Of topic t, to be restored as "new". */
+static void use_archive(enum krc_replay_format format)
+{
+    const struct krc_replay_partition parts[] = {{"t", 0, KRC_EARLIEST, KRC_NO_END},
+                                                 {"t", 1, KRC_EARLIEST, KRC_NO_END}};
+    OK(krc_replay(config,
+                  &(krc_replay_options){.to = tempdir_path("archive"),
+                                        .format = format,
+                                        .rotate_bytes = 1,
+                                        .jobs = 1,
+                                        .partitions = parts,
+                                        .partition_count = 2},
+                  &error));
+    OK(krc_options_select(with(NULL), "t", KRC_ALL_PARTITIONS, &error));
+    OK(krc_admin_save_groups(admin, tempdir_path("archive"), options, &error));
+    with(format == KRC_REPLAY_SEGMENT ? "log-dir" : "jsonl", tempdir_path("archive"), "map-topic",
+         "t=new", NULL);
+}
+
+static bool has_finding(enum krc_severity severity, const char *text)
+{
+    const struct krc_restore_finding *f;
+    for (size_t i = 0; (f = krc_restore_finding_at(restore, i)) != NULL; i++)
+        if (f->severity == severity && strstr(f->message, text) != NULL)
+            return true;
+    return false;
+}
+
+static void check_copy(int64_t source_from, int64_t target_from)
+{
+    char *wanted = strdup(world_committed_text(p0, source_from));
+    ck_assert_str_eq(world_committed_text(target, target_from), wanted);
+    free(wanted);
+}
+
+START_TEST(a_compressed_batch_is_passed_on_and_a_group_finds_its_record)
+{
+    put_txn(p0, 7, 3);
+    put_abort(p0, 7);
+    size_t at = p0->log.len + KRC_BATCH_HEADER_V2;
+    put(p0, (struct build_batch){.codec = KRC_SNAPPY}, 5);
+    commit(admin, "g,t,0,16");
+    use_archive(KRC_REPLAY_SEGMENT);
+    OK(make_plan());
+    ck_assert_int_eq(world.topic_count + world.producer_epoch, 1);
+    OK(run_restore());
+    check_copy(0, 0);
+    ck_assert_ptr_nonnull(
+        memmem(target->log.data, target->log.len, p0->log.data + at, p0->log.len - at));
+    ck_assert_int_eq(krc_restore_change_at(restore, 0)->new_offset, 12);
+    check_copy(16, target->committed);
+    commit(admin, "g,new,0,14");
+    OK(run_restore());
+    ck_assert_int_eq(krc_restore_change_at(restore, 0)->status, KRC_CHANGE_AHEAD);
+    option("force", "true");
+    join_group();
+    OK(run_restore());
+    ck_assert(has_finding(KRC_SEVERITY_INCOMPLETE, "group g is not restored"));
+    ck_assert_int_eq(target->committed, 14);
+}
+END_TEST
+
+START_TEST(empty_topics_come_back_with_their_groups)
+{
+    world_delete(p0, 10);
+    world_truncate(p1, 0);
+    commit(admin, "g,t,0,10\ng,t,1,0");
+    use_archive(KRC_REPLAY_SEGMENT);
+    OK(run_restore());
+    ck_assert_ptr_null(krc_restore_finding_at(restore, 0));
+    ck_assert(created->count == 2 && target[0].committed == 0 && target[1].committed == 0);
+}
+END_TEST
+
+/* As after a kill, the checkpoints and the last marker are missing. */
+START_TEST(a_replay_vouches_for_its_batches)
+{
+    put_txn(p0, 7, 3);
+    put_txn(p0, 8, 3);
+    put_abort(p0, 8);
+    put_txn(p0, 7, 3);
+    put_commit(p0, 7);
+    use_archive(KRC_REPLAY_SEGMENT);
+    ck_assert_int_eq(unlink(tempdir_path("archive/cleaner-offset-checkpoint")), 0);
+    OK(make_plan());
+    ck_assert_ptr_null(krc_restore_finding_at(restore, 0));
+    ck_assert_int_eq(unlink(tempdir_path("archive/t-0/%020d.log", 20)), 0);
+    OK(run_restore());
+    ck_assert(has_finding(KRC_SEVERITY_INCOMPLETE, "20.log is missing"));
+    check_copy(0, 0);
+}
+END_TEST
+
+START_TEST(a_later_run_applies_the_settings)
+{
+    world_set(world.topics, "retention.ms", "1000");
+    world_set(world.topics, "unknown", "1");
+    world_set(world.topics, "segment.ms", "5");
+    use_archive(KRC_REPLAY_SEGMENT);
+    world_fail(KRC_API_PRODUCE, 1, KRC_KAFKA_INVALID_RECORD, 1);
+    FAILS(run_restore(), KRC_E_REFUSED, "at offset 0 of the backup: INVALID_RECORD");
+    ck_assert_ptr_null(world_get(created, "segment.ms"));
+    ck_assert_int_eq(world_stable(target), target->end);
+    OK(run_restore());
+    check_copy(0, 0);
+    ck_assert_str_eq(world_get(created, "segment.ms"), "5");
+    ck_assert_str_eq(world_get(created, "retention.ms"), "-1");
+    ck_assert_ptr_null(world_get(created, "message.timestamp.before.max.ms"));
+    ck_assert(has_finding(KRC_SEVERITY_WARNING, "saved retention.ms=1000"));
+    ck_assert(has_finding(KRC_SEVERITY_WARNING, "read_committed"));
+    ck_assert(has_finding(KRC_SEVERITY_INCOMPLETE, "saved unknown"));
+    tempdir_write_text("archive/krc-topics/t.json", "{\"version\":2}");
+    FAILS(make_plan(), KRC_E_UNSUPPORTED, "krc-topics/t.json: version 2");
+}
+END_TEST
+
+START_TEST(the_store_spares_the_comparison)
+{
+    put(p0, (struct build_batch){.codec = KRC_GZIP}, 5);
+    commit(admin, "g,t,0,4");
+    use_archive(KRC_REPLAY_SEGMENT);
+    option("store", tempdir_path("progress"));
+    OK(run_restore());
+    world_delete(target, 10);
+    target->committed = -1;
+    OK(run_restore());
+    ck_assert_int_eq(krc_restore_at(restore, 0)->found, 15);
+    ck_assert_int_eq(target->committed, 4);
+    world_delete(target, target->end);
+    FAILS(run_restore(), KRC_E_STATE, "restored records were deleted");
+    world_recreate(created);
+    OK(run_restore());
+    check_copy(0, 0);
+    option("store", tempdir_path("archive/krc.db"));
+    FAILS(make_plan(), KRC_E_MISMATCH, "a store of its own");
+}
+END_TEST
+
+START_TEST(directories_by_time_are_merged)
+{
+    for (int i = 0; i < 140; i++) { /* more files than stay open */
+        int64_t ms = INT64_C(1700000000000) + i % 70 * 3600000;
+        put(p0, (struct build_batch){.base_timestamp = ms, .max_timestamp = ms}, 1);
+    }
+    set("partition.by", "hour");
+    OK(krc_replay(
+        config,
+        &(krc_replay_options){.to = tempdir_path("archive"),
+                              .compression = KRC_REPLAY_GZIP,
+                              .base64 = true,
+                              .jobs = 1,
+                              .partitions =
+                                  &(struct krc_replay_partition){"t", 0, KRC_EARLIEST, KRC_NO_END},
+                              .partition_count = 1},
+        &error));
+    with("jsonl", tempdir_path("archive/t"), "map-topic", "t=new", NULL);
+    OK(run_restore());
+    check_copy(0, 0);
+    ck_assert_int_eq(unlink(tempdir_path("archive/krc.db")), 0);
+    option("base64", "true");
+    OK(make_plan());
+    ck_assert(has_finding(KRC_SEVERITY_WARNING, "has no krc.db"));
+    ck_assert_int_eq(krc_restore_at(restore, 0)->found, 150);
+}
+END_TEST
+
+START_TEST(a_missing_file_is_reported)
+{
+    put_plain(p0, 2);
+    use_archive(KRC_REPLAY_JSONL);
+    ck_assert_int_eq(unlink(tempdir_path("archive/t-0.%020d.jsonl", 0)), 0);
+    OK(run_restore());
+    ck_assert(has_finding(KRC_SEVERITY_INCOMPLETE, "0.jsonl is missing"));
+    check_copy(10, 0);
+    option("start", "10");
+    OK(make_plan());
+    ck_assert(!has_finding(KRC_SEVERITY_INCOMPLETE, "is missing"));
+}
+END_TEST
+
+START_TEST(lines_keep_their_bytes)
+{
+    use_lines(
+        "\xef\xbb\xbf" LINE("\"keyBase64\":\"/w==\",\"value\":\"a\\u0000\\ud83d\\ude00\"") " \r\n");
+    OK(run_restore());
+    ck_assert_mem_eq(world_committed_text(target, 0), "\xff=a\0\xf0\x9f\x98\x80@-1 ", 13);
+}
+END_TEST
+
+START_TEST(other_records_stop_it)
+{
+    use_lines(TIMED(1, a) TIMED(2, b) TIMED(3, c) TIMED(4, d));
+    option("start-ms", "2");
+    option("until-ms", "4");
+    OK(run_restore());
+    ck_assert_str_eq(world_committed_text(target, 0), "=b@2 =c@3 ");
+    option("until-ms", "5");
+    OK(make_plan());
+    serve_lock();
+    put_plain(target, 1);
+    serve_unlock();
+    FAILS(krc_admin_restore(admin, restore, NULL, &error), KRC_E_MISMATCH, "offset 3 differs");
+    FAILS(run_restore(), KRC_E_STATE, "is not empty");
+    ck_assert_int_eq(target->end, 4);
+}
+END_TEST
+
+START_TEST(a_topic_that_appears_after_the_plan_is_checked)
+{
+    use_lines(TIMED(1, a));
+    OK(make_plan());
+    serve_lock();
+    world_set(world_topic("new", 1), "retention.ms", "1000");
+    serve_unlock();
+    FAILS(krc_admin_restore(admin, restore, NULL, &error), KRC_E_STATE, "retention.ms=1000");
+    option("force", "true");
+    OK(run_restore());
+    ck_assert_int_eq(krc_restore_at(restore, 0)->found, 0);
+}
+END_TEST
+
+static void (*served_edit)(enum krc_api_name api, void *response);
+
+static void forget_producers(enum krc_api_name api, void *response)
+{
+    if (api == KRC_API_PRODUCE)
+        target->expired_to = target->end;
+    served_edit(api, response);
+}
+
+START_TEST(a_duplicate_is_aborted_or_else_reported)
+{
+    served_edit = world.edit;
+    world.edit = forget_producers;
+    use_lines(TIMED(1, a));
+    serve_lose_answer(KRC_API_PRODUCE);
+    OK(run_restore());
+    ck_assert_str_eq(world_committed_text(target, 0), "=a@1 ");
+    use_lines(TIMED(1, a) TIMED(2, b));
+    option("no-transactions", "true");
+    serve_lose_answer(KRC_API_PRODUCE);
+    FAILS(run_restore(), KRC_E_MISMATCH, "at offset 6 instead of 5");
+}
+END_TEST
+
+START_TEST(what_precedes_a_record_that_is_too_large_stays)
+{
+    use_lines(TIMED(1, a) TIMED(2, b) TIMED(3, abcdefghijklmnopqrstuvwxyz) TIMED(4, d));
+    world.batch_max = 80;
+    FAILS(run_restore(), KRC_E_TOO_LARGE, "at record 3 of the backup");
+    ck_assert_str_eq(world_committed_text(target, 0), "=a@1 =b@2 ");
+}
+END_TEST
+
+int main(void)
+{
+    const TTest *const tests[] = {a_compressed_batch_is_passed_on_and_a_group_finds_its_record,
+                                  empty_topics_come_back_with_their_groups,
+                                  a_replay_vouches_for_its_batches,
+                                  a_later_run_applies_the_settings,
+                                  the_store_spares_the_comparison,
+                                  directories_by_time_are_merged,
+                                  a_missing_file_is_reported,
+                                  lines_keep_their_bytes,
+                                  other_records_stop_it,
+                                  a_topic_that_appears_after_the_plan_is_checked,
+                                  a_duplicate_is_aborted_or_else_reported,
+                                  what_precedes_a_record_that_is_too_large_stays};
+    return run_tests("restore", tests, sizeof tests / sizeof *tests, set_up, tear_down);
+}
