@@ -159,7 +159,8 @@ class Target:
         self.helper("create", "plain", 1)
         self.helper("send", "plain", 0, 0, 3000, 100)
         self.records |= read(self.helper, self.folder, ["plain"])[0]
-        lines = self.it.write("plain", krc("read", "-b", self.it.admin, "-t", "plain", "-eJ").decode())
+        lines = self.it.write("plain",
+                              krc("read", "-b", self.it.admin, "-t", "plain", "-eJ").decode())
         for i, more in enumerate((["max.message.bytes=2000"],
                                   ["max.message.bytes=100000", "compression.type=uncompressed"])):
             self.helper("create", f"{i}.plain", 1, *more)

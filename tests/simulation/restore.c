@@ -94,11 +94,11 @@ void time_out_transaction(void)
     world_abort_transaction();
 }
 
-/* A marker has the present time, so only the state of a producer without transactions is that old. */
+/* Kafka keeps the state during a transaction, but krc does not rely on that. */
 void expire_producers(void)
 {
     trace("the state of producers expires");
-    for (int i = 0; world.denies_transactions && i < PARTITIONS; i++)
+    for (int i = 0; i < PARTITIONS; i++)
         partition_at(i)->expired_to = partition_at(i)->end;
 }
 
