@@ -16,32 +16,50 @@ static bool any_answered(const struct krc_request *calls, size_t count)
     return false;
 }
 
-/* A broker answers one by one, so the last of thousands would seem to be overdue. */
-enum { SLICE = 256, SLICE_MS = 500 };
+/* A broker answers one by one, so the last of thousands would seem to be overdue.  Then all their
+ * coordinators would be looked up again, which makes a busy broker slower still. */
+enum { SLICE_MIN = 32, SLICE_MAX = 256, QUICK_MS = 250, STALL_MS = 500 };
 
-/* The next slice follows when this one is answered, or soon if a broker is slow. */
-static int send_slice(struct krc_client *client, struct krc_request *calls, size_t count,
-                      bool is_last, krc_error *error)
+/* Waits while responses keep coming.  1: they have stalled, and the next slice must not wait. */
+static int wait_for_slice(struct krc_client *client, const struct krc_request *calls, size_t count,
+                          krc_error *error)
 {
-    int64_t until_ms = krc_loop_now_ms() + SLICE_MS;
-    for (size_t i = 0; i < count; i++)
-        krc_request_begin(&client->cluster.requests, &calls[i]);
-    for (size_t i = 0; !is_last && i < count; i++)
-        while (calls[i].state != KRC_REQUEST_DONE && krc_loop_now_ms() < until_ms) {
+    for (size_t i = 0; i < count; i++) {
+        int64_t until_ms = krc_loop_now_ms() + STALL_MS;
+        while (calls[i].state != KRC_REQUEST_DONE) {
+            if (krc_loop_now_ms() >= until_ms)
+                return 1;
             KRC_TRY(krc_client_check_interrupt(client, NO_ANSWER, error));
             krc_loop_wait(client->loop, krc_client_look_ms(client, until_ms));
         }
-    return KRC_OK;
+    }
+    return 0;
+}
+
+/* Slices are small for a slow broker, and large for a quick one, or to get past a silent one. */
+static int send_slices(struct krc_client *client, struct krc_request *calls, size_t count,
+                       krc_error *error)
+{
+    for (size_t at = 0, size = SLICE_MIN;;) {
+        int64_t begun_ms = krc_loop_now_ms();
+        size_t first = at;
+        for (; at < count && at - first < size; at++)
+            krc_request_begin(&client->cluster.requests, &calls[at]);
+        if (at == count)
+            return KRC_OK;
+        int has_stalled = wait_for_slice(client, &calls[first], size, error);
+        KRC_TRY(has_stalled);
+        if (!has_stalled && krc_loop_now_ms() - begun_ms > QUICK_MS)
+            size = SLICE_MIN;
+        else if (size < SLICE_MAX)
+            size *= 2;
+    }
 }
 
 int krc_make_calls(struct krc_client *client, struct krc_request *calls, size_t count,
                    krc_error *error)
 {
-    int rc = KRC_OK;
-    for (size_t at = 0; rc >= 0 && at < count; at += SLICE) {
-        bool is_last = count - at <= SLICE;
-        rc = send_slice(client, &calls[at], is_last ? count - at : SLICE, is_last, error);
-    }
+    int rc = send_slices(client, calls, count, error);
     int64_t deadline_ms = krc_loop_now_ms() + client->config->api_timeout_ms;
     for (size_t i = 0; i < count; i++)
         while (rc >= 0 && calls[i].state != KRC_REQUEST_DONE)

@@ -52,7 +52,7 @@ static int check_group(struct change *c, const struct rows *rows)
     struct krc_commit_entry entry;
     for (size_t i = 0; i < rows->count; i++)
         KRC_TRY(put_entry(c, krc_committed_at(c->list, rows->first + i), &entry));
-    return krc_group_check_idle(c->handle->client, rows->group, c->error);
+    return KRC_OK;
 }
 
 /* ---- Committing ------------------------------------------------------------------------------ */
@@ -175,5 +175,6 @@ int krc_group_cluster_commit(krc *handle, const krc_committed_list *list, bool *
         return krc_fail(error, KRC_E_STATE, "log folders have no coordinators");
     KRC_TRY(krc_refresh_topics(handle, list, error));
     KRC_TRY(each_group(&c, check_group)); /* before anything is changed */
+    KRC_TRY(krc_groups_check_idle(handle->client, list, error));
     return each_group(&c, commit_group);
 }

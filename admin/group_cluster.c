@@ -337,12 +337,16 @@ static int list_groups(struct reading *r)
 
 /* ---- Reading -------------------------------------------------------------------------------- */
 
-static int begin(struct reading *r, const char *group)
+static int add_named(struct reading *r, const char *group)
 {
-    if (group == NULL)
-        KRC_TRY(list_groups(r));
-    else if (add_name(r, krc_bytes_of(group), krc_bytes_of(""), -1) < 0)
-        return krc_fail_nomem(r->error, strlen(group));
+    return add_name(r, krc_bytes_of(group), krc_bytes_of(""), -1) < 0
+               ? krc_fail_nomem(r->error, strlen(group))
+               : KRC_OK;
+}
+
+/* After the last name was added. */
+static int begin(struct reading *r)
+{
     for (size_t i = 0; i < r->count; i++) {
         struct query *g = &r->list[i];
         g->reading = r;
@@ -350,7 +354,7 @@ static int begin(struct reading *r, const char *group)
         g->group.id = g->name;
         g->group.coordinator = -1;
     }
-    return KRC_OK;
+    return request_members(r);
 }
 
 static void end(struct reading *r)
@@ -387,23 +391,6 @@ static int check_group(const struct query *g, krc_error *error)
     return KRC_OK;
 }
 
-int krc_group_members(struct krc_client *client, const char *group, krc_group_list *groups,
-                      krc_error *error)
-{
-    struct reading r = {.client = client, .error = error};
-    int rc = begin(&r, group);
-    if (rc >= 0)
-        rc = request_members(&r);
-    if (rc >= 0)
-        rc = check_group(&r.list[0], error);
-    if (rc == KRC_E_NOT_FOUND)
-        rc = KRC_OK;
-    else if (rc >= 0)
-        rc = take_groups(&r, groups);
-    end(&r);
-    return rc;
-}
-
 static int refuse_members(const struct krc_group *group, krc_error *error)
 {
     char who[600] = "", more[40] = "";
@@ -421,18 +408,46 @@ static int refuse_members(const struct krc_group *group, krc_error *error)
                     group->id, who, more);
 }
 
+static int check_idle(struct reading *r)
+{
+    KRC_TRY(begin(r));
+    for (size_t i = 0; i < r->count; i++) {
+        const struct query *g = &r->list[i];
+        int rc = check_group(g, r->error);
+        if (rc == KRC_E_NOT_FOUND)
+            continue;
+        KRC_TRY(rc);
+        KRC_TRY(krc_group_check_offsets(&g->group, r->error));
+        if (g->group.member_count > 0)
+            return refuse_members(&g->group, r->error);
+    }
+    return KRC_OK;
+}
+
 int krc_group_check_idle(struct krc_client *client, const char *group, krc_error *error)
 {
-    krc_group_list *groups = krc_group_list_new();
-    if (groups == NULL)
-        return krc_fail_nomem(error, 1);
-    int rc = krc_group_members(client, group, groups, error);
-    const struct krc_group *found = krc_group_find(groups, group);
+    struct reading r = {.client = client, .error = error};
+    int rc = add_named(&r, group);
     if (rc >= 0)
-        rc = krc_group_check_offsets(found, error);
-    if (rc >= 0 && found != NULL && found->member_count > 0)
-        rc = refuse_members(found, error);
-    krc_group_list_free(groups);
+        rc = check_idle(&r);
+    end(&r);
+    return rc;
+}
+
+/* The first one is checked alone: a new cluster then creates __consumer_offsets, and until that is
+ * ready, every request is repeated. */
+int krc_groups_check_idle(struct krc_client *client, const krc_committed_list *list,
+                          krc_error *error)
+{
+    struct reading r = {.client = client, .error = error};
+    const struct krc_committed *row = krc_committed_at(list, 0);
+    int rc = row == NULL ? KRC_OK : krc_group_check_idle(client, row->group, error);
+    for (size_t i = 1; rc >= 0 && (row = krc_committed_at(list, i)) != NULL; i++)
+        if (strcmp(krc_committed_at(list, i - 1)->group, row->group) != 0)
+            rc = add_named(&r, row->group);
+    if (rc >= 0)
+        rc = check_idle(&r);
+    end(&r);
     return rc;
 }
 
@@ -443,9 +458,9 @@ int krc_group_cluster_read(krc *handle, const char *group, krc_committed_list *o
     if (handle->client == NULL)
         return krc_fail(error, KRC_E_STATE, "log folders have no coordinators");
     KRC_TRY(krc_refresh_topics(handle, NULL, error));
-    int rc = begin(&r, group);
+    int rc = group == NULL ? list_groups(&r) : add_named(&r, group);
     if (rc >= 0)
-        rc = request_members(&r);
+        rc = begin(&r);
     if (rc >= 0 && offsets != NULL)
         rc = request_offsets(&r);
     if (rc >= 0 && group != NULL)

@@ -7,12 +7,12 @@
 #include "admin/groups.h"
 #include "consumer/driver/client.h"
 
-/* Adds the group with its members; nothing if it does not exist. */
-int krc_group_members(struct krc_client *client, const char *group, krc_group_list *groups,
-                      krc_error *error) KRC_MUST_USE;
-
 /* Fails with KRC_E_BUSY, which names them, if the group has members. */
 int krc_group_check_idle(struct krc_client *client, const char *group,
                          krc_error *error) KRC_MUST_USE;
+
+/* The same for all groups of a list, whose requests are sent together. */
+int krc_groups_check_idle(struct krc_client *client, const krc_committed_list *list,
+                          krc_error *error) KRC_MUST_USE;
 
 #endif

@@ -5,7 +5,7 @@
  *
  *     offsets_api.c        describe, fetch, set, delete; text
  *     lag_api.c            lag and ranges
- *     plan.c               plans, and applying them; reset.c and migration.c make them
+ *     plan.c               plans, and applying them; reset.c, migration.c and undo.c make them
  *     transactions_api.c   list and abort
  *
  * A new job is a function with a krc_options (options.h) that returns a list or a plan.  Nothing in

@@ -19,22 +19,39 @@
 /* The state of its plan. */
 struct migration {
     struct krc_report report;
-    bool forces;
+    bool forces, skips_active;
     bool stays_in_store; /* source and target are the same rows: only their cluster changes */
     struct krc_report_entry entries[]; /* one for each change */
 };
 
 /* ---- Applying -------------------------------------------------------------------------------- */
 
-static void mark_ahead(krc_plan *plan)
+static const char active_in_source[] = "it has active members in the source";
+
+static void decide(const krc_plan *plan, struct krc_change *c)
 {
     const struct migration *m = plan->state;
-    for (struct krc_planned *p = plan->list; p < plan->list + plan->count; p++) {
-        struct krc_change *c = &p->change;
-        if (c->status == KRC_CHANGE_PLANNED || c->status == KRC_CHANGE_AHEAD)
-            c->status =
-                c->old_offset > c->new_offset && !m->forces ? KRC_CHANGE_AHEAD : KRC_CHANGE_PLANNED;
-    }
+    if (m->skips_active && c->warning != active_in_source)
+        c->warning = krc_plan_obstacle(plan, c->group);
+    if (c->warning != NULL)
+        c->status = KRC_CHANGE_SKIPPED;
+    else if (c->old_offset > c->new_offset && !m->forces)
+        c->status = KRC_CHANGE_AHEAD;
+    else
+        c->status = KRC_CHANGE_PLANNED;
+}
+
+/* The offsets of a group that stays in its store are of another cluster: no undo may use them. */
+static void note_previous(krc_plan *plan, size_t i)
+{
+    struct migration *m = plan->state;
+    const struct krc_change *c = &plan->list[i].change;
+    const struct krc_committed *old =
+        krc_committed_find(plan->old_offsets, c->group, c->topic, c->partition);
+    bool is_known = !m->stays_in_store && krc_plan_has_read(plan, c->group);
+    m->entries[i].previous = old == NULL ? (struct krc_previous){is_known, -1, -1, NULL}
+                                         : (struct krc_previous){is_known, old->offset,
+                                                                 old->leader_epoch, old->metadata};
 }
 
 static int read_target(krc_admin *target, krc_plan *plan, krc_error *error)
@@ -43,7 +60,14 @@ static int read_target(krc_admin *target, krc_plan *plan, krc_error *error)
     if (m->stays_in_store)
         return KRC_OK;
     KRC_TRY(krc_plan_read_groups(target, plan, error));
-    mark_ahead(plan);
+    for (size_t i = 0; i < plan->count; i++) {
+        struct krc_change *c = &plan->list[i].change;
+        if (c->status == KRC_CHANGE_PLANNED || c->status == KRC_CHANGE_AHEAD ||
+            c->status == KRC_CHANGE_SKIPPED) {
+            decide(plan, c);
+            note_previous(plan, i);
+        }
+    }
     return KRC_OK;
 }
 
@@ -83,7 +107,9 @@ struct planning {
     const krc_options *options;
     krc_plan *plan;
     struct migration *m;
-    size_t done; /* changes that have their results, and are reported */
+    const char *only_group;          /* NULL: there are several */
+    struct krc_report_entry **order; /* of the search: by topic, partition and offset */
+    size_t done;                     /* those that have their results, and are reported */
     krc_error *error;
 };
 
@@ -97,10 +123,14 @@ static void note_unused_pairs(const struct planning *p)
             const char *topic = p->m->entries[e].found.topic;
             is_used = krc_mapped_name(pairs[i], topic, strlen(topic)) != NULL;
         }
-        if (!is_used)
+        if (!is_used && p->only_group == NULL)
+            krc_admin_warn(p->source, "%s %.*s: no group has a committed offset of it",
+                           krc_option_label(p->options, KRC_OPTION_MAP_TOPIC),
+                           (int)strcspn(pairs[i], "="), pairs[i]);
+        else if (!is_used)
             krc_admin_warn(p->source, "%s %.*s: group \"%s\" has no committed offset of it",
                            krc_option_label(p->options, KRC_OPTION_MAP_TOPIC),
-                           (int)strcspn(pairs[i], "="), pairs[i], p->m->report.from_group);
+                           (int)strcspn(pairs[i], "="), pairs[i], p->only_group);
     }
 }
 
@@ -110,7 +140,9 @@ static int add_change(struct planning *p, const struct krc_committed *row,
 {
     char name[KRC_TARGET_NAME_SIZE];
     struct krc_committed there = *row;
-    struct krc_migration *found = &p->m->entries[p->plan->count].found;
+    const char *to_group = krc_option_text(p->options, KRC_OPTION_TO_GROUP);
+    struct krc_report_entry *entry = &p->m->entries[p->plan->count];
+    struct krc_migration *found = &entry->found;
     struct krc_planned *added;
     krc_name_in_target(p->options, row->topic, name);
     KRC_TRY(krc_check_topic_name(name, p->error));
@@ -119,15 +151,18 @@ static int add_change(struct planning *p, const struct krc_committed *row,
         return krc_fail(p->error, KRC_E_INVALID, "topics %s and %s would both be %s there",
                         p->m->entries[*first].found.topic, row->topic, name);
     KRC_TRY(krc_partition_map_add(names, name, 0, p->plan->count, p->error));
-    there.group = p->m->report.to_group;
+    there.group = to_group != NULL ? to_group : row->group;
     there.topic = name;
     KRC_TRY(krc_plan_add(p->plan, &there, &added, p->error));
     *found = (struct krc_migration){.topic = row->topic,
                                     .to_topic = added->row.topic,
                                     .partition = row->partition,
                                     .topic_id = row->topic_id,
-                                    .committed = row->offset};
+                                    .committed = row->offset,
+                                    .group = row->group};
+    entry->to_group = added->row.group;
     added->change.migration = found;
+    KRC_TRY(krc_plan_keep_text(p->plan, &found->group, p->error));
     return krc_plan_keep_text(p->plan, &found->topic, p->error);
 }
 
@@ -176,11 +211,16 @@ static struct krc_uuid topic_id_of(const krc_admin *admin, const char *topic, in
 
 /* ---- The search ------------------------------------------------------------------------------ */
 
+static struct krc_planned *next_planned(const struct planning *p)
+{
+    return &p->plan->list[p->order[p->done] - p->m->entries];
+}
+
 /* The leader epoch is only valid there if offset and topic are the same. */
 static void finish_change(struct planning *p)
 {
-    struct krc_planned *planned = &p->plan->list[p->done];
-    const struct krc_report_entry *entry = &p->m->entries[p->done++];
+    struct krc_planned *planned = next_planned(p);
+    const struct krc_report_entry *entry = p->order[p->done++];
     if (entry->found.offset != entry->found.committed || krc_uuid_is_zero(&entry->topic_id) ||
         !krc_uuid_equal(&entry->topic_id, &entry->to_topic_id))
         planned->row.leader_epoch = -1;
@@ -195,15 +235,14 @@ static void finish_change(struct planning *p)
 
 static void finish_recalled(struct planning *p)
 {
-    while (p->done < p->plan->count &&
-           p->plan->list[p->done].change.status == KRC_CHANGE_APPLIED_EARLIER)
+    while (p->done < p->plan->count && next_planned(p)->change.status == KRC_CHANGE_APPLIED_EARLIER)
         finish_change(p);
 }
 
 static int take_result(void *arg, const struct krc_migration *found, krc_error *error)
 {
     struct planning *p = arg;
-    struct krc_report_entry *entry = &p->m->entries[p->done];
+    struct krc_report_entry *entry = p->order[p->done];
     entry->found = *found;
     KRC_TRY(krc_report_add(&p->m->report, entry, false, error));
     finish_change(p);
@@ -244,13 +283,30 @@ static int recall(const struct planning *p, size_t i)
                : krc_report_recall(&p->m->report, &p->m->entries[i], p->error);
 }
 
+static int by_place(const void *left, const void *right)
+{
+    const struct krc_report_entry *const *x = left, *const *y = right;
+    const struct krc_migration *a = &(*x)->found, *b = &(*y)->found;
+    int order = strcmp(a->topic, b->topic);
+    if (order == 0)
+        order = (a->partition > b->partition) - (a->partition < b->partition);
+    if (order == 0)
+        order = (a->committed > b->committed) - (a->committed < b->committed);
+    return order != 0 ? order : strcmp(a->group, b->group);
+}
+
 /* `searches` has room for all changes. */
 static int recall_or_search(struct planning *p, struct krc_migration *searches)
 {
     const struct krc_migrate_options options = search_options(p);
     size_t count = 0;
-    for (size_t i = 0; i < p->plan->count; i++) {
-        struct krc_report_entry *entry = &p->m->entries[i];
+    for (size_t i = 0; i < p->plan->count; i++)
+        p->order[i] = &p->m->entries[i];
+    qsort(p->order, p->plan->count, sizeof *p->order, by_place);
+    for (size_t k = 0; k < p->plan->count; k++) {
+        struct krc_report_entry *entry = p->order[k];
+        size_t i = (size_t)(entry - p->m->entries);
+        note_previous(p->plan, i);
         entry->topic_id = topic_id_of(p->source, entry->found.topic, entry->found.partition);
         entry->to_topic_id = topic_id_of(p->target, entry->found.to_topic, entry->found.partition);
         int is_recalled = recall(p, i);
@@ -270,9 +326,12 @@ static int search(struct planning *p)
     KRC_TRY(open_side(p, SOURCE));
     KRC_TRY(open_side(p, TARGET));
     struct krc_migration *searches = calloc(p->plan->count, sizeof *searches);
-    int rc = searches == NULL ? krc_fail_nomem(p->error, p->plan->count * sizeof *searches)
-                              : recall_or_search(p, searches);
+    p->order = calloc(p->plan->count, sizeof *p->order);
+    int rc = searches == NULL || p->order == NULL
+                 ? krc_fail_nomem(p->error, p->plan->count * sizeof *searches)
+                 : recall_or_search(p, searches);
     free(searches);
+    free(p->order);
     return rc;
 }
 
@@ -291,32 +350,56 @@ static int check(const struct planning *p)
         i++;
     if (row == NULL)
         return krc_fail(p->error, KRC_E_NOT_FOUND, "nothing to migrate: the list has no offset");
-    if (krc_committed_only_group(p->offsets) == NULL)
-        return krc_fail(p->error, KRC_E_UNSUPPORTED,
-                        "cannot migrate several groups at once: make a plan for each");
     const char *to_group = krc_option_text(p->options, KRC_OPTION_TO_GROUP);
+    if (p->only_group == NULL && to_group != NULL)
+        return krc_fail(p->error, KRC_E_INVALID,
+                        "%s cannot rename several groups: migrate each alone",
+                        krc_option_label(p->options, KRC_OPTION_TO_GROUP));
     if (p->target->store == NULL && to_group != NULL && to_group[0] == '\0')
         return krc_fail(p->error, KRC_E_INVALID, "%s is empty: a cluster's group needs a name",
                         krc_option_label(p->options, KRC_OPTION_TO_GROUP));
-    if (p->target->store == NULL && to_group == NULL && row->lacks_group)
-        return krc_fail(p->error, KRC_E_INVALID, "the offsets have no group: name one with %s",
-                        krc_option_label(p->options, KRC_OPTION_TO_GROUP));
+    for (; (row = krc_committed_at(p->offsets, i)) != NULL; i++)
+        if (p->target->store == NULL && to_group == NULL && row->lacks_group)
+            return krc_fail(p->error, KRC_E_INVALID, "the offsets have no group: name one with %s",
+                            krc_option_label(p->options, KRC_OPTION_TO_GROUP));
     return KRC_OK;
 }
 
-/* Fetched rows know the members.  For others a cluster is asked, but need not tell. */
-static int count_members(const struct planning *p, size_t *count)
+/* The members in a log directory are those of the moment when it was copied, or its broker died. */
+static bool has_live_groups(const krc_admin *admin)
 {
-    const struct krc_committed *first = krc_committed_at(p->offsets, 0);
-    krc_group_list *groups;
-    *count = first->member_count;
-    if (first->is_fetched || p->source->store != NULL || !krc_admin_has_cluster(p->source))
+    return admin->store == NULL && krc_admin_has_cluster(admin);
+}
+
+/* Fetched rows know the members.  For others a cluster is asked, but need not tell. */
+static int describe_source(const struct planning *p, krc_group_list **groups)
+{
+    const struct krc_committed *row;
+    size_t i = 0;
+    while ((row = krc_committed_at(p->offsets, i)) != NULL && row->is_fetched)
+        i++;
+    if (row == NULL || !has_live_groups(p->source))
         return KRC_OK;
-    int rc = krc_admin_describe_groups(p->source, first->group, NULL, &groups, p->error);
-    const struct krc_group *group = krc_group_find(groups, first->group);
-    *count = group == NULL ? 0 : group->member_count;
-    krc_group_list_free(groups);
+    int rc = krc_admin_describe_groups(p->source, p->only_group, NULL, groups, p->error);
     return rc == KRC_E_NOMEM || rc == KRC_E_INTERRUPTED ? rc : KRC_OK;
+}
+
+static void check_members(const struct planning *p, const krc_group_list *groups, size_t i)
+{
+    const struct krc_migration *found = &p->m->entries[i].found;
+    const struct krc_group *group = krc_group_find(groups, found->group);
+    const struct krc_committed *row =
+        krc_committed_find(p->offsets, found->group, found->topic, found->partition);
+    size_t members = group != NULL ? group->member_count : row->member_count;
+    if (members == 0)
+        return;
+    if (p->m->skips_active && has_live_groups(p->source))
+        p->plan->list[i].change.warning = active_in_source;
+    else if (i == 0 || strcmp(p->m->entries[i - 1].found.group, found->group) != 0)
+        krc_admin_warn(p->source,
+                       "group %s has %zu active members here: offsets that they commit from now on "
+                       "are not moved",
+                       found->group, members);
 }
 
 /* Warns if the source's offsets may not be the last ones. */
@@ -324,13 +407,11 @@ static int warn_of_source(const struct planning *p)
 {
     const struct krc_committed *row;
     char note[KRC_PENDING_NOTE_MAX];
-    size_t members;
-    KRC_TRY(count_members(p, &members));
-    if (members > 0)
-        krc_admin_warn(p->source,
-                       "group %s has %zu active members here: offsets that they commit from now on "
-                       "are not moved",
-                       p->m->report.from_group, members);
+    krc_group_list *groups = NULL;
+    KRC_TRY(describe_source(p, &groups));
+    for (size_t i = 0; i < p->plan->count; i++)
+        check_members(p, groups, i);
+    krc_group_list_free(groups);
     for (size_t i = 0; (row = krc_committed_at(p->offsets, i)) != NULL; i++)
         if (row->is_pending)
             krc_admin_warn(p->source, "%s", krc_pending_note(row, note));
@@ -347,11 +428,7 @@ static const char *name_of_logs(const krc_admin *admin)
 static int open_report(const struct planning *p)
 {
     struct krc_report *report = &p->m->report;
-    const char *to_group = krc_option_text(p->options, KRC_OPTION_TO_GROUP);
-    const char **texts[] = {&report->from_group, &report->to_group, &report->from, &report->to,
-                            &report->path};
-    report->from_group = krc_committed_only_group(p->offsets);
-    report->to_group = to_group != NULL ? to_group : report->from_group;
+    const char **texts[] = {&report->from, &report->to, &report->path};
     report->from = krc_admin_has_logs(p->source) ? name_of_logs(p->source) : p->source->store;
     report->to = p->target->store != NULL ? p->target->store : name_of_logs(p->target);
     report->path = krc_option_text(p->options, KRC_OPTION_REPORT);
@@ -362,9 +439,10 @@ static int open_report(const struct planning *p)
 
 static bool stays_in_store(const struct planning *p)
 {
+    const char *to_group = krc_option_text(p->options, KRC_OPTION_TO_GROUP);
     struct stat from, to;
     return p->source->store != NULL && p->target->store != NULL &&
-           strcmp(p->m->report.from_group, p->m->report.to_group) == 0 &&
+           (to_group == NULL || strcmp(p->only_group, to_group) == 0) &&
            stat(p->source->store, &from) == 0 && stat(p->target->store, &to) == 0 &&
            from.st_dev == to.st_dev && from.st_ino == to.st_ino;
 }
@@ -386,6 +464,7 @@ static int check_store(const struct planning *p)
 static int plan_migration(struct planning *p)
 {
     size_t count = krc_committed_count(p->offsets);
+    p->only_group = krc_committed_only_group(p->offsets);
     KRC_TRY(check(p));
     KRC_TRY(krc_plan_new(&p->plan, &migration_kind, p->target, count, p->error));
     p->plan->state = p->m = calloc(1, sizeof *p->m + count * sizeof *p->m->entries);
@@ -393,13 +472,15 @@ static int plan_migration(struct planning *p)
         return krc_fail_nomem(p->error, count * sizeof *p->m->entries);
     KRC_TRY(open_report(p));
     p->m->forces = krc_option_number(p->options, KRC_OPTION_FORCE);
+    p->m->skips_active =
+        p->only_group == NULL || krc_option_number(p->options, KRC_OPTION_SKIP_ACTIVE);
     p->m->stays_in_store = stays_in_store(p);
     KRC_TRY(add_changes(p));
     KRC_TRY(warn_of_source(p));
     note_unused_pairs(p);
     if (p->target->store != NULL)
         KRC_TRY(check_store(p));
-    else if (p->m->report.earlier != NULL) /* for recall() */
+    else if (p->m->report.path != NULL) /* for recall(), and for an undo after a crash */
         KRC_TRY(krc_plan_read_groups(p->target, p->plan, p->error));
     KRC_TRY(search(p));
     KRC_TRY(read_target(p->target, p->plan, p->error));
@@ -414,7 +495,7 @@ int krc_admin_plan_migration(krc_admin *source, krc_admin *target,
                           KRC_USES(FORCE) | KRC_USES(REPORT) | KRC_USES(SAME_OFFSETS) |
                           KRC_USES(IGNORE_TIMESTAMPS) | KRC_USES(IGNORE_HEADER) |
                           KRC_USES(IGNORE_HEADERS) | KRC_USES(WINDOW_MS) | KRC_USES(UNREAD_MAX) |
-                          KRC_USES(PROGRESS);
+                          KRC_USES(SKIP_ACTIVE) | KRC_USES(PROGRESS);
     krc_error why = {0};
     struct planning p = {source, target, offsets, options, .error = &why};
     int rc = krc_options_check(options, used, __func__, &why);

@@ -77,6 +77,8 @@ static const struct row {
     ROW(MAP_TOPIC, "map-topic", REPEATABLE, .check = check_pair),
     ROW(TOPIC_PREFIX, "topic-prefix", TEXT, .check = check_prefix),
     ROW(FORCE, "force", SWITCH),
+    ROW(SKIP_ACTIVE, "skip-active", SWITCH),
+    ROW(ONLY_GROUP, "only-group", REPEATABLE),
     ROW(REPORT, "report", TEXT),
     ROW(SAME_OFFSETS, "same-offsets", SWITCH),
     ROW(IGNORE_TIMESTAMPS, "ignore-timestamps", SWITCH),

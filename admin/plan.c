@@ -133,6 +133,7 @@ bool krc_plan_is_complete(const krc_plan *plan)
     const struct krc_change *c;
     for (size_t i = 0; (c = krc_plan_at(plan, i)) != NULL; i++)
         if (c->status == KRC_CHANGE_NOT_FOUND || c->status == KRC_CHANGE_AHEAD ||
+            c->status == KRC_CHANGE_SKIPPED ||
             (c->migration != NULL && c->migration->is_incomplete))
             return false;
     return plan != NULL;
@@ -208,6 +209,14 @@ bool krc_plan_has_read(const krc_plan *plan, const char *group)
     return plan->old_offsets != NULL && (found == NULL || found->error.code == KRC_OK);
 }
 
+const char *krc_plan_obstacle(const krc_plan *plan, const char *group)
+{
+    const struct krc_group *found = krc_group_find(plan->groups, group);
+    if (krc_group_is_share(found))
+        return "it is a share group in the target";
+    return found != NULL && found->member_count > 0 ? "it has active members in the target" : NULL;
+}
+
 int krc_plan_read_groups(krc_admin *admin, krc_plan *plan, krc_error *error)
 {
     krc_committed_list *offsets;
@@ -276,12 +285,48 @@ static int commit_planned(krc_admin *admin, krc_plan *plan, struct krc_committed
         return krc_fail_nomem(error, sizeof *rows);
     int rc = KRC_OK;
     for (struct krc_planned *p = plan->list; rc >= 0 && p < plan->list + plan->count; p++)
-        if (p->change.status == KRC_CHANGE_PLANNED)
+        if (p->change.status == KRC_CHANGE_PLANNED && p->row.offset >= 0)
             rc = krc_committed_add(rows, &p->row, error);
     if (rc >= 0 && rows->count > 0)
         rc = commit_rows(admin, plan, rows, how, error);
     krc_committed_list_free(rows);
     return rc;
+}
+
+static bool is_deletion(const struct krc_planned *p)
+{
+    return p->change.status == KRC_CHANGE_PLANNED && p->row.offset < 0;
+}
+
+static int delete_of_group(krc_admin *admin, struct krc_planned *first, struct krc_planned *end,
+                           krc_error *error)
+{
+    krc_committed_list *rows = krc_committed_list_new();
+    int rc = rows == NULL ? krc_fail_nomem(error, sizeof *rows) : KRC_OK;
+    for (struct krc_planned *p = first; rc >= 0 && p < end; p++)
+        if (is_deletion(p))
+            rc = krc_committed_put(rows, p->row.group, p->row.topic, p->row.partition,
+                                   p->change.old_offset, error);
+    if (rc >= 0)
+        rc = krc_admin_delete_offsets(admin, rows, NULL, error);
+    for (struct krc_planned *p = first; rc >= 0 && p < end; p++)
+        if (is_deletion(p))
+            p->change.status = KRC_CHANGE_APPLIED;
+    krc_committed_list_free(rows);
+    return rc;
+}
+
+static int delete_planned(krc_admin *admin, krc_plan *plan, krc_error *error)
+{
+    for (struct krc_planned *p = plan->list; p < plan->list + plan->count; p++) {
+        if (!is_deletion(p))
+            continue;
+        struct krc_planned *end = p;
+        while (end < plan->list + plan->count && strcmp(end->row.group, p->row.group) == 0)
+            end++;
+        KRC_TRY(delete_of_group(admin, p, end, error));
+    }
+    return KRC_OK;
 }
 
 static bool has_status(const krc_plan *plan, enum krc_change_status status)
@@ -306,6 +351,8 @@ static int apply(krc_admin *admin, krc_plan *plan, krc_error *error)
     if (plan->kind->prepare != NULL)
         KRC_TRY(plan->kind->prepare(admin, plan, &how, error));
     int rc = commit_planned(admin, plan, how, error);
+    if (rc >= 0)
+        rc = delete_planned(admin, plan, error);
     if (plan->kind->applied == NULL || !has_status(plan, KRC_CHANGE_APPLIED))
         return rc;
     int later = plan->kind->applied(plan, rc < 0 ? NULL : error); /* the first error counts */

@@ -9,7 +9,8 @@
 #include "admin/offsets_api.h"
 
 struct krc_planned {
-    struct krc_committed row; /* what to commit; first, because the plan's tree has rows */
+    struct krc_committed
+        row; /* what to commit (offset -1: delete it); first, because the plan's tree has rows */
     struct krc_change change;
     struct krc_uuid topic_id; /* of the log that it was planned for; all zero: not known */
 };
@@ -64,6 +65,9 @@ void krc_plan_set_groups(krc_plan *plan, krc_committed_list *old_offsets, krc_gr
 
 /* Whether a group's offsets could be read, so that an `old_offset` of -1 means: none. */
 bool krc_plan_has_read(const krc_plan *plan, const char *group);
+
+/* Why a group cannot be changed now, as it was read last; NULL: it can. */
+const char *krc_plan_obstacle(const krc_plan *plan, const char *group);
 
 /* The group of all changes; NULL: there are several.  The plan is not empty. */
 const char *krc_plan_only_group(const krc_plan *plan);

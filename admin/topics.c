@@ -49,15 +49,16 @@ int krc_refresh_topics(krc *source, const krc_committed_list *needed, krc_error 
                : krc_load_topics(source, NULL, 0, error);
 }
 
-/* A missing topic may hide the error of a later one, so those that are left are requested one by
- * one. */
-static int load_named(krc *source, const char *const *topics, size_t count, krc_error *error)
+/* A missing topic may hide the error of a later one, which is then requested alone. */
+int krc_load_existing_topics(krc *source, const char *const *topics, size_t count, krc_error *error)
 {
     int rc = krc_load_topics(source, topics, count, error);
     if (rc != KRC_E_NOT_FOUND)
         return rc;
     for (size_t i = 0; count > 1 && i < count; i++) {
-        if (krc_source_has(source, topics[i], 0, NULL))
+        int16_t code =
+            krc_topic_find(&source->client->cluster.metadata, krc_bytes_of(topics[i]))->error_code;
+        if (code == 0 || code == KRC_KAFKA_UNKNOWN_TOPIC_OR_PARTITION)
             continue;
         rc = krc_load_topics(source, &topics[i], 1, error);
         if (rc < 0 && rc != KRC_E_NOT_FOUND)
@@ -78,7 +79,7 @@ int krc_refresh_named_topics(krc *source, const krc_committed_list *needed, krc_
     for (size_t i = 0; (row = krc_committed_at(needed, i)) != NULL; i++)
         if (count == 0 || strcmp(topics[count - 1], row->topic) != 0)
             topics[count++] = row->topic;
-    int rc = load_named(source, topics, count, error);
+    int rc = krc_load_existing_topics(source, topics, count, error);
     free(topics);
     return rc;
 }

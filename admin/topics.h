@@ -16,6 +16,10 @@ bool krc_source_has(const krc *source, const char *topic, int32_t partition, str
 /* Whether it still has partitions that the cluster no longer lists: a handle never forgets one. */
 bool krc_source_is_outdated(const krc *source);
 
+/* As krc_load_topics, but a missing topic is no error. */
+int krc_load_existing_topics(krc *source, const char *const *topics, size_t count,
+                             krc_error *error) KRC_MUST_USE;
+
 /*
  * Load all topics, or only those of the list, unless the metadata is fresh and has the list's
  * partitions.  The list may be NULL, and may have KRC_ALL_PARTITIONS.  A missing topic is no error.

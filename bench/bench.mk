@@ -52,6 +52,8 @@ bench: $(BENCH_BIN) $(BUILD)/krc $(BUILD)/examples/checksum ## compares krc with
 	@$(MAKE) -s bench-size >>$B/folders.md
 	@$(MAKE) -s bench-groups >>$B/folders.md
 	@$(MAKE) -s bench-migrate >>$B/folders.md
+	@$(MAKE) -s bench-all-groups >>$B/folders.md
+	@$(MAKE) -s bench-compare >>$B/folders.md
 	@$(MAKE) -s bench-archives >>$B/folders.md
 	@$(MAKE) -s bench-restore >>$B/folders.md
 	@BUILD=$(BUILD) BROKERS=$(BROKERS) JARS=$(JARS) python3 -B bench/peers.py $B/folders.md
@@ -84,6 +86,14 @@ bench-groups: $B/measure $(BUILD)/krc $(BROKERS)/$(NEWEST)/classes ## the time t
 .PHONY: bench-migrate
 bench-migrate: $B/measure $(BUILD)/krc $(BROKERS)/$(NEWEST)/classes ## a migration of up to 1,000 partitions, beside reading them
 	@BUILD=$(BUILD) BROKERS=$(BROKERS) python3 -B bench/migrate.py
+
+.PHONY: bench-all-groups
+bench-all-groups: $B/measure $(BUILD)/krc $(BROKERS)/$(NEWEST)/classes ## a migration of 1,000 groups on 100 partitions
+	@BUILD=$(BUILD) BROKERS=$(BROKERS) python3 -B bench/cutover.py all-groups
+
+.PHONY: bench-compare
+bench-compare: $B/measure $(BUILD)/krc $(BROKERS)/$(NEWEST)/classes ## krc compare, beside reading both sides
+	@BUILD=$(BUILD) BROKERS=$(BROKERS) python3 -B bench/cutover.py compare
 
 .PHONY: bench-archives
 bench-archives: $B/measure $B/generate $(PACKAGE)/_lists.abi3.so judges $(BROKERS)/$(NEWEST)/classes ## Parquet, Arrow, typed values and filters

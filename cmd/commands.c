@@ -10,6 +10,7 @@ const struct cmd_command *const cmd_commands[] = {
     &cmd_files,
     &cmd_restore,
     &cmd_verify,
+    &cmd_compare,
     &cmd_topics,
     &cmd_txns,
     &cmd_txns_abort,

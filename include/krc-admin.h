@@ -104,6 +104,8 @@ struct krc_progress {
     const struct krc_change *change;           /* of a migration; else NULL */
     const struct krc_transaction *transaction; /* of a listing of transactions; else NULL */
     const struct krc_restored *restored;       /* of a restore; else NULL */
+    const struct krc_comparison *comparison;   /* of a comparison; else NULL */
+    const struct krc_replay_progress *read;    /* by a comparison, on both sides; else NULL */
     /* may grow */
 };
 
@@ -370,6 +372,7 @@ enum krc_change_status {
     KRC_CHANGE_APPLIED_EARLIER, /* by a run with the same report; it is left alone */
     KRC_CHANGE_NOT_FOUND,       /* there is no offset to commit: see the evidence */
     KRC_CHANGE_AHEAD,           /* the group is further on in the target, and stays there */
+    KRC_CHANGE_SKIPPED,         /* the group has members, and is left alone: see the warning */
 };
 
 /* What a plan does to a group's offset in a partition.  In a migration these are the target's. */
@@ -379,9 +382,9 @@ struct krc_change {
     int32_t partition;
     enum krc_change_status status;
     int64_t old_offset;    /* -1: none, or not known */
-    int64_t new_offset;    /* -1: not found */
+    int64_t new_offset;    /* -1: not found; or an undo deletes the offset */
     int64_t wanted_offset; /* differs from the new one if it is outside the log */
-    const char *warning;   /* why an imported offset was not checked against its log; or NULL */
+    const char *warning;   /* why an import was not checked, or a change is left out; or NULL */
     const struct krc_migration *migration; /* NULL: the plan is not a migration */
     /* may grow */
 };
@@ -401,8 +404,8 @@ KRC_API void krc_plan_free(krc_plan *plan);
 KRC_API const krc_group_list *krc_plan_groups(const krc_plan *plan);
 KRC_API const krc_committed_list *krc_plan_old_offsets(const krc_plan *plan);
 
-/* False if a migration leaves a partition unchanged (not found, or ahead), or a copy is incomplete.
- * The command exits with status 3 then. */
+/* False if a plan leaves a partition unchanged (not found, ahead or skipped), or a copy is
+ * incomplete.  The command exits with status 3 then. */
 KRC_API bool krc_plan_is_complete(const krc_plan *plan);
 
 /* Where a reset moves a group. */
@@ -492,25 +495,28 @@ struct krc_migration {
     bool ignores_timestamps;                 /* the copy has timestamps of its own */
     const char *json;                        /* its line in a report, without the newline */
     int error_code; /* KRC_OK, or the error that has ended the search; the evidence has its text */
+    const char *group; /* in the source */
     /* may grow */
 };
 
 /*
- * Plans to move a group to copies of its topics, in which records may have other offsets.
- * `offsets` are its offsets in the source: those of krc_admin_fetch_offsets, or some of them.  Stop
- * its consumers first: what they commit later is not moved.  The source gives a note if the group
- * has members, or a fetched offset has a newer one pending in a transaction.
+ * Plans to move groups to copies of their topics, in which records may have other offsets.
+ * `offsets` are their offsets in the source: those of krc_admin_fetch_offsets, or some of them.
+ * Stop their consumers first: what they commit later is not moved.  The source gives a note if a
+ * group has members, or a fetched offset has a newer one pending in a transaction.
  *
  * krc searches the copy for the record at each offset, by key, value, headers and timestamp, and
  * compares the unread records.  If it is in doubt, it chooses an earlier offset.  A partition that
  * fails is KRC_CHANGE_NOT_FOUND, and does not fail the call: check krc_plan_is_complete.  The
  * progress function gets each partition when its search ends, before it is compared with the
- * target's group.
+ * target's group; all groups of a partition come together, and share what is read.
  *
  *     to-group            the group's name in the target (default: the same)
  *     map-topic           OLD=NEW: a topic's name in the target; repeatable
  *     topic-prefix        what the other topics' names begin with there
  *     force               rewind the target group where it is ahead
+ *     skip-active         leave a group alone if it has members in either cluster
+ *                         (KRC_CHANGE_SKIPPED); with several groups, krc always does
  *     report              a file that gets a JSON line for each partition that is found or
  *                         committed.  A run with an existing report continues it: it leaves alone
  *                         what was committed, unless the target no longer has an offset there, and
@@ -522,14 +528,91 @@ struct krc_migration {
  *     window-ms           how far timestamps may go back within a log (default 120000)
  *     unread-max          how many unread records of a partition to compare (default 1000000)
  *
- * KRC_E_NOT_FOUND: no row has an offset.  KRC_E_UNSUPPORTED: the rows are of several groups.
- * KRC_E_INVALID: two topics have the same name in the target, or a cluster's group would have none.
+ * KRC_E_NOT_FOUND: no row has an offset.  KRC_E_INVALID: two topics or groups have the same name in
+ * the target, or a cluster's group would have none.
  * KRC_E_STATE: a handle has no logs, or the target's groups are in a log directory.
  * KRC_E_MISMATCH: the file is not a report, or the target's store is of another cluster.
  */
 KRC_API int krc_admin_plan_migration(krc_admin *source, krc_admin *target,
                                      const krc_committed_list *offsets, const krc_options *options,
                                      krc_plan **plan, krc_error *error) KRC_MUST_USE;
+
+/*
+ * Plans to put back the offsets that `target` had before the migrations in a report, with their
+ * metadata and leader epochs; where it had none, to delete them.  These stay as they are:
+ *
+ *     KRC_CHANGE_APPLIED_EARLIER   it is back already
+ *     KRC_CHANGE_AHEAD             somebody has committed another offset since
+ *     KRC_CHANGE_SKIPPED           the group has members
+ *     KRC_CHANGE_NOT_FOUND         the report lacks the previous offset, or the topic is gone
+ *
+ * krc_admin_apply checks that again, and notes the undo in the report.  Options:
+ *
+ *     only-group   a group to undo, by its name in the source; repeatable (default: all)
+ *     force        also put back offsets that somebody has changed since
+ *
+ * KRC_E_NOT_FOUND: no such file, or it has moved nothing, or nothing of a named group.
+ * KRC_E_MISMATCH: it is not a report, or that of another target.
+ */
+KRC_API int krc_admin_plan_undo(krc_admin *target, const char *report, const krc_options *options,
+                                krc_plan **plan, krc_error *error) KRC_MUST_USE;
+
+/* ---- Comparing a copy ---------------------------------------------------------------------- */
+
+/* A partition and its copy; docs/compare.md explains the counts.  An offset of -1 means: none. */
+struct krc_comparison {
+    const char *topic;    /* in the source */
+    const char *to_topic; /* in the target */
+    int32_t partition;
+    bool is_equal; /* all records are, and there is neither a doubt nor an error */
+    bool is_in_source, is_in_target; /* a partition that a side lacks counts as empty */
+
+    /* Each record of the source is one of these: */
+    int64_t equal, changed, missing;
+    int64_t before_start; /* the copy begins after them */
+    int64_t not_copied;   /* the copy ends before them: it is behind */
+
+    /* Of the changed ones, how many differ in each field. */
+    int64_t changed_keys, changed_values, changed_headers, changed_timestamps;
+
+    int64_t extra;      /* records that only the copy has at their place.  At least so many are: */
+    int64_t duplicates; /* further copies of committed records */
+    int64_t aborted;    /* copies of aborted records, or of those beyond the last stable offset */
+    int64_t reordered;  /* missing at another place */
+    int64_t earlier;    /* before the first record of a source that has lost its start */
+
+    /* Offsets in the source; for extra records, the one after the record that they follow. */
+    int64_t first_difference, first_missing, first_extra, first_changed, first_not_copied;
+    int64_t first_extra_in_target;
+
+    int64_t undecided; /* the source's offsets beyond its last stable one; they are not compared */
+    const char *doubt; /* why a side may lack records, such as a missing file; or NULL */
+    krc_error error;   /* code KRC_OK, or why the comparison has ended early */
+    /* may grow */
+};
+
+/* Sorted by topic and partition. */
+typedef struct krc_comparison_list krc_comparison_list;
+
+KRC_API size_t krc_comparison_count(const krc_comparison_list *list);
+KRC_API const struct krc_comparison *krc_comparison_at(const krc_comparison_list *list, size_t i);
+KRC_API void krc_comparison_list_free(krc_comparison_list *list);
+
+/*
+ * Compares the committed records of the selected partitions (krc_options_select), or of all topics
+ * but "__*", with their copies: by order, key, value, headers and timestamp, but not by offset.  It
+ * reads up to the ends that the logs have when it begins.  Both handles may be the same.  A
+ * partition that cannot be read does not fail the call: check `is_equal` of each row.  The progress
+ * function gets each finished partition, and no partition while it only has new counts.
+ *
+ * Options, as in a migration: map-topic, topic-prefix, ignore-timestamps, ignore-header,
+ * ignore-headers.
+ *
+ * KRC_E_STATE: a handle has no logs.  KRC_E_NOT_FOUND: the source has no such topic, or none at all.
+ * KRC_E_INVALID: two topics have the same name in the target.
+ */
+KRC_API int krc_admin_compare(krc_admin *source, krc_admin *target, const krc_options *options,
+                              krc_comparison_list **list, krc_error *error) KRC_MUST_USE;
 
 /* ---- Backup and restore -------------------------------------------------------------------- */
 

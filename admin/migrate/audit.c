@@ -174,11 +174,11 @@ static int take_processed(void *arg, const struct krc_mark *mark, krc_error *err
     return 0;
 }
 
-static int read_copy(struct auditing *a, krc_error *error)
+static int read_copy(struct auditing *a, krc_mark_fn *each, krc_error *error)
 {
     struct krc_migrate_log *to = a->search->to;
     struct krc_unseen unseen;
-    KRC_TRY(krc_migrate_log_read(to, a->place->offset, INT64_MAX, take_copy, a, &unseen, error));
+    KRC_TRY(krc_migrate_log_read(to, a->place->offset, INT64_MAX, each, a, &unseen, error));
     int64_t end = to->log.log_end_offset >= 0 ? to->log.log_end_offset : to->log.high_watermark;
     int64_t undecided = end - to->log.last_stable_offset;
     a->audit->aborted = unseen.aborted + (undecided > 0 ? undecided : 0);
@@ -369,15 +369,36 @@ static int count_all(struct auditing *a, krc_error *error)
     return excuse_aborted(a, at, to_come.first, error);
 }
 
+/* How many unread records there are if the copy has just those, one by one; else 0.  This is the
+ * usual case at a cutover, and needs no table. */
+static int64_t count_identical(const struct auditing *a)
+{
+    const struct krc_search *s = a->search;
+    size_t count, copies;
+    const struct krc_mark *here = krc_migrate_log_kept(s->from, s->committed, &count);
+    const struct krc_mark *there = krc_migrate_log_kept(s->to, a->place->offset, &copies);
+    if (!a->place->is_exact || here == NULL || there == NULL || count != copies ||
+        (int64_t)count > s->from->options->unread_max)
+        return 0;
+    for (size_t i = 0; i < count; i++)
+        if (!krc_same_content(&here[i].content, &there[i].content) ||
+            (s->timed && here[i].timestamp_ms != there[i].timestamp_ms))
+            return 0;
+    return (int64_t)count;
+}
+
 static int run(struct auditing *a, krc_error *error)
 {
     const struct krc_search *s = a->search;
     KRC_TRY(krc_migrate_log_expect(s->to, a->place->offset));
+    a->audit->compared = count_identical(a);
+    if (a->audit->compared > 0)
+        return read_copy(a, pass_over, error);
     KRC_TRY(resize(a, 1024, error));
     KRC_TRY(krc_migrate_log_read(s->from, s->committed, INT64_MAX, take_unread, a, NULL, error));
     a->unread_contents = a->count;
     a->audit->compared = (int64_t)a->unread_count;
-    KRC_TRY(read_copy(a, error));
+    KRC_TRY(read_copy(a, take_copy, error));
     KRC_TRY(read_processed(a, error));
     KRC_TRY(count_all(a, error));
     KRC_TRY(check_gap_before(a, error));

@@ -15,6 +15,44 @@ void krc_migrate_log_trim(struct krc_migrate_log *side)
     side->tail = (struct krc_log_tail){.from = side->log.last_stable_offset};
 }
 
+/* The index of the first mark at or after an offset. */
+static size_t find_mark(const struct krc_log_tail *tail, int64_t offset)
+{
+    size_t low = 0, high = tail->count;
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+        if (tail->marks[middle].offset < offset)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low;
+}
+
+const struct krc_mark *krc_migrate_log_kept(const struct krc_migrate_log *side, int64_t from,
+                                            size_t *count)
+{
+    size_t first = find_mark(&side->tail, from);
+    *count = side->tail.count - first;
+    return from < side->tail.from || *count == 0 ? NULL : &side->tail.marks[first];
+}
+
+void krc_migrate_log_hand_over(struct krc_migrate_log *side)
+{
+    for (const struct krc_time_offset *t = side->times; t < side->times + side->time_count; t++)
+        if (t->offset >= side->tail.from && t->offset < side->log.last_stable_offset &&
+            (!side->has_floor || t->time_ms < side->floor.time_ms)) {
+            side->floor = *t;
+            side->has_floor = true;
+        }
+    if (side->tail.from <= side->log.log_start_offset) {
+        side->floor = (struct krc_time_offset){0, side->log.log_start_offset};
+        side->has_floor = side->has_offsets;
+    }
+    side->time_count = 0;
+    side->want = KRC_WANTS_NOTHING;
+}
+
 /* ---- Offsets --------------------------------------------------------------------------------- */
 
 void krc_migrate_log_set_offsets(struct krc_migrate_log *side, struct krc_log_offsets offsets)
@@ -69,9 +107,27 @@ int32_t krc_migrate_log_partitions(const struct krc_migrate_log *side)
     return krc_topic_find(metadata, krc_bytes_of(side->topic))->partition_count;
 }
 
+/* Includes the offsets before the record that deliver none, because their times are not kept.
+ * -1: only those times tell whether it is the log start, on which verdicts depend. */
+static int64_t find_time_in_tail(const struct krc_migrate_log *side, int64_t time_ms)
+{
+    const struct krc_log_tail *tail = &side->tail;
+    size_t first = find_mark(tail, side->floor.offset), i = first;
+    while (i < tail->count && tail->marks[i].timestamp_ms < time_ms)
+        i++;
+    if (i == 0 && tail->count > 0 && tail->marks[0].offset > side->floor.offset)
+        return -1;
+    return i == first ? side->floor.offset : tail->marks[i - 1].offset + 1;
+}
+
 static int offset_for_time(struct krc_migrate_log *side, int64_t time_ms, int64_t *offset,
                            krc_error *error)
 {
+    if (side->has_floor && time_ms >= side->floor.time_ms) {
+        *offset = find_time_in_tail(side, time_ms);
+        if (*offset >= 0)
+            return KRC_OK;
+    }
     for (size_t i = 0; i < side->time_count; i++)
         if (side->times[i].time_ms == time_ms) {
             *offset = side->times[i].offset;
@@ -203,20 +259,6 @@ static int mark_record(void *arg, const struct krc_record *record, enum krc_time
     return m->each(m->arg, &mark, error);
 }
 
-/* The index of the first mark at or after an offset. */
-static size_t find_mark(const struct krc_log_tail *tail, int64_t offset)
-{
-    size_t low = 0, high = tail->count;
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-        if (tail->marks[middle].offset < offset)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
-}
-
 /* How many of `count` offsets in [from, until) can be in [low, high). */
 static int64_t within(int64_t count, int64_t from, int64_t until, int64_t low, int64_t high)
 {
@@ -244,7 +286,7 @@ int krc_migrate_log_expect(struct krc_migrate_log *side, int64_t from)
     int64_t until = INT64_MAX;
     if (!begin_range(side, &from, &until, NULL) || from >= side->tail.from)
         return KRC_OK;
-    *side->is_direct |= until - from > KRC_KEPT_OFFSETS;
+    *side->is_direct |= until - from > (side->is_shared ? KRC_SHARED_OFFSETS : KRC_KEPT_OFFSETS);
     if (*side->is_direct)
         return KRC_OK;
     side->want = KRC_WANTS_RECORDS;

@@ -8,6 +8,9 @@
  *
  * What is too large to keep is read directly.  From then on neither log of that search waits, so
  * that it is not read a second time.
+ *
+ * The groups of a partition are searched one after the other, from the lowest offset on, in the same
+ * two logs.  So the first one loads what all of them need.
  */
 #ifndef KRC_ADMIN_MIGRATE_LOG_H
 #define KRC_ADMIN_MIGRATE_LOG_H
@@ -15,8 +18,9 @@
 #include "admin/migrate/content.h"
 
 enum {
-    KRC_MIGRATE_WAITS = -1000,  /* not an error, and no message is set */
-    KRC_KEPT_OFFSETS = 1 << 18, /* of one log, at most */
+    KRC_MIGRATE_WAITS = -1000,    /* not an error, and no message is set */
+    KRC_KEPT_OFFSETS = 1 << 18,   /* of one log, at most */
+    KRC_SHARED_OFFSETS = 1 << 21, /* the same, if more groups will use them */
     KRC_KEPT_TIMES = 8,
 };
 
@@ -40,21 +44,27 @@ struct krc_log_tail {
     size_t count, range_count;
 };
 
+struct krc_time_offset {
+    int64_t time_ms, offset;
+};
+
 struct krc_migrate_log {
     krc *handle; /* read_committed */
     const char *topic;
     int32_t partition;
     const struct krc_migrate_options *options;
     bool *is_direct; /* shared by the logs of one search */
+    bool is_shared;  /* by searches of several offsets */
 
     struct krc_partition found;
     bool has_offsets;
     struct krc_log_offsets log;
     struct krc_log_tail tail;
-    struct {
-        int64_t time_ms, offset;
-    } times[KRC_KEPT_TIMES];
+    struct krc_time_offset times[KRC_KEPT_TIMES];
     size_t time_count;
+    bool has_floor;
+    struct krc_time_offset floor; /* of an earlier search; later times are found in the tail */
+    const char *hint;             /* of an earlier search (hint.h); NULL: none has needed one */
 
     enum { KRC_WANTS_NOTHING, KRC_WANTS_OFFSETS, KRC_WANTS_TIME, KRC_WANTS_RECORDS } want;
     int64_t wanted; /* the time, or the offset where the tail should begin */
@@ -62,6 +72,13 @@ struct krc_migrate_log {
 
 /* Forgets the records. */
 void krc_migrate_log_trim(struct krc_migrate_log *side);
+
+/* Ends a search, and keeps what the next one can use. */
+void krc_migrate_log_hand_over(struct krc_migrate_log *side);
+
+/* The kept marks from an offset to the end; NULL: there are none, or not all are kept. */
+const struct krc_mark *krc_migrate_log_kept(const struct krc_migrate_log *side, int64_t from,
+                                            size_t *count);
 
 /* Finds the partition and its log offsets. KRC_E_NOT_FOUND: it does not exist. */
 int krc_migrate_log_find(struct krc_migrate_log *side, krc_error *error) KRC_MUST_USE;

@@ -9,6 +9,8 @@
 #include "admin/migrate/load.h"
 #include "admin/migrate/verdict.h"
 #include "base/bytes.h"
+#include "base/topic_partition.h"
+#include "consumer/private.h"
 
 enum {
     WAVE_SIZE = 1024, /* partitions that are searched side by side */
@@ -18,11 +20,13 @@ enum {
     KEPT_MARKS = 4 * KRC_KEPT_OFFSETS,
 };
 
+/* The searches of one partition. */
 struct job {
-    struct krc_migration *migration;
+    struct krc_migration *migrations;
+    size_t count, done;
     struct krc_migrate_log from, to;
     struct krc_routes *routes;
-    bool is_direct, is_done;
+    bool is_direct;
 };
 
 struct wave {
@@ -39,29 +43,57 @@ static bool is_waiting(const struct job *job)
     return job->from.want != KRC_WANTS_NOTHING || job->to.want != KRC_WANTS_NOTHING;
 }
 
+/* Whether the search of `m` would end as the one before it has. */
+static bool has_same_result(const struct krc_migration *m, const struct krc_migration *before)
+{
+    int code = before->error_code;
+    return krc_uuid_equal(&m->topic_id, &before->topic_id) &&
+           (m->committed == before->committed || code == KRC_E_REFUSED || code == KRC_E_TIMEOUT);
+}
+
+static int run_search(struct job *job, krc_error *error)
+{
+    struct krc_migration *m = &job->migrations[job->done];
+    if (job->done > 0 && has_same_result(m, m - 1)) {
+        struct krc_migration same = m[-1];
+        same.group = m->group;
+        same.committed = m->committed;
+        *m = same;
+        return KRC_OK;
+    }
+    if (job->done > 0 && job->from.handle != NULL)
+        KRC_TRY(krc_check_interrupt(&job->from.handle->config->interrupt, "migrating", error));
+    job->from.is_shared = job->to.is_shared =
+        job->migrations[job->count - 1].committed != job->migrations[0].committed;
+    return krc_verdict_find(&job->from, &job->to, job->routes, m, error);
+}
+
 static int run_job(struct job *job, krc_error *error)
 {
-    int rc = krc_verdict_find(&job->from, &job->to, job->routes, job->migration, error);
-    if (rc == KRC_MIGRATE_WAITS)
-        return KRC_OK;
-    job->is_done = true;
-    job->from.want = job->to.want = KRC_WANTS_NOTHING;
+    for (; job->done < job->count; job->done++) {
+        int rc = run_search(job, error);
+        if (rc < 0)
+            return rc == KRC_MIGRATE_WAITS ? KRC_OK : rc;
+        krc_migrate_log_hand_over(&job->from);
+        krc_migrate_log_hand_over(&job->to);
+        job->is_direct = false;
+    }
     krc_migrate_log_trim(&job->from);
     krc_migrate_log_trim(&job->to);
-    return rc;
+    return KRC_OK;
 }
 
 static int run_jobs(struct wave *w, krc_error *error)
 {
     for (size_t i = w->reported; i < w->count; i++) {
         struct job *job = &w->jobs[i];
-        if (!job->is_done && !is_waiting(job))
+        if (job->done < job->count && !is_waiting(job))
             KRC_TRY(run_job(job, error));
-        if (!job->is_done || i != w->reported)
+        if (job->done < job->count || i != w->reported)
             continue;
         w->reported++;
-        if (w->options.done != NULL)
-            KRC_TRY(w->options.done(w->options.arg, job->migration, error));
+        for (size_t k = 0; w->options.done != NULL && k < job->count; k++)
+            KRC_TRY(w->options.done(w->options.arg, &job->migrations[k], error));
     }
     return KRC_OK;
 }
@@ -114,8 +146,9 @@ static int run_wave(struct wave *w, krc_error *error)
 
 /* ---- All partitions -------------------------------------------------------------------------- */
 
-static void add_job(struct wave *w, krc *from, krc *to, struct krc_migration *m,
-                    struct krc_routes *routes)
+/* Returns how many of the `left` migrations are of the first one's partition. */
+static size_t add_job(struct wave *w, krc *from, krc *to, struct krc_migration *m, size_t left,
+                      struct krc_routes *routes)
 {
     struct job *job = &w->jobs[w->count++];
     struct krc_migrate_log side = {.handle = from,
@@ -123,18 +156,22 @@ static void add_job(struct wave *w, krc *from, krc *to, struct krc_migration *m,
                                    .partition = m->partition,
                                    .options = &w->options,
                                    .is_direct = &job->is_direct};
-    *job = (struct job){.migration = m, .from = side, .to = side, .routes = routes};
+    *job = (struct job){.migrations = m, .from = side, .to = side, .routes = routes};
     job->to.handle = to;
     job->to.topic = m->to_topic != NULL ? m->to_topic : m->topic;
+    while (job->count < left && m[job->count].partition == m->partition &&
+           strcmp(m[job->count].topic, m->topic) == 0)
+        job->count++;
+    return job->count;
 }
 
 static int run_waves(struct wave *w, krc *from, krc *to, struct krc_migration *migrations,
                      size_t count, struct krc_routes *routes, krc_error *error)
 {
     for (size_t i = 0; i < count;) {
-        for (w->count = w->reported = 0; i < count && w->count < WAVE_SIZE; i++) {
+        for (w->count = w->reported = 0; i < count && w->count < WAVE_SIZE;) {
             routes += i > 0 && strcmp(migrations[i].topic, migrations[i - 1].topic) != 0;
-            add_job(w, from, to, &migrations[i], routes);
+            i += add_job(w, from, to, &migrations[i], count - i, routes);
         }
         KRC_TRY(run_wave(w, error));
     }

@@ -13,7 +13,7 @@
  * admin/migrate/match.h). If cluster and topic are the same, so is the offset; otherwise records
  * are compared by content: key, value, headers, timestamp. Then it counts what the group will miss
  * or read again (admin/migrate/audit.h). Partitions are searched side by side; list those of a
- * topic together.
+ * topic together, and the offsets of a partition in ascending order.
  *
  * Both handles have read_committed and no assignments; for clusters, load the topics first. Either
  * may be NULL with `same_offsets`. A failure of a partition is KRC_VERDICT_NOT_FOUND with the reason; a

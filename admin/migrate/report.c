@@ -5,9 +5,12 @@
  *      "toOffset":…,"verdict":…,"committed":…,                                  what became of it
  *      "recordOffset":…,"before":…,"after":…,"byNeighbours":…,"timestampsLeftOut":…,"again":…,
  *      "againUncommitted":…,"missing":…,"notCopied":…,"extra":…,"incomplete":…,
+ *      "previousOffset":…,"previousLeaderEpoch":…,"previousMetadata":…,          for an undo
  *      "evidence":…}                                                            why
  * and is found again by its beginning.  Of several the last one counts.  "toTopic" is there where
- * it is another name.  Earlier releases did not write "againUncommitted" to "incomplete".
+ * it is another name.  Earlier releases did not write "againUncommitted" to "previousMetadata".
+ * Without "previousOffset", it is not known what the target had.  An undo appends the beginning of
+ * a line with "toOffset":null,"committed":false,"undo":true.
  */
 #include "admin/migrate/report.h"
 
@@ -21,14 +24,16 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/base64.h"
 #include "base/bytes.h"
 #include "base/json.h"
 #include "base/json_string.h"
+#include "base/names.h"
 #include "base/system.h"
 #include "base/topic_partition.h"
 #include "base/uuid.h"
 
-#define MAX_REPORT_BYTES (256 << 20)
+#define MAX_REPORT_BYTES (1 << 30)
 
 /* ---- Lines ----------------------------------------------------------------------------------- */
 
@@ -61,10 +66,10 @@ static void print_partition(const struct krc_report *report, const struct krc_re
 {
     const struct krc_migration *m = &entry->found;
     putc('{', out);
-    print_text("group", report->from_group, out);
+    print_text("group", m->group, out);
     print_text("from", report->from, out);
     print_text("to", report->to, out);
-    print_text("toGroup", report->to_group, out);
+    print_text("toGroup", entry->to_group, out);
     print_text("topic", m->topic, out);
     if (strcmp(m->to_topic, m->topic) != 0)
         print_text("toTopic", m->to_topic, out);
@@ -74,8 +79,20 @@ static void print_partition(const struct krc_report *report, const struct krc_re
     print_number("fromOffset", m->committed, out);
 }
 
-static void print_result(const struct krc_migration *m, bool is_committed, FILE *out)
+static void print_previous(const struct krc_previous *previous, FILE *out)
 {
+    if (!previous->is_known)
+        return;
+    print_number("previousOffset", previous->offset, out);
+    if (previous->leader_epoch >= 0)
+        print_number("previousLeaderEpoch", previous->leader_epoch, out);
+    if (previous->metadata != NULL && previous->metadata[0] != '\0')
+        print_text("previousMetadata", previous->metadata, out);
+}
+
+static void print_result(const struct krc_report_entry *entry, bool is_committed, FILE *out)
+{
+    const struct krc_migration *m = &entry->found;
     print_number("toOffset", m->offset, out);
     print_text("verdict", krc_verdict_name(m->verdict), out);
     print_truth("committed", is_committed, out);
@@ -93,6 +110,7 @@ static void print_result(const struct krc_migration *m, bool is_committed, FILE 
         print_truth("incomplete", m->is_incomplete, out);
     else
         fputs("\"incomplete\":null,", out);
+    print_previous(&entry->previous, out);
     fputs("\"evidence\":", out);
     krc_write_json_string(m->evidence, out);
     putc('}', out);
@@ -111,7 +129,7 @@ static const char *format_line(struct krc_report *report, const struct krc_repor
         return NULL;
     print_partition(report, entry, out);
     if (kind != BEGINNING)
-        print_result(&entry->found, kind == COMMITTED, out);
+        print_result(entry, kind == COMMITTED, out);
     bool is_whole = !ferror(out);
     if (fclose(out) == 0 && is_whole && text != NULL)
         copy = krc_arena_text(&report->texts, krc_bytes_of(text));
@@ -121,14 +139,9 @@ static const char *format_line(struct krc_report *report, const struct krc_repor
 
 /* ---- Lines of earlier runs ------------------------------------------------------------------- */
 
-struct earlier_line {
-    struct krc_bytes beginning; /* up to "toOffset" */
-    struct krc_bytes whole;
-};
-
 static int compare_beginnings(const void *left, const void *right)
 {
-    const struct earlier_line *a = left, *b = right;
+    const struct krc_report_line *a = left, *b = right;
     if (a->beginning.len != b->beginning.len)
         return a->beginning.len < b->beginning.len ? -1 : 1;
     return memcmp(a->beginning.data, b->beginning.data, a->beginning.len);
@@ -143,7 +156,7 @@ static int index_line(struct krc_report *report, const char *line, krc_error *er
     if (rc < 0)
         return rc == KRC_E_CORRUPT ? KRC_OK : rc;
     krc_json_free(root);
-    struct earlier_line *entry = krc_arena_take(&report->texts, sizeof *entry), **node = NULL;
+    struct krc_report_line *entry = krc_arena_take(&report->texts, sizeof *entry), **node = NULL;
     if (entry != NULL) {
         entry->whole = krc_bytes_of(line);
         entry->beginning = (struct krc_bytes){entry->whole.data, (size_t)(comma + 1 - line)};
@@ -152,6 +165,8 @@ static int index_line(struct krc_report *report, const char *line, krc_error *er
     if (node == NULL)
         return krc_fail_nomem(error, sizeof *entry);
     *node = entry; /* the last one counts */
+    entry->before = report->last;
+    report->last = entry;
     return KRC_OK;
 }
 
@@ -164,6 +179,70 @@ static int64_t number_of(const struct krc_json *line, const char *name, int64_t 
 static bool is_true(const struct krc_json *line, const char *name)
 {
     return krc_json_is(krc_json_member(line, name), KRC_JSON_TRUE);
+}
+
+/* A copy of the member NAME, or of NAMEBase64; NULL: the line has neither. */
+static int read_text(struct krc_report *report, const struct krc_json *line, const char *name,
+                     const char **text, krc_error *error)
+{
+    char other[32];
+    size_t len;
+    snprintf(other, sizeof other, "%sBase64", name);
+    const char *plain = krc_json_text_of(line, name);
+    const char *found = plain != NULL ? plain : krc_json_text_of(line, other);
+    *text = NULL;
+    if (found == NULL)
+        return KRC_OK;
+    uint8_t *copy = krc_arena_take(&report->texts, strlen(found) + 1);
+    if (copy == NULL)
+        return krc_fail_nomem(error, strlen(found));
+    if (plain != NULL)
+        memcpy(copy, plain, strlen(plain) + 1);
+    if (plain != NULL || krc_base64_decode(copy, &len, krc_bytes_of(found)))
+        *text = (const char *)copy;
+    return KRC_OK;
+}
+
+static int read_previous(struct krc_report *report, const struct krc_json *line,
+                         struct krc_previous *previous, krc_error *error)
+{
+    const struct krc_json *offset = krc_json_member(line, "previousOffset");
+    previous->offset = krc_json_natural(offset, INT64_MAX);
+    previous->is_known = previous->offset >= 0 || krc_json_is(offset, KRC_JSON_NULL);
+    previous->leader_epoch = (int32_t)number_of(line, "previousLeaderEpoch", INT32_MAX);
+    return read_text(report, line, "previousMetadata", &previous->metadata, error);
+}
+
+static int read_move(struct krc_report *report, const struct krc_json *line,
+                     struct krc_reported_move *move, krc_error *error)
+{
+    struct krc_committed *row = &move->row;
+    const char *id = krc_json_text_of(line, "toTopicId");
+    const char *topic = krc_json_member(line, "toTopic") != NULL ? "toTopic" : "topic";
+    row->partition = (int32_t)number_of(line, "partition", INT32_MAX);
+    row->offset = number_of(line, "toOffset", INT64_MAX);
+    move->is_committed = is_true(line, "committed");
+    if (row->partition < 0 || row->offset < 0 ||
+        (id != NULL && (strlen(id) != KRC_UUID_LETTERS || !krc_uuid_parse(id, &row->topic_id))))
+        return 0;
+    KRC_TRY(read_text(report, line, "group", &move->group, error));
+    KRC_TRY(read_text(report, line, "to", &move->to, error));
+    KRC_TRY(read_text(report, line, "toGroup", &row->group, error));
+    KRC_TRY(read_text(report, line, topic, &row->topic, error));
+    KRC_TRY(read_previous(report, line, &move->previous, error));
+    return move->group != NULL && move->to != NULL && row->group != NULL && row->topic != NULL &&
+           krc_is_topic_name(row->topic, strlen(row->topic));
+}
+
+int krc_report_read_move(struct krc_report *report, const struct krc_report_line *line,
+                         struct krc_reported_move *move, krc_error *error)
+{
+    struct krc_json *root;
+    *move = (struct krc_reported_move){.line = line};
+    KRC_TRY(krc_json_parse(&root, line->whole, error));
+    int rc = read_move(report, root, move, error);
+    krc_json_free(root);
+    return rc;
 }
 
 /* Counts are limited, so that those of all partitions can be added. */
@@ -209,15 +288,16 @@ int krc_report_recall(struct krc_report *report, struct krc_report_entry *entry,
     const char *beginning = format_line(report, entry, BEGINNING);
     if (beginning == NULL)
         return krc_fail_nomem(error, BUFSIZ);
-    const struct earlier_line key = {.beginning = krc_bytes_of(beginning)};
-    struct earlier_line *const *node = tfind(&key, &report->earlier, compare_beginnings);
+    const struct krc_report_line key = {.beginning = krc_bytes_of(beginning)};
+    struct krc_report_line *const *node = tfind(&key, &report->earlier, compare_beginnings);
     if (node == NULL)
         return 0;
     KRC_TRY(krc_json_parse(&line, (*node)->whole, error));
     bool is_recalled = recall(line, &entry->found);
+    int rc = is_recalled ? read_previous(report, line, &entry->previous, error) : 0;
     krc_json_free(line);
-    if (!is_recalled)
-        return 0;
+    if (!is_recalled || rc < 0)
+        return rc;
     entry->found.json = format_line(report, entry, COMMITTED);
     return entry->found.json == NULL ? krc_fail_nomem(error, BUFSIZ) : 1;
 }
@@ -293,6 +373,15 @@ int krc_report_add(struct krc_report *report, struct krc_report_entry *entry, bo
     if (report->out == NULL)
         return KRC_OK;
     return fprintf(report->out, "%s\n", line) >= 0 && fflush(report->out) == 0
+               ? KRC_OK
+               : fail(report, "write", error);
+}
+
+int krc_report_revoke(struct krc_report *report, const struct krc_report_line *line,
+                      krc_error *error)
+{
+    return fprintf(report->out, "%.*s\"toOffset\":null,\"committed\":false,\"undo\":true}\n",
+                   (int)line->beginning.len, (const char *)line->beginning.data) >= 0
                ? KRC_OK
                : fail(report, "write", error);
 }

@@ -9,17 +9,34 @@
 
 #include "admin/migrate/settings.h"
 
+struct krc_report_line {
+    struct krc_bytes beginning; /* up to "toOffset" */
+    struct krc_bytes whole;
+    struct krc_report_line *before; /* in the file */
+};
+
 struct krc_report {
-    const char *from_group, *from, *to, *to_group; /* as in the lines */
-    const char *path;                              /* NULL: lines are only formatted */
+    const char *from, *to; /* as in the lines */
+    const char *path;      /* NULL: lines are only formatted */
     FILE *out;
-    void *earlier; /* a search tree of the lines that the file had before this run */
+    void *earlier;                /* a search tree of the lines that the file had before this run */
+    struct krc_report_line *last; /* the same lines */
     struct krc_arena texts;
+};
+
+/* What the target's group had before a migration. */
+struct krc_previous {
+    bool is_known;
+    int64_t offset; /* -1: none */
+    int32_t leader_epoch;
+    const char *metadata; /* NULL: none */
 };
 
 /* What a line is about. */
 struct krc_report_entry {
     struct krc_migration found;
+    const char *to_group;
+    struct krc_previous previous;
     struct krc_uuid topic_id, to_topic_id; /* present ids; all zero: not known */
 };
 
@@ -35,6 +52,23 @@ int krc_report_recall(struct krc_report *report, struct krc_report_entry *entry,
 /* Sets `json` of the entry, valid until the report is closed; appends that line, and flushes it. */
 int krc_report_add(struct krc_report *report, struct krc_report_entry *entry, bool is_committed,
                    krc_error *error) KRC_MUST_USE;
+
+/* What a line has planned or committed.  The texts are valid until the report is closed. */
+struct krc_reported_move {
+    const struct krc_report_line *line;
+    const char *group, *to;
+    struct krc_committed row; /* in the target */
+    struct krc_previous previous;
+    bool is_committed;
+};
+
+/* 1: `move` is filled; 0: the line has no offset in the target. */
+int krc_report_read_move(struct krc_report *report, const struct krc_report_line *line,
+                         struct krc_reported_move *move, krc_error *error) KRC_MUST_USE;
+
+/* Appends a line after which this one is no longer recalled. */
+int krc_report_revoke(struct krc_report *report, const struct krc_report_line *line,
+                      krc_error *error) KRC_MUST_USE;
 
 /* Writes the report to disk, so that a power cut does not undo what it says is committed. */
 int krc_report_sync(const struct krc_report *report, krc_error *error) KRC_MUST_USE;

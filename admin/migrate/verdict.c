@@ -414,13 +414,19 @@ static void report_again(struct migrating *g, const struct krc_audit *audit)
                m->reprocessed - m->reprocessed_uncommitted);
 }
 
-/* Says which field differs in the records from an offset on, if one does. */
+/* Says which field differs in the records from an offset on, if one does.  That reads whole
+ * records, so it is found out once for all groups. */
 static int add_hint(struct migrating *g, const struct krc_search *s, int64_t offset)
 {
     char hint[384];
-    KRC_TRY(krc_hint_find(s, offset, hint, sizeof hint, g->error));
-    if (hint[0] != '\0')
-        remark(g, "%s", hint);
+    if (g->to->hint == NULL) {
+        KRC_TRY(krc_hint_find(s, offset, hint, sizeof hint, g->error));
+        g->to->hint = krc_arena_text(g->options->texts, krc_bytes_of(hint));
+    }
+    if (g->to->hint == NULL)
+        return krc_fail_nomem(g->error, sizeof hint);
+    if (g->to->hint[0] != '\0')
+        remark(g, "%s", g->to->hint);
     return KRC_OK;
 }
 

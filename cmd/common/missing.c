@@ -5,6 +5,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "cmd/common/report.h"
@@ -38,14 +39,24 @@ bool cmd_knows_topic(const struct cmd_known *known, const char *topic)
     return false;
 }
 
-bool cmd_knows_selected(const struct cmd_known *known, const struct cmd_selection *selection,
-                        size_t i)
+int cmd_find_unknown(const struct cmd_known *known, const struct cmd_selection *selection,
+                     size_t **unknown, size_t *count, krc_error *error)
 {
     struct place place;
+    bool *found = calloc(selection->count + 1, sizeof *found);
+    *unknown = found == NULL ? NULL : calloc(selection->count + 1, sizeof **unknown);
+    *count = 0;
+    if (*unknown == NULL) {
+        free(found);
+        return cmd_error(error, KRC_E_NOMEM, "out of memory");
+    }
     for (size_t at = 0; next(known, &at, &place);)
-        if (cmd_selects_by(selection, i, place.topic, place.partition))
-            return true;
-    return false;
+        cmd_mark_selecting(selection, place.topic, place.partition, found);
+    for (size_t i = 0; i < selection->count; i++)
+        if (!found[i])
+            (*unknown)[(*count)++] = i;
+    free(found);
+    return KRC_OK;
 }
 
 static int missing_name(const struct cmd_known *known, const char *topic, krc_error *error)

@@ -17,9 +17,9 @@ struct cmd_known {
 /* Whether a topic has any partition. */
 bool cmd_knows_topic(const struct cmd_known *known, const char *topic);
 
-/* Whether the i-th topic of a selection matches anything. */
-bool cmd_knows_selected(const struct cmd_known *known, const struct cmd_selection *selection,
-                        size_t i);
+/* The indexes of a selection's topics that match nothing; the caller frees them. */
+int cmd_find_unknown(const struct cmd_known *known, const struct cmd_selection *selection,
+                     size_t **unknown, size_t *count, krc_error *error) KRC_MUST_USE;
 
 /* Fill an error, KRC_E_NOT_FOUND: the i-th topic of a selection matches nothing; or a topic, or
  * some of its partitions (NULL: all), do not exist. */

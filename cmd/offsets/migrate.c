@@ -4,6 +4,10 @@
  */
 #include "cmd/offsets/migrate.h"
 
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/vec.h"
 #include "cmd/common/parse.h"
 #include "cmd/common/report.h"
 
@@ -26,14 +30,42 @@ static int rename_topics(void *target, const struct cmd_flag *flag, const char *
     return set_option(target, flag, typed, value);
 }
 
+static bool has_group(const struct migrate *m, const char *group)
+{
+    for (size_t i = 0; i < m->group_count; i++)
+        if (strcmp(m->groups[i], group) == 0)
+            return true;
+    return false;
+}
+
+static int add_group(struct migrate *m, const char *group)
+{
+    krc_error error;
+    if (has_group(m, group))
+        return CMD_DONE;
+    if (KRC_GROW(m->groups, m->group_count, &error) < 0)
+        return cmd_fail(&error);
+    m->groups[m->group_count++] = group;
+    return CMD_DONE;
+}
+
+static int set_group(void *target, const struct cmd_flag *flag, const char *typed, char *value)
+{
+    (void)flag;
+    (void)typed;
+    return add_group(target, value);
+}
+
 #define AT(field) .at = offsetof(struct migrate, field)
 
 static const struct cmd_flag from_flags[] = {
     {0, "store", "FILE", "read the offsets from a SQLite store; -b or -d name the logs",
      .set = cmd_set_text, AT(from.store), .property = "offset.store.file",
      .repeat = CMD_REPEAT_REFUSED},
-    {'g', "group", "GROUP", "select the group (default in a store: \"default\")",
-     .set = cmd_set_text, AT(from.group), .property = "group.id", .repeat = CMD_REPEAT_REFUSED},
+    {'g', "group", "GROUP", "select a group (default in a store: \"default\"); repeatable",
+     .set = set_group},
+    {0, "all-groups", NULL, "select all groups; those with members are named, and left alone",
+     .set = cmd_set_true, AT(all_groups)},
     {0},
 };
 
@@ -52,15 +84,29 @@ static const struct cmd_flag to_flags[] = {
      "write the offsets to a SQLite store; --to-bootstrap-server or --to-log-dir name the logs",
      .set = cmd_set_text, AT(to.store), .repeat = CMD_REPEAT_REFUSED},
     {0, "to-group", "GROUP", "write to another group (default: the same)", .set = cmd_set_text,
-     AT(to.group), .repeat = CMD_REPEAT_REFUSED},
-    {0, "map-topic", "OLD=NEW", "find topic OLD as NEW there; repeatable", .set = rename_topics},
-    {0, "topic-prefix", "P",
-     "find other topics with this prefix there: MirrorMaker 2 uses us-west. for a cluster us-west",
-     .set = rename_topics},
+     AT(to_group), .repeat = CMD_REPEAT_REFUSED},
     {0, "moved-cluster", NULL,
      "accept a group in --to-store that was read from another cluster: from now on it is of this "
      "one",
      .set = cmd_set_property, AT(to.source.config), .property = "offset.store.moved.cluster"},
+    {0},
+};
+
+const struct cmd_flag migrate_name_flags[] = {
+    {0, "map-topic", "OLD=NEW", "find topic OLD as NEW there; repeatable", .set = rename_topics},
+    {0, "topic-prefix", "P",
+     "find other topics with this prefix there: MirrorMaker 2 uses us-west. for a cluster us-west",
+     .set = rename_topics},
+    {0},
+};
+
+const struct cmd_flag migrate_ignore_flags[] = {
+    {0, "ignore-header", "NAME",
+     "ignore this header when comparing records; repeatable. Those that known copiers add are "
+     "always ignored",
+     .set = set_option},
+    {0, "ignore-headers", NULL, "ignore all headers when comparing records", .set = cmd_set_true,
+     AT(ignores_headers)},
     {0},
 };
 
@@ -74,6 +120,8 @@ static const struct cmd_flag flags[] = {
      "append a JSON line for each partition as soon as it is found; an existing file is continued: "
      "what was committed is left alone, and the rest is searched again",
      .set = cmd_set_text, AT(report), .repeat = CMD_REPEAT_WARNS},
+    {0, "undo", "REPORT", "put back the offsets that the target had before the runs in this report",
+     .set = cmd_set_text, AT(undo), .repeat = CMD_REPEAT_REFUSED},
     {'J', "json", NULL, "print these lines instead of a table", .set = cmd_set_true, AT(json)},
     {0, "window-ms", "N",
      "expect timestamps to go back by at most N ms within a log (default 120000: a producer "
@@ -85,14 +133,8 @@ static const struct cmd_flag flags[] = {
      "expect other timestamps in the copies (detected for LogAppendTime). This reads the whole "
      "logs, here and there",
      .set = cmd_set_true, AT(ignores_timestamps), .abbreviation = "ignore-"},
-    {0, "ignore-header", "NAME",
-     "ignore this header when comparing records; repeatable. Those that known copiers add are "
-     "always ignored",
-     .set = set_option},
-    {0, "ignore-headers", NULL, "ignore all headers when comparing records", .set = cmd_set_true,
-     AT(ignores_headers)},
     {0, "unread-max", "N", "compare at most N unread records of each partition (default 1000000)",
-     .set = cmd_set_number, AT(unread_max), .least = 1, .most = INT32_MAX},
+     .set = cmd_set_number, AT(unread_max), .least = 1, .most = INT32_MAX, .abbreviation = "un"},
     {0, "same-offsets", NULL,
      "copy the offsets as they are; the default if cluster and topic have the same ids",
      .set = cmd_set_true, AT(same_offsets)},
@@ -124,27 +166,69 @@ static void find_servers(struct migrate_place *place)
     place->servers = servers != NULL && servers[0] != '\0' ? servers : NULL;
 }
 
-static int check(struct migrate *m)
+void migrate_find_servers(struct migrate *m)
 {
     find_servers(&m->from);
     find_servers(&m->to);
     krc_config_share_tokens(m->to.source.config, m->from.source.config);
+}
+
+static int check_groups(struct migrate *m)
+{
+    const char *property = krc_config_get(m->from.source.config, "group.id");
+    if (m->all_groups && m->group_count > 0)
+        return cmd_usage(COMMAND ": --all-groups and -g exclude each other");
+    if (m->to_group != NULL && (m->all_groups || m->group_count > 1))
+        return cmd_usage(COMMAND ": --to-group renames one group: name it with one -g");
+    if (m->group_count > 0 && property != NULL && !m->from.source.has_file &&
+        !has_group(m, property))
+        return cmd_usage(COMMAND ": -X group.id selects no group here: use -g");
+    if (m->all_groups || m->group_count > 0 || m->undo != NULL)
+        return CMD_DONE;
+    return m->from.store != NULL ? add_group(m, "default")
+                                 : cmd_usage(COMMAND ": no group: name one with -g");
+}
+
+static bool has_source(const struct migrate *m)
+{
+    return m->from.store != NULL || m->from.servers != NULL || m->from.source.log_dir != NULL;
+}
+
+/* It accepts the rest of the migration's command line, unless that would undo too much. */
+static int check_undo(const struct migrate *m)
+{
+    const struct cmd_selection *selection = &m->from.source.selection;
+    if (selection->count > 0 || selection->partitions != NULL ||
+        (m->to_group != NULL && m->group_count == 0))
+        return cmd_usage(COMMAND ": --undo puts back whole groups: select them only with -g");
+    if (m->report != NULL && strcmp(m->report, m->undo) != 0)
+        return cmd_usage(COMMAND
+                         ": --undo appends to the report that it reads: leave out --report");
+    if (has_source(m) || m->options != NULL || m->to_group != NULL || m->same_offsets ||
+        m->ignores_timestamps || m->ignores_headers || m->window_ms >= 0 || m->unread_max >= 0)
+        cmd_say("--undo takes all names and offsets from the report: the flags of the source and "
+                "the search are not used");
+    return cmd_limit_timeout(m->to.source.config, m->from.source.timeout_ms);
+}
+
+static int check(struct migrate *m)
+{
+    migrate_find_servers(m);
     if (m->execute && m->dry_run)
         return cmd_usage(COMMAND ": --execute and --dry-run exclude each other");
-    if (m->from.store == NULL && m->from.servers == NULL && m->from.source.log_dir == NULL)
+    if (!has_source(m) && m->undo == NULL)
         return cmd_usage(COMMAND ": no source: name a cluster with -b, a data folder with -d or a "
                                  "store with --store");
     if (m->to.store == NULL && m->to.servers == NULL)
         return cmd_usage(COMMAND
                          ": no target: name a cluster with --to-bootstrap-server or a store "
                          "with --to-store");
-    if (m->from.group == NULL && m->from.store == NULL)
-        return cmd_usage(COMMAND ": no group: name one with -g");
-    if (m->from.group == NULL)
-        m->from.group = "default";
-    if (m->to.group == NULL)
-        m->to.group = m->from.group;
-    int status = check_place(m, &m->from, "");
+    int status = check_groups(m);
+    if (status != CMD_DONE)
+        return status;
+    if (m->undo != NULL)
+        return check_undo(m);
+    status = check_place(m, &m->from, "");
     return status == CMD_DONE ? check_place(m, &m->to, "to-") : status;
 }
 
@@ -159,7 +243,8 @@ static int start(const struct cmd_command *self, int argc, char **argv)
     if (status == CMD_DONE)
         status = check(&m);
     if (status == CMD_DONE)
-        status = migrate_run(&m);
+        status = m.undo != NULL ? migrate_undo(&m) : migrate_run(&m);
+    free(m.groups);
     krc_options_free(m.options);
     cmd_source_free(&m.from.source);
     cmd_source_free(&m.to.source);
@@ -171,7 +256,9 @@ static const struct cmd_section sections[] = {
     {NULL, from_flags, 0, NULL},
     {"To", to_log_flags, offsetof(struct migrate, to.source), NULL},
     {NULL, to_flags, 0, NULL},
+    {NULL, migrate_name_flags, 0, NULL},
     {"Other flags", flags, 0, NULL},
+    {NULL, migrate_ignore_flags, 0, NULL},
     {NULL, cmd_message_format_flags, 0, NULL},
     {0},
 };
@@ -196,8 +283,8 @@ static const struct cmd_note notes[] = {
 
 const struct cmd_command cmd_offsets_migrate = {
     .name = "offsets migrate",
-    .summary = "move a group to another cluster, whose topics are copies",
-    .usage = "-g GROUP FROM TO [flags]",
+    .summary = "move groups to another cluster, whose topics are copies",
+    .usage = "-g GROUP|--all-groups FROM TO [flags]\n--undo REPORT TO [flags]",
     .text = "Move a group's committed offsets to another cluster, whose topics are copies of those "
             "here (by MirrorMaker, for example), so that the group goes on there where it was "
             "here.\n"
@@ -206,7 +293,8 @@ const struct cmd_command cmd_offsets_migrate = {
             "value, headers and timestamp; its neighbours decide between records that are alike. "
             "Then the unread records "
             "are compared with the copy, to count those that are missing or repeated.\n",
-    .examples = "  krc offsets migrate -g billing -b old:9092 --to-bootstrap-server new:9092",
+    .examples = "  krc offsets migrate -g billing -b old:9092 --to-bootstrap-server new:9092\n"
+                "  krc offsets migrate --undo moved.jsonl --to-bootstrap-server new:9092",
     .sections = sections,
     .notes = notes,
     .main = start,

@@ -8,7 +8,7 @@
 
 /* One side: where its offsets and logs are. */
 struct migrate_place {
-    const char *store, *group;
+    const char *store;
     struct cmd_source source; /* the logs */
     const char *servers;      /* the cluster that has them; NULL: folders, or none */
     krc_admin *admin;
@@ -16,6 +16,10 @@ struct migrate_place {
 
 struct migrate {
     struct migrate_place from, to;
+    const char **groups; /* of -g, each once */
+    size_t group_count;
+    bool all_groups;
+    const char *to_group, *undo;
     krc_options *options; /* of the flags that may be repeated, then of all */
     bool renames_topics;
     const char *report;
@@ -24,7 +28,18 @@ struct migrate {
     bool json, execute, force, dry_run;
 };
 
+/* Flags of a struct migrate, for krc compare, too: the target's names, and what is not compared. */
+extern const struct cmd_flag migrate_name_flags[], migrate_ignore_flags[];
+
 /* From begin to end: the exit status. */
 int migrate_run(struct migrate *m);
+int migrate_undo(struct migrate *m);
+
+/* Once all flags are set: fills `servers` of both sides.  Then each can be opened. */
+void migrate_find_servers(struct migrate *m);
+int migrate_open(struct migrate_place *place, krc_error *error) KRC_MUST_USE;
+
+/* Names the groups that a plan skips. */
+void migrate_report_skipped(const krc_plan *plan);
 
 #endif

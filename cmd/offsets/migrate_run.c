@@ -2,6 +2,8 @@
  * krc offsets migrate: selects the group's offsets, prints the plan, and applies it.
  */
 #include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
 
 #include "cmd/common/left_out.h"
 #include "cmd/common/report.h"
@@ -10,7 +12,13 @@
 
 /* ---- What is moved --------------------------------------------------------------------------- */
 
-static int open_place(struct migrate_place *place, krc_error *error)
+/* NULL: all groups, or several. */
+static const char *only_group(const struct migrate *m)
+{
+    return m->group_count == 1 ? m->groups[0] : NULL;
+}
+
+int migrate_open(struct migrate_place *place, krc_error *error)
 {
     krc_config *config = place->source.config;
     bool has_log = place->servers != NULL || place->source.log_dir != NULL;
@@ -26,25 +34,53 @@ static int open_place(struct migrate_place *place, krc_error *error)
 /* Fails if a selected topic has no committed offset: then nothing is moved. */
 static int check_selected(const struct migrate *m, const krc_committed_list *all, krc_error *error)
 {
-    char has_no[400];
+    char has_no[400] = "no selected group has a committed offset of";
     const struct cmd_selection *selection = &m->from.source.selection;
     const struct cmd_known known = {.has_no = has_no, .list = all};
     const struct krc_committed *row;
     struct cmd_left_out left_out = {.more = 0};
-    size_t count = 0;
+    size_t count = 0, *unknown, unknown_count;
     for (size_t i = 0; (row = krc_committed_at(all, i)) != NULL; i++)
         if (row->offset >= 0 && cmd_selects(selection, row->topic, row->partition))
             count++;
         else if (row->offset >= 0)
             cmd_leave_out(&left_out, row->topic);
     cmd_report_left_out(&left_out, "-t and -p do not select all that the group has there");
-    snprintf(has_no, sizeof has_no, "group \"%s\" has no committed offset of", m->from.group);
-    for (size_t i = 0; i < selection->count; i++)
-        if (!cmd_knows_selected(&known, selection, i))
-            return cmd_missing_selected(&known, selection, i, error);
-    if (count > 0)
-        return KRC_OK;
+    if (only_group(m) != NULL)
+        snprintf(has_no, sizeof has_no, "group \"%s\" has no committed offset of", only_group(m));
+    int rc = cmd_find_unknown(&known, selection, &unknown, &unknown_count, error);
+    if (unknown_count > 0)
+        rc = cmd_missing_selected(&known, selection, unknown[0], error);
+    free(unknown);
+    if (rc < 0 || count > 0)
+        return rc;
     return cmd_error(error, KRC_E_NOT_FOUND, "nothing to migrate: %s these partitions", has_no);
+}
+
+/* By name, because a list of all groups leaves out those that we may not describe. */
+static int fetch_named(krc_admin *admin, const char *group, krc_committed_list *all,
+                       krc_error *error)
+{
+    struct offsets_rows one;
+    int rc = offsets_fetch(admin, NULL, group, &one, error);
+    if (rc == KRC_OK && krc_committed_count(one.all) == 0)
+        rc = cmd_error(error, KRC_E_NOT_FOUND, "group \"%s\" has no committed offset", group);
+    for (size_t i = 0; rc == KRC_OK && i < krc_committed_count(one.all); i++)
+        rc = krc_committed_put_from(all, one.all, i, error);
+    offsets_free(&one);
+    return rc;
+}
+
+static int fetch_groups(const struct migrate *m, krc_admin *admin, struct offsets_rows *rows,
+                        krc_error *error)
+{
+    if (m->group_count <= 1)
+        return offsets_fetch(admin, m->from.store, only_group(m), rows, error);
+    rows->all = krc_committed_list_new();
+    int rc = rows->all == NULL ? cmd_error(error, KRC_E_NOMEM, "out of memory") : KRC_OK;
+    for (size_t i = 0; rc == KRC_OK && i < m->group_count; i++)
+        rc = fetch_named(admin, m->groups[i], rows->all, error);
+    return rc;
 }
 
 /* --same-offsets reads no records of -b, so a store need not be of that cluster.  It is not after
@@ -54,12 +90,12 @@ static int fetch_source(const struct migrate *m, struct offsets_rows *rows, krc_
     const struct migrate_place *from = &m->from;
     krc_admin *store = NULL;
     if (from->store == NULL || from->servers == NULL || !m->same_offsets)
-        return offsets_fetch(from->admin, from->store, from->group, rows, error);
+        return fetch_groups(m, from->admin, rows, error);
     krc_config *config = krc_config_new();
     int rc = config == NULL ? cmd_error(error, KRC_E_NOMEM, "out of memory")
                             : cmd_open_admin(config, from->store, false, &store, error);
     if (rc == KRC_OK)
-        rc = offsets_fetch(store, from->store, from->group, rows, error);
+        rc = fetch_groups(m, store, rows, error);
     krc_admin_close(store);
     krc_config_free(config);
     return rc;
@@ -67,10 +103,14 @@ static int fetch_source(const struct migrate *m, struct offsets_rows *rows, krc_
 
 static int select_offsets(const struct migrate *m, struct offsets_rows *rows, krc_error *error)
 {
-    int rc = fetch_source(m, rows, error);
-    if (rc == KRC_OK)
-        rc = check_selected(m, rows->all, error);
+    int rc = check_selected(m, rows->all, error);
     return rc < 0 ? rc : offsets_select(&m->from.source.selection, rows->all, &rows->list, error);
+}
+
+/* Several groups are searched by partition, and printed by group. */
+static bool prints_at_once(const struct migrate *m)
+{
+    return m->json && !m->execute && only_group(m) != NULL;
 }
 
 static void print_line(void *arg, const struct krc_progress *progress)
@@ -86,7 +126,8 @@ static int set_options(struct migrate *m, krc_error *error)
     snprintf(unread_max, sizeof unread_max, "%" PRId64, m->unread_max);
     int rc = cmd_set_options(
         &m->options,
-        CMD_OPTIONS({"to-group", m->to.group, "--to-group"}, {"report", m->report, NULL},
+        CMD_OPTIONS({"to-group", m->to_group, "--to-group"}, {"report", m->report, NULL},
+                    {"skip-active", CMD_IF(only_group(m) == NULL), NULL},
                     {"force", CMD_IF(m->force), NULL},
                     {"same-offsets", CMD_IF(m->same_offsets), NULL},
                     {"window-ms", m->window_ms < 0 ? NULL : window_ms, NULL},
@@ -95,32 +136,33 @@ static int set_options(struct migrate *m, krc_error *error)
                     {"ignore-headers", CMD_IF(m->ignores_headers), "--ignore-headers"},
                     {"ignore-header", NULL, "--ignore-header"}, {"map-topic", NULL, "--map-topic"}),
         error);
-    if (rc == KRC_OK && m->json && !m->execute)
+    if (rc == KRC_OK && prints_at_once(m))
         krc_options_set_progress(m->options, print_line, NULL);
     return rc;
 }
 
 /* ---- What is printed ------------------------------------------------------------------------- */
 
-/* Leaves out the name there if all are the same. */
+/* Leaves out the group if there is one, and the name there if all are the same. */
 static int print_table(const struct migrate *m, const krc_plan *plan, krc_error *error)
 {
-    static const struct cmd_column columns[] = {{"TOPIC", true},        {"PARTITION", false},
-                                                {"FROM-OFFSET", false}, {"TO-OFFSET", false},
-                                                {"VERDICT", true},      {"REPROCESSED", false},
-                                                {"EVIDENCE", true}},
-                                   mapped[] = {{"TOPIC", true},        {"TO-TOPIC", true},
-                                               {"PARTITION", false},   {"FROM-OFFSET", false},
-                                               {"TO-OFFSET", false},   {"VERDICT", true},
-                                               {"REPROCESSED", false}, {"EVIDENCE", true}};
+    enum { GROUP = 0, TO_TOPIC = 2 };
+    struct cmd_column columns[] = {
+        {"GROUP", true},      {"TOPIC", true},        {"TO-TOPIC", true},
+        {"PARTITION", false}, {"FROM-OFFSET", false}, {"TO-OFFSET", false},
+        {"VERDICT", true},    {"REPROCESSED", false}, {"EVIDENCE", true}};
     struct cmd_table table;
-    bool shows_both = m->renames_topics;
-    cmd_table_init(&table, shows_both ? mapped : columns,
-                   sizeof columns / sizeof *columns + shows_both);
+    size_t width = 0;
+    for (size_t i = 0; i < sizeof columns / sizeof *columns; i++)
+        if ((i != GROUP || only_group(m) == NULL) && (i != TO_TOPIC || m->renames_topics))
+            columns[width++] = columns[i];
+    cmd_table_init(&table, columns, width);
     for (size_t i = 0; i < krc_plan_count(plan); i++) {
         const struct krc_migration *result = krc_plan_at(plan, i)->migration;
+        if (only_group(m) == NULL)
+            cmd_table_add(&table, "%s", result->group);
         cmd_table_add(&table, "%s", result->topic);
-        if (shows_both)
+        if (m->renames_topics)
             cmd_table_add(&table, "%s", result->to_topic);
         cmd_table_add_number(&table, result->partition);
         cmd_table_add_number(&table, result->committed);
@@ -135,7 +177,7 @@ static int print_table(const struct migrate *m, const krc_plan *plan, krc_error 
 }
 
 /* The totals: among many partitions, the evidence of one is easily overlooked. */
-static void report_incomplete(const krc_plan *plan)
+static void report_incomplete(const struct migrate *m, const krc_plan *plan)
 {
     size_t incomplete = 0;
     int64_t missing = 0, not_copied = 0;
@@ -147,7 +189,11 @@ static void report_incomplete(const krc_plan *plan)
         missing += found->missing > 0 ? found->missing : 0;
         not_copied += !is_earlier && found->not_copied > 0 ? found->not_copied : 0;
     }
-    if (missing > 0)
+    if (incomplete > 0 && only_group(m) == NULL)
+        cmd_say(
+            "the copy is behind, or lacks unread records, for %zu of %zu offsets: see the evidence",
+            incomplete, krc_plan_count(plan));
+    else if (missing > 0)
         cmd_say("the copy is incomplete in %zu of %zu partitions: the group will miss %" PRId64
                 " of its unread records",
                 incomplete, krc_plan_count(plan), missing);
@@ -155,7 +201,9 @@ static void report_incomplete(const krc_plan *plan)
         cmd_say(
             "the copy is behind the group, or may lack unread records, in %zu of %zu partitions",
             incomplete, krc_plan_count(plan));
-    if (not_copied > 0)
+    if (not_copied > 0 && only_group(m) == NULL)
+        cmd_say("the copy does not have all unread records yet: keep the copier running");
+    else if (not_copied > 0)
         cmd_say("the copy does not have %" PRId64 " of the unread records yet: keep the copier "
                 "running",
                 not_copied);
@@ -181,30 +229,70 @@ static void report_unchecked(const krc_plan *plan)
                 recalled, krc_plan_count(plan));
 }
 
-static void report_ahead(const krc_plan *plan)
+static void report_ahead(const struct migrate *m, const krc_plan *plan)
 {
     const struct krc_change *c;
+    char group[300] = "";
     offsets_report_left_out(krc_plan_old_offsets(plan));
+    for (size_t i = 0; (c = krc_plan_at(plan, i)) != NULL; i++) {
+        if (c->status != KRC_CHANGE_AHEAD)
+            continue;
+        if (only_group(m) == NULL)
+            snprintf(group, sizeof group, "group %.280s: ", c->group);
+        cmd_say("%s%s-%" PRId32 " stays at offset %" PRId64 " there, beyond offset %" PRId64
+                "; --force moves it back",
+                group, c->topic, c->partition, c->old_offset, c->new_offset);
+    }
+}
+
+void migrate_report_skipped(const krc_plan *plan)
+{
+    const struct krc_change *c, *last = NULL;
     for (size_t i = 0; (c = krc_plan_at(plan, i)) != NULL; i++)
-        if (c->status == KRC_CHANGE_AHEAD)
-            cmd_say("%s-%" PRId32 " stays at offset %" PRId64 " there, beyond offset %" PRId64
-                    "; --force moves it back",
-                    c->topic, c->partition, c->old_offset, c->new_offset);
+        if (c->status == KRC_CHANGE_SKIPPED &&
+            (last == NULL || strcmp(last->group, c->group) != 0)) {
+            cmd_say("group %s is left alone: %s", c->group, c->warning);
+            last = c;
+        }
+}
+
+static void summarize(const struct migrate *m, const krc_plan *plan)
+{
+    size_t whole = 0, partly = 0, unmoved = 0, verdicts[KRC_VERDICT_SAME + 1] = {0};
+    const struct krc_change *c, *first;
+    for (size_t i = 0; (first = krc_plan_at(plan, i)) != NULL;) {
+        size_t count = 0, moved = 0;
+        for (; (c = krc_plan_at(plan, i)) != NULL && strcmp(c->group, first->group) == 0; i++) {
+            verdicts[c->migration->verdict]++;
+            count++;
+            moved += c->status == KRC_CHANGE_APPLIED_EARLIER ||
+                     c->status == (m->execute ? KRC_CHANGE_APPLIED : KRC_CHANGE_PLANNED);
+        }
+        whole += moved == count;
+        partly += moved > 0 && moved < count;
+        unmoved += moved == 0;
+    }
+    cmd_log(&(struct cmd_log_line){.level = "info"},
+            "groups: %zu %s, %zu in part, %zu left alone; offsets: %zu exact, %zu by timestamp, "
+            "%zu same, %zu not found",
+            whole, m->execute ? "moved" : "to move", partly, unmoved, verdicts[KRC_VERDICT_EXACT],
+            verdicts[KRC_VERDICT_BY_TIMESTAMP], verdicts[KRC_VERDICT_SAME],
+            verdicts[KRC_VERDICT_NOT_FOUND]);
 }
 
 /* ---- All of it ------------------------------------------------------------------------------- */
 
-static int end_dry_run(const struct migrate *m, const krc_plan *plan, krc_error *error)
+/* A dry run needs no right on the target's groups. */
+static int check_target(const krc_plan *plan, krc_error *error)
 {
-    const struct krc_group *there = krc_group_find(krc_plan_groups(plan), m->to.group);
-    if (there != NULL && there->error.code == KRC_E_REFUSED) {
-        cmd_say("cannot tell whether the group is further on there: %s", there->error.message);
-    } else if (there != NULL && there->error.code < 0) {
-        *error = there->error;
-        return error->code;
-    }
-    report_ahead(plan);
-    cmd_say("dry run: nothing changed; use --execute to apply");
+    const struct krc_group *there;
+    for (size_t i = 0; (there = krc_group_at(krc_plan_groups(plan), i)) != NULL; i++)
+        if (there->error.code == KRC_E_REFUSED) {
+            cmd_say("cannot tell whether the group is further on there: %s", there->error.message);
+        } else if (there->error.code < 0) {
+            *error = there->error;
+            return error->code;
+        }
     return KRC_OK;
 }
 
@@ -213,14 +301,17 @@ static int carry_out(const struct migrate *m, krc_plan *plan, krc_error *error)
     int rc = m->json ? KRC_OK : print_table(m, plan, error);
     if (rc < 0)
         return rc;
-    report_incomplete(plan);
+    report_incomplete(m, plan);
     report_unchecked(plan);
-    if (!m->execute)
-        return end_dry_run(m, plan, error);
-    rc = krc_admin_apply(m->to.admin, plan, NULL, error);
-    report_ahead(plan);
-    for (size_t i = 0; m->json && i < krc_plan_count(plan); i++)
+    rc = m->execute ? krc_admin_apply(m->to.admin, plan, NULL, error) : check_target(plan, error);
+    report_ahead(m, plan);
+    for (size_t i = 0; m->json && !prints_at_once(m) && i < krc_plan_count(plan); i++)
         puts(krc_plan_at(plan, i)->migration->json);
+    migrate_report_skipped(plan);
+    if (only_group(m) == NULL)
+        summarize(m, plan);
+    if (rc == KRC_OK && !m->execute)
+        cmd_say("dry run: nothing changed; use --execute to apply");
     return rc;
 }
 
@@ -231,9 +322,12 @@ int migrate_run(struct migrate *m)
     krc_error error;
     int rc = set_options(m, &error);
     if (rc == KRC_OK)
-        rc = open_place(&m->from, &error);
+        rc = migrate_open(&m->from, &error);
     if (rc == KRC_OK)
-        rc = open_place(&m->to, &error);
+        rc = migrate_open(&m->to, &error);
+    if (rc == KRC_OK)
+        rc = fetch_source(m, &rows, &error);
+    bool lacks_groups = offsets_report_failures(&rows);
     if (rc == KRC_OK)
         rc = select_offsets(m, &rows, &error);
     if (rc == KRC_OK)
@@ -241,7 +335,7 @@ int migrate_run(struct migrate *m)
                                       &error);
     if (rc == KRC_OK)
         rc = carry_out(m, plan, &error);
-    bool is_complete = krc_plan_is_complete(plan);
+    bool is_complete = krc_plan_is_complete(plan) && !lacks_groups;
     krc_plan_free(plan);
     offsets_free(&rows);
     krc_admin_close(m->from.admin);

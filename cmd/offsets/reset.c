@@ -2,6 +2,7 @@
  * krc offsets reset: selects the partitions, and prints or applies the plan.
  */
 #include <inttypes.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "cmd/common/report.h"
@@ -54,11 +55,13 @@ static int check_selected(struct planning *planning)
 {
     const struct cmd_selection *selection = &planning->options->source.selection;
     const struct cmd_known chosen = {.list = planning->chosen};
-    for (size_t i = 0; i < selection->count; i++)
-        if (!cmd_knows_selected(&chosen, selection, i))
-            return offsets_missing(planning->options, planning->admin, planning->current.all, i,
-                                   planning->error);
-    return KRC_OK;
+    size_t *unknown, count;
+    int rc = cmd_find_unknown(&chosen, selection, &unknown, &count, planning->error);
+    if (count > 0)
+        rc = offsets_missing(planning->options, planning->admin, planning->current.all, unknown[0],
+                             planning->error);
+    free(unknown);
+    return rc;
 }
 
 /* Chooses partitions with a committed offset, those named in full, and those of the named topics

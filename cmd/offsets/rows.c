@@ -114,16 +114,16 @@ bool offsets_report_missing(const struct offsets_options *options, const krc_adm
                             const struct offsets_rows *rows)
 {
     const struct cmd_known selected = {.list = rows->list};
-    bool missing = false;
-    for (size_t i = 0; i < options->source.selection.count; i++) {
-        krc_error error;
-        if (cmd_knows_selected(&selected, &options->source.selection, i))
-            continue;
-        (void)offsets_missing(options, admin, rows->all, i, &error);
+    krc_error error;
+    size_t *unknown, count;
+    if (cmd_find_unknown(&selected, &options->source.selection, &unknown, &count, &error) < 0)
+        return cmd_fail(&error) == CMD_FAILED;
+    for (size_t i = 0; i < count; i++) {
+        (void)offsets_missing(options, admin, rows->all, unknown[i], &error);
         (void)cmd_fail(&error);
-        missing = true;
     }
-    return missing;
+    free(unknown);
+    return count > 0;
 }
 
 void offsets_report_left_out(const krc_committed_list *list)
@@ -184,13 +184,16 @@ bool offsets_have_log(const struct offsets_options *options)
  * Those that do not exist are reported later. */
 static int load_topics(const struct cmd_selection *selection, krc *source, krc_error *error)
 {
-    for (size_t i = 0; i < selection->count; i++) {
-        const char *topic = cmd_selected_topic(selection, i);
-        int rc = topic[0] == '^' ? KRC_OK : krc_load_topics(source, &topic, 1, error);
-        if (rc < 0 && rc != KRC_E_NOT_FOUND && rc != KRC_E_INVALID)
-            return rc;
-    }
-    return KRC_OK;
+    const char **topics = cmd_selected_topics(selection);
+    size_t count = 0;
+    if (topics == NULL)
+        return cmd_error(error, KRC_E_NOMEM, "out of memory");
+    for (size_t i = 0; i < selection->count; i++)
+        if (topics[i][0] != '^')
+            topics[count++] = topics[i];
+    int rc = count == 0 ? KRC_OK : krc_load_existing_topics(source, topics, count, error);
+    free(topics);
+    return rc;
 }
 
 int offsets_open(const struct offsets_options *options, krc_admin **admin, krc_error *error)

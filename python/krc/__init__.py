@@ -34,15 +34,15 @@ __all__ = ["EARLIEST", "LATEST", "NO_END", "PRESENT_END", "STORED", "Account", "
 __all__ += ["Admin", "AdminProgress", "Change", "ChangeStatus", "Committed", "Group", "Lag",
             "Member", "Migration", "OffsetRange", "Offsets", "Plan", "Transaction",
             "TransactionState", "TransactionSummary", "TransactionalId", "Transactions", "Verdict"]
-__all__ += ["Restore", "RestoreFinding", "Restored", "Severity"]
+__all__ += ["Comparison", "Restore", "RestoreFinding", "Restored", "Severity"]
 
 if _typing.TYPE_CHECKING:
     from ._admin import Admin, Plan, Restore
     from ._admin_lists import Offsets, Transactions
-    from ._admin_types import (AdminProgress, Change, ChangeStatus, Committed, Group, Lag, Member,
-                               Migration, OffsetRange, Restored, RestoreFinding, Severity,
-                               Transaction, TransactionalId, TransactionState, TransactionSummary,
-                               Verdict)
+    from ._admin_types import (AdminProgress, Change, ChangeStatus, Committed, Comparison, Group,
+                               Lag, Member, Migration, OffsetRange, Restored, RestoreFinding,
+                               Severity, Transaction, TransactionalId, TransactionState,
+                               TransactionSummary, Verdict)
 else:
     def __getattr__(name: str) -> object:
         """Imports the admin part at its first use, so that a consumer does not pay for it."""

@@ -5,12 +5,12 @@ from typing import Any
 
 from . import _admin_native as native
 from . import errors
-from ._admin_calls import (Object, Options, Selection, change_of, each, encoded, groups_of, lag_of,
-                           path_of, paths_of, progress_of, row_of)
+from ._admin_calls import (Object, Options, Selection, change_of, comparison_of, each, encoded,
+                           groups_of, lag_of, path_of, paths_of, progress_of, row_of)
 from ._admin_lists import AnyOffsets, Offsets, Rows, Transactions, commit_options, list_of, new_list
 from ._admin_native import lib
-from ._admin_types import (AdminProgress, Change, Committed, Group, Lag, Restored, RestoreFinding,
-                           Severity)
+from ._admin_types import (AdminProgress, Change, Committed, Comparison, Group, Lag, Restored,
+                           RestoreFinding, Severity)
 from ._calls import Config, Path, Properties, call, integer, partition_of, whole
 from ._handle import Handle, exclusive
 from ._types import EARLIEST, LATEST, STORED
@@ -212,16 +212,19 @@ class Admin(Handle):
                        report: Path | None = None, same_offsets: bool = False,
                        ignore_timestamps: bool = False, ignore_header: str | Iterable[str] = (),
                        ignore_headers: bool = False, window_ms: int | None = None,
-                       unread_max: int | None = None,
+                       unread_max: int | None = None, skip_active: bool = False,
                        on_progress: OnProgress | None = None) -> "Plan":
-        """Plans to move a group to the copies of its topics in `target`, where records may have
-        other offsets.  `offsets` is the group's name, or some of its offsets here.  Stop its
-        consumers first.  A partition that fails does not fail the call: check Plan.is_complete.
+        """Plans to move groups to the copies of their topics in `target`, where records may have
+        other offsets.  `offsets` is a group's name, or offsets here: fetch_offsets() has those of
+        all groups.  Stop their consumers first.  A partition that fails does not fail the call:
+        check Plan.is_complete.
 
             to_group            the group's name in the target; by default the same
             map_topic           {name here: name in the target}
             topic_prefix        what the other topics' names begin with there
             force               rewind the target group where it is ahead
+            skip_active         leave a group alone if it has members in either cluster; with
+                                several groups, krc always does
             report              a file that gets a JSON line for each partition; a run with an
                                 existing report leaves alone what that one has committed
             same_offsets        keep the offsets, and compare nothing
@@ -232,18 +235,50 @@ class Admin(Handle):
             unread_max          how many unread records of a partition to compare
             on_progress         gets each partition when its search ends
         """
-        if not isinstance(target, Admin):
-            raise TypeError(f"the target must be a krc.Admin, not a {type(target).__name__}")
+        check_target(target)
         options = Options(
             to_group=to_group, map_topic=topic_pairs(map_topic),
             topic_prefix=topic_prefix, force=force, report=path_of(report),
             same_offsets=same_offsets, ignore_timestamps=ignore_timestamps,
-            ignore_header=[ignore_header] if isinstance(ignore_header, str) else [*ignore_header],
+            ignore_header=names_of(ignore_header), skip_active=skip_active,
             ignore_headers=ignore_headers, window_ms=window_ms, unread_max=unread_max)
         rows, plan = self._list_of(offsets), Object(lib.krc_plan_free)
         self._reporting(options, on_progress, lambda: self._call_with(
             target, lib.krc_admin_plan_migration, rows, options, plan))
         return Plan(target, plan)
+
+    def plan_undo(self, report: Path, *, only_group: str | Iterable[str] | None = None,
+                  force: bool = False) -> "Plan":
+        """Plans to put back the offsets that this target had before the migrations in a report;
+        where it had none, to delete them.  `only_group` selects groups by their names in the
+        source.  Groups with members stay, and without `force` so do offsets that have changed
+        since: check Plan.is_complete."""
+        groups = None if only_group is None else names_of(only_group)
+        if groups == []:  # to the library, that means all
+            raise errors.InvalidError("no group is selected: name some, or pass None for all")
+        self._call(lib.krc_admin_plan_undo, path_of(report),
+                   Options(only_group=groups, force=force), plan := Object(lib.krc_plan_free))
+        return Plan(self, plan)
+
+    # ---- Comparing a copy
+
+    def compare(self, target: "Admin", partitions: Selection | None = None, *,
+                map_topic: Mapping[str, str] | None = None, topic_prefix: str | None = None,
+                ignore_timestamps: bool = False, ignore_header: str | Iterable[str] = (),
+                ignore_headers: bool = False,
+                on_progress: OnProgress | None = None) -> list[Comparison]:
+        """Compares the committed records of these topics or pairs of topic and partition, or of
+        all topics but "__*", with their copies in `target`, whatever their offsets are.  The
+        keywords are those of plan_migration.  A partition that cannot be read does not fail the
+        call: check `is_equal` of each row."""
+        check_target(target)
+        options = Options(map_topic=topic_pairs(map_topic), topic_prefix=topic_prefix,
+                          ignore_timestamps=ignore_timestamps, ignore_headers=ignore_headers,
+                          ignore_header=names_of(ignore_header)).select(partitions)
+        found = Object(lib.krc_comparison_list_free)
+        self._reporting(options, on_progress,
+                        lambda: self._call_with(target, lib.krc_admin_compare, options, found))
+        return list(map(comparison_of, each(lib.krc_comparison_at, found)))
 
     # ---- Backup and restore
 
@@ -319,6 +354,15 @@ class Admin(Handle):
         records without notice."""
         self._call(lib.krc_admin_abort_transaction, encoded(topic), integer(partition, 32),
                    integer(first_offset), Options(dry_run=dry_run, include_open=include_open))
+
+
+def check_target(target: object) -> None:
+    if not isinstance(target, Admin):
+        raise TypeError(f"the target must be a krc.Admin, not a {type(target).__name__}")
+
+
+def names_of(names: str | Iterable[str]) -> list[str]:
+    return [names] if isinstance(names, str) else [*names]
 
 
 def topic_pairs(names: Mapping[str, str] | None) -> list[str]:

@@ -11,11 +11,11 @@ from typing import Any, TypeVar, cast
 from . import _admin_native as native
 from . import _native, errors
 from ._admin_native import lib
-from ._admin_types import (AdminProgress, Change, ChangeStatus, Committed, Group, Lag, Member,
-                           Migration, OffsetRange, Restored, Transaction, TransactionalId,
+from ._admin_types import (AdminProgress, Change, ChangeStatus, Committed, Comparison, Group, Lag,
+                           Member, Migration, OffsetRange, Restored, Transaction, TransactionalId,
                            TransactionState, Verdict)
 from ._calls import Path, call, exception_of, integer, partition_of, text, values_of
-from ._types import LogOffsets
+from ._types import LogOffsets, Progress
 
 Selection = str | Iterable[str | tuple[str, int]]  # a topic stands for all its partitions
 Row = TypeVar("Row")
@@ -156,13 +156,19 @@ def change_of(struct: native.Change) -> Change:
                   migration=migration_of(found.contents) if (found := struct.migration) else None)
 
 
+def comparison_of(struct: native.Comparison) -> Comparison:
+    return row_of(Comparison, struct)
+
+
 def transaction_of(struct: native.Transaction) -> Transaction:
     return row_of(Transaction, struct, state=TransactionState(struct.state),
                   id=row_of(TransactionalId, struct.id.contents) if struct.id else None)
 
 
 def progress_of(struct: native.Progress) -> AdminProgress:
-    change, transaction = struct.change, struct.transaction
+    change, transaction, compared = struct.change, struct.transaction, struct.comparison
     return row_of(AdminProgress, struct, change=change_of(change.contents) if change else None,
+                  comparison=comparison_of(compared.contents) if compared else None,
+                  read=Progress(*values_of(struct.read.contents)) if struct.read else None,
                   transaction=transaction_of(transaction.contents) if transaction else None,
                   restored=row_of(Restored, struct.restored.contents) if struct.restored else None)

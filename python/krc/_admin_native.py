@@ -55,13 +55,24 @@ class Migration(Structure):
                 *fields(c_bool, "is_incomplete is_partial"), ("record_offset", c_int64),
                 *fields(c_int, "neighbours_before neighbours_after"),
                 *fields(c_bool, "by_neighbours ignores_timestamps"), ("json", c_char_p),
-                ("error_code", c_int)]
+                ("error_code", c_int), ("group", c_char_p)]
 
 
 class Change(Structure):
     _fields_ = [*fields(c_char_p, "group topic"), ("partition", c_int32), ("status", c_int),
                 *fields(c_int64, "old_offset new_offset wanted_offset"), ("warning", c_char_p),
                 ("migration", POINTER(Migration))]
+
+
+class Comparison(Structure):
+    _fields_ = [*fields(c_char_p, "topic to_topic"), ("partition", c_int32),
+                *fields(c_bool, "is_equal is_in_source is_in_target"),
+                *fields(c_int64, "equal changed missing before_start not_copied"),
+                *fields(c_int64, "changed_keys changed_values changed_headers changed_timestamps"),
+                *fields(c_int64, "extra duplicates aborted reordered earlier"),
+                *fields(c_int64, "first_difference first_missing first_extra first_changed"),
+                *fields(c_int64, "first_not_copied first_extra_in_target undecided"),
+                ("doubt", c_char_p), ("error", Error)]
 
 
 class TransactionalId(Structure):
@@ -98,7 +109,8 @@ class RestoreFinding(Structure):
 
 class Progress(Structure):
     _fields_ = [*fields(c_size_t, "done total"), ("change", POINTER(Change)),
-                ("transaction", POINTER(Transaction)), ("restored", POINTER(Restored))]
+                ("transaction", POINTER(Transaction)), ("restored", POINTER(Restored)),
+                ("comparison", POINTER(Comparison)), ("read", POINTER(_native.ReplayProgress))]
 
 
 OnProgress = CFUNCTYPE(None, P, POINTER(Progress))
@@ -142,6 +154,10 @@ FUNCTIONS: dict[str, tuple[Any, ...]] = {  # the result, then the parameters
     "krc_admin_plan_reset": (c_int, P, c_char_p, c_int, c_int64, P, OUT, ERROR),
     "krc_admin_plan_import": (c_int, P, P, P, OUT, ERROR),
     "krc_admin_plan_migration": (c_int, P, P, P, P, OUT, ERROR),
+    "krc_admin_plan_undo": (c_int, P, c_char_p, P, OUT, ERROR),
+    "krc_comparison_at": (POINTER(Comparison), P, c_size_t),
+    "krc_comparison_list_free": (None, P),
+    "krc_admin_compare": (c_int, P, P, P, OUT, ERROR),
     "krc_admin_apply": (c_int, P, P, P, ERROR),
     "krc_admin_save_groups": (c_int, P, c_char_p, P, ERROR),
     "krc_restore_at": (POINTER(Restored), P, c_size_t),

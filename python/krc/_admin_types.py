@@ -6,7 +6,7 @@ import enum
 from dataclasses import KW_ONLY, dataclass, field
 from typing import Any
 
-from ._types import LogOffsets
+from ._types import LogOffsets, Progress
 from .errors import Error
 
 
@@ -124,15 +124,51 @@ class Migration:
     ignores_timestamps: bool  # the copy has timestamps of its own
     json: str  # its line in a report, without the newline
     error_code: int  # 0, or `code` of the class of error that has ended the search
+    group: str  # in the source
+
+
+@dataclass(frozen=True, kw_only=True)
+class Comparison:
+    """A partition and its copy; docs/compare.md explains the counts."""
+    topic: str  # in the source
+    to_topic: str  # in the target
+    partition: int
+    is_equal: bool  # all records are, and there is neither a doubt nor an error
+    is_in_source: bool  # a partition that a side lacks counts as empty
+    is_in_target: bool
+    equal: int  # each record of the source is one of these five
+    changed: int
+    missing: int
+    before_start: int  # the copy begins after them
+    not_copied: int  # the copy ends before them: it is behind
+    changed_keys: int  # of the changed ones, how many differ in each field
+    changed_values: int
+    changed_headers: int
+    changed_timestamps: int
+    extra: int  # records that only the copy has at their place.  At least so many are:
+    duplicates: int  # further copies of committed records
+    aborted: int  # copies of aborted records, or of those beyond the last stable offset
+    reordered: int  # missing at another place
+    earlier: int  # before the first record of a source that has lost its start
+    first_difference: int | None  # offsets in the source; None: there is none
+    first_missing: int | None
+    first_extra: int | None  # the one after the record that it follows
+    first_changed: int | None
+    first_not_copied: int | None
+    first_extra_in_target: int | None
+    undecided: int  # the source's offsets beyond its last stable one; they are not compared
+    doubt: str | None  # why a side may lack records, such as a missing file
+    error: Error | None  # why the comparison has ended early
 
 
 class ChangeStatus(enum.Enum):
-    """The last three occur only in migrations and restores."""
+    """The last four occur only in migrations and restores."""
     PLANNED = 0  # Plan.apply will commit it
     APPLIED = 1
     APPLIED_EARLIER = 2  # by a run with the same report; it is left alone
     NOT_FOUND = 3  # there is no offset to commit: see the evidence
     AHEAD = 4  # the group is further on in the target, and stays there
+    SKIPPED = 5  # the group has members, and is left alone: see the warning
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -143,9 +179,9 @@ class Change:
     partition: int
     status: ChangeStatus
     old_offset: int | None  # None: there is none, or it is not known
-    new_offset: int | None  # None: not found
+    new_offset: int | None  # None: not found; or an undo deletes the offset
     wanted_offset: int | None  # differs from the new one if it is outside the log
-    warning: str | None  # why an imported offset was not checked against its log
+    warning: str | None  # why an import was not checked against its log, or a change is left out
     migration: Migration | None  # None: the plan is not a migration
 
 
@@ -240,6 +276,8 @@ class AdminProgress:
     """A result of a long call, as soon as it is known."""
     done: int  # partitions
     total: int
+    comparison: Comparison | None  # of a comparison, when a partition is finished
+    read: Progress | None  # by a comparison, on both sides
     change: Change | None  # of a migration
     transaction: Transaction | None  # of a listing of transactions
     restored: Restored | None = None  # of a restore

@@ -35,6 +35,8 @@ for command in "read --store $dir/%.db" 'read --tail 1' verify topics txns 'offs
     'read EACH_TOPIC' 'report --html -' "replay --to $dir/%.out"; do
     flat "$KRC $command -d $dir/%"
 done
+flat "$KRC compare -d $dir/% --to-log-dir $dir/%"
+flat "$KRC offsets list --store $dir/%.db EACH_TOPIC"
 migrate="$KRC offsets migrate --store $dir/%.db -d $dir/% --to-log-dir $dir/% --to-store $dir/%.to"
 flat "$migrate --report $dir/%.report"
 flat "$migrate --report $dir/%.report --execute" # continues the report

@@ -32,6 +32,7 @@ MIGRATE = (f"offsets migrate {ONLINE} -g g -t t --map-topic t=copy --to-bootstra
            "--to-command-config ../quick --execute")
 BACKUP = f"{REPLAY} --format segment --with-groups"
 RESTORE = f"restore {ONLINE} --map-topic t=new --execute -q"
+FIXTURE = Path("tests/data/fixtures/kafka-4.3.1").resolve()
 TYPED = Path("tests/data/decode").resolve()
 AVRO = f"-d {TYPED}/logs -t orders --decode avro:{TYPED}/order.avsc"
 TLS = "-X security.protocol=SSL -X ssl.truststore.location=../cert.pem"
@@ -92,6 +93,9 @@ COMMANDS = {
     "delete-group": Command(f"offsets delete {ONLINE} -g g -t t --execute", before=IMPORT,
                             done="has no committed offset"),
     "migrate-store": Command(f"{MIGRATE} --to-store disk/krc.db --same-offsets", before=IMPORT),
+    "migrate-undo": Command("offsets migrate --undo disk/report --to-store disk/krc.db --execute",
+                            migrated, before=f"offsets migrate -d {FIXTURE} -g billing -g behind "
+                            "--same-offsets --to-store disk/krc.db --report disk/report --execute"),
     "migrate-group": Command(f"{MIGRATE} --report disk/report", migrated, before=IMPORT),
     "with-groups": Command(BACKUP, before=IMPORT),
     "restore": Command(f"{RESTORE} -d disk/to {STORE}", restored, before=f"{BACKUP} -g g --commit"),

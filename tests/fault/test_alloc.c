@@ -390,6 +390,7 @@ struct admin_run {
     krc_committed_list *offsets, *parsed;
     krc_group_list *groups;
     krc_lag_list *lags;
+    krc_comparison_list *compared;
     krc_transaction_list *transactions;
     krc_plan *plans[4];
     krc_error error;
@@ -414,6 +415,7 @@ static int inspect(struct admin_run *r, const char *topic)
     KRC_TRY(krc_options_set(r->repeated, "read-max", "5", &r->error));
     KRC_TRY(krc_admin_measure_lag(r->logs, r->parsed, r->repeated, &r->lags, &r->error));
     KRC_TRY(krc_options_select(r->selection, topic, KRC_ALL_PARTITIONS, &r->error));
+    KRC_TRY(krc_admin_compare(r->logs, r->target, r->selection, &r->compared, &r->error));
     return krc_admin_list_transactions(r->logs, r->selection, &r->transactions, &r->error);
 }
 
@@ -461,6 +463,7 @@ static void end_admin_run(struct admin_run *r)
     krc_transaction_list_free(r->transactions);
     krc_lag_list_free(r->lags);
     krc_group_list_free(r->groups);
+    krc_comparison_list_free(r->compared);
     krc_committed_list_free(r->parsed);
     krc_committed_list_free(r->offsets);
     krc_options_free(r->repeated);

@@ -15,7 +15,7 @@ FUZZ_FLAGS_light := $(FUZZ_FLAGS_plain) -fno-sanitize=address
 FUZZ_FLAGS        = $(or $(FUZZ_FLAGS_$(FUZZ_KIND)),$(error FUZZ_KIND is plain, deep or light))
 
 # The functions that a target replaces (WRAP in fuzz.h).
-WRAP_command := cmd_run migrate_run krc_read_text
+WRAP_command := cmd_run migrate_run migrate_undo krc_read_text
 WRAP_config  := krc_nearest_consider
 WRAP_decode  := krc_http_send
 WRAP_log     := krc_reader_open krc_crc32_powers krc_crc32c_powers

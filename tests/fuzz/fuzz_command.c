@@ -42,6 +42,11 @@ WRAP(int, migrate_run, struct migrate *m)
     return accept_line(m);
 }
 
+WRAP(int, migrate_undo, struct migrate *m)
+{
+    return accept_line(m);
+}
+
 WRAP(int, krc_read_text, const char *path, struct krc_buffer *text, krc_error *error)
 {
     (void)path;

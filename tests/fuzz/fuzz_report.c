@@ -8,13 +8,21 @@
 /* The offset that is recalled; -1: none; -2: the file is refused. */
 static int64_t run(void)
 {
-    struct krc_report report = {
-        .from_group = "g", .from = "a", .to = "b", .to_group = "g", .path = fuzz_path("report")};
-    struct krc_report_entry entry = {.found = {.topic = "t", .to_topic = "t", .committed = 5}},
+    struct krc_report report = {.from = "a", .to = "b", .path = fuzz_path("report")};
+    struct krc_report_entry entry = {.found = {.topic = "t",
+                                               .to_topic = "t",
+                                               .committed = 5,
+                                               .group = "g"},
+                                     .to_group = "g"},
                             next = entry;
     krc_error error;
     int64_t offset = -2;
     if (fuzz_succeeded(krc_report_open(&report, &error), &error)) {
+        for (const struct krc_report_line *line = report.last; line != NULL; line = line->before) {
+            struct krc_reported_move move;
+            int has_move = krc_report_read_move(&report, line, &move, &error);
+            must(has_move == 0 || (has_move == 1 && move.row.offset >= 0));
+        }
         int is_recalled = krc_report_recall(&report, &entry, &error);
         must(is_recalled == 0 || (is_recalled == 1 && entry.found.offset >= 0));
         offset = is_recalled ? entry.found.offset : -1;

@@ -8,6 +8,7 @@ import sys
 from broker import check_broker
 from cluster import check_cluster
 from common import attempt, summary
+from cutover import check_cutover
 from decode import check_decode
 from elections import check_elections
 from gaps import check_gaps
@@ -58,9 +59,10 @@ SCENARIOS = {
     "ledger": check_ledger,
     "versions": check_versions,
     "mirror": check_mirror,
+    "cutover": check_cutover,
     "static": check_static,
 }
-DEFAULT = [name for name in SCENARIOS if name not in ("versions", "mirror", "static")]
+DEFAULT = [name for name in SCENARIOS if name not in ("versions", "mirror", "cutover", "static")]
 
 
 def main():

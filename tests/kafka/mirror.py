@@ -27,6 +27,7 @@ replication.factor=1
 offset-syncs.topic.replication.factor=1
 offset.storage.replication.factor=1
 status.storage.replication.factor=1
+config.storage.topic=configs-{level}
 config.storage.replication.factor=1
 offset.storage.partitions=1
 status.storage.partitions=1

@@ -29,6 +29,7 @@ offset.metadata.max.bytes=1024
 GROUPS = 150  # each has committed offset 10 of t-0, which has 50 records
 UNCHANGED = "t,0,10"
 BOUND = b'"lagIsUpperBound":true|is an upper bound|<=40|&le;40'
+COMPARE = "compare -t t --map-topic t=copy --ignore-timestamps -J "
 MIGRATE = "offsets migrate -t t --map-topic t=copy --execute -g "
 
 # COMMAND -> its arguments, a pattern of its output, and the group's offsets afterwards. USER and
@@ -59,6 +60,14 @@ COMMANDS = {
                                       "copy,0,10 t,0,10"),
     "offsets migrate at the target": (MIGRATE + "GROUP ADMIN TO-USER --ignore-timestamps", "",
                                       "copy,0,10 t,0,10"),
+    "offsets migrate --all-groups at the target": (
+        "offsets migrate --all-groups --store STORE --same-offsets TO-USER --execute", "^GROUP",
+        "t,0,20"),
+    "offsets migrate --undo": ("offsets migrate --undo MOVED TO-USER --execute", "undone", "t,0,5"),
+    "offsets migrate --undo where the group had no offset": (
+        "offsets migrate --undo CREATED TO-USER --execute", "undone", ""),
+    "compare at the source": (COMPARE + "USER TO-ADMIN", '"equal":50,', UNCHANGED),
+    "compare at the target": (COMPARE + "ADMIN TO-USER", '"equal":50,', UNCHANGED),
     "txns": ("txns USER -t open -J", '"firstOffset":0', UNCHANGED),
     "txns abort": ("txns abort USER -t open --include-open --execute -J", '"firstOffset":0',
                    UNCHANGED),
@@ -154,6 +163,14 @@ class Rights:
                               "/dev/null"],
                  "GROUP": [name], "DIR": [f"{self.folder}/{name}"],
                  "CSV": [f"{self.folder}/offsets.csv"]}
+        for word, previous in (("MOVED", 5), ("CREATED", None)):
+            words[word] = [self.write(word, json.dumps(
+                {"group": name, "to": users, "toGroup": name, "topic": "t", "partition": 0,
+                 "toOffset": 10, "committed": True, "previousOffset": previous},
+                separators=(",", ":")))]
+        if "STORE" in line.split():
+            words["STORE"] = [f"{self.folder}/{name}.db"]
+            krc("offsets", "import", "-g", name, "--store", *words["STORE"], *words["CSV"])
         return run(*(word for each in line.split() for word in words.get(each, [each])))
 
     def offsets(self, group):

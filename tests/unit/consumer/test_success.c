@@ -140,8 +140,16 @@ static void call_plans(krc_admin *admin, const krc_committed_list *offsets)
     krc_plan_free(plan);
     SUCCEEDS(krc_admin_plan_reset, admin, "g", KRC_TO_LATEST, 0, NULL, &plan);
     krc_plan_free(plan);
-    SUCCEEDS(krc_admin_plan_migration, admin, admin, offsets, NULL, &plan);
+    krc_options *options = krc_options_new();
+    krc_comparison_list *compared;
+    SUCCEEDS(krc_options_set, options, "report", tempdir_path("report"));
+    SUCCEEDS(krc_admin_plan_migration, admin, admin, offsets, options, &plan);
+    krc_options_free(options);
     krc_plan_free(plan);
+    SUCCEEDS(krc_admin_plan_undo, admin, tempdir_path("report"), NULL, &plan);
+    krc_plan_free(plan);
+    SUCCEEDS(krc_admin_compare, admin, admin, NULL, &compared);
+    krc_comparison_list_free(compared);
 }
 
 /* With the log directory of call_with_log_directory, which has no transaction log. */

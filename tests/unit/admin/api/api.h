@@ -120,7 +120,8 @@ static inline krc_plan **new_plan(void)
 /* "t-0 3>7 planned; " */
 static inline const char *changes(void)
 {
-    static const char *const names[] = {"planned", "applied", "earlier", "not found", "ahead"};
+    static const char *const names[] = {"planned",   "applied", "earlier",
+                                        "not found", "ahead",   "skipped"};
     static char text[400];
     const struct krc_change *c;
     text[0] = '\0';

@@ -276,15 +276,38 @@ START_TEST(migrations_that_find_nothing)
     FAILS(krc_admin_plan_migration(admin, other, offsets, with("to-group", "", NULL), new_plan(),
                                    &error),
           KRC_E_INVALID, "option to-group is empty");
-    with(NULL);
+    with("to-group", "g", NULL);
     parse("a,t,0,1\nb,t,0,1");
-    FAILS(migrate(), KRC_E_UNSUPPORTED, "several groups");
+    FAILS(migrate(), KRC_E_INVALID, "cannot rename several groups");
+    with(NULL);
     parse("t,0,1");
     FAILS(migrate(), KRC_E_INVALID, "name one with option to-group");
     parse("");
     FAILS(migrate(), KRC_E_NOT_FOUND, "nothing to migrate");
     open_admin(&admin, STORE);
     FAILS(migrate(), KRC_E_STATE, "the source of a migration needs the logs");
+}
+END_TEST
+
+START_TEST(members_that_join_after_the_plan_are_left_alone)
+{
+    krc_plan *undo;
+    begin_migration();
+    OK(krc_options_set(options, "report", tempdir_path("report"), &error));
+    OK(migrate());
+    OK(krc_admin_apply(other, plan, NULL, &error));
+    OK(krc_admin_plan_undo(other, tempdir_path("report"), NULL, &undo, &error));
+    OK(krc_options_set(options, "skip-active", "true", &error));
+    parse("old,t,0,6");
+    OK(migrate());
+    ck_assert(krc_plan_is_complete(plan) && krc_plan_is_complete(undo));
+    join_group();
+    OK(krc_admin_apply(other, plan, NULL, &error));
+    ck_assert_str_eq(changes(), "c.t-0 104>106 skipped; ");
+    *new_plan() = undo;
+    OK(krc_admin_apply(other, plan, NULL, &error));
+    ck_assert_str_eq(changes(), "c.t-0 104>-1 skipped; c.t-1 112>-1 skipped; ");
+    ck_assert_str_eq(fetch(other, "g"), "c.t,0,104\nc.t,1,112\n\n");
 }
 END_TEST
 
@@ -486,6 +509,7 @@ int main(void)
                                   a_target_that_is_ahead_stays,
                                   an_interrupted_migration_is_continued,
                                   migrations_that_find_nothing,
+                                  members_that_join_after_the_plan_are_left_alone,
                                   a_line_after_zeros_is_written_again,
                                   a_plan_is_not_applied_to_a_recreated_topic,
                                   a_migration_is_not_applied_to_a_recreated_topic,

@@ -1,6 +1,9 @@
 /*
  * Migrations between two topics of brokers on local sockets: how many requests they take.
  */
+#include <stdio.h>
+
+#include "admin/topics.h"
 #include "tests/support/online.h"
 #include "tests/unit/admin/migrate/search.h"
 
@@ -54,6 +57,39 @@ START_TEST(partitions_share_their_requests)
 }
 END_TEST
 
+START_TEST(groups_share_what_is_read)
+{
+    static const struct krc_migrate_options options = {.window_ms = 120000};
+    struct krc_migration all[100];
+    open_both();
+    int one = migrate(all, 1);
+    for (int i = 0; i < 100; i++)
+        all[i] = (struct krc_migration){.topic = "a", .to_topic = "b", .committed = 200 + i};
+    ck_assert_int_eq(search_offsets(handle, copy, &options, all, 100, &error), KRC_OK);
+    for (int i = 0; i < 100; i++)
+        ck_assert(all[i].verdict == KRC_VERDICT_EXACT && all[i].offset == 200 + i);
+    ck_assert_int_le(serve_requests(KRC_API_FETCH) + serve_requests(KRC_API_LIST_OFFSETS),
+                     2 * one + 4);
+    krc_close(copy);
+}
+END_TEST
+
+START_TEST(many_topics_are_loaded_together)
+{
+    char names[40][24];
+    const char *topics[40] = {"t"};
+    for (int i = 1; i < 40; i++) {
+        snprintf(names[i], sizeof names[i], "none-%d", i);
+        topics[i] = names[i];
+    }
+    set("retry.backoff.ms", "10");
+    open_consumer();
+    ck_assert_int_eq(krc_load_existing_topics(handle, topics, 40, &error), KRC_OK);
+    ck_assert(krc_source_has(handle, "t", 0, NULL));
+    ck_assert_int_le(serve_requests(KRC_API_METADATA), 6);
+}
+END_TEST
+
 START_TEST(one_partition_is_refused)
 {
     struct krc_migration all[3];
@@ -71,7 +107,8 @@ END_TEST
 
 int main(void)
 {
-    const TTest *const tests[] = {partitions_share_their_requests, one_partition_is_refused};
+    const TTest *const tests[] = {partitions_share_their_requests, groups_share_what_is_read,
+                                  many_topics_are_loaded_together, one_partition_is_refused};
     return run_tests("admin: migration in a cluster", tests, sizeof tests / sizeof *tests, begin,
                      end);
 }

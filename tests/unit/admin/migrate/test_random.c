@@ -434,6 +434,22 @@ static void check_rules(int number, const struct krc_migration *m)
     check_again(m, &o, surplus);
 }
 
+/* The same search after another group's, in the logs that it has loaded. */
+static void check_shared(krc *from, krc *to, const struct krc_migrate_options *options,
+                         int64_t earlier, const struct krc_migration *alone)
+{
+    struct krc_migration both[] = {{.topic = "t", .committed = earlier},
+                                   {.topic = "t", .committed = committed}},
+                         *m = &both[1];
+    ck_assert_int_eq(search_offsets(from, to, options, both, 2, NULL), KRC_OK);
+    ck_assert_msg(m->verdict == alone->verdict && m->missing == alone->missing &&
+                      (m->verdict == KRC_VERDICT_EXACT ? m->offset == alone->offset
+                                                       : m->offset <= alone->offset) &&
+                      (m->reprocessed < 0 ||
+                       (alone->reprocessed >= 0 && m->reprocessed >= alone->reprocessed)),
+                  "%s; shared: %lld (%s)", what, (long long)m->offset, m->evidence);
+}
+
 static void run_case(int number, bool with_own_times)
 {
     static const char *const ignored[] = {"via"};
@@ -454,6 +470,7 @@ static void run_case(int number, bool with_own_times)
     struct krc_migration m = {.topic = "t", .committed = committed};
     ck_assert_int_eq(search_offsets(from, to, &options, &m, 1, &error), KRC_OK);
     check_rules(number, &m);
+    check_shared(from, to, &options, committed * (number % 4) / 4, &m);
     krc_close(from);
     krc_close(to);
     tempdir_remove();

@@ -1,0 +1,358 @@
+/*
+ * krc compare: its flags, and the table of differences.
+ */
+#include <inttypes.h>
+#include <stdarg.h>
+#include <string.h>
+
+#include "cmd/cmd.h"
+#include "cmd/common/archive.h"
+#include "cmd/common/partitions.h"
+#include "cmd/common/progress.h"
+#include "cmd/common/report.h"
+#include "cmd/common/run.h"
+#include "cmd/common/table.h"
+#include "cmd/offsets/migrate.h"
+
+struct comparing {
+    struct migrate sides; /* they are named as in a migration */
+    struct cmd_progress progress;
+};
+
+/* ---- Results --------------------------------------------------------------------------------- */
+
+static const char *verdict_of(const struct krc_comparison *c)
+{
+    if (c->error.code < 0)
+        return "failed";
+    if (c->missing > 0 || c->changed > 0 || c->extra > c->earlier)
+        return "different";
+    if (c->doubt != NULL)
+        return "uncertain";
+    if (c->before_start > 0)
+        return "begins later";
+    if (c->not_copied > 0)
+        return "behind";
+    return c->earlier > 0 ? "begins earlier" : "equal";
+}
+
+#define FIELD(name, field) {name, offsetof(struct krc_comparison, field)}
+
+static const struct {
+    const char *name;
+    size_t at;
+} json_numbers[] = {
+    FIELD("equal", equal),
+    FIELD("missing", missing),
+    FIELD("extra", extra),
+    FIELD("changed", changed),
+    FIELD("beforeStart", before_start),
+    FIELD("notCopied", not_copied),
+    FIELD("duplicates", duplicates),
+    FIELD("aborted", aborted),
+    FIELD("reordered", reordered),
+    FIELD("earlier", earlier),
+    FIELD("changedKeys", changed_keys),
+    FIELD("changedValues", changed_values),
+    FIELD("changedHeaders", changed_headers),
+    FIELD("changedTimestamps", changed_timestamps),
+    FIELD("firstDifference", first_difference),
+    FIELD("firstMissing", first_missing),
+    FIELD("firstExtra", first_extra),
+    FIELD("firstExtraInTarget", first_extra_in_target),
+    FIELD("firstChanged", first_changed),
+    FIELD("firstNotCopied", first_not_copied),
+    FIELD("undecided", undecided),
+};
+
+static void print_json(const struct krc_comparison *c)
+{
+    putchar('{');
+    krc_write_json_text("topic", c->topic, stdout);
+    cmd_print_json_text("toTopic", c->to_topic);
+    cmd_print_json_number("partition", c->partition);
+    cmd_print_json_text("verdict", verdict_of(c));
+    for (size_t i = 0; i < sizeof json_numbers / sizeof *json_numbers; i++) {
+        int64_t number;
+        memcpy(&number, (const char *)c + json_numbers[i].at, sizeof number);
+        cmd_print_json_number(json_numbers[i].name, number);
+    }
+    printf(",\"inSource\":%s,\"inTarget\":%s", c->is_in_source ? "true" : "false",
+           c->is_in_target ? "true" : "false");
+    cmd_print_json_text("doubt", c->doubt);
+    cmd_print_json_text("error", c->error.code < 0 ? c->error.message : NULL);
+    puts("}");
+}
+
+enum { DETAILS_SIZE = 1024 };
+
+KRC_PRINTF(3, 4)
+static void add_if(char text[DETAILS_SIZE], int64_t count, const char *format, ...)
+{
+    size_t len = strlen(text);
+    va_list args;
+    if (count == 0)
+        return;
+    va_start(args, format);
+    vsnprintf(text + len, DETAILS_SIZE - len, format, args);
+    va_end(args);
+}
+
+static void add_count(char text[DETAILS_SIZE], int64_t count, const char *what)
+{
+    add_if(text, count, ", %" PRId64 " %s", count, what);
+}
+
+static void add_details(struct cmd_table *table, const struct krc_comparison *c)
+{
+    char text[DETAILS_SIZE] = "";
+    add_if(text, !c->is_in_source, "; the source has no such partition");
+    add_if(text, !c->is_in_target, "; the target has no partition %s-%d", c->to_topic,
+           (int)c->partition);
+    add_if(text, c->before_start, "; the copy begins after the first %" PRId64, c->before_start);
+    add_if(text, c->missing, "; missing from offset %" PRId64, c->first_missing);
+    add_if(text, c->extra, "; extra from offset %" PRId64 " (%" PRId64 " in the target)",
+           c->first_extra, c->first_extra_in_target);
+    add_count(text, c->duplicates, "duplicated");
+    add_count(text, c->aborted, "aborted");
+    add_count(text, c->reordered, "reordered");
+    add_count(text, c->earlier, "before the source's start");
+    add_count(text, c->extra - c->duplicates - c->aborted - c->reordered - c->earlier,
+              "of unknown origin");
+    add_if(text, c->changed, "; changed from offset %" PRId64, c->first_changed);
+    add_count(text, c->changed_keys, "in the key");
+    add_count(text, c->changed_values, "in the value");
+    add_count(text, c->changed_headers, "in headers (see --ignore-header)");
+    add_count(text, c->changed_timestamps, "in the timestamp (see --ignore-timestamps)");
+    add_if(text, c->not_copied, "; %" PRId64 " not copied yet, from offset %" PRId64, c->not_copied,
+           c->first_not_copied);
+    add_if(text, c->undecided, "; %" PRId64 " undecided, and not compared", c->undecided);
+    cmd_table_add(table, "%s", text[0] == '\0' ? "-" : text + strlen("; "));
+}
+
+static int print_table(const krc_comparison_list *list, krc_error *error)
+{
+    static const struct cmd_column columns[] = {{"TOPIC", true},
+                                                {"PARTITION", false},
+                                                {"EQUAL", false},
+                                                {"MISSING", false},
+                                                {"EXTRA", false},
+                                                {"CHANGED", false},
+                                                {"FIRST-DIFFERENCE", false},
+                                                {"VERDICT", true},
+                                                {"DETAILS", true}};
+    const struct krc_comparison *c;
+    struct cmd_table table;
+    cmd_table_init(&table, columns, sizeof columns / sizeof *columns);
+    for (size_t i = 0; (c = krc_comparison_at(list, i)) != NULL; i++) {
+        const int64_t numbers[] = {c->partition, c->equal,   c->missing,
+                                   c->extra,     c->changed, c->first_difference};
+        cmd_table_add(&table, "%s", c->topic);
+        for (size_t k = 0; k < sizeof numbers / sizeof *numbers; k++)
+            cmd_table_add_number(&table, numbers[k]);
+        cmd_table_add(&table, "%s", verdict_of(c));
+        add_details(&table, c);
+    }
+    int rc = cmd_table_print(&table, stdout, error);
+    cmd_table_free(&table);
+    return rc;
+}
+
+/* Returns the exit status, which is at least as bad as `status`. */
+static int summarize(const krc_comparison_list *list, bool is_quiet, int status)
+{
+    const struct krc_comparison *c;
+    size_t equal = 0, undecided = 0, count = krc_comparison_count(list);
+    for (size_t i = 0; (c = krc_comparison_at(list, i)) != NULL; i++) {
+        equal += c->is_equal;
+        undecided += c->undecided > 0;
+        if (c->doubt != NULL)
+            cmd_say("%s", c->doubt);
+        if (c->error.code < 0)
+            status = cmd_fail(&c->error);
+    }
+    if (undecided > 0)
+        cmd_say("%zu of %zu partitions were compared only up to an open transaction in the source",
+                undecided, count);
+    if (equal < count || !is_quiet)
+        cmd_log(&(struct cmd_log_line){.level = equal < count ? "warn" : "info"},
+                "%zu of %zu partitions are equal", equal, count);
+    return status == CMD_DONE && equal < count ? CMD_LOSS : status;
+}
+
+/* ---- The run --------------------------------------------------------------------------------- */
+
+static void show_progress(void *arg, const struct krc_progress *progress)
+{
+    struct comparing *c = arg;
+    if (progress->comparison != NULL && c->sides.json) {
+        cmd_progress_wipe(&c->progress);
+        print_json(progress->comparison);
+    }
+    cmd_progress_show(&c->progress, progress->read);
+}
+
+static bool wipe_progress(void *progress, const char *text)
+{
+    (void)text;
+    cmd_progress_wipe(progress);
+    return true;
+}
+
+/* Selects whole topics where the flags do, so that further partitions of a copy count. */
+static int select_partitions(struct migrate *m, int *status, krc_error *error)
+{
+    const struct cmd_source *source = &m->from.source;
+    bool selects = source->selection.count > 0 || source->selection.partitions != NULL, failed;
+    krc *handle = krc_admin_source(m->from.admin);
+    struct krc_partition p;
+    size_t count;
+    int rc = krc_advise_read(cmd_load_partitions(source, handle, &count, &failed, error), error);
+    for (size_t at = 0; rc == KRC_OK && selects && cmd_next_partition(source, handle, &at, &p);) {
+        bool is_whole = cmd_selects(&source->selection, p.topic, 0) &&
+                        cmd_selects(&source->selection, p.topic, INT32_MAX);
+        rc = cmd_select_option(&m->options, p.topic, is_whole ? KRC_ALL_PARTITIONS : p.partition,
+                               error);
+    }
+    bool is_lost = cmd_report_lost_partitions(source, handle);
+    bool lacks_files = cmd_report_lacking_segments(source);
+    *status = failed ? CMD_FAILED : is_lost || lacks_files ? CMD_LOSS : CMD_DONE;
+    return rc;
+}
+
+static int compare(struct comparing *c, krc_comparison_list **list, krc_error *error)
+{
+    struct migrate *m = &c->sides;
+    int rc = cmd_set_options(&m->options,
+                             CMD_OPTIONS({"ignore-timestamps", CMD_IF(m->ignores_timestamps), NULL},
+                                         {"ignore-headers", CMD_IF(m->ignores_headers), NULL}),
+                             error);
+    if (rc < 0)
+        return rc;
+    krc_options_set_progress(m->options, show_progress, c);
+    cmd_progress_begin(&c->progress, !m->from.source.messages.quiet);
+    cmd_listen(wipe_progress, &c->progress);
+    rc = krc_admin_compare(m->from.admin, m->to.admin, m->options, list, error);
+    cmd_listen(NULL, NULL);
+    cmd_progress_wipe(&c->progress);
+    return rc < 0 || m->json || m->from.source.messages.quiet ? rc : print_table(*list, error);
+}
+
+static int run(void *arg)
+{
+    struct comparing *c = arg;
+    struct migrate *m = &c->sides;
+    krc_comparison_list *list = NULL;
+    krc_error error;
+    int status = CMD_DONE, rc = migrate_open(&m->from, &error);
+    if (rc == KRC_OK)
+        rc = migrate_open(&m->to, &error);
+    if (rc == KRC_OK)
+        rc = select_partitions(m, &status, &error);
+    if (rc == KRC_OK && status != CMD_FAILED)
+        rc = compare(c, &list, &error);
+    if (rc < 0)
+        status = cmd_fail(&error);
+    else if (cmd_flush() == CMD_FAILED)
+        status = CMD_FAILED;
+    else if (list != NULL)
+        status = summarize(list, m->from.source.messages.quiet, status);
+    krc_comparison_list_free(list);
+    krc_admin_close(m->from.admin);
+    krc_admin_close(m->to.admin);
+    return status;
+}
+
+/* ---- Flags ----------------------------------------------------------------------------------- */
+
+static int check(void *arg)
+{
+    struct migrate *m = &((struct comparing *)arg)->sides;
+    int status = cmd_choose_source(&m->from.source, true);
+    if (status != CMD_DONE)
+        return status;
+    migrate_find_servers(m);
+    m->to.source.messages.quiet = m->from.source.messages.quiet;
+    if (m->from.servers == NULL && m->from.source.log_dir == NULL)
+        return cmd_usage("compare: no source: name a cluster with -b, or a log directory with -d");
+    if ((m->to.servers == NULL) == (m->to.source.log_dir == NULL))
+        return cmd_usage("compare: name one target: a cluster with --to-bootstrap-server, or a log "
+                         "directory with --to-log-dir");
+    status = cmd_limit_timeout(m->from.source.config, m->from.source.timeout_ms);
+    return status == CMD_DONE ? cmd_limit_timeout(m->to.source.config, m->from.source.timeout_ms)
+                              : status;
+}
+
+static int start(const struct cmd_command *self, int argc, char **argv)
+{
+    struct comparing c = {0};
+    int status = cmd_source_init(&c.sides.to.source);
+    if (status == CMD_DONE)
+        status = cmd_run(self, &c, &c.sides.from.source, argc, argv);
+    krc_options_free(c.sides.options);
+    cmd_source_free(&c.sides.to.source);
+    return status;
+}
+
+#define AT(field) offsetof(struct comparing, field)
+
+static const struct cmd_flag target_flags[] = {
+    {0, "to-bootstrap-server", "HOST:PORT[,...]", "find the copies in a cluster",
+     .set = cmd_set_servers, .repeat = CMD_REPEAT_REFUSED},
+    {0, "to-log-dir", "DIR", "find the copies in a log directory; repeatable",
+     .set = cmd_add_log_dir},
+    {0, "to-command-config", "FILE", "load a Java properties file for that side",
+     .set = cmd_load_properties},
+    {0},
+};
+
+static const struct cmd_flag flags[] = {
+    {'J', "json", NULL, "print one JSON object for each partition", .set = cmd_set_true,
+     .at = AT(sides.json)},
+    {'q', "quiet", NULL, "print no table, notes or progress", .set = cmd_set_true,
+     .at = AT(sides.from.source.messages.quiet)},
+    {0, "timeout-ms", "N", "exit if no response arrives for N ms", .set = cmd_set_number,
+     .at = AT(sides.from.source.timeout_ms), .most = INT32_MAX},
+    {0, "ignore-timestamps", NULL, "ignore timestamps when comparing records", .set = cmd_set_true,
+     .at = AT(sides.ignores_timestamps)},
+    {0},
+};
+
+static const struct cmd_section sections[] = {
+    {"Source (without -t: all topics but __*)", cmd_log_flags, AT(sides.from.source), NULL},
+    {"Target", target_flags, AT(sides.to.source), NULL},
+    {NULL, migrate_name_flags, AT(sides), NULL},
+    {"Other flags", flags, 0, NULL},
+    {NULL, migrate_ignore_flags, AT(sides), NULL},
+    {NULL, cmd_message_format_flags, 0, NULL},
+    {0},
+};
+
+static const struct cmd_note notes[] = {
+    {"Verdicts", "  equal           the same records, in the same order\n"
+                 "  behind          the copy lacks only the last records\n"
+                 "  begins later    the copy lacks the first records, and none in between\n"
+                 "  begins earlier  the copy has records from before the source's start\n"
+                 "  different       records are missing, extra or changed\n"
+                 "  uncertain       a side has lost offsets, or an archive lacks a file\n"
+                 "  failed          a side cannot be read\n"},
+    {"Exit status", "0 all partitions are equal, 1 failed, 2 wrong usage, 3 some are not equal.\n"},
+    {0},
+};
+
+const struct cmd_command cmd_compare = {
+    .name = "compare",
+    .summary = "compare topics with their copies, record by record",
+    .usage = "SOURCE TARGET [-t TOPIC] [flags]",
+    .text =
+        "Compare the committed records of each partition with those of its copy: by order, key, "
+        "value, headers and timestamp, whatever their offsets, batches and codecs are. Each side "
+        "is a cluster or a log directory.\n",
+    .examples = "  krc compare -b old:9092 --to-bootstrap-server new:9092 --topic-prefix old.\n"
+                "  krc compare -b localhost:9092 -t orders --to-log-dir archive",
+    .sections = sections,
+    .notes = notes,
+    .main = start,
+    .check = check,
+    .run = run,
+};
