@@ -68,10 +68,11 @@ $(BUILD)/%.o: %.c $(OPTIONS)/COMPILING | deps
 # or waits for a server or for SQLite.  Nothing that runs for each batch or record belongs here.
 # A level in CFLAGS holds for all files.
 COLD := consumer/config/% kafka/security/% kafka/cluster/metadata/% store/% \
-        offsets/reset_policy.c $(patsubst %,base/%.c,error http nearest text) \
+        offsets/reset_policy.c $(patsubst %,base/%.c,error files http library names nearest text) \
         $(patsubst %,consumer/%.c,krc cluster_check offset_store driver/client driver/login) \
         $(patsubst %,consumer/source/%.c,cluster_query cluster_gaps history) \
-        $(patsubst %,kafka/logdir/%.c,folder load lost_folders resync seek segments snapshot torn_tail) \
+        $(patsubst %,kafka/logdir/%.c,files folder load lost_folders resync seek segments snapshot \
+                                      torn_tail) \
         $(patsubst %,kafka/cluster/%.c,broker/node broker/sasl broker/stall fetch/stalled) \
         $(patsubst %,kafka/protocol/%.c,errors metadata rights api_versions describe_configs \
                                         find_coordinator)
@@ -114,6 +115,7 @@ include packaging/install.mk
 include packaging/static.mk
 include python/python.mk
 include bench/bench.mk
+include tests/s3/s3.mk
 
 # Objects with rules of their own.
 $(MODEL_OBJ) $(COUNTED) $(MUTATED_SRC:.c=.o): $(OPTIONS)/COMPILING

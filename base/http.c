@@ -43,11 +43,7 @@ static struct {
 } lib;
 
 static struct krc_library library = {
-#ifdef __APPLE__
-    .file = "libcurl.4.dylib",
-#else
-    .file = "libcurl.so.4",
-#endif
+    .file = KRC_LIBCURL,
     .purpose = "libcurl, which gets tokens and schemas",
     .cure = "install libcurl4, or for tokens set sasl.oauthbearer.token.command",
     .names = "curl_global_init\0curl_easy_init\0curl_easy_setopt\0curl_easy_perform\0"
@@ -240,26 +236,42 @@ static int send_with(CURL *curl, const struct krc_http_request *request, struct 
     return (int)status;
 }
 
-/* Writing to a closed TLS connection may raise SIGPIPE.  It is blocked and removed, so that the
- * application does not receive it. */
+static sigset_t only_sigpipe(void)
+{
+    sigset_t set;
+    sigemptyset(&set);
+    sigaddset(&set, SIGPIPE);
+    return set;
+}
+
+void krc_http_block_sigpipe(sigset_t *before)
+{
+    sigset_t set = only_sigpipe();
+    pthread_sigmask(SIG_BLOCK, &set, before);
+}
+
+void krc_http_unblock_sigpipe(const sigset_t *before)
+{
+#ifndef __APPLE__ /* there libcurl sets SO_NOSIGPIPE */
+    sigset_t set = only_sigpipe();
+    sigtimedwait(&set, NULL, &(struct timespec){0});
+#endif
+    pthread_sigmask(SIG_SETMASK, before, NULL);
+}
+
 int krc_http_send(const struct krc_http_request *request, struct krc_buffer *answer,
                   krc_error *error)
 {
-    sigset_t broken_pipe, before;
+    sigset_t before;
     KRC_TRY(krc_http_check(error));
     KRC_TRY(krc_buffer_reserve(answer, answer_max(request), error));
     CURL *curl = lib.init();
     if (curl == NULL)
         return krc_fail(error, KRC_E_NOMEM, "out of memory for libcurl");
-    sigemptyset(&broken_pipe);
-    sigaddset(&broken_pipe, SIGPIPE);
-    pthread_sigmask(SIG_BLOCK, &broken_pipe, &before);
+    krc_http_block_sigpipe(&before);
     int rc = send_with(curl, request, answer, error);
     lib.cleanup(curl);
-#ifndef __APPLE__ /* there libcurl sets SO_NOSIGPIPE */
-    sigtimedwait(&broken_pipe, NULL, &(struct timespec){0});
-#endif
-    pthread_sigmask(SIG_SETMASK, &before, NULL);
+    krc_http_unblock_sigpipe(&before);
     return rc;
 }
 

@@ -4,8 +4,16 @@
 #ifndef KRC_BASE_HTTP_H
 #define KRC_BASE_HTTP_H
 
+#include <signal.h>
+
 #include "base/buffer.h"
 #include "base/interrupt.h"
+
+#ifdef __APPLE__
+#define KRC_LIBCURL "libcurl.4.dylib"
+#else
+#define KRC_LIBCURL "libcurl.so.4"
+#endif
 
 enum { KRC_ANSWER_MOST = 1 << 20 }; /* max bytes of a response */
 
@@ -54,5 +62,10 @@ bool krc_http_uses_openssl(void (*ssl_ctx_new)(void));
  * Wipe `answer` also after an error. */
 int krc_http_send(const struct krc_http_request *request, struct krc_buffer *answer,
                   krc_error *error) KRC_MUST_USE;
+
+/* Writing to a closed TLS connection may raise SIGPIPE.  Between these two it is blocked and removed,
+ * so that the application does not receive it. */
+void krc_http_block_sigpipe(sigset_t *before);
+void krc_http_unblock_sigpipe(const sigset_t *before);
 
 #endif

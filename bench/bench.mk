@@ -56,6 +56,7 @@ bench: $(BENCH_BIN) $(BUILD)/krc $(BUILD)/examples/checksum ## compares krc with
 	@$(MAKE) -s bench-compare >>$B/folders.md
 	@$(MAKE) -s bench-archives >>$B/folders.md
 	@$(MAKE) -s bench-restore >>$B/folders.md
+	@ROUNDS=3 $(MAKE) -s bench-s3 >>$B/folders.md
 	@BUILD=$(BUILD) BROKERS=$(BROKERS) JARS=$(JARS) python3 -B bench/peers.py $B/folders.md
 
 # Single sections, beside the clients that `make bench-peers` has built.  BENCH_BEFORE=DIR adds

@@ -104,7 +104,9 @@ static int list(void *arg)
     struct krc_archive archive;
     krc_error error;
     const char *store = krc_config_get(l->source.config, "offset.store.file");
-    int rc = krc_archive_open(&archive, l->directory, store, &error);
+    int rc = krc_is_s3_url(l->directory)
+                 ? krc_archive_open_bucket(&archive, l->directory, l->source.config, &error)
+                 : krc_archive_open(&archive, l->directory, store, &error);
     if (rc >= 0)
         rc = check_selection(l, &archive, &error);
     if (rc >= 0)
@@ -138,6 +140,9 @@ static int check(void *arg)
         return cmd_usage("files: name one directory, the --to of a replay");
     if (l->directory == NULL)
         l->directory = l->source.log_dir;
+    if (krc_is_s3_url(l->directory) &&
+        krc_config_get(l->source.config, "offset.store.file") != NULL)
+        return cmd_usage("files: a bucket has its own list: leave out --store");
     return CMD_DONE;
 }
 
@@ -157,11 +162,12 @@ static const struct cmd_section sections[] = {
 const struct cmd_command cmd_files = {
     .name = "files",
     .summary = "list the files of a replay, and which are finished",
-    .usage = "DIR [--finished] [flags]",
+    .usage = "DIR|s3://BUCKET/PREFIX [--finished] [flags]",
     .text = "List every file that a replay has committed, also while it runs. A finished file is "
             "never written again: you may move or delete it, and the replay goes on. It stays in "
             "the list as missing, and the exit status is then 3, except with --finished.\n"
-            "Parquet files and those of --partition-by are finished when they appear. Other files "
+            "Parquet files, those of --partition-by and those in a bucket are finished when they "
+            "appear. Other files "
             "are finished by --rotate.\n",
     .examples = "  krc files archive\n"
                 "  krc files archive --finished | xargs -r mv -t /mnt/cold",

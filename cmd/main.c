@@ -72,6 +72,7 @@ int main(int argc, char **argv)
     setvbuf(stderr, NULL, _IOLBF, BUFSIZ); /* one write for a row of a table, not two for a cell */
     setlocale(LC_CTYPE, "C.UTF-8");        /* for the width of wide characters */
     signal(SIGPIPE, SIG_IGN); /* a closed pipe is reported and cleaned up after like any error */
+    krc_use_aws();
     cmd_know_commands(cmd_commands);
     int status = run(argc, argv);
     return status == CMD_ANSWERED ? CMD_DONE : status;

@@ -312,9 +312,9 @@ static int set_delimiter(void *target, const struct cmd_flag *flag, const char *
 #define CHOICE(name) "|" #name
 
 static const struct cmd_flag flags[] = {
-    {0, "to", "DIR|sqlite:FILE",
+    {0, "to", "DIR|sqlite:FILE|s3://...",
      "write into DIR/TOPIC-PARTITION.jsonl, one file per partition, or into the table `records` of "
-     "a SQLite file",
+     "a SQLite file, or into s3://BUCKET/PREFIX, which then holds all state",
      .set = cmd_set_text, AT(options.to), .repeat = CMD_REPEAT_REFUSED},
     {0, "format", &KRC_FORMATS(CHOICE)[1],
      "write JSON lines; values, each with the delimiter of -D after it; log segments without "
@@ -344,7 +344,8 @@ static const struct cmd_flag flags[] = {
      .set = cmd_set_number, AT(jobs), .least = 1, .most = 1024},
     {0, "follow", NULL,
      "go on after the present end of a cluster, until Ctrl-C or --until @TIME; commit each record "
-     "within 5 s, or within 10 minutes for Parquet and --partition-by (commit.max.delay.ms)",
+     "within 5 s, or within 10 minutes for Parquet, --partition-by and buckets "
+     "(commit.max.delay.ms)",
      .set = cmd_set_true, AT(options.follow)},
     {0, "new-history", NULL,
      "go on into TOPIC-PARTITION.h2... where the log was truncated below what was written, or the "
@@ -361,7 +362,8 @@ static const struct cmd_flag flags[] = {
      "output, whichever member crashes; a partition has a new file each time it is assigned. After "
      "a crash, start it again with the same --to: it takes the place of its former member at once. "
      "If the output is lost, too, the group waits for session.timeout.ms, unless -X "
-     "group.instance.id=NAME gives each member a name of its own",
+     "group.instance.id=NAME gives each member a name of its own. In a bucket, all members have "
+     "the same --to",
      .set = cmd_set_true, AT(options.join)},
     {0, "recover", NULL,
      "only cut off what the last run wrote and the group did not commit (--join)",
@@ -381,6 +383,9 @@ static int check_group(struct arguments *arguments)
     if (arguments->with_groups &&
         (options->format != KRC_REPLAY_SEGMENT || !cmd_source_is_cluster(source)))
         return cmd_usage("replay: --with-groups needs --format segment, and a cluster (-b)");
+    if (arguments->with_groups && options->join)
+        return cmd_usage(
+            "replay: a member does not save groups: leave out --join or --with-groups");
     if (options->join && arguments->commits)
         return cmd_usage("replay: --join commits to the group: leave out --commit");
     if (options->join)
@@ -427,8 +432,8 @@ static int check_follow(struct arguments *arguments)
 static void note_folder(const char *to)
 {
     const char *dot = strrchr(to, '.');
-    if (strncmp(to, "sqlite:", 7) != 0 && dot != NULL && access(to, F_OK) != 0 &&
-        (strcmp(dot, ".db") == 0 || strncmp(dot, ".sqlite", 7) == 0))
+    if (strncmp(to, "sqlite:", 7) != 0 && !krc_is_s3_url(to) && dot != NULL &&
+        access(to, F_OK) != 0 && (strcmp(dot, ".db") == 0 || strncmp(dot, ".sqlite", 7) == 0))
         cmd_say("%s will be a folder; for a SQLite table use --to sqlite:%s", to, to);
 }
 
@@ -489,6 +494,7 @@ const struct cmd_command cmd_replay = {
     .name = "replay",
     .summary = "write records exactly once to files or SQLite",
     .usage = "--to DIR|sqlite:FILE -b HOST:PORT -t TOPIC [flags]\n"
+             "--to s3://BUCKET/PREFIX -b HOST:PORT -t TOPIC [flags]\n"
              "--to DIR|sqlite:FILE -d DIR [-t TOPIC] [flags]",
     .text =
         "Write each record once, whatever happens: killed at any instant and started again with "

@@ -275,10 +275,12 @@ static int set_common(void *target, const struct cmd_flag *flag, const char *typ
 #define AT(field) .at = offsetof(struct restore, field)
 
 static const struct cmd_flag from_flags[] = {
-    {'d', "log-dir", "DIR", "read an archive of segments, or a broker's log directory; repeatable",
+    {'d', "log-dir", "DIR",
+     "read an archive of segments, also s3://..., or a broker's log directory; repeatable",
      .set = add_backup, AT(has_segments)},
     {0, "jsonl", "PATH",
-     "read JSON lines, also compressed: a file, a replay's directory, or - for standard input; "
+     "read JSON lines, also compressed: a file, a replay's directory or s3://..., or - for "
+     "standard input; "
      "repeatable",
      .set = add_backup, AT(has_lines)},
     {0, "encoding", "text|base64",

@@ -229,6 +229,12 @@ typedef bool krc_interrupt_fn(void *arg);
 KRC_API void krc_config_set_interrupt(krc_config *config, krc_interrupt_fn *interrupt, void *arg);
 
 /*
+ * Adds Amazon MSK's IAM authentication to a program that links libkrc.a; other programs are smaller
+ * without it.  Call it once, before krc_open.  The shared library needs no such call.
+ */
+KRC_API void krc_use_aws(void);
+
+/*
  * Receives notes (KRC_EVENT_NOTE) about the cluster, the folders or whole topics at once, even
  * while a call is waiting, instead of through krc_event_next.  They include what blocks progress:
  * after five seconds, then twice a minute.  `note` must not call functions of the handle.
@@ -833,7 +839,7 @@ struct krc_replay_result {
 KRC_API int64_t krc_replay_filtered(const struct krc_replay_result *result);
 
 typedef struct krc_replay_options {
-    const char *to; /* a folder, created if missing, or "sqlite:FILE" */
+    const char *to; /* a folder, created if missing; "sqlite:FILE"; or "s3://BUCKET/PREFIX" */
     enum krc_replay_format format;
     enum krc_replay_compression compression;
     int compression_level; /* gzip: 1 to 9, zstd: 1 to 19; 0: the fastest, which is 1.  It may differ from that of earlier calls */

@@ -8,8 +8,11 @@
 #include "base/bytes.h"
 #include "base/files.h"
 #include "base/vec.h"
+#include "output/bucket/bucket.h"
+#include "output/s3/objects.h"
 #include "output/targets/staged.h"
 #include "output/unlisted.h"
+#include "store/snapshot.h"
 
 enum { PATH_SIZE = 4200 + KRC_FILE_NAME_MAX };
 
@@ -120,8 +123,47 @@ int krc_archive_open(struct krc_archive *a, const char *directory, const char *s
     return KRC_OK;
 }
 
+/* ---- In a bucket ----------------------------------------------------------------------------- */
+
+static int examine_objects(struct krc_archive *a, krc_error *error)
+{
+    struct krc_s3_listing l = {&a->bucket->s3, KRC_S3_OBJECTS, .below = ""};
+    int rc = krc_s3_run(l.s3, krc_s3_list, &l, error);
+    for (size_t i = 0; rc >= 0 && i < a->count; i++) {
+        struct krc_archived_file *file = &a->files[i];
+        const struct krc_s3_entry *object = krc_s3_find(&l, file->row.name);
+        if (object != NULL)
+            file->state =
+                object->bytes < file->row.bytes ? KRC_ARCHIVED_SHORT : KRC_ARCHIVED_PRESENT;
+        else
+            file->state = file->row.is_finished ? KRC_ARCHIVED_MISSING : KRC_ARCHIVED_STAGED;
+    }
+    krc_s3_listing_free(&l);
+    return rc;
+}
+
+int krc_archive_open_bucket(struct krc_archive *a, const char *url, const krc_config *config,
+                            krc_error *error)
+{
+    *a = (struct krc_archive){.directory = url, .is_listed = true};
+    KRC_TRY(krc_store_open_in_memory(&a->store, url, error));
+    KRC_TRY(
+        krc_bucket_open(&a->bucket, &(struct krc_s3_owner){config, .url = url}, a->store, error));
+    int found = krc_bucket_load_settings(a->bucket, error);
+    KRC_TRY(found);
+    if (!found)
+        return krc_fail(
+            error, KRC_E_NOT_FOUND,
+            "cannot list the files of \"%s\": it has no _krc/settings; name the --to of a replay",
+            url);
+    KRC_TRY(krc_bucket_load_files(a->bucket, error));
+    KRC_TRY(krc_store_each_file(a->store, keep, a, error));
+    return examine_objects(a, error);
+}
+
 void krc_archive_close(struct krc_archive *a)
 {
+    krc_bucket_close(a->bucket);
     krc_store_close(a->store);
     krc_arena_free(&a->texts);
     free(a->files);

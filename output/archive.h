@@ -5,6 +5,7 @@
 #define KRC_OUTPUT_ARCHIVE_H
 
 #include "base/arena.h"
+#include "output/s3/client.h"
 #include "store/files.h"
 
 struct krc_archived_file {
@@ -19,6 +20,7 @@ struct krc_archived_file {
 };
 
 struct krc_archive {
+    struct krc_bucket *bucket; /* NULL: a local directory */
     const char *directory;
     struct krc_store *store;         /* read-only; output/settings.c lists its settings */
     struct krc_archived_file *files; /* by topic, partition, history and first offset */
@@ -31,6 +33,10 @@ struct krc_archive {
  * krc_archive_close follows also after a failure. */
 int krc_archive_open(struct krc_archive *archive, const char *directory, const char *store,
                      krc_error *error) KRC_MUST_USE;
+
+/* The same for s3://BUCKET/PREFIX.  `config` outlives the archive. */
+int krc_archive_open_bucket(struct krc_archive *archive, const char *url, const krc_config *config,
+                            krc_error *error) KRC_MUST_USE;
 void krc_archive_close(struct krc_archive *archive);
 
 #endif

@@ -32,7 +32,8 @@ int krc_files_claim(struct krc_output *out, krc_error *error)
                                       .store = out->store,
                                       .is_store_named = out->config->store_file[0] != '\0',
                                       .appends = !out->kind.sink->commit_ends_files,
-                                      .lock = &out->lock};
+                                      .lock = &out->lock,
+                                      .state = out->bucket};
     out->naming = naming_of(out);
     return out->kind.target->open(&out->target, error);
 }

@@ -15,6 +15,7 @@ extern const struct krc_target_ops krc_directory_target;
 /* By the beginning of `to`. */
 static const struct krc_output_kind kinds[] = {
     {"sqlite:", &krc_table_sink, .format = &krc_table_format},
+    {KRC_S3_SCHEME, &krc_whole_sink, .target = &krc_bucket_target},
     {"", &krc_growing_sink, .target = &krc_directory_target},
 };
 

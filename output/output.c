@@ -15,6 +15,7 @@
 #include "output/rotation.h"
 #include "store/files.h"
 #include "store/filtered.h"
+#include "store/snapshot.h"
 
 /* If each commit ends files, the defaults that suit growing files would leave them tiny. */
 static void choose_commits(struct krc_output *out)
@@ -46,7 +47,7 @@ static void init(struct krc_output *out, const krc_config *config,
                                    hours > 0 ? hours * 3600 * 1000 : config->rotate_interval_ms,
                                .lock.fd = -1};
     choose_commits(out);
-    out->path = options->to + strlen(out->kind.prefix);
+    out->path = options->to + (krc_is_s3_url(options->to) ? 0 : strlen(out->kind.prefix));
     if (options->delimiter.data == NULL)
         out->options.delimiter = krc_bytes_of("\n");
     if (options->compression_level == 0)
@@ -69,17 +70,12 @@ static int name_store(struct krc_output *out, krc_error *error)
 }
 
 /* A run that is refused leaves an older store as it is. */
-int krc_output_open(struct krc_output *out, const krc_config *config,
-                    const krc_replay_options *options, struct krc_decoder *decoder,
-                    const struct krc_cluster_here *here, krc_error *error)
+static int open_on_disk(struct krc_output *out, const struct krc_cluster_here *here,
+                        krc_error *error)
 {
-    init(out, config, options);
     const struct krc_sink_ops *ops = out->kind.sink;
     enum krc_store_mode mode = ops->is_in_store ? KRC_STORE_CREATE_FOR_RECORDS : KRC_STORE_CREATE;
     struct stat st;
-    out->decoder = decoder;
-    snprintf(out->cluster_id, sizeof out->cluster_id, "%s", krc_cluster_id_here(here));
-    KRC_TRY(krc_selection_new(&out->selection, config, error));
     KRC_TRY(name_store(out, error));
     bool was_missing = krc_is_missing(out->store); /* locking creates a SQLite file */
     int rc = ops->claim(out, error);
@@ -94,7 +90,54 @@ int krc_output_open(struct krc_output *out, const krc_config *config,
         KRC_TRY(krc_store_create_late_batches(out->db, error));
     if (out->selection != NULL)
         KRC_TRY(krc_store_create_filtered(out->db, error));
-    return KRC_OPTIONAL(ops->start, out, error);
+    return KRC_OK;
+}
+
+/* Of several replays that begin at once, one creates the settings, and the others compare theirs. */
+static int agree_on_settings(struct krc_output *out, const struct krc_cluster_here *here,
+                             krc_error *error)
+{
+    int found = krc_bucket_load_settings(out->bucket, error);
+    KRC_TRY(found);
+    if (!found && out->options.recover)
+        return krc_fail(error, KRC_E_NOT_FOUND, "%s has no replay to recover", out->path);
+    KRC_TRY(krc_output_check_settings(out, here, error));
+    int rc = found ? 1 : krc_bucket_create_settings(out->bucket, error);
+    if (rc != 0)
+        return rc;
+    KRC_TRY(krc_bucket_load_settings(out->bucket, error));
+    return krc_output_check_settings(out, here, error);
+}
+
+/* Each commit object names its cluster, so partitions move to a new one by themselves. */
+static int open_in_bucket(struct krc_output *out, const struct krc_cluster_here *here,
+                          krc_error *error)
+{
+    struct krc_s3_owner owner = {out->config, out->path, out->options.follow};
+    snprintf(out->store, sizeof out->store, "%s", out->path);
+    KRC_TRY(krc_store_open_in_memory(&out->db, out->path, error));
+    KRC_TRY(krc_bucket_open(&out->bucket, &owner, out->db, error));
+    out->bucket->naming = &out->naming;
+    KRC_TRY(out->kind.sink->claim(out, error));
+    KRC_TRY(agree_on_settings(out, here, error));
+    KRC_TRY(krc_bucket_check_server(out->bucket, error));
+    if (out->cluster.id[0] == '\0')
+        return KRC_OK;
+    memset(&out->cluster, 0, sizeof out->cluster);
+    return krc_bucket_change_setting(out->bucket, KRC_CLUSTER_SETTING, out->cluster_id, error);
+}
+
+int krc_output_open(struct krc_output *out, const krc_config *config,
+                    const krc_replay_options *options, struct krc_decoder *decoder,
+                    const struct krc_cluster_here *here, krc_error *error)
+{
+    init(out, config, options);
+    out->decoder = decoder;
+    snprintf(out->cluster_id, sizeof out->cluster_id, "%s", krc_cluster_id_here(here));
+    KRC_TRY(krc_selection_new(&out->selection, config, error));
+    KRC_TRY(out->kind.target == &krc_bucket_target ? open_in_bucket(out, here, error)
+                                                   : open_on_disk(out, here, error));
+    return KRC_OPTIONAL(out->kind.sink->start, out, error);
 }
 
 /* After a failed commit, only the next run can know which files are committed. */
@@ -143,6 +186,7 @@ void krc_output_close(struct krc_output *out, bool discards)
     bool removes = discards && is_unused(out);
     char path[sizeof out->store + 16];
     out->kind.sink->stop(out);
+    krc_bucket_close(out->bucket);
     krc_store_close(out->db);
     krc_selection_free(out->selection);
     for (size_t i = 0; removes && i < 4; i++) {

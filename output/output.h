@@ -5,6 +5,7 @@
 #define KRC_OUTPUT_OUTPUT_H
 
 #include "consumer/cluster_check.h"
+#include "output/bucket/bucket.h"
 #include "output/selection.h"
 #include "output/sink.h"
 
@@ -37,7 +38,7 @@ struct krc_output {
     char cluster_id[256];            /* the source's; "": unknown */
     struct krc_decoder *decoder;     /* NULL: none */
     struct krc_selection *selection; /* NULL: all records */
-    const char *path;                /* `to` without its prefix */
+    const char *path;                /* `to` without "sqlite:" */
     char store[4200];                /* the store's file */
     struct krc_store *db;
     bool is_store_new;
@@ -53,6 +54,7 @@ struct krc_output {
     struct krc_naming naming; /* files */
     struct krc_whole_output *whole;
     struct krc_table *table;
+    struct krc_bucket *bucket; /* NULL: none; else `db` is in memory, and only a copy */
 };
 
 /* Creates it if necessary, takes the lock, opens the store, and compares this run's settings with

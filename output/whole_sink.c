@@ -39,8 +39,9 @@ struct krc_whole_files {
 
 static int start(struct krc_output *out, krc_error *error)
 {
+    const char *directory = out->bucket != NULL ? krc_scratch_directory() : out->path;
     if ((out->whole = calloc(1, sizeof *out->whole)) == NULL ||
-        (out->whole->scratch = krc_scratch_new(out->path, out->config->spool_memory_bytes)) == NULL)
+        (out->whole->scratch = krc_scratch_new(directory, out->config->spool_memory_bytes)) == NULL)
         return krc_fail_nomem(error, sizeof *out->whole);
     out->whole->direct_left = DIRECT_SINKS + out->options.jobs;
     return krc_files_start(out, error);
@@ -234,7 +235,7 @@ static struct krc_file closed_file(const struct krc_sink *sink, const struct end
 static int store(const struct krc_sink *sink, krc_error *error)
 {
     struct krc_stored_file row = krc_files_key(sink);
-    if (sink->output->options.join)
+    if (sink->output->options.join && sink->output->bucket == NULL)
         KRC_TRY(krc_store_save_files(sink->output->db, &row, error));
     for (size_t i = 0; i < sink->whole->count; i++) {
         const struct ended_file *ended = &sink->whole->ended[i];

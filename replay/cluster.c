@@ -227,6 +227,8 @@ static void commit_due(struct krc_replay_job *job, int64_t now_ms)
             continue;
         writer->taken.first_ms = 0;
         int rc = krc_writer_commit(writer, &error);
+        if (writer->journal != NULL && krc_loop_is_overdue(job->client->loop))
+            krc_loop_run(job->client->loop, 0); /* heartbeats */
         if (rc < 0) {
             krc_job_end(job, writer, rc, &error);
             return;
@@ -322,6 +324,7 @@ static void read_partitions(struct krc_replay_job *job)
             end_run(job->run, krc_job_follow_group(job, &error), &error);
         if (now_ms >= look_ms || job->count == 0) {
             krc_job_end_done(job);
+            krc_job_confirm(job, SIZE_MAX);
             bool was_late = is_late(job->run->options);
             if (was_late)
                 begin_last_partitions(job);
@@ -336,7 +339,7 @@ static void read_partitions(struct krc_replay_job *job)
         struct krc_partition_fetch *fetch = krc_fetch_first_ready(&job->client->cluster.fetching);
         if (fetch == NULL)
             wait_for_records(job, look_ms);
-        else if (!read_partition(job, fetch) &&
+        else if (!read_partition(job, fetch) && job->run->output.bucket == NULL &&
                  (job->done_count == 0 || job->run->state != KRC_RUN_GOES_ON))
             look_ms = 0;
     }
@@ -348,6 +351,7 @@ static void end_partitions(struct krc_replay_job *job)
     for (size_t i = job->count; i > 0; i--)
         krc_job_end_soon(job, job->writers[i - 1]);
     krc_job_end_done(job);
+    krc_job_confirm(job, 0);
     krc_unpacker_clear(job->unpacker);
 }
 

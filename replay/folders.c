@@ -57,7 +57,10 @@ static const struct krc_replay_partition *next_partition(struct krc_replay_run *
 void krc_replay_folders(struct krc_replay_job *job)
 {
     const struct krc_replay_partition *wanted;
-    while ((wanted = next_partition(job->run)) != NULL)
+    while ((wanted = next_partition(job->run)) != NULL) {
         replay_log(job, wanted);
+        krc_job_confirm(job, job->run->writers_per_commit);
+    }
     krc_job_end_done(job);
+    krc_job_confirm(job, 0);
 }

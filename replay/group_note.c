@@ -9,8 +9,8 @@ void krc_writer_note_group(struct krc_partition_writer *writer, const struct krc
 {
     krc_error error;
     struct krc_commit_entry entry = {.offset = point->offset, .epoch = point->epoch};
-    if (writer->client == NULL || writer->joined.is_member || !writer->run->config->group_commit ||
-        writer->cannot_note || writer->run->group_unreachable)
+    if (writer->client == NULL || writer->joined.is_member || writer->journal != NULL ||
+        !writer->run->config->group_commit || writer->cannot_note || writer->run->group_unreachable)
         return;
     writer->has_noted = true;
     int rc = krc_writer_send_commit(writer, &entry, &error);

@@ -42,7 +42,7 @@ static int end_writer(struct krc_replay_job *job, struct krc_partition_writer *w
     job->writers[writer->at]->at = writer->at;
     job->run->writers--;
     krc_writer_close(writer);
-    if (rc == KRC_E_FENCED) /* no failure: another member goes on from the committed offset */
+    if (rc == KRC_E_FENCED && job->run->options->join) /* no failure: another member goes on */
         krc_run_event(job->run, KRC_EVENT_FENCED, &writer->place, 0, 0, "%s", error->message);
     else if (rc < 0)
         krc_run_fail(job->run, rc, error);
@@ -54,8 +54,11 @@ void krc_job_end(struct krc_replay_job *job, struct krc_partition_writer *writer
                  krc_error *error)
 {
     struct krc_topic_partition place = writer->place;
-    if (end_writer(job, writer, rc, error) == KRC_E_FENCED &&
-        (rc = krc_pending_cut(job->run, &place, error)) < 0)
+    if (end_writer(job, writer, rc, error) != KRC_E_FENCED)
+        return;
+    if (job->run->output.bucket != NULL)
+        job->retake_ms = krc_loop_now_ms() + job->run->config->heartbeat_interval_ms;
+    else if ((rc = krc_pending_cut(job->run, &place, error)) < 0)
         krc_run_fail(job->run, rc, error);
 }
 
@@ -76,6 +79,8 @@ void krc_job_end_lost(struct krc_replay_job *job)
                             "the group has assigned it to another member, which writes what is "
                             "not committed here"),
                    &error);
+    if (job->run->output.bucket != NULL)
+        return;
     int rc = krc_store_each_pending(job->run->output.db, stop_at_pending, NULL, &error);
     if (rc == 0)
         rc = krc_pending_cut(job->run, NULL, &error);
@@ -109,6 +114,11 @@ bool krc_job_fills_commit(const struct krc_replay_job *job,
 void krc_job_end_soon(struct krc_replay_job *job, struct krc_partition_writer *writer)
 {
     krc_error error = {0};
+    if (writer->journal != NULL) {
+        writer->is_done = true;
+        krc_writer_commit_last(writer);
+        return;
+    }
     if (!krc_writer_shares_commits(writer)) {
         krc_job_end(job, writer, KRC_OK, &error);
         return;
@@ -144,6 +154,8 @@ struct krc_partition_writer *krc_job_add(struct krc_replay_job *job,
         .client = job->client,
         .place = *place,
         .sink = {.place = &writer->place, .worker = job->worker, .decoded = &job->decoded},
+        .confirmed.offset = -1,
+        .noted_offset = -1,
         .diverged = KRC_EVENT_NOTE};
     krc_history_init(&writer->history, &writer->place);
     job->run->writers++;

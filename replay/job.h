@@ -25,6 +25,8 @@ struct krc_replay_job {
     uint64_t seen_changes;          /* of the metadata, at its last run */
     uint64_t seen_member_changes;   /* of the group */
     int64_t opened_ms, swept_ms;    /* a cluster: when it began, and last looked for idle files */
+    int64_t note_ms;                /* a bucket: when the group may get offsets again */
+    int64_t retake_ms; /* when to begin the partitions again that it has fenced; 0: none */
 };
 
 /* krc_job_close may follow whatever happens. */
@@ -47,7 +49,7 @@ void krc_job_end(struct krc_replay_job *job, struct krc_partition_writer *writer
                  krc_error *error);
 
 /* The same without a failure, but the last commit may wait for those of other partitions: until
- * enough have gathered, or until krc_job_end_done. */
+ * enough have gathered, or until krc_job_end_done.  With a bucket, krc_job_confirm ends it. */
 void krc_job_end_soon(struct krc_replay_job *job, struct krc_partition_writer *writer);
 void krc_job_end_done(struct krc_replay_job *job);
 
@@ -81,6 +83,12 @@ int krc_replay_connect(struct krc_replay_run *run, krc_error *error) KRC_MUST_US
 
 /* Runs a job from begin to end. */
 void krc_replay_cluster(struct krc_replay_job *job);
+
+/* ---- A bucket: replay/confirmations.c -------------------------------------------------------- */
+
+/* Ends the writers whose last commit is confirmed, or that have failed, and waits until at most so
+ * many are left that are done.  Call it often; it does nothing without a bucket. */
+void krc_job_confirm(struct krc_replay_job *job, size_t waiting_max);
 
 /* ---- replay/idle_files.c --------------------------------------------------------------------- */
 

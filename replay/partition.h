@@ -10,7 +10,7 @@ struct krc_commit_entry;
 
 /* What the group says of a partition that it gave. */
 struct krc_joined {
-    bool is_member;             /* false: no group was joined */
+    bool is_member;             /* false: no group was joined, or a bucket decides */
     struct krc_start start;     /* the group's committed offset */
     struct krc_lineage lineage; /* and whose records are before it */
     int64_t owned_from;         /* where this output took it over; -1: where reading begins */
@@ -33,10 +33,14 @@ struct krc_partition_writer {
     enum krc_event_type diverged; /* TRUNCATED or RECREATED, without --new-history; else NOTE */
     int rc;        /* < 0: a write or a commit has failed, so nothing more is committed... */
     krc_error why; /* ...for this reason */
-    int64_t reported, total; /* offsets, in `progress` */
-    bool is_done;            /* it has read all, and waits for its last commit */
-    bool is_caught_up;       /* a cluster: the last item was the end of the log */
-    int64_t wrote_ms;        /* a cluster: when it began, or its output last grew */
+    int64_t reported, total;     /* offsets, in `progress` */
+    struct krc_journal *journal; /* NULL: no bucket, and the next three are unused */
+    struct krc_journal_mark confirmed;
+    int64_t noted_offset; /* that the group has; -1: none */
+    struct krc_partition_writer *next_ended;
+    bool is_done;      /* it has read all, and waits for its last commit */
+    bool is_caught_up; /* a cluster: the last item was the end of the log */
+    int64_t wrote_ms;  /* a cluster: when it began, or its output last grew */
     struct {
         int64_t first_ms, last_ms;
     } taken; /* a cluster: when the items since the last commit came; 0: there are none */
@@ -57,7 +61,7 @@ int krc_writer_commit(struct krc_partition_writer *writer, krc_error *error) KRC
 bool krc_writer_has_uncommitted(const struct krc_partition_writer *writer);
 
 /* Whether krc_writers_commit can commit it with others.  A member's commits are decided one by one,
- * and a SQLite transaction has rows of one partition. */
+ * as are those in a bucket, and a SQLite transaction has rows of one partition. */
 bool krc_writer_shares_commits(const struct krc_partition_writer *writer);
 
 /* Commits what several writers have written, with one transaction.  A failure is kept in each
@@ -66,6 +70,9 @@ bool krc_writer_shares_commits(const struct krc_partition_writer *writer);
 enum { KRC_WRITERS_PER_COMMIT = 64 };
 void krc_writers_commit(struct krc_partition_writer *const *writers, size_t count,
                         enum krc_commit_reason reason);
+
+/* The commit of krc_writer_finish, ahead of it.  A failure is kept in `rc`. */
+void krc_writer_commit_last(struct krc_partition_writer *writer);
 
 /* Commits what was read, and reports the result.  `rc` and `error` are what ended the reading;
  * returns what came of the whole. */

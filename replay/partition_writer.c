@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "base/clock.h"
-#include "replay/partition.h"
+#include "replay/bucket.h"
 #include "output/encoders/json.h"
 
 /* ---- Callbacks ----------------------------------------------------------------------------- */
@@ -61,6 +61,13 @@ static void report_result(struct krc_partition_writer *writer)
         .undecided = writer->tracker.source->ops->undecided(writer->tracker.source),
     };
     struct full_result full = {result, writer->committed_filtered};
+    if (writer->journal != NULL && writer->confirmed.offset >= 0) {
+        full.result.account = writer->confirmed.account;
+        full.filtered = writer->confirmed.filtered;
+    } else if (writer->journal != NULL) {
+        full.result.account = (struct krc_account){result.account.from, .to = result.account.from};
+        full.filtered = 0;
+    }
     if (run->options->result == NULL)
         return;
     pthread_mutex_lock(&run->mutex);
@@ -143,6 +150,8 @@ static int run_steps(struct krc_partition_writer *first, struct krc_commit *comm
     KRC_TRY(rc);
     if (first->joined.is_member)
         KRC_TRY(krc_writer_decide(first, commits->point.offset, commits->point.epoch, error));
+    if (first->journal != NULL)
+        KRC_TRY(krc_writer_send_to_bucket(first, commits, error));
     return ops->publish(&first->sink, error);
 }
 
@@ -358,13 +367,20 @@ int krc_writer_commit(struct krc_partition_writer *writer, krc_error *error)
 static bool is_cut_short(const struct krc_partition_writer *writer)
 {
     return writer->run->state != KRC_RUN_GOES_ON && !writer->run->options->follow &&
-           !writer->joined.is_member && writer->tracker.offsets.state != KRC_ENDED;
+           !writer->run->options->join && writer->tracker.offsets.state != KRC_ENDED;
 }
 
 bool krc_writer_shares_commits(const struct krc_partition_writer *writer)
 {
-    return !writer->joined.is_member && !writer->run->output.kind.sink->is_in_store &&
-           writer->rc >= 0 && krc_writer_has_uncommitted(writer) && !is_cut_short(writer);
+    return !writer->joined.is_member && writer->journal == NULL &&
+           !writer->run->output.kind.sink->is_in_store && writer->rc >= 0 &&
+           krc_writer_has_uncommitted(writer) && !is_cut_short(writer);
+}
+
+void krc_writer_commit_last(struct krc_partition_writer *writer)
+{
+    if (!is_cut_short(writer))
+        (void)!krc_writer_commit(writer, NULL);
 }
 
 static int finish(struct krc_partition_writer *writer, krc_error *error)
@@ -394,14 +410,15 @@ static bool source_failed(const struct krc_partition_writer *writer, int rc)
 }
 
 /* Loads the last commit. 1: there is one; 0: the partition is new. */
-static int load(struct krc_partition_writer *writer, struct krc_start *start, krc_error *error)
+static int load(struct krc_partition_writer *writer, bool has_moved, struct krc_start *start,
+                krc_error *error)
 {
     const struct krc_output *out = &writer->run->output;
     const struct krc_topic_partition *place = &writer->place;
     int has_offset = krc_history_load(&writer->history, out->db, krc_store_group(out->config), true,
                                       start, error);
     KRC_TRY(has_offset);
-    if (out->cluster.moved)
+    if (has_moved)
         krc_history_move(&writer->history, start);
     int has_sink = krc_sink_load(&writer->sink, out, error);
     KRC_TRY(has_sink);
@@ -411,6 +428,25 @@ static int load(struct krc_partition_writer *writer, struct krc_start *start, kr
                         "committed together: start again in a new target",
                         out->store, place->topic, (int)place->partition);
     return has_offset;
+}
+
+static int take_and_load(struct krc_partition_writer *writer, struct krc_start *start,
+                         krc_error *error)
+{
+    struct krc_replay_run *run = writer->run;
+    const struct krc_topic_partition *place = &writer->place;
+    int has_moved =
+        run->output.bucket == NULL
+            ? run->output.cluster.moved
+            : krc_run_take_journal(run, place->topic, place->partition, &writer->journal, error);
+    KRC_TRY(has_moved);
+    krc_committer_pause(&run->committer);
+    int known = load(writer, has_moved, start, error);
+    krc_committer_resume(&run->committer);
+    if (known == 1)
+        writer->confirmed = (struct krc_journal_mark){start->offset, start->epoch, start->topic_id,
+                                                      writer->history.base, writer->sink.filtered};
+    return known;
 }
 
 int krc_writer_begin(struct krc_partition_writer *writer, struct krc_source *source,
@@ -427,9 +463,7 @@ int krc_writer_begin(struct krc_partition_writer *writer, struct krc_source *sou
     source->filter.is_selected = krc_is_selected;
     krc_tracker_open(&writer->tracker, &writer->place, source, on_event, writer);
     writer->tracker.now_ms = krc_now_ms();
-    krc_committer_pause(&run->committer);
-    int known = load(writer, &start, error);
-    krc_committer_resume(&run->committer);
+    int known = take_and_load(writer, &start, error);
     KRC_TRY(known);
     int goes_on = writer->joined.is_member ? krc_writer_take_over(writer, &start, error) : known;
     KRC_TRY(goes_on);
@@ -454,9 +488,10 @@ int krc_writer_begin(struct krc_partition_writer *writer, struct krc_source *sou
  * and leaves there. */
 static bool fails_alone(const struct krc_partition_writer *writer, int rc)
 {
-    if (writer->joined.is_member)
+    if (writer->run->options->join)
         return rc == KRC_E_FENCED || rc == KRC_E_INCOMPLETE;
-    return source_failed(writer, rc) || rc == KRC_E_TRUNCATED || rc == KRC_E_RECREATED;
+    return source_failed(writer, rc) || rc == KRC_E_TRUNCATED || rc == KRC_E_RECREATED ||
+           rc == KRC_E_FENCED;
 }
 
 int krc_writer_finish(struct krc_partition_writer *writer, int rc, krc_error *error)
@@ -467,6 +502,8 @@ int krc_writer_finish(struct krc_partition_writer *writer, int rc, krc_error *er
         rc = finish(writer, error);
     else if (source_failed(writer, rc) && writer->tracker.offsets.state == KRC_FAILED)
         (void)finish(writer, NULL); /* the first failure is reported */
+    if (writer->journal != NULL && krc_writer_confirm(writer, true) && rc >= 0)
+        rc = failed_before(writer, error);
     if (rc < 0 && !fails_alone(writer, rc))
         krc_run_end(writer->run); /* the others would fail, too */
     if (writer->tracker.source != NULL && writer->tracker.offsets.position >= 0)
@@ -481,7 +518,9 @@ void krc_writer_close(struct krc_partition_writer *writer)
         writer->run->inserting = NULL;
     krc_sink_close(&writer->sink);
     krc_tracker_close(&writer->tracker);
-    if (writer->joined.is_member)
+    if (writer->journal != NULL)
+        krc_journal_release(writer->journal);
+    if (writer->run->options->join)
         krc_stats_unassign(writer->tracker.stats);
     krc_history_free(&writer->history);
 }

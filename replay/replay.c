@@ -8,6 +8,7 @@
 
 #include "base/names.h"
 #include "base/partition_map.h"
+#include "replay/bucket.h"
 #include "replay/job.h"
 #include "replay/group/pending.h"
 #include "replay/group/predecessor.h"
@@ -104,7 +105,8 @@ static int check_options(const krc_config *config, const krc_replay_options *opt
 {
     struct krc_output_kind kind = krc_output_kind_of(config, options);
     const char *objection = KRC_OPTIONAL(kind.format->objection, config, options);
-    bool has_jobs = options->jobs > 1, joins = options->join;
+    bool has_jobs = options->jobs > 1, joins = options->join,
+         is_bucket = krc_is_s3_url(options->to);
     int level = options->compression_level;
     const struct {
         bool applies;
@@ -118,9 +120,11 @@ static int check_options(const krc_config *config, const krc_replay_options *opt
          "chance"},
         {joins && (config->bootstrap_servers[0] == '\0' || config->group_id[0] == '\0'),
          "to join a group, set bootstrap.servers and group.id"},
+        {is_bucket && config->store_file[0] != '\0',
+         "a replay into a bucket keeps its offsets there: use no other store"},
         {joins && config->store_file[0] != '\0',
          "a member's output has its own offsets: use no other store"},
-        {joins && (has_jobs || options->max_records > 0 || options->new_history),
+        {joins && (has_jobs || options->max_records > 0 || (options->new_history && !is_bucket)),
          "a member of a group is one job: use neither more jobs, nor a limit of records, nor a new "
          "history"},
         {options->compression == KRC_REPLAY_LZ4 && !kind.format->compresses,
@@ -155,6 +159,9 @@ static int count_records(struct krc_replay_run *run, krc_error *error)
         const struct krc_replay_partition *p = &options->partitions[i];
         struct krc_stored row;
         int64_t filtered = 0;
+        struct krc_journal *journal;
+        if (run->output.bucket != NULL)
+            KRC_TRY(krc_run_take_journal(run, p->topic, p->partition, &journal, error));
         int rc = krc_store_load(run->output.db, group, p->topic, p->partition, &row, error);
         KRC_TRY(rc);
         if (run->output.selection != NULL)
@@ -184,13 +191,18 @@ static int open_output(struct krc_replay_run *run, krc_error *error)
 
 static int prepare(struct krc_replay_run *run, krc_error *error)
 {
+    struct krc_bucket *bucket = run->output.bucket;
     if (!run->options->join) /* a member first has to know which commits count */
         KRC_TRY(krc_output_recover(&run->output, NULL, error));
     KRC_TRY(check_partitions(run, error));
+    if (bucket != NULL)
+        KRC_TRY(run->options->recover ? krc_bucket_recover(bucket, error)
+                                      : krc_bucket_claim(bucket, run->options->partitions,
+                                                         run->options->partition_count, error));
     KRC_TRY(count_records(run, error));
     if (!run->options->recover)
         KRC_TRY(krc_decoder_use_store(run->decoder, run->output.db, error));
-    if (!run->options->join)
+    if (!run->options->join || bucket != NULL)
         return KRC_OK;
     /* now, because pending commits are compared by the topic ids of the new cluster */
     KRC_TRY(krc_committer_store_cluster(&run->committer, error));
@@ -295,6 +307,11 @@ static int run_all(struct krc_replay_run *run, krc_error *error)
     return rc;
 }
 
+static void pass_note(void *run, const struct krc_event *note)
+{
+    krc_run_report(run, note);
+}
+
 static int replay(const krc_config *config, const krc_replay_options *options, krc_error *error)
 {
     KRC_TRY(check_source(config, options, error));
@@ -307,6 +324,7 @@ static int replay(const krc_config *config, const krc_replay_options *options, k
         .config = copy, .options = options, .interrupt = config->interrupt};
     if (options->stop != NULL || config->interrupt.is_asked != NULL)
         copy->interrupt = (struct krc_interrupt){krc_run_ask, &run};
+    krc_config_set_note(copy, pass_note, &run);
     pthread_mutex_init(&run.mutex, NULL); /* finding the source reports notes */
     int rc = open_decoder(&run, error);
     if (rc >= 0)

@@ -50,7 +50,7 @@ static int64_t number_in(sqlite3_stmt *row, int column)
 }
 
 /* Scripts move and delete what `krc files` prints, so no name may lead out of the output. */
-static bool is_safe_name(const char *name)
+bool krc_is_safe_file_name(const char *name)
 {
     static const char letters[] =
         "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-=";
@@ -79,7 +79,8 @@ static int take_row(struct krc_store *store, sqlite3_stmt *row, krc_stored_file_
     if (sqlite3_errcode(store->db) == SQLITE_NOMEM)
         return krc_store_fail(store, error, "read the list of files");
     if (file.topic == NULL || krc_check_topic_name(file.topic, NULL) < 0 || file.name == NULL ||
-        !is_safe_name(file.name) || file.partition < 0 || file.first_offset < 0 || file.bytes < 0)
+        !krc_is_safe_file_name(file.name) || file.partition < 0 || file.first_offset < 0 ||
+        file.bytes < 0)
         return krc_store_fail_damaged(store, error, "invalid row in the table files");
     return each(arg, &file, error);
 }
@@ -160,6 +161,11 @@ int krc_store_find_file(struct krc_store *store, const struct krc_stored_file *k
 int krc_store_create_files(struct krc_store *store, krc_error *error)
 {
     return krc_store_execute(store, tables, "create the tables", error);
+}
+
+int krc_store_forget_files(struct krc_store *store, krc_error *error)
+{
+    return krc_store_execute(store, "DELETE FROM files", "use the list of files", error);
 }
 
 static int change(struct krc_store *store, const char *sql, sqlite3_stmt **kept,

@@ -25,6 +25,9 @@ struct krc_stored_file {
  * the call. */
 typedef int krc_stored_file_fn(void *arg, const struct krc_stored_file *file, krc_error *error);
 
+/* Whether it stays inside the output. */
+bool krc_is_safe_file_name(const char *name);
+
 int krc_store_has_files(struct krc_store *store, krc_error *error) KRC_MUST_USE; /* 1 or 0 */
 
 /* Sorted by their keys, and without the effects of pending commits. */
@@ -43,6 +46,7 @@ int krc_store_find_file(struct krc_store *store, const struct krc_stored_file *k
 /* ---- Inside a transaction -------------------------------------------------------------------- */
 
 int krc_store_create_files(struct krc_store *store, krc_error *error) KRC_MUST_USE;
+int krc_store_forget_files(struct krc_store *store, krc_error *error) KRC_MUST_USE;
 
 /* Adds a file, or `records` more records to it. */
 int krc_store_put_file(struct krc_store *store, const struct krc_stored_file *file,

@@ -17,6 +17,10 @@
 extern const char krc_store_schema[], krc_store_schema_2[], krc_store_sink_schema[],
     krc_store_version_schema[];
 
+/* Creates them, unless they exist. */
+struct krc_store;
+int krc_store_make_tables(struct krc_store *store, krc_error *error) KRC_MUST_USE;
+
 /* Prepared at first use, then kept. */
 enum krc_statement {
     KRC_LOAD_OFFSET,

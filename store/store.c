@@ -20,7 +20,7 @@ enum { BUSY_MS = 10000, BUSY_AT_END_MS = 1000, BUSY_LOOK_MS = 20 };
 /* ---- Creating a store ----------------------------------------------------------------------- */
 
 /* Another process may have created the tables in the meantime. */
-static int make_tables(struct krc_store *store, krc_error *error)
+int krc_store_make_tables(struct krc_store *store, krc_error *error)
 {
     sqlite3_int64 version;
     char numbers[80];
@@ -77,7 +77,7 @@ static int sync_folder(struct krc_store *store, krc_error *error)
  */
 static int make(struct krc_store *store, krc_error *error)
 {
-    KRC_TRY(make_tables(store, error));
+    KRC_TRY(krc_store_make_tables(store, error));
     KRC_TRY(switch_to_wal(store, error));
     return sync_folder(store, error);
 }

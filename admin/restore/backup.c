@@ -132,10 +132,20 @@ int krc_backup_open(struct krc_backup *b, const char *const *paths, size_t count
     return rc;
 }
 
+const char *krc_backup_local_path(const struct krc_backup *b, const char *path)
+{
+    for (const struct krc_backup_copy *copy = b->copies; copy != NULL; copy = copy->next)
+        if (strcmp(copy->url, path) == 0)
+            return copy->download.directory;
+    return path;
+}
+
 void krc_backup_close(struct krc_backup *b)
 {
     if (b->state != NULL)
         b->ops->close(b);
+    for (struct krc_backup_copy *copy = b->copies; copy != NULL; copy = copy->next)
+        krc_download_close(&copy->download);
     krc_codecs_free(b->codecs);
     krc_arena_free(&b->arena);
     free(b->parts);

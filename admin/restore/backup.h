@@ -11,6 +11,7 @@
 #include "base/arena.h"
 #include "base/partition_map.h"
 #include "consumer/config/config.h"
+#include "output/s3/download.h"
 #include "txnfilter/batch_filter.h"
 
 struct krc_backup_part {
@@ -34,6 +35,13 @@ struct krc_backup_range {
     bool ends_at_high_watermark;
 };
 
+/* A backup in a bucket is read from a temporary copy. */
+struct krc_backup_copy {
+    const char *url;
+    struct krc_download download;
+    struct krc_backup_copy *next;
+};
+
 struct krc_backup {
     /* set before krc_backup_open: */
     const struct krc_backup_ops *ops;
@@ -50,6 +58,7 @@ struct krc_backup {
     bool is_surveyed;
     struct krc_codecs *codecs;
     struct krc_arena arena;
+    struct krc_backup_copy *copies; /* in the arena */
     void *state;
 };
 
@@ -84,6 +93,9 @@ struct krc_backup_ops {
 int krc_backup_open(struct krc_backup *backup, const char *const *paths, size_t count,
                     krc_error *error) KRC_MUST_USE;
 void krc_backup_close(struct krc_backup *backup);
+
+/* The directory of that copy, or else the path itself.  Only while the plan is made. */
+const char *krc_backup_local_path(const struct krc_backup *backup, const char *path);
 
 /* For `open`: finds or adds a partition, which stays in place until the next one is added. */
 int krc_backup_part(struct krc_backup *backup, const char *topic, int32_t partition,

@@ -200,6 +200,8 @@ static int add_path(struct inputs *all, const char *path, krc_error *error)
     const struct krc_replayed_file file = {path, INT64_MAX,
                                            krc_option_number(b->options, KRC_OPTION_BASE64)};
     struct stat status;
+    if (krc_is_s3_url(path))
+        return krc_replay_dir_read(b, path, "jsonl", add_file, all, error);
     int rc = strcmp(path, "-") == 0 ? 0 : krc_path_status(path, &status, error);
     if (rc <= 0)
         return rc < 0 ? rc : spool_file(all, &file, error);

@@ -6,7 +6,9 @@
 #include <limits.h>
 #include <stdio.h>
 
+#include "admin/restore/saved.h"
 #include "output/archive.h"
+#include "output/bucket/bucket.h"
 
 struct replay_dir {
     struct krc_backup *backup;
@@ -85,6 +87,12 @@ static int add_partition(void *arg, const char *group, const char *topic, int32_
         missing, topic, (int)partition);
 }
 
+static bool is_in_range(const struct krc_backup_range *range, const struct krc_stored_file *row)
+{
+    return (range->until < 0 || row->first_offset < range->until) &&
+           (row->last_offset < 0 || row->last_offset >= range->from);
+}
+
 /* 1: the file is to be read. */
 static int check_file(const struct replay_dir *d, const struct krc_archived_file *file)
 {
@@ -94,12 +102,10 @@ static int check_file(const struct replay_dir *d, const struct krc_archived_file
         [KRC_ARCHIVED_SHORT] = "is truncated",
     };
     const struct krc_stored_file *row = &file->row;
-    const struct krc_backup_range *range = &d->backup->range;
     struct krc_backup_part *part;
     KRC_TRY(krc_backup_part(d->backup, row->topic, row->partition, &part, d->error));
     part->is_vouched_for = d->is_committed && d->archive.is_listed;
-    if (!part->is_selected || (range->until >= 0 && row->first_offset >= range->until) ||
-        (row->last_offset >= 0 && row->last_offset < range->from))
+    if (!part->is_selected || !is_in_range(&d->backup->range, row))
         return 0;
     bool is_other_log = row->history > 1 && strcmp(row->name, d->inside) != 0;
     const char *fault = is_other_log ? "is left out: it belongs to a later history of the partition"
@@ -109,6 +115,69 @@ static int check_file(const struct replay_dir *d, const struct krc_archived_file
                                    d->error, "%s %s", file->path, fault));
     return !is_other_log &&
            (file->state == KRC_ARCHIVED_PRESENT || file->state == KRC_ARCHIVED_SHORT);
+}
+
+/* ---- In a bucket ----------------------------------------------------------------------------- */
+
+static int add_beside_segments(struct krc_download *to, struct krc_s3_listing *saved,
+                               krc_error *error)
+{
+    KRC_TRY(krc_s3_run(saved->s3, krc_s3_list, saved, error));
+    for (size_t i = 0; i < saved->count; i++)
+        if (krc_is_safe_file_name(saved->entries[i].name))
+            KRC_TRY(krc_download_add(to, saved->entries[i].name, KRC_DOWNLOAD_WHOLE, error));
+    KRC_TRY(krc_download_add(to, "cleaner-offset-checkpoint", KRC_DOWNLOAD_WHOLE, error));
+    return krc_download_add(to, "log-start-offset-checkpoint", KRC_DOWNLOAD_WHOLE, error);
+}
+
+/* A log needs all its segments, because a later one may have a marker. */
+static int add_selected(const struct replay_dir *d, struct krc_download *to, bool is_log)
+{
+    struct krc_backup_part *part;
+    for (size_t i = 0; i < d->archive.count; i++) {
+        const struct krc_archived_file *file = &d->archive.files[i];
+        int64_t bytes = file->state == KRC_ARCHIVED_PRESENT ? file->row.bytes : KRC_DOWNLOAD_WHOLE;
+        bool exists = file->state == KRC_ARCHIVED_PRESENT || file->state == KRC_ARCHIVED_SHORT;
+        KRC_TRY(krc_backup_part(d->backup, file->row.topic, file->row.partition, &part, d->error));
+        if (exists && part->is_selected && file->row.history == 1 &&
+            (is_log || is_in_range(&d->backup->range, &file->row)))
+            KRC_TRY(krc_download_add(to, file->row.name, bytes, d->error));
+    }
+    return KRC_OK;
+}
+
+static int download(const struct replay_dir *d, bool is_log)
+{
+    struct krc_s3_listing saved = {&d->archive.bucket->s3, KRC_S3_OBJECTS,
+                                   .below = KRC_SAVED_DIRECTORY "/"};
+    struct krc_backup_copy *copy = krc_arena_take(&d->backup->arena, sizeof *copy);
+    if (copy == NULL)
+        return krc_fail_nomem(d->error, sizeof *copy);
+    *copy = (struct krc_backup_copy){d->path, .next = d->backup->copies};
+    d->backup->copies = copy;
+    KRC_TRY(krc_download_open(&copy->download, d->error));
+    KRC_TRY(add_selected(d, &copy->download, is_log));
+    int rc = is_log ? add_beside_segments(&copy->download, &saved, d->error) : KRC_OK;
+    if (rc >= 0)
+        rc = krc_download_run(&copy->download, saved.s3, d->error);
+    krc_s3_listing_free(&saved);
+    return rc;
+}
+
+/* ---- All files ------------------------------------------------------------------------------- */
+
+static int hand_over(const struct replay_dir *d, const struct krc_archived_file *file,
+                     krc_replayed_file_fn *each, void *arg)
+{
+    char copy[PATH_MAX];
+    struct krc_replayed_file local = {
+        file->path, file->row.is_finished ? INT64_MAX : file->row.bytes, d->is_base64};
+    if (d->archive.bucket != NULL) {
+        snprintf(copy, sizeof copy, "%s/%s", krc_backup_local_path(d->backup, d->path),
+                 file->row.name);
+        local.path = copy;
+    }
+    return each(arg, &local, d->error);
 }
 
 static int read_archive(struct replay_dir *d, const char *format, krc_replayed_file_fn *each,
@@ -121,6 +190,8 @@ static int read_archive(struct replay_dir *d, const char *format, krc_replayed_f
     if (!is_ours)
         return 0;
     KRC_TRY(check_settings(d, format));
+    if (a->bucket != NULL)
+        KRC_TRY(download(d, strcmp(format, "segment") == 0));
     if (d->inside[0] == '\0')
         KRC_TRY(krc_store_each(a->store, NULL, add_partition, d, d->error));
     for (size_t i = 0; i < a->count; i++) {
@@ -128,11 +199,7 @@ static int read_archive(struct replay_dir *d, const char *format, krc_replayed_f
         int is_read = is_meant(d, file->row.name) ? check_file(d, file) : 0;
         KRC_TRY(is_read);
         if (is_read)
-            KRC_TRY(each(
-                arg,
-                &(struct krc_replayed_file){
-                    file->path, file->row.is_finished ? INT64_MAX : file->row.bytes, d->is_base64},
-                d->error));
+            KRC_TRY(hand_over(d, file, each, arg));
     }
     return 1;
 }
@@ -149,12 +216,24 @@ static int try_directory(struct replay_dir *d, const char *directory, const char
     return rc;
 }
 
+static int read_bucket(struct replay_dir *d, const char *format, krc_replayed_file_fn *each,
+                       void *arg)
+{
+    int rc = krc_archive_open_bucket(&d->archive, d->path, d->backup->config, d->error);
+    if (rc >= 0)
+        rc = read_archive(d, format, each, arg);
+    krc_archive_close(&d->archive);
+    return rc;
+}
+
 int krc_replay_dir_read(struct krc_backup *backup, const char *path, const char *format,
                         krc_replayed_file_fn *each, void *arg, krc_error *error)
 {
     enum { DEPTH_MAX = 4 }; /* TOPIC/dt=.../hour=.../FILE */
     char whole[PATH_MAX], above[PATH_MAX];
     struct replay_dir d = {backup, .path = path, .inside = "", .error = error};
+    if (krc_is_s3_url(path))
+        return read_bucket(&d, format, each, arg);
     int rc = try_directory(&d, path, format, each, arg);
     if (rc != 0 || realpath(path, whole) == NULL) /* a pipe; or its reader will say what is wrong */
         return rc;

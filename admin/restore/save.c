@@ -13,10 +13,12 @@
 #include "admin/options.h"
 #include "admin/restore/saved.h"
 #include "consumer/private.h"
+#include "output/s3/objects.h"
 
 struct saving {
     krc_admin *admin;
     const char *directory;
+    struct krc_s3 *s3; /* NULL: the directory is a local one */
     krc *logs;
     krc_committed_list *offsets; /* of all topics */
     int omissions;
@@ -56,6 +58,25 @@ static int replace_file(const struct saving *s, const char *topic,
                                         : krc_fail_errno(s->error, "cannot replace %s", path);
 }
 
+static int replace_object(const struct saving *s, const char *topic,
+                          const struct krc_saved_topic *saved)
+{
+    char name[KRC_S3_KEY_SIZE], *text = NULL;
+    size_t len = 0;
+    FILE *out = open_memstream(&text, &len);
+    if (out == NULL)
+        return krc_fail_nomem(s->error, BUFSIZ);
+    snprintf(name, sizeof name, KRC_SAVED_NAME, topic);
+    krc_saved_topic_write(saved, out);
+    bool has_failed = ferror(out);
+    int rc = fclose(out) != 0 || has_failed || text == NULL
+                 ? krc_fail_nomem(s->error, len)
+                 : krc_s3_put_and_wait(s->s3, name, (struct krc_bytes){(uint8_t *)text, len},
+                                       KRC_S3_ALWAYS, s->error);
+    free(text);
+    return rc;
+}
+
 static int describe(struct saving *s, const char *topic, struct krc_saved_topic *saved,
                     struct krc_arena *arena)
 {
@@ -86,7 +107,7 @@ static int save_topic(struct saving *s, const char *topic)
     struct krc_arena arena = {0};
     int rc = describe(s, topic, &saved, &arena);
     if (rc >= 0)
-        rc = replace_file(s, topic, &saved);
+        rc = s->s3 != NULL ? replace_object(s, topic, &saved) : replace_file(s, topic, &saved);
     krc_saved_topic_free(&saved);
     krc_arena_free(&arena);
     return rc;
@@ -109,25 +130,54 @@ static int fetch_groups(struct saving *s)
     return rc;
 }
 
-/* The replay's own lock has ended by now.  A file system without locks is no reason to fail. */
-static int save_topics(struct saving *s, const char *path, const krc_committed_list *selection)
+static int save_topics(struct saving *s, const krc_committed_list *selection)
 {
     const struct krc_committed *row;
+    for (size_t i = 0; (row = krc_committed_at(selection, i)) != NULL; i++)
+        if (i == 0 || strcmp(krc_committed_at(selection, i - 1)->topic, row->topic) != 0)
+            KRC_TRY(save_topic(s, row->topic));
+    return KRC_OK;
+}
+
+/* The replay's own lock has ended by now.  A file system without locks is no reason to fail. */
+static int lock_and_save(struct saving *s, const char *path, const krc_committed_list *selection)
+{
     int rc = KRC_OK, lock = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (lock < 0)
         return krc_fail_errno(s->error, "cannot open %s", path);
     if (flock(lock, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)
         rc = krc_fail(s->error, KRC_E_BUSY, "another process is writing to %s", path);
-    for (size_t i = 0; rc >= 0 && (row = krc_committed_at(selection, i)) != NULL; i++)
-        if (i == 0 || strcmp(krc_committed_at(selection, i - 1)->topic, row->topic) != 0)
-            rc = save_topic(s, row->topic);
+    else
+        rc = save_topics(s, selection);
     close(lock);
     return rc < 0 ? rc : sync_directory(path, s->error);
 }
 
-static int save(struct saving *s, const krc_committed_list *selection)
+static int save_on_disk(struct saving *s, const krc_committed_list *selection)
 {
     char path[PATH_MAX];
+    snprintf(path, sizeof path, "%s/" KRC_SAVED_DIRECTORY, s->directory);
+    if (mkdir(path, 0777) != 0 && errno != EEXIST)
+        return krc_fail_errno(s->error, "cannot create %s", path);
+    KRC_TRY(lock_and_save(s, path, selection));
+    return sync_directory(s->directory, s->error);
+}
+
+static int save_in_bucket(struct saving *s, const krc_committed_list *selection)
+{
+    struct krc_s3 s3;
+    s->s3 = &s3;
+    int rc =
+        krc_s3_open(&s3, &(struct krc_s3_owner){s->admin->config, .url = s->directory}, s->error);
+    if (rc >= 0)
+        rc = save_topics(s, selection);
+    krc_s3_close(&s3);
+    s->s3 = NULL;
+    return rc;
+}
+
+static int save(struct saving *s, const krc_committed_list *selection)
+{
     if (s->admin->store != NULL || !krc_admin_has_cluster(s->admin))
         return krc_fail(
             s->error, KRC_E_STATE,
@@ -138,11 +188,8 @@ static int save(struct saving *s, const krc_committed_list *selection)
     KRC_TRY(fetch_groups(s));
     KRC_TRY(krc_admin_logs(s->admin, s->admin->isolation, krc_refresh_named_topics, selection,
                            &s->logs, s->error));
-    snprintf(path, sizeof path, "%s/" KRC_SAVED_DIRECTORY, s->directory);
-    if (mkdir(path, 0777) != 0 && errno != EEXIST)
-        return krc_fail_errno(s->error, "cannot create %s", path);
-    KRC_TRY(save_topics(s, path, selection));
-    KRC_TRY(sync_directory(s->directory, s->error));
+    KRC_TRY(krc_is_s3_url(s->directory) ? save_in_bucket(s, selection)
+                                        : save_on_disk(s, selection));
     return s->omissions;
 }
 

@@ -90,9 +90,14 @@ static int open_segments(struct krc_backup *b, const char *const *paths, size_t 
         return krc_fail_nomem(error, sizeof *s);
     KRC_TRY(krc_config_set(s->trusting, "isolation.level", "read_uncommitted", error));
     KRC_TRY(krc_config_set(s->trusting, "log.gaps", "compacted", error));
-    for (size_t i = 0; i < count; i++)
+    const char **local = krc_arena_take(&b->arena, count * sizeof *local);
+    if (local == NULL)
+        return krc_fail_nomem(error, count * sizeof *local);
+    for (size_t i = 0; i < count; i++) {
         KRC_TRY(krc_replay_dir_read(b, paths[i], "segment", count_file, &files, error));
-    int rc = krc_log_places_find(&s->places, paths, count, b->config->format_07,
+        local[i] = krc_backup_local_path(b, paths[i]);
+    }
+    int rc = krc_log_places_find(&s->places, local, count, b->config->format_07,
                                  &b->config->interrupt, error);
     if (rc < 0) /* a replay of empty partitions has no log */
         return rc == KRC_E_NOT_FOUND && count == 1 && b->count > 0 && files == 0 ? KRC_OK : rc;
@@ -133,7 +138,7 @@ static int load(struct krc_backup *b, const char *name, struct krc_buffer *text,
     const char *const *paths = krc_option_values(b->options, KRC_OPTION_LOG_DIR, &count);
     int rc = 0;
     for (size_t i = 0; rc == 0 && i < count; i++)
-        rc = load_from(paths[i], name, text, error);
+        rc = load_from(krc_backup_local_path(b, paths[i]), name, text, error);
     return rc;
 }
 

@@ -58,6 +58,7 @@ struct krc_config {
     int64_t rotate_interval_ms, rotate_idle_ms; /* 0: none */
     int64_t partition_by;                       /* enum krc_partition_by */
     int64_t spool_memory_bytes;
+    int64_t s3_addressing, s3_connections, s3_missing_files;
 
     /* fetching */
     int64_t fetch_max_wait_ms, fetch_min_bytes, fetch_max_bytes, partition_max_bytes;
@@ -83,6 +84,7 @@ struct krc_config {
     int64_t send_buffer_bytes, receive_buffer_bytes; /* -1: the system's choice */
 
     /* TLS and SASL; krc_security_of reads their other properties */
+    int64_t signs_tokens;   /* sasl.oauthbearer.aws.msk.iam */
     int64_t sasl_mechanism; /* enum krc_sasl_mechanism */
     int64_t login_connect_ms, login_read_ms, login_backoff_ms, login_backoff_max_ms;
     struct krc_renewal login_refresh, ticket_renewal;

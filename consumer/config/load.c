@@ -10,6 +10,7 @@
 #include "consumer/config/aliases.h"
 #include "consumer/config/config.h"
 #include "consumer/config/for_command.h"
+#include "kafka/security/iam.h"
 
 struct listener {
     krc_ignored_fn *ignored;
@@ -63,7 +64,7 @@ static int set_line(krc_config *config, const char *name, const char *value,
 {
     if (strncmp(name, "config.providers", strlen("config.providers")) == 0)
         return KRC_OK; /* they are resolved without it */
-    if (matters(name, value))
+    if (matters(name, value) || krc_names_iam_handler(name, value))
         return set_value(config, name, value, listener, error);
     bool is_plain = *name != '\0' && name[strspn(name, KRC_PROPERTY_LETTERS)] == '\0';
     if (listener->follows_secret && (!is_plain || (*value == '\0' && strchr(name, '.') == NULL)))

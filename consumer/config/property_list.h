@@ -221,6 +221,21 @@ enum {
     P_MS("rotate.interval.ms", "0", rotate_interval_ms, 0, INT64_MAX, \
         "a replay begins a new file when the time of the batches enters a later period of this " \
         "length since 1970 (--rotate 15m); 0: never"), \
+    P_CHOICE("s3.addressing.style", "auto, path, virtual", "auto", krc_value_choice, s3_addressing, \
+        "auto path virtual", \
+        "whether the bucket's name is in the path or in the host name; auto: as the AWS profile " \
+        "says, else virtual for AWS and path for other servers"), \
+    P_NUMBER("s3.connections", "1 to 256", "32", krc_value_number, s3_connections, 1, 256, \
+        "how many requests to a bucket may run at once"), \
+    P_CHOICE("s3.missing.files", "fail, reread, skip", "fail", krc_value_choice, s3_missing_files, \
+        "fail reread skip", \
+        "what to do if a committed upload is gone before krc has recorded it as published"), \
+    P_KEPT("s3.sse", "AES256, aws:kms, aws:kms:dsse", "", \
+        "server-side encryption of all objects; empty: the bucket's default"), \
+    P_KEPT("s3.sse.kms.key.id", "text", "", \
+        "the KMS key for that; implies aws:kms"), \
+    P_KEPT("s3.storage.class", "text", "", \
+        "storage class of the files of records, such as STANDARD_IA; _krc/ keeps the default"), \
     P_SECRET("sasl.jaas.config", "CLASS required NAME=\"VALUE\"...;", \
         "credentials in the syntax of Kafka's clients: PlainLoginModule or ScramLoginModule " \
         "with username and password (and tokenauth), OAuthBearerLoginModule with " \
@@ -258,10 +273,13 @@ enum {
         "longest wait before a token is requested again"), \
     P_MS("sasl.login.retry.backoff.ms", "100", login_backoff_ms, 0, INT64_MAX, \
         "first wait before a token is requested again; doubles with each failure"), \
-    P_CHOICE("sasl.mechanism", KRC_SASL_NAMES(", "), "", krc_value_mechanism, sasl_mechanism, " " \
+    P_CHOICE("sasl.mechanism", KRC_SASL_NAMES(", "), "", krc_value_choice, sasl_mechanism, " " \
         KRC_SASL_NAMES(" "), \
         "SASL mechanism; required with SASL, except that sasl.kerberos.* or Krb5LoginModule " \
         "implies GSSAPI"), \
+    P_FLAG("sasl.oauthbearer.aws.msk.iam", "false", signs_tokens, \
+        "true: sign tokens for Amazon MSK with AWS credentials; naming AWS's class in " \
+        "sasl.login.callback.handler.class does the same (krc only)"), \
     P_KEPT("sasl.oauthbearer.client.credentials.client.id", "text", "", \
         "client id for sasl.oauthbearer.token.endpoint.url; overrides clientId in " \
         "sasl.jaas.config"), \

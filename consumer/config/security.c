@@ -228,6 +228,8 @@ static const struct module {
     [KRC_SASL_GSSAPI] = {KRC_KERBEROS_MODULE,
                          "useKeyTab, keyTab, principal, useTicketCache, ticketCache, serviceName",
                          NULL},
+    [KRC_SASL_AWS_MSK_IAM] = {KRC_IAM_PACKAGE "IAMLoginModule",
+                              "awsProfileName, awsRole*, awsStsRegion", NULL},
 };
 
 /* The first five are read by kerberos_settings.c.  The others concern Java's own state, or ask for
@@ -270,7 +272,8 @@ static int take_options(struct krc_security *security, const struct krc_jaas *ja
             rc = krc_secret_resolve(&security->secrets, "sasl.jaas.config", value, &value, error);
         if (rc < 0)
             break;
-        rc = security->sasl_settings.mechanism == KRC_SASL_OAUTHBEARER
+        rc = security->iam != NULL ? krc_linked_iam->take_option(security->iam, name, value)
+             : security->sasl_settings.mechanism == KRC_SASL_OAUTHBEARER
                  ? take_bearer_option(security, &extensions, name, value, error)
              : security->sasl_settings.mechanism == KRC_SASL_GSSAPI
                  ? take_kerberos_option(name)
@@ -300,7 +303,8 @@ static int take_jaas(struct krc_security *security, const char *text, struct krc
         return krc_fail(error, KRC_E_INVALID,
                         "sasl.jaas.config: sasl.mechanism %s needs the login module %s",
                         krc_sasl_name(mechanism), modules[mechanism].name);
-    return take_options(security, jaas, &modules[mechanism], error);
+    return take_options(security, jaas,
+                        &modules[security->iam != NULL ? KRC_SASL_AWS_MSK_IAM : mechanism], error);
 }
 
 int krc_security_inherit(struct krc_security *security, const krc_config *config, krc_error *error)
@@ -312,6 +316,20 @@ int krc_security_inherit(struct krc_security *security, const krc_config *config
     if (is_set(jaas))
         KRC_TRY(take_jaas(security, jaas, &parsed, error));
     return take_token_properties(security, config, error);
+}
+
+/* A file that also serves Java's client may name AWS's class beside a source of tokens for krc. */
+static int choose_iam(struct krc_security *security, const krc_config *config, krc_error *error)
+{
+    bool is_bearer = config->sasl_mechanism == KRC_SASL_OAUTHBEARER && config->signs_tokens &&
+                     krc_config_given(config, "sasl.oauthbearer.token.") == NULL;
+    if (!is_bearer && config->sasl_mechanism != KRC_SASL_AWS_MSK_IAM)
+        return KRC_OK;
+    if (krc_linked_iam == NULL)
+        return krc_fail(error, KRC_E_UNSUPPORTED,
+                        "this program was linked without MSK IAM: call krc_use_aws()");
+    security->iam = krc_linked_iam->create(is_bearer);
+    return security->iam != NULL ? KRC_OK : krc_fail_nomem(error, 1);
 }
 
 static int take_sasl(struct krc_security *security, const krc_config *config, krc_error *error)
@@ -337,8 +355,11 @@ static int take_sasl(struct krc_security *security, const krc_config *config, kr
         return krc_fail(error, KRC_E_INVALID,
                         "sasl.jaas.config and sasl.username or sasl.password are both set: use "
                         "one of them");
+    KRC_TRY(choose_iam(security, config, error));
     if (is_set(jaas))
         KRC_TRY(take_jaas(security, jaas, &parsed, error));
+    if (security->iam != NULL)
+        return krc_digest_load(error);
     if (sasl->mechanism == KRC_SASL_GSSAPI)
         return krc_kerberos_settings_of(&security->kerberos, config, &parsed, error);
     return modules[sasl->mechanism].complete(security, config, error);
@@ -381,6 +402,8 @@ int krc_security_of(struct krc_security *security, const krc_config *config, krc
 
 void krc_security_free(struct krc_security *security)
 {
+    if (security->iam != NULL)
+        krc_linked_iam->destroy(security->iam);
     krc_secrets_free(&security->secrets);
     krc_config_free(security->token_tls);
     *security = (struct krc_security){0};

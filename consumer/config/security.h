@@ -5,6 +5,7 @@
 #define KRC_CONSUMER_CONFIG_SECURITY_H
 
 #include "consumer/config/secrets.h"
+#include "kafka/security/iam.h"
 #include "kafka/security/kerberos.h"
 #include "kafka/security/sasl.h"
 #include "kafka/security/tls.h"
@@ -17,6 +18,7 @@ struct krc_security {
     struct krc_token_source token_source; /* OAUTHBEARER */
     krc_config *token_tls;                /* ssl.* for its server; NULL: none is set */
     struct krc_kerberos_settings kerberos;
+    struct krc_iam *iam; /* NULL: not Amazon MSK's IAM */
     struct krc_secrets secrets;
 };
 

@@ -8,6 +8,7 @@
 #include "consumer/config/aliases.h"
 #include "consumer/config/for_command.h"
 #include "consumer/config/properties.h"
+#include "kafka/security/iam.h"
 #include "kafka/security/token_cache.h"
 
 static void free_text(char *text)
@@ -49,6 +50,8 @@ static bool is_same_value(const struct krc_property_row *row, const char *a, con
 
 static int set_by_name(krc_config *config, const char *name, const char *value, krc_error *error)
 {
+    if (krc_names_iam_handler(name, value))
+        return set_by_name(config, "sasl.oauthbearer.aws.msk.iam", "true", error);
     size_t i = krc_property_find(name);
     if (i == krc_property_count)
         return krc_refuse_name(name, error);

@@ -122,20 +122,6 @@ int krc_value_choice(krc_config *config, const struct krc_property_row *row, con
     return refuse(row, value, error);
 }
 
-int krc_value_mechanism(krc_config *config, const struct krc_property_row *row, const char *value,
-                        krc_error *error)
-{
-    static const char *const others[][2] = {
-        {"AWS_MSK_IAM", "it needs AWS credentials; MSK also offers SCRAM-SHA-512"},
-    };
-    for (size_t i = 0; i < sizeof others / sizeof *others; i++)
-        if (strcasecmp(value, others[i][0]) == 0)
-            return krc_fail(error, KRC_E_UNSUPPORTED,
-                            "%s \"%s\" is not supported: %s; use one of: %s", row->name, value,
-                            others[i][1], krc_row_text(row, KRC_ROW_TYPE));
-    return krc_value_choice(config, row, value, error);
-}
-
 static bool has_word(const char *list, const char *word)
 {
     static const char between[] = ", \t";

@@ -33,7 +33,7 @@ const char *krc_row_text(const struct krc_property_row *row, enum krc_row_text w
 
 krc_value_fn krc_value_text;                 /* into a char * */
 krc_value_fn krc_value_number, krc_value_ms; /* into an int64_t, as the choices are */
-krc_value_fn krc_value_choice, krc_value_mechanism;
+krc_value_fn krc_value_choice;
 
 krc_value_fn krc_value_seconds, krc_value_fraction; /* as milliseconds; as thousandths */
 

@@ -20,7 +20,8 @@ struct krc_login {
     struct krc_cluster *cluster;
     struct krc_token_source tokens;
     struct krc_kerberos *kerberos; /* NULL: it gets tokens */
-    uint64_t refused;              /* the id of Kerberos tickets; 0: none */
+    struct krc_iam *iam;           /* NULL: it does not sign them itself */
+    uint64_t refused;              /* the id of Kerberos tickets or AWS keys; 0: none */
     enum state state;
     struct krc_conn *conn; /* FOR_CONNECTION; NULL once it has closed */
     atomic_bool is_cancelled;
@@ -50,6 +51,7 @@ int krc_login_new(struct krc_login **out, const struct krc_security *security,
     login->cluster = cluster;
     login->tokens = security->token_source;
     login->tokens.interrupt = (struct krc_interrupt){is_cancelled, login};
+    login->iam = security->iam;
     login->renew_ms = INT64_MAX;
     if (security->sasl_settings.mechanism != KRC_SASL_GSSAPI)
         return KRC_OK;
@@ -87,9 +89,14 @@ bool krc_login_begin(struct krc_login *login)
 
 void krc_login_run(struct krc_login *login)
 {
-    if (login->kerberos != NULL)
-        login->rc = krc_kerberos_get(login->kerberos, login->state == RENEWING ? NULL : login->host,
-                                     login->to_forget, &login->credential, &login->error);
+    const char *host = login->state == RENEWING ? NULL : login->host;
+    if (login->iam != NULL)
+        login->rc =
+            krc_linked_iam->get(login->iam, host, login->to_forget, &login->tokens.interrupt,
+                                &login->credential, &login->error);
+    else if (login->kerberos != NULL)
+        login->rc = krc_kerberos_get(login->kerberos, host, login->to_forget, &login->credential,
+                                     &login->error);
     else
         login->rc = krc_token_cache_get(&login->tokens, &login->credential, &login->error);
 }
@@ -104,7 +111,7 @@ void krc_login_cancel(struct krc_login *login, const struct krc_conn *conn)
 
 void krc_login_refused(struct krc_login *login, uint64_t id)
 {
-    if (login->kerberos != NULL)
+    if (login->kerberos != NULL || login->iam != NULL)
         login->refused = id;
     else
         krc_token_cache_forget(login->tokens.cache, id);
@@ -135,6 +142,8 @@ static void warn_once(struct krc_login *login)
 
 static bool may_pass(const struct krc_login *login, const struct krc_conn *conn)
 {
+    if (login->iam != NULL)
+        return login->rc == KRC_E_TIMEOUT || login->rc == KRC_E_NOMEM;
     if (login->kerberos != NULL)
         return login->rc != KRC_E_REFUSED;
     return login->rc == KRC_E_NOMEM || krc_token_is_retriable(&login->tokens, login->rc) ||

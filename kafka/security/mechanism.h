@@ -15,7 +15,7 @@
 struct krc_sasl_login {
     const struct krc_sasl_settings *settings;
     const char *host;            /* the broker's, as it is advertised: Kerberos and AWS sign it */
-    const char *token;           /* OAUTHBEARER; else NULL */
+    const char *token;           /* OAUTHBEARER, AWS_MSK_IAM; else NULL */
     struct krc_gssapi **context; /* GSSAPI has this instead; `begin` takes it, and leaves NULL */
 };
 

@@ -1,9 +1,10 @@
 /*
- * The table of mechanisms, PLAIN, and the link to GSSAPI.
+ * The table of mechanisms, PLAIN, and the links to GSSAPI and AWS_MSK_IAM.
  */
 #include "kafka/security/sasl.h"
 
 #include "base/system.h"
+#include "kafka/security/iam.h"
 #include "kafka/security/kerberos.h"
 
 struct krc_sasl {
@@ -57,6 +58,18 @@ static const struct krc_sasl_ops gssapi_ops = {.needs_token = true,
                                                .step = step_gssapi,
                                                .end = end_gssapi};
 
+const struct krc_iam_ops *krc_linked_iam;
+
+static int begin_iam(void *state, const struct krc_sasl_login *login, struct krc_buffer *out,
+                     krc_error *error)
+{
+    (void)state;
+    KRC_TRY(krc_buffer_append(out, login->token, strlen(login->token), error));
+    return 1;
+}
+
+static const struct krc_sasl_ops iam_ops = {.needs_token = true, .begin = begin_iam};
+
 static const struct {
     const char *name;
     const struct krc_sasl_ops *ops;
@@ -66,6 +79,7 @@ static const struct {
     [KRC_SASL_SCRAM_SHA_512] = {"SCRAM-SHA-512", &krc_scram_ops},
     [KRC_SASL_OAUTHBEARER] = {"OAUTHBEARER", &krc_oauthbearer_ops},
     [KRC_SASL_GSSAPI] = {"GSSAPI", &gssapi_ops},
+    [KRC_SASL_AWS_MSK_IAM] = {"AWS_MSK_IAM", &iam_ops},
 };
 
 const char *krc_sasl_name(enum krc_sasl_mechanism mechanism)

@@ -13,11 +13,13 @@ enum krc_sasl_mechanism {
     KRC_SASL_SCRAM_SHA_512,
     KRC_SASL_OAUTHBEARER,
     KRC_SASL_GSSAPI,
+    KRC_SASL_AWS_MSK_IAM,
 };
 
 /* Their names, in the same order. */
-#define KRC_SASL_NAMES(between) \
-    "PLAIN" between "SCRAM-SHA-256" between "SCRAM-SHA-512" between "OAUTHBEARER" between "GSSAPI"
+#define KRC_SASL_NAMES(between)                                                           \
+    "PLAIN" between "SCRAM-SHA-256" between "SCRAM-SHA-512" between "OAUTHBEARER" between \
+    "GSSAPI" between "AWS_MSK_IAM"
 
 struct krc_sasl_settings {
     enum krc_sasl_mechanism mechanism;

@@ -135,10 +135,11 @@ int krc_token_get(const struct krc_token_source *source, struct krc_token *token
     const char *origin = source->file != NULL ? source->file : "sasl.oauthbearer.token.command";
     struct krc_buffer text = {0};
     *token = (struct krc_token){0};
-    int rc = source->url != NULL    ? from_url(source, token, &text, error)
-             : source->file != NULL ? from_file(source->file, &text, error)
-                                    : krc_command_output(source->command, &source->interrupt,
-                                                         TOKEN_MOST, &text, error);
+    int rc = source->url != NULL ? from_url(source, token, &text, error)
+             : source->file != NULL
+                 ? from_file(source->file, &text, error)
+                 : krc_command_output(origin, source->command, &source->interrupt, TOKEN_MOST,
+                                      &text, error);
     if (rc >= 0 && source->url == NULL)
         rc = krc_token_of_text(token, &text, origin, error);
     krc_buffer_wipe(&text);

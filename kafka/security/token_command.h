@@ -7,10 +7,11 @@
 #include "base/buffer.h"
 #include "base/interrupt.h"
 
-/* Appends up to `most` bytes, and waits for the command to end.  After 30 s, or at an
+/* `what` names the command in messages.
+ * Appends up to `most` bytes, and waits for the command to end.  After 30 s, or at an
  * interrupt, the command and its children are killed.  KRC_E_REFUSED: the command
  * failed.  KRC_E_TIMEOUT: it was killed.  KRC_E_TOO_LARGE.  KRC_E_IO: it cannot be started. */
-int krc_command_output(const char *command, const struct krc_interrupt *interrupt, size_t most,
-                       struct krc_buffer *out, krc_error *error) KRC_MUST_USE;
+int krc_command_output(const char *what, const char *command, const struct krc_interrupt *interrupt,
+                       size_t most, struct krc_buffer *out, krc_error *error) KRC_MUST_USE;
 
 #endif

@@ -8,6 +8,7 @@
 #include "output/encoders/segment.h"
 
 #include "base/bytes.h"
+#include "output/s3/client.h"
 
 struct end_markers {
     struct krc_buffer bytes; /* of those above the last batch */
@@ -122,9 +123,10 @@ static const char *objection(const krc_config *config, const krc_replay_options 
     if (config->partition_by != KRC_BY_NOTHING)
         return "segments keep batches whole, so they cannot be sorted into directories by time: "
                "use --rotate, or another format";
-    return options->join ? "a member of a group cannot write segments: the marker that ends a "
-                           "transaction may be in another member's output"
-                         : NULL;
+    return options->join && !krc_is_s3_url(options->to)
+               ? "a member of a group cannot write segments: the marker that ends a "
+                 "transaction may be in another member's output"
+               : NULL;
 }
 
 const struct krc_encoder_ops krc_segment_encoder = {

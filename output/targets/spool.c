@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "base/bytes.h"
 #include "base/vec.h"
 
 #define NO_BLOCK UINT32_MAX
@@ -24,6 +25,12 @@ struct krc_scratch {
     uint32_t free_in_memory, free_in_file;
     uint8_t *memory[]; /* each is allocated at its first use, by the block's owner */
 };
+
+const char *krc_scratch_directory(void)
+{
+    const char *directory = getenv("TMPDIR");
+    return directory != NULL && *directory != '\0' ? directory : "/tmp";
+}
 
 struct krc_scratch *krc_scratch_new(const char *directory, int64_t memory_bytes)
 {
@@ -174,6 +181,36 @@ int krc_spool_take(struct krc_spool *spool, struct krc_buffer *to, krc_error *er
     to->len += KRC_SPOOL_BLOCK;
     drop_block(spool);
     return 1;
+}
+
+static void seek_block(const struct krc_spool *spool, struct krc_spool_cursor *c, uint32_t index)
+{
+    if (c->index == 0 || c->index > index)
+        *c = (struct krc_spool_cursor){0, spool->first};
+    pthread_mutex_lock(&spool->scratch->mutex);
+    for (; c->index < index; c->index++)
+        c->block = spool->scratch->next[c->block];
+    pthread_mutex_unlock(&spool->scratch->mutex);
+}
+
+int krc_spool_read(const struct krc_spool *spool, struct krc_spool_cursor *cursor, int64_t at,
+                   uint8_t *to, size_t len, krc_error *error)
+{
+    const struct krc_scratch *s = spool->scratch;
+    int64_t begin = at, end = krc_least(at + (int64_t)len, krc_spool_length(spool));
+    uint8_t from_file[KRC_SPOOL_BLOCK];
+    for (int64_t n; at < end; at += n) {
+        const uint8_t *block = spool->tail.data;
+        if (at / KRC_SPOOL_BLOCK < spool->blocks) {
+            seek_block(spool, cursor, (uint32_t)(at / KRC_SPOOL_BLOCK));
+            block = cursor->block < s->memory_blocks ? s->memory[cursor->block] : from_file;
+        }
+        if (block == from_file)
+            KRC_TRY(transfer(s, cursor->block, NULL, from_file, error));
+        n = krc_least(end - at, KRC_SPOOL_BLOCK - at % KRC_SPOOL_BLOCK);
+        memcpy(to + (at - begin), block + at % KRC_SPOOL_BLOCK, (size_t)n);
+    }
+    return (int)(at - begin);
 }
 
 void krc_spool_clear(struct krc_spool *spool)

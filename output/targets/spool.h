@@ -10,6 +10,9 @@
 /* What the spools of all threads share. */
 struct krc_scratch;
 
+/* For an output without a directory: TMPDIR. */
+const char *krc_scratch_directory(void);
+
 /* The file is created in `directory` when it is needed.  NULL: out of memory. */
 struct krc_scratch *krc_scratch_new(const char *directory, int64_t memory_bytes);
 void krc_scratch_free(struct krc_scratch *scratch);
@@ -32,6 +35,14 @@ int krc_spool_append(struct krc_spool *spool, const void *data, size_t len,
 
 /* Moves the oldest bytes, at most a block, to the end of `to`.  1: done; 0: the spool is empty. */
 int krc_spool_take(struct krc_spool *spool, struct krc_buffer *to, krc_error *error) KRC_MUST_USE;
+
+/* Copies bytes from position `at` on, and keeps them; returns how many.  The cursor begins all zero,
+ * and makes reading in order fast.  The spool must not change meanwhile. */
+struct krc_spool_cursor {
+    uint32_t index, block;
+};
+int krc_spool_read(const struct krc_spool *spool, struct krc_spool_cursor *cursor, int64_t at,
+                   uint8_t *to, size_t len, krc_error *error) KRC_MUST_USE;
 
 /* Drops the bytes; the spool can be used again. */
 void krc_spool_clear(struct krc_spool *spool);

@@ -25,7 +25,7 @@ def replay(properties: Properties, *topics: str, to: Path, config_file: Path | N
            stop: Callable[[], bool] = lambda: False, stats: Stats | None = None,
            on_event: Callable[[Event], object] = lambda _: None,
            on_progress: Callable[[Progress], object] = lambda _: None) -> list[ReplayResult]:
-    """Writes these topics to the folder `to`, or to "sqlite:FILE", as `krc replay` does.
+    """Writes topics to a folder, "sqlite:FILE" or "s3://BUCKET/PREFIX", as `krc replay` does.
 
     After a crash, call it again: the output has the records of one undisturbed call.  It ends at
     the present end, or with `follow`, when `stop` returns true.  Callbacks run one at a time in

@@ -87,8 +87,9 @@ expect 2 '' "krc: DIR/client.properties, line 2: invalid property name (end a li
 expect 1 '' 'krc: sasl.jaas.config: missing "required" after the login module' \
     read -X security.protocol=SASL_SSL -X sasl.mechanism=PLAIN -X sasl.jaas.config='pass-word;' \
     -b $nobody -t txns
-expect 2 '' "krc: sasl.mechanism \"AWS_MSK_IAM\" is not supported: it needs AWS credentials; MSK also offers SCRAM-SHA-512; use one of: PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER, GSSAPI$more" \
-    read -X sasl.mechanism=AWS_MSK_IAM -b $nobody -t txns
+expect 1 '' "krc: sasl.jaas.config: option 1 is not valid for IAMLoginModule; use: awsProfileName, awsRole*, awsStsRegion" \
+    read -X security.protocol=SASL_SSL -X sasl.mechanism=AWS_MSK_IAM -b $nobody -t txns \
+    -X sasl.jaas.config='software.amazon.msk.auth.iam.IAMLoginModule required profile=x;'
 
 # ---- The list
 run 0 read -X list

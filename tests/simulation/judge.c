@@ -302,6 +302,8 @@ static void claim_database(sqlite3 *db)
 static void claim_databases(void)
 {
     memset(claims, 0, sizeof claims);
+    if (run.plan->has_bucket)
+        claim_database(bucket_inspect());
     for (int process = 0; process < run.plan->processes; process++) {
         sqlite3 *db = disk_inspect(process);
         if (db != NULL)

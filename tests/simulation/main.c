@@ -108,6 +108,7 @@ static void add(struct outcome *sum, const struct outcome *one)
     sum->delivered += one->delivered;
     sum->restored += one->restored;
     sum->lost += one->lost;
+    sum->objects += one->objects;
     sum->histories += one->histories;
     sum->fourth_histories += one->fourth_histories;
     sum->misjudged += one->misjudged;
@@ -116,8 +117,9 @@ static void add(struct outcome *sum, const struct outcome *one)
 /* Faults that have no effect prove nothing. */
 static bool has_effects(const struct outcome *sum, uint64_t seeds)
 {
-    if (seeds < 200 || (sum->crashes > 0 && sum->fourth_histories > 0 && sum->delivered > 0 &&
-                        sum->misjudged > 0 && sum->lost > 0 && sum->restored > 0))
+    if (seeds < 200 ||
+        (sum->crashes > 0 && sum->fourth_histories > 0 && sum->delivered > 0 &&
+         sum->misjudged > 0 && sum->lost > 0 && sum->objects > 0 && sum->restored > 0))
         return true;
     puts("some kind of fault had no effect: a count is 0");
     return false;

@@ -25,7 +25,8 @@ enum needs {
     POLLS = 256,
     COMMITS = 512,
     READS = 1024,
-    RESTORES = 2048
+    RESTORES = 2048,
+    BUCKET = 4096
 };
 
 /* clang-format off */
@@ -64,6 +65,8 @@ static const struct {
     {cut_power,          2, 0},
     {suspend_process,    2, 0},
     {interrupt_process,  2, 0},
+    {spoil_bucket,       6, BUCKET | ALWAYS},
+    {ship_files,         3, BUCKET},
     {fail_disk,          1, 0},
     {jump_clock,         1, 0},
     {grow_backup,        3, RESTORES | ALWAYS},
@@ -83,7 +86,7 @@ static unsigned what_it_has(const struct plan *plan)
     return ALWAYS | READS | (is_joined(plan) ? GROUP : ALONE) |
            (plan->is_compacted ? COMPACTED : 0) | (plan->has_old_brokers ? 0 : TOPIC_IDS) |
            (plan->diverges ? DIVERGES : ONE_LOG) | (plan->grows ? GROWS : 0) | (polls ? POLLS : 0) |
-           (plan->commits ? COMMITS : 0);
+           (plan->commits ? COMMITS : 0) | (plan->has_bucket ? BUCKET : 0);
 }
 
 /* Each plan lacks half of the kinds: with all at once, some faults would hide the others. */
@@ -125,6 +128,7 @@ static void plan_restore(struct plan *plan, uint64_t seed)
 static void plan_readers(struct plan *plan, uint64_t seed)
 {
     *plan = (struct plan){.seed = seed, .reader = (enum reader)(seed % READERS)};
+    plan->has_bucket = (plan->reader == REPLAY || plan->reader == JOINED_REPLAY) && seed % 3 == 0;
     plan->processes = is_joined(plan) ? 1 + draw(&seed, PROCESSES) : 1;
     plan->partitions = 1 + draw(&seed, PARTITIONS);
     plan->is_compacted = draw(&seed, 3) == 0;
@@ -135,8 +139,9 @@ static void plan_readers(struct plan *plan, uint64_t seed)
     plan->commits = is_joined(plan) || draw(&seed, 4) == 0;
     plan->resets_to_start = draw(&seed, 4) == 0;
     plan->grows = draw(&seed, 4) == 0 && (plan->follows || plan->reader != REPLAY);
-    /* replays in a group cannot begin a new history */
-    plan->diverges = !is_joined(plan) || (plan->reader == JOINED_CONSUMER && draw(&seed, 2));
+    /* replays in a group can begin a new history only in a bucket */
+    plan->diverges = !is_joined(plan) ||
+                     ((plan->reader == JOINED_CONSUMER || plan->has_bucket) && draw(&seed, 2));
     /* a longer one than max.poll.interval.ms lets a static member miss a rebalance */
     plan->session_ms = plan->is_static && draw(&seed, 2) ? 20000 : 6000;
     plan->is_redpanda = plan->has_old_brokers && !plan->is_compacted && draw(&seed, 2);
@@ -177,6 +182,7 @@ static void heal(void)
     brokers_heal();
     network_heal();
     disk_heal();
+    bucket_heal();
     processes_heal();
 }
 
@@ -199,6 +205,8 @@ void plan_run(void)
     run.utc_offset_ms = INT64_C(1700000000000);
     run.random = ~run.plan->seed;
     run.calm_ms = run.plan->count > 0 ? run.plan->actions[run.plan->count - 1].at_ms : 0;
+    if (run.plan->has_bucket)
+        bucket_open();
     brokers_open();
     logs_open();
     if (run.plan->reader == RESTORE)

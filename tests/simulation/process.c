@@ -126,6 +126,12 @@ void kill_process(void)
     plan_blow(KILL);
 }
 
+void process_kill(void)
+{
+    processes[self].blow = KILL;
+    processes[self].steps_to_blow = 1;
+}
+
 void cut_power(void)
 {
     plan_blow(POWER_CUT);

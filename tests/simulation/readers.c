@@ -79,6 +79,8 @@ static int configure(krc_config *config, krc_error *error)
         KRC_TRY(krc_config_set(config, "auto.offset.reset", "earliest", error));
     if (run.plan->states_gaps)
         KRC_TRY(krc_config_set(config, "log.gaps", "compacted", error));
+    if (run.plan->has_bucket)
+        KRC_TRY(krc_config_set(config, "commit.max.delay.ms", "2000", error));
     krc_config_set_interrupt(config, process_is_interrupted, NULL);
     if (!run.plan->commits)
         return KRC_OK;
@@ -91,7 +93,7 @@ static int configure(krc_config *config, krc_error *error)
                           error);
 }
 
-/* ---- A replay into a table, alone or as a member ---- */
+/* ---- A replay into a table or a bucket, alone or as a member ---- */
 
 static void on_failure(void *unused, const krc_error *error)
 {
@@ -115,10 +117,10 @@ static int replay(const krc_config *config, krc_error *error)
     snprintf(to, sizeof to, "sqlite:%s", disk_path());
     for (int p = 0; p < PARTITIONS; p++)
         partitions[p] = (struct krc_replay_partition){"t", p, KRC_EARLIEST, KRC_NO_END};
-    krc_replay_options options = {.to = to,
+    krc_replay_options options = {.to = run.plan->has_bucket ? "s3://lake" : to,
                                   .follow = run.plan->follows,
                                   .join = joins,
-                                  .new_history = !joins,
+                                  .new_history = !joins || run.plan->has_bucket,
                                   .partitions = partitions,
                                   .partition_count = (size_t)named,
                                   .wants = run.plan->grows && !joins ? wants_all : NULL,

@@ -33,6 +33,7 @@ struct plan {
     int processes, partitions, session_ms;
     bool is_classic, is_static, is_compacted, has_old_brokers, resets_to_start;
     bool is_redpanda;
+    bool has_bucket;   /* replays write into it, instead of tables */
     bool hides_policy; /* DescribeConfigs is refused until the faults end */
     bool states_gaps;  /* log.gaps=compacted */
     bool commits;      /* to the group: as a member, or after the store */
@@ -50,7 +51,8 @@ struct plan {
 struct outcome {
     int64_t steps, ms, crashes, delivered, lost, histories, misjudged, restored;
     int64_t fourth_histories; /* a reader has met three divergences */
-    char violation[1200];     /* "law: details"; "": none */
+    int64_t objects;
+    char violation[1200]; /* "law: details"; "": none */
 };
 
 extern struct run {
@@ -149,6 +151,7 @@ void process_wait(int64_t until_ms); /* or until process_wake */
 void process_wake(int process, int64_t at_ms);
 bool process_is_interrupted(void *unused);
 void process_interrupt(void);
+void process_kill(void); /* at its next step */
 void kill_process(void), cut_power(void), suspend_process(void), interrupt_process(void);
 
 /* ---- network.c: replaces consumer/driver/loop.c ---- */
@@ -167,6 +170,13 @@ bool disk_has_failed(void);         /* whether the running process ever got an e
 sqlite3 *disk_inspect(int process); /* its database, read-only; NULL: none */
 void disk_heal(void);
 void fail_disk(void);
+
+/* ---- bucket.c: replaces base/http_session.c ---- */
+
+void bucket_open(void);
+sqlite3 *bucket_inspect(void); /* as if it were a store with a table of records; it stays open */
+void bucket_heal(void);
+void spoil_bucket(void), ship_files(void);
 
 /* ---- readers.c: applications of krc.h ---- */
 

@@ -98,14 +98,23 @@ START_TEST(all_properties)
         {"offset.store.file", ""},
         {"offset.store.moved.cluster", "false"},
         {"partition.assignment.strategy", "range,cooperative-sticky"},
+        {"partition.by", "none"},
         {"receive.buffer.bytes", "-1"},
         {"receive.message.max.bytes", "100000000"},
         {"reconnect.backoff.max.ms", "1000"},
         {"reconnect.backoff.ms", "50"},
+        {"record.filter", ""},
         {"request.timeout.ms", "30000"},
         {"retry.backoff.max.ms", "1000"},
         {"retry.backoff.ms", "100"},
+        {"rotate.idle.ms", "600000"},
         {"rotate.interval.ms", "0"},
+        {"s3.addressing.style", "auto"},
+        {"s3.connections", "32"},
+        {"s3.missing.files", "fail"},
+        {"s3.sse", ""},
+        {"s3.sse.kms.key.id", ""},
+        {"s3.storage.class", ""},
         {"sasl.jaas.config", ""},
         {"sasl.kerberos.keytab", ""},
         {"sasl.kerberos.min.time.before.relogin", "60000"},
@@ -122,6 +131,7 @@ START_TEST(all_properties)
         {"sasl.login.retry.backoff.max.ms", "10000"},
         {"sasl.login.retry.backoff.ms", "100"},
         {"sasl.mechanism", ""},
+        {"sasl.oauthbearer.aws.msk.iam", "false"},
         {"sasl.oauthbearer.client.credentials.client.id", ""},
         {"sasl.oauthbearer.client.credentials.client.secret", ""},
         {"sasl.oauthbearer.extensions", ""},
@@ -145,6 +155,7 @@ START_TEST(all_properties)
         {"skip.corrupt.batches", "false"},
         {"socket.connection.setup.timeout.max.ms", "30000"},
         {"socket.connection.setup.timeout.ms", "10000"},
+        {"spool.memory.bytes", "12582912"},
         {"ssl.cipher.suites", ""},
         {"ssl.enabled.protocols", "TLSv1.2,TLSv1.3"},
         {"ssl.endpoint.identification.algorithm", "https"},
@@ -321,23 +332,6 @@ START_TEST(kafka_properties_that_do_not_apply)
         ck_assert_int_eq(set(names[i].name, "1"), names[i].code);
         check_says(error.message, names[i].what);
         ck_assert_ptr_null(krc_config_get(config, names[i].name));
-    }
-}
-END_TEST
-
-START_TEST(unsupported_values)
-{
-    static const char *const values[][3] = {
-        {"sasl.mechanism", "AWS_MSK_IAM",
-         "sasl.mechanism \"AWS_MSK_IAM\" is not supported: it needs AWS"},
-        {"sasl.mechanism", "AWS_MSK_IAM",
-         "\"AWS_MSK_IAM\" is not supported: it needs AWS "
-         "credentials"},
-    };
-    for (size_t i = 0; i < sizeof values / sizeof *values; i++) {
-        ck_assert_int_eq(set(values[i][0], values[i][1]), KRC_E_UNSUPPORTED);
-        check_says(error.message, values[i][2]);
-        ck_assert_ptr_null(krc_config_get(config, values[i][0]));
     }
 }
 END_TEST
@@ -737,8 +731,8 @@ START_TEST(invalid_files)
          "/client.properties, line 2: invalid isolation.level \"read\""},
         {"group.id=g\rbootstrap.servers=a:1,\\\n b:\r\n", KRC_E_INVALID,
          "line 2: bootstrap.servers: invalid entry \"b:\": the port"},
-        {"group.id=g\nsasl.mechanism=AWS_MSK_IAM", KRC_E_UNSUPPORTED,
-         "line 2: sasl.mechanism \"AWS_MSK_IAM\""},
+        {"group.id=g\nssl.crl.location=x", KRC_E_UNSUPPORTED,
+         "line 2: ssl.crl.location is not supported"},
         {"security.protocol=TLS", KRC_E_INVALID, "line 1: invalid security.protocol \"TLS\""},
         {"group.id=\\u12", KRC_E_INVALID, "line 1: invalid \\u escape"},
         {"group.id=\\u+123", KRC_E_INVALID, "line 1: invalid \\u escape"},
@@ -806,7 +800,6 @@ int main(void)
         invalid_values,
         the_nearest_name,
         kafka_properties_that_do_not_apply,
-        unsupported_values,
         lists_of_brokers,
         times,
         texts_that_are_too_long_for_requests,

@@ -1,0 +1,216 @@
+/*
+ * A session is one of libcurl's easy handles.
+ */
+#include "base/http_session.h"
+
+#include "base/http.h"
+#include "base/library.h"
+
+#ifdef KRC_WITH_CURL
+
+#include <curl/curl.h>
+#include <pthread.h>
+#include <signal.h>
+#include <strings.h>
+
+enum { RESPONSE_MAX = 256 << 20, CALL_HEADERS_MAX = 24 };
+
+static struct {
+    CURL *(*init)(void);
+    CURLcode (*set)(CURL *curl, CURLoption option, ...);
+    CURLcode (*perform)(CURL *curl);
+    CURLcode (*get)(CURL *curl, CURLINFO info, ...);
+    const char *(*text_of)(CURLcode code);
+    void (*reset)(CURL *curl);
+    void (*cleanup)(CURL *curl);
+    time_t (*parse_date)(const char *text, const time_t *unused);
+} easy;
+
+static struct krc_library library = {
+    .file = KRC_LIBCURL,
+    .purpose = "libcurl, which carries requests to AWS and S3",
+    .cure = "install libcurl4",
+    .names = "curl_easy_init\0curl_easy_setopt\0curl_easy_perform\0curl_easy_getinfo\0"
+             "curl_easy_strerror\0curl_easy_reset\0curl_easy_cleanup\0curl_getdate\0",
+    .pointers = &easy,
+};
+
+struct http_transfer {
+    const struct krc_http_call *call;
+    struct krc_http_response *response;
+    struct krc_strbuf lines;
+    struct curl_slist headers[CALL_HEADERS_MAX];
+    size_t sent;
+    int rc; /* of reading the body */
+    krc_error *error;
+    char why[CURL_ERROR_SIZE];
+};
+
+static size_t receive(char *data, size_t size, size_t count, void *arg)
+{
+    struct krc_strbuf *to = arg;
+    krc_build_bytes(to, data, size * count);
+    return to->has_failed || to->buffer.len > RESPONSE_MAX ? 0 : size * count;
+}
+
+static size_t supply(char *to, size_t size, size_t count, void *arg)
+{
+    struct http_transfer *t = arg;
+    const struct krc_http_body *body = &t->call->body;
+    size_t left = body->bytes.len - t->sent, len = size * count < left ? size * count : left;
+    if (len == 0)
+        return 0;
+    if (body->read == NULL)
+        memcpy(to, body->bytes.data + t->sent, len);
+    else if ((t->rc = body->read(body->arg, t->sent, (uint8_t *)to, len, t->error)) >= 0)
+        len = (size_t)t->rc;
+    t->sent += len;
+    return t->rc < 0 ? CURL_READFUNC_ABORT : len;
+}
+
+/* libcurl sends a request again if the server has closed an idle connection. */
+static int rewind_body(void *arg, curl_off_t offset, int origin)
+{
+    ((struct http_transfer *)arg)->sent = 0;
+    return offset == 0 && origin == SEEK_SET ? CURL_SEEKFUNC_OK : CURL_SEEKFUNC_CANTSEEK;
+}
+
+static int is_cancelled(void *interrupt, curl_off_t total, curl_off_t now, curl_off_t up_total,
+                        curl_off_t up)
+{
+    (void)total, (void)now, (void)up_total, (void)up;
+    return krc_is_interrupted(interrupt);
+}
+
+/* "Expect: 100-continue" would cost a round trip. */
+static bool set_headers(CURL *curl, struct http_transfer *t)
+{
+    struct curl_slist *first = NULL;
+    char *line, *rest;
+    krc_build(&t->lines, "Expect:\nUser-Agent:krc\n%s", t->call->headers);
+    rest = (char *)t->lines.buffer.data;
+    for (int i = 0; i < CALL_HEADERS_MAX && (line = strsep(&rest, "\n")) != NULL && *line; i++) {
+        t->headers[i] = (struct curl_slist){line, first};
+        first = &t->headers[i];
+    }
+    return !t->lines.has_failed && easy.set(curl, CURLOPT_HTTPHEADER, first) == CURLE_OK;
+}
+
+#define CURL_SET(option, value) (easy.set(curl, CURLOPT_##option, value) == CURLE_OK)
+
+static bool set_method(CURL *curl, struct http_transfer *t)
+{
+    const char *method = t->call->method;
+    if (strcmp(method, "PUT") != 0 && strcmp(method, "POST") != 0)
+        return strcmp(method, "HEAD") == 0 ? CURL_SET(NOBODY, 1L) : CURL_SET(CUSTOMREQUEST, method);
+    return CURL_SET(UPLOAD, 1L) && CURL_SET(CUSTOMREQUEST, method) &&
+           CURL_SET(INFILESIZE_LARGE, (curl_off_t)t->call->body.bytes.len) &&
+           CURL_SET(READFUNCTION, supply) && CURL_SET(READDATA, t) &&
+           CURL_SET(SEEKFUNCTION, rewind_body) && CURL_SET(SEEKDATA, t);
+}
+
+static bool set_up(CURL *curl, struct http_transfer *t)
+{
+    const struct krc_http_call *call = t->call;
+    long seconds = (long)((call->silence_ms + 999) / 1000);
+    if (call->authorities != NULL)
+        (void)CURL_SET(CAPATH, NULL); /* not every TLS library has it */
+    return CURL_SET(ERRORBUFFER, t->why) && CURL_SET(NOSIGNAL, 1L) && CURL_SET(URL, call->url) &&
+           CURL_SET(HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1) && set_method(curl, t) &&
+           set_headers(curl, t) && (!call->avoids_proxy || CURL_SET(PROXY, "")) &&
+           (call->authorities == NULL || CURL_SET(CAINFO, call->authorities)) &&
+           CURL_SET(CONNECTTIMEOUT_MS, (long)call->silence_ms) && CURL_SET(LOW_SPEED_LIMIT, 1L) &&
+           CURL_SET(LOW_SPEED_TIME, seconds) && CURL_SET(WRITEFUNCTION, receive) &&
+           CURL_SET(WRITEDATA, &t->response->body) && CURL_SET(HEADERFUNCTION, receive) &&
+           CURL_SET(HEADERDATA, &t->response->headers) && CURL_SET(NOPROGRESS, 0L) &&
+           CURL_SET(XFERINFOFUNCTION, is_cancelled) && CURL_SET(XFERINFODATA, &call->interrupt);
+}
+
+static int code_of(CURLcode code)
+{
+    switch (code) {
+    case CURLE_ABORTED_BY_CALLBACK:
+        return KRC_E_INTERRUPTED;
+    case CURLE_URL_MALFORMAT:
+    case CURLE_UNSUPPORTED_PROTOCOL:
+    case CURLE_SSL_CACERT_BADFILE:
+        return KRC_E_INVALID;
+    case CURLE_WRITE_ERROR:
+    case CURLE_OUT_OF_MEMORY:
+        return KRC_E_NOMEM;
+    default:
+        return KRC_E_TIMEOUT;
+    }
+}
+
+static int64_t date_of(const struct krc_http_response *response)
+{
+    char text[40] = "";
+    const char *line = strcasestr(krc_built(&response->headers), "\ndate:");
+    if (line == NULL || sscanf(line + strlen("\ndate:"), "%39[^\r\n]", text) != 1)
+        return 0;
+    int64_t seconds = easy.parse_date(text, NULL);
+    return seconds > 0 && seconds < INT64_C(1) << 36 ? seconds * 1000 : 0;
+}
+
+static int perform(CURL *curl, struct http_transfer *t, krc_error *error)
+{
+    long status = 0;
+    if (!set_up(curl, t))
+        return krc_fail(error, KRC_E_NOMEM, "out of memory for libcurl");
+    CURLcode code = easy.perform(curl);
+    KRC_TRY(t->rc);
+    if (code == CURLE_PEER_FAILED_VERIFICATION)
+        return krc_fail(error, KRC_E_REFUSED, "%s; name the server's CA in AWS_CA_BUNDLE", t->why);
+    if (code != CURLE_OK)
+        return krc_fail(error, code_of(code), "%s", *t->why ? t->why : easy.text_of(code));
+    easy.get(curl, CURLINFO_RESPONSE_CODE, &status);
+    t->response->date_ms = date_of(t->response);
+    return (int)status;
+}
+
+int krc_http_call(void **session, const struct krc_http_call *call,
+                  struct krc_http_response *response, krc_error *error)
+{
+    struct http_transfer t = {call, response, .error = error};
+    sigset_t before;
+    krc_http_response_free(response);
+    KRC_TRY(krc_library_load(&library, error));
+    KRC_TRY(krc_http_check(error));
+    if (*session == NULL && (*session = easy.init()) == NULL)
+        return krc_fail(error, KRC_E_NOMEM, "out of memory for libcurl");
+    krc_http_block_sigpipe(&before);
+    int rc = perform(*session, &t, error);
+    krc_http_unblock_sigpipe(&before);
+    easy.reset(*session);
+    krc_strbuf_free(&t.lines);
+    return rc;
+}
+
+void krc_http_session_free(void *session)
+{
+    sigset_t before;
+    if (session == NULL)
+        return;
+    krc_http_block_sigpipe(&before);
+    easy.cleanup(session);
+    krc_http_unblock_sigpipe(&before);
+}
+
+#else
+
+int krc_http_call(void **session, const struct krc_http_call *call,
+                  struct krc_http_response *response, krc_error *error)
+{
+    (void)session, (void)call, (void)response;
+    return krc_fail(error, KRC_E_UNSUPPORTED,
+                    "krc was built without libcurl, which carries requests to AWS and S3; %s",
+                    KRC_BUILD_WITH("libcurl4-openssl-dev"));
+}
+
+void krc_http_session_free(void *session)
+{
+    (void)session;
+}
+
+#endif

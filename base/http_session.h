@@ -1,0 +1,45 @@
+/*
+ * HTTP with any method and headers, on a connection that stays open.  It is apart from base/http.h,
+ * which every consumer links.
+ */
+#ifndef KRC_BASE_HTTP_SESSION_H
+#define KRC_BASE_HTTP_SESSION_H
+
+#include "base/strbuf.h"
+#include "base/interrupt.h"
+
+struct krc_http_body {
+    struct krc_bytes bytes; /* with `read`, only the length counts */
+    /* Copies up to `len` bytes from position `at`, and returns how many. */
+    int (*read)(void *arg, size_t at, uint8_t *to, size_t len, krc_error *error);
+    void *arg;
+};
+
+struct krc_http_call {
+    const char *method, *url;
+    const char *headers; /* "name:value\n" for each */
+    struct krc_http_body body;
+    const char *authorities; /* a PEM file of CAs; NULL: the system's */
+    bool avoids_proxy;
+    int64_t silence_ms; /* the longest time without progress */
+    struct krc_interrupt interrupt;
+};
+
+struct krc_http_response {
+    struct krc_strbuf headers, body;
+    int64_t date_ms; /* the server's clock; 0: unknown */
+};
+
+/* Returns the status, and replaces `response`, which begins all zero.  `*session` begins as NULL; one
+ * thread at a time uses it.  KRC_E_TIMEOUT: no response, but another attempt may get one. */
+int krc_http_call(void **session, const struct krc_http_call *call,
+                  struct krc_http_response *response, krc_error *error) KRC_MUST_USE;
+void krc_http_session_free(void *session);
+
+static inline void krc_http_response_free(struct krc_http_response *response)
+{
+    krc_strbuf_free(&response->headers);
+    krc_strbuf_free(&response->body);
+}
+
+#endif

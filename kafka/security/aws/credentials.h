@@ -1,0 +1,33 @@
+/*
+ * Finds AWS credentials where AWS's own tools look, and renews them before they expire.
+ */
+#ifndef KRC_KAFKA_SECURITY_AWS_CREDENTIALS_H
+#define KRC_KAFKA_SECURITY_AWS_CREDENTIALS_H
+
+#include <pthread.h>
+
+#include "kafka/security/aws/providers.h"
+#include "kafka/security/credential.h"
+
+struct krc_aws_credentials {
+    /* The owner may set these; all zero: as the environment says. */
+    const char *profile;
+    struct krc_aws_texts given;
+    struct krc_aws_role role; /* assumed with what was found */
+
+    pthread_mutex_t mutex;
+    struct krc_aws_keys keys;
+    uint64_t id; /* of the keys; 0: there never were any */
+    int64_t renew_ms;
+};
+
+void krc_aws_credentials_init(struct krc_aws_credentials *credentials);
+void krc_aws_credentials_free(struct krc_aws_credentials *credentials);
+
+/* Any thread may call it, and it blocks.  `refused`: the id of keys that a server has rejected, or 0.
+ * `about` gets all but a token.  KRC_NOT_RENEWED; KRC_E_TIMEOUT: another attempt may succeed. */
+int krc_aws_credentials_get(struct krc_aws_credentials *credentials, uint64_t refused,
+                            const struct krc_interrupt *interrupt, struct krc_aws_keys *keys,
+                            struct krc_credential *about, krc_error *error) KRC_MUST_USE;
+
+#endif

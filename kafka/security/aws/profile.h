@@ -1,0 +1,52 @@
+/*
+ * AWS's own settings: environment variables, and the profiles in ~/.aws/config and
+ * ~/.aws/credentials.  An empty value counts as none, which is NULL.
+ */
+#ifndef KRC_KAFKA_SECURITY_AWS_PROFILE_H
+#define KRC_KAFKA_SECURITY_AWS_PROFILE_H
+
+#include "base/strbuf.h"
+
+struct krc_aws_profiles {
+    const char *chosen;
+    struct krc_strbuf entries; /* section, name and value, each with a NUL; the last one counts */
+};
+
+/* `name`: NULL for that of the environment.  KRC_E_INVALID: a named profile does not exist.  Free
+ * them also after an error. */
+int krc_aws_profiles_load(struct krc_aws_profiles *profiles, const char *name,
+                          krc_error *error) KRC_MUST_USE;
+void krc_aws_profiles_free(struct krc_aws_profiles *profiles);
+
+const char *krc_aws_variable(const char *name);
+
+/* A nested setting has a name such as "s3.addressing_style". */
+const char *krc_aws_profile_get(const struct krc_aws_profiles *profiles, const char *profile,
+                                const char *name);
+
+/* The variable, or else the chosen profile's setting. */
+const char *krc_aws_setting(const struct krc_aws_profiles *profiles, const char *variable,
+                            const char *name);
+bool krc_aws_is_true(const char *value);
+
+enum { KRC_AWS_REGION_SIZE = 64 };
+const char *krc_aws_region(const struct krc_aws_profiles *profiles);
+int krc_aws_check_region(const char *region, krc_error *error) KRC_MUST_USE;
+
+struct krc_aws_endpoint {
+    char scheme[8], host[320]; /* with a port */
+    char path[256];            /* without a slash at its end */
+    bool is_custom;
+};
+
+int krc_aws_parse_endpoint(struct krc_aws_endpoint *endpoint, const char *url,
+                           krc_error *error) KRC_MUST_USE;
+
+/* `service`: "s3" or "sts". */
+int krc_aws_endpoint_of(struct krc_aws_endpoint *endpoint, const struct krc_aws_profiles *profiles,
+                        const char *service, const char *region, krc_error *error) KRC_MUST_USE;
+
+/* Reads a text file, without the blanks at its end.  Wipe `text` also after an error. */
+int krc_aws_read_file(const char *path, struct krc_buffer *text, krc_error *error) KRC_MUST_USE;
+
+#endif

@@ -1,0 +1,43 @@
+/*
+ * AWS's Signature Version 4.  That of Debian 12's libcurl signs paths with "=" wrongly.
+ */
+#ifndef KRC_KAFKA_SECURITY_AWS_SIGNATURE_H
+#define KRC_KAFKA_SECURITY_AWS_SIGNATURE_H
+
+#include "base/strbuf.h"
+
+#define KRC_AWS_ALGORITHM "AWS4-HMAC-SHA256"
+
+/* Wipe each copy. */
+struct krc_aws_keys {
+    char id[256], secret[256];
+    char token[16 << 10]; /* "": none */
+    int64_t expires_ms;   /* INT64_MAX: unknown */
+};
+
+struct krc_aws_scope {
+    const struct krc_aws_keys *keys;
+    char time[24];  /* 20261227T043000Z */
+    char text[128]; /* 20261227/REGION/SERVICE/aws4_request */
+};
+
+struct krc_aws_scope krc_aws_scope_of(const struct krc_aws_keys *keys, const char *region,
+                                      const char *service, int64_t now_ms);
+
+struct krc_aws_request {
+    const char *method, *host;
+    const char *path, *query; /* encoded; the query is sorted, and each name has a "=" */
+    const char *headers;      /* "name:value\n" for each, with names in lower case */
+    struct krc_bytes body;    /* with a length but without data: it is not signed */
+};
+
+/* Writes all headers to send, in the same form. */
+int krc_aws_sign_headers(const struct krc_aws_scope *scope, const struct krc_aws_request *request,
+                         struct krc_strbuf *headers, krc_error *error) KRC_MUST_USE;
+
+/* The signature of "GET /?QUERY". */
+enum { KRC_AWS_HASH_SIZE = 65 };
+int krc_aws_sign_query(const struct krc_aws_scope *scope, const char *host, const char *query,
+                       char signature[KRC_AWS_HASH_SIZE], krc_error *error) KRC_MUST_USE;
+
+#endif

@@ -1,0 +1,153 @@
+/*
+ * The journals of a bucket.
+ */
+#include "output/bucket/bucket.h"
+
+#include "base/vec.h"
+#include "output/s3/objects.h"
+#include "store/snapshot.h"
+
+int krc_bucket_open(struct krc_bucket **bucket, const struct krc_s3_owner *owner,
+                    struct krc_store *store, krc_error *error)
+{
+    struct krc_bucket *b = *bucket = calloc(1, sizeof *b);
+    if (b == NULL)
+        return krc_fail_nomem(error, sizeof *b);
+    b->store = store;
+    pthread_mutex_init(&b->mutex, NULL);
+    KRC_TRY(krc_s3_open(&b->s3, owner, error));
+    b->scratch = krc_scratch_new(krc_scratch_directory(), 2 * owner->config->spool_memory_bytes);
+    return b->scratch != NULL ? KRC_OK : krc_fail_nomem(error, sizeof *b);
+}
+
+void krc_bucket_close(struct krc_bucket *b)
+{
+    if (b == NULL)
+        return;
+    krc_s3_give_up(&b->s3, 0, &(krc_error){KRC_E_INTERRUPTED, .message = "the replay has ended"});
+    for (size_t i = 0; i < b->count; i++)
+        krc_journal_free(b->journals[i]);
+    free(b->journals);
+    krc_partition_map_free(&b->places);
+    krc_scratch_free(b->scratch);
+    krc_s3_close(&b->s3);
+    pthread_mutex_destroy(&b->mutex);
+    free(b);
+}
+
+static int find_or_add(struct krc_bucket *b, const char *topic, int32_t partition,
+                       struct krc_journal **journal, krc_error *error)
+{
+    const size_t *at = krc_partition_map_find(&b->places, topic, partition);
+    if (at != NULL) {
+        *journal = b->journals[*at];
+        return KRC_OK;
+    }
+    KRC_TRY(KRC_GROW(b->journals, b->count, error));
+    if ((*journal = b->journals[b->count] = krc_journal_new(&b->s3, topic, partition)) == NULL)
+        return krc_fail_nomem(error, sizeof **journal);
+    return krc_partition_map_add(&b->places, topic, partition, b->count++, error);
+}
+
+int krc_bucket_journal(struct krc_bucket *b, const char *topic, int32_t partition,
+                       struct krc_journal **journal, krc_error *error)
+{
+    pthread_mutex_lock(&b->mutex);
+    int rc = find_or_add(b, topic, partition, journal, error);
+    pthread_mutex_unlock(&b->mutex);
+    return rc;
+}
+
+/* ---- Claims ---------------------------------------------------------------------------------- */
+
+static size_t depth_of(const char *name)
+{
+    size_t depth = 0;
+    for (; *name != '\0'; name++)
+        depth += *name == '/';
+    return depth;
+}
+
+/* Another replay may write below this one's prefix. */
+static bool is_own_name(const struct krc_naming *naming, const char *name, struct krc_file_id *id)
+{
+    char own[KRC_FILE_NAME_MAX];
+    if (!krc_parse_file_name(naming, name, id))
+        return false;
+    krc_format_file_name(naming, id, own);
+    return depth_of(own) == depth_of(name) && strncmp(own, name, strcspn(own, "=") + 1) == 0;
+}
+
+/* Without the right to list them, uploads are left to the bucket's lifecycle rule. */
+static int find_leftovers(struct krc_bucket *b, const struct krc_partition_map *wanted,
+                          krc_error *error)
+{
+    struct krc_s3_listing l = {&b->s3, KRC_S3_UPLOADS, .below = ""};
+    struct krc_journal *journal;
+    struct krc_file_id id;
+    int rc = krc_s3_run(&b->s3, krc_s3_list, &l, error);
+    if (rc == KRC_E_REFUSED || rc == KRC_E_UNSUPPORTED)
+        rc = KRC_OK;
+    for (size_t i = 0; rc >= 0 && i < l.count; i++)
+        if (is_own_name(b->naming, l.entries[i].name, &id) &&
+            krc_partition_map_find(wanted, id.topic, id.partition) != NULL &&
+            (rc = krc_bucket_journal(b, id.topic, id.partition, &journal, error)) >= 0)
+            krc_build(&journal->leftovers, "%s%c%s%c", l.entries[i].name, 0, l.entries[i].upload,
+                      0);
+    krc_s3_listing_free(&l);
+    return rc;
+}
+
+static int claim(struct krc_bucket *b, const struct krc_replay_partition *list, size_t count,
+                 struct krc_partition_map *wanted, krc_error *error)
+{
+    struct krc_journal *journal;
+    for (size_t i = 0; i < count; i++) {
+        KRC_TRY(krc_bucket_journal(b, list[i].topic, list[i].partition, &journal, error));
+        if (!journal->is_claimed)
+            KRC_TRY(krc_partition_map_add(wanted, list[i].topic, list[i].partition, i, error));
+    }
+    if (wanted->tree == NULL)
+        return KRC_OK;
+    bool seems_empty = atomic_exchange(&b->is_untouched, false);
+    if (!seems_empty)
+        KRC_TRY(find_leftovers(b, wanted, error));
+    for (size_t i = 0; i < count; i++) {
+        KRC_TRY(krc_bucket_journal(b, list[i].topic, list[i].partition, &journal, error));
+        if (!journal->is_claimed)
+            krc_journal_claim(journal, seems_empty);
+    }
+    return KRC_OK;
+}
+
+int krc_bucket_claim(struct krc_bucket *b, const struct krc_replay_partition *partitions,
+                     size_t count, krc_error *error)
+{
+    struct krc_partition_map wanted = {0};
+    int rc = claim(b, partitions, count, &wanted, error);
+    krc_partition_map_free(&wanted);
+    return rc;
+}
+
+/* ---- Commits --------------------------------------------------------------------------------- */
+
+static int take_numbers(void *arg, const struct krc_stored_file *found, krc_error *error)
+{
+    struct krc_stored_file *row = arg;
+    (void)error;
+    row->last_offset = found->last_offset;
+    row->records = found->records;
+    row->bytes = found->bytes;
+    return KRC_OK;
+}
+
+int krc_bucket_describe(struct krc_bucket *b, struct krc_journal *j, const char *group,
+                        const char *cluster_id, krc_error *error)
+{
+    struct krc_snapshot_key key = {group, j->newest.topic, j->newest.partition};
+    for (struct krc_uploaded_file *file = j->next.first; file != NULL; file = file->next)
+        KRC_TRY(krc_store_find_file(b->store, &file->row, take_numbers, &file->row, error));
+    krc_build(&j->next.state, "\"cluster\":");
+    krc_build_json(&j->next.state, cluster_id);
+    return krc_snapshot_take(b->store, &key, &j->next.state, error);
+}

@@ -1,0 +1,69 @@
+/*
+ * A replay's output in a bucket, which is its only state.  The replay works with a store in memory, as
+ * it does with one on disk.  A partition's rows come from its newest commit object, and go into the next.
+ */
+#ifndef KRC_OUTPUT_BUCKET_BUCKET_H
+#define KRC_OUTPUT_BUCKET_BUCKET_H
+
+#include "base/partition_map.h"
+#include "output/bucket/journal.h"
+
+struct krc_bucket {
+    struct krc_s3 s3;
+    struct krc_store *store;         /* the owner's */
+    const struct krc_naming *naming; /* the same; only for writing */
+    struct krc_scratch *scratch;     /* of parts that are not sent yet */
+    bool has_objects;                /* before this run */
+    atomic_bool is_untouched;        /* this run has created it, and has claimed nothing yet */
+
+    pthread_mutex_t mutex; /* for what follows */
+    struct krc_partition_map places;
+    struct krc_journal **journals;
+    size_t count;
+};
+
+extern const struct krc_target_ops krc_bucket_target; /* its `state` is the bucket */
+
+/* Makes no request.  krc_bucket_close follows also after a failure; NULL is fine. */
+int krc_bucket_open(struct krc_bucket **bucket, const struct krc_s3_owner *owner,
+                    struct krc_store *store, krc_error *error) KRC_MUST_USE;
+void krc_bucket_close(struct krc_bucket *bucket);
+
+/* Finds or adds it.  It lives as long as the bucket. */
+int krc_bucket_journal(struct krc_bucket *bucket, const char *topic, int32_t partition,
+                       struct krc_journal **journal, krc_error *error) KRC_MUST_USE;
+
+/* Begins to take over these partitions, unless they are claimed. */
+int krc_bucket_claim(struct krc_bucket *bucket, const struct krc_replay_partition *partitions,
+                     size_t count, krc_error *error) KRC_MUST_USE;
+
+/* Completes the journal's next commit from the store, which no other thread may use. */
+int krc_bucket_describe(struct krc_bucket *bucket, struct krc_journal *journal, const char *group,
+                        const char *cluster_id, krc_error *error) KRC_MUST_USE;
+
+/* ---- settings.c ------------------------------------------------------------------------------ */
+
+/* Copies the settings into the store.  1: done; 0: no replay has begun here. */
+int krc_bucket_load_settings(struct krc_bucket *bucket, krc_error *error) KRC_MUST_USE;
+
+/* Copies them from the store, and returns as krc_s3_put does. */
+int krc_bucket_create_settings(struct krc_bucket *bucket, krc_error *error) KRC_MUST_USE;
+int krc_bucket_change_setting(struct krc_bucket *bucket, const char *name, const char *value,
+                              krc_error *error) KRC_MUST_USE;
+
+/* Once they exist.  KRC_E_UNSUPPORTED: the server ignores If-None-Match. */
+int krc_bucket_check_server(struct krc_bucket *bucket, krc_error *error) KRC_MUST_USE;
+
+/* ---- survey.c: all partitions, whoever owns them --------------------------------------------- */
+
+/* Copies their newest states into the store. */
+int krc_bucket_load_states(struct krc_bucket *bucket, krc_error *error) KRC_MUST_USE;
+
+/* The same, and the rows of all their files, which reads every commit object.  A file is finished if
+ * a commit says that it is published. */
+int krc_bucket_load_files(struct krc_bucket *bucket, krc_error *error) KRC_MUST_USE;
+
+/* Takes them over, and so publishes what is committed. */
+int krc_bucket_recover(struct krc_bucket *bucket, krc_error *error) KRC_MUST_USE;
+
+#endif

@@ -1,0 +1,247 @@
+/*
+ * A commit object is three lines of JSON, so that the last two can be copied as they are:
+ *
+ *     {"version":1,"number":7,"published":6,"owner":"...","crc32":...}     of the other lines
+ *     [{"history":1,"firstOffset":0,...,"name":"...","upload":"...",...},...]
+ *     {"cluster":"...","offsets":[...],...}                                store/snapshot.h
+ *
+ * Names count down, so a listing begins with the newest.  A directory has at most 1,000, because
+ * servers that keep objects as files read a whole directory.
+ */
+#include "output/bucket/commit.h"
+
+#include <stdio.h>
+
+#include "base/crc.h"
+#include "base/names.h"
+#include "output/s3/objects.h"
+#include "output/s3/upload.h"
+#include "store/snapshot.h"
+
+#define LAST_COMMIT INT64_C(999999999999)
+
+struct commit_name {
+    char text[KRC_FILE_NAME_MAX];
+};
+
+static struct commit_name name_of(const struct krc_commit_object *c, int64_t number)
+{
+    struct commit_name name;
+    long long down = LAST_COMMIT - number;
+    int len = sprintf(name.text, KRC_COMMITS "%s-%d/", c->topic, (int)c->partition);
+    if (number > 0)
+        sprintf(name.text + len, "%09lld/%03lld", down / 1000, down % 1000);
+    return name;
+}
+
+struct krc_commit_object krc_no_commit(struct krc_s3 *s3, const char *topic, int32_t partition)
+{
+    struct krc_commit_object c = {s3, .partition = partition};
+    snprintf(c.topic, sizeof c.topic, "%s", topic);
+    return c;
+}
+
+void krc_commit_free(struct krc_commit_object *c)
+{
+    krc_strbuf_free(&c->files);
+    krc_strbuf_free(&c->state);
+}
+
+bool krc_commit_parse_name(struct krc_commit_object *c, struct krc_s3 *s3, const char *name)
+{
+    struct krc_file_id id;
+    long long high, low;
+    const char *stem = name + strlen(KRC_COMMITS);
+    size_t len = strcspn(stem, "/");
+    if (!krc_parse_stem(stem, len, &id) || krc_check_topic_name(id.topic, NULL) < 0)
+        return false;
+    *c = krc_no_commit(s3, id.topic, id.partition);
+    if (sscanf(stem + len, "/%9lld/%3lld", &high, &low) == 2)
+        c->number = LAST_COMMIT - (high * 1000 + low);
+    return strcmp(name_of(c, c->number).text, name) == 0;
+}
+
+/* ---- Reading --------------------------------------------------------------------------------- */
+
+static int refuse_damaged(krc_error *error)
+{
+    return krc_fail(error, KRC_E_CORRUPT,
+                    "it is damaged, or not krc's; restore _krc/, or use another prefix");
+}
+
+static int blame(const struct krc_commit_object *c, const char *name, int rc, krc_error *error)
+{
+    if (rc < 0)
+        krc_error_in(error, "cannot use s3://%s/%s%s", c->s3->bucket, c->s3->prefix, name);
+    return rc;
+}
+
+int krc_check_bucket_version(const struct krc_json *object, krc_error *error)
+{
+    int64_t version = krc_json_natural(krc_json_member(object, "version"), INT32_MAX);
+    if (version > KRC_BUCKET_VERSION)
+        return krc_fail(error, KRC_E_UNSUPPORTED, "it has version %d; use a newer krc",
+                        (int)version);
+    return version < 1 ? refuse_damaged(error) : KRC_OK;
+}
+
+static int64_t number_in(const struct krc_json *object, const char *name, int64_t max)
+{
+    return krc_json_natural(krc_json_member(object, name), max);
+}
+
+static int take_lines(struct krc_commit_object *c, const struct krc_json *head, const char *rest,
+                      krc_error *error)
+{
+    const char *owner = krc_json_text_of(head, "owner"), *middle = strstr(rest, "]\n{");
+    const char *end = middle != NULL ? strstr(middle, "}\n") : NULL;
+    KRC_TRY(krc_check_bucket_version(head, error));
+    c->published = number_in(head, "published", c->number);
+    if (owner == NULL || end == NULL || *rest != '[' || c->published < 0 ||
+        number_in(head, "number", LAST_COMMIT) != c->number ||
+        number_in(head, "crc32", UINT32_MAX) != krc_crc32(0, rest, strlen(rest)))
+        return refuse_damaged(error);
+    snprintf(c->owner, sizeof c->owner, "%s", owner);
+    krc_build_bytes(&c->files, rest + 1, (size_t)(middle - rest - 1));
+    krc_build_bytes(&c->state, middle + 3, (size_t)(end - middle - 3));
+    KRC_TRY(krc_strbuf_check(&c->files, error));
+    return krc_strbuf_check(&c->state, error);
+}
+
+static int parse(struct krc_commit_object *c, const char *text, krc_error *error)
+{
+    struct krc_json *head;
+    size_t len = strcspn(text, "\n");
+    KRC_TRY(krc_json_parse_prefix(&head, (struct krc_bytes){(const uint8_t *)text, len}, error));
+    int rc = take_lines(c, head, text + len + (text[len] == '\n'), error);
+    krc_json_free(head);
+    return rc;
+}
+
+int krc_commit_read(struct krc_commit_object *c, int64_t number, krc_error *error)
+{
+    struct krc_strbuf text = {0};
+    struct commit_name name = name_of(c, number);
+    krc_commit_free(c);
+    c->number = c->published = number;
+    if (number == 0)
+        return KRC_OK;
+    KRC_TRY(krc_s3_get(c->s3, name.text, NULL, &text, error));
+    int rc = parse(c, krc_built(&text), error);
+    krc_strbuf_free(&text);
+    return blame(c, name.text, rc, error);
+}
+
+/* A listing that lags behind must not lead back. */
+int krc_commit_read_newest(struct krc_commit_object *c, krc_error *error)
+{
+    struct commit_name directory = name_of(c, 0);
+    struct krc_s3_listing l = {c->s3, KRC_S3_OBJECTS, directory.text, .enough = 1};
+    struct krc_commit_object listed = {0};
+    int rc = krc_s3_list(&l, error);
+    if (rc >= 0 && l.count > 0 && !krc_commit_parse_name(&listed, c->s3, l.entries[0].name))
+        rc = blame(c, l.entries[0].name, refuse_damaged(error), error);
+    krc_s3_listing_free(&l);
+    KRC_TRY(rc);
+    return krc_commit_read(c, listed.number > c->number ? listed.number : c->number, error);
+}
+
+/* ---- Writing --------------------------------------------------------------------------------- */
+
+/* The object may be from an attempt whose response was lost. */
+static int require_own(const struct krc_commit_object *c, krc_error *error)
+{
+    struct krc_commit_object found = krc_no_commit(c->s3, c->topic, c->partition);
+    int rc = krc_commit_read(&found, c->number, error);
+    krc_commit_free(&found);
+    if (rc < 0 || strcmp(found.owner, c->owner) == 0)
+        return rc;
+    return krc_fail(error, KRC_E_FENCED,
+                    "another replay has taken over %s-%d in %s, and writes what is not committed "
+                    "here",
+                    c->topic, (int)c->partition, c->s3->owner.url);
+}
+
+int krc_commit_append(struct krc_commit_object *c, enum krc_files_state files, krc_error *error)
+{
+    struct krc_strbuf rest = {0}, text = {0};
+    c->number++;
+    if (files == KRC_FILES_PUBLISHED)
+        c->published = c->number;
+    krc_build(&rest, "[%s]\n{%s}\n", krc_built(&c->files), krc_built(&c->state));
+    krc_build(
+        &text,
+        "{\"version\":%d,\"number\":%lld,\"published\":%lld,\"owner\":\"%s\",\"crc32\":%lu}\n%s",
+        KRC_BUCKET_VERSION, (long long)c->number, (long long)c->published, c->owner,
+        (unsigned long)krc_crc32(0, krc_built(&rest), rest.buffer.len), krc_built(&rest));
+    text.has_failed |= rest.has_failed || c->files.has_failed || c->state.has_failed;
+    krc_strbuf_free(&rest);
+    int rc = krc_strbuf_check(&text, error);
+    if (rc >= 0)
+        rc = krc_s3_put(c->s3, name_of(c, c->number).text, krc_built_bytes(&text), KRC_S3_IF_ABSENT,
+                        error);
+    krc_strbuf_free(&text);
+    return rc == 0 ? require_own(c, error) : rc < 0 ? rc : KRC_OK;
+}
+
+/* ---- Its files and its state ----------------------------------------------------------------- */
+
+void krc_commit_begin_file(struct krc_strbuf *files, const struct krc_stored_file *row)
+{
+    krc_build_comma(files);
+    krc_build(
+        files,
+        "{\"history\":%d,\"firstOffset\":%lld,\"lastOffset\":%lld,\"records\":%lld,\"bytes\":%lld,",
+        (int)row->history, (long long)row->first_offset, (long long)row->last_offset,
+        (long long)row->records, (long long)row->bytes);
+}
+
+struct krc_stored_file krc_commit_row(const struct krc_commit_object *c,
+                                      const struct krc_json *file)
+{
+    return (struct krc_stored_file){.topic = c->topic,
+                                    .partition = c->partition,
+                                    .history = (int32_t)number_in(file, "history", INT32_MAX),
+                                    .first_offset = number_in(file, "firstOffset", INT64_MAX),
+                                    .last_offset = number_in(file, "lastOffset", INT64_MAX),
+                                    .records = number_in(file, "records", INT64_MAX),
+                                    .bytes = number_in(file, "bytes", INT64_MAX),
+                                    .is_finished = c->published == c->number,
+                                    .name = krc_json_text_of(file, "name")};
+}
+
+static int parse_within(const char brackets[2], const struct krc_strbuf *inside,
+                        struct krc_json **json, krc_error *error)
+{
+    struct krc_strbuf text = {0};
+    *json = NULL;
+    krc_build(&text, "%c%s%c", brackets[0], krc_built(inside), brackets[1]);
+    int rc = krc_strbuf_check(&text, error);
+    if (rc >= 0)
+        rc = krc_json_parse(json, krc_built_bytes(&text), error);
+    krc_strbuf_free(&text);
+    return rc;
+}
+
+int krc_commit_files(const struct krc_commit_object *c, struct krc_json **files, krc_error *error)
+{
+    int rc = parse_within("[]", &c->files, files, error);
+    for (const struct krc_json *file = krc_json_items(*files); file != NULL; file = file->next)
+        if (!krc_is_receipt(file) || !krc_is_safe_file_name(krc_commit_row(c, file).name))
+            rc = refuse_damaged(error);
+    return blame(c, name_of(c, c->number).text, rc, error);
+}
+
+int krc_commit_restore(const struct krc_commit_object *c, struct krc_store *store,
+                       const char *group, char cluster_id[256], krc_error *error)
+{
+    struct krc_snapshot_key key = {group, c->topic, c->partition};
+    struct krc_json *state;
+    int rc = parse_within("{}", &c->state, &state, error);
+    const char *id = krc_json_text_of(state, "cluster");
+    snprintf(cluster_id, 256, "%s", id != NULL ? id : "");
+    if (rc >= 0)
+        rc = krc_snapshot_restore(store, &key, state, error);
+    krc_json_free(state);
+    return blame(c, name_of(c, c->number).text, rc, error);
+}

@@ -1,0 +1,321 @@
+/*
+ * The protocol, which tests/models/spin/bucket.pml checks:
+ *
+ *     commit       upload; append a commit that names the uploads; publish
+ *     publish      complete the uploads; append a commit that says so
+ *     take over    list the uploads; append a copy of the newest commit; publish; abort those listed
+ */
+#include "output/bucket/journal.h"
+
+#include <stdio.h>
+
+#include "base/random.h"
+
+enum { WAITING_FILES_MAX = 256 };
+
+/* The values of s3.missing.files. */
+enum { MISSING_FAIL, MISSING_REREAD, MISSING_SKIP };
+
+/* ---- Publishing ------------------------------------------------------------------------------ */
+
+struct completion {
+    struct krc_s3 *s3;
+    const struct krc_json **files; /* those that exist become NULL */
+    size_t count;
+};
+
+static int complete_file(void *arg, size_t index, krc_error *error)
+{
+    struct completion *c = arg;
+    int exists = krc_upload_complete(c->s3, c->files[index], error);
+    if (exists == 1)
+        c->files[index] = NULL;
+    return exists;
+}
+
+/* Appends a commit that changes nothing.  All other owners fail from then on. */
+static int fence(struct krc_commit_object *newest, krc_error *error)
+{
+    if (newest->published < newest->number)
+        return krc_commit_append(newest, KRC_FILES_UPLOADED, error);
+    krc_strbuf_free(&newest->files);
+    return krc_commit_append(newest, KRC_FILES_PUBLISHED, error);
+}
+
+/* The next commit gets the state from before the unpublished one. */
+static int go_back(struct krc_commit_object *newest, krc_error *error)
+{
+    struct krc_commit_object before = krc_no_commit(newest->s3, newest->topic, newest->partition);
+    int rc = krc_commit_read(&before, newest->published, error);
+    krc_commit_free(newest);
+    newest->state = before.state;
+    krc_strbuf_free(&before.files);
+    return rc;
+}
+
+/* Nobody can tell whether an upload has expired, or whether its object was already taken away. */
+static int handle_missing(struct krc_commit_object *newest, const struct completion *c,
+                          int64_t policy, krc_error *error)
+{
+    struct krc_stored_file first = {0};
+    int64_t last_offset = -1;
+    size_t missing = 0;
+    for (size_t i = 0; i < c->count; i++) {
+        struct krc_stored_file row = krc_commit_row(newest, c->files[i]);
+        if (c->files[i] != NULL && (missing++ == 0 || row.first_offset < first.first_offset))
+            first = row;
+        last_offset = row.last_offset > last_offset ? row.last_offset : last_offset;
+    }
+    if (missing == 0 || policy == MISSING_SKIP)
+        return KRC_OK;
+    if (missing == c->count && policy == MISSING_REREAD)
+        return go_back(newest, error);
+    KRC_TRY(fence(newest, error)); /* a later owner may have published them long ago */
+    return krc_fail(
+        error, KRC_E_CORRUPT,
+        "offsets %lld to %lld of %s-%d are committed in %s, but %s%s is neither an upload "
+        "nor an object: if you have moved or deleted it, go on with -X "
+        "s3.missing.files=skip; if the upload has expired, %s",
+        (long long)first.first_offset, (long long)last_offset, newest->topic,
+        (int)newest->partition, c->s3->owner.url, first.name,
+        missing > 1 ? ", like others that krc files shows," : "",
+        missing == c->count ? "with -X s3.missing.files=reread"
+                            : "first replay those offsets to another prefix");
+}
+
+static int complete_files(struct krc_commit_object *newest, const struct krc_json *files,
+                          int64_t policy, krc_error *error)
+{
+    struct completion c = {newest->s3, calloc(files->count + 1, sizeof *c.files), 0};
+    if (c.files == NULL)
+        return krc_fail_nomem(error, files->count * sizeof *c.files);
+    for (const struct krc_json *file = files->first; file != NULL; file = file->next)
+        c.files[c.count++] = file;
+    int rc = krc_s3_run_each(c.s3, c.count, complete_file, &c, error);
+    if (rc >= 0)
+        rc = handle_missing(newest, &c, policy, error);
+    free(c.files);
+    return rc;
+}
+
+static int publish(struct krc_commit_object *newest, int64_t policy, krc_error *error)
+{
+    struct krc_json *files;
+    if (newest->published == newest->number)
+        return KRC_OK;
+    int rc = krc_commit_files(newest, &files, error);
+    if (rc >= 0)
+        rc = complete_files(newest, files, policy, error);
+    krc_json_free(files);
+    if (rc >= 0)
+        rc = krc_commit_append(newest, KRC_FILES_PUBLISHED, error);
+    krc_strbuf_free(&newest->files);
+    return rc;
+}
+
+/* ---- Taking over ----------------------------------------------------------------------------- */
+
+/* They were listed before the fence, so none is a later owner's. */
+static void abort_leftovers(struct krc_journal *j)
+{
+    for (size_t at = 0; at < j->leftovers.buffer.len;) {
+        const char *name = (const char *)j->leftovers.buffer.data + at,
+                   *id = name + strlen(name) + 1;
+        krc_upload_abort(j->s3, name, id);
+        at += strlen(name) + strlen(id) + 2;
+    }
+    krc_strbuf_free(&j->leftovers);
+}
+
+static int fence_as_new_owner(struct krc_commit_object *newest, krc_error *error)
+{
+    uint64_t owner;
+    KRC_TRY(krc_random_seed(&owner, error));
+    snprintf(newest->owner, sizeof newest->owner, "%016llx", (unsigned long long)owner);
+    return fence(newest, error);
+}
+
+static int take_over(void *arg, krc_error *error)
+{
+    struct krc_journal *j = arg;
+    int rc;
+    while ((rc = fence_as_new_owner(&j->newest, error)) == KRC_E_FENCED)
+        KRC_TRY(krc_commit_read_newest(&j->newest, error));
+    KRC_TRY(rc);
+    KRC_TRY(publish(&j->newest, j->s3->owner.config->s3_missing_files, error));
+    abort_leftovers(j);
+    return KRC_OK;
+}
+
+static int read_and_take_over(void *journal, krc_error *error)
+{
+    KRC_TRY(krc_commit_read_newest(&((struct krc_journal *)journal)->newest, error));
+    return take_over(journal, error);
+}
+
+void krc_journal_claim(struct krc_journal *j, bool seems_empty)
+{
+    j->is_claimed = true;
+    j->confirmed.offset = -1;
+    j->errand = (struct krc_errand){seems_empty ? take_over : read_and_take_over, .arg = j};
+    krc_pool_submit(j->s3->pool, &j->errand);
+}
+
+/* ---- Committing ------------------------------------------------------------------------------ */
+
+static void free_change(struct krc_journal_change *change, bool aborts)
+{
+    for (struct krc_uploaded_file *file = change->first, *next; file != NULL; file = next) {
+        next = file->next;
+        krc_upload_free(file->upload, aborts);
+        free(file);
+    }
+    krc_strbuf_free(&change->state);
+    *change = (struct krc_journal_change){0};
+}
+
+static int wait_for_uploads(struct krc_commit_object *newest,
+                            const struct krc_journal_change *change, krc_error *error)
+{
+    int rc = KRC_OK;
+    krc_error why;
+    for (struct krc_uploaded_file *file = change->first; rc >= 0 && file != NULL;
+         file = file->next) {
+        krc_commit_begin_file(&newest->files, &file->row);
+        rc = krc_upload_receipt(file->upload, &newest->files, error);
+        krc_build(&newest->files, "}");
+    }
+    if (rc != KRC_E_REFUSED)
+        return rc;
+    int fenced = fence(newest, &why); /* a later owner may have aborted them */
+    return fenced < 0 ? krc_return(fenced, &why, error) : rc;
+}
+
+/* The writer has read on, so this owner cannot go back to read missing files again. */
+static int append(struct krc_commit_object *newest, struct krc_journal_change *change,
+                  krc_error *error)
+{
+    int rc = wait_for_uploads(newest, change, error);
+    bool may_be_named = false;
+    if (rc >= 0) {
+        krc_buffer_swap(&newest->state.buffer, &change->state.buffer);
+        rc = krc_commit_append(newest, change->count > 0 ? KRC_FILES_UPLOADED : KRC_FILES_PUBLISHED,
+                               error);
+        may_be_named = rc != KRC_E_FENCED;
+    }
+    free_change(change, !may_be_named);
+    KRC_TRY(rc);
+    bool skips = newest->s3->owner.config->s3_missing_files == MISSING_SKIP;
+    return publish(newest, skips ? MISSING_SKIP : MISSING_FAIL, error);
+}
+
+static int append_waiting(void *arg, krc_error *error)
+{
+    struct krc_journal *j = arg;
+    pthread_mutex_lock(&j->mutex);
+    while (j->waiting.state.buffer.len > 0) {
+        struct krc_journal_change change = j->waiting;
+        struct krc_journal_mark mark = change.mark;
+        j->waiting = (struct krc_journal_change){0};
+        pthread_mutex_unlock(&j->mutex);
+        KRC_TRY(append(&j->newest, &change, error));
+        pthread_mutex_lock(&j->mutex);
+        j->confirmed = mark;
+    }
+    j->is_appending = false;
+    pthread_mutex_unlock(&j->mutex);
+    return KRC_OK;
+}
+
+static void add_files(struct krc_journal_change *to, const struct krc_journal_change *from)
+{
+    if (from->count == 0)
+        return;
+    *(to->count > 0 ? &to->last->next : &to->first) = from->first;
+    to->last = from->last;
+    to->count += from->count;
+}
+
+int krc_journal_add(struct krc_journal *j, struct krc_upload *upload, const struct krc_file_id *id,
+                    krc_error *error)
+{
+    struct krc_uploaded_file *file = malloc(sizeof *file);
+    if (file == NULL)
+        return krc_fail_nomem(error, sizeof *file);
+    *file = (struct krc_uploaded_file){upload, .row = {j->newest.topic, id->partition, id->history,
+                                                       .first_offset = id->first_offset}};
+    add_files(&j->next, &(struct krc_journal_change){file, file, .count = 1});
+    return KRC_OK;
+}
+
+int krc_journal_commit(struct krc_journal *j, krc_error *error)
+{
+    KRC_TRY(krc_strbuf_check(&j->next.state, error));
+    KRC_TRY(krc_journal_is_idle(j, error));
+    pthread_mutex_lock(&j->mutex);
+    add_files(&j->waiting, &j->next);
+    krc_strbuf_free(&j->waiting.state);
+    j->waiting.state = j->next.state;
+    j->waiting.mark = j->next.mark;
+    j->next = (struct krc_journal_change){0};
+    bool was_appending = j->is_appending, is_far_ahead = j->waiting.count > WAITING_FILES_MAX;
+    j->is_appending = true;
+    pthread_mutex_unlock(&j->mutex);
+    if (!was_appending) {
+        KRC_TRY(krc_journal_wait(j, error)); /* it may be about to return */
+        j->errand.run = append_waiting;
+        krc_pool_submit(j->s3->pool, &j->errand);
+    }
+    return is_far_ahead ? krc_journal_wait(j, error) : KRC_OK;
+}
+
+int krc_journal_wait(struct krc_journal *j, krc_error *error)
+{
+    return krc_pool_wait(j->s3->pool, &j->errand, error);
+}
+
+int krc_journal_is_idle(struct krc_journal *j, krc_error *error)
+{
+    if (!krc_pool_is_done(j->s3->pool, &j->errand))
+        return 0;
+    KRC_TRY(krc_journal_wait(j, error));
+    return 1;
+}
+
+void krc_journal_confirmed(struct krc_journal *j, struct krc_journal_mark *mark)
+{
+    pthread_mutex_lock(&j->mutex);
+    if (j->confirmed.offset >= 0)
+        *mark = j->confirmed;
+    pthread_mutex_unlock(&j->mutex);
+}
+
+/* ---- Beginning and end ----------------------------------------------------------------------- */
+
+struct krc_journal *krc_journal_new(struct krc_s3 *s3, const char *topic, int32_t partition)
+{
+    struct krc_journal *j = malloc(sizeof *j);
+    if (j != NULL) {
+        *j = (struct krc_journal){s3, .newest = krc_no_commit(s3, topic, partition)};
+        pthread_mutex_init(&j->mutex, NULL);
+    }
+    return j;
+}
+
+void krc_journal_release(struct krc_journal *j)
+{
+    krc_pool_end(j->s3->pool, &j->errand, NULL);
+    free_change(&j->waiting, true);
+    free_change(&j->next, true);
+    krc_strbuf_free(&j->leftovers);
+    krc_commit_free(&j->newest);
+    j->newest.number = j->newest.published = 0;
+    j->is_claimed = j->is_appending = false;
+}
+
+void krc_journal_free(struct krc_journal *j)
+{
+    krc_journal_release(j);
+    pthread_mutex_destroy(&j->mutex);
+    free(j);
+}

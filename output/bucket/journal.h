@@ -1,0 +1,73 @@
+/*
+ * A partition's *journal* is the series of its commit objects.  This is its owner's side: it takes the
+ * journal over, and appends commits, both in the background.  One thread at a time calls these.
+ */
+#ifndef KRC_OUTPUT_BUCKET_JOURNAL_H
+#define KRC_OUTPUT_BUCKET_JOURNAL_H
+
+#include "output/bucket/commit.h"
+#include "output/s3/upload.h"
+
+/* What the writer wants to hear again when its commit is in the bucket. */
+struct krc_journal_mark {
+    int64_t offset; /* -1: none */
+    int32_t epoch;
+    struct krc_uuid topic_id;
+    struct krc_account account;
+    int64_t filtered;
+};
+
+struct krc_uploaded_file {
+    struct krc_upload *upload;
+    struct krc_stored_file row; /* only its numbers */
+    struct krc_uploaded_file *next;
+};
+
+/* What a commit adds.  Several become one if the bucket is slower than the writer. */
+struct krc_journal_change {
+    struct krc_uploaded_file *first, *last;
+    size_t count;
+    struct krc_strbuf state; /* empty: there is no change */
+    struct krc_journal_mark mark;
+};
+
+struct krc_journal {
+    struct krc_s3 *s3;
+    bool is_claimed;
+    struct krc_journal_change next; /* the writer's, until krc_journal_commit */
+    struct krc_errand errand;
+
+    /* The errand's, while it runs: */
+    struct krc_commit_object newest;
+    struct krc_strbuf leftovers; /* uploads from before the claim: name and id, each with a NUL */
+
+    pthread_mutex_t mutex; /* for what follows */
+    bool is_appending;     /* the errand will look at `waiting` again, unless it fails */
+    struct krc_journal_change waiting;
+    struct krc_journal_mark confirmed;
+};
+
+/* NULL: out of memory. */
+struct krc_journal *krc_journal_new(struct krc_s3 *s3, const char *topic, int32_t partition);
+void krc_journal_free(struct krc_journal *journal);
+
+/* Begins to take it over.  `seems_empty` saves a request if it is right. */
+void krc_journal_claim(struct krc_journal *journal, bool seems_empty);
+
+/* Waits, and drops what is not committed.  It can be claimed again. */
+void krc_journal_release(struct krc_journal *journal);
+
+/* Adds an ended upload to `next`, and owns it unless this fails. */
+int krc_journal_add(struct krc_journal *journal, struct krc_upload *upload,
+                    const struct krc_file_id *id, krc_error *error) KRC_MUST_USE;
+
+/* These three return the failure of the claim or of any earlier commit; none follows it.
+ * KRC_E_FENCED: the journal has another owner. */
+int krc_journal_commit(struct krc_journal *journal, krc_error *error) KRC_MUST_USE;
+int krc_journal_wait(struct krc_journal *journal, krc_error *error) KRC_MUST_USE;
+int krc_journal_is_idle(struct krc_journal *journal, krc_error *error) KRC_MUST_USE; /* 1 or 0 */
+
+/* Sets `mark` to that of the last commit that was published since the claim, if there is one. */
+void krc_journal_confirmed(struct krc_journal *journal, struct krc_journal_mark *mark);
+
+#endif

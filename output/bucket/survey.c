@@ -1,0 +1,162 @@
+/*
+ * Reads the journals of all partitions.  Their errands take turns at the store.
+ */
+#include <stdio.h>
+
+#include "output/bucket/bucket.h"
+#include "output/s3/objects.h"
+
+struct bucket_survey {
+    struct krc_bucket *bucket;
+    struct krc_s3_listing listing;
+    char group[256];
+};
+
+static int begin_survey(struct bucket_survey *s, krc_error *error)
+{
+    const char *group = "default";
+    KRC_TRY(krc_store_get_setting(s->bucket->store, "group.id", &group, error));
+    snprintf(s->group, sizeof s->group, "%s", group);
+    s->listing.s3 = &s->bucket->s3;
+    s->listing.below = KRC_COMMITS;
+    return krc_s3_run(s->listing.s3, krc_s3_list, &s->listing, error);
+}
+
+static bool parse_entry(const struct bucket_survey *s, size_t index, struct krc_commit_object *c)
+{
+    return krc_commit_parse_name(c, s->listing.s3, s->listing.entries[index].name);
+}
+
+static bool is_newest(const struct bucket_survey *s, size_t index,
+                      const struct krc_commit_object *c)
+{
+    struct krc_commit_object before;
+    while (index-- > 0)
+        if (parse_entry(s, index, &before))
+            return before.partition != c->partition || strcmp(before.topic, c->topic) != 0;
+    return true;
+}
+
+/* The entry is a partition's directory, or one of its commits. */
+static int load_state(void *arg, size_t index, krc_error *error)
+{
+    struct bucket_survey *s = arg;
+    struct krc_commit_object c;
+    char cluster_id[256];
+    if (!parse_entry(s, index, &c) || !is_newest(s, index, &c))
+        return KRC_OK;
+    int rc =
+        c.number > 0 ? krc_commit_read(&c, c.number, error) : krc_commit_read_newest(&c, error);
+    pthread_mutex_lock(&s->bucket->mutex);
+    if (rc >= 0)
+        rc = krc_commit_restore(&c, s->bucket->store, s->group, cluster_id, error);
+    pthread_mutex_unlock(&s->bucket->mutex);
+    krc_commit_free(&c);
+    return rc;
+}
+
+int krc_bucket_load_states(struct krc_bucket *b, krc_error *error)
+{
+    struct bucket_survey s = {b, .listing.kind = KRC_S3_DIRECTORIES};
+    int rc = begin_survey(&s, error);
+    if (rc >= 0)
+        rc = krc_s3_run_each(&b->s3, s.listing.count, load_state, &s, error);
+    krc_s3_listing_free(&s.listing);
+    return rc;
+}
+
+/* ---- Files ----------------------------------------------------------------------------------- */
+
+static int put_files(struct krc_bucket *b, const struct krc_commit_object *c, krc_error *error)
+{
+    struct krc_json *files;
+    int rc = krc_commit_files(c, &files, error);
+    pthread_mutex_lock(&b->mutex);
+    for (const struct krc_json *f = krc_json_items(files); rc >= 0 && f != NULL; f = f->next) {
+        struct krc_stored_file row = krc_commit_row(c, f);
+        rc = krc_store_put_file(b->store, &row, error);
+    }
+    pthread_mutex_unlock(&b->mutex);
+    krc_json_free(files);
+    return rc;
+}
+
+/* Else the list would lack files, and nobody would know. */
+static int require_predecessor(const struct bucket_survey *s, size_t index,
+                               const struct krc_commit_object *c, krc_error *error)
+{
+    struct krc_commit_object older;
+    while (++index < s->listing.count && !parse_entry(s, index, &older))
+        continue;
+    if (c->number == 1 ||
+        (index < s->listing.count && older.number == c->number - 1 && !is_newest(s, index, &older)))
+        return KRC_OK;
+    return krc_fail(
+        error, KRC_E_CORRUPT,
+        "%s lacks commit %lld of %s-%d: restore _krc/, and exempt it from lifecycle rules",
+        c->s3->owner.url, (long long)c->number - 1, c->topic, (int)c->partition);
+}
+
+/* Each file is in one commit that says it is published, or else in the newest. */
+static int load_files(void *arg, size_t index, krc_error *error)
+{
+    struct bucket_survey *s = arg;
+    struct krc_commit_object c;
+    if (!parse_entry(s, index, &c))
+        return KRC_OK;
+    KRC_TRY(require_predecessor(s, index, &c, error));
+    int rc = krc_commit_read(&c, c.number, error);
+    if (rc >= 0 && (c.published == c.number || is_newest(s, index, &c)))
+        rc = put_files(s->bucket, &c, error);
+    krc_commit_free(&c);
+    return rc;
+}
+
+static int survey_files(struct bucket_survey *s, krc_error *error)
+{
+    KRC_TRY(begin_survey(s, error));
+    KRC_TRY(krc_s3_run_each(s->listing.s3, s->listing.count, load_state, s, error));
+    KRC_TRY(krc_store_forget_files(s->bucket->store, error)); /* a state has a few */
+    return krc_s3_run_each(s->listing.s3, s->listing.count, load_files, s, error);
+}
+
+int krc_bucket_load_files(struct krc_bucket *b, krc_error *error)
+{
+    struct bucket_survey s = {b, .listing.kind = KRC_S3_OBJECTS};
+    int rc = survey_files(&s, error);
+    krc_s3_listing_free(&s.listing);
+    return rc;
+}
+
+/* ---- Recovery -------------------------------------------------------------------------------- */
+
+static int claim_all(struct bucket_survey *s, krc_error *error)
+{
+    struct krc_commit_object c;
+    struct krc_journal *journal;
+    size_t count = 0;
+    KRC_TRY(begin_survey(s, error));
+    struct krc_replay_partition *list =
+        krc_arena_take(&s->listing.texts, (s->listing.count + 1) * sizeof *list);
+    if (list == NULL)
+        return krc_fail_nomem(error, s->listing.count * sizeof *list);
+    for (size_t i = 0; i < s->listing.count; i++)
+        if (parse_entry(s, i, &c)) {
+            KRC_TRY(krc_bucket_journal(s->bucket, c.topic, c.partition, &journal, error));
+            list[count++] =
+                (struct krc_replay_partition){journal->newest.topic, .partition = c.partition};
+        }
+    return krc_bucket_claim(s->bucket, list, count, error);
+}
+
+int krc_bucket_recover(struct krc_bucket *b, krc_error *error)
+{
+    struct bucket_survey s = {b, .listing.kind = KRC_S3_DIRECTORIES};
+    int rc = claim_all(&s, error);
+    krc_s3_listing_free(&s.listing);
+    for (size_t i = 0; i < b->count; i++) {
+        int taken = krc_journal_wait(b->journals[i], rc < 0 ? NULL : error);
+        rc = rc < 0 ? rc : taken;
+    }
+    return rc;
+}

@@ -1,0 +1,185 @@
+/*
+ * The settings of a client, and what passes between its errands and its owner.
+ */
+#include "output/s3/client.h"
+
+#include <stdio.h>
+
+#include "base/bytes.h"
+#include "base/clock.h"
+#include "base/http_session.h"
+#include "base/text.h"
+
+enum { STOP_GRACE_MS = 2500 };
+
+#define HOST_LETTERS "abcdefghijklmnopqrstuvwxyz0123456789-"
+
+/* Servers and proxies remove empty parts, "." and ".." from a path, or refuse them. */
+static bool is_plain_prefix(const char *prefix)
+{
+    for (size_t len; *prefix != '\0'; prefix += len + 1)
+        if ((len = strcspn(prefix, "/")) <= 2 && strspn(prefix, ".") == len)
+            return false;
+    return true;
+}
+
+static int parse_url(struct krc_s3 *s3, krc_error *error)
+{
+    const char *bucket = s3->owner.url + strlen(KRC_S3_SCHEME);
+    size_t len = strspn(bucket, HOST_LETTERS "._ABCDEFGHIJKLMNOPQRSTUVWXYZ");
+    if (len < 3 || len >= sizeof s3->bucket || (bucket[len] != '/' && bucket[len] != '\0'))
+        return krc_fail(error, KRC_E_INVALID,
+                        "invalid name of a bucket: write s3://BUCKET/PREFIX, and name another "
+                        "server than AWS in AWS_ENDPOINT_URL");
+    memcpy(s3->bucket, bucket, len);
+    const char *prefix = bucket + len + (bucket[len] == '/');
+    for (len = strlen(prefix); len > 0 && prefix[len - 1] == '/';)
+        len--;
+    if (len > 0)
+        snprintf(s3->prefix, sizeof s3->prefix, "%.*s/", (int)len, prefix);
+    if (len <= KRC_S3_KEY_SIZE / 2 && is_plain_prefix(s3->prefix) && krc_is_utf8(prefix))
+        return KRC_OK;
+    return krc_fail(error, KRC_E_INVALID,
+                    "invalid prefix in \"%.600s\": use at most 512 bytes of UTF-8, without \"//\", "
+                    "\"/./\" and \"/../\"",
+                    s3->owner.url);
+}
+
+static int choose_encryption(struct krc_s3 *s3, krc_error *error)
+{
+    const char *kind = krc_config_text(s3->owner.config, "s3.sse");
+    const char *key = krc_config_text(s3->owner.config, "s3.sse.kms.key.id");
+    const char *tier = krc_config_text(s3->owner.config, "s3.storage.class");
+    if (strpbrk(kind, " \t\r\n") || strpbrk(key, " \t\r\n") || strpbrk(tier, " \t\r\n"))
+        return krc_fail(error, KRC_E_INVALID,
+                        "s3.sse, s3.sse.kms.key.id and s3.storage.class are one word each: remove "
+                        "the blanks");
+    if (*kind != '\0' || *key != '\0')
+        krc_build(&s3->encryption, "x-amz-server-side-encryption:%s\n", *kind ? kind : "aws:kms");
+    if (*key != '\0')
+        krc_build(&s3->encryption, "x-amz-server-side-encryption-aws-kms-key-id:%s\n", key);
+    return krc_strbuf_check(&s3->encryption, error);
+}
+
+/* AWS's certificates do not cover a bucket with dots. */
+static bool is_in_host(const struct krc_s3 *s3, const struct krc_aws_endpoint *e)
+{
+    enum { STYLE_AUTO, STYLE_PATH, STYLE_VIRTUAL };
+    const char *style =
+        krc_aws_profile_get(&s3->profiles, s3->profiles.chosen, "s3.addressing_style");
+    if (s3->owner.config->s3_addressing != STYLE_AUTO)
+        return s3->owner.config->s3_addressing == STYLE_VIRTUAL;
+    if (style != NULL && strcasecmp(style, "auto") != 0)
+        return strcasecmp(style, "virtual") == 0;
+    return !e->is_custom && s3->bucket[strspn(s3->bucket, HOST_LETTERS)] == '\0';
+}
+
+int krc_s3_address(const struct krc_s3 *s3, const char *region, struct krc_aws_endpoint *e,
+                   krc_error *error)
+{
+    struct krc_aws_endpoint server;
+    KRC_TRY(krc_aws_endpoint_of(&server, &s3->profiles, "s3", region, error));
+    *e = server;
+    int len = is_in_host(s3, e)
+                  ? snprintf(e->host, sizeof e->host, "%s.%s", s3->bucket, server.host)
+                  : snprintf(e->path, sizeof e->path, "%s/%s", server.path, s3->bucket);
+    return len < (int)sizeof e->path
+               ? KRC_OK
+               : krc_fail(error, KRC_E_INVALID, "the address of bucket %s is too long", s3->bucket);
+}
+
+int krc_s3_open(struct krc_s3 *s3, const struct krc_s3_owner *owner, krc_error *error)
+{
+    struct krc_aws_endpoint endpoint;
+    *s3 = (struct krc_s3){.owner = *owner, .give_up_ms = INT64_MAX};
+    pthread_mutex_init(&s3->mutex, NULL);
+    krc_aws_credentials_init(&s3->credentials);
+    KRC_TRY(parse_url(s3, error));
+    KRC_TRY(choose_encryption(s3, error));
+    KRC_TRY(krc_aws_profiles_load(&s3->profiles, NULL, error));
+    const char *region = krc_aws_region(&s3->profiles);
+    snprintf(s3->region, sizeof s3->region, "%s", region != NULL ? region : "us-east-1");
+    KRC_TRY(krc_s3_address(s3, s3->region, &endpoint, error));
+    return krc_pool_new(&s3->pool, (int)owner->config->s3_connections, krc_s3_watch, s3, error);
+}
+
+void krc_s3_close(struct krc_s3 *s3)
+{
+    krc_pool_free(s3->pool);
+    while (s3->session_count > 0)
+        krc_http_session_free(s3->sessions[--s3->session_count]);
+    krc_strbuf_free(&s3->encryption);
+    krc_aws_profiles_free(&s3->profiles);
+    krc_aws_credentials_free(&s3->credentials);
+    pthread_mutex_destroy(&s3->mutex);
+}
+
+/* ---- Errands --------------------------------------------------------------------------------- */
+
+void krc_s3_give_up(struct krc_s3 *s3, int64_t delay_ms, const krc_error *why)
+{
+    pthread_mutex_lock(&s3->mutex);
+    if (s3->give_up_ms == INT64_MAX)
+        s3->why = *why;
+    s3->give_up_ms = krc_least(s3->give_up_ms, krc_monotonic_ms() + delay_ms);
+    pthread_mutex_unlock(&s3->mutex);
+}
+
+void krc_s3_watch(void *arg)
+{
+    struct krc_s3 *s3 = arg;
+    const krc_config *config = s3->owner.config;
+    struct krc_event note = {.type = KRC_EVENT_NOTE, .topic = "", .partition = -1};
+    krc_error why;
+    if (krc_check_interrupt(&config->interrupt, "waiting for the bucket", &why) < 0)
+        krc_s3_give_up(s3, STOP_GRACE_MS, &why);
+    pthread_mutex_lock(&s3->mutex);
+    snprintf(note.message, sizeof note.message, "%s", s3->note);
+    s3->note[0] = '\0';
+    pthread_mutex_unlock(&s3->mutex);
+    if (note.message[0] != '\0' && config->note != NULL)
+        config->note(config->note_arg, &note);
+}
+
+int krc_s3_run(struct krc_s3 *s3, int (*run)(void *arg, krc_error *error), void *arg,
+               krc_error *error)
+{
+    struct krc_errand errand = {run, .arg = arg};
+    krc_pool_submit(s3->pool, &errand);
+    return krc_pool_end(s3->pool, &errand, error);
+}
+
+struct shared_indexes {
+    krc_s3_each_fn *run;
+    void *arg;
+    size_t count;
+    atomic_size_t next;
+};
+
+static int take_indexes(void *arg, krc_error *error)
+{
+    struct shared_indexes *s = arg;
+    int rc = KRC_OK;
+    for (size_t i; rc >= 0 && (i = s->next++) < s->count;)
+        rc = s->run(s->arg, i, error);
+    s->next = s->count;
+    return rc;
+}
+
+int krc_s3_run_each(struct krc_s3 *s3, size_t count, krc_s3_each_fn *run, void *arg,
+                    krc_error *error)
+{
+    struct shared_indexes shared = {run, arg, .count = count};
+    struct krc_errand errands[KRC_S3_CONNECTIONS_MAX];
+    int64_t used = krc_least((int64_t)count, s3->owner.config->s3_connections);
+    int rc = KRC_OK;
+    for (int i = 0; i < used; i++) {
+        errands[i] = (struct krc_errand){take_indexes, .arg = &shared};
+        krc_pool_submit(s3->pool, &errands[i]);
+    }
+    for (int i = 0; i < used; i++) {
+        int ended = krc_pool_end(s3->pool, &errands[i], rc < 0 ? NULL : error);
+        rc = rc >= 0 && ended < 0 ? ended : rc;
+    }
+    return rc;
+}

@@ -1,0 +1,47 @@
+/*
+ * Threads that wait for a server.  An *errand* is a function that makes requests one after the other;
+ * many run at once.  They never call the application.
+ */
+#ifndef KRC_OUTPUT_S3_POOL_H
+#define KRC_OUTPUT_S3_POOL_H
+
+#include "base/error.h"
+
+/* Its owner sets the first three; the rest begins as zero. */
+struct krc_errand {
+    int (*run)(void *arg, krc_error *error);
+    void *arg;
+    int64_t weight; /* the bytes that it holds until it ends */
+    enum { KRC_ERRAND_IDLE, KRC_ERRAND_QUEUED, KRC_ERRAND_RUNNING } state;
+    int rc;
+    char *message;
+    struct krc_errand *next;
+};
+
+/* While a thread of the owner waits, it calls `watch` now and then. */
+struct krc_pool;
+int krc_pool_new(struct krc_pool **pool, int threads, void (*watch)(void *arg), void *arg,
+                 krc_error *error) KRC_MUST_USE;
+void krc_pool_free(struct krc_pool *pool); /* all errands have ended; NULL is fine */
+
+/* The errand is new, or was waited for and has succeeded. */
+void krc_pool_submit(struct krc_pool *pool, struct krc_errand *errand);
+
+/* Returns its result, as often as asked.  An errand may wait for another. */
+int krc_pool_wait(struct krc_pool *pool, struct krc_errand *errand, krc_error *error) KRC_MUST_USE;
+bool krc_pool_is_done(struct krc_pool *pool, struct krc_errand *errand);
+
+/* Waits until all errands together weigh no more than this. */
+void krc_pool_throttle(struct krc_pool *pool, int64_t weight);
+void krc_pool_sleep(int ms);
+
+/* The last wait, which frees the message. */
+static inline int krc_pool_end(struct krc_pool *pool, struct krc_errand *errand, krc_error *error)
+{
+    int rc = krc_pool_wait(pool, errand, error);
+    free(errand->message);
+    *errand = (struct krc_errand){0};
+    return rc;
+}
+
+#endif

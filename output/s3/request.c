@@ -1,0 +1,321 @@
+/*
+ * A failure is final; or it may pass, and the request is repeated after a random, growing pause; or
+ * it shows that krc has a wrong clock, region or token, which is corrected a few times.
+ */
+#include "output/s3/request.h"
+
+#include <stdio.h>
+
+#include "base/base64.h"
+#include "base/bytes.h"
+#include "base/clock.h"
+#include "base/random.h"
+#include "base/system.h"
+#include "kafka/security/aws/xml.h"
+
+enum {
+    CORRECTIONS_MAX = 4,
+    SKEW_MAX_MS = 4 * 60 * 1000,
+    PAUSE_MAX_MS = 5000,
+    REPORT_AFTER_MS = 1000,
+    REPORTS_APART_MS = 30000,
+};
+
+int krc_s3_request_end(struct krc_s3_request *r, int rc)
+{
+    krc_strbuf_free(&r->query);
+    krc_strbuf_free(&r->headers);
+    krc_http_response_free(&r->response);
+    return rc;
+}
+
+void krc_s3_add_parameter(struct krc_s3_request *r, const char *name, const char *value)
+{
+    krc_build(&r->query, "%s%s=", r->query.buffer.len > 0 ? "&" : "", name);
+    krc_build_url(&r->query, value, "");
+}
+
+bool krc_s3_header(const struct krc_s3_request *r, const char *name, char *value, size_t size)
+{
+    char begin[64];
+    int len = snprintf(begin, sizeof begin, "\n%s:", name);
+    const char *at = strcasestr(krc_built(&r->response.headers), begin);
+    if (at == NULL)
+        return false;
+    at += (size_t)len + strspn(at + len, " \t");
+    return (size_t)snprintf(value, size, "%.*s", (int)strcspn(at, "\r\n"), at) < size;
+}
+
+struct krc_s3_checksum krc_s3_checksum(uint32_t crc)
+{
+    struct krc_s3_checksum checksum = {""};
+    const uint8_t bytes[] = {crc >> 24, crc >> 16 & 0xff, crc >> 8 & 0xff, crc & 0xff};
+    krc_base64_encode((uint8_t *)checksum.text, (struct krc_bytes){bytes, sizeof bytes});
+    return checksum;
+}
+
+/* ---- One attempt ----------------------------------------------------------------------------- */
+
+struct s3_attempt {
+    struct krc_s3 *s3;
+    struct krc_s3_request *request;
+    void *session;
+    struct krc_aws_keys keys;
+    struct krc_credential about_keys;
+    uint64_t refused_keys;
+    char region[KRC_AWS_REGION_SIZE];
+    int64_t skew_ms;
+    int corrections;
+};
+
+static int check_given_up(struct krc_s3 *s3, krc_error *error)
+{
+    pthread_mutex_lock(&s3->mutex);
+    int rc = krc_monotonic_ms() < s3->give_up_ms ? KRC_OK : s3->why.code;
+    if (rc < 0 && error != NULL)
+        *error = s3->why;
+    pthread_mutex_unlock(&s3->mutex);
+    return rc;
+}
+
+static bool has_given_up(void *s3)
+{
+    return check_given_up(s3, NULL) < 0;
+}
+
+static void report(struct krc_s3 *s3, const char *what, const krc_error *why)
+{
+    pthread_mutex_lock(&s3->mutex);
+    if (krc_monotonic_ms() >= s3->quiet_until_ms) {
+        snprintf(s3->note, sizeof s3->note, "%s: %.400s", what, why->message);
+        s3->quiet_until_ms = krc_monotonic_ms() + REPORTS_APART_MS;
+    }
+    pthread_mutex_unlock(&s3->mutex);
+}
+
+static int sign(const struct s3_attempt *a, struct krc_strbuf *url, struct krc_strbuf *headers,
+                krc_error *error)
+{
+    const struct krc_s3_request *r = a->request;
+    struct krc_aws_endpoint e;
+    KRC_TRY(krc_s3_address(a->s3, a->region, &e, error));
+    krc_build(url, "%s://%s", e.scheme, e.host);
+    size_t path_at = url->buffer.len;
+    krc_build(url, "%s%s", e.path, r->name != NULL || *e.path == '\0' ? "/" : "");
+    if (r->name != NULL) {
+        krc_build_url(url, a->s3->prefix, "/");
+        krc_build_url(url, r->name, "/");
+    }
+    url->has_failed |= r->query.has_failed || r->headers.has_failed;
+    KRC_TRY(krc_strbuf_check(url, error));
+    struct krc_aws_scope scope =
+        krc_aws_scope_of(&a->keys, a->region, "s3", krc_now_ms() + a->skew_ms);
+    struct krc_aws_request parts = {.method = r->method,
+                                    .host = e.host,
+                                    .path = krc_built(url) + path_at,
+                                    .query = krc_built(&r->query),
+                                    .headers = krc_built(&r->headers),
+                                    .body = r->body.bytes};
+    KRC_TRY(krc_aws_sign_headers(&scope, &parts, headers, error));
+    if (*parts.query != '\0')
+        krc_build(url, "?%s", parts.query);
+    return krc_strbuf_check(url, error);
+}
+
+/* Returns the status. */
+static int call(struct s3_attempt *a, krc_error *error)
+{
+    struct krc_s3 *s3 = a->s3;
+    struct krc_strbuf url = {0}, headers = {0};
+    struct krc_http_call call = {
+        a->request->method, .body = a->request->body,
+        .authorities = krc_aws_setting(&s3->profiles, "AWS_CA_BUNDLE", "ca_bundle"),
+        .silence_ms = s3->owner.config->request_timeout_ms, .interrupt = {has_given_up, s3}};
+    pthread_mutex_lock(&s3->mutex);
+    memcpy(a->region, s3->region, sizeof a->region);
+    a->skew_ms = s3->skew_ms;
+    pthread_mutex_unlock(&s3->mutex);
+    int rc = krc_aws_credentials_get(&s3->credentials, a->refused_keys, &call.interrupt, &a->keys,
+                                     &a->about_keys, error);
+    if (rc == KRC_NOT_RENEWED)
+        report(s3, "cannot renew the credentials", error);
+    if (rc >= 0 && (rc = sign(a, &url, &headers, error)) >= 0) {
+        call.url = krc_built(&url);
+        call.headers = krc_built(&headers);
+        rc = krc_http_call(&a->session, &call, &a->request->response, error);
+    }
+    krc_strbuf_free(&url);
+    krc_strbuf_free(&headers);
+    return rc;
+}
+
+/* ---- What a response means ------------------------------------------------------------------- */
+
+static bool has_code(const struct krc_s3_request *r, const char *codes)
+{
+    char word[sizeof r->code + 2];
+    snprintf(word, sizeof word, " %s ", r->code);
+    return strstr(codes, word) != NULL;
+}
+
+/* A 200 comes here if its body is an error, or is incomplete.  409: conditional writes have met. */
+static bool may_pass(const struct krc_s3_request *r, int status)
+{
+    if (status == 200)
+        return !has_code(r, " NoSuchUpload InvalidPart PreconditionFailed AccessDenied ");
+    return (status >= 500 && status != 501) || status == 408 || status == 409 || status == 429 ||
+           has_code(r, " RequestTimeout SlowDown IncompleteBody BadDigest KMS.ThrottlingException "
+                       "XAmzContentChecksumMismatch XAmzContentSHA256Mismatch ");
+}
+
+static bool corrects(struct s3_attempt *a, int status)
+{
+    const struct krc_s3_request *r = a->request;
+    char region[KRC_AWS_REGION_SIZE];
+    int64_t skew_ms = r->response.date_ms > 0 ? r->response.date_ms - krc_now_ms() : a->skew_ms;
+    if (status > 403 || ++a->corrections > CORRECTIONS_MAX)
+        return false;
+    bool is_skewed =
+        llabs(skew_ms - a->skew_ms) > SKEW_MAX_MS || has_code(r, " RequestTimeTooSkewed ");
+    bool is_elsewhere =
+        (krc_s3_header(r, "x-amz-bucket-region", region, sizeof region) ||
+         krc_xml_text(krc_built_bytes(&r->response.body), "Region", region, sizeof region)) &&
+        krc_aws_check_region(region, NULL) == KRC_OK && strcmp(region, a->region) != 0;
+    bool has_expired =
+        has_code(r, " ExpiredToken TokenRefreshRequired ") ||
+        (a->about_keys.is_reused &&
+         (*r->code == '\0' || has_code(r, " InvalidAccessKeyId InvalidToken InvalidTokenId ")));
+    pthread_mutex_lock(&a->s3->mutex);
+    if (is_skewed)
+        a->s3->skew_ms = skew_ms;
+    if (is_elsewhere)
+        stpcpy(a->s3->region, region);
+    pthread_mutex_unlock(&a->s3->mutex);
+    if (has_expired)
+        a->refused_keys = a->about_keys.id;
+    return is_skewed || is_elsewhere || has_expired;
+}
+
+static const char *advice_for(const struct krc_s3_request *r)
+{
+    static const char *const rows[][2] = {
+        {" NoSuchBucket InvalidBucketName ",
+         "create the bucket, or check its name and AWS_ENDPOINT_URL"},
+        {" InvalidAccessKeyId ", "check AWS_ACCESS_KEY_ID or the profile, and AWS_ENDPOINT_URL"},
+        {" SignatureDoesNotMatch ", "check AWS_SECRET_ACCESS_KEY or the profile"},
+        {" ExpiredToken InvalidToken InvalidTokenId TokenRefreshRequired ",
+         "get new credentials, best from a role or from credential_process, which krc renews"},
+        {" NoSuchUpload ", "the server has dropped it before its commit, so run the replay again"},
+        {" NoSuchKey ", "restore the object"},
+        {" InvalidObjectState ", "restore the object from its storage class"},
+        {" RequestTimeTooSkewed ", "set this machine's clock"},
+        {" NotImplemented ", "krc needs a server with conditional writes and CRC-32 checksums, "
+                             "and s3.sse one with encryption"},
+    };
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++)
+        if (has_code(r, rows[i][0]))
+            return rows[i][1];
+    return "check AWS_ENDPOINT_URL, AWS_REGION and the properties s3.*";
+}
+
+/* KRC_E_TIMEOUT: try again. */
+static int judge(struct s3_attempt *a, int status, krc_error *error)
+{
+    struct krc_s3_request *r = a->request;
+    struct krc_bytes body = krc_built_bytes(&r->response.body);
+    char reason[KRC_AWS_REASON_SIZE], server[32];
+    if (krc_s3_header(r, "server", server, sizeof server) && strncmp(server, "MinIO", 5) == 0)
+        a->s3->is_minio = true;
+    bool is_read = strcmp(r->method, "GET") == 0 && r->result == NULL;
+    bool is_whole = r->result != NULL
+                        ? strstr((const char *)body.data, r->result) != NULL
+                        : is_read || strstr((const char *)body.data, "<Error>") == NULL;
+    if (status / 100 == 2 && is_whole)
+        return r->status = status;
+    krc_xml_text(body, "Code", r->code, sizeof r->code);
+    krc_aws_explain(reason, body, a->keys.token);
+    if (may_pass(r, status) || corrects(a, status))
+        return krc_fail(error, KRC_E_TIMEOUT, "status %d%s", status,
+                        status == 200 && *reason == '\0' ? ", but not a response of S3" : reason);
+    r->status = status;
+    if (has_code(r, " AccessDenied "))
+        return krc_fail(error, KRC_E_REFUSED, "status %d%s; allow %s", status, reason, r->right);
+    return krc_fail(error, KRC_E_REFUSED, "status %d%s; %s", status, reason, advice_for(r));
+}
+
+/* ---- All attempts ---------------------------------------------------------------------------- */
+
+static int attempt(struct s3_attempt *a, krc_error *error)
+{
+    struct krc_s3_request *r = a->request;
+    r->status = 0;
+    r->code[0] = '\0';
+    KRC_TRY(check_given_up(a->s3, error));
+    int rc = call(a, error);
+    if (rc < 0)
+        KRC_TRY(check_given_up(a->s3, error));
+    else
+        rc = judge(a, rc, error);
+    if (rc < 0)
+        krc_error_in(error, "cannot %s s3://%s/%s%s", r->doing, a->s3->bucket, a->s3->prefix,
+                     r->name != NULL ? r->name : "");
+    return rc < 0 ? rc : KRC_OK;
+}
+
+static void pause_up_to(struct krc_s3 *s3, int64_t max_ms)
+{
+    enum { SLICE_MS = 50 };
+    uint64_t random;
+    if (krc_random_seed(&random, NULL) < 0)
+        random = (uint64_t)max_ms;
+    for (int64_t ms = 1 + (int64_t)(random % (uint64_t)(max_ms + 1)); ms > 0 && !has_given_up(s3);
+         ms -= SLICE_MS)
+        krc_pool_sleep((int)krc_least(ms, SLICE_MS));
+}
+
+/* The requests in the queue would each wait as long. */
+static int time_out(struct krc_s3 *s3, krc_error *error)
+{
+    krc_error last = *error;
+    (void)krc_fail(error, KRC_E_TIMEOUT,
+                   "%.800s; gave up after default.api.timeout.ms: check the server and "
+                   "AWS_ENDPOINT_URL, and run the command again; nothing is lost",
+                   last.message);
+    krc_s3_give_up(s3, 0, error);
+    return KRC_E_TIMEOUT;
+}
+
+static int persist(struct s3_attempt *a, krc_error *error)
+{
+    const struct krc_s3_owner *owner = &a->s3->owner;
+    int64_t begun_ms = krc_monotonic_ms(), pause_ms = owner->config->retry_backoff_ms;
+    int rc = attempt(a, error);
+    int64_t failed_ms = krc_monotonic_ms();
+    while (rc == KRC_E_TIMEOUT && !a->request->is_optional && !has_given_up(a->s3)) {
+        int64_t left_ms = owner->config->api_timeout_ms - (krc_monotonic_ms() - failed_ms);
+        if (left_ms <= 0 && !owner->waits_forever)
+            return time_out(a->s3, error);
+        if (krc_monotonic_ms() - begun_ms >= REPORT_AFTER_MS)
+            report(a->s3, "waiting for the bucket", error);
+        pause_ms = krc_least(pause_ms, PAUSE_MAX_MS);
+        pause_up_to(a->s3, left_ms > 0 ? krc_least(pause_ms, left_ms) : pause_ms);
+        pause_ms += pause_ms + 1;
+        rc = attempt(a, error);
+    }
+    return rc;
+}
+
+int krc_s3_send(struct krc_s3 *s3, struct krc_s3_request *request, krc_error *error)
+{
+    struct s3_attempt a = {s3, .request = request};
+    pthread_mutex_lock(&s3->mutex);
+    if (s3->session_count > 0)
+        a.session = s3->sessions[--s3->session_count];
+    pthread_mutex_unlock(&s3->mutex);
+    int rc = persist(&a, error);
+    krc_wipe(&a.keys, sizeof a.keys);
+    pthread_mutex_lock(&s3->mutex);
+    s3->sessions[s3->session_count++] = a.session; /* there is one for each thread at most */
+    pthread_mutex_unlock(&s3->mutex);
+    return rc;
+}

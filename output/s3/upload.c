@@ -1,0 +1,284 @@
+/*
+ * A receipt:
+ *
+ *     "name": NAME, "upload": ID, "tag": TAG, "parts": [[ETAG, CRC-32], ...]
+ *
+ * The tag is random, and becomes metadata of the object.  It tells whether an object is this upload.
+ */
+#include "output/s3/upload.h"
+
+#include <stdio.h>
+
+#include "base/bytes.h"
+#include "base/crc.h"
+#include "base/random.h"
+#include "kafka/security/aws/xml.h"
+#include "output/s3/request.h"
+
+enum {
+    PART_BYTES = 5 << 20, /* S3's minimum; it takes 10,000 parts, so later ones are larger */
+    PARTS_PER_SIZE = 1000,
+    UNSENT_MAX = 96 << 20,     /* of all uploads */
+    PART_OVERHEAD = 256 << 10, /* so that small parts are limited, too */
+};
+
+#define TAG_HEADER "x-amz-meta-krc-upload"
+
+struct upload_part {
+    struct krc_upload *upload;
+    int number;
+    uint32_t crc;
+    struct krc_spool spool;
+    struct krc_spool_cursor cursor;
+    struct krc_errand errand;
+    char etag[128];
+    struct upload_part *next;
+};
+
+struct krc_upload {
+    struct krc_s3 *s3;
+    struct krc_errand creation;
+    char *id; /* after the creation */
+    char tag[17];
+    atomic_bool is_dropped;
+    struct upload_part first, *last;
+    char name[];
+};
+
+/* ---- Sending --------------------------------------------------------------------------------- */
+
+static int create(void *arg, krc_error *error)
+{
+    struct krc_upload *u = arg;
+    const char *tier = krc_config_text(u->s3->owner.config, "s3.storage.class");
+    struct krc_s3_request r = {"POST", u->name, "upload", "s3:PutObject", .result = "</UploadId>"};
+    char id[2048];
+    krc_s3_add_parameter(&r, "uploads", "");
+    krc_build(&r.headers, "%sx-amz-checksum-algorithm:CRC32\n" TAG_HEADER ":%s\n",
+              krc_built(&u->s3->encryption), u->tag);
+    if (*tier != '\0')
+        krc_build(&r.headers, "x-amz-storage-class:%s\n", tier);
+    int rc = krc_s3_send(u->s3, &r, error);
+    if (rc >= 0 && !krc_xml_text(krc_built_bytes(&r.response.body), "UploadId", id, sizeof id))
+        rc = krc_fail(error, KRC_E_UNSUPPORTED, "cannot upload %s: invalid UploadId", u->name);
+    if (rc >= 0 && (u->id = strdup(id)) == NULL)
+        rc = krc_fail_nomem(error, sizeof id);
+    return krc_s3_request_end(&r, rc);
+}
+
+static int read_part(void *arg, size_t at, uint8_t *to, size_t len, krc_error *error)
+{
+    struct upload_part *p = arg;
+    return krc_spool_read(&p->spool, &p->cursor, (int64_t)at, to, len, error);
+}
+
+/* The signature covers the checksum, which was computed before the bytes went to the scratch file. */
+static int put_part(struct upload_part *p, krc_error *error)
+{
+    struct krc_upload *u = p->upload;
+    struct krc_s3_request r = {"PUT", u->name, "upload", "s3:PutObject",
+                               .body = {{NULL, (size_t)krc_spool_length(&p->spool)}, read_part, p}};
+    KRC_TRY(krc_pool_wait(u->s3->pool, &u->creation, error));
+    krc_build(&r.query, "partNumber=%d", p->number);
+    krc_s3_add_parameter(&r, "uploadId", u->id);
+    krc_build(&r.headers, "x-amz-checksum-crc32:%s\n", krc_s3_checksum(p->crc).text);
+    int rc = krc_s3_send(u->s3, &r, error);
+    if (rc >= 0 && !krc_s3_header(&r, "etag", p->etag, sizeof p->etag))
+        rc = krc_fail(error, KRC_E_UNSUPPORTED, "cannot upload %s: a part got no ETag", u->name);
+    return krc_s3_request_end(&r, rc);
+}
+
+static int send_part(void *arg, krc_error *error)
+{
+    struct upload_part *p = arg;
+    int rc = p->upload->is_dropped ? KRC_OK : put_part(p, error);
+    krc_spool_clear(&p->spool);
+    return rc;
+}
+
+static void submit_last(struct krc_upload *u)
+{
+    struct upload_part *p = u->last;
+    if (p == &u->first)
+        krc_pool_submit(u->s3->pool, &u->creation);
+    p->errand =
+        (struct krc_errand){send_part, p, .weight = krc_spool_length(&p->spool) + PART_OVERHEAD};
+    krc_pool_submit(u->s3->pool, &p->errand);
+    krc_pool_throttle(u->s3->pool, UNSENT_MAX);
+}
+
+/* ---- Writing --------------------------------------------------------------------------------- */
+
+int krc_upload_new(struct krc_upload **upload, struct krc_s3 *s3, struct krc_scratch *scratch,
+                   const char *name, krc_error *error)
+{
+    uint64_t tag;
+    KRC_TRY(krc_random_seed(&tag, error));
+    struct krc_upload *u = *upload = malloc(sizeof *u + strlen(name) + 1);
+    if (u == NULL)
+        return krc_fail_nomem(error, sizeof *u);
+    *u = (struct krc_upload){
+        s3, {create, .arg = u}, .first = {u, 1, .spool.scratch = scratch}, &u->first};
+    snprintf(u->tag, sizeof u->tag, "%016llx", (unsigned long long)tag);
+    stpcpy(u->name, name);
+    return KRC_OK;
+}
+
+static int64_t room_in(const struct upload_part *p)
+{
+    return ((int64_t)PART_BYTES << krc_least(p->number / PARTS_PER_SIZE, 8)) -
+           krc_spool_length(&p->spool);
+}
+
+static int add_part(struct krc_upload *u, krc_error *error)
+{
+    struct upload_part *p = malloc(sizeof *p);
+    if (p == NULL)
+        return krc_fail_nomem(error, sizeof *p);
+    *p = (struct upload_part){u, u->last->number + 1, .spool.scratch = u->last->spool.scratch};
+    submit_last(u);
+    u->last->next = p;
+    u->last = p;
+    return KRC_OK;
+}
+
+int krc_upload_write(struct krc_upload *u, struct krc_bytes bytes, krc_error *error)
+{
+    for (size_t done = 0, len; done < bytes.len; done += len) {
+        if (room_in(u->last) == 0)
+            KRC_TRY(add_part(u, error));
+        len = (size_t)krc_least((int64_t)(bytes.len - done), room_in(u->last));
+        u->last->crc = krc_crc32(u->last->crc, bytes.data + done, len);
+        KRC_TRY(krc_spool_append(&u->last->spool, bytes.data + done, len, error));
+    }
+    return KRC_OK;
+}
+
+void krc_upload_end(struct krc_upload *u)
+{
+    submit_last(u);
+}
+
+int krc_upload_receipt(struct krc_upload *u, struct krc_strbuf *json, krc_error *error)
+{
+    KRC_TRY(krc_pool_wait(u->s3->pool, &u->creation, error));
+    krc_build(json, "\"name\":\"%s\",\"upload\":", u->name);
+    krc_build_json(json, u->id);
+    krc_build(json, ",\"tag\":\"%s\",\"parts\":[", u->tag);
+    for (struct upload_part *p = &u->first; p != NULL; p = p->next) {
+        KRC_TRY(krc_pool_wait(u->s3->pool, &p->errand, error));
+        krc_build_comma(json);
+        krc_build(json, "[");
+        krc_build_json(json, p->etag);
+        krc_build(json, ",\"%s\"]", krc_s3_checksum(p->crc).text);
+    }
+    krc_build(json, "]");
+    return KRC_OK;
+}
+
+/* ---- Aborting -------------------------------------------------------------------------------- */
+
+void krc_upload_abort(struct krc_s3 *s3, const char *name, const char *id)
+{
+    struct krc_s3_request r = {"DELETE", name, "abort", "s3:AbortMultipartUpload",
+                               .is_optional = true};
+    krc_error ignored;
+    if (*id == '\0') /* a server might delete the object */
+        return;
+    krc_s3_add_parameter(&r, "uploadId", id);
+    krc_s3_request_end(&r, krc_s3_send(s3, &r, &ignored));
+}
+
+static int abort_own(void *arg, krc_error *error)
+{
+    const struct krc_upload *u = arg;
+    (void)error;
+    krc_upload_abort(u->s3, u->name, u->id);
+    return KRC_OK;
+}
+
+void krc_upload_free(struct krc_upload *u, bool aborts)
+{
+    if (u == NULL)
+        return;
+    u->is_dropped = true;
+    for (struct upload_part *p = &u->first, *next; p != NULL; p = next) {
+        krc_pool_end(u->s3->pool, &p->errand, NULL);
+        krc_spool_clear(&p->spool);
+        next = p->next;
+        if (p != &u->first)
+            free(p);
+    }
+    krc_pool_end(u->s3->pool, &u->creation, NULL);
+    if (aborts && u->id != NULL)
+        (void)!krc_s3_run(u->s3, abort_own, u, NULL);
+    free(u->id);
+    free(u);
+}
+
+/* ---- Completing ------------------------------------------------------------------------------ */
+
+static const struct krc_json *parts_of(const struct krc_json *receipt)
+{
+    return krc_json_items(krc_json_member(receipt, "parts"));
+}
+
+bool krc_is_receipt(const struct krc_json *receipt)
+{
+    for (const struct krc_json *p = parts_of(receipt); p != NULL; p = p->next)
+        if (krc_json_text(krc_json_items(p)) == NULL || krc_json_text(p->first->next) == NULL)
+            return false;
+    return parts_of(receipt) != NULL && krc_json_text_of(receipt, "name") != NULL &&
+           krc_json_text_of(receipt, "upload") != NULL && krc_json_text_of(receipt, "tag") != NULL;
+}
+
+static int find_object(struct krc_s3 *s3, const struct krc_json *receipt, krc_error *error)
+{
+    struct krc_s3_request r = {"HEAD", krc_json_text_of(receipt, "name"), "find",
+                               .right = "s3:GetObject"};
+    char tag[32];
+    int rc = krc_s3_send(s3, &r, error);
+    if (rc >= 0 && !(krc_s3_header(&r, TAG_HEADER, tag, sizeof tag) &&
+                     strcmp(tag, krc_json_text_of(receipt, "tag")) == 0))
+        rc = krc_fail(error, KRC_E_MISMATCH,
+                      "cannot publish s3://%s/%s%s: another object has that name; move it away",
+                      s3->bucket, s3->prefix, r.name);
+    return krc_s3_request_end(&r, rc >= 0 ? 1 : r.status == 404 ? 0 : rc);
+}
+
+static int complete_once(struct krc_s3 *s3, const struct krc_json *receipt, struct krc_bytes xml,
+                         krc_error *error)
+{
+    struct krc_s3_request r = {
+        "POST",         krc_json_text_of(receipt, "name"),  "publish",
+        "s3:PutObject", "</CompleteMultipartUploadResult>", .body.bytes = xml};
+    krc_s3_add_parameter(&r, "uploadId", krc_json_text_of(receipt, "upload"));
+    krc_build(&r.headers, "content-type:application/xml\nif-none-match:*\n");
+    int rc = krc_s3_request_end(&r, krc_s3_send(s3, &r, error));
+    if (r.status == 412 || strcmp(r.code, "PreconditionFailed") == 0 ||
+        strcmp(r.code, "NoSuchUpload") == 0 || strcmp(r.code, "InvalidPart") == 0)
+        return find_object(s3, receipt, error);
+    return rc < 0 ? rc : 1;
+}
+
+/* While the server works on an earlier attempt, it may have neither upload nor object. */
+int krc_upload_complete(struct krc_s3 *s3, const struct krc_json *receipt, krc_error *error)
+{
+    enum { LOOK_AGAIN_MS = 500 };
+    struct krc_strbuf xml = {0};
+    int number = 0;
+    krc_build(&xml, "<CompleteMultipartUpload xmlns=\"http://s3.amazonaws.com/doc/2006-03-01/\">");
+    for (const struct krc_json *p = parts_of(receipt); p != NULL; p = p->next)
+        krc_build(&xml,
+                  "<Part><ETag>%s</ETag><ChecksumCRC32>%s</ChecksumCRC32>"
+                  "<PartNumber>%d</PartNumber></Part>",
+                  p->first->text, p->first->next->text, ++number);
+    krc_build(&xml, "</CompleteMultipartUpload>");
+    int rc = krc_strbuf_check(&xml, error);
+    if (rc >= 0 && (rc = complete_once(s3, receipt, krc_built_bytes(&xml), error)) == 0) {
+        krc_pool_sleep(LOOK_AGAIN_MS);
+        rc = complete_once(s3, receipt, krc_built_bytes(&xml), error);
+    }
+    krc_strbuf_free(&xml);
+    return rc;
+}

@@ -1,0 +1,39 @@
+/*
+ * An upload in parts, which nobody sees until it is completed.  Its *receipt* lets any process do that.
+ */
+#ifndef KRC_OUTPUT_S3_UPLOAD_H
+#define KRC_OUTPUT_S3_UPLOAD_H
+
+#include "base/json.h"
+#include "output/s3/client.h"
+#include "output/targets/spool.h"
+
+struct krc_upload;
+
+/* ---- For the writer: full parts are sent meanwhile; these wait only if too many are unsent. ---- */
+
+int krc_upload_new(struct krc_upload **upload, struct krc_s3 *s3, struct krc_scratch *scratch,
+                   const char *name, krc_error *error) KRC_MUST_USE;
+int krc_upload_write(struct krc_upload *upload, struct krc_bytes bytes,
+                     krc_error *error) KRC_MUST_USE;
+void krc_upload_end(struct krc_upload *upload);
+
+/* Waits for all parts of an ended upload, and adds the receipt's members to a JSON object. */
+int krc_upload_receipt(struct krc_upload *upload, struct krc_strbuf *json,
+                       krc_error *error) KRC_MUST_USE;
+
+/* `aborts`: no commit names it, or ever will.  NULL is fine. */
+void krc_upload_free(struct krc_upload *upload, bool aborts);
+
+/* ---- For errands ----------------------------------------------------------------------------- */
+
+bool krc_is_receipt(const struct krc_json *receipt);
+
+/* 1: the object exists, now or since an earlier call; 0: both upload and object are gone. */
+int krc_upload_complete(struct krc_s3 *s3, const struct krc_json *receipt,
+                        krc_error *error) KRC_MUST_USE;
+
+/* A failure only costs storage, until the server drops the upload. */
+void krc_upload_abort(struct krc_s3 *s3, const char *name, const char *id);
+
+#endif

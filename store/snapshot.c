@@ -1,0 +1,213 @@
+/*
+ * Rows are copied by the names of their columns, without those of the key.  The only blob is a topic
+ * id, which is written in base64.
+ */
+#include "store/snapshot.h"
+
+#include "base/base64.h"
+#include "base/bytes.h"
+#include "store/files.h"
+#include "store/filtered.h"
+#include "store/private.h"
+
+#define IN_PARTITION "topic = :topic AND partition = :partition"
+#define IN_GROUP "group_id = :group_id AND " IN_PARTITION
+
+struct snapshot_table {
+    const char *name, *condition;
+};
+
+static const struct snapshot_table *tables_of(const struct krc_snapshot_key *key)
+{
+    static const struct snapshot_table of_output[] = {{"settings", "true"}, {0}};
+    static const struct snapshot_table of_partition[] = {
+        {"offsets", IN_GROUP},          {"histories", IN_GROUP},    {"epochs", IN_GROUP},
+        {"resets", IN_GROUP},           {"sinks", IN_PARTITION},    {"files", IN_PARTITION},
+        {"late_batches", IN_PARTITION}, {"filtered", IN_PARTITION}, {0}};
+    return key != NULL ? of_partition : of_output;
+}
+
+int krc_store_open_in_memory(struct krc_store **store, const char *name, krc_error *error)
+{
+    enum { FLAGS = SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_NOMUTEX };
+    struct krc_store *s = *store = calloc(1, sizeof *s);
+    if (s == NULL || (s->path = strdup(name)) == NULL)
+        return krc_fail_nomem(error, sizeof *s);
+    s->version = KRC_STORE_SCHEMA_VERSION;
+    KRC_TRY(krc_store_require_sqlite(error));
+    if (sqlite3_open_v2(":memory:", &s->db, FLAGS, NULL) != SQLITE_OK)
+        return krc_store_fail(s, error, "create the tables");
+    KRC_TRY(krc_store_make_tables(s, error));
+    KRC_TRY(krc_store_create_late_batches(s, error));
+    KRC_TRY(krc_store_create_filtered(s, error));
+    return krc_store_create_files(s, error);
+}
+
+/* ---- Statements: these return SQLite's codes ------------------------------------------------- */
+
+static bool is_of_key(const char *column)
+{
+    return strcmp(column, "group_id") == 0 || strcmp(column, "topic") == 0 ||
+           strcmp(column, "partition") == 0 || strcmp(column, "id") == 0;
+}
+
+static int bind_value(sqlite3_stmt *statement, int at, const struct krc_json *value)
+{
+    uint8_t id[sizeof(struct krc_uuid) + 2];
+    size_t len;
+    if (value == NULL || value->text == NULL)
+        return SQLITE_OK;
+    struct krc_bytes text = krc_bytes_of(value->text);
+    if (strcmp(value->name, "topic_id") == 0 && text.len == krc_base64_size(sizeof id) &&
+        krc_base64_decode(id, &len, text))
+        return sqlite3_bind_blob(statement, at, id, (int)len, SQLITE_TRANSIENT);
+    /* a strict table converts the text of an integer, and refuses any other */
+    return sqlite3_bind_text(statement, at, value->text, -1, SQLITE_STATIC);
+}
+
+struct snapshot_query {
+    struct krc_store *store;
+    const struct krc_snapshot_key *key;
+    const struct krc_json *row; /* has the other parameters */
+    struct krc_strbuf sql;
+    sqlite3_stmt *statement;
+};
+
+static int bind_parameter(const struct snapshot_query *q, int at)
+{
+    const char *name = sqlite3_bind_parameter_name(q->statement, at) + 1;
+    if (!is_of_key(name))
+        return bind_value(q->statement, at, krc_json_member(q->row, name));
+    if (strcmp(name, "partition") == 0)
+        return sqlite3_bind_int(q->statement, at, q->key->partition);
+    const char *text = strcmp(name, "topic") == 0 ? q->key->topic : q->key->group;
+    return sqlite3_bind_text(q->statement, at, strcmp(name, "id") == 0 ? NULL : text, -1,
+                             SQLITE_STATIC);
+}
+
+static int first_step(struct snapshot_query *q)
+{
+    int rc = q->sql.has_failed
+                 ? SQLITE_NOMEM
+                 : sqlite3_prepare_v2(q->store->db, krc_built(&q->sql), -1, &q->statement, NULL);
+    for (int i = 1; rc == SQLITE_OK && i <= sqlite3_bind_parameter_count(q->statement); i++)
+        rc = bind_parameter(q, i);
+    return rc == SQLITE_OK ? sqlite3_step(q->statement) : rc;
+}
+
+/* Returns krc's code. */
+static int end_query(struct snapshot_query *q, int step, krc_error *error)
+{
+    int rc = step == SQLITE_DONE    ? KRC_OK
+             : step == SQLITE_NOMEM ? krc_fail_nomem(error, 1)
+                                    : krc_store_fail(q->store, error, "copy rows");
+    sqlite3_finalize(q->statement);
+    krc_strbuf_free(&q->sql);
+    return rc;
+}
+
+static int delete_rows(struct krc_store *store, const struct krc_snapshot_key *key,
+                       const struct snapshot_table *table, krc_error *error)
+{
+    struct snapshot_query q = {store, .key = key};
+    krc_build(&q.sql, "DELETE FROM %s WHERE %s", table->name, table->condition);
+    return end_query(&q, first_step(&q), error);
+}
+
+/* ---- To JSON --------------------------------------------------------------------------------- */
+
+static void write_column(sqlite3_stmt *row, int column, struct krc_strbuf *json)
+{
+    int type = sqlite3_column_type(row, column);
+    const char *name = sqlite3_column_name(row, column);
+    const uint8_t *value = sqlite3_column_text(row, column);
+    uint8_t id[2 * sizeof(struct krc_uuid)] = "";
+    json->has_failed |= name == NULL || (value == NULL && type != SQLITE_NULL);
+    if (name == NULL || value == NULL || is_of_key(name))
+        return;
+    krc_build_comma(json);
+    krc_build(json, "\"%s\":", name);
+    if (type == SQLITE_BLOB)
+        krc_base64_encode(id, (struct krc_bytes){value, sizeof(struct krc_uuid)});
+    if (type == SQLITE_INTEGER)
+        krc_build(json, "%s", (const char *)value);
+    else
+        krc_build_json(json, (const char *)(type == SQLITE_BLOB ? id : value));
+}
+
+static int write_table(struct krc_store *store, const struct krc_snapshot_key *key,
+                       const struct snapshot_table *table, struct krc_strbuf *json,
+                       krc_error *error)
+{
+    struct snapshot_query q = {store, .key = key};
+    int step;
+    krc_build(&q.sql, "SELECT * FROM %s WHERE %s ORDER BY 1", table->name, table->condition);
+    krc_build_comma(json);
+    krc_build(json, "\"%s\":[", table->name);
+    for (step = first_step(&q); step == SQLITE_ROW; step = sqlite3_step(q.statement)) {
+        krc_build_comma(json);
+        krc_build(json, "{");
+        for (int i = 0; i < sqlite3_column_count(q.statement); i++)
+            write_column(q.statement, i, json);
+        krc_build(json, "}");
+    }
+    krc_build(json, "]");
+    return end_query(&q, step, error);
+}
+
+#define FILE_AT(order) \
+    "(SELECT history, first_offset FROM files WHERE " IN_PARTITION " ORDER BY " order " LIMIT 1)"
+
+int krc_snapshot_take(struct krc_store *store, const struct krc_snapshot_key *key,
+                      struct krc_strbuf *json, krc_error *error)
+{
+    static const struct snapshot_table old[] = {
+        {"resets",
+         "id IN (SELECT id FROM resets WHERE " IN_GROUP " ORDER BY id DESC LIMIT -1 OFFSET 100)"},
+        {"files", IN_PARTITION " AND (history, first_offset) > " FILE_AT(
+                      "1, 2") " AND (history, first_offset) < " FILE_AT("1 DESC, 2 DESC")}};
+    for (size_t i = 0; key != NULL && i < sizeof old / sizeof *old; i++)
+        KRC_TRY(delete_rows(store, key, &old[i], error));
+    for (const struct snapshot_table *table = tables_of(key); table->name != NULL; table++)
+        KRC_TRY(write_table(store, key, table, json, error));
+    return krc_strbuf_check(json, error);
+}
+
+/* ---- From JSON ------------------------------------------------------------------------------- */
+
+static int insert_row(struct krc_store *store, const struct krc_snapshot_key *key,
+                      const char *table, const struct krc_json *row, krc_error *error)
+{
+    struct snapshot_query columns = {.store = store}, q = {store, key, .row = row};
+    krc_build(&columns.sql, "SELECT * FROM %s LIMIT 0", table);
+    int step = first_step(&columns);
+    krc_build(&q.sql, "INSERT INTO %s VALUES (", table);
+    for (int i = 0; i < sqlite3_column_count(columns.statement); i++) {
+        const char *name = sqlite3_column_name(columns.statement, i);
+        q.sql.has_failed |= name == NULL;
+        krc_build(&q.sql, "%s:%s", i > 0 ? ", " : "", name != NULL ? name : "");
+    }
+    krc_build(&q.sql, ")");
+    int rc = end_query(&q, step == SQLITE_DONE ? first_step(&q) : step, error);
+    end_query(&columns, SQLITE_DONE, NULL);
+    return rc;
+}
+
+static int replace_rows(struct krc_store *store, const struct krc_snapshot_key *key,
+                        const struct krc_json *object, krc_error *error)
+{
+    for (const struct snapshot_table *table = tables_of(key); table->name != NULL; table++) {
+        const struct krc_json *row = krc_json_items(krc_json_member(object, table->name));
+        KRC_TRY(delete_rows(store, key, table, error));
+        for (; row != NULL; row = row->next)
+            KRC_TRY(insert_row(store, key, table->name, row, error));
+    }
+    return KRC_OK;
+}
+
+int krc_snapshot_restore(struct krc_store *store, const struct krc_snapshot_key *key,
+                         const struct krc_json *object, krc_error *error)
+{
+    KRC_TRY(krc_store_begin(store, error));
+    return krc_store_end(store, replace_rows(store, key, object, error), error);
+}

@@ -1,0 +1,150 @@
+/*
+ * Replays that share one partition in a bucket.  Any of them takes it over at any time: the group
+ * plays no part.  One that never takes another step has crashed, and one that takes it late was
+ * suspended, or its request was delayed.  Uploads expire, and published objects are deleted.  It models
+ * the design (docs/internals/buckets.md), and shares no code with krc.
+ *
+ * The law: no record appears twice, or before it is committed.  When a commit says that all is
+ * published, each record before its position has appeared.  A replay stops only if an upload has expired.
+ *
+ * Each of these macros removes one precaution, and must break the law:
+ * MISTAKES: NO_CONDITION NO_FENCE LISTS_LATE ABORTS_EARLY FREES_NUMBERS DISOWNS_RETRY NO_RECORD TRUSTS_ABSENCE
+ */
+#define OFFSETS 2
+#define REPLAYS 3
+#define UPLOADS (REPLAYS * OFFSETS)
+#define BIT(n) (1 << (n))
+#define BEFORE(offset) (BIT(offset) - 1) /* sets of offsets and of uploads are bits */
+#define NONE 7
+
+typedef Commit { byte position; byte upload = NONE }
+
+Commit newest;
+byte commits;          /* numbers up to this one are taken */
+byte records[UPLOADS];
+byte open, objects;    /* uploads, and those that were completed */
+byte finished;         /* objects that users may delete */
+byte appeared;         /* offsets */
+bool has_expired;
+
+#if defined(NO_CONDITION)
+#define IS_FREE(number) true
+#elif defined(FREES_NUMBERS) /* older commit objects are deleted */
+#define IS_FREE(number) (number != commits)
+#else
+#define IS_FREE(number) (number > commits)
+#endif
+
+inline append() {
+    d_step {
+        number++;
+        is_owner = IS_FREE(number);
+        if
+        :: is_owner && number >= commits ->
+            commits = number;
+            newest.position = position;
+            newest.upload = upload;
+            assert(upload != NONE || appeared == BEFORE(position))
+        :: else
+        fi
+    }
+}
+
+inline append_or_end() {
+    atomic {
+        append();
+        if
+        :: !is_owner -> goto end
+        :: else
+        fi
+    }
+}
+
+inline publish() {
+    d_step { /* CompleteMultipartUpload */
+        exists = (open & BIT(upload)) != 0;
+        if
+        :: exists ->
+            assert((appeared & records[upload]) == 0 && newest.upload == upload);
+            appeared = appeared | records[upload];
+            open = open & ~BIT(upload);
+            objects = objects | BIT(upload)
+        :: else
+        fi
+    }
+#ifndef TRUSTS_ABSENCE
+    if
+    :: !exists && (objects & BIT(upload)) == 0 ->
+        append_or_end();
+        assert(has_expired);
+        goto end
+    :: else
+    fi;
+#endif
+    atomic {
+        published = BIT(upload);
+        upload = NONE;
+#ifndef NO_RECORD
+        append_or_end();
+#endif
+        finished = finished | published;
+        published = 0;
+        exists = false
+    }
+}
+
+active [REPLAYS] proctype replay() {
+    byte number, position, upload, listed, published, next;
+    bool is_owner, exists;
+
+    listed = open;
+    d_step { number = commits; position = newest.position; upload = newest.upload }
+#ifndef NO_FENCE
+    append_or_end(); /* trying again is what another replay does */
+#endif
+#ifdef LISTS_LATE
+    listed = open;
+#endif
+#ifdef ABORTS_EARLY
+    open = open & ~listed;
+#endif
+    if
+    :: upload != NONE -> publish()
+    :: else
+    fi;
+    d_step { open = open & ~listed; listed = 0 }
+
+    do
+    :: atomic { /* a file may end anywhere */
+            position < OFFSETS;
+            if
+            :: next = position + 1
+            :: next = OFFSETS
+            fi;
+            upload = _pid * OFFSETS + position;
+            records[upload] = BEFORE(next) & ~BEFORE(position);
+            open = open | BIT(upload);
+            position = next;
+            next = 0
+        }
+        append();
+#ifdef DISOWNS_RETRY /* the response is lost, and the second attempt gets a 412 */
+        is_owner = false;
+#endif
+        if
+        :: !is_owner -> open = open & ~BIT(upload); break
+        :: else -> publish()
+        fi
+    :: else -> break
+    od;
+end:
+    atomic { number = 0; position = 0; upload = 0; listed = 0; published = 0; is_owner = false; exists = false }
+}
+
+active proctype world() {
+end:
+    do
+    :: d_step { !has_expired && open != 0; open = 0; has_expired = true }
+    :: d_step { finished != 0; objects = objects & ~finished; finished = 0 }
+    od
+}

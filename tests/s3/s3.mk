@@ -1,0 +1,19 @@
+# Buckets, AWS credentials and MSK IAM, against MinIO and mocks on loopback.
+
+MINIO := build/minio/bin/minio
+S3_PYTHON = KRC=$(BUILD)/krc BUILD=$(BUILD) BROKERS=$(BROKERS) MINIO=$(MINIO) \
+            PYTHONPATH=tests/s3:tests/formats:tests/kafka $(JUDGES)/bin/python -B
+
+$(MINIO):
+	@scripts/setup s3
+
+$(JUDGES)/installed-s3: tests/s3/requirements.txt $(JUDGES)/installed
+	@$(@D)/bin/pip install -q --disable-pip-version-check --only-binary :all: -r $<
+	@touch $@
+
+.PHONY: check-s3 bench-s3
+check-s3: all $(PACKAGE)/_lists.abi3.so $(MINIO) $(JUDGES)/installed-s3 $(BROKERS)/$(NEWEST)/classes ## replays into MinIO, AWS credentials and MSK IAM
+	@$(IN_MEMORY) $(S3_PYTHON) -m pytest -q -p no:cacheprovider -o tmp_path_retention_policy=none tests/s3 $(ONLY)
+
+bench-s3: $(addprefix $(BUILD)/,krc bench/generate bench/measure bench/delay) $(MINIO) $(JUDGES)/installed-s3 $(BROKERS)/$(NEWEST)/classes ## a replay into MinIO, beside one to disk and boto3
+	@$(S3_PYTHON) bench/buckets.py

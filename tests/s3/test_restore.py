@@ -1,0 +1,38 @@
+"""From a bucket back into a cluster."""
+
+import pytest
+from logs import krc
+
+
+@pytest.mark.parametrize(
+    ("topic", "flags", "source"),
+    [
+        ("segments", "--format segment --with-groups", "-d"),
+        ("lines", "--partition-by day", "--jsonl"),
+    ],
+)
+def test_restore(cluster, prefix, tmp_path, monkeypatch, topic, flags, source):
+    monkeypatch.setenv("TMPDIR", str(tmp_path))
+    helper, servers = cluster.helper, ["-b", cluster.bootstrap]
+    helper("create", topic, 2)
+    helper("send", topic, 0, 0, 500, 5000)
+    helper("commit", "readers", topic, 0, 123)
+    krc("replay", *servers, "-t", topic, "--to", prefix, "--rotate", "2MB", *flags.split())
+    restore = [
+        "restore",
+        source,
+        prefix,
+        "--to-bootstrap-server",
+        cluster.bootstrap,
+        "--topic-prefix",
+    ]
+    krc(*restore, "new-", "--execute")
+    old, new = (krc("read", *servers, "-t", name, "-e").stdout for name in (topic, f"new-{topic}"))
+    assert old == new and new.count(b"\n") == 500 and helper("end", f"new-{topic}", 1) == "0"
+    if topic == "segments":
+        assert helper("committed", "new-segments", 0, "readers").split()[0] == "123"
+    first = prefix.files()[0]["path"]
+    prefix.call("delete_object", first.removeprefix(f"{prefix}/"))
+    run = krc(*restore, "other-", status=3)
+    assert f"{first} is missing".encode() in run.stdout + run.stderr
+    assert list(tmp_path.iterdir()) == []
