@@ -13,7 +13,8 @@ $(JUDGES)/installed-s3: tests/s3/requirements.txt $(JUDGES)/installed
 
 .PHONY: check-s3 bench-s3
 check-s3: all $(PACKAGE)/_lists.abi3.so $(MINIO) $(JUDGES)/installed-s3 $(BROKERS)/$(NEWEST)/classes ## replays into MinIO, AWS credentials and MSK IAM
-	@$(IN_MEMORY) $(S3_PYTHON) -m pytest -q -p no:cacheprovider -o tmp_path_retention_policy=none tests/s3 $(ONLY)
+	@work=$$($(IN_MEMORY) mktemp -d) && trap 'rm -rf "$$work"' EXIT && \
+	    $(S3_PYTHON) -m pytest -q -p no:cacheprovider --basetemp "$$work" tests/s3 $(ONLY)
 
 bench-s3: $(addprefix $(BUILD)/,krc bench/generate bench/measure bench/delay) $(MINIO) $(JUDGES)/installed-s3 $(BROKERS)/$(NEWEST)/classes ## a replay into MinIO, beside one to disk and boto3
 	@$(S3_PYTHON) bench/buckets.py

@@ -132,8 +132,8 @@ void krc_aws_profiles_free(struct krc_aws_profiles *p)
 static const char *find(const struct krc_aws_profiles *p, const char *kind, const char *section,
                         const char *wanted)
 {
-    const char *at = krc_built(&p->entries), *end = at + p->entries.buffer.len, *found = "";
-    while (at < end) {
+    const char *first = (const char *)p->entries.buffer.data, *found = "";
+    for (const char *at = first; at != NULL && at < first + p->entries.buffer.len;) {
         const char *name = at + strlen(at) + 1, *value = name + strlen(name) + 1;
         if (strncmp(at, kind, strlen(kind)) == 0 && strcmp(at + strlen(kind), section) == 0 &&
             strcasecmp(name, wanted) == 0)
