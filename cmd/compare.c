@@ -215,7 +215,7 @@ static int select_partitions(struct migrate *m, int *status, krc_error *error)
                                error);
     }
     bool is_lost = cmd_report_lost_partitions(source, handle);
-    bool lacks_files = cmd_report_lacking_segments(source);
+    bool lacks_files = cmd_report_lacking_segments(source, &failed);
     *status = failed ? CMD_FAILED : is_lost || lacks_files ? CMD_LOSS : CMD_DONE;
     return rc;
 }

@@ -354,7 +354,7 @@ static int assign(struct reading *r, krc_error *error)
 {
     const struct cmd_source *source = &r->options->source;
     r->lossy |= cmd_report_lost_partitions(source, r->krc);
-    r->lossy |= cmd_report_lacking_segments(source);
+    r->lossy |= cmd_report_lacking_segments(source, &r->failed);
     int rc = cmd_list_partitions(source, r->krc, &r->parts, &r->count, &r->failed, error);
     for (size_t i = 0; rc == KRC_OK && i < r->count; i++) {
         const struct krc_replay_partition *part = &r->parts[i];

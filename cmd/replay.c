@@ -161,7 +161,7 @@ static int replay_partitions(struct arguments *arguments, krc *handle, krc_error
     struct krc_replay_partition *parts = NULL;
     size_t count = 0;
     arguments->lossy |= cmd_report_lost_partitions(&arguments->source, handle);
-    arguments->lossy |= cmd_report_lacking_segments(&arguments->source);
+    arguments->lossy |= cmd_report_lacking_segments(&arguments->source, &arguments->failed);
     int rc =
         cmd_list_partitions(&arguments->source, handle, &parts, &count, &arguments->failed, error);
     krc_swap_stats(handle, NULL); /* nobody looks after its connections from now on */

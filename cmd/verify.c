@@ -138,7 +138,7 @@ static int verify(struct verifying *v, krc_error *error)
     if (rc == KRC_OK)
         v->lossy |= cmd_report_lost_partitions(&v->source, v->krc);
     if (rc == KRC_OK)
-        v->lossy |= cmd_report_lacking_segments(&v->source);
+        v->lossy |= cmd_report_lacking_segments(&v->source, &v->failed);
     if (rc == KRC_OK)
         rc = cmd_list_partitions(&v->source, v->krc, &v->parts, &v->count, &v->failed, error);
     for (size_t i = 0; rc == KRC_OK && i < v->count; i++)

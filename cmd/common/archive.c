@@ -32,7 +32,7 @@ bool cmd_report_lacking_files(const struct cmd_source *source, const struct krc_
     return first != NULL;
 }
 
-bool cmd_report_lacking_segments(const struct cmd_source *source)
+bool cmd_report_lacking_segments(const struct cmd_source *source, bool *failed)
 {
     bool lacks = false;
     const char *directory;
@@ -40,10 +40,12 @@ bool cmd_report_lacking_segments(const struct cmd_source *source)
         struct krc_archive archive;
         krc_error error;
         int rc = krc_archive_open(&archive, directory, NULL, &error);
-        if (rc >= 0)
+        if (rc >= 0) {
             lacks |= cmd_report_lacking_files(source, &archive, false);
-        else if (rc != KRC_E_NOT_FOUND)
-            cmd_say("cannot tell whether %s has all its files: %s", directory, error.message);
+        } else if (rc != KRC_E_NOT_FOUND) {
+            krc_error_in(&error, "cannot tell whether %s has all its files", directory);
+            *failed = cmd_fail(&error);
+        }
         krc_archive_close(&archive);
     }
     return lacks;

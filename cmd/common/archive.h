@@ -14,7 +14,8 @@ bool cmd_is_file_selected(const struct cmd_source *source, const struct krc_arch
 bool cmd_report_lacking_files(const struct cmd_source *source, const struct krc_archive *archive,
                               bool is_shipping);
 
-/* For log directories that a replay wrote: their gaps look like compaction. */
-bool cmd_report_lacking_segments(const struct cmd_source *source);
+/* For log directories that a replay wrote: their gaps look like compaction.  Sets `failed` if
+ * a list cannot be read. */
+bool cmd_report_lacking_segments(const struct cmd_source *source, bool *failed);
 
 #endif

@@ -259,7 +259,7 @@ int cmd_list_partitions(const struct cmd_source *source, krc *handle,
     cmd_drop_events(handle);
     *list = listing.list;
     *count = listing.count;
-    *failed = listing.failed;
+    *failed |= listing.failed;
     return rc == KRC_OK ? refuse_none(&listing, wanted, error) : rc;
 }
 
