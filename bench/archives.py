@@ -118,9 +118,9 @@ def main() -> None:
     print(table(["way", "runs", "CPU s", "× pyarrow", "file MB", "peak MB"], parquet))
     print("## Filters\n\nThe same records, read with `-f ''`, which prints nothing.\n")
     print(table(["filter", "CPU s", "× none", "peak MB"], filters))
-    print("## Tables and typed values\n\nCPU seconds of three runs, beside confluent-kafka with its "
-          "own deserializers and pyarrow. The typed records are orders\nwith a customer and up to "
-          "four lines; the registry is a mock.\n")
+    print("## Tables and typed values\n\nCPU seconds of three runs, beside confluent-kafka with "
+          "its own deserializers and pyarrow. The typed records are orders\nwith a customer and "
+          "up to four lines; the registry is a mock.\n")
     print(table(["job", "records", "krc", "confluent-kafka", "× krc"], typed))
 
 

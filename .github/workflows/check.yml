@@ -12,6 +12,7 @@ jobs:
       - run: apt-get update && apt-get install -y git make
       - uses: actions/checkout@v4
       - run: git config --global --add safe.directory '*'
+      - uses: mamba-org/setup-micromamba@v2 # for MinIO
       - run: .ci/run
 
   packages:

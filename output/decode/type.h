@@ -9,14 +9,12 @@
 
 /* Stores have these names.  NOTHING: no schema was seen yet.  JSON takes any value, such as one of a
  * recursive type.  A DECIMAL has 38 digits, so that a new precision changes no column. */
-#define KRC_TYPE_KINDS(X)                                                                 \
-    X(NOTHING)                                                                            \
-    X(BOOLEAN)                                                                            \
-    X(INT32)                                                                              \
-    X(INT64)                                                                              \
-    X(UINT64)                                                                             \
-    X(DATE) X(TIME) X(TIMESTAMP) X(LOCAL_TIMESTAMP) X(FLOAT) X(DOUBLE) X(DECIMAL) X(UUID) \
-        X(STRING) X(JSON) X(BYTES) X(LIST) X(MAP) X(RECORD)
+/* clang-format off */
+#define KRC_TYPE_KINDS(X) \
+    X(NOTHING) X(BOOLEAN) X(INT32) X(INT64) X(UINT64) X(DATE) X(TIME) X(TIMESTAMP) \
+    X(LOCAL_TIMESTAMP) X(FLOAT) X(DOUBLE) X(DECIMAL) X(UUID) X(STRING) X(JSON) X(BYTES) \
+    X(LIST) X(MAP) X(RECORD)
+/* clang-format on */
 
 enum krc_type_kind {
 #define KRC_TYPE_CONSTANT(kind) KRC_TYPE_##kind,

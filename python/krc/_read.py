@@ -15,7 +15,7 @@ FILL_MS = 100  # then Python handles signals
 def read(properties: Properties, *topics: str, config_file: Path | None = None,
          start: int = EARLIEST, until: int = PRESENT_END, allow_loss: bool = False) -> "Range":
     """The committed records of these topics, for pyarrow.table(), polars.DataFrame(),
-    pandas.DataFrame.from_arrow() or a query of DuckDB.  `start` and `until` hold for each partition.
+    pandas.DataFrame.from_arrow() or a query of DuckDB.  `start` and `until` are per partition.
 
     The properties "decode.key", "decode.value" and "record.filter" apply.  If offsets are lost or
     skipped, reading fails; with `allow_loss`, that is only logged, and is in Range.accounts.
@@ -23,7 +23,7 @@ def read(properties: Properties, *topics: str, config_file: Path | None = None,
     if not topics:
         raise errors.InvalidError("read() needs at least one topic")
     if until == NO_END:
-        raise errors.InvalidError("read() needs an end: to follow a topic, use a Consumer's batches")
+        raise errors.InvalidError("read() needs an end: to follow a topic, use a Consumer")
     return Range(properties, config_file, topics, start, until, allow_loss)
 
 
@@ -92,7 +92,8 @@ class Reading:
     def poll(self, consumer: Consumer) -> bool:
         """Whether an array is full."""
         error = _native.Error()
-        code: int = lib.krc_arrow_fill(self.range._builder.pointer, consumer._handle, FILL_MS, error)
+        code: int = lib.krc_arrow_fill(self.range._builder.pointer, consumer._handle, FILL_MS,
+                                       error)
         while isinstance(event := consumer._next(self), Event):
             if event.type not in (*ROUTINE, EventType.NOTE):
                 self.report_loss(str(event))

@@ -93,7 +93,8 @@ def assert_same_as_arrow(file, logs, flags):
     """krc.read has the columns and the values of a replay with these flags."""
     flags = dict(zip(flags[::2], flags[1::2], strict=True))
     field, _, type = flags["--decode"].rpartition("=")
-    records = read({"log.dirs": logs, "decode.value": type, "decode.key": "bytes" if field else type,
+    records = read({"log.dirs": logs, "decode.value": type,
+                    "decode.key": "bytes" if field else type,
                     "schema.registry.url": flags.get("--registry", "")}, "t")
     table, stored = pyarrow.table(records), pyarrow.parquet.ParquetFile(file).read()
     table.validate(full=True)

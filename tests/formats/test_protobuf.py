@@ -122,7 +122,8 @@ def test_logical_columns(tmp_path):
     bad = [nested(1, b"\x08\xe7\x0f\x10\x02\x18\x1d"), nested(4, b"\x08\xff\xff\xff\xff\x7f")]
     files = to_parquet(tmp_path, [good, *bad], f"bare-protobuf:{tmp_path}/a.proto:A")
     rows = by_pyarrow(files)
-    assert rows[0]["value"] == {"day": date(2024, 2, 29), "clock": time(23, 0, 59), "price": "12.34",
+    assert rows[0]["value"] == {"day": date(2024, 2, 29), "clock": time(23, 0, 59),
+                                "price": "12.34",
                                 "at": datetime(1970, 1, 1, 0, 0, 1, 1, timezone.utc)}
     assert [row["value_bytes"] for row in rows] == [None, *bad]
     assert java_rows(files)[0]["value"]["at"] == 1_000_001_000

@@ -29,7 +29,8 @@ class Registering(Handler):
 def check_protobuf(broker, folder, seed):
     def values(*flags):
         lines = krc("read", "-b", broker.bootstrap, "-t", "protobuf", "-o", "beginning", "-e", "-J",
-                    "--decode", "value=protobuf:registry", "--store", f"{folder}/schemas.db", *flags)
+                    "--decode", "value=protobuf:registry", "--store", f"{folder}/schemas.db",
+                    *flags)
         return [row.get("value", row) for row in map(json.loads, lines.splitlines())]
     with Helper(broker.bootstrap, folder) as helper, Registry() as registry:
         helper("create", "protobuf", 1)

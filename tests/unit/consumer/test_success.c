@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <uv.h>
 
+#include "output/arrow/abi.h"
 #include "tests/support/makelog.h"
 #include "tests/support/online.h"
 
@@ -65,6 +66,29 @@ static void call_replay(const char *name)
 }
 
 /* It has no checkpoint files, no meta.properties and no indexes. */
+static void call_arrow(void)
+{
+    const struct krc_batch_info info = {.topic = "t", .records = 1};
+    const struct krc_record_spans spans = {.key = {-1, -1}, .value = {0, 1}, .headers = {-1, -1}};
+    struct ArrowSchema schema;
+    struct ArrowArray array;
+    krc_arrow *arrow;
+    SUCCEEDS(krc_open, &handle, config);
+    SUCCEEDS(krc_assign, handle, "t", 0, KRC_EARLIEST, KRC_NO_END);
+    SUCCEEDS(krc_arrow_new, &arrow, config);
+    SUCCEEDS(krc_arrow_preview, arrow, &info, (const uint8_t *)"v", &spans);
+    SUCCEEDS(krc_arrow_add, arrow, &info, (const uint8_t *)"v", &spans);
+    while (!krc_ended(handle))
+        SUCCEEDS(krc_arrow_fill, arrow, handle, 1000);
+    SUCCEEDS(krc_arrow_schema, arrow, &schema);
+    SUCCEEDS(krc_arrow_take, arrow, &array);
+    krc_arrow_free(arrow);
+    close_consumer();
+    ck_assert(array.length == 6 && array.n_children == schema.n_children);
+    schema.release(&schema);
+    array.release(&array);
+}
+
 static void call_with_log_directory(void)
 {
     sqlite3 *db;
@@ -80,6 +104,7 @@ static void call_with_log_directory(void)
     call_readers();
     close_consumer();
     sqlite3_close(db);
+    call_arrow();
     call_replay("from-directory");
     krc_buffer_free(&make_bytes);
 }
@@ -180,6 +205,8 @@ static void call_admin(void)
     krc_admin_close(admin);
     /* this one needs scripted responses: tests/unit/admin/api/test_transactions.c checks it */
     strcat(called, " krc_admin_abort_transaction(");
+    /* and these a cluster that takes records: tests/unit/admin/api/test_restore.c */
+    strcat(called, " krc_admin_save_groups( krc_admin_plan_restore( krc_admin_restore(");
 }
 
 /* So that a new function is not forgotten here. */
