@@ -12,11 +12,13 @@
 #include "cmd/common/report.h"
 #include "cmd/common/run.h"
 #include "cmd/common/table.h"
+#include "cmd/common/times.h"
 #include "cmd/offsets/migrate.h"
 
 struct comparing {
     struct migrate sides; /* they are named as in a migration */
     struct cmd_progress progress;
+    int64_t next_look_ms; /* at the output */
 };
 
 /* ---- Results --------------------------------------------------------------------------------- */
@@ -192,6 +194,18 @@ static void show_progress(void *arg, const struct krc_progress *progress)
     cmd_progress_show(&c->progress, progress->read);
 }
 
+/* A log directory asks for each batch, which is too often for a system call. */
+static bool is_unwanted(void *arg)
+{
+    enum { LOOK_MS = 50 };
+    struct comparing *c = arg;
+    int64_t now_ms = cmd_clock_ms();
+    if (now_ms < c->next_look_ms)
+        return cmd_output_was_closed();
+    c->next_look_ms = now_ms + LOOK_MS;
+    return cmd_output_is_closed();
+}
+
 static bool wipe_progress(void *progress, const char *text)
 {
     (void)text;
@@ -244,6 +258,8 @@ static int run(void *arg)
     struct migrate *m = &c->sides;
     krc_comparison_list *list = NULL;
     krc_error error;
+    krc_config_set_interrupt(m->from.source.config, is_unwanted, c);
+    krc_config_set_interrupt(m->to.source.config, is_unwanted, c);
     int status = CMD_DONE, rc = migrate_open(&m->from, &error);
     if (rc == KRC_OK)
         rc = migrate_open(&m->to, &error);
