@@ -53,8 +53,7 @@ static int add_if_selected(struct krc_comparing *c, const char *topic, int32_t p
 }
 
 /* The gap that a missing file leaves in a replay's archive looks like compaction. */
-static int list_lacking(const krc_admin *admin, const char *directory, krc_committed_list *lacking,
-                        krc_error *error)
+static int list_lacking(const char *directory, krc_committed_list *lacking, krc_error *error)
 {
     struct krc_archive archive;
     char text[1024];
@@ -68,10 +67,10 @@ static int list_lacking(const krc_admin *admin, const char *directory, krc_commi
         rc = add_name(lacking, file->row.topic, file->row.partition, text, error);
     }
     krc_archive_close(&archive);
-    if (rc < 0 && rc != KRC_E_NOT_FOUND && rc != KRC_E_NOMEM)
-        krc_admin_warn(admin, "cannot tell whether %s has all its files: %s", directory,
-                       error->message);
-    return rc == KRC_E_NOMEM ? rc : KRC_OK;
+    if (rc >= 0 || rc == KRC_E_NOT_FOUND)
+        return KRC_OK;
+    krc_error_in(error, "cannot tell whether %s has all its files", directory);
+    return rc;
 }
 
 static int list_source(struct krc_comparing *c, const krc_committed_list *lacking)
@@ -177,7 +176,7 @@ static int list_rows(struct krc_comparing *c, krc_committed_list *lacking[KRC_SI
         if (c->names[side] == NULL || lacking[side] == NULL)
             return krc_fail_nomem(c->error, sizeof *lacking[side]);
         for (size_t i = 0; i < config->log_dir_count; i++)
-            KRC_TRY(list_lacking(c->admins[side], config->log_dirs[i], lacking[side], c->error));
+            KRC_TRY(list_lacking(config->log_dirs[i], lacking[side], c->error));
     }
     KRC_TRY(list_source(c, lacking[KRC_ORIGINAL]));
     KRC_TRY(list_target(c));
