@@ -134,3 +134,10 @@ int krc_expand_selection(const krc *source, const krc_committed_list *selection,
     }
     return KRC_OK;
 }
+
+bool krc_is_one_cluster(krc *source, krc *target)
+{
+    const struct krc_cluster_here from = krc_handle_here(source), to = krc_handle_here(target);
+    return from.client != NULL && to.client != NULL && krc_cluster_id_here(&from)[0] != '\0' &&
+           strcmp(krc_cluster_id_here(&from), krc_cluster_id_here(&to)) == 0;
+}

@@ -42,4 +42,7 @@ int krc_advise_read(int rc, krc_error *error) KRC_MUST_USE;
 int krc_expand_selection(const krc *source, const krc_committed_list *selection, const char *group,
                          krc_committed_list *to, krc_error *error) KRC_MUST_USE;
 
+/* Whether both read from brokers, and these have the same cluster id. */
+bool krc_is_one_cluster(krc *source, krc *target);
+
 #endif

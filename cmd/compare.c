@@ -239,7 +239,8 @@ static int compare(struct comparing *c, krc_comparison_list **list, krc_error *e
     struct migrate *m = &c->sides;
     int rc = cmd_set_options(&m->options,
                              CMD_OPTIONS({"ignore-timestamps", CMD_IF(m->ignores_timestamps), NULL},
-                                         {"ignore-headers", CMD_IF(m->ignores_headers), NULL}),
+                                         {"ignore-headers", CMD_IF(m->ignores_headers), NULL},
+                                         {"map-topic", NULL, "--map-topic"}),
                              error);
     if (rc < 0)
         return rc;

@@ -105,16 +105,33 @@ static const char *original_of(const struct krc_comparing *c, const char *name)
     return row == NULL ? NULL : row->metadata;
 }
 
-static void warn_of_unused_pairs(const struct krc_comparing *c)
+/* With a mistyped name, a topic would be compared with the wrong copy. */
+static int check_pairs(const struct krc_comparing *c)
 {
     size_t count;
     const char *const *pairs = krc_option_values(c->options, KRC_OPTION_MAP_TOPIC, &count);
     for (size_t i = 0; i < count; i++) {
         const char *topic = original_of(c, strchr(pairs[i], '=') + 1);
         if (topic == NULL || krc_mapped_name(pairs[i], topic, strlen(topic)) == NULL)
-            krc_admin_warn(c->admins[KRC_ORIGINAL], "%s %s: no such topic is compared",
-                           krc_option_label(c->options, KRC_OPTION_MAP_TOPIC), pairs[i]);
+            return krc_fail(c->error, KRC_E_NOT_FOUND, "%s %s: no such topic is compared",
+                            krc_option_label(c->options, KRC_OPTION_MAP_TOPIC), pairs[i]);
     }
+    return KRC_OK;
+}
+
+/* A log directory with the cluster's id is a replica or a backup, which is worth comparing. */
+static void warn_of_same_topic(const struct krc_comparing *c)
+{
+    const struct krc_committed *row;
+    size_t i = 0;
+    while ((row = krc_committed_at(c->names[KRC_COPY], i)) != NULL &&
+           strcmp(row->topic, row->metadata) != 0)
+        i++;
+    if (row != NULL && krc_is_one_cluster(c->logs[KRC_ORIGINAL], c->logs[KRC_COPY]))
+        krc_admin_warn(c->admins[KRC_ORIGINAL],
+                       "source and target have the same cluster id, so topic %s is compared with "
+                       "itself: name another cluster, or the copy with %s",
+                       row->topic, krc_option_label(c->options, KRC_OPTION_MAP_TOPIC));
 }
 
 /* Adds the partitions that only the copies have. */
@@ -132,9 +149,10 @@ static int list_target(struct krc_comparing *c)
                             first, row->topic, name);
         KRC_TRY(add_name(c->names[KRC_COPY], name, KRC_ALL_PARTITIONS, row->topic, c->error));
     }
-    warn_of_unused_pairs(c);
+    KRC_TRY(check_pairs(c));
     KRC_TRY(krc_admin_logs(c->admins[KRC_COPY], KRC_READ_COMMITTED, krc_refresh_named_topics,
                            c->names[KRC_COPY], &c->logs[KRC_COPY], c->error));
+    warn_of_same_topic(c);
     for (size_t i = 0; krc_source_partition(c->logs[KRC_COPY], i, &p); i++) {
         const char *topic = original_of(c, p.topic);
         if (topic != NULL)

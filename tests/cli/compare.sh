@@ -25,6 +25,8 @@ run 2 compare -d "$LOGS"
 run 2 compare -d "$LOGS" --to-log-dir "$LOGS" --to-bootstrap-server 127.0.0.1:1
 expect 1 '' 'krc: the log folders have no topic "txn"; the nearest is "txns"' \
     compare -d "$LOGS" -t txn --to-log-dir "$LOGS"
+expect 1 '' 'krc: --map-topic typo=odd: no such topic is compared' \
+    compare -d "$LOGS" -t txns --to-log-dir "$LOGS" --map-topic typo=odd
 
 archive whole
 finds 0 .verdict,.equal,.firstDifference "equal $(count) null" -d "$LOGS" -t txns:0 --to-log-dir "$dir/whole"

@@ -1,6 +1,7 @@
 /*
  * krc_admin_compare between two topics of the scripted cluster, through one handle.
  */
+#include "admin/for_command.h"
 #include "tests/unit/admin/api/api.h"
 
 static struct world_partition *here, *there;
@@ -111,9 +112,37 @@ START_TEST(what_cannot_be_read_is_not_equal)
 }
 END_TEST
 
+static int self_warnings;
+
+KRC_PRINTF(1, 2)
+static void count_warning(const char *format, ...)
+{
+    char text[512];
+    va_list args;
+    va_start(args, format);
+    vsnprintf(text, sizeof text, format, args);
+    va_end(args);
+    self_warnings += strstr(text, "topic a is compared with itself") != NULL;
+}
+
+START_TEST(a_topic_is_no_copy_of_itself)
+{
+    krc_comparison_list *list;
+    create(1);
+    krc_admin_set_warn(admin, count_warning);
+    compare(NULL, NULL);
+    ck_assert_int_eq(self_warnings, 0);
+    OK(krc_options_select(with(NULL), "a", KRC_ALL_PARTITIONS, &error));
+    OK(krc_admin_compare(admin, admin, options, &list, &error));
+    ck_assert_int_eq(self_warnings, 1);
+    krc_comparison_list_free(list);
+}
+END_TEST
+
 int main(void)
 {
     const TTest *const tests[] = {differences_longer_than_the_window,
-                                  headers_and_further_partitions, what_cannot_be_read_is_not_equal};
+                                  headers_and_further_partitions, what_cannot_be_read_is_not_equal,
+                                  a_topic_is_no_copy_of_itself};
     return run_tests("admin: comparing", tests, sizeof tests / sizeof *tests, setup, teardown);
 }
