@@ -31,6 +31,28 @@ int migrate_open(struct migrate_place *place, krc_error *error)
     return rc;
 }
 
+/* Names each topic once, however many groups have it. */
+static int report_unselected(const struct migrate *m, const krc_committed_list *all,
+                             krc_error *error)
+{
+    const struct krc_committed *row;
+    struct cmd_left_out left_out = {.more = 0};
+    krc_committed_list *topics = krc_committed_list_new();
+    int rc = topics == NULL ? cmd_error(error, KRC_E_NOMEM, "out of memory") : KRC_OK;
+    for (size_t i = 0; rc == KRC_OK && (row = krc_committed_at(all, i)) != NULL; i++)
+        if (row->offset >= 0 &&
+            !cmd_selects(&m->from.source.selection, row->topic, row->partition) &&
+            krc_committed_find(topics, "", row->topic, 0) == NULL)
+            rc = krc_committed_put(topics, "", row->topic, 0, 0, error);
+    for (size_t i = 0; rc == KRC_OK && (row = krc_committed_at(topics, i)) != NULL; i++)
+        cmd_leave_out(&left_out, row->topic);
+    cmd_report_left_out(&left_out, only_group(m) != NULL
+                                       ? "-t and -p do not select all that the group has there"
+                                       : "-t and -p do not select all that the groups have there");
+    krc_committed_list_free(topics);
+    return rc;
+}
+
 /* Fails if a selected topic has no committed offset: then nothing is moved. */
 static int check_selected(const struct migrate *m, const krc_committed_list *all, krc_error *error)
 {
@@ -38,14 +60,10 @@ static int check_selected(const struct migrate *m, const krc_committed_list *all
     const struct cmd_selection *selection = &m->from.source.selection;
     const struct cmd_known known = {.has_no = has_no, .list = all};
     const struct krc_committed *row;
-    struct cmd_left_out left_out = {.more = 0};
     size_t count = 0, *unknown, unknown_count;
     for (size_t i = 0; (row = krc_committed_at(all, i)) != NULL; i++)
         if (row->offset >= 0 && cmd_selects(selection, row->topic, row->partition))
             count++;
-        else if (row->offset >= 0)
-            cmd_leave_out(&left_out, row->topic);
-    cmd_report_left_out(&left_out, "-t and -p do not select all that the group has there");
     if (only_group(m) != NULL)
         snprintf(has_no, sizeof has_no, "group \"%s\" has no committed offset of", only_group(m));
     int rc = cmd_find_unknown(&known, selection, &unknown, &unknown_count, error);
@@ -103,7 +121,9 @@ static int fetch_source(const struct migrate *m, struct offsets_rows *rows, krc_
 
 static int select_offsets(const struct migrate *m, struct offsets_rows *rows, krc_error *error)
 {
-    int rc = check_selected(m, rows->all, error);
+    int rc = report_unselected(m, rows->all, error);
+    if (rc == KRC_OK)
+        rc = check_selected(m, rows->all, error);
     return rc < 0 ? rc : offsets_select(&m->from.source.selection, rows->all, &rows->list, error);
 }
 

@@ -81,3 +81,7 @@ migrate 0 --all-groups --report "$dir/new" --execute
 jq -c 'del(.previousOffset)' "$dir/new" >"$dir/old"
 undo 3 old --execute --force
 target 'after an old report' "$moved"
+
+import from 'a,x,0,1\na,y,0,1\nb,x,0,1\nb,y,0,1\n'
+migrate 0 --all-groups -t txns
+same 'each topic is named once' 1 "$(grep -c '^krc: left out x, y: ' "$dir/err")"
