@@ -42,6 +42,14 @@ struct krc_backup_copy {
     struct krc_backup_copy *next;
 };
 
+/* JSON lines that a replay's directory lacks.  Another path may have them. */
+struct krc_absent_file {
+    const char *path;
+    size_t part;
+    int64_t bytes;
+    bool is_base64;
+};
+
 struct krc_backup {
     /* set before krc_backup_open: */
     const struct krc_backup_ops *ops;
@@ -59,6 +67,8 @@ struct krc_backup {
     struct krc_codecs *codecs;
     struct krc_arena arena;
     struct krc_backup_copy *copies; /* in the arena */
+    struct krc_absent_file *absent;
+    size_t absent_count;
     void *state;
 };
 

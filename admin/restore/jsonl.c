@@ -216,6 +216,30 @@ static int add_path(struct inputs *all, const char *path, krc_error *error)
         path);
 }
 
+static bool is_same_file(const struct input *in, const struct krc_absent_file *file)
+{
+    struct stat status;
+    if (in->part != file->part)
+        return false;
+    const char *name = strrchr(in->file.path, '/'), *wanted = strrchr(file->path, '/');
+    return name != NULL && wanted != NULL && strcmp(name, wanted) == 0 &&
+           stat(in->file.path, &status) == 0 && status.st_size == file->bytes;
+}
+
+/* A file that was moved to another of the directories is read as its own store says. */
+static int find_absent(struct inputs *all, const struct krc_absent_file *file, krc_error *error)
+{
+    const struct krc_backup *b = all->backup;
+    for (size_t i = 0; i < all->count; i++)
+        if (is_same_file(&all->list[i], file)) {
+            all->list[i].file.is_base64 = file->is_base64;
+            return KRC_OK;
+        }
+    return krc_restore_report(b->findings, KRC_SEVERITY_INCOMPLETE, b->parts[file->part].topic,
+                              error, "%s is missing: put it back, or add its new directory with %s",
+                              file->path, krc_option_label(b->options, KRC_OPTION_JSONL));
+}
+
 static int open_jsonl(struct krc_backup *b, const char *const *paths, size_t count,
                       krc_error *error)
 {
@@ -223,6 +247,8 @@ static int open_jsonl(struct krc_backup *b, const char *const *paths, size_t cou
     int rc = krc_spool_open(b, error);
     for (size_t i = 0; rc >= 0 && i < count; i++)
         rc = add_path(&all, paths[i], error);
+    for (size_t i = 0; rc >= 0 && i < b->absent_count; i++)
+        rc = find_absent(&all, &b->absent[i], error);
     if (rc >= 0)
         rc = merge(&all, error);
     for (size_t i = 0; i < all.count; i++)

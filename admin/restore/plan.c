@@ -100,6 +100,15 @@ static int add_topics(krc_restore *r)
     return KRC_OK;
 }
 
+static bool has_named(const struct krc_backup *b, const struct krc_committed *row)
+{
+    for (size_t i = 0; i < b->count; i++)
+        if (strcmp(b->parts[i].topic, row->topic) == 0 &&
+            (row->partition < 0 || b->parts[i].partition == row->partition))
+            return true;
+    return false;
+}
+
 /* A mistyped name would leave a topic out, or restore it under its old name. */
 static int check_names(krc_restore *r)
 {
@@ -108,11 +117,7 @@ static int check_names(krc_restore *r)
     const char *const *pairs = krc_option_values(r->options, KRC_OPTION_MAP_TOPIC, &count);
     for (size_t i = 0; (row = krc_committed_at(krc_options_selection(r->options), i)) != NULL;
          i++) {
-        for (k = 0; k < r->count; k++)
-            if (strcmp(r->partitions[k].row.topic, row->topic) == 0 &&
-                (row->partition < 0 || r->partitions[k].row.partition == row->partition))
-                break;
-        if (k == r->count)
+        if (!has_named(&r->backup, row))
             return row->partition < 0
                        ? krc_fail(r->error, KRC_E_NOT_FOUND, "the backup has no topic \"%s\"",
                                   row->topic)

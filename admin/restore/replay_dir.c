@@ -7,6 +7,8 @@
 #include <stdio.h>
 
 #include "admin/restore/saved.h"
+#include "base/bytes.h"
+#include "base/vec.h"
 #include "output/archive.h"
 #include "output/bucket/bucket.h"
 
@@ -14,7 +16,7 @@ struct replay_dir {
     struct krc_backup *backup;
     struct krc_archive archive;
     const char *path, *inside; /* as it was given; its name in the archive, "" for all of it */
-    bool is_base64, is_committed;
+    bool is_lines, is_base64, is_committed;
     krc_error *error;
 };
 
@@ -47,21 +49,24 @@ static int check_settings(struct replay_dir *d, const char *wanted)
     const char *format = "";
     int rc;
     KRC_TRY(krc_store_get_setting(d->archive.store, "format", &format, d->error));
-    bool is_lines = strcmp(format, "jsonl") == 0;
-    if (!is_lines && strcmp(format, "segment") != 0)
+    d->is_lines = strcmp(format, "jsonl") == 0;
+    if (!d->is_lines && strcmp(format, "segment") != 0)
         return refuse(d, "--format ", format, NO_BACKUP);
     if (strcmp(format, wanted) != 0)
-        return krc_fail(
-            d->error, KRC_E_UNSUPPORTED, "%s has %s: name it with %s", d->path,
-            is_lines ? "JSON lines" : "segments",
-            krc_option_label(d->backup->options, is_lines ? KRC_OPTION_JSONL : KRC_OPTION_LOG_DIR));
+        return krc_fail(d->error, KRC_E_UNSUPPORTED, "%s has %s: name it with %s", d->path,
+                        d->is_lines ? "JSON lines" : "segments",
+                        krc_option_label(d->backup->options,
+                                         d->is_lines ? KRC_OPTION_JSONL : KRC_OPTION_LOG_DIR));
     if ((rc = has_setting(d, "decode", "none")) <= 0)
         return rc < 0 ? rc : refuse(d, "--decode", "", NO_BACKUP);
     KRC_TRY(rc = has_setting(d, "encoding", "text"));
     d->is_base64 = !rc;
+    if (!d->is_base64 && krc_option_number(d->backup->options, KRC_OPTION_BASE64))
+        return krc_fail(d->error, KRC_E_MISMATCH, "%s was not written in base64: leave out %s",
+                        d->path, krc_option_label(d->backup->options, KRC_OPTION_BASE64));
     KRC_TRY(rc = has_setting(d, "isolation.level", "read_committed"));
     d->is_committed = rc;
-    if (is_lines && !d->is_committed)
+    if (d->is_lines && !d->is_committed)
         return refuse(d, "--isolation-level ", "read_uncommitted",
                       "so its aborted records cannot be told from the committed ones");
     if ((rc = has_setting(d, "filter", "none")) != 0)
@@ -93,6 +98,19 @@ static bool is_in_range(const struct krc_backup_range *range, const struct krc_s
            (row->last_offset < 0 || row->last_offset >= range->from);
 }
 
+static int note_absent(const struct replay_dir *d, const struct krc_archived_file *file,
+                       const struct krc_backup_part *part)
+{
+    struct krc_backup *b = d->backup;
+    const char *path = krc_arena_text(&b->arena, krc_bytes_of(file->path));
+    if (path == NULL)
+        return krc_fail_nomem(d->error, strlen(file->path));
+    KRC_TRY(KRC_GROW(b->absent, b->absent_count, d->error));
+    b->absent[b->absent_count++] =
+        (struct krc_absent_file){path, (size_t)(part - b->parts), file->row.bytes, d->is_base64};
+    return KRC_OK;
+}
+
 /* 1: the file is to be read. */
 static int check_file(const struct replay_dir *d, const struct krc_archived_file *file)
 {
@@ -108,6 +126,8 @@ static int check_file(const struct replay_dir *d, const struct krc_archived_file
     if (!part->is_selected || !is_in_range(&d->backup->range, row))
         return 0;
     bool is_other_log = row->history > 1 && strcmp(row->name, d->inside) != 0;
+    if (d->is_lines && !is_other_log && file->state == KRC_ARCHIVED_MISSING)
+        return note_absent(d, file, part);
     const char *fault = is_other_log ? "is left out: it belongs to a later history of the partition"
                                      : faults[file->state];
     if (fault != NULL)

@@ -13,8 +13,8 @@ struct krc_replayed_file {
 };
 typedef int krc_replayed_file_fn(void *arg, const struct krc_replayed_file *file, krc_error *error);
 
-/* 0: `path` is no replay's directory.  1: its partitions were added, missing files were reported,
- * and `each` has got the other files of selected partitions.
+/* 0: `path` is no replay's directory.  1: its partitions were added, missing files were reported
+ * (JSON lines: noted as absent), and `each` has got the other files of selected partitions.
  * KRC_E_UNSUPPORTED: it has another format, or does not have the original bytes. */
 int krc_replay_dir_read(struct krc_backup *backup, const char *path, const char *format,
                         krc_replayed_file_fn *each, void *arg, krc_error *error) KRC_MUST_USE;

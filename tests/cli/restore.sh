@@ -30,6 +30,7 @@ refused 2 "need -d" --jsonl - --skip-corrupt
 refused 1 "has no records" --jsonl -
 refused 1 'no topic "txn"' -d "$LOGS" -t txn -t txns
 refused 1 'no partition txns-2' -d "$LOGS" -t txns:0,2
+refused 1 'no partition txns-7' -d "$LOGS" -t txns -p 7
 refused 1 "no such topic" -d "$LOGS" --map-topic txn=new
 refused 1 "would both be" -d "$LOGS" --map-topic txns=trimmed
 refused 1 "only its brokers" -d "$LOGS" -t __consumer_offsets
@@ -45,6 +46,9 @@ for flags in --format=raw --format=parquet --decode=string --isolation-level=rea
 done
 refused 1 "was written with --decode" --jsonl "$dir/--decode=string/txns-0.jsonl"
 refused 1 "was written with --format parquet" -d "$dir/--format=parquet"
+
+run 0 replay -d "$LOGS" -t txns --to "$dir/text"
+refused 1 "not written in base64: leave out --encoding base64" --jsonl "$dir/text" --encoding base64
 
 for codec in gzip zstd; do
     run 0 replay -d "$LOGS" -t txns:0 --to "$dir/$codec" --compress $codec

@@ -1,6 +1,7 @@
 /*
  * Restores into the scripted cluster.  Faults in any order are left to tests/simulation/.
  */
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "tests/support/broker_produce.h"
@@ -238,6 +239,25 @@ START_TEST(a_missing_file_is_reported)
 }
 END_TEST
 
+START_TEST(a_moved_file_is_known_by_name_and_size)
+{
+    put_plain(p0, 2);
+    use_archive(KRC_REPLAY_JSONL);
+    ck_assert_int_eq(mkdir(tempdir_path("cold"), 0700), 0);
+    ck_assert_int_eq(
+        rename(tempdir_path("archive/t-0.%020d.jsonl", 0), tempdir_path("cold/t-0.%020d.jsonl", 0)),
+        0);
+    option("jsonl", tempdir_path("cold"));
+    OK(run_restore());
+    ck_assert(!has_finding(KRC_SEVERITY_INCOMPLETE, ""));
+    check_copy(0, 0);
+    tempdir_write_text("cold/t-0.00000000000000000000.jsonl",
+                       "{\"topic\":\"t\",\"partition\":0,\"offset\":0,\"value\":\"\"}\n");
+    OK(make_plan());
+    ck_assert(has_finding(KRC_SEVERITY_INCOMPLETE, "0.jsonl is missing: put it back"));
+}
+END_TEST
+
 START_TEST(lines_keep_their_bytes)
 {
     use_lines(
@@ -321,6 +341,7 @@ int main(void)
                                   the_store_spares_the_comparison,
                                   directories_by_time_are_merged,
                                   a_missing_file_is_reported,
+                                  a_moved_file_is_known_by_name_and_size,
                                   lines_keep_their_bytes,
                                   other_records_stop_it,
                                   a_topic_that_appears_after_the_plan_is_checked,
