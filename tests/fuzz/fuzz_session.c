@@ -216,7 +216,7 @@ static void configs(const struct krc_describe_configs_request *q,
     *TAKE(r->results, r->result_count = 1) =
         (struct krc_config_result){.type = q->resources->type, .name = q->resources->name};
     *TAKE(r->results->entries, r->results->entry_count = 1) =
-        (struct krc_config_entry){fuzz_text("cleanup.policy"), fuzz_text("compact")};
+        (struct krc_config_entry){fuzz_text("cleanup.policy"), .value = fuzz_text("compact")};
 }
 
 static void metadata(const void *q, struct krc_metadata_response *r)
