@@ -102,28 +102,34 @@ static void widen(struct krc_types *types, struct krc_type *type,
         krc_type_widen(types, type, &seen[i].schema);
 }
 
+static int update_memo(struct krc_types *types, const struct krc_census *census,
+                       struct krc_buffer *memo, struct krc_type fields[2], krc_error *error)
+{
+    if (memo->len > 0)
+        KRC_TRY(recall(types, fields, (const char *)memo->data, error));
+    memo->len = 0;
+    for (enum krc_record_field which = KRC_RECORD_KEY; which <= KRC_RECORD_VALUE; which++) {
+        widen(types, &fields[which], census->seen[which], census->count[which]);
+        KRC_TRY(krc_type_print(&fields[which], memo, error));
+        KRC_TRY(krc_buffer_append(memo, "\n", 1, error));
+    }
+    return krc_buffer_append(memo, "", 1, error);
+}
+
+/* The memo has only what records have named, so a default binds no later file. */
 static int choose_types(struct krc_rows *r, const struct krc_census *census,
                         struct krc_buffer *memo, struct krc_type fields[2], krc_error *error)
 {
-    if (memo->len > 0)
-        KRC_TRY(recall(&r->types, fields, (const char *)memo->data, error));
+    if (krc_decoder_has_schemas(r->decoder))
+        KRC_TRY(update_memo(&r->types, census, memo, fields, error));
     for (enum krc_record_field which = KRC_RECORD_KEY; which <= KRC_RECORD_VALUE; which++) {
         struct krc_writer_schema schema;
         if (!krc_decoder_decodes(r->decoder, which, &schema))
             fields[which] = (struct krc_type){fields[which].name, .kind = KRC_TYPE_BYTES};
-        else if (schema.self != NULL)
+        else if (fields[which].kind == KRC_TYPE_NOTHING && schema.self != NULL)
             krc_type_widen(&r->types, &fields[which], &schema);
-        widen(&r->types, &fields[which], census->seen[which], census->count[which]);
     }
-    if (r->types.has_failed)
-        return krc_fail_nomem(error, sizeof *fields);
-    if (!krc_decoder_has_schemas(r->decoder))
-        return KRC_OK;
-    memo->len = 0;
-    KRC_TRY(krc_type_print(&fields[KRC_RECORD_KEY], memo, error));
-    KRC_TRY(krc_buffer_append(memo, "\n", 1, error));
-    KRC_TRY(krc_type_print(&fields[KRC_RECORD_VALUE], memo, error));
-    return krc_buffer_append(memo, "", 1, error);
+    return r->types.has_failed ? krc_fail_nomem(error, sizeof *fields) : KRC_OK;
 }
 
 int krc_rows_open(struct krc_rows *r, struct krc_decoder *decoder, const struct krc_census *census,

@@ -380,6 +380,8 @@ bool krc_decoder_decodes(const struct krc_decoder *d, enum krc_record_field whic
     if (rule->row == NULL)
         return false;
     schema->self = rule->row->schema == NO_SCHEMA ? (const void *)rule->setting : rule->schema;
+    if (schema->self == NULL && rule->pool != NULL)
+        schema->self = krc_first_message(rule->pool);
     schema->describe = rule->row->describe;
     return true;
 }

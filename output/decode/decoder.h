@@ -35,8 +35,8 @@ bool krc_decoder_has_schemas(const struct krc_decoder *decoder);
 
 enum krc_record_field { KRC_RECORD_KEY, KRC_RECORD_VALUE };
 
-/* Whether the field is decoded, and by which schema; its `self` is NULL if each record names its
- * own.  `decoder` may be NULL. */
+/* Whether the field is decoded.  `schema` serves if no record names one: that of all records, or
+ * the first message of a file; with a registry, its `self` is NULL.  `decoder` may be NULL. */
 bool krc_decoder_decodes(const struct krc_decoder *decoder, enum krc_record_field which,
                          struct krc_writer_schema *schema);
 

@@ -136,6 +136,11 @@ const struct krc_proto_message *krc_take_message(struct krc_decoding *d, struct 
     return message;
 }
 
+const struct krc_proto_message *krc_first_message(const struct krc_proto_pool *pool)
+{
+    return module->nested(pool, NULL, 0);
+}
+
 bool krc_decode_protobuf(struct krc_decoding *d, const struct krc_proto_message *message)
 {
     krc_error why;

@@ -26,6 +26,8 @@ int64_t krc_take_message_index(struct krc_decoding *d);
 const struct krc_proto_message *krc_take_message(struct krc_decoding *d, struct krc_bytes header,
                                                  const struct krc_proto_pool *pool);
 
+const struct krc_proto_message *krc_first_message(const struct krc_proto_pool *pool); /* or NULL */
+
 /* Returns whether fields were left out, because the schema lacks them. */
 bool krc_decode_protobuf(struct krc_decoding *d, const struct krc_proto_message *message);
 

@@ -11,7 +11,8 @@ import pytest
 from confluent_kafka.schema_registry.common import protobuf as confluent
 from google.protobuf import descriptor_pb2, descriptor_pool, message_factory
 
-from judges import assert_same_as_arrow, by_duckdb, by_pyarrow, connect, java_rows, parquet_files
+from judges import (assert_same_as_arrow, by_duckdb, by_polars, by_pyarrow, connect, java_rows,
+                    parquet_files)
 from logs import KRC, Record, krc, write_log
 from messages import DESCRIPTOR_SET, PROTO, All, Order, canonical, fill
 
@@ -107,6 +108,12 @@ def test_the_shortcut_agrees_with_libprotobuf(tmp_path):
     assert rows.count((None,)) < len(values)
     for short, long in zip(rows[:len(values)], rows[len(values):], strict=True):
         assert short == long
+
+
+def test_a_file_of_tombstones_has_the_columns_of_the_others(tmp_path):
+    write_log(tmp_path / "logs", [Record(FRAME + b"\0\x08\1")], "t-1")
+    rows = by_polars(to_parquet(tmp_path, [None], f"protobuf:{PROTO}/shop/order.proto"))
+    assert [row["value"] and row["value"]["order_id"] for row in rows] == [None, 1]
 
 
 def test_logical_columns(tmp_path):
