@@ -78,7 +78,9 @@ static int print_files(const struct listing *l, const struct krc_archive *archiv
         else
             add_row(&table, file);
     }
-    int rc = l->json || l->only_finished ? KRC_OK : cmd_table_print(&table, stdout, error);
+    int rc = l->json || l->only_finished || l->source.messages.quiet
+                 ? KRC_OK
+                 : cmd_table_print(&table, stdout, error);
     cmd_table_free(&table);
     return rc;
 }

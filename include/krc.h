@@ -908,6 +908,14 @@ typedef struct krc_replay_options {
 KRC_API int krc_replay(const krc_config *config, const krc_replay_options *options,
                        krc_error *error) KRC_MUST_USE;
 
+/*
+ * Finished files may be moved away, and to a reader of segments, the gap looks like compaction.
+ * KRC_E_INCOMPLETE: one of "log.dirs" was written by a replay, and its krc.db lists a file of these
+ * topics (none: of any) that is missing or too short.
+ */
+KRC_API int krc_check_archives(const krc_config *config, const char *const *topics, size_t count,
+                               krc_error *error) KRC_MUST_USE;
+
 /* ---- Arrow ----------------------------------------------------------------------------------- */
 
 /*

@@ -130,6 +130,15 @@ class Config:
     def has(self, name: str) -> bool:
         return bool(lib.krc_config_get(self.pointer, text(name)))
 
+    def check_archives(self, topics: Sequence[str] = ()) -> str | None:
+        """Logs and returns why a log directory that a replay wrote may not be complete."""
+        try:
+            call(lib.krc_check_archives, self.pointer, texts(topics), len(topics))
+        except errors.Error as error:
+            log.warning("%s", error)
+            return str(error)
+        return None
+
     def interrupt(self) -> None:
         for config in (self, self.partner or self):
             config.flag.value = b"!"
@@ -182,7 +191,8 @@ class Worker(threading.Thread):
                 raise
             self.run()  # Python 3.12 starts no thread at exit
         else:
-            self.join()
+            while self.is_alive():
+                self.join(0.1)  # with the signal handler of Polars, an endless wait would go on
 
     def cancel(self) -> None:
         """Returns when the work has ended, or will not begin: it uses the caller's memory."""

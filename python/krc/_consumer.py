@@ -63,6 +63,7 @@ class Consumer(Handle):
         super().__init__(Config(properties, config_file, stats._pointer if stats else None),
                          lib.krc_open, lib.krc_close)
         self._builder = Builder(self._config)
+        self._config.check_archives()
 
     def close(self) -> None:
         """Leaves the group, and commits nothing.  Batches stay valid.  A poll that waits returns

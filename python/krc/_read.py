@@ -24,6 +24,8 @@ def read(properties: Properties, *topics: str, config_file: Path | None = None,
         raise errors.InvalidError("read() needs at least one topic")
     if until == NO_END:
         raise errors.InvalidError("read() needs an end: to follow a topic, use a Consumer")
+    if 0 <= until < start:
+        raise errors.InvalidError(f"start={start} is after until={until}")
     return Range(properties, config_file, topics, start, until, allow_loss)
 
 
@@ -36,8 +38,10 @@ class Range:
         self._start, self._until, self._allow_loss = start, until, allow_loss
         with Consumer(properties, config_file=config_file) as consumer:
             self._properties, self._config_file = dict(properties), config_file
-            self._partitions = consumer.partitions(*topics)
+            self._topics, self._partitions = topics, consumer.partitions(*topics)
             self._builder = Builder(Config(properties, config_file, None))
+            level = lib.krc_config_get(self._builder.config.pointer, b"isolation.level")
+            self._reads_committed = level.lower() == b"read_committed"
             if lib.krc_arrow_needs_preview(self._builder.pointer):
                 self._sample(consumer)
 
@@ -45,13 +49,18 @@ class Range:
         return self._builder.stream(Reading(self).fill)
 
     def _assign(self, consumer: Consumer) -> None:
+        would_wait = self._until >= 0 and consumer._config.has("bootstrap.servers")
         for topic, partition in self._partitions:
-            consumer.assign(topic, partition, start=self._start, until=self._until)
+            until = self._end(consumer, topic, partition) if would_wait else self._until
+            consumer.assign(topic, partition, start=self._start, until=until)
 
     def _end(self, consumer: Consumer, topic: str, partition: int) -> int:
         if self._until < STORED:
             return consumer.offset_for_time(topic, partition, self._until - until_time(0))
-        end = consumer.log_offsets(topic, partition).last_stable_offset or 0
+        log = consumer.log_offsets(topic, partition)
+        end = log.last_stable_offset if self._reads_committed else log.high_watermark
+        if end is None:
+            return self._until
         return min(end, self._until) if self._until >= 0 else end
 
     def _sample(self, consumer: Consumer) -> None:
@@ -77,6 +86,8 @@ class Reading:
     def fill(self) -> bool:
         if self.consumer is None:
             self.consumer = Consumer(self.range._properties, config_file=self.range._config_file)
+            if lacking := self.consumer._config.check_archives(self.range._topics):
+                self.report_loss(lacking)
             self.range._assign(self.consumer)
         while not self.consumer.ended:
             if self.poll(self.consumer):

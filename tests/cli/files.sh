@@ -54,6 +54,7 @@ run 0 read -d "$dir/to" -t txns:1
 # ---- a file that is not finished; one that is committed, but not published
 run 0 replay -d "$LOGS" -t txns --to "$dir/one" --store "$dir/one.db"
 expect 0 '' '' files "$dir/one" --store "$dir/one.db" --finished
+expect 0 '' '' files "$dir/one" --store "$dir/one.db" -q
 truncate -s 1 "$dir/one/txns-1.jsonl"
 expect 3 '' 'krc: DIR/one lacks 1 of its 2 committed files: txns-1.jsonl is too short' \
     files "$dir/one" --store "$dir/one.db" --finished

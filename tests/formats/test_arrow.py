@@ -83,7 +83,32 @@ def test_loss_is_never_silent(tmp_path, reader, caplog):
     assert records.accounts["txns", 0].skipped > 0 and "txns-0" in caplog.text
 
 
+def test_an_archive_that_lacks_a_segment(tmp_path, caplog):
+    krc.replay({"log.dirs": LOGS}, "txns", "compacted", to=tmp_path, format="segment",
+               rotate_bytes=2000)
+    sorted(tmp_path.glob("txns-0/*.log"))[1].unlink()
+    krc.Consumer({"log.dirs": tmp_path}).close()
+    assert "was committed, but is missing" in caplog.text
+    with pytest.raises(OSError, match="txns-0/.* is missing"):
+        pyarrow.table(krc.read({"log.dirs": tmp_path}, "txns"))
+    assert len(pyarrow.table(krc.read({"log.dirs": tmp_path}, "compacted"))) == 26
+
+
+def test_ctrl_c_beside_polars():
+    run = subprocess.run([sys.executable, "-B", "-c", """if True:
+        import krc, os, signal, socket, threading
+        signal.signal(signal.SIGINT, signal.default_int_handler)
+        import polars
+        silent = socket.create_server(("127.0.0.1", 0))
+        threading.Timer(0.5, os.kill, [os.getpid(), signal.SIGINT]).start()
+        krc.read({"bootstrap.servers": "%s:%d" % silent.getsockname(),
+                  "default.api.timeout.ms": 600_000}, "t")"""], capture_output=True, timeout=60)
+    assert run.stderr.endswith(b"KeyboardInterrupt\n")
+
+
 def test_mistakes_are_raised_at_once():
+    with pytest.raises(krc.errors.InvalidError, match="is after until"):
+        krc.read({"log.dirs": LOGS}, "txns", start=9, until=5)
     with pytest.raises(krc.errors.NotFoundError):
         krc.read({"log.dirs": LOGS}, "tnxs")
     with pytest.raises(krc.errors.InvalidError, match="needs an end"):

@@ -105,6 +105,7 @@ static void call_with_log_directory(void)
     close_consumer();
     sqlite3_close(db);
     call_arrow();
+    SUCCEEDS(krc_check_archives, config, NULL, 0);
     call_replay("from-directory");
     krc_buffer_free(&make_bytes);
 }
