@@ -1,4 +1,5 @@
 """Commits that the network delays until their sender has gone, or has continued."""
+import contextlib
 import json
 import signal
 import socket
@@ -10,46 +11,50 @@ from outputs import places
 from processes import PATIENCE, wait_until
 from proxy import Network
 
-OFFSET_COMMIT = 8
+OFFSET_COMMIT, API_VERSIONS = 8, 18
+PING = struct.pack(">ihhih", 10, API_VERSIONS, 0, -1, 0)  # with a correlation id that krc never has
 PARTITIONS, RECORDS = 3, 2000
 NUMBER = 5  # which commit is held back
 
 
+def frames(connection):
+    """Requests or responses, each with its size, until the connection ends."""
+    with contextlib.suppress(OSError), connection.makefile("rb") as stream:
+        while len(size := stream.read(4)) == 4:
+            yield size + stream.read(struct.unpack(">i", size)[0])
+
+
 class Carrier:
-    """A connection, and the request that is delayed on it."""
+    """A connection, and the request that is delayed on it.  Responses to earlier requests may be on
+    their way when krc's side closes, so the broker's side outlives it."""
 
     def __init__(self, network, near, far):
         self.network, self.near, self.far = network, near, far
-        self.is_held = False
+        self.held_id = None  # a correlation id
 
     def begin(self):
         for carry in (self.ask, self.answer):
-            threading.Thread(target=self.guard, args=(carry,), daemon=True).start()
-
-    def guard(self, carry):
-        try:
-            carry()
-        except OSError:
-            pass  # it was closed
-        if not self.is_held:
-            for each in (self.near, self.far):
-                each.close()
+            threading.Thread(target=carry, daemon=True).start()
 
     def ask(self):
-        with self.near.makefile("rb") as requests:
-            while len(size := requests.read(4)) == 4:
-                request = requests.read(struct.unpack(">i", size)[0])
-                if self.network.is_the_one(request):
-                    self.is_held = True
-                    self.network.hold(self.near)
-                self.far.sendall(size + request)
+        with contextlib.suppress(OSError):  # the broker has closed its side
+            for request in frames(self.near):
+                if self.network.is_the_one(request[4:]):
+                    self.held_id = request[8:12]
+                    self.network.hold(self.near, self.far)
+                self.far.sendall(request)
+            if self.held_id is None:
+                self.far.shutdown(socket.SHUT_RDWR)
 
     def answer(self):
-        while piece := self.far.recv(65536):
-            if self.is_held:
+        for response in frames(self.far):
+            if response[4:8] == self.held_id:
                 self.network.is_delivered.set()
-            else:
-                self.near.sendall(piece)
+            elif self.held_id is None:
+                with contextlib.suppress(OSError):
+                    self.near.sendall(response)
+        with contextlib.suppress(OSError):
+            self.near.shutdown(socket.SHUT_RDWR)
 
 
 class SlowNetwork(Network):
@@ -72,11 +77,12 @@ class SlowNetwork(Network):
             self.commits += 1
             return self.commits == NUMBER
 
-    def hold(self, near):
+    def hold(self, near, far):
         if self.cuts:
             near.shutdown(socket.SHUT_RDWR)
         self.is_held.set()
-        self.may_go.wait(PATIENCE)
+        while not self.may_go.wait(0.5):
+            far.sendall(PING)  # else the broker closes the connection as idle
 
     def wait(self):
         wait_until("a commit that is held back", self.is_held.is_set)
@@ -102,9 +108,9 @@ def flags(network, group, to, protocol):
             to, "-X", "commit.interval.bytes=20000", "-X", "fetch.max.bytes=20000", *protocol]
 
 
-def lag(network, group):
+def lags(network, group):
     rows = krc("offsets", "lag", "-J", "-b", network.bootstrap, "-g", group).splitlines()
-    return sum(json.loads(row)["lag"] for row in rows)
+    return [json.loads(row)["lag"] for row in rows]
 
 
 def check_killed(folder, broker, name, protocol):
@@ -130,8 +136,7 @@ def check_cut_off(folder, broker, name, protocol):
         sender = Running(folder, f"late-{name}-cut", *flags(network, group, one, protocol),
                          "--follow")
         network.wait()
-        wait_until("all to be read", lambda: len(places(one)) == PARTITIONS * RECORDS)
-        wait_until("all to be committed", lambda: lag(network, group) == 0)
+        wait_until("all to be committed", lambda: lags(network, group) == [0] * PARTITIONS)
         network.deliver()
         sender.process.send_signal(signal.SIGKILL)
         sender.wait()
