@@ -1,5 +1,6 @@
 """Apache Kafka's brokers and clients on free local ports."""
 import base64
+import itertools
 import os
 import random
 import select
@@ -41,18 +42,27 @@ broker.rack=rack-{node}
 """
 
 
-def is_free(port):
+reservations = []
+
+
+def reserve(port):
+    """A port is unused before its server starts, and while that is down.  So a name in Linux's
+    abstract namespace keeps other tests from it, until this process ends."""
+    name = socket.socket(socket.AF_UNIX)
     try:
+        name.bind(f"\0krc-test-port-{port}")
         socket.create_server(("127.0.0.1", port)).close()
     except OSError:
+        name.close()
         return False
+    reservations.append(name)
     return True
 
 
 def free_ports(n):
     """Below the ephemeral ports, which clients may take first."""
     drawn = random.Random().sample(range(15000, 32000), 500)
-    return [port for port in drawn if is_free(port)][:n]
+    return list(itertools.islice(filter(reserve, drawn), n))
 
 
 def listens(port):
