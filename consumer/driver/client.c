@@ -65,7 +65,7 @@ static int configure(struct krc_client *client, krc_error *error)
     const struct krc_security *s = &client->security;
     if (s->tls)
         KRC_TRY(krc_tls_context_new(&client->tls, &s->tls_settings, error));
-    if (s->sasl && krc_sasl_needs_token(s->sasl_settings.mechanism))
+    if (s->sasl && krc_sasl_credential(s->sasl_settings.mechanism) != NULL)
         KRC_TRY(krc_login_new(&client->login, s, &client->cluster, error));
     krc_loop_configure(client->loop, client->tls, client->login, client->config->send_buffer_bytes,
                        client->config->receive_buffer_bytes);

@@ -3,7 +3,7 @@
  * sasl_settings.h, and a row each in sasl.c and consumer/config/security.c.
  *
  * These functions must not block.  A mechanism whose credential takes time to get, such as a token
- * from a server, sets `needs_token`: the driver gets it in another thread first.
+ * from a server, names its `credential`: the driver gets it in another thread first.
  */
 #ifndef KRC_KAFKA_SECURITY_MECHANISM_H
 #define KRC_KAFKA_SECURITY_MECHANISM_H
@@ -21,8 +21,8 @@ struct krc_sasl_login {
 
 /* `begin` and `step` return as krc_sasl_step does. */
 struct krc_sasl_ops {
-    bool needs_token;
-    size_t state_size; /* the state is zeroed before `begin`, and overwritten after `end` */
+    const char *credential; /* for messages, such as "token"; NULL: the settings are enough */
+    size_t state_size;      /* the state is zeroed before `begin`, and overwritten after `end` */
     int (*begin)(void *state, const struct krc_sasl_login *login, struct krc_buffer *out,
                  krc_error *error);
     int (*step)(void *state, struct krc_bytes from_broker, struct krc_buffer *out,

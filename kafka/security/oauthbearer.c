@@ -109,4 +109,4 @@ static int step(void *state, struct krc_bytes from_broker, struct krc_buffer *ou
 }
 
 const struct krc_sasl_ops krc_oauthbearer_ops = {
-    .needs_token = true, .state_size = sizeof(struct bearer), .begin = begin, .step = step};
+    .credential = "token", .state_size = sizeof(struct bearer), .begin = begin, .step = step};

@@ -52,7 +52,7 @@ static void end_gssapi(void *state)
     krc_gssapi_free(*(struct krc_gssapi **)state);
 }
 
-static const struct krc_sasl_ops gssapi_ops = {.needs_token = true,
+static const struct krc_sasl_ops gssapi_ops = {.credential = "ticket from the KDC",
                                                .state_size = sizeof(struct krc_gssapi *),
                                                .begin = begin_gssapi,
                                                .step = step_gssapi,
@@ -68,7 +68,7 @@ static int begin_iam(void *state, const struct krc_sasl_login *login, struct krc
     return 1;
 }
 
-static const struct krc_sasl_ops iam_ops = {.needs_token = true, .begin = begin_iam};
+static const struct krc_sasl_ops iam_ops = {.credential = "token", .begin = begin_iam};
 
 static const struct {
     const char *name;
@@ -87,9 +87,9 @@ const char *krc_sasl_name(enum krc_sasl_mechanism mechanism)
     return mechanisms[mechanism].name;
 }
 
-bool krc_sasl_needs_token(enum krc_sasl_mechanism mechanism)
+const char *krc_sasl_credential(enum krc_sasl_mechanism mechanism)
 {
-    return mechanisms[mechanism].ops->needs_token;
+    return mechanisms[mechanism].ops->credential;
 }
 
 int krc_sasl_begin(struct krc_sasl **sasl, const struct krc_sasl_login *login,

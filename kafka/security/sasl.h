@@ -8,7 +8,9 @@
 
 /* "SCRAM-SHA-256"; NULL for KRC_SASL_NONE. */
 const char *krc_sasl_name(enum krc_sasl_mechanism mechanism);
-bool krc_sasl_needs_token(enum krc_sasl_mechanism mechanism);
+
+/* What the driver has to get before the exchange, such as "token"; NULL: nothing. */
+const char *krc_sasl_credential(enum krc_sasl_mechanism mechanism);
 
 /* Appends the first message to `out`, and returns 1.  KRC_E_INVALID: the mechanism does not allow
  * these credentials.  Free `*sasl` also after an error. */

@@ -345,7 +345,7 @@ static void authenticate(struct krc_conn *conn)
     if (krc_conn_version(conn, &krc_sasl_handshake_api) < 1 ||
         krc_conn_version(conn, &krc_sasl_authenticate_api) < 0) {
         krc_conn_auth_failed(conn, KRC_E_UNSUPPORTED, "krc needs Kafka 1.0 or later for SASL");
-    } else if (krc_sasl_needs_token(link->settings.sasl->mechanism)) {
+    } else if (krc_sasl_credential(link->settings.sasl->mechanism) != NULL) {
         conn->deadline_ms = now(conn) + link->settings.request_timeout_ms;
         link->io->token(link->io_arg, conn);
     } else {
@@ -535,9 +535,7 @@ void krc_conn_tick(struct krc_conn *conn)
     KRC_CHECK(krc_conn_check(conn));
     if (conn->deadline_ms <= now(conn) && conn->state == KRC_CONN_AUTHENTICATING)
         krc_conn_failed(conn, false, "no %s within request.timeout.ms",
-                        conn->link->settings.sasl->mechanism == KRC_SASL_GSSAPI
-                            ? "ticket from the KDC"
-                            : "token");
+                        krc_sasl_credential(conn->link->settings.sasl->mechanism));
     else if (conn->deadline_ms <= now(conn))
         krc_conn_failed(conn, false, "not connected within socket.connection.setup.timeout.ms");
     else if (conn->first != NULL && conn->first->deadline_ms <= now(conn))
