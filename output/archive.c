@@ -3,6 +3,7 @@
  */
 #include "output/archive.h"
 
+#include <limits.h>
 #include <stdio.h>
 
 #include "base/bytes.h"
@@ -121,6 +122,50 @@ int krc_archive_open(struct krc_archive *a, const char *directory, const char *s
     for (size_t i = 0; i < a->count; i++)
         KRC_TRY(examine(a, &a->files[i], error));
     return KRC_OK;
+}
+
+/* ---- Read as a log --------------------------------------------------------------------------- */
+
+static void keep_directory(struct krc_archive *a, const char *name)
+{
+    size_t len = strlen(name), kept = 0;
+    for (size_t i = 0; i < a->count; i++)
+        if (strncmp(a->files[i].row.name, name, len) == 0 && a->files[i].row.name[len] == '/')
+            a->files[kept++] = a->files[i];
+    a->count = kept;
+}
+
+/* A krc.db that is no store may lie above any directory. */
+static int open_above_partition(struct krc_archive *a, const char *path, krc_error *error)
+{
+    char above[PATH_MAX];
+    char *slash = realpath(path, above) != NULL ? strrchr(above, '/') : NULL;
+    if (slash == NULL || slash == above || strchr(slash, '-') == NULL)
+        return KRC_E_NOT_FOUND;
+    *slash = '\0';
+    krc_archive_close(a);
+    int rc = krc_archive_open(a, above, NULL, error);
+    a->directory = path;
+    keep_directory(a, slash + 1);
+    return rc == KRC_E_STORE && a->store == NULL ? KRC_E_NOT_FOUND : rc;
+}
+
+int krc_archive_of_log(struct krc_archive *a, const char *path, krc_error *error)
+{
+    int rc = krc_archive_open(a, path, NULL, error);
+    if (rc == KRC_E_NOT_FOUND)
+        rc = open_above_partition(a, path, error);
+    if (rc >= 0 || rc == KRC_E_NOT_FOUND)
+        return KRC_OK;
+    krc_error_in(error, "cannot tell whether %s has all its files", path);
+    return rc;
+}
+
+const char *krc_archived_loss(const struct krc_archived_file *file)
+{
+    if (file->state == KRC_ARCHIVED_MISSING)
+        return "was moved or deleted";
+    return file->state == KRC_ARCHIVED_SHORT ? "is too short" : NULL;
 }
 
 /* ---- In a bucket ----------------------------------------------------------------------------- */

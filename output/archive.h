@@ -37,6 +37,13 @@ int krc_archive_open(struct krc_archive *archive, const char *directory, const c
 /* The same for s3://BUCKET/PREFIX.  `config` outlives the archive. */
 int krc_archive_open_bucket(struct krc_archive *archive, const char *url, const krc_config *config,
                             krc_error *error) KRC_MUST_USE;
+
+/* The committed files below a log directory, or a partition's; none if no replay wrote it. */
+int krc_archive_of_log(struct krc_archive *archive, const char *path,
+                       krc_error *error) KRC_MUST_USE;
 void krc_archive_close(struct krc_archive *archive);
+
+/* What has happened to a file whose committed bytes are not all there; else NULL. */
+const char *krc_archived_loss(const struct krc_archived_file *file);
 
 #endif

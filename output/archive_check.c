@@ -29,8 +29,8 @@ int krc_check_archives(const krc_config *config, const char *const *topics, size
     int rc = KRC_OK;
     for (size_t i = 0; rc == KRC_OK && i < config->log_dir_count; i++) {
         struct krc_archive archive;
-        rc = krc_archive_open(&archive, config->log_dirs[i], NULL, &why);
-        if (rc >= 0 || rc == KRC_E_NOT_FOUND)
+        rc = krc_archive_of_log(&archive, config->log_dirs[i], &why);
+        if (rc >= 0)
             rc = check_files(&archive, topics, count, &why);
         krc_archive_close(&archive);
     }

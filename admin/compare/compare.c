@@ -57,19 +57,16 @@ static int list_lacking(const char *directory, krc_committed_list *lacking, krc_
 {
     struct krc_archive archive;
     char text[1024];
-    int rc = krc_archive_open(&archive, directory, NULL, error);
+    int rc = krc_archive_of_log(&archive, directory, error);
     for (size_t i = 0; rc >= 0 && i < archive.count; i++) {
         const struct krc_archived_file *file = &archive.files[i];
-        if (file->state != KRC_ARCHIVED_MISSING && file->state != KRC_ARCHIVED_SHORT)
+        if (krc_archived_loss(file) == NULL)
             continue;
         snprintf(text, sizeof text, "the archive lacks a committed file: %.900s %s", file->path,
-                 file->state == KRC_ARCHIVED_SHORT ? "is too short" : "was moved or deleted");
+                 krc_archived_loss(file));
         rc = add_name(lacking, file->row.topic, file->row.partition, text, error);
     }
     krc_archive_close(&archive);
-    if (rc >= 0 || rc == KRC_E_NOT_FOUND)
-        return KRC_OK;
-    krc_error_in(error, "cannot tell whether %s has all its files", directory);
     return rc;
 }
 

@@ -27,8 +27,7 @@ bool cmd_report_lacking_files(const struct cmd_source *source, const struct krc_
     }
     if (first != NULL)
         cmd_say("%s lacks %zu of its %zu committed files: %s %s", archive->directory, count,
-                archive->count, first->row.name,
-                first->state == KRC_ARCHIVED_SHORT ? "is too short" : "was moved or deleted");
+                archive->count, first->row.name, krc_archived_loss(first));
     return first != NULL;
 }
 
@@ -39,13 +38,10 @@ bool cmd_report_lacking_segments(const struct cmd_source *source, bool *failed)
     for (size_t i = 0; (directory = krc_config_log_dir(source->config, i)) != NULL; i++) {
         struct krc_archive archive;
         krc_error error;
-        int rc = krc_archive_open(&archive, directory, NULL, &error);
-        if (rc >= 0) {
+        if (krc_archive_of_log(&archive, directory, &error) >= 0)
             lacks |= cmd_report_lacking_files(source, &archive, false);
-        } else if (rc != KRC_E_NOT_FOUND) {
-            krc_error_in(&error, "cannot tell whether %s has all its files", directory);
+        else
             *failed = cmd_fail(&error);
-        }
         krc_archive_close(&archive);
     }
     return lacks;

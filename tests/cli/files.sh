@@ -49,6 +49,8 @@ rm "$("$KRC" files "$dir/to" --finished | sed -n 2p)"
 run 3 read -d "$dir/to"
 same 'the message' 1 "$(grep -c "lacks 1 of its .* files: txns-0/.*log was moved or deleted" "$dir/err")"
 run 3 verify -d "$dir/to"
+run 3 read -d "$dir/to/txns-0/"
+run 0 read -d "$dir/to/txns-1"
 run 0 read -d "$dir/to" -t txns:1
 
 # ---- a file that is not finished; one that is committed, but not published
