@@ -148,24 +148,29 @@ int krc_output_recover(const struct krc_output *out, const struct krc_topic_part
                                           : KRC_OPTIONAL(out->kind.sink->recover, out, only, error);
 }
 
-/* Stops at a row that is needed: something was read, or the next run would start elsewhere, as it
- * does if it starts at the end, which moves. */
-static int stop_at_need(void *arg, const char *group, const char *topic, int32_t partition,
-                        const struct krc_stored *stored)
+static int stop_at_progress(void *arg, const char *group, const char *topic, int32_t partition,
+                            const struct krc_stored *stored)
 {
-    const struct krc_output *out = arg;
+    (void)arg, (void)group, (void)topic, (void)partition;
+    return stored->account.to > stored->account.from;
+}
+
+/* Whether the next run could start elsewhere without the store: the end of a log moves. */
+static bool keeps_a_start(struct krc_output *out, krc_error *error)
+{
     int64_t policy = out->config->reset_policy;
     bool is_at_end = policy == KRC_RESET_LATEST || policy == KRC_RESET_BY_DURATION;
-    (void)group;
-    if (stored->account.to > stored->account.from)
-        return 1;
     for (size_t i = 0; i < out->options.partition_count; i++) {
         const struct krc_replay_partition *p = &out->options.partitions[i];
-        if (p->partition == partition && strcmp(p->topic, topic) == 0)
-            return p->start != KRC_EARLIEST && p->start != stored->offset &&
-                   (p->start != KRC_STORED || is_at_end);
+        struct krc_stored stored;
+        if (p->start == KRC_EARLIEST || (p->start == KRC_STORED && !is_at_end))
+            continue;
+        int rc = krc_store_load(out->db, krc_store_group(out->config), p->topic, p->partition,
+                                &stored, error);
+        if (rc < 0 || (rc > 0 && p->start != stored.offset))
+            return true;
     }
-    return 0;
+    return false;
 }
 
 /* Whether this run has created the output and committed nothing.  The lock is held, so nobody else
@@ -175,8 +180,8 @@ static bool is_unused(struct krc_output *out)
     krc_error error;
     if (!out->is_store_new || out->db == NULL)
         return out->is_store_new;
-    return krc_store_each(out->db, NULL, stop_at_need, out, &error) == 0 &&
-           krc_output_recover(out, NULL, &error) >= 0 &&
+    return krc_store_each(out->db, NULL, stop_at_progress, NULL, &error) == 0 &&
+           !keeps_a_start(out, &error) && krc_output_recover(out, NULL, &error) >= 0 &&
            KRC_OPTIONAL(out->kind.sink->check_empty, out, &error) >= 0;
 }
 
