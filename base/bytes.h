@@ -115,12 +115,6 @@ static inline int32_t krc_get_i32(struct krc_cursor *c)
     return p ? (int32_t)krc_be32(p) : 0;
 }
 
-static inline int64_t krc_get_i64(struct krc_cursor *c)
-{
-    const uint8_t *p = krc_take(c, 8);
-    return p ? (int64_t)krc_be64(p) : 0;
-}
-
 /* 7 bits per byte, least significant first, in at most `most` bytes (5 or 10). */
 static inline uint64_t krc_get_unsigned_varint(struct krc_cursor *c, int most)
 {

@@ -4,13 +4,11 @@
 #include "admin/restore/spool.h"
 
 #include <errno.h>
-#include <fcntl.h>
-#include <limits.h>
-#include <stdio.h>
 #include <unistd.h>
 
 #include "base/vec.h"
 #include "kafka/records/builder.h"
+#include "output/targets/spool.h"
 
 enum { BATCH_BYTES = 256 << 10, BUFFERED_MAX = 8 << 20 };
 
@@ -33,27 +31,19 @@ struct spooled {
     size_t count;
 };
 
-static const char *temporary_directory(void)
-{
-    const char *path = getenv("TMPDIR");
-    return path != NULL && path[0] != '\0' ? path : "/tmp";
-}
-
 static int fail_file(const char *verb, krc_error *error)
 {
     return krc_fail_errno(error, "cannot %s a temporary file in %s (TMPDIR)", verb,
-                          temporary_directory());
+                          krc_scratch_directory());
 }
 
 int krc_spool_open(struct krc_backup *b, krc_error *error)
 {
-    char path[PATH_MAX];
     struct spool *s = b->state = calloc(1, sizeof *s);
     if (s == NULL)
         return krc_fail_nomem(error, sizeof *s);
-    snprintf(path, sizeof path, "%s/krc-restore-XXXXXX", temporary_directory());
-    s->fd = mkostemp(path, O_CLOEXEC);
-    return s->fd < 0 || unlink(path) != 0 ? fail_file("create", error) : KRC_OK;
+    s->fd = krc_open_nameless(krc_scratch_directory());
+    return s->fd < 0 ? fail_file("create", error) : KRC_OK;
 }
 
 void krc_spool_close(struct krc_backup *b)
@@ -207,7 +197,7 @@ int krc_spool_next(struct krc_backup_cursor *c, krc_error *error)
         (size_t)header.size != r->bytes.len ||
         krc_batch_check_crc(r->bytes.data, &header, NULL) < 0)
         return krc_fail(error, KRC_E_CORRUPT, "a temporary file in %s is corrupt",
-                        temporary_directory());
+                        krc_scratch_directory());
     c->item =
         (struct krc_item){.type = KRC_ITEM_RECORDS,
                           .from = r->offset > header.base_offset ? r->offset : header.base_offset,

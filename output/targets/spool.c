@@ -59,7 +59,7 @@ void krc_scratch_free(struct krc_scratch *s)
     free(s);
 }
 
-static int open_nameless(const char *directory)
+int krc_open_nameless(const char *directory)
 {
     char path[4200];
     int fd;
@@ -84,7 +84,7 @@ static int allocate(struct krc_scratch *s, uint32_t *block, krc_error *error)
         *list = s->next[*block];
         return KRC_OK;
     }
-    if (s->count >= s->memory_blocks && s->fd < 0 && (s->fd = open_nameless(s->directory)) < 0)
+    if (s->count >= s->memory_blocks && s->fd < 0 && (s->fd = krc_open_nameless(s->directory)) < 0)
         return krc_fail_errno(error, "cannot create a scratch file in %s", s->directory);
     KRC_TRY(KRC_GROW(s->next, s->count, error));
     *block = s->count++;

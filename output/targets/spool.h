@@ -13,6 +13,9 @@ struct krc_scratch;
 /* For an output without a directory: TMPDIR. */
 const char *krc_scratch_directory(void);
 
+/* A file that vanishes when it is closed.  Its descriptor, or -1 and errno. */
+int krc_open_nameless(const char *directory);
+
 /* The file is created in `directory` when it is needed.  NULL: out of memory. */
 struct krc_scratch *krc_scratch_new(const char *directory, int64_t memory_bytes);
 void krc_scratch_free(struct krc_scratch *scratch);
