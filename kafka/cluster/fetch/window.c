@@ -38,7 +38,8 @@ void krc_window_answered(struct krc_fetch_window *window,
     int64_t consumed = at_rate(read_bytes, window->read_ms - window->came_ms,
                                krc_least(READER_TRIPS * idle_ms, span_ms));
     int64_t before = window->bytes > response->bytes ? window->bytes : response->bytes;
-    int64_t grown = before + before * krc_least(trip_ms, span_ms) / DOUBLING_MS;
+    bool has_waited = response->now_ms - window->read_ms > NEAR_MS;
+    int64_t grown = before + (has_waited ? before * krc_least(trip_ms, span_ms) / DOUBLING_MS : 0);
     *window = (struct krc_fetch_window){.bytes = krc_least(krc_least(carried, consumed), grown),
                                         .came_ms = response->now_ms,
                                         .came_bytes = response->bytes,

@@ -14,7 +14,7 @@ static struct model {
     bool drops;          /* the reader seeks instead of reading */
     struct krc_fetch_window window;
     int64_t now_ms, read_to_ms, last_bytes;
-    int64_t total, largest, longest_ms;
+    int64_t total, largest, longest_ms, waited_ms;
 } m;
 
 static void begin(void)
@@ -45,6 +45,7 @@ static void fetch(void)
     int64_t took_ms = wait_ms(m.round_trip_ms) + bytes / m.link_rate;
     m.now_ms += m.throttle_ms + took_ms;
     m.now_ms = m.now_ms > m.read_to_ms ? m.now_ms : m.read_to_ms;
+    m.waited_ms += m.now_ms - m.read_to_ms;
     krc_window_read(&m.window, m.read_to_ms);
     krc_window_answered(&m.window, &(struct krc_window_response){
                                        .now_ms = m.now_ms,
@@ -102,6 +103,16 @@ START_TEST(a_nearby_broker_that_begins_slowly_costs_little_memory)
 }
 END_TEST
 
+/* Such a reader notices each response late, so a first slow round trip is never corrected. */
+START_TEST(it_stays_small_while_the_reader_never_waits)
+{
+    m.round_trip_ms = 3;
+    m.reader_rate = FAST / 6;
+    run(100);
+    ck_assert_int_eq(m.largest, LEAST);
+}
+END_TEST
+
 /* Wherever the largest fetch allows it, the slower of link and reader is kept busy; and no fetch is
  * much larger than that takes. */
 START_TEST(the_round_trip_is_never_the_limit)
@@ -130,7 +141,9 @@ START_TEST(it_shrinks_when_the_reader_slows_down)
     m.reader_rate = FAST / 100;
     run(3);
     ck_assert_int_le(limit(), 3 * m.round_trip_ms * m.reader_rate);
-    ck_assert_int_ge(run(10), m.reader_rate * 95 / 100);
+    m.waited_ms = 0;
+    run(10);
+    ck_assert_int_eq(m.waited_ms, 0);
 }
 END_TEST
 
@@ -187,6 +200,7 @@ int main(void)
         it_grows_after_the_reader_has_shown_its_rate,
         it_stays_small_for_a_broker_nearby,
         a_nearby_broker_that_begins_slowly_costs_little_memory,
+        it_stays_small_while_the_reader_never_waits,
         the_round_trip_is_never_the_limit,
         it_shrinks_when_the_reader_slows_down,
         it_shrinks_when_the_reader_has_caught_up,
