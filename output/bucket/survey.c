@@ -1,6 +1,7 @@
 /*
  * Reads the journals of all partitions.  Their errands take turns at the store.
  */
+#include <ctype.h>
 #include <stdio.h>
 
 #include "output/bucket/bucket.h"
@@ -120,10 +121,65 @@ static int survey_files(struct bucket_survey *s, krc_error *error)
     return krc_s3_run_each(s->listing.s3, s->listing.count, load_files, s, error);
 }
 
+/* Whether a replay to this prefix gives such names, in any format.  A topic's directory may also be
+ * the prefix of another replay. */
+static bool is_replayed(const struct krc_s3_listing *objects, const char *name,
+                        struct krc_file_id *id)
+{
+    char other[KRC_FILE_NAME_MAX];
+    struct krc_naming naming = {.pattern = KRC_STEM_OFFSET};
+    const char *extension = name + strlen(name);
+    while (extension > name && !isdigit((unsigned char)extension[-1]))
+        extension--;
+    snprintf(naming.extension, sizeof naming.extension, "%s", extension);
+    if (krc_parse_file_name(&naming, name, id))
+        return true;
+    naming.pattern = KRC_STEM_DIRECTORY;
+    if (krc_parse_file_name(&naming, name, id))
+        return true;
+    naming.pattern = KRC_TOPIC_DIRECTORY;
+    if (!krc_parse_file_name(&naming, name, id))
+        return false;
+    snprintf(other, sizeof other, "%s/_krc/settings", id->topic);
+    size_t len = strlen(id->topic) + 1;
+    return strncmp(name, other, len) == 0 && krc_s3_find(objects, other) == NULL &&
+           (name + len == krc_last_part(name) || strncmp(name + len, "dt=", 3) == 0);
+}
+
+/* No gap in the numbers shows that a journal has lost its newest commits, or all.  But an object
+ * appears only after its commit, and these were listed before the journals. */
+static int require_commits(struct krc_bucket *b, const struct krc_s3_listing *objects,
+                           krc_error *error)
+{
+    for (size_t i = 0; i < objects->count; i++) {
+        const char *name = objects->entries[i].name;
+        struct krc_stored_sink at;
+        struct krc_file_id id;
+        if (!is_replayed(objects, name, &id))
+            continue;
+        int found = krc_store_load_sink(b->store, id.topic, id.partition, &at, error);
+        KRC_TRY(found);
+        if (!found || id.history > at.history ||
+            (id.history == at.history && id.first_offset > at.file_offset))
+            return krc_fail(
+                error, KRC_E_CORRUPT,
+                "%s lacks the commit of %s: restore _krc/, and exempt it from lifecycle "
+                "rules; or move that object away, if another replay wrote it",
+                b->s3.owner.url, name);
+    }
+    return KRC_OK;
+}
+
 int krc_bucket_load_files(struct krc_bucket *b, krc_error *error)
 {
     struct bucket_survey s = {b, .listing.kind = KRC_S3_OBJECTS};
-    int rc = survey_files(&s, error);
+    struct krc_s3_listing objects = {&b->s3, KRC_S3_OBJECTS, .below = ""};
+    int rc = krc_s3_run(objects.s3, krc_s3_list, &objects, error);
+    if (rc >= 0)
+        rc = survey_files(&s, error);
+    if (rc >= 0)
+        rc = require_commits(b, &objects, error);
+    krc_s3_listing_free(&objects);
     krc_s3_listing_free(&s.listing);
     return rc;
 }

@@ -196,6 +196,26 @@ def test_damaged_commits(prefix, log):
     assert b"lacks commit 2 of t-0" in krc("files", prefix, status=1).stderr
 
 
+@pytest.mark.parametrize("format", ["jsonl", "segment", "parquet"])
+def test_objects_whose_commits_are_gone(prefix, log, format):
+    replay(log, prefix, "--format", format, "--until", 100)
+    older = {name for name in prefix.names(own=True) if "/commits/" in name}
+    replay(log, prefix, "--format", format)
+    krc("files", prefix)
+    newer = {name for name in prefix.names(own=True) if "/commits/" in name} - older
+    for names in (newer, older):
+        for name in names:
+            prefix.call("delete_object", name)
+        assert b"lacks the commit of t" in krc("files", prefix, status=1).stderr
+
+
+def test_another_replay_below_the_prefix(prefix, log):
+    replay(log, prefix, "--until", 100)
+    listed = krc("files", prefix).stdout
+    replay(log, f"{prefix}/t", "-o", 150)
+    assert krc("files", prefix).stdout == listed
+
+
 def test_the_account_has_only_what_the_bucket_has(prefix, proxy, log, tmp_path):
     account = replay(log, prefix, "--until", 100).splitlines()[-1]
     proxy.answer = lambda r: error(403, "AccessDenied") if r.kind == "part" else proxy.forward(r)
