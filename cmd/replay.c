@@ -428,12 +428,15 @@ static int check_follow(struct arguments *arguments)
     return CMD_DONE;
 }
 
-/* "--to out.db" makes a folder. */
+/* "--to out.db" and "--to s3a://lake" name folders. */
 static void note_folder(const char *to)
 {
-    const char *dot = strrchr(to, '.');
-    if (strncmp(to, "sqlite:", 7) != 0 && !krc_is_s3_url(to) && dot != NULL &&
-        access(to, F_OK) != 0 && (strcmp(dot, ".db") == 0 || strncmp(dot, ".sqlite", 7) == 0))
+    const char *dot = strrchr(to, '.'), *slash = strchr(to, '/');
+    if (strncmp(to, "sqlite:", 7) == 0 || krc_is_s3_url(to) || access(to, F_OK) == 0)
+        return;
+    if (slash != NULL && slash > to && slash[-1] == ':')
+        cmd_say("%s is taken as a local path; for a bucket use --to s3://BUCKET/PREFIX", to);
+    else if (dot != NULL && (strcmp(dot, ".db") == 0 || strncmp(dot, ".sqlite", 7) == 0))
         cmd_say("%s will be a folder; for a SQLite table use --to sqlite:%s", to, to);
 }
 
@@ -501,7 +504,8 @@ const struct cmd_command cmd_replay = {
         "the same flags, a replay goes on where it was, and the result is that of one "
         "undisturbed run; with --follow or --join it has the same records, but compressed bytes "
         "may differ. The store is DIR/krc.db, unless --store names another. -o says where "
-        "partitions start that have no output yet; -c N ends the replay when its output has N "
+        "partitions start that no earlier run has begun; -c N ends the replay when its output has "
+        "N "
         "records, over all partitions.\n",
     .examples = "  krc replay -b localhost:9092 -t orders --to archive --compress zstd\n"
                 "  krc replay -b localhost:9092 -t orders --to sqlite:orders.db --follow\n"

@@ -235,9 +235,10 @@ static int find_absent(struct inputs *all, const struct krc_absent_file *file, k
             all->list[i].file.is_base64 = file->is_base64;
             return KRC_OK;
         }
-    return krc_restore_report(b->findings, KRC_SEVERITY_INCOMPLETE, b->parts[file->part].topic,
-                              error, "%s is missing: put it back, or add its new directory with %s",
-                              file->path, krc_option_label(b->options, KRC_OPTION_JSONL));
+    return krc_restore_report(
+        b->findings, KRC_SEVERITY_INCOMPLETE, b->parts[file->part].topic, error,
+        "%s is missing: put it back, or name a local directory that has it with another %s",
+        file->path, krc_option_label(b->options, KRC_OPTION_JSONL));
 }
 
 static int open_jsonl(struct krc_backup *b, const char *const *paths, size_t count,

@@ -252,6 +252,8 @@ int cmd_add_log_dir(void *target, const struct cmd_flag *flag, const char *typed
     if (access(path, F_OK) != 0 && is_debug_list(path))
         return cmd_usage("%s \"%s\": no such log folder; for debug messages use --log-level debug",
                          typed, path);
+    if (krc_is_s3_url(path))
+        cmd_say("only krc restore and krc files read a bucket; download %s first", path);
     if (krc_config_add_log_dir(source->config, path, &error) < 0)
         return refuse(&error);
     return CMD_DONE;

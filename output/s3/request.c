@@ -206,7 +206,7 @@ static const char *advice_for(const struct krc_s3_request *r)
         {" ExpiredToken InvalidToken InvalidTokenId TokenRefreshRequired ",
          "get new credentials, best from a role or from credential_process, which krc renews"},
         {" NoSuchUpload ", "the server has dropped it before its commit, so run the replay again"},
-        {" NoSuchKey ", "restore the object"},
+        {" NoSuchKey ", "restore the object, or check that AWS_ENDPOINT_URL names no bucket"},
         {" InvalidObjectState ", "restore the object from its storage class"},
         {" RequestTimeTooSkewed ", "set this machine's clock"},
         {" NotImplemented ", "krc needs a server with conditional writes and CRC-32 checksums, "
@@ -277,10 +277,11 @@ static void pause_up_to(struct krc_s3 *s3, int64_t max_ms)
 static int time_out(struct krc_s3 *s3, krc_error *error)
 {
     krc_error last = *error;
-    (void)krc_fail(error, KRC_E_TIMEOUT,
-                   "%.800s; gave up after default.api.timeout.ms: check the server and "
-                   "AWS_ENDPOINT_URL, and run the command again; nothing is lost",
-                   last.message);
+    (void)krc_fail(
+        error, KRC_E_TIMEOUT,
+        "%.800s; gave up after default.api.timeout.ms (--timeout-ms): check the server and "
+        "AWS_ENDPOINT_URL, and run the command again; nothing is lost",
+        last.message);
     krc_s3_give_up(s3, 0, error);
     return KRC_E_TIMEOUT;
 }

@@ -108,7 +108,7 @@ credential_process = echo hush
 credential_process = exit 7
 """
 STATIC = "[static]\r\naws_access_key_id = static\r\naws_secret_access_key=hush-static\r\n"
-STATIC += "aws_session_token = hush+/=static\r\n"
+STATIC += "aws_session_token: hush+/=static\r\n"
 WEB = {"AWS_WEB_IDENTITY_TOKEN_FILE": "{home}/jwt", "AWS_ROLE_ARN": ROLE}
 CONTAINER = {
     "AWS_CONTAINER_CREDENTIALS_FULL_URI": "{url}/container",

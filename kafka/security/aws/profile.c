@@ -76,8 +76,8 @@ static void take_line(struct profile_parser *p, char *line)
             *at = '\0';
     if (line[indent] == '[') {
         take_section(p, line + indent + 1);
-    } else if (strchr(line, '=') != NULL) {
-        const char *name = trim(strsep(&line, "="), " \t"), *value = trim(line, " \t");
+    } else if (strpbrk(line, "=:") != NULL) {
+        const char *name = trim(strsep(&line, "=:"), " \t"), *value = trim(line, " \t");
         if (indent <= p->parent_indent)
             p->parent = "";
         add_entry(p, name, value);
@@ -118,10 +118,11 @@ int krc_aws_profiles_load(struct krc_aws_profiles *p, const char *name, krc_erro
                       "~/.aws/credentials", false, error));
     if (strcmp(p->chosen, "default") == 0 || krc_aws_profile_get(p, p->chosen, "") != NULL)
         return KRC_OK;
-    return krc_fail(error, KRC_E_INVALID,
-                    "the AWS profile \"%s\" does not exist: add it to ~/.aws/config or "
-                    "~/.aws/credentials, or choose another",
-                    p->chosen);
+    return krc_fail(
+        error, KRC_E_INVALID,
+        "the AWS profile \"%s\" does not exist: add [profile %s] to ~/.aws/config or [%s] to "
+        "~/.aws/credentials, or choose another",
+        p->chosen, p->chosen, p->chosen);
 }
 
 void krc_aws_profiles_free(struct krc_aws_profiles *p)
