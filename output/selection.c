@@ -189,24 +189,42 @@ static bool has_headers(struct krc_bytes headers, const struct term *term, const
     return true;
 }
 
-/* memmem prepares a table at each call, which takes longer than a search in a short value.  But
- * only it is fast for any input, so it takes over after a few false starts. */
+enum { LANES = 16 };
+typedef uint8_t byte_lanes __attribute__((vector_size(LANES)));
+
+static inline byte_lanes lanes_at(const uint8_t *at)
+{
+    byte_lanes lanes;
+    memcpy(&lanes, at, sizeof lanes);
+    return lanes;
+}
+
+/* Whether the text may begin at one of LANES places, by its first, middle and last byte. */
+static inline bool may_begin(const uint8_t *at, struct krc_bytes text)
+{
+    size_t middle = text.len / 2, last = text.len - 1;
+    byte_lanes hits =
+        (byte_lanes)((lanes_at(at) == text.data[0]) & (lanes_at(at + middle) == text.data[middle]) &
+                     (lanes_at(at + last) == text.data[last]));
+    uint64_t halves[2];
+    memcpy(halves, &hits, sizeof halves);
+    return (halves[0] | halves[1]) != 0;
+}
+
+/* memmem prepares a table at each call, which takes longer than ruling out a short value. */
 static bool contains(struct krc_bytes value, struct krc_bytes text)
 {
-    enum { FALSE_STARTS = 4 };
+    size_t at = 0;
     if (value.data == NULL || value.len < text.len)
         return false;
-    const uint8_t *at = value.data, *end = at + value.len;
-    size_t middle = text.len / 2; /* the ends are often punctuation, which is frequent */
-    for (int i = 0; i < FALSE_STARTS && text.len > 0; i++, at++) {
-        at = memchr(at + middle, text.data[middle], (size_t)(end - at) + 1 - text.len);
-        if (at == NULL)
+    size_t places = value.len - text.len + 1;
+    if (text.len > 0 && places >= LANES) {
+        while (at + LANES < places && !may_begin(value.data + at, text))
+            at += LANES;
+        if (at + LANES >= places && !may_begin(value.data + places - LANES, text))
             return false;
-        at -= middle;
-        if (memcmp(at, text.data, text.len) == 0)
-            return true;
     }
-    return memmem(at, (size_t)(end - at), text.data, text.len) != NULL;
+    return memmem(value.data + at, value.len - at, text.data, text.len) != NULL;
 }
 
 bool krc_is_selected(const struct krc_selection *s, const struct krc_record *record)

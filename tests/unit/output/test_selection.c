@@ -1,0 +1,47 @@
+/*
+ * The search of --grep, against memmem.
+ */
+#include "output/selection.h"
+#include "base/bytes.h"
+#include "tests/support/run.h"
+
+/* The value has exactly its size, so that ASan sees a read beyond it. */
+static void check_value(const struct krc_selection *s, const char *text, size_t size, size_t at)
+{
+    size_t len = strlen(text);
+    uint8_t *bytes = malloc(size);
+    ck_assert_ptr_nonnull(bytes);
+    for (size_t wrong = 0; wrong <= len; wrong++) {
+        memset(bytes, '.', size);
+        for (size_t i = 0; i < len && at + i < size; i++)
+            bytes[at + i] = i == wrong ? '?' : (uint8_t)text[i];
+        bool is_selected = krc_is_selected(s, &(struct krc_record){.value = {bytes, size}});
+        ck_assert_msg(is_selected == (memmem(bytes, size, text, len) != NULL), "%s at %zu of %zu",
+                      text, at, size);
+    }
+    free(bytes);
+}
+
+START_TEST(a_text_is_found_at_every_place)
+{
+    static const char *const texts[] = {"",           "a",     "ab",
+                                        "\xc3\xa4ra", ".x.y.", "longer than the lanes"};
+    for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) {
+        krc_config *config = krc_config_new();
+        struct krc_selection *s;
+        ck_assert_int_eq(krc_selection_add(config, "grep", texts[i], NULL), KRC_OK);
+        ck_assert_int_eq(krc_selection_new(&s, config, NULL), KRC_OK);
+        for (size_t size = 1; size < 80; size++)
+            for (size_t at = 0; at < size; at++)
+                check_value(s, texts[i], size, at);
+        krc_selection_free(s);
+        krc_config_free(config);
+    }
+}
+END_TEST
+
+int main(void)
+{
+    const TTest *const tests[] = {a_text_is_found_at_every_place};
+    return run_tests("selection", tests, sizeof tests / sizeof *tests, NULL, NULL);
+}
