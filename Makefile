@@ -36,10 +36,10 @@ CFLAGS_release := -O2 -g $(HARDEN)
 LDFLAGS_release := -Wl,-z,relro,-z,now
 CFLAGS_static  := $(CFLAGS_release) -DKRC_STATIC
 LDFLAGS_static := $(LDFLAGS_release)
-CFLAGS_asan    := -O1 -g -fsanitize=address,undefined -fno-sanitize-recover=all \
+CFLAGS_asan    := -Og -g -fsanitize=address,undefined -fno-sanitize-recover=all \
                   -fno-omit-frame-pointer
 CFLAGS_ubsan   := -O1 -g -fsanitize=undefined -fno-sanitize-recover=all
-CFLAGS_tsan    := -O1 -g -fsanitize=thread
+CFLAGS_tsan    := -Og -g -fsanitize=thread
 CFLAGS_cov     := -O0 -g --coverage -fprofile-exclude-files=^tests/
 CFLAGS_fuzz    := -gline-tables-only -fsanitize=fuzzer-no-link,address,undefined \
                   -fno-sanitize-recover=all

@@ -9,7 +9,9 @@ SUPPORT_OBJ := $(patsubst %.c,$(BUILD)/%.o,$(wildcard tests/support/*.c))
 EXAMPLES    := $(patsubst %.c,$(BUILD)/%,$(sort $(wildcard examples/*.c))) $(BUILD)/examples/raii
 
 $(BUILD)/tests/%.o: ALL_CFLAGS += $(CHECK_CFLAGS)
-$(UNIT_BIN:=.o): ALL_CFLAGS += $(UNIT_CFLAGS)
+# Optimising the tests' own code takes longer than running it.
+$(UNIT_BIN:=.o): ALL_CFLAGS += -O0 -U_FORTIFY_SOURCE
+$(UNIT_BIN): ALL_LDFLAGS += $(UNIT_LDFLAGS)
 $(UNIT_BIN): $(BUILD)/tests/%: $(BUILD)/tests/%.o $(SUPPORT_OBJ) $(BUILD)/libkrc.a
 	$(Q)$(CC) $(ALL_LDFLAGS) $(filter %.o,$^) $(BUILD)/libkrc.a -o $@ $(CHECK_LIBS) $(LIBS)
 
@@ -64,10 +66,11 @@ check-fast: ## all but the slowest unit tests, the state machine, layers: within
 THREADED := $(filter %/test_workers %/test_unpacker %/test_committer %/test_replay %/test_follow \
                      %/test_live %/test_closing %/test_embedded %/test_stats,$(UNIT_BIN))
 
-.PHONY: check-threads threaded
+.PHONY: check-threads threaded threaded-programs
 check-threads: ## the tests with several threads, under ThreadSanitizer
 	+@$(MAKE) --no-print-directory threaded VARIANT=tsan
-threaded: $(THREADED) $(BUILD)/krc $(BUILD)/bench/generate $(BUILD)/tests/fault/shim.so
+threaded-programs: $(THREADED) $(BUILD)/krc $(BUILD)/bench/generate $(BUILD)/tests/fault/shim.so
+threaded: threaded-programs
 	@$(FAULT_RUN) $(IN_MEMORY) TSAN_OPTIONS=suppressions=$(CURDIR)/tests/support/tsan.supp \
 	    scripts/tally -j threads "sh tests/fault/sharing.sh" "sh tests/cli/replay.sh" \
 	    "sh tests/cli/metrics.sh" $(THREADED)
@@ -84,13 +87,14 @@ $(COMPARISONS): tests/cli/comparisons.c
 	@mkdir -p $(@D)
 	$(Q)$(CC) -std=c11 -fPIC -O2 $(WARN) -shared $< -o $@
 
+COMMAND_BIN := $(BUILD)/krc $(HOSTILE) $(ASSIGN) $(COMPARISONS) $(BUILD)/tests/fault/cluster
+
 .PHONY: command
-command: $(BUILD)/tests/fault/cluster
-command: $(BUILD)/krc $(HOSTILE) $(ASSIGN) $(COMPARISONS) ## the tests of the command: tests/cli/*.sh
+command: $(COMMAND_BIN) ## the tests of the command: tests/cli/*.sh
 	@KRC=$(BUILD)/krc HOSTILE=$(HOSTILE) ASSIGN=$(ASSIGN) COMPARISONS=$(COMPARISONS) \
 	    CLUSTER=$(BUILD)/tests/fault/cluster \
 	    scripts/tally -j command \
-	    $(patsubst %,"sh %",$(filter-out tests/cli/stop.sh,$(sort $(wildcard tests/cli/*.sh)))) \
+	    $(patsubst %,"sh %",$(filter-out tests/cli/stop.sh $(WITHOUT),$(sort $(wildcard tests/cli/*.sh)))) \
 	    -- "sh tests/cli/stop.sh"
 
 .PHONY: check-prometheus
@@ -205,6 +209,9 @@ include tests/fuzz/fuzz.mk
 include tests/fuzz/limits/limits.mk
 include tests/tooling/mutation/mutation.mk
 
+.PHONY: test-programs
+test-programs: $(UNIT_BIN) $(COMMAND_BIN) $(FUZZ_BIN) ## only build what make unit, command and corpora run
+
 # ---- Real brokers --------------------------------------------------------------------------------
 
 BROKERS := build/brokers
@@ -308,8 +315,9 @@ check-minimal: ## the unit tests of a build without ISA-L, libcurl and Kerberos,
 	+@$(MAKE) --no-print-directory unit WITHOUT_ISAL=1 WITHOUT_CURL=1 WITHOUT_KERBEROS=1 LINK_OPENSSL=1 BUILD=build/plain
 
 .PHONY: check-sanitized
-check-sanitized: ## the simulation and real brokers, with ASan and UBSan
+check-sanitized: ## unit and command tests, the simulation and real brokers, with ASan and UBSan
 	+@scripts/tally check-sanitized \
+	    $(patsubst %,"$(MAKE) --no-print-directory VARIANT=asan %",unit command) \
 	    "$(MAKE) --no-print-directory VARIANT=asan simulate SEEDS=200 FIRST_SEED=1001" \
 	    "$(MAKE) --no-print-directory VARIANT=asan check-brokers SCENARIOS='online secure offsets'"
 
