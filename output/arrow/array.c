@@ -3,6 +3,8 @@
  * of the nearest list around it.  The levels of any leaf below it say which entries those are.
  */
 #include <stdlib.h>
+#include <sys/mman.h>
+#include <unistd.h>
 
 #include "output/arrow/export.h"
 
@@ -39,6 +41,18 @@ static void release_array(struct ArrowArray *array)
     free(array->children);
     free(owned);
     array->release = NULL;
+}
+
+/* One call maps the pages of a large buffer for less than a fault for each. */
+static void *allocate_mapped(size_t size)
+{
+    uint8_t *buffer = malloc(size);
+#ifdef MADV_POPULATE_WRITE
+    size_t before = (uintptr_t)buffer % (size_t)getpagesize();
+    if (buffer != NULL && size >= 64 << 10)
+        (void)madvise(buffer - before, before + size, MADV_POPULATE_WRITE);
+#endif
+    return buffer;
 }
 
 /* The array owns it from now on. */
@@ -84,20 +98,21 @@ static bool begin_array(struct ArrowArray *out, const struct slots *s, size_t ch
 
 /* ---- Leaves ---------------------------------------------------------------------------------- */
 
-static bool put_strings(struct krc_column *leaf, const uint8_t *validity, struct ArrowArray *out)
+static bool put_strings(const struct krc_column *leaf, const uint8_t *validity,
+                        struct ArrowArray *out)
 {
     size_t count = (size_t)out->length;
     const int64_t *lengths = leaf->numbers;
-    int32_t *offsets = add_buffer(out, malloc((count + 1) * sizeof *offsets)), end = 0;
+    int32_t *offsets = add_buffer(out, allocate_mapped((count + 1) * sizeof *offsets)), end = 0;
     if (offsets == NULL || leaf->bytes.len > INT32_MAX)
         return false;
     offsets[0] = 0;
     for (size_t slot = 0; slot < count; slot++)
         offsets[slot + 1] = end += is_valid(validity, slot) ? (int32_t)*lengths++ : 0;
-    if (add_buffer(out, realloc(leaf->bytes.data, leaf->bytes.len + 1)) == NULL)
-        return false;
-    leaf->bytes = (struct krc_buffer){0};
-    return true;
+    void *bytes = add_buffer(out, allocate_mapped(leaf->bytes.len + 1));
+    if (bytes != NULL && leaf->bytes.len > 0)
+        memcpy(bytes, leaf->bytes.data, leaf->bytes.len);
+    return bytes != NULL;
 }
 
 static size_t bits_of(const struct krc_type *type)
@@ -130,7 +145,9 @@ static bool put_fixed(const struct krc_column *leaf, const uint8_t *validity,
 {
     size_t count = (size_t)out->length, bits = bits_of(&leaf->type);
     const int64_t *numbers = leaf->numbers;
-    void *values = add_buffer(out, calloc(count / 8 + 1, bits));
+    void *values = add_buffer(out, allocate_mapped((count / 8 + 1) * bits));
+    if (values != NULL)
+        memset(values, 0, (count / 8 + 1) * bits);
     for (size_t slot = 0, value = 0; values != NULL && slot < count; slot++) {
         if (!is_valid(validity, slot))
             continue;
@@ -147,7 +164,7 @@ static bool put_fixed(const struct krc_column *leaf, const uint8_t *validity,
     return values != NULL;
 }
 
-static bool put_leaf(struct krc_column *leaf, struct ArrowArray *out)
+static bool put_leaf(const struct krc_column *leaf, struct ArrowArray *out)
 {
     const uint8_t *validity = ((struct owned_array *)out->private_data)->buffers[0];
     if (leaf->type.kind == KRC_TYPE_NOTHING) {
@@ -160,11 +177,11 @@ static bool put_leaf(struct krc_column *leaf, struct ArrowArray *out)
 
 /* ---- Nesting --------------------------------------------------------------------------------- */
 
-static bool put_array(struct krc_column *c, struct slots s, struct ArrowArray *out);
+static bool put_array(const struct krc_column *c, struct slots s, struct ArrowArray *out);
 
-static bool put_struct(struct krc_column *c, struct slots s, struct ArrowArray *out)
+static bool put_struct(const struct krc_column *c, struct slots s, struct ArrowArray *out)
 {
-    struct krc_column *member = c + 1;
+    const struct krc_column *member = c + 1;
     if (!begin_array(out, &s, c->members))
         return false;
     for (size_t i = 0; i < c->members; i++, member += member->span)
@@ -173,10 +190,10 @@ static bool put_struct(struct krc_column *c, struct slots s, struct ArrowArray *
     return true;
 }
 
-static bool put_list(struct krc_column *c, struct slots s, struct ArrowArray *out)
+static bool put_list(const struct krc_column *c, struct slots s, struct ArrowArray *out)
 {
     struct slots items = {s.leaf, s.repeated + 1, s.defined + 1, s.defined + 1, 0};
-    int32_t *offsets = add_buffer(out, malloc((s.count + 1) * sizeof *offsets));
+    int32_t *offsets = add_buffer(out, allocate_mapped((s.count + 1) * sizeof *offsets));
     if (offsets == NULL)
         return false;
     for (size_t entry = 0; entry < s.leaf->entries; entry++) {
@@ -189,7 +206,7 @@ static bool put_list(struct krc_column *c, struct slots s, struct ArrowArray *ou
                                         : put_array(c + 1, items, out->children[0]);
 }
 
-static bool put_array(struct krc_column *c, struct slots s, struct ArrowArray *out)
+static bool put_array(const struct krc_column *c, struct slots s, struct ArrowArray *out)
 {
     s.leaf = c + c->span - 1;
     s.defined = c->defined;
@@ -200,7 +217,7 @@ static bool put_array(struct krc_column *c, struct slots s, struct ArrowArray *o
 }
 
 /* The first column is a plain leaf, with an entry for each row. */
-bool krc_export_array(struct krc_column *row, struct ArrowArray *out)
+bool krc_export_array(const struct krc_column *row, struct ArrowArray *out)
 {
     out->release = NULL;
     if (!put_array(row, (struct slots){.count = row[1].entries}, out) && out->release != NULL)

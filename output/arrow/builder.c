@@ -198,6 +198,6 @@ int krc_arrow_take(krc_arrow *a, struct ArrowArray *array, krc_error *error)
     if (rc >= 0 && array != NULL && !krc_export_array(row, array))
         rc = krc_fail(&why, KRC_E_NOMEM, "out of memory for an Arrow array, or it exceeds 2 GiB");
     for (size_t i = 0; i < row->span; i++)
-        krc_column_clear(&row[i]);
+        krc_column_clear(&row[i], 2 * ARRAY_BYTES);
     return keep_failure(a, rc, &why, error);
 }

@@ -9,8 +9,6 @@
 #include "output/columns/column.h"
 
 bool krc_export_schema(const struct krc_column *row, struct ArrowSchema *out);
-
-/* Takes the bytes out of the leaves, which must be cleared afterwards. */
-bool krc_export_array(struct krc_column *row, struct ArrowArray *out);
+bool krc_export_array(const struct krc_column *row, struct ArrowArray *out);
 
 #endif

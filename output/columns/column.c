@@ -66,10 +66,9 @@ int krc_columns_check(const struct krc_column *row, krc_error *error)
     return KRC_OK;
 }
 
-void krc_column_clear(struct krc_column *leaf)
+void krc_column_clear(struct krc_column *leaf, size_t kept_bytes)
 {
-    enum { KEPT_BYTES = 2 << 20 };
-    krc_buffer_trim(&leaf->bytes, KEPT_BYTES);
+    krc_buffer_trim(&leaf->bytes, kept_bytes);
     leaf->entries = leaf->values = leaf->bytes.len = 0;
 }
 

@@ -43,7 +43,7 @@ int krc_columns_check(const struct krc_column *row, krc_error *error) KRC_MUST_U
 #define KRC_EACH_MEMBER(member, of) \
     for ((member) = (of) + 1; (member) < (of) + (of)->span; (member) += (member)->span)
 
-void krc_column_clear(struct krc_column *leaf);
+void krc_column_clear(struct krc_column *leaf, size_t kept_bytes); /* frees a larger buffer */
 bool krc_column_grow(struct krc_column *leaf);
 
 /* Repeats the last entry of each leaf, which is a whole row. */

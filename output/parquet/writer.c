@@ -82,7 +82,7 @@ static int end_page(struct krc_pq_writer *w, struct open_chunk *c, bool is_last,
     KRC_TRY(krc_pq_data_page(p, &c->column, is_last, page, error));
     page->first_row = c->chunk.rows;
     c->chunk.rows = w->rows;
-    krc_column_clear(c->column.leaf);
+    krc_column_clear(c->column.leaf, KEPT_BYTES / 2);
     KRC_TRY(krc_spool_append(&c->spool, p->header.bytes.data, p->header.bytes.len, error));
     KRC_TRY(krc_spool_append(&c->spool, p->body.data, p->body.len, error));
     krc_pq_pager_trim(p, KEPT_BYTES);
