@@ -30,6 +30,8 @@ $(NO_MEMORY): ALL_LDFLAGS += -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc
     -Wl,--wrap=ZSTD_compressCCtx,--wrap=LZ4F_createDecompressionContext,--wrap=deflateInit2_ \
     -Wl,--wrap=LZ4F_decompress,--wrap=inflate,--wrap=deflate,--wrap=isal_deflate
 
+%/store/test_sqlite_version: ALL_LDFLAGS += -Wl,--wrap=sqlite3_libversion_number
+
 # Selects a format and a target of its own.
 %/replay/test_new_outputs: ALL_LDFLAGS += -Wl,--wrap=krc_output_kind_of
 

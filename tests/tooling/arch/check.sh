@@ -46,6 +46,7 @@ emulate() { # emulate ARCHITECTURE TRIPLE EMULATOR COMPILER [LDFLAGS]
     printf '#!/bin/sh\nexec %s "$@"\n' "$run $root/usr/bin/sqlite3" >"$root/wrappers/sqlite3"
     chmod +x "$root/wrappers/sqlite3"
     PATH=$root/wrappers:$PATH
+    export OPENSSL_MODULES="$libs/ossl-modules" # for old PKCS12 files
     export PKG_CONFIG_LIBDIR="$libs/pkgconfig" PKG_CONFIG_SYSROOT_DIR="$root"
     run_tests CC="$4 --sysroot=$root" LDFLAGS="-Wl,-rpath-link,$libs:$root/lib/$2 ${5:-}" \
         EMULATOR="$run"

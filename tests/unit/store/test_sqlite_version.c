@@ -13,7 +13,8 @@ static krc_error error;
 static int version = SQLITE_VERSION_NUMBER;
 
 /* Takes the place of the library's function. */
-int sqlite3_libversion_number(void)
+int __wrap_sqlite3_libversion_number(void);
+int __wrap_sqlite3_libversion_number(void)
 {
     return version;
 }
