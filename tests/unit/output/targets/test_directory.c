@@ -139,7 +139,7 @@ START_TEST(a_failed_flush_outlives_the_descriptor)
     }
     ck_assert_int_eq(failures, 1);
     ck_assert_ptr_nonnull(strstr(error.message, "cannot flush"));
-    ck_assert_ptr_nonnull(strstr(error.message, "Input/output error"));
+    ck_assert_ptr_nonnull(strstr(error.message, strerror(EIO)));
 }
 END_TEST
 
