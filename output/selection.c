@@ -190,7 +190,7 @@ static bool has_headers(struct krc_bytes headers, const struct term *term, const
 }
 
 enum { LANES = 16 };
-typedef uint8_t byte_lanes __attribute__((vector_size(LANES)));
+typedef uint8_t __attribute__((vector_size(LANES))) byte_lanes;
 
 static inline byte_lanes lanes_at(const uint8_t *at)
 {
