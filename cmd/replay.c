@@ -505,8 +505,7 @@ const struct cmd_command cmd_replay = {
         "undisturbed run; with --follow or --join it has the same records, but compressed bytes "
         "may differ. The store is DIR/krc.db, unless --store names another. -o says where "
         "partitions start that no earlier run has begun; -c N ends the replay when its output has "
-        "N "
-        "records, over all partitions.\n",
+        "N records, over all partitions.\n",
     .examples = "  krc replay -b localhost:9092 -t orders --to archive --compress zstd\n"
                 "  krc replay -b localhost:9092 -t orders --to sqlite:orders.db --follow\n"
                 "  krc replay -b localhost:9092 -t orders --to lake --format parquet\n"

@@ -97,8 +97,7 @@ static int judge(void *arg, char name[KRC_FILE_NAME_MAX], krc_error *error)
         return KRC_FILE_IGNORED;
     int found = krc_store_load_sink(r->out->db, id.topic, id.partition, &at, error);
     KRC_TRY(found);
-    if (!found || id.history > at.history ||
-        (id.history == at.history && (at.file_offset < 0 || id.first_offset > at.file_offset)))
+    if (!found || krc_file_is_beyond(&id, &at))
         return KRC_FILE_UNCOMMITTED;
     if (r->out->target.appends)
         return KRC_FILE_COMMITTED;

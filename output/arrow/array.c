@@ -43,7 +43,7 @@ static void release_array(struct ArrowArray *array)
     array->release = NULL;
 }
 
-/* One call maps the pages of a large buffer for less than a fault for each. */
+/* Mapping all pages of a large buffer at once costs less than a fault for each. */
 static void *allocate_mapped(size_t size)
 {
     uint8_t *buffer = malloc(size);
@@ -143,11 +143,11 @@ static void put_wide(uint8_t *to, const struct krc_column *leaf, size_t value)
 static bool put_fixed(const struct krc_column *leaf, const uint8_t *validity,
                       struct ArrowArray *out)
 {
-    size_t count = (size_t)out->length, bits = bits_of(&leaf->type);
+    size_t count = (size_t)out->length, bits = bits_of(&leaf->type), size = (count / 8 + 1) * bits;
     const int64_t *numbers = leaf->numbers;
-    void *values = add_buffer(out, allocate_mapped((count / 8 + 1) * bits));
+    void *values = add_buffer(out, allocate_mapped(size));
     if (values != NULL)
-        memset(values, 0, (count / 8 + 1) * bits);
+        memset(values, 0, size);
     for (size_t slot = 0, value = 0; values != NULL && slot < count; slot++) {
         if (!is_valid(validity, slot))
             continue;

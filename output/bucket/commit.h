@@ -10,6 +10,7 @@
 #include "output/targets/file_names.h"
 #include "store/files.h"
 
+#define KRC_SETTINGS_OBJECT "_krc/settings"
 #define KRC_COMMITS "_krc/commits/"
 enum { KRC_BUCKET_VERSION = 1 };
 

@@ -5,8 +5,6 @@
 #include "output/s3/objects.h"
 #include "store/snapshot.h"
 
-#define SETTINGS_OBJECT "_krc/settings"
-
 struct settings_object {
     struct krc_bucket *bucket;
     struct krc_strbuf text;
@@ -22,7 +20,8 @@ static int get(void *arg, krc_error *error)
     s->bucket->has_objects |= l.count > 0;
     krc_s3_listing_free(&l);
     KRC_TRY(rc);
-    return s->bucket->has_objects ? krc_s3_get(l.s3, SETTINGS_OBJECT, NULL, &s->text, error) : 0;
+    return s->bucket->has_objects ? krc_s3_get(l.s3, KRC_SETTINGS_OBJECT, NULL, &s->text, error)
+                                  : 0;
 }
 
 static int restore(struct krc_bucket *b, struct krc_bytes text, krc_error *error)
@@ -33,7 +32,8 @@ static int restore(struct krc_bucket *b, struct krc_bytes text, krc_error *error
         rc = krc_snapshot_restore(b->store, NULL, json, error);
     krc_json_free(json);
     if (rc < 0)
-        krc_error_in(error, "cannot use s3://%s/%s" SETTINGS_OBJECT, b->s3.bucket, b->s3.prefix);
+        krc_error_in(error, "cannot use s3://%s/%s" KRC_SETTINGS_OBJECT, b->s3.bucket,
+                     b->s3.prefix);
     return rc < 0 ? rc : 1;
 }
 
@@ -54,7 +54,8 @@ static int write_settings(struct krc_bucket *b, enum krc_s3_condition condition,
     int rc = krc_snapshot_take(b->store, NULL, &text, error);
     krc_build(&text, "}\n");
     if (rc >= 0 && (rc = krc_strbuf_check(&text, error)) >= 0)
-        rc = krc_s3_put_and_wait(&b->s3, SETTINGS_OBJECT, krc_built_bytes(&text), condition, error);
+        rc = krc_s3_put_and_wait(&b->s3, KRC_SETTINGS_OBJECT, krc_built_bytes(&text), condition,
+                                 error);
     krc_strbuf_free(&text);
     return rc;
 }

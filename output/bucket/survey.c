@@ -140,13 +140,13 @@ static bool is_replayed(const struct krc_s3_listing *objects, const char *name,
     naming.pattern = KRC_TOPIC_DIRECTORY;
     if (!krc_parse_file_name(&naming, name, id))
         return false;
-    snprintf(other, sizeof other, "%s/_krc/settings", id->topic);
+    snprintf(other, sizeof other, "%s/" KRC_SETTINGS_OBJECT, id->topic);
     size_t len = strlen(id->topic) + 1;
     return strncmp(name, other, len) == 0 && krc_s3_find(objects, other) == NULL &&
            (name + len == krc_last_part(name) || strncmp(name + len, "dt=", 3) == 0);
 }
 
-/* No gap in the numbers shows that a journal has lost its newest commits, or all.  But an object
+/* A journal that has lost its newest commits, or all, has no gap in its numbers.  But an object
  * appears only after its commit, and these were listed before the journals. */
 static int require_commits(struct krc_bucket *b, const struct krc_s3_listing *objects,
                            krc_error *error)
@@ -159,8 +159,7 @@ static int require_commits(struct krc_bucket *b, const struct krc_s3_listing *ob
             continue;
         int found = krc_store_load_sink(b->store, id.topic, id.partition, &at, error);
         KRC_TRY(found);
-        if (!found || id.history > at.history ||
-            (id.history == at.history && id.first_offset > at.file_offset))
+        if (!found || krc_file_is_beyond(&id, &at))
             return krc_fail(
                 error, KRC_E_CORRUPT,
                 "%s lacks the commit of %s: restore _krc/, and exempt it from lifecycle "

@@ -8,6 +8,7 @@
 
 #include "base/calendar.h"
 #include "output/targets/target.h"
+#include "store/store.h"
 
 enum krc_name_pattern {
     KRC_STEM,            /* STEM.EXTENSION: a partition has one file */
@@ -47,6 +48,15 @@ struct krc_file_id {
 
 struct krc_file_id krc_file_id_of(const char *topic, int32_t partition, int32_t history,
                                   int64_t first_offset);
+
+/* Whether the file comes after the newest that its partition has committed. */
+static inline bool krc_file_is_beyond(const struct krc_file_id *id,
+                                      const struct krc_stored_sink *at)
+{
+    return id->history > at->history ||
+           (id->history == at->history &&
+            (at->file_offset < 0 || id->first_offset > at->file_offset));
+}
 
 void krc_format_file_name(const struct krc_naming *naming, const struct krc_file_id *id,
                           char text[KRC_FILE_NAME_MAX]);
