@@ -137,6 +137,7 @@ def check_cut_off(folder, broker, name, protocol):
                          "--follow")
         network.wait()
         wait_until("all to be committed", lambda: lags(network, group) == [0] * PARTITIONS)
+        wait_until("all to be read", lambda: len(places(one)) == PARTITIONS * RECORDS)
         network.deliver()
         sender.process.send_signal(signal.SIGKILL)
         sender.wait()
