@@ -295,8 +295,8 @@ static bool must_store_start(const struct krc_partition_writer *writer, const st
 {
     const struct krc_replay_run *run = writer->run;
     return run->options->follow && run->output.kind.sink->commit_ends_files &&
-           writer->history.stored_offset < 0 && writer->start != KRC_EARLIEST &&
-           next->type == KRC_ITEM_RECORDS;
+           writer->history.stored_offset < 0 && !writer->joined.start.found &&
+           writer->start != KRC_EARLIEST && next->type == KRC_ITEM_RECORDS;
 }
 
 /* Writes an item, with the commits that are due before and after it. */

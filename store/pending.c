@@ -37,11 +37,9 @@ static const char tables[] =
 
 static const char *const add[] = {
     "INSERT INTO pending VALUES (?1, ?2, ?3, ?4, ?5, (SELECT max(id) FROM resets))",
-    SAVE("offsets"),
-    SAVE("histories"),
-    SAVE("sinks"),
-    "INSERT INTO stretches SELECT * FROM histories" OF_PARTITION " AND from_offset <> ?3",
-    NULL};
+    SAVE("offsets"), SAVE("histories"), SAVE("sinks"),
+    /* An account goes on unless others have read offsets since its end. */
+    "INSERT INTO stretches SELECT * FROM histories" OF_PARTITION " AND to_offset < ?3", NULL};
 static const char *const undo[] = {
     "DELETE FROM stretches" OF_PARTITION
     " AND from_offset IN (SELECT from_offset FROM pending_histories" OF_PARTITION ")",

@@ -100,6 +100,23 @@ BOTH(moved_forward_by_hand)
     (void)is_classic;
 }
 
+BOTH(another_member_in_between_that_wrote_nothing)
+{
+    joined_ok(joined_replay());
+    char *lineage = joined.p[0].committed_text;
+    size_t len = strlen(lineage);
+    snprintf(lineage + len, sizeof joined.p[0].committed_text - len, " 00000000000000bb@5");
+    for (int run = 0; run < 2; run++) {
+        put_plain(&joined.p[0], JOINED_RECORDS);
+        joined_ok(joined_replay());
+    }
+    joined_expect_file("t-0.00000000000000000005.jsonl", JOINED_RECORDS, 3 * JOINED_RECORDS);
+    ck_assert_int_eq(joined_query("SELECT sum(delivered) FROM (SELECT * FROM histories UNION ALL "
+                                  "SELECT * FROM stretches) WHERE topic = 't' AND partition = 0"),
+                     3 * JOINED_RECORDS);
+    (void)is_classic;
+}
+
 /* ---- Missing information -------------------------------------------------------------------- */
 
 /* As if the replay had been killed before the answer. */
@@ -226,6 +243,7 @@ int main(void)
                                   a_recreated_topic_that_another_member_has_read,
                                   records_in_two_outputs,
                                   moved_forward_by_hand,
+                                  another_member_in_between_that_wrote_nothing,
                                   a_topic_that_was_deleted,
                                   a_recreated_topic,
                                   a_store_with_an_invalid_topic_name,
