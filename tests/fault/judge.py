@@ -7,7 +7,7 @@ import zlib
 from collections import Counter, namedtuple
 
 from machine import EMPTY, Wrong, read, write
-from results import records
+from results import records, without_boundaries
 from tables import CHANGES, LIBRARY_CRASHES, SQLITE_REASONS
 
 # start, trace: the state before the command, and how it was written
@@ -103,7 +103,8 @@ class Judge:
         ends_early = self.fault.action == "int" and "--follow" in self.command.line  # normal end
         if run.status == 0 and not ends_early and not self.fault.twice:
             self.check_success(run, state)
-        rest = self.rerun(state)
+        ends_file = "parquet" in self.command.line and re.search(r"logs/.*Input/output", run.err)
+        rest = self.rerun(state, without_boundaries if ends_file else dict)
         if self.prints_records:
             must_equal(records(self.plan.out), records(*outputs, rest), "in the output of all runs")
 
@@ -138,14 +139,14 @@ class Judge:
         run, done = self.machine.run(self.command.line, fault), self.command.done
         return run._replace(status=0) if run.status == 1 and done and done in run.err else run
 
-    def rerun(self, state):
+    def rerun(self, state, view):
         """Many faults leave the same bytes.  One good rerun stands for them, in all processes."""
-        known = f"../{fingerprint(self.command, state)}"
+        known = f"../{fingerprint(self.command, state)}.{view.__name__}"
         if not os.path.exists(known):
             self.machine.restore(self.command.mode, state, b"")
             run = must_succeed(self.run_again(), "the rerun")
             result = self.command.result(self.machine.state())
-            must_equal(self.plan.result, result, "after the rerun")
+            must_equal(view(self.plan.result), view(result), "after the rerun")
             write("output", run.out if self.prints_records else b"")
             os.rename("output", known)
         return read(known)

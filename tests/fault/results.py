@@ -57,6 +57,16 @@ def decompressed(state):
     return {**result, "sinks": [{**row, "length": None} for row in result.get("sinks", [])]}
 
 
+def without_boundaries(result):
+    """Of Parquet files that may end anywhere: their records by partition, and their list."""
+    files, counts = {path for path in result if path.endswith(".parquet")}, defaultdict(int)
+    listed = {("disk/to/" + row["name"], row["bytes"]) for row in result["files"]}
+    for row in result["files"]:
+        counts[row["topic"], row["partition"]] += row["records"]
+    return {**{key: result[key] for key in result.keys() - files - {"sinks"}},
+            "files": dict(counts), "not as listed": listed ^ {(p, len(result[p])) for p in files}}
+
+
 def joined(state):
     """A member has random ids, and begins a file and an account with each assignment."""
     result, sums = exact(state), defaultdict(int)
