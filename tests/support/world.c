@@ -45,10 +45,15 @@ const char *world_host(int32_t node)
 
 /* ---- Topics --------------------------------------------------------------------------------- */
 
+/* An id never returns, as in Kafka: fetches and commits name a topic by nothing else. */
 static struct krc_uuid next_id(void)
 {
-    static uint8_t last;
-    return (struct krc_uuid){{0xAB, ++last}};
+    static uint64_t last;
+    struct krc_uuid id = {{0xAB}};
+    last++;
+    for (size_t i = 0; i < sizeof last; i++)
+        id.bytes[1 + i] = (uint8_t)(last >> 8 * i);
+    return id;
 }
 
 static void make_partition(struct world_partition *p)

@@ -332,6 +332,19 @@ START_TEST(what_precedes_a_record_that_is_too_large_stays)
 }
 END_TEST
 
+/* The fault tests restore thousands of times into one cluster. */
+START_TEST(the_scripted_cluster_never_reuses_a_topic_id)
+{
+    serve_lock();
+    world_topic("new", 1);
+    for (int i = 0; i < 1000; i++) {
+        world_recreate(created);
+        ck_assert_ptr_eq(world_find_id(&created->id), created);
+    }
+    serve_unlock();
+}
+END_TEST
+
 int main(void)
 {
     const TTest *const tests[] = {a_compressed_batch_is_passed_on_and_a_group_finds_its_record,
@@ -346,6 +359,7 @@ int main(void)
                                   other_records_stop_it,
                                   a_topic_that_appears_after_the_plan_is_checked,
                                   a_duplicate_is_aborted_or_else_reported,
-                                  what_precedes_a_record_that_is_too_large_stays};
+                                  what_precedes_a_record_that_is_too_large_stays,
+                                  the_scripted_cluster_never_reuses_a_topic_id};
     return run_tests("restore", tests, sizeof tests / sizeof *tests, set_up, tear_down);
 }
