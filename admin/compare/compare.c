@@ -208,26 +208,34 @@ static int list_rows(struct krc_comparing *c, krc_committed_list *lacking[KRC_SI
 
 enum { KINDS = KRC_LOG_END_OFFSET + 1, SLICE = 1024 };
 
+/* A directory's last stable offset costs a pass over its batches, and its reader stops there anyway.
+ * But a cluster's is fixed now, so its copy must not get ahead by a later commit. */
+static bool needs_stable(const struct krc_comparing *c, enum krc_side side)
+{
+    return krc_admin_has_cluster(c->admins[side]) || krc_admin_has_cluster(c->admins[KRC_ORIGINAL]);
+}
+
 static bool is_on(const struct krc_comparison *row, enum krc_side side)
 {
     return side == KRC_ORIGINAL ? row->is_in_source : row->is_in_target;
 }
 
 static void take_offsets(struct krc_comparing *c, struct krc_compared *to, enum krc_side side,
-                         const struct krc_offset_query *queries)
+                         const struct krc_offset_query *queries, size_t count)
 {
     struct krc_log_offsets *log = &to->logs[side];
-    for (int kind = 0; kind < KINDS; kind++)
-        if (queries[kind].error.code < 0) {
-            to->row.error = queries[kind].error;
+    int64_t found[KINDS] = {[KRC_LAST_STABLE_OFFSET] = -1};
+    for (size_t i = 0; i < count; i++) {
+        if (queries[i].error.code < 0) {
+            to->row.error = queries[i].error;
             return;
         }
-    *log = (struct krc_log_offsets){
-        queries[KRC_LOG_START_OFFSET].offset, queries[KRC_LAST_STABLE_OFFSET].offset,
-        queries[KRC_HIGH_WATERMARK].offset, queries[KRC_LOG_END_OFFSET].offset};
-    int64_t end = log->log_end_offset >= 0 ? log->log_end_offset : log->high_watermark;
-    if (side == KRC_ORIGINAL && end > log->last_stable_offset)
-        to->row.undecided = end - log->last_stable_offset;
+        found[queries[i].kind] = queries[i].offset;
+    }
+    *log = (struct krc_log_offsets){found[KRC_LOG_START_OFFSET], found[KRC_LAST_STABLE_OFFSET],
+                                    found[KRC_HIGH_WATERMARK], found[KRC_LOG_END_OFFSET]};
+    if (side == KRC_ORIGINAL && krc_uncommitted_end(log) > krc_compared_until(log))
+        to->row.undecided = krc_uncommitted_end(log) - krc_compared_until(log);
     c->read.total_offsets +=
         krc_least(krc_compared_offsets(to, side), INT64_MAX - c->read.total_offsets);
 }
@@ -236,19 +244,21 @@ static int measure_slice(struct krc_comparing *c, enum krc_side side, struct krc
                          size_t count)
 {
     struct krc_offset_query *queries = calloc(count, KINDS * sizeof *queries);
-    size_t asked = 0;
+    size_t asked = 0, kinds = needs_stable(c, side) ? KINDS : KINDS - 1;
     if (queries == NULL)
         return krc_fail_nomem(c->error, count * KINDS * sizeof *queries);
     for (size_t i = 0; i < count; i++)
-        for (int kind = 0; is_on(&list[i].row, side) && kind < KINDS; kind++, asked++) {
+        for (int kind = 0; is_on(&list[i].row, side) && kind < KINDS; kind++) {
+            if (kind == KRC_LAST_STABLE_OFFSET && kinds < KINDS)
+                continue;
             queries[asked].topic = krc_compared_topic(&list[i].row, side);
             queries[asked].partition = list[i].row.partition;
-            queries[asked].kind = (enum krc_offset_kind)kind;
+            queries[asked++].kind = (enum krc_offset_kind)kind;
         }
     int rc = krc_list_offsets(c->logs[side], queries, asked, c->error);
     for (size_t i = 0, taken = 0; rc >= 0 && i < count; i++)
         if (is_on(&list[i].row, side))
-            take_offsets(c, &list[i], side, &queries[KINDS * taken++]);
+            take_offsets(c, &list[i], side, &queries[kinds * taken++], kinds);
     free(queries);
     return rc;
 }

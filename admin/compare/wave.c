@@ -63,14 +63,16 @@ static int assign(struct wave *w, struct lane *lane, enum krc_side side, int64_t
 
 static void unassign(struct wave *w, struct lane *lane)
 {
-    const struct krc_comparison *row = &lane->compared->row;
+    struct krc_comparison *row = &lane->compared->row;
     struct krc_position at;
     for (enum krc_side side = 0; side < KRC_SIDES; side++) {
         if (!lane->is_assigned[side])
             continue;
         if (side == KRC_ORIGINAL &&
-            krc_position(w->logs[side], row->topic, row->partition, &at) >= 0)
+            krc_position(w->logs[side], row->topic, row->partition, &at) >= 0) {
             lane->has_aborted |= at.read.aborted > 0;
+            row->undecided = at.undecided > row->undecided ? at.undecided : row->undecided;
+        }
         (void)!krc_unassign(w->logs[side], krc_compared_topic(row, side), row->partition);
         lane->is_assigned[side] = false;
         w->assigned[side]--;
@@ -149,7 +151,7 @@ static int count_records(struct krc_comparing *c, int64_t records)
 static int assign_both(struct wave *w, struct lane *lane, const int64_t from[KRC_SIDES])
 {
     for (enum krc_side side = 0; side < KRC_SIDES; side++)
-        KRC_TRY(assign(w, lane, side, from[side], lane->compared->logs[side].last_stable_offset));
+        KRC_TRY(assign(w, lane, side, from[side], krc_compared_until(&lane->compared->logs[side])));
     return KRC_OK;
 }
 
@@ -236,14 +238,13 @@ static int assign_origins(struct wave *w, struct lane *lane, enum krc_isolation 
     const struct krc_comparison *row = &lane->compared->row;
     const struct krc_log_offsets *log = &lane->compared->logs[KRC_ORIGINAL];
     if (isolation == KRC_READ_COMMITTED)
-        return assign(w, lane, KRC_ORIGINAL, log->log_start_offset, log->last_stable_offset);
+        return assign(w, lane, KRC_ORIGINAL, log->log_start_offset, krc_compared_until(log));
     if (!lane->has_aborted && row->undecided == 0)
         return KRC_OK;
     if (w->assigned[KRC_ORIGINAL] == 0)
         KRC_TRY(krc_admin_logs(w->c->admins[KRC_ORIGINAL], isolation, krc_refresh_named_topics,
                                w->c->names[KRC_ORIGINAL], &w->logs[KRC_ORIGINAL], w->c->error));
-    return assign(w, lane, KRC_ORIGINAL, log->log_start_offset,
-                  log->last_stable_offset + row->undecided);
+    return assign(w, lane, KRC_ORIGINAL, log->log_start_offset, krc_uncommitted_end(log));
 }
 
 static int read_origins(struct wave *w, enum krc_isolation isolation)

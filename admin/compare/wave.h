@@ -13,7 +13,8 @@
 
 struct krc_compared {
     struct krc_comparison row;
-    struct krc_log_offsets logs[KRC_SIDES]; /* zeros where the partition does not exist */
+    /* zeros where the partition does not exist; a last stable offset of -1 is left to the reader */
+    struct krc_log_offsets logs[KRC_SIDES];
 };
 
 struct krc_comparison_list {
@@ -39,9 +40,19 @@ static inline const char *krc_compared_topic(const struct krc_comparison *row, e
     return side == KRC_ORIGINAL ? row->topic : row->to_topic;
 }
 
+static inline int64_t krc_uncommitted_end(const struct krc_log_offsets *log)
+{
+    return log->log_end_offset >= 0 ? log->log_end_offset : log->high_watermark;
+}
+
+static inline int64_t krc_compared_until(const struct krc_log_offsets *log)
+{
+    return log->last_stable_offset >= 0 ? log->last_stable_offset : log->log_end_offset;
+}
+
 static inline int64_t krc_compared_offsets(const struct krc_compared *c, enum krc_side side)
 {
-    int64_t count = c->logs[side].last_stable_offset - c->logs[side].log_start_offset;
+    int64_t count = krc_compared_until(&c->logs[side]) - c->logs[side].log_start_offset;
     return count > 0 ? count : 0;
 }
 

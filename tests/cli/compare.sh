@@ -43,6 +43,9 @@ finds 3 .verdict,.missing,.beforeStart "begins later 0 $(count --until 100)" \
     -d "$LOGS" -t txns:0 --to-log-dir "$dir/late"
 finds 3 .verdict,.earlier "begins earlier $(count --until 100)" -d "$dir/late" -p 0 --to-log-dir "$LOGS"
 
+# Both readers stop at an open transaction by themselves.
+finds 0 .verdict,.undecided 'equal 63' -d "$LOGS" -t txns-open --to-log-dir "$LOGS"
+
 # An archive that lacks a file is not even equal to itself.
 archive holed --rotate 4096
 rm "$(find "$dir/holed/txns-0" -name '*.log' | sort | sed -n 2p)"
