@@ -124,37 +124,75 @@ int krc_archive_open(struct krc_archive *a, const char *directory, const char *s
     return KRC_OK;
 }
 
-/* ---- Read as a log --------------------------------------------------------------------------- */
+/* ---- From a path inside ---------------------------------------------------------------------- */
 
-static void keep_directory(struct krc_archive *a, const char *name)
+static void keep_inside(struct krc_archive *a)
 {
-    size_t len = strlen(name), kept = 0;
-    for (size_t i = 0; i < a->count; i++)
-        if (strncmp(a->files[i].row.name, name, len) == 0 && a->files[i].row.name[len] == '/')
+    size_t len = strlen(a->inside), kept = 0;
+    for (size_t i = 0; i < a->count; i++) {
+        const char *name = a->files[i].row.name;
+        if (strncmp(name, a->inside, len) == 0 && (name[len] == '\0' || name[len] == '/'))
             a->files[kept++] = a->files[i];
+    }
     a->count = kept;
 }
 
-/* A krc.db that is no store may lie above any directory. */
-static int open_above_partition(struct krc_archive *a, const char *path, krc_error *error)
+/* A krc.db that is no store, or another replay's, may lie above any directory. */
+static int open_above(struct krc_archive *a, const char *above, const char *inside,
+                      krc_error *error)
 {
-    char above[PATH_MAX];
-    char *slash = realpath(path, above) != NULL ? strrchr(above, '/') : NULL;
-    if (slash == NULL || slash == above || strchr(slash, '-') == NULL)
-        return KRC_E_NOT_FOUND;
-    *slash = '\0';
     krc_archive_close(a);
     int rc = krc_archive_open(a, above, NULL, error);
+    a->inside = krc_arena_text(&a->texts, krc_bytes_of(inside));
+    if (a->inside == NULL)
+        return krc_fail_nomem(error, strlen(inside));
+    keep_inside(a);
+    if (rc >= 0 ? a->count == 0 : rc == KRC_E_STORE && a->store == NULL)
+        return krc_fail(error, KRC_E_NOT_FOUND, "no replay has written %s/%s", above, inside);
+    return rc;
+}
+
+/* `may_be`: whether a replay could have something of this name. */
+static int find_archive(struct krc_archive *a, const char *path, bool (*may_be)(const char *name),
+                        krc_error *error)
+{
+    char whole[PATH_MAX];
+    int rc = krc_archive_open(a, path, NULL, error);
+    /* without a real path it is a pipe; or its reader will say what is wrong */
+    if (rc != KRC_E_NOT_FOUND || realpath(path, whole) == NULL)
+        return rc;
+    for (char *at = whole + strlen(whole); rc == KRC_E_NOT_FOUND && at > whole; at--)
+        if (*at == '/' && may_be(at + 1)) {
+            *at = '\0';
+            rc = open_above(a, whole, at + 1, error);
+            *at = '/';
+        }
     a->directory = path;
-    keep_directory(a, slash + 1);
-    return rc == KRC_E_STORE && a->store == NULL ? KRC_E_NOT_FOUND : rc;
+    return rc;
+}
+
+static bool may_be_replayed(const char *name)
+{
+    enum { DEPTH_MAX = 4 }; /* TOPIC/dt=.../hour=.../FILE */
+    int depth = 1;
+    for (; *name != '\0'; name++)
+        depth += *name == '/';
+    return depth <= DEPTH_MAX;
+}
+
+static bool may_be_partition(const char *name)
+{
+    return strchr(name, '/') == NULL && strchr(name, '-') != NULL;
+}
+
+int krc_archive_find(struct krc_archive *a, const char *path, krc_error *error)
+{
+    return find_archive(a, path, may_be_replayed, error);
 }
 
 int krc_archive_of_log(struct krc_archive *a, const char *path, krc_error *error)
 {
-    int rc = krc_archive_open(a, path, NULL, error);
-    if (rc == KRC_E_NOT_FOUND)
-        rc = open_above_partition(a, path, error);
+    int rc = find_archive(a, path, may_be_partition, error);
     if (rc >= 0 || rc == KRC_E_NOT_FOUND)
         return KRC_OK;
     krc_error_in(error, "cannot tell whether %s has all its files", path);

@@ -22,7 +22,8 @@ struct krc_archived_file {
 struct krc_archive {
     struct krc_bucket *bucket; /* NULL: a local directory */
     const char *directory;
-    struct krc_store *store;         /* read-only; output/settings.c lists its settings */
+    const char *inside;      /* its name in the replay's directory; NULL: it is that directory */
+    struct krc_store *store; /* read-only; output/settings.c lists its settings */
     struct krc_archived_file *files; /* by topic, partition, history and first offset */
     size_t count;
     bool is_listed; /* else see output/unlisted.h */
@@ -37,6 +38,10 @@ int krc_archive_open(struct krc_archive *archive, const char *directory, const c
 /* The same for s3://BUCKET/PREFIX.  `config` outlives the archive. */
 int krc_archive_open_bucket(struct krc_archive *archive, const char *url, const krc_config *config,
                             krc_error *error) KRC_MUST_USE;
+
+/* The replay that has written `path`: its directory, or a file or directory in that.  Only
+ * the files at or below `path` are listed.  KRC_E_NOT_FOUND: there is none. */
+int krc_archive_find(struct krc_archive *archive, const char *path, krc_error *error) KRC_MUST_USE;
 
 /* The committed files below a log directory, or a partition's; none if no replay wrote it. */
 int krc_archive_of_log(struct krc_archive *archive, const char *path,

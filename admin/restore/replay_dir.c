@@ -15,17 +15,10 @@
 struct replay_dir {
     struct krc_backup *backup;
     struct krc_archive archive;
-    const char *path, *inside; /* as it was given; its name in the archive, "" for all of it */
+    const char *path; /* as it was given */
     bool is_lines, is_base64, is_committed;
     krc_error *error;
 };
-
-static bool is_meant(const struct replay_dir *d, const char *name)
-{
-    size_t len = strlen(d->inside);
-    return len == 0 ||
-           (strncmp(name, d->inside, len) == 0 && (name[len] == '\0' || name[len] == '/'));
-}
 
 /* 1: it has this value, or is older than the setting. */
 static int has_setting(const struct replay_dir *d, const char *name, const char *wanted)
@@ -125,7 +118,8 @@ static int check_file(const struct replay_dir *d, const struct krc_archived_file
     part->is_vouched_for = d->is_committed && d->archive.is_listed;
     if (!part->is_selected || !is_in_range(&d->backup->range, row))
         return 0;
-    bool is_other_log = row->history > 1 && strcmp(row->name, d->inside) != 0;
+    bool is_named = d->archive.inside != NULL && strcmp(row->name, d->archive.inside) == 0;
+    bool is_other_log = row->history > 1 && !is_named;
     if (d->is_lines && !is_other_log && file->state == KRC_ARCHIVED_MISSING)
         return note_absent(d, file, part);
     const char *fault = is_other_log ? "is left out: it belongs to a later history of the partition"
@@ -204,19 +198,14 @@ static int read_archive(struct replay_dir *d, const char *format, krc_replayed_f
                         void *arg)
 {
     const struct krc_archive *a = &d->archive;
-    bool is_ours = d->inside[0] == '\0';
-    for (size_t i = 0; i < a->count; i++)
-        is_ours |= is_meant(d, a->files[i].row.name);
-    if (!is_ours)
-        return 0;
     KRC_TRY(check_settings(d, format));
     if (a->bucket != NULL)
         KRC_TRY(download(d, strcmp(format, "segment") == 0));
-    if (d->inside[0] == '\0')
+    if (a->inside == NULL)
         KRC_TRY(krc_store_each(a->store, NULL, add_partition, d, d->error));
     for (size_t i = 0; i < a->count; i++) {
         const struct krc_archived_file *file = &a->files[i];
-        int is_read = is_meant(d, file->row.name) ? check_file(d, file) : 0;
+        int is_read = check_file(d, file);
         KRC_TRY(is_read);
         if (is_read)
             KRC_TRY(hand_over(d, file, each, arg));
@@ -224,47 +213,16 @@ static int read_archive(struct replay_dir *d, const char *format, krc_replayed_f
     return 1;
 }
 
-static int try_directory(struct replay_dir *d, const char *directory, const char *format,
-                         krc_replayed_file_fn *each, void *arg)
-{
-    int rc = krc_archive_open(&d->archive, directory, NULL, d->error);
-    if (rc >= 0)
-        rc = read_archive(d, format, each, arg);
-    else if (rc == KRC_E_NOT_FOUND || (rc == KRC_E_STORE && d->inside[0] != '\0'))
-        rc = 0;
-    krc_archive_close(&d->archive);
-    return rc;
-}
-
-static int read_bucket(struct replay_dir *d, const char *format, krc_replayed_file_fn *each,
-                       void *arg)
-{
-    int rc = krc_archive_open_bucket(&d->archive, d->path, d->backup->config, d->error);
-    if (rc >= 0)
-        rc = read_archive(d, format, each, arg);
-    krc_archive_close(&d->archive);
-    return rc;
-}
-
 int krc_replay_dir_read(struct krc_backup *backup, const char *path, const char *format,
                         krc_replayed_file_fn *each, void *arg, krc_error *error)
 {
-    enum { DEPTH_MAX = 4 }; /* TOPIC/dt=.../hour=.../FILE */
-    char whole[PATH_MAX], above[PATH_MAX];
-    struct replay_dir d = {backup, .path = path, .inside = "", .error = error};
-    if (krc_is_s3_url(path))
-        return read_bucket(&d, format, each, arg);
-    int rc = try_directory(&d, path, format, each, arg);
-    if (rc != 0 || realpath(path, whole) == NULL) /* a pipe; or its reader will say what is wrong */
-        return rc;
-    snprintf(above, sizeof above, "%s", whole);
-    for (int depth = 0; rc == 0 && depth < DEPTH_MAX; depth++) {
-        char *slash = strrchr(above, '/');
-        if (slash == NULL || slash == above)
-            break;
-        *slash = '\0';
-        d.inside = whole + (slash - above) + 1;
-        rc = try_directory(&d, above, format, each, arg);
-    }
+    struct replay_dir d = {backup, .path = path, .error = error};
+    int rc = krc_is_s3_url(path) ? krc_archive_open_bucket(&d.archive, path, backup->config, error)
+                                 : krc_archive_find(&d.archive, path, error);
+    if (rc >= 0)
+        rc = read_archive(&d, format, each, arg);
+    else if (rc == KRC_E_NOT_FOUND && !krc_is_s3_url(path))
+        rc = 0;
+    krc_archive_close(&d.archive);
     return rc;
 }
