@@ -16,6 +16,9 @@ krc *krc_admin_source(const krc_admin *admin);
 typedef void krc_warn_fn(const char *format, ...) KRC_PRINTF(1, 2);
 void krc_admin_set_warn(krc_admin *admin, krc_warn_fn *warn);
 
+/* 1, and a warning: a list of all groups may lack some. */
+int krc_admin_check_hidden_groups(krc_admin *admin, krc_error *error) KRC_MUST_USE;
+
 /* Fills and returns `note` with a sentence about a row that `is_pending`. */
 enum { KRC_PENDING_NOTE_MAX = 1024 };
 const char *krc_pending_note(const struct krc_committed *row, char note[KRC_PENDING_NOTE_MAX]);

@@ -618,10 +618,10 @@ KRC_API int krc_admin_compare(krc_admin *source, krc_admin *target, const krc_op
 
 /*
  * Saves the settings of the selected topics (krc_options_select), and all groups' offsets in them,
- * for a restore.  `directory` is that of a replay of segments; call this after krc_replay.  Brokers
- * leave out groups that you may not describe, and do not say so.
+ * for a restore.  `directory` is that of a replay of segments; call this after krc_replay.
  *
- * Returns how many groups and topics' settings it was refused; a note names each.
+ * Returns how many groups and topics' settings it was refused; a note names each.  Without Describe
+ * on the cluster, brokers may hide groups, which counts as one more.
  * KRC_E_STATE: the handle's groups are not in a cluster.  KRC_E_NOT_FOUND: no such topic or directory.
  * KRC_E_BUSY: another process is saving there.
  */

@@ -22,6 +22,7 @@ struct saving {
     krc *logs;
     krc_committed_list *offsets; /* of all topics */
     int omissions;
+    bool may_lack_groups;
     krc_error *error;
 };
 
@@ -103,7 +104,7 @@ static int describe(struct saving *s, const char *topic, struct krc_saved_topic 
 
 static int save_topic(struct saving *s, const char *topic)
 {
-    struct krc_saved_topic saved = {0};
+    struct krc_saved_topic saved = {.may_lack_groups = s->may_lack_groups};
     struct krc_arena arena = {0};
     int rc = describe(s, topic, &saved, &arena);
     if (rc >= 0)
@@ -127,7 +128,11 @@ static int fetch_groups(struct saving *s)
             rc = krc_return(group->error.code, &group->error, s->error);
         }
     krc_group_list_free(groups);
-    return rc;
+    KRC_TRY(rc);
+    KRC_TRY(rc = krc_admin_check_hidden_groups(s->admin, s->error));
+    s->omissions += rc;
+    s->may_lack_groups = s->omissions > 0;
+    return KRC_OK;
 }
 
 static int save_topics(struct saving *s, const krc_committed_list *selection)

@@ -31,7 +31,7 @@ void krc_saved_topic_write(const struct krc_saved_topic *saved, FILE *out)
             (int)saved->partitions, (int)saved->replicas);
     write_settings(&saved->settings, true, out);
     write_settings(&saved->settings, false, out);
-    fputs("\"offsets\":", out);
+    fprintf(out, "\"mayLackGroups\":%s,\"offsets\":", saved->may_lack_groups ? "true" : "false");
     krc_committed_write_json(saved->offsets, out);
     fputs("}\n", out);
 }
@@ -69,6 +69,7 @@ static int read_topic(struct krc_saved_topic *saved, const struct krc_json *root
         (int32_t)krc_json_natural(krc_json_member(root, "partitionCount"), INT32_MAX);
     saved->replicas =
         (int32_t)krc_json_natural(krc_json_member(root, "replicationFactor"), INT16_MAX);
+    saved->may_lack_groups = krc_json_is(krc_json_member(root, "mayLackGroups"), KRC_JSON_TRUE);
     if (version < 1 || saved->partitions < 1 || saved->replicas < 0 ||
         !krc_json_is(offsets, KRC_JSON_ARRAY))
         return krc_fail(

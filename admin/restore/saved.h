@@ -18,6 +18,7 @@ struct krc_saved_topic {
     int32_t partitions, replicas;
     struct krc_topic_settings settings; /* also those that it had from the brokers */
     krc_committed_list *offsets;
+    bool may_lack_groups; /* for want of rights */
 };
 
 void krc_saved_topic_write(const struct krc_saved_topic *saved, FILE *out);

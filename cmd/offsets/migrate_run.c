@@ -348,7 +348,11 @@ int migrate_run(struct migrate *m)
     if (rc == KRC_OK)
         rc = fetch_source(m, &rows, &error);
     bool lacks_groups = offsets_report_failures(&rows);
-    if (rc == KRC_OK)
+    if (rc == KRC_OK && m->all_groups) {
+        rc = krc_admin_check_hidden_groups(m->from.admin, &error);
+        lacks_groups |= rc > 0;
+    }
+    if (rc >= 0)
         rc = select_offsets(m, &rows, &error);
     if (rc == KRC_OK)
         rc = krc_admin_plan_migration(m->from.admin, m->to.admin, rows.list, m->options, &plan,

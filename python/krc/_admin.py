@@ -285,7 +285,8 @@ class Admin(Handle):
     def save_groups(self, directory: Path, topics: Selection) -> int:
         """Saves the settings of these topics, and all groups' offsets in them, for a restore.
         `directory` is that of a replay of segments; call this after krc.replay.  Returns how many
-        groups and topics' settings it was refused; the logger names each."""
+        groups and topics' settings it was refused; the logger names each.  Without Describe on the
+        cluster, brokers may hide groups, which counts as one more."""
         results: list[int] = []
 
         def save(*arguments: object) -> int:

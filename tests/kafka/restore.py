@@ -201,9 +201,24 @@ class Target:
 
     def check_rights_to_save(self):
         line = "replay USER -t trimmed --to DIR --format segment --with-groups"
-        rights = {"TOPIC": "Read"}, "ALLOW,Describe,GROUP,*"
+        rights = {"TOPIC": "Read", "CLUSTER": "Describe"}, "ALLOW,Describe,GROUP,*"
         self.it.run(self.it.user(*rights), line).expect(3).expect_word("grant DescribeConfigs")
         self.it.run(self.it.user(*rights, "ALLOW,DESCRIBE_CONFIGS,TOPIC,*"), line).expect(0)
+
+    def check_hidden_groups(self):
+        """The user may describe one group.  Only a right on the cluster shows the others."""
+        acls = "ALLOW,Describe,GROUP,first", "ALLOW,DESCRIBE_CONFIGS,TOPIC,*"
+        for rights, word in (({}, "grant Describe on the cluster"),
+                             ({"CLUSTER": "Describe"}, "any-1")):
+            name = self.it.user({"TOPIC": "Read"} | rights, *acls)
+            for line in ("replay USER -t trimmed --to DIR --format segment --with-groups -q",
+                         "offsets migrate USER -t trimmed --all-groups --same-offsets "
+                         f"--to-store {self.folder}/{name}.db"):
+                self.it.run(name, line).expect(3).expect_word(word)
+            saved = json.loads(Path(f"{self.folder}/{name}/krc-topics/trimmed.json").read_text())
+            check("visible groups", differ(["first"], [row["group"] for row in saved["offsets"]]))
+            self.restore(f"{name}.", "-d", f"{self.folder}/{name}").expect(3).expect_word(
+                "may lack groups")
 
 
 def choose_seed():

@@ -101,6 +101,8 @@ static void answer_metadata(const struct broker_request *r, struct krc_metadata_
     if (response->error_code != 0)
         return;
     add_brokers(response);
+    if (request->include_cluster_authorized_operations)
+        response->cluster_authorized_operations = world.denies_cluster ? 0 : INT32_MAX;
     response->cluster_id = build_text(world.cluster_id != NULL ? world.cluster_id : "world");
     response->topic_count = all ? world.topic_count - world.is_hidden : request->topic_count;
     response->topics = take((size_t)response->topic_count, sizeof *response->topics);

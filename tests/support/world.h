@@ -107,6 +107,7 @@ extern struct world {
     bool lists_when_throttled; /* as Event Hubs does: with their ends, but without records */
     const char *cluster_id;
     bool is_blind;          /* fetches are not checked, and may have more partitions than exist */
+    bool denies_cluster;    /* the client has no right on the cluster */
     bool is_hidden;         /* the newest topic is not in metadata yet */
     int64_t missing_stable; /* brokers do not report the last stable offset */
     void (*edit)(enum krc_api_name api,

@@ -332,6 +332,34 @@ START_TEST(what_precedes_a_record_that_is_too_large_stays)
 }
 END_TEST
 
+START_TEST(groups_that_may_be_hidden_are_reported)
+{
+    use_archive(KRC_REPLAY_SEGMENT);
+    OK(make_plan());
+    ck_assert(!has_finding(KRC_SEVERITY_INCOMPLETE, "may lack groups"));
+    serve_lock();
+    world.denies_cluster = true;
+    serve_unlock();
+    OK(krc_options_select(with(NULL), "t", KRC_ALL_PARTITIONS, &error));
+    ck_assert_int_eq(krc_admin_save_groups(admin, tempdir_path("archive"), options, &error), 1);
+    with("log-dir", tempdir_path("archive"), "map-topic", "t=new", NULL);
+    OK(make_plan());
+    ck_assert(has_finding(KRC_SEVERITY_INCOMPLETE, "may lack groups"));
+}
+END_TEST
+
+START_TEST(a_broker_that_tells_no_rights_has_denied_none)
+{
+    serve_lock();
+    world_versions(KRC_API_METADATA, 4, 7);
+    serve_unlock();
+    serve_reset();
+    use_archive(KRC_REPLAY_SEGMENT);
+    OK(make_plan());
+    ck_assert(!has_finding(KRC_SEVERITY_INCOMPLETE, "may lack groups"));
+}
+END_TEST
+
 /* The fault tests restore thousands of times into one cluster. */
 START_TEST(the_scripted_cluster_never_reuses_a_topic_id)
 {
@@ -360,6 +388,8 @@ int main(void)
                                   a_topic_that_appears_after_the_plan_is_checked,
                                   a_duplicate_is_aborted_or_else_reported,
                                   what_precedes_a_record_that_is_too_large_stays,
+                                  groups_that_may_be_hidden_are_reported,
+                                  a_broker_that_tells_no_rights_has_denied_none,
                                   the_scripted_cluster_never_reuses_a_topic_id};
     return run_tests("restore", tests, sizeof tests / sizeof *tests, set_up, tear_down);
 }
