@@ -238,7 +238,8 @@ KRC_API int krc_committed_put_from(krc_committed_list *offsets, const krc_commit
  *
  * Brokers leave out the offsets of topics that you may not describe, and do not say so.  Select the
  * topics that you expect: then such a topic is KRC_E_REFUSED, and a selected topic or partition
- * without an offset is KRC_E_NOT_FOUND.
+ * without an offset is KRC_E_NOT_FOUND.  Without Describe on the cluster, "all groups" are likewise
+ * only those that you may describe.
  *
  * KRC_E_UNSUPPORTED: the named group is a share group.  KRC_E_MISMATCH: the store's offsets are of
  * another cluster than the logs (see "offset.store.moved.cluster").  Other errors as

@@ -143,9 +143,10 @@ static int open_above(struct krc_archive *a, const char *above, const char *insi
 {
     krc_archive_close(a);
     int rc = krc_archive_open(a, above, NULL, error);
+    a->above = krc_arena_text(&a->texts, krc_bytes_of(above));
     a->inside = krc_arena_text(&a->texts, krc_bytes_of(inside));
-    if (a->inside == NULL)
-        return krc_fail_nomem(error, strlen(inside));
+    if (a->above == NULL || a->inside == NULL)
+        return krc_fail_nomem(error, strlen(above) + strlen(inside));
     keep_inside(a);
     if (rc >= 0 ? a->count == 0 : rc == KRC_E_STORE && a->store == NULL)
         return krc_fail(error, KRC_E_NOT_FOUND, "no replay has written %s/%s", above, inside);

@@ -22,8 +22,9 @@ struct krc_archived_file {
 struct krc_archive {
     struct krc_bucket *bucket; /* NULL: a local directory */
     const char *directory;
-    const char *inside;      /* its name in the replay's directory; NULL: it is that directory */
-    struct krc_store *store; /* read-only; output/settings.c lists its settings */
+    /* if that is only a part of a replay: the replay's directory, and its name there; else NULL */
+    const char *above, *inside;
+    struct krc_store *store;         /* read-only; output/settings.c lists its settings */
     struct krc_archived_file *files; /* by topic, partition, history and first offset */
     size_t count;
     bool is_listed; /* else see output/unlisted.h */

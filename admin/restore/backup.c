@@ -149,5 +149,6 @@ void krc_backup_close(struct krc_backup *b)
     krc_codecs_free(b->codecs);
     krc_arena_free(&b->arena);
     free(b->absent);
+    free(b->enclosing);
     free(b->parts);
 }

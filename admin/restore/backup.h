@@ -69,6 +69,8 @@ struct krc_backup {
     struct krc_backup_copy *copies; /* in the arena */
     struct krc_absent_file *absent;
     size_t absent_count;
+    const char **enclosing; /* the directories of replays of which a path is only a part */
+    size_t enclosing_count;
     void *state;
 };
 

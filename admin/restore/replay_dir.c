@@ -68,6 +68,14 @@ static int check_settings(struct replay_dir *d, const char *wanted)
                               "%s has only the records that a filter has selected", d->path);
 }
 
+static bool has_file_of(const struct krc_archive *a, const char *topic, int32_t partition)
+{
+    for (size_t i = 0; i < a->count; i++)
+        if (a->files[i].row.partition == partition && strcmp(a->files[i].row.topic, topic) == 0)
+            return true;
+    return false;
+}
+
 /* Empty partitions have no file, and lost offsets leave no trace in one. */
 static int add_partition(void *arg, const char *group, const char *topic, int32_t partition,
                          const struct krc_stored *stored)
@@ -76,13 +84,15 @@ static int add_partition(void *arg, const char *group, const char *topic, int32_
     struct krc_backup_part *part;
     long long missing = stored->account.lost + stored->account.skipped;
     (void)group;
+    if (d->archive.above != NULL && !has_file_of(&d->archive, topic, partition))
+        return KRC_OK;
     KRC_TRY(krc_backup_part(d->backup, topic, partition, &part, d->error));
     if (!part->is_selected || missing == 0)
         return KRC_OK;
     return krc_restore_report(
         d->backup->findings, KRC_SEVERITY_INCOMPLETE, topic, d->error,
-        "%s lacks %lld offsets of %s-%d, which were lost or skipped when it was written", d->path,
-        missing, topic, (int)partition);
+        "%s lacks %lld offsets of %s-%d, which were lost or skipped when it was written",
+        d->archive.above != NULL ? d->archive.above : d->path, missing, topic, (int)partition);
 }
 
 static bool is_in_range(const struct krc_backup_range *range, const struct krc_stored_file *row)
@@ -194,6 +204,17 @@ static int hand_over(const struct replay_dir *d, const struct krc_archived_file 
     return each(arg, &local, d->error);
 }
 
+static int note_enclosing(const struct replay_dir *d)
+{
+    struct krc_backup *b = d->backup;
+    const char *path = krc_arena_text(&b->arena, krc_bytes_of(d->archive.above));
+    if (path == NULL)
+        return krc_fail_nomem(d->error, strlen(d->archive.above));
+    KRC_TRY(KRC_GROW(b->enclosing, b->enclosing_count, d->error));
+    b->enclosing[b->enclosing_count++] = path;
+    return KRC_OK;
+}
+
 static int read_archive(struct replay_dir *d, const char *format, krc_replayed_file_fn *each,
                         void *arg)
 {
@@ -201,8 +222,9 @@ static int read_archive(struct replay_dir *d, const char *format, krc_replayed_f
     KRC_TRY(check_settings(d, format));
     if (a->bucket != NULL)
         KRC_TRY(download(d, strcmp(format, "segment") == 0));
-    if (a->inside == NULL)
-        KRC_TRY(krc_store_each(a->store, NULL, add_partition, d, d->error));
+    if (a->above != NULL)
+        KRC_TRY(note_enclosing(d));
+    KRC_TRY(krc_store_each(a->store, NULL, add_partition, d, d->error));
     for (size_t i = 0; i < a->count; i++) {
         const struct krc_archived_file *file = &a->files[i];
         int is_read = check_file(d, file);

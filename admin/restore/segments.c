@@ -139,6 +139,8 @@ static int load(struct krc_backup *b, const char *name, struct krc_buffer *text,
     int rc = 0;
     for (size_t i = 0; rc == 0 && i < count; i++)
         rc = load_from(krc_backup_local_path(b, paths[i]), name, text, error);
+    for (size_t i = 0; rc == 0 && i < b->enclosing_count; i++)
+        rc = load_from(b->enclosing[i], name, text, error);
     return rc;
 }
 

@@ -133,6 +133,33 @@ START_TEST(empty_topics_come_back_with_their_groups)
 }
 END_TEST
 
+START_TEST(a_part_of_an_archive_has_its_groups_and_settings)
+{
+    commit(admin, "g,t,0,3");
+    use_archive(KRC_REPLAY_SEGMENT);
+    with("log-dir", tempdir_path("archive/t-0"), "map-topic", "t=new", NULL);
+    OK(run_restore());
+    ck_assert(created->count == 2 && target[0].committed == 3 && target[1].end == 0);
+}
+END_TEST
+
+START_TEST(a_part_of_an_archive_has_its_losses)
+{
+    serve_lock();
+    put_hole(p0, 3);
+    put_plain(p0, 1);
+    serve_unlock();
+    OK(krc_config_set(config, "log.gaps", "lost", &error));
+    use_archive(KRC_REPLAY_SEGMENT);
+    for (int i = 0; i < 2; i++) {
+        with("log-dir", tempdir_path(i == 0 ? "archive/t-0" : "archive/t-1"), "map-topic", "t=new",
+             NULL);
+        OK(make_plan());
+        ck_assert_int_eq(has_finding(KRC_SEVERITY_INCOMPLETE, "lacks 3 offsets of t-0"), i == 0);
+    }
+}
+END_TEST
+
 /* As after a kill, the checkpoints and the last marker are missing. */
 START_TEST(a_replay_vouches_for_its_batches)
 {
@@ -377,6 +404,8 @@ int main(void)
 {
     const TTest *const tests[] = {a_compressed_batch_is_passed_on_and_a_group_finds_its_record,
                                   empty_topics_come_back_with_their_groups,
+                                  a_part_of_an_archive_has_its_groups_and_settings,
+                                  a_part_of_an_archive_has_its_losses,
                                   a_replay_vouches_for_its_batches,
                                   a_later_run_applies_the_settings,
                                   the_store_spares_the_comparison,
