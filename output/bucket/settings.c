@@ -60,11 +60,22 @@ static int write_settings(struct krc_bucket *b, enum krc_s3_condition condition,
     return rc;
 }
 
+/* A first run has nothing else to read, so only the next would find that it lacks the right. */
+static int read_back(void *s3, krc_error *error)
+{
+    struct krc_strbuf text = {0};
+    int rc = krc_s3_get(s3, KRC_SETTINGS_OBJECT, NULL, &text, error);
+    krc_strbuf_free(&text);
+    return rc;
+}
+
 int krc_bucket_create_settings(struct krc_bucket *b, krc_error *error)
 {
     int rc = write_settings(b, KRC_S3_IF_ABSENT, error);
     b->is_untouched = rc == 1;
     b->has_objects = rc == 0;
+    if (rc == 1)
+        KRC_TRY(krc_s3_run(&b->s3, read_back, &b->s3, error));
     return rc;
 }
 

@@ -238,8 +238,11 @@ static int judge(struct s3_attempt *a, int status, krc_error *error)
         return krc_fail(error, KRC_E_TIMEOUT, "status %d%s", status,
                         status == 200 && *reason == '\0' ? ", but not a response of S3" : reason);
     r->status = status;
+    /* The first request is a listing.  A policy denies it also if there is no such bucket. */
     if (has_code(r, " AccessDenied "))
-        return krc_fail(error, KRC_E_REFUSED, "status %d%s; allow %s", status, reason, r->right);
+        return krc_fail(error, KRC_E_REFUSED, "status %d%s; allow %s%s", status, reason, r->right,
+                        r->name == NULL ? ", or check the spelling of the bucket and the prefix"
+                                        : "");
     return krc_fail(error, KRC_E_REFUSED, "status %d%s; %s", status, reason, advice_for(r));
 }
 

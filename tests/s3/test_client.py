@@ -260,8 +260,10 @@ def test_errors_say_what_to_do(prefix, log, monkeypatch, variables, to, status, 
 
 
 @pytest.mark.parametrize("lacking", [None, "s3:PutObject", "s3:GetObject", "s3:ListBucket"])
-def test_rights(minio, prefix, log, monkeypatch, lacking):
-    replay(log, prefix, "--until", 100)
+@pytest.mark.parametrize("is_restart", [False, True])
+def test_rights(minio, prefix, log, monkeypatch, lacking, is_restart):
+    if is_restart:
+        replay(log, prefix, "--until", 100)
     policy = {
         "Version": "2012-10-17",
         "Statement": [
@@ -280,7 +282,9 @@ def test_rights(minio, prefix, log, monkeypatch, lacking):
     monkeypatch.setenv("AWS_SESSION_TOKEN", keys["SessionToken"])
     if lacking:
         assert f"AccessDenied: Access Denied; allow {lacking}" in replay(log, prefix, status=1)
+        assert prefix.offsets() == ALL[: 100 * is_restart]
     else:
+        assert "spelling of the bucket" in replay(log, "s3://laek/x", status=1)
         replay(log, prefix)
         assert prefix.offsets() == ALL
 

@@ -84,7 +84,7 @@ def test_at_every_request(minio, proxy, log, fate):
         replay(log, prefix, *BY_HOUR)
         assert prefix.offsets() == ALL and seen.items() <= prefix.contents().items()
         assert sum(file["records"] for file in prefix.files()) == 200
-    assert n == 12
+    assert n == 13
 
 
 def test_started_three_times_at_once(prefix, log):
