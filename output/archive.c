@@ -209,10 +209,12 @@ const char *krc_archived_loss(const struct krc_archived_file *file)
 
 /* ---- In a bucket ----------------------------------------------------------------------------- */
 
-static int examine_objects(struct krc_archive *a, krc_error *error)
+static int load_objects(struct krc_archive *a, krc_error *error)
 {
-    struct krc_s3_listing l = {&a->bucket->s3, KRC_S3_OBJECTS, .below = ""};
-    int rc = krc_s3_run(l.s3, krc_s3_list, &l, error);
+    struct krc_s3_listing l;
+    int rc = krc_bucket_load_files(a->bucket, &l, error);
+    if (rc >= 0)
+        rc = krc_store_each_file(a->store, keep, a, error);
     for (size_t i = 0; rc >= 0 && i < a->count; i++) {
         struct krc_archived_file *file = &a->files[i];
         const struct krc_s3_entry *object = krc_s3_find(&l, file->row.name);
@@ -240,9 +242,7 @@ int krc_archive_open_bucket(struct krc_archive *a, const char *url, const krc_co
             error, KRC_E_NOT_FOUND,
             "cannot list the files of \"%s\": it has no _krc/settings; name the --to of a replay",
             url);
-    KRC_TRY(krc_bucket_load_files(a->bucket, error));
-    KRC_TRY(krc_store_each_file(a->store, keep, a, error));
-    return examine_objects(a, error);
+    return load_objects(a, error);
 }
 
 void krc_archive_close(struct krc_archive *a)

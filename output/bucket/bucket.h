@@ -7,6 +7,7 @@
 
 #include "base/partition_map.h"
 #include "output/bucket/journal.h"
+#include "output/s3/objects.h"
 
 struct krc_bucket {
     struct krc_s3 s3;
@@ -60,8 +61,10 @@ int krc_bucket_check_server(struct krc_bucket *bucket, krc_error *error) KRC_MUS
 int krc_bucket_load_states(struct krc_bucket *bucket, krc_error *error) KRC_MUST_USE;
 
 /* The same, and the rows of all their files, which reads every commit object.  A file is finished if
- * a commit says that it is published. */
-int krc_bucket_load_files(struct krc_bucket *bucket, krc_error *error) KRC_MUST_USE;
+ * a commit says that it is published.  `objects` are listed afterwards, so a finished file that they
+ * lack is gone.  Free them also after an error. */
+int krc_bucket_load_files(struct krc_bucket *bucket, struct krc_s3_listing *objects,
+                          krc_error *error) KRC_MUST_USE;
 
 /* Takes them over, and so publishes what is committed. */
 int krc_bucket_recover(struct krc_bucket *bucket, krc_error *error) KRC_MUST_USE;

@@ -5,12 +5,14 @@
 #include <stdio.h>
 
 #include "output/bucket/bucket.h"
-#include "output/s3/objects.h"
+#include "store/snapshot.h"
 
 struct bucket_survey {
     struct krc_bucket *bucket;
     struct krc_s3_listing listing;
     char group[256];
+    const struct krc_s3_listing *objects;
+    struct krc_store *later; /* states that were read again after that listing */
 };
 
 static int begin_survey(struct bucket_survey *s, krc_error *error)
@@ -146,40 +148,64 @@ static bool is_replayed(const struct krc_s3_listing *objects, const char *name,
            (name + len == krc_last_part(name) || strncmp(name + len, "dt=", 3) == 0);
 }
 
-/* A journal that has lost its newest commits, or all, has no gap in its numbers.  But an object
- * appears only after its commit, and these were listed before the journals. */
-static int require_commits(struct krc_bucket *b, const struct krc_s3_listing *objects,
-                           krc_error *error)
+static int covers(struct krc_store *store, const struct krc_file_id *id, krc_error *error)
 {
-    for (size_t i = 0; i < objects->count; i++) {
-        const char *name = objects->entries[i].name;
-        struct krc_stored_sink at;
+    struct krc_stored_sink at;
+    int found =
+        store != NULL ? krc_store_load_sink(store, id->topic, id->partition, &at, error) : 0;
+    return found > 0 ? !krc_file_is_beyond(id, &at) : found;
+}
+
+/* A running replay may have committed the file since its journal was read.  The bucket's store stays
+ * as it is, so that its states and its files agree. */
+static int has_commit(struct bucket_survey *s, const struct krc_file_id *id, krc_error *error)
+{
+    int rc = covers(s->bucket->store, id, error);
+    if (rc != 0 || (rc = covers(s->later, id, error)) != 0)
+        return rc;
+    struct krc_commit_object c = krc_no_commit(&s->bucket->s3, id->topic, id->partition);
+    char cluster_id[256];
+    if (s->later == NULL)
+        KRC_TRY(krc_store_open_in_memory(&s->later, c.s3->owner.url, error));
+    if ((rc = krc_commit_read_newest(&c, error)) >= 0)
+        rc = krc_commit_restore(&c, s->later, s->group, cluster_id, error);
+    krc_commit_free(&c);
+    return rc < 0 ? rc : covers(s->later, id, error);
+}
+
+/* A journal that has lost its newest commits, or all, has no gap in its numbers.  But an object
+ * appears only after its commit. */
+static int require_commits(void *arg, krc_error *error)
+{
+    struct bucket_survey *s = arg;
+    for (size_t i = 0; i < s->objects->count; i++) {
+        const char *name = s->objects->entries[i].name;
         struct krc_file_id id;
-        if (!is_replayed(objects, name, &id))
+        if (!is_replayed(s->objects, name, &id))
             continue;
-        int found = krc_store_load_sink(b->store, id.topic, id.partition, &at, error);
+        int found = has_commit(s, &id, error);
         KRC_TRY(found);
-        if (!found || krc_file_is_beyond(&id, &at))
+        if (!found)
             return krc_fail(
                 error, KRC_E_CORRUPT,
                 "%s lacks the commit of %s: restore _krc/, and exempt it from lifecycle "
                 "rules; or move that object away, if another replay wrote it",
-                b->s3.owner.url, name);
+                s->bucket->s3.owner.url, name);
     }
     return KRC_OK;
 }
 
-int krc_bucket_load_files(struct krc_bucket *b, krc_error *error)
+int krc_bucket_load_files(struct krc_bucket *b, struct krc_s3_listing *objects, krc_error *error)
 {
-    struct bucket_survey s = {b, .listing.kind = KRC_S3_OBJECTS};
-    struct krc_s3_listing objects = {&b->s3, KRC_S3_OBJECTS, .below = ""};
-    int rc = krc_s3_run(objects.s3, krc_s3_list, &objects, error);
-    if (rc >= 0)
-        rc = survey_files(&s, error);
-    if (rc >= 0)
-        rc = require_commits(b, &objects, error);
-    krc_s3_listing_free(&objects);
+    struct bucket_survey s = {b, .listing.kind = KRC_S3_OBJECTS, .objects = objects};
+    *objects = (struct krc_s3_listing){&b->s3, KRC_S3_OBJECTS, .below = ""};
+    int rc = survey_files(&s, error);
     krc_s3_listing_free(&s.listing);
+    if (rc >= 0)
+        rc = krc_s3_run(&b->s3, krc_s3_list, objects, error);
+    if (rc >= 0)
+        rc = krc_s3_run(&b->s3, require_commits, &s, error);
+    krc_store_close(s.later);
     return rc;
 }
 

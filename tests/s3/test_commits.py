@@ -209,6 +209,24 @@ def test_objects_whose_commits_are_gone(prefix, log, format):
         assert b"lacks the commit of t" in krc("files", prefix, status=1).stderr
 
 
+@pytest.mark.parametrize("is_listed", [True, False])
+def test_commits_around_the_one_listing_of_objects(prefix, proxy, log, is_listed):
+    replay(log, prefix, *BY_HOUR, "--until", 100)
+    before, listings = prefix.files(), []
+    write_log(log, [Record(b"of a new partition")], "t-1")
+
+    def commit_meanwhile(request):
+        response = proxy.forward(request)
+        if request.kind != "list" or "max-keys" in request.path or "_krc" in request.path:
+            return response
+        listings.append(request.path)
+        replay(log, prefix, *BY_HOUR)
+        return proxy.forward(request) if is_listed else response
+
+    proxy.answer = commit_meanwhile
+    assert (prefix.files(), len(listings), len(prefix.names())) == (before, 1, 5)
+
+
 def test_another_replay_below_the_prefix(prefix, log):
     replay(log, prefix, "--until", 100)
     listed = krc("files", prefix).stdout
