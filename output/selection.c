@@ -1,13 +1,17 @@
 /*
- * The terms are sorted, so that thousands of keys cost a binary search.
+ * The terms are sorted, so that thousands of keys cost a binary search.  A sieve spares most records
+ * even that.
  */
 #include "output/selection.h"
 
 #include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
+#ifdef __SSE2__
+#include <emmintrin.h>
+#endif
 
-#include "base/bytes.h"
+#include "base/hash.h"
 #include "consumer/config/config.h"
 
 #define PROPERTY_NAME "record.filter"
@@ -15,18 +19,29 @@
 enum term_kind { BY_KEY, BY_HEADER, BY_TEXT, TERM_KINDS };
 static const char *const kind_names[] = {"key", "header", "grep"};
 
+enum { LANES = 16 }; /* bytes that are compared at once */
+
 struct term {
     enum term_kind kind;
     struct krc_bytes bytes;
-    struct krc_bytes value; /* of a header; data NULL: any */
+    struct krc_bytes value;   /* of a header; data NULL: any */
+    uint8_t probes[3][LANES]; /* its first, middle and last byte, in all lanes */
 };
+
+enum { SIEVE_BITS = 1 << 17 };
 
 struct krc_selection {
     char *decoded; /* has the bytes of the terms */
     struct krc_buffer text;
     size_t counts[TERM_KINDS];
+    uint8_t sieve[SIEVE_BITS / 8]; /* has the bit of each term */
     struct term terms[];
 };
+
+static size_t bit_in_sieve(struct krc_bytes key)
+{
+    return krc_hash(key) % SIEVE_BITS;
+}
 
 static int compare_terms(const void *left, const void *right)
 {
@@ -92,6 +107,15 @@ static bool unescape(struct krc_bytes *bytes)
     return true;
 }
 
+static void prepare_term(struct krc_selection *s, struct term *term)
+{
+    size_t bit = bit_in_sieve(term->bytes);
+    s->sieve[bit / 8] |= (uint8_t)(1 << bit % 8);
+    s->counts[term->kind]++;
+    for (size_t i = 0; i < 3 && term->bytes.len > 0; i++)
+        memset(term->probes[i], term->bytes.data[(term->bytes.len - 1) * i / 2], LANES);
+}
+
 static int parse(struct krc_selection *s, size_t count, krc_error *error)
 {
     char *rest = s->decoded;
@@ -105,7 +129,7 @@ static int parse(struct krc_selection *s, size_t count, krc_error *error)
                             "header=NAME[=VALUE] and grep=TEXT with &, and write & and %% in them "
                             "as %%26 and %%25",
                             (int)(term - s->terms) + 1);
-        s->counts[term->kind]++;
+        prepare_term(s, term);
     }
     qsort(s->terms, count, sizeof *s->terms, compare_terms);
     for (size_t i = 0; i < count; i++)
@@ -179,9 +203,8 @@ static bool has_header(struct krc_bytes headers, const struct term *term)
 static bool has_headers(struct krc_bytes headers, const struct term *term, const struct term *end)
 {
     while (term < end) {
-        bool found = false;
-        for (struct krc_bytes name = term->bytes; term < end && are_equal(term->bytes, name);
-             term++)
+        bool found = has_header(headers, term);
+        while (++term < end && are_equal(term->bytes, term[-1].bytes))
             found = found || has_header(headers, term);
         if (!found)
             return false;
@@ -189,7 +212,6 @@ static bool has_headers(struct krc_bytes headers, const struct term *term, const
     return true;
 }
 
-enum { LANES = 16 };
 typedef uint8_t __attribute__((vector_size(LANES))) byte_lanes;
 
 static inline byte_lanes lanes_at(const uint8_t *at)
@@ -199,49 +221,87 @@ static inline byte_lanes lanes_at(const uint8_t *at)
     return lanes;
 }
 
-/* Whether the text may begin at one of LANES places, by its first, middle and last byte. */
-static inline bool may_begin(const uint8_t *at, struct krc_bytes text)
+/* The lanes are not 0 where the text may begin, by its probes. */
+static inline byte_lanes candidates_at(const uint8_t *at, const struct term *text)
 {
-    size_t middle = text.len / 2, last = text.len - 1;
-    byte_lanes hits =
-        (byte_lanes)((lanes_at(at) == text.data[0]) & (lanes_at(at + middle) == text.data[middle]) &
-                     (lanes_at(at + last) == text.data[last]));
-    uint64_t halves[2];
-    memcpy(halves, &hits, sizeof halves);
-    return (halves[0] | halves[1]) != 0;
+    size_t last = text->bytes.len - 1;
+    return (byte_lanes)((lanes_at(at) == lanes_at(text->probes[0])) &
+                        (lanes_at(at + last / 2) == lanes_at(text->probes[1])) &
+                        (lanes_at(at + last) == lanes_at(text->probes[2])));
 }
 
-/* memmem prepares a table at each call, which takes longer than ruling out a short value. */
-static bool contains(struct krc_bytes value, struct krc_bytes text)
+/* A bit for each lane that is 0xff; the others are 0. */
+static inline unsigned bits_of(byte_lanes lanes)
 {
-    size_t at = 0;
-    if (value.data == NULL || value.len < text.len)
-        return false;
-    size_t places = value.len - text.len + 1;
-    if (text.len > 0 && places >= LANES) {
-        while (at + LANES < places && !may_begin(value.data + at, text))
+#ifdef __SSE2__
+    return (unsigned)_mm_movemask_epi8((__m128i)lanes);
+#else
+    const uint64_t sum = UINT64_C(0x0101010101010101);
+    uint64_t halves[2];
+    lanes &= (byte_lanes){1, 2, 4, 8, 16, 32, 64, 128, 1, 2, 4, 8, 16, 32, 64, 128};
+    memcpy(halves, &lanes, sizeof halves);
+    return (unsigned)(halves[0] * sum >> 56 | halves[1] * sum >> 56 << 8);
+#endif
+}
+
+static bool contains_nearby(const uint8_t *at, size_t places, struct krc_bytes text)
+{
+    for (const uint8_t *end = at + places;
+         (at = memchr(at, *text.data, (size_t)(end - at))) != NULL; at++)
+        if (memcmp(at, text.data, text.len) == 0)
+            return true;
+    return false;
+}
+
+/* memmem prepares a table at each call, which takes longer than searching most values.  It takes over
+ * if false candidates have cost as much as the value's length, so no value makes this quadratic. */
+static bool contains(struct krc_bytes value, const struct term *term)
+{
+    struct krc_bytes text = term->bytes;
+    if (value.data == NULL || value.len < text.len || text.len == 0)
+        return value.data != NULL && text.len == 0;
+    size_t places = value.len - text.len + 1, compared = 0;
+    if (places < LANES)
+        return contains_nearby(value.data, places, text);
+    for (const uint8_t *at = value.data, *last = at + places - LANES;; at += LANES) {
+        while (at < last && bits_of(candidates_at(at, term)) == 0)
             at += LANES;
-        if (at + LANES >= places && !may_begin(value.data + places - LANES, text))
+        at = at < last ? at : last;
+        for (unsigned bits = bits_of(candidates_at(at, term)); bits != 0; bits &= bits - 1) {
+            if (memcmp(at + __builtin_ctz(bits), text.data, text.len) == 0)
+                return true;
+            if ((compared += text.len) > value.len)
+                return memmem(value.data, value.len, text.data, text.len) != NULL;
+        }
+        if (at == last)
             return false;
     }
-    return memmem(value.data + at, value.len - at, text.data, text.len) != NULL;
+}
+
+static int compare_key(const void *key, const void *term)
+{
+    return krc_bytes_compare(*(const struct krc_bytes *)key, ((const struct term *)term)->bytes);
+}
+
+static bool has_key(const struct krc_selection *s, const struct krc_bytes *key)
+{
+    if (s->counts[BY_KEY] == 1)
+        return are_equal(*key, s->terms->bytes);
+    size_t bit = bit_in_sieve(*key);
+    return (s->sieve[bit / 8] >> bit % 8 & 1) && key->data != NULL &&
+           bsearch(key, s->terms, s->counts[BY_KEY], sizeof *s->terms, compare_key) != NULL;
 }
 
 bool krc_is_selected(const struct krc_selection *s, const struct krc_record *record)
 {
     const struct term *headers = s->terms + s->counts[BY_KEY];
     const struct term *texts = headers + s->counts[BY_HEADER];
-    struct term key = {BY_KEY, .bytes = record->key};
-    if (s->counts[BY_KEY] == 1 && !are_equal(record->key, s->terms->bytes))
-        return false;
-    if (s->counts[BY_KEY] > 1 &&
-        (record->key.data == NULL ||
-         bsearch(&key, s->terms, s->counts[BY_KEY], sizeof key, compare_terms) == NULL))
+    if (s->counts[BY_KEY] > 0 && !has_key(s, &record->key))
         return false;
     if (!has_headers(record->headers, headers, texts))
         return false;
     for (size_t i = 0; i < s->counts[BY_TEXT]; i++)
-        if (contains(record->value, texts[i].bytes))
+        if (contains(record->value, &texts[i]))
             return true;
     return s->counts[BY_TEXT] == 0;
 }

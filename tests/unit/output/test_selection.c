@@ -1,8 +1,10 @@
 /*
- * The search of --grep, against memmem.
+ * The search of --grep, against memmem; and many keys.
  */
-#include "output/selection.h"
+#include <stdio.h>
+
 #include "base/bytes.h"
+#include "output/selection.h"
 #include "tests/support/run.h"
 
 /* The value has exactly its size, so that ASan sees a read beyond it. */
@@ -25,7 +27,8 @@ static void check_value(const struct krc_selection *s, const char *text, size_t 
 START_TEST(a_text_is_found_at_every_place)
 {
     static const char *const texts[] = {"",           "a",     "ab",
-                                        "\xc3\xa4ra", ".x.y.", "longer than the lanes"};
+                                        "\xc3\xa4ra", ".x.y.", "longer than the lanes",
+                                        ".x....." /* each place is a candidate */};
     for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) {
         krc_config *config = krc_config_new();
         struct krc_selection *s;
@@ -40,8 +43,35 @@ START_TEST(a_text_is_found_at_every_place)
 }
 END_TEST
 
+static const char *key_of(char key[32], int number)
+{
+    snprintf(key, 32, "%.*d", number % 23, number); /* that of 0 is empty */
+    return key;
+}
+
+/* So many others that some pass the sieve. */
+START_TEST(each_of_many_keys_is_found_and_no_other)
+{
+    enum { WANTED = 300, ALL = 10000 };
+    krc_config *config = krc_config_new();
+    struct krc_selection *s;
+    char key[32];
+    for (int i = 0; i < WANTED; i++)
+        ck_assert_int_eq(krc_selection_add(config, "key", key_of(key, i), NULL), KRC_OK);
+    ck_assert_int_eq(krc_selection_new(&s, config, NULL), KRC_OK);
+    for (int i = 0; i < ALL; i++) {
+        struct krc_record record = {.key = krc_bytes_of(key_of(key, i))};
+        ck_assert_msg(krc_is_selected(s, &record) == (i < WANTED), "key %s", key);
+    }
+    ck_assert(!krc_is_selected(s, &(struct krc_record){0}));
+    krc_selection_free(s);
+    krc_config_free(config);
+}
+END_TEST
+
 int main(void)
 {
-    const TTest *const tests[] = {a_text_is_found_at_every_place};
+    const TTest *const tests[] = {a_text_is_found_at_every_place,
+                                  each_of_many_keys_is_found_and_no_other};
     return run_tests("selection", tests, sizeof tests / sizeof *tests, NULL, NULL);
 }
