@@ -20,47 +20,46 @@ static int32_t length_of(struct krc_bytes bytes)
     return bytes.data != NULL ? (int32_t)bytes.len : -1;
 }
 
-int krc_backlog_add(struct krc_backlog *b, const struct krc_waiting_record *waiting,
+int krc_backlog_add(struct krc_backlog *b, const struct krc_slice *slice, int32_t period,
                     krc_error *error)
 {
-    const struct krc_record *r = &waiting->record;
-    struct head head = {r->offset,
-                        r->timestamp_ms,
-                        r->leader_epoch,
-                        r->header_count,
-                        {length_of(r->key), length_of(r->value), length_of(r->headers)},
-                        waiting->period,
-                        waiting->timestamp_type};
     bool is_first = krc_spool_length(&b->spool) == 0;
-    if (is_first || waiting->period < b->first_period)
-        b->first_period = waiting->period;
-    if (is_first || waiting->period > b->last_period)
-        b->last_period = waiting->period;
-    KRC_TRY(krc_spool_append(&b->spool, &head, sizeof head, error));
-    KRC_TRY(krc_spool_append(&b->spool, r->key.data, r->key.len, error));
-    KRC_TRY(krc_spool_append(&b->spool, r->value.data, r->value.len, error));
-    return krc_spool_append(&b->spool, r->headers.data, r->headers.len, error);
+    if (is_first || period < b->first_period)
+        b->first_period = period;
+    if (is_first || period > b->last_period)
+        b->last_period = period;
+    for (const struct krc_record *r = slice->begin; r < slice->end; r++) {
+        struct head head = {r->offset,
+                            r->timestamp_ms,
+                            r->leader_epoch,
+                            r->header_count,
+                            {length_of(r->key), length_of(r->value), length_of(r->headers)},
+                            period,
+                            slice->timestamp_type};
+        KRC_TRY(krc_spool_append(&b->spool, &head, sizeof head, error));
+        KRC_TRY(krc_spool_append(&b->spool, r->key.data, r->key.len, error));
+        KRC_TRY(krc_spool_append(&b->spool, r->value.data, r->value.len, error));
+        KRC_TRY(krc_spool_append(&b->spool, r->headers.data, r->headers.len, error));
+    }
+    return KRC_OK;
 }
 
-/* Returns the size of the first record; 0: it is not complete. */
-static size_t parse(const uint8_t *bytes, size_t len, struct krc_waiting_record *waiting)
+/* Returns the size of the record at `at`; 0: it is not complete. */
+static size_t parse(const struct krc_buffer *bytes, size_t at, struct head *head,
+                    struct krc_record *record)
 {
-    struct head head;
-    struct krc_bytes parts[3] = {{0}};
-    size_t size = sizeof head;
+    struct krc_bytes *parts[] = {&record->key, &record->value, &record->headers};
+    size_t size = sizeof *head, len = bytes->len - at;
     if (len < size)
         return 0;
-    memcpy(&head, bytes, size);
+    memcpy(head, bytes->data + at, size);
+    *record = (struct krc_record){head->offset, head->timestamp_ms, head->leader_epoch,
+                                  .header_count = head->header_count};
     for (int i = 0; i < 3 && size <= len; i++) {
-        if (head.lengths[i] >= 0)
-            parts[i] = (struct krc_bytes){bytes + size, (size_t)head.lengths[i]};
-        size += parts[i].len;
+        if (head->lengths[i] >= 0)
+            *parts[i] = (struct krc_bytes){bytes->data + at + size, (size_t)head->lengths[i]};
+        size += parts[i]->len;
     }
-    waiting->record =
-        (struct krc_record){head.offset, head.timestamp_ms, head.leader_epoch, head.header_count,
-                            parts[0],    parts[1],          parts[2]};
-    waiting->timestamp_type = (enum krc_timestamp_type)head.timestamp_type;
-    waiting->period = head.period;
     return size <= len ? size : 0;
 }
 
@@ -68,10 +67,19 @@ static size_t parse(const uint8_t *bytes, size_t len, struct krc_waiting_record 
 static int pass_complete(struct krc_buffer *bytes, krc_backlog_fn *each, void *arg,
                          krc_error *error)
 {
-    struct krc_waiting_record waiting;
+    struct krc_record records[KRC_SLICE_RECORDS];
+    struct head first, next;
     size_t at = 0, size;
-    for (; (size = parse(bytes->data + at, bytes->len - at, &waiting)) > 0; at += size)
-        KRC_TRY(each(arg, &waiting, error));
+    while ((size = parse(bytes, at, &first, records)) > 0) {
+        size_t n = 0;
+        do
+            at += size;
+        while (++n < KRC_SLICE_RECORDS && (size = parse(bytes, at, &next, &records[n])) > 0 &&
+               next.period == first.period && next.timestamp_type == first.timestamp_type);
+        struct krc_slice slice = {records, records + n,
+                                  (enum krc_timestamp_type)first.timestamp_type};
+        KRC_TRY(each(arg, &slice, first.period, error));
+    }
     bytes->len -= at;
     if (at > 0)
         memmove(bytes->data, bytes->data + at, bytes->len);
@@ -94,11 +102,11 @@ struct dealing {
     struct krc_backlog parts[WAYS];
 };
 
-static int deal(void *arg, const struct krc_waiting_record *waiting, krc_error *error)
+static int deal(void *arg, const struct krc_slice *slice, int32_t period, krc_error *error)
 {
     struct dealing *d = arg;
-    int32_t part = (waiting->period - d->first_period) / d->periods_each;
-    return krc_backlog_add(&d->parts[part], waiting, error);
+    int32_t part = (period - d->first_period) / d->periods_each;
+    return krc_backlog_add(&d->parts[part], slice, period, error);
 }
 
 int krc_backlog_drain(struct krc_backlog *b, krc_backlog_fn *each, void *arg, krc_error *error)

@@ -6,6 +6,7 @@
 #ifndef KRC_OUTPUT_BACKLOG_H
 #define KRC_OUTPUT_BACKLOG_H
 
+#include "output/columns/slice.h"
 #include "output/targets/spool.h"
 
 /* Begins all zero, but for spool.scratch. */
@@ -14,17 +15,13 @@ struct krc_backlog {
     int32_t first_period, last_period; /* unless it is empty */
 };
 
-struct krc_waiting_record {
-    struct krc_record record;
-    enum krc_timestamp_type timestamp_type;
-    int32_t period; /* krc_period_of */
-};
-
-int krc_backlog_add(struct krc_backlog *backlog, const struct krc_waiting_record *waiting,
+/* `period`: krc_period_of all these records. */
+int krc_backlog_add(struct krc_backlog *backlog, const struct krc_slice *slice, int32_t period,
                     krc_error *error) KRC_MUST_USE;
 
 /* Passes all records to `each`, and leaves the backlog empty, also after an error. */
-typedef int krc_backlog_fn(void *arg, const struct krc_waiting_record *waiting, krc_error *error);
+typedef int krc_backlog_fn(void *arg, const struct krc_slice *slice, int32_t period,
+                           krc_error *error);
 int krc_backlog_drain(struct krc_backlog *backlog, krc_backlog_fn *each, void *arg,
                       krc_error *error) KRC_MUST_USE;
 

@@ -84,13 +84,18 @@ static void close_sink(struct krc_sink *sink)
 
 /* ---- Writing --------------------------------------------------------------------------------- */
 
-static int encode(void *arg, const struct krc_waiting_record *r, krc_error *error)
+static int encode(void *arg, const struct krc_slice *slice, int32_t period, krc_error *error)
 {
     struct krc_sink *sink = arg;
-    sink->encoder.stream.period = r->period;
-    sink->written = (struct krc_written){sink->written.records + 1, r->record.offset};
-    return sink->output->kind.encoder->write_record(&sink->encoder, &r->record, r->timestamp_type,
-                                                    error);
+    const struct krc_encoder_ops *ops = sink->output->kind.encoder;
+    sink->encoder.stream.period = period;
+    sink->written.records += (int64_t)krc_slice_count(slice);
+    sink->written.last_offset = slice->end[-1].offset;
+    if (ops->write_slice != NULL)
+        return ops->write_slice(&sink->encoder, slice, error);
+    for (const struct krc_record *r = slice->begin; r < slice->end; r++)
+        KRC_TRY(ops->write_record(&sink->encoder, r, slice->timestamp_type, error));
+    return KRC_OK;
 }
 
 /* Whether the encoder has to see all records of a commit before it writes the first. */
@@ -112,23 +117,37 @@ static int try_direct(struct krc_sink *sink, krc_error *error)
     return krc_backlog_drain(&w->backlog, encode, sink, error);
 }
 
+static int write_by_period(struct krc_sink *sink, const struct krc_slice *all, krc_error *error)
+{
+    enum krc_partition_by by = sink->output->naming.by;
+    for (struct krc_slice part = *all; part.begin < all->end; part.begin = part.end) {
+        const struct krc_record *r = part.begin;
+        int32_t period = krc_period_of(by, r->timestamp_ms);
+        size_t bytes = 0;
+        for (; r < all->end && krc_period_of(by, r->timestamp_ms) == period; r++)
+            bytes += krc_record_size(r);
+        part.end = r;
+        sink->uncommitted += (int64_t)bytes;
+        KRC_TRY(sink->whole->is_direct && period == sink->encoder.stream.period
+                    ? encode(sink, &part, period, error)
+                    : krc_backlog_add(&sink->whole->backlog, &part, period, error));
+    }
+    return KRC_OK;
+}
+
 static int write_item(struct krc_sink *sink, struct krc_item *item, krc_error *error)
 {
     const struct krc_output *out = sink->output;
-    struct krc_whole_files *w = sink->whole;
     if (out->kind.format->whole_batches)
         return krc_files_encode(sink, item, error);
-    struct krc_waiting_record r = {.timestamp_type =
-                                       (enum krc_timestamp_type)item->records.timestamp_type};
+    enum krc_timestamp_type type = (enum krc_timestamp_type)item->records.timestamp_type;
+    struct krc_record records[KRC_SLICE_RECORDS];
     bool is_previewed = previews(out);
-    while (krc_sink_next_record(sink, item, &r.record)) {
-        r.period = krc_period_of(out->naming.by, r.record.timestamp_ms);
-        sink->uncommitted += (int64_t)krc_record_size(&r.record);
-        if (is_previewed)
-            KRC_TRY(out->kind.encoder->preview(&sink->encoder, &r.record, error));
-        KRC_TRY(w->is_direct && r.period == sink->encoder.stream.period
-                    ? encode(sink, &r, error)
-                    : krc_backlog_add(&w->backlog, &r, error));
+    for (size_t n = KRC_SLICE_RECORDS; n == KRC_SLICE_RECORDS;) {
+        for (n = 0; n < KRC_SLICE_RECORDS && krc_sink_next_record(sink, item, &records[n]); n++)
+            if (is_previewed)
+                KRC_TRY(out->kind.encoder->preview(&sink->encoder, &records[n], error));
+        KRC_TRY(write_by_period(sink, &(struct krc_slice){records, records + n, type}, error));
     }
     return is_previewed ? KRC_OK : try_direct(sink, error);
 }
@@ -189,12 +208,12 @@ static int end_file(struct file_batch *b, krc_error *error)
     return b->count == FILES_AT_ONCE ? prepare_batch(b, KRC_OK, error) : KRC_OK;
 }
 
-static int encode_sorted(void *arg, const struct krc_waiting_record *r, krc_error *error)
+static int encode_sorted(void *arg, const struct krc_slice *slice, int32_t period, krc_error *error)
 {
     struct file_batch *b = arg;
-    if (r->period != b->sink->encoder.stream.period)
+    if (period != b->sink->encoder.stream.period)
         KRC_TRY(end_file(b, error));
-    return encode(b->sink, r, error);
+    return encode(b->sink, slice, period, error);
 }
 
 /* The token names the file that begins last. */

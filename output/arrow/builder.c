@@ -89,16 +89,22 @@ static int fix_columns(krc_arrow *a, krc_error *error)
 
 /* ---- Adding ---------------------------------------------------------------------------------- */
 
-/* Until the columns are fixed, it only counts the record's schemas. */
-static int take_record(krc_arrow *a, const struct krc_batch_info *info,
-                       const struct krc_record *record, krc_error *error)
+static bool is_wanted(const krc_arrow *a, const struct krc_record *record)
+{
+    return a->selection == NULL || krc_is_selected(a->selection, record);
+}
+
+/* Until the columns are fixed, it only counts the records' schemas. */
+static int take_slice(krc_arrow *a, const struct krc_batch_info *info,
+                      const struct krc_record *records, size_t count, krc_error *error)
 {
     struct krc_topic_partition place = {.topic = info->topic, .partition = info->partition};
-    if (a->selection != NULL && !krc_is_selected(a->selection, record))
-        return KRC_OK;
-    return a->rows.columns != NULL
-               ? krc_rows_add(&a->rows, &place, record, info->timestamp_type, error)
-               : krc_census_add(&a->census, a->decoder, &place, record, error);
+    struct krc_slice slice = {records, records + count, info->timestamp_type};
+    if (a->rows.columns != NULL && count > 0)
+        return krc_rows_add(&a->rows, &place, &slice, error);
+    for (size_t i = 0; i < count; i++)
+        KRC_TRY(krc_census_add(&a->census, a->decoder, &place, &records[i], error));
+    return KRC_OK;
 }
 
 static struct krc_bytes bytes_in(const uint8_t *data, struct krc_span span)
@@ -113,14 +119,19 @@ static int take_spans(krc_arrow *a, const struct krc_batch_info *info, const uin
 {
     krc_error why;
     int rc = KRC_OK;
-    for (const struct krc_record_spans *s = spans; rc >= 0 && s < spans + info->records; s++) {
-        struct krc_record record = {s->offset,
-                                    s->timestamp_ms,
-                                    info->leader_epoch,
-                                    .key = bytes_in(data, s->key),
-                                    .value = bytes_in(data, s->value),
-                                    .headers = bytes_in(data, s->headers)};
-        rc = take_record(a, info, &record, &why);
+    for (const struct krc_record_spans *s = spans; rc >= 0 && s < spans + info->records;) {
+        struct krc_record records[KRC_SLICE_RECORDS];
+        size_t n = 0;
+        for (; n < KRC_SLICE_RECORDS && s < spans + info->records; s++) {
+            records[n] = (struct krc_record){s->offset,
+                                             s->timestamp_ms,
+                                             info->leader_epoch,
+                                             .key = bytes_in(data, s->key),
+                                             .value = bytes_in(data, s->value),
+                                             .headers = bytes_in(data, s->headers)};
+            n += is_wanted(a, &records[n]);
+        }
+        rc = take_slice(a, info, records, n, &why);
     }
     return keep_failure(a, rc, &why, error);
 }
@@ -148,12 +159,15 @@ int krc_arrow_add(krc_arrow *a, const struct krc_batch_info *info, const uint8_t
 static int take_batch(krc_arrow *a, krc_batch *batch, krc_error *error)
 {
     struct krc_batch_info info;
-    struct krc_record record;
+    struct krc_record records[KRC_SLICE_RECORDS];
     krc_error why;
     int rc = KRC_OK;
     krc_batch_info(batch, &info);
-    while (rc >= 0 && krc_next(batch, &record) == 1)
-        rc = take_record(a, &info, &record, &why);
+    for (size_t n = KRC_SLICE_RECORDS; rc >= 0 && n == KRC_SLICE_RECORDS;) {
+        for (n = 0; n < KRC_SLICE_RECORDS && krc_next(batch, &records[n]) == 1;)
+            n += is_wanted(a, &records[n]);
+        rc = take_slice(a, &info, records, n, &why);
+    }
     krc_rows_flush(&a->rows);
     krc_release(batch);
     return keep_failure(a, rc, &why, error);

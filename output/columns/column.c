@@ -69,7 +69,27 @@ int krc_columns_check(const struct krc_column *row, krc_error *error)
 void krc_column_clear(struct krc_column *leaf, size_t kept_bytes)
 {
     krc_buffer_trim(&leaf->bytes, kept_bytes);
-    leaf->entries = leaf->values = leaf->bytes.len = 0;
+    if (leaf->bytes.data == NULL)
+        leaf->headroom = 0;
+    leaf->bytes.len = leaf->headroom;
+    leaf->entries = leaf->values = 0;
+}
+
+int krc_column_prepend(struct krc_column *leaf, struct krc_bytes *head, krc_error *error)
+{
+    size_t len = krc_column_bytes(leaf);
+    if (len == 0)
+        return KRC_OK;
+    if (head->len > leaf->headroom) {
+        size_t headroom = head->len + head->len / 4;
+        KRC_TRY(krc_buffer_reserve_within(&leaf->bytes, headroom + len, headroom + len, error));
+        memmove(leaf->bytes.data + headroom, leaf->bytes.data + leaf->headroom, len);
+        leaf->headroom = headroom;
+        leaf->bytes.len = headroom + len;
+    }
+    head->data = memcpy(leaf->bytes.data + leaf->headroom - head->len, head->data, head->len);
+    head->len += len;
+    return KRC_OK;
 }
 
 /* One allocation has the numbers, and then both kinds of levels. */
@@ -91,6 +111,26 @@ bool krc_column_grow(struct krc_column *leaf)
     return true;
 }
 
+static bool add_levels(struct krc_column *leaf, size_t rows, uint8_t definition)
+{
+    while (leaf->entries + rows > leaf->capacity)
+        if (!krc_column_grow(leaf))
+            return false;
+    memset(leaf->repetitions + leaf->entries, 0, rows);
+    memset(leaf->definitions + leaf->entries, definition, rows);
+    leaf->entries += rows;
+    return true;
+}
+
+uint8_t *krc_column_add_rows(struct krc_column *leaf, size_t count, size_t bytes)
+{
+    if (krc_buffer_reserve(&leaf->bytes, leaf->bytes.len + bytes, NULL) >= 0 &&
+        add_levels(leaf, count, leaf->defined))
+        return leaf->definitions + leaf->entries - count;
+    leaf->has_failed = true;
+    return NULL;
+}
+
 /* Repeats the `size` bytes before `end`. */
 static void repeat_bytes(void *end, size_t size, size_t count)
 {
@@ -101,13 +141,9 @@ static void repeat_bytes(void *end, size_t size, size_t count)
 
 static bool repeat_entry(struct krc_column *leaf, size_t count)
 {
-    while (leaf->entries + count > leaf->capacity)
-        if (!krc_column_grow(leaf))
-            return false;
     uint8_t definition = leaf->definitions[leaf->entries - 1];
-    memset(leaf->repetitions + leaf->entries, 0, count);
-    memset(leaf->definitions + leaf->entries, definition, count);
-    leaf->entries += count;
+    if (!add_levels(leaf, count, definition))
+        return false;
     if (definition < leaf->defined)
         return true;
     repeat_bytes(leaf->numbers + leaf->values, sizeof *leaf->numbers, count);

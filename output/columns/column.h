@@ -23,6 +23,7 @@ struct krc_column {
     uint8_t *repetitions, *definitions;
     int64_t *numbers;
     struct krc_buffer bytes;
+    size_t headroom; /* the first of these bytes are not values; only krc_column_prepend adds any */
     bool has_failed; /* memory has run out, so entries are missing */
 
     /* for shredder.c */
@@ -46,12 +47,25 @@ int krc_columns_check(const struct krc_column *row, krc_error *error) KRC_MUST_U
 void krc_column_clear(struct krc_column *leaf, size_t kept_bytes); /* frees a larger buffer */
 bool krc_column_grow(struct krc_column *leaf);
 
+/* Adds the levels of rows that are not null, at least one, and makes room for their numbers and for
+ * `bytes`.  Returns their definition levels; NULL: the leaf has failed. */
+uint8_t *krc_column_add_rows(struct krc_column *leaf, size_t count, size_t bytes);
+
+/* Lets `*head` continue with the leaf's bytes, until the leaf changes.  Those are seldom moved. */
+int krc_column_prepend(struct krc_column *leaf, struct krc_bytes *head,
+                       krc_error *error) KRC_MUST_USE;
+
 /* Repeats the last entry of each leaf, which is a whole row. */
 void krc_column_repeat(struct krc_column *column, size_t count);
 
+static inline size_t krc_column_bytes(const struct krc_column *leaf)
+{
+    return leaf->bytes.len - leaf->headroom;
+}
+
 static inline size_t krc_column_size(const struct krc_column *leaf)
 {
-    return leaf->entries * 2 + leaf->values * sizeof(int64_t) + leaf->bytes.len;
+    return leaf->entries * 2 + leaf->values * sizeof(int64_t) + krc_column_bytes(leaf);
 }
 
 static inline bool krc_put_levels(struct krc_column *leaf, int repetition, int definition)

@@ -255,25 +255,91 @@ static void begin_run(struct krc_rows *r, struct krc_row_run run)
     put_known(r->at[AT_LEADER_EPOCH], run.leader_epoch);
 }
 
-int krc_rows_add(struct krc_rows *r, const struct krc_topic_partition *place,
-                 const struct krc_record *record, enum krc_timestamp_type type, krc_error *error)
+static bool continues(const struct krc_row_run *run, const struct krc_record *record)
+{
+    return run->leader_epoch == record->leader_epoch &&
+           run->has_headers == (record->headers.len > 0);
+}
+
+static void put_runs(struct krc_rows *r, const struct krc_topic_partition *place,
+                     const struct krc_slice *slice)
 {
     struct krc_row_run *run = &r->run;
-    bool has_headers = record->headers.len > 0;
-    if (run->topic != place->topic || run->partition != place->partition ||
-        run->leader_epoch != record->leader_epoch || run->type != type ||
-        run->has_headers != has_headers)
-        begin_run(r, (struct krc_row_run){place->topic, place->partition, record->leader_epoch,
-                                          type, has_headers, 0});
-    if (run->rows++ == 0 || has_headers)
-        put_headers(r->at[AT_HEADERS], record->headers);
-    krc_put_number(r->at[AT_OFFSET], 0, record->offset);
-    put_known(r->at[AT_TIMESTAMP], record->timestamp_ms);
-    if (r->decoder != NULL) {
-        KRC_TRY(put_decoded(r, KRC_RECORD_KEY, place, record, error));
-        return put_decoded(r, KRC_RECORD_VALUE, place, record, error);
+    for (const struct krc_record *first = slice->begin, *next; first < slice->end; first = next) {
+        if (run->topic != place->topic || run->partition != place->partition ||
+            run->type != slice->timestamp_type || !continues(run, first))
+            begin_run(r, (struct krc_row_run){place->topic, place->partition, first->leader_epoch,
+                                              slice->timestamp_type, first->headers.len > 0, 0});
+        if (run->rows == 0 || run->has_headers)
+            put_headers(r->at[AT_HEADERS], first->headers);
+        for (next = first + 1; !run->has_headers && next < slice->end && continues(run, next);)
+            next++;
+        run->rows += (size_t)(next - first);
     }
-    put_nullable(r->at[AT_FIELDS + KRC_RECORD_KEY], 0, record->key);
-    put_nullable(r->at[AT_FIELDS + KRC_RECORD_VALUE], 0, record->value);
+}
+
+/* `member`: the place of an int64_t in a record. */
+static void put_all_numbers(struct krc_column *leaf, struct krc_slice slice, size_t member)
+{
+    uint8_t *definition = krc_column_add_rows(leaf, krc_slice_count(&slice), 0);
+    if (definition == NULL)
+        return;
+    int64_t *number = leaf->numbers + leaf->values;
+    for (const struct krc_record *r = slice.begin; r < slice.end; r++, definition++) {
+        memcpy(number, (const char *)r + member, sizeof *number);
+        if (*number != -1 || leaf->type.is_required)
+            number++;
+        else
+            --*definition;
+    }
+    leaf->values = (size_t)(number - leaf->numbers);
+}
+
+static const struct krc_bytes *bytes_in_record(const struct krc_record *record, size_t member)
+{
+    return (const void *)((const char *)record + member);
+}
+
+static void put_all_bytes(struct krc_column *leaf, struct krc_slice slice, size_t member)
+{
+    size_t total = 0;
+    for (const struct krc_record *r = slice.begin; r < slice.end; r++)
+        total += bytes_in_record(r, member)->len;
+    /* With one more byte, there is a buffer even if all are empty. */
+    uint8_t *definition = krc_column_add_rows(leaf, krc_slice_count(&slice), total + 1);
+    if (definition == NULL)
+        return;
+    int64_t *length = leaf->numbers + leaf->values;
+    uint8_t *to = leaf->bytes.data + leaf->bytes.len;
+    for (const struct krc_record *r = slice.begin; r < slice.end; r++, definition++) {
+        struct krc_bytes bytes = *bytes_in_record(r, member);
+        if (bytes.data == NULL) {
+            --*definition;
+            continue;
+        }
+        *length++ = (int64_t)bytes.len;
+        memcpy(to, bytes.data, bytes.len);
+        to += bytes.len;
+    }
+    leaf->values = (size_t)(length - leaf->numbers);
+    leaf->bytes.len += total;
+}
+
+int krc_rows_add(struct krc_rows *r, const struct krc_topic_partition *place,
+                 const struct krc_slice *slice, krc_error *error)
+{
+    put_runs(r, place, slice);
+    put_all_numbers(r->at[AT_OFFSET], *slice, offsetof(struct krc_record, offset));
+    put_all_numbers(r->at[AT_TIMESTAMP], *slice, offsetof(struct krc_record, timestamp_ms));
+    if (r->decoder == NULL) {
+        put_all_bytes(r->at[AT_FIELDS + KRC_RECORD_KEY], *slice, offsetof(struct krc_record, key));
+        put_all_bytes(r->at[AT_FIELDS + KRC_RECORD_VALUE], *slice,
+                      offsetof(struct krc_record, value));
+        return KRC_OK;
+    }
+    for (const struct krc_record *record = slice->begin; record < slice->end; record++) {
+        KRC_TRY(put_decoded(r, KRC_RECORD_KEY, place, record, error));
+        KRC_TRY(put_decoded(r, KRC_RECORD_VALUE, place, record, error));
+    }
     return KRC_OK;
 }

@@ -5,6 +5,7 @@
 #define KRC_OUTPUT_COLUMNS_ROWS_H
 
 #include "output/columns/shredder.h"
+#include "output/columns/slice.h"
 
 /* The schemas that records name, for keys and for values.  Begins all zero. */
 struct krc_census {
@@ -48,10 +49,9 @@ int krc_rows_open(struct krc_rows *rows, struct krc_decoder *decoder,
                   krc_error *error) KRC_MUST_USE;
 void krc_rows_close(struct krc_rows *rows);
 
-/* After an error, the columns must not be used.  `error` is not NULL. */
+/* The slice is not empty.  After an error, the columns must not be used.  `error` is not NULL. */
 int krc_rows_add(struct krc_rows *rows, const struct krc_topic_partition *place,
-                 const struct krc_record *record, enum krc_timestamp_type type,
-                 krc_error *error) KRC_MUST_USE;
+                 const struct krc_slice *slice, krc_error *error) KRC_MUST_USE;
 
 /* Completes the columns; call it before they are read. */
 void krc_rows_flush(struct krc_rows *rows);

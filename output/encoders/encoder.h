@@ -6,6 +6,7 @@
 #define KRC_OUTPUT_ENCODERS_ENCODER_H
 
 #include "consumer/source/source.h"
+#include "output/columns/slice.h"
 #include "output/decode/json_printer.h"
 #include "output/targets/spool.h"
 #include "output/targets/stream.h"
@@ -68,6 +69,8 @@ struct krc_encoder_ops {
     int (*write_record)(struct krc_encoder *e, const struct krc_record *record,
                         enum krc_timestamp_type type, krc_error *error);
     int (*write_batch)(struct krc_encoder *e, struct krc_item *item, krc_error *error);
+    /* A format that is not appendable may have this instead.  The slice is not empty. */
+    int (*write_slice)(struct krc_encoder *e, const struct krc_slice *slice, krc_error *error);
 
     /* The others may be NULL.  Completes a file that is not appendable, for example with a footer. */
     int (*seal)(struct krc_encoder *e, const struct krc_origin *origin, krc_error *error);

@@ -48,17 +48,29 @@ static int pass_rows(struct parquet *p, krc_error *error)
     return KRC_OK;
 }
 
-static int write_row(struct krc_encoder *e, const struct krc_record *record,
-                     enum krc_timestamp_type type, krc_error *error)
+static bool is_enough(size_t rows, size_t bytes)
+{
+    return rows >= ROWS_AT_ONCE || bytes >= BYTES_AT_ONCE;
+}
+
+/* Pages end where the writer gets rows, so that must not depend on where slices end. */
+static int write_rows(struct krc_encoder *e, const struct krc_slice *all, krc_error *error)
 {
     struct parquet *p = e->state;
     if (p->rows == NULL)
-        KRC_TRY(begin_file(e, record->offset, error));
-    p->last_offset = record->offset;
-    KRC_TRY(krc_rows_add(p->rows, e->stream.place, record, type, error));
-    p->new_bytes += krc_record_size(record);
-    return ++p->new_rows < ROWS_AT_ONCE && p->new_bytes < BYTES_AT_ONCE ? KRC_OK
-                                                                        : pass_rows(p, error);
+        KRC_TRY(begin_file(e, all->begin->offset, error));
+    p->last_offset = all->end[-1].offset;
+    for (struct krc_slice part = *all; part.begin < all->end; part.begin = part.end) {
+        size_t rows = p->new_rows, bytes = p->new_bytes;
+        for (part.end = part.begin; part.end < all->end && !is_enough(rows, bytes); rows++)
+            bytes += krc_record_size(part.end++);
+        p->new_rows = rows;
+        p->new_bytes = bytes;
+        KRC_TRY(krc_rows_add(p->rows, e->stream.place, &part, error));
+        if (is_enough(rows, bytes))
+            KRC_TRY(pass_rows(p, error));
+    }
+    return KRC_OK;
 }
 
 static void close_file(struct krc_encoder *e)
@@ -113,7 +125,7 @@ const struct krc_encoder_ops krc_parquet_encoder = {
     .extension = ".parquet",
     .pattern = KRC_TOPIC_DIRECTORY,
     .state_size = sizeof(struct parquet),
-    .write_record = write_row,
+    .write_slice = write_rows,
     .seal = seal,
     .preview = preview,
     .close = close_file,

@@ -6,7 +6,7 @@
 
 #include <stdlib.h>
 
-#include "base/crc.h"
+#include "base/hash.h"
 #include "output/parquet/encodings.h"
 
 enum {
@@ -36,7 +36,7 @@ static bool are_equal(struct krc_bytes a, struct krc_bytes b)
 /* The string's slot, or the free one for it; NULL: there are too many collisions. */
 static struct krc_pq_slot *find(const struct krc_pq_dictionary *d, struct krc_bytes string)
 {
-    uint32_t hash = krc_crc32c(0, string.data, string.len) * UINT32_C(0x9e3779b1) >> 12;
+    uint32_t hash = krc_hash(string);
     for (uint32_t i = 0; i < PROBES_MAX; i++) {
         struct krc_pq_slot *slot = &d->slots[(hash + i) & (d->capacity - 1)];
         if (slot->at == 0 || are_equal(string_at(d, slot->at), string))
@@ -88,32 +88,52 @@ static int index_of(struct krc_pq_dictionary *d, struct krc_bytes string, uint32
 
 static bool is_constant(const struct krc_column *leaf, const uint8_t *bytes)
 {
-    size_t len = (size_t)leaf->numbers[0];
-    return memcmp(leaf->numbers, leaf->numbers + 1, (leaf->values - 1) * sizeof(int64_t)) == 0 &&
-           memcmp(bytes, bytes + len, leaf->bytes.len - len) == 0;
+    return krc_pq_are_same(leaf->numbers, leaf->values, sizeof *leaf->numbers) &&
+           krc_pq_are_same(bytes, leaf->values, (size_t)leaf->numbers[0]);
+}
+
+static const uint8_t *first_string(const struct krc_column *leaf)
+{
+    return leaf->bytes.len > 0 ? leaf->bytes.data + leaf->headroom : (const uint8_t *)"";
 }
 
 static int index_all(struct krc_pq_dictionary *d, const struct krc_column *leaf, uint32_t *indexes,
                      krc_error *error)
 {
-    const uint8_t *bytes = leaf->bytes.len > 0 ? leaf->bytes.data : (const uint8_t *)"";
-    size_t different = is_constant(leaf, bytes) ? 1 : leaf->values, i = 0;
+    const uint8_t *bytes = first_string(leaf);
+    size_t count = leaf->values, different = is_constant(leaf, bytes) ? 1 : count, i = 0;
     for (; i < different; bytes += leaf->numbers[i++]) {
         struct krc_bytes string = {bytes, (size_t)leaf->numbers[i]};
         int rc = index_of(d, string, &indexes[i], error);
         if (rc <= 0)
             return rc;
     }
-    for (uint32_t first = indexes[0]; i < leaf->values; i++)
-        indexes[i] = first;
+    for (; i < count; i *= 2)
+        memcpy(indexes + i, indexes, (i < count - i ? i : count - i) * sizeof *indexes);
     return 1;
 }
 
 /* A page that is the only one pays if half of its values are repeats.  Of several pages, the first
  * has the fewest, so a few repeats promise many. */
-static bool pays(size_t values, size_t distinct, bool is_last)
+static bool pays(size_t values, size_t repeats, bool is_last)
 {
-    return values - distinct > values / (is_last ? 2 : 32);
+    return repeats > values / (is_last ? 2 : 32);
+}
+
+/* Rules out most first pages without building their dictionary.  Each value sets one bit of `seen`,
+ * which has a word for each.  That finds all repeats, and takes 1 in 64 other values for one. */
+static bool may_pay(const struct krc_column *leaf, bool is_last, uint32_t *seen)
+{
+    const uint8_t *bytes = first_string(leaf);
+    memset(seen, 0, leaf->values * sizeof *seen);
+    for (size_t i = 0, repeats = 0; i < leaf->values; bytes += leaf->numbers[i++]) {
+        uint32_t hash = krc_hash((struct krc_bytes){bytes, (size_t)leaf->numbers[i]});
+        uint32_t *word = &seen[(uint64_t)hash * leaf->values >> 32], bit = UINT32_C(1) << hash % 32;
+        if ((*word & bit) && pays(leaf->values, ++repeats, is_last))
+            return true;
+        *word |= bit;
+    }
+    return false;
 }
 
 int krc_pq_look_up(struct krc_pq_dictionary *d, const struct krc_column *leaf, bool is_last,
@@ -121,8 +141,9 @@ int krc_pq_look_up(struct krc_pq_dictionary *d, const struct krc_column *leaf, b
 {
     uint32_t count = d->count;
     size_t len = d->page.len;
-    int rc = d->is_closed ? 0 : index_all(d, leaf, indexes, error);
-    if (rc < 0 || (rc > 0 && (count > 0 || pays(leaf->values, d->count, is_last))))
+    bool tries = !d->is_closed && (count > 0 || may_pay(leaf, is_last, indexes));
+    int rc = tries ? index_all(d, leaf, indexes, error) : 0;
+    if (rc < 0 || (rc > 0 && (count > 0 || pays(leaf->values, leaf->values - d->count, is_last))))
         return rc;
     free(d->slots);
     d->page.len = len;

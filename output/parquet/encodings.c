@@ -7,6 +7,11 @@
 
 #include <string.h>
 
+bool krc_pq_are_same(const void *items, size_t count, size_t size)
+{
+    return count > 0 && memcmp(items, (const uint8_t *)items + size, (count - 1) * size) == 0;
+}
+
 uint8_t *krc_pq_varint(uint8_t *out, uint64_t number)
 {
     for (; number >= 0x80; number >>= 7)
@@ -62,8 +67,8 @@ static uint32_t number_at(struct small_numbers n, size_t i)
 static size_t run_at(struct small_numbers n, size_t from)
 {
     size_t to = from + 1;
-    if (from == 0 && memcmp(n.list, (const uint8_t *)n.list + n.size, (n.count - 1) * n.size) == 0)
-        return n.count; /* as in most columns */
+    if (from == 0 && krc_pq_are_same(n.list, n.count, n.size))
+        return n.count;
     while (to < n.count && number_at(n, to) == number_at(n, from))
         to++;
     return to - from;
@@ -119,13 +124,32 @@ uint8_t *krc_pq_indexes(uint8_t *out, const uint32_t *indexes, size_t count, uin
 
 enum { BLOCK = 128, MINIBLOCK = 32 };
 
+/* Whether a whole block has one difference, as offsets and constants do. */
+static bool is_linear(const int64_t *numbers)
+{
+    uint64_t step = (uint64_t)numbers[1] - (uint64_t)numbers[0], others = 0;
+    if ((uint64_t)numbers[BLOCK] - (uint64_t)numbers[0] != step * BLOCK)
+        return false;
+    for (size_t i = 0; i < BLOCK; i++)
+        others |= ((uint64_t)numbers[i + 1] - (uint64_t)numbers[i]) ^ step;
+    return others == 0;
+}
+
+static int64_t difference_at(const int64_t *numbers, size_t size)
+{
+    uint64_t delta = (uint64_t)numbers[1] - (uint64_t)numbers[0];
+    return size == 4 ? (int32_t)delta : (int64_t)delta;
+}
+
 /* The `count` differences that follow numbers[0].  They wrap around, as readers expect. */
 static uint8_t *put_block(uint8_t *out, const int64_t *numbers, size_t count, size_t size)
 {
     int64_t deltas[BLOCK], least = INT64_MAX;
+    if (count == BLOCK && is_linear(numbers)) /* all widths are 0 */
+        return krc_pq_little_endian(krc_pq_zigzag(out, difference_at(numbers, size)), 0,
+                                    BLOCK / MINIBLOCK);
     for (size_t i = 0; i < count; i++) {
-        uint64_t delta = (uint64_t)numbers[i + 1] - (uint64_t)numbers[i];
-        deltas[i] = size == 4 ? (int32_t)delta : (int64_t)delta;
+        deltas[i] = difference_at(numbers + i, size);
         least = deltas[i] < least ? deltas[i] : least;
     }
     for (size_t i = count; i < BLOCK; i++)

@@ -5,6 +5,7 @@
 #ifndef KRC_OUTPUT_PARQUET_ENCODINGS_H
 #define KRC_OUTPUT_PARQUET_ENCODINGS_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -40,5 +41,8 @@ uint8_t *krc_pq_indexes(uint8_t *out, const uint32_t *indexes, size_t count, uin
 
 /* DELTA_BINARY_PACKED, for numbers of 4 or 8 bytes; there is at least one. */
 uint8_t *krc_pq_deltas(uint8_t *out, const int64_t *numbers, size_t count, size_t size);
+
+/* Whether there are items, and all are equal.  Many columns are like that, and this is fast. */
+bool krc_pq_are_same(const void *items, size_t count, size_t size);
 
 #endif

@@ -9,17 +9,17 @@
 
 enum page_type { DATA_PAGE = 0, DICTIONARY_PAGE = 2 };
 
+/* Compresses the body, and gives it a header. */
 static int finish_page(struct krc_pq_pager *p, struct krc_pq_column *c, enum page_type type,
                        struct krc_pq_page *page, krc_error *error)
 {
     struct krc_thrift *t = &p->header;
-    const struct krc_buffer *plain = type == DATA_PAGE ? &p->plain : &c->dictionary.page;
-    p->body = (struct krc_bytes){plain->data, plain->len};
+    size_t plain_len = p->body.len;
     KRC_TRY(krc_pq_compress(&p->compressor, &c->table, &p->body, error));
     t->bytes.len = 0;
     krc_thrift_begin(t, KRC_THRIFT_ITEM);
     krc_thrift_i32(t, 1, type);
-    krc_thrift_i32(t, 2, (int64_t)plain->len);
+    krc_thrift_i32(t, 2, (int64_t)plain_len);
     krc_thrift_i32(t, 3, (int64_t)p->body.len);
     krc_thrift_i32(t, 4, krc_crc32(0, p->body.data, p->body.len));
     krc_thrift_begin(t, type == DATA_PAGE ? 5 : 7);
@@ -31,7 +31,7 @@ static int finish_page(struct krc_pq_pager *p, struct krc_pq_column *c, enum pag
     }
     krc_thrift_end(t);
     krc_thrift_end(t);
-    page->plain_bytes = (int64_t)(t->bytes.len + plain->len);
+    page->plain_bytes = (int64_t)(t->bytes.len + plain_len);
     page->stored_bytes = (int64_t)(t->bytes.len + p->body.len);
     return krc_thrift_check(t, error);
 }
@@ -52,24 +52,21 @@ static int choose_encoding(struct krc_pq_pager *p, const struct krc_column *leaf
     return rc > 0 ? KRC_PQ_RLE_DICTIONARY : KRC_PQ_DELTA_LENGTH_BYTE_ARRAY;
 }
 
-static uint8_t *put_values(uint8_t *out, const struct krc_column *leaf, int encoding)
+static uint8_t *put_numbers(uint8_t *out, const struct krc_column *leaf, int encoding)
 {
     static const int plain_widths[KRC_PQ_FIXED_LEN_BYTE_ARRAY + 1] = {
         [KRC_PQ_BOOLEAN] = 1, [KRC_PQ_FLOAT] = 32, [KRC_PQ_DOUBLE] = 64};
     enum krc_pq_type type = krc_pq_type_of(leaf);
     if (encoding == KRC_PQ_PLAIN)
-        out = krc_pq_pack(out, leaf->numbers, leaf->values, plain_widths[type]);
-    else
-        out = krc_pq_deltas(out, leaf->numbers, leaf->values, type == KRC_PQ_INT64 ? 8 : 4);
-    if (leaf->bytes.len > 0)
-        memcpy(out, leaf->bytes.data, leaf->bytes.len);
-    return out + leaf->bytes.len;
+        return krc_pq_pack(out, leaf->numbers, leaf->values, plain_widths[type]);
+    return krc_pq_deltas(out, leaf->numbers, leaf->values, type == KRC_PQ_INT64 ? 8 : 4);
 }
 
 static void find_bounds(const struct krc_column *leaf, struct krc_pq_page *page)
 {
     int64_t min = INT64_MAX, max = INT64_MIN;
-    for (size_t i = 0; i < leaf->values; i++) {
+    size_t count = krc_pq_are_same(leaf->numbers, leaf->values, sizeof min) ? 1 : leaf->values;
+    for (size_t i = 0; i < count; i++) {
         min = leaf->numbers[i] < min ? leaf->numbers[i] : min;
         max = leaf->numbers[i] > max ? leaf->numbers[i] : max;
     }
@@ -84,15 +81,17 @@ int krc_pq_data_page(struct krc_pq_pager *p, struct krc_pq_column *c, bool is_la
     size_t room = 2 * krc_pq_room(leaf->entries, 1) + krc_pq_room(leaf->values, sizeof(int64_t));
     int encoding = choose_encoding(p, leaf, &c->dictionary, is_last, error);
     KRC_TRY(encoding);
-    KRC_TRY(krc_buffer_reserve(&p->plain, room + leaf->bytes.len, error));
+    KRC_TRY(krc_buffer_reserve(&p->plain, room, error));
     uint8_t *out = krc_pq_levels(p->plain.data, leaf->repetitions, leaf->entries, leaf->repeated);
     out = krc_pq_levels(out, leaf->definitions, leaf->entries, leaf->defined);
     if (encoding == KRC_PQ_RLE_DICTIONARY)
         out =
             krc_pq_indexes(out, (uint32_t *)p->indexes.data, leaf->values, c->dictionary.count - 1);
     else
-        out = put_values(out, leaf, encoding);
-    p->plain.len = (size_t)(out - p->plain.data);
+        out = put_numbers(out, leaf, encoding);
+    p->body = (struct krc_bytes){p->plain.data, (size_t)(out - p->plain.data)};
+    if (encoding != KRC_PQ_RLE_DICTIONARY)
+        KRC_TRY(krc_column_prepend(c->leaf, &p->body, error));
     *page = (struct krc_pq_page){(enum krc_pq_encoding)encoding, .entries = (int64_t)leaf->entries,
                                  .values = (int64_t)leaf->values};
     if (krc_pq_bound_size(leaf) > 0)
@@ -104,6 +103,7 @@ int krc_pq_dictionary_page(struct krc_pq_pager *p, struct krc_pq_column *c,
                            struct krc_pq_page *page, krc_error *error)
 {
     *page = (struct krc_pq_page){KRC_PQ_PLAIN, .entries = c->dictionary.count};
+    p->body = (struct krc_bytes){c->dictionary.page.data, c->dictionary.page.len};
     return finish_page(p, c, DICTIONARY_PAGE, page, error);
 }
 

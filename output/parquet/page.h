@@ -25,7 +25,8 @@ struct krc_pq_column {
     enum krc_pq_table table;
 };
 
-/* Begins all zero, but for compressor.how.  The last page is `header.bytes` and then `body`. */
+/* Begins all zero, but for compressor.how.  The last page is `header.bytes` and then `body`, which may
+ * lie in its leaf. */
 struct krc_pq_pager {
     struct krc_pq_compressor compressor;
     struct krc_thrift header;

@@ -82,9 +82,9 @@ static int end_page(struct krc_pq_writer *w, struct open_chunk *c, bool is_last,
     KRC_TRY(krc_pq_data_page(p, &c->column, is_last, page, error));
     page->first_row = c->chunk.rows;
     c->chunk.rows = w->rows;
-    krc_column_clear(c->column.leaf, KEPT_BYTES / 2);
     KRC_TRY(krc_spool_append(&c->spool, p->header.bytes.data, p->header.bytes.len, error));
     KRC_TRY(krc_spool_append(&c->spool, p->body.data, p->body.len, error));
+    krc_column_clear(c->column.leaf, KEPT_BYTES / 2);
     krc_pq_pager_trim(p, KEPT_BYTES);
     return KRC_OK;
 }
@@ -127,7 +127,7 @@ static int end_full_pages(struct krc_pq_writer *w, krc_error *error)
         total += krc_column_size(c->column.leaf);
     for (c = w->chunks; c < end; c++)
         if (total >= ALL_PAGES_BYTES || w->rows - c->chunk.rows >= PAGE_ROWS ||
-            c->column.leaf->bytes.len >= PAGE_BYTES)
+            krc_column_bytes(c->column.leaf) >= PAGE_BYTES)
             KRC_TRY(end_page(w, c, false, error));
     return KRC_OK;
 }

@@ -118,6 +118,28 @@ def test_row_groups(tmp_path):
     assert [row["value"] for row in by_java(parquet_files(tmp_path), 980)] == values[980:]
 
 
+def test_pages_do_not_depend_on_batches(tmp_path):
+    """Values get shorter, so each page has more lengths before its bytes than the last."""
+    rng = random.Random(SEED)
+    records = [Record(rng.randbytes(rng.randint(8, size)), b"%d" % rng.randrange(9000))
+               for size in (20000, 2000, 500) for _ in range(2_000_000 // size)]
+    for n in 7, 1000:
+        logs = write_log(tmp_path / "logs", records, per_batch=n)
+        krc("replay", "-d", logs, "--to", tmp_path / str(n), *PARQUET)
+    assert contents(tmp_path / "7") == contents(tmp_path / "1000")
+    file = pyarrow.parquet.ParquetFile(*parquet_files(tmp_path / "7"))
+    assert file.read()["value"].to_pylist() == [record.value for record in records]
+
+
+@pytest.mark.parametrize("size", [3, 7, 12, 40])
+def test_only_repeats_get_a_dictionary(tmp_path, size):
+    records = [Record(b"%0*d" % (size, i % 500), b"%0*d" % (size, i % 499)) for i in range(1000)]
+    krc("replay", "-d", write_log(tmp_path / "logs", records), "--to", tmp_path / "out", *PARQUET)
+    group = pyarrow.parquet.read_metadata(*parquet_files(tmp_path)).row_group(0)
+    key, value = group.column(6), group.column(7)
+    assert key.has_dictionary_page and not value.has_dictionary_page
+
+
 def test_a_damaged_page_is_noticed(tmp_path):
     logs = write_log(tmp_path / "logs", [Record(b"original")])
     krc("replay", "-d", logs, "--to", tmp_path / "out", *PARQUET, "--compress", "none")
