@@ -152,7 +152,7 @@ int krc_arrow_add(krc_arrow *a, const struct krc_batch_info *info, const uint8_t
 {
     KRC_TRY(fix_columns(a, error));
     KRC_TRY(take_spans(a, info, data, spans, error));
-    krc_rows_flush(&a->rows);
+    krc_column_expand(a->rows.columns);
     return KRC_OK;
 }
 
@@ -168,7 +168,8 @@ static int take_batch(krc_arrow *a, krc_batch *batch, krc_error *error)
             n += is_wanted(a, &records[n]);
         rc = take_slice(a, &info, records, n, &why);
     }
-    krc_rows_flush(&a->rows);
+    if (a->rows.columns != NULL)
+        krc_column_expand(a->rows.columns);
     krc_release(batch);
     return keep_failure(a, rc, &why, error);
 }

@@ -72,7 +72,7 @@ void krc_column_clear(struct krc_column *leaf, size_t kept_bytes)
     if (leaf->bytes.data == NULL)
         leaf->headroom = 0;
     leaf->bytes.len = leaf->headroom;
-    leaf->entries = leaf->values = 0;
+    leaf->entries = leaf->values = leaf->copies = 0;
 }
 
 int krc_column_prepend(struct krc_column *leaf, struct krc_bytes *head, krc_error *error)
@@ -157,9 +157,58 @@ static bool repeat_entry(struct krc_column *leaf, size_t count)
     return true;
 }
 
-void krc_column_repeat(struct krc_column *column, size_t count)
+void krc_column_expand(struct krc_column *column)
 {
-    for (struct krc_column *end = column + column->span; count > 0 && column < end; column++)
-        if (column->span == 1 && !column->has_failed)
-            column->has_failed = !repeat_entry(column, count);
+    for (struct krc_column *end = column + column->span; column < end; column++) {
+        if (column->copies > 0 && !column->has_failed)
+            column->has_failed = !repeat_entry(column, column->copies);
+        column->copies = 0;
+    }
+}
+
+static bool ends_with_level(const struct krc_column *leaf, int definition)
+{
+    return leaf->entries > 0 && !leaf->has_failed &&
+           leaf->definitions[leaf->entries - 1] == definition;
+}
+
+static bool ends_with_number(const struct krc_column *leaf, int64_t number)
+{
+    return ends_with_level(leaf, leaf->defined) && leaf->numbers[leaf->values - 1] == number;
+}
+
+void krc_put_same_number(struct krc_column *leaf, int64_t number, size_t rows)
+{
+    if (!ends_with_number(leaf, number)) {
+        krc_column_expand(leaf);
+        krc_put_number(leaf, 0, number);
+        rows--;
+    }
+    leaf->copies += rows;
+}
+
+void krc_put_same_bytes(struct krc_column *leaf, struct krc_bytes bytes, size_t rows)
+{
+    const struct krc_buffer *all = &leaf->bytes;
+    if (!ends_with_number(leaf, (int64_t)bytes.len) ||
+        (bytes.len > 0 && memcmp(all->data + all->len - bytes.len, bytes.data, bytes.len) != 0)) {
+        krc_column_expand(leaf);
+        krc_put_bytes(leaf, 0, bytes);
+        rows--;
+    }
+    leaf->copies += rows;
+}
+
+void krc_put_same_nothing(struct krc_column *column, int definition, size_t rows)
+{
+    for (struct krc_column *leaf = column; leaf < column + column->span; leaf++) {
+        if (leaf->span > 1)
+            continue;
+        bool is_new = !ends_with_level(leaf, definition);
+        if (is_new) {
+            krc_column_expand(leaf);
+            krc_put_nothing(leaf, 0, definition);
+        }
+        leaf->copies += rows - is_new;
+    }
 }

@@ -20,6 +20,7 @@ struct krc_column {
     /* A leaf.  A value is a number up to KRC_TYPE_DOUBLE, a real one as its bits.  Of the other kinds,
      * the number is the length in `bytes`; a decimal has 16, and is big-endian. */
     size_t entries, values, capacity;
+    size_t copies; /* of the last entry, which follow it but are neither stored nor counted yet */
     uint8_t *repetitions, *definitions;
     int64_t *numbers;
     struct krc_buffer bytes;
@@ -55,8 +56,12 @@ uint8_t *krc_column_add_rows(struct krc_column *leaf, size_t count, size_t bytes
 int krc_column_prepend(struct krc_column *leaf, struct krc_bytes *head,
                        krc_error *error) KRC_MUST_USE;
 
-/* Repeats the last entry of each leaf, which is a whole row. */
-void krc_column_repeat(struct krc_column *column, size_t count);
+/* These add equal rows, at least one.  All but the first of a run are only `copies`, so expand the
+ * column before anything else is added, and before it is read. */
+void krc_put_same_number(struct krc_column *leaf, int64_t number, size_t rows);
+void krc_put_same_bytes(struct krc_column *leaf, struct krc_bytes bytes, size_t rows);
+void krc_put_same_nothing(struct krc_column *column, int definition, size_t rows);
+void krc_column_expand(struct krc_column *column);
 
 static inline size_t krc_column_bytes(const struct krc_column *leaf)
 {

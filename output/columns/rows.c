@@ -206,8 +206,6 @@ static void put_headers(struct krc_column *list, struct krc_bytes rest)
         put_nullable(values, repetition, header.value);
         put_nullable(key_bytes, repetition, is_text ? (struct krc_bytes){0} : header.key);
     }
-    if (repetition == 0)
-        krc_put_nothing(list, 0, list->defined);
 }
 
 static int put_decoded(struct krc_rows *r, enum krc_record_field which,
@@ -234,47 +232,29 @@ static int put_decoded(struct krc_rows *r, enum krc_record_field which,
     return KRC_OK;
 }
 
-void krc_rows_flush(struct krc_rows *r)
+static void put_epochs(struct krc_column *leaf, struct krc_slice slice)
 {
-    size_t more = r->run.rows > 0 ? r->run.rows - 1 : 0;
-    krc_column_repeat(r->at[AT_TOPIC], more);
-    krc_column_repeat(r->at[AT_PARTITION], more);
-    krc_column_repeat(r->at[AT_TIMESTAMP_TYPE], more);
-    krc_column_repeat(r->at[AT_LEADER_EPOCH], more);
-    krc_column_repeat(r->at[AT_HEADERS], r->run.has_headers ? 0 : more);
-    r->run = (struct krc_row_run){0};
+    for (const struct krc_record *first = slice.begin, *r = first; r < slice.end; first = r) {
+        while (r < slice.end && r->leader_epoch == first->leader_epoch)
+            r++;
+        if (first->leader_epoch != -1)
+            krc_put_same_number(leaf, first->leader_epoch, (size_t)(r - first));
+        else
+            krc_put_same_nothing(leaf, leaf->defined - 1, (size_t)(r - first));
+    }
 }
 
-static void begin_run(struct krc_rows *r, struct krc_row_run run)
+static void put_all_headers(struct krc_column *list, struct krc_slice slice)
 {
-    krc_rows_flush(r);
-    r->run = run;
-    krc_put_bytes(r->at[AT_TOPIC], 0, krc_bytes_of(run.topic));
-    krc_put_number(r->at[AT_PARTITION], 0, run.partition);
-    krc_put_bytes(r->at[AT_TIMESTAMP_TYPE], 0, krc_bytes_of(krc_timestamp_type_name(run.type)));
-    put_known(r->at[AT_LEADER_EPOCH], run.leader_epoch);
-}
-
-static bool continues(const struct krc_row_run *run, const struct krc_record *record)
-{
-    return run->leader_epoch == record->leader_epoch &&
-           run->has_headers == (record->headers.len > 0);
-}
-
-static void put_runs(struct krc_rows *r, const struct krc_topic_partition *place,
-                     const struct krc_slice *slice)
-{
-    struct krc_row_run *run = &r->run;
-    for (const struct krc_record *first = slice->begin, *next; first < slice->end; first = next) {
-        if (run->topic != place->topic || run->partition != place->partition ||
-            run->type != slice->timestamp_type || !continues(run, first))
-            begin_run(r, (struct krc_row_run){place->topic, place->partition, first->leader_epoch,
-                                              slice->timestamp_type, first->headers.len > 0, 0});
-        if (run->rows == 0 || run->has_headers)
-            put_headers(r->at[AT_HEADERS], first->headers);
-        for (next = first + 1; !run->has_headers && next < slice->end && continues(run, next);)
-            next++;
-        run->rows += (size_t)(next - first);
+    for (const struct krc_record *first = slice.begin, *r = first; r < slice.end; first = r) {
+        while (r < slice.end && r->headers.len == 0)
+            r++;
+        if (r > first)
+            krc_put_same_nothing(list, list->defined, (size_t)(r - first));
+        if (r < slice.end)
+            krc_column_expand(list);
+        for (; r < slice.end && r->headers.len > 0; r++)
+            put_headers(list, r->headers);
     }
 }
 
@@ -328,7 +308,13 @@ static void put_all_bytes(struct krc_column *leaf, struct krc_slice slice, size_
 int krc_rows_add(struct krc_rows *r, const struct krc_topic_partition *place,
                  const struct krc_slice *slice, krc_error *error)
 {
-    put_runs(r, place, slice);
+    size_t count = krc_slice_count(slice);
+    const char *type = krc_timestamp_type_name(slice->timestamp_type);
+    krc_put_same_bytes(r->at[AT_TOPIC], krc_bytes_of(place->topic), count);
+    krc_put_same_number(r->at[AT_PARTITION], place->partition, count);
+    krc_put_same_bytes(r->at[AT_TIMESTAMP_TYPE], krc_bytes_of(type), count);
+    put_epochs(r->at[AT_LEADER_EPOCH], *slice);
+    put_all_headers(r->at[AT_HEADERS], *slice);
     put_all_numbers(r->at[AT_OFFSET], *slice, offsetof(struct krc_record, offset));
     put_all_numbers(r->at[AT_TIMESTAMP], *slice, offsetof(struct krc_record, timestamp_ms));
     if (r->decoder == NULL) {

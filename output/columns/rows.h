@@ -24,16 +24,10 @@ void krc_census_clear(struct krc_census *census);
 enum { KRC_ROW_COLUMNS = 15 };
 
 struct krc_rows {
-    struct krc_column *columns; /* of the whole row; the owner reads and clears the leaves */
+    struct krc_column
+        *columns; /* of the whole row; the owner expands, reads and clears the leaves */
     /* private */
     struct krc_column *at[KRC_ROW_COLUMNS];
-    struct krc_row_run { /* rows that agree in these; the columns have only the first so far */
-        const char *topic;
-        int32_t partition, leader_epoch;
-        enum krc_timestamp_type type;
-        bool has_headers;
-        size_t rows;
-    } run;
     struct krc_decoder *decoder;
     struct krc_types types;
     struct krc_shredder shredder;
@@ -52,8 +46,5 @@ void krc_rows_close(struct krc_rows *rows);
 /* The slice is not empty.  After an error, the columns must not be used.  `error` is not NULL. */
 int krc_rows_add(struct krc_rows *rows, const struct krc_topic_partition *place,
                  const struct krc_slice *slice, krc_error *error) KRC_MUST_USE;
-
-/* Completes the columns; call it before they are read. */
-void krc_rows_flush(struct krc_rows *rows);
 
 #endif

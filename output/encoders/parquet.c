@@ -42,7 +42,6 @@ static int begin_file(struct krc_encoder *e, int64_t offset, krc_error *error)
 
 static int pass_rows(struct parquet *p, krc_error *error)
 {
-    krc_rows_flush(p->rows);
     KRC_TRY(krc_pq_add_rows(p->writer, p->new_rows, p->new_bytes, error));
     p->new_rows = p->new_bytes = 0;
     return KRC_OK;

@@ -141,9 +141,10 @@ int krc_pq_look_up(struct krc_pq_dictionary *d, const struct krc_column *leaf, b
 {
     uint32_t count = d->count;
     size_t len = d->page.len;
-    bool tries = !d->is_closed && (count > 0 || may_pay(leaf, is_last, indexes));
+    bool is_proven = count > 0 || leaf->copies > 0;
+    bool tries = !d->is_closed && (is_proven || may_pay(leaf, is_last, indexes));
     int rc = tries ? index_all(d, leaf, indexes, error) : 0;
-    if (rc < 0 || (rc > 0 && (count > 0 || pays(leaf->values, leaf->values - d->count, is_last))))
+    if (rc < 0 || (rc > 0 && (is_proven || pays(leaf->values, leaf->values - d->count, is_last))))
         return rc;
     free(d->slots);
     d->page.len = len;

@@ -87,6 +87,12 @@ static uint8_t *put_groups(uint8_t *out, struct small_numbers n, size_t from, si
     return out;
 }
 
+static uint8_t *put_run(uint8_t *out, uint32_t number, size_t count, int width)
+{
+    return krc_pq_little_endian(krc_pq_varint(out, (uint64_t)count << 1), number,
+                                (size_t)(width + 7) / 8);
+}
+
 /* A run interrupts the groups only if that saves bytes. */
 static uint8_t *put_hybrid(uint8_t *out, struct small_numbers n)
 {
@@ -97,8 +103,7 @@ static uint8_t *put_hybrid(uint8_t *out, struct small_numbers n)
             at += GROUP;
             continue;
         }
-        out = krc_pq_varint(put_groups(out, n, done, at), (uint64_t)run << 1);
-        out = krc_pq_little_endian(out, number_at(n, at), (size_t)(n.width + 7) / 8);
+        out = put_run(put_groups(out, n, done, at), number_at(n, at), run, n.width);
         done = at += run;
     }
     return put_groups(out, n, done, at);
@@ -120,6 +125,21 @@ uint8_t *krc_pq_indexes(uint8_t *out, const uint32_t *indexes, size_t count, uin
     return put_hybrid(out + 1, (struct small_numbers){indexes, 4, count, *out});
 }
 
+uint8_t *krc_pq_same_levels(uint8_t *out, uint8_t level, size_t count, int largest)
+{
+    if (largest == 0)
+        return out;
+    uint8_t *end = put_run(out + 4, level, count, krc_pq_width((uint64_t)largest));
+    krc_pq_little_endian(out, (uint64_t)(end - out - 4), 4);
+    return end;
+}
+
+uint8_t *krc_pq_same_indexes(uint8_t *out, uint32_t index, size_t count, uint32_t largest)
+{
+    *out = (uint8_t)krc_pq_width(largest | 1);
+    return put_run(out + 1, index, count, *out);
+}
+
 /* ---- Deltas ---------------------------------------------------------------------------------- */
 
 enum { BLOCK = 128, MINIBLOCK = 32 };
@@ -135,6 +155,12 @@ static bool is_linear(const int64_t *numbers)
     return others == 0;
 }
 
+/* All its widths are 0. */
+static uint8_t *put_linear_block(uint8_t *out, int64_t difference)
+{
+    return krc_pq_little_endian(krc_pq_zigzag(out, difference), 0, BLOCK / MINIBLOCK);
+}
+
 static int64_t difference_at(const int64_t *numbers, size_t size)
 {
     uint64_t delta = (uint64_t)numbers[1] - (uint64_t)numbers[0];
@@ -145,9 +171,8 @@ static int64_t difference_at(const int64_t *numbers, size_t size)
 static uint8_t *put_block(uint8_t *out, const int64_t *numbers, size_t count, size_t size)
 {
     int64_t deltas[BLOCK], least = INT64_MAX;
-    if (count == BLOCK && is_linear(numbers)) /* all widths are 0 */
-        return krc_pq_little_endian(krc_pq_zigzag(out, difference_at(numbers, size)), 0,
-                                    BLOCK / MINIBLOCK);
+    if (count == BLOCK && is_linear(numbers))
+        return put_linear_block(out, difference_at(numbers, size));
     for (size_t i = 0; i < count; i++) {
         deltas[i] = difference_at(numbers + i, size);
         least = deltas[i] < least ? deltas[i] : least;
@@ -168,10 +193,23 @@ static uint8_t *put_block(uint8_t *out, const int64_t *numbers, size_t count, si
     return out;
 }
 
-uint8_t *krc_pq_deltas(uint8_t *out, const int64_t *numbers, size_t count, size_t size)
+static uint8_t *begin_deltas(uint8_t *out, int64_t first, size_t count)
 {
     out = krc_pq_varint(krc_pq_varint(out, BLOCK), BLOCK / MINIBLOCK);
-    out = krc_pq_zigzag(krc_pq_varint(out, count), numbers[0]);
+    return krc_pq_zigzag(krc_pq_varint(out, count), first);
+}
+
+uint8_t *krc_pq_same_deltas(uint8_t *out, int64_t number, size_t count)
+{
+    out = begin_deltas(out, number, count);
+    for (size_t at = 1; at < count; at += BLOCK)
+        out = put_linear_block(out, 0);
+    return out;
+}
+
+uint8_t *krc_pq_deltas(uint8_t *out, const int64_t *numbers, size_t count, size_t size)
+{
+    out = begin_deltas(out, numbers[0], count);
     for (size_t at = 1; at < count; at += BLOCK)
         out = put_block(out, numbers + at - 1, count - at < BLOCK ? count - at : BLOCK, size);
     return out;

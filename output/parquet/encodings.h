@@ -42,6 +42,11 @@ uint8_t *krc_pq_indexes(uint8_t *out, const uint32_t *indexes, size_t count, uin
 /* DELTA_BINARY_PACKED, for numbers of 4 or 8 bytes; there is at least one. */
 uint8_t *krc_pq_deltas(uint8_t *out, const int64_t *numbers, size_t count, size_t size);
 
+/* The same encodings of one number, `count` times. */
+uint8_t *krc_pq_same_levels(uint8_t *out, uint8_t level, size_t count, int largest);
+uint8_t *krc_pq_same_indexes(uint8_t *out, uint32_t index, size_t count, uint32_t largest);
+uint8_t *krc_pq_same_deltas(uint8_t *out, int64_t number, size_t count);
+
 /* Whether there are items, and all are equal.  Many columns are like that, and this is fast. */
 bool krc_pq_are_same(const void *items, size_t count, size_t size);
 

@@ -65,8 +65,7 @@ static uint8_t *put_numbers(uint8_t *out, const struct krc_column *leaf, int enc
 static void find_bounds(const struct krc_column *leaf, struct krc_pq_page *page)
 {
     int64_t min = INT64_MAX, max = INT64_MIN;
-    size_t count = krc_pq_are_same(leaf->numbers, leaf->values, sizeof min) ? 1 : leaf->values;
-    for (size_t i = 0; i < count; i++) {
+    for (size_t i = 0; i < leaf->values; i++) {
         min = leaf->numbers[i] < min ? leaf->numbers[i] : min;
         max = leaf->numbers[i] > max ? leaf->numbers[i] : max;
     }
@@ -74,26 +73,62 @@ static void find_bounds(const struct krc_column *leaf, struct krc_pq_page *page)
     page->max = max;
 }
 
+static uint8_t *put_entries(struct krc_pq_pager *p, const struct krc_pq_column *c, int encoding)
+{
+    const struct krc_column *leaf = c->leaf;
+    uint8_t *out = krc_pq_levels(p->plain.data, leaf->repetitions, leaf->entries, leaf->repeated);
+    out = krc_pq_levels(out, leaf->definitions, leaf->entries, leaf->defined);
+    if (encoding == KRC_PQ_RLE_DICTIONARY)
+        return krc_pq_indexes(out, (uint32_t *)p->indexes.data, leaf->values,
+                              c->dictionary.count - 1);
+    return put_numbers(out, leaf, encoding);
+}
+
+static uint8_t *put_copies(struct krc_pq_pager *p, const struct krc_pq_column *c, int encoding)
+{
+    const struct krc_column *leaf = c->leaf;
+    size_t count = 1 + leaf->copies;
+    uint8_t *out = krc_pq_same_levels(p->plain.data, 0, count, leaf->repeated);
+    out = krc_pq_same_levels(out, leaf->definitions[0], count, leaf->defined);
+    if (encoding == KRC_PQ_RLE_DICTIONARY)
+        return krc_pq_same_indexes(out, *(uint32_t *)p->indexes.data, count,
+                                   c->dictionary.count - 1);
+    return leaf->values > 0 ? krc_pq_same_deltas(out, leaf->numbers[0], count) : out;
+}
+
+/* Returns the encoding.  Afterwards, a leaf has copies only if put_copies can write it. */
+static int prepare_leaf(struct krc_pq_pager *p, struct krc_pq_column *c, bool is_last,
+                        krc_error *error)
+{
+    enum { COPIES_MIN = 32 }; /* a dictionary for fewer may not pay */
+    struct krc_column *leaf = c->leaf;
+    if (leaf->entries > 1 || leaf->copies < COPIES_MIN)
+        krc_column_expand(leaf);
+    KRC_TRY(krc_columns_check(leaf, error));
+    int encoding = choose_encoding(p, leaf, &c->dictionary, is_last, error);
+    KRC_TRY(encoding);
+    if (leaf->values > 0 && encoding != KRC_PQ_RLE_DICTIONARY &&
+        encoding != KRC_PQ_DELTA_BINARY_PACKED)
+        krc_column_expand(leaf);
+    KRC_TRY(krc_columns_check(leaf, error));
+    return encoding;
+}
+
 int krc_pq_data_page(struct krc_pq_pager *p, struct krc_pq_column *c, bool is_last,
                      struct krc_pq_page *page, krc_error *error)
 {
     const struct krc_column *leaf = c->leaf;
-    size_t room = 2 * krc_pq_room(leaf->entries, 1) + krc_pq_room(leaf->values, sizeof(int64_t));
-    int encoding = choose_encoding(p, leaf, &c->dictionary, is_last, error);
+    int encoding = prepare_leaf(p, c, is_last, error);
     KRC_TRY(encoding);
+    size_t entries = leaf->entries + leaf->copies, values = leaf->values * (1 + leaf->copies);
+    size_t room = 2 * krc_pq_room(entries, 1) + krc_pq_room(values, sizeof(int64_t));
     KRC_TRY(krc_buffer_reserve(&p->plain, room, error));
-    uint8_t *out = krc_pq_levels(p->plain.data, leaf->repetitions, leaf->entries, leaf->repeated);
-    out = krc_pq_levels(out, leaf->definitions, leaf->entries, leaf->defined);
-    if (encoding == KRC_PQ_RLE_DICTIONARY)
-        out =
-            krc_pq_indexes(out, (uint32_t *)p->indexes.data, leaf->values, c->dictionary.count - 1);
-    else
-        out = put_numbers(out, leaf, encoding);
-    p->body = (struct krc_bytes){p->plain.data, (size_t)(out - p->plain.data)};
+    uint8_t *end = leaf->copies > 0 ? put_copies(p, c, encoding) : put_entries(p, c, encoding);
+    p->body = (struct krc_bytes){p->plain.data, (size_t)(end - p->plain.data)};
     if (encoding != KRC_PQ_RLE_DICTIONARY)
         KRC_TRY(krc_column_prepend(c->leaf, &p->body, error));
-    *page = (struct krc_pq_page){(enum krc_pq_encoding)encoding, .entries = (int64_t)leaf->entries,
-                                 .values = (int64_t)leaf->values};
+    *page = (struct krc_pq_page){(enum krc_pq_encoding)encoding, .entries = (int64_t)entries,
+                                 .values = (int64_t)values};
     if (krc_pq_bound_size(leaf) > 0)
         find_bounds(leaf, page);
     return finish_page(p, c, DATA_PAGE, page, error);
