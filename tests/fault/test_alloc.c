@@ -4,6 +4,7 @@
  * (tests.mk), in the library and here.
  */
 #include <check.h>
+#include <sqlite3.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -43,6 +44,32 @@ WRAP(void *, calloc, (size_t count, size_t size), (count, size))
 WRAP(void *, realloc, (void *data, size_t size), (data, size))
 WRAP(char *, strdup, (const char *text), (text))
 WRAP(char *, strndup, (const char *text, size_t len), (text, len))
+
+/* A static SQLite would be wrapped, too, and multiply the runs.  faults.py fails its allocations. */
+static sqlite3_mem_methods sqlite_memory;
+
+static void *sqlite_realloc(void *data, int size)
+{
+    long kept = allocations_left;
+    allocations_left = -1;
+    data = data == NULL ? sqlite_memory.xMalloc(size) : sqlite_memory.xRealloc(data, size);
+    allocations_left = kept;
+    return data;
+}
+
+static void *sqlite_malloc(int size)
+{
+    return sqlite_realloc(NULL, size);
+}
+
+static void spare_sqlite(void)
+{
+    sqlite3_config(SQLITE_CONFIG_GETMALLOC, &sqlite_memory);
+    sqlite3_mem_methods spared = sqlite_memory;
+    spared.xMalloc = sqlite_malloc;
+    spared.xRealloc = sqlite_realloc;
+    sqlite3_config(SQLITE_CONFIG_MALLOC, &spared);
+}
 
 /* What to read, and the expected result. */
 struct job {
@@ -545,5 +572,6 @@ int main(void)
                                   admin_of_a_cluster};
     /* A static libuv would be wrapped, too, and it aborts without memory. */
     uv_replace_allocator(__real_malloc, __real_realloc, __real_calloc, free);
+    spare_sqlite();
     return run_tests("fault/alloc", tests, sizeof tests / sizeof *tests, nothing, nothing);
 }
