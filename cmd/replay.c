@@ -361,9 +361,9 @@ static const struct cmd_flag flags[] = {
      "its own (--to). The group's committed offset decides, so that each record is in exactly one "
      "output, whichever member crashes; a partition has a new file each time it is assigned. After "
      "a crash, start it again with the same --to: it takes the place of its former member at once. "
-     "If the output is lost, too, the group waits for session.timeout.ms, unless -X "
-     "group.instance.id=NAME gives each member a name of its own. In a bucket, all members have "
-     "the same --to",
+     "In a bucket, all members have the same --to. There, or if the output is lost, the group "
+     "waits for session.timeout.ms, unless -X group.instance.id=NAME gives each member a name of "
+     "its own",
      .set = cmd_set_true, AT(options.join)},
     {0, "recover", NULL,
      "only cut off what the last run wrote and the group did not commit (--join)",

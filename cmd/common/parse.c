@@ -125,6 +125,14 @@ static bool is_flag(const struct parser *parser, const char *value)
     return false;
 }
 
+/* Whether a word is a long flag with one dash, which getopt reads as letters. */
+static bool lacks_dash(const struct parser *parser, const char *word)
+{
+    char doubled[40];
+    snprintf(doubled, sizeof doubled, "-%s", word);
+    return word[0] == '-' && is_flag(parser, doubled);
+}
+
 /* The flag that sets the same property as NAME=VALUE; -1: none. */
 static int flag_of_property(const struct parser *parser, const char *setting)
 {
@@ -193,6 +201,9 @@ int cmd_parse(const struct cmd_command *self, void *arguments, int argc, char **
     cmd_set_json_log(wants_json_log(argc, argv));
     while (status == CMD_DONE &&
            (option = getopt_long(argc, argv, parser.letters, parser.options, NULL)) != -1) {
+        if (option == '?' && optind < argc && lacks_dash(&parser, argv[optind]))
+            return cmd_usage("%s: unknown flag %s; did you mean -%s?", self->name, argv[optind],
+                             argv[optind]);
         if (option == '?' || option == ':')
             return refuse(&parser, self, option, argv[optind - 1]);
         if (option == 'h')

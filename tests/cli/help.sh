@@ -74,6 +74,7 @@ read --tail 1 -o 5|--tail and -o exclude each other
 read -X statistics.interval.ms=1|unknown property "statistics.interval.ms"
 read --include x|read: unknown flag --include: use -t ^REGEX
 read --consumer.config x|read: unknown flag --consumer.config: use -F FILE
+replay -follow|replay: unknown flag -follow; did you mean --follow?
 read --compress zstd|read: does not use --compress, which is a flag of krc replay
 verify --deep-iteration|verify: unknown flag --deep-iteration: use krc verify --records
 offsets at -d x now|offsets at "now": use earliest, latest, max-timestamp, earliest-local, latest-tiered, @MS, @YYYY-MM-DD[Thh:mm:ss], @now or @-10m
