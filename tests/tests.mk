@@ -317,9 +317,10 @@ check-minimal: ## the unit tests of a build without ISA-L, libcurl and Kerberos,
 	+@$(MAKE) --no-print-directory unit WITHOUT_ISAL=1 WITHOUT_CURL=1 WITHOUT_KERBEROS=1 LINK_OPENSSL=1 BUILD=build/plain
 
 .PHONY: check-sanitized
-check-sanitized: ## unit and command tests, the simulation and real brokers, with ASan and UBSan
+check-sanitized: ## unit, command and format tests, the simulation and real brokers, with ASan and UBSan
 	+@scripts/tally check-sanitized \
-	    $(patsubst %,"$(MAKE) --no-print-directory VARIANT=asan %",unit command) \
+	    $(patsubst %,"$(MAKE) --no-print-directory VARIANT=asan %",all unit command) \
+	    "$(MAKE) --no-print-directory check-formats WRITER=build/asan/krc" \
 	    "$(MAKE) --no-print-directory VARIANT=asan simulate SEEDS=200 FIRST_SEED=1001" \
 	    "$(MAKE) --no-print-directory VARIANT=asan check-brokers SCENARIOS='online secure offsets'"
 
