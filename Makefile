@@ -49,7 +49,7 @@ ifeq ($(CFLAGS_$(VARIANT)),)
 $(error VARIANT is one of release, asan, ubsan, tsan, cov: not "$(VARIANT)")
 endif
 ALL_CFLAGS  := -std=c11 -D_GNU_SOURCE -Iinclude -I. -fPIC -fvisibility=hidden -pthread -MMD -MP \
-               $(WARN) $(CFLAGS_$(VARIANT)) $(CHECKED) $(DEPS_CFLAGS) $(CFLAGS)
+               -pipe $(WARN) $(CFLAGS_$(VARIANT)) $(CHECKED) $(DEPS_CFLAGS) $(CFLAGS)
 # The same bytes in whatever folder krc is built.
 ANY_FOLDER  := -fdebug-prefix-map="$$PWD"=.
 ALL_LDFLAGS := $(CFLAGS_$(VARIANT)) $(LDFLAGS_$(VARIANT)) -pthread $(LDFLAGS)
