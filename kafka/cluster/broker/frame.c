@@ -120,14 +120,14 @@ static struct krc_frame *make(struct krc_frames *frames, size_t len)
         frame = calloc(1, sizeof *frame);
     if (frame == NULL)
         return NULL;
-    free(frame->chunk.data);
+    uint8_t *data = realloc(frame->chunk.data, capacity); /* new pages would each cost a fault */
+    if (data == NULL) {
+        free_frame(frame);
+        return NULL;
+    }
     frame->frames = frames;
-    frame->chunk =
-        (struct krc_chunk){.data = malloc(capacity), .capacity = capacity, .gone = frame_gone};
-    if (frame->chunk.data != NULL)
-        return frame;
-    free_frame(frame);
-    return NULL;
+    frame->chunk = (struct krc_chunk){.data = data, .capacity = capacity, .gone = frame_gone};
+    return frame;
 }
 
 struct krc_frame *krc_frame_take(struct krc_frames *frames, size_t len)
