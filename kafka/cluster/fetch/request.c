@@ -361,7 +361,8 @@ static void fetch_from(struct krc_session *session, struct krc_node *node)
 {
     struct krc_fetching *fetching = session->fetching;
     krc_error error;
-    if (session->undrained == 0)
+    /* The rest of a response may wait for a marker in the next one. */
+    if (session->undrained == 0 || krc_fetch_first_ready(fetching) == NULL)
         krc_window_read(&session->sizing.window, fetching->link->now_ms);
     if (is_resting(session))
         return;

@@ -26,7 +26,7 @@ struct krc_window_response {
     int64_t timeout_ms;    /* request.timeout.ms */
 };
 
-/* No response is left to read. */
+/* The reader has taken all that it can. */
 void krc_window_read(struct krc_fetch_window *window, int64_t now_ms);
 
 void krc_window_answered(struct krc_fetch_window *window,

@@ -148,6 +148,24 @@ START_TEST(one_partition_needs_few_round_trips)
 }
 END_TEST
 
+/* Each response ends inside a transaction, so the reader never finishes one before the next. */
+START_TEST(waiting_for_a_marker_counts_as_waiting)
+{
+    struct world_partition *p = &world_topic("txns", 1)->partitions[0];
+    put_txn(p, 1, RECORDS);
+    for (int i = 0; i < 2 * BATCHES; i++) {
+        put_txn(p, 2 - i % 2, RECORDS);
+        put_commit(p, 1 + i % 2);
+    }
+    put_commit(p, 1);
+    be_far();
+    sim.settings.fetch_grown_bytes = 3 * batch;
+    read_from("txns", 0, 0);
+    run_to(2 * END);
+    ck_assert_int_le(sim.requests[KRC_API_FETCH], 6);
+}
+END_TEST
+
 START_TEST(the_window_is_within_buffered_max_bytes)
 {
     be_far();
@@ -306,6 +324,7 @@ int main(void)
         slow_responses_stay_small,
         a_cut_response_ends_the_growth,
         one_partition_needs_few_round_trips,
+waiting_for_a_marker_counts_as_waiting,
         the_window_is_within_buffered_max_bytes,
         a_limit_for_partitions_that_is_set_holds,
         a_limit_for_responses_that_is_set_holds,
