@@ -37,10 +37,9 @@ static int check_topic(const struct krc_topic *topic, unsigned answers, krc_erro
                         "the cluster answers",
                         topic->name);
     case KRC_KAFKA_TOPIC_AUTHORIZATION_FAILED:
-        return krc_fail(
-            error, KRC_E_REFUSED,
-            "not authorized to read topic %s: check its spelling, or grant Describe on it",
-            topic->name);
+        return krc_fail(error, KRC_E_REFUSED,
+                        "not authorized to read topic %s: %s, or check its spelling", topic->name,
+                        krc_refusal_text(KRC_API_METADATA, topic->error_code));
     default:
         return KRC_OK;
     }

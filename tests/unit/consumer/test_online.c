@@ -740,7 +740,8 @@ START_TEST(topics_that_the_cluster_refuses)
     world_topic("u", 1)->error_code = KRC_KAFKA_INVALID_TOPIC_EXCEPTION;
     open_consumer();
     ck_assert_int_eq(krc_load_topics(handle, (const char *[]){"t"}, 1, &error), KRC_E_REFUSED);
-    check_says(error.message, "not authorized to read topic t: check its spelling");
+    check_says(error.message, "not authorized to read topic t");
+    check_says(error.message, "check its spelling");
     ck_assert_int_eq(krc_load_topics(handle, (const char *[]){"u"}, 1, &error), KRC_E_NOT_FOUND);
 }
 END_TEST

@@ -324,7 +324,7 @@ int main(void)
         slow_responses_stay_small,
         a_cut_response_ends_the_growth,
         one_partition_needs_few_round_trips,
-waiting_for_a_marker_counts_as_waiting,
+        waiting_for_a_marker_counts_as_waiting,
         the_window_is_within_buffered_max_bytes,
         a_limit_for_partitions_that_is_set_holds,
         a_limit_for_responses_that_is_set_holds,
