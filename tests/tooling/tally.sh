@@ -33,8 +33,9 @@ scripts/tally -j it 'sleep 0.2; echo first' 'echo second' -- 'echo third; false'
 same 'what runs side by side' 'second
 first
 third
-failed: echo third; false
 last
+failed: echo third; false
+    third
 it: 3 passed, 1 failed' "$(cat "$dir/out")"
 
 # ---- without a name the verdict is alone on its line
