@@ -233,6 +233,14 @@ static void serve_late_requests(void)
         }
 }
 
+/* A replay has no event for an assignment, but then looks for the partition's newest commit. */
+static void notice_assignment(const struct bucket_request *r)
+{
+    const char *partition = after(r->query, "prefix=_krc%2Fcommits%2Ft-");
+    if (run.plan->reader == JOINED_REPLAY && *partition != '\0')
+        judge_start(atoi(partition));
+}
+
 int krc_http_call(void **session, const struct krc_http_call *call,
                   struct krc_http_response *response, krc_error *error)
 {
@@ -242,6 +250,7 @@ int krc_http_call(void **session, const struct krc_http_call *call,
     int fault = faults_left > 0 && any(6) == 0 ? any(FAULTS) : FAULTS;
     (void)session;
     krc_http_response_free(response);
+    notice_assignment(r);
     if (fault < FAULTS) {
         trace("p%d: %s /%s is %s", self, r->method, r->name, texts[fault]);
         faults_left--;
