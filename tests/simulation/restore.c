@@ -14,7 +14,8 @@
 static struct world_partition backup[PARTITIONS];
 static int64_t group_offset; /* in partition 0 of the backup */
 static bool has_stranger;
-static enum { UNFINISHED, SUCCEEDED, OBJECTED } ending; /* of the last run since the last fault */
+/* Of the last run since the last fault. */
+static enum { UNFINISHED, SUCCEEDED, OBJECTED, BLOCKED } ending;
 
 /* ---- The backup ---- */
 
@@ -161,7 +162,7 @@ void restore_main(void)
     for (size_t i = 0; (finding = krc_restore_finding_at(plan, i)) != NULL; i++)
         objects |= finding->severity > KRC_SEVERITY_WARNING;
     if (began_ms > run.calm_ms)
-        ending = objects ? OBJECTED : rc < 0 ? UNFINISHED : SUCCEEDED;
+        ending = objects ? OBJECTED : rc == KRC_E_BUSY ? BLOCKED : rc < 0 ? UNFINISHED : SUCCEEDED;
     krc_restore_free(plan);
     krc_admin_close(admin);
     krc_options_free(options);
@@ -187,6 +188,17 @@ static enum likeness compare(int index, int64_t backup_from, int64_t target_from
     return result;
 }
 
+/* A leader that has forgotten the producer accepts a delayed batch even after the commit. */
+static bool has_hanging_transaction(void)
+{
+    for (int i = 0; i < run.plan->partitions; i++) {
+        const struct world_partition *p = partition_at(i);
+        if (p->expired_to > 0 && !p->is_in_transaction && world_stable(p) < p->end)
+            return true;
+    }
+    return false;
+}
+
 const char *restore_judge(void)
 {
     enum likeness worst = EQUAL;
@@ -198,6 +210,8 @@ const char *restore_judge(void)
         violated("not exactly once: the topic is not a beginning of the backup");
     if (ending == UNFINISHED)
         return "no end: the restore neither succeeds nor names an obstacle";
+    if (ending == BLOCKED)
+        return has_hanging_transaction() ? NULL : "a false alarm: no transaction hangs";
     if (ending == OBJECTED)
         return has_stranger || worst == DIFFERENT
                    ? NULL
