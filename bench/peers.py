@@ -28,7 +28,7 @@ from loaded import Broker, generate  # noqa: E402
 from measure import BUILD, Runs, both, ratio, table  # noqa: E402
 from processes import NEWEST, end_all, start, wait_until  # noqa: E402
 from readers import (ENOUGH_SECONDS, JAVA, KRC, LIBRDKAFKA, NATIVE, PEERS, READERS,  # noqa: E402
-                     RECORDS, RUNS, WARM_UP_SECONDS, Topic, measure, present, readers, rotation,
+                     RECORDS, RUNS, Topic, measure, present, readers, rotation,
                      same_records, warm_up)
 from results import page, say  # noqa: E402
 
@@ -266,10 +266,10 @@ def measure_partitions(broker, work):
 
 # ---- Readers that wait for records
 
-def follow(broker, topic, seconds, work):
+def follow(broker, topic, seconds, work, runs=FOLLOW_RUNS):
     commands = readers(broker.bootstrap, topic, NATIVE, str(seconds))
     taken = {name: Runs(broker) for name in commands}
-    for name in [*commands] * FOLLOW_RUNS:
+    for name in [*commands] * runs:
         taken[name].run(commands[name], work)
     return taken
 
@@ -308,15 +308,15 @@ def measure_latency(broker, work):
         producer = start(*JAVA, "-XX:TieredStopAtLevel=1", "Committer", broker.bootstrap,
                          EMPTY.name, str(TRANSACTIONS_A_SECOND), stdout=log)
         wait_until("the first commit", lambda: os.path.getsize(log.name))
-        warm_up(readers(broker.bootstrap, EMPTY, NATIVE, str(WARM_UP_SECONDS)), work)
-        taken = follow(broker, EMPTY, LATENCY_SECONDS, work)
+        follow(broker, EMPTY, LATENCY_SECONDS, work)  # until the broker has compiled its commits
+        taken = follow(broker, EMPTY, LATENCY_SECONDS, work, RUNS)
         producer.kill()
         producer.wait()
         log.seek(0)
         commits = times(log.read())
     say(f"## Latency\n\nKafka's producer commits up to {TRANSACTIONS_A_SECOND} transactions of one "
         f"record a second. Milliseconds from its call of\n`commitTransaction` until the reader has "
-        f"the record; that includes the broker's work for the commit.\n{FOLLOW_RUNS} runs of "
+        f"the record; that includes the broker's work for the commit.\n{RUNS} runs of "
         f"{LATENCY_SECONDS} s each, without their first second.\n")
     say(table(["reader", "transactions", "p50 ms", "p99 ms", "CPU s"],
               [latency_row(name, runs, commits) for name, runs in taken.items()]))
