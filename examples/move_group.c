@@ -42,7 +42,8 @@ int main(int argc, char **argv)
     for (size_t i = 0; rc == KRC_OK && (c = krc_plan_at(plan, i)) != NULL; i++)
         printf("%s-%d: %lld -> %lld, %s: %s\n", c->topic, (int)c->partition,
                (long long)c->migration->committed, (long long)c->new_offset,
-               c->status == KRC_CHANGE_APPLIED ? "moved" : "not moved", c->migration->evidence);
+               c->status == KRC_CHANGE_APPLIED ? "moved" : "not moved",
+               c->status == KRC_CHANGE_AHEAD ? "it is further on there" : c->migration->evidence);
     int status = 1;
     if (rc < 0)
         fprintf(stderr, "%s\n", error.message);

@@ -162,9 +162,9 @@ static int start(const struct cmd_command *self, int argc, char **argv)
 #define MARKS                                                                                    \
     "Offsets are marked that are below the start or beyond the end of the log, or have a newer " \
     "commit pending in an open transaction."
-#define INSIDE                                                                                  \
-    "Offsets are kept inside the log if -b or -d names it. A group with active members is not " \
-    "changed in a cluster."
+#define INSIDE                                                                                   \
+    "Offsets are kept inside the log if -b or -d names it: one outside is moved to the nearest " \
+    "end, with a warning and status 0. A group with active members is not changed in a cluster."
 
 static const struct cmd_flag list_flags[] = {
     STORE,
