@@ -9,6 +9,7 @@
 
 #include "base/base64.h"
 #include "base/bytes.h"
+#include "base/commit_metadata.h"
 #include "base/json.h"
 
 struct entry {
@@ -17,6 +18,7 @@ struct entry {
     const struct entry *outer; /* NULL: none */
     char place[48];
     struct krc_buffer group, metadata; /* decoded from base64 */
+    struct krc_arena texts;
 };
 
 /* A member that is missing and one that is null are both NULL. */
@@ -94,6 +96,17 @@ static int read_number(const struct entry *e, enum krc_file_field field, int64_t
                     member != NULL ? member->name : krc_field_name(field), most, advice);
 }
 
+/* Unlike a name, it may contain \u0000. */
+static int read_metadata(struct entry *e, const char **text)
+{
+    const struct krc_json *member;
+    KRC_TRY(find_field(e, KRC_FIELD_METADATA, &member));
+    if (!krc_json_is(member, KRC_JSON_STRING) || member->text != NULL)
+        return read_text(e, KRC_FIELD_METADATA, text);
+    *text = krc_commit_metadata_text(&e->texts, krc_json_member_bytes(member));
+    return *text == NULL ? krc_fail_nomem(e->in->error, member->count) : KRC_OK;
+}
+
 /* A text that is not UTF-8 is written as base64, in a field with another name.  Only one of the two
  * fields may exist. */
 static int read_bytes(const struct entry *e, const char *name, struct krc_buffer *bytes,
@@ -140,7 +153,7 @@ static int add_row(struct entry *e)
     KRC_TRY(read_number(e, KRC_FIELD_PARTITION, INT32_MAX, &partition));
     KRC_TRY(read_number(e, KRC_FIELD_OFFSET, INT64_MAX, &row.offset));
     KRC_TRY(read_number(e, KRC_FIELD_EPOCH, INT32_MAX, &epoch));
-    KRC_TRY(read_text(e, KRC_FIELD_METADATA, &row.metadata));
+    KRC_TRY(read_metadata(e, &row.metadata));
     KRC_TRY(read_text(e, KRC_FIELD_TOPIC_ID, &id));
     KRC_TRY(krc_offsets_file_topic_id(e->in, id, &row.topic_id, e->place));
     KRC_TRY(read_bytes(e, "groupBase64", &e->group, &row.group));
@@ -194,6 +207,7 @@ static int add_rows(struct krc_offsets_file *in, const struct krc_json *array,
     }
     krc_buffer_free(&e.group);
     krc_buffer_free(&e.metadata);
+    krc_arena_free(&e.texts);
     return rc;
 }
 

@@ -8,6 +8,7 @@
 #include "admin/cells.h"
 #include "admin/committed.h"
 #include "admin/committed_fields.h"
+#include "base/commit_metadata.h"
 #include "base/json_string.h"
 #include "base/printable.h"
 #include "base/topic_partition.h"
@@ -97,7 +98,7 @@ static void write_json_row(const struct krc_committed *row, FILE *out)
     else
         fputs(",\"leaderEpoch\":null", out);
     putc(',', out);
-    krc_write_json_text("metadata", row->metadata == NULL ? "" : row->metadata, out);
+    krc_commit_metadata_write_json("metadata", row->metadata == NULL ? "" : row->metadata, out);
     if (!krc_uuid_is_zero(&row->topic_id)) {
         char id[KRC_UUID_LETTERS + 1];
         krc_uuid_format(&row->topic_id, id);

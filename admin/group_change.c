@@ -8,6 +8,7 @@
 #include "admin/group_cluster.h"
 #include "admin/store_offsets.h"
 #include "admin/topics.h"
+#include "base/commit_metadata.h"
 #include "consumer/private.h"
 #include "kafka/cluster/cluster.h"
 
@@ -42,8 +43,7 @@ static int put_entry(struct change *c, const struct krc_committed *row,
     *entry = (struct krc_commit_entry){.topic = topic,
                                        .partition = row->partition,
                                        .offset = row->offset,
-                                       .epoch = is_reached ? row->leader_epoch : -1,
-                                       .metadata = row->metadata};
+                                       .epoch = is_reached ? row->leader_epoch : -1};
     return KRC_OK;
 }
 
@@ -135,16 +135,31 @@ static int commit_entries(struct change *c, const struct rows *rows,
     return rc < 0 ? explain(c, rows, entries, &why) : rc;
 }
 
+static int put_entries(struct change *c, const struct rows *rows, struct krc_commit_entry *entries,
+                       struct krc_arena *texts)
+{
+    for (size_t i = 0; i < rows->count; i++) {
+        const struct krc_committed *row = krc_committed_at(c->list, rows->first + i);
+        KRC_TRY(put_entry(c, row, &entries[i]));
+        if (row->metadata == NULL)
+            continue;
+        entries[i].metadata = krc_commit_metadata_bytes(texts, row->metadata);
+        if (entries[i].metadata.data == NULL)
+            return krc_fail_nomem(c->error, strlen(row->metadata));
+    }
+    return KRC_OK;
+}
+
 static int commit_group(struct change *c, const struct rows *rows)
 {
     struct krc_commit_entry *entries = calloc(rows->count, sizeof *entries);
     if (entries == NULL)
         return krc_fail_nomem(c->error, rows->count * sizeof *entries);
-    int rc = KRC_OK;
-    for (size_t i = 0; rc >= 0 && i < rows->count; i++)
-        rc = put_entry(c, krc_committed_at(c->list, rows->first + i), &entries[i]);
+    struct krc_arena texts = {0};
+    int rc = put_entries(c, rows, entries, &texts);
     if (rc >= 0)
         rc = commit_entries(c, rows, entries);
+    krc_arena_free(&texts);
     free(entries);
     return rc;
 }

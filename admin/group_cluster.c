@@ -10,6 +10,7 @@
 #include "admin/group_describe.h"
 #include "admin/group_records.h"
 #include "admin/topics.h"
+#include "base/commit_metadata.h"
 #include "base/names.h"
 #include "base/printable.h"
 #include "base/vec.h"
@@ -49,11 +50,6 @@ static void *taken(struct query *g, void *memory)
     if (memory == NULL)
         g->rc = KRC_E_NOMEM;
     return memory;
-}
-
-static const char *text(struct query *g, struct krc_bytes bytes)
-{
-    return taken(g, krc_arena_text(&g->arena, bytes));
 }
 
 static const char *topic_text(struct query *g, struct krc_bytes name)
@@ -98,7 +94,8 @@ static void add_offset(struct query *g, const char *topic, const struct krc_uuid
                                 .partition = p->index,
                                 .leader_epoch = p->committed_leader_epoch,
                                 .offset = p->committed_offset,
-                                .metadata = text(g, p->metadata),
+                                .metadata =
+                                    taken(g, krc_commit_metadata_text(&g->arena, p->metadata)),
                                 .topic_id = *id,
                                 .commit_time_ms = -1,
                                 .is_pending = g->reads_pending,

@@ -12,6 +12,7 @@
 #include "admin/groups.h"
 #include "admin/state_log.h"
 #include "base/buffer.h"
+#include "base/commit_metadata.h"
 #include "base/names.h"
 #include "base/system.h"
 #include "base/topic_partition.h"
@@ -89,7 +90,7 @@ static int text(struct fold *fold, struct krc_bytes bytes, const char **out, krc
         return krc_fail_nomem(error, bytes.len + 1);
     if (strlen(*out) < bytes.len)
         return krc_fail(error, KRC_E_UNSUPPORTED,
-                        "a name or a commit's metadata has a NUL byte, which krc does not support");
+                        "a name has a NUL byte, which krc does not support");
     return KRC_OK;
 }
 
@@ -111,7 +112,8 @@ static int fold_offset(struct fold *fold, const struct krc_group_key *key, struc
         return KRC_OK;
     }
     KRC_TRY(krc_offset_commit_read(value, &commit, error));
-    KRC_TRY(text(fold, commit.metadata, &row.metadata, error));
+    if ((row.metadata = krc_commit_metadata_text(&fold->arena, commit.metadata)) == NULL)
+        return krc_fail_nomem(error, commit.metadata.len);
     row.offset = commit.offset;
     row.leader_epoch = commit.leader_epoch;
     row.commit_time_ms = commit.commit_time_ms;

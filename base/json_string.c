@@ -220,11 +220,16 @@ static size_t write_character(const char *text, size_t left, FILE *out)
     return len > 0 ? len : 1;
 }
 
+void krc_write_json_characters(struct krc_bytes text, FILE *out)
+{
+    for (size_t at = 0; at < text.len;)
+        at += write_character((const char *)text.data + at, text.len - at, out);
+}
+
 void krc_write_json_string(const char *text, FILE *out)
 {
     putc('"', out);
-    for (size_t left = strlen(text), n; left > 0; text += n, left -= n)
-        n = write_character(text, left, out);
+    krc_write_json_characters(krc_bytes_of(text), out);
     putc('"', out);
 }
 

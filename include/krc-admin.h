@@ -187,7 +187,7 @@ struct krc_committed {
     int32_t partition;
     int32_t leader_epoch; /* of the record before the offset */
     int64_t offset;       /* of the next record to read; -1: none */
-    const char *metadata; /* NULL: not given */
+    const char *metadata; /* NULL: not given.  A NUL in it is the two bytes C0 80 */
     int32_t history;      /* in a store (docs/store.md); else 0 */
     int64_t commit_time_ms;
     struct krc_uuid topic_id;

@@ -26,6 +26,7 @@
 
 #include "base/base64.h"
 #include "base/bytes.h"
+#include "base/commit_metadata.h"
 #include "base/json.h"
 #include "base/json_string.h"
 #include "base/names.h"
@@ -86,8 +87,10 @@ static void print_previous(const struct krc_previous *previous, FILE *out)
     print_number("previousOffset", previous->offset, out);
     if (previous->leader_epoch >= 0)
         print_number("previousLeaderEpoch", previous->leader_epoch, out);
-    if (previous->metadata != NULL && previous->metadata[0] != '\0')
-        print_text("previousMetadata", previous->metadata, out);
+    if (previous->metadata != NULL && previous->metadata[0] != '\0') {
+        krc_commit_metadata_write_json("previousMetadata", previous->metadata, out);
+        putc(',', out);
+    }
 }
 
 static void print_result(const struct krc_report_entry *entry, bool is_committed, FILE *out)
@@ -210,7 +213,11 @@ static int read_previous(struct krc_report *report, const struct krc_json *line,
     previous->offset = krc_json_natural(offset, INT64_MAX);
     previous->is_known = previous->offset >= 0 || krc_json_is(offset, KRC_JSON_NULL);
     previous->leader_epoch = (int32_t)number_of(line, "previousLeaderEpoch", INT32_MAX);
-    return read_text(report, line, "previousMetadata", &previous->metadata, error);
+    const struct krc_json *metadata = krc_json_member(line, "previousMetadata");
+    if (!krc_json_is(metadata, KRC_JSON_STRING))
+        return read_text(report, line, "previousMetadata", &previous->metadata, error);
+    previous->metadata = krc_commit_metadata_text(&report->texts, krc_json_member_bytes(metadata));
+    return previous->metadata == NULL ? krc_fail_nomem(error, metadata->count) : KRC_OK;
 }
 
 static int read_move(struct krc_report *report, const struct krc_json *line,

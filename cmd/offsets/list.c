@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/commit_metadata.h"
 #include "cmd/common/run.h"
 #include "cmd/common/report.h"
 #include "cmd/offsets/offsets.h"
@@ -230,8 +231,10 @@ static void print_json(const struct listing *listing, unsigned where)
         int64_t value = numbers[i].value(listing);
         printf(value == -1 ? ",\"%s\":null" : ",\"%s\":%" PRId64, numbers[i].json, value);
     }
-    if (where & LIST)
-        cmd_print_json_text("metadata", listing->row->metadata);
+    if (where & LIST) {
+        putchar(',');
+        krc_commit_metadata_write_json("metadata", listing->row->metadata, stdout);
+    }
     for (size_t i = 0; (where & GROUP_LIST) && i < TEXTS; i++)
         cmd_print_json_text(texts[i].json, texts[i].value(listing));
     cmd_print_json_text("range", krc_range_name(range(listing)));

@@ -20,6 +20,8 @@ from ._types import LogOffsets, Progress
 Selection = str | Iterable[str | tuple[str, int]]  # a topic stands for all its partitions
 Row = TypeVar("Row")
 
+ESCAPED_NUL = "\udcc0\udc80"  # in the metadata of an offset: the bytes C0 80
+
 
 class Object(ctypes.c_void_p):
     """Frees what it points to with its last reference.  A call can also fill it as a result."""
@@ -41,6 +43,10 @@ def encoded(name: str) -> bytes:
     if not isinstance(name, str):
         raise TypeError(f"expected a str, not {name!r}")
     return text(name.encode(errors="surrogateescape"))
+
+
+def encoded_metadata(metadata: str) -> bytes:
+    return encoded(metadata.replace("\0", ESCAPED_NUL) if isinstance(metadata, str) else metadata)
 
 
 def uuid_of(topic_id: str) -> native.Uuid:
@@ -137,7 +143,9 @@ def range_of(value: int) -> OffsetRange | None:
 
 
 def committed_of(struct: native.Committed) -> Committed:
+    metadata = value_of(struct.metadata)
     return row_of(Committed, struct, range=range_of(struct.range),
+                  metadata=metadata and metadata.replace(ESCAPED_NUL, "\0"),
                   pending_offset=value_of(struct.pending_offset) if struct.is_pending else None,
                   nearest_offset=value_of(struct.nearest_offset) if struct.range else None)
 

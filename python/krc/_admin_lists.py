@@ -5,8 +5,8 @@ from typing import Any, Literal, TypeVar, overload
 
 from . import _admin_native as native
 from . import errors
-from ._admin_calls import (Object, Options, committed_of, each, encoded, row_of, transaction_of,
-                           uuid_of, value_of)
+from ._admin_calls import (Object, Options, committed_of, each, encoded, encoded_metadata, row_of,
+                           transaction_of, uuid_of, value_of)
 from ._admin_native import lib
 from ._admin_types import Committed, Group, Transaction, TransactionSummary
 from ._calls import call, exception_of, integer, log, partition_of, whole
@@ -70,7 +70,7 @@ def put(rows: Object, row: Committed) -> None:
     call(lib.krc_committed_put_full, rows, encoded(row.group), encoded(row.topic),
          integer(whole(row.partition, "a partition"), 32), number(row.offset, 64, row),
          number(row.leader_epoch, 32, row),
-         None if row.metadata is None else encoded(row.metadata),
+         None if row.metadata is None else encoded_metadata(row.metadata),
          None if row.topic_id is None else uuid_of(row.topic_id))
 
 

@@ -93,9 +93,11 @@ static int commit_lineage(struct krc_partition_writer *writer, struct krc_commit
     int rc;
     do {
         char *text = krc_lineage_write(&writer->joined.lineage);
-        entry->metadata = text;
         entry->error_code = 0;
-        rc = text == NULL ? krc_fail_nomem(error, 1) : krc_writer_send_commit(writer, entry, error);
+        if (text == NULL)
+            return krc_fail_nomem(error, 1);
+        entry->metadata = krc_bytes_of(text);
+        rc = krc_writer_send_commit(writer, entry, error);
         free(text);
     } while (rc == KRC_E_REFUSED && entry->error_code == KRC_KAFKA_OFFSET_METADATA_TOO_LARGE &&
              krc_lineage_shorten(&writer->joined.lineage));

@@ -85,3 +85,14 @@ target 'after an old report' "$moved"
 import from 'a,x,0,1\na,y,0,1\nb,x,0,1\nb,y,0,1\n'
 migrate 0 --all-groups -t txns
 same 'each topic is named once' 1 "$(grep -c '^krc: left out x, y: ' "$dir/err")"
+
+# Metadata with a NUL, as confluent-kafka for Python commits it, is moved and put back.
+metadata() {
+    same "the metadata $1" "$2" "$("$KRC" offsets export --store "$dir/to.db" -g nul -J | jq '.[].metadata')"
+}
+import from '{"group":"nul","topic":"txns","partition":0,"offset":57,"metadata":"new\\u0000"}'
+import to '{"group":"nul","topic":"txns","partition":0,"offset":3,"metadata":"\\u0000o\\u0000\\u0000ld"}'
+migrate 0 -g nul --report "$dir/nul" --execute
+metadata 'after the move' '"new\u0000"'
+undo 0 nul --execute
+metadata 'after the undo' '"\u0000o\u0000\u0000ld"'

@@ -243,7 +243,7 @@ def check_partly(folder, bootstrap):
     path = f"{folder}/partly.json"
     with open(path, "w") as file:
         json.dump([{"group": group, "topic": "plain", "partition": p, "offset": 3,
-                    "metadata": "m" * (5000 if (group, p) == ("partly", 1) else 10)}
+                    "metadata": "m\0" * (5000 if (group, p) == ("partly", 1) else 10)}
                    for group in ("before", "partly") for p in range(3)], file)
     done = run("offsets", "import", "-b", bootstrap, path).expect(1)
     for word in ("plain-1: cannot commit offset 3", "OFFSET_METADATA_TOO_LARGE",
@@ -251,13 +251,15 @@ def check_partly(folder, bootstrap):
         done.expect_word(word)
     for group, partitions in (("before", (0, 1, 2)), ("partly", (0, 2))):
         got = listed("-b", bootstrap, "-g", group)
-        check(f"of {group}", differ([(p, 3, "m" * 10) for p in partitions], sorted(
+        check(f"of {group}", differ([(p, 3, "m\0" * 10) for p in partitions], sorted(
             (p, row["committedOffset"], row["metadata"]) for (_, p), row in got.items())))
     with open(f"{folder}/nowhere.csv", "w") as file:
         file.write("plain,0,3\nnowhere,0,3\n")
     run("offsets", "import", "-b", bootstrap, "-g", "never", f"{folder}/nowhere.csv").expect(
         1).expect_word("the cluster has no partition nowhere-0")
     run("offsets", "list", "-b", bootstrap, "-g", "never").expect(1)
+    run("compare", "-b", bootstrap, "--to-bootstrap-server", bootstrap, "-t", "plain").expect(
+        0).expect_word("topic plain is compared with itself")
 
 
 SPOTS = {"earliest": "earliest", "latest": "latest", "max-timestamp": "maxTimestamp",

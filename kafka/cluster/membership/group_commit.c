@@ -201,7 +201,7 @@ static bool put_entries(struct krc_group_commit *commit)
             .index = e->partition,
             .committed_offset = e->offset,
             .committed_leader_epoch = e->epoch,
-            .metadata = krc_bytes_of(e->metadata == NULL ? "" : e->metadata)};
+            .metadata = e->metadata.data == NULL ? krc_bytes_of("") : e->metadata};
     }
     for (size_t i = 0; i < commit->count; i += same_topic(commit, i))
         r->topics[r->topic_count++] = (struct krc_offset_commit_request_topic){

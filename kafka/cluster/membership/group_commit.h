@@ -11,11 +11,11 @@ struct krc_commit_entry {
     struct krc_topic *topic;
     int32_t partition;
     int64_t offset;
-    int32_t epoch;        /* leader epoch of the previous record; -1: unknown */
-    const char *metadata; /* NULL: "" */
-    int16_t error_code;   /* in the answer */
-    bool is_dropped;      /* its topic was deleted, so it is no longer sent */
-    bool may_arrive;      /* krc_client_commit_one: the request was sent */
+    int32_t epoch;             /* leader epoch of the previous record; -1: unknown */
+    struct krc_bytes metadata; /* all zero: "" */
+    int16_t error_code;        /* in the answer */
+    bool is_dropped;           /* its topic was deleted, so it is no longer sent */
+    bool may_arrive;           /* krc_client_commit_one: the request was sent */
 };
 
 struct krc_group_commit {

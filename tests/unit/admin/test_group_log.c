@@ -631,8 +631,22 @@ START_TEST(faults_name_partition_and_offset)
                 "__consumer_offsets-0, offset 1: a classic group is not valid for its version 0");
     build_append(&key, "\0\1\0\1\0\0\1t\0\0\0\0", 12); /* the group name is a NUL */
     put_record(0);
-    check_fault(KRC_E_UNSUPPORTED, "__consumer_offsets-0, offset 1: a name or a commit's metadata "
+    check_fault(KRC_E_UNSUPPORTED, "__consumer_offsets-0, offset 1: a name "
                                    "has a NUL byte, which krc does not support");
+}
+END_TEST
+
+START_TEST(metadata_with_a_nul)
+{
+    begin_commit(1, "g", "t", 0);
+    build_int(&value, 2, 2);
+    build_int(&value, 7, 8);
+    build_append(&value, "\0\2m\0", 4);
+    build_int(&value, 1000, 8);
+    put_record(0);
+    ck_assert_int_eq(read_log(NULL), KRC_OK);
+    ck_assert_str_eq(krc_committed_at(offsets, 0)->metadata, "m\xc0\x80");
+    forget();
 }
 END_TEST
 
@@ -694,6 +708,7 @@ int main(void)
         a_share_group_is_called_one,
         other_types_are_ignored,
         faults_name_partition_and_offset,
+        metadata_with_a_nul,
         invalid_topic_names,
         one_group_is_read_alone,
     };

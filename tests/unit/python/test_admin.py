@@ -424,3 +424,9 @@ def test_move_group(source, stored, store, monkeypatch, capsys):
     assert status("billing") == 3 and "AHEAD" in capsys.readouterr().out
     with pytest.raises(errors.NotFoundError):
         status("nobody")
+
+
+def test_metadata_may_contain_nul():
+    offsets = krc.Offsets([krc.Committed("g", "t", 0, 5, metadata="m\0")])
+    assert offsets[0].metadata == "m\0"
+    assert '"metadata":"m\\u0000"' in offsets.to_text("json")
