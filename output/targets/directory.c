@@ -164,6 +164,9 @@ static int open_directory(struct krc_target *t, krc_error *error)
     char lock[PATH_SIZE];
     if (mkdir(t->path, 0755) == 0)
         t->lock->new_directory = t->path;
+    else if (errno == ENOENT)
+        return krc_fail_errno(
+            error, "cannot make the folder %s (create its parent first, with mkdir -p)", t->path);
     else if (errno != EEXIST)
         return krc_fail_errno(error, "cannot make the folder %s", t->path);
     struct directory *d = t->state = malloc(sizeof *d);

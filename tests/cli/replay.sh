@@ -383,6 +383,8 @@ run 1 replay -q -d "$dir/broken-0" --to "sqlite:$dir/mine.db"
 same 'an empty file' mine.db "$(cd "$dir" && ls mine.db)"
 expect 1 '' 'krc: cannot open DIR/none/new.db: No such file or directory' \
     replay -q -d "$LOGS" --to "sqlite:$dir/none/new.db"
+expect 1 '' 'krc: cannot make the folder DIR/none/new (create its parent first, with mkdir -p): No such file or directory' \
+    replay -q -d "$LOGS" --to "$dir/none/new"
 run 0 replay -q -d "$LOGS" -t never --to "$dir/new"
 same 'what has succeeded' 'krc.db krc.lock' "$(cd "$dir/new" && echo *)"
 run 1 replay -q -d "$dir/broken-0" --to "$dir/new"
