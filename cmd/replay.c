@@ -363,7 +363,8 @@ static const struct cmd_flag flags[] = {
      "a crash, start it again with the same --to: it takes the place of its former member at once. "
      "In a bucket, all members have the same --to. There, or if the output is lost, the group "
      "waits for session.timeout.ms, unless -X group.instance.id=NAME gives each member a name of "
-     "its own",
+     "its own. Without --follow, status 0 covers only this member's partitions: a killed member's "
+     "may be unfinished",
      .set = cmd_set_true, AT(options.join)},
     {0, "recover", NULL,
      "only cut off what the last run wrote and the group did not commit (--join)",
