@@ -10,6 +10,7 @@
 #include "output/encoders/encoder.h"
 
 struct krc_output;
+struct krc_stored_file;
 
 enum krc_commit_reason {
     KRC_COMMIT_NOT_DUE,
@@ -47,6 +48,7 @@ struct krc_sink {
     bool is_finished;           /* the token's file, as of the last commit */
     struct krc_buffer memo;     /* the encoder's */
     struct krc_whole_files *whole;
+    const struct krc_stored_file *only_file; /* whole files: leave out other periods; NULL: none */
 };
 
 /* Call these through KRC_OPTIONAL, unless they are marked as required. */
@@ -87,6 +89,9 @@ struct krc_sink_ops {
 
 extern const struct krc_sink_ops krc_growing_sink, krc_whole_sink, krc_table_sink;
 extern const struct krc_format krc_table_format;
+
+/* After `prepare`: sets the last offset, records and bytes of `only_file`.  False: it got nothing. */
+bool krc_whole_sink_ended(const struct krc_sink *sink, struct krc_stored_file *row);
 
 /* The next batch begins a new file; all that was written is committed. */
 static inline void krc_sink_end_file(struct krc_sink *sink)

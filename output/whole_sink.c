@@ -117,6 +117,23 @@ static int try_direct(struct krc_sink *sink, krc_error *error)
     return krc_backlog_drain(&w->backlog, encode, sink, error);
 }
 
+static struct krc_file closed_file(const struct krc_sink *sink, const struct ended_file *ended)
+{
+    struct krc_file file = {&sink->output->target, .length = ended->bytes};
+    struct krc_file_id id = krc_file_id_of(sink->place->topic, sink->place->partition,
+                                           sink->at.history, ended->first_offset);
+    id.period = ended->period;
+    krc_format_file_name(&sink->output->naming, &id, file.name);
+    return file;
+}
+
+static bool is_of_only_file(const struct krc_sink *sink, int32_t period)
+{
+    struct ended_file such = {sink->only_file->first_offset, .period = period};
+    struct krc_file file = closed_file(sink, &such);
+    return strcmp(file.name, sink->only_file->name) == 0;
+}
+
 static int write_by_period(struct krc_sink *sink, const struct krc_slice *all, krc_error *error)
 {
     enum krc_partition_by by = sink->output->naming.by;
@@ -127,6 +144,8 @@ static int write_by_period(struct krc_sink *sink, const struct krc_slice *all, k
         for (; r < all->end && krc_period_of(by, r->timestamp_ms) == period; r++)
             bytes += krc_record_size(r);
         part.end = r;
+        if (sink->only_file != NULL && !is_of_only_file(sink, period))
+            continue;
         sink->uncommitted += (int64_t)bytes;
         KRC_TRY(sink->whole->is_direct && period == sink->encoder.stream.period
                     ? encode(sink, &part, period, error)
@@ -241,14 +260,14 @@ static int prepare(struct krc_sink *sinks, enum krc_commit_reason reason, krc_er
     return prepare_batch(&b, rc, error);
 }
 
-static struct krc_file closed_file(const struct krc_sink *sink, const struct ended_file *ended)
+bool krc_whole_sink_ended(const struct krc_sink *sink, struct krc_stored_file *row)
 {
-    struct krc_file file = {&sink->output->target, .length = ended->bytes};
-    struct krc_file_id id = krc_file_id_of(sink->place->topic, sink->place->partition,
-                                           sink->at.history, ended->first_offset);
-    id.period = ended->period;
-    krc_format_file_name(&sink->output->naming, &id, file.name);
-    return file;
+    if (sink->whole->count == 0)
+        return false;
+    row->last_offset = sink->whole->ended->written.last_offset;
+    row->records = sink->whole->ended->written.records;
+    row->bytes = sink->whole->ended->bytes;
+    return true;
 }
 
 static int store(const struct krc_sink *sink, krc_error *error)

@@ -297,7 +297,7 @@ static bool is_over(struct krc_replay_job *job, bool was_late)
     bool may_come = looks_for_more(run->options) && !was_late;
     if (may_come && !is_read && has_failed(run))
         krc_run_end(run);
-    return run->state != KRC_RUN_GOES_ON || run->records_left <= 0 ||
+    return run->state != KRC_RUN_GOES_ON || (run->records_left <= 0 && run->rewrites == 0) ||
            (job->count == 0 && !may_come) || krc_run_is_stopped(run);
 }
 

@@ -36,7 +36,8 @@ struct krc_partition_writer {
     int64_t reported, total;     /* offsets, in `progress` */
     struct krc_journal *journal; /* NULL: no bucket, and the next three are unused */
     struct krc_journal_mark confirmed;
-    int64_t noted_offset; /* that the group has; -1: none */
+    int64_t noted_offset;        /* that the group has; -1: none */
+    struct krc_rewrite *rewrite; /* NULL: none is under way (replay/rewrite.h) */
     struct krc_partition_writer *next_ended;
     bool is_done;      /* it has read all, and waits for its last commit */
     bool is_caught_up; /* a cluster: the last item was the end of the log */

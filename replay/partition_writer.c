@@ -5,6 +5,7 @@
 
 #include "base/clock.h"
 #include "replay/bucket.h"
+#include "replay/rewrite.h"
 #include "output/encoders/json.h"
 
 /* ---- Callbacks ----------------------------------------------------------------------------- */
@@ -322,11 +323,25 @@ static int take(struct krc_partition_writer *writer, struct krc_item *item, krc_
     return commit(writer, krc_sink_due(&writer->sink, NULL), error);
 }
 
+static int rewrite_next(struct krc_partition_writer *writer, struct krc_buffer *scratch,
+                        struct krc_item *item, krc_error *error)
+{
+    int is_done = krc_rewrite_next(writer, scratch, item, error);
+    if (is_done == 0 && (item->type == KRC_ITEM_RECORDS || item->type == KRC_ITEM_PASSED))
+        report_progress(writer, item);
+    if (is_done <= 0)
+        return is_done;
+    krc_rewrite_end(writer);
+    return krc_writer_begin(writer, writer->tracker.source, error);
+}
+
 int krc_writer_next(struct krc_partition_writer *writer, struct krc_buffer *scratch,
                     struct krc_item *item, krc_error *error)
 {
     struct krc_source *source = writer->tracker.source;
     KRC_TRY(failed_before(writer, error));
+    if (writer->rewrite != NULL)
+        return rewrite_next(writer, scratch, item, error);
     source->filter.records_left = writer->run->records_left;
     int rc = krc_tracker_next(&writer->tracker, scratch, item, error);
     if (writer->run->options->max_records > 0)
@@ -385,7 +400,7 @@ void krc_writer_commit_last(struct krc_partition_writer *writer)
 
 static int finish(struct krc_partition_writer *writer, krc_error *error)
 {
-    if (is_cut_short(writer))
+    if (is_cut_short(writer) || writer->rewrite != NULL)
         return KRC_OK;
     KRC_TRY(krc_writer_commit(writer, error));
     return krc_append_end_markers(writer, error);
@@ -471,6 +486,8 @@ int krc_writer_begin(struct krc_partition_writer *writer, struct krc_source *sou
     if (krc_history_unprotected(&writer->history, &start) && is_first(run, NOTE_UNPROTECTED))
         krc_run_event(run, KRC_EVENT_NOTE, &writer->place, 0, 0, "%s", KRC_UNPROTECTED);
     KRC_TRY(krc_sink_open(&writer->sink, &run->output, writer->history.number, error));
+    if (writer->journal != NULL && writer->journal->missing.count > 0)
+        return krc_rewrite_begin(writer, &start, error);
     if (!goes_on)
         krc_sink_end_file(&writer->sink);
     if (start.offset != writer->committed.to) /* another member was in between: a new account */
@@ -516,6 +533,7 @@ void krc_writer_close(struct krc_partition_writer *writer)
 {
     if (writer->run->inserting == writer)
         writer->run->inserting = NULL;
+    krc_rewrite_end(writer);
     krc_sink_close(&writer->sink);
     krc_tracker_close(&writer->tracker);
     if (writer->journal != NULL)

@@ -36,6 +36,7 @@ struct krc_replay_run {
     atomic_size_t begun_jobs;  /* of a cluster: they have their first writers */
     atomic_size_t ended_jobs;
     atomic_size_t writers;        /* of all jobs */
+    atomic_size_t rewrites;       /* writers that a limit of records must not end yet */
     atomic_size_t next_partition; /* of log folders */
     pthread_mutex_t mutex;        /* for what follows, and the callbacks */
     _Atomic(enum krc_run_state) state;

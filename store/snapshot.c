@@ -114,6 +114,18 @@ static int delete_rows(struct krc_store *store, const struct krc_snapshot_key *k
     return end_query(&q, first_step(&q), error);
 }
 
+/* In Kafka 0.7, records may share an offset. */
+int krc_snapshot_lose(struct krc_store *store, const struct krc_snapshot_key *key, int32_t history,
+                      int64_t records, krc_error *error)
+{
+    struct snapshot_query q = {store, .key = key};
+    krc_build(&q.sql,
+              "UPDATE histories SET lost = lost + min(delivered, %lld),"
+              " delivered = max(delivered - %lld, 0) WHERE history = %d AND " IN_GROUP,
+              (long long)records, (long long)records, (int)history);
+    return end_query(&q, first_step(&q), error);
+}
+
 /* ---- To JSON --------------------------------------------------------------------------------- */
 
 static void write_column(sqlite3_stmt *row, int column, struct krc_strbuf *json)

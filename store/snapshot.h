@@ -25,6 +25,10 @@ struct krc_snapshot_key {
 int krc_snapshot_take(struct krc_store *store, const struct krc_snapshot_key *key,
                       struct krc_strbuf *json, krc_error *error) KRC_MUST_USE;
 
+/* Counts so many of a history's delivered records as lost. */
+int krc_snapshot_lose(struct krc_store *store, const struct krc_snapshot_key *key, int32_t history,
+                      int64_t records, krc_error *error) KRC_MUST_USE;
+
 /* Replaces the rows, outside of a transaction.  KRC_E_STORE: they break the tables' constraints. */
 int krc_snapshot_restore(struct krc_store *store, const struct krc_snapshot_key *key,
                          const struct krc_json *object, krc_error *error) KRC_MUST_USE;

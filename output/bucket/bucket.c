@@ -141,13 +141,33 @@ static int take_numbers(void *arg, const struct krc_stored_file *found, krc_erro
     return KRC_OK;
 }
 
-int krc_bucket_describe(struct krc_bucket *b, struct krc_journal *j, const char *group,
-                        const char *cluster_id, krc_error *error)
+static int describe_state(struct krc_bucket *b, struct krc_journal *j, const char *group,
+                          const char *cluster_id, krc_error *error)
 {
     struct krc_snapshot_key key = {group, j->newest.topic, j->newest.partition};
-    for (struct krc_uploaded_file *file = j->next.first; file != NULL; file = file->next)
-        KRC_TRY(krc_store_find_file(b->store, &file->row, take_numbers, &file->row, error));
     krc_build(&j->next.state, "\"cluster\":");
     krc_build_json(&j->next.state, cluster_id);
     return krc_snapshot_take(b->store, &key, &j->next.state, error);
+}
+
+int krc_bucket_describe(struct krc_bucket *b, struct krc_journal *j, const char *group,
+                        const char *cluster_id, krc_error *error)
+{
+    for (struct krc_uploaded_file *file = j->next.first; file != NULL; file = file->next)
+        KRC_TRY(krc_store_find_file(b->store, &file->row, take_numbers, &file->row, error));
+    return describe_state(b, j, group, cluster_id, error);
+}
+
+int krc_bucket_amend(struct krc_bucket *b, struct krc_journal *j, const char *group,
+                     krc_error *error)
+{
+    struct krc_snapshot_key key = {group, j->newest.topic, j->newest.partition};
+    char cluster_id[256];
+    KRC_TRY(krc_commit_restore(&j->newest, b->store, group, cluster_id, error));
+    for (size_t i = 0; i < j->missing.count; i++) {
+        const struct krc_missing_file *file = &j->missing.files[i];
+        KRC_TRY(krc_snapshot_lose(b->store, &key, file->row.history, file->lost, error));
+    }
+    j->next.mark.offset = -1;
+    return describe_state(b, j, group, cluster_id, error);
 }

@@ -42,6 +42,10 @@ int krc_bucket_claim(struct krc_bucket *bucket, const struct krc_replay_partitio
 int krc_bucket_describe(struct krc_bucket *bucket, struct krc_journal *journal, const char *group,
                         const char *cluster_id, krc_error *error) KRC_MUST_USE;
 
+/* The same for a commit that amends the newest: only what its missing files lose changes the state. */
+int krc_bucket_amend(struct krc_bucket *bucket, struct krc_journal *journal, const char *group,
+                     krc_error *error) KRC_MUST_USE;
+
 /* ---- settings.c ------------------------------------------------------------------------------ */
 
 /* Copies the settings into the store.  1: done; 0: no replay has begun here. */

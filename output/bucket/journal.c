@@ -4,6 +4,7 @@
  *     commit       upload; append a commit that names the uploads; publish
  *     publish      complete the uploads; append a commit that says so
  *     take over    list the uploads; append a copy of the newest commit; publish; abort those listed
+ *     amend        if that finds files missing: commit them again with the others; abort only then
  */
 #include "output/bucket/journal.h"
 
@@ -13,25 +14,7 @@
 
 enum { WAITING_FILES_MAX = 256 };
 
-/* The values of s3.missing.files. */
-enum { MISSING_FAIL, MISSING_REREAD, MISSING_SKIP };
-
 /* ---- Publishing ------------------------------------------------------------------------------ */
-
-struct completion {
-    struct krc_s3 *s3;
-    const struct krc_json **files; /* those that exist become NULL */
-    size_t count;
-};
-
-static int complete_file(void *arg, size_t index, krc_error *error)
-{
-    struct completion *c = arg;
-    int exists = krc_upload_complete(c->s3, c->files[index], error);
-    if (exists == 1)
-        c->files[index] = NULL;
-    return exists;
-}
 
 /* Appends a commit that changes nothing.  All other owners fail from then on. */
 static int fence(struct krc_commit_object *newest, krc_error *error)
@@ -42,73 +25,19 @@ static int fence(struct krc_commit_object *newest, krc_error *error)
     return krc_commit_append(newest, KRC_FILES_PUBLISHED, error);
 }
 
-/* The next commit gets the state from before the unpublished one. */
-static int go_back(struct krc_commit_object *newest, krc_error *error)
+/* The commit stays unpublished if files are missing. */
+static int publish(struct krc_commit_object *newest, struct krc_missing_files *missing,
+                   krc_error *error)
 {
-    struct krc_commit_object before = krc_no_commit(newest->s3, newest->topic, newest->partition);
-    int rc = krc_commit_read(&before, newest->published, error);
-    krc_commit_free(newest);
-    newest->state = before.state;
-    krc_strbuf_free(&before.files);
-    return rc;
-}
-
-/* Nobody can tell whether an upload has expired, or whether its object was already taken away. */
-static int handle_missing(struct krc_commit_object *newest, const struct completion *c,
-                          int64_t policy, krc_error *error)
-{
-    struct krc_stored_file first = {0};
-    int64_t last_offset = -1;
-    size_t missing = 0;
-    for (size_t i = 0; i < c->count; i++) {
-        struct krc_stored_file row = krc_commit_row(newest, c->files[i]);
-        if (c->files[i] != NULL && (missing++ == 0 || row.first_offset < first.first_offset))
-            first = row;
-        last_offset = row.last_offset > last_offset ? row.last_offset : last_offset;
-    }
-    if (missing == 0 || policy == MISSING_SKIP)
-        return KRC_OK;
-    if (missing == c->count && policy == MISSING_REREAD)
-        return go_back(newest, error);
-    KRC_TRY(fence(newest, error)); /* a later owner may have published them long ago */
-    return krc_fail(
-        error, KRC_E_CORRUPT,
-        "offsets %lld to %lld of %s-%d are committed in %s, but %s%s is neither an upload "
-        "nor an object: if you have moved or deleted it, go on with -X "
-        "s3.missing.files=skip; if the upload has expired, %s",
-        (long long)first.first_offset, (long long)last_offset, newest->topic,
-        (int)newest->partition, c->s3->owner.url, first.name,
-        missing > 1 ? ", like others that krc files shows," : "",
-        missing == c->count ? "with -X s3.missing.files=reread"
-                            : "first replay those offsets to another prefix");
-}
-
-static int complete_files(struct krc_commit_object *newest, const struct krc_json *files,
-                          int64_t policy, krc_error *error)
-{
-    struct completion c = {newest->s3, calloc(files->count + 1, sizeof *c.files), 0};
-    if (c.files == NULL)
-        return krc_fail_nomem(error, files->count * sizeof *c.files);
-    for (const struct krc_json *file = files->first; file != NULL; file = file->next)
-        c.files[c.count++] = file;
-    int rc = krc_s3_run_each(c.s3, c.count, complete_file, &c, error);
-    if (rc >= 0)
-        rc = handle_missing(newest, &c, policy, error);
-    free(c.files);
-    return rc;
-}
-
-static int publish(struct krc_commit_object *newest, int64_t policy, krc_error *error)
-{
-    struct krc_json *files;
     if (newest->published == newest->number)
         return KRC_OK;
-    int rc = krc_commit_files(newest, &files, error);
-    if (rc >= 0)
-        rc = complete_files(newest, files, policy, error);
-    krc_json_free(files);
-    if (rc >= 0)
-        rc = krc_commit_append(newest, KRC_FILES_PUBLISHED, error);
+    KRC_TRY(krc_complete_files(newest, missing, error));
+    if (missing->count > 0) {
+        KRC_TRY(fence(newest, error)); /* a later owner may have published them long ago */
+        return krc_missing_check(newest, missing, error);
+    }
+    krc_missing_free(missing);
+    int rc = krc_commit_append(newest, KRC_FILES_PUBLISHED, error);
     krc_strbuf_free(&newest->files);
     return rc;
 }
@@ -142,8 +71,9 @@ static int take_over(void *arg, krc_error *error)
     while ((rc = fence_as_new_owner(&j->newest, error)) == KRC_E_FENCED)
         KRC_TRY(krc_commit_read_newest(&j->newest, error));
     KRC_TRY(rc);
-    KRC_TRY(publish(&j->newest, j->s3->owner.config->s3_missing_files, error));
-    abort_leftovers(j);
+    KRC_TRY(publish(&j->newest, &j->missing, error));
+    if (j->missing.count == 0) /* a damaged upload is the proof that it was not published */
+        abort_leftovers(j);
     return KRC_OK;
 }
 
@@ -175,38 +105,53 @@ static void free_change(struct krc_journal_change *change, bool aborts)
 }
 
 static int wait_for_uploads(struct krc_commit_object *newest,
-                            const struct krc_journal_change *change, krc_error *error)
+                            const struct krc_journal_change *change, struct krc_strbuf *files,
+                            krc_error *error)
 {
     int rc = KRC_OK;
     krc_error why;
     for (struct krc_uploaded_file *file = change->first; rc >= 0 && file != NULL;
          file = file->next) {
-        krc_commit_begin_file(&newest->files, &file->row);
-        rc = krc_upload_receipt(file->upload, &newest->files, error);
-        krc_build(&newest->files, "}");
+        krc_commit_begin_file(files, &file->row);
+        rc = krc_upload_receipt(file->upload, files, error);
+        krc_build(files, "}");
     }
     if (rc != KRC_E_REFUSED)
-        return rc;
+        return rc < 0 ? rc : krc_strbuf_check(files, error);
     int fenced = fence(newest, &why); /* a later owner may have aborted them */
     return fenced < 0 ? krc_return(fenced, &why, error) : rc;
 }
 
 /* The writer has read on, so this owner cannot go back to read missing files again. */
-static int append(struct krc_commit_object *newest, struct krc_journal_change *change,
-                  krc_error *error)
+static int publish_own(struct krc_commit_object *newest, krc_error *error)
 {
-    int rc = wait_for_uploads(newest, change, error);
-    bool may_be_named = false;
+    struct krc_missing_files missing = {0};
+    int rc = publish(newest, &missing, error);
+    if (rc >= 0 && missing.count > 0)
+        rc = krc_missing_defer(newest, &missing, error);
+    krc_missing_free(&missing);
+    return rc;
+}
+
+static int append(struct krc_journal *j, struct krc_journal_change *change, krc_error *error)
+{
+    struct krc_commit_object *newest = &j->newest;
+    struct krc_strbuf files = {0};
+    if (j->missing.count > 0)
+        krc_missing_keep_others(newest, &j->missing, &files);
+    int rc = wait_for_uploads(newest, change, &files, error);
+    bool may_be_named = false, has_files = files.buffer.len > 0;
     if (rc >= 0) {
+        krc_buffer_swap(&newest->files.buffer, &files.buffer);
         krc_buffer_swap(&newest->state.buffer, &change->state.buffer);
-        rc = krc_commit_append(newest, change->count > 0 ? KRC_FILES_UPLOADED : KRC_FILES_PUBLISHED,
-                               error);
+        rc = krc_commit_append(newest, has_files ? KRC_FILES_UPLOADED : KRC_FILES_PUBLISHED, error);
         may_be_named = rc != KRC_E_FENCED;
     }
+    krc_strbuf_free(&files);
     free_change(change, !may_be_named);
     KRC_TRY(rc);
-    bool skips = newest->s3->owner.config->s3_missing_files == MISSING_SKIP;
-    return publish(newest, skips ? MISSING_SKIP : MISSING_FAIL, error);
+    abort_leftovers(j);
+    return publish_own(newest, error);
 }
 
 static int append_waiting(void *arg, krc_error *error)
@@ -218,7 +163,7 @@ static int append_waiting(void *arg, krc_error *error)
         struct krc_journal_mark mark = change.mark;
         j->waiting = (struct krc_journal_change){0};
         pthread_mutex_unlock(&j->mutex);
-        KRC_TRY(append(&j->newest, &change, error));
+        KRC_TRY(append(j, &change, error));
         pthread_mutex_lock(&j->mutex);
         j->confirmed = mark;
     }
@@ -308,6 +253,7 @@ void krc_journal_release(struct krc_journal *j)
     free_change(&j->waiting, true);
     free_change(&j->next, true);
     krc_strbuf_free(&j->leftovers);
+    krc_missing_free(&j->missing);
     krc_commit_free(&j->newest);
     j->newest.number = j->newest.published = 0;
     j->is_claimed = j->is_appending = false;

@@ -5,8 +5,7 @@
 #ifndef KRC_OUTPUT_BUCKET_JOURNAL_H
 #define KRC_OUTPUT_BUCKET_JOURNAL_H
 
-#include "output/bucket/commit.h"
-#include "output/s3/upload.h"
+#include "output/bucket/missing.h"
 
 /* What the writer wants to hear again when its commit is in the bucket. */
 struct krc_journal_mark {
@@ -34,11 +33,13 @@ struct krc_journal_change {
 struct krc_journal {
     struct krc_s3 *s3;
     bool is_claimed;
-    struct krc_journal_change next; /* the writer's, until krc_journal_commit */
+    struct krc_journal_change next;     /* the writer's, until krc_journal_commit */
+    struct krc_missing_file *rewritten; /* which a new file replaces; NULL: none */
     struct krc_errand errand;
 
     /* The errand's, while it runs: */
     struct krc_commit_object newest;
+    struct krc_missing_files missing; /* if the claim finds any, the next commit amends `newest` */
     struct krc_strbuf leftovers; /* uploads from before the claim: name and id, each with a NUL */
 
     pthread_mutex_t mutex; /* for what follows */

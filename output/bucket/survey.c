@@ -238,6 +238,8 @@ int krc_bucket_recover(struct krc_bucket *b, krc_error *error)
     for (size_t i = 0; i < b->count; i++) {
         int taken = krc_journal_wait(b->journals[i], rc < 0 ? NULL : error);
         rc = rc < 0 ? rc : taken;
+        if (rc >= 0 && b->journals[i]->missing.count > 0)
+            rc = krc_missing_defer(&b->journals[i]->newest, &b->journals[i]->missing, error);
     }
     return rc;
 }

@@ -44,9 +44,14 @@ static int open_file(struct krc_file *file, krc_error *error)
     struct krc_file_id id;
     if (f == NULL)
         return krc_fail_nomem(error, sizeof *f);
-    return krc_parse_file_name(b->naming, file->name, &id)
-               ? krc_upload_new(&f->upload, &b->s3, b->scratch, file->name, error)
-               : KRC_OK;
+    if (!krc_parse_file_name(b->naming, file->name, &id))
+        return KRC_OK;
+    struct krc_journal *journal;
+    KRC_TRY(krc_bucket_journal(b, id.topic, id.partition, &journal, error));
+    return journal->rewritten != NULL
+               ? krc_upload_again(&f->upload, &b->s3, b->scratch, journal->rewritten->receipt,
+                                  error)
+               : krc_upload_new(&f->upload, &b->s3, b->scratch, file->name, error);
 }
 
 static void close_file(struct krc_file *file)

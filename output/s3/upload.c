@@ -124,6 +124,14 @@ int krc_upload_new(struct krc_upload **upload, struct krc_s3 *s3, struct krc_scr
     return KRC_OK;
 }
 
+int krc_upload_again(struct krc_upload **upload, struct krc_s3 *s3, struct krc_scratch *scratch,
+                     const struct krc_json *receipt, krc_error *error)
+{
+    KRC_TRY(krc_upload_new(upload, s3, scratch, krc_json_text_of(receipt, "name"), error));
+    snprintf((*upload)->tag, sizeof(*upload)->tag, "%s", krc_json_text_of(receipt, "tag"));
+    return KRC_OK;
+}
+
 static int64_t room_in(const struct upload_part *p)
 {
     return ((int64_t)PART_BYTES << krc_least(p->number / PARTS_PER_SIZE, 8)) -
@@ -159,18 +167,29 @@ void krc_upload_end(struct krc_upload *u)
     submit_last(u);
 }
 
+static void begin_receipt(struct krc_strbuf *json, const char *name, const char *id,
+                          const char *tag)
+{
+    krc_build(json, "\"name\":\"%s\",\"upload\":", name);
+    krc_build_json(json, id);
+    krc_build(json, ",\"tag\":\"%s\",\"parts\":[", tag);
+}
+
+static void add_to_receipt(struct krc_strbuf *json, const char *etag, const char *checksum)
+{
+    krc_build_comma(json);
+    krc_build(json, "[");
+    krc_build_json(json, etag);
+    krc_build(json, ",\"%s\"]", checksum);
+}
+
 int krc_upload_receipt(struct krc_upload *u, struct krc_strbuf *json, krc_error *error)
 {
     KRC_TRY(krc_pool_wait(u->s3->pool, &u->creation, error));
-    krc_build(json, "\"name\":\"%s\",\"upload\":", u->name);
-    krc_build_json(json, u->id);
-    krc_build(json, ",\"tag\":\"%s\",\"parts\":[", u->tag);
+    begin_receipt(json, u->name, u->id, u->tag);
     for (struct upload_part *p = &u->first; p != NULL; p = p->next) {
         KRC_TRY(krc_pool_wait(u->s3->pool, &p->errand, error));
-        krc_build_comma(json);
-        krc_build(json, "[");
-        krc_build_json(json, p->etag);
-        krc_build(json, ",\"%s\"]", krc_s3_checksum(p->crc).text);
+        add_to_receipt(json, p->etag, krc_s3_checksum(p->crc).text);
     }
     krc_build(json, "]");
     return KRC_OK;
@@ -232,7 +251,17 @@ bool krc_is_receipt(const struct krc_json *receipt)
            krc_json_text_of(receipt, "upload") != NULL && krc_json_text_of(receipt, "tag") != NULL;
 }
 
-static int find_object(struct krc_s3 *s3, const struct krc_json *receipt, krc_error *error)
+void krc_copy_receipt(const struct krc_json *receipt, struct krc_strbuf *json)
+{
+    begin_receipt(json, krc_json_text_of(receipt, "name"), krc_json_text_of(receipt, "upload"),
+                  krc_json_text_of(receipt, "tag"));
+    for (const struct krc_json *p = parts_of(receipt); p != NULL; p = p->next)
+        add_to_receipt(json, p->first->text, p->first->next->text);
+    krc_build(json, "]");
+}
+
+static int find_object(struct krc_s3 *s3, const struct krc_json *receipt, int fate_without,
+                       krc_error *error)
 {
     struct krc_s3_request r = {"HEAD", krc_json_text_of(receipt, "name"), "find",
                                .right = "s3:GetObject"};
@@ -243,7 +272,9 @@ static int find_object(struct krc_s3 *s3, const struct krc_json *receipt, krc_er
         rc = krc_fail(error, KRC_E_MISMATCH,
                       "cannot publish s3://%s/%s%s: another object has that name; move it away",
                       s3->bucket, s3->prefix, r.name);
-    return krc_s3_request_end(&r, rc >= 0 ? 1 : r.status == 404 ? 0 : rc);
+    return krc_s3_request_end(&r, rc >= 0           ? KRC_UPLOAD_PUBLISHED
+                                  : r.status == 404 ? fate_without
+                                                    : rc);
 }
 
 static int complete_once(struct krc_s3 *s3, const struct krc_json *receipt, struct krc_bytes xml,
@@ -256,9 +287,12 @@ static int complete_once(struct krc_s3 *s3, const struct krc_json *receipt, stru
     krc_build(&r.headers, "content-type:application/xml\nif-none-match:*\n");
     int rc = krc_s3_request_end(&r, krc_s3_send(s3, &r, error));
     if (r.status == 412 || strcmp(r.code, "PreconditionFailed") == 0 ||
-        strcmp(r.code, "NoSuchUpload") == 0 || strcmp(r.code, "InvalidPart") == 0)
-        return find_object(s3, receipt, error);
-    return rc < 0 ? rc : 1;
+        strcmp(r.code, "NoSuchUpload") == 0)
+        return find_object(s3, receipt, KRC_UPLOAD_GONE, error);
+    /* MinIO deletes the parts' metadata first, and stops there if the client has gone */
+    if (strcmp(r.code, "InvalidPart") == 0)
+        return find_object(s3, receipt, KRC_UPLOAD_DAMAGED, error);
+    return rc < 0 ? rc : KRC_UPLOAD_PUBLISHED;
 }
 
 /* While the server works on an earlier attempt, it may have neither upload nor object. */
@@ -275,7 +309,9 @@ int krc_upload_complete(struct krc_s3 *s3, const struct krc_json *receipt, krc_e
                   p->first->text, p->first->next->text, ++number);
     krc_build(&xml, "</CompleteMultipartUpload>");
     int rc = krc_strbuf_check(&xml, error);
-    if (rc >= 0 && (rc = complete_once(s3, receipt, krc_built_bytes(&xml), error)) == 0) {
+    if (rc >= 0)
+        rc = complete_once(s3, receipt, krc_built_bytes(&xml), error);
+    if (rc >= 0 && rc != KRC_UPLOAD_PUBLISHED) {
         krc_pool_sleep(LOOK_AGAIN_MS);
         rc = complete_once(s3, receipt, krc_built_bytes(&xml), error);
     }

@@ -14,6 +14,9 @@ struct krc_upload;
 
 int krc_upload_new(struct krc_upload **upload, struct krc_s3 *s3, struct krc_scratch *scratch,
                    const char *name, krc_error *error) KRC_MUST_USE;
+/* With the name and the tag of an earlier one, so that the object of either counts for both. */
+int krc_upload_again(struct krc_upload **upload, struct krc_s3 *s3, struct krc_scratch *scratch,
+                     const struct krc_json *receipt, krc_error *error) KRC_MUST_USE;
 int krc_upload_write(struct krc_upload *upload, struct krc_bytes bytes,
                      krc_error *error) KRC_MUST_USE;
 void krc_upload_end(struct krc_upload *upload);
@@ -28,8 +31,15 @@ void krc_upload_free(struct krc_upload *upload, bool aborts);
 /* ---- For errands ----------------------------------------------------------------------------- */
 
 bool krc_is_receipt(const struct krc_json *receipt);
+void krc_copy_receipt(const struct krc_json *receipt, struct krc_strbuf *json); /* its members */
 
-/* 1: the object exists, now or since an earlier call; 0: both upload and object are gone. */
+enum krc_upload_fate {
+    KRC_UPLOAD_GONE,      /* it has expired, or its object was taken away */
+    KRC_UPLOAD_PUBLISHED, /* the object exists, now or since an earlier call */
+    KRC_UPLOAD_DAMAGED,   /* it is still open, so it never was an object, but it lacks a part */
+};
+
+/* Returns its fate. */
 int krc_upload_complete(struct krc_s3 *s3, const struct krc_json *receipt,
                         krc_error *error) KRC_MUST_USE;
 

@@ -7,6 +7,7 @@ import re
 import threading
 from contextlib import suppress
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from pathlib import Path
 
 import boto3
 from botocore.auth import S3SigV4Auth
@@ -60,6 +61,7 @@ class Minio(Server):
         )
         self.url = f"http://127.0.0.1:{port}"
         self.client = client(self.url)
+        self.data = Path(folder, "data")
 
     def is_ready(self):
         with suppress(self.client.exceptions.ClientError):

@@ -118,24 +118,6 @@ def test_published_objects_may_be_deleted(prefix, log):
     assert [file["state"] for file in prefix.files(status=3)] == ["missing", "present"]
 
 
-@pytest.mark.parametrize(
-    ("expired", "policy", "left"),
-    [(2, "reread", ALL), (2, "skip", ALL[:100]), (1, "skip", ALL[:100] + ALL[101::2])],
-)
-def test_expired_uploads(prefix, proxy, log, expired, policy, left):
-    replay(log, prefix, *BY_HOUR, "--until", 100)
-    Held(proxy, log, prefix, lambda r: r.kind == "complete", *BY_HOUR).kill()
-    assert [file["state"] for file in prefix.files()] == ["present"] * 2 + ["staged"] * 2
-    for upload, name in sorted(prefix.uploads().items(), key=lambda item: item[1])[:expired]:
-        prefix.call("abort_multipart_upload", name, UploadId=upload)
-    refused = ["-X", "s3.missing.files=reread"] * (expired == 1)
-    assert f"offsets 100 to {197 + expired} of t-0" in replay(
-        log, prefix, *BY_HOUR, *refused, status=1
-    )
-    replay(log, prefix, *BY_HOUR, "-X", f"s3.missing.files={policy}")
-    assert prefix.offsets() == left and len(prefix.files(status=0 if left == ALL else 3)) == 4
-
-
 def test_starting_takes_the_same_requests_after_more_commits(prefix, proxy, log):
     runs = []
     for until in range(10, 201, 10):

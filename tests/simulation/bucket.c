@@ -153,6 +153,9 @@ static int serve_upload(const struct bucket_request *r, struct krc_http_response
 {
     if (!sql(NULL, "SELECT 1 FROM uploads WHERE id = %d", r->upload))
         return refuse(&out->body, 404, "NoSuchUpload");
+    if (strcmp(r->method, "POST") == 0 &&
+        sql(NULL, "SELECT 1 FROM uploads WHERE id = %d AND body IS NULL", r->upload))
+        return refuse(&out->body, 400, "InvalidPart");
     if (strcmp(r->method, "POST") == 0)
         complete(r);
     if (strcmp(r->method, "PUT") == 0)
@@ -210,7 +213,7 @@ static struct bucket_request *parse(const struct krc_http_call *call)
 
 /* ---- Faults ---- */
 
-static int faults_left;
+static int faults_left, damages_left;
 static struct bucket_request *late_requests;
 
 void spoil_bucket(void)
@@ -220,7 +223,26 @@ void spoil_bucket(void)
 
 void bucket_heal(void)
 {
-    faults_left = 0;
+    faults_left = damages_left = 0;
+}
+
+void damage_upload(void)
+{
+    damages_left++;
+}
+
+/* MinIO drops the parts if the client dies during a completion, or only loses its connection. */
+static bool interrupts_completion(const struct bucket_request *r)
+{
+    if (damages_left == 0 || r->upload == 0 || strcmp(r->method, "POST") != 0 || any(2) == 0)
+        return false;
+    trace("p%d: the upload of %s is damaged", self, r->name);
+    damages_left--;
+    run.outcome->damaged_uploads +=
+        sql(NULL, "UPDATE uploads SET body = NULL WHERE id = %d RETURNING 1", r->upload);
+    if (run.plan->drops_uploads && any(2) == 0)
+        sql(NULL, "DELETE FROM uploads WHERE id = %d", r->upload);
+    return true;
 }
 
 /* Only a request can see their effects, so they arrive just before one. */
@@ -251,6 +273,8 @@ int krc_http_call(void **session, const struct krc_http_call *call,
     (void)session;
     krc_http_response_free(response);
     notice_assignment(r);
+    if (interrupts_completion(r) && any(4) > 0)
+        process_kill();
     if (fault < FAULTS) {
         trace("p%d: %s /%s is %s", self, r->method, r->name, texts[fault]);
         faults_left--;

@@ -109,6 +109,7 @@ static void add(struct outcome *sum, const struct outcome *one)
     sum->restored += one->restored;
     sum->lost += one->lost;
     sum->objects += one->objects;
+    sum->damaged_uploads += one->damaged_uploads;
     sum->histories += one->histories;
     sum->fourth_histories += one->fourth_histories;
     sum->misjudged += one->misjudged;
@@ -117,9 +118,9 @@ static void add(struct outcome *sum, const struct outcome *one)
 /* Faults that have no effect prove nothing. */
 static bool has_effects(const struct outcome *sum, uint64_t seeds)
 {
-    if (seeds < 200 ||
-        (sum->crashes > 0 && sum->fourth_histories > 0 && sum->delivered > 0 &&
-         sum->misjudged > 0 && sum->lost > 0 && sum->objects > 0 && sum->restored > 0))
+    if (seeds < 200 || (sum->crashes > 0 && sum->fourth_histories > 0 && sum->delivered > 0 &&
+                        sum->misjudged > 0 && sum->lost > 0 && sum->objects > 0 &&
+                        sum->damaged_uploads > 0 && sum->restored > 0))
         return true;
     puts("some kind of fault had no effect: a count is 0");
     return false;

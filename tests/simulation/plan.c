@@ -26,7 +26,9 @@ enum needs {
     COMMITS = 512,
     READS = 1024,
     RESTORES = 2048,
-    BUCKET = 4096
+    BUCKET = 4096,
+    FORGETS = 8192, /* a second reading may find other records */
+    DAMAGES = 16384
 };
 
 /* clang-format off */
@@ -37,15 +39,15 @@ static const struct {
 } kinds[] = {
     {produce,           20, READS | ALWAYS},
     {transact,          40, READS},
-    {delete_records,     3, READS},
-    {compact,            3, COMPACTED},
-    {recreate_topic,     1, ALONE | TOPIC_IDS},
+    {delete_records,     3, FORGETS},
+    {compact,            3, COMPACTED | FORGETS},
+    {recreate_topic,     1, ALONE | TOPIC_IDS | FORGETS},
     {add_partition,      2, GROWS | ALWAYS},
     {move_leader,        4, READS},
     {fall_behind,        6, DIVERGES | ALWAYS},
-    {elect_uncleanly,    5, DIVERGES},
+    {elect_uncleanly,    5, DIVERGES | FORGETS},
     {prefer_follower,    2, READS},
-    {damage_txn_index,   1, READS},
+    {damage_txn_index,   1, FORGETS},
     {note_ends_early,    4, READS},
     {slow_down_remote_storage, 1, TOPIC_IDS},
     {throttle,           1, 0},
@@ -66,6 +68,7 @@ static const struct {
     {suspend_process,    2, 0},
     {interrupt_process,  2, 0},
     {spoil_bucket,       6, BUCKET | ALWAYS},
+    {damage_upload,      6, DAMAGES | ALWAYS},
     {ship_files,         3, BUCKET},
     {fail_disk,          1, 0},
     {jump_clock,         1, 0},
@@ -86,7 +89,8 @@ static unsigned what_it_has(const struct plan *plan)
     return ALWAYS | READS | (is_joined(plan) ? GROUP : ALONE) |
            (plan->is_compacted ? COMPACTED : 0) | (plan->has_old_brokers ? 0 : TOPIC_IDS) |
            (plan->diverges ? DIVERGES : ONE_LOG) | (plan->grows ? GROWS : 0) | (polls ? POLLS : 0) |
-           (plan->commits ? COMMITS : 0) | (plan->has_bucket ? BUCKET : 0);
+           (plan->commits ? COMMITS : 0) | (plan->has_bucket ? BUCKET : 0) |
+           (plan->damages_uploads ? DAMAGES : FORGETS);
 }
 
 /* Each plan lacks half of the kinds: with all at once, some faults would hide the others. */
@@ -129,6 +133,8 @@ static void plan_readers(struct plan *plan, uint64_t seed)
 {
     *plan = (struct plan){.seed = seed, .reader = (enum reader)(seed % READERS)};
     plan->has_bucket = (plan->reader == REPLAY || plan->reader == JOINED_REPLAY) && seed % 3 == 0;
+    plan->damages_uploads = plan->has_bucket && seed % 9 == 0;
+    plan->drops_uploads = plan->has_bucket && seed % 27 == 0;
     plan->processes = is_joined(plan) ? 1 + draw(&seed, PROCESSES) : 1;
     plan->partitions = 1 + draw(&seed, PARTITIONS);
     plan->is_compacted = draw(&seed, 3) == 0;

@@ -33,7 +33,8 @@ struct plan {
     int processes, partitions, session_ms;
     bool is_classic, is_static, is_compacted, has_old_brokers, resets_to_start;
     bool is_redpanda;
-    bool has_bucket;   /* replays write into it, instead of tables */
+    bool has_bucket; /* replays write into it, instead of tables */
+    bool damages_uploads, drops_uploads;
     bool hides_policy; /* DescribeConfigs is refused until the faults end */
     bool states_gaps;  /* log.gaps=compacted */
     bool commits;      /* to the group: as a member, or after the store */
@@ -51,7 +52,7 @@ struct plan {
 struct outcome {
     int64_t steps, ms, crashes, delivered, lost, histories, misjudged, restored;
     int64_t fourth_histories; /* a reader has met three divergences */
-    int64_t objects;
+    int64_t objects, damaged_uploads;
     char violation[1200]; /* "law: details"; "": none */
 };
 
@@ -176,7 +177,7 @@ void fail_disk(void);
 void bucket_open(void);
 sqlite3 *bucket_inspect(void); /* as if it were a store with a table of records; it stays open */
 void bucket_heal(void);
-void spoil_bucket(void), ship_files(void);
+void spoil_bucket(void), damage_upload(void), ship_files(void);
 
 /* ---- readers.c: applications of krc.h ---- */
 

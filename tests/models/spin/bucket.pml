@@ -1,14 +1,14 @@
 /*
  * Replays that share one partition in a bucket.  Any of them takes it over at any time: the group
  * plays no part.  One that never takes another step has crashed, and one that takes it late was
- * suspended, or its request was delayed.  Uploads expire, and published objects are deleted.  It models
- * the design (docs/internals/buckets.md), and shares no code with krc.
+ * suspended, or its request was delayed.  Uploads expire or are damaged, and published objects are
+ * deleted.  It models the design (docs/internals/buckets.md), and shares no code with krc.
  *
  * The law: no record appears twice, or before it is committed.  When a commit says that all is
  * published, each record before its position has appeared.  A replay stops only if an upload has expired.
  *
  * Each of these macros removes one precaution, and must break the law:
- * MISTAKES: NO_CONDITION NO_FENCE LISTS_LATE ABORTS_EARLY FREES_NUMBERS DISOWNS_RETRY NO_RECORD TRUSTS_ABSENCE
+ * MISTAKES: NO_CONDITION NO_FENCE LISTS_LATE ABORTS_EARLY FREES_NUMBERS DISOWNS_RETRY NO_RECORD TRUSTS_ABSENCE ABORTS_DAMAGED
  */
 #define OFFSETS 2
 #define REPLAYS 3
@@ -25,6 +25,7 @@ byte records[UPLOADS];
 byte open, objects;    /* uploads, and those that were completed */
 byte finished;         /* objects that users may delete */
 byte appeared;         /* offsets */
+byte damaged;          /* uploads that cannot be completed */
 bool has_expired;
 
 #if defined(NO_CONDITION)
@@ -62,7 +63,7 @@ inline append_or_end() {
 
 inline publish() {
     d_step { /* CompleteMultipartUpload */
-        exists = (open & BIT(upload)) != 0;
+        exists = (open & ~damaged & BIT(upload)) != 0;
         if
         :: exists ->
             assert((appeared & records[upload]) == 0 && newest.upload == upload);
@@ -74,7 +75,8 @@ inline publish() {
     }
 #ifndef TRUSTS_ABSENCE
     if
-    :: !exists && (objects & BIT(upload)) == 0 ->
+    :: !exists && (open & BIT(upload)) != 0 -> goto end /* the next owner writes it again */
+    :: !exists && ((open | objects) & BIT(upload)) == 0 ->
         append_or_end();
         assert(has_expired);
         goto end
@@ -108,6 +110,19 @@ active [REPLAYS] proctype replay() {
 #ifdef ABORTS_EARLY
     open = open & ~listed;
 #endif
+    if
+    :: atomic { /* written again, under a number that this replay has no other use for */
+            (open & damaged & BIT(upload)) != 0;
+#ifdef ABORTS_DAMAGED
+            open = open & ~BIT(upload);
+#endif
+            records[_pid * OFFSETS + position - 1] = records[upload];
+            upload = _pid * OFFSETS + position - 1;
+            open = open | BIT(upload)
+        }
+        append_or_end()
+    :: else
+    fi;
     if
     :: upload != NONE -> publish()
     :: else
@@ -145,6 +160,7 @@ active proctype world() {
 end:
     do
     :: d_step { !has_expired && open != 0; open = 0; has_expired = true }
+    :: d_step { damaged == 0 && (open & BIT(newest.upload)) != 0; damaged = BIT(newest.upload) }
     :: d_step { finished != 0; objects = objects & ~finished; finished = 0 }
     od
 }

@@ -1,0 +1,45 @@
+/*
+ * Completes the uploads of a commit.  A file that does not become an object is *missing*.
+ */
+#ifndef KRC_OUTPUT_BUCKET_MISSING_H
+#define KRC_OUTPUT_BUCKET_MISSING_H
+
+#include "output/bucket/commit.h"
+#include "output/s3/upload.h"
+
+/* The values of s3.missing.files. */
+enum { KRC_MISSING_FAIL, KRC_MISSING_REREAD, KRC_MISSING_SKIP };
+
+struct krc_missing_file {
+    const struct krc_json *receipt;
+    enum krc_upload_fate fate;
+    struct krc_stored_file row;
+    int64_t next_offset; /* at which the commit's next file begins; INT64_MAX: there is none */
+    bool is_replaced;    /* by a new upload... */
+    int64_t lost;        /* ...or not: the records that none has */
+};
+
+struct krc_missing_files {
+    struct krc_json *all;           /* the commit's files */
+    struct krc_missing_file *files; /* in that order */
+    size_t count;
+};
+
+/* For errands.  Free `missing` also after an error. */
+int krc_complete_files(const struct krc_commit_object *commit, struct krc_missing_files *missing,
+                       krc_error *error) KRC_MUST_USE;
+void krc_missing_free(struct krc_missing_files *missing);
+
+/* KRC_E_CORRUPT: a file may have been published, and s3.missing.files does not say what to do. */
+int krc_missing_check(const struct krc_commit_object *commit,
+                      const struct krc_missing_files *missing, krc_error *error) KRC_MUST_USE;
+
+/* The error of an owner that cannot write them again. */
+int krc_missing_defer(const struct krc_commit_object *commit,
+                      const struct krc_missing_files *missing, krc_error *error) KRC_MUST_USE;
+
+/* Copies the commit's files that are not replaced, and marks the missing ones as lost. */
+void krc_missing_keep_others(const struct krc_commit_object *commit,
+                             const struct krc_missing_files *missing, struct krc_strbuf *files);
+
+#endif

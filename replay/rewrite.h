@@ -1,0 +1,21 @@
+/*
+ * Writes the missing files of a bucket's commit again, before their partition goes on.  Each keeps its
+ * name and its offsets, so neither the commit's position nor its other files change.
+ */
+#ifndef KRC_REPLAY_REWRITE_H
+#define KRC_REPLAY_REWRITE_H
+
+#include "replay/partition.h"
+
+/* Borrows the writer's source and its open sink.  `start`: the commit's position. */
+int krc_rewrite_begin(struct krc_partition_writer *writer, const struct krc_start *start,
+                      krc_error *error) KRC_MUST_USE;
+
+/* Takes one item, which is never the END.  1: the commit is published, and the writer begins anew. */
+int krc_rewrite_next(struct krc_partition_writer *writer, struct krc_buffer *scratch,
+                     struct krc_item *item, krc_error *error) KRC_MUST_USE;
+
+/* Also if none has begun. */
+void krc_rewrite_end(struct krc_partition_writer *writer);
+
+#endif
