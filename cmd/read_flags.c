@@ -152,7 +152,7 @@ static int start(const struct cmd_command *self, int argc, char **argv)
 
 static const struct cmd_section sections[] = {
     {"Output", flags, 0, NULL},
-    {NULL, cmd_decode_flags, offsetof(struct read_options, source.config), NULL},
+    {NULL, cmd_decode_flags, offsetof(struct read_options, source), NULL},
     {CMD_FILTER_TITLE, cmd_filter_flags, offsetof(struct read_options, source.config), NULL},
     {NULL, latest_flags, 0, NULL},
     CMD_SOURCE(struct read_options, source, NULL),

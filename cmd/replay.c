@@ -487,7 +487,7 @@ static int start(const struct cmd_command *self, int argc, char **argv)
 
 static const struct cmd_section sections[] = {
     {"Output", flags, 0, NULL},
-    {NULL, cmd_decode_flags, offsetof(struct arguments, source.config), NULL},
+    {NULL, cmd_decode_flags, offsetof(struct arguments, source), NULL},
     {CMD_FILTER_TITLE, cmd_filter_flags, offsetof(struct arguments, source.config), NULL},
     CMD_SOURCE(struct arguments, source, NULL),
     {"Metrics", metrics_flags, offsetof(struct arguments, metrics), NULL},

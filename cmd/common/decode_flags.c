@@ -23,8 +23,14 @@ static int set_types(void *target, const struct cmd_flag *flag, const char *type
     int status = CMD_DONE;
     (void)flag, (void)typed;
     while (status == CMD_DONE && value != NULL)
-        status = set_type(*(krc_config **)target, strsep(&value, ","));
+        status = set_type(((struct cmd_source *)target)->config, strsep(&value, ","));
     return status;
+}
+
+static int set_registry(void *target, const struct cmd_flag *flag, const char *typed, char *value)
+{
+    ((struct cmd_source *)target)->has_registry = *value != '\0';
+    return cmd_set_property(target, flag, typed, value);
 }
 
 const struct cmd_flag cmd_decode_flags[] = {
@@ -37,6 +43,7 @@ const struct cmd_flag cmd_decode_flags[] = {
      "(little-endian)",
      .set = set_types},
     {'r', "registry", "URL", "get schemas from this schema registry, and keep them in the store",
-     .set = cmd_set_property, .property = "schema.registry.url", .repeat = CMD_REPEAT_WARNS},
+     .set = set_registry, .at = offsetof(struct cmd_source, config),
+     .property = "schema.registry.url", .repeat = CMD_REPEAT_WARNS},
     {0},
 };

@@ -6,6 +6,6 @@
 
 #include "cmd/common/flags.h"
 
-extern const struct cmd_flag cmd_decode_flags[]; /* of a krc_config * */
+extern const struct cmd_flag cmd_decode_flags[]; /* of a struct cmd_source */
 
 #endif

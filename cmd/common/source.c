@@ -521,6 +521,21 @@ bool cmd_awaits_time(const struct cmd_source *source)
            source->until.number > cmd_now_ms();
 }
 
+static bool stays_bytes(const krc_config *config, const char *property)
+{
+    const char *type = krc_config_get(config, property);
+    return type == NULL || strcmp(type, "bytes") == 0;
+}
+
+/* Only of the flag: a file of properties may serve commands that decode, and others. */
+static void warn_of_unused_registry(const struct cmd_source *source)
+{
+    if (source->has_registry && stays_bytes(source->config, "decode.key") &&
+        stays_bytes(source->config, "decode.value"))
+        cmd_say("--registry has no effect without --decode: add --decode value=avro or "
+                "--decode value=protobuf:registry");
+}
+
 int cmd_source_check(struct cmd_source *source, const char *command)
 {
     int status = cmd_choose_source(source, !source->only_folders);
@@ -533,6 +548,7 @@ int cmd_source_check(struct cmd_source *source, const char *command)
     bool is_cluster = cmd_source_is_cluster(source);
     warn_of_seconds(&source->from);
     warn_of_seconds(&source->until);
+    warn_of_unused_registry(source);
     if (is_cluster)
         warn(source);
     if (is_cluster && source->only_folders)

@@ -19,6 +19,7 @@ struct cmd_source {
     int64_t timeout_ms;   /* -1: for ever */
     const char *log_dir;  /* the last one that a flag names; NULL: none */
     bool has_servers;     /* -b is given */
+    bool has_registry;    /* --registry is given */
     bool has_file;        /* a properties file was loaded */
     bool follows;         /* a cluster, past its present end */
     bool any_topic;       /* -t may be absent */
