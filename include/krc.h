@@ -931,6 +931,9 @@ KRC_API int krc_arrow_new(krc_arrow **arrow, const krc_config *config,
                           krc_error *error) KRC_MUST_USE;
 KRC_API void krc_arrow_free(krc_arrow *arrow);
 
+/* Notes how many keys and values stayed bytes since the last call, if any.  krc_arrow_free does, too. */
+KRC_API void krc_arrow_report(krc_arrow *arrow);
+
 /*
  * If records name their schemas, the columns are those of the batches that are previewed first, as
  * krc_batch_spans describes them.  Each call below these two fixes the columns; a value that does not

@@ -25,6 +25,7 @@
 #include "consumer/config/for_command.h"
 #include "consumer/for_command.h"
 #include "output/archive.h"
+#include "output/decode/decoder.h"
 #include "output/formats.h"
 #include "output/record_text.h"
 #include "output/selection.h"

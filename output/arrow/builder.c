@@ -54,11 +54,16 @@ int krc_arrow_new(krc_arrow **arrow, const krc_config *config, krc_error *error)
     return krc_return(rc, &why, error);
 }
 
+void krc_arrow_report(krc_arrow *a)
+{
+    krc_decoder_report(a->decoder);
+}
+
 void krc_arrow_free(krc_arrow *a)
 {
     if (a == NULL)
         return;
-    krc_decoder_report(a->decoder);
+    krc_arrow_report(a);
     krc_rows_close(&a->rows);
     krc_census_clear(&a->census);
     krc_decoder_close(a->decoder);

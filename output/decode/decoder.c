@@ -419,20 +419,33 @@ int krc_decoder_find_schema(struct krc_decoder *d, enum krc_record_field which,
 
 /* ---- Records ------------------------------------------------------------------------------- */
 
-void krc_decoder_report(const struct krc_decoder *d)
+void krc_decoder_report(struct krc_decoder *d)
 {
     char text[128];
-    long long keys = d == NULL ? 0 : d->key.failures, values = d == NULL ? 0 : d->value.failures;
-    if (d != NULL && d->key.partial + d->value.partial > 0) {
+    if (d == NULL)
+        return;
+    long long keys = atomic_exchange(&d->key.failures, 0);
+    long long values = atomic_exchange(&d->value.failures, 0);
+    long long partial = atomic_exchange(&d->key.partial, 0) + atomic_exchange(&d->value.partial, 0);
+    if (partial > 0) {
         snprintf(text, sizeof text,
                  "%lld keys or values have fields that their schema lacks; those are not decoded",
-                 d->key.partial + d->value.partial);
+                 partial);
         d->owner.note(d->owner.arg, "", text);
     }
     if (keys + values == 0)
         return;
     snprintf(text, sizeof text, "%lld key%s and %lld value%s could not be decoded, and stay bytes",
              keys, keys == 1 ? "" : "s", values, values == 1 ? "" : "s");
+    d->owner.note(d->owner.arg, "", text);
+}
+
+static void note_null_rows(const struct krc_decoder *d, const char *name)
+{
+    char text[128];
+    snprintf(text, sizeof text,
+             KRC_NULL_ROWS_NOTE "their %s: %s_bytes has the data, and %s_error says why", name,
+             name, name);
     d->owner.note(d->owner.arg, "", text);
 }
 
@@ -471,11 +484,14 @@ int krc_decode_field(struct krc_decoder *d, enum krc_record_field which,
         return KRC_OK;
     field->text.len = 0;
     KRC_TRY(krc_buffer_append(&field->text, error->message, strlen(error->message), error));
-    if (rc == KRC_E_CORRUPT && ++rule->failures > NOTES_MOST)
+    long long failures = rc == KRC_E_CORRUPT ? ++rule->failures : 0;
+    if (failures > NOTES_MOST)
         return KRC_OK;
     explain(error, rule, place, record);
     if (rc != KRC_E_CORRUPT)
         return rc;
     d->owner.note(d->owner.arg, "", error->message);
+    if (failures == 1 && visitor->is_typed != NULL)
+        note_null_rows(d, rule->name);
     return KRC_OK;
 }

@@ -148,6 +148,7 @@ FUNCTIONS: dict[str, tuple[Any, ...]] = {  # the result, then the parameters
     "krc_check_archives": (c_int, P, POINTER(c_char_p), c_size_t, ERROR),
     "krc_arrow_new": (c_int, POINTER(P), P, ERROR),
     "krc_arrow_free": (None, P),
+    "krc_arrow_report": (None, P),
     "krc_arrow_needs_preview": (c_bool, P),
     "krc_arrow_preview": (c_int, P, POINTER(BatchInfo), P, P, ERROR),
     "krc_arrow_add": (c_int, P, POINTER(BatchInfo), P, P, ERROR),

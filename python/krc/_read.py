@@ -1,9 +1,11 @@
 """A range of records as one table."""
 from collections import Counter
+from collections.abc import Iterable
+from datetime import datetime, timedelta, timezone
 
 from . import _native, errors
 from ._arrow import Builder
-from ._calls import ROUTINE, Config, Path, Properties, exception_of
+from ._calls import ROUTINE, Config, Path, Properties, exception_of, whole
 from ._consumer import Consumer
 from ._native import lib
 from ._types import EARLIEST, NO_END, PRESENT_END, STORED, Account, Event, EventType, until_time
@@ -12,21 +14,49 @@ SAMPLE = 1000  # records at each end of a partition, whose schemas choose the co
 FILL_MS = 100  # then Python handles signals
 
 
-def read(properties: Properties, *topics: str, config_file: Path | None = None,
-         start: int = EARLIEST, until: int = PRESENT_END, allow_loss: bool = False) -> "Range":
+def read(properties: Properties, *topics: str | Iterable[str], config_file: Path | None = None,
+         start: int | datetime = EARLIEST, until: int | datetime = PRESENT_END,
+         allow_loss: bool = False) -> "Range":
     """The committed records of these topics, for pyarrow.table(), polars.DataFrame(),
-    pandas.DataFrame.from_arrow() or a query of DuckDB.  `start` and `until` are per partition.
+    pandas.DataFrame.from_arrow() or a query of DuckDB.  `start` and `until` are per partition:
+    an offset, or the first record at or after a datetime (a naive one is local time).
 
     The properties "decode.key", "decode.value" and "record.filter" apply.  If offsets are lost or
     skipped, reading fails; with `allow_loss`, that is only logged, and is in Range.accounts.
     """
-    if not topics:
+    names, first, end = topic_names(topics), bound(start, "start"), bound(until, "until")
+    if not names:
         raise errors.InvalidError("read() needs at least one topic")
-    if until == NO_END:
+    if end == NO_END:
         raise errors.InvalidError("read() needs an end: to follow a topic, use a Consumer")
-    if 0 <= until < start:
+    if end < first and (end >= 0 or is_time(first)):
         raise errors.InvalidError(f"start={start} is after until={until}")
-    return Range(properties, config_file, topics, start, until, allow_loss)
+    return Range(properties, config_file, names, first, end, allow_loss)
+
+
+def topic_names(topics: Iterable[object]) -> tuple[str, ...]:
+    names: list[str] = []
+    for topic in topics:
+        if isinstance(topic, str):
+            names.append(topic)
+        elif isinstance(topic, Iterable) and not isinstance(topic, bytes):
+            names += topic_names(topic)
+        else:
+            raise TypeError(f"a topic must be a str, not {topic!r}")
+    return tuple(dict.fromkeys(names))
+
+
+def bound(value: int | datetime, name: str) -> int:
+    """An offset, or a time in the form of until_time(), rounded up to a millisecond."""
+    if not isinstance(value, datetime):
+        return whole(value, f"{name}, if not a datetime,")
+    epoch = datetime.fromtimestamp(0, timezone.utc)
+    moment = datetime.combine(value.date(), value.timetz()).astimezone()  # pandas refuses if naive
+    return until_time(max(0, -((epoch - moment) // timedelta(milliseconds=1))))
+
+
+def is_time(bound: int) -> bool:
+    return bound < STORED
 
 
 class Range:
@@ -52,10 +82,13 @@ class Range:
         would_wait = self._until >= 0 and consumer._config.has("bootstrap.servers")
         for topic, partition in self._partitions:
             until = self._end(consumer, topic, partition) if would_wait else self._until
-            consumer.assign(topic, partition, start=self._start, until=until)
+            start = self._start
+            if is_time(start):
+                start = consumer.offset_for_time(topic, partition, start - until_time(0))
+            consumer.assign(topic, partition, start=start, until=until)
 
     def _end(self, consumer: Consumer, topic: str, partition: int) -> int:
-        if self._until < STORED:
+        if is_time(self._until):
             return consumer.offset_for_time(topic, partition, self._until - until_time(0))
         log = consumer.log_offsets(topic, partition)
         end = log.last_stable_offset if self._reads_committed else log.high_watermark
@@ -85,6 +118,7 @@ class Reading:
 
     def fill(self) -> bool:
         if self.consumer is None:
+            lib.krc_arrow_report(self.range._builder.pointer)  # of a use that ended early
             self.consumer = Consumer(self.range._properties, config_file=self.range._config_file)
             if lacking := self.consumer._config.check_archives(self.range._topics):
                 self.report_loss(lacking)
@@ -92,6 +126,7 @@ class Reading:
         while not self.consumer.ended:
             if self.poll(self.consumer):
                 return True
+        lib.krc_arrow_report(self.range._builder.pointer)
         with self.consumer:
             self.range.accounts = {place: self.consumer.position(*place).read
                                    for place in self.range._partitions}

@@ -5,6 +5,7 @@ import random
 import shutil
 import subprocess
 import sys
+from datetime import datetime, timezone
 
 import pandas
 import polars
@@ -13,7 +14,7 @@ import pytest
 
 import krc
 from judges import assert_same, by_krc_read, connect
-from logs import FIXTURES, Record, write_log
+from logs import FIXTURES, TIME, Record, write_log
 from test_parquet import some_records
 
 LOGS = FIXTURES / "kafka-4.3.1"
@@ -106,7 +107,42 @@ def test_ctrl_c_beside_polars():
     assert run.stderr.endswith(b"KeyboardInterrupt\n")
 
 
+def test_a_list_of_topics():
+    assert_same(by_krc_read("-d", LOGS, "-t", "txns", "-t", "compacted"),
+                rows(pyarrow.table(krc.read({"log.dirs": LOGS}, ["txns", "compacted"], "txns"))))
+
+
+@pytest.mark.parametrize("zone", [None, timezone.utc])
+@pytest.mark.parametrize("kind", [datetime, pandas.Timestamp])
+def test_a_range_of_time(tmp_path, kind, zone):
+    def at(second):
+        return kind.fromtimestamp(TIME / 1000 + second, zone)
+
+    def offsets(**range):
+        return pyarrow.table(krc.read({"log.dirs": tmp_path}, "t", **range))["offset"].to_pylist()
+    write_log(tmp_path, [Record(b"", timestamp=TIME + 1000 * i) for i in range(5)], per_batch=2)
+    assert offsets(start=at(1), until=at(3)) == offsets(start=1, until=at(3)) == [1, 2]
+    assert offsets(start=at(2.0005)) == [3, 4]
+    assert offsets(start=at(9)) == offsets(start=at(3), until=1) == []
+    with pytest.raises(krc.errors.InvalidError, match="is after until"):
+        offsets(start=at(3), until=at(1))
+
+
+def test_each_use_counts_its_own_undecodable_values(tmp_path, caplog):
+    write_log(tmp_path, [Record(b"{"), Record(b"1"), Record(b"}")])
+    records = krc.read({"log.dirs": tmp_path, "decode.value": "json"}, "t")
+    for uses in 1, 2, 3:
+        pyarrow.table(records)
+        assert caplog.text.count("0 keys and 2 values could not be decoded") == uses
+    del records
+    assert caplog.text.count("could not be decoded") == 3
+
+
 def test_mistakes_are_raised_at_once():
+    with pytest.raises(TypeError, match="a topic must be a str, not 0"):
+        krc.read({"log.dirs": LOGS}, ("txns", 0))
+    with pytest.raises(TypeError, match="start, if not a datetime, must be an int, not 'today'"):
+        krc.read({"log.dirs": LOGS}, "txns", start="today")
     with pytest.raises(krc.errors.InvalidError, match="is after until"):
         krc.read({"log.dirs": LOGS}, "txns", start=9, until=5)
     with pytest.raises(krc.errors.NotFoundError):
