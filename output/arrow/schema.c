@@ -34,9 +34,10 @@ static void write_format(char text[16], const struct krc_type *type)
         [KRC_TYPE_UUID] = "w:16", [KRC_TYPE_STRING] = "u",
         [KRC_TYPE_JSON] = "u",    [KRC_TYPE_BYTES] = "z",
         [KRC_TYPE_LIST] = "+l",   [KRC_TYPE_MAP] = "+m",
-        [KRC_TYPE_RECORD] = "+s", [KRC_TYPE_LOCAL_TIMESTAMP] = "ts?:"};
+        [KRC_TYPE_RECORD] = "+s", [KRC_TYPE_LOCAL_TIMESTAMP] = "ts?:",
+        [KRC_TYPE_UINT32] = "l"};
     if (type->kind == KRC_TYPE_DECIMAL)
-        snprintf(text, 16, "d:%d,%d", KRC_DECIMAL_DIGITS, (uint8_t)type->scale);
+        snprintf(text, 16, "d:%d,%d", (uint8_t)type->precision, (uint8_t)type->scale);
     else
         snprintf(text, 16, "%s", formats[type->kind]);
     char *unit = strchr(text, '?');

@@ -5,6 +5,8 @@
 
 #include <stdlib.h>
 
+#include "base/bytes.h"
+
 static size_t span_of(const struct krc_type *type)
 {
     size_t span = type->kind == KRC_TYPE_MAP ? 2 : 1;
@@ -19,7 +21,8 @@ static struct krc_column *lay_out(struct krc_column *c, const struct krc_type *t
 {
     static const struct krc_type key = {.kind = KRC_TYPE_STRING, .is_required = true};
     struct krc_column *next = c + 1, *member;
-    *c = (struct krc_column){*type, parent, .name_len = strlen(name)};
+    const char *original = type->renamed_from != NULL ? type->renamed_from : name;
+    *c = (struct krc_column){*type, parent, .field = krc_bytes_of(original)};
     c->type.name = name;
     c->type.first = c->type.next = NULL;
     if (parent != NULL) {

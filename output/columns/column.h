@@ -28,7 +28,7 @@ struct krc_column {
     bool has_failed; /* memory has run out, so entries are missing */
 
     /* for shredder.c */
-    size_t name_len;
+    struct krc_bytes field; /* its name in schemas */
     uint64_t seen_in;
     struct {
         size_t entries, values, bytes;

@@ -128,6 +128,7 @@ static int choose_types(struct krc_rows *r, const struct krc_census *census,
             fields[which] = (struct krc_type){fields[which].name, .kind = KRC_TYPE_BYTES};
         else if (fields[which].kind == KRC_TYPE_NOTHING && schema.self != NULL)
             krc_type_widen(&r->types, &fields[which], &schema);
+        krc_type_rename_duplicates(&r->types, &fields[which]);
     }
     return r->types.has_failed ? krc_fail_nomem(error, sizeof *fields) : KRC_OK;
 }

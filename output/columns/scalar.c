@@ -41,10 +41,16 @@ static bool to_time(const struct krc_value *value, int scale, int64_t *ticks)
            *ticks >= 0 && *ticks < day;
 }
 
+static bool is_int64(const struct krc_value *value)
+{
+    return value->type == KRC_VALUE_INTEGER ||
+           (value->type == KRC_VALUE_UNSIGNED && value->integer >= 0);
+}
+
 static bool to_real(const struct krc_value *value, enum krc_type_kind kind, int64_t *bits)
 {
     const int64_t exact = INT64_C(1) << 53;
-    bool is_integer = value->type == KRC_VALUE_INTEGER && *bits >= -exact && *bits <= exact;
+    bool is_integer = is_int64(value) && *bits >= -exact && *bits <= exact;
     double wide = is_integer ? (double)*bits : value->real;
     if (kind == KRC_TYPE_FLOAT && value->type == KRC_VALUE_FLOAT) {
         union {
@@ -63,14 +69,17 @@ static bool to_number(const struct krc_value *value, const struct krc_type *type
 {
     enum krc_value_type is = value->type;
     int64_t n = *number = value->integer;
-    bool is_signed = is == KRC_VALUE_INTEGER || (is == KRC_VALUE_UNSIGNED && n >= 0);
+    bool is_signed = is_int64(value);
+    /* As in Avro, an integer that has gained a logical type can still be read as the number. */
+    bool is_time = is >= KRC_VALUE_DATE && is <= KRC_VALUE_LOCAL_TIMESTAMP;
     switch (type->kind) {
     case KRC_TYPE_BOOLEAN:
         return is == KRC_VALUE_BOOLEAN;
     case KRC_TYPE_INT32:
-        return is_signed && n == (int32_t)n;
+        return (is_signed || is_time) && n == (int32_t)n;
+    case KRC_TYPE_UINT32:
     case KRC_TYPE_INT64:
-        return is_signed;
+        return is_signed || is_time;
     case KRC_TYPE_UINT64:
         return is == KRC_VALUE_UNSIGNED || (is_signed && n >= 0);
     case KRC_TYPE_DATE:
@@ -86,31 +95,60 @@ static bool to_number(const struct krc_value *value, const struct krc_type *type
     }
 }
 
-/* Whether a big-endian number of WIDE + 1 bytes is between -10^38 and 10^38. */
-static bool has_38_digits(const uint8_t *number)
+/* A two's complement number; processors of 32 bits have no __int128. */
+struct int128 {
+    uint64_t high, low;
+};
+
+static struct int128 times_ten(struct int128 n)
 {
-    static const uint8_t above[WIDE + 1] = {0x00, 0x4b, 0x3b, 0x4c, 0xa8, 0x5a, 0x86,
-                                            0xc4, 0x7a, 0x09, 0x8a, 0x22, 0x40};
-    static const uint8_t below[WIDE + 1] = {0xff, 0xb4, 0xc4, 0xb3, 0x57, 0xa5, 0x79,
-                                            0x3b, 0x85, 0xf6, 0x75, 0xdd, 0xc0};
-    return memcmp(number, above, sizeof above) < 0 || memcmp(number, below, sizeof below) > 0;
+    uint64_t carry = ((n.low >> 32) * 10 + ((n.low & UINT32_MAX) * 10 >> 32)) >> 32;
+    return (struct int128){n.high * 10 + carry, n.low * 10};
 }
 
-static bool to_decimal(const struct krc_value *value, int scale, uint8_t out[WIDE])
+/* Whether a number is between -10^digits and 10^digits. */
+static bool has_digits(struct int128 n, int digits)
 {
-    struct krc_bytes in = value->bytes;
-    uint8_t sign = in.data[0] >= 0x80 ? 0xff : 0, number[WIDE + 1];
-    for (; in.len > WIDE && in.data[0] == sign; in.len--)
-        in.data++;
-    if (in.len > WIDE || value->scale > scale)
+    struct int128 limit = {0, 1};
+    if (n.high > INT64_MAX)
+        n = (struct int128){~n.high + (n.low == 0), -n.low};
+    for (; digits >= 0; digits--, limit = times_ten(limit))
+        if (n.high < limit.high || (n.high == limit.high && n.low < limit.low))
+            return true;
+    return false;
+}
+
+static bool parse_int128(struct krc_bytes in, struct int128 *n)
+{
+    uint64_t sign = in.data[0] >= 0x80 ? UINT64_MAX : 0;
+    *n = (struct int128){sign, sign};
+    for (size_t i = 0; i < in.len; i++) {
+        if (n->high >> 55 != sign >> 55)
+            return false;
+        *n = (struct int128){n->high << 8 | n->low >> 56, n->low << 8 | in.data[i]};
+    }
+    return true;
+}
+
+static bool to_decimal(const struct krc_value *value, const struct krc_type *type,
+                       uint8_t out[WIDE])
+{
+    struct int128 n;
+    int zeros = type->scale - value->scale;
+    if (type->scale == 0 && (value->type == KRC_VALUE_INTEGER || value->type == KRC_VALUE_UNSIGNED))
+        n = (struct int128){is_int64(value) && value->integer < 0 ? UINT64_MAX : 0,
+                            (uint64_t)value->integer};
+    else if (value->type != KRC_VALUE_DECIMAL || !parse_int128(value->bytes, &n))
         return false;
-    memset(number, sign, sizeof number);
-    memcpy(number + sizeof number - in.len, in.data, in.len);
-    for (int digits = value->scale; digits < scale && has_38_digits(number); digits++)
-        for (unsigned i = sizeof number, carry = 0; i-- > 0; carry >>= 8)
-            number[i] = (uint8_t)(carry += number[i] * 10U);
-    memcpy(out, number + 1, WIDE);
-    return has_38_digits(number);
+    if (zeros < 0 || !has_digits(n, type->precision - zeros))
+        return false;
+    for (; zeros > 0; zeros--)
+        n = times_ten(n);
+    for (int i = 0; i < 8; i++) {
+        out[7 - i] = (uint8_t)(n.high >> 8 * i);
+        out[15 - i] = (uint8_t)(n.low >> 8 * i);
+    }
+    return true;
 }
 
 static void parse_uuid(struct krc_bytes text, uint8_t out[WIDE])
@@ -129,7 +167,7 @@ static bool to_bytes(const struct krc_value *value, const struct krc_type *type,
 {
     *bytes = (struct krc_bytes){wide, WIDE};
     if (type->kind == KRC_TYPE_DECIMAL)
-        return value->type == KRC_VALUE_DECIMAL && to_decimal(value, type->scale, wide);
+        return to_decimal(value, type, wide);
     bool is_text = value->type == KRC_VALUE_UUID || value->type == KRC_VALUE_STRING;
     if (type->kind == KRC_TYPE_UUID && is_text && krc_is_uuid_text(value->bytes)) {
         parse_uuid(value->bytes, wide);

@@ -3,6 +3,8 @@
  */
 #include "output/columns/shredder.h"
 
+#include <strings.h>
+
 #include "output/columns/scalar.h"
 
 static int refuse(const struct krc_column *column, const struct krc_value *value, krc_error *error)
@@ -89,6 +91,14 @@ static int end_nested(struct krc_shredder *s, krc_error *error)
     return advance(s, c->span - f->filled, error);
 }
 
+static int enter_field(struct krc_shred_frame *f, struct krc_column *c)
+{
+    c->seen_in = f->serial;
+    f->filled += c->span;
+    f->target = c;
+    return KRC_OK;
+}
+
 /* Fields mostly come in the order of the columns, so the search begins after the last one. */
 static int find_field(struct krc_shred_frame *f, struct krc_bytes name, krc_error *error)
 {
@@ -97,14 +107,14 @@ static int find_field(struct krc_shred_frame *f, struct krc_bytes name, krc_erro
     for (size_t passed = 1; passed < f->column->span; passed += c->span, c += c->span) {
         if (c == end)
             c = first;
-        if (c->name_len == name.len && memcmp(c->type.name, name.data, name.len) == 0 &&
-            c->seen_in != f->serial) {
-            c->seen_in = f->serial;
-            f->filled += c->span;
-            f->target = c;
-            return KRC_OK;
-        }
+        if (c->field.len == name.len && memcmp(c->field.data, name.data, name.len) == 0 &&
+            c->seen_in != f->serial)
+            return enter_field(f, c);
     }
+    KRC_EACH_MEMBER (c, f->column)
+        if (c->field.len == name.len && c->seen_in != f->serial &&
+            strncasecmp((const char *)c->field.data, (const char *)name.data, name.len) == 0)
+            return enter_field(f, c);
     return krc_fail(error, KRC_E_CORRUPT, "there is no column for the field \"%.*s\"",
                     (int)name.len, (const char *)name.data);
 }
@@ -147,9 +157,15 @@ static bool is_typed(const struct krc_visitor *visitor)
     return ((const struct krc_shredder *)visitor)->top->target->type.kind != KRC_TYPE_JSON;
 }
 
+static bool wants_bare_branch(const struct krc_visitor *visitor)
+{
+    const struct krc_column *c = ((const struct krc_shredder *)visitor)->top->target;
+    return c != NULL && c->type.kind != KRC_TYPE_JSON && c->type.kind != KRC_TYPE_RECORD;
+}
+
 void krc_shredder_begin(struct krc_shredder *s, struct krc_column *column, size_t len)
 {
-    s->visitor = (struct krc_visitor){visit, is_typed};
+    s->visitor = (struct krc_visitor){visit, is_typed, wants_bare_branch};
     s->top = s->frames;
     s->top->target = column;
     s->budget = (int64_t)krc_decoded_max(len);

@@ -137,7 +137,8 @@ static void decode_choice(struct krc_decoding *d, const struct krc_avro_type *ty
     const struct krc_avro_member *member = &type->members[i];
     if (type->kind == KRC_AVRO_ENUM)
         KRC_VISIT(d, STRING, .bytes = krc_bytes_of(member->name));
-    else if (member->type->kind == KRC_AVRO_NULL || !is_ambiguous(type))
+    else if (member->type->kind == KRC_AVRO_NULL || !is_ambiguous(type) ||
+             (d->visitor->wants_bare_branch != NULL && d->visitor->wants_bare_branch(d->visitor)))
         krc_decode_avro(d, member->type, depth);
     else
         decode_fields(d, NULL, &(struct krc_avro_member){member->type->name, member->type}, 1,

@@ -195,8 +195,8 @@ static void set_logical(const struct krc_json *node, struct krc_avro_type *type)
         return;
     const struct krc_json *scale = attribute_of(node, "scale");
     type->scale = scale == NULL ? 0 : (int)krc_json_natural(scale, INT32_MAX);
-    if (type->scale < 0 ||
-        type->scale > (int)krc_json_natural(attribute_of(node, "precision"), INT32_MAX))
+    type->precision = (int)krc_json_natural(attribute_of(node, "precision"), INT32_MAX);
+    if (type->scale < 0 || type->scale > type->precision)
         type->logical = KRC_AVRO_PLAIN;
 }
 

@@ -58,6 +58,18 @@ static void describe_union(const struct nesting *at, struct krc_types *types, st
         }
 }
 
+static void describe_decimal(const struct krc_avro_type *avro, struct krc_type *type)
+{
+    if (avro->scale < 0 || avro->scale > KRC_DECIMAL_DIGITS) {
+        type->kind = KRC_TYPE_STRING;
+        return;
+    }
+    bool is_known = avro->precision > 0 && avro->precision >= avro->scale;
+    type->scale = avro->scale;
+    type->precision =
+        is_known && avro->precision < KRC_DECIMAL_DIGITS ? avro->precision : KRC_DECIMAL_DIGITS;
+}
+
 static void describe_duration(int depth, struct krc_types *types, struct krc_type *type)
 {
     struct krc_type *field = krc_type_nest(types, type, KRC_TYPE_RECORD, 3, depth);
@@ -98,10 +110,10 @@ static void describe(struct nesting at, struct krc_types *types, struct krc_type
     else if (type->kind == KRC_TYPE_LIST || type->kind == KRC_TYPE_MAP)
         describe_member(&at, avro->items, types,
                         krc_type_nest(types, type, type->kind, 1, at.depth));
-    else if (avro->scale >= 0 && avro->scale <= KRC_DECIMAL_DIGITS)
-        type->scale = avro->scale;
     else if (type->kind == KRC_TYPE_DECIMAL)
-        type->kind = KRC_TYPE_STRING;
+        describe_decimal(avro, type);
+    else if (type->kind >= KRC_TYPE_TIME && type->kind <= KRC_TYPE_LOCAL_TIMESTAMP)
+        type->scale = avro->scale;
 }
 
 void krc_describe_avro(const void *avro, struct krc_types *types, struct krc_type *type)

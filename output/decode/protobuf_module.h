@@ -9,7 +9,7 @@
 #include "output/decode/visitor.h"
 
 /* The name of the table.  Raise its number when this header or the two above change. */
-#define KRC_PROTOBUF_SYMBOL "krc_protobuf_1"
+#define KRC_PROTOBUF_SYMBOL "krc_protobuf_2"
 
 struct krc_proto_pool;    /* a file and its imports; it owns their messages */
 struct krc_proto_message; /* a type of message */

@@ -8,10 +8,10 @@
 #include "base/buffer.h"
 
 /* Stores have these names.  NOTHING: no schema was seen yet.  JSON takes any value, such as one of a
- * recursive type.  A DECIMAL has 38 digits, so that a new precision changes no column. */
+ * recursive type.  A UINT32 is written as an INT64, but can widen to a UINT64. */
 /* clang-format off */
 #define KRC_TYPE_KINDS(X) \
-    X(NOTHING) X(BOOLEAN) X(INT32) X(INT64) X(UINT64) X(DATE) X(TIME) X(TIMESTAMP) \
+    X(NOTHING) X(BOOLEAN) X(INT32) X(UINT32) X(INT64) X(UINT64) X(DATE) X(TIME) X(TIMESTAMP) \
     X(LOCAL_TIMESTAMP) X(FLOAT) X(DOUBLE) X(DECIMAL) X(UUID) X(STRING) X(JSON) X(BYTES) \
     X(LIST) X(MAP) X(RECORD)
 /* clang-format on */
@@ -32,6 +32,8 @@ struct krc_type {
     const char *record;            /* the name of a RECORD's type; NULL: none */
     struct krc_type *first, *next; /* its first member; the one after itself */
     bool is_required;              /* never null; decoded values can always be null */
+    int32_t precision;             /* all digits of a DECIMAL */
+    const char *renamed_from;      /* the field's name in schemas; NULL: `name` */
 };
 
 /* Owns types.  Begins all zero, and remembers if memory has run out. */
@@ -58,6 +60,10 @@ bool krc_is_same_record(const char *name, const char *other);
 /* Adds a schema's fields to a type, and widens its numbers.  What conflicts is left out. */
 void krc_type_widen(struct krc_types *types, struct krc_type *type,
                     const struct krc_writer_schema *schema);
+
+/* SQL engines ignore case, so of the fields "e" and "E", the second becomes "E_1".  The type must not
+ * be widened or printed afterwards. */
+void krc_type_rename_duplicates(struct krc_types *types, struct krc_type *type);
 
 /* As JSON, for a store.  KRC_E_CORRUPT: the text is not valid. */
 int krc_type_print(const struct krc_type *type, struct krc_buffer *text,

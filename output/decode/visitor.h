@@ -55,6 +55,9 @@ struct krc_visitor {
     /* Whether the next value keeps its type; else, or if this is NULL, it becomes JSON.  Protobuf has
      * rules of its own for that. */
     bool (*is_typed)(const struct krc_visitor *visitor);
+    /* Whether the next value has a single type, so that a union's value comes without the record that
+     * names its branch.  NULL: never. */
+    bool (*wants_bare_branch)(const struct krc_visitor *visitor);
 };
 
 /* A few bytes can stand for endless values, such as an array of 2^60 nulls.  So `len` bytes yield

@@ -15,6 +15,7 @@ static const struct {
     [KRC_TYPE_NOTHING] = {KRC_PQ_INT32, UNSET, 11},
     [KRC_TYPE_BOOLEAN] = {KRC_PQ_BOOLEAN, UNSET, UNSET},
     [KRC_TYPE_INT32] = {KRC_PQ_INT32, UNSET, UNSET},
+    [KRC_TYPE_UINT32] = {KRC_PQ_INT64, UNSET, UNSET},
     [KRC_TYPE_INT64] = {KRC_PQ_INT64, UNSET, UNSET},
     [KRC_TYPE_UINT64] = {KRC_PQ_INT64, 14, 10},
     [KRC_TYPE_DATE] = {KRC_PQ_INT32, 6, 6},
@@ -67,7 +68,7 @@ static void put_annotations(struct krc_thrift *t, const struct krc_type *type)
         krc_thrift_i32(t, 6, converted + (unit == MICROS));
     if (type->kind == KRC_TYPE_DECIMAL) {
         krc_thrift_i32(t, 7, type->scale);
-        krc_thrift_i32(t, 8, KRC_DECIMAL_DIGITS);
+        krc_thrift_i32(t, 8, type->precision);
     }
     krc_thrift_begin(t, 10);
     krc_thrift_begin(t, logical);
@@ -76,7 +77,7 @@ static void put_annotations(struct krc_thrift *t, const struct krc_type *type)
         krc_thrift_choice(t, 2, unit);
     } else if (type->kind == KRC_TYPE_DECIMAL) {
         krc_thrift_i32(t, 1, type->scale);
-        krc_thrift_i32(t, 2, KRC_DECIMAL_DIGITS);
+        krc_thrift_i32(t, 2, type->precision);
     } else if (type->kind == KRC_TYPE_UINT64) {
         krc_thrift_i8(t, 1, 64);      /* bitWidth */
         krc_thrift_bool(t, 2, false); /* isSigned */

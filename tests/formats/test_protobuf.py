@@ -7,6 +7,7 @@ import subprocess
 import sys
 from datetime import date, datetime, time, timezone
 
+import pyarrow.parquet
 import pytest
 from confluent_kafka.schema_registry.common import protobuf as confluent
 from google.protobuf import descriptor_pb2, descriptor_pool, message_factory
@@ -100,14 +101,39 @@ def test_the_shortcut_agrees_with_libprotobuf(tmp_path):
         for name in "by_text", "by_number", "by_flag", "next", "struct", "any":
             message.ClearField(name)
         data = message.SerializeToString()
-        values += [data, data + All(right={"count": 1}).SerializeToString()]
+        values += [data, data * 2, data + All(right={"count": 1}).SerializeToString()]
         for at in rng.choices(range(len(data)), k=4):
             values.append(data[:at] + rng.randbytes(1) + data[at + 1:])
+            values.append(data[:at] + bytes([data[at] ^ 1 << rng.randrange(8)]) + data[at + 1:])
+        start, end = sorted(rng.choices(range(len(data)), k=2))
+        values += [data[:end], data[:start] + data[end:], data[:end] + data[start:],
+                   data[:end] + rng.choice([b"\x80", b"\xff"]) * rng.randint(1, 10) + data[end:]]
     files = to_parquet(tmp_path, values + [b"\xf8\x07\x01" + data for data in values], ALL)
     rows = connect().execute("SELECT value::VARCHAR FROM read_parquet(?)", [files]).fetchall()
     assert rows.count((None,)) < len(values)
     for short, long in zip(rows[:len(values)], rows[len(values):], strict=True):
         assert short == long
+
+
+@pytest.mark.parametrize("old, new, column", [
+    ("uint32", "uint64", "uint64"), ("uint64", "uint32", "uint64"), ("uint32", "int32", "int64"),
+    ("int64", "uint64", "decimal128(20, 0)"), ("uint64", "int32", "decimal128(20, 0)")])
+def test_integers_widen(tmp_path, old, new, column):
+    extremes = {"int32": -2**31, "uint32": 2**32 - 1, "int64": -2**63, "uint64": 2**64 - 1}
+    records = []
+    with Registry() as registry:
+        for id, type in enumerate([old, new, old], 1):
+            registry.add(id, f'syntax = "proto3"; message A {{ {type} n = 1; }}',
+                         schemaType="PROTOBUF")
+            varint = All(**{f"a_{type}": extremes[type]}).SerializeToString()[1:]
+            records.append(Record(id.to_bytes(5, "big") + b"\0\x08" + varint))
+            krc("replay", "-d", write_log(tmp_path / "logs", records, per_batch=1), "--to",
+                tmp_path / "out", "--format", "parquet", "--decode", "value=protobuf:registry",
+                "-r", registry.url)
+    files = parquet_files(tmp_path / "out")
+    assert [row["value"] for row in by_duckdb(files)] == [
+        {"n": extremes[type]} for type in (old, new, old)]
+    assert str(pyarrow.parquet.read_schema(files[2]).field("value").type[0].type) == column
 
 
 def test_a_file_of_tombstones_has_the_columns_of_the_others(tmp_path):

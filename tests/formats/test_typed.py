@@ -15,7 +15,7 @@ import pyarrow.parquet
 import pytest
 
 from krc import read
-from judges import (assert_same_as_arrow, by_duckdb, by_polars, by_pyarrow, java_rows,
+from judges import (assert_same_as_arrow, by_duckdb, by_polars, by_pyarrow, connect, java_rows,
                     parquet_files)
 from logs import Record, contents, krc, write_log
 
@@ -80,7 +80,7 @@ def test_logical_types(tmp_path, avro):
         "data": ({"type": "fixed", "name": "F", "size": 2}, b"\xff\0", "binary"),
         "symbol": ({"type": "enum", "name": "E", "symbols": ["A", "B"]}, "B", "string"),
         "price": (logical("bytes", "decimal", precision=9, scale=2), Decimal("-12.34"),
-                  "decimal128(38, 2)"),
+                  "decimal128(9, 2)"),
         "day": (logical("int", "date"), date(1900, 2, 28), "date32[day]"),
         "clock": (logical("int", "time-millis"), moment.time(), "time32[ms]"),
         "fine": (logical("long", "time-micros"), time(1, 2, 3, 4), "time64[us]"),
@@ -152,7 +152,8 @@ def test_versions_widen_the_columns(tmp_path, avro):
     assert contents(tmp_path / "steps") == contents(tmp_path / "out")
 
 
-@pytest.mark.parametrize("columns", ["", "[", '["LIST",0,"",""] 1', '["TIME",4,"",""]'])
+@pytest.mark.parametrize("columns", ["", "[", *(f'["NOTHING",0,0,"",""] [{it},"",""]' for it in [
+    '"LIST",0,0', '"TIME",4,0', '"DECIMAL",0,0', '"DECIMAL",3,2', '"DECIMAL",0,39'])])
 def test_damaged_columns_in_the_store(tmp_path, avro, columns):
     replay(tmp_path, [framed("int", 1)] * 2, *avro, "--until", 1)
     with sqlite3.connect(tmp_path / "out/krc.db") as store:
@@ -200,3 +201,98 @@ def test_a_stream_has_the_columns_of_both_ends(tmp_path, avro):
                                 "schema.registry.url": avro[-1]}, "t"))
     assert table["value"][1999:2002].to_pylist() == [{"a": 1, "c": None}, None, {"a": None, "c": 1}]
     assert table["value_bytes"].drop_null().to_pylist() == [middle]
+
+
+def decimal_type(precision, scale):
+    return logical("bytes", "decimal", precision=precision, scale=scale)
+
+
+def field_x(type, value):
+    return framed(record("R", x=type, y="int"), {"x": value, "y": 7})
+
+
+def evolve(work, avro, old, new):
+    """A file for each record: old, new and old in one partition, and only new in another."""
+    write_log(work / "logs", [Record(new)], "t-1")
+    for to, until in ("steps", 1), ("steps", 2), ("steps", 3), ("out", 3):
+        files = replay(work, [old, new, old], *avro, "--rotate", 1, "--until", until, to=to,
+                       per_batch=1)
+    assert contents(work / "steps") == contents(work / "out")
+    return files
+
+
+def select(what, files, how="union_by_name = true"):
+    rows = connect().execute(f"SELECT {what} FROM read_parquet(?, {how})", [files]).fetchall()
+    return [value for value, in rows]
+
+
+def as_type(type):
+    return f"schema = MAP {{'value': {{name: 'value', type: '{type}', default_value: NULL}}}}"
+
+
+@pytest.mark.parametrize("precision, how", [
+    (12, "union_by_name = true"), (38, as_type("STRUCT(x DECIMAL(38, 4))"))])
+def test_a_new_scale_is_not_rounded(tmp_path, avro, precision, how):
+    old, new = Decimal("-9999999999.25"), Decimal("1.2345")
+    files = evolve(tmp_path, avro, field_x(decimal_type(precision, 2), old),
+                   field_x(decimal_type(precision, 4), new))
+    assert select("value.x", files, how) == [old, new, old, new]
+
+
+@pytest.mark.parametrize("digits", [1, 9, 18, 19, 20, 37])
+def test_a_decimal_beyond_its_precision_stays_bytes(tmp_path, avro, digits):
+    fit, beyond = [0, 10**digits - 1, 1 - 10**digits], [10**digits, -10**digits, -2**127, 2**128]
+    files = replay(tmp_path, [field_x(decimal_type(digits, 0), n.to_bytes(17, "big", signed=True))
+                              for n in fit + beyond], *avro)
+    for judge in by_pyarrow, by_duckdb, by_polars:
+        assert [r["value"] and r["value"]["x"] for r in judge(files)] == fit + [None] * len(beyond)
+
+
+@pytest.mark.parametrize("old, new, value, alone", [
+    (["null", "int"], ["null", "int", "string"], 2, {"int": 2, "string": None}),
+    ("string", ["int", "string"], "a", {"int": None, "string": "a"}),
+    (array("int"), ["int", array("int")], [2], {"int": None, "array": [2]}),
+    ("long", logical("long", "timestamp-millis"), 2, "1970-01-01 00:00:00.002+00"),
+    ("int", logical("int", "date"), 2, "1970-01-03")])
+def test_partitions_that_begin_with_different_types(tmp_path, avro, old, new, value, alone):
+    files = evolve(tmp_path, avro, field_x(old, value), field_x(new, value))
+    assert select("value.x", files[:3]) == [value] * 3
+    assert select("value.y", files) == [7] * 4
+    assert [json.loads(text)["x"] for text in select("value", files, as_type("JSON"))] == [
+        value, value, value, alone]
+
+
+def test_quiet_still_warns_of_a_value_without_a_column(tmp_path, avro):
+    text = field_x(["int", "string"], "a")
+    write_log(tmp_path / "logs", [*map(Record, [field_x("int", 1)] * 3 + [text] * 2)])
+    run = krc("replay", "-q", "-d", tmp_path / "logs", "--to", tmp_path / "out", "--format",
+              "parquet", *avro)
+    assert run.stderr == (b"krc: some rows have null in place of their value: value_bytes has the "
+                          b"data, and value_error says why\n")
+    assert select("value_bytes", parquet_files(tmp_path / "out")) == [None] * 3 + [text] * 2
+    assert krc("read", "-q", "-J", "-d", tmp_path / "logs", "--decode", "json").stderr == b""
+
+
+def test_a_name_changes_its_case(tmp_path, avro):
+    old, new = (framed(record("R", **{name: type}), {name: value})
+                for name, type, value in [("userId", "int", 1), ("userid", "long", 2**40)])
+    assert select("value", evolve(tmp_path, avro, old, new)) == [
+        {"userId": 1}, {"userId": 2**40}] * 2
+    assert select("value.userid", replay(tmp_path / "both", [old, new], *avro)) == [1, 2**40]
+
+
+def test_fields_that_differ_only_in_case(tmp_path, avro):
+    old = framed(array(record("R", e="int")), [{"e": 1}])
+    new = framed(array(record("R", E="int", e="int", e_1="int")), [{"E": 2, "e": 3, "e_1": 4}])
+    expected = [[{"e": 1, "E_4001": None, "e_1": None}], [{"e": 3, "E_4001": 2, "e_1": 4}]]
+    assert select("value", replay(tmp_path / "both", [old, new], *avro)) == expected
+    assert select("value", evolve(tmp_path, avro, old, new)) == expected * 2
+
+
+def test_a_registry_without_decode(tmp_path, avro):
+    logs = write_log(tmp_path / "logs", [Record(framed("int", 1))])
+    for command in ["read"], ["replay", "--to", tmp_path / "out"]:
+        assert b"--registry has no effect" in krc(*command, "-q", "-d", logs, *avro[2:]).stderr
+    for flags in (avro, [*avro[2:], "-X", "decode.key=avro"],
+                  ["-X", f"schema.registry.url={avro[3]}"]):
+        assert krc("read", "-q", "-d", logs, *flags).stderr == b""

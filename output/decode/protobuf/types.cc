@@ -16,6 +16,7 @@ krc_type_kind kind_of(const pb::FieldDescriptor *field)
     case pb::FieldDescriptor::CPPTYPE_INT32:
         return KRC_TYPE_INT32;
     case pb::FieldDescriptor::CPPTYPE_UINT32:
+        return KRC_TYPE_UINT32;
     case pb::FieldDescriptor::CPPTYPE_INT64:
         return KRC_TYPE_INT64;
     case pb::FieldDescriptor::CPPTYPE_UINT64:
