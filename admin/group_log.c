@@ -13,6 +13,7 @@
 #include "admin/state_log.h"
 #include "base/buffer.h"
 #include "base/commit_metadata.h"
+#include "base/files.h"
 #include "base/names.h"
 #include "base/system.h"
 #include "base/topic_partition.h"
@@ -460,12 +461,25 @@ static int gather(struct fold *fold, krc_committed_list *offsets, krc_group_list
     return g.rc < 0 ? g.rc : KRC_OK;
 }
 
+static int explain_archive(const krc_config *config, krc_error *error)
+{
+    for (size_t i = 0; i < config->log_dir_count; i++)
+        if (krc_has_file(config->log_dirs[i], "krc-topics", NULL) == 1)
+            return krc_fail(error, KRC_E_NOT_FOUND,
+                            "the log folders have no __consumer_offsets; the groups of this backup "
+                            "are in %s/krc-topics, and krc restore commits them",
+                            config->log_dirs[i]);
+    return KRC_E_NOT_FOUND;
+}
+
 int krc_group_log_read(const krc *handle, const char *group, krc_committed_list *offsets,
                        krc_group_list *groups, krc_error *error)
 {
     struct fold fold = {.handle = handle, .only = group};
     int rc =
         krc_state_log_read(handle, "__consumer_offsets", fold_record, fold_pending, &fold, error);
+    if (rc == KRC_E_NOT_FOUND)
+        rc = explain_archive(handle->config, error);
     if (rc >= 0)
         rc = gather(&fold, offsets, groups, error);
     if (rc >= 0 && group != NULL && !fold.found)

@@ -100,6 +100,7 @@ static const struct row {
     ROW(STORE, "store", TEXT),
     ROW(TRANSACTIONAL_ID_PREFIX, "transactional-id-prefix", TEXT),
     ROW(NO_TRANSACTIONS, "no-transactions", SWITCH),
+    ROW(HISTORY, "history", NUMBER, .least = 1, .most = INT32_MAX),
     [KRC_OPTION_SELECTION] = {.label = "a selection of partitions"},
     [KRC_OPTION_PROGRESS] = {.label = "a progress function"},
 };

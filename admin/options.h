@@ -42,6 +42,7 @@ enum krc_option {
     KRC_OPTION_STORE,
     KRC_OPTION_TRANSACTIONAL_ID_PREFIX,
     KRC_OPTION_NO_TRANSACTIONS,
+    KRC_OPTION_HISTORY,
     /* these have setters of their own */
     KRC_OPTION_SELECTION,
     KRC_OPTION_PROGRESS,

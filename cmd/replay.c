@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <unistd.h>
 
 #include "cmd/cmd.h"
@@ -74,6 +75,8 @@ static void on_failure(void *arg, const krc_error *error)
         arguments->lossy = true;
     else
         arguments->failed = true;
+    if (error->code == KRC_E_TRUNCATED || error->code == KRC_E_RECREATED)
+        replay_groups_freeze(arguments->groups, error->topic);
     arguments->reported = true;
     cmd_fail(error);
 }
@@ -394,6 +397,27 @@ static int check_group(struct arguments *arguments)
     return arguments->commits ? cmd_configure(source->config, "commit.to.group", "true") : CMD_DONE;
 }
 
+/* An application's properties often have a policy that skips records. */
+static int check_reset_policy(const struct arguments *arguments)
+{
+    const struct cmd_source *source = &arguments->source;
+    const char *policy = krc_config_get(source->config, "auto.offset.reset");
+    bool is_latest = strcasecmp(policy, "latest") == 0 || strcasecmp(policy, "largest") == 0 ||
+                     strcasecmp(policy, "end") == 0;
+    if (arguments->options.recover || (!is_latest && strncasecmp(policy, "by_duration", 11) != 0))
+        return CMD_DONE;
+    if (arguments->with_groups)
+        return cmd_usage("replay: auto.offset.reset=%s would leave existing records out of the "
+                         "backup: add --auto-offset-reset nearest",
+                         policy);
+    if (source->from.kind == CMD_NOT_GIVEN || source->from.kind == CMD_STORED)
+        cmd_say(
+            "warning: auto.offset.reset=%s leaves out the %s records of each partition that has no "
+            "offset yet; to get them, add --auto-offset-reset nearest, and use a new output%s",
+            policy, is_latest ? "existing" : "older", arguments->options.join ? " and group" : "");
+    return CMD_DONE;
+}
+
 /* The options take whole hours, and a property takes other periods. */
 static int configure_period(struct arguments *arguments)
 {
@@ -465,6 +489,8 @@ static int check(void *arg)
         status = check_group(arguments);
     if (status == CMD_DONE)
         status = configure_period(arguments);
+    if (status == CMD_DONE)
+        status = check_reset_policy(arguments);
     if (status != CMD_DONE)
         return status;
     if (source->from.kind == CMD_NOT_GIVEN)

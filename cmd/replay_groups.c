@@ -25,6 +25,9 @@ struct replay_groups {
     pthread_t thread;
     bool has_thread;
     atomic_bool has_begun, ends;
+    pthread_mutex_t mutex;           /* for the rest */
+    struct krc_partition_map frozen; /* topics, as their partition 0 */
+    krc_error failure;               /* to add one */
 };
 
 static bool is_late(void *arg)
@@ -37,9 +40,13 @@ static int select_topics(struct replay_groups *g, krc_options **options, krc_err
     struct krc_partition partition;
     krc *source = krc_admin_source(g->admin);
     KRC_TRY(krc_refresh_topics(source, NULL, error));
-    for (size_t at = 0; cmd_next_partition(&g->source, source, &at, &partition);)
-        KRC_TRY(cmd_select_option(options, partition.topic, KRC_ALL_PARTITIONS, error));
-    return KRC_OK;
+    pthread_mutex_lock(&g->mutex);
+    int rc = krc_return(g->failure.code, &g->failure, error);
+    for (size_t at = 0; rc >= 0 && cmd_next_partition(&g->source, source, &at, &partition);)
+        if (krc_partition_map_find(&g->frozen, partition.topic, 0) == NULL)
+            rc = cmd_select_option(options, partition.topic, KRC_ALL_PARTITIONS, error);
+    pthread_mutex_unlock(&g->mutex);
+    return rc;
 }
 
 /* With a new handle each time, which knows no deleted topics. */
@@ -96,6 +103,7 @@ int replay_groups_open(struct replay_groups **groups, const struct cmd_source *s
     if (g == NULL)
         return cmd_error(error, KRC_E_NOMEM, "out of memory");
     g->directory = directory;
+    pthread_mutex_init(&g->mutex, NULL);
     KRC_TRY(copy_source(g, source, error));
     sigfillset(&all);
     pthread_sigmask(SIG_SETMASK, &all, &before);
@@ -110,6 +118,16 @@ void replay_groups_begin(struct replay_groups *g)
         g->has_begun = true;
 }
 
+void replay_groups_freeze(struct replay_groups *g, const char *topic)
+{
+    if (g == NULL)
+        return;
+    pthread_mutex_lock(&g->mutex);
+    if (krc_partition_map_find(&g->frozen, topic, 0) == NULL)
+        (void)!krc_partition_map_add(&g->frozen, topic, 0, 0, &g->failure);
+    pthread_mutex_unlock(&g->mutex);
+}
+
 int replay_groups_close(struct replay_groups *g, bool *lossy, krc_error *error)
 {
     if (g == NULL)
@@ -121,6 +139,8 @@ int replay_groups_close(struct replay_groups *g, bool *lossy, krc_error *error)
     int rc = g->has_begun ? save(g, error) : KRC_OK;
     *lossy |= rc > 0;
     cmd_source_free(&g->source);
+    krc_partition_map_free(&g->frozen);
+    pthread_mutex_destroy(&g->mutex);
     free(g);
     return rc < 0 ? rc : KRC_OK;
 }

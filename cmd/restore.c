@@ -181,7 +181,8 @@ static int set_options(struct restore *r, krc_error *error)
                     {"until-ms", until->kind == CMD_TIME ? end : NULL, "--until"},
                     {"until-hwm", CMD_IF(until->kind == CMD_HIGH_WATERMARK), "--until hwm"},
                     {"base64", CMD_IF(r->encoding == AS_BASE64), "--encoding base64"},
-                    {"force", NULL, "--force"}, {"log-dir", NULL, "-d"}, {"jsonl", NULL, "--jsonl"},
+                    {"force", NULL, "--force"}, {"history", NULL, "--history"},
+                    {"log-dir", NULL, "-d"}, {"jsonl", NULL, "--jsonl"},
                     {"store", krc_config_get(r->source.config, "offset.store.file"), "--store"}),
         error);
 }
@@ -296,6 +297,10 @@ static const struct cmd_flag from_flags[] = {
     {0, "until", "WHERE",
      "stop before end (default), offset N, @TIME, or hwm, the checkpointed high watermark",
      .set = set_common},
+    {0, "history", "N",
+     "restore a truncated or recreated log as it was in this history of replay --new-history: 1 is "
+     "the first (default: the newest)",
+     .set = set_option, .repeat = CMD_REPEAT_REFUSED},
     {0, "skip-corrupt", NULL, "skip batches of -d that fail their checks", .set = set_common},
     {0, "kafka-0.7", NULL, "read -d in the format of Kafka 0.7", .set = set_common},
     {0},

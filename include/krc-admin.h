@@ -683,6 +683,7 @@ KRC_API const struct krc_change *krc_restore_change_at(const krc_restore *restor
  *     start, start-ms     start at this offset, or at the first record of this time
  *     until, until-ms     stop before it
  *     until-hwm           stop at the checkpointed high watermark
+ *     history             of a truncated or recreated log: 1 is the first (default: the newest)
  *     map-topic           OLD=NEW: a topic's name in the target; repeatable
  *     topic-prefix        what the other topics' names begin with there
  *     store               a SQLite file for the progress, so that the next plan compares less

@@ -124,7 +124,7 @@ static int plan(krc_restore *r)
                           KRC_USES(START_MS) | KRC_USES(UNTIL) | KRC_USES(UNTIL_MS) |
                           KRC_USES(UNTIL_HWM) | KRC_USES(MAP_TOPIC) | KRC_USES(TOPIC_PREFIX) |
                           KRC_USES(STORE) | KRC_USES(FORCE) | KRC_USES(TRANSACTIONAL_ID_PREFIX) |
-                          KRC_USES(NO_TRANSACTIONS) | KRC_USES(SELECTION);
+                          KRC_USES(NO_TRANSACTIONS) | KRC_USES(HISTORY) | KRC_USES(SELECTION);
     KRC_TRY(krc_options_check(r->options, used, "krc_admin_plan_restore", r->error));
     if (r->admin->store != NULL || !krc_admin_has_cluster(r->admin))
         return krc_fail(

@@ -24,8 +24,16 @@ int krc_backup_part(struct krc_backup *b, const char *topic, int32_t partition,
                                       .partition = partition,
                                       .is_selected = b->selects(b->selection, topic, partition),
                                       .until = KRC_NO_END,
+                                      .current_until = KRC_NO_END,
                                       .oldest_ms = -1,
                                       .newest_ms = -1};
+    return KRC_OK;
+}
+
+int krc_backup_add_span(struct krc_backup_part *part, struct krc_backup_span span, krc_error *error)
+{
+    KRC_TRY(KRC_GROW(part->spans, part->span_count, error));
+    part->spans[part->span_count++] = span;
     return KRC_OK;
 }
 
@@ -93,6 +101,17 @@ static void count_item(struct krc_backup_part *part, struct krc_item *item)
     part->bytes += header->size;
 }
 
+static int note_epoch(struct krc_backup_part *part, const struct krc_item *item, krc_error *error)
+{
+    bool was_truncated = part->span_count > 0 && part->spans[0].history < part->history;
+    if (!was_truncated ||
+        (part->epoch_count > 0 && part->epochs[part->epoch_count - 1].epoch >= item->epoch))
+        return KRC_OK;
+    KRC_TRY(KRC_GROW(part->epochs, part->epoch_count, error));
+    part->epochs[part->epoch_count++] = (struct krc_backup_epoch){item->epoch, item->from};
+    return KRC_OK;
+}
+
 /* Narrows the range to the records that are there now, so that the backup may grow meanwhile. */
 static int survey(struct krc_backup *b, struct krc_backup_part *part, krc_error *error)
 {
@@ -103,6 +122,7 @@ static int survey(struct krc_backup *b, struct krc_backup_part *part, krc_error 
         from = part->records == 0 ? c.item.from : from;
         until = c.item.to;
         count_item(part, &c.item);
+        rc = note_epoch(part, &c.item, error);
     }
     krc_backup_end(&c);
     part->from = from;
@@ -117,12 +137,39 @@ static int by_partition(const void *left, const void *right)
     return order != 0 ? order : (a->partition > b->partition) - (a->partition < b->partition);
 }
 
+static int settle_histories(struct krc_backup *b, krc_error *error)
+{
+    int64_t wanted = krc_option_number(b->options, KRC_OPTION_HISTORY);
+    bool is_found = wanted == 0;
+    size_t kept = 0;
+    for (size_t i = 0; i < b->count; i++) {
+        const struct krc_backup_part *part = &b->parts[i];
+        is_found |= part->history == wanted;
+        if (part->is_of_other_topic && (part->span_count > 0 || part->state != NULL))
+            return krc_fail(
+                error, KRC_E_AMBIGUOUS,
+                "the paths have %s-%d of two topics of that name: restore them one by one",
+                part->topic, (int)part->partition);
+    }
+    for (size_t i = 0; i < b->count; i++)
+        if (!b->parts[i].is_of_other_topic)
+            b->parts[kept++] = b->parts[i];
+    b->count = kept;
+    return is_found ? KRC_OK
+                    : krc_fail(error, KRC_E_NOT_FOUND,
+                               "%s %d: no selected partition has that history; krc files lists "
+                               "those of a replay",
+                               krc_option_label(b->options, KRC_OPTION_HISTORY), (int)wanted);
+}
+
 int krc_backup_open(struct krc_backup *b, const char *const *paths, size_t count, krc_error *error)
 {
     if ((b->codecs = krc_codecs_new()) == NULL)
         return krc_fail_nomem(error, 1);
     int rc = b->ops->open(b, paths, count, error);
     krc_partition_map_free(&b->by_name);
+    if (rc >= 0)
+        rc = settle_histories(b, error);
     if (b->count > 0)
         qsort(b->parts, b->count, sizeof *b->parts, by_partition);
     for (size_t i = 0; rc >= 0 && i < b->count; i++)
@@ -148,6 +195,10 @@ void krc_backup_close(struct krc_backup *b)
         krc_download_close(&copy->download);
     krc_codecs_free(b->codecs);
     krc_arena_free(&b->arena);
+    for (size_t i = 0; i < b->count; i++) {
+        free(b->parts[i].spans);
+        free(b->parts[i].epochs);
+    }
     free(b->absent);
     free(b->enclosing);
     free(b->parts);

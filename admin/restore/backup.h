@@ -14,6 +14,13 @@
 #include "output/s3/download.h"
 #include "txnfilter/batch_filter.h"
 
+/* Offsets [from, to) of a partition, which may be none, are taken from the files of one history. */
+struct krc_backup_span {
+    int32_t history;
+    int64_t from, to;
+    const struct krc_log_place *place; /* of its segments; NULL: none */
+};
+
 struct krc_backup_part {
     const char *topic;
     int32_t partition;
@@ -23,10 +30,24 @@ struct krc_backup_part {
     int64_t from, until; /* offsets; before the survey, anything that `seek` understands */
     void *state;         /* of the kind of backup */
 
+    /* which log of this name it is: */
+    int32_t history; /* 0: no replay's store says it */
+    struct krc_uuid topic_id;
+    bool is_of_other_topic;        /* of the same name; it is dropped once the backup is open */
+    bool is_doubtful;              /* there are several, and saved offsets may belong to any */
+    int64_t current_until;         /* a later history has other records from here on */
+    struct krc_backup_span *spans; /* ascending; the last one has no end */
+    size_t span_count;
+
     /* what the survey has found there: */
     int64_t records, bytes;
     int64_t oldest_ms, newest_ms;          /* -1: no record has a timestamp */
     int32_t largest_batch, largest_record; /* bytes; only of records that fill a batch */
+    struct krc_backup_epoch {
+        int32_t epoch;
+        int64_t from;
+    } *epochs; /* ascending; only of a log that was truncated */
+    size_t epoch_count;
 };
 
 /* Which records are wanted; -1: no limit. */
@@ -46,7 +67,7 @@ struct krc_backup_copy {
 struct krc_absent_file {
     const char *path;
     size_t part;
-    int64_t bytes;
+    int64_t bytes, until;
     bool is_base64;
 };
 
@@ -112,6 +133,9 @@ const char *krc_backup_local_path(const struct krc_backup *backup, const char *p
 /* For `open`: finds or adds a partition, which stays in place until the next one is added. */
 int krc_backup_part(struct krc_backup *backup, const char *topic, int32_t partition,
                     struct krc_backup_part **part, krc_error *error) KRC_MUST_USE;
+
+int krc_backup_add_span(struct krc_backup_part *part, struct krc_backup_span span,
+                        krc_error *error) KRC_MUST_USE;
 
 /* End a cursor after an error, too.  One that is all zero, or has ended, may be ended. */
 int krc_backup_seek(struct krc_backup_cursor *cursor, struct krc_backup *backup,

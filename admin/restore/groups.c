@@ -26,6 +26,48 @@ static int by_group(const void *left, const void *right)
     return krc_committed_compare(a->saved, b->saved);
 }
 
+/* An offset counts only as far as its own history has the restored records.  The group has read none
+ * of a later leader epoch than its commit's, or than the partition's when it was saved. */
+static int64_t shared_offset(const struct krc_backup_part *part, const struct krc_committed *row,
+                             const struct krc_saved_topic *saved)
+{
+    int64_t offset = krc_least(row->offset, part->current_until);
+    int32_t epoch = row->leader_epoch;
+    if (epoch < 0 && (size_t)row->partition < saved->epoch_count)
+        epoch = saved->epochs[row->partition];
+    for (size_t i = 0; epoch >= 0 && i < part->epoch_count; i++)
+        if (part->epochs[i].epoch > epoch)
+            return krc_least(offset, part->epochs[i].from);
+    return offset;
+}
+
+static int add_offset(krc_restore *r, const struct krc_restore_topic *t,
+                      struct krc_restore_partition *p, const struct krc_committed *row)
+{
+    if (p->part->is_doubtful || krc_uuid_differs(&row->topic_id, &p->part->topic_id))
+        return KRC_REPORT(r, INCOMPLETE, t->name,
+                          "group %s is not restored in topic %s: its saved offsets may belong to "
+                          "another history; set them with krc offsets reset",
+                          row->group, t->name);
+    int64_t source = shared_offset(p->part, row, &t->saved);
+    KRC_TRY(KRC_GROW(p->stops, p->stop_count, r->error));
+    KRC_TRY(KRC_GROW(r->groups, r->group_count, r->error));
+    p->stops[p->stop_count++] = (struct krc_group_stop){source, -1};
+    r->groups[r->group_count++] =
+        (struct krc_restore_group){{row->group, t->to_name, row->partition, KRC_CHANGE_PLANNED,
+                                    .old_offset = -1, .new_offset = -1, .wanted_offset = -1},
+                                   row,
+                                   p,
+                                   source};
+    return source == row->offset
+               ? KRC_OK
+               : KRC_REPORT(r, WARNING, t->name,
+                            "group %s continues at offset %lld of %s-%d, where the log was "
+                            "truncated: its offset %lld may belong to another history",
+                            row->group, (long long)source, t->name, (int)row->partition,
+                            (long long)row->offset);
+}
+
 static int add_offsets(krc_restore *r, struct krc_restore_topic *t)
 {
     const struct krc_committed *row;
@@ -37,16 +79,8 @@ static int add_offsets(krc_restore *r, struct krc_restore_topic *t)
     for (size_t i = 0; (row = krc_committed_at(t->saved.offsets, i)) != NULL; i++) {
         struct krc_restore_partition *p =
             bsearch(&row->partition, t->partitions, t->count, sizeof *p, by_index);
-        if (p == NULL || row->offset < 0)
-            continue;
-        KRC_TRY(KRC_GROW(p->stops, p->stop_count, r->error));
-        KRC_TRY(KRC_GROW(r->groups, r->group_count, r->error));
-        p->stops[p->stop_count++] = (struct krc_group_stop){row->offset, -1};
-        r->groups[r->group_count++] =
-            (struct krc_restore_group){{row->group, t->to_name, row->partition, KRC_CHANGE_PLANNED,
-                                        .old_offset = -1, .new_offset = -1, .wanted_offset = -1},
-                                       row,
-                                       p};
+        if (p != NULL && row->offset >= 0)
+            KRC_TRY(add_offset(r, t, p, row));
     }
     for (size_t i = 0; i < t->count; i++)
         if (t->partitions[i].stop_count > 0)
@@ -111,7 +145,7 @@ static int check_group(krc_restore *r, struct krc_restore_group *rows, size_t co
 static int64_t translate(const struct krc_restore_group *g)
 {
     const struct krc_restore_partition *p = g->partition;
-    const struct krc_group_stop key = {.source = g->saved->offset};
+    const struct krc_group_stop key = {.source = g->source};
     const struct krc_group_stop *stop =
         bsearch(&key, p->stops, p->done.stops, sizeof key, by_source);
     return stop != NULL ? stop->target : p->end_offset;

@@ -70,7 +70,7 @@ static int advance(struct input *in, krc_error *error)
     KRC_TRY(
         explain(in, krc_json_record_parse(&in->parsed, line, in->file.is_base64, error), error));
     in->offset = in->parsed.record.offset;
-    return 1;
+    return in->file.until == KRC_NO_END || in->offset < in->file.until;
 }
 
 /* At the line where it was closed, or the first.  Returns as advance. */
@@ -140,7 +140,7 @@ static int add_tree(struct inputs *all, const struct krc_replayed_file *tree, in
                     krc_error *error)
 {
     char path[PATH_MAX];
-    const struct krc_replayed_file entry = {path, INT64_MAX, tree->is_base64};
+    const struct krc_replayed_file entry = {path, INT64_MAX, tree->is_base64, .until = KRC_NO_END};
     struct stat status;
     const char *name;
     DIR *dir = opendir(tree->path);
@@ -197,8 +197,8 @@ static int merge(struct inputs *all, krc_error *error)
 static int add_path(struct inputs *all, const char *path, krc_error *error)
 {
     struct krc_backup *b = all->backup;
-    const struct krc_replayed_file file = {path, INT64_MAX,
-                                           krc_option_number(b->options, KRC_OPTION_BASE64)};
+    const struct krc_replayed_file file = {
+        path, INT64_MAX, krc_option_number(b->options, KRC_OPTION_BASE64), .until = KRC_NO_END};
     struct stat status;
     if (krc_is_s3_url(path))
         return krc_replay_dir_read(b, path, "jsonl", add_file, all, error);
@@ -233,6 +233,7 @@ static int find_absent(struct inputs *all, const struct krc_absent_file *file, k
     for (size_t i = 0; i < all->count; i++)
         if (is_same_file(&all->list[i], file)) {
             all->list[i].file.is_base64 = file->is_base64;
+            all->list[i].file.until = file->until;
             return KRC_OK;
         }
     return krc_restore_report(

@@ -6,6 +6,7 @@
 #include <limits.h>
 #include <stdio.h>
 
+#include "admin/restore/histories.h"
 #include "admin/restore/saved.h"
 #include "base/bytes.h"
 #include "base/vec.h"
@@ -68,31 +69,13 @@ static int check_settings(struct replay_dir *d, const char *wanted)
                               "%s has only the records that a filter has selected", d->path);
 }
 
-static bool has_file_of(const struct krc_archive *a, const char *topic, int32_t partition)
+/* Up to which offset the file's history is restored; -1: not at all. */
+static int64_t wanted_until(const struct krc_backup_part *part, const struct krc_stored_file *row)
 {
-    for (size_t i = 0; i < a->count; i++)
-        if (a->files[i].row.partition == partition && strcmp(a->files[i].row.topic, topic) == 0)
-            return true;
-    return false;
-}
-
-/* Empty partitions have no file, and lost offsets leave no trace in one. */
-static int add_partition(void *arg, const char *group, const char *topic, int32_t partition,
-                         const struct krc_stored *stored)
-{
-    const struct replay_dir *d = arg;
-    struct krc_backup_part *part;
-    long long missing = stored->account.lost + stored->account.skipped;
-    (void)group;
-    if (d->archive.above != NULL && !has_file_of(&d->archive, topic, partition))
-        return KRC_OK;
-    KRC_TRY(krc_backup_part(d->backup, topic, partition, &part, d->error));
-    if (!part->is_selected || missing == 0)
-        return KRC_OK;
-    return krc_restore_report(
-        d->backup->findings, KRC_SEVERITY_INCOMPLETE, topic, d->error,
-        "%s lacks %lld offsets of %s-%d, which were lost or skipped when it was written",
-        d->archive.above != NULL ? d->archive.above : d->path, missing, topic, (int)partition);
+    for (size_t i = part->span_count; part->is_selected && i-- > 0;)
+        if (part->spans[i].history == row->history)
+            return part->spans[i].to;
+    return -1;
 }
 
 static bool is_in_range(const struct krc_backup_range *range, const struct krc_stored_file *row)
@@ -110,12 +93,14 @@ static int note_absent(const struct replay_dir *d, const struct krc_archived_fil
         return krc_fail_nomem(d->error, strlen(file->path));
     KRC_TRY(KRC_GROW(b->absent, b->absent_count, d->error));
     b->absent[b->absent_count++] =
-        (struct krc_absent_file){path, (size_t)(part - b->parts), file->row.bytes, d->is_base64};
+        (struct krc_absent_file){path, (size_t)(part - b->parts), file->row.bytes,
+                                 wanted_until(part, &file->row), d->is_base64};
     return KRC_OK;
 }
 
 /* 1: the file is to be read. */
-static int check_file(const struct replay_dir *d, const struct krc_archived_file *file)
+static int check_file(const struct replay_dir *d, const struct krc_archived_file *file,
+                      struct krc_backup_part *part)
 {
     static const char *const faults[] = {
         [KRC_ARCHIVED_STAGED] = "is not published yet; run the replay again",
@@ -123,22 +108,19 @@ static int check_file(const struct replay_dir *d, const struct krc_archived_file
         [KRC_ARCHIVED_SHORT] = "is truncated",
     };
     const struct krc_stored_file *row = &file->row;
-    struct krc_backup_part *part;
-    KRC_TRY(krc_backup_part(d->backup, row->topic, row->partition, &part, d->error));
     part->is_vouched_for = d->is_committed && d->archive.is_listed;
-    if (!part->is_selected || !is_in_range(&d->backup->range, row))
+    if (part->is_selected && part->history == 0)
+        return krc_fail(d->error, KRC_E_STORE,
+                        "the store lists %s, but has no history of its partition", file->path);
+    if (row->first_offset >= wanted_until(part, row) || !is_in_range(&d->backup->range, row))
         return 0;
-    bool is_named = d->archive.inside != NULL && strcmp(row->name, d->archive.inside) == 0;
-    bool is_other_log = row->history > 1 && !is_named;
-    if (d->is_lines && !is_other_log && file->state == KRC_ARCHIVED_MISSING)
+    if (d->is_lines && file->state == KRC_ARCHIVED_MISSING)
         return note_absent(d, file, part);
-    const char *fault = is_other_log ? "is left out: it belongs to a later history of the partition"
-                                     : faults[file->state];
+    const char *fault = faults[file->state];
     if (fault != NULL)
         KRC_TRY(krc_restore_report(d->backup->findings, KRC_SEVERITY_INCOMPLETE, row->topic,
                                    d->error, "%s %s", file->path, fault));
-    return !is_other_log &&
-           (file->state == KRC_ARCHIVED_PRESENT || file->state == KRC_ARCHIVED_SHORT);
+    return file->state == KRC_ARCHIVED_PRESENT || file->state == KRC_ARCHIVED_SHORT;
 }
 
 /* ---- In a bucket ----------------------------------------------------------------------------- */
@@ -163,7 +145,7 @@ static int add_selected(const struct replay_dir *d, struct krc_download *to, boo
         int64_t bytes = file->state == KRC_ARCHIVED_PRESENT ? file->row.bytes : KRC_DOWNLOAD_WHOLE;
         bool exists = file->state == KRC_ARCHIVED_PRESENT || file->state == KRC_ARCHIVED_SHORT;
         KRC_TRY(krc_backup_part(d->backup, file->row.topic, file->row.partition, &part, d->error));
-        if (exists && part->is_selected && file->row.history == 1 &&
+        if (exists && wanted_until(part, &file->row) > 0 &&
             (is_log || is_in_range(&d->backup->range, &file->row)))
             KRC_TRY(krc_download_add(to, file->row.name, bytes, d->error));
     }
@@ -191,11 +173,12 @@ static int download(const struct replay_dir *d, bool is_log)
 /* ---- All files ------------------------------------------------------------------------------- */
 
 static int hand_over(const struct replay_dir *d, const struct krc_archived_file *file,
-                     krc_replayed_file_fn *each, void *arg)
+                     int64_t until, krc_replayed_file_fn *each, void *arg)
 {
     char copy[PATH_MAX];
-    struct krc_replayed_file local = {
-        file->path, file->row.is_finished ? INT64_MAX : file->row.bytes, d->is_base64};
+    struct krc_replayed_file local = {file->path,
+                                      file->row.is_finished ? INT64_MAX : file->row.bytes,
+                                      d->is_base64, until, &file->row};
     if (d->archive.bucket != NULL) {
         snprintf(copy, sizeof copy, "%s/%s", krc_backup_local_path(d->backup, d->path),
                  file->row.name);
@@ -220,17 +203,19 @@ static int read_archive(struct replay_dir *d, const char *format, krc_replayed_f
 {
     const struct krc_archive *a = &d->archive;
     KRC_TRY(check_settings(d, format));
+    KRC_TRY(krc_backup_choose_histories(d->backup, a, d->error));
     if (a->bucket != NULL)
         KRC_TRY(download(d, strcmp(format, "segment") == 0));
     if (a->above != NULL)
         KRC_TRY(note_enclosing(d));
-    KRC_TRY(krc_store_each(a->store, NULL, add_partition, d, d->error));
     for (size_t i = 0; i < a->count; i++) {
         const struct krc_archived_file *file = &a->files[i];
-        int is_read = check_file(d, file);
+        struct krc_backup_part *part;
+        KRC_TRY(krc_backup_part(d->backup, file->row.topic, file->row.partition, &part, d->error));
+        int is_read = check_file(d, file, part);
         KRC_TRY(is_read);
         if (is_read)
-            KRC_TRY(hand_over(d, file, each, arg));
+            KRC_TRY(hand_over(d, file, wanted_until(part, &file->row), each, arg));
     }
     return 1;
 }

@@ -5,11 +5,14 @@
 #define KRC_ADMIN_RESTORE_REPLAY_DIR_H
 
 #include "admin/restore/backup.h"
+#include "store/files.h"
 
 struct krc_replayed_file {
     const char *path;
     int64_t bytes; /* that are committed; INT64_MAX: all */
     bool is_base64;
+    int64_t until; /* its records from this offset on were truncated; KRC_NO_END: none */
+    const struct krc_stored_file *row; /* only during the call; NULL: no store lists it */
 };
 typedef int krc_replayed_file_fn(void *arg, const struct krc_replayed_file *file, krc_error *error);
 

@@ -152,6 +152,7 @@ struct krc_restore_group {
     struct krc_change change;
     const struct krc_committed *saved;
     const struct krc_restore_partition *partition;
+    int64_t source; /* the saved offset, or where its history leaves the restored one */
 };
 
 /* Lists them, and gives the partitions their stops. */

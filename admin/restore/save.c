@@ -12,6 +12,7 @@
 #include "admin/handle.h"
 #include "admin/options.h"
 #include "admin/restore/saved.h"
+#include "base/vec.h"
 #include "consumer/private.h"
 #include "output/s3/objects.h"
 
@@ -78,14 +79,59 @@ static int replace_object(const struct saving *s, const char *topic,
     return rc;
 }
 
+static int put_saved(const struct saving *s, const char *topic, const struct krc_saved_topic *saved)
+{
+    return s->s3 != NULL ? replace_object(s, topic, saved) : replace_file(s, topic, saved);
+}
+
+struct saved_text {
+    struct krc_s3 *s3;
+    char name[KRC_S3_KEY_SIZE];
+    struct krc_strbuf text;
+};
+
+static int get_saved(void *arg, krc_error *error)
+{
+    struct saved_text *t = arg;
+    return krc_s3_get(t->s3, t->name, NULL, &t->text, error);
+}
+
+/* The archive keeps the records of a deleted topic, so it keeps its groups.  A damaged file is only
+ * replaced. */
+static int keep_deleted(const struct saving *s, const char *topic, const struct krc_uuid *id,
+                        struct krc_arena *arena)
+{
+    char name[KRC_DELETED_NAME_SIZE];
+    struct krc_saved_topic old = {0};
+    struct saved_text t = {.s3 = s->s3};
+    snprintf(t.name, sizeof t.name, KRC_SAVED_NAME, topic);
+    int rc = s->s3 != NULL ? krc_s3_run(s->s3, get_saved, &t, s->error)
+                           : krc_saved_load(s->directory, t.name, &t.text.buffer, s->error);
+    if (rc >= 0 && t.text.buffer.len > 0)
+        rc = krc_saved_topic_parse(&old, (struct krc_bytes){t.text.buffer.data, t.text.buffer.len},
+                                   arena, s->error);
+    krc_name_deleted_topic(&old.id, name);
+    if (rc == KRC_E_CORRUPT || rc == KRC_E_INVALID)
+        rc = KRC_OK;
+    else if (rc >= 0 && krc_uuid_differs(&old.id, id))
+        rc = put_saved(s, name, &old);
+    krc_saved_topic_free(&old);
+    krc_strbuf_free(&t.text);
+    return rc;
+}
+
 static int describe(struct saving *s, const char *topic, struct krc_saved_topic *saved,
                     struct krc_arena *arena)
 {
     const struct krc_committed *row;
     struct krc_partition partition;
-    for (; krc_source_find(s->logs, topic, saved->partitions, &partition); saved->partitions++)
+    for (; krc_source_find(s->logs, topic, saved->partitions, &partition); saved->partitions++) {
+        saved->id = partition.topic_id;
+        KRC_TRY(KRC_GROW(saved->epochs, saved->epoch_count, s->error));
+        saved->epochs[saved->epoch_count++] = partition.leader_epoch;
         if (saved->partitions == 0 || partition.replica_count < saved->replicas)
             saved->replicas = partition.replica_count; /* a reassignment adds some for a while */
+    }
     if (saved->partitions == 0)
         return krc_fail(s->error, KRC_E_NOT_FOUND, "the cluster has no topic \"%s\"", topic);
     if ((saved->offsets = krc_committed_list_new()) == NULL)
@@ -108,7 +154,9 @@ static int save_topic(struct saving *s, const char *topic)
     struct krc_arena arena = {0};
     int rc = describe(s, topic, &saved, &arena);
     if (rc >= 0)
-        rc = s->s3 != NULL ? replace_object(s, topic, &saved) : replace_file(s, topic, &saved);
+        rc = keep_deleted(s, topic, &saved.id, &arena);
+    if (rc >= 0)
+        rc = put_saved(s, topic, &saved);
     krc_saved_topic_free(&saved);
     krc_arena_free(&arena);
     return rc;
@@ -181,6 +229,13 @@ static int save_in_bucket(struct saving *s, const krc_committed_list *selection)
     return rc;
 }
 
+/* An earlier answer could give the id of a deleted topic to the offsets of its successor. */
+static int reload_topics(krc *source, const krc_committed_list *needed, krc_error *error)
+{
+    KRC_TRY(krc_load_topics(source, NULL, 0, error));
+    return krc_refresh_named_topics(source, needed, error);
+}
+
 static int save(struct saving *s, const krc_committed_list *selection)
 {
     if (s->admin->store != NULL || !krc_admin_has_cluster(s->admin))
@@ -191,8 +246,8 @@ static int save(struct saving *s, const krc_committed_list *selection)
         return krc_fail(s->error, KRC_E_INVALID,
                         "cannot save groups: name a directory, and select topics");
     KRC_TRY(fetch_groups(s));
-    KRC_TRY(krc_admin_logs(s->admin, s->admin->isolation, krc_refresh_named_topics, selection,
-                           &s->logs, s->error));
+    KRC_TRY(krc_admin_logs(s->admin, s->admin->isolation, reload_topics, selection, &s->logs,
+                           s->error));
     KRC_TRY(krc_is_s3_url(s->directory) ? save_in_bucket(s, selection)
                                         : save_on_disk(s, selection));
     return s->omissions;

@@ -3,11 +3,24 @@
  */
 #include "admin/restore/saved.h"
 
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <unistd.h>
+
 #include "admin/committed.h"
+#include "base/files.h"
 #include "base/json.h"
 #include "base/json_string.h"
+#include "base/vec.h"
 
 enum { SAVED_VERSION = 1 };
+
+void krc_name_deleted_topic(const struct krc_uuid *id, char name[KRC_DELETED_NAME_SIZE])
+{
+    memcpy(name, "id=", sizeof "id=");
+    krc_uuid_format(id, name + strlen(name));
+}
 
 static void write_settings(const struct krc_topic_settings *settings, bool is_override, FILE *out)
 {
@@ -27,8 +40,14 @@ static void write_settings(const struct krc_topic_settings *settings, bool is_ov
 
 void krc_saved_topic_write(const struct krc_saved_topic *saved, FILE *out)
 {
+    char id[KRC_UUID_LETTERS + 1];
+    krc_uuid_format(&saved->id, id);
     fprintf(out, "{\"version\":%d,\"partitionCount\":%d,\"replicationFactor\":%d,\n", SAVED_VERSION,
             (int)saved->partitions, (int)saved->replicas);
+    fprintf(out, "\"savedTopicId\":\"%s\",\"savedEpochs\":[", id);
+    for (size_t i = 0; i < saved->epoch_count; i++)
+        fprintf(out, "%s%d", i > 0 ? "," : "", (int)saved->epochs[i]);
+    fputs("],\n", out);
     write_settings(&saved->settings, true, out);
     write_settings(&saved->settings, false, out);
     fprintf(out, "\"mayLackGroups\":%s,\"offsets\":", saved->may_lack_groups ? "true" : "false");
@@ -69,6 +88,14 @@ static int read_topic(struct krc_saved_topic *saved, const struct krc_json *root
         (int32_t)krc_json_natural(krc_json_member(root, "partitionCount"), INT32_MAX);
     saved->replicas =
         (int32_t)krc_json_natural(krc_json_member(root, "replicationFactor"), INT16_MAX);
+    const char *id = krc_json_text_of(root, "savedTopicId");
+    if (id != NULL && (strlen(id) != KRC_UUID_LETTERS || !krc_uuid_parse(id, &saved->id)))
+        return krc_fail(error, KRC_E_CORRUPT, "savedTopicId is not a topic id");
+    const struct krc_json *epoch = krc_json_items(krc_json_member(root, "savedEpochs"));
+    for (; epoch != NULL; epoch = epoch->next) {
+        KRC_TRY(KRC_GROW(saved->epochs, saved->epoch_count, error));
+        saved->epochs[saved->epoch_count++] = (int32_t)krc_json_natural(epoch, INT32_MAX);
+    }
     saved->may_lack_groups = krc_json_is(krc_json_member(root, "mayLackGroups"), KRC_JSON_TRUE);
     if (version < 1 || saved->partitions < 1 || saved->replicas < 0 ||
         !krc_json_is(offsets, KRC_JSON_ARRAY))
@@ -78,6 +105,22 @@ static int read_topic(struct krc_saved_topic *saved, const struct krc_json *root
     KRC_TRY(read_settings(&saved->settings, root, true, arena, error));
     KRC_TRY(read_settings(&saved->settings, root, false, arena, error));
     return offsets->count > 0;
+}
+
+int krc_saved_load(const char *directory, const char *name, struct krc_buffer *text,
+                   krc_error *error)
+{
+    char path[PATH_MAX];
+    snprintf(path, sizeof path, "%s/%s", directory, name);
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0 && (errno == ENOENT || errno == ENOTDIR))
+        return 0;
+    int rc = fd < 0 || krc_read_to_end(fd, text, INT32_MAX) < 0
+                 ? krc_fail_errno(error, "cannot read %s", path)
+                 : 1;
+    if (fd >= 0)
+        close(fd);
+    return rc;
 }
 
 int krc_saved_topic_parse(struct krc_saved_topic *saved, struct krc_bytes text,
@@ -94,6 +137,7 @@ int krc_saved_topic_parse(struct krc_saved_topic *saved, struct krc_bytes text,
 
 void krc_saved_topic_free(struct krc_saved_topic *saved)
 {
+    free(saved->epochs);
     free(saved->settings.list);
     krc_committed_list_free(saved->offsets);
 }

@@ -9,6 +9,7 @@
 #include <stdio.h>
 
 #include "admin/restore/topic_calls.h"
+#include "base/uuid.h"
 
 #define KRC_SAVED_DIRECTORY "krc-topics"
 #define KRC_SAVED_NAME KRC_SAVED_DIRECTORY "/%s.json"
@@ -16,12 +17,23 @@
 /* All zero: nothing is saved. */
 struct krc_saved_topic {
     int32_t partitions, replicas;
+    struct krc_uuid id;
+    int32_t *epochs; /* of the leaders, by partition, after the offsets were fetched; -1: none */
+    size_t epoch_count;
     struct krc_topic_settings settings; /* also those that it had from the brokers */
     krc_committed_list *offsets;
     bool may_lack_groups; /* for want of rights */
 };
 
+/* What stands for the topic in KRC_SAVED_NAME once another one has its name. */
+enum { KRC_DELETED_NAME_SIZE = sizeof "id=" + KRC_UUID_LETTERS };
+void krc_name_deleted_topic(const struct krc_uuid *id, char name[KRC_DELETED_NAME_SIZE]);
+
 void krc_saved_topic_write(const struct krc_saved_topic *saved, FILE *out);
+
+/* Appends a local file.  1: done; 0: there is none. */
+int krc_saved_load(const char *directory, const char *name, struct krc_buffer *text,
+                   krc_error *error) KRC_MUST_USE;
 
 /* Free it after an error, too. */
 int krc_saved_topic_parse(struct krc_saved_topic *saved, struct krc_bytes text,

@@ -36,6 +36,23 @@ refused 1 "would both be" -d "$LOGS" --map-topic txns=trimmed
 refused 1 "only its brokers" -d "$LOGS" -t __consumer_offsets
 run 2 restore -d "$LOGS"
 run 2 replay -d "$LOGS" --to "$dir/to" --format segment --with-groups
+refused 2 "--history" -d "$LOGS" --history 0
+refused 1 "no selected partition has that history" -d "$LOGS" --history 2
+
+# An application's properties must not empty a backup in silence.
+for policy in latest LARGEST by_duration:PT1S; do
+    echo "auto.offset.reset=$policy" >"$dir/app"
+    run 2 replay -F "$dir/app" -b "127.0.0.1:$port" -t t --to "$dir/to" --format segment --with-groups
+    same "refused $policy" 1 "$(grep -c 'add --auto-offset-reset nearest' "$dir/err")"
+    run 0 replay -q -F "$dir/app" -d "$LOGS" -t trimmed --to "$dir/$policy"
+    same "warned of $policy" 1 "$(grep -c 'auto.offset.reset=.* leaves out' "$dir/err")"
+done
+run 0 replay -q --auto-offset-reset nearest -F "$dir/app" -d "$LOGS" -t trimmed --to "$dir/all" --format segment
+same 'the advice works' 38 "$("$KRC" read -q -d "$dir/all" -J | wc -l)"
+
+mkdir "$dir/all/krc-topics"
+run 1 offsets list -d "$dir/all"
+same 'where the groups are' 1 "$(grep -c 'krc-topics, and krc restore commits them' "$dir/err")"
 
 damaged_logs
 refused 1 "of $dir/corrupt/txns-0/00000000000000000000.log" -d "$dir/corrupt"

@@ -173,6 +173,32 @@ class Target:
         self.restore("partial.", "-d", f"{self.folder}/partial", "-t", "mixed").expect(3)
         self.compare("partial.", ["mixed"], lambda record: record["partition"] < 2)
 
+    def check_histories(self):
+        """A topic is recreated between two backups."""
+        archive = Path(self.folder, "histories")
+        replay = ["replay", "-b", self.it.admin, "-t", "re", "--to", archive, "--format", "segment",
+                  "--with-groups"]
+
+        def fill(first, offset):
+            self.helper("create", "re", 1)
+            self.helper("send", "re", 0, first, 50, 10)
+            self.helper("commit", "rg", "re", 0, offset)
+            return read(self.helper, self.folder, ["re"])[0], {"rg": {("re", 0): offset}}
+
+        old = fill(0, 10)
+        run(*replay).expect(0)
+        saved = (archive / "krc-topics/re.json").read_text()
+        self.helper("delete", "re")
+        new = fill(100, 37)
+        run(*replay).expect(1)
+        check("the groups stay", differ([saved], [(archive / "krc-topics/re.json").read_text()]))
+        run(*replay, "--new-history").expect(3)
+        for prefix, (records, groups), flags in (("old.", old, ["--history", 1]),
+                                                 ("new.", new, [])):
+            self.restore(prefix, "-d", archive, *flags).expect(0).expect_word("recreated")
+            self.records |= records
+            compare_groups(self.helper, groups, records, self.compare(prefix, ["re"]), prefix)
+
     def run_with(self, acls, *flags):
         name = self.it.user({}, *acls)
         line = f"restore TO-USER -d {self.archive[1]} -t trimmed --topic-prefix {name}. "

@@ -36,3 +36,20 @@ def test_restore(cluster, prefix, tmp_path, monkeypatch, topic, flags, source):
     run = krc(*restore, "other-", status=3)
     assert f"{first} is missing".encode() in run.stdout + run.stderr
     assert list(tmp_path.iterdir()) == []
+
+
+def test_each_history_has_its_own_groups(cluster, prefix):
+    helper, servers = cluster.helper, ["-b", cluster.bootstrap]
+    replay = ["replay", *servers, "-t", "reborn", "--to", prefix, "--format", "segment"]
+    records = {}
+    for history in (1, 2):
+        helper("create", "reborn", 1)
+        helper("send", "reborn", 0, 100 * history, 50 * history, 10)
+        helper("commit", "readers", "reborn", 0, 10 * history)
+        krc(*replay, "--with-groups", "--new-history", status=0 if history == 1 else 3)
+        records[history] = krc("read", *servers, "-t", "reborn", "-e").stdout
+        helper("delete", "reborn")
+    for history, flags in ((1, ["--history", "1"]), (2, [])):
+        krc("restore", "-d", prefix, *servers, "--topic-prefix", f"{history}.", "--execute", *flags)
+        assert krc("read", *servers, "-t", f"{history}.reborn", "-e").stdout == records[history]
+        assert helper("committed", f"{history}.reborn", 0, "readers") == str(10 * history)

@@ -59,10 +59,12 @@ static void option(const char *name, const char *value)
     OK(krc_options_set(options, name, value, &error));
 }
 
-/* Of topic t, to be restored as "new". */
-static void use_archive(enum krc_replay_format format)
+static void replay(enum krc_replay_format format, int64_t start)
 {
-    const struct krc_replay_partition parts[] = {{"t", 0, KRC_EARLIEST, KRC_NO_END},
+    serve_lock();
+    size_t count = (size_t)world.topics->count;
+    serve_unlock();
+    const struct krc_replay_partition parts[] = {{"t", 0, start, KRC_NO_END},
                                                  {"t", 1, KRC_EARLIEST, KRC_NO_END}};
     OK(krc_replay(config,
                   &(krc_replay_options){.to = tempdir_path("archive"),
@@ -70,8 +72,15 @@ static void use_archive(enum krc_replay_format format)
                                         .rotate_bytes = 1,
                                         .jobs = 1,
                                         .partitions = parts,
-                                        .partition_count = 2},
+                                        .new_history = true,
+                                        .partition_count = count},
                   &error));
+}
+
+/* Of topic t, to be restored as "new". */
+static void use_archive(enum krc_replay_format format)
+{
+    replay(format, KRC_EARLIEST);
     OK(krc_options_select(with(NULL), "t", KRC_ALL_PARTITIONS, &error));
     OK(krc_admin_save_groups(admin, tempdir_path("archive"), options, &error));
     with(format == KRC_REPLAY_SEGMENT ? "log-dir" : "jsonl", tempdir_path("archive"), "map-topic",
@@ -157,6 +166,166 @@ START_TEST(a_part_of_an_archive_has_its_losses)
         OK(make_plan());
         ck_assert_int_eq(has_finding(KRC_SEVERITY_INCOMPLETE, "lacks 3 offsets of t-0"), i == 0);
     }
+}
+END_TEST
+
+static int64_t planned_records(void)
+{
+    OK(make_plan());
+    return krc_restore_at(restore, 0)->records;
+}
+
+/* The group stands at 3 of 10 records.  The new topic has 7, and one partition less. */
+static void archive_and_recreate(enum krc_replay_format format)
+{
+    commit(admin, "g,t,0,3");
+    use_archive(format);
+    serve_lock();
+    world_recreate(world.topics);
+    world.topics->count = 1;
+    put_plain(p0, 7);
+    p0->committed = 5;
+    serve_unlock();
+}
+
+START_TEST(a_recreated_topic_is_restored_as_it_is_now)
+{
+    archive_and_recreate(KRC_REPLAY_SEGMENT);
+    use_archive(KRC_REPLAY_SEGMENT);
+    OK(run_restore());
+    check_copy(0, 0);
+    ck_assert(created->count == 1 && target->committed == 5);
+    ck_assert(has_finding(KRC_SEVERITY_WARNING, "history 1 restores the deleted topic"));
+    with("log-dir", tempdir_path("archive/t-0.h2"), "map-topic", "t=new", NULL);
+    OK(run_restore());
+    ck_assert(krc_restore_count(restore) == 1 && krc_restore_at(restore, 0)->found == 7);
+    ck_assert_int_eq(krc_restore_change_at(restore, 0)->new_offset, 5);
+    ck_assert(!has_finding(KRC_SEVERITY_INCOMPLETE, ""));
+    option("log-dir", tempdir_path("archive/t-0"));
+    FAILS(make_plan(), KRC_E_AMBIGUOUS, "two histories of t-0");
+}
+END_TEST
+
+START_TEST(a_deleted_topic_keeps_its_groups)
+{
+    archive_and_recreate(KRC_REPLAY_SEGMENT);
+    use_archive(KRC_REPLAY_SEGMENT);
+    option("history", "3");
+    FAILS(make_plan(), KRC_E_NOT_FOUND, "no selected partition has that history");
+    option("history", "1");
+    OK(run_restore());
+    ck_assert_int_eq(krc_restore_at(restore, 0)->restored, 10);
+    ck_assert(created->count == 2 && target->committed == 3);
+}
+END_TEST
+
+START_TEST(groups_of_another_topic_are_left_out)
+{
+    archive_and_recreate(KRC_REPLAY_SEGMENT);
+    replay(KRC_REPLAY_SEGMENT, KRC_EARLIEST);
+    ck_assert_int_eq(planned_records(), 7);
+    ck_assert(has_finding(KRC_SEVERITY_INCOMPLETE, "without groups and settings"));
+    ck_assert_ptr_null(krc_restore_change_at(restore, 0));
+    use_archive(KRC_REPLAY_SEGMENT);
+    ck_assert_int_eq(unlink(tempdir_path("archive/krc.db")), 0);
+    ck_assert_int_eq(planned_records(), 10);
+    ck_assert(has_finding(KRC_SEVERITY_INCOMPLETE, "t-0 has several histories"));
+    ck_assert_ptr_null(krc_restore_change_at(restore, 0));
+}
+END_TEST
+
+/* The group stands at 14 of 15 records.  Then the last 5 give way to 8 others. */
+static void archive_and_truncate(enum krc_replay_format format)
+{
+    put_plain(p0, 5);
+    commit(admin, "g,t,0,14");
+    use_archive(format);
+    serve_lock();
+    world_truncate(p0, 10);
+    world_lead(p0, p0->leader);
+    put_plain(p0, 8);
+    serve_unlock();
+    replay(format, KRC_EARLIEST);
+}
+
+static int64_t restored_offset(void)
+{
+    OK(run_restore());
+    return krc_restore_change_at(restore, 0)->new_offset;
+}
+
+START_TEST(a_truncated_log_is_put_together)
+{
+    archive_and_truncate(KRC_REPLAY_SEGMENT);
+    ck_assert_int_eq(restored_offset(), 10);
+    check_copy(0, 0);
+    use_archive(KRC_REPLAY_SEGMENT);
+    ck_assert_int_eq(restored_offset(), 14);
+    serve_lock();
+    p0->committed_epoch = p0->epoch - 1;
+    serve_unlock();
+    use_archive(KRC_REPLAY_SEGMENT);
+    ck_assert_int_eq(restored_offset(), 10);
+    ck_assert(!has_finding(KRC_SEVERITY_INCOMPLETE, ""));
+    option("start", "8");
+    option("until", "12");
+    ck_assert_int_eq(planned_records(), 4);
+}
+END_TEST
+
+START_TEST(the_log_before_a_truncation_gets_no_later_offset)
+{
+    archive_and_truncate(KRC_REPLAY_SEGMENT);
+    use_archive(KRC_REPLAY_SEGMENT);
+    option("history", "1");
+    ck_assert_int_eq(restored_offset(), 10);
+    ck_assert_int_eq(krc_restore_at(restore, 0)->restored, 15);
+}
+END_TEST
+
+START_TEST(lines_have_histories_too)
+{
+    archive_and_truncate(KRC_REPLAY_JSONL);
+    OK(run_restore());
+    check_copy(0, 0);
+    option("history", "1");
+    ck_assert_int_eq(planned_records(), 15);
+}
+END_TEST
+
+/* As after a kill, no checkpoint says where the log begins. */
+START_TEST(a_batch_gives_only_the_records_that_were_replayed)
+{
+    replay(KRC_REPLAY_SEGMENT, 2);
+    serve_lock();
+    put_plain(p0, 10);
+    world_delete(p0, 14);
+    serve_unlock();
+    commit(admin, "g,t,0,16");
+    use_archive(KRC_REPLAY_SEGMENT);
+    ck_assert_int_eq(unlink(tempdir_path("archive/log-start-offset-checkpoint")), 0);
+    ck_assert_int_eq(restored_offset(), 8 + 2);
+    check_copy(14, 8);
+    ck_assert(has_finding(KRC_SEVERITY_INCOMPLETE, "lacks 4 offsets of t-0"));
+    option("start", "12");
+    ck_assert_int_eq(planned_records(), 6);
+    option("start", "17");
+    ck_assert_int_eq(planned_records(), 3);
+}
+END_TEST
+
+START_TEST(saved_settings_show_what_is_missing)
+{
+    use_archive(KRC_REPLAY_SEGMENT);
+    ck_assert_int_eq(unlink(tempdir_path("archive/krc.db")), 0);
+    ck_assert_int_eq(rename(tempdir_path("archive/t-1"), tempdir_path("gone")), 0);
+    tempdir_write_text("archive/krc-topics/u.json", "");
+    OK(make_plan());
+    ck_assert(has_finding(KRC_SEVERITY_INCOMPLETE, "the backup lacks t-1"));
+    ck_assert(has_finding(KRC_SEVERITY_INCOMPLETE, "topic u is not restored"));
+    OK(krc_options_select(options, "t", 0, &error));
+    OK(make_plan());
+    ck_assert(!has_finding(KRC_SEVERITY_INCOMPLETE, ""));
 }
 END_TEST
 
@@ -406,6 +575,14 @@ int main(void)
                                   empty_topics_come_back_with_their_groups,
                                   a_part_of_an_archive_has_its_groups_and_settings,
                                   a_part_of_an_archive_has_its_losses,
+                                  a_recreated_topic_is_restored_as_it_is_now,
+                                  a_deleted_topic_keeps_its_groups,
+                                  groups_of_another_topic_are_left_out,
+                                  a_truncated_log_is_put_together,
+                                  the_log_before_a_truncation_gets_no_later_offset,
+                                  lines_have_histories_too,
+                                  a_batch_gives_only_the_records_that_were_replayed,
+                                  saved_settings_show_what_is_missing,
                                   a_replay_vouches_for_its_batches,
                                   a_later_run_applies_the_settings,
                                   the_store_spares_the_comparison,
