@@ -74,11 +74,23 @@ int krc_make_calls(struct krc_client *client, struct krc_request *calls, size_t 
     return rc;
 }
 
+/* Not after a return to the bootstrap servers, or after metadata that was read only in part. */
+static bool knows_brokers(const struct krc_cluster *cluster)
+{
+    for (size_t i = 0; i < cluster->nodes.count; i++)
+        if (cluster->nodes.list[i]->known)
+            return !cluster->metadata.is_partial;
+    return false;
+}
+
 int krc_call_brokers(struct krc_client *client, const struct krc_request *call,
                      int (*explain)(const struct krc_request *call, krc_error *error),
                      krc_error *error)
 {
     const struct krc_nodes *nodes = &client->cluster.nodes;
+    int64_t deadline_ms = krc_loop_now_ms() + client->config->api_timeout_ms;
+    while (!knows_brokers(&client->cluster))
+        KRC_TRY(krc_client_wait(client, deadline_ms, NO_ANSWER, error));
     struct krc_request *calls = calloc(nodes->count + 1, sizeof *calls);
     size_t count = 0;
     if (calls == NULL)

@@ -224,7 +224,7 @@ static void take_brokers(struct krc_metadata *metadata, const struct krc_metadat
         nodes->list[i]->known = false;
     note_many_brokers(metadata, from->broker_count);
     for (int i = 0; i < BROKERS_MOST && krc_wire_next(&rows, &b, NULL); i++)
-        (void)krc_node_learn(metadata->nodes, b.node_id, b.host, b.port, b.rack); /* else later */
+        metadata->is_partial |= krc_node_learn(nodes, b.node_id, b.host, b.port, b.rack) == NULL;
     krc_nodes_sweep(metadata->nodes);
     for (size_t i = 0; i < nodes->server_count; i++)
         if (nodes->servers[i]->conns[KRC_FOR_REQUESTS] != NULL)

@@ -83,6 +83,8 @@ int krc_request_explain(const struct krc_request *request, krc_error *error)
     const char *api = request->api->name;
     if (request->rc == KRC_E_UNSUPPORTED)
         return krc_fail(error, request->rc, "the broker is too old for %s", api);
+    if (request->rc == KRC_E_NOMEM)
+        return krc_fail(error, request->rc, "%s failed: out of memory", api);
     if (request->error_code == 0)
         return krc_fail(error, request->rc, "no response to %s%s%s", api,
                         request->why[0] == '\0' ? "" : ": ", request->why);
