@@ -5,7 +5,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 #include <unistd.h>
 
 #include "cmd/cmd.h"
@@ -402,9 +401,9 @@ static int check_reset_policy(const struct arguments *arguments)
 {
     const struct cmd_source *source = &arguments->source;
     const char *policy = krc_config_get(source->config, "auto.offset.reset");
-    bool is_latest = strcasecmp(policy, "latest") == 0 || strcasecmp(policy, "largest") == 0 ||
-                     strcasecmp(policy, "end") == 0;
-    if (arguments->options.recover || (!is_latest && strncasecmp(policy, "by_duration", 11) != 0))
+    enum krc_reset_policy kind = krc_config_reset_policy(source->config);
+    bool is_latest = kind == KRC_RESET_LATEST;
+    if (arguments->options.recover || (!is_latest && kind != KRC_RESET_BY_DURATION))
         return CMD_DONE;
     if (arguments->with_groups)
         return cmd_usage("replay: auto.offset.reset=%s would leave existing records out of the "

@@ -6,6 +6,8 @@
 
 #include <krc.h>
 
+#include "offsets/offsets.h"
+
 /* Why a property of Kafka's clients is not needed, if it only says what krc does anyway; else NULL. */
 const char *krc_config_needless(const char *name, const char *value);
 
@@ -15,6 +17,9 @@ void krc_config_set_caught_up(krc_config *config, void (*caught_up)(void *arg, b
 
 /* Lets `config` use the OAuth tokens of `other`, where it would get them in the same way. */
 void krc_config_share_tokens(krc_config *config, const krc_config *other);
+
+/* auto.offset.reset, however it was spelled. */
+enum krc_reset_policy krc_config_reset_policy(const krc_config *config);
 
 /* NULL: there are no more. */
 const char *krc_config_log_dir(const krc_config *config, size_t i);

@@ -164,6 +164,11 @@ int krc_config_add_log_dir(krc_config *config, const char *path, krc_error *erro
     return krc_return(add_log_dir(config, path, &why), &why, error);
 }
 
+enum krc_reset_policy krc_config_reset_policy(const krc_config *config)
+{
+    return config->reset_policy;
+}
+
 const char *krc_config_log_dir(const krc_config *config, size_t i)
 {
     return i < config->log_dir_count ? config->log_dirs[i] : NULL;

@@ -3,6 +3,7 @@
  */
 #include "output/columns/scalar.h"
 
+#include "base/bytes.h"
 #include "base/utf8.h"
 #include "output/decode/decoding.h"
 
@@ -144,10 +145,8 @@ static bool to_decimal(const struct krc_value *value, const struct krc_type *typ
         return false;
     for (; zeros > 0; zeros--)
         n = times_ten(n);
-    for (int i = 0; i < 8; i++) {
-        out[7 - i] = (uint8_t)(n.high >> 8 * i);
-        out[15 - i] = (uint8_t)(n.low >> 8 * i);
-    }
+    krc_put_be64(out, n.high);
+    krc_put_be64(out + 8, n.low);
     return true;
 }
 
