@@ -11,13 +11,14 @@
 #define BEFORE_MAX "message.timestamp.before.max.ms"
 #define AFTER_MAX "message.timestamp.after.max.ms"
 #define DIFFERENCE_MAX "message.timestamp.difference.max.ms" /* both, before Kafka 3.6 */
+#define POLICY "cleanup.policy"
 #define MESSAGE_MAX "max.message.bytes"
 
 enum { USUAL_MESSAGE_MAX = 1048588, KEEPING = 4 };
 
 static const char *const keeping[KEEPING][2] = {{"retention.ms", "-1"},
                                                 {"retention.bytes", "-1"},
-                                                {"cleanup.policy", "delete"},
+                                                {POLICY, "delete"},
                                                 {"message.timestamp.type", "CreateTime"}};
 
 /* The extremes of its partitions. */
@@ -42,11 +43,18 @@ static bool exceeds(int64_t number, const struct krc_topic_settings *settings, c
     return limit >= 0 && number > limit;
 }
 
+/* Kafka's default policy is "delete". */
+static bool has_retention(const struct krc_topic_settings *settings)
+{
+    return krc_settings_find(settings, POLICY) == NULL ||
+           krc_settings_contain(settings, POLICY, "delete");
+}
+
 /* Whether `name` is a retention that would delete restored records at once. */
 static bool would_delete(const struct krc_restore_topic *t,
                          const struct krc_topic_settings *settings, const char *name)
 {
-    if (!krc_settings_contain(settings, "cleanup.policy", "delete"))
+    if (!has_retention(settings))
         return false;
     if (strcmp(name, "retention.ms") == 0)
         return exceeds(krc_now_ms() - extremes_of(t).oldest_ms, settings, name);
@@ -188,7 +196,7 @@ int krc_restore_check_settings(krc_restore *r, const struct krc_restore_topic *t
     for (size_t i = 0; i < sizeof checks / sizeof *checks; i++)
         if (checks[i].does_harm)
             KRC_TRY(report_harm(r, t, checks[i].name, checks[i].harm));
-    if (krc_settings_contain(s, "cleanup.policy", "compact"))
+    if (krc_settings_contain(s, POLICY, "compact"))
         KRC_TRY(KRC_REPORT(r, WARNING, t->name,
                            "topic %s is compacted: it rejects records without a key, and an "
                            "interrupted restore may not be able to continue",
@@ -254,10 +262,42 @@ int krc_restore_check_topic(krc_restore *r, struct krc_restore_topic *t)
 
 /* ---- The saved settings ---------------------------------------------------------------------- */
 
-static bool is_limit(const char *name)
+/* The order in which settings are applied.  No prefix of it deletes more than the whole does. */
+enum stage {
+    STAGE_OTHER,
+    STAGE_COMPACTION, /* what compaction spares */
+    STAGE_POLICY,
+    STAGE_RETENTION,
+    STAGE_LIMITS, /* last, as they show that the others are due */
+    STAGE_COUNT
+};
+
+static enum stage stage_of(const char *name)
 {
-    return strcmp(name, BEFORE_MAX) == 0 || strcmp(name, AFTER_MAX) == 0 ||
-           strcmp(name, DIFFERENCE_MAX) == 0;
+    static const struct {
+        const char *name;
+        enum stage stage;
+    } stages[] = {
+        {"min.compaction.lag.ms", STAGE_COMPACTION},
+        {"delete.retention.ms", STAGE_COMPACTION},
+        {POLICY, STAGE_POLICY},
+        {"retention.ms", STAGE_RETENTION},
+        {"retention.bytes", STAGE_RETENTION},
+        {BEFORE_MAX, STAGE_LIMITS},
+        {AFTER_MAX, STAGE_LIMITS},
+        {DIFFERENCE_MAX, STAGE_LIMITS},
+    };
+    for (size_t i = 0; i < sizeof stages / sizeof *stages; i++)
+        if (strcmp(name, stages[i].name) == 0)
+            return stages[i].stage;
+    return STAGE_OTHER;
+}
+
+/* Whether a stage deletes records that the saved topic kept, unless the stage before it is whole. */
+static bool needs_previous(const struct krc_topic_settings *saved, enum stage stage)
+{
+    return stage == STAGE_POLICY ? krc_settings_contain(saved, POLICY, "compact")
+                                 : stage == STAGE_RETENTION && !has_retention(saved);
 }
 
 /* What decides which records stay is restored even if the topic had it from its brokers: these may
@@ -265,9 +305,14 @@ static bool is_limit(const char *name)
 static bool is_restored(const krc_restore *r, const struct krc_restore_topic *t,
                         const struct krc_topic_setting *s)
 {
+    const struct krc_topic_settings *saved = &t->saved.settings;
+    int64_t actual = krc_settings_number(&t->settings, s->name);
     for (int i = 0; i < KEEPING; i++)
         if (strcmp(s->name, keeping[i][0]) == 0)
-            return r->forces || !would_delete(t, &t->saved.settings, s->name);
+            return r->forces || !would_delete(t, saved, s->name);
+    if (stage_of(s->name) == STAGE_COMPACTION && needs_previous(saved, STAGE_POLICY) &&
+        actual >= 0 && actual < krc_settings_number(saved, s->name))
+        return true;
     return s->is_override && strstr(s->name, ".throttled.replicas") == NULL;
 }
 
@@ -275,9 +320,9 @@ static int list_changes(krc_restore *r, const struct krc_restore_topic *t,
                         struct krc_topic_settings *changes)
 {
     const struct krc_topic_settings *saved = &t->saved.settings;
-    for (int limits = 0; limits <= 1; limits++) /* last, as they show that the others are due */
+    for (enum stage stage = 0; stage < STAGE_COUNT; stage++)
         for (size_t i = 0; i < saved->count; i++)
-            if (is_limit(saved->list[i].name) == limits && is_restored(r, t, &saved->list[i]))
+            if (stage_of(saved->list[i].name) == stage && is_restored(r, t, &saved->list[i]))
                 KRC_TRY(krc_settings_add(changes, saved->list[i], r->error));
     for (size_t i = 0; i < t->settings.count; i++) {
         const struct krc_topic_setting *now = &t->settings.list[i];
@@ -288,18 +333,43 @@ static int list_changes(krc_restore *r, const struct krc_restore_topic *t,
     return KRC_OK;
 }
 
-/* The target may not know all settings of the source; then it gets the others one by one. */
+static bool is_rejection(int rc)
+{
+    return rc == KRC_E_INVALID || rc == KRC_E_REFUSED;
+}
+
+/* `lacking` has, for each stage, a setting that the topic did not get. */
+static int apply_change(krc_restore *r, const struct krc_restore_topic *t,
+                        const struct krc_topic_setting *s, const char *lacking[STAGE_COUNT])
+{
+    enum stage stage = stage_of(s->name);
+    int rc;
+    if (!needs_previous(&t->saved.settings, stage) || lacking[stage - 1] == NULL)
+        rc = krc_topic_alter(r->client, t->to_name, s, 1, r->error);
+    else if (stage == STAGE_RETENTION && krc_settings_number(&t->saved.settings, s->name) < 0)
+        rc = KRC_OK; /* as it was created */
+    else
+        rc = krc_fail(r->error, KRC_E_REFUSED,
+                      "without the saved %s, it would delete records that the topic kept; set "
+                      "that first",
+                      lacking[stage - 1]);
+    if (!is_rejection(rc))
+        return rc;
+    lacking[stage] = s->name;
+    return KRC_REPORT(r, INCOMPLETE, t->name, "topic %s does not get its saved %s: %s", t->to_name,
+                      s->name, r->error->message);
+}
+
+/* The target may not know or allow all settings of the source; then it gets the others one by one. */
 static int apply_changes(krc_restore *r, const struct krc_restore_topic *t,
                          const struct krc_topic_setting *list, size_t count)
 {
+    const char *lacking[STAGE_COUNT] = {0};
     int rc = krc_topic_alter(r->client, t->to_name, list, count, r->error);
-    if (rc != KRC_E_INVALID && rc != KRC_E_REFUSED)
+    if (!is_rejection(rc))
         return rc;
-    if (count == 1)
-        return KRC_REPORT(r, INCOMPLETE, t->name, "topic %s does not get its saved %s: %s",
-                          t->to_name, list->name, r->error->message);
     for (size_t i = 0; i < count; i++)
-        KRC_TRY(apply_changes(r, t, &list[i], 1));
+        KRC_TRY(apply_change(r, t, &list[i], lacking));
     return KRC_OK;
 }
 

@@ -24,6 +24,7 @@ from python import check_python
 from refused import check_refused
 from restore import check_restore
 from restore_kills import check_restore_kills
+from restore_policy import check_restore_policy
 from rights import check_rights
 from secure import check_secure
 from segments import check_segments
@@ -55,6 +56,7 @@ SCENARIOS = {
     "migrate": check_migrate,
     "restore": check_restore,
     "restore-kills": check_restore_kills,
+    "restore-policy": check_restore_policy,
     "python": check_python,
     "ledger": check_ledger,
     "versions": check_versions,

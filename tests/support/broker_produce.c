@@ -65,6 +65,8 @@ static void create_topic(const struct krc_create_topics_request *request,
         world_set(topic, text_of(wanted->configs[i].name), text_of(wanted->configs[i].value));
 }
 
+const char *world_forbidden_setting;
+
 /* The setting "unknown" is rejected. */
 static void alter_topic(const struct krc_altered_resource *resource,
                         struct krc_incremental_alter_configs_response *response)
@@ -74,6 +76,9 @@ static void alter_topic(const struct krc_altered_resource *resource,
     for (int32_t i = 0; i < resource->change_count; i++)
         if (krc_bytes_are(resource->changes[i].name, "unknown"))
             response->results->error_code = KRC_KAFKA_INVALID_CONFIG;
+        else if (world_forbidden_setting != NULL &&
+                 krc_bytes_are(resource->changes[i].name, world_forbidden_setting))
+            response->results->error_code = KRC_KAFKA_POLICY_VIOLATION;
     for (int32_t i = 0; response->results->error_code == 0 && i < resource->change_count; i++)
         world_set(world_find(resource->name), text_of(resource->changes[i].name),
                   text_of(resource->changes[i].value));

@@ -15,6 +15,9 @@ bool broker_answer_producer(struct broker_request *request, void *response);
 /* As its timeout does. */
 void world_abort_transaction(void);
 
+/* An alter policy rejects changes of this setting; NULL: none. */
+extern const char *world_forbidden_setting;
+
 /* A NULL value removes it; get returns NULL if it is not set. */
 void world_set(struct world_topic *topic, const char *name, const char *value);
 const char *world_get(const struct world_topic *topic, const char *name);

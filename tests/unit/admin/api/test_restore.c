@@ -20,6 +20,7 @@ static void set_up(void)
     setup();
     serve_lock();
     world.takes_records = true;
+    world_forbidden_setting = NULL;
     serve_unlock();
     open_admin(&admin, CLUSTER);
 }
@@ -371,6 +372,66 @@ START_TEST(a_later_run_applies_the_settings)
 }
 END_TEST
 
+static void restore_compacted_without(const char *setting, const char *force)
+{
+    world_set(world.topics, "retention.ms", "1000");
+    world_set(world.topics, "retention.bytes", "1000000"); /* harmless today, but not later */
+    world.topics->cleanup = "compact";
+    world_set(world.topics, "min.compaction.lag.ms", "9000");
+    world_set(world.topics, "segment.ms", "5");
+    world_forbidden_setting = setting;
+    use_archive(KRC_REPLAY_SEGMENT);
+    option("force", force);
+    OK(run_restore());
+}
+
+static void check_nothing_is_deleted(void)
+{
+    ck_assert_str_eq(world_get(created, "cleanup.policy"), "delete");
+    ck_assert_str_eq(world_get(created, "retention.ms"), "-1");
+    ck_assert_str_eq(world_get(created, "retention.bytes"), "-1");
+    ck_assert_str_eq(world_get(created, "segment.ms"), "5");
+    ck_assert(has_finding(KRC_SEVERITY_INCOMPLETE, "retention.ms: without the saved cleanup"));
+}
+
+START_TEST(retention_needs_the_saved_policy_even_with_force)
+{
+    restore_compacted_without("cleanup.policy", "true");
+    check_nothing_is_deleted();
+}
+END_TEST
+
+START_TEST(compaction_needs_the_saved_lag)
+{
+    restore_compacted_without("min.compaction.lag.ms", "false");
+    check_nothing_is_deleted();
+    ck_assert(has_finding(KRC_SEVERITY_INCOMPLETE, "policy: without the saved min.compaction"));
+}
+END_TEST
+
+static void (*edit_before_watching)(enum krc_api_name api, void *response);
+static bool could_delete;
+
+static void watch_settings(enum krc_api_name api, void *response)
+{
+    if (api == KRC_API_INCREMENTAL_ALTER_CONFIGS)
+        could_delete |= strcmp(world_get(created, "cleanup.policy"), "delete") == 0
+                            ? strcmp(world_get(created, "retention.ms"), "-1") != 0
+                            : world_get(created, "min.compaction.lag.ms") == NULL;
+    edit_before_watching(api, response);
+}
+
+START_TEST(no_step_toward_the_saved_settings_deletes_records)
+{
+    edit_before_watching = world.edit;
+    world.edit = watch_settings;
+    restore_compacted_without("segment.ms", "false");
+    ck_assert(!could_delete);
+    ck_assert_str_eq(world_get(created, "cleanup.policy"), "compact");
+    ck_assert_str_eq(world_get(created, "retention.ms"), "1000");
+}
+END_TEST
+
 START_TEST(the_store_spares_the_comparison)
 {
     put(p0, (struct build_batch){.codec = KRC_GZIP}, 5);
@@ -585,6 +646,9 @@ int main(void)
                                   saved_settings_show_what_is_missing,
                                   a_replay_vouches_for_its_batches,
                                   a_later_run_applies_the_settings,
+                                  retention_needs_the_saved_policy_even_with_force,
+                                  compaction_needs_the_saved_lag,
+                                  no_step_toward_the_saved_settings_deletes_records,
                                   the_store_spares_the_comparison,
                                   directories_by_time_are_merged,
                                   a_missing_file_is_reported,
