@@ -1,5 +1,5 @@
 #!/bin/sh
-# Continues the offset stores and half-finished replays that releases wrote: tests/data/releases/README.md.
+# Continues and restores the stores, archives and half-finished replays that releases wrote: tests/data/releases/README.md.
 
 me=tests/cli/releases.sh
 . tests/cli/common
@@ -12,6 +12,7 @@ contents() {
     sqlite) sqlite3 "$2/krc.db" '.mode quote' 'SELECT * FROM records ORDER BY partition, offset' ;;
     gzip) cat "$2"/*.gz | gzip -dc ;;
     zstd) cat "$2"/*.zst | zstd -qdc ;;
+    parquet) (cd "$2" && find . -type f ! -name 'krc.*' | sort | xargs sed 's/krc version [0-9.]*//') ;;
     pending*) cat "$2"/*.jsonl ;;
     *) (cd "$2" && find . -type f ! -name 'krc.*' | sort | xargs cksum) ;;
     esac | cksum
@@ -41,6 +42,44 @@ uninterrupted() {
     tail -n 1 "$dir/err" >"$dir/whole/$name.account"
 }
 
+# restored FLAGS...: sets $restored to the new topic's settings, records, and those left for the group
+restored() {
+    run 0 restore -b "$address" --map-topic t=new --execute "$@"
+    tell expire
+    restored=$(echo "$offsets" | cut -d '|' -f 2)
+}
+
+# The archives of $release in $data.
+finished() {
+    run 0 read -q -d "$data/finished/segment" -J
+    same "$release, reading segments" "$("$KRC" read -q -d "$LOGS" -t txns -J | cksum)" "$(cksum <"$dir/out")"
+    run 0 verify -d "$data/finished/segment"
+    while read -r name flags; do
+        if [ "$name" != sqlite ]; then
+            run 0 files -J "$data/finished/$name"
+            same "$release, records in the files of $name" 228 "$(jq -s 'map(.records) | add' "$dir/out")"
+        fi
+        continued "$release, finished $name" "$name" "$data/finished/$name" 0 $FOLDER $flags
+    done <"$dir/replays"
+
+    tell "begin classic $NO_OFFSETS"
+    restored --jsonl "$data/backup-lines"
+    same "$release, restored lines" "$(sed 's/.*,//' "$data/restored" | cut -d ';' -f 1,3)" \
+        "$(echo "${restored##*,}" | cut -d ';' -f 1,3)"
+    tell "begin classic $NO_OFFSETS"
+    for progress in "" "--store $data/progress.db"; do
+        restored -d "$data/backup" $progress
+        same "$release, restored backup $progress" "$(cat "$data/restored")" "$restored"
+    done
+    tell "begin classic $NO_OFFSETS"
+    run 0 offsets import -b "$address" "$data/backup/krc-topics/t.json"
+    tell expire
+    same "$release, imported groups" "$SAVED_OFFSETS" "$offsets"
+    run 0 replay -b "$address" -t t --to "$data/backup" --format segment --with-groups
+    restored -d "$data/backup"
+    same "$release, continued backup" "$(cat "$data/restored")" "$restored"
+}
+
 echo "$REPLAYS" >"$dir/replays"
 while read -r name flags; do
     uninterrupted "$name" $FOLDER $flags
@@ -61,7 +100,7 @@ for archive in tests/data/releases/*.tar.gz; do
         sqlite3 "$data/jsonl/krc.db" 'SELECT user_version = 1 FROM pragma_user_version')"
 
     while read -r name flags; do
-        [ "$release $name" = '6145e273 bytes' ] ||
+        ! has "$release" "$name" ||
             continued "$release, $name" "$name" "$data/$name" "$old" $FOLDER $flags
     done <"$dir/replays"
 
@@ -69,6 +108,8 @@ for archive in tests/data/releases/*.tar.gz; do
         tell "begin classic $(cat "$data/$name.group")"
         continued "$release, $name" pending "$data/$name" "$old" -b "$address" $MEMBER
     done
+
+    ! has "$release" finished || finished
 
     # looking at a store does not upgrade it; each command that writes does, once
     store="--store $data/copy.db -g billing"

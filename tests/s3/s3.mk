@@ -18,3 +18,7 @@ check-s3: all $(PACKAGE)/_lists.abi3.so $(MINIO) $(JUDGES)/installed-s3 $(BROKER
 
 bench-s3: $(addprefix $(BUILD)/,krc bench/generate bench/measure bench/delay) $(MINIO) $(JUDGES)/installed-s3 $(BROKERS)/$(NEWEST)/classes ## a replay into MinIO, beside one to disk and boto3
 	@$(S3_PYTHON) bench/buckets.py
+
+.PHONY: record-buckets
+record-buckets: $(MINIO) $(JUDGES)/installed-s3 $(BROKERS)/$(NEWEST)/classes # see tests/data/releases/README.md
+	@$(subst KRC=$(BUILD)/krc,KRC=$(ITS_KRC),$(S3_PYTHON)) tests/s3/recordings.py $(COMMIT)

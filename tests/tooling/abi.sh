@@ -5,7 +5,7 @@ me=tests/tooling/abi.sh
 . tests/cli/common
 
 mkdir "$dir/include" "$dir/packaging"
-cp packaging/check-abi packaging/libkrc.abi packaging/released_constants.h "$dir/packaging"
+cp packaging/check-abi packaging/*.abi packaging/released_constants.h "$dir/packaging"
 
 # build EDIT: a library of empty functions, from the headers after a sed script on $header
 build() {
@@ -38,11 +38,8 @@ check 's/KRC_E_FENCED, -19/KRC_E_FENCED, -29/' "$name"
 check 's/^#define KRC_NO_END .*/#define KRC_NO_END INT32_MAX/' "$name"
 check 's/^    bool recover;/    bool repair;/' "$name"
 
-# ---- as if the present headers were released: rows may gain fields at their ends, and nothing else
+# ---- rows may gain fields at their ends, and nothing else
 header=krc-admin.h
-build '' && (cd "$dir" && packaging/check-abi empty.so packaging/libkrc.abi)
-sum=$(sha256sum <"$dir/packaging/libkrc.abi" | cut -d ' ' -f 1)
-sed -i "s/^RELEASE_SHA256=.*/RELEASE_SHA256=$sum/" "$dir/packaging/check-abi"
 check 's|^    /\* may grow|    bool more; const struct krc_lag *other;\n&|' ''
 check 's/^    int64_t wanted_offset;/& int more;/' "$type"
 check 's/^    bool is_upper_bound;/& bool in_padding;/' "$type"
@@ -50,6 +47,10 @@ check 's/^    int64_t wanted_offset;/    int32_t wanted_offset;/; s|^    /\* may
 check '/^    bool lacks_group;/d' "$type"
 check '/^struct krc_owned/,/^}/s/^};/    int more;\n&/' "$type"
 check 's/^    KRC_CHANGE_APPLIED,/    KRC_CHANGE_MORE,\n&/' "$type"
+check '/^KRC_API void krc_restore_free/d' "$type"
+check 's/KRC_ALL_PARTITIONS = -1/KRC_ALL_PARTITIONS = -2/' "$name"
 
+echo >>"$dir/packaging/libkrc-a43ab9e3.abi"
+check '' 'packaging/libkrc-a43ab9e3.abi is not the dump of the release: restore it'
 sed -i "s/size-in-bits='1408'/size-in-bits='1472'/" "$dir/packaging/libkrc.abi"
 check '' 'packaging/libkrc.abi is not the dump of the release: restore it'

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Lets a release write offset stores and half-finished replays, and packs them into
+# Lets a release write offset stores, archives and half-finished replays, and packs them into
 # tests/data/releases/COMMIT.tar.gz.  See README.md.
 #
 #     sh tests/data/releases/make.sh COMMIT [ITS-KRC]
@@ -38,7 +38,7 @@ kill_when() {
 }
 
 echo "$REPLAYS" | while read -r name flags; do
-    [ "$commit $name" != '6145e273 bytes' ] || continue
+    has "$commit" "$name" || continue
     kill_when "$name" flush 'SELECT sum(offset) > 130 FROM offsets' $FOLDER $flags
 done
 
@@ -55,6 +55,20 @@ for pair in pending-lost:send pending-taken:receive; do
     done
     echo "$offsets" >"$dir/data/$name.group"
 done
+
+if has "$commit" finished; then
+    echo "$REPLAYS" | while read -r name flags; do
+        mkdir -p "$dir/data/finished/$name"
+        "$krc" replay -q --to "$(target "$name" "$dir/data/finished/$name")" $FOLDER $flags
+    done
+    tell "begin classic $SAVED_OFFSETS"
+    "$krc" replay -q -b "$address" -t t --to "$dir/data/backup" --format segment --with-groups
+    "$krc" replay -q -b "$address" -t t --to "$dir/data/backup-lines" --compress zstd
+    "$krc" restore -q -b "$address" -d "$dir/data/backup" --map-topic t=new --execute \
+        --store "$dir/data/progress.db"
+    tell expire
+    echo "$offsets" | cut -d '|' -f 2 >"$dir/data/restored"
+fi
 
 find "$dir/data" -name '*-shm' -delete
 tar -C "$dir/data" --sort=name --owner=0 --group=0 --numeric-owner --mtime=@0 -c . |

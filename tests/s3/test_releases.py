@@ -1,0 +1,55 @@
+"""Continues and restores what releases wrote into buckets: tests/data/releases/README.md."""
+
+import gzip
+import json
+import re
+
+import pytest
+from conftest import Prefix
+from logs import krc
+from recordings import FORMATS, RELEASES, SOURCE, play
+
+
+@pytest.fixture(params=sorted(RELEASES.glob("*-buckets.json.gz")), ids=lambda path: path.name[:8])
+def release(request):
+    return json.loads(gzip.decompress(request.param.read_bytes()))
+
+
+def contents(prefix):
+    """Parquet names the version of its writer."""
+    return {n: re.sub(b"krc version [0-9.]*", b"", data) for n, data in prefix.contents().items()}
+
+
+@pytest.mark.parametrize("name", FORMATS)
+def test_killed_after_every_request_of_the_second_run(minio, proxy, release, name):
+    requests, whole = release[name], Prefix(minio)
+    play(proxy, requests, whole)
+    assert len(whole.files()) == 2 and sum(file["records"] for file in whole.files()) == 106
+    first_published = [request["kind"] for request in requests].index("complete") + 1
+    for count in range(first_published, len(requests) + 1):
+        prefix = Prefix(minio)
+        play(proxy, requests[:count], prefix)
+        krc("replay", *SOURCE, "--to", prefix, "--format", name)
+        assert contents(prefix) == contents(whole) and not prefix.uploads(), count
+        assert sum(file["records"] for file in prefix.files()) == 106
+
+
+def test_restore(cluster, minio, proxy, release):
+    servers = ["-b", cluster.bootstrap]
+
+    def restore(name, flag, topic):
+        prefix = Prefix(minio)
+        new = f"released-{prefix.key.split('/')[0]}"
+        play(proxy, release[name], prefix)
+        krc("restore", flag, prefix, *servers, "--map-topic", f"{topic}={new}", "--execute")
+        return new
+
+    def read(*flags):
+        return krc("read", *flags, "-e", "-f", "%T %k %s\n").stdout
+
+    for name, flag in (("jsonl", "--jsonl"), ("segment", "-d")):
+        assert read(*servers, "-t", restore(name, flag, "txns")) == read(*SOURCE)
+    topic = restore("backup", "-d", "saved")
+    assert read(*servers, "-t", topic).count(b"\n") == 50
+    assert cluster.helper("committed", topic, 0, "readers").split()[0] == "23"
+    assert "segment.ms=123456" in cluster.helper("settings", topic)
