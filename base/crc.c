@@ -17,13 +17,13 @@ __attribute__((target("avx"))) static void clear_upper_halves(void)
     _mm256_zeroupper();
 }
 
-static void leave_vectors(void)
+void krc_leave_vectors(void)
 {
     if (__builtin_cpu_supports("avx"))
         clear_upper_halves();
 }
 #else
-static void leave_vectors(void)
+void krc_leave_vectors(void)
 {
 }
 #endif
@@ -38,14 +38,14 @@ uint32_t krc_crc32c(uint32_t crc, const void *data, size_t len)
         p += n;
         len -= (size_t)n;
     }
-    leave_vectors();
+    krc_leave_vectors();
     return crc;
 }
 
 uint32_t krc_crc32(uint32_t crc, const void *data, size_t len)
 {
     crc = crc32_gzip_refl(crc, data, len);
-    leave_vectors();
+    krc_leave_vectors();
     return crc;
 }
 

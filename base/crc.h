@@ -11,6 +11,9 @@
 uint32_t krc_crc32c(uint32_t crc, const void *data, size_t len);
 uint32_t krc_crc32(uint32_t crc, const void *data, size_t len);
 
+/* To be called after ISA-L has computed one. */
+void krc_leave_vectors(void);
+
 /* Powers of x modulo the checksum's polynomial: x^(8 * n), for each hexadecimal digit of n. */
 enum { KRC_CRC_DIGITS = 12 };
 struct krc_crc_powers {

@@ -175,6 +175,11 @@ int krc_http_call(void **session, const struct krc_http_call *call,
     struct http_transfer t = {call, response, .error = error};
     sigset_t before;
     krc_http_response_free(response);
+    if (call->expected_bytes > 0) {
+        size_t size = call->expected_bytes + 1;
+        KRC_TRY(krc_buffer_reserve_within(&response->body.buffer, size, size, error));
+        response->body.buffer.data[0] = '\0';
+    }
     KRC_TRY(krc_library_load(&library, error));
     KRC_TRY(krc_http_check(error));
     if (*session == NULL && (*session = easy.init()) == NULL)

@@ -23,6 +23,7 @@ struct krc_http_call {
     bool avoids_proxy;
     int64_t silence_ms; /* the longest time without progress */
     struct krc_interrupt interrupt;
+    size_t expected_bytes; /* of the response, so that it is not copied as it grows; 0: unknown */
 };
 
 struct krc_http_response {

@@ -10,9 +10,9 @@
 #include "base/files.h"
 #include "base/vec.h"
 #include "output/bucket/bucket.h"
-#include "output/s3/objects.h"
+#include "archive/s3/objects.h"
 #include "output/targets/staged.h"
-#include "output/unlisted.h"
+#include "archive/unlisted.h"
 #include "store/snapshot.h"
 
 enum { PATH_SIZE = 4200 + KRC_FILE_NAME_MAX };
@@ -211,20 +211,20 @@ const char *krc_archived_loss(const struct krc_archived_file *file)
 
 static int load_objects(struct krc_archive *a, krc_error *error)
 {
-    struct krc_s3_listing l;
-    int rc = krc_bucket_load_files(a->bucket, &l, error);
+    struct krc_listing l;
+    int rc = krc_survey_files(a->bucket->storage, a->store, &l, error);
     if (rc >= 0)
         rc = krc_store_each_file(a->store, keep, a, error);
     for (size_t i = 0; rc >= 0 && i < a->count; i++) {
         struct krc_archived_file *file = &a->files[i];
-        const struct krc_s3_entry *object = krc_s3_find(&l, file->row.name);
+        const struct krc_entry *object = krc_listing_find(&l, file->row.name);
         if (object != NULL)
             file->state =
                 object->bytes < file->row.bytes ? KRC_ARCHIVED_SHORT : KRC_ARCHIVED_PRESENT;
         else
             file->state = file->row.is_finished ? KRC_ARCHIVED_MISSING : KRC_ARCHIVED_STAGED;
     }
-    krc_s3_listing_free(&l);
+    krc_listing_free(&l);
     return rc;
 }
 

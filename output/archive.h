@@ -5,7 +5,7 @@
 #define KRC_OUTPUT_ARCHIVE_H
 
 #include "base/arena.h"
-#include "output/s3/client.h"
+#include "archive/s3/client.h"
 #include "store/files.h"
 
 struct krc_archived_file {
@@ -27,7 +27,7 @@ struct krc_archive {
     struct krc_store *store;         /* read-only; output/settings.c lists its settings */
     struct krc_archived_file *files; /* by topic, partition, history and first offset */
     size_t count;
-    bool is_listed; /* else see output/unlisted.h */
+    bool is_listed; /* else see archive/unlisted.h */
     struct krc_arena texts;
 };
 

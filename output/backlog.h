@@ -7,7 +7,7 @@
 #define KRC_OUTPUT_BACKLOG_H
 
 #include "output/columns/slice.h"
-#include "output/targets/spool.h"
+#include "archive/spool.h"
 
 /* Begins all zero, but for spool.scratch. */
 struct krc_backlog {

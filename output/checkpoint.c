@@ -83,7 +83,7 @@ int krc_output_checkpoint(const struct krc_output *out, bool has_failed, krc_err
     if (!out->kind.format->whole_batches)
         return KRC_OK;
     if (out->bucket != NULL) /* other runs have other partitions, and a commit may have failed */
-        KRC_TRY(krc_bucket_load_states(out->bucket, error));
+        KRC_TRY(krc_survey_states(out->bucket->storage, out->db, error));
     int rc = replace(&c, has_failed, error);
     out->kind.target->close_file(&c.cleaned.file);
     out->kind.target->close_file(&c.starts.file);

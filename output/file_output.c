@@ -6,7 +6,7 @@
 #include <stdio.h>
 
 #include "output/rotation.h"
-#include "output/unlisted.h"
+#include "archive/unlisted.h"
 
 static struct krc_naming naming_of(const struct krc_output *out)
 {

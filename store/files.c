@@ -73,6 +73,8 @@ static int take_row(struct krc_store *store, sqlite3_stmt *row, krc_stored_file_
                                    .last_offset = number_in(row, 4),
                                    .records = number_in(row, 5),
                                    .bytes = number_in(row, 6),
+                                   .min_time_ms = -1,
+                                   .max_time_ms = -1,
                                    .is_finished = number_in(row, 7) == 1,
                                    .name = (const char *)sqlite3_column_text(row, 8),
                                    .columns = (const char *)sqlite3_column_text(row, 9)};

@@ -1,12 +1,20 @@
 /*
  * The list of a replay's files.  A row stays when its file is moved or deleted, so the list tells
  * whether an archive is complete.  Only outputs of files have these tables, and those that an
- * earlier release began get them with their next run (output/unlisted.h).
+ * earlier release began get them with their next run (archive/unlisted.h).
  */
 #ifndef KRC_STORE_FILES_H
 #define KRC_STORE_FILES_H
 
+#include "base/crc64.h"
 #include "store/store.h"
+
+/* Stored as these numbers. */
+enum krc_file_fate {
+    KRC_FILE_KEPT,
+    KRC_FILE_LOST,    /* it was given up, and its history's account counts its records as lost */
+    KRC_FILE_EXPIRED, /* it was removed on purpose */
+};
 
 struct krc_stored_file {
     const char *topic;
@@ -19,6 +27,10 @@ struct krc_stored_file {
     const char *name;     /* relative to the output */
     const char
         *columns; /* what the partition's next file inherits (krc_encoder.memo); NULL: none */
+    int64_t min_time_ms, max_time_ms; /* of the records that have one; -1: none, or unknown */
+    struct krc_checksum checksum; /* of the committed bytes; earlier releases have stored none */
+    struct krc_checksum schema;   /* the id of its columns, if it has decoded ones */
+    enum krc_file_fate fate;
 };
 
 /* Returns 0 to continue; any other value ends the walk and is returned.  The texts are valid during

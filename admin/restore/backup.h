@@ -11,7 +11,7 @@
 #include "base/arena.h"
 #include "base/partition_map.h"
 #include "consumer/config/config.h"
-#include "output/s3/download.h"
+#include "archive/s3/download.h"
 #include "txnfilter/batch_filter.h"
 
 /* Offsets [from, to) of a partition, which may be none, are taken from the files of one history. */

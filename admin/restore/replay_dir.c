@@ -125,10 +125,9 @@ static int check_file(const struct replay_dir *d, const struct krc_archived_file
 
 /* ---- In a bucket ----------------------------------------------------------------------------- */
 
-static int add_beside_segments(struct krc_download *to, struct krc_s3_listing *saved,
-                               krc_error *error)
+static int add_beside_segments(struct krc_download *to, struct krc_listing *saved, krc_error *error)
 {
-    KRC_TRY(krc_s3_run(saved->s3, krc_s3_list, saved, error));
+    KRC_TRY(krc_storage_list(to->storage, saved, error));
     for (size_t i = 0; i < saved->count; i++)
         if (krc_is_safe_file_name(saved->entries[i].name))
             KRC_TRY(krc_download_add(to, saved->entries[i].name, KRC_DOWNLOAD_WHOLE, error));
@@ -154,19 +153,19 @@ static int add_selected(const struct replay_dir *d, struct krc_download *to, boo
 
 static int download(const struct replay_dir *d, bool is_log)
 {
-    struct krc_s3_listing saved = {&d->archive.bucket->s3, KRC_S3_OBJECTS,
-                                   .below = KRC_SAVED_DIRECTORY "/"};
+    struct krc_listing saved = {KRC_LIST_FILES, .prefix = KRC_SAVED_DIRECTORY "/"};
     struct krc_backup_copy *copy = krc_arena_take(&d->backup->arena, sizeof *copy);
     if (copy == NULL)
         return krc_fail_nomem(d->error, sizeof *copy);
-    *copy = (struct krc_backup_copy){d->path, .next = d->backup->copies};
+    *copy = (struct krc_backup_copy){d->path, .download.storage = d->archive.bucket->storage,
+                                     .next = d->backup->copies};
     d->backup->copies = copy;
     KRC_TRY(krc_download_open(&copy->download, d->error));
     KRC_TRY(add_selected(d, &copy->download, is_log));
     int rc = is_log ? add_beside_segments(&copy->download, &saved, d->error) : KRC_OK;
     if (rc >= 0)
-        rc = krc_download_run(&copy->download, saved.s3, d->error);
-    krc_s3_listing_free(&saved);
+        rc = krc_download_run(&copy->download, copy->download.storage, d->error);
+    krc_listing_free(&saved);
     return rc;
 }
 

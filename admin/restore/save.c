@@ -14,12 +14,12 @@
 #include "admin/restore/saved.h"
 #include "base/vec.h"
 #include "consumer/private.h"
-#include "output/s3/objects.h"
+#include "archive/s3/objects.h"
 
 struct saving {
     krc_admin *admin;
     const char *directory;
-    struct krc_s3 *s3; /* NULL: the directory is a local one */
+    struct krc_storage *s3; /* NULL: the directory is a local one */
     krc *logs;
     krc_committed_list *offsets; /* of all topics */
     int omissions;
@@ -73,8 +73,8 @@ static int replace_object(const struct saving *s, const char *topic,
     bool has_failed = ferror(out);
     int rc = fclose(out) != 0 || has_failed || text == NULL
                  ? krc_fail_nomem(s->error, len)
-                 : krc_s3_put_and_wait(s->s3, name, (struct krc_bytes){(uint8_t *)text, len},
-                                       KRC_S3_ALWAYS, s->error);
+                 : s->s3->ops->put(s->s3, name, (struct krc_bytes){(uint8_t *)text, len},
+                                   KRC_REPLACE, s->error);
     free(text);
     return rc;
 }
@@ -85,16 +85,9 @@ static int put_saved(const struct saving *s, const char *topic, const struct krc
 }
 
 struct saved_text {
-    struct krc_s3 *s3;
     char name[KRC_S3_KEY_SIZE];
     struct krc_strbuf text;
 };
-
-static int get_saved(void *arg, krc_error *error)
-{
-    struct saved_text *t = arg;
-    return krc_s3_get(t->s3, t->name, NULL, &t->text, error);
-}
 
 /* The archive keeps the records of a deleted topic, so it keeps its groups.  A damaged file is only
  * replaced. */
@@ -103,9 +96,9 @@ static int keep_deleted(const struct saving *s, const char *topic, const struct 
 {
     char name[KRC_DELETED_NAME_SIZE];
     struct krc_saved_topic old = {0};
-    struct saved_text t = {.s3 = s->s3};
+    struct saved_text t = {0};
     snprintf(t.name, sizeof t.name, KRC_SAVED_NAME, topic);
-    int rc = s->s3 != NULL ? krc_s3_run(s->s3, get_saved, &t, s->error)
+    int rc = s->s3 != NULL ? krc_storage_get(s->s3, t.name, &t.text.buffer, s->error)
                            : krc_saved_load(s->directory, t.name, &t.text.buffer, s->error);
     if (rc >= 0 && t.text.buffer.len > 0)
         rc = krc_saved_topic_parse(&old, (struct krc_bytes){t.text.buffer.data, t.text.buffer.len},
@@ -218,13 +211,10 @@ static int save_on_disk(struct saving *s, const krc_committed_list *selection)
 
 static int save_in_bucket(struct saving *s, const krc_committed_list *selection)
 {
-    struct krc_s3 s3;
-    s->s3 = &s3;
-    int rc =
-        krc_s3_open(&s3, &(struct krc_s3_owner){s->admin->config, .url = s->directory}, s->error);
+    int rc = krc_storage_open(&s->s3, s->directory, s->admin->config, s->error);
     if (rc >= 0)
         rc = save_topics(s, selection);
-    krc_s3_close(&s3);
+    krc_storage_close(s->s3);
     s->s3 = NULL;
     return rc;
 }

@@ -15,7 +15,7 @@
 #include "base/names.h"
 #include "consumer/source/folder_source.h"
 #include "consumer/source/tracker.h"
-#include "output/targets/file_names.h"
+#include "archive/file_names.h"
 
 struct segments {
     struct krc_log_places places;

@@ -8,7 +8,7 @@
 
 #include "base/vec.h"
 #include "kafka/records/builder.h"
-#include "output/targets/spool.h"
+#include "archive/spool.h"
 
 enum { BATCH_BYTES = 256 << 10, BUFFERED_MAX = 8 << 20 };
 

@@ -4,7 +4,7 @@
 #include "output/bucket/bucket.h"
 
 #include "base/vec.h"
-#include "output/s3/objects.h"
+#include "archive/s3/objects.h"
 #include "store/snapshot.h"
 
 int krc_bucket_open(struct krc_bucket **bucket, const struct krc_s3_owner *owner,
@@ -15,7 +15,7 @@ int krc_bucket_open(struct krc_bucket **bucket, const struct krc_s3_owner *owner
         return krc_fail_nomem(error, sizeof *b);
     b->store = store;
     pthread_mutex_init(&b->mutex, NULL);
-    KRC_TRY(krc_s3_open(&b->s3, owner, error));
+    KRC_TRY(krc_storage_open_s3(&b->storage, owner, error));
     b->scratch = krc_scratch_new(krc_scratch_directory(), 2 * owner->config->spool_memory_bytes);
     return b->scratch != NULL ? KRC_OK : krc_fail_nomem(error, sizeof *b);
 }
@@ -24,13 +24,15 @@ void krc_bucket_close(struct krc_bucket *b)
 {
     if (b == NULL)
         return;
-    krc_s3_give_up(&b->s3, 0, &(krc_error){KRC_E_INTERRUPTED, .message = "the replay has ended"});
+    if (b->storage != NULL)
+        krc_s3_give_up(krc_s3_of(b->storage), 0,
+                       &(krc_error){KRC_E_INTERRUPTED, .message = "the replay has ended"});
     for (size_t i = 0; i < b->count; i++)
         krc_journal_free(b->journals[i]);
     free(b->journals);
     krc_partition_map_free(&b->places);
     krc_scratch_free(b->scratch);
-    krc_s3_close(&b->s3);
+    krc_storage_close(b->storage);
     pthread_mutex_destroy(&b->mutex);
     free(b);
 }
@@ -44,7 +46,7 @@ static int find_or_add(struct krc_bucket *b, const char *topic, int32_t partitio
         return KRC_OK;
     }
     KRC_TRY(KRC_GROW(b->journals, b->count, error));
-    if ((*journal = b->journals[b->count] = krc_journal_new(&b->s3, topic, partition)) == NULL)
+    if ((*journal = b->journals[b->count] = krc_journal_new(b->storage, topic, partition)) == NULL)
         return krc_fail_nomem(error, sizeof **journal);
     return krc_partition_map_add(&b->places, topic, partition, b->count++, error);
 }
@@ -82,10 +84,10 @@ static bool is_own_name(const struct krc_naming *naming, const char *name, struc
 static int find_leftovers(struct krc_bucket *b, const struct krc_partition_map *wanted,
                           krc_error *error)
 {
-    struct krc_s3_listing l = {&b->s3, KRC_S3_UPLOADS, .below = ""};
+    struct krc_listing l = {KRC_LIST_STAGED, .prefix = ""};
     struct krc_journal *journal;
     struct krc_file_id id;
-    int rc = krc_s3_run(&b->s3, krc_s3_list, &l, error);
+    int rc = krc_storage_list(b->storage, &l, error);
     if (rc == KRC_E_REFUSED || rc == KRC_E_UNSUPPORTED)
         rc = KRC_OK;
     for (size_t i = 0; rc >= 0 && i < l.count; i++)
@@ -94,7 +96,7 @@ static int find_leftovers(struct krc_bucket *b, const struct krc_partition_map *
             (rc = krc_bucket_journal(b, id.topic, id.partition, &journal, error)) >= 0)
             krc_build(&journal->leftovers, "%s%c%s%c", l.entries[i].name, 0, l.entries[i].upload,
                       0);
-    krc_s3_listing_free(&l);
+    krc_listing_free(&l);
     return rc;
 }
 
@@ -170,4 +172,38 @@ int krc_bucket_amend(struct krc_bucket *b, struct krc_journal *j, const char *gr
     }
     j->next.mark.offset = -1;
     return describe_state(b, j, group, cluster_id, error);
+}
+
+/* ---- Recovery -------------------------------------------------------------------------------- */
+
+static int claim_all(struct krc_bucket *b, struct krc_listing *l, krc_error *error)
+{
+    struct krc_commit_object c;
+    struct krc_journal *journal;
+    size_t count = 0;
+    KRC_TRY(krc_storage_list(b->storage, l, error));
+    struct krc_replay_partition *list = krc_arena_take(&l->texts, (l->count + 1) * sizeof *list);
+    if (list == NULL)
+        return krc_fail_nomem(error, l->count * sizeof *list);
+    for (size_t i = 0; i < l->count; i++)
+        if (krc_commit_parse_name(&c, b->storage, l->entries[i].name)) {
+            KRC_TRY(krc_bucket_journal(b, c.topic, c.partition, &journal, error));
+            list[count++] =
+                (struct krc_replay_partition){journal->newest.topic, .partition = c.partition};
+        }
+    return krc_bucket_claim(b, list, count, error);
+}
+
+int krc_bucket_recover(struct krc_bucket *b, krc_error *error)
+{
+    struct krc_listing l = {KRC_LIST_DIRECTORIES, .prefix = KRC_COMMITS};
+    int rc = claim_all(b, &l, error);
+    krc_listing_free(&l);
+    for (size_t i = 0; i < b->count; i++) {
+        int taken = krc_journal_wait(b->journals[i], rc < 0 ? NULL : error);
+        rc = rc < 0 ? rc : taken;
+        if (rc >= 0 && b->journals[i]->missing.count > 0)
+            rc = krc_missing_defer(&b->journals[i]->newest, &b->journals[i]->missing, error);
+    }
+    return rc;
 }

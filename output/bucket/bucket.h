@@ -6,11 +6,13 @@
 #define KRC_OUTPUT_BUCKET_BUCKET_H
 
 #include "base/partition_map.h"
+#include "archive/survey.h"
 #include "output/bucket/journal.h"
-#include "output/s3/objects.h"
+#include "archive/s3/objects.h"
+#include "output/targets/target.h"
 
 struct krc_bucket {
-    struct krc_s3 s3;
+    struct krc_storage *storage;
     struct krc_store *store;         /* the owner's */
     const struct krc_naming *naming; /* the same; only for writing */
     struct krc_scratch *scratch;     /* of parts that are not sent yet */
@@ -59,18 +61,7 @@ int krc_bucket_change_setting(struct krc_bucket *bucket, const char *name, const
 /* Once they exist.  KRC_E_UNSUPPORTED: the server ignores If-None-Match. */
 int krc_bucket_check_server(struct krc_bucket *bucket, krc_error *error) KRC_MUST_USE;
 
-/* ---- survey.c: all partitions, whoever owns them --------------------------------------------- */
-
-/* Copies their newest states into the store. */
-int krc_bucket_load_states(struct krc_bucket *bucket, krc_error *error) KRC_MUST_USE;
-
-/* The same, and the rows of all their files, which reads every commit object.  A file is finished if
- * a commit says that it is published.  `objects` are listed afterwards, so a finished file that they
- * lack is gone.  Free them also after an error. */
-int krc_bucket_load_files(struct krc_bucket *bucket, struct krc_s3_listing *objects,
-                          krc_error *error) KRC_MUST_USE;
-
-/* Takes them over, and so publishes what is committed. */
+/* Takes all partitions over, and so publishes what is committed. */
 int krc_bucket_recover(struct krc_bucket *bucket, krc_error *error) KRC_MUST_USE;
 
 #endif

@@ -50,7 +50,7 @@ static void abort_leftovers(struct krc_journal *j)
     for (size_t at = 0; at < j->leftovers.buffer.len;) {
         const char *name = (const char *)j->leftovers.buffer.data + at,
                    *id = name + strlen(name) + 1;
-        krc_upload_abort(j->s3, name, id);
+        krc_upload_abort(krc_s3_of(j->storage), name, id);
         at += strlen(name) + strlen(id) + 2;
     }
     krc_strbuf_free(&j->leftovers);
@@ -88,7 +88,7 @@ void krc_journal_claim(struct krc_journal *j, bool seems_empty)
     j->is_claimed = true;
     j->confirmed.offset = -1;
     j->errand = (struct krc_errand){seems_empty ? take_over : read_and_take_over, .arg = j};
-    krc_pool_submit(j->s3->pool, &j->errand);
+    krc_pool_submit(j->storage->pool, &j->errand);
 }
 
 /* ---- Committing ------------------------------------------------------------------------------ */
@@ -209,19 +209,19 @@ int krc_journal_commit(struct krc_journal *j, krc_error *error)
     if (!was_appending) {
         KRC_TRY(krc_journal_wait(j, error)); /* it may be about to return */
         j->errand.run = append_waiting;
-        krc_pool_submit(j->s3->pool, &j->errand);
+        krc_pool_submit(j->storage->pool, &j->errand);
     }
     return is_far_ahead ? krc_journal_wait(j, error) : KRC_OK;
 }
 
 int krc_journal_wait(struct krc_journal *j, krc_error *error)
 {
-    return krc_pool_wait(j->s3->pool, &j->errand, error);
+    return krc_pool_wait(j->storage->pool, &j->errand, error);
 }
 
 int krc_journal_is_idle(struct krc_journal *j, krc_error *error)
 {
-    if (!krc_pool_is_done(j->s3->pool, &j->errand))
+    if (!krc_pool_is_done(j->storage->pool, &j->errand))
         return 0;
     KRC_TRY(krc_journal_wait(j, error));
     return 1;
@@ -237,11 +237,12 @@ void krc_journal_confirmed(struct krc_journal *j, struct krc_journal_mark *mark)
 
 /* ---- Beginning and end ----------------------------------------------------------------------- */
 
-struct krc_journal *krc_journal_new(struct krc_s3 *s3, const char *topic, int32_t partition)
+struct krc_journal *krc_journal_new(struct krc_storage *storage, const char *topic,
+                                    int32_t partition)
 {
     struct krc_journal *j = malloc(sizeof *j);
     if (j != NULL) {
-        *j = (struct krc_journal){s3, .newest = krc_no_commit(s3, topic, partition)};
+        *j = (struct krc_journal){storage, .newest = krc_no_commit(storage, topic, partition)};
         pthread_mutex_init(&j->mutex, NULL);
     }
     return j;
@@ -249,7 +250,7 @@ struct krc_journal *krc_journal_new(struct krc_s3 *s3, const char *topic, int32_
 
 void krc_journal_release(struct krc_journal *j)
 {
-    krc_pool_end(j->s3->pool, &j->errand, NULL);
+    krc_pool_end(j->storage->pool, &j->errand, NULL);
     free_change(&j->waiting, true);
     free_change(&j->next, true);
     krc_strbuf_free(&j->leftovers);

@@ -31,7 +31,7 @@ struct krc_journal_change {
 };
 
 struct krc_journal {
-    struct krc_s3 *s3;
+    struct krc_storage *storage;
     bool is_claimed;
     struct krc_journal_change next;     /* the writer's, until krc_journal_commit */
     struct krc_missing_file *rewritten; /* which a new file replaces; NULL: none */
@@ -49,7 +49,8 @@ struct krc_journal {
 };
 
 /* NULL: out of memory. */
-struct krc_journal *krc_journal_new(struct krc_s3 *s3, const char *topic, int32_t partition);
+struct krc_journal *krc_journal_new(struct krc_storage *storage, const char *topic,
+                                    int32_t partition);
 void krc_journal_free(struct krc_journal *journal);
 
 /* Begins to take it over.  `seems_empty` saves a request if it is right. */

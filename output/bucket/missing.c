@@ -4,14 +4,14 @@
 #include "output/bucket/missing.h"
 
 struct completion {
-    struct krc_s3 *s3;
+    struct krc_storage *storage;
     struct krc_missing_file *files;
 };
 
 static int complete_file(void *arg, size_t index, krc_error *error)
 {
     const struct completion *c = arg;
-    int fate = krc_upload_complete(c->s3, c->files[index].receipt, error);
+    int fate = krc_upload_complete(krc_s3_of(c->storage), c->files[index].receipt, error);
     KRC_TRY(fate);
     c->files[index].fate = (enum krc_upload_fate)fate;
     return KRC_OK;
@@ -42,8 +42,8 @@ int krc_complete_files(const struct krc_commit_object *commit, struct krc_missin
     for (const struct krc_json *f = m->all->first; f != NULL; f = f->next)
         if (krc_json_member(f, "lost") == NULL)
             m->files[count++].receipt = f;
-    struct completion c = {commit->s3, m->files};
-    KRC_TRY(krc_s3_run_each(c.s3, count, complete_file, &c, error));
+    struct completion c = {commit->storage, m->files};
+    KRC_TRY(krc_storage_run_each(c.storage, count, complete_file, &c, error));
     for (size_t i = 0; i < count; i++)
         if (m->files[i].fate != KRC_UPLOAD_PUBLISHED) {
             describe_missing(commit, m->all, &m->files[i]);
@@ -74,7 +74,7 @@ int krc_missing_check(const struct krc_commit_object *commit, const struct krc_m
             first = *row;
         last_offset = row->last_offset > last_offset ? row->last_offset : last_offset;
     }
-    if (gone == 0 || commit->s3->owner.config->s3_missing_files != KRC_MISSING_FAIL)
+    if (gone == 0 || krc_s3_of(commit->storage)->owner.config->s3_missing_files != KRC_MISSING_FAIL)
         return KRC_OK;
     return krc_fail(
         error, KRC_E_CORRUPT,
@@ -83,7 +83,7 @@ int krc_missing_check(const struct krc_commit_object *commit, const struct krc_m
         "s3.missing.files=reread; else move it back, or count it as lost with -X "
         "s3.missing.files=skip",
         (long long)first.first_offset, (long long)last_offset, commit->topic,
-        (int)commit->partition, commit->s3->owner.url, first.name,
+        (int)commit->partition, commit->storage->location, first.name,
         gone > 1 ? ", like others that krc files shows," : "");
 }
 
@@ -91,9 +91,9 @@ int krc_missing_defer(const struct krc_commit_object *commit, const struct krc_m
                       krc_error *error)
 {
     return krc_fail(error, KRC_E_IO,
-                    "cannot publish s3://%s/%s%s: the server has %s its upload; the next replay "
+                    "cannot publish %s/%s: the server has %s its upload; the next replay "
                     "that reads %s-%d repairs that commit, so start one",
-                    commit->s3->bucket, commit->s3->prefix, m->files[0].row.name,
+                    commit->storage->location, m->files[0].row.name,
                     m->files[0].fate == KRC_UPLOAD_GONE ? "dropped" : "damaged", commit->topic,
                     (int)commit->partition);
 }

@@ -4,8 +4,8 @@
 #ifndef KRC_OUTPUT_BUCKET_MISSING_H
 #define KRC_OUTPUT_BUCKET_MISSING_H
 
-#include "output/bucket/commit.h"
-#include "output/s3/upload.h"
+#include "archive/commit.h"
+#include "archive/s3/upload.h"
 
 /* The values of s3.missing.files. */
 enum { KRC_MISSING_FAIL, KRC_MISSING_REREAD, KRC_MISSING_SKIP };

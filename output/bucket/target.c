@@ -4,7 +4,7 @@
  * objects that `prepare` replaces whole.
  */
 #include "output/bucket/bucket.h"
-#include "output/s3/objects.h"
+#include "archive/s3/objects.h"
 
 struct bucket_file {
     struct krc_upload *upload; /* of records, until it is prepared */
@@ -49,9 +49,9 @@ static int open_file(struct krc_file *file, krc_error *error)
     struct krc_journal *journal;
     KRC_TRY(krc_bucket_journal(b, id.topic, id.partition, &journal, error));
     return journal->rewritten != NULL
-               ? krc_upload_again(&f->upload, &b->s3, b->scratch, journal->rewritten->receipt,
-                                  error)
-               : krc_upload_new(&f->upload, &b->s3, b->scratch, file->name, error);
+               ? krc_upload_again(&f->upload, krc_s3_of(b->storage), b->scratch,
+                                  journal->rewritten->receipt, error)
+               : krc_upload_new(&f->upload, krc_s3_of(b->storage), b->scratch, file->name, error);
 }
 
 static void close_file(struct krc_file *file)
@@ -82,8 +82,8 @@ static int prepare_file(struct krc_file *file, krc_error *error)
     struct krc_journal *journal;
     struct krc_file_id id;
     if (!krc_parse_file_name(b->naming, file->name, &id))
-        return krc_s3_put_and_wait(&b->s3, file->name, krc_built_bytes(&f->content), KRC_S3_ALWAYS,
-                                   error);
+        return b->storage->ops->put(b->storage, file->name, krc_built_bytes(&f->content),
+                                    KRC_REPLACE, error);
     krc_upload_end(f->upload);
     KRC_TRY(krc_bucket_journal(b, id.topic, id.partition, &journal, error));
     KRC_TRY(krc_journal_add(journal, f->upload, &id, error));

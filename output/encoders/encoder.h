@@ -8,7 +8,7 @@
 #include "consumer/source/source.h"
 #include "output/columns/slice.h"
 #include "output/decode/json_printer.h"
-#include "output/targets/spool.h"
+#include "archive/spool.h"
 #include "output/targets/stream.h"
 
 /* What a replay has to know of a format, also of the SQLite table's. */

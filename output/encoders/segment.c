@@ -8,7 +8,6 @@
 #include "output/encoders/segment.h"
 
 #include "base/bytes.h"
-#include "output/s3/client.h"
 
 struct end_markers {
     struct krc_buffer bytes; /* of those above the last batch */

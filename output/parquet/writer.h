@@ -6,7 +6,7 @@
 #define KRC_OUTPUT_PARQUET_WRITER_H
 
 #include "output/parquet/footer.h"
-#include "output/targets/spool.h"
+#include "archive/spool.h"
 #include "output/targets/stream.h"
 
 struct krc_pq_writer;

@@ -7,8 +7,6 @@
 
 #include "output/targets/target.h"
 
-#define KRC_STAGED ".tmp"
-
 /* Gives staged files their names, for good, unless they have them already. */
 int krc_publish_staged(int root, const struct krc_file *files, krc_error *error) KRC_MUST_USE;
 

@@ -7,7 +7,8 @@
 
 #include "base/topic_partition.h"
 #include "kafka/records/compress.h"
-#include "output/targets/file_names.h"
+#include "archive/file_names.h"
+#include "output/targets/target.h"
 #include "store/store.h"
 
 /* Bytes that another thread may be writing; one write at a time, so that they stay in order. */

@@ -5,17 +5,8 @@
 #ifndef KRC_OUTPUT_TARGETS_TARGET_H
 #define KRC_OUTPUT_TARGETS_TARGET_H
 
-#include <string.h>
-
+#include "archive/storage.h"
 #include "output/targets/lock.h"
-
-enum { KRC_FILE_NAME_MAX = 640 };
-
-static inline const char *krc_last_part(const char *name)
-{
-    const char *slash = strrchr(name, '/');
-    return slash != NULL ? slash + 1 : name;
-}
 
 struct krc_target {
     const struct krc_target_ops *ops;

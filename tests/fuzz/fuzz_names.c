@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "base/names.h"
-#include "output/targets/file_names.h"
+#include "archive/file_names.h"
 #include "tests/fuzz/fuzz.h"
 
 static const struct krc_naming stem_only = {KRC_STEM, .extension = ""};

@@ -1,10 +1,10 @@
 /*
- * Replaces output/s3/pool.c.  Without threads, an errand runs at some later point where its owner asks
+ * Replaces archive/pool.c.  Without threads, an errand runs at some later point where its owner asks
  * for it, so a replay is ahead of its bucket by any number of commits.
  */
 #include <string.h>
 
-#include "output/s3/pool.h"
+#include "archive/pool.h"
 #include "tests/simulation/simulation.h"
 
 static struct krc_pool {
@@ -55,6 +55,12 @@ int krc_pool_wait(struct krc_pool *pool, struct krc_errand *e, krc_error *error)
     (void)pool;
     run_if_queued(e);
     return e->rc < 0 ? krc_fail(error, e->rc, "%s", e->message) : e->rc;
+}
+
+int krc_pool_run(struct krc_pool *pool, int (*work)(void *arg, krc_error *error), void *arg,
+                 krc_error *error)
+{
+    return krc_pool_end(pool, &(struct krc_errand){work, arg, .state = KRC_ERRAND_QUEUED}, error);
 }
 
 void krc_pool_throttle(struct krc_pool *pool, int64_t weight)

@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "output/targets/file_names.h"
+#include "archive/file_names.h"
 #include "tests/support/run.h"
 
 static const char *const topics[] = {

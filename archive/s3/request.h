@@ -1,11 +1,11 @@
 /*
  * One request to S3: signed, and repeated for as long as its failure may pass.
  */
-#ifndef KRC_OUTPUT_S3_REQUEST_H
-#define KRC_OUTPUT_S3_REQUEST_H
+#ifndef KRC_ARCHIVE_S3_REQUEST_H
+#define KRC_ARCHIVE_S3_REQUEST_H
 
 #include "base/http_session.h"
-#include "output/s3/client.h"
+#include "archive/s3/client.h"
 
 struct krc_s3_request {
     const char *method;
@@ -16,6 +16,7 @@ struct krc_s3_request {
     bool is_optional;                 /* one attempt is enough */
     struct krc_strbuf query, headers; /* as in struct krc_aws_request */
     struct krc_http_body body;
+    size_t expected_bytes; /* as in struct krc_http_call */
 
     int status;    /* of the final response; 0: there is none */
     char code[64]; /* of an error, such as NoSuchKey */

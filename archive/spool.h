@@ -2,8 +2,8 @@
  * Queues of bytes that share a fixed amount of memory, and one scratch file for the rest.  The file
  * has no name, so it is gone after a crash; nothing in it is committed.
  */
-#ifndef KRC_OUTPUT_TARGETS_SPOOL_H
-#define KRC_OUTPUT_TARGETS_SPOOL_H
+#ifndef KRC_ARCHIVE_SPOOL_H
+#define KRC_ARCHIVE_SPOOL_H
 
 #include "base/buffer.h"
 

@@ -1,13 +1,12 @@
 /*
  * The commit objects of a partition.  docs/internals/buckets.md has their format and the protocol.
- * Only errands make requests.
  */
-#ifndef KRC_OUTPUT_BUCKET_COMMIT_H
-#define KRC_OUTPUT_BUCKET_COMMIT_H
+#ifndef KRC_ARCHIVE_COMMIT_H
+#define KRC_ARCHIVE_COMMIT_H
 
 #include "base/json.h"
-#include "output/s3/client.h"
-#include "output/targets/file_names.h"
+#include "base/strbuf.h"
+#include "archive/file_names.h"
 #include "store/files.h"
 
 #define KRC_SETTINGS_OBJECT "_krc/settings"
@@ -15,7 +14,7 @@
 enum { KRC_BUCKET_VERSION = 1 };
 
 struct krc_commit_object {
-    struct krc_s3 *s3;
+    struct krc_storage *storage;
     char topic[256];
     int32_t partition;
     int64_t number; /* from 1; 0: there is none yet */
@@ -25,11 +24,13 @@ struct krc_commit_object {
     struct krc_strbuf files, state; /* the items of a JSON array; the members of an object */
 };
 
-struct krc_commit_object krc_no_commit(struct krc_s3 *s3, const char *topic, int32_t partition);
+struct krc_commit_object krc_no_commit(struct krc_storage *storage, const char *topic,
+                                       int32_t partition);
 void krc_commit_free(struct krc_commit_object *commit);
 
 /* Sets partition and number from the name of a commit object, or of their directory (number 0). */
-bool krc_commit_parse_name(struct krc_commit_object *commit, struct krc_s3 *s3, const char *name);
+bool krc_commit_parse_name(struct krc_commit_object *commit, struct krc_storage *storage,
+                           const char *name);
 
 /* Replace the commit by another one of its partition.  KRC_E_CORRUPT, KRC_E_UNSUPPORTED. */
 int krc_commit_read(struct krc_commit_object *commit, int64_t number,
@@ -55,7 +56,10 @@ struct krc_stored_file krc_commit_row(const struct krc_commit_object *commit,
 int krc_commit_restore(const struct krc_commit_object *commit, struct krc_store *store,
                        const char *group, char cluster_id[256], krc_error *error) KRC_MUST_USE;
 
-/* Of any of krc's objects.  KRC_E_UNSUPPORTED: a later krc has written it.  KRC_E_CORRUPT. */
-int krc_check_bucket_version(const struct krc_json *object, krc_error *error) KRC_MUST_USE;
+/* ---- The settings ---------------------------------------------------------------------------- */
+
+/* Replaces the store's.  KRC_E_UNSUPPORTED: a later krc has written them.  KRC_E_CORRUPT. */
+int krc_settings_parse(struct krc_store *store, struct krc_bytes text,
+                       krc_error *error) KRC_MUST_USE;
 
 #endif

@@ -1,7 +1,7 @@
 /*
  * The settings of a client, and what passes between its errands and its owner.
  */
-#include "output/s3/client.h"
+#include "archive/s3/client.h"
 
 #include <stdio.h>
 
@@ -42,7 +42,7 @@ static int parse_url(struct krc_s3 *s3, krc_error *error)
     return krc_fail(error, KRC_E_INVALID,
                     "invalid prefix in \"%.600s\": use at most 512 bytes of UTF-8, without \"//\", "
                     "\"/./\" and \"/../\"",
-                    s3->owner.url);
+                    s3->storage.location);
 }
 
 static int choose_encryption(struct krc_s3 *s3, krc_error *error)
@@ -88,10 +88,12 @@ int krc_s3_address(const struct krc_s3 *s3, const char *region, struct krc_aws_e
                : krc_fail(error, KRC_E_INVALID, "the address of bucket %s is too long", s3->bucket);
 }
 
-int krc_s3_open(struct krc_s3 *s3, const struct krc_s3_owner *owner, krc_error *error)
+int krc_s3_init(struct krc_s3 *s3, const struct krc_s3_owner *owner, krc_error *error)
 {
     struct krc_aws_endpoint endpoint;
-    *s3 = (struct krc_s3){.owner = *owner, .give_up_ms = INT64_MAX};
+    s3->owner = *owner;
+    s3->give_up_ms = INT64_MAX;
+    s3->storage.connections = (int)owner->config->s3_connections;
     pthread_mutex_init(&s3->mutex, NULL);
     krc_aws_credentials_init(&s3->credentials);
     KRC_TRY(parse_url(s3, error));
@@ -100,12 +102,13 @@ int krc_s3_open(struct krc_s3 *s3, const struct krc_s3_owner *owner, krc_error *
     const char *region = krc_aws_region(&s3->profiles);
     snprintf(s3->region, sizeof s3->region, "%s", region != NULL ? region : "us-east-1");
     KRC_TRY(krc_s3_address(s3, s3->region, &endpoint, error));
-    return krc_pool_new(&s3->pool, (int)owner->config->s3_connections, krc_s3_watch, s3, error);
+    return krc_pool_new(&s3->storage.pool, s3->storage.connections, krc_s3_watch, s3, error);
 }
 
-void krc_s3_close(struct krc_s3 *s3)
+void krc_s3_close(struct krc_storage *storage)
 {
-    krc_pool_free(s3->pool);
+    struct krc_s3 *s3 = krc_s3_of(storage);
+    krc_pool_free(s3->storage.pool);
     while (s3->session_count > 0)
         krc_http_session_free(s3->sessions[--s3->session_count]);
     krc_strbuf_free(&s3->encryption);
@@ -139,47 +142,4 @@ void krc_s3_watch(void *arg)
     pthread_mutex_unlock(&s3->mutex);
     if (note.message[0] != '\0' && config->note != NULL)
         config->note(config->note_arg, &note);
-}
-
-int krc_s3_run(struct krc_s3 *s3, int (*run)(void *arg, krc_error *error), void *arg,
-               krc_error *error)
-{
-    struct krc_errand errand = {run, .arg = arg};
-    krc_pool_submit(s3->pool, &errand);
-    return krc_pool_end(s3->pool, &errand, error);
-}
-
-struct shared_indexes {
-    krc_s3_each_fn *run;
-    void *arg;
-    size_t count;
-    atomic_size_t next;
-};
-
-static int take_indexes(void *arg, krc_error *error)
-{
-    struct shared_indexes *s = arg;
-    int rc = KRC_OK;
-    for (size_t i; rc >= 0 && (i = s->next++) < s->count;)
-        rc = s->run(s->arg, i, error);
-    s->next = s->count;
-    return rc;
-}
-
-int krc_s3_run_each(struct krc_s3 *s3, size_t count, krc_s3_each_fn *run, void *arg,
-                    krc_error *error)
-{
-    struct shared_indexes shared = {run, arg, .count = count};
-    struct krc_errand errands[KRC_S3_CONNECTIONS_MAX];
-    int64_t used = krc_least((int64_t)count, s3->owner.config->s3_connections);
-    int rc = KRC_OK;
-    for (int i = 0; i < used; i++) {
-        errands[i] = (struct krc_errand){take_indexes, .arg = &shared};
-        krc_pool_submit(s3->pool, &errands[i]);
-    }
-    for (int i = 0; i < used; i++) {
-        int ended = krc_pool_end(s3->pool, &errands[i], rc < 0 ? NULL : error);
-        rc = rc >= 0 && ended < 0 ? ended : rc;
-    }
-    return rc;
 }

@@ -3,11 +3,11 @@
  * OFFSET is 20 digits, the first offset in the file.  Topic names have no '/', and none is "." or
  * "..", so no name leads outside the target.
  */
-#ifndef KRC_OUTPUT_TARGETS_FILE_NAMES_H
-#define KRC_OUTPUT_TARGETS_FILE_NAMES_H
+#ifndef KRC_ARCHIVE_FILE_NAMES_H
+#define KRC_ARCHIVE_FILE_NAMES_H
 
 #include "base/calendar.h"
-#include "output/targets/target.h"
+#include "archive/storage.h"
 #include "store/store.h"
 
 enum krc_name_pattern {

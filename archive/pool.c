@@ -2,7 +2,7 @@
  * A thread of the pool that waits for a queued errand runs it itself, so there is no deadlock with any
  * number of threads.
  */
-#include "output/s3/pool.h"
+#include "archive/pool.h"
 
 #include <poll.h>
 #include <pthread.h>
@@ -149,6 +149,20 @@ int krc_pool_wait(struct krc_pool *p, struct krc_errand *e, krc_error *error)
     if (e->rc >= 0)
         return e->rc;
     return krc_fail(error, e->rc, "%s", e->message != NULL ? e->message : krc_code_text(e->rc));
+}
+
+int krc_pool_run(struct krc_pool *p, int (*run)(void *arg, krc_error *error), void *arg,
+                 krc_error *error)
+{
+    struct krc_errand errand = {run, .arg = arg};
+    krc_error ignored;
+    pthread_mutex_lock(&p->mutex);
+    bool is_inside = is_own_thread(p);
+    pthread_mutex_unlock(&p->mutex);
+    if (is_inside)
+        return run(arg, error != NULL ? error : &ignored);
+    krc_pool_submit(p, &errand);
+    return krc_pool_end(p, &errand, error);
 }
 
 bool krc_pool_is_done(struct krc_pool *p, struct krc_errand *e)

@@ -2,8 +2,8 @@
  * The releases b05461f and 6145e273 stored only a partition's newest file.  The others are found in
  * the directory, so one that was removed before cannot be missed, and their records are not counted.
  */
-#ifndef KRC_OUTPUT_UNLISTED_H
-#define KRC_OUTPUT_UNLISTED_H
+#ifndef KRC_ARCHIVE_UNLISTED_H
+#define KRC_ARCHIVE_UNLISTED_H
 
 #include "store/files.h"
 

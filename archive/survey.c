@@ -1,33 +1,47 @@
 /*
  * Reads the journals of all partitions.  Their errands take turns at the store.
  */
+#include "archive/survey.h"
+
 #include <ctype.h>
+#include <pthread.h>
 #include <stdio.h>
 
-#include "output/bucket/bucket.h"
 #include "store/snapshot.h"
 
+int krc_survey_settings(struct krc_storage *storage, struct krc_store *store, krc_error *error)
+{
+    struct krc_buffer text = {0};
+    int rc = krc_storage_get(storage, KRC_SETTINGS_OBJECT, &text, error), found = rc;
+    if (rc > 0 &&
+        (rc = krc_settings_parse(store, (struct krc_bytes){text.data, text.len}, error)) < 0)
+        krc_error_in(error, "cannot use %s/" KRC_SETTINGS_OBJECT, storage->location);
+    krc_buffer_free(&text);
+    return rc < 0 ? rc : found;
+}
+
 struct bucket_survey {
-    struct krc_bucket *bucket;
-    struct krc_s3_listing listing;
+    struct krc_storage *storage;
+    struct krc_store *store;
+    pthread_mutex_t mutex; /* for the store */
+    struct krc_listing listing;
     char group[256];
-    const struct krc_s3_listing *objects;
+    const struct krc_listing *objects;
     struct krc_store *later; /* states that were read again after that listing */
 };
 
 static int begin_survey(struct bucket_survey *s, krc_error *error)
 {
     const char *group = "default";
-    KRC_TRY(krc_store_get_setting(s->bucket->store, "group.id", &group, error));
+    KRC_TRY(krc_store_get_setting(s->store, "group.id", &group, error));
     snprintf(s->group, sizeof s->group, "%s", group);
-    s->listing.s3 = &s->bucket->s3;
-    s->listing.below = KRC_COMMITS;
-    return krc_s3_run(s->listing.s3, krc_s3_list, &s->listing, error);
+    s->listing.prefix = KRC_COMMITS;
+    return krc_storage_list(s->storage, &s->listing, error);
 }
 
 static bool parse_entry(const struct bucket_survey *s, size_t index, struct krc_commit_object *c)
 {
-    return krc_commit_parse_name(c, s->listing.s3, s->listing.entries[index].name);
+    return krc_commit_parse_name(c, s->storage, s->listing.entries[index].name);
 }
 
 static bool is_newest(const struct bucket_survey *s, size_t index,
@@ -50,36 +64,37 @@ static int load_state(void *arg, size_t index, krc_error *error)
         return KRC_OK;
     int rc =
         c.number > 0 ? krc_commit_read(&c, c.number, error) : krc_commit_read_newest(&c, error);
-    pthread_mutex_lock(&s->bucket->mutex);
+    pthread_mutex_lock(&s->mutex);
     if (rc >= 0)
-        rc = krc_commit_restore(&c, s->bucket->store, s->group, cluster_id, error);
-    pthread_mutex_unlock(&s->bucket->mutex);
+        rc = krc_commit_restore(&c, s->store, s->group, cluster_id, error);
+    pthread_mutex_unlock(&s->mutex);
     krc_commit_free(&c);
     return rc;
 }
 
-int krc_bucket_load_states(struct krc_bucket *b, krc_error *error)
+int krc_survey_states(struct krc_storage *storage, struct krc_store *store, krc_error *error)
 {
-    struct bucket_survey s = {b, .listing.kind = KRC_S3_DIRECTORIES};
+    struct bucket_survey s = {storage, store, PTHREAD_MUTEX_INITIALIZER,
+                              .listing.kind = KRC_LIST_DIRECTORIES};
     int rc = begin_survey(&s, error);
     if (rc >= 0)
-        rc = krc_s3_run_each(&b->s3, s.listing.count, load_state, &s, error);
-    krc_s3_listing_free(&s.listing);
+        rc = krc_storage_run_each(storage, s.listing.count, load_state, &s, error);
+    krc_listing_free(&s.listing);
     return rc;
 }
 
 /* ---- Files ----------------------------------------------------------------------------------- */
 
-static int put_files(struct krc_bucket *b, const struct krc_commit_object *c, krc_error *error)
+static int put_files(struct bucket_survey *s, const struct krc_commit_object *c, krc_error *error)
 {
     struct krc_json *files;
     int rc = krc_commit_files(c, &files, error);
-    pthread_mutex_lock(&b->mutex);
+    pthread_mutex_lock(&s->mutex);
     for (const struct krc_json *f = krc_json_items(files); rc >= 0 && f != NULL; f = f->next) {
         struct krc_stored_file row = krc_commit_row(c, f);
-        rc = krc_store_put_file(b->store, &row, error);
+        rc = krc_store_put_file(s->store, &row, error);
     }
-    pthread_mutex_unlock(&b->mutex);
+    pthread_mutex_unlock(&s->mutex);
     krc_json_free(files);
     return rc;
 }
@@ -97,7 +112,7 @@ static int require_predecessor(const struct bucket_survey *s, size_t index,
     return krc_fail(
         error, KRC_E_CORRUPT,
         "%s lacks commit %lld of %s-%d: restore _krc/, and exempt it from lifecycle rules",
-        c->s3->owner.url, (long long)c->number - 1, c->topic, (int)c->partition);
+        c->storage->location, (long long)c->number - 1, c->topic, (int)c->partition);
 }
 
 /* Each file is in one commit that says it is published, or else in the newest. */
@@ -110,7 +125,7 @@ static int load_files(void *arg, size_t index, krc_error *error)
     KRC_TRY(require_predecessor(s, index, &c, error));
     int rc = krc_commit_read(&c, c.number, error);
     if (rc >= 0 && (c.published == c.number || is_newest(s, index, &c)))
-        rc = put_files(s->bucket, &c, error);
+        rc = put_files(s, &c, error);
     krc_commit_free(&c);
     return rc;
 }
@@ -118,15 +133,14 @@ static int load_files(void *arg, size_t index, krc_error *error)
 static int survey_files(struct bucket_survey *s, krc_error *error)
 {
     KRC_TRY(begin_survey(s, error));
-    KRC_TRY(krc_s3_run_each(s->listing.s3, s->listing.count, load_state, s, error));
-    KRC_TRY(krc_store_forget_files(s->bucket->store, error)); /* a state has a few */
-    return krc_s3_run_each(s->listing.s3, s->listing.count, load_files, s, error);
+    KRC_TRY(krc_storage_run_each(s->storage, s->listing.count, load_state, s, error));
+    KRC_TRY(krc_store_forget_files(s->store, error)); /* a state has a few */
+    return krc_storage_run_each(s->storage, s->listing.count, load_files, s, error);
 }
 
 /* Whether a replay to this prefix gives such names, in any format.  A topic's directory may also be
  * the prefix of another replay. */
-static bool is_replayed(const struct krc_s3_listing *objects, const char *name,
-                        struct krc_file_id *id)
+static bool is_replayed(const struct krc_listing *objects, const char *name, struct krc_file_id *id)
 {
     char other[KRC_FILE_NAME_MAX];
     struct krc_naming naming = {.pattern = KRC_STEM_OFFSET};
@@ -144,7 +158,7 @@ static bool is_replayed(const struct krc_s3_listing *objects, const char *name,
         return false;
     snprintf(other, sizeof other, "%s/" KRC_SETTINGS_OBJECT, id->topic);
     size_t len = strlen(id->topic) + 1;
-    return strncmp(name, other, len) == 0 && krc_s3_find(objects, other) == NULL &&
+    return strncmp(name, other, len) == 0 && krc_listing_find(objects, other) == NULL &&
            (name + len == krc_last_part(name) || strncmp(name + len, "dt=", 3) == 0);
 }
 
@@ -160,13 +174,13 @@ static int covers(struct krc_store *store, const struct krc_file_id *id, krc_err
  * as it is, so that its states and its files agree. */
 static int has_commit(struct bucket_survey *s, const struct krc_file_id *id, krc_error *error)
 {
-    int rc = covers(s->bucket->store, id, error);
+    int rc = covers(s->store, id, error);
     if (rc != 0 || (rc = covers(s->later, id, error)) != 0)
         return rc;
-    struct krc_commit_object c = krc_no_commit(&s->bucket->s3, id->topic, id->partition);
+    struct krc_commit_object c = krc_no_commit(s->storage, id->topic, id->partition);
     char cluster_id[256];
     if (s->later == NULL)
-        KRC_TRY(krc_store_open_in_memory(&s->later, c.s3->owner.url, error));
+        KRC_TRY(krc_store_open_in_memory(&s->later, c.storage->location, error));
     if ((rc = krc_commit_read_newest(&c, error)) >= 0)
         rc = krc_commit_restore(&c, s->later, s->group, cluster_id, error);
     krc_commit_free(&c);
@@ -190,56 +204,23 @@ static int require_commits(void *arg, krc_error *error)
                 error, KRC_E_CORRUPT,
                 "%s lacks the commit of %s: restore _krc/, and exempt it from lifecycle "
                 "rules; or move that object away, if another replay wrote it",
-                s->bucket->s3.owner.url, name);
+                s->storage->location, name);
     }
     return KRC_OK;
 }
 
-int krc_bucket_load_files(struct krc_bucket *b, struct krc_s3_listing *objects, krc_error *error)
+int krc_survey_files(struct krc_storage *storage, struct krc_store *store,
+                     struct krc_listing *objects, krc_error *error)
 {
-    struct bucket_survey s = {b, .listing.kind = KRC_S3_OBJECTS, .objects = objects};
-    *objects = (struct krc_s3_listing){&b->s3, KRC_S3_OBJECTS, .below = ""};
+    struct bucket_survey s = {storage, store, PTHREAD_MUTEX_INITIALIZER,
+                              .listing.kind = KRC_LIST_FILES, .objects = objects};
+    *objects = (struct krc_listing){KRC_LIST_FILES, .prefix = ""};
     int rc = survey_files(&s, error);
-    krc_s3_listing_free(&s.listing);
+    krc_listing_free(&s.listing);
     if (rc >= 0)
-        rc = krc_s3_run(&b->s3, krc_s3_list, objects, error);
+        rc = krc_storage_list(storage, objects, error);
     if (rc >= 0)
-        rc = krc_s3_run(&b->s3, require_commits, &s, error);
+        rc = require_commits(&s, error);
     krc_store_close(s.later);
-    return rc;
-}
-
-/* ---- Recovery -------------------------------------------------------------------------------- */
-
-static int claim_all(struct bucket_survey *s, krc_error *error)
-{
-    struct krc_commit_object c;
-    struct krc_journal *journal;
-    size_t count = 0;
-    KRC_TRY(begin_survey(s, error));
-    struct krc_replay_partition *list =
-        krc_arena_take(&s->listing.texts, (s->listing.count + 1) * sizeof *list);
-    if (list == NULL)
-        return krc_fail_nomem(error, s->listing.count * sizeof *list);
-    for (size_t i = 0; i < s->listing.count; i++)
-        if (parse_entry(s, i, &c)) {
-            KRC_TRY(krc_bucket_journal(s->bucket, c.topic, c.partition, &journal, error));
-            list[count++] =
-                (struct krc_replay_partition){journal->newest.topic, .partition = c.partition};
-        }
-    return krc_bucket_claim(s->bucket, list, count, error);
-}
-
-int krc_bucket_recover(struct krc_bucket *b, krc_error *error)
-{
-    struct bucket_survey s = {b, .listing.kind = KRC_S3_DIRECTORIES};
-    int rc = claim_all(&s, error);
-    krc_s3_listing_free(&s.listing);
-    for (size_t i = 0; i < b->count; i++) {
-        int taken = krc_journal_wait(b->journals[i], rc < 0 ? NULL : error);
-        rc = rc < 0 ? rc : taken;
-        if (rc >= 0 && b->journals[i]->missing.count > 0)
-            rc = krc_missing_defer(&b->journals[i]->newest, &b->journals[i]->missing, error);
-    }
     return rc;
 }

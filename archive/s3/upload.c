@@ -5,7 +5,7 @@
  *
  * The tag is random, and becomes metadata of the object.  It tells whether an object is this upload.
  */
-#include "output/s3/upload.h"
+#include "archive/s3/upload.h"
 
 #include <stdio.h>
 
@@ -13,7 +13,7 @@
 #include "base/crc.h"
 #include "base/random.h"
 #include "kafka/security/aws/xml.h"
-#include "output/s3/request.h"
+#include "archive/s3/request.h"
 
 enum {
     PART_BYTES = 5 << 20, /* S3's minimum; it takes 10,000 parts, so later ones are larger */
@@ -78,7 +78,7 @@ static int put_part(struct upload_part *p, krc_error *error)
     struct krc_upload *u = p->upload;
     struct krc_s3_request r = {"PUT", u->name, "upload", "s3:PutObject",
                                .body = {{NULL, (size_t)krc_spool_length(&p->spool)}, read_part, p}};
-    KRC_TRY(krc_pool_wait(u->s3->pool, &u->creation, error));
+    KRC_TRY(krc_pool_wait(u->s3->storage.pool, &u->creation, error));
     krc_build(&r.query, "partNumber=%d", p->number);
     krc_s3_add_parameter(&r, "uploadId", u->id);
     krc_build(&r.headers, "x-amz-checksum-crc32:%s\n", krc_s3_checksum(p->crc).text);
@@ -100,11 +100,11 @@ static void submit_last(struct krc_upload *u)
 {
     struct upload_part *p = u->last;
     if (p == &u->first)
-        krc_pool_submit(u->s3->pool, &u->creation);
+        krc_pool_submit(u->s3->storage.pool, &u->creation);
     p->errand =
         (struct krc_errand){send_part, p, .weight = krc_spool_length(&p->spool) + PART_OVERHEAD};
-    krc_pool_submit(u->s3->pool, &p->errand);
-    krc_pool_throttle(u->s3->pool, UNSENT_MAX);
+    krc_pool_submit(u->s3->storage.pool, &p->errand);
+    krc_pool_throttle(u->s3->storage.pool, UNSENT_MAX);
 }
 
 /* ---- Writing --------------------------------------------------------------------------------- */
@@ -185,10 +185,10 @@ static void add_to_receipt(struct krc_strbuf *json, const char *etag, const char
 
 int krc_upload_receipt(struct krc_upload *u, struct krc_strbuf *json, krc_error *error)
 {
-    KRC_TRY(krc_pool_wait(u->s3->pool, &u->creation, error));
+    KRC_TRY(krc_pool_wait(u->s3->storage.pool, &u->creation, error));
     begin_receipt(json, u->name, u->id, u->tag);
     for (struct upload_part *p = &u->first; p != NULL; p = p->next) {
-        KRC_TRY(krc_pool_wait(u->s3->pool, &p->errand, error));
+        KRC_TRY(krc_pool_wait(u->s3->storage.pool, &p->errand, error));
         add_to_receipt(json, p->etag, krc_s3_checksum(p->crc).text);
     }
     krc_build(json, "]");
@@ -208,29 +208,21 @@ void krc_upload_abort(struct krc_s3 *s3, const char *name, const char *id)
     krc_s3_request_end(&r, krc_s3_send(s3, &r, &ignored));
 }
 
-static int abort_own(void *arg, krc_error *error)
-{
-    const struct krc_upload *u = arg;
-    (void)error;
-    krc_upload_abort(u->s3, u->name, u->id);
-    return KRC_OK;
-}
-
 void krc_upload_free(struct krc_upload *u, bool aborts)
 {
     if (u == NULL)
         return;
     u->is_dropped = true;
     for (struct upload_part *p = &u->first, *next; p != NULL; p = next) {
-        krc_pool_end(u->s3->pool, &p->errand, NULL);
+        krc_pool_end(u->s3->storage.pool, &p->errand, NULL);
         krc_spool_clear(&p->spool);
         next = p->next;
         if (p != &u->first)
             free(p);
     }
-    krc_pool_end(u->s3->pool, &u->creation, NULL);
+    krc_pool_end(u->s3->storage.pool, &u->creation, NULL);
     if (aborts && u->id != NULL)
-        (void)!krc_s3_run(u->s3, abort_own, u, NULL);
+        krc_upload_abort(u->s3, u->name, u->id);
     free(u->id);
     free(u);
 }

@@ -5,7 +5,7 @@
 #include <stdio.h>
 
 #include "kafka/security/iam.h"
-#include "output/s3/client.h"
+#include "archive/s3/objects.h"
 #include "tests/support/run.h"
 
 static krc_error error;
@@ -31,16 +31,16 @@ static void isolate(void)
 static void check_address(const char *url, const char *region, const char *style,
                           const char *expected)
 {
-    struct krc_s3 s3;
+    struct krc_storage *storage;
     struct krc_aws_endpoint e;
     char address[sizeof e + 3];
     krc_config *config = krc_config_new();
     ck_assert_int_eq(krc_config_set(config, "s3.addressing.style", style, &error), KRC_OK);
-    ck_assert_int_eq(krc_s3_open(&s3, &(struct krc_s3_owner){config, .url = url}, &error), KRC_OK);
-    ck_assert_int_eq(krc_s3_address(&s3, region, &e, &error), KRC_OK);
+    ck_assert_int_eq(krc_storage_open(&storage, url, config, &error), KRC_OK);
+    ck_assert_int_eq(krc_s3_address(krc_s3_of(storage), region, &e, &error), KRC_OK);
     snprintf(address, sizeof address, "%s://%s%s", e.scheme, e.host, e.path);
     ck_assert_str_eq(address, expected);
-    krc_s3_close(&s3);
+    krc_storage_close(storage);
     krc_config_free(config);
 }
 
@@ -95,5 +95,5 @@ END_TEST
 int main(void)
 {
     const TTest *const tests[] = {buckets, containers, regions_of_brokers};
-    return run_tests("output/s3/addresses", tests, sizeof tests / sizeof *tests, NULL, NULL);
+    return run_tests("archive/s3/addresses", tests, sizeof tests / sizeof *tests, NULL, NULL);
 }

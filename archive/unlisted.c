@@ -1,12 +1,12 @@
 /*
  * Finds files by the names that those releases gave them.
  */
-#include "output/unlisted.h"
+#include "archive/unlisted.h"
 
 #include <stdio.h>
 
 #include "base/files.h"
-#include "output/targets/file_names.h"
+#include "archive/file_names.h"
 
 struct finding {
     struct krc_store *store;
@@ -43,9 +43,9 @@ static int pass(const struct finding *f, const struct krc_file_id *id, int64_t b
     char name[KRC_FILE_NAME_MAX];
     krc_format_file_name(&f->naming, id, name);
     struct krc_stored_file file = {
-        id->topic,         id->partition, id->history,    id->first_offset,
-        .last_offset = -1, .records = -1, .bytes = bytes, .is_finished = is_finished,
-        .name = name};
+        id->topic,         id->partition,     id->history,      id->first_offset,
+        .last_offset = -1, .records = -1,     .bytes = bytes,   .is_finished = is_finished,
+        .name = name,      .min_time_ms = -1, .max_time_ms = -1};
     return f->each(f->arg, &file, f->error);
 }
 

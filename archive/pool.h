@@ -2,8 +2,8 @@
  * Threads that wait for a server.  An *errand* is a function that makes requests one after the other;
  * many run at once.  They never call the application.
  */
-#ifndef KRC_OUTPUT_S3_POOL_H
-#define KRC_OUTPUT_S3_POOL_H
+#ifndef KRC_ARCHIVE_POOL_H
+#define KRC_ARCHIVE_POOL_H
 
 #include "base/error.h"
 
@@ -30,6 +30,10 @@ void krc_pool_submit(struct krc_pool *pool, struct krc_errand *errand);
 /* Returns its result, as often as asked.  An errand may wait for another. */
 int krc_pool_wait(struct krc_pool *pool, struct krc_errand *errand, krc_error *error) KRC_MUST_USE;
 bool krc_pool_is_done(struct krc_pool *pool, struct krc_errand *errand);
+
+/* Runs a function in a thread of the pool, which may be the calling one, and waits for it. */
+int krc_pool_run(struct krc_pool *pool, int (*run)(void *arg, krc_error *error), void *arg,
+                 krc_error *error) KRC_MUST_USE;
 
 /* Waits until all errands together weigh no more than this. */
 void krc_pool_throttle(struct krc_pool *pool, int64_t weight);

@@ -8,14 +8,13 @@
  * Names count down, so a listing begins with the newest.  A directory has at most 1,000, because
  * servers that keep objects as files read a whole directory.
  */
-#include "output/bucket/commit.h"
+#include "archive/commit.h"
 
 #include <stdio.h>
 
 #include "base/crc.h"
 #include "base/names.h"
-#include "output/s3/objects.h"
-#include "output/s3/upload.h"
+#include "archive/s3/upload.h"
 #include "store/snapshot.h"
 
 #define LAST_COMMIT INT64_C(999999999999)
@@ -34,9 +33,10 @@ static struct commit_name name_of(const struct krc_commit_object *c, int64_t num
     return name;
 }
 
-struct krc_commit_object krc_no_commit(struct krc_s3 *s3, const char *topic, int32_t partition)
+struct krc_commit_object krc_no_commit(struct krc_storage *storage, const char *topic,
+                                       int32_t partition)
 {
-    struct krc_commit_object c = {s3, .partition = partition};
+    struct krc_commit_object c = {storage, .partition = partition};
     snprintf(c.topic, sizeof c.topic, "%s", topic);
     return c;
 }
@@ -47,7 +47,8 @@ void krc_commit_free(struct krc_commit_object *c)
     krc_strbuf_free(&c->state);
 }
 
-bool krc_commit_parse_name(struct krc_commit_object *c, struct krc_s3 *s3, const char *name)
+bool krc_commit_parse_name(struct krc_commit_object *c, struct krc_storage *storage,
+                           const char *name)
 {
     struct krc_file_id id;
     long long high, low;
@@ -55,7 +56,7 @@ bool krc_commit_parse_name(struct krc_commit_object *c, struct krc_s3 *s3, const
     size_t len = strcspn(stem, "/");
     if (!krc_parse_stem(stem, len, &id) || krc_check_topic_name(id.topic, NULL) < 0)
         return false;
-    *c = krc_no_commit(s3, id.topic, id.partition);
+    *c = krc_no_commit(storage, id.topic, id.partition);
     if (sscanf(stem + len, "/%9lld/%3lld", &high, &low) == 2)
         c->number = LAST_COMMIT - (high * 1000 + low);
     return strcmp(name_of(c, c->number).text, name) == 0;
@@ -72,11 +73,11 @@ static int refuse_damaged(krc_error *error)
 static int blame(const struct krc_commit_object *c, const char *name, int rc, krc_error *error)
 {
     if (rc < 0)
-        krc_error_in(error, "cannot use s3://%s/%s%s", c->s3->bucket, c->s3->prefix, name);
+        krc_error_in(error, "cannot use %s/%s", c->storage->location, name);
     return rc;
 }
 
-int krc_check_bucket_version(const struct krc_json *object, krc_error *error)
+static int check_version(const struct krc_json *object, krc_error *error)
 {
     int64_t version = krc_json_natural(krc_json_member(object, "version"), INT32_MAX);
     if (version > KRC_BUCKET_VERSION)
@@ -95,7 +96,7 @@ static int take_lines(struct krc_commit_object *c, const struct krc_json *head, 
 {
     const char *owner = krc_json_text_of(head, "owner"), *middle = strstr(rest, "]\n{");
     const char *end = middle != NULL ? strstr(middle, "}\n") : NULL;
-    KRC_TRY(krc_check_bucket_version(head, error));
+    KRC_TRY(check_version(head, error));
     c->published = number_in(head, "published", c->number);
     if (owner == NULL || end == NULL || *rest != '[' || c->published < 0 ||
         number_in(head, "number", LAST_COMMIT) != c->number ||
@@ -120,28 +121,29 @@ static int parse(struct krc_commit_object *c, const char *text, krc_error *error
 
 int krc_commit_read(struct krc_commit_object *c, int64_t number, krc_error *error)
 {
-    struct krc_strbuf text = {0};
+    struct krc_buffer text = {0};
     struct commit_name name = name_of(c, number);
     krc_commit_free(c);
     c->number = c->published = number;
     if (number == 0)
         return KRC_OK;
-    KRC_TRY(krc_s3_get(c->s3, name.text, NULL, &text, error));
-    int rc = parse(c, krc_built(&text), error);
-    krc_strbuf_free(&text);
-    return blame(c, name.text, rc, error);
+    int rc = krc_storage_get(c->storage, name.text, &text, error);
+    if (rc >= 0)
+        rc = blame(c, name.text, parse(c, (const char *)text.data, error), error);
+    krc_buffer_free(&text);
+    return rc;
 }
 
 /* A listing that lags behind must not lead back. */
 int krc_commit_read_newest(struct krc_commit_object *c, krc_error *error)
 {
     struct commit_name directory = name_of(c, 0);
-    struct krc_s3_listing l = {c->s3, KRC_S3_OBJECTS, directory.text, .enough = 1};
+    struct krc_listing l = {KRC_LIST_FILES, directory.text, .enough = 1};
     struct krc_commit_object listed = {0};
-    int rc = krc_s3_list(&l, error);
-    if (rc >= 0 && l.count > 0 && !krc_commit_parse_name(&listed, c->s3, l.entries[0].name))
+    int rc = krc_storage_list(c->storage, &l, error);
+    if (rc >= 0 && l.count > 0 && !krc_commit_parse_name(&listed, c->storage, l.entries[0].name))
         rc = blame(c, l.entries[0].name, refuse_damaged(error), error);
-    krc_s3_listing_free(&l);
+    krc_listing_free(&l);
     KRC_TRY(rc);
     return krc_commit_read(c, listed.number > c->number ? listed.number : c->number, error);
 }
@@ -151,7 +153,7 @@ int krc_commit_read_newest(struct krc_commit_object *c, krc_error *error)
 /* The object may be from an attempt whose response was lost. */
 static int require_own(const struct krc_commit_object *c, krc_error *error)
 {
-    struct krc_commit_object found = krc_no_commit(c->s3, c->topic, c->partition);
+    struct krc_commit_object found = krc_no_commit(c->storage, c->topic, c->partition);
     int rc = krc_commit_read(&found, c->number, error);
     krc_commit_free(&found);
     if (rc < 0 || strcmp(found.owner, c->owner) == 0)
@@ -159,7 +161,7 @@ static int require_own(const struct krc_commit_object *c, krc_error *error)
     return krc_fail(error, KRC_E_FENCED,
                     "another replay has taken over %s-%d in %s, and writes what is not committed "
                     "here",
-                    c->topic, (int)c->partition, c->s3->owner.url);
+                    c->topic, (int)c->partition, c->storage->location);
 }
 
 int krc_commit_append(struct krc_commit_object *c, enum krc_files_state files, krc_error *error)
@@ -178,8 +180,8 @@ int krc_commit_append(struct krc_commit_object *c, enum krc_files_state files, k
     krc_strbuf_free(&rest);
     int rc = krc_strbuf_check(&text, error);
     if (rc >= 0)
-        rc = krc_s3_put(c->s3, name_of(c, c->number).text, krc_built_bytes(&text), KRC_S3_IF_ABSENT,
-                        error);
+        rc = c->storage->ops->put(c->storage, name_of(c, c->number).text, krc_built_bytes(&text),
+                                  KRC_IF_ABSENT, error);
     krc_strbuf_free(&text);
     return rc == 0 ? require_own(c, error) : rc < 0 ? rc : KRC_OK;
 }
@@ -244,4 +246,16 @@ int krc_commit_restore(const struct krc_commit_object *c, struct krc_store *stor
         rc = krc_snapshot_restore(store, &key, state, error);
     krc_json_free(state);
     return blame(c, name_of(c, c->number).text, rc, error);
+}
+
+/* ---- The settings ---------------------------------------------------------------------------- */
+
+int krc_settings_parse(struct krc_store *store, struct krc_bytes text, krc_error *error)
+{
+    struct krc_json *json;
+    int rc = krc_json_parse(&json, text, error);
+    if (rc != KRC_E_NOMEM && (rc = check_version(json, error)) >= 0)
+        rc = krc_snapshot_restore(store, NULL, json, error);
+    krc_json_free(json);
+    return rc;
 }

@@ -2,7 +2,7 @@
  * Blocks have numbers: the low ones are in memory, the others in the file.  One table links the
  * blocks of each spool, and the free ones.  So a gigabyte in the file costs 256 KiB of memory.
  */
-#include "output/targets/spool.h"
+#include "archive/spool.h"
 
 #include <errno.h>
 #include <fcntl.h>

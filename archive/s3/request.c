@@ -2,7 +2,7 @@
  * A failure is final; or it may pass, and the request is repeated after a random, growing pause; or
  * it shows that krc has a wrong clock, region or token, which is corrected a few times.
  */
-#include "output/s3/request.h"
+#include "archive/s3/request.h"
 
 #include <stdio.h>
 
@@ -127,10 +127,13 @@ static int call(struct s3_attempt *a, krc_error *error)
 {
     struct krc_s3 *s3 = a->s3;
     struct krc_strbuf url = {0}, headers = {0};
-    struct krc_http_call call = {
-        a->request->method, .body = a->request->body,
-        .authorities = krc_aws_setting(&s3->profiles, "AWS_CA_BUNDLE", "ca_bundle"),
-        .silence_ms = s3->owner.config->request_timeout_ms, .interrupt = {has_given_up, s3}};
+    struct krc_http_call call = {a->request->method,
+                                 .body = a->request->body,
+                                 .expected_bytes = a->request->expected_bytes,
+                                 .authorities =
+                                     krc_aws_setting(&s3->profiles, "AWS_CA_BUNDLE", "ca_bundle"),
+                                 .silence_ms = s3->owner.config->request_timeout_ms,
+                                 .interrupt = {has_given_up, s3}};
     pthread_mutex_lock(&s3->mutex);
     memcpy(a->region, s3->region, sizeof a->region);
     a->skew_ms = s3->skew_ms;
@@ -309,17 +312,24 @@ static int persist(struct s3_attempt *a, krc_error *error)
     return rc;
 }
 
+static int send_in_session(void *arg, krc_error *error)
+{
+    struct s3_attempt *a = arg;
+    struct krc_s3 *s3 = a->s3;
+    pthread_mutex_lock(&s3->mutex);
+    if (s3->session_count > 0)
+        a->session = s3->sessions[--s3->session_count];
+    pthread_mutex_unlock(&s3->mutex);
+    int rc = persist(a, error);
+    krc_wipe(&a->keys, sizeof a->keys);
+    pthread_mutex_lock(&s3->mutex);
+    s3->sessions[s3->session_count++] = a->session; /* there is one for each thread at most */
+    pthread_mutex_unlock(&s3->mutex);
+    return rc;
+}
+
 int krc_s3_send(struct krc_s3 *s3, struct krc_s3_request *request, krc_error *error)
 {
     struct s3_attempt a = {s3, .request = request};
-    pthread_mutex_lock(&s3->mutex);
-    if (s3->session_count > 0)
-        a.session = s3->sessions[--s3->session_count];
-    pthread_mutex_unlock(&s3->mutex);
-    int rc = persist(&a, error);
-    krc_wipe(&a.keys, sizeof a.keys);
-    pthread_mutex_lock(&s3->mutex);
-    s3->sessions[s3->session_count++] = a.session; /* there is one for each thread at most */
-    pthread_mutex_unlock(&s3->mutex);
-    return rc;
+    return krc_pool_run(s3->storage.pool, send_in_session, &a, error);
 }

@@ -1,39 +1,31 @@
 /*
- * The client of one prefix in an S3 bucket.  Names are relative to the prefix.  Requests block, and are
- * made by errands (pool.h).
+ * The client of one prefix in an S3 bucket.  Names are relative to the prefix.
  */
-#ifndef KRC_OUTPUT_S3_CLIENT_H
-#define KRC_OUTPUT_S3_CLIENT_H
+#ifndef KRC_ARCHIVE_S3_CLIENT_H
+#define KRC_ARCHIVE_S3_CLIENT_H
 
 #include <stdatomic.h>
 
 #include "consumer/config/config.h"
 #include "kafka/security/aws/credentials.h"
-#include "output/s3/pool.h"
+#include "archive/pool.h"
+#include "archive/storage.h"
 
-#define KRC_S3_SCHEME "s3://"
-
-static inline bool krc_is_s3_url(const char *text)
-{
-    return strncmp(text, KRC_S3_SCHEME, strlen(KRC_S3_SCHEME)) == 0;
-}
-
-/* All of it outlives the client. */
 struct krc_s3_owner {
-    const krc_config *config; /* also has the functions for notes and interrupts */
+    const krc_config *config; /* outlives the client; has the functions for notes and interrupts */
     const char *url;          /* s3://BUCKET[/PREFIX] */
     bool waits_forever;       /* else a request is retried for default.api.timeout.ms */
 };
 
-enum { KRC_S3_KEY_SIZE = 1025, KRC_S3_CONNECTIONS_MAX = 256 };
+enum { KRC_S3_KEY_SIZE = 1025 };
 
 struct krc_s3 {
+    struct krc_storage storage;
     struct krc_s3_owner owner;
     char bucket[256], prefix[KRC_S3_KEY_SIZE]; /* empty, or with a slash at its end */
     struct krc_aws_profiles profiles;
     struct krc_aws_credentials credentials;
     struct krc_strbuf encryption; /* headers for each new object */
-    struct krc_pool *pool;
     atomic_bool is_minio;
 
     pthread_mutex_t mutex; /* for what follows */
@@ -42,14 +34,19 @@ struct krc_s3 {
     int64_t give_up_ms; /* when all requests end... */
     krc_error why;      /* ...with this error */
     int64_t quiet_until_ms;
-    char note[480];                         /* for the owner; "": none */
-    void *sessions[KRC_S3_CONNECTIONS_MAX]; /* that are idle */
+    char note[480];                      /* for the owner; "": none */
+    void *sessions[KRC_CONNECTIONS_MAX]; /* that are idle */
     size_t session_count;
 };
 
+static inline struct krc_s3 *krc_s3_of(struct krc_storage *storage)
+{
+    return (struct krc_s3 *)storage;
+}
+
 /* Makes no request.  krc_s3_close follows also after a failure. */
-int krc_s3_open(struct krc_s3 *s3, const struct krc_s3_owner *owner, krc_error *error) KRC_MUST_USE;
-void krc_s3_close(struct krc_s3 *s3);
+int krc_s3_init(struct krc_s3 *s3, const struct krc_s3_owner *owner, krc_error *error) KRC_MUST_USE;
+void krc_s3_close(struct krc_storage *storage);
 
 /* For the owner's threads: reports a wait, and passes an interrupt on. */
 void krc_s3_watch(void *s3);
@@ -60,14 +57,5 @@ void krc_s3_give_up(struct krc_s3 *s3, int64_t delay_ms, const krc_error *why);
 /* Where the bucket is: its name is in the host or in the path. */
 int krc_s3_address(const struct krc_s3 *s3, const char *region, struct krc_aws_endpoint *endpoint,
                    krc_error *error) KRC_MUST_USE;
-
-/* Runs an errand, and waits for it. */
-int krc_s3_run(struct krc_s3 *s3, int (*run)(void *arg, krc_error *error), void *arg,
-               krc_error *error) KRC_MUST_USE;
-
-/* The same for each index below `count`, many at once, until one fails. */
-typedef int krc_s3_each_fn(void *arg, size_t index, krc_error *error);
-int krc_s3_run_each(struct krc_s3 *s3, size_t count, krc_s3_each_fn *run, void *arg,
-                    krc_error *error) KRC_MUST_USE;
 
 #endif

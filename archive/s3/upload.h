@@ -1,12 +1,12 @@
 /*
  * An upload in parts, which nobody sees until it is completed.  Its *receipt* lets any process do that.
  */
-#ifndef KRC_OUTPUT_S3_UPLOAD_H
-#define KRC_OUTPUT_S3_UPLOAD_H
+#ifndef KRC_ARCHIVE_S3_UPLOAD_H
+#define KRC_ARCHIVE_S3_UPLOAD_H
 
 #include "base/json.h"
-#include "output/s3/client.h"
-#include "output/targets/spool.h"
+#include "archive/s3/client.h"
+#include "archive/spool.h"
 
 struct krc_upload;
 

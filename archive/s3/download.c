@@ -1,7 +1,7 @@
 /*
  * Objects are read in ranges, so that a large one needs little memory and uses all connections.
  */
-#include "output/s3/download.h"
+#include "archive/s3/download.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -13,7 +13,7 @@
 
 #include "base/bytes.h"
 #include "base/vec.h"
-#include "output/targets/spool.h"
+#include "archive/spool.h"
 
 enum { PIECE_BYTES = 1 << 20 };
 
@@ -95,21 +95,21 @@ static int get_piece(void *arg, size_t index, krc_error *error)
     const struct krc_download *d = arg;
     const struct krc_download_piece *p = &d->pieces[index];
     struct krc_strbuf content = {0};
-    char range[48];
-    snprintf(range, sizeof range, "%lld-%lld", (long long)p->at, (long long)(p->at + p->len - 1));
-    int rc = krc_s3_get(d->s3, p->name, p->len > 0 ? range : NULL, &content, error);
+    int rc = d->storage->ops->read_at(d->storage, p->name, p->at,
+                                      p->len > 0 ? (size_t)p->len : KRC_WHOLE_FILE, &content.buffer,
+                                      error);
     if (rc >= 0 && p->len > 0 && (int64_t)content.buffer.len != p->len)
         rc = krc_fail(error, KRC_E_IO,
                       "%s in %s was deleted or changed while it was read: try again", p->name,
-                      d->s3->owner.url);
+                      d->storage->location);
     else if (rc == 1)
         rc = write_piece(d, p, krc_built_bytes(&content), error);
     krc_strbuf_free(&content);
     return rc;
 }
 
-int krc_download_run(struct krc_download *d, struct krc_s3 *s3, krc_error *error)
+int krc_download_run(struct krc_download *d, struct krc_storage *storage, krc_error *error)
 {
-    d->s3 = s3;
-    return krc_s3_run_each(s3, d->count, get_piece, d, error);
+    d->storage = storage;
+    return krc_storage_run_each(storage, d->count, get_piece, d, error);
 }

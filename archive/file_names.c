@@ -1,7 +1,7 @@
 /*
  * The parsers read the numbers leniently, and then compare the text with the name that these give.
  */
-#include "output/targets/file_names.h"
+#include "archive/file_names.h"
 
 #include <stdio.h>
 #include <string.h>

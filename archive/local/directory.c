@@ -1,0 +1,286 @@
+/*
+ * A directory as a storage.  Whoever can write to it must not make krc write elsewhere, so only reading
+ * follows symbolic links.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <sys/file.h>
+#include <unistd.h>
+
+#include "archive/storage.h"
+#include "base/files.h"
+#include "base/system.h"
+
+enum { AS_DIRECTORY = O_RDONLY | O_DIRECTORY | O_CLOEXEC };
+
+struct krc_directory {
+    struct krc_storage storage;
+    int root;
+};
+
+static int krc_root_of(const struct krc_storage *s)
+{
+    return ((const struct krc_directory *)s)->root;
+}
+
+/* After a failed call: 0 if there is no such file. */
+static int fail_unless_absent(const struct krc_storage *s, const char *doing, const char *name,
+                              krc_error *error)
+{
+    return errno == ENOENT || errno == ENOTDIR || errno == ELOOP
+               ? 0
+               : krc_fail_errno(error, "cannot %s %s/%s", doing, s->location, name);
+}
+
+/* ---- Listing --------------------------------------------------------------------------------- */
+
+enum { LISTED_DEPTH_MAX = 8 };
+
+struct tree_walk {
+    struct krc_storage *storage;
+    struct krc_listing *listing;
+    char name[LISTED_DEPTH_MAX * 257 + KRC_FILE_NAME_MAX];
+    struct stat entered[LISTED_DEPTH_MAX];
+    int depth;
+};
+
+static int list_below(struct tree_walk *w, size_t len, krc_error *error);
+
+static int list_entry(struct tree_walk *w, krc_error *error)
+{
+    struct krc_listing *l = w->listing;
+    struct stat status;
+    size_t len = strlen(w->name);
+    if (strncmp(w->name, l->prefix, strlen(l->prefix)) != 0 || strcmp(w->name, "lost+found") == 0)
+        return KRC_OK;
+    if (l->kind == KRC_LIST_STAGED) {
+        if (!krc_is_staged_name(w->name))
+            return KRC_OK;
+        w->name[len - strlen(KRC_STAGED)] = '\0';
+        return krc_listing_add(l, (struct krc_entry){.name = w->name}, error);
+    }
+    if (fstatat(krc_root_of(w->storage), w->name, &status, 0) != 0)
+        return fail_unless_absent(w->storage, "access", w->name, error);
+    if (S_ISREG(status.st_mode) && l->kind == KRC_LIST_FILES)
+        return krc_listing_add(l, (struct krc_entry){w->name, .bytes = status.st_size}, error);
+    if (!S_ISDIR(status.st_mode))
+        return KRC_OK;
+    stpcpy(w->name + len, "/");
+    return l->kind == KRC_LIST_FILES
+               ? list_below(w, len + 1, error)
+               : krc_listing_add(l, (struct krc_entry){.name = w->name}, error);
+}
+
+/* A link may lead to a directory above it. */
+static bool is_in_circle(const struct tree_walk *w)
+{
+    const struct stat *now = &w->entered[w->depth];
+    for (const struct stat *above = w->entered; above < now; above++)
+        if (above->st_ino == now->st_ino && above->st_dev == now->st_dev)
+            return true;
+    return false;
+}
+
+static int list_entries(struct tree_walk *w, DIR *dir, size_t len, krc_error *error)
+{
+    int rc = KRC_OK;
+    w->depth++;
+    for (const char *entry;
+         rc >= 0 && (rc = krc_next_entry(dir, w->storage->location, &entry, error)) > 0;)
+        if (strcmp(entry, ".") != 0 && strcmp(entry, "..") != 0) {
+            snprintf(w->name + len, 256, "%s", entry);
+            rc = list_entry(w, error);
+        }
+    w->depth--;
+    return rc;
+}
+
+static int list_below(struct tree_walk *w, size_t len, krc_error *error)
+{
+    if (w->depth == LISTED_DEPTH_MAX)
+        return KRC_OK;
+    int rc = KRC_OK, fd = openat(krc_root_of(w->storage), len > 0 ? w->name : ".", AS_DIRECTORY);
+    DIR *dir = fd < 0 || fstat(fd, &w->entered[w->depth]) != 0 ? NULL : fdopendir(fd);
+    if (dir == NULL)
+        rc = fail_unless_absent(w->storage, "read the directory", w->name, error);
+    else if (!is_in_circle(w))
+        rc = list_entries(w, dir, len, error);
+    if (fd >= 0)
+        (void)(dir != NULL ? closedir(dir) : close(fd));
+    return rc;
+}
+
+static int list_directory(struct krc_storage *s, struct krc_listing *l, krc_error *error)
+{
+    struct tree_walk w = {s, .listing = l};
+    snprintf(w.name, KRC_FILE_NAME_MAX, "%.*s", (int)(krc_last_part(l->prefix) - l->prefix),
+             l->prefix);
+    return list_below(&w, strlen(w.name), error);
+}
+
+/* ---- Reading --------------------------------------------------------------------------------- */
+
+static int stat_local(struct krc_storage *s, const char *name, int64_t *bytes, krc_error *error)
+{
+    struct stat status;
+    if (fstatat(krc_root_of(s), name, &status, 0) != 0)
+        return fail_unless_absent(s, "access", name, error);
+    *bytes = status.st_size;
+    return S_ISREG(status.st_mode);
+}
+
+/* Returns as `read_at` does, but -1 and errno for an error. */
+static int read_range(int fd, int64_t at, size_t len, struct krc_buffer *to)
+{
+    struct stat status;
+    if (fstat(fd, &status) != 0)
+        return -1;
+    if (!S_ISREG(status.st_mode))
+        return 0;
+    uint64_t left = status.st_size > at ? (uint64_t)(status.st_size - at) : 0;
+    len = left < len ? (size_t)left : len;
+    if (len > KRC_READ_MAX || krc_buffer_reserve(to, to->len + len, NULL) < 0) {
+        errno = len > KRC_READ_MAX ? EFBIG : ENOMEM;
+        return -1;
+    }
+    size_t done = 0;
+    for (ssize_t n = 1; n != 0 && done < len; done += n > 0 ? (size_t)n : 0)
+        if ((n = pread(fd, to->data + to->len + done, len - done, at + (int64_t)done)) < 0 &&
+            errno != EINTR)
+            return -1;
+    to->len += done;
+    return 1;
+}
+
+static int read_local(struct krc_storage *s, const char *name, int64_t at, size_t len,
+                      struct krc_buffer *to, krc_error *error)
+{
+    int fd =
+        openat(krc_root_of(s), name, O_RDONLY | O_CLOEXEC | O_NONBLOCK); /* a FIFO would wait */
+    if (fd < 0)
+        return fail_unless_absent(s, "open", name, error);
+    int rc = read_range(fd, at, len, to);
+    if (rc < 0)
+        rc = krc_fail_errno(error, "cannot read %s/%s", s->location, name);
+    close(fd);
+    return rc;
+}
+
+/* ---- Small files: the helpers return -1 and errno for an error ------------------------------- */
+
+static int close_after(int fd, int result)
+{
+    int cause = errno;
+    close(fd);
+    errno = cause;
+    return result;
+}
+
+/* A directory is flushed even if it existed: a run that crashed may have made it. */
+static int open_directory_of(const struct krc_storage *s, const char *name, bool makes)
+{
+    char part[KRC_FILE_NAME_MAX];
+    int fd = openat(krc_root_of(s), ".", AS_DIRECTORY);
+    for (size_t len; fd >= 0 && name[len = strcspn(name, "/")] == '/'; name += len + 1) {
+        snprintf(part, sizeof part, "%.*s", (int)len, name);
+        if (makes &&
+            ((mkdirat(fd, part, 0755) != 0 && errno != EEXIST) || krc_sync_folder(fd) != 0))
+            return close_after(fd, -1);
+        fd = close_after(fd, openat(fd, part, AS_DIRECTORY | O_NOFOLLOW));
+    }
+    return fd;
+}
+
+/* Writers of one name take turns at its staged file, so a crash leaves at most one behind.  A file
+ * system without locks is no reason to fail. */
+static int lock_staged(int directory, const char *staged)
+{
+    for (struct stat held, named;;) {
+        int fd = openat(directory, staged, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK,
+                        0644);
+        if (fd < 0)
+            return -1;
+        while (flock(fd, LOCK_EX) != 0 && errno == EINTR)
+            continue;
+        if (fstat(fd, &held) != 0 || fstatat(directory, staged, &named, 0) != 0) {
+            if (errno != ENOENT)
+                return close_after(fd, -1);
+        } else if (held.st_ino == named.st_ino) {
+            return fd;
+        }
+        close(fd);
+    }
+}
+
+static int fill_durably(int fd, struct krc_bytes content)
+{
+    if (ftruncate(fd, 0) != 0)
+        return -1;
+    for (size_t done = 0; done < content.len;) {
+        ssize_t n = write(fd, content.data + done, content.len - done);
+        if (n < 0 && errno != EINTR)
+            return -1;
+        done += n > 0 ? (size_t)n : 0;
+    }
+    return krc_sync_file(fd);
+}
+
+static int put_into(int directory, const char *entry, struct krc_bytes content,
+                    enum krc_put_condition condition)
+{
+    char staged[KRC_FILE_NAME_MAX + sizeof KRC_STAGED];
+    struct stat status;
+    snprintf(staged, sizeof staged, "%s" KRC_STAGED, entry);
+    int fd = lock_staged(directory, staged);
+    if (fd < 0)
+        return -1;
+    if (condition == KRC_IF_ABSENT && fstatat(directory, entry, &status, AT_SYMLINK_NOFOLLOW) == 0)
+        return close_after(fd, unlinkat(directory, staged, 0));
+    bool is_put = (condition == KRC_REPLACE || errno == ENOENT) && fill_durably(fd, content) == 0 &&
+                  renameat(directory, staged, directory, entry) == 0 &&
+                  krc_sync_folder(directory) == 0;
+    return close_after(fd, is_put ? 1 : -1);
+}
+
+static int put_local(struct krc_storage *s, const char *name, struct krc_bytes content,
+                     enum krc_put_condition condition, krc_error *error)
+{
+    int fd = open_directory_of(s, name, true);
+    int rc = fd < 0 ? -1 : close_after(fd, put_into(fd, krc_last_part(name), content, condition));
+    return rc < 0 ? krc_fail_errno(error, "cannot write %s/%s", s->location, name) : rc;
+}
+
+static int remove_local(struct krc_storage *s, const char *name, krc_error *error)
+{
+    int fd = open_directory_of(s, name, false), rc = -1;
+    if (fd >= 0)
+        rc = close_after(fd, unlinkat(fd, krc_last_part(name), 0) != 0 ? -1 : krc_sync_folder(fd));
+    return rc == 0 || errno == ENOENT
+               ? KRC_OK
+               : krc_fail_errno(error, "cannot remove %s from %s", name, s->location);
+}
+
+/* ---- The table ------------------------------------------------------------------------------- */
+
+static void close_local(struct krc_storage *s)
+{
+    if (krc_root_of(s) >= 0)
+        close(krc_root_of(s));
+}
+
+int krc_storage_open_directory(struct krc_storage **storage, const char *path, krc_error *error)
+{
+    static const struct krc_storage_ops ops = {
+        .close = close_local,
+        .list = list_directory,
+        .stat = stat_local,
+        .read_at = read_local,
+        .put = put_local,
+        .remove = remove_local,
+    };
+    KRC_TRY(krc_storage_new(storage, sizeof(struct krc_directory), &ops, path, error));
+    struct krc_directory *d = (struct krc_directory *)*storage;
+    d->root = open(path, AS_DIRECTORY);
+    return d->root >= 0 ? KRC_OK : krc_fail_errno(error, "cannot open the folder %s", path);
+}

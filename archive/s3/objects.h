@@ -1,0 +1,13 @@
+/*
+ * A prefix of a bucket as a storage.
+ */
+#ifndef KRC_ARCHIVE_S3_OBJECTS_H
+#define KRC_ARCHIVE_S3_OBJECTS_H
+
+#include "archive/s3/client.h"
+
+/* Makes no request.  krc_storage_close follows also after a failure. */
+int krc_storage_open_s3(struct krc_storage **storage, const struct krc_s3_owner *owner,
+                        krc_error *error) KRC_MUST_USE;
+
+#endif

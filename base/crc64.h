@@ -1,0 +1,30 @@
+/*
+ * The checksum of an archive's files: CRC-64/XZ (ECMA-182, reflected).  Its value is all its state,
+ * so a later run continues it without reading the file again.
+ */
+#ifndef KRC_BASE_CRC64_H
+#define KRC_BASE_CRC64_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+/* Starts at 0; pass the previous result to continue. */
+uint64_t krc_crc64(uint64_t crc, const void *data, size_t len);
+
+/* All zero: there is none. */
+struct krc_checksum {
+    bool is_known;
+    uint64_t value;
+};
+
+/* As it is stored: 16 hexadecimal digits in lower case; "" for none. */
+struct krc_checksum_text {
+    char text[17];
+};
+struct krc_checksum_text krc_checksum_text(struct krc_checksum checksum);
+
+/* NULL is none.  False: krc writes no such text. */
+bool krc_checksum_parse(const char *text, struct krc_checksum *checksum);
+
+#endif
