@@ -1,4 +1,4 @@
-# The command krc, with libcurl, Kerberos, Protobuf and CA certificates: docs/guides/install.md.
+# The command krc, with libcurl, Kerberos, Protobuf and CA certificates: docs/start/install.md.
 
 FROM debian:12-slim AS build
 WORKDIR /src

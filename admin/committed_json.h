@@ -1,5 +1,5 @@
 /*
- * Reads offsets from JSON.  docs/offset-files.md describes the forms.
+ * Reads offsets from JSON.  docs/migrate/offsets.md describes the forms.
  */
 #ifndef KRC_ADMIN_COMMITTED_JSON_H
 #define KRC_ADMIN_COMMITTED_JSON_H

@@ -1,5 +1,5 @@
 /*
- * The commit objects of a partition.  docs/internals/buckets.md has their format and the protocol.
+ * The commit objects of a partition.  docs/internals/archives.md has their format and the protocol.
  */
 #ifndef KRC_ARCHIVE_COMMIT_H
 #define KRC_ARCHIVE_COMMIT_H

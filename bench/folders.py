@@ -108,7 +108,7 @@ def measure_sinks(work):
 
 
 def measure_levels(work):
-    subprocess.run(f"cat docs/*.md */*.c */*/*.c */*/*/*.c >{work}/text", shell=True, check=True)
+    subprocess.run(f"cat docs/*/*.md */*.c */*/*.c */*/*/*.c >{work}/text", shell=True, check=True)
     kinds = {"events": (86, []), "text": (1000, [f"{work}/text"]), "random": (200, ["/dev/urandom"])}
     rows = {level: [level] for level in ("zstd:1", "zstd:3", "zstd:9", "gzip:1", "gzip:6")}
     for size, values in kinds.values():

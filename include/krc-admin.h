@@ -188,7 +188,7 @@ struct krc_committed {
     int32_t leader_epoch; /* of the record before the offset */
     int64_t offset;       /* of the next record to read; -1: none */
     const char *metadata; /* NULL: not given.  A NUL in it is the two bytes C0 80 */
-    int32_t history;      /* in a store (docs/store.md); else 0 */
+    int32_t history;      /* in a store (docs/reference/store.md); else 0 */
     int64_t commit_time_ms;
     struct krc_uuid topic_id;
     bool is_pending;        /* an open transaction has a newer commit, of: */
@@ -295,7 +295,7 @@ enum krc_text_format {
 
 /*
  * Parses any of these formats, also as spreadsheets and other tools write them
- * (docs/offset-files.md).  Only topic, partition and offset are required.  Option:
+ * (docs/migrate/offsets.md).  Only topic, partition and offset are required.  Option:
  *
  *     group   the group of rows that name none; also replaces the text's group if it has only one.
  *             Without it such rows are in the group "default", which only a store accepts
@@ -471,7 +471,7 @@ enum krc_verdict {
 };
 KRC_API const char *krc_verdict_name(enum krc_verdict verdict); /* "exact", "by timestamp", ... */
 
-/* What the search has found in a partition; docs/migration.md explains verdicts and counts. */
+/* What the search has found in a partition; docs/migrate/verdicts.md explains verdicts and counts. */
 struct krc_migration {
     const char *topic;    /* in the source */
     const char *to_topic; /* in the target */
@@ -560,7 +560,7 @@ KRC_API int krc_admin_plan_undo(krc_admin *target, const char *report, const krc
 
 /* ---- Comparing a copy ---------------------------------------------------------------------- */
 
-/* A partition and its copy; docs/compare.md explains the counts.  An offset of -1 means: none. */
+/* A partition and its copy; docs/migrate/verdicts.md explains the counts.  An offset of -1 means: none. */
 struct krc_comparison {
     const char *topic;    /* in the source */
     const char *to_topic; /* in the target */
@@ -702,7 +702,7 @@ KRC_API int krc_admin_plan_restore(krc_admin *target, const krc_options *options
 /*
  * Creates missing topics, writes the records, commits the groups, and applies saved settings.  After
  * an error or a crash, plan and call it again: each record is committed once
- * (docs/guides/restore.md).  The progress function gets partitions between transactions.
+ * (docs/archive/restore.md).  The progress function gets partitions between transactions.
  *
  * KRC_E_STATE: the plan has an obstacle.  KRC_E_MISMATCH, KRC_E_BUSY: somebody else has written to a
  * partition.  KRC_E_FENCED: another restore has taken over.  KRC_E_TOO_LARGE, KRC_E_REFUSED: a

@@ -64,8 +64,8 @@ extern "C" {
 /* ---- Version ------------------------------------------------------------------------------- */
 
 /* Of this header; krc_version is that of the library, with the optional parts that it was built
- * with: "0.1.0 (ISA-L, no libcurl, Kerberos)". */
-#define KRC_VERSION "0.1.0"
+ * with: "0.2.0 (ISA-L, no libcurl, Kerberos)". */
+#define KRC_VERSION "0.2.0"
 KRC_API const char *krc_version(void);
 
 /* ---- Errors -------------------------------------------------------------------------------- */
@@ -175,7 +175,7 @@ struct krc_account {
 
 /* ---- Configuration ------------------------------------------------------------------------- */
 
-/* Properties with Kafka's names; docs/configuration.md lists them all. */
+/* Properties with Kafka's names; docs/reference/properties.md lists them all. */
 typedef struct krc_config krc_config;
 
 KRC_API krc_config *krc_config_new(void); /* NULL: out of memory */
@@ -264,7 +264,7 @@ KRC_API bool krc_config_property(size_t i, struct krc_property *property);
 /* ---- Metrics ------------------------------------------------------------------------------- */
 
 /*
- * Counters and gauges of partitions, connections, groups, commits and outputs; docs/metrics.md
+ * Counters and gauges of partitions, connections, groups, commits and outputs; docs/reference/metrics.md
  * lists them.  Any thread may read them at any time, also while a consumer or a replay is blocked,
  * or after it has ended.  That never makes either wait; so two values may be of different moments.
  */
@@ -652,7 +652,7 @@ struct sqlite3;
  * After a ROLLBACK of a transaction with a krc_commit in it, or a COMMIT that fails and is not
  * retried, close the handle, open another, and continue from KRC_STORED.
  *
- * Missing tables (krc_offsets, krc_histories, krc_resets, krc_schema; docs/store.md) are created in
+ * Missing tables (krc_offsets, krc_histories, krc_resets, krc_schema; docs/reference/store.md) are created in
  * a transaction of their own.  `db` must belong to the SQLite library that krc is linked to; its
  * settings apply (busy timeout, "synchronous", "trusted_schema").  Close the handle before `db`.
  * Several handles in one thread may share it.
@@ -895,8 +895,9 @@ typedef struct krc_replay_options {
  * next call (also with `recover`) asks the group whether the commit succeeded.  So each record is
  * in exactly one output.  A partition gets a new file, with its first offset in the name, each time
  * it is assigned; reading begins at the group's committed offset, or by "auto.offset.reset".  If a
- * partition cannot be read, the member leaves the group.  Segments, "offset.store.file" and brokers
- * before Kafka 2.5 are not supported with `join`.
+ * partition cannot be read, the member leaves the group.  "offset.store.file" and brokers before
+ * Kafka 2.5 are not supported with `join`.  Members that write into a bucket share one output,
+ * which decides in place of the group; only they can write segments.
  *
  * KRC_E_BUSY: another process writes to this output; the message names it.  KRC_E_MISMATCH: the
  * output was created with other options or from another cluster, or does not fit its offset store,
@@ -919,7 +920,7 @@ KRC_API int krc_check_archives(const krc_config *config, const char *const *topi
 /* ---- Arrow ----------------------------------------------------------------------------------- */
 
 /*
- * Collects records in the columns of docs/parquet.md, and hands them out through Arrow's C data
+ * Collects records in the columns of docs/archive/query.md, and hands them out through Arrow's C data
  * interface.  "decode.key", "decode.value" and "record.filter" apply.  Notes go to the function of
  * krc_config_set_note.  One thread at a time may use it.  After a failure to decode or to get memory,
  * all its calls fail.

@@ -1,6 +1,6 @@
 /*
  * What missing offsets mean.  A source collects facts about a gap, and one table turns them into a
- * verdict, for clusters and log directories alike.  docs/gaps.md is generated from that table.
+ * verdict, for clusters and log directories alike.  docs/reference/gaps.md is generated from that table.
  */
 #ifndef KRC_OFFSETS_GAPS_H
 #define KRC_OFFSETS_GAPS_H

@@ -7,7 +7,7 @@
  * that the rows of the table need no conditions.
  *
  * All state changes are in the table (offsets/table.h).  Any other transition is invalid and fails
- * the partition with KRC_E_STATE. krc_offsets_invariant holds after each step.  docs/offsets.md is
+ * the partition with KRC_E_STATE. krc_offsets_invariant holds after each step.  docs/internals/states.md is
  * generated from the same table.
  */
 #ifndef KRC_OFFSETS_OFFSETS_H

@@ -1,5 +1,5 @@
 /*
- * The output of a replay: what its sinks share.  docs/internals/outputs.md says how it commits and recovers.
+ * The output of a replay: what its sinks share.  docs/internals/archives.md says how it commits and recovers.
  */
 #ifndef KRC_OUTPUT_OUTPUT_H
 #define KRC_OUTPUT_OUTPUT_H

@@ -2,7 +2,7 @@
  * A sink writes one partition's records: into files (an encoder and a target), or as rows of a SQLite
  * table.  It says when a commit is due, which depends on the data alone.  A commit is
  * krc_sink_ops.prepare, a transaction that stores `at` with the position, and krc_sink_ops.publish
- * (docs/internals/outputs.md).
+ * (docs/internals/archives.md).
  */
 #ifndef KRC_OUTPUT_SINK_H
 #define KRC_OUTPUT_SINK_H

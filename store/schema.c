@@ -8,7 +8,7 @@
 #include "store/store.h"
 
 /*
- * The tables, which docs/store.md explains.  SQLite stores these comments: `.schema` shows them.
+ * The tables, which docs/reference/store.md explains.  SQLite stores these comments: `.schema` shows them.
  * NULL means unknown; times are in milliseconds since 1970-01-01 UTC.
  */
 const char krc_store_schema[] =

@@ -147,19 +147,26 @@ simulate: $(BUILD)/simulate ## readers and restores in a simulated cluster with 
 
 # ---- Generated pages, public header --------------------------------------------------------------
 
-GENERATED := docs/offsets.md docs/gaps.md docs/groups.md docs/configuration.md docs/metrics.md \
-             docs/reference.md docs/reference-admin.md
-.SECONDARY: $(GENERATED:docs/%.md=$(BUILD)/docs/generate/%.o)
--include $(wildcard $(BUILD)/docs/generate/*.d)
+GENERATED := $(patsubst %,docs/reference/%.md,gaps properties metrics krc krc-admin) \
+             docs/internals/states.md
+GENERATOR := $(BUILD)/docs/generate
+.SECONDARY: $(patsubst %.c,$(BUILD)/%.o,$(wildcard docs/generate/*.c))
+-include $(wildcard $(GENERATOR)/*.d)
 
-$(BUILD)/docs/reference.md: include/krc.h
-$(BUILD)/docs/reference-admin.md: include/krc-admin.h
-$(BUILD)/docs/reference.md $(BUILD)/docs/reference-admin.md: packaging/reference.awk
-	@mkdir -p $(@D) && awk -f packaging/reference.awk -v to=markdown $(filter %.h,$^) > $@
+$(GENERATOR)/%.md: $(GENERATOR)/%.o $(BUILD)/libkrc.a
+	@$(CC) $(ALL_LDFLAGS) $^ -o $(GENERATOR)/$* $(LIBS)
+	@$(GENERATOR)/$* > $@
 
-$(BUILD)/docs/%.md: $(BUILD)/docs/generate/%.o $(BUILD)/libkrc.a
-	@$(CC) $(ALL_LDFLAGS) $^ -o $(BUILD)/docs/generate/$* $(LIBS)
-	@$(BUILD)/docs/generate/$* > $@
+REFERENCE := $(BUILD)/docs/reference
+$(REFERENCE)/krc.md $(REFERENCE)/krc-admin.md: $(REFERENCE)/%.md: include/%.h packaging/reference.awk
+	@mkdir -p $(@D) && awk -f packaging/reference.awk -v to=markdown $< > $@
+
+$(REFERENCE)/gaps.md $(REFERENCE)/properties.md $(REFERENCE)/metrics.md: $(REFERENCE)/%: $(GENERATOR)/%
+	@mkdir -p $(@D) && cp $< $@
+
+# Each machine's page becomes a section.
+$(BUILD)/docs/internals/states.md: $(GENERATOR)/offsets.md $(GENERATOR)/groups.md
+	@mkdir -p $(@D) && awk 'BEGIN { print "# State tables" } FNR == 1 { print "" } { sub(/^#/, "##"); print }' $^ > $@
 
 .PHONY: docs
 docs: $(GENERATED:%=$(BUILD)/%) ## write the generated pages

@@ -1,5 +1,5 @@
 /*
- * Which offsets of which histories (docs/store.md) of a replay are restored.
+ * Which offsets of which histories (docs/reference/store.md) of a replay are restored.
  */
 #ifndef KRC_ADMIN_RESTORE_HISTORIES_H
 #define KRC_ADMIN_RESTORE_HISTORIES_H

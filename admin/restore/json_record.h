@@ -1,5 +1,5 @@
 /*
- * Reads a JSON line of docs/formats.md back into a record.
+ * Reads a JSON line of docs/reference/archive.md back into a record.
  */
 #ifndef KRC_ADMIN_RESTORE_JSON_RECORD_H
 #define KRC_ADMIN_RESTORE_JSON_RECORD_H

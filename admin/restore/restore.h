@@ -1,5 +1,5 @@
 /*
- * What the files of a restore share.  docs/internals/restore.md explains why it is exactly once.
+ * What the files of a restore share.  docs/internals/admin.md explains why it is exactly once.
  * Calls go from the files below to those above:
  *
  *     walk.c       a position in both the backup and the target

@@ -1,6 +1,6 @@
 /*
  * The file in which krc_admin_save_groups keeps a topic's settings and its groups' offsets
- * (docs/formats.md).
+ * (docs/reference/archive.md).
  */
 #ifndef KRC_ADMIN_RESTORE_SAVED_H
 #define KRC_ADMIN_RESTORE_SAVED_H

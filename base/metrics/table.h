@@ -1,5 +1,5 @@
 /*
- * All metrics: constant, kind, name, unit, help.  The API, both text formats and docs/metrics.md
+ * All metrics: constant, kind, name, unit, help.  The API, both text formats and docs/reference/metrics.md
  * come from this table.  Names follow Prometheus' conventions.
  *
  * A COUNTER or a SUM begins at 0.  A GAUGE has no sample until it is set.  An AGE is a gauge that

@@ -1,6 +1,6 @@
 /*
  * All properties: names, defaults, how values are read, and what `-X list` and
- * docs/configuration.md say about them.  properties.c makes a table of all but the meanings, and
+ * docs/reference/properties.md say about them.  properties.c makes a table of all but the meanings, and
  * property_help.c one of those, which most programs do not link.  Each defines PROPERTY first.
  */
 #ifndef KRC_CONSUMER_CONFIG_PROPERTY_LIST_H

@@ -1,5 +1,5 @@
 /*
- * Prints docs/gaps.md from the table of gaps.
+ * Prints docs/reference/gaps.md from the table of gaps.
  */
 #include <stdio.h>
 
@@ -103,7 +103,8 @@ static const char end[] =
     "returns `KRC_E_INCOMPLETE`, and the command reads the other partitions, commits, and exits\n"
     "with status 3. The next run tries the same offsets again. A reader without an end waits "
     "until\n"
-    "a later batch arrives or the right is granted, and [says so](waiting.md) unless `-q` is "
+    "a later batch arrives or the right is granted, and [says "
+    "so](../operate/troubleshoot.md#what-krc-waits-for) unless `-q` is "
     "given.";
 
 int main(void)

@@ -1,5 +1,5 @@
 /*
- * Prints docs/groups.md from the table of the group membership state machine.
+ * Prints a section of docs/internals/states.md from the table of the group membership state machine.
  */
 #include "docs/generate/transitions.h"
 #include "kafka/groups/membership.h"

@@ -1,5 +1,5 @@
 /*
- * Prints docs/metrics.md from the table of metrics.
+ * Prints docs/reference/metrics.md from the table of metrics.
  */
 #include <krc.h>
 #include <stdio.h>
@@ -17,7 +17,8 @@ int main(void)
 {
     puts("# Metrics\n\n"
          "<!-- Generated from base/metrics/table.h by `make docs`; do not edit. -->\n\n"
-         "[The guide](guides/monitoring.md) shows how to get them. Counters begin at 0 in each "
+         "[The guide](../operate/monitor.md#monitor-a-reader-or-a-replay) shows how to get them. "
+         "Counters begin at 0 in each "
          "run. A value that is\nnot known has no sample. A partition appears when krc begins to "
          "read it. Its ages go when reading ends, and\nits offsets and lag when it is unassigned "
          "or revoked.");

@@ -1,5 +1,5 @@
 /*
- * Prints docs/offsets.md from the table of the offset-tracking state machine.
+ * Prints a section of docs/internals/states.md from the table of the offset-tracking state machine.
  */
 #include "docs/generate/transitions.h"
 #include "offsets/offsets.h"

@@ -1,6 +1,6 @@
 /*
  * A target keeps named files, and knows no format.  A new one is a file in this directory and a row
- * in output/formats.c.  docs/internals/outputs.md has the steps of a commit.
+ * in output/formats.c.  docs/internals/archives.md has the steps of a commit.
  */
 #ifndef KRC_OUTPUT_TARGETS_TARGET_H
 #define KRC_OUTPUT_TARGETS_TARGET_H

@@ -101,7 +101,7 @@ class Verdict(enum.Enum):
 
 @dataclass(frozen=True, kw_only=True)
 class Migration:
-    """What the search has found in a partition; docs/migration.md explains verdicts and counts."""
+    """What the search has found in a partition; docs/migrate/verdicts.md explains verdicts and counts."""
     topic: str  # in the source
     to_topic: str  # in the target
     partition: int
@@ -129,7 +129,7 @@ class Migration:
 
 @dataclass(frozen=True, kw_only=True)
 class Comparison:
-    """A partition and its copy; docs/compare.md explains the counts."""
+    """A partition and its copy; docs/migrate/verdicts.md explains the counts."""
     topic: str  # in the source
     to_topic: str  # in the target
     partition: int

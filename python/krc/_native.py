@@ -167,7 +167,7 @@ def share_sqlite() -> None:
         if ctypes.CDLL(file).sqlite3_libversion_number() >= 3_037_000:
             ctypes.CDLL(file, ctypes.RTLD_GLOBAL)
     except (ImportError, AttributeError):
-        pass  # Python has no SQLite, or hides it: docs/guides/python.md has the consequence
+        pass  # Python has no SQLite, or hides it: docs/consume/python.md has the consequence
 
 
 def declare(library: ctypes.CDLL, functions: dict[str, tuple[Any, ...]]) -> ctypes.CDLL:

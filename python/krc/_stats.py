@@ -1,4 +1,4 @@
-"""Metrics; docs/metrics.md lists them."""
+"""Metrics; docs/reference/metrics.md lists them."""
 import ctypes
 import weakref
 

@@ -1,4 +1,4 @@
-"""One exception for each error code of krc.h.  docs/errors.md has causes and cures."""
+"""One exception for each error code of krc.h.  docs/operate/troubleshoot.md has causes and cures."""
 
 
 class Error(Exception):

@@ -93,5 +93,5 @@ expect 1 '' "krc: sasl.jaas.config: option 1 is not valid for IAMLoginModule; us
 
 # ---- The list
 run 0 read -X list
-same '-X list has what is documented' "$(sed -n 's/^| `\([^`]*\)`.*/\1/p' docs/configuration.md)" \
+same '-X list has what is documented' "$(sed -n 's/^| `\([^`]*\)`.*/\1/p' docs/reference/properties.md)" \
     "$(sed -n 's/^\([a-z.0-9]*\) = .*/\1/p' "$dir/out")"

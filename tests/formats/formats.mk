@@ -15,4 +15,4 @@ judges: $(JUDGES)/installed
 check-formats: all $(BUILD)/python/krc/_lists.abi3.so judges $(JUDGES)/ReadParquet.class ## let pyarrow, DuckDB, Polars and parquet-java read krc's files
 	@KRC=$(WRITER) PYTHONPATH=$(abspath $(BUILD)/python) CLASSPATH='$(JUDGES):$(BROKERS)/parquet/libs/*' \
 	    $(JUDGES)/bin/python -B -m pytest -q -p no:cacheprovider tests/formats $(ONLY)
-	@PATH="$(abspath $(JUDGES))/bin:$$PATH" python3 -B tests/tooling/docs.py $(BUILD)/krc docs/guides/query.md
+	@PATH="$(abspath $(JUDGES))/bin:$$PATH" python3 -B tests/tooling/docs.py $(BUILD)/krc docs/archive/query.md

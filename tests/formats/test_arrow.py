@@ -164,6 +164,8 @@ def test_python_ends_with_an_unfinished_stream(tmp_path):
         check=True, timeout=60)
 
 
-def test_guide():
-    failed, tried = doctest.testfile("docs/guides/arrow.md", module_relative=False)
+def test_guide(tmp_path):
+    with open("docs/consume/python.md") as page:
+        (tmp_path / "guide").write_text(page.read().split("\n## Arrow tables\n")[1])
+    failed, tried = doctest.testfile(str(tmp_path / "guide"), module_relative=False)
     assert tried and not failed

@@ -1,4 +1,4 @@
-"""Runs the commands of docs/guides/cutover.md with two clusters and MirrorMaker 2. Kafka's consumer
+"""Runs the commands of docs/migrate/cutover.md with two clusters and MirrorMaker 2. Kafka's consumer
 says what each side has, and what each group would read."""
 import json
 import os
@@ -14,7 +14,7 @@ from mirror import PARTITIONS, TOPIC, Scenario
 from processes import start, wait_until
 
 COMPARE, PLAN, MOVE, MOVE_BACK, UNDO = re.findall(
-    r"^```sh\n(.*?)\n```", Path("docs/guides/cutover.md").read_text(), re.M | re.S)
+    r"^```sh\n(.*?)\n```", Path("docs/migrate/cutover.md").read_text(), re.M | re.S)
 NAMES = TOPIC, f"old.{TOPIC}"
 GROUPS = [f"group-{i}" for i in range(8)]
 OLD, NEW = 0, 1

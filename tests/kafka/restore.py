@@ -1,4 +1,4 @@
-"""Runs the commands of docs/guides/restore.md with two clusters; the old one is killed before the
+"""Runs the commands of docs/archive/restore.md with two clusters; the old one is killed before the
 restore.  Kafka's consumer then has to read what it would have read there."""
 import json
 import os
@@ -16,7 +16,7 @@ from kafka import Broker, Helper
 from processes import java, start, wait_until
 from rights import Rights, tables
 
-BACK_UP, RESTORE = re.findall(r"^```sh\nkrc (.*?)\n```", Path("docs/guides/restore.md").read_text(),
+BACK_UP, RESTORE = re.findall(r"^```sh\nkrc (.*?)\n```", Path("docs/archive/restore.md").read_text(),
                               re.M | re.S)
 TOPICS = ("mixed", "compacted", "trimmed", "appended", "large")
 RANDOM_GROUPS = 8
@@ -205,7 +205,7 @@ class Target:
         return name, self.it.run(name, line + " ".join(flags))
 
     def check_rights(self):
-        """With those of docs/clusters.md, and without each; the plan already says what to grant."""
+        """With those of docs/operate/rights.md, and without each; the plan already says what to grant."""
         rows = {}
         for right, status, _ in tables()[2]:
             operation, resource = re.fullmatch(r"(\w+) on (?:the|each) (.*)", right).groups()

@@ -190,7 +190,7 @@ class Secure:
         ours = {"USER": "alice", "API_KEY": "alice", "env:KAFKA_PASSWORD": SECRET,
                 "ca.pem": path("authority.crt"), "file:service.cert": f"file:{path('client.crt')}",
                 "file:service.key": f"file:{path('client.key')}"}
-        with open("docs/clusters.md") as page:
+        with open("docs/operate/connect.md") as page:
             blocks = re.findall(r"^```properties\n(.*?)^```", page.read(), re.M | re.S)
         check("the page has properties", None if blocks else "none were found")
         for block in blocks:

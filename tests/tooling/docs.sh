@@ -8,8 +8,8 @@ PREFIX=$dir/usr
 make --no-print-directory install PREFIX="$PREFIX" >/dev/null 2>&1
 export PKG_CONFIG_PATH="$PREFIX/lib/pkgconfig" LD_LIBRARY_PATH="$PREFIX/lib"
 
-for page in docs/guides/*.md docs/cookbook.md docs/formats.md; do
-    [ "$page" != docs/guides/query.md ] || continue # it needs DuckDB: make check-formats runs it
+for page in docs/*/*.md; do
+    [ "$page" != docs/archive/query.md ] || continue # it needs DuckDB: make check-formats runs it
     python3 -B tests/tooling/docs.py "$KRC" "$page" >"$dir/out" 2>&1
     same "$page" 0 $?
     grep -v '^docs: .* 0 failed$' "$dir/out" >&2
@@ -31,17 +31,16 @@ readme "$LOGS" 0
 readme "$dir/corrupt" 1
 readme "$dir/short" 3
 
-for page in *.md $(find docs examples bench tests -name '*.md'); do
-    for link in $(grep -o ']([^)# ]*' "$page" | cut -c 3- | grep -v '^http'); do
-        [ -e "$(dirname "$page")/$link" ] || echo "$page: $link"
-    done
-done >"$dir/links"
-same 'links that lead nowhere' '' "$(cat "$dir/links")"
+same 'links that lead nowhere' '' "$(python3 -B tests/tooling/links.py 2>&1)"
+
+for name in $("$KRC" --help | sed -n 's/^  krc \([a-z]*\) .*/\1/p'); do
+    same "krc $name in docs/reference/command.md" 1 "$(grep -c "^| \`krc $name\` |" docs/reference/command.md)"
+done
 
 for code in $(sed -n 's/^    X(\(KRC_E_[A-Z_]*\), -.*/\1/p' include/krc.h); do
-    grep -q "^| \`$code\` |" docs/errors.md || echo "$code"
+    grep -q "^| \`$code\` |" docs/operate/troubleshoot.md || echo "$code"
 done >"$dir/codes"
-same 'errors that docs/errors.md lacks' '' "$(cat "$dir/codes")"
+same 'errors that docs/operate/troubleshoot.md lacks' '' "$(cat "$dir/codes")"
 
 if command -v systemd-analyze >/dev/null; then
     touch "$dir/default"

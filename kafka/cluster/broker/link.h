@@ -12,7 +12,7 @@ struct krc_address;
 struct krc_conn;
 struct krc_sasl_settings;
 
-/* The properties of the same names (docs/configuration.md); times are in milliseconds. */
+/* The properties of the same names (docs/reference/properties.md); times are in milliseconds. */
 struct krc_cluster_settings {
     const char *client_id, *rack, *group;
     bool read_committed;

@@ -11,7 +11,7 @@
 #include "kafka/groups/assign.h"
 #include "kafka/groups/membership.h"
 
-/* The properties of the same names (docs/configuration.md); "" for none. */
+/* The properties of the same names (docs/reference/properties.md); "" for none. */
 struct krc_member_settings {
     const char *group, *instance_id, *rack, *server_assignor;
     bool is_classic;

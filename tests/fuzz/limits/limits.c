@@ -1,5 +1,5 @@
 /*
- * Builds the inputs of the first table in docs/limits.md, and counts what they cost.
+ * Builds the inputs of the first table in docs/reference/limits.md, and counts what they cost.
  */
 #include <malloc.h>
 #include <stdlib.h>
@@ -303,7 +303,7 @@ static bool holds(const struct row *row, size_t per_byte, size_t fixed)
 int main(void)
 {
     enum { ROWS = sizeof rows / sizeof *rows };
-    FILE *page = fopen("docs/limits.md", "r");
+    FILE *page = fopen("docs/reference/limits.md", "r");
     char row[512], name[32];
     size_t per_byte, kib, count = 0, passed = 0;
     while (page != NULL && fgets(row, sizeof row, page) != NULL) {
@@ -313,6 +313,6 @@ int main(void)
             passed += holds(&rows[count], per_byte, kib << 10);
         count++;
     }
-    printf("docs/limits.md has %zu rows, this test %d; %zu hold\n", count, ROWS, passed);
+    printf("docs/reference/limits.md has %zu rows, this test %d; %zu hold\n", count, ROWS, passed);
     return page == NULL || fclose(page) != 0 || count != ROWS || passed != ROWS;
 }

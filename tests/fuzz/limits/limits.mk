@@ -1,4 +1,4 @@
-# The costs in docs/limits.md: tests/fuzz/limits/README.md.
+# The costs in docs/reference/limits.md: tests/fuzz/limits/README.md.
 
 # These are compiled again, with a call in each basic block.
 COUNTED := $(patsubst %.c,$(BUILD)/counted/%.o,$(wildcard kafka/records/codec*.c kafka/groups/assign*.c) \
@@ -16,7 +16,7 @@ $(BUILD)/limits: $(BUILD)/tests/fuzz/limits/limits.o $(BUILD)/tests/support/buil
 	    -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc,--wrap=strdup,--wrap=strndup
 
 .PHONY: limits
-limits: $(BUILD)/limits ## check what hostile inputs cost: docs/limits.md
+limits: $(BUILD)/limits ## check what hostile inputs cost: docs/reference/limits.md
 	@scripts/tally limits $< "sh tests/fuzz/limits/named.sh"
 
 -include $(COUNTED:.o=.d) $(BUILD)/tests/fuzz/limits/limits.d

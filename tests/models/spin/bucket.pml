@@ -2,7 +2,7 @@
  * Replays that share one partition in a bucket.  Any of them takes it over at any time: the group
  * plays no part.  One that never takes another step has crashed, and one that takes it late was
  * suspended, or its request was delayed.  Uploads expire or are damaged, and published objects are
- * deleted.  It models the design (docs/internals/buckets.md), and shares no code with krc.
+ * deleted.  It models the design (docs/internals/archives.md), and shares no code with krc.
  *
  * The law: no record appears twice, or before it is committed.  When a commit says that all is
  * published, each record before its position has appeared.  A replay stops only if an upload has expired.

@@ -1,7 +1,7 @@
 /*
  * Replays that share one partition as members of a group.  Commits arrive late or never, answers
  * are lost, members crash, and the partition moves at any time.  It models the design
- * (docs/internals/membership.md), and shares no code with krc.
+ * (docs/internals/reading.md), and shares no code with krc.
  *
  * The law: a record before the group's committed offset is in exactly one output, and a later one
  * in none, once no commit of it is pending.

@@ -1,6 +1,6 @@
 /*
  * A replay of one partition: two replicas with unclean elections and retention, an output file, an
- * offset store, kills and power cuts.  It models the design (docs/design.md), and shares no code
+ * offset store, kills and power cuts.  It models the design (docs/internals/design.md), and shares no code
  * with krc.  Transactions are left out: they decide what a record is, not where reading continues.
  *
  * The law: each offset before the position is in the output once, or counted as lost; and where the

@@ -8,6 +8,8 @@ import subprocess
 import sys
 from pathlib import Path
 
+import pytest
+
 import krc
 from krc import _admin_native, _native
 
@@ -102,11 +104,13 @@ def test_every_error_and_event():
         == [*enumerate(re.findall(r"X\(KRC_EVENT_(\w+)", HEADER))]
 
 
-def test_guide(tmp_path, monkeypatch):
-    guide = os.path.abspath("docs/guides/python.md")
+@pytest.mark.parametrize("page", ["docs/consume/python.md", "docs/migrate/programs.md"])
+def test_guide(page, tmp_path, monkeypatch):
+    with open(page) as file:  # tests/formats/ has the libraries for Arrow's section
+        (tmp_path / "guide").write_text(file.read().split("\n## Arrow tables\n")[0])
     (tmp_path / "tests").symlink_to(os.path.abspath("tests"))
     monkeypatch.chdir(tmp_path)
-    failed, tried = doctest.testfile(guide, module_relative=False, optionflags=doctest.ELLIPSIS)
+    failed, tried = doctest.testfile("guide", module_relative=False, optionflags=doctest.ELLIPSIS)
     assert tried and not failed
 
 
