@@ -7,7 +7,7 @@ from kafka import listens
 from loaded import Broker
 from measure import BUILD, Runs, both, ratio, table
 from processes import start, wait_until
-from readers import KRC, NATIVE, Commands, Topic, measure, readers, same_records, warm_up
+from readers import KRC, NATIVE, SHOWN, Commands, Topic, measure, readers, same_records, warm_up
 from results import say
 
 FAR_TOPICS = [Topic(), Topic(partitions=12)]
@@ -46,7 +46,7 @@ def far_rows(broker: Broker, topic: Topic, round_trip_ms: int, work: str) -> lis
         commands = readers(server, topic, NATIVE)
         for name, command in readers(server, topic, TUNABLE).items():
             commands |= tuned(name, command, work)
-        taken = measure(broker, commands, work)
+        taken = SHOWN[topic, round_trip_ms] = measure(broker, commands, work)
     same_records(taken)
     return [[round_trip_ms, topic.partitions, name, len(runs.wall), both(runs.wall),
              ratio(runs.wall, taken[KRC].wall), both(runs.cpu), f"{max(runs.peak):.0f}"]

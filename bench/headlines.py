@@ -4,7 +4,8 @@ import statistics
 from far import delayed
 from loaded import Broker
 from measure import table
-from readers import KRC, PEERS, RECORDS, Topic, measure, present, readers, same_records, warm_up
+from readers import (KRC, PEERS, RECORDS, SHOWN, Topic, measure, present, readers, same_records,
+                     warm_up)
 from results import say
 
 FIGURES = {"CPU s": "cpu", "wall s": "wall", "peak MB": "peak"}
@@ -19,14 +20,15 @@ HEADLINE_TOPICS = [topic for _, topic, _ in NEAR + FAR]
 
 
 def compare(broker: Broker, server: str, cases: list[tuple[str, Topic, list[str]]],
-            work: str) -> list[list[str]]:
+            round_trip_ms: int, work: str) -> list[list[str]]:
     rows = []
     for what, topic, figures in cases:
-        taken = measure(broker, readers(server, topic, (KRC, *PEERS)), work)
+        taken = SHOWN.get((topic, round_trip_ms)) or \
+            measure(broker, readers(server, topic, (KRC, *PEERS)), work)
         same_records(taken)
         for figure in figures:
             medians = {name: statistics.median(getattr(runs, FIGURES[figure]))
-                       for name, runs in taken.items()}
+                       for name, runs in taken.items() if name in (KRC, *PEERS)}
             own = medians.pop(KRC)
             best = min(medians, key=medians.__getitem__)
             rows.append([what, figure, f"{own:.3g}", f"{medians[best]:.3g}", best,
@@ -39,8 +41,8 @@ def measure_headlines(broker: Broker, work: str) -> None:
         say("MISSING: no other client is built (`make bench-peers`).\n", is_first=True)
         return
     warm_up(readers(broker.bootstrap, Topic(), (KRC, *PEERS)), work)
-    rows = compare(broker, broker.bootstrap, NEAR, work)
+    rows = compare(broker, broker.bootstrap, NEAR, 0, work)
     with delayed(broker.far_ports["PLAINTEXT"], FAR_MS) as server:
-        rows += compare(broker, server, FAR, work)
+        rows += compare(broker, server, FAR, FAR_MS, work)
     head = ["reading", "median of", "krc", "best other", "which is", "× krc"]
     say(f"All clients at their defaults:\n\n{table(head, rows)}", is_first=True)

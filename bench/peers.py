@@ -28,7 +28,7 @@ from loaded import Broker, generate  # noqa: E402
 from measure import BUILD, Runs, both, ratio, table  # noqa: E402
 from processes import NEWEST, end_all, start, wait_until  # noqa: E402
 from readers import (ENOUGH_SECONDS, JAVA, KRC, LIBRDKAFKA, NATIVE, PEERS, READERS,  # noqa: E402
-                     RECORDS, RUNS, Topic, measure, present, readers, rotation,
+                     RECORDS, RUNS, SHOWN, Topic, measure, present, readers, rotation,
                      same_records, warm_up)
 from results import page, say  # noqa: E402
 
@@ -122,7 +122,7 @@ def measure_readers(broker, work):
     warm_up(readers(broker.bootstrap, BY_CODEC[0], NATIVE), work)
     for topic in BY_CODEC:
         commands = readers(broker.bootstrap, topic) | wall(broker, topic)
-        taken = measure(broker, commands, work)
+        taken = SHOWN[topic, 0] = measure(broker, commands, work)
         rows += reader_rows(topic.codec, taken)
     say(f"## Readers\n\n{RECORDS:,} records of about 107 bytes in transactions of 20,000, of "
         f"which 6 % are aborted,\nin batches of 16 KB in one partition. Every reader computes a "
@@ -138,7 +138,7 @@ def measure_sizes(broker, work):
         checking = readers(broker.bootstrap, topic, LIBRDKAFKA, "crcs")
         commands = readers(broker.bootstrap, topic, NATIVE)
         commands |= {f"{name}, check.crcs": command for name, command in checking.items()}
-        taken = measure(broker, commands | wall(broker, topic), work)
+        taken = SHOWN[topic, 0] = measure(broker, commands | wall(broker, topic), work)
         rows += reader_rows(f"{topic.value_bytes:,}", taken, gigabytes(broker, topic))
     say("## Records of other sizes\n\nUncompressed. GB/CPU s: gigabytes of the log per CPU "
         "second.\n")
@@ -257,7 +257,7 @@ def measure_partitions(broker, work):
     warm_up(readers(broker.bootstrap, BY_PARTITIONS[-1], NATIVE), work)
     for topic in BY_PARTITIONS:
         commands = readers(broker.bootstrap, topic, READERS if topic.partitions > 100 else NATIVE)
-        taken = measure(broker, commands, work)
+        taken = SHOWN[topic, 0] = measure(broker, commands, work)
         rows += reader_rows(f"{topic.partitions:,}", taken)
     say(f"## Many partitions\n\n{BY_PARTITIONS[0].records:,} records of about 107 bytes in all, "
         f"uncompressed. About 6 % of the transactions are aborted.\n")
@@ -349,7 +349,6 @@ def write():
 # Each section with its topics. The sections of a group share a broker; thousands of partitions get
 # their own, because they keep it busy.
 GROUPS = [
-    {"headlines": (measure_headlines, HEADLINE_TOPICS)},
     {"readers": (measure_readers, BY_CODEC), "sizes": (measure_sizes, BY_SIZE),
      "tls": (measure_tls, [PLAIN, LARGE]), "command": (measure_commands, [PLAIN]),
      "far": (measure_far, FAR_TOPICS), "first": (measure_first, [SHORT]),
@@ -358,6 +357,7 @@ GROUPS = [
     {"partitions": (measure_partitions, BY_PARTITIONS), "idle": (measure_idle, [IDLE]),
      "growth": (measure_growth, BY_LENGTH)},
     {"commits": (measure_commits, [])},
+    {"headlines": (measure_headlines, HEADLINE_TOPICS)},
 ]
 
 

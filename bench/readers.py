@@ -51,6 +51,10 @@ class Topic(NamedTuple):
             BUILD, f"{work}/{self.name}", self.codec, self.records, self.value_bytes, filled)
 
 
+# The runs that a section has shown, by topic and round trip in ms.  The headlines repeat them.
+SHOWN: dict[tuple[Topic, int], dict[str, Runs]] = {}
+
+
 def present(names: Iterable[str] = tuple(READERS)) -> Commands:
     return {name: READERS[name] for name in names
             if os.path.exists(BUILT.get(name, READERS[name][0]))}
