@@ -1,7 +1,7 @@
 /*
  * A commit object is three lines of JSON, so that the last two can be copied as they are:
  *
- *     {"version":1,"number":7,"published":6,"owner":"...","crc32":...}     of the other lines
+ *     {"version":2,"number":7,"published":6,"owner":"...","crc32":...}     of all but itself
  *     [{"history":1,"firstOffset":0,...,"name":"...","upload":"...",...},...]
  *     {"cluster":"...","offsets":[...],...}                                store/snapshot.h
  *
@@ -12,6 +12,8 @@
 
 #include <stdio.h>
 
+#include "archive/proof.h"
+#include "base/bytes.h"
 #include "base/crc.h"
 #include "base/names.h"
 #include "archive/s3/upload.h"
@@ -77,13 +79,14 @@ static int blame(const struct krc_commit_object *c, const char *name, int rc, kr
     return rc;
 }
 
+/* Returns it. */
 static int check_version(const struct krc_json *object, krc_error *error)
 {
     int64_t version = krc_json_natural(krc_json_member(object, "version"), INT32_MAX);
     if (version > KRC_BUCKET_VERSION)
         return krc_fail(error, KRC_E_UNSUPPORTED, "it has version %d; use a newer krc",
                         (int)version);
-    return version < 1 ? refuse_damaged(error) : KRC_OK;
+    return version < 1 ? refuse_damaged(error) : (int)version;
 }
 
 static int64_t number_in(const struct krc_json *object, const char *name, int64_t max)
@@ -91,16 +94,38 @@ static int64_t number_in(const struct krc_json *object, const char *name, int64_
     return krc_json_natural(krc_json_member(object, name), max);
 }
 
+#define SEAL ",\"crc32\":"
+
+/* Ends the first line of an object with the checksum of what is before it, and of the other lines. */
+static void seal(struct krc_strbuf *head, const char *rest)
+{
+    uint32_t crc = krc_crc32(krc_crc32(0, krc_built(head), head->buffer.len), rest, strlen(rest));
+    krc_build(head, SEAL "%lu}\n%s", (unsigned long)crc, rest);
+}
+
+/* In version 1, the checksum covers only the other lines, and settings have none. */
+static bool is_sealed(struct krc_bytes text, int version)
+{
+    char expected[32];
+    const uint8_t *end = text.data + text.len, *newline = memchr(text.data, '\n', text.len);
+    const uint8_t *rest = newline != NULL ? newline + 1 : end;
+    const uint8_t *at = memmem(text.data, (size_t)(rest - text.data), SEAL, strlen(SEAL));
+    if (at == NULL)
+        return version == 1 && rest == end;
+    uint32_t crc = version == 1 ? 0 : krc_crc32(0, text.data, (size_t)(at - text.data));
+    int len =
+        sprintf(expected, SEAL "%lu}\n", (unsigned long)krc_crc32(crc, rest, (size_t)(end - rest)));
+    return len == rest - at && memcmp(at, expected, (size_t)len) == 0;
+}
+
 static int take_lines(struct krc_commit_object *c, const struct krc_json *head, const char *rest,
                       krc_error *error)
 {
     const char *owner = krc_json_text_of(head, "owner"), *middle = strstr(rest, "]\n{");
     const char *end = middle != NULL ? strstr(middle, "}\n") : NULL;
-    KRC_TRY(check_version(head, error));
     c->published = number_in(head, "published", c->number);
     if (owner == NULL || end == NULL || *rest != '[' || c->published < 0 ||
-        number_in(head, "number", LAST_COMMIT) != c->number ||
-        number_in(head, "crc32", UINT32_MAX) != krc_crc32(0, rest, strlen(rest)))
+        number_in(head, "number", LAST_COMMIT) != c->number)
         return refuse_damaged(error);
     snprintf(c->owner, sizeof c->owner, "%s", owner);
     krc_build_bytes(&c->files, rest + 1, (size_t)(middle - rest - 1));
@@ -109,12 +134,16 @@ static int take_lines(struct krc_commit_object *c, const struct krc_json *head, 
     return krc_strbuf_check(&c->state, error);
 }
 
-static int parse(struct krc_commit_object *c, const char *text, krc_error *error)
+static int parse(struct krc_commit_object *c, struct krc_bytes whole, krc_error *error)
 {
+    const char *text = (const char *)whole.data;
     struct krc_json *head;
     size_t len = strcspn(text, "\n");
     KRC_TRY(krc_json_parse_prefix(&head, (struct krc_bytes){(const uint8_t *)text, len}, error));
-    int rc = take_lines(c, head, text + len + (text[len] == '\n'), error);
+    int rc = check_version(head, error);
+    if (rc >= 0)
+        rc = is_sealed(whole, rc) ? take_lines(c, head, text + len + (text[len] == '\n'), error)
+                                  : refuse_damaged(error);
     krc_json_free(head);
     return rc;
 }
@@ -129,7 +158,7 @@ int krc_commit_read(struct krc_commit_object *c, int64_t number, krc_error *erro
         return KRC_OK;
     int rc = krc_storage_get(c->storage, name.text, &text, error);
     if (rc >= 0)
-        rc = blame(c, name.text, parse(c, (const char *)text.data, error), error);
+        rc = blame(c, name.text, parse(c, (struct krc_bytes){text.data, text.len}, error), error);
     krc_buffer_free(&text);
     return rc;
 }
@@ -171,11 +200,9 @@ int krc_commit_append(struct krc_commit_object *c, enum krc_files_state files, k
     if (files == KRC_FILES_PUBLISHED)
         c->published = c->number;
     krc_build(&rest, "[%s]\n{%s}\n", krc_built(&c->files), krc_built(&c->state));
-    krc_build(
-        &text,
-        "{\"version\":%d,\"number\":%lld,\"published\":%lld,\"owner\":\"%s\",\"crc32\":%lu}\n%s",
-        KRC_BUCKET_VERSION, (long long)c->number, (long long)c->published, c->owner,
-        (unsigned long)krc_crc32(0, krc_built(&rest), rest.buffer.len), krc_built(&rest));
+    krc_build(&text, "{\"version\":%d,\"number\":%lld,\"published\":%lld,\"owner\":\"%s\"",
+              KRC_BUCKET_VERSION, (long long)c->number, (long long)c->published, c->owner);
+    seal(&text, krc_built(&rest));
     text.has_failed |= rest.has_failed || c->files.has_failed || c->state.has_failed;
     krc_strbuf_free(&rest);
     int rc = krc_strbuf_check(&text, error);
@@ -196,12 +223,23 @@ void krc_commit_begin_file(struct krc_strbuf *files, const struct krc_stored_fil
         "{\"history\":%d,\"firstOffset\":%lld,\"lastOffset\":%lld,\"records\":%lld,\"bytes\":%lld,",
         (int)row->history, (long long)row->first_offset, (long long)row->last_offset,
         (long long)row->records, (long long)row->bytes);
+    if (row->max_time_ms >= 0)
+        krc_build(files, "\"minTime\":%lld,\"maxTime\":%lld,", (long long)row->min_time_ms,
+                  (long long)row->max_time_ms);
+    if (row->checksum.is_known)
+        krc_build(files, "\"checksum\":\"%s\",", krc_checksum_text(row->checksum).text);
+    if (row->marks != NULL)
+        krc_build(files, "\"marks\":\"%s\",", row->marks);
+    if (row->schema.is_known)
+        krc_build(files, "\"schema\":\"%s\",", krc_checksum_text(row->schema).text);
+    if (row->fate != KRC_FILE_KEPT)
+        krc_build(files, "\"%s\":true,", row->fate == KRC_FILE_LOST ? "lost" : "expired");
 }
 
-struct krc_stored_file krc_commit_row(const struct krc_commit_object *c,
-                                      const struct krc_json *file)
+static bool parse_row(const struct krc_commit_object *c, const struct krc_json *file,
+                      struct krc_stored_file *row)
 {
-    return (struct krc_stored_file){.topic = c->topic,
+    *row = (struct krc_stored_file){.topic = c->topic,
                                     .partition = c->partition,
                                     .history = (int32_t)number_in(file, "history", INT32_MAX),
                                     .first_offset = number_in(file, "firstOffset", INT64_MAX),
@@ -209,7 +247,27 @@ struct krc_stored_file krc_commit_row(const struct krc_commit_object *c,
                                     .records = number_in(file, "records", INT64_MAX),
                                     .bytes = number_in(file, "bytes", INT64_MAX),
                                     .is_finished = c->published == c->number,
-                                    .name = krc_json_text_of(file, "name")};
+                                    .name = krc_json_text_of(file, "name"),
+                                    .min_time_ms = number_in(file, "minTime", INT64_MAX),
+                                    .max_time_ms = number_in(file, "maxTime", INT64_MAX),
+                                    .marks = krc_json_text_of(file, "marks")};
+    if (krc_json_member(file, "lost") != NULL)
+        row->fate = KRC_FILE_LOST;
+    else if (krc_json_member(file, "expired") != NULL)
+        row->fate = KRC_FILE_EXPIRED;
+    return krc_checksum_parse(krc_json_text_of(file, "checksum"), &row->checksum) &&
+           krc_checksum_parse(krc_json_text_of(file, "schema"), &row->schema) &&
+           krc_are_marks_of(row->marks, row->checksum.is_known ? row->bytes : 0) &&
+           row->name != NULL && strlen(row->name) < KRC_FILE_NAME_MAX &&
+           krc_is_safe_file_name(row->name);
+}
+
+struct krc_stored_file krc_commit_row(const struct krc_commit_object *c,
+                                      const struct krc_json *file)
+{
+    struct krc_stored_file row;
+    parse_row(c, file, &row);
+    return row;
 }
 
 static int parse_within(const char brackets[2], const struct krc_strbuf *inside,
@@ -227,9 +285,10 @@ static int parse_within(const char brackets[2], const struct krc_strbuf *inside,
 
 int krc_commit_files(const struct krc_commit_object *c, struct krc_json **files, krc_error *error)
 {
+    struct krc_stored_file row;
     int rc = parse_within("[]", &c->files, files, error);
     for (const struct krc_json *file = krc_json_items(*files); file != NULL; file = file->next)
-        if (!krc_is_receipt(file) || !krc_is_safe_file_name(krc_commit_row(c, file).name))
+        if (!krc_is_receipt(file) || !parse_row(c, file, &row))
             rc = refuse_damaged(error);
     return blame(c, name_of(c, c->number).text, rc, error);
 }
@@ -253,9 +312,62 @@ int krc_commit_restore(const struct krc_commit_object *c, struct krc_store *stor
 int krc_settings_parse(struct krc_store *store, struct krc_bytes text, krc_error *error)
 {
     struct krc_json *json;
-    int rc = krc_json_parse(&json, text, error);
-    if (rc != KRC_E_NOMEM && (rc = check_version(json, error)) >= 0)
-        rc = krc_snapshot_restore(store, NULL, json, error);
+    int rc = krc_json_parse(&json, text, error), version = 0;
+    if (rc != KRC_E_NOMEM && (rc = version = check_version(json, error)) >= 0)
+        rc = is_sealed(text, version) ? krc_snapshot_restore(store, NULL, json, error)
+                                      : refuse_damaged(error);
     krc_json_free(json);
+    return rc < 0 ? rc : version;
+}
+
+int krc_settings_read(struct krc_storage *storage, struct krc_store *store, krc_error *error)
+{
+    struct krc_buffer text = {0};
+    int rc = krc_storage_get(storage, KRC_SETTINGS_OBJECT, &text, error);
+    if (rc > 0 &&
+        (rc = krc_settings_parse(store, (struct krc_bytes){text.data, text.len}, error)) < 0)
+        krc_error_in(error, "cannot use %s/" KRC_SETTINGS_OBJECT, storage->location);
+    krc_buffer_free(&text);
     return rc;
+}
+
+int krc_settings_write(struct krc_storage *storage, struct krc_store *store,
+                       enum krc_put_condition condition, krc_error *error)
+{
+    struct krc_strbuf text = {0};
+    krc_build(&text, "{\"version\":%d", KRC_BUCKET_VERSION);
+    int rc = krc_snapshot_take(store, NULL, &text, error);
+    seal(&text, "");
+    if (rc >= 0 && (rc = krc_strbuf_check(&text, error)) >= 0)
+        rc = storage->ops->put(storage, KRC_SETTINGS_OBJECT, krc_built_bytes(&text), condition,
+                               error);
+    krc_strbuf_free(&text);
+    return rc;
+}
+
+/* ---- Columns --------------------------------------------------------------------------------- */
+
+static struct commit_name name_of_columns(struct krc_checksum id)
+{
+    struct commit_name name;
+    sprintf(name.text, KRC_SCHEMAS "%s", krc_checksum_text(id).text);
+    return name;
+}
+
+int krc_columns_read(struct krc_storage *storage, struct krc_checksum id,
+                     struct krc_buffer *columns, krc_error *error)
+{
+    int found = krc_storage_get(storage, name_of_columns(id).text, columns, error);
+    KRC_TRY(found);
+    if (found && krc_crc64(0, columns->data, columns->len) == id.value)
+        return KRC_OK;
+    return krc_fail(error, KRC_E_CORRUPT,
+                    "%s/%s is %s: restore _krc/, and exempt it from lifecycle rules",
+                    storage->location, name_of_columns(id).text, found ? "damaged" : "missing");
+}
+
+int krc_columns_write(struct krc_storage *storage, const char *columns, krc_error *error)
+{
+    return storage->ops->put(storage, name_of_columns(krc_columns_id(columns)).text,
+                             krc_bytes_of(columns), KRC_IF_ABSENT, error);
 }

@@ -10,8 +10,9 @@
 #include "store/files.h"
 
 #define KRC_SETTINGS_OBJECT "_krc/settings"
+#define KRC_SCHEMAS "_krc/schemas/"
 #define KRC_COMMITS "_krc/commits/"
-enum { KRC_BUCKET_VERSION = 1 };
+enum { KRC_BUCKET_VERSION = 2 };
 
 struct krc_commit_object {
     struct krc_storage *storage;
@@ -58,8 +59,25 @@ int krc_commit_restore(const struct krc_commit_object *commit, struct krc_store 
 
 /* ---- The settings ---------------------------------------------------------------------------- */
 
-/* Replaces the store's.  KRC_E_UNSUPPORTED: a later krc has written them.  KRC_E_CORRUPT. */
+/* Replaces the store's, and returns their version.
+ * KRC_E_UNSUPPORTED: a later krc has written them.  KRC_E_CORRUPT. */
 int krc_settings_parse(struct krc_store *store, struct krc_bytes text,
                        krc_error *error) KRC_MUST_USE;
+
+/* The same from a storage.  0: there are none. */
+int krc_settings_read(struct krc_storage *storage, struct krc_store *store,
+                      krc_error *error) KRC_MUST_USE;
+
+/* Copies them from the store, and returns as krc_storage_ops.put does. */
+int krc_settings_write(struct krc_storage *storage, struct krc_store *store,
+                       enum krc_put_condition condition, krc_error *error) KRC_MUST_USE;
+
+/* ---- The columns of decoded values, by krc_stored_file.schema -------------------------------- */
+
+/* `columns` gets a NUL after its length.  KRC_E_CORRUPT: the object is missing or damaged. */
+int krc_columns_read(struct krc_storage *storage, struct krc_checksum id,
+                     struct krc_buffer *columns, krc_error *error) KRC_MUST_USE;
+int krc_columns_write(struct krc_storage *storage, const char *columns,
+                      krc_error *error) KRC_MUST_USE;
 
 #endif

@@ -7,6 +7,7 @@
 
 #include "output/rotation.h"
 #include "archive/unlisted.h"
+#include "store/losses.h"
 
 static struct krc_naming naming_of(const struct krc_output *out)
 {
@@ -43,20 +44,26 @@ static int put_file(void *store, const struct krc_stored_file *file, krc_error *
     return krc_store_put_file(store, file, error);
 }
 
-static int create_list(const struct krc_output *out, krc_error *error)
+static int make_archive(const struct krc_output *out, krc_error *error)
 {
-    KRC_TRY(krc_store_create_files(out->db, error));
+    int has_list = krc_store_has_files(out->db, error);
+    KRC_TRY(has_list);
+    KRC_TRY(krc_store_make_archive(out->db, error));
+    if (has_list)
+        return KRC_OK;
     KRC_TRY(krc_each_unlisted_file(out->db, out->path, put_file, out->db, error));
     return krc_store_save_earlier_files(out->db, error);
 }
 
+/* Releases read the version from the store's main file, so it must not stay in the log. */
 int krc_files_start(struct krc_output *out, krc_error *error)
 {
-    int has_list = krc_store_has_files(out->db, error);
-    if (has_list != 0)
-        return has_list < 0 ? has_list : KRC_OK;
+    if (krc_store_is_archive(out->db))
+        return KRC_OK;
     KRC_TRY(krc_store_begin(out->db, error));
-    return krc_store_end(out->db, create_list(out, error), error);
+    KRC_TRY(krc_store_end(out->db, make_archive(out, error), error));
+    krc_store_was_upgraded(out->db, out->upgrade_note);
+    return krc_store_flush(out->db, error);
 }
 
 void krc_files_stop(struct krc_output *out)
@@ -117,7 +124,7 @@ int krc_files_withdraw(const struct krc_output *out, const struct krc_topic_part
                        int64_t from, krc_error *error)
 {
     struct krc_stored_file key = {.topic = place->topic, .partition = place->partition};
-    (void)from;
+    KRC_TRY(krc_store_withdraw_losses(out->db, place->topic, place->partition, from, error));
     return krc_store_restore_files(out->db, &key, error);
 }
 
@@ -163,6 +170,17 @@ struct krc_stored_file krc_files_key(const struct krc_sink *sink)
                                     .first_offset = sink->at.file_offset};
 }
 
+void krc_files_describe(struct krc_stored_file *row, const struct krc_written *written,
+                        const struct krc_proof *proof)
+{
+    row->last_offset = written->last_offset;
+    row->records = written->records;
+    row->min_time_ms = written->min_time_ms;
+    row->max_time_ms = written->max_time_ms;
+    row->checksum = proof->checksum;
+    row->marks = proof->marks;
+}
+
 static int encode_records(struct krc_sink *sink, struct krc_item *item, krc_error *error)
 {
     const struct krc_encoder_ops *ops = sink->output->kind.encoder;
@@ -170,15 +188,32 @@ static int encode_records(struct krc_sink *sink, struct krc_item *item, krc_erro
     struct krc_record record;
     while (krc_sink_next_record(sink, item, &record)) {
         KRC_TRY(ops->write_record(&sink->encoder, &record, type, error));
-        sink->written = (struct krc_written){sink->written.records + 1, record.offset};
+        sink->written.records++;
+        sink->written.last_offset = record.offset;
+        krc_written_add_time(&sink->written, record.timestamp_ms);
     }
     return KRC_OK;
+}
+
+/* A batch's header does not have the least time.  Records before the item count too: they are in the
+ * file. */
+static struct krc_written with_batch(struct krc_written written, const struct krc_item *item)
+{
+    struct krc_records rest = item->records;
+    struct krc_record record;
+    for (int32_t i = 0; i < rest.viewed; i++)
+        krc_written_add_time(&written, rest.views[i].timestamp_ms);
+    for (rest.left -= rest.viewed; krc_records_next(&rest, &record);)
+        krc_written_add_time(&written, record.timestamp_ms);
+    written.records += item->count;
+    written.last_offset = item->to - 1;
+    return written;
 }
 
 static int encode_batch(struct krc_sink *sink, struct krc_item *item, krc_error *error)
 {
     if (item->type == KRC_ITEM_RECORDS)
-        sink->written = (struct krc_written){sink->written.records + item->count, item->to - 1};
+        sink->written = with_batch(sink->written, item);
     return sink->output->kind.encoder->write_batch(&sink->encoder, item, error);
 }
 

@@ -22,6 +22,10 @@ void krc_files_close_encoder(struct krc_sink *sink);
 /* The key of the file that the sink's token names. */
 struct krc_stored_file krc_files_key(const struct krc_sink *sink);
 
+/* Sets what a commit stores of a file's content. */
+void krc_files_describe(struct krc_stored_file *row, const struct krc_written *written,
+                        const struct krc_proof *proof);
+
 /* Passes an item to the encoder, and counts its records and bytes. */
 int krc_files_encode(struct krc_sink *sink, struct krc_item *item, krc_error *error) KRC_MUST_USE;
 

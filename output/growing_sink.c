@@ -17,6 +17,8 @@ static int open_sink(struct krc_sink *sink, krc_error *error)
     KRC_TRY(krc_files_open_encoder(sink, error));
     if (sink->at.file_offset < 0 || sink->is_finished)
         return KRC_OK;
+    e->stream.proof = sink->proof;
+    sink->proof.marks = NULL;
     KRC_TRY(krc_stream_resume(&e->stream, error));
     if (is_full(sink->output, sink->at.length))
         krc_sink_end_file(sink);
@@ -89,8 +91,7 @@ static int store(const struct krc_sink *sink, krc_error *error)
     KRC_TRY(krc_store_finish_other_file(db, &file, error));
     if (sink->encoder.stream.state == KRC_STREAM_CLOSED)
         return KRC_OK;
-    file.last_offset = sink->written.last_offset;
-    file.records = sink->written.records;
+    krc_files_describe(&file, &sink->written, &sink->encoder.stream.proof);
     file.bytes = sink->at.length;
     file.is_finished = sink->is_finished;
     file.name = sink->encoder.stream.file.name;

@@ -121,6 +121,7 @@ static int open_in_bucket(struct krc_output *out, const struct krc_cluster_here 
     KRC_TRY(out->kind.sink->claim(out, error));
     KRC_TRY(agree_on_settings(out, here, error));
     KRC_TRY(krc_bucket_check_server(out->bucket, error));
+    KRC_TRY(krc_bucket_upgrade(out->bucket, out->upgrade_note, error));
     if (out->cluster.id[0] == '\0')
         return KRC_OK;
     memset(&out->cluster, 0, sizeof out->cluster);
@@ -203,10 +204,28 @@ void krc_output_close(struct krc_output *out, bool discards)
 
 /* ---- Sinks ----------------------------------------------------------------------------------- */
 
+static int refuse_row(const struct krc_stored_file *file, const char *what, krc_error *error)
+{
+    return krc_fail(error, KRC_E_STORE,
+                    "the store's table files has invalid %s for %s: restore the store, or start "
+                    "again in a new target",
+                    what, file->name);
+}
+
 static int take_file(void *arg, const struct krc_stored_file *file, krc_error *error)
 {
     struct krc_sink *sink = arg;
     sink->is_finished = file->is_finished;
+    if (!file->is_finished) {
+        if (file->checksum.is_known &&
+            (file->bytes != sink->at.length || !krc_are_marks_of(file->marks, file->bytes)))
+            return refuse_row(file, "length or marks", error);
+        sink->proof = (struct krc_proof){file->checksum, .bytes = file->bytes};
+        if (file->marks != NULL && (sink->proof.marks = strdup(file->marks)) == NULL)
+            return krc_fail_nomem(error, strlen(file->marks));
+    }
+    if (file->schema.is_known && file->schema.value != krc_columns_id(file->columns).value)
+        return refuse_row(file, "columns", error);
     return file->columns == NULL
                ? KRC_OK
                : krc_buffer_append(&sink->memo, file->columns, strlen(file->columns) + 1, error);
@@ -252,6 +271,8 @@ void krc_sink_close(struct krc_sink *sink)
     if (sink->output != NULL)
         sink->output->kind.sink->close(sink);
     sink->output = NULL;
+    free(sink->proof.marks);
+    sink->proof.marks = NULL;
     krc_buffer_free(&sink->memo);
 }
 

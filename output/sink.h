@@ -22,8 +22,17 @@ enum krc_commit_reason {
 
 struct krc_written {
     int64_t records, last_offset;
+    int64_t min_time_ms, max_time_ms; /* -1: no record has a time */
 };
-#define KRC_NOTHING_WRITTEN ((struct krc_written){0, -1})
+#define KRC_NOTHING_WRITTEN ((struct krc_written){0, -1, -1, -1})
+
+/* As an unsigned number, no negative time is less than a real one. */
+static inline void krc_written_add_time(struct krc_written *w, int64_t time_ms)
+{
+    time_ms |= -(int64_t)(time_ms < 0);
+    w->min_time_ms = (uint64_t)time_ms < (uint64_t)w->min_time_ms ? time_ms : w->min_time_ms;
+    w->max_time_ms = time_ms > w->max_time_ms ? time_ms : w->max_time_ms;
+}
 
 /* Its owner sets `place`, `worker` and `decoded`; the rest begins as zero. */
 struct krc_sink {
@@ -46,6 +55,7 @@ struct krc_sink {
     struct krc_encoder encoder;
     struct krc_written written; /* into the present file, since the last commit */
     bool is_finished;           /* the token's file, as of the last commit */
+    struct krc_proof proof;     /* the same, until the stream takes it */
     struct krc_buffer memo;     /* the encoder's */
     struct krc_whole_files *whole;
     const struct krc_stored_file *only_file; /* whole files: leave out other periods; NULL: none */
@@ -90,7 +100,7 @@ struct krc_sink_ops {
 extern const struct krc_sink_ops krc_growing_sink, krc_whole_sink, krc_table_sink;
 extern const struct krc_format krc_table_format;
 
-/* After `prepare`: sets the last offset, records and bytes of `only_file`.  False: it got nothing. */
+/* After `prepare`: describes what `only_file` has now.  False: it got nothing. */
 bool krc_whole_sink_ended(const struct krc_sink *sink, struct krc_stored_file *row);
 
 /* The next batch begins a new file; all that was written is committed. */

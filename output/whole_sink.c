@@ -25,7 +25,8 @@ struct krc_whole_output {
 
 /* Small, because a commit may have a hundred thousand. */
 struct ended_file {
-    int64_t first_offset, bytes;
+    int64_t first_offset;
+    struct krc_proof proof;
     struct krc_written written;
     int32_t period;
 };
@@ -69,6 +70,8 @@ static void clear(struct krc_sink *sink)
     struct krc_whole_files *w = sink->whole;
     sink->output->whole->direct_left += w->is_direct;
     krc_spool_clear(&w->backlog.spool);
+    for (size_t i = 0; i < w->count; i++)
+        free(w->ended[i].proof.marks);
     free(w->ended);
     *w = (struct krc_whole_files){.backlog.spool = w->backlog.spool};
 }
@@ -91,6 +94,8 @@ static int encode(void *arg, const struct krc_slice *slice, int32_t period, krc_
     sink->encoder.stream.period = period;
     sink->written.records += (int64_t)krc_slice_count(slice);
     sink->written.last_offset = slice->end[-1].offset;
+    for (const struct krc_record *r = slice->begin; r < slice->end; r++)
+        krc_written_add_time(&sink->written, r->timestamp_ms);
     if (ops->write_slice != NULL)
         return ops->write_slice(&sink->encoder, slice, error);
     for (const struct krc_record *r = slice->begin; r < slice->end; r++)
@@ -119,7 +124,7 @@ static int try_direct(struct krc_sink *sink, krc_error *error)
 
 static struct krc_file closed_file(const struct krc_sink *sink, const struct ended_file *ended)
 {
-    struct krc_file file = {&sink->output->target, .length = ended->bytes};
+    struct krc_file file = {&sink->output->target, .length = ended->proof.bytes};
     struct krc_file_id id = krc_file_id_of(sink->place->topic, sink->place->partition,
                                            sink->at.history, ended->first_offset);
     id.period = ended->period;
@@ -220,10 +225,10 @@ static int end_file(struct file_batch *b, krc_error *error)
     KRC_TRY(KRC_OPTIONAL(sink->output->kind.encoder->seal, &sink->encoder, &sink->origin, error));
     KRC_TRY(krc_stream_drain(stream, error));
     KRC_TRY(KRC_GROW(w->ended, w->count, error));
-    w->ended[w->count++] = (struct ended_file){sink->at.file_offset, stream->file.length,
-                                               sink->written, stream->period};
+    struct ended_file *ended = &w->ended[w->count++];
+    *ended = (struct ended_file){sink->at.file_offset, .written = sink->written, stream->period};
     sink->written = KRC_NOTHING_WRITTEN;
-    b->files[b->count++] = krc_stream_take_file(stream);
+    b->files[b->count++] = krc_stream_take_file(stream, &ended->proof);
     return b->count == FILES_AT_ONCE ? prepare_batch(b, KRC_OK, error) : KRC_OK;
 }
 
@@ -245,7 +250,7 @@ static int end_files(struct file_batch *b, krc_error *error)
     for (size_t i = 0; i < w->count; i++)
         if (w->ended[i].first_offset >= at->file_offset) {
             at->file_offset = w->ended[i].first_offset;
-            at->length = w->ended[i].bytes;
+            at->length = w->ended[i].proof.bytes;
         }
     return KRC_OK;
 }
@@ -264,27 +269,28 @@ bool krc_whole_sink_ended(const struct krc_sink *sink, struct krc_stored_file *r
 {
     if (sink->whole->count == 0)
         return false;
-    row->last_offset = sink->whole->ended->written.last_offset;
-    row->records = sink->whole->ended->written.records;
-    row->bytes = sink->whole->ended->bytes;
+    krc_files_describe(row, &sink->whole->ended->written, &sink->whole->ended->proof);
+    row->bytes = sink->whole->ended->proof.bytes;
+    row->columns = (const char *)sink->memo.data;
+    row->schema = krc_columns_id(row->columns);
     return true;
 }
 
 static int store(const struct krc_sink *sink, krc_error *error)
 {
     struct krc_stored_file row = krc_files_key(sink);
+    row.schema = krc_columns_id((const char *)sink->memo.data);
     if (sink->output->options.join && sink->output->bucket == NULL)
         KRC_TRY(krc_store_save_files(sink->output->db, &row, error));
     for (size_t i = 0; i < sink->whole->count; i++) {
         const struct ended_file *ended = &sink->whole->ended[i];
         struct krc_file file = closed_file(sink, ended);
         row.first_offset = ended->first_offset;
-        row.last_offset = ended->written.last_offset;
-        row.records = ended->written.records;
-        row.bytes = ended->bytes;
+        krc_files_describe(&row, &ended->written, &ended->proof);
+        row.bytes = ended->proof.bytes;
         row.is_finished = true;
         row.name = file.name;
-        row.columns = row.first_offset == sink->at.file_offset ? (char *)sink->memo.data : NULL;
+        row.columns = i == 0 ? (const char *)sink->memo.data : NULL;
         KRC_TRY(krc_store_put_file(sink->output->db, &row, error));
     }
     return KRC_OK;

@@ -19,6 +19,16 @@ void krc_committer_free(struct krc_committer *c)
     pthread_cond_destroy(&c->changed);
 }
 
+static int put_incidents(struct krc_store *db, const struct krc_commit *commit, krc_error *error)
+{
+    const struct krc_incidents *met = &commit->incidents;
+    const struct krc_history *h = commit->history;
+    struct krc_stored_cause cause = {h->place->topic, h->place->partition, h->number, met->began};
+    for (size_t i = 0; i < met->loss_count; i++)
+        KRC_TRY(krc_store_put_loss(db, &met->losses[i], error));
+    return met->began != KRC_HISTORY_FIRST ? krc_store_put_cause(db, &cause, error) : KRC_OK;
+}
+
 /* A replay's rows have no commit time, so that two runs to the same end give the same rows. */
 static int put(const struct krc_output *out, const struct krc_commit *commit, krc_error *error)
 {
@@ -27,6 +37,8 @@ static int put(const struct krc_output *out, const struct krc_commit *commit, kr
         KRC_TRY(krc_store_add_pending(out->db, &commit->pending, error));
     KRC_TRY(krc_history_put(commit->history, out->db, krc_store_group(out->config), &commit->point,
                             -1, commit->settled, error));
+    if (krc_store_is_archive(out->db))
+        KRC_TRY(put_incidents(out->db, commit, error));
     if (out->period_ms > 0)
         KRC_TRY(krc_store_put_late_batches(out->db, place->topic, place->partition,
                                            &commit->sink->late, error));

@@ -9,11 +9,20 @@
 
 #include "consumer/source/history.h"
 #include "output/output.h"
+#include "store/losses.h"
+
+/* What a partition has met since its last commit. */
+struct krc_incidents {
+    enum krc_history_cause began; /* FIRST: no new history */
+    struct krc_stored_loss *losses;
+    size_t loss_count;
+};
 
 struct krc_commit {
     struct krc_history *history;
     struct krc_point point;
     struct krc_sink *sink; /* prepared */
+    struct krc_incidents incidents;
     bool settled;
     int64_t filtered;           /* of the history, up to the point */
     struct krc_pending pending; /* a member's; else its topic is NULL */

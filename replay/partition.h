@@ -27,6 +27,7 @@ struct krc_partition_writer {
     struct krc_tracker tracker;
     struct krc_sink sink;
     struct krc_history history;
+    struct krc_incidents incidents;
     struct krc_joined joined;
     struct krc_account committed; /* of all that this history's output has */
     int64_t committed_filtered;   /* of its delivered records */

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/clock.h"
+#include "base/vec.h"
 #include "replay/bucket.h"
 #include "replay/rewrite.h"
 #include "output/encoders/json.h"
@@ -165,6 +166,8 @@ static int after_commit(struct krc_partition_writer *writer, const struct krc_po
     krc_stats_add(writer->run->config->stats, KRC_STAT_SINK_COMMITTED, writer->sink.uncommitted);
     krc_stats_set(tracker->stats, KRC_STAT_SINK_UNCOMMITTED, 0);
     writer->sink.uncommitted = 0;
+    free(writer->incidents.losses);
+    writer->incidents = (struct krc_incidents){0};
     if (reason != KRC_COMMIT_ASKED)
         writer->taken.first_ms = 0;
     report_base64(writer, KRC_JSON_KEY_BASE64, "key");
@@ -193,6 +196,7 @@ void krc_writers_commit(struct krc_partition_writer *const *writers, size_t coun
         commits[i] = (struct krc_commit){&w->history,
                                          point_of(&w->tracker, reason),
                                          &w->sink,
+                                         w->incidents,
                                          .settled = krc_tracker_settled(&w->tracker),
                                          .filtered = filtered_of(w),
                                          .next = i + 1 < count ? &commits[i + 1] : NULL};
@@ -261,6 +265,22 @@ static int refuse_divergence(const struct krc_partition_writer *writer, krc_erro
                                  : "use --new-history to go on in new files");
 }
 
+static void keep_incident(struct krc_partition_writer *w, const struct krc_event *event,
+                          const struct krc_offset_update *reset)
+{
+    struct krc_incidents *met = &w->incidents;
+    bool is_lost = reset != NULL || event->type == KRC_EVENT_LOST;
+    if (reset != NULL && reset->new_history)
+        met->began =
+            reset->cause == KRC_CAUSE_RECREATED ? KRC_HISTORY_RECREATED : KRC_HISTORY_TRUNCATED;
+    else if ((is_lost || event->type == KRC_EVENT_SKIPPED) && event->from >= 0 &&
+             event->from < event->to && w->rc >= 0 &&
+             (w->rc = KRC_GROW(met->losses, met->loss_count, &w->why)) >= 0)
+        met->losses[met->loss_count++] = (struct krc_stored_loss){
+            w->place.topic, w->place.partition, w->history.number,
+            event->from,    event->to,          is_lost ? KRC_LOSS_LOST : KRC_LOSS_SKIPPED};
+}
+
 /* A new history gets new files and a new account, or ends the replay of this partition. */
 static void on_event(void *arg, const struct krc_event *event,
                      const struct krc_offset_update *reset)
@@ -274,6 +294,7 @@ static void on_event(void *arg, const struct krc_event *event,
         (void)commit(writer, KRC_COMMIT_HISTORY_END, NULL); /* the writer keeps a failure */
     if (reset != NULL)
         krc_history_reset(&writer->history, event, reset, &writer->tracker.left);
+    keep_incident(writer, event, reset);
     krc_run_report(writer->run, event);
 }
 
@@ -540,5 +561,6 @@ void krc_writer_close(struct krc_partition_writer *writer)
         krc_journal_release(writer->journal);
     if (writer->run->options->join)
         krc_stats_unassign(writer->tracker.stats);
+    free(writer->incidents.losses);
     krc_history_free(&writer->history);
 }

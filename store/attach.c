@@ -43,7 +43,7 @@ static int upgrade(struct krc_store *store, krc_error *error)
     char update[80];
     snprintf(update, sizeof update, "UPDATE @schema SET version = %d", KRC_STORE_SCHEMA_VERSION);
     KRC_TRY(krc_store_execute(store, krc_store_schema_2, "upgrade the tables", error));
-    store->was_upgraded = true;
+    store->upgraded_from = 1;
     return krc_store_execute(store, update, "upgrade the tables", error);
 }
 

@@ -90,11 +90,11 @@ static int check_owner(const char *path, const uint8_t *header, int64_t size, kr
             error, KRC_E_STORE,
             "%s is not a krc offset store (a SQLite file of another program); left unchanged",
             path);
-    if (version > KRC_STORE_SCHEMA_VERSION)
+    if (version > KRC_STORE_ARCHIVE_VERSION)
         return krc_fail(error, KRC_E_STORE,
                         "the offset store %s is from a newer krc (version %u, this krc supports up "
                         "to %d); left unchanged",
-                        path, version, KRC_STORE_SCHEMA_VERSION);
+                        path, version, KRC_STORE_ARCHIVE_VERSION);
     return KRC_OK;
 }
 

@@ -1,11 +1,14 @@
 /*
- * The tables "files" and "pending_files".  A commit changes only a partition's newest row, and adds
+ * The tables "files", "pending_files" and "file_schemas".
+ *
+ * A commit changes only a partition's newest row, and adds
  * later ones, so saving that one row is enough to undo it.  A saved row counts only while the
  * partition has a row in "pending".  A member of a group has one history.
  */
 #include "store/files.h"
 
 #include "base/names.h"
+#include "store/losses.h"
 #include "store/private.h"
 
 #define COLUMNS                                                           \
@@ -18,7 +21,7 @@
     "  bytes INT NOT NULL,            -- committed\n"                     \
     "  finished INT NOT NULL,         -- 1: it may be moved or deleted\n" \
     "  name TEXT NOT NULL,\n"                                             \
-    "  columns TEXT,                  -- of decoded values, for the next file\n"
+    "  columns TEXT,                  -- before version 3, in place of schema\n"
 
 static const char tables[] =
     "CREATE TABLE files (             -- all that were committed\n" COLUMNS
@@ -28,25 +31,57 @@ static const char tables[] =
     "  PRIMARY KEY (topic, partition)\n"
     ") STRICT, WITHOUT ROWID";
 
+/* Additions of version 3. */
+#define ADD_COLUMNS(table)                       \
+    "ALTER TABLE " table " ADD min_time_ms INT;" \
+    "ALTER TABLE " table " ADD max_time_ms INT;" \
+    "ALTER TABLE " table " ADD checksum TEXT;"   \
+    "ALTER TABLE " table " ADD marks TEXT;"      \
+    "ALTER TABLE " table " ADD schema TEXT;"     \
+    "ALTER TABLE " table " ADD fate INT;"
+
+static const char additions[] =
+    "CREATE TABLE file_schemas (      -- of decoded values\n"
+    "  id TEXT NOT NULL PRIMARY KEY,  -- the checksum of columns\n"
+    "  columns TEXT NOT NULL\n"
+    ") STRICT;\n"
+    "PRAGMA user_version = 3;" ADD_COLUMNS("files") ADD_COLUMNS("pending_files");
+
 /* The parameters of all statements are the columns, in their order. */
 #define OF_PARTITION " WHERE topic = ?1 AND partition = ?2"
 #define IN_ORDER " ORDER BY 1, 2, 3, 4"
 
 static int bind_file(sqlite3_stmt *statement, const struct krc_stored_file *f)
 {
-    const char *texts[] = {[1] = f->topic, [9] = f->name, [10] = f->columns};
-    const int64_t numbers[] = {[2] = f->partition, f->history, f->first_offset, f->last_offset,
-                               f->records,         f->bytes,   f->is_finished};
+    enum { PARAMETERS = 16, TEXTS = 1 << 1 | 1 << 9 | 1 << 10 | 1 << 13 | 1 << 14 | 1 << 15 };
+    struct krc_checksum_text checksum = krc_checksum_text(f->checksum);
+    struct krc_checksum_text schema = krc_checksum_text(f->schema);
+    const char *texts[PARAMETERS + 1] = {
+        [1] = f->topic, [9] = f->name, f->columns, [13] = checksum.text, f->marks, schema.text};
+    const int64_t numbers[] = {
+        [2] = f->partition, f->history,     f->first_offset,       f->last_offset, f->records,
+        f->bytes,           f->is_finished, [11] = f->min_time_ms, f->max_time_ms, [16] = f->fate};
     int rc = SQLITE_OK;
     for (int i = 1; rc == SQLITE_OK && i <= sqlite3_bind_parameter_count(statement); i++)
-        rc = i == 1 || i >= 9 ? sqlite3_bind_text(statement, i, texts[i], -1, SQLITE_STATIC)
-                              : sqlite3_bind_int64(statement, i, numbers[i]);
+        rc = TEXTS >> i & 1 ? sqlite3_bind_text(statement, i, texts[i], -1, SQLITE_TRANSIENT)
+                            : sqlite3_bind_int64(statement, i, numbers[i]);
     return rc;
+}
+
+/* A store of version 2 lacks the last columns. */
+static bool has_value(sqlite3_stmt *row, int column)
+{
+    return column < sqlite3_column_count(row) && sqlite3_column_type(row, column) != SQLITE_NULL;
 }
 
 static int64_t number_in(sqlite3_stmt *row, int column)
 {
-    return sqlite3_column_type(row, column) == SQLITE_NULL ? -1 : sqlite3_column_int64(row, column);
+    return has_value(row, column) ? sqlite3_column_int64(row, column) : -1;
+}
+
+static const char *text_in(sqlite3_stmt *row, int column)
+{
+    return has_value(row, column) ? (const char *)sqlite3_column_text(row, column) : NULL;
 }
 
 /* Scripts move and delete what `krc files` prints, so no name may lead out of the output. */
@@ -73,17 +108,24 @@ static int take_row(struct krc_store *store, sqlite3_stmt *row, krc_stored_file_
                                    .last_offset = number_in(row, 4),
                                    .records = number_in(row, 5),
                                    .bytes = number_in(row, 6),
-                                   .min_time_ms = -1,
-                                   .max_time_ms = -1,
+
                                    .is_finished = number_in(row, 7) == 1,
                                    .name = (const char *)sqlite3_column_text(row, 8),
-                                   .columns = (const char *)sqlite3_column_text(row, 9)};
+                                   .columns = text_in(row, 16),
+                                   .min_time_ms = number_in(row, 10),
+                                   .max_time_ms = number_in(row, 11),
+                                   .marks = text_in(row, 13)};
+    int64_t fate = has_value(row, 15) ? number_in(row, 15) : KRC_FILE_KEPT;
+    bool has_checksums = krc_checksum_parse(text_in(row, 12), &file.checksum) &&
+                         krc_checksum_parse(text_in(row, 14), &file.schema);
     if (sqlite3_errcode(store->db) == SQLITE_NOMEM)
         return krc_store_fail(store, error, "read the list of files");
     if (file.topic == NULL || krc_check_topic_name(file.topic, NULL) < 0 || file.name == NULL ||
         !krc_is_safe_file_name(file.name) || file.partition < 0 || file.first_offset < 0 ||
-        file.bytes < 0)
+        file.bytes < 0 || !has_checksums || fate < KRC_FILE_KEPT || fate > KRC_FILE_EXPIRED ||
+        file.min_time_ms > file.max_time_ms)
         return krc_store_fail_damaged(store, error, "invalid row in the table files");
+    file.fate = (enum krc_file_fate)fate;
     return each(arg, &file, error);
 }
 
@@ -154,15 +196,35 @@ int krc_store_find_file(struct krc_store *store, const struct krc_stored_file *k
                         krc_stored_file_fn *found, void *arg, krc_error *error)
 {
     static const char sql[] =
-        "SELECT * FROM files" OF_PARTITION " AND history = ?3 AND first_offset BETWEEN ?4 AND"
+        "SELECT *, coalesce(columns, (SELECT s.columns FROM file_schemas s WHERE id = schema))"
+        " FROM files" OF_PARTITION " AND history = ?3 AND first_offset BETWEEN ?4 AND"
         " iif(?4 < 0, 0x7fffffffffffffff, ?4) ORDER BY first_offset LIMIT 1";
     struct file_query q = {sql, &store->statements[KRC_FIND_FILE], key, found, arg};
     return run(store, q, error);
 }
 
-int krc_store_create_files(struct krc_store *store, krc_error *error)
+bool krc_store_is_archive(const struct krc_store *store)
 {
-    return krc_store_execute(store, tables, "create the tables", error);
+    return store->version == KRC_STORE_ARCHIVE_VERSION;
+}
+
+/* Only a store with commits counts as upgraded. */
+int krc_store_make_archive(struct krc_store *store, krc_error *error)
+{
+    sqlite3_int64 is_begun;
+    int has_list = krc_store_has_files(store, error);
+    KRC_TRY(has_list);
+    if (!has_list)
+        KRC_TRY(krc_store_execute(store, tables, "create the tables", error));
+    KRC_TRY(krc_store_execute(store, additions, "create the tables", error));
+    KRC_TRY(krc_store_create_losses(store, error));
+    KRC_TRY(krc_store_derive_losses(store, NULL, 0, error));
+    KRC_TRY(
+        krc_store_query_number(store, "SELECT EXISTS (SELECT 1 FROM offsets)", &is_begun, error));
+    if (is_begun && store->upgraded_from == 0)
+        store->upgraded_from = store->version;
+    store->version = KRC_STORE_ARCHIVE_VERSION;
+    return KRC_OK;
 }
 
 int krc_store_forget_files(struct krc_store *store, krc_error *error)
@@ -176,13 +238,32 @@ static int change(struct krc_store *store, const char *sql, sqlite3_stmt **kept,
     return run(store, (struct file_query){sql, kept, .parameters = file}, error);
 }
 
+/* Another text with the same checksum breaks the key's constraint. */
+int krc_store_put_columns(struct krc_store *store, const struct krc_stored_file *file,
+                          krc_error *error)
+{
+    static const char sql[] = "INSERT INTO file_schemas SELECT ?15, ?10 WHERE NOT EXISTS"
+                              " (SELECT 1 FROM file_schemas WHERE id = ?15 AND columns = ?10)";
+    return change(store, sql, NULL, file, error);
+}
+
+/* A file that an earlier release began has records whose times are unknown. */
+#define WIDEN(column, function)                                                                    \
+    " " column " = iif(checksum IS NULL, NULL, coalesce(" function "(" column ", excluded." column \
+    "), " column ", excluded." column "))"
+
 int krc_store_put_file(struct krc_store *store, const struct krc_stored_file *file,
                        krc_error *error)
 {
     static const char sql[] =
-        "INSERT INTO files VALUES (?1, ?2, ?3, ?4, nullif(?5, -1), nullif(?6, -1), ?7, ?8, ?9, ?10)"
+        "INSERT INTO files VALUES (?1, ?2, ?3, ?4, nullif(?5, -1), nullif(?6, -1), ?7, ?8, ?9, "
+        "NULL,"
+        " nullif(?11, -1), nullif(?12, -1), nullif(?13, ''), ?14, nullif(?15, ''), nullif(?16, 0))"
         " ON CONFLICT DO UPDATE SET last_offset = coalesce(excluded.last_offset, last_offset),"
-        " records = records + ?6, bytes = ?7, finished = ?8";
+        " records = records + ?6, bytes = ?7, finished = ?8, checksum = excluded.checksum,"
+        " marks = ?14," WIDEN("min_time_ms", "min") "," WIDEN("max_time_ms", "max");
+    if (file->columns != NULL)
+        KRC_TRY(krc_store_put_columns(store, file, error));
     return change(store, sql, &store->statements[KRC_PUT_FILE], file, error);
 }
 
@@ -219,8 +300,9 @@ int krc_store_restore_files(struct krc_store *store, const struct krc_stored_fil
 int krc_store_save_earlier_files(struct krc_store *store, krc_error *error)
 {
     static const char sql[] =
-        "INSERT INTO pending_files SELECT topic, partition, history, first_offset, NULL, NULL,"
-        " length, 0, name, NULL FROM files JOIN pending_sinks USING (topic, partition, history)"
+        "INSERT INTO pending_files (topic, partition, history, first_offset, bytes, finished, name)"
+        " SELECT topic, partition, history, first_offset, length, 0, name"
+        " FROM files JOIN pending_sinks USING (topic, partition, history)"
         " WHERE first_offset = file_offset";
     int is_member = has_table(store, "pending_sinks", error);
     return is_member > 0 ? change(store, sql, NULL, NULL, error) : is_member;

@@ -6,6 +6,8 @@
 #ifndef KRC_STORE_FILES_H
 #define KRC_STORE_FILES_H
 
+#include <string.h>
+
 #include "base/crc64.h"
 #include "store/store.h"
 
@@ -25,13 +27,19 @@ struct krc_stored_file {
     int64_t bytes;        /* committed */
     bool is_finished;     /* it will never be written or opened again */
     const char *name;     /* relative to the output */
-    const char
-        *columns; /* what the partition's next file inherits (krc_encoder.memo); NULL: none */
+    const char *columns;  /* of decoded values (krc_encoder.memo); NULL: none, or not looked up */
     int64_t min_time_ms, max_time_ms; /* of the records that have one; -1: none, or unknown */
     struct krc_checksum checksum; /* of the committed bytes; earlier releases have stored none */
     struct krc_checksum schema;   /* the id of its columns, if it has decoded ones */
     enum krc_file_fate fate;
+    const char *marks; /* of the checksum (archive/proof.h); NULL: none */
 };
+
+static inline struct krc_checksum krc_columns_id(const char *columns)
+{
+    return (struct krc_checksum){columns != NULL,
+                                 columns != NULL ? krc_crc64(0, columns, strlen(columns)) : 0};
+}
 
 /* Returns 0 to continue; any other value ends the walk and is returned.  The texts are valid during
  * the call. */
@@ -40,6 +48,7 @@ typedef int krc_stored_file_fn(void *arg, const struct krc_stored_file *file, kr
 /* Whether it stays inside the output. */
 bool krc_is_safe_file_name(const char *name);
 
+bool krc_store_is_archive(const struct krc_store *store);
 int krc_store_has_files(struct krc_store *store, krc_error *error) KRC_MUST_USE; /* 1 or 0 */
 
 /* Sorted by their keys, and without the effects of pending commits. */
@@ -51,18 +60,24 @@ int krc_store_each_open_file(struct krc_store *store, krc_stored_file_fn *each, 
                              krc_error *error) KRC_MUST_USE;
 
 /* Calls `found` for the file with this key, if there is one; with a `first_offset` of -1, for the
- * first one of the history. */
+ * first one of the history.  Only this looks up its `columns`. */
 int krc_store_find_file(struct krc_store *store, const struct krc_stored_file *key,
                         krc_stored_file_fn *found, void *arg, krc_error *error) KRC_MUST_USE;
 
 /* ---- Inside a transaction -------------------------------------------------------------------- */
 
-int krc_store_create_files(struct krc_store *store, krc_error *error) KRC_MUST_USE;
+/* Gives the store the version and the tables of an archive, which it does not have yet. */
+int krc_store_make_archive(struct krc_store *store, krc_error *error) KRC_MUST_USE;
+
 int krc_store_forget_files(struct krc_store *store, krc_error *error) KRC_MUST_USE;
 
-/* Adds a file, or `records` more records to it. */
+/* Adds a file, or `records` more records with their times. */
 int krc_store_put_file(struct krc_store *store, const struct krc_stored_file *file,
                        krc_error *error) KRC_MUST_USE;
+
+/* Each text of columns is stored once; its checksum is its id.  krc_store_put_file calls this. */
+int krc_store_put_columns(struct krc_store *store, const struct krc_stored_file *file,
+                          krc_error *error) KRC_MUST_USE;
 
 /* Finishes the file that the partition's stored token names, unless it has this key. */
 int krc_store_finish_other_file(struct krc_store *store, const struct krc_stored_file *key,

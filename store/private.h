@@ -8,9 +8,10 @@
 
 #include "base/buffer.h"
 
-/* In the file's header: "krcs", and the schema version. */
+/* In the file's header: "krcs", and the schema version.  Only a replay to files has the later one. */
 #define KRC_STORE_APPLICATION_ID 0x6b726373
 #define KRC_STORE_SCHEMA_VERSION 2
+#define KRC_STORE_ARCHIVE_VERSION 3
 
 /* SQL that creates the tables: version 1, the additions of version 2, the tables of sinks, and the
  * version table for an application's database, whose header krc must not change. */
@@ -58,7 +59,7 @@ struct krc_store {
     sqlite3 *db;
     char *path;                            /* for error messages */
     int version;                           /* of its tables; 1 only if read-only */
-    bool was_upgraded;                     /* by this connection */
+    int upgraded_from;                     /* by this connection; 0: it was not */
     bool attached;                         /* `db` belongs to the application */
     const struct krc_interrupt *interrupt; /* NULL: none */
     int waited_ms;                         /* time spent waiting for a lock... */

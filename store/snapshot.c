@@ -8,6 +8,7 @@
 #include "base/bytes.h"
 #include "store/files.h"
 #include "store/filtered.h"
+#include "store/losses.h"
 #include "store/private.h"
 
 #define IN_PARTITION "topic = :topic AND partition = :partition"
@@ -20,10 +21,17 @@ struct snapshot_table {
 static const struct snapshot_table *tables_of(const struct krc_snapshot_key *key)
 {
     static const struct snapshot_table of_output[] = {{"settings", "true"}, {0}};
-    static const struct snapshot_table of_partition[] = {
-        {"offsets", IN_GROUP},          {"histories", IN_GROUP},    {"epochs", IN_GROUP},
-        {"resets", IN_GROUP},           {"sinks", IN_PARTITION},    {"files", IN_PARTITION},
-        {"late_batches", IN_PARTITION}, {"filtered", IN_PARTITION}, {0}};
+    static const struct snapshot_table of_partition[] = {{"offsets", IN_GROUP},
+                                                         {"histories", IN_GROUP},
+                                                         {"epochs", IN_GROUP},
+                                                         {"resets", IN_GROUP},
+                                                         {"sinks", IN_PARTITION},
+                                                         {"files", IN_PARTITION},
+                                                         {"late_batches", IN_PARTITION},
+                                                         {"filtered", IN_PARTITION},
+                                                         {"causes", IN_PARTITION},
+                                                         {"losses", IN_PARTITION},
+                                                         {0}};
     return key != NULL ? of_partition : of_output;
 }
 
@@ -40,7 +48,7 @@ int krc_store_open_in_memory(struct krc_store **store, const char *name, krc_err
     KRC_TRY(krc_store_make_tables(s, error));
     KRC_TRY(krc_store_create_late_batches(s, error));
     KRC_TRY(krc_store_create_filtered(s, error));
-    return krc_store_create_files(s, error);
+    return krc_store_make_archive(s, error);
 }
 
 /* ---- Statements: these return SQLite's codes ------------------------------------------------- */
@@ -135,7 +143,7 @@ static void write_column(sqlite3_stmt *row, int column, struct krc_strbuf *json)
     const uint8_t *value = sqlite3_column_text(row, column);
     uint8_t id[2 * sizeof(struct krc_uuid)] = "";
     json->has_failed |= name == NULL || (value == NULL && type != SQLITE_NULL);
-    if (name == NULL || value == NULL || is_of_key(name))
+    if (name == NULL || value == NULL || is_of_key(name) || strcmp(name, "marks") == 0)
         return;
     krc_build_comma(json);
     krc_build(json, "\"%s\":", name);
@@ -214,7 +222,9 @@ static int replace_rows(struct krc_store *store, const struct krc_snapshot_key *
         for (; row != NULL; row = row->next)
             KRC_TRY(insert_row(store, key, table->name, row, error));
     }
-    return KRC_OK;
+    bool is_earlier = key != NULL && krc_json_member(object, "offsets") != NULL &&
+                      krc_json_member(object, "losses") == NULL;
+    return is_earlier ? krc_store_derive_losses(store, key->topic, key->partition, error) : KRC_OK;
 }
 
 int krc_snapshot_restore(struct krc_store *store, const struct krc_snapshot_key *key,

@@ -21,7 +21,7 @@ struct krc_snapshot_key {
 };
 
 /* Adds members to a JSON object.  So that neither it nor the store grows, this forgets all but the
- * partition's last 100 resets, and its first and last file. */
+ * partition's last 100 resets, and its first and last file, whose marks it leaves out. */
 int krc_snapshot_take(struct krc_store *store, const struct krc_snapshot_key *key,
                       struct krc_strbuf *json, krc_error *error) KRC_MUST_USE;
 

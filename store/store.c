@@ -93,14 +93,14 @@ static int upgrade_tables(struct krc_store *store, krc_error *error)
     if (version == 1) {
         KRC_TRY(krc_store_execute(store, krc_store_schema_2, "upgrade the tables", error));
         KRC_TRY(krc_store_execute(store, number, "upgrade the tables", error));
-        store->was_upgraded = true;
+        store->upgraded_from = 1;
     }
     return KRC_OK;
 }
 
 int krc_store_upgrade(struct krc_store *store, krc_error *error)
 {
-    if (store->version == KRC_STORE_SCHEMA_VERSION)
+    if (store->version >= KRC_STORE_SCHEMA_VERSION)
         return KRC_OK;
     KRC_TRY(krc_store_begin(store, error));
     return krc_store_end(store, upgrade_tables(store, error), error);
@@ -324,12 +324,12 @@ int krc_store_open_as_it_is(struct krc_store **store, const char *path, enum krc
 
 bool krc_store_was_upgraded(const struct krc_store *store, char note[KRC_UPGRADE_NOTE_MAX])
 {
-    if (store->was_upgraded)
+    if (store->upgraded_from > 0)
         snprintf(note, KRC_UPGRADE_NOTE_MAX,
-                 KRC_UPGRADE_NOTE "%.300s from version 1 to %d: all offsets are kept, but "
+                 KRC_UPGRADE_NOTE "%.300s from version %d to %d: all offsets are kept, but "
                                   "the krc that wrote it can no longer open it",
-                 store->path, KRC_STORE_SCHEMA_VERSION);
-    return store->was_upgraded;
+                 store->path, store->upgraded_from, store->version);
+    return store->upgraded_from > 0;
 }
 
 void krc_store_close(struct krc_store *store)

@@ -133,14 +133,42 @@ int krc_bucket_claim(struct krc_bucket *b, const struct krc_replay_partition *pa
 
 /* ---- Commits --------------------------------------------------------------------------------- */
 
-static int take_numbers(void *arg, const struct krc_stored_file *found, krc_error *error)
+/* 1: the store lacks its columns. */
+static int take_schema(void *journal, const struct krc_stored_file *row, krc_error *error)
 {
-    struct krc_stored_file *row = arg;
     (void)error;
-    row->last_offset = found->last_offset;
-    row->records = found->records;
-    row->bytes = found->bytes;
-    return KRC_OK;
+    ((struct krc_journal *)journal)->schema = row->schema;
+    return row->schema.is_known && row->columns == NULL;
+}
+
+int krc_bucket_restore(struct krc_bucket *b, struct krc_journal *j, const char *group,
+                       char cluster_id[256], krc_error *error)
+{
+    struct krc_stored_sink at = {0};
+    struct krc_buffer text = {0};
+    KRC_TRY(krc_commit_restore(&j->newest, b->store, group, cluster_id, error));
+    KRC_TRY(krc_store_load_sink(b->store, j->newest.topic, j->newest.partition, &at, error));
+    struct krc_stored_file newest = {j->newest.topic, j->newest.partition, at.history,
+                                     .first_offset = at.file_offset};
+    int rc = krc_store_find_file(b->store, &newest, take_schema, j, error);
+    if (rc == 1 && (rc = krc_columns_read(b->storage, j->schema, &text, error)) >= 0) {
+        newest.schema = j->schema;
+        newest.columns = (const char *)text.data;
+        rc = krc_store_put_columns(b->store, &newest, error);
+    }
+    krc_buffer_free(&text);
+    return rc;
+}
+
+struct describing {
+    struct krc_journal *journal;
+    struct krc_uploaded_file *file;
+};
+
+static int describe_file(void *arg, const struct krc_stored_file *row, krc_error *error)
+{
+    const struct describing *d = arg;
+    return krc_journal_describe(d->journal, d->file, row, error);
 }
 
 static int describe_state(struct krc_bucket *b, struct krc_journal *j, const char *group,
@@ -156,7 +184,8 @@ int krc_bucket_describe(struct krc_bucket *b, struct krc_journal *j, const char 
                         const char *cluster_id, krc_error *error)
 {
     for (struct krc_uploaded_file *file = j->next.first; file != NULL; file = file->next)
-        KRC_TRY(krc_store_find_file(b->store, &file->row, take_numbers, &file->row, error));
+        KRC_TRY(krc_store_find_file(b->store, &file->key, describe_file,
+                                    &(struct describing){j, file}, error));
     return describe_state(b, j, group, cluster_id, error);
 }
 

@@ -16,6 +16,7 @@ struct krc_bucket {
     struct krc_store *store;         /* the owner's */
     const struct krc_naming *naming; /* the same; only for writing */
     struct krc_scratch *scratch;     /* of parts that are not sent yet */
+    int version;                     /* of its settings, as they were read */
     bool has_objects;                /* before this run */
     atomic_bool is_untouched;        /* this run has created it, and has claimed nothing yet */
 
@@ -40,6 +41,11 @@ int krc_bucket_journal(struct krc_bucket *bucket, const char *topic, int32_t par
 int krc_bucket_claim(struct krc_bucket *bucket, const struct krc_replay_partition *partitions,
                      size_t count, krc_error *error) KRC_MUST_USE;
 
+/* Copies the state of a journal that is taken over into the store, as krc_commit_restore does, with
+ * the columns that its next file inherits. */
+int krc_bucket_restore(struct krc_bucket *bucket, struct krc_journal *journal, const char *group,
+                       char cluster_id[256], krc_error *error) KRC_MUST_USE;
+
 /* Completes the journal's next commit from the store, which no other thread may use. */
 int krc_bucket_describe(struct krc_bucket *bucket, struct krc_journal *journal, const char *group,
                         const char *cluster_id, krc_error *error) KRC_MUST_USE;
@@ -50,13 +56,18 @@ int krc_bucket_amend(struct krc_bucket *bucket, struct krc_journal *journal, con
 
 /* ---- settings.c ------------------------------------------------------------------------------ */
 
-/* Copies the settings into the store.  1: done; 0: no replay has begun here. */
+/* Copies the settings into the store.  Returns their version; 0: no replay has begun here. */
 int krc_bucket_load_settings(struct krc_bucket *bucket, krc_error *error) KRC_MUST_USE;
 
-/* Copies them from the store, and returns as krc_s3_put does. */
+/* Copies them from the store, and returns as krc_storage_ops.put does. */
 int krc_bucket_create_settings(struct krc_bucket *bucket, krc_error *error) KRC_MUST_USE;
 int krc_bucket_change_setting(struct krc_bucket *bucket, const char *name, const char *value,
                               krc_error *error) KRC_MUST_USE;
+
+/* Before the first commit, so that an earlier release refuses all of the bucket.  Sets `note` if it
+ * was that of one. */
+int krc_bucket_upgrade(struct krc_bucket *bucket, char note[KRC_UPGRADE_NOTE_MAX],
+                       krc_error *error) KRC_MUST_USE;
 
 /* Once they exist.  KRC_E_UNSUPPORTED: the server ignores If-None-Match. */
 int krc_bucket_check_server(struct krc_bucket *bucket, krc_error *error) KRC_MUST_USE;

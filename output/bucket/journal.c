@@ -98,6 +98,8 @@ static void free_change(struct krc_journal_change *change, bool aborts)
     for (struct krc_uploaded_file *file = change->first, *next; file != NULL; file = next) {
         next = file->next;
         krc_upload_free(file->upload, aborts);
+        krc_strbuf_free(&file->row);
+        free(file->columns);
         free(file);
     }
     krc_strbuf_free(&change->state);
@@ -112,7 +114,10 @@ static int wait_for_uploads(struct krc_commit_object *newest,
     krc_error why;
     for (struct krc_uploaded_file *file = change->first; rc >= 0 && file != NULL;
          file = file->next) {
-        krc_commit_begin_file(files, &file->row);
+        if (file->columns != NULL)
+            KRC_TRY(krc_columns_write(newest->storage, file->columns, error));
+        krc_build_comma(files);
+        krc_build(files, "%s", krc_built(&file->row));
         rc = krc_upload_receipt(file->upload, files, error);
         krc_build(files, "}");
     }
@@ -187,10 +192,22 @@ int krc_journal_add(struct krc_journal *j, struct krc_upload *upload, const stru
     struct krc_uploaded_file *file = malloc(sizeof *file);
     if (file == NULL)
         return krc_fail_nomem(error, sizeof *file);
-    *file = (struct krc_uploaded_file){upload, .row = {j->newest.topic, id->partition, id->history,
+    *file = (struct krc_uploaded_file){upload, .key = {j->newest.topic, id->partition, id->history,
                                                        .first_offset = id->first_offset}};
     add_files(&j->next, &(struct krc_journal_change){file, file, .count = 1});
     return KRC_OK;
+}
+
+int krc_journal_describe(struct krc_journal *j, struct krc_uploaded_file *file,
+                         const struct krc_stored_file *row, krc_error *error)
+{
+    bool is_new =
+        row->columns != NULL && !(j->schema.is_known && j->schema.value == row->schema.value);
+    if (is_new && (file->columns = strdup(row->columns)) == NULL)
+        return krc_fail_nomem(error, strlen(row->columns));
+    j->schema = row->schema;
+    krc_commit_begin_file(&file->row, row);
+    return krc_strbuf_check(&file->row, error);
 }
 
 int krc_journal_commit(struct krc_journal *j, krc_error *error)
@@ -257,7 +274,7 @@ void krc_journal_release(struct krc_journal *j)
     krc_missing_free(&j->missing);
     krc_commit_free(&j->newest);
     j->newest.number = j->newest.published = 0;
-    j->is_claimed = j->is_appending = false;
+    j->is_claimed = j->schema.is_known = j->is_appending = false;
 }
 
 void krc_journal_free(struct krc_journal *j)

@@ -18,7 +18,9 @@ struct krc_journal_mark {
 
 struct krc_uploaded_file {
     struct krc_upload *upload;
-    struct krc_stored_file row; /* only its numbers */
+    struct krc_stored_file key;
+    struct krc_strbuf row; /* as krc_commit_begin_file writes it */
+    char *columns;         /* NULL: none, or the bucket has them by then */
     struct krc_uploaded_file *next;
 };
 
@@ -35,6 +37,7 @@ struct krc_journal {
     bool is_claimed;
     struct krc_journal_change next;     /* the writer's, until krc_journal_commit */
     struct krc_missing_file *rewritten; /* which a new file replaces; NULL: none */
+    struct krc_checksum schema;         /* of the last file that was described */
     struct krc_errand errand;
 
     /* The errand's, while it runs: */
@@ -62,6 +65,10 @@ void krc_journal_release(struct krc_journal *journal);
 /* Adds an ended upload to `next`, and owns it unless this fails. */
 int krc_journal_add(struct krc_journal *journal, struct krc_upload *upload,
                     const struct krc_file_id *id, krc_error *error) KRC_MUST_USE;
+
+/* Each of those needs this before the commit. */
+int krc_journal_describe(struct krc_journal *journal, struct krc_uploaded_file *file,
+                         const struct krc_stored_file *row, krc_error *error) KRC_MUST_USE;
 
 /* These three return the failure of the claim or of any earlier commit; none follows it.
  * KRC_E_FENCED: the journal has another owner. */

@@ -108,9 +108,10 @@ void krc_missing_keep_others(const struct krc_commit_object *commit,
         next += is_missing;
         if (is_missing && m->files[next - 1].is_replaced)
             continue;
+        if (is_missing)
+            row.fate = KRC_FILE_LOST;
         krc_commit_begin_file(files, &row);
         krc_copy_receipt(f, files);
-        krc_build(files, "%s}",
-                  is_missing || krc_json_member(f, "lost") != NULL ? ",\"lost\":true" : "");
+        krc_build(files, "}");
     }
 }

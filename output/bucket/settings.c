@@ -1,6 +1,8 @@
 /*
- * The object _krc/settings: {"version":1,"settings":[{"name":...,"value":...},...]}
+ * Creates the object _krc/settings, and changes it.
  */
+#include <stdio.h>
+
 #include "output/bucket/bucket.h"
 #include "archive/s3/objects.h"
 #include "store/snapshot.h"
@@ -14,20 +16,24 @@ int krc_bucket_load_settings(struct krc_bucket *b, krc_error *error)
     b->has_objects |= l.count > 0;
     krc_listing_free(&l);
     KRC_TRY(rc);
-    return b->has_objects ? krc_survey_settings(b->storage, b->store, error) : 0;
+    return b->version = b->has_objects ? krc_settings_read(b->storage, b->store, error) : 0;
 }
 
 static int write_settings(struct krc_bucket *b, enum krc_put_condition condition, krc_error *error)
 {
-    struct krc_strbuf text = {0};
-    krc_build(&text, "{\"version\":%d", KRC_BUCKET_VERSION);
-    int rc = krc_snapshot_take(b->store, NULL, &text, error);
-    krc_build(&text, "}\n");
-    if (rc >= 0 && (rc = krc_strbuf_check(&text, error)) >= 0)
-        rc = b->storage->ops->put(b->storage, KRC_SETTINGS_OBJECT, krc_built_bytes(&text),
-                                  condition, error);
-    krc_strbuf_free(&text);
-    return rc;
+    return krc_settings_write(b->storage, b->store, condition, error);
+}
+
+int krc_bucket_upgrade(struct krc_bucket *b, char note[KRC_UPGRADE_NOTE_MAX], krc_error *error)
+{
+    if (b->version == KRC_BUCKET_VERSION)
+        return KRC_OK;
+    KRC_TRY(write_settings(b, KRC_REPLACE, error));
+    snprintf(note, KRC_UPGRADE_NOTE_MAX,
+             KRC_UPGRADE_NOTE "in %.300s from version %d to %d: all files are kept, but the krc "
+                              "that wrote them can no longer continue it",
+             b->storage->location, b->version, KRC_BUCKET_VERSION);
+    return KRC_OK;
 }
 
 /* They are read back, or else only the next run would find that it lacks that right. */
@@ -37,7 +43,7 @@ int krc_bucket_create_settings(struct krc_bucket *b, krc_error *error)
     b->is_untouched = rc == 1;
     b->has_objects = rc == 0;
     if (rc == 1)
-        KRC_TRY(krc_survey_settings(b->storage, b->store, error));
+        KRC_TRY(b->version = krc_settings_read(b->storage, b->store, error));
     return rc;
 }
 

@@ -46,14 +46,18 @@ void krc_stream_close(struct krc_stream *s)
         krc_task_cancel(&s->compressor.how.worker, &s->write.task);
     krc_buffer_free(&s->write.bytes);
     krc_buffer_free(&s->plain);
+    free(s->proof.marks);
+    s->proof.marks = NULL;
     krc_compressor_clear(&s->compressor);
     if (s->state != KRC_STREAM_CLOSED)
         s->file.target->ops->close_file(&s->file);
     s->state = KRC_STREAM_CLOSED;
 }
 
-struct krc_file krc_stream_take_file(struct krc_stream *s)
+struct krc_file krc_stream_take_file(struct krc_stream *s, struct krc_proof *proof)
 {
+    *proof = s->proof;
+    s->proof.marks = NULL;
     s->state = KRC_STREAM_CLOSED;
     krc_stream_close(s);
     return s->file;
@@ -67,6 +71,8 @@ int krc_stream_begin(struct krc_stream *s, int64_t offset, krc_error *error)
         s->file.target->ops->close_file(&s->file);
     s->at->file_offset = offset;
     s->at->length = 0;
+    free(s->proof.marks);
+    s->proof = KRC_EMPTY_PROOF;
     return krc_stream_resume(s, error);
 }
 
@@ -83,12 +89,35 @@ int krc_stream_truncate(struct krc_stream *s, size_t len, krc_error *error)
 
 /* ---- Writing --------------------------------------------------------------------------------- */
 
+/* What was kept of an earlier run's tail becomes part of the file once something follows it. */
+static int prove_kept_tail(struct krc_stream *s, krc_error *error)
+{
+    uint8_t tail[256];
+    while (s->proof.checksum.is_known && s->proof.bytes < s->file.length) {
+        int len = s->file.target->ops->read(&s->file, s->proof.bytes, tail, sizeof tail, error);
+        KRC_TRY(len);
+        if (len == 0)
+            return krc_fail(error, KRC_E_IO,
+                            "%s was shortened during the replay: run the replay again",
+                            s->file.name);
+        KRC_TRY(krc_proof_extend(&s->proof, (struct krc_bytes){tail, (size_t)len}, error));
+    }
+    return KRC_OK;
+}
+
+static int write_proven(struct krc_stream *s, struct krc_bytes bytes, krc_error *error)
+{
+    KRC_TRY(prove_kept_tail(s, error));
+    KRC_TRY(krc_proof_extend(&s->proof, bytes, error));
+    return s->file.target->ops->write(&s->file, bytes, error);
+}
+
 static void run_write(struct krc_task *task, struct krc_codecs *codecs)
 {
     struct krc_stream_write *w = (struct krc_stream_write *)task;
     struct krc_bytes bytes = {w->bytes.data, w->bytes.len};
     (void)codecs;
-    w->rc = w->file->target->ops->write(w->file, bytes, &w->error);
+    w->rc = write_proven(w->stream, bytes, &w->error);
 }
 
 static int end_write(struct krc_stream *s, krc_error *error)
@@ -105,7 +134,7 @@ static int begin_write(struct krc_stream *s, krc_error *error)
 {
     KRC_TRY(end_write(s, error));
     s->write.task.run = run_write;
-    s->write.file = &s->file;
+    s->write.stream = s;
     krc_buffer_swap(&s->write.bytes, &s->plain);
     krc_task_submit(&s->compressor.how.worker, &s->write.task);
     return KRC_OK;
@@ -116,7 +145,7 @@ static int write_frames(struct krc_stream *s, bool drain, krc_error *error)
     struct krc_bytes frame;
     int rc;
     while ((rc = krc_compressor_take(&s->compressor, drain, &frame, error)) == 1)
-        KRC_TRY(s->file.target->ops->write(&s->file, frame, error));
+        KRC_TRY(write_proven(s, frame, error));
     return rc;
 }
 
@@ -130,7 +159,7 @@ static int hand_on(struct krc_stream *s, krc_error *error)
     if (is_compressed(s))
         return krc_compressor_put(&s->compressor, &s->plain, error);
     s->plain.len = 0;
-    return s->file.target->ops->write(&s->file, bytes, error);
+    return write_proven(s, bytes, error);
 }
 
 int krc_stream_spill(struct krc_stream *s, krc_error *error)

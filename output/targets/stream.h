@@ -5,6 +5,7 @@
 #ifndef KRC_OUTPUT_TARGETS_STREAM_H
 #define KRC_OUTPUT_TARGETS_STREAM_H
 
+#include "archive/proof.h"
 #include "base/topic_partition.h"
 #include "kafka/records/compress.h"
 #include "archive/file_names.h"
@@ -14,7 +15,7 @@
 /* Bytes that another thread may be writing; one write at a time, so that they stay in order. */
 struct krc_stream_write {
     struct krc_task task;
-    struct krc_file *file;
+    struct krc_stream *stream;
     struct krc_buffer bytes; /* empty: no write is under way */
     int rc;
     krc_error error;
@@ -29,7 +30,8 @@ struct krc_stream {
         KRC_STREAM_FULL, /* the file is still open, but the next batch begins another one */
     } state;
     struct krc_file file;
-    int32_t period; /* of that file, if its name has one */
+    struct krc_proof proof; /* of that file; the owner of a resumed one sets it */
+    int32_t period;         /* of that file, if its name has one */
     const struct krc_naming *naming;
     const struct krc_topic_partition *place;
     struct krc_stored_sink *at;       /* the present file, and its committed length */
@@ -70,7 +72,7 @@ int krc_stream_rest(struct krc_stream *s, krc_error *error) KRC_MUST_USE;
 /* For a commit: ends the frame, and writes everything. */
 int krc_stream_drain(struct krc_stream *s, krc_error *error) KRC_MUST_USE;
 
-/* After that: closes the stream, and leaves its file for the caller to close. */
-struct krc_file krc_stream_take_file(struct krc_stream *s);
+/* After that: closes the stream, and leaves its file and its marks to the caller. */
+struct krc_file krc_stream_take_file(struct krc_stream *s, struct krc_proof *proof);
 
 #endif

@@ -71,7 +71,8 @@ same 'the next run publishes it' "$path" "$(find "$dir/days" -name 'txns-*')"
 for format in jsonl segment; do
     run 0 replay -d "$LOGS" -t txns --to "$dir/$format" --format $format --rotate 2KiB --until 100
     listed=$("$KRC" files "$dir/$format" -J | jq -c '[.path, .bytes]')
-    sqlite3 "$dir/$format/krc.db" 'DROP TABLE files; DROP TABLE pending_files'
+    sqlite3 "$dir/$format/krc.db" 'DROP TABLE files; DROP TABLE pending_files' \
+        'DROP TABLE file_schemas; DROP TABLE causes; DROP TABLE losses; PRAGMA user_version = 2'
     for notes in 1 0; do
         run 0 files "$dir/$format" -J
         same "$format, with $notes notes" "$listed $notes" \

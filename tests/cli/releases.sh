@@ -19,13 +19,14 @@ contents() {
 }
 
 upgrades() {
-    grep -c 'upgraded the offset store .* from version 1 to 2' "$dir/err"
+    grep -c 'upgraded the offset store .* from version [12] to [23]' "$dir/err"
 }
 
 # continued WHAT NAME FOLDER UPGRADES FLAGS...
 continued() {
     what=$1 name=$2 to=$3 upgrades=$4
     shift 4
+    [ "$name" = sqlite ] || upgrades=1 # only archives have a later version than 2
     whole=$(contents "$name" "$dir/whole/$name")
     run 0 replay -q --to "$(target "$name" "$to")" --account json "$@"
     same "$what: the records" "$whole" "$(contents "$name" "$to")"

@@ -157,7 +157,7 @@ def test_versions_widen_the_columns(tmp_path, avro):
 def test_damaged_columns_in_the_store(tmp_path, avro, columns):
     replay(tmp_path, [framed("int", 1)] * 2, *avro, "--until", 1)
     with sqlite3.connect(tmp_path / "out/krc.db") as store:
-        store.execute("UPDATE files SET columns = ?", [columns])
+        store.execute("UPDATE files SET columns = ?, schema = NULL", [columns])
     run = krc("replay", "-d", tmp_path / "logs", "--to", tmp_path / "out", "--format", "parquet",
               *avro, status=1)
     assert b"the store's table files has invalid columns" in run.stderr

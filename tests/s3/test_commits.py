@@ -169,7 +169,7 @@ def test_damaged_commits(prefix, log):
         (b"", "damaged"),
         (text[:-9], "damaged"),
         (text.replace(b":200", b":100"), "damaged"),
-        (text.replace(b'"version":1', b'"version":2'), "newer krc"),
+        (text.replace(b'"version":2', b'"version":3'), "newer krc"),
     ]:
         prefix.call("put_object", newest, Body=damaged)
         assert word in replay(log, prefix, status=1)

@@ -98,9 +98,9 @@ END_TEST
 START_TEST(a_newer_store_is_not_changed)
 {
     create_store(5);
-    write_at(60, "\0\0\0\3", 4);
+    write_at(60, "\0\0\0\4", 4);
     must_refuse_and_not_change(KRC_E_STORE,
-                               "is from a newer krc (version 3, this krc supports up to 2)");
+                               "is from a newer krc (version 4, this krc supports up to 3)");
 }
 END_TEST
 

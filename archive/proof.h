@@ -1,0 +1,33 @@
+/*
+ * What proves a file's bytes: their checksum, and its *marks*, which are its values after each full
+ * stretch.  With those, a reader checks a part of a large file before it hands out any of it.
+ */
+#ifndef KRC_ARCHIVE_PROOF_H
+#define KRC_ARCHIVE_PROOF_H
+
+#include "base/buffer.h"
+#include "base/crc64.h"
+
+enum { KRC_MARKS_MAX = 64, KRC_MARK_DIGITS = 16 };
+
+/* The bytes between two marks in a file of this size. */
+int64_t krc_stretch_of(int64_t bytes);
+
+/* Whether a file of this size can have these marks.  NULL: none. */
+bool krc_are_marks_of(const char *marks, int64_t bytes);
+
+/* The checksum of the first `index` + 1 stretches. */
+uint64_t krc_mark_at(const char *marks, size_t index);
+
+/* Of a file that is being written.  Without a checksum at its start, it never gets one. */
+struct krc_proof {
+    struct krc_checksum checksum;
+    int64_t bytes;
+    char *marks; /* NULL: none; its owner frees them */
+};
+#define KRC_EMPTY_PROOF ((struct krc_proof){.checksum.is_known = true})
+
+int krc_proof_extend(struct krc_proof *proof, struct krc_bytes bytes,
+                     krc_error *error) KRC_MUST_USE;
+
+#endif

@@ -1,0 +1,56 @@
+/*
+ * What an archive lacks, and why its later histories began.  Before version 3, a store has only its
+ * resets to show for both, so its accounts may count more lost offsets than these ranges have.
+ */
+#ifndef KRC_STORE_LOSSES_H
+#define KRC_STORE_LOSSES_H
+
+#include "store/store.h"
+
+/* Both are stored as these numbers. */
+enum krc_history_cause { KRC_HISTORY_FIRST, KRC_HISTORY_TRUNCATED, KRC_HISTORY_RECREATED };
+enum krc_loss_kind { KRC_LOSS_LOST = 1, KRC_LOSS_SKIPPED };
+
+struct krc_stored_cause {
+    const char *topic;
+    int32_t partition, history;
+    enum krc_history_cause cause;
+};
+
+/* No record in [from, to) was archived. */
+struct krc_stored_loss {
+    const char *topic;
+    int32_t partition, history;
+    int64_t from, to;
+    enum krc_loss_kind kind;
+};
+
+/* Sorted by their fields.  `each` returns 0 to continue; any other value ends the walk and is
+ * returned.  A first history has no row. */
+typedef int krc_stored_cause_fn(void *arg, const struct krc_stored_cause *row, krc_error *error);
+typedef int krc_stored_loss_fn(void *arg, const struct krc_stored_loss *row, krc_error *error);
+int krc_store_each_cause(struct krc_store *store, krc_stored_cause_fn *each, void *arg,
+                         krc_error *error) KRC_MUST_USE;
+int krc_store_each_loss(struct krc_store *store, krc_stored_loss_fn *each, void *arg,
+                        krc_error *error) KRC_MUST_USE;
+
+/* ---- Inside a transaction -------------------------------------------------------------------- */
+
+int krc_store_create_losses(struct krc_store *store, krc_error *error) KRC_MUST_USE;
+
+/* Fills both tables from the resets of a partition (`topic` NULL: of all). */
+int krc_store_derive_losses(struct krc_store *store, const char *topic, int32_t partition,
+                            krc_error *error) KRC_MUST_USE;
+
+int krc_store_put_cause(struct krc_store *store, const struct krc_stored_cause *row,
+                        krc_error *error) KRC_MUST_USE;
+
+/* Extends a loss of the same kind that ends where this one begins. */
+int krc_store_put_loss(struct krc_store *store, const struct krc_stored_loss *row,
+                       krc_error *error) KRC_MUST_USE;
+
+/* For a commit that the group has refused. */
+int krc_store_withdraw_losses(struct krc_store *store, const char *topic, int32_t partition,
+                              int64_t from, krc_error *error) KRC_MUST_USE;
+
+#endif
