@@ -1,5 +1,5 @@
 # Required and optional libraries.  The build reports missing optional ones, and what krc then
-# lacks.  WITHOUT_ISAL=1, WITHOUT_CURL=1 and WITHOUT_KERBEROS=1 leave them out.
+# lacks.  WITHOUT_ISAL=1, WITHOUT_XXHASH=1, WITHOUT_CURL=1 and WITHOUT_KERBEROS=1 leave them out.
 
 # A static program loads no library, and Debian has no static ISA-L.
 ifeq ($(VARIANT),static)
@@ -27,6 +27,16 @@ DEPS_LIBS   += $(shell $(PKG) --libs libisal)
 else
 LOST += "note: built without ISA-L (libisal-dev): gzip and checksums take two to six times as long"
 endif
+
+# Only its header is used.  Before 0.8, XXH3 was experimental.
+HAVE_XXHASH := $(if $(WITHOUT_XXHASH),,$(shell $(PKG) --exists 'libxxhash >= 0.8' 2>/dev/null && echo y))
+ifeq ($(HAVE_XXHASH),y)
+$(BUILD)/admin/migrate/hash.o: ALL_CFLAGS += -DKRC_WITH_XXHASH $(shell $(PKG) --cflags libxxhash)
+else
+LOST += "note: built without xxHash (libxxhash-dev): krc compare takes up to twice as long"
+endif
+$(eval $(call remember,HAVE_XXHASH))
+$(BUILD)/admin/migrate/hash.o: $(OPTIONS)/HAVE_XXHASH
 
 # libcurl is not linked, but loaded by base/http.c.
 HAVE_CURL := $(if $(WITHOUT_CURL),,$(shell $(PKG) --exists libcurl 2>/dev/null && echo y))

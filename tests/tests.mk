@@ -321,7 +321,7 @@ check-slow: ## what takes too long for each change; run it before a release, as 
 
 .PHONY: check-minimal
 check-minimal: ## the unit tests of a build without ISA-L, libcurl and Kerberos, and with OpenSSL linked
-	+@$(MAKE) --no-print-directory unit WITHOUT_ISAL=1 WITHOUT_CURL=1 WITHOUT_KERBEROS=1 LINK_OPENSSL=1 BUILD=build/plain
+	+@$(MAKE) --no-print-directory unit WITHOUT_ISAL=1 WITHOUT_XXHASH=1 WITHOUT_CURL=1 WITHOUT_KERBEROS=1 LINK_OPENSSL=1 BUILD=build/plain
 
 .PHONY: check-sanitized
 check-sanitized: ## unit, command and format tests, the simulation and real brokers, with ASan and UBSan

@@ -283,8 +283,7 @@ static int init_digester(struct krc_digester *d, const krc_options *options, krc
     d->options.ignores_headers = krc_option_number(options, KRC_OPTION_IGNORE_HEADERS);
     d->options.ignored_headers =
         krc_option_values(options, KRC_OPTION_IGNORE_HEADER, &d->options.ignored_header_count);
-    KRC_TRY(krc_random_seed(&d->secret[0], error));
-    return krc_random_seed(&d->secret[1], error);
+    return krc_random_seed(&d->seed, error);
 }
 
 /* The copy's ends are requested first: then the source has the originals of all records before

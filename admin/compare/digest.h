@@ -23,7 +23,7 @@ struct krc_record_digest {
 
 struct krc_digester {
     struct krc_migrate_options options; /* only what they ignore */
-    uint64_t secret[2];                 /* random, so that no collision occurs in every run */
+    uint64_t seed;                      /* random, so that no collision occurs in every run */
 };
 
 void krc_digest_fields(const struct krc_digester *digester, const struct krc_record *record,

@@ -5,12 +5,9 @@
 #ifndef KRC_ADMIN_MIGRATE_CONTENT_H
 #define KRC_ADMIN_MIGRATE_CONTENT_H
 
+#include "admin/migrate/hash.h"
 #include "admin/migrate/settings.h"
 #include "base/buffer.h"
-
-struct krc_content {
-    uint64_t low, high;
-};
 
 /* A record without its bytes. */
 struct krc_mark {
@@ -18,9 +15,6 @@ struct krc_mark {
     int64_t offset, timestamp_ms;
     bool is_appended; /* the broker has set the timestamp */
 };
-
-/* SipHash-1-3 with 128 bits of output, and a key of zeros. */
-struct krc_content krc_content_digest(struct krc_bytes bytes);
 
 int krc_content_of(const struct krc_record *record, const struct krc_migrate_options *options,
                    struct krc_buffer *scratch, struct krc_content *content,

@@ -187,8 +187,7 @@ END_TEST
 
 static void add_new_value(struct krc_tally *seen, const uint8_t *data, size_t len)
 {
-    static const struct krc_digester digester = {
-        .secret = {0x243f6a8885a308d3, 0x13198a2e03707344}};
+    static const struct krc_digester digester = {.seed = 0x243f6a8885a308d3};
     struct krc_record_digest digest;
     int64_t *numbers;
     krc_digest_fields(&digester, &(struct krc_record){.value = {data, len}}, &digest);
