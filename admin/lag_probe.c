@@ -10,10 +10,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/clock.h"
 #include "base/partition_map.h"
 #include "base/vec.h"
 #include "consumer/private.h"
+#include "consumer/scan.h"
 #include "consumer/source/cluster_source.h"
 #include "kafka/protocol/rights.h"
 
@@ -50,7 +50,7 @@ struct probe {
 };
 
 struct probing {
-    krc *handle;
+    struct krc_scan scan;
     struct probe *probes;
     size_t count;
     krc_error *error;
@@ -127,17 +127,6 @@ static int remember(const struct probe *p, krc_log_tails *tails, krc_error *erro
 
 /* ---- A round --------------------------------------------------------------------------------- */
 
-static int by_probe(const void *key, const void *probe)
-{
-    return krc_lag_by_partition(key, ((const struct probe *)probe)->lags);
-}
-
-static struct probe *find_probe(const struct probing *all, const char *topic, int32_t partition)
-{
-    const struct krc_lag *wanted = &(struct krc_lag){.topic = topic, .partition = partition};
-    return bsearch(&wanted, all->probes, all->count, sizeof *all->probes, by_probe);
-}
-
 static bool has_record(const struct probe *p, const struct krc_lag *lag)
 {
     return from_of(lag) <= p->tail.record || (p->read_max > 0 && lag->offsets > p->read_max);
@@ -156,7 +145,7 @@ static int assign(struct probing *all, struct probe *p)
         return 0;
     p->from = p->way == BACKWARDS ? larger(from_of(lag), to - p->span) : from_of(lag);
     p->counted = p->decided;
-    KRC_TRY(krc_assign(all->handle, lag->topic, lag->partition, p->from, to, all->error));
+    KRC_TRY(krc_scan_add(&all->scan, lag->topic, lag->partition, p->from, to, p, all->error));
     p->state = READING;
     return 1;
 }
@@ -168,29 +157,30 @@ static void count_record(struct probe *p, int64_t offset)
     p->lags[p->counted]->records++;
 }
 
-static int take_batch(struct probing *all, krc_batch *batch)
+static int take_batch(void *arg, void *owner, krc_batch *batch, const struct krc_batch_info *info,
+                      krc_error *error)
 {
-    struct krc_batch_info info;
+    struct probing *all = arg;
+    struct probe *p = owner;
     struct krc_record record;
-    krc_batch_info(batch, &info);
-    struct probe *p = find_probe(all, info.topic, info.partition);
+    (void)error;
     while (krc_next(batch, &record) == 1) {
         p->tail.record = record.offset;
         if (p->way == COUNTING)
             count_record(p, record.offset);
     }
-    krc_release(batch);
     if (p->way != FORWARDS)
         return KRC_OK;
     p->state = IDLE;
-    return krc_unassign(all->handle, info.topic, info.partition);
+    krc_scan_drop(&all->scan, info->topic, info->partition);
+    return KRC_OK;
 }
 
 /* The error concerns the groups at or before the place of the failure; for counts, all of them. */
 static void fail_groups(const struct probing *all, struct probe *p, const krc_error *failure)
 {
     struct krc_position at = {.position = -1};
-    (void)!krc_position(all->handle, failure->topic, failure->partition, &at);
+    (void)!krc_position(all->scan.handle, failure->topic, failure->partition, &at);
     int64_t last = krc_is_topic_denied(failure) ? INT64_MAX : larger(at.position, p->from);
     if (failure->code == KRC_E_INCOMPLETE)
         last = p->tail.end - 1;
@@ -198,19 +188,12 @@ static void fail_groups(const struct probing *all, struct probe *p, const krc_er
         p->lags[p->decided++]->error = *failure;
 }
 
-/* A failure of one partition does not stop the others. */
-static int take_failure(struct probing *all, int rc)
+static void take_failure(void *arg, void *owner, const krc_error *failure)
 {
-    const krc_error *failure = krc_last_error(all->handle);
-    struct probe *p = find_probe(all, failure->topic, failure->partition);
-    if (p == NULL || rc == KRC_E_NOMEM || rc == KRC_E_INTERRUPTED) {
-        if (all->error != NULL)
-            *all->error = *failure;
-        return rc;
-    }
-    if (rc == KRC_E_INCOMPLETE && p->way != COUNTING) { /* the range is read as far as it can be */
+    struct probe *p = owner;
+    if (failure->code == KRC_E_INCOMPLETE && p->way != COUNTING) { /* read as far as it can be */
         p->tail.is_unsure = true;
-        return KRC_OK;
+        return;
     }
     p->state = ABANDONED;
     if (p->way != COUNTING && krc_is_topic_denied(failure))
@@ -218,8 +201,7 @@ static int take_failure(struct probing *all, int rc)
     else if (p->way == BACKWARDS)
         p->way = FORWARDS;
     else
-        fail_groups(all, p, failure);
-    return KRC_OK;
+        fail_groups(arg, p, failure);
 }
 
 /* Whether the broker has returned nothing where the log has offsets, and is now asked why. */
@@ -234,47 +216,25 @@ static bool meets_empty_tail(krc *handle, const struct probe *p)
 
 /* That takes seconds.  So it is left to the range that has the last record, or reaches all groups,
  * and is not needed if all of them have a record. */
-static void leave_empty_tails(struct probing *all)
+static void leave_empty_tails(void *arg)
 {
+    struct probing *all = arg;
     for (struct probe *p = all->probes; p < all->probes + all->count; p++) {
-        if (p->state != READING || p->way != BACKWARDS || !meets_empty_tail(all->handle, p))
+        if (p->state != READING || p->way != BACKWARDS || !meets_empty_tail(all->scan.handle, p))
             continue;
         bool is_last_range = p->tail.record >= p->from || p->from == from_of(p->lags[p->decided]);
         if (is_last_range && !has_record(p, p->lags[p->count - 1]))
             continue;
         p->state = IDLE;
-        (void)!krc_unassign(all->handle, p->lags[0]->topic, p->lags[0]->partition);
+        krc_scan_drop(&all->scan, p->lags[0]->topic, p->lags[0]->partition);
     }
 }
 
-static int poll_all(struct probing *all)
-{
-    enum { LOOK_MS = 50 };
-    int64_t timeout_ms = all->handle->config->api_timeout_ms, heard_ms = krc_monotonic_ms();
-    krc_batch *batch;
-    while (all->handle->unfinished > 0) { /* krc_ended is never true without partitions */
-        int rc = krc_poll(all->handle, LOOK_MS, &batch);
-        if (rc != 0) {
-            KRC_TRY(rc > 0 ? take_batch(all, batch) : take_failure(all, rc));
-            heard_ms = krc_monotonic_ms();
-            continue;
-        }
-        leave_empty_tails(all);
-        if (all->handle->unfinished > 0 && krc_monotonic_ms() - heard_ms >= timeout_ms)
-            return krc_fail(all->error, KRC_E_TIMEOUT,
-                            "no answer within %lld ms (default.api.timeout.ms)",
-                            (long long)timeout_ms);
-    }
-    return KRC_OK;
-}
-
-static void end_range(struct probing *all, struct probe *p)
+static void end_range(struct probe *p)
 {
     enum { GROWTH = 4 };
     if (p->state == READING)
         p->tail.empty_from = larger(p->from, p->tail.record + 1);
-    if (p->state != IDLE)
-        (void)!krc_unassign(all->handle, p->lags[0]->topic, p->lags[0]->partition);
     p->state = IDLE;
     p->span = p->span < INT64_MAX / GROWTH ? p->span * GROWTH : INT64_MAX;
 }
@@ -288,9 +248,10 @@ static int read_round(struct probing *all)
         has_read |= rc > 0;
     }
     if (rc >= 0)
-        rc = poll_all(all);
+        rc = krc_scan_run(&all->scan, all->error);
+    krc_scan_clear(&all->scan);
     for (size_t i = 0; i < all->count; i++)
-        end_range(all, &all->probes[i]);
+        end_range(&all->probes[i]);
     return rc < 0 ? rc : has_read;
 }
 
@@ -334,7 +295,9 @@ static void end_probe(const struct probe *p)
 int krc_probe_lags(krc *handle, struct krc_lag **lags, size_t count, bool exact,
                    krc_log_tails *tails, int64_t read_max, krc_error *error)
 {
-    struct probing all = {handle, calloc(count + 1, sizeof *all.probes), .error = error};
+    static const struct krc_scan_ops ops = {take_batch, NULL, take_failure, leave_empty_tails};
+    struct probing all = {
+        {handle, &ops, .arg = &all}, calloc(count + 1, sizeof *all.probes), .error = error};
     if (all.probes == NULL)
         return krc_fail_nomem(error, count * sizeof *all.probes);
     for (size_t at = 0; at < count; at += all.probes[all.count++].count) {

@@ -10,6 +10,7 @@
 #include "admin/transactional_ids.h"
 #include "base/bytes.h"
 #include "consumer/private.h"
+#include "consumer/scan.h"
 
 struct listing {
     krc *handle;
@@ -379,22 +380,26 @@ static int describe_ids(struct listing *a)
 
 /* ---- Offsets and times ----------------------------------------------------------------------- */
 
+static int take_first_record(void *arg, void *owner, krc_batch *batch,
+                             const struct krc_batch_info *info, krc_error *error)
+{
+    (void)arg;
+    (void)info;
+    (void)error;
+    return krc_next(batch, owner) == 1 ? KRC_SCAN_ENOUGH : KRC_OK;
+}
+
 /* The timestamp of the record at an offset; -1: not available. */
 static int64_t read_time(krc *handle, const struct krc_open_transactions *p, int64_t offset,
                          int timeout_ms)
 {
-    int64_t time_ms = -1;
-    struct krc_record record;
-    krc_batch *batch;
-    if (krc_assign(handle, p->topic, p->partition, offset, offset + 1, NULL) < 0)
-        return -1;
-    if (krc_poll(handle, timeout_ms, &batch) == 1) {
-        if (krc_next(batch, &record) == 1 && record.offset == offset)
-            time_ms = record.timestamp_ms;
-        krc_release(batch);
-    }
-    (void)!krc_unassign(handle, p->topic, p->partition);
-    return time_ms;
+    static const struct krc_scan_ops ops = {.batch = take_first_record};
+    struct krc_record first = {.offset = -1};
+    struct krc_scan scan = {handle, &ops, .timeout_ms = timeout_ms};
+    if (krc_scan_add(&scan, p->topic, p->partition, offset, offset + 1, &first, NULL) >= 0)
+        (void)!krc_scan_run(&scan, NULL);
+    krc_scan_clear(&scan);
+    return first.offset == offset ? first.timestamp_ms : -1;
 }
 
 /* Reads the start time from the log if no coordinator has it. */

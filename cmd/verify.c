@@ -66,36 +66,34 @@ static void verify_partition(struct verifying *v, const struct krc_replay_partit
 
 /* ---- The account: what a reader would see -------------------------------------------------- */
 
-static void report_events(struct verifying *v)
+static int report_event(void *arg, void *owner, const struct krc_event *event, krc_error *error)
 {
-    struct krc_event event;
-    while (krc_event_next(v->krc, &event) == 1)
-        v->lossy |= cmd_report_event(&v->source.messages, &event);
+    struct verifying *v = arg;
+    (void)owner;
+    (void)error;
+    v->lossy |= cmd_report_event(&v->source.messages, event);
+    return KRC_OK;
 }
 
-/* Reads again, as krc read does, for the account. What cannot be read was already reported as a
- * fault. */
-static int read_all(struct verifying *v, krc_error *error)
+/* What cannot be read was usually reported as a fault already. */
+static void report_failure(void *arg, void *owner, const krc_error *failure)
 {
-    krc_batch *batch;
-    int rc;
+    struct verifying *v = arg;
+    (void)owner;
+    if (!v->failed)
+        v->failed = cmd_fail(failure);
+}
+
+/* Reads again, as krc read does, for the account. */
+static int read_all(struct verifying *v, struct krc_scan *scan, krc_error *error)
+{
+    static const struct krc_scan_ops ops = {.event = report_event, .failure = report_failure};
+    *scan = (struct krc_scan){v->krc, &ops, v, .timeout_ms = KRC_SCAN_FOREVER};
     for (size_t i = 0; i < v->count; i++)
-        if (krc_assign(v->krc, v->parts[i].topic, v->parts[i].partition, KRC_EARLIEST, KRC_NO_END,
-                       error) == KRC_E_NOMEM)
+        if (krc_scan_add(scan, v->parts[i].topic, v->parts[i].partition, KRC_EARLIEST, KRC_NO_END,
+                         NULL, error) == KRC_E_NOMEM)
             return KRC_E_NOMEM;
-    while ((rc = krc_poll(v->krc, -1, &batch)) != 0) {
-        if (rc == KRC_E_NOMEM || rc == KRC_E_INTERRUPTED) {
-            *error = *krc_last_error(v->krc);
-            return rc;
-        }
-        if (rc > 0)
-            krc_release(batch);
-        else if (!v->failed)
-            v->failed = cmd_fail(krc_last_error(v->krc));
-        report_events(v);
-    }
-    report_events(v); /* of the last end */
-    return KRC_OK;
+    return krc_scan_run(scan, error);
 }
 
 static int report_accounts(struct verifying *v, krc_error *error)
@@ -151,6 +149,7 @@ static int verify(struct verifying *v, krc_error *error)
 static int run(void *arg)
 {
     struct verifying *v = arg;
+    struct krc_scan scan = {0};
     krc_error error;
     v->report = v->options.dump == KRC_DUMP_NOTHING ? stdout : stderr;
     v->options.out = stdout;
@@ -159,11 +158,12 @@ static int run(void *arg)
     int rc = verify(v, &error);
     bool written = cmd_flush() == CMD_DONE; /* before the account */
     if (rc == KRC_OK && written)
-        rc = read_all(v, &error);
+        rc = read_all(v, &scan, &error);
     if (rc == KRC_OK && written)
         rc = report_accounts(v, &error);
     if (rc < 0)
         v->failed = cmd_fail(&error);
+    krc_scan_clear(&scan);
     krc_close(v->krc);
     free(v->parts);
     return !written || v->failed ? CMD_FAILED : v->lossy ? CMD_LOSS : CMD_DONE;

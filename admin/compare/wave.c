@@ -8,10 +8,9 @@
 #include <stdlib.h>
 
 #include "admin/compare/align.h"
-#include "admin/migrate/log.h"
 #include "admin/options.h"
 #include "base/bytes.h"
-#include "base/partition_map.h"
+#include "consumer/scan.h"
 
 enum {
     WINDOW = 1 << 15,
@@ -23,29 +22,27 @@ enum {
 struct lane {
     struct krc_compared *compared;
     struct krc_aligner aligner;
-    bool is_assigned[KRC_SIDES];
     bool has_aborted;           /* in the source */
     int64_t reached[KRC_SIDES]; /* for the progress */
+};
+
+struct reader {
+    struct wave *wave;
+    enum krc_side side;
+    enum krc_isolation isolation;
+    struct krc_scan scan; /* of this pass */
 };
 
 struct wave {
     struct krc_comparing *c;
     struct lane *lanes;
     size_t count;
-    struct krc_partition_map indexes[KRC_SIDES];
-    krc *logs[KRC_SIDES]; /* of this pass */
-    size_t assigned[KRC_SIDES], queued[KRC_SIDES];
+    struct reader readers[KRC_SIDES];
+    size_t queued[KRC_SIDES];
     bool ended[KRC_SIDES];
 };
 
 /* ---- Lanes ----------------------------------------------------------------------------------- */
-
-static struct lane *lane_of(const struct wave *w, enum krc_side side, const char *topic,
-                            int32_t partition)
-{
-    const size_t *index = krc_partition_map_find(&w->indexes[side], topic, partition);
-    return index == NULL ? NULL : &w->lanes[*index];
-}
 
 static int assign(struct wave *w, struct lane *lane, enum krc_side side, int64_t from,
                   int64_t until)
@@ -53,10 +50,8 @@ static int assign(struct wave *w, struct lane *lane, enum krc_side side, int64_t
     const struct krc_comparison *row = &lane->compared->row;
     if (from >= until || row->error.code < 0)
         return KRC_OK;
-    KRC_TRY(krc_assign(w->logs[side], krc_compared_topic(row, side), row->partition, from, until,
-                       w->c->error));
-    lane->is_assigned[side] = true;
-    w->assigned[side]++;
+    KRC_TRY(krc_scan_add(&w->readers[side].scan, krc_compared_topic(row, side), row->partition,
+                         from, until, lane, w->c->error));
     w->ended[side] = false;
     return KRC_OK;
 }
@@ -65,18 +60,12 @@ static void unassign(struct wave *w, struct lane *lane)
 {
     struct krc_comparison *row = &lane->compared->row;
     struct krc_position at;
-    for (enum krc_side side = 0; side < KRC_SIDES; side++) {
-        if (!lane->is_assigned[side])
-            continue;
-        if (side == KRC_ORIGINAL &&
-            krc_position(w->logs[side], row->topic, row->partition, &at) >= 0) {
-            lane->has_aborted |= at.read.aborted > 0;
-            row->undecided = at.undecided > row->undecided ? at.undecided : row->undecided;
-        }
-        (void)!krc_unassign(w->logs[side], krc_compared_topic(row, side), row->partition);
-        lane->is_assigned[side] = false;
-        w->assigned[side]--;
+    if (krc_position(w->readers[KRC_ORIGINAL].scan.handle, row->topic, row->partition, &at) >= 0) {
+        lane->has_aborted |= at.read.aborted > 0;
+        row->undecided = at.undecided > row->undecided ? at.undecided : row->undecided;
     }
+    for (enum krc_side side = 0; side < KRC_SIDES; side++)
+        krc_scan_drop(&w->readers[side].scan, krc_compared_topic(row, side), row->partition);
 }
 
 static void unassign_all(struct wave *w)
@@ -99,36 +88,28 @@ int krc_compare_doubt(struct krc_comparing *c, struct krc_comparison *row, enum 
     return row->doubt == NULL ? krc_fail_nomem(c->error, sizeof text) : KRC_OK;
 }
 
-static int take_events(struct wave *w, enum krc_side side)
+static int take_event(void *arg, void *owner, const struct krc_event *event, krc_error *error)
 {
-    struct krc_event event;
-    while (krc_event_next(w->logs[side], &event) == 1) {
-        struct lane *lane = lane_of(w, side, event.topic, event.partition);
-        if (event.type == KRC_EVENT_NOTE)
-            krc_admin_note(w->c->admins[side]->config, "%s", event.message);
-        else if (event.type == KRC_EVENT_INCOMPLETE)
-            krc_admin_warn(w->c->admins[side], "%s", event.message);
-        else if (event.type != KRC_EVENT_CAUGHT_UP && lane != NULL)
-            KRC_TRY(krc_compare_doubt(w->c, &lane->compared->row, side, event.message));
-    }
+    const struct reader *reader = arg;
+    struct krc_comparing *c = reader->wave->c;
+    struct lane *lane = owner;
+    (void)error;
+    if (event->type == KRC_EVENT_NOTE)
+        krc_admin_note(c->admins[reader->side]->config, "%s", event->message);
+    else if (event->type == KRC_EVENT_INCOMPLETE)
+        krc_admin_warn(c->admins[reader->side], "%s", event->message);
+    else if (event->type != KRC_EVENT_CAUGHT_UP && lane != NULL)
+        return krc_compare_doubt(c, &lane->compared->row, reader->side, event->message);
     return KRC_OK;
 }
 
-/* 1: a batch; 0: the side has ended.  A partition that fails is taken out of the wave. */
-static int next_batch(struct wave *w, enum krc_side side, krc_batch **batch)
+/* A partition that fails is taken out of the wave. */
+static void take_failure(void *arg, void *owner, const krc_error *failure)
 {
-    krc_error *error = w->c->error;
-    for (;;) {
-        KRC_TRY(take_events(w, side));
-        int rc = w->assigned[side] == 0 ? 0 : krc_migrate_poll(w->logs[side], batch, error);
-        if (rc >= 0 || rc == KRC_E_NOMEM || rc == KRC_E_INTERRUPTED)
-            return rc == 0 ? take_events(w, side) : rc;
-        struct lane *lane = lane_of(w, side, error->topic, error->partition);
-        if (lane == NULL || !lane->is_assigned[side])
-            return rc;
-        lane->compared->row.error = *error;
-        unassign(w, lane);
-    }
+    const struct reader *reader = arg;
+    struct lane *lane = owner;
+    lane->compared->row.error = *failure;
+    unassign(reader->wave, lane);
 }
 
 static void report(const struct krc_comparing *c, const struct krc_comparison *row)
@@ -170,43 +151,45 @@ static int advance(struct wave *w, struct lane *lane)
     return assign_both(w, lane, lane->aligner.rewind_to);
 }
 
-static int take_batch(struct wave *w, enum krc_side side, krc_batch *batch)
+static int take_batch(void *arg, void *owner, krc_batch *batch, const struct krc_batch_info *info,
+                      krc_error *error)
 {
+    const struct reader *reader = arg;
+    enum krc_side side = reader->side;
+    struct wave *w = reader->wave;
     struct krc_comparing *c = w->c;
-    struct krc_batch_info info;
+    struct lane *lane = owner;
     struct krc_record record;
     struct krc_record_digest *digests;
-    krc_batch_info(batch, &info);
-    struct lane *lane = lane_of(w, side, info.topic, info.partition);
-    KRC_TRY(krc_align_append(&lane->aligner, side, (size_t)info.records, &digests, c->error));
-    w->queued[side] += (size_t)info.records;
+    KRC_TRY(krc_align_append(&lane->aligner, side, (size_t)info->records, &digests, error));
+    w->queued[side] += (size_t)info->records;
     while (krc_next(batch, &record) == 1) {
         krc_digest_fields(&c->digester, &record, digests++);
         c->read.bytes += (int64_t)(record.key.len + record.value.len + record.headers.len);
     }
-    if (info.next_offset > lane->reached[side]) {
+    if (info->next_offset > lane->reached[side]) {
         c->read.offsets +=
-            krc_least(info.next_offset - lane->reached[side], INT64_MAX - c->read.offsets);
-        lane->reached[side] = info.next_offset;
+            krc_least(info->next_offset - lane->reached[side], INT64_MAX - c->read.offsets);
+        lane->reached[side] = info->next_offset;
     }
-    KRC_TRY(count_records(c, info.records));
+    KRC_TRY(count_records(c, info->records));
     return advance(w, lane);
 }
 
 static int read_both(struct wave *w)
 {
+    static const struct krc_scan_ops ops = {take_batch, take_event, .failure = take_failure};
+    for (enum krc_side side = 0; side < KRC_SIDES; side++)
+        w->readers[side] = (struct reader){
+            w, side, KRC_READ_COMMITTED, {w->c->logs[side], &ops, .arg = &w->readers[side]}};
     for (size_t i = 0; i < w->count; i++)
         KRC_TRY(assign_both(w, &w->lanes[i], w->lanes[i].reached));
     while (!w->ended[KRC_ORIGINAL] || !w->ended[KRC_COPY]) {
         enum krc_side side =
             w->queued[KRC_COPY] < w->queued[KRC_ORIGINAL] ? KRC_COPY : KRC_ORIGINAL;
-        krc_batch *batch;
         side = w->ended[side] ? !side : side;
-        int rc = next_batch(w, side, &batch);
-        if (rc == 1) {
-            rc = take_batch(w, side, batch);
-            krc_release(batch);
-        } else {
+        int rc = krc_scan_step(&w->readers[side].scan, w->c->error);
+        if (rc == 0) {
             w->ended[side] = true;
             for (size_t i = 0; rc >= 0 && i < w->count; i++)
                 rc = advance(w, &w->lanes[i]);
@@ -218,19 +201,19 @@ static int read_both(struct wave *w)
 
 /* ---- The origin of extra records ------------------------------------------------------------- */
 
-static int take_origins(struct wave *w, krc_batch *batch, enum krc_isolation isolation)
+static int take_origins(void *arg, void *owner, krc_batch *batch, const struct krc_batch_info *info,
+                        krc_error *error)
 {
-    struct krc_batch_info info;
+    const struct reader *reader = arg;
+    struct lane *lane = owner;
     struct krc_record record;
     struct krc_record_digest digest;
-    krc_batch_info(batch, &info);
-    struct lane *lane = lane_of(w, KRC_ORIGINAL, info.topic, info.partition);
+    (void)error;
     while (krc_next(batch, &record) == 1) {
-        krc_digest_fields(&w->c->digester, &record, &digest);
-        krc_count_origin(&lane->aligner.counts, &digest, isolation == KRC_READ_UNCOMMITTED);
+        krc_digest_fields(&reader->wave->c->digester, &record, &digest);
+        krc_count_origin(&lane->aligner.counts, &digest, reader->isolation == KRC_READ_UNCOMMITTED);
     }
-    krc_release(batch);
-    return count_records(w->c, info.records);
+    return count_records(reader->wave->c, info->records);
 }
 
 static int assign_origins(struct wave *w, struct lane *lane, enum krc_isolation isolation)
@@ -241,23 +224,24 @@ static int assign_origins(struct wave *w, struct lane *lane, enum krc_isolation 
         return assign(w, lane, KRC_ORIGINAL, log->log_start_offset, krc_compared_until(log));
     if (!lane->has_aborted && row->undecided == 0)
         return KRC_OK;
-    if (w->assigned[KRC_ORIGINAL] == 0)
+    struct krc_scan *scan = &w->readers[KRC_ORIGINAL].scan;
+    if (scan->assigned == 0)
         KRC_TRY(krc_admin_logs(w->c->admins[KRC_ORIGINAL], isolation, krc_refresh_named_topics,
-                               w->c->names[KRC_ORIGINAL], &w->logs[KRC_ORIGINAL], w->c->error));
+                               w->c->names[KRC_ORIGINAL], &scan->handle, w->c->error));
     return assign(w, lane, KRC_ORIGINAL, log->log_start_offset, krc_uncommitted_end(log));
 }
 
 static int read_origins(struct wave *w, enum krc_isolation isolation)
 {
-    krc_batch *batch;
-    int rc;
+    static const struct krc_scan_ops ops = {take_origins, take_event, .failure = take_failure};
+    struct reader *reader = &w->readers[KRC_ORIGINAL];
     unassign_all(w);
+    reader->isolation = isolation;
+    reader->scan.ops = &ops;
     for (size_t i = 0; i < w->count; i++)
         if (w->lanes[i].compared->row.extra > 0)
             KRC_TRY(assign_origins(w, &w->lanes[i], isolation));
-    while ((rc = next_batch(w, KRC_ORIGINAL, &batch)) == 1)
-        KRC_TRY(take_origins(w, batch, isolation));
-    return rc;
+    return krc_scan_run(&reader->scan, w->c->error);
 }
 
 /* ---- The wave -------------------------------------------------------------------------------- */
@@ -276,25 +260,21 @@ static size_t count_lanes(const struct krc_comparing *c)
     return count > 0 ? count : 1;
 }
 
-static int open_lane(struct wave *w, size_t i)
+static void open_lane(struct wave *w, size_t i)
 {
     struct lane *lane = &w->lanes[i];
     struct krc_compared *compared = lane->compared = &w->c->result->list[w->c->done + i];
     lane->aligner.window = WINDOW;
     lane->aligner.counts.row = &compared->row;
     lane->aligner.counts.next_offset = compared->logs[KRC_ORIGINAL].log_start_offset;
-    for (enum krc_side side = 0; side < KRC_SIDES; side++) {
+    for (enum krc_side side = 0; side < KRC_SIDES; side++)
         lane->reached[side] = compared->logs[side].log_start_offset;
-        KRC_TRY(krc_partition_map_add(&w->indexes[side], krc_compared_topic(&compared->row, side),
-                                      compared->row.partition, i, w->c->error));
-    }
-    return KRC_OK;
 }
 
 static int run_wave(struct wave *w, size_t count)
 {
     while (w->count < count)
-        KRC_TRY(open_lane(w, w->count++));
+        open_lane(w, w->count++);
     KRC_TRY(read_both(w));
     KRC_TRY(read_origins(w, KRC_READ_COMMITTED));
     KRC_TRY(read_origins(w, KRC_READ_UNCOMMITTED));
@@ -312,17 +292,14 @@ static int run_wave(struct wave *w, size_t count)
 int krc_compare_wave(struct krc_comparing *c)
 {
     size_t count = count_lanes(c);
-    struct wave w = {.c = c,
-                     .lanes = calloc(count, sizeof *w.lanes),
-                     .logs = {c->logs[KRC_ORIGINAL], c->logs[KRC_COPY]}};
+    struct wave w = {.c = c, .lanes = calloc(count, sizeof *w.lanes)};
     if (w.lanes == NULL)
         return krc_fail_nomem(c->error, count * sizeof *w.lanes);
     int rc = run_wave(&w, count);
-    unassign_all(&w);
     for (size_t i = 0; i < w.count; i++)
         krc_aligner_free(&w.lanes[i].aligner);
-    krc_partition_map_free(&w.indexes[KRC_ORIGINAL]);
-    krc_partition_map_free(&w.indexes[KRC_COPY]);
+    for (enum krc_side side = 0; side < KRC_SIDES; side++)
+        krc_scan_clear(&w.readers[side].scan);
     free(w.lanes);
     return rc;
 }

@@ -6,8 +6,8 @@
 
 #include <stdlib.h>
 
-#include "base/partition_map.h"
 #include "base/vec.h"
+#include "consumer/scan.h"
 
 /* ---- Offsets --------------------------------------------------------------------------------- */
 
@@ -81,10 +81,9 @@ struct part {
 };
 
 struct loading {
-    krc *handle;
+    struct krc_scan scan;
     struct part *parts;
     size_t count;
-    struct krc_partition_map indexes;
     struct krc_buffer scratch;
 };
 
@@ -110,44 +109,33 @@ static int advance(struct part *part, int64_t first, int64_t until, krc_error *e
                                                         : KRC_OK;
 }
 
-static struct part *part_of(const struct loading *l, const char *topic, int32_t partition)
+static int take_batch(void *arg, void *owner, krc_batch *batch, const struct krc_batch_info *info,
+                      krc_error *error)
 {
-    const size_t *index = krc_partition_map_find(&l->indexes, topic, partition);
-    return index == NULL ? NULL : &l->parts[*index];
-}
-
-static int take_batch(struct loading *l, krc_batch *batch, krc_error *error)
-{
-    struct krc_batch_info info;
+    struct loading *l = arg;
+    struct part *part = owner;
     struct krc_record record;
-    krc_batch_info(batch, &info);
-    struct part *part = part_of(l, info.topic, info.partition);
     struct krc_log_tail *read = &part->read;
     while (krc_next(batch, &record) == 1) {
         KRC_TRY(KRC_GROW(read->marks, read->count, error));
-        KRC_TRY(krc_migrate_log_mark(part->side, &record, info.timestamp_type, &l->scratch,
+        KRC_TRY(krc_migrate_log_mark(part->side, &record, info->timestamp_type, &l->scratch,
                                      &read->marks[read->count++], error));
     }
-    return advance(part, info.base_offset, info.next_offset, error);
+    return advance(part, info->base_offset, info->next_offset, error);
 }
 
-static int read_parts(struct loading *l, krc_error *error)
+static int take_event(void *arg, void *owner, const struct krc_event *event, krc_error *error)
 {
-    for (;;) {
-        krc_batch *batch;
-        int rc = krc_migrate_poll(l->handle, &batch, error);
-        if (rc == 1) {
-            rc = take_batch(l, batch, error);
-            krc_release(batch);
-            KRC_TRY(rc);
-            continue;
-        }
-        bool is_of_one = rc < 0 && rc != KRC_E_NOMEM && rc != KRC_E_INTERRUPTED;
-        struct part *failed = is_of_one ? part_of(l, error->topic, error->partition) : NULL;
-        if (failed == NULL || failed->has_failed)
-            return rc;
-        failed->has_failed = true;
-    }
+    const struct part *part = owner;
+    return krc_migrate_log_take_event(arg, part != NULL ? part->side : NULL, event, error);
+}
+
+/* Its search then reads directly, and reports the failure. */
+static void take_failure(void *arg, void *owner, const krc_error *failure)
+{
+    (void)arg;
+    (void)failure;
+    ((struct part *)owner)->has_failed = true;
 }
 
 /* Makes the part, followed by the former tail, the log's tail. */
@@ -170,33 +158,34 @@ static int keep_part(struct part *part, krc_error *error)
 
 static int assign(struct loading *l, struct krc_migrate_log *side, krc_error *error)
 {
-    int rc =
-        krc_assign(l->handle, side->topic, side->partition, side->wanted, side->tail.from, error);
+    int rc = krc_scan_add(&l->scan, side->topic, side->partition, side->wanted, side->tail.from,
+                          &l->parts[l->count], error);
     if (rc < 0)
         return rc == KRC_E_NOMEM ? rc : KRC_OK;
     l->parts[l->count++] =
         (struct part){.side = side, .read.from = side->wanted, .next = side->wanted};
-    return krc_partition_map_add(&l->indexes, side->topic, side->partition, l->count - 1, error);
+    return KRC_OK;
 }
 
 static int load_records(struct krc_migrate_log *const *logs, size_t count, krc_error *error)
 {
-    struct loading l = {.handle = logs[0]->handle, .parts = calloc(count, sizeof *l.parts)};
+    static const struct krc_scan_ops ops = {take_batch, take_event, .failure = take_failure};
+    struct loading l = {.scan = {logs[0]->handle, &ops, .arg = &l},
+                        .parts = calloc(count, sizeof *l.parts)};
     int rc = l.parts == NULL ? krc_fail_nomem(error, count * sizeof *l.parts) : KRC_OK;
     for (size_t i = 0; rc >= 0 && i < count; i++)
         if (logs[i]->want == KRC_WANTS_RECORDS)
             rc = assign(&l, logs[i], error);
     if (rc >= 0 && l.count > 0)
-        rc = read_parts(&l, error);
+        rc = krc_scan_run(&l.scan, error);
     for (size_t i = 0; i < l.count; i++) {
         struct part *part = &l.parts[i];
         if (rc >= 0 && !part->has_failed)
             rc = keep_part(part, error);
-        (void)!krc_unassign(l.handle, part->side->topic, part->side->partition);
         free(part->read.marks);
         free(part->read.ranges);
     }
-    krc_partition_map_free(&l.indexes);
+    krc_scan_clear(&l.scan);
     krc_buffer_free(&l.scratch);
     free(l.parts);
     return rc;

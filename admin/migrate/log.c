@@ -3,10 +3,12 @@
  */
 #include "admin/migrate/log.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "base/bytes.h"
 #include "consumer/private.h"
+#include "consumer/scan.h"
 
 void krc_migrate_log_trim(struct krc_migrate_log *side)
 {
@@ -162,16 +164,21 @@ int krc_migrate_log_find_time(struct krc_migrate_log *side, int64_t timestamp_ms
 
 /* ---- Reading directly ------------------------------------------------------------------------ */
 
-int krc_migrate_poll(krc *handle, krc_batch **batch, krc_error *error)
+int krc_migrate_log_take_event(void *arg, void *owner, const struct krc_event *event,
+                               krc_error *error)
 {
-    int timeout_ms = (int)krc_least(handle->config->api_timeout_ms, INT32_MAX);
-    int rc = krc_ended(handle) ? 0 : krc_poll(handle, timeout_ms, batch);
-    if (rc < 0)
-        *error = *krc_last_error(handle);
-    if (rc == 0 && !krc_ended(handle))
-        return krc_fail(error, KRC_E_TIMEOUT, "no response within %d ms (default.api.timeout.ms)",
-                        timeout_ms);
-    return rc;
+    struct krc_migrate_log *side = owner;
+    (void)arg;
+    (void)error;
+    if (side == NULL || (event->type != KRC_EVENT_LOST && event->type != KRC_EVENT_SKIPPED))
+        return KRC_OK;
+    struct krc_log_losses *losses = &side->losses;
+    losses->from = losses->to == 0 ? event->from : krc_least(losses->from, event->from);
+    if (event->to > losses->to) {
+        losses->to = event->to;
+        snprintf(losses->last, sizeof losses->last, "%.383s", event->message);
+    }
+    return KRC_OK;
 }
 
 struct krc_unseen krc_migrate_log_unseen(const struct krc_migrate_log *side)
@@ -181,27 +188,21 @@ struct krc_unseen krc_migrate_log_unseen(const struct krc_migrate_log *side)
     return (struct krc_unseen){at.read.aborted, at.read.absent + at.read.lost + at.read.skipped};
 }
 
-/* 1: stop reading. */
-static int read_batch(krc_batch *batch, krc_migrate_record_fn *each, void *arg, krc_error *error)
+struct streaming {
+    krc_migrate_record_fn *each;
+    void *arg;
+};
+
+static int stream_batch(void *arg, void *owner, krc_batch *batch, const struct krc_batch_info *info,
+                        krc_error *error)
 {
-    struct krc_batch_info info;
+    const struct streaming *s = arg;
     struct krc_record record;
     int rc = 0;
-    krc_batch_info(batch, &info);
+    (void)owner;
     while (rc == 0 && krc_next(batch, &record) == 1)
-        rc = each(arg, &record, info.timestamp_type, error);
-    krc_release(batch);
-    return rc;
-}
-
-static int read_batches(krc *handle, krc_migrate_record_fn *each, void *arg, krc_error *error)
-{
-    krc_batch *batch;
-    int rc;
-    while ((rc = krc_migrate_poll(handle, &batch, error)) == 1)
-        if ((rc = read_batch(batch, each, arg, error)) != 0)
-            break;
-    return rc < 0 ? rc : KRC_OK;
+        rc = s->each(s->arg, &record, info->timestamp_type, error);
+    return rc > 0 ? KRC_SCAN_ENOUGH : rc;
 }
 
 /* Limits a range to the log, and clears `unseen`; false: nothing is left of it. */
@@ -223,11 +224,14 @@ int krc_migrate_log_stream(struct krc_migrate_log *side, int64_t from, int64_t u
     if (!begin_range(side, &from, &until, unseen))
         return KRC_OK;
     *side->is_direct = true;
-    KRC_TRY(krc_assign(side->handle, side->topic, side->partition, from, until, error));
-    int rc = read_batches(side->handle, each, arg, error);
+    static const struct krc_scan_ops ops = {stream_batch, .event = krc_migrate_log_take_event};
+    struct krc_scan scan = {side->handle, &ops, .arg = &(struct streaming){each, arg}};
+    int rc = krc_scan_add(&scan, side->topic, side->partition, from, until, side, error);
+    if (rc >= 0)
+        rc = krc_scan_run(&scan, error);
     if (unseen != NULL)
         *unseen = krc_migrate_log_unseen(side);
-    (void)!krc_unassign(side->handle, side->topic, side->partition);
+    krc_scan_clear(&scan);
     return rc;
 }
 

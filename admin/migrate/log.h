@@ -48,6 +48,12 @@ struct krc_time_offset {
     int64_t time_ms, offset;
 };
 
+/* The offsets that reading has found lost or skipped lie in [from, to).  All zero: none. */
+struct krc_log_losses {
+    int64_t from, to;
+    char last[384]; /* what the consumer said about those that end at `to` */
+};
+
 struct krc_migrate_log {
     krc *handle; /* read_committed */
     const char *topic;
@@ -60,6 +66,7 @@ struct krc_migrate_log {
     bool has_offsets;
     struct krc_log_offsets log;
     struct krc_log_tail tail;
+    struct krc_log_losses losses;
     struct krc_time_offset times[KRC_KEPT_TIMES];
     size_t time_count;
     bool has_floor;
@@ -119,8 +126,9 @@ int krc_migrate_log_stream(struct krc_migrate_log *side, int64_t from, int64_t u
 
 /* ---- For load.c ------------------------------------------------------------------------------ */
 
-/* The next batch of the assigned partitions: 1, or 0 if all have ended. */
-int krc_migrate_poll(krc *handle, krc_batch **batch, krc_error *error) KRC_MUST_USE;
+/* For struct krc_scan_ops, with a log as the owner. */
+int krc_migrate_log_take_event(void *arg, void *owner, const struct krc_event *event,
+                               krc_error *error) KRC_MUST_USE;
 
 /* What was passed since the log was assigned. */
 struct krc_unseen krc_migrate_log_unseen(const struct krc_migrate_log *side);

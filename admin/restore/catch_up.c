@@ -2,6 +2,7 @@
  * Compares the target's committed records with the backup, byte for byte.
  */
 #include "admin/restore/restore.h"
+#include "consumer/scan.h"
 
 static bool is_same(struct krc_bytes a, struct krc_bytes b)
 {
@@ -37,21 +38,22 @@ static int fail_different(krc_restore *r, const struct krc_restore_walk *w,
     return KRC_E_MISMATCH;
 }
 
-/* 1: the target has more records than the backup. */
-static int compare_batch(krc_restore *r, struct krc_restore_walk *w, krc_batch *batch)
+/* Stops, and lowers `end_offset`, where the target has more records than the backup. */
+static int compare_batch(void *arg, void *owner, krc_batch *batch,
+                         const struct krc_batch_info *info, krc_error *error)
 {
-    struct krc_batch_info info;
+    krc_restore *r = arg;
+    struct krc_restore_walk *w = owner;
     struct krc_record there, wanted;
-    krc_batch_info(batch, &info);
     while (krc_next(batch, &there) == 1) {
-        int has_record = krc_restore_walk_record(w, &wanted, r->error);
+        int has_record = krc_restore_walk_record(w, &wanted, error);
         KRC_TRY(has_record);
         if (!has_record) {
             w->partition->end_offset = there.offset;
-            return 1;
+            return KRC_SCAN_ENOUGH;
         }
         const char *field =
-            difference(&there, &wanted, r->forces && info.timestamp_type == KRC_LOG_APPEND_TIME);
+            difference(&there, &wanted, r->forces && info->timestamp_type == KRC_LOG_APPEND_TIME);
         if (field != NULL)
             return fail_different(r, w, &there, &wanted, field);
         krc_restore_walk_pass(w, wanted.offset, there.offset, 1);
@@ -60,50 +62,34 @@ static int compare_batch(krc_restore *r, struct krc_restore_walk *w, krc_batch *
 }
 
 /* The comparison finds what is lost, but not aborted records that a broker passes off as committed. */
-static int check_events(krc_restore *r)
+static int check_event(void *arg, void *owner, const struct krc_event *event, krc_error *error)
 {
-    struct krc_event event;
-    while (krc_event_next(r->logs, &event) == 1)
-        if (event.type == KRC_EVENT_MISJUDGED || event.type == KRC_EVENT_TRUNCATED ||
-            event.type == KRC_EVENT_RECREATED)
-            return krc_fail(r->error, KRC_E_MISMATCH, "cannot rely on the target's log: %s",
-                            event.message);
-    return KRC_OK;
+    (void)arg;
+    (void)owner;
+    if (event->type != KRC_EVENT_MISJUDGED && event->type != KRC_EVENT_TRUNCATED &&
+        event->type != KRC_EVENT_RECREATED)
+        return KRC_OK;
+    return krc_fail(error, KRC_E_MISMATCH, "cannot rely on the target's log: %s", event->message);
 }
 
-static int compare_assigned(krc_restore *r, struct krc_restore_walk *w)
-{
-    int rc = 0, timeout_ms = (int)krc_least(r->config->api_timeout_ms, INT32_MAX);
-    while (rc == 0 && !krc_ended(r->logs)) {
-        krc_batch *batch;
-        KRC_TRY(
-            krc_return(krc_poll(r->logs, timeout_ms, &batch), krc_last_error(r->logs), r->error));
-        if (batch == NULL && !krc_ended(r->logs))
-            return krc_fail(r->error, KRC_E_TIMEOUT,
-                            "no records of %s within %d ms (default.api.timeout.ms)",
-                            w->partition->row.to_topic, timeout_ms);
-        if ((rc = check_events(r)) == 0 && batch != NULL)
-            rc = compare_batch(r, w, batch);
-        krc_release(batch);
-    }
-    return rc;
-}
-
-/* Returns as compare_batch. */
+/* 1: the target has more records than the backup. */
 static int compare(krc_restore *r, struct krc_restore_partition *p, int64_t until)
 {
+    static const struct krc_scan_ops ops = {compare_batch, .event = check_event};
+    struct krc_scan scan = {r->logs, &ops, .arg = r};
     struct krc_restore_walk w;
     struct krc_position read = {0};
-    KRC_TRY(
-        krc_assign(r->logs, p->row.to_topic, p->row.partition, p->done.target, until, r->error));
     int rc = krc_restore_walk_begin(r, p, &w);
     if (rc >= 0)
-        rc = compare_assigned(r, &w);
+        rc = krc_scan_add(&scan, p->row.to_topic, p->row.partition, p->done.target, until, &w,
+                          r->error);
+    if (rc >= 0 && (rc = krc_scan_run(&scan, r->error)) == KRC_E_TIMEOUT)
+        krc_error_in(r->error, "cannot read topic %s", p->row.to_topic);
     (void)!krc_position(r->logs, p->row.to_topic, p->row.partition, &read);
-    (void)!krc_unassign(r->logs, p->row.to_topic, p->row.partition);
+    krc_scan_clear(&scan);
     krc_backup_end(&w.cursor);
     KRC_TRY(rc);
-    w.at.target = rc == 1 ? p->end_offset : until;
+    w.at.target = krc_least(p->end_offset, until);
     krc_restore_walk_keep(&w);
     p->markers = 0;
     if (read.read.aborted > 0)
@@ -112,7 +98,7 @@ static int compare(krc_restore *r, struct krc_restore_partition *p, int64_t unti
             "topic %s has aborted records, as an interrupted restore leaves them: consumers "
             "need isolation.level=read_committed to get each record once",
             p->row.to_topic));
-    return rc;
+    return p->end_offset < until;
 }
 
 static int check_start(krc_restore *r, struct krc_restore_partition *p, int64_t start)

@@ -24,6 +24,7 @@
 #include "base/uuid.h"
 #include "consumer/config/for_command.h"
 #include "consumer/for_command.h"
+#include "consumer/scan.h"
 #include "output/archive.h"
 #include "output/decode/decoder.h"
 #include "output/formats.h"

@@ -6,7 +6,6 @@
 
 #include <stdlib.h>
 
-#include "cmd/common/account.h"
 #include "cmd/common/library.h"
 #include "cmd/common/report.h"
 
@@ -20,10 +19,9 @@ struct tail {
 };
 
 struct search {
-    krc *handle;
+    struct krc_scan scan;
     struct krc_replay_partition *list;
     struct tail *tails;
-    struct krc_partition_map indexes; /* of `list` and `tails` */
     size_t count;
     int64_t records;
 };
@@ -37,7 +35,7 @@ static int find_log_starts(struct search *s, krc_error *error)
         queries[i] = (struct krc_offset_query){.topic = s->list[i].topic,
                                                .partition = s->list[i].partition,
                                                .kind = KRC_LOG_START_OFFSET};
-    int rc = krc_list_offsets(s->handle, queries, s->count, error);
+    int rc = krc_list_offsets(s->scan.handle, queries, s->count, error);
     for (size_t i = 0; i < s->count; i++) {
         s->tails[i].log_start = queries[i].error.code < 0 ? s->list[i].start : queries[i].offset;
         s->tails[i].end = s->list[i].start + s->records;
@@ -47,41 +45,24 @@ static int find_log_starts(struct search *s, krc_error *error)
     return rc;
 }
 
-static struct tail *tail_of(struct search *s, const krc_batch *batch)
+static int take_batch(void *arg, void *owner, krc_batch *batch, const struct krc_batch_info *info,
+                      krc_error *error)
 {
-    struct krc_batch_info info;
-    krc_batch_info(batch, &info);
-    const size_t *at = krc_partition_map_find(&s->indexes, info.topic, info.partition);
-    return at != NULL ? &s->tails[*at] : NULL;
-}
-
-static void end_before(struct search *s, const krc_error *failure)
-{
-    const size_t *at = krc_partition_map_find(&s->indexes, failure->topic, failure->partition);
-    if (at != NULL)
-        s->tails[*at].until = failure->offset;
-}
-
-static int read_to_ends(struct search *s, krc_error *error)
-{
-    krc_batch *batch;
+    const struct search *s = arg;
+    struct tail *tail = owner;
     struct krc_record record;
-    int rc;
-    while ((rc = krc_poll(s->handle, -1, &batch)) != 0) {
-        struct tail *tail = rc > 0 ? tail_of(s, batch) : NULL;
-        if (rc == KRC_E_NOMEM || rc == KRC_E_INTERRUPTED) {
-            *error = *krc_last_error(s->handle);
-            return rc;
-        }
-        if (rc == KRC_E_INCOMPLETE)
-            end_before(s, krc_last_error(s->handle));
-        while (tail != NULL && krc_next(batch, &record) == 1)
-            tail->offsets[tail->seen++ % s->records] = record.offset;
-        if (rc > 0)
-            krc_release(batch);
-        cmd_drop_events(s->handle);
-    }
+    (void)info;
+    (void)error;
+    while (krc_next(batch, &record) == 1)
+        tail->offsets[tail->seen++ % s->records] = record.offset;
     return KRC_OK;
+}
+
+static void take_failure(void *arg, void *owner, const krc_error *failure)
+{
+    (void)arg;
+    if (failure->code == KRC_E_INCOMPLETE)
+        ((struct tail *)owner)->until = failure->offset;
 }
 
 /* A partition that cannot be read fails again, and is reported, when it is read in earnest. */
@@ -94,15 +75,14 @@ static int begin(struct search *s, size_t i, krc_error *error)
         tail->offsets = calloc((size_t)s->records, sizeof *tail->offsets);
     if (tail->offsets == NULL)
         return cmd_error(error, KRC_E_NOMEM, "out of memory for --tail");
-    int rc = krc_assign(s->handle, p->topic, p->partition, p->start, tail->until, error);
+    int rc = krc_scan_add(&s->scan, p->topic, p->partition, p->start, tail->until, tail, error);
     return rc == KRC_E_NOMEM ? rc : KRC_OK;
 }
 
-/* Takes what was found; or goes farther back.  Unassigning fails only for what was not assigned. */
+/* Takes what was found; or goes farther back. */
 static bool end(struct search *s, size_t i, int64_t distance)
 {
     struct tail *tail = &s->tails[i];
-    (void)!krc_unassign(s->handle, s->list[i].topic, s->list[i].partition);
     bool is_whole = tail->seen >= s->records;
     if (is_whole)
         s->list[i].start = tail->offsets[tail->seen % s->records];
@@ -126,7 +106,8 @@ static int search(struct search *s, krc_error *error)
             if (first || s->tails[i].offsets != NULL)
                 rc = begin(s, i, error);
         if (rc == KRC_OK)
-            rc = read_to_ends(s, error);
+            rc = krc_scan_run(&s->scan, error);
+        krc_scan_clear(&s->scan);
         distance = distance > INT64_MAX / FARTHER ? INT64_MAX : distance * FARTHER;
         for (size_t i = 0; i < s->count; i++)
             if (s->tails[i].offsets != NULL)
@@ -138,18 +119,17 @@ static int search(struct search *s, krc_error *error)
 int cmd_find_tails(krc *handle, struct krc_replay_partition *list, size_t count, int64_t records,
                    krc_error *error)
 {
-    struct search s = {.handle = handle, .list = list, .count = count, .records = records};
+    static const struct krc_scan_ops ops = {take_batch, .failure = take_failure};
+    struct search s = {.scan = {handle, &ops, &s, .timeout_ms = KRC_SCAN_FOREVER},
+                       .list = list,
+                       .count = count,
+                       .records = records};
     s.tails = calloc(count + 1, sizeof *s.tails);
     if (s.tails == NULL)
         return cmd_error(error, KRC_E_NOMEM, "out of memory");
-    int rc = KRC_OK;
-    for (size_t i = 0; rc >= 0 && i < count; i++)
-        rc = krc_partition_map_add(&s.indexes, list[i].topic, list[i].partition, i, error);
     krc_stats *stats = krc_swap_stats(handle, NULL); /* these records are not delivered */
-    if (rc >= 0)
-        rc = search(&s, error);
+    int rc = search(&s, error);
     krc_swap_stats(handle, stats);
-    krc_partition_map_free(&s.indexes);
     for (size_t i = 0; i < count; i++)
         free(s.tails[i].offsets);
     free(s.tails);
