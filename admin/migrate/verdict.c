@@ -4,11 +4,8 @@
 #include "admin/migrate/verdict.h"
 
 #include <inttypes.h>
-#include <stdarg.h>
-#include <stdio.h>
 
-#include "admin/migrate/audit.h"
-#include "admin/migrate/hint.h"
+#include "admin/migrate/evidence.h"
 #include "base/bytes.h"
 #include "base/topic_partition.h"
 
@@ -21,50 +18,13 @@ const char *krc_verdict_name(enum krc_verdict verdict)
     return (size_t)verdict < sizeof names / sizeof *names ? names[verdict] : "unknown";
 }
 
-struct migrating {
-    struct krc_migrate_log *from, *to;
-    struct krc_routes *routes;
-    const struct krc_migrate_options *options;
-    struct krc_migration *m;
-    int64_t copied_to; /* as in struct krc_place */
-    bool is_guess;     /* the place may be that of an equal record, so nothing can be counted */
-    char evidence[768];
-    krc_error *error;
-};
-
-KRC_PRINTF(4, 5)
-static int conclude(struct migrating *g, enum krc_verdict verdict, int64_t offset,
-                    const char *format, ...)
-{
-    va_list args;
-    g->m->verdict = verdict;
-    g->m->offset = offset;
-    va_start(args, format);
-    vsnprintf(g->evidence, sizeof g->evidence, format, args);
-    va_end(args);
-    return KRC_OK;
-}
-
-/* Adds a clause to the evidence. */
-KRC_PRINTF(2, 3)
-static void remark(struct migrating *g, const char *format, ...)
-{
-    char clause[sizeof g->evidence];
-    size_t len = strlen(g->evidence);
-    va_list args;
-    va_start(args, format);
-    vsnprintf(clause, sizeof clause, format, args);
-    va_end(args);
-    snprintf(g->evidence + len, sizeof g->evidence - len, "; %.400s", clause);
-}
-
 /* Turns a failure into a verdict, so that other partitions continue, unless it concerns all. */
 static int explain(struct migrating *g, const char *where, int rc)
 {
     if (rc >= 0 || rc == KRC_E_NOMEM || rc == KRC_E_INTERRUPTED || rc == KRC_MIGRATE_WAITS)
         return rc;
     g->m->error_code = rc;
-    return conclude(g, KRC_VERDICT_NOT_FOUND, -1, "%s: %s", where, g->error->message);
+    return krc_conclude(g, KRC_VERDICT_NOT_FOUND, -1, "%s: %s", where, g->error->message);
 }
 
 /* ---- Results of the search ------------------------------------------------------------------ */
@@ -81,32 +41,34 @@ static int take_exact(struct migrating *g, const struct krc_search *s)
     g->m->neighbours_after = match->after;
     g->m->by_neighbours = !match->is_unique;
     g->copied_to = s->committed;
-    return conclude(g, KRC_VERDICT_EXACT, match->found,
-                    "%s is there%s, %s; %d neighbours before and %d after agree%s",
-                    krc_window_has_record(&s->window) ? "the next record" : "the last record",
-                    krc_window_has_record(&s->window) ? "" : " right before",
-                    match->is_unique ? "and no other here is equal" : "chosen by its neighbours",
-                    match->before, match->after, timing(s));
+    return krc_conclude(g, KRC_VERDICT_EXACT, match->found,
+                        "%s is there%s, %s; %d neighbours before and %d after agree%s",
+                        krc_window_has_record(&s->window) ? "the next record" : "the last record",
+                        krc_window_has_record(&s->window) ? "" : " right before",
+                        match->is_unique ? "and no other here is equal"
+                                         : "chosen by its neighbours",
+                        match->before, match->after, timing(s));
 }
 
 /* The copy begins after the next record. */
 static int take_begin(struct migrating *g, int64_t first)
 {
-    return conclude(
+    return krc_conclude(
         g, KRC_VERDICT_BY_TIMESTAMP, first,
         "its log begins at offset %" PRId64 ", with a later record than the next one here", first);
 }
 
 static int take_earlier(struct migrating *g, int64_t offset, const char *why)
 {
-    return conclude(g, KRC_VERDICT_BY_TIMESTAMP, offset, "%s", why);
+    return krc_conclude(g, KRC_VERDICT_BY_TIMESTAMP, offset, "%s", why);
 }
 
 static int take_time(struct migrating *g, const struct krc_search *s, const char *why)
 {
     int64_t offset;
     KRC_TRY(krc_search_find_start(s, g->to, s->slack_ms, &offset, g->error));
-    return conclude(g, KRC_VERDICT_BY_TIMESTAMP, offset, "%s; using an offset by timestamp", why);
+    return krc_conclude(g, KRC_VERDICT_BY_TIMESTAMP, offset, "%s; using an offset by timestamp",
+                        why);
 }
 
 static int take_guess(struct migrating *g, const struct krc_search *s, const char *why)
@@ -174,8 +136,8 @@ static int take_unrelated(struct migrating *g, const struct krc_search *s)
         return take_begin(g, first);
     if (side < 0)
         return take_time(g, s, "no record around it is there");
-    return conclude(g, KRC_VERDICT_NOT_FOUND, -1,
-                    "no record around the committed offset is there%s", timing(s));
+    return krc_conclude(g, KRC_VERDICT_NOT_FOUND, -1,
+                        "no record around the committed offset is there%s", timing(s));
 }
 
 static int stop(void *arg, const struct krc_mark *mark, krc_error *error)
@@ -193,12 +155,12 @@ static int take_nothing(struct migrating *g)
     bool has_any = false;
     KRC_TRY(krc_migrate_log_read(g->to, 0, INT64_MAX, stop, &has_any, NULL, g->error));
     if (!has_any)
-        return conclude(g, KRC_VERDICT_EXACT, g->to->log.last_stable_offset,
-                        "neither log has a record left");
+        return krc_conclude(g, KRC_VERDICT_EXACT, g->to->log.last_stable_offset,
+                            "neither log has a record left");
     (void)take_earlier(g, g->to->log.log_start_offset,
                        "no record is left here to search for, so this is the log start there");
     if (g->m->committed >= g->from->log.log_start_offset)
-        remark(g, "if only the copier has written there, the log end is right");
+        krc_remark(g, "if only the copier has written there, the log end is right");
     return KRC_OK;
 }
 
@@ -262,9 +224,9 @@ static int take_samples(struct migrating *g, struct krc_search *s, struct krc_se
         (there->missing == 0 || (are_clusters(g) && here->there >= KRC_MISSES)))
         return KRC_OK;
     if (g->routes->reads >= KRC_ROUTE_READS)
-        return g->routes->differ ? conclude(g, KRC_VERDICT_NOT_FOUND, -1,
-                                            "keys are routed differently there, as other "
-                                            "partitions of the topic show")
+        return g->routes->differ ? krc_conclude(g, KRC_VERDICT_NOT_FOUND, -1,
+                                                "keys are routed differently there, as other "
+                                                "partitions of the topic show")
                                  : KRC_OK;
     KRC_TRY(krc_sample_look_elsewhere(s, here, g->error));
     if (!krc_sample_is_elsewhere(here))
@@ -278,20 +240,20 @@ static int compare_samples(struct migrating *g, const struct krc_copy_sample *he
                            const struct krc_copy_sample *there)
 {
     if (krc_sample_is_elsewhere(here))
-        return conclude(
+        return krc_conclude(
             g, KRC_VERDICT_NOT_FOUND, -1,
             "keys are routed differently there: of %zu records around the offset %zu are "
             "not in this partition, and of %zu of those %zu are in others",
             here->there + here->missing, here->missing, here->miss_count, here->elsewhere);
     if (krc_sample_is_elsewhere(there))
-        return conclude(
+        return krc_conclude(
             g, KRC_VERDICT_NOT_FOUND, -1,
             "keys are routed differently there: of %zu records around the place %zu are "
             "not in this partition here, and of %zu of those %zu are in others",
             there->there + there->missing, there->missing, there->miss_count, there->elsewhere);
     if (krc_sample_agrees(here) || krc_sample_agrees(there))
         return KRC_OK;
-    return conclude(
+    return krc_conclude(
         g, KRC_VERDICT_NOT_FOUND, -1,
         "this is not a copy of the partition: of %zu records around the offset only %zu "
         "are there, and of %zu around the place there only %zu are here",
@@ -330,11 +292,40 @@ static int check_lost(struct migrating *g)
     KRC_TRY(krc_migrate_log_read(g->to, 0, g->m->offset, stop, &has_more, NULL, g->error));
     if (!has_more)
         return KRC_OK;
-    return conclude(
+    return krc_conclude(
         g, KRC_VERDICT_NOT_FOUND, -1,
         "offsets %" PRId64 " to %" PRId64
         " were still to be read and are gone here; there they may be before offset %" PRId64,
         g->m->committed, start - 1, g->m->offset);
+}
+
+/* If offsets are lost between the committed one and the next record, the copy may have them.  So
+ * the place follows the last processed record, or else is the log start. */
+static int check_hole(struct migrating *g, const struct krc_search *s)
+{
+    const struct krc_window *w = &s->window;
+    const struct krc_log_losses *losses = &g->from->losses;
+    int64_t next = g->m->record_offset, offset = g->to->log.log_start_offset;
+    if (g->m->verdict == KRC_VERDICT_NOT_FOUND || next <= s->committed ||
+        losses->to <= s->committed || losses->from >= next)
+        return KRC_OK;
+    if (w->split > 0) {
+        struct krc_migration found = *g->m;
+        struct migrating before = *g;
+        struct krc_search earlier = {.from = g->from,
+                                     .to = g->to,
+                                     .committed = w->marks[w->split - 1].offset,
+                                     .slack_ms = s->slack_ms,
+                                     .timed = s->timed};
+        before.m = &found;
+        int rc = search(&before, &earlier);
+        krc_search_free(&earlier);
+        KRC_TRY(rc);
+        if (found.verdict != KRC_VERDICT_NOT_FOUND)
+            offset = found.offset + (found.verdict == KRC_VERDICT_EXACT);
+    }
+    return take_earlier(g, krc_least(offset, g->m->offset),
+                        "the next record may be lost here, so this offset is before the loss");
 }
 
 /* The committed offset may be 0: nothing was processed yet. */
@@ -344,113 +335,11 @@ static void check_beginning(struct migrating *g)
         return;
     g->is_guess = false;
     g->copied_to = -1;
-    (void)conclude(g, KRC_VERDICT_EXACT, g->to->log.log_start_offset,
-                   "nothing was processed yet, so everything there is still to be read");
+    (void)krc_conclude(g, KRC_VERDICT_EXACT, g->to->log.log_start_offset,
+                       "nothing was processed yet, so everything there is still to be read");
 }
 
-/* ---- What the group will notice -------------------------------------------------------------- */
-
-static const char *records_are(int64_t count)
-{
-    return count == 1 ? "record is" : "records are";
-}
-
-/* Whether unread records were deleted here, and nothing shows that the copy has them.  Its records
- * before the first remaining one show that only if none of them can be a processed one. */
-static bool check_gone(struct migrating *g, const struct krc_audit *audit)
-{
-    int64_t committed = g->m->committed, start = g->from->log.log_start_offset;
-    bool is_replay = krc_migrate_log_is_replay(g->from);
-    if (committed >= start || (committed == 0 && audit->compared > 0 && audit->leading >= start))
-        return false;
-    remark(g, "unread offsets %" PRId64 " to %" PRId64 " %s", committed, start - 1,
-           is_replay ? "are not in the archive: they were aborted, or the replay began later"
-                     : "are gone here, and may be missing there");
-    return !is_replay;
-}
-
-static void report_missing(struct migrating *g, const struct krc_audit *audit)
-{
-    struct krc_migration *m = g->m;
-    bool is_unknown = check_gone(g, audit) || audit->may_be_missing;
-    m->is_partial = audit->is_partial;
-    m->missing = audit->missing == 0 && (is_unknown || audit->is_partial) ? -1 : audit->missing;
-    m->not_copied = audit->may_be_missing || audit->is_partial ? -1 : audit->not_copied;
-    m->is_incomplete = audit->missing > 0 || is_unknown || audit->is_behind;
-    if (audit->missing > 0)
-        remark(g, "%" PRId64 " unread %s missing there, from offset %" PRId64 " here",
-               audit->missing, records_are(audit->missing), audit->first_absent);
-    if (audit->missing > 0 && audit->has_gaps)
-        remark(g, "offsets there have gaps, so compaction may be the cause");
-    if (audit->is_behind)
-        remark(g, "the copy is behind the group");
-    if (audit->not_copied > 0)
-        remark(g, "%" PRId64 " unread %s %s", audit->not_copied, records_are(audit->not_copied),
-               audit->may_be_missing ? "missing there, or not copied yet" : "not copied yet");
-    if (audit->is_partial)
-        remark(g, "only the first %" PRId64 " unread records were compared (%s)", audit->compared,
-               g->options->labels.unread_max);
-}
-
-/* The committed offset may be beyond the last stable one, after reading uncommitted records. */
-static int64_t count_undecided(const struct migrating *g)
-{
-    const struct krc_log_offsets *log = &g->from->log;
-    int64_t ahead = g->m->committed - log->last_stable_offset;
-    return ahead > 0 && log->last_stable_offset != log->log_end_offset ? ahead : 0;
-}
-
-static void report_again(struct migrating *g, const struct krc_audit *audit)
-{
-    struct krc_migration *m = g->m;
-    if (g->is_guess || audit->is_partial || audit->again < 0)
-        return;
-    m->reprocessed_uncommitted = audit->aborted;
-    m->reprocessed = audit->again + audit->aborted + count_undecided(g);
-    if (m->reprocessed > 0)
-        remark(g, "at most %" PRId64 " %s read again", m->reprocessed, records_are(m->reprocessed));
-    if (m->reprocessed_uncommitted > 0)
-        remark(g, "with read_committed at most %" PRId64,
-               m->reprocessed - m->reprocessed_uncommitted);
-}
-
-/* Says which field differs in the records from an offset on, if one does.  That reads whole
- * records, so it is found out once for all groups. */
-static int add_hint(struct migrating *g, const struct krc_search *s, int64_t offset)
-{
-    char hint[384];
-    if (g->to->hint == NULL) {
-        KRC_TRY(krc_hint_find(s, offset, hint, sizeof hint, g->error));
-        g->to->hint = krc_arena_text(g->options->texts, krc_bytes_of(hint));
-    }
-    if (g->to->hint == NULL)
-        return krc_fail_nomem(g->error, sizeof hint);
-    if (g->to->hint[0] != '\0')
-        remark(g, "%s", g->to->hint);
-    return KRC_OK;
-}
-
-static int check_rest(struct migrating *g, const struct krc_search *s)
-{
-    struct krc_migration *m = g->m;
-    struct krc_audit audit;
-    struct krc_place place = {m->offset, m->verdict == KRC_VERDICT_EXACT, g->copied_to};
-    KRC_TRY(krc_audit_run(s, &place, &audit, g->error));
-    if (count_undecided(g) > 0)
-        (void)take_earlier(g, m->offset,
-                           "the committed offset is in transactions that are still open");
-    report_missing(g, &audit);
-    report_again(g, &audit);
-    if (m->is_incomplete)
-        m->verdict = KRC_VERDICT_BY_TIMESTAMP;
-    if (s->window.count == 0 || audit.is_partial)
-        return KRC_OK;
-    m->extra = audit.extra;
-    if (audit.extra == 0)
-        return KRC_OK;
-    remark(g, "%" PRId64 " %s only there", audit.extra, records_are(audit.extra));
-    return m->missing != 0 && audit.first_absent >= 0 ? add_hint(g, s, audit.first_absent) : KRC_OK;
-}
+/* ---- All steps ------------------------------------------------------------------------------- */
 
 static int search_and_check(struct migrating *g, struct krc_search *s)
 {
@@ -459,10 +348,12 @@ static int search_and_check(struct migrating *g, struct krc_search *s)
     KRC_TRY(check_samples(g, s));
     bool is_unlike = g->m->verdict == KRC_VERDICT_NOT_FOUND && !g->routes->differ;
     KRC_TRY(check_lost(g));
+    KRC_TRY(check_hole(g, s));
     check_beginning(g);
     if (g->m->verdict != KRC_VERDICT_NOT_FOUND)
-        return check_rest(g, s);
-    return is_unlike ? add_hint(g, s, w->marks[w->split > 8 ? w->split - 8 : 0].offset) : KRC_OK;
+        return krc_check_rest(g, s);
+    return is_unlike ? krc_add_hint(g, s, w->marks[w->split > 8 ? w->split - 8 : 0].offset)
+                     : KRC_OK;
 }
 
 static int find_offset(struct migrating *g)
@@ -474,8 +365,9 @@ static int find_offset(struct migrating *g)
                            .timed = !g->options->timeless};
     int64_t end = krc_migrate_log_end(g->from);
     if (g->m->committed > end)
-        return conclude(g, KRC_VERDICT_NOT_FOUND, -1,
-                        "the committed offset is beyond the end of the log, offset %" PRId64, end);
+        return krc_conclude(g, KRC_VERDICT_NOT_FOUND, -1,
+                            "the committed offset is beyond the end of the log, offset %" PRId64,
+                            end);
     int rc = search_and_check(g, &s);
     krc_search_free(&s);
     return rc;
@@ -513,13 +405,13 @@ static int take_same(struct migrating *g)
     int64_t committed = g->m->committed;
     g->m->reprocessed = 0;
     if (g->to->handle == NULL || (committed >= log->log_start_offset && committed <= end))
-        return conclude(g, KRC_VERDICT_SAME, committed, "offsets are the same there");
+        return krc_conclude(g, KRC_VERDICT_SAME, committed, "offsets are the same there");
     int64_t nearest = committed > end ? end : log->log_start_offset;
     g->m->is_incomplete = committed < log->log_start_offset;
     g->m->reprocessed = committed > end ? committed - end : 0;
-    return conclude(g, KRC_VERDICT_SAME, nearest,
-                    "offsets are the same there, but offset %" PRId64 " is %s, %" PRId64, committed,
-                    committed > end ? "beyond the end" : "below the start", nearest);
+    return krc_conclude(g, KRC_VERDICT_SAME, nearest,
+                        "offsets are the same there, but offset %" PRId64 " is %s, %" PRId64,
+                        committed, committed > end ? "beyond the end" : "below the start", nearest);
 }
 
 /* With same_offsets, nothing is compared, and this log is not needed. */
@@ -541,15 +433,15 @@ static int migrate(struct migrating *g)
         return explain(g, "there", there);
     KRC_TRY(rc);
     if (is_another_topic(g))
-        return conclude(g, KRC_VERDICT_NOT_FOUND, -1,
-                        "the topic was recreated since the offset was committed");
+        return krc_conclude(g, KRC_VERDICT_NOT_FOUND, -1,
+                            "the topic was recreated since the offset was committed");
     if (is_same_log(g))
         return take_same(g);
     if (has_other_partitions(g))
-        return conclude(g, KRC_VERDICT_NOT_FOUND, -1,
-                        "the topic has %" PRId32 " partitions here and %" PRId32
-                        " there, so its records are in other partitions",
-                        krc_migrate_log_partitions(g->from), krc_migrate_log_partitions(g->to));
+        return krc_conclude(g, KRC_VERDICT_NOT_FOUND, -1,
+                            "the topic has %" PRId32 " partitions here and %" PRId32
+                            " there, so its records are in other partitions",
+                            krc_migrate_log_partitions(g->from), krc_migrate_log_partitions(g->to));
     return explain(g, "search failed", find_offset(g));
 }
 

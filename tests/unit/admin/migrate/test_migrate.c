@@ -20,7 +20,8 @@
 
 static krc_error error;
 static struct krc_migrate_options options;
-static bool appended; /* TO has timestamps of its own */
+static const char *gaps; /* what "-" means */
+static bool appended;    /* TO has timestamps of its own */
 
 static void make_folders(void)
 {
@@ -36,6 +37,7 @@ static void setup(void)
     make_folders();
     options = (struct krc_migrate_options){.window_ms = 2000};
     appended = false;
+    gaps = "compacted";
 }
 
 /* ---- Logs as words --------------------------------------------------------------------------- */
@@ -107,8 +109,8 @@ static int64_t write_log(const char *side, const char *words, bool own_time)
 static struct krc_migration migrate_offset(int64_t committed)
 {
     struct krc_migration m = {.topic = "t", .committed = committed};
-    krc *from = consume_open(tempdir_path("from"), NULL);
-    krc *to = consume_open(tempdir_path("to"), NULL);
+    krc *from = consume_open(tempdir_path("from"), "log.gaps", gaps, NULL);
+    krc *to = consume_open(tempdir_path("to"), "log.gaps", gaps, NULL);
     ck_assert_int_eq(search_offsets(from, to, &options, &m, 1, &error), KRC_OK);
     krc_close(from);
     krc_close(to);
@@ -146,6 +148,20 @@ static struct krc_migration migrate(const char *from, const char *to, const char
     make_folders();
     return m;
 }
+
+START_TEST(lost_offsets_are_not_skipped)
+{
+    gaps = "lost";
+    ck_assert(migrate("a b - | - e f", "a b c d e f", "by timestamp 2, 2 again, -1 missing")
+                  .is_incomplete);
+    ck_assert(
+        migrate("! - | - e f", "c d e f", "by timestamp 0, 2 again, -1 missing").is_incomplete);
+    ck_assert(migrate("a | b - d", "a b c d", "by timestamp 1, 0 again, -1 missing").is_incomplete);
+    ck_assert(
+        migrate("a | b c d", "a b - - !", "by timestamp 1, 0 again, -1 missing").is_incomplete);
+    ck_assert(!migrate("a - c | d", "a b c d", "exact 3, 1 before, 0 after").is_incomplete);
+}
+END_TEST
 
 /* ---- The record exists in the copy ----------------------------------------------------------- */
 
@@ -537,6 +553,7 @@ END_TEST
 int main(void)
 {
     const TTest *const tests[] = {
+        lost_offsets_are_not_skipped,
         the_record_itself_is_found,
         markers_and_aborted_records_are_ignored,
         at_the_end_it_is_after_the_last_record,

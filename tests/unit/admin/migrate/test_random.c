@@ -465,8 +465,8 @@ static void run_case(int number, bool with_own_times)
     write_from();
     make_copies();
     write_to(with_own_times);
-    krc *from = consume_open(tempdir_path("from"), NULL);
-    krc *to = consume_open(tempdir_path("to"), NULL);
+    krc *from = consume_open(tempdir_path("from"), "log.gaps", "compacted", NULL);
+    krc *to = consume_open(tempdir_path("to"), "log.gaps", "compacted", NULL);
     struct krc_migration m = {.topic = "t", .committed = committed};
     ck_assert_int_eq(search_offsets(from, to, &options, &m, 1, &error), KRC_OK);
     check_rules(number, &m);

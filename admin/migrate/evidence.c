@@ -1,0 +1,153 @@
+/*
+ * Turns an audit into counts and clauses.
+ */
+#include "admin/migrate/evidence.h"
+
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
+
+#include "admin/migrate/audit.h"
+#include "admin/migrate/hint.h"
+#include "base/bytes.h"
+
+int krc_conclude(struct migrating *g, enum krc_verdict verdict, int64_t offset, const char *format,
+                 ...)
+{
+    va_list args;
+    g->m->verdict = verdict;
+    g->m->offset = offset;
+    va_start(args, format);
+    vsnprintf(g->evidence, sizeof g->evidence, format, args);
+    va_end(args);
+    return KRC_OK;
+}
+
+void krc_remark(struct migrating *g, const char *format, ...)
+{
+    char clause[sizeof g->evidence];
+    size_t len = strlen(g->evidence);
+    va_list args;
+    va_start(args, format);
+    vsnprintf(clause, sizeof clause, format, args);
+    va_end(args);
+    snprintf(g->evidence + len, sizeof g->evidence - len, "; %.400s", clause);
+}
+
+/* ---- What the group will notice -------------------------------------------------------------- */
+
+static const char *records_are(int64_t count)
+{
+    return count == 1 ? "record is" : "records are";
+}
+
+/* Whether unread records were deleted here, and nothing shows that the copy has them.  Its records
+ * before the first remaining one show that only if none of them can be a processed one. */
+static bool check_gone(struct migrating *g, const struct krc_audit *audit)
+{
+    int64_t committed = g->m->committed, start = g->from->log.log_start_offset;
+    bool is_replay = krc_migrate_log_is_replay(g->from);
+    if (committed >= start || (committed == 0 && audit->compared > 0 && audit->leading >= start))
+        return false;
+    krc_remark(g, "unread offsets %" PRId64 " to %" PRId64 " %s", committed, start - 1,
+               is_replay ? "are not in the archive: they were aborted, or the replay began later"
+                         : "are gone here, and may be missing there");
+    return !is_replay;
+}
+
+/* Whether a side has lost what the audit needs: unread records here, or their copies there. */
+static bool check_losses(struct migrating *g, const struct krc_audit *audit)
+{
+    bool here = g->from->losses.to > g->m->committed;
+    bool there =
+        g->to->losses.to > 0 && g->to->losses.to >= g->m->offset && audit->first_absent >= 0;
+    if (here)
+        krc_remark(g, "here: %s", g->from->losses.last);
+    if (there)
+        krc_remark(g, "there: %s", g->to->losses.last);
+    return here || there;
+}
+
+static void report_missing(struct migrating *g, const struct krc_audit *audit)
+{
+    struct krc_migration *m = g->m;
+    bool is_unknown = check_gone(g, audit) || audit->may_be_missing;
+    is_unknown |= check_losses(g, audit);
+    m->is_partial = audit->is_partial;
+    m->missing = audit->missing == 0 && (is_unknown || audit->is_partial) ? -1 : audit->missing;
+    m->not_copied = audit->may_be_missing || audit->is_partial ? -1 : audit->not_copied;
+    m->is_incomplete = audit->missing > 0 || is_unknown || audit->is_behind;
+    if (audit->missing > 0)
+        krc_remark(g, "%" PRId64 " unread %s missing there, from offset %" PRId64 " here",
+                   audit->missing, records_are(audit->missing), audit->first_absent);
+    if (audit->missing > 0 && audit->has_gaps)
+        krc_remark(g, "offsets there have gaps, so compaction may be the cause");
+    if (audit->is_behind)
+        krc_remark(g, "the copy is behind the group");
+    if (audit->not_copied > 0)
+        krc_remark(g, "%" PRId64 " unread %s %s", audit->not_copied, records_are(audit->not_copied),
+                   audit->may_be_missing ? "missing there, or not copied yet" : "not copied yet");
+    if (audit->is_partial)
+        krc_remark(g, "only the first %" PRId64 " unread records were compared (%s)",
+                   audit->compared, g->options->labels.unread_max);
+}
+
+/* The committed offset may be beyond the last stable one, after reading uncommitted records. */
+static int64_t count_undecided(const struct migrating *g)
+{
+    const struct krc_log_offsets *log = &g->from->log;
+    int64_t ahead = g->m->committed - log->last_stable_offset;
+    return ahead > 0 && log->last_stable_offset != log->log_end_offset ? ahead : 0;
+}
+
+static void report_again(struct migrating *g, const struct krc_audit *audit)
+{
+    struct krc_migration *m = g->m;
+    if (g->is_guess || audit->is_partial || audit->again < 0)
+        return;
+    m->reprocessed_uncommitted = audit->aborted;
+    m->reprocessed = audit->again + audit->aborted + count_undecided(g);
+    if (m->reprocessed > 0)
+        krc_remark(g, "at most %" PRId64 " %s read again", m->reprocessed,
+                   records_are(m->reprocessed));
+    if (m->reprocessed_uncommitted > 0)
+        krc_remark(g, "with read_committed at most %" PRId64,
+                   m->reprocessed - m->reprocessed_uncommitted);
+}
+
+int krc_add_hint(struct migrating *g, const struct krc_search *s, int64_t offset)
+{
+    char hint[384];
+    if (g->to->hint == NULL) {
+        KRC_TRY(krc_hint_find(s, offset, hint, sizeof hint, g->error));
+        g->to->hint = krc_arena_text(g->options->texts, krc_bytes_of(hint));
+    }
+    if (g->to->hint == NULL)
+        return krc_fail_nomem(g->error, sizeof hint);
+    if (g->to->hint[0] != '\0')
+        krc_remark(g, "%s", g->to->hint);
+    return KRC_OK;
+}
+
+int krc_check_rest(struct migrating *g, const struct krc_search *s)
+{
+    struct krc_migration *m = g->m;
+    struct krc_audit audit;
+    struct krc_place place = {m->offset, m->verdict == KRC_VERDICT_EXACT, g->copied_to};
+    KRC_TRY(krc_audit_run(s, &place, &audit, g->error));
+    if (count_undecided(g) > 0)
+        (void)krc_conclude(g, KRC_VERDICT_BY_TIMESTAMP, m->offset,
+                           "the committed offset is in transactions that are still open");
+    report_missing(g, &audit);
+    report_again(g, &audit);
+    if (m->is_incomplete)
+        m->verdict = KRC_VERDICT_BY_TIMESTAMP;
+    if (s->window.count == 0 || audit.is_partial)
+        return KRC_OK;
+    m->extra = audit.extra;
+    if (audit.extra == 0)
+        return KRC_OK;
+    krc_remark(g, "%" PRId64 " %s only there", audit.extra, records_are(audit.extra));
+    return m->missing != 0 && audit.first_absent >= 0 ? krc_add_hint(g, s, audit.first_absent)
+                                                      : KRC_OK;
+}
