@@ -44,9 +44,9 @@ static int read_saved(krc_restore *r, struct krc_restore_topic *t, const char *s
     snprintf(name, sizeof name, KRC_SAVED_NAME, saved_as);
     int rc =
         r->backup.ops->load == NULL ? 0 : r->backup.ops->load(&r->backup, name, &text, r->error);
-    if (rc == 1 && (rc = krc_saved_topic_parse(&t->saved, (struct krc_bytes){text.data, text.len},
-                                               &r->arena, r->error)) < 0)
-        krc_error_in(r->error, "%s", name);
+    if (rc == 1)
+        rc = krc_saved_topic_read(&t->saved, name, (struct krc_bytes){text.data, text.len},
+                                  &r->arena, r->error);
     krc_buffer_free(&text);
     return rc;
 }

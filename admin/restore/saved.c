@@ -9,12 +9,28 @@
 #include <unistd.h>
 
 #include "admin/committed.h"
+#include "base/crc64.h"
 #include "base/files.h"
 #include "base/json.h"
 #include "base/json_string.h"
+#include "base/names.h"
 #include "base/vec.h"
 
-enum { SAVED_VERSION = 1 };
+/* A file begins with this, and 16 digits: the checksum of all that follows them. */
+#define SAVED_HEAD "{\"checksum\":\""
+
+enum {
+    SAVED_VERSION = 1,
+    DIGITS_AT = sizeof SAVED_HEAD - 1,
+    DIGITS = 16,
+    CHECKED_AT = DIGITS_AT + DIGITS
+};
+
+static struct krc_checksum_text checksum_of(struct krc_bytes text)
+{
+    return krc_checksum_text(
+        (struct krc_checksum){true, krc_crc64(0, text.data + CHECKED_AT, text.len - CHECKED_AT)});
+}
 
 void krc_name_deleted_topic(const struct krc_uuid *id, char name[KRC_DELETED_NAME_SIZE])
 {
@@ -38,11 +54,12 @@ static void write_settings(const struct krc_topic_settings *settings, bool is_ov
     fputs("\n},\n", out);
 }
 
-void krc_saved_topic_write(const struct krc_saved_topic *saved, FILE *out)
+static void write_topic(const struct krc_saved_topic *saved, FILE *out)
 {
     char id[KRC_UUID_LETTERS + 1];
     krc_uuid_format(&saved->id, id);
-    fprintf(out, "{\"version\":%d,\"partitionCount\":%d,\"replicationFactor\":%d,\n", SAVED_VERSION,
+    fprintf(out, SAVED_HEAD "%0*d\",\"savedName\":\"%s\",\n", DIGITS, 0, saved->topic);
+    fprintf(out, "\"version\":%d,\"partitionCount\":%d,\"replicationFactor\":%d,\n", SAVED_VERSION,
             (int)saved->partitions, (int)saved->replicas);
     fprintf(out, "\"savedTopicId\":\"%s\",\"savedEpochs\":[", id);
     for (size_t i = 0; i < saved->epoch_count; i++)
@@ -53,6 +70,38 @@ void krc_saved_topic_write(const struct krc_saved_topic *saved, FILE *out)
     fprintf(out, "\"mayLackGroups\":%s,\"offsets\":", saved->may_lack_groups ? "true" : "false");
     krc_committed_write_json(saved->offsets, out);
     fputs("}\n", out);
+}
+
+int krc_saved_topic_print(const struct krc_saved_topic *saved, char **text, krc_error *error)
+{
+    size_t len = 0;
+    *text = NULL;
+    FILE *out = open_memstream(text, &len);
+    if (out == NULL)
+        return krc_fail_nomem(error, BUFSIZ);
+    write_topic(saved, out);
+    bool has_failed = ferror(out);
+    if (fclose(out) != 0 || has_failed || *text == NULL)
+        return krc_fail_nomem(error, len);
+    memcpy(*text + DIGITS_AT, checksum_of(krc_bytes_of(*text)).text, DIGITS);
+    return KRC_OK;
+}
+
+/* Either member demands the other, so that damage to one cannot make the file an unchecked one. */
+static int read_seal(struct krc_saved_topic *saved, const struct krc_json *root,
+                     struct krc_bytes text, struct krc_arena *arena, krc_error *error)
+{
+    const char *topic = krc_json_text_of(root, "savedName");
+    if (topic == NULL && krc_json_member(root, "checksum") == NULL)
+        return KRC_OK;
+    if (topic == NULL || text.len < CHECKED_AT || memcmp(text.data, SAVED_HEAD, DIGITS_AT) != 0 ||
+        memcmp(text.data + DIGITS_AT, checksum_of(text).text, DIGITS) != 0)
+        return krc_fail(error, KRC_E_CORRUPT,
+                        "the checksum is wrong: the file is damaged; if you have edited it, remove "
+                        "\"checksum\" and \"savedName\" from it");
+    saved->is_checked = true;
+    saved->topic = krc_arena_text(arena, krc_bytes_of(topic));
+    return saved->topic == NULL ? krc_fail_nomem(error, strlen(topic)) : KRC_OK;
 }
 
 static int read_settings(struct krc_topic_settings *settings, const struct krc_json *root,
@@ -128,11 +177,35 @@ int krc_saved_topic_parse(struct krc_saved_topic *saved, struct krc_bytes text,
 {
     struct krc_json *root;
     KRC_TRY(krc_json_parse(&root, text, error));
-    int rc = read_topic(saved, root, arena, error);
+    int rc = read_seal(saved, root, text, arena, error);
+    if (rc >= 0)
+        rc = read_topic(saved, root, arena, error);
     krc_json_free(root);
     return rc <= 0 ? rc
                    : krc_committed_from_text(&saved->offsets, (const char *)text.data, text.len,
                                              NULL, error);
+}
+
+static bool is_saved_as(const char *name, const char *topic)
+{
+    char own[sizeof KRC_SAVED_NAME + KRC_TOPIC_NAME_MAX];
+    snprintf(own, sizeof own, KRC_SAVED_NAME, topic);
+    return strcmp(own, name) == 0;
+}
+
+int krc_saved_topic_read(struct krc_saved_topic *saved, const char *name, struct krc_bytes text,
+                         struct krc_arena *arena, krc_error *error)
+{
+    char deleted[KRC_DELETED_NAME_SIZE];
+    int rc = krc_saved_topic_parse(saved, text, arena, error);
+    krc_name_deleted_topic(&saved->id, deleted);
+    if (rc >= 0 && saved->is_checked && !is_saved_as(name, saved->topic) &&
+        !is_saved_as(name, deleted))
+        rc = krc_fail(error, KRC_E_CORRUPT,
+                      "this is the file of topic \"%s\": it was renamed or swapped", saved->topic);
+    if (rc < 0)
+        krc_error_in(error, "%s", name);
+    return rc;
 }
 
 void krc_saved_topic_free(struct krc_saved_topic *saved)

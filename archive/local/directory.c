@@ -192,8 +192,21 @@ static int open_directory_of(const struct krc_storage *s, const char *name, bool
     return fd;
 }
 
-/* Writers of one name take turns at its staged file, so a crash leaves at most one behind.  A file
- * system without locks is no reason to fail. */
+/* The holder may be suspended, so the wait has an end.  A file system without locks is no reason to
+ * fail. */
+static int await_lock(int fd)
+{
+    enum { NAP_US = 10000, NAPS = 500 };
+    for (int naps = 0;
+         flock(fd, LOCK_EX | LOCK_NB) != 0 && (errno == EWOULDBLOCK || errno == EINTR); naps++) {
+        if (naps == NAPS)
+            return -1;
+        usleep(NAP_US);
+    }
+    return 0;
+}
+
+/* Writers of one name take turns at its staged file, so a crash leaves at most one behind. */
 static int lock_staged(int directory, const char *staged)
 {
     for (struct stat held, named;;) {
@@ -201,8 +214,8 @@ static int lock_staged(int directory, const char *staged)
                         0644);
         if (fd < 0)
             return -1;
-        while (flock(fd, LOCK_EX) != 0 && errno == EINTR)
-            continue;
+        if (await_lock(fd) != 0)
+            return close_after(fd, -1);
         if (fstat(fd, &held) != 0 || fstatat(directory, staged, &named, 0) != 0) {
             if (errno != ENOENT)
                 return close_after(fd, -1);
@@ -231,7 +244,7 @@ static int put_into(int directory, const char *entry, struct krc_bytes content,
 {
     char staged[KRC_FILE_NAME_MAX + sizeof KRC_STAGED];
     struct stat status;
-    snprintf(staged, sizeof staged, "%s" KRC_STAGED, entry);
+    snprintf(staged, sizeof staged, "%.251s" KRC_STAGED, entry); /* at most 255 bytes */
     int fd = lock_staged(directory, staged);
     if (fd < 0)
         return -1;
@@ -248,6 +261,9 @@ static int put_local(struct krc_storage *s, const char *name, struct krc_bytes c
 {
     int fd = open_directory_of(s, name, true);
     int rc = fd < 0 ? -1 : close_after(fd, put_into(fd, krc_last_part(name), content, condition));
+    if (rc < 0 && errno == EWOULDBLOCK)
+        return krc_fail(error, KRC_E_BUSY, "another process is writing to %s/%s", s->location,
+                        name);
     return rc < 0 ? krc_fail_errno(error, "cannot write %s/%s", s->location, name) : rc;
 }
 

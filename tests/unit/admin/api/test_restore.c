@@ -4,6 +4,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "admin/restore/saved.h"
+#include "archive/storage.h"
 #include "tests/support/broker_produce.h"
 #include "tests/unit/admin/api/api.h"
 
@@ -432,6 +434,48 @@ START_TEST(no_step_toward_the_saved_settings_deletes_records)
 }
 END_TEST
 
+static int read_saved(const char *name, struct krc_buffer text)
+{
+    struct krc_saved_topic saved = {0};
+    struct krc_arena arena = {0};
+    int rc =
+        krc_saved_topic_read(&saved, name, (struct krc_bytes){text.data, text.len}, &arena, &error);
+    krc_saved_topic_free(&saved);
+    krc_arena_free(&arena);
+    return rc < 0 ? rc : saved.is_checked;
+}
+
+START_TEST(saved_groups_prove_themselves)
+{
+    struct krc_storage *storage;
+    struct krc_buffer text = {0};
+    commit(admin, "g,t,0,5");
+    use_archive(KRC_REPLAY_SEGMENT);
+    OK(krc_storage_open_directory(&storage, tempdir_path("archive"), &error));
+    ck_assert_int_eq(krc_storage_get(storage, "krc-topics/t.json", &text, &error), 1);
+    ck_assert_int_eq(read_saved("krc-topics/t.json", text), 1);
+    FAILS(read_saved("krc-topics/u.json", text), KRC_E_CORRUPT, "file of topic \"t\"");
+    for (size_t bit = 0; bit < 8 * text.len; bit++) {
+        text.data[bit / 8] ^= (uint8_t)(1 << bit % 8);
+        ck_assert_int_lt(read_saved("krc-topics/t.json", text), 0);
+        text.data[bit / 8] ^= (uint8_t)(1 << bit % 8);
+    }
+    char *json = (char *)text.data;
+    parse(json); /* it is also a file of offsets */
+    ck_assert_int_eq(krc_committed_at(offsets, 0)->offset, 5);
+    *strchr(strstr(json, "\"offset\":"), '5') = '7';
+    tempdir_write_text("archive/krc-topics/t.json", json);
+    FAILS(make_plan(), KRC_E_CORRUPT, "krc-topics/t.json: the checksum is wrong");
+    memset(json + 1, ' ', strcspn(json, "\n")); /* as the message advises */
+    ck_assert_int_eq(read_saved("krc-topics/t.json", text), 0);
+    tempdir_write_text("archive/krc-topics/t.json", json);
+    OK(run_restore());
+    ck_assert_int_eq(target->committed, 7);
+    krc_buffer_free(&text);
+    krc_storage_close(storage);
+}
+END_TEST
+
 START_TEST(the_store_spares_the_comparison)
 {
     put(p0, (struct build_batch){.codec = KRC_GZIP}, 5);
@@ -646,6 +690,7 @@ int main(void)
                                   saved_settings_show_what_is_missing,
                                   a_replay_vouches_for_its_batches,
                                   a_later_run_applies_the_settings,
+                                  saved_groups_prove_themselves,
                                   retention_needs_the_saved_policy_even_with_force,
                                   compaction_needs_the_saved_lag,
                                   no_step_toward_the_saved_settings_deletes_records,
