@@ -21,7 +21,6 @@
 #include "cmd/common/times.h"
 #include "cmd/metrics/metrics.h"
 #include "cmd/replay_accounts.h"
-#include "cmd/replay_groups.h"
 
 enum { MINUTE_MS = 60 * 1000, HOUR_MS = 60 * MINUTE_MS };
 
@@ -32,7 +31,6 @@ struct arguments {
     struct cmd_progress progress;
     struct replay_accounts accounts;
     bool with_groups;
-    struct replay_groups *groups;
     int64_t jobs;
     int64_t period_ms; /* of --rotate; 0: none */
     bool commits;      /* to the group, too */
@@ -48,13 +46,11 @@ static void on_progress(void *arg, const struct krc_replay_progress *progress)
 {
     struct arguments *arguments = arg;
     arguments->last_data_ms = cmd_clock_ms();
-    replay_groups_begin(arguments->groups);
     cmd_progress_show(&arguments->progress, progress);
 }
 
 static void on_caught_up(void *arg, bool is_caught_up)
 {
-    replay_groups_begin(((struct arguments *)arg)->groups);
     cmd_progress_set_caught_up(&((struct arguments *)arg)->progress, is_caught_up);
 }
 
@@ -74,8 +70,6 @@ static void on_failure(void *arg, const krc_error *error)
         arguments->lossy = true;
     else
         arguments->failed = true;
-    if (error->code == KRC_E_TRUNCATED || error->code == KRC_E_RECREATED)
-        replay_groups_freeze(arguments->groups, error->topic);
     arguments->reported = true;
     cmd_fail(error);
 }
@@ -88,7 +82,7 @@ static bool is_to_end(void *arg)
                            &arguments->gave_up);
 }
 
-/* Whether to replay a partition that was found while following. */
+/* Whether to replay a partition that was found while following, and to save its topic's groups. */
 static bool on_found(void *arg, const struct krc_partition *partition)
 {
     struct arguments *arguments = arg;
@@ -99,7 +93,6 @@ static void on_result(void *arg, const struct krc_replay_result *result)
 {
     struct arguments *arguments = arg;
     cmd_progress_wipe(&arguments->progress);
-    replay_groups_begin(arguments->groups);
     cmd_stop_goes_on("committing what was taken");
     krc_error error;
     if (replay_accounts_add(&arguments->accounts, result, &error) < 0)
@@ -134,15 +127,19 @@ static int run(struct arguments *arguments, krc_error *error)
     options->event = on_event;
     options->result = on_result;
     options->failure = on_failure;
-    if (options->follow && !options->join && cmd_selects_unknown(&arguments->source.selection))
+    if (!options->join && (!options->follow || cmd_selects_unknown(&arguments->source.selection)))
         options->wants = on_found;
     if (options->follow)
         krc_config_set_caught_up(arguments->source.config, on_caught_up);
     cmd_progress_begin(&arguments->progress, !arguments->source.messages.quiet);
     arguments->last_data_ms = cmd_clock_ms();
-    int rc = krc_replay(arguments->source.config, options, error);
+    int rc = arguments->with_groups
+                 ? krc_back_up_with(arguments->source.config, options,
+                                    (struct krc_backup_hooks){cmd_say, cmd_stop_is_late}, error)
+                 : krc_replay(arguments->source.config, options, error);
     cmd_progress_wipe(&arguments->progress);
-    return rc;
+    arguments->lossy |= rc > 0;
+    return rc < 0 ? rc : KRC_OK;
 }
 
 /* Fails if the end was not reached, although nothing is lost. */
@@ -169,14 +166,8 @@ static int replay_partitions(struct arguments *arguments, krc *handle, krc_error
     krc_swap_stats(handle, NULL); /* nobody looks after its connections from now on */
     arguments->options.partitions = parts;
     arguments->options.partition_count = count;
-    if (rc == KRC_OK && arguments->with_groups)
-        rc = replay_groups_open(&arguments->groups, &arguments->source, arguments->options.to,
-                                error);
     if (rc == KRC_OK)
         rc = run(arguments, error);
-    krc_error unsaved;
-    if (replay_groups_close(arguments->groups, &arguments->lossy, &unsaved) < 0)
-        arguments->failed = cmd_fail(&unsaved);
     free(parts);
     return rc;
 }

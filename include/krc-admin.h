@@ -618,6 +618,20 @@ KRC_API int krc_admin_compare(krc_admin *source, krc_admin *target, const krc_op
 /* ---- Backup and restore -------------------------------------------------------------------- */
 
 /*
+ * Backs up a cluster's topics, as krc replay --with-groups does: krc_replay with KRC_REPLAY_SEGMENT,
+ * and krc_admin_save_groups for the topics of `partitions` and those that `wants` accepts.  The
+ * groups are saved once a minute by a second thread, which also calls `wants` and `event`, and again
+ * at the end, also after `stop`; an interrupt leaves three seconds for that.  A topic keeps the
+ * groups that were saved before while it fails with KRC_E_TRUNCATED or KRC_E_RECREATED.
+ *
+ * Returns what krc_admin_save_groups does: above 0, the backup may lack groups or settings.  Lost
+ * offsets are in the accounts that `result` gets.  Errors are those of both calls.
+ * KRC_E_INVALID: another format, `join`, no cluster, or an "auto.offset.reset" that skips records.
+ */
+KRC_API int krc_back_up(const krc_config *config, const krc_replay_options *options,
+                        krc_error *error) KRC_MUST_USE;
+
+/*
  * Saves the settings of the selected topics (krc_options_select), and all groups' offsets in them,
  * for a restore.  `directory` is that of a replay of segments; call this after krc_replay.
  *

@@ -66,7 +66,7 @@ check-fast: ## all but the slowest unit tests, the state machine, layers: within
 
 # What runs on several threads: --jobs, asynchronous commits, and the metrics' server.
 THREADED := $(filter %/test_workers %/test_unpacker %/test_committer %/test_replay %/test_follow \
-                     %/test_live %/test_closing %/test_embedded %/test_stats,$(UNIT_BIN))
+                     %/test_live %/test_closing %/test_embedded %/test_stats %/api/test_archives,$(UNIT_BIN))
 
 .PHONY: check-threads threaded threaded-programs
 check-threads: ## the tests with several threads, under ThreadSanitizer

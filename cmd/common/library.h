@@ -9,6 +9,7 @@
 #include <krc-admin.h>
 #include <stdio.h>
 
+#include "admin/archive/back_up.h"
 #include "admin/for_command.h"
 #include "admin/restore/for_command.h"
 #include "admin/topics.h"

@@ -9,7 +9,7 @@
 
 read() gives a topic to pyarrow, Polars, pandas or DuckDB.
 
-Admin inspects, resets and migrates consumer groups, and restores backups.
+Admin inspects, resets and migrates consumer groups, and restores what back_up() saves.
 
 Resets, losses and what keeps krc waiting are warnings of the logger "krc".
 """
@@ -35,9 +35,11 @@ __all__ += ["Admin", "AdminProgress", "Change", "ChangeStatus", "Committed", "Gr
             "Member", "Migration", "OffsetRange", "Offsets", "Plan", "Transaction",
             "TransactionState", "TransactionSummary", "TransactionalId", "Transactions", "Verdict"]
 __all__ += ["Comparison", "Restore", "RestoreFinding", "Restored", "Severity"]
+__all__ += ["Backup", "back_up"]
 
 if _typing.TYPE_CHECKING:
     from ._admin import Admin, Plan, Restore
+    from ._admin_archives import Backup, back_up
     from ._admin_lists import Offsets, Transactions
     from ._admin_types import (AdminProgress, Change, ChangeStatus, Committed, Comparison, Group,
                                Lag, Member, Migration, OffsetRange, Restored, RestoreFinding,
@@ -47,8 +49,8 @@ else:
     def __getattr__(name: str) -> object:
         """Imports the admin part at its first use, so that a consumer does not pay for it."""
         if name in __all__:
-            from . import _admin, _admin_lists, _admin_types
-            for module in (_admin_types, _admin_lists, _admin):
+            from . import _admin, _admin_archives, _admin_lists, _admin_types
+            for module in (_admin_types, _admin_lists, _admin, _admin_archives):
                 if hasattr(module, name):
                     return globals().setdefault(name, getattr(module, name))
         raise AttributeError(f"module 'krc' has no attribute {name!r}")

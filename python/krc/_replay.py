@@ -48,19 +48,22 @@ def replay(properties: Properties, *topics: str, to: Path, config_file: Path | N
         options.delimiter = _native.Bytes(address(delimiter), len(delimiter))
     if join:
         options.topics, options.topic_count = texts(topics), len(topics)
-    else:
-        with Consumer({**properties, "offset.store.file": ""}, config_file=config_file) as source:
-            rows = [_native.ReplayPartition(text(topic), partition, integer(start), until)
-                    for topic, partition in partitions_of(source, topics, stop)]
-        if not rows:
-            return []
-        options.partitions = (_native.ReplayPartition * len(rows))(*rows)
-        options.partition_count = len(rows)
-    run = Run(options, stop)
-    run.on("wants", lambda partition: partition.contents.topic.decode() in topics)
-    run.on("event", lambda event: on_event(logged_event(event.contents)))
-    run.on("progress", lambda progress: on_progress(Progress(*values_of(progress.contents))))
+    elif not name_partitions(options, properties, config_file, topics, start, until, stop):
+        return []
+    run = Run(options, topics, stop, on_event, on_progress)
     return run.run(Config(properties, config_file, stats._pointer if stats else None))
+
+
+def name_partitions(options: _native.ReplayOptions, properties: Properties, file: Path | None,
+                    topics: Sequence[str], start: int, until: int,
+                    stop: Callable[[], bool]) -> bool:
+    """False if it was stopped."""
+    with Consumer({**properties, "offset.store.file": ""}, config_file=file) as source:
+        rows = [_native.ReplayPartition(text(topic), partition, integer(start), until)
+                for topic, partition in partitions_of(source, topics, stop)]
+    options.partitions = (_native.ReplayPartition * len(rows))(*rows)
+    options.partition_count = len(rows)
+    return bool(rows)
 
 
 def partitions_of(source: Consumer, topics: Sequence[str],
@@ -88,11 +91,16 @@ def choice(value: object, choices: Sequence[object]) -> int:
 class Run:
     """One call of krc_replay, with callbacks that may raise exceptions."""
 
-    def __init__(self, options: _native.ReplayOptions, stop: Callable[[], bool]) -> None:
+    def __init__(self, options: _native.ReplayOptions, topics: Sequence[str],
+                 stop: Callable[[], bool], on_event: Callable[[Event], object],
+                 on_progress: Callable[[Progress], object]) -> None:
         self.options = options
         self.results: list[ReplayResult] = []
         self.raised: BaseException | None = None
         self.on("stop", lambda: self.raised is not None or bool(stop()))
+        self.on("wants", lambda partition: partition.contents.topic.decode() in topics)
+        self.on("event", lambda event: on_event(logged_event(event.contents)))
+        self.on("progress", lambda progress: on_progress(Progress(*values_of(progress.contents))))
         self.on("result", lambda got: self.results.append(
             ReplayResult(*[*values_of(got.contents), lib.krc_replay_filtered(got)])))
         self.on("failure", lambda error: log.error("%s", exception_of(error.contents)))
@@ -106,8 +114,9 @@ class Run:
                 return False
         setattr(self.options, name, type(getattr(self.options, name))(guarded))
 
-    def run(self, config: Config) -> list[ReplayResult]:
-        config.long_call(lib.krc_replay, config.pointer, self.options)
+    def run(self, config: Config,
+            function: Callable[..., int] = lib.krc_replay) -> list[ReplayResult]:
+        config.long_call(function, config.pointer, self.options)
         if self.raised is not None:
             raise self.raised
         return sorted(self.results, key=lambda result: (result.topic, result.partition))

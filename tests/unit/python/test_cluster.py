@@ -210,3 +210,23 @@ def test_backup_and_restore(broker, java, mixed, tmp_path):
     java("read", "read_committed", tmp_path / "again", "again")
     records, _ = java_read(tmp_path / "again")
     assert [r["value"] for p in sorted(records) for r in records[p]] == [row[2] for row in mixed]
+
+
+def test_back_up(broker, java, mixed, tmp_path):
+    servers = {"bootstrap.servers": broker.bootstrap}
+    java("commit", "backed-up", "mixed", *mixed[7][:2])
+    backup = krc.back_up(servers, "mixed", to=tmp_path, jobs=2)
+    assert backup.omissions == 0 and sum(row.account.delivered for row in backup) == len(mixed)
+    with krc.Admin(servers) as admin:
+        restore = admin.plan_restore(log_dir=tmp_path, topic_prefix="back.")
+        restore.apply()
+    assert [one.new_offset for one in restore.changes if one.group == "backed-up"] == [7]
+    with pytest.raises(krc.errors.InvalidError, match="leave existing records out"):
+        krc.back_up(servers | {"auto.offset.reset": "latest"}, "mixed", to=tmp_path)
+
+
+def test_back_up_the_longest_name(broker, java, tmp_path):
+    topic = "n" * 249
+    java("create", topic, 1)
+    krc.back_up({"bootstrap.servers": broker.bootstrap}, topic, to=tmp_path)
+    assert (tmp_path / "krc-topics" / f"{topic}.json").exists()

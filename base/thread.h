@@ -1,0 +1,15 @@
+/*
+ * Threads of the library.
+ */
+#ifndef KRC_BASE_THREAD_H
+#define KRC_BASE_THREAD_H
+
+#include <pthread.h>
+
+#include "base/error.h"
+
+/* The thread blocks all signals, which are the application's. */
+int krc_thread_start(pthread_t *thread, void *(*run)(void *arg), void *arg,
+                     krc_error *error) KRC_MUST_USE;
+
+#endif

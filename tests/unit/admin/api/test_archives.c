@@ -1,0 +1,141 @@
+/*
+ * Backups of the scripted cluster.
+ */
+#include <unistd.h>
+
+#include "tests/unit/admin/api/api.h"
+
+static const struct krc_replay_partition parts[] = {{"t", 0, KRC_EARLIEST, KRC_NO_END},
+                                                    {"t", 1, KRC_EARLIEST, KRC_NO_END}};
+static krc_replay_options backup;
+static char archive[256], saved[300], notes[4096];
+static int64_t archived;
+static int failures;
+
+static void count_result(void *arg, const struct krc_replay_result *result)
+{
+    *(int64_t *)arg += result->account.delivered;
+}
+
+static void count_failure(void *arg, const krc_error *failure)
+{
+    (void)arg;
+    failures += failure->code < 0;
+}
+
+static void keep_note(void *arg, const struct krc_event *note)
+{
+    (void)arg;
+    if (note->type == KRC_EVENT_NOTE)
+        group_say(notes, sizeof notes, "%s\n", note->message);
+}
+
+static void set_up(void)
+{
+    setup();
+    open_admin(&admin, CLUSTER);
+    commit(admin, "g,t,0,3");
+    snprintf(archive, sizeof archive, "%s", tempdir_path("archive"));
+    snprintf(saved, sizeof saved, "%s/krc-topics/t.json", archive);
+    backup = (krc_replay_options){.to = archive,
+                                  .format = KRC_REPLAY_SEGMENT,
+                                  .jobs = 2,
+                                  .partitions = parts,
+                                  .partition_count = 2,
+                                  .arg = &archived,
+                                  .result = count_result,
+                                  .failure = count_failure,
+                                  .event = keep_note};
+}
+
+static int64_t saved_offset(void)
+{
+    char text[2048] = "";
+    FILE *file = fopen(saved, "r");
+    ck_assert(file != NULL && fread(text, 1, sizeof text - 1, file) > 0 && fclose(file) == 0);
+    parse(text);
+    return krc_committed_at(offsets, 0)->offset;
+}
+
+START_TEST(a_backup_has_records_and_groups)
+{
+    OK(krc_back_up(config, &backup, &error));
+    ck_assert(archived == 20 && saved_offset() == 3);
+    commit(admin, "g,t,0,4");
+    OK(krc_back_up(config, &backup, NULL));
+    ck_assert_int_eq(saved_offset(), 4);
+}
+END_TEST
+
+static bool commit_once_saved(void *arg)
+{
+    (void)arg;
+    if (access(saved, F_OK) != 0)
+        return false;
+    serve_lock();
+    p0->committed = 8;
+    serve_unlock();
+    return true;
+}
+
+START_TEST(a_follower_saves_on_the_way_and_after_an_interrupt)
+{
+    backup.follow = true;
+    krc_config_set_interrupt(config, commit_once_saved, NULL);
+    OK(krc_back_up(config, &backup, &error));
+    ck_assert_int_eq(saved_offset(), 8);
+}
+END_TEST
+
+START_TEST(a_recreated_topic_keeps_its_saved_groups)
+{
+    OK(krc_back_up(config, &backup, &error));
+    serve_lock();
+    world_recreate(world.topics);
+    put_plain(p0, 7);
+    p0->committed = 5;
+    serve_unlock();
+    FAILS(krc_back_up(config, &backup, &error), KRC_E_RECREATED, "t-");
+    ck_assert_int_eq(saved_offset(), 3);
+    backup.new_history = true;
+    OK(krc_back_up(config, &backup, &error));
+    ck_assert_int_eq(saved_offset(), 5);
+}
+END_TEST
+
+START_TEST(what_is_not_saved_is_counted_or_fails)
+{
+    serve_lock();
+    world.topics->cleanup = NULL; /* DescribeConfigs is denied */
+    serve_unlock();
+    ck_assert_int_eq(krc_back_up(config, &backup, &error), 1);
+    check_says(notes, "the settings of topic t are not saved");
+    tempdir_write_text("archive/krc-topics/t.json", "{\"version\":2}");
+    FAILS(krc_back_up(config, &backup, &error), KRC_E_UNSUPPORTED, "cannot save the groups");
+    ck_assert_int_eq(failures, 1);
+}
+END_TEST
+
+START_TEST(what_would_be_no_backup_is_refused)
+{
+    FAILS(krc_back_up(config, NULL, &error), KRC_E_INVALID, "needs a place");
+    set("auto.offset.reset", "latest");
+    FAILS(krc_back_up(config, &backup, &error), KRC_E_INVALID, "leave existing records out");
+    backup.join = true;
+    FAILS(krc_back_up(config, &backup, &error), KRC_E_INVALID, "a member");
+    set("bootstrap.servers", "");
+    FAILS(krc_back_up(config, &backup, &error), KRC_E_INVALID, "from a cluster");
+    backup.format = KRC_REPLAY_JSONL;
+    FAILS(krc_back_up(config, &backup, &error), KRC_E_INVALID, "KRC_REPLAY_SEGMENT");
+    ck_assert_int_ne(access(archive, F_OK), 0);
+}
+END_TEST
+
+int main(void)
+{
+    const TTest *const tests[] = {
+        a_backup_has_records_and_groups, a_follower_saves_on_the_way_and_after_an_interrupt,
+        a_recreated_topic_keeps_its_saved_groups, what_is_not_saved_is_counted_or_fails,
+        what_would_be_no_backup_is_refused};
+    return run_tests("archives", tests, sizeof tests / sizeof *tests, set_up, teardown);
+}
