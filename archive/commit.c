@@ -16,7 +16,6 @@
 #include "base/bytes.h"
 #include "base/crc.h"
 #include "base/names.h"
-#include "archive/s3/upload.h"
 #include "store/snapshot.h"
 
 #define LAST_COMMIT INT64_C(999999999999)
@@ -163,17 +162,26 @@ int krc_commit_read(struct krc_commit_object *c, int64_t number, krc_error *erro
     return rc;
 }
 
+/* A directory, or its copy, may have the staged file of a commit that was never made. */
+static int find_newest(const struct krc_commit_object *c, const char *after,
+                       struct krc_commit_object *listed, krc_error *error)
+{
+    struct commit_name directory = name_of(c, 0);
+    struct krc_listing l = {KRC_LIST_FILES, directory.text, after, .enough = 1};
+    int rc = krc_storage_list(c->storage, &l, error);
+    if (rc >= 0 && l.count > 0 && !krc_commit_parse_name(listed, c->storage, l.entries[0].name))
+        rc = after == NULL && krc_is_staged_name(l.entries[0].name)
+                 ? find_newest(c, l.entries[0].name, listed, error)
+                 : blame(c, l.entries[0].name, refuse_damaged(error), error);
+    krc_listing_free(&l);
+    return rc;
+}
+
 /* A listing that lags behind must not lead back. */
 int krc_commit_read_newest(struct krc_commit_object *c, krc_error *error)
 {
-    struct commit_name directory = name_of(c, 0);
-    struct krc_listing l = {KRC_LIST_FILES, directory.text, .enough = 1};
     struct krc_commit_object listed = {0};
-    int rc = krc_storage_list(c->storage, &l, error);
-    if (rc >= 0 && l.count > 0 && !krc_commit_parse_name(&listed, c->storage, l.entries[0].name))
-        rc = blame(c, l.entries[0].name, refuse_damaged(error), error);
-    krc_listing_free(&l);
-    KRC_TRY(rc);
+    KRC_TRY(find_newest(c, NULL, &listed, error));
     return krc_commit_read(c, listed.number > c->number ? listed.number : c->number, error);
 }
 
@@ -232,8 +240,6 @@ void krc_commit_begin_file(struct krc_strbuf *files, const struct krc_stored_fil
         krc_build(files, "\"marks\":\"%s\",", row->marks);
     if (row->schema.is_known)
         krc_build(files, "\"schema\":\"%s\",", krc_checksum_text(row->schema).text);
-    if (row->fate != KRC_FILE_KEPT)
-        krc_build(files, "\"%s\":true,", row->fate == KRC_FILE_LOST ? "lost" : "expired");
 }
 
 static bool parse_row(const struct krc_commit_object *c, const struct krc_json *file,
@@ -288,8 +294,28 @@ int krc_commit_files(const struct krc_commit_object *c, struct krc_json **files,
     struct krc_stored_file row;
     int rc = parse_within("[]", &c->files, files, error);
     for (const struct krc_json *file = krc_json_items(*files); file != NULL; file = file->next)
-        if (!krc_is_receipt(file) || !parse_row(c, file, &row))
+        if (!parse_row(c, file, &row))
             rc = refuse_damaged(error);
+    return blame(c, name_of(c, c->number).text, rc, error);
+}
+
+int krc_commit_newest_file(const struct krc_commit_object *c, struct krc_stored_sink *at,
+                           char name[KRC_FILE_NAME_MAX], krc_error *error)
+{
+    struct krc_json *state;
+    int rc = parse_within("{}", &c->state, &state, error);
+    *at = (struct krc_stored_sink){.history = 1, .file_offset = -1};
+    *name = '\0';
+    for (const struct krc_json *f = krc_json_items(krc_json_member(state, "files")); f != NULL;
+         f = f->next) {
+        struct krc_file_id id = {.history = (int32_t)number_in(f, "history", INT32_MAX),
+                                 .first_offset = number_in(f, "first_offset", INT64_MAX)};
+        if (krc_file_is_beyond(&id, at) && krc_json_text_of(f, "name") != NULL) {
+            *at = (struct krc_stored_sink){id.history, .file_offset = id.first_offset};
+            snprintf(name, KRC_FILE_NAME_MAX, "%s", krc_json_text_of(f, "name"));
+        }
+    }
+    krc_json_free(state);
     return blame(c, name_of(c, c->number).text, rc, error);
 }
 

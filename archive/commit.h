@@ -47,11 +47,15 @@ int krc_commit_append(struct krc_commit_object *commit, enum krc_files_state fil
 /* Begins an item of `files`; its receipt and a "}" follow. */
 void krc_commit_begin_file(struct krc_strbuf *files, const struct krc_stored_file *row);
 
-/* The array of the files, each of which is a valid receipt and row.  Free it also after an error. */
+/* The array of the files, each of which is a receipt and a valid row.  Free it also after an error. */
 int krc_commit_files(const struct krc_commit_object *commit, struct krc_json **files,
                      krc_error *error) KRC_MUST_USE;
 struct krc_stored_file krc_commit_row(const struct krc_commit_object *commit,
                                       const struct krc_json *file);
+
+/* Of all its partition's files, the one that begins last; else "", and an offset of -1. */
+int krc_commit_newest_file(const struct krc_commit_object *commit, struct krc_stored_sink *at,
+                           char name[KRC_FILE_NAME_MAX], krc_error *error) KRC_MUST_USE;
 
 /* Replaces the partition's rows in the store.  `cluster_id` gets that of their source, or "". */
 int krc_commit_restore(const struct krc_commit_object *commit, struct krc_store *store,

@@ -6,8 +6,6 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { OFFSET_DIGITS = 20 };
-
 static void format_stem(const struct krc_file_id *id, char *text)
 {
     int len = sprintf(text, "%s-%d", id->topic, (int)id->partition);
@@ -46,7 +44,7 @@ void krc_format_file_name(const struct krc_naming *naming, const struct krc_file
     char *end = text + strlen(text);
     if (naming->pattern != KRC_STEM)
         end += sprintf(end, "%c%0*lld", naming->pattern == KRC_STEM_DIRECTORY ? '/' : '.',
-                       OFFSET_DIGITS, (long long)id->first_offset);
+                       KRC_OFFSET_DIGITS, (long long)id->first_offset);
     stpcpy(end, naming->extension);
 }
 
@@ -74,7 +72,7 @@ bool krc_parse_file_name(const struct krc_naming *naming, const char *text, stru
     bool is_nested = naming->pattern == KRC_TOPIC_DIRECTORY;
     if (is_nested)
         text = krc_last_part(text);
-    size_t offset = naming->pattern == KRC_STEM ? 0 : 1 + OFFSET_DIGITS;
+    size_t offset = naming->pattern == KRC_STEM ? 0 : 1 + KRC_OFFSET_DIGITS;
     size_t len = strlen(text), tail = offset + strlen(naming->extension);
     if (len <= tail || !krc_parse_stem(text, len - tail, id))
         return false;

@@ -10,6 +10,8 @@
 #include "archive/storage.h"
 #include "store/store.h"
 
+enum { KRC_OFFSET_DIGITS = 20 };
+
 enum krc_name_pattern {
     KRC_STEM,            /* STEM.EXTENSION: a partition has one file */
     KRC_STEM_OFFSET,     /* STEM.OFFSET.EXTENSION */

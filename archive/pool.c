@@ -125,13 +125,19 @@ static bool is_own_thread(const struct krc_pool *p)
     return false;
 }
 
+void krc_pool_watch(struct krc_pool *p)
+{
+    if (p->watch != NULL)
+        p->watch(p->arg);
+}
+
 static void wait_and_watch(struct krc_pool *p)
 {
     int64_t until_ms = krc_now_ms() + WATCH_MS;
     struct timespec until = {.tv_sec = until_ms / 1000, .tv_nsec = until_ms % 1000 * 1000000};
     pthread_cond_timedwait(&p->ended, &p->mutex, &until);
     pthread_mutex_unlock(&p->mutex);
-    p->watch(p->arg);
+    krc_pool_watch(p);
     pthread_mutex_lock(&p->mutex);
 }
 

@@ -18,11 +18,14 @@ struct krc_errand {
     struct krc_errand *next;
 };
 
-/* While a thread of the owner waits, it calls `watch` now and then. */
+/* While a thread of the owner waits, it calls `watch` (which may be NULL) now and then. */
 struct krc_pool;
 int krc_pool_new(struct krc_pool **pool, int threads, void (*watch)(void *arg), void *arg,
                  krc_error *error) KRC_MUST_USE;
 void krc_pool_free(struct krc_pool *pool); /* all errands have ended; NULL is fine */
+
+/* Calls it, for an owner that does not wait. */
+void krc_pool_watch(struct krc_pool *pool);
 
 /* The errand is new, or was waited for and has succeeded. */
 void krc_pool_submit(struct krc_pool *pool, struct krc_errand *errand);

@@ -7,6 +7,7 @@
 
 #include "archive/pool.h"
 #include "base/bytes.h"
+#include "base/json.h"
 #include "base/vec.h"
 
 int krc_storage_new(struct krc_storage **storage, size_t size, const struct krc_storage_ops *ops,
@@ -39,6 +40,18 @@ int krc_storage_get(struct krc_storage *s, const char *name, struct krc_buffer *
     KRC_TRY(krc_buffer_append(content, "", 1, error));
     content->len--;
     return found;
+}
+
+void krc_begin_receipt(struct krc_strbuf *json, const char *name, const char *upload)
+{
+    krc_build(json, "\"name\":\"%s\",\"upload\":", name);
+    krc_build_json(json, upload);
+}
+
+const char *krc_upload_of(const struct krc_file *file)
+{
+    const char *upload = krc_json_text_of(file->receipt, "upload");
+    return upload != NULL ? upload : "";
 }
 
 /* ---- Listings -------------------------------------------------------------------------------- */

@@ -7,7 +7,7 @@
 #define KRC_ARCHIVE_STORAGE_H
 
 #include "base/arena.h"
-#include "base/buffer.h"
+#include "base/strbuf.h"
 
 enum { KRC_FILE_NAME_MAX = 640 };
 
@@ -37,6 +37,7 @@ static inline bool krc_is_s3_url(const char *text)
 struct krc_storage {
     const struct krc_storage_ops *ops;
     char *location;        /* its path or URL, without a slash at the end */
+    bool waits_forever;    /* its owner's choice; else retries end after default.api.timeout.ms */
     struct krc_pool *pool; /* the threads that wait for its server; NULL: it has none */
     int connections;       /* how many requests they make at once */
     _Atomic size_t ahead;  /* bytes that all its readers hold (archive/read_ahead.h) */
@@ -68,6 +69,31 @@ enum { KRC_READ_MAX = 256 << 20 }; /* bytes that one call may yield */
 
 enum krc_put_condition { KRC_IF_ABSENT, KRC_REPLACE };
 
+enum krc_file_mode {
+    KRC_FILE_WHOLE,   /* it appears when it is published; the last part of its name is unique */
+    KRC_FILE_SHARED,  /* the same, but others may stage that name too; the only mode of S3 */
+    KRC_FILE_GROWING, /* readers see it grow; only where there is `truncate` */
+};
+
+/* A file that is written in steps: begin, write, stage, end, publish. */
+struct krc_file {
+    struct krc_storage *storage;
+    char name[KRC_FILE_NAME_MAX];
+    int64_t length; /* the back end keeps it up to date */
+    enum krc_file_mode mode;
+    /* SHARED: its own, for `publish`; for `begin`, NULL or that of a lost file that it stands in for. */
+    const struct krc_json *receipt;
+    struct krc_file *next; /* `stage` and `publish` take a list, which may be empty */
+    void *state;           /* the back end's; begins as NULL */
+};
+
+enum krc_publication {
+    KRC_PUBLISHED,      /* now, or by an earlier call */
+    KRC_STAGED_GONE,    /* it has expired, or was published and taken away */
+    KRC_STAGED_DAMAGED, /* it never was published, and lacks a part */
+    KRC_NAME_TAKEN,     /* SHARED: by a file that may or may not be this one */
+};
+
 struct krc_storage_ops {
     void (*close)(struct krc_storage *s);
     /* Passes the entries to krc_listing_add, in any order. */
@@ -82,6 +108,25 @@ struct krc_storage_ops {
     int (*put)(struct krc_storage *s, const char *name, struct krc_bytes content,
                enum krc_put_condition condition, krc_error *error);
     int (*remove)(struct krc_storage *s, const char *name, krc_error *error); /* if it exists */
+
+    /* With a length of 0, the file is new; else `truncate` follows. */
+    int (*begin)(struct krc_file *file, krc_error *error);
+    int (*write)(struct krc_file *file, struct krc_bytes bytes, krc_error *error);
+    /* Makes the files durable; a shared one may not be until `receipt` returns.  That adds members to
+ * a JSON object, with which any process can publish the file. */
+    int (*stage)(struct krc_file *files, krc_error *error);
+    int (*receipt)(struct krc_file *file, struct krc_strbuf *json, krc_error *error);
+    /* Frees the `state`, also after a failed `begin`.  `abandons`: a shared one is of no more use. */
+    void (*end)(struct krc_file *file, bool abandons);
+    /* Needs no `state`, and may be repeated.  Returns enum krc_publication, of the first that fails. */
+    int (*publish)(struct krc_file *files, krc_error *error);
+    /* Of an entry of KRC_LIST_STAGED.  A failure only costs space. */
+    void (*abandon)(struct krc_storage *s, const char *name, const char *upload);
+
+    /* The rest may be NULL.  This is durable; KRC_E_CORRUPT: the file is shorter. */
+    int (*truncate)(struct krc_file *file, int64_t length, krc_error *error);
+    /* Lets all requests fail with this error, as an interrupt and a timeout do; NULL: no longer. */
+    void (*cancel)(struct krc_storage *s, const krc_error *why);
 };
 
 /* Opens a directory that exists, or s3://BUCKET[/PREFIX] without a request.  `config` outlives the
@@ -115,6 +160,10 @@ enum { KRC_CONNECTIONS_MAX = 256 };
 /* Allocates `size` bytes, all zero but for the common part. */
 int krc_storage_new(struct krc_storage **storage, size_t size, const struct krc_storage_ops *ops,
                     const char *location, krc_error *error) KRC_MUST_USE;
+
+/* The members that every receipt has.  One of a copied archive may be from another back end. */
+void krc_begin_receipt(struct krc_strbuf *json, const char *name, const char *upload);
+const char *krc_upload_of(const struct krc_file *file); /* "": it has no receipt */
 
 /* Copies the entry, if the listing asks for its name. */
 int krc_listing_add(struct krc_listing *listing, struct krc_entry entry,

@@ -11,7 +11,7 @@
 #include "base/vec.h"
 #include "output/bucket/bucket.h"
 #include "archive/s3/objects.h"
-#include "output/targets/staged.h"
+
 #include "archive/unlisted.h"
 #include "store/snapshot.h"
 
@@ -212,7 +212,7 @@ const char *krc_archived_loss(const struct krc_archived_file *file)
 static int load_objects(struct krc_archive *a, krc_error *error)
 {
     struct krc_listing l;
-    int rc = krc_survey_files(a->bucket->storage, a->store, &l, error);
+    int rc = krc_survey_files(a->bucket, a->store, &l, error);
     if (rc >= 0)
         rc = krc_store_each_file(a->store, keep, a, error);
     for (size_t i = 0; rc >= 0 && i < a->count; i++) {
@@ -233,9 +233,8 @@ int krc_archive_open_bucket(struct krc_archive *a, const char *url, const krc_co
 {
     *a = (struct krc_archive){.directory = url, .is_listed = true};
     KRC_TRY(krc_store_open_in_memory(&a->store, url, error));
-    KRC_TRY(
-        krc_bucket_open(&a->bucket, &(struct krc_s3_owner){config, .url = url}, a->store, error));
-    int found = krc_bucket_load_settings(a->bucket, error);
+    KRC_TRY(krc_storage_open(&a->bucket, url, config, error));
+    int found = krc_survey_settings(a->bucket, a->store, error);
     KRC_TRY(found);
     if (!found)
         return krc_fail(
@@ -247,7 +246,7 @@ int krc_archive_open_bucket(struct krc_archive *a, const char *url, const krc_co
 
 void krc_archive_close(struct krc_archive *a)
 {
-    krc_bucket_close(a->bucket);
+    krc_storage_close(a->bucket);
     krc_store_close(a->store);
     krc_arena_free(&a->texts);
     free(a->files);

@@ -20,7 +20,7 @@ struct krc_archived_file {
 };
 
 struct krc_archive {
-    struct krc_bucket *bucket; /* NULL: a local directory */
+    struct krc_storage *bucket; /* NULL: a local directory */
     const char *directory;
     /* if that is only a part of a replay: the replay's directory, and its name there; else NULL */
     const char *above, *inside;

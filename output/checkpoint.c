@@ -1,5 +1,6 @@
 /*
- * Writes the checkpoint files beside replayed segments, in a broker's format.
+ * Writes the checkpoint files beside replayed segments, in a broker's format.  They are for whoever takes
+ * the segments without their manifest, as a broker does.
  */
 #include <stdio.h>
 
@@ -8,7 +9,6 @@
 #include "store/files.h"
 
 struct checkpoint {
-    struct krc_file file; /* it does not append, so there is always a complete one */
     struct krc_buffer lines;
     int count;
 };
@@ -52,41 +52,37 @@ static int add_partition(void *arg, const char *group, const char *topic, int32_
     return from > first ? add_line(&c->starts, topic, partition, from, c->error) : KRC_OK;
 }
 
-static int write_file(struct checkpoint *c, const struct krc_target_ops *ops, krc_error *error)
+static int write_file(struct krc_storage *storage, const char *name, const struct checkpoint *c,
+                      krc_error *error)
 {
-    char head[32];
-    snprintf(head, sizeof head, "0\n%d\n", c->count);
-    KRC_TRY(ops->open_file(&c->file, error));
-    KRC_TRY(ops->write(&c->file, krc_bytes_of(head), error));
-    return ops->write(&c->file, (struct krc_bytes){c->lines.data, c->lines.len}, error);
+    struct krc_strbuf text = {0};
+    krc_build(&text, "0\n%d\n", c->count);
+    krc_build_bytes(&text, c->lines.data, c->lines.len);
+    int rc = krc_strbuf_check(&text, error);
+    if (rc >= 0)
+        rc = storage->ops->put(storage, name, krc_built_bytes(&text), KRC_REPLACE, error);
+    krc_strbuf_free(&text);
+    return rc < 0 ? rc : KRC_OK;
 }
 
 static int replace(struct checkpoints *c, bool has_failed, krc_error *error)
 {
-    const struct krc_target_ops *ops = c->out->kind.target;
+    struct krc_storage *storage = c->out->target.storage;
     KRC_TRY(krc_store_each(c->out->db, krc_store_group(c->out->config), add_partition, c, error));
     if (has_failed && c->cleaned.count == 0)
         return KRC_OK; /* nothing is committed, so the directory can be discarded */
-    KRC_TRY(write_file(&c->cleaned, ops, error));
-    KRC_TRY(write_file(&c->starts, ops, error));
-    KRC_TRY(ops->prepare(&c->cleaned.file, error));
-    return ops->publish(&c->cleaned.file, error);
+    KRC_TRY(write_file(storage, "cleaner-offset-checkpoint", &c->cleaned, error));
+    return write_file(storage, "log-start-offset-checkpoint", &c->starts, error);
 }
 
 int krc_output_checkpoint(const struct krc_output *out, bool has_failed, krc_error *error)
 {
-    struct checkpoints c = {
-        .out = out,
-        .cleaned.file = {&out->target, "cleaner-offset-checkpoint", .next = &c.starts.file},
-        .starts.file = {.target = &out->target, "log-start-offset-checkpoint"},
-        .error = error};
+    struct checkpoints c = {.out = out, .error = error};
     if (!out->kind.format->whole_batches)
         return KRC_OK;
-    if (out->bucket != NULL) /* other runs have other partitions, and a commit may have failed */
-        KRC_TRY(krc_survey_states(out->bucket->storage, out->db, error));
+    KRC_TRY(KRC_OPTIONAL(out->kind.target->refresh, &out->target, error));
     int rc = replace(&c, has_failed, error);
-    out->kind.target->close_file(&c.cleaned.file);
-    out->kind.target->close_file(&c.starts.file);
+
     krc_buffer_free(&c.cleaned.lines);
     krc_buffer_free(&c.starts.lines);
     return rc;

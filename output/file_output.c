@@ -16,7 +16,7 @@ static struct krc_naming naming_of(const struct krc_output *out)
                                 .by = (enum krc_partition_by)out->config->partition_by};
     /* a member of a group has parts of a partition, and other members have what is between */
     bool has_several = out->options.rotate_bytes > 0 || out->period_ms > 0 || out->options.join ||
-                       !out->target.appends;
+                       out->target.mode != KRC_FILE_GROWING;
     if (naming.by != KRC_BY_NOTHING)
         naming.pattern = KRC_TOPIC_DIRECTORY;
     else if (naming.pattern == KRC_STEM && has_several)
@@ -28,13 +28,15 @@ static struct krc_naming naming_of(const struct krc_output *out)
 
 int krc_files_claim(struct krc_output *out, krc_error *error)
 {
-    out->target = (struct krc_target){.ops = out->kind.target,
-                                      .path = out->path,
-                                      .store = out->store,
-                                      .is_store_named = out->config->store_file[0] != '\0',
-                                      .appends = !out->kind.sink->commit_ends_files,
-                                      .lock = &out->lock,
-                                      .state = out->bucket};
+    enum krc_file_mode whole = out->kind.target->is_shared ? KRC_FILE_SHARED : KRC_FILE_WHOLE;
+    out->target =
+        (struct krc_target){.ops = out->kind.target,
+                            .path = out->path,
+                            .store = out->store,
+                            .is_store_named = out->config->store_file[0] != '\0',
+                            .mode = out->kind.sink->commit_ends_files ? whole : KRC_FILE_GROWING,
+                            .config = out->config,
+                            .lock = &out->lock};
     out->naming = naming_of(out);
     return out->kind.target->open(&out->target, error);
 }
@@ -68,7 +70,7 @@ int krc_files_start(struct krc_output *out, krc_error *error)
 
 void krc_files_stop(struct krc_output *out)
 {
-    out->kind.target->close(&out->target);
+    krc_storage_close(out->target.storage);
 }
 
 int krc_files_check_empty(const struct krc_output *out, krc_error *error)
@@ -106,7 +108,7 @@ static int judge(void *arg, char name[KRC_FILE_NAME_MAX], krc_error *error)
     KRC_TRY(found);
     if (!found || krc_file_is_beyond(&id, &at))
         return KRC_FILE_UNCOMMITTED;
-    if (r->out->target.appends)
+    if (r->out->target.mode == KRC_FILE_GROWING)
         return KRC_FILE_COMMITTED;
     struct krc_stored_file key = {id.topic, id.partition, id.history,
                                   .first_offset = id.first_offset};
@@ -117,7 +119,8 @@ static int judge(void *arg, char name[KRC_FILE_NAME_MAX], krc_error *error)
 int krc_files_recover(const struct krc_output *out, const struct krc_topic_partition *only,
                       krc_error *error)
 {
-    return out->kind.target->recover(&out->target, judge, &(struct recovery){out, only}, error);
+    return KRC_OPTIONAL(out->kind.target->recover, &out->target, judge,
+                        &(struct recovery){out, only}, error);
 }
 
 int krc_files_withdraw(const struct krc_output *out, const struct krc_topic_partition *place,
@@ -142,7 +145,7 @@ int krc_files_open_encoder(struct krc_sink *sink, krc_error *error)
         .decoded = sink->decoded,
         .compression = {out->kind.compression->codec, out->options.compression_level, sink->worker},
         .memo = &sink->memo,
-        .stream = {.file.target = &out->target,
+        .stream = {.file = {out->target.storage, .mode = out->target.mode},
                    .naming = &out->naming,
                    .place = sink->place,
                    .at = &sink->at}};

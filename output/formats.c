@@ -3,6 +3,7 @@
  */
 #include "output/formats.h"
 
+#include "base/files.h"
 #include "output/output.h"
 
 #define DECLARE(name) extern const struct krc_encoder_ops krc_##name##_encoder;
@@ -12,12 +13,15 @@ static const struct krc_encoder_ops *const encoders[] = {KRC_FORMATS(ADDRESS)};
 
 extern const struct krc_target_ops krc_directory_target;
 
-/* By the beginning of `to`. */
-static const struct krc_output_kind kinds[] = {
-    {"sqlite:", &krc_table_sink, .format = &krc_table_format},
-    {KRC_S3_SCHEME, &krc_whole_sink, .target = &krc_bucket_target},
-    {"", &krc_growing_sink, .target = &krc_directory_target},
-};
+/* The copy of a bucket keeps its journals in a directory, too. */
+static struct krc_output_kind kind_of_place(const char *to)
+{
+    if (strncmp(to, "sqlite:", strlen("sqlite:")) == 0)
+        return (struct krc_output_kind){"sqlite:", &krc_table_sink, .format = &krc_table_format};
+    if (krc_is_s3_url(to) || krc_has_file(to, KRC_SETTINGS_OBJECT, NULL) == 1)
+        return (struct krc_output_kind){"", &krc_whole_sink, .target = &krc_bucket_target};
+    return (struct krc_output_kind){"", &krc_growing_sink, .target = &krc_directory_target};
+}
 
 static const struct krc_output_compression compressions[] = {
     [KRC_REPLAY_PLAIN] = {"none", "", KRC_NONE, 0},
@@ -30,16 +34,12 @@ static const struct krc_output_compression compressions[] = {
 struct krc_output_kind krc_output_kind_of(const krc_config *config,
                                           const krc_replay_options *options)
 {
-    const struct krc_output_kind *row = kinds;
-    while (*row->prefix != '\0' && strncmp(options->to, row->prefix, strlen(row->prefix)) != 0)
-        row++;
-    struct krc_output_kind kind = *row;
+    struct krc_output_kind kind = kind_of_place(options->to);
     kind.compression = &compressions[options->compression];
     if (kind.target != NULL) {
         kind.encoder = encoders[options->format];
         kind.format = &kind.encoder->format;
-        if (!kind.encoder->is_appendable || kind.target->truncate == NULL ||
-            config->partition_by != KRC_BY_NOTHING)
+        if (!kind.encoder->is_appendable || config->partition_by != KRC_BY_NOTHING)
             kind.sink = &krc_whole_sink;
     }
     if (kind.format->compresses && options->compression == KRC_REPLAY_PLAIN)

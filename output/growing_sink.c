@@ -79,15 +79,14 @@ static int prepare(struct krc_sink *sinks, enum krc_commit_reason reason, krc_er
         if (sink->encoder.stream.state != KRC_STREAM_CLOSED)
             sink->is_finished = finishes(sink, reason);
     }
-    return sinks->output->kind.target->prepare(files_of(sinks), error);
+    return sinks->output->kind.target->prepare(&sinks->output->target, files_of(sinks), error);
 }
 
 static int store(const struct krc_sink *sink, krc_error *error)
 {
     struct krc_store *db = sink->output->db;
     struct krc_stored_file file = krc_files_key(sink);
-    if (sink->output->options.join)
-        KRC_TRY(krc_store_save_files(db, &file, error));
+
     KRC_TRY(krc_store_finish_other_file(db, &file, error));
     if (sink->encoder.stream.state == KRC_STREAM_CLOSED)
         return KRC_OK;

@@ -47,7 +47,7 @@ static void init(struct krc_output *out, const krc_config *config,
                                    hours > 0 ? hours * 3600 * 1000 : config->rotate_interval_ms,
                                .lock.fd = -1};
     choose_commits(out);
-    out->path = options->to + (krc_is_s3_url(options->to) ? 0 : strlen(out->kind.prefix));
+    out->path = options->to + strlen(out->kind.prefix);
     if (options->delimiter.data == NULL)
         out->options.delimiter = krc_bytes_of("\n");
     if (options->compression_level == 0)
@@ -113,12 +113,14 @@ static int agree_on_settings(struct krc_output *out, const struct krc_cluster_he
 static int open_in_bucket(struct krc_output *out, const struct krc_cluster_here *here,
                           krc_error *error)
 {
-    struct krc_s3_owner owner = {out->config, out->path, out->options.follow};
     snprintf(out->store, sizeof out->store, "%s", out->path);
     KRC_TRY(krc_store_open_in_memory(&out->db, out->path, error));
-    KRC_TRY(krc_bucket_open(&out->bucket, &owner, out->db, error));
-    out->bucket->naming = &out->naming;
     KRC_TRY(out->kind.sink->claim(out, error));
+    struct krc_journal_site site = {out->target.storage, .naming = &out->naming,
+                                    out->config->s3_missing_files};
+    site.storage->waits_forever = out->options.follow;
+    KRC_TRY(krc_bucket_open(&out->bucket, &site, out->db, error));
+    out->target.state = out->bucket;
     KRC_TRY(agree_on_settings(out, here, error));
     KRC_TRY(krc_bucket_check_server(out->bucket, error));
     KRC_TRY(krc_bucket_upgrade(out->bucket, out->upgrade_note, error));
@@ -136,8 +138,8 @@ int krc_output_open(struct krc_output *out, const krc_config *config,
     out->decoder = decoder;
     snprintf(out->cluster_id, sizeof out->cluster_id, "%s", krc_cluster_id_here(here));
     KRC_TRY(krc_selection_new(&out->selection, config, error));
-    KRC_TRY(out->kind.target == &krc_bucket_target ? open_in_bucket(out, here, error)
-                                                   : open_on_disk(out, here, error));
+    KRC_TRY(krc_output_is_shared(&out->kind) ? open_in_bucket(out, here, error)
+                                             : open_on_disk(out, here, error));
     return KRC_OPTIONAL(out->kind.sink->start, out, error);
 }
 
@@ -191,8 +193,8 @@ void krc_output_close(struct krc_output *out, bool discards)
     static const char *const suffixes[] = {"", "-wal", "-shm", "-journal"};
     bool removes = discards && is_unused(out);
     char path[sizeof out->store + 16];
-    out->kind.sink->stop(out);
     krc_bucket_close(out->bucket);
+    out->kind.sink->stop(out);
     krc_store_close(out->db);
     krc_selection_free(out->selection);
     for (size_t i = 0; removes && i < 4; i++) {

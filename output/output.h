@@ -16,7 +16,7 @@ struct krc_output_compression {
 
 /* The rows of output/formats.c that the options select. */
 struct krc_output_kind {
-    const char *prefix; /* of `to` */
+    const char *prefix; /* that `to` has before the path */
     const struct krc_sink_ops *sink;
     const struct krc_format *format;
     const struct krc_encoder_ops *encoder; /* NULL for a table, as is the target */
@@ -25,6 +25,11 @@ struct krc_output_kind {
 };
 struct krc_output_kind krc_output_kind_of(const krc_config *config,
                                           const krc_replay_options *options);
+
+static inline bool krc_output_is_shared(const struct krc_output_kind *kind)
+{
+    return kind->target != NULL && kind->target->is_shared;
+}
 
 #define KRC_CLUSTER_SETTING "cluster.id"
 
@@ -54,7 +59,7 @@ struct krc_output {
     struct krc_naming naming; /* files */
     struct krc_whole_output *whole;
     struct krc_table *table;
-    struct krc_bucket *bucket; /* NULL: none; else `db` is in memory, and only a copy */
+    struct krc_bucket *bucket; /* of a shared target; then `db` is in memory, and only a copy */
 };
 
 /* Creates it if necessary, takes the lock, opens the store, and compares this run's settings with

@@ -40,7 +40,7 @@ struct krc_whole_files {
 
 static int start(struct krc_output *out, krc_error *error)
 {
-    const char *directory = out->bucket != NULL ? krc_scratch_directory() : out->path;
+    const char *directory = out->target.scratch;
     if ((out->whole = calloc(1, sizeof *out->whole)) == NULL ||
         (out->whole->scratch = krc_scratch_new(directory, out->config->spool_memory_bytes)) == NULL)
         return krc_fail_nomem(error, sizeof *out->whole);
@@ -124,7 +124,7 @@ static int try_direct(struct krc_sink *sink, krc_error *error)
 
 static struct krc_file closed_file(const struct krc_sink *sink, const struct ended_file *ended)
 {
-    struct krc_file file = {&sink->output->target, .length = ended->proof.bytes};
+    struct krc_file file = {sink->output->target.storage, .length = ended->proof.bytes};
     struct krc_file_id id = krc_file_id_of(sink->place->topic, sink->place->partition,
                                            sink->at.history, ended->first_offset);
     id.period = ended->period;
@@ -192,7 +192,7 @@ static enum krc_commit_reason due(const struct krc_sink *sink, const struct krc_
 
 /* Files on their way to the target. */
 struct file_batch {
-    const struct krc_target_ops *ops;
+    const struct krc_target *target;
     struct krc_sink *sink; /* whose turn it is */
     size_t count;
     struct krc_file files[FILES_AT_ONCE];
@@ -209,9 +209,9 @@ static struct krc_file *link_files(struct file_batch *b)
 static int prepare_batch(struct file_batch *b, int rc, krc_error *error)
 {
     if (rc >= 0)
-        rc = b->ops->prepare(link_files(b), error);
+        rc = b->target->ops->prepare(b->target, link_files(b), error);
     while (b->count > 0)
-        b->ops->close_file(&b->files[--b->count]);
+        b->target->storage->ops->end(&b->files[--b->count], true);
     return rc;
 }
 
@@ -257,7 +257,7 @@ static int end_files(struct file_batch *b, krc_error *error)
 
 static int prepare(struct krc_sink *sinks, enum krc_commit_reason reason, krc_error *error)
 {
-    struct file_batch b = {.ops = sinks->output->kind.target};
+    struct file_batch b = {.target = &sinks->output->target};
     int rc = KRC_OK;
     (void)reason;
     for (b.sink = sinks; rc >= 0 && b.sink != NULL; b.sink = b.sink->next)
@@ -280,8 +280,7 @@ static int store(const struct krc_sink *sink, krc_error *error)
 {
     struct krc_stored_file row = krc_files_key(sink);
     row.schema = krc_columns_id((const char *)sink->memo.data);
-    if (sink->output->options.join && sink->output->bucket == NULL)
-        KRC_TRY(krc_store_save_files(sink->output->db, &row, error));
+
     for (size_t i = 0; i < sink->whole->count; i++) {
         const struct ended_file *ended = &sink->whole->ended[i];
         struct krc_file file = closed_file(sink, ended);
@@ -298,18 +297,18 @@ static int store(const struct krc_sink *sink, krc_error *error)
 
 static int publish(struct krc_sink *sinks, krc_error *error)
 {
-    struct file_batch b = {.ops = sinks->output->kind.target};
+    struct file_batch b = {.target = &sinks->output->target};
     for (struct krc_sink *sink = sinks; sink != NULL; sink = sink->next) {
         for (size_t i = 0; i < sink->whole->count; i++) {
             if (b.count == FILES_AT_ONCE) {
-                KRC_TRY(b.ops->publish(link_files(&b), error));
+                KRC_TRY(KRC_OPTIONAL(b.target->ops->publish, b.target, link_files(&b), error));
                 b.count = 0;
             }
             b.files[b.count++] = closed_file(sink, &sink->whole->ended[i]);
         }
         clear(sink);
     }
-    return b.ops->publish(link_files(&b), error);
+    return KRC_OPTIONAL(b.target->ops->publish, b.target, link_files(&b), error);
 }
 
 const struct krc_sink_ops krc_whole_sink = {

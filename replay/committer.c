@@ -19,6 +19,13 @@ void krc_committer_free(struct krc_committer *c)
     pthread_cond_destroy(&c->changed);
 }
 
+static int put_pending(struct krc_store *db, const struct krc_pending *pending, krc_error *error)
+{
+    struct krc_stored_file key = {pending->topic, .partition = pending->partition};
+    KRC_TRY(krc_store_add_pending(db, pending, error));
+    return krc_store_is_archive(db) ? krc_store_save_files(db, &key, error) : KRC_OK;
+}
+
 static int put_incidents(struct krc_store *db, const struct krc_commit *commit, krc_error *error)
 {
     const struct krc_incidents *met = &commit->incidents;
@@ -34,7 +41,7 @@ static int put(const struct krc_output *out, const struct krc_commit *commit, kr
 {
     const struct krc_topic_partition *place = commit->history->place;
     if (commit->pending.topic != NULL)
-        KRC_TRY(krc_store_add_pending(out->db, &commit->pending, error));
+        KRC_TRY(put_pending(out->db, &commit->pending, error));
     KRC_TRY(krc_history_put(commit->history, out->db, krc_store_group(out->config), &commit->point,
                             -1, commit->settled, error));
     if (krc_store_is_archive(out->db))

@@ -84,7 +84,7 @@ void krc_job_confirm(struct krc_replay_job *job, size_t waiting_max)
     krc_error error = {0};
     if (job->run->output.bucket == NULL)
         return;
-    krc_s3_watch(job->run->output.bucket->storage);
+    krc_pool_watch(job->run->output.bucket->site.pool);
     for (size_t i = 0; i < job->count; i++)
         waiting += job->writers[i]->is_done;
     for (size_t i = 0; i < job->count; i++) {

@@ -72,8 +72,9 @@ int krc_job_finish_idle_files(struct krc_replay_job *job, int64_t now_ms, krc_er
     int64_t idle_ms = run->config->rotate_idle_ms;
     if (out->period_ms > 0)
         idle_ms = krc_least(idle_ms, out->period_ms);
-    if (!run->options->follow || run->state != KRC_RUN_GOES_ON || !out->target.appends ||
-        out->naming.pattern == KRC_STEM || idle_ms == 0 || now_ms < job->swept_ms + idle_ms / 16)
+    if (!run->options->follow || run->state != KRC_RUN_GOES_ON ||
+        out->target.mode != KRC_FILE_GROWING || out->naming.pattern == KRC_STEM || idle_ms == 0 ||
+        now_ms < job->swept_ms + idle_ms / 16)
         return KRC_OK;
     struct sweep s = {job, .idle_since_ms = now_ms - idle_ms};
     job->swept_ms = now_ms;

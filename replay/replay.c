@@ -106,13 +106,16 @@ static int check_options(const krc_config *config, const krc_replay_options *opt
     struct krc_output_kind kind = krc_output_kind_of(config, options);
     const char *objection = KRC_OPTIONAL(kind.format->objection, config, options);
     bool has_jobs = options->jobs > 1, joins = options->join,
-         is_bucket = krc_is_s3_url(options->to);
+         is_shared = krc_output_is_shared(&kind);
     int level = options->compression_level;
     const struct {
         bool applies;
         const char *text;
     } faults[] = {
         {objection != NULL, objection},
+        {joins && kind.format->whole_batches && !is_shared,
+         "a member of a group cannot write segments: the marker that ends a transaction may be in "
+         "another member's output"},
         {options->rotate_hours > 0 && config->rotate_interval_ms > 0,
          "rotate_hours and rotate.interval.ms exclude each other: set one of them"},
         {options->max_records > 0 && has_jobs,
@@ -120,11 +123,11 @@ static int check_options(const krc_config *config, const krc_replay_options *opt
          "chance"},
         {joins && (config->bootstrap_servers[0] == '\0' || config->group_id[0] == '\0'),
          "to join a group, set bootstrap.servers and group.id"},
-        {is_bucket && config->store_file[0] != '\0',
+        {is_shared && config->store_file[0] != '\0',
          "a replay into a bucket keeps its offsets there: use no other store"},
         {joins && config->store_file[0] != '\0',
          "a member's output has its own offsets: use no other store"},
-        {joins && (has_jobs || options->max_records > 0 || (options->new_history && !is_bucket)),
+        {joins && (has_jobs || options->max_records > 0 || (options->new_history && !is_shared)),
          "a member of a group is one job: use neither more jobs, nor a limit of records, nor a new "
          "history"},
         {options->compression == KRC_REPLAY_LZ4 && !kind.format->compresses,

@@ -59,6 +59,7 @@ static int read_file(struct krc_partition_writer *w, struct krc_missing_file *fi
                                    ? krc_least(file->next_offset, r->start.offset)
                                    : file->row.last_offset + 1;
     w->journal->rewritten = file;
+    w->sink.encoder.stream.file.receipt = file->receipt;
     w->sink.only_file = &file->row;
     return krc_tracker_assign(&r->tracker, first > from ? first : from, NULL, error);
 }
@@ -89,7 +90,7 @@ static int read_next_file(struct krc_partition_writer *w, krc_error *error)
     struct krc_rewrite *r = w->rewrite;
     while (r->next < w->journal->missing.count) {
         struct krc_missing_file *file = &w->journal->missing.files[r->next++];
-        if (file->fate == KRC_UPLOAD_GONE && w->run->config->s3_missing_files == KRC_MISSING_SKIP)
+        if (file->fate == KRC_STAGED_GONE && w->run->config->s3_missing_files == KRC_MISSING_SKIP)
             continue;
         if (!r->has_diverged && file->row.history == w->history.number)
             return read_file(w, file, error);

@@ -157,7 +157,7 @@ static int download(const struct replay_dir *d, bool is_log)
     struct krc_backup_copy *copy = krc_arena_take(&d->backup->arena, sizeof *copy);
     if (copy == NULL)
         return krc_fail_nomem(d->error, sizeof *copy);
-    *copy = (struct krc_backup_copy){d->path, .download.storage = d->archive.bucket->storage,
+    *copy = (struct krc_backup_copy){d->path, .download.storage = d->archive.bucket,
                                      .next = d->backup->copies};
     d->backup->copies = copy;
     KRC_TRY(krc_download_open(&copy->download, d->error));

@@ -23,9 +23,9 @@ static bool is_plain_prefix(const char *prefix)
     return true;
 }
 
-static int parse_url(struct krc_s3 *s3, krc_error *error)
+static int parse_url(struct krc_s3 *s3, const char *url, krc_error *error)
 {
-    const char *bucket = s3->owner.url + strlen(KRC_S3_SCHEME);
+    const char *bucket = url + strlen(KRC_S3_SCHEME);
     size_t len = strspn(bucket, HOST_LETTERS "._ABCDEFGHIJKLMNOPQRSTUVWXYZ");
     if (len < 3 || len >= sizeof s3->bucket || (bucket[len] != '/' && bucket[len] != '\0'))
         return krc_fail(error, KRC_E_INVALID,
@@ -47,9 +47,9 @@ static int parse_url(struct krc_s3 *s3, krc_error *error)
 
 static int choose_encryption(struct krc_s3 *s3, krc_error *error)
 {
-    const char *kind = krc_config_text(s3->owner.config, "s3.sse");
-    const char *key = krc_config_text(s3->owner.config, "s3.sse.kms.key.id");
-    const char *tier = krc_config_text(s3->owner.config, "s3.storage.class");
+    const char *kind = krc_config_text(s3->config, "s3.sse");
+    const char *key = krc_config_text(s3->config, "s3.sse.kms.key.id");
+    const char *tier = krc_config_text(s3->config, "s3.storage.class");
     if (strpbrk(kind, " \t\r\n") || strpbrk(key, " \t\r\n") || strpbrk(tier, " \t\r\n"))
         return krc_fail(error, KRC_E_INVALID,
                         "s3.sse, s3.sse.kms.key.id and s3.storage.class are one word each: remove "
@@ -67,8 +67,8 @@ static bool is_in_host(const struct krc_s3 *s3, const struct krc_aws_endpoint *e
     enum { STYLE_AUTO, STYLE_PATH, STYLE_VIRTUAL };
     const char *style =
         krc_aws_profile_get(&s3->profiles, s3->profiles.chosen, "s3.addressing_style");
-    if (s3->owner.config->s3_addressing != STYLE_AUTO)
-        return s3->owner.config->s3_addressing == STYLE_VIRTUAL;
+    if (s3->config->s3_addressing != STYLE_AUTO)
+        return s3->config->s3_addressing == STYLE_VIRTUAL;
     if (style != NULL && strcasecmp(style, "auto") != 0)
         return strcasecmp(style, "virtual") == 0;
     return !e->is_custom && s3->bucket[strspn(s3->bucket, HOST_LETTERS)] == '\0';
@@ -88,21 +88,26 @@ int krc_s3_address(const struct krc_s3 *s3, const char *region, struct krc_aws_e
                : krc_fail(error, KRC_E_INVALID, "the address of bucket %s is too long", s3->bucket);
 }
 
-int krc_s3_init(struct krc_s3 *s3, const struct krc_s3_owner *owner, krc_error *error)
+static void watch(void *arg);
+
+int krc_s3_init(struct krc_s3 *s3, const char *url, const krc_config *config, krc_error *error)
 {
     struct krc_aws_endpoint endpoint;
-    s3->owner = *owner;
+    s3->config = config;
     s3->give_up_ms = INT64_MAX;
-    s3->storage.connections = (int)owner->config->s3_connections;
+    s3->storage.connections = (int)config->s3_connections;
     pthread_mutex_init(&s3->mutex, NULL);
     krc_aws_credentials_init(&s3->credentials);
-    KRC_TRY(parse_url(s3, error));
+    KRC_TRY(parse_url(s3, url, error));
     KRC_TRY(choose_encryption(s3, error));
     KRC_TRY(krc_aws_profiles_load(&s3->profiles, NULL, error));
     const char *region = krc_aws_region(&s3->profiles);
     snprintf(s3->region, sizeof s3->region, "%s", region != NULL ? region : "us-east-1");
     KRC_TRY(krc_s3_address(s3, s3->region, &endpoint, error));
-    return krc_pool_new(&s3->storage.pool, s3->storage.connections, krc_s3_watch, s3, error);
+    s3->scratch = krc_scratch_new(krc_scratch_directory(), 2 * config->spool_memory_bytes);
+    if (s3->scratch == NULL)
+        return krc_fail_nomem(error, sizeof *s3);
+    return krc_pool_new(&s3->storage.pool, s3->storage.connections, watch, s3, error);
 }
 
 void krc_s3_close(struct krc_storage *storage)
@@ -111,6 +116,7 @@ void krc_s3_close(struct krc_storage *storage)
     krc_pool_free(s3->storage.pool);
     while (s3->session_count > 0)
         krc_http_session_free(s3->sessions[--s3->session_count]);
+    krc_scratch_free(s3->scratch);
     krc_strbuf_free(&s3->encryption);
     krc_aws_profiles_free(&s3->profiles);
     krc_aws_credentials_free(&s3->credentials);
@@ -128,10 +134,21 @@ void krc_s3_give_up(struct krc_s3 *s3, int64_t delay_ms, const krc_error *why)
     pthread_mutex_unlock(&s3->mutex);
 }
 
-void krc_s3_watch(void *arg)
+void krc_s3_cancel(struct krc_storage *storage, const krc_error *why)
+{
+    struct krc_s3 *s3 = krc_s3_of(storage);
+    pthread_mutex_lock(&s3->mutex);
+    s3->give_up_ms = why != NULL ? 0 : INT64_MAX;
+    if (why != NULL)
+        s3->why = *why;
+    pthread_mutex_unlock(&s3->mutex);
+}
+
+/* In the owner's threads: reports a wait, and passes an interrupt on. */
+static void watch(void *arg)
 {
     struct krc_s3 *s3 = arg;
-    const krc_config *config = s3->owner.config;
+    const krc_config *config = s3->config;
     struct krc_event note = {.type = KRC_EVENT_NOTE, .topic = "", .partition = -1};
     krc_error why;
     if (krc_check_interrupt(&config->interrupt, "waiting for the bucket", &why) < 0)

@@ -9,19 +9,15 @@
 #include "consumer/config/config.h"
 #include "kafka/security/aws/credentials.h"
 #include "archive/pool.h"
+#include "archive/spool.h"
 #include "archive/storage.h"
-
-struct krc_s3_owner {
-    const krc_config *config; /* outlives the client; has the functions for notes and interrupts */
-    const char *url;          /* s3://BUCKET[/PREFIX] */
-    bool waits_forever;       /* else a request is retried for default.api.timeout.ms */
-};
 
 enum { KRC_S3_KEY_SIZE = 1025 };
 
 struct krc_s3 {
     struct krc_storage storage;
-    struct krc_s3_owner owner;
+    const krc_config *config;                  /* also has the functions for notes and interrupts */
+    struct krc_scratch *scratch;               /* of parts that are not sent yet */
     char bucket[256], prefix[KRC_S3_KEY_SIZE]; /* empty, or with a slash at its end */
     struct krc_aws_profiles profiles;
     struct krc_aws_credentials credentials;
@@ -45,14 +41,13 @@ static inline struct krc_s3 *krc_s3_of(struct krc_storage *storage)
 }
 
 /* Makes no request.  krc_s3_close follows also after a failure. */
-int krc_s3_init(struct krc_s3 *s3, const struct krc_s3_owner *owner, krc_error *error) KRC_MUST_USE;
+int krc_s3_init(struct krc_s3 *s3, const char *url, const krc_config *config,
+                krc_error *error) KRC_MUST_USE;
 void krc_s3_close(struct krc_storage *storage);
-
-/* For the owner's threads: reports a wait, and passes an interrupt on. */
-void krc_s3_watch(void *s3);
 
 /* Lets all requests fail with this error, after a delay. */
 void krc_s3_give_up(struct krc_s3 *s3, int64_t delay_ms, const krc_error *why);
+void krc_s3_cancel(struct krc_storage *storage, const krc_error *why);
 
 /* Where the bucket is: its name is in the host or in the path. */
 int krc_s3_address(const struct krc_s3 *s3, const char *region, struct krc_aws_endpoint *endpoint,

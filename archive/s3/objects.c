@@ -9,6 +9,7 @@
 #include "base/crc.h"
 #include "kafka/security/aws/xml.h"
 #include "archive/s3/request.h"
+#include "archive/s3/upload.h"
 
 static int stat_object(struct krc_storage *s, const char *name, int64_t *bytes, krc_error *error)
 {
@@ -192,7 +193,7 @@ static int list_objects(struct krc_storage *s, struct krc_listing *l, krc_error 
 
 /* ---- The table ------------------------------------------------------------------------------- */
 
-int krc_storage_open_s3(struct krc_storage **storage, const struct krc_s3_owner *owner,
+int krc_storage_open_s3(struct krc_storage **storage, const char *url, const krc_config *config,
                         krc_error *error)
 {
     static const struct krc_storage_ops ops = {
@@ -202,7 +203,15 @@ int krc_storage_open_s3(struct krc_storage **storage, const struct krc_s3_owner 
         .read_at = read_object,
         .put = put_object,
         .remove = remove_object,
+        .begin = krc_upload_begin,
+        .write = krc_upload_write,
+        .stage = krc_upload_stage,
+        .receipt = krc_upload_receipt,
+        .end = krc_upload_end,
+        .publish = krc_upload_publish,
+        .abandon = krc_upload_abandon,
+        .cancel = krc_s3_cancel,
     };
-    KRC_TRY(krc_storage_new(storage, sizeof(struct krc_s3), &ops, owner->url, error));
-    return krc_s3_init(krc_s3_of(*storage), owner, error);
+    KRC_TRY(krc_storage_new(storage, sizeof(struct krc_s3), &ops, url, error));
+    return krc_s3_init(krc_s3_of(*storage), url, config, error);
 }

@@ -132,7 +132,7 @@ static int call(struct s3_attempt *a, krc_error *error)
                                  .expected_bytes = a->request->expected_bytes,
                                  .authorities =
                                      krc_aws_setting(&s3->profiles, "AWS_CA_BUNDLE", "ca_bundle"),
-                                 .silence_ms = s3->owner.config->request_timeout_ms,
+                                 .silence_ms = s3->config->request_timeout_ms,
                                  .interrupt = {has_given_up, s3}};
     pthread_mutex_lock(&s3->mutex);
     memcpy(a->region, s3->region, sizeof a->region);
@@ -294,13 +294,13 @@ static int time_out(struct krc_s3 *s3, krc_error *error)
 
 static int persist(struct s3_attempt *a, krc_error *error)
 {
-    const struct krc_s3_owner *owner = &a->s3->owner;
-    int64_t begun_ms = krc_monotonic_ms(), pause_ms = owner->config->retry_backoff_ms;
+
+    int64_t begun_ms = krc_monotonic_ms(), pause_ms = a->s3->config->retry_backoff_ms;
     int rc = attempt(a, error);
     int64_t failed_ms = krc_monotonic_ms();
     while (rc == KRC_E_TIMEOUT && !a->request->is_optional && !has_given_up(a->s3)) {
-        int64_t left_ms = owner->config->api_timeout_ms - (krc_monotonic_ms() - failed_ms);
-        if (left_ms <= 0 && !owner->waits_forever)
+        int64_t left_ms = a->s3->config->api_timeout_ms - (krc_monotonic_ms() - failed_ms);
+        if (left_ms <= 0 && !a->s3->storage.waits_forever)
             return time_out(a->s3, error);
         if (krc_monotonic_ms() - begun_ms >= REPORT_AFTER_MS)
             report(a->s3, "waiting for the bucket", error);

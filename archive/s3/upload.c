@@ -11,6 +11,7 @@
 
 #include "base/bytes.h"
 #include "base/crc.h"
+#include "base/json.h"
 #include "base/random.h"
 #include "kafka/security/aws/xml.h"
 #include "archive/s3/request.h"
@@ -50,7 +51,7 @@ struct krc_upload {
 static int create(void *arg, krc_error *error)
 {
     struct krc_upload *u = arg;
-    const char *tier = krc_config_text(u->s3->owner.config, "s3.storage.class");
+    const char *tier = krc_config_text(u->s3->config, "s3.storage.class");
     struct krc_s3_request r = {"POST", u->name, "upload", "s3:PutObject", .result = "</UploadId>"};
     char id[2048];
     krc_s3_add_parameter(&r, "uploads", "");
@@ -109,26 +110,22 @@ static void submit_last(struct krc_upload *u)
 
 /* ---- Writing --------------------------------------------------------------------------------- */
 
-int krc_upload_new(struct krc_upload **upload, struct krc_s3 *s3, struct krc_scratch *scratch,
-                   const char *name, krc_error *error)
+/* One that stands in for another has its tag, so that the object of either counts for both. */
+int krc_upload_begin(struct krc_file *file, krc_error *error)
 {
+    struct krc_s3 *s3 = krc_s3_of(file->storage);
+    const char *name = file->name, *earlier = krc_json_text_of(file->receipt, "tag");
     uint64_t tag;
     KRC_TRY(krc_random_seed(&tag, error));
-    struct krc_upload *u = *upload = malloc(sizeof *u + strlen(name) + 1);
+    struct krc_upload *u = file->state = malloc(sizeof *u + strlen(name) + 1);
     if (u == NULL)
         return krc_fail_nomem(error, sizeof *u);
     *u = (struct krc_upload){
-        s3, {create, .arg = u}, .first = {u, 1, .spool.scratch = scratch}, &u->first};
+        s3, {create, .arg = u}, .first = {u, 1, .spool.scratch = s3->scratch}, &u->first};
     snprintf(u->tag, sizeof u->tag, "%016llx", (unsigned long long)tag);
+    if (earlier != NULL)
+        snprintf(u->tag, sizeof u->tag, "%s", earlier);
     stpcpy(u->name, name);
-    return KRC_OK;
-}
-
-int krc_upload_again(struct krc_upload **upload, struct krc_s3 *s3, struct krc_scratch *scratch,
-                     const struct krc_json *receipt, krc_error *error)
-{
-    KRC_TRY(krc_upload_new(upload, s3, scratch, krc_json_text_of(receipt, "name"), error));
-    snprintf((*upload)->tag, sizeof(*upload)->tag, "%s", krc_json_text_of(receipt, "tag"));
     return KRC_OK;
 }
 
@@ -150,8 +147,10 @@ static int add_part(struct krc_upload *u, krc_error *error)
     return KRC_OK;
 }
 
-int krc_upload_write(struct krc_upload *u, struct krc_bytes bytes, krc_error *error)
+int krc_upload_write(struct krc_file *file, struct krc_bytes bytes, krc_error *error)
 {
+    struct krc_upload *u = file->state;
+    file->length += (int64_t)bytes.len;
     for (size_t done = 0, len; done < bytes.len; done += len) {
         if (room_in(u->last) == 0)
             KRC_TRY(add_part(u, error));
@@ -162,17 +161,12 @@ int krc_upload_write(struct krc_upload *u, struct krc_bytes bytes, krc_error *er
     return KRC_OK;
 }
 
-void krc_upload_end(struct krc_upload *u)
+int krc_upload_stage(struct krc_file *files, krc_error *error)
 {
-    submit_last(u);
-}
-
-static void begin_receipt(struct krc_strbuf *json, const char *name, const char *id,
-                          const char *tag)
-{
-    krc_build(json, "\"name\":\"%s\",\"upload\":", name);
-    krc_build_json(json, id);
-    krc_build(json, ",\"tag\":\"%s\",\"parts\":[", tag);
+    (void)error;
+    for (; files != NULL; files = files->next)
+        submit_last(files->state);
+    return KRC_OK;
 }
 
 static void add_to_receipt(struct krc_strbuf *json, const char *etag, const char *checksum)
@@ -183,10 +177,12 @@ static void add_to_receipt(struct krc_strbuf *json, const char *etag, const char
     krc_build(json, ",\"%s\"]", checksum);
 }
 
-int krc_upload_receipt(struct krc_upload *u, struct krc_strbuf *json, krc_error *error)
+int krc_upload_receipt(struct krc_file *file, struct krc_strbuf *json, krc_error *error)
 {
+    struct krc_upload *u = file->state;
     KRC_TRY(krc_pool_wait(u->s3->storage.pool, &u->creation, error));
-    begin_receipt(json, u->name, u->id, u->tag);
+    krc_begin_receipt(json, u->name, u->id);
+    krc_build(json, ",\"tag\":\"%s\",\"parts\":[", u->tag);
     for (struct upload_part *p = &u->first; p != NULL; p = p->next) {
         KRC_TRY(krc_pool_wait(u->s3->storage.pool, &p->errand, error));
         add_to_receipt(json, p->etag, krc_s3_checksum(p->crc).text);
@@ -197,7 +193,7 @@ int krc_upload_receipt(struct krc_upload *u, struct krc_strbuf *json, krc_error 
 
 /* ---- Aborting -------------------------------------------------------------------------------- */
 
-void krc_upload_abort(struct krc_s3 *s3, const char *name, const char *id)
+void krc_upload_abandon(struct krc_storage *s, const char *name, const char *id)
 {
     struct krc_s3_request r = {"DELETE", name, "abort", "s3:AbortMultipartUpload",
                                .is_optional = true};
@@ -205,11 +201,12 @@ void krc_upload_abort(struct krc_s3 *s3, const char *name, const char *id)
     if (*id == '\0') /* a server might delete the object */
         return;
     krc_s3_add_parameter(&r, "uploadId", id);
-    krc_s3_request_end(&r, krc_s3_send(s3, &r, &ignored));
+    krc_s3_request_end(&r, krc_s3_send(krc_s3_of(s), &r, &ignored));
 }
 
-void krc_upload_free(struct krc_upload *u, bool aborts)
+void krc_upload_end(struct krc_file *file, bool abandons)
 {
+    struct krc_upload *u = file->state;
     if (u == NULL)
         return;
     u->is_dropped = true;
@@ -221,8 +218,8 @@ void krc_upload_free(struct krc_upload *u, bool aborts)
             free(p);
     }
     krc_pool_end(u->s3->storage.pool, &u->creation, NULL);
-    if (aborts && u->id != NULL)
-        krc_upload_abort(u->s3, u->name, u->id);
+    if (abandons && u->id != NULL)
+        krc_upload_abandon(file->storage, u->name, u->id);
     free(u->id);
     free(u);
 }
@@ -234,7 +231,7 @@ static const struct krc_json *parts_of(const struct krc_json *receipt)
     return krc_json_items(krc_json_member(receipt, "parts"));
 }
 
-bool krc_is_receipt(const struct krc_json *receipt)
+static bool is_own_receipt(const struct krc_json *receipt)
 {
     for (const struct krc_json *p = parts_of(receipt); p != NULL; p = p->next)
         if (krc_json_text(krc_json_items(p)) == NULL || krc_json_text(p->first->next) == NULL)
@@ -243,30 +240,19 @@ bool krc_is_receipt(const struct krc_json *receipt)
            krc_json_text_of(receipt, "upload") != NULL && krc_json_text_of(receipt, "tag") != NULL;
 }
 
-void krc_copy_receipt(const struct krc_json *receipt, struct krc_strbuf *json)
-{
-    begin_receipt(json, krc_json_text_of(receipt, "name"), krc_json_text_of(receipt, "upload"),
-                  krc_json_text_of(receipt, "tag"));
-    for (const struct krc_json *p = parts_of(receipt); p != NULL; p = p->next)
-        add_to_receipt(json, p->first->text, p->first->next->text);
-    krc_build(json, "]");
-}
-
 static int find_object(struct krc_s3 *s3, const struct krc_json *receipt, int fate_without,
                        krc_error *error)
 {
     struct krc_s3_request r = {"HEAD", krc_json_text_of(receipt, "name"), "find",
                                .right = "s3:GetObject"};
+    const char *own = krc_json_text_of(receipt, "tag");
     char tag[32];
     int rc = krc_s3_send(s3, &r, error);
-    if (rc >= 0 && !(krc_s3_header(&r, TAG_HEADER, tag, sizeof tag) &&
-                     strcmp(tag, krc_json_text_of(receipt, "tag")) == 0))
-        rc = krc_fail(error, KRC_E_MISMATCH,
-                      "cannot publish s3://%s/%s%s: another object has that name; move it away",
-                      s3->bucket, s3->prefix, r.name);
-    return krc_s3_request_end(&r, rc >= 0           ? KRC_UPLOAD_PUBLISHED
-                                  : r.status == 404 ? fate_without
-                                                    : rc);
+    if (rc >= 0)
+        rc = own != NULL && krc_s3_header(&r, TAG_HEADER, tag, sizeof tag) && strcmp(tag, own) == 0
+                 ? KRC_PUBLISHED
+                 : KRC_NAME_TAKEN;
+    return krc_s3_request_end(&r, r.status == 404 ? fate_without : rc);
 }
 
 static int complete_once(struct krc_s3 *s3, const struct krc_json *receipt, struct krc_bytes xml,
@@ -280,19 +266,21 @@ static int complete_once(struct krc_s3 *s3, const struct krc_json *receipt, stru
     int rc = krc_s3_request_end(&r, krc_s3_send(s3, &r, error));
     if (r.status == 412 || strcmp(r.code, "PreconditionFailed") == 0 ||
         strcmp(r.code, "NoSuchUpload") == 0)
-        return find_object(s3, receipt, KRC_UPLOAD_GONE, error);
+        return find_object(s3, receipt, KRC_STAGED_GONE, error);
     /* MinIO deletes the parts' metadata first, and stops there if the client has gone */
     if (strcmp(r.code, "InvalidPart") == 0)
-        return find_object(s3, receipt, KRC_UPLOAD_DAMAGED, error);
-    return rc < 0 ? rc : KRC_UPLOAD_PUBLISHED;
+        return find_object(s3, receipt, KRC_STAGED_DAMAGED, error);
+    return rc < 0 ? rc : KRC_PUBLISHED;
 }
 
 /* While the server works on an earlier attempt, it may have neither upload nor object. */
-int krc_upload_complete(struct krc_s3 *s3, const struct krc_json *receipt, krc_error *error)
+static int complete(struct krc_s3 *s3, const struct krc_json *receipt, krc_error *error)
 {
     enum { LOOK_AGAIN_MS = 500 };
     struct krc_strbuf xml = {0};
     int number = 0;
+    if (!is_own_receipt(receipt))
+        return find_object(s3, receipt, KRC_STAGED_GONE, error);
     krc_build(&xml, "<CompleteMultipartUpload xmlns=\"http://s3.amazonaws.com/doc/2006-03-01/\">");
     for (const struct krc_json *p = parts_of(receipt); p != NULL; p = p->next)
         krc_build(&xml,
@@ -303,10 +291,18 @@ int krc_upload_complete(struct krc_s3 *s3, const struct krc_json *receipt, krc_e
     int rc = krc_strbuf_check(&xml, error);
     if (rc >= 0)
         rc = complete_once(s3, receipt, krc_built_bytes(&xml), error);
-    if (rc >= 0 && rc != KRC_UPLOAD_PUBLISHED) {
+    if (rc == KRC_STAGED_GONE || rc == KRC_STAGED_DAMAGED) {
         krc_pool_sleep(LOOK_AGAIN_MS);
         rc = complete_once(s3, receipt, krc_built_bytes(&xml), error);
     }
     krc_strbuf_free(&xml);
+    return rc;
+}
+
+int krc_upload_publish(struct krc_file *files, krc_error *error)
+{
+    int rc = KRC_PUBLISHED;
+    for (; rc == KRC_PUBLISHED && files != NULL; files = files->next)
+        rc = complete(krc_s3_of(files->storage), files->receipt, error);
     return rc;
 }

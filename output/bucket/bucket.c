@@ -4,10 +4,12 @@
 #include "output/bucket/bucket.h"
 
 #include "base/vec.h"
-#include "archive/s3/objects.h"
+#include "output/bucket/strays.h"
 #include "store/snapshot.h"
 
-int krc_bucket_open(struct krc_bucket **bucket, const struct krc_s3_owner *owner,
+enum { DISK_THREADS = 4 };
+
+int krc_bucket_open(struct krc_bucket **bucket, const struct krc_journal_site *site,
                     struct krc_store *store, krc_error *error)
 {
     struct krc_bucket *b = *bucket = calloc(1, sizeof *b);
@@ -15,24 +17,26 @@ int krc_bucket_open(struct krc_bucket **bucket, const struct krc_s3_owner *owner
         return krc_fail_nomem(error, sizeof *b);
     b->store = store;
     pthread_mutex_init(&b->mutex, NULL);
-    KRC_TRY(krc_storage_open_s3(&b->storage, owner, error));
-    b->scratch = krc_scratch_new(krc_scratch_directory(), 2 * owner->config->spool_memory_bytes);
-    return b->scratch != NULL ? KRC_OK : krc_fail_nomem(error, sizeof *b);
+    b->site = *site;
+    b->site.pool = site->storage->pool;
+    return b->site.pool != NULL ? KRC_OK
+                                : krc_pool_new(&b->site.pool, DISK_THREADS, NULL, NULL, error);
 }
 
 void krc_bucket_close(struct krc_bucket *b)
 {
     if (b == NULL)
         return;
-    if (b->storage != NULL)
-        krc_s3_give_up(krc_s3_of(b->storage), 0,
-                       &(krc_error){KRC_E_INTERRUPTED, .message = "the replay has ended"});
+    struct krc_storage *storage = b->site.storage;
+    if (storage->ops->cancel != NULL)
+        storage->ops->cancel(storage,
+                             &(krc_error){KRC_E_INTERRUPTED, .message = "the replay has ended"});
     for (size_t i = 0; i < b->count; i++)
         krc_journal_free(b->journals[i]);
     free(b->journals);
     krc_partition_map_free(&b->places);
-    krc_scratch_free(b->scratch);
-    krc_storage_close(b->storage);
+    if (storage->pool == NULL)
+        krc_pool_free(b->site.pool);
     pthread_mutex_destroy(&b->mutex);
     free(b);
 }
@@ -46,7 +50,7 @@ static int find_or_add(struct krc_bucket *b, const char *topic, int32_t partitio
         return KRC_OK;
     }
     KRC_TRY(KRC_GROW(b->journals, b->count, error));
-    if ((*journal = b->journals[b->count] = krc_journal_new(b->storage, topic, partition)) == NULL)
+    if ((*journal = b->journals[b->count] = krc_journal_new(&b->site, topic, partition)) == NULL)
         return krc_fail_nomem(error, sizeof **journal);
     return krc_partition_map_add(&b->places, topic, partition, b->count++, error);
 }
@@ -62,24 +66,6 @@ int krc_bucket_journal(struct krc_bucket *b, const char *topic, int32_t partitio
 
 /* ---- Claims ---------------------------------------------------------------------------------- */
 
-static size_t depth_of(const char *name)
-{
-    size_t depth = 0;
-    for (; *name != '\0'; name++)
-        depth += *name == '/';
-    return depth;
-}
-
-/* Another replay may write below this one's prefix. */
-static bool is_own_name(const struct krc_naming *naming, const char *name, struct krc_file_id *id)
-{
-    char own[KRC_FILE_NAME_MAX];
-    if (!krc_parse_file_name(naming, name, id))
-        return false;
-    krc_format_file_name(naming, id, own);
-    return depth_of(own) == depth_of(name) && strncmp(own, name, strcspn(own, "=") + 1) == 0;
-}
-
 /* Without the right to list them, uploads are left to the bucket's lifecycle rule. */
 static int find_leftovers(struct krc_bucket *b, const struct krc_partition_map *wanted,
                           krc_error *error)
@@ -87,11 +73,11 @@ static int find_leftovers(struct krc_bucket *b, const struct krc_partition_map *
     struct krc_listing l = {KRC_LIST_STAGED, .prefix = ""};
     struct krc_journal *journal;
     struct krc_file_id id;
-    int rc = krc_storage_list(b->storage, &l, error);
+    int rc = krc_storage_list(b->site.storage, &l, error);
     if (rc == KRC_E_REFUSED || rc == KRC_E_UNSUPPORTED)
         rc = KRC_OK;
     for (size_t i = 0; rc >= 0 && i < l.count; i++)
-        if (is_own_name(b->naming, l.entries[i].name, &id) &&
+        if (krc_is_own_name(b->site.naming, l.entries[i].name, &id) &&
             krc_partition_map_find(wanted, id.topic, id.partition) != NULL &&
             (rc = krc_bucket_journal(b, id.topic, id.partition, &journal, error)) >= 0)
             krc_build(&journal->leftovers, "%s%c%s%c", l.entries[i].name, 0, l.entries[i].upload,
@@ -151,7 +137,7 @@ int krc_bucket_restore(struct krc_bucket *b, struct krc_journal *j, const char *
     struct krc_stored_file newest = {j->newest.topic, j->newest.partition, at.history,
                                      .first_offset = at.file_offset};
     int rc = krc_store_find_file(b->store, &newest, take_schema, j, error);
-    if (rc == 1 && (rc = krc_columns_read(b->storage, j->schema, &text, error)) >= 0) {
+    if (rc == 1 && (rc = krc_columns_read(b->site.storage, j->schema, &text, error)) >= 0) {
         newest.schema = j->schema;
         newest.columns = (const char *)text.data;
         rc = krc_store_put_columns(b->store, &newest, error);
@@ -210,12 +196,12 @@ static int claim_all(struct krc_bucket *b, struct krc_listing *l, krc_error *err
     struct krc_commit_object c;
     struct krc_journal *journal;
     size_t count = 0;
-    KRC_TRY(krc_storage_list(b->storage, l, error));
+    KRC_TRY(krc_storage_list(b->site.storage, l, error));
     struct krc_replay_partition *list = krc_arena_take(&l->texts, (l->count + 1) * sizeof *list);
     if (list == NULL)
         return krc_fail_nomem(error, l->count * sizeof *list);
     for (size_t i = 0; i < l->count; i++)
-        if (krc_commit_parse_name(&c, b->storage, l->entries[i].name)) {
+        if (krc_commit_parse_name(&c, b->site.storage, l->entries[i].name)) {
             KRC_TRY(krc_bucket_journal(b, c.topic, c.partition, &journal, error));
             list[count++] =
                 (struct krc_replay_partition){journal->newest.topic, .partition = c.partition};

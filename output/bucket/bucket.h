@@ -1,24 +1,25 @@
 /*
- * A replay's output in a bucket, which is its only state.  The replay works with a store in memory, as
- * it does with one on disk.  A partition's rows come from its newest commit object, and go into the next.
+ * An archive whose only state is its journals: a bucket, or the copy of one in a directory.  The replay
+ * works with a store in memory, as it does with one on disk.  A partition's rows come from its newest
+ * commit object, and go into the next.
  */
 #ifndef KRC_OUTPUT_BUCKET_BUCKET_H
 #define KRC_OUTPUT_BUCKET_BUCKET_H
 
+#include <stdatomic.h>
+
+#include "archive/spool.h"
 #include "base/partition_map.h"
 #include "archive/survey.h"
 #include "output/bucket/journal.h"
-#include "archive/s3/objects.h"
 #include "output/targets/target.h"
 
 struct krc_bucket {
-    struct krc_storage *storage;
-    struct krc_store *store;         /* the owner's */
-    const struct krc_naming *naming; /* the same; only for writing */
-    struct krc_scratch *scratch;     /* of parts that are not sent yet */
-    int version;                     /* of its settings, as they were read */
-    bool has_objects;                /* before this run */
-    atomic_bool is_untouched;        /* this run has created it, and has claimed nothing yet */
+    struct krc_journal_site site;
+    struct krc_store *store;  /* the owner's */
+    int version;              /* of its settings, as they were read */
+    bool has_objects;         /* before this run */
+    atomic_bool is_untouched; /* this run has created it, and has claimed nothing yet */
 
     pthread_mutex_t mutex; /* for what follows */
     struct krc_partition_map places;
@@ -28,8 +29,8 @@ struct krc_bucket {
 
 extern const struct krc_target_ops krc_bucket_target; /* its `state` is the bucket */
 
-/* Makes no request.  krc_bucket_close follows also after a failure; NULL is fine. */
-int krc_bucket_open(struct krc_bucket **bucket, const struct krc_s3_owner *owner,
+/* Makes no request, and sets the `pool`.  krc_bucket_close follows also after a failure; NULL is fine. */
+int krc_bucket_open(struct krc_bucket **bucket, const struct krc_journal_site *site,
                     struct krc_store *store, krc_error *error) KRC_MUST_USE;
 void krc_bucket_close(struct krc_bucket *bucket);
 

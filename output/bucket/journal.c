@@ -11,6 +11,7 @@
 #include <stdio.h>
 
 #include "base/random.h"
+#include "output/bucket/strays.h"
 
 enum { WAITING_FILES_MAX = 256 };
 
@@ -26,15 +27,15 @@ static int fence(struct krc_commit_object *newest, krc_error *error)
 }
 
 /* The commit stays unpublished if files are missing. */
-static int publish(struct krc_commit_object *newest, struct krc_missing_files *missing,
-                   krc_error *error)
+static int publish(struct krc_journal *j, struct krc_missing_files *missing, krc_error *error)
 {
+    struct krc_commit_object *newest = &j->newest;
     if (newest->published == newest->number)
         return KRC_OK;
     KRC_TRY(krc_complete_files(newest, missing, error));
     if (missing->count > 0) {
         KRC_TRY(fence(newest, error)); /* a later owner may have published them long ago */
-        return krc_missing_check(newest, missing, error);
+        return krc_missing_check(newest, missing, j->site->missing_files, error);
     }
     krc_missing_free(missing);
     int rc = krc_commit_append(newest, KRC_FILES_PUBLISHED, error);
@@ -50,7 +51,7 @@ static void abort_leftovers(struct krc_journal *j)
     for (size_t at = 0; at < j->leftovers.buffer.len;) {
         const char *name = (const char *)j->leftovers.buffer.data + at,
                    *id = name + strlen(name) + 1;
-        krc_upload_abort(krc_s3_of(j->storage), name, id);
+        j->site->storage->ops->abandon(j->site->storage, name, id);
         at += strlen(name) + strlen(id) + 2;
     }
     krc_strbuf_free(&j->leftovers);
@@ -71,16 +72,22 @@ static int take_over(void *arg, krc_error *error)
     while ((rc = fence_as_new_owner(&j->newest, error)) == KRC_E_FENCED)
         KRC_TRY(krc_commit_read_newest(&j->newest, error));
     KRC_TRY(rc);
-    KRC_TRY(publish(&j->newest, &j->missing, error));
+    KRC_TRY(publish(j, &j->missing, error));
     if (j->missing.count == 0) /* a damaged upload is the proof that it was not published */
         abort_leftovers(j);
     return KRC_OK;
 }
 
-static int read_and_take_over(void *journal, krc_error *error)
+static int read_and_take_over(void *arg, krc_error *error)
 {
-    KRC_TRY(krc_commit_read_newest(&((struct krc_journal *)journal)->newest, error));
-    return take_over(journal, error);
+    struct krc_journal *j = arg;
+    krc_error why;
+    KRC_TRY(krc_commit_read_newest(&j->newest, error));
+    KRC_TRY(take_over(j, error));
+    int rc = krc_refuse_strays(&j->newest, j->site->naming, &why);
+    if (rc == KRC_E_MISMATCH)
+        KRC_TRY(fence(&j->newest, error)); /* they may be a later owner's */
+    return krc_return(rc, &why, error);
 }
 
 void krc_journal_claim(struct krc_journal *j, bool seems_empty)
@@ -88,16 +95,24 @@ void krc_journal_claim(struct krc_journal *j, bool seems_empty)
     j->is_claimed = true;
     j->confirmed.offset = -1;
     j->errand = (struct krc_errand){seems_empty ? take_over : read_and_take_over, .arg = j};
-    krc_pool_submit(j->storage->pool, &j->errand);
+    krc_pool_submit(j->site->pool, &j->errand);
 }
 
 /* ---- Committing ------------------------------------------------------------------------------ */
 
-static void free_change(struct krc_journal_change *change, bool aborts)
+static struct krc_file file_of(struct krc_storage *storage, const struct krc_uploaded_file *file)
+{
+    struct krc_file staged = {storage, .mode = KRC_FILE_SHARED, .state = file->state};
+    stpcpy(staged.name, file->name);
+    return staged;
+}
+
+static void free_change(const struct krc_journal *j, struct krc_journal_change *change, bool aborts)
 {
     for (struct krc_uploaded_file *file = change->first, *next; file != NULL; file = next) {
         next = file->next;
-        krc_upload_free(file->upload, aborts);
+        struct krc_file staged = file_of(j->site->storage, file);
+        staged.storage->ops->end(&staged, aborts);
         krc_strbuf_free(&file->row);
         free(file->columns);
         free(file);
@@ -118,7 +133,8 @@ static int wait_for_uploads(struct krc_commit_object *newest,
             KRC_TRY(krc_columns_write(newest->storage, file->columns, error));
         krc_build_comma(files);
         krc_build(files, "%s", krc_built(&file->row));
-        rc = krc_upload_receipt(file->upload, files, error);
+        struct krc_file staged = file_of(newest->storage, file);
+        rc = staged.storage->ops->receipt(&staged, files, error);
         krc_build(files, "}");
     }
     if (rc != KRC_E_REFUSED)
@@ -128,12 +144,12 @@ static int wait_for_uploads(struct krc_commit_object *newest,
 }
 
 /* The writer has read on, so this owner cannot go back to read missing files again. */
-static int publish_own(struct krc_commit_object *newest, krc_error *error)
+static int publish_own(struct krc_journal *j, krc_error *error)
 {
     struct krc_missing_files missing = {0};
-    int rc = publish(newest, &missing, error);
+    int rc = publish(j, &missing, error);
     if (rc >= 0 && missing.count > 0)
-        rc = krc_missing_defer(newest, &missing, error);
+        rc = krc_missing_defer(&j->newest, &missing, error);
     krc_missing_free(&missing);
     return rc;
 }
@@ -143,7 +159,7 @@ static int append(struct krc_journal *j, struct krc_journal_change *change, krc_
     struct krc_commit_object *newest = &j->newest;
     struct krc_strbuf files = {0};
     if (j->missing.count > 0)
-        krc_missing_keep_others(newest, &j->missing, &files);
+        krc_missing_keep_others(&j->missing, &files);
     int rc = wait_for_uploads(newest, change, &files, error);
     bool may_be_named = false, has_files = files.buffer.len > 0;
     if (rc >= 0) {
@@ -153,10 +169,10 @@ static int append(struct krc_journal *j, struct krc_journal_change *change, krc_
         may_be_named = rc != KRC_E_FENCED;
     }
     krc_strbuf_free(&files);
-    free_change(change, !may_be_named);
+    free_change(j, change, !may_be_named);
     KRC_TRY(rc);
     abort_leftovers(j);
-    return publish_own(newest, error);
+    return publish_own(j, error);
 }
 
 static int append_waiting(void *arg, krc_error *error)
@@ -186,14 +202,17 @@ static void add_files(struct krc_journal_change *to, const struct krc_journal_ch
     to->count += from->count;
 }
 
-int krc_journal_add(struct krc_journal *j, struct krc_upload *upload, const struct krc_file_id *id,
+int krc_journal_add(struct krc_journal *j, struct krc_file *staged, const struct krc_file_id *id,
                     krc_error *error)
 {
-    struct krc_uploaded_file *file = malloc(sizeof *file);
+    struct krc_uploaded_file *file = malloc(sizeof *file + strlen(staged->name) + 1);
     if (file == NULL)
         return krc_fail_nomem(error, sizeof *file);
-    *file = (struct krc_uploaded_file){upload, .key = {j->newest.topic, id->partition, id->history,
-                                                       .first_offset = id->first_offset}};
+    *file = (struct krc_uploaded_file){
+        staged->state,
+        .key = {j->newest.topic, id->partition, id->history, .first_offset = id->first_offset}};
+    stpcpy(file->name, staged->name);
+    staged->state = NULL;
     add_files(&j->next, &(struct krc_journal_change){file, file, .count = 1});
     return KRC_OK;
 }
@@ -226,19 +245,19 @@ int krc_journal_commit(struct krc_journal *j, krc_error *error)
     if (!was_appending) {
         KRC_TRY(krc_journal_wait(j, error)); /* it may be about to return */
         j->errand.run = append_waiting;
-        krc_pool_submit(j->storage->pool, &j->errand);
+        krc_pool_submit(j->site->pool, &j->errand);
     }
     return is_far_ahead ? krc_journal_wait(j, error) : KRC_OK;
 }
 
 int krc_journal_wait(struct krc_journal *j, krc_error *error)
 {
-    return krc_pool_wait(j->storage->pool, &j->errand, error);
+    return krc_pool_wait(j->site->pool, &j->errand, error);
 }
 
 int krc_journal_is_idle(struct krc_journal *j, krc_error *error)
 {
-    if (!krc_pool_is_done(j->storage->pool, &j->errand))
+    if (!krc_pool_is_done(j->site->pool, &j->errand))
         return 0;
     KRC_TRY(krc_journal_wait(j, error));
     return 1;
@@ -254,12 +273,12 @@ void krc_journal_confirmed(struct krc_journal *j, struct krc_journal_mark *mark)
 
 /* ---- Beginning and end ----------------------------------------------------------------------- */
 
-struct krc_journal *krc_journal_new(struct krc_storage *storage, const char *topic,
+struct krc_journal *krc_journal_new(const struct krc_journal_site *site, const char *topic,
                                     int32_t partition)
 {
     struct krc_journal *j = malloc(sizeof *j);
     if (j != NULL) {
-        *j = (struct krc_journal){storage, .newest = krc_no_commit(storage, topic, partition)};
+        *j = (struct krc_journal){site, .newest = krc_no_commit(site->storage, topic, partition)};
         pthread_mutex_init(&j->mutex, NULL);
     }
     return j;
@@ -267,9 +286,9 @@ struct krc_journal *krc_journal_new(struct krc_storage *storage, const char *top
 
 void krc_journal_release(struct krc_journal *j)
 {
-    krc_pool_end(j->storage->pool, &j->errand, NULL);
-    free_change(&j->waiting, true);
-    free_change(&j->next, true);
+    krc_pool_end(j->site->pool, &j->errand, NULL);
+    free_change(j, &j->waiting, true);
+    free_change(j, &j->next, true);
     krc_strbuf_free(&j->leftovers);
     krc_missing_free(&j->missing);
     krc_commit_free(&j->newest);

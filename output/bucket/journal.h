@@ -5,7 +5,18 @@
 #ifndef KRC_OUTPUT_BUCKET_JOURNAL_H
 #define KRC_OUTPUT_BUCKET_JOURNAL_H
 
+#include <pthread.h>
+
+#include "archive/pool.h"
 #include "output/bucket/missing.h"
+
+/* What the journals of an archive share. */
+struct krc_journal_site {
+    struct krc_storage *storage;
+    struct krc_pool *pool; /* the storage's, if it has one */
+    const struct krc_naming *naming;
+    int64_t missing_files; /* s3.missing.files */
+};
 
 /* What the writer wants to hear again when its commit is in the bucket. */
 struct krc_journal_mark {
@@ -17,11 +28,12 @@ struct krc_journal_mark {
 };
 
 struct krc_uploaded_file {
-    struct krc_upload *upload;
+    void *state; /* of a staged struct krc_file, which is too large to keep for each */
     struct krc_stored_file key;
     struct krc_strbuf row; /* as krc_commit_begin_file writes it */
     char *columns;         /* NULL: none, or the bucket has them by then */
     struct krc_uploaded_file *next;
+    char name[];
 };
 
 /* What a commit adds.  Several become one if the bucket is slower than the writer. */
@@ -33,7 +45,7 @@ struct krc_journal_change {
 };
 
 struct krc_journal {
-    struct krc_storage *storage;
+    const struct krc_journal_site *site;
     bool is_claimed;
     struct krc_journal_change next;     /* the writer's, until krc_journal_commit */
     struct krc_missing_file *rewritten; /* which a new file replaces; NULL: none */
@@ -52,7 +64,7 @@ struct krc_journal {
 };
 
 /* NULL: out of memory. */
-struct krc_journal *krc_journal_new(struct krc_storage *storage, const char *topic,
+struct krc_journal *krc_journal_new(const struct krc_journal_site *site, const char *topic,
                                     int32_t partition);
 void krc_journal_free(struct krc_journal *journal);
 
@@ -62,8 +74,8 @@ void krc_journal_claim(struct krc_journal *journal, bool seems_empty);
 /* Waits, and drops what is not committed.  It can be claimed again. */
 void krc_journal_release(struct krc_journal *journal);
 
-/* Adds an ended upload to `next`, and owns it unless this fails. */
-int krc_journal_add(struct krc_journal *journal, struct krc_upload *upload,
+/* Adds a staged file to `next`, and takes its `state` unless this fails. */
+int krc_journal_add(struct krc_journal *journal, struct krc_file *staged,
                     const struct krc_file_id *id, krc_error *error) KRC_MUST_USE;
 
 /* Each of those needs this before the commit. */

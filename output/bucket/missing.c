@@ -3,17 +3,47 @@
  */
 #include "output/bucket/missing.h"
 
+#include <stdio.h>
+
 struct completion {
-    struct krc_storage *storage;
+    const struct krc_commit_object *commit;
     struct krc_missing_file *files;
 };
+
+/* Only its bytes show whose file it is, once it has been copied. */
+static int require_content(struct krc_storage *s, const struct krc_stored_file *row,
+                           krc_error *error)
+{
+    enum { PIECE_BYTES = 1 << 20 };
+    struct krc_buffer piece = {0};
+    uint64_t crc = 0;
+    int64_t bytes;
+    int rc = row->checksum.is_known ? s->ops->stat(s, row->name, &bytes, error) : 0;
+    for (int64_t at = 0; rc == 1 && bytes == row->bytes && at < bytes; at += PIECE_BYTES) {
+        piece.len = 0;
+        rc = s->ops->read_at(s, row->name, at, PIECE_BYTES, &piece, error);
+        crc = krc_crc64(crc, piece.data, piece.len);
+    }
+    krc_buffer_free(&piece);
+    KRC_TRY(rc);
+    if (rc == 1 && bytes == row->bytes && crc == row->checksum.value)
+        return KRC_PUBLISHED;
+    return krc_fail(error, KRC_E_MISMATCH,
+                    "cannot publish %s/%s: another object has that name; move it away", s->location,
+                    row->name);
+}
 
 static int complete_file(void *arg, size_t index, krc_error *error)
 {
     const struct completion *c = arg;
-    int fate = krc_upload_complete(krc_s3_of(c->storage), c->files[index].receipt, error);
+    struct krc_file file = {c->commit->storage, .mode = KRC_FILE_SHARED, c->files[index].receipt};
+    struct krc_stored_file row = krc_commit_row(c->commit, file.receipt);
+    snprintf(file.name, sizeof file.name, "%s", row.name);
+    int fate = file.storage->ops->publish(&file, error);
+    if (fate == KRC_NAME_TAKEN)
+        fate = require_content(file.storage, &row, error);
     KRC_TRY(fate);
-    c->files[index].fate = (enum krc_upload_fate)fate;
+    c->files[index].fate = (enum krc_publication)fate;
     return KRC_OK;
 }
 
@@ -42,10 +72,10 @@ int krc_complete_files(const struct krc_commit_object *commit, struct krc_missin
     for (const struct krc_json *f = m->all->first; f != NULL; f = f->next)
         if (krc_json_member(f, "lost") == NULL)
             m->files[count++].receipt = f;
-    struct completion c = {commit->storage, m->files};
-    KRC_TRY(krc_storage_run_each(c.storage, count, complete_file, &c, error));
+    struct completion c = {commit, m->files};
+    KRC_TRY(krc_storage_run_each(commit->storage, count, complete_file, &c, error));
     for (size_t i = 0; i < count; i++)
-        if (m->files[i].fate != KRC_UPLOAD_PUBLISHED) {
+        if (m->files[i].fate != KRC_PUBLISHED) {
             describe_missing(commit, m->all, &m->files[i]);
             m->files[m->count++] = m->files[i];
         }
@@ -61,20 +91,20 @@ void krc_missing_free(struct krc_missing_files *m)
 
 /* Nobody can tell whether an upload has expired, or whether its object was already taken away. */
 int krc_missing_check(const struct krc_commit_object *commit, const struct krc_missing_files *m,
-                      krc_error *error)
+                      int64_t policy, krc_error *error)
 {
     struct krc_stored_file first = {0};
     int64_t last_offset = -1;
     size_t gone = 0;
     for (size_t i = 0; i < m->count; i++) {
         const struct krc_stored_file *row = &m->files[i].row;
-        if (m->files[i].fate != KRC_UPLOAD_GONE)
+        if (m->files[i].fate != KRC_STAGED_GONE)
             continue;
         if (gone++ == 0 || row->first_offset < first.first_offset)
             first = *row;
         last_offset = row->last_offset > last_offset ? row->last_offset : last_offset;
     }
-    if (gone == 0 || krc_s3_of(commit->storage)->owner.config->s3_missing_files != KRC_MISSING_FAIL)
+    if (gone == 0 || policy != KRC_MISSING_FAIL)
         return KRC_OK;
     return krc_fail(
         error, KRC_E_CORRUPT,
@@ -94,24 +124,43 @@ int krc_missing_defer(const struct krc_commit_object *commit, const struct krc_m
                     "cannot publish %s/%s: the server has %s its upload; the next replay "
                     "that reads %s-%d repairs that commit, so start one",
                     commit->storage->location, m->files[0].row.name,
-                    m->files[0].fate == KRC_UPLOAD_GONE ? "dropped" : "damaged", commit->topic,
+                    m->files[0].fate == KRC_STAGED_GONE ? "dropped" : "damaged", commit->topic,
                     (int)commit->partition);
 }
 
-void krc_missing_keep_others(const struct krc_commit_object *commit,
-                             const struct krc_missing_files *m, struct krc_strbuf *files)
+/* The items of an array, or the members of an object.  A receipt may have any. */
+static void copy_inside(const struct krc_json *json, struct krc_strbuf *to)
+{
+    static const char *const words[] = {"null", "false", "true"};
+    for (const struct krc_json *v = json->first; v != NULL; v = v->next) {
+        krc_build_comma(to);
+        if (krc_json_is(json, KRC_JSON_OBJECT)) {
+            krc_build_json(to, v->name != NULL ? v->name : "");
+            krc_build(to, ":");
+        }
+        if (krc_json_is(v, KRC_JSON_ARRAY) || krc_json_is(v, KRC_JSON_OBJECT)) {
+            krc_build(to, krc_json_is(v, KRC_JSON_ARRAY) ? "[" : "{");
+            copy_inside(v, to);
+            krc_build(to, krc_json_is(v, KRC_JSON_ARRAY) ? "]" : "}");
+        } else if (krc_json_is(v, KRC_JSON_STRING)) {
+            krc_build_json(to, v->text != NULL ? v->text : "");
+        } else {
+            krc_build(to, "%s", v->type <= KRC_JSON_TRUE ? words[v->type] : v->text);
+        }
+    }
+}
+
+void krc_missing_keep_others(const struct krc_missing_files *m, struct krc_strbuf *files)
 {
     size_t next = 0;
     for (const struct krc_json *f = m->all->first; f != NULL; f = f->next) {
-        struct krc_stored_file row = krc_commit_row(commit, f);
         bool is_missing = next < m->count && m->files[next].receipt == f;
         next += is_missing;
         if (is_missing && m->files[next - 1].is_replaced)
             continue;
-        if (is_missing)
-            row.fate = KRC_FILE_LOST;
-        krc_commit_begin_file(files, &row);
-        krc_copy_receipt(f, files);
-        krc_build(files, "}");
+        krc_build_comma(files);
+        krc_build(files, "{");
+        copy_inside(f, files);
+        krc_build(files, is_missing ? ",\"lost\":true}" : "}");
     }
 }

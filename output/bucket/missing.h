@@ -5,14 +5,13 @@
 #define KRC_OUTPUT_BUCKET_MISSING_H
 
 #include "archive/commit.h"
-#include "archive/s3/upload.h"
 
 /* The values of s3.missing.files. */
 enum { KRC_MISSING_FAIL, KRC_MISSING_REREAD, KRC_MISSING_SKIP };
 
 struct krc_missing_file {
     const struct krc_json *receipt;
-    enum krc_upload_fate fate;
+    enum krc_publication fate;
     struct krc_stored_file row;
     int64_t next_offset; /* at which the commit's next file begins; INT64_MAX: there is none */
     bool is_replaced;    /* by a new upload... */
@@ -32,14 +31,14 @@ void krc_missing_free(struct krc_missing_files *missing);
 
 /* KRC_E_CORRUPT: a file may have been published, and s3.missing.files does not say what to do. */
 int krc_missing_check(const struct krc_commit_object *commit,
-                      const struct krc_missing_files *missing, krc_error *error) KRC_MUST_USE;
+                      const struct krc_missing_files *missing, int64_t policy,
+                      krc_error *error) KRC_MUST_USE;
 
 /* The error of an owner that cannot write them again. */
 int krc_missing_defer(const struct krc_commit_object *commit,
                       const struct krc_missing_files *missing, krc_error *error) KRC_MUST_USE;
 
 /* Copies the commit's files that are not replaced, and marks the missing ones as lost. */
-void krc_missing_keep_others(const struct krc_commit_object *commit,
-                             const struct krc_missing_files *missing, struct krc_strbuf *files);
+void krc_missing_keep_others(const struct krc_missing_files *missing, struct krc_strbuf *files);
 
 #endif

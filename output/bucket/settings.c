@@ -4,7 +4,6 @@
 #include <stdio.h>
 
 #include "output/bucket/bucket.h"
-#include "archive/s3/objects.h"
 #include "store/snapshot.h"
 
 /* The settings are a replay's first object.  So in this order, one that starts at the same time is
@@ -12,16 +11,16 @@
 int krc_bucket_load_settings(struct krc_bucket *b, krc_error *error)
 {
     struct krc_listing l = {KRC_LIST_FILES, "", .enough = 1};
-    int rc = b->has_objects ? KRC_OK : krc_storage_list(b->storage, &l, error);
+    int rc = b->has_objects ? KRC_OK : krc_storage_list(b->site.storage, &l, error);
     b->has_objects |= l.count > 0;
     krc_listing_free(&l);
     KRC_TRY(rc);
-    return b->version = b->has_objects ? krc_settings_read(b->storage, b->store, error) : 0;
+    return b->version = b->has_objects ? krc_settings_read(b->site.storage, b->store, error) : 0;
 }
 
 static int write_settings(struct krc_bucket *b, enum krc_put_condition condition, krc_error *error)
 {
-    return krc_settings_write(b->storage, b->store, condition, error);
+    return krc_settings_write(b->site.storage, b->store, condition, error);
 }
 
 int krc_bucket_upgrade(struct krc_bucket *b, char note[KRC_UPGRADE_NOTE_MAX], krc_error *error)
@@ -32,7 +31,7 @@ int krc_bucket_upgrade(struct krc_bucket *b, char note[KRC_UPGRADE_NOTE_MAX], kr
     snprintf(note, KRC_UPGRADE_NOTE_MAX,
              KRC_UPGRADE_NOTE "in %.300s from version %d to %d: all files are kept, but the krc "
                               "that wrote them can no longer continue it",
-             b->storage->location, b->version, KRC_BUCKET_VERSION);
+             b->site.storage->location, b->version, KRC_BUCKET_VERSION);
     return KRC_OK;
 }
 
@@ -43,7 +42,7 @@ int krc_bucket_create_settings(struct krc_bucket *b, krc_error *error)
     b->is_untouched = rc == 1;
     b->has_objects = rc == 0;
     if (rc == 1)
-        KRC_TRY(b->version = krc_settings_read(b->storage, b->store, error));
+        KRC_TRY(b->version = krc_settings_read(b->site.storage, b->store, error));
     return rc;
 }
 
@@ -64,5 +63,5 @@ int krc_bucket_check_server(struct krc_bucket *b, krc_error *error)
     return krc_fail(error, KRC_E_UNSUPPORTED,
                     "cannot replay to %s: the server ignores If-None-Match, so records could be "
                     "lost or written twice; use a server with conditional writes",
-                    b->storage->location);
+                    b->site.storage->location);
 }

@@ -122,10 +122,7 @@ static const char *objection(const krc_config *config, const krc_replay_options 
     if (config->partition_by != KRC_BY_NOTHING)
         return "segments keep batches whole, so they cannot be sorted into directories by time: "
                "use --rotate, or another format";
-    return options->join && !krc_is_s3_url(options->to)
-               ? "a member of a group cannot write segments: the marker that ends a "
-                 "transaction may be in another member's output"
-               : NULL;
+    return NULL;
 }
 
 const struct krc_encoder_ops krc_segment_encoder = {

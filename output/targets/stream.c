@@ -3,6 +3,10 @@
  */
 #include "output/targets/stream.h"
 
+#include <stdio.h>
+
+#include "base/json.h"
+
 enum {
     SPILL_BYTES = 256 << 10,
     LONG_FRAME_BYTES = 1 << 20, /* zstd's higher levels need more to find their matches in */
@@ -29,12 +33,15 @@ int krc_stream_resume(struct krc_stream *s, krc_error *error)
 {
     struct krc_file_id id =
         krc_file_id_of(s->place->topic, s->place->partition, s->at->history, s->at->file_offset);
-    const struct krc_target *target = s->file.target;
     id.period = s->period;
-    s->file = (struct krc_file){target, .length = s->at->length, .appends = target->appends};
+    s->file.length = s->at->length;
+    s->file.state = NULL;
     krc_format_file_name(s->naming, &id, s->file.name);
+    if (s->file.receipt != NULL)
+        snprintf(s->file.name, sizeof s->file.name, "%s",
+                 krc_json_text_of(s->file.receipt, "name"));
     s->state = KRC_STREAM_OPEN;
-    int rc = target->ops->open_file(&s->file, error);
+    int rc = s->file.storage->ops->begin(&s->file, error);
     if (rc < 0)
         krc_stream_close(s);
     return rc;
@@ -50,7 +57,7 @@ void krc_stream_close(struct krc_stream *s)
     s->proof.marks = NULL;
     krc_compressor_clear(&s->compressor);
     if (s->state != KRC_STREAM_CLOSED)
-        s->file.target->ops->close_file(&s->file);
+        s->file.storage->ops->end(&s->file, true);
     s->state = KRC_STREAM_CLOSED;
 }
 
@@ -68,7 +75,7 @@ int krc_stream_begin(struct krc_stream *s, int64_t offset, krc_error *error)
     if (s->state == KRC_STREAM_OPEN)
         return KRC_OK;
     if (s->state == KRC_STREAM_FULL)
-        s->file.target->ops->close_file(&s->file);
+        s->file.storage->ops->end(&s->file, true);
     s->at->file_offset = offset;
     s->at->length = 0;
     free(s->proof.marks);
@@ -76,15 +83,27 @@ int krc_stream_begin(struct krc_stream *s, int64_t offset, krc_error *error)
     return krc_stream_resume(s, error);
 }
 
+/* Returns how many bytes it has found. */
+static int read_back(const struct krc_file *file, int64_t at, uint8_t *bytes, size_t len,
+                     krc_error *error)
+{
+    struct krc_buffer found = {0};
+    int rc = file->storage->ops->read_at(file->storage, file->name, at, len, &found, error);
+    if (rc > 0 && (rc = (int)found.len) > 0)
+        memcpy(bytes, found.data, found.len);
+    krc_buffer_free(&found);
+    return rc;
+}
+
 int krc_stream_read_tail(struct krc_stream *s, size_t at, uint8_t *bytes, size_t len,
                          krc_error *error)
 {
-    return s->file.target->ops->read(&s->file, s->at->length + (int64_t)at, bytes, len, error);
+    return read_back(&s->file, s->at->length + (int64_t)at, bytes, len, error);
 }
 
 int krc_stream_truncate(struct krc_stream *s, size_t len, krc_error *error)
 {
-    return s->file.target->ops->truncate(&s->file, s->at->length + (int64_t)len, error);
+    return s->file.storage->ops->truncate(&s->file, s->at->length + (int64_t)len, error);
 }
 
 /* ---- Writing --------------------------------------------------------------------------------- */
@@ -94,7 +113,7 @@ static int prove_kept_tail(struct krc_stream *s, krc_error *error)
 {
     uint8_t tail[256];
     while (s->proof.checksum.is_known && s->proof.bytes < s->file.length) {
-        int len = s->file.target->ops->read(&s->file, s->proof.bytes, tail, sizeof tail, error);
+        int len = read_back(&s->file, s->proof.bytes, tail, sizeof tail, error);
         KRC_TRY(len);
         if (len == 0)
             return krc_fail(error, KRC_E_IO,
@@ -109,7 +128,7 @@ static int write_proven(struct krc_stream *s, struct krc_bytes bytes, krc_error 
 {
     KRC_TRY(prove_kept_tail(s, error));
     KRC_TRY(krc_proof_extend(&s->proof, bytes, error));
-    return s->file.target->ops->write(&s->file, bytes, error);
+    return s->file.storage->ops->write(&s->file, bytes, error);
 }
 
 static void run_write(struct krc_task *task, struct krc_codecs *codecs)
@@ -195,5 +214,5 @@ int krc_stream_flush(struct krc_stream *s, krc_error *error)
 {
     KRC_TRY(krc_stream_drain(s, error));
     s->file.next = NULL;
-    return s->file.target->ops->prepare(&s->file, error);
+    return s->file.storage->ops->stage(&s->file, error);
 }

@@ -9,7 +9,6 @@
 #include "base/topic_partition.h"
 #include "kafka/records/compress.h"
 #include "archive/file_names.h"
-#include "output/targets/target.h"
 #include "store/store.h"
 
 /* Bytes that another thread may be writing; one write at a time, so that they stay in order. */
@@ -21,7 +20,7 @@ struct krc_stream_write {
     krc_error error;
 };
 
-/* Its owner sets file.target, naming, place, at and compressor.how; the rest begins as zero. */
+/* Its owner sets file.storage, file.mode, naming, place, at and compressor.how; the rest begins as zero. */
 struct krc_stream {
     struct krc_buffer plain;
     enum {

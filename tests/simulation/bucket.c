@@ -123,6 +123,7 @@ static int refuse(struct krc_strbuf *out, int status, const char *code)
 
 static int list(const struct bucket_request *r, struct krc_strbuf *out)
 {
+    const char *prefix = after(r->query, "prefix=");
     if (strstr(r->query, "uploads=") != NULL)
         sql(out,
             "SELECT '<Upload><Key>' || name || '</Key><UploadId>' || id || '</UploadId></Upload>'"
@@ -130,9 +131,11 @@ static int list(const struct bucket_request *r, struct krc_strbuf *out)
     else
         sql(out,
             "SELECT '<Contents><Key>' || name || '</Key></Contents>' FROM objects WHERE name GLOB"
-            " replace(%Q, '%%2F', '/') || '*' AND NOT is_shipped ORDER BY name LIMIT %d; SELECT "
+            " replace(%.*Q, '%%2F', '/') || '*' AND name > %Q AND NOT is_shipped ORDER BY name "
+            "LIMIT %d; SELECT "
             "'</ListBucketResult>'",
-            after(r->query, "prefix="), atoi(after(r->query, "max-keys=")));
+            (int)strcspn(prefix, "&"), prefix, after(r->query, "start-after="),
+            atoi(after(r->query, "max-keys=")));
     return 200;
 }
 

@@ -68,6 +68,11 @@ void krc_pool_throttle(struct krc_pool *pool, int64_t weight)
     (void)pool, (void)weight;
 }
 
+void krc_pool_watch(struct krc_pool *pool)
+{
+    pool->watch(pool->arg);
+}
+
 void krc_pool_sleep(int ms)
 {
     process_sleep(ms);

@@ -63,15 +63,9 @@ static const struct krc_encoder_ops footed = {.format = {.name = "footed"},
 
 /* ---- The target: an object is in memory, then in uploads/, then in out/ ------------------------ */
 
-static int open_bucket(struct krc_target *target, krc_error *error)
+static void close_bucket(struct krc_storage *storage)
 {
-    (void)target, (void)error;
-    return KRC_OK;
-}
-
-static void close_bucket(struct krc_target *target)
-{
-    (void)target;
+    (void)storage;
 }
 
 static glob_t find(const char *pattern)
@@ -98,13 +92,14 @@ static int check_empty(const struct krc_target *target, krc_error *error)
 
 static int open_object(struct krc_file *file, krc_error *error)
 {
-    ck_assert(file->length == 0 && !file->appends);
+    ck_assert(file->length == 0 && file->mode == KRC_FILE_WHOLE);
     file->state = calloc(1, sizeof(struct krc_buffer));
     return file->state == NULL ? krc_fail_nomem(error, 1) : KRC_OK;
 }
 
-static void close_object(struct krc_file *file)
+static void close_object(struct krc_file *file, bool abandons)
 {
+    (void)abandons;
     if (file->state != NULL)
         krc_buffer_free(file->state);
     free(file->state);
@@ -116,10 +111,10 @@ static int write_object(struct krc_file *file, struct krc_bytes bytes, krc_error
     return krc_buffer_append(file->state, bytes.data, bytes.len, error);
 }
 
-static int upload(struct krc_file *files, krc_error *error)
+static int upload(const struct krc_target *target, struct krc_file *files, krc_error *error)
 {
     char path[KRC_FILE_NAME_MAX + 16];
-    (void)error;
+    (void)target, (void)error;
     for (const struct krc_file *file = files; file != NULL; file = file->next) {
         const struct krc_buffer *bytes = file->state;
         snprintf(path, sizeof path, "uploads/%s", file->name);
@@ -134,9 +129,9 @@ static void complete(const char *name)
     ck_assert_int_eq(access(tempdir_path("out/%s", name), F_OK), 0);
 }
 
-static int complete_all(struct krc_file *files, krc_error *error)
+static int complete_all(const struct krc_target *target, struct krc_file *files, krc_error *error)
 {
-    (void)error;
+    (void)target, (void)error;
     for (const struct krc_file *file = files; file != NULL; file = file->next)
         complete(file->name);
     return KRC_OK;
@@ -160,13 +155,19 @@ static int recover(const struct krc_target *target, krc_file_fn *judge, void *ar
     return KRC_OK;
 }
 
+static int open_bucket(struct krc_target *target, krc_error *error)
+{
+    static const struct krc_storage_ops ops = {
+        .close = close_bucket, .begin = open_object, .write = write_object, .end = close_object};
+    target->scratch = target->path;
+    return krc_storage_new(&target->storage, sizeof *target->storage, &ops, target->path, error);
+}
+
 static const struct krc_target_ops bucket = {.open = open_bucket,
-                                             .close = close_bucket,
+
                                              .check_empty = check_empty,
                                              .recover = recover,
-                                             .open_file = open_object,
-                                             .close_file = close_object,
-                                             .write = write_object,
+
                                              .prepare = upload,
                                              .publish = complete_all};
 
@@ -177,18 +178,18 @@ extern const struct krc_target_ops krc_directory_target;
 static const struct krc_encoder_ops *encoder;
 static const struct krc_target_ops *target;
 
-static int prepare(struct krc_file *files, krc_error *error)
+static int prepare(const struct krc_target *t, struct krc_file *files, krc_error *error)
 {
     KRC_TRY(before(PREPARING, error));
-    KRC_TRY(target->prepare(files, error));
+    KRC_TRY(target->prepare(t, files, error));
     return before(STORING, error);
 }
 
-static int publish(struct krc_file *files, krc_error *error)
+static int publish(const struct krc_target *t, struct krc_file *files, krc_error *error)
 {
     KRC_TRY(before(PUBLISHING, error));
-    KRC_TRY(target->publish(files, error));
-    KRC_TRY(target->publish(files, error)); /* it may be repeated */
+    KRC_TRY(target->publish(t, files, error));
+    KRC_TRY(target->publish(t, files, error)); /* it may be repeated */
     return before(CONTINUING, error);
 }
 

@@ -8,6 +8,7 @@
 
 #include "kafka/records/batch.h"
 #include "output/targets/stream.h"
+#include "output/targets/target.h"
 #include "tests/support/build.h"
 #include "tests/support/consume.h"
 #include "tests/support/run.h"
@@ -35,11 +36,13 @@ static void setup(void)
     tempdir_make();
     snprintf(path, sizeof path, "%s", tempdir_path("."));
     lock = (struct krc_lock){.fd = -1};
-    target = (struct krc_target){&krc_directory_target, path, "/no/store", .appends = true,
+    target = (struct krc_target){&krc_directory_target, path, "/no/store", .mode = KRC_FILE_GROWING,
                                  .lock = &lock};
     ck_assert_int_eq(target.ops->open(&target, &error), KRC_OK);
-    out =
-        (struct krc_stream){.file.target = &target, .naming = &naming, .place = &place, .at = &at};
+    out = (struct krc_stream){.file = {target.storage, .mode = target.mode},
+                              .naming = &naming,
+                              .place = &place,
+                              .at = &at};
 }
 
 static void teardown(void)
@@ -47,7 +50,7 @@ static void teardown(void)
     krc_stream_close(&out);
     krc_codecs_free(worker.codecs);
     krc_workers_free(&workers);
-    target.ops->close(&target);
+    krc_storage_close(target.storage);
     krc_lock_release(&lock, false);
     tempdir_remove();
 }

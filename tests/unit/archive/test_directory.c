@@ -8,18 +8,15 @@
 #include <unistd.h>
 
 #include "base/bytes.h"
-#include "output/targets/target.h"
+#include "archive/storage.h"
 #include "tests/support/run.h"
 #include "tests/support/tempdir.h"
 
-extern const struct krc_target_ops krc_directory_target;
-
 enum { FILES = 100, FDS_MAX = 48 };
 
-static const struct krc_target_ops *const ops = &krc_directory_target;
+static const struct krc_storage_ops *ops;
 static struct krc_file files[FILES];
-static struct krc_target target;
-static struct krc_lock lock;
+static struct krc_storage *storage;
 static struct rlimit before;
 static krc_error error;
 static char path[512];
@@ -39,9 +36,8 @@ static void setup(void)
     snprintf(path, sizeof path, "%s", tempdir_path("."));
     ck_assert_int_eq(getrlimit(RLIMIT_NOFILE, &before), 0);
     ck_assert_int_eq(setrlimit(RLIMIT_NOFILE, &(struct rlimit){FDS_MAX, before.rlim_max}), 0);
-    lock = (struct krc_lock){.fd = -1};
-    target = (struct krc_target){ops, path, "/no/store", .lock = &lock};
-    ck_assert_int_eq(ops->open(&target, &error), KRC_OK);
+    ck_assert_int_eq(krc_storage_open_directory(&storage, path, &error), KRC_OK);
+    ops = storage->ops;
     memset(files, 0, sizeof files);
     flushes = failing_flush = 0;
 }
@@ -49,9 +45,8 @@ static void setup(void)
 static void teardown(void)
 {
     for (int i = 0; i < FILES; i++)
-        ops->close_file(&files[i]);
-    ops->close(&target);
-    krc_lock_release(&lock, false);
+        ops->end(&files[i], false);
+    krc_storage_close(storage);
     ck_assert_int_eq(setrlimit(RLIMIT_NOFILE, &before), 0);
     tempdir_remove();
 }
@@ -60,10 +55,10 @@ static void teardown(void)
 static void open_files(int count, bool appends)
 {
     for (int i = 0; i < count; i++) {
-        files[i] = (struct krc_file){&target, .appends = appends,
+        files[i] = (struct krc_file){storage, .mode = appends ? KRC_FILE_GROWING : KRC_FILE_WHOLE,
                                      .next = i + 1 < count ? &files[i + 1] : NULL};
         snprintf(files[i].name, sizeof files[i].name, i % 3 == 2 ? "%d/file%d" : "%d", i, i);
-        ck_assert_msg(ops->open_file(&files[i], &error) == KRC_OK, "%s", error.message);
+        ck_assert_msg(ops->begin(&files[i], &error) == KRC_OK, "%s", error.message);
     }
 }
 
@@ -91,14 +86,15 @@ START_TEST(files_share_descriptors)
     write_all("one");
     write_all("two");
     for (int i = 0; i < FILES; i++) {
-        uint8_t byte;
-        ck_assert_int_eq(ops->read(&files[i], 3, &byte, 1, &error), 1);
-        ck_assert_int_eq(byte, 't');
+        struct krc_buffer byte = {0};
+        ck_assert_int_eq(ops->read_at(storage, files[i].name, 3, 1, &byte, &error), 1);
+        ck_assert_int_eq(*byte.data, 't');
+        krc_buffer_free(&byte);
     }
     for (int i = 0; i < FILES; i++)
         ck_assert_int_eq(ops->truncate(&files[i], 4, &error), KRC_OK);
     write_all("en");
-    ck_assert_int_eq(ops->prepare(files, &error), KRC_OK);
+    ck_assert_int_eq(ops->stage(files, &error), KRC_OK);
     expect_all("oneten");
 }
 END_TEST
@@ -107,7 +103,7 @@ START_TEST(staged_files_share_descriptors)
 {
     open_files(FILES, false);
     write_all("one");
-    ck_assert_int_eq(ops->prepare(files, &error), KRC_OK);
+    ck_assert_int_eq(ops->stage(files, &error), KRC_OK);
     ck_assert_int_eq(flushes, FILES);
     ck_assert_int_eq(ops->publish(files, &error), KRC_OK);
     expect_all("one");
@@ -120,7 +116,7 @@ START_TEST(few_files_are_flushed_only_by_commits)
     write_all("one");
     write_all("two");
     ck_assert_int_eq(flushes, 0);
-    ck_assert_int_eq(ops->prepare(files, &error), KRC_OK);
+    ck_assert_int_eq(ops->stage(files, &error), KRC_OK);
     ck_assert_int_eq(flushes, 8);
 }
 END_TEST
@@ -135,7 +131,7 @@ START_TEST(a_failed_flush_outlives_the_descriptor)
     write_all("two");
     for (int i = 0; i < FILES; i++) {
         files[i].next = NULL;
-        failures += ops->prepare(&files[i], &error) == KRC_E_IO;
+        failures += ops->stage(&files[i], &error) == KRC_E_IO;
     }
     ck_assert_int_eq(failures, 1);
     ck_assert_ptr_nonnull(strstr(error.message, "cannot flush"));
@@ -165,5 +161,5 @@ int main(void)
         a_failed_flush_outlives_the_descriptor,
         a_file_that_is_changed_while_closed_is_not_continued,
     };
-    return run_tests("output: directories", tests, sizeof tests / sizeof *tests, setup, teardown);
+    return run_tests("archive: directories", tests, sizeof tests / sizeof *tests, setup, teardown);
 }

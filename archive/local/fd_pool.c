@@ -2,7 +2,7 @@
  * Closes the descriptors that were used last: a replay visits its partitions in turn, so it needs
  * those again last.
  */
-#include "output/targets/fd_pool.h"
+#include "archive/local/fd_pool.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -5,8 +5,8 @@
  * The pool flushes a file that was written before it closes it, and keeps the result: the kernel
  * may forget a failed write once no descriptor is open, and a later flush would then succeed.
  */
-#ifndef KRC_OUTPUT_TARGETS_FD_POOL_H
-#define KRC_OUTPUT_TARGETS_FD_POOL_H
+#ifndef KRC_ARCHIVE_LOCAL_FD_POOL_H
+#define KRC_ARCHIVE_LOCAL_FD_POOL_H
 
 #include <pthread.h>
 #include <stddef.h>

@@ -2,7 +2,7 @@
  * Each step is done for all files before the next one, so that they share the work of the file
  * system's journal.  A directory is flushed even if it existed: a run that crashed may have made it.
  */
-#include "output/targets/staged.h"
+#include "archive/local/directory.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -12,20 +12,57 @@
 
 #include "base/system.h"
 
+struct krc_staged_name krc_staged_name_of(const char *name, const char *upload)
+{
+    struct krc_staged_name staged;
+    if (*upload == '\0')
+        snprintf(staged.text, sizeof staged.text, "%s" KRC_STAGED, krc_last_part(name));
+    else
+        snprintf(staged.text, sizeof staged.text, "%s~%.*s" KRC_STAGED, name, KRC_UPLOAD_DIGITS,
+                 upload);
+    for (char *slash = staged.text; (slash = strchr(slash, '/')) != NULL;)
+        *slash = '+';
+    return staged;
+}
+
+struct krc_entry krc_parse_staged_name(char *text)
+{
+    char *tilde = strrchr(text, '~');
+    text[strlen(text) - strlen(KRC_STAGED)] = '\0';
+    if (tilde == NULL)
+        return (struct krc_entry){.name = text};
+    *tilde = '\0';
+    for (char *plus = text; (plus = strchr(plus, '+')) != NULL;)
+        *plus = '/';
+    return (struct krc_entry){text, .upload = tilde + 1};
+}
+
+void krc_local_abandon(struct krc_storage *s, const char *name, const char *upload)
+{
+    (void)unlinkat(krc_root_of(s), krc_staged_name_of(name, upload).text, 0);
+}
+
+/* ---- Publishing ------------------------------------------------------------------------------ */
+
 enum step { MAKE_DIRECTORIES, RENAME, FLUSH, STEPS };
 
 struct publishing {
     enum step step;
     int root;
     const char *name, *previous; /* the file before it in the list; "": none */
+    const char *upload;
 };
 
 /* These return 0, or -1 and errno. */
 static int rename_into(const struct publishing *p, int directory, const char *entry)
 {
-    char staged[KRC_FILE_NAME_MAX + sizeof KRC_STAGED];
-    snprintf(staged, sizeof staged, "%s" KRC_STAGED, entry);
-    if (renameat(p->root, staged, directory, entry) == 0)
+    struct krc_staged_name staged = krc_staged_name_of(p->name, p->upload);
+    if (*p->upload != '\0' && faccessat(directory, entry, F_OK, 0) == 0) {
+        if (krc_sync_folder(directory) == 0) /* a run that crashed may have published it */
+            errno = EEXIST;
+        return -1;
+    }
+    if (renameat(p->root, staged.text, directory, entry) == 0)
         return 0;
     return errno == ENOENT ? faccessat(directory, entry, F_OK, 0) : -1;
 }
@@ -67,14 +104,26 @@ static int take_step(const struct publishing *p)
     return rc;
 }
 
-int krc_publish_staged(int root, const struct krc_file *files, krc_error *error)
+static int explain_failure(const struct krc_file *file, krc_error *error)
 {
-    const char *path = files->target->path;
+    if (errno == EEXIST && file->mode == KRC_FILE_SHARED)
+        return KRC_NAME_TAKEN;
+    int rc = krc_fail_errno(error, "cannot publish %s/%s", file->storage->location, file->name);
+    return rc == KRC_E_NOT_FOUND ? KRC_STAGED_GONE : rc;
+}
+
+int krc_local_publish(struct krc_file *files, krc_error *error)
+{
+    if (files == NULL)
+        return KRC_PUBLISHED;
+    const char *path = files->storage->location;
+    int root = krc_root_of(files->storage);
     for (enum step step = MAKE_DIRECTORIES; step < STEPS; step++) {
         const char *previous = "";
         for (const struct krc_file *file = files; file != NULL; file = file->next) {
-            if (take_step(&(struct publishing){step, root, file->name, previous}) != 0)
-                return krc_fail_errno(error, "cannot publish %s/%s", path, file->name);
+            if (take_step(&(struct publishing){step, root, file->name, previous,
+                                               krc_upload_of(file)}) != 0)
+                return explain_failure(file, error);
             previous = file->name;
         }
     }

@@ -8,21 +8,9 @@
 #include <sys/file.h>
 #include <unistd.h>
 
-#include "archive/storage.h"
+#include "archive/local/directory.h"
 #include "base/files.h"
 #include "base/system.h"
-
-enum { AS_DIRECTORY = O_RDONLY | O_DIRECTORY | O_CLOEXEC };
-
-struct krc_directory {
-    struct krc_storage storage;
-    int root;
-};
-
-static int krc_root_of(const struct krc_storage *s)
-{
-    return ((const struct krc_directory *)s)->root;
-}
 
 /* After a failed call: 0 if there is no such file. */
 static int fail_unless_absent(const struct krc_storage *s, const char *doing, const char *name,
@@ -52,14 +40,13 @@ static int list_entry(struct tree_walk *w, krc_error *error)
     struct krc_listing *l = w->listing;
     struct stat status;
     size_t len = strlen(w->name);
+    if (l->kind == KRC_LIST_STAGED)
+        return krc_is_staged_name(w->name)
+                   ? krc_listing_add(l, krc_parse_staged_name(w->name), error)
+                   : KRC_OK;
     if (strncmp(w->name, l->prefix, strlen(l->prefix)) != 0 || strcmp(w->name, "lost+found") == 0)
         return KRC_OK;
-    if (l->kind == KRC_LIST_STAGED) {
-        if (!krc_is_staged_name(w->name))
-            return KRC_OK;
-        w->name[len - strlen(KRC_STAGED)] = '\0';
-        return krc_listing_add(l, (struct krc_entry){.name = w->name}, error);
-    }
+
     if (fstatat(krc_root_of(w->storage), w->name, &status, 0) != 0)
         return fail_unless_absent(w->storage, "access", w->name, error);
     if (S_ISREG(status.st_mode) && l->kind == KRC_LIST_FILES)
@@ -100,7 +87,8 @@ static int list_below(struct tree_walk *w, size_t len, krc_error *error)
 {
     if (w->depth == LISTED_DEPTH_MAX)
         return KRC_OK;
-    int rc = KRC_OK, fd = openat(krc_root_of(w->storage), len > 0 ? w->name : ".", AS_DIRECTORY);
+    int rc = KRC_OK,
+        fd = openat(krc_root_of(w->storage), len > 0 ? w->name : ".", KRC_AS_DIRECTORY);
     DIR *dir = fd < 0 || fstat(fd, &w->entered[w->depth]) != 0 ? NULL : fdopendir(fd);
     if (dir == NULL)
         rc = fail_unless_absent(w->storage, "read the directory", w->name, error);
@@ -114,8 +102,9 @@ static int list_below(struct tree_walk *w, size_t len, krc_error *error)
 static int list_directory(struct krc_storage *s, struct krc_listing *l, krc_error *error)
 {
     struct tree_walk w = {s, .listing = l};
-    snprintf(w.name, KRC_FILE_NAME_MAX, "%.*s", (int)(krc_last_part(l->prefix) - l->prefix),
-             l->prefix);
+    if (l->kind != KRC_LIST_STAGED)
+        snprintf(w.name, KRC_FILE_NAME_MAX, "%.*s", (int)(krc_last_part(l->prefix) - l->prefix),
+                 l->prefix);
     return list_below(&w, strlen(w.name), error);
 }
 
@@ -181,13 +170,13 @@ static int close_after(int fd, int result)
 static int open_directory_of(const struct krc_storage *s, const char *name, bool makes)
 {
     char part[KRC_FILE_NAME_MAX];
-    int fd = openat(krc_root_of(s), ".", AS_DIRECTORY);
+    int fd = openat(krc_root_of(s), ".", KRC_AS_DIRECTORY);
     for (size_t len; fd >= 0 && name[len = strcspn(name, "/")] == '/'; name += len + 1) {
         snprintf(part, sizeof part, "%.*s", (int)len, name);
         if (makes &&
             ((mkdirat(fd, part, 0755) != 0 && errno != EEXIST) || krc_sync_folder(fd) != 0))
             return close_after(fd, -1);
-        fd = close_after(fd, openat(fd, part, AS_DIRECTORY | O_NOFOLLOW));
+        fd = close_after(fd, openat(fd, part, KRC_AS_DIRECTORY | O_NOFOLLOW));
     }
     return fd;
 }
@@ -283,6 +272,7 @@ static void close_local(struct krc_storage *s)
 {
     if (krc_root_of(s) >= 0)
         close(krc_root_of(s));
+    krc_fd_pool_free(&((struct krc_directory *)s)->pool);
 }
 
 int krc_storage_open_directory(struct krc_storage **storage, const char *path, krc_error *error)
@@ -294,9 +284,18 @@ int krc_storage_open_directory(struct krc_storage **storage, const char *path, k
         .read_at = read_local,
         .put = put_local,
         .remove = remove_local,
+        .begin = krc_local_begin,
+        .write = krc_local_write,
+        .stage = krc_local_stage,
+        .receipt = krc_local_receipt,
+        .end = krc_local_end,
+        .publish = krc_local_publish,
+        .abandon = krc_local_abandon,
+        .truncate = krc_local_truncate,
     };
     KRC_TRY(krc_storage_new(storage, sizeof(struct krc_directory), &ops, path, error));
     struct krc_directory *d = (struct krc_directory *)*storage;
-    d->root = open(path, AS_DIRECTORY);
+    krc_fd_pool_init(&d->pool);
+    d->root = open(path, KRC_AS_DIRECTORY);
     return d->root >= 0 ? KRC_OK : krc_fail_errno(error, "cannot open the folder %s", path);
 }

@@ -1,0 +1,76 @@
+/*
+ * One page of names after the newest file is enough, however old the archive is.  A stray elsewhere, as
+ * in an earlier directory by time, shows when a new file gets its name.
+ *
+ * krc does not delete strays.  If commits were lost, they may be the only copy of their records; and an
+ * owner that is suspended before the deletion would later delete its successor's file.
+ */
+#include "output/bucket/strays.h"
+
+#include <stdio.h>
+
+enum { PAGE_NAMES = 1000 };
+
+static size_t depth_of(const char *name)
+{
+    size_t depth = 0;
+    for (; *name != '\0'; name++)
+        depth += *name == '/';
+    return depth;
+}
+
+bool krc_is_own_name(const struct krc_naming *naming, const char *name, struct krc_file_id *id)
+{
+    char own[KRC_FILE_NAME_MAX];
+    if (!krc_parse_file_name(naming, name, id))
+        return false;
+    krc_format_file_name(naming, id, own);
+    return depth_of(own) == depth_of(name) && strncmp(own, name, strcspn(own, "=") + 1) == 0;
+}
+
+/* What the names of a history have in common. */
+static void name_prefix(const struct krc_naming *naming, const struct krc_file_id *id, char *prefix)
+{
+    krc_format_file_name(naming, id, prefix);
+    prefix[naming->by != KRC_BY_NOTHING
+               ? strcspn(prefix, "=")
+               : strlen(prefix) - strlen(naming->extension) - KRC_OFFSET_DIGITS] = '\0';
+}
+
+static int judge_page(const struct krc_commit_object *c, const struct krc_naming *naming,
+                      const struct krc_stored_sink *at, const struct krc_listing *page,
+                      krc_error *error)
+{
+    const char *first = NULL;
+    struct krc_file_id id;
+    size_t count = 0;
+    for (size_t i = 0; i < page->count; i++)
+        if (krc_is_own_name(naming, page->entries[i].name, &id) && id.partition == c->partition &&
+            strcmp(id.topic, c->topic) == 0 && krc_file_is_beyond(&id, at) && count++ == 0)
+            first = page->entries[i].name;
+    if (first == NULL)
+        return KRC_OK;
+    return krc_fail(error, KRC_E_MISMATCH,
+                    "cannot continue in %s: no commit names %s, and a file is not written if "
+                    "another object has that name or its records; copy or restore the rest of "
+                    "_krc/, or move away all files of %s-%d from that offset on (at least %zu)",
+                    c->storage->location, first, c->topic, (int)c->partition, count);
+}
+
+int krc_refuse_strays(const struct krc_commit_object *c, const struct krc_naming *naming,
+                      krc_error *error)
+{
+    char prefix[KRC_FILE_NAME_MAX], newest[KRC_FILE_NAME_MAX];
+    struct krc_stored_sink at;
+    KRC_TRY(krc_commit_newest_file(c, &at, newest, error));
+    struct krc_file_id id = krc_file_id_of(c->topic, c->partition, at.history, 0);
+    name_prefix(naming, &id, prefix);
+    bool is_inside = strncmp(newest, prefix, strlen(prefix)) == 0;
+    struct krc_listing page = {KRC_LIST_FILES, prefix, is_inside ? newest : NULL,
+                               .enough = PAGE_NAMES};
+    int rc = krc_storage_list(c->storage, &page, error);
+    if (rc >= 0)
+        rc = judge_page(c, naming, &at, &page, error);
+    krc_listing_free(&page);
+    return rc;
+}

@@ -1,0 +1,17 @@
+/*
+ * A *stray* is a file that comes after its partition's newest commit.  The copy of a running archive
+ * has some if it got _krc/ first.  Their records would be written a second time.
+ */
+#ifndef KRC_OUTPUT_BUCKET_STRAYS_H
+#define KRC_OUTPUT_BUCKET_STRAYS_H
+
+#include "archive/commit.h"
+
+/* Whether a replay to this place gives that name.  Another replay may write below it. */
+bool krc_is_own_name(const struct krc_naming *naming, const char *name, struct krc_file_id *id);
+
+/* KRC_E_MISMATCH: there are some; or a later owner has published files. */
+int krc_refuse_strays(const struct krc_commit_object *newest, const struct krc_naming *naming,
+                      krc_error *error) KRC_MUST_USE;
+
+#endif
