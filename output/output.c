@@ -4,6 +4,8 @@
 #include "output/output.h"
 
 #include <errno.h>
+#include <fcntl.h>
+#include <libgen.h>
 #include <stdio.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -11,6 +13,7 @@
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/names.h"
+#include "base/system.h"
 #include "consumer/source/history.h"
 #include "output/rotation.h"
 #include "store/files.h"
@@ -188,19 +191,34 @@ static bool is_unused(struct krc_output *out)
            KRC_OPTIONAL(out->kind.sink->check_empty, out, &error) >= 0;
 }
 
+/* After a failed checkpoint, the main file is damaged without its log.  So it must not come back
+ * after a crash once that is gone. */
+static void remove_store(const struct krc_output *out)
+{
+    static const char *const suffixes[] = {"-wal", "-shm", "-journal"};
+    char path[sizeof out->store + 16];
+    stpcpy(path, out->store);
+    unlink(path);
+    int directory = open(dirname(path), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (directory >= 0) {
+        (void)krc_sync_folder(directory);
+        close(directory);
+    }
+    for (size_t i = 0; i < sizeof suffixes / sizeof *suffixes; i++) {
+        snprintf(path, sizeof path, "%s%s", out->store, suffixes[i]);
+        unlink(path);
+    }
+}
+
 void krc_output_close(struct krc_output *out, bool discards)
 {
-    static const char *const suffixes[] = {"", "-wal", "-shm", "-journal"};
     bool removes = discards && is_unused(out);
-    char path[sizeof out->store + 16];
     krc_bucket_close(out->bucket);
     out->kind.sink->stop(out);
     krc_store_close(out->db);
     krc_selection_free(out->selection);
-    for (size_t i = 0; removes && i < 4; i++) {
-        snprintf(path, sizeof path, "%s%s", out->store, suffixes[i]);
-        unlink(path);
-    }
+    if (removes)
+        remove_store(out);
     krc_lock_release(&out->lock, removes || (discards && !out->lock.is_held));
 }
 
