@@ -68,7 +68,7 @@ $(BUILD)/%.o: %.c $(OPTIONS)/COMPILING | deps
 # or waits for a server or for SQLite.  Nothing that runs for each batch or record belongs here.
 # A level in CFLAGS holds for all files.
 COLD := consumer/config/% kafka/security/% kafka/cluster/metadata/% store/% \
-        offsets/reset_policy.c $(patsubst %,base/%.c,error files http library names nearest text) \
+        offsets/reset_policy.c $(patsubst %,base/%.c,error files http library names nearest retry text) \
         $(patsubst %,consumer/%.c,krc cluster_check offset_store driver/client driver/login) \
         $(patsubst %,consumer/source/%.c,cluster_query cluster_gaps history) \
         $(patsubst %,kafka/logdir/%.c,files folder load lost_folders resync seek segments snapshot \

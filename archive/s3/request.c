@@ -9,7 +9,7 @@
 #include "base/base64.h"
 #include "base/bytes.h"
 #include "base/clock.h"
-#include "base/random.h"
+#include "base/retry.h"
 #include "base/system.h"
 #include "kafka/security/aws/xml.h"
 
@@ -166,7 +166,7 @@ static bool may_pass(const struct krc_s3_request *r, int status)
 {
     if (status == 200)
         return !has_code(r, " NoSuchUpload InvalidPart PreconditionFailed AccessDenied ");
-    return (status >= 500 && status != 501) || status == 408 || status == 409 || status == 429 ||
+    return (krc_status_may_pass(status) && status != 501) || status == 409 ||
            has_code(r, " RequestTimeout SlowDown IncompleteBody BadDigest KMS.ThrottlingException "
                        "XAmzContentChecksumMismatch XAmzContentSHA256Mismatch ");
 }
@@ -268,17 +268,6 @@ static int attempt(struct s3_attempt *a, krc_error *error)
     return rc < 0 ? rc : KRC_OK;
 }
 
-static void pause_up_to(struct krc_s3 *s3, int64_t max_ms)
-{
-    enum { SLICE_MS = 50 };
-    uint64_t random;
-    if (krc_random_seed(&random, NULL) < 0)
-        random = (uint64_t)max_ms;
-    for (int64_t ms = 1 + (int64_t)(random % (uint64_t)(max_ms + 1)); ms > 0 && !has_given_up(s3);
-         ms -= SLICE_MS)
-        krc_pool_sleep((int)krc_least(ms, SLICE_MS));
-}
-
 /* The requests in the queue would each wait as long. */
 static int time_out(struct krc_s3 *s3, krc_error *error)
 {
@@ -295,7 +284,11 @@ static int time_out(struct krc_s3 *s3, krc_error *error)
 static int persist(struct s3_attempt *a, krc_error *error)
 {
 
-    int64_t begun_ms = krc_monotonic_ms(), pause_ms = a->s3->config->retry_backoff_ms;
+    int64_t begun_ms = krc_monotonic_ms();
+    struct krc_retry retry = {krc_least(a->s3->config->retry_backoff_ms, PAUSE_MAX_MS),
+                              PAUSE_MAX_MS,
+                              {has_given_up, a->s3},
+                              .sleep = krc_pool_sleep};
     int rc = attempt(a, error);
     int64_t failed_ms = krc_monotonic_ms();
     while (rc == KRC_E_TIMEOUT && !a->request->is_optional && !has_given_up(a->s3)) {
@@ -304,9 +297,7 @@ static int persist(struct s3_attempt *a, krc_error *error)
             return time_out(a->s3, error);
         if (krc_monotonic_ms() - begun_ms >= REPORT_AFTER_MS)
             report(a->s3, "waiting for the bucket", error);
-        pause_ms = krc_least(pause_ms, PAUSE_MAX_MS);
-        pause_up_to(a->s3, left_ms > 0 ? krc_least(pause_ms, left_ms) : pause_ms);
-        pause_ms += pause_ms + 1;
+        krc_retry_pause(&retry, left_ms > 0 ? krc_monotonic_ms() + left_ms : INT64_MAX);
         rc = attempt(a, error);
     }
     return rc;

@@ -9,6 +9,7 @@
 #include <stdio.h>
 
 #include "base/clock.h"
+#include "base/retry.h"
 
 enum { POLL_MS = 5 };
 
@@ -19,8 +20,8 @@ struct entry {
     uint64_t id;
     int64_t due_ms; /* when to get another: the time for renewal, or the end of the backoff */
     bool is_fetching;
-    int64_t backoff_ms; /* 0: the last attempt succeeded */
-    krc_error failure;  /* of the last attempt */
+    int failures;      /* in a row */
+    krc_error failure; /* of the last attempt */
     char *key;
 };
 
@@ -108,7 +109,7 @@ static void keep(struct entry *entry, const struct krc_token_source *source, str
     krc_token_free(entry->token.text);
     entry->token = token;
     entry->id = ++source->cache->last_id;
-    entry->backoff_ms = 0;
+    entry->failures = 0;
     entry->failure.code = KRC_OK;
     entry->due_ms =
         token.expires_ms == INT64_MAX
@@ -119,10 +120,12 @@ static void keep(struct entry *entry, const struct krc_token_source *source, str
 static void back_off(struct entry *entry, const struct krc_token_source *source,
                      const krc_error *failure)
 {
-    int64_t wait_ms = entry->backoff_ms > 0 ? 2 * entry->backoff_ms : source->backoff_ms;
-    entry->backoff_ms = wait_ms < source->backoff_max_ms ? wait_ms : source->backoff_max_ms;
+    int64_t now_ms = krc_now_ms(), most = source->backoff_max_ms;
+    int64_t first = source->backoff_ms < most ? source->backoff_ms : most;
     entry->failure = *failure;
-    entry->due_ms = krc_now_ms() + entry->backoff_ms;
+    entry->due_ms = now_ms;
+    if (first > 0)
+        entry->due_ms += krc_retry_wait_ms(first, most, entry->failures++, (uint64_t)now_ms);
     if (entry->token.expires_ms == INT64_MAX) /* it may have expired */
         entry->token.expires_ms = 0;
 }

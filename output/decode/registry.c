@@ -9,13 +9,14 @@
 #include "base/bytes.h"
 #include "base/json.h"
 #include "base/clock.h"
+#include "base/retry.h"
 #include "consumer/config/aliases.h"
 #include "consumer/config/tls_settings.h"
 #include "kafka/security/https.h"
 #include "output/decode/urls.h"
 #include "store/schemas.h"
 
-enum { FIRST_NOTE_MS = 5000, NEXT_NOTE_MS = 30000, NAP_MS = 20, REDIRECTS_MAX = 20 };
+enum { FIRST_NOTE_MS = 5000, NEXT_NOTE_MS = 30000, REDIRECTS_MAX = 20 };
 enum { NO_SUCH_SUBJECT = 40401, NO_SUCH_SCHEMA = 40403 }; /* between them: no such version */
 
 /* ---- Settings ------------------------------------------------------------------------------ */
@@ -62,16 +63,9 @@ static bool stops_waiting(void *arg)
     return r->is_stopped;
 }
 
-static int64_t least(int64_t a, int64_t b)
+static void nap(int ms)
 {
-    return a < b ? a : b;
-}
-
-static void wait_until(struct krc_registry *r, int64_t end_ms)
-{
-    do
-        nanosleep(&(struct timespec){.tv_nsec = NAP_MS * 1000000L}, NULL);
-    while (!stops_waiting(r) && krc_monotonic_ms() < end_ms);
+    nanosleep(&(struct timespec){.tv_nsec = ms * 1000000L}, NULL);
 }
 
 /* ---- Requests ------------------------------------------------------------------------------ */
@@ -111,7 +105,7 @@ static int refuse(const struct krc_registry *r, const char *url, int status,
                   const struct krc_json *body, krc_error *error)
 {
     const char *why = find_reason(r, body);
-    bool may_pass = status >= 500 || status == 408 || status == 429;
+    bool may_pass = krc_status_may_pass(status);
     const char *advice = status == 401 || status == 403
                              ? "; check basic.auth.user.info or bearer.auth.token"
                              : "; check schema.registry.url";
@@ -218,7 +212,11 @@ int krc_registry_get(struct krc_registry *r, const struct krc_registry_query *qu
                      struct krc_buffer *answer, krc_error *error)
 {
     const krc_config *config = r->owner->config;
-    int64_t start_ms = krc_monotonic_ms(), backoff_ms = krc_config_backoff_ms(config);
+    int64_t start_ms = krc_monotonic_ms();
+    struct krc_retry retry = {krc_config_backoff_ms(config),
+                              krc_config_backoff_max_ms(config),
+                              {stops_waiting, r},
+                              .sleep = nap};
     r->note_at_ms = start_ms + FIRST_NOTE_MS;
     for (int failures = 0; !stops_waiting(r);) {
         int rc = ask(r, query, answer, error);
@@ -230,8 +228,7 @@ int krc_registry_get(struct krc_registry *r, const struct krc_registry_query *qu
             return rc;
         if (rc < 0 && failures++ == 0)
             note_wait(r, error->message);
-        wait_until(r, least(now_ms + backoff_ms, end_ms));
-        backoff_ms = least(2 * backoff_ms, krc_config_backoff_max_ms(config));
+        krc_retry_pause(&retry, end_ms);
         r->url = krc_urls_next(r->url) != NULL ? krc_urls_next(r->url) : r->urls;
     }
     return krc_fail(error, KRC_E_INTERRUPTED, "stopped while waiting for the schema registry");

@@ -3,16 +3,11 @@
  */
 #include "kafka/cluster/broker/backoff.h"
 
+#include "base/retry.h"
+
 int64_t krc_backoff_ms(struct krc_link *link, int64_t first, int64_t most, int failures)
 {
-    int64_t wait = first > 0 ? first : 1; /* must be positive to grow */
-    if (most < wait)
-        most = wait;
-    while (failures-- > 0 && wait < most)
-        wait = wait < most / 2 ? wait * 2 : most;
-    int64_t fifth = wait / 5;
-    wait += (int64_t)(krc_random(link) % (uint64_t)(2 * fifth + 1)) - fifth;
-    return krc_sooner(wait, most);
+    return krc_retry_wait_ms(first, most, failures, krc_random(link));
 }
 
 /* Rounds up to common times, so that many failed partitions are retried together: at most an eighth

@@ -24,7 +24,7 @@ void krc_backoff_clear(struct krc_backoff *backoff);
 
 bool krc_backoff_waits(const struct krc_link *link, const struct krc_backoff *backoff);
 
-/* A waiting time: doubled with each failure, randomized by 20 percent, at most `most`. */
+/* krc_retry_wait_ms, with the link's random numbers. */
 int64_t krc_backoff_ms(struct krc_link *link, int64_t first, int64_t most, int failures);
 
 #endif

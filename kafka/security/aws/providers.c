@@ -11,6 +11,7 @@
 #include "base/clock.h"
 #include "base/http_session.h"
 #include "base/json.h"
+#include "base/retry.h"
 #include "base/system.h"
 #include "kafka/security/aws/xml.h"
 #include "kafka/security/token_command.h"
@@ -140,7 +141,7 @@ static int require_success(const struct aws_inquiry *q, int status, krc_error *e
         return status;
     krc_aws_explain(reason, krc_built_bytes(&q->response.body),
                     q->token.data != NULL ? (const char *)q->token.data : q->search->keys.token);
-    bool may_pass = status >= 500 || status == 429 || strstr(reason, "Throttling") != NULL ||
+    bool may_pass = krc_status_may_pass(status) || strstr(reason, "Throttling") != NULL ||
                     strstr(reason, "IDPCommunicationError") != NULL;
     return krc_fail(error, may_pass ? KRC_E_TIMEOUT : KRC_E_REFUSED,
                     "cannot get AWS credentials from %s: status %d%s", q->server, status, reason);
