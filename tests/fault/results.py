@@ -7,6 +7,7 @@ import sqlite3
 from collections import defaultdict
 from contextlib import closing
 
+from checksums import crc64
 from machine import Wrong, clear, write
 
 CLOCKS = ("commit_time_ms", "time_ms")
@@ -48,12 +49,19 @@ def exact(state):
     return result
 
 
+def with_wrong_checksums(result):
+    """For results whose bytes may differ from run to run."""
+    return {**result, "wrong checksums": [
+        row["name"] for row in result.get("files", [])
+        if row.get("checksum") != crc64(result.get("disk/to/" + row["name"], b"")[:row["bytes"]])]}
+
+
 def decompressed(state):
     """A replay that follows also commits when it stops, and each commit ends a gzip member."""
-    result = exact(state)
+    result = with_wrong_checksums(exact(state))
     for path in [path for path in result if path.endswith(".gz")]:
         result[path] = gzip.decompress(result[path])
-    result["files"] = [{**row, "bytes": None} for row in result.get("files", [])]
+    result["files"] = [{**row, "bytes": None, "checksum": None} for row in result.get("files", [])]
     return {**result, "sinks": [{**row, "length": None} for row in result.get("sinks", [])]}
 
 
@@ -69,7 +77,7 @@ def without_boundaries(result):
 
 def joined(state):
     """A member has random ids, and begins a file and an account with each assignment."""
-    result, sums = exact(state), defaultdict(int)
+    result, sums = with_wrong_checksums(exact(state)), defaultdict(int)
     listed = {("disk/to/" + row["name"], row["bytes"], row["records"])
               for row in result.pop("files", [])}
     for path in [path for path in result if ".jsonl" in path]:

@@ -1,20 +1,30 @@
-# Buckets, AWS credentials and MSK IAM, against MinIO and mocks on loopback.
+# Buckets, AWS credentials and MSK IAM, against MinIO, SeaweedFS and mocks on loopback.
 
 MINIO := build/minio/bin/minio
-S3_PYTHON = KRC=$(BUILD)/krc BUILD=$(BUILD) BROKERS=$(BROKERS) MINIO=$(MINIO) \
-            PYTHONPATH=tests/s3:tests/formats:tests/kafka $(JUDGES)/bin/python -B
+WEED  := build/seaweedfs/bin/weed
+S3_PYTHON = KRC=$(BUILD)/krc BUILD=$(BUILD) BROKERS=$(BROKERS) MINIO=$(MINIO) WEED=$(WEED) \
+            PYTHONPATH=tests/s3:tests/formats:tests/kafka:tests/fault $(JUDGES)/bin/python -B
 
 $(MINIO):
+	@scripts/setup s3
+$(WEED): | $(MINIO)
 	@scripts/setup s3
 
 $(JUDGES)/installed-s3: tests/s3/requirements.txt $(JUDGES)/installed
 	@$(@D)/bin/pip install -q --disable-pip-version-check --only-binary :all: -r $<
 	@touch $@
 
-.PHONY: check-s3 bench-s3
-check-s3: all $(PACKAGE)/_lists.abi3.so $(MINIO) $(JUDGES)/installed-s3 $(BROKERS)/$(NEWEST)/classes ## replays into MinIO, AWS credentials and MSK IAM
-	@work=$$($(IN_MEMORY) mktemp -d) && trap 'rm -rf "$$work"' EXIT && \
-	    $(S3_PYTHON) -m pytest -q -p no:cacheprovider --basetemp "$$work" tests/s3 $(ONLY)
+S3_NEEDS := $(BUILD)/krc $(BUILD)/tests/unit/archive/test_storage $(MINIO) $(WEED) $(JUDGES)/installed-s3
+S3_TESTS = work=$$($(IN_MEMORY) mktemp -d) && trap 'rm -rf "$$work"' EXIT && \
+           $(S3_PYTHON) -m pytest -q -p no:cacheprovider --basetemp "$$work"
+
+.PHONY: check-s3 threaded-s3 bench-s3
+check-s3: all $(PACKAGE)/_lists.abi3.so $(S3_NEEDS) $(BROKERS)/$(NEWEST)/classes ## replays into MinIO and SeaweedFS, AWS credentials and MSK IAM
+	@$(S3_TESTS) tests/s3 $(ONLY)
+
+# Part of check-threads.
+threaded-s3: $(S3_NEEDS)
+	@export TSAN_OPTIONS=suppressions=$(CURDIR)/tests/support/tsan.supp && $(S3_TESTS) tests/s3/test_servers.py
 
 bench-s3: $(addprefix $(BUILD)/,krc bench/generate bench/measure bench/delay) $(MINIO) $(JUDGES)/installed-s3 $(BROKERS)/$(NEWEST)/classes ## a replay into MinIO, beside one to disk and boto3
 	@$(S3_PYTHON) bench/buckets.py

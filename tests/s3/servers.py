@@ -1,4 +1,4 @@
-"""MinIO, a proxy before it, and a base for mocks. Importing this removes the user's AWS settings
+"""S3 servers, a proxy, and a base for mocks. Importing this removes the user's AWS settings
 and proxies from the environment, so that no request can leave this machine."""
 
 import http.client
@@ -21,7 +21,7 @@ KEY, SECRET, BUCKET = "krc-tests", "secret/of+krc-tests", "lake"
 NOBODY = f"http://127.0.0.1:{free_ports(1)[0]}"
 
 for name in [
-    n for n in os.environ if n.startswith(("AWS_", "MINIO_")) or n.lower().endswith("_proxy")
+    n for n in os.environ if n.startswith(("AWS_", "MINIO_", "WEED_")) or n.lower().endswith("_proxy")
 ]:
     del os.environ[name]
 os.environ.update(
@@ -36,7 +36,28 @@ os.environ.update(
 )
 
 
-class Minio(Server):
+class BucketServer(Server):
+    def __init__(self, folder, port, command):
+        super().__init__(folder, port, command)
+        self.url = f"http://127.0.0.1:{port}"
+        self.client = client(self.url)
+
+    def is_ready(self):
+        with suppress(self.client.exceptions.ClientError):
+            return self.client.create_bucket(Bucket=BUCKET)
+        return False
+
+    def __enter__(self):
+        self.begin()
+        self.ready()
+        wait_until("a bucket", self.is_ready)
+        return self
+
+    def __exit__(self, *_):
+        self.kill()
+
+
+class Minio(BucketServer):
     def __init__(self, folder):
         (port,) = free_ports(1)
         super().__init__(
@@ -59,23 +80,32 @@ class Minio(Server):
                 f"{folder}/data",
             ],
         )
-        self.url = f"http://127.0.0.1:{port}"
-        self.client = client(self.url)
         self.data = Path(folder, "data")
 
-    def is_ready(self):
-        with suppress(self.client.exceptions.ClientError):
-            return self.client.create_bucket(Bucket=BUCKET)
-        return False
 
-    def __enter__(self):
-        self.begin()
-        self.ready()
-        wait_until("a bucket", self.is_ready)
-        return self
-
-    def __exit__(self, *_):
-        self.kill()
+class Seaweed(BucketServer):
+    def __init__(self, folder):
+        ports = iter(free_ports(8))
+        flags = {
+            f"{part}.{kind}": next(ports)
+            for part in ("master", "volume", "filer", "s3")
+            for kind in ("port", "port.grpc")
+        } | {
+            "dir": folder,
+            "ip": "127.0.0.1",
+            "ip.bind": "127.0.0.1",
+            "master.telemetry": "false",
+            "master.peers": "none",
+            "master.volumeSizeLimitMB": 256,
+            "volume.max": 32,
+            "filer.localSocket": f"{folder}/filer.sock",
+            "s3.localSocket": f"{folder}/s3.sock",
+            "s3.port.iceberg": 0,
+        }
+        command = ["env", f"HOME={folder}"]
+        command += [os.environ["WEED"], "-logtostderr", "server", "-s3"]
+        command += [f"-{name}={value}" for name, value in flags.items()]
+        super().__init__(folder, flags["s3.port"], command)
 
 
 def client(url):
@@ -105,7 +135,8 @@ class Request(BaseHTTPRequestHandler):
             return
         status, headers, body = response
         self.send_response_only(status)
-        for name, value in {**headers, "Content-Length": len(body)}.items():
+        size = headers.get("Content-Length", 0) if self.command == "HEAD" else len(body)
+        for name, value in {**headers, "Content-Length": size}.items():
             self.send_header(name, value)
         self.end_headers()
         self.wfile.write(body * (self.command != "HEAD"))

@@ -111,6 +111,21 @@ START_TEST(grows_by_commits)
 }
 END_TEST
 
+START_TEST(a_kept_tail_gets_into_the_checksum)
+{
+    tempdir_write_text(NAME, "onekeptdropped");
+    at = (struct krc_stored_sink){.history = 1, .length = 3};
+    out.compressor.how = (struct krc_compression){KRC_NONE, 1, worker};
+    out.proof = (struct krc_proof){{true, krc_crc64(0, "one", 3)}, .bytes = 3};
+    ck_assert_int_eq(krc_stream_resume(&out, &error), KRC_OK);
+    ck_assert_int_eq(krc_stream_truncate(&out, 4, &error), KRC_OK);
+    put("two");
+    flush();
+    expect("onekepttwo");
+    ck_assert(out.proof.checksum.value == krc_crc64(0, "onekepttwo", 10));
+}
+END_TEST
+
 START_TEST(uncommitted_bytes_are_truncated)
 {
     tempdir_write_text(NAME, "committed, and more");
@@ -291,6 +306,7 @@ int main(void)
 {
     const TTest *const tests[] = {
         grows_by_commits,
+        a_kept_tail_gets_into_the_checksum,
         uncommitted_bytes_are_truncated,
         a_file_that_is_shorter_than_was_committed,
         a_file_that_is_gone,

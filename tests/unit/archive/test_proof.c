@@ -1,0 +1,52 @@
+/*
+ * Checksums of files, and their marks.
+ */
+#include "archive/proof.h"
+#include "tests/support/run.h"
+
+START_TEST(the_check_value_in_any_two_parts)
+{
+    static const char digits[] = "123456789";
+    for (size_t i = 0; i <= 9; i++)
+        ck_assert(krc_crc64(krc_crc64(0, digits, i), digits + i, 9 - i) == 0x995dc9bbdf1939faULL);
+}
+END_TEST
+
+START_TEST(only_exact_texts)
+{
+    static const char *const wrong[] = {"", "ff", "00000000000000FF", " 0000000000000ff",
+                                        "00000000000000ff0"};
+    struct krc_checksum c;
+    ck_assert(krc_checksum_parse(NULL, &c) && !c.is_known);
+    ck_assert(krc_checksum_parse("00000000000000ff", &c) && c.is_known && c.value == 255);
+    for (size_t i = 0; i < sizeof wrong / sizeof *wrong; i++)
+        ck_assert(!krc_checksum_parse(wrong[i], &c) && !krc_are_marks_of(wrong[i], 1 << 20));
+}
+END_TEST
+
+START_TEST(marks_of_a_file_that_outgrows_them_twice)
+{
+    enum { MIB = 1 << 20, MIBS = 140, PIECE = MIB / 4 * 3 };
+    static uint8_t zeros[MIB];
+    uint64_t after[MIBS + 1] = {0};
+    struct krc_proof p = KRC_EMPTY_PROOF;
+    for (int i = 1; i <= MIBS; i++)
+        after[i] = krc_crc64(after[i - 1], zeros, MIB);
+    while (p.bytes / MIB < MIBS) {
+        ck_assert_int_eq(krc_proof_extend(&p, (struct krc_bytes){zeros, PIECE}, NULL), KRC_OK);
+        ck_assert(krc_are_marks_of(p.marks, p.bytes));
+        int64_t stretch = krc_stretch_of(p.bytes);
+        for (int64_t i = 0; i < p.bytes / stretch; i++)
+            ck_assert(krc_mark_at(p.marks, (size_t)i) == after[(i + 1) * stretch / MIB]);
+    }
+    ck_assert_int_eq(krc_stretch_of(p.bytes) / MIB, 4);
+    free(p.marks);
+}
+END_TEST
+
+int main(void)
+{
+    const TTest *const tests[] = {the_check_value_in_any_two_parts, only_exact_texts,
+                                  marks_of_a_file_that_outgrows_them_twice};
+    return run_tests("archive: proofs", tests, sizeof tests / sizeof *tests, NULL, NULL);
+}
