@@ -41,7 +41,7 @@ int krc_admin_event_next(krc_admin *admin, struct krc_event *event)
     admin->notes_read = admin->note_count = 0;
     if (admin->notes_dropped == 0)
         return 0;
-    *event = (struct krc_event){.type = KRC_EVENT_NOTE, .topic = "", .partition = -1};
+    *event = krc_note_event(KRC_KIND_EVENTS_DROPPED, "", "");
     snprintf(event->message, sizeof event->message,
              "%zu notes were dropped because nobody read them", admin->notes_dropped);
     admin->notes_dropped = 0;

@@ -181,7 +181,8 @@ static void fail_groups(const struct probing *all, struct probe *p, const krc_er
 {
     struct krc_position at = {.position = -1};
     (void)!krc_position(all->scan.handle, failure->topic, failure->partition, &at);
-    int64_t last = krc_is_topic_denied(failure) ? INT64_MAX : larger(at.position, p->from);
+    int64_t last =
+        krc_error_kind(failure) == KRC_KIND_TOPIC_DENIED ? INT64_MAX : larger(at.position, p->from);
     if (failure->code == KRC_E_INCOMPLETE)
         last = p->tail.end - 1;
     while (p->decided < p->count && from_of(p->lags[p->decided]) <= last)
@@ -196,7 +197,7 @@ static void take_failure(void *arg, void *owner, const krc_error *failure)
         return;
     }
     p->state = ABANDONED;
-    if (p->way != COUNTING && krc_is_topic_denied(failure))
+    if (p->way != COUNTING && krc_error_kind(failure) == KRC_KIND_TOPIC_DENIED)
         p->tail.is_denied = true;
     else if (p->way == BACKWARDS)
         p->way = FORWARDS;

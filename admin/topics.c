@@ -96,14 +96,11 @@ int krc_explain_missing(int rc, krc *source, const krc_committed_list *needed, k
 
 int krc_advise_read(int rc, krc_error *error)
 {
-    static const char advice[] = "topic: grant Describe";
-    char rest[sizeof error->message];
-    char *at = rc == KRC_E_REFUSED ? strstr(error->message, advice) : NULL;
-    if (at == NULL)
+    if (rc != KRC_E_REFUSED || krc_error_kind(error) != KRC_KIND_TOPIC_DENIED ||
+        error->topic[0] == '\0')
         return rc;
-    snprintf(rest, sizeof rest, "%s", at + strlen(advice));
-    snprintf(at, strlen(at) + 1, "topic: grant Read%s", rest);
-    return rc;
+    krc_error refusal = *error;
+    return krc_refuse_topic(refusal.topic, KRC_API_FETCH, error);
 }
 
 static int add_partition(krc_committed_list *to, const char *group, const char *topic,

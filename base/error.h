@@ -9,6 +9,7 @@
 #include <krc.h>
 
 #include "base/check.h"
+#include "base/kind.h"
 
 /* Returns from the calling function if `expr` is an error. */
 #define KRC_TRY(expr)             \
@@ -47,7 +48,7 @@ static inline int krc_return(int rc, const krc_error *why, krc_error *error)
     return rc;
 }
 
-/* Puts "where: " before the message.  The code and the location stay. */
+/* Puts "where: " before the message.  The code, the kind and the location stay. */
 void krc_error_in(krc_error *error, const char *format, ...) KRC_PRINTF(2, 3);
 
 /* Sets those parts of the location that are not set yet. */

@@ -133,7 +133,7 @@ static void mirror_and_wait(krc *handle)
     bool is_repeated = rc == KRC_E_INTERRUPTED && handle->mirror_was_interrupted;
     handle->mirror_was_interrupted = rc == KRC_E_INTERRUPTED;
     if (rc < 0 && !is_repeated)
-        krc_note_topic(handle, "", error.message);
+        krc_note_kind(handle, KRC_KIND_COMMIT_FAILED, "", error.message);
 }
 
 static int commit(krc *handle, krc_error *error)

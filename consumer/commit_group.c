@@ -220,7 +220,7 @@ static void advance(krc *handle)
     krc_error why = {0};
     int rc = KRC_OK;
     if ((is_over(handle, &rc, &why) || has_expired(handle, &rc, &why)) && rc < 0)
-        krc_note_topic(handle, "", why.message);
+        krc_note_kind(handle, KRC_KIND_COMMIT_FAILED, "", why.message);
     if (handle->must_mirror && handle->group_job == NULL)
         krc_mirror_to_group(handle);
 }
@@ -259,5 +259,5 @@ void krc_mirror_to_group(krc *handle)
     krc_error error;
     handle->must_mirror = handle->group_job != NULL;
     if (!handle->must_mirror && krc_group_job_begin(handle, KRC_COMMIT_ALL, NULL, NULL, &error) < 0)
-        krc_note_topic(handle, "", error.message);
+        krc_note_kind(handle, KRC_KIND_COMMIT_FAILED, "", error.message);
 }

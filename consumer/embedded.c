@@ -6,7 +6,7 @@
 static void report_error(krc *handle, const krc_error *error)
 {
     handle->error = *error;
-    krc_stats_add(handle->config->stats, KRC_STAT_ERRORS, 1);
+    krc_count_error(handle, error);
     if (handle->callbacks.failed != NULL)
         handle->callbacks.failed(handle->callbacks.arg, handle, error);
 }

@@ -5,7 +5,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/printable.h"
 #include "consumer/private.h"
 
 static bool is_minor(const struct krc_event *event)
@@ -37,6 +36,7 @@ static bool grow(krc *handle)
 
 void krc_push_event(krc *handle, const struct krc_event *event)
 {
+    krc_log_event(handle->config, event);
     if (is_minor(event) && handle->minor_events == KRC_EVENTS_KEPT) {
         handle->events_dropped++;
         return;
@@ -49,31 +49,39 @@ void krc_push_event(krc *handle, const struct krc_event *event)
         &handle->events[(handle->event_first + handle->event_count++) % handle->event_capacity];
     *last = *event;
     handle->minor_events += is_minor(event);
-    krc_make_printable(last->message, sizeof last->message);
+    krc_event_make_printable(last);
 }
 
-void krc_note_topic(void *arg, const char *topic, const char *text)
+void krc_note_kind(void *arg, enum krc_kind kind, const char *topic, const char *text)
 {
-    struct krc_event event = {.type = KRC_EVENT_NOTE, .topic = topic, .partition = -1};
+    struct krc_event event = krc_note_event(kind, topic, text);
     krc *handle = arg;
-    snprintf(event.message, sizeof event.message, "%s", text);
     if (handle->config->note == NULL) {
         krc_push_event(handle, &event);
         return;
     }
-    krc_make_printable(event.message, sizeof event.message);
+    krc_event_make_printable(&event);
+    krc_log_event(handle->config, &event);
     handle->config->note(handle->config->note_arg, &event);
+}
+
+void krc_note_topic(void *handle, const char *topic, const char *text)
+{
+    krc_note_kind(handle, KRC_KIND_OTHER, topic, text);
 }
 
 void krc_note_unprotected(krc *handle, const struct krc_topic_partition *place)
 {
-    struct krc_event event = {.type = KRC_EVENT_NOTE,
-                              .topic = place->topic,
-                              .partition = place->partition,
-                              .message = KRC_UNPROTECTED};
+    struct krc_event note;
     if (!handle->noted_unprotected)
-        krc_push_event(handle, &event);
+        krc_push_event(handle, krc_unprotected(&note, place, 0));
     handle->noted_unprotected = true;
+}
+
+void krc_count_error(krc *handle, const krc_error *error)
+{
+    krc_stats_add(handle->config->stats, KRC_STAT_ERRORS, 1);
+    krc_log_error(handle->config, error);
 }
 
 const char *krc_event_name(enum krc_event_type type)
@@ -91,7 +99,7 @@ const char *krc_event_name(enum krc_event_type type)
 int krc_event_next(krc *handle, struct krc_event *event)
 {
     if (handle->events_dropped > 0) {
-        *event = (struct krc_event){.type = KRC_EVENT_NOTE, .topic = "", .partition = -1};
+        *event = krc_note_event(KRC_KIND_EVENTS_DROPPED, "", "");
         snprintf(event->message, sizeof event->message,
                  "%zu events were dropped because nobody read them (the accounts have all "
                  "of them)",

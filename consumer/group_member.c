@@ -102,7 +102,7 @@ static void commit_revoked(krc *handle)
         if (a->revocation == KRC_REVOKE_WILL_COMMIT)
             a->revocation = rc < 0 ? KRC_REVOKE_TRIED : KRC_REVOKE_COMMITTING;
     if (rc < 0)
-        krc_note_topic(handle, "", error.message);
+        krc_note_kind(handle, KRC_KIND_COMMIT_FAILED, "", error.message);
 }
 
 static int follow(krc *handle, struct krc_owned_partition *owned, krc_error *error)

@@ -21,7 +21,7 @@ static int open_source(krc *handle, struct uv_loop_s *loop, bool (*iterate)(void
         krc_log_places_report(&handle->places, krc_note_topic, handle);
         return KRC_OK;
     }
-    return krc_client_open(&handle->client, config, loop, iterate, krc_note_topic, handle, error);
+    return krc_client_open(&handle->client, config, loop, iterate, krc_note_kind, handle, error);
 }
 
 int krc_open_handle(krc **out, const krc_config *config, struct uv_loop_s *loop,

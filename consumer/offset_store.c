@@ -18,7 +18,7 @@ void krc_note_upgrade(krc *handle)
 {
     char note[KRC_UPGRADE_NOTE_MAX];
     if (krc_store_was_upgraded(handle->store, note))
-        krc_note_topic(handle, "", note);
+        krc_note_kind(handle, KRC_KIND_STORE_UPGRADED, "", note);
 }
 
 int krc_open_offset_store(krc *handle, krc_error *error)

@@ -1,8 +1,6 @@
 /*
  * An assigned partition: its source is opened, read, and closed.
  */
-#include <string.h>
-
 #include "base/clock.h"
 #include "consumer/private.h"
 #include "consumer/source/cluster_source.h"
@@ -17,7 +15,7 @@ static void on_event(void *arg, const struct krc_event *event,
         krc_history_reset(&assigned->history, event, reset, &assigned->tracker.left);
     else if (event->type == KRC_EVENT_RECREATED)
         krc_history_begin(&assigned->history);
-    if (event->type == KRC_EVENT_NOTE && strcmp(event->message, KRC_UNPROTECTED) == 0)
+    if (krc_event_kind(event) == KRC_KIND_NO_TOPIC_ID)
         krc_note_unprotected(assigned->krc, &assigned->place);
     else
         krc_push_event(assigned->krc, event);

@@ -13,7 +13,7 @@ static int refuse(struct krc_assigned_partition *assigned, krc_error *error)
                       place->topic, (int)place->partition, krc_kafka_error_name(code),
                       krc_refusal_text(KRC_API_FETCH, code));
     krc_error_at(error, place->topic, place->partition, -1, -1);
-    return rc;
+    return krc_error_is(krc_refusal_kind(code), rc, error);
 }
 
 /* An error of the offset store concerns all partitions, and is reported once. */
@@ -184,7 +184,8 @@ int krc_poll(krc *handle, int timeout_ms, krc_batch **out)
         *out = NULL;
         rc = krc_fail(&error, KRC_E_STATE, "krc_close was called in a callback: call it again");
     }
-    krc_stats_add(handle->config->stats, KRC_STAT_ERRORS, rc < 0 && rc != KRC_E_INTERRUPTED);
+    if (rc < 0 && rc != KRC_E_INTERRUPTED)
+        krc_count_error(handle, &error);
     return krc_return(rc, &error, &handle->error);
 }
 

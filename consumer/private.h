@@ -162,7 +162,11 @@ enum { KRC_EVENTS_KEPT = 1024, KRC_EVENTS_PER_PARTITION = 4 };
 void krc_push_event(krc *handle, const struct krc_event *event);
 
 /* A note about a topic ("": none), as an event or by the function that the configuration has. */
-void krc_note_topic(void *handle, const char *topic, const char *text);
+krc_noted_fn krc_note_kind;
+void krc_note_topic(void *handle, const char *topic, const char *text); /* KRC_KIND_OTHER */
+
+/* An error of a poll goes to the metrics and to the log. */
+void krc_count_error(krc *handle, const krc_error *error);
 
 /* Without topic ids a recreated topic cannot be recognised. */
 void krc_note_unprotected(krc *handle, const struct krc_topic_partition *place);

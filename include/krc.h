@@ -118,6 +118,47 @@ typedef struct krc_error {
 KRC_API const char *krc_code_name(int code);
 KRC_API const char *krc_code_text(int code);
 
+/* How severe an error or an event is.  The values are syslog's. */
+enum krc_level {
+    KRC_LEVEL_FATAL = 2,   /* the consumer cannot continue until its settings or rights change */
+    KRC_LEVEL_ERROR = 3,   /* a call or a partition has failed, or records are lost */
+    KRC_LEVEL_WARNING = 4, /* it may pass: repeat the call, or keep polling */
+    KRC_LEVEL_INFO = 6,
+    KRC_LEVEL_DEBUG = 7,
+};
+
+/* The cause of an error or the subject of a note, where its code or type does not say it: name,
+ * level, meaning.  Test these, not the text of a message.  Later versions add kinds. */
+#define KRC_KINDS(X)                                                                           \
+    X(KRC_KIND_OTHER, KRC_LEVEL_INFO, "none of the others")                                    \
+    X(KRC_KIND_UNREACHABLE, KRC_LEVEL_WARNING, "no broker can be reached")                     \
+    X(KRC_KIND_AUTHENTICATION, KRC_LEVEL_FATAL, "authentication has failed")                   \
+    X(KRC_KIND_TOPIC_DENIED, KRC_LEVEL_ERROR, "a right on a topic is missing")                 \
+    X(KRC_KIND_GROUP_DENIED, KRC_LEVEL_FATAL, "a right on the group is missing")               \
+    X(KRC_KIND_MEMBER_REJECTED, KRC_LEVEL_FATAL, "the group does not admit this member")       \
+    X(KRC_KIND_STALLED, KRC_LEVEL_WARNING, "something blocks progress; krc keeps trying")      \
+    X(KRC_KIND_BUFFER_FULL, KRC_LEVEL_WARNING, "unreleased batches fill buffered.max.bytes")   \
+    X(KRC_KIND_POLL_LATE, KRC_LEVEL_WARNING, "no poll within max.poll.interval.ms")            \
+    X(KRC_KIND_SESSION_EXPIRED, KRC_LEVEL_WARNING, "no heartbeat within session.timeout.ms")   \
+    X(KRC_KIND_COMMIT_FAILED, KRC_LEVEL_WARNING, "a commit that no call waits for failed")     \
+    X(KRC_KIND_COMMIT_HELD, KRC_LEVEL_WARNING, "an unfinished batch holds commits back")       \
+    X(KRC_KIND_NOT_RENEWED, KRC_LEVEL_WARNING, "a token or a ticket could not be renewed")     \
+    X(KRC_KIND_PROPERTY_IGNORED, KRC_LEVEL_WARNING, "a property is set, but has no effect")    \
+    X(KRC_KIND_EVENTS_DROPPED, KRC_LEVEL_WARNING, "events were dropped before they were read") \
+    X(KRC_KIND_STORE_UPGRADED, KRC_LEVEL_WARNING, "older versions cannot open the store now")  \
+    X(KRC_KIND_NULL_ROWS, KRC_LEVEL_WARNING, "rows have null for a key or value that exists")  \
+    X(KRC_KIND_NO_TOPIC_ID, KRC_LEVEL_INFO, "a recreated topic would not be noticed")
+
+enum krc_kind {
+#define KRC_KIND_ENUM(name, level, text) name,
+    KRC_KINDS(KRC_KIND_ENUM)
+#undef KRC_KIND_ENUM
+};
+
+/* Of an error that krc has filled, or of a copy of the whole struct. */
+KRC_API enum krc_kind krc_error_kind(const krc_error *error);
+KRC_API enum krc_level krc_error_level(const krc_error *error);
+
 /* ---- Records ------------------------------------------------------------------------------- */
 
 /* Borrowed bytes.  A null value has `data` NULL; an empty one has `len` 0 and `data` not NULL. */
@@ -244,6 +285,24 @@ KRC_API void krc_use_aws(void);
 struct krc_event;
 typedef void krc_note_fn(void *arg, const struct krc_event *event);
 KRC_API void krc_config_set_note(krc_config *config, krc_note_fn *note, void *arg);
+
+/*
+ * Receives a line for each event of a consumer or a replay, and for each error of krc_poll, when it
+ * occurs; they are also reported as usual.  `log` runs in the thread that uses the handle, and must
+ * not call functions of it.  Applies to what is opened with this configuration later; NULL: none.
+ */
+typedef void krc_log_fn(void *arg, enum krc_level level, const char *line);
+KRC_API void krc_config_set_log(krc_config *config, krc_log_fn *log, void *arg);
+
+/*
+ * Supplies the tokens of "sasl.mechanism" OAUTHBEARER, instead of a URL or a command.  `token` writes
+ * one to `text`, with a NUL, and returns true.  It sets `*expires_ms` unless the token is a JWT; krc
+ * asks again before that time.  If it has none, it writes the reason and returns false; krc reports
+ * that, and asks again later.  It runs in a thread of krc's, and may block, but krc_close waits for
+ * it.  Applies to what is opened with this configuration later; NULL: none.
+ */
+typedef bool krc_token_fn(void *arg, char *text, size_t size, int64_t *expires_ms);
+KRC_API void krc_config_set_token(krc_config *config, krc_token_fn *token, void *arg);
 
 /* The value of a property; "[hidden]" for passwords, private keys and sasl.jaas.config; NULL: the
  * property has no value, or does not exist. */
@@ -736,6 +795,10 @@ struct krc_event {
 
 /* "reset", "lost" and so on. */
 KRC_API const char *krc_event_name(enum krc_event_type type);
+
+/* Of an event that krc has filled, or of a copy of the whole struct.  Only notes have kinds. */
+KRC_API enum krc_kind krc_event_kind(const struct krc_event *event);
+KRC_API enum krc_level krc_event_level(const struct krc_event *event);
 
 /* The next event: 1 an event, 0 no more.  krc_poll raises them; read them after each call.  Of unread
  * events, krc keeps up to 1,024 of NOTE and CAUGHT_UP, and at least four others for each partition;

@@ -81,7 +81,7 @@ int krc_text_add_json(krc_text *text, const struct krc_record *record, enum krc_
 
 int krc_text_begin_decoding(krc_text *text, krc *handle, krc_error *error)
 {
-    struct krc_decoder_owner owner = {handle->config, krc_note_topic, NULL, handle};
+    struct krc_decoder_owner owner = {handle->config, krc_note_kind, NULL, handle};
     KRC_TRY(krc_decoder_open(&text->decoder, &owner, error));
     KRC_TRY(krc_decoder_use_store(text->decoder, handle->store, error));
     return text->decoder != NULL;

@@ -41,7 +41,7 @@ static int load_topics(struct krc_replay_run *run, struct krc_client *client, kr
 /* Each job checks the partitions: its broker may lag behind that of another job. */
 static int open_client(struct krc_replay_run *run, struct krc_client **client, krc_error *error)
 {
-    KRC_TRY(krc_client_open(client, run->config, NULL, NULL, krc_run_note, run, error));
+    KRC_TRY(krc_client_open(client, run->config, NULL, NULL, krc_run_note_kind, run, error));
     KRC_TRY(load_topics(run, *client, error));
     for (size_t i = 0; i < run->options->partition_count; i++) {
         const struct krc_replay_partition *p = &run->options->partitions[i];

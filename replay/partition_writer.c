@@ -505,7 +505,7 @@ int krc_writer_begin(struct krc_partition_writer *writer, struct krc_source *sou
     KRC_TRY(goes_on);
     writer->committed = writer->history.base;
     if (krc_history_unprotected(&writer->history, &start) && is_first(run, NOTE_UNPROTECTED))
-        krc_run_event(run, KRC_EVENT_NOTE, &writer->place, 0, 0, "%s", KRC_UNPROTECTED);
+        krc_run_report(run, krc_unprotected(&(struct krc_event){0}, &writer->place, 0));
     KRC_TRY(krc_sink_open(&writer->sink, &run->output, writer->history.number, error));
     if (writer->journal != NULL && writer->journal->missing.count > 0)
         return krc_rewrite_begin(writer, &start, error);

@@ -182,7 +182,7 @@ static int open_output(struct krc_replay_run *run, krc_error *error)
         .client = run->client, .places = &run->places, .moved = run->config->moved_cluster};
     int rc = krc_output_open(&run->output, run->config, run->options, run->decoder, &here, error);
     if (run->output.upgrade_note[0] != '\0')
-        krc_run_note(run, "", run->output.upgrade_note);
+        krc_run_note_kind(run, KRC_KIND_STORE_UPGRADED, "", run->output.upgrade_note);
     KRC_TRY(rc);
     if (krc_cluster_id_here(&here)[0] == '\0')
         krc_run_note(run, "",
@@ -258,7 +258,7 @@ static void lock_store(void *run, bool locked)
 
 static int open_decoder(struct krc_replay_run *run, krc_error *error)
 {
-    struct krc_decoder_owner owner = {run->config, krc_run_note, lock_store, run};
+    struct krc_decoder_owner owner = {run->config, krc_run_note_kind, lock_store, run};
     KRC_TRY(krc_decoder_open(&run->decoder, &owner, error));
     if (run->decoder != NULL && !krc_output_kind_of(run->config, run->options).format->decodes)
         return krc_fail(error, KRC_E_INVALID,

@@ -6,16 +6,14 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-#include "base/printable.h"
-
 void krc_run_report(struct krc_replay_run *run, const struct krc_event *event)
 {
     struct krc_event copy = *event;
-    if (run->options->event == NULL)
-        return;
-    krc_make_printable(copy.message, sizeof copy.message);
+    krc_event_make_printable(&copy);
     pthread_mutex_lock(&run->mutex);
-    run->options->event(run->options->arg, &copy);
+    krc_log_event(run->config, &copy);
+    if (run->options->event != NULL)
+        run->options->event(run->options->arg, &copy);
     pthread_mutex_unlock(&run->mutex);
 }
 
@@ -32,10 +30,15 @@ void krc_run_event(struct krc_replay_run *run, enum krc_event_type type,
     krc_run_report(run, &event);
 }
 
+void krc_run_note_kind(void *run, enum krc_kind kind, const char *topic, const char *text)
+{
+    struct krc_event event = krc_note_event(kind, topic, text);
+    krc_run_report(run, &event);
+}
+
 void krc_run_note(void *run, const char *topic, const char *text)
 {
-    struct krc_topic_partition place = {.topic = topic, .partition = -1};
-    krc_run_event(run, KRC_EVENT_NOTE, &place, 0, 0, "%s", text);
+    krc_run_note_kind(run, KRC_KIND_OTHER, topic, text);
 }
 
 void krc_run_fail(struct krc_replay_run *run, int rc, const krc_error *error)

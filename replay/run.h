@@ -62,6 +62,7 @@ void krc_run_event(struct krc_replay_run *run, enum krc_event_type type,
 
 /* Reports a note on a topic ("": on none); `run` is a struct krc_replay_run. */
 void krc_run_note(void *run, const char *topic, const char *text);
+krc_noted_fn krc_run_note_kind;
 
 /* Reports the failure of a partition, and keeps the first; an interrupt only ends the run. */
 void krc_run_fail(struct krc_replay_run *run, int rc, const krc_error *error);

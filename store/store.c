@@ -325,10 +325,11 @@ int krc_store_open_as_it_is(struct krc_store **store, const char *path, enum krc
 bool krc_store_was_upgraded(const struct krc_store *store, char note[KRC_UPGRADE_NOTE_MAX])
 {
     if (store->upgraded_from > 0)
-        snprintf(note, KRC_UPGRADE_NOTE_MAX,
-                 KRC_UPGRADE_NOTE "%.300s from version %d to %d: all offsets are kept, but "
-                                  "the krc that wrote it can no longer open it",
-                 store->path, store->upgraded_from, store->version);
+        snprintf(
+            note, KRC_UPGRADE_NOTE_MAX,
+            "upgraded the offset store %.300s from version %d to %d: all offsets are kept, but "
+            "the krc that wrote it can no longer open it",
+            store->path, store->upgraded_from, store->version);
     return store->upgraded_from > 0;
 }
 

@@ -53,9 +53,6 @@ int krc_store_attach(struct krc_store **store, struct sqlite3 *db, krc_error *er
 
 void krc_store_close(struct krc_store *store); /* does not close an application's connection */
 
-/* How the note about an upgraded store begins.  That cannot be undone, so it is always shown. */
-#define KRC_UPGRADE_NOTE "upgraded the offset store "
-
 /* Whether opening or attaching has upgraded the tables.  The user must then get `note`. */
 enum { KRC_UPGRADE_NOTE_MAX = 448 };
 bool krc_store_was_upgraded(const struct krc_store *store, char note[KRC_UPGRADE_NOTE_MAX]);

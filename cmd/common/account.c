@@ -232,9 +232,8 @@ bool cmd_report_event(const struct cmd_messages *messages, const struct krc_even
     if (event->type == KRC_EVENT_MISJUDGED)
         note_misjudged(event);
     bool may_be_lossy = lossy || event->type == KRC_EVENT_INCOMPLETE;
-    bool warns = may_be_lossy ||
-                 strncmp(event->message, KRC_UPGRADE_NOTE, strlen(KRC_UPGRADE_NOTE)) == 0 ||
-                 strncmp(event->message, KRC_NULL_ROWS_NOTE, strlen(KRC_NULL_ROWS_NOTE)) == 0;
+    enum krc_kind kind = krc_event_kind(event);
+    bool warns = may_be_lossy || kind == KRC_KIND_STORE_UPGRADED || kind == KRC_KIND_NULL_ROWS;
     bool wanted =
         event->type == KRC_EVENT_CAUGHT_UP ? messages->verbose : warns || !messages->quiet;
     const char *level = warns ? "warn" : event->type == KRC_EVENT_CAUGHT_UP ? "debug" : "info";

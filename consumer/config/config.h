@@ -36,6 +36,14 @@ struct krc_setting {
     const char *alias; /* the other name by which it was set; NULL: its own */
 };
 
+/* The application's log.  krc_config_set_log sets the functions, so other programs do not link them. */
+struct krc_logger {
+    void (*event)(const struct krc_logger *logger, const struct krc_event *event);
+    void (*error)(const struct krc_logger *logger, const krc_error *error);
+    krc_log_fn *write; /* NULL: none */
+    void *arg;
+};
+
 struct krc_config {
     char **log_dirs; /* paths, in the order given */
     size_t log_dir_count;
@@ -107,10 +115,25 @@ struct krc_config {
     struct krc_interrupt interrupt;
     krc_note_fn *note; /* NULL: none */
     void *note_arg;
+    struct krc_logger logger;
+    krc_token_fn *token; /* NULL: none */
+    void *token_arg;
     void (*caught_up)(void *arg, bool is_caught_up); /* NULL: none */
     krc_stats *stats;                                /* NULL: none */
     char *exposed; /* a properties file with secrets that others can read; NULL: none */
 };
+
+static inline void krc_log_event(const krc_config *config, const struct krc_event *event)
+{
+    if (config->logger.write != NULL)
+        config->logger.event(&config->logger, event);
+}
+
+static inline void krc_log_error(const krc_config *config, const krc_error *error)
+{
+    if (config->logger.write != NULL)
+        config->logger.error(&config->logger, error);
+}
 
 /* The value of a property as it was set, even if it is a secret; "": none. */
 const char *krc_config_text(const krc_config *config, const char *name);

@@ -143,6 +143,7 @@ void krc_token_source_init(struct krc_token_source *source, const krc_config *co
 void krc_token_source_set_url(struct krc_token_source *source, const char *url)
 {
     source->file = source->command = source->url = NULL;
+    source->callback = NULL;
     if (begins(url, KRC_IN_FILE))
         source->file = url + strlen(begins(url, KRC_IN_FILE "//") ? KRC_IN_FILE "//" : KRC_IN_FILE);
     else if (is_set(url))
@@ -171,6 +172,8 @@ static int take_token_properties(struct krc_security *security, const krc_config
     krc_token_source_set_url(source,
                              krc_config_text(config, "sasl.oauthbearer.token.endpoint.url"));
     source->command = is_set(command) ? command : NULL;
+    source->callback = config->token;
+    source->callback_arg = config->token_arg;
     source->encodes = config->encodes_header != 0;
     KRC_TRY(take_token_tls(security, config, error));
     return take_client(security, config, error);
@@ -182,7 +185,11 @@ static int take_token_source(struct krc_security *security, const krc_config *co
     struct krc_token_source *source = &security->token_source;
     krc_token_source_init(source, config);
     KRC_TRY(take_token_properties(security, config, error));
-    if ((source->url != NULL || source->file != NULL) == (source->command != NULL))
+    int given = (source->url != NULL || source->file != NULL) + (source->command != NULL);
+    if (source->callback != NULL && given > 0)
+        return krc_fail(error, KRC_E_INVALID,
+                        "the application supplies tokens: remove sasl.oauthbearer.token.*");
+    if (source->callback == NULL && given != 1)
         return krc_fail(error, KRC_E_INVALID,
                         "sasl.mechanism OAUTHBEARER needs a token: set "
                         "sasl.oauthbearer.token.endpoint.url (file:///PATH, https://HOST/PATH) or "

@@ -207,6 +207,12 @@ void krc_config_set_note(krc_config *config, krc_note_fn *note, void *arg)
     config->note_arg = arg;
 }
 
+void krc_config_set_token(krc_config *config, krc_token_fn *token, void *arg)
+{
+    config->token = token;
+    config->token_arg = arg;
+}
+
 void krc_config_set_stats(krc_config *config, krc_stats *stats)
 {
     config->stats = stats;
@@ -264,6 +270,9 @@ krc_config *krc_config_copy(const krc_config *config)
     copy->interrupt = config->interrupt;
     copy->note = config->note;
     copy->note_arg = config->note_arg;
+    copy->logger = config->logger;
+    copy->token = config->token;
+    copy->token_arg = config->token_arg;
     copy->caught_up = config->caught_up;
     copy->stats = config->stats;
     krc_config_share_tokens(copy, config);

@@ -91,9 +91,7 @@ static int open_cluster(struct krc_client *client, krc_error *error)
 }
 
 int krc_client_open(struct krc_client **out, const krc_config *config, struct uv_loop_s *uv,
-                    bool (*iterate)(void *arg),
-                    void (*note)(void *arg, const char *topic, const char *text), void *arg,
-                    krc_error *error)
+                    bool (*iterate)(void *arg), krc_noted_fn *note, void *arg, krc_error *error)
 {
     struct krc_client *client = calloc(1, sizeof *client);
     if (client == NULL)
@@ -122,7 +120,7 @@ int krc_client_open(struct krc_client **out, const krc_config *config, struct uv
     }
     client->cluster.link.io_arg = client->loop;
     if (config->dns_lookup == KRC_CANONICAL_NAMES)
-        krc_note(&client->cluster.link, "",
+        krc_note(&client->cluster.link, KRC_KIND_PROPERTY_IGNORED, "",
                  "client.dns.lookup is ignored: krc uses bootstrap.servers as written; for TLS "
                  "and Kerberos, list the brokers' own names there");
     *out = client;
@@ -147,8 +145,9 @@ int krc_client_check(struct krc_client *client, krc_error *error)
     const struct krc_conn *conn = krc_cluster_auth_failed(&client->cluster);
     if (conn == NULL)
         return KRC_OK;
-    return krc_fail(error, KRC_E_REFUSED, "broker %s:%d: %s", conn->host, (int)conn->port,
-                    conn->error);
+    int rc = krc_fail(error, KRC_E_REFUSED, "broker %s:%d: %s", conn->host, (int)conn->port,
+                      conn->error);
+    return krc_error_is(KRC_KIND_AUTHENTICATION, rc, error);
 }
 
 /* No broker can be reached, or none answers in time. */
@@ -158,7 +157,8 @@ static int give_up(struct krc_client *client, const char *what, krc_error *error
     bool never_reached = krc_cluster_never_reached(&client->cluster);
     krc_cluster_describe(&client->cluster, who, sizeof who);
     if (never_reached)
-        return krc_fail(error, KRC_E_IO, "cannot reach the cluster: %s", who);
+        return krc_error_is(KRC_KIND_UNREACHABLE,
+                            krc_fail(error, KRC_E_IO, "cannot reach the cluster: %s", who), error);
     return krc_fail(error, KRC_E_TIMEOUT, "%s within %lld ms (default.api.timeout.ms): %s", what,
                     (long long)client->config->api_timeout_ms, who);
 }

@@ -28,8 +28,7 @@ struct krc_client {
 /* `uv` and `iterate` as krc_loop_open has them.  Nothing is sent yet.  `note` receives notes about
  * a topic ("": about the cluster). */
 int krc_client_open(struct krc_client **client, const krc_config *config, struct uv_loop_s *uv,
-                    bool (*iterate)(void *arg),
-                    void (*note)(void *arg, const char *topic, const char *text), void *arg,
+                    bool (*iterate)(void *arg), krc_noted_fn *note, void *arg,
                     krc_error *error) KRC_MUST_USE;
 void krc_client_close(struct krc_client *client);
 
@@ -40,6 +39,9 @@ int krc_client_check(struct krc_client *client, krc_error *error) KRC_MUST_USE;
  * from then on.  Errors as krc_load_topics in krc.h. */
 int krc_client_load_topics(struct krc_client *client, const char *const *names, size_t count,
                            krc_error *error) KRC_MUST_USE;
+
+/* KRC_E_REFUSED, with the advice to grant the right that this API needs. */
+int krc_refuse_topic(const char *topic, enum krc_api_name api, krc_error *error);
 
 /* What the metadata has about a partition, as krc.h shows it. */
 void krc_describe_partition(const struct krc_topic *topic, int32_t index,

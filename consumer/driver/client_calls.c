@@ -21,6 +21,15 @@ int krc_client_request(struct krc_client *client, struct krc_request *call, krc_
 
 enum { TRIES = 4 }; /* a new topic is not known to every broker at once */
 
+int krc_refuse_topic(const char *topic, enum krc_api_name api, krc_error *error)
+{
+    int rc =
+        krc_fail(error, KRC_E_REFUSED, "not authorized to read topic %s: %s, or check its spelling",
+                 topic, krc_refusal_text(api, KRC_KAFKA_TOPIC_AUTHORIZATION_FAILED));
+    krc_error_at(error, topic, -1, -1, -1);
+    return krc_error_is(KRC_KIND_TOPIC_DENIED, rc, error);
+}
+
 /* 1: the topic exists; 0: ask again. */
 static int check_topic(const struct krc_topic *topic, unsigned answers, krc_error *error)
 {
@@ -37,9 +46,7 @@ static int check_topic(const struct krc_topic *topic, unsigned answers, krc_erro
                         "the cluster answers",
                         topic->name);
     case KRC_KAFKA_TOPIC_AUTHORIZATION_FAILED:
-        return krc_fail(error, KRC_E_REFUSED,
-                        "not authorized to read topic %s: %s, or check its spelling", topic->name,
-                        krc_refusal_text(KRC_API_METADATA, topic->error_code));
+        return krc_refuse_topic(topic->name, KRC_API_METADATA, error);
     default:
         return KRC_OK;
     }

@@ -136,7 +136,7 @@ static void warn_once(struct krc_login *login)
     krc_error note;
     (void)krc_fail(&note, KRC_E_IO, "cannot renew the credentials: %s", login->error.message);
     if (!login->has_warned)
-        krc_note(&login->cluster->link, "", note.message);
+        krc_note(&login->cluster->link, KRC_KIND_NOT_RENEWED, "", note.message);
     login->has_warned = true;
 }
 

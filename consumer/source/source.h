@@ -26,11 +26,6 @@ struct krc_start {
     bool was_compacted;       /* the stored account has absent offsets */
 };
 
-/* A note, if the committed offset or the topic has no topic id. */
-#define KRC_UNPROTECTED                                                                         \
-    "no topic id is known, so krc will not notice if the topic is deleted and recreated under " \
-    "the same name"
-
 /* Changes that a source reports by itself. */
 enum krc_notice {
     KRC_NOTICE_NONE,

@@ -89,6 +89,17 @@ static void report(struct krc_tracker *t, enum krc_event_type type, int64_t from
     t->on_event(t->arg, &event, NULL);
 }
 
+const struct krc_event *krc_unprotected(struct krc_event *note,
+                                        const struct krc_topic_partition *place, int64_t offset)
+{
+    *note = krc_note_event(KRC_KIND_NO_TOPIC_ID, place->topic,
+                           "no topic id is known, so krc will not notice if the topic is deleted "
+                           "and recreated under the same name");
+    note->partition = place->partition;
+    note->from = note->to = offset;
+    return note;
+}
+
 /* What a reset loses, as the end of a sentence. */
 static void describe_loss(const struct krc_offset_update *u, char *text, size_t size)
 {
@@ -283,7 +294,7 @@ static int answer_stored(struct krc_tracker *t, krc_error *error)
     bool is_of_source = !is_given && s->found;
     bool known = !krc_uuid_is_zero(&s->topic_id) && !krc_uuid_is_zero(&t->place->topic_id);
     if (is_of_source && !known)
-        report(t, KRC_EVENT_NOTE, s->offset, s->offset, "%s", KRC_UNPROTECTED);
+        t->on_event(t->arg, krc_unprotected(&(struct krc_event){0}, t->place, s->offset), NULL);
     bool same = !known || krc_uuid_equal(&s->topic_id, &t->place->topic_id);
     t->source->was_compacted = same && s->was_compacted;
     enum krc_reset_policy policy = t->is_new && !s->found ? KRC_RESET_EARLIEST : policy_of(t);

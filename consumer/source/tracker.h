@@ -45,6 +45,10 @@ struct krc_tracker {
         lost_to; /* the range that the last reset has lost, and that is not available again */
 };
 
+/* Fills and returns the note for a committed offset or a topic that has no topic id. */
+const struct krc_event *krc_unprotected(struct krc_event *note,
+                                        const struct krc_topic_partition *place, int64_t offset);
+
 /* The present position. */
 struct krc_point krc_tracker_point(const struct krc_tracker *tracker);
 

@@ -82,7 +82,7 @@ static int64_t look_for_stalls(struct krc_cluster *cluster)
 {
     enum { LOOK_MS = 1000 };
     struct krc_stalls *stalls = &cluster->stalls;
-    struct krc_look look = {.link = &cluster->link};
+    struct krc_look look = {.link = &cluster->link, .kind = KRC_KIND_STALLED};
     char text[80];
     bool is_time = cluster->link.now_ms >= stalls->look_ms;
     if (is_time) {
@@ -92,7 +92,7 @@ static int64_t look_for_stalls(struct krc_cluster *cluster)
     }
     snprintf(text, sizeof text, "and %d more errors", look.more);
     if (look.more > 0)
-        krc_note(&cluster->link, "", text);
+        krc_note(&cluster->link, KRC_KIND_STALLED, "", text);
     return stalls->any || !is_time ? stalls->look_ms : INT64_MAX;
 }
 

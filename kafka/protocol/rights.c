@@ -3,8 +3,6 @@
  */
 #include "kafka/protocol/rights.h"
 
-#include <string.h>
-
 #define DENIED(resource, operation) \
     "not authorized for this " resource ": grant " operation " on it"
 
@@ -56,9 +54,9 @@ const char *krc_refusal_text(enum krc_api_name api, int16_t error_code)
                                                                 : krc_kafka_error_text(error_code);
 }
 
-/* krc_error has no field for Kafka's code, but each message of a refusal has its name. */
-bool krc_is_topic_denied(const krc_error *error)
+enum krc_kind krc_refusal_kind(int16_t error_code)
 {
-    const char *name = krc_kafka_error_name(KRC_KAFKA_TOPIC_AUTHORIZATION_FAILED);
-    return error->code == KRC_E_REFUSED && strstr(error->message, name) != NULL;
+    return error_code == KRC_KAFKA_TOPIC_AUTHORIZATION_FAILED   ? KRC_KIND_TOPIC_DENIED
+           : error_code == KRC_KAFKA_GROUP_AUTHORIZATION_FAILED ? KRC_KIND_GROUP_DENIED
+                                                                : KRC_KIND_OTHER;
 }

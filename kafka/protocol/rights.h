@@ -9,7 +9,7 @@
 /* As krc_kafka_error_text, but an authorization error says what to grant. */
 const char *krc_refusal_text(enum krc_api_name api, int16_t error_code);
 
-/* Whether an error reports that a broker answered TOPIC_AUTHORIZATION_FAILED. */
-bool krc_is_topic_denied(const krc_error *error);
+/* The kind of an error that reports this code. */
+enum krc_kind krc_refusal_kind(int16_t error_code);
 
 #endif

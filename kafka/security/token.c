@@ -34,6 +34,21 @@ static int from_file(const char *path, struct krc_buffer *out, krc_error *error)
     return rc;
 }
 
+static int from_callback(const struct krc_token_source *source, struct krc_token *token,
+                         struct krc_buffer *out, krc_error *error)
+{
+    int64_t expires_ms = 0;
+    KRC_TRY(krc_buffer_reserve(out, TOKEN_USUAL_MAX, error));
+    char *text = memset(out->data, 0, TOKEN_USUAL_MAX);
+    if (!source->callback(source->callback_arg, text, TOKEN_USUAL_MAX - 1, &expires_ms))
+        return krc_fail(error, KRC_E_IO, "the application has no token: %s", text);
+    out->len = strlen(text);
+    KRC_TRY(krc_token_of_text(token, out, "the application", error));
+    if (expires_ms > 0)
+        token->expires_ms = krc_least(expires_ms, INT64_C(1) << 50); /* see krc_renewal_ms */
+    return KRC_OK;
+}
+
 /* ---- Servers -------------------------------------------------------------------------------- */
 
 struct request {
@@ -135,12 +150,13 @@ int krc_token_get(const struct krc_token_source *source, struct krc_token *token
     const char *origin = source->file != NULL ? source->file : "sasl.oauthbearer.token.command";
     struct krc_buffer text = {0};
     *token = (struct krc_token){0};
-    int rc = source->url != NULL ? from_url(source, token, &text, error)
+    int rc = source->url != NULL        ? from_url(source, token, &text, error)
+             : source->callback != NULL ? from_callback(source, token, &text, error)
              : source->file != NULL
                  ? from_file(source->file, &text, error)
                  : krc_command_output(origin, source->command, &source->interrupt, TOKEN_MOST,
                                       &text, error);
-    if (rc >= 0 && source->url == NULL)
+    if (rc >= 0 && source->url == NULL && source->callback == NULL)
         rc = krc_token_of_text(token, &text, origin, error);
     krc_buffer_wipe(&text);
     return rc;

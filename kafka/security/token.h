@@ -12,6 +12,8 @@
 
 struct krc_token_source {
     const char *file, *command, *url; /* one of them is set; the command runs in a shell */
+    krc_token_fn *callback;           /* or this */
+    void *callback_arg;
     struct krc_interrupt interrupt;
 
     /* for the URL: */
@@ -39,7 +41,8 @@ int krc_token_get(const struct krc_token_source *source, struct krc_token *token
 /* Whether that error may go away. */
 static inline bool krc_token_is_retriable(const struct krc_token_source *source, int rc)
 {
-    return source->url != NULL && (rc == KRC_E_IO || rc == KRC_E_TIMEOUT);
+    return (source->url != NULL || source->callback != NULL) &&
+           (rc == KRC_E_IO || rc == KRC_E_TIMEOUT);
 }
 
 #endif

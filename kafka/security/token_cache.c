@@ -77,9 +77,11 @@ static char *key_of(const struct krc_token_source *s)
 {
     const char *scope = s->scope != NULL ? s->scope : "";
     char *key;
-    int len = s->url == NULL ? asprintf(&key, "$ %s", s->command)
-                             : asprintf(&key, "%d %s\n%s\n%s\n%s", s->encodes, s->url, s->client_id,
-                                        s->client_secret, scope);
+    int len = s->callback != NULL
+                  ? asprintf(&key, "%jx(%p)", (uintmax_t)(uintptr_t)s->callback, s->callback_arg)
+              : s->url == NULL ? asprintf(&key, "$ %s", s->command)
+                               : asprintf(&key, "%d %s\n%s\n%s\n%s", s->encodes, s->url,
+                                          s->client_id, s->client_secret, scope);
     return len < 0 ? NULL : key;
 }
 

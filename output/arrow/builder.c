@@ -21,11 +21,12 @@ struct krc_arrow {
     krc_error failure;    /* that has left a row incomplete */
 };
 
-static void pass_note(void *arg, const char *topic, const char *text)
+static void pass_note(void *arg, enum krc_kind kind, const char *topic, const char *text)
 {
     const krc_config *config = arg;
-    struct krc_event event = {KRC_EVENT_NOTE, topic, .partition = -1, .from = -1, .to = -1};
-    snprintf(event.message, sizeof event.message, "%s", text);
+    struct krc_event event = krc_note_event(kind, topic, text);
+    event.from = event.to = -1;
+    krc_log_event(config, &event);
     if (config->note != NULL)
         config->note(config->note_arg, &event);
 }

@@ -67,8 +67,9 @@ static int take_source(struct krc_bearer *b, const krc_config *config, krc_error
     override(&source->client_secret, secret);
     override(&source->scope, krc_config_text(config, "bearer.auth.scope"));
     source->renewal.buffer_ms = config->bearer_buffer_ms;
-    if (source->url != NULL ? source->client_id != NULL && source->client_secret != NULL
-                            : source->file != NULL || source->command != NULL)
+    if (source->url != NULL
+            ? source->client_id != NULL && source->client_secret != NULL
+            : source->file != NULL || source->command != NULL || source->callback != NULL)
         return KRC_OK;
     return krc_fail(error, KRC_E_INVALID,
                     "bearer.auth.credentials.source %s needs " ISSUER

@@ -56,7 +56,7 @@ static void take_frame(struct task *t)
     krc_schema_id_take(&t->frame, &t->d, (enum krc_framing)decoder->owner.config->decode_frame,
                        t->rule == &decoder->key, t->record->headers);
     if (t->frame.may_be_apicurio && !atomic_exchange(&decoder->has_noted_apicurio, true))
-        decoder->owner.note(decoder->owner.arg, "",
+        decoder->owner.note(decoder->owner.arg, KRC_KIND_OTHER, "",
                             "a record has a header of Apicurio, or the schema id 0, which is how "
                             "its ids of 8 bytes begin; if Apicurio wrote it, set decode.frame");
     if (t->frame.is_compressed)
@@ -319,7 +319,7 @@ int krc_decoder_open(struct krc_decoder **decoder, const struct krc_decoder_owne
         return krc_fail_nomem(error, sizeof *d);
     *d = (struct krc_decoder){.owner = *owner, .key.name = "key", .value.name = "value"};
     if (strcmp(key, "protobuf") == 0 || strcmp(value, "protobuf") == 0)
-        owner->note(owner->arg, "",
+        owner->note(owner->arg, KRC_KIND_OTHER, "",
                     "protobuf shows only the frame: to decode the message, use protobuf:registry "
                     "or protobuf:FILE");
     KRC_TRY(set_rule(d, &d->key, key, error));
@@ -431,22 +431,23 @@ void krc_decoder_report(struct krc_decoder *d)
         snprintf(text, sizeof text,
                  "%lld keys or values have fields that their schema lacks; those are not decoded",
                  partial);
-        d->owner.note(d->owner.arg, "", text);
+        d->owner.note(d->owner.arg, KRC_KIND_OTHER, "", text);
     }
     if (keys + values == 0)
         return;
     snprintf(text, sizeof text, "%lld key%s and %lld value%s could not be decoded, and stay bytes",
              keys, keys == 1 ? "" : "s", values, values == 1 ? "" : "s");
-    d->owner.note(d->owner.arg, "", text);
+    d->owner.note(d->owner.arg, KRC_KIND_OTHER, "", text);
 }
 
 static void note_null_rows(const struct krc_decoder *d, const char *name)
 {
     char text[128];
-    snprintf(text, sizeof text,
-             KRC_NULL_ROWS_NOTE "their %s: %s_bytes has the data, and %s_error says why", name,
-             name, name);
-    d->owner.note(d->owner.arg, "", text);
+    snprintf(
+        text, sizeof text,
+        "some rows have null in place of their %s: %s_bytes has the data, and %s_error says why",
+        name, name, name);
+    d->owner.note(d->owner.arg, KRC_KIND_NULL_ROWS, "", text);
 }
 
 int krc_decode_field(struct krc_decoder *d, enum krc_record_field which,
@@ -490,7 +491,7 @@ int krc_decode_field(struct krc_decoder *d, enum krc_record_field which,
     explain(error, rule, place, record);
     if (rc != KRC_E_CORRUPT)
         return rc;
-    d->owner.note(d->owner.arg, "", error->message);
+    d->owner.note(d->owner.arg, KRC_KIND_OTHER, "", error->message);
     if (failures == 1 && visitor->is_typed != NULL)
         note_null_rows(d, rule->name);
     return KRC_OK;

@@ -27,9 +27,6 @@ int krc_decoder_use_store(struct krc_decoder *decoder, struct krc_store *store,
  * result; "none". */
 void krc_decoder_describe(const struct krc_decoder *decoder, char *text, size_t size);
 
-/* How the note begins that columns lack a key or value.  Queries miss those, so it is always shown. */
-#define KRC_NULL_ROWS_NOTE "some rows have null in place of "
-
 /* Notes how many keys and values could not be decoded since the last report, if any. */
 void krc_decoder_report(struct krc_decoder *decoder);
 

@@ -8,7 +8,7 @@
 
 struct krc_decoder_owner {
     const krc_config *config;
-    void (*note)(void *arg, const char *topic, const char *text);
+    krc_noted_fn *note;
     void (*lock_store)(void *arg, bool locked); /* NULL: only one thread uses the store */
     void *arg;
 };

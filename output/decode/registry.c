@@ -50,7 +50,7 @@ static void note_wait(struct krc_registry *r, const char *why)
 {
     krc_error note;
     (void)krc_fail(&note, KRC_E_TIMEOUT, "waiting for the schema registry: %s", why);
-    r->owner->note(r->owner->arg, "", note.message);
+    r->owner->note(r->owner->arg, KRC_KIND_OTHER, "", note.message);
     r->note_at_ms = krc_monotonic_ms() + NEXT_NOTE_MS;
 }
 

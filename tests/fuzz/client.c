@@ -85,9 +85,9 @@ static void ignore_event(void *arg, const struct krc_event *event,
     (void)arg, (void)event, (void)reset;
 }
 
-static void ignore_note(void *arg, const char *topic, const char *text)
+static void ignore_note(void *arg, enum krc_kind kind, const char *topic, const char *text)
 {
-    (void)arg, (void)topic, (void)text;
+    (void)arg, (void)kind, (void)topic, (void)text;
 }
 
 static void open_reader(struct client *c, int i)

@@ -25,9 +25,9 @@ WRAP(int, krc_http_send, const struct krc_http_request *request, struct krc_buff
     return 200;
 }
 
-static void note(void *arg, const char *topic, const char *text)
+static void note(void *arg, enum krc_kind kind, const char *topic, const char *text)
 {
-    (void)arg, (void)topic;
+    (void)arg, (void)kind, (void)topic;
     must(strpbrk(text, "\n\33") == NULL);
 }
 

@@ -470,9 +470,9 @@ void sim_open(void)
     };
 }
 
-static void note(void *arg, const char *topic, const char *text)
+static void note(void *arg, enum krc_kind kind, const char *topic, const char *text)
 {
-    (void)arg;
+    (void)arg, (void)kind;
     snprintf(sim.noted, sizeof sim.noted, "%s", text);
     sim_say("note of %s", topic);
 }

@@ -34,8 +34,8 @@ uint64_t krc_random(struct krc_link *link)
     return link->random = x;
 }
 
-void krc_note(const struct krc_link *link, const char *topic, const char *text)
+void krc_note(const struct krc_link *link, enum krc_kind kind, const char *topic, const char *text)
 {
     if (link->note != NULL)
-        link->note(link->note_arg, topic, text);
+        link->note(link->note_arg, kind, topic, text);
 }

@@ -48,7 +48,7 @@ struct krc_link {
     struct krc_cluster_settings settings;
     const struct krc_io_ops *io;
     void *io_arg;
-    void (*note)(void *arg, const char *topic, const char *text); /* see krc_note; may be NULL */
+    krc_noted_fn *note; /* see krc_note; may be NULL */
     void *note_arg;
 
     int64_t now_ms;        /* the driver's clock, which never goes back */
@@ -73,7 +73,7 @@ void krc_link_close(struct krc_link *link);
 uint64_t krc_random(struct krc_link *link);
 
 /* Reports something that the user should know about a topic ("": about none). */
-void krc_note(const struct krc_link *link, const char *topic, const char *text);
+void krc_note(const struct krc_link *link, enum krc_kind kind, const char *topic, const char *text);
 
 static inline int64_t krc_sooner(int64_t a, int64_t b)
 {

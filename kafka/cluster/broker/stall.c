@@ -30,7 +30,7 @@ void krc_look_found(struct krc_look *look, struct krc_stall *stall, const char *
     else if (!krc_stall_is_due(stall, look->link->now_ms))
         return;
     else if (look->notes++ < NOTES_MOST)
-        krc_note(look->link, topic, sentence);
+        krc_note(look->link, look->kind, topic, sentence);
     else
         look->more++;
 }

@@ -39,8 +39,9 @@ struct krc_look {
     const struct krc_link *link;
     char *text; /* where it is described; NULL: it is noted */
     size_t size;
-    bool any;        /* something was found */
-    int notes, more; /* that were noted, and that would be too many */
+    enum krc_kind kind; /* of its notes */
+    bool any;           /* something was found */
+    int notes, more;    /* that were noted, and that would be too many */
 };
 
 /* An error of that place; `topic` is "" where it is not about one. */

@@ -156,7 +156,7 @@ int krc_fetch_explain(const struct krc_partition_fetch *r, krc_error *error)
                       krc_kafka_error_name(r->failed_code),
                       krc_refusal_text(KRC_API_FETCH, r->failed_code));
     krc_error_at(error, r->topic->name, r->index, r->failed_at, -1);
-    return rc;
+    return krc_error_is(krc_refusal_kind(r->failed_code), rc, error);
 }
 
 const char *krc_fetch_broker(const struct krc_partition_fetch *fetch)

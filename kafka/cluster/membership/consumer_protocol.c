@@ -49,7 +49,7 @@ static enum krc_answer_action wait_for_predecessor(struct krc_membership *member
              "another member uses group.instance.id=%s; waiting until it has left or timed out",
              member->settings.instance_id);
     if (!member->noted_waiting)
-        krc_note(member->link, "", text);
+        krc_note(member->link, KRC_KIND_STALLED, "", text);
     member->noted_waiting = true;
     return KRC_ANSWER_RETRY;
 }

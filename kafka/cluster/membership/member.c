@@ -215,7 +215,7 @@ static void on(struct krc_membership *member, enum krc_member_event event)
     }
 }
 
-int krc_member_explain(const struct krc_membership *member, krc_error *error)
+static int explain_refusal(const struct krc_membership *member, krc_error *error)
 {
     if (member->request.rc == KRC_E_UNSUPPORTED && !member->settings.is_classic)
         return krc_fail(error, KRC_E_UNSUPPORTED,
@@ -234,6 +234,13 @@ int krc_member_explain(const struct krc_membership *member, krc_error *error)
                     member->why[0] != '\0' && !is_denied
                         ? member->why
                         : krc_refusal_text(member->request.api->id, member->error_code));
+}
+
+int krc_member_explain(const struct krc_membership *member, krc_error *error)
+{
+    bool is_denied = member->error_code == KRC_KAFKA_GROUP_AUTHORIZATION_FAILED;
+    return krc_error_is(is_denied ? KRC_KIND_GROUP_DENIED : KRC_KIND_MEMBER_REJECTED,
+                        explain_refusal(member, error), error);
 }
 
 /* ---- Requests ------------------------------------------------------------------------------- */
@@ -343,7 +350,7 @@ static void note_late(struct krc_membership *member)
              "no poll within max.poll.interval.ms (%lld): leaving the group until the next poll",
              (long long)member->settings.max_poll_interval_ms);
     if (!member->noted_late)
-        krc_note(member->link, "", text);
+        krc_note(member->link, KRC_KIND_POLL_LATE, "", text);
     member->noted_late = true;
 }
 

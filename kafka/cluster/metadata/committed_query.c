@@ -86,7 +86,7 @@ static void note_pending(struct krc_queries *queries)
     if (!is_any || !krc_stall_is_due(&queries->stall, queries->link->now_ms))
         return;
     snprintf(text, sizeof text, "%s; waiting for its end", queries->pending);
-    krc_note(queries->link, "", text);
+    krc_note(queries->link, KRC_KIND_STALLED, "", text);
 }
 
 /* An error of the whole answer. */

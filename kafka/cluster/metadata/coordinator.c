@@ -59,7 +59,7 @@ static void note_silence(struct krc_coordinator *c, const char *why)
         return;
     snprintf(text, sizeof text, "no response from the coordinator of %s %.200s (%.200s); retrying",
              kinds[c->of], c->key, why);
-    krc_note(c->all->link, "", text);
+    krc_note(c->all->link, KRC_KIND_STALLED, "", text);
 }
 
 void krc_coordinator_lost(struct krc_coordinator *c, const char *why)

@@ -136,7 +136,7 @@ static void note_missing_partitions(struct krc_metadata *metadata, struct krc_to
                  "the topic was recreated with %d partitions, without partition %d, which was "
                  "being read",
                  (int)count, (int)i);
-        krc_note(metadata->link, topic->name, text);
+        krc_note(metadata->link, KRC_KIND_OTHER, topic->name, text);
     }
 }
 
@@ -212,7 +212,7 @@ static void note_many_brokers(struct krc_metadata *metadata, int32_t count)
              "the cluster lists %d brokers; ignoring all after the first %d, so their partitions "
              "cannot be read",
              (int)count, BROKERS_MOST);
-    krc_note(metadata->link, "", text);
+    krc_note(metadata->link, KRC_KIND_OTHER, "", text);
 }
 
 static void take_brokers(struct krc_metadata *metadata, const struct krc_metadata_response *from)

@@ -26,7 +26,7 @@ static void use_log_start(struct krc_time_search *search, const struct krc_parti
              "timestamp, of a record or a marker; using the log start offset %lld, so older "
              "records may be included",
              (int)query->partition, (long long)query->offset);
-    krc_note(link, query->topic->name, text);
+    krc_note(link, KRC_KIND_OTHER, query->topic->name, text);
 }
 
 int krc_time_search_take(struct krc_time_search *search, const struct krc_partition_query *query,

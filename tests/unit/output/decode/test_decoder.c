@@ -31,9 +31,9 @@ static const char *with_quotes(const char *text)
     return copy;
 }
 
-static void ignore(void *arg, const char *topic, const char *text)
+static void ignore(void *arg, enum krc_kind kind, const char *topic, const char *text)
 {
-    (void)arg, (void)topic, (void)text;
+    (void)arg, (void)kind, (void)topic, (void)text;
 }
 
 static int open_decoder(const char *type, krc_config *config, struct krc_decoder **decoder)
