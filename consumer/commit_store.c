@@ -1,6 +1,6 @@
 /*
- * Commits to the offset store in the background: what is to be stored is copied, written by a
- * thread of libuv's pool, and noted in the application's thread.
+ * Commits to the offset store in the background: what is to be stored is copied, written by
+ * another thread, and noted in the application's thread.
  */
 #include <pthread.h>
 #include <stdio.h>
@@ -37,7 +37,7 @@ struct krc_store_job {
     struct stored_partition partitions[];
 };
 
-/* ---- In the pool's thread ------------------------------------------------------------------- */
+/* ---- In the other thread -------------------------------------------------------------------- */
 
 static int put_all(struct krc_store_job *job)
 {

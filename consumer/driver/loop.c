@@ -3,7 +3,6 @@
  */
 #include "consumer/driver/loop.h"
 
-#include <netdb.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,6 +15,7 @@
 #include "consumer/driver/login.h"
 #include "consumer/driver/socket.h"
 #include "consumer/driver/tls_link.h"
+#include "consumer/driver/work.h"
 
 enum { CIPHER_BYTES = 256 << 10 };
 
@@ -34,7 +34,7 @@ struct krc_loop {
     struct krc_tls_context *tls;   /* NULL: none */
     struct krc_login *login;       /* NULL: none */
     uint8_t *cipher;               /* a receive buffer for encrypted bytes, shared by all sockets */
-    int links, works;              /* not finished yet */
+    int links, logins;             /* not finished yet */
     int handles;                   /* libuv handles of the loop that are open */
     bool closing;
     void (*closed)(void *arg);
@@ -44,7 +44,7 @@ struct krc_loop {
 /* The socket of a connection.  It lives until libuv has closed it, which may be later. */
 struct link {
     uv_tcp_t tcp;
-    uv_getaddrinfo_t lookup;
+    struct krc_lookup lookup; /* another thread's while `has_lookup` */
     uv_connect_t connect;
     struct krc_loop *loop;
     struct krc_conn *conn; /* NULL: the connection is closed */
@@ -117,7 +117,7 @@ static int64_t prepare_wait(struct krc_loop *loop)
 static void end_if_over(struct krc_loop *loop)
 {
     if (!loop->closing || loop->uv == &loop->own || loop->handles > 0 || loop->links > 0 ||
-        loop->works > 0)
+        loop->logins > 0)
         return;
     loop->closed(loop->closed_arg);
     free(loop->cipher);
@@ -135,24 +135,25 @@ static void free_link(struct link *link)
     end_if_over(loop);
 }
 
-static void on_lookup(uv_getaddrinfo_t *lookup, int status, struct addrinfo *found)
+static void look_up(void *link)
 {
-    struct link *link = lookup->data;
+    krc_socket_look_up(&((struct link *)link)->lookup);
+}
+
+static void on_lookup(void *arg)
+{
+    struct link *link = arg;
     struct krc_conn *conn = link->conn;
-    struct krc_address list[KRC_ADDRESSES_MOST];
-    size_t count = status == 0 ? krc_socket_addresses(found, list) : 0;
     link->has_lookup = false;
-    uv_freeaddrinfo(found);
     if (conn == NULL) {
         free_link(link);
         return;
     }
     link->loop->cluster->link.now_ms = krc_loop_now_ms();
-    if (count > 0)
-        krc_conn_resolved(conn, list, count);
+    if (link->lookup.count > 0)
+        krc_conn_resolved(conn, link->lookup.addresses, link->lookup.count);
     else
-        krc_conn_failed(conn, true, "cannot resolve the host name: %s",
-                        status == 0 ? "it has no address" : uv_strerror(status));
+        krc_conn_failed(conn, true, "cannot resolve the host name: %s", link->lookup.why);
 }
 
 /* An IP address needs no look-up. */
@@ -178,7 +179,7 @@ static struct link *new_link(struct krc_loop *loop, struct krc_conn *conn)
         return NULL;
     link->loop = loop;
     link->conn = conn;
-    link->lookup.data = link->connect.data = link->tcp.data = link;
+    link->connect.data = link->tcp.data = link;
     conn->io = link;
     loop->links++;
     return link;
@@ -188,8 +189,7 @@ static void resolve(void *io, struct krc_conn *conn)
 {
     struct krc_loop *loop = io;
     struct krc_address address;
-    struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_family = AF_UNSPEC};
-    char port[16];
+    krc_error error;
     if (is_number(conn, &address)) {
         krc_conn_resolved(conn, &address, 1);
         return;
@@ -199,11 +199,11 @@ static void resolve(void *io, struct krc_conn *conn)
         krc_conn_failed(conn, false, "out of memory");
         return;
     }
-    snprintf(port, sizeof port, "%d", (int)conn->port);
-    int rc = uv_getaddrinfo(loop->uv, &link->lookup, on_lookup, conn->host, port, &hints);
-    link->has_lookup = rc == 0;
-    if (rc != 0)
-        krc_conn_failed(conn, true, "cannot resolve the host name: %s", uv_strerror(rc));
+    snprintf(link->lookup.host, sizeof link->lookup.host, "%s", conn->host);
+    link->lookup.port = conn->port;
+    link->has_lookup = krc_loop_work(loop, look_up, on_lookup, link, &error) >= 0;
+    if (!link->has_lookup)
+        krc_conn_failed(conn, false, "cannot resolve the host name: %s", error.message);
 }
 
 /* ---- Bytes ---------------------------------------------------------------------------------- */
@@ -284,8 +284,6 @@ static void close_link(void *io, struct krc_conn *conn)
     if (link == NULL)
         return;
     link->conn = NULL;
-    if (link->has_lookup)
-        uv_cancel((uv_req_t *)&link->lookup);
     krc_login_cancel(((struct krc_loop *)io)->login, conn);
     if (link->has_tcp)
         uv_close((uv_handle_t *)&link->tcp, on_closed);
@@ -299,6 +297,7 @@ static void connect_to(void *io, struct krc_conn *conn, const struct krc_address
     struct krc_loop *loop = io;
     close_link(io, conn);
     struct link *link = new_link(loop, conn);
+    krc_socket_reserve_standard();
     int rc = link == NULL ? UV_ENOMEM : uv_tcp_init(loop->uv, &link->tcp);
     if (rc == 0) {
         link->has_tcp = true;
@@ -384,8 +383,14 @@ static void send_bytes(void *io, struct krc_conn *conn, const uint8_t *bytes, si
 
 /* ---- Turns ---------------------------------------------------------------------------------- */
 
+/* After a pause, responses that have arrived meanwhile are read before any request times out.  The
+ * caller may be waiting for one of them. */
 void krc_loop_iterate(struct krc_loop *loop, int64_t deadline_ms, bool for_records)
 {
+    if (krc_loop_is_overdue(loop)) {
+        uv_run(loop->uv, UV_RUN_NOWAIT);
+        deadline_ms = 0;
+    }
     int64_t next_ms = prepare_wait(loop);
     bool ready = for_records && krc_fetch_first_ready(&loop->cluster->fetching) != NULL;
     bool waits = !ready && deadline_ms > loop->cluster->link.now_ms;
@@ -394,9 +399,15 @@ void krc_loop_iterate(struct krc_loop *loop, int64_t deadline_ms, bool for_recor
     tick(loop);
 }
 
+/* For a wait of the application's. */
+static void arm_timer(struct krc_loop *loop)
+{
+    set_timer(loop, krc_loop_is_overdue(loop) ? 0 : prepare_wait(loop));
+}
+
 int krc_loop_descriptor(struct krc_loop *loop, int *timeout_ms)
 {
-    set_timer(loop, prepare_wait(loop));
+    arm_timer(loop);
     *timeout_ms = uv_backend_timeout(loop->uv); /* 0 while new sockets are not watched yet */
     return uv_backend_fd(loop->uv);
 }
@@ -410,7 +421,7 @@ static void on_prepare(uv_prepare_t *prepare)
 {
     struct krc_loop *loop = prepare->data;
     if (!loop->closing)
-        set_timer(loop, prepare_wait(loop));
+        arm_timer(loop);
 }
 
 static void on_check(uv_check_t *check)
@@ -430,48 +441,12 @@ void krc_loop_wake(struct krc_loop *loop)
     uv_async_send(&loop->async);
 }
 
-/* ---- Work in the pool ----------------------------------------------------------------------- */
-
-struct work {
-    uv_work_t request;
-    struct krc_loop *loop;
-    void (*work)(void *arg);
-    void (*done)(void *arg);
-    void *arg;
-};
-
-static void on_work(uv_work_t *request)
-{
-    struct work *work = request->data;
-    work->work(work->arg);
-}
-
-static void on_work_done(uv_work_t *request, int status)
-{
-    struct work *work = request->data;
-    struct krc_loop *loop = work->loop;
-    (void)status; /* work is never cancelled */
-    work->done(work->arg);
-    free(work);
-    loop->works--;
-    end_if_over(loop);
-}
+/* ---- Work in other threads ------------------------------------------------------------------ */
 
 int krc_loop_work(struct krc_loop *loop, void (*work)(void *arg), void (*done)(void *arg),
                   void *arg, krc_error *error)
 {
-    struct work *w = malloc(sizeof *w);
-    if (w == NULL)
-        return krc_fail_nomem(error, sizeof *w);
-    *w = (struct work){.loop = loop, .work = work, .done = done, .arg = arg};
-    w->request.data = w;
-    int rc = uv_queue_work(loop->uv, &w->request, on_work, on_work_done);
-    if (rc == 0) {
-        loop->works++;
-        return KRC_OK;
-    }
-    free(w);
-    return krc_fail(error, KRC_E_IO, "cannot queue work: %s", uv_strerror(rc));
+    return krc_work_begin(loop->uv, work, done, arg, error);
 }
 
 static void run_login(void *arg)
@@ -484,14 +459,18 @@ static void end_login(void *arg)
     struct krc_loop *loop = arg;
     loop->cluster->link.now_ms = krc_loop_now_ms();
     krc_login_end(loop->login);
+    loop->logins--;
+    end_if_over(loop);
 }
 
 static void begin_login(struct krc_loop *loop)
 {
     krc_error error;
-    while (krc_login_begin(loop->login) &&
-           krc_loop_work(loop, run_login, end_login, loop, &error) < 0)
-        krc_login_fail(loop->login, &error);
+    while (krc_login_begin(loop->login))
+        if (krc_loop_work(loop, run_login, end_login, loop, &error) < 0)
+            krc_login_fail(loop->login, &error);
+        else
+            loop->logins++;
 }
 
 static void want_token(void *io, struct krc_conn *conn)
@@ -545,6 +524,7 @@ int krc_loop_open(struct krc_loop **out, struct uv_loop_s *uv, struct krc_cluste
     loop->arg = arg;
     loop->uv = uv != NULL ? uv : &loop->own;
     loop->send_bytes = loop->receive_bytes = -1;
+    krc_socket_reserve_standard();
     int rc = uv != NULL ? 0 : uv_loop_init(&loop->own);
     if (rc == 0) {
         rc = init_handles(loop);

@@ -1,6 +1,6 @@
 /*
  * Carries bytes and time between a cluster and libuv: sockets, name look-ups, timers, and work in
- * libuv's threads.  Only loop.c includes uv.h.
+ * other threads.
  */
 #ifndef KRC_CONSUMER_DRIVER_LOOP_H
 #define KRC_CONSUMER_DRIVER_LOOP_H
@@ -49,7 +49,7 @@ int64_t krc_loop_now_ms(void);
 /* Ends a wait.  May be called from any thread, and from a signal handler. */
 void krc_loop_wake(struct krc_loop *loop);
 
-/* Runs `work` in a thread of libuv's pool, then `done` in the loop's thread. */
+/* Runs `work` in another thread, then `done` in the loop's thread. */
 int krc_loop_work(struct krc_loop *loop, void (*work)(void *arg), void (*done)(void *arg),
                   void *arg, krc_error *error) KRC_MUST_USE;
 

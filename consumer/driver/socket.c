@@ -4,11 +4,14 @@
 #include "consumer/driver/socket.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <netdb.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
 enum {
     LEAST_MARK = 64 << 10, /* a lower one saves no wake-up */
@@ -49,17 +52,33 @@ int64_t krc_socket_set_low_water(int fd, int *mark, const struct krc_conn *conn,
     return wanted > 0 ? conn->heard_ms + PATIENCE_MS : INT64_MAX;
 }
 
-size_t krc_socket_addresses(const struct addrinfo *found,
-                            struct krc_address list[KRC_ADDRESSES_MOST])
+void krc_socket_look_up(struct krc_lookup *lookup)
 {
-    size_t count = 0;
-    for (; found != NULL && count < KRC_ADDRESSES_MOST; found = found->ai_next) {
-        if (found->ai_addrlen > sizeof list->bytes)
+    struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_family = AF_UNSPEC}, *found;
+    char port[16];
+    snprintf(port, sizeof port, "%d", (int)lookup->port);
+    int rc = getaddrinfo(lookup->host, port, &hints, &found);
+    lookup->why = rc == 0 ? "it has no address" : gai_strerror(rc);
+    lookup->count = 0;
+    if (rc != 0)
+        return;
+    for (const struct addrinfo *a = found; a != NULL && lookup->count < KRC_ADDRESSES_MOST;
+         a = a->ai_next) {
+        struct krc_address *address = &lookup->addresses[lookup->count];
+        if (a->ai_addrlen > sizeof address->bytes)
             continue;
-        memcpy(list[count].bytes, found->ai_addr, found->ai_addrlen);
-        list[count++].len = found->ai_addrlen;
+        memcpy(address->bytes, a->ai_addr, address->len = a->ai_addrlen);
+        lookup->count++;
     }
-    return count;
+    freeaddrinfo(found);
+}
+
+/* Read-only, so that writing to a closed output still fails. */
+void krc_socket_reserve_standard(void)
+{
+    for (int fd = 0; fd <= STDERR_FILENO; fd++)
+        if (fcntl(fd, F_GETFD) < 0 && open("/dev/null", O_RDONLY) < 0)
+            (void)open("/", O_RDONLY); /* a root without /dev */
 }
 
 size_t krc_socket_send(int fd, const uint8_t *bytes, size_t len)

@@ -6,10 +6,20 @@
 
 #include "consumer/driver/tls_link.h"
 
-/* Copies the first addresses that a look-up has found, and returns how many. */
-struct addrinfo;
-size_t krc_socket_addresses(const struct addrinfo *found,
-                            struct krc_address list[KRC_ADDRESSES_MOST]);
+struct krc_lookup {
+    char host[256];
+    int32_t port;
+    struct krc_address addresses[KRC_ADDRESSES_MOST]; /* the first that were found */
+    size_t count;
+    const char *why; /* if there are none */
+};
+
+/* Resolves `host` and `port`; it blocks. */
+void krc_socket_look_up(struct krc_lookup *lookup);
+
+/* Occupies descriptors 0 to 2 if they are closed.  libuv aborts rather than close one of these, and
+ * the application's output must not go to a broker. */
+void krc_socket_reserve_standard(void);
 
 /* Saves wake-ups during a large response: makes the socket readable only when much of the rest has
  * arrived (SO_RCVLOWAT).  Call it before each wait; it returns when that wait must end.  `*mark`

@@ -1,5 +1,4 @@
 """krc.h for ctypes.  tests/unit/python/test_header.py lets a C compiler compare the two."""
-import atexit
 import ctypes
 import importlib
 import os
@@ -182,16 +181,4 @@ def load() -> ctypes.CDLL:
     return declare(ctypes.CDLL(os.path.join(os.path.dirname(__file__), "libkrc.so.0")), FUNCTIONS)
 
 
-def restart_pool() -> None:
-    """At exit, libuv joins the threads of its pool.  In a forked child they are gone, and that
-    crashes, unless some work has started new ones."""
-    uv_work = 7
-    loop, work = map(ctypes.create_string_buffer, (lib.uv_loop_size(), lib.uv_req_size(uv_work)))
-    if lib.uv_loop_init(loop) == 0:
-        lib.uv_queue_work(loop, work, lib.uv_req_get_type, None)
-        lib.uv_run(loop, 0)
-        lib.uv_loop_close(loop)
-
-
 lib = load()
-os.register_at_fork(after_in_child=lambda: atexit.register(restart_pool))

@@ -306,13 +306,8 @@ static int64_t tick(struct krc_cluster *cluster)
     return krc_cluster_tick(cluster);
 }
 
-void krc_loop_iterate(struct krc_loop *loop, int64_t deadline_ms, bool for_records)
+static void receive_all(struct krc_loop *loop)
 {
-    int64_t until_ms = krc_sooner(tick(loop->cluster), deadline_ms);
-    bool is_ready = for_records && krc_fetch_first_ready(&loop->cluster->fetching) != NULL;
-    process_step();
-    if (!is_ready && deadline_ms > run.now_ms)
-        process_wait(until_ms);
     loop->cluster->link.now_ms = run.now_ms;
     for (struct link *link = links; link != NULL; link = link->next)
         while (link->process == self && link->conn != NULL &&
@@ -320,6 +315,20 @@ void krc_loop_iterate(struct krc_loop *loop, int64_t deadline_ms, bool for_recor
             receive(link, link->responses);
             pop(&link->responses);
         }
+}
+
+void krc_loop_iterate(struct krc_loop *loop, int64_t deadline_ms, bool for_records)
+{
+    if (krc_loop_is_overdue(loop)) {
+        receive_all(loop);
+        deadline_ms = 0;
+    }
+    int64_t until_ms = krc_sooner(tick(loop->cluster), deadline_ms);
+    bool is_ready = for_records && krc_fetch_first_ready(&loop->cluster->fetching) != NULL;
+    process_step();
+    if (!is_ready && deadline_ms > run.now_ms)
+        process_wait(until_ms);
+    receive_all(loop);
     tick(loop->cluster);
 }
 
