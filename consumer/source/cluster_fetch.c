@@ -21,7 +21,7 @@ static void drop_frame(struct krc_cluster_source *s)
 void krc_cluster_source_pause(struct krc_source *source, bool paused)
 {
     struct krc_cluster_source *s = krc_cluster_source_of(source);
-    drop_frame(s); /* it would count for buffered.max.bytes during the whole pause */
+    drop_frame(s); /* other partitions may need its memory */
     krc_fetch_pause(s->fetch, paused);
 }
 

@@ -7,7 +7,8 @@
 
 #include "kafka/records/codec_job.h"
 
-enum { FIRST_ROOM = 64 << 10 };
+/* The first guess at a batch's size.  An application may hold thousands of tiny batches. */
+enum { FIRST_RATIO = 4, FIRST_ROOM_MAX = 64 << 10 };
 
 static const struct codec {
     const char *name;
@@ -61,7 +62,9 @@ int krc_decompress(struct krc_codecs *codecs, int codec, int magic, struct krc_b
     out->len = 0;
     if (krc_codec_name(codec) == NULL || table[codec].decompress == NULL)
         return krc_fail(error, KRC_E_CORRUPT, "unknown compression codec %d", codec);
-    KRC_TRY(krc_codec_room(&job, limit < FIRST_ROOM ? limit : FIRST_ROOM));
+    size_t room =
+        in.len < FIRST_ROOM_MAX / FIRST_RATIO ? (in.len + 1) * FIRST_RATIO : FIRST_ROOM_MAX;
+    KRC_TRY(krc_codec_room(&job, limit < room ? limit : room));
     int rc = table[codec].decompress(&codecs->context[codec], &job);
     if (rc < 0) {
         free_context(codecs, codec); /* liblz4 would reject valid frames after this one */

@@ -23,7 +23,7 @@ struct krc_frame {
     struct krc_frames *frames;
     struct krc_frame *next; /* while idle */
     unsigned passed_over;   /* by so many responses, while idle */
-    unsigned readers;       /* partitions that have not read all their records in it */
+    unsigned readers;       /* partitions with unread records in it, except paused ones */
     unsigned *undrained;    /* the counter of frames with readers */
 };
 
@@ -42,6 +42,18 @@ static inline void krc_frame_hold(struct krc_frame *frame)
 static inline void krc_frame_drop(struct krc_frame *frame)
 {
     krc_chunk_drop(frame == NULL ? NULL : &frame->chunk);
+}
+
+static inline void krc_frame_add_reader(struct krc_frame *frame)
+{
+    if (frame->readers++ == 0 && frame->undrained != NULL)
+        ++*frame->undrained;
+}
+
+static inline void krc_frame_remove_reader(struct krc_frame *frame)
+{
+    if (--frame->readers == 0 && frame->undrained != NULL)
+        --*frame->undrained;
 }
 
 /* Explains the first 4 bytes of a response if another protocol sent them; else NULL. */

@@ -57,8 +57,8 @@ void krc_fetch_drained(struct krc_partition_fetch *fetch)
 {
     struct krc_frame *frame = fetch->completed[0].frame;
     fetch->wanted = fetch->completed[0].end;
-    if (--frame->readers == 0 && frame->undrained != NULL)
-        --*frame->undrained;
+    if (!fetch->paused)
+        krc_frame_remove_reader(frame);
     krc_frame_drop(frame);
     fetch->completed[0] = fetch->completed[1];
     fetch->completed_count--;
@@ -128,8 +128,8 @@ void krc_fetch_repeat(struct krc_partition_fetch *fetch)
 
 void krc_fetch_pause(struct krc_partition_fetch *fetch, bool paused)
 {
-    if (paused && !fetch->paused)
-        krc_fetch_discard(fetch); /* unread records would block other partitions */
+    for (int i = 0; i < fetch->completed_count && paused != fetch->paused; i++)
+        (paused ? krc_frame_remove_reader : krc_frame_add_reader)(fetch->completed[i].frame);
     fetch->paused = paused;
     krc_fetch_ready(fetch);
 }

@@ -110,6 +110,7 @@ struct krc_fetching {
         **last_ready; /* partitions that have news for their reader */
     struct krc_session *sessions, **last_session;
     struct krc_index sessions_by_id; /* keys: node ids */
+    struct krc_stall full;           /* of buffered.max.bytes */
     char text[300];                  /* krc_fetch_broker's */
 };
 
@@ -147,7 +148,7 @@ void krc_fetch_wait(struct krc_partition_fetch *fetch);
 /* The same, but retries immediately the first time: the answer says how to fetch it. */
 void krc_fetch_repeat(struct krc_partition_fetch *fetch);
 
-/* A paused partition is not fetched. */
+/* A paused partition is not fetched.  It keeps its completed fetches until others need the memory. */
 void krc_fetch_pause(struct krc_partition_fetch *fetch, bool paused);
 
 /* The first ready partition; NULL: none. */

@@ -266,6 +266,7 @@ static int send(struct krc_session *session, struct krc_conn *conn,
     KRC_TRY(krc_conn_send(conn, &krc_fetch_api, version, &request, wait_ms, krc_session_answered,
                           session, error));
     fetching->link->frames->expected = (size_t)request.max_bytes;
+    fetching->full.note_ms = 0;
     session->forgotten_count = 0;
     session->sent_count = count;
     session->in_flight = true;
@@ -278,12 +279,36 @@ static int send(struct krc_session *session, struct krc_conn *conn,
 
 /* ---- Time ----------------------------------------------------------------------------------- */
 
-static bool has_room(const struct krc_fetching *fetching, const struct krc_session *session)
+static bool has_memory(const struct krc_session *session)
 {
-    size_t held = fetching->link->frames->held;
-    return session->undrained < KRC_COMPLETED_MOST &&
-           (held == 0 || (int64_t)held + krc_sizing_max_bytes(session) <=
-                             fetching->link->settings.buffered_max_bytes);
+    const struct krc_link *link = session->fetching->link;
+    int64_t held = (int64_t)link->frames->held;
+    return held == 0 || held + krc_sizing_max_bytes(session) <= link->settings.buffered_max_bytes;
+}
+
+static bool has_room(const struct krc_session *session)
+{
+    return session->undrained < KRC_COMPLETED_MOST && has_memory(session);
+}
+
+bool krc_session_lacks_memory(const struct krc_session *session)
+{
+    if (session->in_flight || has_memory(session) || krc_fetch_first_ready(session->fetching))
+        return false;
+    for (struct krc_partition_fetch *r = session->fetching->list; r != NULL; r = r->next) {
+        const struct krc_node *node = is_fetchable(r) ? node_of(r) : NULL;
+        if (node != NULL && node->id == session->node_id)
+            return true;
+    }
+    return false;
+}
+
+static void take_memory_of_paused(struct krc_session *session)
+{
+    for (struct krc_partition_fetch *r = session->fetching->list; r != NULL && !has_memory(session);
+         r = r->next)
+        if (r->paused && r->completed_count > 0)
+            krc_fetch_discard(r);
 }
 
 static bool is_asked_for(const struct krc_partition_fetch *r, const struct krc_session *session)
@@ -304,9 +329,9 @@ bool krc_fetch_expects_more(struct krc_partition_fetch *r)
     const struct krc_session *session = krc_session_of(r->fetching, node->id);
     if (session == NULL)
         return false;
-    return session->in_flight ? is_asked_for(r, session)
-                              : !krc_backoff_waits(r->fetching->link, &session->backoff) &&
-                                    has_room(r->fetching, session);
+    return session->in_flight
+               ? is_asked_for(r, session)
+               : !krc_backoff_waits(r->fetching->link, &session->backoff) && has_room(session);
 }
 
 /* A search for something to fetch visits all partitions, and a reader may tick once for each of
@@ -367,8 +392,10 @@ static void fetch_from(struct krc_session *session, struct krc_node *node)
     if (is_resting(session))
         return;
     cut_short(session, node);
+    if (krc_session_lacks_memory(session))
+        take_memory_of_paused(session);
     if (session->in_flight || krc_backoff_waits(fetching->link, &session->backoff) ||
-        !has_room(fetching, session))
+        !has_room(session))
         return;
     krc_arena_reset(&fetching->link->arena);
     struct krc_partition_fetch **list =

@@ -12,4 +12,7 @@ bool krc_fetch_expects_more(struct krc_partition_fetch *fetch);
 /* Sends the requests that are due; returns when to call again. */
 int64_t krc_fetching_tick(struct krc_fetching *fetching);
 
+/* Whether the reader has nothing to do, and only buffered.max.bytes prevents this session's fetch. */
+bool krc_session_lacks_memory(const struct krc_session *session);
+
 #endif

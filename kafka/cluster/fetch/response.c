@@ -137,10 +137,9 @@ static enum use keep_completed(struct krc_session *session, struct krc_partition
     r->queued_at = ++r->fetching->queue_end;
     r->is_stuck = false;
     krc_frame_hold(frame);
-    if (frame->readers++ == 0) {
-        frame->undrained = &session->undrained;
-        session->undrained++;
-    }
+    frame->undrained = &session->undrained;
+    if (!r->paused)
+        krc_frame_add_reader(frame);
     krc_fetch_ready(r);
     r->gets_older = end == r->sent_offset;
     if (r->gets_older)

@@ -72,8 +72,7 @@ static void forget_frames(struct krc_session *session)
 static void free_session(struct krc_session *session)
 {
     krc_session_reset(session, 0);
-    if (session->undrained > 0)
-        forget_frames(session);
+    forget_frames(session);
     free(session->members);
     free(session->forgotten);
     free(session);

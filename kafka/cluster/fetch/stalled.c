@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "kafka/cluster/fetch/request.h"
 #include "kafka/cluster/fetch/session.h"
 
 static void look_at_session(struct krc_look *look, struct krc_session *session,
@@ -154,8 +155,27 @@ static void look_at_topic(const struct krc_fetching *fetching, struct krc_look *
         report_partitions(look, topic, cause, code, &list);
 }
 
+static void look_at_memory(struct krc_fetching *fetching, struct krc_look *look)
+{
+    const struct krc_session *s = fetching->sessions;
+    while (s != NULL && !krc_session_lacks_memory(s))
+        s = s->next;
+    if (s == NULL) {
+        krc_look_fine(look, &fetching->full);
+        return;
+    }
+    look->kind = KRC_KIND_BUFFER_FULL;
+    krc_look_found(look, &fetching->full, "",
+                   "nothing is fetched: unreleased batches hold %zu bytes; release some, or raise "
+                   "buffered.max.bytes (%lld)",
+                   fetching->link->frames->held,
+                   (long long)fetching->link->settings.buffered_max_bytes);
+    look->kind = KRC_KIND_STALLED;
+}
+
 void krc_fetching_look(struct krc_fetching *fetching, struct krc_look *look)
 {
+    look_at_memory(fetching, look);
     for (struct krc_session *s = fetching->sessions; s != NULL; s = s->next)
         look_at_session(look, s, krc_node_find(fetching->nodes, s->node_id));
     for (size_t i = 0; i < fetching->metadata->count; i++)
