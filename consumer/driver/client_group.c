@@ -1,10 +1,10 @@
 /*
  * Calls of a cluster that are waited for, and joining a group of it.
  */
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/names.h"
 #include "kafka/cluster/cluster.h"
 #include "consumer/config/values.h"
 #include "consumer/driver/client.h"
@@ -72,6 +72,24 @@ static struct krc_member_settings settings_of(const krc_config *c)
     return settings;
 }
 
+static void note_other_protocol(const struct krc_client *client, bool is_classic)
+{
+    static const struct {
+        const char *name;
+        bool is_classic;
+    } only[] = {{"heartbeat.interval.ms", true},
+                {"partition.assignment.strategy", true},
+                {"group.remote.assignor", false}};
+    char text[120];
+    for (size_t i = 0; i < sizeof only / sizeof *only; i++) {
+        if (only[i].is_classic == is_classic || !krc_config_given(client->config, only[i].name))
+            continue;
+        snprintf(text, sizeof text, "%s has no effect with group.protocol=%s", only[i].name,
+                 is_classic ? "classic" : "consumer");
+        krc_note(&client->cluster.link, KRC_KIND_PROPERTY_IGNORED, "", text);
+    }
+}
+
 int krc_client_join(struct krc_client *client, const char *const *topics, size_t count,
                     krc_error *error)
 {
@@ -83,18 +101,14 @@ int krc_client_join(struct krc_client *client, const char *const *topics, size_t
                         "(%lld), usually a third of it",
                         (long long)settings.heartbeat_interval_ms,
                         (long long)settings.session_timeout_ms);
-    for (size_t i = 0; i < count; i++)
-        if (topics[i][0] != '^')
-            KRC_TRY(krc_check_topic_name(topics[i], error));
     KRC_TRY(krc_member_open(&cluster->member, &cluster->requests, &settings, error));
-    int rc = KRC_OK;
-    for (size_t i = 0; rc >= 0 && i < count; i++)
-        rc = krc_member_subscribe(cluster->member, topics[i], error);
+    int rc = krc_member_set_topics(cluster->member, topics, count, error);
     if (rc < 0) {
         krc_member_close(&cluster->member);
         return rc;
     }
     cluster->link.now_ms = krc_loop_now_ms();
+    note_other_protocol(client, settings.is_classic);
     krc_member_join(cluster->member);
     return KRC_OK;
 }

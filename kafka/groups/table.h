@@ -33,6 +33,7 @@
     X(GIVEN_UP_TO_JOIN, "classic protocol: the partitions are revoked; join again")             \
     X(DROPPED, "the partitions are dropped")                                                    \
     X(FENCED, "the coordinator no longer knows the member; others may own its partitions")      \
+    X(EXPIRED, "the coordinator has confirmed no heartbeat for session.timeout.ms")             \
     X(LATE, "the application has not polled for max.poll.interval.ms")                          \
     X(BACK, "the application polls again")                                                      \
     X(DENIED, "an error that does not go away by joining again")                                \
@@ -86,6 +87,7 @@
 /* A member can be fenced, be late or leave in each of these states. */
 #define KRC_MEMBER_TABLE_OF_MEMBERS(T, STATE)                                                   \
   T(STATE,     FENCED,           DROPPING,  drop_all)                                           \
+  T(STATE,     EXPIRED,          DROPPING,  drop_all)                                           \
   T(STATE,     DENIED,           REFUSED,   drop_all)                                           \
   T(STATE,     LATE,             AWAY,      leave)                                              \
   T(STATE,     LEAVE,            OUT,       leave)

@@ -184,6 +184,7 @@ void krc_member_send(struct krc_membership *member, const struct krc_api *api, c
                                            .resend = KRC_RESEND_NEVER,
                                            .take = take,
                                            .arg = member};
+    krc_lease_ask(&member->lease, member->link->now_ms);
     krc_request_begin(member->requests, &member->request);
 }
 

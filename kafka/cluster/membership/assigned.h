@@ -5,6 +5,7 @@
 #ifndef KRC_KAFKA_CLUSTER_MEMBERSHIP_ASSIGNED_H
 #define KRC_KAFKA_CLUSTER_MEMBERSHIP_ASSIGNED_H
 
+#include "kafka/cluster/membership/lease.h"
 #include "kafka/cluster/membership/leave.h"
 #include "kafka/cluster/metadata/discovery.h"
 #include "kafka/cluster/metadata/topics.h"
@@ -18,9 +19,9 @@ struct krc_member_settings {
     bool exclude_internal_topics; /* classic only; else the brokers exclude them */
     const struct krc_assignor *assignors[KRC_ASSIGNORS_MOST]; /* classic only; preferred first */
     int assignor_count;
-    int64_t session_timeout_ms,
-        heartbeat_interval_ms;    /* classic only; else the coordinator decides */
-    int64_t max_poll_interval_ms; /* also the rebalance time-out */
+    int64_t session_timeout_ms;
+    int64_t heartbeat_interval_ms; /* classic only; else the coordinator decides */
+    int64_t max_poll_interval_ms;  /* also the rebalance time-out */
 };
 
 enum krc_owned_phase {
@@ -74,10 +75,11 @@ struct krc_membership {
     struct krc_member_settings settings;
     struct krc_coordinator *coordinator;
     enum krc_member_state state;
-    char **topics; /* subscriptions, sorted */
+    const char **topics; /* subscriptions, sorted; the names are the metadata's */
     size_t topic_count;
     struct krc_discovery *patterns; /* new topics that match are added to `topics` */
     size_t pattern_count;
+    bool has_new_topics; /* that the coordinator has not been sent */
     char *member_id;
     int32_t epoch; /* member epoch, or generation (classic) */
 
@@ -105,6 +107,8 @@ struct krc_membership {
     int64_t next_heartbeat_ms; /* when to send the next heartbeat or retry */
     int64_t interval_ms;       /* of heartbeats */
     struct krc_backoff backoff;
+    struct krc_lease lease;
+    int64_t ticked_ms;  /* a response that has not been taken arrived after this */
     int64_t polled_ms;  /* when the application last polled */
     bool reports_all;   /* KIP-848: the next heartbeat includes all fields */
     bool reports_owned; /* the next heartbeat includes the owned partitions */

@@ -228,7 +228,8 @@ void krc_member_join_classic(struct krc_membership *member)
         krc_metadata_refresh(member->metadata);
         return;
     }
-    (void)krc_member_find_topics(member);
+    krc_member_find_topics(member);
+    member->has_new_topics = false;
     *r = (struct krc_join_group_request){
         .group = krc_bytes_of(member->settings.group),
         .session_timeout_ms = (int32_t)member->settings.session_timeout_ms,

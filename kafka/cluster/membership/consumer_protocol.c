@@ -32,8 +32,8 @@ static enum krc_answer_action accept(struct krc_membership *member,
     if (r->member_id.data != NULL && !krc_member_set_id(member, r->member_id))
         return KRC_ANSWER_RETRY;
     member->epoch = r->member_epoch;
-    member->interval_ms =
-        r->heartbeat_interval_ms > INTERVAL_LEAST_MS ? r->heartbeat_interval_ms : INTERVAL_LEAST_MS;
+    int64_t interval_ms = krc_sooner(r->heartbeat_interval_ms, member->lease.session_ms / 2);
+    member->interval_ms = interval_ms > INTERVAL_LEAST_MS ? interval_ms : INTERVAL_LEAST_MS;
     if (r->assignment_count >= 0 && !keep_assignment(member, r))
         return KRC_ANSWER_RETRY;
     if (r->assignment_count >= 0 || member->state == KRC_MEMBER_JOINING)
@@ -134,6 +134,7 @@ static bool put_subscription(struct krc_membership *member,
     for (size_t i = 0; i < member->topic_count; i++)
         r->subscribed_topic_names[i] = krc_bytes_of(member->topics[i]);
     r->subscribed_topic_name_count = (int32_t)member->topic_count;
+    member->has_new_topics = false;
     return true;
 }
 
@@ -145,15 +146,15 @@ static void invent_id(struct krc_membership *member)
     member->member_id = strdup(id);
 }
 
-/* Brokers reject a member without topics.  After joining, new topics are added with new
+/* Brokers admit no member without topics.  After joining, new topics are added with new
  * metadata. */
 static bool has_topics(struct krc_membership *member)
 {
     if (member->epoch == KRC_MEMBER_JOINS)
-        (void)krc_member_find_topics(member);
+        krc_member_find_topics(member);
     if (member->topic_count == 0)
         krc_metadata_refresh(member->metadata);
-    return member->topic_count > 0;
+    return member->topic_count > 0 || member->epoch != KRC_MEMBER_JOINS;
 }
 
 void krc_member_heartbeat_consumer(struct krc_membership *member)

@@ -3,13 +3,11 @@
  */
 #include "kafka/cluster/membership/member.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 
 #include "kafka/cluster/membership/classic_protocol.h"
 #include "kafka/cluster/membership/consumer_protocol.h"
 #include "kafka/cluster/membership/leader_plan.h"
-#include "kafka/protocol/rights.h"
 
 /* ---- Owned partitions -----------------------------------------------------------------------  */
 
@@ -215,34 +213,6 @@ static void on(struct krc_membership *member, enum krc_member_event event)
     }
 }
 
-static int explain_refusal(const struct krc_membership *member, krc_error *error)
-{
-    if (member->request.rc == KRC_E_UNSUPPORTED && !member->settings.is_classic)
-        return krc_fail(error, KRC_E_UNSUPPORTED,
-                        "cannot join group %s with group.protocol=consumer, which needs Kafka 4.0; "
-                        "use group.protocol=classic",
-                        member->settings.group);
-    if (member->request.rc == KRC_E_UNSUPPORTED) {
-        int rc = krc_request_explain(&member->request, error);
-        krc_error_in(error, "cannot join group %s", member->settings.group);
-        return rc;
-    }
-    bool is_denied = member->error_code == KRC_KAFKA_GROUP_AUTHORIZATION_FAILED ||
-                     member->error_code == KRC_KAFKA_TOPIC_AUTHORIZATION_FAILED;
-    return krc_fail(error, KRC_E_REFUSED, "cannot join group %s: %s (%s)", member->settings.group,
-                    krc_kafka_error_name(member->error_code),
-                    member->why[0] != '\0' && !is_denied
-                        ? member->why
-                        : krc_refusal_text(member->request.api->id, member->error_code));
-}
-
-int krc_member_explain(const struct krc_membership *member, krc_error *error)
-{
-    bool is_denied = member->error_code == KRC_KAFKA_GROUP_AUTHORIZATION_FAILED;
-    return krc_error_is(is_denied ? KRC_KIND_GROUP_DENIED : KRC_KIND_MEMBER_REJECTED,
-                        explain_refusal(member, error), error);
-}
-
 /* ---- Requests ------------------------------------------------------------------------------- */
 
 /* A successful heartbeat without changes ends the backoff. */
@@ -252,6 +222,22 @@ static void note_calm(struct krc_membership *member, enum krc_member_state befor
                  before == KRC_MEMBER_RETURNING;
     if (is_in && member->state == before && !member->reports_owned)
         krc_backoff_clear(&member->backoff);
+}
+
+/* The coordinator keeps a member while it delays its JoinGroup or SyncGroup. */
+static bool is_delayed(const struct krc_request *request)
+{
+    return request->wait_ms > 0;
+}
+
+/* The response may have waited long for the application, so its own time says nothing. */
+static void renew_lease(struct krc_membership *member, enum krc_member_event event)
+{
+    const struct krc_request *request = &member->request;
+    if (event == KRC_MEMBER_ON_FENCED && request->sent_ms >= krc_lease_end_ms(&member->lease))
+        krc_member_note_expiry(member);
+    krc_lease_renew(&member->lease, is_delayed(request) ? member->ticked_ms : request->sent_ms);
+    member->next_heartbeat_ms = member->lease.renewed_ms + member->interval_ms;
 }
 
 /* Raises the event of the answer, or schedules a retry. */
@@ -264,8 +250,8 @@ static void take_answer(struct krc_membership *member)
     request->state = KRC_REQUEST_IDLE;
     member->last_error = request->error_code;
     member->event = KRC_MEMBER_EVENT_COUNT;
-    member->next_heartbeat_ms = member->link->now_ms + member->interval_ms;
     if (rc >= 0) {
+        renew_lease(member, event);
         on(member, event);
         note_calm(member, before);
         return;
@@ -314,12 +300,6 @@ static bool may_share(const struct krc_membership *member)
     return member->state == KRC_MEMBER_STABLE || member->state == KRC_MEMBER_YIELDING;
 }
 
-static void report_topics(struct krc_membership *member, bool has_more)
-{
-    member->reports_all |= has_more;
-    member->reports_owned |= has_more; /* so that the next heartbeat is sent now */
-}
-
 /* New metadata may have assigned topics that were missing, more topics that match patterns, and,
  * for the leader of a classic group, reasons for a new assignment. */
 static void follow_metadata(struct krc_membership *member)
@@ -330,28 +310,39 @@ static void follow_metadata(struct krc_membership *member)
     if (member->unresolved > 0)
         on(member, krc_member_check_assignment(member));
     member->resolved_at = generation;
-    bool has_more = krc_member_find_topics(member);
-    if (!member->settings.is_classic)
-        report_topics(member, has_more);
-    else if (has_more || krc_member_plan_is_old(member))
+    krc_member_find_topics(member);
+    if (member->settings.is_classic && krc_member_plan_is_old(member))
         on(member, krc_member_rebalance_event(member));
+}
+
+static void report_topics(struct krc_membership *member)
+{
+    if (!member->has_new_topics || !may_share(member) || !krc_member_knows_topics(member))
+        return;
+    krc_member_find_topics(member);
+    if (member->settings.is_classic)
+        on(member, krc_member_rebalance_event(member));
+    else
+        member->reports_all = member->reports_owned = true; /* the next heartbeat is sent now */
+}
+
+static int64_t expiry_ms(const struct krc_membership *member)
+{
+    bool is_kept = member->request.state == KRC_REQUEST_SENT && is_delayed(&member->request);
+    return krc_membership_owns(member->state) && member->owned_count > 0 && !is_kept
+               ? krc_lease_expiry_ms(&member->lease)
+               : INT64_MAX;
+}
+
+bool krc_member_is_in_doubt(const struct krc_membership *member)
+{
+    return krc_lease_is_in_doubt(&member->lease, member->request.state == KRC_REQUEST_SENT,
+                                 member->link->now_ms);
 }
 
 static int64_t late_ms(const struct krc_membership *member)
 {
     return member->polled_ms + member->settings.max_poll_interval_ms;
-}
-
-/* Otherwise the application would not know why it lost its partitions. */
-static void note_late(struct krc_membership *member)
-{
-    char text[200];
-    snprintf(text, sizeof text,
-             "no poll within max.poll.interval.ms (%lld): leaving the group until the next poll",
-             (long long)member->settings.max_poll_interval_ms);
-    if (!member->noted_late)
-        krc_note(member->link, KRC_KIND_POLL_LATE, "", text);
-    member->noted_late = true;
 }
 
 /* KIP-848: reports changes of the owned partitions immediately. */
@@ -382,12 +373,18 @@ static int64_t tick(struct krc_membership *member)
     KRC_CHECK(krc_member_check(member));
     int64_t now_ms = member->link->now_ms;
     if (krc_membership_owns(member->state) && now_ms >= late_ms(member)) {
-        note_late(member);
+        krc_member_note_late(member);
         on(member, KRC_MEMBER_ON_LATE);
     }
     if (member->request.state == KRC_REQUEST_DONE)
         take_answer(member);
+    member->ticked_ms = now_ms;
+    if (now_ms >= expiry_ms(member)) {
+        krc_member_note_expiry(member);
+        on(member, KRC_MEMBER_ON_EXPIRED);
+    }
     follow_metadata(member);
+    report_topics(member);
     if (member->state == KRC_MEMBER_STABLE && krc_member_finds_unassigned(member))
         on(member, krc_member_rebalance_event(member));
     heartbeat_early(member);
@@ -395,46 +392,10 @@ static int64_t tick(struct krc_membership *member)
         make_request(member);
     if (!krc_membership_owns(member->state))
         return INT64_MAX;
-    return member->request.state == KRC_REQUEST_IDLE
-               ? krc_sooner(member->next_heartbeat_ms, late_ms(member))
-               : late_ms(member);
-}
-
-/* ---- What is wrong --------------------------------------------------------------------------  */
-
-static bool is_stalled(const struct krc_membership *member, char *why, size_t size)
-{
-    const struct krc_request *request = &member->request;
-    bool is_joining = member->state == KRC_MEMBER_JOINING || member->state == KRC_MEMBER_SYNCING;
-    bool has_none = member->pattern_count > 0 && member->topic_count == 0;
-    *why = '\0';
-    if (has_none && krc_membership_owns(member->state))
-        snprintf(why, size, "no topic matches the pattern");
-    else if ((is_joining || member->state == KRC_MEMBER_STABLE) && member->last_error != 0)
-        snprintf(why, size, "%s failed: %s (%s)", request->api->name,
-                 krc_kafka_error_name(member->last_error),
-                 krc_kafka_error_text(member->last_error));
-    else if (is_joining && request->state == KRC_REQUEST_SENT && member->settings.is_classic)
-        snprintf(why, size, "rebalancing: %s",
-                 request->api->id == KRC_API_SYNC_GROUP
-                     ? "waiting for the leader's assignment"
-                     : "waiting for other members to rejoin, or "
-                       "for the sessions of killed ones to time out");
-    else if (member->state == KRC_MEMBER_STABLE && krc_member_checks_unassigned(member))
-        snprintf(why, size,
-                 "waiting for DescribeGroups, to see whether all partitions are assigned");
-    else if (member->unresolved > 0)
-        snprintf(why, size, "assigned partitions are not in the metadata yet");
-    return *why != '\0';
-}
-
-static void explain_wait(struct krc_membership *member, struct krc_look *look)
-{
-    char why[300];
-    if (is_stalled(member, why, sizeof why))
-        krc_look_found(look, &member->stall, "", "group %s: %s", member->settings.group, why);
-    else
-        krc_look_fine(look, &member->stall);
+    return krc_sooner(late_ms(member),
+                      krc_sooner(expiry_ms(member), member->request.state == KRC_REQUEST_IDLE
+                                                        ? member->next_heartbeat_ms
+                                                        : INT64_MAX));
 }
 
 /* ---- Public functions -----------------------------------------------------------------------  */
@@ -442,7 +403,7 @@ static void explain_wait(struct krc_membership *member, struct krc_look *look)
 int krc_member_open(struct krc_membership **out, struct krc_requests *requests,
                     const struct krc_member_settings *settings, krc_error *error)
 {
-    static const struct krc_member_ops ops = {tick, explain_wait, krc_member_close};
+    static const struct krc_member_ops ops = {tick, krc_member_look, krc_member_close};
     struct krc_membership *member = calloc(1, sizeof *member);
     if (member == NULL)
         return krc_fail_nomem(error, sizeof *member);
@@ -452,6 +413,7 @@ int krc_member_open(struct krc_membership **out, struct krc_requests *requests,
     member->requests = requests;
     member->settings = *settings;
     member->event = KRC_MEMBER_EVENT_COUNT;
+    member->lease.session_ms = settings->session_timeout_ms;
     member->interval_ms = settings->heartbeat_interval_ms;
     member->epoch = settings->is_classic ? -1 : 0;
     member->coordinator = krc_coordinator_of(requests->coordinators, KRC_GROUP, settings->group);
@@ -486,6 +448,7 @@ void krc_member_close(struct krc_membership **place)
 void krc_member_join(struct krc_membership *member)
 {
     member->polled_ms = member->link->now_ms;
+    krc_lease_renew(&member->lease, member->link->now_ms);
     on(member, KRC_MEMBER_ON_JOIN);
 }
 

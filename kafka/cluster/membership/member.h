@@ -11,6 +11,8 @@
  *   consumer_protocol.c  KIP-848 (group.protocol=consumer)
  *   classic_protocol.c   the classic protocol; leader_plan.c assigns when we are the leader
  *   group_commit.c       OffsetCommit, with or without a membership
+ *   lease.h              how long the session lasts at least
+ *   trouble.c            errors and notes
  *   leave.c              leaving, also for a member that died
  *
  * Whoever reads the partitions looks at `owned` when `changes` has changed.  It calls
@@ -22,6 +24,7 @@
 
 #include "kafka/cluster/membership/assigned.h"
 #include "kafka/cluster/membership/subscribed.h"
+#include "kafka/cluster/membership/trouble.h"
 #include "kafka/cluster/membership/unassigned.h"
 
 /* `settings` and what they point to must stay valid.  Add topics with krc_member_subscribe. */
@@ -59,7 +62,7 @@ void krc_member_sweep(struct krc_membership *member);
 /* Sends the next heartbeat now, because the coordinator has changes for us. */
 void krc_member_heartbeat_now(struct krc_membership *member);
 
-/* REFUSED: explains why. */
-int krc_member_explain(const struct krc_membership *member, krc_error *error);
+/* Whether others may own its partitions by now.  It should deliver nothing until it knows. */
+bool krc_member_is_in_doubt(const struct krc_membership *member);
 
 #endif

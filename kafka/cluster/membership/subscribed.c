@@ -5,6 +5,7 @@
 
 #include <stdlib.h>
 
+#include "base/names.h"
 #include "base/vec.h"
 
 /* The index of a topic, or where to insert it. */
@@ -37,23 +38,22 @@ static int add_topic(struct krc_membership *member, const char *topic, krc_error
     size_t at = place_of(member, topic, &found);
     if (found)
         return KRC_OK;
-    char *copy = strdup(topic);
-    if (copy == NULL || KRC_MAKE_GAP(member->topics, member->topic_count, at, NULL) < 0) {
-        free(copy);
-        return krc_fail_nomem(error, strlen(topic));
-    }
-    member->topics[at] = copy;
+    KRC_TRY(KRC_MAKE_GAP(member->topics, member->topic_count, at, error));
+    member->topics[at] = topic;
     member->topic_count++;
+    member->has_new_topics = true;
     return KRC_OK;
 }
 
 /* We match patterns ourselves with both protocols, because brokers use another syntax. */
 int krc_member_subscribe(struct krc_membership *member, const char *topic, krc_error *error)
 {
-    if (topic[0] != '^')
-        return krc_topic_want(member->metadata, topic) != NULL
-                   ? add_topic(member, topic, error)
-                   : krc_fail_nomem(error, strlen(topic));
+    if (topic[0] != '^') {
+        KRC_TRY(krc_check_topic_name(topic, error));
+        const struct krc_topic *wanted = krc_topic_want(member->metadata, topic);
+        return wanted != NULL ? add_topic(member, wanted->name, error)
+                              : krc_fail_nomem(error, strlen(topic));
+    }
     KRC_TRY(KRC_GROW(member->patterns, member->pattern_count, error));
     KRC_TRY(krc_discovery_open(&member->patterns[member->pattern_count], member->metadata, topic,
                                member->settings.exclude_internal_topics, error));
@@ -63,12 +63,27 @@ int krc_member_subscribe(struct krc_membership *member, const char *topic, krc_e
 
 void krc_member_unsubscribe(struct krc_membership *member)
 {
-    for (size_t i = 0; i < member->topic_count; i++)
-        free(member->topics[i]);
     free(member->topics);
     for (size_t i = 0; i < member->pattern_count; i++)
         krc_discovery_close(&member->patterns[i]);
     free(member->patterns);
+}
+
+int krc_member_set_topics(struct krc_membership *member, const char *const *topics, size_t count,
+                          krc_error *error)
+{
+    struct krc_membership other = {.metadata = member->metadata, .settings = member->settings};
+    int rc = KRC_OK;
+    for (size_t i = 0; rc >= 0 && i < count; i++)
+        rc = krc_member_subscribe(&other, topics[i], error);
+    krc_member_unsubscribe(rc < 0 ? &other : member);
+    KRC_TRY(rc);
+    member->topics = other.topics;
+    member->topic_count = other.topic_count;
+    member->patterns = other.patterns;
+    member->pattern_count = other.pattern_count;
+    member->has_new_topics = true;
+    return KRC_OK;
 }
 
 bool krc_member_knows_topics(const struct krc_membership *member)
@@ -84,10 +99,8 @@ static int add_found(void *member, struct krc_topic *topic, int32_t partition, b
 }
 
 /* Without memory, a topic is added by a later call. */
-bool krc_member_find_topics(struct krc_membership *member)
+void krc_member_find_topics(struct krc_membership *member)
 {
-    size_t before = member->topic_count;
     for (size_t i = 0; i < member->pattern_count; i++)
         (void)!krc_discovery_run(&member->patterns[i], add_found, member, NULL);
-    return member->topic_count > before;
 }

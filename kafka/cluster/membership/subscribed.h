@@ -7,16 +7,20 @@
 #include "kafka/cluster/membership/assigned.h"
 
 /* Subscribes to a topic, or to all that match a regular expression if `topic` starts with ^
- * (base/pattern.h).  KRC_E_INVALID: the expression is invalid. */
+ * (base/pattern.h).  KRC_E_INVALID: the name or the expression is invalid. */
 int krc_member_subscribe(struct krc_membership *member, const char *topic,
                          krc_error *error) KRC_MUST_USE;
+
+/* Replaces all subscriptions, or, after an error, none. */
+int krc_member_set_topics(struct krc_membership *member, const char *const *topics, size_t count,
+                          krc_error *error) KRC_MUST_USE;
 
 void krc_member_unsubscribe(struct krc_membership *member);
 bool krc_member_is_subscribed(const struct krc_membership *member, struct krc_bytes name);
 
 /* Whether metadata has all topics that patterns need.  Then krc_member_find_topics adds matching
- * topics, and returns whether there were new ones.  Deleted topics stay subscribed. */
+ * topics.  Deleted topics stay subscribed. */
 bool krc_member_knows_topics(const struct krc_membership *member);
-bool krc_member_find_topics(struct krc_membership *member);
+void krc_member_find_topics(struct krc_membership *member);
 
 #endif

@@ -195,6 +195,7 @@ static void send(struct krc_requests *requests, struct krc_request *request, str
     KRC_LIST_INSERT(&requests->sent, request, next, back);
     request->state = KRC_REQUEST_SENT;
     request->sent = sent;
+    request->sent_ms = requests->link->now_ms;
     int rc = krc_conn_send(conn, request->api, request->version, request->body, request->wait_ms,
                            answered, sent, &error);
     request->was_sent |= rc >= 0;

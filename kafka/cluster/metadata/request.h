@@ -45,6 +45,7 @@ struct krc_request {
     int rc;             /* DONE: KRC_OK, or an error (krc_request_explain) */
     int16_t error_code; /* in the newest answer; 0: none */
     int16_t version;    /* of the last request sent */
+    int64_t sent_ms;    /* when that was sent */
     bool was_sent;      /* at least once */
     char why[200];      /* any other reason why it was not answered */
     struct krc_backoff backoff;

@@ -1,0 +1,55 @@
+/*
+ * How long a member may rely on its partitions without hearing from the coordinator.
+ *
+ * The coordinator begins a session anew when a request arrives, so it lasts at least from the time
+ * at which a confirmed request was sent.  After that, the member is in doubt, and delivers nothing.
+ * It gives its partitions up only if a request has also gone unanswered for a while: the application
+ * may just have been away, and under KIP-848 the broker's session may be longer than ours.
+ */
+#ifndef KRC_KAFKA_CLUSTER_MEMBERSHIP_LEASE_H
+#define KRC_KAFKA_CLUSTER_MEMBERSHIP_LEASE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct krc_lease {
+    int64_t session_ms;
+    int64_t renewed_ms;
+    int64_t asked_ms; /* of the first request since then; INT64_MAX: none */
+};
+
+static inline void krc_lease_renew(struct krc_lease *lease, int64_t from_ms)
+{
+    lease->renewed_ms = from_ms;
+    lease->asked_ms = INT64_MAX;
+}
+
+static inline void krc_lease_ask(struct krc_lease *lease, int64_t now_ms)
+{
+    if (lease->asked_ms == INT64_MAX)
+        lease->asked_ms = now_ms;
+}
+
+static inline int64_t krc_lease_end_ms(const struct krc_lease *lease)
+{
+    return lease->renewed_ms + lease->session_ms;
+}
+
+/* A request that waits for a connection needs several turns of the loop, and a slow handler would
+ * leave it one for each batch.  So it gets the second half of the session. */
+static inline bool krc_lease_is_in_doubt(const struct krc_lease *lease, bool is_sent, int64_t now_ms)
+{
+    bool is_unsent = lease->asked_ms != INT64_MAX && !is_sent;
+    return now_ms >= krc_lease_end_ms(lease) - (is_unsent ? lease->session_ms / 2 : 0);
+}
+
+/* When to give up; INT64_MAX: nothing was asked yet. */
+static inline int64_t krc_lease_expiry_ms(const struct krc_lease *lease)
+{
+    if (lease->asked_ms == INT64_MAX)
+        return INT64_MAX;
+    int64_t waited_ms = lease->asked_ms + lease->session_ms / 3;
+    return waited_ms > krc_lease_end_ms(lease) ? waited_ms : krc_lease_end_ms(lease);
+}
+
+#endif

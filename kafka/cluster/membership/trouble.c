@@ -1,0 +1,99 @@
+/*
+ * The errors and notes of a member.
+ */
+#include "kafka/cluster/membership/trouble.h"
+
+#include <stdio.h>
+
+#include "kafka/cluster/membership/unassigned.h"
+
+static int explain_refusal(const struct krc_membership *member, krc_error *error)
+{
+    if (member->request.rc == KRC_E_UNSUPPORTED && !member->settings.is_classic)
+        return krc_fail(error, KRC_E_UNSUPPORTED,
+                        "cannot join group %s with group.protocol=consumer, which needs Kafka 4.0; "
+                        "use group.protocol=classic",
+                        member->settings.group);
+    if (member->request.rc == KRC_E_UNSUPPORTED) {
+        int rc = krc_request_explain(&member->request, error);
+        krc_error_in(error, "cannot join group %s", member->settings.group);
+        return rc;
+    }
+    bool is_denied = member->error_code == KRC_KAFKA_GROUP_AUTHORIZATION_FAILED ||
+                     member->error_code == KRC_KAFKA_TOPIC_AUTHORIZATION_FAILED;
+    return krc_fail(error, KRC_E_REFUSED, "cannot join group %s: %s (%s)", member->settings.group,
+                    krc_kafka_error_name(member->error_code),
+                    member->why[0] != '\0' && !is_denied
+                        ? member->why
+                        : krc_refusal_text(member->request.api->id, member->error_code));
+}
+
+int krc_member_explain(const struct krc_membership *member, krc_error *error)
+{
+    bool is_denied = member->error_code == KRC_KAFKA_GROUP_AUTHORIZATION_FAILED;
+    return krc_error_is(is_denied ? KRC_KIND_GROUP_DENIED : KRC_KIND_MEMBER_REJECTED,
+                        explain_refusal(member, error), error);
+}
+
+/* Otherwise the application would not know why it lost its partitions. */
+void krc_member_note_late(struct krc_membership *member)
+{
+    char text[200];
+    snprintf(text, sizeof text,
+             "no poll within max.poll.interval.ms (%lld): leaving the group until the next poll",
+             (long long)member->settings.max_poll_interval_ms);
+    if (!member->noted_late)
+        krc_note(member->link, KRC_KIND_POLL_LATE, "", text);
+    member->noted_late = true;
+}
+
+void krc_member_note_expiry(const struct krc_membership *member)
+{
+    const struct krc_lease *lease = &member->lease;
+    char text[300];
+    snprintf(text, sizeof text, "the group's session is over (session.timeout.ms=%lld): %s",
+             (long long)lease->session_ms,
+             lease->asked_ms < krc_lease_end_ms(lease)
+                 ? "the coordinator has confirmed no heartbeat; joining again"
+                 : "no heartbeat was sent; if a handler takes so long, set heartbeat.thread=true "
+                   "or call krc_keep_alive");
+    krc_note(member->link, KRC_KIND_SESSION_EXPIRED, "", text);
+}
+
+static bool is_stalled(const struct krc_membership *member, char *why, size_t size)
+{
+    const struct krc_request *request = &member->request;
+    bool is_joining = member->state == KRC_MEMBER_JOINING || member->state == KRC_MEMBER_SYNCING;
+    bool has_none = member->pattern_count > 0 && member->topic_count == 0;
+    *why = '\0';
+    if (has_none && krc_membership_owns(member->state))
+        snprintf(why, size, "no topic matches the pattern");
+    else if ((is_joining || member->state == KRC_MEMBER_STABLE) && member->last_error != 0)
+        snprintf(why, size, "%s failed: %s (%s)", request->api->name,
+                 krc_kafka_error_name(member->last_error),
+                 krc_kafka_error_text(member->last_error));
+    else if (is_joining && request->state == KRC_REQUEST_SENT && member->settings.is_classic)
+        snprintf(why, size, "rebalancing: %s",
+                 request->api->id == KRC_API_SYNC_GROUP
+                     ? "waiting for the leader's assignment"
+                     : "waiting for other members to rejoin, or "
+                       "for the sessions of killed ones to time out");
+    else if (member->state == KRC_MEMBER_STABLE && krc_member_checks_unassigned(member))
+        snprintf(why, size,
+                 "waiting for DescribeGroups, to see whether all partitions are assigned");
+    else if (member->state == KRC_MEMBER_YIELDING || member->state == KRC_MEMBER_RETURNING)
+        snprintf(why, size, "rebalancing: the group waits until this member has finished its "
+                            "batches of revoked partitions");
+    else if (member->unresolved > 0)
+        snprintf(why, size, "assigned partitions are not in the metadata yet");
+    return *why != '\0';
+}
+
+void krc_member_look(struct krc_membership *member, struct krc_look *look)
+{
+    char why[300];
+    if (is_stalled(member, why, sizeof why))
+        krc_look_found(look, &member->stall, "", "group %s: %s", member->settings.group, why);
+    else
+        krc_look_fine(look, &member->stall);
+}
