@@ -385,7 +385,12 @@ static int begin_output(struct reading *r, krc_error *error)
 
 static int begin(struct reading *r, krc_error *error)
 {
-    int rc = krc_open(&r->krc, r->options->source.config, error);
+    krc_config *config = r->options->source.config;
+    int rc = KRC_OK;
+    if (strcasecmp(krc_config_get(config, "heartbeat.thread"), "auto") == 0) /* stdout may stall */
+        rc = krc_config_set(config, "heartbeat.thread", "true", error);
+    if (rc == KRC_OK)
+        rc = krc_open(&r->krc, config, error);
     if (rc == KRC_OK)
         rc = begin_output(r, error);
     if (rc == KRC_OK)

@@ -70,6 +70,8 @@ int krc_add_assigned(krc *handle, struct krc_topic *topic, const struct krc_log_
     assigned->start = start;
     assigned->until = until;
     assigned->mirrored_offset = -1;
+    assigned->finished =
+        (struct krc_finished){.abandoned = INT64_MAX, .committed = -1, .noted = -1};
     assigned->log_offsets = (struct krc_log_offsets){-1, -1, -1, -1};
     krc_offsets_init(&assigned->tracker.offsets);
     krc_history_init(&assigned->history, &assigned->place);
@@ -142,90 +144,4 @@ void krc_assigned_changed(struct krc_assigned_partition *assigned)
 {
     if (assigned->back_changed == NULL)
         KRC_LIST_INSERT(&assigned->krc->changed, assigned, next_changed, back_changed);
-}
-
-size_t krc_count_uncommitted(krc *handle)
-{
-    size_t count = 0;
-    for (struct krc_assigned_partition *assigned = handle->changed, *next; assigned != NULL;
-         assigned = next) {
-        const struct krc_offsets *o = &assigned->tracker.offsets;
-        next = assigned->next_changed;
-        if (o->position >= 0 && o->acknowledged != o->committed)
-            count++;
-        else
-            unmark_changed(assigned);
-    }
-    return count;
-}
-
-struct krc_point krc_assigned_acked(const struct krc_assigned_partition *assigned)
-{
-    const struct krc_offsets *o = &assigned->tracker.offsets;
-    struct krc_point point = {.topic_id = assigned->place.topic_id,
-                              .offset = o->acknowledged,
-                              .epoch = o->acked_epoch,
-                              .epochs = o->epochs,
-                              .account = o->acked};
-    krc_epochs_cut(&point.epochs, point.offset);
-    return point;
-}
-
-bool krc_assigned_settled(const struct krc_assigned_partition *assigned)
-{
-    return assigned->state == KRC_ASSIGNED_OPEN ? krc_tracker_settled(&assigned->tracker)
-                                                : assigned->settled;
-}
-
-/* ---- Positions ------------------------------------------------------------------------------ */
-
-static int64_t lag_of(const struct krc_config *config, const struct krc_log_offsets *log,
-                      int64_t position)
-{
-    int64_t end = !config->read_uncommitted  ? log->last_stable_offset
-                  : log->log_end_offset >= 0 ? log->log_end_offset
-                                             : log->high_watermark;
-    return end < 0 || position < 0 ? -1 : end > position ? end - position : 0;
-}
-
-/* The state machine knows only commits since the last seek or reset. */
-static int64_t committed_of(const struct krc_assigned_partition *assigned)
-{
-    const krc *handle = assigned->krc;
-    if (assigned->tracker.offsets.committed >= 0)
-        return assigned->tracker.offsets.committed;
-    if (handle->store != NULL)
-        return assigned->loaded ? assigned->history.stored_offset : KRC_NOT_ASKED;
-    bool has_group = handle->client != NULL && handle->config->group_id[0] != '\0';
-    return !has_group || assigned->tracker.has_no_commit ? -1 : KRC_NOT_ASKED;
-}
-
-int krc_position(const krc *handle, const char *topic, int32_t partition,
-                 struct krc_position *position)
-{
-    const struct krc_assigned_partition *assigned = krc_find_assigned(handle, topic, partition);
-    if (assigned == NULL)
-        return KRC_E_NOT_FOUND;
-    const struct krc_offsets *o = &assigned->tracker.offsets;
-    struct krc_log_offsets log = assigned->log_offsets;
-    int64_t undecided = assigned->undecided;
-    if (assigned->state == KRC_ASSIGNED_OPEN) {
-        const struct krc_source *source = assigned->tracker.source;
-        source->ops->log_offsets(source, &log);
-        undecided = source->ops->undecided(source);
-    }
-    *position = (struct krc_position){
-        .position = o->position,
-        .acknowledged = o->acknowledged,
-        .committed = committed_of(assigned),
-        .last_stable_offset = log.last_stable_offset,
-        .high_watermark = log.high_watermark,
-        .log_end_offset = log.log_end_offset,
-        .lag = lag_of(handle->config, &log, o->position),
-        .leader_epoch = o->acked_epoch,
-        .undecided = undecided,
-        .read = o->account,
-        .account = o->acked,
-    };
-    return KRC_OK;
 }

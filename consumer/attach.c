@@ -11,6 +11,12 @@ static int attach(krc *handle, struct sqlite3 *db, krc_error *error)
     if (handle->assigned_count > 0)
         return krc_fail(error, KRC_E_STATE,
                         "cannot attach a database after partitions were assigned: attach it first");
+    if (handle->client != NULL && handle->client->cluster.member != NULL)
+        return krc_fail(error, KRC_E_STATE, "cannot attach a database to a member of a group");
+    if (handle->config->auto_commit)
+        return krc_fail(error, KRC_E_STATE,
+                        "cannot attach a database with enable.auto.commit: call krc_commit inside "
+                        "your transactions");
     handle->is_attached = true;
     KRC_TRY(krc_store_attach(&handle->store, db, error));
     krc_note_upgrade(handle);

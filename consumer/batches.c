@@ -4,6 +4,7 @@
  */
 #include <stdlib.h>
 
+#include "base/bytes.h"
 #include "base/list.h"
 #include "consumer/private.h"
 
@@ -52,6 +53,7 @@ void krc_batch_hand_out(struct krc_batch *batch)
 {
     krc *handle = batch->krc;
     handle->last_found = batch->assigned;
+    batch->unfinished = -1;
     KRC_LIST_INSERT(&handle->out, batch, next, back);
     if (handle->client != NULL)
         handle->client->cluster.link.frames->held += batch->counted = batch->scratch.capacity;
@@ -62,16 +64,81 @@ bool krc_batch_is_stale(const struct krc_batch *batch)
     return batch->assigned == NULL || batch->seeks != batch->assigned->seeks;
 }
 
+void krc_batches_overtake(struct krc_assigned_partition *assigned)
+{
+    for (struct krc_batch *batch = assigned->krc->out; batch != NULL; batch = batch->next) {
+        if (batch->assigned != assigned || !krc_unacked_find(&assigned->unacked, batch->number))
+            continue;
+        batch->unfinished =
+            batch->item.from > assigned->last_ack ? batch->item.from : assigned->last_ack;
+        assigned->finished.overtaken++;
+    }
+    assigned->last_ack = 0;
+    krc_unacked_clear(&assigned->unacked);
+}
+
+void krc_batch_settle(struct krc_batch *batch)
+{
+    batch->assigned->finished.overtaken--;
+    batch->unfinished = -1;
+}
+
+void krc_batches_take_back(krc *handle)
+{
+    if (atomic_load_explicit(&handle->returned, memory_order_relaxed) == NULL)
+        return;
+    handle->has_workers = true;
+    for (struct krc_batch *batch = atomic_exchange(&handle->returned, NULL), *next; batch != NULL;
+         batch = next) {
+        next = batch->next_returned;
+        if (batch->assigned != NULL)
+            batch->take_back(batch);
+        krc_release(batch);
+    }
+}
+
+static void drop_memory(struct krc_batch *batch)
+{
+    krc_chunk_drop(batch->item.batch.chunk);
+    batch->item.batch.chunk = NULL;
+    if (batch->krc->client != NULL)
+        batch->krc->client->cluster.link.frames->held -= batch->counted;
+    batch->counted = 0;
+}
+
+/* Its buffer goes to a batch that is kept for reuse. */
+void krc_drop_records(krc_batch *batch)
+{
+    KRC_HOLD(batch->krc);
+    struct krc_batch *heir = krc_batch_new(batch->krc);
+    struct krc_unacked_range *range =
+        batch->assigned != NULL ? krc_unacked_find(&batch->assigned->unacked, batch->number) : NULL;
+    if (range != NULL)
+        range->records = NULL;
+    drop_memory(batch);
+    batch->item.records.left = batch->item.records.viewed = batch->item.count = 0;
+    if (heir != NULL) {
+        krc_buffer_swap(&heir->scratch, &batch->scratch);
+        krc_batch_recycle(heir);
+    }
+    krc_buffer_free(&batch->scratch);
+}
+
 void krc_release(krc_batch *batch)
 {
     if (batch == NULL)
         return;
-    if (batch->assigned != NULL)
-        krc_unacked_release(&batch->assigned->unacked, batch->number);
-    krc_chunk_drop(batch->item.batch.chunk);
+    KRC_HOLD(batch->krc);
+    struct krc_assigned_partition *assigned = batch->assigned;
+    if (assigned != NULL && batch->unfinished >= 0) {
+        assigned->finished.abandoned = krc_least(assigned->finished.abandoned, batch->unfinished);
+        krc_batch_settle(batch);
+    } else if (assigned != NULL) {
+        krc_unacked_release(&assigned->unacked, batch->number);
+    }
+    batch->krc->has_progressed = true;
+    drop_memory(batch);
     KRC_LIST_REMOVE(batch, next, back);
-    if (batch->krc->client != NULL)
-        batch->krc->client->cluster.link.frames->held -= batch->counted;
     krc_batch_recycle(batch);
 }
 

@@ -26,15 +26,16 @@ bool krc_commits_to_group(const krc *handle)
            (handle->store == NULL || handle->config->group_commit);
 }
 
-/* False: the group has its offset already, or it is one of a deleted topic of that name. */
+/* False: the group has its offset already, or it is one of a deleted topic. */
 static bool fill_entry(const struct krc_assigned_partition *assigned, bool mirrors,
                        struct krc_commit_entry *entry)
 {
     const struct krc_offsets *o = &assigned->tracker.offsets;
-    int64_t offset = mirrors ? o->committed : o->acknowledged;
+    int64_t offset = mirrors ? o->committed : assigned->committing;
     if (o->position < 0 || offset < 0 ||
+        (assigned->is_deleted && krc_topic_is_missing(assigned->topic)) ||
         krc_uuid_differs(&assigned->place.topic_id, &assigned->topic->id) ||
-        offset == (mirrors ? assigned->mirrored_offset : o->committed))
+        (mirrors && offset == assigned->mirrored_offset))
         return false;
     *entry = (struct krc_commit_entry){.topic = assigned->topic,
                                        .partition = assigned->place.partition,
@@ -57,17 +58,16 @@ static struct krc_assigned_partition *assigned_of(const struct krc_group_job *jo
 
 static void add_entries(struct krc_group_job *job, enum krc_commit_scope scope)
 {
-    const krc *handle = job->handle;
+    krc *handle = job->handle;
     struct krc_commit_entry *entries = job->entries;
     size_t *count = &job->commit.count;
     if (job->mirrors)
         for (const struct krc_assigned_partition *a = handle->assigned; a != NULL; a = a->next)
             *count += fill_entry(a, true, &entries[*count]);
-    else
+    else if (krc_choose_commits(handle, scope) > 0)
         for (const struct krc_assigned_partition *a = handle->changed; a != NULL;
              a = a->next_changed)
-            if (scope == KRC_COMMIT_ALL || a->revocation == KRC_REVOKE_WILL_COMMIT)
-                *count += fill_entry(a, false, &entries[*count]);
+            *count += fill_entry(a, false, &entries[*count]);
     qsort(entries, *count, sizeof *entries, by_topic);
     for (size_t i = 0; i < *count; i++) {
         const struct krc_assigned_partition *a = assigned_of(job, i);
@@ -103,6 +103,16 @@ static void free_job(struct krc_group_job *job)
     free(job);
 }
 
+/* That is no failure of a member, which did not choose its partitions, and goes on with the others. */
+static bool lacks_only_deleted(const struct krc_group_job *job)
+{
+    for (size_t i = 0; i < job->commit.count; i++)
+        if (!job->entries[i].is_dropped &&
+            (!job->commit.is_answered || job->entries[i].error_code != 0))
+            return false;
+    return true;
+}
+
 /* A partition that was unassigned, seeked or reset meanwhile ignores the commit. */
 static int note_result(struct krc_group_job *job, krc_error *error)
 {
@@ -114,20 +124,27 @@ static int note_result(struct krc_group_job *job, krc_error *error)
         bool committed = rc >= 0 || (rc == KRC_E_REFUSED && job->commit.is_answered &&
                                      job->entries[i].error_code == 0);
         krc_error illegal;
-        if (assigned == NULL || assigned->opening != job->generations[i].opening || !committed)
+        if (assigned == NULL || assigned->opening != job->generations[i].opening)
+            continue;
+        assigned->is_deleted = job->entries[i].is_dropped;
+        if (!committed)
             continue;
         assigned->mirrored_offset = job->entries[i].offset;
-        if (job->mirrors)
+        assigned->finished.committed = job->entries[i].offset;
+        if (job->mirrors || job->entries[i].offset < assigned->tracker.offsets.start)
             continue;
         struct krc_point point = krc_assigned_acked(assigned);
         krc_history_committed(&assigned->history, &assigned->history, &point);
         int noted = krc_tracker_committed(&assigned->tracker, job->generations[i].seek,
                                           job->entries[i].offset, &illegal);
-        if (noted < 0 && rc >= 0 && error != NULL)
+        if (noted < 0 && rc >= 0)
             *error = illegal;
         rc = rc < 0 ? rc : noted;
     }
-    return rc;
+    if (rc != KRC_E_REFUSED || job->commit.member == NULL || !lacks_only_deleted(job))
+        return rc;
+    krc_note_kind(job->handle, KRC_KIND_COMMIT_FAILED, "", error->message);
+    return KRC_OK;
 }
 
 static void end_revocations(krc *handle)

@@ -25,12 +25,10 @@ static int start_at(struct krc_assigned_partition *assigned, int64_t offset, krc
     const struct krc_topic_partition *place = &assigned->place;
     KRC_TRY(find_in_cluster(assigned->krc, place->topic, place->partition, error));
     KRC_TRY(krc_seek(assigned->krc, place->topic, place->partition, offset, error));
-    if (assigned->state != KRC_ASSIGNED_WAITING)
-        return KRC_OK;
-    int rc = krc_assigned_open(assigned, error);
+    int rc = assigned->state == KRC_ASSIGNED_WAITING ? krc_assigned_open(assigned, error) : KRC_OK;
     if (rc < 0)
         krc_assigned_end(assigned);
-    return rc;
+    return rc < 0 ? rc : krc_ack(assigned->krc, place->topic, place->partition, offset, error);
 }
 
 /* ---- Among delivered records ----------------------------------------------------------------- */
@@ -85,7 +83,7 @@ static int set_offset(krc *handle, const char *topic, int32_t partition, int64_t
             "%lld, and the position, %lld; seek to it first",
             topic, (int)partition, (long long)offset, (long long)offsets->acknowledged,
             (long long)offsets->position);
-    if (offset > offsets->acknowledged)
+    if (offset >= offsets->acknowledged)
         KRC_TRY(krc_ack(handle, topic, partition, offset, error));
     return offset > offsets->acknowledged ? acknowledge_released(assigned, offset, error) : KRC_OK;
 }
@@ -93,6 +91,7 @@ static int set_offset(krc *handle, const char *topic, int32_t partition, int64_t
 int krc_set_commit_offset(krc *handle, const char *topic, int32_t partition, int64_t offset,
                           krc_error *error)
 {
+    KRC_HOLD(handle);
     krc_error why = {0};
     return krc_return(set_offset(handle, topic, partition, offset, &why), &why, error);
 }

@@ -151,6 +151,8 @@ static const struct krc_store_job_ops ops = {wait_for_jobs, forget_jobs};
 static int copy_partitions(krc *handle, struct krc_store_job *job, krc_error *error)
 {
     for (struct krc_assigned_partition *a = handle->changed; a != NULL; a = a->next_changed) {
+        if (a->committing < 0)
+            continue;
         struct stored_partition *p = &job->partitions[job->count];
         *p = (struct stored_partition){.assigned = a,
                                        .place = a->place,
@@ -173,11 +175,12 @@ static int check(krc *handle, krc_error *error)
     return krc_refuse_sink(handle, error);
 }
 
-int krc_store_job_begin(krc *handle, krc_committed_fn *done, void *arg, krc_error *error)
+int krc_store_job_begin(krc *handle, enum krc_commit_scope scope, krc_committed_fn *done, void *arg,
+                        krc_error *error)
 {
     KRC_TRY(check(handle, error));
     size_t size = sizeof(struct krc_store_job) +
-                  krc_count_uncommitted(handle) * sizeof(struct stored_partition);
+                  krc_choose_commits(handle, scope) * sizeof(struct stored_partition);
     struct krc_store_job *job = calloc(1, size);
     if (job == NULL)
         return krc_fail_nomem(error, size);

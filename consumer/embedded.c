@@ -28,17 +28,22 @@ static void report_end(krc *handle)
         handle->callbacks.ended(handle->callbacks.arg, handle);
 }
 
-/* Hands out what is ready, up to a number of batches, so that the loop's other work is not kept
- * waiting.  True: there may be more. */
+/* Hands out what is ready, up to a number of batches and for a short time, so that heartbeats and the
+ * loop's other work are not kept waiting.  True: there may be more. */
 static bool deliver(krc *handle)
 {
     enum { MOST = 64 };
     krc_error error;
     krc_batch *batch;
+    handle->has_group_events = false;
+    krc_advance_commits(handle);
     int rc = krc_follow_metadata(handle, &error);
     if (rc < 0)
         report_error(handle, &error);
+    report_events(handle);
     for (int i = 0; i < MOST && !handle->close_asked; i++) {
+        if (i > 0 && krc_loop_is_overdue(handle->client->loop))
+            return true;
         rc = krc_next_batch(handle, &batch, &error);
         report_events(handle);
         if (handle->close_asked)
@@ -46,7 +51,7 @@ static bool deliver(krc *handle)
         if (rc < 0)
             report_error(handle, &error);
         else if (rc == 0)
-            return false;
+            return handle->has_group_events;
         else if (handle->callbacks.batch != NULL && !krc_batch_is_stale(batch))
             handle->callbacks.batch(handle->callbacks.arg, handle, batch);
         else

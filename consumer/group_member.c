@@ -14,7 +14,7 @@ static void push_event(krc *handle, const struct krc_owned_partition *owned,
         .type = type, .topic = owned->topic->name, .partition = owned->partition};
     snprintf(event.message, sizeof event.message, "%s", text);
     krc_push_event(handle, &event);
-    handle->has_group_events |= type != KRC_EVENT_ASSIGNED;
+    handle->has_group_events = true;
 }
 
 static int assign(krc *handle, struct krc_owned_partition *owned, krc_error *error)
@@ -59,12 +59,6 @@ static bool is_out(const krc *handle, const struct krc_assigned_partition *assig
     return false;
 }
 
-static bool is_committed(const struct krc_assigned_partition *assigned)
-{
-    const struct krc_offsets *o = &assigned->tracker.offsets;
-    return o->position < 0 || o->acknowledged == o->committed;
-}
-
 /* Revoke: notify, wait until no batch is out, commit what was acknowledged.  The rest is delivered
  * again elsewhere.  Each call takes the step that is due. */
 static void revoke(krc *handle, struct krc_owned_partition *owned)
@@ -81,7 +75,8 @@ static void revoke(krc *handle, struct krc_owned_partition *owned)
             "krc_poll are committed first");
     } else if (is_out(handle, assigned) || assigned->revocation == KRC_REVOKE_COMMITTING) {
         return;
-    } else if (assigned->revocation == KRC_REVOKE_REPORTED && !is_committed(assigned)) {
+    } else if (assigned->revocation == KRC_REVOKE_REPORTED &&
+               krc_committable(assigned, KRC_COMMIT_ACKNOWLEDGED) >= 0) {
         assigned->revocation = KRC_REVOKE_WILL_COMMIT;
     } else if (assigned->revocation != KRC_REVOKE_WILL_COMMIT) {
         release(handle, owned);
@@ -159,8 +154,9 @@ static int follow_changes(krc *handle, struct krc_membership *member, krc_error 
 static int follow_group(krc *handle, krc_error *error)
 {
     struct krc_membership *member = handle->client->cluster.member;
-    if (!handle->is_embedded || handle->out == NULL) /* else the application may be busy */
-        krc_member_polled(member);
+    if (!handle->is_embedded || handle->out == NULL || handle->has_progressed)
+        krc_member_polled(member); /* else the application may be stuck */
+    handle->has_progressed = false;
     KRC_TRY(follow_changes(handle, member, error));
     if (member->state != KRC_MEMBER_REFUSED || handle->reported_refusal)
         return KRC_OK;
@@ -185,6 +181,7 @@ static void leave_on_close(krc *handle)
     enum { WAIT_MS = 1000 };
     int64_t deadline_ms = handle->is_embedded ? 0 : krc_loop_now_ms() + WAIT_MS;
     (void)leave(handle, deadline_ms, NULL); /* else the session times out */
+    free(handle->member_id);
 }
 
 static int commit_and_leave(krc *handle, krc_error *error)
@@ -197,13 +194,15 @@ static int commit_and_leave(krc *handle, krc_error *error)
                             : "an embedded consumer cannot wait for answers: krc_close leaves the "
                               "group");
     int64_t deadline_ms = krc_loop_now_ms() + handle->config->api_timeout_ms;
-    int committed = krc_membership_owns(member->state) ? krc_commit(handle, error) : KRC_OK;
+    krc_batches_take_back(handle);
+    int committed = krc_commit_now(handle, KRC_COMMIT_ACKNOWLEDGED, error);
     int left = leave(handle, deadline_ms, committed < 0 ? NULL : error);
     return committed < 0 ? committed : left;
 }
 
 int krc_leave(krc *handle, krc_error *error)
 {
+    KRC_HOLD(handle);
     krc_error why = {0};
     return krc_return(commit_and_leave(handle, &why), &why, error);
 }
@@ -217,7 +216,13 @@ static bool is_complete(const krc *handle)
     return false;
 }
 
-static const struct krc_assigner assigner = {follow_group, NULL, is_complete, leave_on_close};
+static bool withholds(const krc *handle)
+{
+    return krc_member_is_in_doubt(handle->client->cluster.member);
+}
+
+static const struct krc_assigner assigner = {follow_group, NULL, is_complete, leave_on_close,
+                                             withholds};
 
 static int check_join(const krc *handle, krc_error *error)
 {
@@ -232,8 +237,14 @@ static int check_join(const krc *handle, krc_error *error)
                         handle->config->group_id);
     if (handle->client->cluster.member != NULL)
         return krc_fail(error, KRC_E_STATE,
-                        "cannot join group %s: a consumer can join only once; open another one",
+                        "cannot join group %s: a consumer can join only once; use krc_set_topics, "
+                        "or open another one",
                         handle->config->group_id);
+    if (handle->config->heartbeat_thread == KRC_THREAD_YES &&
+        (handle->is_embedded || handle->in_callback))
+        return krc_fail(error, KRC_E_INVALID,
+                        "heartbeat.thread cannot be used in the application's loop or in a "
+                        "callback: hand slow batches to other threads");
     if (handle->assigned_count > 0 || handle->subscriptions != NULL)
         return krc_fail(error, KRC_E_STATE,
                         "cannot join group %s: partitions are assigned or subscribed to already",
@@ -244,7 +255,13 @@ static int check_join(const krc *handle, krc_error *error)
 static int join(krc *handle, const char *const *topics, size_t count, krc_error *error)
 {
     KRC_TRY(check_join(handle, error));
-    KRC_TRY(krc_client_join(handle->client, topics, count, error));
+    struct krc_client *client = handle->client;
+    KRC_TRY(krc_client_join(client, topics, count, error));
+    if (handle->config->heartbeat_thread == KRC_THREAD_YES &&
+        krc_keeper_start(&client->keeper, &client->cluster, client->loop, error) < 0) {
+        krc_member_close(&client->cluster.member); /* nothing was sent yet */
+        return error->code;
+    }
     handle->assigner = &assigner;
     handle->seen_generation = 0;
     handle->reported_end = false;

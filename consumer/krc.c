@@ -1,5 +1,5 @@
 /*
- * The consumer's handle: open and close it, assign partitions, pause and seek.
+ * The consumer's handle: open and close it, and assign partitions.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -24,6 +24,21 @@ static int open_source(krc *handle, struct uv_loop_s *loop, bool (*iterate)(void
     return krc_client_open(&handle->client, config, loop, iterate, krc_note_kind, handle, error);
 }
 
+/* No property is ignored without a word. */
+static int check_properties(krc *handle, krc_error *error)
+{
+    const krc_config *config = handle->config;
+    if (config->auto_commit && !krc_has_offsets(handle))
+        return krc_fail(error, KRC_E_INVALID,
+                        "enable.auto.commit needs offset.store.file, or group.id with a cluster");
+    if (krc_config_given(config, "auto.commit.") && !krc_config_given(config, "enable.auto."))
+        krc_note_kind(handle, KRC_KIND_PROPERTY_IGNORED, "",
+                      "auto.commit.interval.ms has no effect without enable.auto.commit");
+    if (config->ignored[0] != '\0')
+        krc_note_kind(handle, KRC_KIND_PROPERTY_IGNORED, "", config->ignored);
+    return KRC_OK;
+}
+
 int krc_open_handle(krc **out, const krc_config *config, struct uv_loop_s *loop,
                     bool (*iterate)(void *handle), krc_error *error)
 {
@@ -43,6 +58,8 @@ int krc_open_handle(krc **out, const krc_config *config, struct uv_loop_s *loop,
         rc = open_source(handle, loop, iterate, error);
     if (rc >= 0 && config->store_file[0] != '\0')
         rc = krc_open_offset_store(handle, error);
+    if (rc >= 0)
+        rc = check_properties(handle, error);
     if (rc < 0) {
         krc_close(handle);
         return rc;
@@ -75,6 +92,7 @@ void krc_close(krc *handle)
     handle->close_asked = true;
     if (handle->in_callback)
         return; /* it is called again, by consumer/embedded.c or the application */
+    krc_client_stop_keeper(handle->client);
     if (handle->store_job_ops != NULL)
         handle->store_job_ops->forget(handle);
     if (handle->group_job_ops != NULL)
@@ -116,7 +134,6 @@ static int check_assign(krc *handle, const char *topic, int32_t partition, int64
 {
     KRC_TRY(krc_check_topic_name(topic, error));
     KRC_TRY(krc_refuse_member(handle, topic, error));
-    bool has_group = handle->client != NULL && handle->config->group_id[0] != '\0';
     if (handle->client == NULL && krc_log_places_get(&handle->places, topic, partition) == NULL) {
         int rc = krc_fail(error, KRC_E_NOT_FOUND, "the log folders have no partition %s-%d", topic,
                           (int)partition);
@@ -128,7 +145,7 @@ static int check_assign(krc *handle, const char *topic, int32_t partition, int64
                         (int)partition, (long long)start);
     if (krc_find_assigned(handle, topic, partition) != NULL)
         return krc_fail(error, KRC_E_STATE, "%s-%d is assigned already", topic, (int)partition);
-    if (start == KRC_STORED && handle->store == NULL && !has_group)
+    if (start == KRC_STORED && !krc_has_offsets(handle))
         return krc_fail(error, KRC_E_STATE,
                         "%s-%d cannot start at the stored offset: set offset.store.file, set "
                         "group.id with a cluster, or attach a database",
@@ -169,59 +186,11 @@ int krc_assign(krc *handle, const char *topic, int32_t partition, int64_t start,
 
 int krc_unassign(krc *handle, const char *topic, int32_t partition)
 {
+    KRC_HOLD(handle);
     struct krc_assigned_partition *assigned = krc_find_assigned(handle, topic, partition);
     if (assigned == NULL)
         return KRC_E_NOT_FOUND;
     KRC_TRY(krc_refuse_member(handle, topic, NULL));
     krc_assigned_remove(assigned);
     return KRC_OK;
-}
-
-/* ---- Pause and seek ------------------------------------------------------------------------- */
-
-static int set_paused(krc *handle, const char *topic, int32_t partition, bool paused)
-{
-    struct krc_assigned_partition *assigned = krc_find_assigned(handle, topic, partition);
-    if (assigned == NULL)
-        return KRC_E_NOT_FOUND;
-    if (!paused && assigned->paused && assigned != handle->current)
-        handle->current = NULL; /* log folders: it may be before the one that is read */
-    krc_assigned_pause(assigned, paused || assigned->revocation != KRC_REVOKE_NONE);
-    krc_wake_embedded(handle);
-    return KRC_OK;
-}
-
-int krc_pause(krc *handle, const char *topic, int32_t partition)
-{
-    return set_paused(handle, topic, partition, true);
-}
-
-int krc_resume(krc *handle, const char *topic, int32_t partition)
-{
-    return set_paused(handle, topic, partition, false);
-}
-
-static int seek(krc *handle, const char *topic, int32_t partition, int64_t offset, krc_error *error)
-{
-    struct krc_assigned_partition *assigned = krc_find_assigned(handle, topic, partition);
-    if (assigned == NULL)
-        return krc_fail(error, KRC_E_NOT_FOUND, "%s-%d is not assigned", topic, (int)partition);
-    if (offset < KRC_EARLIEST)
-        return krc_fail(error, KRC_E_INVALID, "%s-%d: cannot seek to offset %lld", topic,
-                        (int)partition, (long long)offset);
-    krc_unacked_clear(&assigned->unacked);
-    krc_assigned_changed(assigned);
-    assigned->seeks++;
-    assigned->tracker.has_sought = true;
-    krc_wake_embedded(handle);
-    if (assigned->state == KRC_ASSIGNED_OPEN)
-        return krc_tracker_assign(&assigned->tracker, offset, NULL, error);
-    assigned->start = offset;
-    return assigned->state == KRC_ASSIGNED_DONE ? krc_assigned_reopen(assigned, error) : KRC_OK;
-}
-
-int krc_seek(krc *handle, const char *topic, int32_t partition, int64_t offset, krc_error *error)
-{
-    krc_error why = {0};
-    return krc_return(seek(handle, topic, partition, offset, &why), &why, error);
 }

@@ -26,6 +26,7 @@ static int load_topics(krc *handle, const char *const *topics, size_t count, krc
 
 int krc_load_topics(krc *handle, const char *const *topics, size_t count, krc_error *error)
 {
+    KRC_HOLD(handle);
     krc_error why = {0};
     return krc_return(load_topics(handle, topics, count, &why), &why, error);
 }
@@ -40,6 +41,7 @@ static int load_eligible_leaders(krc *handle, krc_error *error)
 
 int krc_load_eligible_leaders(krc *handle, krc_error *error)
 {
+    KRC_HOLD(handle);
     krc_error why = {0};
     return krc_return(load_eligible_leaders(handle, &why), &why, error);
 }
@@ -64,6 +66,26 @@ static void begin_listing(struct krc_listed *listed, const struct krc_metadata *
         *listed = (struct krc_listed){.topic_count = topics->count, .changes = topics->changes};
 }
 
+/* The application may use it until its next poll.  Without memory, the list is empty. */
+static void copy_ids(struct krc_client *client, const int32_t **ids, int32_t *count)
+{
+    if (client->keeper == NULL || *count <= 0)
+        return;
+    void *copy = krc_arena_take(&client->copies, (size_t)*count * sizeof **ids);
+    if (copy == NULL)
+        *count = 0;
+    else
+        *ids = memcpy(copy, *ids, (size_t)*count * sizeof **ids);
+}
+
+static const char *copy_name(struct krc_client *client, const char *name)
+{
+    if (client->keeper == NULL || name == NULL)
+        return name;
+    const char *copy = krc_arena_text(&client->copies, krc_bytes_of(name));
+    return copy != NULL ? copy : "";
+}
+
 static bool list_partition(struct krc_client *client, size_t i, struct krc_partition *partition)
 {
     const struct krc_metadata *topics = &client->cluster.metadata;
@@ -74,6 +96,10 @@ static bool list_partition(struct krc_client *client, size_t i, struct krc_parti
         size_t count = (size_t)topic->partition_count;
         if (i - listed->first < count) {
             krc_describe_partition(topic, (int32_t)(i - listed->first), partition);
+            copy_ids(client, &partition->replicas, &partition->replica_count);
+            copy_ids(client, &partition->in_sync, &partition->in_sync_count);
+            copy_ids(client, &partition->offline, &partition->offline_count);
+            copy_ids(client, &partition->eligible, &partition->eligible_count);
             return true;
         }
         listed->first += count;
@@ -83,6 +109,7 @@ static bool list_partition(struct krc_client *client, size_t i, struct krc_parti
 
 bool krc_source_partition(const krc *handle, size_t i, struct krc_partition *partition)
 {
+    KRC_HOLD(handle);
     if (handle->client != NULL)
         return list_partition(handle->client, i, partition);
     if (i < handle->places.count)
@@ -108,16 +135,20 @@ bool krc_source_find(const krc *handle, const char *topic, int32_t number,
 
 bool krc_source_broker(const krc *handle, size_t i, struct krc_broker *broker)
 {
+    KRC_HOLD(handle);
     if (handle->client == NULL || i >= handle->client->cluster.nodes.count)
         return false;
     const struct krc_node *node = handle->client->cluster.nodes.list[i];
-    *broker = (struct krc_broker){
-        .id = node->id, .host = node->host, .port = node->port, .rack = node->rack};
+    *broker = (struct krc_broker){.id = node->id,
+                                  .host = copy_name(handle->client, node->host),
+                                  .port = node->port,
+                                  .rack = copy_name(handle->client, node->rack)};
     return true;
 }
 
 void krc_describe_brokers(const krc *handle, char *text, size_t size)
 {
+    KRC_HOLD(handle);
     text[0] = '\0';
     if (handle->client != NULL)
         krc_cluster_describe(&handle->client->cluster, text, size);
@@ -346,6 +377,7 @@ static int list_offsets(krc *handle, struct krc_offset_query *queries, size_t co
 
 int krc_list_offsets(krc *handle, struct krc_offset_query *queries, size_t count, krc_error *error)
 {
+    KRC_HOLD(handle);
     krc_error why = {0};
     return krc_return(list_offsets(handle, queries, count, &why), &why, error);
 }
@@ -365,6 +397,7 @@ static int first_error(const struct krc_offset_query *queries, size_t count, krc
 int krc_log_offsets(krc *handle, const char *topic, int32_t partition,
                     struct krc_log_offsets *offsets, krc_error *error)
 {
+    KRC_HOLD(handle);
     enum { KINDS = KRC_LOG_END_OFFSET + 1 };
     struct krc_offset_query queries[KINDS];
     for (int kind = 0; kind < KINDS; kind++)
@@ -383,6 +416,7 @@ int krc_log_offsets(krc *handle, const char *topic, int32_t partition,
 int krc_offset_for_time(krc *handle, const char *topic, int32_t partition, int64_t timestamp_ms,
                         int64_t *offset, krc_error *error)
 {
+    KRC_HOLD(handle);
     struct krc_offset_query query = {.topic = topic,
                                      .partition = partition,
                                      .kind = KRC_OFFSET_FOR_TIME,

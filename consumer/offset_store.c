@@ -38,6 +38,7 @@ struct krc_cluster_here krc_handle_here(const krc *handle)
 
 const char *krc_cluster_name(const krc *handle)
 {
+    KRC_HOLD(handle);
     struct krc_cluster_here here = krc_handle_here(handle);
     return krc_cluster_id_here(&here);
 }

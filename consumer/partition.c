@@ -5,12 +5,21 @@
 #include "consumer/private.h"
 #include "consumer/source/cluster_source.h"
 
+/* The records before the divergence are still in the log, and some may be unfinished. */
+static void leave_history(struct krc_assigned_partition *assigned)
+{
+    int64_t *abandoned = &assigned->finished.abandoned;
+    if (*abandoned >= assigned->tracker.left.account.from)
+        *abandoned = krc_unacked_first_abandoned(&assigned->unacked);
+    krc_batches_overtake(assigned);
+}
+
 static void on_event(void *arg, const struct krc_event *event,
                      const struct krc_offset_update *reset)
 {
     struct krc_assigned_partition *assigned = arg;
     if (reset != NULL && reset->new_history)
-        krc_unacked_clear(&assigned->unacked);
+        leave_history(assigned);
     if (reset != NULL)
         krc_history_reset(&assigned->history, event, reset, &assigned->tracker.left);
     else if (event->type == KRC_EVENT_RECREATED)

@@ -1,6 +1,8 @@
 /*
  * Polling: which partitions can be opened, and which one is read next.
  */
+#include <stdio.h>
+
 #include "consumer/private.h"
 
 /* ---- Partitions that wait for metadata ------------------------------------------------------- */
@@ -24,6 +26,18 @@ static void end_waiting(krc *handle)
             krc_assigned_end(a);
 }
 
+/* It may have been added a moment ago. */
+static void await_partition(const struct krc_assigned_partition *assigned)
+{
+    krc *handle = assigned->krc;
+    char text[80];
+    krc_metadata_refresh(&handle->client->cluster.metadata);
+    snprintf(text, sizeof text, "there is no partition %d; waiting for it",
+             (int)assigned->place.partition);
+    if (krc_stall_is_due(&handle->absence, handle->client->cluster.link.now_ms))
+        krc_note_kind(handle, KRC_KIND_STALLED, assigned->place.topic, text);
+}
+
 static int open_known(struct krc_assigned_partition *assigned, krc_error *error)
 {
     const struct krc_topic *topic = assigned->topic;
@@ -34,6 +48,8 @@ static int open_known(struct krc_assigned_partition *assigned, krc_error *error)
         rc = refuse(assigned, error);
     else if (topic->is_known && krc_partition_info(topic, assigned->place.partition) != NULL)
         rc = krc_assigned_open(assigned, error);
+    else if (topic->is_known)
+        await_partition(assigned);
     if (rc < 0)
         krc_assigned_end(assigned);
     if (rc == KRC_E_MISMATCH)
@@ -41,12 +57,19 @@ static int open_known(struct krc_assigned_partition *assigned, krc_error *error)
     return rc;
 }
 
+void krc_advance_commits(krc *handle)
+{
+    krc_batches_take_back(handle);
+    if (handle->group_job_ops != NULL)
+        handle->group_job_ops->advance(handle);
+    if (handle->commit_timer.tick != NULL && !handle->close_asked)
+        handle->commit_timer.tick(handle);
+}
+
 int krc_follow_metadata(krc *handle, krc_error *error)
 {
     uint64_t generation = handle->client->cluster.metadata.generation;
     KRC_TRY(krc_client_check(handle->client, error));
-    if (handle->group_job_ops != NULL)
-        handle->group_job_ops->advance(handle);
     if (handle->assigner != NULL)
         KRC_TRY(handle->assigner->follow(handle, error));
     if (!krc_has_new_metadata(handle))
@@ -87,9 +110,17 @@ static int next_of_folders(krc *handle, struct krc_batch *batch, krc_error *erro
     return 0;
 }
 
+static bool may_deliver(const krc *handle)
+{
+    const struct krc_assigner *assigner = handle->assigner;
+    return assigner == NULL || assigner->withholds == NULL || !assigner->withholds(handle);
+}
+
 static int next_of_cluster(krc *handle, struct krc_batch *batch, krc_error *error)
 {
     struct krc_partition_fetch *fetch;
+    if (!may_deliver(handle))
+        return 0;
     while ((fetch = krc_fetch_first_ready(&handle->client->cluster.fetching)) != NULL) {
         struct krc_assigned_partition *assigned = fetch->owner;
         int rc = assigned->paused ? KRC_ITEM_WAIT : krc_assigned_next(assigned, batch, error);
@@ -100,7 +131,7 @@ static int next_of_cluster(krc *handle, struct krc_batch *batch, krc_error *erro
         if (rc == KRC_ITEM_RECORDS) {
             krc_batch_hand_out(batch);
             bool rotated = krc_fetch_rotate(fetch, batch->item.batch.chunk);
-            if (!handle->is_embedded && (rotated || krc_loop_is_overdue(handle->client->loop)))
+            if (!handle->is_embedded && rotated)
                 krc_loop_run(handle->client->loop, 0);
             return 1;
         }
@@ -145,7 +176,10 @@ static bool has_nothing_to_wait_for(const krc *handle)
 /* The loop runs at least once, however short the time is. */
 static int poll_until(krc *handle, int64_t deadline_ms, krc_batch **out, krc_error *error)
 {
+    if (handle->client != NULL && krc_loop_is_overdue(handle->client->loop))
+        krc_loop_run(handle->client->loop, 0); /* the group may have news since the last batch */
     for (bool has_run = false;; has_run = true) {
+        krc_advance_commits(handle);
         if (handle->client != NULL)
             KRC_TRY(krc_follow_metadata(handle, error));
         if (handle->has_group_events || handle->close_asked)
@@ -165,16 +199,20 @@ static int poll_until(krc *handle, int64_t deadline_ms, krc_batch **out, krc_err
             return 0;
         if (has_run)
             KRC_TRY(krc_client_check_interrupt(handle->client, "no record has arrived", error));
-        krc_loop_run(handle->client->loop, krc_client_look_ms(handle->client, until_ms));
+        krc_loop_iterate(handle->client->loop, krc_client_look_ms(handle->client, until_ms),
+                         may_deliver(handle));
     }
 }
 
 int krc_poll(krc *handle, int timeout_ms, krc_batch **out)
 {
+    KRC_HOLD(handle);
     krc_error error;
     int64_t deadline_ms = timeout_ms < 0 ? INT64_MAX : krc_loop_now_ms() + timeout_ms;
     *out = NULL;
     handle->has_group_events = false;
+    if (handle->client != NULL)
+        krc_arena_reset(&handle->client->copies);
     handle->error = (krc_error){.code = KRC_OK, .partition = -1, .offset = -1, .file_position = -1};
     int rc = handle->is_embedded ? krc_fail(&error, KRC_E_STATE,
                                             "an embedded consumer cannot poll: it has callbacks")
@@ -191,11 +229,13 @@ int krc_poll(krc *handle, int timeout_ms, krc_batch **out)
 
 int krc_descriptor(krc *handle, int *timeout_ms)
 {
+    KRC_HOLD(handle);
     *timeout_ms = 0;
     if (handle->client == NULL || handle->is_embedded)
         return -1;
     int fd = krc_loop_descriptor(handle->client->loop, timeout_ms);
-    if (handle->has_group_events || krc_fetch_first_ready(&handle->client->cluster.fetching))
+    if (handle->has_group_events || atomic_load(&handle->returned) != NULL ||
+        (krc_fetch_first_ready(&handle->client->cluster.fetching) && may_deliver(handle)))
         *timeout_ms = 0;
     return fd;
 }

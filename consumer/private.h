@@ -6,9 +6,12 @@
  *     events.c, batches.c            what the application is handed
  *     offset_store.c, attach.c       whose offsets are in it
  *     assignments.c                  the list of assigned partitions
+ *     committable.c                  which offset of a partition a commit may store
  *     commit_group.c, commit_store.c commits that are in progress
  *     partition.c                    an assigned partition is opened, read, ended
- *     commit.c                       krc_ack, krc_commit
+ *     commit.c, commit_timer.c       krc_commit; enable.auto.commit
+ *     ack.c, seek.c                  krc_ack; krc_seek and krc_pause
+ *     workers.c                      krc_done and krc_retry, from any thread
  *     group_member.c                 partitions that a group assigns and revokes
  *     subscription.c                 partitions that metadata shows
  *     poll.c, krc.c, embedded.c      the calls of the application
@@ -26,6 +29,17 @@
 #include "consumer/source/history.h"
 #include "consumer/unacked.h"
 
+/* What the application has finished of a partition.  The state machine begins anew at each seek, as if
+ * all before the new position were acknowledged; this knows better. */
+struct krc_finished {
+    enum { KRC_ACKED_NOTHING, KRC_ACKED_BEFORE_SEEK, KRC_ACKED_SINCE_SEEK } state;
+    int64_t to;        /* at the last seek, all below it was acknowledged, done or still out */
+    int64_t abandoned; /* an overtaken batch that began here was only released; INT64_MAX: none */
+    int64_t committed; /* the last commit, also if it was before a seek; -1: none */
+    size_t overtaken;  /* batches that are out, and have an `unfinished` offset */
+    int64_t noted;     /* the offset that was last reported to hold commits back; -1: none */
+};
+
 /* An assigned partition. */
 struct krc_assigned_partition {
     krc *krc;
@@ -39,7 +53,8 @@ struct krc_assigned_partition {
         KRC_ASSIGNED_DONE,
     } state;
     bool paused;
-    bool is_new; /* a subscription has found it after its first metadata */
+    bool is_new;     /* a subscription has found it after its first metadata */
+    bool is_deleted; /* its topic, as the last commit to the group has shown */
     uint32_t seeks;
     enum {
         KRC_REVOKE_NONE,
@@ -58,7 +73,9 @@ struct krc_assigned_partition {
     struct krc_assigned_partition *next_changed,
         **back_changed; /* in handle->changed; NULL: it is not */
     struct krc_unacked unacked;
-    int64_t last_ack; /* the offset that krc_ack was last called with */
+    int64_t last_ack; /* the offset that krc_ack was last called with, since the last seek */
+    struct krc_finished finished;
+    int64_t committing; /* see krc_choose_commits */
 
     /* when it is DONE, for krc_position: */
     struct krc_log_offsets log_offsets;
@@ -76,6 +93,13 @@ struct krc_batch {
     uint32_t seeks;                 /* of the partition, when the batch was read */
     uint64_t number;                /* of its range in assigned->unacked */
     struct krc_batch *next, **back; /* in handle->out, or handle->reuse */
+
+    /* A seek or a new history has overtaken it: its first offset that is not acknowledged; else -1. */
+    int64_t unfinished;
+
+    /* After krc_done or krc_retry: */
+    struct krc_batch *next_returned;
+    void (*take_back)(struct krc_batch *batch);
 };
 
 /*
@@ -89,6 +113,7 @@ struct krc_assigner {
     void (*ended)(krc *handle);                   /* all partitions have ended; may be NULL */
     bool (*is_complete)(const krc *handle);       /* it waits for no more partitions */
     void (*close)(krc *handle);
+    bool (*withholds)(const krc *handle); /* no batch may be delivered for now; may be NULL */
 };
 
 struct krc_group_job_ops {
@@ -113,6 +138,10 @@ struct krc {
     const struct krc_assigner *assigner; /* these three are NULL until they are needed */
     const struct krc_group_job_ops *group_job_ops;
     const struct krc_store_job_ops *store_job_ops;
+    struct {
+        void (*tick)(krc *handle); /* NULL: no timed commits */
+        int64_t due_ms;
+    } commit_timer;
 
     /* the offset store */
     struct krc_store *store;          /* NULL: none */
@@ -134,6 +163,9 @@ struct krc {
     /* batches and events */
     struct krc_batch *out, *reuse;
     int reuse_count;
+    _Atomic(struct krc_batch *) returned; /* by workers, the newest first */
+    bool has_workers;         /* it uses krc_done, so a batch that it only releases is unfinished */
+    bool has_progressed;      /* a batch was released or acknowledged since the group last looked */
     struct krc_event *events; /* a ring */
     size_t event_capacity, event_first, event_count, events_dropped;
     size_t minor_events;                         /* NOTE and CAUGHT_UP */
@@ -147,13 +179,26 @@ struct krc {
     bool awaits_commit;              /* krc_commit waits for that one, and is next */
     bool must_mirror;                /* the store has newer offsets than that commit */
     bool mirror_was_interrupted;     /* in the last krc_commit, and that was noted */
-    bool has_group_events;           /* partitions were revoked: krc_poll returns at once */
+    bool has_group_events;           /* the assignment has changed: krc_poll returns at once */
+    struct krc_stall absence;        /* of assigned partitions that their topics lack */
+    char *member_id;                 /* of krc_group_metadata */
 
     /* in the application's event loop */
     bool is_embedded, in_callback, close_asked;
     bool reported_refusal, reported_end;
     struct krc_callbacks callbacks;
 };
+
+static inline void krc_end_hold(struct krc_client *const *client)
+{
+    krc_client_let_go(*client);
+}
+
+/* Each public function that uses the client begins with this: it keeps the heartbeat thread out until
+ * the function returns. */
+#define KRC_HOLD(handle)                                                           \
+    struct krc_client *const held __attribute__((cleanup(krc_end_hold), unused)) = \
+        krc_client_hold((handle)->client)
 
 /* ---- events.c ------------------------------------------------------------------------------- */
 
@@ -182,6 +227,15 @@ void krc_batch_hand_out(struct krc_batch *batch);
 
 /* Whether a callback has seeked or unassigned its partition since it was read. */
 bool krc_batch_is_stale(const struct krc_batch *batch);
+
+/* The position jumps, so the state machine forgets the batches that are not acknowledged. */
+void krc_batches_overtake(struct krc_assigned_partition *assigned);
+
+/* An overtaken batch no longer holds commits back. */
+void krc_batch_settle(struct krc_batch *batch);
+
+/* Applies the calls of krc_done and krc_retry so far. */
+void krc_batches_take_back(krc *handle);
 
 /* ---- offset_store.c ------------------------------------------------------------------------- */
 
@@ -217,6 +271,12 @@ void krc_free_assigned(krc *handle); /* all */
 /* KRC_E_STATE: the consumer is a member of a group, which assigns its partitions. */
 int krc_refuse_member(const krc *handle, const char *topic, krc_error *error) KRC_MUST_USE;
 
+/* Whether KRC_STORED means anything, and commits have a place to go. */
+static inline bool krc_has_offsets(const krc *handle)
+{
+    return handle->store != NULL || (handle->client != NULL && handle->config->group_id[0] != '\0');
+}
+
 /* Whether there is metadata that a poll still has to compare with the assignments. */
 static inline bool krc_has_new_metadata(const krc *handle)
 {
@@ -229,8 +289,22 @@ void krc_wake_embedded(krc *handle);
 /* It was read or acknowledged: the next commit looks at it. */
 void krc_assigned_changed(struct krc_assigned_partition *assigned);
 
-/* How many have acknowledged offsets that are not committed; the others leave handle->changed. */
-size_t krc_count_uncommitted(krc *handle);
+/* ---- committable.c -------------------------------------------------------------------------- */
+
+enum krc_commit_scope {
+    KRC_COMMIT_ALL,          /* as asked for: also a start, or the target of a seek */
+    KRC_COMMIT_ACKNOWLEDGED, /* by krc's own decision: only finished work */
+    KRC_COMMIT_REVOKED,      /* the same, of the partitions that WILL_COMMIT */
+};
+
+/* The offset that such a commit would store; -1: none. */
+int64_t krc_committable(const struct krc_assigned_partition *assigned, enum krc_commit_scope scope);
+
+/* Sets `committing` of all in handle->changed to that offset; returns how many have one. */
+size_t krc_choose_commits(krc *handle, enum krc_commit_scope scope);
+
+/* Tells the application, once, that a batch at this offset keeps later offsets from being committed. */
+void krc_note_held(struct krc_assigned_partition *assigned, int64_t offset);
 
 /* What a commit stores. */
 struct krc_point krc_assigned_acked(const struct krc_assigned_partition *assigned);
@@ -243,7 +317,6 @@ bool krc_commits_to_group(const krc *handle);
 
 /* Begins to commit acknowledged offsets, or those of the offset store if there is one.
  * KRC_E_BUSY: a commit is in progress.  KRC_E_FENCED. */
-enum krc_commit_scope { KRC_COMMIT_ALL, KRC_COMMIT_REVOKED /* only what WILL_COMMIT */ };
 int krc_group_job_begin(krc *handle, enum krc_commit_scope scope, krc_committed_fn *done, void *arg,
                         krc_error *error) KRC_MUST_USE;
 
@@ -254,7 +327,7 @@ void krc_mirror_to_group(krc *handle);
 
 /* ---- commit_store.c: commits to the offset store in the background -------------------------- */
 
-int krc_store_job_begin(krc *handle, krc_committed_fn *done, void *arg,
+int krc_store_job_begin(krc *handle, enum krc_commit_scope scope, krc_committed_fn *done, void *arg,
                         krc_error *error) KRC_MUST_USE;
 
 static inline void krc_store_jobs_wait(krc *handle)
@@ -286,6 +359,30 @@ void krc_assigned_end(struct krc_assigned_partition *assigned);
 /* Unassigns it. */
 void krc_assigned_remove(struct krc_assigned_partition *assigned);
 
+/* ---- commit.c, commit_timer.c --------------------------------------------------------------- */
+
+/* krc_commit and krc_commit_async. */
+int krc_commit_now(krc *handle, enum krc_commit_scope scope, krc_error *error) KRC_MUST_USE;
+int krc_commit_begin(krc *handle, enum krc_commit_scope scope, krc_committed_fn *done, void *arg,
+                     krc_error *error) KRC_MUST_USE;
+
+/* With enable.auto.commit, polls commit at intervals from now on. */
+void krc_commit_timer_start(krc *handle);
+
+/* ---- ack.c, seek.c -------------------------------------------------------------------------- */
+
+/* Acknowledges the oldest batches, as far as they are done. */
+int krc_assigned_ack_done(struct krc_assigned_partition *assigned, krc_error *error) KRC_MUST_USE;
+
+/* An overtaken batch is finished up to this offset. */
+void krc_batch_ack_overtaken(struct krc_batch *batch, int64_t next_offset);
+
+/* Where the first batch begins that was released unfinished; INT64_MAX: there is none. */
+int64_t krc_assigned_abandoned(const struct krc_assigned_partition *assigned);
+
+int krc_assigned_seek(struct krc_assigned_partition *assigned, int64_t offset,
+                      krc_error *error) KRC_MUST_USE;
+
 /* ---- list_offsets.c ------------------------------------------------------------------------- */
 
 /* As krc_source_partition, but by name; false: the source has no such partition. */
@@ -294,7 +391,10 @@ bool krc_source_find(const krc *handle, const char *topic, int32_t number,
 
 /* ---- poll.c and krc.c ----------------------------------------------------------------------- */
 
-/* Advances commits, the group and subscriptions, and opens what newer metadata has. */
+/* Takes batches back from workers, and ends or begins commits. */
+void krc_advance_commits(krc *handle);
+
+/* Advances the group and subscriptions, and opens what newer metadata has. */
 int krc_follow_metadata(krc *handle, krc_error *error) KRC_MUST_USE;
 
 /* The next batch that is ready: 1; 0: none; or the error of a partition. */

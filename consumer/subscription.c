@@ -64,7 +64,7 @@ static void close_all(krc *handle)
     }
 }
 
-static const struct krc_assigner assigner = {follow, refresh, is_complete, close_all};
+static const struct krc_assigner assigner = {follow, refresh, is_complete, close_all, NULL};
 
 static int check_subscribe(const krc *handle, const char *topic, int64_t start, krc_error *error)
 {
@@ -73,7 +73,7 @@ static int check_subscribe(const krc *handle, const char *topic, int64_t start, 
     if (topic[0] != '^')
         KRC_TRY(krc_check_topic_name(topic, error));
     KRC_TRY(krc_refuse_member(handle, topic, error));
-    if (start == KRC_STORED && handle->store == NULL && handle->config->group_id[0] == '\0')
+    if (start == KRC_STORED && !krc_has_offsets(handle))
         return krc_fail(error, KRC_E_STATE,
                         "%s cannot start at the stored offset: set offset.store.file or group.id",
                         topic);

@@ -22,7 +22,7 @@ const char *krc_unacked_check(const struct krc_unacked *unacked)
         const struct krc_unacked_range *range = at(unacked, i);
         if (range->from > range->to || (i > unacked->first && at(unacked, i - 1)->to > range->from))
             return "ranges follow each other";
-        if (range->records != NULL && *range->number != i)
+        if (range->number != NULL && *range->number != i)
             return "a batch that is held knows its number";
     }
     return NULL;
@@ -52,15 +52,15 @@ static void merge_released(struct krc_unacked *unacked)
     struct krc_unacked_range *last = NULL;
     for (uint64_t i = unacked->first; i < unacked->end; i++) {
         const struct krc_unacked_range *range = at(unacked, i);
-        if (last != NULL && last->records == NULL && range->records == NULL &&
-            range->to - last->from <= width) {
+        if (last != NULL && last->number == NULL && range->number == NULL &&
+            last->is_done == range->is_done && range->to - last->from <= width) {
             last->to = range->to;
             last->epoch = range->epoch;
             continue;
         }
         last = at(unacked, kept);
         *last = *range;
-        if (last->records != NULL)
+        if (last->number != NULL)
             *last->number = kept;
         kept++;
     }
@@ -85,20 +85,36 @@ void krc_unacked_add(struct krc_unacked *unacked, const struct krc_unacked_range
     *at(unacked, unacked->end++) = *range;
 }
 
+struct krc_unacked_range *krc_unacked_find(const struct krc_unacked *unacked, uint64_t number)
+{
+    return number >= unacked->first && number < unacked->end ? at(unacked, number) : NULL;
+}
+
 void krc_unacked_release(struct krc_unacked *unacked, uint64_t number)
 {
-    if (number >= unacked->first && number < unacked->end)
-        at(unacked, number)->records = NULL;
+    struct krc_unacked_range *range = krc_unacked_find(unacked, number);
+    if (range != NULL) {
+        range->records = NULL;
+        range->number = NULL;
+    }
+}
+
+int64_t krc_unacked_first_abandoned(const struct krc_unacked *unacked)
+{
+    for (uint64_t i = unacked->first; i < unacked->end; i++)
+        if (at(unacked, i)->number == NULL && !at(unacked, i)->is_done)
+            return at(unacked, i)->from;
+    return INT64_MAX;
 }
 
 struct krc_unacked_range *krc_unacked_oldest(const struct krc_unacked *unacked)
 {
-    return unacked->first < unacked->end ? at(unacked, unacked->first) : NULL;
+    return krc_unacked_find(unacked, unacked->first);
 }
 
 struct krc_unacked_range *krc_unacked_second(const struct krc_unacked *unacked)
 {
-    return unacked->first + 1 < unacked->end ? at(unacked, unacked->first + 1) : NULL;
+    return krc_unacked_find(unacked, unacked->first + 1);
 }
 
 void krc_unacked_drop_oldest(struct krc_unacked *unacked)

@@ -12,8 +12,9 @@ struct krc_unacked_range {
     struct krc_account before; /* the account of [start, from) */
     int32_t epoch_before;      /* the leader epoch before `from` */
     int32_t epoch;
-    const struct krc_records *records; /* NULL: the batch is released */
-    uint64_t *number;                  /* where the batch keeps the number of its range */
+    bool is_done;                      /* it only waits for earlier ones */
+    const struct krc_records *records; /* NULL: they are gone */
+    uint64_t *number; /* where the batch keeps the number of its range; NULL: it is released */
 };
 
 /* With more ranges than this, those of released batches are merged. */
@@ -38,7 +39,11 @@ void krc_unacked_add(struct krc_unacked *unacked, const struct krc_unacked_range
 /* The batch of that number is released; it may be acknowledged already. */
 void krc_unacked_release(struct krc_unacked *unacked, uint64_t number);
 
+/* Where the first batch begins that was released, but is not done; INT64_MAX: there is none. */
+int64_t krc_unacked_first_abandoned(const struct krc_unacked *unacked);
+
 /* NULL: there is none. */
+struct krc_unacked_range *krc_unacked_find(const struct krc_unacked *unacked, uint64_t number);
 struct krc_unacked_range *krc_unacked_oldest(const struct krc_unacked *unacked);
 struct krc_unacked_range *krc_unacked_second(const struct krc_unacked *unacked);
 void krc_unacked_drop_oldest(struct krc_unacked *unacked);

@@ -28,8 +28,6 @@
  *     says.  KRC_MUST_USE marks functions whose result must be checked.  `error` may be NULL; a
  *     call that succeeds leaves it untouched.
  *   - Times are in milliseconds since 1970-01-01 UTC; lengths and file positions are in bytes.
- *   - Only one thread may use a handle at a time.  There are no globals: any number of handles may
- *     be used in as many threads.
  *   - What `_new` or `_open` creates, `_free` or `_close` releases; both accept NULL.
  *   - Strings are UTF-8 and end with a NUL; keys and values are bytes and do not.
  *   - A topic name has 1 to 249 letters, digits, '.', '_' and '-', and is neither "." nor "..".
@@ -37,6 +35,22 @@
  *     not UTF-8, are written as \xNN.  Other strings from brokers and files are unchanged.
  *   - Initialise structs that you fill with {0}: unset fields mean the default.  Structs,
  *     functions and constants never change; later versions only add new ones.
+ *
+ * Threads
+ *   - Only one thread may use a handle at a time.  There are no globals: any number of handles may
+ *     be used in as many threads.
+ *   - A batch may be passed to another thread.  That thread may call krc_next, krc_batch_info and
+ *     krc_batch_spans, and at last krc_done or krc_retry, while the handle is in use.  krc_ack and
+ *     krc_release use the handle.  Any thread may call krc_wakeup.  All these calls must have returned
+ *     before krc_close.
+ *   - A consumer starts a thread while it resolves a host name, gets a credential or commits to an
+ *     offset store in the background, and for "heartbeat.thread".  These threads block all signals.
+ *
+ * Fork
+ *   - A child must not use or close its parent's handles, configurations or batches.  It may exit or
+ *     exec.  It may open handles of its own, as far as the C library allows that in a process that
+ *     had other threads.  To run as a daemon, fork before krc_open.
+ *   - If standard input, output or error is closed, krc opens /dev/null in its place, as SQLite does.
  */
 #ifndef KRC_H
 #define KRC_H
@@ -222,8 +236,9 @@ typedef struct krc_config krc_config;
 KRC_API krc_config *krc_config_new(void); /* NULL: out of memory */
 KRC_API void krc_config_free(krc_config *config);
 
-/* Sets a property.  KRC_E_INVALID: an unknown property (the message names the nearest one), a
- * property of Kafka's clients that does not apply to krc, or an invalid value.
+/* Sets a property.  One that only tunes librdkafka, or asks for what krc does anyway, is accepted, and
+ * krc_open notes that it has no effect.  KRC_E_INVALID: an unknown property (the message names the
+ * nearest one), another property of Kafka's clients that does not apply to krc, or an invalid value.
  * KRC_E_UNSUPPORTED: krc does not support it, and it must not be ignored. */
 KRC_API int krc_config_set(krc_config *config, const char *name, const char *value,
                            krc_error *error) KRC_MUST_USE;
@@ -239,8 +254,9 @@ KRC_API int krc_config_add_log_dir(krc_config *config, const char *path,
  * earlier one.
  *
  * Properties of Kafka's clients that do not apply to krc (deserializers, producer settings) are
- * ignored, and so are unknown names, unless they resemble one that matters; `ignored`, if not NULL,
- * is called for each.  A line that is not UTF-8 is read as ISO-8859-1.  In a file with librdkafka's
+ * ignored, and so are unknown names, unless they resemble one that matters, and
+ * "enable.auto.commit".  `ignored` is called for each; if it is NULL, krc_open notes them.
+ * A line that is not UTF-8 is read as ISO-8859-1.  In a file with librdkafka's
  * aliases, such as sasl.mechanisms, sasl.password keeps its backslashes, as for kcat.
  *
  * KRC_E_NOT_FOUND, KRC_E_IO, KRC_E_TOO_LARGE: the file cannot be read.  KRC_E_INVALID,
@@ -253,7 +269,7 @@ KRC_API int krc_config_load(krc_config *config, const char *path, krc_ignored_fn
 /*
  * Lets the application interrupt long calls.  Calls that wait for a cluster or the offset store,
  * read a log or list folders call `interrupt` several times a second, in the calling thread
- * (krc_commit_async: in a thread of libuv's pool; a replay with several `jobs`: in any thread, one
+ * (krc_commit_async: in another thread; a replay with several `jobs`: in any thread, one
  * at a time).  Once it returns true:
  *
  *   - such a call returns KRC_E_INTERRUPTED; it may be called again;
@@ -542,9 +558,13 @@ KRC_API int krc_subscribe(krc *krc, const char *topic, int64_t start, int64_t un
  *   KRC_EVENT_FENCED    another member has the partition already: offsets can no longer be
  *                       acknowledged or committed; uncommitted records are delivered there
  *
- * krc_poll returns 0 at once when it has raised one of the last two.  Heartbeats are sent only
- * while krc_poll or another waiting call runs (embedded: while the loop runs); a member that sends
- * none for "session.timeout.ms" is removed from the group.
+ * krc_poll returns 0 at once when it has raised one of these, whatever its timeout.  So a krc_seek or
+ * krc_pause for KRC_EVENT_ASSIGNED comes before the partition's first batch.
+ *
+ * A member must poll within "max.poll.interval.ms" (embedded: hold no batch, or release one), and
+ * send a heartbeat within "session.timeout.ms".  Heartbeats are sent while krc_poll, krc_keep_alive or
+ * a waiting call runs (embedded: while the loop runs), and at all times with "heartbeat.thread".  If
+ * the coordinator does not confirm them for "session.timeout.ms", all partitions are fenced.
  *
  * If the group rejects the member, krc_poll returns KRC_E_REFUSED or KRC_E_UNSUPPORTED.
  * KRC_E_INVALID: log folders, not a valid topic name or regular expression, or, with the classic
@@ -555,9 +575,42 @@ KRC_API int krc_subscribe(krc *krc, const char *topic, int64_t start, int64_t un
 KRC_API int krc_join(krc *krc, const char *const *topics, size_t count,
                      krc_error *error) KRC_MUST_USE;
 
+/* Replaces the topics of krc_join.  Partitions are revoked and assigned as in any rebalance.
+ * KRC_E_INVALID: no topic, or not a valid one; nothing has changed.  KRC_E_STATE: not a member. */
+KRC_API int krc_set_topics(krc *krc, const char *const *topics, size_t count,
+                           krc_error *error) KRC_MUST_USE;
+
+/* Sends the heartbeat and the timed commit that are due, without waiting.  Call it about once a
+ * second during long work.  It does not count as a poll, and does not change the assignment.
+ * KRC_E_FENCED: the partitions are lost, so the work cannot be committed; the next poll reports them.
+ * KRC_E_STATE: the consumer is embedded. */
+KRC_API int krc_keep_alive(krc *krc, krc_error *error) KRC_MUST_USE;
+
+/* What a transactional producer needs to commit offsets for a member.  Get it for each transaction.
+ * The strings are valid until the next call of this function, or krc_close.
+ * KRC_E_STATE: no group was joined.  KRC_E_FENCED: the consumer is not a member at present. */
+struct krc_group_metadata {
+    const char *group_id, *member_id;
+    const char *group_instance_id; /* NULL: not a static member */
+    int32_t generation_id;         /* with the consumer protocol, the member epoch */
+};
+KRC_API int krc_group_metadata(krc *krc, struct krc_group_metadata *metadata,
+                               krc_error *error) KRC_MUST_USE;
+
+/* Writes up to `capacity` of the assigned partitions, and returns how many there are. */
+struct krc_assignment_entry {
+    const char *topic; /* valid until krc_close */
+    int32_t partition;
+    bool is_paused;
+    bool is_revoked; /* it stays until its batches are released, and its offset is committed */
+};
+KRC_API size_t krc_list_assignment(const krc *krc, struct krc_assignment_entry *entries,
+                                   size_t capacity);
+
 /* Commits acknowledged offsets, leaves the group, and waits for the coordinator's answer.  A static
  * member ("group.instance.id") can return for its partitions.  krc_close leaves the group, too, but
  * commits nothing, and waits for at most a second.
+ * KRC_E_FENCED: the partitions were lost, so acknowledged offsets were not committed.
  * KRC_E_STATE: no group was joined, or the consumer is embedded.  Other errors as krc_commit. */
 KRC_API int krc_leave(krc *krc, krc_error *error) KRC_MUST_USE;
 
@@ -566,15 +619,23 @@ KRC_API int krc_leave(krc *krc, krc_error *error) KRC_MUST_USE;
  * KRC_E_NOT_FOUND: it is not assigned.  KRC_E_STATE: the group has assigned it; use krc_pause. */
 KRC_API int krc_unassign(krc *krc, const char *topic, int32_t partition) KRC_MUST_USE;
 
-/* Continues at an offset, KRC_EARLIEST or KRC_LATEST; `until` stays.  Fetches and resets in
- * progress have no effect any more, the account starts again, and records that were delivered
- * before can no longer be acknowledged.  KRC_E_NOT_FOUND: not assigned.  KRC_E_INVALID: not a valid
- * offset. */
+/*
+ * Continues at an offset, KRC_EARLIEST, KRC_LATEST or KRC_STORED; `until` stays.  Fetches and resets
+ * in progress have no effect any more, and the account starts again.
+ *
+ * A seek acknowledges nothing.  krc_commit stores the new position, but a rebalance, a timed commit
+ * and krc_leave do not.  No commit passes a batch below that position while it is out: not released,
+ * acknowledged or done.  Records below it that are not out are skipped.
+ *
+ * KRC_E_NOT_FOUND: not assigned.  KRC_E_INVALID: not a valid offset, or KRC_STORED without an offset
+ * store and without "group.id" in a cluster.
+ */
 KRC_API int krc_seek(krc *krc, const char *topic, int32_t partition, int64_t offset,
                      krc_error *error) KRC_MUST_USE;
 
-/* While a partition is paused, krc neither fetches nor returns records of it.  A revoked partition
- * stays paused.  KRC_E_NOT_FOUND: not assigned. */
+/* While a partition is paused, krc neither fetches nor returns records of it.  What was fetched
+ * is kept, unless other partitions need the memory.  A revoked partition stays paused.
+ * KRC_E_NOT_FOUND: not assigned. */
 KRC_API int krc_pause(krc *krc, const char *topic, int32_t partition) KRC_MUST_USE;
 KRC_API int krc_resume(krc *krc, const char *topic, int32_t partition) KRC_MUST_USE;
 
@@ -586,7 +647,7 @@ typedef struct krc_batch krc_batch;
  *   1         a batch
  *   0         no records within `timeout_ms` (-1: no limit); or krc_wakeup was called; or every
  *             assigned partition has ended (krc_ended), as log folders always do, and no
- *             krc_commit_async is in progress
+ *             krc_commit_async is in progress; or the group has changed the assignment
  *   negative  an error, see krc_last_error.  It concerns one partition, which is not read further
  *             and stays at the offset of the error; the next call continues with the others
  *
@@ -641,6 +702,21 @@ KRC_API struct krc_bytes krc_batch_spans(const krc_batch *batch, struct krc_reco
 KRC_API void krc_release(krc_batch *batch);
 
 /*
+ * For workers: both release the batch, from any thread and in any order.  They take effect in the
+ * handle's next poll, commit, seek or krc_keep_alive, and have none if the partition is gone.
+ *
+ * krc_done acknowledges the batch as soon as all earlier batches of its partition are done.  So after
+ * a batch that was only released, nothing more is committed until a seek or a rebalance.
+ * krc_retry seeks back to the batch: it is delivered again, and so are all after it.
+ */
+KRC_API void krc_done(krc_batch *batch);
+KRC_API void krc_retry(krc_batch *batch);
+
+/* Frees the records, for applications that have copied them.  The batch stays out, for krc_done or
+ * krc_retry, but no longer counts for "buffered.max.bytes".  It uses the handle, as krc_release. */
+KRC_API void krc_drop_records(krc_batch *batch);
+
+/*
  * Acknowledges all records below `next_offset`; krc_commit commits only acknowledged offsets.
  * Offsets after the last acknowledged batch that have nothing to deliver (markers, aborted
  * transactions) are acknowledged with it.
@@ -673,6 +749,7 @@ KRC_API int krc_set_commit_offset(krc *krc, const char *topic, int32_t partition
  * Commits the acknowledged offsets of all partitions.  A partition that krc_poll has not begun to
  * read has none, whatever its `start` is; if there is nothing to commit, the call returns 0.  To
  * commit a given offset, see krc_set_commit_offset, and krc_admin_set_offsets in krc-admin.h.
+ * With "enable.auto.commit", polls also commit acknowledged offsets at intervals.
  *
  * To an offset store, if there is one: offsets, accounts and resets in one transaction on disk.
  * With "commit.to.group" krc then commits the same offsets to the group in the cluster; if that
@@ -709,7 +786,7 @@ struct sqlite3;
  * example because the disk is full; see sqlite3_get_autocommit).
  *
  * After a ROLLBACK of a transaction with a krc_commit in it, or a COMMIT that fails and is not
- * retried, close the handle, open another, and continue from KRC_STORED.
+ * retried, seek all partitions to KRC_STORED, or close the handle and open another.
  *
  * Missing tables (krc_offsets, krc_histories, krc_resets, krc_schema; docs/reference/store.md) are created in
  * a transaction of their own.  `db` must belong to the SQLite library that krc is linked to; its

@@ -250,8 +250,12 @@ static void report_note(void *messages, const struct krc_event *event)
 krc_config *cmd_new_config(struct cmd_messages *messages)
 {
     krc_config *config = krc_config_new();
-    if (config != NULL)
-        krc_config_set_note(config, report_note, messages);
+    /* A command commits by itself, after it has flushed its output. */
+    if (config == NULL || krc_config_set(config, "enable.auto.commit", "false", NULL) < 0) {
+        krc_config_free(config);
+        return NULL;
+    }
+    krc_config_set_note(config, report_note, messages);
     return config;
 }
 

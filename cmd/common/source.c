@@ -137,6 +137,11 @@ static int set_named_property(void *target, const struct cmd_flag *flag, const c
     if (strcmp(value, "record.filter") == 0 && krc_config_get(source->config, value) != NULL)
         return cmd_usage("%s %s would replace the filters before it: put it first", typed, value);
     const char *needless = krc_config_needless(value, equals + 1);
+    if (strcmp(value, "enable.auto.commit") == 0) {
+        needless = "krc commits only when asked";
+        if (strcasecmp(equals + 1, "false") != 0)
+            return cmd_usage("%s does not apply to krc's commands: %s", value, needless);
+    }
     if (needless != NULL)
         cmd_say("%s %s is not needed: %s", typed, value, needless);
     int status = needless != NULL ? CMD_DONE : cmd_configure(source->config, value, equals + 1);

@@ -24,6 +24,7 @@
 enum krc_dns_lookup { KRC_ALL_ADDRESSES, KRC_CANONICAL_NAMES };
 enum krc_security_protocol { KRC_PLAINTEXT, KRC_SSL, KRC_SASL_PLAINTEXT, KRC_SASL_SSL };
 enum krc_store_type { KRC_ANY_STORE, KRC_PEM, KRC_PKCS12, KRC_JKS };
+enum krc_heartbeat_thread { KRC_THREAD_AUTO, KRC_THREAD_NO, KRC_THREAD_YES };
 enum { KRC_TLS_1_2 = 1, KRC_TLS_1_3 = 2 };
 
 /* A secret may be in a file or an environment variable: "file:PATH", "env:NAME". */
@@ -74,8 +75,10 @@ struct krc_config {
     int64_t auto_create_topics, exclude_internal_topics; /* 0 or 1 */
 
     /* groups */
-    int64_t group_commit;   /* 0 or 1 */
-    int64_t group_protocol; /* 0 classic, 1 consumer */
+    int64_t group_commit;     /* 0 or 1 */
+    int64_t auto_commit;      /* 0 or 1 */
+    int64_t heartbeat_thread; /* enum krc_heartbeat_thread */
+    int64_t group_protocol;   /* 0 classic, 1 consumer */
     int64_t heartbeat_interval_ms, session_timeout_ms, max_poll_interval_ms;
 
     /* connections; no time is longer than KRC_LONGEST_MS */
@@ -120,7 +123,8 @@ struct krc_config {
     void *token_arg;
     void (*caught_up)(void *arg, bool is_caught_up); /* NULL: none */
     krc_stats *stats;                                /* NULL: none */
-    char *exposed; /* a properties file with secrets that others can read; NULL: none */
+    char ignored[480]; /* a note that names the properties without effect; "": none */
+    char *exposed;     /* a properties file with secrets that others can read; NULL: none */
 };
 
 static inline void krc_log_event(const krc_config *config, const struct krc_event *event)
@@ -169,6 +173,9 @@ int krc_config_set_in(krc_config **config, const char *name, const char *value,
 
 /* Whether krc has this property. */
 bool krc_config_has(const char *name);
+
+/* Adds a name to `ignored`. */
+void krc_config_ignore(krc_config *config, const char *name);
 
 /* Properties of Kafka's clients that krc does not have. */
 struct krc_foreign {

@@ -10,11 +10,22 @@
 #include "consumer/config/for_command.h"
 #include "consumer/config/properties.h"
 
+/* librdkafka's own queues, threads, sockets and logs. */
+static const char harmless[] =
+    "api.version. broker.address.ttl broker.version.fallback client.software."
+    " consume.callback.max.messages coordinator.query.interval.ms enable.random.seed"
+    " enable.sparse.connections fetch.error.backoff.ms fetch.queue.backoff.ms"
+    " internal.termination.signal log.connection.close log.queue log.thread.name log_level"
+    " max.in.flight message.copy.max.bytes message.max.bytes metadata.request.timeout.ms"
+    " queued.min.messages reconnect.backoff.jitter.ms socket.blocking.max.ms"
+    " socket.keepalive.enable socket.max.fails socket.nagle.disable statistics.interval.ms"
+    " topic.metadata.propagation.max.ms topic.metadata.refresh.fast. topic.metadata.refresh.sparse";
+
 /* ConsumerConfig, ProducerConfig, AdminClientConfig and what they share, up to Kafka 4.3; and
  * common properties of deserializers. */
 static const struct krc_foreign foreign[] = {
     {"check.crcs", "checksums are always checked", true},
-    {"enable.auto.commit", "krc commits only when asked", true},
+    {"enable.auto.offset.store", "krc commits only what the program acknowledges", true},
     {"max.poll.records", "krc returns whole batches", true},
     {"key.deserializer value.deserializer specific.avro.reader",
      "krc returns keys and values as bytes, or as decode.key and decode.value say", true},
@@ -65,8 +76,10 @@ static const struct krc_foreign foreign[] = {
      "it is librdkafka's, and krc has nothing like it", false},
     {"ssl.client.auth ssl.providers sasl.enabled.mechanisms security.inter.broker.protocol",
      "it is for brokers or other clients", true},
+    {"offset.store.method", "offsets are in the group unless offset.store.file is set", true},
     {"enable.partition.eof", "krc always reports the end of a partition", true},
     {"debug", "it is librdkafka's; krc --log-level debug prints more", true},
+    {harmless, "it only concerns librdkafka", true},
 };
 
 /* Those that only say what krc does anyway; NULL: with any value. */
@@ -74,7 +87,9 @@ static const struct {
     const char *name, *value;
 } needless[] = {
     {"check.crcs", NULL},
-    {"enable.auto.commit", "false"},
+    {"debug", NULL},
+    {"enable.auto.offset.store", "false"},
+    {"offset.store.method", "broker"},
     {"enable.partition.eof", NULL},
     {"enable.ssl.certificate.verification", "true"},
     {"key.deserializer", NULL},
@@ -84,10 +99,13 @@ static const struct {
 
 const char *krc_config_needless(const char *name, const char *value)
 {
+    const struct krc_foreign *known = krc_find_foreign(name);
+    if (known == NULL || known->names == harmless)
+        return known != NULL ? known->why : NULL;
     for (size_t i = 0; i < sizeof needless / sizeof *needless; i++)
         if (strcmp(krc_without_registry(name), needless[i].name) == 0 &&
             (needless[i].value == NULL || strcasecmp(value, needless[i].value) == 0))
-            return krc_find_foreign(name)->why;
+            return known->why;
     return NULL;
 }
 

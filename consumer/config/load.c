@@ -50,8 +50,11 @@ static int set_value(krc_config *config, const char *name, const char *value,
     return rc;
 }
 
+/* A file that is shared with other clients must not make a program commit before it has flushed. */
 static bool matters(const char *name, const char *value)
 {
+    if (strcmp(name, "enable.auto.commit") == 0)
+        return false;
     name = krc_without_registry(name);
     const struct krc_foreign *foreign = krc_find_foreign(name);
     if (foreign != NULL)
@@ -70,8 +73,8 @@ static int set_line(krc_config *config, const char *name, const char *value,
     if (listener->follows_secret && (!is_plain || (*value == '\0' && strchr(name, '.') == NULL)))
         return refuse_name(error);
     listener->follows_secret = false;
-    if (listener->ignored != NULL) /* an odd name may be part of a secret */
-        listener->ignored(listener->arg, is_plain ? name : "(an unusual name)");
+    /* an odd name may be part of a secret */
+    listener->ignored(listener->arg, is_plain ? name : "(an unusual name)");
     return KRC_OK;
 }
 
@@ -121,11 +124,18 @@ static int note_exposed(krc_config *config, const char *path, krc_error *error)
     return config->exposed != NULL ? KRC_OK : krc_fail_nomem(error, strlen(path) + 1);
 }
 
+static void note_at_open(void *config, const char *name)
+{
+    krc_config_ignore(config, name);
+}
+
 static int load(krc_config *config, const char *path, krc_ignored_fn *ignored, void *arg,
                 krc_error *error)
 {
     struct krc_buffer text = {0};
     struct listener listener = {.ignored = ignored, .arg = arg};
+    if (ignored == NULL)
+        listener = (struct listener){.ignored = note_at_open, .arg = config};
     krc_config *loaded = krc_config_new();
     int rc =
         loaded == NULL ? krc_fail_nomem(error, sizeof *loaded) : krc_read_text(path, &text, error);

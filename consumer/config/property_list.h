@@ -46,7 +46,7 @@ enum {
         "true: let brokers create a topic that is requested and does not exist (the default of " \
         "Kafka's clients); krc only reads, and a misspelt name must not create a topic"), \
     P_MS("auto.commit.interval.ms", "5000", commit_interval_ms, 0, INT32_MAX, \
-        "time between the commits of krc read --store while it follows a cluster"), \
+        "time between the commits of enable.auto.commit, and of krc read"), \
     P_PARSED("auto.offset.reset", "nearest, earliest, latest, none, error, by_duration:DURATION", \
         "nearest", krc_value_reset, \
         "where to continue if the committed offset is not in the log, or there is none; " \
@@ -124,6 +124,9 @@ enum {
         "fail on a batch that decompresses to more; the position stays before it"), \
     P_MS("default.api.timeout.ms", "60000", api_timeout_ms, 0, INT32_MAX, \
         "time limit for a call that asks the cluster, including retries"), \
+    P_FLAG("enable.auto.commit", "false", auto_commit, \
+        "true: polls commit what is acknowledged or done, never what is only delivered; only " \
+        "the program can set it, not a file"), \
     P_FLAG("exclude.internal.topics", "true", exclude_internal_topics, \
         "true: patterns do not match internal topics (__consumer_offsets and others), which " \
         "then have to be named in full"), \
@@ -151,6 +154,10 @@ enum {
         "their choice"), \
     P_MS("heartbeat.interval.ms", "3000", heartbeat_interval_ms, 1, INT32_MAX, \
         "group.protocol=classic: time between heartbeats to the group's coordinator"), \
+    P_CHOICE("heartbeat.thread", "auto, false, true", "auto", krc_value_choice, heartbeat_thread, \
+        "auto false true", \
+        "true: a thread keeps a member in its group between polls, up to max.poll.interval.ms; " \
+        "auto: true for replays, the command and Python, false for a consumer in C"), \
     P_KEPT("https.ca.location", "path", "", \
         "as ssl.truststore.location, for sasl.oauthbearer.token.endpoint.url; overrides that " \
         "option in sasl.jaas.config"), \
@@ -329,8 +336,8 @@ enum {
     P_BYTES("send.buffer.bytes", "131072", send_buffer_bytes, -1, INT32_MAX, \
         "SO_SNDBUF; -1: the system's choice"), \
     P_MS("session.timeout.ms", "45000", session_timeout_ms, 1, INT32_MAX, \
-        "group.protocol=classic: a member that sends no heartbeat for this long is removed from " \
-        "the group"), \
+        "a member whose heartbeats are not confirmed for this long gives its partitions up; with " \
+        "group.protocol=consumer, set it to the brokers' group.consumer.session.timeout.ms"), \
     P_FLAG("skip.corrupt.batches", "false", skip_corrupt, \
         "true: continue after a batch that fails its checks, and count its offsets as skipped"), \
     P_MS("socket.connection.setup.timeout.max.ms", "30000", connect_timeout_max_ms, 0, INT64_MAX, \

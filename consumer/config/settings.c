@@ -1,6 +1,7 @@
 /*
  * A configuration: the value of each property, and where it was set.
  */
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -48,13 +49,28 @@ static bool is_same_value(const struct krc_property_row *row, const char *a, con
     return (is_choice ? strcasecmp(a, b) : strcmp(a, b)) == 0;
 }
 
+void krc_config_ignore(krc_config *config, const char *name)
+{
+    size_t len = strlen(config->ignored);
+    snprintf(config->ignored + len, sizeof config->ignored - len, "%s %s",
+             len == 0 ? "these properties have no effect in krc:" : ",", name);
+}
+
+static int set_foreign(krc_config *config, const char *name, const char *value, krc_error *error)
+{
+    if (krc_config_needless(name, value) == NULL)
+        return krc_refuse_name(name, error);
+    krc_config_ignore(config, name);
+    return KRC_OK;
+}
+
 static int set_by_name(krc_config *config, const char *name, const char *value, krc_error *error)
 {
     if (krc_names_iam_handler(name, value))
         return set_by_name(config, "sasl.oauthbearer.aws.msk.iam", "true", error);
     size_t i = krc_property_find(name);
     if (i == krc_property_count)
-        return krc_refuse_name(name, error);
+        return set_foreign(config, name, value, error);
     const struct krc_property_row *row = &krc_property_table[i];
     struct krc_setting *setting = &config->settings[i];
     struct krc_alias alias = krc_alias_find(name);
@@ -270,6 +286,7 @@ krc_config *krc_config_copy(const krc_config *config)
     copy->interrupt = config->interrupt;
     copy->note = config->note;
     copy->note_arg = config->note_arg;
+    memcpy(copy->ignored, config->ignored, sizeof copy->ignored);
     copy->logger = config->logger;
     copy->token = config->token;
     copy->token_arg = config->token_arg;

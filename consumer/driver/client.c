@@ -54,6 +54,7 @@ static void free_client(void *arg)
     struct krc_client *client = arg;
     krc_tls_context_free(client->tls);
     krc_login_free(client->login);
+    krc_arena_free(&client->copies);
     krc_security_free(&client->security);
     krc_config_free(client->sasl_config);
     free(client);
@@ -136,6 +137,27 @@ void krc_client_close(struct krc_client *client)
         free_client(client);
     else
         krc_loop_close(client->loop, free_client, client);
+}
+
+struct krc_client *krc_client_hold(struct krc_client *client)
+{
+    if (client != NULL && client->keeper != NULL)
+        client->keeper->hold(client->keeper);
+    return client;
+}
+
+void krc_client_let_go(struct krc_client *client)
+{
+    if (client != NULL && client->keeper != NULL)
+        client->keeper->let_go(client->keeper);
+}
+
+void krc_client_stop_keeper(struct krc_client *client)
+{
+    if (client == NULL || client->keeper == NULL)
+        return;
+    client->keeper->stop(client->keeper);
+    client->keeper = NULL;
 }
 
 /* ---- Waiting -------------------------------------------------------------------------------- */

@@ -6,11 +6,12 @@
 #define KRC_CONSUMER_DRIVER_CLIENT_H
 
 #include "consumer/config/security.h"
-#include "consumer/driver/loop.h"
+#include "consumer/driver/keeper.h"
 
 struct krc_client {
     struct krc_cluster cluster;
     struct krc_loop *loop;
+    struct krc_keeper *keeper; /* NULL: there is no heartbeat thread */
     const krc_config *config;
     krc_config *sasl_config; /* a copy for `security`: a login's thread may outlive `config` */
     struct krc_security security;
@@ -23,6 +24,7 @@ struct krc_client {
         size_t topic_count;  /* valid while the metadata has this many topics, */
         uint64_t changes;    /* and has not changed */
     } listed;
+    struct krc_arena copies; /* of listed metadata, which the heartbeat thread may replace */
 };
 
 /* `uv` and `iterate` as krc_loop_open has them.  Nothing is sent yet.  `note` receives notes about
@@ -31,6 +33,11 @@ int krc_client_open(struct krc_client **client, const krc_config *config, struct
                     bool (*iterate)(void *arg), krc_noted_fn *note, void *arg,
                     krc_error *error) KRC_MUST_USE;
 void krc_client_close(struct krc_client *client);
+
+/* For the heartbeat thread (keeper.h).  They do nothing without one, or if `client` is NULL. */
+struct krc_client *krc_client_hold(struct krc_client *client);
+void krc_client_let_go(struct krc_client *client);
+void krc_client_stop_keeper(struct krc_client *client);
 
 /* KRC_E_REFUSED: authentication has failed; each failure is returned once. */
 int krc_client_check(struct krc_client *client, krc_error *error) KRC_MUST_USE;

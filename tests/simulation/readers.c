@@ -83,6 +83,7 @@ static int configure(krc_config *config, krc_error *error)
         KRC_TRY(krc_config_set(config, "commit.max.delay.ms", "2000", error));
     if (run.plan->drops_uploads)
         KRC_TRY(krc_config_set(config, "s3.missing.files", "reread", error));
+    KRC_TRY(krc_config_set(config, "heartbeat.thread", "false", error));
     krc_config_set_interrupt(config, process_is_interrupted, NULL);
     if (!run.plan->commits)
         return KRC_OK;

@@ -37,7 +37,8 @@ static inline int64_t krc_lease_end_ms(const struct krc_lease *lease)
 
 /* A request that waits for a connection needs several turns of the loop, and a slow handler would
  * leave it one for each batch.  So it gets the second half of the session. */
-static inline bool krc_lease_is_in_doubt(const struct krc_lease *lease, bool is_sent, int64_t now_ms)
+static inline bool krc_lease_is_in_doubt(const struct krc_lease *lease, bool is_sent,
+                                         int64_t now_ms)
 {
     bool is_unsent = lease->asked_ms != INT64_MAX && !is_sent;
     return now_ms >= krc_lease_end_ms(lease) - (is_unsent ? lease->session_ms / 2 : 0);

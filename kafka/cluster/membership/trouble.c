@@ -82,8 +82,9 @@ static bool is_stalled(const struct krc_membership *member, char *why, size_t si
         snprintf(why, size,
                  "waiting for DescribeGroups, to see whether all partitions are assigned");
     else if (member->state == KRC_MEMBER_YIELDING || member->state == KRC_MEMBER_RETURNING)
-        snprintf(why, size, "rebalancing: the group waits until this member has finished its "
-                            "batches of revoked partitions");
+        snprintf(why, size,
+                 "rebalancing: the group waits until this member has finished its "
+                 "batches of revoked partitions");
     else if (member->unresolved > 0)
         snprintf(why, size, "assigned partitions are not in the metadata yet");
     return *why != '\0';

@@ -264,7 +264,8 @@ static void take_metadata(struct krc_metadata *metadata, const struct krc_metada
     metadata->missing = metadata->listed = 0;
     metadata->is_partial = false;
     take_brokers(metadata, from);
-    if (from->cluster_id.data != NULL)
+    if (from->cluster_id.data != NULL && /* the application may be reading it (krc_cluster_name) */
+        krc_bytes_compare(from->cluster_id, krc_bytes_of(metadata->cluster_id)) != 0)
         snprintf(metadata->cluster_id, sizeof metadata->cluster_id, "%.*s",
                  (int)from->cluster_id.len, (const char *)from->cluster_id.data);
     take_topics(metadata, from->rows);
