@@ -82,9 +82,7 @@ static void begin_partitions(struct krc_replay_job *job)
     const krc_replay_options *options = job->run->options;
     krc_error error;
     if (options->join)
-        end_run(job->run,
-                krc_client_join(job->client, options->topics, options->topic_count, &error),
-                &error);
+        end_run(job->run, krc_job_join_group(job, &error), &error);
     if (looks_for_more(options))
         end_run(job->run,
                 krc_discovery_open(&job->discovery, &job->client->cluster.metadata, NULL, false,

@@ -89,7 +89,7 @@ void krc_job_confirm(struct krc_replay_job *job, size_t waiting_max)
         waiting += job->writers[i]->is_done;
     for (size_t i = 0; i < job->count; i++) {
         struct krc_partition_writer *w = job->writers[i];
-        if (krc_writer_confirm(w, w->is_done && waiting > waiting_max) &&
+        if (KRC_AWAY(job->client, krc_writer_confirm(w, w->is_done && waiting > waiting_max)) &&
             (w->is_done || w->rc < 0)) {
             waiting -= w->is_done;
             *last = w;

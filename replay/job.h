@@ -67,6 +67,9 @@ void krc_replay_folders(struct krc_replay_job *job);
 
 /* ---- A member of a group: replay/group/member.c ---------------------------------------------------- */
 
+/* Unless heartbeat.thread is false, the job holds its client from now on, except in KRC_AWAY. */
+int krc_job_join_group(struct krc_replay_job *job, krc_error *error) KRC_MUST_USE;
+
 /* Begins and ends partitions as the group assigns them.  KRC_E_REFUSED...: it does not admit us. */
 int krc_job_follow_group(struct krc_replay_job *job, krc_error *error) KRC_MUST_USE;
 

@@ -105,13 +105,14 @@ int krc_writer_may_commit(const struct krc_partition_writer *writer, krc_error *
 
 /* What the store keeps of a commit of `offset` until the group has decided; its texts are valid
  * until the next call of any function here. */
-struct krc_pending krc_writer_pending(const struct krc_partition_writer *writer, int64_t offset);
+int krc_writer_note_pending(const struct krc_partition_writer *writer, int64_t offset,
+                            struct krc_pending *pending, krc_error *error) KRC_MUST_USE;
 
 /* Commits to the group what the store keeps as pending.  KRC_OK: the group has it.  KRC_E_FENCED
  * and others: it has not, and the output is cut; or nobody knows, it stays pending, and the
  * error says so. */
-int krc_writer_decide(struct krc_partition_writer *writer, int64_t offset, int32_t epoch,
-                      krc_error *error) KRC_MUST_USE;
+int krc_writer_decide(struct krc_partition_writer *writer, const struct krc_pending *pending,
+                      int32_t epoch, krc_error *error) KRC_MUST_USE;
 
 /* Sends an OffsetCommit, as the member if a group is joined, and waits for the answer.  Fills in
  * the entry's topic and partition. */

@@ -143,18 +143,18 @@ static int run_steps(struct krc_partition_writer *first, struct krc_commit *comm
     if (first->joined.is_member)
         KRC_TRY(krc_writer_may_commit(first, error));
     int64_t begun_ms = krc_monotonic_ms();
-    KRC_TRY(KRC_OPTIONAL(ops->prepare, &first->sink, reason, error));
+    KRC_TRY(KRC_AWAY(first->client, KRC_OPTIONAL(ops->prepare, &first->sink, reason, error)));
     if (first->joined.is_member)
-        commits->pending = krc_writer_pending(first, commits->point.offset);
-    int rc = krc_committer_commit(&run->committer, commits, error);
+        KRC_TRY(krc_writer_note_pending(first, commits->point.offset, &commits->pending, error));
+    int rc = KRC_AWAY(first->client, krc_committer_commit(&run->committer, commits, error));
     krc_stats_count_store_commit(run->config->stats, rc);
     krc_stats_add(run->config->stats, KRC_STAT_SINK_FLUSH, krc_monotonic_ms() - begun_ms);
     KRC_TRY(rc);
     if (first->joined.is_member)
-        KRC_TRY(krc_writer_decide(first, commits->point.offset, commits->point.epoch, error));
+        KRC_TRY(krc_writer_decide(first, &commits->pending, commits->point.epoch, error));
     if (first->journal != NULL)
-        KRC_TRY(krc_writer_send_to_bucket(first, commits, error));
-    return ops->publish(&first->sink, error);
+        KRC_TRY(KRC_AWAY(first->client, krc_writer_send_to_bucket(first, commits, error)));
+    return KRC_AWAY(first->client, ops->publish(&first->sink, error));
 }
 
 static int after_commit(struct krc_partition_writer *writer, const struct krc_point *point,
@@ -303,7 +303,7 @@ static void on_event(void *arg, const struct krc_event *event,
 static int write_item(struct krc_partition_writer *writer, struct krc_item *item, krc_error *error)
 {
     int64_t filtered = writer->sink.filtered;
-    writer->rc = krc_sink_write(&writer->sink, item, &writer->why);
+    writer->rc = KRC_AWAY(writer->client, krc_sink_write(&writer->sink, item, &writer->why));
     if (writer->run->options->max_records > 0)
         writer->run->records_left += writer->sink.filtered - filtered;
     if (writer->rc < 0 && writer->run->decoder != NULL)
@@ -372,7 +372,14 @@ int krc_writer_next(struct krc_partition_writer *writer, struct krc_buffer *scra
     KRC_TRY(failed_before(writer, error));
     KRC_TRY(rc);
     bool is_news = item->type != KRC_ITEM_WAIT && item->type != KRC_ITEM_CAUGHT_UP;
-    return is_news ? take(writer, item, error) : KRC_OK;
+    if (!is_news)
+        return KRC_OK;
+    struct krc_chunk *chunk = item->type == KRC_ITEM_RECORDS ? item->batch.chunk : NULL;
+    if (chunk != NULL) /* the loop may run meanwhile, and a new leader discards what was fetched */
+        krc_chunk_hold(chunk);
+    rc = take(writer, item, error);
+    krc_chunk_drop(chunk);
+    return rc;
 }
 
 static bool has_position(const struct krc_partition_writer *writer)
@@ -474,7 +481,8 @@ static int take_and_load(struct krc_partition_writer *writer, struct krc_start *
     int has_moved =
         run->output.bucket == NULL
             ? run->output.cluster.moved
-            : krc_run_take_journal(run, place->topic, place->partition, &writer->journal, error);
+            : KRC_AWAY(writer->client, krc_run_take_journal(run, place->topic, place->partition,
+                                                            &writer->journal, error));
     KRC_TRY(has_moved);
     krc_committer_pause(&run->committer);
     int known = load(writer, has_moved, start, error);

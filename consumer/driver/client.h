@@ -24,7 +24,7 @@ struct krc_client {
         size_t topic_count;  /* valid while the metadata has this many topics, */
         uint64_t changes;    /* and has not changed */
     } listed;
-    struct krc_arena copies; /* of listed metadata, which the heartbeat thread may replace */
+    struct krc_arena copies; /* of what the owner reads while the heartbeat thread may replace it */
 };
 
 /* `uv` and `iterate` as krc_loop_open has them.  Nothing is sent yet.  `note` receives notes about
@@ -90,6 +90,11 @@ int krc_client_commit_one(struct krc_client *client, struct krc_commit_entry *en
 /* Begins to join group.id, with these topics or patterns (a leading ^). */
 int krc_client_join(struct krc_client *client, const char *const *topics, size_t count,
                     krc_error *error) KRC_MUST_USE;
+
+/* For an owner that holds the client by default: evaluates a slow call that does not use the client,
+ * while the heartbeat thread may.  That can change all that a turn of the loop can. */
+#define KRC_AWAY(client, call) (krc_client_let_go(client), krc_client_return(client, call))
+int krc_client_return(struct krc_client *client, int rc);
 
 /* After krc_member_leave: waits for the coordinator's answer. */
 int krc_client_wait_left(struct krc_client *client, int64_t deadline_ms,

@@ -113,6 +113,14 @@ int krc_client_join(struct krc_client *client, const char *const *topics, size_t
     return KRC_OK;
 }
 
+/* A step that has ended is as good a sign of life as a poll. */
+int krc_client_return(struct krc_client *client, int rc)
+{
+    if (krc_client_hold(client) != NULL && client->keeper != NULL)
+        krc_member_polled(client->cluster.member);
+    return rc;
+}
+
 int krc_client_expel(struct krc_client *client, const char *member_id, bool is_classic,
                      krc_error *error)
 {

@@ -51,16 +51,22 @@ int krc_writer_may_commit(const struct krc_partition_writer *writer, krc_error *
                     writer->place.topic, (int)writer->place.partition);
 }
 
-struct krc_pending krc_writer_pending(const struct krc_partition_writer *writer, int64_t offset)
+int krc_writer_note_pending(const struct krc_partition_writer *writer, int64_t offset,
+                            struct krc_pending *pending, krc_error *error)
 {
     const struct krc_membership *member = writer->client->cluster.member;
-    return (struct krc_pending){.topic = writer->place.topic,
-                                .partition = writer->place.partition,
-                                .owned_from = owned_from(writer),
-                                .member_id = member->member_id,
-                                .is_classic = member->settings.is_classic,
-                                .from = writer->committed.to,
-                                .to = offset};
+    struct krc_arena *copies = &writer->client->copies;
+    KRC_TRY(krc_writer_may_commit(writer, error));
+    krc_arena_reset(copies);
+    *pending =
+        (struct krc_pending){.topic = writer->place.topic,
+                             .partition = writer->place.partition,
+                             .owned_from = owned_from(writer),
+                             .member_id = krc_arena_text(copies, krc_bytes_of(member->member_id)),
+                             .is_classic = member->settings.is_classic,
+                             .from = writer->committed.to,
+                             .to = offset};
+    return pending->member_id != NULL ? KRC_OK : krc_fail_nomem(error, 1);
 }
 
 /* The sender has left the group since, so the commit was not taken, and we can join again. */
@@ -104,19 +110,18 @@ static int commit_lineage(struct krc_partition_writer *writer, struct krc_commit
     return rc;
 }
 
-int krc_writer_decide(struct krc_partition_writer *writer, int64_t offset, int32_t epoch,
-                      krc_error *error)
+int krc_writer_decide(struct krc_partition_writer *writer, const struct krc_pending *p,
+                      int32_t epoch, krc_error *error)
 {
     struct krc_replay_run *run = writer->run;
-    struct krc_pending p = krc_writer_pending(writer, offset);
-    struct krc_commit_entry entry = {.offset = offset, .epoch = epoch};
+    struct krc_commit_entry entry = {.offset = p->to, .epoch = epoch};
     krc_error why;
-    krc_lineage_add(&writer->joined.lineage, run->sink_id, p.owned_from);
+    krc_lineage_add(&writer->joined.lineage, run->sink_id, p->owned_from);
     int rc = commit_lineage(writer, &entry, &why);
     run->unanswered = is_unanswered(rc) ? run->unanswered + 1 : 0;
     if (rc >= 0)
-        return krc_pending_resolve(run, &p, true, error);
-    int taken = find_out(writer, &p, &entry, error);
+        return krc_pending_resolve(run, p, true, error);
+    int taken = find_out(writer, p, &entry, error);
     if (taken != 0)
         return taken < 0 ? taken : KRC_OK;
     if (error != NULL)

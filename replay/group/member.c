@@ -138,7 +138,7 @@ static int begin_in_bucket(struct krc_replay_job *job, bool retakes, krc_error *
         if (is_to_take(job, &member->owned[i], retakes))
             list[count++] = (struct krc_replay_partition){member->owned[i].topic->name,
                                                           .partition = member->owned[i].partition};
-    int rc = krc_bucket_claim(job->run->output.bucket, list, count, error);
+    int rc = KRC_AWAY(job->client, krc_bucket_claim(job->run->output.bucket, list, count, error));
     free(list);
     for (size_t i = 0; rc >= 0 && i < member->owned_count && job->run->state == KRC_RUN_GOES_ON;
          i++) {
@@ -153,6 +153,17 @@ static int begin_in_bucket(struct krc_replay_job *job, bool retakes, krc_error *
 }
 
 /* ---- Following the group --------------------------------------------------------------------- */
+
+int krc_job_join_group(struct krc_replay_job *job, krc_error *error)
+{
+    const krc_replay_options *options = job->run->options;
+    struct krc_client *client = job->client;
+    KRC_TRY(krc_client_join(client, options->topics, options->topic_count, error));
+    if (client->config->heartbeat_thread != KRC_THREAD_NO)
+        KRC_TRY(krc_keeper_start(&client->keeper, &client->cluster, client->loop, error));
+    krc_client_hold(client);
+    return KRC_OK;
+}
 
 int krc_job_follow_group(struct krc_replay_job *job, krc_error *error)
 {
@@ -187,6 +198,8 @@ void krc_job_leave_group(struct krc_replay_job *job)
     enum { PATIENCE_MS = 1000 };
     struct krc_membership *member = job->client->cluster.member;
     krc_error error; /* if this fails, the next run removes the member, or the session times out */
+    krc_client_let_go(job->client);
+    krc_client_stop_keeper(job->client);
     krc_member_leave(member);
     if (krc_client_wait_left(job->client, krc_loop_now_ms() + PATIENCE_MS, &error) >= 0 &&
         member->leaving.request.rc >= 0)
