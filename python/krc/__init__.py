@@ -24,13 +24,15 @@ from ._read import Range, read
 from ._replay import replay
 from ._stats import Stats
 from ._types import (EARLIEST, LATEST, NO_END, PRESENT_END, STORED, Account, Event, EventType,
-                     LogOffsets, Position, Progress, ReplayResult, Sample, until_time)
+                     GroupMetadata, Kind, LogOffsets, Position, Progress, ReplayResult, Sample,
+                     until_time)
 from .errors import Error
 
 __version__: str = _lib.krc_version().decode().split()[0]
 __all__ = ["EARLIEST", "LATEST", "NO_END", "PRESENT_END", "STORED", "Account", "Batch", "Consumer",
            "Error", "Event", "EventType", "LogOffsets", "Position", "Progress", "Record",
            "Range", "ReplayResult", "Sample", "Stats", "errors", "read", "replay", "until_time"]
+__all__ += ["GroupMetadata", "Kind"]
 __all__ += ["Admin", "AdminProgress", "Change", "ChangeStatus", "Committed", "Group", "Lag",
             "Member", "Migration", "OffsetRange", "Offsets", "Plan", "Transaction",
             "TransactionState", "TransactionSummary", "TransactionalId", "Transactions", "Verdict"]

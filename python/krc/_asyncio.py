@@ -2,7 +2,9 @@
 import asyncio
 import contextlib
 import threading
-from collections.abc import AsyncIterator
+from collections.abc import AsyncIterator, Awaitable, Callable
+
+from ._batch import Batch
 
 
 @contextlib.asynccontextmanager
@@ -27,3 +29,21 @@ async def readable(descriptor: int | None, seconds: float) -> None:
     finally:
         timer.cancel()
         loop.remove_reader(descriptor)
+
+
+class Batches:
+    """Unlike an asynchronous generator, it goes on after a timeout has cancelled a step."""
+
+    def __init__(self, poll: Callable[[], Awaitable[Batch | None]]) -> None:
+        self._poll, self._is_closed = poll, False
+
+    def __aiter__(self) -> "Batches":
+        return self
+
+    async def __anext__(self) -> Batch:
+        if self._is_closed or (batch := await self._poll()) is None:
+            raise StopAsyncIteration
+        return batch
+
+    async def aclose(self) -> None:
+        self._is_closed = True

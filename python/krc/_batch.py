@@ -7,7 +7,7 @@ import ctypes
 from array import array
 from collections.abc import Callable, Iterator
 
-from . import _native
+from . import _native, errors
 from ._arrow import Builder
 from ._calls import address, call
 from ._lists import Record, copies, records
@@ -23,10 +23,10 @@ class Batch:
     """Records of one partition.  Iterate over them, or, faster, take a list of each field."""
 
     __slots__ = ("topic", "partition", "leader_epoch", "next_offset", "timestamp_type", "_rows",
-                 "_bytes", "_data", "_info", "_builder")
+                 "_bytes", "_data", "_info", "_builder", "__weakref__")
 
     def __init__(self, pointer: ctypes.c_void_p, builder: Builder) -> None:
-        self._builder = builder
+        self._builder: Builder | None = builder  # None: it was unpickled
         self._info = info = _native.BatchInfo()
         lib.krc_batch_info(pointer, info)
         self.topic: str = info.topic.decode()
@@ -38,6 +38,17 @@ class Batch:
         data = lib.krc_batch_spans(pointer, self._rows.buffer_info()[0])
         self._bytes = ctypes.string_at(data.data, data.len)
         self._data = memoryview(self._bytes)
+
+    def __getstate__(self) -> dict[str, object]:
+        return {name: getattr(self, name) for name in self.__slots__[:self.__slots__.index("_data")]}
+
+    def __setstate__(self, state: dict[str, object]) -> None:
+        for name, value in state.items():
+            setattr(self, name, value)
+        self._data, self._builder = memoryview(self._bytes), None
+
+    def __copy__(self) -> "Batch":
+        return self
 
     def __len__(self) -> int:
         return len(self._rows) // ROW
@@ -80,8 +91,12 @@ class Batch:
     def __arrow_c_stream__(self, requested_schema: object = None) -> object:
         """For pyarrow.table() and the like.  All batches of a consumer have the same columns, which
         the first one that is used in this way decides."""
-        self._pass_to(lib.krc_arrow_preview, self._builder)
-        return self._builder.stream(lambda: self._pass_to(lib.krc_arrow_add, self._builder))
+        if self._builder is None:
+            raise errors.StateError("an unpickled batch lacks its consumer's columns: convert it "
+                                    "to Arrow before you pickle it")
+        builder: Builder = self._builder
+        self._pass_to(lib.krc_arrow_preview, builder)
+        return builder.stream(lambda: self._pass_to(lib.krc_arrow_add, builder))
 
     def _pass_to(self, function: Callable[..., int], builder: Builder) -> None:
         with builder.lock:

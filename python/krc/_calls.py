@@ -4,18 +4,21 @@ import logging
 import os
 import threading
 import weakref
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Any
 
 from . import _native, errors
 from ._native import lib
-from ._types import Account, Event, EventType
+from ._types import Account, Event, EventType, Kind
 
 Path = str | os.PathLike[str]
 Properties = Mapping[str, Path | int | bool]
+TokenSource = Callable[[], str | tuple[str, float]]
 
 log = logging.getLogger("krc")
 ERRORS = {kind.code: kind for kind in errors.Error.__subclasses__()}
+LEVELS = {2: logging.CRITICAL, 3: logging.ERROR, 4: logging.WARNING, 6: logging.INFO,
+          7: logging.DEBUG}
 ROUTINE = (EventType.CAUGHT_UP, EventType.ASSIGNED, EventType.REVOKED)
 
 
@@ -52,6 +55,18 @@ def partition_of(pair: object, expected: str) -> tuple[str, int]:
     raise TypeError(f"{pair!r} is not a pair of topic and partition: pass {expected}")
 
 
+def topic_names(topics: Iterable[object]) -> tuple[str, ...]:
+    names: list[str] = []
+    for topic in topics:
+        if isinstance(topic, str):
+            names.append(topic)
+        elif isinstance(topic, Iterable) and not isinstance(topic, bytes):
+            names += topic_names(topic)
+        else:
+            raise TypeError(f"a topic must be a str, not {topic!r}")
+    return tuple(dict.fromkeys(names))
+
+
 def address(data: bytes) -> int:
     return ctypes.cast(ctypes.c_char_p(data), ctypes.c_void_p).value or 0
 
@@ -75,6 +90,8 @@ def exception_of(error: _native.Error) -> errors.Error:
     exception = ERRORS.get(code, errors.Error)(message)
     exception.topic, exception.partition = topic or None, partition
     exception.offset, exception.file_position = offset, file_position
+    exception.kind = Kind(lib.krc_error_kind(error))
+    exception.level = LEVELS[lib.krc_error_level(error)]
     return exception
 
 
@@ -86,7 +103,9 @@ def call(function: Callable[..., int], *arguments: object) -> None:
 
 
 def logged_event(struct: _native.Event) -> Event:
-    event = Event(EventType(struct.type), *values_of(struct)[1:])
+    severity = Kind(lib.krc_event_kind(struct)), LEVELS[lib.krc_event_level(struct)]
+    values: list[Any] = [*values_of(struct)[1:], *severity]
+    event = Event(EventType(struct.type), *values)
     log.log(logging.DEBUG if event.type in ROUTINE else logging.WARNING, "%s", event)
     return event
 
@@ -126,6 +145,21 @@ class Config:
         lib.krc_config_set_note(self.pointer, log_note, None)
         lib.krc_config_set_stats(self.pointer, stats)
         self.stats = stats  # must outlive what is opened
+
+    def set_token(self, source: TokenSource) -> None:
+        def supply(_: object, to: int, size: int, expires_ms: Any) -> bool:
+            try:
+                found = source()
+                token, expires = (found, 0.0) if isinstance(found, str) else found
+                result, expires_ms[0], has_one = text(token), int(expires * 1000), True
+                if len(result) >= size:
+                    raise ValueError(f"a token must be shorter than {size} bytes")
+            except Exception as error:
+                result, has_one = ascii(error).encode()[:size - 1], False
+            ctypes.memmove(to, result, len(result) + 1)
+            return has_one
+        self.token = _native.OnToken(supply)  # must outlive what is opened
+        lib.krc_config_set_token(self.pointer, self.token, None)
 
     def has(self, name: str) -> bool:
         return bool(lib.krc_config_get(self.pointer, text(name)))

@@ -8,22 +8,32 @@ import ctypes
 import math
 import os
 import select
+import threading
 import time
-from collections.abc import AsyncIterator, Callable, Iterator, Mapping
+from collections.abc import AsyncIterator, Callable, Coroutine, Iterable, Iterator, Mapping
 from dataclasses import replace
+from typing import TYPE_CHECKING
 
 from . import _native, errors
 from ._arrow import Builder
 from ._batch import Batch
-from ._calls import (Config, Path, Properties, call, exception_of, integer, logged_event,
-                     partition_of, text, texts, values_of, whole)
-from ._handle import Handle, exclusive
+from ._calls import (Config, Path, Properties, TokenSource, call, exception_of, integer,
+                     logged_event, partition_of, text, texts, topic_names, values_of, whole)
+from ._handle import Handle, closed_at_exit, exclusive
 from ._lists import Record
 from ._native import lib
+from ._outstanding import Outstanding, Reference
 from ._stats import Stats
-from ._types import EARLIEST, NO_END, STORED, Event, LogOffsets, Position
+from ._types import EARLIEST, NO_END, STORED, Event, EventType, GroupMetadata, LogOffsets, Position
+
+if TYPE_CHECKING:
+    import asyncio
 
 LONGEST_WAIT = 0.5  # seconds until a waiting poll notices that the consumer was closed
+
+
+def deadline_of(timeout: float | None) -> float:
+    return math.inf if timeout is None else time.monotonic() + timeout
 
 
 def set_and_commit(handle: ctypes.c_void_p, offsets: Mapping[tuple[str, int], int],
@@ -46,7 +56,9 @@ class Consumer(Handle):
 
     `properties` have Kafka's names, and override those in the Java properties file `config_file`.
     Polls call `on_event` with resets, losses and changes of the assignment, before they return
-    later records.
+    later records; with poll_async(), it may be a coroutine function.  Other threads may use the
+    consumer meanwhile.  `token` returns a token for OAUTHBEARER, alone or with the time.time() at
+    which it expires; it is called in another thread.
 
     Any thread may call any method; a signal handler only close().  A forked process needs a
     consumer of its own.
@@ -55,13 +67,23 @@ class Consumer(Handle):
 
     def __init__(self, properties: Properties, *, config_file: Path | None = None,
                  on_event: Callable[[Event], object] | None = None,
-                 stats: Stats | None = None) -> None:
+                 stats: Stats | None = None, token: TokenSource | None = None) -> None:
         self._on_event = on_event
         self._event, self._batch = _native.Event(), ctypes.c_void_p()
         self._returned_by: object = None  # stands for the poll that has returned `_batch`
         self._is_waiting = False
-        super().__init__(Config(properties, config_file, stats._pointer if stats else None),
-                         lib.krc_open, lib.krc_close)
+        self._returned: Reference | None = None  # what it has returned
+        self._outstanding = Outstanding()
+        self._has_events = False  # perhaps; they come before libkrc's next poll
+        self._failure: errors.Error | None = None  # of that poll, to be raised after them
+        self._handler: object = None  # the thread or task in `on_event`; other polls wait for it
+        self._handling: asyncio.Future[object] | None = None  # its coroutine
+        config = Config(properties, config_file, stats._pointer if stats else None)
+        if lib.krc_config_get(config.pointer, b"heartbeat.thread").lower() == b"auto":
+            call(lib.krc_config_set, config.pointer, b"heartbeat.thread", b"true")
+        if token is not None:
+            config.set_token(token)
+        super().__init__(config, lib.krc_open, lib.krc_close)
         self._builder = Builder(self._config)
         self._config.check_archives()
 
@@ -72,6 +94,13 @@ class Consumer(Handle):
 
     def __enter__(self) -> "Consumer":
         return self
+
+    async def __aenter__(self) -> "Consumer":
+        return self
+
+    async def __aexit__(self, *_: object) -> None:
+        import asyncio
+        await asyncio.to_thread(self.close)
 
     @contextlib.contextmanager
     def _use(self) -> Iterator[ctypes.c_void_p]:
@@ -97,8 +126,9 @@ class Consumer(Handle):
     # ---- What there is
 
     @exclusive
-    def partitions(self, *topics: str) -> list[tuple[str, int]]:
+    def partitions(self, *names: str | Iterable[str]) -> list[tuple[str, int]]:
         """The partitions of these topics, or of all.  NotFoundError: a topic does not exist."""
+        topics = topic_names(names)
         found: list[tuple[str, int]] = []
         with self._use() as handle:
             self._long_call(lib.krc_load_topics, texts(topics), len(topics))
@@ -134,10 +164,11 @@ class Consumer(Handle):
         self._long_call(lib.krc_assign, text(topic), integer(partition, 32), self._start(start),
                         integer(until))
 
-    def subscribe(self, *topics: str, start: int | None = None, until: int = NO_END) -> None:
+    def subscribe(self, *names: str | Iterable[str], start: int | None = None,
+                  until: int = NO_END) -> None:
         """assign() for all partitions, without joining a group.  In a cluster, that includes those
         that are created later, and a leading ^ makes a topic a regular expression."""
-        if not topics:
+        if not (topics := topic_names(names)):
             raise errors.InvalidError("subscribe() needs at least one topic")
         if self._config.has("bootstrap.servers"):
             for topic in topics:
@@ -156,11 +187,32 @@ class Consumer(Handle):
         return STORED if any(map(self._config.has, ("group.id", "offset.store.file"))) else EARLIEST
 
     @exclusive
-    def join(self, *topics: str) -> None:
-        """Becomes a member of "group.id", which assigns partitions of these topics.  Polls send the
-        heartbeats: poll more often than "session.timeout.ms".  When a partition is revoked, what
-        is acknowledged by the end of that event is committed."""
+    def join(self, *names: str | Iterable[str]) -> None:
+        """Becomes a member of "group.id", which assigns partitions of these topics.  A thread sends
+        the heartbeats; poll within "max.poll.interval.ms".  When a partition is revoked, what is
+        acknowledged or done by the end of that event is committed."""
+        topics = topic_names(names)
+        closed_at_exit.add(self)
         self._long_call(lib.krc_join, texts(topics), len(topics))
+
+    @exclusive
+    def set_topics(self, *names: str | Iterable[str]) -> None:
+        """Replaces the topics of join()."""
+        topics = topic_names(names)
+        self._long_call(lib.krc_set_topics, texts(topics), len(topics))
+
+    @exclusive
+    def assignment(self) -> list[tuple[str, int]]:
+        handle = self._open_handle()
+        entries = (_native.AssignmentEntry * lib.krc_list_assignment(handle, None, 0))()
+        lib.krc_list_assignment(handle, entries, len(entries))
+        return sorted((entry.topic.decode(), entry.partition) for entry in entries)
+
+    @exclusive
+    def group_metadata(self) -> GroupMetadata:
+        """FencedError: the consumer is not a member at present."""
+        call(lib.krc_group_metadata, self._open_handle(), metadata := _native.GroupMetadata())
+        return GroupMetadata(*values_of(metadata))
 
     @exclusive
     def leave(self) -> None:
@@ -174,9 +226,11 @@ class Consumer(Handle):
 
     @exclusive
     def seek(self, topic: str, partition: int, offset: int) -> None:
-        """Continues at an offset, EARLIEST or LATEST.  The account starts again."""
+        """Continues at an offset, EARLIEST, LATEST or STORED.  The account starts again.  No commit
+        passes an earlier batch that the program still has, until it is acknowledged or done."""
         self._long_call(lib.krc_seek, text(topic), integer(partition, 32), integer(offset))
         self._drop_batch_of(topic, partition)
+        self._outstanding.after_seek((topic, partition))
 
     @exclusive
     def pause(self, topic: str, partition: int) -> None:
@@ -192,16 +246,16 @@ class Consumer(Handle):
     @exclusive
     def ended(self) -> bool:
         """Whether all partitions have reached their ends or failed, or the consumer is closed."""
-        has_batch = self._batch and not self._returned_by
-        return not self._handle or (not has_batch and lib.krc_ended(self._handle))
+        has_more = self._has_events or (self._batch and not self._returned_by)
+        return not self._handle or (not has_more and lib.krc_ended(self._handle))
 
-    def poll(self, timeout: float = math.inf) -> Batch | None:
+    def poll(self, timeout: float | None = math.inf) -> Batch | None:
         """The next batch.  None: there is none within `timeout` seconds, or reading has `ended`.
 
         An Error usually concerns one partition; the next poll continues with the others.  An
         unreachable cluster is not an error: krc logs it, and keeps trying.
         """
-        deadline, this_poll = time.monotonic() + timeout, object()
+        deadline, this_poll = deadline_of(timeout), object()
         try:
             while True:
                 batch = self._take(this_poll)
@@ -217,74 +271,118 @@ class Consumer(Handle):
                 self._returned_by = None
             raise
 
-    async def poll_async(self, timeout: float = math.inf) -> Batch | None:
-        """poll() for asyncio.  If it is cancelled, no batch is lost."""
-        from . import _asyncio  # here, because asyncio is slow to import
-        deadline = time.monotonic() + timeout
+    async def poll_async(self, timeout: float | None = math.inf) -> Batch | None:
+        """poll() for asyncio.  If it is cancelled, no batch is lost, and a coroutine of `on_event`
+        runs to its end."""
+        import asyncio  # here, because it is slow to import
+
+        from . import _asyncio
+        deadline = deadline_of(timeout)
         while True:
+            while (handling := self._handling) is not None:
+                await asyncio.wait([handling])
+                if self._handling is handling:
+                    self._handling = self._handler = None
+                    handling.result()
             with contextlib.ExitStack() as stack:
                 async with _asyncio.holding(self._own_lock()):
-                    batch = self._take(object())
-                    if batch is not None or self.ended or time.monotonic() >= deadline:
-                        return batch
-                    descriptor, seconds = stack.enter_context(self._waiting(deadline))
-                await _asyncio.readable(descriptor, seconds)
+                    found = self._step(object(), me := threading.get_ident())
+                    if not isinstance(found, Event):
+                        if found is not None or self.ended or time.monotonic() >= deadline:
+                            return found
+                        descriptor, seconds = stack.enter_context(self._waiting(deadline))
+                if not isinstance(found, Event):
+                    await _asyncio.readable(descriptor, seconds)
+                    continue
+                event: Event = found
+            try:
+                if isinstance(result := self._handle_event(event), Coroutine):
+                    self._handler = self._handling = asyncio.create_task(result)
+            finally:
+                if self._handler == me:
+                    self._handler = None
 
     def __iter__(self) -> Iterator[Batch]:
         return iter(self.poll, None)
 
-    async def __aiter__(self) -> AsyncIterator[Batch]:
-        while (batch := await self.poll_async()) is not None:
-            yield batch
+    def __aiter__(self) -> AsyncIterator[Batch]:
+        from . import _asyncio
+        return _asyncio.Batches(self.poll_async)
 
     def _take(self, poll: object) -> Batch | None:
-        """libkrc's batch is kept until it was returned, so that an exception of `on_event` loses
-        nothing; and then until the next poll, so that each record can be acknowledged."""
-        with self._own_lock():
-            try:
-                self._fetch()
-            finally:
-                while isinstance(found := self._next(poll), Event):
-                    if self._on_event is not None:
-                        self._on_event(found)
+        """`on_event` runs without the lock, so that it can wait for threads that acknowledge."""
+        me = threading.get_ident()
+        try:
+            while isinstance(found := self._step(poll, me), Event):
+                if isinstance(result := self._handle_event(found), Coroutine):
+                    result.close()
+                    raise TypeError("on_event is a coroutine function: use poll_async()")
             return found
+        finally:
+            if self._handler == me:
+                self._handler = None
+
+    def _handle_event(self, event: Event) -> object:
+        if event.type in (EventType.REVOKED, EventType.FENCED) and event.partition is not None:
+            self._outstanding.revoked.add((event.topic, event.partition))
+        return None if self._on_event is None else self._on_event(event)
 
     @exclusive
-    def _fetch(self) -> None:
-        if not self._handle:
-            return
-        if self._returned_by:
-            self._release()
-        if not self._batch and lib.krc_poll(self._handle, 0, self._batch) < 0:
-            if not self._config.is_closing:
-                raise exception_of(lib.krc_last_error(self._handle).contents)
-
-    @exclusive
-    def _next(self, poll: object) -> Event | Batch | None:
-        if self._handle and lib.krc_event_next(self._handle, self._event) == 1:
-            return logged_event(self._event)
-        if not self._batch or not self._handle or self._returned_by:
+    def _step(self, poll: object, me: int) -> Event | Batch | None:
+        """libkrc's poll yields events, and then a batch or an error.  The batch is kept until it was
+        returned, so that an exception of `on_event` loses nothing; and then until the next poll, so
+        that each record can be acknowledged."""
+        if not self._handle or self._handler not in (None, me):
+            return None
+        if not self._has_events:
+            self._fetch()
+        if (event := self._next_event()) is not None:
+            self._has_events, self._handler = True, me
+            return event
+        self._has_events = False
+        if (failure := self._failure) is not None:
+            self._failure = None
+            raise failure
+        if not self._batch or self._returned_by:
             return None
         batch = Batch(self._batch, self._builder)
-        self._returned_by = poll
+        self._returned, self._returned_by = self._outstanding.watch(batch), poll
         return batch
 
-    def _release(self) -> None:
+    def _fetch(self) -> None:
+        self._outstanding.release_collected()
+        if self._returned_by:
+            self._retire()
+        if self._outstanding.revoked:
+            self._outstanding.release_revoked()
+        if not self._batch and lib.krc_poll(self._handle, 0, self._batch) < 0:
+            if not self._config.is_closing:
+                self._failure = exception_of(lib.krc_last_error(self._handle).contents)
+
+    def _next_event(self) -> Event | None:
+        has_one = lib.krc_event_next(self._handle, self._event) == 1
+        return logged_event(self._event) if has_one else None
+
+    def _retire(self) -> None:
+        returned = self._returned if self._returned_by else None
         pointer, self._batch.value, self._returned_by = self._batch.value, None, None
-        lib.krc_release(pointer)
+        if returned is None or pointer is None:
+            lib.krc_release(pointer)
+        else:
+            self._outstanding.keep(returned, pointer)
 
     def _drop_batch_of(self, topic: str, partition: int) -> None:
         if self._batch:
             lib.krc_batch_info(self._batch, info := _native.BatchInfo())
             if (info.topic, info.partition) == (text(topic), partition):
-                self._release()
+                self._retire()
 
     @exclusive
     def _descriptor(self, ms: ctypes.c_int) -> int | None:
         """A duplicate, which close() cannot take away.  Folders have none, and wait only while they
         are paused."""
         self._is_waiting = True
-        has_one = self._handle and self._config.has("bootstrap.servers")
+        has_one = self._handle and self._handler is None and self._config.has("bootstrap.servers")
         return os.dup(lib.krc_descriptor(self._handle, ms)) if has_one else None
 
     @contextlib.contextmanager
@@ -314,9 +412,27 @@ class Consumer(Handle):
                 if done.next_offset > at.acknowledged:
                     raise
 
+    def done(self, batch: Batch) -> None:
+        """For workers: marks only this batch as processed, in any order.  It is acknowledged once all
+        earlier batches of its partition are done.  If the partition is gone, nothing happens."""
+        self._give_back(lib.krc_done, batch)
+
+    def retry(self, batch: Batch) -> None:
+        """For workers: this batch is delivered again, and so are all after it in its partition."""
+        self._give_back(lib.krc_retry, batch)
+
+    @exclusive
+    def _give_back(self, function: Callable[[int | None], None], batch: Batch) -> None:
+        self._open_handle()
+        if not isinstance(batch, Batch) or batch._builder is not self._builder:
+            raise errors.InvalidError("pass the very Batch that this consumer has returned")
+        if self._returned_by and self._returned is not None and self._returned() is batch:
+            self._retire()
+        function(self._outstanding.take(batch))
+
     def commit(self, done: Batch | Record | Mapping[tuple[str, int], int] | None = None) -> None:
         """Acknowledges `done`, and commits all that is acknowledged: to "offset.store.file", or
-        else to the group.  Nothing else is ever committed.
+        else to the group.
 
         A mapping has the next offset to read in assigned partitions: {("orders", 0): 1000}.  Before
         a partition's first batch that may be any offset, and reading begins there.  Later it must
@@ -334,6 +450,8 @@ class Consumer(Handle):
 
     @exclusive
     def _commit(self) -> None:
+        self._open_handle()
+        self._outstanding.release_collected()
         self._long_call(lib.krc_commit)
 
     @exclusive

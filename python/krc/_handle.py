@@ -1,11 +1,12 @@
 """What Consumer and Admin share: a handle of libkrc that threads, signals and forks cannot harm."""
+import atexit
 import ctypes
 import functools
 import os
 import threading
 import weakref
 from collections.abc import Callable
-from typing import Any, ClassVar, TypeVar, cast
+from typing import Any, ClassVar, NoReturn, TypeVar, cast
 
 from . import errors
 from ._calls import Config
@@ -49,8 +50,8 @@ class Handle:
         self._config, self._handle = config, ctypes.c_void_p()
         self._lock, self._pid = threading.RLock(), os.getpid()
         self._is_busy = False
-        self._close = weakref.finalize(self, close_handle, close, self._handle, config, self._pid)
-        self._close.atexit = False  # a daemon thread may still be using it
+        self._close = functools.partial(close_handle, close, self._handle, config, self._pid)
+        weakref.finalize(self, self._close).atexit = False  # a daemon thread may still use it
         config.long_call(open, self._handle, config.pointer)
 
     def close(self) -> None:
@@ -61,6 +62,9 @@ class Handle:
         with self._own_lock():
             if not self._is_busy:
                 self._close()
+
+    def __reduce__(self) -> NoReturn:
+        raise TypeError(f"cannot pickle the {self._noun}: create one in each process")
 
     def __exit__(self, *_: object) -> None:
         self.close()
@@ -77,3 +81,13 @@ class Handle:
         if not self._handle:
             raise errors.StateError(f"the {self._noun} is closed")
         return self._handle
+
+
+closed_at_exit: "weakref.WeakSet[Handle]" = weakref.WeakSet()
+
+
+@atexit.register  # at the import, so it runs after the application's own functions
+def close_members() -> None:
+    """A heartbeat thread must not use OpenSSL while that cleans up."""
+    for handle in list(closed_at_exit):
+        handle.close()

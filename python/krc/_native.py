@@ -79,6 +79,15 @@ class Sample(Structure):
     _fields_ = [*fields(c_char_p, "name topic"), ("partition", c_int32), ("value", ctypes.c_double)]
 
 
+class GroupMetadata(Structure):
+    _fields_ = [*fields(c_char_p, "group_id member_id group_instance_id"), ("generation_id", c_int32)]
+
+
+class AssignmentEntry(Structure):
+    _fields_ = [("topic", c_char_p), ("partition", c_int32), *fields(c_bool, "is_paused is_revoked")]
+
+
+OnToken = CFUNCTYPE(c_bool, c_void_p, c_void_p, c_size_t, POINTER(c_int64))
 OnEvent = CFUNCTYPE(None, c_void_p, POINTER(Event))
 
 
@@ -102,6 +111,10 @@ P, ERROR = c_void_p, POINTER(Error)
 PARTITION = (P, c_char_p, c_int32)
 FUNCTIONS: dict[str, tuple[Any, ...]] = {  # the result, then the parameters
     "krc_version": (c_char_p,),
+    "krc_error_kind": (c_int, ERROR),
+    "krc_error_level": (c_int, ERROR),
+    "krc_event_kind": (c_int, POINTER(Event)),
+    "krc_event_level": (c_int, POINTER(Event)),
     "krc_header_next": (c_bool, POINTER(Bytes), POINTER(Header)),
     "krc_config_new": (P,),
     "krc_config_free": (None, P),
@@ -111,6 +124,7 @@ FUNCTIONS: dict[str, tuple[Any, ...]] = {  # the result, then the parameters
     "krc_config_warning": (c_bool, P, c_char_p, c_size_t),
     "krc_config_set_interrupt": (None, P, P, P),
     "krc_config_set_note": (None, P, OnEvent, P),
+    "krc_config_set_token": (None, P, OnToken, P),
     "krc_config_set_stats": (None, P, P),
     "krc_stats_new": (P,),
     "krc_stats_free": (None, P),
@@ -126,6 +140,9 @@ FUNCTIONS: dict[str, tuple[Any, ...]] = {  # the result, then the parameters
     "krc_assign": (c_int, *PARTITION, c_int64, c_int64, ERROR),
     "krc_subscribe": (c_int, P, c_char_p, c_int64, c_int64, ERROR),
     "krc_join": (c_int, P, POINTER(c_char_p), c_size_t, ERROR),
+    "krc_set_topics": (c_int, P, POINTER(c_char_p), c_size_t, ERROR),
+    "krc_group_metadata": (c_int, P, POINTER(GroupMetadata), ERROR),
+    "krc_list_assignment": (c_size_t, P, POINTER(AssignmentEntry), c_size_t),
     "krc_leave": (c_int, P, ERROR),
     "krc_unassign": (c_int, *PARTITION),
     "krc_seek": (c_int, *PARTITION, c_int64, ERROR),
@@ -138,6 +155,9 @@ FUNCTIONS: dict[str, tuple[Any, ...]] = {  # the result, then the parameters
     "krc_batch_info": (None, P, POINTER(BatchInfo)),
     "krc_batch_spans": (Bytes, P, P),
     "krc_release": (None, P),
+    "krc_done": (None, P),
+    "krc_retry": (None, P),
+    "krc_drop_records": (None, P),
     "krc_ack": (c_int, *PARTITION, c_int64, ERROR),
     "krc_set_commit_offset": (c_int, *PARTITION, c_int64, ERROR),
     "krc_commit": (c_int, P, ERROR),

@@ -5,10 +5,10 @@ from datetime import datetime, timedelta, timezone
 
 from . import _native, errors
 from ._arrow import Builder
-from ._calls import ROUTINE, Config, Path, Properties, exception_of, whole
+from ._calls import ROUTINE, Config, Path, Properties, exception_of, topic_names, whole
 from ._consumer import Consumer
 from ._native import lib
-from ._types import EARLIEST, NO_END, PRESENT_END, STORED, Account, Event, EventType, until_time
+from ._types import EARLIEST, NO_END, PRESENT_END, STORED, Account, EventType, until_time
 
 SAMPLE = 1000  # records at each end of a partition, whose schemas choose the columns
 FILL_MS = 100  # then Python handles signals
@@ -32,18 +32,6 @@ def read(properties: Properties, *topics: str | Iterable[str], config_file: Path
     if end < first and (end >= 0 or is_time(first)):
         raise errors.InvalidError(f"start={start} is after until={until}")
     return Range(properties, config_file, names, first, end, allow_loss)
-
-
-def topic_names(topics: Iterable[object]) -> tuple[str, ...]:
-    names: list[str] = []
-    for topic in topics:
-        if isinstance(topic, str):
-            names.append(topic)
-        elif isinstance(topic, Iterable) and not isinstance(topic, bytes):
-            names += topic_names(topic)
-        else:
-            raise TypeError(f"a topic must be a str, not {topic!r}")
-    return tuple(dict.fromkeys(names))
 
 
 def bound(value: int | datetime, name: str) -> int:
@@ -140,7 +128,7 @@ class Reading:
         error = _native.Error()
         code: int = lib.krc_arrow_fill(self.range._builder.pointer, consumer._handle, FILL_MS,
                                        error)
-        while isinstance(event := consumer._next(self), Event):
+        while (event := consumer._next_event()) is not None:
             if event.type not in (*ROUTINE, EventType.NOTE):
                 self.report_loss(str(event))
         if code < 0:

@@ -1,6 +1,7 @@
 """Offsets, accounts and events.  None stands for "unknown", where krc.h has -1."""
 import enum
-from dataclasses import dataclass
+import logging
+from dataclasses import dataclass, field
 from typing import Final
 
 LATEST: Final = -1  # start: the end that is visible at the isolation level
@@ -70,6 +71,37 @@ class EventType(enum.Enum):
     INCOMPLETE = 11
 
 
+class Kind(enum.Enum):
+    """The cause of an error, or the subject of a note.  KRC_KINDS in krc.h explains each."""
+    OTHER = 0
+    UNREACHABLE = 1
+    AUTHENTICATION = 2
+    TOPIC_DENIED = 3
+    GROUP_DENIED = 4
+    MEMBER_REJECTED = 5
+    STALLED = 6
+    BUFFER_FULL = 7
+    POLL_LATE = 8
+    SESSION_EXPIRED = 9
+    COMMIT_FAILED = 10
+    COMMIT_HELD = 11
+    NOT_RENEWED = 12
+    PROPERTY_IGNORED = 13
+    EVENTS_DROPPED = 14
+    STORE_UPGRADED = 15
+    NULL_ROWS = 16
+    NO_TOPIC_ID = 17
+
+
+@dataclass(frozen=True)
+class GroupMetadata:
+    """What a transactional producer needs to commit offsets for a member."""
+    group_id: str
+    member_id: str
+    group_instance_id: str | None
+    generation_id: int
+
+
 @dataclass(frozen=True)
 class Event:
     """Something that happened to a partition, a topic (no partition) or the consumer (topic "")."""
@@ -80,6 +112,8 @@ class Event:
     to_offset: int | None
     account: Account  # TRUNCATED, RECREATED: the account until then
     message: str
+    kind: Kind = field(default=Kind.OTHER, compare=False)
+    level: int = field(default=logging.INFO, compare=False)  # one of the module logging
 
     def __str__(self) -> str:
         place = self.topic if self.partition is None else f"{self.topic}-{self.partition}"

@@ -1,10 +1,15 @@
 """One exception for each error code of krc.h.  docs/operate/troubleshoot.md has causes and cures."""
+import logging
+
+from ._types import Kind
 
 
 class Error(Exception):
     """str() is one sentence: what failed, why, and what to do.  None: does not apply."""
 
     code = 0
+    kind = Kind.OTHER
+    level = logging.ERROR  # WARNING: it may pass; CRITICAL: the consumer cannot continue
     topic: str | None = None
     partition: int | None = None
     offset: int | None = None
@@ -96,7 +101,7 @@ class RefusedError(Error):
     code = -17
 
 
-class TimedOutError(Error):
+class TimedOutError(Error, TimeoutError):
     """Timed out."""
     code = -18
 

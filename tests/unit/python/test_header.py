@@ -98,6 +98,8 @@ def test_python_has_all_options():
 
 
 def test_every_error_and_event():
+    assert [(kind.value, kind.name) for kind in krc.Kind] \
+        == [*enumerate(re.findall(r"X\(KRC_KIND_(\w+)", HEADER))]
     assert [(str(kind.code), kind.__doc__.lower()[:-1]) for kind in krc.Error.__subclasses__()] \
         == re.findall(r'X\(KRC_E_\w+, (-\d+), "(.*)"\)', HEADER)
     assert [(event.value, event.name) for event in krc.EventType] \
