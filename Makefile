@@ -70,12 +70,15 @@ $(BUILD)/%.o: %.c $(OPTIONS)/COMPILING | deps
 COLD := consumer/config/% kafka/security/% kafka/cluster/metadata/% store/% \
         offsets/reset_policy.c $(patsubst %,base/%.c,error files http library names nearest retry text) \
         $(patsubst %,consumer/%.c,krc cluster_check offset_store driver/client driver/login) \
+        $(patsubst %,consumer/%.c,events driver/loop driver/socket driver/work) \
+        $(patsubst %,base/%.c,kind thread uuid) kafka/records/finder.c \
+        $(patsubst %,kafka/cluster/%.c,cluster broker/connection fetch/fetching fetch/session) \
         $(patsubst %,consumer/source/%.c,cluster_query cluster_gaps history) \
         $(patsubst %,kafka/logdir/%.c,files folder load lost_folders resync seek segments snapshot \
                                       torn_tail) \
         $(patsubst %,kafka/cluster/%.c,broker/node broker/sasl broker/stall fetch/stalled) \
         $(patsubst %,kafka/protocol/%.c,errors metadata rights api_versions describe_configs \
-                                        find_coordinator)
+                                        find_coordinator list_offsets offset_fetch)
 WARM := kafka/security/openssl.c kafka/cluster/metadata/topics.c
 COLD_OBJ := $(patsubst %.c,$(BUILD)/%.o,$(filter-out $(WARM),$(filter $(COLD),$(LIB_SRC))))
 ifeq ($(VARIANT)$(filter -O%,$(CFLAGS)),release)

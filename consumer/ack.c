@@ -77,7 +77,8 @@ static bool ack_overtaken(struct krc_assigned_partition *assigned, int64_t next_
     if (assigned->finished.overtaken == 0 || next_offset > assigned->tracker.offsets.start)
         return false;
     for (struct krc_batch *batch = assigned->krc->out; batch != NULL; batch = batch->next)
-        if (batch->assigned == assigned && batch->unfinished >= 0 && batch->unfinished < next_offset) {
+        if (batch->assigned == assigned && batch->unfinished >= 0 &&
+            batch->unfinished < next_offset) {
             krc_batch_ack_overtaken(batch, next_offset);
             any = true;
         }

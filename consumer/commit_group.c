@@ -40,7 +40,7 @@ static bool fill_entry(const struct krc_assigned_partition *assigned, bool mirro
     *entry = (struct krc_commit_entry){.topic = assigned->topic,
                                        .partition = assigned->place.partition,
                                        .offset = offset,
-                                       .epoch = offset == o->acknowledged ? o->acked_epoch : -1};
+                                       .epoch = krc_epoch_before(o, offset)};
     return true;
 }
 

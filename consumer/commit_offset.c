@@ -33,15 +33,6 @@ static int start_at(struct krc_assigned_partition *assigned, int64_t offset, krc
 
 /* ---- Among delivered records ----------------------------------------------------------------- */
 
-/* The leader epoch of the record before an offset; -1: not known, or merged with a later one. */
-static int32_t epoch_before(const struct krc_offsets *offsets, int64_t offset)
-{
-    struct krc_epochs read = offsets->epochs;
-    krc_epochs_cut(&read, offset);
-    return read.count == 0 || offsets->epochs.count == KRC_EPOCHS_MAX ? -1
-                                                                      : read.epoch[read.count - 1];
-}
-
 /* The offset is inside the oldest range, whose records are gone.  They can still be counted if each
  * of its offsets had one.  1: they cannot. */
 static int acknowledge_released(struct krc_assigned_partition *assigned, int64_t offset,
@@ -57,7 +48,7 @@ static int acknowledge_released(struct krc_assigned_partition *assigned, int64_t
     struct krc_account account = range->before;
     account.delivered += offset - range->from;
     account.to = offset;
-    return krc_tracker_ack(&assigned->tracker, offset, epoch_before(offsets, offset), &account,
+    return krc_tracker_ack(&assigned->tracker, offset, krc_epoch_before(offsets, offset), &account,
                            error);
 }
 

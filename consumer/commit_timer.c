@@ -27,7 +27,8 @@ static void tick(krc *handle)
     schedule(handle);
     if (krc_choose_commits(handle, scope) == 0)
         return;
-    krc_committed_fn *done = handle->store != NULL ? note_failure : NULL; /* a group's job notes it */
+    krc_committed_fn *done =
+        handle->store != NULL ? note_failure : NULL; /* a group's job notes it */
     int rc = handle->client == NULL ? krc_commit_now(handle, scope, &error)
                                     : krc_commit_begin(handle, scope, done, handle, &error);
     if (rc < 0)

@@ -96,3 +96,13 @@ bool krc_assigned_settled(const struct krc_assigned_partition *assigned)
     return assigned->state == KRC_ASSIGNED_OPEN ? krc_tracker_settled(&assigned->tracker)
                                                 : assigned->settled;
 }
+
+int32_t krc_epoch_before(const struct krc_offsets *offsets, int64_t offset)
+{
+    struct krc_epochs read = offsets->epochs;
+    if (offset == offsets->acknowledged)
+        return offsets->acked_epoch;
+    krc_epochs_cut(&read, offset);
+    bool is_known = read.count > 0 && read.end >= offset && offsets->epochs.count < KRC_EPOCHS_MAX;
+    return is_known ? read.epoch[read.count - 1] : -1;
+}

@@ -18,7 +18,8 @@ int krc_set_topics(krc *handle, const char *const *topics, size_t count, krc_err
     if (member == NULL || member->state == KRC_MEMBER_OUT)
         return krc_fail(error, KRC_E_STATE, "cannot change the topics: not a member of a group");
     if (count == 0)
-        return krc_fail(error, KRC_E_INVALID, "a member needs a topic: to read none, leave the group");
+        return krc_fail(error, KRC_E_INVALID,
+                        "a member needs a topic: to read none, leave the group");
     krc_wake_embedded(handle);
     return krc_return(krc_member_set_topics(member, topics, count, &why), &why, error);
 }

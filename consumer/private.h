@@ -306,6 +306,9 @@ size_t krc_choose_commits(krc *handle, enum krc_commit_scope scope);
 /* Tells the application, once, that a batch at this offset keeps later offsets from being committed. */
 void krc_note_held(struct krc_assigned_partition *assigned, int64_t offset);
 
+/* The leader epoch of the record before an offset; -1: not known, or merged with a later one. */
+int32_t krc_epoch_before(const struct krc_offsets *offsets, int64_t offset);
+
 /* What a commit stores. */
 struct krc_point krc_assigned_acked(const struct krc_assigned_partition *assigned);
 bool krc_assigned_settled(const struct krc_assigned_partition *assigned);

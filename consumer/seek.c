@@ -44,7 +44,8 @@ static void remember_finished(struct krc_assigned_partition *assigned)
     bool has_earlier_work = finished->state == KRC_ACKED_BEFORE_SEEK ||
                             (finished->state == KRC_ACKED_NOTHING && finished->overtaken > 0);
     bool has_skipped = has_earlier_work && finished->to < o->start;
-    finished->to = krc_least(has_skipped ? finished->to : o->position, krc_assigned_abandoned(assigned));
+    finished->to =
+        krc_least(has_skipped ? finished->to : o->position, krc_assigned_abandoned(assigned));
     finished->abandoned = INT64_MAX;
     if (o->committed >= 0)
         finished->committed = o->committed;
@@ -88,7 +89,6 @@ static int seek(krc *handle, const char *topic, int32_t partition, int64_t offse
     if (offset < (krc_has_offsets(handle) ? KRC_STORED : KRC_EARLIEST))
         return krc_fail(error, KRC_E_INVALID, "%s-%d: cannot seek to offset %lld", topic,
                         (int)partition, (long long)offset);
-    krc_batches_take_back(handle);
     return krc_assigned_seek(assigned, offset, error);
 }
 

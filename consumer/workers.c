@@ -46,6 +46,18 @@ static void take_done(krc_batch *batch)
     note_abandoned(assigned);
 }
 
+static int go_back(struct krc_assigned_partition *assigned, int64_t offset, krc_error *error)
+{
+    struct krc_offsets before = assigned->tracker.offsets;
+    if (krc_cause_starts_history(before.cause))
+        return KRC_OK; /* the offset has another record now; the reset in progress decides */
+    KRC_TRY(krc_assigned_seek(assigned, offset, error));
+    if (assigned->krc->client == NULL || assigned->state != KRC_ASSIGNED_OPEN)
+        return KRC_OK;
+    return krc_tracker_recall(&assigned->tracker, before.epochs, krc_epoch_before(&before, offset),
+                              error);
+}
+
 /* If an earlier seek delivers the batch again, another one would skip the records between. */
 static void take_failed(krc_batch *batch)
 {
@@ -57,7 +69,7 @@ static void take_failed(krc_batch *batch)
         from = batch->item.from > o->acknowledged ? batch->item.from : o->acknowledged;
     else if (from < 0 || from >= o->start)
         return;
-    if (krc_assigned_seek(assigned, krc_least(from, krc_assigned_abandoned(assigned)), &error) < 0)
+    if (go_back(assigned, krc_least(from, krc_assigned_abandoned(assigned)), &error) < 0)
         krc_note_kind(batch->krc, KRC_KIND_STALLED, "", error.message);
 }
 

@@ -45,6 +45,7 @@
  *     before krc_close.
  *   - A consumer starts a thread while it resolves a host name, gets a credential or commits to an
  *     offset store in the background, and for "heartbeat.thread".  These threads block all signals.
+ *     Close a consumer that has a heartbeat thread before the process exits.
  *
  * Fork
  *   - A child must not use or close its parent's handles, configurations or batches.  It may exit or
@@ -703,7 +704,7 @@ KRC_API void krc_release(krc_batch *batch);
 
 /*
  * For workers: both release the batch, from any thread and in any order.  They take effect in the
- * handle's next poll, commit, seek or krc_keep_alive, and have none if the partition is gone.
+ * handle's next poll, commit or krc_keep_alive, and have none if the partition is gone.
  *
  * krc_done acknowledges the batch as soon as all earlier batches of its partition are done.  So after
  * a batch that was only released, nothing more is committed until a seek or a rebalance.

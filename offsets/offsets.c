@@ -114,6 +114,10 @@ static void seek(struct krc_offsets *o, const struct krc_offset_event *e,
                  struct krc_offset_update *u)
 {
     restart_at(o, e->offset);
+    if (e->epochs != NULL) {
+        o->epochs = *e->epochs;
+        o->epoch = o->acked_epoch = e->epoch;
+    }
     ask(o, u, KRC_ASK_FETCH);
 }
 

@@ -72,7 +72,8 @@ struct krc_offset_event {
                        DIVERGED: the histories diverge here or before */
     int32_t epoch;  /* BATCH, PASSED, STORED, RESET_HERE: leader epoch there, -1: none; DIVERGED:
                        the next epoch to ask for */
-    const struct krc_epochs *epochs; /* STORED: epochs read before the offset; NULL: unknown */
+    const struct krc_epochs
+        *epochs;        /* STORED, ASSIGN_OFFSET: epochs read before the offset; NULL: unknown */
     int64_t delivered;  /* BATCH: delivered records; the other offsets of its range are absent */
     enum krc_fate fate; /* PASSED */
     enum krc_reset_cause cause; /* RESET_ */

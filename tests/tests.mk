@@ -66,7 +66,8 @@ check-fast: ## all but the slowest unit tests, the state machine, layers: within
 
 # What runs on several threads: --jobs, asynchronous commits, and the metrics' server.
 THREADED := $(filter %/test_workers %/test_unpacker %/test_committer %/test_replay %/test_follow \
-                     %/test_live %/test_closing %/test_embedded %/test_stats %/test_storage %/api/test_archives,$(UNIT_BIN))
+                     %/test_live %/test_closing %/test_embedded %/test_stats %/api/test_archives \
+                     %/test_storage %/test_finished %/test_slow %/replay/group/test_member,$(UNIT_BIN))
 
 .PHONY: check-threads threaded threaded-programs
 check-threads: ## the tests with several threads, under ThreadSanitizer

@@ -459,6 +459,21 @@ int krc_tracker_assign(struct krc_tracker *t, int64_t start, const struct krc_st
     return step(t, event, error);
 }
 
+/* The seek may have ended a validation, so there is another. */
+int krc_tracker_recall(struct krc_tracker *t, struct krc_epochs read, int32_t epoch,
+                       krc_error *error)
+{
+    struct krc_offset_event event = {.type = KRC_ON_ASSIGN_OFFSET,
+                                     .offset = t->offsets.position,
+                                     .epoch = epoch,
+                                     .epochs = &read};
+    krc_epochs_cut(&read, event.offset);
+    if (read.count == 0)
+        return KRC_OK;
+    KRC_TRY(step(t, event, error));
+    return step(t, (struct krc_offset_event){.type = KRC_ON_NEW_EPOCH}, error);
+}
+
 int krc_tracker_ack(struct krc_tracker *t, int64_t next_offset, int32_t epoch,
                     const struct krc_account *account, krc_error *error)
 {

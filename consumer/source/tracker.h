@@ -62,6 +62,11 @@ void krc_tracker_close(struct krc_tracker *tracker);
 int krc_tracker_assign(struct krc_tracker *tracker, int64_t start, const struct krc_start *stored,
                        krc_error *error) KRC_MUST_USE;
 
+/* After a seek back to offsets that were read: restores their leader epochs, up to `epoch` before the
+ * position, so that a truncation below it is still noticed. */
+int krc_tracker_recall(struct krc_tracker *tracker, struct krc_epochs read, int32_t epoch,
+                       krc_error *error) KRC_MUST_USE;
+
 /* The next item: RECORDS or PASSED (the position is after it), CAUGHT_UP, WAIT or END.  After an
  * error there is only END. */
 int krc_tracker_next(struct krc_tracker *tracker, struct krc_buffer *scratch, struct krc_item *item,

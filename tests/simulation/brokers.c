@@ -263,6 +263,7 @@ void brokers_answer(struct broker_request *request, struct sender from, struct k
             truths[p].group_start = partition_at(p)->committed < truths[p].highest_start
                                         ? partition_at(p)->committed
                                         : truths[p].highest_start;
+        judge_commit(p, partition_at(p)->committed);
         if (truths[p].highest_commit < partition_at(p)->committed)
             truths[p].highest_commit = partition_at(p)->committed;
     }

@@ -85,6 +85,27 @@ void judge_delivery(int partition, const struct krc_record *record)
     was_delivered[b->id][record->offset - b->base] = true;
 }
 
+static bool was_handed_out[PARTITIONS][OFFSETS];
+
+void judge_handed_out(int partition, int64_t from, int64_t to)
+{
+    for (int64_t offset = from; offset < to; offset++)
+        was_handed_out[partition][offset] = true;
+}
+
+/* At once, for a worker that finishes afterwards would hide it.  Records that have left the log, or
+ * were replaced, can no longer be finished. */
+void judge_commit(int partition, int64_t offset)
+{
+    const struct truth *truth = &truths[partition];
+    for (int at = truth->highest_start; at < offset && at < truth->lowest_fork; at++) {
+        const struct batch *b = was_recreated ? NULL : batch_at(partition, at);
+        if (b != NULL && was_handed_out[partition][at] && !b->was_compacted && !b->is_aborted &&
+            !was_delivered[b->id][at - b->base])
+            violated("an unfinished record was committed: t-%d@%d", partition, at);
+    }
+}
+
 /* ---- Records ---- */
 
 /* A leader forgets the epochs below its log start offset, so no client can see a divergence there.

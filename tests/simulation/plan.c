@@ -140,6 +140,7 @@ static void plan_readers(struct plan *plan, uint64_t seed)
     plan->is_compacted = draw(&seed, 3) == 0;
     plan->has_old_brokers = draw(&seed, 4) == 0;
     plan->is_classic = plan->has_old_brokers || draw(&seed, 3) == 0;
+    plan->has_workers = plan->reader == JOINED_CONSUMER && plan->seed % 3 > 0;
     plan->follows = draw(&seed, 5) > 0;
     plan->is_static = draw(&seed, 4) == 0;
     plan->commits = is_joined(plan) || draw(&seed, 4) == 0;

@@ -90,6 +90,10 @@ static int configure(krc_config *config, krc_error *error)
     KRC_TRY(krc_config_set(config, "group.id", "g", error));
     if (!is_joined(run.plan))
         return krc_config_set(config, "commit.to.group", "true", error);
+    if (run.plan->has_workers) {
+        KRC_TRY(krc_config_set(config, "enable.auto.commit", "true", error));
+        KRC_TRY(krc_config_set(config, "auto.commit.interval.ms", "300", error));
+    }
     if (run.plan->is_static)
         KRC_TRY(krc_config_set(config, "group.instance.id", (char[]){'p', '0' + self, 0}, error));
     return krc_config_set(config, "group.protocol", run.plan->is_classic ? "classic" : "consumer",
@@ -177,7 +181,9 @@ static int seek(krc *consumer, int p, krc_error *error)
     struct krc_position at;
     if (!must_seek[p] || krc_position(consumer, "t", p, &at) < 0 || at.position <= 0)
         return KRC_OK;
-    int offset = any((int)at.position);
+    if (run.plan->has_workers && known[self][p].is_revoked)
+        return KRC_OK; /* it would skip the batches that were dropped */
+    int offset = any(8) == 0 ? KRC_STORED : any((int)at.position);
     trace("p%d seeks t-%d@%d", self, p, offset);
     must_seek[p] = false;
     drop_kept(p);
@@ -194,6 +200,8 @@ static void take_event(const struct krc_event *e)
         known[self][e->partition] = (struct partition){0};
     if (e->type == KRC_EVENT_REVOKED || e->type == KRC_EVENT_FENCED)
         known[self][e->partition].is_revoked = true;
+    if (e->type == KRC_EVENT_REVOKED)
+        pool_drop_some(e->partition);
 }
 
 static void check_batch(const krc_batch *batch)
@@ -307,12 +315,16 @@ static int process_batch(krc *consumer, krc_batch *batch, krc_error *error)
 {
     struct krc_batch_info info;
     struct krc_record record;
+    if (run.plan->has_workers) {
+        pool_add(batch);
+        return KRC_OK;
+    }
     krc_batch_info(batch, &info);
     while (krc_next(batch, &record) == 1) {
         process_step();
         judge_delivery(info.partition, &record);
     }
-    process_sleep(any(50));
+    work_slowly(consumer);
     KRC_TRY(acknowledge_kept(consumer, info.partition, error));
     known[self][info.partition].kept = batch;
     return KRC_OK;
@@ -327,6 +339,7 @@ static int process_all(krc *consumer, krc_error *error)
         if (rc == KRC_E_INTERRUPTED)
             return krc_leave(consumer, error);
         KRC_TRY(rc == 1 ? process_batch(consumer, batch, error) : rc);
+        pool_work(consumer);
         for (int p = 0; p < PARTITIONS; p++)
             KRC_TRY(any(3) > 0 ? acknowledge_kept(consumer, p, error) : KRC_OK);
         if (rc == 1 && any(4) > 0)
@@ -358,6 +371,7 @@ void reader_main(void)
     krc_config *config = krc_config_new();
     krc_error error = {0};
     memset(known[self], 0, sizeof known[self]);
+    pool_open();
     late_restart();
     for (int p = 0; p < PARTITIONS; p++)
         judge_start(p);

@@ -40,6 +40,7 @@ struct plan {
     bool commits;      /* to the group: as a member, or after the store */
     bool diverges;     /* there may be unclean elections */
     bool grows;        /* the topic begins with one partition */
+    bool has_workers;  /* members that are consumers hand their batches to a pool */
     bool follows;      /* otherwise replays end at the present end, and are started again */
     struct action {
         int64_t at_ms;
@@ -184,6 +185,14 @@ void spoil_bucket(void), damage_upload(void), ship_files(void);
 void reader_main(void);
 void pause_partition(void), seek_back(void);
 
+/* ---- pool.c: workers that are slow, fail, and finish in any order ---- */
+
+void pool_open(void);
+void pool_add(krc_batch *batch);
+void pool_work(krc *consumer);
+void pool_drop_some(int partition); /* it is revoked */
+void work_slowly(krc *consumer);
+
 /* ---- restore.c: an application that writes, with faults and a judge of its own ---- */
 
 void restore_open(void);
@@ -196,6 +205,8 @@ void grow_backup(void), move_target_leader(void), time_out_transaction(void),
 
 void judge_start(int partition); /* a reader begins it at some offset */
 void judge_event(void *unused, const struct krc_event *event);
+void judge_handed_out(int partition, int64_t from, int64_t to); /* to a worker */
+void judge_commit(int partition, int64_t offset);
 void judge_delivery(int partition, const struct krc_record *record);
 const char *judge(void); /* NULL: the law holds, and everything was read */
 

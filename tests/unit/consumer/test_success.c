@@ -124,6 +124,10 @@ static void call_with_cluster(void)
     close_consumer();
     SUCCEEDS(krc_open, &handle, config);
     SUCCEEDS(krc_join, handle, (const char *[]){"t"}, 1);
+    SUCCEEDS(krc_set_topics, handle, (const char *[]){"^t"}, 1);
+    SUCCEEDS(krc_keep_alive, handle);
+    wait_for(KRC_EVENT_ASSIGNED);
+    SUCCEEDS(krc_group_metadata, handle, &(struct krc_group_metadata){0});
     SUCCEEDS(krc_leave, handle);
     close_consumer();
     call_replay("from-cluster");

@@ -74,6 +74,7 @@ START_TEST(all_properties)
         {"decode.value", "bytes"},
         {"decompressed.batch.max.bytes", "268435456"},
         {"default.api.timeout.ms", "60000"},
+        {"enable.auto.commit", "false"},
         {"exclude.internal.topics", "true"},
         {"fetch.max.bytes", "1048576"},
         {"fetch.max.wait.ms", "500"},
@@ -83,6 +84,7 @@ START_TEST(all_properties)
         {"group.protocol", "classic"},
         {"group.remote.assignor", ""},
         {"heartbeat.interval.ms", "3000"},
+        {"heartbeat.thread", "auto"},
         {"https.ca.location", ""},
         {"https.ca.pem", ""},
         {"isolation.level", "read_committed"},
@@ -308,9 +310,7 @@ START_TEST(kafka_properties_that_do_not_apply)
         int code;
         const char *what;
     } names[] = {
-        {"check.crcs", KRC_E_INVALID,
-         "check.crcs does not apply to krc: checksums are always checked"},
-        {"key.deserializer", KRC_E_INVALID, "does not apply to krc: krc returns keys and values"},
+        {"enable.auto.offset.store", KRC_E_INVALID, "only what the program acknowledges"},
         {"acks", KRC_E_INVALID, "does not apply to krc: it is only for producers"},
         {"value.serializer", KRC_E_INVALID, "it is only for producers"},
         {"max.poll.records", KRC_E_INVALID, "krc returns whole batches"},

@@ -658,6 +658,7 @@ END_TEST
 /* The application polls again before LeaveGroup could be sent. */
 START_TEST(late_without_a_coordinator)
 {
+    owner.settings.session_timeout_ms = 400000; /* else that ends first */
     stable_with_all();
     sim_down(1);
     sim_down(2);
@@ -706,6 +707,18 @@ START_TEST(leaves_before_it_has_joined)
 }
 END_TEST
 
+START_TEST(a_member_that_is_cut_off_stops_with_its_session)
+{
+    stable_with_all();
+    sim_run(10000);
+    world.nodes[1].is_mute = world.nodes[2].is_mute = true;
+    sim_run(39000);
+    ck_assert_int_eq(owner.member->state, KRC_MEMBER_STABLE);
+    sim_run(6001);
+    ck_assert_str_eq(owner_has(), "-");
+}
+END_TEST
+
 int main(void)
 {
     const TTest *const tests[] = {alone,
@@ -743,6 +756,7 @@ int main(void)
                                   a_late_static_member_stays,
                                   a_static_member_misses_a_rebalance,
                                   late_without_a_coordinator,
+                                  a_member_that_is_cut_off_stops_with_its_session,
                                   leaves_while_it_joins,
                                   leaves_before_it_has_joined};
     return run_tests("group/classic", tests, sizeof tests / sizeof *tests, begin, owner_close);

@@ -574,6 +574,7 @@ END_TEST
 /* The application polls again before the coordinator could be informed. */
 START_TEST(late_without_a_coordinator)
 {
+    owner.settings.session_timeout_ms = 400000; /* else that ends first */
     stable_with("t-0");
     sim_down(1);
     sim_down(2);
@@ -601,8 +602,20 @@ START_TEST(failing_heartbeats_are_noted_after_waiting_for_a_predecessor)
     sim.is_quiet = true;
     world_fail_for_ever(KRC_API_CONSUMER_GROUP_HEARTBEAT, -1,
                         KRC_KAFKA_COORDINATOR_LOAD_IN_PROGRESS, 1);
-    sim_run(60000);
+    sim_run(30000); /* within the session */
     ck_assert_msg(strstr(sim.noted, "COORDINATOR_LOAD_IN_PROGRESS") != NULL, "%s", sim.noted);
+}
+END_TEST
+
+START_TEST(a_member_that_is_cut_off_stops_with_its_session)
+{
+    stable_with("t-0");
+    sim_run(10000);
+    world.nodes[1].is_mute = world.nodes[2].is_mute = true;
+    sim_run(39000);
+    ck_assert_int_eq(owner.member->state, KRC_MEMBER_STABLE);
+    sim_run(6001);
+    ck_assert_str_eq(owner_has(), "-");
 }
 END_TEST
 
@@ -642,6 +655,7 @@ int main(void)
                                   closed_without_a_response,
                                   late_and_back,
                                   static_that_is_late_and_back,
-                                  late_without_a_coordinator};
+                                  late_without_a_coordinator,
+                                  a_member_that_is_cut_off_stops_with_its_session};
     return run_tests("group/consumer", tests, sizeof tests / sizeof *tests, begin, owner_close);
 }

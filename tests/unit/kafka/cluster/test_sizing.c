@@ -204,7 +204,7 @@ START_TEST(a_high_limit_for_responses_does_not_multiply_the_window)
 }
 END_TEST
 
-START_TEST(a_reader_that_keeps_pausing_wastes_little)
+START_TEST(a_reader_that_keeps_seeking_wastes_little)
 {
     be_far();
     sim.settings.fetch_grown_bytes = 3 * batch;
@@ -217,8 +217,7 @@ START_TEST(a_reader_that_keeps_pausing_wastes_little)
             largest = 0;
         if (reader->fetch->completed_count == 0)
             continue;
-        krc_fetch_pause(reader->fetch, true);
-        krc_fetch_pause(reader->fetch, false);
+        krc_fetch_discard(reader->fetch);
         krc_fetch_want(reader->fetch, reader_position(reader));
     }
     ck_assert_int_gt(sim.requests[KRC_API_FETCH], 6);
@@ -329,7 +328,7 @@ int main(void)
         a_limit_for_partitions_that_is_set_holds,
         a_limit_for_responses_that_is_set_holds,
         a_high_limit_for_responses_does_not_multiply_the_window,
-        a_reader_that_keeps_pausing_wastes_little,
+        a_reader_that_keeps_seeking_wastes_little,
         few_partitions_are_requested_and_all_get_their_share,
         the_same_without_sessions,
         a_partition_that_is_caught_up_is_always_requested,
