@@ -29,8 +29,9 @@ int krc_bucket_upgrade(struct krc_bucket *b, char note[KRC_UPGRADE_NOTE_MAX], kr
         return KRC_OK;
     KRC_TRY(write_settings(b, KRC_REPLACE, error));
     snprintf(note, KRC_UPGRADE_NOTE_MAX,
-             KRC_UPGRADE_NOTE "in %.300s from version %d to %d: all files are kept, but the krc "
-                              "that wrote them can no longer continue it",
+             "upgraded the offset store in %.300s from version %d to %d: all files are kept, but "
+             "the krc "
+             "that wrote them can no longer continue it",
              b->site.storage->location, b->version, KRC_BUCKET_VERSION);
     return KRC_OK;
 }
