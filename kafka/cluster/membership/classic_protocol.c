@@ -9,7 +9,7 @@
 #include "kafka/cluster/membership/subscribed.h"
 #include "kafka/cluster/membership/unassigned.h"
 
-enum { SUBSCRIPTION_VERSION = KRC_SUBSCRIPTION_NEWEST };
+enum { SUBSCRIPTION_VERSION = KRC_SUBSCRIPTION_NEWEST, FRESH_MS = 10000 };
 
 /* All our assignors must be cooperative, because the group may choose any of them. */
 static bool is_cooperative(const struct krc_membership *member)
@@ -76,6 +76,8 @@ static enum krc_answer_action accept(struct krc_membership *member,
         return KRC_ANSWER_FINAL;
     }
     if (is_us(member, r->leader)) {
+        if (member->link->now_ms - member->metadata->asked_at_ms > FRESH_MS)
+            krc_metadata_refresh(member->metadata); /* new members often come for new partitions */
         int rc = krc_leader_plan_new(&leader_plan, member->metadata, r, &error);
         if (rc == KRC_E_NOMEM)
             return KRC_ANSWER_RETRY;
