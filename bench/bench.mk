@@ -10,7 +10,7 @@ $B/generate: $B/generate.o $(BUILD)/tests/support/build.o $(BUILD)/libkrc.a
 	$(Q)$(CC) $(ALL_LDFLAGS) $^ -o $@ $(CHECK_LIBS) $(LIBS)
 $B/bare $B/wall: $B/%: $B/%.o $B/decode.o $(BUILD)/libkrc.a
 	$(Q)$(CC) $(ALL_LDFLAGS) $^ -o $@ $(LIBS)
-$B/krc_reader $B/commits $B/assign: $B/%: $B/%.o $(BUILD)/libkrc.a
+$B/pool $B/krc_reader $B/commits $B/assign: $B/%: $B/%.o $(BUILD)/libkrc.a
 	$(Q)$(CC) $(ALL_LDFLAGS) $^ -o $@ $(LIBS)
 $B/escape: $B/escape.o $(BUILD)/libkrc.a
 	$(Q)$(CC) $(ALL_LDFLAGS) $^ -o $@ $(LIBS)
@@ -30,6 +30,9 @@ $(PEERS)/rdkafka-wheel: $(RDKAFKA_NEEDS)
 	    --target $(PEERS)/wheel $(WHEEL)
 	$(Q)$(RDKAFKA) -o $@ $(PEERS)/wheel/*.libs/librdkafka-*.so.1 \
 	    -Wl,-rpath,'$$ORIGIN/wheel/confluent_kafka.libs'
+$(PEERS)/rdkafka-pool: bench/peers/rdkafka_pool.c bench/queue.h $(PEERS)/rdkafka-wheel
+	$(Q)$(CC) -std=c11 -D_GNU_SOURCE -I. -O2 $(WARN) $< -pthread -o $@ \
+	    $(PEERS)/wheel/*.libs/librdkafka-*.so.1 -Wl,-rpath,'$$ORIGIN/wheel/confluent_kafka.libs'
 $(PEERS)/franz: $(wildcard bench/peers/franz/*)
 	@cd bench/peers/franz && go build -o $(abspath $@)
 $(PEERS)/python: wheel
@@ -50,6 +53,7 @@ bench: $(BENCH_BIN) $(BUILD)/krc $(BUILD)/examples/checksum ## compares krc with
 	@$(MAKE) -s bench-growth >>$B/folders.md
 	@$(MAKE) -s bench-rebalances >>$B/folders.md
 	@$(MAKE) -s bench-size >>$B/folders.md
+	@$(MAKE) -s bench-workers >>$B/folders.md
 	@$(MAKE) -s bench-groups >>$B/folders.md
 	@$(MAKE) -s bench-migrate >>$B/folders.md
 	@$(MAKE) -s bench-all-groups >>$B/folders.md
@@ -79,6 +83,10 @@ bench-growth: $B/measure $B/assign $(BUILD)/krc ## the cost of a partition, from
 .PHONY: bench-size
 bench-size: $(BUILD)/readme/reader $(BROKERS)/$(NEWEST)/classes ## the code and memory of the README's program; fails above 450 KB
 	@BUILD=$(BUILD) BROKERS=$(BROKERS) python3 -B bench/size.py
+
+.PHONY: bench-workers
+bench-workers: $B/measure $B/pool $(PEERS)/rdkafka-pool $(BROKERS)/$(NEWEST)/classes ## a member with four workers, beside librdkafka; and pauses
+	@BUILD=$(BUILD) BROKERS=$(BROKERS) python3 -B bench/workers.py
 
 .PHONY: bench-groups
 bench-groups: $B/measure $(BUILD)/krc $(BROKERS)/$(NEWEST)/classes ## the time to list thousands of lagging groups
