@@ -207,7 +207,7 @@ $(BUILD)/examples/raii: CC := $(CXX)
 $(EXAMPLES): $(BUILD)/examples/%: $(BUILD)/examples/%.o $(BUILD)/libkrc.so
 	$(Q)$(CC) $(ALL_LDFLAGS) $< -o $@ -L$(BUILD) -lkrc -Wl,-rpath,'$$ORIGIN/..' \
 	    $(if $(findstring embedded,$@),$(shell $(PKG) --libs libuv)) \
-	    $(if $(findstring own_database,$@),$(shell $(PKG) --libs sqlite3))
+	    $(if $(findstring _database,$@),$(shell $(PKG) --libs sqlite3))
 
 .PHONY: examples
 examples: $(EXAMPLES) $(HOSTILE) ## build the examples, and run them with a real log
@@ -258,6 +258,8 @@ $(BROKERS)/kfake: $(wildcard tests/kafka/kfake/*) | java
 brokers: judges $(ARCHIVE) $(BROKERS)/avro/libs
 check-brokers: brokers $(BUILD)/krc $(PROTOBUF) $(EXAMPLES) ## compare krc with Kafka's tools, consumer and broker
 	@$(BROKER_RUN) $(SCENARIOS)
+
+check-brokers: $(if $(filter service,$(or $(SCENARIOS),service)),$(BUILD)/python/krc/_lists.abi3.so)
 
 .PHONY: pictures
 pictures: $(BUILD)/krc $(ARCHIVE) ## make docs/pictures/ with a real broker and a browser

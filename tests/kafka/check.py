@@ -19,6 +19,7 @@ from metrics import check_metrics
 from migrate import check_migrate
 from mirror import check_mirror
 from offsets import check_offsets
+from pool import check_pool
 from processes import end_all
 from python import check_python
 from refused import check_refused
@@ -28,6 +29,7 @@ from restore_policy import check_restore_policy
 from rights import check_rights
 from secure import check_secure
 from segments import check_segments
+from service import check_service
 from stalls import check_stalls
 from static import check_static
 from stress import check_stress
@@ -50,6 +52,8 @@ SCENARIOS = {
     "kerberos": check_kerberos,
     "rights": check_rights,
     "groups": check_groups,
+    "service": check_service,
+    "pool": check_pool,
     "txns": check_txns,
     "views": check_views,
     "offsets": check_offsets,

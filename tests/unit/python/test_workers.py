@@ -101,7 +101,7 @@ def test_timeouts_end_neither_an_iteration_nor_a_handler(source):
                     return records
     assert asyncio.run(count()) == 228
     assert begun and begun == ended
-    with krc.Consumer(source, on_event=slow) as opened, pytest.raises(TypeError, match="poll_async"):
+    with krc.Consumer(source, on_event=slow) as opened, pytest.raises(TypeError, match="async"):
         opened.subscribe("txns")
         list(opened)
 

@@ -1,0 +1,164 @@
+/*
+ * A member of a consumer group with four workers, which finish batches in any order.  They print the
+ * partition and offset of each record; the value "sleep N" stands for N seconds of work.  The group's
+ * offset never passes a record that is not printed.  Ctrl-C ends it cleanly.
+ *
+ *     worker_pool TOPIC bootstrap.servers=HOST:PORT group.id=GROUP [NAME=VALUE]...
+ */
+#include <pthread.h>
+#include <stdlib.h>
+#include <time.h>
+
+#include "service.h"
+
+enum { WORKERS = 4, QUEUE_MAX = 16 };
+
+static struct {
+    pthread_mutex_t mutex;
+    pthread_cond_t has_work, has_room;
+    krc_batch *queue[QUEUE_MAX];
+    int queued, running;
+    bool is_closed, has_failed;
+} pool = {.mutex = PTHREAD_MUTEX_INITIALIZER,
+          .has_work = PTHREAD_COND_INITIALIZER,
+          .has_room = PTHREAD_COND_INITIALIZER};
+
+/* The caller holds the mutex. */
+static krc_batch *dequeue(int i)
+{
+    krc_batch *batch = pool.queue[i];
+    for (pool.queued--; i < pool.queued; i++)
+        pool.queue[i] = pool.queue[i + 1];
+    return batch;
+}
+
+/* ---- The workers: they never use the consumer's handle ---- */
+
+static bool process(krc_batch *batch)
+{
+    struct krc_batch_info info;
+    krc_batch_info(batch, &info);
+    for (struct krc_record record; krc_next(batch, &record) == 1;) {
+        char text[16] = "";
+        if (record.value.data != NULL && record.value.len < sizeof text)
+            memcpy(text, record.value.data, record.value.len);
+        if (strncmp(text, "sleep ", 6) == 0)
+            nanosleep(&(struct timespec){.tv_sec = strtol(text + 6, NULL, 10)}, NULL);
+        printf("%d %lld\n", (int)info.partition, (long long)record.offset);
+    }
+    return fflush(stdout) == 0 && !ferror(stdout);
+}
+
+static void *work(void *arg)
+{
+    pthread_mutex_lock(&pool.mutex);
+    while (!pool.is_closed) {
+        if (pool.queued == 0) {
+            pthread_cond_wait(&pool.has_work, &pool.mutex);
+            continue;
+        }
+        krc_batch *batch = dequeue(0);
+        pool.running++;
+        pthread_cond_signal(&pool.has_room);
+        pthread_mutex_unlock(&pool.mutex);
+        bool succeeded = process(batch);
+        if (succeeded)
+            krc_done(batch);
+        else
+            krc_retry(batch);
+        pthread_mutex_lock(&pool.mutex);
+        pool.has_failed |= !succeeded;
+        pool.running--;
+        pthread_cond_signal(&pool.has_room);
+    }
+    pthread_mutex_unlock(&pool.mutex);
+    return arg;
+}
+
+/* ---- The main thread ---- */
+
+/* Heartbeats and commits go on meanwhile.  False: the partitions are lost. */
+static bool wait_a_second(krc *consumer)
+{
+    struct timespec until;
+    timespec_get(&until, TIME_UTC);
+    until.tv_sec++;
+    pthread_cond_timedwait(&pool.has_room, &pool.mutex, &until);
+    return krc_keep_alive(consumer, NULL) >= 0;
+}
+
+static void enqueue(krc *consumer, krc_batch *batch)
+{
+    while (pool.queued == QUEUE_MAX)
+        if (!wait_a_second(consumer) || stopped) {
+            krc_release(batch);
+            return;
+        }
+    pool.queue[pool.queued++] = batch;
+    pthread_cond_signal(&pool.has_work);
+}
+
+/* A rebalance waits for the batches that workers have begun, but should not wait for the others. */
+static void drop_queued(const struct krc_event *event)
+{
+    struct krc_batch_info info;
+    for (int i = pool.queued; i-- > 0;) {
+        krc_batch_info(pool.queue[i], &info);
+        if (info.partition == event->partition && strcmp(info.topic, event->topic) == 0)
+            krc_release(dequeue(i));
+    }
+}
+
+static int dispatch(krc *consumer, krc_error *error)
+{
+    krc_batch *batch;
+    int rc = poll_batch(consumer, &batch, error);
+    pthread_mutex_lock(&pool.mutex);
+    for (struct krc_event event; next_event(consumer, &event);)
+        if (event.type == KRC_EVENT_REVOKED || event.type == KRC_EVENT_FENCED)
+            drop_queued(&event);
+    if (rc == 1)
+        enqueue(consumer, batch);
+    if (pool.has_failed)
+        stopped = true; /* a service might go on: the batch is delivered again */
+    pthread_mutex_unlock(&pool.mutex);
+    return rc;
+}
+
+/* Queued batches stay unfinished; krc_close releases them. */
+static void close_pool(krc *consumer, const pthread_t *workers, int count)
+{
+    pthread_mutex_lock(&pool.mutex);
+    pool.is_closed = true;
+    pthread_cond_broadcast(&pool.has_work);
+    while (pool.running > 0 && wait_a_second(consumer))
+        continue;
+    pthread_mutex_unlock(&pool.mutex);
+    for (int i = 0; i < count; i++)
+        pthread_join(workers[i], NULL);
+}
+
+int main(int argc, char **argv)
+{
+    const char *const own[] = {"enable.auto.commit=true", NULL};
+    pthread_t workers[WORKERS];
+    int count = 0;
+    krc *consumer = NULL;
+    krc_error error;
+    if (argc < 2) {
+        fprintf(stderr, "usage: %s TOPIC NAME=VALUE...\n", argv[0]);
+        return 2;
+    }
+    int rc = join(&consumer, argv[1], own, argv + 2, &error);
+    while (rc >= 0 && count < WORKERS)
+        if (pthread_create(&workers[count], NULL, work, NULL) == 0)
+            count++;
+        else
+            rc = fail(&error, KRC_E_NOMEM, "cannot start a worker");
+    while (rc >= 0 && !stopped)
+        rc = dispatch(consumer, &error);
+    close_pool(consumer, workers, count);
+    if (rc >= 0 && pool.has_failed)
+        rc = fail(&error, KRC_E_IO, "cannot write");
+    return finish(consumer, rc, &error);
+}
