@@ -14,6 +14,8 @@ $B/pool $B/krc_reader $B/commits $B/assign: $B/%: $B/%.o $(BUILD)/libkrc.a
 	$(Q)$(CC) $(ALL_LDFLAGS) $^ -o $@ $(LIBS)
 $B/escape: $B/escape.o $(BUILD)/libkrc.a
 	$(Q)$(CC) $(ALL_LDFLAGS) $^ -o $@ $(LIBS)
+$B/krc-unchecked: $B/no_checksum.o $(CMD_OBJ) $(BUILD)/libkrc.a
+	$(Q)$(CC) $(ALL_LDFLAGS) -pie -Wl,--wrap=krc_crc64 $^ -o $@ $(LIBS)
 $B/measure $B/delay: %: %.o
 	$(Q)$(CC) $(ALL_LDFLAGS) $^ -o $@
 
@@ -61,6 +63,8 @@ bench: $(BENCH_BIN) $(BUILD)/krc $(BUILD)/examples/checksum ## compares krc with
 	@$(MAKE) -s bench-archives >>$B/folders.md
 	@$(MAKE) -s bench-restore >>$B/folders.md
 	@ROUNDS=3 $(MAKE) -s bench-s3 >>$B/folders.md
+	@$(MAKE) -s bench-s3-read >>$B/folders.md
+	@$(MAKE) -s bench-checksums >>$B/folders.md
 	@BUILD=$(BUILD) BROKERS=$(BROKERS) JARS=$(JARS) python3 -B bench/peers.py $B/folders.md
 
 # Single sections, beside the clients that `make bench-peers` has built.  BENCH_BEFORE=DIR adds
@@ -107,6 +111,10 @@ bench-compare: $B/measure $(BUILD)/krc $(BROKERS)/$(NEWEST)/classes ## krc compa
 .PHONY: bench-archives
 bench-archives: $B/measure $B/generate $(PACKAGE)/_lists.abi3.so judges $(BROKERS)/$(NEWEST)/classes ## Parquet, Arrow, typed values and filters
 	@BUILD=$(BUILD) BROKERS=$(BROKERS) python3 -B bench/archives.py
+
+.PHONY: bench-checksums
+bench-checksums: $B/measure $B/generate $B/krc-unchecked $(BUILD)/krc ## what checksums add to a replay's CPU time
+	@BUILD=$(BUILD) PYTHONPATH=tests/kafka python3 -B bench/checksums.py
 
 .PHONY: bench-restore
 bench-restore: $B/measure $B/generate $(BUILD)/krc $(BROKERS)/$(NEWEST)/classes ## restoring a compressed archive, beside kcat -P

@@ -18,7 +18,7 @@ S3_NEEDS := $(BUILD)/krc $(BUILD)/tests/unit/archive/test_storage $(MINIO) $(WEE
 S3_TESTS = work=$$($(IN_MEMORY) mktemp -d) && trap 'rm -rf "$$work"' EXIT && \
            $(S3_PYTHON) -m pytest -q -p no:cacheprovider --basetemp "$$work"
 
-.PHONY: check-s3 threaded-s3 bench-s3
+.PHONY: check-s3 threaded-s3 bench-s3 bench-s3-read
 check-s3: all $(PACKAGE)/_lists.abi3.so $(S3_NEEDS) $(BROKERS)/$(NEWEST)/classes ## replays into MinIO and SeaweedFS, AWS credentials and MSK IAM
 	@$(S3_TESTS) tests/s3 $(ONLY)
 
@@ -32,3 +32,6 @@ bench-s3: $(addprefix $(BUILD)/,krc bench/generate bench/measure bench/delay) $(
 .PHONY: record-buckets
 record-buckets: $(MINIO) $(JUDGES)/installed-s3 $(BROKERS)/$(NEWEST)/classes # see tests/data/releases/README.md
 	@$(subst KRC=$(BUILD)/krc,KRC=$(ITS_KRC),$(S3_PYTHON)) tests/s3/recordings.py $(COMMIT)
+
+bench-s3-read: $(addprefix $(BUILD)/,krc bench/generate bench/measure bench/delay) $(MINIO) $(JUDGES)/installed-s3 ## reading a bucket 30 ms away, beside boto3's download
+	@$(S3_PYTHON) bench/bucket_reading.py

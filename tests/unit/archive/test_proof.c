@@ -12,6 +12,18 @@ START_TEST(the_check_value_in_any_two_parts)
 }
 END_TEST
 
+START_TEST(any_length_as_byte_by_byte)
+{
+    uint8_t bytes[1500];
+    uint64_t expected = 7;
+    for (uint32_t i = 1; i < sizeof bytes; i++) {
+        bytes[i] = (uint8_t)(i * 2654435761u >> 24);
+        expected = krc_crc64(expected, &bytes[i], 1);
+        ck_assert(krc_crc64(7, bytes + 1, i) == expected);
+    }
+}
+END_TEST
+
 START_TEST(only_exact_texts)
 {
     static const char *const wrong[] = {"", "ff", "00000000000000FF", " 0000000000000ff",
@@ -46,7 +58,7 @@ END_TEST
 
 int main(void)
 {
-    const TTest *const tests[] = {the_check_value_in_any_two_parts, only_exact_texts,
-                                  marks_of_a_file_that_outgrows_them_twice};
+    const TTest *const tests[] = {the_check_value_in_any_two_parts, any_length_as_byte_by_byte,
+                                  only_exact_texts, marks_of_a_file_that_outgrows_them_twice};
     return run_tests("archive: proofs", tests, sizeof tests / sizeof *tests, NULL, NULL);
 }
