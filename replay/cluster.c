@@ -225,7 +225,7 @@ static void commit_due(struct krc_replay_job *job, int64_t now_ms)
             continue;
         writer->taken.first_ms = 0;
         int rc = krc_writer_commit(writer, &error);
-        if (writer->journal != NULL && krc_loop_is_overdue(job->client->loop))
+        if (job->run->protocol->confirm != NULL && krc_loop_is_overdue(job->client->loop))
             krc_loop_run(job->client->loop, 0); /* heartbeats */
         if (rc < 0) {
             krc_job_end(job, writer, rc, &error);
@@ -337,7 +337,7 @@ static void read_partitions(struct krc_replay_job *job)
         struct krc_partition_fetch *fetch = krc_fetch_first_ready(&job->client->cluster.fetching);
         if (fetch == NULL)
             wait_for_records(job, look_ms);
-        else if (!read_partition(job, fetch) && job->run->output.bucket == NULL &&
+        else if (!read_partition(job, fetch) && job->run->protocol->confirm == NULL &&
                  (job->done_count == 0 || job->run->state != KRC_RUN_GOES_ON))
             look_ms = 0;
     }

@@ -8,7 +8,6 @@
 #include "base/bytes.h"
 #include "base/vec.h"
 #include "consumer/source/cluster_source.h"
-#include "replay/group/pending.h"
 
 int krc_job_open(struct krc_replay_job *job, struct krc_replay_run *run, size_t number,
                  krc_error *error)
@@ -56,20 +55,16 @@ void krc_job_end(struct krc_replay_job *job, struct krc_partition_writer *writer
     struct krc_topic_partition place = writer->place;
     if (end_writer(job, writer, rc, error) != KRC_E_FENCED)
         return;
-    if (job->run->output.bucket != NULL)
-        job->retake_ms = krc_loop_now_ms() + job->run->config->heartbeat_interval_ms;
-    else if ((rc = krc_pending_cut(job->run, &place, error)) < 0)
+    if ((rc = KRC_OPTIONAL(job->run->protocol->fenced, job, &place, error)) < 0)
         krc_run_fail(job->run, rc, error);
 }
 
-static int stop_at_pending(void *arg, const struct krc_pending *pending)
+void krc_job_confirm(struct krc_replay_job *job, size_t waiting_max)
 {
-    (void)arg, (void)pending;
-    return 1;
+    if (job->run->protocol->confirm != NULL)
+        job->run->protocol->confirm(job, waiting_max);
 }
 
-/* A commit that is still pending has ended the run.  The walk would publish its files, so it is then
- * left to the next run. */
 void krc_job_end_lost(struct krc_replay_job *job)
 {
     krc_error error;
@@ -79,11 +74,7 @@ void krc_job_end_lost(struct krc_replay_job *job)
                             "the group has assigned it to another member, which writes what is "
                             "not committed here"),
                    &error);
-    if (job->run->output.bucket != NULL)
-        return;
-    int rc = krc_store_each_pending(job->run->output.db, stop_at_pending, NULL, &error);
-    if (rc == 0)
-        rc = krc_pending_cut(job->run, NULL, &error);
+    int rc = job->run->protocol->fenced(job, NULL, &error);
     if (rc < 0)
         krc_run_fail(job->run, rc, &error);
 }
@@ -114,7 +105,7 @@ bool krc_job_fills_commit(const struct krc_replay_job *job,
 void krc_job_end_soon(struct krc_replay_job *job, struct krc_partition_writer *writer)
 {
     krc_error error = {0};
-    if (writer->journal != NULL) {
+    if (job->run->protocol->confirm != NULL) {
         writer->is_done = true;
         krc_writer_commit_last(writer);
         return;

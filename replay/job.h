@@ -25,7 +25,7 @@ struct krc_replay_job {
     uint64_t seen_changes;          /* of the metadata, at its last run */
     uint64_t seen_member_changes;   /* of the group */
     int64_t opened_ms, swept_ms;    /* a cluster: when it began, and last looked for idle files */
-    int64_t note_ms;                /* a bucket: when the group may get offsets again */
+    int64_t note_ms;                /* journals: when the group may get offsets again */
     int64_t retake_ms; /* when to begin the partitions again that it has fenced; 0: none */
 };
 
@@ -49,9 +49,12 @@ void krc_job_end(struct krc_replay_job *job, struct krc_partition_writer *writer
                  krc_error *error);
 
 /* The same without a failure, but the last commit may wait for those of other partitions: until
- * enough have gathered, or until krc_job_end_done.  With a bucket, krc_job_confirm ends it. */
+ * enough have gathered, or until krc_job_end_done or krc_job_confirm. */
 void krc_job_end_soon(struct krc_replay_job *job, struct krc_partition_writer *writer);
 void krc_job_end_done(struct krc_replay_job *job);
+
+/* krc_commit_ops.confirm, if there is one.  Call it often. */
+void krc_job_confirm(struct krc_replay_job *job, size_t waiting_max);
 
 /* A member loses all its partitions at once: ends them, and walks the output only once. */
 void krc_job_end_lost(struct krc_replay_job *job);
@@ -73,6 +76,17 @@ int krc_job_join_group(struct krc_replay_job *job, krc_error *error) KRC_MUST_US
 /* Begins and ends partitions as the group assigns them.  KRC_E_REFUSED...: it does not admit us. */
 int krc_job_follow_group(struct krc_replay_job *job, krc_error *error) KRC_MUST_USE;
 
+/* For krc_commit_ops.rebalance. */
+struct krc_partition_writer *krc_job_writer_of(const struct krc_replay_job *job,
+                                               const struct krc_owned_partition *owned);
+void krc_job_release_leaving(struct krc_replay_job *job);
+int krc_job_begin_at_group_offsets(struct krc_replay_job *job, krc_error *error) KRC_MUST_USE;
+
+static inline bool krc_job_retakes(const struct krc_replay_job *job)
+{
+    return job->retake_ms != 0 && krc_loop_now_ms() >= job->retake_ms;
+}
+
 /* Whether all partitions that the group gave are read to the end that was asked for. */
 bool krc_job_has_read_all(const struct krc_replay_job *job);
 
@@ -86,12 +100,6 @@ int krc_replay_connect(struct krc_replay_run *run, krc_error *error) KRC_MUST_US
 
 /* Runs a job from begin to end. */
 void krc_replay_cluster(struct krc_replay_job *job);
-
-/* ---- A bucket: replay/confirmations.c -------------------------------------------------------- */
-
-/* Ends the writers whose last commit is confirmed, or that have failed, and waits until at most so
- * many are left that are done.  Call it often; it does nothing without a bucket. */
-void krc_job_confirm(struct krc_replay_job *job, size_t waiting_max);
 
 /* ---- replay/idle_files.c --------------------------------------------------------------------- */
 

@@ -10,7 +10,6 @@ struct krc_commit_entry;
 
 /* What the group says of a partition that it gave. */
 struct krc_joined {
-    bool is_member;             /* false: no group was joined, or a bucket decides */
     struct krc_start start;     /* the group's committed offset */
     struct krc_lineage lineage; /* and whose records are before it */
     int64_t owned_from;         /* where this output took it over; -1: where reading begins */
@@ -22,7 +21,7 @@ struct krc_partition_writer {
     struct krc_unpacker *unpacker; /* the job's */
     int64_t start, until;          /* as they were asked for */
     struct krc_client *client;     /* a cluster: the job's; NULL: a log folder */
-    bool has_noted, cannot_note;   /* the group (replay/group_note.c) */
+    bool has_noted, cannot_note;   /* the group (replay/store_protocol.c) */
     struct krc_topic_partition place;
     struct krc_tracker tracker;
     struct krc_sink sink;
@@ -35,10 +34,10 @@ struct krc_partition_writer {
     int rc;        /* < 0: a write or a commit has failed, so nothing more is committed... */
     krc_error why; /* ...for this reason */
     int64_t reported, total;     /* offsets, in `progress` */
-    struct krc_journal *journal; /* NULL: no bucket, and the next three are unused */
+    struct krc_journal *journal; /* this and the next three are for replay/journal/ */
     struct krc_journal_mark confirmed;
     int64_t noted_offset;        /* that the group has; -1: none */
-    struct krc_rewrite *rewrite; /* NULL: none is under way (replay/rewrite.h) */
+    struct krc_rewrite *rewrite; /* NULL: none is under way (replay/journal/rewrite.h) */
     struct krc_partition_writer *next_ended;
     bool is_done;      /* it has read all, and waits for its last commit */
     bool is_caught_up; /* a cluster: the last item was the end of the log */
@@ -84,11 +83,6 @@ void krc_writer_close(struct krc_partition_writer *writer);
 /* ---- After its last commit: replay/end_markers.c --------------------------------------------- */
 
 int krc_append_end_markers(struct krc_partition_writer *writer, krc_error *error) KRC_MUST_USE;
-
-/* ---- "commit.to.group": replay/group_note.c -------------------------------------------------- */
-
-/* Commits to the group what the store has.  A failure is only reported. */
-void krc_writer_note_group(struct krc_partition_writer *writer, const struct krc_point *point);
 
 /* ---- A member's partition: replay/group/take_over.c ------------------------------------------------ */
 

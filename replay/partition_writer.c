@@ -5,8 +5,7 @@
 
 #include "base/clock.h"
 #include "base/vec.h"
-#include "replay/bucket.h"
-#include "replay/rewrite.h"
+#include "replay/partition.h"
 #include "output/encoders/json.h"
 
 /* ---- Callbacks ----------------------------------------------------------------------------- */
@@ -50,9 +49,8 @@ int64_t krc_replay_filtered(const struct krc_replay_result *result)
     return ((const struct full_result *)result)->filtered;
 }
 
-static void report_result(struct krc_partition_writer *writer)
+static struct full_result result_of(const struct krc_partition_writer *writer)
 {
-    struct krc_replay_run *run = writer->run;
     struct krc_replay_result result = {
         .topic = writer->place.topic,
         .partition = writer->place.partition,
@@ -62,18 +60,15 @@ static void report_result(struct krc_partition_writer *writer)
                        : writer->committed,
         .undecided = writer->tracker.source->ops->undecided(writer->tracker.source),
     };
-    struct full_result full = {result, writer->committed_filtered};
-    if (writer->journal != NULL && writer->confirmed.offset >= 0) {
-        full.result.account = writer->confirmed.account;
-        full.filtered = writer->confirmed.filtered;
-    } else if (writer->journal != NULL) {
-        full.result.account = (struct krc_account){result.account.from, .to = result.account.from};
-        full.filtered = 0;
-    }
+    return (struct full_result){result, writer->committed_filtered};
+}
+
+static void report_result(struct krc_replay_run *run, const struct full_result *full)
+{
     if (run->options->result == NULL)
         return;
     pthread_mutex_lock(&run->mutex);
-    run->options->result(run->options->arg, &full.result);
+    run->options->result(run->options->arg, &full->result);
     pthread_mutex_unlock(&run->mutex);
 }
 
@@ -133,27 +128,21 @@ static struct krc_origin origin_of(const struct krc_partition_writer *writer,
                                krc_selection_text(writer->run->output.selection)};
 }
 
-/* Prepares the output, stores the tokens with the positions, and publishes.  A member commits alone,
- * and its group decides before anything is published. */
+/* Prepares the output, stores the tokens with the positions, and publishes. */
 static int run_steps(struct krc_partition_writer *first, struct krc_commit *commits,
                      enum krc_commit_reason reason, krc_error *error)
 {
     struct krc_replay_run *run = first->run;
     const struct krc_sink_ops *ops = run->output.kind.sink;
-    if (first->joined.is_member)
-        KRC_TRY(krc_writer_may_commit(first, error));
+    KRC_TRY(KRC_OPTIONAL(run->protocol->admit, first, error));
     int64_t begun_ms = krc_monotonic_ms();
     KRC_TRY(KRC_AWAY(first->client, KRC_OPTIONAL(ops->prepare, &first->sink, reason, error)));
-    if (first->joined.is_member)
-        KRC_TRY(krc_writer_note_pending(first, commits->point.offset, &commits->pending, error));
+    KRC_TRY(KRC_OPTIONAL(run->protocol->propose, first, commits, error));
     int rc = KRC_AWAY(first->client, krc_committer_commit(&run->committer, commits, error));
     krc_stats_count_store_commit(run->config->stats, rc);
     krc_stats_add(run->config->stats, KRC_STAT_SINK_FLUSH, krc_monotonic_ms() - begun_ms);
     KRC_TRY(rc);
-    if (first->joined.is_member)
-        KRC_TRY(krc_writer_decide(first, &commits->pending, commits->point.epoch, error));
-    if (first->journal != NULL)
-        KRC_TRY(KRC_AWAY(first->client, krc_writer_send_to_bucket(first, commits, error)));
+    KRC_TRY(KRC_OPTIONAL(run->protocol->submit, first, commits, error));
     return KRC_AWAY(first->client, ops->publish(&first->sink, error));
 }
 
@@ -233,6 +222,12 @@ static void become_writer(struct krc_partition_writer *writer)
     writer->run->inserting = writer;
 }
 
+static void announce(struct krc_partition_writer *writer, const struct krc_point *point)
+{
+    if (writer->run->protocol->announce != NULL)
+        writer->run->protocol->announce(writer, point);
+}
+
 static int commit(struct krc_partition_writer *writer, enum krc_commit_reason reason,
                   krc_error *error)
 {
@@ -242,7 +237,7 @@ static int commit(struct krc_partition_writer *writer, enum krc_commit_reason re
     become_writer(writer);
     krc_writers_commit(&writer, 1, reason);
     if (writer->rc >= 0 && reason != KRC_COMMIT_HISTORY_END)
-        krc_writer_note_group(writer, &point);
+        announce(writer, &point);
     return failed_before(writer, error);
 }
 
@@ -261,8 +256,9 @@ static int refuse_divergence(const struct krc_partition_writer *writer, krc_erro
         "%s-%d was %s after offsets up to %lld were replayed: %s; existing output stays",
         writer->place.topic, (int)writer->place.partition, recreated ? "recreated" : "truncated",
         (long long)writer->committed.to,
-        writer->joined.is_member ? "use a new target to go on"
-                                 : "use --new-history to go on in new files");
+        writer->run->options->join && !krc_output_is_shared(&writer->run->output.kind)
+            ? "use a new target to go on"
+            : "use --new-history to go on in new files");
 }
 
 static void keep_incident(struct krc_partition_writer *w, const struct krc_event *event,
@@ -347,12 +343,11 @@ static int take(struct krc_partition_writer *writer, struct krc_item *item, krc_
 static int rewrite_next(struct krc_partition_writer *writer, struct krc_buffer *scratch,
                         struct krc_item *item, krc_error *error)
 {
-    int is_done = krc_rewrite_next(writer, scratch, item, error);
+    int is_done = writer->run->protocol->repair(writer, scratch, item, error);
     if (is_done == 0 && (item->type == KRC_ITEM_RECORDS || item->type == KRC_ITEM_PASSED))
         report_progress(writer, item);
     if (is_done <= 0)
         return is_done;
-    krc_rewrite_end(writer);
     return krc_writer_begin(writer, writer->tracker.source, error);
 }
 
@@ -401,7 +396,7 @@ int krc_writer_commit(struct krc_partition_writer *writer, krc_error *error)
     if (krc_writer_has_uncommitted(writer))
         return commit(writer, KRC_COMMIT_ASKED, error);
     if (has_position(writer) && !writer->has_noted) /* after a shared commit, or a crash */
-        krc_writer_note_group(writer, &now);
+        announce(writer, &now);
     return KRC_OK;
 }
 
@@ -415,9 +410,8 @@ static bool is_cut_short(const struct krc_partition_writer *writer)
 
 bool krc_writer_shares_commits(const struct krc_partition_writer *writer)
 {
-    return !writer->joined.is_member && writer->journal == NULL &&
-           !writer->run->output.kind.sink->is_in_store && writer->rc >= 0 &&
-           krc_writer_has_uncommitted(writer) && !is_cut_short(writer);
+    return writer->run->protocol->shares_commits && !writer->run->output.kind.sink->is_in_store &&
+           writer->rc >= 0 && krc_writer_has_uncommitted(writer) && !is_cut_short(writer);
 }
 
 void krc_writer_commit_last(struct krc_partition_writer *writer)
@@ -473,24 +467,21 @@ static int load(struct krc_partition_writer *writer, bool has_moved, struct krc_
     return has_offset;
 }
 
+/* Returns whether the newest file goes on. */
 static int take_and_load(struct krc_partition_writer *writer, struct krc_start *start,
                          krc_error *error)
 {
     struct krc_replay_run *run = writer->run;
     const struct krc_topic_partition *place = &writer->place;
-    int has_moved =
-        run->output.bucket == NULL
-            ? run->output.cluster.moved
-            : KRC_AWAY(writer->client, krc_run_take_journal(run, place->topic, place->partition,
-                                                            &writer->journal, error));
+    int has_moved = KRC_AWAY(writer->client, KRC_OPTIONAL(run->protocol->claim, run, place->topic,
+                                                          place->partition, error));
     KRC_TRY(has_moved);
     krc_committer_pause(&run->committer);
     int known = load(writer, has_moved, start, error);
     krc_committer_resume(&run->committer);
-    if (known == 1)
-        writer->confirmed = (struct krc_journal_mark){start->offset, start->epoch, start->topic_id,
-                                                      writer->history.base, writer->sink.filtered};
-    return known;
+    return known < 0 || run->protocol->take_over == NULL
+               ? known
+               : run->protocol->take_over(writer, start, error);
 }
 
 int krc_writer_begin(struct krc_partition_writer *writer, struct krc_source *source,
@@ -507,16 +498,15 @@ int krc_writer_begin(struct krc_partition_writer *writer, struct krc_source *sou
     source->filter.is_selected = krc_is_selected;
     krc_tracker_open(&writer->tracker, &writer->place, source, on_event, writer);
     writer->tracker.now_ms = krc_now_ms();
-    int known = take_and_load(writer, &start, error);
-    KRC_TRY(known);
-    int goes_on = writer->joined.is_member ? krc_writer_take_over(writer, &start, error) : known;
+    int goes_on = take_and_load(writer, &start, error);
     KRC_TRY(goes_on);
     writer->committed = writer->history.base;
     if (krc_history_unprotected(&writer->history, &start) && is_first(run, NOTE_UNPROTECTED))
         krc_run_report(run, krc_unprotected(&(struct krc_event){0}, &writer->place, 0));
     KRC_TRY(krc_sink_open(&writer->sink, &run->output, writer->history.number, error));
-    if (writer->journal != NULL && writer->journal->missing.count > 0)
-        return krc_rewrite_begin(writer, &start, error);
+    int repairs = KRC_OPTIONAL(run->protocol->begin_repair, writer, &start, error);
+    if (repairs != 0)
+        return repairs < 0 ? repairs : KRC_OK;
     if (!goes_on)
         krc_sink_end_file(&writer->sink);
     if (start.offset != writer->committed.to) /* another member was in between: a new account */
@@ -548,12 +538,16 @@ int krc_writer_finish(struct krc_partition_writer *writer, int rc, krc_error *er
         rc = finish(writer, error);
     else if (source_failed(writer, rc) && writer->tracker.offsets.state == KRC_FAILED)
         (void)finish(writer, NULL); /* the first failure is reported */
-    if (writer->journal != NULL && krc_writer_confirm(writer, true) && rc >= 0)
-        rc = failed_before(writer, error);
+    bool has_result = writer->tracker.source != NULL && writer->tracker.offsets.position >= 0;
+    struct full_result full = has_result ? result_of(writer) : (struct full_result){0};
+    if (writer->run->protocol->settle != NULL) {
+        writer->run->protocol->settle(writer, &full.result.account, &full.filtered);
+        rc = rc < 0 ? rc : failed_before(writer, error);
+    }
     if (rc < 0 && !fails_alone(writer, rc))
         krc_run_end(writer->run); /* the others would fail, too */
-    if (writer->tracker.source != NULL && writer->tracker.offsets.position >= 0)
-        report_result(writer);
+    if (has_result)
+        report_result(writer->run, &full);
     krc_error_at(rc < 0 ? error : NULL, writer->place.topic, writer->place.partition, -1, -1);
     return rc;
 }
@@ -562,11 +556,10 @@ void krc_writer_close(struct krc_partition_writer *writer)
 {
     if (writer->run->inserting == writer)
         writer->run->inserting = NULL;
-    krc_rewrite_end(writer);
+    if (writer->run->protocol->release != NULL)
+        writer->run->protocol->release(writer);
     krc_sink_close(&writer->sink);
     krc_tracker_close(&writer->tracker);
-    if (writer->journal != NULL)
-        krc_journal_release(writer->journal);
     if (writer->run->options->join)
         krc_stats_unassign(writer->tracker.stats);
     free(writer->incidents.losses);

@@ -8,10 +8,7 @@
 
 #include "base/names.h"
 #include "base/partition_map.h"
-#include "replay/bucket.h"
 #include "replay/job.h"
-#include "replay/group/pending.h"
-#include "replay/group/predecessor.h"
 #include "store/filtered.h"
 
 /* ---- Threads ------------------------------------------------------------------------------- */
@@ -162,9 +159,7 @@ static int count_records(struct krc_replay_run *run, krc_error *error)
         const struct krc_replay_partition *p = &options->partitions[i];
         struct krc_stored row;
         int64_t filtered = 0;
-        struct krc_journal *journal;
-        if (run->output.bucket != NULL)
-            KRC_TRY(krc_run_take_journal(run, p->topic, p->partition, &journal, error));
+        KRC_TRY(KRC_OPTIONAL(run->protocol->claim, run, p->topic, p->partition, error));
         int rc = krc_store_load(run->output.db, group, p->topic, p->partition, &row, error);
         KRC_TRY(rc);
         if (run->output.selection != NULL)
@@ -192,27 +187,21 @@ static int open_output(struct krc_replay_run *run, krc_error *error)
     return KRC_OK;
 }
 
+static const struct krc_commit_ops *protocol_of(const struct krc_output *out)
+{
+    if (krc_output_is_shared(&out->kind))
+        return &krc_journal_protocol;
+    return out->options.join ? &krc_group_protocol : &krc_store_protocol;
+}
+
 static int prepare(struct krc_replay_run *run, krc_error *error)
 {
-    struct krc_bucket *bucket = run->output.bucket;
-    if (!run->options->join) /* a member first has to know which commits count */
-        KRC_TRY(krc_output_recover(&run->output, NULL, error));
+    run->protocol = protocol_of(&run->output);
     KRC_TRY(check_partitions(run, error));
-    if (bucket != NULL)
-        KRC_TRY(run->options->recover ? krc_bucket_recover(bucket, error)
-                                      : krc_bucket_claim(bucket, run->options->partitions,
-                                                         run->options->partition_count, error));
-    KRC_TRY(count_records(run, error));
     if (!run->options->recover)
         KRC_TRY(krc_decoder_use_store(run->decoder, run->output.db, error));
-    if (!run->options->join || bucket != NULL)
-        return KRC_OK;
-    /* now, because pending commits are compared by the topic ids of the new cluster */
-    KRC_TRY(krc_committer_store_cluster(&run->committer, error));
-    run->output.cluster.moved = false;
-    KRC_TRY(krc_pending_prepare(run, error));
-    KRC_TRY(krc_predecessor_remove(run, error));
-    return krc_unanswered_resolve_all(run, error);
+    KRC_TRY(run->protocol->recover(run, error));
+    return count_records(run, error);
 }
 
 /* Each job needs a few file descriptors. */

@@ -7,11 +7,9 @@
 #define KRC_REPLAY_RUN_H
 
 #include "consumer/driver/client.h"
-#include "replay/committer.h"
+#include "replay/protocol.h"
 #include "replay/group/lineage.h"
 #include "output/output.h"
-
-struct krc_partition_writer;
 
 enum krc_run_state {
     KRC_RUN_GOES_ON,
@@ -27,6 +25,7 @@ struct krc_replay_run {
     struct krc_client *client;    /* a cluster: the first job's; NULL: log folders */
     struct krc_decoder *decoder;  /* NULL: none */
     struct krc_output output;
+    const struct krc_commit_ops *protocol;
     struct krc_committer committer;
     struct krc_partition_writer *inserting; /* whose turn it is, if one sink at a time writes */
     struct krc_workers workers; /* threads without a job, or whose job has ended, help the others */

@@ -10,8 +10,8 @@
 
 /* ---- What is held --------------------------------------------------------------------------- */
 
-static struct krc_partition_writer *writer_of(const struct krc_replay_job *job,
-                                              const struct krc_owned_partition *owned)
+struct krc_partition_writer *krc_job_writer_of(const struct krc_replay_job *job,
+                                               const struct krc_owned_partition *owned)
 {
     const struct krc_partition_fetch *fetch =
         krc_fetch_find(&job->client->cluster.fetching, owned->topic, owned->partition);
@@ -21,8 +21,7 @@ static struct krc_partition_writer *writer_of(const struct krc_replay_job *job,
 static void begin(struct krc_replay_job *job, struct krc_owned_partition *owned,
                   const struct krc_committed_offset *committed)
 {
-    struct krc_joined joined = {.is_member = true,
-                                .start = {.found = committed->offset >= 0,
+    struct krc_joined joined = {.start = {.found = committed->offset >= 0,
                                           .offset = committed->offset,
                                           .epoch = committed->epoch,
                                           .topic_id = committed->topic_id},
@@ -46,7 +45,7 @@ static size_t gather_new(const struct krc_membership *member, struct krc_committ
 
 /* While the group is asked for its offsets, it may revoke a partition, and assign it again after
  * others have committed. */
-static int begin_new(struct krc_replay_job *job, krc_error *error)
+int krc_job_begin_at_group_offsets(struct krc_replay_job *job, krc_error *error)
 {
     struct krc_membership *member = job->client->cluster.member;
     struct krc_committed_offset *list = calloc(member->owned_count + 1, sizeof *list);
@@ -74,7 +73,7 @@ static void release(struct krc_replay_job *job, const struct krc_owned_partition
     struct krc_membership *member = job->client->cluster.member;
     struct krc_topic *topic = owned->topic;
     int32_t partition = owned->partition;
-    struct krc_partition_writer *writer = writer_of(job, owned);
+    struct krc_partition_writer *writer = krc_job_writer_of(job, owned);
     krc_error error;
     if (writer != NULL && owned->phase == KRC_PARTITION_LOST)
         krc_job_end_lost(job);
@@ -101,55 +100,10 @@ static bool release_leaving(struct krc_replay_job *job)
     return any;
 }
 
-/* ---- With a bucket --------------------------------------------------------------------------- */
-
-/* Their last commits go to the bucket together. */
-static void end_revoked(struct krc_replay_job *job)
+void krc_job_release_leaving(struct krc_replay_job *job)
 {
-    const struct krc_membership *member = job->client->cluster.member;
-    for (size_t i = 0; i < member->owned_count; i++) {
-        struct krc_partition_writer *writer = writer_of(job, &member->owned[i]);
-        if (writer != NULL && member->owned[i].phase == KRC_PARTITION_REVOKING)
-            krc_job_end_soon(job, writer);
-        if (krc_loop_is_overdue(job->client->loop))
-            krc_loop_run(job->client->loop, 0);
-    }
-    krc_job_confirm(job, 0);
-}
-
-/* A former owner that was suspended while it took a partition over may fence the present one.  So a
- * fenced member takes it again, unless a heartbeat has meanwhile told it that it is the former one. */
-static bool is_to_take(const struct krc_replay_job *job, const struct krc_owned_partition *owned,
-                       bool retakes)
-{
-    return owned->phase == KRC_PARTITION_ASSIGNED || (retakes && writer_of(job, owned) == NULL);
-}
-
-static int begin_in_bucket(struct krc_replay_job *job, bool retakes, krc_error *error)
-{
-    struct krc_membership *member = job->client->cluster.member;
-    struct krc_replay_partition *list = calloc(member->owned_count + 1, sizeof *list);
-    size_t count = 0;
-    if (list == NULL)
-        return krc_fail_nomem(error, member->owned_count * sizeof *list);
-    if (retakes)
-        job->retake_ms = 0;
-    for (size_t i = 0; i < member->owned_count; i++)
-        if (is_to_take(job, &member->owned[i], retakes))
-            list[count++] = (struct krc_replay_partition){member->owned[i].topic->name,
-                                                          .partition = member->owned[i].partition};
-    int rc = KRC_AWAY(job->client, krc_bucket_claim(job->run->output.bucket, list, count, error));
-    free(list);
-    for (size_t i = 0; rc >= 0 && i < member->owned_count && job->run->state == KRC_RUN_GOES_ON;
-         i++) {
-        struct krc_owned_partition *owned = &member->owned[i];
-        if (!is_to_take(job, owned, retakes))
-            continue;
-        if (owned->phase == KRC_PARTITION_ASSIGNED)
-            krc_member_confirm(owned);
-        krc_job_begin(job, owned->topic, owned->partition, KRC_STORED, KRC_NO_END, NULL);
-    }
-    return rc;
+    while (release_leaving(job))
+        continue;
 }
 
 /* ---- Following the group --------------------------------------------------------------------- */
@@ -172,16 +126,10 @@ int krc_job_follow_group(struct krc_replay_job *job, krc_error *error)
     KRC_TRY(krc_predecessor_store(job->run, error));
     if (member->state == KRC_MEMBER_REFUSED)
         return krc_member_explain(member, error);
-    bool has_bucket = job->run->output.bucket != NULL;
-    bool retakes = job->retake_ms != 0 && krc_loop_now_ms() >= job->retake_ms;
-    if (member->changes == job->seen_member_changes && !retakes)
+    if (member->changes == job->seen_member_changes && !krc_job_retakes(job))
         return KRC_OK;
     job->seen_member_changes = member->changes;
-    if (has_bucket)
-        end_revoked(job);
-    while (release_leaving(job))
-        ;
-    return has_bucket ? begin_in_bucket(job, retakes, error) : begin_new(job, error);
+    return job->run->protocol->rebalance(job, error);
 }
 
 bool krc_job_has_read_all(const struct krc_replay_job *job)

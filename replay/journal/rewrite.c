@@ -2,7 +2,7 @@
  * A log that has the commit's position, by topic id and leader epoch, has no other records before it
  * than the commit had.  That is checked before and after the files are read.
  */
-#include "replay/rewrite.h"
+#include "replay/journal/rewrite.h"
 
 #include "base/bytes.h"
 #include "base/clock.h"
@@ -130,6 +130,7 @@ static int amend_commit(struct krc_partition_writer *w, krc_error *error)
     for (size_t i = 0; i < w->journal->missing.count; i++)
         report_file(w, &w->journal->missing.files[i]);
     krc_missing_free(&w->journal->missing);
+    krc_rewrite_end(w);
     return 1;
 }
 
@@ -164,6 +165,8 @@ int krc_rewrite_next(struct krc_partition_writer *w, struct krc_buffer *scratch,
 int krc_rewrite_begin(struct krc_partition_writer *w, const struct krc_start *start,
                       krc_error *error)
 {
+    if (w->journal->missing.count == 0)
+        return 0;
     struct krc_rewrite *r = w->rewrite = malloc(sizeof *r);
     if (r == NULL)
         return krc_fail_nomem(error, sizeof *r);
@@ -177,7 +180,7 @@ int krc_rewrite_begin(struct krc_partition_writer *w, const struct krc_start *st
     r->tracker.source->filter.records_left = KRC_NO_END;
     int rc = check_position(r, error);
     w->tracker.stats = r->tracker.stats;
-    return rc;
+    return rc < 0 ? rc : 1;
 }
 
 void krc_rewrite_end(struct krc_partition_writer *w)

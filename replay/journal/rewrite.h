@@ -2,12 +2,12 @@
  * Writes the missing files of a bucket's commit again, before their partition goes on.  Each keeps its
  * name and its offsets, so neither the commit's position nor its other files change.
  */
-#ifndef KRC_REPLAY_REWRITE_H
-#define KRC_REPLAY_REWRITE_H
+#ifndef KRC_REPLAY_JOURNAL_REWRITE_H
+#define KRC_REPLAY_JOURNAL_REWRITE_H
 
 #include "replay/partition.h"
 
-/* Borrows the writer's source and its open sink.  `start`: the commit's position. */
+/* Borrows the writer's source and its open sink.  `start`: the commit's position.  0: no file is missing. */
 int krc_rewrite_begin(struct krc_partition_writer *writer, const struct krc_start *start,
                       krc_error *error) KRC_MUST_USE;
 

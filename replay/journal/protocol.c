@@ -1,10 +1,11 @@
 /*
- * A job takes the bucket's confirmations: it passes them on to the group, and ends the writers that
+ * The journals decide.  A job passes their confirmations on to the group, and ends the writers that
  * have waited for their last one.
  */
 #include "kafka/cluster/cluster.h"
-#include "replay/bucket.h"
 #include "replay/job.h"
+#include "replay/journal/rewrite.h"
+#include "replay/journal/writer.h"
 
 enum { GROUP_COMMITS_APART_MS = 500, GROUP_RETRY_MS = 5000 };
 
@@ -77,13 +78,11 @@ static bool has_group(const struct krc_replay_job *job)
            !run->group_unreachable;
 }
 
-void krc_job_confirm(struct krc_replay_job *job, size_t waiting_max)
+static void confirm(struct krc_replay_job *job, size_t waiting_max)
 {
     struct krc_partition_writer *ended = NULL, **last = &ended;
     size_t waiting = 0;
     krc_error error = {0};
-    if (job->run->output.bucket == NULL)
-        return;
     krc_pool_watch(job->run->output.bucket->site.pool);
     for (size_t i = 0; i < job->count; i++)
         waiting += job->writers[i]->is_done;
@@ -103,3 +102,97 @@ void krc_job_confirm(struct krc_replay_job *job, size_t waiting_max)
         krc_job_end(job, ended, KRC_OK, &error);
     }
 }
+
+/* ---- In a group ------------------------------------------------------------------------------ */
+
+/* Their last commits go to the bucket together. */
+static void end_revoked(struct krc_replay_job *job)
+{
+    const struct krc_membership *member = job->client->cluster.member;
+    for (size_t i = 0; i < member->owned_count; i++) {
+        struct krc_partition_writer *writer = krc_job_writer_of(job, &member->owned[i]);
+        if (writer != NULL && member->owned[i].phase == KRC_PARTITION_REVOKING)
+            krc_job_end_soon(job, writer);
+        if (krc_loop_is_overdue(job->client->loop))
+            krc_loop_run(job->client->loop, 0);
+    }
+    confirm(job, 0);
+}
+
+/* A former owner that was suspended while it took a partition over may fence the present one.  So a
+ * fenced member takes it again, unless a heartbeat has meanwhile told it that it is the former one. */
+static bool is_to_take(const struct krc_replay_job *job, const struct krc_owned_partition *owned,
+                       bool retakes)
+{
+    return owned->phase == KRC_PARTITION_ASSIGNED ||
+           (retakes && krc_job_writer_of(job, owned) == NULL);
+}
+
+static int begin_in_bucket(struct krc_replay_job *job, bool retakes, krc_error *error)
+{
+    struct krc_membership *member = job->client->cluster.member;
+    struct krc_replay_partition *list = calloc(member->owned_count + 1, sizeof *list);
+    size_t count = 0;
+    if (list == NULL)
+        return krc_fail_nomem(error, member->owned_count * sizeof *list);
+    if (retakes)
+        job->retake_ms = 0;
+    for (size_t i = 0; i < member->owned_count; i++)
+        if (is_to_take(job, &member->owned[i], retakes))
+            list[count++] = (struct krc_replay_partition){member->owned[i].topic->name,
+                                                          .partition = member->owned[i].partition};
+    int rc = KRC_AWAY(job->client, krc_bucket_claim(job->run->output.bucket, list, count, error));
+    free(list);
+    for (size_t i = 0; rc >= 0 && i < member->owned_count && job->run->state == KRC_RUN_GOES_ON;
+         i++) {
+        struct krc_owned_partition *owned = &member->owned[i];
+        if (!is_to_take(job, owned, retakes))
+            continue;
+        if (owned->phase == KRC_PARTITION_ASSIGNED)
+            krc_member_confirm(owned);
+        krc_job_begin(job, owned->topic, owned->partition, KRC_STORED, KRC_NO_END, NULL);
+    }
+    return rc;
+}
+
+static int rebalance(struct krc_replay_job *job, krc_error *error)
+{
+    bool retakes = krc_job_retakes(job);
+    end_revoked(job);
+    krc_job_release_leaving(job);
+    return begin_in_bucket(job, retakes, error);
+}
+
+static int fenced(struct krc_replay_job *job, const struct krc_topic_partition *place,
+                  krc_error *error)
+{
+    (void)error;
+    if (place != NULL)
+        job->retake_ms = krc_loop_now_ms() + job->run->config->heartbeat_interval_ms;
+    return KRC_OK;
+}
+
+/* ---- The table ------------------------------------------------------------------------------- */
+
+/* Whoever takes a journal over recovers it.  Those of all partitions begin at once. */
+static int recover(struct krc_replay_run *run, krc_error *error)
+{
+    const krc_replay_options *o = run->options;
+    return o->recover
+               ? krc_bucket_recover(run->output.bucket, error)
+               : krc_bucket_claim(run->output.bucket, o->partitions, o->partition_count, error);
+}
+
+const struct krc_commit_ops krc_journal_protocol = {
+    .recover = recover,
+    .claim = krc_run_take_journal,
+    .take_over = krc_writer_take_journal,
+    .begin_repair = krc_rewrite_begin,
+    .repair = krc_rewrite_next,
+    .submit = krc_writer_send_to_journal,
+    .settle = krc_writer_settle,
+    .release = krc_writer_release_journal,
+    .confirm = confirm,
+    .fenced = fenced,
+    .rebalance = rebalance,
+};

@@ -1,0 +1,99 @@
+/*
+ * Between a partition's writer and its journal.
+ */
+#include "replay/journal/writer.h"
+
+#include "replay/journal/rewrite.h"
+
+/* A damaged journal is its partition's failure, as is the loss of it.  Any other would hit all. */
+static int spread_failure(struct krc_replay_run *run, int rc)
+{
+    if (rc < 0 && rc != KRC_E_FENCED && rc != KRC_E_CORRUPT)
+        krc_run_end(run);
+    return rc;
+}
+
+int krc_run_take_journal(struct krc_replay_run *run, const char *topic, int32_t partition,
+                         krc_error *error)
+{
+    struct krc_journal *journal;
+    const struct krc_output *out = &run->output;
+    struct krc_replay_partition wanted = {topic, .partition = partition};
+    char then[sizeof out->cluster_id];
+    KRC_TRY(krc_bucket_claim(out->bucket, &wanted, 1, error));
+    KRC_TRY(krc_bucket_journal(out->bucket, topic, partition, &journal, error));
+    KRC_TRY(spread_failure(run, krc_journal_wait(journal, error)));
+    krc_committer_pause(&run->committer);
+    int rc = krc_bucket_restore(out->bucket, journal, krc_store_group(run->config), then, error);
+    krc_committer_resume(&run->committer);
+    KRC_TRY(rc);
+    return out->cluster_id[0] != '\0' && strcmp(then, out->cluster_id) != 0 &&
+           (then[0] != '\0' || run->config->moved_cluster);
+}
+
+static int find_journal(struct krc_partition_writer *w, krc_error *error)
+{
+    return krc_bucket_journal(w->run->output.bucket, w->place.topic, w->place.partition,
+                              &w->journal, error);
+}
+
+int krc_writer_take_journal(struct krc_partition_writer *w, struct krc_start *start,
+                            krc_error *error)
+{
+    KRC_TRY(find_journal(w, error));
+    if (start->found)
+        w->confirmed = (struct krc_journal_mark){start->offset, start->epoch, start->topic_id,
+                                                 w->history.base, w->sink.filtered};
+    return start->found;
+}
+
+static int send_commit(struct krc_partition_writer *writer, const struct krc_commit *commit,
+                       krc_error *error)
+{
+    struct krc_replay_run *run = writer->run;
+    const struct krc_point *point = &commit->point;
+    writer->journal->next.mark = (struct krc_journal_mark){
+        point->offset, point->epoch, point->topic_id,
+        krc_history_account(commit->history, &point->account), commit->filtered};
+    krc_committer_pause(&run->committer);
+    int rc = krc_bucket_describe(run->output.bucket, writer->journal, krc_store_group(run->config),
+                                 run->output.cluster_id, error);
+    krc_committer_resume(&run->committer);
+    return spread_failure(run, rc < 0 ? rc : krc_journal_commit(writer->journal, error));
+}
+
+int krc_writer_send_to_journal(struct krc_partition_writer *writer, const struct krc_commit *commit,
+                               krc_error *error)
+{
+    return KRC_AWAY(writer->client, send_commit(writer, commit, error));
+}
+
+bool krc_writer_confirm(struct krc_partition_writer *writer, bool waits)
+{
+    krc_error *error = writer->rc < 0 ? NULL : &writer->why;
+    int rc = waits ? krc_journal_wait(writer->journal, error)
+                   : krc_journal_is_idle(writer->journal, error);
+    if (rc < 0 && writer->rc >= 0)
+        writer->rc = spread_failure(writer->run, rc);
+    krc_journal_confirmed(writer->journal, &writer->confirmed);
+    return waits || rc != 0;
+}
+
+void krc_writer_settle(struct krc_partition_writer *w, struct krc_account *account,
+                       int64_t *filtered)
+{
+    if (w->journal != NULL)
+        krc_writer_confirm(w, true);
+    bool has_any = w->confirmed.offset >= 0;
+    *account =
+        has_any ? w->confirmed.account : (struct krc_account){account->from, .to = account->from};
+    *filtered = has_any ? w->confirmed.filtered : 0;
+}
+
+/* Also after a claim that has failed, so that the next one begins anew. */
+void krc_writer_release_journal(struct krc_partition_writer *w)
+{
+    krc_rewrite_end(w);
+    if (find_journal(w, NULL) >= 0)
+        krc_journal_release(w->journal);
+}

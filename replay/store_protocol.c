@@ -1,0 +1,44 @@
+/*
+ * The store decides.  With commit.to.group, the group gets the offsets afterwards, for other tools to
+ * see; a failure of that is only reported.
+ */
+#include "kafka/cluster/cluster.h"
+#include "replay/partition.h"
+
+static int recover(struct krc_replay_run *run, krc_error *error)
+{
+    return krc_output_recover(&run->output, NULL, error);
+}
+
+/* The output's lock covers all partitions. */
+static int claim(struct krc_replay_run *run, const char *topic, int32_t partition, krc_error *error)
+{
+    (void)topic, (void)partition, (void)error;
+    return run->output.cluster.moved;
+}
+
+static void note_group(struct krc_partition_writer *writer, const struct krc_point *point)
+{
+    krc_error error;
+    struct krc_commit_entry entry = {.offset = point->offset, .epoch = point->epoch};
+    if (writer->client == NULL || !writer->run->config->group_commit || writer->cannot_note ||
+        writer->run->group_unreachable)
+        return;
+    writer->has_noted = true;
+    int rc = krc_writer_send_commit(writer, &entry, &error);
+    if (rc >= 0)
+        return;
+    writer->cannot_note = true; /* a retry at each commit would take long... */
+    if (rc == KRC_E_TIMEOUT || rc == KRC_E_IO)
+        writer->run->group_unreachable = true; /* ...and of each partition */
+    krc_run_event(writer->run, KRC_EVENT_NOTE, &writer->place, 0, 0,
+                  "offsets of this run are no longer committed to group %s: %.300s",
+                  writer->run->config->group_id, error.message);
+}
+
+const struct krc_commit_ops krc_store_protocol = {
+    .shares_commits = true,
+    .recover = recover,
+    .claim = claim,
+    .announce = note_group,
+};
