@@ -30,7 +30,7 @@ fold_blocks(uint64_t crc, const uint8_t *p, size_t blocks)
     const __m256i by = _mm256_broadcastsi128_si256(_mm_loadu_si128((const void *)powers));
     __m256i lanes[LANES];
     memcpy(lanes, p, FOLDED_BYTES);
-    lanes[0] ^= _mm256_set_epi64x(0, 0, 0, (long long)~crc);
+    lanes[0] ^= _mm256_set_epi64x(0, 0, 0, ~(int64_t)crc);
     while (--blocks > 0) {
         p += FOLDED_BYTES;
 #pragma GCC unroll 4

@@ -31,6 +31,9 @@ continued() {
     run 0 replay -q --to "$(target "$name" "$to")" --account json "$@"
     same "$what: the records" "$whole" "$(contents "$name" "$to")"
     same "$what: the account" "$(cat "$dir/whole/$name.account")" "$(tail -n 1 "$dir/err")"
+    # Releases read it from the main file's header.
+    same "$what: the version" "$([ "$name" = sqlite ] && echo 2 || echo 3)" \
+        "$(od -An -j63 -N1 -tu1 "$to/krc.db" | tr -d ' ')"
     same "$what: notes of an upgrade" "$upgrades" "$(upgrades)"
 }
 

@@ -21,7 +21,9 @@ KEY, SECRET, BUCKET = "krc-tests", "secret/of+krc-tests", "lake"
 NOBODY = f"http://127.0.0.1:{free_ports(1)[0]}"
 
 for name in [
-    n for n in os.environ if n.startswith(("AWS_", "MINIO_", "WEED_")) or n.lower().endswith("_proxy")
+    n
+    for n in os.environ
+    if n.startswith(("AWS_", "MINIO_", "WEED_")) or n.lower().endswith("_proxy")
 ]:
     del os.environ[name]
 os.environ.update(
