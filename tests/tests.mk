@@ -74,7 +74,7 @@ check-threads: ## the tests with several threads, under ThreadSanitizer
 	+@$(MAKE) --no-print-directory threaded threaded-s3 VARIANT=tsan
 threaded-programs: $(THREADED) $(BUILD)/krc $(BUILD)/bench/generate $(BUILD)/tests/fault/shim.so
 threaded: threaded-programs
-	@$(FAULT_RUN) $(IN_MEMORY) TSAN_OPTIONS=suppressions=$(CURDIR)/tests/support/tsan.supp \
+	@$(FAULT_RUN) $(IN_MEMORY) TSAN_OPTIONS=die_after_fork=0:suppressions=$(CURDIR)/tests/support/tsan.supp \
 	    scripts/tally -j threads "sh tests/fault/sharing.sh" "sh tests/cli/replay.sh" \
 	    "sh tests/cli/metrics.sh" $(THREADED)
 

@@ -140,7 +140,7 @@ static int set_named_property(void *target, const struct cmd_flag *flag, const c
     if (strcmp(value, "enable.auto.commit") == 0) {
         needless = "krc commits only when asked";
         if (strcasecmp(equals + 1, "false") != 0)
-            return cmd_usage("%s does not apply to krc's commands: %s", value, needless);
+            return cmd_usage("%s does not apply to krc: %s", value, needless);
     }
     if (needless != NULL)
         cmd_say("%s %s is not needed: %s", typed, value, needless);

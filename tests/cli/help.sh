@@ -71,7 +71,7 @@ read -b x:1 -t a,b|-t "a,b": repeat -t for each topic
 --Version|unknown flag --Version
 help offsets rest|offsets: unknown action "rest"; did you mean "reset"?
 read --tail 1 -o 5|--tail and -o exclude each other
-read -X statistics.interval.ms=1|unknown property "statistics.interval.ms"
+read -X lunar.calendar.offset=1|unknown property "lunar.calendar.offset"
 read --include x|read: unknown flag --include: use -t ^REGEX
 read --consumer.config x|read: unknown flag --consumer.config: use -F FILE
 replay -follow|replay: unknown flag -follow; did you mean --follow?
