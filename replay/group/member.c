@@ -146,9 +146,9 @@ void krc_job_leave_group(struct krc_replay_job *job)
     enum { PATIENCE_MS = 1000 };
     struct krc_membership *member = job->client->cluster.member;
     krc_error error; /* if this fails, the next run removes the member, or the session times out */
+    krc_member_leave(member); /* first, or the heartbeat thread might join once more */
     krc_client_let_go(job->client);
     krc_client_stop_keeper(job->client);
-    krc_member_leave(member);
     if (krc_client_wait_left(job->client, krc_loop_now_ms() + PATIENCE_MS, &error) >= 0 &&
         member->leaving.request.rc >= 0)
         krc_predecessor_forget(job->run);
