@@ -73,9 +73,11 @@ COLD := consumer/config/% kafka/security/% kafka/cluster/metadata/% store/% \
         $(patsubst %,consumer/%.c,events driver/loop driver/socket driver/work) \
         $(patsubst %,base/%.c,kind thread uuid) kafka/records/finder.c \
         $(patsubst %,kafka/cluster/%.c,cluster broker/connection fetch/fetching fetch/session) \
-        $(patsubst %,consumer/source/%.c,cluster_query cluster_gaps history) \
+        base/printable.c base/crc_powers.c kafka/protocol/offset_for_leader_epoch.c \
+        $(patsubst %,kafka/cluster/broker/%.c,backoff connection_status) \
+        $(patsubst %,consumer/source/%.c,cluster_query cluster_gaps history places) \
         $(patsubst %,kafka/logdir/%.c,files folder load lost_folders resync seek segments snapshot \
-                                      torn_tail) \
+                                      torn_tail file_names log) \
         $(patsubst %,kafka/cluster/%.c,broker/node broker/sasl broker/stall fetch/stalled) \
         $(patsubst %,kafka/protocol/%.c,errors metadata rights api_versions describe_configs \
                                         find_coordinator list_offsets offset_fetch)

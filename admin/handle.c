@@ -165,6 +165,7 @@ static int configure(krc_admin *admin, const krc_config *config, krc_error *erro
 
 int krc_admin_open(krc_admin **admin, const krc_config *config, krc_error *error)
 {
+    krc_use_archives();
     *admin = calloc(1, sizeof **admin);
     int rc =
         *admin == NULL ? krc_fail_nomem(error, sizeof **admin) : configure(*admin, config, error);

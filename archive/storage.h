@@ -40,7 +40,6 @@ struct krc_storage {
     bool waits_forever;    /* its owner's choice; else retries end after default.api.timeout.ms */
     struct krc_pool *pool; /* the threads that wait for its server; NULL: it has none */
     int connections;       /* how many requests they make at once */
-    _Atomic size_t ahead;  /* bytes that all its readers hold (archive/read_ahead.h) */
 };
 
 struct krc_entry {

@@ -7,18 +7,8 @@
 #include <pthread.h>
 #include <stdio.h>
 
+#include "base/names.h"
 #include "store/snapshot.h"
-
-int krc_survey_settings(struct krc_storage *storage, struct krc_store *store, krc_error *error)
-{
-    struct krc_buffer text = {0};
-    int rc = krc_storage_get(storage, KRC_SETTINGS_OBJECT, &text, error), found = rc;
-    if (rc > 0 &&
-        (rc = krc_settings_parse(store, (struct krc_bytes){text.data, text.len}, error)) < 0)
-        krc_error_in(error, "cannot use %s/" KRC_SETTINGS_OBJECT, storage->location);
-    krc_buffer_free(&text);
-    return rc < 0 ? rc : found;
-}
 
 struct bucket_survey {
     struct krc_storage *storage;
@@ -26,15 +16,20 @@ struct bucket_survey {
     pthread_mutex_t mutex; /* for the store */
     struct krc_listing listing;
     char group[256];
-    const struct krc_listing *objects;
-    struct krc_store *later; /* states that were read again after that listing */
+    struct krc_store *later; /* states that were read again after the objects were listed */
 };
 
-static int begin_survey(struct bucket_survey *s, krc_error *error)
+static int find_group(struct bucket_survey *s, krc_error *error)
 {
     const char *group = "default";
     KRC_TRY(krc_store_get_setting(s->store, "group.id", &group, error));
     snprintf(s->group, sizeof s->group, "%s", group);
+    return KRC_OK;
+}
+
+static int begin_survey(struct bucket_survey *s, krc_error *error)
+{
+    KRC_TRY(find_group(s, error));
     s->listing.prefix = KRC_COMMITS;
     return krc_storage_list(s->storage, &s->listing, error);
 }
@@ -138,6 +133,17 @@ static int survey_files(struct bucket_survey *s, krc_error *error)
     return krc_storage_run_each(s->storage, s->listing.count, load_files, s, error);
 }
 
+int krc_survey_files(struct krc_storage *storage, struct krc_store *store, krc_error *error)
+{
+    struct bucket_survey s = {storage, store, PTHREAD_MUTEX_INITIALIZER,
+                              .listing.kind = KRC_LIST_FILES};
+    int rc = survey_files(&s, error);
+    krc_listing_free(&s.listing);
+    return rc;
+}
+
+/* ---- Files without a commit ------------------------------------------------------------------ */
+
 /* Whether a replay to this prefix gives such names, in any format.  A topic's directory may also be
  * the prefix of another replay. */
 static bool is_replayed(const struct krc_listing *objects, const char *name, struct krc_file_id *id)
@@ -147,6 +153,8 @@ static bool is_replayed(const struct krc_listing *objects, const char *name, str
     const char *extension = name + strlen(name);
     while (extension > name && !isdigit((unsigned char)extension[-1]))
         extension--;
+    if (krc_is_staged_name(name))
+        return false;
     snprintf(naming.extension, sizeof naming.extension, "%s", extension);
     if (krc_parse_file_name(&naming, name, id))
         return true;
@@ -155,6 +163,9 @@ static bool is_replayed(const struct krc_listing *objects, const char *name, str
         return true;
     naming.pattern = KRC_TOPIC_DIRECTORY;
     if (!krc_parse_file_name(&naming, name, id))
+        return false;
+    snprintf(other, sizeof other, "%s/krc.db", id->topic);
+    if (krc_listing_find(objects, other) != NULL)
         return false;
     snprintf(other, sizeof other, "%s/" KRC_SETTINGS_OBJECT, id->topic);
     size_t len = strlen(id->topic) + 1;
@@ -175,7 +186,7 @@ static int covers(struct krc_store *store, const struct krc_file_id *id, krc_err
 static int has_commit(struct bucket_survey *s, const struct krc_file_id *id, krc_error *error)
 {
     int rc = covers(s->store, id, error);
-    if (rc != 0 || (rc = covers(s->later, id, error)) != 0)
+    if (rc != 0 || s->storage == NULL || (rc = covers(s->later, id, error)) != 0)
         return rc;
     struct krc_commit_object c = krc_no_commit(s->storage, id->topic, id->partition);
     char cluster_id[256];
@@ -189,38 +200,19 @@ static int has_commit(struct bucket_survey *s, const struct krc_file_id *id, krc
 
 /* A journal that has lost its newest commits, or all, has no gap in its numbers.  But an object
  * appears only after its commit. */
-static int require_commits(void *arg, krc_error *error)
+int krc_survey_strays(struct krc_storage *journals, struct krc_store *store,
+                      const struct krc_listing *objects, krc_stray_fn *each, void *arg,
+                      krc_error *error)
 {
-    struct bucket_survey *s = arg;
-    for (size_t i = 0; i < s->objects->count; i++) {
-        const char *name = s->objects->entries[i].name;
-        struct krc_file_id id;
-        if (!is_replayed(s->objects, name, &id))
-            continue;
-        int found = has_commit(s, &id, error);
-        KRC_TRY(found);
-        if (!found)
-            return krc_fail(
-                error, KRC_E_CORRUPT,
-                "%s lacks the commit of %s: restore _krc/, and exempt it from lifecycle "
-                "rules; or move that object away, if another replay wrote it",
-                s->storage->location, name);
+    struct bucket_survey s = {journals, .store = store};
+    struct krc_file_id id;
+    int rc = find_group(&s, error);
+    for (size_t i = 0; rc >= 0 && i < objects->count; i++) {
+        const char *name = objects->entries[i].name;
+        if (is_replayed(objects, name, &id) && krc_is_topic_name(id.topic, strlen(id.topic)) &&
+            (rc = has_commit(&s, &id, error)) == 0)
+            rc = each(arg, name, &id);
     }
-    return KRC_OK;
-}
-
-int krc_survey_files(struct krc_storage *storage, struct krc_store *store,
-                     struct krc_listing *objects, krc_error *error)
-{
-    struct bucket_survey s = {storage, store, PTHREAD_MUTEX_INITIALIZER,
-                              .listing.kind = KRC_LIST_FILES, .objects = objects};
-    *objects = (struct krc_listing){KRC_LIST_FILES, .prefix = ""};
-    int rc = survey_files(&s, error);
-    krc_listing_free(&s.listing);
-    if (rc >= 0)
-        rc = krc_storage_list(storage, objects, error);
-    if (rc >= 0)
-        rc = require_commits(&s, error);
     krc_store_close(s.later);
-    return rc;
+    return rc < 0 ? rc : KRC_OK;
 }

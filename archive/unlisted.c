@@ -5,12 +5,10 @@
 
 #include <stdio.h>
 
-#include "base/files.h"
 #include "archive/file_names.h"
 
 struct finding {
     struct krc_store *store;
-    const char *directory;
     krc_stored_file_fn *each;
     void *arg;
     krc_error *error;
@@ -62,40 +60,30 @@ static int pass_newest(void *arg, const char *group, const char *topic, int32_t 
     return pass(f, &id, at.length, false);
 }
 
-static int pass_if_older(const struct finding *f, struct krc_file_id *id, const char *path)
+static int pass_if_older(const struct finding *f, struct krc_file_id *id, int64_t bytes)
 {
     struct krc_stored_sink at;
-    struct stat status;
     int found = krc_store_load_sink(f->store, id->topic, id->partition, &at, f->error);
     if (found <= 0)
         return found;
     bool is_older =
         id->history < at.history ||
         (id->history == at.history && id->first_offset >= 0 && id->first_offset < at.file_offset);
-    found = is_older ? krc_path_status(path, &status, f->error) : 0;
     if (id->first_offset < 0) /* the name has none; this is a lower bound */
         id->first_offset = 0;
-    return found > 0 ? pass(f, id, status.st_size, true) : found;
+    return is_older ? pass(f, id, bytes, true) : KRC_OK;
 }
 
-static int pass_older(const struct finding *f, const char *directory)
+static int pass_older(const struct finding *f, struct krc_storage *storage)
 {
-    char path[4200 + KRC_FILE_NAME_MAX];
-    const char *entry, *name = path + strlen(f->directory) + 1;
+    struct krc_listing l = {KRC_LIST_FILES, .prefix = ""};
     struct krc_file_id id;
-    DIR *dir = opendir(directory);
-    int rc = KRC_OK;
-    if (dir == NULL)
-        return krc_fail_errno(f->error, "cannot read the directory %s", directory);
-    while (rc == KRC_OK && (rc = krc_next_entry(dir, directory, &entry, f->error)) > 0) {
-        snprintf(path, sizeof path, "%s/%s", directory, entry);
-        if (f->naming.pattern == KRC_STEM_DIRECTORY && krc_parse_stem(name, strlen(name), &id))
-            rc = pass_older(f, path);
-        else
-            rc = krc_parse_file_name(&f->naming, name, &id) ? pass_if_older(f, &id, path) : KRC_OK;
-    }
-    closedir(dir);
-    return rc;
+    int rc = krc_storage_list(storage, &l, f->error);
+    for (size_t i = 0; rc >= 0 && i < l.count; i++)
+        if (krc_parse_file_name(&f->naming, l.entries[i].name, &id))
+            rc = pass_if_older(f, &id, l.entries[i].bytes);
+    krc_listing_free(&l);
+    return rc < 0 ? rc : KRC_OK;
 }
 
 static int stop_at_first(void *arg, const char *group, const char *topic, int32_t partition,
@@ -105,14 +93,14 @@ static int stop_at_first(void *arg, const char *group, const char *topic, int32_
     return 1;
 }
 
-int krc_each_unlisted_file(struct krc_store *store, const char *directory, krc_stored_file_fn *each,
-                           void *arg, krc_error *error)
+int krc_each_unlisted_file(struct krc_store *store, struct krc_storage *storage,
+                           krc_stored_file_fn *each, void *arg, krc_error *error)
 {
-    struct finding f = {store, directory, each, arg, .error = error};
+    struct finding f = {store, each, arg, .error = error};
     int rc = krc_store_each(store, NULL, stop_at_first, NULL, error);
     if (rc <= 0)
         return rc;
     KRC_TRY(load_naming(&f));
-    rc = pass_older(&f, directory);
+    rc = pass_older(&f, storage);
     return rc != KRC_OK ? rc : krc_store_each(store, NULL, pass_newest, &f, error);
 }

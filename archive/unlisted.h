@@ -5,10 +5,11 @@
 #ifndef KRC_ARCHIVE_UNLISTED_H
 #define KRC_ARCHIVE_UNLISTED_H
 
+#include "archive/storage.h"
 #include "store/files.h"
 
 /* Passes the committed files to `each`, in any order.  Pending commits count. */
-int krc_each_unlisted_file(struct krc_store *store, const char *directory, krc_stored_file_fn *each,
-                           void *arg, krc_error *error) KRC_MUST_USE;
+int krc_each_unlisted_file(struct krc_store *store, struct krc_storage *storage,
+                           krc_stored_file_fn *each, void *arg, krc_error *error) KRC_MUST_USE;
 
 #endif

@@ -11,6 +11,9 @@
 #include "base/check.h"
 #include "base/kind.h"
 
+/* Optimises a function for size, in a file that also has code for each batch. */
+#define KRC_COLD __attribute__((cold))
+
 /* Returns from the calling function if `expr` is an error. */
 #define KRC_TRY(expr)             \
     do {                          \

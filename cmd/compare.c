@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "cmd/cmd.h"
-#include "cmd/common/archive.h"
 #include "cmd/common/partitions.h"
 #include "cmd/common/progress.h"
 #include "cmd/common/report.h"
@@ -229,8 +228,7 @@ static int select_partitions(struct migrate *m, int *status, krc_error *error)
                                error);
     }
     bool is_lost = cmd_report_lost_partitions(source, handle);
-    bool lacks_files = cmd_report_lacking_segments(source, &failed);
-    *status = failed ? CMD_FAILED : is_lost || lacks_files ? CMD_LOSS : CMD_DONE;
+    *status = failed ? CMD_FAILED : is_lost ? CMD_LOSS : CMD_DONE;
     return rc;
 }
 
@@ -316,7 +314,7 @@ static int start(const struct cmd_command *self, int argc, char **argv)
 static const struct cmd_flag target_flags[] = {
     {0, "to-bootstrap-server", "HOST:PORT[,...]", "find the copies in a cluster",
      .set = cmd_set_servers, .repeat = CMD_REPEAT_REFUSED},
-    {0, "to-log-dir", "DIR", "find the copies in a log directory; repeatable",
+    {0, "to-log-dir", "DIR", "find the copies in a log directory or an archive; repeatable",
      .set = cmd_add_log_dir},
     {0, "to-command-config", "FILE", "load a Java properties file for that side",
      .set = cmd_load_properties},

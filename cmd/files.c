@@ -2,7 +2,8 @@
  * krc files: the files of a replay, and which of them are finished.
  */
 #include "cmd/cmd.h"
-#include "cmd/common/archive.h"
+#include "cmd/common/library.h"
+#include "cmd/common/partitions.h"
 #include "cmd/common/report.h"
 #include "cmd/common/run.h"
 #include "cmd/common/table.h"
@@ -13,12 +14,18 @@ struct listing {
     bool json, only_finished;
 };
 
-static bool is_finished(const struct krc_archived_file *file)
+static bool is_file_selected(const struct listing *l, const struct krc_manifest_file *file)
+{
+    struct krc_partition partition = {.topic = file->row.topic, .partition = file->row.partition};
+    return cmd_is_selected(&l->source, &partition);
+}
+
+static bool is_finished(const struct krc_manifest_file *file)
 {
     return file->row.is_finished && file->state != KRC_ARCHIVED_STAGED;
 }
 
-static const char *state_of(const struct krc_archived_file *file)
+static const char *state_of(const struct krc_manifest_file *file)
 {
     static const char *const names[] = {[KRC_ARCHIVED_PRESENT] = "present",
                                         [KRC_ARCHIVED_STAGED] = "staged",
@@ -27,7 +34,7 @@ static const char *state_of(const struct krc_archived_file *file)
     return names[file->state];
 }
 
-static void print_json(const struct krc_archived_file *file)
+static void print_json(const struct krc_manifest_file *file)
 {
     const struct krc_stored_file *row = &file->row;
     putchar('{');
@@ -41,10 +48,14 @@ static void print_json(const struct krc_archived_file *file)
     cmd_print_json_number("bytes", row->bytes);
     printf(",\"finished\":%s", is_finished(file) ? "true" : "false");
     cmd_print_json_text("state", state_of(file));
+    cmd_print_json_number("minTimestamp", row->min_time_ms);
+    cmd_print_json_number("maxTimestamp", row->max_time_ms);
+    const struct krc_checksum_text checksum = krc_checksum_text(row->checksum);
+    cmd_print_json_text("checksum", row->checksum.is_known ? checksum.text : NULL);
     puts("}");
 }
 
-static void add_row(struct cmd_table *table, const struct krc_archived_file *file)
+static void add_row(struct cmd_table *table, const struct krc_manifest_file *file)
 {
     const struct krc_stored_file *row = &file->row;
     cmd_table_add(table, "%s", file->path);
@@ -58,7 +69,8 @@ static void add_row(struct cmd_table *table, const struct krc_archived_file *fil
     cmd_table_add(table, "%s", state_of(file));
 }
 
-static int print_files(const struct listing *l, const struct krc_archive *archive, krc_error *error)
+static int print_files(const struct listing *l, const struct krc_manifest *archive,
+                       krc_error *error)
 {
     static const struct cmd_column columns[] = {
         {"PATH", true},          {"TOPIC", true},        {"PARTITION", false},
@@ -66,10 +78,10 @@ static int print_files(const struct listing *l, const struct krc_archive *archiv
         {"BYTES", false},        {"FINISHED", true},     {"STATE", true}};
     struct cmd_table table;
     cmd_table_init(&table, columns, sizeof columns / sizeof *columns);
-    for (size_t i = 0; i < archive->count; i++) {
-        const struct krc_archived_file *file = &archive->files[i];
+    for (size_t i = 0; i < archive->file_count; i++) {
+        const struct krc_manifest_file *file = &archive->files[i];
         bool can_ship = is_finished(file) && file->state == KRC_ARCHIVED_PRESENT;
-        if (!cmd_is_file_selected(&l->source, file) || (l->only_finished && !can_ship))
+        if (!is_file_selected(l, file) || (l->only_finished && !can_ship))
             continue;
         if (l->json)
             print_json(file);
@@ -86,13 +98,13 @@ static int print_files(const struct listing *l, const struct krc_archive *archiv
 }
 
 /* A mistyped topic must not look like one that has nothing to ship. */
-static int check_selection(const struct listing *l, const struct krc_archive *archive,
+static int check_selection(const struct listing *l, const struct krc_manifest *archive,
                            krc_error *error)
 {
-    for (size_t i = 0; i < archive->count; i++)
-        if (cmd_is_file_selected(&l->source, &archive->files[i]))
+    for (size_t i = 0; i < archive->file_count; i++)
+        if (is_file_selected(l, &archive->files[i]))
             return KRC_OK;
-    return archive->count == 0
+    return archive->file_count == 0
                ? KRC_OK
                : cmd_error(
                      error, KRC_E_NOT_FOUND,
@@ -100,25 +112,58 @@ static int check_selection(const struct listing *l, const struct krc_archive *ar
                      l->directory);
 }
 
+/* The list would lack files, and a script would not ship them. */
+static int refuse_strays(const struct krc_manifest *archive, krc_error *error)
+{
+    for (size_t i = 0; archive->origin == KRC_FROM_JOURNAL && i < archive->history_count; i++)
+        if (archive->histories[i].stray != NULL)
+            return cmd_error(error, KRC_E_CORRUPT, KRC_STRAY_FORMAT, archive->path,
+                             archive->histories[i].stray);
+    return KRC_OK;
+}
+
+/* Names the first, and returns whether there is one.  Whoever ships files expects them to be gone. */
+static bool report_lacking(const struct listing *l, const struct krc_manifest *archive)
+{
+    const struct krc_manifest_file *first = NULL;
+    size_t count = 0;
+    for (size_t i = 0; i < archive->file_count; i++) {
+        const struct krc_manifest_file *file = &archive->files[i];
+        bool is_shipped = l->only_finished && file->row.is_finished;
+        bool lacks = file->state == KRC_ARCHIVED_SHORT ||
+                     (file->state == KRC_ARCHIVED_MISSING && !is_shipped);
+        if (lacks && is_file_selected(l, file) && count++ == 0)
+            first = file;
+    }
+    if (first != NULL)
+        cmd_say("%s lacks %zu of its %zu committed files: %s %s", l->directory, count,
+                archive->file_count, first->row.name,
+                first->state == KRC_ARCHIVED_SHORT ? "is too short" : "was moved or deleted");
+    return first != NULL;
+}
+
 static int list(void *arg)
 {
     const struct listing *l = arg;
-    struct krc_archive archive;
+    struct krc_manifest *archive;
     krc_error error;
     const char *store = krc_config_get(l->source.config, "offset.store.file");
-    int rc = krc_is_s3_url(l->directory)
-                 ? krc_archive_open_bucket(&archive, l->directory, l->source.config, &error)
-                 : krc_archive_open(&archive, l->directory, store, &error);
+    if (store == NULL)
+        store = krc_config_get(l->source.config, "archive.store.file");
+    int rc = krc_manifest_open(&archive, l->directory, store, l->source.config, &error);
     if (rc >= 0)
-        rc = check_selection(l, &archive, &error);
+        rc = check_selection(l, archive, &error);
     if (rc >= 0)
-        rc = print_files(l, &archive, &error);
-    if (rc >= 0 && !archive.is_listed && archive.count > 0 && !l->source.messages.quiet)
+        rc = print_files(l, archive, &error);
+    if (rc >= 0)
+        rc = refuse_strays(archive, &error);
+    if (rc >= 0 && archive->origin == KRC_FROM_NAMES && archive->file_count > 0 &&
+        !l->source.messages.quiet)
         cmd_say("an earlier release wrote %s, and kept no list: a file that was removed would go "
                 "unnoticed",
                 l->directory);
-    bool lacks = rc >= 0 && cmd_report_lacking_files(&l->source, &archive, l->only_finished);
-    krc_archive_close(&archive);
+    bool lacks = rc >= 0 && report_lacking(l, archive);
+    krc_manifest_close(archive);
     if (rc < 0)
         return cmd_fail(&error);
     return lacks ? CMD_LOSS : CMD_DONE;

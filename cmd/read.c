@@ -6,7 +6,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cmd/common/archive.h"
 #include "cmd/common/partitions.h"
 #include "cmd/common/report.h"
 #include "cmd/common/stop.h"
@@ -354,7 +353,6 @@ static int assign(struct reading *r, krc_error *error)
 {
     const struct cmd_source *source = &r->options->source;
     r->lossy |= cmd_report_lost_partitions(source, r->krc);
-    r->lossy |= cmd_report_lacking_segments(source, &r->failed);
     int rc = cmd_list_partitions(source, r->krc, &r->parts, &r->count, &r->failed, error);
     for (size_t i = 0; rc == KRC_OK && i < r->count; i++) {
         const struct krc_replay_partition *part = &r->parts[i];

@@ -8,7 +8,6 @@
 #include <unistd.h>
 
 #include "cmd/cmd.h"
-#include "cmd/common/archive.h"
 #include "cmd/common/decode_flags.h"
 #include "cmd/common/filter_flags.h"
 #include "cmd/common/format.h"
@@ -160,7 +159,6 @@ static int replay_partitions(struct arguments *arguments, krc *handle, krc_error
     struct krc_replay_partition *parts = NULL;
     size_t count = 0;
     arguments->lossy |= cmd_report_lost_partitions(&arguments->source, handle);
-    arguments->lossy |= cmd_report_lacking_segments(&arguments->source, &arguments->failed);
     int rc =
         cmd_list_partitions(&arguments->source, handle, &parts, &count, &arguments->failed, error);
     krc_swap_stats(handle, NULL); /* nobody looks after its connections from now on */

@@ -277,8 +277,8 @@ static int set_common(void *target, const struct cmd_flag *flag, const char *typ
 
 static const struct cmd_flag from_flags[] = {
     {'d', "log-dir", "DIR",
-     "read an archive of segments, also s3://..., or a broker's log directory; repeatable",
-     .set = add_backup, AT(has_segments)},
+     "read an archive, also s3://..., or a broker's log directory; repeatable", .set = add_backup,
+     AT(has_segments)},
     {0, "jsonl", "PATH",
      "read JSON lines, also compressed: a file, a replay's directory or s3://..., or - for "
      "standard input; "
@@ -344,8 +344,8 @@ static int check(void *arguments)
     struct restore *r = arguments;
     const struct cmd_offset_spec *from = &r->source.from, *until = &r->source.until;
     if (r->has_segments == r->has_lines)
-        return cmd_usage(
-            "restore: name one kind of backup: segments with -d, or JSON lines with --jsonl");
+        return cmd_usage("restore: name one kind of backup: an archive or logs with -d, or JSON "
+                         "lines with --jsonl");
     if (!cmd_source_is_cluster(&r->source))
         return cmd_usage("restore: no target: name a cluster with --to-bootstrap-server");
     if (r->execute && r->dry_run)

@@ -1,13 +1,13 @@
 /*
- * krc verify: checks all that log folders hold.
+ * krc verify: checks all that log folders and archives hold.
  */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/vec.h"
 #include "cmd/cmd.h"
-#include "cmd/common/archive.h"
 #include "cmd/common/left_out.h"
 #include "cmd/common/library.h"
 #include "cmd/common/partitions.h"
@@ -21,6 +21,10 @@ struct verifying {
     struct krc_replay_partition *parts;
     size_t count;
     FILE *report; /* stdout; stderr if the dump goes to stdout */
+    struct cmd_account *accounts;
+    size_t account_count;
+    struct krc_restore_findings findings; /* in archives */
+    size_t reported;                      /* of those */
     bool failed, lossy;
 };
 
@@ -42,26 +46,118 @@ static void report_finding(void *arg, bool fault, const char *sentence)
     v->failed |= fault;
 }
 
-static void verify_partition(struct verifying *v, const struct krc_replay_partition *part)
+static void report_missing(struct verifying *v, const char *sentence)
 {
-    struct krc_verify_summary s;
-    krc_error error;
-    if (krc_verify(v->krc, part->topic, part->partition, &v->options, &s, &error) < 0) {
-        if (error.code != KRC_E_INTERRUPTED)
-            report_finding(v, true, error.message);
-        return;
+    if (is_logged(v))
+        cmd_log(&(struct cmd_log_line){.level = "warn"}, "%s", sentence);
+    else
+        fprintf(v->report, "missing: %s\n", sentence);
+    v->lossy = true;
+}
+
+static void report_summary(struct verifying *v, const char *name,
+                           const struct krc_verify_summary *s, bool has_segments)
+{
+    char line[768], batches[40] = "", markers[40] = "";
+    if (has_segments) {
+        snprintf(batches, sizeof batches, ", batches %" PRId64, s->batches);
+        snprintf(markers, sizeof markers, ", markers %" PRId64, s->markers);
     }
-    char line[640];
     snprintf(line, sizeof line,
-             "%s-%" PRId32 ": offsets %" PRId64 " to %" PRId64 "; segments %" PRId64
-             ", bytes %" PRId64 ", batches %" PRId64 ", records %" PRId64 ", markers %" PRId64
-             ", faults %" PRId64 ", notes %" PRId64,
-             part->topic, part->partition, s.log_start_offset, s.log_end_offset, s.segments,
-             s.bytes, s.batches, s.records, s.markers, s.faults, s.notes);
+             "%s: offsets %" PRId64 " to %" PRId64 "; %s %" PRId64 ", bytes %" PRId64
+             "%s, records %" PRId64 "%s, faults %" PRId64 ", notes %" PRId64,
+             name, s->log_start_offset, s->log_end_offset, has_segments ? "segments" : "files",
+             s->segments, s->bytes, batches, s->records, markers, s->faults, s->notes);
     if (is_logged(v))
         report_finding(v, false, line);
     else
         fprintf(v->report, "%s\n", line);
+}
+
+static void verify_partition(struct verifying *v, const struct krc_replay_partition *part,
+                             enum krc_log_kind kind)
+{
+    struct krc_verify_summary s;
+    krc_error error;
+    char name[272], text[448];
+    snprintf(name, sizeof name, "%s-%" PRId32, part->topic, part->partition);
+    if (kind == KRC_LOG_WITHOUT_MANIFEST) {
+        snprintf(text, sizeof text,
+                 "%s has no krc.db, so nothing proves it complete: put that back, or name the "
+                 "replay's --store with -X archive.store.file=FILE",
+                 name);
+        report_missing(v, text);
+    }
+    if (krc_verify(v->krc, part->topic, part->partition, &v->options, &s, &error) < 0) {
+        if (error.code != KRC_E_INTERRUPTED)
+            report_finding(v, true, error.message);
+    } else if (kind != KRC_LOG_OF_ARCHIVE) {
+        report_summary(v, name, &s, true);
+    }
+}
+
+/* ---- Archives -------------------------------------------------------------------------------- */
+
+static void report_new_findings(struct verifying *v, struct krc_verify_summary *counts)
+{
+    for (; v->reported < v->findings.count; v->reported++) {
+        const struct krc_restore_finding *f = v->findings.list[v->reported];
+        if (f->severity == KRC_SEVERITY_INCOMPLETE)
+            report_missing(v, f->message);
+        else
+            report_finding(v, f->severity == KRC_SEVERITY_OBSTACLE, f->message);
+        *(f->severity == KRC_SEVERITY_WARNING ? &counts->notes : &counts->faults) += 1;
+    }
+}
+
+/* As in a log, a marker counts as a record. */
+static int report_history(void *arg, const struct krc_archive_summary *a, krc_error *error)
+{
+    struct verifying *v = arg;
+    const struct krc_manifest_history *h = a->history;
+    struct krc_verify_summary s = {a->files,
+                                   a->bytes,
+                                   a->batches,
+                                   a->records + a->markers,
+                                   a->markers,
+                                   a->start,
+                                   .log_end_offset = a->end};
+    char name[288];
+    int len = snprintf(name, sizeof name, "%s-%" PRId32, h->topic, h->partition);
+    if (h->number > 1)
+        snprintf(name + len, sizeof name - (size_t)len, ".h%" PRId32, h->number);
+    report_new_findings(v, &s);
+    report_summary(v, name, &s, h->manifest->settings.has_segments);
+    if (!h->is_newest && !h->is_named)
+        return KRC_OK;
+    KRC_TRY(KRC_GROW(v->accounts, v->account_count, error));
+    v->accounts[v->account_count++] =
+        (struct cmd_account){h->topic, h->partition, a->account, a->undecided, 0};
+    return KRC_OK;
+}
+
+static bool is_to_be_verified(const void *source, const char *topic, int32_t partition)
+{
+    return cmd_is_selected(source, &(struct krc_partition){.topic = topic, .partition = partition});
+}
+
+/* An archive is read only once, unless it is also dumped.  So only the other parts stay in the list. */
+static int verify_all(struct verifying *v, krc_error *error)
+{
+    const struct krc_archive_checks checks = {is_to_be_verified, &v->source, &v->findings,
+                                              report_history, v};
+    size_t kept = 0;
+    for (size_t i = 0; i < v->count; i++) {
+        enum krc_log_kind kind = krc_log_kind(v->krc, v->parts[i].topic, v->parts[i].partition);
+        if (kind != KRC_LOG_OF_ARCHIVE || v->options.dump != KRC_DUMP_NOTHING)
+            verify_partition(v, &v->parts[i], kind);
+        if (kind != KRC_LOG_OF_ARCHIVE)
+            v->parts[kept++] = v->parts[i];
+    }
+    v->count = kept;
+    int rc = krc_verify_archives(krc_archives_of(v->krc), &checks, error);
+    report_new_findings(v, &(struct krc_verify_summary){0});
+    return rc;
 }
 
 /* ---- The account: what a reader would see -------------------------------------------------- */
@@ -98,20 +194,16 @@ static int read_all(struct verifying *v, struct krc_scan *scan, krc_error *error
 
 static int report_accounts(struct verifying *v, krc_error *error)
 {
-    size_t count = 0;
-    struct cmd_account *accounts = calloc(v->count + 1, sizeof *accounts);
-    if (accounts == NULL)
-        return cmd_error(error, KRC_E_NOMEM, "out of memory");
     for (size_t i = 0; i < v->count; i++) {
         const struct krc_replay_partition *part = &v->parts[i];
         struct krc_position p;
+        KRC_TRY(KRC_GROW(v->accounts, v->account_count, error));
         if (krc_position(v->krc, part->topic, part->partition, &p) == KRC_OK && p.position >= 0)
-            accounts[count++] =
+            v->accounts[v->account_count++] =
                 (struct cmd_account){part->topic, part->partition, p.read, p.undecided, 0};
     }
-    int rc = cmd_report_accounts(&v->source.messages, accounts, count, &v->lossy, error);
-    free(accounts);
-    return rc;
+    return cmd_report_accounts(&v->source.messages, v->accounts, v->account_count, &v->lossy,
+                               error);
 }
 
 /* ---- From begin to end --------------------------------------------------------------------- */
@@ -136,11 +228,9 @@ static int verify(struct verifying *v, krc_error *error)
     if (rc == KRC_OK)
         v->lossy |= cmd_report_lost_partitions(&v->source, v->krc);
     if (rc == KRC_OK)
-        v->lossy |= cmd_report_lacking_segments(&v->source, &v->failed);
-    if (rc == KRC_OK)
         rc = cmd_list_partitions(&v->source, v->krc, &v->parts, &v->count, &v->failed, error);
-    for (size_t i = 0; rc == KRC_OK && i < v->count; i++)
-        verify_partition(v, &v->parts[i]);
+    if (rc == KRC_OK)
+        rc = verify_all(v, error);
     if (rc == KRC_OK)
         report_left_out(v);
     return rc;
@@ -165,6 +255,8 @@ static int run(void *arg)
         v->failed = cmd_fail(&error);
     krc_scan_clear(&scan);
     krc_close(v->krc);
+    krc_restore_findings_free(&v->findings);
+    free(v->accounts);
     free(v->parts);
     return !written || v->failed ? CMD_FAILED : v->lossy ? CMD_LOSS : CMD_DONE;
 }
@@ -214,13 +306,16 @@ static const struct cmd_section sections[] = {
 
 const struct cmd_command cmd_verify = {
     .name = "verify",
-    .summary = "check log folders, and print their batches and records",
-    .usage = "-d DIR [flags]",
+    .summary = "check log folders and archives, and print their batches",
+    .usage = "-d DIR [flags]\n-d s3://BUCKET/PREFIX [flags]",
     .text =
         "Read everything and check it: lengths, checksums, records and offsets; indexes, producer "
         "snapshots, leader epochs and checkpoints against the log. Print a line for each fault, "
-        "note and partition, and the account.\n",
+        "note and partition, and the account.\n"
+        "An archive of any format is checked against its manifest, with its checksums and saved "
+        "groups. The exit status is 1 if a file is damaged, and 3 if something is missing.\n",
     .examples = "  krc verify -d /var/lib/kafka\n"
+                "  krc verify -d s3://lake/backup\n"
                 "  krc verify -d /var/lib/kafka/orders-0 --batches\n"
                 "  krc verify -d /var/lib/kafka -t __consumer_offsets --records",
     .sections = sections,

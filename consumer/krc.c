@@ -7,6 +7,7 @@
 #include "base/names.h"
 #include "consumer/for_command.h"
 #include "consumer/private.h"
+#include "consumer/source/places.h"
 
 /* ---- Open and close ------------------------------------------------------------------------- */
 
@@ -15,9 +16,7 @@ static int open_source(krc *handle, struct uv_loop_s *loop, bool (*iterate)(void
 {
     const krc_config *config = handle->config;
     if (config->log_dir_count > 0) {
-        KRC_TRY(krc_log_places_find(&handle->places, (const char *const *)config->log_dirs,
-                                    config->log_dir_count, config->format_07,
-                                    &handle->config->interrupt, error));
+        KRC_TRY(krc_places_open(&handle->places, config, error));
         krc_log_places_report(&handle->places, krc_note_topic, handle);
         return KRC_OK;
     }
@@ -105,7 +104,7 @@ void krc_close(krc *handle)
     krc_client_close(handle->client); /* before the memory that its answers and notes go to */
     free(handle->events);
     krc_store_close(handle->store);
-    krc_log_places_free(&handle->places);
+    krc_places_close(&handle->places);
     krc_codecs_free(handle->codecs);
     krc_config_free(handle->config);
     free(handle);
@@ -172,6 +171,8 @@ static int assign(krc *handle, const char *topic, int32_t partition, int64_t sta
     int rc = krc_check_store(handle, error);
     if (rc >= 0)
         rc = krc_assigned_load(assigned, error);
+    if (rc >= 0)
+        rc = krc_place_expect(log, start, until, error);
     if (rc < 0)
         krc_drop_assigned(assigned);
     return rc;

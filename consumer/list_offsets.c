@@ -8,6 +8,7 @@
 
 #include "consumer/private.h"
 #include "consumer/source/newest_record.h"
+#include "consumer/source/places.h"
 
 /* ---- Topics and brokers --------------------------------------------------------------------- */
 
@@ -222,6 +223,11 @@ static size_t ask_folder(krc *handle, struct krc_offset_query *queries, size_t c
     const struct krc_log_place *place =
         krc_log_places_get(&handle->places, queries->topic, queries->partition);
     krc_error error;
+    if (place != NULL && place->keeper != NULL) {
+        if (krc_linked_archives->answer(place, handle->codecs, queries, &error) < 0)
+            queries->error = error;
+        return 1;
+    }
     int opened =
         place == NULL
             ? no_such("the log folders have", queries->topic, queries->partition, &error)

@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "consumer/private.h"
 #include "consumer/source/cluster_source.h"
+#include "consumer/source/places.h"
 
 /* The records before the divergence are still in the log, and some may be unfinished. */
 static void leave_history(struct krc_assigned_partition *assigned)
@@ -51,7 +52,7 @@ static int new_source(struct krc_assigned_partition *assigned, struct krc_source
 {
     krc *handle = assigned->krc;
     if (assigned->log != NULL)
-        return krc_folder_source_new(source, assigned->log, handle->config, handle->codecs, error);
+        return krc_place_source_new(source, assigned->log, handle->config, handle->codecs, error);
     return krc_cluster_source_new(source, &handle->client->cluster, assigned->topic,
                                   assigned->place.partition, handle->config, handle->codecs,
                                   assigned, error);

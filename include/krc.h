@@ -244,7 +244,8 @@ KRC_API void krc_config_free(krc_config *config);
 KRC_API int krc_config_set(krc_config *config, const char *name, const char *value,
                            krc_error *error) KRC_MUST_USE;
 
-/* Adds a log folder: a broker's data folder, one TOPIC-PARTITION folder, or one .log file.
+/* Adds a log folder: a broker's data folder, one TOPIC-PARTITION folder, or one .log file.  Or an
+ * archive of segments or JSON lines, in a directory or at s3://BUCKET/PREFIX (see krc_use_archives).
  * "log.dirs" sets several, separated by commas; here the path may contain commas. */
 KRC_API int krc_config_add_log_dir(krc_config *config, const char *path,
                                    krc_error *error) KRC_MUST_USE;
@@ -291,6 +292,14 @@ KRC_API void krc_config_set_interrupt(krc_config *config, krc_interrupt_fn *inte
  * without it.  Call it once, before krc_open.  The shared library needs no such call.
  */
 KRC_API void krc_use_aws(void);
+
+/*
+ * The same for reading archives, which krc_replay writes, through "log.dirs".  Without it, a consumer
+ * reads only a local directory of segments whose krc.db shows that nothing is missing, and checks no
+ * file's checksum; any other archive is KRC_E_UNSUPPORTED.  A program that calls krc_replay,
+ * krc_check_archives or krc_admin_open has this code anyway.
+ */
+KRC_API void krc_use_archives(void);
 
 /*
  * Receives notes (KRC_EVENT_NOTE) about the cluster, the folders or whole topics at once, even
@@ -1051,9 +1060,9 @@ KRC_API int krc_replay(const krc_config *config, const krc_replay_options *optio
                        krc_error *error) KRC_MUST_USE;
 
 /*
- * Finished files may be moved away, and to a reader of segments, the gap looks like compaction.
- * KRC_E_INCOMPLETE: one of "log.dirs" was written by a replay, and its krc.db lists a file of these
- * topics (none: of any) that is missing or too short.
+ * Tells in advance what a reader would report as KRC_EVENT_LOST when it gets there.
+ * KRC_E_INCOMPLETE: one of "log.dirs" is an archive, and its manifest lists a file of these topics
+ * (none: of any) that is missing or too short.
  */
 KRC_API int krc_check_archives(const krc_config *config, const char *const *topics, size_t count,
                                krc_error *error) KRC_MUST_USE;

@@ -21,6 +21,7 @@ const struct krc_gap_rule krc_gap_rules[] = {
     RULE(INSIDE, F(SAID_COMPACTED),       COMPACTED, NULL),
     RULE(INSIDE, F(UNASKED),              ASK,       NULL),
     RULE(INSIDE, F(SAID_LOST),            LOST,      "log.gaps is lost"),
+    RULE(INSIDE, F(NO_MANIFEST),          LOST,      "without krc.db or _krc/, krc cannot tell aborted records from a missing segment"),
     RULE(INSIDE, F(UNCLEANED),            LOST,      "the cleaner's checkpoint is before them, so a segment is missing; if that checkpoint is older than the segments, set log.gaps=compacted"),
     RULE(INSIDE, F(REFUSED) | F(EARLIER_TRACES), COMPACTED, NULL),
     RULE(INSIDE, F(REFUSED),              LOST,      "they count as lost, but may have been compacted away; " SETTLE_IT),
@@ -48,6 +49,12 @@ const struct krc_gap_rule krc_gap_rules[] = {
     RULE(TAIL,   F(REFUSED),              UNKNOWN,   "they may be compacted away, or lost; " SETTLE_IT),
     RULE(TAIL,   F(REDPANDA),             UNKNOWN,   "Redpanda hides the batch that begins a transaction: try again when open transactions have ended, or set log.gaps to compacted or lost"),
     RULE(TAIL,   0,                       UNKNOWN,   "the topic is not compacted now (cleanup.policy=delete): check the broker's log and try again, or set log.gaps to compacted or lost"),
+
+    RULE(ARCHIVE, F(UNREAD),              LOST,      "the replay did not get them"),
+    RULE(ARCHIVE, F(LISTED),              LOST,      "put it back, or also name the directory that has it"),
+    RULE(ARCHIVE, F(SAID_COMPACTED),      COMPACTED, NULL),
+    RULE(ARCHIVE, F(UNPLACED),            LOST,      "the replay has lost offsets, perhaps these"),
+    RULE(ARCHIVE, 0,                      COMPACTED, NULL),
 };
 /* clang-format on */
 

@@ -53,7 +53,12 @@ static int make_archive(const struct krc_output *out, krc_error *error)
     KRC_TRY(krc_store_make_archive(out->db, error));
     if (has_list)
         return KRC_OK;
-    KRC_TRY(krc_each_unlisted_file(out->db, out->path, put_file, out->db, error));
+    struct krc_storage *storage = NULL;
+    int rc = krc_storage_open_directory(&storage, out->path, error);
+    if (rc >= 0)
+        rc = krc_each_unlisted_file(out->db, storage, put_file, out->db, error);
+    krc_storage_close(storage);
+    KRC_TRY(rc);
     return krc_store_save_earlier_files(out->db, error);
 }
 

@@ -7,28 +7,64 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "archive/reading/partition.h"
 #include "consumer/source/cluster_source.h"
 #include "consumer/source/folder_source.h"
 #include "output/encoders/segment.h"
 #include "replay/partition.h"
 
-/* ---- A folder ------------------------------------------------------------------------------- */
+/* ---- A folder or an archive ----------------------------------------------------------------- */
+
+static int add_marker_at(struct krc_partition_writer *writer, struct krc_reader *reader,
+                         int64_t offset, krc_error *error)
+{
+    struct krc_log_batch batch;
+    KRC_TRY(krc_reader_seek(reader, offset, error));
+    int rc = krc_reader_next(reader, &batch, error);
+    if (rc == 0)
+        return krc_fail(error, KRC_E_CORRUPT, "the batch at offset %lld is gone: the log changed",
+                        (long long)offset);
+    return rc < 0 ? rc
+                  : krc_segment_add_end_marker(&writer->sink.encoder, batch.bytes, &batch.header,
+                                               error);
+}
+
+static int add_from_log(struct krc_partition_writer *writer, struct krc_log *log, krc_error *error)
+{
+    const krc_config *config = writer->run->config;
+    struct krc_reader *reader;
+    int64_t *markers;
+    size_t count;
+    KRC_TRY(krc_reader_open(&reader, log, config->max_message_bytes, error));
+    int rc = krc_closing_markers(log, writer->tracker.offsets.position, config->skip_corrupt,
+                                 &markers, &count, error);
+    for (size_t i = 0; rc >= 0 && i < count; i++)
+        rc = add_marker_at(writer, reader, markers[i], error);
+    krc_reader_close(reader);
+    free(markers);
+    return rc;
+}
 
 static int add_from_folder(struct krc_partition_writer *writer, krc_error *error)
 {
     struct krc_folder_source *source = krc_folder_source_of(writer->tracker.source);
-    int64_t *markers;
-    size_t count;
-    struct krc_log_batch batch;
-    if (writer->tracker.offsets.position >= source->log_end)
+    return writer->tracker.offsets.position < source->log_end
+               ? add_from_log(writer, source->log, error)
+               : KRC_OK;
+}
+
+/* It searches only the files of the range that was copied, and those up to the markers. */
+static int add_from_archive(struct krc_partition_writer *writer, krc_error *error)
+{
+    const struct krc_archived_partition *p = krc_archived(
+        krc_log_places_get(&writer->run->places, writer->place.topic, writer->place.partition));
+    struct krc_offset_range copied = {writer->committed.from, writer->tracker.offsets.position};
+    struct krc_log *log;
+    if (!krc_archived_may_have_markers(p, copied.to))
         return KRC_OK;
-    int rc = krc_closing_markers(source->log, writer->tracker.offsets.position,
-                                 writer->run->config->skip_corrupt, &markers, &count, error);
-    for (size_t i = 0; rc >= 0 && i < count; i++)
-        if ((rc = krc_folder_source_batch_at(source, markers[i], &batch, error)) >= 0)
-            rc = krc_segment_add_end_marker(&writer->sink.encoder, batch.bytes, &batch.header,
-                                            error);
-    free(markers);
+    KRC_TRY(krc_archived_open_log(&log, p, copied, error));
+    int rc = add_from_log(writer, log, error);
+    krc_log_close(log);
     return rc;
 }
 
@@ -170,6 +206,8 @@ int krc_append_end_markers(struct krc_partition_writer *writer, krc_error *error
         return KRC_OK;
     if (krc_folder_source_of(writer->tracker.source) != NULL)
         rc = add_from_folder(writer, error);
+    else if (writer->run->config->log_dir_count > 0)
+        rc = add_from_archive(writer, error);
     else if (writer->tracker.offsets.state == KRC_ENDED)
         rc = add_from_cluster(writer, error);
     int flushed = krc_segment_flush_end_markers(&writer->sink.encoder, rc < 0 ? NULL : error);

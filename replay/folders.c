@@ -1,7 +1,8 @@
 /*
- * Replays log folders. Each job takes the next partition, and reads it to its end.
+ * Replays log folders and archives. Each job takes the next partition, and reads it to its end.
  */
 #include "consumer/source/folder_source.h"
+#include "consumer/source/places.h"
 #include "replay/job.h"
 
 enum { READ_WITH_HELPERS = 4 << 20 }; /* helpers only see the batches that were read at once */
@@ -9,7 +10,7 @@ enum { READ_WITH_HELPERS = 4 << 20 }; /* helpers only see the batches that were 
 static int read_all(struct krc_replay_job *job, struct krc_partition_writer *writer,
                     krc_error *error)
 {
-    struct krc_reader *reader = krc_folder_source_of(writer->tracker.source)->reader;
+    const struct krc_folder_source *folder = krc_folder_source_of(writer->tracker.source);
     struct krc_item item = {.type = KRC_ITEM_WAIT};
     int64_t committed = writer->committed.to;
     while (item.type != KRC_ITEM_END && !krc_run_is_stopped(job->run)) {
@@ -17,10 +18,11 @@ static int read_all(struct krc_replay_job *job, struct krc_partition_writer *wri
         if (job->done_count > 0 && writer->committed.to != committed)
             krc_job_end_done(job); /* they do not wait for the end of a large partition */
         if (item.type == KRC_ITEM_RECORDS && item.batch.header.codec != KRC_NONE &&
-            job->run->workers.helpers > 0)
-            krc_reader_set_read_size(reader, READ_WITH_HELPERS);
+            job->run->workers.helpers > 0 && folder != NULL)
+            krc_reader_set_read_size(folder->reader, READ_WITH_HELPERS);
     }
-    krc_reader_drop_chunk(reader); /* the writer may wait for its last commit */
+    if (folder != NULL)
+        krc_reader_drop_chunk(folder->reader); /* the writer may wait for its last commit */
     return KRC_OK;
 }
 
@@ -35,7 +37,7 @@ static void replay_log(struct krc_replay_job *job, const struct krc_replay_parti
     struct krc_partition_writer *writer = krc_job_add(job, &place, wanted->start, wanted->until);
     if (writer == NULL)
         return;
-    int rc = krc_folder_source_new(&source, log, job->run->config, job->worker.codecs, &error);
+    int rc = krc_place_source_new(&source, log, job->run->config, job->worker.codecs, &error);
     if (rc >= 0)
         rc = krc_writer_begin(writer, source, &error);
     if (rc >= 0)

@@ -8,6 +8,7 @@
 
 #include "base/names.h"
 #include "base/partition_map.h"
+#include "consumer/source/places.h"
 #include "replay/job.h"
 #include "store/filtered.h"
 
@@ -77,6 +78,17 @@ static int work_together(struct krc_replay_run *run, krc_error *error)
 
 /* ---- Options, source and target ------------------------------------------------------------ */
 
+/* Only the output knows where the partition goes on. */
+static int check_place(const struct krc_replay_run *run, const struct krc_replay_partition *p,
+                       krc_error *error)
+{
+    const struct krc_log_place *place = krc_log_places_get(&run->places, p->topic, p->partition);
+    if (place == NULL)
+        return krc_fail(error, KRC_E_NOT_FOUND, "the log folders have no partition %s-%d", p->topic,
+                        (int)p->partition);
+    return krc_place_expect(place, KRC_STORED, p->until, error);
+}
+
 static int check_partitions(const struct krc_replay_run *run, krc_error *error)
 {
     struct krc_partition_map seen = {0};
@@ -84,10 +96,8 @@ static int check_partitions(const struct krc_replay_run *run, krc_error *error)
     for (size_t i = 0; rc == KRC_OK && i < run->options->partition_count; i++) {
         const struct krc_replay_partition *p = &run->options->partitions[i];
         rc = krc_check_interrupt(&run->config->interrupt, "partitions were looked up", error);
-        if (rc == KRC_OK && run->client == NULL &&
-            krc_log_places_get(&run->places, p->topic, p->partition) == NULL)
-            rc = krc_fail(error, KRC_E_NOT_FOUND, "the log folders have no partition %s-%d",
-                          p->topic, (int)p->partition);
+        if (rc == KRC_OK && run->client == NULL)
+            rc = check_place(run, p, error);
         if (rc == KRC_OK &&
             (rc = krc_partition_map_add(&seen, p->topic, p->partition, i, error)) == 1)
             rc = krc_fail(error, KRC_E_INVALID, "%s-%d is listed twice", p->topic,
@@ -260,9 +270,8 @@ static int find_source(struct krc_replay_run *run, krc_error *error)
     const krc_config *config = run->config;
     if (config->log_dir_count == 0)
         return krc_replay_connect(run, error);
-    KRC_TRY(krc_log_places_find(&run->places, (const char *const *)config->log_dirs,
-                                config->log_dir_count, config->format_07, &config->interrupt,
-                                error));
+    krc_use_archives();
+    KRC_TRY(krc_places_open(&run->places, config, error));
     krc_log_places_report(&run->places, krc_run_note, run);
     return KRC_OK;
 }
@@ -326,7 +335,7 @@ static int replay(const krc_config *config, const krc_replay_options *options, k
     krc_decoder_report(run.decoder);
     krc_decoder_close(run.decoder);
     krc_client_close(run.client); /* before the run that its callbacks use */
-    krc_log_places_free(&run.places);
+    krc_places_close(&run.places);
     free(run.member_id);
     pthread_mutex_destroy(&run.mutex);
     krc_config_free(copy);

@@ -79,7 +79,7 @@ bool krc_store_has_log(const char *path)
  *     68  application_id uint32
  *     92  change counter for which "pages" is valid uint32
  */
-static int check_owner(const char *path, const uint8_t *header, int64_t size, krc_error *error)
+int krc_store_check_header(const char *path, const uint8_t *header, int64_t size, krc_error *error)
 {
     uint32_t version = krc_be32(header + 60);
     if (size < HEADER_BYTES || memcmp(header, "SQLite format 3", 16) != 0)
@@ -136,7 +136,7 @@ int krc_store_check_file(const char *path, krc_error *error)
     /* krc was killed while it created the file: SQLite rolls it back to an empty one. */
     if (header[0] == 0 && companion_has_bytes(path, "-journal"))
         return 0;
-    KRC_TRY(check_owner(path, header, size, error));
+    KRC_TRY(krc_store_check_header(path, header, size, error));
     return check_size(path, header, size, error);
 }
 

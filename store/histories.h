@@ -1,13 +1,17 @@
 /*
- * All histories of a replay's store, also those that have ended.
+ * All histories of a replay's store, also those that have ended, for a reader of its archive.
  */
 #ifndef KRC_STORE_HISTORIES_H
 #define KRC_STORE_HISTORIES_H
 
 #include "store/store.h"
 
-/* Sorted by topic, partition and history.  It sets only `history`, `topic_id`, and the account's
- * `from`, `to`, `lost` and `skipped`. */
+/* From now on the store shows one moment, whatever a replay commits.  KRC_E_STORE: it is damaged. */
+int krc_store_hold_still(struct krc_store *store, krc_error *error) KRC_MUST_USE;
+
+/* Sorted by topic, partition, history and offsets, and without the effects of pending commits.  A
+ * member of a group has a row for each of its stretches.  It sets only `history`, `topic_id` and
+ * `account`. */
 int krc_store_each_history(struct krc_store *store, krc_store_each_fn *each, void *arg,
                            krc_error *error) KRC_MUST_USE;
 

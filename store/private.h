@@ -108,6 +108,12 @@ int krc_store_require_tables(struct krc_store *store, krc_error *error) KRC_MUST
  */
 int krc_store_check_file(const char *path, krc_error *error) KRC_MUST_USE;
 
+int krc_store_check_header(const char *path, const uint8_t *header, int64_t size,
+                           krc_error *error) KRC_MUST_USE;
+
+/* Limits what a file from somebody else can do.  Returns SQLite's code. */
+int krc_store_distrust(sqlite3 *db);
+
 /* KRC_E_UNSUPPORTED: the library that was loaded is too old. */
 int krc_store_require_sqlite(krc_error *error) KRC_MUST_USE;
 

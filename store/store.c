@@ -133,7 +133,7 @@ static char *immutable_uri(const char *name)
 
 /* The file may come from somebody else, so its triggers and checks may call only functions without
  * side effects.  Its views could have endless rows, and its virtual tables nest without end. */
-static int distrust(sqlite3 *db)
+int krc_store_distrust(sqlite3 *db)
 {
     static const char *for_headers[] = {"json_each", "json_tree", NULL}; /* in a user's triggers */
     int rc = sqlite3_db_config(db, SQLITE_DBCONFIG_TRUSTED_SCHEMA, 0, NULL);
@@ -167,7 +167,7 @@ static int connect(struct krc_store *store, const char *name, int flags, krc_err
     flags |= SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_EXRESCODE;
     int rc = sqlite3_open_v2(name, &store->db, flags, NULL);
     if (rc == SQLITE_OK)
-        rc = distrust(store->db); /* must come before SQLite reads the schema */
+        rc = krc_store_distrust(store->db); /* must come before SQLite reads the schema */
     if (rc != SQLITE_OK)
         return rc;
     KRC_TRY(krc_store_check_companions(store->db, error));

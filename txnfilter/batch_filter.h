@@ -31,6 +31,17 @@ struct krc_item {
     char why[512];               /* the reason, if lost, skipped or misjudged; else a note, or "" */
 };
 
+/* An END at the position. */
+static inline void krc_item_begin(struct krc_item *item, int64_t position)
+{
+    item->type = KRC_ITEM_END;
+    item->from = item->to = position;
+    item->batch.bytes = NULL;
+    item->epoch = -1;
+    item->is_misjudged = false;
+    item->why[0] = '\0';
+}
+
 /* The next record in [from, to); false: there are no more. */
 static inline bool krc_item_next_record(struct krc_item *item, struct krc_record *record)
 {

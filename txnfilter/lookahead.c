@@ -252,8 +252,8 @@ static int removed_transaction(struct krc_log *log, bool skip_corrupt, int64_t k
     return rc;
 }
 
-int krc_lookahead_begin(struct krc_lookahead *ahead, int64_t offset, bool settled, int64_t *stable,
-                        krc_error *error)
+KRC_COLD int krc_lookahead_begin(struct krc_lookahead *ahead, int64_t offset, bool settled,
+                                 int64_t *stable, krc_error *error)
 {
     *stable = INT64_MAX;
     if (settled || ahead->log->segment_count == 0)
@@ -274,8 +274,8 @@ int krc_lookahead_begin(struct krc_lookahead *ahead, int64_t offset, bool settle
     return rc;
 }
 
-int krc_last_stable_offset(struct krc_log *log, int64_t log_end, int64_t kept_to, bool skip_corrupt,
-                           int64_t *stable, krc_error *error)
+KRC_COLD int krc_last_stable_offset(struct krc_log *log, int64_t log_end, int64_t kept_to,
+                                    bool skip_corrupt, int64_t *stable, krc_error *error)
 {
     struct krc_lookahead ahead;
     krc_lookahead_init(&ahead, log, skip_corrupt);
@@ -312,8 +312,8 @@ static int collect_markers(struct krc_lookahead *ahead, const struct krc_index *
     return KRC_OK;
 }
 
-int krc_closing_markers(struct krc_log *log, int64_t offset, bool skip_corrupt, int64_t **markers,
-                        size_t *count, krc_error *error)
+KRC_COLD int krc_closing_markers(struct krc_log *log, int64_t offset, bool skip_corrupt,
+                                 int64_t **markers, size_t *count, krc_error *error)
 {
     struct krc_lookahead ahead;
     struct krc_index open = {0};
@@ -328,8 +328,8 @@ int krc_closing_markers(struct krc_log *log, int64_t offset, bool skip_corrupt, 
     return rc;
 }
 
-int krc_open_producers(struct krc_log *log, int64_t offset, bool skip_corrupt,
-                       struct krc_index *open, krc_error *error)
+KRC_COLD int krc_open_producers(struct krc_log *log, int64_t offset, bool skip_corrupt,
+                                struct krc_index *open, krc_error *error)
 {
     struct krc_lookahead ahead;
     krc_lookahead_init(&ahead, log, skip_corrupt);

@@ -9,7 +9,6 @@
 #include "admin/options.h"
 #include "base/bytes.h"
 #include "base/random.h"
-#include "output/archive.h"
 
 size_t krc_comparison_count(const krc_comparison_list *list)
 {
@@ -52,25 +51,7 @@ static int add_if_selected(struct krc_comparing *c, const char *topic, int32_t p
                        : KRC_OK;
 }
 
-/* The gap that a missing file leaves in a replay's archive looks like compaction. */
-static int list_lacking(const char *directory, krc_committed_list *lacking, krc_error *error)
-{
-    struct krc_archive archive;
-    char text[1024];
-    int rc = krc_archive_of_log(&archive, directory, error);
-    for (size_t i = 0; rc >= 0 && i < archive.count; i++) {
-        const struct krc_archived_file *file = &archive.files[i];
-        if (krc_archived_loss(file) == NULL)
-            continue;
-        snprintf(text, sizeof text, "the archive lacks a committed file: %.900s %s", file->path,
-                 krc_archived_loss(file));
-        rc = add_name(lacking, file->row.topic, file->row.partition, text, error);
-    }
-    krc_archive_close(&archive);
-    return rc;
-}
-
-static int list_source(struct krc_comparing *c, const krc_committed_list *lacking)
+static int list_source(struct krc_comparing *c)
 {
     const krc_committed_list *selection = krc_options_selection(c->options);
     const struct krc_committed *row;
@@ -80,8 +61,6 @@ static int list_source(struct krc_comparing *c, const krc_committed_list *lackin
                            selection, &c->logs[KRC_ORIGINAL], c->error));
     for (size_t i = 0; krc_source_partition(c->logs[KRC_ORIGINAL], i, &p); i++)
         KRC_TRY(add_if_selected(c, p.topic, p.partition));
-    for (size_t i = 0; (row = krc_committed_at(lacking, i)) != NULL; i++)
-        KRC_TRY(add_if_selected(c, row->topic, row->partition));
     for (size_t i = 0; (row = krc_committed_at(selection, i)) != NULL; i++)
         if (row->partition != KRC_ALL_PARTITIONS &&
             krc_committed_find(c->names[KRC_ORIGINAL], "", row->topic, row->partition) == NULL)
@@ -158,8 +137,7 @@ static int list_target(struct krc_comparing *c)
     return KRC_OK;
 }
 
-static int add_row(struct krc_comparing *c, const struct krc_committed *of,
-                   krc_committed_list *const lacking[KRC_SIDES])
+static int add_row(struct krc_comparing *c, const struct krc_committed *of)
 {
     char name[KRC_TARGET_NAME_SIZE];
     struct krc_comparison *row = &c->result->list[c->result->count++].row;
@@ -173,34 +151,22 @@ static int add_row(struct krc_comparing *c, const struct krc_committed *of,
     row->is_in_target = krc_source_has(c->logs[KRC_COPY], name, of->partition, NULL);
     row->first_difference = row->first_missing = row->first_changed = row->first_not_copied = -1;
     row->first_extra = row->first_extra_in_target = -1;
-    for (enum krc_side side = 0; side < KRC_SIDES; side++) {
-        const struct krc_committed *file =
-            krc_committed_find(lacking[side], "", krc_compared_topic(row, side), of->partition);
-        if (file != NULL)
-            KRC_TRY(krc_compare_doubt(c, row, side, file->metadata));
-    }
     return KRC_OK;
 }
 
-static int list_rows(struct krc_comparing *c, krc_committed_list *lacking[KRC_SIDES])
+static int list_rows(struct krc_comparing *c)
 {
-    for (enum krc_side side = 0; side < KRC_SIDES; side++) {
-        const krc_config *config = c->admins[side]->config;
-        c->names[side] = krc_committed_list_new();
-        lacking[side] = krc_committed_list_new();
-        if (c->names[side] == NULL || lacking[side] == NULL)
-            return krc_fail_nomem(c->error, sizeof *lacking[side]);
-        for (size_t i = 0; i < config->log_dir_count; i++)
-            KRC_TRY(list_lacking(config->log_dirs[i], lacking[side], c->error));
-    }
-    KRC_TRY(list_source(c, lacking[KRC_ORIGINAL]));
+    for (enum krc_side side = 0; side < KRC_SIDES; side++)
+        if ((c->names[side] = krc_committed_list_new()) == NULL)
+            return krc_fail_nomem(c->error, sizeof *c->names[side]);
+    KRC_TRY(list_source(c));
     KRC_TRY(list_target(c));
     size_t count = krc_committed_count(c->names[KRC_ORIGINAL]);
     c->result = calloc(1, sizeof *c->result);
     if (c->result == NULL || (c->result->list = calloc(count, sizeof *c->result->list)) == NULL)
         return krc_fail_nomem(c->error, count * sizeof *c->result->list);
     for (size_t i = 0; i < count; i++)
-        KRC_TRY(add_row(c, krc_committed_at(c->names[KRC_ORIGINAL], i), lacking));
+        KRC_TRY(add_row(c, krc_committed_at(c->names[KRC_ORIGINAL], i)));
     return KRC_OK;
 }
 
@@ -290,13 +256,10 @@ static int init_digester(struct krc_digester *d, const krc_options *options, krc
  * them, also while producers and the copier are running. */
 static int compare(struct krc_comparing *c)
 {
-    krc_committed_list *lacking[KRC_SIDES] = {NULL};
     KRC_TRY(krc_admin_need_logs(c->admins[KRC_ORIGINAL], "the source of a comparison", c->error));
     KRC_TRY(krc_admin_need_logs(c->admins[KRC_COPY], "the target of a comparison", c->error));
     KRC_TRY(init_digester(&c->digester, c->options, c->error));
-    int rc = list_rows(c, lacking);
-    krc_committed_list_free(lacking[KRC_ORIGINAL]);
-    krc_committed_list_free(lacking[KRC_COPY]);
+    int rc = list_rows(c);
     if (rc < 0)
         return krc_advise_read(rc, c->error);
     KRC_TRY(measure(c, KRC_COPY));

@@ -86,11 +86,10 @@ static const struct krc_log_place *place_of(const struct krc_migrate_log *side)
     return krc_log_places_get(&side->handle->places, side->topic, side->partition);
 }
 
-/* They have no high watermark, and the cleaner's checkpoint says how far the replay has read. */
 bool krc_migrate_log_is_replay(const struct krc_migrate_log *side)
 {
-    return side->found.path != NULL && place_of(side)->high_watermark < 0 &&
-           place_of(side)->cleaned_to >= 0;
+    return side->found.path != NULL &&
+           (place_of(side)->keeper != NULL || place_of(side)->lacks_manifest);
 }
 
 int64_t krc_migrate_log_end(const struct krc_migrate_log *side)

@@ -1,9 +1,8 @@
 /*
  * The public calls of a restore.  Each connects to the target on its own, with settings for this job.
  */
-#include "admin/restore/jsonl.h"
 #include "admin/restore/restore.h"
-#include "admin/restore/segments.h"
+#include "admin/restore/survey.h"
 #include "consumer/private.h"
 
 /* ---- Results --------------------------------------------------------------------------------- */
@@ -94,8 +93,8 @@ static int open_backup(krc_restore *r)
     struct krc_backup *b = &r->backup;
     const krc_options *o = b->options = r->options;
     size_t dir_count, file_count;
-    const char *const *dirs = krc_option_values(o, KRC_OPTION_LOG_DIR, &dir_count);
-    const char *const *files = krc_option_values(o, KRC_OPTION_JSONL, &file_count);
+    (void)krc_option_values(o, KRC_OPTION_LOG_DIR, &dir_count);
+    (void)krc_option_values(o, KRC_OPTION_JSONL, &file_count);
     b->range = (struct krc_backup_range){
         krc_option_number(o, KRC_OPTION_START), krc_option_number(o, KRC_OPTION_START_MS),
         krc_option_number(o, KRC_OPTION_UNTIL), krc_option_number(o, KRC_OPTION_UNTIL_MS),
@@ -112,10 +111,9 @@ static int open_backup(krc_restore *r)
     if ((b->range.from >= 0 && b->range.from_ms >= 0) ||
         (b->range.until >= 0) + (b->range.until_ms >= 0) + b->range.ends_at_high_watermark > 1)
         return krc_fail(r->error, KRC_E_INVALID, "a restore takes only one start and one end");
-    b->ops = dir_count > 0 ? &krc_segments_backup : &krc_jsonl_backup;
     b->config = r->config;
     b->findings = &r->findings;
-    return krc_backup_open(b, dir_count > 0 ? dirs : files, dir_count + file_count, r->error);
+    return krc_backup_open(b, dir_count > 0 ? KRC_OPTION_LOG_DIR : KRC_OPTION_JSONL, r->error);
 }
 
 static int plan(krc_restore *r)

@@ -1,6 +1,6 @@
 /*
- * What a restore reads: partitions of committed batches.  A kind of backup is one
- * struct krc_backup_ops; nothing else in a restore knows files.
+ * What a restore reads: partitions of committed batches.  Each has a source, as for any other reader
+ * (cursor.h); the rest of a restore knows no files.
  */
 #ifndef KRC_ADMIN_RESTORE_BACKUP_H
 #define KRC_ADMIN_RESTORE_BACKUP_H
@@ -8,36 +8,23 @@
 #include "admin/options.h"
 #include "admin/restore/findings.h"
 #include "admin/restore/for_command.h"
-#include "base/arena.h"
+#include "archive/reading/view.h"
 #include "base/partition_map.h"
-#include "consumer/config/config.h"
-#include "archive/s3/download.h"
-#include "txnfilter/batch_filter.h"
-
-/* Offsets [from, to) of a partition, which may be none, are taken from the files of one history. */
-struct krc_backup_span {
-    int32_t history;
-    int64_t from, to;
-    const struct krc_log_place *place; /* of its segments; NULL: none */
-};
 
 struct krc_backup_part {
     const char *topic;
     int32_t partition;
-    bool is_selected; /* others only show how many partitions the topic had */
-    bool
-        is_vouched_for; /* by a replay's store: all its batches are committed, and its gaps are known */
-    int64_t from, until; /* offsets; before the survey, anything that `seek` understands */
-    void *state;         /* of the kind of backup */
+    bool is_selected;    /* others only show how many partitions the topic had */
+    int64_t from, until; /* offsets; before the survey, anything that krc_assign takes */
+    const struct krc_log_place *place; /* in an archive or a log directory; or else */
+    struct krc_spooled *spooled;       /* its lines; or else it has no records */
 
     /* which log of this name it is: */
     int32_t history; /* 0: no replay's store says it */
     struct krc_uuid topic_id;
-    bool is_of_other_topic;        /* of the same name; it is dropped once the backup is open */
-    bool is_doubtful;              /* there are several, and saved offsets may belong to any */
-    int64_t current_until;         /* a later history has other records from here on */
-    struct krc_backup_span *spans; /* ascending; the last one has no end */
-    size_t span_count;
+    bool was_truncated;    /* its first records are from an earlier history */
+    bool is_doubtful;      /* there are several, and saved offsets may belong to any */
+    int64_t current_until; /* a later history has other records from here on */
 
     /* what the survey has found there: */
     int64_t records, bytes;
@@ -56,24 +43,10 @@ struct krc_backup_range {
     bool ends_at_high_watermark;
 };
 
-/* A backup in a bucket is read from a temporary copy. */
-struct krc_backup_copy {
-    const char *url;
-    struct krc_download download;
-    struct krc_backup_copy *next;
-};
-
-/* JSON lines that a replay's directory lacks.  Another path may have them. */
-struct krc_absent_file {
-    const char *path;
-    size_t part;
-    int64_t bytes, until;
-    bool is_base64;
-};
+enum { KRC_PARKED_MAX = 16 };
 
 struct krc_backup {
     /* set before krc_backup_open: */
-    const struct krc_backup_ops *ops;
     const krc_config *config;
     struct krc_restore_findings *findings;
     struct krc_backup_range range;
@@ -87,64 +60,28 @@ struct krc_backup {
     bool is_surveyed;
     struct krc_codecs *codecs;
     struct krc_arena arena;
-    struct krc_backup_copy *copies; /* in the arena */
-    struct krc_absent_file *absent;
-    size_t absent_count;
-    const char **enclosing; /* the directories of replays of which a path is only a part */
-    size_t enclosing_count;
-    void *state;
-};
-
-struct krc_backup_cursor {
-    struct krc_backup *backup;
-    const struct krc_backup_part *part;
-    struct krc_item item; /* the present batch */
-    struct krc_buffer scratch;
-    void *state;
-};
-
-struct krc_backup_ops {
     const char *unit; /* what messages call an offset */
 
-    /* Adds the partitions, and reports what is missing. */
-    int (*open)(struct krc_backup *backup, const char *const *paths, size_t count,
-                krc_error *error);
-    void (*close)(struct krc_backup *backup);
-
-    /* `offset` is the part's `from`, or where an item has begun or ended.  `end` also follows an error. */
-    int (*seek)(struct krc_backup_cursor *cursor, int64_t offset, krc_error *error);
-    int (*next)(struct krc_backup_cursor *cursor, krc_error *error); /* 1: an item; 0: the end */
-    void (*end)(struct krc_backup_cursor *cursor);
-
-    /* Appends a small file, by its name in the backup.  1: done; 0: there is none.  May be NULL. */
-    int (*load)(struct krc_backup *backup, const char *name, struct krc_buffer *text,
-                krc_error *error);
+    struct krc_archives *archives;
+    struct krc_archive_view *view;
+    krc_config *archive_config;
+    struct krc_log_places places; /* of the other paths, if they are log directories */
+    struct krc_line_spool *spool; /* if they are JSON lines */
+    struct krc_parked_source {
+        const struct krc_backup_part *part; /* NULL: none */
+        struct krc_source *source;
+    } parked[KRC_PARKED_MAX];
 };
 
-/* Opens it, and surveys the selected partitions: that reads and checks all their batches.  Close it
- * after an error, too. */
-int krc_backup_open(struct krc_backup *backup, const char *const *paths, size_t count,
-                    krc_error *error) KRC_MUST_USE;
-void krc_backup_close(struct krc_backup *backup);
-
-/* The directory of that copy, or else the path itself.  Only while the plan is made. */
-const char *krc_backup_local_path(const struct krc_backup *backup, const char *path);
-
-/* For `open`: finds or adds a partition, which stays in place until the next one is added. */
+/* Finds or adds a partition, which stays in place until the next one is added. */
 int krc_backup_part(struct krc_backup *backup, const char *topic, int32_t partition,
                     struct krc_backup_part **part, krc_error *error) KRC_MUST_USE;
+void krc_backup_sort(struct krc_backup *backup);
 
-int krc_backup_add_span(struct krc_backup_part *part, struct krc_backup_span span,
-                        krc_error *error) KRC_MUST_USE;
+/* How many parts have the same topic, from this one on. */
+size_t krc_backup_parts_of_topic(const struct krc_backup *backup, size_t first);
 
-/* End a cursor after an error, too.  One that is all zero, or has ended, may be ended. */
-int krc_backup_seek(struct krc_backup_cursor *cursor, struct krc_backup *backup,
-                    const struct krc_backup_part *part, int64_t offset,
-                    krc_error *error) KRC_MUST_USE;
-int krc_backup_next(struct krc_backup_cursor *cursor, krc_error *error) KRC_MUST_USE;
-void krc_backup_end(struct krc_backup_cursor *cursor);
-
-/* Prepares the present item for krc_item_next_record. */
-int krc_backup_unpack(struct krc_backup_cursor *cursor, krc_error *error) KRC_MUST_USE;
+/* With the view that they refer to. */
+void krc_backup_free_parts(struct krc_backup *backup);
 
 #endif

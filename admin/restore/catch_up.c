@@ -32,8 +32,8 @@ static int fail_different(krc_restore *r, const struct krc_restore_walk *w,
              "backup, after %lld "
              "equal records: somebody else has written there, or records were deleted; delete the "
              "topic, or restore under another name",
-             row->to_topic, (int)row->partition, (long long)there->offset, field,
-             r->backup.ops->unit, (long long)wanted->offset, (long long)w->at.records);
+             row->to_topic, (int)row->partition, (long long)there->offset, field, r->backup.unit,
+             (long long)wanted->offset, (long long)w->at.records);
     krc_error_at(r->error, row->to_topic, row->partition, there->offset, -1);
     return KRC_E_MISMATCH;
 }

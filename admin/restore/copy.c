@@ -238,7 +238,7 @@ static int run_rounds(struct copy *c)
     while (c->finished < c->t->count) {
         c->producer = (struct krc_producer){.txn = &c->txn,
                                             .topic = topic,
-                                            .unit = c->r->backup.ops->unit,
+                                            .unit = c->r->backup.unit,
                                             .accepts_append_time = c->r->forces};
         int rc = run_round(c);
         close_lanes(c);

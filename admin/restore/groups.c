@@ -71,11 +71,6 @@ static int add_offset(krc_restore *r, const struct krc_restore_topic *t,
 static int add_offsets(krc_restore *r, struct krc_restore_topic *t)
 {
     const struct krc_committed *row;
-    if (t->saved.may_lack_groups)
-        KRC_TRY(
-            KRC_REPORT(r, INCOMPLETE, "",
-                       "the backup may lack groups: it was saved without the rights to see all; "
-                       "check the target's with krc offsets groups"));
     for (size_t i = 0; (row = krc_committed_at(t->saved.offsets, i)) != NULL; i++) {
         struct krc_restore_partition *p =
             bsearch(&row->partition, t->partitions, t->count, sizeof *p, by_index);

@@ -4,19 +4,30 @@
  */
 #include "admin/restore/jsonl.h"
 
+#include <errno.h>
+#include <fcntl.h>
 #include <limits.h>
+#include <poll.h>
 #include <stdio.h>
+#include <unistd.h>
 
-#include "admin/restore/json_record.h"
-#include "admin/restore/line_reader.h"
-#include "admin/restore/replay_dir.h"
+#include "admin/restore/cursor.h"
 #include "admin/restore/spool.h"
+#include "archive/reading/json_record.h"
+#include "archive/reading/line_reader.h"
 #include "base/bytes.h"
 #include "base/files.h"
 #include "base/vec.h"
 
+struct descriptor {
+    int fd;
+    const struct krc_interrupt *interrupt;
+};
+
 struct input {
-    struct krc_replayed_file file;
+    const char *path;
+    bool is_base64;
+    struct descriptor *file;        /* while it is open */
     size_t part;                    /* of its first line */
     int64_t offset;                 /* of its next line */
     int64_t line;                   /* the number of that line */
@@ -28,13 +39,64 @@ struct inputs {
     struct krc_backup *backup;
     struct input *list;
     size_t count, open;
+    bool was_replayed; /* a directory is a replay's own, and has lost its manifest */
+    struct archived_records **archived; /* for each part that was there before; or NULL */
+    size_t archived_count;
 };
+
+/* ---- A partition that is in an archive, too -------------------------------------------------- */
+
+struct archived_records {
+    struct krc_backup_part part; /* as it was before it had lines */
+    struct krc_backup_cursor cursor;
+    struct krc_record next;
+    bool has_next;
+};
+
+static int read_archived(struct archived_records *a, krc_error *error)
+{
+    while (!(a->has_next = krc_item_next_record(&a->cursor.item, &a->next))) {
+        int rc = krc_backup_next(&a->cursor, error);
+        if (rc <= 0)
+            return rc;
+        KRC_TRY(krc_backup_unpack(&a->cursor, error));
+    }
+    return KRC_OK;
+}
+
+static int spool_archived(struct archived_records *a, int64_t before, krc_error *error)
+{
+    while (a != NULL && a->has_next && a->next.offset < before) {
+        KRC_TRY(krc_spool_add(a->cursor.backup, a->part.topic, a->part.partition, &a->next, error));
+        KRC_TRY(read_archived(a, error));
+    }
+    return KRC_OK;
+}
+
+static int spool_line(struct inputs *all, const struct krc_json_record *line, krc_error *error)
+{
+    struct krc_backup_part *part;
+    KRC_TRY(krc_backup_part(all->backup, line->topic, line->partition, &part, error));
+    size_t i = (size_t)(part - all->backup->parts);
+    if (part->place != NULL) {
+        struct archived_records *a = all->archived[i] = calloc(1, sizeof *a);
+        if (a == NULL)
+            return krc_fail_nomem(error, sizeof *a);
+        a->part = *part;
+        part->place = NULL;
+        KRC_TRY(krc_backup_seek(&a->cursor, all->backup, &a->part, KRC_EARLIEST, error));
+        KRC_TRY(read_archived(a, error));
+    }
+    if (i < all->archived_count)
+        KRC_TRY(spool_archived(all->archived[i], line->record.offset, error));
+    return krc_spool_add(all->backup, line->topic, line->partition, &line->record, error);
+}
 
 /* ---- One file -------------------------------------------------------------------------------- */
 
 static int explain(const struct input *in, int rc, krc_error *error)
 {
-    const char *name = strcmp(in->file.path, "-") == 0 ? "standard input" : in->file.path;
+    const char *name = strcmp(in->path, "-") == 0 ? "standard input" : in->path;
     if (rc < 0 && in->line == 0)
         krc_error_in(error, "%s", name);
     else if (rc < 0)
@@ -42,11 +104,41 @@ static int explain(const struct input *in, int rc, krc_error *error)
     return rc;
 }
 
+/* A pipe may be silent for long, and must not keep the application from interrupting. */
+static int read_descriptor(void *descriptor, uint8_t *to, size_t len, krc_error *error)
+{
+    const struct descriptor *d = descriptor;
+    for (;;) {
+        KRC_TRY(krc_check_interrupt(d->interrupt, "reading", error));
+        int ready = poll(&(struct pollfd){.fd = d->fd, .events = POLLIN}, 1, 100);
+        ssize_t got = ready > 0 ? read(d->fd, to, len) : -1;
+        if (got >= 0)
+            return (int)got;
+        if (ready != 0 && errno != EINTR && errno != EAGAIN)
+            return krc_fail_errno(error, "cannot read");
+    }
+}
+
+static int open_reader(struct input *in, const struct krc_interrupt *interrupt, krc_error *error)
+{
+    if ((in->file = malloc(sizeof *in->file)) == NULL)
+        return krc_fail_nomem(error, sizeof *in->file);
+    in->file->interrupt = interrupt;
+    in->file->fd = strcmp(in->path, "-") == 0 ? fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, 0)
+                                              : open(in->path, O_RDONLY | O_CLOEXEC);
+    return in->file->fd < 0 ? krc_fail_errno(error, "cannot open")
+                            : krc_line_reader_open(&in->reader, read_descriptor, in->file, error);
+}
+
 static void close_input(struct inputs *all, struct input *in)
 {
     all->open -= in->reader != NULL;
     krc_line_reader_close(in->reader);
     krc_json_record_free(&in->parsed);
+    if (in->file != NULL && in->file->fd >= 0)
+        close(in->file->fd);
+    free(in->file);
+    in->file = NULL;
     in->reader = NULL;
 }
 
@@ -67,10 +159,9 @@ static int advance(struct input *in, krc_error *error)
     while ((rc = krc_line_reader_next(in->reader, &line, error)) == 1 && is_blank(line));
     if (rc <= 0)
         return explain(in, rc, error);
-    KRC_TRY(
-        explain(in, krc_json_record_parse(&in->parsed, line, in->file.is_base64, error), error));
+    KRC_TRY(explain(in, krc_json_record_parse(&in->parsed, line, in->is_base64, error), error));
     in->offset = in->parsed.record.offset;
-    return in->file.until == KRC_NO_END || in->offset < in->file.until;
+    return 1;
 }
 
 /* At the line where it was closed, or the first.  Returns as advance. */
@@ -78,8 +169,7 @@ static int open_input(struct inputs *all, struct input *in, krc_error *error)
 {
     struct krc_bytes skipped;
     int64_t line = in->line;
-    int rc = krc_line_reader_open(&in->reader, in->file.path, in->file.bytes,
-                                  &all->backup->config->interrupt, error);
+    int rc = open_reader(in, &all->backup->config->interrupt, error);
     all->open += in->reader != NULL;
     for (in->line = 0; rc >= 0 && in->line + 1 < line; in->line++)
         rc = krc_line_reader_next(in->reader, &skipped, error);
@@ -91,27 +181,21 @@ static int spool_up_to(struct inputs *all, struct input *in, int64_t offset, krc
 {
     int rc = in->reader != NULL ? 1 : open_input(all, in, error);
     for (; rc == 1 && in->offset <= offset; rc = advance(in, error))
-        KRC_TRY(explain(in,
-                        krc_spool_add(all->backup, in->parsed.topic, in->parsed.partition,
-                                      &in->parsed.record, error),
-                        error));
+        KRC_TRY(explain(in, spool_line(all, &in->parsed, error), error));
     return rc;
 }
 
-static int spool_file(void *arg, const struct krc_replayed_file *file, krc_error *error)
+static int spool_file(struct inputs *all, struct input in, krc_error *error)
 {
-    struct input in = {.file = *file};
-    int rc = spool_up_to(arg, &in, INT64_MAX, error);
-    close_input(arg, &in);
+    int rc = spool_up_to(all, &in, INT64_MAX, error);
+    close_input(all, &in);
     return rc;
 }
 
 /* ---- Directories ----------------------------------------------------------------------------- */
 
-static int add_file(void *arg, const struct krc_replayed_file *file, krc_error *error)
+static int add_file(struct inputs *all, struct input in, krc_error *error)
 {
-    struct inputs *all = arg;
-    struct input in = {.file = *file};
     struct krc_backup_part *part = NULL;
     int rc = open_input(all, &in, error);
     if (rc == 1)
@@ -120,8 +204,8 @@ static int add_file(void *arg, const struct krc_replayed_file *file, krc_error *
     if (rc < 0 || part == NULL)
         return rc;
     in.part = (size_t)(part - all->backup->parts);
-    if ((in.file.path = krc_arena_text(&all->backup->arena, krc_bytes_of(file->path))) == NULL)
-        return krc_fail_nomem(error, strlen(file->path));
+    if ((in.path = krc_arena_text(&all->backup->arena, krc_bytes_of(in.path))) == NULL)
+        return krc_fail_nomem(error, PATH_MAX);
     KRC_TRY(KRC_GROW(all->list, all->count, error));
     all->list[all->count++] = in;
     return KRC_OK;
@@ -135,30 +219,41 @@ static bool has_jsonl_name(const char *name)
     return false;
 }
 
-/* For a directory without a store.  The deepest files are TOPIC/dt=.../hour=.../FILE. */
-static int add_tree(struct inputs *all, const struct krc_replayed_file *tree, int depth,
-                    krc_error *error)
+/* Without the files that were moved there from an archive. */
+static int add_tree(struct inputs *all, struct input tree, krc_error *error)
 {
     char path[PATH_MAX];
-    const struct krc_replayed_file entry = {path, INT64_MAX, tree->is_base64, .until = KRC_NO_END};
-    struct stat status;
-    const char *name;
-    DIR *dir = opendir(tree->path);
-    if (dir == NULL)
-        return krc_fail_errno(error, "cannot list %s", tree->path);
-    int rc = KRC_OK;
-    while (rc >= 0 && (rc = krc_next_entry(dir, tree->path, &name, error)) == 1) {
-        snprintf(path, sizeof path, "%s/%s", tree->path, name);
-        if (strcmp(name, ".") == 0 || strcmp(name, "..") == 0 ||
-            (rc = krc_path_status(path, &status, error)) < 0)
-            continue;
-        if (rc == 1 && S_ISDIR(status.st_mode))
-            rc = depth < 3 ? add_tree(all, &entry, depth + 1, error) : KRC_OK;
-        else if (has_jsonl_name(name))
-            rc = add_file(all, &entry, error);
+    struct krc_listing listing = {KRC_LIST_FILES, .prefix = ""};
+    struct krc_storage *storage = NULL;
+    int rc = krc_storage_open_directory(&storage, tree.path, error);
+    if (rc >= 0)
+        rc = krc_storage_list(storage, &listing, error);
+    for (size_t i = 0; rc >= 0 && i < listing.count; i++) {
+        const struct krc_entry *entry = &listing.entries[i];
+        snprintf(path, sizeof path, "%s/%s", tree.path, entry->name);
+        if (has_jsonl_name(entry->name) &&
+            krc_archives_identify(all->backup->archives, entry) == NULL)
+            rc = add_file(all, (struct input){path, .is_base64 = tree.is_base64}, error);
     }
-    closedir(dir);
+    krc_listing_free(&listing);
+    krc_storage_close(storage);
     return rc;
+}
+
+/* `ended` has no more lines, and `next` has the next one. */
+static int check_seam(const struct inputs *all, const struct input *ended, const struct input *next,
+                      krc_error *error)
+{
+    const struct krc_backup *b = all->backup;
+    const struct krc_backup_part *part = &b->parts[next->part];
+    if (!all->was_replayed || !part->is_selected || ended->offset < 0 || next->line > 1 ||
+        next->offset - 1 <= ended->offset)
+        return KRC_OK;
+    return krc_restore_report(b->findings, KRC_SEVERITY_INCOMPLETE, part->topic, error,
+                              "offsets %lld to %lld are missing before %s: without krc.db, krc "
+                              "cannot tell aborted or compacted records from a missing file",
+                              (long long)ended->offset + 1, (long long)next->offset - 1,
+                              next->path);
 }
 
 static int by_next_line(const void *left, const void *right)
@@ -167,7 +262,7 @@ static int by_next_line(const void *left, const void *right)
     if (a->part != b->part)
         return a->part < b->part ? -1 : 1;
     return a->offset != b->offset ? (a->offset > b->offset) - (a->offset < b->offset)
-                                  : strcmp(a->file.path, b->file.path);
+                                  : strcmp(a->path, b->path);
 }
 
 /* The list stays sorted: its first file is read up to the next one's offset, and then moves back. */
@@ -181,6 +276,8 @@ static int merge(struct inputs *all, krc_error *error)
         bool is_alone = first + 1 == end || first[1].part != first->part;
         int has_more = spool_up_to(all, first, is_alone ? INT64_MAX : first[1].offset, error);
         KRC_TRY(has_more);
+        if (!has_more && !is_alone)
+            KRC_TRY(check_seam(all, first, first + 1, error));
         if (!has_more || all->open > OPEN_MAX_FILES)
             close_input(all, first);
         struct input moved = *first, *at = first;
@@ -197,67 +294,48 @@ static int merge(struct inputs *all, krc_error *error)
 static int add_path(struct inputs *all, const char *path, krc_error *error)
 {
     struct krc_backup *b = all->backup;
-    const struct krc_replayed_file file = {
-        path, INT64_MAX, krc_option_number(b->options, KRC_OPTION_BASE64), .until = KRC_NO_END};
+    const struct input in = {path, .is_base64 = krc_option_number(b->options, KRC_OPTION_BASE64)};
     struct stat status;
-    if (krc_is_s3_url(path))
-        return krc_replay_dir_read(b, path, "jsonl", add_file, all, error);
     int rc = strcmp(path, "-") == 0 ? 0 : krc_path_status(path, &status, error);
-    if (rc <= 0)
-        return rc < 0 ? rc : spool_file(all, &file, error);
-    if ((rc = krc_replay_dir_read(b, path, "jsonl", add_file, all, error)) != 0)
-        return rc;
-    if (!S_ISDIR(status.st_mode))
-        return spool_file(all, &file, error);
-    KRC_TRY(add_tree(all, &file, 0, error));
+    KRC_TRY(rc);
+    if (rc == 0 || !S_ISDIR(status.st_mode))
+        return spool_file(all, in, error);
+    KRC_TRY(rc = krc_has_file(path, "krc.lock", error));
+    all->was_replayed |= rc;
+    KRC_TRY(add_tree(all, in, error));
     return krc_restore_report(
         b->findings, KRC_SEVERITY_WARNING, "", error,
         "%s has no krc.db, so krc cannot tell whether files are missing, or how they were written",
         path);
 }
 
-static bool is_same_file(const struct input *in, const struct krc_absent_file *file)
+static int spool_all(struct inputs *all, krc_error *error)
 {
-    struct stat status;
-    if (in->part != file->part)
-        return false;
-    const char *name = strrchr(in->file.path, '/'), *wanted = strrchr(file->path, '/');
-    return name != NULL && wanted != NULL && strcmp(name, wanted) == 0 &&
-           stat(in->file.path, &status) == 0 && status.st_size == file->bytes;
+    struct krc_backup *b = all->backup;
+    KRC_TRY(krc_spool_open(b, error));
+    for (size_t i = 0; i < b->archives->other_count; i++)
+        KRC_TRY(add_path(all, b->archives->others[i], error));
+    KRC_TRY(merge(all, error));
+    for (size_t i = 0; i < all->archived_count; i++)
+        KRC_TRY(spool_archived(all->archived[i], INT64_MAX, error));
+    return krc_spool_flush(b, error);
 }
 
-/* A file that was moved to another of the directories is read as its own store says. */
-static int find_absent(struct inputs *all, const struct krc_absent_file *file, krc_error *error)
+int krc_backup_add_lines(struct krc_backup *b, krc_error *error)
 {
-    const struct krc_backup *b = all->backup;
-    for (size_t i = 0; i < all->count; i++)
-        if (is_same_file(&all->list[i], file)) {
-            all->list[i].file.is_base64 = file->is_base64;
-            all->list[i].file.until = file->until;
-            return KRC_OK;
-        }
-    return krc_restore_report(
-        b->findings, KRC_SEVERITY_INCOMPLETE, b->parts[file->part].topic, error,
-        "%s is missing: put it back, or name a local directory that has it with another %s",
-        file->path, krc_option_label(b->options, KRC_OPTION_JSONL));
-}
-
-static int open_jsonl(struct krc_backup *b, const char *const *paths, size_t count,
-                      krc_error *error)
-{
-    struct inputs all = {.backup = b};
-    int rc = krc_spool_open(b, error);
-    for (size_t i = 0; rc >= 0 && i < count; i++)
-        rc = add_path(&all, paths[i], error);
-    for (size_t i = 0; rc >= 0 && i < b->absent_count; i++)
-        rc = find_absent(&all, &b->absent[i], error);
-    if (rc >= 0)
-        rc = merge(&all, error);
+    struct inputs all = {b, .archived = calloc(b->count + 1, sizeof(struct archived_records *)),
+                         .archived_count = b->count};
+    if (all.archived == NULL)
+        return krc_fail_nomem(error, b->count);
+    int rc = spool_all(&all, error);
     for (size_t i = 0; i < all.count; i++)
         close_input(&all, &all.list[i]);
+    for (size_t i = 0; i < all.archived_count; i++) {
+        if (all.archived[i] != NULL)
+            krc_backup_end(&all.archived[i]->cursor);
+        free(all.archived[i]);
+    }
+    free(all.archived);
     free(all.list);
-    return rc < 0 ? rc : krc_spool_flush(b, error);
+    return rc;
 }
-
-const struct krc_backup_ops krc_jsonl_backup = {
-    "record", open_jsonl, krc_spool_close, krc_spool_seek, krc_spool_next, krc_spool_end, NULL};

@@ -1,11 +1,12 @@
 /*
- * JSON lines as a backup: files, standard input, or the directories of replays.
+ * JSON lines that no manifest describes: files, directories and standard input.
  */
 #ifndef KRC_ADMIN_RESTORE_JSONL_H
 #define KRC_ADMIN_RESTORE_JSONL_H
 
 #include "admin/restore/backup.h"
 
-extern const struct krc_backup_ops krc_jsonl_backup;
+/* From the paths that are no archives. */
+int krc_backup_add_lines(struct krc_backup *backup, krc_error *error) KRC_MUST_USE;
 
 #endif

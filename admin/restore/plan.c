@@ -2,6 +2,7 @@
  * Lists what a restore will write where, and finds what would go wrong.  It changes nothing.
  */
 #include "admin/restore/restore.h"
+#include "admin/restore/saved_topics.h"
 #include "admin/restore/transaction.h"
 #include "base/names.h"
 
@@ -37,60 +38,6 @@ static int name_topic(krc_restore *r, struct krc_restore_topic *t)
                : join(r, prefix != NULL ? prefix : "krc-restore-", name, &t->transactional_id);
 }
 
-static int read_saved(krc_restore *r, struct krc_restore_topic *t, const char *saved_as)
-{
-    char name[sizeof KRC_SAVED_NAME + KRC_TOPIC_NAME_MAX];
-    struct krc_buffer text = {0};
-    snprintf(name, sizeof name, KRC_SAVED_NAME, saved_as);
-    int rc =
-        r->backup.ops->load == NULL ? 0 : r->backup.ops->load(&r->backup, name, &text, r->error);
-    if (rc == 1)
-        rc = krc_saved_topic_read(&t->saved, name, (struct krc_bytes){text.data, text.len},
-                                  &r->arena, r->error);
-    krc_buffer_free(&text);
-    return rc;
-}
-
-static int load_saved(krc_restore *r, struct krc_restore_topic *t)
-{
-    char name[KRC_DELETED_NAME_SIZE];
-    const struct krc_uuid *id = &t->partitions->part->topic_id;
-    KRC_TRY(read_saved(r, t, t->name));
-    if (!krc_uuid_differs(&t->saved.id, id))
-        return KRC_OK;
-    krc_saved_topic_free(&t->saved);
-    t->saved = (struct krc_saved_topic){0};
-    krc_name_deleted_topic(id, name);
-    KRC_TRY(read_saved(r, t, name));
-    return t->saved.partitions > 0
-               ? KRC_OK
-               : KRC_REPORT(r, INCOMPLETE, t->name,
-                            "topic %s is restored without groups and settings: the saved ones "
-                            "belong to another topic of that name",
-                            t->name);
-}
-
-/* Only saved settings show that a partition should be there, and a path inside an archive selects. */
-static int check_partitions(krc_restore *r, const struct krc_restore_topic *t,
-                            const struct krc_backup_part *parts, size_t count)
-{
-    const struct krc_backup *b = &r->backup;
-    size_t at = 0;
-    for (int32_t i = 0; b->enclosing_count == 0 && i < t->saved.partitions; i++)
-        if (at < count && parts[at].partition == i)
-            at++;
-        else if (b->selects(b->selection, t->name, i))
-            return KRC_REPORT(r, INCOMPLETE, t->name,
-                              "the backup lacks %s-%d, and has only %zu of the topic's %d "
-                              "partitions; add the others, or select those that it has",
-                              t->name, (int)i, count, (int)t->partition_count);
-    return count >= (size_t)t->partition_count
-               ? KRC_OK
-               : KRC_REPORT(r, WARNING, t->name,
-                            "the backup has only %zu of the %d partitions of topic %s", count,
-                            (int)t->partition_count, t->name);
-}
-
 /* `parts`: all that the backup has of one topic. */
 static int add_topic(krc_restore *r, const struct krc_backup_part *parts, size_t count)
 {
@@ -113,12 +60,17 @@ static int add_topic(krc_restore *r, const struct krc_backup_part *parts, size_t
     r->count += t->count;
     r->topic_count++;
     KRC_TRY(name_topic(r, t));
-    KRC_TRY(load_saved(r, t));
+    KRC_TRY(krc_backup_load_saved(&r->backup, parts, count, &t->saved, r->error));
     for (size_t i = 0; i < t->count; i++)
         t->partitions[i].row.to_topic = t->to_name;
     if (t->partition_count < t->saved.partitions)
         t->partition_count = t->saved.partitions;
-    return check_partitions(r, t, parts, count);
+    bool is_reported = krc_backup_lacking_partition(&r->backup, parts, count, &t->saved) >= 0;
+    return count >= (size_t)t->partition_count || is_reported
+               ? KRC_OK
+               : KRC_REPORT(r, WARNING, t->name,
+                            "the backup has only %zu of the %d partitions of topic %s", count,
+                            (int)t->partition_count, t->name);
 }
 
 static int add_topics(krc_restore *r)
@@ -128,10 +80,9 @@ static int add_topics(krc_restore *r)
     r->partitions = krc_arena_take(&r->arena, (b->count + 1) * sizeof *r->partitions);
     if (r->topics == NULL || r->partitions == NULL)
         return krc_fail_nomem(r->error, b->count * sizeof *r->partitions);
-    for (size_t first = 0, end = 0; first < b->count; first = end) {
-        while (end < b->count && strcmp(b->parts[end].topic, b->parts[first].topic) == 0)
-            end++;
-        KRC_TRY(add_topic(r, &b->parts[first], end - first));
+    for (size_t first = 0, count; first < b->count; first += count) {
+        count = krc_backup_parts_of_topic(b, first);
+        KRC_TRY(add_topic(r, &b->parts[first], count));
     }
     return KRC_OK;
 }

@@ -15,7 +15,7 @@
 #define KRC_ADMIN_RESTORE_RESTORE_H
 
 #include "admin/handle.h"
-#include "admin/restore/backup.h"
+#include "admin/restore/cursor.h"
 #include "admin/restore/saved.h"
 
 /* The backup's records before this place are the target's committed records before `target`. */

@@ -7,19 +7,20 @@
 #include <unistd.h>
 
 #include "base/vec.h"
+#include "consumer/source/source.h"
 #include "kafka/records/builder.h"
 #include "archive/spool.h"
 
 enum { BATCH_BYTES = 256 << 10, BUFFERED_MAX = 8 << 20 };
 
-struct spool {
+struct krc_line_spool {
     int fd;
     int64_t size;
     size_t buffered; /* by all builders */
     struct krc_buffer scratch;
 };
 
-struct spooled {
+struct krc_spooled {
     enum { BEFORE_RANGE, IN_RANGE, AFTER_RANGE } phase;
     int64_t last_offset; /* in the input; -1: none */
     int64_t records;
@@ -39,7 +40,7 @@ static int fail_file(const char *verb, krc_error *error)
 
 int krc_spool_open(struct krc_backup *b, krc_error *error)
 {
-    struct spool *s = b->state = calloc(1, sizeof *s);
+    struct krc_line_spool *s = b->spool = calloc(1, sizeof *s);
     if (s == NULL)
         return krc_fail_nomem(error, sizeof *s);
     s->fd = krc_open_nameless(krc_scratch_directory());
@@ -48,9 +49,9 @@ int krc_spool_open(struct krc_backup *b, krc_error *error)
 
 void krc_spool_close(struct krc_backup *b)
 {
-    struct spool *s = b->state;
+    struct krc_line_spool *s = b->spool;
     for (size_t i = 0; i < b->count; i++) {
-        struct spooled *p = b->parts[i].state;
+        struct krc_spooled *p = b->parts[i].spooled;
         if (p == NULL)
             continue;
         krc_buffer_free(&p->builder.plain);
@@ -64,9 +65,9 @@ void krc_spool_close(struct krc_backup *b)
 
 /* ---- Writing --------------------------------------------------------------------------------- */
 
-static int write_batch(struct krc_backup *b, struct spooled *p, krc_error *error)
+static int write_batch(struct krc_backup *b, struct krc_spooled *p, krc_error *error)
 {
-    struct spool *s = b->state;
+    struct krc_line_spool *s = b->spool;
     struct krc_bytes batch;
     KRC_TRY(KRC_GROW(p->batches, p->count, error));
     KRC_TRY(krc_builder_finish(&p->builder, b->codecs, KRC_ZSTD, &s->scratch, &batch, error));
@@ -84,19 +85,19 @@ static int write_batch(struct krc_backup *b, struct spooled *p, krc_error *error
 int krc_spool_flush(struct krc_backup *b, krc_error *error)
 {
     for (size_t i = 0; i < b->count; i++) {
-        struct spooled *p = b->parts[i].state;
+        struct krc_spooled *p = b->parts[i].spooled;
         if (p == NULL || p->builder.count == 0)
             continue;
         KRC_TRY(write_batch(b, p, error));
         krc_buffer_free(&p->builder.plain);
     }
-    ((struct spool *)b->state)->buffered = 0;
+    b->spool->buffered = 0;
     return KRC_OK;
 }
 
 /* As in a log, a time stands for the first record that has reached it.  In Kafka 0.7, which has no
  * timestamps, the records of a compressed set share an offset. */
-static int follow_range(const struct krc_backup_range *range, struct spooled *p,
+static int follow_range(const struct krc_backup_range *range, struct krc_spooled *p,
                         const struct krc_record *r, krc_error *error)
 {
     if (r->offset < 0 && (range->from >= 0 || range->until >= 0))
@@ -118,10 +119,10 @@ static int follow_range(const struct krc_backup_range *range, struct spooled *p,
     return KRC_OK;
 }
 
-static int append(struct krc_backup *b, struct spooled *p, struct krc_record record,
+static int append(struct krc_backup *b, struct krc_spooled *p, struct krc_record record,
                   krc_error *error)
 {
-    struct spool *s = b->state;
+    struct krc_line_spool *s = b->spool;
     size_t before = p->builder.plain.capacity;
     record.offset = ++p->records;
     if (!krc_builder_fits(&p->builder, &record, BATCH_BYTES))
@@ -136,13 +137,15 @@ int krc_spool_add(struct krc_backup *b, const char *topic, int32_t partition,
 {
     struct krc_backup_part *part;
     KRC_TRY(krc_backup_part(b, topic, partition, &part, error));
-    struct spooled *p = part->state;
+    struct krc_spooled *p = part->spooled;
     if (!part->is_selected)
         return KRC_OK;
     if (p == NULL) {
-        if ((part->state = p = krc_arena_take(&b->arena, sizeof *p)) == NULL)
+        if ((part->spooled = p = krc_arena_take(&b->arena, sizeof *p)) == NULL)
             return krc_fail_nomem(error, sizeof *p);
         p->last_offset = -1;
+        part->is_doubtful = true; /* saved offsets are not these numbers */
+        b->unit = "record";
     }
     KRC_TRY(follow_range(&b->range, p, record, error));
     return p->phase == IN_RANGE ? append(b, p, *record, error) : KRC_OK;
@@ -150,27 +153,15 @@ int krc_spool_add(struct krc_backup *b, const char *topic, int32_t partition,
 
 /* ---- Reading --------------------------------------------------------------------------------- */
 
-struct spool_reader {
+struct spool_source {
+    struct krc_source base;
+    const struct krc_line_spool *spool;
+    const struct krc_spooled *records;
     size_t next;
-    int64_t offset; /* an earlier run may have had other batches */
     struct krc_buffer bytes;
 };
 
-int krc_spool_seek(struct krc_backup_cursor *c, int64_t offset, krc_error *error)
-{
-    const struct spooled *p = c->part->state;
-    if (p == NULL)
-        return KRC_OK;
-    struct spool_reader *r = c->state = calloc(1, sizeof *r);
-    if (r == NULL)
-        return krc_fail_nomem(error, sizeof *r);
-    r->offset = offset;
-    while (r->next + 1 < p->count && p->batches[r->next + 1].base_offset <= offset)
-        r->next++;
-    return KRC_OK;
-}
-
-static int read_batch(const struct spool *s, const struct spooled_batch *batch,
+static int read_batch(const struct krc_line_spool *s, const struct spooled_batch *batch,
                       struct krc_buffer *out, krc_error *error)
 {
     KRC_TRY(krc_buffer_reserve(out, batch->size, error));
@@ -185,31 +176,80 @@ static int read_batch(const struct spool *s, const struct spooled_batch *batch,
     return KRC_OK;
 }
 
-int krc_spool_next(struct krc_backup_cursor *c, krc_error *error)
+/* Positions only ascend.  The first may be inside a batch, as an earlier run may have had others. */
+static int fetch_spooled(struct krc_source *source, int64_t position, bool settled,
+                         struct krc_buffer *scratch, struct krc_item *item, krc_error *error)
 {
-    const struct spooled *p = c->part->state;
-    struct spool_reader *r = c->state;
-    struct krc_batch_header header;
-    if (r->next == p->count)
-        return 0;
-    KRC_TRY(read_batch(c->backup->state, &p->batches[r->next++], &r->bytes, error));
-    if (krc_batch_parse(r->bytes.data, r->bytes.len, &header, NULL) != 1 ||
-        (size_t)header.size != r->bytes.len ||
-        krc_batch_check_crc(r->bytes.data, &header, NULL) < 0)
+    struct spool_source *s = (struct spool_source *)source;
+    const struct krc_spooled *p = s->records;
+    struct krc_batch_view batch = {0};
+    (void)settled, (void)scratch;
+    krc_item_begin(item, position);
+    if (position > p->records)
+        return KRC_ANSWERED;
+    while (s->next + 1 < p->count && p->batches[s->next + 1].base_offset <= position)
+        s->next++;
+    KRC_TRY(read_batch(s->spool, &p->batches[s->next], &s->bytes, error));
+    batch.bytes = s->bytes.data;
+    if (krc_batch_parse(batch.bytes, s->bytes.len, &batch.header, NULL) != 1 ||
+        (size_t)batch.header.size != s->bytes.len ||
+        krc_batch_check_crc(batch.bytes, &batch.header, NULL) < 0)
         return krc_fail(error, KRC_E_CORRUPT, "a temporary file in %s is corrupt",
                         krc_scratch_directory());
-    c->item =
-        (struct krc_item){.type = KRC_ITEM_RECORDS,
-                          .from = r->offset > header.base_offset ? r->offset : header.base_offset,
-                          .to = header.last_offset + 1,
-                          .batch = {.header = header, .bytes = r->bytes.data}};
-    c->item.count = (int32_t)(c->item.to - c->item.from);
-    return 1;
+    *item = (struct krc_item){KRC_ITEM_RECORDS, position, batch.header.last_offset + 1,
+                              .batch = batch, .epoch = -1};
+    item->delivered = item->count = (int32_t)(item->to - item->from);
+    return KRC_ANSWERED;
 }
 
-void krc_spool_end(struct krc_backup_cursor *c)
+static int start_of_spool(struct krc_source *source, enum krc_ask ask, int64_t timestamp_ms,
+                          int64_t *offset, krc_error *error)
 {
-    struct spool_reader *r = c->state;
-    krc_buffer_free(&r->bytes);
-    free(r);
+    (void)source, (void)ask, (void)timestamp_ms, (void)error;
+    *offset = 1;
+    return KRC_ANSWERED;
+}
+
+static void offsets_of_spool(const struct krc_source *source, struct krc_log_offsets *log)
+{
+    int64_t end = ((const struct spool_source *)source)->records->records + 1;
+    *log = (struct krc_log_offsets){1, end, end, end};
+}
+
+static int64_t nothing_undecided(const struct krc_source *source)
+{
+    (void)source;
+    return 0;
+}
+
+static bool no_remark(const struct krc_source *source, int i, struct krc_event *event)
+{
+    (void)source, (void)i, (void)event;
+    return false;
+}
+
+static void close_spool_source(struct krc_source *source)
+{
+    krc_buffer_free(&((struct spool_source *)source)->bytes);
+    free(source);
+}
+
+/* Its positions have no epochs, are never out of range, and are not committed. */
+int krc_spool_source_new(struct krc_source **source, const struct krc_backup *b,
+                         const struct krc_backup_part *part, krc_error *error)
+{
+    static const struct krc_source_ops table = {.notice = krc_no_notice,
+                                                .where = start_of_spool,
+                                                .fetch = fetch_spooled,
+                                                .log_offsets = offsets_of_spool,
+                                                .undecided = nothing_undecided,
+                                                .remark = no_remark,
+                                                .close = close_spool_source};
+    struct spool_source *s = malloc(sizeof *s);
+    if (s == NULL)
+        return krc_fail_nomem(error, sizeof *s);
+    *s = (struct spool_source){krc_source_with(&table, NULL, b->config, b->codecs, part->topic_id),
+                               b->spool, .records = part->spooled};
+    *source = &s->base;
+    return KRC_OK;
 }

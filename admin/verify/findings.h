@@ -38,6 +38,16 @@ struct krc_lost_partition {
 /* The i-th one; false: there are no more. */
 bool krc_lost_partition(const krc *krc, size_t i, struct krc_lost_partition *lost);
 
+/* The archives among a handle's log folders (admin/verify/archive.h); NULL: it has a cluster. */
+struct krc_archives *krc_archives_of(const krc *krc);
+
+enum krc_log_kind {
+    KRC_LOG_OF_BROKER,
+    KRC_LOG_OF_ARCHIVE,
+    KRC_LOG_WITHOUT_MANIFEST, /* a replay's segments, which nothing lists */
+};
+enum krc_log_kind krc_log_kind(const krc *krc, const char *topic, int32_t partition);
+
 /*
  * Reads a whole partition of log folders, and checks batches and records, and against them the
  * indexes, producer snapshots, leader epochs and checkpoints. Faults are findings; an error means

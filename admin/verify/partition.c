@@ -4,6 +4,7 @@
  */
 #include "admin/verify/verify.h"
 
+#include "archive/reading/view.h"
 #include "consumer/config/config.h"
 #include "consumer/private.h"
 
@@ -32,4 +33,17 @@ bool krc_lost_partition(const krc *handle, size_t i, struct krc_lost_partition *
     *lost = (struct krc_lost_partition){
         .topic = folder->topic, .partition = folder->partition, .is_certain = folder->is_certain};
     return true;
+}
+
+struct krc_archives *krc_archives_of(const krc *handle)
+{
+    return handle->places.archives != NULL ? handle->places.archives->archives : NULL;
+}
+
+enum krc_log_kind krc_log_kind(const krc *handle, const char *topic, int32_t partition)
+{
+    const struct krc_log_place *place = krc_log_places_get(&handle->places, topic, partition);
+    if (place != NULL && place->keeper != NULL)
+        return KRC_LOG_OF_ARCHIVE;
+    return place != NULL && place->lacks_manifest ? KRC_LOG_WITHOUT_MANIFEST : KRC_LOG_OF_BROKER;
 }

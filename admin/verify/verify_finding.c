@@ -25,6 +25,9 @@ int krc_verify_load(struct krc_verify *v, const char *name, struct krc_buffer *f
                     krc_error *error)
 {
     krc_error why;
+    file->len = 0;
+    if (v->log->files != NULL) /* an archive has only segments */
+        return 0;
     int rc = krc_load_file(v->log->place->folder, name, file, &why);
     if (rc == KRC_E_CORRUPT) {
         krc_verify_report(v, true, "%s", why.message);

@@ -168,7 +168,8 @@ static int add_snapshot(struct krc_verify *v, int64_t offset, krc_error *error)
 int krc_verify_list_snapshots(struct krc_verify *v, krc_error *error)
 {
     const char *folder = v->log->place->folder;
-    if (v->log->place->file != NULL) /* snapshots are about the whole log */
+    if (v->log->place->file != NULL ||
+        v->log->files != NULL) /* only a broker's whole log has them */
         return KRC_OK;
     DIR *dir = opendir(folder);
     if (dir == NULL)

@@ -257,8 +257,6 @@ int cmd_add_log_dir(void *target, const struct cmd_flag *flag, const char *typed
     if (access(path, F_OK) != 0 && is_debug_list(path))
         return cmd_usage("%s \"%s\": no such log folder; for debug messages use --log-level debug",
                          typed, path);
-    if (krc_is_s3_url(path))
-        cmd_say("only krc restore and krc files read a bucket; download %s first", path);
     if (krc_config_add_log_dir(source->config, path, &error) < 0)
         return refuse(&error);
     return CMD_DONE;
@@ -355,7 +353,7 @@ const struct cmd_flag cmd_log_flags[] = {
     {'b', "bootstrap-server", "HOST:PORT[,...]", "read from a cluster", .set = cmd_set_servers,
      .property = "bootstrap.servers", .repeat = CMD_REPEAT_REFUSED},
     {'d', "log-dir", "DIR",
-     "read a broker's log directory, one TOPIC-PARTITION directory or one .log file; repeatable",
+     "read a broker's log directory, a part of it, or an archive, also s3://...; repeatable",
      .set = cmd_add_log_dir},
     {0, "kafka-0.7", NULL, "read -d in the format of Kafka 0.7, which cannot be detected",
      .set = set_kafka_07},

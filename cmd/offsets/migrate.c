@@ -72,7 +72,7 @@ static const struct cmd_flag from_flags[] = {
 static const struct cmd_flag to_log_flags[] = {
     {0, "to-bootstrap-server", "HOST:PORT[,...]", "write to a cluster's group; it has the logs",
      .set = cmd_set_servers, .repeat = CMD_REPEAT_REFUSED},
-    {0, "to-log-dir", "DIR", "find the logs in a Kafka data folder; repeatable",
+    {0, "to-log-dir", "DIR", "find the logs in a log directory or an archive; repeatable",
      .set = cmd_add_log_dir},
     {0, "to-command-config", "FILE", "load a Java properties file for that side",
      .set = cmd_load_properties},

@@ -45,6 +45,11 @@ enum {
     P_FLAG("allow.auto.create.topics", "false", auto_create_topics, \
         "true: let brokers create a topic that is requested and does not exist (the default of " \
         "Kafka's clients); krc only reads, and a misspelt name must not create a topic"), \
+    P_NUMBER("archive.history", "number", "0", krc_value_number, archive_history, 0, INT32_MAX, \
+        "which history to read from an archive whose topic was recreated or truncated; 0: the " \
+        "first, with a warning if there is a later one"), \
+    P_KEPT("archive.store.file", "path", "", \
+        "the store of the first archive in log.dirs, if its replay had one of its own"), \
     P_MS("auto.commit.interval.ms", "5000", commit_interval_ms, 0, INT32_MAX, \
         "time between the commits of enable.auto.commit, and of krc read"), \
     P_PARSED("auto.offset.reset", "nearest, earliest, latest, none, error, by_duration:DURATION", \
@@ -168,7 +173,7 @@ enum {
     P_KEPT("key.subject.name.strategy", "class", "", "as value.subject.name.strategy, for keys"), \
     P_PARSED("log.dirs", "paths, separated by commas", "", krc_value_log_dirs, \
         "log folders to read: a broker's data folder, one TOPIC-PARTITION folder, or one .log " \
-        "file"), \
+        "file; or archives of segments or JSON lines, also at s3://BUCKET/PREFIX"), \
     P_CHOICE("log.format", "current, 0.7", "current", krc_value_choice, format_07, "current 0.7", \
         "0.7: the folders hold Kafka 0.7 logs; the format cannot be detected"), \
     P_CHOICE("log.gaps", "auto, compacted, lost", "auto", krc_value_choice, log_gaps, \

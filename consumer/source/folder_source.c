@@ -13,16 +13,21 @@ static const struct krc_source_ops ops;
 static const struct krc_filter_ops filter_ops;
 
 /* -1: a single segment file is not a whole log. */
-static int64_t kept_to(const struct krc_log_place *place)
+static int64_t kept_to(const struct krc_log_place *place, const krc_config *config)
 {
     if (place->file != NULL)
         return -1;
+    /* that checkpoint says how far a replay has read its first history */
+    if (place->lacks_manifest && place->cleaned_to < INT64_MAX &&
+        config->log_gaps != KRC_GAPS_COMPACTED)
+        return place->cleaned_to;
     return place->high_watermark > place->recovery_point ? place->high_watermark
                                                          : place->recovery_point;
 }
 
-int krc_folder_source_open(struct krc_folder_source *source, const struct krc_log_place *place,
-                           const krc_config *config, struct krc_codecs *codecs, krc_error *error)
+KRC_COLD int krc_folder_source_open(struct krc_folder_source *source,
+                                    const struct krc_log_place *place, const krc_config *config,
+                                    struct krc_codecs *codecs, krc_error *error)
 {
     *source = (struct krc_folder_source){
         .base = krc_source_with(&ops, &filter_ops, config, codecs, place->topic_id),
@@ -38,13 +43,13 @@ int krc_folder_source_open(struct krc_folder_source *source, const struct krc_lo
     source->log_end = rc >= 0 && source->batch_end > source->log->log_start_offset
                           ? source->batch_end
                           : source->log->log_start_offset;
-    source->kept_to = kept_to(place);
+    source->kept_to = kept_to(place, config);
     if (rc < 0)
         krc_folder_source_close(source);
     return rc;
 }
 
-void krc_folder_source_close(struct krc_folder_source *source)
+KRC_COLD void krc_folder_source_close(struct krc_folder_source *source)
 {
     krc_lookahead_free(&source->ahead);
     krc_reader_close(source->reader);
@@ -135,8 +140,8 @@ static void pass_missing_end(struct krc_folder_source *s, struct krc_item *item,
 
 /* There are no more batches.  An empty last segment begins at the end of the log; otherwise the log
  * ends here. */
-static int pass_to_end(struct krc_folder_source *s, struct krc_item *item, int64_t until,
-                       krc_error *error)
+KRC_COLD static int pass_to_end(struct krc_folder_source *s, struct krc_item *item, int64_t until,
+                                krc_error *error)
 {
     const struct krc_log *log = s->log;
     int64_t base = log->segment_count > 0 ? log->segments[log->segment_count - 1].base_offset : 0;
@@ -161,8 +166,8 @@ static int skip_unreadable(struct krc_folder_source *s, struct krc_item *item, i
     return KRC_OK;
 }
 
-static int corrupt(struct krc_folder_source *s, struct krc_item *item, int64_t until, int rc,
-                   krc_error *error)
+KRC_COLD static int corrupt(struct krc_folder_source *s, struct krc_item *item, int64_t until,
+                            int rc, krc_error *error)
 {
     krc_error_at(error, s->log->place->topic, s->log->place->partition, item->from, -1);
     if (rc != KRC_E_CORRUPT || !s->base.config->skip_corrupt)
@@ -222,12 +227,7 @@ static int fetch_item(struct krc_folder_source *source, int64_t position, int64_
                       bool settled, struct krc_buffer *scratch, struct krc_item *item,
                       krc_error *error)
 {
-    item->type = KRC_ITEM_END;
-    item->from = item->to = position;
-    item->batch.bytes = NULL;
-    item->epoch = -1;
-    item->is_misjudged = false;
-    item->why[0] = '\0';
+    krc_item_begin(item, position);
     source->ahead.kept_to = missing_to(source);
     if (position != source->expected) {
         if (position < source->log->log_start_offset || position > known_end(source)) {
@@ -251,7 +251,8 @@ static int fetch_item(struct krc_folder_source *source, int64_t position, int64_
 
 /* ---- Questions ----------------------------------------------------------------------------- */
 
-int krc_folder_source_stable(struct krc_folder_source *source, int64_t *stable, krc_error *error)
+KRC_COLD int krc_folder_source_stable(struct krc_folder_source *source, int64_t *stable,
+                                      krc_error *error)
 {
     if (source->expected >= 0 && source->stable != INT64_MAX) {
         *stable = source->stable;
@@ -261,15 +262,15 @@ int krc_folder_source_stable(struct krc_folder_source *source, int64_t *stable, 
                                   source->base.config->skip_corrupt, stable, error);
 }
 
-int krc_folder_source_end(struct krc_folder_source *source, int64_t *end, krc_error *error)
+KRC_COLD int krc_folder_source_end(struct krc_folder_source *source, int64_t *end, krc_error *error)
 {
     *end = source->log_end;
     return source->base.config->read_uncommitted ? KRC_OK
                                                  : krc_folder_source_stable(source, end, error);
 }
 
-int krc_folder_source_batch_at(struct krc_folder_source *source, int64_t offset,
-                               struct krc_log_batch *batch, krc_error *error)
+KRC_COLD int krc_folder_source_batch_at(struct krc_folder_source *source, int64_t offset,
+                                        struct krc_log_batch *batch, krc_error *error)
 {
     source->expected = -1; /* the reader has moved */
     KRC_TRY(krc_reader_seek(source->reader, offset, error));
@@ -362,8 +363,8 @@ static int examine_times(struct krc_folder_source *s, krc_error *error)
     return rc == KRC_E_CORRUPT ? KRC_OK : rc;
 }
 
-int krc_folder_source_find_time(struct krc_folder_source *source, int64_t timestamp_ms,
-                                int64_t *offset, krc_error *error)
+KRC_COLD int krc_folder_source_find_time(struct krc_folder_source *source, int64_t timestamp_ms,
+                                         int64_t *offset, krc_error *error)
 {
     struct krc_buffer scratch = {0};
     int64_t end;
@@ -394,12 +395,6 @@ static const struct krc_folder_source *log_of(const struct krc_source *source)
     return (const struct krc_folder_source *)source;
 }
 
-static enum krc_notice notice(struct krc_source *source)
-{
-    (void)source;
-    return KRC_NOTICE_NONE;
-}
-
 static int epoch_end(struct krc_source *source, int32_t epoch, int32_t *found, int64_t *end,
                      krc_error *error)
 {
@@ -420,8 +415,8 @@ static int range(struct krc_source *source, int64_t position, int64_t *start, in
     return KRC_ANSWERED;
 }
 
-static int where(struct krc_source *source, enum krc_ask ask, int64_t timestamp_ms, int64_t *offset,
-                 krc_error *error)
+KRC_COLD static int where(struct krc_source *source, enum krc_ask ask, int64_t timestamp_ms,
+                          int64_t *offset, krc_error *error)
 {
     struct krc_folder_source *s = krc_folder_source_of(source);
     if (ask == KRC_ASK_TIME)
@@ -501,6 +496,10 @@ static bool remark_missing_end(const struct krc_folder_source *s, struct krc_eve
              "missing or incomplete, or the checkpoints are newer than the rest of a copy "
              "(--until hwm counts the missing offsets as lost)",
              (long long)s->log_end, (long long)s->kept_to);
+    if (s->log->place->lacks_manifest)
+        snprintf(event->message, sizeof event->message, "offsets %lld to %lld are missing: %s",
+                 (long long)s->log_end, (long long)s->kept_to - 1,
+                 krc_gap_decide(KRC_GAP_INSIDE, KRC_FACT_NO_MANIFEST, KRC_GAPS_AUTO)->why);
     return s->kept_to > s->log_end && !s->reported_end;
 }
 
@@ -525,7 +524,7 @@ static bool remark_times(const struct krc_folder_source *s, struct krc_event *ev
     return s->lacks_times;
 }
 
-static bool remark(const struct krc_source *source, int i, struct krc_event *event)
+KRC_COLD static bool remark(const struct krc_source *source, int i, struct krc_event *event)
 {
     const struct krc_event blank = *event;
     static bool (*const remarks[])(const struct krc_folder_source *, struct krc_event *) = {
@@ -548,7 +547,7 @@ static void close_source(struct krc_source *source)
 static const struct krc_filter_ops filter_ops = {.gap = pass_gap, .fate = fate, .explain = explain};
 
 static const struct krc_source_ops ops = {
-    .notice = notice,
+    .notice = krc_no_notice,
     .epoch_end = epoch_end,
     .range = range,
     .where = where,
@@ -560,8 +559,9 @@ static const struct krc_source_ops ops = {
     .close = close_source,
 };
 
-int krc_folder_source_new(struct krc_source **source, const struct krc_log_place *place,
-                          const krc_config *config, struct krc_codecs *codecs, krc_error *error)
+KRC_COLD int krc_folder_source_new(struct krc_source **source, const struct krc_log_place *place,
+                                   const krc_config *config, struct krc_codecs *codecs,
+                                   krc_error *error)
 {
     struct krc_folder_source *s = malloc(sizeof *s);
     if (s == NULL)

@@ -35,7 +35,7 @@ int krc_folder_source_new(struct krc_source **source, const struct krc_log_place
                           const krc_config *config, struct krc_codecs *codecs,
                           krc_error *error) KRC_MUST_USE;
 
-/* NULL: it is a cluster's. */
+/* NULL: it is of another kind. */
 struct krc_folder_source *krc_folder_source_of(struct krc_source *source);
 
 /* The last stable offset; free of cost once a fetch has ended there. */

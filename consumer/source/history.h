@@ -9,6 +9,14 @@
 #include "consumer/source/tracker.h"
 #include "store/store.h"
 
+enum { KRC_EPOCH_ROWS = KRC_EPOCHS_MAX + 1 /* one more, for records after the last known epoch */ };
+
+struct krc_history_reset {
+    struct krc_store_reset row; /* row.reason is set to `reason` when it is stored */
+    struct krc_stored ended;    /* the history that it ends, with its account; history 0: none */
+    char reason[512];
+};
+
 struct krc_history {
     const struct krc_topic_partition *place;
     int32_t number;                   /* of the present history */

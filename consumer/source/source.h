@@ -1,6 +1,8 @@
 /*
- * Where the batches of a partition come from: a log folder (folder_source.h) or a cluster
- * (cluster_source.h).  A source answers the questions of the offset-tracking state machine
+ * Where the batches of a partition come from: a log folder (folder_source.h), an archive
+ * (archive_source.h) or a cluster (cluster_source.h).
+ *
+ * A source answers the questions of the offset-tracking state machine
  * (offsets/offsets.h).  If it has to ask a broker first, it returns KRC_NOT_YET, and is asked
  * again.
  *
@@ -72,6 +74,13 @@ static inline struct krc_source krc_source_with(const struct krc_source_ops *ops
 static inline bool krc_reads_committed(const struct krc_source *source)
 {
     return !source->config->read_uncommitted;
+}
+
+/* For a source of files. */
+static inline enum krc_notice krc_no_notice(struct krc_source *source)
+{
+    (void)source;
+    return KRC_NOTICE_NONE;
 }
 
 /* Functions with a krc_error return KRC_ANSWERED, KRC_NOT_YET or an error. */

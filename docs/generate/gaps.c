@@ -85,6 +85,14 @@ static const char head[] =
     "If the checkpoint does not list the partition, the log starts at its first segment or index,\n"
     "and a missing first segment goes unnoticed.";
 
+static const char archive[] =
+    "\n"
+    "## In an archive\n"
+    "\n"
+    "A replay leaves out aborted records, and JSON lines have no markers. Such offsets count as\n"
+    "compacted; the replay's own account says what they were. The manifest shows which other\n"
+    "offsets should have records.";
+
 static const char tail[] =
     "\n"
     "## At the end of a cluster's partition\n"
@@ -113,6 +121,8 @@ int main(void)
     print_rules(KRC_GAP_INSIDE);
     puts(head);
     print_rules(KRC_GAP_HEAD);
+    puts(archive);
+    print_rules(KRC_GAP_ARCHIVE);
     puts(tail);
     print_rules(KRC_GAP_TAIL);
     puts(end);

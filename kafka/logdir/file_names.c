@@ -14,6 +14,8 @@ int krc_log_path(const struct krc_log *log, size_t segment, const char *suffix, 
 {
     const struct krc_segment *s = &log->segments[segment];
     struct stat st;
+    if (log->files != NULL)
+        return snprintf(path, size, "%s", log->files->path(log->files, segment));
     if (log->format_07 && strcmp(suffix, ".log") == 0)
         suffix = ".kafka";
     int n = snprintf(path, size, "%s/%020" PRId64 "%s%s", log->place->folder, s->base_offset,

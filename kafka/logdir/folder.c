@@ -403,8 +403,10 @@ static int add_path(struct krc_log_places *places, const char *path, bool format
     return partition ? add_single(places, path, NULL, error) : add_data_folder(places, path, error);
 }
 
-static int check_twice(const struct krc_log_places *places, krc_error *error)
+int krc_log_places_sort(struct krc_log_places *places, krc_error *error)
 {
+    if (places->count > 1)
+        qsort(places->list, places->count, sizeof *places->list, by_name);
     for (size_t i = 1; i < places->count; i++) {
         const struct krc_log_place *a = &places->list[i - 1], *b = &places->list[i];
         if (by_name(a, b) != 0)
@@ -452,11 +454,9 @@ int krc_log_places_find(struct krc_log_places *places, const char *const *paths,
     for (size_t i = 0; i < count && rc >= 0; i++)
         rc = add_path(places, paths[i], format_07, error);
     if (rc >= 0) {
-        if (places->count > 1)
-            qsort(places->list, places->count, sizeof *places->list, by_name);
+        rc = krc_log_places_sort(places, error);
         find_cluster_id(places);
         find_remote_storage(places);
-        rc = check_twice(places, error);
         krc_lost_folders_settle(&places->lost, has_folder, places);
     }
     if (rc < 0)

@@ -27,6 +27,8 @@ struct krc_log_place {
     int64_t recovery_point;   /* recovery-point-offset-checkpoint; -1: not listed */
     bool stopped_cleanly;     /* .kafka_cleanshutdown exists */
     bool has_remote_storage;  /* the broker tiers some topics */
+    bool lacks_manifest;      /* a replay wrote it, but nothing lists its segments */
+    const struct krc_log_keeper *keeper; /* of an archive; NULL: the files are read as a broker's */
 };
 
 struct krc_log_places {
@@ -37,6 +39,7 @@ struct krc_log_places {
     char cluster_id[64];     /* of the first partition that has one; "": unknown */
     bool has_remote_storage; /* one of the directories shows it */
     struct krc_lost_folders lost;
+    struct krc_archive_view *archives; /* of the keepers (consumer/source/places.h); NULL: none */
     char left_out[300]; /* the first folder TOPIC-PARTITION whose topic name is invalid, printable;
                            "": none */
 };
@@ -48,6 +51,9 @@ struct krc_log_places {
 int krc_log_places_find(struct krc_log_places *places, const char *const *paths, size_t count,
                         bool format_07, const struct krc_interrupt *interrupt,
                         krc_error *error) KRC_MUST_USE;
+
+/* After places were added to the list.  KRC_E_AMBIGUOUS: a partition exists twice. */
+int krc_log_places_sort(struct krc_log_places *places, krc_error *error) KRC_MUST_USE;
 
 /* Reports `left_out`, if there is one. */
 void krc_log_places_report(const struct krc_log_places *places,

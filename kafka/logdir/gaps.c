@@ -91,14 +91,18 @@ static int by_base_offset(const void *offset, const void *segment)
     return (a > b) - (a < b);
 }
 
+static bool begins_segment(const struct krc_log *log, int64_t offset)
+{
+    return bsearch(&offset, log->segments, log->segment_count, sizeof *log->segments,
+                   by_base_offset) != NULL;
+}
+
 /* 1: the gap looks like a missing segment, and the cleaner has not been there.  The checkpoint of a
  * running broker may have moved on.  That of a replay, which has no high watermark, is no limit. */
 static int is_uncleaned(struct krc_log *log, int64_t to, krc_error *error)
 {
     int64_t cleaned_to = log->place->cleaned_to;
-    if (cleaned_to >= to || log->place->high_watermark < 0 ||
-        bsearch(&to, log->segments, log->segment_count, sizeof *log->segments, by_base_offset) ==
-            NULL)
+    if (cleaned_to >= to || log->place->high_watermark < 0 || !begins_segment(log, to))
         return 0;
     KRC_TRY(krc_log_place_cleaned_to(log->place, &cleaned_to, error));
     return cleaned_to >= 0 && cleaned_to < to;
@@ -118,7 +122,9 @@ int krc_log_judge_gap(struct krc_log *log, int64_t from, int64_t to,
         log->compaction = rc == 1 ? KRC_COMPACTED : KRC_NOT_COMPACTED;
     }
     unsigned facts = fact_of_orphans(log, from, to);
-    if (log->compaction == KRC_COMPACTED) {
+    if (log->place->lacks_manifest && begins_segment(log, to)) {
+        facts |= KRC_FACT_NO_MANIFEST;
+    } else if (log->compaction == KRC_COMPACTED) {
         int uncleaned = is_uncleaned(log, to, error);
         KRC_TRY(uncleaned);
         facts |= uncleaned ? KRC_FACT_UNCLEANED : KRC_FACT_TRACES;
@@ -130,6 +136,9 @@ int krc_log_judge_gap(struct krc_log *log, int64_t from, int64_t to,
 int krc_log_explains_gap(struct krc_log *log, int64_t from, int64_t to, krc_error *error)
 {
     const struct krc_gap_rule *rule;
+    if (log->place->keeper != NULL)
+        return log->place->keeper->explains_gap(log->place, from, to);
     KRC_TRY(krc_log_judge_gap(log, from, to, &rule, error));
-    return rule->verdict != KRC_GAP_LOST;
+    /* a replay leaves aborted transactions out, so such a gap puts no other one in doubt */
+    return rule->verdict != KRC_GAP_LOST || rule->facts == KRC_FACT_NO_MANIFEST;
 }

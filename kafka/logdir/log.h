@@ -15,8 +15,24 @@ struct krc_segment {
     bool is_swap; /* its files are named .swap: the broker was killed during compaction */
 };
 
+/* The first member of an archive's own struct for a partition. */
+struct krc_log;
+struct krc_log_keeper {
+    int (*open)(struct krc_log **log, const struct krc_log_place *place, krc_error *error);
+    bool (*explains_gap)(const struct krc_log_place *place, int64_t from, int64_t to);
+};
+
+/* The segments of a log that a keeper has opened.  They have no indexes. */
+struct krc_log_files {
+    int (*read)(struct krc_log_files *files, size_t segment, int64_t at, void *to, size_t len,
+                krc_error *error);
+    const char *(*path)(const struct krc_log_files *files, size_t segment);
+    void (*close)(struct krc_log_files *files);
+};
+
 struct krc_log {
     const struct krc_log_place *place;
+    struct krc_log_files *files; /* NULL: they are in the place's folder */
     bool format_07;
     struct krc_segment *segments; /* sorted by base offset; none if the log has no files */
     size_t segment_count;

@@ -121,6 +121,9 @@ static int open_segment(struct krc_log_position *at, krc_error *error)
 {
     if (at->fd >= 0)
         return KRC_OK;
+    at->end = at->log->segments[at->segment].size;
+    if (at->log->files != NULL)
+        return KRC_OK;
     char path[PATH_MAX];
     krc_log_path(at->log, at->segment, ".log", path, sizeof path);
     int64_t size;
@@ -129,7 +132,6 @@ static int open_segment(struct krc_log_position *at, krc_error *error)
         return io_error(at, error);
     if (at->is_sequential)
         krc_advise_sequential(at->fd);
-    at->end = at->log->segments[at->segment].size;
     return size < at->end ? shrink(at, size, error) : KRC_OK;
 }
 
@@ -157,6 +159,8 @@ int krc_log_position_read(struct krc_log_position *at, int64_t position, void *t
         size_t n = want - *got;
         if ((int64_t)n > at->end - position)
             n = (size_t)(at->end - position);
+        if (at->log->files != NULL)
+            return at->log->files->read(at->log->files, at->segment, position, to, *got = n, error);
         ssize_t r = pread(at->fd, (uint8_t *)to + *got, n, position);
         if (r < 0 && errno == EINTR)
             continue;
@@ -170,7 +174,7 @@ int krc_log_position_read(struct krc_log_position *at, int64_t position, void *t
     return KRC_OK;
 }
 
-int64_t krc_log_position_last_hole(const struct krc_log_position *at, int64_t position)
+KRC_COLD int64_t krc_log_position_last_hole(const struct krc_log_position *at, int64_t position)
 {
     int64_t hole = position;
     while (hole < at->end) {
@@ -368,8 +372,9 @@ static int search(struct krc_log_position *at, struct krc_finder *s, krc_error *
     return rc;
 }
 
-int krc_log_position_find_batch(struct krc_log_position *at, int64_t position, int64_t *found,
-                                struct krc_batch_header *header, krc_error *error)
+KRC_COLD int krc_log_position_find_batch(struct krc_log_position *at, int64_t position,
+                                         int64_t *found, struct krc_batch_header *header,
+                                         krc_error *error)
 {
     struct krc_finder s;
     krc_finder_begin(&s, position, &search_ops, at);
@@ -381,7 +386,7 @@ int krc_log_position_find_batch(struct krc_log_position *at, int64_t position, i
     return rc;
 }
 
-int krc_log_position_changed(const struct krc_log_position *at, krc_error *error)
+KRC_COLD int krc_log_position_changed(const struct krc_log_position *at, krc_error *error)
 {
     char path[PATH_MAX];
     krc_log_path(at->log, at->segment, ".log", path, sizeof path);

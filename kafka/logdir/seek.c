@@ -73,7 +73,7 @@ static int64_t position_hint(const struct krc_log *log, size_t segment, int64_t 
     struct index index;
     uint8_t entry[KRC_TIMEINDEX_ENTRY];
     int64_t position = -1;
-    if (!index_open(&index, log, segment, ".index", KRC_INDEX_ENTRY))
+    if (log->files != NULL || !index_open(&index, log, segment, ".index", KRC_INDEX_ENTRY))
         return -1;
     int64_t i = index_find(&index, at_or_below_offset, offset);
     if (i >= 0 && index_read(&index, i, entry))

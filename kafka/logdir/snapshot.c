@@ -28,6 +28,8 @@ int krc_snapshot_newest(struct krc_snapshot *snapshot, const struct krc_log *log
 {
     char name[40];
     *snapshot = (struct krc_snapshot){.offset = -1};
+    if (log->files != NULL)
+        return 0;
     KRC_TRY(newest_name(log->place->folder, &snapshot->offset, error));
     snprintf(name, sizeof name, "%020lld.snapshot", (long long)snapshot->offset);
     int rc =

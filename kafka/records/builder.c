@@ -107,6 +107,16 @@ void krc_batch_stamp(uint8_t *batch, size_t size, const struct krc_batch_stamp *
     krc_put_be32(batch + AT_CRC, krc_crc32c(0, batch + AT_ATTRIBUTES, size - AT_ATTRIBUTES));
 }
 
+void krc_batch_set_origin(uint8_t *batch, size_t size, const struct krc_batch_origin *origin)
+{
+    enum { APPEND_TIME_BIT = 0x08 };
+    krc_put_be32(batch + AT_LEADER_EPOCH, (uint32_t)origin->leader_epoch);
+    if (origin->timestamp_type != KRC_LOG_APPEND_TIME)
+        return;
+    batch[AT_ATTRIBUTES + 1] |= APPEND_TIME_BIT;
+    krc_put_be32(batch + AT_CRC, krc_crc32c(0, batch + AT_ATTRIBUTES, size - AT_ATTRIBUTES));
+}
+
 int krc_builder_finish(struct krc_builder *b, struct krc_codecs *codecs, int codec,
                        struct krc_buffer *scratch, struct krc_bytes *batch, krc_error *error)
 {

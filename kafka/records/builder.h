@@ -1,5 +1,5 @@
 /*
- * Writes batches of magic 2, for a restore.
+ * Writes batches of magic 2, for a restore and for the records of JSON lines.
  */
 #ifndef KRC_KAFKA_RECORDS_BUILDER_H
 #define KRC_KAFKA_RECORDS_BUILDER_H
@@ -30,6 +30,13 @@ int krc_builder_finish(struct krc_builder *builder, struct krc_codecs *codecs, i
 /* Appends a header in the form of krc_record.headers. */
 int krc_header_append(struct krc_buffer *headers, const struct krc_header *header,
                       krc_error *error) KRC_MUST_USE;
+
+/* What a broker writes into a batch's header. */
+struct krc_batch_origin {
+    int32_t leader_epoch;
+    enum krc_timestamp_type timestamp_type;
+};
+void krc_batch_set_origin(uint8_t *batch, size_t size, const struct krc_batch_origin *origin);
 
 struct krc_batch_stamp {
     int64_t producer_id;

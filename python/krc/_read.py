@@ -108,8 +108,6 @@ class Reading:
         if self.consumer is None:
             lib.krc_arrow_report(self.range._builder.pointer)  # of a use that ended early
             self.consumer = Consumer(self.range._properties, config_file=self.range._config_file)
-            if lacking := self.consumer._config.check_archives(self.range._topics):
-                self.report_loss(lacking)
             self.range._assign(self.consumer)
         while not self.consumer.ended:
             if self.poll(self.consumer):

@@ -51,11 +51,11 @@ archive holed --rotate 4096
 rm "$(find "$dir/holed/txns-0" -name '*.log' | sort | sed -n 2p)"
 finds 3 .verdict 'uncertain equal' -d "$dir/holed" --to-log-dir "$dir/holed"
 finds 3 .verdict 'different equal' -d "$LOGS" -t txns --to-log-dir "$dir/holed"
-same 'the file is named' 1 "$(grep -c 'in the target, the archive lacks .*txns-0/.*log was moved' "$dir/err")"
+same 'the file is named' 1 "$(grep -c 'in the target, .*txns-0/.*log is missing' "$dir/err")"
 finds 0 .verdict equal -d "$dir/holed" -p 1 --to-log-dir "$LOGS"
 damage "$dir/whole/krc.db" 0
 run 1 compare -d "$LOGS" -t txns --to-log-dir "$dir/whole"
-same 'a list of files that cannot be read' 1 "$(grep -c 'cannot tell whether' "$dir/err")"
+same 'a list of files that cannot be read' 1 "$(grep -c 'whole/krc.db is not a krc' "$dir/err")"
 
 damaged_logs
 finds 1 .verdict 'failed equal' -d "$LOGS" -t txns --to-log-dir "$dir/corrupt"

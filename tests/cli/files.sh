@@ -47,7 +47,7 @@ ships --format segment
 run 0 read -d "$dir/to"
 rm "$("$KRC" files "$dir/to" --finished | sed -n 2p)"
 run 3 read -d "$dir/to"
-same 'the message' 1 "$(grep -c "lacks 1 of its .* files: txns-0/.*log was moved or deleted" "$dir/err")"
+same 'the message' 1 "$(grep -c "offsets .* are lost, because .*txns-0/.*log is missing" "$dir/err")"
 run 3 verify -d "$dir/to"
 run 3 read -d "$dir/to/txns-0/"
 run 0 read -d "$dir/to/txns-1"
@@ -90,8 +90,6 @@ done
 run 2 replay -d "$LOGS" --to "sqlite:$dir/never" --partition-by day
 run 1 replay -d "$LOGS" -t txns --to s3a://lake/a
 same 'another scheme' 1 "$(grep -c 'for a bucket use --to s3://' "$dir/err")"
-run 1 read -d s3://lake/a
-same 'reading a bucket' 1 "$(grep -c 'download s3://lake/a first' "$dir/err")"
 run 2 files
 run 1 files "$dir/one"
 run 1 files "$dir/days" -t tnxs

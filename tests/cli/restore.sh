@@ -67,9 +67,11 @@ refused 1 "was written with --format parquet" -d "$dir/--format=parquet"
 run 0 replay -d "$LOGS" -t txns --to "$dir/text"
 refused 1 "not written in base64: leave out --encoding base64" --jsonl "$dir/text" --encoding base64
 
+refused 1 "has segments: name it with -d" --jsonl "$dir/all"
+
 for codec in gzip zstd; do
     run 0 replay -d "$LOGS" -t txns:0 --to "$dir/$codec" --compress $codec
-    refused 1 "name it with --jsonl" -d "$dir/$codec"
+    refused 1 "no selected partition has that history" -d "$dir/$codec" --history 2
     head -c 3000 "$dir/$codec"/txns-0.* >"$dir/cut"
     refused 1 "is truncated" --jsonl "$dir/cut"
 done

@@ -3,8 +3,8 @@
  *
  * Rule: a line that is accepted becomes a valid batch with the same record.
  */
-#include "admin/restore/json_record.h"
-#include "admin/restore/line_reader.h"
+#include "archive/reading/json_record.h"
+#include "archive/reading/line_reader.h"
 #include "admin/restore/saved.h"
 #include "kafka/records/builder.h"
 #include "kafka/records/records.h"
@@ -33,13 +33,22 @@ static void check_batch(struct krc_record record)
     krc_buffer_free(&scratch);
 }
 
-static void read_lines(void)
+static int read_some(void *rest, uint8_t *to, size_t len, krc_error *error)
+{
+    struct krc_bytes bytes = fuzz_take(rest, len < 1000 ? len : 1000);
+    (void)error;
+    if (bytes.len > 0)
+        memcpy(to, bytes.data, bytes.len);
+    return (int)bytes.len;
+}
+
+static void read_lines(struct krc_cursor rest)
 {
     struct krc_line_reader *reader;
     struct krc_json_record parsed = {0};
     struct krc_bytes line;
     krc_error error;
-    int rc = krc_line_reader_open(&reader, fuzz_path("lines"), INT64_MAX, NULL, &error);
+    int rc = krc_line_reader_open(&reader, read_some, &rest, &error);
     for (int i = 0; rc >= 0 && i < 100 && (rc = krc_line_reader_next(reader, &line, &error)) == 1;
          i++)
         if (fuzz_succeeded(krc_json_record_parse(&parsed, line, i % 2, &error), &error))
@@ -55,8 +64,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct krc_saved_topic saved = {0};
     struct krc_arena arena = {0};
     krc_error error;
-    fuzz_write("lines", bytes);
-    read_lines();
+    read_lines(krc_cursor(data, size));
     (void)fuzz_succeeded(krc_saved_topic_parse(&saved, bytes, &arena, &error), &error);
     krc_saved_topic_free(&saved);
     krc_arena_free(&arena);

@@ -35,3 +35,10 @@ record-buckets: $(MINIO) $(JUDGES)/installed-s3 $(BROKERS)/$(NEWEST)/classes # s
 
 bench-s3-read: $(addprefix $(BUILD)/,krc bench/generate bench/measure bench/delay) $(MINIO) $(JUDGES)/installed-s3 ## reading a bucket 30 ms away, beside boto3's download
 	@$(S3_PYTHON) bench/bucket_reading.py
+
+# A consumer of archives, and one that has not asked for their code.
+S3_CONSUMERS := $(BUILD)/tests/s3/consumer $(BUILD)/tests/s3/plain_consumer
+check-s3: $(S3_CONSUMERS)
+$(S3_CONSUMERS): tests/s3/consumer.c $(BUILD)/libkrc.a
+	@mkdir -p $(@D)
+	$(Q)$(CC) -std=c11 -Iinclude $(WARN) $(if $(filter consumer,$(@F)),-DUSE_ARCHIVES) $(ALL_LDFLAGS) $^ -o $@ $(LIBS)

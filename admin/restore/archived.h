@@ -1,0 +1,17 @@
+/*
+ * The partitions of a backup that are in archives.
+ */
+#ifndef KRC_ADMIN_RESTORE_ARCHIVED_H
+#define KRC_ADMIN_RESTORE_ARCHIVED_H
+
+#include "admin/restore/backup.h"
+
+/* Opens the backup's view of its archives, and says which histories that has chosen. */
+int krc_backup_add_archived(struct krc_backup *backup, krc_error *error) KRC_MUST_USE;
+
+/* Reports the losses that an earlier release has only counted, if there are any. */
+int krc_backup_report_unplaced(struct krc_restore_findings *findings,
+                               const struct krc_archived_partition *partition,
+                               krc_error *error) KRC_MUST_USE;
+
+#endif

@@ -1,0 +1,257 @@
+/*
+ * Each archive is loaded once, however many paths lead into it.
+ */
+#include "archive/archives.h"
+
+#include <limits.h>
+
+#include "base/files.h"
+#include "base/vec.h"
+#include "consumer/config/config.h"
+
+/* ---- Paths into an archive ------------------------------------------------------------------- */
+
+static bool is_same_location(const char *a, const char *b)
+{
+    struct stat x, y;
+    return strcmp(a, b) == 0 ||
+           (stat(a, &x) == 0 && stat(b, &y) == 0 && x.st_dev == y.st_dev && x.st_ino == y.st_ino);
+}
+
+/* Selects the files at or below a name, or all for "".  False: there are none. */
+static bool select_files(struct krc_manifest *m, const char *inside)
+{
+    size_t len = strlen(inside);
+    bool is_found = len == 0;
+    m->is_whole |= len == 0;
+    for (struct krc_manifest_history *h = m->histories; h < m->histories + m->history_count; h++)
+        for (size_t i = 0; i < h->file_count; i++) {
+            const char *name = h->files[i].row.name;
+            if (len > 0 && (strncmp(name, inside, len) != 0 || strchr("/", name[len]) == NULL))
+                continue;
+            h->files[i].is_selected = is_found = true;
+            h->is_named |= len > 0 && (m->settings.has_segments || name[len] == '\0');
+        }
+    return is_found;
+}
+
+/* 1: there is an archive, and it has something at `inside`. */
+static int add_archive(struct krc_archives *a, const char *location, const char *inside,
+                       const char *store, krc_error *error)
+{
+    struct krc_manifest *m;
+    for (size_t i = 0; i < a->count; i++)
+        if (is_same_location(a->manifests[i]->storage->location, location))
+            return select_files(a->manifests[i], inside);
+    KRC_TRY(KRC_GROW(a->manifests, a->count, error));
+    int rc = krc_manifest_open(&m, location, store, a->config, error);
+    if (rc < 0)
+        return rc == KRC_E_NOT_FOUND && *store == '\0' ? 0 : rc;
+    if (!select_files(m, inside)) {
+        krc_manifest_close(m);
+        return 0;
+    }
+    a->manifests[a->count++] = m;
+    return 1;
+}
+
+static int may_be_archive(const char *directory, krc_error *error)
+{
+    int rc = krc_has_file(directory, KRC_STORE_NAME, error);
+    return rc != 0 ? rc : krc_has_file(directory, "_krc", error);
+}
+
+/* A krc.db that is no store, or another replay's, may lie above any directory. */
+static int add_enclosing(struct krc_archives *a, const char *path, krc_error *error)
+{
+    enum { LEVELS_MAX = 4 }; /* TOPIC/dt=.../hour=.../FILE */
+    char whole[PATH_MAX];
+    int rc = 0, levels = 0;
+    if (realpath(path, whole) == NULL)
+        return 0; /* a pipe; or its reader will say what is wrong */
+    for (char *at = whole + strlen(whole); rc == 0 && levels < LEVELS_MAX && at > whole; at--) {
+        if (*at != '/')
+            continue;
+        *at = '\0';
+        if ((rc = may_be_archive(whole, error)) == 1)
+            rc = add_archive(a, whole, at + 1, "", error);
+        if (rc < 0 && rc != KRC_E_NOMEM && krc_has_file(whole, "krc.lock", NULL) == 0 &&
+            krc_has_file(whole, "_krc", NULL) == 0)
+            rc = 0;
+        *at = '/';
+        levels++;
+    }
+    return rc;
+}
+
+static int is_directory_or_bucket(const char *path, krc_error *error)
+{
+    struct stat status;
+    if (krc_is_s3_url(path))
+        return 1;
+    int rc = strlen(path) < PATH_MAX - NAME_MAX ? krc_path_status(path, &status, error) : 0;
+    return rc == 1 ? S_ISDIR(status.st_mode) : rc;
+}
+
+static int add_given_path(struct krc_archives *a, const char *path, const char *store,
+                          krc_error *error)
+{
+    int rc = is_directory_or_bucket(path, error);
+    if (rc == 1 && !krc_is_s3_url(path) && *store == '\0')
+        rc = may_be_archive(path, error);
+    if (rc == 1)
+        rc = add_archive(a, path, "", store, error);
+    if (rc == 0 && strcmp(path, "-") != 0)
+        rc = add_enclosing(a, path, error);
+    if (rc != 0)
+        return rc;
+    KRC_TRY(KRC_GROW(a->others, a->other_count, error));
+    a->others[a->other_count++] = path;
+    return KRC_OK;
+}
+
+/* ---- Files that were moved ------------------------------------------------------------------- */
+
+static int by_last_part(const void *left, const void *right)
+{
+    const struct krc_manifest_file *const *a = left, *const *b = right;
+    return strcmp(krc_last_part((*a)->row.name), krc_last_part((*b)->row.name));
+}
+
+static int index_names(struct krc_archives *a, krc_error *error)
+{
+    for (size_t i = 0; i < a->count; i++)
+        for (size_t k = 0; k < a->manifests[i]->file_count; k++) {
+            KRC_TRY(KRC_GROW(a->by_name, a->file_count, error));
+            a->by_name[a->file_count++] = &a->manifests[i]->files[k];
+        }
+    if (a->file_count > 0)
+        qsort(a->by_name, a->file_count, sizeof(struct krc_manifest_file *), by_last_part);
+    return KRC_OK;
+}
+
+/* For an entry with the same last part.  That of a segment does not name its partition: its directory
+ * does, or else only its size. */
+static bool is_copy_of(const struct krc_manifest_file *file, const struct krc_entry *entry)
+{
+    struct krc_file_id id;
+    const char *last = krc_last_part(entry->name), *stem = last - (last > entry->name);
+    while (stem > entry->name && stem[-1] != '/')
+        stem--;
+    bool fits = entry->bytes == file->row.bytes;
+    if (!file->manifest->settings.has_segments || strcmp(stem, file->row.name) == 0)
+        return fits || file->storage != file->manifest->storage;
+    return fits && (stem == last || !krc_parse_stem(stem, (size_t)(last - stem - 1), &id));
+}
+
+struct krc_manifest_file *krc_archives_identify(const struct krc_archives *a,
+                                                const struct krc_entry *entry)
+{
+    const struct krc_manifest_file wanted = {.row.name = entry->name}, *key = &wanted;
+    struct krc_manifest_file *found = NULL;
+    size_t low = 0;
+    for (size_t high = a->file_count; low < high;)
+        if (by_last_part(&a->by_name[low + (high - low) / 2], &key) < 0)
+            low += (high - low) / 2 + 1;
+        else
+            high = low + (high - low) / 2;
+    for (; low < a->file_count && by_last_part(&a->by_name[low], &key) == 0; low++)
+        if (is_copy_of(a->by_name[low], entry) && (found == NULL || krc_file_lack(found) == NULL))
+            found = a->by_name[low];
+    return found;
+}
+
+static bool may_belong_to_a_log(const char *name)
+{
+    name = krc_last_part(name);
+    return strstr(name, ".jsonl") != NULL || strspn(name, "0123456789") == 20 ||
+           strcmp(name, "meta.properties") == 0;
+}
+
+/* 1: it has no other logs. */
+static int take_moved_files(struct krc_archives *a, struct krc_storage *annex,
+                            const struct krc_listing *listing, krc_error *error)
+{
+    bool has_others = false;
+    for (size_t i = 0; i < listing->count; i++) {
+        const struct krc_entry *entry = &listing->entries[i];
+        struct krc_manifest_file *file = krc_archives_identify(a, entry);
+        if (file == NULL)
+            has_others |= may_belong_to_a_log(entry->name);
+        else if (krc_file_lack(file) != NULL && entry->bytes >= file->row.bytes)
+            KRC_TRY(krc_manifest_place_file(file, annex, entry, error));
+    }
+    return !has_others;
+}
+
+static int add_annex(struct krc_archives *a, const char *path, krc_error *error)
+{
+    struct krc_listing listing = {KRC_LIST_FILES, .prefix = ""};
+    int rc = a->count > 0 ? is_directory_or_bucket(path, error) : 0;
+    if (rc <= 0)
+        return rc;
+    KRC_TRY(KRC_GROW(a->annexes, a->annex_count, error));
+    struct krc_storage **annex = &a->annexes[a->annex_count++];
+    *annex = NULL;
+    KRC_TRY(krc_storage_open(annex, path, a->config, error));
+    if ((rc = krc_storage_list(*annex, &listing, error)) >= 0)
+        rc = take_moved_files(a, *annex, &listing, error);
+    krc_listing_free(&listing);
+    return rc;
+}
+
+static int add_annexes(struct krc_archives *a, krc_error *error)
+{
+    size_t kept = 0;
+    KRC_TRY(index_names(a, error));
+    for (size_t i = 0; i < a->other_count; i++) {
+        int is_annex = add_annex(a, a->others[i], error);
+        KRC_TRY(is_annex);
+        if (!is_annex && krc_is_s3_url(a->others[i]))
+            return krc_fail(error, KRC_E_NOT_FOUND,
+                            "%s has no _krc/settings and no " KRC_STORE_NAME
+                            ": name the --to of a replay, or a whole copy of it",
+                            a->others[i]);
+        if (!is_annex)
+            a->others[kept++] = a->others[i];
+    }
+    a->other_count = kept;
+    return KRC_OK;
+}
+
+/* ---- All paths ------------------------------------------------------------------------------- */
+
+int krc_archives_open(struct krc_archives **archives, const char *const *paths, size_t count,
+                      const krc_config *config, krc_error *error)
+{
+    struct krc_archives *a = *archives = calloc(1, sizeof *a);
+    const char *store = krc_config_text(config, "archive.store.file");
+    int rc = KRC_OK;
+    if (a == NULL)
+        return krc_fail_nomem(error, sizeof *a);
+    a->config = config;
+    for (size_t i = 0; rc >= 0 && i < count; i++)
+        rc = add_given_path(a, paths[i], i == 0 ? store : "", error);
+    if (rc >= 0 && a->other_count > 0)
+        rc = add_annexes(a, error);
+    if (rc >= 0)
+        return KRC_OK;
+    krc_archives_close(a);
+    *archives = NULL;
+    return rc;
+}
+
+void krc_archives_close(struct krc_archives *a)
+{
+    if (a == NULL)
+        return;
+    for (size_t i = 0; i < a->count; i++)
+        krc_manifest_close(a->manifests[i]);
+    for (size_t i = 0; i < a->annex_count; i++)
+        krc_storage_close(a->annexes[i]);
+    free(a->manifests);
+    free(a->annexes);
+    free(a->by_name);
+    free(a->others);
+    free(a);
+}

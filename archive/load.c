@@ -1,0 +1,165 @@
+/*
+ * Finds an archive's store or journal, and then its files.  If it has both, the journal counts.
+ */
+#include "archive/load.h"
+
+#include <stdio.h>
+
+#include "archive/manifest_rows.h"
+#include "archive/survey.h"
+#include "consumer/config/config.h"
+#include "store/image.h"
+#include "store/snapshot.h"
+
+struct manifest_loading {
+    struct krc_manifest *m;
+    const krc_config *config;
+    struct krc_store *store;
+    struct krc_buffer image; /* of a store in a bucket */
+};
+
+/* ---- The three origins: 1: the settings and the listing are there; 0: it is no such archive ---- */
+
+static int open_journal(struct manifest_loading *l, krc_error *error)
+{
+    struct krc_manifest *m = l->m;
+    m->origin = KRC_FROM_JOURNAL;
+    KRC_TRY(krc_manifest_path(m, m->storage, "_krc", &m->path, error));
+    KRC_TRY(krc_store_open_in_memory(&l->store, m->path, error));
+    int rc = krc_settings_read(m->storage, l->store, error);
+    if (rc <= 0 || (rc = krc_manifest_take_settings(m, l->store, error)) <= 0)
+        return rc;
+    KRC_TRY(krc_survey_files(m->storage, l->store, error));
+    KRC_TRY(krc_storage_list(m->storage, &m->listing, error));
+    return 1;
+}
+
+static int open_uploaded_store(struct manifest_loading *l, krc_error *error)
+{
+    struct krc_buffer log = {0};
+    int rc = krc_storage_get(l->m->storage, KRC_STORE_NAME, &l->image, error);
+    if (rc <= 0)
+        return rc;
+    if ((rc = krc_storage_get(l->m->storage, KRC_STORE_NAME "-wal", &log, error)) >= 0)
+        rc = krc_store_open_image(&l->store, l->m->path, &l->image,
+                                  (struct krc_bytes){log.data, log.len}, error);
+    krc_buffer_free(&log);
+    return rc < 0 ? rc : 1;
+}
+
+static int open_local_store(struct manifest_loading *l, krc_error *error)
+{
+    int rc = krc_store_open_until(&l->store, l->m->path, KRC_STORE_READ_ONLY, &l->config->interrupt,
+                                  error);
+    return rc == KRC_E_NOT_FOUND ? 0 : rc < 0 ? rc : 1;
+}
+
+/* The listing comes before the rows, so that all of its files are older than those. */
+static int open_any_store(struct manifest_loading *l, const char *path, krc_error *error)
+{
+    struct krc_manifest *m = l->m;
+    krc_store_close(l->store);
+    l->store = NULL;
+    m->origin = KRC_FROM_STORE;
+    KRC_TRY(krc_manifest_path(m, path != NULL ? NULL : m->storage,
+                              path != NULL ? path : KRC_STORE_NAME, &m->path, error));
+    int rc = path == NULL && m->storage->pool != NULL ? open_uploaded_store(l, error)
+                                                      : open_local_store(l, error);
+    if (rc <= 0 || (rc = krc_manifest_take_settings(m, l->store, error)) <= 0)
+        return rc;
+    KRC_TRY(krc_storage_list(m->storage, &m->listing, error));
+    return 1;
+}
+
+static int fail_no_archive(const struct manifest_loading *l, krc_error *error)
+{
+    struct krc_listing commits = {KRC_LIST_FILES, KRC_COMMITS, .enough = 1};
+    const char *location = l->m->storage->location;
+    int rc = krc_storage_list(l->m->storage, &commits, error);
+    bool has_commits = commits.count > 0;
+    krc_listing_free(&commits);
+    KRC_TRY(rc);
+    if (has_commits)
+        return krc_fail(error, KRC_E_CORRUPT,
+                        "%s has no " KRC_SETTINGS_OBJECT ", but commits: restore _krc/, and exempt "
+                        "it from lifecycle rules",
+                        location);
+    return krc_fail(error, KRC_E_NOT_FOUND,
+                    "cannot list the files of \"%s\": it has no " KRC_SETTINGS_OBJECT
+                    ", and %s %s; name the --to of a replay, and its --store if it has one",
+                    location, l->m->path,
+                    l->store != NULL ? "is not the store of a replay to files" : "does not exist");
+}
+
+/* ---- The files ------------------------------------------------------------------------------- */
+
+/* A replay to a directory may have gone on since the listing.  1: the entry is there. */
+static int find_entry(const struct krc_manifest_file *file, struct krc_entry *entry,
+                      krc_error *error)
+{
+    struct krc_storage *storage = file->manifest->storage;
+    const struct krc_entry *listed = krc_listing_find(&file->manifest->listing, entry->name);
+    if (storage->pool == NULL && (listed == NULL || listed->bytes < file->row.bytes))
+        return storage->ops->stat(storage, entry->name, &entry->bytes, error);
+    entry->bytes = listed != NULL ? listed->bytes : 0;
+    return listed != NULL;
+}
+
+/* Its own name comes twice, because the replay may rename the file between two looks. */
+static int look_for_file(struct krc_manifest_file *file, krc_error *error)
+{
+    struct krc_manifest *m = file->manifest;
+    char staged[KRC_FILE_NAME_MAX + sizeof KRC_STAGED];
+    const char *const names[] = {file->row.name, staged, file->row.name};
+    snprintf(staged, sizeof staged, "%s" KRC_STAGED, krc_last_part(file->row.name));
+    bool is_unpublished = m->origin == KRC_FROM_JOURNAL && !file->row.is_finished;
+    file->state = is_unpublished ? KRC_ARCHIVED_STAGED : KRC_ARCHIVED_MISSING;
+    for (size_t i = 0; i < 3 && file->storage == NULL; i++) {
+        struct krc_entry entry = {.name = names[i]};
+        int is_there = find_entry(file, &entry, error);
+        KRC_TRY(is_there == 1 ? krc_manifest_place_file(file, m->storage, &entry, error)
+                              : is_there);
+        if (is_there && names[i] != staged)
+            return KRC_OK;
+    }
+    if (file->state == KRC_ARCHIVED_PRESENT)
+        file->state = KRC_ARCHIVED_STAGED;
+    return krc_manifest_path(m, m->storage, file->row.name, &file->path, error);
+}
+
+static int load_manifest(struct manifest_loading *l, const char *store, krc_error *error)
+{
+    struct krc_storage *storage = l->m->storage;
+    int64_t bytes;
+    int rc = store == NULL;
+    if (rc == 1 && storage->pool == NULL) /* cheaper than a store in memory */
+        rc = storage->ops->stat(storage, KRC_SETTINGS_OBJECT, &bytes, error);
+    if (rc == 1)
+        rc = open_journal(l, error);
+    if (rc == 0)
+        rc = open_any_store(l, store, error);
+    KRC_TRY(rc == 0 ? fail_no_archive(l, error) : rc);
+    KRC_TRY(krc_manifest_take_rows(l->m, l->store, error));
+    for (size_t i = 0; i < l->m->file_count; i++)
+        KRC_TRY(look_for_file(&l->m->files[i], error));
+    return KRC_OK;
+}
+
+int krc_manifest_open(struct krc_manifest **manifest, const char *location, const char *store,
+                      const krc_config *config, krc_error *error)
+{
+    struct manifest_loading l = { *manifest = calloc(1, sizeof **manifest), .config = config};
+    if (l.m == NULL)
+        return krc_fail_nomem(error, sizeof *l.m);
+    l.m->listing.prefix = "";
+    int rc = krc_storage_open(&l.m->storage, location, config, error);
+    if (rc >= 0)
+        rc = load_manifest(&l, store != NULL && *store != '\0' ? store : NULL, error);
+    krc_store_close(l.store);
+    krc_buffer_free(&l.image);
+    if (rc < 0) {
+        krc_manifest_close(l.m);
+        *manifest = NULL;
+    }
+    return rc;
+}

@@ -1,0 +1,15 @@
+/*
+ * Loads a manifest from krc.db or from the commit objects, wherever they lie, and compares it with a
+ * listing.  It takes no lock and changes nothing, so the replay may be running.
+ */
+#ifndef KRC_ARCHIVE_LOAD_H
+#define KRC_ARCHIVE_LOAD_H
+
+#include "archive/manifest.h"
+
+/* `store`: a local store that describes the files; NULL or "": their own.  `config` outlives the
+ * manifest.  KRC_E_NOT_FOUND: no replay has written files there.  After an error it is NULL. */
+int krc_manifest_open(struct krc_manifest **manifest, const char *location, const char *store,
+                      const krc_config *config, krc_error *error) KRC_MUST_USE;
+
+#endif

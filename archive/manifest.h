@@ -1,0 +1,117 @@
+/*
+ * The one description of an archive: how it was written, the histories of its partitions, and its
+ * files.  It is the same for all places, formats and releases.  archive/load.h loads it.
+ */
+#ifndef KRC_ARCHIVE_MANIFEST_H
+#define KRC_ARCHIVE_MANIFEST_H
+
+#include <stdatomic.h>
+
+#include "archive/file_names.h"
+#include "store/files.h"
+#include "store/losses.h"
+
+#define KRC_STORE_NAME "krc.db"
+
+struct krc_offset_range {
+    int64_t from, to;
+};
+
+enum krc_file_state {
+    KRC_ARCHIVED_PRESENT, /* it may have more than its committed bytes */
+    KRC_ARCHIVED_STAGED,  /* committed; this run or the next will give it its name */
+    KRC_ARCHIVED_MISSING, /* it was moved or deleted */
+    KRC_ARCHIVED_SHORT,   /* it has fewer bytes than were committed */
+};
+
+struct krc_manifest_file {
+    struct krc_stored_file row;
+    struct krc_manifest *manifest;
+    enum krc_file_state state;
+    const char *path; /* for people: a location and a name */
+
+    /* Where its bytes are, which may be another place than the manifest's. */
+    struct krc_storage *storage; /* NULL: nowhere */
+    const char *name;
+    int64_t size;
+
+    bool is_selected;            /* by the paths that were given (archive/archives.h) */
+    atomic_int proven_stretches; /* from its start (archive/reading/checked.h) */
+};
+
+struct krc_manifest_history {
+    const struct krc_manifest *manifest;
+    const char *topic;
+    int32_t partition, number;
+    enum krc_history_cause cause;
+    bool is_newest;
+    bool is_named; /* by a path: that of one of its files, or of its directory of segments */
+    struct krc_uuid topic_id;
+    struct krc_account account; /* of a group's member: its last stretch */
+
+    /* What the replay has read, ascending: the account's range without its losses, and without what
+     * other members of a group have. */
+    struct krc_offset_range *read;
+    size_t read_count;
+    int64_t unplaced; /* lost or skipped offsets within those; earlier releases only counted them */
+
+    struct krc_manifest_file *files;
+    size_t file_count;
+    const char *stray; /* a file that only a later state of the replay explains; NULL: none */
+};
+
+struct krc_archive_settings {
+    const char *format; /* as in --format */
+    bool has_segments, has_lines;
+    bool is_base64, is_decoded, is_filtered, is_by_time;
+    bool is_committed; /* it was read in read_committed */
+    bool is_shared;    /* by the members of a group */
+};
+
+struct krc_manifest {
+    struct krc_storage *storage;
+    enum {
+        KRC_FROM_STORE,
+        KRC_FROM_NAMES, /* a store without a list of files (archive/unlisted.h) */
+        KRC_FROM_JOURNAL,
+    } origin;
+    const char *path; /* of that store or journal */
+    struct krc_archive_settings settings;
+    struct krc_manifest_history *histories; /* by topic, partition and number */
+    struct krc_manifest_file *files;        /* by those and their first offset */
+    size_t history_count, file_count;
+    bool is_whole;              /* a path names all of it */
+    struct krc_listing listing; /* all that is in the storage */
+    struct krc_arena texts;
+};
+
+void krc_manifest_close(struct krc_manifest *manifest); /* NULL is fine */
+
+/* Whether the archive has the original records, at this isolation level.  KRC_E_UNSUPPORTED says why
+ * not. */
+int krc_manifest_check_readable(const struct krc_manifest *manifest, bool reads_committed,
+                                krc_error *error) KRC_MUST_USE;
+
+/* The path of a name, in the manifest's memory.  Without a storage, the name is one. */
+int krc_manifest_path(struct krc_manifest *manifest, const struct krc_storage *storage,
+                      const char *name, const char **path, krc_error *error) KRC_MUST_USE;
+
+/* Says that a file's bytes are in this entry of a storage's listing. */
+int krc_manifest_place_file(struct krc_manifest_file *file, struct krc_storage *storage,
+                            const struct krc_entry *entry, krc_error *error) KRC_MUST_USE;
+
+/* The committed bytes that are there. */
+static inline int64_t krc_readable_bytes(const struct krc_manifest_file *file)
+{
+    return file->size < file->row.bytes ? file->size : file->row.bytes;
+}
+
+/* Continues a sentence about a file whose committed bytes are not all there; else NULL. */
+const char *krc_file_lack(const struct krc_manifest_file *file);
+
+/* Of a history's `stray`; the arguments are the manifest's path and that name. */
+#define KRC_STRAY_FORMAT                                                                          \
+    "%.150s lacks the commit of %.150s, which is left out: copy a running archive again, or put " \
+    "back what was deleted"
+
+#endif

@@ -1,0 +1,296 @@
+/*
+ * A store's pages have no checksums, so whatever it says twice is compared.
+ */
+#include "archive/manifest_rows.h"
+
+#include "archive/proof.h"
+#include "archive/survey.h"
+#include "archive/unlisted.h"
+#include "base/bytes.h"
+#include "base/vec.h"
+#include "store/histories.h"
+
+struct taking {
+    struct krc_manifest *m;
+    struct krc_store *store;
+    krc_error *error;
+    struct krc_file_id last_stray;
+};
+
+static int fail_manifest(const struct taking *t, const char *what, const char *name)
+{
+    return krc_fail(t->error, KRC_E_STORE, "%s is damaged (%s %s): replace it with an intact copy",
+                    t->m->path, what, name);
+}
+
+static int copy_text(const struct taking *t, const char **text)
+{
+    if (*text != NULL && (*text = krc_arena_text(&t->m->texts, krc_bytes_of(*text))) == NULL)
+        return krc_fail_nomem(t->error, KRC_FILE_NAME_MAX);
+    return KRC_OK;
+}
+
+/* ---- Settings -------------------------------------------------------------------------------- */
+
+/* Whether it has another value than `no`.  If that is only `yes`, all releases have stored it. */
+static int take_setting(const struct taking *t, const char *name, const char *no, const char *yes,
+                        bool *is_set)
+{
+    const char *value = yes != NULL ? "" : no;
+    KRC_TRY(krc_store_get_setting(t->store, name, &value, t->error));
+    *is_set = strcmp(value, no) != 0;
+    return *is_set && yes != NULL && strcmp(value, yes) != 0
+               ? fail_manifest(t, "invalid setting", name)
+               : KRC_OK;
+}
+
+int krc_manifest_take_settings(struct krc_manifest *m, struct krc_store *store, krc_error *error)
+{
+    const struct taking t = {m, store, .error = error};
+    struct krc_archive_settings *s = &m->settings;
+    const char *other;
+    int rc = krc_store_get_setting(store, "format", &s->format, error);
+    KRC_TRY(rc);
+    KRC_TRY(copy_text(&t, &s->format));
+    int is_replay = krc_store_get_setting(store, "compression", &other, error);
+    KRC_TRY(is_replay);
+    if (rc == 0)
+        return is_replay ? fail_manifest(&t, "no setting", "format") : 0;
+    s->has_segments = strcmp(s->format, "segment") == 0;
+    s->has_lines = strcmp(s->format, "jsonl") == 0;
+    if (strcmp(s->format, "sqlite") == 0 || !(is_replay || s->has_segments || s->has_lines))
+        return 0;
+    KRC_TRY(take_setting(&t, "encoding", "text", "base64", &s->is_base64));
+    KRC_TRY(take_setting(&t, "isolation.level", "read_uncommitted", "read_committed",
+                         &s->is_committed));
+    KRC_TRY(take_setting(&t, "decode", "none", NULL, &s->is_decoded));
+    KRC_TRY(take_setting(&t, "filter", "none", NULL, &s->is_filtered));
+    KRC_TRY(take_setting(&t, "partition.by", "none", NULL, &s->is_by_time));
+    KRC_TRY(take_setting(&t, "join", "no", NULL, &s->is_shared));
+    return 1;
+}
+
+/* ---- Histories ------------------------------------------------------------------------------- */
+
+static int compare_partitions(const struct krc_manifest_history *h, const char *topic,
+                              int32_t partition)
+{
+    int order = strcmp(h->topic, topic);
+    return order != 0 ? order : (h->partition > partition) - (h->partition < partition);
+}
+
+/* How many histories come before this one, or are it. */
+static size_t count_up_to(const struct krc_manifest *m, const char *topic, int32_t partition,
+                          int32_t number)
+{
+    size_t low = 0;
+    for (size_t high = m->history_count; low < high;) {
+        size_t middle = low + (high - low) / 2;
+        int order = compare_partitions(&m->histories[middle], topic, partition);
+        if (order < 0 || (order == 0 && m->histories[middle].number <= number))
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low;
+}
+
+/* INT32_MAX finds the newest.  NULL: there is none. */
+static struct krc_manifest_history *find_history(const struct krc_manifest *m, const char *topic,
+                                                 int32_t partition, int32_t number)
+{
+    size_t count = count_up_to(m, topic, partition, number);
+    struct krc_manifest_history *h = count > 0 ? &m->histories[count - 1] : NULL;
+    return h != NULL && compare_partitions(h, topic, partition) == 0 &&
+                   (h->number == number || number == INT32_MAX)
+               ? h
+               : NULL;
+}
+
+/* As the partition's newest. */
+static int insert_history(struct taking *t, const char *topic, int32_t partition, int32_t number,
+                          struct krc_manifest_history **added)
+{
+    struct krc_manifest *m = t->m;
+    struct krc_manifest_history *before = find_history(m, topic, partition, INT32_MAX);
+    enum krc_history_cause cause = before != NULL ? KRC_HISTORY_RECREATED : KRC_HISTORY_FIRST;
+    size_t at = count_up_to(m, topic, partition, INT32_MAX);
+    if (before != NULL && before->number >= number)
+        return fail_manifest(t, "histories out of order in", topic);
+    if (before != NULL)
+        before->is_newest = false;
+    KRC_TRY(copy_text(t, &topic));
+    KRC_TRY(KRC_MAKE_GAP(m->histories, m->history_count, at, t->error));
+    m->history_count++;
+    *added = &m->histories[at];
+    **added = (struct krc_manifest_history){m, topic, partition, number, cause, .is_newest = true};
+    return KRC_OK;
+}
+
+static int keep_history(void *arg, const char *group, const char *topic, int32_t partition,
+                        const struct krc_stored *row)
+{
+    struct taking *t = arg;
+    struct krc_manifest_history *h = find_history(t->m, topic, partition, row->history);
+    (void)group;
+    if (h == NULL)
+        KRC_TRY(insert_history(t, topic, partition, row->history, &h));
+    KRC_TRY(KRC_GROW(h->read, h->read_count, t->error));
+    h->read[h->read_count++] = (struct krc_offset_range){row->account.from, row->account.to};
+    h->topic_id = row->topic_id;
+    h->account = row->account;
+    h->unplaced += krc_least(row->account.lost + row->account.skipped, INT64_MAX - h->unplaced);
+    return KRC_OK;
+}
+
+static int keep_cause(void *arg, const struct krc_stored_cause *row, krc_error *error)
+{
+    struct krc_manifest_history *h =
+        find_history(((struct taking *)arg)->m, row->topic, row->partition, row->history);
+    (void)error;
+    if (h != NULL && h->cause != KRC_HISTORY_FIRST)
+        h->cause = row->cause;
+    return KRC_OK;
+}
+
+/* Splits the ranges that have a part of it.  Losses ascend, so these are among the last. */
+static int keep_loss(void *arg, const struct krc_stored_loss *row, krc_error *error)
+{
+    struct krc_manifest_history *h =
+        find_history(((struct taking *)arg)->m, row->topic, row->partition, row->history);
+    for (size_t i = h != NULL ? h->read_count : 0; i-- > 0 && h->read[i].to > row->from;) {
+        const struct krc_offset_range was = h->read[i];
+        if (was.from >= row->to)
+            continue;
+        KRC_TRY(KRC_MAKE_GAP(h->read, h->read_count, i + 1, error));
+        h->read_count++;
+        h->read[i].to = was.from > row->from ? was.from : row->from;
+        h->read[i + 1] = (struct krc_offset_range){krc_least(row->to, was.to), was.to};
+        h->unplaced -= krc_least(h->unplaced, h->read[i + 1].from - h->read[i].to);
+    }
+    return KRC_OK;
+}
+
+/* ---- Files ----------------------------------------------------------------------------------- */
+
+static bool fits_its_name(const struct krc_stored_file *row)
+{
+    struct krc_file_id id =
+        krc_file_id_of(row->topic, row->partition, row->history, row->first_offset);
+    const char *last = krc_last_part(row->name);
+    char name[KRC_FILE_NAME_MAX];
+    krc_format_file_name(&(struct krc_naming){.pattern = KRC_STEM_DIRECTORY}, &id, name);
+    if (strncmp(row->name, name, strlen(name)) == 0)
+        return true;
+    size_t stem = strcspn(name, "/");
+    name[stem] = '.';
+    return strncmp(last, name, stem + 1) == 0 &&
+           (last[stem + 1] != '0' || strncmp(last, name, strlen(name)) == 0);
+}
+
+static int keep_file(void *arg, const struct krc_stored_file *row, krc_error *error)
+{
+    const struct taking *t = arg;
+    struct krc_manifest *m = t->m;
+    if (!fits_its_name(row) || strlen(row->name) >= KRC_FILE_NAME_MAX ||
+        row->last_offset == INT64_MAX ||
+        (row->last_offset >= 0 && row->last_offset < row->first_offset) ||
+        (row->marks != NULL && !krc_are_marks_of(row->marks, row->bytes)))
+        return fail_manifest(t, "invalid row for", row->name);
+    KRC_TRY(KRC_GROW(m->files, m->file_count, error));
+    struct krc_manifest_file *file = &m->files[m->file_count++];
+    *file = (struct krc_manifest_file){*row, .manifest = m};
+    file->row.columns = NULL;
+    KRC_TRY(copy_text(t, &file->row.topic));
+    KRC_TRY(copy_text(t, &file->row.name));
+    return copy_text(t, &file->row.marks);
+}
+
+static int by_file_key(const void *left, const void *right)
+{
+    const struct krc_stored_file *a = left, *b = right;
+    const int64_t differences[] = {strcmp(a->topic, b->topic), (int64_t)a->partition - b->partition,
+                                   (int64_t)a->history - b->history,
+                                   a->first_offset - b->first_offset};
+    for (int i = 0; i < 4; i++)
+        if (differences[i] != 0)
+            return differences[i] < 0 ? -1 : 1;
+    return 0;
+}
+
+/* If the group refuses the commit, an older file becomes the newest again. */
+static int unfinish(void *arg, const struct krc_pending *pending)
+{
+    struct taking *t = arg;
+    struct krc_manifest_history *h = find_history(t->m, pending->topic, pending->partition, 1);
+    for (size_t i = 0; i < t->m->file_count; i++) {
+        struct krc_stored_file *row = &t->m->files[i].row;
+        if (row->partition == pending->partition && strcmp(row->topic, pending->topic) == 0)
+            row->is_finished = false;
+    }
+    return h != NULL ? KRC_OK : insert_history(t, pending->topic, pending->partition, 1, &h);
+}
+
+static int take_files(struct taking *t)
+{
+    const char *id;
+    int rc = krc_store_has_files(t->store, t->error);
+    if (rc != 0)
+        return rc < 0 ? rc : krc_store_each_file(t->store, keep_file, t, t->error);
+    t->m->origin = KRC_FROM_NAMES;
+    KRC_TRY(krc_each_unlisted_file(t->store, t->m->storage, keep_file, t, t->error));
+    int is_member = krc_store_get_setting(t->store, "sink.id", &id, t->error);
+    return is_member > 0 ? krc_store_each_pending(t->store, unfinish, t, t->error) : is_member;
+}
+
+static int give_files_to_histories(const struct taking *t)
+{
+    struct krc_manifest *m = t->m;
+    if (m->file_count > 1)
+        qsort(m->files, m->file_count, sizeof *m->files, by_file_key);
+    for (size_t i = 0; i < m->file_count; i++) {
+        const struct krc_stored_file *row = &m->files[i].row;
+        struct krc_manifest_history *h = find_history(m, row->topic, row->partition, row->history);
+        if (h == NULL || h->number != row->history || row->last_offset >= h->account.to ||
+            (row->last_offset >= 0 && h->read_count > 0 && row->last_offset < h->read[0].from))
+            return fail_manifest(t, "no history has", row->name);
+        if (h->file_count++ == 0)
+            h->files = &m->files[i];
+        if (row->fate == KRC_FILE_LOST && row->records > 0)
+            h->unplaced -= krc_least(h->unplaced, row->records);
+    }
+    return KRC_OK;
+}
+
+/* A file that grows is begun before its first commit, so a kill may leave one in each partition. */
+static int keep_stray(void *arg, const char *name, const struct krc_file_id *id)
+{
+    struct taking *t = arg;
+    const struct krc_manifest *m = t->m;
+    struct krc_manifest_history *h = find_history(m, id->topic, id->partition, INT32_MAX);
+    bool grows =
+        m->origin != KRC_FROM_JOURNAL && (m->settings.has_segments || strchr(name, '/') == NULL);
+    bool is_second =
+        t->last_stray.partition == id->partition && strcmp(t->last_stray.topic, id->topic) == 0;
+    t->last_stray = *id;
+    if (grows && (!is_second || m->settings.is_shared))
+        return KRC_OK;
+    if (h == NULL)
+        KRC_TRY(insert_history(t, id->topic, id->partition, 1, &h));
+    if (h->stray == NULL)
+        h->stray = name;
+    return KRC_OK;
+}
+
+int krc_manifest_take_rows(struct krc_manifest *m, struct krc_store *store, krc_error *error)
+{
+    struct taking t = {m, store, .error = error};
+    KRC_TRY(krc_store_hold_still(store, error));
+    KRC_TRY(krc_store_each_history(store, keep_history, &t, error));
+    KRC_TRY(krc_store_each_cause(store, keep_cause, &t, error));
+    KRC_TRY(krc_store_each_loss(store, keep_loss, &t, error));
+    KRC_TRY(take_files(&t));
+    KRC_TRY(give_files_to_histories(&t));
+    return krc_survey_strays(m->origin == KRC_FROM_JOURNAL ? m->storage : NULL, store, &m->listing,
+                             keep_stray, &t, error);
+}

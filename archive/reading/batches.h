@@ -1,0 +1,62 @@
+/*
+ * The batches in some files of one partition, in the order of their offsets.  Segments have them as
+ * they were in Kafka; the records of JSON lines are put into new ones.
+ */
+#ifndef KRC_ARCHIVE_READING_BATCHES_H
+#define KRC_ARCHIVE_READING_BATCHES_H
+
+#include "archive/reading/checked.h"
+#include "consumer/config/config.h"
+#include "kafka/logdir/log.h"
+#include "kafka/records/unpacker.h"
+
+/* All of it outlives what is opened with it, except for the list of `extents`. */
+struct krc_batches_plan {
+    const struct krc_log_place *place;
+    const krc_config *config;
+    struct krc_prefetch *prefetch;
+    struct krc_extents extents; /* whose bytes are somewhere; segments: of one history */
+    struct krc_codecs *codecs;
+    int codec; /* for large new batches */
+};
+
+struct krc_batches {
+    const struct krc_batches_ops *ops;
+};
+
+struct krc_batches_ops {
+    /* 1: a batch, valid until the next call or while its chunk is held; 0: the end.  The first ones
+     * may end before the first extent begins. */
+    int (*next)(struct krc_batches *batches, struct krc_batch_view *batch, krc_error *error);
+
+    /* After KRC_E_CORRUPT, with skip.corrupt.batches: goes on after the damage, and says at which
+     * offset that ends, or -1 if only the next batch will show it. */
+    int (*skip)(struct krc_batches *batches, int64_t *to, krc_error *error);
+
+    /* Adds the place of the last batch to an error. */
+    void (*explain)(const struct krc_batches *batches, krc_error *error);
+    void (*close)(struct krc_batches *batches);
+};
+
+/* These take over the list of extents, which is not empty.  Close `*batches` after an error, too. */
+int krc_segment_batches_open(struct krc_batches **batches, const struct krc_batches_plan *plan,
+                             krc_error *error) KRC_MUST_USE;
+int krc_line_batches_open(struct krc_batches **batches, const struct krc_batches_plan *plan,
+                          krc_error *error) KRC_MUST_USE;
+
+KRC_MUST_USE static inline int krc_batches_open(struct krc_batches **batches,
+                                                const struct krc_batches_plan *plan,
+                                                krc_error *error)
+{
+    return plan->extents.list->file->manifest->settings.has_segments
+               ? krc_segment_batches_open(batches, plan, error)
+               : krc_line_batches_open(batches, plan, error);
+}
+
+static inline void krc_batches_close(struct krc_batches *batches)
+{
+    if (batches != NULL)
+        batches->ops->close(batches);
+}
+
+#endif

@@ -1,0 +1,25 @@
+/*
+ * Reads a JSON line of docs/reference/archive.md back into a record.
+ */
+#ifndef KRC_ARCHIVE_READING_JSON_RECORD_H
+#define KRC_ARCHIVE_READING_JSON_RECORD_H
+
+#include "base/json.h"
+
+/* Begins all zero; each line replaces the one before. */
+struct krc_json_record {
+    const char *topic;
+    int32_t partition;
+    struct krc_record record; /* offset, timestamp and epoch are -1 if the line has none */
+    enum krc_timestamp_type timestamp_type;
+    struct krc_json *tree;
+    struct krc_buffer decoded, headers;
+};
+
+/* `is_base64`: it was written with --encoding base64.  KRC_E_CORRUPT: it is not such a line.
+ * KRC_E_UNSUPPORTED: it does not have the original bytes. */
+int krc_json_record_parse(struct krc_json_record *record, struct krc_bytes line, bool is_base64,
+                          krc_error *error) KRC_MUST_USE;
+void krc_json_record_free(struct krc_json_record *record);
+
+#endif

@@ -1,0 +1,33 @@
+/*
+ * The records of files of JSON lines, in the order of their offsets.  Directories by time, and the
+ * members of a group, each have only some of a partition's records.
+ */
+#ifndef KRC_ARCHIVE_READING_MERGE_H
+#define KRC_ARCHIVE_READING_MERGE_H
+
+#include "archive/reading/batches.h"
+#include "archive/reading/json_record.h"
+
+struct krc_merge {
+    struct krc_extents extents;
+    struct krc_checked_reader bytes;
+    size_t begun;                   /* extents, from the first on */
+    struct krc_merged_file **files; /* begun and not ended; the last has the next record */
+    size_t count, open;
+    int64_t last_offset;
+};
+
+/* Takes over the list of extents.  Close it after an error, too. */
+int krc_merge_open(struct krc_merge *merge, const struct krc_batches_plan *plan,
+                   krc_error *error) KRC_MUST_USE;
+void krc_merge_close(struct krc_merge *merge);
+
+/* 1: the next record, valid until the next call; 0: the end.  After KRC_E_CORRUPT, another call goes on
+ * without the rest of that file. */
+int krc_merge_next(struct krc_merge *merge, const struct krc_json_record **record,
+                   krc_error *error) KRC_MUST_USE;
+
+/* Whether the next call would begin another file, with the present one at its end. */
+bool krc_merge_is_between_files(const struct krc_merge *merge);
+
+#endif

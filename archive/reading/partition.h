@@ -1,0 +1,82 @@
+/*
+ * A partition of an archive as one log: as it was at the end of one history.  If a truncation began
+ * that, the earlier offsets come from the histories before it.  JSON lines of several archives, such
+ * as those of a group's members, are merged.  All of this is known without reading a file.
+ */
+#ifndef KRC_ARCHIVE_READING_PARTITION_H
+#define KRC_ARCHIVE_READING_PARTITION_H
+
+#include "archive/reading/batches.h"
+
+struct krc_archived_partition {
+    struct krc_log_keeper keeper;
+    struct krc_log_place place;
+    const krc_config *config;
+    struct krc_prefetch *prefetch;
+    const struct krc_manifest_history *history; /* the one that was chosen */
+    bool is_of_other_topic;                     /* of that name, than the chosen one */
+    bool hides_later_histories;                 /* although nobody has chosen one */
+
+    int64_t start, end;
+    struct krc_extents extents;
+    struct krc_offset_range *read; /* as in a history; the other offsets are lost */
+    size_t read_count;
+    int64_t unplaced;
+    int64_t delivered; /* by the account, how many offsets have records; -1: unknown */
+
+    /* Why there may be more after the end; NULL: no such reason. */
+    const struct krc_manifest_file *unpublished;
+    const struct krc_manifest_history *outdated; /* it has a `stray` */
+};
+
+static inline const struct krc_archived_partition *krc_archived(const struct krc_log_place *place)
+{
+    return (const struct krc_archived_partition *)place->keeper;
+}
+
+/* Set `config` and `prefetch`, add one history of each archive, and finish it where it will stay.
+ * KRC_E_AMBIGUOUS: they do not make one log. */
+int krc_archived_add(struct krc_archived_partition *partition,
+                     const struct krc_manifest_history *history, krc_error *error) KRC_MUST_USE;
+int krc_archived_finish(struct krc_archived_partition *partition, krc_error *error) KRC_MUST_USE;
+void krc_archived_free(struct krc_archived_partition *partition);
+
+/* The lowest offset to which the log was truncated after `history`, and up to `last` (NULL: ever). */
+int64_t krc_history_kept_until(const struct krc_manifest_history *history,
+                               const struct krc_manifest_history *last);
+
+/* krc_prefetch_expect for the files of a range. */
+int krc_archived_expect(const struct krc_archived_partition *partition,
+                        struct krc_offset_range range, krc_error *error) KRC_MUST_USE;
+
+/* For the readable files of a range, which may be none.  Lowers `range->to` to where the files of
+ * another history begin. */
+int krc_archived_plan(const struct krc_archived_partition *partition, const krc_config *config,
+                      struct krc_offset_range *range, struct krc_batches_plan *plan,
+                      krc_error *error) KRC_MUST_USE;
+
+/* Whether a marker may follow this offset, by the manifest. */
+bool krc_archived_may_have_markers(const struct krc_archived_partition *partition, int64_t offset);
+
+/* The segments from the start of a range on, in the history that has its end, with their end markers. */
+int krc_archived_open_log(struct krc_log **log, const struct krc_archived_partition *partition,
+                          struct krc_offset_range range, krc_error *error) KRC_MUST_USE;
+
+/* ---- Gaps ------------------------------------------------------------------------------------ */
+
+/* Whether the replay has read this offset; `*change` is the first one for which that differs. */
+bool krc_archived_was_read(const struct krc_archived_partition *partition, int64_t offset,
+                           int64_t *change);
+
+struct krc_archive_gap {
+    int64_t to; /* up to where the rule holds */
+    const struct krc_gap_rule *rule;
+    const struct krc_manifest_file *file; /* that should have the offsets; NULL: none */
+};
+
+/* What the first offsets of a range are, in which a reader has found no batch. */
+struct krc_archive_gap krc_archived_judge_gap(const struct krc_archived_partition *partition,
+                                              struct krc_offset_range range,
+                                              enum krc_gap_setting setting);
+
+#endif

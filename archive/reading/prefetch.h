@@ -1,0 +1,67 @@
+/*
+ * Reads the bytes of a list of files, mostly in order.  From a server it asks for pieces, and for the
+ * next ones ahead of time: of the same file, of later ones, and of those that other readers are
+ * expected to want.  How far it looks ahead grows with each piece that is used, so a short read
+ * fetches little.
+ */
+#ifndef KRC_ARCHIVE_READING_PREFETCH_H
+#define KRC_ARCHIVE_READING_PREFETCH_H
+
+#include <pthread.h>
+
+#include "archive/manifest.h"
+
+/* A file, and the offsets [from, to) that are taken from it. */
+struct krc_extent {
+    struct krc_manifest_file *file;
+    int64_t from, to;
+    int64_t reach;        /* the highest `to` of this and all earlier ones in its list */
+    int64_t truncated_at; /* where the files of a later history take over; KRC_NO_END: nowhere */
+};
+
+/* Sorted by `from`.  Files in directories by time overlap. */
+struct krc_extents {
+    struct krc_extent *list;
+    size_t count;
+};
+
+enum { KRC_PREFETCH_BYTES = 24 << 20 }; /* for all readers together */
+
+/* What readers in any threads share.  Begins all zero but for the mutex. */
+struct krc_prefetch {
+    pthread_mutex_t mutex;
+    size_t readers, depth; /* how many pieces each may ask for ahead */
+    const struct krc_manifest_file **expected;
+    size_t expected_count, next_expected;
+    struct krc_fetched_piece *spare; /* the first pieces of expected files */
+};
+
+/* A reader will want this file after those that were named before.  Makes no request. */
+int krc_prefetch_expect(struct krc_prefetch *prefetch, const struct krc_manifest_file *file,
+                        krc_error *error) KRC_MUST_USE;
+void krc_prefetch_free(struct krc_prefetch *prefetch);
+
+/* One thread at a time uses it.  Files are named by their index in `extents`. */
+struct krc_fetcher {
+    struct krc_prefetch *shared;
+    struct krc_extents extents; /* the owner's */
+    int64_t *needed_from;       /* for each file, the first byte that was not released */
+    int64_t horizon;            /* nothing is fetched ahead beyond this byte of the present file */
+    struct krc_fetched_piece *pieces;
+    struct krc_buffer local;
+};
+
+/* Close it after an error, too. */
+int krc_fetcher_open(struct krc_fetcher *fetcher, struct krc_prefetch *shared,
+                     struct krc_extents extents, krc_error *error) KRC_MUST_USE;
+void krc_fetcher_close(struct krc_fetcher *fetcher);
+
+/* At least one and at most `len` bytes, which the file had when it was listed.  They are valid until
+ * the next call.  KRC_E_IO: they are gone. */
+int krc_fetcher_view(struct krc_fetcher *fetcher, size_t file, int64_t at, size_t len,
+                     struct krc_bytes *bytes, krc_error *error) KRC_MUST_USE;
+
+/* The file's bytes before `at` would have to be fetched again. */
+void krc_fetcher_release(struct krc_fetcher *fetcher, size_t file, int64_t at);
+
+#endif

@@ -1,0 +1,139 @@
+/*
+ * Chooses histories, topic by topic.
+ */
+#include "archive/reading/view.h"
+
+#include "base/partition_map.h"
+#include "base/vec.h"
+
+struct choosing {
+    struct krc_archive_view *view;
+    const struct krc_history_choice *choice;
+    struct krc_partition_map added;
+    const struct krc_manifest_history *first, *end; /* of the present topic */
+    struct krc_uuid id;                             /* that was chosen for it */
+};
+
+/* `h`: any history of the partition. */
+static bool is_in_paths(const struct krc_manifest_history *h)
+{
+    while (h->cause != KRC_HISTORY_FIRST)
+        h--;
+    do
+        for (size_t i = 0; i < h->file_count; i++)
+            if (h->files[i].is_selected)
+                return true;
+    while (!h++->is_newest);
+    return h[-1].manifest->is_whole;
+}
+
+static bool is_asked_for(const struct krc_history_choice *c, const struct krc_manifest_history *h)
+{
+    return h->number == c->number && is_in_paths(h) &&
+           (c->selects == NULL || c->selects(c->selection, h->topic, h->partition));
+}
+
+/* Only other partitions show it, if the new topic has fewer. */
+static bool was_deleted(const struct choosing *c, const struct krc_uuid *id)
+{
+    for (const struct krc_manifest_history *h = c->first; h < c->end; h++)
+        if (h->cause == KRC_HISTORY_RECREATED && krc_uuid_equal(&h[-1].topic_id, id))
+            return true;
+    return false;
+}
+
+static struct krc_uuid choose_id(const struct choosing *c)
+{
+    const struct krc_manifest_history *h;
+    for (h = c->first; h < c->end; h++)
+        if (h->is_named)
+            return h->topic_id;
+    for (h = c->first; h < c->end; h++)
+        if (is_asked_for(c->choice, h))
+            return h->topic_id;
+    for (h = c->first; h < c->end; h++)
+        if (h->is_newest && !krc_uuid_is_zero(&h->topic_id) && !was_deleted(c, &h->topic_id))
+            return h->topic_id;
+    return (struct krc_uuid){{0}};
+}
+
+static int rank_history(const struct choosing *c, const struct krc_manifest_history *h)
+{
+    return 4 * h->is_named + 2 * !krc_uuid_differs(&h->topic_id, &c->id) +
+           (h->number == c->choice->number);
+}
+
+static int add_chosen(struct choosing *c, const struct krc_manifest_history *h, krc_error *error)
+{
+    struct krc_archive_view *v = c->view;
+    const size_t *found = krc_partition_map_find(&c->added, h->topic, h->partition);
+    if (found != NULL)
+        return krc_archived_add(&v->partitions[*found], h, error);
+    KRC_TRY(KRC_GROW(v->partitions, v->count, error));
+    KRC_TRY(krc_partition_map_add(&c->added, h->topic, h->partition, v->count, error));
+    v->partitions[v->count] = (struct krc_archived_partition){
+        .config = v->archives->config,
+        .prefetch = &v->prefetch,
+        .is_of_other_topic = !h->is_named && krc_uuid_differs(&h->topic_id, &c->id)};
+    return krc_archived_add(&v->partitions[v->count++], h, error);
+}
+
+/* `h`: its first history. */
+static int choose_in_partition(struct choosing *c, const struct krc_manifest_history *h,
+                               krc_error *error)
+{
+    const struct krc_manifest_history *chosen = h;
+    while (!h++->is_newest) {
+        if (h->is_named && chosen->is_named)
+            return krc_fail(error, KRC_E_AMBIGUOUS,
+                            "the paths have two histories of %s-%d: name only one, or all of %s",
+                            h->topic, (int)h->partition, h->manifest->storage->location);
+        if (rank_history(c, h) >= rank_history(c, chosen))
+            chosen = h;
+    }
+    return add_chosen(c, chosen, error);
+}
+
+static int choose_in_manifest(struct choosing *c, const struct krc_manifest *m, krc_error *error)
+{
+    for (size_t first = 0, end = 0; first < m->history_count; first = end) {
+        c->first = &m->histories[first];
+        while (end < m->history_count && strcmp(m->histories[end].topic, c->first->topic) == 0)
+            end++;
+        c->end = &m->histories[end];
+        if (!c->choice->mixes_topics)
+            c->id = choose_id(c);
+        for (const struct krc_manifest_history *h = c->first; h < c->end; h++)
+            if (h->cause == KRC_HISTORY_FIRST && is_in_paths(h))
+                KRC_TRY(choose_in_partition(c, h, error));
+    }
+    return KRC_OK;
+}
+
+int krc_archive_view_open(struct krc_archive_view **view, struct krc_archives *archives,
+                          const struct krc_history_choice *choice, krc_error *error)
+{
+    struct choosing c = { *view = calloc(1, sizeof **view), .choice = choice};
+    int rc = KRC_OK;
+    if (c.view == NULL)
+        return krc_fail_nomem(error, sizeof **view);
+    c.view->archives = archives;
+    pthread_mutex_init(&c.view->prefetch.mutex, NULL);
+    for (size_t i = 0; rc >= 0 && i < archives->count; i++)
+        rc = choose_in_manifest(&c, archives->manifests[i], error);
+    for (size_t i = 0; rc >= 0 && i < c.view->count; i++)
+        rc = krc_archived_finish(&c.view->partitions[i], error);
+    krc_partition_map_free(&c.added);
+    return rc;
+}
+
+void krc_archive_view_close(struct krc_archive_view *view)
+{
+    if (view == NULL)
+        return;
+    krc_prefetch_free(&view->prefetch);
+    for (size_t i = 0; i < view->count; i++)
+        krc_archived_free(&view->partitions[i]);
+    free(view->partitions);
+    free(view);
+}

@@ -1,0 +1,31 @@
+/*
+ * The partitions of some archives, each with one of its histories.  Each partition counts its own
+ * histories, so those of a topic are chosen together: all have one topic id.
+ */
+#ifndef KRC_ARCHIVE_READING_VIEW_H
+#define KRC_ARCHIVE_READING_VIEW_H
+
+#include "archive/archives.h"
+#include "archive/reading/partition.h"
+
+struct krc_history_choice {
+    int32_t number; /* a partition without it takes its newest; a path outranks it */
+    /* The partitions whose numbers count; NULL: all. */
+    bool (*selects)(const void *selection, const char *topic, int32_t partition);
+    const void *selection;
+    bool mixes_topics; /* only the numbers count, not the topic ids */
+};
+
+struct krc_archive_view {
+    struct krc_archives *archives;             /* the caller's */
+    struct krc_archived_partition *partitions; /* sorted within each archive */
+    size_t count;
+    struct krc_prefetch prefetch;
+};
+
+/* KRC_E_AMBIGUOUS: the paths have two logs of a partition.  Close it after an error, too. */
+int krc_archive_view_open(struct krc_archive_view **view, struct krc_archives *archives,
+                          const struct krc_history_choice *choice, krc_error *error) KRC_MUST_USE;
+void krc_archive_view_close(struct krc_archive_view *view); /* NULL is fine */
+
+#endif

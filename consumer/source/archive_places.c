@@ -1,0 +1,120 @@
+/*
+ * What krc_use_archives links: the partitions of archives as places.
+ */
+#include "archive/reading/view.h"
+#include "base/files.h"
+#include "base/vec.h"
+#include "consumer/source/archive_source.h"
+#include "consumer/source/places.h"
+
+static int add_archived_place(struct krc_log_places *places, const struct krc_log_place *place,
+                              krc_error *error)
+{
+    KRC_TRY(KRC_GROW(places->list, places->count, error));
+    struct krc_log_place *copy = &places->list[places->count++];
+    *copy = *place;
+    copy->topic = strdup(place->topic);
+    copy->folder = strdup(place->folder);
+    return copy->topic != NULL && copy->folder != NULL ? KRC_OK
+                                                       : krc_fail_nomem(error, sizeof *copy);
+}
+
+/* Unless a history is chosen, an offset means the same record for as long as the archive exists. */
+static int add_archived_places(struct krc_log_places *places, int64_t history, krc_error *error)
+{
+    bool is_found = history <= 1;
+    for (size_t i = 0; i < places->archives->count; i++) {
+        struct krc_archived_partition *p = &places->archives->partitions[i];
+        p->hides_later_histories = history == 0 && !p->history->is_newest && !p->history->is_named;
+        is_found |= p->history->number == history;
+        if (!p->is_of_other_topic)
+            KRC_TRY(add_archived_place(places, &p->place, error));
+    }
+    if (!is_found)
+        return krc_fail(error, KRC_E_NOT_FOUND,
+                        "archive.history=%d: no partition has that history; krc files lists those "
+                        "of an archive",
+                        (int)history);
+    return krc_log_places_sort(places, error);
+}
+
+static int open_other_paths(struct krc_log_places *places, const struct krc_archives *a,
+                            krc_error *error)
+{
+    int rc = krc_places_open_directories(places, a->others, a->other_count, a->config, error);
+    for (size_t i = 0; rc == KRC_E_NOT_FOUND && i < a->other_count; i++)
+        if (krc_has_file(a->others[i], "krc.lock", NULL) == 1)
+            return krc_fail(error, rc,
+                            "%s has no " KRC_STORE_NAME " that lists its files: put it back, or "
+                            "name the replay's --store in archive.store.file",
+                            a->others[i]);
+    return rc;
+}
+
+static int open_all_places(struct krc_log_places *places, const krc_config *config,
+                           krc_error *error)
+{
+    const struct krc_history_choice choice = {
+        .number = config->archive_history > 0 ? (int32_t)config->archive_history : 1,
+        .mixes_topics = config->archive_history == 0};
+    struct krc_archives *archives;
+    KRC_TRY(krc_archives_open(&archives, (const char *const *)config->log_dirs,
+                              config->log_dir_count, config, error));
+    int rc = open_other_paths(places, archives, error);
+    if (rc >= 0)
+        rc = krc_archive_view_open(&places->archives, archives, &choice, error);
+    if (places->archives == NULL)
+        krc_archives_close(archives);
+    return rc < 0 ? rc : add_archived_places(places, config->archive_history, error);
+}
+
+static void close_view_and_archives(struct krc_archive_view *view)
+{
+    struct krc_archives *archives = view->archives;
+    krc_archive_view_close(view);
+    krc_archives_close(archives);
+}
+
+/* libkrc.so always has this file; from libkrc.a, the linker takes it for one of the calls below. */
+__attribute__((constructor)) static void announce_archives(void)
+{
+    static const struct krc_archive_ops table = {open_all_places, close_view_and_archives,
+                                                 krc_archive_source_new, krc_archive_source_expect,
+                                                 krc_archive_answer};
+    krc_linked_archives = &table;
+}
+
+void krc_use_archives(void)
+{
+    if (krc_linked_archives == NULL) /* called by another constructor */
+        announce_archives();
+}
+
+static int require_files(const struct krc_manifest *m, const char *const *topics, size_t count,
+                         krc_error *error)
+{
+    for (size_t i = 0; i < m->file_count; i++) {
+        const struct krc_manifest_file *file = &m->files[i];
+        size_t at = 0;
+        while (at < count && strcmp(topics[at], file->row.topic) != 0)
+            at++;
+        if (file->is_selected && krc_file_lack(file) != NULL && (at < count || count == 0))
+            return krc_fail(error, KRC_E_INCOMPLETE,
+                            "%s was committed, but %s (krc files lists all)", file->path,
+                            krc_file_lack(file));
+    }
+    return KRC_OK;
+}
+
+int krc_check_archives(const krc_config *config, const char *const *topics, size_t count,
+                       krc_error *error)
+{
+    struct krc_archives *archives;
+    krc_error why = {0};
+    int rc = krc_archives_open(&archives, (const char *const *)config->log_dirs,
+                               config->log_dir_count, config, &why);
+    for (size_t i = 0; rc >= 0 && i < archives->count; i++)
+        rc = require_files(archives->manifests[i], topics, count, &why);
+    krc_archives_close(archives);
+    return krc_return(rc, &why, error);
+}

@@ -1,0 +1,436 @@
+/*
+ * The manifest says where the log begins and ends, and what its gaps are.  It also vouches that all
+ * batches are committed, unless the replay read uncommitted ones, too: only then do markers decide.
+ */
+#include "consumer/source/archive_source.h"
+
+#include <stdio.h>
+
+#include "archive/reading/times.h"
+#include "base/bytes.h"
+#include "txnfilter/lookahead.h"
+
+struct archive_source {
+    struct krc_source base;
+    const struct krc_archived_partition *partition;
+    int codec;
+
+    struct krc_batches *batches; /* NULL: no file has offsets from `expected` to `limit` */
+    int64_t expected, limit;     /* -1: the files have to be opened again */
+    bool has_batch;              /* `batch` was read and is not finished */
+    struct krc_batch_view batch;
+
+    struct krc_lookahead ahead; /* with a log of its own, if markers decide */
+    int64_t stable;             /* INT64_MAX: no open transaction was found */
+    int64_t delivered;          /* since the start; -1: reading has left something out */
+};
+
+static struct archive_source *archive_of(struct krc_source *source)
+{
+    return (struct archive_source *)source;
+}
+
+static const struct archive_source *const_archive_of(const struct krc_source *source)
+{
+    return (const struct archive_source *)source;
+}
+
+static bool needs_markers(const struct krc_archived_partition *p)
+{
+    const struct krc_archive_settings *settings = &p->history->manifest->settings;
+    return settings->has_segments && !settings->is_committed;
+}
+
+static int64_t end_of_reading(const struct archive_source *s)
+{
+    return s->base.until < 0 ? s->partition->end : krc_least(s->base.until, s->partition->end);
+}
+
+/* ---- Fetching -------------------------------------------------------------------------------- */
+
+static void close_files(struct archive_source *s)
+{
+    struct krc_log *log = s->ahead.log;
+    krc_lookahead_free(&s->ahead);
+    krc_log_close(log);
+    krc_batches_close(s->batches);
+    s->batches = NULL;
+    s->has_batch = false;
+}
+
+static int open_files(struct archive_source *s, int64_t position, bool settled, krc_error *error)
+{
+    struct krc_offset_range range = {position, end_of_reading(s)};
+    struct krc_batches_plan plan;
+    struct krc_log *log;
+    close_files(s);
+    if (!s->base.filter.read_uncommitted) {
+        KRC_TRY(krc_archived_open_log(&log, s->partition, (struct krc_offset_range){0, position},
+                                      error));
+        krc_lookahead_init(&s->ahead, log, s->base.config->skip_corrupt);
+        KRC_TRY(krc_lookahead_begin(&s->ahead, position, settled, &s->stable, error));
+    }
+    KRC_TRY(krc_archived_plan(s->partition, s->base.config, &range, &plan, error));
+    plan.codecs = s->base.filter.codecs;
+    plan.codec = s->codec;
+    s->limit = range.to;
+    return plan.extents.count > 0 ? krc_batches_open(&s->batches, &plan, error) : KRC_OK;
+}
+
+static int pass_archive_gap(struct krc_source *source, struct krc_item *item, int64_t to,
+                            krc_error *error)
+{
+    const struct krc_archived_partition *p = archive_of(source)->partition;
+    struct krc_archive_gap gap =
+        krc_archived_judge_gap(p, (struct krc_offset_range){item->from, to},
+                               (enum krc_gap_setting)source->config->log_gaps);
+    long long first = item->from, last = gap.to - 1;
+    (void)error;
+    krc_set_passed(item, gap.to, krc_gap_fate(gap.rule->verdict));
+    if (gap.file != NULL)
+        snprintf(item->why, sizeof item->why,
+                 "offsets %lld to %lld are lost, because %.350s %s: %s", first, last,
+                 gap.file->path,
+                 krc_file_lack(gap.file) != NULL ? krc_file_lack(gap.file) : "is damaged",
+                 gap.rule->why);
+    else if (gap.rule->why != NULL)
+        snprintf(item->why, sizeof item->why,
+                 "%.150s lacks %lld offsets of %.150s-%d, %lld to %lld: %s",
+                 p->history->manifest->storage->location, last - first + 1, p->place.topic,
+                 (int)p->place.partition, first, last, gap.rule->why);
+    return KRC_ANSWERED;
+}
+
+static int decide_by_marker(struct krc_source *source, const struct krc_batch_header *header,
+                            enum krc_txn_fate *fate, krc_error *error)
+{
+    struct archive_source *s = archive_of(source);
+    KRC_TRY(krc_lookahead_fate(&s->ahead, header, fate, error));
+    if (*fate == KRC_TXN_UNDECIDED)
+        s->stable = header->base_offset;
+    return KRC_OK;
+}
+
+static void explain_archived(struct krc_source *source, krc_error *error)
+{
+    archive_of(source)->batches->ops->explain(archive_of(source)->batches, error);
+}
+
+static int skip_damaged(struct archive_source *s, struct krc_item *item, krc_error *error)
+{
+    int64_t to;
+    snprintf(item->why, sizeof item->why, "%.500s", error->message);
+    KRC_TRY(s->batches->ops->skip(s->batches, &to, error));
+    krc_set_passed(item, to > item->from ? krc_least(to, s->limit) : item->from, KRC_SKIPPED);
+    return KRC_OK;
+}
+
+static int take_archived(struct archive_source *s, struct krc_buffer *scratch,
+                         struct krc_item *item, krc_error *error)
+{
+    bool taken = false;
+    if (s->batch.header.magic == KRC_MAGIC_07 && s->base.filter.whole_batches)
+        return krc_fail(error, KRC_E_UNSUPPORTED,
+                        "records of Kafka 0.7 share offset %lld, so no segment can have them: use "
+                        "another format",
+                        (long long)s->batch.header.base_offset);
+    int rc = krc_item_of_batch(&s->base.filter, &s->base, &s->batch, s->limit, scratch, item,
+                               &taken, error);
+    s->has_batch = !taken;
+    return rc;
+}
+
+/* A segment has whole batches, so it may have records that were deleted before the replay came. */
+static int read_item(struct archive_source *s, struct krc_buffer *scratch, struct krc_item *item,
+                     krc_error *error)
+{
+    int64_t change;
+    int rc = s->batches != NULL && krc_archived_was_read(s->partition, item->from, &change);
+    while (rc == 1 && (!s->has_batch || s->batch.header.last_offset < item->from)) {
+        rc = s->batches->ops->next(s->batches, &s->batch, error);
+        s->has_batch = rc == 1;
+    }
+    if (rc == KRC_E_CORRUPT && s->base.config->skip_corrupt)
+        return skip_damaged(s, item, error);
+    KRC_TRY(rc);
+    return rc == 1 ? take_archived(s, scratch, item, error)
+                   : pass_archive_gap(&s->base, item, s->limit, error);
+}
+
+static int fill_item(struct archive_source *s, bool settled, struct krc_buffer *scratch,
+                     struct krc_item *item, krc_error *error)
+{
+    int64_t position = item->from;
+    if (position != s->expected || s->limit > end_of_reading(s)) {
+        s->limit = -1;
+        s->stable = INT64_MAX;
+        s->delivered = position == s->partition->start ? 0 : -1;
+    }
+    if (position < s->partition->start || position > s->partition->end)
+        item->type = KRC_ITEM_OUT_OF_RANGE;
+    if (item->type != KRC_ITEM_END || position >= end_of_reading(s) ||
+        s->base.filter.records_left <= 0) {
+        close_files(s); /* the source may stay open for long */
+        s->limit = -1;
+        return KRC_OK;
+    }
+    if (position >= s->limit)
+        KRC_TRY(open_files(s, position, settled, error));
+    return position < s->stable ? read_item(s, scratch, item, error) : KRC_OK;
+}
+
+static int fetch_archived(struct krc_source *source, int64_t position, bool settled,
+                          struct krc_buffer *scratch, struct krc_item *item, krc_error *error)
+{
+    struct archive_source *s = archive_of(source);
+    const struct krc_time_search search = {s->partition, source->config, source->filter.codecs};
+    int64_t until = source->until;
+    if (krc_until_is_time(until))
+        KRC_TRY(
+            krc_archived_find_time(&search, krc_until_time(until), KRC_RANGE_END, &until, error));
+    source->until = until;
+    krc_item_begin(item, position);
+    int rc = fill_item(s, settled, scratch, item, error);
+    s->expected = rc < 0 ? -1 : item->to;
+    KRC_TRY(rc);
+    if (item->type == KRC_ITEM_RECORDS && s->delivered >= 0)
+        s->delivered += item->delivered;
+    else if (item->type == KRC_ITEM_PASSED && (item->fate == KRC_LOST || item->fate == KRC_SKIPPED))
+        s->delivered = -1;
+    return KRC_ANSWERED;
+}
+
+/* ---- Questions ------------------------------------------------------------------------------- */
+
+static int find_stable(const struct krc_archived_partition *p, int64_t *stable, krc_error *error)
+{
+    struct krc_log *log;
+    *stable = p->end;
+    if (!needs_markers(p))
+        return KRC_OK;
+    KRC_TRY(krc_log_open(&log, &p->place, false, error));
+    int rc = krc_last_stable_offset(log, p->end, -1, p->config->skip_corrupt, stable, error);
+    krc_log_close(log);
+    return rc;
+}
+
+static int find_offset(const struct krc_time_search *search, enum krc_ask ask, int64_t timestamp_ms,
+                       int64_t *offset, krc_error *error)
+{
+    int64_t found = ask == KRC_ASK_START ? search->partition->start : INT64_MAX;
+    *offset = search->partition->end;
+    if (ask != KRC_ASK_START && !search->config->read_uncommitted)
+        KRC_TRY(find_stable(search->partition, offset, error));
+    if (ask == KRC_ASK_TIME)
+        KRC_TRY(krc_archived_find_time(search, timestamp_ms, KRC_RANGE_START, &found, error));
+    *offset = krc_least(*offset, found);
+    return KRC_ANSWERED;
+}
+
+int krc_archive_answer(const struct krc_log_place *place, struct krc_codecs *codecs,
+                       struct krc_offset_query *q, krc_error *error)
+{
+    const struct krc_archived_partition *p = krc_archived(place);
+    const struct krc_time_search search = {p, p->config, codecs};
+    switch (q->kind) {
+    case KRC_LOG_START_OFFSET:
+    case KRC_EARLIEST_LOCAL_OFFSET:
+        q->offset = p->start;
+        break;
+    case KRC_LOG_END_OFFSET:
+        q->offset = p->end;
+        break;
+    case KRC_LAST_STABLE_OFFSET:
+        return find_stable(p, &q->offset, error);
+    case KRC_OFFSET_FOR_TIME:
+        return find_offset(&search, KRC_ASK_TIME, q->timestamp_ms, &q->offset, error);
+    case KRC_MAX_TIMESTAMP_OFFSET:
+        return krc_archived_find_newest(&search, &q->offset, error);
+    case KRC_HIGH_WATERMARK: /* only the cluster knows these */
+    case KRC_LATEST_TIERED_OFFSET:
+        q->offset = -1;
+    }
+    return KRC_OK;
+}
+
+static int where_in_archive(struct krc_source *source, enum krc_ask ask, int64_t timestamp_ms,
+                            int64_t *offset, krc_error *error)
+{
+    const struct krc_time_search search = {archive_of(source)->partition, source->config,
+                                           source->filter.codecs};
+    return find_offset(&search, ask, timestamp_ms, offset, error);
+}
+
+static int range_of_archive(struct krc_source *source, int64_t position, int64_t *start,
+                            int64_t *end, krc_error *error)
+{
+    (void)position, (void)error;
+    *start = archive_of(source)->partition->start;
+    *end = archive_of(source)->partition->end;
+    return KRC_ANSWERED;
+}
+
+static int unknown_epoch_end(struct krc_source *source, int32_t epoch, int32_t *found, int64_t *end,
+                             krc_error *error)
+{
+    (void)source, (void)epoch, (void)error;
+    *end = *found = -1;
+    return KRC_ANSWERED;
+}
+
+static void offsets_of_archive(const struct krc_source *source, struct krc_log_offsets *log)
+{
+    const struct archive_source *s = const_archive_of(source);
+    const struct krc_archived_partition *p = s->partition;
+    bool knows_stable = !needs_markers(p) || s->stable != INT64_MAX ||
+                        (s->expected == p->end && krc_reads_committed(source));
+    *log = (struct krc_log_offsets){.log_start_offset = p->start,
+                                    .last_stable_offset =
+                                        knows_stable ? krc_least(s->stable, p->end) : -1,
+                                    .high_watermark = -1,
+                                    .log_end_offset = p->end};
+}
+
+static int64_t undecided_in_archive(const struct krc_source *source)
+{
+    const struct archive_source *s = const_archive_of(source);
+    return end_of_reading(s) > s->stable ? end_of_reading(s) - s->stable : 0;
+}
+
+static bool is_settled_in_archive(const struct krc_source *source)
+{
+    const struct archive_source *s = const_archive_of(source);
+    return !needs_markers(s->partition) || (s->ahead.log != NULL && s->stable >= s->expected);
+}
+
+/* ---- Remarks: a loss whose offsets are unknown has an empty range ----------------------------- */
+
+static bool remark_unpublished(const struct archive_source *s, struct krc_event *event)
+{
+    const struct krc_manifest_file *file = s->partition->unpublished;
+    if (file == NULL || s->expected != s->partition->end)
+        return false;
+    event->type = KRC_EVENT_LOST;
+    snprintf(event->message, sizeof event->message, "%.400s %s", file->path, krc_file_lack(file));
+    return true;
+}
+
+static bool remark_stray(const struct archive_source *s, struct krc_event *event)
+{
+    const struct krc_manifest_history *h = s->partition->outdated;
+    if (h == NULL || s->expected != s->partition->end)
+        return false;
+    event->type = KRC_EVENT_LOST;
+    snprintf(event->message, sizeof event->message, KRC_STRAY_FORMAT, h->manifest->path, h->stray);
+    return true;
+}
+
+/* This finds what neither a list of files nor checksums have found, because there are none. */
+static bool remark_count(const struct archive_source *s, struct krc_event *event)
+{
+    const struct krc_archived_partition *p = s->partition;
+    if (s->expected != p->end || s->delivered < 0 || s->delivered >= p->delivered)
+        return false;
+    event->type = KRC_EVENT_LOST;
+    snprintf(event->message, sizeof event->message,
+             "%.300s counts %lld records, but the files have %lld: one is missing or damaged",
+             p->history->manifest->path, (long long)p->delivered, (long long)s->delivered);
+    return true;
+}
+
+static bool remark_later_history(const struct archive_source *s, struct krc_event *event)
+{
+    const struct krc_manifest_history *first = s->partition->history, *h = first;
+    if (!s->partition->hides_later_histories)
+        return false;
+    while (!h->is_newest)
+        h++;
+    event->type = KRC_EVENT_INCOMPLETE;
+    snprintf(event->message, sizeof event->message,
+             "this is the log before it was %s: set archive.history=%d to read the current one",
+             first[1].cause == KRC_HISTORY_RECREATED ? "recreated" : "truncated", (int)h->number);
+    return true;
+}
+
+static bool remark_filter(const struct archive_source *s, struct krc_event *event)
+{
+    const struct krc_manifest *m = s->partition->history->manifest;
+    snprintf(event->message, sizeof event->message,
+             "%.400s has only the records that a filter has selected", m->storage->location);
+    return m->settings.is_filtered;
+}
+
+static bool remark_on_archive(const struct krc_source *source, int i, struct krc_event *event)
+{
+    const struct krc_event blank = *event;
+    static bool (*const remarks[])(const struct archive_source *, struct krc_event *) = {
+        remark_unpublished, remark_stray, remark_count, remark_later_history, remark_filter};
+    for (size_t k = 0; k < sizeof remarks / sizeof *remarks; k++) {
+        *event = blank;
+        if (remarks[k](const_archive_of(source), event) && i-- == 0)
+            return true;
+    }
+    return false;
+}
+
+/* ---- Begin and end --------------------------------------------------------------------------- */
+
+static int check_formats(const struct krc_archived_partition *p, const krc_config *config,
+                         krc_error *error)
+{
+    int rc = krc_manifest_check_readable(p->history->manifest, !config->read_uncommitted, error);
+    for (size_t i = 0; rc >= 0 && i < p->extents.count; i++)
+        rc = krc_manifest_check_readable(p->extents.list[i].file->manifest,
+                                         !config->read_uncommitted, error);
+    return rc;
+}
+
+int krc_archive_source_expect(const struct krc_log_place *place, int64_t start, int64_t until,
+                              krc_error *error)
+{
+    const struct krc_archived_partition *p = krc_archived(place);
+    KRC_TRY(check_formats(p, p->config, error));
+    if ((start < 0 && start != KRC_EARLIEST) || krc_until_is_time(until))
+        return KRC_OK; /* the range is not known yet */
+    return krc_archived_expect(p, (struct krc_offset_range){start, until < 0 ? KRC_NO_END : until},
+                               error);
+}
+
+static void close_archive_source(struct krc_source *source)
+{
+    close_files(archive_of(source));
+    free(source);
+}
+
+int krc_archive_source_new(struct krc_source **source, const struct krc_log_place *place,
+                           const krc_config *config, struct krc_codecs *codecs, krc_error *error)
+{
+    static const struct krc_filter_ops filter = {pass_archive_gap, decide_by_marker,
+                                                 explain_archived};
+    static const struct krc_source_ops table = {
+        .notice = krc_no_notice,
+        .epoch_end = unknown_epoch_end,
+        .range = range_of_archive,
+        .where = where_in_archive,
+        .fetch = fetch_archived,
+        .log_offsets = offsets_of_archive,
+        .undecided = undecided_in_archive,
+        .settled = is_settled_in_archive,
+        .remark = remark_on_archive,
+        .close = close_archive_source,
+    };
+    KRC_TRY(check_formats(krc_archived(place), config, error));
+    struct archive_source *s = malloc(sizeof *s);
+    if (s == NULL)
+        return krc_fail_nomem(error, sizeof *s);
+    *s = (struct archive_source){krc_source_with(&table, &filter, config, codecs, place->topic_id),
+                                 krc_archived(place), .expected = -1, .stable = INT64_MAX};
+    s->base.filter.read_uncommitted |= !needs_markers(s->partition);
+    *source = &s->base;
+    return KRC_OK;
+}
+
+void krc_archive_source_set_codec(struct krc_source *source, int codec)
+{
+    archive_of(source)->codec = codec;
+}

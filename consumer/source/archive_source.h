@@ -1,0 +1,27 @@
+/*
+ * A partition of an archive as a source.
+ */
+#ifndef KRC_CONSUMER_SOURCE_ARCHIVE_SOURCE_H
+#define KRC_CONSUMER_SOURCE_ARCHIVE_SOURCE_H
+
+#include "archive/reading/partition.h"
+#include "consumer/source/source.h"
+
+/* `place` has a keeper.  It reads nothing yet.  KRC_E_UNSUPPORTED: see krc_manifest_check_readable. */
+int krc_archive_source_new(struct krc_source **source, const struct krc_log_place *place,
+                           const krc_config *config, struct krc_codecs *codecs,
+                           krc_error *error) KRC_MUST_USE;
+
+/* Lets it compress the batches that it makes of JSON lines. */
+void krc_archive_source_set_codec(struct krc_source *source, int codec);
+
+/* A source will be made for this range, after those that were announced before.  `start` and `until`
+ * are as in krc_assign.  Fails as that source would. */
+int krc_archive_source_expect(const struct krc_log_place *place, int64_t start, int64_t until,
+                              krc_error *error) KRC_MUST_USE;
+
+/* Sets the query's offset.  Most kinds need only the manifest, and so work for all formats. */
+int krc_archive_answer(const struct krc_log_place *place, struct krc_codecs *codecs,
+                       struct krc_offset_query *query, krc_error *error) KRC_MUST_USE;
+
+#endif

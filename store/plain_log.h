@@ -1,0 +1,22 @@
+/*
+ * The little of an archive's manifest that every consumer can afford to check.
+ */
+#ifndef KRC_STORE_PLAIN_LOG_H
+#define KRC_STORE_PLAIN_LOG_H
+
+#include "base/error.h"
+
+/* What a reader finds in a partition's directory. */
+struct krc_plain_log {
+    const char *topic; /* a valid name */
+    int32_t partition;
+    int64_t segments, bytes, last_base, end;
+    int64_t checkpoint; /* the cleaner's, which a replay writes when a run ends; -1: none */
+};
+
+/* 1: by the store at this path, the log has all its records and their markers; 0: it may not.
+ * KRC_E_NOT_FOUND: no such store has written the partition. */
+int krc_store_confirms_log(const char *path, const struct krc_plain_log *log,
+                           krc_error *error) KRC_MUST_USE;
+
+#endif

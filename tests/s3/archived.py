@@ -1,0 +1,86 @@
+"""Archives in all formats and places, for the tests that read them."""
+
+import json
+import os
+import subprocess
+import sys
+
+from conftest import Prefix
+from logs import FIXTURES, KRC, krc
+
+LOGS = FIXTURES / "kafka-4.3.1"
+TXNS = ["-d", LOGS, "-t", "txns"]
+FIELDS = ["-q", "-f", "%p %o %s\n"]
+PLACES = ["directory", "bucket", "uploaded", "downloaded"]
+BACKUPS = {
+    "segment": "--format segment",
+    "jsonl": "--format jsonl",
+    "gzip-base64": "--compress gzip --encoding base64",
+    "zstd-by-hour": "--compress zstd --partition-by hour",
+}
+FORMATS = {**BACKUPS, "parquet": "--format parquet", "raw": "--format raw"}
+
+PYTHON = """
+import krc, sys
+with krc.Consumer({"log.dirs": sys.argv[1]}) as consumer:
+    for partition in (0, 1):
+        consumer.assign(sys.argv[2], partition)
+    for batch in consumer:
+        for r in batch:
+            sys.stdout.buffer.write(b"%d %d %s\\n" % (batch.partition, r.offset, r.value or b""))
+    sys.exit(3 * any(consumer.position(sys.argv[2], p).read.lost for p in (0, 1)))
+"""
+
+
+def run(*arguments, program=KRC, **options):
+    """With any exit status."""
+    return subprocess.run(
+        [program, *map(str, arguments)], capture_output=True, check=False, **options
+    )
+
+
+def in_c(path, name="consumer"):
+    return run(path, program=f"{os.environ['BUILD']}/tests/s3/{name}")
+
+
+def in_python(path, topic):
+    environment = {**os.environ, "PYTHONPATH": "build/release/python"}
+    return run("-Bc", PYTHON, path, topic, program=sys.executable, env=environment)
+
+
+def rows(*arguments, status=0):
+    return [json.loads(line) for line in krc(*arguments, "-J", status=status).stdout.splitlines()]
+
+
+def files_of(place):
+    if isinstance(place, Prefix):
+        return {name: place.read(name) for name in place.names() + place.names(own=True)}
+    return {str(p.relative_to(place)): p.read_bytes() for p in place.rglob("*") if p.is_file()}
+
+
+def put(place, files):
+    """None removes a file."""
+    for name, data in files.items():
+        if isinstance(place, Prefix) and data is None:
+            place.call("delete_object", name)
+        elif isinstance(place, Prefix):
+            place.call("put_object", name, Body=data)
+        elif data is None:
+            (place / name).unlink()
+        else:
+            (place / name).parent.mkdir(parents=True, exist_ok=True)
+            (place / name).write_bytes(data)
+    return place
+
+
+def make_archive(minio, directory, place, *flags):
+    first, other = directory, Prefix(minio)
+    if place in ("bucket", "downloaded"):
+        first, other = other, first
+    krc("replay", "--to", first, *flags)
+    return put(other, files_of(first)) if place.endswith("loaded") else first
+
+
+def store_with(path, topic, offset):
+    krc("offsets", "import", "--store", path, "-g", "g", input=f"{topic},0,{offset}\n".encode())
+    return ["--store", path, "-g", "g"]
