@@ -14,62 +14,45 @@ struct listing {
     bool json, only_finished;
 };
 
-static bool is_file_selected(const struct listing *l, const struct krc_manifest_file *file)
+static bool is_file_selected(const struct listing *l, const struct krc_archive_file *file)
 {
-    struct krc_partition partition = {.topic = file->row.topic, .partition = file->row.partition};
+    struct krc_partition partition = {.topic = file->topic, .partition = file->partition};
     return cmd_is_selected(&l->source, &partition);
 }
 
-static bool is_finished(const struct krc_manifest_file *file)
+static void print_json(const struct krc_archive_file *file)
 {
-    return file->row.is_finished && file->state != KRC_ARCHIVED_STAGED;
-}
-
-static const char *state_of(const struct krc_manifest_file *file)
-{
-    static const char *const names[] = {[KRC_ARCHIVED_PRESENT] = "present",
-                                        [KRC_ARCHIVED_STAGED] = "staged",
-                                        [KRC_ARCHIVED_MISSING] = "missing",
-                                        [KRC_ARCHIVED_SHORT] = "short"};
-    return names[file->state];
-}
-
-static void print_json(const struct krc_manifest_file *file)
-{
-    const struct krc_stored_file *row = &file->row;
     putchar('{');
     krc_write_json_text("path", file->path, stdout);
-    cmd_print_json_text("topic", row->topic);
-    cmd_print_json_number("partition", row->partition);
-    cmd_print_json_number("history", row->history);
-    cmd_print_json_number("firstOffset", row->first_offset);
-    cmd_print_json_number("lastOffset", row->last_offset);
-    cmd_print_json_number("records", row->records);
-    cmd_print_json_number("bytes", row->bytes);
-    printf(",\"finished\":%s", is_finished(file) ? "true" : "false");
-    cmd_print_json_text("state", state_of(file));
-    cmd_print_json_number("minTimestamp", row->min_time_ms);
-    cmd_print_json_number("maxTimestamp", row->max_time_ms);
-    const struct krc_checksum_text checksum = krc_checksum_text(row->checksum);
-    cmd_print_json_text("checksum", row->checksum.is_known ? checksum.text : NULL);
+    cmd_print_json_text("topic", file->topic);
+    cmd_print_json_number("partition", file->partition);
+    cmd_print_json_number("history", file->history);
+    cmd_print_json_number("firstOffset", file->first_offset);
+    cmd_print_json_number("lastOffset", file->last_offset);
+    cmd_print_json_number("records", file->records);
+    cmd_print_json_number("bytes", file->bytes);
+    printf(",\"finished\":%s", file->is_finished ? "true" : "false");
+    cmd_print_json_text("state", krc_presence_name(file->presence));
+    cmd_print_json_number("minTimestamp", file->min_time_ms);
+    cmd_print_json_number("maxTimestamp", file->max_time_ms);
+    cmd_print_json_text("checksum", file->checksum);
     puts("}");
 }
 
-static void add_row(struct cmd_table *table, const struct krc_manifest_file *file)
+static void add_row(struct cmd_table *table, const struct krc_archive_file *file)
 {
-    const struct krc_stored_file *row = &file->row;
     cmd_table_add(table, "%s", file->path);
-    cmd_table_add(table, "%s", row->topic);
-    cmd_table_add_number(table, row->partition);
-    cmd_table_add_number(table, row->first_offset);
-    cmd_table_add_number(table, row->last_offset);
-    cmd_table_add_number(table, row->records);
-    cmd_table_add_number(table, row->bytes);
-    cmd_table_add(table, "%s", is_finished(file) ? "yes" : "no");
-    cmd_table_add(table, "%s", state_of(file));
+    cmd_table_add(table, "%s", file->topic);
+    cmd_table_add_number(table, file->partition);
+    cmd_table_add_number(table, file->first_offset);
+    cmd_table_add_number(table, file->last_offset);
+    cmd_table_add_number(table, file->records);
+    cmd_table_add_number(table, file->bytes);
+    cmd_table_add(table, "%s", file->is_finished ? "yes" : "no");
+    cmd_table_add(table, "%s", krc_presence_name(file->presence));
 }
 
-static int print_files(const struct listing *l, const struct krc_manifest *archive,
+static int print_files(const struct listing *l, const krc_archive_file_list *archive,
                        krc_error *error)
 {
     static const struct cmd_column columns[] = {
@@ -78,9 +61,9 @@ static int print_files(const struct listing *l, const struct krc_manifest *archi
         {"BYTES", false},        {"FINISHED", true},     {"STATE", true}};
     struct cmd_table table;
     cmd_table_init(&table, columns, sizeof columns / sizeof *columns);
-    for (size_t i = 0; i < archive->file_count; i++) {
-        const struct krc_manifest_file *file = &archive->files[i];
-        bool can_ship = is_finished(file) && file->state == KRC_ARCHIVED_PRESENT;
+    for (size_t i = 0; i < krc_archive_file_count(archive); i++) {
+        const struct krc_archive_file *file = krc_archive_file_at(archive, i);
+        bool can_ship = file->is_finished && file->presence == KRC_PRESENCE_PRESENT;
         if (!is_file_selected(l, file) || (l->only_finished && !can_ship))
             continue;
         if (l->json)
@@ -98,13 +81,13 @@ static int print_files(const struct listing *l, const struct krc_manifest *archi
 }
 
 /* A mistyped topic must not look like one that has nothing to ship. */
-static int check_selection(const struct listing *l, const struct krc_manifest *archive,
+static int check_selection(const struct listing *l, const krc_archive_file_list *archive,
                            krc_error *error)
 {
-    for (size_t i = 0; i < archive->file_count; i++)
-        if (is_file_selected(l, &archive->files[i]))
+    for (size_t i = 0; i < krc_archive_file_count(archive); i++)
+        if (is_file_selected(l, krc_archive_file_at(archive, i)))
             return KRC_OK;
-    return archive->file_count == 0
+    return krc_archive_file_count(archive) == 0
                ? KRC_OK
                : cmd_error(
                      error, KRC_E_NOT_FOUND,
@@ -112,58 +95,58 @@ static int check_selection(const struct listing *l, const struct krc_manifest *a
                      l->directory);
 }
 
-/* The list would lack files, and a script would not ship them. */
-static int refuse_strays(const struct krc_manifest *archive, krc_error *error)
+/* It is an error if the list lacks files: a script would not ship them. */
+static int report_findings(const struct listing *l, const krc_archive_file_list *archive,
+                           krc_error *error)
 {
-    for (size_t i = 0; archive->origin == KRC_FROM_JOURNAL && i < archive->history_count; i++)
-        if (archive->histories[i].stray != NULL)
-            return cmd_error(error, KRC_E_CORRUPT, KRC_STRAY_FORMAT, archive->path,
-                             archive->histories[i].stray);
+    const struct krc_restore_finding *finding;
+    for (size_t i = 0; (finding = krc_archive_file_finding_at(archive, i)) != NULL; i++) {
+        if (finding->severity != KRC_SEVERITY_WARNING)
+            return cmd_error(error, KRC_E_CORRUPT, "%s", finding->message);
+        if (!l->source.messages.quiet)
+            cmd_say("%s", finding->message);
+    }
     return KRC_OK;
 }
 
 /* Names the first, and returns whether there is one.  Whoever ships files expects them to be gone. */
-static bool report_lacking(const struct listing *l, const struct krc_manifest *archive)
+static bool report_lacking(const struct listing *l, const krc_archive_file_list *archive)
 {
-    const struct krc_manifest_file *first = NULL;
+    const struct krc_archive_file *first = NULL;
     size_t count = 0;
-    for (size_t i = 0; i < archive->file_count; i++) {
-        const struct krc_manifest_file *file = &archive->files[i];
-        bool is_shipped = l->only_finished && file->row.is_finished;
-        bool lacks = file->state == KRC_ARCHIVED_SHORT ||
-                     (file->state == KRC_ARCHIVED_MISSING && !is_shipped);
+    for (size_t i = 0; i < krc_archive_file_count(archive); i++) {
+        const struct krc_archive_file *file = krc_archive_file_at(archive, i);
+        bool is_shipped = l->only_finished && file->is_finished;
+        bool lacks = file->presence == KRC_PRESENCE_SHORT ||
+                     (file->presence == KRC_PRESENCE_MISSING && !is_shipped);
         if (lacks && is_file_selected(l, file) && count++ == 0)
             first = file;
     }
     if (first != NULL)
         cmd_say("%s lacks %zu of its %zu committed files: %s %s", l->directory, count,
-                archive->file_count, first->row.name,
-                first->state == KRC_ARCHIVED_SHORT ? "is too short" : "was moved or deleted");
+                krc_archive_file_count(archive), first->name,
+                first->presence == KRC_PRESENCE_SHORT ? "is too short" : "was moved or deleted");
     return first != NULL;
 }
 
 static int list(void *arg)
 {
     const struct listing *l = arg;
-    struct krc_manifest *archive;
+    krc_archive_file_list *archive = NULL;
     krc_error error;
     const char *store = krc_config_get(l->source.config, "offset.store.file");
-    if (store == NULL)
-        store = krc_config_get(l->source.config, "archive.store.file");
-    int rc = krc_manifest_open(&archive, l->directory, store, l->source.config, &error);
+    int rc = store == NULL ? KRC_OK
+                           : krc_config_set(l->source.config, "archive.store.file", store, &error);
+    if (rc >= 0)
+        rc = krc_list_files(l->source.config, l->directory, NULL, &archive, &error);
     if (rc >= 0)
         rc = check_selection(l, archive, &error);
     if (rc >= 0)
         rc = print_files(l, archive, &error);
     if (rc >= 0)
-        rc = refuse_strays(archive, &error);
-    if (rc >= 0 && archive->origin == KRC_FROM_NAMES && archive->file_count > 0 &&
-        !l->source.messages.quiet)
-        cmd_say("an earlier release wrote %s, and kept no list: a file that was removed would go "
-                "unnoticed",
-                l->directory);
+        rc = report_findings(l, archive, &error);
     bool lacks = rc >= 0 && report_lacking(l, archive);
-    krc_manifest_close(archive);
+    krc_archive_file_list_free(archive);
     if (rc < 0)
         return cmd_fail(&error);
     return lacks ? CMD_LOSS : CMD_DONE;

@@ -725,6 +725,95 @@ KRC_API int krc_admin_plan_restore(krc_admin *target, const krc_options *options
 KRC_API int krc_admin_restore(krc_admin *target, krc_restore *restore, const krc_options *options,
                               krc_error *error) KRC_MUST_USE;
 
+/* ---- Archives ------------------------------------------------------------------------------ */
+
+/*
+ * These calls need no handle and no cluster, and change nothing, so the replay may be running.
+ * `archive` is a replay's directory or "s3://BUCKET/PREFIX", in any format.  The configuration has
+ * the interrupt function, the "s3.*" properties, and "archive.store.file" if the replay kept its
+ * store elsewhere.  They work on the selected partitions, or on all.
+ *
+ * KRC_E_NOT_FOUND: no replay has written files there, or the archive lacks a selected topic or
+ * partition.  KRC_E_CORRUPT, KRC_E_STORE: the manifest itself is damaged.
+ */
+
+enum krc_presence {
+    KRC_PRESENCE_PRESENT, /* it may have more than its committed bytes */
+    KRC_PRESENCE_STAGED,  /* committed; this run or the next will give it its name */
+    KRC_PRESENCE_MISSING, /* it was moved or deleted */
+    KRC_PRESENCE_SHORT,   /* it has fewer bytes than were committed */
+};
+KRC_API const char *krc_presence_name(enum krc_presence presence); /* "present", "staged", ... */
+
+/* A file that a replay has committed. */
+struct krc_archive_file {
+    const char *path; /* the archive, followed by: */
+    const char *name;
+    const char *topic;
+    int32_t partition, history;
+    int64_t first_offset, last_offset;
+    int64_t records, bytes;           /* that are committed */
+    int64_t min_time_ms, max_time_ms; /* of its records */
+    const char *checksum; /* CRC-64/XZ of those bytes, in 16 hexadecimal digits; NULL: unchecked */
+    enum krc_presence presence;
+    bool is_finished; /* krc never opens it again, so it may be moved or deleted */
+    /* may grow */
+};
+
+/* Sorted by topic, partition, history and first offset. */
+typedef struct krc_archive_file_list krc_archive_file_list;
+
+KRC_API size_t krc_archive_file_count(const krc_archive_file_list *files);
+KRC_API const struct krc_archive_file *krc_archive_file_at(const krc_archive_file_list *files,
+                                                           size_t i);
+KRC_API void krc_archive_file_list_free(krc_archive_file_list *files);
+
+/* Why the list may lack files (a warning), or does (an obstacle); NULL: there are no more. */
+KRC_API const struct krc_restore_finding *
+krc_archive_file_finding_at(const krc_archive_file_list *files, size_t i);
+
+/* Lists the files, as krc files does, without reading them.  Check the findings. */
+KRC_API int krc_list_files(const krc_config *config, const char *archive,
+                           const krc_options *options, krc_archive_file_list **files,
+                           krc_error *error) KRC_MUST_USE;
+
+/* One history of a partition that was verified. */
+struct krc_verified {
+    const char *topic;
+    int32_t partition, history;
+    int64_t files, bytes; /* that are there */
+    int64_t unchecked;    /* of those files: an earlier release stored no checksum */
+    int64_t records;      /* that were read; for Parquet and raw values, that the manifest counts */
+    struct krc_account account; /* of that reading; for those formats, of the replay */
+    /* may grow */
+};
+
+/* Sorted by topic, partition and history. */
+typedef struct krc_verification krc_verification;
+
+KRC_API size_t krc_verification_count(const krc_verification *verification);
+KRC_API const struct krc_verified *krc_verification_at(const krc_verification *verification,
+                                                       size_t i);
+KRC_API void krc_verification_free(krc_verification *verification);
+
+/* KRC_SEVERITY_OBSTACLE: a file is damaged.  KRC_SEVERITY_INCOMPLETE: something is missing, or may
+ * be.  NULL: there are no more. */
+KRC_API const struct krc_restore_finding *
+krc_verification_finding_at(const krc_verification *verification, size_t i);
+
+/* Whether no finding is more than a warning; false for NULL. */
+KRC_API bool krc_verification_is_sound(const krc_verification *verification);
+
+/*
+ * Reads all files, and checks them and the saved groups against the manifest, as krc verify does.  A
+ * damaged or missing file does not fail the call: check krc_verification_is_sound.  Option:
+ *
+ *     log-dir     a place to which finished files were moved, or another member's archive; repeatable
+ */
+KRC_API int krc_verify_archive(const krc_config *config, const char *archive,
+                               const krc_options *options, krc_verification **verification,
+                               krc_error *error) KRC_MUST_USE;
+
 /* ---- Transactions -------------------------------------------------------------------------- */
 
 enum krc_transaction_state {

@@ -10,6 +10,7 @@
 read() gives a topic to pyarrow, Polars, pandas or DuckDB.
 
 Admin inspects, resets and migrates consumer groups, and restores what back_up() saves.
+list_files() and verify_archive() inspect an archive.
 
 Resets, losses and what keeps krc waiting are warnings of the logger "krc".
 """
@@ -37,16 +38,18 @@ __all__ += ["Admin", "AdminProgress", "Change", "ChangeStatus", "Committed", "Gr
             "Member", "Migration", "OffsetRange", "Offsets", "Plan", "Transaction",
             "TransactionState", "TransactionSummary", "TransactionalId", "Transactions", "Verdict"]
 __all__ += ["Comparison", "Restore", "RestoreFinding", "Restored", "Severity"]
-__all__ += ["Backup", "back_up"]
+__all__ += ["ArchiveFile", "ArchiveFiles", "Backup", "Presence", "Verification", "Verified",
+            "back_up", "list_files", "verify_archive"]
 
 if _typing.TYPE_CHECKING:
     from ._admin import Admin, Plan, Restore
-    from ._admin_archives import Backup, back_up
+    from ._admin_archives import (ArchiveFiles, Backup, Verification, back_up, list_files,
+                                  verify_archive)
     from ._admin_lists import Offsets, Transactions
-    from ._admin_types import (AdminProgress, Change, ChangeStatus, Committed, Comparison, Group,
-                               Lag, Member, Migration, OffsetRange, Restored, RestoreFinding,
-                               Severity, Transaction, TransactionalId, TransactionState,
-                               TransactionSummary, Verdict)
+    from ._admin_types import (AdminProgress, ArchiveFile, Change, ChangeStatus, Committed,
+                               Comparison, Group, Lag, Member, Migration, OffsetRange, Presence,
+                               Restored, RestoreFinding, Severity, Transaction, TransactionalId,
+                               TransactionState, TransactionSummary, Verdict, Verified)
 else:
     def __getattr__(name: str) -> object:
         """Imports the admin part at its first use, so that a consumer does not pay for it."""

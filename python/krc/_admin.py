@@ -6,7 +6,7 @@ from typing import Any
 from . import _admin_native as native
 from . import errors
 from ._admin_calls import (Object, Options, Selection, change_of, comparison_of, each, encoded,
-                           groups_of, lag_of, path_of, paths_of, progress_of, row_of)
+                           finding_of, groups_of, lag_of, path_of, paths_of, progress_of, row_of)
 from ._admin_lists import AnyOffsets, Offsets, Rows, Transactions, commit_options, list_of, new_list
 from ._admin_native import lib
 from ._admin_types import (AdminProgress, Change, Committed, Comparison, Group, Lag, Restored,
@@ -437,8 +437,7 @@ class Restore(Rows[Restored]):
 
     def _read(self) -> None:
         self._rows = tuple(row_of(Restored, one) for one in each(lib.krc_restore_at, self._plan))
-        self.findings = tuple(row_of(RestoreFinding, one, severity=Severity(one.severity))
-                              for one in each(lib.krc_restore_finding_at, self._plan))
+        self.findings = tuple(map(finding_of, each(lib.krc_restore_finding_at, self._plan)))
         self.changes = tuple(map(change_of, each(lib.krc_restore_change_at, self._plan)))
 
     @property

@@ -1,10 +1,12 @@
-"""Makes backups."""
+"""Makes backups; lists and verifies archives."""
 from collections.abc import Callable, Iterable
 
 from . import _native, errors
+from ._admin_calls import Object, Options, Selection, each, finding_of, paths_of, row_of
 from ._admin_lists import Rows
 from ._admin_native import lib
-from ._calls import Config, Path, Properties, integer, text
+from ._admin_types import ArchiveFile, Presence, RestoreFinding, Verified
+from ._calls import Config, Path, Properties, converted, integer, log, text
 from ._replay import FORMATS, Run, name_partitions
 from ._stats import Stats
 from ._types import EARLIEST, NO_END, Event, Progress, ReplayResult
@@ -47,3 +49,63 @@ def back_up(properties: Properties, *topics: str, to: Path, config_file: Path | 
     config = Config(properties, config_file, stats._pointer if stats else None)
     results = Run(options, topics, stop, on_event, on_progress).run(config, save)
     return Backup(results, omissions)
+
+
+class ArchiveFiles(Rows[ArchiveFile]):
+    """The files of an archive, sorted by topic, partition, history and first offset."""
+    findings: tuple[RestoreFinding, ...]  # why the list may lack files; they are also logged
+
+    def __init__(self, found: Object) -> None:
+        self._rows = tuple(row_of(ArchiveFile, one, presence=Presence(one.presence))
+                           for one in each(lib.krc_archive_file_at, found))
+        self.findings = tuple(map(finding_of, each(lib.krc_archive_file_finding_at, found)))
+        for finding in self.findings:
+            log.warning("%s", finding.message)
+
+
+def list_files(archive: Path, partitions: Selection | None = None, *,
+               properties: Properties | None = None,
+               config_file: Path | None = None) -> ArchiveFiles:
+    """What a replay has committed to a directory or "s3://BUCKET/PREFIX", as `krc files` lists it.
+
+    `partitions` are topics, or pairs of topic and partition; by default all.  The properties that
+    matter are "s3.*", and "archive.store.file" if the replay kept its store elsewhere.
+    """
+    config = Config(properties or {}, config_file, None)
+    config.long_call(lib.krc_list_files, config.pointer, text(archive),
+                     Options().select(partitions), found := Object(lib.krc_archive_file_list_free))
+    return ArchiveFiles(found)
+
+
+class Verification:
+    """The result of verify_archive().  It is true if the archive is sound."""
+    partitions: tuple[Verified, ...]  # sorted by topic, partition and history
+    findings: tuple[RestoreFinding, ...]  # OBSTACLE: damaged; INCOMPLETE: missing, or may be
+    is_sound: bool  # no finding is more than a warning
+
+    def __init__(self, found: Object) -> None:
+        self.partitions = tuple(row_of(Verified, one, account=converted(one.account))
+                                for one in each(lib.krc_verification_at, found))
+        self.findings = tuple(map(finding_of, each(lib.krc_verification_finding_at, found)))
+        self.is_sound = lib.krc_verification_is_sound(found)
+
+    def __bool__(self) -> bool:
+        return self.is_sound
+
+    def __repr__(self) -> str:
+        return f"<krc.Verification is_sound={self.is_sound} findings={list(self.findings)}>"
+
+
+def verify_archive(archive: Path, partitions: Selection | None = None, *,
+                   log_dir: Path | Iterable[Path] = (), properties: Properties | None = None,
+                   config_file: Path | None = None) -> Verification:
+    """Checks all files and saved groups against the archive's manifest, as `krc verify` does.
+
+    A damaged or missing file raises no exception: check the result.  `log_dir` names places to
+    which finished files were moved.  The other arguments are those of list_files().
+    """
+    config = Config(properties or {}, config_file, None)
+    config.long_call(lib.krc_verify_archive, config.pointer, text(archive),
+                     Options(log_dir=paths_of(log_dir)).select(partitions),
+                     found := Object(lib.krc_verification_free))
+    return Verification(found)

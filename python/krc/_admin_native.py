@@ -107,6 +107,17 @@ class RestoreFinding(Structure):
     _fields_ = [("severity", c_int), *fields(c_char_p, "topic message")]
 
 
+class ArchiveFile(Structure):
+    _fields_ = [*fields(c_char_p, "path name topic"), *fields(c_int32, "partition history"),
+                *fields(c_int64, "first_offset last_offset records bytes min_time_ms max_time_ms"),
+                ("checksum", c_char_p), ("presence", c_int), ("is_finished", c_bool)]
+
+
+class Verified(Structure):
+    _fields_ = [("topic", c_char_p), *fields(c_int32, "partition history"),
+                *fields(c_int64, "files bytes unchecked records"), ("account", _native.Account)]
+
+
 class Progress(Structure):
     _fields_ = [*fields(c_size_t, "done total"), ("change", POINTER(Change)),
                 ("transaction", POINTER(Transaction)), ("restored", POINTER(Restored)),
@@ -167,6 +178,15 @@ FUNCTIONS: dict[str, tuple[Any, ...]] = {  # the result, then the parameters
     "krc_restore_change_at": (POINTER(Change), P, c_size_t),
     "krc_admin_plan_restore": (c_int, P, P, OUT, ERROR),
     "krc_admin_restore": (c_int, P, P, P, ERROR),
+    "krc_archive_file_at": (POINTER(ArchiveFile), P, c_size_t),
+    "krc_archive_file_finding_at": (POINTER(RestoreFinding), P, c_size_t),
+    "krc_archive_file_list_free": (None, P),
+    "krc_list_files": (c_int, P, c_char_p, P, OUT, ERROR),
+    "krc_verification_at": (POINTER(Verified), P, c_size_t),
+    "krc_verification_finding_at": (POINTER(RestoreFinding), P, c_size_t),
+    "krc_verification_is_sound": (c_bool, P),
+    "krc_verification_free": (None, P),
+    "krc_verify_archive": (c_int, P, c_char_p, P, OUT, ERROR),
     "krc_transaction_at": (POINTER(Transaction), P, c_size_t),
     "krc_transaction_list_free": (None, P),
     "krc_transaction_summary_at": (POINTER(TransactionSummary), P, c_size_t),

@@ -6,7 +6,7 @@ import enum
 from dataclasses import KW_ONLY, dataclass, field
 from typing import Any
 
-from ._types import LogOffsets, Progress
+from ._types import Account, LogOffsets, Progress
 from .errors import Error
 
 
@@ -212,6 +212,46 @@ class RestoreFinding:
     severity: Severity
     topic: str  # in the backup; "": none
     message: str
+
+
+class Presence(enum.Enum):
+    """Whether a committed file is in its archive."""
+    PRESENT = 0  # it may have more than its committed bytes
+    STAGED = 1  # committed; this run or the next will give it its name
+    MISSING = 2  # it was moved or deleted
+    SHORT = 3  # it has fewer bytes than were committed
+
+
+@dataclass(frozen=True, kw_only=True)
+class ArchiveFile:
+    """A file that a replay has committed."""
+    path: str  # the archive, followed by the name
+    name: str
+    topic: str
+    partition: int
+    history: int
+    first_offset: int | None
+    last_offset: int | None
+    records: int | None  # this and the next: that are committed
+    bytes: int
+    min_time_ms: int | None  # of its records
+    max_time_ms: int | None
+    checksum: str | None  # CRC-64/XZ of those bytes, in 16 hexadecimal digits; None: unchecked
+    presence: Presence
+    is_finished: bool  # krc never opens it again, so it may be moved or deleted
+
+
+@dataclass(frozen=True, kw_only=True)
+class Verified:
+    """One history of a partition that was verified."""
+    topic: str
+    partition: int
+    history: int
+    files: int  # this and the next: that are there
+    bytes: int
+    unchecked: int  # of those files: an earlier release stored no checksum
+    records: int  # that were read; for Parquet and raw values, that the manifest counts
+    account: Account  # of that reading; for those formats, of the replay
 
 
 class TransactionState(enum.Enum):

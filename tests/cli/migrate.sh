@@ -284,3 +284,20 @@ for case in '11 exact' '12 not found'; do
         --store "$dir/saved.db" -d "$dir/archive" --to-store "$dir/none.db" --to-log-dir "$copy" \
         2>"$dir/err" | jq -r .verdict)"
 done
+
+# ---- a source that has lost offsets 78 to 108, which the copy has
+run 0 replay -q -d "$LOGS" -t txns:0 --to "$dir/holed" --format segment --rotate 4KiB
+run 0 replay -q -d "$LOGS" -t txns:0 --to "$dir/intact" --format segment
+rm "$dir/holed/txns-0/00000000000000000078.log"
+
+# across_hole STATUS COMMITTED RESULT
+across_hole() {
+    echo "txns,0,$2" >"$dir/hole.csv"
+    run 0 offsets import --store "$dir/hole-$2.db" -g g "$dir/hole.csv"
+    run "$1" offsets migrate --store "$dir/hole-$2.db" -g g -d "$dir/holed" --to-log-dir "$dir/intact" \
+        --to-store "$dir/unused.db" -J
+    same "a group at $2" "$3" "$(jq -r '"\(.toOffset) \(.verdict) \(.evidence | contains("078.log"))"' "$dir/out")"
+}
+across_hole 3 80 '78 by timestamp true'
+across_hole 3 58 '58 by timestamp true'
+across_hole 0 160 '160 exact false'

@@ -17,6 +17,7 @@ HEADER = Path("include/krc.h").read_text()
 ADMIN = re.sub(r"/\*.*?\*/", "", Path("include/krc-admin.h").read_text(), flags=re.S)
 ENUMS = {"range": ("", krc.OffsetRange), "change_status": ("CHANGE_", krc.ChangeStatus),
          "verdict": ("VERDICT_", krc.Verdict), "severity": ("SEVERITY_", krc.Severity),
+         "presence": ("PRESENCE_", krc.Presence),
          "transaction_state": ("TRANSACTION_", krc.TransactionState)}
 
 
@@ -83,7 +84,7 @@ def test_python_has_all_of_the_admin_header():
         assert set(values) - {"RANGE_UNKNOWN"} == {prefix + one.name for one in kind}
     for name in ("Member", "Group", "Committed", "Lag", "Migration", "Change", "TransactionalId",
                  "Transaction", "TransactionSummary", "Progress", "Restored", "RestoreFinding",
-                 "Comparison"):
+                 "Comparison", "ArchiveFile", "Verified"):
         body = re.search(rf"^struct krc{snake(name)} {{(.*?)}}", ADMIN, re.S | re.M)[1]
         row = getattr(krc, "AdminProgress" if name == "Progress" else name)
         as_tuples = {"owned", "owned_count", "member_count", "first", "count"}
@@ -106,7 +107,8 @@ def test_every_error_and_event():
         == [*enumerate(re.findall(r"X\(KRC_EVENT_(\w+)", HEADER))]
 
 
-@pytest.mark.parametrize("page", ["docs/consume/python.md", "docs/migrate/programs.md"])
+@pytest.mark.parametrize("page", ["docs/consume/python.md", "docs/migrate/programs.md",
+                                  "docs/archive/replay.md"])
 def test_guide(page, tmp_path, monkeypatch):
     with open(page) as file:  # tests/formats/ has the libraries for Arrow's section
         (tmp_path / "guide").write_text(file.read().split("\n## Arrow tables\n")[0])

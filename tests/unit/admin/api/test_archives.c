@@ -1,5 +1,5 @@
 /*
- * Backups of the scripted cluster.
+ * Backups of the scripted cluster, and their lists and verifications.
  */
 #include <unistd.h>
 
@@ -131,11 +131,62 @@ START_TEST(what_would_be_no_backup_is_refused)
 }
 END_TEST
 
+START_TEST(a_list_outlives_its_configuration)
+{
+    krc_archive_file_list *files;
+    krc_config *empty = krc_config_new();
+    OK(krc_back_up(config, &backup, &error));
+    FAILS(krc_list_files(empty, NULL, NULL, &files, &error), KRC_E_INVALID, "name an archive");
+    FAILS(krc_list_files(empty, archive, with("force", "true", NULL), &files, &error),
+          KRC_E_INVALID, "force");
+    ck_assert(krc_archive_file_count(files) == 0 && krc_archive_file_finding_at(files, 0) == NULL);
+    ck_assert_int_eq(truncate(tempdir_path("archive/t-1/%020d.log", 0), 5), 0);
+    OK(krc_list_files(empty, archive, NULL, &files, &error));
+    krc_config_free(empty);
+    const struct krc_archive_file *file = krc_archive_file_at(files, 1);
+    ck_assert(krc_archive_file_count(files) == 2 && krc_archive_file_at(files, 2) == NULL);
+    ck_assert(file->records == 10 && file->last_offset == 9 && strlen(file->checksum) == 16);
+    ck_assert_str_eq(file->name, "t-1/00000000000000000000.log");
+    ck_assert_str_eq(krc_presence_name(file->presence), "short");
+    krc_archive_file_list_free(files);
+}
+END_TEST
+
+static void check_unsound(enum krc_severity severity)
+{
+    krc_verification *v;
+    OK(krc_verify_archive(config, archive, NULL, &v, &error));
+    ck_assert(!krc_verification_is_sound(v));
+    ck_assert_int_eq(krc_verification_finding_at(v, 0)->severity, severity);
+    check_says(krc_verification_finding_at(v, 0)->message, "krc-topics/t.json");
+    krc_verification_free(v);
+}
+
+START_TEST(a_verification_covers_the_saved_groups)
+{
+    krc_verification *v;
+    ck_assert_int_eq(krc_verify_archive(config, archive, NULL, &v, NULL), KRC_E_NOT_FOUND);
+    ck_assert(!krc_verification_is_sound(v) && krc_verification_count(v) == 0);
+    OK(krc_back_up(config, &backup, &error));
+    OK(krc_verify_archive(config, archive, NULL, &v, &error));
+    ck_assert(krc_verification_is_sound(v) && krc_verification_finding_at(v, 0) == NULL);
+    ck_assert(krc_verification_count(v) == 2 && krc_verification_at(v, 1)->records == 10);
+    krc_verification_free(v);
+    ck_assert_int_eq(truncate(saved, 100), 0);
+    check_unsound(KRC_SEVERITY_OBSTACLE);
+    ck_assert_int_eq(unlink(saved), 0);
+    check_unsound(KRC_SEVERITY_INCOMPLETE);
+}
+END_TEST
+
 int main(void)
 {
-    const TTest *const tests[] = {
-        a_backup_has_records_and_groups, a_follower_saves_on_the_way_and_after_an_interrupt,
-        a_recreated_topic_keeps_its_saved_groups, what_is_not_saved_is_counted_or_fails,
-        what_would_be_no_backup_is_refused};
+    const TTest *const tests[] = {a_backup_has_records_and_groups,
+                                  a_follower_saves_on_the_way_and_after_an_interrupt,
+                                  a_recreated_topic_keeps_its_saved_groups,
+                                  what_is_not_saved_is_counted_or_fails,
+                                  what_would_be_no_backup_is_refused,
+                                  a_list_outlives_its_configuration,
+                                  a_verification_covers_the_saved_groups};
     return run_tests("archives", tests, sizeof tests / sizeof *tests, set_up, teardown);
 }

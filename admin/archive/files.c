@@ -1,0 +1,134 @@
+/*
+ * krc_list_files: a copy of a manifest's rows, which keeps no storage open.
+ */
+#include "admin/archive/selection.h"
+#include "admin/restore/findings.h"
+#include "archive/load.h"
+#include "base/bytes.h"
+#include "base/vec.h"
+
+struct krc_archive_file_list {
+    struct krc_archive_file *rows;
+    size_t count;
+    struct krc_restore_findings findings;
+    struct krc_arena texts;
+};
+
+size_t krc_archive_file_count(const krc_archive_file_list *files)
+{
+    return files == NULL ? 0 : files->count;
+}
+
+const struct krc_archive_file *krc_archive_file_at(const krc_archive_file_list *files, size_t i)
+{
+    return files != NULL && i < files->count ? &files->rows[i] : NULL;
+}
+
+const struct krc_restore_finding *krc_archive_file_finding_at(const krc_archive_file_list *files,
+                                                              size_t i)
+{
+    return files != NULL && i < files->findings.count ? files->findings.list[i] : NULL;
+}
+
+void krc_archive_file_list_free(krc_archive_file_list *files)
+{
+    if (files == NULL)
+        return;
+    krc_restore_findings_free(&files->findings);
+    krc_arena_free(&files->texts);
+    free(files->rows);
+    free(files);
+}
+
+const char *krc_presence_name(enum krc_presence presence)
+{
+    static const char *const names[] = {"present", "staged", "missing", "short"};
+    return (size_t)presence < sizeof names / sizeof *names ? names[presence] : "unknown";
+}
+
+static int add_file(krc_archive_file_list *files, const struct krc_manifest_file *file,
+                    krc_error *error)
+{
+    static const enum krc_presence presences[] = {[KRC_ARCHIVED_PRESENT] = KRC_PRESENCE_PRESENT,
+                                                  [KRC_ARCHIVED_STAGED] = KRC_PRESENCE_STAGED,
+                                                  [KRC_ARCHIVED_MISSING] = KRC_PRESENCE_MISSING,
+                                                  [KRC_ARCHIVED_SHORT] = KRC_PRESENCE_SHORT};
+    const struct krc_stored_file *stored = &file->row;
+    const struct krc_checksum_text checksum = krc_checksum_text(stored->checksum);
+    struct krc_archive_file row = {
+        .path = file->path,
+        .name = stored->name,
+        .topic = stored->topic,
+        .partition = stored->partition,
+        .history = stored->history,
+        .first_offset = stored->first_offset,
+        .last_offset = stored->last_offset,
+        .records = stored->records,
+        .bytes = stored->bytes,
+        .min_time_ms = stored->min_time_ms,
+        .max_time_ms = stored->max_time_ms,
+        .checksum = stored->checksum.is_known ? checksum.text : NULL,
+        .presence = presences[file->state],
+        .is_finished = stored->is_finished && file->state != KRC_ARCHIVED_STAGED,
+    };
+    const char **texts[] = {&row.path, &row.name, &row.topic, &row.checksum};
+    for (size_t i = 0; i < sizeof texts / sizeof *texts; i++)
+        if (*texts[i] != NULL &&
+            (*texts[i] = krc_arena_text(&files->texts, krc_bytes_of(*texts[i]))) == NULL)
+            return krc_fail_nomem(error, strlen(file->path));
+    KRC_TRY(KRC_GROW(files->rows, files->count, error));
+    files->rows[files->count++] = row;
+    return KRC_OK;
+}
+
+static int report_unlisted(krc_archive_file_list *files, const struct krc_manifest *m,
+                           const char *archive, const krc_options *options, krc_error *error)
+{
+    if (m->origin == KRC_FROM_NAMES && m->file_count > 0)
+        return krc_restore_report(&files->findings, KRC_SEVERITY_WARNING, "", error,
+                                  "an earlier release wrote %s, and kept no list: a file that was "
+                                  "removed would go unnoticed",
+                                  archive);
+    for (size_t i = 0; m->origin == KRC_FROM_JOURNAL && i < m->history_count; i++) {
+        const struct krc_manifest_history *h = &m->histories[i];
+        if (h->stray != NULL && krc_options_cover(options, h->topic, h->partition))
+            KRC_TRY(krc_restore_report(&files->findings, KRC_SEVERITY_OBSTACLE, h->topic, error,
+                                       KRC_STRAY_FORMAT, m->path, h->stray));
+    }
+    return KRC_OK;
+}
+
+static int list_archive(krc_archive_file_list *files, const krc_config *config, const char *archive,
+                        const krc_options *options, krc_error *error)
+{
+    struct krc_manifest *m;
+    KRC_TRY(krc_manifest_open(&m, archive, krc_config_get(config, "archive.store.file"), config,
+                              error));
+    int rc = krc_check_archived(options, archive, &m, 1, error);
+    for (size_t i = 0; rc >= 0 && i < m->file_count; i++)
+        if (krc_options_cover(options, m->files[i].row.topic, m->files[i].row.partition))
+            rc = add_file(files, &m->files[i], error);
+    if (rc >= 0)
+        rc = report_unlisted(files, m, archive, options, error);
+    krc_manifest_close(m);
+    return rc;
+}
+
+int krc_list_files(const krc_config *config, const char *archive, const krc_options *options,
+                   krc_archive_file_list **files, krc_error *error)
+{
+    krc_error why = {0};
+    *files = NULL;
+    KRC_TRY(krc_options_check(options, KRC_USES(SELECTION), __func__, error));
+    if (archive == NULL || archive[0] == '\0')
+        return krc_fail(error, KRC_E_INVALID, "nothing to list: name an archive");
+    krc_archive_file_list *result = calloc(1, sizeof *result);
+    if (result == NULL)
+        return krc_fail_nomem(error, sizeof *result);
+    int rc = list_archive(result, config, archive, options, &why);
+    if (rc < 0)
+        krc_archive_file_list_free(result);
+    else
+        *files = result;
+    return krc_return(rc, &why, error);
+}

@@ -1,0 +1,29 @@
+"""A program backs up into a bucket, and lists and verifies it."""
+
+import os
+import subprocess
+import sys
+
+PROGRAM = """
+import sys, krc
+servers, archive = sys.argv[1:]
+backup = krc.back_up({"bootstrap.servers": servers}, "program", to=archive)
+print(backup.omissions, sum(file.records for file in krc.list_files(archive)),
+      krc.verify_archive(archive).is_sound)
+"""
+
+
+def test_back_up_list_and_verify(cluster, prefix):
+    def run():
+        return subprocess.check_output(
+            [sys.executable, "-c", PROGRAM, cluster.bootstrap, prefix.url],
+            env=os.environ | {"PYTHONPATH": f"{os.environ['BUILD']}/python"},
+        )
+
+    cluster.helper("create", "program", 1)
+    cluster.helper("send", "program", 0, 0, 50, 10)
+    cluster.helper("commit", "readers", "program", 0, 23)
+    assert run() == b"0 50 True\n" and b'"offset":23' in prefix.read("krc-topics/program.json")
+    name = f"program-0/{0:020}.log"
+    prefix.call("put_object", name, Body=prefix.read(name)[:-1] + b"?")
+    assert run() == b"0 50 False\n"
