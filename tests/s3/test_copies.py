@@ -58,6 +58,7 @@ def test_files_that_are_newer_than_the_journal(prefix, log, copy, flags):
         copy.call("delete_object", name)
     replay(log, copy, *flags)
     assert copy.contents() == prefix.contents()
+    krc("verify", "-d", copy)
 
 
 @pytest.mark.parametrize("files", ["copied", "left out", "changed"])
@@ -78,6 +79,7 @@ def test_a_commit_that_is_not_published_yet(prefix, proxy, log, copy, files):
     replay(log, copy, *BY_HOUR)
     replay(log, prefix, *BY_HOUR)
     assert copy.contents() == prefix.contents()
+    krc("verify", "-d", copy)
 
 
 def test_down_and_up_again(minio, prefix, log, tmp_path):
@@ -116,4 +118,4 @@ def test_a_directory_whose_store_was_copied_first(tmp_path):
     replay(log, to, "--rotate", "8KiB")
     lines = b"".join(path.read_bytes() for path in sorted(to.glob("*.jsonl"))).splitlines()
     assert [json.loads(line)["offset"] for line in lines] == ALL
-    krc("files", to)
+    krc("verify", "-d", to)

@@ -38,7 +38,8 @@ def test_jobs(server, log):
         replay(log, prefix, "--jobs", 2, "--rotate", 1, "--until", until)
     assert prefix.offsets() == sorted(ALL * 4) and not prefix.uploads()
     assert sum(file["records"] for file in prefix.files()) == 800
-    krc("files", prefix)
+    krc("verify", "-d", prefix)
+    assert krc("read", "-d", prefix, "-t", "t").stdout.count(b"\n") == 800
 
 
 @pytest.mark.parametrize("kind", ["part", "complete"])
