@@ -306,7 +306,7 @@ static const struct cmd_section sections[] = {
 
 const struct cmd_command cmd_verify = {
     .name = "verify",
-    .summary = "check log folders and archives, and print their batches",
+    .summary = "check log directories and archives; print their batches",
     .usage = "-d DIR [flags]\n-d s3://BUCKET/PREFIX [flags]",
     .text =
         "Read everything and check it: lengths, checksums, records and offsets; indexes, producer "

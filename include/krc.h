@@ -244,7 +244,7 @@ KRC_API void krc_config_free(krc_config *config);
 KRC_API int krc_config_set(krc_config *config, const char *name, const char *value,
                            krc_error *error) KRC_MUST_USE;
 
-/* Adds a log folder: a broker's data folder, one TOPIC-PARTITION folder, or one .log file.  Or an
+/* Adds a log directory: that of a broker, one TOPIC-PARTITION directory, or one .log file.  Or an
  * archive of segments or JSON lines, in a directory or at s3://BUCKET/PREFIX (see krc_use_archives).
  * "log.dirs" sets several, separated by commas; here the path may contain commas. */
 KRC_API int krc_config_add_log_dir(krc_config *config, const char *path,
@@ -394,7 +394,7 @@ KRC_API size_t krc_stats_text(const krc_stats *stats, enum krc_stats_format form
 typedef struct krc krc;
 
 /*
- * Opens a consumer of log folders ("log.dirs") or of a cluster ("bootstrap.servers"), without
+ * Opens a consumer of log directories ("log.dirs") or of a cluster ("bootstrap.servers"), without
  * connecting to it yet.  The configuration is copied.
  * KRC_E_INVALID: neither or both are configured, or a folder has no valid topic name.
  * KRC_E_NOT_FOUND, KRC_E_IO: a folder cannot be read.  KRC_E_AMBIGUOUS: a partition is in two
@@ -412,7 +412,7 @@ KRC_API void krc_wakeup(krc *krc);
 
 /*
  * Requests metadata of these topics from the cluster, or of all topics if `count` is 0, and waits
- * up to "default.api.timeout.ms".  krc_source_partition then lists their partitions; log folders do
+ * up to "default.api.timeout.ms".  krc_source_partition then lists their partitions; log directories do
  * not need this call.  KRC_E_NOT_FOUND: the cluster has no such topic.  KRC_E_INVALID: not a valid
  * topic name.  KRC_E_REFUSED: not authorized.  KRC_E_TIMEOUT: no answer.  KRC_E_IO: no broker can
  * be reached; the message has the reason for each.  KRC_E_STATE: an embedded consumer cannot wait.
@@ -430,7 +430,7 @@ struct krc_partition {
     const char *topic; /* valid until krc_close */
     int32_t partition;
     struct krc_uuid topic_id;
-    const char *path;       /* its log folder; NULL: it is in a cluster */
+    const char *path;       /* its log directory; NULL: it is in a cluster */
     int64_t high_watermark; /* the checkpointed one of a folder; -1: none, or a cluster */
     /* only in a cluster; valid until the next call that waits or polls: */
     bool is_internal;
@@ -549,7 +549,7 @@ KRC_API int krc_assign(krc *krc, const char *topic, int32_t partition, int64_t s
  * Partitions and topics that are created later are assigned too, from their beginning (KRC_STORED:
  * from a committed offset if any), each with a KRC_EVENT_ASSIGNED.  A topic that does not exist is
  * read once it does; a KRC_EVENT_NOTE reports that it is missing.
- * KRC_E_INVALID: not a valid topic name or regular expression, or log folders.  KRC_E_STATE:
+ * KRC_E_INVALID: not a valid topic name or regular expression, or log directories.  KRC_E_STATE:
  * KRC_STORED without an offset store and without "group.id".
  */
 KRC_API int krc_subscribe(krc *krc, const char *topic, int64_t start, int64_t until,
@@ -577,7 +577,7 @@ KRC_API int krc_subscribe(krc *krc, const char *topic, int64_t start, int64_t un
  * the coordinator does not confirm them for "session.timeout.ms", all partitions are fenced.
  *
  * If the group rejects the member, krc_poll returns KRC_E_REFUSED or KRC_E_UNSUPPORTED.
- * KRC_E_INVALID: log folders, not a valid topic name or regular expression, or, with the classic
+ * KRC_E_INVALID: log directories, not a valid topic name or regular expression, or, with the classic
  * protocol, "heartbeat.interval.ms" is not less than "session.timeout.ms".  KRC_E_STATE: no
  * "group.id", an offset store, partitions are assigned or subscribed to, or the consumer has joined
  * before (also if it has left).
@@ -656,14 +656,14 @@ typedef struct krc_batch krc_batch;
  * Returns the next batch of records.
  *   1         a batch
  *   0         no records within `timeout_ms` (-1: no limit); or krc_wakeup was called; or every
- *             assigned partition has ended (krc_ended), as log folders always do, and no
+ *             assigned partition has ended (krc_ended), as log directories always do, and no
  *             krc_commit_async is in progress; or the group has changed the assignment
  *   negative  an error, see krc_last_error.  It concerns one partition, which is not read further
  *             and stays at the offset of the error; the next call continues with the others
  *
  * An unreachable cluster is not an error: krc keeps trying.  Partitions of a cluster are read in
- * rotation, those of log folders one after the other.
- * KRC_E_MISMATCH: the offset store has offsets of another cluster (for log folders, krc_assign
+ * rotation, those of log directories one after the other.
+ * KRC_E_MISMATCH: the offset store has offsets of another cluster (for log directories, krc_assign
  * returns this).  KRC_E_STATE: an embedded consumer has callbacks instead.
  */
 KRC_API int krc_poll(krc *krc, int timeout_ms, krc_batch **batch) KRC_MUST_USE;
@@ -816,7 +816,7 @@ KRC_API int krc_store_sqlite_attach(krc *krc, struct sqlite3 *db, krc_error *err
  * acknowledged meanwhile belong to the next commit.  If `done` calls krc_close, krc_poll returns
  * KRC_E_STATE, and krc_close has to be called again.  KRC_E_BUSY: a commit is in progress.
  * KRC_E_STATE: neither an offset store nor "group.id", a store in the application's own database,
- * or log folders.
+ * or log directories.
  */
 typedef void krc_committed_fn(void *arg, const krc_error *error);
 KRC_API int krc_commit_async(krc *krc, krc_committed_fn *done, void *arg,
@@ -846,23 +846,24 @@ KRC_API int krc_position(const krc *krc, const char *topic, int32_t partition,
                          struct krc_position *position) KRC_MUST_USE;
 
 /* Events, and the meaning of their offsets. */
-#define KRC_EVENTS(X)                                                                             \
-    X(KRC_EVENT_CAUGHT_UP, "caught up")   /* at the end, or at `until`: at `from` */              \
-    X(KRC_EVENT_RESET, "reset")           /* from `from` to `to`, e.g. by "auto.offset.reset" */  \
-    X(KRC_EVENT_LOST, "lost")             /* [from, to) is missing, or may be (log.gaps) */       \
-    X(KRC_EVENT_SKIPPED, "skipped")       /* [from, to) is corrupt, or its outcome is unknown */  \
-    X(KRC_EVENT_TRUNCATED, "truncated")   /* the log was truncated: from `from` back to `to` */   \
-    X(KRC_EVENT_RECREATED, "recreated")   /* a new topic with the same name; was at `from` */     \
-    X(KRC_EVENT_NOTE, "note")             /* for information; no records are lost */              \
-    X(KRC_EVENT_ASSIGNED, "assigned")     /* a new partition of a subscription, or one that the
+#define KRC_EVENTS(X)                                                                           \
+    X(KRC_EVENT_CAUGHT_UP, "caught up") /* at the end, or at `until`: at `from` */              \
+    X(KRC_EVENT_RESET, "reset")         /* from `from` to `to`, e.g. by "auto.offset.reset" */  \
+    X(KRC_EVENT_LOST, "lost")           /* [from, to) is missing, or may be (log.gaps) */       \
+    X(KRC_EVENT_SKIPPED, "skipped")     /* [from, to) is corrupt, or its outcome is unknown */  \
+    X(KRC_EVENT_TRUNCATED, "truncated") /* the log was truncated: from `from` back to `to` */   \
+    X(KRC_EVENT_RECREATED, "recreated") /* a new topic with the same name; was at `from` */     \
+    X(KRC_EVENT_NOTE, "note")           /* for information; no records are lost */              \
+    X(KRC_EVENT_ASSIGNED, "assigned")   /* a new partition of a subscription, or one that the
                                            group has assigned */   \
-    X(KRC_EVENT_REVOKED, "revoked")       /* another member will get the partition (krc_join) */  \
-    X(KRC_EVENT_FENCED, "fenced")         /* another member has the partition */                  \
-    X(KRC_EVENT_MISJUDGED, "misjudged")   /* records from `from` on were delivered although their
+    X(KRC_EVENT_REVOKED, "revoked")     /* another member will get the partition (krc_join) */  \
+    X(KRC_EVENT_FENCED, "fenced")       /* another member has the partition */                  \
+    X(KRC_EVENT_MISJUDGED, "misjudged") /* records from `from` on were delivered although their
                                            transaction was aborted, or left out although it was
                                            committed: its marker, at `to`, contradicts the broker's
                                            list of aborted transactions */ \
-    X(KRC_EVENT_INCOMPLETE, "incomplete") /* a log folder ends early, and [from, to) may be lost;
+    X(KRC_EVENT_INCOMPLETE,                                                                     \
+      "incomplete") /* a log directory ends early, and [from, to) may be lost;
                                              `to` is `from` if the number is unknown */
 
 enum krc_event_type {
@@ -900,7 +901,7 @@ KRC_API int krc_event_next(krc *krc, struct krc_event *event) KRC_MUST_USE;
  * readable, after `*timeout_ms` (-1: no limit), or after any call that changes the consumer.
  *
  * The descriptor stays the same until krc_close; neither read nor close it.  Returns -1 and a
- * timeout of 0 if there is nothing to wait for: log folders, or an embedded consumer.
+ * timeout of 0 if there is nothing to wait for: log directories, or an embedded consumer.
  */
 KRC_API int krc_descriptor(krc *krc, int *timeout_ms);
 
@@ -930,7 +931,7 @@ struct krc_callbacks {
  * krc_assign with KRC_STORED, krc_unassign and krc_close wait for a krc_commit_async to an offset
  * store.  krc_close abandons one to a group: call it in `done`.  After krc_pause in `event`, one
  * batch that was read already may follow.
- * Errors as krc_open.  KRC_E_INVALID: log folders are read with krc_poll.
+ * Errors as krc_open.  KRC_E_INVALID: log directories are read with krc_poll.
  */
 KRC_API int krc_open_embedded(krc **krc, const krc_config *config, struct uv_loop_s *loop,
                               const struct krc_callbacks *callbacks, krc_error *error) KRC_MUST_USE;

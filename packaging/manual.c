@@ -200,7 +200,7 @@ static void write_krc(const char *folder)
     fputs("\\fBkrc\\fR \\fICOMMAND\\fR [\\fIflags\\fR]\n", page);
     begin_section(".SH", "Description");
     put_paragraphs(
-        "Reads topics from a cluster, or straight from a broker's data folder: without "
+        "Reads topics from a cluster, or straight from a broker's log directory: without "
         "aborted transactions, without duplicates, and with an account of every offset.\n"
         "\n"
         "krc COMMAND --help lists the flags of a command.\n");

@@ -53,7 +53,7 @@ enum krc_stat_kind { KRC_KIND_COUNTER, KRC_KIND_SUM, KRC_KIND_GAUGE, KRC_KIND_AG
     X(LOG_START, GAUGE, "krc_partition_log_start_offset", "", "The log start offset.")             \
     X(LAST_STABLE, GAUGE, "krc_partition_last_stable_offset", "", "The last stable offset.")       \
     X(END, GAUGE, "krc_partition_end_offset", "",                                                  \
-      "The high watermark; in a log folder, the log end offset.")                                  \
+      "The high watermark; in a log directory, the log end offset.")                               \
     X(LAG, GAUGE, "krc_partition_lag_offsets", "offsets",                                          \
       "From the position to the last stable offset; to the end if that is not known, or with "     \
       "read_uncommitted.")                                                                         \

@@ -155,7 +155,7 @@ static int start(const struct cmd_command *self, int argc, char **argv)
 #define MESSAGES {"Messages, on stderr", cmd_message_format_flags, 0, NULL}
 #define PLACES                                                                                 \
     "The offsets are in a SQLite store (--store; -b or -d then name the log), in a cluster's " \
-    "groups (-b), or in a data folder's __consumer_offsets (-d)."
+    "groups (-b), or in a log directory's __consumer_offsets (-d)."
 #define UNDECIDED                                                                                \
     "Lag ends at the last stable offset; offsets beyond it, in or after open transactions, are " \
     "undecided. Lag is 0 if only markers and the like are left."
@@ -331,7 +331,7 @@ const struct offsets_action cmd_offsets_at = {
                         "does. Without WHERE, show the first five:\n"
                         "\n"
                         "  earliest        the log start offset\n"
-                        "  latest          the high watermark; in a log folder the log end\n"
+                        "  latest          the high watermark; in a log directory the log end\n"
                         "  max-timestamp   the record with the largest timestamp\n"
                         "  earliest-local  where the broker's disks begin to have the log\n"
                         "  latest-tiered   the last record in tiered storage\n"

@@ -219,13 +219,14 @@ static void write_transactions(FILE *out, const struct past *past)
         time_of(line.first_ms).text, view_duration(line.span_ms / 1000.0 / line.bins).text,
         view_number(line.highest).text);
     if (past->lane_count == 0)
-        text = view_format("%s%s",
-                           past->lacks_open        ? "Some open ones could not be listed. "
-                           : past->open.count == 0 ? "None is open. "
-                                                   : "",
-                           past->has_folders
-                               ? "The logs have no ended ones."
-                               : "A cluster does not report ended ones; its log folders (-d) do.");
+        text =
+            view_format("%s%s",
+                        past->lacks_open        ? "Some open ones could not be listed. "
+                        : past->open.count == 0 ? "None is open. "
+                                                : "",
+                        past->has_folders
+                            ? "The logs have no ended ones."
+                            : "A cluster does not report ended ones; its log directories (-d) do.");
     begin_section(out, "transactions", "Transactions", text.text);
     if (past->lane_count + past->open.count > 0) {
         write_keys(out, states, states, past->lane_count > 0 ? 3 : 0);

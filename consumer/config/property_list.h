@@ -172,7 +172,7 @@ enum {
         "read_committed: leave out aborted transactions and end at the last stable offset"), \
     P_KEPT("key.subject.name.strategy", "class", "", "as value.subject.name.strategy, for keys"), \
     P_PARSED("log.dirs", "paths, separated by commas", "", krc_value_log_dirs, \
-        "log folders to read: a broker's data folder, one TOPIC-PARTITION folder, or one .log " \
+        "log directories to read: that of a broker, one TOPIC-PARTITION directory, or one .log " \
         "file; or archives of segments or JSON lines, also at s3://BUCKET/PREFIX"), \
     P_CHOICE("log.format", "current, 0.7", "current", krc_value_choice, format_07, "current 0.7", \
         "0.7: the folders hold Kafka 0.7 logs; the format cannot be detected"), \

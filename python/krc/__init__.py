@@ -1,4 +1,4 @@
-"""Read Apache Kafka topics exactly as committed, from a cluster or a broker's data folder.
+"""Read Apache Kafka topics exactly as committed, from a cluster or a broker's log directory.
 
     with krc.Consumer({"bootstrap.servers": "kafka1:9092", "group.id": "billing"}) as consumer:
         consumer.join("orders")

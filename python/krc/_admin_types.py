@@ -101,7 +101,7 @@ class Verdict(enum.Enum):
 
 @dataclass(frozen=True, kw_only=True)
 class Migration:
-    """What the search has found in a partition; docs/migrate/verdicts.md explains verdicts and counts."""
+    """What the search has found in a partition; docs/migrate/verdicts.md explains it."""
     topic: str  # in the source
     to_topic: str  # in the target
     partition: int

@@ -52,7 +52,7 @@ def set_and_commit(handle: ctypes.c_void_p, offsets: Mapping[tuple[str, int], in
 
 
 class Consumer(Handle):
-    """Reads partitions of a cluster ("bootstrap.servers") or of data folders ("log.dirs").
+    """Reads partitions of a cluster ("bootstrap.servers") or of log directories ("log.dirs").
 
     `properties` have Kafka's names, and override those in the Java properties file `config_file`.
     Polls call `on_event` with resets, losses and changes of the assignment, before they return

@@ -1,5 +1,5 @@
-"""Runs the commands of docs/migrate/cutover.md with two clusters and MirrorMaker 2. Kafka's consumer
-says what each side has, and what each group would read."""
+"""Runs the commands of docs/migrate/cutover.md with two clusters and MirrorMaker 2. Kafka's
+consumer says what each side has, and what each group would read."""
 import json
 import os
 import random

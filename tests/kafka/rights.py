@@ -1,5 +1,5 @@
-"""Runs each command with only the rights that docs/operate/rights.md lists for it, and without each of
-them. A principal is the subject of an unsigned token."""
+"""Runs each command with only the rights that docs/operate/rights.md lists for it, and without
+each of them. A principal is the subject of an unsigned token."""
 import itertools
 import json
 import re
