@@ -174,8 +174,12 @@ int krc_http_call(void **session, const struct krc_http_call *call,
 {
     struct http_transfer t = {call, response, .error = error};
     sigset_t before;
+    struct krc_buffer room = {0};
+    if (call->expected_bytes > 0)
+        krc_buffer_swap(&room, &response->body.buffer);
     krc_http_response_free(response);
     if (call->expected_bytes > 0) {
+        response->body.buffer = (struct krc_buffer){room.data, .capacity = room.capacity};
         size_t size = call->expected_bytes + 1;
         KRC_TRY(krc_buffer_reserve_within(&response->body.buffer, size, size, error));
         response->body.buffer.data[0] = '\0';

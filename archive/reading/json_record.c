@@ -5,6 +5,7 @@
 
 #include <errno.h>
 
+#include "archive/reading/own_line.h"
 #include "base/base64.h"
 #include "base/names.h"
 #include "base/timestamp_type.h"
@@ -123,17 +124,15 @@ static int parse_line(struct krc_json_record *r, struct krc_bytes line, krc_erro
     return rc;
 }
 
-int krc_json_record_parse(struct krc_json_record *r, struct krc_bytes line, bool is_base64,
+static int parse_any_line(struct krc_json_record *r, struct krc_bytes line, bool is_base64,
                           krc_error *error)
 {
     static const char *const decoded[] = {"valueJson",     "keySchemaId",     "valueSchemaId",
                                           "keySchemaGuid", "valueSchemaGuid", "keyError",
                                           "valueError"};
-    krc_json_free(r->tree);
     r->record = (struct krc_record){0};
     r->decoded.len = r->headers.len = 0;
     KRC_TRY(parse_line(r, line, error));
-    KRC_TRY(krc_buffer_reserve(&r->decoded, line.len, error));
     KRC_TRY(take_place(r, error));
     take_origin(r);
     for (size_t i = 0; i < sizeof decoded / sizeof *decoded; i++)
@@ -141,6 +140,25 @@ int krc_json_record_parse(struct krc_json_record *r, struct krc_bytes line, bool
             return refuse_decoded(decoded[i], error);
     KRC_TRY(take_pair(r, r->tree, is_base64, &r->record.key, &r->record.value, error));
     return take_headers(r, is_base64, error);
+}
+
+int krc_json_record_parse(struct krc_json_record *r, struct krc_bytes line, bool is_base64,
+                          krc_error *error)
+{
+    struct krc_line_fields own;
+    krc_json_free(r->tree);
+    r->tree = NULL;
+    r->headers.len = 0;
+    KRC_TRY(krc_buffer_reserve(&r->decoded, line.len, error));
+    int is_own = krc_parse_own_line(&own, line, is_base64, r->decoded.data, &r->headers, error);
+    KRC_TRY(is_own);
+    if (!is_own || !krc_is_topic_name(own.topic, strlen(own.topic)))
+        return parse_any_line(r, line, is_base64, error);
+    r->topic = own.topic;
+    r->partition = own.partition;
+    r->timestamp_type = own.timestamp_type;
+    r->record = own.record;
+    return KRC_OK;
 }
 
 void krc_json_record_free(struct krc_json_record *r)

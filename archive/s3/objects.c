@@ -48,6 +48,8 @@ static int read_object(struct krc_storage *s, const char *name, int64_t at, size
         return stat_object(s, name, &at, error);
     if (len <= KRC_READ_MAX) {
         r.expected_bytes = len;
+        if (to->len == 0) /* the body goes straight to the caller's memory */
+            krc_buffer_swap(to, &r.response.body.buffer);
         krc_build(&r.headers, "range:bytes=%lld-%llu\n", (long long)at,
                   (unsigned long long)at + len - 1);
     } else if (at > 0) {

@@ -1,7 +1,8 @@
 /*
  * A file of JSON lines, plain or compressed; the same bytes also as a topic's saved file.
  *
- * Rule: a line that is accepted becomes a valid batch with the same record.
+ * Rule: a line that is accepted becomes a valid batch with the same record, and the parser of any JSON
+ * finds the same in it as that of krc's own lines.
  */
 #include "archive/reading/json_record.h"
 #include "archive/reading/line_reader.h"
@@ -33,6 +34,31 @@ static void check_batch(struct krc_record record)
     krc_buffer_free(&scratch);
 }
 
+static bool is_same(struct krc_bytes a, struct krc_bytes b)
+{
+    return krc_bytes_compare(a, b) == 0 && !a.data == !b.data;
+}
+
+/* With a blank at its end, a line is not one of krc's own. */
+static void check_line(const struct krc_json_record *own, struct krc_bytes line, bool is_base64)
+{
+    struct krc_json_record any = {0};
+    struct krc_buffer text = {0};
+    const struct krc_record *a = &own->record, *b = &any.record;
+    must(krc_buffer_append(&text, line.data, line.len, NULL) == KRC_OK);
+    must(krc_buffer_append(&text, " ", 1, NULL) == KRC_OK);
+    must(krc_json_record_parse(&any, (struct krc_bytes){text.data, text.len}, is_base64,
+                               &(krc_error){0}) == KRC_OK);
+    must(strcmp(own->topic, any.topic) == 0 && own->partition == any.partition);
+    must(own->timestamp_type == any.timestamp_type && a->timestamp_ms == b->timestamp_ms);
+    must(a->offset == b->offset && a->leader_epoch == b->leader_epoch);
+    must(is_same(a->key, b->key) && is_same(a->value, b->value));
+    must(a->header_count == b->header_count && krc_bytes_compare(a->headers, b->headers) == 0);
+    check_batch(own->record);
+    krc_json_record_free(&any);
+    krc_buffer_free(&text);
+}
+
 static int read_some(void *rest, uint8_t *to, size_t len, krc_error *error)
 {
     struct krc_bytes bytes = fuzz_take(rest, len < 1000 ? len : 1000);
@@ -52,7 +78,7 @@ static void read_lines(struct krc_cursor rest)
     for (int i = 0; rc >= 0 && i < 100 && (rc = krc_line_reader_next(reader, &line, &error)) == 1;
          i++)
         if (fuzz_succeeded(krc_json_record_parse(&parsed, line, i % 2, &error), &error))
-            check_batch(parsed.record);
+            check_line(&parsed, line, i % 2);
     (void)fuzz_succeeded(rc, &error);
     krc_json_record_free(&parsed);
     krc_line_reader_close(reader);
