@@ -1,5 +1,6 @@
 """Calls into libkrc: checked arguments, results as Python values, and Ctrl-C."""
 import ctypes
+import functools
 import logging
 import os
 import threading
@@ -164,14 +165,31 @@ class Config:
     def has(self, name: str) -> bool:
         return bool(lib.krc_config_get(self.pointer, text(name)))
 
-    def check_archives(self, topics: Sequence[str] = ()) -> str | None:
-        """Logs and returns why a log directory that a replay wrote may not be complete."""
+    @functools.cached_property
+    def reads_bucket(self) -> bool:
+        return b"s3://" in (lib.krc_config_get(self.pointer, b"log.dirs") or b"")
+
+    def poll(self, function: Callable[..., int], *arguments: object) -> int:
+        """For a function that polls.  It waits for a bucket whatever its timeout, and Ctrl-C must
+        end that."""
+        if not self.reads_bucket:
+            return function(*arguments)
+        codes: list[int] = []
+
+        def keep_code(_error: object) -> int:
+            codes.append(function(*arguments))
+            return 0
+        self.long_call(keep_code)
+        return codes[0]
+
+    def check_archives(self) -> None:
+        """Warns of missing files at once, unless that would load a bucket's manifest again."""
+        if self.reads_bucket:
+            return
         try:
-            call(lib.krc_check_archives, self.pointer, texts(topics), len(topics))
+            call(lib.krc_check_archives, self.pointer, None, 0)
         except errors.Error as error:
             log.warning("%s", error)
-            return str(error)
-        return None
 
     def interrupt(self) -> None:
         for config in (self, self.partner or self):

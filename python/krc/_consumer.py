@@ -355,7 +355,7 @@ class Consumer(Handle):
             self._retire()
         if self._outstanding.revoked:
             self._outstanding.release_revoked()
-        if not self._batch and lib.krc_poll(self._handle, 0, self._batch) < 0:
+        if not self._batch and self._config.poll(lib.krc_poll, self._handle, 0, self._batch) < 0:
             if not self._config.is_closing:
                 self._failure = exception_of(lib.krc_last_error(self._handle).contents)
 

@@ -124,8 +124,8 @@ class Reading:
     def poll(self, consumer: Consumer) -> bool:
         """Whether an array is full."""
         error = _native.Error()
-        code: int = lib.krc_arrow_fill(self.range._builder.pointer, consumer._handle, FILL_MS,
-                                       error)
+        code = consumer._config.poll(lib.krc_arrow_fill, self.range._builder.pointer,
+                                     consumer._handle, FILL_MS, error)
         while (event := consumer._next_event()) is not None:
             if event.type not in (*ROUTINE, EventType.NOTE):
                 self.report_loss(str(event))
