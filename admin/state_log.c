@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "archive/reading/partition.h"
 #include "consumer/config/config.h"
 #include "consumer/private.h"
 
@@ -93,9 +94,24 @@ static int read_log(struct reading *r)
     return rc;
 }
 
+/* The state that is left would be an older one. */
+static int require_all_files(const struct krc_extents *extents, krc_error *error)
+{
+    for (size_t i = 0; i < extents->count; i++) {
+        const struct krc_manifest_file *file = extents->list[i].file;
+        if (krc_file_lack(file) != NULL)
+            return krc_fail(error, KRC_E_CORRUPT,
+                            "%s %s: put it back, or set skip.corrupt.batches=true", file->path,
+                            krc_file_lack(file));
+    }
+    return KRC_OK;
+}
+
 static int read_partition(struct reading *r, const struct krc_log_place *place)
 {
     const struct krc_config *config = r->handle->config;
+    if (place->keeper != NULL && !config->skip_corrupt)
+        KRC_TRY(require_all_files(&krc_archived(place)->extents, r->error));
     KRC_TRY(krc_log_open(&r->log, place, config->format_07, r->error));
     krc_lookahead_init(&r->ahead, r->log, config->skip_corrupt);
     int rc = krc_reader_open(&r->reader, r->log, config->max_message_bytes, r->error);

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "archive/reading/partition.h"
 #include "base/bytes.h"
 #include "consumer/private.h"
 #include "consumer/scan.h"
@@ -64,12 +65,31 @@ void krc_migrate_log_set_offsets(struct krc_migrate_log *side, struct krc_log_of
     side->tail.from = offsets.last_stable_offset;
 }
 
+static const struct krc_log_place *place_of(const struct krc_migrate_log *side)
+{
+    return krc_log_places_get(&side->handle->places, side->topic, side->partition);
+}
+
+/* Its gaps look like compaction, so a group would skip the records that were left out. */
+static int refuse_filtered(const struct krc_migrate_log *side, krc_error *error)
+{
+    const struct krc_log_place *place = place_of(side);
+    if (place == NULL || place->keeper == NULL ||
+        !krc_archived(place)->history->manifest->settings.is_filtered)
+        return KRC_OK;
+    return krc_fail(error, KRC_E_UNSUPPORTED,
+                    "%s has only the records that a filter has selected, so it cannot show what a "
+                    "group has read: name a whole copy",
+                    place->folder);
+}
+
 int krc_migrate_log_find(struct krc_migrate_log *side, krc_error *error)
 {
     struct krc_log_offsets offsets;
     if (!krc_source_find(side->handle, side->topic, side->partition, &side->found))
         return krc_fail(error, KRC_E_NOT_FOUND, "partition %s-%d does not exist (see %s)",
                         side->topic, (int)side->partition, side->options->labels.map_topic);
+    KRC_TRY(refuse_filtered(side, error));
     if (side->has_offsets)
         return KRC_OK;
     if (!*side->is_direct) {
@@ -81,15 +101,10 @@ int krc_migrate_log_find(struct krc_migrate_log *side, krc_error *error)
     return KRC_OK;
 }
 
-static const struct krc_log_place *place_of(const struct krc_migrate_log *side)
-{
-    return krc_log_places_get(&side->handle->places, side->topic, side->partition);
-}
-
+/* With its manifest, an archive begins and ends exactly where the replay did. */
 bool krc_migrate_log_is_replay(const struct krc_migrate_log *side)
 {
-    return side->found.path != NULL &&
-           (place_of(side)->keeper != NULL || place_of(side)->lacks_manifest);
+    return side->found.path != NULL && place_of(side)->lacks_manifest;
 }
 
 int64_t krc_migrate_log_end(const struct krc_migrate_log *side)

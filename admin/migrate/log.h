@@ -91,7 +91,8 @@ const struct krc_mark *krc_migrate_log_kept(const struct krc_migrate_log *side, 
 int krc_migrate_log_find(struct krc_migrate_log *side, krc_error *error) KRC_MUST_USE;
 void krc_migrate_log_set_offsets(struct krc_migrate_log *side, struct krc_log_offsets offsets);
 
-/* Whether these are the segments of a replay, which lack aborted transactions, also at both ends. */
+/* Whether these are a replay's segments without their manifest.  They lack aborted transactions, also
+ * at both ends. */
 bool krc_migrate_log_is_replay(const struct krc_migrate_log *side);
 
 /* The last offset that a group can have committed; after krc_migrate_log_find. */

@@ -272,6 +272,10 @@ static int check_saved_files(struct proving *v, struct krc_backup *b)
         struct krc_saved_topic saved = {0};
         count = krc_backup_parts_of_topic(b, first);
         int rc = krc_backup_load_saved(b, &b->parts[first], count, &saved, v->error);
+        if (rc >= 0 && saved.partitions > 0 && !saved.is_checked)
+            rc = krc_restore_report(v->checks.findings, KRC_SEVERITY_WARNING, b->parts[first].topic,
+                                    v->error, KRC_SAVED_NAME " is unchecked: it has no checksum",
+                                    b->parts[first].topic);
         krc_saved_topic_free(&saved);
         KRC_TRY(keep_going(v, b->parts[first].topic, rc));
     }

@@ -53,6 +53,23 @@ run 3 read -d "$dir/to/txns-0/"
 run 0 read -d "$dir/to/txns-1"
 run 0 read -d "$dir/to" -t txns:1
 
+# ---- an archive is a source; tests/s3/test_sources.py has all commands and places
+"$KRC" read -q -d "$LOGS" -t txns -t compacted -t txns-segments -J -o 20 >"$dir/want"
+for flags in '--format segment' '--compress gzip' '--partition-by day --encoding base64'; do
+    rm -rf "$dir/source"
+    # shellcheck disable=SC2086
+    run 0 replay -d "$LOGS" -t txns -t compacted -t txns-segments --to "$dir/source" --rotate 8KiB $flags
+    run 0 read -d "$dir/source" -J -o 20
+    same "$flags: the records" "$(cksum <"$dir/want")" "$(cksum <"$dir/out")"
+    run 0 verify -d "$dir/source"
+    path=$("$KRC" files "$dir/source" --finished | sed -n 2p)
+    damage "$path" 12 # in a segment, no batch's CRC covers that
+    for command in read verify; do
+        run 1 $command -d "$dir/source"
+        same "$flags: $command names the file" 1 "$(cat "$dir/out" "$dir/err" | grep -acF "$path is corrupt")"
+    done
+done
+
 # ---- a file that is not finished; one that is committed, but not published
 run 0 replay -d "$LOGS" -t txns --to "$dir/one" --store "$dir/one.db"
 expect 0 '' '' files "$dir/one" --store "$dir/one.db" --finished

@@ -3,10 +3,14 @@
 import random
 import re
 import shutil
+import signal
 import sqlite3
+import subprocess
+import sys
 import tarfile
 from contextlib import closing
 from pathlib import Path
+from threading import Event
 
 import pyarrow.parquet
 import pytest
@@ -223,6 +227,55 @@ def test_a_missing_file_is_lost_for_every_reader(archive, tmp_path):
         assert reader.returncode == 3 and name.encode() in reader.stdout + reader.stderr
     assert b"78 to" in krc("read", "-d", tmp_path / "copy", status=3).stderr
     assert offsets("-d", path, "-o", 120) == offsets(*TXNS, "-o", 120)
+
+
+def test_no_group_is_moved_past_what_a_replay_left_out(archive, tmp_path):
+    group = [*store_with(tmp_path / "group.db", "txns", 80), "--to-store", tmp_path / "new.db"]
+    for flags in (["--key", "k31"], ["-o", 100]):
+        path = archive("directory", *TXNS, *flags)
+        krc("offsets", "migrate", "-d", path, "--to-log-dir", LOGS, *group, status=3)
+
+
+def test_groups_in_an_archive_of_their_topic(archive):
+    path = archive("bucket", *TXNS, "-t", "__consumer_offsets", "--format", "segment")
+    export = ["offsets", "export", "-g", "billing", "-t", "txns", "-d"]
+    assert krc(*export, path).stdout == krc(*export, LOGS).stdout != b""
+    put(path, {path.names()[0]: None})
+    assert b".log is missing" in krc(*export, path, status=1).stderr
+
+
+def test_a_consumer_goes_on_after_ctrl_c(archive, proxy, tmp_path, monkeypatch):
+    path, is_waiting, may_go_on = archive("bucket", *sixty(tmp_path, "jsonl")), Event(), Event()
+
+    def answer(request):
+        if name_of("jsonl", 20) in request.path and not is_waiting.is_set():
+            is_waiting.set()
+            may_go_on.wait()
+        return proxy.forward(request)
+
+    proxy.answer = answer
+    monkeypatch.setenv("AWS_ENDPOINT_URL", proxy.url)
+    monkeypatch.setenv("PYTHONPATH", "build/release/python")
+    code = f"""if True:
+        import krc, signal
+        signal.signal(signal.SIGINT, signal.default_int_handler)
+        consumer = krc.Consumer({{"log.dirs": "{path}"}})
+        consumer.assign("t", 0)
+        for _ in range(2):
+            try:
+                for batch in consumer:
+                    print(len(batch))
+            except KeyboardInterrupt:
+                print("interrupted")
+        import pyarrow
+        print(len(pyarrow.table(krc.read({{"log.dirs": "{path}"}}, "t"))))"""
+    with subprocess.Popen([sys.executable, "-Bc", code], stdout=subprocess.PIPE) as python:
+        try:
+            assert is_waiting.wait(60)
+            python.send_signal(signal.SIGINT)
+            assert python.communicate(timeout=60)[0].split() == b"20 interrupted 20 20 60".split()
+        finally:
+            may_go_on.set()
 
 
 def as_if_killed(path):
