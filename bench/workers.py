@@ -37,7 +37,7 @@ def main() -> None:
         helper("create", "t", PARTITIONS)
         for partition in range(PARTITIONS):
             helper("send", "t", partition, 0, RECORDS // PARTITIONS, 100)
-        for more in ([], ["pause"]):
+        for more in (list[str](), ["pause"]):
             proxy.fetched = 0
             proxied.run(
                 [

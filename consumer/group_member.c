@@ -44,10 +44,8 @@ static void release(krc *handle, struct krc_owned_partition *owned)
 
 static void drop_lost(krc *handle, struct krc_owned_partition *owned)
 {
-    push_event(
-        handle, owned, KRC_EVENT_FENCED,
-        "the group has assigned it to another member, which also gets the records that were not "
-        "committed");
+    push_event(handle, owned, KRC_EVENT_FENCED,
+               "this member has lost it; its next owner gets the records that were not committed");
     release(handle, owned);
 }
 

@@ -189,6 +189,8 @@ static int open_output(struct krc_replay_run *run, krc_error *error)
     if (run->output.upgrade_note[0] != '\0')
         krc_run_note_kind(run, KRC_KIND_STORE_UPGRADED, "", run->output.upgrade_note);
     KRC_TRY(rc);
+    if (run->config->ignored[0] != '\0')
+        krc_run_note_kind(run, KRC_KIND_PROPERTY_IGNORED, "", run->config->ignored);
     if (krc_cluster_id_here(&here)[0] == '\0')
         krc_run_note(run, "",
                      "the logs do not say which cluster they are of (there is no "

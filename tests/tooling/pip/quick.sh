@@ -31,7 +31,7 @@ mkdir "$dir/the source" && tar -xf "$dir"/dist/*.tar.gz -C "$dir/the source" --s
 cd "$dir/the source" || exit 1
 same 'tests and their data' '' "$(find tests bench -type f ! -name '*.mk')"
 succeeds env MAKEFLAGS= make --dry-run build/release/python/krc/_lists.abi3.so
-same 'headers that it lacks' '' "$(cd "$root" && find . -name '*.h' | grep -Ev '^./(build|tests|bench|docs)/' |
+same 'headers that it lacks' '' "$(cd "$root" && find . -name '*.h' | grep -Ev '^./(build|tests|bench|docs|examples)/' |
     while read -r header; do [ -e "$dir/the source/$header" ] || echo "$header"; done)"
 
 # ---- Builds that have to fail
