@@ -47,6 +47,9 @@ int krc_group_metadata(krc *handle, struct krc_group_metadata *metadata, krc_err
     const struct krc_membership *member = member_of(handle);
     if (member == NULL)
         return krc_fail(error, KRC_E_STATE, "no group was joined");
+    if (member->state == KRC_MEMBER_OUT)
+        return krc_fail(error, KRC_E_FENCED, "the consumer has left group %s",
+                        member->settings.group);
     if (!krc_membership_owns(member->state) || member->member_id == NULL || member->epoch <= 0)
         return krc_fail(error, KRC_E_FENCED, "not a member of group %s at present: poll again",
                         member->settings.group);

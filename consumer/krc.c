@@ -33,6 +33,9 @@ static int check_properties(krc *handle, krc_error *error)
     if (krc_config_given(config, "auto.commit.") && !krc_config_given(config, "enable.auto."))
         krc_note_kind(handle, KRC_KIND_PROPERTY_IGNORED, "",
                       "auto.commit.interval.ms has no effect without enable.auto.commit");
+    if (config->token != NULL && config->sasl_mechanism != KRC_SASL_OAUTHBEARER)
+        krc_note_kind(handle, KRC_KIND_PROPERTY_IGNORED, "",
+                      "the token callback has no effect without sasl.mechanism OAUTHBEARER");
     if (config->ignored[0] != '\0')
         krc_note_kind(handle, KRC_KIND_PROPERTY_IGNORED, "", config->ignored);
     return KRC_OK;

@@ -40,19 +40,16 @@ static const struct krc_foreign foreign[] = {
     {"internal.leave.group.on.close internal.throw.on.fetch.stable.offset.unsupported",
      "it is internal to Kafka's clients", true},
     {"share.acknowledgement.mode share.acquire.mode", "krc joins no share groups", true},
-    {"acks batch.size buffer.memory compression.gzip.level compression.lz4.level compression.type"
-     " compression.zstd.level delivery.timeout.ms enable.idempotence key.serializer linger.ms"
-     " max.block.ms max.in.flight.requests.per.connection max.request.size metadata.max.idle.ms"
-     " partitioner.adaptive.partitioning.enable partitioner.availability.timeout.ms"
-     " partitioner.class partitioner.ignore.keys transaction.timeout.ms"
-     " transaction.two.phase.commit.enable transactional.id value.serializer",
+    {"acks batch.size buffer.memory compression. delivery.timeout.ms enable.idempotence"
+     " key.serializer linger.ms partitioner. transaction. transactional.id value.serializer"
+     " max.block.ms max.in.flight.requests.per.connection max.request.size metadata.max.idle.ms",
      "it is only for producers", true},
     {"bootstrap.controllers", "records are read from brokers", true},
     {"retries", "time limits end retries, above all default.api.timeout.ms", true},
     {"bootstrap.resolve.timeout.ms", "default.api.timeout.ms limits it", true},
     {"auto.include.jmx.reporter enable.metrics.push metric.reporters metrics.context."
      " metrics.num.samples metrics.recording.level metrics.sample.window.ms",
-     "krc keeps no metrics", true},
+     "krc has its own metrics", true},
     {"interceptor.classes security.providers sasl.client.callback.handler.class"
      " sasl.login.callback.handler.class sasl.login.class sasl.oauthbearer.jwt.retriever.class"
      " sasl.oauthbearer.jwt.validator.class",
@@ -88,6 +85,7 @@ static const struct {
 } needless[] = {
     {"check.crcs", NULL},
     {"debug", NULL},
+    {"enable.metrics.push", "false"},
     {"enable.auto.offset.store", "false"},
     {"offset.store.method", "broker"},
     {"enable.partition.eof", NULL},

@@ -133,6 +133,7 @@ START_TEST(harmless_properties_are_accepted_with_a_note)
     set("enable.auto.offset.store", "false");
     set("socket.keepalive.enable", "true");
     set("check.crcs", "false");
+    set("enable.metrics.push", "false");
     open_consumer();
     struct krc_event note = wait_for_note(KRC_KIND_PROPERTY_IGNORED);
     ck_assert_ptr_nonnull(strstr(note.message, "socket.keepalive.enable, check.crcs"));
