@@ -36,6 +36,25 @@ def texts(values: Sequence[str]) -> Any:
     return (ctypes.c_char_p * len(values))(*map(text, values))
 
 
+def setting(name: str, value: object) -> bytes:
+    """The message does not quote the value, which may be a secret."""
+    if isinstance(value, int):
+        return text(str(value).lower())
+    if isinstance(value, (str, bytes, os.PathLike)):
+        return text(value)
+    raise TypeError(f'the property "{name}" must be a str, an int, a bool or a path, '
+                    f"not {type(value).__name__}")
+
+
+def token_and_expiry(found: object) -> tuple[bytes, int]:
+    match found:
+        case str(token):
+            return text(token), 0
+        case str(token), (int() | float()) as expires:
+            return text(token), integer(int(expires * 1000))
+    raise TypeError("token() must return a str, or a str and the time.time() at which it expires")
+
+
 def integer(value: int, bits: int = 64) -> int:
     if not -1 << bits - 1 <= value < 1 << bits - 1:
         raise errors.InvalidError(f"{value} is out of range for a number of {bits} bits")
@@ -131,8 +150,7 @@ class Config:
         if file is not None:
             call(lib.krc_config_load, self.pointer, text(file), None, None)
         for name, value in properties.items():
-            setting = str(value).lower() if isinstance(value, int) else value
-            call(lib.krc_config_set, self.pointer, text(name), text(setting))
+            call(lib.krc_config_set, self.pointer, text(name), setting(name, value))
         warning = ctypes.create_string_buffer(1024)
         if lib.krc_config_warning(self.pointer, warning, len(warning)):
             log.warning("%s", converted(warning.value))
@@ -148,14 +166,16 @@ class Config:
         self.stats = stats  # must outlive what is opened
 
     def set_token(self, source: TokenSource) -> None:
+        if not callable(source):
+            raise TypeError("token must be a function that returns a token")
+
         def supply(_: object, to: int, size: int, expires_ms: Any) -> bool:
             try:
-                found = source()
-                token, expires = (found, 0.0) if isinstance(found, str) else found
-                result, expires_ms[0], has_one = text(token), int(expires * 1000), True
+                result, expires_ms[0] = token_and_expiry(source())
+                has_one = True
                 if len(result) >= size:
                     raise ValueError(f"a token must be shorter than {size} bytes")
-            except Exception as error:
+            except BaseException as error:  # otherwise ctypes returns an undefined value
                 result, has_one = ascii(error).encode()[:size - 1], False
             ctypes.memmove(to, result, len(result) + 1)
             return has_one

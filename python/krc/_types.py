@@ -1,6 +1,7 @@
 """Offsets, accounts and events.  None stands for "unknown", where krc.h has -1."""
 import enum
 import logging
+import struct
 from dataclasses import dataclass, field
 from typing import Final
 
@@ -100,6 +101,13 @@ class GroupMetadata:
     member_id: str
     group_instance_id: str | None
     generation_id: int
+
+    def to_librdkafka(self) -> bytes:
+        """For send_offsets_to_transaction() of confluent-kafka, which takes only the bytes of
+        rd_kafka_consumer_group_metadata_write.  librdkafka checks the version at their start."""
+        instance = "\1" if self.group_instance_id is None else f"\0{self.group_instance_id}\0"
+        names = f"{self.group_id}\0{self.member_id}\0{instance}"
+        return b"CGMDv2:" + struct.pack("=i", self.generation_id) + names.encode()
 
 
 @dataclass(frozen=True)

@@ -130,8 +130,9 @@ class Node(Server):
             out.write("listeners=" + ",".join(f"{name}://127.0.0.1:{port}"
                                               for name, port in listeners.items()) + "\n")
             if proxy is not None:
-                out.write(f"advertised.listeners=PLAINTEXT://127.0.0.1:{port},"
-                          f"PROXIED://127.0.0.1:{proxy}\n")
+                out.write("advertised.listeners=" + ",".join(
+                    f"{name}://127.0.0.1:{proxy if name == 'PROXIED' else port}"
+                    for name, port in listeners.items() if name != "CONTROLLER") + "\n")
             if replication > 1:
                 out.write(FAILOVER.format(node=node))
             out.write(more)
@@ -147,13 +148,14 @@ class Node(Server):
 class Broker:
     """A broker that is also its controller. At port `proxied` it advertises the port `proxy`."""
 
-    def __init__(self, folder, version=NEWEST, more=""):
+    def __init__(self, folder, version=NEWEST, more="", listeners=()):
         self.folder = folder
-        port, self.controller, self.proxied, self.proxy = free_ports(4)
+        port, self.controller, self.proxied, self.proxy, *ports = free_ports(4 + len(listeners))
+        self.ports = dict(zip(listeners, ports, strict=True))
         self.node = Node(folder, 1, "broker,controller", f"1@127.0.0.1:{self.controller}",
                          {"PLAINTEXT": port, "CONTROLLER": self.controller,
-                          "PROXIED": self.proxied}, 1, version=version, proxy=self.proxy,
-                         more=more)
+                          "PROXIED": self.proxied, **self.ports}, 1, version=version,
+                         proxy=self.proxy, more=more)
         self.logs = self.node.logs
         self.bootstrap = f"127.0.0.1:{port}"
 

@@ -15,9 +15,18 @@ from pathlib import Path
 
 from common import KRC, attempt, check, differ
 from kafka import Broker, Helper
-from pool import EXAMPLES, HANDLER, SESSION, SETTINGS, committed, produce
+from pool import EXAMPLES, HANDLER, PEER, SESSION, SETTINGS, committed, produce
 from processes import PATIENCE, start, wait_until
 from proxy import Switchable
+from secure import OAUTH_MODULE, token
+
+BEARER = f"""\
+listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,PROXIED:PLAINTEXT,\
+BEARER:SASL_PLAINTEXT
+sasl.enabled.mechanisms=OAUTHBEARER
+listener.name.bearer.oauthbearer.sasl.jaas.config={OAUTH_MODULE} required;
+listener.name.bearer.connections.max.reauth.ms=60000
+"""
 
 
 class Case:
@@ -45,8 +54,8 @@ class Case:
             [(p, value) for p in range(partitions)] * batches,
         )
 
-    def consumer(self, more=None):
-        return self.krc.Consumer(self.properties | (more or {}))
+    def consumer(self, more=None, **named):
+        return self.krc.Consumer(self.properties | (more or {}), **named)
 
     def expect(self, what, want, got):
         check(f"{self.name}: {what}", differ([want], [got]))
@@ -192,6 +201,79 @@ def offsets_in_a_database(case):
     )
 
 
+def transactional_producer(case):
+    """librdkafka commits the offsets.  A member stalls with a batch; a static one takes over."""
+    case.fill(3)
+    case.helper("create", f"{case.name}.out", 1)
+    peer = start(
+        *PEER,
+        "transact",
+        case.name,
+        f"bootstrap.servers={case.broker.bootstrap}",
+        stdin=subprocess.PIPE,
+        stdout=subprocess.PIPE,
+        text=True,
+    )
+    peer.stdout.readline()
+
+    def transact(batch, metadata, outcome="commit"):
+        print(outcome, batch[0].offset, metadata.to_librdkafka().hex(), file=peer.stdin, flush=True)
+        return peer.stdout.readline().strip()
+
+    def refusal(consumer):
+        try:
+            return consumer.group_metadata()
+        except case.krc.errors.FencedError as error:
+            return str(error).replace(case.name, "G")
+
+    with (
+        case.consumer({"max.poll.interval.ms": SESSION * 1000}) as zombie,
+        case.consumer({"group.instance.id": "heir"}) as heir,
+    ):
+        zombie.join(case.name)
+        held, stale = zombie.poll(PATIENCE), zombie.group_metadata()
+        heir.join(case.name)
+        transact(heir.poll(PATIENCE), heir.group_metadata())
+        case.expect("the zombie's commit", "UNKNOWN_MEMBER_ID", transact(held, stale))
+        case.expect("the zombie", "not a member of group G at present: poll again", refusal(zombie))
+        for offset in (case.krc.STORED, 2):
+            transact(heir.poll(PATIENCE), heir.group_metadata(), "abort")
+            heir.seek(case.name, 0, offset)
+            transact(heir.poll(PATIENCE), heir.group_metadata())
+        heir.leave()
+        case.expect("after leaving", "the consumer has left group G", refusal(heir))
+    peer.communicate()
+    wait_until("the commit", lambda: case.committed() == 3)
+    with case.consumer() as reader:
+        reader.subscribe(f"{case.name}.out")
+        values = [reader.poll(PATIENCE).value_bytes() for _ in range(3)]
+    case.expect("the output", [[b"0"], [b"1"], [b"2"]], values)
+
+
+def tokens_of_the_application(case):
+    """The first call fails, and the second token expires during the handler."""
+    case.fill(1)
+    tokens = [lambda: 1 / 0, lambda: (token(SESSION), time.time() + SESSION), lambda: token(3600)]
+    bearer = {
+        "bootstrap.servers": f"127.0.0.1:{case.broker.ports['BEARER']}",
+        "security.protocol": "SASL_PLAINTEXT",
+        "sasl.mechanism": "OAUTHBEARER",
+    }
+    with case.consumer(bearer, token=lambda: tokens.pop(0)()) as consumer:
+        consumer.join(case.name)
+        batch = consumer.poll(PATIENCE)
+        time.sleep(HANDLER)
+        consumer.commit(batch)
+    case.expect("unused tokens, and offset", (0, 1), (len(tokens), case.committed()))
+    for source, reason in ((sys.exit, "SystemExit"), (lambda: b"abc", "must return a str")):
+        with case.consumer(bearer | {"default.api.timeout.ms": 3000}, token=source) as consumer:
+            try:
+                result = consumer.partitions()
+            except case.krc.Error as error:
+                result = reason if reason in str(error) else error
+        case.expect("why there is no token", reason, result)
+
+
 def cut_off(case, network):
     """It has fetched more than it can finish within a session."""
     case.fill(400)
@@ -213,10 +295,10 @@ def check_service():
     sys.path.insert(0, str(Path(KRC).parent / "python"))
     with (
         tempfile.TemporaryDirectory() as folder,
-        Broker(folder, more=SETTINGS) as broker,
+        Broker(folder, more=SETTINGS + BEARER, listeners=["BEARER"]) as broker,
         Helper(broker.bootstrap, folder) as java,
         Switchable(broker.proxy, broker.proxied) as network,
-        ThreadPoolExecutor(20) as threads,
+        ThreadPoolExecutor(22) as threads,
     ):
         lock = threading.Lock()
 
@@ -236,6 +318,8 @@ def check_service():
                 changing_topics,
                 added_partition,
                 offsets_in_a_database,
+                transactional_producer,
+                tokens_of_the_application,
             ):
                 case = Case(broker, helper, part.__name__, protocol)
                 threads.submit(attempt, case.name, part, case)
