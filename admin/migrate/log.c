@@ -101,10 +101,11 @@ int krc_migrate_log_find(struct krc_migrate_log *side, krc_error *error)
     return KRC_OK;
 }
 
-/* With its manifest, an archive begins and ends exactly where the replay did. */
+/* They have no high watermark, and the cleaner's checkpoint says how far the replay has read. */
 bool krc_migrate_log_is_replay(const struct krc_migrate_log *side)
 {
-    return side->found.path != NULL && place_of(side)->lacks_manifest;
+    return side->found.path != NULL && place_of(side)->high_watermark < 0 &&
+           place_of(side)->cleaned_to >= 0;
 }
 
 int64_t krc_migrate_log_end(const struct krc_migrate_log *side)

@@ -7,7 +7,7 @@
 #include "kafka/records/records.h"
 
 struct time_scan {
-    const struct krc_time_search *search;
+    const struct krc_archive_search *search;
     int64_t after_ms;  /* only later records count */
     bool wants_newest; /* each one that is found raises that */
     int64_t found;     /* -1: none */
@@ -91,7 +91,7 @@ static int64_t include_losses(const struct krc_archived_partition *p, int64_t of
     return krc_least(from, offset);
 }
 
-int krc_archived_find_time(const struct krc_time_search *search, int64_t timestamp_ms,
+int krc_archived_find_time(const struct krc_archive_search *search, int64_t timestamp_ms,
                            enum krc_range_edge edge, int64_t *offset, krc_error *error)
 {
     const struct krc_archived_partition *p = search->partition;
@@ -116,7 +116,7 @@ int krc_archived_find_time(const struct krc_time_search *search, int64_t timesta
     return KRC_OK;
 }
 
-int krc_archived_find_newest(const struct krc_time_search *search, int64_t *offset,
+int krc_archived_find_newest(const struct krc_archive_search *search, int64_t *offset,
                              krc_error *error)
 {
     const struct krc_extents *all = &search->partition->extents;

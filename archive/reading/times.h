@@ -6,7 +6,7 @@
 
 #include "archive/reading/partition.h"
 
-struct krc_time_search {
+struct krc_archive_search {
     const struct krc_archived_partition *partition;
     const krc_config *config;
     struct krc_codecs *codecs;
@@ -15,12 +15,12 @@ struct krc_time_search {
 /* The offset of the first record with this timestamp or a later one; else the end.  Lost offsets may
  * have had it.  They stay inside a range that starts or ends there, so that its reader reports them. */
 enum krc_range_edge { KRC_RANGE_START, KRC_RANGE_END };
-int krc_archived_find_time(const struct krc_time_search *search, int64_t timestamp_ms,
+int krc_archived_find_time(const struct krc_archive_search *search, int64_t timestamp_ms,
                            enum krc_range_edge edge, int64_t *offset,
                            krc_error *error) KRC_MUST_USE;
 
 /* The first record with the largest timestamp; -1: none has one. */
-int krc_archived_find_newest(const struct krc_time_search *search, int64_t *offset,
+int krc_archived_find_newest(const struct krc_archive_search *search, int64_t *offset,
                              krc_error *error) KRC_MUST_USE;
 
 #endif

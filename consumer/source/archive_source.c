@@ -183,7 +183,7 @@ static int fetch_archived(struct krc_source *source, int64_t position, bool sett
                           struct krc_buffer *scratch, struct krc_item *item, krc_error *error)
 {
     struct archive_source *s = archive_of(source);
-    const struct krc_time_search search = {s->partition, source->config, source->filter.codecs};
+    const struct krc_archive_search search = {s->partition, source->config, source->filter.codecs};
     int64_t until = source->until;
     if (krc_until_is_time(until))
         KRC_TRY(
@@ -214,8 +214,8 @@ static int find_stable(const struct krc_archived_partition *p, int64_t *stable, 
     return rc;
 }
 
-static int find_offset(const struct krc_time_search *search, enum krc_ask ask, int64_t timestamp_ms,
-                       int64_t *offset, krc_error *error)
+static int find_offset(const struct krc_archive_search *search, enum krc_ask ask,
+                       int64_t timestamp_ms, int64_t *offset, krc_error *error)
 {
     int64_t found = ask == KRC_ASK_START ? search->partition->start : INT64_MAX;
     *offset = search->partition->end;
@@ -231,7 +231,7 @@ int krc_archive_answer(const struct krc_log_place *place, struct krc_codecs *cod
                        struct krc_offset_query *q, krc_error *error)
 {
     const struct krc_archived_partition *p = krc_archived(place);
-    const struct krc_time_search search = {p, p->config, codecs};
+    const struct krc_archive_search search = {p, p->config, codecs};
     switch (q->kind) {
     case KRC_LOG_START_OFFSET:
     case KRC_EARLIEST_LOCAL_OFFSET:
@@ -256,8 +256,8 @@ int krc_archive_answer(const struct krc_log_place *place, struct krc_codecs *cod
 static int where_in_archive(struct krc_source *source, enum krc_ask ask, int64_t timestamp_ms,
                             int64_t *offset, krc_error *error)
 {
-    const struct krc_time_search search = {archive_of(source)->partition, source->config,
-                                           source->filter.codecs};
+    const struct krc_archive_search search = {archive_of(source)->partition, source->config,
+                                              source->filter.codecs};
     return find_offset(&search, ask, timestamp_ms, offset, error);
 }
 

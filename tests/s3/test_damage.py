@@ -1,5 +1,5 @@
-"""Damages, removes, lengthens, truncates or swaps any one file of an archive.  Every reader then gives
-the answer that it gave before, or names the file and does not exit with 0.
+"""Damages, removes, lengthens, truncates or swaps any one file of an archive.  Every reader
+then gives the answer that it gave before, or names the file and does not exit with 0.
 
 SEED and ROUNDS in the environment choose other and more cases.
 """

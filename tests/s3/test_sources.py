@@ -411,3 +411,24 @@ def test_histories(archive, tmp_path, format):
     krc("read", "-d", path, "-X", "archive.history=3", status=1)
     assert b"t-0.h2: offsets 0 to 50" in krc("verify", "-d", path).stdout
     krc("verify", "-d", put(path, {name_of(format, 40): None}), status=3)
+
+
+def test_the_members_of_a_group_make_one_log(cluster, tmp_path):
+    cluster.helper("create", "by-turns", 1)
+    for turn, member in enumerate("aba"):
+        cluster.helper("send", "by-turns", 0, 10 * turn, 10, 10)
+        krc("replay", "-b", cluster.bootstrap, "-t", "by-turns", "--to", tmp_path / member, "--join", "-g", "by-turns")
+    both = ["-d", tmp_path / "a", "-d", tmp_path / "b"]
+    assert offsets(*both) == [*range(30)] and planned(cluster, *both) == 30
+    assert offsets(*both[:2], status=3) == [*range(10), *range(20, 30)]
+    krc("verify", *both)
+
+
+def test_a_stretch_that_is_too_large_to_keep(archive, minio, proxy, tmp_path, monkeypatch):
+    log = write_log(tmp_path / "log", [Record(b"%d" % i * 20000) for i in range(100, 400)], per_batch=5)
+    path = archive("directory", "-d", log, "--format", "segment")
+    with closing(sqlite3.connect(path / "krc.db")) as db, db:
+        db.execute("UPDATE files SET marks = NULL")
+    fetched = watch(proxy, monkeypatch)
+    assert krc("read", "-d", put(Prefix(minio), files_of(path))).stdout == krc("read", "-d", log).stdout
+    assert max(map(fetched.count, fetched)) == 2

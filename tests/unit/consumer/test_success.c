@@ -62,6 +62,12 @@ static void call_replay(const char *name)
     const krc_replay_options options = {.to = to, .partitions = &part, .partition_count = 1};
     SUCCEEDS(krc_replay, config, &options);
     SUCCEEDS(krc_replay, config, &options);
+    krc_archive_file_list *files;
+    krc_verification *verification;
+    SUCCEEDS(krc_list_files, config, to, NULL, &files);
+    SUCCEEDS(krc_verify_archive, config, to, NULL, &verification);
+    krc_archive_file_list_free(files);
+    krc_verification_free(verification);
     free(to);
 }
 
@@ -131,6 +137,12 @@ static void call_with_cluster(void)
     SUCCEEDS(krc_leave, handle);
     close_consumer();
     call_replay("from-cluster");
+    const struct krc_replay_partition part = {"t", 0, KRC_EARLIEST, KRC_NO_END};
+    const krc_replay_options backup = {.to = tempdir_path("backup"),
+                                       .format = KRC_REPLAY_SEGMENT,
+                                       .partitions = &part,
+                                       .partition_count = 1};
+    SUCCEEDS(krc_back_up, config, &backup);
 }
 
 static void call_embedded(void)

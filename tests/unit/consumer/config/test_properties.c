@@ -46,6 +46,8 @@ START_TEST(all_properties)
 {
     static const char *const list[][2] = {
         {"allow.auto.create.topics", "false"},
+        {"archive.history", "0"},
+        {"archive.store.file", ""},
         {"auto.commit.interval.ms", "5000"},
         {"auto.offset.reset", "nearest"},
         {"basic.auth.credentials.source", ""},
