@@ -241,6 +241,16 @@ int krc_archives_open(struct krc_archives **archives, const char *const *paths, 
     return rc;
 }
 
+void krc_archives_explain_others(const struct krc_archives *a, krc_error *error)
+{
+    for (size_t i = 0; i < a->other_count; i++)
+        if (krc_has_file(a->others[i], "krc.lock", NULL) == 1)
+            krc_fail(error, KRC_E_NOT_FOUND,
+                     "%s has no " KRC_STORE_NAME " that lists its files: put it back, or name the "
+                     "replay's --store in archive.store.file; krc restore --jsonl needs neither",
+                     a->others[i]);
+}
+
 void krc_archives_close(struct krc_archives *a)
 {
     if (a == NULL)

@@ -23,6 +23,9 @@ int krc_archives_open(struct krc_archives **archives, const char *const *paths, 
                       const krc_config *config, krc_error *error) KRC_MUST_USE;
 void krc_archives_close(struct krc_archives *archives); /* NULL is fine */
 
+/* After no logs were found in the other paths: says so if one is an archive without its manifest. */
+void krc_archives_explain_others(const struct krc_archives *archives, krc_error *error);
+
 /* The file of which an entry in one of the other paths seems to be a copy; NULL: none. */
 struct krc_manifest_file *krc_archives_identify(const struct krc_archives *archives,
                                                 const struct krc_entry *entry);

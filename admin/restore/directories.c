@@ -59,8 +59,11 @@ static int add_lost(struct krc_backup *b, const struct krc_lost_folder *lost, kr
 
 int krc_backup_add_directories(struct krc_backup *b, krc_error *error)
 {
-    KRC_TRY(krc_places_open_directories(&b->places, b->archives->others, b->archives->other_count,
-                                        b->config, error));
+    int rc = krc_places_open_directories(&b->places, b->archives->others, b->archives->other_count,
+                                         b->config, error);
+    if (rc == KRC_E_NOT_FOUND)
+        krc_archives_explain_others(b->archives, error);
+    KRC_TRY(rc);
     for (size_t i = 0; i < b->places.count; i++)
         KRC_TRY(add_place(b, &b->places.list[i], error));
     for (size_t i = 0; i < b->places.lost.count; i++)

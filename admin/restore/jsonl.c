@@ -39,7 +39,6 @@ struct inputs {
     struct krc_backup *backup;
     struct input *list;
     size_t count, open;
-    bool was_replayed; /* a directory is a replay's own, and has lost its manifest */
     struct archived_records **archived; /* for each part that was there before; or NULL */
     size_t archived_count;
 };
@@ -240,14 +239,16 @@ static int add_tree(struct inputs *all, struct input tree, krc_error *error)
     return rc;
 }
 
-/* `ended` has no more lines, and `next` has the next one. */
+/* `ended` has no more lines, and `next` has the next one.  Only a replay's files should join. */
 static int check_seam(const struct inputs *all, const struct input *ended, const struct input *next,
                       krc_error *error)
 {
     const struct krc_backup *b = all->backup;
     const struct krc_backup_part *part = &b->parts[next->part];
-    if (!all->was_replayed || !part->is_selected || ended->offset < 0 || next->line > 1 ||
-        next->offset - 1 <= ended->offset)
+    char first[32];
+    snprintf(first, sizeof first, ".%020lld.", (long long)next->offset);
+    if (strstr(next->path, first) == NULL || next->part < all->archived_count ||
+        !part->is_selected || ended->offset < 0 || next->offset - 1 <= ended->offset)
         return KRC_OK;
     return krc_restore_report(b->findings, KRC_SEVERITY_INCOMPLETE, part->topic, error,
                               "offsets %lld to %lld are missing before %s: without krc.db, krc "
@@ -300,8 +301,6 @@ static int add_path(struct inputs *all, const char *path, krc_error *error)
     KRC_TRY(rc);
     if (rc == 0 || !S_ISDIR(status.st_mode))
         return spool_file(all, in, error);
-    KRC_TRY(rc = krc_has_file(path, "krc.lock", error));
-    all->was_replayed |= rc;
     KRC_TRY(add_tree(all, in, error));
     return krc_restore_report(
         b->findings, KRC_SEVERITY_WARNING, "", error,

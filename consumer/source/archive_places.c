@@ -2,7 +2,6 @@
  * What krc_use_archives links: the partitions of archives as places.
  */
 #include "archive/reading/view.h"
-#include "base/files.h"
 #include "base/vec.h"
 #include "consumer/source/archive_source.h"
 #include "consumer/source/places.h"
@@ -38,19 +37,6 @@ static int add_archived_places(struct krc_log_places *places, int64_t history, k
     return krc_log_places_sort(places, error);
 }
 
-static int open_other_paths(struct krc_log_places *places, const struct krc_archives *a,
-                            krc_error *error)
-{
-    int rc = krc_places_open_directories(places, a->others, a->other_count, a->config, error);
-    for (size_t i = 0; rc == KRC_E_NOT_FOUND && i < a->other_count; i++)
-        if (krc_has_file(a->others[i], "krc.lock", NULL) == 1)
-            return krc_fail(error, rc,
-                            "%s has no " KRC_STORE_NAME " that lists its files: put it back, or "
-                            "name the replay's --store in archive.store.file",
-                            a->others[i]);
-    return rc;
-}
-
 static int open_all_places(struct krc_log_places *places, const krc_config *config,
                            krc_error *error)
 {
@@ -60,7 +46,10 @@ static int open_all_places(struct krc_log_places *places, const krc_config *conf
     struct krc_archives *archives;
     KRC_TRY(krc_archives_open(&archives, (const char *const *)config->log_dirs,
                               config->log_dir_count, config, error));
-    int rc = open_other_paths(places, archives, error);
+    int rc =
+        krc_places_open_directories(places, archives->others, archives->other_count, config, error);
+    if (rc == KRC_E_NOT_FOUND)
+        krc_archives_explain_others(archives, error);
     if (rc >= 0)
         rc = krc_archive_view_open(&places->archives, archives, &choice, error);
     if (places->archives == NULL)

@@ -349,7 +349,8 @@ def test_without_its_manifest(archive, cluster, tmp_path, format, flag):
     assert planned(cluster, flag, path) == 60
     assert run("verify", "-d", path).returncode != 0
     krc("verify", "-d", path, "-X", f"archive.store.file={store}")
-    put(path, {name_of(format, 20): None})
+    assert format == "segment" or b"no krc.db" in run("restore", "-d", path, "-b", cluster.bootstrap).stderr
+    put(path, {name_of(format, 20): None, "krc.lock": None})
     plan = krc("restore", flag, path, "-b", cluster.bootstrap, status=3)
     assert re.search(b"20 to 39 .*krc.db", plan.stderr)
 
