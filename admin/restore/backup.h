@@ -43,6 +43,12 @@ struct krc_backup_range {
     bool ends_at_high_watermark;
 };
 
+/* For a range that ends at a time. */
+static inline bool krc_is_within_times(const struct krc_backup_range *range, int64_t ms)
+{
+    return ms >= 0 && ms >= range->from_ms && ms < range->until_ms;
+}
+
 enum { KRC_PARKED_MAX = 16 };
 
 struct krc_backup {

@@ -16,7 +16,7 @@ int krc_backup_source(struct krc_backup *b, const struct krc_backup_part *part,
     if (part->place->keeper == NULL)
         return krc_place_source_new(source, part->place, b->config, b->codecs, error);
     KRC_TRY(krc_archive_source_new(source, part->place, b->archive_config, b->codecs, error));
-    krc_archive_source_set_codec(*source, KRC_ZSTD);
+    krc_archive_source_set_codec(*source, KRC_GZIP);
     return KRC_OK;
 }
 

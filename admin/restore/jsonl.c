@@ -12,11 +12,13 @@
 #include <unistd.h>
 
 #include "admin/restore/cursor.h"
+#include "admin/restore/dumps.h"
 #include "admin/restore/spool.h"
 #include "archive/reading/json_record.h"
 #include "archive/reading/line_reader.h"
 #include "base/bytes.h"
 #include "base/files.h"
+#include "base/utf8.h"
 #include "base/vec.h"
 
 struct descriptor {
@@ -31,6 +33,7 @@ struct input {
     size_t part;                    /* of its first line */
     int64_t offset;                 /* of its next line */
     int64_t line;                   /* the number of that line */
+    int64_t lines_read;             /* a record may have several */
     struct krc_line_reader *reader; /* NULL: it is not open, and `parsed` is empty */
     struct krc_json_record parsed;
 };
@@ -41,6 +44,7 @@ struct inputs {
     size_t count, open;
     struct archived_records **archived; /* for each part that was there before; or NULL */
     size_t archived_count;
+    struct krc_dump_remarks remarks;
 };
 
 /* ---- A partition that is in an archive, too -------------------------------------------------- */
@@ -88,7 +92,8 @@ static int spool_line(struct inputs *all, const struct krc_json_record *line, kr
     }
     if (i < all->archived_count)
         KRC_TRY(spool_archived(all->archived[i], line->record.offset, error));
-    return krc_spool_add(all->backup, line->topic, line->partition, &line->record, error);
+    int rc = krc_spool_add(all->backup, line->topic, line->partition, &line->record, error);
+    return rc == 1 ? krc_dump_remark(all->backup, &all->remarks, line, error) : rc;
 }
 
 /* ---- One file -------------------------------------------------------------------------------- */
@@ -141,11 +146,54 @@ static void close_input(struct inputs *all, struct input *in)
     in->reader = NULL;
 }
 
-static bool is_blank(struct krc_bytes line)
+/* Without a byte order mark, and without blanks at its end. */
+static int next_trimmed_line(struct input *in, struct krc_bytes *line, krc_error *error)
 {
-    while (line.len > 0 && memchr(" \t\r", line.data[line.len - 1], 3) != NULL)
-        line.len--;
-    return line.len == 0;
+    in->lines_read++;
+    int rc = krc_line_reader_next(in->reader, line, error);
+    if (rc <= 0)
+        return rc;
+    size_t mark = krc_utf8_mark((const char *)line->data, line->len);
+    *line = (struct krc_bytes){line->data + mark, line->len - mark};
+    while (line->len > 0 && memchr(" \t\r", line->data[line->len - 1], 3) != NULL)
+        line->len--;
+    return 1;
+}
+
+static bool is_only(struct krc_bytes line, uint8_t c)
+{
+    return line.len == 1 && *line.data == c;
+}
+
+/* rpk and jq indent all lines of a record but its first and its last. */
+static int gather_record(struct input *in, struct krc_buffer *text, krc_error *error)
+{
+    struct krc_bytes line = {0};
+    int rc = krc_buffer_append(text, "{", 1, error);
+    while (rc >= 0 && !is_only(line, '}') && (rc = next_trimmed_line(in, &line, error)) == 1) {
+        if (text->len + line.len >= KRC_LINE_BYTES_MAX)
+            return krc_fail(error, KRC_E_TOO_LARGE, "the record is longer than 1 GiB");
+        KRC_TRY(krc_buffer_append(text, "\n", 1, error));
+        KRC_TRY(krc_buffer_append(text, line.data, line.len, error));
+    }
+    return rc;
+}
+
+static int parse_record_from(struct input *in, struct krc_bytes line, krc_error *error)
+{
+    struct krc_buffer text = {0};
+    if (is_only(line, '['))
+        return krc_fail(error, KRC_E_CORRUPT, KRC_ARRAY_OF_RECORDS);
+    if (!is_only(line, '{'))
+        return krc_json_record_parse(&in->parsed, line, in->is_base64, error);
+    int rc = gather_record(in, &text, error);
+    if (rc >= 0)
+        rc = krc_json_record_parse(&in->parsed, (struct krc_bytes){text.data, text.len},
+                                   in->is_base64, error);
+    if (rc < 0)
+        krc_error_in(error, "in the record that begins there");
+    krc_buffer_free(&text);
+    return rc;
 }
 
 /* 1: the next record is parsed; 0: the end. */
@@ -154,11 +202,12 @@ static int advance(struct input *in, krc_error *error)
     struct krc_bytes line;
     int rc;
     do
-        in->line++;
-    while ((rc = krc_line_reader_next(in->reader, &line, error)) == 1 && is_blank(line));
+        rc = next_trimmed_line(in, &line, error);
+    while (rc == 1 && line.len == 0);
+    in->line = in->lines_read;
     if (rc <= 0)
         return explain(in, rc, error);
-    KRC_TRY(explain(in, krc_json_record_parse(&in->parsed, line, in->is_base64, error), error));
+    KRC_TRY(explain(in, parse_record_from(in, line, error), error));
     in->offset = in->parsed.record.offset;
     return 1;
 }
@@ -167,10 +216,9 @@ static int advance(struct input *in, krc_error *error)
 static int open_input(struct inputs *all, struct input *in, krc_error *error)
 {
     struct krc_bytes skipped;
-    int64_t line = in->line;
     int rc = open_reader(in, &all->backup->config->interrupt, error);
     all->open += in->reader != NULL;
-    for (in->line = 0; rc >= 0 && in->line + 1 < line; in->line++)
+    for (in->lines_read = 0; rc >= 0 && in->lines_read + 1 < in->line; in->lines_read++)
         rc = krc_line_reader_next(in->reader, &skipped, error);
     return rc < 0 ? explain(in, rc, error) : advance(in, error);
 }
@@ -218,6 +266,12 @@ static bool has_jsonl_name(const char *name)
     return false;
 }
 
+static bool looks_like_dump(const char *name)
+{
+    return strstr(name, ".jsonl") == NULL &&
+           (strstr(name, ".json") != NULL || strstr(name, ".ndjson") != NULL);
+}
+
 /* Without the files that were moved there from an archive. */
 static int add_tree(struct inputs *all, struct input tree, krc_error *error)
 {
@@ -233,6 +287,10 @@ static int add_tree(struct inputs *all, struct input tree, krc_error *error)
         if (has_jsonl_name(entry->name) &&
             krc_archives_identify(all->backup->archives, entry) == NULL)
             rc = add_file(all, (struct input){path, .is_base64 = tree.is_base64}, error);
+        else if (looks_like_dump(entry->name))
+            rc = krc_restore_report(all->backup->findings, KRC_SEVERITY_WARNING, "", error,
+                                    "%s is left out: name it by itself, or rename it to *.jsonl",
+                                    path);
     }
     krc_listing_free(&listing);
     krc_storage_close(storage);

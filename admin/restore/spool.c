@@ -1,5 +1,7 @@
 /*
  * The file has no name, so it disappears with the process.  Only the positions of batches stay in memory.
+ * Each is in a zstd frame of its own.  The batch itself is plain, as not all consumers can read zstd; a huge
+ * record gets gzip, so that it may fit its topic.
  */
 #include "admin/restore/spool.h"
 
@@ -23,7 +25,7 @@ struct krc_line_spool {
 struct krc_spooled {
     enum { BEFORE_RANGE, IN_RANGE, AFTER_RANGE } phase;
     int64_t last_offset; /* in the input; -1: none */
-    int64_t records;
+    int64_t records, left_out;
     struct krc_builder builder;
     struct spooled_batch {
         int64_t base_offset, position;
@@ -70,7 +72,10 @@ static int write_batch(struct krc_backup *b, struct krc_spooled *p, krc_error *e
     struct krc_line_spool *s = b->spool;
     struct krc_bytes batch;
     KRC_TRY(KRC_GROW(p->batches, p->count, error));
-    KRC_TRY(krc_builder_finish(&p->builder, b->codecs, KRC_ZSTD, &s->scratch, &batch, error));
+    int codec = p->builder.plain.len > BATCH_BYTES ? KRC_GZIP : KRC_NONE;
+    KRC_TRY(krc_builder_finish(&p->builder, b->codecs, codec, &s->scratch, &batch, error));
+    KRC_TRY(krc_compress(b->codecs, KRC_ZSTD, 1, batch, &s->scratch, error));
+    batch = (struct krc_bytes){s->scratch.data, s->scratch.len};
     for (size_t done = 0; done < batch.len;) {
         ssize_t n = write(s->fd, batch.data + done, batch.len - done);
         if (n < 0 && errno != EINTR)
@@ -92,6 +97,7 @@ int krc_spool_flush(struct krc_backup *b, krc_error *error)
         krc_buffer_free(&p->builder.plain);
     }
     b->spool->buffered = 0;
+    krc_buffer_trim(&b->spool->scratch, BUFFERED_MAX);
     return KRC_OK;
 }
 
@@ -116,6 +122,7 @@ static int follow_range(const struct krc_backup_range *range, struct krc_spooled
     else if (p->phase == BEFORE_RANGE && (range->from < 0 || r->offset >= range->from) &&
              (range->from_ms < 0 || r->timestamp_ms >= range->from_ms))
         p->phase = IN_RANGE;
+    p->left_out += p->phase == AFTER_RANGE && krc_is_within_times(range, r->timestamp_ms);
     return KRC_OK;
 }
 
@@ -148,7 +155,14 @@ int krc_spool_add(struct krc_backup *b, const char *topic, int32_t partition,
         b->unit = "record";
     }
     KRC_TRY(follow_range(&b->range, p, record, error));
-    return p->phase == IN_RANGE ? append(b, p, *record, error) : KRC_OK;
+    if (p->phase == IN_RANGE)
+        KRC_TRY(append(b, p, *record, error));
+    return p->phase == IN_RANGE;
+}
+
+int64_t krc_spool_left_out(const struct krc_backup_part *part)
+{
+    return part->spooled->left_out;
 }
 
 /* ---- Reading --------------------------------------------------------------------------------- */
@@ -183,15 +197,20 @@ static int fetch_spooled(struct krc_source *source, int64_t position, bool settl
     struct spool_source *s = (struct spool_source *)source;
     const struct krc_spooled *p = s->records;
     struct krc_batch_view batch = {0};
-    (void)settled, (void)scratch;
+    (void)settled;
     krc_item_begin(item, position);
     if (position > p->records)
         return KRC_ANSWERED;
     while (s->next + 1 < p->count && p->batches[s->next + 1].base_offset <= position)
         s->next++;
-    KRC_TRY(read_batch(s->spool, &p->batches[s->next], &s->bytes, error));
+    KRC_TRY(read_batch(s->spool, &p->batches[s->next], scratch, error));
+    int rc = krc_decompress(source->filter.codecs, KRC_ZSTD, 2,
+                            (struct krc_bytes){scratch->data, scratch->len}, INT32_MAX, &s->bytes,
+                            NULL, error);
+    if (rc == KRC_E_NOMEM)
+        return rc;
     batch.bytes = s->bytes.data;
-    if (krc_batch_parse(batch.bytes, s->bytes.len, &batch.header, NULL) != 1 ||
+    if (rc < 0 || krc_batch_parse(batch.bytes, s->bytes.len, &batch.header, NULL) != 1 ||
         (size_t)batch.header.size != s->bytes.len ||
         krc_batch_check_crc(batch.bytes, &batch.header, NULL) < 0)
         return krc_fail(error, KRC_E_CORRUPT, "a temporary file in %s is corrupt",

@@ -7,6 +7,7 @@
 #include "admin/restore/cursor.h"
 #include "admin/restore/directories.h"
 #include "admin/restore/jsonl.h"
+#include "admin/restore/left_out.h"
 #include "admin/restore/saved_topics.h"
 #include "admin/restore/spool.h"
 #include "base/bytes.h"
@@ -100,6 +101,8 @@ static int survey(struct krc_backup *b, struct krc_backup_part *part, krc_error 
         count_item(part, &c.item);
         rc = note_epoch(part, &c.item, error);
     }
+    if (rc >= 0)
+        rc = krc_backup_report_left_out(&c, error);
     krc_backup_end(&c);
     part->from = from;
     part->until = until;

@@ -1,5 +1,5 @@
 /*
- * Reads a JSON line of docs/reference/archive.md back into a record.
+ * Reads a JSON line of docs/reference/archive.md, or one of kcat or rpk, back into a record.
  */
 #ifndef KRC_ARCHIVE_READING_JSON_RECORD_H
 #define KRC_ARCHIVE_READING_JSON_RECORD_H
@@ -12,14 +12,19 @@ struct krc_json_record {
     int32_t partition;
     struct krc_record record; /* offset, timestamp and epoch are -1 if the line has none */
     enum krc_timestamp_type timestamp_type;
+    enum { KRC_JSON_OF_KRC, KRC_JSON_OF_KCAT, KRC_JSON_OF_RPK } dialect;
+    bool has_replaced_bytes;   /* rpk has written U+FFFD for some */
+    struct krc_buffer ignored; /* the names of unknown and repeated members, each with a NUL */
     struct krc_json *tree;
     struct krc_buffer decoded, headers;
 };
 
 /* `is_base64`: it was written with --encoding base64.  KRC_E_CORRUPT: it is not such a line.
- * KRC_E_UNSUPPORTED: it does not have the original bytes. */
+ * KRC_E_UNSUPPORTED: it does not have the original bytes.  KRC_E_TOO_LARGE: it has too many values. */
 int krc_json_record_parse(struct krc_json_record *record, struct krc_bytes line, bool is_base64,
                           krc_error *error) KRC_MUST_USE;
 void krc_json_record_free(struct krc_json_record *record);
+
+#define KRC_ARRAY_OF_RECORDS "this is an array: jq -c '.[]' makes lines of its records"
 
 #endif

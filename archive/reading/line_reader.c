@@ -10,7 +10,7 @@
 #include "base/buffer.h"
 #include "base/bytes.h"
 
-enum { PIECE = 64 << 10, LINE_BYTES_MAX = 1 << 30, MAGIC_BYTES = 4 };
+enum { PIECE = 64 << 10, MAGIC_BYTES = 4 };
 
 struct krc_line_reader {
     krc_line_input_fn *input; /* NULL: it has ended */
@@ -84,6 +84,9 @@ static int choose_decoder(struct krc_line_reader *r, krc_error *error)
     if (memcmp(r->in, "PAR1", 4) == 0)
         return krc_fail(error, KRC_E_UNSUPPORTED,
                         "Parquet is not a backup; restore segments or JSON lines");
+    if (memcmp(r->in, "\xff\xfe", 2) == 0 || memcmp(r->in, "\xfe\xff", 2) == 0)
+        return krc_fail(error, KRC_E_CORRUPT,
+                        "the text is UTF-16: convert it with iconv -f UTF-16 -t UTF-8");
     if (memcmp(r->in, "\x1f\x8b", 2) == 0) {
         r->decode = decode_gzip;
         is_ready = inflateInit2(&r->gzip, 16 + MAX_WBITS) == Z_OK;
@@ -126,7 +129,7 @@ static int add_text(struct krc_line_reader *r, krc_error *error)
     if (r->text_at > 0)
         memmove(r->text.data, r->text.data + r->text_at, kept);
     r->text_at = 0;
-    if (kept > LINE_BYTES_MAX - PIECE)
+    if (kept > KRC_LINE_BYTES_MAX - PIECE)
         return krc_fail(error, KRC_E_TOO_LARGE, "the line is longer than 1 GiB");
     KRC_TRY(krc_buffer_reserve(&r->text, kept + PIECE, error));
     while (r->text.len == kept) {

@@ -6,6 +6,8 @@
 
 #include "base/error.h"
 
+enum { KRC_LINE_BYTES_MAX = 1 << 30 };
+
 struct krc_line_reader;
 
 /* Reads up to `len` bytes, and returns how many; 0 only at the end. */

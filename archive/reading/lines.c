@@ -9,9 +9,9 @@
 #include "kafka/records/builder.h"
 
 enum {
-    PLAIN_BATCH_BYTES = 64 << 10,
-    PACKED_BATCH_BYTES = 256 << 10,
-    PACKED_BYTES_MIN = 8 << 10,
+    READ_BATCH_BYTES = 64 << 10,
+    SENT_BATCH_BYTES =
+        256 << 10, /* only a larger record is compressed, so that it may fit its topic */
 };
 
 struct line_batches {
@@ -88,13 +88,13 @@ static bool continues_batch(const struct line_batches *b, const struct krc_batch
            (origin->timestamp_type == KRC_CREATE_TIME ||
             r->timestamp_ms == b->builder.max_timestamp) &&
            krc_builder_fits(&b->builder, r,
-                            b->plan.codec == KRC_NONE ? PLAIN_BATCH_BYTES : PACKED_BATCH_BYTES);
+                            b->plan.codec == KRC_NONE ? READ_BATCH_BYTES : SENT_BATCH_BYTES);
 }
 
 static int finish_batch(struct line_batches *b, const struct krc_batch_origin *origin,
                         struct krc_batch_view *batch, krc_error *error)
 {
-    int codec = b->builder.plain.len >= PACKED_BYTES_MIN ? b->plan.codec : KRC_NONE;
+    int codec = b->builder.plain.len > SENT_BATCH_BYTES ? b->plan.codec : KRC_NONE;
     struct krc_bytes bytes;
     KRC_TRY(krc_builder_finish(&b->builder, b->plan.codecs, codec, &b->scratch, &bytes, error));
     krc_batch_set_origin(b->builder.plain.data, bytes.len, origin);

@@ -12,7 +12,7 @@ int krc_archive_source_new(struct krc_source **source, const struct krc_log_plac
                            const krc_config *config, struct krc_codecs *codecs,
                            krc_error *error) KRC_MUST_USE;
 
-/* Lets it compress the batches that it makes of JSON lines. */
+/* For a producer: JSON lines become larger batches, and huge records are compressed. */
 void krc_archive_source_set_codec(struct krc_source *source, int codec);
 
 /* A source will be made for this range, after those that were announced before.  `start` and `until`

@@ -82,7 +82,14 @@ while IFS='|' read -r line message; do
 done <<'END'
 "partition":0,"value":"cut|not valid JSON at column 40
 "value":""}|"partition" is missing
-"partition":0,"payload":"x"}|the record has neither
+"partition":0,"body":"x"}|the record has neither
+"partition":0,"offset":6,"timestamp":1}|the record has neither
+"value_size":1,"timestamp":1,"partition":0,"offset":6}|the record has neither
+"value":"\ufffd","timestamp":1,"partition":0,"offset":6}|rpk has written
+"partition":0,"payload":"x","timestamp":1}|use "timestamp" with "value"
+"partition":0,"payload":"x","value_schema_id":1}|"value_schema_id" shows
+"partition":0,"payload":null,"payload_error":"x"}|"payload_error" shows
+"partition":0,"payload":"x","headers":["h"]}|"headers" must have names and values
 "partition":0,"value":{"id":1}}|"value" shows that the record was decoded
 "partition":0,"value":"x","valueSchemaId":1}|"valueSchemaId" shows
 "partition":0,"valueBase64":"x"}|"valueBase64" is not valid base64
