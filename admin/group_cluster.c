@@ -38,6 +38,8 @@ struct query {
 
 struct reading {
     struct krc_client *client;
+    struct krc_offset_fetch_request_topic *topics; /* NULL: all */
+    int32_t topic_count;
     krc_committed_list *offsets;
     struct query *list;
     size_t count;
@@ -169,7 +171,10 @@ static bool put_description(struct query *g, struct krc_request *call)
 static bool put_offsets(struct query *g, struct krc_request *call)
 {
     g->request.offsets = (struct krc_offset_fetch_request){
-        .group = g->key, .topic_count = -1, .require_stable = true};
+        .group = g->key,
+        .topics = g->reading->topics,
+        .topic_count = g->reading->topics != NULL ? g->reading->topic_count : -1,
+        .require_stable = true};
     *call = (struct krc_request){
         .api = &krc_offset_fetch_api, .body = &g->request.offsets, .take = take_offsets};
     return !krc_group_is_share(&g->group);
@@ -342,7 +347,7 @@ static int add_named(struct reading *r, const char *group)
 }
 
 /* After the last name was added. */
-static int begin(struct reading *r)
+static void prepare_queries(struct reading *r)
 {
     for (size_t i = 0; i < r->count; i++) {
         struct query *g = &r->list[i];
@@ -351,6 +356,11 @@ static int begin(struct reading *r)
         g->group.id = g->name;
         g->group.coordinator = -1;
     }
+}
+
+static int begin(struct reading *r)
+{
+    prepare_queries(r);
     return request_members(r);
 }
 
@@ -444,6 +454,26 @@ int krc_groups_check_idle(struct krc_client *client, const krc_committed_list *l
             rc = add_named(&r, row->group);
     if (rc >= 0)
         rc = check_idle(&r);
+    end(&r);
+    return rc;
+}
+
+int krc_groups_fetch_offsets(struct krc_client *client,
+                             struct krc_offset_fetch_request_topic *topics, int32_t topic_count,
+                             krc_committed_list *offsets, krc_error *left_out, krc_error *error)
+{
+    struct reading r = {client, topics, topic_count, offsets, .error = error};
+    int rc = list_groups(&r);
+    prepare_queries(&r);
+    if (rc >= 0)
+        rc = request_offsets(&r);
+    for (size_t i = 0; rc >= 0 && i < r.count; i++) {
+        const krc_error *why = &r.list[i].group.error;
+        if (why->code == KRC_E_REFUSED || why->code == KRC_E_UNSUPPORTED)
+            *left_out = *why;
+        else
+            rc = krc_return(why->code, why, error);
+    }
     end(&r);
     return rc;
 }

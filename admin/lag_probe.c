@@ -296,7 +296,8 @@ static void end_probe(const struct probe *p)
 int krc_probe_lags(krc *handle, struct krc_lag **lags, size_t count, bool exact,
                    krc_log_tails *tails, int64_t read_max, krc_error *error)
 {
-    static const struct krc_scan_ops ops = {take_batch, NULL, take_failure, leave_empty_tails};
+    static const struct krc_scan_ops ops = {take_batch, NULL, take_failure,
+                                            .idle = leave_empty_tails};
     struct probing all = {
         {handle, &ops, .arg = &all}, calloc(count + 1, sizeof *all.probes), .error = error};
     if (all.probes == NULL)

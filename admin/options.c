@@ -60,6 +60,16 @@ static const char *check_prefix(const struct value *earlier, const char *text)
                : "not a valid prefix of topic names; use one such as us-west.";
 }
 
+static const char *check_point(const struct value *earlier, const char *text)
+{
+    const char *digits = text + (*text == '@');
+    size_t len = strspn(digits, "0123456789");
+    (void)earlier;
+    return strcmp(text, "latest") == 0 || (len > 0 && len < 19 && digits[len] == '\0')
+               ? NULL
+               : "use latest, an id, or @ and a time";
+}
+
 #define ROW(id, text, ...) [KRC_OPTION_##id] = {text, "option " text, .type = __VA_ARGS__}
 
 static const struct row {
@@ -101,6 +111,7 @@ static const struct row {
     ROW(TRANSACTIONAL_ID_PREFIX, "transactional-id-prefix", TEXT),
     ROW(NO_TRANSACTIONS, "no-transactions", SWITCH),
     ROW(HISTORY, "history", NUMBER, .least = 1, .most = INT32_MAX),
+    ROW(POINT, "point", TEXT, .check = check_point),
     [KRC_OPTION_SELECTION] = {.label = "a selection of partitions"},
     [KRC_OPTION_PROGRESS] = {.label = "a progress function"},
 };

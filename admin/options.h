@@ -43,6 +43,7 @@ enum krc_option {
     KRC_OPTION_TRANSACTIONAL_ID_PREFIX,
     KRC_OPTION_NO_TRANSACTIONS,
     KRC_OPTION_HISTORY,
+    KRC_OPTION_POINT,
     /* these have setters of their own */
     KRC_OPTION_SELECTION,
     KRC_OPTION_PROGRESS,

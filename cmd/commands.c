@@ -8,6 +8,7 @@ const struct cmd_command *const cmd_commands[] = {
     &cmd_read,
     &cmd_replay,
     &cmd_files,
+    &cmd_points,
     &cmd_restore,
     &cmd_verify,
     &cmd_compare,

@@ -343,7 +343,8 @@ static const struct cmd_flag flags[] = {
      "topic was recreated",
      .set = cmd_set_true, AT(options.new_history)},
     {0, "with-groups", NULL,
-     "also save the topics' settings and all groups' offsets, for krc restore (--format segment)",
+     "also save the topics' settings, all groups' offsets and restore points, for krc restore "
+     "(--format segment)",
      .set = cmd_set_true, AT(with_groups)},
     {0, "commit", NULL, "also commit to the cluster's group (-g); the store decides",
      .set = cmd_set_true, AT(commits)},

@@ -17,7 +17,7 @@
 struct restore {
     struct cmd_source source; /* the selection, and the target's configuration */
     krc_options *options;
-    bool has_segments, has_lines, execute, dry_run, json;
+    bool has_segments, has_lines, has_point, execute, dry_run, json;
     enum { AS_TEXT, AS_BASE64 } encoding;
     krc_restore *plan;
     size_t reported; /* findings */
@@ -181,8 +181,9 @@ static int set_options(struct restore *r, krc_error *error)
                     {"until-ms", until->kind == CMD_TIME ? end : NULL, "--until"},
                     {"until-hwm", CMD_IF(until->kind == CMD_HIGH_WATERMARK), "--until hwm"},
                     {"base64", CMD_IF(r->encoding == AS_BASE64), "--encoding base64"},
-                    {"force", NULL, "--force"}, {"history", NULL, "--history"},
-                    {"log-dir", NULL, "-d"}, {"jsonl", NULL, "--jsonl"},
+                    {"force", NULL, "--force"}, {"point", NULL, "--point"},
+                    {"history", NULL, "--history"}, {"log-dir", NULL, "-d"},
+                    {"jsonl", NULL, "--jsonl"},
                     {"store", krc_config_get(r->source.config, "offset.store.file"), "--store"}),
         error);
 }
@@ -209,6 +210,9 @@ static int plan_and_execute(struct restore *r, krc_admin **target, krc_error *er
     KRC_TRY(krc_plan_selected_restore(*target, r->options, selects, &r->source, &r->plan, error));
     if (!r->json && !(r->execute && r->source.messages.quiet))
         KRC_TRY(print_plan(r->plan, error));
+    if (r->has_point && !r->source.messages.quiet)
+        cmd_log(&(struct cmd_log_line){.level = "info"}, "restoring as of point %" PRId64,
+                krc_restore_point_id(r->plan));
     report_findings(r);
     if (r->worst == KRC_SEVERITY_OBSTACLE)
         return cmd_error(error, KRC_E_STATE, "cannot restore; nothing changed");
@@ -260,6 +264,15 @@ static int add_backup(void *target, const struct cmd_flag *flag, const char *typ
     return set_option(target, flag, typed, value);
 }
 
+static int set_point(void *target, const struct cmd_flag *flag, const char *typed, char *value)
+{
+    struct cmd_offset_spec time = {0};
+    char ms[24];
+    bool is_time = value[0] == '@' && cmd_parse_until(value, &time);
+    snprintf(ms, sizeof ms, "@%" PRId64, time.number);
+    return add_backup(target, flag, typed, is_time ? ms : value);
+}
+
 /* Does what the flag of that name does in other commands. */
 static int set_common(void *target, const struct cmd_flag *flag, const char *typed, char *value)
 {
@@ -292,11 +305,15 @@ static const struct cmd_flag from_flags[] = {
      "repeatable",
      .set = set_common},
     {'p', "partition", "LIST", "select partitions: 0 or 0,3 or 0-7", .set = set_common,
-     .repeat = CMD_REPEAT_WARNS},
+     .repeat = CMD_REPEAT_WARNS, .abbreviation = "p"},
     {'o', "offset", "WHERE", "start at earliest (default), offset N or @TIME", .set = set_common},
     {0, "until", "WHERE",
      "stop before end (default), offset N, @TIME, or hwm, the checkpointed high watermark",
      .set = set_common},
+    {0, "point", "latest|ID|@TIME",
+     "restore whole transactions, and groups that agree with them, as of this point of krc points; "
+     "for a time, the last one not after it",
+     .set = set_point, AT(has_point), .repeat = CMD_REPEAT_REFUSED},
     {0, "history", "N",
      "restore a truncated or recreated log as it was in this history of replay --new-history: 1 is "
      "the first (default: the newest)",
@@ -350,6 +367,9 @@ static int check(void *arguments)
         return cmd_usage("restore: no target: name a cluster with --to-bootstrap-server");
     if (r->execute && r->dry_run)
         return cmd_usage("restore: --execute and --dry-run exclude each other");
+    if (r->has_point &&
+        (r->has_lines || from->kind != CMD_NOT_GIVEN || until->kind != CMD_NOT_GIVEN))
+        return cmd_usage("restore: --point needs -d, and excludes -o and --until");
     if (from->kind == CMD_STORED || from->kind == CMD_END || from->kind == CMD_BEFORE_END)
         return cmd_usage("restore: -o takes earliest, an offset or @TIME");
     if (from->kind == until->kind && from->number > until->number)
@@ -380,9 +400,10 @@ static const struct cmd_section sections[] = {
 };
 
 static const struct cmd_note notes[] = {
-    {"Exit status", "0 done, 1 failed, or the plan has an obstacle, 2 wrong usage, 3 done, but the "
-                    "backup lacks records, the target has others, "
-                    "or a group or a setting was not restored.\n"},
+    {"Exit status",
+     "0 done, 1 failed, or the plan has an obstacle, 2 wrong usage, 3 done, but the "
+     "backup lacks records, the target has others, transactions and groups may disagree, "
+     "or a group or a setting was not restored.\n"},
     {0},
 };
 
@@ -399,7 +420,7 @@ const struct cmd_command cmd_restore = {
             "Without --execute, krc only checks the backup and the target, and prints its plan. "
             "After any interruption, the same command "
             "continues: FOUND counts the records that the target has already.\n",
-    .examples = "  krc restore -d archive --to-bootstrap-server new:9092 --execute",
+    .examples = "  krc restore -d archive --point latest --to-bootstrap-server new:9092 --execute",
     .sections = sections,
     .notes = notes,
     .main = start,

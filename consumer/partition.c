@@ -135,9 +135,12 @@ int krc_assigned_next(struct krc_assigned_partition *assigned, struct krc_batch 
     krc_assigned_changed(assigned);
     /* first: the position must not pass a batch that cannot be handed out */
     KRC_TRY(krc_unacked_reserve(&assigned->unacked, error));
-    do
+    do {
+        const krc *handle = assigned->krc;
         KRC_TRY(krc_tracker_next(&assigned->tracker, &batch->scratch, item, error));
-    while (item->type == KRC_ITEM_PASSED || item->type == KRC_ITEM_CAUGHT_UP);
+        if (item->type == KRC_ITEM_PASSED && handle->passed.take != NULL)
+            KRC_TRY(handle->passed.take(handle->passed.scan, &assigned->place, item, error));
+    } while (item->type == KRC_ITEM_PASSED || item->type == KRC_ITEM_CAUGHT_UP);
     if (item->type == KRC_ITEM_RECORDS) {
         batch->assigned = assigned;
         batch->place = assigned->place;

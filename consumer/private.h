@@ -139,6 +139,11 @@ struct krc {
     const struct krc_group_job_ops *group_job_ops;
     const struct krc_store_job_ops *store_job_ops;
     struct {
+        int (*take)(void *scan, const struct krc_topic_partition *place,
+                    const struct krc_item *item, krc_error *error);
+        void *scan;
+    } passed; /* who gets the items without records; NULL: nobody */
+    struct {
         void (*tick)(krc *handle); /* NULL: no timed commits */
         int64_t due_ms;
     } commit_timer;

@@ -136,11 +136,22 @@ static int pass_failure(struct krc_scan *scan, int rc, const krc_error *failure,
     return 1;
 }
 
+static int pass_passed(void *arg, const struct krc_topic_partition *place,
+                       const struct krc_item *item, krc_error *error)
+{
+    const struct krc_scan *scan = arg;
+    return scan->ops->passed(scan->arg, owner_of(scan, place->topic, place->partition), item,
+                             error);
+}
+
 int krc_scan_step(struct krc_scan *scan, krc_error *error)
 {
     krc_batch *batch = NULL;
     krc_error failure;
+    scan->handle->passed.take = scan->ops->passed != NULL ? pass_passed : NULL;
+    scan->handle->passed.scan = scan;
     int polled = await_batch(scan, &batch, &failure);
+    scan->handle->passed.take = NULL;
     int rc = pass_events(scan, error);
     if (rc >= 0 && polled != 0)
         rc = polled > 0 ? pass_batch(scan, batch, error)

@@ -8,6 +8,8 @@
 
 #include "base/partition_map.h"
 
+struct krc_item;
+
 enum { KRC_SCAN_ENOUGH = 1, KRC_SCAN_FOREVER = -1 };
 
 /* Each may be NULL, and may add and drop ranges.  `owner` is that of the range.  An error ends the
@@ -22,6 +24,8 @@ struct krc_scan_ops {
     void (*failure)(void *arg, void *owner, const krc_error *failure);
     /* Many times a second while nothing arrives. */
     void (*idle)(void *arg);
+    /* Offsets without records to deliver, such as a marker.  It must leave the ranges alone. */
+    int (*passed)(void *arg, void *owner, const struct krc_item *item, krc_error *error);
 };
 
 /* Set the first four; the rest begins as zero. */

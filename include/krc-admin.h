@@ -624,6 +624,9 @@ KRC_API int krc_admin_compare(krc_admin *source, krc_admin *target, const krc_op
  * at the end, also after `stop`; an interrupt leaves three seconds for that.  A topic keeps the
  * groups that were saved before while it fails with KRC_E_TRUNCATED or KRC_E_RECREATED.
  *
+ * It also saves restore points (krc_list_points): one for each run, and with `follow` one every few
+ * seconds.  A note says why there is none, or why one is not proven.
+ *
  * Returns what krc_admin_save_groups does: above 0, the backup may lack groups or settings.  Lost
  * offsets are in the accounts that `result` gets.  Errors are those of both calls.
  * KRC_E_INVALID: another format, `join`, no cluster, or an "auto.offset.reset" that skips records.
@@ -678,6 +681,9 @@ KRC_API size_t krc_restore_count(const krc_restore *restore);
 KRC_API const struct krc_restored *krc_restore_at(const krc_restore *restore, size_t i);
 KRC_API void krc_restore_free(krc_restore *restore);
 
+/* The id of the restore point that the option "point" has chosen; -1: none. */
+KRC_API int64_t krc_restore_point_id(const krc_restore *restore);
+
 /* The i-th finding, and the i-th saved offset of a group; NULL: there are no more.
  * krc_admin_restore appends findings, and sets the new offsets.  The changes of a group that is
  * left out have the reason in `warning`. */
@@ -697,6 +703,8 @@ KRC_API const struct krc_change *krc_restore_change_at(const krc_restore *restor
  *     start, start-ms     start at this offset, or at the first record of this time
  *     until, until-ms     stop before it
  *     until-hwm           stop at the checkpointed high watermark
+ *     point               records and groups as of a restore point (krc_list_points): "latest", its
+ *                         id, or "@" and a time in ms for the last one that is not later
  *     history             of a truncated or recreated log: 1 is the first (default: the newest)
  *     map-topic           OLD=NEW: a topic's name in the target; repeatable
  *     topic-prefix        what the other topics' names begin with there
@@ -776,6 +784,28 @@ krc_archive_file_finding_at(const krc_archive_file_list *files, size_t i);
 KRC_API int krc_list_files(const krc_config *config, const char *archive,
                            const krc_options *options, krc_archive_file_list **files,
                            krc_error *error) KRC_MUST_USE;
+
+/* A state of the saved topics and their groups, as krc_back_up has recorded it. */
+struct krc_restore_point {
+    int64_t id, time_ms;
+    bool is_consistent; /* proven: each transaction is whole or absent, and the groups agree */
+    bool is_damaged;    /* it cannot be restored */
+    const char *reason; /* why it is not consistent; else NULL */
+    /* may grow */
+};
+
+/* The oldest first. */
+typedef struct krc_restore_point_list krc_restore_point_list;
+
+KRC_API size_t krc_restore_point_count(const krc_restore_point_list *points);
+KRC_API const struct krc_restore_point *krc_restore_point_at(const krc_restore_point_list *points,
+                                                             size_t i);
+KRC_API void krc_restore_point_list_free(krc_restore_point_list *points);
+
+/* Lists the restore points, as krc points does: those that cover all that is selected. */
+KRC_API int krc_list_points(const krc_config *config, const char *archive,
+                            const krc_options *options, krc_restore_point_list **points,
+                            krc_error *error) KRC_MUST_USE;
 
 /* One history of a partition that was verified. */
 struct krc_verified {

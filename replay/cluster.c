@@ -248,6 +248,8 @@ static void report_caught_up(struct krc_replay_job *job)
 {
     struct krc_replay_run *run = job->run;
     size_t count = 0;
+    for (size_t i = 0; run->config->durable != NULL && i < job->count; i++)
+        krc_writer_report_durable(job->writers[i]);
     if (run->config->caught_up == NULL)
         return;
     while (count < job->count && job->writers[count]->is_caught_up)

@@ -80,6 +80,9 @@ void krc_writer_commit_last(struct krc_partition_writer *writer);
 int krc_writer_finish(struct krc_partition_writer *writer, int rc, krc_error *error) KRC_MUST_USE;
 void krc_writer_close(struct krc_partition_writer *writer);
 
+/* To the configuration's `durable`, if there is anything to tell. */
+void krc_writer_report_durable(const struct krc_partition_writer *writer);
+
 /* ---- After its last commit: replay/end_markers.c --------------------------------------------- */
 
 int krc_append_end_markers(struct krc_partition_writer *writer, krc_error *error) KRC_MUST_USE;

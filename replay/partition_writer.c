@@ -382,6 +382,28 @@ static bool has_position(const struct krc_partition_writer *writer)
     return writer->tracker.offsets.position >= 0 && writer->diverged == KRC_EVENT_NOTE;
 }
 
+/* A stored position counts only once the log has confirmed it, and a commit only in its own history. */
+void krc_writer_report_durable(const struct krc_partition_writer *w)
+{
+    const struct krc_offsets *o = &w->tracker.offsets;
+    if (w->run->config->durable == NULL || w->tracker.source == NULL || !has_position(w) ||
+        w->rewrite != NULL ||
+        !(w->is_caught_up || o->state == KRC_ENDED || o->account.to > o->account.from))
+        return;
+    struct krc_account durable = w->committed;
+    if (w->run->protocol->settle != NULL)
+        durable = w->confirmed.offset >= 0 &&
+                          !krc_uuid_differs(&w->confirmed.topic_id, &w->place.topic_id)
+                      ? w->confirmed.account
+                      : (struct krc_account){.to = -1};
+    if (w->history.stored_history != w->history.number || durable.from != w->committed.from)
+        return;
+    w->run->config->durable(w->run->options->arg,
+                            &(struct krc_durable){w->place.topic, w->place.partition,
+                                                  w->history.number, w->place.topic_id, durable.to,
+                                                  o->account.absent});
+}
+
 bool krc_writer_has_uncommitted(const struct krc_partition_writer *writer)
 {
     const struct krc_offsets *o = &writer->tracker.offsets;
@@ -546,6 +568,7 @@ int krc_writer_finish(struct krc_partition_writer *writer, int rc, krc_error *er
     }
     if (rc < 0 && !fails_alone(writer, rc))
         krc_run_end(writer->run); /* the others would fail, too */
+    krc_writer_report_durable(writer);
     if (has_result)
         report_result(writer->run, &full);
     krc_error_at(rc < 0 ? error : NULL, writer->place.topic, writer->place.partition, -1, -1);

@@ -67,6 +67,7 @@ check-fast: ## all but the slowest unit tests, the state machine, layers: within
 # What runs on several threads: --jobs, asynchronous commits, and the metrics' server.
 THREADED := $(filter %/test_workers %/test_unpacker %/test_committer %/test_replay %/test_follow \
                      %/test_live %/test_closing %/test_embedded %/test_stats %/api/test_archives \
+                     %/api/test_points \
                      %/test_storage %/test_finished %/test_slow %/replay/group/test_member,$(UNIT_BIN))
 
 .PHONY: check-threads threaded threaded-programs
@@ -245,6 +246,10 @@ $(BROKERS)/%/classes: $(BROKERS)/%/libs $(wildcard tests/kafka/java/*.java)
 	@rm -rf $@
 	@javac -Xlint:all -Werror -cp '$</*' -d $@ tests/kafka/java/*.java
 
+$(BROKERS)/streams/classes: $(BROKERS)/streams/libs tests/kafka/applications/Payments.java
+	@rm -rf $@
+	@javac -Xlint:all -Werror -cp '$</*' -d $@ $(lastword $^)
+
 ARCHIVE := $(BROKERS)/$(NEWEST)/classes.jsa
 $(ARCHIVE): $(BROKERS)/$(NEWEST)/libs | $(BROKERS)/$(NEWEST)/classes
 	@rm -f $@
@@ -260,6 +265,8 @@ check-brokers: brokers $(BUILD)/krc $(PROTOBUF) $(EXAMPLES) ## compare krc with 
 	@$(BROKER_RUN) $(SCENARIOS)
 
 check-brokers: $(if $(filter service,$(or $(SCENARIOS),service)),$(BUILD)/python/krc/_lists.abi3.so)
+
+check-brokers: $(if $(filter drill,$(or $(SCENARIOS),drill)),$(BROKERS)/streams/classes)
 
 .PHONY: pictures
 pictures: $(BUILD)/krc $(ARCHIVE) ## make docs/pictures/ with a real broker and a browser

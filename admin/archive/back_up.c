@@ -1,7 +1,6 @@
 /*
- * krc_back_up: a replay of segments that also saves groups and settings.  A thread with a handle of
- * its own does the saving, so that a slow coordinator delays no record.  A group that is ahead of the
- * archive has read all of it, so the order of the two does not matter.
+ * krc_back_up: a replay of segments that also saves groups, settings and restore points.  A thread with
+ * handles of its own does the saving, so that a slow coordinator delays no record.
  */
 #include "admin/archive/back_up.h"
 
@@ -10,22 +9,26 @@
 
 #include "admin/handle.h"
 #include "admin/options.h"
+#include "admin/points/recorder.h"
 #include "base/clock.h"
 #include "base/partition_map.h"
 #include "base/thread.h"
 #include "consumer/config/for_command.h"
 
 enum { FIRST_MS = 2000, EVERY_MS = 60 * 1000, NAP_MS = 50, GRACE_MS = 3000 };
+enum { POINT_EVERY_MS = 3000, PUBLISH_EVERY_MS = 250, POINT_PATIENCE_MS = 20 * 60 * 1000 };
 
 struct backing_up {
     const krc_config *config; /* these three are the caller's */
     const krc_replay_options *options;
     struct krc_backup_hooks hooks;
     krc_config *for_replay, *for_saving;
-    struct krc_partition_map named; /* the topics of `options`, as their partition 0 */
+    struct krc_partition_map named; /* the topics of `options`, and their partitions */
+    struct krc_recorder *recorder;
+    krc_error point_trouble; /* the last one */
     atomic_bool
         has_begun; /* the replay has made the archive its own; a new one had to be empty until then */
-    atomic_bool has_ended;
+    _Atomic enum { BEFORE_REPLAY, BESIDE_REPLAY, JOINING_SAVER, AFTER_REPLAY } phase;
     int64_t late_ms; /* when to give up the last saving; 0: not interrupted yet */
 
     pthread_mutex_t mutex; /* for the caller's functions, and the rest */
@@ -98,6 +101,11 @@ static void relay_event(void *arg, const struct krc_event *event)
     leave(b);
 }
 
+static void note_durable(void *arg, const struct krc_durable *durable)
+{
+    krc_recorder_note(((struct backing_up *)arg)->recorder, durable);
+}
+
 static void relay_failure(void *arg, const krc_error *error)
 {
     struct backing_up *b = enter(arg);
@@ -114,7 +122,7 @@ static bool is_to_save(const struct backing_up *b, const struct krc_partition *p
 {
     if (krc_partition_map_find(&b->frozen, partition->topic, 0) != NULL)
         return false;
-    return krc_partition_map_find(&b->named, partition->topic, 0) != NULL ||
+    return krc_partition_map_find(&b->named, partition->topic, KRC_ALL_PARTITIONS) != NULL ||
            (b->options->wants != NULL && b->options->wants(b->options->arg, partition));
 }
 
@@ -160,29 +168,100 @@ static void warn_unsaved(const struct backing_up *b, const krc_error *error, con
         krc_admin_note(b->for_saving, "%s%s", error->message, more);
 }
 
-static bool has_replay_ended(void *arg)
+/* ---- Restore points -------------------------------------------------------------------------- */
+
+static bool is_replayed(void *arg, const struct krc_partition *partition)
 {
-    return ((struct backing_up *)arg)->has_ended;
+    struct backing_up *b = arg;
+    return krc_partition_map_find(&b->named, partition->topic, partition->partition) != NULL ||
+           (b->options->follow && b->options->wants != NULL && relay_wants(b, partition));
 }
+
+/* Says each trouble once, until a proven point is saved. */
+static void note_point_result(struct backing_up *b, int rc, const krc_error *error)
+{
+    if (rc > 0)
+        b->point_trouble.code = KRC_OK;
+    if (rc >= 0 || rc == KRC_E_INTERRUPTED || rc == b->point_trouble.code)
+        return;
+    b->point_trouble = *error;
+    warn_unsaved(b, error, "");
+}
+
+/* Returns when the next is due.  Taking points gets at most a quarter of the time. */
+static int64_t take_next_point(struct backing_up *b)
+{
+    krc_error error;
+    int64_t begun_ms = krc_monotonic_ms();
+    int rc = krc_recorder_take(b->recorder, &error);
+    if (rc >= 0)
+        rc = krc_recorder_check_waiting(b->recorder, POINT_PATIENCE_MS, &error);
+    note_point_result(b, rc, &error);
+    int64_t period_ms = 4 * (krc_monotonic_ms() - begun_ms);
+    return begun_ms + (rc >= 0 && period_ms > POINT_EVERY_MS ? period_ms : POINT_EVERY_MS);
+}
+
+/* A replay that ends by itself reads what is there at its start, so its point comes first.  The
+ * records are worth saving without one, and the replay has more to say about most failures. */
+static int take_first_point(struct backing_up *b, krc_error *error)
+{
+    int rc = krc_recorder_take(b->recorder, &b->point_trouble);
+    if (rc >= 0)
+        rc = krc_recorder_await_stable(b->recorder, &b->point_trouble);
+    b->point_trouble.code = rc;
+    return rc == KRC_E_NOMEM ? krc_return(rc, &b->point_trouble, error) : KRC_OK;
+}
+
+/* If the applications stand still by now, the end of the replay is a point, too. */
+static int save_last_point(struct backing_up *b, int replayed, krc_error *error)
+{
+    int rc = krc_recorder_publish(b->recorder, error);
+    bool takes_more = replayed >= 0 && (rc > 0 || (rc == 0 && b->options->follow));
+    if (takes_more && krc_recorder_take(b->recorder, error) >= 0)
+        rc = krc_recorder_publish(b->recorder, error);
+    if (rc == KRC_E_INCOMPLETE)
+        note_point_result(b, rc, error);
+    else if (rc < 0)
+        return rc;
+    if (rc != 0 || replayed < 0 || takes_more)
+        return KRC_OK;
+    if (b->point_trouble.code < 0 ||
+        krc_recorder_check_waiting(b->recorder, 0, &b->point_trouble) < 0)
+        warn_unsaved(b, &b->point_trouble, "");
+    return KRC_OK;
+}
+
+/* ---- When to save ---------------------------------------------------------------------------- */
 
 static void *keep_saving(void *arg)
 {
     struct backing_up *b = arg;
     krc_error error;
-    for (int64_t due_ms = krc_monotonic_ms() + FIRST_MS; !b->has_ended;) {
+    int64_t save_ms = krc_monotonic_ms() + FIRST_MS, take_ms = 0;
+    int64_t publish_ms = save_ms; /* a point is of little use without the settings */
+    while (b->phase == BESIDE_REPLAY) {
         nanosleep(&(struct timespec){.tv_nsec = NAP_MS * 1000000L}, NULL);
-        if (!b->has_begun || krc_monotonic_ms() < due_ms)
+        int64_t now_ms = krc_monotonic_ms();
+        if (b->has_begun && now_ms >= save_ms) {
+            if (save(b, &error) < 0 && error.code != KRC_E_INTERRUPTED)
+                warn_unsaved(b, &error, "; retrying in a minute");
+            save_ms = krc_monotonic_ms() + EVERY_MS;
+        }
+        if (!b->has_begun || !b->options->follow)
             continue;
-        if (save(b, &error) < 0 && error.code != KRC_E_INTERRUPTED)
-            warn_unsaved(b, &error, "; retrying in a minute");
-        due_ms = krc_monotonic_ms() + EVERY_MS;
+        if (now_ms >= take_ms)
+            take_ms = take_next_point(b);
+        if (now_ms >= publish_ms) {
+            int rc = krc_recorder_publish(b->recorder, &error);
+            note_point_result(b, rc, &error);
+            publish_ms = now_ms + (rc < 0 ? POINT_EVERY_MS : PUBLISH_EVERY_MS);
+        }
     }
     return NULL;
 }
 
-static bool is_late(void *arg)
+static bool is_late(struct backing_up *b)
 {
-    struct backing_up *b = arg;
     if (b->hooks.is_late != NULL)
         return b->hooks.is_late();
     if (b->late_ms == 0 && krc_is_interrupted(&b->config->interrupt))
@@ -190,12 +269,22 @@ static bool is_late(void *arg)
     return b->late_ms != 0 && krc_monotonic_ms() >= b->late_ms;
 }
 
+static bool is_saving_interrupted(void *arg)
+{
+    struct backing_up *b = arg;
+    if (b->phase == BEFORE_REPLAY)
+        return krc_is_interrupted(&b->config->interrupt) ||
+               (b->options->stop != NULL && relay_stop(b));
+    return b->phase == AFTER_REPLAY ? is_late(b) : b->phase == JOINING_SAVER;
+}
+
 /* Also after a replay that has failed with `rc`: its other partitions are a backup. */
 static int save_last(struct backing_up *b, int rc, krc_error *error)
 {
     krc_error unsaved;
-    krc_config_set_interrupt(b->for_saving, is_late, b);
     int omissions = save(b, &unsaved);
+    if (omissions >= 0 && save_last_point(b, rc, &unsaved) < 0)
+        omissions = unsaved.code;
     if (omissions >= 0)
         return rc < 0 ? rc : omissions;
     if (rc < 0 && rc != KRC_E_INCOMPLETE) {
@@ -235,7 +324,9 @@ static int prepare_backup(struct backing_up *b, krc_error *error)
     for (size_t i = 0; i < b->options->partition_count; i++) {
         const char *topic = b->options->partitions[i].topic;
         KRC_TRY(krc_check_topic_name(topic, error));
-        KRC_TRY(krc_partition_map_add(&b->named, topic, 0, 0, error));
+        KRC_TRY(krc_partition_map_add(&b->named, topic, KRC_ALL_PARTITIONS, 0, error));
+        KRC_TRY(
+            krc_partition_map_add(&b->named, topic, b->options->partitions[i].partition, 0, error));
     }
     b->for_replay = krc_config_copy(b->config);
     b->for_saving = krc_config_copy(b->config);
@@ -243,11 +334,15 @@ static int prepare_backup(struct backing_up *b, krc_error *error)
         return krc_fail_nomem(error, sizeof *b->config);
     if (b->options->follow) /* it may have no record to report */
         krc_config_set_caught_up(b->for_replay, relay_caught_up);
-    krc_config_set_interrupt(b->for_saving, has_replay_ended, b);
+    b->for_replay->durable = note_durable;
+    krc_config_set_interrupt(b->for_saving, is_saving_interrupted, b);
     krc_config_set_note(b->for_saving, relay_event, b);
     krc_config_set_stats(b->for_saving, NULL);
     KRC_TRY(krc_config_set(b->for_saving, "offset.store.file", "", error));
-    return krc_config_set(b->for_saving, "commit.to.group", "false", error);
+    KRC_TRY(krc_config_set(b->for_saving, "commit.to.group", "false", error));
+    const struct krc_recorder_options recording = {b->options->to, b->options->follow, is_replayed,
+                                                   b};
+    return krc_recorder_new(&b->recorder, b->for_saving, recording, error);
 }
 
 static int replay_and_save(struct backing_up *b, krc_error *error)
@@ -261,10 +356,14 @@ static int replay_and_save(struct backing_up *b, krc_error *error)
     relayed.event = relay_event;
     relayed.result = relay_result;
     relayed.failure = relay_failure;
+    if (!relayed.follow)
+        KRC_TRY(take_first_point(b, error));
+    b->phase = BESIDE_REPLAY;
     KRC_TRY(krc_thread_start(&saver, keep_saving, b, error));
     int rc = krc_replay(b->for_replay, &relayed, error);
-    b->has_ended = true;
+    b->phase = JOINING_SAVER;
     pthread_join(saver, NULL);
+    b->phase = AFTER_REPLAY;
     return b->has_begun ? save_last(b, rc, error) : rc;
 }
 
@@ -277,6 +376,7 @@ int krc_back_up_with(const krc_config *config, const krc_replay_options *options
     int rc = prepare_backup(&b, &why);
     if (rc >= 0)
         rc = replay_and_save(&b, &why);
+    krc_recorder_free(b.recorder);
     krc_config_free(b.for_replay);
     krc_config_free(b.for_saving);
     krc_partition_map_free(&b.named);

@@ -27,6 +27,11 @@ const struct krc_change *krc_restore_change_at(const krc_restore *r, size_t i)
     return r != NULL && i < r->group_count ? &r->groups[i].change : NULL;
 }
 
+int64_t krc_restore_point_id(const krc_restore *r)
+{
+    return r != NULL && r->backup.keeps_to_point ? r->backup.point.id : -1;
+}
+
 void krc_restore_free(krc_restore *r)
 {
     if (r == NULL)
@@ -122,7 +127,8 @@ static int plan(krc_restore *r)
                           KRC_USES(START_MS) | KRC_USES(UNTIL) | KRC_USES(UNTIL_MS) |
                           KRC_USES(UNTIL_HWM) | KRC_USES(MAP_TOPIC) | KRC_USES(TOPIC_PREFIX) |
                           KRC_USES(STORE) | KRC_USES(FORCE) | KRC_USES(TRANSACTIONAL_ID_PREFIX) |
-                          KRC_USES(NO_TRANSACTIONS) | KRC_USES(HISTORY) | KRC_USES(SELECTION);
+                          KRC_USES(NO_TRANSACTIONS) | KRC_USES(HISTORY) | KRC_USES(POINT) |
+                          KRC_USES(SELECTION);
     KRC_TRY(krc_options_check(r->options, used, "krc_admin_plan_restore", r->error));
     if (r->admin->store != NULL || !krc_admin_has_cluster(r->admin))
         return krc_fail(

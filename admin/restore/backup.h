@@ -6,6 +6,7 @@
 #define KRC_ADMIN_RESTORE_BACKUP_H
 
 #include "admin/options.h"
+#include "admin/points/point.h"
 #include "admin/restore/findings.h"
 #include "admin/restore/for_command.h"
 #include "archive/reading/view.h"
@@ -25,11 +26,15 @@ struct krc_backup_part {
     bool was_truncated;    /* its first records are from an earlier history */
     bool is_doubtful;      /* there are several, and saved offsets may belong to any */
     int64_t current_until; /* a later history has other records from here on */
+    const struct krc_point_log *in_point; /* NULL: the backup's point does not cover it */
 
     /* what the survey has found there: */
     int64_t records, bytes;
-    int64_t oldest_ms, newest_ms;          /* -1: no record has a timestamp */
-    int32_t largest_batch, largest_record; /* bytes; only of records that fill a batch */
+    int64_t read_until;
+    int32_t last_epoch;
+    bool has_transactions, has_later_transactions; /* than the point */
+    int64_t oldest_ms, newest_ms;                  /* -1: no record has a timestamp */
+    int32_t largest_batch, largest_record;         /* bytes; only of records that fill a batch */
     struct krc_backup_epoch {
         int32_t epoch;
         int64_t from;
@@ -67,6 +72,13 @@ struct krc_backup {
     struct krc_codecs *codecs;
     struct krc_arena arena;
     const char *unit; /* what messages call an offset */
+
+    struct krc_saved_point point; /* see at_point.h; its id is 0 if there is none */
+    bool keeps_to_point;
+    struct {
+        bool were_saved;
+        size_t offsets, same, ahead; /* compared with the point */
+    } groups;
 
     struct krc_archives *archives;
     struct krc_archive_view *view;

@@ -68,18 +68,46 @@ static void report_event(void *arg, const struct krc_event *event,
                               (int)c->part->partition, event->message);
 }
 
+/* Returns where the part's source has to end. */
+static int64_t seek_point_tail(struct krc_backup_cursor *c, int64_t offset)
+{
+    const struct krc_point_log *log = c->part->in_point;
+    struct krc_batch_header h;
+    if (!c->backup->keeps_to_point || log == NULL || log->tail.len == 0)
+        return c->part->until;
+    c->tail = &log->tail;
+    while (krc_tail_batch_at(c->tail, c->tail_at, &h) && h.base_offset < offset)
+        c->tail_at += (size_t)h.size;
+    return log->tail_from;
+}
+
+static int next_of_point_tail(struct krc_backup_cursor *c)
+{
+    struct krc_batch_header h;
+    if (c->tail == NULL || !krc_tail_batch_at(c->tail, c->tail_at, &h))
+        return 0;
+    const uint8_t *bytes = c->tail->data + c->tail_at;
+    c->item = (struct krc_item){KRC_ITEM_RECORDS,       h.base_offset,
+                                h.last_offset + 1,      .batch = {h, bytes, .end = bytes + h.size},
+                                .count = h.count,       .delivered = h.count,
+                                .epoch = h.leader_epoch};
+    c->tail_at += (size_t)h.size;
+    return 1;
+}
+
 int krc_backup_seek(struct krc_backup_cursor *c, struct krc_backup *b,
                     const struct krc_backup_part *part, int64_t offset, krc_error *error)
 {
     *c = (struct krc_backup_cursor){b, part, .place = {part->topic, .partition = part->partition}};
-    if (offset == part->until)
+    int64_t until = seek_point_tail(c, offset);
+    if (offset == until || (c->tail != NULL && offset > until))
         return KRC_OK;
     struct krc_source *source = unpark(b, part);
     if (source == NULL)
         KRC_TRY(krc_backup_source(b, part, &source, error));
     if (source == NULL)
         return KRC_OK;
-    source->until = part->until;
+    source->until = until;
     source->filter.leaves_packed = !source->filter.skip_corrupt;
     krc_tracker_open(&c->tracker, &c->place, source, report_event, c);
     /* the survey has shown that no earlier transaction is open, so no round searches for one */
@@ -103,16 +131,32 @@ static int report_undecided(struct krc_backup_cursor *c, krc_error *error)
         c->part->topic, (int)c->part->partition, undecided);
 }
 
+bool krc_backup_is_in_point(const struct krc_backup_cursor *c)
+{
+    return c->part->in_point != NULL &&
+           krc_point_has_batch(c->part->in_point, &c->item.batch.header);
+}
+
+static bool is_to_pass(const struct krc_backup_cursor *c)
+{
+    if (c->item.type == KRC_ITEM_RECORDS)
+        return c->backup->keeps_to_point && !krc_backup_is_in_point(c);
+    return c->item.type == KRC_ITEM_PASSED || c->item.type == KRC_ITEM_CAUGHT_UP;
+}
+
 int krc_backup_next(struct krc_backup_cursor *c, krc_error *error)
 {
     KRC_TRY(krc_check_interrupt(&c->backup->config->interrupt, "restoring", error));
-    if (c->tracker.source == NULL)
-        return 0;
+    if (c->tracker.source == NULL || c->tail_at > 0)
+        return next_of_point_tail(c);
     do {
         KRC_TRY(krc_tracker_next(&c->tracker, &c->scratch, &c->item, error));
         KRC_TRY(krc_return(c->failure.code, &c->failure, error));
-    } while (c->item.type == KRC_ITEM_PASSED || c->item.type == KRC_ITEM_CAUGHT_UP);
-    return c->item.type == KRC_ITEM_RECORDS ? 1 : report_undecided(c, error);
+    } while (is_to_pass(c));
+    if (c->item.type == KRC_ITEM_RECORDS)
+        return 1;
+    KRC_TRY(report_undecided(c, error));
+    return next_of_point_tail(c);
 }
 
 void krc_backup_end(struct krc_backup_cursor *c)

@@ -15,6 +15,8 @@ struct krc_backup_cursor {
     struct krc_buffer scratch;
     struct krc_topic_partition place;
     struct krc_tracker tracker;
+    const struct krc_buffer *tail; /* of the restore point, which follows the tracker's end */
+    size_t tail_at;
     krc_error failure; /* that an event has caused */
 };
 
@@ -31,6 +33,9 @@ void krc_backup_end(struct krc_backup_cursor *cursor);
 
 /* 1: an item; 0: the end. */
 int krc_backup_next(struct krc_backup_cursor *cursor, krc_error *error) KRC_MUST_USE;
+
+/* Whether the present item belongs to the backup's restore point. */
+bool krc_backup_is_in_point(const struct krc_backup_cursor *cursor);
 
 /* Prepares the present item for krc_item_next_record. */
 int krc_backup_unpack(struct krc_backup_cursor *cursor, krc_error *error) KRC_MUST_USE;

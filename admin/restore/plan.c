@@ -1,6 +1,7 @@
 /*
  * Lists what a restore will write where, and finds what would go wrong.  It changes nothing.
  */
+#include "admin/restore/at_point.h"
 #include "admin/restore/restore.h"
 #include "admin/restore/saved_topics.h"
 #include "admin/restore/transaction.h"
@@ -61,6 +62,7 @@ static int add_topic(krc_restore *r, const struct krc_backup_part *parts, size_t
     r->topic_count++;
     KRC_TRY(name_topic(r, t));
     KRC_TRY(krc_backup_load_saved(&r->backup, parts, count, &t->saved, r->error));
+    KRC_TRY(krc_backup_adjust_groups(&r->backup, t->name, &t->saved, r->error));
     for (size_t i = 0; i < t->count; i++)
         t->partitions[i].row.to_topic = t->to_name;
     if (t->partition_count < t->saved.partitions)
@@ -187,6 +189,7 @@ int krc_restore_make_plan(krc_restore *r)
         KRC_TRY(join(r, "", store, &r->store_path));
     KRC_TRY(add_topics(r));
     KRC_TRY(check_names(r));
+    KRC_TRY(krc_backup_check_agreement(&r->backup, r->error));
     KRC_TRY(krc_restore_open_store(r, false));
     KRC_TRY(krc_restore_plan_groups(r));
     for (size_t i = 0; i < r->topic_count; i++)

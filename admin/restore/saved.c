@@ -9,28 +9,14 @@
 #include <unistd.h>
 
 #include "admin/committed.h"
-#include "base/crc64.h"
+#include "admin/seal.h"
 #include "base/files.h"
 #include "base/json.h"
 #include "base/json_string.h"
 #include "base/names.h"
 #include "base/vec.h"
 
-/* A file begins with this, and 16 digits: the checksum of all that follows them. */
-#define SAVED_HEAD "{\"checksum\":\""
-
-enum {
-    SAVED_VERSION = 1,
-    DIGITS_AT = sizeof SAVED_HEAD - 1,
-    DIGITS = 16,
-    CHECKED_AT = DIGITS_AT + DIGITS
-};
-
-static struct krc_checksum_text checksum_of(struct krc_bytes text)
-{
-    return krc_checksum_text(
-        (struct krc_checksum){true, krc_crc64(0, text.data + CHECKED_AT, text.len - CHECKED_AT)});
-}
+enum { SAVED_VERSION = 1 };
 
 void krc_name_deleted_topic(const struct krc_uuid *id, char name[KRC_DELETED_NAME_SIZE])
 {
@@ -54,11 +40,12 @@ static void write_settings(const struct krc_topic_settings *settings, bool is_ov
     fputs("\n},\n", out);
 }
 
-static void write_topic(const struct krc_saved_topic *saved, FILE *out)
+static void write_topic(const void *what, FILE *out)
 {
+    const struct krc_saved_topic *saved = what;
     char id[KRC_UUID_LETTERS + 1];
     krc_uuid_format(&saved->id, id);
-    fprintf(out, SAVED_HEAD "%0*d\",\"savedName\":\"%s\",\n", DIGITS, 0, saved->topic);
+    fprintf(out, "\"savedName\":\"%s\",\n", saved->topic);
     fprintf(out, "\"version\":%d,\"partitionCount\":%d,\"replicationFactor\":%d,\n", SAVED_VERSION,
             (int)saved->partitions, (int)saved->replicas);
     fprintf(out, "\"savedTopicId\":\"%s\",\"savedEpochs\":[", id);
@@ -74,17 +61,7 @@ static void write_topic(const struct krc_saved_topic *saved, FILE *out)
 
 int krc_saved_topic_print(const struct krc_saved_topic *saved, char **text, krc_error *error)
 {
-    size_t len = 0;
-    *text = NULL;
-    FILE *out = open_memstream(text, &len);
-    if (out == NULL)
-        return krc_fail_nomem(error, BUFSIZ);
-    write_topic(saved, out);
-    bool has_failed = ferror(out);
-    if (fclose(out) != 0 || has_failed || *text == NULL)
-        return krc_fail_nomem(error, len);
-    memcpy(*text + DIGITS_AT, checksum_of(krc_bytes_of(*text)).text, DIGITS);
-    return KRC_OK;
+    return krc_print_sealed(write_topic, saved, text, error);
 }
 
 /* Either member demands the other, so that damage to one cannot make the file an unchecked one. */
@@ -94,8 +71,7 @@ static int read_seal(struct krc_saved_topic *saved, const struct krc_json *root,
     const char *topic = krc_json_text_of(root, "savedName");
     if (topic == NULL && krc_json_member(root, "checksum") == NULL)
         return KRC_OK;
-    if (topic == NULL || text.len < CHECKED_AT || memcmp(text.data, SAVED_HEAD, DIGITS_AT) != 0 ||
-        memcmp(text.data + DIGITS_AT, checksum_of(text).text, DIGITS) != 0)
+    if (topic == NULL || !krc_seal_holds(text))
         return krc_fail(error, KRC_E_CORRUPT,
                         "the checksum is wrong: the file is damaged; if you have edited it, remove "
                         "\"checksum\" and \"savedName\" from it");

@@ -4,6 +4,7 @@
 #include "admin/restore/survey.h"
 
 #include "admin/restore/archived.h"
+#include "admin/restore/at_point.h"
 #include "admin/restore/cursor.h"
 #include "admin/restore/directories.h"
 #include "admin/restore/jsonl.h"
@@ -75,6 +76,8 @@ static void count_item(struct krc_backup_part *part, struct krc_item *item)
         part->largest_record = header->size;
     if (header->size > part->largest_batch)
         part->largest_batch = header->size;
+    part->has_transactions |= header->transactional;
+    part->last_epoch = item->epoch;
     part->records += item->count;
     part->bytes += header->size;
 }
@@ -99,8 +102,11 @@ static int survey(struct krc_backup *b, struct krc_backup_part *part, krc_error 
         from = part->records == 0 ? c.item.from : from;
         until = c.item.to;
         count_item(part, &c.item);
+        part->has_later_transactions |=
+            c.item.batch.header.transactional && !krc_backup_is_in_point(&c);
         rc = note_epoch(part, &c.item, error);
     }
+    part->read_until = c.tracker.source != NULL ? c.tracker.offsets.position : part->until;
     if (rc >= 0)
         rc = krc_backup_report_left_out(&c, error);
     krc_backup_end(&c);
@@ -172,6 +178,7 @@ int krc_backup_open(struct krc_backup *b, enum krc_option named_by, krc_error *e
     krc_backup_sort(b);
     KRC_TRY(require_history(b, error));
     KRC_TRY(krc_backup_check_saved_names(b, error));
+    KRC_TRY(krc_backup_choose_point(b, error));
     return survey_all(b, error);
 }
 
@@ -183,6 +190,7 @@ void krc_backup_close(struct krc_backup *b)
     if (b->spool != NULL)
         krc_spool_close(b);
     krc_backup_free_parts(b);
+    krc_saved_point_free(&b->point);
     krc_places_close(&b->places);
     krc_archives_close(b->archives);
     krc_config_free(b->archive_config);

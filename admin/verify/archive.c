@@ -264,6 +264,20 @@ static int check_deleted_topics(struct proving *v, struct krc_backup *b,
     return KRC_OK;
 }
 
+static int check_points(struct proving *v, const struct krc_manifest *m)
+{
+    for (size_t i = 0; i < m->listing.count; i++) {
+        struct krc_saved_point point = {0};
+        const char *name = m->listing.entries[i].name;
+        if (!krc_point_parse_name(name, &point.id, &point.time_ms))
+            continue;
+        int rc = krc_point_load(&point, m->storage, name, v->error);
+        krc_saved_point_free(&point);
+        KRC_TRY(keep_going(v, "", rc));
+    }
+    return KRC_OK;
+}
+
 static int check_saved_files(struct proving *v, struct krc_backup *b)
 {
     KRC_TRY(krc_backup_add_archived(b, v->error));
@@ -279,8 +293,10 @@ static int check_saved_files(struct proving *v, struct krc_backup *b)
         krc_saved_topic_free(&saved);
         KRC_TRY(keep_going(v, b->parts[first].topic, rc));
     }
-    for (size_t i = 0; i < v->archives->count; i++)
+    for (size_t i = 0; i < v->archives->count; i++) {
         KRC_TRY(check_deleted_topics(v, b, &v->archives->manifests[i]->listing));
+        KRC_TRY(check_points(v, v->archives->manifests[i]));
+    }
     return krc_backup_check_saved_names(b, v->error);
 }
 

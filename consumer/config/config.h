@@ -45,6 +45,15 @@ struct krc_logger {
     void *arg;
 };
 
+/* What a replay of a cluster has made durable of a partition. */
+struct krc_durable {
+    const char *topic;
+    int32_t partition, history;
+    struct krc_uuid topic_id;
+    int64_t to;
+    int64_t absent; /* compacted offsets that this run has met, also beyond `to` */
+};
+
 struct krc_config {
     char **log_dirs; /* paths, in the order given */
     size_t log_dir_count;
@@ -122,8 +131,9 @@ struct krc_config {
     struct krc_logger logger;
     krc_token_fn *token; /* NULL: none */
     void *token_arg;
-    void (*caught_up)(void *arg, bool is_caught_up); /* NULL: none */
-    krc_stats *stats;                                /* NULL: none */
+    void (*caught_up)(void *arg, bool is_caught_up);               /* NULL: none */
+    void (*durable)(void *arg, const struct krc_durable *durable); /* the same, from any thread */
+    krc_stats *stats;                                              /* NULL: none */
     char ignored[480]; /* a note that names the properties without effect; "": none */
     char *exposed;     /* a properties file with secrets that others can read; NULL: none */
 };

@@ -291,6 +291,7 @@ krc_config *krc_config_copy(const krc_config *config)
     copy->token = config->token;
     copy->token_arg = config->token_arg;
     copy->caught_up = config->caught_up;
+    copy->durable = config->durable;
     copy->stats = config->stats;
     krc_config_share_tokens(copy, config);
     /* The text of "log.dirs" cannot have paths with a comma, so the paths are copied. */

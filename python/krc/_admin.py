@@ -303,7 +303,8 @@ class Admin(Handle):
                      map_topic: Mapping[str, str] | None = None, topic_prefix: str | None = None,
                      store: Path | None = None, force: bool = False,
                      transactional_id_prefix: str | None = None,
-                     no_transactions: bool = False, history: int | None = None) -> "Restore":
+                     no_transactions: bool = False, history: int | None = None,
+                     point: int | str | None = None) -> "Restore":
         """Plans to write the committed records of a backup into this cluster, exactly once.  This
         reads the whole backup.  Check Restore.findings.
 
@@ -322,13 +323,14 @@ class Admin(Handle):
             transactional_id_prefix   what precedes a topic's name in its id
             no_transactions     write as without the right to use that id
             history             of a truncated or recreated log: 1 is the first; None: the newest
+            point               a restore point: "latest", its id, or "@" and a time in ms
         """
         options = Options(
             log_dir=paths_of(log_dir), jsonl=paths_of(jsonl), base64=base64, start=start,
             start_ms=start_ms, until=until, until_ms=until_ms, until_hwm=until_hwm,
             map_topic=topic_pairs(map_topic), topic_prefix=topic_prefix, store=path_of(store),
             force=force, transactional_id_prefix=transactional_id_prefix,
-            no_transactions=no_transactions, history=history).select(partitions)
+            no_transactions=no_transactions, history=history, point=point).select(partitions)
         self._call(lib.krc_admin_plan_restore, options, plan := Object(lib.krc_restore_free))
         return Restore(self, plan)
 
@@ -430,9 +432,11 @@ class Restore(Rows[Restored]):
     """The partitions of a restore.  Nothing is written before apply()."""
     findings: tuple[RestoreFinding, ...]
     changes: tuple[Change, ...]  # the saved offsets of groups; apply() sets the new ones
+    point: int | None  # the id of the restore point that was chosen
 
     def __init__(self, admin: Admin, plan: Object) -> None:
         self._admin, self._plan = admin, plan
+        self.point = chosen if (chosen := lib.krc_restore_point_id(plan)) > 0 else None
         self._read()
 
     def _read(self) -> None:

@@ -5,7 +5,7 @@ from . import _native, errors
 from ._admin_calls import Object, Options, Selection, each, finding_of, paths_of, row_of
 from ._admin_lists import Rows
 from ._admin_native import lib
-from ._admin_types import ArchiveFile, Presence, RestoreFinding, Verified
+from ._admin_types import ArchiveFile, Presence, RestoreFinding, RestorePoint, Verified
 from ._calls import Config, Path, Properties, converted, integer, log, text
 from ._replay import FORMATS, Run, name_partitions
 from ._stats import Stats
@@ -75,6 +75,17 @@ def list_files(archive: Path, partitions: Selection | None = None, *,
     config.long_call(lib.krc_list_files, config.pointer, text(archive),
                      Options().select(partitions), found := Object(lib.krc_archive_file_list_free))
     return ArchiveFiles(found)
+
+
+def list_points(archive: Path, partitions: Selection | None = None, *,
+                properties: Properties | None = None,
+                config_file: Path | None = None) -> tuple[RestorePoint, ...]:
+    """The restore points that cover `partitions`, oldest first, as `krc points` lists them."""
+    config = Config(properties or {}, config_file, None)
+    found = Object(lib.krc_restore_point_list_free)
+    config.long_call(lib.krc_list_points, config.pointer, text(archive),
+                     Options().select(partitions), found)
+    return tuple(row_of(RestorePoint, one) for one in each(lib.krc_restore_point_at, found))
 
 
 class Verification:

@@ -113,6 +113,11 @@ class ArchiveFile(Structure):
                 ("checksum", c_char_p), ("presence", c_int), ("is_finished", c_bool)]
 
 
+class RestorePoint(Structure):
+    _fields_ = [*fields(c_int64, "id time_ms"), *fields(c_bool, "is_consistent is_damaged"),
+                ("reason", c_char_p)]
+
+
 class Verified(Structure):
     _fields_ = [("topic", c_char_p), *fields(c_int32, "partition history"),
                 *fields(c_int64, "files bytes unchecked records"), ("account", _native.Account)]
@@ -181,6 +186,10 @@ FUNCTIONS: dict[str, tuple[Any, ...]] = {  # the result, then the parameters
     "krc_archive_file_at": (POINTER(ArchiveFile), P, c_size_t),
     "krc_archive_file_finding_at": (POINTER(RestoreFinding), P, c_size_t),
     "krc_archive_file_list_free": (None, P),
+    "krc_restore_point_at": (POINTER(RestorePoint), P, c_size_t),
+    "krc_restore_point_list_free": (None, P),
+    "krc_restore_point_id": (c_int64, P),
+    "krc_list_points": (c_int, P, c_char_p, P, OUT, ERROR),
     "krc_list_files": (c_int, P, c_char_p, P, OUT, ERROR),
     "krc_verification_at": (POINTER(Verified), P, c_size_t),
     "krc_verification_finding_at": (POINTER(RestoreFinding), P, c_size_t),

@@ -223,6 +223,16 @@ class Presence(enum.Enum):
 
 
 @dataclass(frozen=True, kw_only=True)
+class RestorePoint:
+    """A state of the saved topics and their groups, as back_up() has recorded it."""
+    id: int
+    time_ms: int
+    is_consistent: bool  # proven: each transaction is whole or absent, and the groups agree
+    is_damaged: bool  # it cannot be restored
+    reason: str | None  # why it is not consistent
+
+
+@dataclass(frozen=True, kw_only=True)
 class ArchiveFile:
     """A file that a replay has committed."""
     path: str  # the archive, followed by the name

@@ -36,6 +36,11 @@ refused 1 "would both be" -d "$LOGS" --map-topic txns=trimmed
 refused 1 "only its brokers" -d "$LOGS" -t __consumer_offsets
 run 2 restore -d "$LOGS"
 run 2 replay -d "$LOGS" --to "$dir/to" --format segment --with-groups
+refused 2 "use latest, an id" -d "$LOGS" --point newest
+refused 2 "use latest, an id" -d "$LOGS" --point @noon
+refused 2 "excludes -o and --until" -d "$LOGS" --point 1 --until 5
+refused 1 "no such restore point" -d "$LOGS" --point @2030-01-01
+refused 1 'no partition txns-7' -d "$LOGS" -t txns --p 7
 refused 2 "--history" -d "$LOGS" --history 0
 refused 1 "no selected partition has that history" -d "$LOGS" --history 2
 
@@ -49,6 +54,15 @@ for policy in latest LARGEST by_duration:PT1S; do
 done
 run 0 replay -q --auto-offset-reset nearest -F "$dir/app" -d "$LOGS" -t trimmed --to "$dir/all" --format segment
 same 'the advice works' 38 "$("$KRC" read -q -d "$dir/all" -J | wc -l)"
+
+run 0 points "$dir/all" -J
+same 'no points' 1 "$(grep -c 'has no restore points' "$dir/err")"
+run 1 points "$dir/all" -t mistyped
+run 1 points "$LOGS"
+run 2 points "$dir/all" -t trimmed:0
+mkdir -p "$dir/all/_krc/points" && echo '{}' >"$dir/all/_krc/points/000000000001-5.json"
+run 3 points "$dir/all"
+refused 1 "1-5.json: the checksum is wrong" -d "$dir/all" --point latest
 
 mkdir "$dir/all/krc-topics"
 run 1 offsets list -d "$dir/all"

@@ -218,8 +218,10 @@ def test_back_up(broker, java, mixed, tmp_path):
     backup = krc.back_up(servers, "mixed", to=tmp_path, jobs=2)
     assert backup.omissions == 0 and sum(row.account.delivered for row in backup) == len(mixed)
     with krc.Admin(servers) as admin:
-        restore = admin.plan_restore(log_dir=tmp_path, topic_prefix="back.")
+        restore = admin.plan_restore(log_dir=tmp_path, topic_prefix="back.", point="latest")
         restore.apply()
+    point = krc.list_points(tmp_path, "mixed")[-1]
+    assert (point.id, point.is_consistent, point.reason) == (restore.point, True, None)
     assert [one.new_offset for one in restore.changes if one.group == "backed-up"] == [7]
     with pytest.raises(krc.errors.InvalidError, match="leave existing records out"):
         krc.back_up(servers | {"auto.offset.reset": "latest"}, "mixed", to=tmp_path)

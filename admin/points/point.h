@@ -1,0 +1,89 @@
+/*
+ * A restore point: which records of an archive, and which offsets of groups, belong together.
+ * docs/reference/archive.md has its file.
+ */
+#ifndef KRC_ADMIN_POINTS_POINT_H
+#define KRC_ADMIN_POINTS_POINT_H
+
+#include "admin/committed.h"
+#include "archive/storage.h"
+#include "base/partition_map.h"
+#include "kafka/records/batch.h"
+
+#define KRC_POINTS "_krc/points/"
+
+struct krc_point_log {
+    const char *topic;
+    int32_t partition;
+    struct krc_uuid topic_id;
+    int32_t history, leader_epoch; /* none of its records is of a later one; -1: unknown */
+    int64_t until;                 /* it has the committed records before this offset, except: */
+    struct krc_later_txns {
+        int64_t producer, from;
+    } *later; /* the transactional batches of a producer from an offset on */
+    size_t later_count;
+
+    /* A replay stops at an open transaction.  The point's batches from there on; empty: the archive
+     * has them all. */
+    struct krc_buffer tail;
+    int64_t tail_from;
+};
+
+/* How far the point needs the archive. */
+static inline int64_t krc_point_needs(const struct krc_point_log *log)
+{
+    return log->tail.len > 0 ? log->tail_from : log->until;
+}
+
+/* All zero: empty. */
+struct krc_saved_point {
+    int64_t id, time_ms;
+    char reason[400]; /* why it is not proven to be consistent; "": it is */
+    struct krc_point_log *logs;
+    size_t log_count;
+    struct krc_partition_map by_name;
+    krc_committed_list *offsets; /* NULL: none */
+    struct krc_arena texts;
+};
+
+/* Copies the topic's name.  1: it has that partition already. */
+int krc_point_add_log(struct krc_saved_point *point, struct krc_point_log log,
+                      krc_error *error) KRC_MUST_USE;
+const struct krc_point_log *krc_point_find_log(const struct krc_saved_point *point,
+                                               const char *topic, int32_t partition);
+void krc_saved_point_free(struct krc_saved_point *point); /* it is empty again */
+
+/* Keeps the first reason. */
+void krc_point_doubt(struct krc_saved_point *point, const char *format, ...) KRC_PRINTF(2, 3);
+
+bool krc_point_has_batch(const struct krc_point_log *log, const struct krc_batch_header *header);
+
+/* Whether a whole batch begins at this byte. */
+bool krc_tail_batch_at(const struct krc_buffer *tail, size_t at, struct krc_batch_header *header);
+
+/* Removes the batches that `log` does not have. */
+void krc_point_sift(const struct krc_point_log *log, struct krc_buffer *tail);
+
+/* Only the first call for a producer counts. */
+int krc_point_leave_out(struct krc_point_log *log, struct krc_later_txns later,
+                        krc_error *error) KRC_MUST_USE;
+
+/* ---- point_file.c ---------------------------------------------------------------------------- */
+
+struct krc_point_name {
+    char text[sizeof KRC_POINTS + 48];
+};
+struct krc_point_name krc_point_name(int64_t id, int64_t time_ms);
+
+/* Whether it is that of a point.  Names sort as their ids do. */
+bool krc_point_parse_name(const char *name, int64_t *id, int64_t *time_ms);
+
+/* Only the first line has the id and the time.  Free the text after an error, too. */
+int krc_point_print(const struct krc_saved_point *point, char **text,
+                    krc_error *error) KRC_MUST_USE;
+
+/* 1: loaded; 0: there is no such file.  Errors name it.  Free the point after one, too. */
+int krc_point_load(struct krc_saved_point *point, struct krc_storage *storage, const char *name,
+                   krc_error *error) KRC_MUST_USE;
+
+#endif

@@ -1,0 +1,19 @@
+/*
+ * Takes a restore point of a running cluster.  Nothing is paused.
+ */
+#ifndef KRC_ADMIN_POINTS_TAKE_H
+#define KRC_ADMIN_POINTS_TAKE_H
+
+#include "admin/points/point.h"
+
+struct krc_point_means {
+    bool may_read_groups; /* becomes false once __consumer_offsets is refused */
+    size_t tail_bytes;    /* for all logs together */
+};
+
+/* `handle` reads uncommitted records, never resets an offset, and has all topics loaded.  The point
+ * comes with the names of its logs, sorted by topic, and gets all but its id and its histories. */
+int krc_take_point(krc *handle, struct krc_saved_point *point, struct krc_point_means *means,
+                   krc_error *error) KRC_MUST_USE;
+
+#endif

@@ -1,0 +1,275 @@
+/*
+ * Chooses a restore point, and checks the backup against it.
+ */
+#include "admin/restore/at_point.h"
+
+#include "base/bytes.h"
+
+#define POINT_FINDING(severity, topic, ...) \
+    krc_restore_report(b->findings, KRC_SEVERITY_##severity, topic, error, __VA_ARGS__)
+
+/* ---- Choosing -------------------------------------------------------------------------------- */
+
+/* The last one that fits; -1: any.  1: found. */
+static int load_last_point(struct krc_backup *b, int64_t wanted_id, int64_t latest_ms,
+                           krc_error *error)
+{
+    int64_t id, time_ms;
+    int rc = 0;
+    for (size_t k = 0; rc == 0 && k < b->archives->count; k++) {
+        const struct krc_manifest *m = b->archives->manifests[k];
+        for (size_t i = m->listing.count; rc == 0 && i-- > 0;) {
+            const char *name = m->listing.entries[i].name;
+            if (krc_point_parse_name(name, &id, &time_ms) && (wanted_id < 0 || id == wanted_id) &&
+                (latest_ms < 0 || time_ms <= latest_ms))
+                rc = krc_point_load(&b->point, m->storage, name, error);
+        }
+    }
+    return rc;
+}
+
+/* Timestamps prove nothing, but they are enough for a warning. */
+static int warn_of_old_point(struct krc_backup *b, krc_error *error)
+{
+    int64_t newest_ms = b->point.time_ms;
+    for (size_t k = 0; k < b->archives->count; k++) {
+        const struct krc_manifest *m = b->archives->manifests[k];
+        for (size_t i = 0; i < m->file_count; i++) {
+            const struct krc_stored_file *file = &m->files[i].row;
+            const struct krc_point_log *log =
+                krc_point_find_log(&b->point, file->topic, file->partition);
+            if (log != NULL && file->last_offset >= log->until && file->max_time_ms > newest_ms)
+                newest_ms = file->max_time_ms;
+        }
+    }
+    long long minutes = (newest_ms - b->point.time_ms) / 60000;
+    return minutes < 2 ? KRC_OK
+                       : POINT_FINDING(WARNING, "",
+                                       "the backup has records up to %lld minutes after its latest "
+                                       "point, which are left out",
+                                       minutes);
+}
+
+static int load_chosen_point(struct krc_backup *b, const char *choice, krc_error *error)
+{
+    const char *label = krc_option_label(b->options, KRC_OPTION_POINT);
+    const struct krc_backup_range *range = &b->range;
+    if (range->from >= 0 || range->from_ms >= 0 || range->until >= 0 || range->until_ms >= 0 ||
+        range->ends_at_high_watermark)
+        return krc_fail(error, KRC_E_INVALID,
+                        "%s says which records are restored: give no start and no end", label);
+    int64_t number =
+        strcmp(choice, "latest") == 0 ? -1 : strtoll(choice + (*choice == '@'), NULL, 10);
+    int rc = *choice == '@' ? load_last_point(b, -1, number, error)
+                            : load_last_point(b, number, -1, error);
+    if (rc == 0)
+        return krc_fail(error, KRC_E_NOT_FOUND,
+                        "%s %s: the backup has no such restore point; krc points lists those that "
+                        "krc replay --with-groups has saved",
+                        label, choice);
+    if (rc > 0 && number < 0)
+        rc = warn_of_old_point(b, error);
+    if (rc < 0 || b->point.reason[0] == '\0')
+        return rc;
+    return POINT_FINDING(INCOMPLETE, "",
+                         "point %lld may not be consistent, so records may be processed again: %s",
+                         (long long)b->point.id, b->point.reason);
+}
+
+/* A restore of all records does not need it. */
+static int load_nearest_point(struct krc_backup *b, krc_error *error)
+{
+    int rc = load_last_point(b, -1, b->range.until_ms, error);
+    if (rc != KRC_E_CORRUPT && rc != KRC_E_UNSUPPORTED)
+        return rc;
+    krc_saved_point_free(&b->point);
+    return POINT_FINDING(INCOMPLETE, "", "%s", error->message);
+}
+
+static int refuse_other_history(const struct krc_backup *b, const struct krc_backup_part *part,
+                                int32_t history, krc_error *error)
+{
+    return krc_fail(error, KRC_E_MISMATCH,
+                    "point %lld is of another history of %s-%d, which was truncated or recreated: "
+                    "try %s %d, or choose another point",
+                    (long long)b->point.id, part->topic, (int)part->partition,
+                    krc_option_label(b->options, KRC_OPTION_HISTORY), (int)history);
+}
+
+static int find_point_log(struct krc_backup *b, struct krc_backup_part *part, krc_error *error)
+{
+    const struct krc_point_log *log = krc_point_find_log(&b->point, part->topic, part->partition);
+    if (log != NULL && !krc_uuid_differs(&log->topic_id, &part->topic_id) &&
+        log->history <= part->history)
+        part->in_point = log;
+    if (!b->keeps_to_point)
+        return KRC_OK;
+    if (log != part->in_point)
+        return refuse_other_history(b, part, log->history, error);
+    part->until = log != NULL ? log->until : 0;
+    return log != NULL
+               ? KRC_OK
+               : POINT_FINDING(INCOMPLETE, part->topic,
+                               "%s-%d is restored without records: at point %lld it did not "
+                               "exist, or was not being saved",
+                               part->topic, (int)part->partition, (long long)b->point.id);
+}
+
+int krc_backup_choose_point(struct krc_backup *b, krc_error *error)
+{
+    const char *choice = krc_option_text(b->options, KRC_OPTION_POINT);
+    b->keeps_to_point = choice != NULL;
+    KRC_TRY(choice != NULL ? load_chosen_point(b, choice, error) : load_nearest_point(b, error));
+    for (size_t i = 0; i < b->count; i++)
+        if (b->parts[i].is_selected)
+            KRC_TRY(find_point_log(b, &b->parts[i], error));
+    return KRC_OK;
+}
+
+/* ---- Groups ---------------------------------------------------------------------------------- */
+
+static const struct krc_committed *row_in_point(const struct krc_backup *b,
+                                                const struct krc_committed *row)
+{
+    return krc_committed_find(b->point.offsets, row->group, row->topic, row->partition);
+}
+
+static int take_point_offsets(struct krc_backup *b, const char *topic,
+                              struct krc_saved_topic *saved, krc_error *error)
+{
+    const struct krc_committed *row;
+    for (size_t i = 0; (row = krc_committed_at(saved->offsets, i)) != NULL; i++)
+        if (row_in_point(b, row) == NULL)
+            KRC_TRY(POINT_FINDING(
+                WARNING, topic,
+                "group %s lacked offsets in topic %s at point %lld: its consumers start "
+                "there by their auto.offset.reset",
+                row->group, topic, (long long)b->point.id));
+    krc_committed_list_free(saved->offsets);
+    saved->offsets = NULL;
+    for (size_t i = 0; (row = krc_committed_at(b->point.offsets, i)) != NULL; i++) {
+        if (strcmp(row->topic, topic) != 0)
+            continue;
+        if (saved->offsets == NULL && (saved->offsets = krc_committed_list_new()) == NULL)
+            return krc_fail_nomem(error, sizeof *saved->offsets);
+        KRC_TRY(krc_committed_add(saved->offsets, row, error));
+    }
+    return KRC_OK;
+}
+
+/* What a group has made of a record may be later than the time at which the restore ends. */
+static int take_group_back(struct krc_backup *b, struct krc_committed *row, int64_t offset,
+                           krc_error *error)
+{
+    row->offset = offset;
+    return POINT_FINDING(
+        WARNING, "", "group %s goes back to where it was at point %lld, the last before %s",
+        row->group, (long long)b->point.id, krc_option_label(b->options, KRC_OPTION_UNTIL_MS));
+}
+
+int krc_backup_adjust_groups(struct krc_backup *b, const char *topic, struct krc_saved_topic *saved,
+                             krc_error *error)
+{
+    if (b->keeps_to_point)
+        return take_point_offsets(b, topic, saved, error);
+    b->groups.were_saved |= saved->partitions > 0;
+    for (size_t i = 0; krc_committed_at(saved->offsets, i) != NULL; i++) {
+        struct krc_committed *row = krc_committed_row(saved->offsets, i);
+        const struct krc_committed *then = row_in_point(b, row);
+        int64_t offset = then != NULL ? then->offset : 0;
+        if (!b->selects(b->selection, topic, row->partition))
+            continue;
+        if (b->range.until_ms >= 0 && b->point.id > 0 && row->offset > offset)
+            KRC_TRY(take_group_back(b, row, offset, error));
+        b->groups.offsets++;
+        b->groups.ahead += row->offset > offset;
+        b->groups.same += then != NULL && row->offset == offset;
+    }
+    return KRC_OK;
+}
+
+/* ---- Agreement ------------------------------------------------------------------------------- */
+
+static bool is_short_of_point(const struct krc_backup_part *part)
+{
+    return part->in_point != NULL && part->place != NULL &&
+           part->read_until < part->in_point->until;
+}
+
+static int check_point_is_whole(struct krc_backup *b, krc_error *error)
+{
+    size_t lacking = 0;
+    for (size_t i = 0; i < b->point.log_count; i++)
+        lacking += b->point.logs[i].until > 0 &&
+                   b->selects(b->selection, b->point.logs[i].topic, b->point.logs[i].partition);
+    for (const struct krc_backup_part *part = b->parts; part < b->parts + b->count; part++) {
+        if (part->in_point == NULL)
+            continue;
+        lacking -= part->in_point->until > 0;
+        if (part->in_point->leader_epoch >= 0 && part->last_epoch > part->in_point->leader_epoch)
+            return refuse_other_history(b, part, part->in_point->history, error);
+        if (is_short_of_point(part) && part->read_until < krc_point_needs(part->in_point))
+            KRC_TRY(POINT_FINDING(INCOMPLETE, part->topic,
+                                  "%s-%d ends at offset %lld, but point %lld needs it up to %lld: "
+                                  "choose an earlier point",
+                                  part->topic, (int)part->partition, (long long)part->read_until,
+                                  (long long)b->point.id, (long long)part->in_point->until));
+    }
+    return lacking == 0 ? KRC_OK
+                        : POINT_FINDING(INCOMPLETE, "",
+                                        "the backup lacks %zu of the partitions of point %lld",
+                                        lacking, (long long)b->point.id);
+}
+
+static bool has_groups_of_point(const struct krc_backup *b)
+{
+    const struct krc_committed *row;
+    size_t count = 0;
+    for (size_t i = 0; (row = krc_committed_at(b->point.offsets, i)) != NULL; i++)
+        count += b->selects(b->selection, row->topic, row->partition);
+    return b->groups.same == count && b->groups.ahead == 0;
+}
+
+/* NULL: nothing.  A transaction's other part may be all that a partition or a group would have had. */
+static const char *what_may_disagree(const struct krc_backup *b)
+{
+    const char *last_topic = "";
+    size_t parts = 0, topics = 0;
+    bool has_transactions = false, is_short = false, is_beyond = false;
+    for (const struct krc_backup_part *part = b->parts; part < b->parts + b->count; part++) {
+        if (!part->is_selected)
+            continue;
+        parts++;
+        topics += strcmp(last_topic, part->topic) != 0;
+        last_topic = part->topic;
+        has_transactions |= part->has_transactions;
+        is_short |= is_short_of_point(part);
+        is_beyond |= part->has_later_transactions;
+    }
+    bool is_the_point = b->point.id > 0 && b->point.reason[0] == '\0' && !is_short && !is_beyond &&
+                        has_groups_of_point(b);
+    if (has_transactions && !is_the_point && (parts > 1 || b->groups.offsets > 0))
+        return "transactions may be restored in part, or disagree with the groups";
+    if (topics > 1 && (b->groups.ahead > 0 || (is_short && b->groups.offsets > 0)))
+        return "groups may be past records whose results the other topics lack";
+    return NULL;
+}
+
+int krc_backup_check_agreement(struct krc_backup *b, krc_error *error)
+{
+    if (b->keeps_to_point)
+        return check_point_is_whole(b, error);
+    const char *what = b->groups.were_saved ? what_may_disagree(b) : NULL;
+    const char *label = krc_option_label(b->options, KRC_OPTION_POINT);
+    if (what == NULL)
+        return KRC_OK;
+    if (b->point.id == 0)
+        return POINT_FINDING(
+            INCOMPLETE, "",
+            "%s, unless the applications stood still; the backup has no restore point for %s%s",
+            what, label, b->range.until_ms >= 0 ? " before that time" : "");
+    return POINT_FINDING(INCOMPLETE, "", "%s; %s %lld restores a state %s", what, label,
+                         (long long)b->point.id,
+                         b->point.reason[0] == '\0' ? "in which they agree"
+                                                    : "that is not proven either (see krc points)");
+}

@@ -1,0 +1,151 @@
+/*
+ * krc points: the restore points of a backup.
+ */
+#include <inttypes.h>
+#include <string.h>
+
+#include "cmd/cmd.h"
+#include "cmd/common/admin.h"
+#include "cmd/common/library.h"
+#include "cmd/common/partitions.h"
+#include "cmd/common/report.h"
+#include "cmd/common/run.h"
+#include "cmd/common/table.h"
+#include "cmd/common/times.h"
+
+struct points {
+    struct cmd_source source;
+    const char *archive;
+    bool json;
+};
+
+static void print_json(const krc_restore_point_list *list)
+{
+    const struct krc_restore_point *p;
+    for (size_t i = 0; (p = krc_restore_point_at(list, i)) != NULL; i++) {
+        printf("{\"id\":%" PRId64 ",\"time\":%" PRId64 ",\"consistent\":%s", p->id, p->time_ms,
+               p->is_consistent ? "true" : "false");
+        cmd_print_json_text("reason", p->reason);
+        puts("}");
+    }
+}
+
+static int print_table(const krc_restore_point_list *list, krc_error *error)
+{
+    static const struct cmd_column columns[] = {
+        {"ID", false}, {"TIME", true}, {"CONSISTENT", true}, {"REASON", true}};
+    const struct krc_restore_point *p;
+    struct cmd_table table;
+    char time[40];
+    cmd_table_init(&table, columns, sizeof columns / sizeof *columns);
+    for (size_t i = 0; (p = krc_restore_point_at(list, i)) != NULL; i++) {
+        cmd_format_datetime(p->time_ms, time);
+        cmd_table_add_number(&table, p->id);
+        cmd_table_add(&table, "%s", time);
+        cmd_table_add(&table, "%s",
+                      p->is_consistent ? "yes"
+                      : p->is_damaged  ? "damaged"
+                                       : "unproven");
+        cmd_table_add(&table, "%s", p->reason != NULL ? p->reason : "-");
+    }
+    int rc = cmd_table_print(&table, stdout, error);
+    cmd_table_free(&table);
+    return rc;
+}
+
+static int load(const struct points *a, krc_restore_point_list **list, krc_error *error)
+{
+    krc_options *options = NULL;
+    int rc = KRC_OK;
+    for (size_t i = 0; rc >= 0 && i < a->source.selection.count; i++)
+        rc = cmd_select_option(&options, cmd_selected_topic(&a->source.selection, i),
+                               KRC_ALL_PARTITIONS, error);
+    if (rc >= 0)
+        rc = krc_list_points(a->source.config, a->archive, options, list, error);
+    krc_options_free(options);
+    return rc;
+}
+
+static int run(void *arg)
+{
+    const struct points *a = arg;
+    const struct krc_restore_point *p;
+    krc_restore_point_list *list = NULL;
+    krc_error error;
+    int rc = load(a, &list, &error), status = CMD_DONE;
+    if (rc >= 0 && a->json)
+        print_json(list);
+    else if (rc >= 0)
+        rc = print_table(list, &error);
+    if (rc >= 0 && krc_restore_point_count(list) == 0 && !a->source.messages.quiet)
+        cmd_say("%s has no restore points: krc replay --with-groups saves them", a->archive);
+    for (size_t i = 0; (p = krc_restore_point_at(list, i)) != NULL; i++)
+        if (p->is_damaged) {
+            cmd_say("%s", p->reason);
+            status = CMD_LOSS;
+        }
+    krc_restore_point_list_free(list);
+    return rc < 0 ? cmd_fail(&error) : status;
+}
+
+static int is_named(void *arg, const char *topic, int32_t partition)
+{
+    (void)arg, (void)topic;
+    return partition >= 0;
+}
+
+static int check(void *arg)
+{
+    struct points *a = arg;
+    bool has_more_than_names = cmd_each_named(&a->source.selection, is_named, NULL) != 0;
+    if (a->source.has_servers)
+        return cmd_usage("points: they are listed without a cluster: leave out -b");
+    if ((a->archive == NULL) == (a->source.log_dir == NULL))
+        return cmd_usage("points: name one archive, the --to of a replay");
+    if (a->archive == NULL)
+        a->archive = a->source.log_dir;
+    for (size_t i = 0; i < a->source.selection.count; i++)
+        has_more_than_names |= cmd_selected_topic(&a->source.selection, i)[0] == '^';
+    return has_more_than_names ? cmd_usage("points: -t takes only the name of a topic") : CMD_DONE;
+}
+
+static int start(const struct cmd_command *self, int argc, char **argv)
+{
+    struct points a = {.source = {.any_topic = true}};
+    return cmd_run(self, &a, &a.source, argc, argv);
+}
+
+static const struct cmd_flag flags[] = {
+    {'J', "json", NULL, "print one JSON object per line", .set = cmd_set_true,
+     .at = offsetof(struct points, json)},
+    {0},
+};
+
+static const struct cmd_section sections[] = {
+    {"Flags", flags, 0, NULL},
+    CMD_SOURCE(struct points, source, " topic command-config log-format log-level quiet "),
+    {0},
+};
+
+static const struct cmd_note notes[] = {
+    {"Exit status", "0 done, 1 failed, 2 wrong usage, 3 done, but a point is damaged.\n"},
+    {0},
+};
+
+const struct cmd_command cmd_points = {
+    .name = "points",
+    .summary = "list the restore points of a backup",
+    .usage = "DIR|s3://BUCKET/PREFIX [flags]",
+    .text =
+        "List the restore points that krc replay --with-groups has saved, oldest first. A "
+        "consistent "
+        "point has each transaction whole or not at all, and group offsets that agree with that. "
+        "krc restore --point restores one. With -t NAME, list only those that cover this topic.\n",
+    .examples = "  krc points archive",
+    .sections = sections,
+    .notes = notes,
+    .operand = offsetof(struct points, archive),
+    .main = start,
+    .check = check,
+    .run = run,
+};

@@ -1,0 +1,230 @@
+/*
+ * Restore points of the scripted cluster, which has no group log.
+ */
+#include <unistd.h>
+
+#include "admin/points/shelf.h"
+#include "tests/support/broker_produce.h"
+#include "tests/unit/admin/api/api.h"
+
+static char archive[256];
+static krc_restore *restore;
+static krc_restore_point_list *points;
+
+#define LOCKED(...) (serve_lock(), __VA_ARGS__, serve_unlock())
+
+static void (*tell_ports)(enum krc_api_name api, void *response);
+
+/* Producer 7 may be described. */
+static void list_ongoing(enum krc_api_name api, void *response)
+{
+    static struct krc_listed_transaction listed = {
+        {(const uint8_t *)"x", 1}, 7, {(const uint8_t *)"Ongoing", 7}};
+    tell_ports(api, response);
+    if (api == KRC_API_LIST_TRANSACTIONS)
+        *(struct krc_list_transactions_response *)response =
+            (struct krc_list_transactions_response){.transactions = &listed, 1};
+}
+
+static void set_up(void)
+{
+    setup();
+    LOCKED(world.takes_records = true, tell_ports = world.edit, world.edit = list_ongoing);
+    open_admin(&admin, CLUSTER);
+    commit(admin, "g,t,0,3");
+    snprintf(archive, sizeof archive, "%s", tempdir_path("archive"));
+}
+
+static void tear_down(void)
+{
+    krc_restore_free(restore);
+    krc_restore_point_list_free(points);
+    teardown();
+}
+
+/* Returns the latest point. */
+static const struct krc_restore_point *back_up_until(bool (*stop)(void *arg))
+{
+    static const struct krc_replay_partition parts[] = {{"t", 0, KRC_EARLIEST, KRC_NO_END},
+                                                        {"t", 1, KRC_EARLIEST, KRC_NO_END}};
+    const krc_replay_options backup = {archive,
+                                       KRC_REPLAY_SEGMENT,
+                                       .jobs = 1,
+                                       .new_history = true,
+                                       .follow = stop != NULL,
+                                       .partitions = parts,
+                                       .partition_count = 2,
+                                       .stop = stop};
+    OK(krc_back_up(config, &backup, &error));
+    krc_restore_point_list_free(points);
+    OK(krc_list_points(config, archive, NULL, &points, &error));
+    return krc_restore_point_at(points, krc_restore_point_count(points) - 1);
+}
+
+static const struct krc_restore_point *back_up(void)
+{
+    return back_up_until(NULL);
+}
+
+static int plan_with(const char *name, const char *value)
+{
+    krc_restore_free(restore);
+    return krc_admin_plan_restore(
+        admin, with("log-dir", archive, "map-topic", "t=new", name, value, NULL), &restore, &error);
+}
+
+static const char *flaw(void)
+{
+    const struct krc_restore_finding *f;
+    for (size_t i = 0; (f = krc_restore_finding_at(restore, i)) != NULL; i++)
+        if (f->severity > KRC_SEVERITY_WARNING)
+            return f->message;
+    return "";
+}
+
+static void check_restored(int64_t records, int64_t offset)
+{
+    OK(krc_admin_restore(admin, restore, NULL, &error));
+    ck_assert_int_eq(krc_restore_at(restore, 0)->restored, records);
+    ck_assert_int_eq(krc_restore_change_at(restore, 0)->new_offset, offset);
+}
+
+START_TEST(an_earlier_point_has_its_own_records_and_groups)
+{
+    char time[24];
+    snprintf(time, sizeof time, "@%lld", (long long)back_up()->time_ms);
+    ck_assert_int_eq(back_up()->id, 1);
+    LOCKED(put_txn(p0, 8, 5), put_commit(p0, 8), p0->committed = 12);
+    ck_assert(back_up()->is_consistent && krc_restore_point_count(points) == 2);
+    OK(plan_with(NULL, NULL));
+    ck_assert_str_eq(flaw(), "");
+    FAILS(plan_with("point", "3"), KRC_E_NOT_FOUND, "no such restore point");
+    FAILS(plan_with("point", "@5"), KRC_E_NOT_FOUND, "no such restore point");
+    OK(plan_with("point", time));
+    ck_assert_int_eq(krc_restore_point_id(restore), 1);
+    check_restored(10, 3);
+}
+END_TEST
+
+START_TEST(an_end_in_time_takes_groups_back)
+{
+    char time[24];
+    snprintf(time, sizeof time, "%lld", (long long)back_up()->time_ms);
+    commit(admin, "g,t,0,9");
+    back_up();
+    OK(plan_with("until-ms", time));
+    check_restored(10, 3);
+}
+END_TEST
+
+static void commit_behind_an_open_transaction(void)
+{
+    LOCKED(put_txn(p0, 7, 1), put_txn(p0, 8, 100), put_abort(p0, 8), put_txn(p0, 8, 5),
+           put_txn(p1, 8, 5), put_txn(p0, 7, 1), put_commit(p0, 8), put_commit(p1, 8),
+           put_plain(p0, 2));
+}
+
+START_TEST(a_run_to_the_end_keeps_what_is_behind_an_open_transaction)
+{
+    commit_behind_an_open_transaction();
+    ck_assert(back_up()->is_consistent);
+    OK(plan_with(NULL, NULL));
+    check_says(flaw(), "option point 1 restores a state in which they agree");
+    for (int i = 0; i < 2; i++) {
+        OK(plan_with("point", "1"));
+        ck_assert_str_eq(flaw(), "");
+        check_restored(17, 3);
+    }
+    LOCKED(put_abort(p0, 7));
+    char *wanted = strdup(world_committed_text(p0, 0));
+    ck_assert_str_eq(world_committed_text(&world.topics[1].partitions[0], 0), wanted);
+    free(wanted);
+}
+END_TEST
+
+/* The groups are saved after the first point was taken. */
+static bool commit_late(void *arg)
+{
+    static bool is_committed;
+    (void)arg;
+    bool has_point = access(tempdir_path("archive/" KRC_POINTS), F_OK) == 0;
+    ck_assert(is_committed || !has_point);
+    if (!is_committed && access(tempdir_path("archive/krc-topics/t.json"), F_OK) == 0)
+        LOCKED(put_commit(p0, 7), is_committed = true);
+    return has_point;
+}
+
+START_TEST(a_follower_publishes_a_point_only_when_it_has_its_records)
+{
+    commit_behind_an_open_transaction();
+    ck_assert(back_up_until(commit_late)->is_consistent);
+    OK(plan_with("point", "latest"));
+    check_restored(19, 3);
+}
+END_TEST
+
+START_TEST(a_hidden_producer_with_an_open_transaction_proves_nothing)
+{
+    LOCKED(put_txn(p0, 9, 1), put_txn(p1, 9, 1), put_commit(p1, 9));
+    ck_assert_ptr_null(back_up());
+    OK(plan_with(NULL, NULL));
+    check_says(flaw(), "no restore point");
+}
+END_TEST
+
+START_TEST(a_point_belongs_to_its_history)
+{
+    back_up();
+    LOCKED(world_truncate(p0, 0), world_lead(p0, p0->leader), put_plain(p0, 12));
+    ck_assert_int_eq(back_up()->id, 2);
+    FAILS(plan_with("point", "1"), KRC_E_MISMATCH, "another history of t-0");
+    OK(plan_with("point", "2"));
+    LOCKED(world_recreate(world.topics), put_plain(p0, 20));
+    back_up();
+    FAILS(plan_with("point", "2"), KRC_E_MISMATCH, "another history of t-0");
+}
+END_TEST
+
+START_TEST(compaction_beside_later_records_spoils_the_proof)
+{
+    LOCKED(world.topics->cleanup = "compact", put_hole(p0, 3), put_plain(p0, 1), put_txn(p0, 7, 1));
+    check_says(back_up()->reason, "compaction may have replaced records of t-0");
+    OK(plan_with("point", "latest"));
+    check_says(flaw(), "may not be consistent");
+    ck_assert(back_up()->is_consistent);
+}
+END_TEST
+
+START_TEST(older_points_are_thinned_out)
+{
+    struct krc_point_shelf shelf = {0};
+    struct krc_saved_point point = {0};
+    struct krc_listing kept = {KRC_LIST_FILES, .prefix = ""};
+    struct krc_storage *storage;
+    OK(krc_storage_open_memory(&storage, &error));
+    OK(krc_point_add_log(&point, (struct krc_point_log){.topic = "t"}, &error));
+    for (int i = 0; i < KRC_RECENT_POINTS + 30; i++) {
+        point.time_ms = point.logs->until += KRC_KEPT_POINT_MS / 10;
+        ck_assert_int_eq(krc_shelf_add(&shelf, storage, &point, &error), 1);
+    }
+    OK(krc_storage_list(storage, &kept, &error));
+    ck_assert_uint_eq(kept.count, KRC_RECENT_POINTS + 3);
+    krc_listing_free(&kept);
+    krc_saved_point_free(&point);
+    krc_shelf_free(&shelf);
+    krc_storage_close(storage);
+}
+END_TEST
+
+int main(void)
+{
+    const TTest *const tests[] = {an_earlier_point_has_its_own_records_and_groups,
+                                  an_end_in_time_takes_groups_back,
+                                  a_run_to_the_end_keeps_what_is_behind_an_open_transaction,
+                                  a_follower_publishes_a_point_only_when_it_has_its_records,
+                                  a_hidden_producer_with_an_open_transaction_proves_nothing,
+                                  a_point_belongs_to_its_history,
+                                  compaction_beside_later_records_spoils_the_proof,
+                                  older_points_are_thinned_out};
+    return run_tests("points", tests, sizeof tests / sizeof *tests, set_up, tear_down);
+}
