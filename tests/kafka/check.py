@@ -10,6 +10,7 @@ from cluster import check_cluster
 from common import attempt, summary
 from cutover import check_cutover
 from decode import check_decode
+from drill import check_drill
 from elections import check_elections
 from gaps import check_gaps
 from groups import check_groups
@@ -61,6 +62,7 @@ SCENARIOS = {
     "restore": check_restore,
     "restore-kills": check_restore_kills,
     "restore-policy": check_restore_policy,
+    "drill": check_drill,
     "python": check_python,
     "ledger": check_ledger,
     "versions": check_versions,

@@ -1,0 +1,148 @@
+"""Disasters of applications/payments.py.  Its backup and its broker are killed at random moments,
+and it goes on from the latest restore point, in a new cluster.  KILLS says how often."""
+
+import json
+import os
+import random
+import shutil
+import subprocess
+import tempfile
+import time
+
+from common import Running, check, differ, krc, run
+from gaps import AUTHORIZER
+from kafka import Broker, Helper
+from processes import PATIENCE, java, start, wait_until
+
+KILLS = int(os.environ.get("KILLS", "1"))
+TOPICS = "orders", "carts", "debits", "credits", "paid", "receipts", "counts"
+PAYMENTS = "build/judges/bin/python", "tests/kafka/applications/payments.py"
+
+
+def points(archive):
+    return [json.loads(line) for line in run("points", archive, "-J").out.splitlines()]
+
+
+class Site(Broker):
+    """A cluster with its applications."""
+
+    def __init__(self, folder):
+        super().__init__(folder, more=AUTHORIZER + "connections.max.idle.ms=600000\n")
+        self.cluster = "-b", self.bootstrap
+        self.backup = "replay", *self.cluster, "-t", "^[^.]*$", "--format=segment", "--with-groups"
+        self.applications = {}
+
+    def __exit__(self, *_):
+        for name in list(self.applications):
+            self.end(name)
+        super().__exit__()
+
+    def begin(self, name):
+        command = [*PAYMENTS, self.bootstrap, name]
+        if name == "java":
+            command = java("300m", "Payments", self.bootstrap, self.folder, version="streams")
+        self.applications[name] = start(*command)
+
+    def end(self, name):
+        process = self.applications.pop(name)
+        check(f"{name} was running", process.poll())
+        process.kill()
+        process.wait()
+
+    def work(self):
+        """Until records have passed through all stages."""
+        before = krc("topics", *self.cluster, "-t", "counts", "-J")
+        for name in ("order", "book", "java"):
+            self.begin(name)
+        wait_until(
+            "counts",
+            lambda: krc("topics", *self.cluster, "-t", "counts", "-J") != before,
+            3 * PATIENCE,
+        )
+
+    def judge(self, *prefix):
+        return json.loads(subprocess.check_output([*PAYMENTS, self.bootstrap, "judge", *prefix]))
+
+    def restore(self, archive, *flags):
+        return run("restore", *self.cluster, "-d", archive, "--execute", *flags)
+
+
+def check_exact(what, verdict):
+    check(what, differ([{}, {}], [verdict["skipped"], verdict["doubled"]]))
+
+
+def follow_until_killed(site, archive):
+    """Returns by how many seconds the latest point is older than the newest durable record."""
+    backup = Running(site.folder, "backup", *site.backup, "--to", archive, "--follow")
+    wait_until("a proven point", lambda: any(point["consistent"] for point in points(archive)))
+    time.sleep(random.uniform(0, 6))
+    backup.kill()
+    newest = max(map(int, krc("read", "-q", "-d", archive, "-t", "orders", "-f", r"%T\n").split()))
+    return (newest - points(archive)[-1]["time"]) / 1000
+
+
+def back_up_in_trouble(site, helper, folder):
+    """Single runs beside the applications.  Returns their archives."""
+    blocked, denied = f"{folder}/blocked", f"{folder}/denied"
+    pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE}
+    blocker = start(*PAYMENTS, site.bootstrap, "block", **pipes)
+    blocker.stdout.readline()
+    time.sleep(2)
+    run(*site.backup, "--to", blocked).expect(0)
+    blocker.communicate()
+    helper("acls", "ANONYMOUS,ALLOW,Describe,TOPIC,__consumer_offsets")
+    run(*site.backup, "--to", denied).expect(0)
+    return blocked, denied
+
+
+def check_single_runs(site, archives):
+    for archive in archives:
+        prefix, point = os.path.basename(archive) + ".", points(archive)[-1]
+        done = site.restore(archive, "--point", point["id"], "--topic-prefix", prefix)
+        verdict = site.judge(prefix)
+        print(f"drill: {prefix} {point} {verdict}", flush=True)
+        if point["consistent"]:
+            done.expect(0)
+            check_exact(f"the point of {archive}", verdict)
+        else:
+            done.expect(3).expect_word(point["reason"])
+            verdict["skipped"].pop("carts", None)  # may be torn; no group has a say in that
+            check(f"{archive} errs toward processing again", verdict["skipped"] or None)
+    site.restore(archives[0], "--topic-prefix", "all.").expect(3).expect_word("--point")
+    check("the judge sees the lack of a point", None if site.judge("all.")["skipped"] else "no")
+
+
+def check_end(site, archive):
+    """The applications finish what was ordered.  At rest, a backup needs no point."""
+    for name in ("book", "java"):
+        site.begin(name)
+    wait_until("all counts", lambda: (v := site.judge())["counted"] >= v["orders"], 3 * PATIENCE)
+    check_exact("the end", verdict := site.judge())
+    check("each order counts once", differ([verdict["orders"]], [verdict["counted"]]))
+    krc(*site.backup, "--to", archive)
+    run("restore", *site.cluster, "-d", archive, "--topic-prefix", "rest.").expect(0)
+    return verdict["orders"]
+
+
+def check_drill():
+    with tempfile.TemporaryDirectory() as folder:
+        archive = f"{folder}/archive"
+        with Site(f"{folder}/0") as site, Helper(site.bootstrap, folder) as helper:
+            for topic in TOPICS:
+                helper("create", topic, 2)
+            site.work()
+            ages = [follow_until_killed(site, archive)]
+            single_runs = back_up_in_trouble(site, helper, folder)
+        for kill in range(1, KILLS + 1):
+            with Site(f"{folder}/{kill}") as site:
+                site.restore(archive, "--point", "latest").expect(0)
+                check_exact(f"kill {kill}", verdict := site.judge())
+                print(f"drill: kill {kill}: {ages[-1]:.1f} s old, {verdict}", flush=True)
+                shutil.rmtree(archive)
+                if kill < KILLS:
+                    site.work()
+                    ages.append(follow_until_killed(site, archive))
+                else:
+                    check_single_runs(site, single_runs)
+                    orders = check_end(site, archive)
+        print(f"drill: {orders} orders, {KILLS} kills, points at most {max(ages):.1f} s old")
