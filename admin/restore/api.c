@@ -41,7 +41,11 @@ void krc_restore_free(krc_restore *r)
     for (size_t i = 0; i < r->topic_count; i++) {
         krc_saved_topic_free(&r->topics[i].saved);
         free(r->topics[i].settings.list);
+free(r->topics[i].wanted.list);
+free(r->topics[i].initial.list);
+free(r->topics[i].changes.list);
     }
+free(r->calls);
     free(r->groups);
     krc_backup_close(&r->backup);
     krc_restore_findings_free(&r->findings);
@@ -176,20 +180,17 @@ int krc_admin_plan_restore(krc_admin *target, const krc_options *options, krc_re
                                      restore, error);
 }
 
-/* Settings come last: once compaction and retention work, the log no longer shows what was restored. */
+/* Holds are lifted last: once compaction and retention work, the log no longer shows what was restored. */
 static int execute(krc_restore *r)
 {
     KRC_TRY(krc_restore_refuse_obstacle(&r->findings, r->error));
     KRC_TRY(krc_restore_open_store(r, true));
     KRC_TRY(connect_to_target(r));
-    for (size_t i = 0; i < r->topic_count; i++) {
-        KRC_TRY(krc_restore_prepare_topic(r, &r->topics[i]));
-        KRC_TRY(krc_restore_copy(r, &r->topics[i]));
-    }
-    KRC_TRY(krc_restore_commit_groups(r));
+    KRC_TRY(krc_restore_prepare_topics(r));
     for (size_t i = 0; i < r->topic_count; i++)
-        KRC_TRY(krc_restore_configure_topic(r, &r->topics[i]));
-    return KRC_OK;
+        KRC_TRY(krc_restore_copy(r, &r->topics[i]));
+    KRC_TRY(krc_restore_commit_groups(r));
+    return krc_restore_configure_topics(r);
 }
 
 int krc_admin_restore(krc_admin *target, krc_restore *restore, const krc_options *options,

@@ -130,6 +130,36 @@ static int check_names(krc_restore *r)
 
 /* ---- The target ------------------------------------------------------------------------------ */
 
+static int forgo_transactions(krc_restore *r, const struct krc_api *lacking)
+{
+    for (size_t i = 0; i < r->topic_count; i++)
+        r->topics[i].transactional_id = NULL;
+    if (krc_option_number(r->options, KRC_OPTION_NO_TRANSACTIONS))
+        return KRC_OK;
+    return KRC_REPORT(r, WARNING, "", "the target lacks %s: topics are written without transactions, so a delayed request can spoil them", lacking->name);
+}
+
+/* Those that the plan does not try out. */
+static int check_apis(krc_restore *r)
+{
+    const struct krc_api *const writing[] = {&krc_init_producer_id_api, &krc_produce_api, NULL};
+    const struct krc_api *const atomic[] = {&krc_add_partitions_to_txn_api, &krc_end_txn_api, NULL};
+    int64_t deadline_ms = krc_loop_now_ms() + r->config->api_timeout_ms;
+    struct krc_conn *conn;
+    while ((conn = krc_any_conn(&r->client->cluster.nodes)) == NULL)
+        KRC_TRY(krc_client_wait(r->client, deadline_ms, "there was no answer", r->error));
+    for (size_t i = 0; writing[i] != NULL; i++)
+        if (krc_conn_version(conn, writing[i]) < 0)
+            KRC_TRY(KRC_REPORT(r, OBSTACLE, "", "the target lacks %s in a version that krc can use", writing[i]->name));
+    for (size_t i = 0; atomic[i] != NULL; i++)
+        if (krc_conn_version(conn, atomic[i]) < 0)
+            KRC_TRY(forgo_transactions(r, atomic[i]));
+    if (r->group_count > 0 && krc_conn_version(conn, &krc_offset_commit_api) < 0)
+        KRC_TRY(KRC_REPORT(r, INCOMPLETE, "", "the target lacks OffsetCommit: no group is restored"));
+    r->has_alter_api = krc_conn_version(conn, &krc_incremental_alter_configs_api) >= 0;
+    return KRC_OK;
+}
+
 static int check_transactions(krc_restore *r, struct krc_restore_topic *t)
 {
     const struct krc_restore_txn txn = {.client = r->client, .id = t->transactional_id};
@@ -167,17 +197,14 @@ static int check_logs(krc_restore *r, struct krc_restore_topic *t)
 
 static int check_target(krc_restore *r, struct krc_restore_topic *t)
 {
-    bool lacks_records = false;
-    KRC_TRY(krc_restore_check_topic(r, t));
     KRC_TRY(check_transactions(r, t));
     KRC_TRY(check_logs(r, t));
     for (size_t i = 0; i < t->count; i++) {
         struct krc_restored *row = &t->partitions[i].row;
         row->creates_topic = t->facts.partitions == 0;
         row->transactional_id = t->transactional_id;
-        lacks_records |= row->found < row->records;
     }
-    return lacks_records && t->facts.partitions > 0 ? krc_restore_check_settings(r, t) : KRC_OK;
+    return krc_restore_check_topic(r, t);
 }
 
 int krc_restore_make_plan(krc_restore *r)
@@ -192,6 +219,8 @@ int krc_restore_make_plan(krc_restore *r)
     KRC_TRY(krc_backup_check_agreement(&r->backup, r->error));
     KRC_TRY(krc_restore_open_store(r, false));
     KRC_TRY(krc_restore_plan_groups(r));
+    KRC_TRY(check_apis(r));
+    KRC_TRY(krc_restore_look_up_topics(r));
     for (size_t i = 0; i < r->topic_count; i++)
         KRC_TRY(check_target(r, &r->topics[i]));
     return KRC_OK;

@@ -6,7 +6,8 @@
  *     progress.c   the store
  *     catch_up.c   how much of the backup the target's log has already
  *     copy.c       the rounds that write the rest
- *     topics.c     what a topic's settings would spoil; creating it, and its saved settings
+ *     settings.c   which settings a topic gets, and what others would spoil
+ *     topics.c     checking, creating and configuring the topics
  *     groups.c     the groups' offsets
  *     plan.c       names in the target, and all checks
  *     api.c        the calls of krc-admin.h
@@ -56,18 +57,23 @@ struct krc_restore_topic {
     struct krc_topic_facts facts;       /* in the target, as the next two */
     struct krc_topic_settings settings; /* none: not known */
     size_t batch_max;
-    bool is_unconfigured; /* a restore has created it, and has not applied the saved settings */
+    bool converges;  /* its settings are a restore's, so this one may change them */
+    bool lacks_keys; /* it was compacted, but a record has no key */
+    struct krc_topic_settings wanted, initial, changes; /* settings.h */
+    const char *rejection; /* of the best offer to create it */
+    struct krc_topic_call *call;
 };
 
 struct krc_restore {
     uint64_t admin_id;
     krc_config *config;
     const char *store_path, *force_label; /* no store: NULL */
-    bool forces;
+    bool forces, has_alter_api;
     struct krc_backup backup;
     struct krc_restore_findings findings;
     struct krc_restore_topic *topics;
     struct krc_restore_partition *partitions;
+    struct krc_topic_call *calls; /* one for each topic */
     size_t topic_count, count;
     struct krc_restore_group *groups;
     size_t group_count;
@@ -138,13 +144,13 @@ int krc_restore_copy(krc_restore *r, struct krc_restore_topic *t) KRC_MUST_USE;
 
 /* ---- topics.c -------------------------------------------------------------------------------- */
 
-/* Report findings: of rights and partitions; of the settings of an existing topic. */
+/* Report findings: of rights and partitions; of settings, once the progress is known. */
+int krc_restore_look_up_topics(krc_restore *r) KRC_MUST_USE;
 int krc_restore_check_topic(krc_restore *r, struct krc_restore_topic *t) KRC_MUST_USE;
-int krc_restore_check_settings(krc_restore *r, const struct krc_restore_topic *t) KRC_MUST_USE;
 
-/* Before the records: creates it if it is missing.  After them: applies what is due. */
-int krc_restore_prepare_topic(krc_restore *r, struct krc_restore_topic *t) KRC_MUST_USE;
-int krc_restore_configure_topic(krc_restore *r, struct krc_restore_topic *t) KRC_MUST_USE;
+/* Before the records: creates those that are missing.  After them: applies what is due. */
+int krc_restore_prepare_topics(krc_restore *r) KRC_MUST_USE;
+int krc_restore_configure_topics(krc_restore *r) KRC_MUST_USE;
 
 /* ---- groups.c -------------------------------------------------------------------------------- */
 

@@ -69,8 +69,7 @@ static int keep_deleted(const struct saving *s, const struct krc_saved_topic *sa
     return rc;
 }
 
-static int describe(struct saving *s, const char *topic, struct krc_saved_topic *saved,
-                    struct krc_arena *arena)
+static int describe(struct saving *s, const char *topic, struct krc_saved_topic *saved, const krc_error *refusal)
 {
     const struct krc_committed *row;
     struct krc_partition partition;
@@ -88,29 +87,23 @@ static int describe(struct saving *s, const char *topic, struct krc_saved_topic 
     for (size_t i = 0; (row = krc_committed_at(s->offsets, i)) != NULL; i++)
         if (strcmp(row->topic, topic) == 0)
             KRC_TRY(krc_committed_add(saved->offsets, row, s->error));
-    int rc = krc_topic_read_settings(s->logs->client, topic, arena, &saved->settings, s->error);
-    if (rc != KRC_E_REFUSED)
-        return rc;
-    krc_admin_warn(s->admin, "the settings of topic %s are not saved: %s", topic,
-                   s->error->message);
+    if (refusal->code != KRC_E_REFUSED)
+        return krc_return(refusal->code, refusal, s->error);
+    krc_admin_warn(s->admin, "the settings of topic %s are not saved: %s", topic, refusal->message);
     s->omissions++;
     return KRC_OK;
 }
 
-static int save_topic(struct saving *s, const char *topic)
+static int save_topic(struct saving *s, const struct krc_saved_topic *saved)
 {
-    struct krc_saved_topic saved = {topic, .may_lack_groups = s->may_lack_groups};
     struct krc_arena arena = {0};
     char *text = NULL;
-    int rc = describe(s, topic, &saved, &arena);
+    int rc = keep_deleted(s, saved, &arena);
     if (rc >= 0)
-        rc = keep_deleted(s, &saved, &arena);
+        rc = krc_saved_topic_print(saved, &text, s->error);
     if (rc >= 0)
-        rc = krc_saved_topic_print(&saved, &text, s->error);
-    if (rc >= 0)
-        rc = put_saved(s, topic, krc_bytes_of(text));
+        rc = put_saved(s, saved->topic, krc_bytes_of(text));
     free(text);
-    krc_saved_topic_free(&saved);
     krc_arena_free(&arena);
     return rc;
 }
@@ -136,13 +129,42 @@ static int fetch_groups(struct saving *s)
     return KRC_OK;
 }
 
+static int save_together(struct saving *s, struct krc_saved_topic *topics, size_t count)
+{
+    struct krc_arena texts = {0};
+    struct krc_partition first;
+    struct krc_topic_call *calls = calloc(count + 1, sizeof *calls);
+    if (calls == NULL)
+        return krc_fail_nomem(s->error, count * sizeof *calls);
+    for (size_t i = 0; i < count; i++)
+        if (krc_source_find(s->logs, topics[i].topic, 0, &first))
+            calls[i] = (struct krc_topic_call){KRC_TOPIC_DESCRIBE, topics[i].topic, .settings = &topics[i].settings};
+    int rc = krc_call_topics(s->logs->client, calls, count, &texts, s->error);
+    for (size_t i = 0; i < count; i++) {
+        if (rc >= 0)
+            rc = describe(s, topics[i].topic, &topics[i], &calls[i].refusal);
+        if (rc >= 0)
+            rc = save_topic(s, &topics[i]);
+        krc_saved_topic_free(&topics[i]);
+    }
+    krc_arena_free(&texts);
+    free(calls);
+    return rc;
+}
+
 static int save_topics(struct saving *s, const krc_committed_list *selection)
 {
     const struct krc_committed *row;
+    size_t count = 0, most = krc_committed_count(selection);
+    struct krc_saved_topic *topics = calloc(most + 1, sizeof *topics);
+    if (topics == NULL)
+        return krc_fail_nomem(s->error, most * sizeof *topics);
     for (size_t i = 0; (row = krc_committed_at(selection, i)) != NULL; i++)
-        if (i == 0 || strcmp(krc_committed_at(selection, i - 1)->topic, row->topic) != 0)
-            KRC_TRY(save_topic(s, row->topic));
-    return KRC_OK;
+        if (i == 0 || strcmp(topics[count - 1].topic, row->topic) != 0)
+            topics[count++] = (struct krc_saved_topic){row->topic, .may_lack_groups = s->may_lack_groups};
+    int rc = save_together(s, topics, count);
+    free(topics);
+    return rc;
 }
 
 /* An earlier answer could give the id of a deleted topic to the offsets of its successor. */

@@ -1,8 +1,9 @@
 /*
- * Each call is about one topic.
+ * Each topic has a request of its own, so that it is retried or refused alone.  They travel together.
  */
 #include "admin/restore/topic_calls.h"
 
+#include "admin/calls.h"
 #include "base/vec.h"
 
 /* ---- Lists of settings ----------------------------------------------------------------------- */
@@ -39,11 +40,21 @@ bool krc_settings_contain(const struct krc_topic_settings *s, const char *name, 
 /* ---- Calls ----------------------------------------------------------------------------------- */
 
 struct topic_call {
-    struct krc_request request;
+    struct krc_topic_call *asked;
     const char *right;
-    void *result;
-    struct krc_arena *arena;
-    krc_error failure;
+    struct krc_arena *texts, *scratch;
+    union {
+        struct krc_metadata_request_topic wanted;
+        struct krc_describe_configs_resource described;
+        struct krc_altered_resource altered;
+        struct krc_new_topic created;
+    };
+    union {
+        struct krc_metadata_request look_up;
+        struct krc_describe_configs_request describe;
+        struct krc_incremental_alter_configs_request alter;
+        struct krc_create_topics_request create;
+    } body;
 };
 
 static enum krc_answer_action conclude(struct topic_call *call, int16_t code,
@@ -55,27 +66,21 @@ static enum krc_answer_action conclude(struct topic_call *call, int16_t code,
         message = krc_bytes_of(krc_kafka_error_text(code));
     if (code == KRC_KAFKA_TOPIC_AUTHORIZATION_FAILED ||
         code == KRC_KAFKA_CLUSTER_AUTHORIZATION_FAILED)
-        krc_fail(&call->failure, KRC_E_REFUSED, "not authorized for this topic: grant %s on it",
+        krc_fail(&call->asked->refusal, KRC_E_REFUSED, "not authorized for this topic: grant %s on it",
                  call->right);
     else if (code != 0)
-        krc_fail(&call->failure, code == KRC_KAFKA_INVALID_CONFIG ? KRC_E_INVALID : KRC_E_REFUSED,
+        krc_fail(&call->asked->refusal, code == KRC_KAFKA_INVALID_CONFIG || code == KRC_KAFKA_POLICY_VIOLATION ? KRC_E_INVALID : KRC_E_REFUSED,
                  "%s (%.*s)", krc_kafka_error_name(code), (int)message.len,
                  (const char *)message.data);
     return KRC_ANSWER_FINAL;
 }
 
-static enum krc_answer_action lack_result(struct topic_call *call)
+static enum krc_answer_action lack_result(const struct krc_request *request)
 {
-    krc_fail(&call->failure, KRC_E_CORRUPT, "the response to %s lacks the topic",
-             call->request.api->name);
+struct topic_call *call = request->arg;
+    krc_fail(&call->asked->refusal, KRC_E_CORRUPT, "the response to %s lacks the topic",
+             request->api->name);
     return KRC_ANSWER_FINAL;
-}
-
-static int make_call(struct krc_client *client, struct topic_call *call, krc_error *error)
-{
-    call->request.arg = call;
-    KRC_TRY(krc_client_request(client, &call->request, error));
-    return krc_return(call->failure.code, &call->failure, error);
 }
 
 static enum krc_answer_action take_facts(struct krc_request *request,
@@ -83,9 +88,9 @@ static enum krc_answer_action take_facts(struct krc_request *request,
 {
     struct topic_call *call = request->arg;
     struct krc_metadata_response *r = answer->response;
-    struct krc_topic_facts *facts = call->result;
+    struct krc_topic_facts *facts = call->asked->facts;
     struct krc_metadata_topic topic;
-    if ((*code = r->error_code) != 0 || !krc_wire_next(&r->rows, &topic, call->arena))
+    if ((*code = r->error_code) != 0 || !krc_wire_next(&r->rows, &topic, call->scratch))
         return KRC_ANSWER_RETRY;
     *code = topic.error_code;
     bool tells_rights = answer->version >= 8 && topic.authorized_operations > 0;
@@ -99,23 +104,6 @@ static enum krc_answer_action take_facts(struct krc_request *request,
                : conclude(call, *code, (struct krc_bytes){0});
 }
 
-int krc_topic_look_up(struct krc_client *client, const char *topic, struct krc_topic_facts *facts,
-                      krc_error *error)
-{
-    struct krc_arena arena = {0};
-    struct krc_metadata_request_topic wanted = {.name = krc_bytes_of(topic)};
-    const struct krc_metadata_request body = {&wanted, 1,
-                                              .include_topic_authorized_operations = true};
-    struct topic_call call = {
-        {.node_id = -1, .api = &krc_metadata_api, .body = &body, .take = take_facts},
-        "Describe",
-        .result = facts,
-        .arena = &arena};
-    int rc = make_call(client, &call, error);
-    krc_arena_free(&arena);
-    return rc;
-}
-
 static int keep_entries(struct topic_call *call, const struct krc_config_result *result,
                         int16_t version)
 {
@@ -123,12 +111,12 @@ static int keep_entries(struct topic_call *call, const struct krc_config_result 
         const struct krc_config_entry *e = &result->entries[i];
         if (e->value.data == NULL)
             continue;
-        struct krc_topic_setting setting = {krc_arena_text(call->arena, e->name),
-                                            krc_arena_text(call->arena, e->value),
+        struct krc_topic_setting setting = {krc_arena_text(call->texts, e->name),
+                                            krc_arena_text(call->texts, e->value),
                                             e->source == (version == 0 ? 0 : KRC_SOURCE_TOPIC)};
         if (setting.name == NULL || setting.value == NULL)
-            return krc_fail_nomem(&call->failure, e->value.len);
-        KRC_TRY(krc_settings_add(call->result, setting, &call->failure));
+            return krc_fail_nomem(&call->asked->refusal, e->value.len);
+        KRC_TRY(krc_settings_add(call->asked->settings, setting, &call->asked->refusal));
     }
     return KRC_OK;
 }
@@ -138,26 +126,10 @@ static enum krc_answer_action take_settings(struct krc_request *request,
 {
     const struct krc_describe_configs_response *r = answer->response;
     if (r->result_count != 1)
-        return lack_result(request->arg);
+        return lack_result(request);
     if ((*code = r->results->error_code) == 0)
         (void)keep_entries(request->arg, r->results, answer->version);
     return conclude(request->arg, *code, r->results->error_message);
-}
-
-int krc_topic_read_settings(struct krc_client *client, const char *topic, struct krc_arena *arena,
-                            struct krc_topic_settings *settings, krc_error *error)
-{
-    struct krc_describe_configs_resource resource = {KRC_RESOURCE_TOPIC, krc_bytes_of(topic), NULL,
-                                                     -1};
-    const struct krc_describe_configs_request body = {&resource, 1};
-    struct topic_call call = {
-        {.node_id = -1, .api = &krc_describe_configs_api, .body = &body, .take = take_settings},
-        "DescribeConfigs",
-        .result = settings,
-        .arena = arena};
-    free(settings->list);
-    *settings = (struct krc_topic_settings){0};
-    return make_call(client, &call, error);
 }
 
 static enum krc_answer_action take_altered(struct krc_request *request,
@@ -165,34 +137,9 @@ static enum krc_answer_action take_altered(struct krc_request *request,
 {
     const struct krc_incremental_alter_configs_response *r = answer->response;
     if (r->result_count != 1)
-        return lack_result(request->arg);
+        return lack_result(request);
     *code = r->results->error_code;
     return conclude(request->arg, *code, r->results->error_message);
-}
-
-int krc_topic_alter(struct krc_client *client, const char *topic,
-                    const struct krc_topic_setting *list, size_t count, krc_error *error)
-{
-    struct krc_config_change *changes = calloc(count + 1, sizeof *changes);
-    struct krc_altered_resource resource = {KRC_RESOURCE_TOPIC, krc_bytes_of(topic), changes,
-                                            (int32_t)count};
-    const struct krc_incremental_alter_configs_request body = {&resource, 1, false};
-    struct topic_call call = {{.node_id = -1,
-                               .api = &krc_incremental_alter_configs_api,
-                               .body = &body,
-                               .take = take_altered},
-                              .right = "AlterConfigs"};
-    if (changes == NULL)
-        return krc_fail_nomem(error, count * sizeof *changes);
-    for (size_t i = 0; i < count; i++) {
-        changes[i].name = krc_bytes_of(list[i].name);
-        changes[i].operation = list[i].value == NULL ? KRC_CONFIG_DELETE : KRC_CONFIG_SET;
-        if (list[i].value != NULL)
-            changes[i].value = krc_bytes_of(list[i].value);
-    }
-    int rc = make_call(client, &call, error);
-    free(changes);
-    return rc;
 }
 
 /* With KRaft any broker forwards the request; with ZooKeeper only the controller takes it. */
@@ -202,22 +149,120 @@ static enum krc_answer_action take_created(struct krc_request *request,
     struct topic_call *call = request->arg;
     const struct krc_create_topics_response *r = answer->response;
     if (r->topic_count != 1)
-        return lack_result(call);
+        return lack_result(request);
     if ((*code = r->topics->error_code) == KRC_KAFKA_NOT_CONTROLLER)
-        request->node_id = *(const int32_t *)call->result;
+        request->node_id = call->asked->facts->controller;
     return *code == KRC_KAFKA_TOPIC_ALREADY_EXISTS
                ? KRC_ANSWER_FINAL
                : conclude(call, *code, r->topics->error_message);
 }
 
-int krc_topic_create(struct krc_client *client, int32_t controller, struct krc_new_topic *topic,
-                     bool only_validates, krc_error *error)
+/* ---- Requests -------------------------------------------------------------------------------- */
+
+static void ask_facts(struct topic_call *call, struct krc_request *request)
 {
-    const struct krc_create_topics_request body = {
-        topic, 1, (int32_t)client->cluster.link.settings.request_timeout_ms, only_validates};
-    struct topic_call call = {
-        {.node_id = -1, .api = &krc_create_topics_api, .body = &body, .take = take_created},
-        "Create",
-        .result = &controller};
-    return make_call(client, &call, error);
+    call->wanted = (struct krc_metadata_request_topic){.name = krc_bytes_of(call->asked->topic)};
+    call->body.look_up = (struct krc_metadata_request){&call->wanted, 1, .include_topic_authorized_operations = true};
+    call->right = "Describe";
+    request->api = &krc_metadata_api;
+    request->take = take_facts;
+}
+
+static void ask_settings(struct topic_call *call, struct krc_request *request)
+{
+    free(call->asked->settings->list);
+    *call->asked->settings = (struct krc_topic_settings){0};
+    call->described = (struct krc_describe_configs_resource){KRC_RESOURCE_TOPIC, krc_bytes_of(call->asked->topic), NULL, -1};
+    call->body.describe = (struct krc_describe_configs_request){&call->described, 1};
+    call->right = "DescribeConfigs";
+    request->api = &krc_describe_configs_api;
+    request->take = take_settings;
+}
+
+static int ask_to_alter(struct topic_call *call, struct krc_request *request, krc_error *error)
+{
+    const struct krc_topic_settings *s = call->asked->settings;
+    struct krc_config_change *changes = krc_arena_take(call->scratch, (s->count + 1) * sizeof *changes);
+    if (changes == NULL)
+        return krc_fail_nomem(error, s->count * sizeof *changes);
+    for (size_t i = 0; i < s->count; i++) {
+        const char *value = s->list[i].value;
+        changes[i] = (struct krc_config_change){.name = krc_bytes_of(s->list[i].name), .operation = value == NULL ? KRC_CONFIG_DELETE : KRC_CONFIG_SET};
+        if (value != NULL)
+            changes[i].value = krc_bytes_of(value);
+    }
+    call->altered = (struct krc_altered_resource){KRC_RESOURCE_TOPIC, krc_bytes_of(call->asked->topic), changes, (int32_t)s->count};
+    call->body.alter = (struct krc_incremental_alter_configs_request){&call->altered, 1, false};
+    call->right = "AlterConfigs";
+    request->api = &krc_incremental_alter_configs_api;
+    request->take = take_altered;
+    return KRC_OK;
+}
+
+static int ask_to_create(struct topic_call *call, struct krc_request *request, int32_t timeout_ms, krc_error *error)
+{
+    const struct krc_topic_call *asked = call->asked;
+    const struct krc_topic_settings *s = asked->settings;
+    struct krc_topic_config *configs = krc_arena_take(call->scratch, (s->count + 1) * sizeof *configs);
+    if (configs == NULL)
+        return krc_fail_nomem(error, s->count * sizeof *configs);
+    for (size_t i = 0; i < s->count; i++)
+        configs[i] = (struct krc_topic_config){krc_bytes_of(s->list[i].name), krc_bytes_of(s->list[i].value)};
+    call->created = (struct krc_new_topic){krc_bytes_of(asked->topic), asked->partitions, asked->replicas, .configs = configs, .config_count = (int32_t)s->count};
+    call->body.create = (struct krc_create_topics_request){&call->created, 1, timeout_ms, asked->verb == KRC_TOPIC_VALIDATE};
+    call->right = "Create";
+    request->api = &krc_create_topics_api;
+    request->take = take_created;
+    return KRC_OK;
+}
+
+static int fill_topic_request(const struct krc_client *client, struct topic_call *call, struct krc_request *request, krc_error *error)
+{
+    enum krc_topic_verb verb = call->asked->verb;
+    *request = (struct krc_request){.node_id = -1, .body = &call->body, .arg = call};
+    if (verb == KRC_TOPIC_LOOK_UP)
+        ask_facts(call, request);
+    else if (verb == KRC_TOPIC_DESCRIBE)
+        ask_settings(call, request);
+    else if (verb == KRC_TOPIC_ALTER)
+        KRC_TRY(ask_to_alter(call, request, error));
+    else
+        KRC_TRY(ask_to_create(call, request, (int32_t)client->cluster.link.settings.request_timeout_ms, error));
+    call->asked->verb = KRC_TOPIC_SKIP;
+    return KRC_OK;
+}
+
+static int send_topic_calls(struct krc_client *client, struct krc_topic_call *asked, size_t count, struct krc_arena *texts, struct krc_arena *scratch, krc_error *error)
+{
+    struct krc_request *requests = krc_arena_take(scratch, (count + 1) * sizeof *requests);
+    struct topic_call *calls = krc_arena_take(scratch, (count + 1) * sizeof *calls);
+    size_t sent = 0;
+    if (requests == NULL || calls == NULL)
+        return krc_fail_nomem(error, count * sizeof *requests);
+    for (size_t i = 0; i < count; i++) {
+        asked[i].refusal.code = KRC_OK;
+        if (asked[i].verb == KRC_TOPIC_SKIP)
+            continue;
+        calls[sent] = (struct topic_call){&asked[i], .texts = texts, .scratch = scratch};
+        KRC_TRY(fill_topic_request(client, &calls[sent], &requests[sent], error));
+        sent++;
+    }
+    KRC_TRY(krc_make_calls(client, requests, sent, error));
+    for (size_t i = 0; i < sent; i++) {
+        krc_error *why = &calls[i].asked->refusal;
+        int rc = requests[i].rc < 0 ? krc_request_explain(&requests[i], why) : why->code;
+        if (rc < 0 && rc != KRC_E_INVALID && rc != KRC_E_REFUSED && rc != KRC_E_UNSUPPORTED) {
+            krc_error_in(why, "topic %s", calls[i].asked->topic);
+            return krc_return(rc, why, error);
+        }
+    }
+    return KRC_OK;
+}
+
+int krc_call_topics(struct krc_client *client, struct krc_topic_call *calls, size_t count, struct krc_arena *texts, krc_error *error)
+{
+    struct krc_arena scratch = {0};
+    int rc = send_topic_calls(client, calls, count, texts, &scratch, error);
+    krc_arena_free(&scratch);
+    return rc;
 }

@@ -26,7 +26,12 @@ bool krc_settings_contain(const struct krc_topic_settings *settings, const char 
                           const char *word);
 
 /* Bits of Kafka's authorized operations. */
-enum { KRC_MAY_READ = 1 << 3, KRC_MAY_WRITE = 1 << 4, KRC_MAY_ALTER_CONFIGS = 1 << 11 };
+enum {
+    KRC_MAY_READ = 1 << 3,
+    KRC_MAY_WRITE = 1 << 4,
+    KRC_MAY_DESCRIBE_CONFIGS = 1 << 10,
+    KRC_MAY_ALTER_CONFIGS = 1 << 11,
+};
 
 struct krc_topic_facts {
     int32_t partitions; /* 0: it does not exist, or we may not describe it */
@@ -34,22 +39,30 @@ struct krc_topic_facts {
     int32_t rights; /* all, if the broker does not tell */
     int32_t brokers, controller;
 };
-int krc_topic_look_up(struct krc_client *client, const char *topic, struct krc_topic_facts *facts,
-                      krc_error *error) KRC_MUST_USE;
 
-/* The following fail with KRC_E_REFUSED and the broker's reason, or with KRC_E_INVALID if it does
- * not accept a setting. */
+enum krc_topic_verb {
+    KRC_TOPIC_SKIP,
+    KRC_TOPIC_LOOK_UP,  /* sets `facts` */
+    KRC_TOPIC_DESCRIBE, /* replaces `settings`; after a refusal there are none */
+    KRC_TOPIC_ALTER,
+    KRC_TOPIC_VALIDATE, /* whether it could be created */
+    KRC_TOPIC_CREATE,   /* no error if it exists: that may be the work of our own earlier request */
+};
 
-/* Replaces `settings`; after a refusal there are none. */
-int krc_topic_read_settings(struct krc_client *client, const char *topic, struct krc_arena *arena,
-                            struct krc_topic_settings *settings, krc_error *error) KRC_MUST_USE;
+struct krc_topic_call {
+    enum krc_topic_verb verb;
+    const char *topic;
+    struct krc_topic_settings *settings;
+    struct krc_topic_facts *facts; /* creating needs the controller */
+    int32_t partitions;
+    int16_t replicas;
+    /* KRC_E_INVALID: the broker or its policy rejects a setting.  KRC_E_REFUSED: it has another
+     * reason.  KRC_E_UNSUPPORTED: it lacks the API. */
+    krc_error refusal;
+};
 
-int krc_topic_alter(struct krc_client *client, const char *topic,
-                    const struct krc_topic_setting *list, size_t count,
-                    krc_error *error) KRC_MUST_USE;
-
-/* It is no error if the topic exists: that may be the work of our own earlier request. */
-int krc_topic_create(struct krc_client *client, int32_t controller, struct krc_new_topic *topic,
-                     bool only_validates, krc_error *error) KRC_MUST_USE;
+/* Sends them together, and sets their verbs to KRC_TOPIC_SKIP.  A refusal does not fail it. */
+int krc_call_topics(struct krc_client *client, struct krc_topic_call *calls, size_t count,
+                    struct krc_arena *texts, krc_error *error) KRC_MUST_USE;
 
 #endif

@@ -1,215 +1,110 @@
 /*
- * A new topic begins with settings that keep every record as it is, and gets its saved ones last.
- * Meanwhile its limit on timestamps has a value that nobody else would choose.  So any later run
- * sees in the cluster itself that the saved settings are still due.
+ * Checks, creates and configures the target's topics.  Each step asks for all of them together.
  */
-#include "admin/restore/restore.h"
-#include "base/clock.h"
+#include "admin/restore/settings.h"
 
-#define UNCONFIGURED "9223372036854775806"
-#define NO_LIMIT "9223372036854775807"
-#define BEFORE_MAX "message.timestamp.before.max.ms"
-#define AFTER_MAX "message.timestamp.after.max.ms"
-#define DIFFERENCE_MAX "message.timestamp.difference.max.ms" /* both, before Kafka 3.6 */
-#define POLICY "cleanup.policy"
-#define MESSAGE_MAX "max.message.bytes"
+typedef int topic_step(krc_restore *r, struct krc_restore_topic *t);
 
-enum { USUAL_MESSAGE_MAX = 1048588, KEEPING = 4 };
-
-static const char *const keeping[KEEPING][2] = {{"retention.ms", "-1"},
-                                                {"retention.bytes", "-1"},
-                                                {POLICY, "delete"},
-                                                {"message.timestamp.type", "CreateTime"}};
-
-/* The extremes of its partitions. */
-static struct krc_backup_part extremes_of(const struct krc_restore_topic *t)
+static int for_topics(krc_restore *r, topic_step *step)
 {
-    struct krc_backup_part all = {.oldest_ms = INT64_MAX, .newest_ms = -1};
-    for (size_t i = 0; i < t->count; i++) {
-        const struct krc_backup_part *part = t->partitions[i].part;
-        all.oldest_ms =
-            part->oldest_ms < 0 ? all.oldest_ms : krc_least(all.oldest_ms, part->oldest_ms);
-        all.newest_ms = part->newest_ms > all.newest_ms ? part->newest_ms : all.newest_ms;
-        all.bytes = part->bytes > all.bytes ? part->bytes : all.bytes;
-        all.largest_record =
-            part->largest_record > all.largest_record ? part->largest_record : all.largest_record;
-    }
-    return all;
+    for (size_t i = 0; i < r->topic_count; i++)
+        KRC_TRY(step(r, &r->topics[i]));
+    return KRC_OK;
 }
 
-static bool exceeds(int64_t number, const struct krc_topic_settings *settings, const char *name)
+static bool is_to_create(const struct krc_restore_topic *t)
 {
-    int64_t limit = krc_settings_number(settings, name);
-    return limit >= 0 && number > limit;
+    return t->facts.partitions == 0;
 }
 
-/* Kafka's default policy is "delete". */
-static bool has_retention(const struct krc_topic_settings *settings)
+static bool lacks_records(const struct krc_restore_topic *t)
 {
-    return krc_settings_find(settings, POLICY) == NULL ||
-           krc_settings_contain(settings, POLICY, "delete");
+    for (size_t i = 0; i < t->count; i++)
+        if (t->partitions[i].row.restored < t->partitions[i].row.records)
+            return true;
+    return false;
 }
 
-/* Whether `name` is a retention that would delete restored records at once. */
-static bool would_delete(const struct krc_restore_topic *t,
-                         const struct krc_topic_settings *settings, const char *name)
+static bool may_alter(const krc_restore *r, const struct krc_restore_topic *t)
 {
-    if (!has_retention(settings))
-        return false;
-    if (strcmp(name, "retention.ms") == 0)
-        return exceeds(krc_now_ms() - extremes_of(t).oldest_ms, settings, name);
-    return strcmp(name, "retention.bytes") == 0 && exceeds(extremes_of(t).bytes, settings, name);
+    return t->converges && r->has_alter_api && (t->facts.rights & KRC_MAY_ALTER_CONFIGS) != 0;
 }
 
-/* ---- Creating -------------------------------------------------------------------------------- */
+/* ---- Calls ----------------------------------------------------------------------------------- */
 
-static void add_config(struct krc_new_topic *topic, const char *name, const char *value)
+static void queue_call(struct krc_restore_topic *t, enum krc_topic_verb verb, struct krc_topic_settings *settings)
 {
-    topic->configs[topic->config_count++] =
-        (struct krc_topic_config){krc_bytes_of(name), krc_bytes_of(value)};
-}
-
-static int create(krc_restore *r, const struct krc_restore_topic *t, bool only_validates)
-{
-    struct krc_topic_config configs[KEEPING + 3];
-    struct krc_new_topic topic = {krc_bytes_of(t->to_name), t->partition_count, -1,
-                                  .configs = configs};
-    const char *limit = t->saved.settings.count > 0 ? UNCONFIGURED : NO_LIMIT;
-    int64_t size = krc_settings_number(&t->saved.settings, MESSAGE_MAX),
-            largest = extremes_of(t).largest_record;
-    char text[24];
-    krc_error second;
+    *t->call = (struct krc_topic_call){verb, t->to_name, settings, &t->facts, t->partition_count, .replicas = -1};
     if (t->saved.replicas > 1)
-        topic.replication_factor = (int16_t)krc_least(t->saved.replicas, t->facts.brokers);
-    for (int i = 0; i < KEEPING; i++)
-        add_config(&topic, keeping[i][0], keeping[i][1]);
-    snprintf(text, sizeof text, "%lld", (long long)(size > largest ? size : largest));
-    if (size > USUAL_MESSAGE_MAX || largest > USUAL_MESSAGE_MAX)
-        add_config(&topic, MESSAGE_MAX, text);
-    add_config(&topic, BEFORE_MAX, limit);
-    add_config(&topic, AFTER_MAX, limit);
-    int rc = krc_topic_create(r->client, t->facts.controller, &topic, only_validates, r->error);
-    topic.config_count -= 2;
-    add_config(&topic, DIFFERENCE_MAX, limit);
-    if (rc == KRC_E_INVALID && (rc = krc_topic_create(r->client, t->facts.controller, &topic,
-                                                      only_validates, &second)) != KRC_E_INVALID)
-        rc = krc_return(rc, &second, r->error);
-    if (rc < 0)
-        krc_error_in(r->error, "cannot create topic %s", t->to_name);
-    return rc;
+        t->call->replicas = (int16_t)krc_least(t->saved.replicas, t->facts.brokers);
+}
+
+/* Returns how many were queued. */
+static int send_queued(krc_restore *r)
+{
+    int count = 0;
+    for (size_t i = 0; i < r->topic_count; i++)
+        count += r->calls[i].verb != KRC_TOPIC_SKIP;
+    KRC_TRY(krc_call_topics(r->client, r->calls, r->topic_count, &r->arena, r->error));
+    return count;
 }
 
 /* Brokers learn of a new topic one by one. */
-static int await_topic(krc_restore *r, const struct krc_restore_topic *t)
+static int await_topics(krc_restore *r, bool also_new)
 {
     int64_t deadline_ms = krc_loop_now_ms() + r->config->api_timeout_ms;
+    const char **names = krc_arena_take(&r->arena, r->topic_count * sizeof *names);
+    size_t count = 0;
     int rc;
+    if (names == NULL)
+        return krc_fail_nomem(r->error, r->topic_count * sizeof *names);
+    for (size_t i = 0; i < r->topic_count; i++)
+        if (also_new || !is_to_create(&r->topics[i]))
+            names[count++] = r->topics[i].to_name;
     do
-        rc = krc_load_topics(r->logs, &t->to_name, 1, r->error);
+        rc = count == 0 ? KRC_OK : krc_load_topics(r->logs, names, count, r->error);
     while (rc == KRC_E_NOT_FOUND && krc_loop_now_ms() < deadline_ms);
     return rc;
 }
 
+static int report_unchecked(krc_restore *r, const struct krc_restore_topic *t, const char *why)
+{
+    return KRC_REPORT(r, WARNING, t->name, "cannot check the retention and other settings of topic %s: %s", t->to_name, why);
+}
+
 static int learn_settings(krc_restore *r, struct krc_restore_topic *t)
 {
-    int rc = krc_topic_read_settings(r->client, t->to_name, &r->arena, &t->settings, r->error);
-    int64_t size = krc_settings_number(&t->settings, MESSAGE_MAX);
-    t->batch_max = size > 0 ? (size_t)size : USUAL_MESSAGE_MAX;
-    t->is_unconfigured |= krc_settings_contain(&t->settings, BEFORE_MAX, UNCONFIGURED) ||
-                          krc_settings_contain(&t->settings, DIFFERENCE_MAX, UNCONFIGURED);
-    if (rc != KRC_E_REFUSED && rc != KRC_E_UNSUPPORTED)
-        return rc;
-    return KRC_REPORT(r, WARNING, t->name,
-                      "cannot check the retention and other settings of topic %s: %s", t->to_name,
-                      r->error->message);
-}
-
-int krc_restore_prepare_topic(krc_restore *r, struct krc_restore_topic *t)
-{
-    if (t->facts.partitions > 0)
-        return await_topic(r, t);
-    KRC_TRY(create(r, t, false));
-    KRC_TRY(await_topic(r, t));
-    KRC_TRY(learn_settings(r, t));
-    /* somebody else may have been faster, such as a consumer that creates topics */
-    if (!krc_source_has(r->logs, t->to_name, t->partition_count - 1, &t->facts.id))
-        return krc_fail(r->error, KRC_E_MISMATCH,
-                        "somebody else has created topic %s meanwhile, with too few partitions",
-                        t->to_name);
-    t->facts.partitions = t->partition_count;
-    KRC_TRY(krc_restore_check_settings(r, t));
-    return krc_restore_refuse_obstacle(&r->findings, r->error);
-}
-
-/* ---- Checks ---------------------------------------------------------------------------------- */
-
-static int check_new(krc_restore *r, struct krc_restore_topic *t)
-{
-    int rc = create(r, t, true);
-    t->is_unconfigured = true;
-    if (rc == KRC_E_REFUSED || rc == KRC_E_INVALID || rc == KRC_E_UNSUPPORTED)
-        return KRC_REPORT(r, OBSTACLE, t->name, "%s", r->error->message);
+    int rc = krc_restore_recognise_settings(r, t);
     KRC_TRY(rc);
-    if (t->saved.replicas > t->facts.brokers)
-        KRC_TRY(KRC_REPORT(r, WARNING, t->name,
-                           "topic %s had %d replicas, and gets %d, one for each broker", t->to_name,
-                           (int)t->saved.replicas, (int)t->facts.brokers));
-    if (t->saved.settings.count > 0)
-        return KRC_OK;
-    return KRC_REPORT(r, WARNING, "",
-                      "topics without saved settings are created with the partitions that the "
-                      "backup has, and without retention or compaction");
+    t->converges = rc;
+    return t->call->refusal.code < 0 ? report_unchecked(r, t, t->call->refusal.message) : KRC_OK;
 }
 
-static int report_harm(krc_restore *r, const struct krc_restore_topic *t, const char *name,
-                       const char *harm)
-{
-    const char *value = krc_settings_find(&t->settings, name)->value;
-    return r->forces ? KRC_REPORT(r, WARNING, t->name, "topic %s has %s=%s, which will %s",
-                                  t->to_name, name, value, harm)
-                     : KRC_REPORT(r, OBSTACLE, t->name,
-                                  "topic %s has %s=%s, which would %s; change that, or use %s",
-                                  t->to_name, name, value, harm, r->force_label);
-}
+/* ---- The plan -------------------------------------------------------------------------------- */
 
-int krc_restore_check_settings(krc_restore *r, const struct krc_restore_topic *t)
+static int check_rights(krc_restore *r, struct krc_restore_topic *t)
 {
-    const struct krc_topic_settings *s = &t->settings;
-    const struct krc_backup_part all = extremes_of(t);
-    int64_t age = krc_now_ms() - all.oldest_ms, lead = all.newest_ms - krc_now_ms();
-    const struct {
-        const char *name;
-        bool does_harm;
-        const char *harm;
-    } checks[] = {
-        {"retention.ms", would_delete(t, s, "retention.ms"), "delete old records at once"},
-        {"retention.bytes", would_delete(t, s, "retention.bytes"), "delete records at once"},
-        {"message.timestamp.type",
-         krc_settings_contain(s, "message.timestamp.type", "LogAppendTime"),
-         "replace the timestamps"},
-        {BEFORE_MAX, exceeds(age, s, BEFORE_MAX), "reject old records"},
-        {AFTER_MAX, exceeds(lead, s, AFTER_MAX), "reject timestamps in the future"},
-        {DIFFERENCE_MAX, exceeds(age > lead ? age : lead, s, DIFFERENCE_MAX),
-         "reject some timestamps"},
-        {MESSAGE_MAX, exceeds(all.largest_record, s, MESSAGE_MAX), "reject the largest record"},
-    };
-    for (size_t i = 0; i < sizeof checks / sizeof *checks; i++)
-        if (checks[i].does_harm)
-            KRC_TRY(report_harm(r, t, checks[i].name, checks[i].harm));
-    if (krc_settings_contain(s, POLICY, "compact"))
-        KRC_TRY(KRC_REPORT(r, WARNING, t->name,
-                           "topic %s is compacted: it rejects records without a key, and an "
-                           "interrupted restore may not be able to continue",
+    KRC_TRY(krc_return(t->call->refusal.code, &t->call->refusal, r->error));
+    if ((t->facts.rights & KRC_MAY_WRITE) == 0)
+        KRC_TRY(KRC_REPORT(r, OBSTACLE, t->name, "not authorized for topic %s: grant Write on it",
                            t->to_name));
-    if (t->saved.settings.count > 0 && !t->is_unconfigured)
-        KRC_TRY(KRC_REPORT(r, WARNING, t->name, "topic %s exists, and keeps its own settings",
-                           t->to_name));
+    if ((t->facts.rights & KRC_MAY_READ) == 0)
+        KRC_TRY(krc_restore_report(
+            &r->findings, t->saved.offsets != NULL ? KRC_SEVERITY_INCOMPLETE : KRC_SEVERITY_WARNING,
+            t->name, r->error,
+            "to continue after an interruption, and to restore groups, krc must "
+            "read topic %s: grant Read on it",
+            t->to_name));
+    if (is_to_create(t) && (t->facts.rights & KRC_MAY_DESCRIBE_CONFIGS) == 0)
+        return report_unchecked(r, t, "not authorized for this topic: grant DescribeConfigs on it");
     return KRC_OK;
 }
 
 static int check_existing(krc_restore *r, struct krc_restore_topic *t)
 {
     int has = (int)t->facts.partitions, needs = (int)t->partitions[t->count - 1].row.partition + 1;
+    if (is_to_create(t))
+        return KRC_OK;
     if (has < needs)
         KRC_TRY(KRC_REPORT(
             r, OBSTACLE, t->name,
@@ -220,171 +115,240 @@ static int check_existing(krc_restore *r, struct krc_restore_topic *t)
                            "topic %s has %d partitions instead of %d, so producers will send keys "
                            "to other partitions than before",
                            t->to_name, has, (int)t->partition_count));
-    KRC_TRY(await_topic(r, t));
-    return learn_settings(r, t);
-}
-
-static int check_saved(krc_restore *r, const struct krc_restore_topic *t)
-{
-    const struct krc_topic_settings *saved = &t->saved.settings;
-    if (saved->count > 0 && (t->facts.rights & KRC_MAY_ALTER_CONFIGS) == 0)
-        return KRC_REPORT(r, INCOMPLETE, t->name,
-                          "topic %s does not get its saved settings: grant AlterConfigs on it",
-                          t->to_name);
-    for (size_t i = 0; i < saved->count && !r->forces; i++)
-        if (would_delete(t, saved, saved->list[i].name))
-            KRC_TRY(KRC_REPORT(r, WARNING, t->name,
-                               "topic %s does not get its saved %s=%s, which would delete restored "
-                               "records at once; set it later, or use %s",
-                               t->to_name, saved->list[i].name, saved->list[i].value,
-                               r->force_label));
+    queue_call(t, KRC_TOPIC_DESCRIBE, &t->settings);
     return KRC_OK;
 }
 
-int krc_restore_check_topic(krc_restore *r, struct krc_restore_topic *t)
+/* A compacted topic may have records without a key from the time before, but takes no new ones. */
+static int look_for_keyless(krc_restore *r, struct krc_restore_topic *t)
 {
-    KRC_TRY(krc_topic_look_up(r->client, t->to_name, &t->facts, r->error));
-    if ((t->facts.rights & KRC_MAY_WRITE) == 0)
-        KRC_TRY(KRC_REPORT(r, OBSTACLE, t->name, "not authorized for topic %s: grant Write on it",
-                           t->to_name));
-    if (t->facts.rights == 0)
+    if (!krc_settings_contain(&t->wanted, "cleanup.policy", "compact") || krc_settings_contain(&t->settings, "cleanup.policy", "compact"))
         return KRC_OK;
-    if ((t->facts.rights & KRC_MAY_READ) == 0)
-        KRC_TRY(krc_restore_report(
-            &r->findings, t->saved.offsets != NULL ? KRC_SEVERITY_INCOMPLETE : KRC_SEVERITY_WARNING,
-            t->name, r->error,
-            "to continue after an interruption, and to restore groups, krc must "
-            "read topic %s: grant Read on it",
-            t->to_name));
-    KRC_TRY(t->facts.partitions == 0 ? check_new(r, t) : check_existing(r, t));
-    return t->is_unconfigured ? check_saved(r, t) : KRC_OK;
-}
-
-/* ---- The saved settings ---------------------------------------------------------------------- */
-
-/* The order in which settings are applied.  No prefix of it deletes more than the whole does. */
-enum stage {
-    STAGE_OTHER,
-    STAGE_COMPACTION, /* what compaction spares */
-    STAGE_POLICY,
-    STAGE_RETENTION,
-    STAGE_LIMITS, /* last, as they show that the others are due */
-    STAGE_COUNT
-};
-
-static enum stage stage_of(const char *name)
-{
-    static const struct {
-        const char *name;
-        enum stage stage;
-    } stages[] = {
-        {"min.compaction.lag.ms", STAGE_COMPACTION},
-        {"delete.retention.ms", STAGE_COMPACTION},
-        {POLICY, STAGE_POLICY},
-        {"retention.ms", STAGE_RETENTION},
-        {"retention.bytes", STAGE_RETENTION},
-        {BEFORE_MAX, STAGE_LIMITS},
-        {AFTER_MAX, STAGE_LIMITS},
-        {DIFFERENCE_MAX, STAGE_LIMITS},
-    };
-    for (size_t i = 0; i < sizeof stages / sizeof *stages; i++)
-        if (strcmp(name, stages[i].name) == 0)
-            return stages[i].stage;
-    return STAGE_OTHER;
-}
-
-/* Whether a stage deletes records that the saved topic kept, unless the stage before it is whole. */
-static bool needs_previous(const struct krc_topic_settings *saved, enum stage stage)
-{
-    return stage == STAGE_POLICY ? krc_settings_contain(saved, POLICY, "compact")
-                                 : stage == STAGE_RETENTION && !has_retention(saved);
-}
-
-/* What decides which records stay is restored even if the topic had it from its brokers: these may
- * have other defaults.  Throttles name the old cluster's brokers. */
-static bool is_restored(const krc_restore *r, const struct krc_restore_topic *t,
-                        const struct krc_topic_setting *s)
-{
-    const struct krc_topic_settings *saved = &t->saved.settings;
-    int64_t actual = krc_settings_number(&t->settings, s->name);
-    for (int i = 0; i < KEEPING; i++)
-        if (strcmp(s->name, keeping[i][0]) == 0)
-            return r->forces || !would_delete(t, saved, s->name);
-    if (stage_of(s->name) == STAGE_COMPACTION && needs_previous(saved, STAGE_POLICY) &&
-        actual >= 0 && actual < krc_settings_number(saved, s->name))
-        return true;
-    return s->is_override && strstr(s->name, ".throttled.replicas") == NULL;
-}
-
-static int list_changes(krc_restore *r, const struct krc_restore_topic *t,
-                        struct krc_topic_settings *changes)
-{
-    const struct krc_topic_settings *saved = &t->saved.settings;
-    for (enum stage stage = 0; stage < STAGE_COUNT; stage++)
-        for (size_t i = 0; i < saved->count; i++)
-            if (stage_of(saved->list[i].name) == stage && is_restored(r, t, &saved->list[i]))
-                KRC_TRY(krc_settings_add(changes, saved->list[i], r->error));
-    for (size_t i = 0; i < t->settings.count; i++) {
-        const struct krc_topic_setting *now = &t->settings.list[i];
-        if (strcmp(now->value, UNCONFIGURED) == 0 && krc_settings_find(changes, now->name) == NULL)
-            KRC_TRY(
-                krc_settings_add(changes, (struct krc_topic_setting){.name = now->name}, r->error));
+    for (size_t i = 0; i < t->count && !t->lacks_keys; i++) {
+        const struct krc_backup_part *part = t->partitions[i].part;
+        struct krc_backup_cursor c;
+        struct krc_record record;
+        int rc = krc_backup_seek(&c, &r->backup, part, part->from, r->error);
+        while (rc >= 0 && (rc = krc_backup_next(&c, r->error)) == 1 && (rc = krc_backup_unpack(&c, r->error)) >= 0)
+            while (krc_item_next_record(&c.item, &record))
+                t->lacks_keys |= record.key.data == NULL;
+        krc_backup_end(&c);
+        KRC_TRY(rc);
     }
     return KRC_OK;
 }
 
-static bool is_rejection(int rc)
+/* If the target takes no offer, the user hears why it rejected the best one. */
+static int make_offer(krc_restore *r, struct krc_restore_topic *t, int number)
 {
-    return rc == KRC_E_INVALID || rc == KRC_E_REFUSED;
-}
-
-/* `lacking` has, for each stage, a setting that the topic did not get. */
-static int apply_change(krc_restore *r, const struct krc_restore_topic *t,
-                        const struct krc_topic_setting *s, const char *lacking[STAGE_COUNT])
-{
-    enum stage stage = stage_of(s->name);
-    int rc;
-    if (!needs_previous(&t->saved.settings, stage) || lacking[stage - 1] == NULL)
-        rc = krc_topic_alter(r->client, t->to_name, s, 1, r->error);
-    else if (stage == STAGE_RETENTION && krc_settings_number(&t->saved.settings, s->name) < 0)
-        rc = KRC_OK; /* as it was created */
-    else
-        rc = krc_fail(r->error, KRC_E_REFUSED,
-                      "without the saved %s, it would delete records that the topic kept; set "
-                      "that first",
-                      lacking[stage - 1]);
-    if (!is_rejection(rc))
-        return rc;
-    lacking[stage] = s->name;
-    return KRC_REPORT(r, INCOMPLETE, t->name, "topic %s does not get its saved %s: %s", t->to_name,
-                      s->name, r->error->message);
-}
-
-/* The target may not know or allow all settings of the source; then it gets the others one by one. */
-static int apply_changes(krc_restore *r, const struct krc_restore_topic *t,
-                         const struct krc_topic_setting *list, size_t count)
-{
-    const char *lacking[STAGE_COUNT] = {0};
-    int rc = krc_topic_alter(r->client, t->to_name, list, count, r->error);
-    if (!is_rejection(rc))
-        return rc;
-    for (size_t i = 0; i < count; i++)
-        KRC_TRY(apply_change(r, t, &list[i], lacking));
+    const krc_error *why = &t->call->refusal;
+    if (number == 0 ? !is_to_create(t) : why->code == KRC_OK)
+        return KRC_OK;
+    bool is_negotiable = number == 0 || why->code == KRC_E_INVALID;
+    if ((number == 1 || !is_negotiable) && (t->rejection = krc_arena_text(&r->arena, krc_bytes_of(why->message))) == NULL)
+        return krc_fail_nomem(r->error, sizeof why->message);
+    int has_offer = is_negotiable ? krc_restore_offer_settings(r, t, number) : 0;
+    KRC_TRY(has_offer);
+    if (!has_offer)
+        return KRC_REPORT(r, OBSTACLE, t->name, "cannot create topic %s: %s%s", t->to_name, t->rejection,
+                          is_negotiable ? "; create it yourself, with settings that the cluster allows" : "");
+    queue_call(t, KRC_TOPIC_VALIDATE, &t->initial);
     return KRC_OK;
 }
 
-int krc_restore_configure_topic(krc_restore *r, struct krc_restore_topic *t)
+static int negotiate_new_topics(krc_restore *r)
 {
-    struct krc_topic_settings changes = {0};
-    if (!t->is_unconfigured || t->saved.settings.count == 0 ||
-        (t->facts.rights & KRC_MAY_ALTER_CONFIGS) == 0)
-        return KRC_OK;
-    int rc = learn_settings(r, t);
-    if (rc >= 0)
-        rc = list_changes(r, t, &changes);
-    if (rc >= 0)
-        rc = apply_changes(r, t, changes.list, changes.count);
-    free(changes.list);
-    t->is_unconfigured = rc < 0;
+    int rc = 1;
+    for (int number = 0; rc > 0; number++) {
+        for (size_t i = 0; i < r->topic_count; i++)
+            KRC_TRY(make_offer(r, &r->topics[i], number));
+        rc = send_queued(r);
+    }
     return rc;
+}
+
+int krc_restore_look_up_topics(krc_restore *r)
+{
+    if ((r->calls = calloc(r->topic_count, sizeof *r->calls)) == NULL)
+        return krc_fail_nomem(r->error, r->topic_count * sizeof *r->calls);
+    for (size_t i = 0; i < r->topic_count; i++) {
+        r->topics[i].call = &r->calls[i];
+        queue_call(&r->topics[i], KRC_TOPIC_LOOK_UP, NULL);
+    }
+    KRC_TRY(send_queued(r));
+    KRC_TRY(for_topics(r, check_rights));
+    KRC_TRY(for_topics(r, check_existing));
+    KRC_TRY(await_topics(r, false));
+    KRC_TRY(send_queued(r));
+    KRC_TRY(for_topics(r, krc_restore_want_settings));
+    KRC_TRY(for_topics(r, look_for_keyless));
+    KRC_TRY(for_topics(r, learn_settings));
+    return negotiate_new_topics(r);
+}
+
+static int check_changes(krc_restore *r, struct krc_restore_topic *t, const struct krc_topic_settings *actual)
+{
+    KRC_TRY(krc_restore_list_changes(r, t, actual));
+    if (t->changes.count > 0 && (t->facts.rights & KRC_MAY_ALTER_CONFIGS) == 0)
+        KRC_TRY(KRC_REPORT(r, INCOMPLETE, t->name, "topic %s does not get all its saved settings, such as %s: grant AlterConfigs on it", t->to_name, t->changes.list->name));
+    if (t->changes.count > 0 && !r->has_alter_api)
+        KRC_TRY(KRC_REPORT(r, INCOMPLETE, t->name, "topic %s does not get all its saved settings, such as %s: the target lacks IncrementalAlterConfigs", t->to_name, t->changes.list->name));
+    return KRC_OK;
+}
+
+static int check_new(krc_restore *r, struct krc_restore_topic *t)
+{
+    if (t->saved.replicas > t->facts.brokers)
+        KRC_TRY(KRC_REPORT(r, WARNING, t->name,
+                           "topic %s had %d replicas, and gets %d, one for each broker", t->to_name,
+                           (int)t->saved.replicas, (int)t->facts.brokers));
+    if (t->saved.settings.count > 0)
+        return check_changes(r, t, &t->initial);
+    return KRC_REPORT(r, WARNING, "",
+                      "topics without saved settings are created with the partitions that the "
+                      "backup has, and without retention or compaction");
+}
+
+int krc_restore_check_topic(krc_restore *r, struct krc_restore_topic *t)
+{
+    if (is_to_create(t))
+        return check_new(r, t);
+    if (lacks_records(t) && !may_alter(r, t))
+        KRC_TRY(krc_restore_check_settings(r, t));
+    return t->converges ? check_changes(r, t, &t->settings) : krc_restore_report_differences(r, t);
+}
+
+/* ---- Before the records ---------------------------------------------------------------------- */
+
+static int check_created(krc_restore *r, struct krc_restore_topic *t)
+{
+    krc_error *why = &t->call->refusal;
+    if (why->code < 0)
+        krc_error_in(why, "cannot create topic %s", t->to_name);
+    return krc_return(why->code, why, r->error);
+}
+
+/* Somebody else may have been faster, such as a consumer that creates topics. */
+static int adopt_created(krc_restore *r, struct krc_restore_topic *t)
+{
+    if (!is_to_create(t))
+        return KRC_OK;
+    if (!krc_source_has(r->logs, t->to_name, t->partition_count - 1, &t->facts.id))
+        return krc_fail(r->error, KRC_E_MISMATCH,
+                        "somebody else has created topic %s meanwhile, with too few partitions",
+                        t->to_name);
+    t->facts.partitions = t->partition_count;
+    return KRC_OK;
+}
+
+static int read_all_settings(krc_restore *r)
+{
+    for (size_t i = 0; i < r->topic_count; i++)
+        queue_call(&r->topics[i], KRC_TOPIC_DESCRIBE, &r->topics[i].settings);
+    KRC_TRY(send_queued(r));
+    return for_topics(r, learn_settings);
+}
+
+/* Brokers also learn of a change a moment after the controller has accepted it. */
+static int await_holds(krc_restore *r)
+{
+    int64_t deadline_ms = krc_loop_now_ms() + r->config->api_timeout_ms;
+    for (;;) {
+        for (struct krc_restore_topic *t = r->topics; t < r->topics + r->topic_count; t++)
+            if (t->call->refusal.code < 0)
+                t->changes.count = 0;
+            else if (!krc_settings_include(&t->settings, &t->changes))
+                queue_call(t, KRC_TOPIC_DESCRIBE, &t->settings);
+        int rc = send_queued(r);
+        if (rc <= 0 || krc_loop_now_ms() >= deadline_ms)
+            return rc;
+        krc_loop_wait(r->client->loop, krc_loop_now_ms() + 20);
+    }
+}
+
+/* For a backup that has grown since the holds were lifted, and against the brokers' defaults. */
+static int put_holds(krc_restore *r, enum krc_holds holds)
+{
+    for (struct krc_restore_topic *t = r->topics; t < r->topics + r->topic_count; t++) {
+        t->changes.count = 0;
+        if (may_alter(r, t) && lacks_records(t))
+            KRC_TRY(krc_restore_list_holds(r, t, holds));
+        if (!krc_settings_include(&t->settings, &t->changes))
+            queue_call(t, KRC_TOPIC_ALTER, &t->changes);
+    }
+    KRC_TRY(send_queued(r));
+    return await_holds(r);
+}
+
+static int check_prepared(krc_restore *r, struct krc_restore_topic *t)
+{
+    t->batch_max = krc_settings_batch_max(t->settings.count > 0 ? &t->settings : &t->initial);
+    return lacks_records(t) ? krc_restore_check_settings(r, t) : KRC_OK;
+}
+
+int krc_restore_prepare_topics(krc_restore *r)
+{
+    for (struct krc_restore_topic *t = r->topics; t < r->topics + r->topic_count; t++)
+        queue_call(t, is_to_create(t) ? KRC_TOPIC_CREATE : KRC_TOPIC_SKIP, &t->initial);
+    KRC_TRY(send_queued(r));
+    KRC_TRY(for_topics(r, check_created));
+    KRC_TRY(await_topics(r, true));
+    KRC_TRY(read_all_settings(r));
+    KRC_TRY(for_topics(r, adopt_created));
+    for (enum krc_holds holds = KRC_HOLDS_AMPLE; holds <= KRC_HOLDS_FORCED; holds++)
+        KRC_TRY(put_holds(r, holds));
+    KRC_TRY(for_topics(r, check_prepared));
+    return krc_restore_refuse_obstacle(&r->findings, r->error);
+}
+
+/* ---- After the records ----------------------------------------------------------------------- */
+
+static int queue_changes(krc_restore *r, struct krc_restore_topic *t)
+{
+    if (!t->converges)
+        return krc_restore_report_differences(r, t);
+    KRC_TRY(check_changes(r, t, &t->settings));
+    if (t->changes.count > 0 && may_alter(r, t))
+        queue_call(t, KRC_TOPIC_ALTER, &t->changes);
+    return KRC_OK;
+}
+
+/* Sets the call's refusal.  The first `rejected` changes are those that the topic did not get. */
+static int apply_change(krc_restore *r, struct krc_restore_topic *t, struct krc_topic_setting s, size_t rejected)
+{
+    struct krc_topic_settings one = {&s, 1};
+    for (size_t i = 0; i < rejected; i++)
+        if (krc_restore_setting_needs(t, s.name, t->changes.list[i].name)) {
+            krc_fail(&t->call->refusal, KRC_E_REFUSED,
+                     "without the saved %s, it would delete records that the topic kept; set that first", t->changes.list[i].name);
+            return KRC_OK;
+        }
+    queue_call(t, KRC_TOPIC_ALTER, &one);
+    int rc = krc_call_topics(r->client, t->call, 1, &r->arena, r->error);
+    t->call->settings = NULL;
+    return rc;
+}
+
+/* The target may not know or allow all settings of the source; then it gets the others one by one. */
+static int apply_singly(krc_restore *r, struct krc_restore_topic *t)
+{
+    const krc_error *why = &t->call->refusal;
+    if (why->code == KRC_OK)
+        return KRC_OK;
+    for (size_t i = 0, rejected = 0; i < t->changes.count; i++) {
+        const struct krc_topic_setting s = t->changes.list[i];
+        KRC_TRY(apply_change(r, t, s, rejected));
+        if (why->code == KRC_OK)
+            continue;
+        t->changes.list[rejected++] = s;
+        KRC_TRY(KRC_REPORT(r, INCOMPLETE, t->name, "topic %s does not get its saved %s: %s", t->to_name, s.name, why->message));
+    }
+    return KRC_OK;
+}
+
+int krc_restore_configure_topics(krc_restore *r)
+{
+    KRC_TRY(for_topics(r, queue_changes));
+    KRC_TRY(send_queued(r));
+    return for_topics(r, apply_singly);
 }

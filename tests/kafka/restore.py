@@ -201,7 +201,7 @@ class Target:
 
     def run_with(self, acls, *flags):
         name = self.it.user({}, *acls)
-        line = f"restore TO-USER -d {self.archive[1]} -t trimmed --topic-prefix {name}. "
+        line = f"restore TO-USER -d {self.archive[1]} -t appended --topic-prefix {name}. "
         return name, self.it.run(name, line + " ".join(flags))
 
     def check_rights(self):
@@ -213,12 +213,14 @@ class Target:
             rows[f"ALLOW,{acl},*"] = operation, int(status)
         name, done = self.run_with(rows, "--execute", "-q")
         check("with all rights", done.expect(0).err or None)
+        without_any = self.run_with([])[1].expect(1).expect_word("on transactional id")
         for acl, (operation, status) in rows.items():
+            without_any.expect_word(f"grant {operation} on")
             others = [other for other in rows if other != acl]
             self.run_with(others)[1].expect(status).expect_word(f"grant {operation} on")
             name, done = self.run_with(others, "--execute")
             if done.expect(status).status != 1:
-                self.compare(f"{name}.", ["trimmed"])
+                self.compare(f"{name}.", ["appended"])
         name = self.it.user({"TOPIC": "Write"})
         self.helper("create", f"{name}.mixed", 3)
         self.it.run(name, f"restore TO-USER --jsonl {self.folder}/zstd -t mixed --execute "

@@ -1,43 +1,111 @@
-"""A restore into a broker whose alter policy rejects one of the saved settings."""
+"""A restore into a broker that has policies for creating and altering topics."""
 import json
 import subprocess
 import tempfile
 import time
 from pathlib import Path
 
-from common import check, differ, krc, run
+from common import attempt, check, differ, krc, run
 from kafka import Broker, Helper
 from processes import wait_until
 
 DAY_MS = 86_400_000
+WEEK = f"retention.ms={7 * DAY_MS}"
 
 
 def broker_with_policy(folder):
-    broker = Broker(folder, more="alter.config.policy.class.name=NoCompaction\n")
+    broker = Broker(folder, more="alter.config.policy.class.name=Policies\n"
+                                 "create.topic.policy.class.name=Policies\n")
     for command in (broker.node.format, broker.node.command):
         at = command.index("-cp") + 1
         command[at] += f":{folder}/plugins"
     subprocess.run(["javac", "-cp", command[at], "-d", f"{folder}/plugins",
-                    "tests/kafka/plugins/NoCompaction.java"], check=True)
+                    "tests/kafka/plugins/Policies.java"], check=True)
     return broker
+
+
+class Cases:
+    def __init__(self, folder, broker, helper):
+        self.folder, self.cluster, self.helper = folder, ["-b", broker.bootstrap], helper
+        helper("create", "state", 1, "cleanup.policy=compact", WEEK)
+        self.fill("state", days=30)
+        self.back_up("state")
+
+    def fill(self, topic, days, has_keys=True):
+        lines = Path(self.folder, "lines")
+        record = {"topic": topic, "partition": 0, "value": "v",
+                  "timestamp": int(time.time() * 1000) - days * DAY_MS}
+        lines.write_text("".join(json.dumps(record | {"key": str(i) if has_keys else None}) + "\n"
+                                 for i in range(20)))
+        krc("restore", *self.cluster, "--jsonl", lines, "--execute")
+
+    def back_up(self, topic):
+        krc("replay", *self.cluster, "-t", topic, "--to", f"{self.folder}/of-{topic}", "--format",
+            "segment", "--with-groups")
+
+    def restore(self, prefix, topic, *flags):
+        return run("restore", *self.cluster, "-d", f"{self.folder}/of-{topic}", "--topic-prefix",
+                   prefix, "--execute", *flags)
+
+    def records(self, topic):
+        return krc("read", *self.cluster, "-t", topic, "-e", "-f", "%T %k %s\n").splitlines()
+
+    def configure(self, topic, pair):
+        self.helper("config", topic, *pair.split("="))
+        wait_until(pair, lambda: pair in self.helper("settings", topic).split())
+
+    def expect_settings(self, prefix, topic):
+        wait_until(f"the saved settings of {prefix}{topic}", lambda: self.helper(
+            "settings", prefix + topic) == self.helper("settings", topic))
+
+    def expect_copy(self, prefix, topic):
+        self.restore(prefix, topic).expect(0)
+        self.expect_settings(prefix, topic)
+        check(prefix + topic, differ(self.records(topic), self.records(prefix + topic)))
+
+    def check_old_records(self):
+        self.fill("old", days=30)
+        self.back_up("old")
+        self.configure("old", WEEK)
+        self.back_up("old")
+        self.restore("finite.", "old").expect(0).expect_word("--force")
+        self.restore("plain.", "state").expect(3).expect_word("POLICY_VIOLATION").expect_word(
+            "saved retention.ms: without")
+        self.expect_copy("fixed.", "state")
+        for canary in ("first", "second"):  # then retention has visited every log
+            self.fill(canary, days=30)
+            self.configure(canary, WEEK)
+            wait_until("retention", lambda topic=canary: self.helper("start", topic, 0) != "0")
+        for topic in ("finite.old", "plain.state", "fixed.state"):
+            check(f"the records of {topic} stay", differ([20], [len(self.records(topic))]))
+        self.restore("finite.", "old", "--force").expect(0)
+        self.expect_settings("finite.", "old")
+
+    def check_growing_archive(self):
+        self.helper("create", "live", 1, WEEK, "message.timestamp.type=LogAppendTime",
+                    "message.timestamp.before.max.ms=1")
+        for first in (0, 10):
+            self.helper("send", "live", 0, first, 10, 8)
+            self.back_up("live")
+            self.expect_copy("finite.", "live")
+
+    def check_records_without_keys(self):
+        self.fill("keyless", days=0, has_keys=False)
+        self.configure("keyless", "cleanup.policy=compact")
+        self.back_up("keyless")
+        self.expect_copy("any.", "keyless")
+
+    def check_topic_of_the_user(self):
+        self.helper("create", "own.state", 1, "retention.ms=-1")
+        before = self.helper("settings", "own.state").split()
+        self.restore("own.", "state", "--force").expect(0).expect_word("cleanup.policy is delete")
+        check("its settings", differ(before, self.helper("settings", "own.state").split()))
 
 
 def check_restore_policy():
     with tempfile.TemporaryDirectory() as folder, broker_with_policy(folder) as broker, \
             Helper(broker.bootstrap, folder) as helper:
-        cluster, lines = ["-b", broker.bootstrap], Path(folder, "lines")
-        old = {"partition": 0, "timestamp": int(time.time() * 1000) - 30 * DAY_MS, "value": "v"}
-        lines.write_text("".join(json.dumps(old | {"topic": topic, "key": str(i)}) + "\n"
-                                 for topic in ("state", "first", "second") for i in range(20)))
-        helper("create", "state", 1, "cleanup.policy=compact", f"retention.ms={7 * DAY_MS}")
-        krc("restore", *cluster, "--jsonl", lines, "--execute")
-        krc("replay", *cluster, "-t", "state", "--to", f"{folder}/archive", "--format", "segment",
-            "--with-groups")
-        done = run("restore", *cluster, "-d", f"{folder}/archive", "--topic-prefix", "new.",
-                   "--execute")
-        for canary in ("first", "second"):  # then retention has visited every log
-            helper("config", canary, "retention.ms", 7 * DAY_MS)
-            wait_until("retention", lambda topic=canary: helper("start", topic, 0) != "0")
-        check("the records stay",
-              differ([20], [krc("read", *cluster, "-t", "new.state", "-e").count(b"\n")]))
-        done.expect(3).expect_word("POLICY_VIOLATION").expect_word("saved retention.ms: without")
+        cases = Cases(folder, broker, helper)
+        for name in vars(Cases):
+            if name.startswith("check_"):
+                attempt(f"restore-policy: {name}", getattr(cases, name))

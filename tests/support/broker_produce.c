@@ -49,6 +49,19 @@ void world_set(struct world_topic *topic, const char *name, const char *value)
     snprintf(setting->value, sizeof setting->value, "%s", value);
 }
 
+const char *world_forbidden_setting;
+
+/* The setting "unknown" is always rejected. */
+static int16_t judge_setting(struct krc_bytes name, struct krc_bytes value)
+{
+    char pair[200];
+    const char *forbidden = world_forbidden_setting;
+    snprintf(pair, sizeof pair, "%s=%s", text_of(name), value.data == NULL ? "" : text_of(value));
+    if (forbidden != NULL && (krc_bytes_are(name, forbidden) || strcmp(pair, forbidden) == 0))
+        return KRC_KAFKA_POLICY_VIOLATION;
+    return krc_bytes_are(name, "unknown") ? KRC_KAFKA_INVALID_CONFIG : 0;
+}
+
 static void create_topic(const struct krc_create_topics_request *request,
                          struct krc_create_topics_response *response)
 {
@@ -58,6 +71,8 @@ static void create_topic(const struct krc_create_topics_request *request,
     response->topics->error_code = world_find(wanted->name) != NULL
                                        ? KRC_KAFKA_TOPIC_ALREADY_EXISTS
                                        : world_fault(KRC_API_CREATE_TOPICS, -1);
+    for (int32_t i = 0; response->topics->error_code == 0 && i < wanted->config_count; i++)
+        response->topics->error_code = judge_setting(wanted->configs[i].name, wanted->configs[i].value);
     if (response->topics->error_code != 0 || request->validate_only)
         return;
     struct world_topic *topic = world_topic(text_of(wanted->name), wanted->partition_count);
@@ -65,20 +80,13 @@ static void create_topic(const struct krc_create_topics_request *request,
         world_set(topic, text_of(wanted->configs[i].name), text_of(wanted->configs[i].value));
 }
 
-const char *world_forbidden_setting;
-
-/* The setting "unknown" is rejected. */
 static void alter_topic(const struct krc_altered_resource *resource,
                         struct krc_incremental_alter_configs_response *response)
 {
     response->results = take(response->result_count = 1, sizeof *response->results);
     response->results->error_code = world_fault(KRC_API_INCREMENTAL_ALTER_CONFIGS, -1);
-    for (int32_t i = 0; i < resource->change_count; i++)
-        if (krc_bytes_are(resource->changes[i].name, "unknown"))
-            response->results->error_code = KRC_KAFKA_INVALID_CONFIG;
-        else if (world_forbidden_setting != NULL &&
-                 krc_bytes_are(resource->changes[i].name, world_forbidden_setting))
-            response->results->error_code = KRC_KAFKA_POLICY_VIOLATION;
+    for (int32_t i = 0; response->results->error_code == 0 && i < resource->change_count; i++)
+        response->results->error_code = judge_setting(resource->changes[i].name, resource->changes[i].value);
     for (int32_t i = 0; response->results->error_code == 0 && i < resource->change_count; i++)
         world_set(world_find(resource->name), text_of(resource->changes[i].name),
                   text_of(resource->changes[i].value));

@@ -15,7 +15,7 @@ bool broker_answer_producer(struct broker_request *request, void *response);
 /* As its timeout does. */
 void world_abort_transaction(void);
 
-/* An alter policy rejects changes of this setting; NULL: none. */
+/* The policies for creating and altering reject this NAME or NAME=VALUE; NULL: none. */
 extern const char *world_forbidden_setting;
 
 /* A NULL value removes it; get returns NULL if it is not set. */

@@ -399,7 +399,7 @@ static void check_nothing_is_deleted(void)
 
 START_TEST(retention_needs_the_saved_policy_even_with_force)
 {
-    restore_compacted_without("cleanup.policy", "true");
+    restore_compacted_without("cleanup.policy=compact", "true");
     check_nothing_is_deleted();
 }
 END_TEST
@@ -432,6 +432,90 @@ START_TEST(no_step_toward_the_saved_settings_deletes_records)
     ck_assert(!could_delete);
     ck_assert_str_eq(world_get(created, "cleanup.policy"), "compact");
     ck_assert_str_eq(world_get(created, "retention.ms"), "1000");
+}
+END_TEST
+
+START_TEST(harmless_settings_are_there_from_the_start)
+{
+    world_set(world.topics, "retention.ms", "9000000000000");
+    world_set(world.topics, "segment.ms", "5");
+    use_archive(KRC_REPLAY_SEGMENT);
+    world_fail(KRC_API_INCREMENTAL_ALTER_CONFIGS, -1, KRC_KAFKA_POLICY_VIOLATION, 100);
+    OK(run_restore());
+    ck_assert_ptr_null(krc_restore_finding_at(restore, 0));
+    ck_assert_str_eq(world_get(created, "retention.ms"), "9000000000000");
+    ck_assert_str_eq(world_get(created, "segment.ms"), "5");
+}
+END_TEST
+
+START_TEST(force_applies_a_retention_that_was_left_off)
+{
+    world_set(world.topics, "retention.ms", "1000");
+    world_forbidden_setting = "retention.ms=-1";
+    use_archive(KRC_REPLAY_SEGMENT);
+    for (int i = 0; i < 2; i++) {
+        OK(run_restore());
+        ck_assert(has_finding(KRC_SEVERITY_WARNING, "saved retention.ms=1000"));
+        ck_assert_int_gt(atoll(world_get(created, "retention.ms")), 3600000);
+    }
+    option("force", "true");
+    OK(run_restore());
+    ck_assert_str_eq(world_get(created, "retention.ms"), "1000");
+}
+END_TEST
+
+START_TEST(a_topic_of_the_user_stays_but_one_of_a43ab9e3_is_finished)
+{
+    world_set(world.topics, "retention.ms", "9000000000000");
+    world_set(world_topic("new", 2), "retention.ms", "-1");
+    world_set(created, "retention.bytes", "-1");
+    world_set(created, "cleanup.policy", "delete");
+    world_set(created, "message.timestamp.type", "CreateTime");
+    use_archive(KRC_REPLAY_SEGMENT);
+    option("force", "true");
+    OK(run_restore());
+    ck_assert(has_finding(KRC_SEVERITY_WARNING, "retention.ms is -1, and was saved as 9"));
+    ck_assert_str_eq(world_get(created, "retention.ms"), "-1");
+    world_set(created, "message.timestamp.before.max.ms", "9223372036854775806");
+    world_set(created, "message.timestamp.after.max.ms", "9223372036854775806");
+    option("force", "false");
+    OK(run_restore());
+    ck_assert_str_eq(world_get(created, "retention.ms"), "9000000000000");
+    ck_assert_int_eq(created->setting_count, 4);
+}
+END_TEST
+
+START_TEST(a_restore_follows_a_growing_archive)
+{
+    world_set(world.topics, "message.timestamp.type", "LogAppendTime");
+    world_set(world.topics, "message.timestamp.before.max.ms", "1000");
+    for (int i = 0; i < 2; i++) {
+        serve_lock();
+        put_plain(p0, 3);
+        serve_unlock();
+        use_archive(KRC_REPLAY_SEGMENT);
+        OK(run_restore());
+        check_copy(0, 0);
+        ck_assert_ptr_null(krc_restore_finding_at(restore, 0));
+        ck_assert_str_eq(world_get(created, "message.timestamp.type"), "LogAppendTime");
+        ck_assert_str_eq(world_get(created, "message.timestamp.before.max.ms"), "1000");
+    }
+}
+END_TEST
+
+START_TEST(one_plan_names_all_missing_apis)
+{
+    const struct krc_api *const apis[] = {&krc_produce_api, &krc_init_producer_id_api, &krc_create_topics_api, &krc_end_txn_api, &krc_incremental_alter_configs_api};
+    const enum krc_severity severities[] = {KRC_SEVERITY_OBSTACLE, KRC_SEVERITY_OBSTACLE, KRC_SEVERITY_OBSTACLE, KRC_SEVERITY_WARNING, KRC_SEVERITY_INCOMPLETE};
+    world_set(world.topics, "message.timestamp.type", "LogAppendTime");
+    use_archive(KRC_REPLAY_SEGMENT);
+    serve_lock();
+    for (int i = 0; i < 5; i++)
+        world_versions(apis[i]->id, 99, 99);
+    serve_unlock();
+    OK(make_plan());
+    for (int i = 0; i < 5; i++)
+        ck_assert_msg(has_finding(severities[i], apis[i]->name), "%s", apis[i]->name);
 }
 END_TEST
 
@@ -691,7 +775,12 @@ int main(void)
                                   saved_settings_show_what_is_missing,
                                   a_replay_vouches_for_its_batches,
                                   a_later_run_applies_the_settings,
-                                  saved_groups_prove_themselves,
+                                harmless_settings_are_there_from_the_start,
+force_applies_a_retention_that_was_left_off,
+a_topic_of_the_user_stays_but_one_of_a43ab9e3_is_finished,
+a_restore_follows_a_growing_archive,
+one_plan_names_all_missing_apis,
+saved_groups_prove_themselves,
                                   retention_needs_the_saved_policy_even_with_force,
                                   compaction_needs_the_saved_lag,
                                   no_step_toward_the_saved_settings_deletes_records,
