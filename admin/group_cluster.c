@@ -478,6 +478,25 @@ int krc_groups_fetch_offsets(struct krc_client *client,
     return rc;
 }
 
+int krc_groups_read_listed(struct krc_client *client, const krc_committed_list *list,
+                           krc_committed_list *offsets, krc_group_list *groups, krc_error *error)
+{
+    struct reading r = {.client = client, .offsets = offsets, .error = error};
+    const struct krc_committed *row;
+    int rc = KRC_OK;
+    for (size_t i = 0; rc >= 0 && (row = krc_committed_at(list, i)) != NULL; i++)
+        if (i == 0 || strcmp(krc_committed_at(list, i - 1)->group, row->group) != 0)
+            rc = add_named(&r, row->group);
+    if (rc >= 0)
+        rc = begin(&r);
+    if (rc >= 0)
+        rc = request_offsets(&r);
+    if (rc >= 0)
+        rc = take_groups(&r, groups);
+    end(&r);
+    return rc;
+}
+
 int krc_group_cluster_read(krc *handle, const char *group, krc_committed_list *offsets,
                            krc_group_list *groups, krc_error *error)
 {

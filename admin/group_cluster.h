@@ -22,4 +22,9 @@ int krc_groups_fetch_offsets(struct krc_client *client,
                              krc_committed_list *offsets, krc_error *left_out,
                              krc_error *error) KRC_MUST_USE;
 
+/* Reads the groups of a list together.  `groups` gets those that exist or have an error. */
+int krc_groups_read_listed(struct krc_client *client, const krc_committed_list *list,
+                           krc_committed_list *offsets, krc_group_list *groups,
+                           krc_error *error) KRC_MUST_USE;
+
 #endif

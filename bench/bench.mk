@@ -62,6 +62,7 @@ bench: $(BENCH_BIN) $(BUILD)/krc $(BUILD)/examples/checksum ## compares krc with
 	@$(MAKE) -s bench-compare >>$B/folders.md
 	@$(MAKE) -s bench-archives >>$B/folders.md
 	@$(MAKE) -s bench-restore >>$B/folders.md
+	@$(MAKE) -s bench-restore-far >>$B/folders.md
 	@ROUNDS=3 $(MAKE) -s bench-s3 >>$B/folders.md
 	@$(MAKE) -s bench-s3-read >>$B/folders.md
 	@$(MAKE) -s bench-checksums >>$B/folders.md
@@ -119,5 +120,9 @@ bench-checksums: $B/measure $B/generate $B/krc-unchecked $(BUILD)/krc ## what ch
 .PHONY: bench-restore
 bench-restore: $B/measure $B/generate $(BUILD)/krc $(BROKERS)/$(NEWEST)/classes ## restoring a compressed archive, beside kcat -P
 	@BUILD=$(BUILD) BROKERS=$(BROKERS) python3 -B bench/restoring.py
+
+.PHONY: bench-restore-far
+bench-restore-far: $B/measure $B/generate $B/delay $(BUILD)/krc $(BROKERS)/$(NEWEST)/classes ## the same at 2, 20 and 60 ms, and with many topics
+	@BUILD=$(BUILD) BROKERS=$(BROKERS) python3 -B bench/restoring_far.py
 
 -include $(wildcard $B/*.d)

@@ -41,11 +41,11 @@ void krc_restore_free(krc_restore *r)
     for (size_t i = 0; i < r->topic_count; i++) {
         krc_saved_topic_free(&r->topics[i].saved);
         free(r->topics[i].settings.list);
-free(r->topics[i].wanted.list);
-free(r->topics[i].initial.list);
-free(r->topics[i].changes.list);
+        free(r->topics[i].wanted.list);
+        free(r->topics[i].initial.list);
+        free(r->topics[i].changes.list);
     }
-free(r->calls);
+    free(r->calls);
     free(r->groups);
     krc_backup_close(&r->backup);
     krc_restore_findings_free(&r->findings);
@@ -187,8 +187,7 @@ static int execute(krc_restore *r)
     KRC_TRY(krc_restore_open_store(r, true));
     KRC_TRY(connect_to_target(r));
     KRC_TRY(krc_restore_prepare_topics(r));
-    for (size_t i = 0; i < r->topic_count; i++)
-        KRC_TRY(krc_restore_copy(r, &r->topics[i]));
+    KRC_TRY(krc_restore_copy(r));
     KRC_TRY(krc_restore_commit_groups(r));
     return krc_restore_configure_topics(r);
 }

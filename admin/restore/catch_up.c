@@ -117,13 +117,58 @@ static int check_start(krc_restore *r, struct krc_restore_partition *p, int64_t 
                       p->row.to_topic);
 }
 
+enum { LISTED_MAX = 2048, LISTED_KINDS = KRC_HIGH_WATERMARK + 1 };
+
+/* A partition with an error is asked again alone, which reports it. */
+static int list_chosen_logs(krc_restore *r, struct krc_restore_partition **chosen, size_t count)
+{
+    struct krc_offset_query *queries = calloc(count, LISTED_KINDS * sizeof *queries);
+    if (queries == NULL)
+        return krc_fail_nomem(r->error, count * LISTED_KINDS * sizeof *queries);
+    for (size_t i = 0; i < count * LISTED_KINDS; i++) {
+        const struct krc_restored *row = &chosen[i / LISTED_KINDS]->row;
+        queries[i] = (struct krc_offset_query){row->to_topic, row->partition,
+                                               .kind = (enum krc_offset_kind)(i % LISTED_KINDS)};
+    }
+    int rc = krc_list_offsets(r->logs, queries, count * LISTED_KINDS, r->error);
+    for (size_t i = 0; rc >= 0 && i < count; i++) {
+        const struct krc_offset_query *q = &queries[i * LISTED_KINDS];
+        chosen[i]->listed = (struct krc_log_offsets){q[KRC_LOG_START_OFFSET].offset,
+                                                     q[KRC_LAST_STABLE_OFFSET].offset,
+                                                     q[KRC_HIGH_WATERMARK].offset, -1};
+        chosen[i]->is_listed = true;
+        for (int kind = 0; kind < LISTED_KINDS; kind++)
+            chosen[i]->is_listed &= q[kind].error.code == KRC_OK;
+    }
+    free(queries);
+    return rc;
+}
+
+int krc_restore_list_logs(krc_restore *r, struct krc_restore_topic *topics, size_t count,
+                          size_t partitions)
+{
+    struct krc_restore_partition *chosen[LISTED_MAX];
+    size_t total = 0;
+    for (const struct krc_restore_topic *t = topics; t < topics + count; t++)
+        for (size_t i = 0, first = total; i < t->count; i++) {
+            struct krc_restore_partition *p = &t->partitions[i];
+            p->is_listed = false;
+            if (!p->is_complete && p->row.partition < t->facts.partitions &&
+                total - first < partitions && total < LISTED_MAX)
+                chosen[total++] = p;
+        }
+    return total == 0 ? KRC_OK : list_chosen_logs(r, chosen, total);
+}
+
 int krc_restore_catch_up(krc_restore *r, const struct krc_restore_topic *t,
                          struct krc_restore_partition *p)
 {
-    struct krc_log_offsets log;
+    struct krc_log_offsets log = p->listed;
     struct krc_uuid id = {{0}};
     int index = (int)p->row.partition;
-    KRC_TRY(krc_log_offsets(r->logs, t->to_name, index, &log, r->error));
+    if (!p->is_listed)
+        KRC_TRY(krc_log_offsets(r->logs, t->to_name, index, &log, r->error));
+    p->is_listed = false;
     if (krc_source_has(r->logs, t->to_name, index, &id) && krc_uuid_differs(&id, &t->facts.id))
         return krc_fail(r->error, KRC_E_RECREATED,
                         "topic %s was recreated during the restore; run it again", t->to_name);

@@ -1,6 +1,8 @@
 /*
  * Writes a topic in rounds.  Each round fences, catches up with the target's log, writes to some
  * partitions, and commits.  So a round after a failure or a kill is like any other.
+ *
+ * Small topics form a wave, and take each step together.  Each has its own transaction.
  */
 #include "admin/restore/producer.h"
 #include "admin/restore/restore.h"
@@ -11,6 +13,9 @@ enum {
     ROUND_BYTES_MAX = 256 << 20,
     ROUND_MS = 5000,
     BUILT_BYTES_MAX = 128 << 10,
+    FAR_BUILT_BYTES_MAX = 1 << 20,
+    ROUND_TRIPS_MIN = 100, /* that a round may write for, as its other steps take about six */
+    WAVE_BYTES_MAX = 16 << 20,
     SETBACKS_MAX = 6,
     FENCINGS_MAX = 2, /* by delayed requests; more of them are another restore's */
 };
@@ -28,12 +33,28 @@ struct copy {
     struct krc_restore_txn txn;
     size_t finished,
         seen; /* partitions, from the first on: that are complete; that the round has looked at */
-    int64_t round_bytes;
-    int setbacks, fencings; /* since the last commit */
+    struct topic_wave *wave;
+    bool is_fenced; /* in this round */
+    int32_t partitions[KRC_LANES_MAX];
     struct krc_producer producer;
     struct writer writers[KRC_LANES_MAX];
+};
+
+struct topic_wave {
+    krc_restore *r;
+    struct copy *first, *end;
+    size_t finished; /* partitions, with those of earlier waves */
+    int64_t trip_ms; /* 0: the brokers are near */
+    int64_t round_bytes, began_ms;
+    int setbacks, fencings; /* since the last commit */
     struct krc_buffer scratch;
 };
+
+static int note_fencing(struct copy *c, int rc)
+{
+    c->is_fenced |= rc == KRC_E_FENCED;
+    return rc;
+}
 
 /* ---- Batches --------------------------------------------------------------------------------- */
 
@@ -43,22 +64,35 @@ static int send_built(struct copy *c, struct writer *w)
     int32_t count = w->builder.count;
     if (count == 0)
         return KRC_OK;
-    KRC_TRY(krc_builder_finish(&w->builder, c->r->backup.codecs, w->codec, &c->scratch, &batch,
-                               c->r->error));
+    KRC_TRY(krc_builder_finish(&w->builder, c->r->backup.codecs, w->codec, &c->wave->scratch,
+                               &batch, c->r->error));
     return krc_producer_send(&c->producer, w->lane, batch, count, c->r->error);
 }
 
-/* Brokers take no batch with gaps, and would ignore an append time in its header.  Small plain
- * batches are valid, but it is cheaper to join them. */
+/* A partition takes five batches for each round trip.  Joining pays if it is faster than that, which
+ * it is for 16 KB a batch and millisecond.  Compressing again does not pay for a few batches. */
+static bool is_worth_joining(const struct copy *c, const struct krc_restore_walk *w)
+{
+    enum { PLAIN_BYTES = 8 << 10, PACKED_BYTES = 512, BYTES_PER_MS = 16 << 10, FEW_BATCHES = 10 };
+    const struct krc_batch_header *h = &w->cursor.item.batch.header;
+    int64_t far_bytes = krc_least(c->wave->trip_ms * BYTES_PER_MS, FAR_BUILT_BYTES_MAX / 2);
+    if (h->codec == KRC_NONE)
+        return h->size < PLAIN_BYTES || h->size < far_bytes;
+    return w->partition->row.records / FEW_BATCHES > h->count &&
+           (h->size < PACKED_BYTES || h->size < krc_least(far_bytes, FAR_BUILT_BYTES_MAX / 8));
+}
+
+/* Brokers take no batch with gaps, and would ignore an append time in its header.  One that barely
+ * fits might not when it is compressed again. */
 static bool can_pass_on(const struct copy *c, const struct krc_restore_walk *w)
 {
-    enum { SMALL_BYTES = 8 << 10 };
     const struct krc_batch_header *h = &w->cursor.item.batch.header;
     return h->magic == 2 && w->left == h->count &&
            h->count - 1 == h->last_offset - h->base_offset &&
            h->timestamp_type == KRC_CREATE_TIME &&
            ((size_t)h->size <= c->t->batch_max || h->count == 1) &&
-           (h->codec != KRC_NONE || h->size >= SMALL_BYTES);
+           (!is_worth_joining(c, w) ||
+            (h->codec != KRC_NONE && (size_t)h->size > c->t->batch_max / 4));
 }
 
 static int pass_on(struct copy *c, struct writer *w)
@@ -76,13 +110,15 @@ static int pass_on(struct copy *c, struct writer *w)
 static int rebuild(struct copy *c, struct writer *w)
 {
     int codec = w->walk.cursor.item.batch.header.codec;
-    size_t limit = c->t->batch_max < BUILT_BYTES_MAX ? c->t->batch_max : BUILT_BYTES_MAX;
+    size_t limit = (size_t)krc_least((int64_t)c->t->batch_max,
+                                     c->wave->trip_ms > 0 ? FAR_BUILT_BYTES_MAX : BUILT_BYTES_MAX);
     struct krc_record record;
     while (w->walk.left > 0) {
         KRC_TRY(krc_restore_walk_record(&w->walk, &record, c->r->error));
         if (!krc_builder_fits(&w->builder, &record, limit))
             KRC_TRY(send_built(c, w));
-        w->codec = codec == KRC_NONE || codec == KRC_ZSTD ? codec : KRC_GZIP;
+        if (w->builder.count == 0 || codec != KRC_NONE)
+            w->codec = codec == KRC_NONE || codec == KRC_ZSTD ? codec : KRC_GZIP;
         krc_restore_walk_pass(&w->walk, record.offset, w->lane->end_offset + w->builder.count, 1);
         KRC_TRY(krc_builder_add(&w->builder, &record, c->r->error));
     }
@@ -101,9 +137,19 @@ static int write_item(struct copy *c, struct writer *w)
     return w->walk.cursor.item.batch.header.size;
 }
 
+static bool has_room(const struct topic_wave *wave, int64_t bytes)
+{
+    int64_t ms = krc_loop_now_ms() - wave->began_ms;
+    return ms < ROUND_MS &&
+           (bytes < wave->round_bytes || (wave->setbacks == 0 && bytes < ROUND_BYTES_MAX &&
+                                          ms < ROUND_TRIPS_MIN * wave->trip_ms));
+}
+
 static int write_batches(struct copy *c)
 {
-    int64_t bytes = 0, before, until_ms = krc_loop_now_ms() + ROUND_MS;
+    int64_t bytes = 0, before;
+    for (int i = 0; i < c->producer.lane_count; i++)
+        KRC_TRY(krc_restore_walk_begin(c->r, c->writers[i].walk.partition, &c->writers[i].walk));
     do {
         before = bytes;
         for (int i = 0; i < c->producer.lane_count; i++) {
@@ -111,19 +157,48 @@ static int write_batches(struct copy *c)
             KRC_TRY(size);
             bytes += size;
         }
-    } while (bytes > before && bytes < c->round_bytes && krc_loop_now_ms() < until_ms);
+    } while (bytes > before && has_room(c->wave, bytes));
     for (int i = 0; i < c->producer.lane_count; i++)
         KRC_TRY(send_built(c, &c->writers[i]));
-    return krc_producer_flush(&c->producer, c->r->error);
+    return KRC_OK;
+}
+
+/* Only one topic at a time has files open. */
+static int queue_batches(struct copy *c)
+{
+    int rc = write_batches(c);
+    for (int i = 0; i < c->producer.lane_count; i++) {
+        krc_backup_end(&c->writers[i].walk.cursor);
+        krc_buffer_free(&c->writers[i].builder.plain);
+        c->writers[i].builder.count = 0;
+    }
+    return rc;
+}
+
+/* Topics for which no time is left commit nothing, so that no transaction times out. */
+static int write_wave(struct topic_wave *wave)
+{
+    bool has_time = true;
+    wave->began_ms = krc_loop_now_ms();
+    for (struct copy *c = wave->first; c < wave->end; c++) {
+        for (int i = 0; !has_time && i < c->producer.lane_count; i++)
+            c->producer.lanes[i].state = KRC_LANE_ENDED;
+        if (has_time && c->producer.lane_count > 0) {
+            KRC_TRY(note_fencing(c, queue_batches(c)));
+            has_time = has_room(wave, 0);
+        }
+    }
+    for (struct copy *c = wave->end; c > wave->first; c--)
+        KRC_TRY(note_fencing(c - 1, krc_producer_flush(&c[-1].producer, wave->r->error)));
+    return KRC_OK;
 }
 
 /* ---- A round --------------------------------------------------------------------------------- */
 
 static void report_progress(const struct copy *c, const struct krc_restore_partition *p)
 {
-    size_t done = (size_t)(c->t->partitions - c->r->partitions) + c->finished;
     krc_options_report(c->r->options,
-                       &(struct krc_progress){done, c->r->count, .restored = &p->row});
+                       &(struct krc_progress){c->wave->finished, c->r->count, .restored = &p->row});
 }
 
 /* Gives a lane to the first partitions that lack records.  Large batches take memory in each. */
@@ -141,25 +216,19 @@ static int open_lanes(struct copy *c)
             KRC_TRY(krc_restore_catch_up(c->r, c->t, p));
             p->is_complete = p->done.records == p->row.records;
         }
-        c->finished += p->is_complete && c->finished == c->seen;
+        if (p->is_complete && c->finished == c->seen) {
+            c->finished++;
+            c->wave->finished++;
+        }
         report_progress(c, p);
         if (p->is_complete)
             continue;
         bytes += p->part->largest_batch;
+        c->partitions[c->producer.lane_count] = p->row.partition;
         w->lane = krc_producer_add_lane(&c->producer, p->row.partition, p->end_offset);
-        KRC_TRY(krc_restore_walk_begin(c->r, p, &w->walk));
+        w->walk.partition = p;
     }
     return krc_restore_save_progress(c->r, c->t, &c->t->partitions[first], c->seen - first);
-}
-
-static void close_lanes(struct copy *c)
-{
-    krc_producer_close(&c->producer);
-    for (int i = 0; i < c->producer.lane_count; i++) {
-        krc_backup_end(&c->writers[i].walk.cursor);
-        krc_buffer_free(&c->writers[i].builder.plain);
-        c->writers[i].builder.count = 0;
-    }
 }
 
 /* Where a lane has ended early, the next round finds in the log. */
@@ -173,8 +242,6 @@ static int take_commit(struct copy *c)
         krc_restore_walk_keep(&w->walk);
         w->walk.partition->markers = c->txn.id != NULL;
     }
-    c->setbacks = c->fencings = 0;
-    c->round_bytes = krc_least(4 * c->round_bytes, ROUND_BYTES_MAX);
     if (c->producer.rejected_count == 1)
         return krc_return(c->producer.error.code, &c->producer.error, c->r->error);
     if (c->producer.rejected_count > 1)
@@ -182,85 +249,175 @@ static int take_commit(struct copy *c)
     return KRC_OK;
 }
 
-static int run_round(struct copy *c)
+/* After a failure, the requests of the other topics may or may not take effect. */
+static int await_wave(struct topic_wave *wave, krc_error *error)
 {
-    int32_t partitions[KRC_LANES_MAX];
-    krc_error *error = c->r->error;
-    KRC_TRY(krc_check_interrupt(&c->r->config->interrupt, "restoring", error));
-    KRC_TRY(krc_restore_txn_fence(&c->txn, error));
-    KRC_TRY(open_lanes(c));
-    if (c->producer.lane_count == 0)
-        return KRC_OK;
-    for (int i = 0; i < c->producer.lane_count; i++)
-        partitions[i] = c->producer.lanes[i].partition;
-    KRC_TRY(
-        krc_restore_txn_begin(&c->txn, c->t->to_name, partitions, c->producer.lane_count, error));
-    KRC_TRY(write_batches(c));
-    KRC_TRY(krc_restore_txn_commit(&c->txn, error));
-    return take_commit(c);
+    int rc = KRC_OK;
+    for (struct copy *c = wave->first; c < wave->end; c++) {
+        if (rc >= 0)
+            rc = note_fencing(c, krc_restore_txn_await(&c->txn, error));
+        krc_restore_txn_drop(&c->txn);
+    }
+    return rc;
+}
+
+static int commit_wave(struct topic_wave *wave)
+{
+    for (struct copy *c = wave->first; c < wave->end; c++)
+        if (c->producer.lane_count > 0)
+            krc_restore_txn_commit(&c->txn);
+    KRC_TRY(await_wave(wave, wave->r->error));
+    wave->setbacks = wave->fencings = 0;
+    wave->round_bytes = krc_least(4 * wave->round_bytes, ROUND_BYTES_MAX);
+    int rc = KRC_OK;
+    for (struct copy *c = wave->first; c < wave->end; c++) {
+        int taken = take_commit(c);
+        rc = taken < 0 ? taken : rc;
+    }
+    return rc;
+}
+
+static int run_round(struct topic_wave *wave)
+{
+    krc_restore *r = wave->r;
+    KRC_TRY(krc_check_interrupt(&r->config->interrupt, "restoring", r->error));
+    for (struct copy *c = wave->first; c < wave->end; c++)
+        if (c->finished < c->t->count)
+            krc_restore_txn_fence(&c->txn);
+    KRC_TRY(await_wave(wave, r->error));
+    KRC_TRY(krc_restore_list_logs(r, wave->first->t, (size_t)(wave->end - wave->first),
+                                  4 * KRC_LANES_MAX));
+    for (struct copy *c = wave->first; c < wave->end; c++)
+        if (c->finished < c->t->count)
+            KRC_TRY(open_lanes(c));
+    for (struct copy *c = wave->first; c < wave->end; c++)
+        if (c->producer.lane_count > 0)
+            krc_restore_txn_begin(&c->txn, c->t->to_name, c->partitions, c->producer.lane_count);
+    KRC_TRY(await_wave(wave, r->error));
+    KRC_TRY(write_wave(wave));
+    return commit_wave(wave);
 }
 
 /* ---- Failures -------------------------------------------------------------------------------- */
 
-static bool may_try_again(struct copy *c, int rc)
+static bool may_try_again(struct topic_wave *wave, int rc)
 {
+    bool can_abort = false;
     if (rc == KRC_E_FENCED)
-        return ++c->fencings <= FENCINGS_MAX;
-    bool can_abort = c->producer.stop == KRC_PRODUCER_SURPRISED && c->txn.id != NULL;
+        return ++wave->fencings <= FENCINGS_MAX;
+    for (const struct copy *c = wave->first; c < wave->end; c++)
+        can_abort |= c->producer.stop == KRC_PRODUCER_SURPRISED && c->txn.id != NULL;
     return (can_abort || rc == KRC_E_BUSY || rc == KRC_E_TRUNCATED) &&
-           ++c->setbacks <= SETBACKS_MAX;
+           ++wave->setbacks <= SETBACKS_MAX;
 }
 
-static void back_off(struct copy *c)
+static void back_off(struct topic_wave *wave)
 {
-    int64_t until_ms = krc_loop_now_ms() + (50 << c->setbacks);
-    c->round_bytes = FIRST_ROUND_BYTES;
-    while (krc_loop_now_ms() < until_ms && !krc_is_interrupted(&c->r->config->interrupt))
-        krc_loop_wait(c->r->client->loop, krc_client_look_ms(c->r->client, until_ms));
+    const krc_restore *r = wave->r;
+    int64_t until_ms = krc_loop_now_ms() + (50 << wave->setbacks);
+    wave->round_bytes = FIRST_ROUND_BYTES;
+    while (krc_loop_now_ms() < until_ms && !krc_is_interrupted(&r->config->interrupt))
+        krc_loop_wait(r->client->loop, krc_client_look_ms(r->client, until_ms));
 }
 
-/* Aborts the transaction if the cluster responds, so that consumers need not wait for its timeout. */
-static int give_up(struct copy *c, int rc)
+/* Aborts the transactions if the cluster responds, so that consumers need not wait for their timeout. */
+static int give_up(struct topic_wave *wave, int rc)
 {
     krc_error ignored;
-    if (c->txn.id != NULL && c->producer.lane_count > 0 && rc != KRC_E_FENCED &&
-        rc != KRC_E_TIMEOUT)
-        (void)!krc_restore_txn_fence(&c->txn, &ignored);
-    if (c->txn.id == NULL && c->producer.stop == KRC_PRODUCER_SURPRISED)
-        krc_error_in(c->r->error, "without transactions, krc cannot undo this");
+    for (struct copy *c = wave->first; c < wave->end; c++) {
+        if (c->txn.id != NULL && c->producer.lane_count > 0 && !c->is_fenced && rc != KRC_E_TIMEOUT)
+            krc_restore_txn_fence(&c->txn);
+        if (c->txn.id == NULL && c->producer.stop == KRC_PRODUCER_SURPRISED)
+            krc_error_in(wave->r->error, "without transactions, krc cannot undo this");
+    }
+    (void)await_wave(wave, &ignored);
     return rc;
 }
 
-static int run_rounds(struct copy *c)
+/* ---- Waves ----------------------------------------------------------------------------------- */
+
+/* A clock of milliseconds may measure 1 on loopback. */
+static int64_t shortest_trip_ms(const struct krc_nodes *nodes)
 {
-    struct krc_topic *topic =
-        krc_topic_find(&c->r->client->cluster.metadata, krc_bytes_of(c->t->to_name));
-    while (c->finished < c->t->count) {
-        c->producer = (struct krc_producer){.txn = &c->txn,
-                                            .topic = topic,
-                                            .unit = c->r->backup.unit,
-                                            .accepts_append_time = c->r->forces};
-        int rc = run_round(c);
-        close_lanes(c);
-        if (rc < 0 && (c->finished == c->t->count || !may_try_again(c, rc)))
-            return give_up(c, rc);
+    int64_t ms = INT64_MAX;
+    for (const struct krc_conn *conn = nodes->conns; conn != NULL; conn = conn->next)
+        ms = krc_least(ms, conn->round_trip_ms);
+    return ms > 1 && ms < INT64_MAX ? ms : 0;
+}
+
+static void prepare_round(struct topic_wave *wave)
+{
+    krc_restore *r = wave->r;
+    wave->trip_ms = shortest_trip_ms(&r->client->cluster.nodes);
+    for (struct copy *c = wave->first; c < wave->end; c++) {
+        c->is_fenced = false;
+        c->producer = (struct krc_producer){
+            .txn = &c->txn,
+            .topic = krc_topic_find(&r->client->cluster.metadata, krc_bytes_of(c->t->to_name)),
+            .unit = r->backup.unit,
+            .accepts_append_time = r->forces,
+            .is_far = wave->trip_ms > 0,
+            .previous = c > wave->first ? &c[-1].producer : NULL};
+    }
+}
+
+static int run_rounds(struct topic_wave *wave)
+{
+    const struct krc_restore_topic *last = wave->end[-1].t;
+    size_t goal = (size_t)(last->partitions - wave->r->partitions) + last->count;
+    while (wave->finished < goal) {
+        prepare_round(wave);
+        int rc = run_round(wave);
+        for (struct copy *c = wave->first; c < wave->end; c++)
+            krc_producer_close(&c->producer);
+        if (rc < 0 && (wave->finished == goal || !may_try_again(wave, rc)))
+            return give_up(wave, rc);
         if (rc < 0)
-            back_off(c);
+            back_off(wave);
     }
     return KRC_OK;
 }
 
-int krc_restore_copy(krc_restore *r, struct krc_restore_topic *t)
+static int copy_wave(krc_restore *r, struct krc_restore_topic *topics, size_t count)
 {
-    struct copy *c = calloc(1, sizeof *c);
-    if (c == NULL)
-        return krc_fail_nomem(r->error, sizeof *c);
-    c->r = r;
-    c->t = t;
-    c->txn = (struct krc_restore_txn){.client = r->client, .id = t->transactional_id};
-    c->round_bytes = FIRST_ROUND_BYTES;
-    int rc = run_rounds(c);
-    krc_buffer_free(&c->scratch);
-    free(c);
+    struct copy *copies = calloc(count, sizeof *copies);
+    if (copies == NULL)
+        return krc_fail_nomem(r->error, count * sizeof *copies);
+    struct topic_wave wave = {r, copies, copies + count,
+                              (size_t)(topics->partitions - r->partitions),
+                              .round_bytes = FIRST_ROUND_BYTES};
+    for (size_t i = 0; i < count; i++) {
+        copies[i].r = r;
+        copies[i].t = &topics[i];
+        copies[i].wave = &wave;
+        copies[i].txn =
+            (struct krc_restore_txn){.client = r->client, .id = topics[i].transactional_id};
+    }
+    int rc = run_rounds(&wave);
+    krc_buffer_free(&wave.scratch);
+    free(copies);
     return rc;
+}
+
+/* All records of a wave may be in memory at once.  A topic without transactions goes alone: the
+ * failure of another one would leave its requests in flight, and nothing fences those. */
+static size_t wave_size(const struct krc_restore_topic *topics, size_t left)
+{
+    size_t count = 0;
+    for (int64_t bytes = 0; count < left && count < KRC_WAVE_MAX; count++) {
+        for (size_t i = 0; i < topics[count].count; i++)
+            bytes += topics[count].partitions[i].row.bytes;
+        if (bytes > WAVE_BYTES_MAX || topics[count].transactional_id == NULL)
+            break;
+    }
+    return count > 0 ? count : 1;
+}
+
+int krc_restore_copy(krc_restore *r)
+{
+    for (size_t first = 0, count; first < r->topic_count; first += count) {
+        count = wave_size(&r->topics[first], r->topic_count - first);
+        KRC_TRY(copy_wave(r, &r->topics[first], count));
+    }
+    return KRC_OK;
 }

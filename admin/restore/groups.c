@@ -2,8 +2,11 @@
  * A group continues with the first restored record at or after its saved offset, or else at the end.
  * One that cannot be changed does not stop the others.
  */
+#include "admin/calls.h"
 #include "admin/committed.h"
+#include "admin/group_cluster.h"
 #include "admin/restore/restore.h"
+#include "base/commit_metadata.h"
 #include "base/vec.h"
 
 /* ---- The list -------------------------------------------------------------------------------- */
@@ -86,27 +89,39 @@ static int add_offsets(krc_restore *r, struct krc_restore_topic *t)
 
 /* ---- One group ------------------------------------------------------------------------------- */
 
-typedef int group_fn(krc_restore *r, struct krc_restore_group *rows, size_t count);
+struct target_group {
+    struct krc_restore_group *rows;
+    size_t count;
+    struct krc_heartbeat_request heartbeat;
+    struct krc_group_commit commit;
+};
+
+/* Groups whose requests travel together. */
+struct group_wave {
+    krc_restore *r;
+    struct target_group list[KRC_WAVE_MAX];
+    struct krc_request heartbeats[KRC_WAVE_MAX];
+    size_t count;
+    krc_committed_list *names, *offsets;
+    krc_group_list *found;
+    struct krc_arena arena;
+};
 
 /* Sets the old offsets, and returns the number of members. */
-static int read_group(krc_restore *r, struct krc_restore_group *rows, size_t count)
+static int read_group(struct group_wave *w, struct target_group *g)
 {
-    krc_committed_list *offsets;
-    krc_group_list *groups;
-    int rc =
-        krc_admin_fetch_offsets(r->admin, rows->change.group, NULL, &offsets, &groups, r->error);
-    const struct krc_group *group = krc_group_find(groups, rows->change.group);
-    for (size_t i = 0; i < count; i++) {
-        struct krc_change *c = &rows[i].change;
+    const struct krc_group *group = krc_group_find(w->found, g->rows->change.group);
+    for (size_t i = 0; i < g->count; i++) {
+        struct krc_change *c = &g->rows[i].change;
         const struct krc_committed *old =
-            krc_committed_find(offsets, c->group, c->topic, c->partition);
+            krc_committed_find(w->offsets, c->group, c->topic, c->partition);
         c->old_offset = old == NULL ? -1 : old->offset;
     }
-    if (rc >= 0 || rc == KRC_E_NOT_FOUND)
-        rc = group == NULL ? 0 : (int)group->member_count;
-    krc_committed_list_free(offsets);
-    krc_group_list_free(groups);
-    return rc;
+    if (group == NULL)
+        return 0;
+    KRC_TRY(krc_return(group->error.code, &group->error, w->r->error));
+    KRC_TRY(krc_group_check_offsets(group, w->r->error));
+    return (int)group->member_count;
 }
 
 static enum krc_answer_action take_heartbeat(struct krc_request *call,
@@ -117,19 +132,17 @@ static enum krc_answer_action take_heartbeat(struct krc_request *call,
     return KRC_ANSWER_FINAL;
 }
 
-/* The heartbeat of a stranger needs the same right as a commit, and changes nothing. */
-static int check_group(krc_restore *r, struct krc_restore_group *rows, size_t count)
+static int check_group(struct group_wave *w, struct target_group *g)
 {
-    const char *id = rows->change.group;
-    const struct krc_heartbeat_request body = {.group = krc_bytes_of(id),
-                                               .member_id = krc_bytes_of("krc-restore")};
-    struct krc_request call = {
-        .node_id = -1, .api = &krc_heartbeat_api, .body = &body, .take = take_heartbeat};
-    int rc = krc_client_request(r->client, &call, r->error);
-    if (rc == KRC_E_REFUSED && call.error_code != 0)
-        return krc_fail(r->error, rc, "%s", krc_refusal_text(KRC_API_HEARTBEAT, call.error_code));
-    KRC_TRY(rc);
-    int members = read_group(r, rows, count);
+    krc_restore *r = w->r;
+    const char *id = g->rows->change.group;
+    const struct krc_request *call = &w->heartbeats[g - w->list];
+    if (call->rc == KRC_E_REFUSED && call->error_code != 0)
+        return krc_fail(r->error, call->rc, "%s",
+                        krc_refusal_text(KRC_API_HEARTBEAT, call->error_code));
+    if (call->rc < 0)
+        return krc_request_explain(call, r->error);
+    int members = read_group(w, g);
     return members <= 0
                ? members
                : KRC_REPORT(
@@ -147,8 +160,10 @@ static int64_t translate(const struct krc_restore_group *g)
 }
 
 /* Its consumers may have continued since an earlier run. */
-static int add_change(krc_restore *r, struct krc_restore_group *g, krc_committed_list *list)
+static int add_change(struct group_wave *w, struct krc_restore_group *g,
+                      struct krc_group_commit *commit)
 {
+    krc_restore *r = w->r;
     struct krc_change *c = &g->change;
     c->new_offset = c->wanted_offset = translate(g);
     c->status = c->old_offset == c->new_offset                ? KRC_CHANGE_APPLIED_EARLIER
@@ -158,26 +173,61 @@ static int add_change(krc_restore *r, struct krc_restore_group *g, krc_committed
         return KRC_REPORT(r, WARNING, g->partition->row.topic,
                           "group %s is further on in topic %s, and stays there; %s rewinds it",
                           c->group, c->topic, r->force_label);
-    return c->status != KRC_CHANGE_PLANNED
-               ? KRC_OK
-               : krc_committed_put_full(list, c->group, c->topic, c->partition, c->new_offset, -1,
-                                        g->saved->metadata, NULL, r->error);
+    if (c->status != KRC_CHANGE_PLANNED)
+        return KRC_OK;
+    struct krc_commit_entry *entry = &commit->entries[commit->count++];
+    const char *metadata = g->saved->metadata;
+    *entry = (struct krc_commit_entry){
+        krc_topic_with_partition(&r->client->cluster.metadata, c->topic, c->partition),
+        c->partition, c->new_offset, .epoch = -1};
+    if (entry->topic == NULL)
+        return krc_fail(r->error, KRC_E_NOT_FOUND,
+                        "%s-%d was deleted during the restore; run it again", c->topic,
+                        (int)c->partition);
+    if (metadata != NULL &&
+        (entry->metadata = krc_commit_metadata_bytes(&w->arena, metadata)).data == NULL)
+        return krc_fail_nomem(r->error, strlen(metadata));
+    return KRC_OK;
 }
 
-static int commit_group(krc_restore *r, struct krc_restore_group *rows, size_t count)
+static int begin_group_commit(struct group_wave *w, struct target_group *g)
 {
-    KRC_TRY(read_group(r, rows, count));
-    krc_committed_list *list = krc_committed_list_new();
-    int rc = list == NULL ? krc_fail_nomem(r->error, sizeof *list) : KRC_OK;
-    for (size_t i = 0; rc >= 0 && i < count; i++)
-        rc = add_change(r, &rows[i], list);
-    if (rc >= 0)
-        rc = krc_admin_set_offsets(r->admin, list, NULL, r->error);
-    for (size_t i = 0; rc >= 0 && i < count; i++)
-        if (rows[i].change.status == KRC_CHANGE_PLANNED)
-            rows[i].change.status = KRC_CHANGE_APPLIED;
-    krc_committed_list_free(list);
-    return rc;
+    struct krc_client *client = w->r->client;
+    const char *id = g->rows->change.group;
+    int members = read_group(w, g);
+    KRC_TRY(members);
+    g->commit.coordinator = krc_coordinator_of(&client->cluster.coordinators, KRC_GROUP, id);
+    g->commit.entries = krc_arena_take(&w->arena, g->count * sizeof *g->commit.entries);
+    if (g->commit.coordinator == NULL || g->commit.entries == NULL)
+        return krc_fail_nomem(w->r->error, g->count * sizeof *g->commit.entries);
+    for (size_t i = 0; i < g->count; i++)
+        KRC_TRY(add_change(w, &g->rows[i], &g->commit));
+    if (g->commit.count == 0)
+        return KRC_OK;
+    if (members > 0)
+        KRC_TRY(krc_group_check_idle(client, id, w->r->error));
+    return krc_group_commit_begin(&g->commit, &client->cluster.requests, w->r->error);
+}
+
+static int await_group_commit(struct group_wave *w, struct target_group *g)
+{
+    krc_restore *r = w->r;
+    const struct krc_request *call = &g->commit.request;
+    int64_t deadline_ms = krc_loop_now_ms() + r->config->api_timeout_ms;
+    if (g->commit.count == 0)
+        return KRC_OK;
+    while (call->state != KRC_REQUEST_DONE)
+        KRC_TRY(krc_client_finish(r->client, deadline_ms, "the group coordinator did not answer",
+                                  r->error));
+    krc_client_finished(r->client);
+    if (call->error_code == KRC_KAFKA_UNKNOWN_MEMBER_ID) /* members have joined since */
+        KRC_TRY(krc_group_check_idle(r->client, g->rows->change.group, r->error));
+    if (call->rc < 0)
+        return krc_group_commit_explain(&g->commit, r->error);
+    for (size_t i = 0; i < g->count; i++)
+        if (g->rows[i].change.status == KRC_CHANGE_PLANNED)
+            g->rows[i].change.status = KRC_CHANGE_APPLIED;
+    return KRC_OK;
 }
 
 /* ---- All groups ------------------------------------------------------------------------------ */
@@ -191,20 +241,82 @@ static int leave_out(krc_restore *r, struct krc_restore_group *rows, size_t coun
     return KRC_OK;
 }
 
-static int each_group(krc_restore *r, group_fn *each)
+static int each_group(struct group_wave *w,
+                      int (*each)(struct group_wave *w, struct target_group *g))
 {
-    for (size_t first = 0, count; first < r->group_count; first += count) {
-        struct krc_restore_group *rows = &r->groups[first];
-        count = 1;
-        while (first + count < r->group_count &&
-               strcmp(rows[count].change.group, rows->change.group) == 0)
-            count++;
-        int rc = rows->change.warning != NULL ? KRC_OK : each(r, rows, count);
+    for (struct target_group *g = w->list; g < w->list + w->count; g++) {
+        int rc = g->rows->change.warning != NULL ? KRC_OK : each(w, g);
         KRC_TRY(rc == KRC_E_REFUSED || rc == KRC_E_BUSY || rc == KRC_E_UNSUPPORTED
-                    ? leave_out(r, rows, count)
+                    ? leave_out(w->r, g->rows, g->count)
                     : rc);
     }
     return KRC_OK;
+}
+
+/* The heartbeat of a stranger needs the same right as a commit, and changes nothing. */
+static int check_group_wave(struct group_wave *w)
+{
+    for (size_t i = 0; i < w->count; i++) {
+        struct target_group *g = &w->list[i];
+        g->heartbeat = (struct krc_heartbeat_request){.group = krc_bytes_of(g->rows->change.group),
+                                                      .member_id = krc_bytes_of("krc-restore")};
+        w->heartbeats[i] = (struct krc_request){.node_id = -1,
+                                                .api = &krc_heartbeat_api,
+                                                .body = &g->heartbeat,
+                                                .take = take_heartbeat};
+    }
+    KRC_TRY(krc_make_calls(w->r->client, w->heartbeats, w->count, w->r->error));
+    return each_group(w, check_group);
+}
+
+static int commit_group_wave(struct group_wave *w)
+{
+    int rc = each_group(w, begin_group_commit);
+    if (rc >= 0)
+        rc = each_group(w, await_group_commit);
+    for (size_t i = 0; i < w->count; i++)
+        krc_group_commit_end(&w->list[i].commit);
+    return rc;
+}
+
+/* Reads the groups from the row `*next` on, as many as fit. */
+static int read_group_wave(struct group_wave *w, size_t *next)
+{
+    krc_restore *r = w->r;
+    w->names = krc_committed_list_new();
+    w->offsets = krc_committed_list_new();
+    w->found = krc_group_list_new();
+    if (w->names == NULL || w->offsets == NULL || w->found == NULL)
+        return krc_fail_nomem(r->error, sizeof *w->names);
+    while (*next < r->group_count && w->count < KRC_WAVE_MAX) {
+        struct target_group *g = &w->list[w->count++];
+        g->rows = &r->groups[*next];
+        for (; *next < r->group_count &&
+               strcmp(r->groups[*next].change.group, g->rows->change.group) == 0;
+             ++*next)
+            g->count++;
+        KRC_TRY(krc_committed_add(w->names, g->rows->saved, r->error));
+    }
+    return krc_groups_read_listed(r->client, w->names, w->offsets, w->found, r->error);
+}
+
+static int each_group_wave(krc_restore *r, int (*job)(struct group_wave *w))
+{
+    int rc = KRC_OK;
+    for (size_t next = 0; rc >= 0 && next < r->group_count;) {
+        struct group_wave *w = calloc(1, sizeof *w);
+        if (w == NULL)
+            return krc_fail_nomem(r->error, sizeof *w);
+        w->r = r;
+        if ((rc = read_group_wave(w, &next)) >= 0)
+            rc = job(w);
+        krc_committed_list_free(w->names);
+        krc_committed_list_free(w->offsets);
+        krc_group_list_free(w->found);
+        krc_arena_free(&w->arena);
+        free(w);
+    }
+    return rc;
 }
 
 int krc_restore_plan_groups(krc_restore *r)
@@ -213,10 +325,10 @@ int krc_restore_plan_groups(krc_restore *r)
         KRC_TRY(add_offsets(r, &r->topics[i]));
     if (r->group_count > 0)
         qsort(r->groups, r->group_count, sizeof *r->groups, by_group);
-    return each_group(r, check_group);
+    return each_group_wave(r, check_group_wave);
 }
 
 int krc_restore_commit_groups(krc_restore *r)
 {
-    return each_group(r, commit_group);
+    return each_group_wave(r, commit_group_wave);
 }

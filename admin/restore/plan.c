@@ -136,7 +136,10 @@ static int forgo_transactions(krc_restore *r, const struct krc_api *lacking)
         r->topics[i].transactional_id = NULL;
     if (krc_option_number(r->options, KRC_OPTION_NO_TRANSACTIONS))
         return KRC_OK;
-    return KRC_REPORT(r, WARNING, "", "the target lacks %s: topics are written without transactions, so a delayed request can spoil them", lacking->name);
+    return KRC_REPORT(r, WARNING, "",
+                      "the target lacks %s: topics are written without transactions, so a delayed "
+                      "request can spoil them",
+                      lacking->name);
 }
 
 /* Those that the plan does not try out. */
@@ -150,27 +153,48 @@ static int check_apis(krc_restore *r)
         KRC_TRY(krc_client_wait(r->client, deadline_ms, "there was no answer", r->error));
     for (size_t i = 0; writing[i] != NULL; i++)
         if (krc_conn_version(conn, writing[i]) < 0)
-            KRC_TRY(KRC_REPORT(r, OBSTACLE, "", "the target lacks %s in a version that krc can use", writing[i]->name));
+            KRC_TRY(KRC_REPORT(r, OBSTACLE, "", "the target lacks %s in a version that krc can use",
+                               writing[i]->name));
     for (size_t i = 0; atomic[i] != NULL; i++)
         if (krc_conn_version(conn, atomic[i]) < 0)
             KRC_TRY(forgo_transactions(r, atomic[i]));
     if (r->group_count > 0 && krc_conn_version(conn, &krc_offset_commit_api) < 0)
-        KRC_TRY(KRC_REPORT(r, INCOMPLETE, "", "the target lacks OffsetCommit: no group is restored"));
+        KRC_TRY(
+            KRC_REPORT(r, INCOMPLETE, "", "the target lacks OffsetCommit: no group is restored"));
     r->has_alter_api = krc_conn_version(conn, &krc_incremental_alter_configs_api) >= 0;
     return KRC_OK;
 }
 
-static int check_transactions(krc_restore *r, struct krc_restore_topic *t)
+static int await_probe(krc_restore *r, struct krc_restore_topic *t, struct krc_restore_txn *txn)
 {
-    const struct krc_restore_txn txn = {.client = r->client, .id = t->transactional_id};
-    int is_allowed = txn.id == NULL ? 1 : krc_restore_txn_is_allowed(&txn, t->to_name, r->error);
-    if (is_allowed != 0)
-        return is_allowed;
+    int rc = krc_restore_txn_await(txn, r->error);
+    if (rc != KRC_E_REFUSED && rc != KRC_E_UNSUPPORTED)
+        return rc;
     t->transactional_id = NULL;
     return KRC_REPORT(r, WARNING, t->name,
                       "topic %s is written without transactions, so a delayed request can spoil "
                       "it; grant Write on transactional id %s",
-                      t->to_name, txn.id);
+                      t->to_name, txn->id);
+}
+
+static int check_transactions(krc_restore *r, struct krc_restore_topic *topics, size_t count)
+{
+    struct krc_restore_txn *txns = calloc(count, sizeof *txns);
+    int32_t partition = 0;
+    int rc = KRC_OK;
+    if (txns == NULL)
+        return krc_fail_nomem(r->error, count * sizeof *txns);
+    for (size_t i = 0; i < count; i++) {
+        txns[i] = (struct krc_restore_txn){.client = r->client, .id = topics[i].transactional_id};
+        krc_restore_txn_probe(&txns[i], topics[i].to_name, &partition);
+    }
+    for (size_t i = 0; i < count; i++) {
+        if (rc >= 0)
+            rc = await_probe(r, &topics[i], &txns[i]);
+        krc_restore_txn_drop(&txns[i]);
+    }
+    free(txns);
+    return rc;
 }
 
 /* An open transaction is probably that of a run that was killed, which the first round ends. */
@@ -197,7 +221,6 @@ static int check_logs(krc_restore *r, struct krc_restore_topic *t)
 
 static int check_target(krc_restore *r, struct krc_restore_topic *t)
 {
-    KRC_TRY(check_transactions(r, t));
     KRC_TRY(check_logs(r, t));
     for (size_t i = 0; i < t->count; i++) {
         struct krc_restored *row = &t->partitions[i].row;
@@ -205,6 +228,15 @@ static int check_target(krc_restore *r, struct krc_restore_topic *t)
         row->transactional_id = t->transactional_id;
     }
     return krc_restore_check_topic(r, t);
+}
+
+static int check_targets(krc_restore *r, struct krc_restore_topic *topics, size_t count)
+{
+    KRC_TRY(check_transactions(r, topics, count));
+    KRC_TRY(krc_restore_list_logs(r, topics, count, SIZE_MAX));
+    for (size_t i = 0; i < count; i++)
+        KRC_TRY(check_target(r, &topics[i]));
+    return KRC_OK;
 }
 
 int krc_restore_make_plan(krc_restore *r)
@@ -221,7 +253,8 @@ int krc_restore_make_plan(krc_restore *r)
     KRC_TRY(krc_restore_plan_groups(r));
     KRC_TRY(check_apis(r));
     KRC_TRY(krc_restore_look_up_topics(r));
-    for (size_t i = 0; i < r->topic_count; i++)
-        KRC_TRY(check_target(r, &r->topics[i]));
+    for (size_t i = 0; i < r->topic_count; i += KRC_WAVE_MAX)
+        KRC_TRY(check_targets(r, &r->topics[i],
+                              (size_t)krc_least((int64_t)(r->topic_count - i), KRC_WAVE_MAX)));
     return KRC_OK;
 }

@@ -10,6 +10,8 @@
 enum {
     WINDOW = 5, /* a broker recognises the last five batches of a producer */
     QUEUED_BYTES_MAX = 4 << 20,
+    FAR_BYTES_MAX = 12 << 20,
+    EAGER_BYTES = 16 << 10,
     QUEUED_COUNT_MAX = 256,
 };
 
@@ -229,6 +231,17 @@ static int send_request(struct krc_producer *p, struct krc_conn *conn, krc_error
     return rc;
 }
 
+/* After a failure to send, a producer's lanes no longer match its requests. */
+static void send_due_batches(struct krc_producer *last)
+{
+    struct krc_conn *conn;
+    for (struct krc_producer *p = last; p != NULL; p = p->previous)
+        for (int i = 0; i < p->lane_count; i++)
+            while (p->stop == KRC_PRODUCER_RUNS && (conn = conn_of(p, &p->lanes[i])) != NULL)
+                if (send_request(p, conn, &p->error) < 0)
+                    p->stop = KRC_PRODUCER_FAILED;
+}
+
 /* Nothing wakes the loop when a lane's backoff ends, so it runs only briefly. */
 static int wait_briefly(struct krc_producer *p, krc_error *error)
 {
@@ -247,14 +260,11 @@ static int wait_briefly(struct krc_producer *p, krc_error *error)
 /* Sends until the queues have at most this much. */
 static int run_until(struct krc_producer *p, size_t bytes, size_t count, krc_error *error)
 {
-    struct krc_conn *conn;
     int64_t now_ms = p->txn->client->cluster.link.now_ms = krc_loop_now_ms();
     p->deadline_ms = now_ms + p->txn->client->config->api_timeout_ms;
     while (p->stop == KRC_PRODUCER_RUNS && (p->queued_bytes > bytes || p->queued_count > count ||
                                             (count == 0 && p->sent != NULL))) {
-        for (int i = 0; i < p->lane_count; i++)
-            while ((conn = conn_of(p, &p->lanes[i])) != NULL)
-                KRC_TRY(send_request(p, conn, error));
+        send_due_batches(p);
         KRC_TRY(wait_briefly(p, error));
     }
     return p->stop == KRC_PRODUCER_RUNS ? KRC_OK : krc_return(p->error.code, &p->error, error);
@@ -291,7 +301,11 @@ int krc_producer_send(struct krc_producer *p, struct krc_lane *lane, struct krc_
     lane->sequence = (int32_t)(((int64_t)lane->sequence + count) & INT32_MAX);
     p->queued_bytes += bytes.len;
     p->queued_count++;
-    return run_until(p, QUEUED_BYTES_MAX, QUEUED_COUNT_MAX, error);
+    if (p->is_far && bytes.len >= EAGER_BYTES) {
+        krc_loop_wait(p->txn->client->loop, krc_loop_now_ms());
+        send_due_batches(p);
+    }
+    return run_until(p, p->is_far ? FAR_BYTES_MAX : QUEUED_BYTES_MAX, QUEUED_COUNT_MAX, error);
 }
 
 int krc_producer_flush(struct krc_producer *p, krc_error *error)

@@ -33,12 +33,14 @@ enum krc_producer_stop {
     KRC_PRODUCER_FAILED,
 };
 
-/* Set the first four fields, and leave the others zero. */
+/* Set the first six fields, and leave the others zero. */
 struct krc_producer {
     const struct krc_restore_txn *txn;
     struct krc_topic *topic;
     const char *unit; /* what messages call the base offset of a batch */
     bool accepts_append_time;
+    bool is_far; /* from the brokers: it queues more, and sends large batches at once */
+    struct krc_producer *previous; /* of another topic: it sends, too, while this one waits */
     struct krc_lane lanes[KRC_LANES_MAX];
     int lane_count;
     struct krc_produce_sent *sent;

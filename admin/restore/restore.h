@@ -19,6 +19,8 @@
 #include "admin/restore/cursor.h"
 #include "admin/restore/saved.h"
 
+enum { KRC_WAVE_MAX = 256 }; /* topics or groups whose requests travel together */
+
 /* The backup's records before this place are the target's committed records before `target`. */
 struct krc_restore_place {
     int64_t source; /* where an item of the backup begins, */
@@ -45,6 +47,8 @@ struct krc_restore_partition {
         end_offset; /* of the target's log; or, if others have continued it, of the restored records */
     struct krc_group_stop *stops; /* ascending */
     size_t stop_count, stored_stops;
+    struct krc_log_offsets listed; /* of the target, for the next catching up */
+    bool is_listed;
 };
 
 struct krc_restore_topic {
@@ -60,7 +64,7 @@ struct krc_restore_topic {
     bool converges;  /* its settings are a restore's, so this one may change them */
     bool lacks_keys; /* it was compacted, but a record has no key */
     struct krc_topic_settings wanted, initial, changes; /* settings.h */
-    const char *rejection; /* of the best offer to create it */
+    const char *rejection;                              /* of the best offer to create it */
     struct krc_topic_call *call;
 };
 
@@ -128,6 +132,11 @@ int krc_restore_save_progress(krc_restore *r, const struct krc_restore_topic *t,
 
 /* ---- catch_up.c ------------------------------------------------------------------------------ */
 
+/* Asks for the offsets of the first incomplete partitions of each topic together, and forgets older
+ * ones.  That only spares round trips, but must be repeated after a fence. */
+int krc_restore_list_logs(krc_restore *r, struct krc_restore_topic *topics, size_t count,
+                          size_t partitions) KRC_MUST_USE;
+
 /* Moves `done` over the target's committed records, and sets `end_offset`.  KRC_E_MISMATCH: they are not
  * those of the backup.  KRC_E_BUSY: a transaction is open after them.  KRC_E_TRUNCATED: the log ends
  * before `done`, or its leader does not know better yet. */
@@ -140,7 +149,7 @@ int krc_restore_find_progress(krc_restore *r, const struct krc_restore_topic *t,
 
 /* ---- copy.c ---------------------------------------------------------------------------------- */
 
-int krc_restore_copy(krc_restore *r, struct krc_restore_topic *t) KRC_MUST_USE;
+int krc_restore_copy(krc_restore *r) KRC_MUST_USE;
 
 /* ---- topics.c -------------------------------------------------------------------------------- */
 

@@ -69,7 +69,8 @@ static int keep_deleted(const struct saving *s, const struct krc_saved_topic *sa
     return rc;
 }
 
-static int describe(struct saving *s, const char *topic, struct krc_saved_topic *saved, const krc_error *refusal)
+static int describe(struct saving *s, const char *topic, struct krc_saved_topic *saved,
+                    const krc_error *refusal)
 {
     const struct krc_committed *row;
     struct krc_partition partition;
@@ -138,7 +139,8 @@ static int save_together(struct saving *s, struct krc_saved_topic *topics, size_
         return krc_fail_nomem(s->error, count * sizeof *calls);
     for (size_t i = 0; i < count; i++)
         if (krc_source_find(s->logs, topics[i].topic, 0, &first))
-            calls[i] = (struct krc_topic_call){KRC_TOPIC_DESCRIBE, topics[i].topic, .settings = &topics[i].settings};
+            calls[i] = (struct krc_topic_call){KRC_TOPIC_DESCRIBE, topics[i].topic,
+                                               .settings = &topics[i].settings};
     int rc = krc_call_topics(s->logs->client, calls, count, &texts, s->error);
     for (size_t i = 0; i < count; i++) {
         if (rc >= 0)
@@ -161,7 +163,8 @@ static int save_topics(struct saving *s, const krc_committed_list *selection)
         return krc_fail_nomem(s->error, most * sizeof *topics);
     for (size_t i = 0; (row = krc_committed_at(selection, i)) != NULL; i++)
         if (i == 0 || strcmp(topics[count - 1].topic, row->topic) != 0)
-            topics[count++] = (struct krc_saved_topic){row->topic, .may_lack_groups = s->may_lack_groups};
+            topics[count++] =
+                (struct krc_saved_topic){row->topic, .may_lack_groups = s->may_lack_groups};
     int rc = save_together(s, topics, count);
     free(topics);
     return rc;

@@ -35,7 +35,8 @@ static struct krc_backup_part extremes_of(const struct krc_restore_topic *t)
             part->oldest_ms < 0 ? all.oldest_ms : krc_least(all.oldest_ms, part->oldest_ms);
         all.newest_ms = part->newest_ms > all.newest_ms ? part->newest_ms : all.newest_ms;
         all.bytes = part->bytes > all.bytes ? part->bytes : all.bytes;
-        all.largest_batch = part->largest_batch > all.largest_batch ? part->largest_batch : all.largest_batch;
+        all.largest_batch =
+            part->largest_batch > all.largest_batch ? part->largest_batch : all.largest_batch;
         all.largest_record =
             part->largest_record > all.largest_record ? part->largest_record : all.largest_record;
     }
@@ -76,13 +77,15 @@ static bool is_limited(const struct krc_topic_settings *settings, const char *na
     return exceeds(INT64_MAX - 1, settings, name);
 }
 
-static bool has_setting(const struct krc_topic_settings *settings, const char *name, const char *value)
+static bool has_setting(const struct krc_topic_settings *settings, const char *name,
+                        const char *value)
 {
     const struct krc_topic_setting *found = krc_settings_find(settings, name);
     return found != NULL && strcmp(found->value, value) == 0;
 }
 
-bool krc_settings_include(const struct krc_topic_settings *settings, const struct krc_topic_settings *some)
+bool krc_settings_include(const struct krc_topic_settings *settings,
+                          const struct krc_topic_settings *some)
 {
     for (size_t i = 0; i < some->count; i++)
         if (!has_setting(settings, some->list[i].name, some->list[i].value))
@@ -98,17 +101,22 @@ static int64_t message_max_of(const struct krc_topic_settings *settings)
 
 size_t krc_settings_batch_max(const struct krc_topic_settings *settings)
 {
-    int64_t size = message_max_of(settings), segment = krc_settings_number(settings, "segment.bytes");
+    int64_t size = message_max_of(settings),
+            segment = krc_settings_number(settings, "segment.bytes");
     return (size_t)(segment > 0 ? krc_least(size, segment) : size);
 }
 
 /* The first value for a name stands. */
-static int propose(krc_restore *r, struct krc_topic_settings *to, const char *name, const char *value)
+static int propose(krc_restore *r, struct krc_topic_settings *to, const char *name,
+                   const char *value)
 {
-    return krc_settings_find(to, name) != NULL ? KRC_OK : krc_settings_add(to, (struct krc_topic_setting){name, value, true}, r->error);
+    return krc_settings_find(to, name) != NULL
+               ? KRC_OK
+               : krc_settings_add(to, (struct krc_topic_setting){name, value, true}, r->error);
 }
 
-static int propose_number(krc_restore *r, struct krc_topic_settings *to, const char *name, int64_t number)
+static int propose_number(krc_restore *r, struct krc_topic_settings *to, const char *name,
+                          int64_t number)
 {
     enum { NUMBER_SIZE = 24 };
     char *text = krc_arena_take(&r->arena, NUMBER_SIZE);
@@ -134,7 +142,7 @@ enum stage {
     STAGE_POLICY,
     STAGE_RETENTION,
     STAGE_LAG_MAX, /* brokers reject one below the minimum */
-    STAGE_LIMITS, /* last, because of OLD_MARKER */
+    STAGE_LIMITS,  /* last, because of OLD_MARKER */
     STAGE_COUNT
 };
 
@@ -160,11 +168,13 @@ static enum stage stage_of(const char *name)
     return STAGE_OTHER;
 }
 
-bool krc_restore_setting_needs(const struct krc_restore_topic *t, const char *name, const char *other)
+bool krc_restore_setting_needs(const struct krc_restore_topic *t, const char *name,
+                               const char *other)
 {
     if (stage_of(name) == STAGE_POLICY)
         return stage_of(other) == STAGE_COMPACTION && is_compacting(&t->wanted);
-    return stage_of(name) == STAGE_RETENTION && stage_of(other) == STAGE_POLICY && !has_retention(&t->wanted);
+    return stage_of(name) == STAGE_RETENTION && stage_of(other) == STAGE_POLICY &&
+           !has_retention(&t->wanted);
 }
 
 /* Whether records depend on it.  Then it is wanted even if the topic had it from its brokers. */
@@ -184,7 +194,8 @@ int krc_restore_want_settings(krc_restore *r, struct krc_restore_topic *t)
     const struct krc_topic_settings *saved = &t->saved.settings;
     for (size_t i = 0; i < saved->count; i++) {
         const struct krc_topic_setting *s = &saved->list[i];
-        if (is_essential(saved, s->name) || (s->is_override && strstr(s->name, ".throttled.replicas") == NULL))
+        if (is_essential(saved, s->name) ||
+            (s->is_override && strstr(s->name, ".throttled.replicas") == NULL))
             KRC_TRY(propose(r, &t->wanted, s->name, s->value));
     }
     return propose_keeping(r, &t->wanted);
@@ -192,7 +203,9 @@ int krc_restore_want_settings(krc_restore *r, struct krc_restore_topic *t)
 
 /* ---- Holds ----------------------------------------------------------------------------------- */
 
-static int hold_retention(krc_restore *r, const struct krc_restore_topic *t, const struct krc_topic_settings *s, enum krc_holds holds, struct krc_topic_settings *to)
+static int hold_retention(krc_restore *r, const struct krc_restore_topic *t,
+                          const struct krc_topic_settings *s, enum krc_holds holds,
+                          struct krc_topic_settings *to)
 {
     const struct krc_backup_part all = extremes_of(t);
     const struct {
@@ -213,7 +226,9 @@ static int hold_retention(krc_restore *r, const struct krc_restore_topic *t, con
 
 /* Adds the holds for a topic with the settings `s`, except for limits on timestamps.  Compaction
  * loses nothing, but the next run could not compare the log with the backup. */
-static int add_holds(krc_restore *r, const struct krc_restore_topic *t, const struct krc_topic_settings *s, enum krc_holds holds, struct krc_topic_settings *to)
+static int add_holds(krc_restore *r, const struct krc_restore_topic *t,
+                     const struct krc_topic_settings *s, enum krc_holds holds,
+                     struct krc_topic_settings *to)
 {
     const struct krc_backup_part all = extremes_of(t);
     if (holds == KRC_HOLDS_KEEPING || (t->lacks_keys && is_compacting(s))) {
@@ -228,7 +243,8 @@ static int add_holds(krc_restore *r, const struct krc_restore_topic *t, const st
     if (has_setting(s, TIME_TYPE, "LogAppendTime"))
         KRC_TRY(propose(r, to, TIME_TYPE, "CreateTime"));
     int64_t size = all.largest_record;
-    if (holds == KRC_HOLDS_AMPLE && size < USUAL_MESSAGE_MAX && all.largest_batch > message_max_of(s) / 2)
+    if (holds == KRC_HOLDS_AMPLE && size < USUAL_MESSAGE_MAX &&
+        all.largest_batch > message_max_of(s) / 2)
         size = USUAL_MESSAGE_MAX;
     return size > message_max_of(s) ? propose_number(r, to, MESSAGE_MAX, size) : KRC_OK;
 }
@@ -255,15 +271,18 @@ int krc_restore_list_holds(krc_restore *r, struct krc_restore_topic *t, enum krc
 static bool may_meet_limits(const struct krc_restore_topic *t)
 {
     const struct krc_topic_settings *saved = &t->saved.settings;
-    return saved->count == 0 || extremes_of(t).newest_ms > krc_now_ms() || is_limited(saved, BEFORE_MAX) || is_limited(saved, DIFFERENCE_MAX);
+    return saved->count == 0 || extremes_of(t).newest_ms > krc_now_ms() ||
+           is_limited(saved, BEFORE_MAX) || is_limited(saved, DIFFERENCE_MAX);
 }
 
 /* Whether the topic might take no records with this wanted setting. */
 static bool must_come_last(const struct krc_restore_topic *t, const char *name)
 {
     if (strcmp(name, "min.insync.replicas") == 0)
-        return krc_settings_number(&t->wanted, name) > krc_least(t->saved.replicas, t->facts.brokers);
-    return strcmp(name, "message.format.version") == 0 || (stage_of(name) == STAGE_LIMITS && may_meet_limits(t));
+        return krc_settings_number(&t->wanted, name) >
+               krc_least(t->saved.replicas, t->facts.brokers);
+    return strcmp(name, "message.format.version") == 0 ||
+           (stage_of(name) == STAGE_LIMITS && may_meet_limits(t));
 }
 
 /* A rejection does not say which setting is to blame.  So each kind of holds is offered with all
@@ -292,18 +311,21 @@ int krc_restore_offer_settings(krc_restore *r, struct krc_restore_topic *t, int 
 
 static bool has_old_marker(const struct krc_topic_settings *settings)
 {
-    return has_setting(settings, BEFORE_MAX, OLD_MARKER) || has_setting(settings, DIFFERENCE_MAX, OLD_MARKER);
+    return has_setting(settings, BEFORE_MAX, OLD_MARKER) ||
+           has_setting(settings, DIFFERENCE_MAX, OLD_MARKER);
 }
 
 /* Finite holds depend on the time, and on the size that the backup had. */
-static bool is_hold(const struct krc_restore_topic *t, const struct krc_topic_setting *s, const struct krc_topic_settings *ample)
+static bool is_hold(const struct krc_restore_topic *t, const struct krc_topic_setting *s,
+                    const struct krc_topic_settings *ample)
 {
     int64_t number = krc_settings_number(&t->settings, s->name);
     if (stage_of(s->name) == STAGE_LIMITS)
         return number == INT64_MAX;
     if (strcmp(s->name, MESSAGE_MAX) == 0)
         return number > message_max_of(&t->wanted) && number <= krc_settings_number(ample, s->name);
-    return has_setting(ample, s->name, s->value) || (would_delete(t, &t->wanted, s->name) && exceeds(number, &t->wanted, s->name));
+    return has_setting(ample, s->name, s->value) ||
+           (would_delete(t, &t->wanted, s->name) && exceeds(number, &t->wanted, s->name));
 }
 
 static bool overrides_keeping(const struct krc_restore_topic *t)
@@ -346,7 +368,8 @@ int krc_restore_recognise_settings(krc_restore *r, const struct krc_restore_topi
     return rc;
 }
 
-static int change_to_wanted(krc_restore *r, struct krc_restore_topic *t, const struct krc_topic_setting *s)
+static int change_to_wanted(krc_restore *r, struct krc_restore_topic *t,
+                            const struct krc_topic_setting *s)
 {
     if (r->forces || !would_delete(t, &t->wanted, s->name))
         return propose(r, &t->changes, s->name, s->value);
@@ -356,7 +379,8 @@ static int change_to_wanted(krc_restore *r, struct krc_restore_topic *t, const s
                       t->to_name, s->name, s->value, r->force_label);
 }
 
-int krc_restore_list_changes(krc_restore *r, struct krc_restore_topic *t, const struct krc_topic_settings *actual)
+int krc_restore_list_changes(krc_restore *r, struct krc_restore_topic *t,
+                             const struct krc_topic_settings *actual)
 {
     t->changes.count = 0;
     for (enum stage stage = 0; stage < STAGE_COUNT; stage++) {
@@ -367,7 +391,8 @@ int krc_restore_list_changes(krc_restore *r, struct krc_restore_topic *t, const 
         }
         for (size_t i = 0; stage != STAGE_OTHER && i < actual->count; i++) {
             const struct krc_topic_setting *s = &actual->list[i];
-            if (stage_of(s->name) == stage && s->is_override && !is_limited(actual, s->name) && krc_settings_find(&t->wanted, s->name) == NULL)
+            if (stage_of(s->name) == stage && s->is_override && !is_limited(actual, s->name) &&
+                krc_settings_find(&t->wanted, s->name) == NULL)
                 KRC_TRY(propose(r, &t->changes, s->name, NULL));
         }
     }
@@ -399,9 +424,7 @@ int krc_restore_check_settings(krc_restore *r, const struct krc_restore_topic *t
     } checks[] = {
         {"retention.ms", would_delete(t, s, "retention.ms"), "delete old records at once"},
         {"retention.bytes", would_delete(t, s, "retention.bytes"), "delete records at once"},
-        {TIME_TYPE,
-         krc_settings_contain(s, TIME_TYPE, "LogAppendTime"),
-         "replace the timestamps"},
+        {TIME_TYPE, krc_settings_contain(s, TIME_TYPE, "LogAppendTime"), "replace the timestamps"},
         {BEFORE_MAX, exceeds(age, s, BEFORE_MAX), "reject old records"},
         {AFTER_MAX, exceeds(lead, s, AFTER_MAX), "reject timestamps in the future"},
         {DIFFERENCE_MAX, exceeds(age > lead ? age : lead, s, DIFFERENCE_MAX),
@@ -424,11 +447,13 @@ int krc_restore_report_differences(krc_restore *r, const struct krc_restore_topi
     for (size_t i = 0; t->settings.count > 0 && i < t->saved.settings.count; i++) {
         const struct krc_topic_setting *s = &t->saved.settings.list[i];
         const struct krc_topic_setting *actual = krc_settings_find(&t->settings, s->name);
-        bool matters = krc_settings_find(&t->wanted, s->name) != NULL || (actual != NULL && actual->is_override);
+        bool matters = krc_settings_find(&t->wanted, s->name) != NULL ||
+                       (actual != NULL && actual->is_override);
         if (matters && !has_setting(&t->settings, s->name, s->value))
-            KRC_TRY(KRC_REPORT(r, WARNING, t->name,
-                               "topic %s exists, and keeps its own settings: %s is %s, and was saved as %s",
-                               t->to_name, s->name, actual == NULL ? "not set" : actual->value, s->value));
+            KRC_TRY(KRC_REPORT(
+                r, WARNING, t->name,
+                "topic %s exists, and keeps its own settings: %s is %s, and was saved as %s",
+                t->to_name, s->name, actual == NULL ? "not set" : actual->value, s->value));
     }
     return KRC_OK;
 }

@@ -66,18 +66,20 @@ static enum krc_answer_action conclude(struct topic_call *call, int16_t code,
         message = krc_bytes_of(krc_kafka_error_text(code));
     if (code == KRC_KAFKA_TOPIC_AUTHORIZATION_FAILED ||
         code == KRC_KAFKA_CLUSTER_AUTHORIZATION_FAILED)
-        krc_fail(&call->asked->refusal, KRC_E_REFUSED, "not authorized for this topic: grant %s on it",
-                 call->right);
+        krc_fail(&call->asked->refusal, KRC_E_REFUSED,
+                 "not authorized for this topic: grant %s on it", call->right);
     else if (code != 0)
-        krc_fail(&call->asked->refusal, code == KRC_KAFKA_INVALID_CONFIG || code == KRC_KAFKA_POLICY_VIOLATION ? KRC_E_INVALID : KRC_E_REFUSED,
-                 "%s (%.*s)", krc_kafka_error_name(code), (int)message.len,
-                 (const char *)message.data);
+        krc_fail(
+            &call->asked->refusal,
+            code == KRC_KAFKA_INVALID_CONFIG || code == KRC_KAFKA_POLICY_VIOLATION ? KRC_E_INVALID
+                                                                                   : KRC_E_REFUSED,
+            "%s (%.*s)", krc_kafka_error_name(code), (int)message.len, (const char *)message.data);
     return KRC_ANSWER_FINAL;
 }
 
 static enum krc_answer_action lack_result(const struct krc_request *request)
 {
-struct topic_call *call = request->arg;
+    struct topic_call *call = request->arg;
     krc_fail(&call->asked->refusal, KRC_E_CORRUPT, "the response to %s lacks the topic",
              request->api->name);
     return KRC_ANSWER_FINAL;
@@ -162,7 +164,8 @@ static enum krc_answer_action take_created(struct krc_request *request,
 static void ask_facts(struct topic_call *call, struct krc_request *request)
 {
     call->wanted = (struct krc_metadata_request_topic){.name = krc_bytes_of(call->asked->topic)};
-    call->body.look_up = (struct krc_metadata_request){&call->wanted, 1, .include_topic_authorized_operations = true};
+    call->body.look_up = (struct krc_metadata_request){&call->wanted, 1,
+                                                       .include_topic_authorized_operations = true};
     call->right = "Describe";
     request->api = &krc_metadata_api;
     request->take = take_facts;
@@ -172,7 +175,8 @@ static void ask_settings(struct topic_call *call, struct krc_request *request)
 {
     free(call->asked->settings->list);
     *call->asked->settings = (struct krc_topic_settings){0};
-    call->described = (struct krc_describe_configs_resource){KRC_RESOURCE_TOPIC, krc_bytes_of(call->asked->topic), NULL, -1};
+    call->described = (struct krc_describe_configs_resource){
+        KRC_RESOURCE_TOPIC, krc_bytes_of(call->asked->topic), NULL, -1};
     call->body.describe = (struct krc_describe_configs_request){&call->described, 1};
     call->right = "DescribeConfigs";
     request->api = &krc_describe_configs_api;
@@ -182,16 +186,20 @@ static void ask_settings(struct topic_call *call, struct krc_request *request)
 static int ask_to_alter(struct topic_call *call, struct krc_request *request, krc_error *error)
 {
     const struct krc_topic_settings *s = call->asked->settings;
-    struct krc_config_change *changes = krc_arena_take(call->scratch, (s->count + 1) * sizeof *changes);
+    struct krc_config_change *changes =
+        krc_arena_take(call->scratch, (s->count + 1) * sizeof *changes);
     if (changes == NULL)
         return krc_fail_nomem(error, s->count * sizeof *changes);
     for (size_t i = 0; i < s->count; i++) {
         const char *value = s->list[i].value;
-        changes[i] = (struct krc_config_change){.name = krc_bytes_of(s->list[i].name), .operation = value == NULL ? KRC_CONFIG_DELETE : KRC_CONFIG_SET};
+        changes[i] = (struct krc_config_change){.name = krc_bytes_of(s->list[i].name),
+                                                .operation = value == NULL ? KRC_CONFIG_DELETE
+                                                                           : KRC_CONFIG_SET};
         if (value != NULL)
             changes[i].value = krc_bytes_of(value);
     }
-    call->altered = (struct krc_altered_resource){KRC_RESOURCE_TOPIC, krc_bytes_of(call->asked->topic), changes, (int32_t)s->count};
+    call->altered = (struct krc_altered_resource){
+        KRC_RESOURCE_TOPIC, krc_bytes_of(call->asked->topic), changes, (int32_t)s->count};
     call->body.alter = (struct krc_incremental_alter_configs_request){&call->altered, 1, false};
     call->right = "AlterConfigs";
     request->api = &krc_incremental_alter_configs_api;
@@ -199,24 +207,31 @@ static int ask_to_alter(struct topic_call *call, struct krc_request *request, kr
     return KRC_OK;
 }
 
-static int ask_to_create(struct topic_call *call, struct krc_request *request, int32_t timeout_ms, krc_error *error)
+static int ask_to_create(struct topic_call *call, struct krc_request *request, int32_t timeout_ms,
+                         krc_error *error)
 {
     const struct krc_topic_call *asked = call->asked;
     const struct krc_topic_settings *s = asked->settings;
-    struct krc_topic_config *configs = krc_arena_take(call->scratch, (s->count + 1) * sizeof *configs);
+    struct krc_topic_config *configs =
+        krc_arena_take(call->scratch, (s->count + 1) * sizeof *configs);
     if (configs == NULL)
         return krc_fail_nomem(error, s->count * sizeof *configs);
     for (size_t i = 0; i < s->count; i++)
-        configs[i] = (struct krc_topic_config){krc_bytes_of(s->list[i].name), krc_bytes_of(s->list[i].value)};
-    call->created = (struct krc_new_topic){krc_bytes_of(asked->topic), asked->partitions, asked->replicas, .configs = configs, .config_count = (int32_t)s->count};
-    call->body.create = (struct krc_create_topics_request){&call->created, 1, timeout_ms, asked->verb == KRC_TOPIC_VALIDATE};
+        configs[i] = (struct krc_topic_config){krc_bytes_of(s->list[i].name),
+                                               krc_bytes_of(s->list[i].value)};
+    call->created =
+        (struct krc_new_topic){krc_bytes_of(asked->topic), asked->partitions, asked->replicas,
+                               .configs = configs, .config_count = (int32_t)s->count};
+    call->body.create = (struct krc_create_topics_request){&call->created, 1, timeout_ms,
+                                                           asked->verb == KRC_TOPIC_VALIDATE};
     call->right = "Create";
     request->api = &krc_create_topics_api;
     request->take = take_created;
     return KRC_OK;
 }
 
-static int fill_topic_request(const struct krc_client *client, struct topic_call *call, struct krc_request *request, krc_error *error)
+static int fill_topic_request(const struct krc_client *client, struct topic_call *call,
+                              struct krc_request *request, krc_error *error)
 {
     enum krc_topic_verb verb = call->asked->verb;
     *request = (struct krc_request){.node_id = -1, .body = &call->body, .arg = call};
@@ -227,12 +242,14 @@ static int fill_topic_request(const struct krc_client *client, struct topic_call
     else if (verb == KRC_TOPIC_ALTER)
         KRC_TRY(ask_to_alter(call, request, error));
     else
-        KRC_TRY(ask_to_create(call, request, (int32_t)client->cluster.link.settings.request_timeout_ms, error));
+        KRC_TRY(ask_to_create(call, request,
+                              (int32_t)client->cluster.link.settings.request_timeout_ms, error));
     call->asked->verb = KRC_TOPIC_SKIP;
     return KRC_OK;
 }
 
-static int send_topic_calls(struct krc_client *client, struct krc_topic_call *asked, size_t count, struct krc_arena *texts, struct krc_arena *scratch, krc_error *error)
+static int send_topic_calls(struct krc_client *client, struct krc_topic_call *asked, size_t count,
+                            struct krc_arena *texts, struct krc_arena *scratch, krc_error *error)
 {
     struct krc_request *requests = krc_arena_take(scratch, (count + 1) * sizeof *requests);
     struct topic_call *calls = krc_arena_take(scratch, (count + 1) * sizeof *calls);
@@ -259,7 +276,8 @@ static int send_topic_calls(struct krc_client *client, struct krc_topic_call *as
     return KRC_OK;
 }
 
-int krc_call_topics(struct krc_client *client, struct krc_topic_call *calls, size_t count, struct krc_arena *texts, krc_error *error)
+int krc_call_topics(struct krc_client *client, struct krc_topic_call *calls, size_t count,
+                    struct krc_arena *texts, krc_error *error)
 {
     struct krc_arena scratch = {0};
     int rc = send_topic_calls(client, calls, count, texts, &scratch, error);

@@ -32,9 +32,11 @@ static bool may_alter(const krc_restore *r, const struct krc_restore_topic *t)
 
 /* ---- Calls ----------------------------------------------------------------------------------- */
 
-static void queue_call(struct krc_restore_topic *t, enum krc_topic_verb verb, struct krc_topic_settings *settings)
+static void queue_call(struct krc_restore_topic *t, enum krc_topic_verb verb,
+                       struct krc_topic_settings *settings)
 {
-    *t->call = (struct krc_topic_call){verb, t->to_name, settings, &t->facts, t->partition_count, .replicas = -1};
+    *t->call = (struct krc_topic_call){verb,      t->to_name,         settings,
+                                       &t->facts, t->partition_count, .replicas = -1};
     if (t->saved.replicas > 1)
         t->call->replicas = (int16_t)krc_least(t->saved.replicas, t->facts.brokers);
 }
@@ -69,7 +71,9 @@ static int await_topics(krc_restore *r, bool also_new)
 
 static int report_unchecked(krc_restore *r, const struct krc_restore_topic *t, const char *why)
 {
-    return KRC_REPORT(r, WARNING, t->name, "cannot check the retention and other settings of topic %s: %s", t->to_name, why);
+    return KRC_REPORT(r, WARNING, t->name,
+                      "cannot check the retention and other settings of topic %s: %s", t->to_name,
+                      why);
 }
 
 static int learn_settings(krc_restore *r, struct krc_restore_topic *t)
@@ -122,14 +126,16 @@ static int check_existing(krc_restore *r, struct krc_restore_topic *t)
 /* A compacted topic may have records without a key from the time before, but takes no new ones. */
 static int look_for_keyless(krc_restore *r, struct krc_restore_topic *t)
 {
-    if (!krc_settings_contain(&t->wanted, "cleanup.policy", "compact") || krc_settings_contain(&t->settings, "cleanup.policy", "compact"))
+    if (!krc_settings_contain(&t->wanted, "cleanup.policy", "compact") ||
+        krc_settings_contain(&t->settings, "cleanup.policy", "compact"))
         return KRC_OK;
     for (size_t i = 0; i < t->count && !t->lacks_keys; i++) {
         const struct krc_backup_part *part = t->partitions[i].part;
         struct krc_backup_cursor c;
         struct krc_record record;
         int rc = krc_backup_seek(&c, &r->backup, part, part->from, r->error);
-        while (rc >= 0 && (rc = krc_backup_next(&c, r->error)) == 1 && (rc = krc_backup_unpack(&c, r->error)) >= 0)
+        while (rc >= 0 && (rc = krc_backup_next(&c, r->error)) == 1 &&
+               (rc = krc_backup_unpack(&c, r->error)) >= 0)
             while (krc_item_next_record(&c.item, &record))
                 t->lacks_keys |= record.key.data == NULL;
         krc_backup_end(&c);
@@ -145,13 +151,15 @@ static int make_offer(krc_restore *r, struct krc_restore_topic *t, int number)
     if (number == 0 ? !is_to_create(t) : why->code == KRC_OK)
         return KRC_OK;
     bool is_negotiable = number == 0 || why->code == KRC_E_INVALID;
-    if ((number == 1 || !is_negotiable) && (t->rejection = krc_arena_text(&r->arena, krc_bytes_of(why->message))) == NULL)
+    if ((number == 1 || !is_negotiable) &&
+        (t->rejection = krc_arena_text(&r->arena, krc_bytes_of(why->message))) == NULL)
         return krc_fail_nomem(r->error, sizeof why->message);
     int has_offer = is_negotiable ? krc_restore_offer_settings(r, t, number) : 0;
     KRC_TRY(has_offer);
     if (!has_offer)
-        return KRC_REPORT(r, OBSTACLE, t->name, "cannot create topic %s: %s%s", t->to_name, t->rejection,
-                          is_negotiable ? "; create it yourself, with settings that the cluster allows" : "");
+        return KRC_REPORT(
+            r, OBSTACLE, t->name, "cannot create topic %s: %s%s", t->to_name, t->rejection,
+            is_negotiable ? "; create it yourself, with settings that the cluster allows" : "");
     queue_call(t, KRC_TOPIC_VALIDATE, &t->initial);
     return KRC_OK;
 }
@@ -186,13 +194,20 @@ int krc_restore_look_up_topics(krc_restore *r)
     return negotiate_new_topics(r);
 }
 
-static int check_changes(krc_restore *r, struct krc_restore_topic *t, const struct krc_topic_settings *actual)
+static int check_changes(krc_restore *r, struct krc_restore_topic *t,
+                         const struct krc_topic_settings *actual)
 {
     KRC_TRY(krc_restore_list_changes(r, t, actual));
     if (t->changes.count > 0 && (t->facts.rights & KRC_MAY_ALTER_CONFIGS) == 0)
-        KRC_TRY(KRC_REPORT(r, INCOMPLETE, t->name, "topic %s does not get all its saved settings, such as %s: grant AlterConfigs on it", t->to_name, t->changes.list->name));
+        KRC_TRY(KRC_REPORT(
+            r, INCOMPLETE, t->name,
+            "topic %s does not get all its saved settings, such as %s: grant AlterConfigs on it",
+            t->to_name, t->changes.list->name));
     if (t->changes.count > 0 && !r->has_alter_api)
-        KRC_TRY(KRC_REPORT(r, INCOMPLETE, t->name, "topic %s does not get all its saved settings, such as %s: the target lacks IncrementalAlterConfigs", t->to_name, t->changes.list->name));
+        KRC_TRY(KRC_REPORT(r, INCOMPLETE, t->name,
+                           "topic %s does not get all its saved settings, such as %s: the target "
+                           "lacks IncrementalAlterConfigs",
+                           t->to_name, t->changes.list->name));
     return KRC_OK;
 }
 
@@ -314,13 +329,16 @@ static int queue_changes(krc_restore *r, struct krc_restore_topic *t)
 }
 
 /* Sets the call's refusal.  The first `rejected` changes are those that the topic did not get. */
-static int apply_change(krc_restore *r, struct krc_restore_topic *t, struct krc_topic_setting s, size_t rejected)
+static int apply_change(krc_restore *r, struct krc_restore_topic *t, struct krc_topic_setting s,
+                        size_t rejected)
 {
     struct krc_topic_settings one = {&s, 1};
     for (size_t i = 0; i < rejected; i++)
         if (krc_restore_setting_needs(t, s.name, t->changes.list[i].name)) {
-            krc_fail(&t->call->refusal, KRC_E_REFUSED,
-                     "without the saved %s, it would delete records that the topic kept; set that first", t->changes.list[i].name);
+            krc_fail(
+                &t->call->refusal, KRC_E_REFUSED,
+                "without the saved %s, it would delete records that the topic kept; set that first",
+                t->changes.list[i].name);
             return KRC_OK;
         }
     queue_call(t, KRC_TOPIC_ALTER, &one);
@@ -341,7 +359,8 @@ static int apply_singly(krc_restore *r, struct krc_restore_topic *t)
         if (why->code == KRC_OK)
             continue;
         t->changes.list[rejected++] = s;
-        KRC_TRY(KRC_REPORT(r, INCOMPLETE, t->name, "topic %s does not get its saved %s: %s", t->to_name, s.name, why->message));
+        KRC_TRY(KRC_REPORT(r, INCOMPLETE, t->name, "topic %s does not get its saved %s: %s",
+                           t->to_name, s.name, why->message));
     }
     return KRC_OK;
 }

@@ -22,7 +22,15 @@ static enum krc_answer_action take_added(struct krc_request *call, const struct 
                                          int16_t *code)
 {
     *code = error_of_partitions(answer->response);
-    return call->coordinator == NULL ? KRC_ANSWER_FINAL : krc_request_action(call, *code);
+    return krc_request_action(call, *code);
+}
+
+static enum krc_answer_action take_probed(struct krc_request *call, const struct krc_answer *answer,
+                                          int16_t *code)
+{
+    if (error_of_partitions(answer->response) == KRC_KAFKA_TRANSACTIONAL_ID_AUTHORIZATION_FAILED)
+        *code = KRC_KAFKA_TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
+    return krc_request_action(call, *code);
 }
 
 static enum krc_answer_action take_epoch(struct krc_request *call, const struct krc_answer *answer,
@@ -33,6 +41,9 @@ static enum krc_answer_action take_epoch(struct krc_request *call, const struct 
     txn->producer_id = response->producer_id;
     txn->epoch = response->producer_epoch;
     *code = response->error_code;
+    if (*code == KRC_KAFKA_INVALID_TRANSACTION_TIMEOUT &&
+        (txn->body.fence.transaction_timeout_ms /= 2) > 1000)
+        return KRC_ANSWER_RETRY;
     return krc_request_action(call, *code);
 }
 
@@ -57,78 +68,81 @@ int krc_restore_txn_check(const struct krc_restore_txn *txn, int16_t code, krc_e
         txn->id, krc_kafka_error_name(code));
 }
 
-/* An interrupt leaves some seconds for it, because an open transaction blocks consumers. */
-static int send_and_wait(const struct krc_restore_txn *txn, struct krc_request *call,
-                         krc_error *error)
+static void start_txn_call(struct krc_restore_txn *txn, const struct krc_api *api,
+                           krc_answer_taker *taker)
 {
-    struct krc_client *client = txn->client;
-    int64_t deadline_ms = krc_loop_now_ms() + client->config->api_timeout_ms;
+    struct krc_cluster *cluster = &txn->client->cluster;
+    bool needs_coordinator = txn->id != NULL && taker != take_probed;
+    txn->call = (struct krc_request){
+        .node_id = -1, .api = api, .body = &txn->body, .take = taker, .arg = txn};
+    if (needs_coordinator && (txn->call.coordinator = krc_coordinator_of(
+                                  &cluster->coordinators, KRC_TRANSACTION, txn->id)) == NULL)
+        txn->call.rc = KRC_E_NOMEM;
+    else
+        krc_request_begin(&cluster->requests, &txn->call);
+}
+
+void krc_restore_txn_drop(struct krc_restore_txn *txn)
+{
+    krc_request_drop(&txn->call);
+    txn->call = (struct krc_request){0};
+}
+
+/* An interrupt leaves some seconds for it, because an open transaction blocks consumers. */
+int krc_restore_txn_await(struct krc_restore_txn *txn, krc_error *error)
+{
+    const struct krc_request *call = &txn->call;
+    int64_t deadline_ms = krc_loop_now_ms() + txn->client->config->api_timeout_ms;
     int rc = KRC_OK;
-    call->node_id = -1;
-    if (txn->id != NULL && (call->coordinator = krc_coordinator_of(
-                                &client->cluster.coordinators, KRC_TRANSACTION, txn->id)) == NULL)
-        return krc_fail_nomem(error, strlen(txn->id));
-    krc_request_begin(&client->cluster.requests, call);
-    while (rc >= 0 && call->state != KRC_REQUEST_DONE)
-        rc = krc_client_finish(client, deadline_ms, "the transaction coordinator did not respond",
-                               error);
-    krc_request_drop(call);
-    KRC_TRY(rc);
-    KRC_TRY(krc_restore_txn_check(txn, call->error_code, error));
-    return call->rc < 0 ? krc_request_explain(call, error) : KRC_OK;
+    while (rc >= 0 && (call->state == KRC_REQUEST_OPEN || call->state == KRC_REQUEST_SENT))
+        rc = krc_client_finish(txn->client, deadline_ms,
+                               "the transaction coordinator did not respond", error);
+    if (rc >= 0)
+        rc = krc_restore_txn_check(txn, call->error_code, error);
+    if (rc >= 0 && call->rc < 0)
+        rc = krc_request_explain(call, error);
+    krc_restore_txn_drop(txn);
+    return rc;
 }
 
 /* Any broker checks the right first, and then rejects a producer id that nobody has. */
-int krc_restore_txn_is_allowed(const struct krc_restore_txn *txn, const char *topic,
-                               krc_error *error)
+void krc_restore_txn_probe(struct krc_restore_txn *txn, const char *topic, int32_t *partition)
 {
-    struct krc_add_partitions_request_topic added = {krc_bytes_of(topic), &(int32_t){0}, 1};
-    const struct krc_add_partitions_to_txn_request body = {krc_bytes_of(txn->id), INT64_MAX, 0,
-                                                           &added, 1};
-    struct krc_request call = {
-        .node_id = -1, .api = &krc_add_partitions_to_txn_api, .body = &body, .take = take_added};
-    int rc = krc_client_request(txn->client, &call, error);
-    if (rc < 0)
-        return rc == KRC_E_UNSUPPORTED ? 0 : rc;
-    return call.error_code != KRC_KAFKA_TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
+    if (txn->id == NULL)
+        return;
+    txn->added = (struct krc_add_partitions_request_topic){krc_bytes_of(topic), partition, 1};
+    txn->body.add = (struct krc_add_partitions_to_txn_request){krc_bytes_of(txn->id), INT64_MAX, 0,
+                                                               &txn->added, 1};
+    start_txn_call(txn, &krc_add_partitions_to_txn_api, take_probed);
 }
 
-int krc_restore_txn_fence(struct krc_restore_txn *txn, krc_error *error)
+void krc_restore_txn_fence(struct krc_restore_txn *txn)
 {
-    struct krc_init_producer_id_request body = {
+    txn->body.fence = (struct krc_init_producer_id_request){
         .transaction_timeout_ms = TRANSACTION_TIMEOUT_MS, .producer_id = -1, .producer_epoch = -1};
-    struct krc_request call = {
-        .api = &krc_init_producer_id_api, .body = &body, .take = take_epoch, .arg = txn};
     if (txn->id != NULL)
-        body.transactional_id = krc_bytes_of(txn->id);
-    int rc = send_and_wait(txn, &call, error);
-    while (call.error_code == KRC_KAFKA_INVALID_TRANSACTION_TIMEOUT &&
-           (body.transaction_timeout_ms /= 2) > 1000)
-        rc = send_and_wait(txn, &call, error);
-    return rc;
+        txn->body.fence.transactional_id = krc_bytes_of(txn->id);
+    start_txn_call(txn, &krc_init_producer_id_api, take_epoch);
 }
 
 /* A delayed copy of this request would open a transaction after the commit.  The next fence ends
  * that, and one always follows. */
-int krc_restore_txn_begin(const struct krc_restore_txn *txn, const char *topic, int32_t *partitions,
-                          int32_t count, krc_error *error)
+void krc_restore_txn_begin(struct krc_restore_txn *txn, const char *topic, int32_t *partitions,
+                           int32_t count)
 {
     if (txn->id == NULL)
-        return KRC_OK;
-    struct krc_add_partitions_request_topic added = {krc_bytes_of(topic), partitions, count};
-    const struct krc_add_partitions_to_txn_request body = {krc_bytes_of(txn->id), txn->producer_id,
-                                                           txn->epoch, &added, 1};
-    struct krc_request call = {
-        .api = &krc_add_partitions_to_txn_api, .body = &body, .take = take_added};
-    return send_and_wait(txn, &call, error);
+        return;
+    txn->added = (struct krc_add_partitions_request_topic){krc_bytes_of(topic), partitions, count};
+    txn->body.add = (struct krc_add_partitions_to_txn_request){
+        krc_bytes_of(txn->id), txn->producer_id, txn->epoch, &txn->added, 1};
+    start_txn_call(txn, &krc_add_partitions_to_txn_api, take_added);
 }
 
-int krc_restore_txn_commit(const struct krc_restore_txn *txn, krc_error *error)
+void krc_restore_txn_commit(struct krc_restore_txn *txn)
 {
     if (txn->id == NULL)
-        return KRC_OK;
-    const struct krc_end_txn_request body = {krc_bytes_of(txn->id), txn->producer_id, txn->epoch,
-                                             true};
-    struct krc_request call = {.api = &krc_end_txn_api, .body = &body, .take = take_ended};
-    return send_and_wait(txn, &call, error);
+        return;
+    txn->body.end =
+        (struct krc_end_txn_request){krc_bytes_of(txn->id), txn->producer_id, txn->epoch, true};
+    start_txn_call(txn, &krc_end_txn_api, take_ended);
 }

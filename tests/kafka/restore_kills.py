@@ -18,6 +18,7 @@ from restore import choose_seed, commit_groups, compare_groups, content, read
 
 RESTORES = int(os.environ.get("RESTORES", "3"))
 KILLS, PARTITIONS, RECORDS, DELAY = 10, 3, 30_000, 2.0
+SMALL = "s", "u"  # topics that share the rounds of "t"
 WRITES = {0: 0.01, 22: 0.05, 24: 0.05, 26: 0.2}  # by API key: how often a request is delayed
 FORGETFUL = "producer.id.expiration.ms=3000\nproducer.id.expiration.check.interval.ms=100\n"
 counts = Counter()
@@ -92,15 +93,18 @@ def check_restore_kills():
         helper("create", "t", "1,2,3;2,3,1;3,1,2")
         helper("abort-twice", "t", 0)
         helper("fill", "t", PARTITIONS, RECORDS)
-        records, offsets = read(helper, folder, ["t"])
+        for topic in SMALL:
+            helper("create", topic, "1,2,3")
+            helper("send", topic, 0, 0, 500, 100)
+        records, offsets = read(helper, folder, ["t", *SMALL])
         groups = commit_groups(helper, offsets, chance)
-        krc("replay", "-b", cluster.bootstrap, "-t", "t", "--to", f"{folder}/archive", "--format",
-            "segment", "--with-groups")
+        krc("replay", "-b", cluster.bootstrap, "-t", "^[stu]$", "--to", f"{folder}/archive",
+            "--format", "segment", "--with-groups")
         for i in range(RESTORES):
             restore_with_kills(folder, cluster, helper, f"{i}.", chance)
         time.sleep(DELAY)
         for i in range(RESTORES):
-            restored, ends = read(helper, folder, [f"{i}.t"])
+            restored, ends = read(helper, folder, [f"{i}.{topic}" for topic in ("t", *SMALL)])
             compare("restored", content(records, None, f"{i}."), content(restored))
             compare_groups(helper, groups, records, restored, f"{i}.")
             counts["aborted records and markers"] += sum(

@@ -72,7 +72,8 @@ static void create_topic(const struct krc_create_topics_request *request,
                                        ? KRC_KAFKA_TOPIC_ALREADY_EXISTS
                                        : world_fault(KRC_API_CREATE_TOPICS, -1);
     for (int32_t i = 0; response->topics->error_code == 0 && i < wanted->config_count; i++)
-        response->topics->error_code = judge_setting(wanted->configs[i].name, wanted->configs[i].value);
+        response->topics->error_code =
+            judge_setting(wanted->configs[i].name, wanted->configs[i].value);
     if (response->topics->error_code != 0 || request->validate_only)
         return;
     struct world_topic *topic = world_topic(text_of(wanted->name), wanted->partition_count);
@@ -86,7 +87,8 @@ static void alter_topic(const struct krc_altered_resource *resource,
     response->results = take(response->result_count = 1, sizeof *response->results);
     response->results->error_code = world_fault(KRC_API_INCREMENTAL_ALTER_CONFIGS, -1);
     for (int32_t i = 0; response->results->error_code == 0 && i < resource->change_count; i++)
-        response->results->error_code = judge_setting(resource->changes[i].name, resource->changes[i].value);
+        response->results->error_code =
+            judge_setting(resource->changes[i].name, resource->changes[i].value);
     for (int32_t i = 0; response->results->error_code == 0 && i < resource->change_count; i++)
         world_set(world_find(resource->name), text_of(resource->changes[i].name),
                   text_of(resource->changes[i].value));

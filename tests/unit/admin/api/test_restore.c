@@ -505,8 +505,12 @@ END_TEST
 
 START_TEST(one_plan_names_all_missing_apis)
 {
-    const struct krc_api *const apis[] = {&krc_produce_api, &krc_init_producer_id_api, &krc_create_topics_api, &krc_end_txn_api, &krc_incremental_alter_configs_api};
-    const enum krc_severity severities[] = {KRC_SEVERITY_OBSTACLE, KRC_SEVERITY_OBSTACLE, KRC_SEVERITY_OBSTACLE, KRC_SEVERITY_WARNING, KRC_SEVERITY_INCOMPLETE};
+    const struct krc_api *const apis[] = {&krc_produce_api, &krc_init_producer_id_api,
+                                          &krc_create_topics_api, &krc_end_txn_api,
+                                          &krc_incremental_alter_configs_api};
+    const enum krc_severity severities[] = {KRC_SEVERITY_OBSTACLE, KRC_SEVERITY_OBSTACLE,
+                                            KRC_SEVERITY_OBSTACLE, KRC_SEVERITY_WARNING,
+                                            KRC_SEVERITY_INCOMPLETE};
     world_set(world.topics, "message.timestamp.type", "LogAppendTime");
     use_archive(KRC_REPLAY_SEGMENT);
     serve_lock();
@@ -516,6 +520,20 @@ START_TEST(one_plan_names_all_missing_apis)
     OK(make_plan());
     for (int i = 0; i < 5; i++)
         ck_assert_msg(has_finding(severities[i], apis[i]->name), "%s", apis[i]->name);
+}
+END_TEST
+
+START_TEST(small_compressed_batches_are_joined)
+{
+    struct krc_batch_header first;
+    for (int i = 0; i < 60; i++)
+        put(p0, (struct build_batch){.codec = KRC_GZIP}, 1);
+    commit(admin, "g,t,0,33");
+    use_archive(KRC_REPLAY_SEGMENT);
+    ck_assert_int_eq(restored_offset(), 33);
+    check_copy(0, 0);
+    ck_assert_int_eq(krc_batch_parse(target->log.data, target->log.len, &first, NULL), 1);
+    ck_assert_int_eq(first.count, 70);
 }
 END_TEST
 
@@ -775,12 +793,13 @@ int main(void)
                                   saved_settings_show_what_is_missing,
                                   a_replay_vouches_for_its_batches,
                                   a_later_run_applies_the_settings,
-                                harmless_settings_are_there_from_the_start,
-force_applies_a_retention_that_was_left_off,
-a_topic_of_the_user_stays_but_one_of_a43ab9e3_is_finished,
-a_restore_follows_a_growing_archive,
-one_plan_names_all_missing_apis,
-saved_groups_prove_themselves,
+                                  harmless_settings_are_there_from_the_start,
+                                  force_applies_a_retention_that_was_left_off,
+                                  a_topic_of_the_user_stays_but_one_of_a43ab9e3_is_finished,
+                                  a_restore_follows_a_growing_archive,
+                                  one_plan_names_all_missing_apis,
+                                  small_compressed_batches_are_joined,
+                                  saved_groups_prove_themselves,
                                   retention_needs_the_saved_policy_even_with_force,
                                   compaction_needs_the_saved_lag,
                                   no_step_toward_the_saved_settings_deletes_records,

@@ -1,0 +1,102 @@
+"""Measures krc restore to a distant broker, beside an idempotent kcat -P.  Prints Markdown."""
+import json
+import os
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+HERE = os.path.dirname(os.path.abspath(__file__))
+sys.path.insert(0, f"{HERE}/../tests/kafka")
+
+from far import ROUND_TRIPS_MS, delayed  # noqa: E402
+from kafka import Broker, Helper  # noqa: E402
+from measure import BUILD, Runs, both, ratio, table  # noqa: E402
+from processes import end_all  # noqa: E402
+
+RUNS = int(os.environ.get("BENCH_RUNS", "1"))
+KRC = f"{BUILD}/krc"
+SHAPES = {"tiny": ("600 batches of one record", "zstd"), "none": ("40 MB, plain", "none"),
+          "zstd": ("40 MB, zstd", "zstd")}
+TEXT = f"""
+## Restoring at a distance
+
+`make bench-restore-far`, through a proxy that delays. One partition; the 40 MB are in batches of
+16 KB. `krc restore` also checks the archive and creates the topic. `kcat -P` has
+`enable.idempotence=true` and the same codec. In the second table each topic has one record and
+one group. Minimum / median of {RUNS} runs.
+"""
+
+
+def krc(*arguments: str, lines: str = "") -> bytes:
+    return subprocess.run([KRC, *arguments, "-q"], check=True, input=lines.encode(),
+                          stdout=subprocess.PIPE).stdout
+
+
+def make_archives(work: str, broker: Broker, helper: Helper) -> None:
+    helper("create", "bench", 1)
+    subprocess.run(["kcat", "-P", "-b", broker.bootstrap, "-t", "bench", "-z", "zstd", "-X",
+                    "batch.num.messages=1"], input=(b"value " * 30 + b"\n") * 600, check=True)
+    krc("replay", "-b", broker.bootstrap, "-t", "bench", "--format", "segment", "--to",
+        f"{work}/tiny")
+    for codec in ("none", "zstd"):
+        subprocess.run([f"{BUILD}/bench/generate", f"{work}/{codec}-logs", codec, "380000", "100",
+                        "1"], check=True, stdout=subprocess.DEVNULL)
+        krc("replay", "-d", f"{work}/{codec}-logs", "--format", "segment", "--to",
+            f"{work}/{codec}")
+    for shape in SHAPES:
+        Path(work, f"{shape}.txt").write_bytes(krc("read", "-d", f"{work}/{shape}", "-f%k|%s\n"))
+        krc("restore", "-d", f"{work}/{shape}", "-b", broker.bootstrap, "--topic-prefix",
+            f"warm-{shape}.", "--execute")
+
+
+def race(work: str, broker: Broker, helper: Helper, trip_ms: int, shape: str) -> list[object]:
+    (label, codec), restore, kcat = SHAPES[shape], Runs(), Runs()
+    lines = Path(work, f"{shape}.txt")
+    for run in range(RUNS):
+        ours, theirs = (f"{name}-{trip_ms}-{shape}-{run}" for name in ("krc", "kcat"))
+        helper("create", theirs, 1)
+        with delayed((broker.proxy, broker.proxied), trip_ms) as server:
+            kcat.run(["kcat", "-P", "-b", server, "-t", theirs, "-z", codec, "-K", "|", "-X",
+                      "enable.idempotence=true", "-l", str(lines)], work)
+            restore.run([KRC, "restore", "-q", "-d", f"{work}/{shape}", "--map-topic",
+                         f"bench={ours}", "-b", server, "--execute"], work)
+        for topic in (ours, theirs):
+            if krc("read", "-b", broker.bootstrap, "-et", topic, "-f%k|%s\n") != lines.read_bytes():
+                raise SystemExit(f"{topic} does not have the records of the archive")
+    return [trip_ms, label, both(restore.wall), both(kcat.wall), ratio(restore.wall, kcat.wall),
+            f"{max(restore.peak):.0f}"]
+
+
+def many_topics(work: str, broker: Broker, helper: Helper, count: int) -> list[object]:
+    topics, save, restore = [f"of{count}-{i}" for i in range(count)], Runs(), Runs()
+    krc("restore", "-b", broker.bootstrap, "--jsonl", "-", "--execute", lines="".join(
+        json.dumps({"topic": topic, "partition": 0, "value": "v"}) + "\n" for topic in topics))
+    for topic in topics:
+        helper("commit", topic, topic, 0, 1)
+    with delayed((broker.proxy, broker.proxied), ROUND_TRIPS_MS[-1]) as server:
+        for run in range(RUNS):
+            archive = f"{work}/of{count}-{run}"
+            save.run([KRC, "replay", "-q", "-b", server, "-t", f"^of{count}-.*", "--format",
+                      "segment", "--with-groups", "--to", archive], work)
+            restore.run([KRC, "restore", "-q", "-b", server, "-d", archive, "--topic-prefix",
+                         f"{run}.", "--execute"], work)
+    return [ROUND_TRIPS_MS[-1], count, both(save.wall), both(restore.wall)]
+
+
+def main() -> None:
+    with tempfile.TemporaryDirectory() as work, Broker(f"{work}/broker") as broker, \
+            Helper(broker.bootstrap, work) as helper:
+        make_archives(work, broker, helper)
+        print(TEXT)
+        print(table(["round trip ms", "archive", "krc s", "kcat s", "× kcat", "peak MB"],
+                    [race(work, broker, helper, ms, shape)
+                     for ms in ROUND_TRIPS_MS for shape in SHAPES]))
+        print(table(["round trip ms", "topics", "backup s", "restore s"],
+                    [many_topics(work, broker, helper, count) for count in (2, 20)]), end="")
+
+
+try:
+    main()
+finally:
+    end_all()
