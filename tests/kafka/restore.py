@@ -213,7 +213,8 @@ class Target:
             rows[f"ALLOW,{acl},*"] = operation, int(status)
         name, done = self.run_with(rows, "--execute", "-q")
         check("with all rights", done.expect(0).err or None)
-        without_any = self.run_with([])[1].expect(1).expect_word("on transactional id")
+        _, without_any = self.run_with(["ALLOW,Describe,GROUP,other"])
+        without_any.expect(1).expect_word("on transactional id")
         for acl, (operation, status) in rows.items():
             without_any.expect_word(f"grant {operation} on")
             others = [other for other in rows if other != acl]

@@ -1,3 +1,4 @@
+import java.util.HashMap;
 import java.util.Map;
 import org.apache.kafka.common.errors.PolicyViolationException;
 import org.apache.kafka.server.policy.AlterConfigPolicy;
@@ -5,13 +6,18 @@ import org.apache.kafka.server.policy.CreateTopicPolicy;
 
 /** The prefix of a topic's name says what is forbidden. */
 public class Policies implements AlterConfigPolicy, CreateTopicPolicy {
+    /** The controller also asks the alter policy about a new topic. */
+    final Map<String, String> first = new HashMap<>();
+
     public void validate(CreateTopicPolicy.RequestMetadata request) {
         check(request.topic(), request.configs());
     }
 
     public void validate(AlterConfigPolicy.RequestMetadata request) {
         String topic = request.resource().name();
-        if (topic.startsWith("fixed.") && request.configs().containsKey("cleanup.policy"))
+        String policy = request.configs().get("cleanup.policy");
+        if (topic.startsWith("fixed.") && policy != null
+            && !policy.equals(first.computeIfAbsent(topic, name -> policy)))
             throw new PolicyViolationException("cleanup.policy cannot be changed");
         check(topic, request.configs());
     }
