@@ -16,6 +16,7 @@ from processes import end_all  # noqa: E402
 
 RUNS = int(os.environ.get("BENCH_RUNS", "1"))
 KRC = f"{BUILD}/krc"
+LONG_TRIP_MS = 200  # so that round trips, and not the work of the broker, decide
 SHAPES = {"tiny": ("600 batches of one record", "zstd"), "none": ("40 MB, plain", "none"),
           "zstd": ("40 MB, zstd", "zstd")}
 TEXT = f"""
@@ -74,14 +75,14 @@ def many_topics(work: str, broker: Broker, helper: Helper, count: int) -> list[o
         json.dumps({"topic": topic, "partition": 0, "value": "v"}) + "\n" for topic in topics))
     for topic in topics:
         helper("commit", topic, topic, 0, 1)
-    with delayed((broker.proxy, broker.proxied), ROUND_TRIPS_MS[-1]) as server:
+    with delayed((broker.proxy, broker.proxied), LONG_TRIP_MS) as server:
         for run in range(RUNS):
             archive = f"{work}/of{count}-{run}"
             save.run([KRC, "replay", "-q", "-b", server, "-t", f"^of{count}-.*", "--format",
                       "segment", "--with-groups", "--to", archive], work)
             restore.run([KRC, "restore", "-q", "-b", server, "-d", archive, "--topic-prefix",
                          f"{run}.", "--execute"], work)
-    return [ROUND_TRIPS_MS[-1], count, both(save.wall), both(restore.wall)]
+    return [LONG_TRIP_MS, count, both(save.wall), both(restore.wall)]
 
 
 def main() -> None:
