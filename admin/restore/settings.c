@@ -99,11 +99,21 @@ static int64_t message_max_of(const struct krc_topic_settings *settings)
     return size > 0 ? size : USUAL_MESSAGE_MAX;
 }
 
+/* A batch must also fit into a segment. */
+static bool is_segment_size(const char *name)
+{
+    return strcmp(name, "segment.bytes") == 0 || strcmp(name, "internal.segment.bytes") == 0;
+}
+
 size_t krc_settings_batch_max(const struct krc_topic_settings *settings)
 {
-    int64_t size = message_max_of(settings),
-            segment = krc_settings_number(settings, "segment.bytes");
-    return (size_t)(segment > 0 ? krc_least(size, segment) : size);
+    int64_t size = message_max_of(settings);
+    for (size_t i = 0; i < settings->count; i++) {
+        const char *name = settings->list[i].name;
+        if (is_segment_size(name) && exceeds(size, settings, name))
+            size = krc_settings_number(settings, name);
+    }
+    return (size_t)size;
 }
 
 /* The first value for a name stands. */
@@ -275,9 +285,11 @@ static bool may_meet_limits(const struct krc_restore_topic *t)
            is_limited(saved, BEFORE_MAX) || is_limited(saved, DIFFERENCE_MAX);
 }
 
-/* Whether the topic might take no records with this wanted setting. */
+/* Whether the topic might reject records with this wanted setting. */
 static bool must_come_last(const struct krc_restore_topic *t, const char *name)
 {
+    if (is_segment_size(name))
+        return exceeds(extremes_of(t).largest_batch, &t->wanted, name);
     if (strcmp(name, "min.insync.replicas") == 0)
         return krc_settings_number(&t->wanted, name) >
                krc_least(t->saved.replicas, t->facts.brokers);
