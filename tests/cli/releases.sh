@@ -46,9 +46,11 @@ uninterrupted() {
     tail -n 1 "$dir/err" >"$dir/whole/$name.account"
 }
 
-# restored FLAGS...: sets $restored to the new topic's settings, records, and those left for the group
+# restored STATUS FLAGS...: sets $restored to the new topic's settings, records, and those left for the group
 restored() {
-    run 0 restore -b "$address" --map-topic t=new --execute "$@"
+    wanted_status=$1
+    shift
+    run "$wanted_status" restore -b "$address" --map-topic t=new --execute "$@"
     tell expire
     restored=$(echo "$offsets" | cut -d '|' -f 2)
 }
@@ -67,12 +69,14 @@ finished() {
     done <"$dir/replays"
 
     tell "begin classic $NO_OFFSETS"
-    restored --jsonl "$data/backup-lines"
+    restored 0 --jsonl "$data/backup-lines"
     same "$release, restored lines" "$(sed 's/.*,//' "$data/restored" | cut -d ';' -f 1,3)" \
         "$(echo "${restored##*,}" | cut -d ';' -f 1,3)"
     tell "begin classic $NO_OFFSETS"
     for progress in "" "--store $data/progress.db"; do
-        restored -d "$data/backup" $progress
+        restored 3 -d "$data/backup" $progress # nothing proves that its transactions are whole
+        same "$release, the only doubt" 'no restore point' \
+            "$(grep -v '^krc: restored' "$dir/err" | sed 's/.*\(no restore point\).*/\1/')"
         same "$release, restored backup $progress" "$(cat "$data/restored")" "$restored"
     done
     tell "begin classic $NO_OFFSETS"
@@ -80,7 +84,7 @@ finished() {
     tell expire
     same "$release, imported groups" "$SAVED_OFFSETS" "$offsets"
     run 0 replay -b "$address" -t t --to "$data/backup" --format segment --with-groups
-    restored -d "$data/backup"
+    restored 0 -d "$data/backup"
     same "$release, continued backup" "$(cat "$data/restored")" "$restored"
 }
 

@@ -66,6 +66,9 @@ static void call_replay(const char *name)
     krc_verification *verification;
     SUCCEEDS(krc_list_files, config, to, NULL, &files);
     SUCCEEDS(krc_verify_archive, config, to, NULL, &verification);
+    krc_restore_point_list *points;
+    SUCCEEDS(krc_list_points, config, to, NULL, &points);
+    krc_restore_point_list_free(points);
     krc_archive_file_list_free(files);
     krc_verification_free(verification);
     free(to);
