@@ -10,6 +10,7 @@
 #include "admin/handle.h"
 #include "admin/options.h"
 #include "admin/points/recorder.h"
+#include "admin/restore/save.h"
 #include "base/clock.h"
 #include "base/partition_map.h"
 #include "base/thread.h"
@@ -23,8 +24,10 @@ struct backing_up {
     const krc_replay_options *options;
     struct krc_backup_hooks hooks;
     krc_config *for_replay, *for_saving;
-    struct krc_partition_map named; /* the topics of `options`, and their partitions */
+    struct krc_partition_map named;        /* the topics of `options`, and their partitions */
+    struct krc_partition_map share_groups; /* that a warning has named */
     struct krc_recorder *recorder;
+    int64_t taking_ms;       /* how long the last point took */
     krc_error point_trouble; /* the last one */
     atomic_bool
         has_begun; /* the replay has made the archive its own; a new one had to be empty until then */
@@ -111,6 +114,7 @@ static void relay_failure(void *arg, const krc_error *error)
     struct backing_up *b = enter(arg);
     if (error->code == KRC_E_TRUNCATED || error->code == KRC_E_RECREATED)
         (void)!krc_partition_map_add(&b->frozen, error->topic, 0, 0, &b->failure);
+    krc_recorder_note_failure(b->recorder, error);
     if (b->options->failure != NULL)
         b->options->failure(b->options->arg, error);
     leave(b);
@@ -152,7 +156,7 @@ static int save(struct backing_up *b, krc_error *error)
         rc = select_topics(b, krc_admin_source(admin), selection, error);
     }
     if (rc >= 0 && krc_options_selection(selection) != NULL)
-        rc = krc_admin_save_groups(admin, b->options->to, selection, error);
+        rc = krc_save_groups_again(admin, b->options->to, selection, &b->share_groups, error);
     if (rc < 0)
         krc_error_in(error, "cannot save the groups");
     krc_options_free(selection);
@@ -188,7 +192,8 @@ static void note_point_result(struct backing_up *b, int rc, const krc_error *err
     warn_unsaved(b, error, "");
 }
 
-/* Returns when the next is due.  Taking points gets at most a quarter of the time. */
+/* Returns when the next is due.  Taking points gets at most a quarter of the time.  A single
+ * slow one does not count: it may have waited for a broker to return. */
 static int64_t take_next_point(struct backing_up *b)
 {
     krc_error error;
@@ -197,7 +202,9 @@ static int64_t take_next_point(struct backing_up *b)
     if (rc >= 0)
         rc = krc_recorder_check_waiting(b->recorder, POINT_PATIENCE_MS, &error);
     note_point_result(b, rc, &error);
-    int64_t period_ms = 4 * (krc_monotonic_ms() - begun_ms);
+    int64_t taking_ms = krc_monotonic_ms() - begun_ms;
+    int64_t period_ms = 4 * (taking_ms < b->taking_ms ? taking_ms : b->taking_ms);
+    b->taking_ms = rc >= 0 ? taking_ms : 0;
     return begun_ms + (rc >= 0 && period_ms > POINT_EVERY_MS ? period_ms : POINT_EVERY_MS);
 }
 
@@ -223,6 +230,8 @@ static int save_last_point(struct backing_up *b, int replayed, krc_error *error)
         note_point_result(b, rc, error);
     else if (rc < 0)
         return rc;
+    if (rc == 0 && b->options->follow)
+        note_point_result(b, krc_recorder_check_waiting(b->recorder, POINT_EVERY_MS, error), error);
     if (rc != 0 || replayed < 0 || takes_more)
         return KRC_OK;
     if (b->point_trouble.code < 0 ||
@@ -239,19 +248,23 @@ static void *keep_saving(void *arg)
     krc_error error;
     int64_t save_ms = krc_monotonic_ms() + FIRST_MS, take_ms = 0;
     int64_t publish_ms = save_ms; /* a point is of little use without the settings */
+    size_t seen_at_saving = 0;
     while (b->phase == BESIDE_REPLAY) {
         nanosleep(&(struct timespec){.tv_nsec = NAP_MS * 1000000L}, NULL);
         int64_t now_ms = krc_monotonic_ms();
-        if (b->has_begun && now_ms >= save_ms) {
+        if (!b->has_begun)
+            continue;
+        if (b->options->follow && now_ms >= take_ms)
+            take_ms = take_next_point(b);
+        size_t seen = krc_recorder_partitions_seen(b->recorder);
+        bool publishes = b->options->follow && now_ms >= publish_ms;
+        if (now_ms >= save_ms || (publishes && seen > seen_at_saving)) {
+            seen_at_saving = seen;
             if (save(b, &error) < 0 && error.code != KRC_E_INTERRUPTED)
                 warn_unsaved(b, &error, "; retrying in a minute");
             save_ms = krc_monotonic_ms() + EVERY_MS;
         }
-        if (!b->has_begun || !b->options->follow)
-            continue;
-        if (now_ms >= take_ms)
-            take_ms = take_next_point(b);
-        if (now_ms >= publish_ms) {
+        if (publishes) {
             int rc = krc_recorder_publish(b->recorder, &error);
             note_point_result(b, rc, &error);
             publish_ms = now_ms + (rc < 0 ? POINT_EVERY_MS : PUBLISH_EVERY_MS);
@@ -334,6 +347,10 @@ static int prepare_backup(struct backing_up *b, krc_error *error)
         return krc_fail_nomem(error, sizeof *b->config);
     if (b->options->follow) /* it may have no record to report */
         krc_config_set_caught_up(b->for_replay, relay_caught_up);
+    /* No point is published until the replay, too, has found a new partition.  Of the two names of
+     * this property, the one below wins. */
+    if (b->options->follow && b->for_replay->metadata_max_age_ms > POINT_EVERY_MS)
+        KRC_TRY(krc_config_set(b->for_replay, "topic.metadata.refresh.interval.ms", "3000", error));
     b->for_replay->durable = note_durable;
     krc_config_set_interrupt(b->for_saving, is_saving_interrupted, b);
     krc_config_set_note(b->for_saving, relay_event, b);
@@ -380,6 +397,7 @@ int krc_back_up_with(const krc_config *config, const krc_replay_options *options
     krc_config_free(b.for_replay);
     krc_config_free(b.for_saving);
     krc_partition_map_free(&b.named);
+    krc_partition_map_free(&b.share_groups);
     krc_partition_map_free(&b.frozen);
     pthread_mutex_destroy(&b.mutex);
     return krc_return(rc, &why, error);

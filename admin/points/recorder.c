@@ -38,12 +38,16 @@ struct krc_recorder {
     struct waiting_point waiting[WAITING_MAX];
     size_t count;
     struct krc_point_shelf shelf;
+    struct krc_partition_map seen; /* in any point */
+    size_t seen_count;
 
     pthread_mutex_t mutex; /* for the rest */
     struct krc_partition_map by_name;
     struct krc_durable *reports;
     size_t report_count;
-    krc_error failure; /* to add one */
+    struct krc_partition_map given_up;
+    krc_error refusal; /* the last reason for that which was a lack of rights */
+    krc_error failure; /* to add a partition */
 };
 
 /* The replay and the saving of groups say the same. */
@@ -97,6 +101,8 @@ void krc_recorder_free(struct krc_recorder *r)
     krc_storage_close(r->storage);
     krc_shelf_free(&r->shelf);
     krc_partition_map_free(&r->by_name);
+    krc_partition_map_free(&r->given_up);
+    krc_partition_map_free(&r->seen);
     krc_config_free(r->config);
     pthread_mutex_destroy(&r->mutex);
     free(r->reports);
@@ -118,6 +124,37 @@ void krc_recorder_note(struct krc_recorder *r, const struct krc_durable *d)
     pthread_mutex_unlock(&r->mutex);
 }
 
+void krc_recorder_note_failure(struct krc_recorder *r, const krc_error *failure)
+{
+    if (failure->topic[0] == '\0' || failure->partition < 0)
+        return;
+    pthread_mutex_lock(&r->mutex);
+    (void)!krc_partition_map_add(&r->given_up, failure->topic, failure->partition, 0, &r->failure);
+    if (failure->code == KRC_E_REFUSED)
+        r->refusal = *failure;
+    pthread_mutex_unlock(&r->mutex);
+}
+
+static bool is_log_given_up(struct krc_recorder *r, const struct krc_point_log *log)
+{
+    pthread_mutex_lock(&r->mutex);
+    bool result = krc_partition_map_find(&r->given_up, log->topic, log->partition) != NULL;
+    pthread_mutex_unlock(&r->mutex);
+    return result;
+}
+
+/* In the list of topics, one that may not be described looks like a deleted one. */
+static void doubt_hidden_topic(struct krc_recorder *r, struct krc_saved_point *point)
+{
+    pthread_mutex_lock(&r->mutex);
+    if (r->refusal.code < 0 &&
+        krc_point_find_log(point, r->refusal.topic, r->refusal.partition) == NULL)
+        krc_point_doubt(point,
+                        "it lacks topic %s: grant Read and Describe on it, and restart the backup",
+                        r->refusal.topic);
+    pthread_mutex_unlock(&r->mutex);
+}
+
 /* Its `topic` is no longer valid. */
 static struct krc_durable report_of(struct krc_recorder *r, const struct krc_point_log *log)
 {
@@ -128,17 +165,20 @@ static struct krc_durable report_of(struct krc_recorder *r, const struct krc_poi
     return report;
 }
 
+static bool is_log_lagging(struct krc_recorder *r, const struct krc_point_log *log)
+{
+    const struct krc_durable report = report_of(r, log);
+    return report.to < krc_point_needs(log) || krc_uuid_differs(&report.topic_id, &log->topic_id) ||
+           (log->history > 0 && log->history != report.history);
+}
+
 /* The first log whose records the archive lacks; NULL: none. */
 static const struct krc_point_log *lagging_log(struct krc_recorder *r,
                                                const struct krc_saved_point *p)
 {
-    for (const struct krc_point_log *log = p->logs; log < p->logs + p->log_count; log++) {
-        const struct krc_durable report = report_of(r, log);
-        if (report.to < krc_point_needs(log) ||
-            krc_uuid_differs(&report.topic_id, &log->topic_id) ||
-            (log->history > 0 && log->history != report.history))
+    for (const struct krc_point_log *log = p->logs; log < p->logs + p->log_count; log++)
+        if (is_log_lagging(r, log))
             return log;
-    }
     return NULL;
 }
 
@@ -180,8 +220,13 @@ static int take_waiting(struct krc_recorder *r, struct waiting_point *w, krc_err
         const struct krc_durable report = report_of(r, &point->logs[i]);
         point->logs[i].history = report.history;
         w->absent[i] = report.absent;
+        int was_seen = krc_partition_map_add(&r->seen, point->logs[i].topic,
+                                             point->logs[i].partition, 0, error);
+        KRC_TRY(was_seen);
+        r->seen_count += !was_seen;
     }
     KRC_TRY(krc_take_point(handle, point, &r->means, error));
+    doubt_hidden_topic(r, point);
     int are_hidden = krc_admin_check_hidden_groups(r->admin, error);
     KRC_TRY(are_hidden);
     if (are_hidden)
@@ -218,6 +263,11 @@ int krc_recorder_take(struct krc_recorder *r, krc_error *error)
     r->admin = NULL;
     krc_error_in(error, "cannot take a restore point");
     return rc;
+}
+
+size_t krc_recorder_partitions_seen(const struct krc_recorder *r)
+{
+    return r->seen_count;
 }
 
 /* Free the answers after an error, too. */
@@ -325,8 +375,22 @@ int krc_recorder_publish(struct krc_recorder *r, krc_error *error)
     return rc;
 }
 
+static int check_given_up_logs(struct krc_recorder *r, const struct krc_saved_point *p,
+                               krc_error *error)
+{
+    for (const struct krc_point_log *log = p->logs; log < p->logs + p->log_count; log++)
+        if (is_log_given_up(r, log) && is_log_lagging(r, log))
+            return krc_fail(error, KRC_E_BUSY,
+                            "no new restore point: %s-%d is no longer being saved; remove the "
+                            "cause, and restart the backup",
+                            log->topic, (int)log->partition);
+    return KRC_OK;
+}
+
 int krc_recorder_check_waiting(struct krc_recorder *r, int64_t patience_ms, krc_error *error)
 {
+    if (r->count > 0)
+        KRC_TRY(check_given_up_logs(r, &r->waiting[r->count - 1].point, error));
     if (r->count == 0 || krc_monotonic_ms() - r->waiting[0].taken_ms < patience_ms)
         return KRC_OK;
     const struct krc_point_log *log = lagging_log(r, &r->waiting[0].point);

@@ -107,12 +107,12 @@ static int find_point_log(struct krc_backup *b, struct krc_backup_part *part, kr
     if (log != part->in_point)
         return refuse_other_history(b, part, log->history, error);
     part->until = log != NULL ? log->until : 0;
-    return log != NULL
-               ? KRC_OK
-               : POINT_FINDING(INCOMPLETE, part->topic,
-                               "%s-%d is restored without records: at point %lld it did not "
-                               "exist, or was not being saved",
-                               part->topic, (int)part->partition, (long long)b->point.id);
+    return log != NULL ? KRC_OK
+                       : POINT_FINDING(
+                             INCOMPLETE, part->topic,
+                             "%s-%d is restored without records: at point %lld it did not "
+                             "exist, or was not being saved; for its records, choose another point",
+                             part->topic, (int)part->partition, (long long)b->point.id);
 }
 
 int krc_backup_choose_point(struct krc_backup *b, krc_error *error)

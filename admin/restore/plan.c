@@ -20,13 +20,18 @@ static int join(krc_restore *r, const char *prefix, const char *name, const char
 
 /* ---- Topics and partitions ------------------------------------------------------------------- */
 
+static bool is_written_by_brokers(const char *topic)
+{
+    return strcmp(topic, "__consumer_offsets") == 0 || strcmp(topic, "__transaction_state") == 0;
+}
+
 static int name_topic(krc_restore *r, struct krc_restore_topic *t)
 {
     char name[KRC_TARGET_NAME_SIZE];
     const char *prefix = krc_option_text(r->options, KRC_OPTION_TRANSACTIONAL_ID_PREFIX);
     krc_name_in_target(r->options, t->name, name);
     KRC_TRY(krc_check_topic_name(name, r->error));
-    if (strcmp(name, "__consumer_offsets") == 0 || strcmp(name, "__transaction_state") == 0)
+    if (is_written_by_brokers(name))
         return krc_fail(r->error, KRC_E_INVALID, "cannot restore %s: only its brokers write there",
                         name);
     for (const struct krc_restore_topic *other = r->topics; other < t; other++)
@@ -37,6 +42,17 @@ static int name_topic(krc_restore *r, struct krc_restore_topic *t)
     return krc_option_number(r->options, KRC_OPTION_NO_TRANSACTIONS)
                ? KRC_OK
                : join(r, prefix != NULL ? prefix : "krc-restore-", name, &t->transactional_id);
+}
+
+/* A broker's directory has internal topics anyway, but an archive has what somebody chose to save. */
+static int name_unselected_topic(krc_restore *r, const char *topic)
+{
+    if (strncmp(topic, "__", 2) != 0 || is_written_by_brokers(topic) ||
+        r->backup.archives->count == 0 || krc_options_selection(r->options) != NULL)
+        return KRC_OK;
+    return KRC_REPORT(
+        r, WARNING, topic,
+        "topic %s is left out, as its name begins with __: select it by name to restore it", topic);
 }
 
 /* `parts`: all that the backup has of one topic. */
@@ -57,7 +73,7 @@ static int add_topic(krc_restore *r, const struct krc_backup_part *parts, size_t
                                                .part = part,
                                                .done = {.source = part->from}};
     if (t->count == 0)
-        return KRC_OK;
+        return name_unselected_topic(r, t->name);
     r->count += t->count;
     r->topic_count++;
     KRC_TRY(name_topic(r, t));

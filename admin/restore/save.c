@@ -1,10 +1,12 @@
 /*
  * krc_admin_save_groups: replaces the file of each topic, atomically and durably.
  */
+#include "admin/restore/save.h"
+
 #include <stdio.h>
 
 #include "admin/committed.h"
-#include "admin/handle.h"
+#include "admin/groups.h"
 #include "admin/options.h"
 #include "admin/restore/saved.h"
 #include "archive/storage.h"
@@ -14,6 +16,7 @@
 struct saving {
     krc_admin *admin;
     const char *directory;
+    struct krc_partition_map *share_groups;
     struct krc_storage *storage;
     krc *logs;
     krc_committed_list *offsets; /* of all topics */
@@ -109,6 +112,18 @@ static int save_topic(struct saving *s, const struct krc_saved_topic *saved)
     return rc;
 }
 
+/* It is no omission: the group may read other topics, and no right would help. */
+static int name_share_group(const struct saving *s, const char *group)
+{
+    int rc = krc_partition_map_add(s->share_groups, group, 0, 0, s->error);
+    if (rc == 0)
+        krc_admin_warn(s->admin,
+                       "share group %s is not saved: if it reads these topics, set its start with "
+                       "kafka-share-groups.sh after a restore",
+                       group);
+    return rc;
+}
+
 /* A group that is only unavailable fails the call, so that its saved offsets stay. */
 static int fetch_groups(struct saving *s)
 {
@@ -116,7 +131,9 @@ static int fetch_groups(struct saving *s)
     const struct krc_group *group;
     int rc = krc_admin_fetch_offsets(s->admin, NULL, NULL, &s->offsets, &groups, s->error);
     for (size_t i = 0; rc >= 0 && (group = krc_group_at(groups, i)) != NULL; i++)
-        if (group->error.code == KRC_E_REFUSED) {
+        if (krc_group_is_share(group)) {
+            rc = name_share_group(s, group->id);
+        } else if (group->error.code == KRC_E_REFUSED) {
             krc_admin_warn(s->admin, "group %s is not saved: %s", group->id, group->error.message);
             s->omissions++;
         } else if (group->error.code != KRC_E_NOT_FOUND) {
@@ -194,15 +211,24 @@ static int save(struct saving *s, const krc_committed_list *selection)
     return s->omissions;
 }
 
-int krc_admin_save_groups(krc_admin *admin, const char *directory, const krc_options *options,
-                          krc_error *error)
+int krc_save_groups_again(krc_admin *admin, const char *directory, const krc_options *options,
+                          struct krc_partition_map *share_groups, krc_error *error)
 {
     krc_error why = {0};
-    struct saving s = {admin, directory, .error = &why};
-    int rc = krc_options_check(options, KRC_USES(SELECTION), __func__, &why);
+    struct saving s = {admin, directory, share_groups, .error = &why};
+    int rc = krc_options_check(options, KRC_USES(SELECTION), "krc_admin_save_groups", &why);
     if (rc >= 0)
         rc = save(&s, krc_options_selection(options));
     krc_storage_close(s.storage);
     krc_committed_list_free(s.offsets);
     return krc_return(rc, &why, error);
+}
+
+int krc_admin_save_groups(krc_admin *admin, const char *directory, const krc_options *options,
+                          krc_error *error)
+{
+    struct krc_partition_map share_groups = {0};
+    int rc = krc_save_groups_again(admin, directory, options, &share_groups, error);
+    krc_partition_map_free(&share_groups);
+    return rc;
 }

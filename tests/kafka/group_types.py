@@ -76,4 +76,6 @@ def check_group_types(broker, helper, folder, version):
                [state for _, state, _ in groups(cluster).values()] == ["Stable"] * 2)
     for source in (cluster, ["-d", broker.logs]):
         check_running(source)
+    run("replay", *cluster, "-t", "words", "--to", f"{folder}/words-backup", "--format=segment",
+        "--with-groups").expect(0).expect_word("share group queue is not saved")
     check_changes(cluster, application)

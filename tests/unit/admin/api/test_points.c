@@ -3,6 +3,7 @@
  */
 #include <unistd.h>
 
+#include "admin/points/recorder.h"
 #include "admin/points/shelf.h"
 #include "tests/support/broker_produce.h"
 #include "tests/unit/admin/api/api.h"
@@ -195,6 +196,26 @@ START_TEST(compaction_beside_later_records_spoils_the_proof)
 }
 END_TEST
 
+static bool covers_first(void *arg, const struct krc_partition *partition)
+{
+    (void)arg;
+    return partition->partition == 0;
+}
+
+START_TEST(a_point_that_lacks_a_denied_topic_is_not_proven)
+{
+    struct krc_recorder *r;
+    back_up();
+    OK(krc_recorder_new(&r, config,
+                        (struct krc_recorder_options){archive, true, covers_first, NULL}, &error));
+    krc_recorder_note(r, &(struct krc_durable){"t", 0, .history = 1, .to = 10});
+    krc_recorder_note_failure(r, &(krc_error){.code = KRC_E_REFUSED, .topic = "secret"});
+    OK(krc_recorder_take(r, &error));
+    FAILS(krc_recorder_publish(r, &error), KRC_E_INCOMPLETE, "it lacks topic secret");
+    krc_recorder_free(r);
+}
+END_TEST
+
 START_TEST(older_points_are_thinned_out)
 {
     struct krc_point_shelf shelf = {0};
@@ -225,6 +246,7 @@ int main(void)
                                   a_hidden_producer_with_an_open_transaction_proves_nothing,
                                   a_point_belongs_to_its_history,
                                   compaction_beside_later_records_spoils_the_proof,
+                                  a_point_that_lacks_a_denied_topic_is_not_proven,
                                   older_points_are_thinned_out};
     return run_tests("points", tests, sizeof tests / sizeof *tests, set_up, tear_down);
 }
