@@ -11,6 +11,7 @@
 #include "kafka/records/batch.h"
 
 #define KRC_POINTS "_krc/points/"
+#define KRC_NEWEST_POINT "_krc/newest-point" /* has its name, so that a reader notices its loss */
 
 struct krc_point_log {
     const char *topic;

@@ -5,6 +5,16 @@
 
 #include "base/bytes.h"
 
+/* No later point has the name of one that a crash has left half written. */
+static int remove_staged_points(struct krc_storage *storage, const struct krc_listing *l,
+                                krc_error *error)
+{
+    for (size_t i = 0; i < l->count; i++)
+        if (krc_is_staged_name(l->entries[i].name))
+            KRC_TRY(storage->ops->remove(storage, l->entries[i].name, error));
+    return KRC_OK;
+}
+
 static int find_last_point(struct krc_point_shelf *s, struct krc_storage *storage, krc_error *error)
 {
     struct krc_listing listing = {KRC_LIST_FILES, .prefix = KRC_POINTS};
@@ -12,10 +22,13 @@ static int find_last_point(struct krc_point_shelf *s, struct krc_storage *storag
     const char *name = NULL;
     int64_t id, time_ms;
     int rc = krc_storage_list(storage, &listing, error);
+    if (rc >= 0)
+        rc = remove_staged_points(storage, &listing, error);
     for (size_t i = 0; rc >= 0 && i < listing.count; i++)
         if (krc_point_parse_name(listing.entries[i].name, &id, &time_ms)) {
             name = listing.entries[i].name;
             s->last_id = id;
+            s->last_name = krc_point_name(id, time_ms);
         }
     if (name != NULL && (rc = krc_point_load(&last, storage, name, error)) == 1 &&
         (rc = krc_point_print(&last, &s->last_text, error)) < 0)
@@ -51,9 +64,20 @@ static int put_point(struct krc_point_shelf *s, struct krc_storage *storage,
     s->last_id = point->id;
     KRC_TRY(storage->ops->put(storage, krc_point_name(point->id, point->time_ms).text,
                               krc_bytes_of(text), KRC_REPLACE, error));
+    s->last_name = krc_point_name(point->id, point->time_ms);
     thin_out(s, storage,
              (struct krc_shelved_point){point->id, point->time_ms, point->reason[0] == '\0'});
     return 1;
+}
+
+static int mark_newest_point(struct krc_point_shelf *s, struct krc_storage *storage,
+                             krc_error *error)
+{
+    if (strcmp(s->marked.text, s->last_name.text) != 0)
+        KRC_TRY(storage->ops->put(storage, KRC_NEWEST_POINT, krc_bytes_of(s->last_name.text),
+                                  KRC_REPLACE, error));
+    s->marked = s->last_name;
+    return KRC_OK;
 }
 
 int krc_shelf_add(struct krc_point_shelf *s, struct krc_storage *storage,
@@ -71,6 +95,8 @@ int krc_shelf_add(struct krc_point_shelf *s, struct krc_storage *storage,
         s->last_text = text;
     else
         free(text);
+    if (rc >= 0)
+        KRC_TRY(mark_newest_point(s, storage, error));
     return rc;
 }
 

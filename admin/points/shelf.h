@@ -12,7 +12,8 @@ enum { KRC_RECENT_POINTS = 120, KRC_KEPT_POINT_MS = 10 * 60 * 1000 };
 struct krc_point_shelf {
     bool has_listed;
     int64_t last_id;
-    char *last_text; /* NULL: none */
+    struct krc_point_name last_name, marked; /* the second: in KRC_NEWEST_POINT */
+    char *last_text;                         /* NULL: none */
     struct krc_shelved_point {
         int64_t id, time_ms;
         bool is_proven;

@@ -10,6 +10,33 @@
 
 /* ---- Choosing -------------------------------------------------------------------------------- */
 
+/* A running backup may have added it since the listing. */
+static int check_marked_point(struct krc_backup *b, struct krc_storage *s, const char *name,
+                              krc_error *error)
+{
+    int64_t id, time_ms, bytes;
+    int rc = krc_point_parse_name(name, &id, &time_ms) ? s->ops->stat(s, name, &bytes, error) : 1;
+    return rc != 0 ? rc
+                   : POINT_FINDING(INCOMPLETE, "",
+                                   "%s/%s is missing, though " KRC_NEWEST_POINT
+                                   " names it: put it back, or choose a point by its id",
+                                   s->location, name);
+}
+
+int krc_backup_check_newest_point(struct krc_backup *b, krc_error *error)
+{
+    struct krc_buffer name = {0};
+    int rc = KRC_OK;
+    for (size_t i = 0; rc >= 0 && i < b->archives->count; i++) {
+        const struct krc_manifest *m = b->archives->manifests[i];
+        if (krc_listing_find(&m->listing, KRC_NEWEST_POINT) != NULL &&
+            (rc = krc_storage_get(m->storage, KRC_NEWEST_POINT, &name, error)) == 1)
+            rc = check_marked_point(b, m->storage, (const char *)name.data, error);
+    }
+    krc_buffer_free(&name);
+    return rc;
+}
+
 /* The last one that fits; -1: any.  1: found. */
 static int load_last_point(struct krc_backup *b, int64_t wanted_id, int64_t latest_ms,
                            krc_error *error)
@@ -119,6 +146,8 @@ int krc_backup_choose_point(struct krc_backup *b, krc_error *error)
 {
     const char *choice = krc_option_text(b->options, KRC_OPTION_POINT);
     b->keeps_to_point = choice != NULL;
+    if (choice == NULL || *choice < '0' || *choice > '9')
+        KRC_TRY(krc_backup_check_newest_point(b, error));
     KRC_TRY(choice != NULL ? load_chosen_point(b, choice, error) : load_nearest_point(b, error));
     for (size_t i = 0; i < b->count; i++)
         if (b->parts[i].is_selected)

@@ -8,6 +8,9 @@
 #include "admin/restore/backup.h"
 #include "admin/restore/saved.h"
 
+/* Reports if an archive has lost its newest point. */
+int krc_backup_check_newest_point(struct krc_backup *backup, krc_error *error) KRC_MUST_USE;
+
 /* Before the survey: loads the point, and gives each part its log in it. */
 int krc_backup_choose_point(struct krc_backup *backup, krc_error *error) KRC_MUST_USE;
 

@@ -4,6 +4,7 @@
 #include "admin/verify/archive.h"
 
 #include "admin/restore/archived.h"
+#include "admin/restore/at_point.h"
 #include "admin/restore/saved_topics.h"
 #include "archive/commit.h"
 #include "archive/reading/segments.h"
@@ -297,6 +298,7 @@ static int check_saved_files(struct proving *v, struct krc_backup *b)
         KRC_TRY(check_deleted_topics(v, b, &v->archives->manifests[i]->listing));
         KRC_TRY(check_points(v, v->archives->manifests[i]));
     }
+    KRC_TRY(krc_backup_check_newest_point(b, v->error));
     return krc_backup_check_saved_names(b, v->error);
 }
 

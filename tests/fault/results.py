@@ -44,6 +44,10 @@ def exact(state):
     for path, data in state.files:
         if path.endswith(".db"):
             result.update(tables(data, files.get(path + "-wal"), files.get(path + "-journal")))
+        elif point := re.fullmatch(r"(.*/_krc/points/\d+)-\d+\.json", path):
+            result[point[1]] = data.partition(b"\n")[2]  # the name and the first line have the time
+        elif path.endswith("/_krc/newest-point"):
+            result[path] = path.replace("_krc/newest-point", data.decode()) in files
         elif not re.search(r"\.db-(wal|shm|journal)$|[.-]lock$", path):
             result[path] = data
     return result

@@ -107,6 +107,19 @@ START_TEST(an_earlier_point_has_its_own_records_and_groups)
 }
 END_TEST
 
+START_TEST(the_loss_of_the_newest_point_is_named)
+{
+    back_up();
+    commit(admin, "g,t,0,9");
+    const struct krc_point_name name = krc_point_name(2, back_up()->time_ms);
+    ck_assert_int_eq(unlink(tempdir_path("archive/%s", name.text)), 0);
+    OK(plan_with("point", "latest"));
+    check_says(flaw(), name.text);
+    OK(plan_with("point", "1"));
+    ck_assert_str_eq(flaw(), "");
+}
+END_TEST
+
 START_TEST(an_end_in_time_takes_groups_back)
 {
     char time[24];
@@ -220,7 +233,7 @@ START_TEST(older_points_are_thinned_out)
 {
     struct krc_point_shelf shelf = {0};
     struct krc_saved_point point = {0};
-    struct krc_listing kept = {KRC_LIST_FILES, .prefix = ""};
+    struct krc_listing kept = {KRC_LIST_FILES, .prefix = KRC_POINTS};
     struct krc_storage *storage;
     OK(krc_storage_open_memory(&storage, &error));
     OK(krc_point_add_log(&point, (struct krc_point_log){.topic = "t"}, &error));
@@ -241,6 +254,7 @@ int main(void)
 {
     const TTest *const tests[] = {an_earlier_point_has_its_own_records_and_groups,
                                   an_end_in_time_takes_groups_back,
+                                  the_loss_of_the_newest_point_is_named,
                                   a_run_to_the_end_keeps_what_is_behind_an_open_transaction,
                                   a_follower_publishes_a_point_only_when_it_has_its_records,
                                   a_hidden_producer_with_an_open_transaction_proves_nothing,
