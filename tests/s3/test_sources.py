@@ -349,7 +349,10 @@ def test_without_its_manifest(archive, cluster, tmp_path, format, flag):
     assert planned(cluster, flag, path) == 60
     assert run("verify", "-d", path).returncode != 0
     krc("verify", "-d", path, "-X", f"archive.store.file={store}")
-    assert format == "segment" or b"no krc.db" in run("restore", "-d", path, "-b", cluster.bootstrap).stderr
+    assert (
+        format == "segment"
+        or b"no krc.db" in run("restore", "-d", path, "-b", cluster.bootstrap).stderr
+    )
     put(path, {name_of(format, 20): None, "krc.lock": None})
     plan = krc("restore", flag, path, "-b", cluster.bootstrap, status=3)
     assert re.search(b"20 to 39 .*krc.db", plan.stderr)
@@ -418,7 +421,18 @@ def test_the_members_of_a_group_make_one_log(cluster, tmp_path):
     cluster.helper("create", "by-turns", 1)
     for turn, member in enumerate("aba"):
         cluster.helper("send", "by-turns", 0, 10 * turn, 10, 10)
-        krc("replay", "-b", cluster.bootstrap, "-t", "by-turns", "--to", tmp_path / member, "--join", "-g", "by-turns")
+        krc(
+            "replay",
+            "-b",
+            cluster.bootstrap,
+            "-t",
+            "by-turns",
+            "--to",
+            tmp_path / member,
+            "--join",
+            "-g",
+            "by-turns",
+        )
     both = ["-d", tmp_path / "a", "-d", tmp_path / "b"]
     assert offsets(*both) == [*range(30)] and planned(cluster, *both) == 30
     assert offsets(*both[:2], status=3) == [*range(10), *range(20, 30)]
@@ -426,10 +440,15 @@ def test_the_members_of_a_group_make_one_log(cluster, tmp_path):
 
 
 def test_a_stretch_that_is_too_large_to_keep(archive, minio, proxy, tmp_path, monkeypatch):
-    log = write_log(tmp_path / "log", [Record(b"%d" % i * 20000) for i in range(100, 400)], per_batch=5)
+    log = write_log(
+        tmp_path / "log", [Record(b"%d" % i * 20000) for i in range(100, 400)], per_batch=5
+    )
     path = archive("directory", "-d", log, "--format", "segment")
     with closing(sqlite3.connect(path / "krc.db")) as db, db:
         db.execute("UPDATE files SET marks = NULL")
     fetched = watch(proxy, monkeypatch)
-    assert krc("read", "-d", put(Prefix(minio), files_of(path))).stdout == krc("read", "-d", log).stdout
+    assert (
+        krc("read", "-d", put(Prefix(minio), files_of(path))).stdout
+        == krc("read", "-d", log).stdout
+    )
     assert max(map(fetched.count, fetched)) == 2
