@@ -1,7 +1,7 @@
 /*
  * A commit object is three lines of JSON, so that the last two can be copied as they are:
  *
- *     {"version":2,"number":7,"published":6,"owner":"...","crc32":...}     of all but itself
+ *     {"version":2,"number":7,"published":6,"owner":"...","name":"...","crc32":...}     of the rest
  *     [{"history":1,"firstOffset":0,...,"name":"...","upload":"...",...},...]
  *     {"cluster":"...","offsets":[...],...}                                store/snapshot.h
  *
@@ -126,6 +126,9 @@ static int take_lines(struct krc_commit_object *c, const struct krc_json *head, 
     if (owner == NULL || end == NULL || *rest != '[' || c->published < 0 ||
         number_in(head, "number", LAST_COMMIT) != c->number)
         return refuse_damaged(error);
+    const char *name = krc_json_text_of(head, "name"); /* not in version 1 */
+    if (name != NULL && strcmp(name, name_of(c, c->number).text) != 0)
+        return krc_fail(error, KRC_E_CORRUPT, "it was written as %.300s: move it back there", name);
     snprintf(c->owner, sizeof c->owner, "%s", owner);
     krc_build_bytes(&c->files, rest + 1, (size_t)(middle - rest - 1));
     krc_build_bytes(&c->state, middle + 3, (size_t)(end - middle - 3));
@@ -210,6 +213,7 @@ int krc_commit_append(struct krc_commit_object *c, enum krc_files_state files, k
     krc_build(&rest, "[%s]\n{%s}\n", krc_built(&c->files), krc_built(&c->state));
     krc_build(&text, "{\"version\":%d,\"number\":%lld,\"published\":%lld,\"owner\":\"%s\"",
               KRC_BUCKET_VERSION, (long long)c->number, (long long)c->published, c->owner);
+    krc_build(&text, ",\"name\":\"%s\"", name_of(c, c->number).text);
     seal(&text, krc_built(&rest));
     text.has_failed |= rest.has_failed || c->files.has_failed || c->state.has_failed;
     krc_strbuf_free(&rest);

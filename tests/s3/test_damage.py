@@ -131,3 +131,13 @@ def test_any_one_file(minio, cluster, source, tmp_path, monkeypatch, format, pla
                     done.stderr,
                 )
         put(path, {name: files[name] for name in changes})
+
+
+def test_a_commit_of_another_partition(minio, tmp_path, monkeypatch):
+    monkeypatch.setenv("AWS_ENDPOINT_URL", minio.url)
+    path = make_archive(minio, tmp_path / "archive", "bucket", *TXNS)
+    files = files_of(path)
+    one, other = (min(name for name in files if f"/commits/txns-{p}/" in name) for p in (0, 1))
+    put(path, {one: files[other], other: files[one]})
+    for done in run("verify", "-d", path), run("replay", *TXNS, "--to", path):
+        assert done.returncode == 1 and is_named(done, [one, other]), done
