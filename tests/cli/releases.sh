@@ -55,6 +55,11 @@ restored() {
     restored=$(echo "$offsets" | cut -d '|' -f 2)
 }
 
+# same_as_restored WHAT: the order of the settings means nothing
+same_as_restored() {
+    same "$1" "$(tr , '\n' <"$data/restored" | sort)" "$(echo "$restored" | tr , '\n' | sort)"
+}
+
 # The archives of $release in $data.
 finished() {
     run 0 read -q -d "$data/finished/segment" -J
@@ -77,7 +82,7 @@ finished() {
         restored 3 -d "$data/backup" $progress # nothing proves that its transactions are whole
         same "$release, the only doubt" 'no restore point' \
             "$(grep -v '^krc: restored' "$dir/err" | sed 's/.*\(no restore point\).*/\1/')"
-        same "$release, restored backup $progress" "$(cat "$data/restored")" "$restored"
+        same_as_restored "$release, restored backup $progress"
     done
     tell "begin classic $NO_OFFSETS"
     run 0 offsets import -b "$address" "$data/backup/krc-topics/t.json"
@@ -85,7 +90,7 @@ finished() {
     same "$release, imported groups" "$SAVED_OFFSETS" "$offsets"
     run 0 replay -b "$address" -t t --to "$data/backup" --format segment --with-groups
     restored 0 -d "$data/backup"
-    same "$release, continued backup" "$(cat "$data/restored")" "$restored"
+    same_as_restored "$release, continued backup"
 }
 
 echo "$REPLAYS" >"$dir/replays"
