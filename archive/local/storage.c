@@ -245,22 +245,37 @@ static int put_into(int directory, const char *entry, struct krc_bytes content,
     return close_after(fd, is_put ? 1 : -1);
 }
 
+static int fail_other_writer(const struct krc_storage *s, const char *name, krc_error *error)
+{
+    return krc_fail(error, KRC_E_BUSY, "another process is writing to %s/%s", s->location, name);
+}
+
 static int put_local(struct krc_storage *s, const char *name, struct krc_bytes content,
                      enum krc_put_condition condition, krc_error *error)
 {
     int fd = open_directory_of(s, name, true);
     int rc = fd < 0 ? -1 : close_after(fd, put_into(fd, krc_last_part(name), content, condition));
     if (rc < 0 && errno == EWOULDBLOCK)
-        return krc_fail(error, KRC_E_BUSY, "another process is writing to %s/%s", s->location,
-                        name);
+        return fail_other_writer(s, name, error);
     return rc < 0 ? krc_fail_errno(error, "cannot write %s/%s", s->location, name) : rc;
+}
+
+/* A staged file may have a writer that is only slow. */
+static int remove_from(int directory, const char *entry)
+{
+    if (!krc_is_staged_name(entry))
+        return unlinkat(directory, entry, 0);
+    int fd = lock_staged(directory, entry);
+    return fd < 0 ? -1 : close_after(fd, unlinkat(directory, entry, 0));
 }
 
 static int remove_local(struct krc_storage *s, const char *name, krc_error *error)
 {
     int fd = open_directory_of(s, name, false), rc = -1;
     if (fd >= 0)
-        rc = close_after(fd, unlinkat(fd, krc_last_part(name), 0) != 0 ? -1 : krc_sync_folder(fd));
+        rc = close_after(fd, remove_from(fd, krc_last_part(name)) != 0 ? -1 : krc_sync_folder(fd));
+    if (rc < 0 && errno == EWOULDBLOCK)
+        return fail_other_writer(s, name, error);
     return rc == 0 || errno == ENOENT
                ? KRC_OK
                : krc_fail_errno(error, "cannot remove %s from %s", name, s->location);
