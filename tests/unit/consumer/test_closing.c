@@ -4,6 +4,8 @@
  * after it was freed (VARIANT=asan).
  */
 #include <arpa/inet.h>
+#include <dlfcn.h>
+#include <netdb.h>
 #include <semaphore.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -100,34 +102,33 @@ CLOSED_DURING(a_name_lookup)
     ck_assert_int_ne(state_of_server(), KRC_CONN_CLOSED);
 }
 
-enum { POOL = 4 }; /* threads in libuv's pool */
 static sem_t released;
+static atomic_bool holds_lookup;
 
-static void occupy(uv_work_t *work)
+int getaddrinfo(const char *name, const char *service, const struct addrinfo *hints,
+                struct addrinfo **found)
 {
-    (void)work;
+    __typeof__(getaddrinfo) *real;
+    void *symbol = dlsym(RTLD_NEXT, "getaddrinfo");
+    memcpy(&real, &symbol, sizeof real);
+    if (!holds_lookup)
+        return real(name, service, hints, found);
     sem_wait(&released);
+    return EAI_AGAIN;
 }
 
-CLOSED_DURING(a_name_lookup_that_is_queued)
+CLOSED_DURING(a_name_lookup_that_hangs)
 {
-    uv_loop_t others;
-    uv_work_t works[POOL];
     sem_init(&released, 0, 0);
-    uv_loop_init(&others);
-    for (int i = 0; i < POOL; i++)
-        uv_queue_work(&others, &works[i], occupy, NULL);
+    holds_lookup = true;
     use_names();
     teardown_assign(KRC_EARLIEST, KRC_NO_END);
     krc_loop_iterate(teardown.handle->client->loop, 0, false);
     ck_assert_int_eq(state_of_server(), KRC_CONN_RESOLVING);
-    krc_close(teardown.handle); /* while all threads are busy */
+    krc_close(teardown.handle);
     teardown.handle = NULL;
-    for (int i = 0; i < POOL; i++)
-        sem_post(&released);
-    uv_run(&others, UV_RUN_DEFAULT);
-    uv_loop_close(&others);
-    sem_destroy(&released);
+    holds_lookup = false;
+    sem_post(&released);
 }
 
 static void use_sasl(const char *mechanism)
@@ -447,7 +448,7 @@ int main(void)
         a_tls_handshake,
         a_connection_attempt,
         a_name_lookup,
-        a_name_lookup_that_is_queued,
+        a_name_lookup_that_hangs,
         a_sasl_handshake,
         a_sasl_exchange,
         a_token_fetch,
