@@ -86,9 +86,21 @@ static bool reads_only_u(void)
            *entries[1].topic == 'u';
 }
 
-BOTH(the_topics_change)
+/* The group may rebalance once more after the assignment. */
+static bool has_the_groups_metadata(void)
 {
     struct krc_group_metadata metadata;
+    if (krc_group_metadata(handle, &metadata, &error) != KRC_OK)
+        return false;
+    serve_lock();
+    bool is_same =
+        strcmp(metadata.member_id, group_m(1)->id) == 0 && metadata.generation_id == group.epoch;
+    serve_unlock();
+    return is_same;
+}
+
+BOTH(the_topics_change)
+{
     join_with_batches(1);
     krc_done(next_batch(1, 0));
     ck_assert_int_eq(krc_set_topics(handle, (const char *[]){"u", "^("}, 2, &error), KRC_E_INVALID);
@@ -97,11 +109,7 @@ BOTH(the_topics_change)
     give(1, "u-0 u-1");
     poll_until(reads_only_u);
     ck_assert_int_eq(committed(1), 10);
-    OK(krc_group_metadata(handle, &metadata, &error));
-    serve_lock();
-    ck_assert_str_eq(metadata.member_id, group_m(1)->id);
-    ck_assert_int_eq(metadata.generation_id, group.epoch);
-    serve_unlock();
+    poll_until(has_the_groups_metadata);
     (void)is_classic;
 }
 
