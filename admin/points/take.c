@@ -103,8 +103,7 @@ static int attempt_point(struct taking *t)
         KRC_TRY(krc_observer_read(&t->o));
         KRC_TRY(t->cut = krc_find_cut(&t->o.evidence, &t->producer, t->o.error));
         looks *= 2;
-    } while (t->cut == KRC_CUT_NONE && looks <= KRC_LOOKS_MAX &&
-             krc_loop_now_ms() < t->deadline_ms);
+    } while (t->cut == KRC_CUT_NONE && looks <= KRC_LOOKS_MAX);
     if (t->cut == KRC_CUT_NONE || has_unexplained_offset(t))
         return 0;
     return t->reads_groups || t->cut == KRC_CUT_AT_FIRST_LOOK ? 1 : have_groups_stayed(t);
