@@ -59,6 +59,18 @@ static inline uint64_t krc_be64(const uint8_t *p)
     return (uint64_t)krc_be32(p) << 32 | krc_be32(p + 4);
 }
 
+/* `p` has at least as many bytes.  Short ones are two words that may overlap, which saves a call. */
+static inline bool krc_begins_with(const uint8_t *p, struct krc_bytes start)
+{
+    const uint8_t *q = start.data;
+    size_t len = start.len;
+    if (len >= 8 && len <= 16)
+        return memcmp(p, q, 8) == 0 && memcmp(p + len - 8, q + len - 8, 8) == 0;
+    if (len >= 4 && len < 8)
+        return memcmp(p, q, 4) == 0 && memcmp(p + len - 4, q + len - 4, 4) == 0;
+    return memcmp(p, q, len) == 0;
+}
+
 static inline void krc_put_be32(uint8_t *p, uint32_t v)
 {
     p[0] = (uint8_t)(v >> 24);

@@ -200,7 +200,7 @@ static bool take_name_of(struct krc_cursor *in, const struct krc_json_shape *fie
 {
     size_t len = field->name.len;
     bool is_next = krc_json_peek(in) == '"' && krc_left(in) > len + 1 && in->p[len + 1] == '"' &&
-                   field->is_plain_name && memcmp(in->p + 1, field->name.data, len) == 0;
+                   field->is_plain_name && krc_begins_with(in->p + 1, field->name);
     in->p += is_next ? len + 2 : 0;
     return is_next;
 }

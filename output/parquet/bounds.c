@@ -6,6 +6,7 @@
 
 #include <math.h>
 
+#include "base/bytes.h"
 #include "base/utf8.h"
 
 static double real_of(const struct krc_column *leaf, int64_t bits)
@@ -78,13 +79,35 @@ void krc_pq_bounds_add_bytes(struct krc_pq_bounds *b, const struct krc_column *l
     b->state = KRC_PQ_BOUNDED;
 }
 
+/* The first 8 bytes as a number, filled up with zeros.  It reads 8 in any case. */
+static inline uint64_t head_of(const uint8_t *bytes, int64_t len)
+{
+    uint64_t padding = UINT64_MAX >> 4 * krc_least(len, 8) >> 4 * krc_least(len, 8);
+    return krc_be64(bytes) & ~padding;
+}
+
+/* Its head shows of nearly every string that it lies between the bounds. */
+static void bound_bytes(struct krc_pq_bounds *b, const struct krc_column *leaf)
+{
+    const uint8_t *bytes = krc_column_data(leaf), *end = bytes + krc_column_bytes(leaf);
+    uint64_t least = 0, greatest = 0;
+    for (size_t i = 0; i < leaf->values; bytes += leaf->numbers[i++]) {
+        uint64_t head = end - bytes >= 8 ? head_of(bytes, leaf->numbers[i]) : 0;
+        if (head > least && head < greatest)
+            continue;
+        krc_pq_bounds_add_bytes(b, leaf, (struct krc_bytes){bytes, (size_t)leaf->numbers[i]});
+        if (leaf->type.kind == KRC_TYPE_STRING) {
+            least = head_of(b->min.bytes, b->min.number);
+            greatest = head_of(b->max.bytes, b->max.number);
+        }
+    }
+}
+
 void krc_pq_bounds_add(struct krc_pq_bounds *b, const struct krc_column *leaf)
 {
     enum krc_type_kind kind = leaf->type.kind;
-    const uint8_t *bytes = krc_column_data(leaf);
     if (has_ordered_bytes(leaf))
-        for (size_t i = 0; i < leaf->values; bytes += leaf->numbers[i++])
-            krc_pq_bounds_add_bytes(b, leaf, (struct krc_bytes){bytes, (size_t)leaf->numbers[i]});
+        bound_bytes(b, leaf);
     else if (leaf->is_portable && leaf->values > 0 &&
              (kind == KRC_TYPE_BOOLEAN || kind == KRC_TYPE_FLOAT || kind == KRC_TYPE_DOUBLE))
         bound_reals(b, leaf);

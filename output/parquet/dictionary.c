@@ -1,6 +1,10 @@
 /*
  * A hash table with linear probing.  Files must not depend on chance, so the hash has no secret.
- * Instead, strings that were chosen to collide close the dictionary.
+ * Instead, values that were chosen to collide close the dictionary.
+ *
+ * A large table is not in the processor's cache, so a lookup reads as little as it can.  The key in a
+ * slot is the value itself, if that is a number or a short string.  Only for a longer string is it a
+ * hash, which the page must confirm.
  */
 #include "output/parquet/dictionary.h"
 
@@ -9,87 +13,172 @@
 #include "base/hash.h"
 #include "output/parquet/encodings.h"
 
-enum {
-    PAGE_BYTES_MAX = 1 << 20,
-    STRINGS_MAX = 1 << 17,
-    PROBES_MAX = 128,
-    LENGTH_BYTES = 4,
-};
+enum { PROBES_MAX = 128, LENGTH_BYTES = 4, SHORT_STRING = 7, STRINGS_AT_ONCE = 32 };
 
 struct krc_pq_slot {
-    uint32_t at; /* of the string in the page; 0: the slot is free */
+    uint64_t key;
+    uint32_t end; /* of the value in the page; 0: the slot is free */
     uint32_t index;
 };
 
-static struct krc_bytes string_at(const struct krc_pq_dictionary *d, uint32_t at)
-{
-    const uint8_t *length = d->page.data + at - LENGTH_BYTES;
-    return (struct krc_bytes){d->page.data + at,
-                              (size_t)(length[0] | length[1] << 8 | length[2] << 16)};
-}
+struct dictionary_limits {
+    size_t count, bytes;
+};
 
 struct krc_bytes krc_pq_next_string(const struct krc_pq_dictionary *d, size_t *at)
 {
-    struct krc_bytes string = string_at(d, (uint32_t)*at + LENGTH_BYTES);
+    const uint8_t *length = d->page.data + *at;
+    struct krc_bytes string = {length + LENGTH_BYTES, __builtin_bswap32(krc_be32(length))};
     *at += LENGTH_BYTES + string.len;
     return string;
 }
 
-static bool are_equal(struct krc_bytes a, struct krc_bytes b)
+size_t krc_pq_dictionary_memory(const struct krc_pq_dictionary *d)
 {
-    return a.len == b.len && memcmp(a.data, b.data, a.len) == 0;
+    return d->page.len + d->capacity * sizeof *d->slots;
 }
 
-/* The string's slot, or the free one for it; NULL: there are too many collisions. */
-static struct krc_pq_slot *find(const struct krc_pq_dictionary *d, struct krc_bytes string)
+void krc_pq_dictionary_clear(struct krc_pq_dictionary *d)
 {
-    uint32_t hash = krc_hash(string);
-    for (uint32_t i = 0; i < PROBES_MAX; i++) {
+    krc_buffer_free(&d->page);
+    free(d->slots);
+    *d = (struct krc_pq_dictionary){0};
+}
+
+/* Drops what the last page has added. */
+static int close_dictionary(struct krc_pq_dictionary *d, const struct krc_pq_dictionary *before)
+{
+    free(d->slots);
+    if ((d->page.len = before->page.len) == 0)
+        krc_buffer_free(&d->page);
+    *d = (struct krc_pq_dictionary){d->page, before->count, .is_closed = true};
+    return 0;
+}
+
+/* ---- The table.  A result of 0 means that the dictionary is full ------------------------------- */
+
+static inline uint32_t hash_of_key(uint64_t key)
+{
+    return (uint32_t)krc_hash_mix(krc_hash_mix(0, key), 0);
+}
+
+/* The value's slot, or the free one for it; NULL: too many collide.  A number has no `string`. */
+static inline struct krc_pq_slot *find_slot(const struct krc_pq_dictionary *d, uint64_t key,
+                                            struct krc_bytes string)
+{
+    for (uint32_t i = 0, hash = hash_of_key(key); i < PROBES_MAX; i++) {
         struct krc_pq_slot *slot = &d->slots[(hash + i) & (d->capacity - 1)];
-        if (slot->at == 0 || are_equal(string_at(d, slot->at), string))
+        if (slot->end == 0 ||
+            (slot->key == key && (string.len <= SHORT_STRING ||
+                                  krc_begins_with(d->page.data + slot->end - string.len, string))))
             return slot;
     }
     return NULL;
 }
 
-/* These return 1, or 0 if the dictionary is full. */
-static int grow(struct krc_pq_dictionary *d, krc_error *error)
+/* For `more` values.  A small table stays emptier, since a second probe costs a mispredicted branch. */
+static int reserve_slots(struct krc_pq_dictionary *d, size_t more, krc_error *error)
 {
-    if (d->count == STRINGS_MAX)
-        return 0;
+    enum { SMALL_TABLE = 512 };
+    uint32_t capacity = d->capacity;
+    while (capacity < (capacity < SMALL_TABLE ? 8 * d->count : 2 * d->count) + 2 * more)
+        capacity = capacity > 0 ? 2 * capacity : 8;
+    if (capacity == d->capacity)
+        return KRC_OK;
+    struct krc_pq_slot *slots = calloc(capacity, sizeof *slots);
+    if (slots == NULL)
+        return krc_fail_nomem(error, capacity * sizeof *slots);
+    for (uint32_t i = 0; i < d->capacity; i++) {
+        if (d->slots[i].end == 0)
+            continue;
+        uint32_t at = hash_of_key(d->slots[i].key);
+        while (slots[at & (capacity - 1)].end != 0)
+            at++;
+        slots[at & (capacity - 1)] = d->slots[i];
+    }
     free(d->slots);
-    d->capacity = d->capacity > 0 ? 4 * d->capacity : 64;
-    if ((d->slots = calloc(d->capacity, sizeof *d->slots)) == NULL)
-        return krc_fail_nomem(error, d->capacity * sizeof *d->slots);
-    for (uint32_t i = 0, at = LENGTH_BYTES; i < d->count; i++) {
-        struct krc_bytes string = string_at(d, at);
-        struct krc_pq_slot *slot = find(d, string);
-        if (slot == NULL)
-            return 0;
-        *slot = (struct krc_pq_slot){at, i};
-        at += (uint32_t)string.len + LENGTH_BYTES;
+    d->slots = slots;
+    d->capacity = capacity;
+    return KRC_OK;
+}
+
+/* The caller writes the value's `size` bytes, which are the last of the page. */
+static int fill_slot(struct krc_pq_dictionary *d, struct krc_pq_slot *slot, uint64_t key,
+                     size_t size, struct dictionary_limits limits, krc_error *error)
+{
+    if (slot == NULL || d->count >= limits.count || d->page.len + size > limits.bytes)
+        return 0;
+    KRC_TRY(krc_buffer_reserve(&d->page, d->page.len + size, error));
+    d->page.len += size;
+    *slot = (struct krc_pq_slot){key, (uint32_t)d->page.len, d->count++};
+    return 1;
+}
+
+/* ---- Numbers --------------------------------------------------------------------------------- */
+
+/* Numbers compress well without a dictionary, so it pays only for few different ones. */
+int krc_pq_look_up_numbers(struct krc_pq_dictionary *d, const struct krc_column *leaf, size_t size,
+                           uint32_t *indexes, krc_error *error)
+{
+    const struct krc_pq_dictionary before = *d;
+    struct dictionary_limits limits = {d->count + (leaf->values + leaf->copies) / 16, 4096 * size};
+    if (d->is_closed || limits.count == 0)
+        return close_dictionary(d, &before);
+    KRC_TRY(reserve_slots(d, 1, error));
+    for (size_t i = 0; i < leaf->values; i++) {
+        uint64_t key = (uint64_t)leaf->numbers[i];
+        struct krc_pq_slot *slot = find_slot(d, key, (struct krc_bytes){0});
+        if (slot != NULL && slot->end != 0) {
+            indexes[i] = slot->index;
+            continue;
+        }
+        int rc = fill_slot(d, slot, key, size, limits, error);
+        if (rc <= 0)
+            return rc < 0 ? rc : close_dictionary(d, &before);
+        krc_pq_little_endian(d->page.data + slot->end - size, key, size);
+        indexes[i] = slot->index;
+        KRC_TRY(reserve_slots(d, 1, error));
     }
     return 1;
 }
 
-static int index_of(struct krc_pq_dictionary *d, struct krc_bytes string, uint32_t *index,
-                    krc_error *error)
+/* ---- Strings --------------------------------------------------------------------------------- */
+
+/* Equal keys mean equal lengths.  The low byte of a short string's key is never 0. */
+static inline uint64_t key_of_string(struct krc_bytes s)
 {
-    int rc = 2 * d->count < d->capacity ? 1 : grow(d, error);
-    if (rc <= 0)
-        return rc;
-    struct krc_pq_slot *slot = find(d, string);
-    size_t at = d->page.len + LENGTH_BYTES;
-    if (slot == NULL || (slot->at == 0 && at + string.len > PAGE_BYTES_MAX))
-        return 0;
-    if (slot->at == 0) {
-        KRC_TRY(krc_buffer_reserve(&d->page, at + string.len, error));
-        memcpy(krc_pq_little_endian(d->page.data + d->page.len, string.len, LENGTH_BYTES),
-               string.data, string.len);
-        d->page.len = at + string.len;
-        *slot = (struct krc_pq_slot){(uint32_t)at, d->count++};
+    uint64_t bytes = 0;
+    if (s.len > SHORT_STRING)
+        return (uint64_t)s.len << 32 | krc_hash(s) << 8;
+    if (s.len >= 4)
+        bytes = (uint64_t)krc_be32(s.data) << 24 | (krc_be32(s.data + s.len - 4) & 0xffffff);
+    else if (s.len > 0)
+        bytes = (uint32_t)(s.data[0] << 16 | s.data[s.len / 2] << 8 | s.data[s.len - 1]);
+    return bytes << 8 | (s.len + 1);
+}
+
+/* The slots of a few strings are fetched from memory side by side. */
+static int index_some_strings(struct krc_pq_dictionary *d, const struct krc_bytes *strings,
+                              size_t count, struct dictionary_limits limits, uint32_t *indexes,
+                              krc_error *error)
+{
+    uint64_t keys[STRINGS_AT_ONCE];
+    KRC_TRY(reserve_slots(d, count, error));
+    for (size_t i = 0; i < count; i++) {
+        keys[i] = key_of_string(strings[i]);
+        __builtin_prefetch(&d->slots[hash_of_key(keys[i]) & (d->capacity - 1)]);
     }
-    *index = slot->index;
+    for (size_t i = 0; i < count; i++) {
+        struct krc_pq_slot *slot = find_slot(d, keys[i], strings[i]);
+        if (slot == NULL || slot->end == 0) {
+            size_t size = LENGTH_BYTES + strings[i].len;
+            int rc = fill_slot(d, slot, keys[i], size, limits, error);
+            if (rc <= 0)
+                return rc;
+            krc_pq_plain_string(d->page.data + slot->end - size, strings[i]);
+        }
+        indexes[i] = slot->index;
+    }
     return 1;
 }
 
@@ -99,14 +188,16 @@ static bool is_constant(const struct krc_column *leaf, const uint8_t *bytes)
            krc_pq_are_same(bytes, leaf->values, (size_t)leaf->numbers[0]);
 }
 
-static int index_all(struct krc_pq_dictionary *d, const struct krc_column *leaf, uint32_t *indexes,
-                     krc_error *error)
+static int index_strings(struct krc_pq_dictionary *d, const struct krc_column *leaf,
+                         struct dictionary_limits limits, uint32_t *indexes, krc_error *error)
 {
     const uint8_t *bytes = krc_column_data(leaf);
     size_t count = leaf->values, different = is_constant(leaf, bytes) ? 1 : count, i = 0;
-    for (; i < different; bytes += leaf->numbers[i++]) {
-        struct krc_bytes string = {bytes, (size_t)leaf->numbers[i]};
-        int rc = index_of(d, string, &indexes[i], error);
+    for (size_t n; i < different; i += n) {
+        struct krc_bytes strings[STRINGS_AT_ONCE];
+        for (n = 0; n < STRINGS_AT_ONCE && i + n < different; bytes += strings[n++].len)
+            strings[n] = (struct krc_bytes){bytes, (size_t)leaf->numbers[i + n]};
+        int rc = index_some_strings(d, strings, n, limits, indexes + i, error);
         if (rc <= 0)
             return rc;
     }
@@ -115,52 +206,37 @@ static int index_all(struct krc_pq_dictionary *d, const struct krc_column *leaf,
     return 1;
 }
 
-/* A page that is the only one pays if half of its values are repeats.  Of several pages, the first
- * has the fewest, so a few repeats promise many. */
-static bool pays(size_t values, size_t repeats, bool is_last)
-{
-    return repeats > values / (is_last ? 2 : 32);
-}
-
 /* Rules out most first pages without building their dictionary.  Each value sets one bit of `seen`,
  * which has a word for each.  That finds all repeats, and takes 1 in 64 other values for one. */
-static bool may_pay(const struct krc_column *leaf, bool is_last, uint32_t *seen)
+static bool may_repeat(const struct krc_column *leaf, size_t repeats, uint32_t *seen)
 {
     const uint8_t *bytes = krc_column_data(leaf);
     memset(seen, 0, leaf->values * sizeof *seen);
-    for (size_t i = 0, repeats = 0; i < leaf->values; bytes += leaf->numbers[i++]) {
+    for (size_t i = 0; i < leaf->values && repeats > 0; bytes += leaf->numbers[i++]) {
         uint32_t hash = krc_hash((struct krc_bytes){bytes, (size_t)leaf->numbers[i]});
         uint32_t *word = &seen[(uint64_t)hash * leaf->values >> 32], bit = UINT32_C(1) << hash % 32;
-        if ((*word & bit) && pays(leaf->values, ++repeats, is_last))
-            return true;
+        repeats -= (*word & bit) != 0;
         *word |= bit;
     }
-    return false;
+    return repeats == 0;
 }
 
-int krc_pq_look_up(struct krc_pq_dictionary *d, const struct krc_column *leaf, bool is_last,
-                   uint32_t *indexes, krc_error *error)
+int krc_pq_look_up_strings(struct krc_pq_dictionary *d, const struct krc_column *leaf,
+                           enum krc_pq_demand demand, uint32_t *indexes, krc_error *error)
 {
-    uint32_t count = d->count;
-    size_t len = d->page.len;
-    /* for fastparquet: see is_always_plain in page.c */
-    bool is_expected = is_last && leaf->is_portable && leaf->type.kind == KRC_TYPE_STRING;
-    bool is_proven = count > 0 || leaf->copies > 0 || is_expected;
-    bool tries = !d->is_closed && (is_proven || may_pay(leaf, is_last, indexes));
-    int rc = tries ? index_all(d, leaf, indexes, error) : 0;
-    if (rc < 0 || (rc > 0 && (is_proven || pays(leaf->values, leaf->values - d->count, is_last))))
-        return rc;
-    free(d->slots);
-    d->page.len = len;
-    if (len == 0)
-        krc_buffer_free(&d->page);
-    *d = (struct krc_pq_dictionary){d->page, count, .is_closed = true};
-    return 0;
-}
-
-void krc_pq_dictionary_clear(struct krc_pq_dictionary *d)
-{
-    krc_buffer_free(&d->page);
-    free(d->slots);
-    *d = (struct krc_pq_dictionary){0};
+    const struct krc_pq_dictionary before = *d;
+    struct dictionary_limits limits = {(1 << 17) - STRINGS_AT_ONCE, 1 << 20};
+    if (d->is_closed)
+        return 0;
+    if (demand == KRC_PQ_ALWAYS) {
+        limits = (struct dictionary_limits){1 << 26, 1 << 30};
+    } else if (d->count == 0 && leaf->copies == 0) {
+        size_t repeats = leaf->values / (demand == KRC_PQ_IF_MOST_REPEAT ? 2 : 32) + 1;
+        if (!may_repeat(leaf, repeats, indexes))
+            return close_dictionary(d, &before);
+        if (limits.count > leaf->values - repeats)
+            limits.count = leaf->values - repeats;
+    }
+    int rc = index_strings(d, leaf, limits, indexes, error);
+    return rc != 0 ? rc : close_dictionary(d, &before);
 }

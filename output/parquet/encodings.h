@@ -49,6 +49,11 @@ uint8_t *krc_pq_pack(uint8_t *out, const int64_t *numbers, size_t count, int wid
 /* PLAIN, for numbers of 4 or 8 bytes. */
 uint8_t *krc_pq_plain(uint8_t *out, const int64_t *numbers, size_t count, size_t size);
 
+static inline uint8_t *krc_pq_plain_string(uint8_t *out, struct krc_bytes string)
+{
+    return krc_copy_value(krc_pq_little_endian(out, string.len, 4), string);
+}
+
 /* The hybrid of runs and packed groups.  Levels get their length in front. */
 uint8_t *krc_pq_levels(uint8_t *out, const struct krc_levels *levels, enum krc_level_kind kind,
                        int largest);

@@ -37,30 +37,39 @@ static int finish_page(struct krc_pq_pager *p, struct krc_pq_column *c, enum pag
 }
 
 /* fastparquet returns nulls for a column of strings if only some of its pages have a dictionary, even in
- * other files.  The topic and the type of timestamp always have one; in a list, it needs one. */
-static bool is_always_plain(const struct krc_column *leaf)
+ * other files.  So a portable one has a dictionary always or never.  In a list, fastparquet needs one,
+ * and the topic and the type of timestamp always gain by it. */
+static int look_up_values(struct krc_pq_column *c, bool is_last, uint32_t *indexes, krc_error *error)
 {
-    return leaf->is_portable &&
-           (krc_pq_type_of(leaf) != KRC_PQ_BYTE_ARRAY ||
-            (leaf->type.kind == KRC_TYPE_STRING && leaf->repeated == 0 && leaf->defined > 0));
+    const struct krc_column *leaf = c->leaf;
+    enum krc_pq_type type = krc_pq_type_of(leaf);
+    enum krc_pq_demand demand = is_last ? KRC_PQ_IF_MOST_REPEAT : KRC_PQ_IF_SOME_REPEAT;
+    if (type != KRC_PQ_BYTE_ARRAY)
+        return krc_pq_look_up_numbers(&c->dictionary, leaf,
+                                      type == KRC_PQ_INT32 || type == KRC_PQ_FLOAT ? 4 : 8, indexes, error);
+    if (leaf->is_portable && leaf->type.kind == KRC_TYPE_STRING) {
+        if (leaf->repeated == 0 && leaf->defined > 0)
+            return 0;
+        demand = KRC_PQ_ALWAYS;
+    }
+    return krc_pq_look_up_strings(&c->dictionary, leaf, demand, indexes, error);
 }
 
 /* Returns an enum krc_pq_encoding.  fastparquet and Iceberg's vectorized reader lack deltas. */
-static int choose_encoding(struct krc_pq_pager *p, const struct krc_column *leaf,
-                           struct krc_pq_dictionary *dictionary, bool is_last, krc_error *error)
+static int choose_encoding(struct krc_pq_pager *p, struct krc_pq_column *c, bool is_last,
+                           krc_error *error)
 {
+    const struct krc_column *leaf = c->leaf;
     enum krc_pq_type type = krc_pq_type_of(leaf);
-    if (leaf->values == 0 || is_always_plain(leaf))
+    if (leaf->values == 0 || type == KRC_PQ_BOOLEAN || type == KRC_PQ_FIXED_LEN_BYTE_ARRAY)
         return KRC_PQ_PLAIN;
-    if (type != KRC_PQ_BYTE_ARRAY)
-        return type == KRC_PQ_INT32 || type == KRC_PQ_INT64 ? KRC_PQ_DELTA_BINARY_PACKED
-                                                            : KRC_PQ_PLAIN;
+    if (!leaf->is_portable && (type == KRC_PQ_INT32 || type == KRC_PQ_INT64))
+        return KRC_PQ_DELTA_BINARY_PACKED;
     KRC_TRY(krc_buffer_reserve(&p->indexes, leaf->values * sizeof(uint32_t), error));
-    int rc = krc_pq_look_up(dictionary, leaf, is_last, (uint32_t *)p->indexes.data, error);
-    KRC_TRY(rc);
-    if (rc > 0)
-        return KRC_PQ_RLE_DICTIONARY;
-    return leaf->is_portable ? KRC_PQ_PLAIN : KRC_PQ_DELTA_LENGTH_BYTE_ARRAY;
+    int rc = look_up_values(c, is_last, (uint32_t *)p->indexes.data, error);
+    if (rc != 0)
+        return rc < 0 ? rc : KRC_PQ_RLE_DICTIONARY;
+    return !leaf->is_portable && type == KRC_PQ_BYTE_ARRAY ? KRC_PQ_DELTA_LENGTH_BYTE_ARRAY : KRC_PQ_PLAIN;
 }
 
 static uint8_t *put_plain_values(uint8_t *out, const struct krc_column *leaf)
@@ -78,7 +87,7 @@ static uint8_t *put_plain_values(uint8_t *out, const struct krc_column *leaf)
     case KRC_PQ_BYTE_ARRAY:
         for (size_t i = 0; i < leaf->values; i++) {
             size_t len = (size_t)leaf->numbers[i];
-            out = krc_copy_value(krc_pq_little_endian(out, len, 4), (struct krc_bytes){bytes, len});
+            out = krc_pq_plain_string(out, (struct krc_bytes){bytes, len});
             bytes += len;
         }
         return out;
@@ -123,7 +132,7 @@ static int prepare_leaf(struct krc_pq_pager *p, struct krc_pq_column *c, bool is
     if (leaf->values > 1 || leaf->copies < COPIES_MIN)
         krc_column_expand(leaf);
     KRC_TRY(krc_columns_check(leaf, error));
-    int encoding = choose_encoding(p, leaf, &c->dictionary, is_last, error);
+    int encoding = choose_encoding(p, c, is_last, error);
     KRC_TRY(encoding);
     if (leaf->values > 0 && encoding != KRC_PQ_RLE_DICTIONARY &&
         encoding != KRC_PQ_DELTA_BINARY_PACKED)
@@ -153,7 +162,7 @@ int krc_pq_data_page(struct krc_pq_pager *p, struct krc_pq_column *c,
                                  .values = (int64_t)values};
     if (krc_pq_bound_size(leaf) > 0)
         find_bounds(leaf, page);
-    else if (encoding == KRC_PQ_PLAIN)
+    else if (encoding == KRC_PQ_PLAIN || krc_pq_type_of(leaf) != KRC_PQ_BYTE_ARRAY)
         krc_pq_bounds_add(&c->bounds, leaf);
     return finish_page(p, c, DATA_PAGE, page, error);
 }
@@ -163,7 +172,7 @@ int krc_pq_dictionary_page(struct krc_pq_pager *p, struct krc_pq_column *c,
 {
     *page = (struct krc_pq_page){KRC_PQ_PLAIN, .entries = c->dictionary.count};
     p->body = (struct krc_bytes){c->dictionary.page.data, c->dictionary.page.len};
-    for (size_t at = 0; at < p->body.len;)
+    for (size_t at = 0; krc_pq_type_of(c->leaf) == KRC_PQ_BYTE_ARRAY && at < p->body.len;)
         krc_pq_bounds_add_bytes(&c->bounds, c->leaf, krc_pq_next_string(&c->dictionary, &at));
     return finish_page(p, c, DICTIONARY_PAGE, page, error);
 }

@@ -171,10 +171,8 @@ static bool has_full_page(const struct krc_column *member)
 static size_t size_of_dictionaries(const struct krc_pq_writer *w)
 {
     size_t total = 0;
-    for (size_t i = 0; i < w->row->span; i++) {
-        const struct krc_pq_dictionary *d = &w->chunks[i].column.dictionary;
-        total += d->page.len + d->capacity * sizeof(uint64_t);
-    }
+    for (size_t i = 0; i < w->row->span; i++)
+        total += krc_pq_dictionary_memory(&w->chunks[i].column.dictionary);
     return total;
 }
 
