@@ -111,7 +111,8 @@ static inline uint8_t *krc_copy_value(uint8_t *to, struct krc_bytes from)
     return to + from.len;
 }
 
-static inline void krc_put_bytes(struct krc_column *leaf, size_t slot, struct krc_bytes bytes)
+__attribute__((always_inline)) static inline void krc_put_bytes(struct krc_column *leaf,
+                                                                size_t slot, struct krc_bytes bytes)
 {
     if (krc_buffer_reserve(&leaf->bytes, leaf->bytes.len + bytes.len, NULL) < 0) {
         leaf->has_failed = true;

@@ -39,6 +39,12 @@ bool krc_levels_of(const struct krc_column *c, const struct krc_levels *outer, s
             l->runs[l->count++] = run;
             continue;
         }
+        if (slot + run.count <= gap.from) {
+            run.levels[KRC_DEFINITION] = c->defined;
+            l->runs[l->count++] = run;
+            slot += run.count;
+            continue;
+        }
         for (size_t end = slot + run.count, next; slot < end; slot = next) {
             if (slot == gap.to)
                 gap = gap_at(c, ++passed);

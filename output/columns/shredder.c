@@ -298,6 +298,40 @@ static int shred(struct krc_visitor *visitor, const struct krc_value *value, krc
     return KRC_OK;
 }
 
+/* False: it needs more than to be appended. */
+static inline bool append_plain(struct krc_shredder *s, const struct krc_route *route, size_t slot,
+                                const struct krc_value *value)
+{
+    struct krc_column *leaf = route->column;
+    if (leaf->slots > slot)
+        return false;
+    if (value->type != route->plain)
+        return value->type == KRC_VALUE_NULL && !route->enters_union;
+    if (value->type != KRC_VALUE_STRING)
+        return krc_put_number(leaf, slot, value->integer);
+    if ((int64_t)value->bytes.len > s->bytes_left || !krc_is_utf8_text(value->bytes))
+        return false;
+    s->bytes_left -= (int64_t)value->bytes.len;
+    krc_put_bytes(leaf, slot, value->bytes);
+    return true;
+}
+
+static int shred_fields(struct krc_visitor *visitor, const struct krc_value *values, size_t count,
+                        krc_error *error)
+{
+    struct krc_shredder *s = (struct krc_shredder *)visitor;
+    const struct krc_route *route = s->top->next;
+    size_t slot = s->top->slot;
+    s->top->next += count;
+    for (const struct krc_value *value = values; value < values + count; value++, route++) {
+        if (append_plain(s, route, slot, value))
+            continue;
+        s->top->target = route;
+        KRC_TRY(put_routed(s, slot, value, error));
+    }
+    return KRC_OK;
+}
+
 static bool is_typed(const struct krc_visitor *visitor)
 {
     const struct krc_shredder *s = (const struct krc_shredder *)visitor;
@@ -320,8 +354,8 @@ static int take_writer_schema(struct krc_visitor *visitor, const struct krc_writ
 void krc_shredder_begin(struct krc_shredder *s, struct krc_column_routes *routes, size_t slot,
                         size_t len, size_t cells)
 {
-    s->visitor = (struct krc_visitor){shred, is_typed, take_writer_schema, .counts_fields = true,
-                                      shape_of_object};
+    s->visitor = (struct krc_visitor){
+        shred, is_typed, take_writer_schema, .counts_fields = true, shape_of_object, shred_fields};
     s->faults[0] = '\0';
     s->is_truncated = false;
     s->routes = routes;

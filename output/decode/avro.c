@@ -7,7 +7,15 @@
  */
 #include "output/decode/avro.h"
 
-enum { DEPTH_MAX = 500 };
+enum { DEPTH_MAX = 500, RUN_MIN = 3 }; /* a shorter run does not pay */
+
+static const enum krc_value_type integer_types[] = {
+    [KRC_AVRO_PLAIN] = KRC_VALUE_INTEGER,
+    [KRC_AVRO_DATE] = KRC_VALUE_DATE,
+    [KRC_AVRO_TIME] = KRC_VALUE_TIME,
+    [KRC_AVRO_TIMESTAMP] = KRC_VALUE_TIMESTAMP,
+    [KRC_AVRO_LOCAL_TIMESTAMP] = KRC_VALUE_LOCAL_TIMESTAMP,
+};
 
 static inline struct krc_bytes take_bytes(struct krc_decoding *d)
 {
@@ -25,16 +33,10 @@ static void decode_boolean(struct krc_decoding *d)
 __attribute__((always_inline)) static inline void decode_integer(struct krc_decoding *d,
                                                                  const struct krc_avro_type *type)
 {
-    static const enum krc_value_type types[] = {[KRC_AVRO_PLAIN] = KRC_VALUE_INTEGER,
-                                                [KRC_AVRO_DATE] = KRC_VALUE_DATE,
-                                                [KRC_AVRO_TIME] = KRC_VALUE_TIME,
-                                                [KRC_AVRO_TIMESTAMP] = KRC_VALUE_TIMESTAMP,
-                                                [KRC_AVRO_LOCAL_TIMESTAMP] =
-                                                    KRC_VALUE_LOCAL_TIMESTAMP};
     int64_t number = krc_decoding_take_varlong(d);
     if (type->kind == KRC_AVRO_INT && number != (int32_t)number)
         krc_decoding_refuse(d, "an int has more than 32 bits");
-    krc_visit(d, &(struct krc_value){types[type->logical], type->scale, .integer = number});
+    krc_visit(d, &(struct krc_value){integer_types[type->logical], type->scale, .integer = number});
 }
 
 const char *const krc_avro_duration_fields[3] = {"months", "days", "milliseconds"};
@@ -132,23 +134,76 @@ static struct krc_bytes name_of_member(const struct krc_avro_member *member)
     return (struct krc_bytes){(const uint8_t *)member->name, member->name_len};
 }
 
-static void decode_fields(struct krc_decoding *d, const struct krc_avro_member *fields, int count,
-                          int depth)
-{
-    KRC_VISIT(d, RECORD);
-    for (int i = 0; i < count && krc_decoding_ok(d); i++) {
-        if (i != fields[i].index || !d->visitor->counts_fields)
-            KRC_VISIT(d, FIELD, .scale = fields[i].index, .bytes = name_of_member(&fields[i]));
-        decode_member(d, fields[i].type, depth);
-    }
-    KRC_VISIT(d, END_RECORD);
-}
-
 /* Whether a union has several types beside null, so that a value needs the name of its type. */
 static bool is_ambiguous(const struct krc_avro_type *type)
 {
     return type->count > 2 || (type->count == 2 && type->members[0].type->kind != KRC_AVRO_NULL &&
                                type->members[1].type->kind != KRC_AVRO_NULL);
+}
+
+/* Whether the byte is a whole varint, from 0 to `most`. */
+static inline bool is_small_count(uint8_t byte, size_t most)
+{
+    return (byte & 0x81) == 0 && byte / 2 <= most;
+}
+
+/* At least 9 bytes are left.  False: the field is not simple. */
+static inline bool take_simple_field(struct krc_cursor *in, const struct krc_avro_type *type,
+                                     struct krc_value *value)
+{
+    if (type->kind == KRC_AVRO_UNION && type->count == 2 && !is_ambiguous(type) &&
+        is_small_count(*in->p, 1))
+        type = type->members[*in->p++ / 2].type;
+    value->scale = type->scale;
+    value->is_truncated = false;
+    if (type->kind == KRC_AVRO_INT || type->kind == KRC_AVRO_LONG) {
+        value->type = integer_types[type->logical];
+        return krc_take_short_varlong(in, &value->integer) &&
+               (type->kind == KRC_AVRO_LONG || value->integer == (int32_t)value->integer);
+    }
+    if (type->kind == KRC_AVRO_STRING && is_small_count(*in->p, krc_left(in) - 1)) {
+        value->type = KRC_VALUE_STRING;
+        value->bytes = (struct krc_bytes){in->p + 1, *in->p / 2};
+        in->p += 1 + value->bytes.len;
+        return true;
+    }
+    if (type->kind == KRC_AVRO_DOUBLE) {
+        value->type = KRC_VALUE_DOUBLE;
+        value->integer = (int64_t)__builtin_bswap64(krc_be64(in->p));
+        in->p += 8;
+        return true;
+    }
+    value->type = KRC_VALUE_NULL;
+    return type->kind == KRC_AVRO_NULL;
+}
+
+/* Returns how many.  Inline, its array would be in each frame of the recursion. */
+__attribute__((noinline)) static int decode_run(struct krc_decoding *d,
+                                                const struct krc_avro_member *fields, size_t most)
+{
+    struct krc_value values[KRC_RUN_MAX];
+    struct krc_cursor in = d->in;
+    size_t n = 0;
+    for (; n < most && krc_left(&in) >= 9 && take_simple_field(&in, fields[n].type, &values[n]);
+         n++)
+        d->in.p = in.p;
+    krc_visit_run(d, values, n);
+    return (int)n;
+}
+
+static void decode_fields(struct krc_decoding *d, const struct krc_avro_member *fields, int count,
+                          int depth)
+{
+    KRC_VISIT(d, RECORD);
+    for (int i = 0; i < count && krc_decoding_ok(d); i++) {
+        size_t room = krc_room_for_run(d, (size_t)(count - i));
+        if (room >= RUN_MIN && (i += decode_run(d, fields + i, room)) == count)
+            break;
+        if (i != fields[i].index || !d->visitor->counts_fields)
+            KRC_VISIT(d, FIELD, .scale = fields[i].index, .bytes = name_of_member(&fields[i]));
+        decode_member(d, fields[i].type, depth);
+    }
+    KRC_VISIT(d, END_RECORD);
 }
 
 /* An enum or a union. */

@@ -42,21 +42,30 @@ struct krc_bytes krc_decoding_take_rest(struct krc_decoding *d);
 uint64_t krc_decoding_take_fixed(struct krc_decoding *d, int len, bool little_endian);
 int64_t krc_decoding_take_long_varlong(struct krc_decoding *d);
 
-/* Zig-zag.  Lengths vary too much to be predicted, so up to 8 bytes are read without a loop. */
-__attribute__((always_inline)) static inline int64_t
-krc_decoding_take_varlong(struct krc_decoding *d)
+/* Zig-zag.  Lengths vary too much to be predicted, so this reads 8 bytes without a loop.  False: there
+ * are fewer, or the number has more; the cursor has not moved. */
+__attribute__((always_inline)) static inline bool krc_take_short_varlong(struct krc_cursor *in,
+                                                                         int64_t *number)
 {
     const uint64_t more = UINT64_C(0x8080808080808080);
-    uint64_t word = krc_left(&d->in) >= 8 ? __builtin_bswap64(krc_be64(d->in.p)) : more;
+    uint64_t word = krc_left(in) >= 8 ? __builtin_bswap64(krc_be64(in->p)) : more;
     uint64_t ends = ~word & more;
     if (ends == 0)
-        return krc_decoding_take_long_varlong(d);
-    d->in.p += __builtin_ctzll(ends) / 8 + 1;
+        return false;
+    in->p += __builtin_ctzll(ends) / 8 + 1;
     word &= ~more & (ends ^ (ends - 1));
     word = (word & UINT64_C(0x007f007f007f007f)) | (word & UINT64_C(0x7f007f007f007f00)) >> 1;
     word = (word & UINT64_C(0x00003fff00003fff)) | (word & UINT64_C(0x3fff00003fff0000)) >> 2;
     word = (word & 0x0fffffff) | word >> 32 << 28;
-    return (int64_t)(word >> 1) ^ -(int64_t)(word & 1);
+    *number = (int64_t)(word >> 1) ^ -(int64_t)(word & 1);
+    return true;
+}
+
+__attribute__((always_inline)) static inline int64_t
+krc_decoding_take_varlong(struct krc_decoding *d)
+{
+    int64_t number;
+    return krc_take_short_varlong(&d->in, &number) ? number : krc_decoding_take_long_varlong(d);
 }
 
 /* The same for lengths and indexes, which mostly have one byte. */
@@ -74,6 +83,26 @@ static inline void krc_visit(struct krc_decoding *d, const struct krc_value *val
         krc_decoding_refuse(d, "the data has too many values for its size");
     else if (krc_decoding_ok(d))
         d->rc = d->visitor->visit(d->visitor, value, d->error);
+}
+
+/* Most fields are *simple*: valid numbers, strings and nulls in their usual form.  Decoders read a run
+ * of those in a loop that calls nothing, and leave every other field to their general code. */
+enum { KRC_RUN_MAX = 64 };
+
+/* How many of the `count` next fields a run may have. */
+static inline size_t krc_room_for_run(const struct krc_decoding *d, size_t count)
+{
+    if (!d->visitor->counts_fields || d->values_left < KRC_RUN_MAX || !krc_decoding_ok(d))
+        return 0;
+    return count < KRC_RUN_MAX ? count : KRC_RUN_MAX;
+}
+
+static inline void krc_visit_run(struct krc_decoding *d, const struct krc_value *values,
+                                 size_t count)
+{
+    d->values_left -= count;
+    if (count > 0)
+        d->rc = d->visitor->visit_fields(d->visitor, values, count, d->error);
 }
 
 /* KRC_VISIT(d, LIST), KRC_VISIT(d, TIME, .integer = 1500, .scale = 3) */

@@ -14,28 +14,11 @@ enum { NUMBER_DIGITS_MAX = 990, MANTISSA_DIGITS = 19 };
 
 /* ---- Strings --------------------------------------------------------------------------------- */
 
-/* The next quote, backslash or control character, or else the end. */
-static inline const uint8_t *end_of_plain_text(const uint8_t *p, const uint8_t *end)
-{
-    const uint64_t ones = UINT64_C(0x0101010101010101), low = 0x7f * ones;
-    for (; end - p >= 8; p += 8) {
-        uint64_t word = krc_be64(p), ascii = word & low;
-        uint64_t plain = (ascii + (0x80 - ' ') * ones) & ((ascii ^ '"' * ones) + low) &
-                         ((ascii ^ '\\' * ones) + low);
-        uint64_t special = ~(plain | word | low);
-        if (special != 0)
-            return p + __builtin_clzll(special) / 8;
-    }
-    while (p < end && *p >= ' ' && *p != '"' && *p != '\\')
-        p++;
-    return p;
-}
-
 /* After the opening quote.  Returns whether the string has escapes. */
 static inline bool pass_string(struct krc_cursor *in)
 {
     bool has_escapes = false;
-    while ((in->p = end_of_plain_text(in->p, in->end)) < in->end - 1 && *in->p == '\\') {
+    while ((in->p = krc_json_end_of_plain_text(in->p, in->end)) < in->end - 1 && *in->p == '\\') {
         has_escapes = true;
         in->p += 2;
     }

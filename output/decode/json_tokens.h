@@ -32,6 +32,47 @@ static inline bool krc_json_take_text(struct krc_cursor *in, struct krc_bytes te
     return is_next;
 }
 
+/* The next quote, backslash or control character, or else the end. */
+static inline const uint8_t *krc_json_end_of_plain_text(const uint8_t *p, const uint8_t *end)
+{
+    const uint64_t ones = UINT64_C(0x0101010101010101), low = 0x7f * ones;
+    for (; end - p >= 8; p += 8) {
+        uint64_t word = krc_be64(p), ascii = word & low;
+        uint64_t plain = (ascii + (0x80 - ' ') * ones) & ((ascii ^ '"' * ones) + low) &
+                         ((ascii ^ '\\' * ones) + low);
+        uint64_t special = ~(plain | word | low);
+        if (special != 0)
+            return p + __builtin_clzll(special) / 8;
+    }
+    while (p < end && *p >= ' ' && *p != '"' && *p != '\\')
+        p++;
+    return p;
+}
+
+/* These two take only the usual form of their token: a string without escapes, and up to 18 digits.
+ * If they return false, the cursor is undefined. */
+static inline bool krc_json_take_simple_string(struct krc_cursor *in, struct krc_bytes *string)
+{
+    if (!krc_json_take(in, '"'))
+        return false;
+    const uint8_t *first = in->p;
+    in->p = krc_json_end_of_plain_text(first, in->end);
+    *string = (struct krc_bytes){first, (size_t)(in->p - first)};
+    return in->p < in->end && *in->p++ == '"';
+}
+
+static inline bool krc_json_take_simple_integer(struct krc_cursor *in, int64_t *integer)
+{
+    bool is_zero = krc_json_peek(in) == '0';
+    const uint8_t *first = in->p;
+    uint64_t number = 0;
+    for (; in->p < in->end && *in->p >= '0' && *in->p <= '9'; in->p++)
+        number = number * 10 + (*in->p - '0');
+    *integer = (int64_t)number;
+    return in->p > first && in->p - first <= (is_zero ? 1 : 18) && in->p < in->end &&
+           *in->p != '.' && (*in->p | 0x20) != 'e';
+}
+
 /* The text of the next value.  Only its quotes and brackets are looked at. */
 struct krc_bytes krc_json_take_value(struct krc_cursor *in);
 

@@ -166,7 +166,8 @@ static bool read_scalar(struct json_walk *w, const struct krc_json_shape *shape,
     return false;
 }
 
-static void walk_scalar(struct json_walk *w, const struct krc_json_shape *shape, uint8_t first)
+__attribute__((noinline)) static void walk_scalar(struct json_walk *w,
+                                                  const struct krc_json_shape *shape, uint8_t first)
 {
     static const struct {
         enum krc_value_type type;
@@ -196,7 +197,8 @@ static void walk_scalar(struct json_walk *w, const struct krc_json_shape *shape,
 
 /* ---- Nesting --------------------------------------------------------------------------------- */
 
-static bool take_name_of(struct krc_cursor *in, const struct krc_json_shape *field)
+__attribute__((always_inline)) static inline bool take_name_of(struct krc_cursor *in,
+                                                               const struct krc_json_shape *field)
 {
     size_t len = field->name.len;
     bool is_next = krc_json_peek(in) == '"' && krc_left(in) > len + 1 && in->p[len + 1] == '"' &&
@@ -205,12 +207,52 @@ static bool take_name_of(struct krc_cursor *in, const struct krc_json_shape *fie
     return is_next;
 }
 
+static inline bool may_be_simple(const struct krc_json_shape *field)
+{
+    return field->kind == KRC_TYPE_STRING || field->kind == KRC_TYPE_INT64 ||
+           field->kind == KRC_TYPE_INT32;
+}
+
+/* False: the next member is another field, or is not simple. */
+static inline bool take_simple_member(struct krc_cursor *in, const struct krc_json_shape *field,
+                                      struct krc_value *value)
+{
+    if (!may_be_simple(field) || !take_name_of(in, field) || !krc_json_take(in, ':'))
+        return false;
+    *value = (struct krc_value){.type = KRC_VALUE_STRING};
+    if (field->kind == KRC_TYPE_STRING)
+        return krc_json_take_simple_string(in, &value->bytes);
+    value->type = KRC_VALUE_INTEGER;
+    return krc_json_take_simple_integer(in, &value->integer) &&
+           (field->kind == KRC_TYPE_INT64 || value->integer <= INT32_MAX);
+}
+
+/* Returns how many. */
+__attribute__((noinline)) static size_t walk_run(struct krc_decoding *d,
+                                                 const struct krc_json_shape *fields, size_t count)
+{
+    struct krc_value values[KRC_RUN_MAX];
+    struct krc_cursor in = d->in;
+    size_t n = 0, most = krc_room_for_run(d, count);
+    for (; n < most && (n == 0 || krc_json_take(&in, ',')) &&
+           take_simple_member(&in, &fields[n], &values[n]);
+         n++)
+        d->in.p = in.p;
+    krc_visit_run(d, values, n);
+    return n;
+}
+
 /* Members mostly come in the order of the schema. */
 static void walk_record(struct json_walk *w, const struct krc_json_shape *shape)
 {
     const struct krc_json_shape *next = shape->members, *end = next + shape->count;
     KRC_VISIT(w->d, RECORD);
     for (bool is_first = true; has_entry(w, '}', is_first); is_first = false) {
+        size_t run =
+            next < end && may_be_simple(next) ? walk_run(w->d, next, (size_t)(end - next)) : 0;
+        next += run;
+        if (run > 0)
+            continue;
         const struct krc_json_shape *field = next < end && take_name_of(w->in, next)
                                                  ? next
                                                  : krc_json_shape_field(shape, walk_string(w));

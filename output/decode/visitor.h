@@ -67,6 +67,10 @@ struct krc_visitor {
     /* How to read the next value, if that keeps its type, and is an object of JSON whose own schema
      * names no members.  NULL: as one document. */
     const struct krc_json_shape *(*shape_of_object)(const struct krc_visitor *visitor);
+    /* As `visit` for each of the next fields of a record, but much faster.  None is nested, invalid or
+     * truncated.  Only while it counts fields. */
+    int (*visit_fields)(struct krc_visitor *visitor, const struct krc_value *values, size_t count,
+                        krc_error *error);
 };
 
 /* A few bytes can stand for endless values, such as an array of 2^60 nulls.  So `len` bytes yield

@@ -39,14 +39,16 @@ static int finish_page(struct krc_pq_pager *p, struct krc_pq_column *c, enum pag
 /* fastparquet returns nulls for a column of strings if only some of its pages have a dictionary, even in
  * other files.  So a portable one has a dictionary always or never.  In a list, fastparquet needs one,
  * and the topic and the type of timestamp always gain by it. */
-static int look_up_values(struct krc_pq_column *c, bool is_last, uint32_t *indexes, krc_error *error)
+static int look_up_values(struct krc_pq_column *c, bool is_last, uint32_t *indexes,
+                          krc_error *error)
 {
     const struct krc_column *leaf = c->leaf;
     enum krc_pq_type type = krc_pq_type_of(leaf);
     enum krc_pq_demand demand = is_last ? KRC_PQ_IF_MOST_REPEAT : KRC_PQ_IF_SOME_REPEAT;
     if (type != KRC_PQ_BYTE_ARRAY)
         return krc_pq_look_up_numbers(&c->dictionary, leaf,
-                                      type == KRC_PQ_INT32 || type == KRC_PQ_FLOAT ? 4 : 8, indexes, error);
+                                      type == KRC_PQ_INT32 || type == KRC_PQ_FLOAT ? 4 : 8, indexes,
+                                      error);
     if (leaf->is_portable && leaf->type.kind == KRC_TYPE_STRING) {
         if (leaf->repeated == 0 && leaf->defined > 0)
             return 0;
@@ -69,7 +71,8 @@ static int choose_encoding(struct krc_pq_pager *p, struct krc_pq_column *c, bool
     int rc = look_up_values(c, is_last, (uint32_t *)p->indexes.data, error);
     if (rc != 0)
         return rc < 0 ? rc : KRC_PQ_RLE_DICTIONARY;
-    return !leaf->is_portable && type == KRC_PQ_BYTE_ARRAY ? KRC_PQ_DELTA_LENGTH_BYTE_ARRAY : KRC_PQ_PLAIN;
+    return !leaf->is_portable && type == KRC_PQ_BYTE_ARRAY ? KRC_PQ_DELTA_LENGTH_BYTE_ARRAY
+                                                           : KRC_PQ_PLAIN;
 }
 
 static uint8_t *put_plain_values(uint8_t *out, const struct krc_column *leaf)
