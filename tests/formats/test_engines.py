@@ -4,6 +4,7 @@ With CONTROL=1, pyarrow rewrites the files first, which shows whether a failure 
 """
 import os
 import pickle
+import random
 import subprocess
 import sys
 from datetime import date, datetime, time
@@ -104,8 +105,24 @@ def long_strings(topic):
     return [(write({"s": text}), {"s": text}) for text in texts]
 
 
+def many_pages(topic):
+    """Values repeat in the first page and then do not, so a column changes its encoding."""
+    rng = random.Random(1)
+    write = topic.avro(record("R", i="int", n="long", f="float", d=["null", "double"], b="bytes",
+                              s=["null", "string"], texts=array("string"), numbers=array("long"),
+                              late=["null", "string"]))
+    values = []
+    for row in range(40_000):
+        n = rng.randrange(-9, 9) if row < 20_000 else rng.getrandbits(24)
+        values.append({"i": n, "n": n << 30, "f": n / 2, "d": n / 3 if n % 5 else None,
+                       "b": b"%80d" % n, "s": str(n) if n % 7 else None,
+                       "texts": [f"{n + i:40}" for i in range(n % 4)], "numbers": [n] * (n % 3),
+                       "late": "x" if row > 35_000 else None})
+    return [(write(value), value) for value in values]
+
+
 CASES = [scalars, decimals, unsigned, times, lists, json, extremes, widened, aliases, renamed,
-         long_strings]
+         long_strings, many_pages]
 SHALLOW = {".value.a": [1, None], ".value.b.k": "v"}
 LIMITS = {("iceberg", lists): [SHALLOW | {".value.c": [{"n": 1}]}, {".value.c": []}],
           ("fastparquet", lists): [SHALLOW, {".value.a": []}]}
@@ -113,19 +130,19 @@ LIMITS = {("iceberg", lists): [SHALLOW | {".value.c": [{"n": 1}]}, {".value.c": 
 
 @pytest.fixture(scope="module")
 def tables(tmp_path_factory):
-    """Each record has a partition of its own; the last one has enough copies for dictionaries."""
+    """The first records each have a partition; the last one has enough copies for dictionaries."""
     tables = {}
     for case in CASES:
         with Registry() as registry:
             topic = Topic(tmp_path_factory.mktemp(case.__name__), registry)
             records, values = zip(*case(topic), strict=True)
-            copies = 1 if case is long_strings else 40
-            topic.write(*([it] for it in records), records * copies, per_batch=1000)
+            copies = 1 if case in (long_strings, many_pages) else 40
+            topic.write(*([it] for it in records[:5]), records * copies, per_batch=40_000)
             topic.replay("--portable", "--rotate", 1)
             if os.environ.get("CONTROL"):
                 for file in topic.out.rglob("*.parquet"):
                     pyarrow.parquet.write_table(pyarrow.parquet.read_table(file), file)
-            tables[case] = topic.out / "t", values * (1 + copies)
+            tables[case] = topic.out / "t", values[:5] + values * copies
     return tables
 
 
@@ -148,7 +165,10 @@ def flat(value, name=""):
 
 
 def as_in_pandas(value):
-    """fastparquet has neither decimals nor dates, whoever wrote the file."""
+    """fastparquet has neither decimals nor dates, and misreads an empty list in a struct,
+    whoever wrote the file."""
+    if value == []:
+        return [None]
     if isinstance(value, Decimal):
         return pytest.approx(float(value), rel=1e-15)
     return datetime.combine(value, time()) if type(value) is date else value
