@@ -23,8 +23,9 @@ struct checkpoint_reader {
     struct krc_spark_checkpoint *checkpoint;
     struct krc_documents *all;
     struct krc_partition_map facts;
-    size_t bytes;        /* of all files so far */
-    size_t source_count; /* of the batch before */
+    size_t bytes;                    /* of all files so far */
+    size_t source_count;             /* of the batch before */
+    enum krc_site_role initial_role; /* of the first offsets of a source that has a position */
 
     char path[PATH_MAX]; /* of the current file */
     struct krc_buffer *text;
@@ -347,7 +348,7 @@ static int read_initial_offsets(void *arg, const char *source)
         KRC_TRY(read_log_version(r, INITIAL_VERSION));
     (void)next_log_line(r);
     KRC_TRY(read_source_line(
-        r, source, has_fact(r, source, HAS_POSITION) ? KRC_SITE_HISTORY : KRC_SITE_POSITION));
+        r, source, has_fact(r, source, HAS_POSITION) ? r->initial_role : KRC_SITE_POSITION));
     return require_log_end(r);
 }
 
@@ -366,9 +367,13 @@ static int read_batch_files(struct checkpoint_reader *r, const struct batch_ids 
                         c->last_commit > c->last_batch ? c->last_commit : c->last_batch - 1);
     for (size_t i = 0; i < ids->count; i++)
         KRC_TRY(read_batch_file(r, ids->list[i],
-                                i == finished       ? KRC_SITE_END
-                                : i + 1 == finished ? KRC_SITE_POSITION
-                                                    : KRC_SITE_HISTORY));
+                                i == finished                    ? KRC_SITE_END
+                                : i + 1 == finished              ? KRC_SITE_POSITION
+                                : ids->list[i] == c->last_commit ? KRC_SITE_FALLBACK
+                                                                 : KRC_SITE_HISTORY));
+    /* Spark deletes batch 0 only after later ones have finished */
+    bool may_start_over = c->last_commit < 0 && ids->count > 0 && ids->list[0] == 0;
+    r->initial_role = may_start_over ? KRC_SITE_FALLBACK : KRC_SITE_HISTORY;
     return KRC_OK;
 }
 

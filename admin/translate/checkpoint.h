@@ -9,7 +9,9 @@
  *     metadata         the query's id
  *
  * Nothing else has Kafka's offsets.  Spark resumes after the last batch if that is committed.
- * Otherwise it runs the batch again, from the end of the one before.
+ * Otherwise it runs the batch again, from the end of the one before.  But the continuous and the
+ * real-time trigger drop all batches after the last commit, and there may be several.  A query can
+ * change its trigger when it restarts.
  */
 #ifndef KRC_ADMIN_TRANSLATE_CHECKPOINT_H
 #define KRC_ADMIN_TRANSLATE_CHECKPOINT_H

@@ -11,6 +11,7 @@ enum { KRC_DOCUMENT_MAX = 64 << 20, KRC_SITES_MAX = 1000000 };
 
 enum krc_site_role {
     KRC_SITE_POSITION, /* the consumer resumes there */
+    KRC_SITE_FALLBACK, /* before that; some triggers of Spark resume there instead */
     KRC_SITE_END,      /* of a batch that Spark has planned, and will run again */
     KRC_SITE_HISTORY,  /* of a batch that Spark has finished before */
 };

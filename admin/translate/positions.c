@@ -25,7 +25,8 @@ static int add_positions(const krc_admin *admin, struct krc_documents *all,
         qsort(all->sites, all->site_count, sizeof *all->sites, by_site_offset);
     for (size_t i = 0; i < all->site_count; i++) {
         const struct krc_site *s = &all->sites[i];
-        if (s->role != KRC_SITE_POSITION || s->from.offset == KRC_NO_OFFSET)
+        if ((s->role != KRC_SITE_POSITION && s->role != KRC_SITE_FALLBACK) ||
+            s->from.offset == KRC_NO_OFFSET)
             continue;
         struct krc_committed row =
             krc_committed_of(group, s->from.topic, s->partition, s->from.offset);
@@ -33,7 +34,8 @@ static int add_positions(const krc_admin *admin, struct krc_documents *all,
             krc_committed_find(in->list, group, row.topic, row.partition);
         if (lower != NULL && lower->offset != row.offset)
             krc_admin_warn(admin,
-                           "several sources read %s-%d: using offset %lld, not the %lld of %s",
+                           "several sources or uncommitted batches read %s-%d: using offset %lld, "
+                           "not the %lld of %s",
                            row.topic, (int)row.partition, (long long)lower->offset,
                            (long long)row.offset, s->place);
         row.lacks_group = in->group == NULL;

@@ -235,6 +235,21 @@ def test_a_planned_first_batch_begins_at_the_initial_offsets(checkpoint, out):
     assert positions(checkpoint) == [12, 0]
 
 
+@pytest.mark.parametrize("uncommitted, name", [("1", "offsets/0"), ("01", "sources/0/0")])
+def test_the_last_commit_must_be_found_however_old(checkpoint, out, uncommitted, name):
+    """The continuous and the real-time trigger resume there."""
+    for batch in uncommitted:
+        (checkpoint / "commits" / batch).unlink()
+    start = int(re.search(rb'"0":(\d+)', (checkpoint / name).read_bytes())[1])
+    assert positions(checkpoint)[0] == start < positions(DATA / "planned")[0]
+    assert name in translate(checkpoint, *MIRRORED, "--to-file", out)[1]
+    assert tree(out) == translated(checkpoint)
+    shutil.rmtree(out)
+    edit(checkpoint, name, b'{"orders"', b'{"deleted":{"0":7},"orders"')
+    said = translate(checkpoint, *SIDES, "--to-file", out, "-q", status=3)[1]
+    assert name in said and "not found" in said and os.listdir(out.parent) == ["in"]
+
+
 def test_old_batches_need_not_be_found(checkpoint, out):
     edit(checkpoint, "offsets/0", b'{"orders"', b'{"deleted":{"0":7},"orders"')
     assert "do not rewind" in translate(checkpoint, *SIDES, "--to-file", out)[1]
