@@ -15,6 +15,7 @@ from measure import BUILD, Runs, both, ratio, table  # noqa: E402
 from processes import end_all  # noqa: E402
 
 RUNS = int(os.environ.get("BENCH_RUNS", "1"))
+TINY_RUNS = max(RUNS, 5)
 KRC = f"{BUILD}/krc"
 LONG_TRIP_MS = 200  # so that round trips, and not the work of the broker, decide
 SHAPES = {"tiny": ("600 batches of one record", "zstd"), "none": ("40 MB, plain", "none"),
@@ -23,13 +24,13 @@ TEXT = f"""
 ## Restoring at a distance
 
 `make bench-restore-far`, through a proxy that delays. One partition; the 40 MB are in batches of
-16 KB. `krc restore` also checks the archive and creates the topic. `kcat -P` has
-`enable.idempotence=true` and the same codec. In the second table each topic has one record and
-one group. Minimum / median of {RUNS} runs.
+16 KB. `kcat -P` has `enable.idempotence=true` and the same codec, and its topic is created before
+the clock starts. `krc restore` also checks the archive, and creates the topic unless the row says
+that it exists. In the second table each topic has one record and one group. Minimum / median of
+{TINY_RUNS} runs for the smallest archive, else of {RUNS}.
 
-The smallest restore misses the goal of kcat's time. It takes about 13 round trips, and kcat
-about 6: krc also checks rights and settings, creates the topic, fences earlier runs, commits,
-and checks the log afterwards.
+The smallest archive takes kcat about 5 round trips and krc at least 11, which misses the goal of
+kcat's time. [The design](../docs/internals/admin.md#round-trips) says what each is for.
 """
 
 
@@ -55,11 +56,14 @@ def make_archives(work: str, broker: Broker, helper: Helper) -> None:
             f"warm-{shape}.", "--execute")
 
 
-def race(work: str, broker: Broker, helper: Helper, trip_ms: int, shape: str) -> list[object]:
+def race(work: str, broker: Broker, helper: Helper, trip_ms: int, shape: str,
+         exists: bool) -> list[object]:
     (label, codec), restore, kcat = SHAPES[shape], Runs(), Runs()
     lines = Path(work, f"{shape}.txt")
-    for run in range(RUNS):
-        ours, theirs = (f"{name}-{trip_ms}-{shape}-{run}" for name in ("krc", "kcat"))
+    for run in range(TINY_RUNS if shape == "tiny" else RUNS):
+        ours, theirs = (f"{name}-{trip_ms}-{shape}-{exists}-{run}" for name in ("krc", "kcat"))
+        if exists:
+            helper("create", ours, 1)
         helper("create", theirs, 1)
         with delayed((broker.proxy, broker.proxied), trip_ms) as server:
             kcat.run(["kcat", "-P", "-b", server, "-t", theirs, "-z", codec, "-K", "|", "-X",
@@ -69,8 +73,8 @@ def race(work: str, broker: Broker, helper: Helper, trip_ms: int, shape: str) ->
         for topic in (ours, theirs):
             if krc("read", "-b", broker.bootstrap, "-et", topic, "-f%k|%s\n") != lines.read_bytes():
                 raise SystemExit(f"{topic} does not have the records of the archive")
-    return [trip_ms, label, both(restore.wall), both(kcat.wall), ratio(restore.wall, kcat.wall),
-            f"{max(restore.peak):.0f}"]
+    return [trip_ms, f"{label}, topic exists" if exists else label, both(restore.wall),
+            both(kcat.wall), ratio(restore.wall, kcat.wall), f"{max(restore.peak):.0f}"]
 
 
 def many_topics(work: str, broker: Broker, helper: Helper, count: int) -> list[object]:
@@ -95,8 +99,9 @@ def main() -> None:
         make_archives(work, broker, helper)
         print(TEXT)
         print(table(["round trip ms", "archive", "krc s", "kcat s", "× kcat", "peak MB"],
-                    [race(work, broker, helper, ms, shape)
-                     for ms in ROUND_TRIPS_MS for shape in SHAPES]))
+                    [race(work, broker, helper, ms, shape, exists)
+                     for ms in ROUND_TRIPS_MS for shape in SHAPES
+                     for exists in ([False, True] if shape == "tiny" else [False])]))
         print(table(["round trip ms", "topics", "backup s", "restore s"],
                     [many_topics(work, broker, helper, count) for count in (2, 20)]), end="")
 

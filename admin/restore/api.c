@@ -63,7 +63,7 @@ static int connect_to_target(krc_restore *r)
 {
     static const char *const properties[][2] = {{"skip.corrupt.batches", "false"},
                                                 {"auto.offset.reset", "none"},
-                                                {"retry.backoff.ms", "10"},
+                                                {"retry.backoff.ms", "2"},
                                                 {"fetch.max.wait.ms", "10"},
                                                 {"buffered.max.bytes", "8388608"}};
     krc_config *config = krc_config_copy(r->config);

@@ -160,6 +160,15 @@ int krc_restore_list_logs(krc_restore *r, struct krc_restore_topic *topics, size
     return total == 0 ? KRC_OK : list_chosen_logs(r, chosen, total);
 }
 
+bool krc_restore_logs_are_as_left(const struct krc_restore_topic *t)
+{
+    for (const struct krc_restore_partition *p = t->partitions; p < t->partitions + t->count; p++)
+        if (p->is_listed && (p->listed.high_watermark != p->done.target + p->markers ||
+                             p->listed.last_stable_offset != p->listed.high_watermark))
+            return false;
+    return true;
+}
+
 int krc_restore_catch_up(krc_restore *r, const struct krc_restore_topic *t,
                          struct krc_restore_partition *p)
 {

@@ -15,7 +15,7 @@ enum {
     ROUND_MS = 5000,
     BUILT_BYTES_MAX = 128 << 10,
     FAR_BUILT_BYTES_MAX = 1 << 20,
-    ROUND_TRIPS_MIN = 100, /* that a round may write for, as its other steps take about six */
+    ROUND_TRIPS_MIN = 100, /* that a round may write for, as its other steps take about five */
     WAVE_BYTES_MAX = 16 << 20,
     SETBACKS_MAX = 6,
     FENCINGS_MAX = 2, /* by delayed requests; more of them are another restore's */
@@ -35,7 +35,8 @@ struct copy {
     size_t finished,
         seen; /* partitions, from the first on: that are complete; that the round has looked at */
     struct topic_wave *wave;
-    bool is_fenced; /* in this round */
+    bool is_fenced;  /* in this round */
+    int quiet_epoch; /* a fence that gives this one has had nothing to abort; -1: not known */
     int32_t partitions[KRC_LANES_MAX];
     struct krc_producer producer;
     struct writer writers[KRC_LANES_MAX];
@@ -238,10 +239,13 @@ static int open_lanes(struct copy *c)
 /* Where a lane has ended early, the next round finds in the log. */
 static int take_commit(struct copy *c)
 {
+    c->quiet_epoch = c->txn.epoch + 1;
     for (int i = 0; i < c->producer.lane_count; i++) {
         struct writer *w = &c->writers[i];
-        if (w->lane->state == KRC_LANE_ENDED)
+        if (w->lane->state == KRC_LANE_ENDED) {
+            c->quiet_epoch = -1;
             continue;
+        }
         w->walk.at.target = w->lane->end_offset;
         krc_restore_walk_keep(&w->walk);
         w->walk.partition->markers = c->txn.id != NULL;
@@ -281,16 +285,46 @@ static int commit_wave(struct topic_wave *wave)
     return rc;
 }
 
+static int list_wave(const struct topic_wave *wave)
+{
+    return krc_restore_list_logs(wave->r, wave->first->t, (size_t)(wave->end - wave->first),
+                                 4 * KRC_LANES_MAX);
+}
+
+/* It has changed no log if the id is new, or if its last transaction was our own and had its markers
+ * there.  Should that be wrong, the first batch gets an unexpected offset, and is aborted. */
+static bool was_fence_quiet(const struct copy *c)
+{
+    return c->txn.epoch == c->quiet_epoch && krc_restore_logs_are_as_left(c->t);
+}
+
+/* The logs are listed while the fence is under way, and again if it may have changed them.  Without
+ * transactions nothing can be aborted, so they are listed as late as possible. */
+static int fence_and_list(struct topic_wave *wave)
+{
+    bool is_listed = wave->first->txn.id != NULL;
+    for (struct copy *c = wave->first; c < wave->end; c++)
+        if (c->finished < c->t->count)
+            krc_restore_txn_fence(&c->txn);
+    int rc = is_listed ? list_wave(wave) : KRC_OK;
+    if (rc >= 0)
+        rc = await_wave(wave, wave->r->error);
+    else if (rc != KRC_E_TIMEOUT) /* the fence may end a transaction that blocks consumers */
+        (void)await_wave(wave, &(krc_error){0});
+    for (struct copy *c = wave->first; c < wave->end; c++) {
+        if (c->finished < c->t->count)
+            is_listed &= was_fence_quiet(c);
+        c->quiet_epoch = -1;
+        krc_restore_txn_drop(&c->txn);
+    }
+    return rc < 0 || is_listed ? rc : list_wave(wave);
+}
+
 static int run_round(struct topic_wave *wave)
 {
     krc_restore *r = wave->r;
     KRC_TRY(krc_check_interrupt(&r->config->interrupt, "restoring", r->error));
-    for (struct copy *c = wave->first; c < wave->end; c++)
-        if (c->finished < c->t->count)
-            krc_restore_txn_fence(&c->txn);
-    KRC_TRY(await_wave(wave, r->error));
-    KRC_TRY(krc_restore_list_logs(r, wave->first->t, (size_t)(wave->end - wave->first),
-                                  4 * KRC_LANES_MAX));
+    KRC_TRY(fence_and_list(wave));
     for (struct copy *c = wave->first; c < wave->end; c++)
         if (c->finished < c->t->count)
             KRC_TRY(open_lanes(c));

@@ -241,14 +241,25 @@ static void send_due_batches(struct krc_producer *last)
                     p->stop = KRC_PRODUCER_FAILED;
 }
 
-/* Nothing wakes the loop when a lane's backoff ends, so it runs only briefly. */
-static int wait_briefly(struct krc_producer *p, krc_error *error)
+/* Nothing else wakes the loop when a lane's backoff ends. */
+static int64_t next_resend_ms(const struct krc_producer *last, int64_t now_ms)
 {
     enum { BRIEF_MS = 50 };
+    int64_t next_ms = now_ms + BRIEF_MS;
+    for (const struct krc_producer *p = last; p != NULL; p = p->previous)
+        for (int i = 0; i < p->lane_count; i++)
+            if (p->lanes[i].backoff.not_before_ms > now_ms)
+                next_ms = krc_sooner(next_ms, p->lanes[i].backoff.not_before_ms);
+    return next_ms;
+}
+
+static int wait_briefly(struct krc_producer *p, krc_error *error)
+{
     struct krc_client *client = p->txn->client;
     int64_t now_ms = krc_loop_now_ms();
-    int rc = krc_client_finish(client, now_ms >= p->deadline_ms ? now_ms : now_ms + BRIEF_MS,
-                               "no batch was acknowledged", error);
+    int rc =
+        krc_client_finish(client, now_ms >= p->deadline_ms ? now_ms : next_resend_ms(p, now_ms),
+                          "no batch was acknowledged", error);
     if (rc == KRC_E_TIMEOUT && now_ms < p->deadline_ms)
         return KRC_OK;
     if (rc == KRC_E_TIMEOUT && p->retried_code != 0)

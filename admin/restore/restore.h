@@ -133,9 +133,12 @@ int krc_restore_save_progress(krc_restore *r, const struct krc_restore_topic *t,
 /* ---- catch_up.c ------------------------------------------------------------------------------ */
 
 /* Asks for the offsets of the first incomplete partitions of each topic together, and forgets older
- * ones.  That only spares round trips, but must be repeated after a fence. */
+ * ones.  That only spares round trips, but must be repeated after a fence that has changed them. */
 int krc_restore_list_logs(krc_restore *r, struct krc_restore_topic *topics, size_t count,
                           size_t partitions) KRC_MUST_USE;
+
+/* Whether the listed logs end at `done`, but for the markers of our commit. */
+bool krc_restore_logs_are_as_left(const struct krc_restore_topic *t);
 
 /* Moves `done` over the target's committed records, and sets `end_offset`.  KRC_E_MISMATCH: they are not
  * those of the backup.  KRC_E_BUSY: a transaction is open after them.  KRC_E_TRUNCATED: the log ends

@@ -52,41 +52,40 @@ static int send_queued(krc_restore *r)
     return count;
 }
 
-/* Sends the queued calls, and with them a request for the topics' leaders.  1: that has named all. */
-static int send_with_metadata(krc_restore *r, const char *const *names, size_t count)
+/* Brokers learn of a new topic one by one, and the client keeps asking for one that it wants. */
+static int await_leaders(krc_restore *r, const char *name, uint64_t old_generation)
 {
     struct krc_metadata *metadata = &r->client->cluster.metadata;
-    uint64_t before = metadata->generation;
-    for (size_t i = 0; i < count; i++) {
-        if (krc_topic_want(metadata, names[i]) == NULL)
-            return krc_fail_nomem(r->error, strlen(names[i]));
-        krc_metadata_want(metadata);
-    }
-    KRC_TRY(send_queued(r));
-    for (size_t i = 0; i < count; i++)
-        if (metadata->generation == before || !krc_source_has(r->logs, names[i], 0, NULL))
-            return 0;
-    return 1;
+    int64_t deadline_ms = krc_loop_now_ms() + r->config->api_timeout_ms;
+    const struct krc_topic *topic = krc_topic_find(metadata, krc_bytes_of(name));
+    int rc = KRC_OK;
+    while (metadata->generation == old_generation)
+        KRC_TRY(krc_client_wait(r->client, deadline_ms, "there was no answer", r->error));
+    while (rc >= 0 && krc_topic_is_missing(topic) && !krc_topic_is_refused(topic))
+        rc = krc_client_wait(r->client, deadline_ms, "a topic is missing", r->error);
+    if (rc == KRC_E_TIMEOUT || (rc >= 0 && !krc_source_has(r->logs, name, 0, NULL)))
+        return krc_load_topics(r->logs, &name, 1, r->error); /* which says why */
+    return rc;
 }
 
-/* Brokers learn of a new topic one by one. */
+/* Sends the queued calls, and with them a request for the topics' leaders. */
 static int send_and_await_topics(krc_restore *r, bool also_new)
 {
-    int64_t deadline_ms = krc_loop_now_ms() + r->config->api_timeout_ms;
-    const char **names = krc_arena_take(&r->arena, r->topic_count * sizeof *names);
-    size_t count = 0;
-    int rc;
-    if (names == NULL)
-        return krc_fail_nomem(r->error, r->topic_count * sizeof *names);
-    for (size_t i = 0; i < r->topic_count; i++)
-        if (also_new || !is_to_create(&r->topics[i]))
-            names[count++] = r->topics[i].to_name;
-    if ((rc = send_with_metadata(r, names, count)) != 0)
-        return rc;
-    do
-        rc = krc_load_topics(r->logs, names, count, r->error);
-    while (rc == KRC_E_NOT_FOUND && krc_loop_now_ms() < deadline_ms);
-    return rc;
+    struct krc_metadata *metadata = &r->client->cluster.metadata;
+    uint64_t generation = metadata->generation;
+    const struct krc_restore_topic *end = r->topics + r->topic_count;
+    for (const struct krc_restore_topic *t = r->topics; t < end; t++)
+        if (also_new || !is_to_create(t)) {
+            if (krc_topic_want(metadata, t->to_name) == NULL)
+                return krc_fail_nomem(r->error, strlen(t->to_name));
+            krc_metadata_want(metadata);
+            krc_backoff_clear(&metadata->backoff); /* this is no retry */
+        }
+    KRC_TRY(send_queued(r));
+    for (const struct krc_restore_topic *t = r->topics; t < end; t++)
+        if (also_new || !is_to_create(t))
+            KRC_TRY(await_leaders(r, t->to_name, generation));
+    return KRC_OK;
 }
 
 static int report_unchecked(krc_restore *r, const struct krc_restore_topic *t, const char *why)

@@ -75,6 +75,7 @@ void restore_open(void)
                  run.plan->partitions, (int)group_offset);
     write_file(SAVED, text, (size_t)len);
     world.takes_records = true;
+    world.producer_epoch = -1; /* the transactional id is new */
     world.denies_transactions = any(4) == 0;
     world.batch_max = any(3) == 0 ? 150 + (size_t)any(200) : 0;
 }

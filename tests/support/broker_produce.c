@@ -128,15 +128,26 @@ static int16_t coordinator_error(const struct broker_request *r, int64_t produce
                                          : world_fault(r->frame.api, -1);
 }
 
+static bool has_open_transaction(void)
+{
+    for (int i = 0; i < WORLD_TOPICS * WORLD_PARTITIONS; i++)
+        if (world.topics[i / WORLD_PARTITIONS].partitions[i % WORLD_PARTITIONS].is_in_transaction)
+            return true;
+    return false;
+}
+
+/* As in Kafka, the epoch grows by one, and by another if a transaction must be aborted. */
 static void init_producer(const struct broker_request *r,
                           struct krc_init_producer_id_response *response)
 {
     const struct krc_init_producer_id_request *request = r->frame.body;
     if (request->transactional_id.data == NULL) {
+        response->error_code = world_fault(r->frame.api, -1);
         response->producer_id = RESTORE_PRODUCER + ++world.producers;
     } else if ((response->error_code =
                     coordinator_error(r, RESTORE_PRODUCER, world.producer_epoch)) == 0) {
-        world_abort_transaction();
+        if (has_open_transaction())
+            world_abort_transaction();
         response->producer_id = RESTORE_PRODUCER;
         response->producer_epoch = ++world.producer_epoch;
     }

@@ -728,6 +728,71 @@ START_TEST(a_duplicate_is_aborted_or_else_reported)
 }
 END_TEST
 
+static void delay_fence(void)
+{
+    world_fail(KRC_API_INIT_PRODUCER_ID, -1, KRC_KAFKA_CONCURRENT_TRANSACTIONS, 7);
+}
+
+/* Each round asks for three offsets.  Kafka gives a new id the epoch 0. */
+START_TEST(the_log_is_listed_again_only_if_the_fence_may_have_changed_it)
+{
+    use_lines(TIMED(1, a));
+    world.producer_epoch = -1;
+    OK(run_restore());
+    ck_assert_int_eq(serve_requests(KRC_API_LIST_OFFSETS), 2 * 3);
+    use_lines(TIMED(1, a) TIMED(2, b));
+    target->is_in_transaction = true; /* a killed run has written nothing, but will get a marker */
+    delay_fence();
+    OK(run_restore());
+    ck_assert_str_eq(world_committed_text(target, 0), "=a@1 =b@2 ");
+    ck_assert_int_eq(serve_requests(KRC_API_PRODUCE), 2);
+    ck_assert_int_eq(target->end, 5);
+}
+END_TEST
+
+/* When its epochs are used up, an id begins at 0 again, and looks new. */
+START_TEST(a_fence_that_only_seems_quiet_doubles_nothing)
+{
+    use_lines(TIMED(1, a) TIMED(2, b));
+    world_set(world_topic("new", 1), "retention.ms", "-1");
+    world.producer_epoch = -2;
+    target->is_in_transaction = true;
+    delay_fence();
+    OK(run_restore());
+    ck_assert_str_eq(world_committed_text(target, 0), "=a@1 =b@2 ");
+}
+END_TEST
+
+static void append_delayed_batch(enum krc_api_name api, void *response)
+{
+    const struct krc_init_producer_id_response *fence = response;
+    if (api == KRC_API_INIT_PRODUCER_ID && fence->error_code == 0)
+        put_plain(target, 1);
+    served_edit(api, response);
+}
+
+START_TEST(without_transactions_the_log_is_listed_after_the_fence)
+{
+    served_edit = world.edit;
+    world.edit = append_delayed_batch;
+    use_lines(TIMED(1, a));
+    option("no-transactions", "true");
+    delay_fence();
+    FAILS(run_restore(), KRC_E_MISMATCH, "offset 0 differs");
+    ck_assert_int_eq(serve_requests(KRC_API_PRODUCE), 0);
+}
+END_TEST
+
+START_TEST(a_created_topic_that_never_appears_is_named)
+{
+    set("default.api.timeout.ms", "1000");
+    open_admin(&admin, CLUSTER);
+    use_lines(TIMED(1, a));
+    world.is_hidden = true;
+    FAILS(run_restore(), KRC_E_NOT_FOUND, "new");
+}
+END_TEST
+
 START_TEST(what_precedes_a_record_that_is_too_large_stays)
 {
     use_lines(TIMED(1, a) TIMED(2, b) TIMED(3, abcdefghijklmnopqrstuvwxyz) TIMED(4, d));
@@ -824,6 +889,10 @@ int main(void)
                                   a_moved_file_is_known_by_name_and_size,
                                   lines_keep_their_bytes,
                                   other_records_stop_it,
+                                  the_log_is_listed_again_only_if_the_fence_may_have_changed_it,
+                                  a_fence_that_only_seems_quiet_doubles_nothing,
+                                  without_transactions_the_log_is_listed_after_the_fence,
+                                  a_created_topic_that_never_appears_is_named,
                                   a_topic_that_appears_after_the_plan_is_checked,
                                   a_duplicate_is_aborted_or_else_reported,
                                   what_precedes_a_record_that_is_too_large_stays,
