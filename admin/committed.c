@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "admin/for_command.h"
+#include "base/bytes.h"
 #include "base/names.h"
 #include "base/printable.h"
 #include "base/system.h"
@@ -47,8 +48,7 @@ void krc_committed_list_free(krc_committed_list *list)
     if (list == NULL)
         return;
     krc_tree_free(&list->tree, NULL);
-    for (size_t i = 0; i < list->count; i++)
-        free(list->rows[i]);
+    krc_arena_free(&list->arena);
     free(list->rows);
     free(list->left_out);
     free(list->text);
@@ -67,8 +67,8 @@ size_t krc_committed_count(const krc_committed_list *list)
 
 int krc_committed_compare(const struct krc_committed *a, const struct krc_committed *b)
 {
-    int order = strcmp(a->group, b->group);
-    if (order == 0)
+    int order = a->group == b->group ? 0 : strcmp(a->group, b->group);
+    if (order == 0 && a->topic != b->topic)
         order = strcmp(a->topic, b->topic);
     return order != 0 ? order : (a->partition > b->partition) - (a->partition < b->partition);
 }
@@ -154,35 +154,38 @@ static int leave_out(krc_committed_list *list, const char *topic, krc_error *err
     return list->left_out == NULL ? krc_fail_nomem(error, strlen(topic)) : KRC_OK;
 }
 
-/* 1: the list has the partition already. */
-static int plant(krc_committed_list *list, struct krc_committed *row, krc_error *error)
+/* Neighbours mostly have the same strings.  False: out of memory. */
+static bool keep_row_text(krc_committed_list *list, const char **text, const char *kept)
 {
-    if (list->sorted == list->count &&
-        (list->count == 0 || krc_committed_compare(list->rows[list->count - 1], row) < 0)) {
-        list->sorted++;
-        return KRC_OK;
-    }
-    if (bsearch(&row, list->rows, list->sorted, sizeof *list->rows, compare_pointers) != NULL)
-        return 1;
-    struct krc_committed *const *node = tsearch(row, &list->tree, compare_nodes);
-    if (node == NULL)
-        return krc_fail_nomem(error, sizeof *row);
-    return *node != row;
+    if (*text == NULL)
+        return true;
+    *text = kept != NULL && strcmp(*text, kept) == 0
+                ? kept
+                : krc_arena_text(&list->arena, krc_bytes_of(*text));
+    return *text != NULL;
 }
 
 int krc_committed_add(krc_committed_list *list, const struct krc_committed *row, krc_error *error)
 {
+    static const struct krc_committed none;
     if (!krc_is_topic_name(row->topic, strlen(row->topic)))
         return leave_out(list, row->topic, error);
+    const struct krc_committed *last = list->count > 0 ? list->rows[list->count - 1] : &none;
+    bool ascends =
+        list->sorted == list->count && (list->count == 0 || krc_committed_compare(last, row) < 0);
+    if (!ascends && krc_committed_find(list, row->group, row->topic, row->partition) != NULL)
+        return 1;
     KRC_TRY(KRC_GROW(list->rows, list->count, error));
-    struct krc_committed *copy = krc_committed_copy(row);
+    struct krc_committed *copy = krc_arena_take(&list->arena, sizeof *copy);
     if (copy == NULL)
-        return krc_fail_nomem(error, sizeof *row);
-    int rc = plant(list, copy, error);
-    if (rc != 0) {
-        free(copy);
-        return rc;
-    }
+        return krc_fail_nomem(error, sizeof *copy);
+    *copy = *row;
+    if (!keep_row_text(list, &copy->group, last->group) ||
+        !keep_row_text(list, &copy->topic, last->topic) ||
+        !keep_row_text(list, &copy->metadata, last->metadata) ||
+        (!ascends && tsearch(copy, &list->tree, compare_nodes) == NULL))
+        return krc_fail_nomem(error, sizeof *copy);
+    list->sorted += ascends;
     list->rows[list->count++] = copy;
     return KRC_OK;
 }

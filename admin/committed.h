@@ -7,9 +7,12 @@
 #include <krc-admin.h>
 #include <stdio.h>
 
-/* Each row and its strings are one allocation.  Rows are appended, and sorted at the first access:
- * keeping them sorted would move all later rows at each insertion. */
+#include "base/arena.h"
+
+/* Rows are appended, and sorted at the first access: keeping them sorted would move all later rows at
+ * each insertion. */
 struct krc_committed_list {
+    struct krc_arena arena; /* has the rows and their strings */
     struct krc_committed **rows;
     size_t count;
     size_t sorted;  /* so many rows from the first on ascend... */

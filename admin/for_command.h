@@ -5,6 +5,7 @@
 #define KRC_ADMIN_FOR_COMMAND_H
 
 #include <krc-admin.h>
+#include <stdio.h>
 
 #include "base/error.h"
 
@@ -18,6 +19,15 @@ void krc_admin_set_warn(krc_admin *admin, krc_warn_fn *warn);
 
 /* Migrations from this handle leave krc_migration.json NULL, which is most of their memory. */
 void krc_admin_drop_lines(krc_admin *admin);
+
+/* Prints such lines for the present state of a migration's plan. */
+void krc_print_migration_lines(const krc_plan *plan, FILE *out);
+
+/* krc_admin_plan_migration, whose search can use the memory of the list: once the plan has the rows,
+ * it frees them and sets `*offsets` to NULL. */
+int krc_plan_migration_spending(krc_admin *source, krc_admin *target, krc_committed_list **offsets,
+                                const krc_options *options, krc_plan **plan,
+                                krc_error *error) KRC_MUST_USE;
 
 /* 1, and a warning: a list of all groups may lack some. */
 int krc_admin_check_hidden_groups(krc_admin *admin, krc_error *error) KRC_MUST_USE;

@@ -44,16 +44,20 @@ static void decide(const krc_plan *plan, struct krc_change *c)
 }
 
 /* The offsets of a group that stays in its store are of another cluster: no undo may use them. */
-static void note_previous(krc_plan *plan, size_t i)
+static int note_context(krc_plan *plan, size_t i, struct krc_uuid source_id,
+                        const struct krc_line_context **kept, krc_error *error)
 {
     struct migration *m = plan->state;
     const struct krc_change *c = &plan->list[i].change;
     const struct krc_committed *old =
         krc_committed_find(plan->old_offsets, c->group, c->topic, c->partition);
     bool is_known = !m->stays_in_store && krc_plan_has_read(plan, c->group);
-    m->entries[i].previous = old == NULL ? (struct krc_previous){is_known, -1, -1, NULL}
-                                         : (struct krc_previous){is_known, old->offset,
-                                                                 old->leader_epoch, old->metadata};
+    struct krc_line_context context = {
+        c->group, {-1, NULL, -1, is_known}, source_id, plan->list[i].topic_id};
+    if (old != NULL)
+        context.previous =
+            (struct krc_previous){old->offset, old->metadata, old->leader_epoch, is_known};
+    return krc_report_set_context(&m->report, kept, &context, error);
 }
 
 static int read_target(krc_admin *target, krc_plan *plan, krc_error *error)
@@ -65,10 +69,8 @@ static int read_target(krc_admin *target, krc_plan *plan, krc_error *error)
     for (size_t i = 0; i < plan->count; i++) {
         struct krc_change *c = &plan->list[i].change;
         if (c->status == KRC_CHANGE_PLANNED || c->status == KRC_CHANGE_AHEAD ||
-            c->status == KRC_CHANGE_SKIPPED) {
+            c->status == KRC_CHANGE_SKIPPED)
             decide(plan, c);
-            note_previous(plan, i);
-        }
     }
     return KRC_OK;
 }
@@ -76,8 +78,12 @@ static int read_target(krc_admin *target, krc_plan *plan, krc_error *error)
 static int prepare(krc_admin *target, krc_plan *plan, struct krc_committed_place *how,
                    krc_error *error)
 {
-    const struct migration *m = plan->state;
+    struct migration *m = plan->state;
     KRC_TRY(read_target(target, plan, error));
+    for (size_t i = 0; i < plan->count; i++)
+        if (plan->list[i].change.status == KRC_CHANGE_PLANNED)
+            KRC_TRY(note_context(plan, i, m->entries[i].context->topic_id, &m->entries[i].at_commit,
+                                 error));
     how->before = plan->old_offsets;
     how->replaces = m->stays_in_store;
     return krc_groups_first_error(plan->groups, error);
@@ -88,8 +94,21 @@ static int report_applied(krc_plan *plan, krc_error *error)
     struct migration *m = plan->state;
     for (size_t i = 0; i < plan->count; i++)
         if (plan->list[i].change.status == KRC_CHANGE_APPLIED)
+            m->entries[i].context = m->entries[i].at_commit;
+    for (size_t i = 0; i < plan->count; i++)
+        if (plan->list[i].change.status == KRC_CHANGE_APPLIED)
             KRC_TRY(krc_report_add(&m->report, &m->entries[i], true, error));
     return krc_report_sync(&m->report, error);
+}
+
+void krc_print_migration_lines(const krc_plan *plan, FILE *out)
+{
+    const struct migration *m = plan->state;
+    for (size_t i = 0; i < plan->count; i++) {
+        enum krc_change_status status = plan->list[i].change.status;
+        krc_report_print(&m->report, &m->entries[i],
+                         status == KRC_CHANGE_APPLIED || status == KRC_CHANGE_APPLIED_EARLIER, out);
+    }
 }
 
 static void free_migration(void *state)
@@ -108,6 +127,7 @@ struct planning {
     const krc_committed_list *offsets;
     const krc_options *options;
     int64_t unread_max;
+    krc_committed_list **spent; /* `offsets`, if they are to be freed before the search; or NULL */
     krc_plan *plan;
     struct migration *m;
     const char *only_group;          /* NULL: there are several */
@@ -144,8 +164,7 @@ static int add_change(struct planning *p, const struct krc_committed *row,
     char name[KRC_TARGET_NAME_SIZE];
     struct krc_committed there = *row;
     const char *to_group = krc_option_text(p->options, KRC_OPTION_TO_GROUP);
-    struct krc_report_entry *entry = &p->m->entries[p->plan->count];
-    struct krc_migration *found = &entry->found;
+    struct krc_migration *found = &p->m->entries[p->plan->count].found;
     struct krc_planned *added;
     krc_name_in_target(p->options, row->topic, name);
     KRC_TRY(krc_check_topic_name(name, p->error));
@@ -159,15 +178,14 @@ static int add_change(struct planning *p, const struct krc_committed *row,
     there.topic = name;
     KRC_TRY(krc_plan_add(p->plan, &there, &added, p->error));
     *found = (struct krc_migration){.topic = row->topic,
-                                    .to_topic = added->row.topic,
+                                    .to_topic = added->change.topic,
                                     .partition = row->partition,
                                     .topic_id = row->topic_id,
                                     .committed = row->offset,
                                     .group = row->group,
                                     .next_offset = -1};
-    entry->to_group = added->row.group;
     added->change.migration = found;
-    KRC_TRY(krc_plan_share_text(p->plan, &found->group, added->row.group, p->error));
+    KRC_TRY(krc_plan_share_text(p->plan, &found->group, added->change.group, p->error));
     return krc_plan_share_text(p->plan, &found->topic, earlier, p->error);
 }
 
@@ -226,11 +244,11 @@ static void finish_change(struct planning *p)
 {
     struct krc_planned *planned = next_planned(p);
     const struct krc_report_entry *entry = p->order[p->done++];
-    if (entry->found.offset != entry->found.committed || krc_uuid_is_zero(&entry->topic_id) ||
-        !krc_uuid_equal(&entry->topic_id, &entry->to_topic_id))
-        planned->row.leader_epoch = -1;
-    planned->topic_id = planned->row.topic_id = entry->to_topic_id;
-    planned->row.offset = entry->found.offset;
+    if (entry->found.offset != entry->found.committed ||
+        krc_uuid_is_zero(&entry->context->topic_id) ||
+        !krc_uuid_equal(&entry->context->topic_id, &planned->topic_id))
+        planned->leader_epoch = -1;
+    planned->offset_id = planned->topic_id;
     planned->change.new_offset = planned->change.wanted_offset = entry->found.offset;
     if (entry->found.verdict == KRC_VERDICT_NOT_FOUND)
         planned->change.status = KRC_CHANGE_NOT_FOUND;
@@ -295,7 +313,7 @@ static int by_place(const void *left, const void *right)
 {
     const struct krc_report_entry *const *x = left, *const *y = right;
     const struct krc_migration *a = &(*x)->found, *b = &(*y)->found;
-    int order = strcmp(a->topic, b->topic);
+    int order = a->topic == b->topic ? 0 : strcmp(a->topic, b->topic);
     if (order == 0)
         order = (a->partition > b->partition) - (a->partition < b->partition);
     if (order == 0)
@@ -308,22 +326,21 @@ static int recall_or_search(struct planning *p, struct krc_migration **searches)
 {
     const struct krc_migrate_options options = search_options(p);
     size_t count = 0;
-    for (size_t i = 0; i < p->plan->count; i++)
+    for (size_t i = 0; i < p->plan->count; i++) {
+        const struct krc_migration *found = &p->m->entries[i].found;
         p->order[i] = &p->m->entries[i];
-    qsort(p->order, p->plan->count, sizeof *p->order, by_place);
-    for (size_t k = 0; k < p->plan->count; k++) {
-        struct krc_report_entry *entry = p->order[k];
-        size_t i = (size_t)(entry - p->m->entries);
-        note_previous(p->plan, i);
-        entry->topic_id = topic_id_of(p->source, entry->found.topic, entry->found.partition);
-        entry->to_topic_id = topic_id_of(p->target, entry->found.to_topic, entry->found.partition);
+        p->plan->list[i].topic_id = topic_id_of(p->target, found->to_topic, found->partition);
+        KRC_TRY(note_context(p->plan, i, topic_id_of(p->source, found->topic, found->partition),
+                             &p->m->entries[i].context, p->error));
         int is_recalled = recall(p, i);
         KRC_TRY(is_recalled);
         if (is_recalled)
             p->plan->list[i].change.status = KRC_CHANGE_APPLIED_EARLIER;
-        else
-            searches[count++] = &entry->found;
     }
+    qsort(p->order, p->plan->count, sizeof *p->order, by_place);
+    for (size_t k = 0; k < p->plan->count; k++)
+        if (p->plan->list[p->order[k] - p->m->entries].change.status != KRC_CHANGE_APPLIED_EARLIER)
+            searches[count++] = &p->order[k]->found;
     finish_recalled(p);
     return krc_migrate(p->source->logs[KRC_READ_COMMITTED], p->target->logs[KRC_READ_COMMITTED],
                        &options, searches, count, p->error);
@@ -398,12 +415,11 @@ static int describe_source(const struct planning *p, krc_group_list **groups)
     return rc == KRC_E_NOMEM || rc == KRC_E_INTERRUPTED ? rc : KRC_OK;
 }
 
-static void check_members(const struct planning *p, const krc_group_list *groups, size_t i)
+static void check_members(const struct planning *p, const krc_group_list *groups,
+                          const struct krc_committed *row, size_t i)
 {
     const struct krc_migration *found = &p->m->entries[i].found;
     const struct krc_group *group = krc_group_find(groups, found->group);
-    const struct krc_committed *row =
-        krc_committed_find(p->offsets, found->group, found->topic, found->partition);
     size_t members = group != NULL ? group->member_count : row->member_count;
     if (members == 0)
         return;
@@ -423,8 +439,9 @@ static int warn_of_source(const struct planning *p)
     char note[KRC_PENDING_NOTE_MAX];
     krc_group_list *groups = NULL;
     KRC_TRY(describe_source(p, &groups));
-    for (size_t i = 0; i < p->plan->count; i++)
-        check_members(p, groups, i);
+    for (size_t i = 0, change = 0; (row = krc_committed_at(p->offsets, i)) != NULL; i++)
+        if (row->offset >= 0)
+            check_members(p, groups, row, change++);
     krc_group_list_free(groups);
     for (size_t i = 0; (row = krc_committed_at(p->offsets, i)) != NULL; i++)
         if (row->is_pending)
@@ -501,6 +518,9 @@ int krc_find_in_copy(krc_admin *source, krc_admin *target, const krc_committed_l
 
 static int plan_migration(struct planning *p)
 {
+    const uint64_t used = KRC_SEARCH_OPTIONS | KRC_USES(TO_GROUP) | KRC_USES(FORCE) |
+                          KRC_USES(REPORT) | KRC_USES(SKIP_ACTIVE);
+    KRC_TRY(krc_options_check(p->options, used, "krc_admin_plan_migration", p->error));
     p->unread_max = krc_option_number(p->options, KRC_OPTION_UNREAD_MAX);
     p->only_group = krc_committed_only_group(p->offsets);
     KRC_TRY(check(p));
@@ -516,6 +536,11 @@ static int plan_migration(struct planning *p)
         KRC_TRY(check_store(p));
     else if (p->m->report.path != NULL) /* for recall(), and for an undo after a crash */
         KRC_TRY(krc_plan_read_groups(p->target, p->plan, p->error));
+    if (p->spent != NULL) {
+        krc_committed_list_free(*p->spent);
+        p->offsets = *p->spent = NULL;
+        p->only_group = NULL;
+    }
     KRC_TRY(search(p));
     KRC_TRY(read_target(p->target, p->plan, p->error));
     return krc_report_sync(&p->m->report, p->error);
@@ -525,13 +550,19 @@ int krc_admin_plan_migration(krc_admin *source, krc_admin *target,
                              const krc_committed_list *offsets, const krc_options *options,
                              krc_plan **plan, krc_error *error)
 {
-    const uint64_t used = KRC_SEARCH_OPTIONS | KRC_USES(TO_GROUP) | KRC_USES(FORCE) |
-                          KRC_USES(REPORT) | KRC_USES(SKIP_ACTIVE);
     krc_error why = {0};
     struct planning p = {source, target, offsets, options, .error = &why};
-    int rc = krc_options_check(options, used, __func__, &why);
-    if (rc >= 0)
-        rc = plan_migration(&p);
+    int rc = plan_migration(&p);
+    *plan = p.plan;
+    return krc_plan_return(rc, plan, &why, error);
+}
+
+int krc_plan_migration_spending(krc_admin *source, krc_admin *target, krc_committed_list **offsets,
+                                const krc_options *options, krc_plan **plan, krc_error *error)
+{
+    krc_error why = {0};
+    struct planning p = {source, target, *offsets, options, .spent = offsets, .error = &why};
+    int rc = plan_migration(&p);
     *plan = p.plan;
     return krc_plan_return(rc, plan, &why, error);
 }

@@ -76,30 +76,37 @@ int krc_plan_share_text(krc_plan *plan, const char **text, const char *kept, krc
     return KRC_OK;
 }
 
-static int compare_rows(const void *left, const void *right)
+static int compare_changes(const void *left, const void *right)
 {
-    return krc_committed_compare(left, right);
+    const struct krc_change *a = left, *b = right;
+    int order = strcmp(a->group, b->group);
+    if (order == 0)
+        order = strcmp(a->topic, b->topic);
+    return order != 0 ? order : (a->partition > b->partition) - (a->partition < b->partition);
 }
 
 int krc_plan_add(krc_plan *plan, const struct krc_committed *row, struct krc_planned **added,
                  krc_error *error)
 {
+    static const struct krc_planned none;
     struct krc_planned *p = *added = &plan->list[plan->count];
-    const struct krc_committed last = plan->count > 0 ? p[-1].row : (struct krc_committed){0};
-    p->row = *row;
-    KRC_TRY(krc_plan_share_text(plan, &p->row.group, last.group, error));
-    KRC_TRY(krc_plan_share_text(plan, &p->row.topic, last.topic, error));
-    KRC_TRY(krc_plan_share_text(plan, &p->row.metadata, last.metadata, error));
-    if (plan->sorted == plan->count && (plan->count == 0 || compare_rows(&last, p) < 0))
+    const struct krc_planned *last = plan->count > 0 ? p - 1 : &none;
+    *p = (struct krc_planned){.change = {.group = row->group,
+                                         .topic = row->topic,
+                                         .partition = row->partition,
+                                         .old_offset = -1,
+                                         .new_offset = row->offset,
+                                         .wanted_offset = row->offset},
+                              .metadata = row->metadata,
+                              .leader_epoch = row->leader_epoch,
+                              .offset_id = row->topic_id};
+    KRC_TRY(krc_plan_share_text(plan, &p->change.group, last->change.group, error));
+    KRC_TRY(krc_plan_share_text(plan, &p->change.topic, last->change.topic, error));
+    KRC_TRY(krc_plan_share_text(plan, &p->metadata, last->metadata, error));
+    if (plan->sorted == plan->count && (last == &none || compare_changes(last, p) < 0))
         plan->sorted++;
-    else if (tsearch(p, &plan->tree, compare_rows) == NULL)
+    else if (tsearch(p, &plan->tree, compare_changes) == NULL)
         return krc_fail_nomem(error, sizeof *p);
-    p->change = (struct krc_change){.group = p->row.group,
-                                    .topic = p->row.topic,
-                                    .partition = row->partition,
-                                    .old_offset = -1,
-                                    .new_offset = row->offset,
-                                    .wanted_offset = row->offset};
     plan->count++;
     return KRC_OK;
 }
@@ -114,19 +121,22 @@ const struct krc_change *krc_plan_at(const krc_plan *plan, size_t i)
     return i < krc_plan_count(plan) ? &plan->list[i].change : NULL;
 }
 
-struct krc_planned *krc_plan_find_row(const krc_plan *plan, const struct krc_committed *row)
+struct krc_planned *krc_planned_find(const krc_plan *plan, const char *group, const char *topic,
+                                     int32_t partition)
 {
-    struct krc_planned *const *node = tfind(row, &plan->tree, compare_rows);
-    return node != NULL ? *node
-                        : bsearch(row, plan->list, plan->sorted, sizeof *plan->list, compare_rows);
+    const struct krc_change key = {.group = group, .topic = topic, .partition = partition};
+    if (plan == NULL || group == NULL || topic == NULL)
+        return NULL;
+    struct krc_planned *const *node = tfind(&key, &plan->tree, compare_changes);
+    return node != NULL
+               ? *node
+               : bsearch(&key, plan->list, plan->sorted, sizeof *plan->list, compare_changes);
 }
 
 const struct krc_change *krc_plan_find(const krc_plan *plan, const char *group, const char *topic,
                                        int32_t partition)
 {
-    struct krc_committed key = krc_committed_of(group, topic, partition, -1);
-    const struct krc_planned *found =
-        plan == NULL || group == NULL || topic == NULL ? NULL : krc_plan_find_row(plan, &key);
+    const struct krc_planned *found = krc_planned_find(plan, group, topic, partition);
     return found == NULL ? NULL : &found->change;
 }
 
@@ -155,7 +165,7 @@ bool krc_plan_is_complete(const krc_plan *plan)
 
 static int compare_with_group(const void *id, const void *planned)
 {
-    return strcmp(id, ((const struct krc_planned *)planned)->row.group);
+    return strcmp(id, ((const struct krc_planned *)planned)->change.group);
 }
 
 static bool changes_group(const krc_plan *plan, const char *id)
@@ -165,15 +175,15 @@ static bool changes_group(const krc_plan *plan, const char *id)
 
 const char *krc_plan_only_group(const krc_plan *plan)
 {
-    const char *first = plan->list[0].row.group;
-    return strcmp(first, plan->list[plan->count - 1].row.group) == 0 ? first : NULL;
+    const char *first = plan->list[0].change.group;
+    return strcmp(first, plan->list[plan->count - 1].change.group) == 0 ? first : NULL;
 }
 
 static void find_old_offsets(krc_plan *plan)
 {
     for (struct krc_planned *p = plan->list; p < plan->list + plan->count; p++) {
-        const struct krc_committed *old =
-            krc_committed_find(plan->old_offsets, p->row.group, p->row.topic, p->row.partition);
+        const struct krc_committed *old = krc_committed_find(plan->old_offsets, p->change.group,
+                                                             p->change.topic, p->change.partition);
         if (p->change.status != KRC_CHANGE_APPLIED)
             p->change.old_offset = old == NULL ? -1 : old->offset;
     }
@@ -208,7 +218,7 @@ static int fail_groups(krc_plan *plan, krc_error *error)
 {
     struct krc_group failed = {.coordinator = -1, .error = *error};
     for (size_t i = 0; i < plan->count; i++) {
-        failed.id = plan->list[i].row.group;
+        failed.id = plan->list[i].change.group;
         if (krc_group_find(plan->groups, failed.id) == NULL)
             KRC_TRY(krc_group_list_add(plan->groups, &failed, error));
     }
@@ -264,13 +274,18 @@ static int check_topics(krc_admin *admin, const krc_plan *plan, const krc_commit
     KRC_TRY(krc_admin_logs(admin, admin->isolation, krc_refresh_topics, rows, &logs, error));
     for (const struct krc_planned *p = plan->list; p < plan->list + plan->count; p++)
         if (logs != NULL && p->change.status == KRC_CHANGE_PLANNED &&
-            krc_source_has(logs, p->row.topic, p->row.partition, &now) &&
+            krc_source_has(logs, p->change.topic, p->change.partition, &now) &&
             krc_uuid_differs(&now, &p->topic_id))
             return krc_fail(error, KRC_E_MISMATCH,
                             "topic %s was recreated after the plan was made; nothing changed; "
                             "plan again",
-                            p->row.topic);
+                            p->change.topic);
     return KRC_OK;
+}
+
+static bool is_planned_commit(const struct krc_planned *p)
+{
+    return p->change.status == KRC_CHANGE_PLANNED && p->change.new_offset >= 0;
 }
 
 static int commit_rows(krc_admin *admin, krc_plan *plan, const krc_committed_list *rows,
@@ -282,9 +297,13 @@ static int commit_rows(krc_admin *admin, krc_plan *plan, const krc_committed_lis
     if (is_committed == NULL)
         return krc_fail_nomem(error, rows->count);
     int rc = krc_admin_write(admin, rows, how, is_committed, error);
-    for (size_t i = 0; (row = krc_committed_at(rows, i)) != NULL; i++)
-        if (rc >= 0 || is_committed[i])
-            krc_plan_find_row(plan, row)->change.status = KRC_CHANGE_APPLIED;
+    for (size_t i = 0; rc < 0 && (row = krc_committed_at(rows, i)) != NULL; i++)
+        if (is_committed[i])
+            krc_planned_find(plan, row->group, row->topic, row->partition)->change.status =
+                KRC_CHANGE_APPLIED;
+    for (struct krc_planned *p = plan->list; rc >= 0 && p < plan->list + plan->count; p++)
+        if (is_planned_commit(p))
+            p->change.status = KRC_CHANGE_APPLIED;
     free(is_committed);
     return rc;
 }
@@ -297,8 +316,10 @@ static int commit_planned(krc_admin *admin, krc_plan *plan, struct krc_committed
         return krc_fail_nomem(error, sizeof *rows);
     int rc = KRC_OK;
     for (struct krc_planned *p = plan->list; rc >= 0 && p < plan->list + plan->count; p++)
-        if (p->change.status == KRC_CHANGE_PLANNED && p->row.offset >= 0)
-            rc = krc_committed_add(rows, &p->row, error);
+        if (is_planned_commit(p))
+            rc = krc_committed_put_full(
+                rows, p->change.group, p->change.topic, p->change.partition, p->change.new_offset,
+                p->leader_epoch < 0 ? -1 : p->leader_epoch, p->metadata, &p->offset_id, error);
     if (rc >= 0 && rows->count > 0)
         rc = commit_rows(admin, plan, rows, how, error);
     krc_committed_list_free(rows);
@@ -307,7 +328,7 @@ static int commit_planned(krc_admin *admin, krc_plan *plan, struct krc_committed
 
 static bool is_deletion(const struct krc_planned *p)
 {
-    return p->change.status == KRC_CHANGE_PLANNED && p->row.offset < 0;
+    return p->change.status == KRC_CHANGE_PLANNED && p->change.new_offset < 0;
 }
 
 static int delete_of_group(krc_admin *admin, struct krc_planned *first, struct krc_planned *end,
@@ -317,7 +338,7 @@ static int delete_of_group(krc_admin *admin, struct krc_planned *first, struct k
     int rc = rows == NULL ? krc_fail_nomem(error, sizeof *rows) : KRC_OK;
     for (struct krc_planned *p = first; rc >= 0 && p < end; p++)
         if (is_deletion(p))
-            rc = krc_committed_put(rows, p->row.group, p->row.topic, p->row.partition,
+            rc = krc_committed_put(rows, p->change.group, p->change.topic, p->change.partition,
                                    p->change.old_offset, error);
     if (rc >= 0)
         rc = krc_admin_delete_offsets(admin, rows, NULL, error);
@@ -334,7 +355,7 @@ static int delete_planned(krc_admin *admin, krc_plan *plan, krc_error *error)
         if (!is_deletion(p))
             continue;
         struct krc_planned *end = p;
-        while (end < plan->list + plan->count && strcmp(end->row.group, p->row.group) == 0)
+        while (end < plan->list + plan->count && strcmp(end->change.group, p->change.group) == 0)
             end++;
         KRC_TRY(delete_of_group(admin, p, end, error));
     }

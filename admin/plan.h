@@ -8,11 +8,13 @@
 
 #include "admin/offsets_api.h"
 
+/* Applying it commits `new_offset`, or deletes the offset if that is -1. */
 struct krc_planned {
-    struct krc_committed
-        row; /* what to commit (offset -1: delete it); first, because the plan's tree has rows */
-    struct krc_change change;
-    struct krc_uuid topic_id; /* of the log that it was planned for; all zero: not known */
+    struct krc_change change; /* first, because the plan is searched for changes */
+    const char *metadata;
+    int32_t leader_epoch;
+    struct krc_uuid offset_id; /* of the topic that offset and epoch belong to, */
+    struct krc_uuid topic_id;  /* and of the log that it was planned for; all zero: not known */
 };
 
 /* Each function may be NULL. */
@@ -58,8 +60,9 @@ int krc_plan_share_text(krc_plan *plan, const char **text, const char *kept,
 int krc_plan_add(krc_plan *plan, const struct krc_committed *row, struct krc_planned **added,
                  krc_error *error) KRC_MUST_USE;
 
-/* By a row's group, topic and partition; NULL: none. */
-struct krc_planned *krc_plan_find_row(const krc_plan *plan, const struct krc_committed *row);
+/* NULL: none. */
+struct krc_planned *krc_planned_find(const krc_plan *plan, const char *group, const char *topic,
+                                     int32_t partition);
 
 /*
  * Reads the plan's groups and their offsets anew, and sets `old_offset` of each change.  Groups and

@@ -83,7 +83,7 @@ static int explain_missing(const struct resetting *r, int rc, krc *logs,
 static void keep_topic_ids(krc_plan *plan, const krc *logs)
 {
     for (struct krc_planned *p = plan->list; logs != NULL && p < plan->list + plan->count; p++)
-        (void)krc_source_has(logs, p->row.topic, p->row.partition, &p->topic_id);
+        (void)krc_source_has(logs, p->change.topic, p->change.partition, &p->topic_id);
 }
 
 static int ask_logs(const struct resetting *r, krc *logs, const krc_plan *plan,
@@ -94,8 +94,8 @@ static int ask_logs(const struct resetting *r, krc *logs, const krc_plan *plan,
     if (queries == NULL)
         return krc_fail_nomem(r->error, count * sizeof *queries);
     for (size_t i = 0; i < count; i++)
-        queries[i] = (struct krc_offset_query){.topic = plan->list[i / each].row.topic,
-                                               .partition = plan->list[i / each].row.partition,
+        queries[i] = (struct krc_offset_query){.topic = plan->list[i / each].change.topic,
+                                               .partition = plan->list[i / each].change.partition,
                                                .kind = (enum krc_offset_kind)(i % each),
                                                .timestamp_ms = r->value};
     KRC_TRY(krc_list_offsets(logs, queries, count, r->error));
@@ -152,19 +152,19 @@ static int find_wanted(const struct resetting *r, struct krc_change *c,
 static int plan_partition(const struct resetting *r, krc_plan *plan, struct krc_planned *p,
                           const struct krc_offset_query *log)
 {
-    const struct krc_committed *old =
-        krc_committed_find(plan->old_offsets, p->row.group, p->row.topic, p->row.partition);
+    const struct krc_committed *old = krc_committed_find(plan->old_offsets, p->change.group,
+                                                         p->change.topic, p->change.partition);
     KRC_TRY(find_wanted(r, &p->change, log));
     int64_t offset = p->change.wanted_offset;
     if (log != NULL && r->target != KRC_TO_CURRENT) {
         struct krc_log_offsets range = range_of(log);
         offset = krc_nearest_in_log(&range, offset);
     }
-    p->row.offset = p->change.new_offset = offset < 0 ? 0 : offset;
-    bool stays = old != NULL && old->offset == p->row.offset;
-    p->row.topic_id = (struct krc_uuid){{0}}; /* the commit takes the log's */
-    p->row.leader_epoch = stays ? old->leader_epoch : -1;
-    p->row.metadata = stays ? old->metadata : "";
+    p->change.new_offset = offset < 0 ? 0 : offset;
+    bool stays = old != NULL && old->offset == p->change.new_offset;
+    p->offset_id = (struct krc_uuid){{0}}; /* the commit takes the log's */
+    p->leader_epoch = stays ? old->leader_epoch : -1;
+    p->metadata = stays ? old->metadata : "";
     return KRC_OK;
 }
 
@@ -284,9 +284,9 @@ static int keep_inside(krc_plan *plan, struct krc_planned *p, const struct krc_l
         p->change.warning = lag->error.message;
         return krc_plan_keep_text(plan, &p->change.warning, error);
     }
-    p->row.offset = p->change.new_offset = krc_nearest_in_log(&lag->log, p->row.offset);
+    p->change.new_offset = krc_nearest_in_log(&lag->log, p->change.new_offset);
     if (p->change.new_offset != p->change.wanted_offset)
-        p->row.leader_epoch = -1;
+        p->leader_epoch = -1;
     return KRC_OK;
 }
 

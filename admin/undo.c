@@ -74,9 +74,8 @@ static enum krc_change_status choose_origin(struct moves moves, struct krc_plann
     p->change.new_offset = p->change.wanted_offset = origin == NULL ? -1 : origin->offset;
     if (origin == NULL)
         return KRC_CHANGE_NOT_FOUND;
-    p->row.offset = origin->offset;
-    p->row.leader_epoch = origin->leader_epoch;
-    p->row.metadata = origin->metadata != NULL ? origin->metadata : "";
+    p->leader_epoch = origin->leader_epoch;
+    p->metadata = origin->metadata != NULL ? origin->metadata : "";
     if (origin->offset == now)
         return KRC_CHANGE_APPLIED_EARLIER;
     return traced != NULL ? KRC_CHANGE_PLANNED : KRC_CHANGE_AHEAD;
@@ -85,7 +84,7 @@ static enum krc_change_status choose_origin(struct moves moves, struct krc_plann
 static bool is_topic_gone(const krc *logs, const struct krc_planned *p)
 {
     struct krc_uuid id;
-    return logs != NULL && (!krc_source_has(logs, p->row.topic, p->row.partition, &id) ||
+    return logs != NULL && (!krc_source_has(logs, p->change.topic, p->change.partition, &id) ||
                             krc_uuid_differs(&id, &p->topic_id));
 }
 
@@ -123,7 +122,7 @@ static int load_moved_topics(krc_admin *target, const krc_plan *plan, krc **logs
     krc_committed_list *needed = krc_committed_list_new();
     int rc = needed == NULL ? krc_fail_nomem(error, sizeof *needed) : KRC_OK;
     for (size_t i = 0; rc >= 0 && i < plan->count; i++) {
-        struct krc_committed row = krc_committed_of("", plan->list[i].row.topic, 0, -1);
+        struct krc_committed row = krc_committed_of("", plan->list[i].change.topic, 0, -1);
         rc = krc_committed_add(needed, &row, error);
     }
     if (rc >= 0)
@@ -273,7 +272,7 @@ static int plan_undo(krc_admin *target, const char *report, const krc_options *o
     for (struct moves moves = {.end = u->moves}; next_moves(u, &moves);) {
         struct krc_planned *added;
         KRC_TRY(krc_plan_add(*plan, &moves.first->row, &added, error));
-        added->topic_id = added->row.topic_id;
+        added->topic_id = added->offset_id;
     }
     return decide_all(target, *plan, error);
 }

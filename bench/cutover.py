@@ -49,10 +49,12 @@ def all_groups(work: str, old: Broker, new: Broker, helpers: list[Helper]) -> No
     subprocess.run([KRC, "offsets", "import", "-b", old.bootstrap], check=True, text=True,
                    input="\n".join(offsets), capture_output=True)
     runs = Runs()
-    for number, program in enumerate([os.path.abspath(os.environ["RELEASED"]), KRC]):
+    ways = {"a43ab9e3": [os.path.abspath(os.environ["RELEASED"])], "this one": [KRC],
+            "this one, with -J": [KRC, "-J"]}
+    for number, (program, *flags) in enumerate(ways.values()):
         report, to = f"{work}/report{number}", ["--to-bootstrap-server", new.bootstrap, "--execute"]
         runs.run([program, "offsets", "migrate", "--all-groups", "-b", old.bootstrap, *to,
-                  "--report", report], work)
+                  "--report", report, *flags], work)
         moved = subprocess.check_output([KRC, "offsets", "export", "-b", new.bootstrap], text=True)
         if sorted(moved.split()) != sorted(offsets):
             raise SystemExit("the target does not have the source's offsets")
@@ -62,7 +64,7 @@ def all_groups(work: str, old: Broker, new: Broker, helpers: list[Helper]) -> No
     print(table(["krc", "wall, s", "CPU, s", "ratio", "peak MB"],
                 [[name, f"{runs.wall[i]:.1f}", f"{runs.cpu[i]:.1f}",
                   f"{runs.cpu[i] / runs.cpu[0]:.2f}", f"{runs.peak[i]:.0f}"]
-                 for i, name in enumerate(["a43ab9e3", "this one"])]), end="")
+                 for i, name in enumerate(ways)]), end="")
 
 
 def measure(work: str, topic: str, flag: str, source: str, copy: str) -> list[str]:

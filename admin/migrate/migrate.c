@@ -188,8 +188,14 @@ int krc_migrate(krc *from, krc *to, const struct krc_migrate_options *options,
                 struct krc_migration *const *migrations, size_t count, krc_error *error)
 {
     krc_error own; /* also of what only concerns one partition */
-    size_t size = count < WAVE_SIZE ? count + 1 : WAVE_SIZE;
-    struct krc_routes *routes = calloc(count + 1, sizeof *routes); /* of each topic */
+    size_t topics = 1, partitions = 1;
+    for (size_t i = 1; i < count; i++) {
+        bool is_new_topic = strcmp(migrations[i]->topic, migrations[i - 1]->topic) != 0;
+        topics += is_new_topic;
+        partitions += is_new_topic || migrations[i]->partition != migrations[i - 1]->partition;
+    }
+    size_t size = partitions < WAVE_SIZE ? partitions : WAVE_SIZE;
+    struct krc_routes *routes = calloc(topics, sizeof *routes);
     struct wave w = {.options = *options,
                      .jobs = calloc(size, sizeof *w.jobs),
                      .loading = calloc(size, sizeof *w.loading)};

@@ -36,10 +36,36 @@
 #include "base/uuid.h"
 
 #define MAX_REPORT_BYTES (1 << 30)
+#define REPORT_BUFFER_BYTES (64 << 10)
 #define REPORT_VERSION "1"
 #define LINE_END ",\"version\":" REPORT_VERSION "}"
 
 /* ---- Lines ----------------------------------------------------------------------------------- */
+
+/* Texts are compared by their addresses. */
+static bool is_same_context(const struct krc_line_context *a, const struct krc_line_context *b)
+{
+    return a != NULL && a->to_group == b->to_group &&
+           a->previous.is_known == b->previous.is_known &&
+           a->previous.offset == b->previous.offset &&
+           a->previous.leader_epoch == b->previous.leader_epoch &&
+           a->previous.metadata == b->previous.metadata &&
+           krc_uuid_equal(&a->topic_id, &b->topic_id) &&
+           krc_uuid_equal(&a->to_topic_id, &b->to_topic_id);
+}
+
+int krc_report_set_context(struct krc_report *report, const struct krc_line_context **kept,
+                           const struct krc_line_context *context, krc_error *error)
+{
+    if (!is_same_context(report->newest_context, context)) {
+        void *copy = krc_arena_take(&report->texts, sizeof *context);
+        if (copy == NULL)
+            return krc_fail_nomem(error, sizeof *context);
+        report->newest_context = memcpy(copy, context, sizeof *context);
+    }
+    *kept = report->newest_context;
+    return KRC_OK;
+}
 
 static void print_text(const char *name, const char *text, FILE *out)
 {
@@ -47,59 +73,71 @@ static void print_text(const char *name, const char *text, FILE *out)
     putc(',', out);
 }
 
-/* A large migration has millions of these, for which fprintf is too slow. */
-static void print_word(const char *name, const char *word, FILE *out)
+/* Members of a bounded length are collected in memory: a large migration has millions of them, and
+ * stdio is slow for such small pieces.  This has room for all those of a line. */
+enum { MEMBERS_SIZE = 1024 };
+
+static inline char *put_member_name(char *at, const char *name)
 {
-    char text[64] = "\"";
-    char *end = stpcpy(stpcpy(stpcpy(stpcpy(text + 1, name), "\":"), word), ",");
-    fwrite(text, 1, (size_t)(end - text), out);
+    return stpcpy(stpcpy(stpcpy(at, "\""), name), "\":");
 }
 
-static void print_number(const char *name, int64_t number, FILE *out)
+static inline char *put_count_member(char *at, const char *name, int64_t number)
 {
-    char digits[24] = "";
-    krc_put_decimal((uint8_t *)digits, number);
-    print_word(name, number < 0 ? "null" : digits, out);
+    at = put_member_name(at, name);
+    return number < 0 ? stpcpy(at, "null,")
+                      : stpcpy((char *)krc_put_decimal((uint8_t *)at, number), ",");
 }
 
-static void print_truth(const char *name, bool truth, FILE *out)
+static inline char *put_truth_member(char *at, const char *name, bool truth)
 {
-    print_word(name, truth ? "true" : "false", out);
+    return stpcpy(put_member_name(at, name), truth ? "true," : "false,");
+}
+
+/* The word needs no escapes, and may be NULL. */
+static inline char *put_word_member(char *at, const char *name, const char *word)
+{
+    at = put_member_name(at, name);
+    return word == NULL ? stpcpy(at, "null,") : stpcpy(stpcpy(stpcpy(at, "\""), word), "\",");
 }
 
 /* In the form of Kafka's tools; null if not known. */
-static void print_id(const char *name, const struct krc_uuid *id, FILE *out)
+static char *put_id_member(char *at, const char *name, const struct krc_uuid *id)
 {
     char text[KRC_UUID_LETTERS + 1];
     krc_uuid_format(id, text);
-    print_text(name, krc_uuid_is_zero(id) ? NULL : text, out);
+    return put_word_member(at, name, krc_uuid_is_zero(id) ? NULL : text);
 }
 
 static void print_partition(const struct krc_report *report, const struct krc_report_entry *entry,
                             FILE *out)
 {
     const struct krc_migration *m = &entry->found;
+    char members[MEMBERS_SIZE], *at = members;
     putc('{', out);
     print_text("group", m->group, out);
     print_text("from", report->from, out);
     print_text("to", report->to, out);
-    print_text("toGroup", entry->to_group, out);
+    print_text("toGroup", entry->context->to_group, out);
     print_text("topic", m->topic, out);
     if (strcmp(m->to_topic, m->topic) != 0)
         print_text("toTopic", m->to_topic, out);
-    print_id("topicId", &entry->topic_id, out);
-    print_id("toTopicId", &entry->to_topic_id, out);
-    print_number("partition", m->partition, out);
-    print_number("fromOffset", m->committed, out);
+    at = put_id_member(at, "topicId", &entry->context->topic_id);
+    at = put_id_member(at, "toTopicId", &entry->context->to_topic_id);
+    at = put_count_member(at, "partition", m->partition);
+    at = put_count_member(at, "fromOffset", m->committed);
+    fwrite(members, 1, (size_t)(at - members), out);
 }
 
 static void print_previous(const struct krc_previous *previous, FILE *out)
 {
+    char members[MEMBERS_SIZE], *at = members;
     if (!previous->is_known)
         return;
-    print_number("previousOffset", previous->offset, out);
+    at = put_count_member(at, "previousOffset", previous->offset);
     if (previous->leader_epoch >= 0)
-        print_number("previousLeaderEpoch", previous->leader_epoch, out);
+        at = put_count_member(at, "previousLeaderEpoch", previous->leader_epoch);
+    fwrite(members, 1, (size_t)(at - members), out);
     if (previous->metadata != NULL && previous->metadata[0] != '\0') {
         krc_commit_metadata_write_json("previousMetadata", previous->metadata, out);
         putc(',', out);
@@ -109,24 +147,27 @@ static void print_previous(const struct krc_previous *previous, FILE *out)
 static void print_result(const struct krc_report_entry *entry, bool is_committed, FILE *out)
 {
     const struct krc_migration *m = &entry->found;
-    print_number("toOffset", m->offset, out);
-    print_text("verdict", krc_verdict_name(m->verdict), out);
-    print_truth("committed", is_committed, out);
-    print_number("recordOffset", m->record_offset, out);
-    print_number("before", m->neighbours_before, out);
-    print_number("after", m->neighbours_after, out);
-    print_truth("byNeighbours", m->by_neighbours, out);
-    print_truth("timestampsLeftOut", m->ignores_timestamps, out);
-    print_number("again", m->reprocessed, out);
-    print_number("againUncommitted", m->reprocessed < 0 ? -1 : m->reprocessed_uncommitted, out);
-    print_number("missing", m->missing, out);
-    print_number("notCopied", m->not_copied, out);
-    print_number("extra", m->extra, out);
+    char members[MEMBERS_SIZE], *at = members;
+    at = put_count_member(at, "toOffset", m->offset);
+    at = put_word_member(at, "verdict", krc_verdict_name(m->verdict));
+    at = put_truth_member(at, "committed", is_committed);
+    at = put_count_member(at, "recordOffset", m->record_offset);
+    at = put_count_member(at, "before", m->neighbours_before);
+    at = put_count_member(at, "after", m->neighbours_after);
+    at = put_truth_member(at, "byNeighbours", m->by_neighbours);
+    at = put_truth_member(at, "timestampsLeftOut", m->ignores_timestamps);
+    at = put_count_member(at, "again", m->reprocessed);
+    at = put_count_member(at, "againUncommitted",
+                          m->reprocessed < 0 ? -1 : m->reprocessed_uncommitted);
+    at = put_count_member(at, "missing", m->missing);
+    at = put_count_member(at, "notCopied", m->not_copied);
+    at = put_count_member(at, "extra", m->extra);
     if (m->is_incomplete || m->missing >= 0)
-        print_truth("incomplete", m->is_incomplete, out);
+        at = put_truth_member(at, "incomplete", m->is_incomplete);
     else
-        fputs("\"incomplete\":null,", out);
-    print_previous(&entry->previous, out);
+        at = put_word_member(at, "incomplete", NULL);
+    fwrite(members, 1, (size_t)(at - members), out);
+    print_previous(&entry->context->previous, out);
     fputs("\"evidence\":", out);
     krc_write_json_string(m->evidence, out);
     fputs(LINE_END, out);
@@ -142,21 +183,39 @@ static void print_line(const struct krc_report *report, const struct krc_report_
         print_result(entry, kind == COMMITTED, out);
 }
 
-/* A line, or only its beginning, that is valid until the report is closed; NULL: out of memory. */
-static const char *format_line(struct krc_report *report, const struct krc_report_entry *entry,
-                               enum line_kind kind)
+void krc_report_print(const struct krc_report *report, const struct krc_report_entry *entry,
+                      bool is_committed, FILE *out)
 {
-    char *text = NULL, *copy = NULL;
+    print_line(report, entry, is_committed ? COMMITTED : FOUND, out);
+    putc('\n', out);
+}
+
+/* A line, or only its beginning, to be freed; NULL: out of memory. */
+static char *format_line(const struct krc_report *report, const struct krc_report_entry *entry,
+                         enum line_kind kind)
+{
+    char *text = NULL;
     size_t len;
     FILE *out = open_memstream(&text, &len);
     if (out == NULL)
         return NULL;
     print_line(report, entry, kind, out);
     bool is_whole = !ferror(out);
-    if (fclose(out) == 0 && is_whole && text != NULL)
-        copy = krc_arena_text(&report->texts, krc_bytes_of(text));
+    if (fclose(out) == 0 && is_whole)
+        return text;
     free(text);
-    return copy;
+    return NULL;
+}
+
+static int keep_entry_line(struct krc_report *report, struct krc_report_entry *entry,
+                           enum line_kind kind, krc_error *error)
+{
+    if (!report->keeps_lines)
+        return KRC_OK;
+    char *text = format_line(report, entry, kind);
+    entry->found.json = text == NULL ? NULL : krc_arena_text(&report->texts, krc_bytes_of(text));
+    free(text);
+    return entry->found.json == NULL ? krc_fail_nomem(error, BUFSIZ) : KRC_OK;
 }
 
 /* ---- Lines of earlier runs ------------------------------------------------------------------- */
@@ -326,21 +385,24 @@ int krc_report_recall(struct krc_report *report, struct krc_report_entry *entry,
     struct krc_json *line;
     if (report->earlier == NULL)
         return 0;
-    const char *beginning = format_line(report, entry, BEGINNING);
+    char *beginning = format_line(report, entry, BEGINNING);
     if (beginning == NULL)
         return krc_fail_nomem(error, BUFSIZ);
     const struct krc_report_line key = {.beginning = krc_bytes_of(beginning)};
     struct krc_report_line *const *node = tfind(&key, &report->earlier, compare_beginnings);
+    free(beginning);
     if (node == NULL)
         return 0;
     KRC_TRY(krc_json_parse(&line, (*node)->whole, error));
     bool is_recalled = recall(line, &entry->found);
-    int rc = is_recalled ? read_previous(report, line, &entry->previous, error) : 0;
+    struct krc_line_context context = *entry->context;
+    int rc = is_recalled ? read_previous(report, line, &context.previous, error) : 0;
     krc_json_free(line);
     if (!is_recalled || rc < 0)
         return rc;
-    entry->found.json = format_line(report, entry, COMMITTED);
-    return entry->found.json == NULL ? krc_fail_nomem(error, BUFSIZ) : 1;
+    KRC_TRY(krc_report_set_context(report, &entry->context, &context, error));
+    KRC_TRY(keep_entry_line(report, entry, COMMITTED, error));
+    return 1;
 }
 
 /* ---- The file -------------------------------------------------------------------------------- */
@@ -380,6 +442,10 @@ int krc_report_open(struct krc_report *report, krc_error *error)
     report->out = fopen(report->path, "a+e");
     if (report->out == NULL)
         return fail(report, "open", error);
+    char *buffer = krc_arena_take(&report->texts, REPORT_BUFFER_BYTES);
+    if (buffer == NULL)
+        return krc_fail_nomem(error, REPORT_BUFFER_BYTES);
+    setvbuf(report->out, buffer, _IOFBF, REPORT_BUFFER_BYTES);
     KRC_TRY(read_file(report, &text, &len, error));
     if (len > 0 && text[0] != '\0' && strncmp(text, beginning, sizeof beginning - 1) != 0)
         return krc_fail(error, KRC_E_MISMATCH, "%s is not a migration report; use another file",
@@ -408,14 +474,11 @@ void krc_report_close(struct krc_report *report)
 int krc_report_add(struct krc_report *report, struct krc_report_entry *entry, bool is_committed,
                    krc_error *error)
 {
-    enum line_kind kind = is_committed ? COMMITTED : FOUND;
-    if (report->keeps_lines && (entry->found.json = format_line(report, entry, kind)) == NULL)
-        return krc_fail_nomem(error, BUFSIZ);
+    KRC_TRY(keep_entry_line(report, entry, is_committed ? COMMITTED : FOUND, error));
     if (report->out == NULL)
         return KRC_OK;
-    print_line(report, entry, kind, report->out);
-    return putc('\n', report->out) != EOF && !ferror(report->out) ? KRC_OK
-                                                                  : fail(report, "write", error);
+    krc_report_print(report, entry, is_committed, report->out);
+    return ferror(report->out) ? fail(report, "write", error) : KRC_OK;
 }
 
 int krc_report_flush(const struct krc_report *report, krc_error *error)

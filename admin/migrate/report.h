@@ -22,24 +22,35 @@ struct krc_report {
     FILE *out;
     void *earlier;                /* a search tree of the lines that the file had before this run */
     struct krc_report_line *last; /* the same lines */
+    const struct krc_line_context *newest_context;
     struct krc_arena texts;
 };
 
 /* What the target's group had before a migration. */
 struct krc_previous {
-    bool is_known;
-    int64_t offset; /* -1: none */
-    int32_t leader_epoch;
+    int64_t offset;       /* -1: none */
     const char *metadata; /* NULL: none */
+    int32_t leader_epoch;
+    bool is_known;
+};
+
+/* What a line has besides the result.  Neighbours mostly have the same, and then share it. */
+struct krc_line_context {
+    const char *to_group;
+    struct krc_previous previous;
+    struct krc_uuid topic_id, to_topic_id; /* present ids; all zero: not known */
 };
 
 /* What a line is about. */
 struct krc_report_entry {
     struct krc_migration found;
-    const char *to_group;
-    struct krc_previous previous;
-    struct krc_uuid topic_id, to_topic_id; /* present ids; all zero: not known */
+    const struct krc_line_context *context;
+    const struct krc_line_context *at_commit; /* takes its place if the commit succeeds */
 };
+
+/* Sets `*kept` to an equal one, which is valid until the report is closed. */
+int krc_report_set_context(struct krc_report *report, const struct krc_line_context **kept,
+                           const struct krc_line_context *context, krc_error *error) KRC_MUST_USE;
 
 /* Reads an existing file, to append to it.  Close the report whatever this returns. */
 int krc_report_open(struct krc_report *report, krc_error *error) KRC_MUST_USE;
@@ -53,6 +64,10 @@ int krc_report_recall(struct krc_report *report, struct krc_report_entry *entry,
 /* Appends a line.  If it is kept, `json` of the entry is valid until the report is closed. */
 int krc_report_add(struct krc_report *report, struct krc_report_entry *entry, bool is_committed,
                    krc_error *error) KRC_MUST_USE;
+
+/* Writes a line elsewhere, with its newline.  Errors stay in the stream. */
+void krc_report_print(const struct krc_report *report, const struct krc_report_entry *entry,
+                      bool is_committed, FILE *out);
 
 int krc_report_flush(const struct krc_report *report, krc_error *error) KRC_MUST_USE;
 

@@ -236,12 +236,11 @@ static int search_sites(const struct translating *g, bool of_history, krc_plan *
 /* NULL: the plan does not have the site. */
 static const struct krc_migration *take_site_result(const krc_plan *plan, struct krc_site *s)
 {
-    const struct krc_committed key = krc_committed_of(s->place, s->to.topic, s->partition, -1);
-    const struct krc_planned *planned = plan == NULL ? NULL : krc_plan_find_row(plan, &key);
+    const struct krc_planned *planned = krc_planned_find(plan, s->place, s->to.topic, s->partition);
     if (planned == NULL)
         return NULL;
-    s->to = (struct krc_site_value){s->to.topic, planned->row.offset, planned->row.leader_epoch,
-                                    planned->row.topic_id};
+    s->to = (struct krc_site_value){s->to.topic, planned->change.new_offset, planned->leader_epoch,
+                                    planned->offset_id};
     return planned->change.migration;
 }
 
@@ -293,8 +292,8 @@ static int check_planned_batch(const struct translating *g)
     return KRC_OK;
 }
 
-/* Spark keeps 100 batches and the very first offsets, whose records have often expired.  It reads
- * from them only if somebody deletes later batches; from offset 0, it then skips nothing. */
+/* Spark keeps 100 batches and the very first offsets, whose records have often expired.  It resumes
+ * at them only if somebody deletes later batches; from offset 0, it then skips nothing. */
 static int translate_history(const struct translating *g)
 {
     const struct krc_migration *example = NULL;

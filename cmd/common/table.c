@@ -62,17 +62,47 @@ static bool grow(struct cmd_table *table, size_t len)
     return true;
 }
 
-static void add(struct cmd_table *table, const char *cell)
+/* A row has no trailing blanks. */
+static bool is_padded(const struct cmd_table *table, size_t column)
+{
+    return column + 1 < table->width || !table->columns[column].is_text;
+}
+
+static void print_cell(const struct cmd_table *table, size_t column, const char *text, FILE *out)
+{
+    bool is_text = table->columns[column].is_text;
+    int blanks = is_padded(table, column) ? table->widths[column] - columns_of(text) : 0;
+    if (is_text)
+        fputs(text, out);
+    while (blanks-- > 0)
+        putc(' ', out);
+    if (!is_text)
+        fputs(text, out);
+    putc(column + 1 == table->width ? '\n' : ' ', out);
+}
+
+static void keep_cell(struct cmd_table *table, const char *cell)
 {
     size_t len = strlen(cell) + 1;
-    int columns = columns_of(cell), *width = &table->widths[table->count % table->width];
     table->failed = !grow(table, len);
     if (table->failed)
         return;
     memcpy(table->cells + table->len, cell, len);
     table->len += len;
-    table->count++;
-    *width = columns > *width ? columns : *width;
+}
+
+static void add(struct cmd_table *table, const char *cell)
+{
+    size_t column = table->count++ % table->width;
+    if (table->mode == CMD_TABLE_STREAMS) {
+        print_cell(table, column, cell, table->out);
+        return;
+    }
+    int columns = is_padded(table, column) ? columns_of(cell) : 0;
+    if (columns > table->widths[column])
+        table->widths[column] = columns;
+    if (table->mode == CMD_TABLE_KEEPS)
+        keep_cell(table, cell);
 }
 
 void cmd_table_add_text(struct cmd_table *table, const char *text)
@@ -109,26 +139,35 @@ void cmd_table_add_number(struct cmd_table *table, int64_t number)
     cmd_table_add_text(table, number == -1 ? "-" : digits);
 }
 
-/* Prints no trailing blanks. */
-static void print_cell(const struct cmd_table *table, size_t column, const char *text, FILE *out)
+static void print_titles(const struct cmd_table *table, FILE *out)
 {
-    bool is_last = column + 1 == table->width, is_text = table->columns[column].is_text;
-    int blanks = is_last && is_text ? 0 : table->widths[column] - columns_of(text);
-    if (is_text)
-        fputs(text, out);
-    while (blanks-- > 0)
-        putc(' ', out);
-    if (!is_text)
-        fputs(text, out);
-    putc(is_last ? '\n' : ' ', out);
+    for (size_t c = 0; c < table->width; c++)
+        print_cell(table, c, table->columns[c].title, out);
+}
+
+void cmd_table_measure(struct cmd_table *table)
+{
+    table->mode = CMD_TABLE_MEASURES;
+}
+
+void cmd_table_stream(struct cmd_table *table, FILE *out)
+{
+    table->mode = CMD_TABLE_STREAMS;
+    table->out = out;
+    if (!table->failed)
+        print_titles(table, out);
+}
+
+int cmd_table_check(const struct cmd_table *table, krc_error *error)
+{
+    return table->failed ? cmd_error(error, KRC_E_NOMEM, "out of memory") : KRC_OK;
 }
 
 int cmd_table_print(const struct cmd_table *table, FILE *out, krc_error *error)
 {
     if (table->failed)
-        return cmd_error(error, KRC_E_NOMEM, "out of memory");
-    for (size_t c = 0; c < table->width; c++)
-        print_cell(table, c, table->columns[c].title, out);
+        return cmd_table_check(table, error);
+    print_titles(table, out);
     const char *cell = table->cells;
     for (size_t i = 0; i < table->count; i++, cell += strlen(cell) + 1)
         print_cell(table, i % table->width, cell, out);

@@ -21,7 +21,9 @@ struct cmd_table {
     size_t len, capacity;
     size_t count;                 /* of cells */
     int widths[CMD_COLUMNS_MOST]; /* of the widest cell of each column */
-    bool failed;                  /* out of memory */
+    enum { CMD_TABLE_KEEPS, CMD_TABLE_MEASURES, CMD_TABLE_STREAMS } mode;
+    FILE *out;   /* while it streams */
+    bool failed; /* out of memory */
 };
 
 /* The columns must outlive the table. Cells are added row by row; after a failed allocation none
@@ -36,5 +38,11 @@ void cmd_table_add_number(struct cmd_table *table, int64_t number);
 /* Prints the table; cells are escaped for a terminal. */
 int cmd_table_print(const struct cmd_table *table, FILE *out, krc_error *error) KRC_MUST_USE;
 void cmd_table_free(struct cmd_table *table);
+
+/* A large table need not be kept.  Add all cells after the first call, and again after the second,
+ * which prints them.  The third tells whether one has failed.  There is nothing to free. */
+void cmd_table_measure(struct cmd_table *table);
+void cmd_table_stream(struct cmd_table *table, FILE *out);
+int cmd_table_check(const struct cmd_table *table, krc_error *error) KRC_MUST_USE;
 
 #endif

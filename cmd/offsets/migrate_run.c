@@ -119,6 +119,7 @@ static int fetch_source(const struct migrate *m, struct offsets_rows *rows, krc_
     return rc;
 }
 
+/* Leaves only the selected rows. */
 static int select_offsets(const struct migrate *m, struct offsets_rows *rows, krc_error *error)
 {
     int rc = report_unselected(m, rows->all, error);
@@ -127,7 +128,11 @@ static int select_offsets(const struct migrate *m, struct offsets_rows *rows, kr
     if (rc < 0 ||
         (m->from.source.selection.count == 0 && m->from.source.selection.partitions == NULL))
         return rc;
-    return offsets_select(&m->from.source.selection, rows->all, &rows->list, error);
+    krc_committed_list *all = rows->all;
+    rows->all = NULL;
+    rc = offsets_select(&m->from.source.selection, all, &rows->all, error);
+    krc_committed_list_free(all);
+    return rc;
 }
 
 /* Several groups are searched by partition, and printed by group. */
@@ -175,6 +180,25 @@ static int set_options(struct migrate *m, krc_error *error)
 
 /* ---- What is printed ------------------------------------------------------------------------- */
 
+static void add_migration_rows(const struct migrate *m, const krc_plan *plan,
+                               struct cmd_table *table)
+{
+    for (size_t i = 0; i < krc_plan_count(plan); i++) {
+        const struct krc_migration *result = krc_plan_at(plan, i)->migration;
+        if (only_group(m) == NULL)
+            cmd_table_add_text(table, result->group);
+        cmd_table_add_text(table, result->topic);
+        if (m->renames_topics)
+            cmd_table_add_text(table, result->to_topic);
+        cmd_table_add_number(table, result->partition);
+        cmd_table_add_number(table, result->committed);
+        cmd_table_add_number(table, result->offset);
+        cmd_table_add_text(table, krc_verdict_name(result->verdict));
+        cmd_table_add_number(table, result->reprocessed);
+        cmd_table_add_text(table, result->evidence);
+    }
+}
+
 /* Leaves out the group if there is one, and the name there if all are the same. */
 static int print_table(const struct migrate *m, const krc_plan *plan, krc_error *error)
 {
@@ -189,23 +213,11 @@ static int print_table(const struct migrate *m, const krc_plan *plan, krc_error 
         if ((i != GROUP || only_group(m) == NULL) && (i != TO_TOPIC || m->renames_topics))
             columns[width++] = columns[i];
     cmd_table_init(&table, columns, width);
-    for (size_t i = 0; i < krc_plan_count(plan); i++) {
-        const struct krc_migration *result = krc_plan_at(plan, i)->migration;
-        if (only_group(m) == NULL)
-            cmd_table_add_text(&table, result->group);
-        cmd_table_add_text(&table, result->topic);
-        if (m->renames_topics)
-            cmd_table_add_text(&table, result->to_topic);
-        cmd_table_add_number(&table, result->partition);
-        cmd_table_add_number(&table, result->committed);
-        cmd_table_add_number(&table, result->offset);
-        cmd_table_add_text(&table, krc_verdict_name(result->verdict));
-        cmd_table_add_number(&table, result->reprocessed);
-        cmd_table_add_text(&table, result->evidence);
-    }
-    int rc = cmd_table_print(&table, stdout, error);
-    cmd_table_free(&table);
-    return rc;
+    cmd_table_measure(&table);
+    add_migration_rows(m, plan, &table);
+    cmd_table_stream(&table, stdout);
+    add_migration_rows(m, plan, &table);
+    return cmd_table_check(&table, error);
 }
 
 /* The totals: among many partitions, the evidence of one is easily overlooked. */
@@ -337,8 +349,8 @@ static int carry_out(const struct migrate *m, krc_plan *plan, krc_error *error)
     report_unchecked(plan);
     rc = m->execute ? krc_admin_apply(m->to.admin, plan, NULL, error) : check_target(plan, error);
     report_ahead(m, plan);
-    for (size_t i = 0; m->json && !prints_at_once(m) && i < krc_plan_count(plan); i++)
-        puts(krc_plan_at(plan, i)->migration->json);
+    if (m->json && !prints_at_once(m))
+        krc_print_migration_lines(plan, stdout);
     migrate_report_skipped(plan);
     if (only_group(m) == NULL)
         summarize(m, plan);
@@ -366,18 +378,17 @@ int migrate_run(struct migrate *m)
     }
     if (rc >= 0)
         rc = select_offsets(m, &rows, &error);
-    if (rc == KRC_OK && !m->json)
+    if (rc == KRC_OK && !prints_at_once(m))
         krc_admin_drop_lines(m->from.admin);
     if (rc == KRC_OK)
-        rc = krc_admin_plan_migration(m->from.admin, m->to.admin,
-                                      rows.list != NULL ? rows.list : rows.all, m->options, &plan,
-                                      &error);
+        rc = krc_plan_migration_spending(m->from.admin, m->to.admin, &rows.all, m->options, &plan,
+                                         &error);
     offsets_free(&rows);
+    krc_admin_close(m->from.admin);
     if (rc == KRC_OK)
         rc = carry_out(m, plan, &error);
     bool is_complete = krc_plan_is_complete(plan) && !lacks_groups;
     krc_plan_free(plan);
-    krc_admin_close(m->from.admin);
     krc_admin_close(m->to.admin);
     if (rc < 0)
         return cmd_fail(&error);

@@ -64,6 +64,11 @@ undo 0 report --execute -J
 same 'a second undo' 'already undone' "$(jq -r .status "$dir/out" | sort -u)"
 migrate 0 --all-groups --report "$dir/report" --execute
 target 'moved again with the same report' "$moved"
+migrate 0 --all-groups --report "$dir/again" --execute -J
+same 'the lines are those of the report' "$(tail -n 5 "$dir/again")" "$(cat "$dir/out")"
+migrate 0 --all-groups --report "$dir/again" -J
+same 'also those of an earlier run' "$(tail -n 5 "$dir/again" | jq -c 'del(.evidence)')" \
+    "$(jq -c 'del(.evidence)' "$dir/out")"
 
 # A run was killed before it noted its commits; the next one found its offsets there.
 head -n 5 "$dir/report" >"$dir/killed"

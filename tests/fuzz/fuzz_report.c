@@ -13,7 +13,7 @@ static int64_t run(void)
                                                .to_topic = "t",
                                                .committed = 5,
                                                .group = "g"},
-                                     .to_group = "g"},
+                                     .context = &(struct krc_line_context){.to_group = "g"}},
                             next = entry;
     krc_error error;
     int64_t offset = -2;

@@ -1,6 +1,7 @@
 /*
  * krc-admin.h: plans of resets, imports and migrations.
  */
+#include "admin/for_command.h"
 #include "tests/unit/admin/api/api.h"
 
 static int reset(enum krc_reset_target target, int64_t value)
@@ -398,6 +399,23 @@ START_TEST(a_partly_applied_migration_is_reported)
 }
 END_TEST
 
+START_TEST(the_command_prints_the_lines_of_a_partly_applied_migration)
+{
+    char kept[4096], printed[sizeof kept] = "";
+    begin_migration();
+    OK(migrate());
+    refuse_next_commit(1);
+    FAILS(krc_admin_apply(other, plan, NULL, &error), KRC_E_REFUSED, "committed of it: c.t-0");
+    snprintf(kept, sizeof kept, "%s\n%s\n", krc_plan_at(plan, 0)->migration->json,
+             krc_plan_at(plan, 1)->migration->json);
+    FILE *out = fmemopen(printed, sizeof printed, "w");
+    ck_assert_ptr_nonnull(out);
+    krc_print_migration_lines(plan, out);
+    ck_assert_int_eq(fclose(out), 0);
+    ck_assert_str_eq(printed, kept);
+}
+END_TEST
+
 START_TEST(a_report_does_not_stand_for_deleted_offsets)
 {
     begin_migration();
@@ -515,6 +533,7 @@ int main(void)
                                   a_migration_is_not_applied_to_a_recreated_topic,
                                   a_partly_applied_reset_is_continued,
                                   a_partly_applied_migration_is_reported,
+                                  the_command_prints_the_lines_of_a_partly_applied_migration,
                                   a_report_does_not_stand_for_deleted_offsets,
                                   the_lists_of_a_plan_outlive_applying_it,
                                   a_plan_knows_its_handle,
