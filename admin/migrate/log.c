@@ -185,7 +185,8 @@ int krc_migrate_log_take_event(void *arg, void *owner, const struct krc_event *e
     struct krc_migrate_log *side = owner;
     (void)arg;
     (void)error;
-    if (side == NULL || (event->type != KRC_EVENT_LOST && event->type != KRC_EVENT_SKIPPED))
+    if (side == NULL || (event->type != KRC_EVENT_LOST && event->type != KRC_EVENT_SKIPPED &&
+                         event->type != KRC_EVENT_RESET))
         return KRC_OK;
     struct krc_log_losses *losses = &side->losses;
     losses->from = losses->to == 0 ? event->from : krc_least(losses->from, event->from);

@@ -150,23 +150,25 @@ static int expire_together(struct krc_manifest_history *h, struct expiring_files
 }
 
 /* A file waits for the next if it has only markers, whose age is unknown, or if the two overlap where the
- * order counts. */
+ * order counts.  The last file of a history that has ended has none to wait for. */
 static int expire_files(const struct prune_planner *p, struct krc_manifest_history *h,
                         struct krc_pruned *row)
 {
     struct expiring_files some = {0};
     int64_t reached = 0;
-    bool follows_kept = false;
+    bool follows_kept = false, keeps_any = false;
     while (some.end < h->file_count) {
         size_t i = some.end++;
         struct krc_manifest_file *file = &h->files[i];
         int expires = krc_file_has_expired(h, file) ? 1 : is_to_expire(p, h, file, follows_kept);
         KRC_TRY(expires);
         follows_kept = !expires;
+        keeps_any |= !expires;
         reached = krc_greatest(reached, reach_of_file(h, i));
         bool waits =
             file->row.records == 0 || (needs_order(p, h->manifest) && reached > next_file_at(h, i));
-        if (expires && waits && file->storage != NULL)
+        bool ends_history = some.end == h->file_count && !h->is_newest && !keeps_any;
+        if (expires && waits && !ends_history && file->storage != NULL)
             continue;
         if (expires)
             KRC_TRY(expire_together(h, some, row, p->error));

@@ -15,7 +15,7 @@ struct krc_archived_partition {
     struct krc_prefetch *prefetch;
     const struct krc_manifest_history *history; /* the one that was chosen */
     bool is_of_other_topic;                     /* of that name, than the chosen one */
-    bool hides_later_histories;                 /* although nobody has chosen one */
+    bool is_default_history;                    /* nobody has asked for that one */
 
     int64_t start, end;
     struct krc_extents extents;

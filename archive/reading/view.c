@@ -91,6 +91,9 @@ static int choose_in_partition(struct choosing *c, const struct krc_manifest_his
         if (rank_history(c, h) >= rank_history(c, chosen))
             chosen = h;
     }
+    if (c->choice->passes_expired && chosen->expired.count > 0)
+        while (chosen->file_count == 0 && !chosen->is_newest)
+            chosen++;
     return add_chosen(c, chosen, error);
 }
 

@@ -13,7 +13,8 @@ struct krc_history_choice {
     /* The partitions whose numbers count; NULL: all. */
     bool (*selects)(const void *selection, const char *topic, int32_t partition);
     const void *selection;
-    bool mixes_topics; /* only the numbers count, not the topic ids */
+    bool mixes_topics;   /* only the numbers count, not the topic ids */
+    bool passes_expired; /* a history that has wholly expired gives way to the next */
 };
 
 struct krc_archive_view {

@@ -47,7 +47,7 @@ enum {
         "Kafka's clients); krc only reads, and a misspelt name must not create a topic"), \
     P_NUMBER("archive.history", "number", "0", krc_value_number, archive_history, 0, INT32_MAX, \
         "which history to read from an archive whose topic was recreated or truncated; 0: the " \
-        "first, with a warning if there is a later one"), \
+        "first that has not expired, with a warning if there is a later one"), \
     P_NUMBER("archive.start.ms", "number", "0", krc_value_number, archive_start_ms, 0, INT64_MAX, \
         "reading will start at this timestamp or later, so a bucket's older files need not be " \
         "looked up; reading one may fail. krc read -o @TIME sets it"), \

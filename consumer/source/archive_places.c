@@ -18,13 +18,13 @@ static int add_archived_place(struct krc_log_places *places, const struct krc_lo
                                                        : krc_fail_nomem(error, sizeof *copy);
 }
 
-/* Unless a history is chosen, an offset means the same record for as long as the archive exists. */
+/* Unless a history is chosen, an offset means the same record until its history has expired. */
 static int add_archived_places(struct krc_log_places *places, int64_t history, krc_error *error)
 {
     bool is_found = history <= 1;
     for (size_t i = 0; i < places->archives->count; i++) {
         struct krc_archived_partition *p = &places->archives->partitions[i];
-        p->hides_later_histories = history == 0 && !p->history->is_newest && !p->history->is_named;
+        p->is_default_history = history == 0 && !p->history->is_named;
         is_found |= p->history->number == history;
         if (!p->is_of_other_topic)
             KRC_TRY(add_archived_place(places, &p->place, error));
@@ -42,7 +42,8 @@ static int open_all_places(struct krc_log_places *places, const krc_config *conf
 {
     const struct krc_history_choice choice = {
         .number = config->archive_history > 0 ? (int32_t)config->archive_history : 1,
-        .mixes_topics = config->archive_history == 0};
+        .mixes_topics = config->archive_history == 0,
+        .passes_expired = config->archive_history == 0};
     struct krc_manifest_scope scope = KRC_ALL_FILES;
     struct krc_archives *archives;
     scope.from_ms = config->archive_start_ms;

@@ -16,6 +16,8 @@ struct archive_source {
     int codec;
     int64_t offered; /* the last answer to where the log starts, or where a time is; -1: none */
     enum krc_reader_wish wish;
+    int64_t sought; /* where reading has begun */
+    int64_t start;  /* of the log; for a reader that has begun at expired offsets, their end */
 
     struct krc_batches *batches; /* NULL: no file has offsets from `expected` to `limit` */
     int64_t expected, limit;     /* -1: the files have to be opened again */
@@ -82,16 +84,19 @@ static int open_files(struct archive_source *s, int64_t position, bool settled, 
 static int pass_archive_gap(struct krc_source *source, struct krc_item *item, int64_t to,
                             krc_error *error)
 {
-    const struct krc_archived_partition *p = archive_of(source)->partition;
+    struct archive_source *s = archive_of(source);
+    const struct krc_archived_partition *p = s->partition;
     struct krc_archive_gap gap = krc_archived_judge_gap(
         p, (struct krc_offset_range){item->from, to},
-        (enum krc_gap_setting)source->config->log_gaps, archive_of(source)->wish);
+        (enum krc_gap_setting)source->config->log_gaps, s->wish);
     long long first = item->from, last = gap.to - 1;
     if (gap.file != NULL && gap.file->state == KRC_ARCHIVED_SKIPPED)
         return krc_fail(error, KRC_E_STATE,
                         "offset %lld of %s-%d is outside the part of the archive that was looked "
                         "up: lower archive.start.ms",
                         first, p->place.topic, (int)p->place.partition);
+    if (gap.rule->facts == KRC_FACT_PRUNED && item->from == s->sought)
+        s->start = gap.to;
     krc_set_passed(item, gap.to, krc_gap_fate(gap.rule->verdict));
     if (gap.file != NULL)
         snprintf(item->why, sizeof item->why,
@@ -172,12 +177,11 @@ static int fill_item(struct archive_source *s, bool settled, struct krc_buffer *
         s->wish = position == s->offered || s->base.config->archive_start_ms > 0
                       ? KRC_WANTS_WHAT_IS_KEPT
                       : KRC_WANTS_EACH_OFFSET;
+        s->sought = position;
         s->stable = INT64_MAX;
         s->delivered = position == s->partition->start ? 0 : -1;
     }
-    if (position < s->partition->start || position > s->partition->end)
-        item->type = KRC_ITEM_OUT_OF_RANGE;
-    if (item->type != KRC_ITEM_END || position >= end_of_reading(s) ||
+    if (position < s->start || position >= end_of_reading(s) ||
         s->base.filter.records_left <= 0) {
         close_files(s); /* the source may stay open for long */
         s->limit = -1;
@@ -202,7 +206,9 @@ static int fetch_archived(struct krc_source *source, int64_t position, bool sett
     int rc = fill_item(s, settled, scratch, item, error);
     s->expected = rc < 0 ? -1 : item->to;
     KRC_TRY(rc);
-    if (item->type == KRC_ITEM_RECORDS && s->delivered >= 0)
+    if (position < s->start || position > s->partition->end)
+        item->type = KRC_ITEM_OUT_OF_RANGE;
+    else if (item->type == KRC_ITEM_RECORDS && s->delivered >= 0)
         s->delivered += item->delivered;
     else if (item->type == KRC_ITEM_PASSED && (item->fate == KRC_LOST || item->fate == KRC_SKIPPED))
         s->delivered = -1;
@@ -268,7 +274,7 @@ static int where_in_archive(struct krc_source *source, enum krc_ask ask, int64_t
     const struct krc_archive_search search = {archive_of(source)->partition, source->config,
                                               source->filter.codecs};
     KRC_TRY(find_offset(&search, ask, timestamp_ms, offset, error));
-    archive_of(source)->offered = *offset;
+    archive_of(source)->offered = *offset = krc_greatest(*offset, archive_of(source)->start);
     return KRC_ANSWERED;
 }
 
@@ -276,7 +282,7 @@ static int range_of_archive(struct krc_source *source, int64_t position, int64_t
                             int64_t *end, krc_error *error)
 {
     (void)position, (void)error;
-    *start = archive_of(source)->partition->start;
+    *start = archive_of(source)->start;
     *end = archive_of(source)->partition->end;
     return KRC_ANSWERED;
 }
@@ -295,7 +301,7 @@ static void offsets_of_archive(const struct krc_source *source, struct krc_log_o
     const struct krc_archived_partition *p = s->partition;
     bool knows_stable = !needs_markers(p) || s->stable != INT64_MAX ||
                         (s->expected == p->end && krc_reads_committed(source));
-    *log = (struct krc_log_offsets){.log_start_offset = p->start,
+    *log = (struct krc_log_offsets){.log_start_offset = s->start,
                                     .last_stable_offset =
                                         knows_stable ? krc_least(s->stable, p->end) : -1,
                                     .high_watermark = -1,
@@ -352,7 +358,7 @@ static bool remark_count(const struct archive_source *s, struct krc_event *event
 static bool remark_later_history(const struct archive_source *s, struct krc_event *event)
 {
     const struct krc_manifest_history *first = s->partition->history, *h = first;
-    if (!s->partition->hides_later_histories)
+    if (!s->partition->is_default_history || h->is_newest)
         return false;
     while (!h->is_newest)
         h++;
@@ -361,6 +367,31 @@ static bool remark_later_history(const struct archive_source *s, struct krc_even
              "this is the log before it was %s: set archive.history=%d to read the current one",
              first[1].cause == KRC_HISTORY_RECREATED ? "recreated" : "truncated", (int)h->number);
     return true;
+}
+
+/* Only a topic id tells in which history a position was stored. */
+static bool may_be_of_earlier_history(const struct krc_manifest_history *h, int64_t position)
+{
+    for (const struct krc_manifest_history *e = h; e->cause != KRC_HISTORY_FIRST; e--)
+        if (position > e->account.from && position <= e[-1].account.to &&
+            !krc_uuid_differs(&e[-1].topic_id, &h->topic_id))
+            return true;
+    return false;
+}
+
+static bool remark_expired_history(const struct archive_source *s, struct krc_event *event)
+{
+    const struct krc_manifest_history *h = s->partition->history;
+    bool is_doubtful = s->wish == KRC_WANTS_EACH_OFFSET && s->sought > s->start &&
+                       may_be_of_earlier_history(h, s->sought);
+    if (is_doubtful)
+        event->type = KRC_EVENT_LOST;
+    snprintf(event->message, sizeof event->message,
+             "this is history %d, because the earlier ones have expired%s", (int)h->number,
+             is_doubtful ? "; if the start offset is from one of those, records were passed over: "
+                           "read from the beginning, or confirm it with archive.history"
+                         : "");
+    return s->partition->is_default_history && h->cause != KRC_HISTORY_FIRST;
 }
 
 static bool remark_filter(const struct archive_source *s, struct krc_event *event)
@@ -387,7 +418,7 @@ static bool remark_on_archive(const struct krc_source *source, int i, struct krc
     const struct krc_event blank = *event;
     static bool (*const remarks[])(const struct archive_source *, struct krc_event *) = {
         remark_unpublished,   remark_stray,  remark_count,
-        remark_later_history, remark_filter, remark_expired};
+        remark_later_history, remark_expired_history, remark_filter, remark_expired};
     for (size_t k = 0; k < sizeof remarks / sizeof *remarks; k++) {
         *event = blank;
         if (remarks[k](const_archive_of(source), event) && i-- == 0)
@@ -419,6 +450,11 @@ int krc_archive_source_expect(const struct krc_log_place *place, int64_t start, 
                                error);
 }
 
+static void forget_seek(struct krc_source *source)
+{
+    archive_of(source)->start = archive_of(source)->partition->start;
+}
+
 static void close_archive_source(struct krc_source *source)
 {
     close_files(archive_of(source));
@@ -440,6 +476,7 @@ int krc_archive_source_new(struct krc_source **source, const struct krc_log_plac
         .undecided = undecided_in_archive,
         .settled = is_settled_in_archive,
         .remark = remark_on_archive,
+        .moved = forget_seek,
         .close = close_archive_source,
     };
     KRC_TRY(check_formats(krc_archived(place), config, error));
@@ -447,7 +484,7 @@ int krc_archive_source_new(struct krc_source **source, const struct krc_log_plac
     if (s == NULL)
         return krc_fail_nomem(error, sizeof *s);
     *s = (struct archive_source){krc_source_with(&table, &filter, config, codecs, place->topic_id),
-                                 krc_archived(place), .offered = -1, .expected = -1,
+                                 krc_archived(place), .offered = -1, .start = krc_archived(place)->start, .expected = -1,
                                  .stable = INT64_MAX};
     s->base.filter.read_uncommitted |= !needs_markers(s->partition);
     *source = &s->base;

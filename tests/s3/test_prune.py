@@ -14,7 +14,7 @@ from conftest import Prefix
 from logs import FIXTURES, KRC, TIME, Record, batch, krc, write_log
 from processes import start
 from servers import BUCKET, error
-from test_commits import BY_HOUR, Held, nth_request
+from test_commits import BY_HOUR, Held, identify, nth_request
 
 HOUR = 3600000
 
@@ -96,6 +96,32 @@ def test_a_wrong_clock_keeps_only_its_own_file(prefix, tmp_path, format):
     to = ["--to-log-dir", log, "--to-store", tmp_path / "to"]
     assert run("offsets", "migrate", "-d", prefix, *group, *to).returncode == 3
     assert b"20 to 39: they have expired" in krc("read", "-d", prefix, "-o", 12, status=3).stderr
+
+
+@pytest.mark.parametrize("format", ["segment", "jsonl"])
+def test_a_position_between_kept_files_is_out_of_range(prefix, tmp_path, format):
+    log = log_of(tmp_path, [999 if i == 15 else i // 10 for i in range(60)])
+    grow(log, prefix, range(10, 61, 10), "--format", format)
+    prune(prefix, 4)
+    for policy, first in ("none", 60), ("earliest", 40), ("latest", 60), ("by_duration:P9999D", 40):
+        flags = *store_with(tmp_path / policy, "t", 25), "--auto-offset-reset", policy
+        assert offsets(prefix, *flags, status=1 if policy == "none" else 3) == [*range(first, 60)]
+
+
+@pytest.mark.parametrize("new_id", ["B", "C"], ids=["truncated", "recreated"])
+def test_a_history_that_has_wholly_expired(prefix, hourly, tmp_path, new_id):
+    identify(hourly, "one", "B")
+    grow(hourly, prefix, [100])
+    stored = "--store", tmp_path / "store"
+    offsets(prefix, *stored, "-c", 45)
+    for count, status in (40, 3), (50, 0):
+        identify(log_of(tmp_path, [99] * count), "one", new_id)
+        krc("replay", "-d", hourly, "--to", prefix, "--new-history", status=status)
+    prune(prefix, 20)
+    assert offsets(prefix) == [*range(40 if new_id == "B" else 0, 50)]
+    assert offsets(prefix, *stored, status=3) == [*range(45 if new_id == "B" else 0, 50)]
+    assert offsets(prefix, "-o", 45, "-X", "archive.history=2") == [*range(45, 50)]
+    assert offsets(prefix, "-X", "archive.history=1") == []
 
 
 @pytest.mark.parametrize("seed", range(int(os.environ.get("ROUNDS", "2"))))
