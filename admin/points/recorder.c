@@ -473,3 +473,12 @@ int krc_recorder_check_waiting(struct krc_recorder *r, int64_t patience_ms, krc_
                           "no new restore point: the archive has not reached offset %lld of %s-%d",
                           (long long)log->until, log->topic, (int)log->partition);
 }
+
+int krc_recorder_admit_lack(struct krc_recorder *r, int64_t since_ms, const krc_error *why,
+                            krc_error *error)
+{
+    if (open_point_storage(r, error) < 0 ||
+        krc_shelf_outdate(&r->shelf, r->storage, since_ms, why->message, error) < 0)
+        return close_after_failure(r, "record the lack of", error);
+    return KRC_OK;
+}

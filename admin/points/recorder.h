@@ -60,4 +60,8 @@ int krc_recorder_publish(struct krc_recorder *recorder, krc_error *error) KRC_MU
 int krc_recorder_check_waiting(struct krc_recorder *recorder, int64_t patience_ms,
                                krc_error *error) KRC_MUST_USE;
 
+/* Tells later restores why the archive has no point from this time on, unless it has one. */
+int krc_recorder_admit_lack(struct krc_recorder *recorder, int64_t since_ms, const krc_error *why,
+                            krc_error *error) KRC_MUST_USE;
+
 #endif

@@ -1,5 +1,6 @@
 /*
- * The records are worth saving without a point, so the lack of one is a warning.
+ * The records are worth saving without a point, so the lack of one is a warning.  The archive
+ * keeps it for the restore, which would else take an older point for the end of the backup.
  */
 #include "admin/points/schedule.h"
 
@@ -32,6 +33,7 @@ static int publish_and_tell(struct krc_point_schedule *s, krc_error *error)
  * is kept for the end, because the replay has more to say about most. */
 int krc_schedule_begin(struct krc_point_schedule *s, krc_error *error)
 {
+    s->begun_ms = krc_now_ms();
     if (s->options.follows)
         return KRC_OK;
     int rc = krc_recorder_take(s->recorder, &s->trouble);
@@ -39,6 +41,15 @@ int krc_schedule_begin(struct krc_point_schedule *s, krc_error *error)
         rc = krc_recorder_await_stable(s->recorder, &s->trouble);
     s->trouble.code = rc;
     return rc == KRC_E_NOMEM ? krc_return(rc, &s->trouble, error) : KRC_OK;
+}
+
+static int check_held_up(struct krc_point_schedule *s, krc_error *error)
+{
+    krc_error why;
+    int rc = krc_recorder_check_waiting(s->recorder, POINT_PATIENCE_MS, &why);
+    if (rc < 0 && rc != s->trouble.code)
+        KRC_TRY(krc_recorder_admit_lack(s->recorder, INT64_MAX, &why, error));
+    return krc_return(rc, &why, error);
 }
 
 /* Taking points gets at most a quarter of the time.  A single slow one does not count: it may have
@@ -51,7 +62,7 @@ void krc_schedule_take(struct krc_point_schedule *s)
         return;
     int rc = krc_recorder_take(s->recorder, &error);
     if (rc >= 0)
-        rc = krc_recorder_check_waiting(s->recorder, POINT_PATIENCE_MS, &error);
+        rc = check_held_up(s, &error);
     note_point_trouble(s, rc, &error);
     int64_t taking_ms = rc >= 0 ? krc_monotonic_ms() - begun_ms : 0;
     int64_t period_ms = 4 * krc_least(taking_ms, s->taking_ms);
@@ -90,8 +101,9 @@ int krc_schedule_end(struct krc_point_schedule *s, int replayed, krc_error *erro
     if (s->options.follows)
         note_point_trouble(s, krc_recorder_check_waiting(s->recorder, KRC_POINT_EVERY_MS, error),
                            error);
-    else if (outcome == KRC_POINT_NONE && replayed >= 0 &&
-             (s->trouble.code < 0 || krc_recorder_check_waiting(s->recorder, 0, &s->trouble) < 0))
-        s->options.warn(s->options.arg, &s->trouble);
-    return KRC_OK;
+    if (s->options.follows || outcome != KRC_POINT_NONE || replayed < 0 ||
+        (s->trouble.code >= 0 && krc_recorder_check_waiting(s->recorder, 0, &s->trouble) >= 0))
+        return KRC_OK;
+    s->options.warn(s->options.arg, &s->trouble);
+    return krc_recorder_admit_lack(s->recorder, s->begun_ms, &s->trouble, error);
 }

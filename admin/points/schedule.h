@@ -12,6 +12,7 @@ enum { KRC_POINT_EVERY_MS = 3000 };
 struct krc_point_schedule {
     struct krc_recorder_options options;
     struct krc_recorder *recorder; /* the owner makes and frees it */
+    int64_t begun_ms;              /* by the wall clock */
     int64_t take_ms, publish_ms;   /* when they are due */
     int64_t taking_ms;             /* how long the last point took */
     krc_error trouble;             /* the last one */
@@ -24,7 +25,7 @@ int krc_schedule_begin(struct krc_point_schedule *schedule, krc_error *error) KR
 void krc_schedule_take(struct krc_point_schedule *schedule);
 void krc_schedule_publish(struct krc_point_schedule *schedule);
 
-/* After it has returned `replayed`.  Only a failure to write a point is an error. */
+/* After it has returned `replayed`.  Only a failure to write to the archive is an error. */
 int krc_schedule_end(struct krc_point_schedule *schedule, int replayed,
                      krc_error *error) KRC_MUST_USE;
 

@@ -78,13 +78,41 @@ int krc_points_find(struct krc_storage *storage, int64_t highest, int64_t *id, k
     return krc_points_each(storage, highest, keep_point_id, id, error);
 }
 
+struct point_mark {
+    int64_t id;
+    char why_outdated[512]; /* its second line; "": none */
+};
+
+static int read_point_mark(struct krc_storage *storage, struct point_mark *mark, krc_error *error)
+{
+    struct krc_buffer text = {0};
+    int rc = krc_storage_get(storage, KRC_NEWEST_POINT, &text, error);
+    char *rest = (char *)text.data;
+    *mark = (struct point_mark){.id = rc == 1 ? krc_point_id_of(strsep(&rest, "\n")) : 0};
+    if (mark->id > 0 && rest != NULL)
+        snprintf(mark->why_outdated, sizeof mark->why_outdated, "%s", rest);
+    krc_buffer_free(&text);
+    return rc;
+}
+
 int krc_points_marked(struct krc_storage *storage, int64_t *id, krc_error *error)
 {
-    struct krc_buffer name = {0};
-    int rc = krc_storage_get(storage, KRC_NEWEST_POINT, &name, error);
-    *id = rc == 1 ? krc_point_id_of((const char *)name.data) : 0;
-    krc_buffer_free(&name);
+    struct point_mark mark;
+    int rc = read_point_mark(storage, &mark, error);
+    *id = mark.id;
     return rc;
+}
+
+int krc_points_check_current(struct krc_storage *storage, int64_t id, krc_error *error)
+{
+    struct point_mark mark;
+    KRC_TRY(read_point_mark(storage, &mark, error));
+    if (mark.id != id || *mark.why_outdated == '\0')
+        return KRC_OK;
+    return krc_fail(error, KRC_E_INCOMPLETE,
+                    "the backup went on after its latest point, %lld, and what it saved then is "
+                    "left out (%s); to accept that, choose the point by its id",
+                    (long long)id, mark.why_outdated);
 }
 
 struct point_search {
@@ -163,8 +191,10 @@ int krc_points_expire(struct krc_storage *storage, int64_t before_ms, bool remov
 static int read_shelf(struct krc_point_shelf *s, struct krc_storage *storage, krc_error *error)
 {
     struct point_walk w = {storage, keep_point_id, &s->newest_id, .sweeps = true};
+    struct point_mark mark;
     krc_shelf_free(s);
-    KRC_TRY(krc_points_marked(storage, &s->marked_id, error));
+    KRC_TRY(read_point_mark(storage, &mark, error));
+    s->marked_id = *mark.why_outdated == '\0' ? mark.id : 0;
     KRC_TRY(walk_points(&w, KRC_LAST_POINT, error));
     int rc = s->newest_id > 0 ? krc_point_load(&s->newest, storage, s->newest_id, error) : 0;
     if (rc == KRC_E_CORRUPT) /* a new point is the cure */
@@ -278,6 +308,18 @@ int krc_shelf_add(struct krc_point_shelf *s, struct krc_storage *storage,
                                   error));
     s->marked_id = s->newest_id;
     return rc;
+}
+
+int krc_shelf_outdate(struct krc_point_shelf *s, struct krc_storage *storage, int64_t before_ms,
+                      const char *why, krc_error *error)
+{
+    char text[sizeof(struct krc_point_name) + sizeof(struct point_mark)];
+    KRC_TRY(read_shelf(s, storage, error));
+    if (s->newest_id == 0 || s->newest.time_ms >= before_ms)
+        return KRC_OK;
+    s->marked_id = 0;
+    snprintf(text, sizeof text, "%s\n%s", krc_point_name(s->newest_id).text, why);
+    return storage->ops->put(storage, KRC_NEWEST_POINT, krc_bytes_of(text), KRC_REPLACE, error);
 }
 
 void krc_shelf_free(struct krc_point_shelf *s)

@@ -19,6 +19,10 @@ int krc_points_find(struct krc_storage *storage, int64_t highest, int64_t *id,
 /* The id in KRC_NEWEST_POINT, or 0.  A slow writer may have set it back. */
 int krc_points_marked(struct krc_storage *storage, int64_t *id, krc_error *error) KRC_MUST_USE;
 
+/* KRC_E_INCOMPLETE: that also says why the backup has gone on from this point without a new one. */
+int krc_points_check_current(struct krc_storage *storage, int64_t id,
+                             krc_error *error) KRC_MUST_USE;
+
 /* krc_point_load for the last point that is not later; KRC_LAST_POINT: the newest. */
 int krc_points_load_last(struct krc_saved_point *point, struct krc_storage *storage,
                          int64_t latest_ms, krc_error *error) KRC_MUST_USE;
@@ -50,6 +54,10 @@ int krc_shelf_look(struct krc_point_shelf *shelf, struct krc_storage *storage,
 /* 1: it has its id, and is durable; 0: the archive's newest point is the same, or further on. */
 int krc_shelf_add(struct krc_point_shelf *shelf, struct krc_storage *storage,
                   struct krc_saved_point *point, krc_error *error) KRC_MUST_USE;
+
+/* Marks the newest point as outdated, if it is from before this time, until the next krc_shelf_add. */
+int krc_shelf_outdate(struct krc_point_shelf *shelf, struct krc_storage *storage, int64_t before_ms,
+                      const char *why, krc_error *error) KRC_MUST_USE;
 
 void krc_shelf_free(struct krc_point_shelf *shelf);
 

@@ -44,12 +44,16 @@ static int load_last_point(struct krc_backup *b, int64_t id, int64_t latest_ms, 
     return rc;
 }
 
-/* Timestamps prove nothing, but they are enough for a warning. */
+/* Unless the backup has said so, only timestamps show it.  They prove nothing. */
 static int warn_of_old_point(struct krc_backup *b, krc_error *error)
 {
     int64_t newest_ms = b->point.time_ms;
     for (size_t k = 0; k < b->archives->count; k++) {
         const struct krc_manifest *m = b->archives->manifests[k];
+        int rc = krc_points_check_current(m->storage, b->point.id, error);
+        if (rc < 0)
+            return rc == KRC_E_INCOMPLETE ? POINT_FINDING(INCOMPLETE, "", "%s", error->message)
+                                          : rc;
         for (size_t i = 0; i < m->file_count; i++) {
             const struct krc_stored_file *file = &m->files[i].row;
             const struct krc_point_log *log =

@@ -48,7 +48,7 @@ def exact(state):
         elif path in points:  # the name and the first line have the time
             result[f"point {points.index(path)}"] = data.partition(b"\n")[2]
         elif path.endswith("/_krc/newest-point"):
-            result[path] = path.replace("_krc/newest-point", data.decode()) in files
+            result[path] = path.replace("_krc/newest-point", data.decode().split("\n")[0]) in files
         elif not re.search(r"\.db-(wal|shm|journal)$|[.-]lock$|/_krc/points/\d+$", path):
             result[path] = data
     return result

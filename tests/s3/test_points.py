@@ -56,6 +56,21 @@ def test_a_partition_that_holds_up_all_points_is_named(cluster, prefix, tmp_path
         helper("delete", "held-b")
         helper("create", "held-b", 1)
         wait_until("a warning", lambda: "no new restore point: held-b-0" in errors.read_text())
+    plan = "restore", "-d", prefix, "-b", cluster.bootstrap, "--point=latest", "--topic-prefix=re"
+    assert b"held-b-0 is no longer being saved" in krc(*plan, status=3).stderr
+
+
+def test_a_restore_tells_of_a_run_without_a_point(cluster, prefix):
+    plan = "restore", "-d", prefix, "-b", cluster.bootstrap, "--topic-prefix=re", "--point"
+    backup = backup_of(cluster, "pointless", prefix)
+    cluster.helper("create", "pointless", 1)
+    krc(*backup)
+    cluster.helper("send", "pointless", 0, 0, 10, 1)
+    assert b"no new restore point" in krc(*backup, "--until", 5).stderr
+    assert b"went on after its latest point" in krc(*plan, "latest", status=3).stderr
+    krc(*plan, json.loads(krc("points", prefix, "-J").stdout)["id"])
+    krc(*backup)
+    krc(*plan, "latest")
 
 
 def test_a_saved_topic_that_looks_internal_is_named(cluster, prefix):
