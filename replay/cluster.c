@@ -39,6 +39,12 @@ static int load_topics(struct krc_replay_run *run, struct krc_client *client, kr
     return rc;
 }
 
+static int refuse_unknown_partition(const struct krc_replay_partition *p, krc_error *error)
+{
+    return krc_fail(error, KRC_E_NOT_FOUND, "the cluster has no partition %s-%d", p->topic,
+                    (int)p->partition);
+}
+
 /* Each job checks the partitions: its broker may lag behind that of another job. */
 static int open_client(struct krc_replay_run *run, struct krc_client **client, krc_error *error)
 {
@@ -47,8 +53,7 @@ static int open_client(struct krc_replay_run *run, struct krc_client **client, k
     for (size_t i = 0; i < run->options->partition_count; i++) {
         const struct krc_replay_partition *p = &run->options->partitions[i];
         if (krc_topic_with_partition(&(*client)->cluster.metadata, p->topic, p->partition) == NULL)
-            return krc_fail(error, KRC_E_NOT_FOUND, "the cluster has no partition %s-%d", p->topic,
-                            (int)p->partition);
+            return refuse_unknown_partition(p, error);
     }
     return KRC_OK;
 }
@@ -89,11 +94,13 @@ static void begin_partitions(struct krc_replay_job *job)
                 krc_discovery_open(&job->discovery, &job->client->cluster.metadata, NULL, false,
                                    &error),
                 &error);
-    for (size_t i = 0; i < options->partition_count && job->run->state == KRC_RUN_GOES_ON; i++) {
-        const struct krc_replay_partition *p = &options->partitions[i];
+    for (size_t i = 0; i < job->run->partition_count && job->run->state == KRC_RUN_GOES_ON; i++) {
+        const struct krc_replay_partition *p = &job->run->partitions[i];
         struct krc_topic *topic =
             krc_topic_with_partition(&job->client->cluster.metadata, p->topic, p->partition);
-        if (is_mine(job, p->topic, p->partition))
+        if (topic == NULL) /* it was deleted while the partition was postponed */
+            end_run(job->run, refuse_unknown_partition(p, &error), &error);
+        else if (is_mine(job, p->topic, p->partition))
             krc_job_begin(job, topic, p->partition, p->start, p->until, NULL);
     }
 }

@@ -51,9 +51,8 @@ static void replay_log(struct krc_replay_job *job, const struct krc_replay_parti
 static const struct krc_replay_partition *next_partition(struct krc_replay_run *run)
 {
     size_t next = run->next_partition++;
-    return run->state != KRC_RUN_GOES_ON || next >= run->options->partition_count
-               ? NULL
-               : &run->options->partitions[next];
+    return run->state != KRC_RUN_GOES_ON || next >= run->partition_count ? NULL
+                                                                         : &run->partitions[next];
 }
 
 void krc_replay_folders(struct krc_replay_job *job)

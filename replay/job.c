@@ -58,11 +58,15 @@ static void leave_health(struct krc_partition_writer *writer, const struct krc_f
 }
 
 /* Returns the failure, unless it is retried. */
-static int conclude(struct krc_partition_writer *writer, int rc, krc_error *error)
+static int conclude(struct krc_replay_job *job, struct krc_partition_writer *writer, int rc,
+                    krc_error *error)
 {
     struct krc_health *h = writer->health;
     struct krc_full_result result;
     rc = krc_writer_finish(writer, rc, &result, error);
+    if (h == NULL && rc == KRC_E_IO && job->run->state == KRC_RUN_GOES_ON &&
+        KRC_OPTIONAL(job->run->protocol->postpone, job, writer, error) == 1)
+        return KRC_OK;
     if (h != NULL)
         leave_health(writer, &result);
     if (h != NULL && rc == KRC_E_INTERRUPTED && writer->run->state == KRC_RUN_STOPPED &&
@@ -83,7 +87,7 @@ static int conclude(struct krc_partition_writer *writer, int rc, krc_error *erro
 static int end_writer(struct krc_replay_job *job, struct krc_partition_writer *writer, int rc,
                       krc_error *error)
 {
-    rc = conclude(writer, rc, error);
+    rc = conclude(job, writer, rc, error);
     job->writers[writer->at] = job->writers[--job->count];
     job->writers[writer->at]->at = writer->at;
     job->run->writers--;

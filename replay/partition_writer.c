@@ -84,12 +84,12 @@ static struct krc_point point_of(const struct krc_tracker *tracker, enum krc_com
     }
 }
 
-/* The sink follows the writer into a new history only with the first item. */
 static bool is_compacted(const struct krc_partition_writer *writer)
 {
     return writer->policy.topic != NULL && writer->policy.topic->cleanup == KRC_CLEANUP_COMPACT;
 }
 
+/* The sink follows the writer into a new history only with the first item. */
 static int64_t filtered_of(const struct krc_partition_writer *writer)
 {
     return writer->sink.at.history == writer->history.number ? writer->sink.filtered : 0;

@@ -48,6 +48,9 @@ struct krc_commit_ops {
     /* ---- A job.  With `settle`: ends the writers whose last commit is decided, or that have failed,
      * and waits until at most so many are left that are done. */
     void (*confirm)(struct krc_replay_job *job, size_t waiting_max);
+    /* After a failure of a writer that does not follow.  1: the run will begin its partition again. */
+    int (*postpone)(struct krc_replay_job *job, const struct krc_partition_writer *writer,
+                    krc_error *error);
     /* Another member has this partition (NULL: all), whose writer has ended. */
     int (*fenced)(struct krc_replay_job *job, const struct krc_topic_partition *place,
                   krc_error *error);

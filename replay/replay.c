@@ -52,11 +52,16 @@ static size_t count_jobs(const krc_replay_options *options)
 
 /* Runs the threads; the calling one is one of them. If the system gives fewer than there are jobs,
  * log folders are read by fewer, but a cluster's partitions were already dealt out to all jobs. */
-static int work_together(struct krc_replay_run *run, krc_error *error)
+static int work_together(struct krc_replay_run *run, const struct krc_replay_partition *partitions,
+                         size_t count, krc_error *error)
 {
     size_t wanted = count_threads(run->options), started = 0;
     int rc = KRC_OK;
     pthread_t *threads = calloc(wanted, sizeof *threads);
+    run->partitions = partitions;
+    run->partition_count = count;
+    run->threads = run->begun_jobs = run->ended_jobs = run->caught_up_jobs = 0;
+    run->next_partition = 0;
     krc_workers_init(&run->workers);
     while (threads != NULL && started + 1 < wanted &&
            pthread_create(&threads[started], NULL, work, run) == 0)
@@ -285,10 +290,26 @@ static int find_source(struct krc_replay_run *run, krc_error *error)
     return KRC_OK;
 }
 
+static int work_until_done(struct krc_replay_run *run, krc_error *error)
+{
+    int rc = work_together(run, run->options->partitions, run->options->partition_count, error);
+    while (rc >= 0 && run->postponed_count > 0 && run->state == KRC_RUN_GOES_ON) {
+        struct krc_replay_partition *partitions = run->postponed;
+        size_t count = run->postponed_count;
+        run->postponed = NULL;
+        run->postponed_count = 0;
+        if ((rc = count_records(run, error)) >= 0)
+            rc = work_together(run, partitions, count, error);
+        free(partitions);
+    }
+    free(run->postponed);
+    return rc;
+}
+
 static int prepare_and_work(struct krc_replay_run *run, krc_error *error)
 {
     KRC_TRY(prepare(run, error));
-    int rc = run->options->recover ? KRC_OK : work_together(run, error);
+    int rc = run->options->recover ? KRC_OK : work_until_done(run, error);
     if (rc >= 0 && run->rc < 0 && error != NULL)
         *error = run->error;
     if (rc >= 0)

@@ -6,6 +6,8 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+#include "base/vec.h"
+
 void krc_run_report(struct krc_replay_run *run, const struct krc_event *event)
 {
     struct krc_event copy = *event;
@@ -61,6 +63,20 @@ bool krc_run_retries(const struct krc_replay_run *run, int rc)
     return run->options->follow && run->options->max_records <= 0 &&
            krc_output_is_shared(&run->output.kind) &&
            (rc == KRC_E_REFUSED || rc == KRC_E_IO || rc == KRC_E_NOT_FOUND);
+}
+
+int krc_run_postpone(struct krc_replay_run *run, const struct krc_topic_partition *place,
+                     krc_error *error)
+{
+    const struct krc_replay_partition *p = run->partitions;
+    while (p->partition != place->partition || strcmp(p->topic, place->topic) != 0)
+        p++;
+    pthread_mutex_lock(&run->mutex);
+    int rc = KRC_GROW(run->postponed, run->postponed_count, error);
+    if (rc >= 0)
+        run->postponed[run->postponed_count++] = *p;
+    pthread_mutex_unlock(&run->mutex);
+    return rc;
 }
 
 void krc_run_fail(struct krc_replay_run *run, int rc, const krc_error *error)

@@ -22,6 +22,8 @@ struct krc_replay_run {
     const krc_config *config; /* a copy, by which all waits and walks end once it is stopped */
     struct krc_interrupt interrupt; /* the application's */
     const krc_replay_options *options;
+    const struct krc_replay_partition *partitions; /* of the options, then the postponed ones */
+    size_t partition_count;
     struct krc_log_places places;          /* log folders */
     struct krc_client *client;             /* a cluster: the first job's; NULL: log folders */
     struct krc_decoder *decoder;           /* NULL: none */
@@ -45,10 +47,12 @@ struct krc_replay_run {
     atomic_bool group_unreachable; /* its coordinator does not answer: send no more notes */
     atomic_int notes;              /* that were reported, and are not repeated: a bit each */
     atomic_size_t caught_up_jobs;
-    int64_t records_left;          /* that the output may take; KRC_NO_END */
-    int unanswered;                /* commits of a member, in a row */
-    char sink_id[KRC_SINK_ID + 1]; /* of a member's output (replay/group/lineage.h) */
-    char *member_id;               /* that the store has (replay/group/predecessor.h) */
+    int64_t records_left;                   /* that the output may take; KRC_NO_END */
+    int unanswered;                         /* commits of a member, in a row */
+    char sink_id[KRC_SINK_ID + 1];          /* of a member's output (replay/group/lineage.h) */
+    char *member_id;                        /* that the store has (replay/group/predecessor.h) */
+    struct krc_replay_partition *postponed; /* until all jobs have ended */
+    size_t postponed_count;
     struct krc_replay_progress progress;
     int rc; /* the first failure */
     krc_error error;
@@ -65,6 +69,9 @@ void krc_run_report_result(struct krc_replay_run *run, struct krc_full_result *f
 
 /* Whether a partition begins again at its last commit after this error of its output. */
 bool krc_run_retries(const struct krc_replay_run *run, int rc);
+
+int krc_run_postpone(struct krc_replay_run *run, const struct krc_topic_partition *place,
+                     krc_error *error) KRC_MUST_USE;
 
 /* Hands an event to the application. */
 void krc_run_report(struct krc_replay_run *run, const struct krc_event *event);

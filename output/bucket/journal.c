@@ -13,7 +13,7 @@
 #include "base/random.h"
 #include "output/bucket/strays.h"
 
-enum { WAITING_FILES_MAX = 256 };
+enum { WAITING_FILES_MAX = 256, REPAIRS_MAX = 3 };
 
 /* ---- Publishing ------------------------------------------------------------------------------ */
 
@@ -164,8 +164,12 @@ static int publish_own(struct krc_journal *j, krc_error *error)
 {
     struct krc_missing_files missing = {0};
     int rc = publish(j, &missing, error);
-    if (rc >= 0 && missing.count > 0)
+    if (rc >= 0 && missing.count > 0) {
+        j->is_repairable = ++j->failed_publications <= REPAIRS_MAX;
         rc = krc_missing_defer(&j->newest, &missing, error);
+    } else {
+        j->failed_publications = 0;
+    }
     krc_missing_free(&missing);
     return rc;
 }
@@ -274,6 +278,11 @@ int krc_journal_is_idle(struct krc_journal *j, krc_error *error)
     return 1;
 }
 
+bool krc_journal_is_repairable(struct krc_journal *j)
+{
+    return krc_pool_is_done(j->site->pool, &j->errand) && j->is_repairable;
+}
+
 void krc_journal_confirmed(struct krc_journal *j, struct krc_journal_mark *mark)
 {
     pthread_mutex_lock(&j->mutex);
@@ -305,7 +314,7 @@ void krc_journal_release(struct krc_journal *j)
     krc_missing_free(&j->missing);
     krc_commit_free(&j->newest);
     j->newest.number = j->newest.published = 0;
-    j->is_claimed = j->is_appending = false;
+    j->is_claimed = j->is_appending = j->is_repairable = false;
 }
 
 void krc_journal_free(struct krc_journal *j)

@@ -67,6 +67,8 @@ struct krc_journal {
     } owners;
     struct krc_missing_files missing; /* if the claim finds any, the next commit amends `newest` */
     struct krc_strbuf leftovers; /* uploads from before the claim: name and id, each with a NUL */
+    int failed_publications;     /* in a row, for missing files */
+    bool is_repairable;          /* the errand has failed for those, and not too often */
 
     pthread_mutex_t mutex; /* for what follows */
     bool is_appending;     /* the errand will look at `waiting` again, unless it fails */
@@ -98,6 +100,9 @@ int krc_journal_describe(struct krc_uploaded_file *file, const struct krc_stored
 int krc_journal_commit(struct krc_journal *journal, krc_error *error) KRC_MUST_USE;
 int krc_journal_wait(struct krc_journal *journal, krc_error *error) KRC_MUST_USE;
 int krc_journal_is_idle(struct krc_journal *journal, krc_error *error) KRC_MUST_USE; /* 1 or 0 */
+
+/* Whether it has failed in a way that the next claim is likely to cure. */
+bool krc_journal_is_repairable(struct krc_journal *journal);
 
 /* Sets `mark` to that of the last commit that was published since the claim, if there is one. */
 void krc_journal_confirmed(struct krc_journal *journal, struct krc_journal_mark *mark);

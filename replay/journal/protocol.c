@@ -172,6 +172,19 @@ static int fenced(struct krc_replay_job *job, const struct krc_topic_partition *
     return KRC_OK;
 }
 
+/* The writer has read on, so only a new one can write the missing files of its commit again. */
+static int postpone(struct krc_replay_job *job, const struct krc_partition_writer *w,
+                    krc_error *error)
+{
+    if (w->journal == NULL || !krc_journal_is_repairable(w->journal))
+        return 0;
+    if (job->run->options->join)
+        job->retake_ms = krc_loop_now_ms();
+    else
+        KRC_TRY(krc_run_postpone(job->run, &w->place, error));
+    return 1;
+}
+
 /* ---- The table ------------------------------------------------------------------------------- */
 
 /* Whoever takes a journal over recovers it.  Those of all partitions begin at once. */
@@ -191,6 +204,7 @@ const struct krc_commit_ops krc_journal_protocol = {
     .settle = krc_writer_settle,
     .release = krc_writer_release_journal,
     .confirm = confirm,
+    .postpone = postpone,
     .fenced = fenced,
     .rebalance = rebalance,
 };

@@ -7,9 +7,10 @@
 
 /* A damaged journal is its partition's failure, as is the loss of it.  Any other would hit all,
  * unless it is retried. */
-static int spread_failure(struct krc_replay_run *run, int rc)
+static int spread_failure(struct krc_replay_run *run, struct krc_journal *journal, int rc)
 {
-    if (rc < 0 && rc != KRC_E_FENCED && rc != KRC_E_CORRUPT && !krc_run_retries(run, rc))
+    if (rc < 0 && rc != KRC_E_FENCED && rc != KRC_E_CORRUPT && !krc_run_retries(run, rc) &&
+        (run->options->follow || !krc_journal_is_repairable(journal)))
         krc_run_end(run);
     return rc;
 }
@@ -23,7 +24,7 @@ int krc_run_take_journal(struct krc_replay_run *run, const char *topic, int32_t 
     char then[sizeof out->cluster_id];
     KRC_TRY(krc_bucket_claim(out->bucket, &wanted, 1, error));
     KRC_TRY(krc_bucket_journal(out->bucket, topic, partition, &journal, error));
-    KRC_TRY(spread_failure(run, krc_journal_wait(journal, error)));
+    KRC_TRY(spread_failure(run, journal, krc_journal_wait(journal, error)));
     krc_committer_pause(&run->committer);
     int rc =
         krc_commit_restore(&journal->newest, out->db, krc_store_group(run->config), then, error);
@@ -73,7 +74,8 @@ static int send_commit(struct krc_partition_writer *writer, const struct krc_com
     int rc = krc_bucket_describe(run->output.bucket, writer->journal, krc_store_group(run->config),
                                  run->output.cluster_id, error);
     krc_committer_resume(&run->committer);
-    return spread_failure(run, rc < 0 ? rc : krc_journal_commit(writer->journal, error));
+    return spread_failure(run, writer->journal,
+                          rc < 0 ? rc : krc_journal_commit(writer->journal, error));
 }
 
 int krc_writer_send_to_journal(struct krc_partition_writer *writer, const struct krc_commit *commit,
@@ -89,7 +91,7 @@ bool krc_writer_confirm(struct krc_partition_writer *writer, bool waits)
     int rc = waits ? krc_journal_wait(writer->journal, error)
                    : krc_journal_is_idle(writer->journal, error);
     if (rc < 0 && writer->rc >= 0)
-        writer->rc = spread_failure(writer->run, rc);
+        writer->rc = spread_failure(writer->run, writer->journal, rc);
     take_confirmation(writer);
     return waits || rc != 0;
 }

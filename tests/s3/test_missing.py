@@ -2,12 +2,11 @@
 
 import base64
 import io
-import subprocess
 
 import pyarrow.parquet as pq
 import pytest
 from conftest import Prefix
-from logs import KRC, Record, krc, write_log
+from logs import Record, krc, write_log
 from servers import error
 from test_client import ALL, replay
 from test_commits import BY_HOUR, Held, identify, nth_request
@@ -83,9 +82,7 @@ def test_segments_keep_their_markers(minio, prefix, proxy):
 
     replay(log, undisturbed, *flags)
     proxy.answer = damage_each_once
-    command = [KRC, "replay", "-d", log, "--to", prefix.url, *flags]
-    while (run := subprocess.run(command, capture_output=True)).returncode != 0:
-        assert b"has damaged its upload" in run.stderr
+    replay(log, prefix, *flags, "--jobs", 2)
     assert len(names) > 2 and prefix.contents() == undisturbed.contents()
 
 
@@ -126,16 +123,12 @@ def test_from_a_cluster(minio, cluster, prefix, proxy, topic, flags):
     cluster.helper("send", topic, 0, 0, 500, 100)
     command = ["replay", "-b", cluster.bootstrap, "-t", topic, "--to", prefix, *flags.split()]
     damaging(minio, proxy)
-    assert b"has damaged its upload" in krc(*command, status=1).stderr
-    if topic == "joined":
-        assert b"the next replay that reads" in krc(*command, "--recover", status=1).stderr
-    krc(*command)
+    assert b"again, because its upload" in krc(*command).stderr
     assert [(file["state"], file["records"]) for file in prefix.files()] == [("present", 500)]
 
 
 def test_skip_gives_up_no_damaged_upload(minio, prefix, proxy, log):
     damaging(minio, proxy)
-    assert "has damaged its upload" in replay(log, prefix, *SKIP, status=1)
     replay(log, prefix, *SKIP)
     assert prefix.offsets() == ALL
 
@@ -214,6 +207,21 @@ def test_a_conflict_ends_the_upload(prefix, proxy, log):
         return error(409, "ConditionalRequestConflict")
 
     proxy.answer = answer
-    assert "repairs that commit" in replay(log, prefix, status=1)
-    replay(log, prefix)
+    assert "again, because its upload" in replay(log, prefix)
     assert prefix.offsets() == ALL
+
+
+def test_conflicts_without_end(prefix, proxy, log):
+    conflict = error(409, "ConditionalRequestConflict")
+    proxy.answer = lambda r: conflict if r.kind == "complete" else proxy.forward(r)
+    assert "repairs that commit" in replay(log, prefix, status=1)
+    assert b"next replay that reads" in krc("replay", "--recover", "--to", prefix, status=1).stderr
+
+
+def test_a_repair_keeps_the_limit_and_one_account(minio, prefix, proxy, log):
+    write_log(log, [Record(b"other")] * 200, "t-1")
+    flags, undisturbed = ["-c", 330, "--rotate", 1], Prefix(minio)
+    account = replay(log, undisturbed, *flags).splitlines()[-3:]
+    damaging(minio, proxy)
+    assert replay(log, prefix, *flags).splitlines()[-3:] == account
+    assert prefix.contents() == undisturbed.contents()
