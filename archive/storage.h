@@ -33,13 +33,20 @@ static inline bool krc_is_s3_url(const char *text)
     return strncmp(text, KRC_S3_SCHEME, strlen(KRC_S3_SCHEME)) == 0;
 }
 
+/* How long a request is repeated. */
+enum krc_patience {
+    KRC_WAITS_FOR_TIMEOUT, /* default.api.timeout.ms */
+    KRC_WAITS_FOREVER,
+    KRC_WAITS_FOR_SERVER, /* but not for a name that fails while others work: KRC_E_IO */
+};
+
 /* The first member of a back end's own struct. */
 struct krc_storage {
     const struct krc_storage_ops *ops;
-    char *location;        /* its path or URL, without a slash at the end */
-    bool waits_forever;    /* its owner's choice; else retries end after default.api.timeout.ms */
-    struct krc_pool *pool; /* the threads that wait for its server; NULL: it has none */
-    int connections;       /* how many requests they make at once */
+    char *location;             /* its path or URL, without a slash at the end */
+    enum krc_patience patience; /* its owner's choice */
+    struct krc_pool *pool;      /* the threads that wait for its server; NULL: it has none */
+    int connections;            /* how many requests they make at once */
 };
 
 struct krc_entry {

@@ -119,7 +119,7 @@ static int open_in_bucket(struct krc_output *out, const struct krc_cluster_here 
     KRC_TRY(out->kind.sink->claim(out, error));
     struct krc_journal_site site = {out->target.storage, .naming = &out->naming,
                                     out->config->s3_missing_files, .yields = !out->options.join};
-    site.storage->waits_forever = out->options.follow;
+    site.storage->patience = out->options.follow ? KRC_WAITS_FOREVER : KRC_WAITS_FOR_TIMEOUT;
     KRC_TRY(krc_bucket_open(&out->bucket, &site, out->db, error));
     out->target.state = out->bucket;
     KRC_TRY(agree_on_settings(out, here, error));

@@ -20,7 +20,7 @@
     X(BEGUN, "a writer begins at the last commit")                                             \
     X(UNREADABLE, "a right on the topic is missing, or the registry does not supply a schema") \
     X(MISSING, "the cluster lacks the partition, whose topic was asked for by name")           \
-    X(UNWRITABLE, "the bucket has refused a request or lost an upload, or credentials fail")   \
+    X(UNWRITABLE, "the bucket refuses or fails its requests or uploads, or credentials fail")  \
     X(STUCK, "no commit was confirmed within request.timeout.ms")                              \
     X(DUE, "the backoff has ended")                                                            \
     X(READ, "a batch was read, or a fetch has shown that there is none")                       \

@@ -126,12 +126,17 @@ void krc_s3_close(struct krc_storage *storage)
 
 /* ---- Errands --------------------------------------------------------------------------------- */
 
+static bool is_of_follower(const struct krc_s3 *s3)
+{
+    return s3->storage.patience != KRC_WAITS_FOR_TIMEOUT;
+}
+
 void krc_s3_give_up(struct krc_s3 *s3, int64_t delay_ms, const krc_error *why)
 {
     pthread_mutex_lock(&s3->mutex);
     if (s3->give_up_ms == INT64_MAX) {
         s3->why = *why;
-        s3->last_grace_ms = s3->storage.waits_forever ? krc_monotonic_ms() + FOLLOWER_STOP_MS : 0;
+        s3->last_grace_ms = is_of_follower(s3) ? krc_monotonic_ms() + FOLLOWER_STOP_MS : 0;
     }
     s3->give_up_ms = krc_least(s3->give_up_ms, krc_monotonic_ms() + delay_ms);
     pthread_mutex_unlock(&s3->mutex);
@@ -164,7 +169,7 @@ static void watch(void *arg)
     struct krc_event note = {.type = KRC_EVENT_NOTE, .topic = "", .partition = -1};
     krc_error why;
     if (krc_check_interrupt(&config->interrupt, "waiting for the bucket", &why) < 0)
-        krc_s3_give_up(s3, s3->storage.waits_forever ? FOLLOWER_GRACE_MS : STOP_GRACE_MS, &why);
+        krc_s3_give_up(s3, is_of_follower(s3) ? FOLLOWER_GRACE_MS : STOP_GRACE_MS, &why);
     pthread_mutex_lock(&s3->mutex);
     snprintf(note.message, sizeof note.message, "%s", s3->note);
     s3->note[0] = '\0';

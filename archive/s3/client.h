@@ -23,6 +23,7 @@ struct krc_s3 {
     struct krc_aws_credentials credentials;
     struct krc_strbuf encryption; /* headers for each new object */
     atomic_bool is_minio;
+    atomic_bool has_broken_names; /* one has kept failing, and no retry has helped since */
 
     pthread_mutex_t mutex; /* for what follows */
     char region[KRC_AWS_REGION_SIZE];

@@ -107,7 +107,6 @@ static int add_entry(const struct krc_s3 *s3, struct krc_listing *l, struct krc_
     if (!krc_xml_text(xml, l->kind == KRC_LIST_DIRECTORIES ? "Prefix" : "Key", key, sizeof key))
         return refuse_listing(s3, "has an entry without a name", error);
     if (strncmp(key, s3->prefix, len) != 0 || key[len] == '\0' ||
-
         (l->kind == KRC_LIST_FILES && key[strlen(key) - 1] == '/'))
         return KRC_OK;
     krc_xml_text(xml, "UploadId", upload, sizeof upload);
@@ -163,6 +162,7 @@ static void ask_for_uploads(const struct krc_s3 *s3, const char *prefix,
                             const struct page_marker *marker, struct krc_s3_request *r)
 {
     r->right = "s3:ListBucketMultipartUploads";
+    r->is_for_all_names = true;
     r->result = "</ListMultipartUploadsResult>";
     if (*marker->key != '\0')
         krc_s3_add_parameter(r, "key-marker", marker->key);

@@ -18,6 +18,8 @@ enum {
     CORRECTIONS_MAX = 4,
     SKEW_MAX_MS = 4 * 60 * 1000,
     PAUSE_MAX_MS = 5000,
+    BROKEN_AFTER_MS = 10000,
+    LAST_ATTEMPTS = 2,
     REPORT_AFTER_MS = 1000,
     REPORTS_APART_MS = 30000,
 };
@@ -67,6 +69,7 @@ struct s3_attempt {
     char region[KRC_AWS_REGION_SIZE];
     int64_t skew_ms;
     int corrections;
+    bool is_server_error; /* the last status was 5xx */
 };
 
 static int check_given_up(struct krc_s3 *s3, krc_error *error)
@@ -261,6 +264,9 @@ static int attempt(struct s3_attempt *a, krc_error *error)
     r->code[0] = '\0';
     KRC_TRY(check_given_up(a->s3, error));
     int rc = call(a, error);
+    if (rc / 100 == 2 && a->is_server_error)
+        a->s3->has_broken_names = false;
+    a->is_server_error = rc >= 500;
     if (rc < 0)
         KRC_TRY(check_given_up(a->s3, error));
     else
@@ -288,9 +294,43 @@ static int time_out(struct krc_s3 *s3, krc_error *error)
     return KRC_E_TIMEOUT;
 }
 
+static bool serves_other_names(struct s3_attempt *a)
+{
+    struct krc_s3_request *failing = a->request, probe = {"HEAD", .name = "_krc/probe"};
+    krc_error ignored;
+    a->request = &probe;
+    int status = krc_s3_request_end(&probe, call(a, &ignored));
+    a->request = failing;
+    return status == 404 || status == 200;
+}
+
+/* A request for a broken name keeps a thread and a buffer from the others.  Only the first such name
+ * gets time to recover, or their waits would add up. */
+static bool suspects_name(const struct s3_attempt *a, int64_t failed_ms)
+{
+    int64_t patience_ms = krc_least(a->s3->config->request_timeout_ms, BROKEN_AFTER_MS);
+    return a->s3->storage.patience == KRC_WAITS_FOR_SERVER && !a->request->is_for_all_names &&
+           a->is_server_error &&
+           (a->s3->has_broken_names || krc_monotonic_ms() - failed_ms >= patience_ms);
+}
+
+/* The last attempts come after the probe, because the whole server may just have recovered. */
+static int test_name(struct s3_attempt *a, krc_error *error)
+{
+    int rc = KRC_E_TIMEOUT;
+    if (!serves_other_names(a)) {
+        a->s3->has_broken_names = false;
+        return rc;
+    }
+    for (int i = 0; i < LAST_ATTEMPTS; i++)
+        if ((rc = attempt(a, error)) != KRC_E_TIMEOUT || !a->is_server_error)
+            return rc;
+    a->s3->has_broken_names = true;
+    return error->code = KRC_E_IO;
+}
+
 static int persist(struct s3_attempt *a, krc_error *error)
 {
-
     int64_t begun_ms = krc_monotonic_ms();
     struct krc_retry retry = {krc_least(a->s3->config->retry_backoff_ms, PAUSE_MAX_MS),
                               PAUSE_MAX_MS,
@@ -300,8 +340,10 @@ static int persist(struct s3_attempt *a, krc_error *error)
     int64_t failed_ms = krc_monotonic_ms();
     while (rc == KRC_E_TIMEOUT && !a->request->is_optional && !has_given_up(a->s3)) {
         int64_t left_ms = a->s3->config->api_timeout_ms - (krc_monotonic_ms() - failed_ms);
-        if (left_ms <= 0 && !a->s3->storage.waits_forever)
+        if (left_ms <= 0 && a->s3->storage.patience == KRC_WAITS_FOR_TIMEOUT)
             return time_out(a->s3, error);
+        if (suspects_name(a, failed_ms) && (rc = test_name(a, error)) != KRC_E_TIMEOUT)
+            return rc;
         if (krc_monotonic_ms() - begun_ms >= REPORT_AFTER_MS)
             report(a->s3, "waiting for the bucket", error);
         krc_retry_pause(&retry, left_ms > 0 ? krc_monotonic_ms() + left_ms : INT64_MAX);

@@ -15,6 +15,7 @@ struct krc_s3_request {
     const char *result;               /* the closing tag of a whole response; NULL: it is not XML */
     bool is_optional;                 /* one attempt is enough */
     bool ends_at_conflict;            /* a 409 is final */
+    bool is_for_all_names;            /* so its failure is the server's */
     struct krc_strbuf query, headers; /* as in struct krc_aws_request */
     struct krc_http_body body;
     size_t expected_bytes; /* as in struct krc_http_call */

@@ -191,6 +191,8 @@ static int postpone(struct krc_replay_job *job, const struct krc_partition_write
 static int recover(struct krc_replay_run *run, krc_error *error)
 {
     const krc_replay_options *o = run->options;
+    if (krc_run_retries(run, KRC_E_IO))
+        run->output.target.storage->patience = KRC_WAITS_FOR_SERVER;
     return krc_bucket_claim(run->output.bucket, o->partitions, o->partition_count, error);
 }
 

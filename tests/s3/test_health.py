@@ -76,6 +76,20 @@ def test_a_refusal_at_each_step_holds_up_one_partition(topic, proxy, prefix, joi
     assert [row["delivered"] for row in rows] == [50, 50] and not prefix.uploads()
 
 
+@pytest.mark.parametrize("joins", [False, True])
+def test_server_errors_for_some_keys_hold_up_no_others(topic, proxy, prefix, joins):
+    flags = "-Xs3.connections=1", "-Xrequest.timeout.ms=2000", *topic.join * joins
+    follower, failure = topic.follow(prefix, *flags), error(500, "InternalError")
+    topic.arrives_in(prefix)
+    proxy.answer = lambda r: failure if f"{topic.name}-1" in r.path else proxy.forward(r)
+    for _ in range(3):
+        topic.grow()
+        wait_until("the other partition", lambda: len(prefix.offsets()) == topic.count + 10)
+    proxy.answer = proxy.forward
+    topic.arrives_in(prefix)
+    stop(follower)
+
+
 def test_a_start_at_the_end_survives_a_refusal(topic, proxy, prefix):
     deny(proxy, lambda r: r.kind == "commit" and b"to_offset" in r.body)
     follower = topic.follow(prefix, "-o", "end")
