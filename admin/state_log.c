@@ -95,10 +95,11 @@ static int read_log(struct reading *r)
 }
 
 /* The state that is left would be an older one. */
-static int require_all_files(const struct krc_extents *extents, krc_error *error)
+static int require_all_files(const struct krc_archived_partition *p, krc_error *error)
 {
-    for (size_t i = 0; i < extents->count; i++) {
-        const struct krc_manifest_file *file = extents->list[i].file;
+    KRC_TRY(krc_archived_look_up_all(&p, error));
+    for (size_t i = 0; i < p->extents.count; i++) {
+        const struct krc_manifest_file *file = p->extents.list[i].file;
         if (krc_file_lack(file) != NULL)
             return krc_fail(error, KRC_E_CORRUPT,
                             "%s %s: put it back, or set skip.corrupt.batches=true", file->path,
@@ -111,7 +112,7 @@ static int read_partition(struct reading *r, const struct krc_log_place *place)
 {
     const struct krc_config *config = r->handle->config;
     if (place->keeper != NULL && !config->skip_corrupt)
-        KRC_TRY(require_all_files(&krc_archived(place)->extents, r->error));
+        KRC_TRY(require_all_files(krc_archived(place), r->error));
     KRC_TRY(krc_log_open(&r->log, place, config->format_07, r->error));
     krc_lookahead_init(&r->ahead, r->log, config->skip_corrupt);
     int rc = krc_reader_open(&r->reader, r->log, config->max_message_bytes, r->error);

@@ -187,33 +187,55 @@ static int open_branch(void *descent, size_t index, krc_error *error)
  * what follows a span that may have that record waits for the next round. */
 enum descent_phase { BEFORE_START, NEAR_START, AFTER_START };
 
-static bool is_to_open(const struct krc_manifest_scope *scope, const struct krc_manifest_file *file,
-                       enum descent_phase *phase)
+struct descent_walk {
+    enum descent_phase phase;
+    int64_t found; /* in the history's range; a stand-in counts for its commits */
+};
+
+static bool is_in_scope(const struct krc_manifest_history *h, size_t i, struct descent_walk *w)
 {
-    const struct krc_file_span *span = &file->span;
-    bool is_wanted = file->state == KRC_ARCHIVED_SKIPPED && span->to > scope->offsets.from &&
-                     span->from < scope->offsets.to && file->row.min_time_ms < scope->until_ms &&
-                     (scope->selects == NULL ||
-                      scope->selects(scope->selection, file->row.topic, file->row.partition));
-    if (*phase != BEFORE_START || span->max_time_ms < scope->from_ms)
-        return is_wanted && *phase == AFTER_START;
-    *phase = is_wanted && scope->from_ms > 0 ? NEAR_START : AFTER_START;
+    const struct krc_manifest_scope *scope = &h->manifest->scope;
+    const struct krc_manifest_file *file = &h->files[i];
+    const struct krc_offset_range range = krc_range_of_file(h, i);
+    if (w->phase == BEFORE_START && file->span.max_time_ms < scope->from_ms)
+        return false;
+    bool is_inside = range.to > scope->offsets.from && range.from < scope->offsets.to &&
+                     (file->row.min_time_ms < scope->until_ms || scope->until_ms == INT64_MAX);
+    bool needs_more =
+        scope->enough == 0 || w->found < scope->enough || range.from <= scope->offsets.from;
+    bool is_wanted =
+        file->state == KRC_ARCHIVED_SKIPPED && is_inside && needs_more &&
+        (scope->selects == NULL || scope->selects(scope->selection, h->topic, h->partition));
+    w->found += is_inside ? krc_least(file->span.commits, scope->enough) : 0;
+    if (w->phase != BEFORE_START)
+        return is_wanted && w->phase == AFTER_START;
+    w->phase = is_wanted && scope->from_ms > 0 ? NEAR_START : AFTER_START;
     return is_wanted;
+}
+
+/* The names after the last files show whether commits are missing. */
+static bool is_in_outline(const struct krc_manifest_history *h, size_t i)
+{
+    enum { SHORT_JOURNAL = 32 };
+    return h->manifest->scope.has_outline && h->files[i].state == KRC_ARCHIVED_SKIPPED &&
+           (i + 1 == h->file_count || h->published_commit <= SHORT_JOURNAL ||
+            h->files[i].span.commits == 0);
 }
 
 /* Moves them out of the manifest. */
 static int choose_branches(struct descent *d, krc_error *error)
 {
     struct krc_manifest *m = d->m;
-    enum descent_phase phase = BEFORE_START;
+    struct descent_walk walk = {.phase = BEFORE_START};
     KRC_TRY(krc_manifest_order_files(m, error));
     d->count = m->file_count = 0;
     for (size_t i = 0; i < m->history_count; i++) {
         const struct krc_manifest_history *h = &m->histories[i];
         if (h->cause != KRC_HISTORY_TRUNCATED)
-            phase = BEFORE_START;
+            walk.phase = BEFORE_START;
+        walk.found = 0;
         for (size_t k = 0; k < h->file_count; k++)
-            if (is_to_open(&m->scope, &h->files[k], &phase)) {
+            if (is_in_scope(h, k, &walk) || is_in_outline(h, k)) {
                 KRC_TRY(KRC_GROW(d->branches, d->count, error));
                 d->branches[d->count++] = (struct branch){d, h, h->files[k].span};
             } else {
@@ -258,7 +280,7 @@ int krc_manifest_descend(struct krc_manifest *m, const struct krc_newest_commits
                          krc_error *error)
 {
     struct descent d = {m, .mutex = PTHREAD_MUTEX_INITIALIZER};
-    int rc = begin_descent(&d, newest, error);
+    int rc = newest != NULL ? begin_descent(&d, newest, error) : KRC_OK;
     while (rc >= 0 && (rc = choose_branches(&d, error)) >= 0 && d.count > 0)
         rc = krc_storage_run_each(m->storage, d.count, open_branch, &d, error);
     free(d.branches);

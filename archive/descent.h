@@ -8,7 +8,8 @@
 #include "archive/manifest.h"
 #include "archive/survey.h"
 
-/* The manifest has its histories.  It gets their expiry and their files, in order. */
+/* The manifest has its histories.  It gets their expiry and their files, in order.  Without `newest`,
+ * it goes on from the stand-ins that it has. */
 int krc_manifest_descend(struct krc_manifest *manifest, const struct krc_newest_commits *newest,
                          krc_error *error) KRC_MUST_USE;
 

@@ -38,6 +38,17 @@ struct krc_manifest_history *krc_manifest_find(const struct krc_manifest *m, con
                : NULL;
 }
 
+/* A segment may have markers after its last record. */
+struct krc_offset_range krc_range_of_file(const struct krc_manifest_history *h, size_t i)
+{
+    const struct krc_stored_file *row = &h->files[i].row;
+    int64_t next = i + 1 < h->file_count ? h->files[i + 1].row.first_offset : h->account.to;
+    bool ends_with_record = row->last_offset >= 0 && (!h->manifest->settings.has_segments ||
+                                                      h->files[i].state == KRC_ARCHIVED_UNLISTED);
+    return (struct krc_offset_range){row->first_offset,
+                                     ends_with_record ? row->last_offset + 1 : next};
+}
+
 bool krc_file_has_expired(const struct krc_manifest_history *h,
                           const struct krc_manifest_file *file)
 {

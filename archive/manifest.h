@@ -24,9 +24,13 @@ struct krc_manifest_scope {
     bool (*selects)(const void *selection, const char *topic, int32_t partition); /* NULL: all */
     const void *selection;
     bool has_expired; /* also the expired files that the manifest still knows */
+    int64_t enough;   /* of each history, only about so many files from the start on; 0: all */
+    /* Besides: each history's last files, and all of a journal that is short or has no summaries. */
+    bool has_outline;
 };
 
 #define KRC_ALL_FILES ((struct krc_manifest_scope){{0, INT64_MAX}, .until_ms = INT64_MAX})
+#define KRC_NO_FILES ((struct krc_manifest_scope){.until_ms = 0})
 
 enum krc_file_state {
     KRC_ARCHIVED_PRESENT, /* it may have more than its committed bytes */
@@ -137,6 +141,9 @@ struct krc_manifest_history *krc_manifest_find(const struct krc_manifest *manife
 /* How many histories come before this one, or are it. */
 size_t krc_manifest_count_up_to(const struct krc_manifest *manifest, const char *topic,
                                 int32_t partition, int32_t number);
+
+/* The offsets that a history's file stands for. */
+struct krc_offset_range krc_range_of_file(const struct krc_manifest_history *history, size_t index);
 
 /* For a stand-in: whether all its files have. */
 bool krc_file_has_expired(const struct krc_manifest_history *history,

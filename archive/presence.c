@@ -33,14 +33,18 @@ static int list_part(struct run_listing *r, struct krc_listing part, char last[K
     return rc;
 }
 
+static bool is_to_list(const struct krc_manifest_file *file)
+{
+    return !krc_is_stand_in(file) && file->path == NULL;
+}
+
 static bool continues_run(const struct krc_manifest *m, size_t i)
 {
     if (i == 0 || i >= m->file_count)
         return false;
     const struct krc_stored_file *a = &m->files[i - 1].row, *b = &m->files[i].row;
-    return !krc_is_stand_in(&m->files[i]) && a->partition == b->partition &&
-           a->history == b->history && strcmp(a->topic, b->topic) == 0 &&
-           !krc_is_stand_in(&m->files[i - 1]) &&
+    return is_to_list(&m->files[i]) && a->partition == b->partition && a->history == b->history &&
+           strcmp(a->topic, b->topic) == 0 && is_to_list(&m->files[i - 1]) &&
            strncmp(a->name, b->name, (size_t)(krc_last_part(a->name) - a->name)) == 0;
 }
 
@@ -51,7 +55,7 @@ static int list_run(void *arg, size_t first, krc_error *error)
     const struct krc_manifest_file *files = r->m->files;
     char after[KRC_FILE_NAME_MAX];
     size_t end = first + 1;
-    if (krc_is_stand_in(&files[first]) || continues_run(r->m, first))
+    if (!is_to_list(&files[first]) || continues_run(r->m, first))
         return KRC_OK;
     while (continues_run(r->m, end))
         end++;
@@ -65,18 +69,30 @@ static int list_run(void *arg, size_t first, krc_error *error)
     return KRC_OK;
 }
 
+int krc_manifest_list_new_files(struct krc_manifest *m, krc_error *error)
+{
+    struct run_listing r = {m, PTHREAD_MUTEX_INITIALIZER};
+    if (m->storage->pool != NULL)
+        KRC_TRY(krc_storage_run_each(m->storage, m->file_count, list_run, &r, error));
+    krc_listing_sort(&m->listing);
+    return KRC_OK;
+}
+
+/* A partition without a journal shows after the last file of another, or among the first names. */
 static int list_runs(struct run_listing *r, krc_error *error)
 {
     const struct krc_listing page = {KRC_LIST_FILES, "", .enough = ONE_PAGE};
+    const struct krc_listing after_own = {KRC_LIST_FILES, "", "_krc0", .enough = ONE_PAGE};
     const struct krc_listing saved = {KRC_LIST_FILES, .prefix = KRC_SAVED_DIRECTORY "/"};
     const struct krc_listing markers = {KRC_LIST_FILES, .prefix = KRC_SAVED_MARKERS};
     char last[KRC_FILE_NAME_MAX];
     KRC_TRY(list_part(r, page, last, error));
     if (*last == '\0')
         return KRC_OK;
+    KRC_TRY(list_part(r, after_own, last, error));
     KRC_TRY(list_part(r, saved, last, error));
     KRC_TRY(list_part(r, markers, last, error));
-    return krc_storage_run_each(r->m->storage, r->m->file_count, list_run, r, error);
+    return krc_manifest_list_new_files(r->m, error);
 }
 
 int krc_manifest_list(struct krc_manifest *m, krc_error *error)
@@ -87,9 +103,7 @@ int krc_manifest_list(struct krc_manifest *m, krc_error *error)
         has_skipped |= m->files[i].state == KRC_ARCHIVED_SKIPPED;
     if (!has_skipped || m->storage->pool == NULL)
         return krc_storage_list(m->storage, &m->listing, error);
-    KRC_TRY(list_runs(&r, error));
-    krc_listing_sort(&m->listing);
-    return KRC_OK;
+    return list_runs(&r, error);
 }
 
 /* ---- Looking --------------------------------------------------------------------------------- */
@@ -132,6 +146,8 @@ int krc_manifest_look_for_files(struct krc_manifest *m, krc_error *error)
 {
     for (size_t i = 0; i < m->file_count; i++) {
         struct krc_manifest_file *file = &m->files[i];
+        if (file->path != NULL)
+            continue;
         KRC_TRY(krc_is_stand_in(file)
                     ? krc_manifest_path(m, m->storage, file->row.name, &file->path, error)
                     : look_for_file(file, error));

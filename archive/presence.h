@@ -10,7 +10,10 @@
  * it has only the others, the names that follow them, and the saved groups. */
 int krc_manifest_list(struct krc_manifest *manifest, krc_error *error) KRC_MUST_USE;
 
-/* Sets the state and the place of each file, by the listing. */
+/* Adds the files that have no path yet to the listing, if the storage needs one to find them. */
+int krc_manifest_list_new_files(struct krc_manifest *manifest, krc_error *error) KRC_MUST_USE;
+
+/* Sets the state and the place of each such file, by the listing. */
 int krc_manifest_look_for_files(struct krc_manifest *manifest, krc_error *error) KRC_MUST_USE;
 
 #endif

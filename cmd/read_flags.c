@@ -113,7 +113,7 @@ static int check_offsets(struct read_options *options, bool is_cluster)
                             : CMD_DONE;
 }
 
-/* Then an archive's older files are not looked up. */
+/* Then an archive's files are looked up for all partitions at once. */
 static int announce_start(const struct cmd_source *source)
 {
     char text[24];

@@ -288,7 +288,8 @@ static int check(void *arg)
     if (krc_config_get(source->config, "offset.store.file") != NULL ||
         krc_config_get(source->config, "group.id") != NULL)
         return cmd_usage("verify: uses no stored offsets: leave out --store and -g");
-    return cmd_source_check(source, "verify");
+    int status = cmd_source_check(source, "verify"); /* it needs all files of an archive: */
+    return status == CMD_DONE ? cmd_configure(source->config, "archive.start.ms", "0") : status;
 }
 
 static int start(const struct cmd_command *self, int argc, char **argv)

@@ -62,6 +62,8 @@ static int add_from_archive(struct krc_partition_writer *writer, krc_error *erro
     struct krc_log *log;
     if (!krc_archived_may_have_markers(p, copied.to))
         return KRC_OK;
+    if (krc_archived_known_until(p, (struct krc_offset_range){copied.from, p->end}) < p->end)
+        KRC_TRY(krc_archived_look_up_all(&p, error));
     KRC_TRY(krc_archived_open_log(&log, p, copied, error));
     int rc = add_from_log(writer, log, error);
     krc_log_close(log);

@@ -101,8 +101,8 @@ static int require_archive(const krc_config *config, const char *archive,
                            const krc_options *options, krc_error *error)
 {
     struct krc_manifest *m;
-    KRC_TRY(krc_manifest_open(&m, archive, krc_config_get(config, "archive.store.file"), config,
-                              error));
+    KRC_TRY(krc_manifest_open_part(&m, archive, krc_config_get(config, "archive.store.file"),
+                                   config, &KRC_NO_FILES, error));
     int rc = krc_check_archived(options, archive, &m, 1, error);
     krc_manifest_close(m);
     return rc;

@@ -6,6 +6,7 @@
 
 #include <stdio.h>
 
+#include "archive/excerpt.h"
 #include "archive/reading/segments.h"
 #include "base/bytes.h"
 #include "base/vec.h"
@@ -98,12 +99,25 @@ struct krc_archive_gap krc_archived_judge_gap(const struct krc_archived_partitio
 
 /* ---- As a log -------------------------------------------------------------------------------- */
 
+int64_t krc_archived_known_until(const struct krc_archived_partition *p,
+                                 struct krc_offset_range range)
+{
+    for (size_t i = first_extent(p, range.from);
+         i < p->extents.count && p->extents.list[i].from < range.to; i++) {
+        const struct krc_extent *e = &p->extents.list[i];
+        if (e->file->state == KRC_ARCHIVED_SKIPPED && e->to > range.from)
+            return krc_greatest(e->from, range.from);
+    }
+    return range.to;
+}
+
 int krc_archived_plan(const struct krc_archived_partition *p, const krc_config *config,
                       struct krc_offset_range *range, struct krc_batches_plan *plan,
                       krc_error *error)
 {
     struct krc_extents *taken = &plan->extents;
     *plan = (struct krc_batches_plan){&p->place, config, .prefetch = p->prefetch};
+    range->to = krc_archived_known_until(p, *range);
     for (size_t i = first_extent(p, range->from);
          i < p->extents.count && p->extents.list[i].from < range->to; i++) {
         const struct krc_extent *e = &p->extents.list[i];
@@ -124,6 +138,7 @@ int krc_archived_plan(const struct krc_archived_partition *p, const krc_config *
 int krc_archived_expect(const struct krc_archived_partition *p, struct krc_offset_range range,
                         krc_error *error)
 {
+    range.to = krc_archived_known_until(p, range);
     for (size_t i = first_extent(p, range.from);
          range.from < range.to && i < p->extents.count && p->extents.list[i].from < range.to; i++)
         if (p->extents.list[i].file->storage != NULL && p->extents.list[i].to > range.from)
@@ -167,8 +182,10 @@ int krc_archived_open_log(struct krc_log **log, const struct krc_archived_partit
 
 static int open_kept_log(struct krc_log **log, const struct krc_log_place *place, krc_error *error)
 {
-    return krc_archived_open_log(log, krc_archived(place),
-                                 (struct krc_offset_range){0, krc_archived(place)->end}, error);
+    const struct krc_archived_partition *p = krc_archived(place);
+    *log = NULL;
+    KRC_TRY(krc_archived_look_up_all(&p, error));
+    return krc_archived_open_log(log, p, (struct krc_offset_range){0, p->end}, error);
 }
 
 /* End markers lie beyond the end. */
@@ -198,17 +215,6 @@ int64_t krc_history_kept_until(const struct krc_manifest_history *h,
     return until;
 }
 
-/* A segment may have markers after its last record. */
-static struct krc_offset_range range_of_file(const struct krc_manifest_history *h, size_t i)
-{
-    const struct krc_stored_file *row = &h->files[i].row;
-    int64_t next = i + 1 < h->file_count ? h->files[i + 1].row.first_offset : h->account.to;
-    bool ends_with_record = row->last_offset >= 0 &&
-                            (!h->manifest->settings.has_segments || krc_is_stand_in(&h->files[i]));
-    return (struct krc_offset_range){row->first_offset,
-                                     ends_with_record ? row->last_offset + 1 : next};
-}
-
 /* All that the replay has passed, or as much of it as the selected files span. */
 static struct krc_offset_range selected_range(const struct krc_manifest_history *h)
 {
@@ -217,7 +223,7 @@ static struct krc_offset_range selected_range(const struct krc_manifest_history 
     if (h->read_count > 0)
         all.from = krc_least(all.from, h->read[0].from);
     for (size_t i = 0; i < h->file_count; i++) {
-        struct krc_offset_range file = range_of_file(h, i);
+        struct krc_offset_range file = krc_range_of_file(h, i);
         has_all &= h->files[i].is_selected;
         if (h->files[i].is_selected)
             some = (struct krc_offset_range){krc_least(some.from, file.from),
@@ -230,7 +236,7 @@ static int add_extents(struct krc_archived_partition *p, const struct krc_manife
                        struct krc_offset_range range, int64_t truncated_at, krc_error *error)
 {
     for (size_t i = 0; i < h->file_count; i++) {
-        struct krc_offset_range in = common_range(range, range_of_file(h, i));
+        struct krc_offset_range in = common_range(range, krc_range_of_file(h, i));
         if (!h->files[i].is_selected)
             p->delivered = -1;
         if (!h->files[i].is_selected || in.from >= in.to)
@@ -390,9 +396,48 @@ int krc_archived_finish(struct krc_archived_partition *p, krc_error *error)
 
 void krc_archived_free(struct krc_archived_partition *p)
 {
+    krc_archive_window_close(p->whole);
     free(p->place.topic);
     free(p->place.folder);
     free(p->extents.list);
     free(p->read);
     free(p->expired.list);
+}
+
+/* ---- Looking up more files ------------------------------------------------------------------- */
+
+int krc_archive_window_open(struct krc_archive_window **window,
+                            const struct krc_archived_partition *p,
+                            const struct krc_manifest_scope *scope, krc_error *error)
+{
+    struct krc_archive_window *w = *window = malloc(sizeof *w);
+    if (w == NULL)
+        return krc_fail_nomem(error, sizeof *w);
+    w->log = (struct krc_archived_partition){.config = p->config, .prefetch = p->prefetch};
+    KRC_TRY(krc_excerpt_make(&w->excerpt, p->history, scope, error));
+    KRC_TRY(krc_archived_add(&w->log, &w->excerpt.histories[w->excerpt.history_count - 1], error));
+    return krc_archived_finish(&w->log, error);
+}
+
+void krc_archive_window_close(struct krc_archive_window *w)
+{
+    if (w == NULL)
+        return;
+    krc_archived_free(&w->log);
+    krc_excerpt_free(&w->excerpt);
+    free(w);
+}
+
+int krc_archived_look_up_all(const struct krc_archived_partition **partition, krc_error *error)
+{
+    struct krc_archived_partition *p = (struct krc_archived_partition *)(uintptr_t)*partition;
+    int rc = KRC_OK;
+    if (p->whole == NULL && krc_archived_known_until(p, KRC_ALL_FILES.offsets) < p->end &&
+        (rc = krc_archive_window_open(&p->whole, p, &KRC_ALL_FILES, error)) < 0) {
+        krc_archive_window_close(p->whole);
+        p->whole = NULL;
+    }
+    if (p->whole != NULL)
+        *partition = &p->whole->log;
+    return rc;
 }

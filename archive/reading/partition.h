@@ -28,7 +28,29 @@ struct krc_archived_partition {
     /* Why there may be more after the end; NULL: no such reason. */
     const struct krc_manifest_file *unpublished;
     const struct krc_manifest_history *outdated; /* it has a `stray` */
+
+    struct krc_archive_window *whole; /* once it has been needed */
 };
+
+/* The same log, with the files of a scope in place of their stand-ins. */
+struct krc_archive_window {
+    struct krc_manifest excerpt;
+    struct krc_archived_partition log;
+};
+
+/* The partition outlives it.  Close it after an error, too; NULL is fine. */
+int krc_archive_window_open(struct krc_archive_window **window,
+                            const struct krc_archived_partition *partition,
+                            const struct krc_manifest_scope *scope, krc_error *error) KRC_MUST_USE;
+void krc_archive_window_close(struct krc_archive_window *window);
+
+/* The first offset of a range whose file is not looked up; else its end. */
+int64_t krc_archived_known_until(const struct krc_archived_partition *partition,
+                                 struct krc_offset_range range);
+
+/* Replaces the partition by one that has all files, and lives as long.  One thread at a time. */
+int krc_archived_look_up_all(const struct krc_archived_partition **partition,
+                             krc_error *error) KRC_MUST_USE;
 
 static inline const struct krc_archived_partition *krc_archived(const struct krc_log_place *place)
 {
@@ -51,7 +73,7 @@ int krc_archived_expect(const struct krc_archived_partition *partition,
                         struct krc_offset_range range, krc_error *error) KRC_MUST_USE;
 
 /* For the readable files of a range, which may be none.  Lowers `range->to` to where the files of
- * another history begin. */
+ * another history begin, or those that are not looked up. */
 int krc_archived_plan(const struct krc_archived_partition *partition, const krc_config *config,
                       struct krc_offset_range *range, struct krc_batches_plan *plan,
                       krc_error *error) KRC_MUST_USE;
@@ -59,7 +81,8 @@ int krc_archived_plan(const struct krc_archived_partition *partition, const krc_
 /* Whether a marker may follow this offset, by the manifest. */
 bool krc_archived_may_have_markers(const struct krc_archived_partition *partition, int64_t offset);
 
-/* The segments from the start of a range on, in the history that has its end, with their end markers. */
+/* The segments from the start of a range on, in the history that has its end, with their end markers.
+ * They must be looked up. */
 int krc_archived_open_log(struct krc_log **log, const struct krc_archived_partition *partition,
                           struct krc_offset_range range, krc_error *error) KRC_MUST_USE;
 

@@ -10,7 +10,8 @@ struct time_scan {
     const struct krc_archive_search *search;
     int64_t after_ms;  /* only later records count */
     bool wants_newest; /* each one that is found raises that */
-    int64_t found;     /* -1: none */
+    enum krc_range_edge edge;
+    int64_t found; /* -1: none */
     struct krc_buffer scratch;
 };
 
@@ -91,47 +92,97 @@ static int64_t include_losses(const struct krc_archived_partition *p, int64_t of
     return krc_least(krc_greatest(from, p->start), offset);
 }
 
+/* Searches the extents that begin in a range. */
+typedef int extent_search_fn(struct time_scan *s, const struct krc_archived_partition *p,
+                             struct krc_offset_range range, krc_error *error);
+
+static bool is_worth_a_look(const struct time_scan *s, const struct krc_extent *e,
+                            struct krc_offset_range range)
+{
+    return e->from >= range.from && e->from < range.to && may_be_later(&e->file->row, s->after_ms);
+}
+
+/* Looks up its most promising file.  The others get smaller stand-ins, so the recursion ends. */
+static int search_stand_in(struct time_scan *s, const struct krc_archived_partition *p,
+                           const struct krc_extent *e, extent_search_fn *search, krc_error *error)
+{
+    const struct krc_manifest_scope scope = {{e->from, e->to},
+                                             s->wants_newest ? e->file->span.max_time_ms
+                                                             : s->after_ms + 1,
+                                             .until_ms = INT64_MAX,
+                                             .enough = 1};
+    struct krc_archive_window *window;
+    int rc = krc_archive_window_open(&window, p, &scope, error);
+    if (rc >= 0)
+        rc = search(s, &window->log, scope.offsets, error);
+    krc_archive_window_close(window);
+    return rc;
+}
+
+static int search_first(struct time_scan *s, const struct krc_archived_partition *p,
+                        struct krc_offset_range range, krc_error *error)
+{
+    for (size_t i = 0; i < p->extents.count && p->extents.list[i].from < s->found; i++) {
+        const struct krc_extent *e = &p->extents.list[i];
+        struct time_scan scan = {s->search, s->after_ms, .found = -1};
+        if (!is_worth_a_look(s, e, range))
+            continue;
+        if (e->file->state == KRC_ARCHIVED_SKIPPED &&
+            (s->edge == KRC_RANGE_START || !begins_later(e, s->after_ms))) {
+            KRC_TRY(search_stand_in(s, p, e, search_first, error));
+            continue;
+        }
+        if (begins_later(e, s->after_ms) &&
+            (s->edge == KRC_RANGE_END || !e->file->manifest->settings.has_segments))
+            scan.found = e->from;
+        else
+            KRC_TRY(scan_extent(&scan, e, error));
+        if (scan.found < 0 && s->edge == KRC_RANGE_START && krc_file_lack(e->file) != NULL)
+            scan.found = e->file->storage == NULL ? e->from : e->to - 1;
+        if (scan.found >= 0)
+            s->found = krc_least(s->found, scan.found);
+    }
+    return KRC_OK;
+}
+
 int krc_archived_find_time(const struct krc_archive_search *search, int64_t timestamp_ms,
                            enum krc_range_edge edge, int64_t *offset, krc_error *error)
 {
     const struct krc_archived_partition *p = search->partition;
-    *offset = p->end;
-    for (size_t i = 0; i < p->extents.count && p->extents.list[i].from < *offset; i++) {
+    struct time_scan scan = {search, timestamp_ms > 0 ? timestamp_ms - 1 : -1, .edge = edge,
+                             .found = p->end};
+    KRC_TRY(search_first(&scan, p, KRC_ALL_FILES.offsets, error));
+    *offset = edge == KRC_RANGE_START ? include_losses(p, scan.found) : scan.found;
+    return KRC_OK;
+}
+
+static int search_newest(struct time_scan *s, const struct krc_archived_partition *p,
+                         struct krc_offset_range range, krc_error *error)
+{
+    for (size_t i = 0; i < p->extents.count; i++) {
         const struct krc_extent *e = &p->extents.list[i];
-        struct time_scan scan = {search, timestamp_ms > 0 ? timestamp_ms - 1 : -1, .found = -1};
-        if (!may_be_later(&e->file->row, scan.after_ms))
-            continue;
-        if (begins_later(e, scan.after_ms) &&
-            (edge == KRC_RANGE_END || !e->file->manifest->settings.has_segments))
-            scan.found = e->from;
-        else
-            KRC_TRY(scan_extent(&scan, e, error));
-        if (scan.found < 0 && edge == KRC_RANGE_START && krc_file_lack(e->file) != NULL)
-            scan.found = e->file->storage == NULL ? e->from : e->to - 1;
-        if (scan.found >= 0)
-            *offset = krc_least(*offset, scan.found);
+        const struct krc_stored_file *row = &e->file->row;
+        if (is_worth_a_look(s, e, range) && krc_file_lack(e->file) == NULL &&
+            row->first_offset == e->from && row->last_offset < e->to)
+            s->after_ms = krc_greatest(s->after_ms, row->max_time_ms - 1);
     }
-    if (edge == KRC_RANGE_START)
-        *offset = include_losses(p, *offset);
+    for (size_t i = 0; i < p->extents.count; i++) {
+        const struct krc_extent *e = &p->extents.list[i];
+        if (is_worth_a_look(s, e, range))
+            KRC_TRY(e->file->state == KRC_ARCHIVED_SKIPPED
+                        ? search_stand_in(s, p, e, search_newest, error)
+                        : scan_extent(s, e, error));
+    }
     return KRC_OK;
 }
 
 int krc_archived_find_newest(const struct krc_archive_search *search, int64_t *offset,
                              krc_error *error)
 {
-    const struct krc_extents *all = &search->partition->extents;
     struct time_scan scan = {search, .after_ms = -1, .wants_newest = true, .found = -1};
-    for (size_t i = 0; i < all->count; i++) {
-        const struct krc_manifest_file *file = all->list[i].file;
-        if (krc_file_lack(file) == NULL && file->row.first_offset == all->list[i].from &&
-            file->row.last_offset < all->list[i].to && file->row.max_time_ms > scan.after_ms)
-            scan.after_ms = file->row.max_time_ms - 1;
-    }
-    for (size_t i = 0; i < all->count; i++)
-        if (may_be_later(&all->list[i].file->row, scan.after_ms))
-            KRC_TRY(scan_extent(&scan, &all->list[i], error));
+    int rc = search_newest(&scan, search->partition, KRC_ALL_FILES.offsets, error);
     *offset = scan.found;
-    return KRC_OK;
+    return rc;
 }
 
 int krc_archived_date_file(const struct krc_archive_search *search, struct krc_manifest_file *file,

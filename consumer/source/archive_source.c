@@ -10,6 +10,8 @@
 #include "base/bytes.h"
 #include "txnfilter/lookahead.h"
 
+enum { FIRST_WINDOW_FILES = 16, WINDOW_FILES_MAX = 1024 };
+
 struct archive_source {
     struct krc_source base;
     const struct krc_archived_partition *partition;
@@ -19,9 +21,11 @@ struct archive_source {
     int64_t sought; /* where reading has begun */
     int64_t start;  /* of the log; for a reader that has begun at expired offsets, their end */
 
-    struct krc_batches *batches; /* NULL: no file has offsets from `expected` to `limit` */
-    int64_t expected, limit;     /* -1: the files have to be opened again */
-    bool has_batch;              /* `batch` was read and is not finished */
+    struct krc_archive_window *window; /* NULL: the partition has the files that are being read */
+    int64_t window_files;              /* of the next one; grows while reading goes on */
+    struct krc_batches *batches;       /* NULL: no file has offsets from `expected` to `limit` */
+    int64_t expected, limit;           /* -1: the files have to be opened again */
+    bool has_batch;                    /* `batch` was read and is not finished */
     struct krc_batch_view batch;
 
     struct krc_lookahead ahead; /* with a log of its own, if markers decide */
@@ -58,8 +62,25 @@ static void close_files(struct archive_source *s)
     krc_lookahead_free(&s->ahead);
     krc_log_close(log);
     krc_batches_close(s->batches);
+    krc_archive_window_close(s->window);
     s->batches = NULL;
+    s->window = NULL;
     s->has_batch = false;
+}
+
+static const struct krc_archived_partition *known_files(const struct archive_source *s)
+{
+    return s->window != NULL ? &s->window->log : s->partition;
+}
+
+static int look_up_files(struct archive_source *s, struct krc_offset_range range, krc_error *error)
+{
+    const struct krc_manifest_scope scope = {range, .until_ms = INT64_MAX,
+                                             .enough = s->window_files};
+    if (krc_archived_known_until(s->partition, range) > range.from)
+        return KRC_OK;
+    s->window_files = krc_least(8 * s->window_files, WINDOW_FILES_MAX);
+    return krc_archive_window_open(&s->window, s->partition, &scope, error);
 }
 
 static int open_files(struct archive_source *s, int64_t position, bool settled, krc_error *error)
@@ -74,7 +95,8 @@ static int open_files(struct archive_source *s, int64_t position, bool settled, 
         krc_lookahead_init(&s->ahead, log, s->base.config->skip_corrupt);
         KRC_TRY(krc_lookahead_begin(&s->ahead, position, settled, &s->stable, error));
     }
-    KRC_TRY(krc_archived_plan(s->partition, s->base.config, &range, &plan, error));
+    KRC_TRY(look_up_files(s, range, error));
+    KRC_TRY(krc_archived_plan(known_files(s), s->base.config, &range, &plan, error));
     plan.codecs = s->base.filter.codecs;
     plan.codec = s->codec;
     s->limit = range.to;
@@ -85,16 +107,12 @@ static int pass_archive_gap(struct krc_source *source, struct krc_item *item, in
                             krc_error *error)
 {
     struct archive_source *s = archive_of(source);
-    const struct krc_archived_partition *p = s->partition;
-    struct krc_archive_gap gap = krc_archived_judge_gap(
-        p, (struct krc_offset_range){item->from, to},
-        (enum krc_gap_setting)source->config->log_gaps, s->wish);
+    const struct krc_archived_partition *p = known_files(s);
+    struct krc_archive_gap gap =
+        krc_archived_judge_gap(p, (struct krc_offset_range){item->from, to},
+                               (enum krc_gap_setting)source->config->log_gaps, s->wish);
     long long first = item->from, last = gap.to - 1;
-    if (gap.file != NULL && gap.file->state == KRC_ARCHIVED_SKIPPED)
-        return krc_fail(error, KRC_E_STATE,
-                        "offset %lld of %s-%d is outside the part of the archive that was looked "
-                        "up: lower archive.start.ms",
-                        first, p->place.topic, (int)p->place.partition);
+    (void)error;
     if (gap.rule->facts == KRC_FACT_PRUNED && item->from == s->sought)
         s->start = gap.to;
     krc_set_passed(item, gap.to, krc_gap_fate(gap.rule->verdict));
@@ -174,15 +192,15 @@ static int fill_item(struct archive_source *s, bool settled, struct krc_buffer *
     int64_t position = item->from;
     if (position != s->expected || s->limit > end_of_reading(s)) {
         s->limit = -1;
-        s->wish = position == s->offered || s->base.config->archive_start_ms > 0
+        s->wish = position == s->offered || s->base.config->archive_start_ms >= 0
                       ? KRC_WANTS_WHAT_IS_KEPT
                       : KRC_WANTS_EACH_OFFSET;
         s->sought = position;
+        s->window_files = FIRST_WINDOW_FILES;
         s->stable = INT64_MAX;
         s->delivered = position == s->partition->start ? 0 : -1;
     }
-    if (position < s->start || position >= end_of_reading(s) ||
-        s->base.filter.records_left <= 0) {
+    if (position < s->start || position >= end_of_reading(s) || s->base.filter.records_left <= 0) {
         close_files(s); /* the source may stay open for long */
         s->limit = -1;
         return KRC_OK;
@@ -417,8 +435,8 @@ static bool remark_on_archive(const struct krc_source *source, int i, struct krc
 {
     const struct krc_event blank = *event;
     static bool (*const remarks[])(const struct archive_source *, struct krc_event *) = {
-        remark_unpublished,   remark_stray,  remark_count,
-        remark_later_history, remark_expired_history, remark_filter, remark_expired};
+        remark_unpublished,     remark_stray,  remark_count,  remark_later_history,
+        remark_expired_history, remark_filter, remark_expired};
     for (size_t k = 0; k < sizeof remarks / sizeof *remarks; k++) {
         *event = blank;
         if (remarks[k](const_archive_of(source), event) && i-- == 0)
@@ -484,7 +502,10 @@ int krc_archive_source_new(struct krc_source **source, const struct krc_log_plac
     if (s == NULL)
         return krc_fail_nomem(error, sizeof *s);
     *s = (struct archive_source){krc_source_with(&table, &filter, config, codecs, place->topic_id),
-                                 krc_archived(place), .offered = -1, .start = krc_archived(place)->start, .expected = -1,
+                                 krc_archived(place),
+                                 .offered = -1,
+                                 .start = krc_archived(place)->start,
+                                 .expected = -1,
                                  .stable = INT64_MAX};
     s->base.filter.read_uncommitted |= !needs_markers(s->partition);
     *source = &s->base;

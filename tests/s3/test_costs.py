@@ -5,7 +5,7 @@ import re
 from pathlib import Path
 
 import pytest
-from archived import rows
+from archived import BACKUPS, TXNS, rows, run, store_with
 from conftest import Prefix
 from generated import DAY, RECORDS, Backup, commit_name, log_with, time_of
 from logs import Record, krc, write_log
@@ -57,12 +57,67 @@ def test_a_year_costs_what_a_day_does(cluster, proxy, backups):
     assert all(old <= 2 * new for new, old in zip(day, year, strict=True)), (day, year)
 
 
+def test_any_reader_looks_up_only_its_range(proxy, backups, tmp_path):
+    def costs(backup):
+        proxy.answer, work = backup.answer, tmp_path / f"of{backup.files}"
+        last, middle = (backup.files - 8) * RECORDS, backup.files // 3
+        work.mkdir()
+        group, source = store_with(work / "store", "t", last), ["-d", backup.url]
+        times = "-o", f"@{time_of(middle)}", "--until", f"@{time_of(middle + 8)}"
+        for command in [
+            ["read", "-c", 1],
+            ["read", "-o", last],
+            ["read", "-o", middle * RECORDS, "-c", 80],
+            ["replay", *times, "--to", work / "copy", "--format", "segment"],
+            ["offsets", "lag", *group],
+            ["offsets", "migrate", *group, "--to-log-dir", backup.url, "--to-store", work / "to"],
+            ["read", "-t", "t:0", *group],
+            ["topics"],
+        ]:
+            backup.requests.clear()
+            krc(*command, *source)
+            yield backup.requests.total()
+        assert sum(file["records"] for file in rows("files", work / "copy")) == 240
+
+    day, year = ([*costs(backup)] for backup in backups)
+    assert all(old <= 2 * new for new, old in zip(day, year, strict=True)), (day, year)
+
+
 def test_what_is_not_looked_up_is_never_taken_for_empty(proxy, backups):
     proxy.answer, flags = backups[0].answer, ["read", "-d", Backup.url]
-    done = krc(*flags, "-X", f"archive.start.ms={time_of(DAY - 1)}", status=1)
-    assert b"lower archive.start.ms" in done.stderr
-    backups[0].written[f"t-1/{DAY * RECORDS:020}.log"] = b"of a commit that is gone"
-    assert b"lacks the commit of t-1" in krc(*flags, "-o", f"@{time_of(DAY - 1)}", status=3).stderr
+    read = rows(*flags, "-t", "t:0", "-X", f"archive.start.ms={time_of(DAY - 1)}")
+    assert [row["offset"] for row in read] == [*range(DAY * RECORDS)]
+    for stem in "t-1", "a-0", "u-0":
+        backups[0].written[f"{stem}/{DAY * RECORDS:020}.log"] = b"of a commit that is gone"
+        assert f"lacks the commit of {stem}" in krc(*flags, "-o", -1, status=3).stderr.decode()
+
+
+@pytest.mark.parametrize("format", BACKUPS)
+def test_looking_up_later_changes_no_result(prefix, format):
+    def outcome(*command):
+        done = run(*command, "-d", prefix, "-q")
+        return done.returncode, done.stdout
+
+    def check():
+        times = [f"@{row['timestamp']}" for row in rows("read", *TXNS, "-p", 0)[5::25]]
+        for command in [
+            ["read", "-J"],
+            ["txns", "-J"],
+            ["offsets", "at", "-J"],
+            *(["read", "--digest", "-o", offset] for offset in range(0, 189, 47)),
+            *(["read", "--digest", "--until", time] for time in times),
+            *(["offsets", "at", time] for time in times),
+        ]:
+            lazy = outcome(*command)
+            assert lazy == outcome(*command, "-d", prefix) and lazy[0] != 2, command
+
+    for end in range(7, 190, 7):
+        krc("replay", *TXNS, "-p", 0, "--to", prefix, "--until", end, *BACKUPS[format].split())
+    check()
+    files = sorted(prefix.files(), key=lambda file: file["firstOffset"])
+    prefix.call("delete_object", files[12]["path"].removeprefix(f"{prefix}/"))
+    krc("prune", prefix, "--before", f"@{files[5]['maxTimestamp']}", "--execute")
+    check()
 
 
 def test_the_table_of_the_guide(minio, proxy, log, tmp_path):
