@@ -24,6 +24,11 @@ int64_t krc_expired_skip(const struct krc_expired *e, int64_t offset)
     return at < e->count && e->list[at].from <= offset ? e->list[at].to : offset;
 }
 
+bool krc_expired_has_file(const struct krc_expired *e, int64_t from, int64_t to)
+{
+    return krc_expired_skip(e, from) > from && to <= e->list[first_expired(e, from)].reach;
+}
+
 int krc_expired_add(struct krc_expired *e, int64_t from, int64_t next, int64_t reach,
                     krc_error *error)
 {

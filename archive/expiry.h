@@ -23,6 +23,10 @@ struct krc_expired {
 /* The first offset from this one on at which a file that is kept may begin. */
 int64_t krc_expired_skip(const struct krc_expired *expired, int64_t offset);
 
+/* Whether a file with the offsets [from, to) has expired.  Its end counts, too: a row that a later
+ * prune has joined may have more than this record explains. */
+bool krc_expired_has_file(const struct krc_expired *expired, int64_t from, int64_t to);
+
 /* Adds the files that begin from `from` on and before the file at `next`. */
 int krc_expired_add(struct krc_expired *expired, int64_t from, int64_t next, int64_t reach,
                     krc_error *error) KRC_MUST_USE;

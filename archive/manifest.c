@@ -52,8 +52,9 @@ struct krc_offset_range krc_range_of_file(const struct krc_manifest_history *h, 
 bool krc_file_has_expired(const struct krc_manifest_history *h,
                           const struct krc_manifest_file *file)
 {
-    int64_t kept = krc_expired_skip(&h->expired, file->span.from);
-    return krc_is_stand_in(file) ? kept >= file->span.to : kept > file->span.from;
+    const struct krc_file_span *span = &file->span;
+    return krc_is_stand_in(file) ? krc_expired_skip(&h->expired, span->from) >= span->to
+                                 : krc_expired_has_file(&h->expired, span->from, span->to);
 }
 
 int krc_manifest_path(struct krc_manifest *m, const struct krc_storage *storage, const char *name,

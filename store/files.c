@@ -108,7 +108,6 @@ static int take_row(struct krc_store *store, sqlite3_stmt *row, krc_stored_file_
                                    .last_offset = number_in(row, 4),
                                    .records = number_in(row, 5),
                                    .bytes = number_in(row, 6),
-
                                    .is_finished = number_in(row, 7) == 1,
                                    .name = (const char *)sqlite3_column_text(row, 8),
                                    .min_time_ms = number_in(row, 10),
@@ -256,6 +255,21 @@ int krc_store_put_file(struct krc_store *store, const struct krc_stored_file *fi
         " records = records + ?6, bytes = ?7, finished = ?8, checksum = excluded.checksum,"
         " marks = ?14," WIDEN("min_time_ms", "min") "," WIDEN("max_time_ms", "max");
     return change(store, sql, &store->statements[KRC_PUT_FILE], file, error);
+}
+
+#define IN_RANGE OF_PARTITION " AND history = ?3 AND first_offset BETWEEN ?4 AND ?5"
+#define FIRST_IN_RANGE "(SELECT min(first_offset) FROM files" IN_RANGE ")"
+
+int krc_store_join_files(struct krc_store *store, const struct krc_stored_file *range,
+                         krc_error *error)
+{
+    static const char widen[] =
+        "UPDATE files SET (last_offset, records, min_time_ms, max_time_ms) ="
+        " (SELECT max(last_offset), sum(records), min(min_time_ms), max(max_time_ms)"
+        " FROM files" IN_RANGE ")" IN_RANGE " AND first_offset = " FIRST_IN_RANGE;
+    KRC_TRY(change(store, widen, NULL, range, error));
+    return change(store, "DELETE FROM files" IN_RANGE " AND first_offset > " FIRST_IN_RANGE, NULL,
+                  range, error);
 }
 
 int krc_store_finish_other_file(struct krc_store *store, const struct krc_stored_file *key,

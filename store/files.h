@@ -72,6 +72,11 @@ int krc_store_make_archive(struct krc_store *store, krc_error *error) KRC_MUST_U
 int krc_store_put_file(struct krc_store *store, const struct krc_stored_file *file,
                        krc_error *error) KRC_MUST_USE;
 
+/* Joins the rows of a history's files that begin from `first_offset` up to `last_offset` into the first
+ * of them, so that their absence still shows. */
+int krc_store_join_files(struct krc_store *store, const struct krc_stored_file *range,
+                         krc_error *error) KRC_MUST_USE;
+
 /* Each text of columns is stored once; its checksum is its id. */
 int krc_store_put_columns(struct krc_store *store, const struct krc_stored_file *file,
                           krc_error *error) KRC_MUST_USE;

@@ -83,9 +83,12 @@ static bool needs_order(const struct prune_planner *p, const struct krc_manifest
 static int is_to_expire(const struct prune_planner *p, const struct krc_manifest_history *h,
                         struct krc_manifest_file *file, bool follows_kept)
 {
+    if (p->takes_only_missing && file->storage != NULL)
+        return 0;
+    if (krc_file_has_expired(h, file))
+        return 1;
     if (!file->row.is_finished || file->state == KRC_ARCHIVED_STAGED ||
-        file->state == KRC_ARCHIVED_SKIPPED || (needs_order(p, h->manifest) && follows_kept) ||
-        (p->takes_only_missing && file->storage != NULL))
+        file->state == KRC_ARCHIVED_SKIPPED || (needs_order(p, h->manifest) && follows_kept))
         return 0;
     int age = age_of(p, h, file, follows_kept);
     if (age == AGE_UNKNOWN)
@@ -160,7 +163,7 @@ static int expire_files(const struct prune_planner *p, struct krc_manifest_histo
     while (some.end < h->file_count) {
         size_t i = some.end++;
         struct krc_manifest_file *file = &h->files[i];
-        int expires = krc_file_has_expired(h, file) ? 1 : is_to_expire(p, h, file, follows_kept);
+        int expires = is_to_expire(p, h, file, follows_kept);
         KRC_TRY(expires);
         follows_kept = !expires;
         keeps_any |= !expires;

@@ -4,6 +4,7 @@
 #include "admin/archive/selection.h"
 #include "admin/points/shelf.h"
 #include "admin/prune/plan.h"
+#include "admin/prune/rows.h"
 #include "admin/prune/sweep.h"
 #include "archive/load.h"
 
@@ -79,16 +80,19 @@ static int prune_manifest(const struct krc_prune_request *r, struct krc_manifest
 
 static int prune_archive(const struct krc_prune_request *r, krc_pruning *result, krc_error *error)
 {
-    const struct krc_manifest_scope scope = {
-        KRC_ALL_FILES.offsets, .until_ms = r->before_ms, r->selects, r->selection,
-        .has_expired = !krc_option_number(r->options, KRC_OPTION_MISSING_ONLY)};
-    struct krc_manifest *m;
     if (r->archive == NULL || r->archive[0] == '\0' || r->before_ms < 0)
         return krc_fail(error, KRC_E_INVALID,
                         "nothing to prune: name an archive, and a time after 1970");
+    const struct krc_manifest_scope scope = {
+        KRC_ALL_FILES.offsets, .until_ms = r->before_ms, r->selects, r->selection,
+        .has_expired =
+            !krc_option_number(r->options, KRC_OPTION_MISSING_ONLY) || !krc_is_s3_url(r->archive)};
+    struct krc_manifest *m;
     KRC_TRY(krc_manifest_open_part(&m, r->archive, krc_config_get(r->config, "archive.store.file"),
                                    r->config, &scope, error));
     int rc = prune_manifest(r, m, result, error);
+    if (rc >= 0 && !krc_option_number(r->options, KRC_OPTION_DRY_RUN))
+        rc = krc_prune_rows(r, m, error);
     krc_manifest_close(m);
     return rc < 0 ? rc : KRC_OK;
 }

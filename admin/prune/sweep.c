@@ -50,6 +50,9 @@ static int sweep_files(struct sweeping *s, krc_error *error)
         s->done += some;
         krc_options_report(s->request->options, &(struct krc_progress){s->done, .total = s->count});
     }
+    for (size_t i = 0; i < s->m->file_count; i++)
+        if (is_swept(s, &s->m->files[i]))
+            s->m->files[i].storage = NULL;
     return KRC_OK;
 }
 
@@ -112,7 +115,7 @@ static int sweep_journal(void *arg, size_t index, krc_error *error)
     return limit > 0 ? sweep_commits_below(&s, first, files, limit, error) : KRC_OK;
 }
 
-int krc_prune_sweep(const struct krc_prune_request *request, const struct krc_manifest *m,
+int krc_prune_sweep(const struct krc_prune_request *request, struct krc_manifest *m,
                     krc_error *error)
 {
     struct sweeping s = {request, .m = m};

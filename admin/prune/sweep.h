@@ -8,7 +8,7 @@
 #include "archive/manifest.h"
 
 /* First the files, and then the commits, by which the next prune would find those that are left. */
-int krc_prune_sweep(const struct krc_prune_request *request, const struct krc_manifest *manifest,
+int krc_prune_sweep(const struct krc_prune_request *request, struct krc_manifest *manifest,
                     krc_error *error) KRC_MUST_USE;
 
 #endif

@@ -5,7 +5,9 @@ import json
 import os
 import random
 import re
+import sqlite3
 import time
+from contextlib import closing
 from pathlib import Path
 
 import pytest
@@ -72,6 +74,33 @@ def test_a_plan_and_then_the_prune(minio, proxy, hourly, tmp_path, format, place
     if format not in ("parquet", "raw"):
         files = rows("files", archive)
         assert offsets(archive) == [*range(files[0]["firstOffset"], files[-1]["lastOffset"] + 1)]
+
+
+@pytest.mark.parametrize("flags", [[], ["--missing-only"]])
+def test_a_store_does_not_grow_with_expired_files(hourly, tmp_path, flags):
+    archive = tmp_path / "archive"
+    for hour in 4, 8:
+        grow(hourly, archive, [10 * hour + 20], "--rotate", 1)
+        put(archive, dict.fromkeys(data_of(archive)[:-2] if flags else []))
+        prune(archive, hour, *flags)
+        with closing(sqlite3.connect(archive / "krc.db")) as db:
+            assert [n for (n,) in db.execute("SELECT records FROM files")] == [10 * hour, 10, 10]
+    krc("verify", "-d", archive)
+    put(archive, {name: None for name in files_of(archive) if "/expired/" in name})
+    assert offsets(archive, "-o", 55, status=3) == [*range(80, 100)]
+
+
+def test_joined_rows_with_an_older_record_of_expiry(hourly, tmp_path):
+    """As a copy has them that was made during a prune."""
+    archive = tmp_path / "archive"
+    grow(hourly, archive, [100], "--rotate", 1)
+    prune(archive, 4)
+    older = {name: data for name, data in files_of(archive).items() if "/expired/" in name}
+    prune(archive, 8)
+    put(archive, {name: None for name in files_of(archive) if "/expired/" in name} | older)
+    assert offsets(archive, "-o", 55, status=3) == [*range(80, 100)]
+    prune(archive, 8)
+    assert offsets(archive) == [*range(80, 100)]
 
 
 def test_a_stored_position_is_out_of_range(prefix, hourly, tmp_path):
