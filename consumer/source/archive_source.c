@@ -18,7 +18,7 @@ struct archive_source {
     int codec;
     int64_t offered; /* the last answer to where the log starts, or where a time is; -1: none */
     enum krc_reader_wish wish;
-    int64_t sought; /* where reading has begun */
+    int64_t sought; /* where reading has begun; -1: it has not since the last seek */
     int64_t start;  /* of the log; for a reader that has begun at expired offsets, their end */
 
     struct krc_archive_window *window; /* NULL: the partition has the files that are being read */
@@ -186,6 +186,23 @@ static int read_item(struct archive_source *s, struct krc_buffer *scratch, struc
                    : pass_archive_gap(&s->base, item, s->limit, error);
 }
 
+/* The default history changes when one expires, and only a topic id tells of which an offset is. */
+static int check_history_of(const struct krc_archived_partition *p, int64_t offset,
+                            krc_error *error)
+{
+    if (!p->is_default_history || offset <= p->start)
+        return KRC_OK;
+    for (const struct krc_manifest_history *h = p->history; h->cause != KRC_HISTORY_FIRST; h--)
+        if (offset > h->account.from && offset <= h[-1].account.to &&
+            !krc_uuid_differs(&h[-1].topic_id, &p->history->topic_id))
+            return krc_fail(error, KRC_E_AMBIGUOUS,
+                            "offset %lld of %s-%d may be from history %d, which has expired: read "
+                            "from the beginning, or set archive.history=%d if it is from that one",
+                            (long long)offset, h->topic, (int)h->partition, (int)h[-1].number,
+                            (int)p->history->number);
+    return KRC_OK;
+}
+
 static int fill_item(struct archive_source *s, bool settled, struct krc_buffer *scratch,
                      struct krc_item *item, krc_error *error)
 {
@@ -195,6 +212,8 @@ static int fill_item(struct archive_source *s, bool settled, struct krc_buffer *
         s->wish = position == s->offered || s->base.config->archive_start_ms >= 0
                       ? KRC_WANTS_WHAT_IS_KEPT
                       : KRC_WANTS_EACH_OFFSET;
+        if (s->sought < 0 && s->wish == KRC_WANTS_EACH_OFFSET)
+            KRC_TRY(check_history_of(s->partition, position, error));
         s->sought = position;
         s->window_files = FIRST_WINDOW_FILES;
         s->stable = INT64_MAX;
@@ -387,28 +406,11 @@ static bool remark_later_history(const struct archive_source *s, struct krc_even
     return true;
 }
 
-/* Only a topic id tells in which history a position was stored. */
-static bool may_be_of_earlier_history(const struct krc_manifest_history *h, int64_t position)
-{
-    for (const struct krc_manifest_history *e = h; e->cause != KRC_HISTORY_FIRST; e--)
-        if (position > e->account.from && position <= e[-1].account.to &&
-            !krc_uuid_differs(&e[-1].topic_id, &h->topic_id))
-            return true;
-    return false;
-}
-
 static bool remark_expired_history(const struct archive_source *s, struct krc_event *event)
 {
     const struct krc_manifest_history *h = s->partition->history;
-    bool is_doubtful = s->wish == KRC_WANTS_EACH_OFFSET && s->sought > s->start &&
-                       may_be_of_earlier_history(h, s->sought);
-    if (is_doubtful)
-        event->type = KRC_EVENT_LOST;
     snprintf(event->message, sizeof event->message,
-             "this is history %d, because the earlier ones have expired%s", (int)h->number,
-             is_doubtful ? "; if the start offset is from one of those, records were passed over: "
-                           "read from the beginning, or confirm it with archive.history"
-                         : "");
+             "this is history %d, because the earlier ones have expired", (int)h->number);
     return s->partition->is_default_history && h->cause != KRC_HISTORY_FIRST;
 }
 
@@ -470,6 +472,7 @@ int krc_archive_source_expect(const struct krc_log_place *place, int64_t start, 
 
 static void forget_seek(struct krc_source *source)
 {
+    archive_of(source)->sought = -1;
     archive_of(source)->start = archive_of(source)->partition->start;
 }
 
@@ -504,6 +507,7 @@ int krc_archive_source_new(struct krc_source **source, const struct krc_log_plac
     *s = (struct archive_source){krc_source_with(&table, &filter, config, codecs, place->topic_id),
                                  krc_archived(place),
                                  .offered = -1,
+                                 .sought = -1,
                                  .start = krc_archived(place)->start,
                                  .expected = -1,
                                  .stable = INT64_MAX};

@@ -148,7 +148,11 @@ def test_a_history_that_has_wholly_expired(prefix, hourly, tmp_path, new_id):
         krc("replay", "-d", hourly, "--to", prefix, "--new-history", status=status)
     prune(prefix, 20)
     assert offsets(prefix) == [*range(40 if new_id == "B" else 0, 50)]
-    assert offsets(prefix, *stored, status=3) == [*range(45 if new_id == "B" else 0, 50)]
+    if new_id == "B":
+        done = krc("read", "-d", prefix, *stored, "-c", 1, status=1)
+        assert b"may be from history 1" in done.stderr and not done.stdout
+    else:
+        assert offsets(prefix, *stored, status=3) == [*range(50)]
     assert offsets(prefix, "-o", 45, "-X", "archive.history=2") == [*range(45, 50)]
     assert offsets(prefix, "-X", "archive.history=1") == []
 
