@@ -130,8 +130,9 @@ static int check(void *arg)
     bool is_cluster = cmd_source_is_cluster(&options->source);
     if (status == CMD_DONE)
         status = check_offsets(options, is_cluster);
-    if (status == CMD_DONE && !is_cluster && options->source.from.kind == CMD_TIME)
-        status = announce_start(&options->source);
+    if (status == CMD_DONE && !is_cluster)
+        status = options->source.from.kind == CMD_TIME ? announce_start(&options->source)
+                                                       : cmd_announce_whole_logs(&options->source);
     if (status != CMD_DONE)
         return status;
     options->source.follows = is_cluster && options->source.until.kind == CMD_NOT_GIVEN;

@@ -516,6 +516,8 @@ static int check(void *arg)
         status = configure_period(arguments);
     if (status == CMD_DONE)
         status = check_reset_policy(arguments);
+    if (status == CMD_DONE)
+        status = cmd_announce_whole_logs(source);
     if (status != CMD_DONE)
         return status;
     if (source->from.kind == CMD_NOT_GIVEN)

@@ -579,3 +579,12 @@ int cmd_source_check_join(const struct cmd_source *source, const char *command, 
                              command);
     return CMD_DONE;
 }
+
+int cmd_announce_whole_logs(const struct cmd_source *source)
+{
+    bool is_whole = (source->from.kind == CMD_NOT_GIVEN || source->from.kind == CMD_EARLIEST) &&
+                    source->until.kind == CMD_NOT_GIVEN && source->max_messages == 0;
+    return is_whole && strcmp(krc_config_get(source->config, "archive.start.ms"), "-1") == 0
+               ? cmd_configure(source->config, "archive.start.ms", "0")
+               : CMD_DONE;
+}

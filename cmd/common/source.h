@@ -69,6 +69,10 @@ bool cmd_awaits_time(const struct cmd_source *source);
 /* Whether all the flags together make sense, and name a source. */
 int cmd_source_check(struct cmd_source *source, const char *command);
 
+/* If no flag limits the range, all files of a bucket are looked up at once.  Only that is sure to show
+ * a partition whose journal is gone. */
+int cmd_announce_whole_logs(const struct cmd_source *source);
+
 /* With --join the group assigns partitions and their start offsets: CMD_USAGE where flags do, too.
  * `end`: until when partitions are read. */
 int cmd_source_check_join(const struct cmd_source *source, const char *command, const char *end);

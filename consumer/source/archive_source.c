@@ -197,7 +197,7 @@ static int check_history_of(const struct krc_archived_partition *p, int64_t offs
             !krc_uuid_differs(&h[-1].topic_id, &p->history->topic_id))
             return krc_fail(error, KRC_E_AMBIGUOUS,
                             "offset %lld of %s-%d may be from history %d, which has expired: read "
-                            "from the beginning, or set archive.history=%d if it is from that one",
+                            "from the beginning, or set archive.history=%d to use it there",
                             (long long)offset, h->topic, (int)h->partition, (int)h[-1].number,
                             (int)p->history->number);
     return KRC_OK;
@@ -209,7 +209,7 @@ static int fill_item(struct archive_source *s, bool settled, struct krc_buffer *
     int64_t position = item->from;
     if (position != s->expected || s->limit > end_of_reading(s)) {
         s->limit = -1;
-        s->wish = position == s->offered || s->base.config->archive_start_ms >= 0
+        s->wish = position == s->offered || s->base.config->archive_start_ms > 0
                       ? KRC_WANTS_WHAT_IS_KEPT
                       : KRC_WANTS_EACH_OFFSET;
         if (s->sought < 0 && s->wish == KRC_WANTS_EACH_OFFSET)

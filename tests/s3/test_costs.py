@@ -92,6 +92,14 @@ def test_what_is_not_looked_up_is_never_taken_for_empty(proxy, backups):
         assert f"lacks the commit of {stem}" in krc(*flags, "-o", -1, status=3).stderr.decode()
 
 
+def test_a_whole_read_notices_each_journal_that_is_gone(proxy, backups, tmp_path):
+    proxy.answer = backups[0].answer
+    for name in [f"other/{i}" for i in range(2000)] + [f"p-0/{0:020}.log"]:
+        backups[0].written[name] = b"of no commit"
+    for command in ["read"], ["replay", "--to", tmp_path / "copy"]:
+        assert b"lacks the commit of p-0" in krc(*command, "-d", Backup.url, status=3).stderr
+
+
 @pytest.mark.parametrize("format", BACKUPS)
 def test_looking_up_later_changes_no_result(prefix, format):
     def outcome(*command):
@@ -101,7 +109,7 @@ def test_looking_up_later_changes_no_result(prefix, format):
     def check():
         times = [f"@{row['timestamp']}" for row in rows("read", *TXNS, "-p", 0)[5::25]]
         for command in [
-            ["read", "-J"],
+            ["read", "-J", "-c", 999],
             ["txns", "-J"],
             ["offsets", "at", "-J"],
             *(["read", "--digest", "-o", offset] for offset in range(0, 189, 47)),
