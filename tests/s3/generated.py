@@ -31,7 +31,8 @@ def time_of(file):
 
 
 def segment(file):
-    return batch(file * RECORDS, [Record(b"%08d" % file, timestamp=time_of(file))] * RECORDS)
+    offsets = range(file * RECORDS, (file + 1) * RECORDS)
+    return batch(offsets[0], [Record(b"%08d" % i, timestamp=time_of(file)) for i in offsets])
 
 
 def log_with(directory, partitions, file):

@@ -103,7 +103,7 @@ def test_a_whole_read_notices_each_journal_that_is_gone(proxy, backups, tmp_path
 @pytest.mark.parametrize("format", BACKUPS)
 def test_looking_up_later_changes_no_result(prefix, format):
     def outcome(*command):
-        done = run(*command, "-d", prefix, "-q")
+        done = run(*command, "-d", prefix)
         return done.returncode, done.stdout
 
     def check():
