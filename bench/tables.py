@@ -21,7 +21,7 @@ from logs import TIME, Record, batch  # noqa: E402
 from measure import BUILD, Runs, ratio, table  # noqa: E402
 from topics import Registry, Topic, array, field, record  # noqa: E402
 
-RUNS = 3
+RUNS, PAGE = 9, 1 << 20
 FORMS: list[list[str]] = [[], ["--portable"]]
 rng = random.Random(1)
 WORDS = [rng.randbytes(rng.randint(2, 5)).hex() for _ in range(2000)]
@@ -67,8 +67,18 @@ def wide(topic: Topic, count: int, columns: int) -> list[bytes]:
     return [write(dict(zip(fields, row, strict=True))) for row in rows]
 
 
+def zstd_alone(plain: bytes) -> float:
+    codec, began = pyarrow.Codec("zstd", 1), time.process_time()
+    for at in range(0, len(plain), PAGE):
+        codec.compress(memoryview(plain)[at:at + PAGE])
+    return time.process_time() - began
+
+
 def beside_pyarrow(topic: Topic, *flags: str) -> list[str]:
     theirs: list[float] = []
+    compressing: list[float] = []
+    replay(topic, Runs(), *flags, "--compress", "none")
+    plain = b"".join(path.read_bytes() for path in topic.out.rglob("*.parquet"))
     ours, reading, file = Runs(), Runs(), topic.work / "pyarrow.parquet"
     for _ in range(RUNS):
         replay(topic, ours, *flags)
@@ -78,11 +88,12 @@ def beside_pyarrow(topic: Topic, *flags: str) -> list[str]:
         began = time.process_time()
         pyarrow.parquet.write_table(rows, file, compression="zstd", compression_level=1)
         theirs.append(time.process_time() - began)
+        compressing.append(zstd_alone(plain))
     writing = [a - b for a, b in zip(ours.cpu, reading.cpu, strict=True)]
     size = sum(path.stat().st_size for path in topic.out.rglob("*.parquet"))
     return [f"{len(rows):,}", "yes" if "--portable" in flags else "no", f"{median(writing):.2f}",
-            f"{median(theirs):.2f}", ratio(writing, theirs), f"{size / file.stat().st_size:.2f}",
-            f"{max(ours.peak):.0f}"]
+            f"{median(theirs):.2f}", ratio(writing, theirs), ratio(compressing, theirs),
+            f"{size / file.stat().st_size:.2f}", f"{max(ours.peak):.0f}"]
 
 
 def writing_rows() -> Iterator[list[str]]:
@@ -145,7 +156,7 @@ def growth_rows() -> Iterator[list[str]]:
         for size, runs in zip(sizes, both, strict=True):
             with new_topic() as topic:
                 flags = make(topic, size)
-                for _ in range(1 if make is versions else RUNS):
+                for _ in range(1 if make is versions else 3):
                     replay(topic, runs, "--portable", *topic.decode, *flags)
         yield [str(make.__doc__), " → ".join(f"{size:,}" for size in sizes),
                " → ".join(f"{1000 * median(runs.cpu):.0f}" for runs in both),
@@ -154,10 +165,12 @@ def growth_rows() -> Iterator[list[str]]:
 
 if __name__ == "__main__":
     pyarrow.set_cpu_count(1)
-    print("## Tables\n\n`make bench-tables`: median CPU seconds of three runs, with zstd's level 1 "
+    print("## Tables\n\n`make bench-tables`: median CPU seconds of nine runs, with zstd's level 1 "
           "on one thread. krc's are those of a replay of a log\ndirectory less those of reading "
-          "it, and include decoding. pyarrow only writes the same table from memory.\n")
-    print(table(["records", "count", "portable", "krc", "pyarrow", "× pyarrow", "size × pyarrow",
-                 "peak MB"], [*writing_rows()]))
+          "it, and include decoding. pyarrow only writes the same table from memory. "
+          "*zstd alone* is what\npyarrow's codec takes for the uncompressed bytes of krc's files, "
+          "in pieces of 1 MiB, as a share of pyarrow's time.\n")
+    print(table(["records", "count", "portable", "krc", "pyarrow", "× pyarrow", "zstd alone",
+                 "size × pyarrow", "peak MB"], [*writing_rows()]))
     print("Whole portable replays, as the schema grows. The registry is a mock.\n")
     print(table(["job", "number", "CPU ms", "× the smaller", "peak MB"], [*growth_rows()]))
