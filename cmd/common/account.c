@@ -251,8 +251,10 @@ static void report_note(void *messages, const struct krc_event *event)
 krc_config *cmd_new_config(struct cmd_messages *messages)
 {
     krc_config *config = krc_config_new();
-    /* A command commits by itself, after it has flushed its output. */
-    if (config == NULL || krc_config_set(config, "enable.auto.commit", "false", NULL) < 0) {
+    /* A command commits by itself, after it has flushed its output.  It looks up a bucket's files as
+     * it reads them, unless it reads all (cmd_announce_whole_logs). */
+    if (config == NULL || krc_config_set(config, "archive.start.ms", "-1", NULL) < 0 ||
+        krc_config_set(config, "enable.auto.commit", "false", NULL) < 0) {
         krc_config_free(config);
         return NULL;
     }

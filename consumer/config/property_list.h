@@ -48,9 +48,9 @@ enum {
     P_NUMBER("archive.history", "number", "0", krc_value_number, archive_history, 0, INT32_MAX, \
         "which history to read from an archive whose topic was recreated or truncated; 0: the " \
         "first that has not expired, with a warning if there is a later one"), \
-    P_NUMBER("archive.start.ms", "number", "-1", krc_value_number, archive_start_ms, -1, INT64_MAX, \
+    P_NUMBER("archive.start.ms", "milliseconds", "0", krc_value_number, archive_start_ms, -1, INT64_MAX, \
         "look up a bucket's files from this timestamp on at once; -1: when they are read. " \
-        "Above 0, expired offsets are no loss. krc read -o @TIME sets it"), \
+        "Above 0, expired offsets are no loss. The command sets it"), \
     P_KEPT("archive.store.file", "path", "", \
         "the store of the first archive in log.dirs, if its replay had one of its own"), \
     P_MS("auto.commit.interval.ms", "5000", commit_interval_ms, 0, INT32_MAX, \

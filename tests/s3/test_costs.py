@@ -5,7 +5,7 @@ import re
 from pathlib import Path
 
 import pytest
-from archived import BACKUPS, TXNS, rows, run, store_with
+from archived import BACKUPS, TXNS, in_python, rows, run, store_with
 from conftest import Prefix
 from generated import DAY, RECORDS, Backup, commit_name, log_with, time_of
 from logs import Record, krc, write_log
@@ -94,10 +94,11 @@ def test_what_is_not_looked_up_is_never_taken_for_empty(proxy, backups):
 
 def test_a_whole_read_notices_each_journal_that_is_gone(proxy, backups, tmp_path):
     proxy.answer = backups[0].answer
-    for name in [f"other/{i}" for i in range(2000)] + [f"p-0/{0:020}.log"]:
+    for name in [f"other/{i}" for i in range(2000)] + [f"p-{p}/{0:020}.log" for p in (0, 1)]:
         backups[0].written[name] = b"of no commit"
     for command in ["read"], ["replay", "--to", tmp_path / "copy"]:
         assert b"lacks the commit of p-0" in krc(*command, "-d", Backup.url, status=3).stderr
+    assert b"lacks the commit of p-0" in in_python(Backup.url, "p").stderr
 
 
 @pytest.mark.parametrize("format", BACKUPS)

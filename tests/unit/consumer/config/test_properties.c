@@ -47,7 +47,7 @@ START_TEST(all_properties)
     static const char *const list[][2] = {
         {"allow.auto.create.topics", "false"},
         {"archive.history", "0"},
-        {"archive.start.ms", "-1"},
+        {"archive.start.ms", "0"},
         {"archive.store.file", ""},
         {"auto.commit.interval.ms", "5000"},
         {"auto.offset.reset", "nearest"},
