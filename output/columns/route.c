@@ -105,8 +105,18 @@ static bool counts_time(struct destination to, const struct krc_type *from)
            from->is_branch == to.type->is_branch;
 }
 
-/* Its members are read as if its schema were that of the columns. */
-static bool plan_open_object(struct destination to, struct krc_route *route)
+/* Whether a string is base64, or an integer a time, only the writer's schema can say. */
+static bool is_native_to_json(const struct krc_type *type)
+{
+    const struct krc_type *member;
+    KRC_EACH_TYPE (member, type)
+        if (!is_native_to_json(member))
+            return false;
+    return !krc_is_temporal(type) && type->kind != KRC_TYPE_DECIMAL && type->kind != KRC_TYPE_BYTES;
+}
+
+/* The value is read as if its schema were that of the columns. */
+static bool plan_document(struct destination to, struct krc_route *route)
 {
     struct krc_shape_builder builder = {.arena = to.arena};
     struct krc_json_shape *shape = krc_arena_take(to.arena, sizeof *shape);
@@ -120,7 +130,8 @@ static bool plan_open_object(struct destination to, struct krc_route *route)
     krc_shape_from_type(&builder, shape, to.type, depth);
     krc_describe_json(shape, &types, &from);
     bool ok = !builder.has_failed && !types.has_failed && plan_plain(to, &from, route);
-    route->shape = shape;
+    if (route->kind != KRC_ROUTE_UNFIT)
+        route->shape = shape;
     krc_arena_free(&types.arena);
     return ok;
 }
@@ -128,6 +139,8 @@ static bool plan_open_object(struct destination to, struct krc_route *route)
 static bool plan_plain(struct destination to, const struct krc_type *from, struct krc_route *route)
 {
     enum krc_type_kind kind = krc_common_kind(to.type, from);
+    if (from->vacancy == KRC_ANY_VALUE && is_native_to_json(to.type))
+        return plan_document(to, route);
     if (kind == KRC_TYPE_NOTHING) {
         *route = route_to(to.column, KRC_ROUTE_UNFIT);
         return true;
@@ -139,7 +152,7 @@ static bool plan_plain(struct destination to, const struct krc_type *from, struc
         return true;
     }
     if (from->vacancy == KRC_ANY_FIELDS)
-        return plan_open_object(to, route);
+        return plan_document(to, route);
     *route = route_to(to.column, KRC_ROUTE_NESTED);
     if (from->first == NULL)
         return true;

@@ -20,12 +20,9 @@ enum krc_route_kind {
 
 struct krc_route {
     struct krc_column *column;
-    struct krc_route *members; /* as in the writer's type */
-    union {
-        const struct krc_json_shape
-            *shape;                  /* NESTED: stands in for a schema that names no members */
-        const struct krc_type *time; /* SCALAR: the logical type of the writer's plain integers */
-    }; /* or NULL */
+    struct krc_route *members;          /* as in the writer's type */
+    const struct krc_json_shape *shape; /* stands in for a schema that leaves it open; or NULL */
+    const struct krc_type *time; /* the logical type of the writer's plain integers; or NULL */
     uint32_t count;
     uint8_t kind;
     bool enters_union; /* the slot is that of the column's parent */

@@ -338,10 +338,10 @@ static bool is_typed(const struct krc_visitor *visitor)
     return s->whole.depth == 0 && s->top->next->kind > KRC_ROUTE_JSON;
 }
 
-static const struct krc_json_shape *shape_of_object(const struct krc_visitor *visitor)
+static const struct krc_json_shape *shape_of_document(const struct krc_visitor *visitor)
 {
     const struct krc_route *next = ((const struct krc_shredder *)visitor)->top->next;
-    return is_typed(visitor) && next->kind == KRC_ROUTE_NESTED ? next->shape : NULL;
+    return is_typed(visitor) ? next->shape : NULL;
 }
 
 static int take_writer_schema(struct krc_visitor *visitor, const struct krc_writer_schema *schema,
@@ -355,7 +355,8 @@ void krc_shredder_begin(struct krc_shredder *s, struct krc_column_routes *routes
                         size_t len, size_t cells)
 {
     s->visitor = (struct krc_visitor){
-        shred, is_typed, take_writer_schema, .counts_fields = true, shape_of_object, shred_fields};
+        shred,       is_typed, take_writer_schema, .counts_fields = true, shape_of_document,
+        shred_fields};
     s->faults[0] = '\0';
     s->is_truncated = false;
     s->routes = routes;

@@ -42,6 +42,8 @@ void krc_describe_json(const void *self, struct krc_types *types, struct krc_typ
          type = type->next, member++) {
         type->name = (const char *)member->name.data;
         krc_describe_json(member, types, type);
+        if (member->kind == KRC_TYPE_JSON && !member->is_open_object)
+            type->vacancy = KRC_ANY_VALUE;
     }
 }
 

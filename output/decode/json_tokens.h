@@ -90,12 +90,8 @@ struct krc_json_number {
 };
 struct krc_json_number krc_json_take_number(struct krc_cursor *in); /* after the blanks */
 
-/* Whether it has more digits than any double is printed with, or is a larger integer than 2^53. */
-static inline bool krc_json_exceeds_double(const struct krc_json_number *n)
-{
-    return n->count > 22 || (n->count > 19 && n->digits.data[0] != '0') ||
-           n->mantissa > (n->exponent == 0 ? UINT64_C(1) << 53 : UINT64_C(99999999999999999));
-}
+/* Whether its double, printed with as many digits, is the same number. */
+bool krc_json_is_kept(const struct krc_json_number *number, double real);
 
 /* False: it is out of range, or is not whole.  A decimal is written into `room`. */
 bool krc_json_to_integer(const struct krc_json_number *number, int64_t *integer);

@@ -91,7 +91,7 @@ static bool read_quoted(struct json_walk *w, struct krc_value *value)
 /* Below the least normal number, digits are lost. */
 static bool is_rounded(const struct krc_json_number *n, bool is_float, double real)
 {
-    return krc_json_exceeds_double(n) ||
+    return !krc_json_is_kept(n, real) ||
            (is_float && n->mantissa > (n->exponent == 0 ? 1U << FLT_MANT_DIG : 999999999U)) ||
            (n->mantissa != 0 && fabs(real) < (is_float ? (double)FLT_MIN : DBL_MIN));
 }
@@ -285,11 +285,12 @@ static void walk_items(struct json_walk *w, const struct krc_json_shape *shape)
     is_map ? KRC_VISIT(w->d, END_MAP) : KRC_VISIT(w->d, END_LIST);
 }
 
-static void walk_document(struct json_walk *w, const struct krc_json_shape *shape)
+static void walk_document(struct json_walk *w)
 {
+    const struct krc_json_shape *shape;
     const struct krc_visitor *v = w->d->visitor;
-    bool may_ask = shape->is_open_object && v->shape_of_object != NULL && krc_decoding_ok(w->d);
-    if (may_ask && (shape = v->shape_of_object(v)) != NULL)
+    bool may_ask = v->shape_of_document != NULL && krc_decoding_ok(w->d);
+    if (may_ask && (shape = v->shape_of_document(v)) != NULL)
         walk_value(w, shape);
     else
         KRC_VISIT(w->d, JSON, .bytes = krc_json_take_value(w->in));
@@ -301,7 +302,7 @@ static void walk_value(struct json_walk *w, const struct krc_json_shape *shape)
     if (first == 'n' && krc_json_take_text(w->in, krc_bytes_of("null")))
         KRC_VISIT(w->d, NULL);
     else if (shape->kind == KRC_TYPE_JSON)
-        walk_document(w, shape);
+        walk_document(w);
     else if (shape->kind < KRC_TYPE_LIST ||
              !krc_json_take(w->in, shape->kind == KRC_TYPE_LIST ? '[' : '{'))
         walk_scalar(w, shape, first);

@@ -31,7 +31,7 @@ struct krc_type_alias {
 };
 
 /* Why a type is JSON, if another version may give it columns.  That is not stored. */
-enum krc_vacancy { KRC_NOT_VACANT, KRC_ONLY_NULL, KRC_NO_FIELDS, KRC_ANY_FIELDS };
+enum krc_vacancy { KRC_NOT_VACANT, KRC_ONLY_NULL, KRC_ANY_VALUE, KRC_NO_FIELDS, KRC_ANY_FIELDS };
 
 /* A LIST has one member, and so has a MAP, whose keys are strings.  A RECORD has at least one.  A
  * union is a RECORD whose members are branches. */

@@ -64,9 +64,9 @@ struct krc_visitor {
                  krc_error *error);
     /* For now, it needs no FIELD before a record's first member, or the one after the last. */
     bool counts_fields;
-    /* How to read the next value, if that keeps its type, and is an object of JSON whose own schema
-     * names no members.  NULL: as one document. */
-    const struct krc_json_shape *(*shape_of_object)(const struct krc_visitor *visitor);
+    /* How to read the next value, if that keeps its type, and is JSON whose own schema
+     * leaves its type or its members open.  NULL: as one document. */
+    const struct krc_json_shape *(*shape_of_document)(const struct krc_visitor *visitor);
     /* As `visit` for each of the next fields of a record, but much faster.  None is nested, invalid or
      * truncated.  Only while it counts fields. */
     int (*visit_fields)(struct krc_visitor *visitor, const struct krc_value *values, size_t count,

@@ -174,7 +174,7 @@ static void merge_plain(struct type_merge *m, struct krc_type *type, const struc
     if (kind == KRC_TYPE_NOTHING ||
         (m->mode == KRC_MERGE_RESHAPE && other->vacancy == KRC_ANY_FIELDS)) {
         m->has_conflict = true;
-        if (takes_over(m))
+        if (takes_over(m) || (m->mode == KRC_MERGE_UNITE && other->vacancy == KRC_ANY_VALUE))
             copy_type(m->types, type, other);
     } else if (kind == KRC_TYPE_RECORD && type->kind != kind) {
         if (m->mode != KRC_MERGE_LOSSLESS || type->vacancy != KRC_ANY_FIELDS)

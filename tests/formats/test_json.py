@@ -88,6 +88,38 @@ def test_numbers(topic):
                     for n in map(Decimal, texts)]
 
 
+def test_dropped_digits_stay_in_the_bytes(topic):
+    rng, write = random.Random(1), topic.json(object_of(x=NUMBER))
+    kept = [repr(rng.random() * 10**rng.randint(-9, 14)) for _ in range(1000)]
+    kept += ["0.10000000000000001", "9007199254740992", "0." + "0" * 30 + "1"]
+    rounded = ["12345678901234.567", "9007199254740993.0", "9.007199254740993e15",
+               "0.1000000000000000001", f"0.{2**64 + 1}", str(2**64 + 1)]
+    values = [write(b'{"x":%s}' % text.encode()) for text in kept + rounded]
+    assert decoded(topic, values, "value_bytes") == [None] * len(kept) + values[len(kept):]
+
+
+@pytest.mark.parametrize("is_late", [False, True])
+def test_a_field_gets_several_types(topic, is_late):
+    old = topic.json(object_of(n=INTEGER, o=object_of(s=STRING)))({"n": 1})
+    if is_late:
+        topic.write([old]).replay("--portable")
+    new = topic.json(object_of(n={"type": ["integer", "string"]}, o={}))
+    topic.write([old, old, old, new({"n": 4, "o": {"s": "a"}}), new({"n": "x"})])
+    topic.replay("--portable")
+    assert query(topic, "value.n, value.o, value_error")[2:] == (
+        [(1, None, None), (4, {"s": "a"}, None),
+         (None, None, "value.n: it is not an integer of 64 bits")] if is_late else
+        [("1", None, None), ("4", '{"s":"a"}', None), ('"x"', None, None)])
+
+
+def test_a_string_of_several_types_is_not_taken_for_base64(topic):
+    price = NUMBER | {"title": CONNECT + "Decimal", "connect.parameters": {"scale": "2"}}
+    topic.write([old := topic.json(object_of(n=price))({"n": 1})]).replay("--portable")
+    new = topic.json(object_of(n={"type": ["number", "string"]}))({"n": "1234"})
+    topic.write([old, new]).replay("--portable")
+    assert query(topic, "value.n, value_bytes") == [(1, None), (None, new)]
+
+
 def test_damaged_text_is_judged_as_python_does(topic):
     rng, text = random.Random(1), rb'{"s": "a long\t\u00e9 text", "l":[-1.5e3, 0,null],"x":{"y":1}}'
     write = topic.json(object_of(s=STRING, l={"type": "array", "items": NUMBER}))
