@@ -4,18 +4,17 @@
  */
 #include "output/topic_layouts.h"
 
-#include <stdio.h>
-
 #include "base/clock.h"
 #include "base/vec.h"
 #include "output/bucket/layouts.h"
-#include "output/schema/layout.h"
+#include "output/layout_notes.h"
 
-enum { RENEW_MS = 60 * 60 * 1000, LAYOUT_ATTEMPTS_MAX = 1000 };
+enum { RENEW_MS = 60 * 60 * 1000, LAYOUT_ATTEMPTS_MAX = 1000, RECORDS_PER_STRAY = 100 };
 
 struct topic_layout {
     struct krc_strbuf text;    /* that this run has used last; empty: none */
     struct krc_census held[2]; /* the schemas that were added to it */
+    int64_t records[2];        /* with a schema, in all files; -1: another run or member has some */
     int64_t renew_at_ms;       /* a lifecycle rule must not delete it long before its files */
 };
 
@@ -62,7 +61,7 @@ struct layout_draft {
     struct krc_stored_layout stored;
     struct krc_layout layout;
     struct krc_strbuf text;
-    enum krc_layout_change change;
+    struct krc_layout_news news;
 };
 
 /* ---- The manifest ---------------------------------------------------------------------------- */
@@ -143,16 +142,40 @@ static int compare_earlier_layout(void *draft, struct krc_checksum id, const cha
 {
     struct layout_draft *d = draft;
     struct krc_layout earlier = empty_layout(d->out);
-    enum krc_layout_change change = KRC_SAME_COLUMNS;
     int rc = KRC_OK;
-    if (text == NULL && id.value != krc_columns_id(krc_built(&d->text)).value)
-        change = KRC_JOINED_BY_NAME;
+    if (text == NULL && d->news.change == KRC_SAME_COLUMNS &&
+        id.value != krc_columns_id(krc_built(&d->text)).value)
+        d->news.change = KRC_JOINED_BY_NAME;
     if (text != NULL && (rc = krc_layout_add_text(&earlier, text, error)) >= 0 &&
         (rc = krc_layout_finish(&earlier, error)) >= 0)
-        change = krc_layout_compare(&earlier, &d->layout);
-    d->change = change > d->change ? change : d->change;
+        krc_layout_news_add(&d->news, &earlier, &d->layout);
     krc_layout_free(&earlier);
     return rc;
+}
+
+/* A few stray records may be committed first, by the job that has least to do.  They must not cost
+ * the topic its columns. */
+static bool outvotes_files(const struct layout_draft *d, enum krc_record_field which)
+{
+    int64_t before = d->known->records[which];
+    return before > 0 &&
+           before <= krc_census_records(&d->request->census[which]) / RECORDS_PER_STRAY;
+}
+
+static void weigh_request(struct layout_draft *d, enum krc_record_field which)
+{
+    const struct krc_census *census = &d->request->census[which];
+    struct krc_layout_side *side = &d->layout.sides[which];
+    if (d->out->options.join || (side->is_settled && d->known->records[which] == 0))
+        d->known->records[which] = -1;
+    if (d->request->begins_history)
+        krc_layout_reconsider(&d->layout, which, census);
+    if (!krc_layout_is_foreign(&d->layout, which, census))
+        return;
+    if (outvotes_files(d, which))
+        side->is_settled = false;
+    else
+        krc_note_foreign_type(d->out, d->request->topic, which);
 }
 
 /* The registry is asked for the first version, and when a side gets its first records. */
@@ -161,39 +184,13 @@ static int add_requested(struct layout_draft *d, enum krc_record_field which, kr
     const struct krc_census *census = &d->request->census[which];
     struct krc_versions versions = {0};
     int rc = KRC_OK;
-    if (d->request->begins_history)
-        krc_layout_reconsider(&d->layout, which, census);
+    weigh_request(d, which);
     if (!d->layout.sides[which].is_settled && (census->count > 0 || d->stored.version == 0))
         rc = krc_decoder_list_versions(d->out->decoder, which, d->request->topic,
                                        krc_census_most_frequent(census), &versions, error);
     krc_layout_add(&d->layout, which, census, &versions);
     free(versions.list);
     return rc;
-}
-
-#define CAST(name, type) "'" name "':{name:'" name "',type:'" type "',default_value:NULL}"
-#define AS_JSON                                                                                \
-    "schema = MAP {" CAST("partition", "INT") ", " CAST("offset", "BIGINT") ", " CAST("value", \
-                                                                                      "JSON") "}"
-
-static void note_new_columns(const struct layout_draft *d)
-{
-    static const char *const directories[] = {"", "*/", "*/*/"};
-    const struct krc_decoder_owner *owner = krc_decoder_owner_of(d->out->decoder);
-    const char *topic = d->request->topic;
-    char text[1024];
-    snprintf(
-        text, sizeof text,
-        "a new version of the schema of \"%s\" has changed its columns; read old and new files "
-        "together with FROM read_parquet('%.400s/%s/%s*.parquet', %s) in DuckDB, and give other "
-        "engines the schema of the newest file",
-        topic, d->out->path, topic, directories[d->out->naming.by],
-        d->change == KRC_JOINED_BY_CAST ? AS_JSON : "union_by_name = true");
-    owner->note(owner->arg, KRC_KIND_COLUMNS_CHANGED, topic, text);
-    if (d->change == KRC_JOINED_WITH_NESTING)
-        owner->note(owner->arg, KRC_KIND_COLUMNS_CHANGED, topic,
-                    "if that query fails with an internal error, as it may in DuckDB 2.0.1, "
-                    "replace its last argument with " AS_JSON);
 }
 
 static bool is_stored_text(const struct layout_draft *d, const struct krc_strbuf *text)
@@ -205,7 +202,8 @@ static bool holds_all_requested(const struct layout_draft *d)
 {
     KRC_KEY_AND_VALUE (which)
         for (size_t i = 0; i < d->request->census[which].count; i++)
-            if (!krc_census_has(&d->known->held[which], &d->request->census[which].seen[i].schema))
+            if (outvotes_files(d, which) ||
+                !krc_census_has(&d->known->held[which], &d->request->census[which].seen[i].schema))
                 return false;
     return !d->request->begins_history;
 }
@@ -225,8 +223,7 @@ static int agree_on_layout(struct layout_draft *d, krc_error *error)
     int rc = is_stored_text(d, &d->text) ? 1 : store_next_layout(d, error);
     if (rc <= 0)
         return rc;
-    if (d->change != KRC_SAME_COLUMNS)
-        note_new_columns(d);
+    KRC_TRY(krc_note_layout_news(d->out, d->request->topic, &d->news, error));
     if (d->stored.version == 0 || strcmp(krc_built(&d->known->text), krc_built(&d->text)) != 0)
         d->known->renew_at_ms = 0;
     krc_buffer_swap(&d->known->text.buffer, &d->text.buffer);
@@ -245,6 +242,7 @@ static int settle_layout(struct krc_topic_layouts *all, const struct krc_layout_
         krc_buffer_free(&d.stored.text);
         krc_layout_free(&d.layout);
         krc_strbuf_free(&d.text);
+        krc_layout_news_free(&d.news);
         if (rc != 0)
             return rc;
     }
@@ -265,6 +263,9 @@ static int find_layout(struct krc_topic_layouts *all, const struct krc_layout_re
     struct topic_layout *known =
         &all->topics[*krc_partition_map_find(&all->names, request->topic, 0)];
     KRC_TRY(settle_layout(all, request, known, error));
+    KRC_KEY_AND_VALUE (which)
+        if (known->records[which] >= 0)
+            known->records[which] += krc_census_records(&request->census[which]);
     if (all->out->bucket != NULL && krc_monotonic_ms() >= known->renew_at_ms) {
         KRC_TRY(krc_columns_write(all->out->target.storage, krc_built(&known->text), error));
         known->renew_at_ms = krc_monotonic_ms() + RENEW_MS;

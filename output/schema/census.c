@@ -35,6 +35,14 @@ const struct krc_writer_schema *krc_census_most_frequent(const struct krc_census
     return c->count > 0 ? &c->seen[most].schema : NULL;
 }
 
+int64_t krc_census_records(const struct krc_census *c)
+{
+    int64_t records = 0;
+    for (size_t i = 0; i < c->count; i++)
+        records += c->seen[i].records;
+    return records;
+}
+
 int krc_census_add_record(struct krc_census both[2], struct krc_decoder *decoder,
                           const struct krc_topic_partition *place, const struct krc_record *record,
                           krc_error *error)

@@ -22,6 +22,7 @@ int krc_census_add(struct krc_census *census, struct krc_schema_count more,
 bool krc_census_has(const struct krc_census *census, const struct krc_writer_schema *schema);
 const struct krc_writer_schema *
 krc_census_most_frequent(const struct krc_census *census); /* or NULL */
+int64_t krc_census_records(const struct krc_census *census);
 
 /* These take the census of keys and that of values. */
 int krc_census_add_record(struct krc_census both[2], struct krc_decoder *decoder,

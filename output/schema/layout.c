@@ -185,6 +185,20 @@ void krc_layout_reconsider(struct krc_layout *layout, enum krc_record_field whic
     side->is_settled = !absorb(side, usual, &side->type, KRC_MERGE_EXTEND) && !is_other;
 }
 
+bool krc_layout_is_foreign(struct krc_layout *layout, enum krc_record_field which,
+                           const struct krc_census *census)
+{
+    struct krc_layout_side *side = &layout->sides[which];
+    if (census->count == 0 || !side->is_settled || krc_has_branches(&side->type))
+        return false;
+    struct krc_layout_side usual = side_of(krc_census_most_frequent(census));
+    bool is_foreign = !krc_is_union(&usual.type) &&
+                      (krc_is_other_record(&side->type, &usual.type) ||
+                       krc_common_kind(&side->type, &usual.type) == KRC_TYPE_NOTHING);
+    drop_side(side, &usual);
+    return is_foreign;
+}
+
 int krc_layout_finish(struct krc_layout *layout, krc_error *error)
 {
     KRC_KEY_AND_VALUE (which) {
@@ -199,54 +213,4 @@ int krc_layout_finish(struct krc_layout *layout, krc_error *error)
             return krc_fail_nomem(error, sizeof side->type);
     }
     return KRC_OK;
-}
-
-/* ---- Changes --------------------------------------------------------------------------------- */
-
-static enum krc_layout_change greater_change(enum krc_layout_change a, enum krc_layout_change b)
-{
-    return a > b ? a : b;
-}
-
-static enum krc_layout_change change_of_scalar(const struct krc_type *a, const struct krc_type *b)
-{
-    if ((a->kind == b->kind || (a->kind == KRC_TYPE_UINT32 && b->kind == KRC_TYPE_INT64)) &&
-        a->scale == b->scale && a->precision == b->precision)
-        return KRC_SAME_COLUMNS;
-    bool rounds = a->kind == KRC_TYPE_DECIMAL && a->precision - a->scale > b->precision - b->scale;
-    bool overflows = krc_is_temporal(a) && a->kind != KRC_TYPE_TIME && b->scale == 9;
-    return a->kind == KRC_TYPE_NOTHING ||
-                   (krc_common_kind(a, b) == b->kind && !rounds && !overflows)
-               ? KRC_JOINED_BY_NAME
-               : KRC_JOINED_BY_CAST;
-}
-
-/* Extending a record keeps the order of its fields. */
-static enum krc_layout_change change_of(const struct krc_type *a, const struct krc_type *b,
-                                        bool is_portable)
-{
-    enum krc_layout_change change = KRC_SAME_COLUMNS;
-    bool has_names = a->kind == KRC_TYPE_RECORD;
-    if (a->kind != b->kind || a->first == NULL) {
-        struct krc_type before = krc_portable_type(a), after = krc_portable_type(b);
-        return is_portable ? change_of_scalar(&before, &after) : change_of_scalar(a, b);
-    }
-    for (a = a->first, b = b->first; a != NULL && b != NULL; a = a->next, b = b->next)
-        change = greater_change(change, has_names && strcmp(a->name, b->name) != 0
-                                            ? KRC_JOINED_BY_NAME
-                                            : change_of(a, b, is_portable));
-    for (; b != NULL; b = b->next)
-        change =
-            greater_change(change, b->first != NULL ? KRC_JOINED_WITH_NESTING : KRC_JOINED_BY_NAME);
-    return a == NULL ? change : greater_change(change, KRC_JOINED_BY_NAME);
-}
-
-enum krc_layout_change krc_layout_compare(const struct krc_layout *before,
-                                          const struct krc_layout *after)
-{
-    enum krc_layout_change change = KRC_SAME_COLUMNS;
-    KRC_KEY_AND_VALUE (which)
-        change = greater_change(change, change_of(&before->sides[which].type,
-                                                  &after->sides[which].type, after->is_portable));
-    return change;
 }

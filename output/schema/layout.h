@@ -34,20 +34,14 @@ void krc_layout_add(struct krc_layout *layout, enum krc_record_field which,
 void krc_layout_reconsider(struct krc_layout *layout, enum krc_record_field which,
                            const struct krc_census *census);
 
+/* Whether a settled side has no columns for the most frequent schema, which is of another type. */
+bool krc_layout_is_foreign(struct krc_layout *layout, enum krc_record_field which,
+                           const struct krc_census *census);
+
 /* After the last addition: gives a side without a type the decoder's own, and names the columns. */
 int krc_layout_finish(struct krc_layout *layout, krc_error *error) KRC_MUST_USE;
 
 int krc_layout_print(const struct krc_layout *layout, struct krc_strbuf *text,
                      krc_error *error) KRC_MUST_USE;
-
-/* How the files of two finished layouts can be read together. */
-enum krc_layout_change {
-    KRC_SAME_COLUMNS,
-    KRC_JOINED_BY_NAME,
-    KRC_JOINED_WITH_NESTING, /* by name, but a new field has members, which DuckDB 2.0.1 may fail on */
-    KRC_JOINED_BY_CAST,      /* joining by name would fail, or round */
-};
-enum krc_layout_change krc_layout_compare(const struct krc_layout *before,
-                                          const struct krc_layout *after);
 
 #endif

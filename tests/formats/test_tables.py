@@ -11,7 +11,7 @@ import pytest
 import krc as library
 from judges import assert_same_as_arrow, parquet_files, query, streamed, suggested
 from logs import TIME, Record, contents, krc, sized, zigzag
-from topics import aliased, array, decimal_type, field, logical, record
+from topics import aliased, array, decimal_type, enveloped, field, logical, record
 
 FORMS = pytest.mark.parametrize("form", [[], ["--portable"]], ids=["exact", "portable"])
 EACH = ("--rotate", 1)
@@ -201,6 +201,44 @@ def test_the_suggested_query_does_not_round(topic):
         values.append(topic.avro(record("R", x=decimal_type(38, scale)))({"x": Decimal(text)}))
         said = topic.write(values).replay()
     assert query(topic, "value.x::DECIMAL(9, 4)::VARCHAR", suggested(said)) == ["1.2500", "1.2345"]
+
+
+@pytest.mark.parametrize("old, new, value", [
+    (decimal_type(38, 8), decimal_type(38, 18), Decimal("12345678901.12345678")),
+    ("long", "double", 2**53 + 1)])
+def test_long_numbers_can_be_read_exactly(topic, old, new, value):
+    values = []
+    for type, number in (old, value), (new, value % 2):
+        schema = record("R", a="int", x=array({"type": "map", "values": type}), end=type)
+        values.append(topic.avro(schema)({"a": 1, "x": [{"k": number}], "end": number}))
+        said = topic.write(values).replay("-q")
+    source = f"FROM read_parquet('{topic.out}/t/*', {said.split('last argument with ')[1]})"
+    rows = query(topic, "value.x[1]['k'], value.end", source)
+    assert [[*map(Decimal, row)] for row in rows] == [[value] * 2, [value % 2] * 2]
+
+
+def stray_and_usual(topic, type):
+    if type == "json":
+        return b'{"ping": 1}', enveloped(x=({"type": "int32"}, 7))
+    return topic.avro(record("Test", y="int"))({"y": 1}), with_x(topic, "int", 7)
+
+
+@pytest.mark.parametrize("type", ["avro", "json"])
+@pytest.mark.parametrize("jobs", [1, 2])
+def test_a_stray_first_record_is_outvoted(topic, type, jobs):
+    stray, usual = stray_and_usual(topic, type)
+    topic.write([stray], [usual] * 100, per_batch=100).replay("--portable", *EACH, "--jobs", jobs)
+    assert query(topic, "value.x", f"FROM '{parquet_files(topic.out)[1]}'") == [7] * 100
+
+
+@pytest.mark.parametrize("type", ["avro", "json"])
+def test_an_earlier_run_is_not_outvoted(topic, type):
+    first, other = stray_and_usual(topic, type)
+    topic.write([first]).replay("--portable", *EACH)
+    said = topic.write([first], [first], [other] * 500, per_batch=500).replay("--portable", *EACH)
+    assert "get no columns, because the archive began with another type" in said
+    assert len({pyarrow.parquet.read_schema(it).field("value").type
+                for it in parquet_files(topic.out)}) == 1
 
 
 def test_a_recreated_topic_may_have_another_type(topic):

@@ -1,0 +1,103 @@
+/*
+ * With the argument "schema", DuckDB converts each file's columns on their own, and reads no others.
+ */
+#include "output/layout_notes.h"
+
+#include <stdio.h>
+
+#include "output/decode/decoder.h"
+
+#define CAST(name, type) "'" name "':{name:'" name "',type:'" type "',default_value:NULL}"
+#define CASTS(more) \
+    "schema = MAP {" CAST("partition", "INT") ", " CAST("offset", "BIGINT") ", " more "}"
+
+static const char *const side_names[] = {[KRC_RECORD_KEY] = "key", [KRC_RECORD_VALUE] = "value"};
+
+void krc_layout_news_add(struct krc_layout_news *news, const struct krc_layout *earlier,
+                         const struct krc_layout *layout)
+{
+    enum krc_layout_change change = krc_layout_compare(earlier, layout);
+    news->change = change > news->change ? change : news->change;
+    KRC_KEY_AND_VALUE (which)
+        if (news->rounded[which].buffer.len == 0)
+            krc_build_rounded_type(&news->rounded[which], &earlier->sides[which].type,
+                                   &layout->sides[which].type);
+}
+
+void krc_layout_news_free(struct krc_layout_news *news)
+{
+    KRC_KEY_AND_VALUE (which)
+        krc_strbuf_free(&news->rounded[which]);
+}
+
+static void build_casts_to_json(struct krc_strbuf *text, const struct krc_decoder *decoder)
+{
+    krc_build(text, CASTS("%s" CAST("value", "%s")),
+              krc_decoder_decodes(decoder, KRC_RECORD_KEY, NULL) ? CAST("key", "JSON") ", " : "",
+              krc_decoder_decodes(decoder, KRC_RECORD_VALUE, NULL) ? "JSON" : "BLOB");
+}
+
+/* Empties the text.  Half a query is of no use, so one that is too long for a note is left out. */
+static int send_news(const struct krc_output *out, const char *topic, struct krc_strbuf *text,
+                     krc_error *error)
+{
+    const struct krc_decoder_owner *owner = krc_decoder_owner_of(out->decoder);
+    int rc = krc_strbuf_check(text, error);
+    bool fits = text->buffer.len < sizeof((struct krc_event *)NULL)->message - 1;
+    if (rc >= 0)
+        owner->note(
+            owner->arg, KRC_KIND_COLUMNS_CHANGED, topic,
+            fits ? krc_built(text)
+                 : "columns have changed, so a query of old and new files may fail or round: see "
+                   "docs/archive/query.md, or replay the topic into a new archive");
+    krc_strbuf_free(text);
+    return rc;
+}
+
+int krc_note_layout_news(const struct krc_output *out, const char *topic,
+                         const struct krc_layout_news *news, krc_error *error)
+{
+    static const char *const directories[] = {"", "*/", "*/*/"};
+    struct krc_strbuf text = {0};
+    if (news->change == KRC_SAME_COLUMNS)
+        return KRC_OK;
+    krc_build(&text,
+              "a new version of the schema of \"%s\" has changed its columns; read old and new "
+              "files together with FROM read_parquet('%s/%s/%s*.parquet', ",
+              topic, out->path, topic, directories[out->naming.by]);
+    if (news->change == KRC_JOINED_BY_CAST)
+        build_casts_to_json(&text, out->decoder);
+    else
+        krc_build(&text, "union_by_name = true");
+    krc_build(&text, ") in DuckDB, or replay into a new archive");
+    KRC_TRY(send_news(out, topic, &text, error));
+    if (news->change == KRC_JOINED_WITH_NESTING) {
+        krc_build(&text, "if that query fails with an internal error, as it may in DuckDB 2.0.1, "
+                         "replace its last argument with ");
+        build_casts_to_json(&text, out->decoder);
+        KRC_TRY(send_news(out, topic, &text, error));
+    }
+    KRC_KEY_AND_VALUE (which) {
+        KRC_TRY(krc_strbuf_check(&news->rounded[which], error));
+        if (news->rounded[which].buffer.len == 0)
+            continue;
+        krc_build(&text,
+                  "that query may round numbers of more than 15 digits; to read the changed ones "
+                  "exactly, as text, replace its last argument with " CASTS(CAST("%s", "%s")),
+                  side_names[which], side_names[which], krc_built(&news->rounded[which]));
+        KRC_TRY(send_news(out, topic, &text, error));
+    }
+    return KRC_OK;
+}
+
+void krc_note_foreign_type(const struct krc_output *out, const char *topic,
+                           enum krc_record_field which)
+{
+    const struct krc_decoder_owner *owner = krc_decoder_owner_of(out->decoder);
+    char text[512];
+    snprintf(text, sizeof text,
+             "most %ss in a commit of \"%s\" get no columns, because the archive began with "
+             "another type; if theirs is the topic's type now, replay it into a new archive",
+             side_names[which], topic);
+    owner->note(owner->arg, KRC_KIND_OTHER, topic, text);
+}
