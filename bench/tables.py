@@ -172,5 +172,8 @@ if __name__ == "__main__":
           "in pieces of 1 MiB, as a share of pyarrow's time.\n")
     print(table(["records", "count", "portable", "krc", "pyarrow", "× pyarrow", "zstd alone",
                  "size × pyarrow", "peak MB"], [*writing_rows()]))
+    print("The goal is 0.8 of pyarrow's time, in 64 MB. Records of 1 KB cannot reach it, because "
+          "zstd alone takes more. Wide portable\nrecords miss it, because integers without deltas "
+          "and strings without dictionaries leave zstd more to do.\n")
     print("Whole portable replays, as the schema grows. The registry is a mock.\n")
     print(table(["job", "number", "CPU ms", "× the smaller", "peak MB"], [*growth_rows()]))
