@@ -176,6 +176,7 @@ int krc_committed_add(krc_committed_list *list, const struct krc_committed *row,
     if (!ascends && krc_committed_find(list, row->group, row->topic, row->partition) != NULL)
         return 1;
     KRC_TRY(KRC_GROW(list->rows, list->count, error));
+    list->arena.grows_slowly = true;
     struct krc_committed *copy = krc_arena_take(&list->arena, sizeof *copy);
     if (copy == NULL)
         return krc_fail_nomem(error, sizeof *copy);

@@ -1,5 +1,5 @@
 /*
- * Allocates from blocks of doubling size.
+ * Allocates from blocks of growing size.
  */
 #include "base/arena.h"
 
@@ -20,11 +20,12 @@ struct krc_arena_block {
     max_align_t data[];
 };
 
-/* Each block is twice as large as the one before, so after a few uses one block is enough. */
+/* By default, each block is twice as large as the one before, so after a few uses one block is enough. */
 static struct krc_arena_block *add_block(struct krc_arena *arena, size_t size)
 {
-    size_t doubled = arena->blocks != NULL ? arena->blocks->capacity * 2 : LEAST_BLOCK;
-    size_t capacity = size > doubled ? size : doubled;
+    size_t last = arena->blocks != NULL ? arena->blocks->capacity : 0;
+    size_t grown = last > 0 ? last + (arena->grows_slowly ? last / 4 : last) : LEAST_BLOCK;
+    size_t capacity = size > grown ? size : grown;
     struct krc_arena_block *block = malloc(sizeof *block + capacity);
     if (block == NULL)
         return NULL;
@@ -87,5 +88,5 @@ void krc_arena_reset(struct krc_arena *arena)
 void krc_arena_free(struct krc_arena *arena)
 {
     free_blocks(arena->blocks);
-    *arena = (struct krc_arena){.limit = arena->limit};
+    *arena = (struct krc_arena){.limit = arena->limit, .grows_slowly = arena->grows_slowly};
 }

@@ -12,6 +12,7 @@ struct krc_arena {
     size_t limit;                   /* maximum of `total`; 0: none */
     size_t total;                   /* bytes allocated since the last reset */
     bool is_over;                   /* an allocation failed since then because of the limit */
+    bool grows_slowly; /* for one that is never reset: less of its last block is wasted */
 };
 
 /* Zeroed, and aligned for any type.  NULL: out of memory, or over the limit. */
