@@ -8,7 +8,6 @@
 #include <string.h>
 
 #include "admin/for_command.h"
-#include "base/bytes.h"
 #include "base/names.h"
 #include "base/printable.h"
 #include "base/system.h"
@@ -40,7 +39,10 @@ const char *krc_pending_note(const struct krc_committed *row, char note[KRC_PEND
 
 krc_committed_list *krc_committed_list_new(void)
 {
-    return calloc(1, sizeof(krc_committed_list));
+    krc_committed_list *list = calloc(1, sizeof *list);
+    if (list != NULL)
+        list->arena.grows_slowly = true;
+    return list;
 }
 
 void krc_committed_list_free(krc_committed_list *list)
@@ -154,17 +156,7 @@ static int leave_out(krc_committed_list *list, const char *topic, krc_error *err
     return list->left_out == NULL ? krc_fail_nomem(error, strlen(topic)) : KRC_OK;
 }
 
-/* Neighbours mostly have the same strings.  False: out of memory. */
-static bool keep_row_text(krc_committed_list *list, const char **text, const char *kept)
-{
-    if (*text == NULL)
-        return true;
-    *text = kept != NULL && strcmp(*text, kept) == 0
-                ? kept
-                : krc_arena_text(&list->arena, krc_bytes_of(*text));
-    return *text != NULL;
-}
-
+/* Neighbours mostly have the same strings, and share them. */
 int krc_committed_add(krc_committed_list *list, const struct krc_committed *row, krc_error *error)
 {
     static const struct krc_committed none;
@@ -176,14 +168,13 @@ int krc_committed_add(krc_committed_list *list, const struct krc_committed *row,
     if (!ascends && krc_committed_find(list, row->group, row->topic, row->partition) != NULL)
         return 1;
     KRC_TRY(KRC_GROW(list->rows, list->count, error));
-    list->arena.grows_slowly = true;
     struct krc_committed *copy = krc_arena_take(&list->arena, sizeof *copy);
     if (copy == NULL)
         return krc_fail_nomem(error, sizeof *copy);
     *copy = *row;
-    if (!keep_row_text(list, &copy->group, last->group) ||
-        !keep_row_text(list, &copy->topic, last->topic) ||
-        !keep_row_text(list, &copy->metadata, last->metadata) ||
+    if (!krc_arena_share_text(&list->arena, &copy->group, last->group) ||
+        !krc_arena_share_text(&list->arena, &copy->topic, last->topic) ||
+        !krc_arena_share_text(&list->arena, &copy->metadata, last->metadata) ||
         (!ascends && tsearch(copy, &list->tree, compare_nodes) == NULL))
         return krc_fail_nomem(error, sizeof *copy);
     list->sorted += ascends;

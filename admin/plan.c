@@ -61,19 +61,16 @@ int krc_plan_return(int rc, krc_plan **plan, const krc_error *why, krc_error *er
 
 int krc_plan_keep_text(krc_plan *plan, const char **text, krc_error *error)
 {
-    if (*text == NULL)
-        return KRC_OK;
-    struct krc_bytes bytes = krc_bytes_of(*text);
-    *text = krc_arena_text(&plan->arena, bytes);
-    return *text == NULL ? krc_fail_nomem(error, bytes.len) : KRC_OK;
+    return krc_plan_share_text(plan, text, NULL, error);
 }
 
 int krc_plan_share_text(krc_plan *plan, const char **text, const char *kept, krc_error *error)
 {
-    if (*text == NULL || kept == NULL || strcmp(*text, kept) != 0)
-        return krc_plan_keep_text(plan, text, error);
-    *text = kept;
-    return KRC_OK;
+    if (krc_arena_share_text(&plan->arena, text, kept))
+        return KRC_OK;
+    size_t len = strlen(*text);
+    *text = NULL; /* the plan may outlive it */
+    return krc_fail_nomem(error, len);
 }
 
 static int compare_changes(const void *left, const void *right)

@@ -8,6 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/bytes.h"
+
 enum {
     LEAST_BLOCK = 4096,
     MOST_KEPT = 1 << 20, /* a larger block is not kept after a reset */
@@ -60,6 +62,17 @@ char *krc_arena_text(struct krc_arena *arena, struct krc_bytes text)
 {
     char *copy = krc_arena_take(arena, text.len + 1);
     return copy == NULL || text.len == 0 ? copy : memcpy(copy, text.data, text.len);
+}
+
+bool krc_arena_share_text(struct krc_arena *arena, const char **text, const char *kept)
+{
+    if (*text == NULL)
+        return true;
+    if (kept == NULL || strcmp(*text, kept) != 0)
+        kept = krc_arena_text(arena, krc_bytes_of(*text));
+    if (kept != NULL)
+        *text = kept;
+    return kept != NULL;
 }
 
 static void free_blocks(struct krc_arena_block *block)

@@ -21,6 +21,10 @@ void *krc_arena_take(struct krc_arena *arena, size_t size);
 /* A copy with a NUL at the end; NULL: the same. */
 char *krc_arena_text(struct krc_arena *arena, struct krc_bytes text);
 
+/* Makes a text the arena's: `kept`, an earlier result, if that is equal, else a copy.  Either may be
+ * NULL.  False: as above, and the text is unchanged. */
+bool krc_arena_share_text(struct krc_arena *arena, const char **text, const char *kept);
+
 /* Frees all pieces.  Keeps one block for the next use, unless it is very large. */
 void krc_arena_reset(struct krc_arena *arena);
 void krc_arena_free(struct krc_arena *arena);
