@@ -91,33 +91,20 @@ static bool take_letter(struct krc_cursor *in, uint8_t c)
     return true;
 }
 
-/* Appends at least one to `*number`, which may wrap around, and returns how many. */
-static inline size_t take_decimal_digits(struct krc_cursor *in, uint64_t *number)
-{
-    const uint8_t *first = in->p, *p = first;
-    uint64_t n = *number;
-    for (; p < in->end && *p >= '0' && *p <= '9'; p++)
-        n = n * 10 + (*p - '0');
-    *number = n;
-    in->p = p;
-    in->failed |= p == first;
-    return (size_t)(p - first);
-}
-
 struct krc_json_number krc_json_take_number(struct krc_cursor *in)
 {
     bool is_negative = take_letter(in, '-');
     const uint8_t *first = in->p;
     uint64_t mantissa = 0, power = 0;
-    size_t count = take_decimal_digits(in, &mantissa);
+    size_t count = krc_json_take_digits(in, &mantissa);
     in->failed |= count > 1 && *first == '0';
-    size_t fraction = take_letter(in, '.') ? take_decimal_digits(in, &mantissa) : 0;
+    size_t fraction = take_letter(in, '.') ? krc_json_take_digits(in, &mantissa) : 0;
     size_t len = (size_t)(in->p - first);
     int64_t exponent = -(int64_t)fraction;
     count += fraction;
     if (take_letter(in, 'e') || take_letter(in, 'E')) {
         bool is_small = !take_letter(in, '+') && take_letter(in, '-');
-        if (take_decimal_digits(in, &power) > 9)
+        if (krc_json_take_digits(in, &power) > 9)
             count = SIZE_MAX; /* nothing converts it */
         else
             exponent += is_small ? -(int64_t)power : (int64_t)power;

@@ -49,6 +49,19 @@ static inline const uint8_t *krc_json_end_of_plain_text(const uint8_t *p, const 
     return p;
 }
 
+/* Appends at least one to `*number`, which may wrap around, and returns how many. */
+static inline size_t krc_json_take_digits(struct krc_cursor *in, uint64_t *number)
+{
+    const uint8_t *first = in->p, *p = first;
+    uint64_t n = *number;
+    for (; p < in->end && *p >= '0' && *p <= '9'; p++)
+        n = n * 10 + (*p - '0');
+    *number = n;
+    in->p = p;
+    in->failed |= p == first;
+    return (size_t)(p - first);
+}
+
 /* These two take only the usual form of their token: a string without escapes, and up to 18 digits.
  * If they return false, the cursor is undefined. */
 static inline bool krc_json_take_simple_string(struct krc_cursor *in, struct krc_bytes *string)
@@ -64,13 +77,11 @@ static inline bool krc_json_take_simple_string(struct krc_cursor *in, struct krc
 static inline bool krc_json_take_simple_integer(struct krc_cursor *in, int64_t *integer)
 {
     bool is_zero = krc_json_peek(in) == '0';
-    const uint8_t *first = in->p;
     uint64_t number = 0;
-    for (; in->p < in->end && *in->p >= '0' && *in->p <= '9'; in->p++)
-        number = number * 10 + (*in->p - '0');
+    size_t count = krc_json_take_digits(in, &number);
     *integer = (int64_t)number;
-    return in->p > first && in->p - first <= (is_zero ? 1 : 18) && in->p < in->end &&
-           *in->p != '.' && (*in->p | 0x20) != 'e';
+    return count > 0 && count <= (is_zero ? 1U : 18U) && in->p < in->end && *in->p != '.' &&
+           (*in->p | 0x20) != 'e';
 }
 
 /* The text of the next value.  Only its quotes and brackets are looked at. */
