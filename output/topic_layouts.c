@@ -202,10 +202,10 @@ static bool holds_all_requested(const struct layout_draft *d)
 {
     KRC_KEY_AND_VALUE (which)
         for (size_t i = 0; i < d->request->census[which].count; i++)
-            if (outvotes_files(d, which) ||
-                !krc_census_has(&d->known->held[which], &d->request->census[which].seen[i].schema))
+            if (!krc_census_has(&d->known->held[which], &d->request->census[which].seen[i].schema))
                 return false;
-    return !d->request->begins_history;
+    return !d->request->begins_history && !outvotes_files(d, KRC_RECORD_KEY) &&
+           !outvotes_files(d, KRC_RECORD_VALUE);
 }
 
 /* 1: the known text is stored, and serves the request; 0: try again. */
