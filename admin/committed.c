@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "admin/for_command.h"
+#include "base/findings/findings.h"
 #include "base/names.h"
 #include "base/printable.h"
 #include "base/system.h"
@@ -35,6 +35,17 @@ const char *krc_pending_note(const struct krc_committed *row, char note[KRC_PEND
                  "is no stable one yet",
                  row->group, row->topic, (int)row->partition);
     return note;
+}
+
+void krc_findings_add_offsets(krc_findings *findings, const krc_committed_list *offsets)
+{
+    const struct krc_committed *row;
+    char note[KRC_PENDING_NOTE_MAX];
+    for (size_t i = 0; (row = krc_committed_at(offsets, i)) != NULL; i++)
+        if (row->is_pending)
+            krc_tell(findings, KRC_FOUND_WARNING,
+                     KRC_IN_PARTITION(row->topic, row->partition, .group = row->group), "%s",
+                     krc_pending_note(row, note));
 }
 
 krc_committed_list *krc_committed_list_new(void)

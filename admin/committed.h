@@ -55,4 +55,8 @@ bool krc_committed_write_csv(const krc_committed_list *list, bool with_group, bo
                              FILE *out);
 void krc_committed_write_json(const krc_committed_list *list, FILE *out);
 
+/* Fills and returns `note` with a sentence about a row that `is_pending`. */
+enum { KRC_PENDING_NOTE_MAX = 1024 };
+const char *krc_pending_note(const struct krc_committed *row, char note[KRC_PENDING_NOTE_MAX]);
+
 #endif

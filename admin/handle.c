@@ -59,11 +59,6 @@ void krc_admin_note(const krc_config *config, const char *format, ...)
     config->note(config->note_arg, &event);
 }
 
-void krc_admin_drop_lines(krc_admin *admin)
-{
-    admin->drops_lines = true;
-}
-
 KRC_PRINTF(4, 0)
 static void report_with(const krc_config *config, enum krc_found kind, struct krc_spot spot,
                         const char *format, va_list args)
@@ -199,7 +194,8 @@ void krc_admin_close(krc_admin *admin)
         return;
     for (int i = 0; i < KRC_ISOLATIONS; i++)
         krc_close(admin->logs[i]);
-    krc_log_tails_free(admin->tails);
+    if (admin->tails != NULL)
+        admin->free_tails(admin->tails);
     krc_transaction_list_free(admin->listed);
     krc_config_free(admin->config);
     krc_arena_free(&admin->note_topics);

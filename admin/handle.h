@@ -1,12 +1,8 @@
 /*
- * The handle of krc-admin.h.  The module has two levels.  The lower one works through a consumer's
- * handle, and needs it prepared: groups.h, store_offsets.h, lag.h, transactions.h and migrate/.
- * The upper one is the public calls, which prepare it, check their options, and own their results:
- *
- *     offsets_api.c        describe, fetch, set, delete; text
- *     lag_api.c            lag and ranges
- *     plan.c               plans, and applying them; reset.c, migration.c and undo.c make them
- *     transactions_api.c   list and abort
+ * The handle of krc-admin.h, which groups/, lag/, transactions/, backup/ and migrate/ share.  Each of
+ * the first three has two levels.  The lower one works through a consumer's handle, and needs it
+ * prepared.  The upper one (*_api.c) is the public calls, which prepare it, check their options, and
+ * own their results.
  *
  * A new job is a function with a krc_options (options.h) that returns a list or a plan.  Nothing in
  * consumer/ refers to this module, so a program that only consumes does not link it.
@@ -14,11 +10,9 @@
 #ifndef KRC_ADMIN_HANDLE_H
 #define KRC_ADMIN_HANDLE_H
 
-#include "admin/for_command.h"
-#include "base/findings/findings.h"
-#include "admin/lag.h"
 #include "admin/topics.h"
 #include "base/arena.h"
+#include "base/findings/findings.h"
 #include "consumer/config/config.h"
 
 /* A consumer's isolation level is fixed, and jobs need different ones. */
@@ -30,7 +24,9 @@ struct krc_admin {
     char *store;        /* NULL: none */
     enum krc_isolation isolation; /* that the application has configured */
     krc *logs[KRC_ISOLATIONS];    /* that one is opened at once, the other when it is needed */
-    krc_log_tails *tails;         /* NULL: lag was not measured with "read-max" yet */
+
+    struct krc_log_tails *tails; /* NULL: lag was not measured with "read-max" yet */
+    void (*free_tails)(struct krc_log_tails *tails);
 
     /* whether the cluster may hide transactional ids from us, and when that was checked (0: never) */
     krc_error hidden_ids;
@@ -40,8 +36,6 @@ struct krc_admin {
     krc_transaction_list *listed;
     int64_t listed_ms;
     size_t listed_next;
-
-    bool drops_lines; /* for_command.h */
 
     /* unread notes, if the application has no function for them */
     struct krc_event *notes;
@@ -69,5 +63,9 @@ void krc_admin_note(const krc_config *config, const char *format, ...) KRC_PRINT
 void krc_admin_report(const krc_config *config, enum krc_found kind, struct krc_spot spot,
                       const char *format, ...) KRC_PRINTF(4, 5);
 void krc_admin_warn(const krc_admin *admin, const char *format, ...) KRC_PRINTF(2, 3);
+
+/* krc_admin_may_hide_groups, with a finding of this kind. */
+int krc_admin_check_hidden_groups(krc_admin *admin, enum krc_found kind,
+                                  krc_error *error) KRC_MUST_USE;
 
 #endif

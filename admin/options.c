@@ -94,6 +94,7 @@ static const struct row {
     ROW(REPORT, "report", TEXT),
     ROW(SAME_OFFSETS, "same-offsets", SWITCH),
     ROW(SAFE_OFFSETS, "safe-offsets", SWITCH),
+    ROW(NO_JSON, "no-json", SWITCH),
     ROW(IGNORE_TIMESTAMPS, "ignore-timestamps", SWITCH),
     ROW(IGNORE_HEADER, "ignore-header", REPEATABLE),
     ROW(IGNORE_HEADERS, "ignore-headers", SWITCH),
@@ -113,6 +114,7 @@ static const struct row {
     ROW(STORE, "store", TEXT),
     ROW(TRANSACTIONAL_ID_PREFIX, "transactional-id-prefix", TEXT),
     ROW(NO_TRANSACTIONS, "no-transactions", SWITCH),
+    ROW(STAY_CONNECTED, "stay-connected", SWITCH),
     ROW(HISTORY, "history", NUMBER, .least = 1, .most = INT32_MAX),
     ROW(POINT, "point", TEXT, .check = check_point),
     ROW(MISSING_ONLY, "missing-only", SWITCH),
@@ -309,6 +311,11 @@ bool krc_options_cover(const void *options, const char *topic, int32_t partition
         return o->wants(o->wants_arg, topic, partition);
     return selection == NULL || krc_committed_find(selection, "", topic, partition) != NULL ||
            krc_committed_find(selection, "", topic, KRC_ALL_PARTITIONS) != NULL;
+}
+
+bool krc_options_choose(const krc_options *options)
+{
+    return is_given(options, KRC_OPTION_FILTER) || is_given(options, KRC_OPTION_SELECTION);
 }
 
 void krc_options_report(const krc_options *options, const struct krc_progress *progress)

@@ -24,6 +24,7 @@ enum krc_option {
     KRC_OPTION_REPORT,
     KRC_OPTION_SAME_OFFSETS,
     KRC_OPTION_SAFE_OFFSETS,
+    KRC_OPTION_NO_JSON,
     KRC_OPTION_IGNORE_TIMESTAMPS,
     KRC_OPTION_IGNORE_HEADER,
     KRC_OPTION_IGNORE_HEADERS,
@@ -43,6 +44,7 @@ enum krc_option {
     KRC_OPTION_STORE,
     KRC_OPTION_TRANSACTIONAL_ID_PREFIX,
     KRC_OPTION_NO_TRANSACTIONS,
+    KRC_OPTION_STAY_CONNECTED,
     KRC_OPTION_HISTORY,
     KRC_OPTION_POINT,
     KRC_OPTION_MISSING_ONLY,
@@ -72,9 +74,12 @@ const char *krc_option_label(const krc_options *options, enum krc_option option)
 /* Rows with the group "", whose partition may be KRC_ALL_PARTITIONS; NULL: nothing is selected. */
 const krc_committed_list *krc_options_selection(const krc_options *options);
 
-/* Whether a call works on a partition: by the filter, or else by the selection.  Without both: on all.
- * It is a krc_restore_selects_fn. */
-bool krc_options_cover(const void *options, const char *topic, int32_t partition);
+/* Whether a call works on a partition: by the filter, or else by the selection.  Without both: on all. */
+typedef bool krc_restore_selects_fn(const void *selection, const char *topic, int32_t partition);
+krc_restore_selects_fn krc_options_cover;
+
+/* Whether there is a filter or a selection. */
+bool krc_options_choose(const krc_options *options);
 
 void krc_options_report(const krc_options *options, const struct krc_progress *progress);
 

@@ -55,7 +55,7 @@ static int open_manifest(const struct krc_archives *a, struct krc_manifest **m,
 {
     struct krc_witness witness;
     int rc = krc_manifest_open_part(m, location, store, a->config, scope, error);
-    if (rc != KRC_E_NOT_FOUND || *store != '\0' || krc_is_s3_url(location))
+    if (rc != KRC_E_NOT_FOUND || *store != '\0' || !krc_location_has(location, KRC_HAS_PATHS))
         return rc;
     KRC_TRY(krc_witness_read_in(&witness, location, error));
     return krc_witness_has_store(&witness, location)
@@ -115,10 +115,10 @@ static int add_enclosing(struct krc_archives *a, const char *path, krc_error *er
     return rc;
 }
 
-static int is_directory_or_bucket(const char *path, krc_error *error)
+static int may_hold_files(const char *path, krc_error *error)
 {
     struct stat status;
-    if (krc_is_s3_url(path))
+    if (!krc_location_has(path, KRC_HAS_PATHS))
         return 1;
     int rc = strlen(path) < PATH_MAX - NAME_MAX ? krc_path_status(path, &status, error) : 0;
     return rc == 1 ? S_ISDIR(status.st_mode) : rc;
@@ -127,8 +127,8 @@ static int is_directory_or_bucket(const char *path, krc_error *error)
 static int add_given_path(struct krc_archives *a, const char *path, const char *store,
                           krc_error *error)
 {
-    int rc = is_directory_or_bucket(path, error);
-    if (rc == 1 && !krc_is_s3_url(path) && *store == '\0')
+    int rc = may_hold_files(path, error);
+    if (rc == 1 && krc_location_has(path, KRC_HAS_PATHS) && *store == '\0')
         rc = may_be_archive(path, error);
     if (rc == 1)
         rc = add_archive(a, path, "", store, error);
@@ -252,7 +252,7 @@ static int take_moved_files(struct krc_archives *a, struct krc_storage *annex,
 static int add_annex(struct krc_archives *a, const char *path, krc_error *error)
 {
     struct krc_listing listing = {KRC_LIST_FILES, .prefix = ""};
-    int rc = a->count > 0 ? is_directory_or_bucket(path, error) : 0;
+    int rc = a->count > 0 ? may_hold_files(path, error) : 0;
     if (rc <= 0)
         return rc;
     KRC_TRY(KRC_GROW(a->annexes, a->annex_count, error));
@@ -272,7 +272,7 @@ static int add_annexes(struct krc_archives *a, krc_error *error)
     for (size_t i = 0; i < a->other_count; i++) {
         int is_annex = add_annex(a, a->others[i], error);
         KRC_TRY(is_annex);
-        if (!is_annex && krc_is_s3_url(a->others[i]))
+        if (!is_annex && !krc_location_has(a->others[i], KRC_HAS_PATHS))
             return krc_fail(error, KRC_E_NOT_FOUND,
                             "%s has no _krc/settings and no " KRC_STORE_NAME
                             ": name the --to of a replay, or a whole copy of it",
@@ -330,7 +330,7 @@ int krc_archives_adopt_partitions(struct krc_archives *a, krc_error *error)
     for (size_t i = 0; i < a->count; i++) {
         struct krc_manifest *m = a->manifests[i];
         if (!m->is_whole || !m->settings.has_segments || m->origin == KRC_FROM_JOURNAL ||
-            m->storage->pool != NULL)
+            !krc_storage_has(m->storage, KRC_HAS_PATHS))
             continue;
         for (size_t k = 0; k < m->history_count; k++)
             if (m->histories[k].stray != NULL && m->histories[k].read_count == 0)

@@ -6,6 +6,7 @@
 #include <stdio.h>
 
 #include "archive/manifest_rows.h"
+#include "base/findings/findings.h"
 
 static const struct krc_manifest_file *file_with_id(const struct krc_manifest_history *h,
                                                     const struct krc_file_id *id)
@@ -107,4 +108,16 @@ bool krc_describe_left_out(const struct krc_manifest_history *h, enum krc_left_o
              h->left_out[why].count, h->manifest->storage->location, h->left_out[why].first,
              reasons[why]);
     return true;
+}
+
+int krc_report_left_out(const struct krc_manifest_history *history, krc_findings *findings,
+                        krc_error *error)
+{
+    char text[sizeof error->message];
+    for (enum krc_left_out why = 0; why < KRC_LEFT_REASONS; why++)
+        if (krc_describe_left_out(history, why, text, sizeof text))
+            KRC_TRY(krc_report(findings, krc_found_in_archive(krc_kind_of_left_out(why)),
+                               KRC_IN_PARTITION(history->topic, history->partition), error, "%s",
+                               text));
+    return KRC_OK;
 }

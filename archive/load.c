@@ -92,11 +92,12 @@ static int open_any_store(struct manifest_loading *l, const char *path, krc_erro
     m->origin = KRC_FROM_STORE;
     KRC_TRY(krc_manifest_path(m, path != NULL ? NULL : m->storage,
                               path != NULL ? path : KRC_STORE_NAME, &m->path, error));
-    int rc = path == NULL && m->storage->pool != NULL ? open_uploaded_store(l, error)
-                                                      : open_local_store(l, error);
+    int rc = path == NULL && !krc_storage_has(m->storage, KRC_HAS_PATHS)
+                 ? open_uploaded_store(l, error)
+                 : open_local_store(l, error);
     if (rc <= 0 || (rc = krc_manifest_take_settings(m, l->store, error)) <= 0)
         return rc;
-    m->is_own_store = path == NULL && m->storage->pool == NULL;
+    m->is_own_store = path == NULL && krc_storage_has(m->storage, KRC_HAS_PATHS);
     KRC_TRY(krc_storage_list(m->storage, &m->listing, error));
     KRC_TRY(read_witnesses(l, error));
     KRC_TRY(find_expiry(m, error));
@@ -143,7 +144,7 @@ static int load_manifest(struct manifest_loading *l, const char *store, krc_erro
 {
     struct krc_storage *storage = l->m->storage;
     int rc = store == NULL;
-    if (rc == 1 && storage->pool == NULL) /* cheaper than a store in memory */
+    if (rc == 1 && krc_storage_has(storage, KRC_HAS_PATHS)) /* cheaper than a store in memory */
         rc = krc_has_journals(storage->location, error);
     if (rc == 1)
         rc = open_journal(l, error);

@@ -72,7 +72,7 @@ static int list_run(void *arg, size_t first, krc_error *error)
 int krc_manifest_list_new_files(struct krc_manifest *m, krc_error *error)
 {
     struct run_listing r = {m, PTHREAD_MUTEX_INITIALIZER};
-    if (m->storage->pool != NULL)
+    if (krc_storage_has(m->storage, KRC_HAS_SERVER))
         KRC_TRY(krc_storage_run_each(m->storage, m->file_count, list_run, &r, error));
     krc_listing_sort(&m->listing);
     return KRC_OK;
@@ -101,7 +101,7 @@ int krc_manifest_list(struct krc_manifest *m, krc_error *error)
     bool has_skipped = false;
     for (size_t i = 0; i < m->file_count; i++)
         has_skipped |= m->files[i].state == KRC_ARCHIVED_SKIPPED;
-    if (!has_skipped || m->storage->pool == NULL)
+    if (!has_skipped || !krc_storage_has(m->storage, KRC_HAS_SERVER))
         return krc_storage_list(m->storage, &m->listing, error);
     return list_runs(&r, error);
 }
@@ -114,7 +114,8 @@ static int find_entry(const struct krc_manifest_file *file, struct krc_entry *en
 {
     struct krc_storage *storage = file->manifest->storage;
     const struct krc_entry *listed = krc_listing_find(&file->manifest->listing, entry->name);
-    if (storage->pool == NULL && (listed == NULL || listed->bytes < file->row.bytes))
+    if (!krc_storage_has(storage, KRC_HAS_SERVER) &&
+        (listed == NULL || listed->bytes < file->row.bytes))
         return storage->ops->stat(storage, entry->name, &entry->bytes, error);
     entry->bytes = listed != NULL ? listed->bytes : 0;
     return listed != NULL;

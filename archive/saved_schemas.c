@@ -92,7 +92,8 @@ static int add_schema_archive(struct krc_schema_archives *a, const char *locatio
 {
     struct krc_listing l = {KRC_LIST_FILES, KRC_SAVED_SCHEMAS, .enough = 1};
     struct krc_storage *storage = NULL;
-    if (!krc_is_s3_url(location) && krc_has_file(location, KRC_SAVED_SCHEMAS, NULL) != 1)
+    if (krc_location_has(location, KRC_HAS_PATHS) &&
+        krc_has_file(location, KRC_SAVED_SCHEMAS, NULL) != 1)
         return 0;
     KRC_TRY(KRC_GROW(a->list, a->count, error));
     int rc = krc_storage_open(&storage, location, config, error);
@@ -114,7 +115,7 @@ int krc_schema_archives_open(struct krc_schema_archives *a, const krc_config *co
     for (size_t i = 0; i < config->log_dir_count; i++) {
         const char *path = config->log_dirs[i];
         int rc = add_schema_archive(a, path, config, error);
-        if (rc == 0 && !krc_is_s3_url(path) &&
+        if (rc == 0 && krc_location_has(path, KRC_HAS_PATHS) &&
             snprintf(above, sizeof above, "%s/..", path) < PATH_MAX)
             rc = add_schema_archive(a, above, config, error);
         KRC_TRY(rc);

@@ -26,12 +26,15 @@ static inline bool krc_is_staged_name(const char *name)
     return dot != NULL && strcmp(dot, KRC_STAGED) == 0;
 }
 
-#define KRC_S3_SCHEME "s3://"
-
-static inline bool krc_is_s3_url(const char *text)
-{
-    return strncmp(text, KRC_S3_SCHEME, strlen(KRC_S3_SCHEME)) == 0;
-}
+/* What a kind of storage has.  Code outside the back ends asks for these, and never for the kind. */
+enum krc_feature {
+    /* Its names are paths, which SQLite and the reader of brokers' logs can open. */
+    KRC_HAS_PATHS = 1 << 0,
+    /* Each look and each read is a request, which `pool` makes.  Avoid them, or make many at once. */
+    KRC_HAS_SERVER = 1 << 1,
+    /* Writers on several machines may share it, so it keeps their commits itself, in journals. */
+    KRC_HAS_MANY_WRITERS = 1 << 2,
+};
 
 /* How long a request is repeated. */
 enum krc_patience {
@@ -101,6 +104,7 @@ enum krc_publication {
 };
 
 struct krc_storage_ops {
+    unsigned features;
     void (*close)(struct krc_storage *s);
     /* Passes the entries to krc_listing_add, in any order. */
     int (*list)(struct krc_storage *s, struct krc_listing *listing, krc_error *error);
@@ -144,6 +148,14 @@ int krc_storage_open_directory(struct krc_storage **storage, const char *path,
 int krc_storage_open_memory(struct krc_storage **storage, krc_error *error) KRC_MUST_USE;
 void krc_storage_close(struct krc_storage *storage);
 
+static inline bool krc_storage_has(const struct krc_storage *storage, enum krc_feature feature)
+{
+    return (storage->ops->features & feature) != 0;
+}
+
+/* The same for a location that is not open, and need not exist. */
+bool krc_location_has(const char *location, enum krc_feature feature);
+
 /* Free the listing also after an error. */
 int krc_storage_list(struct krc_storage *storage, struct krc_listing *listing,
                      krc_error *error) KRC_MUST_USE;
@@ -163,6 +175,10 @@ int krc_storage_run_each(struct krc_storage *storage, size_t count, krc_storage_
 /* ---- For back ends --------------------------------------------------------------------------- */
 
 enum { KRC_CONNECTIONS_MAX = 256 };
+enum {
+    KRC_DIRECTORY_FEATURES = KRC_HAS_PATHS,
+    KRC_S3_FEATURES = KRC_HAS_SERVER | KRC_HAS_MANY_WRITERS
+};
 
 /* Allocates `size` bytes, all zero but for the common part. */
 int krc_storage_new(struct krc_storage **storage, size_t size, const struct krc_storage_ops *ops,

@@ -10,7 +10,6 @@
 #include "admin/handle.h"
 #include "admin/options.h"
 #include "backup/points/schedule.h"
-#include "backup/restore/for_command.h"
 #include "backup/restore/save.h"
 #include "archive/storage.h"
 #include "base/clock.h"
@@ -18,7 +17,6 @@
 #include "base/pattern.h"
 #include "base/vec.h"
 #include "base/thread.h"
-#include "consumer/config/for_command.h"
 #include "replay/losses.h"
 
 enum { FIRST_MS = 2000, EVERY_MS = 60 * 1000, NAP_MS = 50, GRACE_MS = 3000 };
@@ -335,12 +333,12 @@ static int check_backup(const krc_config *config, const krc_replay_options *opti
     if (options->recover)
         return krc_fail(error, KRC_E_INVALID,
                         "a recovery saves no groups: run it as a plain replay");
-    if (options->join && (!krc_is_s3_url(options->to) || config->group_id[0] == '\0'))
+    if (options->join &&
+        (!krc_location_has(options->to, KRC_HAS_MANY_WRITERS) || config->group_id[0] == '\0'))
         return krc_fail(error, KRC_E_INVALID,
                         "a member shares a backup only in a bucket, and with a group.id; for a "
                         "directory, use one writer with more jobs");
-    enum krc_reset_policy policy = krc_config_reset_policy(config);
-    if (policy == KRC_RESET_LATEST || policy == KRC_RESET_BY_DURATION)
+    if (krc_config_skips_existing(config))
         return krc_fail(error, KRC_E_INVALID,
                         "auto.offset.reset=%s would leave existing records out of the "
                         "backup: set it to nearest",

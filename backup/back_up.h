@@ -4,7 +4,7 @@
 #ifndef KRC_BACKUP_BACK_UP_H
 #define KRC_BACKUP_BACK_UP_H
 
-#include "admin/for_command.h"
+#include <krc-admin.h>
 
 /* `is_late` says whether to give up the last saving; NULL: 3 s after an interrupt. */
 int krc_back_up_with(const krc_config *config, const krc_replay_options *options,

@@ -95,20 +95,13 @@ static int report_left_out(krc_archive_file_list *files, const struct krc_manife
                            krc_error *error)
 {
     const struct krc_manifest *m = h->manifest;
-    char text[sizeof error->message];
     const struct krc_spot spot = KRC_IN_PARTITION(h->topic, h->partition);
     if (h->stray != NULL) /* a script would not ship the files that the list lacks */
         KRC_TRY(
             krc_report(&files->findings,
                        m->origin == KRC_FROM_JOURNAL ? KRC_FOUND_ERROR : KRC_FOUND_ARCHIVE_UNPROVEN,
                        spot, error, KRC_STRAY_FORMAT, m->path, h->stray));
-    for (enum krc_left_out why = 0; why < KRC_LEFT_REASONS; why++)
-        if (krc_describe_left_out(h, why, text, sizeof text))
-            KRC_TRY(krc_report(&files->findings,
-                               why == KRC_LEFT_EXPIRED ? KRC_FOUND_LEFT_OUT
-                                                       : KRC_FOUND_ARCHIVE_UNPROVEN,
-                               spot, error, "%s", text));
-    return KRC_OK;
+    return krc_report_left_out(h, &files->findings, error);
 }
 
 static int report_unlisted(krc_archive_file_list *files, const struct krc_manifest *m,

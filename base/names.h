@@ -5,6 +5,8 @@
 #ifndef KRC_BASE_NAMES_H
 #define KRC_BASE_NAMES_H
 
+#include <string.h>
+
 #include "base/arena.h"
 
 /* Characters that topic names and host names may have. */
@@ -21,6 +23,15 @@ char *krc_topic_text(struct krc_arena *arena, struct krc_bytes name);
 
 /* KRC_E_INVALID, and the message explains the rule. */
 int krc_check_topic_name(const char *name, krc_error *error) KRC_MUST_USE;
+
+/* As Kafka Streams names the topics that it purges. */
+static inline bool krc_has_repartition_name(const char *topic)
+{
+    const char *dash = strrchr(topic, '-');
+    return dash != NULL &&
+           (strcmp(dash, "-repartition") == 0 ||
+            (strcmp(dash, "-topic") == 0 && strcasestr(topic, "-subscription-") != NULL));
+}
 
 /* Whether `host` is a valid host name or an IPv6 address without brackets, optionally with a zone
  * (fe80::1%eth0), and `port` a valid port. */

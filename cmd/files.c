@@ -136,7 +136,7 @@ static int check(void *arg)
         return cmd_usage("files: name one directory, the --to of a replay");
     if (l->directory == NULL)
         l->directory = l->source.log_dir;
-    if (krc_is_s3_url(l->directory) &&
+    if (!krc_location_has(l->directory, KRC_HAS_PATHS) &&
         krc_config_get(l->source.config, "offset.store.file") != NULL)
         return cmd_usage("files: a bucket has its own list: leave out --store");
     return CMD_DONE;

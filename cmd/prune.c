@@ -160,7 +160,8 @@ static int check(void *arg)
     if (p->source.from.kind != CMD_NOT_GIVEN || p->source.until.kind != CMD_NOT_GIVEN ||
         p->before.kind == CMD_NOT_GIVEN)
         return cmd_usage("prune: say what expires with --before @TIME, and with no other range");
-    if (krc_is_s3_url(p->archive) && krc_config_get(p->source.config, "offset.store.file") != NULL)
+    if (!krc_location_has(p->archive, KRC_HAS_PATHS) &&
+        krc_config_get(p->source.config, "offset.store.file") != NULL)
         return cmd_usage("prune: a bucket has its own list: leave out --store");
     if (p->before.number > cmd_now_ms())
         cmd_say("warning: --before is in the future, so even the newest finished files expire");

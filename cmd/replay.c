@@ -382,10 +382,9 @@ static int check_reset_policy(const struct arguments *arguments)
 {
     const struct cmd_source *source = &arguments->source;
     const char *policy = krc_config_get(source->config, "auto.offset.reset");
-    enum krc_reset_policy kind = krc_config_reset_policy(source->config);
-    bool is_latest = kind == KRC_RESET_LATEST;
-    if (!is_latest && kind != KRC_RESET_BY_DURATION)
+    if (!krc_config_skips_existing(source->config))
         return CMD_DONE;
+    bool is_latest = strchr(policy, ':') == NULL; /* else it has a duration */
     if (arguments->with_groups)
         return cmd_usage("replay: auto.offset.reset=%s would leave existing records out of the "
                          "backup: add --auto-offset-reset nearest",
@@ -437,7 +436,8 @@ static int check_follow(struct arguments *arguments)
 static void note_folder(const char *to)
 {
     const char *dot = strrchr(to, '.'), *slash = strchr(to, '/');
-    if (strncmp(to, "sqlite:", 7) == 0 || krc_is_s3_url(to) || access(to, F_OK) == 0)
+    if (strncmp(to, "sqlite:", 7) == 0 || !krc_location_has(to, KRC_HAS_PATHS) ||
+        access(to, F_OK) == 0)
         return;
     if (slash != NULL && slash > to && slash[-1] == ':')
         cmd_say("%s is taken as a local path; for a bucket use --to s3://BUCKET/PREFIX", to);

@@ -160,7 +160,7 @@ static int set_options(struct restore *r, krc_error *error)
                     {"base64", CMD_IF(r->encoding == AS_BASE64), "--encoding base64"},
                     {"force", NULL, "--force"}, {"point", NULL, "--point"},
                     {"history", NULL, "--history"}, {"log-dir", NULL, "-d"},
-                    {"jsonl", NULL, "--jsonl"},
+                    {"jsonl", NULL, "--jsonl"}, {"stay-connected", "true", NULL},
                     {"store", krc_config_get(r->source.config, "offset.store.file"), "--store"}),
         error);
 }
@@ -185,8 +185,8 @@ static int plan_and_execute(struct restore *r, krc_admin **target, krc_error *er
     cmd_hold_findings();
     KRC_TRY(set_options(r, error));
     KRC_TRY(cmd_open_admin(r->source.config, NULL, false, target, error));
-    KRC_TRY(
-        krc_plan_selected_restore(*target, r->options, cmd_covers, &r->source, &r->plan, error));
+    krc_options_set_filter(r->options, cmd_wants, &r->source);
+    KRC_TRY(krc_admin_plan_restore(*target, r->options, &r->plan, error));
     if (!r->json && !(r->execute && r->source.messages.quiet))
         KRC_TRY(print_plan(r->plan, error));
     if (r->has_point && !r->source.messages.quiet)

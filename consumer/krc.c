@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "base/names.h"
-#include "consumer/for_command.h"
 #include "consumer/private.h"
 #include "consumer/source/places.h"
 

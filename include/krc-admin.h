@@ -35,6 +35,8 @@
 #ifndef KRC_ADMIN_H
 #define KRC_ADMIN_H
 
+#include <stdio.h>
+
 #include "krc.h"
 
 #ifdef __cplusplus
@@ -65,6 +67,10 @@ typedef struct krc_admin krc_admin;
 KRC_API int krc_admin_open(krc_admin **admin, const krc_config *config,
                            krc_error *error) KRC_MUST_USE;
 KRC_API void krc_admin_close(krc_admin *admin);
+
+/* The consumer inside, for queries such as krc_load_topics and krc_list_offsets; NULL: the handle has no
+ * logs.  Do not assign partitions to it, or close it.  It is valid until the next call with `admin`. */
+KRC_API krc *krc_admin_source(const krc_admin *admin);
 
 /* The next KRC_EVENT_NOTE, if there is no function for them (krc_config_set_note): 1 a note, 0 no
  * more.  krc keeps the first 1,024 unread ones; another note says how many it has dropped. */
@@ -114,8 +120,9 @@ struct krc_progress {
 typedef void krc_progress_fn(void *arg, const struct krc_progress *progress);
 KRC_API void krc_options_set_progress(krc_options *options, krc_progress_fn *progress, void *arg);
 
-/* For krc_list_files, krc_verify_archive and krc_prune: `wants` decides which partitions they work on,
- * for example by a pattern.  What krc_options_select names must still exist.  NULL: no filter. */
+/* For krc_list_files, krc_verify_archive, krc_prune and krc_admin_plan_restore: `wants` decides which
+ * partitions they work on, for example by a pattern.  What krc_options_select names must still exist.
+ * NULL: no filter. */
 KRC_API void krc_options_set_filter(krc_options *options, krc_wants_fn *wants, void *arg);
 
 /* ---- Groups -------------------------------------------------------------------------------- */
@@ -172,6 +179,10 @@ KRC_API const struct krc_member *krc_group_owner(const struct krc_group *group, 
 KRC_API int krc_admin_describe_groups(krc_admin *admin, const char *group,
                                       const krc_options *options, krc_group_list **groups,
                                       krc_error *error) KRC_MUST_USE;
+
+/* 1, and a finding: brokers may leave some out of a list of all groups, because we lack Describe on the
+ * cluster.  Else 0. */
+KRC_API int krc_admin_may_hide_groups(krc_admin *admin, krc_error *error) KRC_MUST_USE;
 
 /* ---- Committed offsets --------------------------------------------------------------------- */
 
@@ -252,6 +263,9 @@ KRC_API int krc_committed_put_from(krc_committed_list *offsets, const krc_commit
 KRC_API int krc_admin_fetch_offsets(krc_admin *admin, const char *group, const krc_options *options,
                                     krc_committed_list **offsets, krc_group_list **groups,
                                     krc_error *error) KRC_MUST_USE;
+
+/* Adds a warning for each row that `is_pending`. */
+KRC_API void krc_findings_add_offsets(krc_findings *findings, const krc_committed_list *offsets);
 
 /* Sets `range` and `nearest_offset` of each row whose log is known, without reading records.
  * KRC_E_STATE: the handle has no logs. */
@@ -414,8 +428,8 @@ KRC_API const krc_committed_list *krc_plan_old_offsets(const krc_plan *plan);
  * incomplete.  The command exits with status 3 then. */
 KRC_API bool krc_plan_is_complete(const krc_plan *plan);
 
-/* Adds a finding for each change that keeps the plan from being complete, or is in doubt.  Call it after
- * krc_admin_apply, if you apply the plan. */
+/* Adds a finding for each change that keeps the plan from being complete, or is in doubt, and
+ * warnings without a place that sum those up.  Call it after krc_admin_apply, if you apply the plan. */
 KRC_API void krc_findings_add_plan(krc_findings *findings, const krc_plan *plan);
 
 /* Where a reset moves a group. */
@@ -540,6 +554,7 @@ struct krc_migration {
  *                         searches the rest again
  *     same-offsets        keep the offsets, and compare nothing; this needs no logs
  *     safe-offsets        continue before the records that only the copy has, at `safe_offset`
+ *     no-json             leave `json` NULL in the rows, which is most of their memory
  *     ignore-timestamps   the copy has other timestamps; this reads both logs whole
  *     ignore-header       a header that is not compared; repeatable
  *     ignore-headers      compare no headers
@@ -554,6 +569,15 @@ struct krc_migration {
 KRC_API int krc_admin_plan_migration(krc_admin *source, krc_admin *target,
                                      const krc_committed_list *offsets, const krc_options *options,
                                      krc_plan **plan, krc_error *error) KRC_MUST_USE;
+
+/* The same for very many offsets: it frees the list before the search, which can then use its memory, and
+ * also if it fails.  It leaves krc_admin_may_hide_groups to you. */
+KRC_API int krc_admin_plan_large_migration(krc_admin *source, krc_admin *target,
+                                           krc_committed_list *offsets, const krc_options *options,
+                                           krc_plan **plan, krc_error *error) KRC_MUST_USE;
+
+/* Prints the `json` of each change in a line, also with "no-json"; nothing if the plan is no migration. */
+KRC_API void krc_plan_print_json(const krc_plan *plan, FILE *out);
 
 /*
  * Plans to put back the offsets that `target` had before the migrations in a report, with their
@@ -604,7 +628,8 @@ KRC_API void krc_translation_free(krc_translation *translation);
 KRC_API bool krc_translation_has_output(const krc_translation *translation);
 KRC_API bool krc_translation_is_complete(const krc_translation *translation);
 
-/* Adds a finding for each offset that keeps it from being complete, or is in doubt. */
+/* Adds a finding for each offset that keeps it from being complete, or is in doubt, and warnings
+ * without a place that sum those up. */
 KRC_API void krc_findings_add_translation(krc_findings *findings,
                                           const krc_translation *translation);
 
@@ -618,7 +643,7 @@ KRC_API const char *krc_translation_text(const krc_translation *translation);
  * be NULL unless `from` is a directory.  An offset that is not found does not fail the call: check
  * krc_translation_is_complete.
  *
- * Options, as in a migration: map-topic, topic-prefix, same-offsets, safe-offsets,
+ * Options, as in a migration: map-topic, topic-prefix, same-offsets, safe-offsets, no-json,
  * ignore-timestamps, ignore-header, ignore-headers, window-ms, unread-max.  If topics are selected,
  * the others stay as they are.  Progress is counted anew for the old batches of a checkpoint.
  *
@@ -633,6 +658,19 @@ KRC_API int krc_admin_translate_file(krc_admin *source, krc_admin *target, const
 KRC_API int krc_admin_translate_text(krc_admin *source, krc_admin *target, const char *text,
                                      size_t len, const krc_options *options,
                                      krc_translation **translation, krc_error *error) KRC_MUST_USE;
+
+/*
+ * krc_admin_translate_file in two steps, for a program that chooses topics by what the input has: those
+ * partitions are in the group "".  `from` must outlive the second step.  Free the translation whatever
+ * that returns.  KRC_E_STATE: the second step was tried before.
+ */
+KRC_API int krc_translation_read(krc_translation **translation, const char *from,
+                                 krc_error *error) KRC_MUST_USE;
+KRC_API const krc_committed_list *krc_translation_partitions(const krc_translation *translation);
+KRC_API bool krc_translation_is_directory(const krc_translation *translation);
+KRC_API int krc_admin_translate(krc_admin *source, krc_admin *target, krc_translation *translation,
+                                const char *to, const krc_options *options,
+                                krc_error *error) KRC_MUST_USE;
 
 /* ---- Comparing a copy ---------------------------------------------------------------------- */
 
@@ -793,6 +831,8 @@ KRC_API const struct krc_change *krc_restore_change_at(const krc_restore *restor
  *                         groups that are ahead
  *     transactional-id-prefix   what precedes a topic's name in its id (default "krc-restore-")
  *     no-transactions     write as without the right to use that id
+ *     stay-connected      keep the plan's connections for krc_admin_restore; call that, or free the
+ *                         plan, before you close the handle
  *
  * KRC_E_CORRUPT: the message names the file, and the byte or line.  KRC_E_UNSUPPORTED: the backup
  * does not have the original bytes.  KRC_E_NOT_FOUND: no such file, or it lacks a named topic.

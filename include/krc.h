@@ -339,6 +339,16 @@ KRC_API void krc_config_set_log(krc_config *config, krc_log_fn *log, void *arg);
 typedef bool krc_token_fn(void *arg, char *text, size_t size, int64_t *expires_ms);
 KRC_API void krc_config_set_token(krc_config *config, krc_token_fn *token, void *arg);
 
+/* Lets `config` use the OAuth tokens of `other`, where it would get them in the same way. */
+KRC_API void krc_config_share_tokens(krc_config *config, const krc_config *other);
+
+/* Why krc_config_set accepts this value of a property of Kafka's clients without any effect; NULL: it
+ * is no such property. */
+KRC_API const char *krc_config_needless(const char *name, const char *value);
+
+/* Whether "auto.offset.reset" lets a partition without an offset begin after its first record. */
+KRC_API bool krc_config_skips_existing(const krc_config *config);
+
 /* The value of a property; "[hidden]" for passwords, private keys and sasl.jaas.config; NULL: the
  * property has no value, or does not exist. */
 KRC_API const char *krc_config_get(const krc_config *config, const char *name);
@@ -416,6 +426,10 @@ KRC_API int krc_open(krc **krc, const krc_config *config, krc_error *error) KRC_
  * krc_commit_async in progress is not called.  With "enable.auto.commit", a note warns if finished
  * work is not committed. */
 KRC_API void krc_close(krc *krc);
+
+/* Lets a consumer without assigned partitions count in other metrics (NULL: none), and returns the
+ * former ones. */
+KRC_API krc_stats *krc_swap_stats(krc *krc, krc_stats *stats);
 
 /* Makes a waiting krc_poll return 0.  May be called from any thread, and from a signal handler. */
 KRC_API void krc_wakeup(krc *krc);
@@ -1074,6 +1088,11 @@ typedef struct krc_replay_options {
     void (*failure)(void *arg, const krc_error *error); /* for each partition that fails */
 } krc_replay_options;
 
+/* A replay of a cluster calls `caught_up` several times a second, like the callbacks of its options and
+ * with their `arg`: whether it has read all of its partitions to their present ends.  NULL: none. */
+typedef void krc_caught_up_fn(void *arg, bool is_caught_up);
+KRC_API void krc_config_set_caught_up(krc_config *config, krc_caught_up_fn *caught_up);
+
 /*
  * Runs a replay.  Offsets are stored in "offset.store.file", or in krc.db in the output folder, or
  * in the SQLite file itself.  If a partition fails, the others continue; the first error is
@@ -1152,6 +1171,7 @@ struct krc_finding {
     const char *file, *group;
     const struct krc_event *event; /* what it was made of, if anything; only for a listener */
     const krc_error *error;        /* the same */
+    int kind;                      /* for krc_finding_kind_at; it may differ between versions */
     /* may grow */
 };
 

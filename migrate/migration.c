@@ -9,10 +9,10 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "admin/groups.h"
+#include "admin/groups/groups.h"
 #include "migrate/match/migrate.h"
 #include "migrate/match/report.h"
-#include "admin/plan.h"
+#include "admin/groups/plan.h"
 #include "base/names.h"
 #include "base/partition_map.h"
 #include "base/topic_partition.h"
@@ -101,16 +101,6 @@ static int report_applied(krc_plan *plan, krc_error *error)
     return krc_report_sync(&m->report, error);
 }
 
-void krc_print_migration_lines(const krc_plan *plan, FILE *out)
-{
-    const struct migration *m = plan->state;
-    for (size_t i = 0; i < plan->count; i++) {
-        enum krc_change_status status = plan->list[i].change.status;
-        krc_report_print(&m->report, &m->entries[i],
-                         status == KRC_CHANGE_APPLIED || status == KRC_CHANGE_APPLIED_EARLIER, out);
-    }
-}
-
 static void free_migration(void *state)
 {
     krc_report_close(&((struct migration *)state)->report);
@@ -120,6 +110,16 @@ static void free_migration(void *state)
 static const struct krc_plan_kind migration_kind = {"migrated by the user", prepare, report_applied,
                                                     free_migration};
 
+void krc_plan_print_json(const krc_plan *plan, FILE *out)
+{
+    for (size_t i = 0; i < krc_plan_count(plan) && plan->kind == &migration_kind; i++) {
+        const struct migration *m = plan->state;
+        enum krc_change_status status = plan->list[i].change.status;
+        krc_report_print(&m->report, &m->entries[i],
+                         status == KRC_CHANGE_APPLIED || status == KRC_CHANGE_APPLIED_EARLIER, out);
+    }
+}
+
 /* ---- Names in the target --------------------------------------------------------------------- */
 
 struct planning {
@@ -127,7 +127,7 @@ struct planning {
     const krc_committed_list *offsets;
     const krc_options *options;
     bool is_history;
-    krc_committed_list **spent; /* `offsets`, if they are to be freed before the search; or NULL */
+    krc_committed_list *spent; /* `offsets`, if they are to be freed before the search; or NULL */
     krc_plan *plan;
     struct migration *m;
     const char *only_group;          /* NULL: there are several */
@@ -479,7 +479,7 @@ static int open_report(const struct planning *p)
     const char **texts[] = {&report->from, &report->to, &report->path};
     report->from = krc_admin_has_logs(p->source) ? name_of_logs(p->source) : p->source->store;
     report->to = p->target->store != NULL ? p->target->store : name_of_logs(p->target);
-    report->keeps_lines = !p->source->drops_lines;
+    report->keeps_lines = !krc_option_number(p->options, KRC_OPTION_NO_JSON);
     report->takes_safe = krc_option_number(p->options, KRC_OPTION_SAFE_OFFSETS);
     report->path = krc_option_text(p->options, KRC_OPTION_REPORT);
     for (size_t i = 0; i < sizeof texts / sizeof *texts; i++)
@@ -553,8 +553,8 @@ static int plan_migration(struct planning *p)
     else if (p->m->report.path != NULL) /* for recall(), and for an undo after a crash */
         KRC_TRY(krc_plan_read_groups(p->target, p->plan, p->error));
     if (p->spent != NULL) {
-        krc_committed_list_free(*p->spent);
-        p->offsets = *p->spent = NULL;
+        krc_committed_list_free(p->spent);
+        p->offsets = p->spent = NULL;
         p->only_group = NULL;
     }
     KRC_TRY(search(p));
@@ -579,12 +579,14 @@ int krc_admin_plan_migration(krc_admin *source, krc_admin *target,
     return krc_plan_return(rc, plan, &why, error);
 }
 
-int krc_plan_migration_spending(krc_admin *source, krc_admin *target, krc_committed_list **offsets,
-                                const krc_options *options, krc_plan **plan, krc_error *error)
+int krc_admin_plan_large_migration(krc_admin *source, krc_admin *target,
+                                   krc_committed_list *offsets, const krc_options *options,
+                                   krc_plan **plan, krc_error *error)
 {
     krc_error why = {0};
-    struct planning p = {source, target, *offsets, options, .spent = offsets, .error = &why};
+    struct planning p = {source, target, offsets, options, .spent = offsets, .error = &why};
     int rc = plan_migration(&p);
+    krc_committed_list_free(p.spent);
     *plan = p.plan;
     return krc_plan_return(rc, plan, &why, error);
 }

@@ -6,10 +6,11 @@
 
 #include "admin/options.h"
 
-#define KRC_SEARCH_OPTIONS                                                              \
-    (KRC_USES(MAP_TOPIC) | KRC_USES(TOPIC_PREFIX) | KRC_USES(SAME_OFFSETS) |            \
-     KRC_USES(IGNORE_TIMESTAMPS) | KRC_USES(IGNORE_HEADER) | KRC_USES(IGNORE_HEADERS) | \
-     KRC_USES(WINDOW_MS) | KRC_USES(UNREAD_MAX) | KRC_USES(SAFE_OFFSETS) | KRC_USES(PROGRESS))
+#define KRC_SEARCH_OPTIONS                                                                     \
+    (KRC_USES(MAP_TOPIC) | KRC_USES(TOPIC_PREFIX) | KRC_USES(SAME_OFFSETS) |                   \
+     KRC_USES(IGNORE_TIMESTAMPS) | KRC_USES(IGNORE_HEADER) | KRC_USES(IGNORE_HEADERS) |        \
+     KRC_USES(WINDOW_MS) | KRC_USES(UNREAD_MAX) | KRC_USES(SAFE_OFFSETS) | KRC_USES(NO_JSON) | \
+     KRC_USES(PROGRESS))
 
 /* A plan that is only for reading: no group is looked at.  Each row has an offset, and there is at
  * least one.  `is_history`: nobody will read on from these offsets, so only their places are

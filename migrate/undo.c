@@ -10,10 +10,10 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "admin/groups.h"
+#include "admin/groups/groups.h"
 #include "migrate/match/report.h"
 #include "admin/options.h"
-#include "admin/plan.h"
+#include "admin/groups/plan.h"
 #include "base/topic_partition.h"
 #include "base/vec.h"
 

@@ -302,6 +302,7 @@ static void close_local(struct krc_storage *s)
 int krc_storage_open_directory(struct krc_storage **storage, const char *path, krc_error *error)
 {
     static const struct krc_storage_ops ops = {
+        .features = KRC_DIRECTORY_FEATURES,
         .close = close_local,
         .list = list_directory,
         .stat = stat_local,

@@ -19,7 +19,7 @@ int krc_checked_open(struct krc_checked_reader *p, struct krc_prefetch *shared,
         return krc_fail_nomem(error, extents.count);
     /* a reader that seeks need not check a local file again, but each download is checked */
     for (size_t i = 0; i < extents.count; i++)
-        if (extents.list[i].file->storage->pool == NULL)
+        if (!krc_storage_has(extents.list[i].file->storage, KRC_HAS_SERVER))
             p->checked[i] = extents.list[i].file->proven_stretches;
     return krc_fetcher_open(&p->fetcher, shared, extents, error);
 }

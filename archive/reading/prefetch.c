@@ -21,7 +21,7 @@ struct krc_fetched_piece {
 
 static bool is_remote(const struct krc_manifest_file *file)
 {
-    return file->storage->pool != NULL;
+    return krc_storage_has(file->storage, KRC_HAS_SERVER);
 }
 
 /* A running replay may have published a staged file since it was listed. */

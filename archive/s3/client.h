@@ -12,6 +12,8 @@
 #include "archive/spool.h"
 #include "archive/storage.h"
 
+#define KRC_S3_SCHEME "s3://"
+
 enum { KRC_S3_KEY_SIZE = 1025 };
 
 struct krc_s3 {

@@ -199,6 +199,7 @@ int krc_storage_open_s3(struct krc_storage **storage, const char *url, const krc
                         krc_error *error)
 {
     static const struct krc_storage_ops ops = {
+        .features = KRC_S3_FEATURES,
         .close = krc_s3_close,
         .list = list_objects,
         .stat = stat_object,

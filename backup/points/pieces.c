@@ -1,7 +1,7 @@
 /*
  * Reads the ends of the logs, for the pieces of transactions and the offsets that these commit.
  */
-#include "admin/group_records.h"
+#include "admin/groups/group_records.h"
 #include "backup/points/observer.h"
 #include "base/commit_metadata.h"
 #include "base/vec.h"

@@ -4,7 +4,7 @@
  */
 #include "backup/points/take.h"
 
-#include "admin/group_cluster.h"
+#include "admin/groups/group_cluster.h"
 #include "backup/points/observer.h"
 #include "admin/topics.h"
 #include "base/bytes.h"

@@ -95,7 +95,7 @@ static int is_as_committed(const struct prune_planner *p, const struct krc_manif
     if (rc >= 0)
         rc = file->size == row->bytes + (int64_t)markers.len;
     krc_buffer_free(&markers);
-    if (rc == 1 && file->storage->pool == NULL)
+    if (rc == 1 && !krc_storage_has(file->storage, KRC_HAS_SERVER))
         rc = krc_has_checksum(file->storage, file->name, row->bytes, row->checksum, p->error);
     if (rc == 0)
         KRC_TRY(PRUNE_FINDING(p, FILES_SPARED, KRC_IN_TOPIC(row->topic, .file = file->path),

@@ -109,8 +109,8 @@ static int prune_archive(const struct krc_prune_request *r, krc_pruning *result,
                         "nothing to prune: name an archive, and a time after 1970");
     const struct krc_manifest_scope scope = {
         KRC_ALL_FILES.offsets, .until_ms = r->before_ms, krc_options_cover, r->options,
-        .has_expired =
-            !krc_option_number(r->options, KRC_OPTION_MISSING_ONLY) || !krc_is_s3_url(r->archive)};
+        .has_expired = !krc_option_number(r->options, KRC_OPTION_MISSING_ONLY) ||
+                       !krc_location_has(r->archive, KRC_HAS_SERVER)};
     struct krc_manifest *m;
     KRC_TRY(krc_manifest_open_part(&m, r->archive, krc_config_get(r->config, "archive.store.file"),
                                    r->config, &scope, error));

@@ -4,7 +4,6 @@
 #include "backup/prune/topics.h"
 
 #include "admin/committed.h"
-#include "admin/for_command.h"
 #include "admin/handle.h"
 #include "base/bytes.h"
 #include "consumer/private.h"

@@ -139,7 +139,7 @@ static int plan(krc_restore *r)
                           KRC_USES(UNTIL_HWM) | KRC_USES(MAP_TOPIC) | KRC_USES(TOPIC_PREFIX) |
                           KRC_USES(STORE) | KRC_USES(FORCE) | KRC_USES(TRANSACTIONAL_ID_PREFIX) |
                           KRC_USES(NO_TRANSACTIONS) | KRC_USES(HISTORY) | KRC_USES(POINT) |
-                          KRC_USES(SELECTION);
+                          KRC_USES(SELECTION) | KRC_USES(FILTER) | KRC_USES(STAY_CONNECTED);
     KRC_TRY(krc_options_check(r->options, used, "krc_admin_plan_restore", r->error));
     if (r->admin->store != NULL || !krc_admin_has_cluster(r->admin))
         return krc_fail(
@@ -156,38 +156,28 @@ static int plan(krc_restore *r)
     return krc_restore_make_plan(r);
 }
 
-int krc_plan_selected_restore(krc_admin *target, const krc_options *options,
-                              krc_restore_selects_fn *selects, const void *selection,
-                              krc_restore **restore, krc_error *error)
+static bool is_restored(const void *options, const char *topic, int32_t partition)
 {
-    krc_restore *r = *restore = calloc(1, sizeof *r);
-    if (r == NULL)
-        return krc_fail_nomem(error, sizeof *r);
-    r->backup.selects = selects;
-    r->backup.selection = selection;
-    int rc = run_call(r, plan, target, options, error);
-    if (rc < 0) {
-        krc_restore_free(r);
-        *restore = NULL;
-    }
-    return rc;
-}
-
-static bool is_listed(const void *selection, const char *topic, int32_t partition)
-{
-    return selection == NULL
-               ? strncmp(topic, "__", 2) != 0
-               : krc_committed_find(selection, "", topic, partition) != NULL ||
-                     krc_committed_find(selection, "", topic, KRC_ALL_PARTITIONS) != NULL;
+    return krc_options_choose(options) ? krc_options_cover(options, topic, partition)
+                                       : strncmp(topic, "__", 2) != 0;
 }
 
 int krc_admin_plan_restore(krc_admin *target, const krc_options *options, krc_restore **restore,
                            krc_error *error)
 {
-    KRC_TRY(krc_plan_selected_restore(target, options, is_listed, krc_options_selection(options),
-                                      restore, error));
-    disconnect_from_target(*restore);
-    return KRC_OK;
+    krc_restore *r = *restore = calloc(1, sizeof *r);
+    if (r == NULL)
+        return krc_fail_nomem(error, sizeof *r);
+    r->backup.selects = is_restored;
+    r->backup.selection = options;
+    int rc = run_call(r, plan, target, options, error);
+    if (rc < 0) {
+        krc_restore_free(r);
+        *restore = NULL;
+    } else if (!krc_option_number(options, KRC_OPTION_STAY_CONNECTED)) {
+        disconnect_from_target(r);
+    }
+    return rc;
 }
 
 /* Holds are lifted last: once compaction and retention work, the log no longer shows what was restored. */

@@ -8,7 +8,6 @@
 #include "admin/options.h"
 #include "backup/points/point.h"
 #include "base/findings/findings.h"
-#include "backup/restore/for_command.h"
 #include "archive/reading/view.h"
 #include "base/index.h"
 #include "base/partition_map.h"

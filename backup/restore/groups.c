@@ -4,7 +4,7 @@
  */
 #include "admin/calls.h"
 #include "admin/committed.h"
-#include "admin/group_cluster.h"
+#include "admin/groups/group_cluster.h"
 #include "backup/restore/restore.h"
 #include "base/commit_metadata.h"
 #include "base/vec.h"

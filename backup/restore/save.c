@@ -6,7 +6,7 @@
 #include <stdio.h>
 
 #include "admin/committed.h"
-#include "admin/groups.h"
+#include "admin/groups/groups.h"
 #include "admin/options.h"
 #include "backup/restore/saved.h"
 #include "archive/storage.h"

@@ -9,7 +9,6 @@
 #include <unistd.h>
 
 #include "admin/committed.h"
-#include "backup/restore/for_command.h"
 #include "backup/points/seal.h"
 #include "base/files.h"
 #include "base/json.h"

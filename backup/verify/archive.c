@@ -87,19 +87,6 @@ static int read_all_records(struct proving *v)
     return rc;
 }
 
-static int report_left_out_files(struct proving *v)
-{
-    char text[sizeof v->error->message];
-    for (enum krc_left_out why = 0; why < KRC_LEFT_REASONS; why++)
-        if (krc_describe_left_out(v->partition->history, why, text, sizeof text))
-            KRC_TRY(krc_report(
-                v->checks.findings,
-                why == KRC_LEFT_EXPIRED ? KRC_FOUND_LEFT_OUT : KRC_FOUND_ARCHIVE_UNPROVEN,
-                KRC_IN_PARTITION(v->partition->place.topic, v->partition->place.partition),
-                v->error, "%s", text));
-    return KRC_OK;
-}
-
 /* What a reader would report, for formats that have none. */
 static int report_lacks(struct proving *v)
 {
@@ -126,7 +113,7 @@ static int report_lacks(struct proving *v)
     if (p->outdated != NULL)
         KRC_TRY(FINDING(v, MANIFEST_OUTDATED, KRC_IN_PARTITION(p->place.topic, p->place.partition),
                         KRC_STRAY_FORMAT, p->outdated->manifest->path, p->outdated->stray));
-    return report_left_out_files(v);
+    return krc_report_left_out(v->partition->history, v->checks.findings, v->error);
 }
 
 /* ---- Files ----------------------------------------------------------------------------------- */
@@ -315,7 +302,7 @@ static const struct krc_point_log *log_ahead(const struct point_proving *p,
 static int check_point_is_covered(struct point_proving *p, const struct krc_saved_point *point)
 {
     const struct krc_manifest *m = p->m;
-    bool is_local_store = m->origin != KRC_FROM_JOURNAL && !krc_is_s3_url(m->path);
+    bool is_local_store = m->origin != KRC_FROM_JOURNAL && krc_location_has(m->path, KRC_HAS_PATHS);
     if (p->has_reported || log_ahead(p, point) == NULL)
         return KRC_OK;
     if (p->later == NULL)
@@ -418,7 +405,7 @@ static int check_as_backup(struct proving *v)
     for (size_t i = 0; rc >= 0 && i < found.count; i++) {
         const struct krc_finding *f = &found.list[i]->finding;
         if (found.list[i]->released.severity > KRC_SEVERITY_WARNING)
-            rc = krc_report(v->checks.findings, krc_found_kind(f),
+            rc = krc_report(v->checks.findings, f->kind,
                             KRC_IN_OFFSETS(f->topic, f->partition, f->from, f->to, .file = f->file),
                             v->error, "%s", f->message);
     }

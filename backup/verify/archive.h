@@ -7,7 +7,7 @@
 #define KRC_BACKUP_VERIFY_ARCHIVE_H
 
 #include "base/findings/findings.h"
-#include "backup/restore/for_command.h"
+#include "admin/options.h"
 #include "archive/archives.h"
 
 /* One history of a partition. */

@@ -22,18 +22,12 @@ const struct krc_finding_kind *krc_finding_kind_at(size_t i)
     return i < KRC_FOUND_KINDS ? &finding_kinds[i] : NULL;
 }
 
-/* KRC_FOUND_KINDS: there is none. */
-static enum krc_found kind_named(const char *name)
+enum krc_found krc_found_named(const char *name)
 {
     enum krc_found kind = 0;
     while (kind < KRC_FOUND_KINDS && strcmp(finding_kinds[kind].name, name) != 0)
         kind++;
     return kind;
-}
-
-enum krc_found krc_found_kind(const struct krc_finding *finding)
-{
-    return kind_named(finding->name);
 }
 
 const char *krc_finding_severity_name(enum krc_finding_severity severity)
@@ -143,6 +137,7 @@ static int keep_finding(krc_findings *findings, const struct krc_finding *findin
 static int add_finding(krc_findings *findings, enum krc_found kind, struct krc_finding *finding,
                        krc_error *error)
 {
+    finding->kind = (int)kind;
     finding->name = finding_kinds[kind].name;
     finding->severity = finding_kinds[kind].severity;
     if (finding->topic != NULL && finding->topic[0] == '\0')
@@ -239,7 +234,7 @@ const struct krc_restore_finding *krc_findings_first(const krc_findings *finding
 
 int64_t krc_findings_count_of(const krc_findings *findings, const char *name)
 {
-    enum krc_found kind = kind_named(name);
+    enum krc_found kind = krc_found_named(name);
     return kind < KRC_FOUND_KINDS ? findings->counts[kind] : -1;
 }
 

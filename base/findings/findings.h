@@ -67,8 +67,8 @@ void krc_tell(krc_findings *findings, enum krc_found kind, struct krc_spot spot,
 /* As krc_tell.  The name and the severity come from `kind`. */
 void krc_findings_add(krc_findings *findings, enum krc_found kind, struct krc_finding finding);
 
-/* The kind of one that a list has passed to its listener, or has kept. */
-enum krc_found krc_found_kind(const struct krc_finding *finding);
+/* KRC_FOUND_KINDS: no kind has this name. */
+enum krc_found krc_found_named(const char *name);
 
 /* The first that is kept and has at least this severity; NULL: none. */
 const struct krc_restore_finding *krc_findings_first(const krc_findings *findings,
@@ -87,6 +87,9 @@ void krc_findings_clear(krc_findings *findings);
 
 enum krc_found krc_found_of_event(const struct krc_event *event);
 struct krc_spot krc_spot_of_event(const struct krc_event *event);
+
+/* Of what a reader of archives reports; KRC_FOUND_KINDS: the type of the event decides. */
+enum krc_found krc_found_in_archive(enum krc_kind kind);
 
 /* Of an error that ends the job. */
 enum krc_found krc_found_of_failure(const krc_error *error);

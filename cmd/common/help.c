@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/findings/findings.h"
 #include "cmd/common/report.h"
 
 enum { COLUMN = 24, WIDTH = 80 };
@@ -125,17 +126,9 @@ int cmd_help(const struct cmd_command *self)
 
 /* ---- Findings -------------------------------------------------------------------------------- */
 
-static const struct krc_finding_kind *finding_named(const char *name)
-{
-    const struct krc_finding_kind *kind;
-    for (size_t i = 0; (kind = krc_finding_kind_at(i)) != NULL && strcmp(kind->name, name) != 0;)
-        i++;
-    return kind;
-}
-
 bool cmd_means_finding(const char *name)
 {
-    return strcmp(name, "findings") == 0 || finding_named(name) != NULL ||
+    return strcmp(name, "findings") == 0 || krc_found_named(name) < KRC_FOUND_KINDS ||
            (name[0] != '-' && strpbrk(name, "-_") != NULL);
 }
 
@@ -144,7 +137,7 @@ int cmd_help_finding(const char *name)
     static const char *const statuses[] = {"exit status 0", "exit status 0",
                                            "exit status 0, or 3 with --strict", "exit status 3",
                                            "exit status 1"};
-    const struct krc_finding_kind *kind = finding_named(name);
+    const struct krc_finding_kind *kind = krc_finding_kind_at(krc_found_named(name));
     if (kind != NULL) {
         printf("%s (%s: %s)\n\n", name, krc_finding_severity_name(kind->severity),
                statuses[kind->severity]);

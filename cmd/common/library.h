@@ -1,7 +1,6 @@
 /*
  * What the command uses of the library besides its public headers; other files of cmd/ may only
- * include those of base/.  Groups, offsets, lag and transactions go through krc-admin.h.  From
- * admin/ there is only krc verify here, and what resolves the names that -t selects.
+ * include those of base/.  docs/internals/design.md says why these are not public.
  */
 #ifndef KRC_CMD_LIBRARY_H
 #define KRC_CMD_LIBRARY_H
@@ -9,11 +8,9 @@
 #include <krc-admin.h>
 #include <stdio.h>
 
+#include "archive/storage.h"
 #include "backup/back_up.h"
-#include "admin/for_command.h"
-#include "backup/restore/for_command.h"
 #include "admin/topics.h"
-#include "migrate/translate/for_command.h"
 #include "backup/verify/archive.h"
 #include "backup/verify/logs.h"
 #include "base/json_string.h"
@@ -25,8 +22,6 @@
 #include "base/printable.h"
 #include "base/system.h"
 #include "base/uuid.h"
-#include "consumer/config/for_command.h"
-#include "consumer/for_command.h"
 #include "consumer/scan.h"
 #include "output/decode/decoder.h"
 #include "output/formats.h"

@@ -272,21 +272,16 @@ static bool asks_for_end(const struct cmd_offset_spec *until)
     return until->kind != CMD_NOT_GIVEN && until->kind != CMD_END;
 }
 
-bool cmd_covers(const void *source, const char *topic, int32_t index)
+bool cmd_wants(void *source, const char *topic, int32_t index)
 {
     const struct krc_partition partition = {
         .topic = topic, .partition = index, .is_internal = strncmp(topic, "__", 2) == 0};
     return cmd_is_selected(source, &partition);
 }
 
-static bool wants_absent(void *source, const char *topic, int32_t partition)
-{
-    return cmd_covers(source, topic, partition);
-}
-
 void cmd_report_absent(const struct cmd_source *source, const krc *handle)
 {
     struct cmd_source copy = *source;
-    krc_findings_add_absent(cmd_findings(), handle, wants_absent, &copy,
+    krc_findings_add_absent(cmd_findings(), handle, cmd_wants, &copy,
                             asks_for_end(&source->until) ? 0 : KRC_NO_END);
 }

@@ -29,8 +29,9 @@ int cmd_list_partitions(const struct cmd_source *source, krc *handle,
                         struct krc_replay_partition **list, size_t *count, bool *failed,
                         krc_error *error) KRC_MUST_USE;
 
-/* cmd_is_selected for a partition that no source lists: a topic named __* counts as internal. */
-bool cmd_covers(const void *source, const char *topic, int32_t partition);
+/* cmd_is_selected for a partition that no source lists: a topic named __* counts as internal.  Its
+ * argument is a cmd_source. */
+krc_wants_fn cmd_wants;
 
 /* Reports selected partitions that have no folder, although the checkpoints list them. */
 void cmd_report_absent(const struct cmd_source *source, const krc *handle);

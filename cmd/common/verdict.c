@@ -124,7 +124,7 @@ static int64_t count_in_period(enum krc_found kind)
  * compacted topic whose policy krc may not read can have a gap after every record. */
 static bool is_one_too_many(const struct krc_finding *f)
 {
-    enum krc_found kind = krc_found_kind(f);
+    enum krc_found kind = f->kind;
     if (kind == KRC_FOUND_NOTE || kind == KRC_FOUND_WARNING || kind == KRC_FOUND_ERROR)
         return false;
     if (cmd_sums_up()) {
@@ -195,9 +195,9 @@ static void print_finding(void *arg, const struct krc_finding *f)
         return;
     if (f->error != NULL && f->error->code == KRC_E_INTERRUPTED && cmd_output_was_closed())
         return;
-    if (is_plain && is_holding && held.counts[krc_found_kind(f)] < KRC_FINDINGS_KEPT) {
+    if (is_plain && is_holding && held.counts[f->kind] < KRC_FINDINGS_KEPT) {
         size_t count = held.count;
-        krc_findings_add(&held, krc_found_kind(f), *f);
+        krc_findings_add(&held, f->kind, *f);
         if (held.count > count)
             return;
     }

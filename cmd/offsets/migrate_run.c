@@ -170,6 +170,7 @@ static int set_options(struct migrate *m, krc_error *error)
         rc = cmd_set_options(&m->options,
                              CMD_OPTIONS({"to-group", m->to_group, "--to-group"},
                                          {"report", m->report, NULL},
+                                         {"no-json", CMD_IF(!prints_at_once(m)), NULL},
                                          {"skip-active", CMD_IF(only_group(m) == NULL), NULL},
                                          {"force", CMD_IF(m->force), NULL}),
                              error);
@@ -384,7 +385,7 @@ static int carry_out(const struct migrate *m, krc_plan *plan, krc_error *error)
     rc = m->execute ? krc_admin_apply(m->to.admin, plan, NULL, error) : check_target(plan, error);
     report_ahead(m, plan);
     if (m->json && !prints_at_once(m))
-        krc_print_migration_lines(plan, stdout);
+        krc_plan_print_json(plan, stdout);
     migrate_report_skipped(plan);
     if (only_group(m) == NULL)
         summarize(m, plan);
@@ -410,14 +411,14 @@ int migrate_run(struct migrate *m)
         if (group->error.code < 0) /* the others are still moved */
             krc_tell_error(cmd_findings(), KRC_FOUND_GROUPS_MISSING, &group->error);
     if (rc == KRC_OK && m->all_groups)
-        rc = krc_admin_check_hidden_groups(m->from.admin, KRC_FOUND_GROUPS_MISSING, &error);
+        rc = krc_admin_may_hide_groups(m->from.admin, &error);
     if (rc >= 0)
         rc = select_offsets(m, &rows, &error);
-    if (rc == KRC_OK && !prints_at_once(m))
-        krc_admin_drop_lines(m->from.admin);
-    if (rc == KRC_OK)
-        rc = krc_plan_migration_spending(m->from.admin, m->to.admin, &rows.all, m->options, &plan,
-                                         &error);
+    if (rc == KRC_OK) {
+        rc = krc_admin_plan_large_migration(m->from.admin, m->to.admin, rows.all, m->options, &plan,
+                                            &error);
+        rows.all = NULL;
+    }
     offsets_free(&rows);
     krc_admin_close(m->from.admin);
     if (rc == KRC_OK)

@@ -64,7 +64,7 @@ int offsets_export(const struct offsets_options *options)
         rc = offsets_mark(admin, rows.list, &error);
     if (rc == KRC_OK) {
         failed = offsets_report_failures(&rows) || offsets_report_missing(options, admin, &rows);
-        offsets_report_pending(rows.list);
+        krc_findings_add_offsets(cmd_findings(), rows.list);
         rc = print_rows(options, &rows, &error);
     }
     offsets_free(&rows);

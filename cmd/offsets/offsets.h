@@ -166,7 +166,4 @@ bool offsets_report_lag(const struct krc_lag *lag);
 /* Marks and reports rows that are out of range of their logs. */
 int offsets_mark(krc_admin *admin, krc_committed_list *list, krc_error *error) KRC_MUST_USE;
 
-/* Reports groups with a newer commit pending in an open transaction. */
-void offsets_report_pending(const krc_committed_list *list);
-
 #endif

@@ -84,12 +84,3 @@ int offsets_mark(krc_admin *admin, krc_committed_list *list, krc_error *error)
                     row->nearest_offset);
     return KRC_OK;
 }
-
-void offsets_report_pending(const krc_committed_list *list)
-{
-    const struct krc_committed *row;
-    char note[KRC_PENDING_NOTE_MAX];
-    for (size_t i = 0; (row = krc_committed_at(list, i)) != NULL; i++)
-        if (row->is_pending)
-            cmd_say("%s", krc_pending_note(row, note));
-}

@@ -108,7 +108,7 @@ static int choose_all(struct planning *planning)
                           planning->error);
     if (rc < 0 && !(rc == KRC_E_NOT_FOUND && options->store == NULL))
         return rc; /* a cluster creates the group with its first offset */
-    offsets_report_pending(planning->current.list);
+    krc_findings_add_offsets(cmd_findings(), planning->current.list);
     rc = options->target == FROM_FILE ? choose_of_file(planning) : choose_selected(planning);
     if (rc == KRC_OK && krc_committed_count(planning->chosen) == 0)
         rc = cmd_error(planning->error, KRC_E_NOT_FOUND,

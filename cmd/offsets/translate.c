@@ -163,10 +163,10 @@ static int translate(struct translate *t, krc_error *error)
     KRC_TRY(select_topics(t, error));
     KRC_TRY(migrate_open(&m->from, error));
     KRC_TRY(migrate_open(&m->to, error));
-    krc_admin_drop_lines(m->from.admin);
+    KRC_TRY(krc_options_set(m->options, "no-json", "true", error));
     krc_options_set_progress(m->options, show_progress, &t->progress);
     cmd_progress_begin(&t->progress, !m->from.source.messages.quiet);
-    int rc = krc_translation_run(t->translation, m->from.admin, m->to.admin, t->to_file, m->options,
+    int rc = krc_admin_translate(m->from.admin, m->to.admin, t->translation, t->to_file, m->options,
                                  error);
     cmd_wipe_progress();
     return rc < 0 ? rc : print_verdicts(t, error);

@@ -7,7 +7,6 @@
 
 #include "base/nearest.h"
 #include "consumer/config/aliases.h"
-#include "consumer/config/for_command.h"
 #include "consumer/config/properties.h"
 
 /* librdkafka's own queues, threads, sockets and logs. */

@@ -9,7 +9,6 @@
 #include "base/utf8.h"
 #include "consumer/config/aliases.h"
 #include "consumer/config/config.h"
-#include "consumer/config/for_command.h"
 #include "kafka/security/iam.h"
 
 struct listener {

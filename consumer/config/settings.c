@@ -7,7 +7,6 @@
 
 #include "base/system.h"
 #include "consumer/config/aliases.h"
-#include "consumer/config/for_command.h"
 #include "consumer/config/properties.h"
 #include "kafka/security/iam.h"
 #include "kafka/security/token_cache.h"
@@ -180,14 +179,10 @@ int krc_config_add_log_dir(krc_config *config, const char *path, krc_error *erro
     return krc_return(add_log_dir(config, path, &why), &why, error);
 }
 
-enum krc_reset_policy krc_config_reset_policy(const krc_config *config)
+bool krc_config_skips_existing(const krc_config *config)
 {
-    return config->reset_policy;
-}
-
-const char *krc_config_log_dir(const krc_config *config, size_t i)
-{
-    return i < config->log_dir_count ? config->log_dirs[i] : NULL;
+    return config->reset_policy == KRC_RESET_LATEST ||
+           config->reset_policy == KRC_RESET_BY_DURATION;
 }
 
 static int merge(krc_config *config, const krc_config *other, krc_error *error)
@@ -212,7 +207,7 @@ void krc_config_set_interrupt(krc_config *config, krc_interrupt_fn *interrupt, v
     config->interrupt = (struct krc_interrupt){interrupt, arg};
 }
 
-void krc_config_set_caught_up(krc_config *config, void (*caught_up)(void *arg, bool is_caught_up))
+void krc_config_set_caught_up(krc_config *config, krc_caught_up_fn *caught_up)
 {
     config->caught_up = caught_up;
 }
@@ -268,8 +263,9 @@ failed:
 
 void krc_config_share_tokens(krc_config *config, const krc_config *other)
 {
-    krc_token_cache_free(config->tokens);
+    struct krc_token_cache *former = config->tokens; /* `other` may be the same */
     config->tokens = krc_token_cache_share(other->tokens);
+    krc_token_cache_free(former);
 }
 
 krc_config *krc_config_copy(const krc_config *config)

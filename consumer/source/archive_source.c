@@ -440,16 +440,15 @@ static bool remark_expired(const struct archive_source *s, struct krc_event *eve
     return true;
 }
 
-/* A record of expiry explains its files; the others may have records that the archive lacks. */
 static bool remark_left_out(const struct archive_source *s, int i, struct krc_event *event)
 {
     for (const struct krc_manifest_history *h = s->partition->history;; h--) {
         for (enum krc_left_out why = 0; why < KRC_LEFT_REASONS; why++)
             if (krc_describe_left_out(h, why, event->message, sizeof event->message) && i-- == 0) {
-                if (why != KRC_LEFT_EXPIRED && s->base.config->is_strict)
+                enum krc_kind kind = krc_kind_of_left_out(why);
+                if (kind == KRC_KIND_UNPROVEN && s->base.config->is_strict)
                     event->type = KRC_EVENT_LOST;
-                krc_event_is(why == KRC_LEFT_EXPIRED ? KRC_KIND_LEFT_OUT : KRC_KIND_UNPROVEN,
-                             event);
+                krc_event_is(kind, event);
                 return true;
             }
         if (h->cause == KRC_HISTORY_FIRST ||

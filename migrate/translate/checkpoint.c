@@ -5,7 +5,7 @@
 
 #include <inttypes.h>
 
-#include "admin/committed_foreign.h"
+#include "admin/groups/text/committed_foreign.h"
 #include "migrate/translate/files.h"
 #include "base/bytes.h"
 #include "base/files.h"

@@ -4,7 +4,7 @@
 #ifndef KRC_MIGRATE_TRANSLATE_DOCUMENT_H
 #define KRC_MIGRATE_TRANSLATE_DOCUMENT_H
 
-#include "admin/committed_fields.h"
+#include "admin/groups/text/committed_fields.h"
 #include "base/arena.h"
 
 enum { KRC_DOCUMENT_MAX = 64 << 20, KRC_SITES_MAX = 1000000 };

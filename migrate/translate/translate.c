@@ -2,9 +2,8 @@
  * Translates the sites of documents with a migration's search, in which each site is a group.
  */
 #include "migrate/migration.h"
-#include "admin/plan.h"
+#include "admin/groups/plan.h"
 #include "migrate/translate/files.h"
-#include "migrate/translate/for_command.h"
 #include "migrate/translate/publish.h"
 #include "base/bytes.h"
 #include "base/partition_map.h"
@@ -18,7 +17,7 @@ struct krc_translation {
     krc_plan *current, *history; /* they own the results */
     struct krc_translated *rows;
     size_t count;
-    bool has_output;
+    bool was_tried, has_output;
 };
 
 /* ---- The result ------------------------------------------------------------------------------ */
@@ -60,14 +59,14 @@ bool krc_translation_is_complete(const krc_translation *translation)
            krc_findings_verdict(&findings, false) == KRC_OUTCOME_COMPLETE;
 }
 
-bool krc_translation_is_directory(const krc_translation *t)
+bool krc_translation_is_directory(const krc_translation *translation)
 {
-    return t->checkpoint.path != NULL;
+    return translation != NULL && translation->checkpoint.path != NULL;
 }
 
-const krc_committed_list *krc_translation_partitions(const krc_translation *t)
+const krc_committed_list *krc_translation_partitions(const krc_translation *translation)
 {
-    return t->partitions;
+    return translation == NULL ? NULL : translation->partitions;
 }
 
 const char *krc_translation_text(const krc_translation *translation)
@@ -129,7 +128,7 @@ static int parse_input(krc_translation *t, krc_error *error)
     return rc < 0 ? rc : list_input_partitions(t, error);
 }
 
-int krc_translation_read(krc_translation **translation, const char *from, krc_error *error)
+static int read_input(krc_translation **translation, const char *from, krc_error *error)
 {
     struct krc_document *d;
     KRC_TRY(new_translation(translation, krc_input_name(from), error));
@@ -360,11 +359,12 @@ static int translate_documents(struct translating *g, const char *to)
     return KRC_OK;
 }
 
-int krc_translation_run(krc_translation *t, krc_admin *source, krc_admin *target, const char *to,
-                        const krc_options *options, krc_error *error)
+static int run_translation(krc_translation *t, krc_admin *source, krc_admin *target, const char *to,
+                           const krc_options *options, krc_error *error)
 {
     KRC_TRY(krc_options_check(options, KRC_SEARCH_OPTIONS | KRC_USES(SELECTION), "a translation",
                               error));
+    t->was_tried = true;
     struct translating g = {
         t, source, target, options, .positions = krc_committed_list_new(), .error = error};
     int rc = g.positions == NULL ? krc_fail_nomem(error, sizeof *g.positions)
@@ -385,17 +385,33 @@ static int return_translation(int rc, krc_translation **t, const krc_error *why,
     return krc_return(rc, why, error);
 }
 
-int krc_admin_translate_file(krc_admin *source, krc_admin *target, const char *from, const char *to,
-                             const krc_options *options, krc_translation **translation,
-                             krc_error *error)
+int krc_translation_read(krc_translation **translation, const char *from, krc_error *error)
 {
     krc_error why = {0};
     *translation = NULL;
     if (from == NULL)
         return krc_fail(error, KRC_E_INVALID, "no file to translate: it is NULL");
-    int rc = krc_translation_read(translation, from, &why);
-    if (rc >= 0)
-        rc = krc_translation_run(*translation, source, target, to, options, &why);
+    return return_translation(read_input(translation, from, &why), translation, &why, error);
+}
+
+int krc_admin_translate(krc_admin *source, krc_admin *target, krc_translation *translation,
+                        const char *to, const krc_options *options, krc_error *error)
+{
+    krc_error why = {0};
+    if (translation == NULL)
+        return krc_fail(error, KRC_E_INVALID, "nothing to translate: the translation is NULL");
+    if (translation->was_tried)
+        return krc_fail(error, KRC_E_STATE, "cannot translate twice: read the input again");
+    return krc_return(run_translation(translation, source, target, to, options, &why), &why, error);
+}
+
+int krc_admin_translate_file(krc_admin *source, krc_admin *target, const char *from, const char *to,
+                             const krc_options *options, krc_translation **translation,
+                             krc_error *error)
+{
+    krc_error why = {0};
+    KRC_TRY(krc_translation_read(translation, from, error));
+    int rc = run_translation(*translation, source, target, to, options, &why);
     return return_translation(rc, translation, &why, error);
 }
 
@@ -409,6 +425,6 @@ int krc_admin_translate_text(krc_admin *source, krc_admin *target, const char *t
         return krc_fail(error, KRC_E_INVALID, "no text to translate: it is NULL");
     int rc = take_input_text(translation, text, len, &why);
     if (rc >= 0)
-        rc = krc_translation_run(*translation, source, target, NULL, options, &why);
+        rc = run_translation(*translation, source, target, NULL, options, &why);
     return return_translation(rc, translation, &why, error);
 }

@@ -36,7 +36,7 @@ void krc_bucket_close(struct krc_bucket *b)
     free(b->journals);
     krc_strbuf_free(&b->site.settings);
     krc_partition_map_free(&b->places);
-    if (storage->pool == NULL)
+    if (b->site.pool != storage->pool)
         krc_pool_free(b->site.pool);
     pthread_mutex_destroy(&b->mutex);
     free(b);

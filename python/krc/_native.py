@@ -90,7 +90,7 @@ class AssignmentEntry(Structure):
 class Finding(Structure):
     _fields_ = [("name", c_char_p), ("severity", c_int), *fields(c_char_p, "message topic"),
                 ("partition", c_int32), *fields(c_int64, "from to"), *fields(c_char_p, "file group"),
-                *fields(c_void_p, "event error")]
+                *fields(c_void_p, "event error"), ("kind", c_int)]
 
 
 Wants = CFUNCTYPE(c_bool, c_void_p, c_char_p, c_int32)

@@ -12,8 +12,8 @@
 #include <unistd.h>
 #include <uv.h>
 
-#include "admin/groups.h"
-#include "admin/lag.h"
+#include "admin/groups/groups.h"
+#include "admin/lag/lag.h"
 #include "admin/transactions/transactions.h"
 #include "store/store.h"
 #include "tests/support/consume.h"

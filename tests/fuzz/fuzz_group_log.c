@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "admin/group_records.h"
-#include "admin/groups.h"
+#include "admin/groups/group_records.h"
+#include "admin/groups/groups.h"
 #include "admin/transactions/transactional_ids.h"
 #include "tests/fuzz/fuzz.h"
 

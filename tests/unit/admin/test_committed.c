@@ -6,7 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "admin/store_offsets.h"
+#include "admin/groups/store_offsets.h"
 #include "store/store.h"
 #include "tests/support/moves.h"
 #include "tests/support/run.h"

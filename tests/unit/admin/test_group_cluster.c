@@ -4,7 +4,7 @@
  */
 #include <string.h>
 
-#include "admin/groups.h"
+#include "admin/groups/groups.h"
 #include "tests/support/consume.h"
 #include "tests/support/coordinator.h"
 #include "tests/support/makelog.h"

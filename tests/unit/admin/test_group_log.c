@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "admin/groups.h"
+#include "admin/groups/groups.h"
 #include "base/uuid.h"
 #include "tests/support/build.h"
 #include "tests/support/consume.h"

@@ -2,7 +2,7 @@
  * Streams and share groups of a cluster, and thousands of groups.  tests/kafka/group_types.py has
  * real ones.
  */
-#include "admin/groups.h"
+#include "admin/groups/groups.h"
 #include "tests/support/online.h"
 
 #include <stdio.h>

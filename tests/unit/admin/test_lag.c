@@ -4,7 +4,7 @@
  */
 #include <string.h>
 
-#include "admin/lag.h"
+#include "admin/lag/lag.h"
 #include "tests/support/consume.h"
 #include "tests/support/makelog.h"
 #include "tests/support/run.h"

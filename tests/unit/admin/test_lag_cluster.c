@@ -1,7 +1,7 @@
 /*
  * Lag in a cluster: what it costs, and what is known without the right to read.
  */
-#include "admin/lag.h"
+#include "admin/lag/lag.h"
 #include "tests/support/online.h"
 
 enum { GROUPS = 100 };

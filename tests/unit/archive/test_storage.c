@@ -34,8 +34,9 @@ static void setup(void)
     if (strcmp(place, "memory") == 0)
         EXPECT(KRC_OK, krc_storage_open_memory(&s, &error));
     else
-        EXPECT(KRC_OK, krc_storage_open(&s, krc_is_s3_url(place) ? url : tempdir_path("."), config,
-                                        &error));
+        EXPECT(KRC_OK, krc_storage_open(
+                           &s, krc_location_has(place, KRC_HAS_SERVER) ? url : tempdir_path("."),
+                           config, &error));
 }
 
 static void teardown(void)

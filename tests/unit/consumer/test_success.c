@@ -206,6 +206,12 @@ static void call_plans(krc_admin *admin, const krc_committed_list *offsets)
     SUCCEEDS(krc_admin_translate_file, admin, admin, checkpoint, tempdir_path("moved"), NULL,
              &translation);
     krc_translation_free(translation);
+    SUCCEEDS(krc_translation_read, &translation, checkpoint);
+    ck_assert(krc_translation_is_directory(translation));
+    ck_assert_uint_gt(krc_committed_count(krc_translation_partitions(translation)), 0);
+    SUCCEEDS(krc_admin_translate, admin, admin, translation, tempdir_path("again"), NULL);
+    ck_assert_int_eq(krc_admin_translate(admin, admin, translation, NULL, NULL, NULL), KRC_E_STATE);
+    krc_translation_free(translation);
     SUCCEEDS(krc_admin_translate_text, admin, admin, "t,0,0", 5, NULL, &translation);
     krc_translation_free(translation);
     SUCCEEDS(krc_admin_compare, admin, admin, NULL, &compared);
@@ -226,6 +232,7 @@ static void call_admin(void)
     call_plans(admin, offsets);
     SUCCEEDS(krc_admin_describe_groups, admin, NULL, NULL, &groups);
     SUCCEEDS(krc_admin_fetch_offsets, admin, "g", NULL, &fetched, NULL);
+    SUCCEEDS(krc_admin_may_hide_groups, admin);
     SUCCEEDS(krc_admin_check_offsets, admin, fetched, NULL);
     SUCCEEDS(krc_admin_measure_lag, admin, fetched, NULL, &lags);
     SUCCEEDS(krc_admin_delete_offsets, admin, fetched, NULL);
@@ -235,7 +242,9 @@ static void call_admin(void)
     krc_transaction_list_free(transactions);
     krc_lag_list_free(lags);
     krc_group_list_free(groups);
-    krc_committed_list_free(fetched);
+    krc_plan *plan;
+    SUCCEEDS(krc_admin_plan_large_migration, admin, admin, fetched, NULL, &plan);
+    krc_plan_free(plan);
     krc_committed_list_free(offsets);
     krc_admin_close(admin);
     /* this one needs scripted responses: tests/unit/admin/api/test_transactions.c checks it */

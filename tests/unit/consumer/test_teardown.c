@@ -2,7 +2,7 @@
  * Consumers that are closed during requests, commits and rebalances: no event may be raised in
  * freed memory.  AddressSanitizer detects it (VARIANT=asan).
  */
-#include "admin/groups.h"
+#include "admin/groups/groups.h"
 #include "tests/support/consume.h"
 #include "tests/support/run.h"
 #include "tests/support/teardown.h"

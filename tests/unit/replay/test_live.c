@@ -4,7 +4,6 @@
 #include <sqlite3.h>
 #include <stdio.h>
 
-#include "consumer/config/for_command.h"
 #include "tests/support/joined.h"
 #include "tests/support/run.h"
 #include "tests/support/tempdir.h"

@@ -1,7 +1,6 @@
 /*
  * krc_admin_compare between two topics of the scripted cluster, through one handle.
  */
-#include "admin/for_command.h"
 #include "admin/handle.h"
 #include "tests/unit/admin/api/api.h"
 

@@ -1,7 +1,6 @@
 /*
  * krc-admin.h: plans of resets, imports and migrations.
  */
-#include "admin/for_command.h"
 #include "tests/unit/admin/api/api.h"
 
 static int reset(enum krc_reset_target target, int64_t value)
@@ -410,7 +409,7 @@ START_TEST(the_command_prints_the_lines_of_a_partly_applied_migration)
              krc_plan_at(plan, 1)->migration->json);
     FILE *out = fmemopen(printed, sizeof printed, "w");
     ck_assert_ptr_nonnull(out);
-    krc_print_migration_lines(plan, out);
+    krc_plan_print_json(plan, out);
     ck_assert_int_eq(fclose(out), 0);
     ck_assert_str_eq(printed, kept);
 }

@@ -1,0 +1,150 @@
+/*
+ * Deletes groups of a cluster, or some of their committed offsets, while they have no members.
+ */
+#include <stdio.h>
+
+#include "admin/calls.h"
+#include "admin/groups/group_cluster.h"
+#include "base/arena.h"
+#include "consumer/private.h"
+#include "kafka/protocol/rights.h"
+
+/* Sends a request to the coordinator, once: a delayed duplicate could delete what is committed
+ * later. */
+static int call_coordinator(krc *handle, const char *group, struct krc_request *call,
+                            krc_error *error)
+{
+    krc_error why;
+    KRC_TRY(krc_group_check_idle(handle->client, group, error));
+    call->coordinator = krc_coordinator_of(&handle->client->cluster.coordinators, KRC_GROUP, group);
+    if (call->coordinator == NULL)
+        return krc_fail_nomem(error, 1);
+    call->node_id = -1;
+    call->resend = KRC_RESEND_IF_ANSWERED;
+    int rc = krc_make_calls(handle->client, call, 1, &why);
+    if (rc >= 0 && call->rc >= 0)
+        return KRC_OK;
+    if (call->error_code == KRC_KAFKA_NON_EMPTY_GROUP) /* members have joined since */
+        KRC_TRY(krc_group_check_idle(handle->client, group, error));
+    if (rc >= 0)
+        rc = krc_request_explain(call, &why);
+    return krc_fail(error, call->error_code == KRC_KAFKA_GROUP_ID_NOT_FOUND ? KRC_E_NOT_FOUND : rc,
+                    "group %s: %.700s%s", group, why.message,
+                    call->was_sent && rc != KRC_E_REFUSED
+                        ? "; it is not known whether anything was deleted"
+                        : "");
+}
+
+static int check_cluster(const krc *handle, krc_error *error)
+{
+    return handle->client != NULL
+               ? KRC_OK
+               : krc_fail(error, KRC_E_STATE, "log folders have no coordinators");
+}
+
+/* ---- Groups ---------------------------------------------------------------------------------- */
+
+static enum krc_answer_action take_group(struct krc_request *call, const struct krc_answer *answer,
+                                         int16_t *code)
+{
+    const struct krc_delete_groups_response *r = answer->response;
+    *code = r->group_count == 0 ? KRC_KAFKA_GROUP_ID_NOT_FOUND : r->groups->error_code;
+    return krc_request_action(call, *code);
+}
+
+int krc_group_cluster_delete(krc *handle, const char *group, krc_error *error)
+{
+    struct krc_bytes name = krc_bytes_of(group);
+    struct krc_delete_groups_request request = {.groups = &name, .group_count = 1};
+    struct krc_request call = {.api = &krc_delete_groups_api, .body = &request, .take = take_group};
+    KRC_TRY(check_cluster(handle, error));
+    return call_coordinator(handle, group, &call, error);
+}
+
+/* ---- Offsets --------------------------------------------------------------------------------- */
+
+/* What could not be deleted. */
+struct refusal {
+    char first[300]; /* "orders-0"; "": nothing was refused */
+    int16_t error_code;
+    int count;
+};
+
+static void note_refusal(struct refusal *refusal, struct krc_bytes topic,
+                         const struct krc_offset_delete_partition *p)
+{
+    if (p->error_code == 0 || refusal->count++ > 0)
+        return;
+    refusal->error_code = p->error_code;
+    snprintf(refusal->first, sizeof refusal->first, "%.*s-%d", (int)topic.len,
+             (const char *)topic.data, (int)p->index);
+}
+
+static enum krc_answer_action take_offsets(struct krc_request *call,
+                                           const struct krc_answer *answer, int16_t *code)
+{
+    const struct krc_offset_delete_response *r = answer->response;
+    *(struct refusal *)call->arg = (struct refusal){.count = 0}; /* of an earlier answer */
+    *code = r->error_code;
+    for (int32_t t = 0; t < r->topic_count; t++)
+        for (int32_t i = 0; i < r->topics[t].partition_count; i++)
+            note_refusal(call->arg, r->topics[t].name, &r->topics[t].partitions[i]);
+    return krc_request_action(call, *code);
+}
+
+/* Partitions of one topic are neighbours in the list. */
+static int put_topics(const krc_committed_list *list, struct krc_offset_delete_request *request,
+                      struct krc_arena *arena, krc_error *error)
+{
+    const struct krc_committed *row, *last = NULL;
+    size_t count = 0;
+    while (krc_committed_at(list, count) != NULL)
+        count++;
+    int32_t *partitions = krc_arena_take(arena, (count + 1) * sizeof *partitions);
+    request->topics = krc_arena_take(arena, (count + 1) * sizeof *request->topics);
+    if (partitions == NULL || request->topics == NULL)
+        return krc_fail_nomem(error, count * sizeof *request->topics);
+    for (size_t i = 0; (row = krc_committed_at(list, i)) != NULL; last = row, i++) {
+        if (last == NULL || strcmp(last->topic, row->topic) != 0)
+            request->topics[request->topic_count++] = (struct krc_offset_delete_request_topic){
+                .name = krc_bytes_of(row->topic), .partitions = &partitions[i]};
+        partitions[i] = row->partition;
+        request->topics[request->topic_count - 1].partition_count++;
+    }
+    return KRC_OK;
+}
+
+static int explain_refusal(const struct refusal *refusal, const char *group, size_t asked,
+                           krc_error *error)
+{
+    char more[40] = "";
+    if (refusal->count == 0)
+        return KRC_OK;
+    if (refusal->count > 1)
+        snprintf(more, sizeof more, " and %d more", refusal->count - 1);
+    return krc_fail(error, KRC_E_REFUSED, "group %s: cannot delete the offset of %s%s: %s (%s)%s",
+                    group, refusal->first, more, krc_kafka_error_name(refusal->error_code),
+                    krc_refusal_text(KRC_API_OFFSET_DELETE, refusal->error_code),
+                    (size_t)refusal->count < asked ? "; the others were deleted" : "");
+}
+
+int krc_group_cluster_delete_offsets(krc *handle, const krc_committed_list *list, krc_error *error)
+{
+    const struct krc_committed *first = krc_committed_at(list, 0);
+    struct krc_offset_delete_request request = {0};
+    struct refusal refusal = {.count = 0};
+    struct krc_request call = {
+        .api = &krc_offset_delete_api, .body = &request, .take = take_offsets, .arg = &refusal};
+    struct krc_arena arena = {0};
+    KRC_TRY(check_cluster(handle, error));
+    if (first == NULL)
+        return KRC_OK;
+    request.group = krc_bytes_of(first->group);
+    int rc = put_topics(list, &request, &arena, error);
+    if (rc >= 0)
+        rc = call_coordinator(handle, first->group, &call, error);
+    if (rc >= 0)
+        rc = explain_refusal(&refusal, first->group, list->count, error);
+    krc_arena_free(&arena);
+    return rc;
+}

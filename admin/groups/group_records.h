@@ -1,0 +1,126 @@
+/*
+ * Parses records of the group log, __consumer_offsets. Results are views into the record; arrays
+ * are in the arena.
+ *
+ * A value begins with its version. KRC_E_UNSUPPORTED: a newer one; KRC_E_CORRUPT: not valid for its
+ * version.
+ */
+#ifndef KRC_ADMIN_GROUPS_GROUP_RECORDS_H
+#define KRC_ADMIN_GROUPS_GROUP_RECORDS_H
+
+#include "admin/groups/groups.h"
+#include "kafka/protocol/consumer_group_describe.h"
+#include "kafka/protocol/streams_group_describe.h"
+
+/* Record types, by their keys. Those of KIP-848 are of "consumer" groups. The others tell
+ * nothing of offsets, members or states. */
+enum krc_group_record {
+    KRC_OFFSET_COMMIT_OLD = 0, /* the same as OFFSET_COMMIT */
+    KRC_OFFSET_COMMIT = 1,
+    KRC_CLASSIC_GROUP = 2,
+    KRC_CONSUMER_GROUP = 3,
+    KRC_CONSUMER_MEMBER = 5,
+    KRC_CONSUMER_TARGET = 6,
+    KRC_CONSUMER_ASSIGNMENT = 8,
+    KRC_SHARE_MEMBER = 10,
+    KRC_SHARE_GROUP = 11,
+    KRC_STREAMS_GROUP = 17,
+    KRC_STREAMS_MEMBER = 19,
+    KRC_STREAMS_TARGET = 20,
+    KRC_STREAMS_ASSIGNMENT = 22,
+    KRC_STREAMS_TOPOLOGY = 23,
+};
+
+struct krc_group_key {
+    int16_t type;
+    struct krc_bytes group;
+    struct krc_bytes topic; /* of a commit */
+    int32_t partition;
+    struct krc_bytes member; /* of a member's record; else empty */
+};
+
+/* 1: one of these types; 0: another. */
+int krc_group_key_read(struct krc_bytes bytes, struct krc_group_key *key,
+                       krc_error *error) KRC_MUST_USE;
+
+struct krc_offset_commit {
+    int64_t offset;
+    int32_t leader_epoch; /* -1: unknown */
+    struct krc_bytes metadata;
+    int64_t commit_time_ms;
+    struct krc_uuid topic_id; /* all zero: unknown */
+};
+int krc_offset_commit_read(struct krc_bytes value, struct krc_offset_commit *commit,
+                           krc_error *error) KRC_MUST_USE;
+
+struct krc_classic_member {
+    struct krc_bytes id, client_id, host;
+    struct krc_bytes instance_id; /* data NULL: none */
+    struct krc_bytes assignment;  /* for consumers, see kafka/groups/subscription.h */
+};
+struct krc_classic_group {
+    struct krc_bytes protocol_type; /* "consumer", "connect", ... */
+    struct krc_bytes protocol;      /* of consumers the assignor; data NULL: none */
+    struct krc_classic_member *members;
+    int32_t member_count;
+};
+int krc_classic_group_read(struct krc_bytes value, struct krc_classic_group *group,
+                           struct krc_arena *arena, krc_error *error) KRC_MUST_USE;
+
+/* The epoch of a "consumer" group, or of a target assignment. */
+int krc_group_epoch_read(struct krc_bytes value, int32_t *epoch, krc_error *error) KRC_MUST_USE;
+
+/* The same of a streams group. */
+struct krc_group_epochs {
+    int32_t epoch;
+    int32_t validated_topology; /* the epoch of the topology whose topics exist; -1: none */
+};
+int krc_group_epochs_read(struct krc_bytes value, struct krc_group_epochs *epochs,
+                          krc_error *error) KRC_MUST_USE;
+
+struct krc_consumer_member {
+    struct krc_bytes client_id, host;
+    struct krc_bytes instance_id; /* data NULL: none */
+};
+/* Also a member of a streams group. */
+int krc_consumer_member_read(struct krc_bytes value, struct krc_consumer_member *member,
+                             krc_error *error) KRC_MUST_USE;
+int krc_share_member_read(struct krc_bytes value, struct krc_consumer_member *member,
+                          krc_error *error) KRC_MUST_USE;
+
+struct krc_consumer_assignment {
+    int32_t member_epoch;
+    int8_t state;                            /* 0: it owns its target assignment */
+    struct krc_consumer_group_topic *topics; /* without names */
+    int32_t topic_count;
+};
+int krc_consumer_assignment_read(struct krc_bytes value, struct krc_consumer_assignment *assignment,
+                                 struct krc_arena *arena, krc_error *error) KRC_MUST_USE;
+
+struct krc_assigned_tasks {
+    int32_t member_epoch;
+    int8_t state; /* 1: it owns its target assignment */
+    struct krc_streams_assignment active;
+};
+int krc_assigned_tasks_read(struct krc_bytes value, struct krc_assigned_tasks *assigned,
+                            struct krc_arena *arena, krc_error *error) KRC_MUST_USE;
+
+int krc_topology_read(struct krc_bytes value, struct krc_topology *topology,
+                      struct krc_arena *arena, krc_error *error) KRC_MUST_USE;
+
+/* The partitions of an assignment, with their topics' names as text; topics without a name are left
+ * out.  NULL: out of memory. */
+struct krc_owned *krc_owned_of(const struct krc_consumer_group_topic *topics, int32_t topic_count,
+                               size_t *count, struct krc_arena *arena);
+
+/* The same of a classic group's assignment.  Some assignors have formats of their own: then there
+ * are none. */
+struct krc_owned *krc_owned_of_classic(struct krc_bytes assignment, size_t *count,
+                                       struct krc_arena *arena);
+
+/* The same of the tasks of a streams group.  Topics that are subscribed by a pattern are missing. */
+struct krc_owned *krc_owned_of_tasks(const struct krc_streams_assignment *assignment,
+                                     const struct krc_topology *topology, size_t *count,
+                                     struct krc_arena *arena);
+
+#endif

@@ -1,0 +1,25 @@
+/*
+ * Reads and writes a handle's offsets wherever they are; for the makers of plans.
+ */
+#ifndef KRC_ADMIN_GROUPS_OFFSETS_API_H
+#define KRC_ADMIN_GROUPS_OFFSETS_API_H
+
+#include "admin/handle.h"
+#include "admin/groups/store_offsets.h"
+
+/* Makes both lists of a group, or of all (NULL); the caller frees them whatever it returns.  A
+ * group that a store lacks is no error. */
+int krc_admin_read(krc_admin *admin, const char *group, krc_committed_list **offsets,
+                   krc_group_list **groups, krc_error *error) KRC_MUST_USE;
+
+/* The checks of krc_admin_set_offsets that need no logs.  `options`: for their labels. */
+int krc_admin_check_rows(const krc_admin *admin, const krc_committed_list *offsets,
+                         const krc_options *options, krc_error *error) KRC_MUST_USE;
+
+/* Commits a list.  For a store, `how` has the reason, `before` and `replaces`.  For a cluster,
+ * `is_committed` is that of krc_group_cluster_commit. */
+int krc_admin_write(krc_admin *admin, const krc_committed_list *offsets,
+                    struct krc_committed_place how, bool *is_committed,
+                    krc_error *error) KRC_MUST_USE;
+
+#endif

@@ -1,0 +1,92 @@
+/*
+ * A plan is a list of changes to offsets.  Whatever has made it, it is applied in the same way: its
+ * kind may look at the group once more, the planned changes are committed together, and the kind
+ * hears of it.
+ */
+#ifndef KRC_ADMIN_GROUPS_PLAN_H
+#define KRC_ADMIN_GROUPS_PLAN_H
+
+#include "admin/groups/offsets_api.h"
+
+/* Applying it commits `new_offset`, or deletes the offset if that is -1. */
+struct krc_planned {
+    struct krc_change change; /* first, because the plan is searched for changes */
+    const char *metadata;
+    int32_t leader_epoch;
+    struct krc_uuid offset_id; /* of the topic that offset and epoch belong to, */
+    struct krc_uuid topic_id;  /* and of the log that it was planned for; all zero: not known */
+};
+
+/* Each function may be NULL. */
+struct krc_plan_kind {
+    const char *reason; /* of the resets that a store records */
+    /* Before the commit: may change statuses, and fills `before` and `replaces`. */
+    int (*prepare)(krc_admin *admin, krc_plan *plan, struct krc_committed_place *how,
+                   krc_error *error);
+    /* After the commit, also if that has failed for some changes. */
+    int (*applied)(krc_plan *plan, krc_error *error);
+    void (*free)(void *state);
+};
+
+struct krc_plan {
+    const struct krc_plan_kind *kind;
+    uint64_t admin_id;
+    void *state; /* of its kind */
+    krc_committed_list *old_offsets;
+    krc_group_list *groups;
+    struct krc_replaced_lists *replaced; /* earlier ones, which the caller may still use */
+    struct krc_arena arena;              /* has the texts */
+    size_t sorted;                       /* so many changes from the first on ascend... */
+    void *tree;                          /* ...and this has the others (tsearch) */
+    bool lacks_groups;                   /* the brokers may have hidden some */
+    size_t count;
+    struct krc_planned list[];
+};
+
+static inline bool krc_migration_is_unproven(const struct krc_migration *found)
+{
+    return found->passed < 0 || found->is_partial;
+}
+
+/* With room for so many changes. */
+int krc_plan_new(krc_plan **plan, const struct krc_plan_kind *kind, const krc_admin *admin,
+                 size_t capacity, krc_error *error) KRC_MUST_USE;
+
+/* The end of a public function that makes a plan: krc_return, and frees the plan after an error. */
+int krc_plan_return(int rc, krc_plan **plan, const krc_error *why, krc_error *error);
+
+/* A copy that belongs to the plan; the text may be NULL. */
+int krc_plan_keep_text(krc_plan *plan, const char **text, krc_error *error) KRC_MUST_USE;
+
+/* The same, but takes `kept` if that is equal; it may be NULL. */
+int krc_plan_share_text(krc_plan *plan, const char **text, const char *kept,
+                        krc_error *error) KRC_MUST_USE;
+
+/* Appends the change that commits a row, whose partition the plan does not have yet. */
+int krc_plan_add(krc_plan *plan, const struct krc_committed *row, struct krc_planned **added,
+                 krc_error *error) KRC_MUST_USE;
+
+/* NULL: none. */
+struct krc_planned *krc_planned_find(const krc_plan *plan, const char *group, const char *topic,
+                                     int32_t partition);
+
+/*
+ * Reads the plan's groups and their offsets anew, and sets `old_offset` of each change.  Groups and
+ * stores need not exist.  In a cluster, a failure becomes the error of the groups: applying the
+ * plan may still work, and else will say why not.
+ */
+int krc_plan_read_groups(krc_admin *admin, krc_plan *plan, krc_error *error) KRC_MUST_USE;
+
+/* The same for a new plan, with lists that were read already, which then belong to it. */
+void krc_plan_set_groups(krc_plan *plan, krc_committed_list *old_offsets, krc_group_list *groups);
+
+/* Whether a group's offsets could be read, so that an `old_offset` of -1 means: none. */
+bool krc_plan_has_read(const krc_plan *plan, const char *group);
+
+/* Why a group cannot be changed now, as it was read last; NULL: it can. */
+const char *krc_plan_obstacle(const krc_plan *plan, const char *group);
+
+/* The group of all changes; NULL: there are several.  The plan is not empty. */
+const char *krc_plan_only_group(const krc_plan *plan);
+
+#endif

@@ -1,0 +1,339 @@
+/*
+ * Plans resets and imports: new offsets that are kept inside their logs.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "admin/groups/groups.h"
+#include "admin/lag/lag_api.h"
+#include "admin/options.h"
+#include "admin/groups/plan.h"
+
+/* ---- Applying a reset ------------------------------------------------------------------------ */
+
+static int check_unmoved(const krc_plan *plan, const krc_committed_list *now,
+                         const krc_group_list *groups, krc_error *error)
+{
+    const struct krc_change *c;
+    for (size_t i = 0; (c = krc_plan_at(plan, i)) != NULL; i++) {
+        const struct krc_group *group = krc_group_find(groups, c->group);
+        const struct krc_committed *row = krc_committed_find(now, c->group, c->topic, c->partition);
+        int64_t offset = row == NULL ? -1 : row->offset;
+        bool has_members = group != NULL && group->member_count > 0; /* the commit names them */
+        if (c->status == KRC_CHANGE_PLANNED && offset != c->old_offset && !has_members)
+            return krc_fail(
+                error, KRC_E_MISMATCH,
+                "%s-%d: the committed offset of group \"%s\" is %lld, and was %lld (-1: "
+                "none) when the reset was planned; nothing changed; plan it again",
+                c->topic, (int)c->partition, c->group, (long long)offset, (long long)c->old_offset);
+    }
+    return KRC_OK;
+}
+
+/* A store compares the offsets in its transaction.  A cluster can only be asked beforehand. */
+static int prepare_reset(krc_admin *admin, krc_plan *plan, struct krc_committed_place *how,
+                         krc_error *error)
+{
+    krc_committed_list *now;
+    krc_group_list *groups;
+    how->before = plan->old_offsets;
+    if (admin->store != NULL)
+        return KRC_OK;
+    int rc = krc_admin_read(admin, krc_plan_only_group(plan), &now, &groups, error);
+    if (rc >= 0 || rc == KRC_E_NOT_FOUND)
+        rc = check_unmoved(plan, now, groups, error);
+    krc_committed_list_free(now);
+    krc_group_list_free(groups);
+    return rc;
+}
+
+static const struct krc_plan_kind reset_kind = {"reset by the user", .prepare = prepare_reset},
+                                  import_kind = {.reason = "imported by the user"};
+
+/* ---- Planning a reset ------------------------------------------------------------------------ */
+
+struct resetting {
+    krc_admin *admin;
+    enum krc_reset_target target;
+    int64_t value;
+    krc_error *error;
+};
+
+static int refuse(const struct resetting *r, const struct krc_change *c, const char *reason)
+{
+    return krc_fail(r->error, KRC_E_INVALID, "partition %d of topic %s: %s", (int)c->partition,
+                    c->topic, reason);
+}
+
+/* The queries of a partition are those up to the last that the target needs, in the order of their
+ * kinds. */
+static size_t queries_each(const struct resetting *r)
+{
+    return (r->target == KRC_TO_TIME ? KRC_OFFSET_FOR_TIME : KRC_LOG_END_OFFSET) + 1;
+}
+
+/* Completes the error of a partition that the logs lack. */
+static int explain_missing(const struct resetting *r, int rc, krc *logs,
+                           const krc_committed_list *needed)
+{
+    rc = krc_explain_missing(rc, logs, needed, r->error);
+    return r->admin->store == NULL ? krc_advise_read(rc, r->error) : rc;
+}
+
+static void keep_topic_ids(krc_plan *plan, const krc *logs)
+{
+    for (struct krc_planned *p = plan->list; logs != NULL && p < plan->list + plan->count; p++)
+        (void)krc_source_has(logs, p->change.topic, p->change.partition, &p->topic_id);
+}
+
+static int ask_logs(const struct resetting *r, krc *logs, const krc_plan *plan,
+                    struct krc_offset_query **out)
+{
+    size_t each = queries_each(r), count = plan->count * each;
+    struct krc_offset_query *queries = *out = calloc(count, sizeof *queries);
+    if (queries == NULL)
+        return krc_fail_nomem(r->error, count * sizeof *queries);
+    for (size_t i = 0; i < count; i++)
+        queries[i] = (struct krc_offset_query){.topic = plan->list[i / each].change.topic,
+                                               .partition = plan->list[i / each].change.partition,
+                                               .kind = (enum krc_offset_kind)(i % each),
+                                               .timestamp_ms = r->value};
+    KRC_TRY(krc_list_offsets(logs, queries, count, r->error));
+    for (size_t i = 0; i < count; i++)
+        if (queries[i].error.code < 0) {
+            *r->error = queries[i].error;
+            return r->error->code;
+        }
+    return KRC_OK;
+}
+
+static struct krc_log_offsets range_of(const struct krc_offset_query *log)
+{
+    return (struct krc_log_offsets){.log_start_offset = log[KRC_LOG_START_OFFSET].offset,
+                                    .last_stable_offset = log[KRC_LAST_STABLE_OFFSET].offset,
+                                    .high_watermark = log[KRC_HIGH_WATERMARK].offset,
+                                    .log_end_offset = log[KRC_LOG_END_OFFSET].offset};
+}
+
+/* Of the targets that need the log. */
+static int64_t offset_in_log(const struct resetting *r, const struct krc_offset_query *log)
+{
+    struct krc_log_offsets range = range_of(log);
+    if (r->target == KRC_TO_TIME)
+        return log[KRC_OFFSET_FOR_TIME].offset;
+    if (r->target == KRC_TO_EARLIEST)
+        return range.log_start_offset;
+    return r->admin->isolation == KRC_READ_COMMITTED ? range.last_stable_offset
+                                                     : krc_log_end_of(&range);
+}
+
+/* Sets `wanted_offset`.  `log`: the partition's answers; NULL: the handle has no logs. */
+static int find_wanted(const struct resetting *r, struct krc_change *c,
+                       const struct krc_offset_query *log)
+{
+    int64_t shift = r->target == KRC_TO_SHIFTED ? r->value : 0;
+    if (r->target == KRC_TO_OFFSET) {
+        if (c->wanted_offset < 0) /* an import has one for each row */
+            c->wanted_offset = r->value;
+        return KRC_OK;
+    }
+    if (r->target <= KRC_TO_TIME && log != NULL) {
+        c->wanted_offset = offset_in_log(r, log);
+        return KRC_OK;
+    }
+    if (c->old_offset < 0)
+        return refuse(r, c, "the group has no committed offset there");
+    if (!__builtin_add_overflow(c->old_offset, shift, &c->wanted_offset))
+        return KRC_OK;
+    c->wanted_offset = INT64_MAX;
+    return log != NULL ? KRC_OK : refuse(r, c, "no offset is that large");
+}
+
+static int plan_partition(const struct resetting *r, krc_plan *plan, struct krc_planned *p,
+                          const struct krc_offset_query *log)
+{
+    const struct krc_committed *old = krc_committed_find(plan->old_offsets, p->change.group,
+                                                         p->change.topic, p->change.partition);
+    KRC_TRY(find_wanted(r, &p->change, log));
+    int64_t offset = p->change.wanted_offset;
+    if (log != NULL && r->target != KRC_TO_CURRENT) {
+        struct krc_log_offsets range = range_of(log);
+        offset = krc_nearest_in_log(&range, offset);
+    }
+    p->change.new_offset = offset < 0 ? 0 : offset;
+    bool stays = old != NULL && old->offset == p->change.new_offset;
+    p->offset_id = (struct krc_uuid){{0}}; /* the commit takes the log's */
+    p->leader_epoch = stays ? old->leader_epoch : -1;
+    p->metadata = stays ? old->metadata : "";
+    return KRC_OK;
+}
+
+/* The plan has its partitions and their old offsets. */
+static int plan_offsets(const struct resetting *r, krc *logs, krc_plan *plan)
+{
+    struct krc_offset_query *answers = NULL;
+    keep_topic_ids(plan, logs);
+    int rc = logs == NULL ? KRC_OK : ask_logs(r, logs, plan, &answers);
+    for (size_t i = 0; rc >= 0 && i < plan->count; i++)
+        rc = plan_partition(r, plan, &plan->list[i],
+                            answers == NULL ? NULL : &answers[i * queries_each(r)]);
+    free(answers);
+    return rc;
+}
+
+static int check_reset(const struct resetting *r, const char *group)
+{
+    KRC_TRY(krc_admin_need_writable(r->admin, r->error));
+    if (group == NULL)
+        return krc_fail(r->error, KRC_E_INVALID, "no group to reset: name one");
+    if ((unsigned)r->target > KRC_TO_CURRENT)
+        return krc_fail(r->error, KRC_E_INVALID, "unknown target %d of a reset", (int)r->target);
+    if (r->target == KRC_TO_OFFSET && r->value < 0)
+        return krc_fail(r->error, KRC_E_INVALID,
+                        "cannot reset to offset %lld: must be 0 or greater", (long long)r->value);
+    return r->target <= KRC_TO_TIME
+               ? krc_admin_need_logs(r->admin, "a reset to the start, the end or a time", r->error)
+               : KRC_OK;
+}
+
+/* Adds the partitions that have a committed offset, as far as they are selected. */
+static int choose_committed(const krc_committed_list *old, const krc_committed_list *selection,
+                            krc_committed_list *chosen, krc_error *error)
+{
+    const struct krc_committed *row;
+    for (size_t i = 0; (row = krc_committed_at(old, i)) != NULL; i++)
+        if (selection == NULL || krc_committed_find(selection, "", row->topic, KRC_ALL_PARTITIONS))
+            KRC_TRY(krc_committed_put(chosen, row->group, row->topic, row->partition, -1, error));
+    return KRC_OK;
+}
+
+/* A plan that commits the rows as they are. */
+static int begin_plan(const struct resetting *r, const struct krc_plan_kind *kind,
+                      const krc_committed_list *rows, krc_plan **plan)
+{
+    const struct krc_committed *row;
+    struct krc_planned *added;
+    KRC_TRY(krc_plan_new(plan, kind, r->admin, krc_committed_count(rows), r->error));
+    for (size_t i = 0; (row = krc_committed_at(rows, i)) != NULL; i++)
+        KRC_TRY(krc_plan_add(*plan, row, &added, r->error));
+    return KRC_OK;
+}
+
+static int choose(const struct resetting *r, const char *group, const krc *logs,
+                  const krc_committed_list *old, const krc_committed_list *selection,
+                  krc_plan **plan)
+{
+    krc_committed_list *chosen = krc_committed_list_new();
+    int rc = chosen == NULL ? krc_fail_nomem(r->error, sizeof *chosen)
+                            : choose_committed(old, selection, chosen, r->error);
+    if (rc >= 0 && selection != NULL)
+        rc = krc_expand_selection(logs, selection, group, chosen, r->error);
+    if (rc >= 0 && krc_committed_count(chosen) == 0)
+        rc = krc_fail(r->error, KRC_E_NOT_FOUND,
+                      "nothing to reset: group \"%s\" has no committed offset; select its topics",
+                      group);
+    if (rc >= 0)
+        rc = begin_plan(r, &reset_kind, chosen, plan);
+    krc_committed_list_free(chosen);
+    return rc;
+}
+
+static int plan_reset(const struct resetting *r, const char *group,
+                      const krc_committed_list *selection, krc_plan **plan)
+{
+    krc_admin *admin = r->admin;
+    krc_committed_list *old;
+    krc_group_list *groups;
+    krc *logs = NULL;
+    KRC_TRY(check_reset(r, group));
+    int rc = krc_admin_read(admin, group, &old, &groups, r->error);
+    if (rc >= 0 || rc == KRC_E_NOT_FOUND) /* its first offset creates a group, and a store */
+        rc =
+            krc_admin_logs(admin, admin->isolation, krc_refresh_topics, selection, &logs, r->error);
+    if (rc >= 0)
+        rc = choose(r, group, logs, old, selection, plan);
+    if (rc < 0) {
+        krc_committed_list_free(old);
+        krc_group_list_free(groups);
+        return explain_missing(r, rc, logs, selection);
+    }
+    krc_plan_set_groups(*plan, old, groups);
+    return explain_missing(r, plan_offsets(r, logs, *plan), logs,
+                           selection != NULL ? selection : old);
+}
+
+int krc_admin_plan_reset(krc_admin *admin, const char *group, enum krc_reset_target target,
+                         int64_t value, const krc_options *options, krc_plan **plan,
+                         krc_error *error)
+{
+    krc_error why = {0};
+    const struct resetting r = {admin, target, value, &why};
+    *plan = NULL;
+    int rc = krc_options_check(options, KRC_USES(SELECTION), __func__, &why);
+    if (rc >= 0)
+        rc = plan_reset(&r, group, krc_options_selection(options), plan);
+    return krc_plan_return(rc, plan, &why, error);
+}
+
+/* ---- Planning an import ---------------------------------------------------------------------- */
+
+static int keep_inside(krc_plan *plan, struct krc_planned *p, const struct krc_lag *lag,
+                       krc_error *error)
+{
+    if (lag->error.code < 0) {
+        p->change.warning = lag->error.message;
+        return krc_plan_keep_text(plan, &p->change.warning, error);
+    }
+    p->change.new_offset = krc_nearest_in_log(&lag->log, p->change.new_offset);
+    if (p->change.new_offset != p->change.wanted_offset)
+        p->leader_epoch = -1;
+    return KRC_OK;
+}
+
+static int keep_all_inside(krc *logs, const krc_committed_list *offsets, krc_plan *plan,
+                           krc_error *error)
+{
+    krc_lag_list *lags;
+    int rc = krc_locate_offsets(logs, offsets, &lags, error);
+    for (size_t i = 0; rc >= 0 && i < plan->count; i++)
+        rc = keep_inside(plan, &plan->list[i], krc_lag_at(lags, i), error);
+    krc_lag_list_free(lags);
+    return rc;
+}
+
+/* The groups come first: that a store is of another cluster explains why topic ids differ. */
+static int plan_import(krc_admin *admin, const krc_committed_list *offsets, bool is_reset,
+                       krc_plan **plan, krc_error *error)
+{
+    const struct resetting r = {admin, KRC_TO_OFFSET, .error = error};
+    const struct krc_committed *row;
+    krc *logs;
+    KRC_TRY(begin_plan(&r, is_reset ? &reset_kind : &import_kind, offsets, plan));
+    /* so that a cluster that is down is waited for only once */
+    KRC_TRY(krc_admin_logs(admin, admin->isolation, krc_refresh_topics, NULL, &logs, error));
+    KRC_TRY(krc_plan_read_groups(admin, *plan, error));
+    if (is_reset) /* an import may succeed although its groups cannot be read */
+        KRC_TRY(krc_groups_first_error((*plan)->groups, error));
+    KRC_TRY(krc_admin_logs(admin, admin->isolation, krc_refresh_topics, offsets, &logs, error));
+    for (size_t i = 0; (row = krc_committed_at(offsets, i)) != NULL; i++)
+        KRC_TRY(krc_committed_check_topic(row, logs, error));
+    if (is_reset)
+        return explain_missing(&r, plan_offsets(&r, logs, *plan), logs, offsets);
+    keep_topic_ids(*plan, logs);
+    return logs == NULL ? KRC_OK : keep_all_inside(logs, offsets, *plan, error);
+}
+
+int krc_admin_plan_import(krc_admin *admin, const krc_committed_list *offsets,
+                          const krc_options *options, krc_plan **plan, krc_error *error)
+{
+    krc_error why = {0};
+    *plan = NULL;
+    int rc = krc_options_check(options, KRC_USES(RESET), __func__, &why);
+    if (rc >= 0)
+        rc = krc_admin_check_rows(admin, offsets, options, &why);
+    if (rc >= 0 && krc_committed_count(offsets) == 0)
+        rc = krc_fail(&why, KRC_E_INVALID, "nothing to import: the list is empty");
+    if (rc >= 0)
+        rc = plan_import(admin, offsets, krc_option_number(options, KRC_OPTION_RESET), plan, &why);
+    return krc_plan_return(rc, plan, &why, error);
+}

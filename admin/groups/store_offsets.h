@@ -1,0 +1,51 @@
+/*
+ * Committed offsets in an offset store.
+ */
+#ifndef KRC_ADMIN_GROUPS_STORE_OFFSETS_H
+#define KRC_ADMIN_GROUPS_STORE_OFFSETS_H
+
+#include "admin/committed.h"
+
+struct krc_committed_place {
+    const char *store; /* a file, created if missing */
+    const krc *source; /* the log of these offsets, with its topics loaded; NULL: none */
+    bool replaces;     /* move the whole groups to the source's cluster */
+    const krc_committed_list *before; /* the rows that the list was made from; NULL: no check */
+    const char *reason;               /* of resets */
+    int64_t now_ms;
+    const krc_config *config; /* for its interrupt and note functions; NULL: none */
+};
+
+/*
+ * Loads a group, or all (NULL), from a store. If the rows were read
+ * from another cluster, that is KRC_E_MISMATCH for a named group; otherwise the group is left out,
+ * and added to `groups` with this error. If the source's "offset.store.moved.cluster" is true, they
+ * are loaded without topic ids and leader epochs.
+ */
+int krc_committed_load(krc_committed_list *list, krc_group_list *groups, const char *group,
+                       const struct krc_committed_place *from, krc_error *error) KRC_MUST_USE;
+
+/*
+ * Commits a list to a store, in one transaction. An offset that moves stores a reset with this
+ * reason, begins a new account, and is no longer settled. Rows get the source's topic ids, and
+ * groups its cluster.
+ *
+ * KRC_E_STATE: the store is of a replay's output, which would no longer match. KRC_E_MISMATCH: a
+ * group was read from another cluster, and neither its "offset.store.moved.cluster" nor `replaces`
+ * is set; or `replaces` is set, and the list lacks some of its partitions; or a row has another
+ * topic id; or an offset is no longer that of `before`.
+ */
+int krc_committed_save(const krc_committed_list *list, const struct krc_committed_place *to,
+                       krc_error *error) KRC_MUST_USE;
+
+/* Deletes the offsets of a list from a store, in one transaction.  KRC_E_STATE: as above.
+ * KRC_E_NOT_FOUND: the store lacks the group of the first row.  KRC_E_MISMATCH: a row has an offset,
+ * and the store has another. */
+int krc_committed_delete(const krc_committed_list *list, const struct krc_committed_place *from,
+                         krc_error *error) KRC_MUST_USE;
+
+/* KRC_E_MISMATCH: the row's topic id is not that of `source` (NULL: none). */
+int krc_committed_check_topic(const struct krc_committed *row, const krc *source,
+                              krc_error *error) KRC_MUST_USE;
+
+#endif

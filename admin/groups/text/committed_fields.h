@@ -1,0 +1,97 @@
+/*
+ * What CSV and JSON files of offsets have in common: the names of fields, numbers, and the checks
+ * of a row.
+ */
+#ifndef KRC_ADMIN_GROUPS_TEXT_COMMITTED_FIELDS_H
+#define KRC_ADMIN_GROUPS_TEXT_COMMITTED_FIELDS_H
+
+#include "admin/committed.h"
+#include "base/buffer.h"
+
+enum krc_file_field {
+    KRC_FIELD_GROUP,
+    KRC_FIELD_TOPIC,
+    KRC_FIELD_PARTITION,
+    KRC_FIELD_OFFSET,
+    KRC_FIELD_EPOCH,
+    KRC_FIELD_METADATA,
+    KRC_FIELD_TOPIC_ID,
+    KRC_FIELD_OTHER,
+};
+
+/* The field that a column or a member is, also by the names that other tools use. */
+enum krc_file_field krc_field_named(const char *name);
+
+/* The same for a name with Kafka Connect's prefix, as in kafka_partition.  It counts only where no
+ * other name has that field. */
+enum krc_file_field krc_field_prefixed(const char *name);
+
+/* Whether spreadsheets give this name to a row of totals. */
+bool krc_is_total_label(const char *text);
+
+/* As krc writes it in JSON. */
+const char *krc_field_name(enum krc_file_field field);
+
+/*
+ * Parses a whole number as spreadsheets format it: 1234, 1234.0, 1 234, 1.234.567.  A single '.' or
+ * ',' before three digits may be a decimal mark, so it must be `thousands_mark` (0: none).  Returns
+ * NULL; or "", or advice that begins with ": ".
+ */
+const char *krc_parse_whole(const char *text, char thousands_mark, int64_t most, int64_t *number);
+
+enum { KRC_SPARK_LATEST = -1, KRC_SPARK_EARLIEST = -2, KRC_NO_OFFSET = -3 };
+
+/* A place where a text names a partition, or only a topic (partition -1). */
+struct krc_mention {
+    struct krc_committed row; /* its offset may be one of the three above */
+    size_t line, column;      /* of the offset */
+    bool is_json;
+    struct krc_bytes topic, offset, epoch, topic_id; /* in the text, with quotes; empty: none */
+    /* Unless it is empty, the text has the last record's offset, one less than `row`, and says "no
+     * record" with a null in this place. */
+    struct krc_bytes last_record;
+};
+
+typedef int krc_mention_fn(void *arg, const struct krc_mention *mention, krc_error *error);
+
+struct krc_offsets_file {
+    struct krc_bytes text;
+    krc_committed_list *list;
+    const char *group; /* the one that the caller has named; NULL: none */
+    char *named;       /* group in the text that is renamed to `group`; NULL: none yet */
+    enum {
+        KRC_GROUPS_NEEDED,
+        KRC_GROUPS_UNUSED, /* so a doubt about them is no error */
+        KRC_GROUPS_UNKNOWN /* unused, and there was a doubt: a partition may have several rows */
+    } groups;
+    size_t mentions;           /* so far */
+    krc_mention_fn *mentioned; /* NULL: none */
+    void *arg;
+    krc_error *error;
+};
+
+/* Converts `file` to UTF-8, which becomes the `text`, and reads that.  The list also gets rows with
+ * Spark's -1 and -2. */
+int krc_offsets_file_read(struct krc_offsets_file *in, struct krc_buffer *file) KRC_MUST_USE;
+
+/* Whether the text itself must leave no doubt about the group. */
+bool krc_offsets_file_needs_group(const struct krc_offsets_file *in);
+
+/* Adds a row whose `group` may be NULL.  `place`: "line 3, column 1" or "entry 3". */
+int krc_offsets_file_add(struct krc_offsets_file *in, struct krc_mention *mention,
+                         const char *place) KRC_MUST_USE;
+
+/* Refuses a group that is not UTF-8, unless it is replaced. */
+int krc_offsets_file_check_group(const struct krc_offsets_file *in, const char *group,
+                                 const char *place) KRC_MUST_USE;
+
+/* For a row without a group that has a field `name`, which may be meant as one.  Refuses it, unless
+ * the caller has named the group. */
+int krc_offsets_file_doubt_group(struct krc_offsets_file *in, const char *name,
+                                 const char *place) KRC_MUST_USE;
+
+/* `text` may be NULL. */
+int krc_offsets_file_topic_id(const struct krc_offsets_file *in, const char *text,
+                              struct krc_uuid *id, const char *place) KRC_MUST_USE;
+
+#endif

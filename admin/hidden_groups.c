@@ -1,0 +1,53 @@
+/*
+ * Brokers list all groups only to those who may describe the cluster.  Others get the groups that
+ * they may describe, and no sign of the rest.
+ */
+#include "admin/handle.h"
+#include "consumer/driver/client.h"
+#include "consumer/private.h"
+
+enum { LAST_WITH_CLUSTER_RIGHTS = 10 /* version of Metadata */, MAY_DESCRIBE = 1 << 8 };
+
+static enum krc_answer_action take_cluster_rights(struct krc_request *call,
+                                                  const struct krc_answer *answer, int16_t *code)
+{
+    const struct krc_metadata_response *r = answer->response;
+    *(int32_t *)call->arg = r->cluster_authorized_operations;
+    *code = 0;
+    return KRC_ANSWER_FINAL;
+}
+
+int krc_admin_check_hidden_groups(krc_admin *admin, enum krc_found kind, krc_error *error)
+{
+    int32_t rights = -1; /* negative: the broker does not tell */
+    const struct krc_metadata_request body = {.include_cluster_authorized_operations = true};
+    struct krc_request call = {.node_id = -1,
+                               .api = &krc_metadata_api,
+                               .highest = LAST_WITH_CLUSTER_RIGHTS,
+                               .body = &body,
+                               .take = take_cluster_rights,
+                               .arg = &rights};
+    if (admin->store != NULL || !krc_admin_has_cluster(admin))
+        return 0;
+    int rc = krc_client_request(krc_admin_source(admin)->client, &call, error);
+    if (rc < 0 && rc != KRC_E_UNSUPPORTED)
+        return rc;
+    if (rights < 0)
+        krc_admin_report(admin->config, kind == KRC_FOUND_NOTE ? kind : KRC_FOUND_WARNING,
+                         KRC_NOWHERE,
+                         "the brokers do not tell whether they list all groups to you: "
+                         "make sure that you have Describe on the cluster");
+    if (rights < 0 || (rights & MAY_DESCRIBE))
+        return 0;
+    krc_admin_report(admin->config, kind, KRC_NOWHERE,
+                     "groups may be missing, because the brokers list only those that you "
+                     "may describe: grant Describe on the cluster");
+    return 1;
+}
+
+int krc_admin_may_hide_groups(krc_admin *admin, krc_error *error)
+{
+    krc_error why = {0};
+    return krc_return(krc_admin_check_hidden_groups(admin, KRC_FOUND_GROUPS_MISSING, &why), &why,
+                      error);
+}
