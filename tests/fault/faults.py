@@ -1,4 +1,4 @@
-"""Every command that writes, with every fault at every call.  See README.md."""
+"""Every command that writes, or reads an archive, with every fault at every call.  See README.md."""
 import argparse
 import fnmatch
 import hashlib

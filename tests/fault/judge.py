@@ -49,11 +49,11 @@ def make_plan(machine, command):
         trace = read("trace")
         run = must_succeed(machine.run(command.line, "count"), "the undisturbed run")
         result = command.result(machine.state())
-        if result != command.result(start):
+        if (result != command.result(start)) == command.changes:
             machine.cut_power(0)
             must_equal(result, command.result(machine.state()), "after the end and a power cut")
             return Plan(command, start, trace, result, run.out, Counter(run.calls))
-    raise Wrong("the command changes nothing")
+    raise Wrong(f"the command changes {'nothing' if command.changes else 'something'}")
 
 
 def crashed_in(run):
@@ -123,7 +123,8 @@ class Judge:
         reason = self.fault.reason
         if kind in SQLITE_REASONS and self.fault.action in ("fail", "eintr"):
             reason += f"|offset store.*({SQLITE_REASONS[kind]})"
-        if not re.search(f"^krc: .*({reason})", run.err, re.M):
+        report = run.out.decode() if self.command.line.startswith("verify") else ""
+        if not re.search(f"^(krc|fault): .*({reason})", run.err + report, re.M):
             raise Wrong(f"the reason is missing: {run.err}")
         return "failed"
 

@@ -1,6 +1,7 @@
 """The result of a command, as a dictionary: all that must not depend on a fault."""
 import functools
 import gzip
+import json
 import os
 import re
 import sqlite3
@@ -109,6 +110,14 @@ def migrated(state):
     line = rb'^\{"group"[^{\0\n]*"partition":(\d+)([^{\0\n]*"committed":\w+)[^{\0\n]*\}$'
     result["disk/report"] = dict(re.findall(line, result.get("disk/report", b""), re.M))
     return result
+
+
+def pruned(state):
+    """A prune that ends the work of another one records the expiry again; the newest record counts."""
+    result = exact(state)
+    paths = sorted(path for path in result if re.search(r"/_krc/expired/\d+/\d+$", path))
+    newest_first = [json.loads(result.pop(path))["expired"] for path in paths]
+    return {**result, "expired": newest_first[:1]}
 
 
 def records(*outputs):

@@ -3,7 +3,7 @@ from collections import namedtuple
 from pathlib import Path
 from signal import SIGABRT, SIGSEGV
 
-from results import decompressed, exact, joined, migrated, restored
+from results import decompressed, exact, joined, migrated, pruned, restored
 
 # line    the arguments of krc, and then its limit of open files, if any; it writes below disk/
 # result  what is compared (results.py)
@@ -11,8 +11,9 @@ from results import decompressed, exact, joined, migrated, restored
 # before  a command that prepares disk and group
 # crash   that command is killed at its last call of this kind that leaves work for `line`
 # done    the error of a second run if the first has done the work
-Command = namedtuple("Command", "line result mode before crash done",
-                     defaults=(exact, "classic", None, None, None))
+# changes false: it only reads, and what it prints is compared
+Command = namedtuple("Command", "line result mode before crash done changes",
+                     defaults=(exact, "classic", None, None, None, True))
 
 ONLINE = "-b BROKER -F ../quick"
 REPLAY = f"replay {ONLINE} -t t --to disk/to -X commit.interval.bytes=1500"
@@ -31,6 +32,8 @@ RESET = f"offsets reset {ONLINE} -g g -t t --to-offset 4 --execute"
 MIGRATE = (f"offsets migrate {ONLINE} -g g -t t --map-topic t=copy --to-bootstrap-server BROKER "
            "--to-command-config ../quick --execute")
 BACKUP = f"{REPLAY} --format segment --with-groups"
+SMALL_FILES = f"--rotate 300 {SMALL}"
+PRUNE = "prune disk/to --before @4102444800000 --execute"  # all that is finished
 RESTORE = f"restore {ONLINE} --map-topic t=new --execute -q"
 FIXTURE = Path("tests/data/fixtures/kafka-4.3.1").resolve()
 TYPED = Path("tests/data/decode").resolve()
@@ -101,6 +104,14 @@ COMMANDS = {
     "restore": Command(f"{RESTORE} -d disk/to {STORE}", restored, before=f"{BACKUP} -g g --commit"),
     "restore-jsonl": Command(f"{RESTORE} --jsonl disk/to", restored,
                              before=f"{REPLAY} --compress zstd --rotate 1h"),
+    "restore-point": Command(f"{RESTORE} -d disk/to --point latest", restored,
+                             before=f"{BACKUP} -g g --commit"),
+    "prune": Command(PRUNE, pruned, before=f"{REPLAY} {SMALL_FILES}"),
+    "prune-points": Command(PRUNE, pruned, before=f"{BACKUP} {SMALL_FILES}"),
+    "read-archive": Command("read -d disk/to -J", before=f"{BACKUP} {SMALL_FILES}", changes=False),
+    "verify": Command("verify -d disk/to", before=f"{BACKUP} {SMALL_FILES}", changes=False),
+    "files": Command("files disk/to", before=f"{REPLAY} {SMALL_FILES}", changes=False),
+    "points": Command("points disk/to", before=BACKUP, changes=False),
 }
 
 # action  of the shim, at the calls of `kinds` (shim/shim.h)
