@@ -2,9 +2,17 @@
 #
 #   make                 build/release/krc, libkrc.a, libkrc.so
 #   make check           the tests; VARIANT=release|asan|ubsan|tsan|cov
-#   make help            everything else
+#   make help            what else is used often
 #
 # V=1 shows the commands; WERROR=1 makes warnings errors, as .ci/run does.
+
+# Without the built-in rules, make starts in a quarter of the time.
+.SUFFIXES:
+%:: %,v
+%:: RCS/%,v
+%:: RCS/%
+%:: s.%
+%:: SCCS/s.%
 
 Q := $(if $(V),,@)
 VARIANT ?= release
@@ -57,7 +65,7 @@ LIBS        := $(DEPS_LIBS) -pthread
 
 .DEFAULT_GOAL := all
 .PHONY: all
-all: $(BUILD)/krc $(BUILD)/libkrc.a $(BUILD)/libkrc.so
+all: $(BUILD)/krc $(BUILD)/libkrc.a $(BUILD)/libkrc.so ## the command and the library, in build/release/
 
 $(BUILD)/%.o: %.c $(OPTIONS)/COMPILING | deps
 	@mkdir -p $(@D)
@@ -130,10 +138,24 @@ $(MODEL_OBJ) $(COUNTED) $(MUTATED_SRC:.c=.o): $(OPTIONS)/COMPILING
 demo: all ## a replay that is killed and continued, with its account
 	@KRC=$(BUILD)/krc scripts/demo
 
-.PHONY: help
-help: ## this list
-	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/\1|\2/p' $(filter-out %.d,$(MAKEFILE_LIST)) | \
-	    awk -F '|' '{ printf "  make %-14s %s\n", $$1, $$2 }'
+# What several parts of .ci/run need.
+.PHONY: shared-programs downloads
+shared-programs: all $(PACKAGE)/_lists.abi3.so $(EXAMPLES) $(S3_CONSUMERS) $(filter $(BUILD)/%,$(S3_NEEDS))
+downloads: brokers $(BROKERS)/streams/classes $(SPARK)/installed $(JUDGES)/ReadParquet.class $(S3_SERVERS) \
+           $(WHEEL_TOOLS)/bin/hatchling
+	@scripts/promtool --version >/dev/null
+
+OFTEN := all install demo static wheel check check-fast test command python faults check-brokers check-s3 \
+         check-formats check-releases check-slow format lint docs bench help-all
+list_targets = @for target in $1; do \
+    sed -n "s/^\($$target\):.*\#\# \(.*\)/\1|\2/p" $(filter-out %.d,$(MAKEFILE_LIST)); done | \
+    awk -F '|' '{ printf "  make %-14s %s\n", $$1, $$2 }'
+
+.PHONY: help help-all
+help: ## the targets that are used often
+	$(call list_targets,$(OFTEN))
+help-all: ## all targets
+	$(call list_targets,'[a-z0-9-]*')
 
 .PHONY: layers
 layers: all ## check the dependencies of modules, and that files have no circles
@@ -146,9 +168,9 @@ check-format: ## fail if a C file is not formatted
 	@scripts/format check
 
 .PHONY: lint
-lint: compile_commands.json ## clang-tidy with the rules of .clang-tidy; ruff, mypy and shellcheck
+lint: compile_commands.json ## clang-tidy, ruff, mypy and shellcheck
 	@scripts/lint $(LIB_SRC) $(CMD_SRC)
-	@COMPILER_FLAGS="$(PROTOBUF_FLAGS)" scripts/lint $(PROTOBUF_SRC)
+	@COMPILER_FLAGS="$(PROTOBUF_FLAGS) $(PROTOBUF_REST)" ALSO='[.]cc$$' scripts/lint $(PROTOBUF_MAIN)
 	@scripts/lint-new -std=c11 -D_GNU_SOURCE -Iinclude -I. $(DEPS_CFLAGS) $(CHECK_CFLAGS) -isystem $(PYTHON_INCLUDE)
 
 # For editors and clang-tidy.

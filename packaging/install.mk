@@ -52,8 +52,9 @@ FOLDERS = $(BINDIR) $(LIBDIR)/pkgconfig $(LIBDIR)/cmake/krc $(INCLUDEDIR) $(DATA
           $(DATADIR)/fish/vendor_completions.d $(DATADIR)/doc/krc/examples
 
 .PHONY: install
+install: ## into PREFIX (/usr/local); LIBDIR, DESTDIR, ...
 install: all $P/man/krc.1 $P/man/libkrc.3 $P/man/libkrc-admin.3 $P/krc.bash $P/krc.zsh $P/krc.fish \
-         $P/krc.pc $P/krcConfig.cmake $P/krcConfigVersion.cmake ## into PREFIX (/usr/local); LIBDIR, ...
+         $P/krc.pc $P/krcConfig.cmake $P/krcConfigVersion.cmake
 	@install -d $(FOLDERS:%=$(ROOT)%)
 	@install -m 755 $(BUILD)/krc $(ROOT)$(BINDIR)/krc
 	@$(PUT) include/krc.h include/krc-admin.h $(ROOT)$(INCLUDEDIR)

@@ -2,7 +2,7 @@
 
 .PHONY: static
 ifneq ($(VARIANT),static)
-static: ## build/static/krc: one file that runs on any Linux, even in an empty root
+static: ## build/static/krc: one file that runs on any Linux
 	+@$(MAKE) --no-print-directory static VARIANT=static
 else
 static: $(BUILD)/krc

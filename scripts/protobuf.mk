@@ -14,14 +14,19 @@ endif
 
 PROTOBUF_FLAGS = -std=c++20 -Iinclude -I. $(patsubst -I%,-isystem %,$(shell $(PKG) --cflags protobuf))
 
-$(BUILD)/output/%.o: output/%.cc $(OPTIONS)/COMPILING
-	@mkdir -p $(@D)
-	@echo "  c++ $<"
-	$(Q)$(CXX) $(ANY_FOLDER) $(PROTOBUF_FLAGS) -DNDEBUG -fPIC -fvisibility=hidden -MMD -MP -Wall -Wextra \
-	    $(if $(WERROR),-Werror) $(CFLAGS_$(VARIANT)) -g1 $(CXXFLAGS) -c $< -o $@
+# All files are compiled as one, because the library's headers take most of the time.
+PROTOBUF_MAIN := output/decode/protobuf/module.cc
+PROTOBUF_REST := $(addprefix -include ,$(filter-out $(PROTOBUF_MAIN),$(PROTOBUF_SRC)))
+PROTOBUF_OBJ  := $(BUILD)/$(PROTOBUF_MAIN:.cc=.o)
 
-$(BUILD)/krc-protobuf.so: $(PROTOBUF_SRC:%.cc=$(BUILD)/%.o) $(OPTIONS)/LINKING
+$(PROTOBUF_OBJ): $(PROTOBUF_SRC) $(OPTIONS)/COMPILING
+	@mkdir -p $(@D)
+	@echo "  c++ $(PROTOBUF_MAIN)"
+	$(Q)$(CXX) $(ANY_FOLDER) $(PROTOBUF_FLAGS) -DNDEBUG -fPIC -fvisibility=hidden -MMD -MP -Wall -Wextra \
+	    $(if $(WERROR),-Werror) $(CFLAGS_$(VARIANT)) -g1 $(CXXFLAGS) $(PROTOBUF_REST) -c $(PROTOBUF_MAIN) -o $@
+
+$(BUILD)/krc-protobuf.so: $(PROTOBUF_OBJ) $(OPTIONS)/LINKING
 	$(Q)$(CXX) $(ALL_LDFLAGS) -shared $(filter %.o,$^) -o $@ $(shell $(PKG) --libs protobuf)
 
 all: $(PROTOBUF)
--include $(PROTOBUF_SRC:%.cc=$(BUILD)/%.d)
+-include $(PROTOBUF_OBJ:.o=.d)

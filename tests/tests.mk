@@ -45,7 +45,7 @@ CHECKS := layers documented header $(if $(filter release,$(VARIANT)),hardening f
           unit model command simulate corpora limits examples tooling faults
 
 .PHONY: check
-check: ## all tests
+check: ## all tests that need no Java, network or root
 	+@scripts/tally "" $(CHECKS:%="$(MAKE) --no-print-directory %")
 
 .PHONY: unit
@@ -61,7 +61,7 @@ test: $(foreach bin,$(UNIT_BIN),$(if $(findstring /$(MODULE)/,$(bin)),$(bin))) #
 	    $(sort $(patsubst tests/unit/%/,%,$(filter tests/unit/%,$(dir $(UNIT_SRC)))))" >&2; exit 1)
 
 .PHONY: check-fast
-check-fast: ## all but the slowest unit tests, the state machine, layers: within a minute
+check-fast: ## what a change breaks most often, within a minute
 	+@scripts/tally -j "" $(patsubst %,"$(MAKE) --no-print-directory %",layers documented header model) \
 	    "$(MAKE) --no-print-directory unit WITHOUT='%/test_alloc %/test_random %/test_cuts %/test_backoff'"
 
@@ -262,7 +262,7 @@ $(BROKERS)/kfake: $(wildcard tests/kafka/kfake/*) | java
 
 .PHONY: brokers check-brokers
 brokers: judges $(ARCHIVE) $(BROKERS)/avro/libs
-check-brokers: brokers $(BUILD)/krc $(PROTOBUF) $(EXAMPLES) ## compare krc with Kafka's tools, consumer and broker
+check-brokers: brokers $(BUILD)/krc $(PROTOBUF) $(EXAMPLES) ## with Kafka's broker, clients and tools: SCENARIOS=NAME
 	@$(BROKER_RUN) $(SCENARIOS)
 
 check-brokers: $(if $(filter service,$(or $(SCENARIOS),service)),$(BUILD)/python/krc/_lists.abi3.so)
@@ -333,7 +333,7 @@ SLOW := model-full mutants coverage check-prometheus check-minimal check-reprodu
         check-brokers check-sanitized check-versions check-mirror check-translate check-pip soak
 
 .PHONY: check-slow
-check-slow: ## what takes too long for each change; run it before a release, as root
+check-slow: ## the rest; run it before a release, as root
 	+@scripts/tally check-slow $(SLOW:%="$(MAKE) --no-print-directory %") \
 	    "$(MAKE) --no-print-directory check-releases SUITES=all"
 
@@ -375,7 +375,7 @@ $(BUILD)/tests/fault/powercut: tests/fault/powercut.c
 	$(Q)$(CC) -std=c11 -D_GNU_SOURCE -O2 $(WARN) $< -o $@
 
 .PHONY: faults
-faults: $(FAULT_DEPS) ## commands with failing calls, signals and power cuts: a sample
+faults: $(FAULT_DEPS) ## a sample of failing calls, signals and power cuts
 	@$(FAULT_RUN) scripts/tally faults \
 	    "$(IN_MEMORY) python3 -B tests/fault/faults.py --sample 2" \
 	    "$(IN_MEMORY) sh tests/fault/limits.sh" \

@@ -22,7 +22,7 @@ PYTEST_FORMATS = KRC=$(WRITER) PYTHONPATH=$(abspath $(BUILD)/python) \
 
 .PHONY: judges check-formats check-engines
 judges: $(JUDGES)/installed
-check-formats: all $(BUILD)/python/krc/_lists.abi3.so judges $(JUDGES)/ReadParquet.class $(SPARK)/installed ## let pyarrow, DuckDB, Polars, Spark and parquet-java read krc's files
+check-formats: all $(BUILD)/python/krc/_lists.abi3.so judges $(JUDGES)/ReadParquet.class $(SPARK)/installed ## let pyarrow, DuckDB, Polars and Spark read krc's files
 	@$(PYTEST_FORMATS) tests/formats $(ONLY)
 	@PATH="$(abspath $(JUDGES))/bin:$$PATH" python3 -B tests/tooling/docs.py $(BUILD)/krc docs/archive/query.md
 

@@ -5,7 +5,7 @@ RELEASES     ?= $(ALL_RELEASES)
 SUITES       ?= command c python examples
 
 .PHONY: check-releases
-check-releases: all $(PACKAGE)/_lists.abi3.so $(ASSIGN) $(COMPARISONS) ## the releases' own tests: RELEASES=newest, SUITES=all, ONLY=%/read.sh
+check-releases: all $(PACKAGE)/_lists.abi3.so $(ASSIGN) $(COMPARISONS) ## the releases' own tests: RELEASES=newest ONLY=%/read.sh
 	+@TODAY=$(abspath $(BUILD)) SUITES='$(SUITES)' ONLY='$(ONLY)' CC='$(CC)' CXX='$(CXX)' \
 	    FLAGS='$(DEPS_CFLAGS) $(CHECK_CFLAGS)' LIBS='$(UNIT_LDFLAGS) $(CHECK_LIBS) $(LIBS)' \
 	    scripts/tally check-releases $(patsubst %,"sh tests/releases/run.sh %", \

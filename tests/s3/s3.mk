@@ -20,7 +20,7 @@ S3_TESTS = work=$$($(IN_MEMORY) mktemp -d) && trap 'rm -rf "$$work"' EXIT && \
            $(S3_PYTHON) -m pytest -q -p no:cacheprovider --basetemp "$$work"
 
 .PHONY: check-s3 threaded-s3 bench-s3 bench-s3-read bench-age
-check-s3: all $(PACKAGE)/_lists.abi3.so $(S3_NEEDS) $(S3_SERVERS) ## replays into MinIO and SeaweedFS, AWS credentials and MSK IAM
+check-s3: all $(PACKAGE)/_lists.abi3.so $(S3_NEEDS) $(S3_SERVERS) ## buckets of MinIO and SeaweedFS, AWS credentials, MSK IAM
 	@$(S3_TESTS) tests/s3 $(ONLY)
 
 $(BROKERS)/apicurio/runner.jar: $(BROKERS)/apicurio/libs

@@ -28,8 +28,8 @@ tally 1 '7 passed, 1 failed' 'echo "7 passed, 0 failed"; exit 2'
 tally 0 '0 passed, 0 failed'
 
 # ---- several at the same time, and then those that have to be alone
-scripts/tally -j it 'sleep 0.2; echo first' 'echo second' -- 'echo third; false' 'echo last' \
-    >"$dir/out"
+scripts/tally -j it "until [ -s '$dir/out' ]; do sleep 0.05; done; echo first" 'echo second' \
+    -- 'echo third; false' 'echo last' >"$dir/out"
 same 'what runs side by side' 'second
 first
 third
