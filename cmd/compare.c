@@ -5,6 +5,7 @@
 #include <stdarg.h>
 #include <string.h>
 
+#include "base/json_writer.h"
 #include "cmd/cmd.h"
 #include "cmd/common/partitions.h"
 #include "cmd/common/progress.h"
@@ -69,21 +70,21 @@ static const struct {
 
 static void print_json(const struct krc_comparison *c)
 {
-    putchar('{');
-    krc_write_json_text("topic", c->topic, stdout);
-    cmd_print_json_text("toTopic", c->to_topic);
-    cmd_print_json_number("partition", c->partition);
-    cmd_print_json_text("verdict", verdict_of(c));
+    struct krc_json_line line = krc_line_begin(stdout);
+    krc_line_text(&line, "topic", c->topic);
+    krc_line_text(&line, "toTopic", c->to_topic);
+    krc_line_count(&line, "partition", c->partition);
+    krc_line_text(&line, "verdict", verdict_of(c));
     for (size_t i = 0; i < sizeof json_numbers / sizeof *json_numbers; i++) {
         int64_t number;
         memcpy(&number, (const char *)c + json_numbers[i].at, sizeof number);
-        cmd_print_json_number(json_numbers[i].name, number);
+        krc_line_count(&line, json_numbers[i].name, number);
     }
-    printf(",\"inSource\":%s,\"inTarget\":%s", c->is_in_source ? "true" : "false",
-           c->is_in_target ? "true" : "false");
-    cmd_print_json_text("doubt", c->doubt);
-    cmd_print_json_text("error", c->error.code < 0 ? c->error.message : NULL);
-    puts("}");
+    krc_line_truth(&line, "inSource", c->is_in_source);
+    krc_line_truth(&line, "inTarget", c->is_in_target);
+    krc_line_text(&line, "doubt", c->doubt);
+    krc_line_text(&line, "error", c->error.code < 0 ? c->error.message : NULL);
+    krc_line_end(&line);
 }
 
 enum { DETAILS_SIZE = 1024 };

@@ -1,6 +1,7 @@
 /*
  * krc files: the files of a replay, and which of them are finished.
  */
+#include "base/json_writer.h"
 #include "cmd/cmd.h"
 #include "cmd/common/admin.h"
 #include "cmd/common/library.h"
@@ -28,21 +29,21 @@ static bool wants(void *arg, const char *topic, int32_t partition)
 
 static void print_json(const struct krc_archive_file *file)
 {
-    putchar('{');
-    krc_write_json_text("path", file->path, stdout);
-    cmd_print_json_text("topic", file->topic);
-    cmd_print_json_number("partition", file->partition);
-    cmd_print_json_number("history", file->history);
-    cmd_print_json_number("firstOffset", file->first_offset);
-    cmd_print_json_number("lastOffset", file->last_offset);
-    cmd_print_json_number("records", file->records);
-    cmd_print_json_number("bytes", file->bytes);
-    printf(",\"finished\":%s", file->is_finished ? "true" : "false");
-    cmd_print_json_text("state", krc_presence_name(file->presence));
-    cmd_print_json_number("minTimestamp", file->min_time_ms);
-    cmd_print_json_number("maxTimestamp", file->max_time_ms);
-    cmd_print_json_text("checksum", file->checksum);
-    puts("}");
+    struct krc_json_line line = krc_line_begin(stdout);
+    krc_line_text(&line, "path", file->path);
+    krc_line_text(&line, "topic", file->topic);
+    krc_line_count(&line, "partition", file->partition);
+    krc_line_count(&line, "history", file->history);
+    krc_line_count(&line, "firstOffset", file->first_offset);
+    krc_line_count(&line, "lastOffset", file->last_offset);
+    krc_line_count(&line, "records", file->records);
+    krc_line_count(&line, "bytes", file->bytes);
+    krc_line_truth(&line, "finished", file->is_finished);
+    krc_line_text(&line, "state", krc_presence_name(file->presence));
+    krc_line_count(&line, "minTimestamp", file->min_time_ms);
+    krc_line_count(&line, "maxTimestamp", file->max_time_ms);
+    krc_line_text(&line, "checksum", file->checksum);
+    krc_line_end(&line);
 }
 
 static void add_row(struct cmd_table *table, const struct krc_archive_file *file)

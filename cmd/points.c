@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "base/json_writer.h"
 #include "cmd/cmd.h"
 #include "cmd/common/admin.h"
 #include "cmd/common/library.h"
@@ -24,10 +25,12 @@ static void print_json(const krc_restore_point_list *list)
 {
     const struct krc_restore_point *p;
     for (size_t i = 0; (p = krc_restore_point_at(list, i)) != NULL; i++) {
-        printf("{\"id\":%" PRId64 ",\"time\":%" PRId64 ",\"consistent\":%s", p->id, p->time_ms,
-               p->is_consistent ? "true" : "false");
-        cmd_print_json_text("reason", p->reason);
-        puts("}");
+        struct krc_json_line line = krc_line_begin(stdout);
+        krc_line_integer(&line, "id", p->id);
+        krc_line_integer(&line, "time", p->time_ms);
+        krc_line_truth(&line, "consistent", p->is_consistent);
+        krc_line_text(&line, "reason", p->reason);
+        krc_line_end(&line);
     }
 }
 

@@ -1,6 +1,7 @@
 /*
  * krc prune: expires the old files of an archive.
  */
+#include "base/json_writer.h"
 #include "cmd/cmd.h"
 #include "cmd/common/admin.h"
 #include "cmd/common/library.h"
@@ -23,16 +24,17 @@ static void print_json(const struct prune *p, const krc_pruning *result)
 {
     const struct krc_pruned *row;
     for (size_t i = 0; (row = krc_pruning_at(result, i)) != NULL; i++) {
-        putchar('{');
-        krc_write_json_text("topic", row->topic, stdout);
-        cmd_print_json_number("partition", row->partition);
-        cmd_print_json_number("history", row->history);
-        cmd_print_json_number("files", row->files);
-        cmd_print_json_number("missing", row->missing);
-        cmd_print_json_number("records", row->records);
-        cmd_print_json_number("bytes", row->bytes);
-        cmd_print_json_number("lastOffset", row->last_offset);
-        printf(",\"executed\":%s}\n", p->execute ? "true" : "false");
+        struct krc_json_line line = krc_line_begin(stdout);
+        krc_line_text(&line, "topic", row->topic);
+        krc_line_count(&line, "partition", row->partition);
+        krc_line_count(&line, "history", row->history);
+        krc_line_count(&line, "files", row->files);
+        krc_line_count(&line, "missing", row->missing);
+        krc_line_count(&line, "records", row->records);
+        krc_line_count(&line, "bytes", row->bytes);
+        krc_line_count(&line, "lastOffset", row->last_offset);
+        krc_line_truth(&line, "executed", p->execute);
+        krc_line_end(&line);
     }
 }
 

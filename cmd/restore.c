@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "base/json_writer.h"
 #include "cmd/cmd.h"
 #include "cmd/common/admin.h"
 #include "cmd/common/library.h"
@@ -40,20 +41,26 @@ static void print_json(const krc_restore *plan)
     const struct krc_restored *p;
     const struct krc_change *c;
     for (size_t i = 0; (p = krc_restore_at(plan, i)) != NULL; i++) {
-        printf("{\"topic\":\"%s\",\"partition\":%" PRId32, p->topic, p->partition);
-        cmd_print_json_text("toTopic", p->to_topic);
-        cmd_print_json_number("records", p->records);
-        cmd_print_json_number("bytes", p->bytes);
-        cmd_print_json_number("found", p->found);
-        cmd_print_json_number("restored", p->restored);
-        cmd_print_json_text("transactionalId", p->transactional_id);
-        printf(",\"createsTopic\":%s}\n", p->creates_topic ? "true" : "false");
+        struct krc_json_line line = krc_line_begin(stdout);
+        krc_line_text(&line, "topic", p->topic);
+        krc_line_integer(&line, "partition", p->partition);
+        krc_line_text(&line, "toTopic", p->to_topic);
+        krc_line_count(&line, "records", p->records);
+        krc_line_count(&line, "bytes", p->bytes);
+        krc_line_count(&line, "found", p->found);
+        krc_line_count(&line, "restored", p->restored);
+        krc_line_text(&line, "transactionalId", p->transactional_id);
+        krc_line_truth(&line, "createsTopic", p->creates_topic);
+        krc_line_end(&line);
     }
     for (size_t i = 0; (c = krc_restore_change_at(plan, i)) != NULL; i++) {
-        printf("{\"toTopic\":\"%s\",\"partition\":%" PRId32, c->topic, c->partition);
-        cmd_print_json_text("group", c->group);
-        cmd_print_json_number("offset", c->new_offset);
-        printf(",\"status\":\"%s\"}\n", status_of(c));
+        struct krc_json_line line = krc_line_begin(stdout);
+        krc_line_text(&line, "toTopic", c->topic);
+        krc_line_integer(&line, "partition", c->partition);
+        krc_line_text(&line, "group", c->group);
+        krc_line_count(&line, "offset", c->new_offset);
+        krc_line_text(&line, "status", status_of(c));
+        krc_line_end(&line);
     }
 }
 

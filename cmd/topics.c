@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/json_writer.h"
 #include "cmd/cmd.h"
 #include "cmd/common/library.h"
 #include "cmd/common/partitions.h"
@@ -91,16 +92,17 @@ static void add_row(struct cmd_table *table, const struct row *row)
         cmd_table_add_number(table, row->offsets == NULL ? -1 : row->offsets[i].offset);
 }
 
-static void print_json_ids(const char *name, const int32_t *ids, int32_t count)
+static void print_json_ids(struct krc_json_line *line, const char *name, const int32_t *ids,
+                           int32_t count)
 {
-    printf(",\"%s\":", name);
     if (count < 0) {
-        fputs("null", stdout);
+        krc_line_text(line, name, NULL);
         return;
     }
+    krc_line_open(line, name, '[');
     for (int32_t i = 0; i < count; i++)
-        printf(i == 0 ? "[%" PRId32 : ",%" PRId32, ids[i]);
-    fputs(count == 0 ? "[]" : "]", stdout);
+        krc_line_integer(line, NULL, ids[i]);
+    krc_line_close(line, ']');
 }
 
 static void print_json(const struct row *row)
@@ -108,19 +110,19 @@ static void print_json(const struct row *row)
     static const char *const names[OFFSETS] = {"logStartOffset", "lastStableOffset",
                                                "highWatermark", "logEndOffset"};
     const struct krc_partition *p = &row->partition;
-    fputs("{\"topic\":", stdout);
-    krc_write_json_string(p->topic, stdout);
-    printf(",\"partition\":%" PRId32, p->partition);
-    cmd_print_json_number("leader", p->leader);
-    cmd_print_json_number("leaderEpoch", p->leader_epoch);
-    cmd_print_json_number("preferredLeader", preferred(p));
-    print_json_ids("replicas", p->replicas, p->replica_count);
-    print_json_ids("inSync", p->in_sync, p->in_sync_count);
-    print_json_ids("eligibleLeaders", p->eligible, p->eligible_count);
-    cmd_print_json_text("rack", row->rack);
+    struct krc_json_line line = krc_line_begin(stdout);
+    krc_line_text(&line, "topic", p->topic);
+    krc_line_integer(&line, "partition", p->partition);
+    krc_line_count(&line, "leader", p->leader);
+    krc_line_count(&line, "leaderEpoch", p->leader_epoch);
+    krc_line_count(&line, "preferredLeader", preferred(p));
+    print_json_ids(&line, "replicas", p->replicas, p->replica_count);
+    print_json_ids(&line, "inSync", p->in_sync, p->in_sync_count);
+    print_json_ids(&line, "eligibleLeaders", p->eligible, p->eligible_count);
+    krc_line_text(&line, "rack", row->rack);
     for (int i = 0; i < OFFSETS; i++)
-        cmd_print_json_number(names[i], row->offsets == NULL ? -1 : row->offsets[i].offset);
-    fputs("}\n", stdout);
+        krc_line_count(&line, names[i], row->offsets == NULL ? -1 : row->offsets[i].offset);
+    krc_line_end(&line);
 }
 
 /* ---- Offsets ------------------------------------------------------------------------------- */

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "base/json_writer.h"
 #include "cmd/common/partitions.h"
 #include "cmd/common/run.h"
 #include "cmd/common/times.h"
@@ -147,26 +148,26 @@ static void add_cluster_row(struct txns_rows *rows, const struct krc_transaction
 static void print_json(const struct txns_rows *rows, const struct krc_transaction *t)
 {
     struct krc_transactional_id id = id_of(t);
-    fputs("{\"topic\":", stdout);
-    krc_write_json_string(t->topic, stdout);
-    printf(",\"partition\":%" PRId32 ",\"state\":\"%s\"", t->partition,
-           krc_transaction_state_name(t->state));
-    cmd_print_json_number("producerId", t->producer_id);
-    cmd_print_json_number("producerEpoch", t->producer_epoch);
-    cmd_print_json_text("transactionalId", id.name);
-    cmd_print_json_number("firstOffset", t->first_offset);
-    cmd_print_json_number("lastOffset", t->last_offset);
-    cmd_print_json_number("markerOffset", t->marker_offset);
-    cmd_print_json_number("records", t->records);
-    cmd_print_json_number("startTime", t->first_time_ms);
-    cmd_print_json_number("lastTime", t->last_time_ms);
-    cmd_print_json_number("markerTime", t->marker_time_ms);
-    cmd_print_json_number("ageMs", age_of(rows, t));
-    printf(",\"holdsLastStableOffset\":%s", t->blocks_last_stable_offset ? "true" : "false");
-    cmd_print_json_number("coordinator", id.coordinator);
-    cmd_print_json_text("coordinatorState", id.state);
-    cmd_print_json_number("timeoutMs", id.timeout_ms);
-    fputs("}\n", stdout);
+    struct krc_json_line line = krc_line_begin(stdout);
+    krc_line_text(&line, "topic", t->topic);
+    krc_line_integer(&line, "partition", t->partition);
+    krc_line_text(&line, "state", krc_transaction_state_name(t->state));
+    krc_line_count(&line, "producerId", t->producer_id);
+    krc_line_count(&line, "producerEpoch", t->producer_epoch);
+    krc_line_text(&line, "transactionalId", id.name);
+    krc_line_count(&line, "firstOffset", t->first_offset);
+    krc_line_count(&line, "lastOffset", t->last_offset);
+    krc_line_count(&line, "markerOffset", t->marker_offset);
+    krc_line_count(&line, "records", t->records);
+    krc_line_count(&line, "startTime", t->first_time_ms);
+    krc_line_count(&line, "lastTime", t->last_time_ms);
+    krc_line_count(&line, "markerTime", t->marker_time_ms);
+    krc_line_count(&line, "ageMs", age_of(rows, t));
+    krc_line_truth(&line, "holdsLastStableOffset", t->blocks_last_stable_offset);
+    krc_line_count(&line, "coordinator", id.coordinator);
+    krc_line_text(&line, "coordinatorState", id.state);
+    krc_line_count(&line, "timeoutMs", id.timeout_ms);
+    krc_line_end(&line);
 }
 
 void txns_add(struct txns_rows *rows, const struct krc_transaction *t)

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/json_writer.h"
 #include "cmd/common/library.h"
 #include "cmd/common/report.h"
 #include "cmd/common/table.h"
@@ -105,17 +106,19 @@ static void print_misjudged(void)
         cmd_say("misjudged: %zu more transactions", misjudged.left_out);
 }
 
-static void print_misjudged_json(void)
+static void print_misjudged_json(struct krc_json_line *line)
 {
-    fputs(",\"misjudged\":[", stderr);
+    krc_line_open(line, "misjudged", '[');
     for (size_t i = 0; i < misjudged.count; i++) {
         const struct misjudged *m = &misjudged.list[i];
-        fputs(i == 0 ? "{\"topic\":" : ",{\"topic\":", stderr);
-        krc_write_json_string(m->topic, stderr);
-        fprintf(stderr, ",\"partition\":%" PRId32 ",\"from\":%" PRId64 ",\"marker\":%" PRId64 "}",
-                m->partition, m->from, m->marker);
+        krc_line_open(line, NULL, '{');
+        krc_line_text(line, "topic", m->topic);
+        krc_line_integer(line, "partition", m->partition);
+        krc_line_integer(line, "from", m->from);
+        krc_line_integer(line, "marker", m->marker);
+        krc_line_close(line, '}');
     }
-    fputc(']', stderr);
+    krc_line_close(line, ']');
 }
 
 /* ---- Accounts -------------------------------------------------------------------------------- */
@@ -123,20 +126,21 @@ static void print_misjudged_json(void)
 static void print_json(const struct cmd_account *accounts, size_t count, size_t shown)
 {
     int64_t numbers[NUMBERS];
-    fputs("{\"partitions\":[", stderr);
+    struct krc_json_line line = krc_line_begin(stderr);
+    krc_line_open(&line, "partitions", '[');
     for (size_t n = 0; n < count; n++) {
-        fputs(n == 0 ? "{\"topic\":" : ",{\"topic\":", stderr);
-        krc_write_json_string(accounts[n].topic, stderr);
-        fprintf(stderr, ",\"partition\":%" PRId32, accounts[n].partition);
+        krc_line_open(&line, NULL, '{');
+        krc_line_text(&line, "topic", accounts[n].topic);
+        krc_line_integer(&line, "partition", accounts[n].partition);
         numbers_of(&accounts[n], numbers);
         for (size_t i = 0; i < shown; i++)
-            fprintf(stderr, ",\"%s\":%" PRId64, names[i], numbers[i]);
-        fputc('}', stderr);
+            krc_line_integer(&line, names[i], numbers[i]);
+        krc_line_close(&line, '}');
     }
-    fputc(']', stderr);
+    krc_line_close(&line, ']');
     if (misjudged.count > 0)
-        print_misjudged_json();
-    fputs("}\n", stderr);
+        print_misjudged_json(&line);
+    krc_line_end(&line);
 }
 
 int cmd_report_accounts(const struct cmd_messages *messages, const struct cmd_account *accounts,

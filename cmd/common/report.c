@@ -11,6 +11,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/json_writer.h"
 #include "cmd/common/library.h"
 #include "cmd/common/times.h"
 
@@ -48,41 +49,40 @@ static char *printable(const char *format, va_list args)
     return copy;
 }
 
-static void print_text(const char *name, const char *text, FILE *out)
+/* These two leave out what is not known. */
+static void print_text(struct krc_json_line *json, const char *name, const char *text)
 {
-    if (text == NULL)
-        return;
-    fputc(',', out);
-    krc_write_json_text(name, text, out);
+    if (text != NULL)
+        krc_line_text(json, name, text);
 }
 
-static void print_number(const char *name, int64_t number, FILE *out)
+static void print_number(struct krc_json_line *json, const char *name, int64_t number)
 {
     if (number >= 0)
-        fprintf(out, ",\"%s\":%lld", name, (long long)number);
+        krc_line_integer(json, name, number);
 }
 
-static void print_place(const struct krc_finding *f, FILE *out)
+static void print_place(struct krc_json_line *json, const struct krc_finding *f)
 {
     if (f->topic != NULL && f->topic[0] != '\0') {
-        print_text("topic", f->topic, out);
-        print_number("partition", f->partition, out);
+        print_text(json, "topic", f->topic);
+        print_number(json, "partition", f->partition);
     }
-    print_number("from", f->from, out);
-    print_number("to", f->to, out);
-    print_text("file", f->file, out);
-    print_text("group", f->group, out);
+    print_number(json, "from", f->from);
+    print_number(json, "to", f->to);
+    print_text(json, "file", f->file);
+    print_text(json, "group", f->group);
 }
 
 void cmd_print_finding(const struct krc_finding *finding, FILE *out)
 {
     cmd_wipe_progress();
-    fputc('{', out);
-    krc_write_json_text("finding", finding->name, out);
-    print_text("severity", krc_finding_severity_name(finding->severity), out);
-    print_text("message", finding->message, out);
-    print_place(finding, out);
-    fputs("}\n", out);
+    struct krc_json_line json = krc_line_begin(out);
+    print_text(&json, "finding", finding->name);
+    print_text(&json, "severity", krc_finding_severity_name(finding->severity));
+    print_text(&json, "message", finding->message);
+    print_place(&json, finding);
+    krc_line_end(&json);
 }
 
 /* Accounts and debugging lines have no name. */
@@ -106,19 +106,20 @@ static void print_json(const struct cmd_log_line *line, const char *message)
     const struct krc_finding f = line->finding != NULL ? *line->finding : general_finding(line);
     char now[40];
     cmd_format_datetime(cmd_now_ms(), now);
-    fprintf(stderr, "{\"time\":\"%s\"", now);
-    print_text("level", line->level, stderr);
-    print_text("message", message, stderr);
-    print_text("event", line->event, stderr);
-    print_text("code", line->code, stderr);
-    print_place(&f, stderr);
+    struct krc_json_line json = krc_line_begin(stderr);
+    print_text(&json, "time", now);
+    print_text(&json, "level", line->level);
+    print_text(&json, "message", message);
+    print_text(&json, "event", line->event);
+    print_text(&json, "code", line->code);
+    print_place(&json, &f);
     for (size_t i = 0; i < line->count; i++)
-        print_number(line->names[i], line->numbers[i], stderr);
+        print_number(&json, line->names[i], line->numbers[i]);
     if (f.name != NULL) {
-        print_text("finding", f.name, stderr);
-        print_text("severity", krc_finding_severity_name(f.severity), stderr);
+        print_text(&json, "finding", f.name);
+        print_text(&json, "severity", krc_finding_severity_name(f.severity));
     }
-    fputs("}\n", stderr);
+    krc_line_end(&json);
 }
 
 void cmd_wipe_progress(void)
@@ -181,20 +182,6 @@ void cmd_say_dry_run(const char *format, ...)
     va_start(args, format);
     print_line(&(struct cmd_log_line){.level = "warn", .finding = &note}, format, args);
     va_end(args);
-}
-
-void cmd_say_fields(const struct cmd_field *fields, size_t count)
-{
-    for (const struct cmd_field *f = fields; f < fields + count; f++) {
-        putc(f == fields ? '{' : ',', stderr);
-        if (f->type == CMD_TEXT || f->value < 0)
-            krc_write_json_text(f->name, f->text, stderr);
-        else if (f->type == CMD_NUMBER)
-            fprintf(stderr, "\"%s\":%lld", f->name, (long long)f->value);
-        else
-            fprintf(stderr, "\"%s\":%s", f->name, f->value ? "true" : "false");
-    }
-    fputs("}\n", stderr);
 }
 
 int cmd_usage(const char *format, ...)

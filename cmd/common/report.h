@@ -46,15 +46,6 @@ void cmd_print_finding(const struct krc_finding *finding, FILE *out);
 void cmd_draw_progress(const char *line);
 void cmd_wipe_progress(void);
 
-/* A line of JSON on stderr, for results that accompany a file on stdout. */
-struct cmd_field {
-    const char *name;
-    enum { CMD_TEXT, CMD_NUMBER, CMD_TRUTH } type;
-    int64_t value; /* below 0: null */
-    const char *text;
-};
-void cmd_say_fields(const struct cmd_field *fields, size_t count);
-
 /* Passes each message of this thread to `listen` (NULL: nobody), which returns whether it is
  * printed, too. */
 void cmd_listen(bool (*listen)(void *arg, const char *text), void *arg);

@@ -3,9 +3,6 @@
  */
 #include "cmd/common/run.h"
 
-#include <inttypes.h>
-#include <stdio.h>
-
 #include "cmd/common/library.h"
 #include "cmd/common/parse.h"
 #include "cmd/common/report.h"
@@ -80,15 +77,4 @@ int cmd_run(const struct cmd_command *self, void *arguments, struct cmd_source *
         status = self->run(arguments);
     cmd_source_free(source);
     return status;
-}
-
-void cmd_print_json_number(const char *name, int64_t number)
-{
-    printf(number < 0 ? ",\"%s\":null" : ",\"%s\":%" PRId64, name, number);
-}
-
-void cmd_print_json_text(const char *name, const char *text)
-{
-    putchar(',');
-    krc_write_json_text(name, text, stdout);
 }

@@ -1,6 +1,5 @@
 /*
- * What the commands that read a source have in common: the order of things, notes of --help, and
- * fields of JSON.
+ * What the commands that read a source have in common: the order of things, and notes of --help.
  */
 #ifndef KRC_CMD_RUN_H
 #define KRC_CMD_RUN_H
@@ -25,10 +24,5 @@ int cmd_run(const struct cmd_command *self, void *arguments, struct cmd_source *
 
 extern const struct cmd_note cmd_exit_notes[], /* environment, exit status */
     cmd_record_notes[];                        /* that, after the fields of JSON lines */
-
-/* A field of a JSON object on stdout, with the comma before it; null for a number below 0, which is
- * not known, and for NULL. */
-void cmd_print_json_number(const char *name, int64_t number);
-void cmd_print_json_text(const char *name, const char *text);
 
 #endif

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/json_writer.h"
 #include "cmd/common/partitions.h"
 #include "cmd/common/report.h"
 #include "cmd/common/run.h"
@@ -95,12 +96,12 @@ static void report(struct listing *l, const struct krc_offset_query *answers)
 
 static void print_json(const struct listing *l, const struct krc_offset_query *answers)
 {
-    fputs("{\"topic\":", stdout);
-    krc_write_json_string(answers->topic, stdout);
-    printf(",\"partition\":%" PRId32, answers->partition);
+    struct krc_json_line line = krc_line_begin(stdout);
+    krc_line_text(&line, "topic", answers->topic);
+    krc_line_integer(&line, "partition", answers->partition);
     for (size_t i = 0; i < l->width; i++)
-        cmd_print_json_number(l->wanted[i].json, answers[i].offset);
-    puts("}");
+        krc_line_count(&line, l->wanted[i].json, answers[i].offset);
+    krc_line_end(&line);
 }
 
 static void add_row(struct listing *l, const struct krc_offset_query *answers)

@@ -3,6 +3,7 @@
  */
 #include <string.h>
 
+#include "base/json_writer.h"
 #include "cmd/common/report.h"
 #include "cmd/common/run.h"
 #include "cmd/common/table.h"
@@ -72,19 +73,19 @@ static void add_row(struct cmd_table *table, const struct summary *s, bool has_n
 
 static void print_json(const struct summary *s)
 {
-    putchar('{');
-    krc_write_json_text("group", s->id, stdout);
-    cmd_print_json_text("type", s->group->type);
-    cmd_print_json_text("state", s->group->state);
-    cmd_print_json_number("members", members(s));
-    cmd_print_json_text("assignor", s->group->assignor);
-    cmd_print_json_number("coordinator", s->group->coordinator);
-    cmd_print_json_number("lag", s->lag);
+    struct krc_json_line line = krc_line_begin(stdout);
+    krc_line_text(&line, "group", s->id);
+    krc_line_text(&line, "type", s->group->type);
+    krc_line_text(&line, "state", s->group->state);
+    krc_line_count(&line, "members", members(s));
+    krc_line_text(&line, "assignor", s->group->assignor);
+    krc_line_count(&line, "coordinator", s->group->coordinator);
+    krc_line_count(&line, "lag", s->lag);
     if (s->is_upper_bound)
-        printf(",\"lagIsUpperBound\":true");
+        krc_line_truth(&line, "lagIsUpperBound", true);
     if (s->left_out > 0)
-        printf(",\"partitionsWithoutLag\":%zu", s->left_out);
-    puts("}");
+        krc_line_count(&line, "partitionsWithoutLag", (int64_t)s->left_out);
+    krc_line_end(&line);
 }
 
 /* ---- Groups and their offsets, which are both sorted by group -------------------------------- */

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/commit_metadata.h"
+#include "base/json_writer.h"
 #include "cmd/common/run.h"
 #include "cmd/common/report.h"
 #include "cmd/common/verdict.h"
@@ -222,29 +223,30 @@ static int print_table(const struct listing *listings, size_t count, unsigned wh
 
 static void print_json(const struct listing *listing, unsigned where)
 {
-    putchar('{');
-    krc_write_json_text("group", listing->row->group, stdout);
-    cmd_print_json_text("topic", listing->row->topic);
-    printf(",\"partition\":%" PRId32, listing->row->partition);
+    struct krc_json_line line = krc_line_begin(stdout);
+    krc_line_text(&line, "group", listing->row->group);
+    krc_line_text(&line, "topic", listing->row->topic);
+    krc_line_integer(&line, "partition", listing->row->partition);
     for (size_t i = 0; i < NUMBERS; i++) {
         if (!(numbers[i].where & where))
             continue;
         int64_t value = numbers[i].value(listing);
-        printf(value == -1 ? ",\"%s\":null" : ",\"%s\":%" PRId64, numbers[i].json, value);
+        if (value == -1)
+            krc_line_text(&line, numbers[i].json, NULL);
+        else
+            krc_line_integer(&line, numbers[i].json, value);
     }
-    if (where & LIST) {
-        putchar(',');
-        krc_commit_metadata_write_json("metadata", listing->row->metadata, stdout);
-    }
+    if (where & LIST)
+        krc_commit_metadata_write_json("metadata", listing->row->metadata, krc_line_next(&line));
     for (size_t i = 0; (where & GROUP_LIST) && i < TEXTS; i++)
-        cmd_print_json_text(texts[i].json, texts[i].value(listing));
-    cmd_print_json_text("range", krc_range_name(range(listing)));
-    printf(",\"pending\":%s", listing->row->is_pending ? "true" : "false");
+        krc_line_text(&line, texts[i].json, texts[i].value(listing));
+    krc_line_text(&line, "range", krc_range_name(range(listing)));
+    krc_line_truth(&line, "pending", listing->row->is_pending);
     if (listing->row->is_pending && listing->row->pending_offset >= 0)
-        printf(",\"pendingOffset\":%" PRId64, listing->row->pending_offset);
+        krc_line_integer(&line, "pendingOffset", listing->row->pending_offset);
     if (is_upper_bound(listing))
-        printf(",\"lagIsUpperBound\":true");
-    puts("}");
+        krc_line_truth(&line, "lagIsUpperBound", true);
+    krc_line_end(&line);
 }
 
 /* ---- What is listed ------------------------------------------------------------------------ */

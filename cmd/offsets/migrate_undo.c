@@ -1,6 +1,7 @@
 /*
  * krc offsets migrate --undo: prints the plan, and applies it.
  */
+#include "base/json_writer.h"
 #include "cmd/common/report.h"
 #include "cmd/common/run.h"
 #include "cmd/common/table.h"
@@ -44,15 +45,15 @@ static int print_table(const krc_plan *plan, krc_error *error)
 
 static void print_json(const struct krc_change *c)
 {
-    putchar('{');
-    krc_write_json_text("group", c->group, stdout);
-    cmd_print_json_text("topic", c->topic);
-    cmd_print_json_number("partition", c->partition);
-    cmd_print_json_number("currentOffset", c->old_offset);
-    cmd_print_json_number("newOffset", c->new_offset);
-    cmd_print_json_text("status", status_of(c));
-    cmd_print_json_text("reason", c->warning);
-    puts("}");
+    struct krc_json_line line = krc_line_begin(stdout);
+    krc_line_text(&line, "group", c->group);
+    krc_line_text(&line, "topic", c->topic);
+    krc_line_count(&line, "partition", c->partition);
+    krc_line_count(&line, "currentOffset", c->old_offset);
+    krc_line_count(&line, "newOffset", c->new_offset);
+    krc_line_text(&line, "status", status_of(c));
+    krc_line_text(&line, "reason", c->warning);
+    krc_line_end(&line);
 }
 
 static void report_left(const krc_plan *plan)

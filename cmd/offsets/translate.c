@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/json_writer.h"
 #include "cmd/common/progress.h"
 #include "cmd/common/report.h"
 #include "cmd/common/run.h"
@@ -26,25 +27,28 @@ struct translate {
 static void print_json(const struct krc_translated *row)
 {
     const struct krc_migration *m = row->migration;
-    const struct cmd_field fields[] = {
-        {"place", CMD_TEXT, .text = row->place},
-        {"topic", CMD_TEXT, .text = m->topic},
-        {"toTopic", CMD_TEXT, .text = m->to_topic},
-        {"partition", CMD_NUMBER, .value = m->partition},
-        {"fromOffset", CMD_NUMBER, .value = m->committed},
-        {"toOffset", CMD_NUMBER, .value = m->offset},
-        {"verdict", CMD_TEXT, .text = krc_verdict_name(m->verdict)},
-        {"again", CMD_NUMBER, .value = m->reprocessed},
-        {"missing", CMD_NUMBER, .value = m->missing},
-        {"notCopied", CMD_NUMBER, .value = m->not_copied},
-        {"extra", CMD_NUMBER, .value = m->extra},
-        {"incomplete", CMD_TRUTH,
-         .value = m->is_incomplete || m->missing >= 0 ? m->is_incomplete : -1},
-        {"evidence", CMD_TEXT, .text = m->evidence},
-        {"passed", CMD_NUMBER, .value = m->passed},
-        {"safeOffset", CMD_NUMBER, .value = m->safe_offset},
-    };
-    cmd_say_fields(fields, sizeof fields / sizeof *fields - (m->passed == 0 ? 2 : 0));
+    struct krc_json_line line = krc_line_begin(stderr);
+    krc_line_text(&line, "place", row->place);
+    krc_line_text(&line, "topic", m->topic);
+    krc_line_text(&line, "toTopic", m->to_topic);
+    krc_line_count(&line, "partition", m->partition);
+    krc_line_count(&line, "fromOffset", m->committed);
+    krc_line_count(&line, "toOffset", m->offset);
+    krc_line_text(&line, "verdict", krc_verdict_name(m->verdict));
+    krc_line_count(&line, "again", m->reprocessed);
+    krc_line_count(&line, "missing", m->missing);
+    krc_line_count(&line, "notCopied", m->not_copied);
+    krc_line_count(&line, "extra", m->extra);
+    if (m->is_incomplete || m->missing >= 0)
+        krc_line_truth(&line, "incomplete", m->is_incomplete);
+    else
+        krc_line_text(&line, "incomplete", NULL);
+    krc_line_text(&line, "evidence", m->evidence);
+    if (m->passed != 0) {
+        krc_line_count(&line, "passed", m->passed);
+        krc_line_count(&line, "safeOffset", m->safe_offset);
+    }
+    krc_line_end(&line);
 }
 
 static int print_table(const krc_translation *translation, krc_error *error)
