@@ -189,11 +189,11 @@ static bool is_unwanted(void *arg)
 static int select_partitions(struct migrate *m, krc_error *error)
 {
     const struct cmd_source *source = &m->from.source;
-    bool selects = source->selection.count > 0 || source->selection.partitions != NULL, failed;
+    bool selects = source->selection.count > 0 || source->selection.partitions != NULL;
     krc *handle = krc_admin_source(m->from.admin);
     struct krc_partition p;
     size_t count;
-    int rc = krc_advise_read(cmd_load_partitions(source, handle, &count, &failed, error), error);
+    int rc = krc_advise_read(cmd_load_partitions(source, handle, &count, error), error);
     for (size_t at = 0; rc == KRC_OK && selects && cmd_next_partition(source, handle, &at, &p);) {
         bool is_whole = cmd_selects(&source->selection, p.topic, 0) &&
                         cmd_selects(&source->selection, p.topic, INT32_MAX);

@@ -351,7 +351,8 @@ static int assign(struct reading *r, krc_error *error)
 {
     const struct cmd_source *source = &r->options->source;
     cmd_report_absent(source, r->krc);
-    int rc = cmd_list_partitions(source, r->krc, &r->parts, &r->count, &r->failed, error);
+    int rc = cmd_list_partitions(source, r->krc, &r->parts, &r->count, error);
+    r->failed |= cmd_has_failed();
     for (size_t i = 0; rc == KRC_OK && i < r->count; i++) {
         const struct krc_replay_partition *part = &r->parts[i];
         if (is_to_end(r))

@@ -149,9 +149,8 @@ static int replay_partitions(struct arguments *arguments, krc *handle, krc_error
 {
     struct krc_replay_partition *parts = NULL;
     size_t count = 0;
-    bool failed = false; /* a finding says so, too */
     cmd_report_absent(&arguments->source, handle);
-    int rc = cmd_list_partitions(&arguments->source, handle, &parts, &count, &failed, error);
+    int rc = cmd_list_partitions(&arguments->source, handle, &parts, &count, error);
     krc_swap_stats(handle, NULL); /* nobody looks after its connections from now on */
     arguments->options.partitions = parts;
     arguments->options.partition_count = count;

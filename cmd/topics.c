@@ -258,7 +258,7 @@ static int list(void *arg)
     krc_error error;
     int rc = krc_open(&l->krc, l->source.config, &error);
     if (rc == KRC_OK)
-        rc = cmd_load_partitions(&l->source, l->krc, &l->count, &l->failed, &error);
+        rc = cmd_load_partitions(&l->source, l->krc, &l->count, &error);
     if (rc == KRC_OK)
         rc = krc_load_eligible_leaders(l->krc, &error);
     if (rc == KRC_OK)

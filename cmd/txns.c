@@ -19,7 +19,6 @@ struct txns {
     char *servers; /* with log folders: the cluster to ask for transactional ids; NULL: none */
     krc_admin *admin;
     krc_options *options;
-    bool failed;
     struct txns_rows rows;
 };
 
@@ -44,10 +43,10 @@ static void add_partitions(struct txns *t, const krc_transaction_list *list)
     const struct krc_transaction_summary *s;
     const krc_error *id_error;
     for (size_t i = 0; (id_error = krc_transaction_id_error_at(list, i)) != NULL; i++)
-        t->failed = cmd_fail(id_error);
+        cmd_fail(id_error);
     for (size_t i = 0; (s = krc_transaction_summary_at(list, i)) != NULL; i++) {
         if (s->error.code < 0)
-            t->failed = cmd_fail(&s->error);
+            cmd_fail(&s->error);
         else
             txns_add_partition(&t->rows, list, s);
         for (size_t n = s->first; n < s->first + s->count; n++)
@@ -61,7 +60,7 @@ static int list(struct txns *t, krc_error *error)
     size_t count = 0;
     int rc = cmd_set_options(&t->options, CMD_OPTIONS({"coordinators", t->servers, "-b"}), error);
     if (rc == KRC_OK)
-        rc = txns_open(&t->source, &t->admin, &t->options, &count, &t->failed, error);
+        rc = txns_open(&t->source, &t->admin, &t->options, &count, error);
     if (rc == KRC_OK && count > 0) { /* no selection would mean all */
         krc_options_set_progress(t->options, take_transaction, &t->rows);
         rc = krc_admin_list_transactions(t->admin, t->options, &found, error);
@@ -79,11 +78,11 @@ static int run(void *arg)
     t->rows.asks_cluster = t->rows.is_cluster || t->servers != NULL;
     txns_begin(&t->rows);
     if (list(t, &error) < 0)
-        t->failed = cmd_fail(&error);
+        cmd_fail(&error);
     txns_end(&t->rows);
     krc_options_free(t->options);
     krc_admin_close(t->admin);
-    return cmd_flush() == CMD_DONE && !t->failed ? CMD_DONE : CMD_FAILED;
+    return cmd_flush();
 }
 
 /* ---- The command line ---------------------------------------------------------------------- */

@@ -18,9 +18,9 @@ struct txns_rows {
 };
 
 /* Opens the source, and adds the partitions that -t and -p select to `*options`; `*count` is their
- * number.  Those that do not exist are reported, and set `*failed`. */
+ * number.  Those that do not exist are reported as errors. */
 int txns_open(const struct cmd_source *source, krc_admin **admin, krc_options **options,
-              size_t *count, bool *failed, krc_error *error) KRC_MUST_USE;
+              size_t *count, krc_error *error) KRC_MUST_USE;
 
 /* The caller has set the fields before the tables. */
 void txns_begin(struct txns_rows *rows);

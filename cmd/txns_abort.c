@@ -16,7 +16,6 @@ struct aborting {
     bool execute, dry_run, include_open;
     int64_t start_offset; /* -1: all */
     size_t count;         /* transactions in the plan */
-    bool failed;
     struct txns_rows rows;
 };
 
@@ -34,7 +33,7 @@ static void abort_one(struct aborting *a, const krc_options *options,
     }
     a->count++;
     if (rc < 0)
-        a->failed = cmd_fail(&error);
+        cmd_fail(&error);
     else
         txns_add(&a->rows, t);
 }
@@ -50,12 +49,12 @@ static int abort_all(struct aborting *a, const krc_transaction_list *list, krc_e
                         error);
     for (size_t i = 0; rc == KRC_OK && (s = krc_transaction_summary_at(list, i)) != NULL; i++) {
         if (s->error.code < 0)
-            a->failed = cmd_fail(&s->error);
+            cmd_fail(&s->error);
         for (size_t n = s->first; n < s->first + s->count; n++)
             abort_one(a, options, krc_transaction_at(list, n));
     }
     krc_options_free(options);
-    if (rc == KRC_OK && a->count == 0 && !a->failed)
+    if (rc == KRC_OK && a->count == 0 && !cmd_has_failed())
         rc = cmd_error(error, KRC_E_NOT_FOUND,
                        "nothing to abort: no such hanging transaction in these partitions");
     return rc;
@@ -80,20 +79,20 @@ static int run(void *arg)
     krc_error error;
     a->rows.is_cluster = a->rows.asks_cluster = true;
     txns_begin(&a->rows);
-    int rc = txns_open(&a->source, &a->admin, &selection, &count, &a->failed, &error);
-    if (rc == KRC_OK && !a->failed && count > 0) /* what is misspelled may be meant */
+    int rc = txns_open(&a->source, &a->admin, &selection, &count, &error);
+    if (rc == KRC_OK && !cmd_has_failed() && count > 0) /* what is misspelled may be meant */
         rc = krc_admin_list_transactions(a->admin, selection, &list, &error);
     if (rc == KRC_OK)
         rc = abort_all(a, list, &error);
     if (rc == KRC_OK)
         rc = print(a, &error);
     if (rc < 0)
-        a->failed = cmd_fail(&error);
+        cmd_fail(&error);
     txns_end(&a->rows);
     krc_transaction_list_free(list);
     krc_options_free(selection);
     krc_admin_close(a->admin);
-    return cmd_flush() == CMD_DONE && !a->failed ? CMD_DONE : CMD_FAILED;
+    return cmd_flush();
 }
 
 /* ---- The command line ---------------------------------------------------------------------- */

@@ -187,11 +187,10 @@ static int report_accounts(struct verifying *v, krc_error *error)
     cmd_wipe_progress();
     cmd_set_summary("checked %" PRId64 " records in %" PRId64 " partition%s", v->records,
                     v->checked, v->checked == 1 ? "" : "s");
-    bool was_quiet = v->source.messages.quiet;
-    v->source.messages.quiet |= are_too_many(v);
-    int rc = cmd_end_accounts(v->accounts, v->account_count, error);
-    v->source.messages.quiet = was_quiet;
-    return rc;
+    struct cmd_messages messages = v->source.messages;
+    messages.quiet |= are_too_many(v);
+    cmd_obey(&messages, v->source.config);
+    return cmd_end_accounts(v->accounts, v->account_count, error);
 }
 
 /* ---- From begin to end --------------------------------------------------------------------- */
@@ -210,7 +209,6 @@ static void report_left_out(const struct verifying *v)
 
 static int verify(struct verifying *v, krc_error *error)
 {
-    bool failed = false; /* a finding says so, too */
     int rc = krc_config_set(v->source.config, "skip.corrupt.batches", "true", error);
     if (rc == KRC_OK)
         rc = krc_open(&v->krc, v->source.config, error);
@@ -220,7 +218,7 @@ static int verify(struct verifying *v, krc_error *error)
         cmd_set_finding_style(v->options.dump == KRC_DUMP_NOTHING ? CMD_REPORT
                                                                   : CMD_REPORT_ON_STDERR);
     if (rc == KRC_OK)
-        rc = cmd_list_partitions(&v->source, v->krc, &v->parts, &v->count, &failed, error);
+        rc = cmd_list_partitions(&v->source, v->krc, &v->parts, &v->count, error);
     if (rc == KRC_OK)
         rc = verify_all(v, error);
     if (rc == KRC_OK)

@@ -16,10 +16,12 @@
 #include "base/names.h"
 #include "base/partition_map.h"
 #include "base/topic_partition.h"
+#include "migrate/summary.h"
 
 /* The state of its plan. */
 struct migration {
     struct krc_report report;
+    struct krc_advice advice;
     bool forces, skips_active;
     bool stays_in_store; /* source and target are the same rows: only their cluster changes */
     struct krc_report_entry entries[]; /* one for each change */
@@ -107,8 +109,14 @@ static void free_migration(void *state)
     free(state);
 }
 
+static void sum_up_plan(const krc_plan *plan, krc_findings *findings)
+{
+    const struct migration *m = plan->state;
+    krc_sum_up_migration(findings, plan, m->skips_active, &m->advice);
+}
+
 static const struct krc_plan_kind migration_kind = {"migrated by the user", prepare, report_applied,
-                                                    free_migration};
+                                                    free_migration, sum_up_plan};
 
 void krc_plan_print_json(const krc_plan *plan, FILE *out)
 {
@@ -381,11 +389,10 @@ static int search(struct planning *p)
 
 static int require_both_logs(const struct planning *p)
 {
-    if (!krc_option_number(p->options, KRC_OPTION_SAME_OFFSETS)) {
-        KRC_TRY(krc_admin_need_logs(p->source, "the source of a migration", p->error));
-        KRC_TRY(krc_admin_need_logs(p->target, "the target of a migration", p->error));
-    }
-    return KRC_OK;
+    if (krc_option_number(p->options, KRC_OPTION_SAME_OFFSETS))
+        return KRC_OK;
+    KRC_TRY(krc_admin_need_logs(p->source, "the source of a migration", p->error));
+    return krc_admin_need_logs(p->target, "the target of a migration", p->error);
 }
 
 static int check(const struct planning *p)
@@ -541,6 +548,7 @@ static int plan_migration(struct planning *p)
     p->only_group = krc_committed_only_group(p->offsets);
     KRC_TRY(check(p));
     KRC_TRY(begin_plan(p));
+    p->m->advice = krc_advice_of(p->options);
     p->m->forces = krc_option_number(p->options, KRC_OPTION_FORCE);
     p->m->skips_active =
         p->only_group == NULL || krc_option_number(p->options, KRC_OPTION_SKIP_ACTIVE);

@@ -16,12 +16,14 @@
 #include "admin/groups/plan.h"
 #include "base/topic_partition.h"
 #include "base/vec.h"
+#include "migrate/summary.h"
 
 /* The state of its plan, which has a change for each partition of the moves. */
 struct undo {
     struct krc_report report;
     struct krc_reported_move *moves; /* by group, topic and partition; then the newest first */
     size_t count;
+    struct krc_advice advice;
     bool forces;
 };
 
@@ -169,8 +171,13 @@ static void free_undo(void *state)
     free(u);
 }
 
+static void sum_up_undo(const krc_plan *plan, krc_findings *findings)
+{
+    krc_sum_up_undo(findings, plan, &((const struct undo *)plan->state)->advice);
+}
+
 static const struct krc_plan_kind undo_kind = {"migration undone by the user", prepare_undo, NULL,
-                                               free_undo};
+                                               free_undo, sum_up_undo};
 
 /* ---- The report ------------------------------------------------------------------------------ */
 
@@ -259,6 +266,7 @@ static int plan_undo(krc_admin *target, const char *report, const krc_options *o
     if (u == NULL)
         return krc_fail_nomem(error, sizeof *u);
     u->report.path = report;
+    u->advice = krc_advice_of(options);
     u->forces = krc_option_number(options, KRC_OPTION_FORCE);
     int rc = read_undo(u, target, options, error);
     if (rc >= 0)

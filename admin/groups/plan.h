@@ -26,6 +26,7 @@ struct krc_plan_kind {
     /* After the commit, also if that has failed for some changes. */
     int (*applied)(krc_plan *plan, krc_error *error);
     void (*free)(void *state);
+    void (*sum_up)(const krc_plan *plan, krc_findings *findings);
 };
 
 struct krc_plan {

@@ -28,6 +28,8 @@ void krc_findings_add_plan(krc_findings *findings, const krc_plan *plan)
 {
     for (size_t i = 0; i < krc_plan_count(plan); i++)
         add_change(findings, krc_plan_at(plan, i));
+    if (plan != NULL && plan->kind->sum_up != NULL)
+        plan->kind->sum_up(plan, findings);
 }
 
 bool krc_plan_is_complete(const krc_plan *plan)

@@ -238,19 +238,17 @@ static int refuse_none(const struct listing *listing, size_t count, krc_error *e
                      listing->known.has_no);
 }
 
-int cmd_load_partitions(const struct cmd_source *source, krc *handle, size_t *count, bool *failed,
+int cmd_load_partitions(const struct cmd_source *source, krc *handle, size_t *count,
                         krc_error *error)
 {
     struct listing listing = {.source = source, .handle = handle};
     int rc = load(&listing, count, error);
     cmd_drop_events(handle);
-    *failed = listing.failed;
     return rc == KRC_OK ? refuse_none(&listing, *count, error) : rc;
 }
 
 int cmd_list_partitions(const struct cmd_source *source, krc *handle,
-                        struct krc_replay_partition **list, size_t *count, bool *failed,
-                        krc_error *error)
+                        struct krc_replay_partition **list, size_t *count, krc_error *error)
 {
     struct listing listing = {.source = source, .handle = handle};
     size_t wanted;
@@ -262,7 +260,6 @@ int cmd_list_partitions(const struct cmd_source *source, krc *handle,
     cmd_drop_events(handle);
     *list = listing.list;
     *count = listing.count;
-    *failed |= listing.failed;
     return rc == KRC_OK ? refuse_none(&listing, wanted, error) : rc;
 }
 

@@ -8,8 +8,8 @@
 #include "cmd/common/source.h"
 
 /* Loads the topics that are selected, and counts their partitions.  What is named and does not
- * exist is reported, and `*failed` is set.  KRC_E_NOT_FOUND: none is left. */
-int cmd_load_partitions(const struct cmd_source *source, krc *handle, size_t *count, bool *failed,
+ * exist is reported as an error.  KRC_E_NOT_FOUND: none is left. */
+int cmd_load_partitions(const struct cmd_source *source, krc *handle, size_t *count,
                         krc_error *error) KRC_MUST_USE;
 
 /* The next selected partition, from the source's partition `*at` on, which moves after it.  While
@@ -22,11 +22,11 @@ bool cmd_is_selected(const struct cmd_source *source, const struct krc_partition
 
 /*
  * The selected partitions with their start and end offsets; the caller frees the list.  Partitions
- * whose offsets cannot be found are reported and left out, and `*failed` is set.
+ * whose offsets cannot be found are reported as errors, and left out.
  * KRC_E_NOT_FOUND: none is left.
  */
 int cmd_list_partitions(const struct cmd_source *source, krc *handle,
-                        struct krc_replay_partition **list, size_t *count, bool *failed,
+                        struct krc_replay_partition **list, size_t *count,
                         krc_error *error) KRC_MUST_USE;
 
 /* cmd_is_selected for a partition that no source lists: a topic named __* counts as internal.  Its

@@ -59,22 +59,27 @@ int cmd_source_init(struct cmd_source *source)
 
 void cmd_source_free(struct cmd_source *source)
 {
-    cmd_keep_obeying(source->config);
     cmd_selection_free(&source->selection);
     krc_config_free(source->config);
+}
+
+/* Each step may change the flags that apply. */
+static int obeying(const struct cmd_source *source, int status)
+{
+    cmd_obey(&source->messages, source->config);
+    return status;
 }
 
 int cmd_run(const struct cmd_command *self, void *arguments, struct cmd_source *source, int argc,
             char **argv)
 {
     int status = cmd_source_init(source);
-    cmd_obey(&source->messages, source->config);
     if (status == CMD_DONE)
-        status = cmd_parse(self, arguments, argc, argv);
+        status = obeying(source, cmd_parse(self, arguments, argc, argv));
     if (status == CMD_DONE)
-        status = self->check(arguments);
+        status = obeying(source, self->check(arguments));
     if (status == CMD_DONE)
-        status = self->run(arguments);
+        status = obeying(source, self->run(arguments));
     cmd_source_free(source);
     return status;
 }

@@ -20,11 +20,10 @@ static void print_finding(void *arg, const struct krc_finding *finding);
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
 static krc_findings all = {.only_counts = true, .mutex = &mutex, .listener = print_finding};
 static krc_findings held;
-static bool is_holding, is_in_table, was_strict;
+static bool is_holding;
 
-static struct cmd_messages last_messages;
-static const struct cmd_messages *messages = &last_messages;
-static const krc_config *obeyed;
+static struct cmd_messages messages;
+static bool is_strict;
 static enum cmd_finding_style style;
 static char summary[200];
 
@@ -38,34 +37,37 @@ krc_findings *cmd_findings(void)
     return &all;
 }
 
+static void pass_on_untabulated(void *arg, const struct krc_finding *finding)
+{
+    (void)arg;
+    if (finding->topic == NULL || cmd_log_is_json())
+        krc_findings_add(&all, finding->kind, *finding);
+    else
+        all.counts[finding->kind]++;
+}
+
+krc_findings *cmd_findings_of_table(void)
+{
+    static krc_findings of_table = {.only_counts = true, .listener = pass_on_untabulated};
+    return &of_table;
+}
+
 void cmd_obey(const struct cmd_messages *flags, const krc_config *config)
 {
-    messages = flags;
-    obeyed = config;
+    pthread_mutex_lock(&mutex);
+    messages = *flags;
+    is_strict = config != NULL && strcasecmp(krc_config_get(config, "strict"), "true") == 0;
+    pthread_mutex_unlock(&mutex);
 }
 
 bool cmd_is_strict(void)
 {
-    return obeyed != NULL ? strcasecmp(krc_config_get(obeyed, "strict"), "true") == 0 : was_strict;
-}
-
-void cmd_keep_obeying(const krc_config *config)
-{
-    if (config == NULL || config != obeyed)
-        return;
-    was_strict = cmd_is_strict();
-    last_messages = *messages;
-    cmd_obey(&last_messages, NULL);
+    return is_strict;
 }
 
 void cmd_set_finding_style(enum cmd_finding_style new_style)
 {
     style = new_style;
-}
-
-void cmd_set_tabulated(bool is_tabulated)
-{
-    is_in_table = is_tabulated;
 }
 
 bool cmd_has_failed(void)
@@ -85,7 +87,7 @@ void cmd_set_summary(const char *format, ...)
 
 bool cmd_sums_up(void)
 {
-    return style != CMD_JSON && !cmd_log_is_json() && !messages->verbose && isatty(STDERR_FILENO) &&
+    return style != CMD_JSON && !cmd_log_is_json() && !messages.verbose && isatty(STDERR_FILENO) &&
            (style != CMD_REPORT || isatty(STDOUT_FILENO));
 }
 
@@ -132,7 +134,7 @@ static bool is_one_too_many(const struct krc_finding *f)
         shown[kind].hidden += is_hidden;
         return is_hidden;
     }
-    if (f->event == NULL || f->event->type != KRC_EVENT_LOST || messages->verbose ||
+    if (f->event == NULL || f->event->type != KRC_EVENT_LOST || messages.verbose ||
         cmd_log_is_json() || style == CMD_JSON)
         return false;
     int64_t losses = count_in_period(KRC_FOUND_OFFSETS_LOST);
@@ -165,7 +167,7 @@ void cmd_report_line(const char *text)
 static bool counts_as_missing(const struct krc_finding *f)
 {
     return f->severity == KRC_FINDING_INCOMPLETE ||
-           (f->severity == KRC_FINDING_UNPROVEN && cmd_is_strict());
+           (f->severity == KRC_FINDING_UNPROVEN && is_strict);
 }
 
 static void log_finding(const struct krc_finding *f)
@@ -190,8 +192,7 @@ static void print_finding(void *arg, const struct krc_finding *f)
     bool is_plain = f->event == NULL && f->error == NULL, is_reported = is_plain && is_report();
     (void)arg;
     cmd_note_misjudged(f->event);
-    if ((f->severity == KRC_FINDING_NOTE && messages->quiet && !is_reported) ||
-        (is_in_table && !cmd_log_is_json()))
+    if (f->severity == KRC_FINDING_NOTE && messages.quiet && !is_reported)
         return;
     if (f->error != NULL && f->error->code == KRC_E_INTERRUPTED && cmd_output_was_closed())
         return;
@@ -274,11 +275,11 @@ int cmd_end(int status)
     else
         fflush(stdout);
     enum krc_outcome outcome =
-        status == CMD_FAILED ? KRC_OUTCOME_FAILED : krc_findings_verdict(&all, cmd_is_strict());
+        status == CMD_FAILED ? KRC_OUTCOME_FAILED : krc_findings_verdict(&all, is_strict);
     if (cmd_sums_up() && !cmd_output_was_closed()) {
         print_hidden();
-        if (!messages->account_json &&
-            (!messages->quiet || krc_findings_count_from(&all, KRC_FINDING_UNPROVEN) > 0))
+        if (!messages.account_json &&
+            (!messages.quiet || krc_findings_count_from(&all, KRC_FINDING_UNPROVEN) > 0))
             print_verdict(outcome);
     }
     return (int)outcome;
@@ -286,7 +287,7 @@ int cmd_end(int status)
 
 void cmd_report_event(const struct krc_event *event)
 {
-    cmd_report_caught_up(messages, event);
+    cmd_report_caught_up(&messages, event);
     krc_findings_add_event(&all, event);
 }
 
@@ -295,7 +296,7 @@ int cmd_end_accounts(const struct cmd_account *accounts, size_t count, krc_error
     for (size_t i = 0; i < count; i++)
         krc_findings_add_account(&all, accounts[i].topic, accounts[i].partition,
                                  &accounts[i].account);
-    return cmd_report_accounts(messages, accounts, count, error);
+    return cmd_report_accounts(&messages, accounts, count, error);
 }
 
 int cmd_fail(const krc_error *error)

@@ -10,6 +10,9 @@
 
 krc_findings *cmd_findings(void);
 
+/* For findings whose partitions a table has shown: those count, but only a JSON log repeats them. */
+krc_findings *cmd_findings_of_table(void);
+
 /* Adds a finding of the command's own. */
 #define CMD_FIND(kind, spot, ...) krc_tell(cmd_findings(), KRC_FOUND_##kind, spot, __VA_ARGS__)
 
@@ -23,10 +26,8 @@ void cmd_report_event(const struct krc_event *event);
 int cmd_end_accounts(const struct cmd_account *accounts, size_t count,
                      krc_error *error) KRC_MUST_USE;
 
-/* From now on, these flags and the property "strict" apply.  They stay as they are when their
- * configuration is about to be freed. */
-void cmd_obey(const struct cmd_messages *messages, const krc_config *config);
-void cmd_keep_obeying(const krc_config *config);
+/* From now on, these flags and the property "strict" apply, as they are at this call. */
+void cmd_obey(const struct cmd_messages *flags, const krc_config *config);
 
 /* How findings look that are neither events nor errors; those are always lines on stderr. */
 enum cmd_finding_style {
@@ -47,9 +48,6 @@ bool cmd_sums_up(void);
 /* Keeps findings back, so that they follow a table.  Events and errors do not wait. */
 void cmd_hold_findings(void);
 void cmd_release_findings(void);
-
-/* Between `true` and `false`, findings are only printed as JSON, because a table has shown them. */
-void cmd_set_tabulated(bool is_tabulated);
 
 bool cmd_has_failed(void);
 bool cmd_is_strict(void);

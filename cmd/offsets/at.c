@@ -167,7 +167,7 @@ int offsets_at(const struct offsets_options *options)
         return status;
     int rc = krc_open(&l.krc, options->source.config, &error);
     if (rc == KRC_OK)
-        rc = cmd_list_partitions(&options->source, l.krc, &l.parts, &l.count, &l.failed, &error);
+        rc = cmd_list_partitions(&options->source, l.krc, &l.parts, &l.count, &error);
     if (rc == KRC_OK)
         rc = list_all(&l, &error);
     free(l.parts);

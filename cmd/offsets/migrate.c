@@ -264,13 +264,13 @@ static int start(const struct cmd_command *self, int argc, char **argv)
 {
     struct migrate m = {.window_ms = -1, .unread_max = -1};
     int status = cmd_source_init(&m.from.source);
-    cmd_obey(&m.from.source.messages, m.from.source.config);
     if (status == CMD_DONE)
         status = cmd_source_init(&m.to.source);
     if (status == CMD_DONE)
         status = cmd_parse(self, &m, argc, argv);
     if (status == CMD_DONE)
         status = check(&m);
+    cmd_obey(&m.from.source.messages, m.from.source.config);
     if (status == CMD_DONE)
         status = m.undo != NULL ? migrate_undo(&m) : migrate_run(&m);
     free(m.groups);

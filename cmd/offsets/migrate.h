@@ -47,18 +47,4 @@ int migrate_undo(struct migrate *m);
 void migrate_find_servers(struct migrate *m);
 int migrate_open(struct migrate_place *place, krc_error *error) KRC_MUST_USE;
 
-/* Counts offsets by what they pass, for a warning. */
-struct migrate_passing {
-    size_t all, sure, unsure;
-};
-void migrate_count_passing(struct migrate_passing *passing, const struct krc_migration *found);
-void migrate_report_passing(const struct migrate_passing *passing);
-
-/* Whether the copy is behind or may lack records.  Passed records alone make it incomplete, too. */
-bool migrate_lacks_records(const struct krc_migration *found);
-
-/* Names the groups that a plan skips. */
-void migrate_report_skipped(const krc_plan *plan);
-void migrate_add_findings(const krc_plan *plan);
-
 #endif

@@ -172,7 +172,7 @@ static int set_options(struct migrate *m, krc_error *error)
                                          {"report", m->report, NULL},
                                          {"no-json", CMD_IF(!prints_at_once(m)), NULL},
                                          {"skip-active", CMD_IF(only_group(m) == NULL), NULL},
-                                         {"force", CMD_IF(m->force), NULL}),
+                                         {"force", CMD_IF(m->force), "--force"}),
                              error);
     if (rc == KRC_OK && prints_at_once(m))
         krc_options_set_progress(m->options, print_line, NULL);
@@ -221,120 +221,6 @@ static int print_table(const struct migrate *m, const krc_plan *plan, krc_error 
     return cmd_table_check(&table, error);
 }
 
-void migrate_count_passing(struct migrate_passing *passing, const struct krc_migration *found)
-{
-    passing->all++;
-    passing->sure += found->passed > 0;
-    passing->unsure += found->passed < 0;
-}
-
-void migrate_report_passing(const struct migrate_passing *passing)
-{
-    if (passing->sure > 0)
-        cmd_say("%zu of %zu offsets pass records that only the copy has, and that nobody has read: "
-                "use --safe-offsets to continue before them",
-                passing->sure, passing->all);
-    if (passing->unsure > 0)
-        cmd_say("cannot tell for %zu of %zu offsets whether they pass records that only the copy "
-                "has: see the evidence",
-                passing->unsure, passing->all);
-}
-
-bool migrate_lacks_records(const struct krc_migration *found)
-{
-    return found->is_incomplete && (found->passed <= 0 || found->missing != 0);
-}
-
-/* The totals: among many partitions, the evidence of one is easily overlooked. */
-static void report_incomplete(const struct migrate *m, const krc_plan *plan)
-{
-    size_t incomplete = 0;
-    int64_t missing = 0, not_copied = 0;
-    for (size_t i = 0; i < krc_plan_count(plan); i++) {
-        const struct krc_migration *found = krc_plan_at(plan, i)->migration;
-        bool is_earlier = krc_plan_at(plan, i)->status == KRC_CHANGE_APPLIED_EARLIER;
-        /* of what an earlier run has found, only missing records cannot have changed */
-        incomplete += is_earlier ? found->missing > 0 : migrate_lacks_records(found);
-        missing += found->missing > 0 ? found->missing : 0;
-        not_copied += !is_earlier && found->not_copied > 0 ? found->not_copied : 0;
-    }
-    if (incomplete > 0 && only_group(m) == NULL)
-        cmd_say(
-            "the copy is behind, or lacks unread records, for %zu of %zu offsets: see the evidence",
-            incomplete, krc_plan_count(plan));
-    else if (missing > 0)
-        cmd_say("the copy is incomplete in %zu of %zu partitions: the group will miss %" PRId64
-                " of its unread records",
-                incomplete, krc_plan_count(plan), missing);
-    else if (incomplete > 0)
-        cmd_say(
-            "the copy is behind the group, or may lack unread records, in %zu of %zu partitions",
-            incomplete, krc_plan_count(plan));
-    if (not_copied > 0 && only_group(m) == NULL)
-        cmd_say("the copy does not have all unread records yet: keep the copier running");
-    else if (not_copied > 0)
-        cmd_say("the copy does not have %" PRId64 " of the unread records yet: keep the copier "
-                "running",
-                not_copied);
-}
-
-static void report_unchecked(const krc_plan *plan)
-{
-    struct migrate_passing passing = {0};
-    size_t partial = 0, recalled = 0;
-    for (size_t i = 0; i < krc_plan_count(plan); i++) {
-        const struct krc_migration *found = krc_plan_at(plan, i)->migration;
-        bool is_earlier = krc_plan_at(plan, i)->status == KRC_CHANGE_APPLIED_EARLIER;
-        partial += found->is_partial;
-        recalled += is_earlier && (migrate_lacks_records(found) || found->not_copied > 0);
-        migrate_count_passing(&passing, found);
-    }
-    migrate_report_passing(&passing);
-    if (partial > 0)
-        cmd_say("the check for missing records was cut short in %zu of %zu partitions: raise "
-                "--unread-max to compare all unread records",
-                partial, krc_plan_count(plan));
-    if (recalled > 0)
-        cmd_say("the copy lacked records when an earlier run committed %zu of %zu partitions: to "
-                "check and move them again, run without this report before the consumers start "
-                "there",
-                recalled, krc_plan_count(plan));
-}
-
-static void report_ahead(const struct migrate *m, const krc_plan *plan)
-{
-    const struct krc_change *c;
-    char group[300] = "";
-    offsets_report_left_out(krc_plan_old_offsets(plan));
-    for (size_t i = 0; (c = krc_plan_at(plan, i)) != NULL; i++) {
-        if (c->status != KRC_CHANGE_AHEAD)
-            continue;
-        if (only_group(m) == NULL)
-            snprintf(group, sizeof group, "group %.280s: ", c->group);
-        cmd_say("%s%s-%" PRId32 " stays at offset %" PRId64 " there, beyond offset %" PRId64
-                "; --force moves it back",
-                group, c->topic, c->partition, c->old_offset, c->new_offset);
-    }
-}
-
-void migrate_add_findings(const krc_plan *plan)
-{
-    cmd_set_tabulated(true);
-    krc_findings_add_plan(cmd_findings(), plan);
-    cmd_set_tabulated(false);
-}
-
-void migrate_report_skipped(const krc_plan *plan)
-{
-    const struct krc_change *c, *last = NULL;
-    for (size_t i = 0; (c = krc_plan_at(plan, i)) != NULL; i++)
-        if (c->status == KRC_CHANGE_SKIPPED &&
-            (last == NULL || strcmp(last->group, c->group) != 0)) {
-            cmd_say("group %s is left alone: %s", c->group, c->warning);
-            last = c;
-        }
-}
-
 static void summarize(const struct migrate *m, const krc_plan *plan)
 {
     size_t whole = 0, partly = 0, unmoved = 0, verdicts[KRC_VERDICT_SAME + 1] = {0};
@@ -380,13 +266,11 @@ static int carry_out(const struct migrate *m, krc_plan *plan, krc_error *error)
     int rc = m->json ? KRC_OK : print_table(m, plan, error);
     if (rc < 0)
         return rc;
-    report_incomplete(m, plan);
-    report_unchecked(plan);
     rc = m->execute ? krc_admin_apply(m->to.admin, plan, NULL, error) : check_target(plan, error);
-    report_ahead(m, plan);
+    offsets_report_left_out(krc_plan_old_offsets(plan));
     if (m->json && !prints_at_once(m))
         krc_plan_print_json(plan, stdout);
-    migrate_report_skipped(plan);
+    krc_findings_add_plan(cmd_findings_of_table(), plan);
     if (only_group(m) == NULL)
         summarize(m, plan);
     if (rc == KRC_OK && !m->execute)
@@ -423,7 +307,6 @@ int migrate_run(struct migrate *m)
     krc_admin_close(m->from.admin);
     if (rc == KRC_OK)
         rc = carry_out(m, plan, &error);
-    migrate_add_findings(plan);
     krc_plan_free(plan);
     krc_admin_close(m->to.admin);
     return rc < 0 ? cmd_fail(&error) : CMD_DONE;

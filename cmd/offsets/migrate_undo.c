@@ -56,22 +56,6 @@ static void print_json(const struct krc_change *c)
     krc_line_end(&line);
 }
 
-static void report_left(const krc_plan *plan)
-{
-    size_t changed = 0, unknown = 0, count = krc_plan_count(plan);
-    for (size_t i = 0; i < count; i++) {
-        changed += krc_plan_at(plan, i)->status == KRC_CHANGE_AHEAD;
-        unknown += krc_plan_at(plan, i)->status == KRC_CHANGE_NOT_FOUND;
-    }
-    migrate_report_skipped(plan);
-    if (changed > 0)
-        cmd_say("%zu of %zu offsets have changed since the migration, and stay; --force puts them "
-                "back",
-                changed, count);
-    if (unknown > 0)
-        cmd_say("%zu of %zu offsets cannot be put back: see their status", unknown, count);
-}
-
 /* The plan is also printed after an error, because it says what was undone until then. */
 static int carry_out(const struct migrate *m, krc_plan *plan, krc_error *error)
 {
@@ -80,7 +64,7 @@ static int carry_out(const struct migrate *m, krc_plan *plan, krc_error *error)
         print_json(krc_plan_at(plan, i));
     if (!m->json && print_table(plan, error) < 0)
         return error->code;
-    report_left(plan);
+    krc_findings_add_plan(cmd_findings_of_table(), plan);
     if (!m->execute)
         cmd_say_dry_run("dry run: nothing changed; use --execute to apply");
     return rc;
@@ -91,7 +75,7 @@ int migrate_undo(struct migrate *m)
     krc_options *options = NULL;
     krc_plan *plan = NULL;
     krc_error error;
-    int rc = cmd_set_options(&options, CMD_OPTIONS({"force", CMD_IF(m->force), NULL}), &error);
+    int rc = cmd_set_options(&options, CMD_OPTIONS({"force", CMD_IF(m->force), "--force"}), &error);
     for (size_t i = 0; rc == KRC_OK && i < m->group_count; i++)
         rc = krc_options_set(options, "only-group", m->groups[i], &error);
     if (rc == KRC_OK)
@@ -100,7 +84,6 @@ int migrate_undo(struct migrate *m)
         rc = krc_admin_plan_undo(m->to.admin, m->undo, options, &plan, &error);
     if (rc == KRC_OK)
         rc = carry_out(m, plan, &error);
-    migrate_add_findings(plan);
     krc_plan_free(plan);
     krc_options_free(options);
     krc_admin_close(m->to.admin);

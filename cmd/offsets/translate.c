@@ -98,34 +98,6 @@ static int print_verdicts(const struct translate *t, krc_error *error)
     return KRC_OK;
 }
 
-static void summarize(const krc_translation *translation)
-{
-    size_t count = krc_translation_count(translation), unfound = 0, incomplete = 0, partial = 0;
-    struct migrate_passing passing = {0};
-    bool is_behind = false;
-    for (size_t i = 0; i < count; i++) {
-        const struct krc_migration *m = krc_translation_at(translation, i)->migration;
-        unfound += m->verdict == KRC_VERDICT_NOT_FOUND;
-        incomplete += migrate_lacks_records(m);
-        migrate_count_passing(&passing, m);
-        partial += m->is_partial;
-        is_behind |= m->not_copied > 0;
-    }
-    if (unfound > 0)
-        cmd_say("%zu of %zu offsets were not found: nothing was written", unfound, count);
-    else if (incomplete > 0)
-        cmd_say("the copy is behind, or lacks unread records, for %zu of %zu offsets: read the "
-                "evidence before you use the output",
-                incomplete, count);
-    migrate_report_passing(&passing);
-    if (is_behind)
-        cmd_say("the copy does not have all unread records yet: keep the copier running");
-    if (partial > 0)
-        cmd_say("the check for missing records was cut short for %zu of %zu offsets: raise "
-                "--unread-max to compare all unread records",
-                partial, count);
-}
-
 /* ---- Running --------------------------------------------------------------------------------- */
 
 /* The library refuses a topic of which only some partitions are selected. */
@@ -186,10 +158,7 @@ static int carry_out(struct translate *t)
                          t->from_file);
     if (translate(t, &error) < 0)
         return cmd_fail(&error);
-    cmd_set_tabulated(true);
-    krc_findings_add_translation(cmd_findings(), t->translation);
-    cmd_set_tabulated(false);
-    summarize(t->translation);
+    krc_findings_add_translation(cmd_findings_of_table(), t->translation);
     const char *text = krc_translation_text(t->translation);
     if (text != NULL && t->to_file == NULL)
         fputs(text, stdout);

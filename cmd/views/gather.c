@@ -53,23 +53,27 @@ void gather_close(struct gather *gather)
     gather->admin = NULL;
 }
 
+static int64_t count_lacks(void)
+{
+    return krc_findings_count_from(cmd_findings(), KRC_FINDING_FAILED) +
+           krc_findings_count_of(cmd_findings(), "partition-missing");
+}
+
 static int open_logs(struct taking *t)
 {
     const struct cmd_source *source = &t->options->source;
     struct gather *gather = t->gather;
     size_t count;
-    bool failed = false;
     int rc = gather->admin != NULL ? KRC_OK
                                    : cmd_open_admin(source->config, t->options->store,
                                                     gather->has_log, &gather->admin, t->error);
     if (rc < 0 || !gather->has_log)
         return rc;
-    rc = cmd_load_partitions(source, krc_admin_source(gather->admin), &count, &failed, t->error);
-    int64_t lacks = krc_findings_count_of(cmd_findings(), "partition-missing");
+    int64_t lacks = count_lacks();
+    rc = cmd_load_partitions(source, krc_admin_source(gather->admin), &count, t->error);
     if (rc == KRC_OK)
         cmd_report_absent(source, krc_admin_source(gather->admin));
-    t->snapshot->is_incomplete |=
-        failed || krc_findings_count_of(cmd_findings(), "partition-missing") > lacks;
+    t->snapshot->is_incomplete |= count_lacks() > lacks;
     return rc;
 }
 

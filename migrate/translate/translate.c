@@ -3,6 +3,7 @@
  */
 #include "migrate/migration.h"
 #include "admin/groups/plan.h"
+#include "migrate/summary.h"
 #include "migrate/translate/files.h"
 #include "migrate/translate/publish.h"
 #include "base/bytes.h"
@@ -17,6 +18,7 @@ struct krc_translation {
     krc_plan *current, *history; /* they own the results */
     struct krc_translated *rows;
     size_t count;
+    struct krc_advice advice;
     bool was_tried, has_output;
 };
 
@@ -49,6 +51,9 @@ void krc_findings_add_translation(krc_findings *findings, const krc_translation 
                      "%s: %s-%d, offset %lld: %s: %s", row->place, m->topic, (int)m->partition,
                      (long long)m->committed, krc_verdict_name(m->verdict), m->evidence);
     }
+    if (translation != NULL)
+        krc_sum_up_translation(findings, translation->rows, translation->count,
+                               &translation->advice);
 }
 
 bool krc_translation_is_complete(const krc_translation *translation)
@@ -365,6 +370,7 @@ static int run_translation(krc_translation *t, krc_admin *source, krc_admin *tar
     KRC_TRY(krc_options_check(options, KRC_SEARCH_OPTIONS | KRC_USES(SELECTION), "a translation",
                               error));
     t->was_tried = true;
+    t->advice = krc_advice_of(options);
     struct translating g = {
         t, source, target, options, .positions = krc_committed_list_new(), .error = error};
     int rc = g.positions == NULL ? krc_fail_nomem(error, sizeof *g.positions)

@@ -472,6 +472,9 @@ def test_the_place_of_a_missing_file(scene):
     assert [(one.from_offset, one.to_offset, one.file, one.message) for one in findings] == [
         (3, 4, place["file"], line["message"])
     ]
+    log = run("read", "-d", scene.out, "-q", "--log-format", "json", status=3).stderr
+    lines = [json.loads(line) for line in log.splitlines()]
+    assert [one["file"] for one in lines if one.get("finding") == "file-missing"] == [place["file"]]
 
 
 def test_only_what_was_asked_for_counts(scene):

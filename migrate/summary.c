@@ -1,0 +1,180 @@
+/*
+ * Counts the results of searches, and words the totals.
+ */
+#include "migrate/summary.h"
+
+#include <string.h>
+
+#include "admin/options.h"
+#include "base/findings/findings.h"
+
+#define SUM_UP(findings, ...) krc_tell(findings, KRC_FOUND_WARNING, KRC_NOWHERE, __VA_ARGS__)
+
+struct krc_advice krc_advice_of(const krc_options *options)
+{
+    struct krc_advice a;
+    snprintf(a.force, sizeof a.force, "%s", krc_option_label(options, KRC_OPTION_FORCE));
+    snprintf(a.safe_offsets, sizeof a.safe_offsets, "%s",
+             krc_option_label(options, KRC_OPTION_SAFE_OFFSETS));
+    snprintf(a.unread_max, sizeof a.unread_max, "%s",
+             krc_option_label(options, KRC_OPTION_UNREAD_MAX));
+    return a;
+}
+
+struct search_totals {
+    size_t all, unfound, incomplete, passing, maybe_passing, partial, recalled; /* offsets */
+    long long missing, not_copied;                                              /* records */
+};
+
+/* Of what an earlier run has found, only missing records cannot have changed. */
+static void count_search(struct search_totals *t, const struct krc_migration *m, bool is_earlier)
+{
+    /* passed records alone make it incomplete, too, but have their own warning */
+    bool lacks_records = m->is_incomplete && (m->passed <= 0 || m->missing != 0);
+    t->all++;
+    t->unfound += m->verdict == KRC_VERDICT_NOT_FOUND;
+    t->incomplete += is_earlier ? m->missing > 0 : lacks_records;
+    t->passing += m->passed > 0;
+    t->maybe_passing += m->passed < 0;
+    t->partial += m->is_partial;
+    t->recalled += is_earlier && (lacks_records || m->not_copied > 0);
+    t->missing += m->missing > 0 ? m->missing : 0;
+    t->not_copied += !is_earlier && m->not_copied > 0 ? m->not_copied : 0;
+}
+
+static void sum_up_passing(krc_findings *findings, const struct search_totals *t,
+                           const struct krc_advice *advice)
+{
+    if (t->passing > 0)
+        SUM_UP(findings,
+               "%zu of %zu offsets pass records that only the copy has, and that nobody has read: "
+               "use %s to continue before them",
+               t->passing, t->all, advice->safe_offsets);
+    if (t->maybe_passing > 0)
+        SUM_UP(findings,
+               "cannot tell for %zu of %zu offsets whether they pass records that only the copy "
+               "has: see the evidence",
+               t->maybe_passing, t->all);
+}
+
+/* The records of several offsets cannot be added up: they may be the same. */
+static void sum_up_not_copied(krc_findings *findings, const struct search_totals *t,
+                              bool may_overlap)
+{
+    if (t->not_copied > 0 && may_overlap)
+        SUM_UP(findings, "the copy does not have all unread records yet: keep the copier running");
+    else if (t->not_copied > 0)
+        SUM_UP(findings,
+               "the copy does not have %lld of the unread records yet: keep the copier running",
+               t->not_copied);
+}
+
+static void sum_up_incomplete(krc_findings *findings, const struct search_totals *t,
+                              bool has_many_groups)
+{
+    if (t->incomplete > 0 && has_many_groups)
+        SUM_UP(
+            findings,
+            "the copy is behind, or lacks unread records, for %zu of %zu offsets: see the evidence",
+            t->incomplete, t->all);
+    else if (t->missing > 0)
+        SUM_UP(findings,
+               "the copy is incomplete in %zu of %zu partitions: the group will miss %lld of its "
+               "unread records",
+               t->incomplete, t->all, t->missing);
+    else if (t->incomplete > 0)
+        SUM_UP(findings,
+               "the copy is behind the group, or may lack unread records, in %zu of %zu partitions",
+               t->incomplete, t->all);
+}
+
+static void name_ahead(krc_findings *findings, const krc_plan *plan, bool has_many_groups,
+                       const struct krc_advice *advice)
+{
+    const struct krc_change *c;
+    char group[300] = "";
+    for (size_t i = 0; (c = krc_plan_at(plan, i)) != NULL; i++) {
+        if (c->status != KRC_CHANGE_AHEAD)
+            continue;
+        if (has_many_groups)
+            snprintf(group, sizeof group, "group %.280s: ", c->group);
+        SUM_UP(findings, "%s%s-%d stays at offset %lld there, beyond offset %lld; %s moves it back",
+               group, c->topic, (int)c->partition, (long long)c->old_offset,
+               (long long)c->new_offset, advice->force);
+    }
+}
+
+static void name_skipped(krc_findings *findings, const krc_plan *plan)
+{
+    const struct krc_change *c, *last = NULL;
+    for (size_t i = 0; (c = krc_plan_at(plan, i)) != NULL; i++)
+        if (c->status == KRC_CHANGE_SKIPPED &&
+            (last == NULL || strcmp(last->group, c->group) != 0)) {
+            SUM_UP(findings, "group %s is left alone: %s", c->group, c->warning);
+            last = c;
+        }
+}
+
+void krc_sum_up_migration(krc_findings *findings, const krc_plan *plan, bool has_many_groups,
+                          const struct krc_advice *advice)
+{
+    struct search_totals t = {0};
+    const struct krc_change *c;
+    for (size_t i = 0; (c = krc_plan_at(plan, i)) != NULL; i++)
+        count_search(&t, c->migration, c->status == KRC_CHANGE_APPLIED_EARLIER);
+    sum_up_incomplete(findings, &t, has_many_groups);
+    sum_up_not_copied(findings, &t, has_many_groups);
+    sum_up_passing(findings, &t, advice);
+    if (t.partial > 0)
+        SUM_UP(findings,
+               "the check for missing records was cut short in %zu of %zu partitions: raise %s to "
+               "compare all unread records",
+               t.partial, t.all, advice->unread_max);
+    if (t.recalled > 0)
+        SUM_UP(findings,
+               "the copy lacked records when an earlier run committed %zu of %zu partitions: to "
+               "check and move them again, run without this report before the consumers start "
+               "there",
+               t.recalled, t.all);
+    name_ahead(findings, plan, has_many_groups, advice);
+    name_skipped(findings, plan);
+}
+
+void krc_sum_up_undo(krc_findings *findings, const krc_plan *plan, const struct krc_advice *advice)
+{
+    size_t changed = 0, unknown = 0, count = krc_plan_count(plan);
+    for (size_t i = 0; i < count; i++) {
+        changed += krc_plan_at(plan, i)->status == KRC_CHANGE_AHEAD;
+        unknown += krc_plan_at(plan, i)->status == KRC_CHANGE_NOT_FOUND;
+    }
+    name_skipped(findings, plan);
+    if (changed > 0)
+        SUM_UP(findings,
+               "%zu of %zu offsets have changed since the migration, and stay; %s puts them back",
+               changed, count, advice->force);
+    if (unknown > 0)
+        SUM_UP(findings, "%zu of %zu offsets cannot be put back: see their status", unknown, count);
+}
+
+void krc_sum_up_translation(krc_findings *findings, const struct krc_translated *rows, size_t count,
+                            const struct krc_advice *advice)
+{
+    struct search_totals t = {0};
+    for (size_t i = 0; i < count; i++)
+        count_search(&t, rows[i].migration, false);
+    if (t.unfound > 0)
+        SUM_UP(findings, "%zu of %zu offsets were not found: nothing was written", t.unfound,
+               count);
+    else if (t.incomplete > 0)
+        SUM_UP(findings,
+               "the copy is behind, or lacks unread records, for %zu of %zu offsets: read the "
+               "evidence before you use the output",
+               t.incomplete, count);
+    sum_up_passing(findings, &t, advice);
+    sum_up_not_copied(findings, &t, true);
+    if (t.partial > 0)
+        SUM_UP(findings,
+               "the check for missing records was cut short for %zu of %zu offsets: raise %s to "
+               "compare all unread records",
+               t.partial, count, advice->unread_max);
+}
