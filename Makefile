@@ -128,6 +128,7 @@ include packaging/install.mk
 include packaging/static.mk
 include python/python.mk
 include bench/bench.mk
+include tests/backup/backup.mk
 include tests/s3/s3.mk
 include tests/releases/releases.mk
 

@@ -67,9 +67,16 @@ static const char *check_point(const struct value *earlier, const char *text)
     const char *digits = text + (*text == '@');
     size_t len = strspn(digits, "0123456789");
     (void)earlier;
-    return strcmp(text, "latest") == 0 || (len > 0 && len < 19 && digits[len] == '\0')
+    return strcmp(text, "latest") == 0 || strcmp(text, "none") == 0 ||
+                   (len > 0 && len < 19 && digits[len] == '\0')
                ? NULL
                : "use latest, an id, or @ and a time";
+}
+
+static const char *check_compression(const struct value *earlier, const char *text)
+{
+    (void)earlier;
+    return strcmp(text, "zstd") == 0 || strcmp(text, "none") == 0 ? NULL : "use zstd or none";
 }
 
 #define ROW(id, text, ...) [KRC_OPTION_##id] = {text, "option " text, .type = __VA_ARGS__}
@@ -119,6 +126,15 @@ static const struct row {
     ROW(POINT, "point", TEXT, .check = check_point),
     ROW(MISSING_ONLY, "missing-only", SWITCH),
     ROW(SHIPPED, "shipped", SWITCH),
+    ROW(TOPIC, "topic", REPEATABLE),
+    ROW(EXCLUDE, "exclude", REPEATABLE),
+    ROW(COMPRESS, "compress", TEXT, .check = check_compression),
+    ROW(KEEP_MS, "keep-ms", NUMBER, .least = 1, .most = INT64_MAX / 2),
+    ROW(JOBS, "jobs", NUMBER, .least = 1, .most = 1024, .default_value = 1),
+    ROW(FOLLOW, "follow", SWITCH),
+    ROW(JOIN, "join", SWITCH),
+    ROW(MAX_AGE_MS, "max-age-ms", NUMBER, .least = 1, .most = INT64_MAX / 2),
+    ROW(IGNORE_POINTS, "ignore-points", SWITCH),
     [KRC_OPTION_FILTER] = {.label = "a filter"},
     [KRC_OPTION_SELECTION] = {.label = "a selection of partitions"},
     [KRC_OPTION_PROGRESS] = {.label = "a progress function"},

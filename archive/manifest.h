@@ -18,6 +18,8 @@ struct krc_offset_range {
     int64_t from, to;
 };
 
+struct krc_manifest_history;
+
 /* Which files a reader needs.  The others of a journal are not looked up, unless a commit has both. */
 struct krc_manifest_scope {
     struct krc_offset_range offsets;
@@ -28,6 +30,9 @@ struct krc_manifest_scope {
     int64_t enough;   /* of each history, only about so many files from the start on; 0: all */
     /* Besides: each history's last files, and all of a journal that is short or has no summaries. */
     bool has_outline;
+    /* Where the offsets end in one history; NULL: as in all.  As `selects`, it is valid while loading. */
+    int64_t (*until_in)(const void *bounds, const struct krc_manifest_history *history);
+    const void *bounds;
 };
 
 #define KRC_ALL_FILES ((struct krc_manifest_scope){{0, INT64_MAX}, .until_ms = INT64_MAX})
@@ -100,6 +105,7 @@ struct krc_archive_settings {
     bool is_base64, is_decoded, is_filtered, is_by_time;
     bool is_committed; /* it was read in read_committed */
     bool is_shared;    /* by the members of a group */
+    bool is_backup;    /* krc_run_backup has begun it */
 };
 
 struct krc_manifest {

@@ -24,7 +24,7 @@ enum { FIRST_MS = 2000, EVERY_MS = 60 * 1000, NAP_MS = 50, GRACE_MS = 3000 };
 struct backing_up {
     const krc_config *config; /* these three are the caller's */
     const krc_replay_options *options;
-    bool (*is_late)(void);
+    struct krc_backup_round *round; /* NULL: it is none */
     krc_config *for_replay, *for_saving;
     struct krc_partition_map named; /* the topics of `options`, and their partitions */
     krc_pattern **patterns;         /* of a member */
@@ -57,6 +57,13 @@ static void leave(struct backing_up *b)
     pthread_mutex_unlock(&b->mutex);
 }
 
+static void note_beginning(struct backing_up *b)
+{
+    b->has_begun = true;
+    if (b->round != NULL)
+        b->round->has_begun(b->options->arg);
+}
+
 static bool relay_stop(void *arg)
 {
     struct backing_up *b = enter(arg);
@@ -76,7 +83,7 @@ static bool relay_wants(void *arg, const struct krc_partition *partition)
 static void relay_progress(void *arg, const struct krc_replay_progress *progress)
 {
     struct backing_up *b = enter(arg);
-    b->has_begun = true;
+    note_beginning(b);
     if (b->options->progress != NULL)
         b->options->progress(b->options->arg, progress);
     leave(b);
@@ -85,7 +92,7 @@ static void relay_progress(void *arg, const struct krc_replay_progress *progress
 static void relay_caught_up(void *arg, bool is_caught_up)
 {
     struct backing_up *b = enter(arg);
-    b->has_begun = true;
+    note_beginning(b);
     if (b->config->caught_up != NULL)
         b->config->caught_up(b->options->arg, is_caught_up);
     leave(b);
@@ -94,8 +101,9 @@ static void relay_caught_up(void *arg, bool is_caught_up)
 static void relay_result(void *arg, const struct krc_replay_result *result)
 {
     struct backing_up *b = enter(arg);
-    b->has_begun = true;
-    krc_losses_add_result(&b->losses, result);
+    note_beginning(b);
+    if (b->round == NULL)
+        krc_losses_add_result(&b->losses, result);
     if (b->options->result != NULL)
         b->options->result(b->options->arg, result);
     leave(b);
@@ -113,6 +121,11 @@ static void relay_event(void *arg, const struct krc_event *event)
     struct backing_up *b = enter(arg);
     if (may_be_purge(event))
         krc_tell_event(b->losses.findings, KRC_FOUND_OFFSETS_PURGED, event);
+    else if (b->round != NULL && event->type == KRC_EVENT_RECREATED)
+        krc_tell(b->losses.findings, KRC_FOUND_WARNING, KRC_IN_TOPIC(event->topic),
+                 "topic %s was recreated, so it begins a new history; earlier restore points still "
+                 "have the old one",
+                 event->topic);
     else
         krc_losses_add_event(&b->losses, event);
     if (b->options->event != NULL)
@@ -141,6 +154,9 @@ static void relay_failure(void *arg, const krc_error *error)
 
 static bool is_subscribed_to(const struct backing_up *b, const struct krc_partition *partition)
 {
+    const struct krc_backup_role *role = &b->config->backup;
+    if (role->covers != NULL)
+        return role->covers(role->arg, partition->topic, partition->is_internal);
     if (krc_partition_map_find(&b->named, partition->topic, KRC_ALL_PARTITIONS) != NULL)
         return true;
     for (size_t i = 0; i < b->pattern_count; i++)
@@ -174,13 +190,17 @@ static int select_topics(struct backing_up *b, krc *source, krc_options *selecti
 static void report_purged_topics(struct backing_up *b, const krc_committed_list *topics)
 {
     const struct krc_committed *row;
-    for (size_t i = 0; (row = krc_committed_at(topics, i)) != NULL; i++)
-        if (krc_save_memo(&b->saved, row->topic)->is_purged &&
-            krc_losses_excuse(&b->losses, row->topic))
+    for (size_t i = 0; (row = krc_committed_at(topics, i)) != NULL; i++) {
+        if (!krc_save_memo(&b->saved, row->topic)->is_purged)
+            continue;
+        if (b->round != NULL)
+            b->round->was_purged(b->options->arg, row->topic);
+        else if (krc_losses_excuse(&b->losses, row->topic))
             krc_tell(
                 b->losses.findings, KRC_FOUND_NOTE, KRC_IN_TOPIC(row->topic),
                 "the lost offsets of topic %s do not count: Kafka Streams purges what it has read",
                 row->topic);
+    }
 }
 
 /* With a new handle each time, which knows no deleted topics. */
@@ -224,6 +244,13 @@ static bool is_replayed(void *arg, const struct krc_partition *partition)
         return is_subscribed_to(b, partition);
     return krc_partition_map_find(&b->named, partition->topic, partition->partition) != NULL ||
            (b->options->follow && is_wanted(b, partition));
+}
+
+static void relay_proven(void *arg, int64_t id, int64_t time_ms)
+{
+    const struct backing_up *b = arg;
+    if (b->round != NULL)
+        b->round->has_proven(b->options->arg, id, time_ms);
 }
 
 /* While the replay runs, a later point may still be proven. */
@@ -271,8 +298,6 @@ static void *keep_saving(void *arg)
 
 static bool is_late(struct backing_up *b)
 {
-    if (b->is_late != NULL)
-        return b->is_late();
     if (b->late_ms == 0 && krc_is_interrupted(&b->config->interrupt))
         b->late_ms = krc_monotonic_ms() + GRACE_MS;
     return b->late_ms != 0 && krc_monotonic_ms() >= b->late_ms;
@@ -295,8 +320,11 @@ static int save_with_point(struct backing_up *b, int replayed, krc_error *error)
         krc_schedule_give_up(&b->points, error);
         return omissions;
     }
-    int is_proven = krc_schedule_end(&b->points, replayed, error);
-    KRC_TRY(is_proven);
+    int outcome = krc_schedule_end(&b->points, replayed, error);
+    KRC_TRY(outcome);
+    bool is_proven = outcome == KRC_POINT_PROVEN;
+    if (b->round != NULL)
+        b->round->point = (enum krc_point_outcome)outcome;
     if (!is_proven && !b->has_told_of_lack && replayed >= 0)
         krc_tell(b->losses.findings, KRC_FOUND_NO_POINT, KRC_NOWHERE,
                  "this run ends without a proven restore point");
@@ -333,7 +361,7 @@ static int check_backup(const krc_config *config, const krc_replay_options *opti
     if (options->recover)
         return krc_fail(error, KRC_E_INVALID,
                         "a recovery saves no groups: run it as a plain replay");
-    if (options->join &&
+    if (options->join && !krc_is_backup(config) &&
         (!krc_location_has(options->to, KRC_HAS_MANY_WRITERS) || config->group_id[0] == '\0'))
         return krc_fail(error, KRC_E_INVALID,
                         "a member shares a backup only in a bucket, and with a group.id; for a "
@@ -392,14 +420,17 @@ static int prepare_backup(struct backing_up *b, krc_error *error)
     KRC_TRY(krc_config_set(b->for_saving, "offset.store.file", "", error));
     KRC_TRY(krc_config_set(b->for_saving, "commit.to.group", "false", error));
     b->saved.own_group = b->options->join ? b->config->group_id : NULL;
-    b->points.options = (struct krc_recorder_options){.to = b->options->to,
-                                                      .follows = b->options->follow,
-                                                      .covers = is_replayed,
-                                                      .wants = is_wanted,
-                                                      .warn = warn_of_point,
-                                                      .arg = b,
-                                                      .group = b->saved.own_group,
-                                                      .stats = b->config->stats};
+    b->points.options =
+        (struct krc_recorder_options){.to = b->options->to,
+                                      .follows = b->options->follow,
+                                      .covers = is_replayed,
+                                      .wants = is_wanted,
+                                      .warn = warn_of_point,
+                                      .arg = b,
+                                      .group = b->saved.own_group,
+                                      .stats = b->config->stats,
+                                      .may_retake = b->round != NULL && b->round->may_retake,
+                                      .has_proven = relay_proven};
     return krc_recorder_new(&b->points.recorder, b->for_saving, b->points.options, error);
 }
 
@@ -424,11 +455,11 @@ static int replay_and_save(struct backing_up *b, krc_error *error)
     return b->has_begun ? save_last(b, rc, error) : rc;
 }
 
-int krc_back_up_with(const krc_config *config, const krc_replay_options *options,
-                     bool (*is_too_late)(void), krc_error *error)
+int krc_back_up_round(const krc_config *config, const krc_replay_options *options,
+                      struct krc_backup_round *round, krc_error *error)
 {
     krc_error why = {0};
-    struct backing_up b = {config, options, is_too_late, .losses = {.findings = config->findings}};
+    struct backing_up b = {config, options, round, .losses = {.findings = config->findings}};
     pthread_mutex_init(&b.mutex, NULL);
     int rc = prepare_backup(&b, &why);
     if (rc >= 0)
@@ -449,5 +480,5 @@ int krc_back_up_with(const krc_config *config, const krc_replay_options *options
 
 int krc_back_up(const krc_config *config, const krc_replay_options *options, krc_error *error)
 {
-    return krc_back_up_with(config, options, NULL, error);
+    return krc_back_up_round(config, options, NULL, error);
 }

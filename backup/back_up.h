@@ -1,13 +1,24 @@
 /*
- * What the command needs of a backup besides krc-admin.h.
+ * krc_back_up as one round of krc_run_backup (backup/run/).
  */
 #ifndef KRC_BACKUP_BACK_UP_H
 #define KRC_BACKUP_BACK_UP_H
 
 #include <krc-admin.h>
 
-/* `is_late` says whether to give up the last saving; NULL: 3 s after an interrupt. */
-int krc_back_up_with(const krc_config *config, const krc_replay_options *options,
-                     bool (*is_late)(void), krc_error *error) KRC_MUST_USE;
+#include "backup/points/recorder.h"
+
+/* The functions get the `arg` of the replay's options, in any thread. */
+struct krc_backup_round {
+    bool may_retake;              /* another round may follow */
+    void (*has_begun)(void *arg); /* the archive exists; it may be called often */
+    void (*has_proven)(void *arg, int64_t id, int64_t time_ms);
+    void (*was_purged)(void *arg, const char *topic); /* as Kafka Streams does */
+    enum krc_point_outcome point;                     /* the result */
+};
+
+/* `config` is that of a backup (krc_is_backup).  Losses of earlier runs are left to the caller. */
+int krc_back_up_round(const krc_config *config, const krc_replay_options *options,
+                      struct krc_backup_round *round, krc_error *error) KRC_MUST_USE;
 
 #endif

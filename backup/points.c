@@ -63,7 +63,8 @@ static int describe_point(void *arg, size_t index, krc_error *error)
     const struct point_listing *l = arg;
     struct krc_restore_point *row = &l->points->rows[index].point;
     struct krc_saved_point point = {0};
-    int rc = krc_point_load(&point, l->storage, row->id, error);
+    int rc = krc_point_load_part(&point, l->storage, row->id,
+                                 l->selection != NULL ? KRC_POINT_LOGS : KRC_POINT_HEAD, error);
     row->time_ms = rc == 1 ? point.time_ms : row->id;
     row->is_damaged = rc == KRC_E_CORRUPT;
     row->is_consistent = rc == 1 && point.reason[0] == '\0';

@@ -7,6 +7,8 @@
 const struct cmd_command *const cmd_commands[] = {
     &cmd_read,
     &cmd_replay,
+    &cmd_backup,
+    &cmd_status,
     &cmd_files,
     &cmd_points,
     &cmd_prune,

@@ -82,7 +82,7 @@ static int run(void *arg)
     else if (rc >= 0)
         rc = print_table(list, &error);
     if (rc >= 0 && krc_restore_point_count(list) == 0 && !a->source.messages.quiet)
-        cmd_say("%s has no restore points: krc replay --with-groups saves them", a->archive);
+        cmd_say("%s has no restore points: krc backup saves them", a->archive);
     krc_restore_point_list_free(list);
     return rc < 0 ? cmd_fail(&error) : CMD_DONE;
 }
@@ -136,7 +136,7 @@ const struct cmd_command cmd_points = {
     .summary = "list the restore points of a backup",
     .usage = "DIR|s3://BUCKET/PREFIX [flags]",
     .text =
-        "List the restore points that krc replay --with-groups has saved, oldest first. A "
+        "List the restore points that krc backup has saved, oldest first. A "
         "consistent "
         "point has each transaction whole or not at all, and group offsets that agree with that. "
         "krc restore --point restores one. With -t NAME, list only those that cover this topic.\n",

@@ -16,7 +16,8 @@ struct prune {
     struct cmd_source source;
     const char *archive;
     struct cmd_offset_spec before;
-    bool execute, dry_run, force, missing_only, json;
+    int64_t keep_ms;
+    bool execute, dry_run, force, ignore_points, missing_only, json;
     struct cmd_progress progress;
 };
 
@@ -67,6 +68,13 @@ static void summarise(const struct prune *p, const krc_pruning *result)
     if (points > 0)
         cmd_log(&info, "restore points that %s: %zu", p->execute ? "have expired" : "expire",
                 points);
+    if (p->keep_ms > 0) {
+        if (krc_pruning_count(result) == 0)
+            cmd_log(&info, "no file expires: the points that are kept need all");
+        if (!p->execute && krc_pruning_count(result) + points > 0)
+            cmd_log(&info, "this is a plan; nothing changes without --execute");
+        return;
+    }
     if (krc_pruning_count(result) == 0)
         cmd_log(&info, "no %s file expires before %s", p->missing_only ? "missing" : "finished",
                 time);
@@ -103,6 +111,8 @@ static bool selects(void *selection, const char *topic, int32_t partition)
 static int prune(struct prune *p, krc_options **options, krc_pruning **result, krc_error *error)
 {
     const char *store = krc_config_get(p->source.config, "offset.store.file");
+    char keep[24];
+    snprintf(keep, sizeof keep, "%lld", (long long)p->keep_ms);
     if (store != NULL)
         KRC_TRY(krc_config_set(p->source.config, "archive.store.file", store, error));
     KRC_TRY(krc_config_set(p->source.config, "offset.store.file", "", error));
@@ -110,11 +120,14 @@ static int prune(struct prune *p, krc_options **options, krc_pruning **result, k
     if (!p->source.has_servers) /* those of a properties file may be gone */
         KRC_TRY(krc_config_set(p->source.config, "bootstrap.servers", "", error));
     KRC_TRY(cmd_select_named(options, &p->source.selection, error));
-    KRC_TRY(cmd_set_options(options,
-                            CMD_OPTIONS({"dry-run", CMD_IF(!p->execute), NULL},
-                                        {"missing-only", CMD_IF(p->missing_only), NULL},
-                                        {"force", CMD_IF(p->force), "--force"}),
-                            error));
+    KRC_TRY(
+        cmd_set_options(options,
+                        CMD_OPTIONS({"dry-run", CMD_IF(!p->execute), NULL},
+                                    {"missing-only", CMD_IF(p->missing_only), NULL},
+                                    {"force", CMD_IF(p->force), "--force"},
+                                    {"keep-ms", p->keep_ms > 0 ? keep : NULL, "--keep"},
+                                    {"ignore-points", CMD_IF(p->ignore_points), "--ignore-points"}),
+                        error));
     krc_options_set_filter(*options, selects, &p->source.selection);
     cmd_set_finding_style(CMD_MARKED);
     cmd_hold_findings();
@@ -144,7 +157,7 @@ static int set_before(void *target, const struct cmd_flag *flag, const char *typ
     (void)flag;
     if (p->before.kind != CMD_NOT_GIVEN)
         return cmd_usage("%s is given twice", typed);
-    if (!cmd_parse_until(value, &p->before) || p->before.kind != CMD_TIME)
+    if (!cmd_parse_time(value, &p->before))
         return cmd_usage("%s \"%s\" is not a time: use one such as @-90d or @2026-01-31", typed,
                          value);
     return CMD_DONE;
@@ -160,8 +173,15 @@ static int check(void *arg)
     if (p->archive == NULL)
         p->archive = p->source.log_dir;
     if (p->source.from.kind != CMD_NOT_GIVEN || p->source.until.kind != CMD_NOT_GIVEN ||
-        p->before.kind == CMD_NOT_GIVEN)
-        return cmd_usage("prune: say what expires with --before @TIME, and with no other range");
+        (p->before.kind == CMD_NOT_GIVEN) == (p->keep_ms == 0))
+        return cmd_usage("prune: say what expires with --before @TIME, and with no other range; or "
+                         "what stays with --keep DURATION");
+    if (p->keep_ms > 0 &&
+        (p->source.selection.count > 0 || p->source.selection.partitions != NULL ||
+         p->missing_only || p->ignore_points))
+        return cmd_usage("prune: --keep expires whole restore points: leave out -t, -p, "
+                         "--missing-only and --ignore-points");
+    cmd_warn_of_seconds(&p->before);
     if (!krc_location_has(p->archive, KRC_HAS_PATHS) &&
         krc_config_get(p->source.config, "offset.store.file") != NULL)
         return cmd_usage("prune: a bucket has its own list: leave out --store");
@@ -181,12 +201,18 @@ static int start(const struct cmd_command *self, int argc, char **argv)
 static const struct cmd_flag flags[] = {
     {0, "before", "@TIME", "expire the finished files whose records are all older",
      .set = set_before},
+    {0, "keep", "DURATION",
+     "expire the restore points that are this much older than the newest, and the files that only "
+     "they need: 30d, 12w",
+     .set = cmd_set_period, .at = offsetof(struct prune, keep_ms), .repeat = CMD_REPEAT_REFUSED},
     {0, "execute", NULL, "do it; without this, only show the plan", SWITCH(execute)},
     {0, "dry-run", NULL, "change nothing (the default)", SWITCH(dry_run)},
     {0, "missing-only", NULL, "delete nothing: expire only such files as are gone",
      SWITCH(missing_only)},
     {0, "force", NULL, "include compacted topics, and missing files whose times are unknown",
      SWITCH(force)},
+    {0, "ignore-points", NULL, "with --before, also expire what a backup's newest point needs",
+     SWITCH(ignore_points)},
     {'J', "json", NULL, "print one JSON object per line", SWITCH(json)},
     {0},
 };
@@ -208,12 +234,13 @@ static const struct cmd_note notes[] = {
 const struct cmd_command cmd_prune = {
     .name = "prune",
     .summary = "expire the old files of an archive",
-    .usage = "DIR|s3://BUCKET/PREFIX --before @TIME [--execute] [flags]",
+    .usage = "DIR|s3://BUCKET/PREFIX --keep DURATION [--execute] [flags]\n"
+             "DIR|s3://BUCKET/PREFIX --before @TIME [--execute] [flags]",
     .text = "Record that old files have expired, and then delete them, with the restore points "
             "from before that time. Readers start after them, and do not count them as lost. The "
             "replay may be running. If a prune is interrupted, run it again.\n"
             "With -b, the cluster says which topics are compacted, and where the groups are.\n",
-    .examples = "  krc prune archive --before @-90d\n"
+    .examples = "  krc prune backup --keep 30d\n"
                 "  krc prune archive --before @-90d --execute",
     .sections = sections,
     .notes = notes,

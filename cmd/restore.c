@@ -153,6 +153,7 @@ static bool is_stopped(void *arg)
 static int set_options(struct restore *r, krc_error *error)
 {
     const struct cmd_offset_spec *from = &r->source.from, *until = &r->source.until;
+    bool has_range = from->kind != CMD_NOT_GIVEN || until->kind != CMD_NOT_GIVEN;
     char first[24], end[24];
     snprintf(first, sizeof first, "%" PRId64, from->number < 0 ? 0 : from->number);
     snprintf(end, sizeof end, "%" PRId64, until->number < 0 ? 0 : until->number);
@@ -165,7 +166,7 @@ static int set_options(struct restore *r, krc_error *error)
                     {"until-ms", until->kind == CMD_TIME ? end : NULL, "--until"},
                     {"until-hwm", CMD_IF(until->kind == CMD_HIGH_WATERMARK), "--until hwm"},
                     {"base64", CMD_IF(r->encoding == AS_BASE64), "--encoding base64"},
-                    {"force", NULL, "--force"}, {"point", NULL, "--point"},
+                    {"force", NULL, "--force"}, {"point", has_range ? "none" : NULL, "--point"},
                     {"history", NULL, "--history"}, {"log-dir", NULL, "-d"},
                     {"jsonl", NULL, "--jsonl"}, {"stay-connected", "true", NULL},
                     {"store", krc_config_get(r->source.config, "offset.store.file"), "--store"}),
@@ -196,7 +197,7 @@ static int plan_and_execute(struct restore *r, krc_admin **target, krc_error *er
     KRC_TRY(krc_admin_plan_restore(*target, r->options, &r->plan, error));
     if (!r->json && !(r->execute && r->source.messages.quiet))
         KRC_TRY(print_plan(r->plan, error));
-    if (r->has_point && !r->source.messages.quiet)
+    if (krc_restore_point_id(r->plan) >= 0 && !r->source.messages.quiet)
         cmd_log(&(struct cmd_log_line){.level = "info"}, "restoring as of point %" PRId64,
                 krc_restore_point_id(r->plan));
     cmd_release_findings();
@@ -251,22 +252,9 @@ static int set_point(void *target, const struct cmd_flag *flag, const char *type
 {
     struct cmd_offset_spec time = {0};
     char ms[24];
-    bool is_time = value[0] == '@' && cmd_parse_until(value, &time);
+    bool is_time = cmd_parse_time(value, &time);
     snprintf(ms, sizeof ms, "@%" PRId64, time.number);
     return add_backup(target, flag, typed, is_time ? ms : value);
-}
-
-/* Does what the flag of that name does in other commands. */
-static int set_common(void *target, const struct cmd_flag *flag, const char *typed, char *value)
-{
-    static const struct cmd_flag *const tables[] = {cmd_log_flags, cmd_reading_flags,
-                                                    cmd_message_flags};
-    for (size_t i = 0; i < sizeof tables / sizeof *tables; i++)
-        for (const struct cmd_flag *f = tables[i]; f->set != NULL; f++)
-            if (flag->letter != 0 ? f->letter == flag->letter
-                                  : f->name != NULL && strcmp(f->name, flag->name) == 0)
-                return f->set(&((struct restore *)target)->source, f, typed, value);
-    return cmd_usage("unknown flag %s", typed);
 }
 
 #define AT(field) .at = offsetof(struct restore, field)
@@ -286,32 +274,33 @@ static const struct cmd_flag from_flags[] = {
     {'t', "topic", "TOPIC",
      "select a topic, some of its partitions (TOPIC:0,2-4), or all topics that match ^REGEX; "
      "repeatable",
-     .set = set_common},
-    {'p', "partition", "LIST", "select partitions: 0 or 0,3 or 0-7", .set = set_common,
+     .set = cmd_set_common},
+    {'p', "partition", "LIST", "select partitions: 0 or 0,3 or 0-7", .set = cmd_set_common,
      .repeat = CMD_REPEAT_WARNS, .abbreviation = "p"},
-    {'o', "offset", "WHERE", "start at earliest (default), offset N or @TIME", .set = set_common},
+    {'o', "offset", "WHERE", "start at earliest (default), offset N or @TIME",
+     .set = cmd_set_common},
     {0, "until", "WHERE",
      "stop before end (default), offset N, @TIME, or hwm, the checkpointed high watermark",
-     .set = set_common},
+     .set = cmd_set_common},
     {0, "point", "latest|ID|@TIME",
      "restore whole transactions, and groups that agree with them, as of this point of krc points; "
-     "for a time, the last one not after it",
+     "for a time, the last one not after it (default for an archive of krc backup: latest)",
      .set = set_point, AT(has_point), .repeat = CMD_REPEAT_REFUSED},
     {0, "history", "N",
      "restore a truncated or recreated log as it was in this history of replay --new-history: 1 is "
      "the first (default: the newest)",
      .set = set_option, .repeat = CMD_REPEAT_REFUSED},
-    {0, "skip-corrupt", NULL, "skip batches of -d that fail their checks", .set = set_common},
-    {0, "kafka-0.7", NULL, "read -d in the format of Kafka 0.7", .set = set_common},
+    {0, "skip-corrupt", NULL, "skip batches of -d that fail their checks", .set = cmd_set_common},
+    {0, "kafka-0.7", NULL, "read -d in the format of Kafka 0.7", .set = cmd_set_common},
     {0},
 };
 
 static const struct cmd_flag to_flags[] = {
-    {'b', "to-bootstrap-server", "HOST:PORT[,...]", "write to this cluster", .set = set_common,
+    {'b', "to-bootstrap-server", "HOST:PORT[,...]", "write to this cluster", .set = cmd_set_common,
      .property = "bootstrap.servers", .repeat = CMD_REPEAT_REFUSED},
-    {'F', "to-command-config", "FILE", "load a Java properties file", .set = set_common},
+    {'F', "to-command-config", "FILE", "load a Java properties file", .set = cmd_set_common},
     {'X', NULL, "NAME=VALUE", "set a property by Kafka's name; -X list prints all",
-     .set = set_common, .repeat = CMD_REPEAT_BY_NAME},
+     .set = cmd_set_common, .repeat = CMD_REPEAT_BY_NAME},
     {0, "map-topic", "OLD=NEW", "restore topic OLD as NEW; repeatable", .set = set_option},
     {0, "topic-prefix", "P", "put this before the names of the other topics", .set = set_option},
     {0, "transactional-id-prefix", "P",
@@ -330,14 +319,14 @@ static const struct cmd_flag flags[] = {
      .set = set_option},
     {0, "store", "FILE",
      "keep the progress in a SQLite file, so that the next run need not read the whole target",
-     .set = set_common, .property = "offset.store.file", .repeat = CMD_REPEAT_REFUSED,
+     .set = cmd_set_common, .property = "offset.store.file", .repeat = CMD_REPEAT_REFUSED,
      .abbreviation = "st"},
     {0, "strict", NULL, "exit with 3, not 0, if krc cannot prove that the result is complete",
-     .set = set_common},
-    {0, "timeout-ms", "N", "exit if no response arrives for N ms", .set = set_common},
+     .set = cmd_set_common},
+    {0, "timeout-ms", "N", "exit if no response arrives for N ms", .set = cmd_set_common},
     {'J', "json", NULL, "print a JSON line for each partition and each group's offset, at the end",
      .set = cmd_set_true, AT(json)},
-    {'q', "quiet", NULL, "print only warnings and errors", .set = set_common},
+    {'q', "quiet", NULL, "print only warnings and errors", .set = cmd_set_common},
     {0},
 };
 
@@ -400,13 +389,13 @@ const struct cmd_command cmd_restore = {
              "HOST:PORT [flags]",
     .text = "Write the committed records of a backup into a cluster, with their partitions, order, "
             "timestamps, keys, values and headers. "
-            "Missing topics are created. Groups and settings that krc replay --with-groups has "
+            "Missing topics are created. Groups and settings that krc backup has "
             "saved come back, too.\n"
             "\n"
             "Without --execute, krc only checks the backup and the target, and prints its plan. "
             "After any interruption, the same command "
             "continues: FOUND counts the records that the target has already.\n",
-    .examples = "  krc restore -d archive --point latest --to-bootstrap-server new:9092 --execute",
+    .examples = "  krc restore -d archive --to-bootstrap-server new:9092 --execute",
     .sections = sections,
     .notes = notes,
     .main = start,

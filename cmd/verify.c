@@ -176,6 +176,7 @@ static int read_all(struct verifying *v, struct krc_scan *scan, krc_error *error
 
 static int report_accounts(struct verifying *v, krc_error *error)
 {
+    size_t judged = v->account_count; /* the library has reported what archives lack */
     for (size_t i = 0; i < v->count; i++) {
         const struct krc_replay_partition *part = &v->parts[i];
         struct krc_position p;
@@ -189,8 +190,10 @@ static int report_accounts(struct verifying *v, krc_error *error)
                     v->checked, v->checked == 1 ? "" : "s");
     struct cmd_messages messages = v->source.messages;
     messages.quiet |= are_too_many(v);
-    cmd_obey(&messages, v->source.config);
-    return cmd_end_accounts(v->accounts, v->account_count, error);
+    for (const struct cmd_account *a = v->accounts + judged; a < v->accounts + v->account_count;
+         a++)
+        krc_findings_add_account(cmd_findings(), a->topic, a->partition, &a->account);
+    return cmd_report_accounts(&messages, v->accounts, v->account_count, error);
 }
 
 /* ---- From begin to end --------------------------------------------------------------------- */

@@ -120,7 +120,7 @@ struct krc_progress {
 typedef void krc_progress_fn(void *arg, const struct krc_progress *progress);
 KRC_API void krc_options_set_progress(krc_options *options, krc_progress_fn *progress, void *arg);
 
-/* For krc_list_files, krc_verify_archive, krc_prune and krc_admin_plan_restore: `wants` decides which
+/* For the calls on archives but krc_list_points, and for krc_admin_plan_restore: `wants` decides which
  * partitions they work on, for example by a pattern.  What krc_options_select names must still exist.
  * NULL: no filter. */
 KRC_API void krc_options_set_filter(krc_options *options, krc_wants_fn *wants, void *arg);
@@ -732,6 +732,55 @@ KRC_API int krc_admin_compare(krc_admin *source, krc_admin *target, const krc_op
 /* ---- Backup and restore -------------------------------------------------------------------- */
 
 /*
+ * Backs up a cluster, as krc backup does: its topics with their settings and groups, and a restore point.
+ * `archive` is a directory or "s3://BUCKET/PREFIX"; call it again to add what is new.  Options:
+ *
+ *     topic       a name, or ^ and a regular expression; repeatable (default: all but "__*")
+ *     exclude     the same for topics to leave out
+ *     compress    of a new archive: zstd (default) or none
+ *     keep-ms     prune afterwards, as krc_prune does with this option, unless the run is incomplete
+ *     jobs        threads that read the cluster (default 1)
+ *     follow      go on until the interrupt function returns true
+ *     join        share the work with the other members of "group.id"
+ *
+ * The progress function gets `read`, from any thread.  Returns KRC_OK only if all is saved and proven.
+ * KRC_E_INCOMPLETE: records were lost since the last run, groups or settings may be missing, or there is
+ * no consistent point.  After that, or the error of one partition, the rest is saved.  The error has the
+ * first cause, and the list of the configuration (krc_config_set_findings) has all.
+ */
+KRC_API int krc_run_backup(const krc_config *config, const char *archive,
+                           const krc_options *options, krc_error *error) KRC_MUST_USE;
+
+/* Times are milliseconds since 1970.  -1: there is none, or it is unknown. */
+struct krc_backup_status {
+    bool is_ok;
+    const char *problem;                   /* the first reason why it is not; else NULL */
+    int64_t point, point_ms;               /* the newest restore point */
+    bool is_consistent;                    /* in the selected topics */
+    int64_t confirmed_ms;                  /* when a run last found the cluster like that point */
+    int64_t oldest_point, oldest_point_ms; /* that can be listed */
+    int64_t topics, partitions, groups;    /* of the newest point, as far as they are selected */
+    int64_t files, bytes; /* of the whole archive; a large one is counted once a day */
+    int64_t run_begun_ms, run_ended_ms; /* of the last krc_run_backup */
+    bool is_running;
+    const char *failure; /* of that run, or of the one before it while it runs; NULL: none */
+    /* may grow */
+};
+
+/*
+ * Tells whether a backup is well, as krc status does: its last run has not failed, and its newest point
+ * is consistent.  This reads a few small files, and no records: krc_verify_archive does that.  Option:
+ *
+ *     max-age-ms   a run must also have confirmed the point within this time
+ *
+ * KRC_E_NOT_FOUND: there is no backup.  Anything else that is wrong is in the result.
+ */
+KRC_API int krc_check_backup(const krc_config *config, const char *archive,
+                             const krc_options *options, struct krc_backup_status **status,
+                             krc_error *error) KRC_MUST_USE;
+KRC_API void krc_backup_status_free(struct krc_backup_status *status);
+
+/*
  * Backs up a cluster's topics, as krc replay --with-groups does: krc_replay with KRC_REPLAY_SEGMENT,
  * and krc_admin_save_groups for the topics of `partitions` and those that `wants` accepts.  The
  * groups are saved once a minute by a second thread, which also calls `wants` and `event`, and again
@@ -822,7 +871,9 @@ KRC_API const struct krc_change *krc_restore_change_at(const krc_restore *restor
  *     until, until-ms     stop before it
  *     until-hwm           stop at the checkpointed high watermark
  *     point               records and groups as of a restore point (krc_list_points): "latest", its
- *                         id, or "@" and a time in ms for the last one that is not later
+ *                         id, "@" and a time in ms for the last one that is not later, or "none".
+ *                         For an archive that krc_run_backup has begun, the default is "latest",
+ *                         unless there is a start, an end or a history
  *     history             of a truncated or recreated log: 1 is the first (default: the newest)
  *     map-topic           OLD=NEW: a topic's name in the target; repeatable
  *     topic-prefix        what the other topics' names begin with there
@@ -1000,6 +1051,10 @@ KRC_API const struct krc_restore_finding *krc_pruning_finding_at(const krc_pruni
  *     dry-run        only plan
  *     missing-only   delete nothing, and expire only the files that are gone
  *     force          also in compacted topics; also files that are gone, and whose age is unknown
+ *     ignore-points  also what the newest point needs, in an archive that krc_run_backup has begun
+ *     keep-ms        expire by restore points instead; `before_ms` is then 0.  This keeps the points
+ *                    within that time of the newest proven one, and the last proven one before them.
+ *                    Only files below the log start offsets of all those points expire
  *
  * KRC_E_BUSY: another prune has come between.
  */

@@ -3,6 +3,8 @@
  */
 #include "output/formats.h"
 
+#include "archive/manifest.h"
+#include "base/files.h"
 #include "output/output.h"
 
 #define DECLARE(name) extern const struct krc_encoder_ops krc_##name##_encoder;
@@ -12,12 +14,20 @@ static const struct krc_encoder_ops *const encoders[] = {KRC_FORMATS(ADDRESS)};
 
 extern const struct krc_target_ops krc_directory_target;
 
+/* A backup gives a directory journals, unless a replay has begun it with a store. */
+static bool gets_journals(const krc_config *config, const char *directory)
+{
+    return krc_is_backup(config) && config->store_file[0] == '\0' &&
+           krc_has_file(directory, KRC_STORE_NAME, NULL) == 0;
+}
+
 /* The copy of a bucket keeps its journals in a directory, too. */
-static struct krc_output_kind kind_of_place(const char *to)
+static struct krc_output_kind kind_of_place(const krc_config *config, const char *to)
 {
     if (strncmp(to, "sqlite:", strlen("sqlite:")) == 0)
         return (struct krc_output_kind){"sqlite:", &krc_table_sink, .format = &krc_table_format};
-    if (krc_location_has(to, KRC_HAS_MANY_WRITERS) || krc_has_journals(to, NULL) == 1)
+    if (krc_location_has(to, KRC_HAS_MANY_WRITERS) || krc_has_journals(to, NULL) == 1 ||
+        gets_journals(config, to))
         return (struct krc_output_kind){"", &krc_whole_sink, .target = &krc_bucket_target};
     return (struct krc_output_kind){"", &krc_growing_sink, .target = &krc_directory_target};
 }
@@ -33,7 +43,7 @@ static const struct krc_output_compression compressions[] = {
 struct krc_output_kind krc_output_kind_of(const krc_config *config,
                                           const krc_replay_options *options)
 {
-    struct krc_output_kind kind = kind_of_place(options->to);
+    struct krc_output_kind kind = kind_of_place(config, options->to);
     kind.compression = &compressions[options->compression];
     if (kind.target != NULL) {
         kind.encoder = encoders[options->format];

@@ -121,7 +121,8 @@ static int store(const struct krc_output *out, const struct setting *settings, k
                         "%s has offsets that no replay committed: use another store", out->store);
     for (; settings->name != NULL; settings++)
         KRC_TRY(krc_store_set_setting(out->db, settings->name, settings->value, error));
-    return KRC_OK;
+    return krc_is_backup(out->config) ? krc_store_set_setting(out->db, "backup", "yes", error)
+                                      : KRC_OK;
 }
 
 /* A new output has to be empty, because krc removes files there that no commit refers to. */

@@ -168,8 +168,10 @@ static bool read_partition(struct krc_replay_job *job, struct krc_partition_fetc
         return true;
     }
     int rc = krc_writer_next(writer, &job->scratch, &item, &error);
-    if (rc >= 0 && item.type != KRC_ITEM_WAIT)
+    if (rc >= 0 && item.type != KRC_ITEM_WAIT) {
         writer->is_caught_up = item.type == KRC_ITEM_CAUGHT_UP;
+        job->waited_ms = writer->is_caught_up ? job->waited_ms : 0;
+    }
     if (rc >= 0 && (item.type == KRC_ITEM_RECORDS || item.type == KRC_ITEM_PASSED)) {
         note_uncommitted(writer);
         if (item.batch.bytes != NULL && krc_fetch_rotate(fetch, item.batch.chunk))
@@ -348,7 +350,10 @@ static void wait_for_records(struct krc_replay_job *job, int64_t until_ms)
         krc_job_end_done(job);
         return;
     }
+    int64_t begun_ms = krc_loop_now_ms();
     krc_loop_run(job->client->loop, until_ms);
+    /* a process that was suspended has not waited */
+    job->waited_ms += krc_least(krc_loop_now_ms() - begun_ms, QUIET_MS);
     check_credentials(job);
 }
 

@@ -36,13 +36,38 @@ static bool is_deleted(const struct krc_topic *topic, int32_t partition,
            says_unknown(fetch_of(writer)->query.last_error);
 }
 
+static void give_up_writer(struct krc_replay_job *job, struct krc_partition_writer *w,
+                           krc_error *why)
+{
+    krc_error_at(why, w->place.topic, w->place.partition, -1, -1);
+    krc_run_fail(job->run, why->code, why);
+    krc_job_end_soon(job, w);
+}
+
+/* To a backup, a topic that is gone before it has seen new records is like one that was deleted just
+ * before the run. */
+static void end_deleted_writer(struct krc_replay_job *job, struct krc_partition_writer *w)
+{
+    int64_t position = w->tracker.offsets.position;
+    bool has_unread = position >= 0 && position < fetch_of(w)->last_stable_offset;
+    krc_error why;
+    (void)krc_fail(
+        &why, has_unread || !krc_is_backup(job->run->config) ? KRC_E_INCOMPLETE : KRC_E_NOT_FOUND,
+        "%s-%d: the topic was deleted before it was read to its end; what is archived of "
+        "it stays",
+        w->place.topic, (int)w->place.partition);
+    give_up_writer(job, w, &why);
+}
+
 /* A replay that ends by itself would wait for ever.  It cannot take a partition up again, as a follower
- * does, so it first gives a broker that is behind the time to learn of the topic. */
+ * does, so it first gives a broker that is behind the time to learn of the topic.  A backup has another
+ * round for that. */
 static void end_deleted_writers(struct krc_replay_job *job, int64_t now_ms)
 {
-    enum { UNKNOWN_MS = 10000 };
-    int64_t patience_ms = krc_least(UNKNOWN_MS, job->run->config->api_timeout_ms);
-    krc_error why;
+    enum { UNKNOWN_MS = 10000, UNKNOWN_IN_ROUND_MS = 500 };
+    const krc_config *config = job->run->config;
+    int64_t patience_ms =
+        krc_least(krc_is_backup(config) ? UNKNOWN_IN_ROUND_MS : UNKNOWN_MS, config->api_timeout_ms);
     for (size_t i = job->count; i-- > 0;) {
         if (i >= job->count) /* several writers have ended together */
             continue;
@@ -51,15 +76,24 @@ static void end_deleted_writers(struct krc_replay_job *job, int64_t now_ms)
             w->unknown_ms = 0;
         else if (w->unknown_ms == 0)
             w->unknown_ms = now_ms;
-        if (w->unknown_ms == 0 || now_ms - w->unknown_ms < patience_ms)
+        if (w->unknown_ms != 0 && now_ms - w->unknown_ms >= patience_ms)
+            end_deleted_writer(job, w);
+    }
+}
+
+/* A backup that cron starts has to end, and the other topics still get their point. */
+static void end_stalled_writers(struct krc_replay_job *job)
+{
+    krc_error why;
+    for (size_t i = job->count; i-- > 0 && job->waited_ms >= job->run->config->api_timeout_ms;) {
+        if (i >= job->count || job->writers[i]->is_done)
             continue;
-        (void)krc_fail(&why, KRC_E_INCOMPLETE,
-                       "%s-%d: the topic was deleted before it was read to its end; what is "
-                       "archived of it stays",
-                       w->place.topic, (int)w->place.partition);
-        krc_error_at(&why, w->place.topic, w->place.partition, -1, -1);
-        krc_run_fail(job->run, KRC_E_INCOMPLETE, &why);
-        krc_job_end_soon(job, w);
+        struct krc_partition_writer *w = job->writers[i];
+        (void)krc_fail(&why, KRC_E_TIMEOUT,
+                       "%s-%d is not saved to its end: the cluster has sent nothing for %lld ms "
+                       "(default.api.timeout.ms); check its leader",
+                       w->place.topic, (int)w->place.partition, (long long)job->waited_ms);
+        give_up_writer(job, w, &why);
     }
 }
 
@@ -163,6 +197,8 @@ void krc_job_heal(struct krc_replay_job *job, int64_t now_ms)
 {
     if (!job->run->options->follow && !job->run->options->join)
         end_deleted_writers(job, now_ms);
+    if (!job->run->options->follow && krc_is_backup(job->run->config))
+        end_stalled_writers(job);
     try_group_again(job, now_ms);
     for (struct krc_health *h = job->health; h != NULL && job->run->state == KRC_RUN_GOES_ON;
          h = h->next) {

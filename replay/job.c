@@ -246,6 +246,7 @@ void krc_job_begin(struct krc_replay_job *job, struct krc_topic *topic, int32_t 
     if (writer == NULL)
         return;
     writer->wrote_ms = krc_loop_now_ms();
+    job->waited_ms = 0;
     if (joined != NULL)
         writer->joined = *joined;
     writer->policy = (struct krc_partition_query){KRC_QUERY_CLEANUP, topic, .partition = partition};

@@ -26,6 +26,7 @@ struct krc_replay_job {
     uint64_t seen_changes;          /* of the metadata, at its last run */
     uint64_t seen_member_changes;   /* of the group */
     int64_t opened_ms, swept_ms;    /* a cluster: when it began, and last looked for idle files */
+    int64_t waited_ms;              /* for the cluster, since a partition last made progress */
     int64_t note_ms;                /* journals: when the group may get offsets again */
     int64_t group_retry_ms;         /* following: when to forget that it has refused them */
     int64_t refusal_ms;             /* following: when to report refused credentials again */

@@ -83,6 +83,8 @@ static int choose_in_partition(struct choosing *c, const struct krc_manifest_his
                                krc_error *error)
 {
     const struct krc_manifest_history *chosen = h;
+    const struct krc_manifest_history *pinned =
+        c->choice->pin != NULL ? c->choice->pin(c->choice->pin_arg, h) : NULL;
     while (!h++->is_newest) {
         if (h->is_named && chosen->is_named)
             return krc_fail(error, KRC_E_AMBIGUOUS,
@@ -90,6 +92,10 @@ static int choose_in_partition(struct choosing *c, const struct krc_manifest_his
                             h->topic, (int)h->partition, h->manifest->storage->location);
         if (rank_history(c, h) >= rank_history(c, chosen))
             chosen = h;
+    }
+    if (pinned != NULL && !chosen->is_named) {
+        c->id = pinned->topic_id;
+        return add_chosen(c, pinned, error);
     }
     if (c->choice->passes_expired && chosen->expired.count > 0)
         while (chosen->file_count == 0 && !chosen->is_newest)

@@ -15,6 +15,10 @@ struct krc_history_choice {
     const void *selection;
     bool mixes_topics;   /* only the numbers count, not the topic ids */
     bool passes_expired; /* a history that has wholly expired gives way to the next */
+    /* Outranks all but a path; NULL, or a result of NULL: none.  It gets a partition's first history. */
+    const struct krc_manifest_history *(*pin)(const void *arg,
+                                              const struct krc_manifest_history *first);
+    const void *pin_arg;
 };
 
 struct krc_archive_view {

@@ -4,7 +4,9 @@
 #include "backup/points/census.h"
 
 #include "admin/calls.h"
+#include "backup/points/seal.h"
 #include "base/bytes.h"
+#include "base/json.h"
 #include "base/names.h"
 #include "base/uuid.h"
 #include "base/vec.h"
@@ -66,6 +68,34 @@ static int count_saved_topics(struct krc_topic_census *c, struct krc_storage *st
     return rc;
 }
 
+struct id_search {
+    struct krc_topic_census *census;
+    struct krc_storage *storage;
+};
+
+/* Before the cluster is asked, so that the id cannot be that of a later topic. */
+static int read_saved_id(void *arg, size_t index, krc_error *error)
+{
+    const struct id_search *s = arg;
+    struct krc_counted_topic *t = &s->census->topics[index];
+    char name[KRC_FILE_NAME_MAX];
+    struct krc_buffer text = {0};
+    struct krc_json *root = NULL;
+    if (t->state != TOPIC_UNEXPLAINED || !krc_uuid_is_zero(&t->id))
+        return KRC_OK;
+    snprintf(name, sizeof name, KRC_SAVED_NAME, t->name);
+    int rc = krc_storage_get(s->storage, name, &text, error);
+    const struct krc_bytes bytes = {text.data, text.len};
+    if (rc == 1 && krc_seal_holds(bytes))
+        rc = krc_json_parse(&root, bytes, error);
+    const char *id = krc_json_text_of(root, "savedTopicId");
+    if (id == NULL || strlen(id) != KRC_UUID_LETTERS || !krc_uuid_parse(id, &t->id))
+        t->id = (struct krc_uuid){{0}};
+    krc_json_free(root);
+    krc_buffer_free(&text);
+    return rc;
+}
+
 static enum krc_answer_action take_topic_state(struct krc_request *call,
                                                const struct krc_answer *answer, int16_t *code)
 {
@@ -99,15 +129,25 @@ int krc_topic_census_explain(struct krc_topic_census *c, struct krc_storage *sto
 {
     if (!c->has_listed)
         KRC_TRY(count_saved_topics(c, storage, error));
+    if (c->expects != NULL)
+        KRC_TRY(krc_storage_run_each(storage, c->count, read_saved_id,
+                                     &(struct id_search){c, storage}, error));
     for (size_t i = 0; i < c->count; i++) {
         struct krc_counted_topic *t = &c->topics[i];
         if (t->state == TOPIC_UNEXPLAINED)
             KRC_TRY(ask_topic_state(client, t, error));
+        if (krc_point_find_log(point, t->name, 0) != NULL)
+            continue;
         if (t->state == TOPIC_DELETED)
-            KRC_TRY(krc_point_add_deleted(point, t->name, error));
-        else if (t->state != TOPIC_IN_POINT && t->partitions > 0)
-            krc_point_doubt(point, "it lacks topic %s%s", t->name,
-                            t->state == TOPIC_HIDDEN ? ": grant Read and Describe on it" : "");
+            KRC_TRY(
+                krc_point_add_deleted(point, (struct krc_deleted_topic){t->name, t->id}, error));
+        else if (t->state == TOPIC_HIDDEN &&
+                 (t->partitions > 0 || (c->expects != NULL && c->expects(c->arg, t->name, false))))
+            krc_point_doubt_topic(point, t->name, KRC_LASTING,
+                                  "it lacks topic %s: grant Read and Describe on it%s", t->name,
+                                  c->expects != NULL ? ", or exclude it" : "");
+        else if (t->state == TOPIC_NOT_SAVED && t->partitions > 0)
+            krc_point_doubt_topic(point, t->name, KRC_CURABLE, "it lacks topic %s", t->name);
     }
     return KRC_OK;
 }

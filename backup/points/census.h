@@ -8,8 +8,11 @@
 #include "backup/points/point.h"
 #include "consumer/driver/client.h"
 
-/* It begins as zero. */
+/* Set the first two, or none; the rest begins as zero. */
 struct krc_topic_census {
+    /* Whether a point needs a topic of earlier runs.  With this, deleted topics also get their ids. */
+    bool (*expects)(void *arg, const char *topic, bool is_internal);
+    void *arg;
     struct krc_counted_topic *topics;
     size_t count;
     struct krc_partition_map by_name;
@@ -21,7 +24,7 @@ struct krc_topic_census {
 int krc_topic_census_count(struct krc_topic_census *census, const struct krc_saved_point *point,
                            krc_error *error) KRC_MUST_USE;
 
-/* Gives the point its deleted topics, and doubts it if a topic of this run is hidden now. */
+/* Gives the point its deleted topics, and doubts those that it should have, but lacks. */
 int krc_topic_census_explain(struct krc_topic_census *census, struct krc_storage *storage,
                              struct krc_client *client, struct krc_saved_point *point,
                              krc_error *error) KRC_MUST_USE;

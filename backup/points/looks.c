@@ -15,6 +15,30 @@ int krc_list_all_offsets(krc *handle, struct krc_offset_query *queries, size_t c
     return KRC_OK;
 }
 
+static bool is_query_seen(const struct krc_saved_point *point, size_t i)
+{
+    return i >= point->log_count || !point->logs[i].is_unseen;
+}
+
+int krc_ask_seen_logs(krc *handle, const struct krc_saved_point *point,
+                      struct krc_offset_query *queries, size_t count, krc_error *error)
+{
+    size_t seen = 0;
+    if (point->doubt_count == 0)
+        return krc_list_all_offsets(handle, queries, count, error);
+    struct krc_offset_query *some = calloc(count + 1, sizeof *some);
+    if (some == NULL)
+        return krc_fail_nomem(error, count * sizeof *some);
+    for (size_t i = 0; i < count; i++)
+        if (is_query_seen(point, i))
+            some[seen++] = queries[i];
+    int rc = krc_list_all_offsets(handle, some, seen, error);
+    for (size_t i = count; i-- > 0;)
+        queries[i].offset = is_query_seen(point, i) ? some[--seen].offset : -1;
+    free(some);
+    return rc;
+}
+
 int krc_observer_begin(struct krc_observer *o, int32_t group_log_partitions)
 {
     size_t saved = o->point->log_count, count = saved + (size_t)group_log_partitions;
@@ -30,7 +54,7 @@ int krc_observer_begin(struct krc_observer *o, int32_t group_log_partitions)
         o->queries[i].partition = i < saved ? o->point->logs[i].partition : (int32_t)(i - saved);
         o->queries[i].kind = KRC_LAST_STABLE_OFFSET;
     }
-    KRC_TRY(krc_list_all_offsets(o->handle, o->queries, count, o->error));
+    KRC_TRY(krc_ask_seen_logs(o->handle, o->point, o->queries, count, o->error));
     for (size_t i = 0; i < count; i++) {
         o->logs[i].start = o->logs[i].position = o->logs[i].plain_until = o->queries[i].offset;
         o->queries[i].kind = KRC_HIGH_WATERMARK;
@@ -40,10 +64,8 @@ int krc_observer_begin(struct krc_observer *o, int32_t group_log_partitions)
 
 void krc_observer_free(struct krc_observer *o)
 {
-    for (size_t i = 0; i < o->evidence.log_count; i++) {
+    for (size_t i = 0; i < o->evidence.log_count; i++)
         krc_index_free(&o->logs[i].open);
-        krc_buffer_free(&o->logs[i].copies);
-    }
     for (size_t i = 0; i < o->commit_count; i++)
         free(o->commits[i].row);
     krc_index_free(&o->evidence.ongoing);
@@ -60,7 +82,7 @@ void krc_observer_free(struct krc_observer *o)
 static int look_at_ends(struct krc_observer *o)
 {
     struct krc_evidence *e = &o->evidence;
-    KRC_TRY(krc_list_all_offsets(o->handle, o->queries, e->log_count, o->error));
+    KRC_TRY(krc_ask_seen_logs(o->handle, o->point, o->queries, e->log_count, o->error));
     for (size_t i = 0; i < e->log_count; i++) {
         const struct krc_offset_query *q = &o->queries[i];
         if (q->offset < (e->looks > 0 ? krc_ends_at(e, e->looks - 1)[i] : o->logs[i].position))

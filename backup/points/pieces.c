@@ -48,7 +48,7 @@ static int take_group_record(struct krc_observer *o, const struct krc_record *re
         return krc_fail_nomem(o->error, record->key.len);
     struct krc_committed row = krc_committed_of(group, topic, key.partition, -1);
     const size_t *log = krc_partition_map_find(&o->point->by_name, topic, key.partition);
-    if (log == NULL ||
+    if (log == NULL || o->point->logs[*log].is_unseen ||
         (commit.piece < 0 && !krc_committed_find(o->keys, group, topic, key.partition)))
         return KRC_OK;
     if (commit.piece >= 0) {
@@ -83,19 +83,6 @@ static int extend_piece(struct krc_observer *o, struct krc_observed_log *log,
     return KRC_OK;
 }
 
-static int copy_observed(struct krc_observer *o, struct krc_observed_log *log,
-                         const struct krc_item *item)
-{
-    const struct krc_batch_header *h = &item->batch.header;
-    log->lacks_copies |= (size_t)h->size > o->room || h->magic != 2 || h->count != item->count;
-    if (log->lacks_copies) {
-        krc_buffer_free(&log->copies);
-        return KRC_OK;
-    }
-    o->room -= (size_t)h->size;
-    return krc_buffer_append(&log->copies, item->batch.bytes, (size_t)h->size, o->error);
-}
-
 static int observe_batch(void *arg, void *owner, krc_batch *batch,
                          const struct krc_batch_info *info, krc_error *error)
 {
@@ -109,7 +96,7 @@ static int observe_batch(void *arg, void *owner, krc_batch *batch,
     else
         log->plain_until = batch->item.to;
     if (commit.log < o->point->log_count)
-        return copy_observed(o, log, &batch->item);
+        return KRC_OK;
     while (krc_next(batch, &record) == 1)
         KRC_TRY(take_group_record(o, &record, commit));
     return KRC_OK;
@@ -134,10 +121,6 @@ static int observe_passed(void *arg, void *owner, const struct krc_item *item, k
     piece->marker = item->from;
     piece->marker_epoch = h->producer_epoch;
     piece->fate = type == KRC_CONTROL_COMMIT ? KRC_TXN_COMMITTED : KRC_TXN_ABORTED;
-    if (type == KRC_CONTROL_ABORT) {
-        struct krc_later_txns aborted = {piece->producer, piece->from};
-        krc_point_sift(&(struct krc_point_log){.until = INT64_MAX, &aborted, 1}, &log->copies);
-    }
     krc_index_remove(&log->open, (uint64_t)h->producer_id);
     return KRC_OK;
 }

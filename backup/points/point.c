@@ -34,25 +34,31 @@ const struct krc_topic_settings *krc_point_settings(const struct krc_saved_point
     return log != NULL && log->settings > 0 ? &point->settings[log->settings - 1] : NULL;
 }
 
-int krc_point_add_deleted(struct krc_saved_point *point, const char *topic, krc_error *error)
+int krc_point_add_deleted(struct krc_saved_point *point, struct krc_deleted_topic topic,
+                          krc_error *error)
 {
-    const char *copy = krc_arena_text(&point->texts, krc_bytes_of(topic));
-    if (copy == NULL)
-        return krc_fail_nomem(error, strlen(topic));
+    struct krc_bytes name = krc_bytes_of(topic.name);
+    if ((topic.name = krc_arena_text(&point->texts, name)) == NULL)
+        return krc_fail_nomem(error, name.len);
     KRC_TRY(KRC_GROW(point->deleted, point->deleted_count, error));
     size_t at = point->deleted_count++;
-    for (; at > 0 && strcmp(point->deleted[at - 1], topic) > 0; at--)
+    for (; at > 0 && strcmp(point->deleted[at - 1].name, topic.name) > 0; at--)
         point->deleted[at] = point->deleted[at - 1];
-    point->deleted[at] = copy;
+    point->deleted[at] = topic;
     return KRC_OK;
 }
 
-bool krc_point_has_deleted(const struct krc_saved_point *point, const char *topic)
+static int by_deleted_name(const void *name, const void *topic)
 {
-    for (size_t i = 0; i < point->deleted_count; i++)
-        if (strcmp(point->deleted[i], topic) == 0)
-            return true;
-    return false;
+    return strcmp(name, ((const struct krc_deleted_topic *)topic)->name);
+}
+
+const struct krc_deleted_topic *krc_point_find_deleted(const struct krc_saved_point *point,
+                                                       const char *topic)
+{
+    return point->deleted_count == 0 ? NULL
+                                     : bsearch(topic, point->deleted, point->deleted_count,
+                                               sizeof *point->deleted, by_deleted_name);
 }
 
 void krc_saved_point_free(struct krc_saved_point *point)
@@ -66,21 +72,93 @@ void krc_saved_point_free(struct krc_saved_point *point)
     free(point->settings);
     free(point->logs);
     free(point->deleted);
+    free(point->doubts);
     krc_partition_map_free(&point->by_name);
     krc_committed_list_free(point->offsets);
     krc_arena_free(&point->texts);
     *point = (struct krc_saved_point){0};
 }
 
+/* ---- Doubts ---------------------------------------------------------------------------------- */
+
 void krc_point_doubt(struct krc_saved_point *point, const char *format, ...)
 {
     va_list arguments;
-    if (point->reason[0] != '\0')
+    if (point->is_doubted_whole)
         return;
     va_start(arguments, format);
     vsnprintf(point->reason, sizeof point->reason, format, arguments);
     va_end(arguments);
+    point->is_doubted_whole = true;
 }
+
+static const struct krc_topic_doubt *find_topic_doubt(const struct krc_saved_point *point,
+                                                      const char *topic)
+{
+    for (size_t i = 0; i < point->doubt_count; i++)
+        if (strcmp(point->doubts[i].topic, topic) == 0)
+            return &point->doubts[i];
+    return NULL;
+}
+
+/* Without memory, the doubt falls on all of the point. */
+void krc_point_doubt_topic(struct krc_saved_point *point, const char *topic,
+                           enum krc_curability curability, const char *format, ...)
+{
+    char reason[sizeof point->reason];
+    va_list arguments;
+    if (find_topic_doubt(point, topic) != NULL)
+        return;
+    va_start(arguments, format);
+    vsnprintf(reason, sizeof reason, format, arguments);
+    va_end(arguments);
+    const struct krc_topic_doubt doubt = {krc_arena_text(&point->texts, krc_bytes_of(topic)),
+                                          krc_arena_text(&point->texts, krc_bytes_of(reason)),
+                                          curability == KRC_CURABLE};
+    if (doubt.topic == NULL || doubt.reason == NULL ||
+        KRC_GROW(point->doubts, point->doubt_count, NULL) < 0)
+        krc_point_doubt(point, "%s", reason);
+    else
+        point->doubts[point->doubt_count++] = doubt;
+    if (point->reason[0] == '\0')
+        memcpy(point->reason, reason, sizeof reason);
+}
+
+const char *krc_point_doubt_of(const struct krc_saved_point *point, const char *topic)
+{
+    const struct krc_topic_doubt *doubt = find_topic_doubt(point, topic);
+    return point->is_doubted_whole ? point->reason : doubt != NULL ? doubt->reason : NULL;
+}
+
+const char *krc_point_doubt_for(const struct krc_saved_point *point,
+                                bool (*selects)(const void *selection, const char *topic,
+                                                int32_t partition),
+                                const void *selection)
+{
+    for (size_t i = 0; !point->is_doubted_whole && i < point->doubt_count; i++) {
+        const char *topic = point->doubts[i].topic;
+        bool is_selected = selects(selection, topic, 0);
+        for (size_t k = 0; !is_selected && k < point->log_count; k++)
+            is_selected = strcmp(point->logs[k].topic, topic) == 0 &&
+                          selects(selection, topic, point->logs[k].partition);
+        if (is_selected)
+            return point->doubts[i].reason;
+    }
+    return point->is_doubted_whole ? point->reason : NULL;
+}
+
+size_t krc_point_look_away(struct krc_saved_point *point)
+{
+    size_t count = 0;
+    for (struct krc_point_log *log = point->logs; log < point->logs + point->log_count; log++)
+        if (!log->is_unseen && find_topic_doubt(point, log->topic) != NULL) {
+            log->is_unseen = true;
+            count++;
+        }
+    return count;
+}
+
+/* ---- Batches --------------------------------------------------------------------------------- */
 
 static bool is_within_point(const struct krc_point_log *log, int64_t producer, int64_t offset)
 {
@@ -100,18 +178,6 @@ bool krc_tail_batch_at(const struct krc_buffer *tail, size_t at, struct krc_batc
     krc_error ignored;
     return at < tail->len && krc_batch_parse(tail->data + at, tail->len - at, h, &ignored) == 1 &&
            (size_t)h->size <= tail->len - at && h->magic == 2 && !h->control && h->count > 0;
-}
-
-void krc_point_sift(const struct krc_point_log *log, struct krc_buffer *tail)
-{
-    struct krc_batch_header h;
-    size_t kept = 0;
-    for (size_t at = 0; krc_tail_batch_at(tail, at, &h); at += (size_t)h.size)
-        if (krc_point_has_batch(log, &h)) {
-            memmove(tail->data + kept, tail->data + at, (size_t)h.size);
-            kept += (size_t)h.size;
-        }
-    tail->len = kept;
 }
 
 int krc_point_leave_out(struct krc_point_log *log, struct krc_later_txns later, krc_error *error)

@@ -14,6 +14,7 @@
 
 #define KRC_POINTS "_krc/points/"
 #define KRC_NEWEST_POINT "_krc/newest-point"  /* has its name, so that a reader notices its loss */
+#define KRC_RUNS "_krc/runs/"                 /* backup/run/record.h */
 #define KRC_LAST_POINT INT64_C(9999999999999) /* the highest id */
 
 struct krc_point_log {
@@ -35,8 +36,13 @@ struct krc_point_log {
     struct krc_buffer tail;
     int64_t tail_from;
 
-    int64_t start;   /* the log start offset; -1: unknown */
-    size_t settings; /* of its topic: their number in the point, from 1; 0: unknown */
+    int64_t start;      /* the log start offset; -1: unknown */
+    size_t settings;    /* of its topic: their number in the point, from 1; 0: unknown */
+    int32_t partitions; /* how many its topic had; 0: unknown */
+
+    /* Only until it is saved: */
+    int64_t stable; /* the last stable offset when the point was begun */
+    bool is_unseen; /* its topic is in trouble, so the proof leaves it out */
 };
 
 /* How far the point needs the archive. */
@@ -45,15 +51,30 @@ static inline int64_t krc_point_needs(const struct krc_point_log *log)
     return log->tail.len > 0 ? log->tail_from : log->until;
 }
 
+/* Why a point is not proven in one topic. */
+struct krc_topic_doubt {
+    const char *topic, *reason;
+    bool is_curable; /* only until it is saved: a new point may well be rid of it */
+};
+
+/* A topic of the archive that the cluster no longer had. */
+struct krc_deleted_topic {
+    const char *name;
+    struct krc_uuid id; /* zero: unknown */
+};
+
 /* All zero: empty. */
 struct krc_saved_point {
     int64_t id, time_ms;
-    char reason[400]; /* why it is not proven to be consistent; "": it is */
+    char reason[400];      /* why it is not proven to be consistent; "": it is */
+    bool is_doubted_whole; /* else the topics without a doubt are consistent with each other */
+    struct krc_topic_doubt *doubts;
+    size_t doubt_count;
     struct krc_point_log *logs;
     size_t log_count;
     struct krc_partition_map by_name;
-    krc_committed_list *offsets; /* NULL: none */
-    const char **deleted;        /* topics of the archive that the cluster no longer had; sorted */
+    krc_committed_list *offsets;       /* NULL: none */
+    struct krc_deleted_topic *deleted; /* sorted */
     size_t deleted_count;
     struct krc_topic_settings *settings; /* topics with the same ones share them */
     size_t settings_count;
@@ -67,24 +88,42 @@ const struct krc_point_log *krc_point_find_log(const struct krc_saved_point *poi
                                                const char *topic, int32_t partition);
 void krc_saved_point_free(struct krc_saved_point *point); /* it is empty again */
 
+/* Whether it doubts each topic that it should have had, but lacks.  Points of 6632b9bf do not. */
+static inline bool krc_point_knows_what_it_lacks(const struct krc_saved_point *point)
+{
+    return point->log_count > 0 && (point->logs->start >= 0 || point->logs->partitions > 0);
+}
+
 /* NULL: unknown. */
 const struct krc_topic_settings *krc_point_settings(const struct krc_saved_point *point,
                                                     const struct krc_point_log *log);
 
-int krc_point_add_deleted(struct krc_saved_point *point, const char *topic,
+int krc_point_add_deleted(struct krc_saved_point *point, struct krc_deleted_topic topic,
                           krc_error *error) KRC_MUST_USE;
-bool krc_point_has_deleted(const struct krc_saved_point *point, const char *topic);
+const struct krc_deleted_topic *krc_point_find_deleted(const struct krc_saved_point *point,
+                                                       const char *topic);
 
-/* Keeps the first reason. */
+/* Doubts all of the point, or one topic.  Each keeps its first reason. */
 void krc_point_doubt(struct krc_saved_point *point, const char *format, ...) KRC_PRINTF(2, 3);
+enum krc_curability { KRC_LASTING, KRC_CURABLE };
+void krc_point_doubt_topic(struct krc_saved_point *point, const char *topic,
+                           enum krc_curability curability, const char *format, ...)
+    KRC_PRINTF(4, 5);
+
+/* Why it is not proven in a topic, or in any that is selected; NULL: it is. */
+const char *krc_point_doubt_of(const struct krc_saved_point *point, const char *topic);
+const char *krc_point_doubt_for(const struct krc_saved_point *point,
+                                bool (*selects)(const void *selection, const char *topic,
+                                                int32_t partition),
+                                const void *selection);
+
+/* Leaves the topics with a doubt out of the proof.  Returns how many logs that are new. */
+size_t krc_point_look_away(struct krc_saved_point *point);
 
 bool krc_point_has_batch(const struct krc_point_log *log, const struct krc_batch_header *header);
 
 /* Whether a whole batch begins at this byte. */
 bool krc_tail_batch_at(const struct krc_buffer *tail, size_t at, struct krc_batch_header *header);
-
-/* Removes the batches that `log` does not have. */
-void krc_point_sift(const struct krc_point_log *log, struct krc_buffer *tail);
 
 /* Only the first call for a producer counts. */
 int krc_point_leave_out(struct krc_point_log *log, struct krc_later_txns later,
@@ -109,7 +148,15 @@ int krc_point_print(const struct krc_saved_point *point, char **text,
 int krc_point_load(struct krc_saved_point *point, struct krc_storage *storage, int64_t id,
                    krc_error *error) KRC_MUST_USE;
 
-/* The same from the file's text, which has a NUL after it. */
+/* Where each byte is a download, it reads no more than this, and then cannot check the checksum. */
+enum krc_point_part {
+    KRC_POINT_HEAD, /* id, time and reason */
+    KRC_POINT_LOGS, /* all but the offsets */
+};
+int krc_point_load_part(struct krc_saved_point *point, struct krc_storage *storage, int64_t id,
+                        enum krc_point_part part, krc_error *error) KRC_MUST_USE;
+
+/* krc_point_load from the file's text, which has a NUL after it. */
 int krc_point_parse(struct krc_saved_point *point, int64_t id, struct krc_bytes text,
                     krc_error *error) KRC_MUST_USE;
 

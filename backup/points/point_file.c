@@ -67,9 +67,31 @@ static void write_point_log(const struct krc_point_log *log, FILE *out)
         fprintf(out, ",\"start\":%" PRId64, log->start);
     if (log->settings > 0)
         fprintf(out, ",\"config\":%zu", log->settings - 1);
+    if (log->partitions > 0)
+        fprintf(out, ",\"partitions\":%d", (int)log->partitions);
     if (log->tail.len > 0)
         write_point_tail(log, out);
     fputc('}', out);
+}
+
+/* Earlier releases know neither list, and take the reason for that of all topics. */
+static void write_point_topics(const struct krc_saved_point *point, FILE *out)
+{
+    char id[KRC_UUID_LETTERS + 1];
+    fputs(",\"deleted\":[", out);
+    for (size_t i = 0; i < point->deleted_count; i++)
+        fprintf(out, "%s\"%s\"", i > 0 ? "," : "", point->deleted[i].name);
+    for (size_t i = 0; i < point->deleted_count; i++) {
+        krc_uuid_format(&point->deleted[i].id, id);
+        fprintf(out, "%s\"%s\"", i > 0 ? "," : "],\"deletedIds\":[", id);
+    }
+    for (size_t i = 0; !point->is_doubted_whole && i < point->doubt_count; i++) {
+        fprintf(out, "%s{\"topic\":\"%s\",\"reason\":", i > 0 ? "," : "],\"doubts\":[",
+                point->doubts[i].topic);
+        krc_write_json_string(point->doubts[i].reason, out);
+        fputc('}', out);
+    }
+    fputc(']', out);
 }
 
 static void write_point(const void *what, FILE *out)
@@ -79,10 +101,8 @@ static void write_point(const void *what, FILE *out)
             "\"version\":%d,\"id\":%" PRId64 ",\"time\":%" PRId64 ",\n\"reason\":", POINT_VERSION,
             point->id, point->time_ms);
     krc_write_json_string(point->reason, out);
-    fputs(",\"deleted\":[", out);
-    for (size_t i = 0; i < point->deleted_count; i++)
-        fprintf(out, "%s\"%s\"", i > 0 ? "," : "", point->deleted[i]);
-    fputs("],\"configs\":[", out);
+    write_point_topics(point, out);
+    fputs(",\"configs\":[", out);
     for (size_t i = 0; i < point->settings_count; i++) {
         fputs(i > 0 ? ",\n{" : "\n{", out);
         krc_settings_write_json(&point->settings[i], out);
@@ -144,6 +164,7 @@ static int read_point_log(struct krc_saved_point *point, const struct krc_json *
             krc_json_is(krc_json_member(from, "mayLackTombstones"), KRC_JSON_TRUE),
         .start = krc_json_natural_of(from, "start", INT64_MAX),
         .settings = (size_t)(krc_json_natural_of(from, "config", INT32_MAX) + 1),
+        .partitions = (int32_t)krc_greatest(krc_json_natural_of(from, "partitions", INT32_MAX), 0),
     };
     if (log.settings > point->settings_count || log.topic == NULL || log.partition < 0 ||
         log.until < 0 || id == NULL || strlen(id) != KRC_UUID_LETTERS ||
@@ -174,28 +195,69 @@ static int read_point_settings(struct krc_saved_point *point, const struct krc_j
     return KRC_OK;
 }
 
-static int read_point(struct krc_saved_point *point, const struct krc_json *root, const char *text,
-                      krc_error *error)
+static int read_point_topics(struct krc_saved_point *point, const struct krc_json *root,
+                             krc_error *error)
+{
+    const struct krc_json *id = krc_json_items(krc_json_member(root, "deletedIds"));
+    for (const struct krc_json *name = krc_json_items(krc_json_member(root, "deleted"));
+         name != NULL; name = name->next, id = id != NULL ? id->next : NULL) {
+        struct krc_deleted_topic topic = {.name = krc_json_text(name)};
+        if (topic.name == NULL ||
+            (id != NULL && (krc_json_text(id) == NULL || strlen(id->text) != KRC_UUID_LETTERS ||
+                            !krc_uuid_parse(id->text, &topic.id))))
+            return refuse_object(name, error);
+        KRC_TRY(krc_point_add_deleted(point, topic, error));
+    }
+    for (const struct krc_json *one = krc_json_items(krc_json_member(root, "doubts")); one != NULL;
+         one = one->next) {
+        const char *topic = krc_json_text_of(one, "topic"), *why = krc_json_text_of(one, "reason");
+        if (topic == NULL || why == NULL)
+            return refuse_object(one, error);
+        point->is_doubted_whole &= point->doubt_count > 0;
+        krc_point_doubt_topic(point, topic, KRC_LASTING, "%s", why);
+    }
+    return KRC_OK;
+}
+
+static int read_point_head(struct krc_saved_point *point, const struct krc_json *root, int64_t id,
+                           krc_error *error)
 {
     int64_t version = krc_json_natural_of(root, "version", INT32_MAX);
-    const struct krc_json *log = krc_json_items(krc_json_member(root, "logs"));
-    const char *reason = krc_json_text_of(root, "reason"),
-               *offsets = strstr(text, POINT_OFFSETS "[");
-    const char *end = offsets != NULL ? strrchr(offsets, ']') : NULL;
+    const char *reason = krc_json_text_of(root, "reason");
     if (version > POINT_VERSION)
         return krc_fail(error, KRC_E_UNSUPPORTED, "version %d needs a newer krc", (int)version);
-    if (version < 1 || reason == NULL || log == NULL || end == NULL)
+    if (version < 1 || reason == NULL)
         return refuse_object(root, error);
     point->id = krc_json_natural_of(root, "id", INT64_MAX);
     point->time_ms = krc_json_natural_of(root, "time", INT64_MAX);
-    krc_point_doubt(point, "%s", reason);
+    if (*reason != '\0')
+        krc_point_doubt(point, "%s", reason);
+    return point->id == id
+               ? KRC_OK
+               : krc_fail(error, KRC_E_CORRUPT,
+                          "this is the file of point %" PRId64 ": it was renamed or swapped",
+                          point->id);
+}
+
+static int read_point_logs(struct krc_saved_point *point, const struct krc_json *root,
+                           krc_error *error)
+{
+    const struct krc_json *log = krc_json_items(krc_json_member(root, "logs"));
+    if (log == NULL)
+        return refuse_object(root, error);
     KRC_TRY(read_point_settings(point, root, error));
     for (; log != NULL; log = log->next)
         KRC_TRY(read_point_log(point, log, error));
-    for (const struct krc_json *topic = krc_json_items(krc_json_member(root, "deleted"));
-         topic != NULL; topic = topic->next)
-        KRC_TRY(krc_json_text(topic) == NULL ? refuse_object(topic, error)
-                                             : krc_point_add_deleted(point, topic->text, error));
+    return read_point_topics(point, root, error);
+}
+
+static int read_point_offsets(struct krc_saved_point *point, const struct krc_json *root,
+                              const char *text, krc_error *error)
+{
+    const char *offsets = strstr(text, POINT_OFFSETS "[");
+    const char *end = offsets != NULL ? strrchr(offsets, ']') : NULL;
+    if (end == NULL)
+        return refuse_object(root, error);
     if (krc_json_items(krc_json_member(root, "offsets")) == NULL)
         return KRC_OK;
     offsets += strlen(POINT_OFFSETS);
@@ -212,14 +274,11 @@ int krc_point_parse(struct krc_saved_point *point, int64_t id, struct krc_bytes 
             error, KRC_E_CORRUPT,
             "the checksum is wrong: the file is damaged; remove it, or use another point");
     KRC_TRY(krc_json_parse(&root, text, error));
-    int rc = read_point(point, root, (const char *)text.data, error);
+    int rc = read_point_head(point, root, id, error);
+    if (rc >= 0 && (rc = read_point_logs(point, root, error)) >= 0)
+        rc = read_point_offsets(point, root, (const char *)text.data, error);
     krc_json_free(root);
-    KRC_TRY(rc);
-    if (point->id != id)
-        return krc_fail(error, KRC_E_CORRUPT,
-                        "this is the file of point %" PRId64 ": it was renamed or swapped",
-                        point->id);
-    return 1;
+    return rc < 0 ? rc : 1;
 }
 
 int krc_point_load(struct krc_saved_point *point, struct krc_storage *storage, int64_t id,
@@ -230,6 +289,60 @@ int krc_point_load(struct krc_saved_point *point, struct krc_storage *storage, i
     int rc = krc_storage_get(storage, name.text, &text, error);
     if (rc == 1 &&
         (rc = krc_point_parse(point, id, (struct krc_bytes){text.data, text.len}, error)) < 0)
+        krc_error_in(error, "%s/%s", storage->location, name.text);
+    krc_buffer_free(&text);
+    return rc;
+}
+
+/* ---- Reading a part -------------------------------------------------------------------------- */
+
+enum { FIRST_PART_BYTES = 32 << 10 };
+enum { GOT_NOTHING, GOT_PART, GOT_ALL };
+
+static int download_part(struct krc_storage *storage, const char *name, enum krc_point_part part,
+                         struct krc_buffer *text, krc_error *error)
+{
+    for (size_t wanted = FIRST_PART_BYTES;; wanted *= 2) {
+        int rc = storage->ops->read_at(storage, name, (int64_t)text->len, wanted - text->len, text,
+                                       error);
+        if (rc <= 0)
+            return rc;
+        KRC_TRY(krc_buffer_reserve(text, text->len + 1, error));
+        text->data[text->len] = '\0';
+        if (text->len < wanted)
+            return GOT_ALL;
+        const char *offsets = strstr((const char *)text->data, POINT_OFFSETS);
+        if (offsets != NULL)
+            text->len = (size_t)(offsets - (const char *)text->data);
+        if (offsets != NULL || part == KRC_POINT_HEAD)
+            return GOT_PART;
+    }
+}
+
+static int parse_part(struct krc_saved_point *point, int64_t id, enum krc_point_part part,
+                      struct krc_bytes text, krc_error *error)
+{
+    struct krc_json *root;
+    KRC_TRY(krc_json_parse_prefix(&root, text, error));
+    int rc = root == NULL ? krc_fail(error, KRC_E_CORRUPT, "it is not the file of a point")
+                          : read_point_head(point, root, id, error);
+    if (rc >= 0 && part == KRC_POINT_LOGS)
+        rc = read_point_logs(point, root, error);
+    krc_json_free(root);
+    return rc < 0 ? rc : 1;
+}
+
+int krc_point_load_part(struct krc_saved_point *point, struct krc_storage *storage, int64_t id,
+                        enum krc_point_part part, krc_error *error)
+{
+    struct krc_buffer text = {0};
+    const struct krc_point_name name = krc_point_name(id);
+    if (!krc_storage_has(storage, KRC_HAS_SERVER))
+        return krc_point_load(point, storage, id, error);
+    int rc = download_part(storage, name.text, part, &text, error);
+    const struct krc_bytes got = {text.data, text.len};
+    if (rc > GOT_NOTHING && (rc = rc == GOT_ALL ? krc_point_parse(point, id, got, error)
+                                                : parse_part(point, id, part, got, error)) < 0)
         krc_error_in(error, "%s/%s", storage->location, name.text);
     krc_buffer_free(&text);
     return rc;

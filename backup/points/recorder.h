@@ -12,6 +12,8 @@
 
 struct krc_recorder;
 
+enum { KRC_POINT_PATIENCE_MS = 20 * 60 * 1000 }; /* of a follower, for the records of a point */
+
 struct krc_recorder_options {
     const char *to;
     bool follows; /* so the replay also takes partitions that appear */
@@ -22,6 +24,10 @@ struct krc_recorder_options {
     void *arg;
     const char *group; /* whose members share the replay; NULL: none */
     krc_stats *stats;
+
+    /* For krc_run_backup, where trouble in one topic casts doubt on that alone: */
+    bool may_retake; /* a point that another round may cure is not saved */
+    void (*has_proven)(void *arg, int64_t id, int64_t time_ms); /* NULL: none */
 };
 
 /* It copies the configuration, with its interrupt.  Free it after an error, too; NULL is fine. */
@@ -51,10 +57,14 @@ enum krc_point_outcome {
     KRC_POINT_NONE, /* is durable yet */
     KRC_POINT_PROVEN,
     KRC_POINT_UNPROVEN, /* the error says why */
+    KRC_POINT_SPOILED,  /* the same, but with `may_retake` it is not saved */
+    KRC_POINT_AWAITED,  /* only of a schedule: it waits for other members of the group */
 };
 
 /* Writes the newest point that is durable, unless the archive has it, and drops those before it. */
 int krc_recorder_publish(struct krc_recorder *recorder, krc_error *error) KRC_MUST_USE;
+
+bool krc_recorder_has_waiting(const struct krc_recorder *recorder);
 
 /* KRC_E_BUSY: no point has become durable, although one was taken this long ago; or none will,
  * because the replay has given up a partition. */

@@ -7,7 +7,7 @@
 #include "base/bytes.h"
 #include "base/clock.h"
 
-enum { PUBLISH_EVERY_MS = 250, POINT_PATIENCE_MS = 20 * 60 * 1000 };
+enum { PUBLISH_EVERY_MS = 250 };
 
 /* Says each trouble once, until a proven point is saved. */
 static void note_point_trouble(struct krc_point_schedule *s, int rc, const krc_error *error)
@@ -26,7 +26,7 @@ static int publish_and_tell(struct krc_point_schedule *s, krc_error *error)
         s->is_proven = outcome == KRC_POINT_PROVEN;
     if (outcome == KRC_POINT_PROVEN)
         s->trouble.code = KRC_OK;
-    else if (outcome == KRC_POINT_UNPROVEN)
+    else if (outcome > KRC_POINT_PROVEN)
         note_point_trouble(s, error->code, error);
     return outcome;
 }
@@ -48,7 +48,7 @@ int krc_schedule_begin(struct krc_point_schedule *s, krc_error *error)
 static int check_held_up(struct krc_point_schedule *s, krc_error *error)
 {
     krc_error why;
-    int rc = krc_recorder_check_waiting(s->recorder, POINT_PATIENCE_MS, &why);
+    int rc = krc_recorder_check_waiting(s->recorder, KRC_POINT_PATIENCE_MS, &why);
     if (rc < 0 && rc != s->trouble.code)
         KRC_TRY(krc_recorder_admit_lack(s->recorder, INT64_MAX, &why, error));
     return krc_return(rc, &why, error);
@@ -105,7 +105,7 @@ static int end_following(struct krc_point_schedule *s, krc_error *error)
     if (rc >= 0)
         rc = krc_recorder_check_waiting(s->recorder, KRC_POINT_EVERY_MS, error);
     note_point_trouble(s, rc, error);
-    return s->is_proven && rc >= 0;
+    return s->is_proven && rc >= 0 ? KRC_POINT_PROVEN : KRC_POINT_NONE;
 }
 
 /* Also after a failure of the replay: its other partitions have gone on. */
@@ -116,8 +116,11 @@ static int end_without_point(struct krc_point_schedule *s, int replayed, krc_err
                  "no new restore point: the selected partitions were gone, or kept changing");
     if (replayed >= 0)
         s->options.warn(s->options.arg, &s->trouble);
+    if (s->options.may_retake && s->options.group != NULL && replayed >= 0 &&
+        krc_recorder_has_waiting(s->recorder))
+        return KRC_POINT_AWAITED;
     KRC_TRY(krc_recorder_admit_lack(s->recorder, s->begun_ms, &s->trouble, error));
-    return 0;
+    return KRC_POINT_NONE;
 }
 
 int krc_schedule_end(struct krc_point_schedule *s, int replayed, krc_error *error)
@@ -129,7 +132,7 @@ int krc_schedule_end(struct krc_point_schedule *s, int replayed, krc_error *erro
     }
     if (s->options.follows)
         return end_following(s, error);
-    return outcome == KRC_POINT_NONE ? end_without_point(s, replayed, error) : s->is_proven;
+    return outcome == KRC_POINT_NONE ? end_without_point(s, replayed, error) : outcome;
 }
 
 /* The run fails anyway, and for the better reason. */

@@ -26,8 +26,8 @@ int krc_schedule_begin(struct krc_point_schedule *schedule, krc_error *error) KR
 void krc_schedule_take(struct krc_point_schedule *schedule);
 void krc_schedule_publish(struct krc_point_schedule *schedule);
 
-/* After it has returned `replayed`, and the settings are saved.  1: this run has a proven point; 0: it
- * has none.  Only a failure to write to the archive is an error. */
+/* After it has returned `replayed`, and the settings are saved.  Returns enum krc_point_outcome.
+ * Only a failure to write to the archive is an error. */
 int krc_schedule_end(struct krc_point_schedule *schedule, int replayed,
                      krc_error *error) KRC_MUST_USE;
 

@@ -78,17 +78,54 @@ int krc_points_find(struct krc_storage *storage, int64_t highest, int64_t *id, k
     return krc_points_each(storage, highest, keep_point_id, id, error);
 }
 
-struct point_mark {
-    int64_t id;
-    char why_outdated[512]; /* its second line; "": none */
-};
+/* Keeps the lowest id among the names after `after`, which may be NULL. */
+static int find_oldest_in(struct krc_storage *storage, const char *directory, const char *after,
+                          int64_t *id, krc_error *error)
+{
+    struct krc_listing l = {KRC_LIST_FILES, directory, .after = after};
+    int rc = krc_storage_list(storage, &l, error);
+    for (size_t i = l.count; rc >= 0 && *id == 0 && i-- > 0;)
+        *id = krc_point_id_of(l.entries[i].name);
+    krc_listing_free(&l);
+    return rc;
+}
 
-static int read_point_mark(struct krc_storage *storage, struct point_mark *mark, krc_error *error)
+static int find_oldest(struct krc_storage *storage, const struct krc_listing *directories,
+                       int64_t *oldest, krc_error *error)
+{
+    const struct krc_point_name hint = krc_point_name(krc_least(*oldest + 1, KRC_LAST_POINT));
+    bool has_hint = *oldest > 0;
+    *oldest = 0;
+    for (size_t i = directories->count; *oldest == 0 && i-- > 0;) {
+        const char *name = directories->entries[i].name;
+        if (has_hint && strncmp(hint.text, name, strlen(name)) == 0)
+            KRC_TRY(find_oldest_in(storage, name, hint.text, oldest, error));
+        if (*oldest == 0)
+            KRC_TRY(find_oldest_in(storage, name, NULL, oldest, error));
+    }
+    return KRC_OK;
+}
+
+int krc_points_span(struct krc_storage *storage, int64_t *newest, int64_t *oldest, krc_error *error)
+{
+    struct krc_listing l = {KRC_LIST_DIRECTORIES, .prefix = KRC_POINTS};
+    struct point_walk w = {storage, keep_point_id, .arg = newest};
+    *newest = 0;
+    int rc = krc_storage_list(storage, &l, error);
+    for (size_t i = 0; rc == 0 && i < l.count; i++)
+        rc = walk_point_directory(&w, l.entries[i].name, error);
+    if (rc >= 0)
+        rc = find_oldest(storage, &l, oldest, error);
+    krc_listing_free(&l);
+    return rc;
+}
+
+int krc_points_read_mark(struct krc_storage *storage, struct krc_point_mark *mark, krc_error *error)
 {
     struct krc_buffer text = {0};
     int rc = krc_storage_get(storage, KRC_NEWEST_POINT, &text, error);
     char *rest = (char *)text.data;
-    *mark = (struct point_mark){.id = rc == 1 ? krc_point_id_of(strsep(&rest, "\n")) : 0};
+    *mark = (struct krc_point_mark){.id = rc == 1 ? krc_point_id_of(strsep(&rest, "\n")) : 0};
     if (rc == 1 && rest != NULL)
         snprintf(mark->why_outdated, sizeof mark->why_outdated, "%s", rest);
     krc_buffer_free(&text);
@@ -97,16 +134,16 @@ static int read_point_mark(struct krc_storage *storage, struct point_mark *mark,
 
 int krc_points_marked(struct krc_storage *storage, int64_t *id, krc_error *error)
 {
-    struct point_mark mark;
-    int rc = read_point_mark(storage, &mark, error);
+    struct krc_point_mark mark;
+    int rc = krc_points_read_mark(storage, &mark, error);
     *id = mark.id;
     return rc;
 }
 
 int krc_points_check_current(struct krc_storage *storage, int64_t id, krc_error *error)
 {
-    struct point_mark mark;
-    KRC_TRY(read_point_mark(storage, &mark, error));
+    struct krc_point_mark mark;
+    KRC_TRY(krc_points_read_mark(storage, &mark, error));
     if (mark.id != id || *mark.why_outdated == '\0')
         return KRC_OK;
     return krc_fail(error, KRC_E_INCOMPLETE,
@@ -174,6 +211,15 @@ static int add_expired_point(void *arg, int64_t id, krc_error *error)
     return e->count % REMOVED_TOGETHER == 0 ? remove_expired_points(e, REMOVED_TOGETHER, error) : 0;
 }
 
+int krc_points_remove(struct krc_storage *storage, const int64_t *ids, size_t count,
+                      krc_error *error)
+{
+    struct point_expiry e = {storage, .removes = true};
+    for (size_t i = 0; i < count; i++)
+        KRC_TRY(add_expired_point(&e, ids[i], error));
+    return remove_expired_points(&e, e.count % REMOVED_TOGETHER, error);
+}
+
 int krc_points_expire(struct krc_storage *storage, int64_t before_ms, bool removes, size_t *count,
                       krc_error *error)
 {
@@ -191,9 +237,9 @@ int krc_points_expire(struct krc_storage *storage, int64_t before_ms, bool remov
 static int read_shelf(struct krc_point_shelf *s, struct krc_storage *storage, krc_error *error)
 {
     struct point_walk w = {storage, keep_point_id, &s->newest_id, .sweeps = true};
-    struct point_mark mark;
+    struct krc_point_mark mark;
     krc_shelf_free(s);
-    KRC_TRY(read_point_mark(storage, &mark, error));
+    KRC_TRY(krc_points_read_mark(storage, &mark, error));
     s->marked_id = *mark.why_outdated == '\0' ? mark.id : 0;
     KRC_TRY(walk_points(&w, KRC_LAST_POINT, error));
     int rc = s->newest_id > 0 ? krc_point_load(&s->newest, storage, s->newest_id, error) : 0;
@@ -216,8 +262,9 @@ static bool is_overtaken(const struct krc_saved_point *p, const struct krc_saved
     for (size_t i = 0; newest->id >= p->time_ms && i < p->log_count; i++) {
         const struct krc_point_log *log = &p->logs[i];
         const struct krc_point_log *other = krc_point_find_log(newest, log->topic, log->partition);
-        if (other != NULL && (other->history != log->history ? other->history > log->history
-                                                             : other->until > log->until))
+        if (other != NULL && krc_point_doubt_of(p, log->topic) == NULL &&
+            (other->history != log->history ? other->history > log->history
+                                            : other->until > log->until))
             return true;
     }
     return false;
@@ -313,7 +360,7 @@ int krc_shelf_add(struct krc_point_shelf *s, struct krc_storage *storage,
 int krc_shelf_outdate(struct krc_point_shelf *s, struct krc_storage *storage, int64_t before_ms,
                       const char *why, krc_error *error)
 {
-    char text[sizeof(struct krc_point_name) + sizeof(struct point_mark)];
+    char text[sizeof(struct krc_point_name) + sizeof(struct krc_point_mark)];
     KRC_TRY(read_shelf(s, storage, error));
     if (s->newest.time_ms >= before_ms || (s->newest_id == 0 && s->marked_id > 0))
         return KRC_OK; /* the second: the mark shows the loss of a point */

@@ -16,6 +16,19 @@ int krc_points_each(struct krc_storage *storage, int64_t highest, krc_point_id_f
 int krc_points_find(struct krc_storage *storage, int64_t highest, int64_t *id,
                     krc_error *error) KRC_MUST_USE;
 
+/* The ids of the first and the last point, or 0.  `*oldest` comes with a guess or 0, which may save
+ * requests. */
+int krc_points_span(struct krc_storage *storage, int64_t *newest, int64_t *oldest,
+                    krc_error *error) KRC_MUST_USE;
+
+/* KRC_NEWEST_POINT; all zero if there is none. */
+struct krc_point_mark {
+    int64_t id;
+    char why_outdated[512]; /* its second line; "": none */
+};
+int krc_points_read_mark(struct krc_storage *storage, struct krc_point_mark *mark,
+                         krc_error *error) KRC_MUST_USE;
+
 /* The id in KRC_NEWEST_POINT, or 0.  A slow writer may have set it back. */
 int krc_points_marked(struct krc_storage *storage, int64_t *id, krc_error *error) KRC_MUST_USE;
 
@@ -27,6 +40,9 @@ int krc_points_check_current(struct krc_storage *storage, int64_t id,
 /* krc_point_load for the last point that is not later; KRC_LAST_POINT: the newest. */
 int krc_points_load_last(struct krc_saved_point *point, struct krc_storage *storage,
                          int64_t latest_ms, krc_error *error) KRC_MUST_USE;
+
+int krc_points_remove(struct krc_storage *storage, const int64_t *ids, size_t count,
+                      krc_error *error) KRC_MUST_USE;
 
 /* Counts the points before a time, but never the newest, and removes them if asked to. */
 int krc_points_expire(struct krc_storage *storage, int64_t before_ms, bool removes, size_t *count,

@@ -19,7 +19,7 @@ static bool lacks_from(const struct krc_point_log *log, const struct krc_log_sin
 
 bool krc_log_is_suspect(const struct krc_point_log *log, const struct krc_log_since *since)
 {
-    return has_met_gaps(since) || lacks_from(log, since, log->start);
+    return !log->is_unseen && (has_met_gaps(since) || lacks_from(log, since, log->start));
 }
 
 /* A log that still has those records was not purged: the replay was told to begin after them. */
@@ -29,11 +29,13 @@ static bool was_purged(const struct krc_point_log *log, const struct krc_log_sin
            (since->start < 0 || since->start >= since->saved.kept_from);
 }
 
-/* Kafka Streams purges all the time, but only what it has read.  A log without groups is needed whole. */
+/* Kafka Streams purges all the time, but only what it has read.  Any other log is needed whole. */
 static int64_t first_needed(const struct krc_saved_point *point, const struct krc_point_log *log)
 {
     const struct krc_committed *row;
     int64_t lowest = INT64_MAX;
+    if (!krc_has_repartition_name(log->topic))
+        return log->start;
     for (size_t i = 0; (row = krc_committed_at(point->offsets, i)) != NULL; i++)
         if (row->partition == log->partition && row->offset >= 0 &&
             strcmp(row->topic, log->topic) == 0)
@@ -45,17 +47,21 @@ void krc_point_check_spoilage(struct krc_saved_point *point, const struct krc_lo
 {
     for (const struct krc_point_log *log = point->logs; log < point->logs + point->log_count;
          log++, since++) {
+        if (!krc_log_is_suspect(log, since))
+            continue;
         if (was_purged(log, since) && lacks_from(log, since, first_needed(point, log)))
-            krc_point_doubt(point,
-                            "the records of %s-%d before offset %lld were deleted before they were "
-                            "saved, so applications would skip some; back up again",
-                            log->topic, (int)log->partition, (long long)since->saved.kept_from);
+            krc_point_doubt_topic(
+                point, log->topic, KRC_CURABLE,
+                "the records of %s-%d before offset %lld were deleted before they were "
+                "saved, so applications would skip some; back up again",
+                log->topic, (int)log->partition, (long long)since->saved.kept_from);
         if (has_met_gaps(since) &&
             (since->end < 0 || since->end > log->until || log->later_count > 0))
-            krc_point_doubt(point,
-                            "compaction may have replaced records of %s-%d by later ones before "
-                            "they were saved; back up again right away",
-                            log->topic, (int)log->partition);
+            krc_point_doubt_topic(
+                point, log->topic, KRC_CURABLE,
+                "compaction may have replaced records of %s-%d by later ones before "
+                "they were saved; back up again right away",
+                log->topic, (int)log->partition);
     }
 }
 

@@ -19,7 +19,7 @@ int krc_point_ask_logs(krc *handle, const struct krc_saved_point *point, enum kr
     for (size_t i = 0; i < point->log_count; i++)
         (*answers)[i] =
             (struct krc_offset_query){point->logs[i].topic, point->logs[i].partition, .kind = kind};
-    return krc_list_all_offsets(handle, *answers, point->log_count, error);
+    return krc_ask_seen_logs(handle, point, *answers, point->log_count, error);
 }
 
 int krc_point_check_lacking(krc *handle, struct krc_saved_point *point,
@@ -31,10 +31,11 @@ int krc_point_check_lacking(krc *handle, struct krc_saved_point *point,
     int rc = krc_point_ask_logs(handle, lacking, KRC_HIGH_WATERMARK, &ends, error);
     for (size_t i = 0; rc >= 0 && i < lacking->log_count; i++)
         if (ends[i].offset > 0)
-            krc_point_doubt(point,
-                            "it lacks %s-%d, which has records but was not there when the backup "
-                            "began; back up again",
-                            ends[i].topic, (int)ends[i].partition);
+            krc_point_doubt_topic(
+                point, ends[i].topic, KRC_CURABLE,
+                "it lacks %s-%d, which has records but was not there when the backup "
+                "began; back up again",
+                ends[i].topic, (int)ends[i].partition);
     free(ends);
     return rc;
 }

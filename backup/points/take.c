@@ -16,7 +16,7 @@ enum { ATTEMPTS_MAX = 100, ATTEMPTS_MS = 2000 };
 struct taking {
     struct krc_observer o;
     struct krc_saved_point *point;
-    struct krc_point_means means;
+    struct krc_point_means *means;
     bool reads_groups;                             /* their log */
     struct krc_offset_fetch_request_topic *topics; /* otherwise: those of the point */
     int32_t *partitions, topic_count;
@@ -66,7 +66,13 @@ static const struct krc_committed *same_key(const krc_committed_list *list,
 
 static bool is_own_offset(const struct taking *t, const struct krc_committed *row)
 {
-    return t->means.own_group != NULL && strcmp(row->group, t->means.own_group) == 0;
+    return t->means->own_group != NULL && strcmp(row->group, t->means->own_group) == 0;
+}
+
+static bool is_seen_offset(const struct taking *t, const struct krc_committed *row)
+{
+    const struct krc_point_log *log = krc_point_find_log(t->point, row->topic, row->partition);
+    return log != NULL && !log->is_unseen;
 }
 
 /* Whether an offset was pending in a transaction that the logs have not shown. */
@@ -74,8 +80,7 @@ static bool has_unexplained_offset(const struct taking *t)
 {
     const struct krc_committed *row;
     for (size_t i = 0; (row = krc_committed_at(t->fetched, i)) != NULL; i++)
-        if (row->is_pending && krc_point_find_log(t->point, row->topic, row->partition) != NULL &&
-            same_key(t->o.keys, row) == NULL)
+        if (row->is_pending && is_seen_offset(t, row) && same_key(t->o.keys, row) == NULL)
             return true;
     return false;
 }
@@ -89,7 +94,7 @@ static int have_groups_stayed(struct taking *t)
     bool are_same = true;
     for (size_t i = 0; rc >= 0 && are_same && (row = krc_committed_at(now, i)) != NULL; i++) {
         const struct krc_committed *then = same_key(t->fetched, row);
-        are_same = is_own_offset(t, row) ||
+        are_same = is_own_offset(t, row) || !is_seen_offset(t, row) ||
                    (!row->is_pending && then != NULL && then->offset == row->offset);
     }
     krc_committed_list_free(now);
@@ -97,6 +102,38 @@ static int have_groups_stayed(struct taking *t)
 }
 
 /* ---- Attempts -------------------------------------------------------------------------------- */
+
+/* A hanging transaction is one that its coordinator has forgotten.  One whose id krc may not describe
+ * looks the same. */
+static bool is_unlisted_piece(const struct taking *t, const struct krc_txn_piece *p)
+{
+    return p->fate == KRC_TXN_UNDECIDED &&
+           krc_index_number(&t->o.evidence.ongoing, (uint64_t)p->producer) == NULL;
+}
+
+static bool has_seen_offsets(const struct krc_evidence *e, size_t piece)
+{
+    for (size_t i = 0; i < e->offset_count; i++)
+        if (e->offsets[i].piece == piece)
+            return true;
+    return false;
+}
+
+/* In the group log, such a transaction is nothing to the point while it has only offsets of other topics.
+ * The cut takes a piece without a marker as aborted only here. */
+static int find_cut_of(struct taking *t)
+{
+    struct krc_evidence *e = &t->o.evidence;
+    for (size_t i = 0; t->means->narrows && i < e->piece_count; i++)
+        if (e->pieces[i].log >= t->point->log_count && is_unlisted_piece(t, &e->pieces[i]) &&
+            !has_seen_offsets(e, i))
+            e->pieces[i].fate = KRC_TXN_ABORTED;
+    int cut = krc_find_cut(e, &t->producer, t->o.error);
+    for (size_t i = 0; i < e->piece_count; i++)
+        if (e->pieces[i].marker == INT64_MAX)
+            e->pieces[i].fate = KRC_TXN_UNDECIDED;
+    return cut;
+}
 
 /* 1: the cut and the offsets are proven. */
 static int attempt_point(struct taking *t)
@@ -108,12 +145,37 @@ static int attempt_point(struct taking *t)
         KRC_TRY(krc_observer_look_until(&t->o, looks));
         t->point->time_ms = krc_now_ms();
         KRC_TRY(krc_observer_read(&t->o));
-        KRC_TRY(t->cut = krc_find_cut(&t->o.evidence, &t->producer, t->o.error));
+        KRC_TRY(t->cut = find_cut_of(t));
         looks *= 2;
     } while (t->cut == KRC_CUT_NONE && looks <= KRC_LOOKS_MAX);
     if (t->cut == KRC_CUT_NONE || has_unexplained_offset(t))
         return 0;
     return t->reads_groups || t->cut == KRC_CUT_AT_FIRST_LOOK ? 1 : have_groups_stayed(t);
+}
+
+static void doubt_topic_of(const struct taking *t, size_t log, int64_t producer)
+{
+    const char *topic = t->point->logs[log].topic;
+    krc_point_doubt_topic(t->point, topic, KRC_LASTING,
+                          "producer %lld has an open transaction in topic %s that no coordinator "
+                          "lists as ongoing: if it hangs, see krc txns; else grant Describe on its "
+                          "transactional id",
+                          (long long)producer, topic);
+}
+
+/* True: some topics are left out of the proof, so the others may have one. */
+static bool leave_out_unlisted(const struct taking *t)
+{
+    const struct krc_evidence *e = &t->o.evidence;
+    if (!t->means->narrows || t->cut != KRC_CUT_NONE || t->o.lacks_listing)
+        return false;
+    for (size_t i = 0; i < e->piece_count; i++)
+        if (e->pieces[i].log < t->point->log_count && is_unlisted_piece(t, &e->pieces[i]))
+            doubt_topic_of(t, e->pieces[i].log, e->pieces[i].producer);
+    for (size_t i = 0; i < e->offset_count; i++)
+        if (is_unlisted_piece(t, &e->pieces[e->offsets[i].piece]))
+            doubt_topic_of(t, e->offsets[i].log, e->pieces[e->offsets[i].piece].producer);
+    return krc_point_look_away(t->point) > 0;
 }
 
 static void explain_doubts(const struct taking *t, bool is_proven)
@@ -147,6 +209,7 @@ static int put_point_logs(const struct taking *t)
     for (size_t i = 0; i < count; i++) {
         bool is_known = krc_source_find(t->o.handle, logs[i].topic, logs[i].partition, &now);
         logs[i].leader_epoch = is_known ? now.leader_epoch : -1;
+        logs[i].stable = t->o.logs[i].start;
         logs[i].until = t->cut == KRC_CUT_NONE ? krc_ends_at(e, 1)[i] : t->o.logs[i].plain_until;
     }
     size_t pieces = t->cut == KRC_CUT_NONE ? 0 : e->piece_count;
@@ -164,17 +227,6 @@ static int put_point_logs(const struct taking *t)
     return KRC_OK;
 }
 
-/* Without a cut, the point may have transactions whose outcome only the replay will learn. */
-static void put_point_tails(const struct taking *t)
-{
-    for (size_t i = 0; t->cut != KRC_CUT_NONE && i < t->point->log_count; i++) {
-        struct krc_point_log *log = &t->point->logs[i];
-        krc_buffer_swap(&log->tail, &t->o.logs[i].copies);
-        krc_point_sift(log, &log->tail);
-        log->tail_from = t->o.logs[i].start;
-    }
-}
-
 static int put_point_offset(const struct taking *t, struct krc_committed row)
 {
     const struct krc_point_log *log = krc_point_find_log(t->point, row.topic, row.partition);
@@ -182,7 +234,7 @@ static int put_point_offset(const struct taking *t, struct krc_committed row)
         return KRC_OK;
     row.is_pending = false;
     row.topic_id = log->topic_id;
-    return krc_committed_add(is_own_offset(t, &row) ? t->means.own_offsets : t->point->offsets,
+    return krc_committed_add(is_own_offset(t, &row) ? t->means->own_offsets : t->point->offsets,
                              &row, t->o.error);
 }
 
@@ -204,31 +256,47 @@ static int put_point_offsets(const struct taking *t)
     return KRC_OK;
 }
 
+/* Without a cut, the point may have transactions whose outcome only the replay will learn, so it gets
+ * no tails. */
+static int put_point(struct taking *t, bool is_proven)
+{
+    explain_doubts(t, is_proven);
+    KRC_TRY(put_point_logs(t));
+    if (t->means->tail_bytes == 0)
+        KRC_TRY(krc_observer_remember(&t->o, &t->means->memory));
+    else if (t->cut != KRC_CUT_NONE)
+        KRC_TRY(krc_observer_copy_tails(&t->o, t->point, t->means->tail_bytes));
+    return put_point_offsets(t);
+}
+
+enum { TAKEN, TO_BEGIN_AGAIN };
+
 static int make_attempts(struct taking *t)
 {
     int32_t partitions = 0;
     int is_proven, attempts = 0;
-    while (t->means.may_read_groups && krc_source_has(t->o.handle, KRC_GROUP_LOG, partitions, NULL))
+    while (t->means->may_read_groups &&
+           krc_source_has(t->o.handle, KRC_GROUP_LOG, partitions, NULL))
         partitions++;
     t->reads_groups = partitions > 0;
     if (!t->reads_groups)
         KRC_TRY(name_point_topics(t));
     KRC_TRY(krc_observer_begin(&t->o, partitions));
+    KRC_TRY(krc_observer_recall(&t->o, &t->means->memory));
     t->deadline_ms = krc_loop_now_ms() + ATTEMPTS_MS;
     do
         KRC_TRY(is_proven = attempt_point(t));
     while (!is_proven && ++attempts < ATTEMPTS_MAX && krc_loop_now_ms() < t->deadline_ms);
-    explain_doubts(t, is_proven);
-    KRC_TRY(put_point_logs(t));
-    put_point_tails(t);
-    return put_point_offsets(t);
+    if (leave_out_unlisted(t))
+        return TO_BEGIN_AGAIN;
+    KRC_TRY(put_point(t, is_proven));
+    return TAKEN;
 }
 
-static int take_with(krc *handle, struct krc_saved_point *point, struct krc_point_means means,
+static int take_with(krc *handle, struct krc_saved_point *point, struct krc_point_means *means,
                      krc_error *error)
 {
-    struct taking t = {
-        {handle, point, error, .room = means.tail_bytes}, .point = point, .means = means};
+    struct taking t = {{handle, point, .error = error}, .point = point, .means = means};
     int rc = make_attempts(&t);
     krc_observer_free(&t.o);
     krc_committed_list_free(t.fetched);
@@ -240,9 +308,12 @@ static int take_with(krc *handle, struct krc_saved_point *point, struct krc_poin
 int krc_take_point(krc *handle, struct krc_saved_point *point, struct krc_point_means *means,
                    krc_error *error)
 {
-    int rc = take_with(handle, point, *means, error);
-    if (rc != KRC_E_REFUSED || strcmp(error->topic, KRC_GROUP_LOG) != 0)
-        return rc;
-    means->may_read_groups = false;
-    return take_with(handle, point, *means, error);
+    for (;;) {
+        int rc = take_with(handle, point, means, error);
+        if (rc == KRC_E_REFUSED && means->may_read_groups &&
+            strcmp(error->topic, KRC_GROUP_LOG) == 0)
+            means->may_read_groups = false;
+        else if (rc != TO_BEGIN_AGAIN)
+            return rc;
+    }
 }

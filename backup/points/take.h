@@ -4,13 +4,15 @@
 #ifndef KRC_BACKUP_POINTS_TAKE_H
 #define KRC_BACKUP_POINTS_TAKE_H
 
-#include "backup/points/point.h"
+#include "backup/points/observer.h"
 
 struct krc_point_means {
     bool may_read_groups;            /* becomes false once __consumer_offsets is refused */
     size_t tail_bytes;               /* for all logs together */
     const char *own_group;           /* of the backup's members; NULL: none */
     krc_committed_list *own_offsets; /* gets that group's, in place of the point */
+    bool narrows; /* a transaction that nothing explains casts doubt only on its topics */
+    struct krc_observed_memory memory;
 };
 
 /* `handle` reads uncommitted records, never resets an offset, and has all topics loaded.  The point

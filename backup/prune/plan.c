@@ -22,6 +22,7 @@ struct prune_planner {
     /* of the present topic: */
     struct krc_saved_topic saved;
     enum { POLICY_UNKNOWN, POLICY_DELETE, POLICY_COMPACT } policy;
+    int64_t floor; /* of the present history: the points need no offset below it */
 };
 
 #define PRUNE_FINDING(p, kind, spot, ...) \
@@ -78,7 +79,8 @@ static int age_of(const struct prune_planner *p, const struct krc_manifest_histo
 /* A later offset may be the tombstone or the marker of a record that is kept. */
 static bool needs_order(const struct prune_planner *p, const struct krc_manifest *m)
 {
-    return p->policy == POLICY_COMPACT || (m->settings.has_segments && !m->settings.is_committed);
+    return p->policy == POLICY_COMPACT || p->request->retention != NULL ||
+           (m->settings.has_segments && !m->settings.is_committed);
 }
 
 /* A row speaks only for the file that it describes.  A bucket's files are not fetched for this. */
@@ -105,6 +107,75 @@ static int is_as_committed(const struct prune_planner *p, const struct krc_manif
     return rc;
 }
 
+/* No point that is kept needs it.  A journal's files never change, so their names say which offsets they
+ * have. */
+static int is_below_points(const struct prune_planner *p, const struct krc_manifest_history *h,
+                           const struct krc_manifest_file *file)
+{
+    if (krc_range_of_file(h, (size_t)(file - h->files)).to > p->floor)
+        return 0;
+    return p->forces || h->manifest->origin == KRC_FROM_JOURNAL ? 1 : is_as_committed(p, file);
+}
+
+/* 1: it is spared. */
+static int spare_for_point(const struct prune_planner *p, const struct krc_manifest_history *h,
+                           const struct krc_manifest_file *file)
+{
+    if (p->takes_only_missing || krc_range_of_file(h, (size_t)(file - h->files)).to <= p->floor ||
+        krc_option_number(p->request->options, KRC_OPTION_IGNORE_POINTS))
+        return 0;
+    if (!h->manifest->settings.is_backup)
+        return PRUNE_FINDING(p, WARNING, KRC_IN_TOPIC(h->topic),
+                             "the newest restore point loses records of topic %s that the cluster "
+                             "still had; to expire by points, use %s",
+                             h->topic, krc_option_label(p->request->options, KRC_OPTION_KEEP_MS));
+    KRC_TRY(
+        PRUNE_FINDING(p, FILES_SPARED, KRC_IN_TOPIC(h->topic),
+                      "topic %s keeps old files that the newest restore point needs; %s includes "
+                      "them",
+                      h->topic, krc_option_label(p->request->options, KRC_OPTION_IGNORE_POINTS)));
+    return 1;
+}
+
+/* A backup by krc replay into a directory extends one file for each partition. */
+static int name_unfinished(const struct prune_planner *p, const struct krc_manifest_history *h,
+                           const struct krc_manifest_file *file)
+{
+    bool is_due = p->request->retention != NULL
+                      ? file->row.first_offset < p->floor
+                      : p->topics->point.id > 0 && file->row.min_time_ms >= 0 &&
+                            file->row.min_time_ms < p->request->before_ms;
+    if (!is_due || h->manifest->origin == KRC_FROM_JOURNAL || p->takes_only_missing ||
+        krc_is_backup(p->request->config))
+        return KRC_OK;
+    return PRUNE_FINDING(p, FILES_SPARED, KRC_IN_TOPIC(h->topic),
+                         "topic %s has old records in a file that is not finished, so they cannot "
+                         "expire; krc backup begins a new file in each run",
+                         h->topic);
+}
+
+static int is_old_enough(const struct prune_planner *p, const struct krc_manifest_history *h,
+                         struct krc_manifest_file *file, bool follows_kept)
+{
+    int age = age_of(p, h, file, follows_kept);
+    if (age == AGE_UNKNOWN)
+        KRC_TRY(PRUNE_FINDING(p, FILES_SPARED, KRC_IN_TOPIC(h->topic),
+                              "topic %s keeps files whose times are unknown; once they are gone, "
+                              "%s expires them",
+                              h->topic, force_label(p)));
+    if (age != AGE_OLD)
+        return age < 0 ? age : 0;
+    if (p->policy == POLICY_COMPACT && !p->forces)
+        return PRUNE_FINDING(p, FILES_SPARED, KRC_IN_TOPIC(h->topic),
+                             "topic %s is spared: it is compacted, so an old file may have a key's "
+                             "only value; %s includes it",
+                             h->topic, force_label(p));
+    int is_spared = spare_for_point(p, h, file);
+    if (is_spared != 0)
+        return is_spared < 0 ? is_spared : 0;
+    return p->forces ? 1 : is_as_committed(p, file);
+}
+
 /* 1 or 0.  A record of expiry may have come from another copy, so it condemns no file that is there. */
 static int is_to_expire(const struct prune_planner *p, const struct krc_manifest_history *h,
                         struct krc_manifest_file *file, bool follows_kept)
@@ -113,24 +184,13 @@ static int is_to_expire(const struct prune_planner *p, const struct krc_manifest
         return 0;
     if (file->storage == NULL && krc_file_has_expired(h, file))
         return 1;
-    if (!file->row.is_finished || file->state == KRC_ARCHIVED_STAGED ||
-        file->state == KRC_ARCHIVED_SKIPPED || (needs_order(p, h->manifest) && follows_kept))
+    if (!file->row.is_finished)
+        return name_unfinished(p, h, file);
+    if (file->state == KRC_ARCHIVED_STAGED || file->state == KRC_ARCHIVED_SKIPPED ||
+        (needs_order(p, h->manifest) && follows_kept))
         return 0;
-    int age = age_of(p, h, file, follows_kept);
-    if (age == AGE_UNKNOWN)
-        KRC_TRY(PRUNE_FINDING(p, FILES_SPARED, KRC_IN_TOPIC(h->topic),
-                              "topic %s keeps files whose times are unknown; once they are gone, "
-                              "%s expires them",
-                              h->topic, force_label(p)));
-    if (age != AGE_OLD || p->forces)
-        return age < 0 ? age : age == AGE_OLD;
-    if (p->policy != POLICY_COMPACT)
-        return is_as_committed(p, file);
-    KRC_TRY(PRUNE_FINDING(p, FILES_SPARED, KRC_IN_TOPIC(h->topic),
-                          "topic %s is spared: it is compacted, so an old file may have a key's "
-                          "only value; %s includes it",
-                          h->topic, force_label(p)));
-    return 0;
+    return p->request->retention != NULL ? is_below_points(p, h, file)
+                                         : is_old_enough(p, h, file, follows_kept);
 }
 
 /* ---- One history ----------------------------------------------------------------------------- */
@@ -197,8 +257,9 @@ static int expire_files(const struct prune_planner *p, struct krc_manifest_histo
         follows_kept = !expires;
         keeps_any |= !expires;
         reached = krc_greatest(reached, reach_of_file(h, i));
-        bool waits =
-            file->row.records == 0 || (needs_order(p, h->manifest) && reached > next_file_at(h, i));
+        bool waits = p->request->retention == NULL &&
+                     (file->row.records == 0 ||
+                      (needs_order(p, h->manifest) && reached > next_file_at(h, i)));
         bool ends_history = some.end == h->file_count && !h->is_newest && !keeps_any;
         if (expires && waits && !ends_history && file->storage != NULL)
             continue;
@@ -237,6 +298,8 @@ static int plan_history(const struct prune_planner *p, struct krc_manifest_histo
         return krc_fail_nomem(p->error, strlen(h->topic));
     KRC_TRY(KRC_GROW(p->result->rows, p->result->count, p->error));
     p->result->rows[p->result->count++] = row;
+    if (p->request->retention != NULL)
+        return KRC_OK;
     if (p->policy == POLICY_UNKNOWN && !p->forces && !p->takes_only_missing)
         KRC_TRY(PRUNE_FINDING(p, POLICY_UNKNOWN, KRC_IN_TOPIC(h->topic),
                               "nothing in the archive shows that topic %s is compacted; to be "
@@ -308,8 +371,13 @@ static int plan_topic_prune(struct prune_planner *p, struct krc_manifest_history
     for (struct krc_manifest_history *h = all.first; h < all.end; h++) {
         if (!krc_options_cover(r->options, h->topic, h->partition))
             continue;
-        KRC_TRY(load_topic_of(p, &all, last_of_same_topic(h)));
-        choose_policy(p, &all, last_of_same_topic(h));
+        if (r->retention != NULL) {
+            p->floor = krc_retention_floor(r->retention, h);
+        } else {
+            KRC_TRY(load_topic_of(p, &all, last_of_same_topic(h)));
+            choose_policy(p, &all, last_of_same_topic(h));
+            p->floor = krc_point_floor(&p->topics->point, h);
+        }
         KRC_TRY(plan_history(p, h));
     }
     return KRC_OK;
@@ -319,7 +387,8 @@ int krc_prune_plan(const struct krc_prune_request *r, struct krc_manifest *m, kr
                    krc_error *error)
 {
     struct krc_pruned_topics topics = {0};
-    int rc = krc_pruned_topics_open(&topics, m->storage, r->config, error);
+    int rc =
+        r->retention != NULL ? 0 : krc_pruned_topics_open(&topics, m->storage, r->config, error);
     if (rc == 1)
         rc = krc_report(&result->findings, KRC_FOUND_GROUP_OFFSET, KRC_NOWHERE, error,
                         "groups that are behind may be hidden: grant Describe on the cluster");

@@ -39,6 +39,8 @@ void krc_pruning_free(krc_pruning *pruning)
     free(pruning);
 }
 
+/* On a full disk, files that expire make room for the record.  If the prune is killed just then, readers
+ * miss them until the next one. */
 static int record_expiry(const struct krc_manifest *m, krc_error *error)
 {
     struct krc_strbuf ranges = {0};
@@ -49,8 +51,29 @@ static int record_expiry(const struct krc_manifest *m, krc_error *error)
                          &h->expired);
     }
     int rc = krc_expiry_write(m->storage, m->expiry + 1, &ranges, error);
+    for (size_t i = 0; rc == KRC_E_NO_SPACE && i < m->file_count; i++)
+        if (m->files[i].is_doomed && m->files[i].storage == m->storage &&
+            (rc = m->storage->ops->remove(m->storage, m->files[i].name, error)) >= 0)
+            rc = krc_expiry_write(m->storage, m->expiry + 1, &ranges, error);
     krc_strbuf_free(&ranges);
     return rc;
+}
+
+/* Each record has all earlier ones.  A few stay, for readers that have just listed them, and so that a
+ * slow prune does not find its number free. */
+static int remove_old_records(const struct krc_manifest *m, krc_error *error)
+{
+    enum { RECORDS_KEPT = 16 };
+    int64_t newest;
+    KRC_TRY(krc_series_find(m->storage, KRC_EXPIRY, 0, &newest, error));
+    if (newest > m->expiry + RECORDS_KEPT)
+        return krc_fail(error, KRC_E_BUSY,
+                        "other prunes have changed %s since the plan: run this one again",
+                        m->storage->location);
+    return m->expiry <= RECORDS_KEPT
+               ? KRC_OK
+               : m->storage->ops->remove(
+                     m->storage, krc_series_name(KRC_EXPIRY, m->expiry - RECORDS_KEPT).text, error);
 }
 
 /* NULL: nothing shows that the manifest is older than its files. */
@@ -71,16 +94,48 @@ static int expire_points(const struct krc_prune_request *r, const struct krc_man
         return krc_report(&result->findings, KRC_FOUND_ARCHIVE_UNPROVEN,
                           KRC_IN_PARTITION(h->topic, h->partition), error,
                           "no restore point expires, because " KRC_STRAY_FORMAT, m->path, h->stray);
-    return krc_points_expire(m->storage, r->before_ms,
-                             !krc_option_number(r->options, KRC_OPTION_DRY_RUN), &result->points,
+    bool executes = !krc_option_number(r->options, KRC_OPTION_DRY_RUN);
+    if (r->retention == NULL)
+        return krc_points_expire(m->storage, r->before_ms, executes, &result->points, error);
+    result->points = r->retention->expiring_count;
+    return krc_points_remove(m->storage, r->retention->expiring, executes ? result->points : 0,
                              error);
+}
+
+static int expire_files_of(const struct krc_prune_request *r, struct krc_manifest *m,
+                           krc_pruning *result, krc_error *error)
+{
+    bool executes = !krc_option_number(r->options, KRC_OPTION_DRY_RUN);
+    KRC_TRY(krc_prune_plan(r, m, result, error));
+    if (executes && result->count > 0) {
+        KRC_TRY(record_expiry(m, error));
+        KRC_TRY(r->retention != NULL ? remove_old_records(m, error) : KRC_OK);
+    }
+    if (!executes || krc_option_number(r->options, KRC_OPTION_MISSING_ONLY))
+        return KRC_OK;
+    int rc = krc_prune_sweep(r, m, error);
+    if (rc < 0)
+        krc_error_in(error, "the files have expired, but are not all deleted, so prune again");
+    return rc;
+}
+
+/* Points go before the files that only they need.  If they still serve other partitions, they stay, and
+ * so do those files. */
+static int prune_by_points(const struct krc_prune_request *r, struct krc_manifest *m, bool is_whole,
+                           krc_pruning *result, krc_error *error)
+{
+    if (!is_whole)
+        return krc_fail(error, KRC_E_INVALID, "%s expires whole points: select no topics",
+                        krc_option_label(r->options, KRC_OPTION_KEEP_MS));
+    KRC_TRY(expire_points(r, m, result, error));
+    return result->points < r->retention->expiring_count ? KRC_OK
+                                                         : expire_files_of(r, m, result, error);
 }
 
 /* Earlier points still serve the partitions that are not selected. */
 static int prune_manifest(const struct krc_prune_request *r, struct krc_manifest *m,
                           krc_pruning *result, krc_error *error)
 {
-    bool executes = !krc_option_number(r->options, KRC_OPTION_DRY_RUN);
     size_t selected = 0;
     for (size_t i = 0; i < m->history_count; i++)
         selected += krc_options_cover(r->options, m->histories[i].topic, m->histories[i].partition);
@@ -89,28 +144,25 @@ static int prune_manifest(const struct krc_prune_request *r, struct krc_manifest
         return krc_fail(error, KRC_E_NOT_FOUND,
                         "%s has none of the selected partitions: krc topics -d lists those it has",
                         r->archive);
-    KRC_TRY(krc_prune_plan(r, m, result, error));
-    if (executes && result->count > 0)
-        KRC_TRY(record_expiry(m, error));
-    if (krc_option_number(r->options, KRC_OPTION_MISSING_ONLY))
-        return KRC_OK;
-    int rc = executes ? krc_prune_sweep(r, m, error) : KRC_OK;
-    if (rc < 0)
-        krc_error_in(error, "the files have expired, but are not all deleted, so prune again");
-    else if (selected == m->history_count)
-        rc = expire_points(r, m, result, error);
-    return rc;
+    if (r->retention != NULL)
+        return prune_by_points(r, m, selected == m->history_count, result, error);
+    KRC_TRY(expire_files_of(r, m, result, error));
+    return selected < m->history_count || krc_option_number(r->options, KRC_OPTION_MISSING_ONLY)
+               ? KRC_OK
+               : expire_points(r, m, result, error);
 }
 
-static int prune_archive(const struct krc_prune_request *r, krc_pruning *result, krc_error *error)
+static int load_and_prune(const struct krc_prune_request *r, krc_pruning *result, krc_error *error)
 {
-    if (r->archive == NULL || r->archive[0] == '\0' || r->before_ms < 0)
-        return krc_fail(error, KRC_E_INVALID,
-                        "nothing to prune: name an archive, and a time after 1970");
     const struct krc_manifest_scope scope = {
-        KRC_ALL_FILES.offsets, .until_ms = r->before_ms, krc_options_cover, r->options,
+        KRC_ALL_FILES.offsets,
+        .until_ms = r->retention != NULL ? INT64_MAX : r->before_ms,
+        krc_options_cover,
+        r->options,
         .has_expired = !krc_option_number(r->options, KRC_OPTION_MISSING_ONLY) ||
-                       !krc_location_has(r->archive, KRC_HAS_SERVER)};
+                       !krc_location_has(r->archive, KRC_HAS_SERVER),
+        .until_in = r->retention != NULL ? krc_retention_floor : NULL,
+        .bounds = r->retention};
     struct krc_manifest *m;
     KRC_TRY(krc_manifest_open_part(&m, r->archive, krc_config_get(r->config, "archive.store.file"),
                                    r->config, &scope, error));
@@ -121,21 +173,67 @@ static int prune_archive(const struct krc_prune_request *r, krc_pruning *result,
     return rc < 0 ? rc : KRC_OK;
 }
 
+/* Without log starts, nothing shows which files the points need, so the points stay, too. */
+static int find_retention(const struct krc_prune_request *r, struct krc_retention *retention,
+                          krc_pruning *result, krc_error *error)
+{
+    struct krc_storage *storage = NULL;
+    int rc = krc_storage_open(&storage, r->archive, r->config, error);
+    if (rc >= 0)
+        rc = krc_retention_find(retention, storage,
+                                krc_option_number(r->options, KRC_OPTION_KEEP_MS), error);
+    krc_storage_close(storage);
+    if (rc < 0 || krc_point_knows_what_it_lacks(&retention->oldest))
+        return rc;
+    if (retention->oldest.id == 0 || !krc_point_knows_what_it_lacks(&retention->newest))
+        retention->expiring_count = 0;
+    return krc_report(
+        &result->findings, KRC_FOUND_FILES_SPARED, KRC_NOWHERE, error, "no file expires: %s",
+        rc == 0 ? "the archive has no proven restore point; krc backup saves one"
+        : retention->oldest.id == 0
+            ? "the oldest restore point that is kept is damaged"
+            : "the oldest restore point that is kept is of an earlier release, and has "
+              "no log start offsets");
+}
+
+static int prune_archive(struct krc_prune_request r, krc_pruning *result, krc_error *error)
+{
+    struct krc_retention retention = {0};
+    if (r.archive == NULL || r.archive[0] == '\0' || r.before_ms < 0)
+        return krc_fail(error, KRC_E_INVALID,
+                        "nothing to prune: name an archive, and a time after 1970");
+    if (krc_option_number(r.options, KRC_OPTION_KEEP_MS) == 0)
+        return load_and_prune(&r, result, error);
+    if (r.before_ms != 0 || krc_option_number(r.options, KRC_OPTION_MISSING_ONLY) ||
+        krc_option_number(r.options, KRC_OPTION_IGNORE_POINTS))
+        return krc_fail(error, KRC_E_INVALID, "%s excludes a time, %s and %s",
+                        krc_option_label(r.options, KRC_OPTION_KEEP_MS),
+                        krc_option_label(r.options, KRC_OPTION_MISSING_ONLY),
+                        krc_option_label(r.options, KRC_OPTION_IGNORE_POINTS));
+    r.retention = &retention;
+    int rc = find_retention(&r, &retention, result, error);
+    if (rc >= 0)
+        rc = load_and_prune(&r, result, error);
+    krc_retention_free(&retention);
+    return rc;
+}
+
 int krc_prune(const krc_config *config, const char *archive, int64_t before_ms,
               const krc_options *options, krc_pruning **pruning, krc_error *error)
 {
-    const struct krc_prune_request request = {config, archive, before_ms, options};
+    const struct krc_prune_request request = {config, archive, before_ms, .options = options};
     krc_error why = {0};
     *pruning = NULL;
     KRC_TRY(krc_options_check(options,
                               KRC_USES(FILTER) | KRC_USES(SELECTION) | KRC_USES(PROGRESS) |
-                                  KRC_USES(DRY_RUN) | KRC_USES(MISSING_ONLY) | KRC_USES(FORCE),
+                                  KRC_USES(DRY_RUN) | KRC_USES(MISSING_ONLY) | KRC_USES(FORCE) |
+                                  KRC_USES(KEEP_MS) | KRC_USES(IGNORE_POINTS),
                               "krc_prune", error));
     krc_pruning *result = calloc(1, sizeof *result);
     if (result == NULL)
         return krc_fail_nomem(error, sizeof *result);
     result->findings = krc_findings_for(config);
-    int rc = prune_archive(&request, result, &why);
+    int rc = prune_archive(request, result, &why);
     if (rc < 0)
         krc_pruning_free(result);
     else

@@ -47,7 +47,7 @@ static int add_archived_part(struct krc_backup *b, const struct krc_archived_par
         part->is_doubtful |=
             later[1].cause == KRC_HISTORY_RECREATED && krc_uuid_is_zero(&h->topic_id);
     KRC_TRY(krc_backup_report_unplaced(b->findings, p, error));
-    return report_choice(b, h, error);
+    return b->keeps_to_point ? KRC_OK : report_choice(b, h, error);
 }
 
 int krc_backup_report_unplaced(struct krc_findings *findings,
@@ -80,6 +80,36 @@ static const char *path_of_event(const struct krc_archived_partition *p,
     return gap.file != NULL ? gap.file->path : NULL;
 }
 
+struct later_expiry {
+    const struct krc_manifest_history *history;
+    struct krc_expired expired;
+};
+
+static struct krc_expired *expired_in_history(void *arg, const struct krc_expiry_key *key)
+{
+    struct later_expiry *e = arg;
+    const struct krc_manifest_history *h = e->history;
+    return key->partition == h->partition && key->history == h->number &&
+                   strcmp(key->topic, h->topic) == 0 && strcmp(key->origin, h->journal.id) == 0
+               ? &e->expired
+               : NULL;
+}
+
+int krc_has_expired_meanwhile(const struct krc_manifest_history *h, int64_t *offset,
+                              krc_error *error)
+{
+    struct later_expiry e = {.history = h};
+    int64_t number;
+    KRC_TRY(krc_series_find(h->manifest->storage, KRC_EXPIRY, 0, &number, error));
+    int rc = number > h->manifest->expiry
+                 ? krc_expiry_read(h->manifest->storage, number, expired_in_history, &e, error)
+                 : KRC_OK;
+    int64_t asked = *offset;
+    *offset = krc_expired_skip(&e.expired, asked);
+    free(e.expired.list);
+    return rc < 0 ? rc : *offset > asked;
+}
+
 int krc_backup_report_event(krc_findings *findings, enum krc_found kind,
                             const struct krc_archived_partition *p, const struct krc_event *event,
                             krc_error *error)
@@ -91,21 +121,55 @@ int krc_backup_report_event(krc_findings *findings, enum krc_found kind,
                       event->message);
 }
 
+/* A log without a history was in trouble, and is of any that has its topic's id. */
+static const struct krc_manifest_history *history_of_point(const void *point,
+                                                           const struct krc_manifest_history *h)
+{
+    const struct krc_point_log *log = krc_point_find_log(point, h->topic, h->partition);
+    const struct krc_manifest_history *found = NULL;
+    do
+        if (log != NULL && !krc_uuid_differs(&log->topic_id, &h->topic_id) &&
+            (log->history == 0 || log->history == h->number))
+            found = h;
+    while (!h++->is_newest);
+    return found;
+}
+
+/* Whether the point shows that the topic did not have this partition. */
+static bool is_beyond_point(const struct krc_backup *b, const struct krc_manifest_history *h)
+{
+    const struct krc_point_log *first = krc_point_find_log(&b->point, h->topic, 0);
+    if (!b->keeps_to_point || first == NULL ||
+        krc_point_find_log(&b->point, h->topic, h->partition) != NULL)
+        return false;
+    return (first->partitions > 0 && h->partition >= first->partitions) ||
+           krc_uuid_differs(&first->topic_id, &h->topic_id);
+}
+
+static int add_viewed(struct krc_backup *b, const struct krc_archived_partition *p,
+                      krc_error *error)
+{
+    const struct krc_log_place *place = &p->place;
+    if (!p->is_of_other_topic && !is_beyond_point(b, p->history))
+        return add_archived_part(b, p, error);
+    if (!b->selects(b->selection, place->topic, place->partition) ||
+        (b->keeps_to_point && p->extents.count == 0))
+        return KRC_OK;
+    return krc_report(b->findings, KRC_FOUND_LEFT_OUT,
+                      KRC_IN_PARTITION(place->topic, place->partition), error,
+                      "%s-%d is left out: it %s", place->topic, (int)place->partition,
+                      p->is_of_other_topic ? "belongs to another topic of that name"
+                                           : "did not exist at the point");
+}
+
 int krc_backup_add_archived(struct krc_backup *b, krc_error *error)
 {
-    const struct krc_history_choice choice = {
-        (int32_t)krc_option_number(b->options, KRC_OPTION_HISTORY), b->selects,
-        .selection = b->selection};
+    struct krc_history_choice choice = {(int32_t)krc_option_number(b->options, KRC_OPTION_HISTORY),
+                                        b->selects, b->selection, .pin_arg = &b->point};
+    if (b->keeps_to_point && choice.number == 0)
+        choice.pin = history_of_point;
     KRC_TRY(krc_archive_view_open(&b->view, b->archives, &choice, error));
-    for (size_t i = 0; i < b->view->count; i++) {
-        const struct krc_archived_partition *p = &b->view->partitions[i];
-        if (!p->is_of_other_topic)
-            KRC_TRY(add_archived_part(b, p, error));
-        else if (b->selects(b->selection, p->place.topic, p->place.partition))
-            KRC_TRY(krc_report(b->findings, KRC_FOUND_LEFT_OUT,
-                               KRC_IN_PARTITION(p->place.topic, p->place.partition), error,
-                               "%s-%d is left out: it belongs to another topic of that name",
-                               p->place.topic, (int)p->place.partition));
-    }
+    for (size_t i = 0; i < b->view->count; i++)
+        KRC_TRY(add_viewed(b, &b->view->partitions[i], error));
     return KRC_OK;
 }

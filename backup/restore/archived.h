@@ -17,6 +17,11 @@ int krc_backup_report_unplaced(struct krc_findings *findings,
 /* The offsets and the path of a file. */
 struct krc_spot krc_spot_of_file(const struct krc_manifest_file *file);
 
+/* 1: since the manifest was loaded, a prune has expired the file that has this offset.  That then
+ * moves past all that has expired with it. */
+int krc_has_expired_meanwhile(const struct krc_manifest_history *history, int64_t *offset,
+                              krc_error *error) KRC_MUST_USE;
+
 /* Reports an event of reading, with the file that it is about.  `partition` may be NULL. */
 int krc_backup_report_event(krc_findings *findings, enum krc_found kind,
                             const struct krc_archived_partition *partition,

@@ -71,12 +71,16 @@ static int warn_of_old_point(struct krc_backup *b, krc_error *error)
                                     minutes);
 }
 
+static bool has_limits(const struct krc_backup_range *range)
+{
+    return range->from >= 0 || range->from_ms >= 0 || range->until >= 0 || range->until_ms >= 0 ||
+           range->ends_at_high_watermark;
+}
+
 static int load_chosen_point(struct krc_backup *b, const char *choice, krc_error *error)
 {
     const char *label = krc_option_label(b->options, KRC_OPTION_POINT);
-    const struct krc_backup_range *range = &b->range;
-    if (range->from >= 0 || range->from_ms >= 0 || range->until >= 0 || range->until_ms >= 0 ||
-        range->ends_at_high_watermark)
+    if (has_limits(&b->range))
         return krc_fail(error, KRC_E_INVALID,
                         "%s says which records are restored: give no start and no end", label);
     int64_t number =
@@ -86,14 +90,16 @@ static int load_chosen_point(struct krc_backup *b, const char *choice, krc_error
     if (rc == 0)
         return krc_fail(error, KRC_E_NOT_FOUND,
                         "%s %s: the backup has no such restore point; krc points lists those that "
-                        "krc replay --with-groups has saved",
-                        label, choice);
+                        "it has%s",
+                        label, choice,
+                        number < 0 ? ", and \"none\" restores all saved records" : "");
     if (rc > 0 && number < 0)
         rc = warn_of_old_point(b, error);
-    if (rc < 0 || b->point.reason[0] == '\0')
+    const char *doubt = krc_point_doubt_for(&b->point, b->selects, b->selection);
+    if (rc < 0 || doubt == NULL)
         return rc;
     return POINT_FINDING(NOT_CONSISTENT, KRC_NOWHERE, "point %lld may not be consistent: %s",
-                         (long long)b->point.id, b->point.reason);
+                         (long long)b->point.id, doubt);
 }
 
 /* The last one before the end of the range, or else the newest.  A restore of all records does not
@@ -119,22 +125,44 @@ static int refuse_other_history(const struct krc_backup *b, const struct krc_bac
                     krc_option_label(b->options, KRC_OPTION_HISTORY), (int)history);
 }
 
+static bool is_part_named(const struct krc_backup *b, const struct krc_backup_part *part)
+{
+    const krc_committed_list *named = krc_options_selection(b->options);
+    return krc_committed_find(named, "", part->topic, part->partition) != NULL ||
+           krc_committed_find(named, "", part->topic, KRC_ALL_PARTITIONS) != NULL;
+}
+
+/* A topic that has wholly expired needs no word. */
+static int leave_out_topic(struct krc_backup *b, struct krc_backup_part *part, const char *why,
+                           krc_error *error)
+{
+    bool has_files = part->place == NULL || part->place->keeper == NULL ||
+                     krc_archived(part->place)->extents.count > 0;
+    part->is_selected = false;
+    part->place = NULL;
+    return !has_files ? KRC_OK
+                      : POINT_FINDING(LEFT_OUT, KRC_IN_TOPIC(part->topic),
+                                      "topic %s is left out: it %s point %lld", part->topic, why,
+                                      (long long)b->point.id);
+}
+
 /* Whoever names a topic wants its records. */
 static int leave_out_deleted(struct krc_backup *b, struct krc_backup_part *part, krc_error *error)
 {
-    const krc_committed_list *named = krc_options_selection(b->options);
-    bool is_named = krc_committed_find(named, "", part->topic, part->partition) != NULL ||
-                    krc_committed_find(named, "", part->topic, KRC_ALL_PARTITIONS) != NULL;
-    if (is_named)
+    if (is_part_named(b, part))
         return krc_fail(
             error, KRC_E_NOT_FOUND,
             "topic %s was deleted before point %lld: choose an earlier one from krc points -t %s",
             part->topic, (long long)b->point.id, part->topic);
-    part->is_selected = false;
-    part->place = NULL;
-    return POINT_FINDING(LEFT_OUT, KRC_IN_TOPIC(part->topic),
-                         "topic %s is left out: it was deleted before point %lld", part->topic,
-                         (long long)b->point.id);
+    return leave_out_topic(b, part, "was deleted before", error);
+}
+
+static bool is_younger_than_point(const struct krc_backup *b, const struct krc_backup_part *part)
+{
+    for (size_t i = 0; i < b->point.log_count; i++)
+        if (strcmp(b->point.logs[i].topic, part->topic) == 0)
+            return false;
+    return krc_point_knows_what_it_lacks(&b->point) && !is_part_named(b, part);
 }
 
 static int find_point_log(struct krc_backup *b, struct krc_backup_part *part, krc_error *error)
@@ -151,8 +179,13 @@ static int find_point_log(struct krc_backup *b, struct krc_backup_part *part, kr
                           part->topic));
     if (!b->keeps_to_point)
         return KRC_OK;
-    if (log == NULL && krc_point_has_deleted(&b->point, part->topic))
+    if (log == NULL && krc_point_find_deleted(&b->point, part->topic) != NULL)
         return leave_out_deleted(b, part, error);
+    if (log == NULL && is_younger_than_point(b, part))
+        return leave_out_topic(b, part, "did not exist yet, or was not being saved, at", error);
+    if (log != part->in_point && log->until == 0 &&
+        krc_point_doubt_of(&b->point, log->topic) != NULL)
+        return leave_out_topic(b, part, "was recreated, and not saved, before", error);
     if (log != part->in_point)
         return refuse_other_history(b, part, log->history, error);
     part->until = log != NULL ? log->until : 0;
@@ -164,13 +197,31 @@ static int find_point_log(struct krc_backup *b, struct krc_backup_part *part, kr
                              part->topic, (int)part->partition, (long long)b->point.id);
 }
 
-int krc_backup_choose_point(struct krc_backup *b, krc_error *error)
+/* NULL: the restore keeps to none. */
+static const char *choice_of_point(const struct krc_backup *b)
 {
     const char *choice = krc_option_text(b->options, KRC_OPTION_POINT);
+    if (choice != NULL)
+        return strcmp(choice, "none") == 0 ? NULL : choice;
+    if (has_limits(&b->range) || krc_option_number(b->options, KRC_OPTION_HISTORY) > 0)
+        return NULL;
+    for (size_t i = 0; i < b->archives->count; i++)
+        if (b->archives->manifests[i]->settings.is_backup && b->archives->manifests[i]->is_whole)
+            return "latest";
+    return NULL;
+}
+
+int krc_backup_choose_point(struct krc_backup *b, krc_error *error)
+{
+    const char *choice = choice_of_point(b);
     b->keeps_to_point = choice != NULL;
     if (choice == NULL || *choice < '0' || *choice > '9')
         KRC_TRY(krc_backup_check_newest_point(b, error));
-    KRC_TRY(choice != NULL ? load_chosen_point(b, choice, error) : load_nearest_point(b, error));
+    return choice != NULL ? load_chosen_point(b, choice, error) : load_nearest_point(b, error);
+}
+
+int krc_backup_apply_point(struct krc_backup *b, krc_error *error)
+{
     for (size_t i = 0; i < b->count; i++)
         if (b->parts[i].is_selected)
             KRC_TRY(find_point_log(b, &b->parts[i], error));
@@ -309,7 +360,7 @@ int krc_backup_check_point(struct krc_backup *b, krc_error *error)
         lacking += b->point.logs[i].until > 0 &&
                    b->selects(b->selection, b->point.logs[i].topic, b->point.logs[i].partition);
     for (const struct krc_backup_part *part = b->parts; part < b->parts + b->count; part++) {
-        if (part->in_point == NULL)
+        if (part->in_point == NULL || !part->is_selected)
             continue;
         lacking -= part->in_point->until > 0;
         if (part->in_point->leader_epoch >= 0 && part->last_epoch > part->in_point->leader_epoch)
@@ -318,6 +369,11 @@ int krc_backup_check_point(struct krc_backup *b, krc_error *error)
             KRC_TRY(POINT_FINDING(NOT_CONSISTENT, KRC_IN_TOPIC(part->topic),
                                   "records of topic %s have expired beyond point %lld: choose a "
                                   "later one",
+                                  part->topic, (long long)b->point.id));
+        else if (part->in_point->start >= 0 && part->in_point->start < part->expired_until)
+            KRC_TRY(POINT_FINDING(LEFT_OUT, KRC_IN_TOPIC(part->topic),
+                                  "topic %s is restored without its oldest records: it had them at "
+                                  "point %lld, but they have expired in the backup",
                                   part->topic, (long long)b->point.id));
         if (krc_is_short_of_point(part) && part->read_until < krc_point_needs(part->in_point))
             KRC_TRY(POINT_FINDING(NOT_CONSISTENT, KRC_IN_PARTITION(part->topic, part->partition),

@@ -11,8 +11,11 @@
 /* Reports if an archive has lost its newest point. */
 int krc_backup_check_newest_point(struct krc_backup *backup, krc_error *error) KRC_MUST_USE;
 
-/* Before the survey: loads the point, and gives each part its log in it. */
+/* Before the parts are listed: loads the point, which chooses their histories. */
 int krc_backup_choose_point(struct krc_backup *backup, krc_error *error) KRC_MUST_USE;
+
+/* Before the survey: gives each part its log in the point. */
+int krc_backup_apply_point(struct krc_backup *backup, krc_error *error) KRC_MUST_USE;
 
 /* After it, for each topic: these replace its saved settings and offsets by those that are to be
  * restored.  `part`: any selected one of the topic. */

@@ -46,6 +46,20 @@ static void park(struct krc_backup_cursor *c)
 
 /* ---- Reading --------------------------------------------------------------------------------- */
 
+/* The cluster no longer had those offsets at the point, so the point does not need them.  A file that is
+ * gone is still a fault, unless a prune has just taken it. */
+static bool is_loss_before_point(struct krc_backup_cursor *c, const struct krc_event *event)
+{
+    const struct krc_backup_part *part = c->part;
+    if (!c->backup->keeps_to_point || part->in_point == NULL || event->type != KRC_EVENT_LOST ||
+        event->to > part->in_point->start || part->place->keeper == NULL)
+        return false;
+    return krc_found_of_event(event) == KRC_FOUND_OFFSETS_LOST ||
+           (!c->backup->is_surveyed &&
+            krc_has_expired_meanwhile(krc_archived(part->place)->history, &(int64_t){event->from},
+                                      NULL) == 1);
+}
+
 /* After the survey, a loss that it has not reported must not leave a hole in the target. */
 static void report_event(void *arg, const struct krc_event *event,
                          const struct krc_offset_update *reset)
@@ -54,6 +68,15 @@ static void report_event(void *arg, const struct krc_event *event,
     (void)reset;
     if (event->type == KRC_EVENT_CAUGHT_UP)
         return;
+    if (is_loss_before_point(c, event)) {
+        if (!krc_has_repartition_name(c->part->topic))
+            (void)!krc_report(
+                c->backup->findings, KRC_FOUND_LEFT_OUT, KRC_IN_TOPIC(c->part->topic), &c->failure,
+                "the backup lacks old records of topic %s, which the cluster no longer "
+                "had at point %lld either",
+                c->part->topic, (long long)c->backup->point.id);
+        return;
+    }
     if (event->type == KRC_EVENT_LOST && krc_has_repartition_name(c->part->topic) &&
         (!c->backup->is_surveyed || event->to <= c->part->purged_until)) {
         c->purged_until = event->to; /* the groups decide whether that is a loss */

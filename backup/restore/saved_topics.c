@@ -101,7 +101,11 @@ int krc_backup_load_saved(struct krc_backup *b, const struct krc_backup_part *pa
     if (first == count)
         return KRC_OK;
     KRC_TRY(find_saved(b, &parts[first], saved, error));
-    if (saved->may_lack_groups)
+    const struct krc_point_log *log = b->keeps_to_point ? parts[first].in_point : NULL;
+    if (log != NULL && log->partitions > 0 && saved->partitions > 0)
+        saved->partitions = log->partitions;
+    if (saved->may_lack_groups &&
+        (log == NULL || log->partitions == 0)) /* else its reason says so */
         KRC_TRY(krc_report(b->findings, KRC_FOUND_GROUPS_MISSING, KRC_NOWHERE, error,
                            "the backup may lack groups: it was saved without the rights to "
                            "see all; check the target's with krc offsets groups"));
@@ -126,8 +130,7 @@ static int check_saved_name(struct krc_backup *b, const char *name, krc_error *e
             return KRC_OK;
     if (!b->selects(b->selection, topic, 0))
         return KRC_OK;
-    /* a point that has log starts was also checked for topics that it lacks */
-    bool is_younger = b->keeps_to_point && b->point.logs->start >= 0 &&
+    bool is_younger = b->keeps_to_point && krc_point_knows_what_it_lacks(&b->point) &&
                       krc_point_find_log(&b->point, topic, 0) == NULL;
     return krc_report(
         b->findings, is_younger ? KRC_FOUND_LEFT_OUT : KRC_FOUND_PARTITION_MISSING,

@@ -3,10 +3,10 @@
  */
 #include "backup/verify/archive.h"
 
-#include "backup/points/shelf.h"
 #include "backup/restore/archived.h"
 #include "backup/restore/at_point.h"
 #include "backup/restore/saved_topics.h"
+#include "backup/verify/points.h"
 #include "archive/commit.h"
 #include "archive/left_out.h"
 #include "archive/reading/segments.h"
@@ -25,7 +25,10 @@ struct proving {
     struct krc_checksum last_schema; /* that was checked */
     const struct krc_archived_partition *partition;
     struct krc_archive_summary summary;
-    bool is_damaged;   /* that partition */
+    bool is_damaged; /* that partition */
+    struct krc_archive_flaws flaws;
+    const struct krc_manifest *manifest; /* of that partition */
+    bool leaves_losses_to_points;
     krc_error failure; /* in an event */
     krc_error *error;
 };
@@ -39,28 +42,51 @@ static int keep_going(struct proving *v, struct krc_spot spot, int rc)
     if (rc != KRC_E_CORRUPT && rc != KRC_E_IO && rc != KRC_E_TOO_LARGE && rc != KRC_E_UNSUPPORTED &&
         rc != KRC_E_INVALID && rc != KRC_E_MISMATCH)
         return rc;
+    if (spot.from >= 0 &&
+        krc_has_expired_meanwhile(v->partition->history, &(int64_t){spot.from}, NULL) == 1)
+        return KRC_OK;
     v->is_damaged = true;
+    if (spot.partition >= 0)
+        KRC_TRY(krc_flaws_add(
+            &v->flaws, (struct krc_archive_flaw){v->partition->history, spot.from, .to = spot.to},
+            v->error));
     return FINDING(v, FILE_DAMAGED, spot, "%s", v->error->message);
 }
 
 /* ---- Records --------------------------------------------------------------------------------- */
 
+static int take_event(struct proving *v, enum krc_found kind, const struct krc_event *event)
+{
+    const struct krc_manifest_history *h = v->partition->history;
+    struct krc_archive_flaw flaw = {h, event->from, .to = event->to};
+    if (kind == KRC_FOUND_FILE_MISSING || kind == KRC_FOUND_FILE_DAMAGED) {
+        int has_expired = krc_has_expired_meanwhile(h, &(int64_t){event->from}, &v->failure);
+        if (has_expired != 0)
+            return has_expired;
+        v->is_damaged |= kind == KRC_FOUND_FILE_DAMAGED;
+        KRC_TRY(krc_flaws_add(&v->flaws, flaw, &v->failure));
+    } else if (kind == KRC_FOUND_OFFSETS_LOST && v->leaves_losses_to_points) {
+        flaw.message = event->message;
+        return krc_flaws_add(&v->flaws, flaw, &v->failure);
+    }
+    return krc_backup_report_event(v->checks.findings, kind, v->partition, event, &v->failure);
+}
+
 static void keep_event(void *arg, const struct krc_event *event,
                        const struct krc_offset_update *reset)
 {
-    struct proving *v = arg;
-    enum krc_found kind =
-        event->type == KRC_EVENT_SKIPPED ? KRC_FOUND_FILE_DAMAGED : krc_found_of_event(event);
     (void)reset;
-    v->is_damaged |= kind == KRC_FOUND_FILE_DAMAGED;
     if (event->type != KRC_EVENT_CAUGHT_UP)
-        (void)!krc_backup_report_event(v->checks.findings, kind, v->partition, event, &v->failure);
+        (void)take_event(arg,
+                         event->type == KRC_EVENT_SKIPPED ? KRC_FOUND_FILE_DAMAGED
+                                                          : krc_found_of_event(event),
+                         event);
 }
 
-static int count_items(struct proving *v, struct krc_tracker *tracker)
+static int count_items(struct proving *v, struct krc_tracker *tracker, int64_t from)
 {
     struct krc_item item;
-    KRC_TRY(krc_tracker_assign(tracker, KRC_EARLIEST, NULL, v->error));
+    KRC_TRY(krc_tracker_assign(tracker, from, NULL, v->error));
     for (;;) {
         KRC_TRY(krc_tracker_next(tracker, &v->scratch, &item, v->error));
         KRC_TRY(krc_return(v->failure.code, &v->failure, v->error));
@@ -72,7 +98,8 @@ static int count_items(struct proving *v, struct krc_tracker *tracker)
     }
 }
 
-static int read_all_records(struct proving *v)
+/* `*from` moves to where it has ended. */
+static int read_records_from(struct proving *v, int64_t *from)
 {
     const struct krc_log_place *log = &v->partition->place;
     struct krc_topic_partition place = {log->topic, log->partition, log->topic_id};
@@ -80,10 +107,23 @@ static int read_all_records(struct proving *v)
     struct krc_source *source;
     KRC_TRY(krc_archive_source_new(&source, log, v->config, v->codecs, v->error));
     krc_tracker_open(&tracker, &place, source, keep_event, v);
-    int rc = count_items(v, &tracker);
+    int rc = count_items(v, &tracker, *from);
+    *from = krc_greatest(tracker.offsets.position, krc_greatest(*from, v->partition->start));
     v->summary.account = tracker.offsets.account;
     v->summary.undecided = source->ops->undecided(source);
     krc_tracker_close(&tracker);
+    return rc;
+}
+
+/* A prune may delete a file under its reader. */
+static int read_all_records(struct proving *v)
+{
+    int64_t from = KRC_EARLIEST;
+    int rc;
+    do
+        rc = read_records_from(v, &from);
+    while (rc < 0 && rc != KRC_E_INTERRUPTED &&
+           krc_has_expired_meanwhile(v->partition->history, &from, NULL) == 1);
     return rc;
 }
 
@@ -186,6 +226,8 @@ static int check_all_files(struct proving *v, struct krc_extents *unproven)
 static int check_history(struct proving *v, const struct krc_archived_partition *p)
 {
     struct krc_extents unproven = {0};
+    if (v->manifest != p->history->manifest)
+        v->leaves_losses_to_points = krc_is_run_by_backup(v->manifest = p->history->manifest);
     v->partition = p;
     v->is_damaged = false;
     v->summary =
@@ -271,75 +313,6 @@ static int check_deleted_topics(struct proving *v, struct krc_backup *b,
     return KRC_OK;
 }
 
-struct point_proving {
-    struct proving *v;
-    const struct krc_manifest *m;
-    struct krc_manifest *later; /* loaded after a point that is ahead of the other; NULL: not yet */
-    bool has_reported;
-};
-
-/* The first selected log that the point needs more of; NULL: none. */
-static const struct krc_point_log *log_ahead(const struct point_proving *p,
-                                             const struct krc_saved_point *point)
-{
-    const struct krc_manifest *m = p->later != NULL ? p->later : p->m;
-    for (size_t i = 0; i < point->log_count; i++) {
-        const struct krc_point_log *log = &point->logs[i];
-        const struct krc_manifest_history *h =
-            krc_manifest_find(p->m, log->topic, log->partition, INT32_MAX);
-        if (!p->m->is_whole || (h != NULL && h->is_read_as_log) || krc_point_needs(log) <= 0 ||
-            !p->v->checks.selects(p->v->checks.selection, log->topic, log->partition))
-            continue;
-        h = krc_manifest_find(m, log->topic, log->partition, INT32_MAX);
-        if (h == NULL || h->number < log->history ||
-            (h->number == log->history && h->account.to < krc_point_needs(log)))
-            return log;
-    }
-    return NULL;
-}
-
-/* A running backup may have saved the point since the manifest was loaded.  The newest comes first. */
-static int check_point_is_covered(struct point_proving *p, const struct krc_saved_point *point)
-{
-    const struct krc_manifest *m = p->m;
-    bool is_local_store = m->origin != KRC_FROM_JOURNAL && krc_location_has(m->path, KRC_HAS_PATHS);
-    if (p->has_reported || log_ahead(p, point) == NULL)
-        return KRC_OK;
-    if (p->later == NULL)
-        KRC_TRY(krc_manifest_open_part(&p->later, m->storage->location,
-                                       is_local_store ? m->path : NULL, p->v->config, &KRC_NO_FILES,
-                                       p->v->error));
-    const struct krc_point_log *log = log_ahead(p, point);
-    if ((p->has_reported = log != NULL))
-        return krc_report(p->v->checks.findings, KRC_FOUND_MANIFEST_OUTDATED,
-                          KRC_IN_PARTITION(log->topic, log->partition), p->v->error,
-                          "point %lld needs %s-%d up to offset %lld, but %s ends earlier: "
-                          "copy the archive again, or choose an earlier point",
-                          (long long)point->id, log->topic, (int)log->partition,
-                          (long long)krc_point_needs(log), m->path);
-    return KRC_OK;
-}
-
-static int check_one_point(void *arg, int64_t id, krc_error *error)
-{
-    struct point_proving *p = arg;
-    struct krc_saved_point point = {0};
-    int rc = krc_point_load(&point, p->m->storage, id, error);
-    if (rc == 1)
-        rc = check_point_is_covered(p, &point);
-    krc_saved_point_free(&point);
-    KRC_TRY(keep_going(p->v, KRC_NOWHERE, rc));
-    return 0;
-}
-
-static int check_points(struct proving *v, const struct krc_manifest *m)
-{
-    struct point_proving p = {v, .m = m};
-    int rc = krc_points_each(m->storage, KRC_LAST_POINT, check_one_point, &p, v->error);
-    krc_manifest_close(p.later);
-    return rc;
-}
-
 static int check_saved_schemas(struct proving *v, struct krc_storage *storage)
 {
     struct krc_listing l = {KRC_LIST_FILES, .prefix = KRC_SAVED_SCHEMAS};
@@ -385,7 +358,10 @@ static int check_saved_files(struct proving *v, struct krc_backup *b)
     }
     for (size_t i = 0; i < v->archives->count; i++) {
         KRC_TRY(check_deleted_topics(v, b, &v->archives->manifests[i]->listing));
-        KRC_TRY(check_points(v, v->archives->manifests[i]));
+        KRC_TRY(krc_verify_points(
+            v->archives->manifests[i], v->config,
+            &(struct krc_point_checks){b->selects, b->selection, v->checks.findings}, &v->flaws,
+            v->error));
         KRC_TRY(check_saved_schemas(v, v->archives->manifests[i]->storage));
     }
     KRC_TRY(krc_backup_check_newest_point(b, v->error));
@@ -441,6 +417,7 @@ int krc_verify_archives(struct krc_archives *archives, const struct krc_archive_
     if (v.checks.selects == NULL)
         v.checks.selects = selects_all;
     int rc = prove(&v);
+    krc_flaws_free(&v.flaws);
     krc_buffer_free(&v.scratch);
     krc_codecs_free(v.codecs);
     krc_config_free(v.config);

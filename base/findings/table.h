@@ -120,6 +120,13 @@
     X(POINT_DAMAGED, "point-damaged", INCOMPLETE, \
       "A restore point is missing, or cannot be read.", \
       "Put its file back, or choose another point.") \
+    X(RUN_FAILED, "run-failed", INCOMPLETE, \
+      "The last run of a backup has failed, has found a loss, or was killed.", \
+      "Remove the cause that the message names, and run krc backup again. If files are damaged " \
+      "or missing, run krc repair first.") \
+    X(BACKUP_STALE, "backup-stale", INCOMPLETE, \
+      "A backup has no restore point, or no run has confirmed its newest one within --max-age.", \
+      "Check that krc backup is still started, and that it ends.") \
     X(GROUPS_MISSING, "groups-missing", INCOMPLETE, \
       "The offsets of a group were not saved, restored or moved, or the brokers may have hidden " \
       "groups.", \

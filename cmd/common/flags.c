@@ -9,6 +9,7 @@
 
 #include "cmd/common/offset_spec.h"
 #include "cmd/common/report.h"
+#include "cmd/common/times.h"
 
 bool cmd_flag_is(const struct cmd_flag *flag, const char *typed)
 {
@@ -56,6 +57,12 @@ int cmd_set_number(void *target, const struct cmd_flag *flag, const char *typed,
         return cmd_usage("%s \"%s\": must be %" PRId64 " or greater", typed, value, flag->least);
     return cmd_usage("%s \"%s\": must be from %" PRId64 " to %" PRId64, typed, value, flag->least,
                      most);
+}
+
+int cmd_set_period(void *target, const struct cmd_flag *flag, const char *typed, char *value)
+{
+    const char *fault = cmd_parse_period(value, place_of(target, flag));
+    return fault == NULL ? CMD_DONE : cmd_usage("%s \"%s\": %s", typed, value, fault);
 }
 
 /* "a|b|c" as "a, b or c". */

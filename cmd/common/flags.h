@@ -57,6 +57,7 @@ bool cmd_flag_is_shown(const struct cmd_section *section, const struct cmd_flag 
 cmd_flag_fn cmd_set_true;     /* a bool */
 cmd_flag_fn cmd_set_text;     /* a const char * */
 cmd_flag_fn cmd_set_number;   /* an int64_t from `least` to `most` (0: INT64_MAX) */
+cmd_flag_fn cmd_set_period;   /* an int64_t of milliseconds, from "30d" */
 cmd_flag_fn cmd_set_choice;   /* an enum: `least` plus the place of the value in "a|b" */
 cmd_flag_fn cmd_set_constant; /* a bool: the flag has one value only */
 

@@ -9,7 +9,6 @@
 #include <stdio.h>
 
 #include "archive/storage.h"
-#include "backup/back_up.h"
 #include "admin/topics.h"
 #include "backup/verify/archive.h"
 #include "backup/verify/logs.h"

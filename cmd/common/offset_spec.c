@@ -77,6 +77,23 @@ bool cmd_parse_until(const char *text, struct cmd_offset_spec *until)
            (cmd_parse_number(text, &until->number) && until->number >= 0);
 }
 
+bool cmd_parse_time(const char *text, struct cmd_offset_spec *time)
+{
+    bool is_date = strspn(text, "0123456789") == 4 && text[4] == '-';
+    return is_date ? parse_time(text, time) : cmd_parse_until(text, time) && time->kind == CMD_TIME;
+}
+
+void cmd_warn_of_seconds(const struct cmd_offset_spec *where)
+{
+    char text[40];
+    if (where->kind != CMD_TIME || where->number < 100000000 || where->number > 9999999999)
+        return;
+    cmd_format_datetime(where->number, text);
+    cmd_say("warning: @%" PRId64 " is in milliseconds, which is %s; for seconds, use @%" PRId64
+            "000",
+            where->number, text, where->number);
+}
+
 /* ---- What is looked up ---------------------------------------------------------------------- */
 
 static void ask(struct cmd_asked *asked, enum krc_offset_kind kind, int64_t timestamp_ms)

@@ -28,6 +28,12 @@ bool cmd_parse_number(const char *text, int64_t *number);
 bool cmd_parse_from(const char *text, struct cmd_offset_spec *from, struct cmd_offset_spec *until);
 bool cmd_parse_until(const char *text, struct cmd_offset_spec *until);
 
+/* @TIME, or a date or an ISO time without the @. */
+bool cmd_parse_time(const char *text, struct cmd_offset_spec *time);
+
+/* Warns of a time that looks like seconds since 1970. */
+void cmd_warn_of_seconds(const struct cmd_offset_spec *time);
+
 /*
  * Resolve them for one partition, to what krc_assign takes. First cmd_ask_... adds the queries that
  * are needed, then all are sent together, then cmd_resolve_... reads the answers in the same order;

@@ -22,7 +22,7 @@ void cmd_progress_begin(struct cmd_progress *progress, bool wanted)
                               .next_ms = now + EVERY_MS};
 }
 
-static void format_bytes(double bytes, char text[32])
+void cmd_format_bytes(double bytes, char text[32])
 {
     static const char *const units[] = {"B", "KiB", "MiB", "GiB", "TiB"};
     size_t unit = 0;
@@ -57,8 +57,8 @@ static void draw(struct cmd_progress *progress)
     int64_t now = cmd_clock_ms(), elapsed = now - progress->begun_ms;
     if (now < progress->next_ms)
         return;
-    format_bytes((double)numbers->bytes, bytes);
-    format_bytes((double)numbers->bytes * 1000 / (double)elapsed, rate);
+    cmd_format_bytes((double)numbers->bytes, bytes);
+    cmd_format_bytes((double)numbers->bytes * 1000 / (double)elapsed, rate);
     format_left(numbers, elapsed, left);
     if (progress->is_caught_up)
         snprintf(line, sizeof line, "%" PRId64 " records, %s, caught up", numbers->records, bytes);

@@ -3,6 +3,8 @@
  */
 #include "cmd/common/run.h"
 
+#include <string.h>
+
 #include "cmd/common/library.h"
 #include "cmd/common/parse.h"
 #include "cmd/common/report.h"
@@ -68,6 +70,18 @@ static int obeying(const struct cmd_source *source, int status)
 {
     cmd_obey(&source->messages, source->config);
     return status;
+}
+
+int cmd_set_common(void *source, const struct cmd_flag *flag, const char *typed, char *value)
+{
+    static const struct cmd_flag *const tables[] = {cmd_log_flags, cmd_reading_flags,
+                                                    cmd_message_flags};
+    for (size_t i = 0; i < sizeof tables / sizeof *tables; i++)
+        for (const struct cmd_flag *f = tables[i]; f->set != NULL; f++)
+            if (flag->letter != 0 ? f->letter == flag->letter
+                                  : f->name != NULL && strcmp(f->name, flag->name) == 0)
+                return f->set(source, f, typed, value);
+    return cmd_usage("unknown flag %s", typed);
 }
 
 int cmd_run(const struct cmd_command *self, void *arguments, struct cmd_source *source, int argc,

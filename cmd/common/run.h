@@ -22,6 +22,10 @@ int cmd_run(const struct cmd_command *self, void *arguments, struct cmd_source *
         "Messages, on stderr", cmd_message_flags, offsetof(type, field), shown  \
     }
 
+/* For a command that takes only some of those flags, and whose arguments begin with a cmd_source: does
+ * what the flag of that name does in other commands. */
+cmd_flag_fn cmd_set_common;
+
 extern const struct cmd_note cmd_exit_notes[], /* environment, exit status */
     cmd_record_notes[];                        /* that, after the fields of JSON lines */
 

@@ -479,17 +479,6 @@ int cmd_limit_timeout(krc_config *config, int64_t timeout_ms)
 }
 
 /* Milliseconds that would be a recent time if they were seconds. */
-static void warn_of_seconds(const struct cmd_offset_spec *where)
-{
-    char text[40];
-    if (where->kind != CMD_TIME || where->number < 100000000 || where->number > 9999999999)
-        return;
-    cmd_format_datetime(where->number, text);
-    cmd_say("warning: @%" PRId64 " is in milliseconds, which is %s; for seconds, use @%" PRId64
-            "000",
-            where->number, text, where->number);
-}
-
 static void warn(const struct cmd_source *source)
 {
     char text[512];
@@ -534,8 +523,8 @@ int cmd_source_check(struct cmd_source *source, const char *command)
     if (status != CMD_DONE)
         return status;
     bool is_cluster = cmd_source_is_cluster(source);
-    warn_of_seconds(&source->from);
-    warn_of_seconds(&source->until);
+    cmd_warn_of_seconds(&source->from);
+    cmd_warn_of_seconds(&source->until);
     warn_of_unused_registry(source);
     if (is_cluster)
         warn(source);

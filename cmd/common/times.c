@@ -167,6 +167,26 @@ bool cmd_parse_duration(const char *text, int64_t *ms)
     return true;
 }
 
+const char *cmd_parse_period(const char *text, int64_t *ms)
+{
+    static const struct {
+        const char *name;
+        int64_t ms;
+    } units[] = {{"s", 1000}, {"min", 60000}, {"h", 3600000}, {"d", DAY_MS}, {"w", 7 * DAY_MS}};
+    int64_t number = 0;
+    const char *p = text;
+    for (; *p >= '0' && *p <= '9' && number < MAX_NUMBER / 10; p++)
+        number = 10 * number + (*p - '0');
+    for (size_t i = 0; number > 0 && i < sizeof units / sizeof *units; i++)
+        if (strcmp(p, units[i].name) == 0) {
+            *ms = number * units[i].ms;
+            return NULL;
+        }
+    return number > 0 && (*p == 'm' || *p == 'M')
+               ? "minutes or months? Use min for minutes, and d or w for longer times"
+               : "use a whole number above 0 with s, min, h, d or w, such as 30d";
+}
+
 void cmd_format_datetime(int64_t ms, char text[40])
 {
     int64_t part = ((ms % 1000) + 1000) % 1000;

@@ -14,6 +14,9 @@ bool cmd_parse_moment(const char *text, int64_t *ms);
 /* An ISO 8601 duration of days and less: P1D, PT1H30M, P2DT0.5S. */
 bool cmd_parse_duration(const char *text, int64_t *ms);
 
+/* A number above 0 with s, min, h, d or w: NULL, or what is wrong. */
+const char *cmd_parse_period(const char *text, int64_t *ms);
+
 /* YYYY-MM-DDThh:mm:ss.mmmZ */
 void cmd_format_datetime(int64_t ms, char text[40]);
 

@@ -56,6 +56,13 @@ struct krc_durable {
     int64_t kept_from;  /* where the history begins, or the last loss of this run ends */
 };
 
+/* All zero, except in the replay of krc_run_backup.  That gives a new directory journals, begins a new
+ * segment in each run, and does not wait for ever. */
+struct krc_backup_role {
+    bool (*covers)(void *arg, const char *topic, bool is_internal); /* from any thread */
+    void *arg;
+};
+
 struct krc_config {
     char **log_dirs; /* paths, in the order given */
     size_t log_dir_count;
@@ -142,11 +149,17 @@ struct krc_config {
     void *token_arg;
     void (*caught_up)(void *arg, bool is_caught_up);               /* NULL: none */
     void (*durable)(void *arg, const struct krc_durable *durable); /* the same, from any thread */
-    krc_stats *stats;                                              /* NULL: none */
-    krc_findings *findings;                                        /* the same */
-    char ignored[480]; /* a note that names the properties without effect; "": none */
-    char *exposed;     /* a properties file with secrets that others can read; NULL: none */
+    struct krc_backup_role backup;
+    krc_stats *stats;       /* NULL: none */
+    krc_findings *findings; /* the same */
+    char ignored[480];      /* a note that names the properties without effect; "": none */
+    char *exposed;          /* a properties file with secrets that others can read; NULL: none */
 };
+
+static inline bool krc_is_backup(const krc_config *config)
+{
+    return config->backup.covers != NULL;
+}
 
 static inline void krc_log_event(const krc_config *config, const struct krc_event *event)
 {

@@ -43,23 +43,25 @@ __all__ += ["Translated", "Translation"]
 __all__ += ["ArchiveFile", "ArchiveFiles", "Backup", "Presence", "Verification", "Verified",
             "back_up", "list_files", "verify_archive"]
 __all__ += ["RestorePoint", "list_points", "Pruned", "Pruning", "prune"]
+__all__ += ["BackupStatus", "check_backup", "run_backup"]
 
 if _typing.TYPE_CHECKING:
     from ._admin import Admin, Plan, Restore
     from ._admin_archives import (ArchiveFiles, Backup, Pruning, Verification, back_up, list_files,
                                   list_points, prune, verify_archive)
     from ._admin_lists import Offsets, Transactions, Translation
-    from ._admin_types import (AdminProgress, ArchiveFile, Change, ChangeStatus, Committed,
-                               Comparison, Group, Lag, Member, Migration, OffsetRange, Presence,
-                               Pruned, Restored, RestoreFinding, RestorePoint, Severity,
+    from ._admin_types import (AdminProgress, ArchiveFile, BackupStatus, Change, ChangeStatus,
+                               Committed, Comparison, Group, Lag, Member, Migration, OffsetRange,
+                               Presence, Pruned, Restored, RestoreFinding, RestorePoint, Severity,
                                Transaction, TransactionalId, TransactionState, TransactionSummary,
                                Translated, Verdict, Verified)
+    from ._backup import check_backup, run_backup
 else:
     def __getattr__(name: str) -> object:
         """Imports the admin part at its first use, so that a consumer does not pay for it."""
         if name in __all__:
-            from . import _admin, _admin_archives, _admin_lists, _admin_types
-            for module in (_admin_types, _admin_lists, _admin, _admin_archives):
+            from . import _admin, _admin_archives, _admin_lists, _admin_types, _backup
+            for module in (_admin_types, _admin_lists, _admin, _admin_archives, _backup):
                 if hasattr(module, name):
                     return globals().setdefault(name, getattr(module, name))
         raise AttributeError(f"module 'krc' has no attribute {name!r}")

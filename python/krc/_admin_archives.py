@@ -112,17 +112,22 @@ class Pruning(Rows[Pruned]):
             log.warning("%s", finding.message)
 
 
-def prune(archive: Path, partitions: Selection | None = None, *, before_ms: int,
-          execute: bool = False, missing_only: bool = False, force: bool = False,
+def prune(archive: Path, partitions: Selection | None = None, *, before_ms: int | None = None,
+          keep_ms: int | None = None, execute: bool = False, missing_only: bool = False,
+          force: bool = False, ignore_points: bool = False,
           properties: Properties | None = None, config_file: Path | None = None,
           findings: Findings | None = None) -> Pruning:
     """Expires the finished files whose records are all older, as `krc prune` does.
 
-    Without `execute`, it only plans.  The other arguments are that command's, and list_files()'s.
+    With `keep_ms` in place of `before_ms`, it expires by restore points.  Without `execute`, it
+    only plans.  The other arguments are that command's, and list_files()'s.
     """
+    if (before_ms is None) == (keep_ms is None):
+        raise TypeError("prune() needs either before_ms or keep_ms")
     config = Config(properties or {}, config_file, None, findings)
-    options = Options(dry_run=not execute, missing_only=missing_only, force=force)
-    config.long_call(lib.krc_prune, config.pointer, text(archive), integer(before_ms),
+    options = Options(dry_run=not execute, missing_only=missing_only, force=force, keep_ms=keep_ms,
+                      ignore_points=ignore_points)
+    config.long_call(lib.krc_prune, config.pointer, text(archive), integer(before_ms or 0),
                      options.select(partitions), found := Object(lib.krc_pruning_free))
     return Pruning(found)
 

@@ -123,6 +123,14 @@ class RestorePoint(Structure):
                 ("reason", c_char_p)]
 
 
+class BackupStatus(Structure):
+    _fields_ = [("is_ok", c_bool), ("problem", c_char_p), *fields(c_int64, "point point_ms"),
+                ("is_consistent", c_bool),
+                *fields(c_int64, "confirmed_ms oldest_point oldest_point_ms topics partitions"),
+                *fields(c_int64, "groups files bytes run_begun_ms run_ended_ms"),
+                ("is_running", c_bool), ("failure", c_char_p)]
+
+
 class Pruned(Structure):
     _fields_ = [("topic", c_char_p), *fields(c_int32, "partition history"),
                 *fields(c_int64, "files records bytes missing last_offset")]
@@ -195,6 +203,9 @@ FUNCTIONS: dict[str, tuple[Any, ...]] = {  # the result, then the parameters
     "krc_admin_apply": (c_int, P, P, P, ERROR),
     "krc_findings_add_plan": (None, P, P),
     "krc_findings_add_translation": (None, P, P),
+    "krc_run_backup": (c_int, P, c_char_p, P, ERROR),
+    "krc_check_backup": (c_int, P, c_char_p, P, OUT, ERROR),
+    "krc_backup_status_free": (None, P),
     "krc_back_up": (c_int, P, POINTER(_native.ReplayOptions), ERROR),
     "krc_admin_save_groups": (c_int, P, c_char_p, P, ERROR),
     "krc_restore_at": (POINTER(Restored), P, c_size_t),

@@ -244,6 +244,31 @@ class RestorePoint:
 
 
 @dataclass(frozen=True, kw_only=True)
+class BackupStatus:
+    """The result of check_backup().  It is true if the backup is well.  None: unknown."""
+    is_ok: bool
+    problem: str | None  # the first reason why it is not
+    point: int | None  # the id of the newest restore point
+    point_ms: int | None
+    is_consistent: bool  # in the selected topics
+    confirmed_ms: int | None  # when a run last found the cluster like that point
+    oldest_point: int | None
+    oldest_point_ms: int | None
+    topics: int  # this and the next two: of the newest point
+    partitions: int
+    groups: int
+    files: int | None  # of the whole archive
+    bytes: int | None
+    run_begun_ms: int | None
+    run_ended_ms: int | None
+    is_running: bool
+    failure: str | None  # of the last run
+
+    def __bool__(self) -> bool:
+        return self.is_ok
+
+
+@dataclass(frozen=True, kw_only=True)
 class Pruned:
     """What prune() expires in one history of a partition."""
     topic: str

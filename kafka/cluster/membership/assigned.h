@@ -22,6 +22,9 @@ struct krc_member_settings {
     int64_t session_timeout_ms;
     int64_t heartbeat_interval_ms; /* classic only; else the coordinator decides */
     int64_t max_poll_interval_ms;  /* also the rebalance time-out */
+    /* Whether to subscribe to a topic that a pattern matches; NULL: always. */
+    bool (*accepts)(void *arg, const char *topic, bool is_internal);
+    void *accepts_arg;
 };
 
 enum krc_owned_phase {

@@ -39,6 +39,8 @@ def words_of(job):
         "jsonl": ["replay", "-t", first, "--to", second],
         "parquet": ["replay", "-t", first, "--to", second, "--format", "parquet"],
         "backup": ["replay", "-t", first, "--to", second, "--format", "segment", "--with-groups"],
+        "cluster": ["backup", "-t", first, "--to", second],
+        "status": ["status", first, "--max-age", f"{second[:-3]}s"],
         "verify": ["verify", "-d", first],
         "files": ["files", first],
         "points": ["points", first],
@@ -110,6 +112,10 @@ def by_python(job):
                 )
             case "backup":
                 krc.back_up(job.properties, job.first, to=job.second, findings=findings)
+            case "cluster":
+                krc.run_backup(job.properties, topic=job.first, to=job.second, findings=findings)
+            case "status":
+                krc.check_backup(job.first, max_age_ms=job.second, **how)
             case "verify":
                 krc.verify_archive(job.first, **how)
             case "files":

@@ -108,6 +108,24 @@ static int plan_restore(const char *archive, char *option)
     return 0;
 }
 
+/* What is wrong is a finding already. */
+static int back_up(const char *topic, const char *to)
+{
+    TRY(krc_options_set(options, "topic", topic, &error));
+    return krc_run_backup(config, to, options, &error) < 0 && !krc_findings_verdict(findings, true)
+               ? -1
+               : 0;
+}
+
+static int check_backup(const char *archive, const char *max_age_ms)
+{
+    struct krc_backup_status *status;
+    TRY(krc_options_set(options, "max-age-ms", max_age_ms, &error));
+    TRY(krc_check_backup(config, archive, options, &status, &error));
+    krc_backup_status_free(status);
+    return 0;
+}
+
 static int open_both(const char *copy)
 {
     TRY(krc_admin_open(&admin, config, &error));
@@ -146,6 +164,8 @@ static int run(const char *verb, char *first, char *second, char **properties)
            : strcmp(verb, "jsonl") == 0     ? replay_as(KRC_REPLAY_JSONL, first, second)
            : strcmp(verb, "parquet") == 0   ? replay_as(KRC_REPLAY_PARQUET, first, second)
            : strcmp(verb, "backup") == 0    ? replay_as(KRC_REPLAY_SEGMENT, first, second)
+           : strcmp(verb, "cluster") == 0   ? back_up(first, second)
+           : strcmp(verb, "status") == 0    ? check_backup(first, second)
            : strcmp(verb, "restore") == 0   ? plan_restore(first, second)
            : strcmp(verb, "compare") == 0   ? compare(first, second)
            : strcmp(verb, "translate") == 0 ? translate(first, second)

@@ -369,13 +369,25 @@ def point_damaged(s):
 
 
 @row(3)
+def run_failed(s):
+    run("backup", "-b", s.cluster()["bootstrap.servers"], "--to", s.out, "-t", "t", "-t", "u", status=1)
+    return Job("status", s.out, 3_600_000)
+
+
+@row(3)
+def backup_stale(s):
+    s.archive()
+    return Job("status", s.out, 1000)
+
+
+@row(3)
 def groups_missing(s):
     return Job("backup", "t", s.out, s.cluster("hidden-groups"))
 
 
 @row(3)
 def settings_missing(s):
-    return Job("backup", "t", s.out, s.cluster("hidden-settings"))
+    return Job("cluster", "t", s.out, s.cluster("hidden-settings"))
 
 
 @row(3)

@@ -90,7 +90,8 @@ def test_python_has_all_of_the_admin_header():
         assert set(values) - {"RANGE_UNKNOWN"} == {prefix + one.name for one in kind}
     for name in ("Member", "Group", "Committed", "Lag", "Migration", "Change", "TransactionalId",
                  "Transaction", "TransactionSummary", "Progress", "Restored", "RestoreFinding",
-                 "Comparison", "ArchiveFile", "RestorePoint", "Verified", "Pruned", "Translated"):
+                 "Comparison", "ArchiveFile", "RestorePoint", "Verified", "Pruned", "Translated",
+                 "BackupStatus"):
         body = re.search(rf"^struct krc{snake(name)} {{(.*?)}}", ADMIN, re.S | re.M)[1]
         row = getattr(krc, "AdminProgress" if name == "Progress" else name)
         as_tuples = {"owned", "owned_count", "member_count", "first", "count"}
@@ -100,7 +101,7 @@ def test_python_has_all_of_the_admin_header():
 def test_python_has_all_options():
     rows = re.findall(r'^    ROW\(\w+, "([\w-]+)"', Path("admin/options.c").read_text(), re.M)
     methods = [*vars(krc.Admin).values(), krc.Offsets.from_text, krc.Offsets.to_text, krc.prune,
-               krc.list_files]
+               krc.list_files, krc.run_backup, krc.check_backup]
     keywords = {name for one in methods for name in getattr(one, "__kwdefaults__", None) or ()}
     assert rows and {name.replace("-", "_") for name in rows} - keywords \
         == {"no_json", "stay_connected"}

@@ -1,0 +1,285 @@
+/*
+ * Saves the newest point whose records are durable.  For krc_run_backup, that is also one whose other
+ * records will not come: it then doubts their topics.
+ */
+#include "backup/points/waiting.h"
+#include "base/bytes.h"
+#include "base/clock.h"
+#include "base/metrics/stats.h"
+#include "base/uuid.h"
+#include "consumer/private.h"
+
+/* ---- Logs that do not go on ------------------------------------------------------------------ */
+
+/* A follower gives the transaction a minute. */
+static bool is_behind_transaction(struct krc_recorder *r, const struct krc_waiting_point *w,
+                                  const struct krc_point_log *log)
+{
+    const struct krc_waiting_point *last = &r->waiting[r->count - 1];
+    const struct krc_point_log *now = krc_point_find_log(&last->point, log->topic, log->partition);
+    if (log->stable >= krc_point_needs(log) || krc_recorder_report_of(r, log).to < log->stable)
+        return false;
+    return !r->options.follows || (now != NULL && now->stable == log->stable &&
+                                   last->taken_ms - w->taken_ms >= KRC_UNPROVEN_AFTER_MS);
+}
+
+static bool is_stuck(struct krc_recorder *r, const struct krc_waiting_point *w,
+                     const struct krc_point_log *log)
+{
+    const struct krc_durable report = krc_recorder_report_of(r, log);
+    if (krc_recorder_has_given_up(r, log) || is_behind_transaction(r, w, log))
+        return true;
+    return r->options.follows
+               ? krc_monotonic_ms() - w->taken_ms >= KRC_POINT_PATIENCE_MS
+               : r->options.group == NULL && krc_uuid_differs(&report.topic_id, &log->topic_id);
+}
+
+static bool is_publishable(struct krc_recorder *r, const struct krc_waiting_point *w)
+{
+    const struct krc_saved_point *p = &w->point;
+    for (const struct krc_point_log *log = p->logs; log < p->logs + p->log_count; log++)
+        if (krc_recorder_lags(r, log) && !(r->means.narrows && is_stuck(r, w, log)))
+            return false;
+    return true;
+}
+
+static void doubt_stuck_log(struct krc_recorder *r, struct krc_waiting_point *w, krc *handle,
+                            const struct krc_point_log *log)
+{
+    if (!krc_is_log_there(handle, log))
+        krc_point_doubt_topic(&w->point, log->topic, KRC_CURABLE,
+                              "topic %s was deleted before it was saved", log->topic);
+    else if (!krc_recorder_has_given_up(r, log) && is_behind_transaction(r, w, log))
+        krc_point_doubt_topic(&w->point, log->topic, KRC_CURABLE,
+                              "it lacks records of %s-%d that are behind the open transaction at "
+                              "offset %lld; back up again when that has ended (see krc txns)",
+                              log->topic, (int)log->partition, (long long)log->stable);
+    else
+        krc_point_doubt_topic(&w->point, log->topic, KRC_LASTING,
+                              "%s-%d was not saved up to offset %lld", log->topic,
+                              (int)log->partition, (long long)log->until);
+}
+
+/* It gets what the archive has of it: by the replay's report, or else by the point before. */
+static void shorten_log(struct krc_recorder *r, struct krc_point_log *log)
+{
+    const struct krc_durable report = krc_recorder_report_of(r, log);
+    const struct krc_point_log *then =
+        krc_point_find_log(&r->shelf.newest, log->topic, log->partition);
+    krc_buffer_free(&log->tail);
+    log->is_unseen = true;
+    log->later_count = 0;
+    log->start = log->leader_epoch = -1;
+    log->history = 0;
+    log->until = log->absent = 0;
+    if (report.to >= 0 && !krc_uuid_differs(&report.topic_id, &log->topic_id)) {
+        log->history = report.history;
+        log->until = report.to;
+        log->absent = report.all_absent;
+    } else if (then != NULL && !krc_uuid_differs(&then->topic_id, &log->topic_id)) {
+        log->history = then->history;
+        log->until = krc_point_needs(then);
+        log->absent = then->absent;
+    }
+}
+
+static int shorten_stuck_logs(struct krc_recorder *r, struct krc_waiting_point *w, krc_error *error)
+{
+    struct krc_saved_point *p = &w->point;
+    krc *handle = NULL;
+    if (krc_recorder_lagging_log(r, p) != NULL)
+        KRC_TRY(krc_recorder_list_anew(r, &handle, error));
+    for (struct krc_point_log *log = p->logs; log < p->logs + p->log_count; log++) {
+        bool lags = handle != NULL && krc_recorder_lags(r, log);
+        if (lags)
+            doubt_stuck_log(r, w, handle, log);
+        if (lags || log->is_unseen)
+            shorten_log(r, log);
+    }
+    return KRC_OK;
+}
+
+/* A topic that the replay has given up would fail again, unless it is gone. */
+static bool is_curable(struct krc_recorder *r, const struct krc_saved_point *p)
+{
+    for (const struct krc_topic_doubt *d = p->doubts; d < p->doubts + p->doubt_count; d++) {
+        const struct krc_point_log *log;
+        bool has_failed = false;
+        for (int32_t i = 0; (log = krc_point_find_log(p, d->topic, i)) != NULL; i++)
+            has_failed |= krc_recorder_has_given_up(r, log) &&
+                          krc_is_log_there(krc_admin_source(r->admin), log);
+        if (d->is_curable && !has_failed)
+            return true;
+    }
+    return false;
+}
+
+/* ---- Publishing ------------------------------------------------------------------------------ */
+
+static int ask_suspect_logs(struct krc_recorder *r, struct krc_waiting_point *w,
+                            struct krc_offset_query *queries, krc_error *error)
+{
+    const struct krc_point_log *logs = w->point.logs;
+    size_t count = 0;
+    krc *handle;
+    KRC_TRY(krc_recorder_list_anew(r, &handle, error));
+    for (size_t i = 0; i < w->point.log_count; i++) {
+        w->since[i].start = w->since[i].end = -1;
+        if (!krc_log_is_suspect(&logs[i], &w->since[i]) || !krc_is_log_there(handle, &logs[i]))
+            continue;
+        queries[count] = queries[count + 1] = (struct krc_offset_query){
+            logs[i].topic, logs[i].partition, .kind = KRC_LOG_START_OFFSET};
+        queries[count + 1].kind = KRC_HIGH_WATERMARK;
+        count += 2;
+    }
+    KRC_TRY(krc_list_all_offsets(handle, queries, count, error));
+    for (const struct krc_offset_query *q = queries; q < queries + count; q += 2) {
+        struct krc_log_since *since =
+            &w->since[krc_point_find_log(&w->point, q->topic, q->partition) - logs];
+        since->start = q[0].offset;
+        since->end = q[1].offset;
+    }
+    return KRC_OK;
+}
+
+/* The cluster is asked only if that is needed: it may have died since. */
+static int check_saved_records(struct krc_recorder *r, struct krc_waiting_point *w,
+                               krc_error *error)
+{
+    bool has_suspects = false;
+    for (size_t i = 0; i < w->point.log_count; i++) {
+        struct krc_point_log *log = &w->point.logs[i];
+        const struct krc_durable report = w->since[i].saved = krc_recorder_report_of(r, log);
+        if (log->is_unseen)
+            continue;
+        if (report.to >= log->until && report.kept_from <= log->tail_from)
+            krc_buffer_free(&log->tail);
+        log->history = report.history;
+        log->absent = report.all_absent;
+        has_suspects |= krc_log_is_suspect(log, &w->since[i]);
+    }
+    if (!has_suspects)
+        return KRC_OK;
+    struct krc_offset_query *queries = calloc(w->point.log_count, 2 * sizeof *queries);
+    int rc = queries == NULL ? krc_fail_nomem(error, w->point.log_count * 2 * sizeof *queries)
+                             : ask_suspect_logs(r, w, queries, error);
+    free(queries);
+    KRC_TRY(rc);
+    krc_point_check_spoilage(&w->point, w->since);
+    return KRC_OK;
+}
+
+static void warn_of_tombstones(const struct krc_recorder *r, const struct krc_point_log *log)
+{
+    krc_admin_report(
+        r->config, r->means.narrows ? KRC_FOUND_OFFSETS_LOST : KRC_FOUND_WARNING,
+        KRC_IN_PARTITION(log->topic, log->partition),
+        "%s-%d was compacted, and its last backup is older than its delete.retention.ms: "
+        "tombstones may be missing, so a restore may bring back deleted keys; %s more often",
+        log->topic, (int)log->partition,
+        r->means.narrows ? "run krc repair -b, and back up" : "back up into a new archive, and");
+}
+
+static int complete_point(struct krc_recorder *r, struct krc_waiting_point *w, krc_error *error)
+{
+    krc *handle;
+    KRC_TRY(krc_recorder_open_storage(r, error));
+    KRC_TRY(krc_shelf_look(&r->shelf, r->storage, error));
+    KRC_TRY(shorten_stuck_logs(r, w, error));
+    KRC_TRY(check_saved_records(r, w, error));
+    if (r->options.follows)
+        return KRC_OK;
+    KRC_TRY(krc_recorder_open_cluster(r, &handle, error));
+    /* there may have been no archive when it was taken */
+    return krc_recorder_explain_topics(r, handle, &w->point, error);
+}
+
+/* Returns enum krc_point_outcome; KRC_POINT_NONE: it is spoiled, and a proven one is recent. */
+static int publish_point(struct krc_recorder *r, struct krc_waiting_point *w, krc_error *error)
+{
+    struct krc_saved_point *point = &w->point;
+    KRC_TRY(complete_point(r, w, error));
+    bool is_proven = point->reason[0] == '\0';
+    if (!is_proven && w->taken_ms < r->keeps_proven_ms)
+        return KRC_POINT_NONE;
+    if (r->options.may_retake && (w->lacks_logs || is_curable(r, point))) {
+        if (is_proven)
+            krc_point_doubt(point, "topics or partitions were created meanwhile");
+        return KRC_POINT_SPOILED;
+    }
+    for (struct krc_point_log *log = point->logs; log < point->logs + point->log_count; log++)
+        if (krc_point_check_tombstones(point, log, &r->shelf.newest, krc_now_ms()))
+            warn_of_tombstones(r, log);
+    KRC_TRY(krc_shelf_add(&r->shelf, r->storage, point, error));
+    if (!is_proven)
+        return KRC_POINT_UNPROVEN;
+    r->keeps_proven_ms = krc_proven_lasts_until(r, w);
+    krc_stats_set_point(r->options.stats, point->time_ms);
+    if (r->options.has_proven != NULL)
+        r->options.has_proven(r->options.arg, r->shelf.newest_id, point->time_ms);
+    return KRC_POINT_PROVEN;
+}
+
+int krc_recorder_publish(struct krc_recorder *r, krc_error *error)
+{
+    size_t durable = r->count;
+    pthread_mutex_lock(&r->mutex);
+    int rc = krc_return(r->failure.code, &r->failure, error);
+    r->failure.code = KRC_OK;
+    pthread_mutex_unlock(&r->mutex);
+    while (durable > 0 && !is_publishable(r, &r->waiting[durable - 1]))
+        durable--;
+    KRC_TRY(rc);
+    if (durable == 0)
+        return KRC_POINT_NONE;
+    struct krc_waiting_point *w = &r->waiting[durable - 1];
+    if ((rc = publish_point(r, w, error)) < 0)
+        return krc_recorder_close_after(r, "save", error);
+    if (rc > KRC_POINT_PROVEN)
+        krc_fail(error, KRC_E_INCOMPLETE, "the restore point may not be consistent: %s",
+                 w->point.reason);
+    krc_recorder_drop_oldest(r, durable);
+    return rc;
+}
+
+bool krc_recorder_has_waiting(const struct krc_recorder *r)
+{
+    return r->count > 0;
+}
+
+/* ---- The lack of a point --------------------------------------------------------------------- */
+
+static int check_given_up_logs(struct krc_recorder *r, const struct krc_saved_point *p,
+                               krc_error *error)
+{
+    for (const struct krc_point_log *log = p->logs; log < p->logs + p->log_count; log++)
+        if (krc_recorder_has_given_up(r, log) && krc_recorder_lags(r, log))
+            return krc_fail(error, KRC_E_BUSY,
+                            "no new restore point: %s-%d is no longer being saved; remove the "
+                            "cause, and restart the backup",
+                            log->topic, (int)log->partition);
+    return KRC_OK;
+}
+
+int krc_recorder_check_waiting(struct krc_recorder *r, int64_t patience_ms, krc_error *error)
+{
+    if (r->count > 0)
+        KRC_TRY(check_given_up_logs(r, &r->waiting[r->count - 1].point, error));
+    if (r->count == 0 || krc_monotonic_ms() - r->waiting[0].taken_ms < patience_ms)
+        return KRC_OK;
+    const struct krc_point_log *log = krc_recorder_lagging_log(r, &r->waiting[0].point);
+    return log == NULL
+               ? KRC_OK
+               : krc_fail(error, KRC_E_BUSY,
+                          "no new restore point: the archive has not reached offset %lld of %s-%d",
+                          (long long)log->until, log->topic, (int)log->partition);
+}
+
+int krc_recorder_admit_lack(struct krc_recorder *r, int64_t since_ms, const krc_error *why,
+                            krc_error *error)
+{
+    if (krc_recorder_open_storage(r, error) < 0 ||
+        krc_shelf_outdate(&r->shelf, r->storage, since_ms, why->message, error) < 0)
+        return krc_recorder_close_after(r, "record the lack of", error);
+    return KRC_OK;
+}

@@ -1,0 +1,206 @@
+/*
+ * A recorder's beginning and end, and what the replay has reported of each partition.
+ */
+#include "backup/points/waiting.h"
+#include "base/metrics/stats.h"
+#include "base/uuid.h"
+#include "base/vec.h"
+#include "consumer/private.h"
+
+enum { TAIL_BYTES = 8 << 20 }; /* a replay that follows gets those batches later */
+
+/* The replay and the saving of groups say the same. */
+static void drop_note(void *arg, const struct krc_event *note)
+{
+    (void)arg, (void)note;
+}
+
+int krc_recorder_new(struct krc_recorder **out, const krc_config *config,
+                     struct krc_recorder_options options, krc_error *error)
+{
+    static const char *const properties[][2] = {{"isolation.level", "read_uncommitted"},
+                                                {"auto.offset.reset", "none"},
+                                                {"skip.corrupt.batches", "false"},
+                                                {"fetch.max.wait.ms", "1"},
+                                                {"buffered.max.bytes", "8388608"}};
+    struct krc_recorder *r = *out = calloc(1, sizeof *r);
+    if (r == NULL)
+        return krc_fail_nomem(error, sizeof *r);
+    pthread_mutex_init(&r->mutex, NULL);
+    r->options = options;
+    r->means =
+        (struct krc_point_means){true, options.follows ? 0 : TAIL_BYTES, .own_group = options.group,
+                                 .narrows = krc_is_backup(config)};
+    r->census = (struct krc_topic_census){config->backup.covers, .arg = config->backup.arg};
+    r->journals.group = options.group;
+    if (options.follows) /* so that an alert fires if there never is one */
+        krc_stats_set_point(options.stats, 0);
+    if ((r->config = krc_config_copy(config)) == NULL)
+        return krc_fail_nomem(error, sizeof *config);
+    krc_config_set_note(r->config, drop_note, NULL);
+    for (size_t i = 0; i < sizeof properties / sizeof *properties; i++)
+        KRC_TRY(krc_config_set(r->config, properties[i][0], properties[i][1], error));
+    return KRC_OK;
+}
+
+void krc_waiting_free(struct krc_waiting_point *w)
+{
+    krc_saved_point_free(&w->point);
+    free(w->since);
+}
+
+void krc_recorder_drop_oldest(struct krc_recorder *r, size_t count)
+{
+    for (size_t i = 0; i < count; i++)
+        krc_waiting_free(&r->waiting[i]);
+    r->count -= count;
+    memmove(r->waiting, r->waiting + count, r->count * sizeof *r->waiting);
+}
+
+void krc_recorder_free(struct krc_recorder *r)
+{
+    if (r == NULL)
+        return;
+    krc_recorder_drop_oldest(r, r->count);
+    krc_admin_close(r->admin);
+    krc_storage_close(r->storage);
+    krc_shelf_free(&r->shelf);
+    krc_partition_map_free(&r->by_name);
+    krc_partition_map_free(&r->given_up);
+    krc_topic_census_free(&r->census);
+    krc_journals_free(&r->journals);
+    krc_committed_list_free(r->means.own_offsets);
+    krc_observed_memory_free(&r->means.memory);
+    krc_config_free(r->config);
+    pthread_mutex_destroy(&r->mutex);
+    free(r->reports);
+    free(r);
+}
+
+/* ---- The replay's reports -------------------------------------------------------------------- */
+
+/* A writer that follows a failed one does not know its losses. */
+static void replace_report(struct krc_durable *old, struct krc_durable d)
+{
+    if (old->history == d.history && old->kept_from > d.kept_from)
+        d.kept_from = old->kept_from;
+    *old = d;
+}
+
+void krc_recorder_note(struct krc_recorder *r, const struct krc_durable *d)
+{
+    pthread_mutex_lock(&r->mutex);
+    const size_t *index = krc_partition_map_find(&r->by_name, d->topic, d->partition);
+    if (index != NULL)
+        replace_report(&r->reports[*index], *d);
+    else if (KRC_GROW(r->reports, r->report_count, &r->failure) >= 0 &&
+             krc_partition_map_add(&r->by_name, d->topic, d->partition, r->report_count,
+                                   &r->failure) >= 0)
+        r->reports[r->report_count++] = *d;
+    pthread_mutex_unlock(&r->mutex);
+}
+
+void krc_recorder_note_failure(struct krc_recorder *r, const krc_error *failure)
+{
+    if (failure->topic[0] == '\0' || failure->partition < 0)
+        return;
+    pthread_mutex_lock(&r->mutex);
+    (void)!krc_partition_map_add(&r->given_up, failure->topic, failure->partition, 0, &r->failure);
+    pthread_mutex_unlock(&r->mutex);
+}
+
+bool krc_recorder_has_given_up(struct krc_recorder *r, const struct krc_point_log *log)
+{
+    pthread_mutex_lock(&r->mutex);
+    bool result = krc_partition_map_find(&r->given_up, log->topic, log->partition) != NULL;
+    pthread_mutex_unlock(&r->mutex);
+    return result;
+}
+
+struct krc_durable krc_recorder_report_of(struct krc_recorder *r, const struct krc_point_log *log)
+{
+    if (r->options.group != NULL)
+        return krc_journals_report(&r->journals, log);
+    pthread_mutex_lock(&r->mutex);
+    const size_t *index = krc_partition_map_find(&r->by_name, log->topic, log->partition);
+    struct krc_durable report = index != NULL ? r->reports[*index] : (struct krc_durable){.to = -1};
+    pthread_mutex_unlock(&r->mutex);
+    return report;
+}
+
+bool krc_recorder_lags(struct krc_recorder *r, const struct krc_point_log *log)
+{
+    const struct krc_durable report = krc_recorder_report_of(r, log);
+    if (log->is_unseen)
+        return false;
+    return report.to < krc_point_needs(log) || krc_uuid_differs(&report.topic_id, &log->topic_id) ||
+           (log->history > 0 && log->history != report.history);
+}
+
+const struct krc_point_log *krc_recorder_lagging_log(struct krc_recorder *r,
+                                                     const struct krc_saved_point *p)
+{
+    for (const struct krc_point_log *log = p->logs; log < p->logs + p->log_count; log++)
+        if (krc_recorder_lags(r, log))
+            return log;
+    return NULL;
+}
+
+/* ---- The cluster and the archive ------------------------------------------------------------- */
+
+/* A topic may have come or gone a moment ago.  This is no retry, so it does not wait. */
+static int list_topics_anew(krc *handle, const krc_committed_list *needed, krc_error *error)
+{
+    (void)needed;
+    krc_backoff_clear(&handle->client->cluster.metadata.backoff);
+    return krc_load_topics(handle, NULL, 0, error);
+}
+
+static int open_with(struct krc_recorder *r, krc_refresh_fn *refresh, krc **handle,
+                     krc_error *error)
+{
+    if (r->admin == NULL)
+        KRC_TRY(krc_admin_open(&r->admin, r->config, error));
+    return krc_admin_logs(r->admin, KRC_READ_UNCOMMITTED, refresh, NULL, handle, error);
+}
+
+int krc_recorder_open_cluster(struct krc_recorder *r, krc **handle, krc_error *error)
+{
+    return open_with(r, krc_refresh_topics, handle, error);
+}
+
+int krc_recorder_open_storage(struct krc_recorder *r, krc_error *error)
+{
+    return r->storage != NULL ? KRC_OK
+                              : krc_storage_open(&r->storage, r->options.to, r->config, error);
+}
+
+/* Neither is of use after an interrupt or a timeout. */
+int krc_recorder_close_after(struct krc_recorder *r, const char *doing, krc_error *error)
+{
+    krc_admin_close(r->admin);
+    krc_storage_close(r->storage);
+    r->admin = NULL;
+    r->storage = NULL;
+    krc_error_in(error, "cannot %s a restore point", doing);
+    return error->code;
+}
+
+int krc_recorder_list_anew(struct krc_recorder *r, krc **handle, krc_error *error)
+{
+    return open_with(r, list_topics_anew, handle, error);
+}
+
+int krc_recorder_explain_topics(struct krc_recorder *r, krc *handle, struct krc_saved_point *point,
+                                krc_error *error)
+{
+    KRC_TRY(krc_recorder_open_storage(r, error));
+    return krc_topic_census_explain(&r->census, r->storage, handle->client, point, error);
+}
+
+bool krc_is_log_there(krc *handle, const struct krc_point_log *log)
+{
+    struct krc_uuid id;
+    return krc_source_has(handle, log->topic, log->partition, &id) &&
+           !krc_uuid_differs(&id, &log->topic_id);
+}

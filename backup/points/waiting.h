@@ -1,0 +1,86 @@
+/*
+ * The inside of a recorder, for its three files: waiting.c keeps what the replay has reported, taking.c
+ * adds points that wait, and publishing.c saves them.
+ */
+#ifndef KRC_BACKUP_POINTS_WAITING_H
+#define KRC_BACKUP_POINTS_WAITING_H
+
+#include <pthread.h>
+
+#include "admin/handle.h"
+#include "backup/points/census.h"
+#include "backup/points/journals.h"
+#include "backup/points/recorder.h"
+#include "backup/points/shelf.h"
+#include "backup/points/spoilage.h"
+#include "backup/points/take.h"
+
+enum {
+    KRC_WAITING_MAX = 256,             /* more than are taken between two commits to a bucket */
+    KRC_UNPROVEN_AFTER_MS = 60 * 1000, /* so long, a proven point stays the latest */
+};
+
+struct krc_waiting_point {
+    struct krc_saved_point point;
+    int64_t taken_ms;
+    bool lacks_logs;             /* that were created after the replay had listed its partitions */
+    struct krc_log_since *since; /* a row for each log */
+};
+
+struct krc_recorder {
+    struct krc_recorder_options options;
+    krc_config *config;
+    krc_admin *admin; /* these two are opened when needed, and closed after a failure */
+    struct krc_storage *storage;
+    struct krc_point_means means;
+    int64_t prefers_proven_ms, keeps_proven_ms; /* by the last that waits; that is published */
+    struct krc_waiting_point waiting[KRC_WAITING_MAX];
+    size_t count;
+    struct krc_point_shelf shelf;
+    struct krc_topic_census census;
+    struct krc_watched_journals journals;
+
+    pthread_mutex_t mutex; /* for the rest */
+    struct krc_partition_map by_name;
+    struct krc_durable *reports;
+    size_t report_count;
+    struct krc_partition_map given_up;
+    krc_error failure; /* to add a partition */
+};
+
+void krc_waiting_free(struct krc_waiting_point *w);
+void krc_recorder_drop_oldest(struct krc_recorder *r, size_t count);
+
+/* No unproven point replaces this one before. */
+static inline int64_t krc_proven_lasts_until(const struct krc_recorder *r,
+                                             const struct krc_waiting_point *w)
+{
+    return r->options.follows ? w->taken_ms + KRC_UNPROVEN_AFTER_MS : INT64_MAX;
+}
+
+/* ---- The replay's reports -------------------------------------------------------------------- */
+
+/* Its `topic` is no longer valid. */
+struct krc_durable krc_recorder_report_of(struct krc_recorder *r, const struct krc_point_log *log);
+bool krc_recorder_has_given_up(struct krc_recorder *r, const struct krc_point_log *log);
+
+/* Whether the archive lacks records of this log; the first log of which it does, or NULL. */
+bool krc_recorder_lags(struct krc_recorder *r, const struct krc_point_log *log);
+const struct krc_point_log *krc_recorder_lagging_log(struct krc_recorder *r,
+                                                     const struct krc_saved_point *point);
+
+/* ---- The cluster and the archive ------------------------------------------------------------- */
+
+/* With metadata that may be a second old; with that of this moment. */
+int krc_recorder_open_cluster(struct krc_recorder *r, krc **handle, krc_error *error) KRC_MUST_USE;
+int krc_recorder_list_anew(struct krc_recorder *r, krc **handle, krc_error *error) KRC_MUST_USE;
+int krc_recorder_open_storage(struct krc_recorder *r, krc_error *error) KRC_MUST_USE;
+
+/* Closes both, and returns the error, to which it adds what it was `doing`. */
+int krc_recorder_close_after(struct krc_recorder *r, const char *doing, krc_error *error);
+
+int krc_recorder_explain_topics(struct krc_recorder *r, krc *handle, struct krc_saved_point *point,
+                                krc_error *error) KRC_MUST_USE;
+bool krc_is_log_there(krc *handle, const struct krc_point_log *log);
+
+#endif

@@ -1,0 +1,177 @@
+/*
+ * Without "topic", a backup covers all topics whose names do not begin with two underscores.
+ */
+#include "backup/run/coverage.h"
+
+#include "base/bytes.h"
+#include "base/topic_partition.h"
+#include "base/vec.h"
+#include "consumer/config/config.h"
+
+static int open_topic_filter(struct krc_topic_filter *f, const krc_options *options,
+                             enum krc_option option, krc_error *error)
+{
+    size_t count;
+    f->texts = krc_option_values(options, option, &count);
+    if ((f->patterns = (krc_pattern **)calloc(count + 1, sizeof(krc_pattern *))) == NULL)
+        return krc_fail_nomem(error, count * sizeof(krc_pattern *));
+    for (f->count = 0; f->count < count; f->count++)
+        KRC_TRY(f->texts[f->count][0] == '^'
+                    ? krc_pattern_new(&f->patterns[f->count], f->texts[f->count], error)
+                    : krc_check_topic_name(f->texts[f->count], error));
+    return KRC_OK;
+}
+
+static void close_topic_filter(struct krc_topic_filter *f)
+{
+    for (size_t i = 0; i < f->count; i++)
+        krc_pattern_free(f->patterns[i]);
+    free((void *)f->patterns);
+}
+
+int krc_coverage_open(struct krc_coverage *c, const krc_config *config, const krc_options *options,
+                      krc_error *error)
+{
+    *c = (struct krc_coverage){.skips_internal = config->exclude_internal_topics};
+    pthread_mutex_init(&c->mutex, NULL);
+    KRC_TRY(open_topic_filter(&c->included, options, KRC_OPTION_TOPIC, error));
+    return open_topic_filter(&c->excluded, options, KRC_OPTION_EXCLUDE, error);
+}
+
+void krc_coverage_close(struct krc_coverage *c)
+{
+    close_topic_filter(&c->included);
+    close_topic_filter(&c->excluded);
+    pthread_mutex_destroy(&c->mutex);
+}
+
+static bool matches_at(const struct krc_topic_filter *f, size_t i, const char *topic)
+{
+    return f->patterns[i] != NULL ? krc_pattern_matches(f->patterns[i], topic)
+                                  : strcmp(f->texts[i], topic) == 0;
+}
+
+static bool matches_any(const struct krc_topic_filter *f, const char *topic, bool only_by_name)
+{
+    for (size_t i = 0; i < f->count; i++)
+        if ((f->patterns[i] == NULL || !only_by_name) && matches_at(f, i, topic))
+            return true;
+    return false;
+}
+
+bool krc_covers(struct krc_coverage *c, const char *topic, bool is_internal)
+{
+    pthread_mutex_lock(&c->mutex);
+    bool is_included = c->included.count == 0
+                           ? strncmp(topic, "__", 2) != 0
+                           : matches_any(&c->included, topic, is_internal && c->skips_internal);
+    bool result = is_included && !matches_any(&c->excluded, topic, false);
+    pthread_mutex_unlock(&c->mutex);
+    return result;
+}
+
+/* ---- In the cluster -------------------------------------------------------------------------- */
+
+static int add_covered(struct krc_covered_partitions *found, const struct krc_partition *p,
+                       krc_error *error)
+{
+    const char *name = krc_arena_text(&found->names, krc_bytes_of(p->topic));
+    if (name == NULL)
+        return krc_fail_nomem(error, strlen(p->topic));
+    KRC_TRY(KRC_GROW(found->list, found->count, error));
+    KRC_TRY(KRC_GROW(found->ids, found->count, error));
+    KRC_TRY(krc_partition_map_add(&found->by_name, name, p->partition, found->count, error));
+    found->topic_count += p->partition == 0;
+    found->ids[found->count] = p->topic_id;
+    found->list[found->count++] =
+        (struct krc_replay_partition){name, p->partition, KRC_EARLIEST, KRC_NO_END};
+    return KRC_OK;
+}
+
+static int open_for_listing(krc **handle, const krc_config *config, krc_error *error)
+{
+    krc_config *copy = krc_config_copy(config);
+    if (copy == NULL)
+        return krc_fail_nomem(error, sizeof *copy);
+    krc_config_set_stats(copy, NULL);
+    int rc = krc_config_set(copy, "offset.store.file", "", error);
+    if (rc >= 0)
+        rc = krc_open(handle, copy, error);
+    krc_config_free(copy);
+    return rc < 0 ? rc : krc_load_topics(*handle, NULL, 0, error);
+}
+
+int krc_coverage_list(struct krc_coverage *c, const krc_config *config,
+                      struct krc_covered_partitions *found, krc_error *error)
+{
+    struct krc_partition p;
+    krc *handle = NULL;
+    int rc = open_for_listing(&handle, config, error);
+    for (size_t i = 0; rc >= 0 && krc_source_partition(handle, i, &p); i++)
+        if (krc_covers(c, p.topic, p.is_internal))
+            rc = add_covered(found, &p, error);
+    krc_close(handle);
+    return rc;
+}
+
+void krc_covered_free(struct krc_covered_partitions *found)
+{
+    free(found->list);
+    free(found->ids);
+    krc_partition_map_free(&found->by_name);
+    krc_arena_free(&found->names);
+    *found = (struct krc_covered_partitions){0};
+}
+
+static bool selects_any(struct krc_coverage *c, size_t i,
+                        const struct krc_covered_partitions *found)
+{
+    bool result = false;
+    pthread_mutex_lock(&c->mutex);
+    for (size_t k = 0; !result && k < found->count; k++)
+        result = found->list[k].partition == 0 && matches_at(&c->included, i, found->list[k].topic);
+    pthread_mutex_unlock(&c->mutex);
+    return result;
+}
+
+int krc_coverage_check(struct krc_coverage *c, const struct krc_covered_partitions *found,
+                       bool may_come, krc_findings *findings, krc_error *error)
+{
+    int rc = KRC_OK;
+    for (size_t i = 0; i < c->included.count; i++) {
+        const char *text = c->included.texts[i];
+        bool is_name = c->included.patterns[i] == NULL;
+        if (selects_any(c, i, found) || (is_name ? !krc_covers(c, text, false) : may_come))
+            continue;
+        if (rc < 0 && found->count == 0)
+            krc_findings_add_error(findings, error);
+        rc = krc_fail(error, KRC_E_NOT_FOUND,
+                      "the cluster has no topic %s\"%s\", or hides it: check the name, and the "
+                      "right to describe it",
+                      is_name ? "" : "that matches ", text);
+        if (found->count > 0)
+            krc_findings_add_error(findings, error);
+    }
+    if (found->count > 0 || rc < 0 || may_come)
+        return found->count > 0 ? KRC_OK : rc;
+    return krc_fail(error, KRC_E_NOT_FOUND,
+                    "nothing to back up: the cluster shows no topic that is selected; check the "
+                    "rights to describe them");
+}
+
+bool krc_covered_keeps(const struct krc_covered_partitions *before,
+                       const struct krc_covered_partitions *now, const char *topic)
+{
+    const size_t *was = krc_partition_map_find(&before->by_name, topic, 0);
+    const size_t *is = krc_partition_map_find(&now->by_name, topic, 0);
+    return was == NULL || (is != NULL && !krc_uuid_differs(&before->ids[*was], &now->ids[*is]));
+}
+
+bool krc_covered_are_same(const struct krc_covered_partitions *before,
+                          const struct krc_covered_partitions *now)
+{
+    for (size_t i = 0; i < before->count; i++)
+        if (!krc_covered_keeps(before, now, before->list[i].topic))
+            return false;
+    return before->count == now->count;
+}

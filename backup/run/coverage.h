@@ -1,0 +1,60 @@
+/*
+ * Which topics a backup saves, and which of them the cluster has now.
+ */
+#ifndef KRC_BACKUP_RUN_COVERAGE_H
+#define KRC_BACKUP_RUN_COVERAGE_H
+
+#include <pthread.h>
+
+#include "admin/options.h"
+#include "base/findings/findings.h"
+#include "base/partition_map.h"
+#include "base/pattern.h"
+
+/* Names, and regular expressions with a leading ^. */
+struct krc_topic_filter {
+    const char *const *texts;
+    krc_pattern **patterns; /* NULL for a name */
+    size_t count;
+};
+
+struct krc_coverage {
+    struct krc_topic_filter included, excluded;
+    bool skips_internal;
+    pthread_mutex_t mutex; /* a pattern keeps its state while it matches */
+};
+
+/* `options` outlive it.  Close it after an error, too. */
+int krc_coverage_open(struct krc_coverage *coverage, const krc_config *config,
+                      const krc_options *options, krc_error *error) KRC_MUST_USE;
+void krc_coverage_close(struct krc_coverage *coverage);
+
+/* Any thread may ask. */
+bool krc_covers(struct krc_coverage *coverage, const char *topic, bool is_internal);
+
+/* All zero: empty. */
+struct krc_covered_partitions {
+    struct krc_replay_partition *list; /* by topic and partition */
+    struct krc_uuid *ids;              /* of their topics */
+    size_t count, topic_count;
+    struct krc_partition_map by_name;
+    struct krc_arena names;
+};
+
+/* Asks the cluster.  Free the list after an error, too. */
+int krc_coverage_list(struct krc_coverage *coverage, const krc_config *config,
+                      struct krc_covered_partitions *found, krc_error *error) KRC_MUST_USE;
+void krc_covered_free(struct krc_covered_partitions *found);
+
+/* Adds an error for each name or expression that selects nothing.  `may_come`: a topic that matches an
+ * expression may still be created.  KRC_E_NOT_FOUND: there is nothing to save. */
+int krc_coverage_check(struct krc_coverage *coverage, const struct krc_covered_partitions *found,
+                       bool may_come, krc_findings *findings, krc_error *error) KRC_MUST_USE;
+
+/* Whether the topic was neither deleted nor recreated; whether that holds for all, and none was added. */
+bool krc_covered_keeps(const struct krc_covered_partitions *before,
+                       const struct krc_covered_partitions *now, const char *topic);
+bool krc_covered_are_same(const struct krc_covered_partitions *before,
+                          const struct krc_covered_partitions *now);
+
+#endif

@@ -1,0 +1,20 @@
+/*
+ * How an archive was begun.  A backup continues it in the same way.
+ */
+#ifndef KRC_BACKUP_RUN_LAYOUT_H
+#define KRC_BACKUP_RUN_LAYOUT_H
+
+#include "archive/storage.h"
+
+struct krc_archive_layout {
+    bool exists; /* else the rest is zero */
+    bool is_compressed;
+    int64_t rotate_bytes, rotate_ms;
+    char group[256]; /* under which it keeps its offsets */
+};
+
+/* KRC_E_MISMATCH: it is an archive of another format than segments. */
+int krc_archive_layout_read(struct krc_archive_layout *layout, struct krc_storage *storage,
+                            const krc_config *config, krc_error *error) KRC_MUST_USE;
+
+#endif

@@ -1,0 +1,56 @@
+/*
+ * The findings of a backup, on their way to the application.  A failure of one round counts only if no
+ * later round cures it, and a loss counts only in the run that finds it.
+ */
+#ifndef KRC_BACKUP_RUN_OUTCOME_H
+#define KRC_BACKUP_RUN_OUTCOME_H
+
+#include "backup/run/coverage.h"
+#include "backup/run/record.h"
+
+/* Any thread may add to `findings`, and call the functions below. */
+struct krc_backup_outcome {
+    krc_findings *findings; /* for the rounds */
+    bool has_rounds;        /* else it follows the cluster */
+
+    pthread_mutex_t mutex; /* for the rest */
+    struct krc_findings passed;
+    struct krc_held_failure *held;
+    size_t held_count;
+    krc_error worst;  /* the first of the most severe findings; KRC_OK: all is well */
+    int64_t worst_ms; /* the latest of them, by the monotonic clock */
+    struct krc_loss_tally counted;
+    struct krc_partition_map explained; /* partitions and topics whose losses need no more words */
+};
+
+/* `parent` may be NULL.  Close it after an error, too. */
+int krc_outcome_open(struct krc_backup_outcome *outcome, krc_findings *parent, bool has_rounds,
+                     krc_error *error) KRC_MUST_USE;
+void krc_outcome_close(struct krc_backup_outcome *outcome);
+
+/* Whether the round that has just ended had a failure. */
+bool krc_outcome_has_held(struct krc_backup_outcome *outcome);
+
+/* Another round follows.  Of this one's failures, only the records of topics that are gone count. */
+void krc_outcome_retake(struct krc_backup_outcome *outcome,
+                        const struct krc_covered_partitions *before,
+                        const struct krc_covered_partitions *now);
+
+/* No other round follows. */
+void krc_outcome_settle(struct krc_backup_outcome *outcome);
+
+/* Takes an account that covers all runs. */
+void krc_outcome_count(struct krc_backup_outcome *outcome, const struct krc_replay_result *result);
+
+/* What the topic lacks was deleted by the application that had read it. */
+void krc_outcome_excuse(struct krc_backup_outcome *outcome, const char *topic);
+
+/* Reports, as this kind, the losses that neither this run nor an earlier one has reported, and adds
+ * all to `reported`. */
+int krc_outcome_check_losses(struct krc_backup_outcome *outcome, struct krc_loss_tally *reported,
+                             enum krc_found kind, krc_error *error) KRC_MUST_USE;
+
+/* Returns the code of what is wrong, or KRC_OK.  What is only incomplete counts for `memory_ms`. */
+int krc_outcome_judge(struct krc_backup_outcome *outcome, int64_t memory_ms, krc_error *error);
+
+#endif

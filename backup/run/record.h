@@ -1,0 +1,68 @@
+/*
+ * What a backup notes about itself in its archive: whether it runs, how it has ended, and what it has
+ * saved.  The records are a series, of which only the newest counts.  docs/reference/archive.md has
+ * their fields.
+ */
+#ifndef KRC_BACKUP_RUN_RECORD_H
+#define KRC_BACKUP_RUN_RECORD_H
+
+#include "archive/storage.h"
+#include "base/partition_map.h"
+
+enum { KRC_RUN_RECORD_EVERY_MS = 20 * 1000 };
+
+/* The lost and skipped offsets of each partition's newest history.  All zero: none. */
+struct krc_loss_tally {
+    struct krc_tallied_loss {
+        const char *topic;
+        int32_t partition, history;
+        int64_t offsets;
+    } *rows;
+    size_t count;
+    struct krc_partition_map by_name;
+    struct krc_arena names;
+};
+
+int krc_loss_tally_put(struct krc_loss_tally *tally, struct krc_tallied_loss loss,
+                       krc_error *error) KRC_MUST_USE;
+int64_t krc_loss_tally_of(const struct krc_loss_tally *tally, const struct krc_tallied_loss *key);
+void krc_loss_tally_free(struct krc_loss_tally *tally);
+
+struct krc_archive_size {
+    int64_t files, bytes;
+    int64_t measured_ms; /* 0: never */
+};
+
+/* All zero: there is none.  Times are milliseconds since 1970. */
+struct krc_run_record {
+    int64_t written_ms;
+    int64_t begun_ms, ended_ms; /* 0: it has not ended */
+    char machine[160];          /* on which `process` names it */
+    int64_t process;
+    char failure[1024]; /* of this run, or else of the one before; "": none */
+    int64_t point,
+        confirmed_ms; /* the last proven point, and when the cluster was last like that */
+    int64_t oldest_point;
+    struct krc_archive_size size;
+    struct krc_loss_tally reported; /* the losses for which a run has failed already */
+};
+
+/* 1: there is one.  KRC_E_CORRUPT.  Free its losses after an error, too. */
+int krc_run_record_read(struct krc_run_record *record, struct krc_storage *storage,
+                        krc_error *error) KRC_MUST_USE;
+
+/* Adds it as the newest one, and removes old ones. */
+int krc_run_record_write(struct krc_run_record *record, struct krc_storage *storage,
+                         krc_error *error) KRC_MUST_USE;
+
+/* Makes it the record of a run that this process begins. */
+void krc_run_record_begin(struct krc_run_record *record);
+
+/* Whether its run has not ended, and never will. */
+bool krc_run_was_killed(const struct krc_run_record *record);
+
+/* Lists at most so many pages of names; leaves the size as it is if there are more. */
+int krc_archive_measure(struct krc_archive_size *size, struct krc_storage *storage, int pages_max,
+                        krc_error *error) KRC_MUST_USE;
+
+#endif

@@ -1,0 +1,288 @@
+/*
+ * krc_run_backup.  A run that ends by itself has *rounds*: each lists the topics, takes a point, and
+ * saves the records up to it.  If the cluster has changed under a round, another one follows, which has
+ * little left to read.
+ */
+#include <stdio.h>
+#include <time.h>
+
+#include "backup/back_up.h"
+#include "backup/run/steward.h"
+#include "base/bytes.h"
+#include "base/clock.h"
+#include "consumer/config/config.h"
+
+enum { ROUNDS_MAX = 6, PAUSE_STEP_MS = 50, MEMBER_PAUSE_MS = 2000, MEMBER_PAUSE_MAX_MS = 30000 };
+
+struct backup_run {
+    const krc_options *options;
+    krc_config *config;
+    krc_replay_options replay;
+    struct krc_coverage coverage;
+    struct krc_backup_outcome outcome;
+    struct krc_steward steward;
+    struct krc_covered_partitions covered;
+    int64_t earlier_records, records; /* of the rounds before; of this one */
+    bool has_failure;                 /* of this round, among the findings */
+};
+
+/* ---- What a round reports -------------------------------------------------------------------- */
+
+static bool wants_partition(void *arg, const struct krc_partition *p)
+{
+    return krc_covers(&((struct backup_run *)arg)->coverage, p->topic, p->is_internal);
+}
+
+static bool covers_topic(void *coverage, const char *topic, bool is_internal)
+{
+    return krc_covers(coverage, topic, is_internal);
+}
+
+static void pass_progress(void *arg, const struct krc_replay_progress *read)
+{
+    struct backup_run *run = arg;
+    run->records = read->records;
+    krc_options_report(run->options, &(struct krc_progress){.read = read});
+}
+
+static void count_result(void *arg, const struct krc_replay_result *result)
+{
+    krc_outcome_count(&((struct backup_run *)arg)->outcome, result);
+}
+
+static void note_round_failure(void *arg, const krc_error *error)
+{
+    (void)error;
+    ((struct backup_run *)arg)->has_failure = true;
+}
+
+static void note_archive(void *arg)
+{
+    ((struct backup_run *)arg)->steward.is_archive = true;
+}
+
+static void note_proven_point(void *arg, int64_t id, int64_t time_ms)
+{
+    krc_steward_confirm(&((struct backup_run *)arg)->steward, id, time_ms);
+}
+
+static void note_purged_topic(void *arg, const char *topic)
+{
+    krc_outcome_excuse(&((struct backup_run *)arg)->outcome, topic);
+}
+
+/* ---- Rounds ---------------------------------------------------------------------------------- */
+
+/* Returns what the round has; its failure is a finding. */
+static int run_round(struct backup_run *run, struct krc_backup_round *round)
+{
+    krc_error error;
+    if (!run->replay.join) {
+        run->replay.partitions = run->covered.list;
+        run->replay.partition_count = run->covered.count;
+    }
+    run->has_failure = false;
+    run->earlier_records += run->records;
+    run->records = 0;
+    int rc = krc_back_up_round(run->config, &run->replay, round, &error);
+    if (rc < 0 && !run->has_failure)
+        krc_findings_add_error(run->outcome.findings, &error);
+    return rc;
+}
+
+/* So that the others can end what they have begun. */
+static void pause_member(const struct backup_run *run, int waits)
+{
+    int64_t end_ms =
+        krc_monotonic_ms() + krc_least((int64_t)waits * MEMBER_PAUSE_MS, MEMBER_PAUSE_MAX_MS);
+    while (krc_monotonic_ms() < end_ms && !krc_is_interrupted(&run->config->interrupt))
+        nanosleep(&(struct timespec){.tv_nsec = PAUSE_STEP_MS * 1000000L}, NULL);
+}
+
+/* After a round without a proven point: whether another one is worth it. */
+static bool prepare_retake(struct backup_run *run, bool may_do_better)
+{
+    struct krc_covered_partitions now = {0};
+    krc_error ignored; /* the round has said what is wrong with the cluster */
+    if (krc_coverage_list(&run->coverage, run->config, &now, &ignored) < 0 || now.count == 0 ||
+        (!may_do_better && krc_covered_are_same(&run->covered, &now))) {
+        krc_covered_free(&now);
+        return false;
+    }
+    krc_outcome_retake(&run->outcome, &run->covered, &now);
+    krc_covered_free(&run->covered);
+    run->covered = now;
+    return true;
+}
+
+/* A member takes turns as long as it only waits for others: it gets their partitions if they die. */
+static void run_rounds(struct backup_run *run)
+{
+    for (int rounds = 1, waits = 0;; rounds++) {
+        struct krc_backup_round round = {.may_retake = !run->replay.follow && rounds < ROUNDS_MAX,
+                                         .has_begun = note_archive,
+                                         .has_proven = note_proven_point,
+                                         .was_purged = note_purged_topic};
+        int rc = run_round(run, &round);
+        if (!round.may_retake || (round.point == KRC_POINT_PROVEN && rc >= 0) ||
+            krc_is_interrupted(&run->config->interrupt))
+            return;
+        if (round.point == KRC_POINT_AWAITED && rc >= 0) {
+            pause_member(run, ++waits);
+            rounds--;
+        }
+        if (!prepare_retake(run, round.point == KRC_POINT_SPOILED ||
+                                     (round.point != KRC_POINT_UNPROVEN && rc >= 0)))
+            return;
+    }
+}
+
+/* ---- Settings -------------------------------------------------------------------------------- */
+
+static void choose_compression(struct backup_run *run)
+{
+    const struct krc_archive_layout *layout = &run->steward.layout;
+    const char *asked = krc_option_text(run->options, KRC_OPTION_COMPRESS);
+    bool compresses = asked == NULL || strcmp(asked, "zstd") == 0;
+    if (layout->exists && asked != NULL && compresses != layout->is_compressed)
+        krc_tell(run->outcome.findings, KRC_FOUND_WARNING, KRC_NOWHERE,
+                 "%s %s has no effect: %s stays %s, as it was begun",
+                 krc_option_label(run->options, KRC_OPTION_COMPRESS), asked, run->replay.to,
+                 layout->is_compressed ? "compressed" : "uncompressed");
+    if (layout->exists ? layout->is_compressed : compresses)
+        run->replay.compression = KRC_REPLAY_PLAIN; /* KRC_REPLAY_ZSTD */
+}
+
+/* A file of properties may be that of an application, with its group and its reset policy. */
+static int adopt_layout(struct backup_run *run, krc_error *error)
+{
+    const struct krc_archive_layout *layout = &run->steward.layout;
+    char period[24];
+    if (!layout->exists && run->config->store_file[0] != '\0')
+        return krc_fail(error, KRC_E_INVALID,
+                        "a new backup keeps its offsets in its own files: use no offset store");
+    snprintf(period, sizeof period, "%lld", (long long)layout->rotate_ms);
+    run->replay.rotate_bytes = layout->rotate_bytes;
+    KRC_TRY(krc_config_set(run->config, "rotate.interval.ms", period, error));
+    if (!run->replay.join)
+        KRC_TRY(krc_config_set(run->config, "group.id", layout->group, error));
+    choose_compression(run);
+    return KRC_OK;
+}
+
+static int configure_backup(struct backup_run *run, krc_error *error)
+{
+    static const char *const properties[][2] = {{"auto.offset.reset", "nearest"},
+                                                {"isolation.level", "read_committed"},
+                                                {"commit.to.group", "false"},
+                                                {"strict", "true"}};
+    static const char *const all_topics[] = {"^"};
+    const struct krc_topic_filter *included = &run->coverage.included;
+    for (size_t i = 0; i < sizeof properties / sizeof *properties; i++)
+        KRC_TRY(krc_config_set(run->config, properties[i][0], properties[i][1], error));
+    run->config->backup = (struct krc_backup_role){covers_topic, &run->coverage};
+    run->config->caught_up = NULL; /* its argument would not be the application's */
+    run->config->findings = run->outcome.findings;
+    if (run->replay.join) {
+        run->replay.topics = included->count > 0 ? included->texts : all_topics;
+        run->replay.topic_count = included->count > 0 ? included->count : 1;
+    }
+    return KRC_OK;
+}
+
+/* ---- The call -------------------------------------------------------------------------------- */
+
+static int back_up_cluster(struct backup_run *run, krc_error *error)
+{
+    KRC_TRY(configure_backup(run, error));
+    KRC_TRY(krc_steward_open(&run->steward, error));
+    KRC_TRY(adopt_layout(run, error));
+    KRC_TRY(krc_coverage_list(&run->coverage, run->config, &run->covered, error));
+    KRC_TRY(krc_coverage_check(&run->coverage, &run->covered, run->replay.follow,
+                               run->outcome.findings, error));
+    krc_outcome_settle(&run->outcome);
+    KRC_TRY(krc_steward_start(&run->steward, error));
+    run_rounds(run);
+    if (run->replay.follow || run->steward.point > 0 ||
+        !krc_is_interrupted(&run->config->interrupt))
+        return KRC_OK;
+    krc_outcome_retake(&run->outcome, &run->covered, &run->covered);
+    return krc_fail(error, KRC_E_INTERRUPTED, "interrupted: the next run continues the backup");
+}
+
+static void summarise_run(const struct backup_run *run)
+{
+    long long records = run->earlier_records + run->records;
+    size_t topics = run->covered.topic_count;
+    if (run->steward.point > 0 && run->replay.follow)
+        krc_tell(run->outcome.findings, KRC_FOUND_NOTE, KRC_NOWHERE,
+                 "stopped; the last consistent restore point is %lld",
+                 (long long)run->steward.point);
+    else if (run->steward.point > 0)
+        krc_tell(run->outcome.findings, KRC_FOUND_NOTE, KRC_NOWHERE,
+                 "saved %lld new record%s of %zu topic%s; restore point %lld is consistent",
+                 records, records == 1 ? "" : "s", topics, topics == 1 ? "" : "s",
+                 (long long)run->steward.point);
+}
+
+static int check_backup_call(const krc_config *config, const char *archive,
+                             const krc_options *options, krc_error *error)
+{
+    KRC_TRY(krc_options_check(options,
+                              KRC_USES(TOPIC) | KRC_USES(EXCLUDE) | KRC_USES(COMPRESS) |
+                                  KRC_USES(KEEP_MS) | KRC_USES(JOBS) | KRC_USES(FOLLOW) |
+                                  KRC_USES(JOIN) | KRC_USES(PROGRESS),
+                              "krc_run_backup", error));
+    if (archive == NULL || archive[0] == '\0' || strncmp(archive, "sqlite:", 7) == 0)
+        return krc_fail(error, KRC_E_INVALID,
+                        "a backup needs a place: name a directory, or s3://BUCKET/PREFIX");
+    if (config->bootstrap_servers[0] == '\0' || config->log_dir_count > 0)
+        return krc_fail(error, KRC_E_INVALID,
+                        "a backup is made from a cluster: set bootstrap.servers, and no log.dirs");
+    if (krc_option_number(options, KRC_OPTION_JOIN) &&
+        (config->group_id[0] == '\0' || krc_option_number(options, KRC_OPTION_JOBS) > 1))
+        return krc_fail(error, KRC_E_INVALID, "%s needs a group, and only one job",
+                        krc_option_label(options, KRC_OPTION_JOIN));
+    return KRC_OK;
+}
+
+/* From here on, each failure is a finding, and the archive learns of it. */
+static int run_to_verdict(struct backup_run *run, krc_error *error)
+{
+    krc_error why = {0};
+    if (back_up_cluster(run, &why) < 0)
+        krc_findings_add_error(run->outcome.findings, &why);
+    summarise_run(run);
+    krc_steward_finish(&run->steward, run->replay.join);
+    return krc_outcome_judge(&run->outcome, INT64_MAX, error);
+}
+
+int krc_run_backup(const krc_config *config, const char *archive, const krc_options *options,
+                   krc_error *error)
+{
+    krc_error why = {0};
+    KRC_TRY(check_backup_call(config, archive, options, error));
+    struct backup_run run = {
+        options, krc_config_copy(config),
+        .replay = {archive, KRC_REPLAY_SEGMENT,
+                   .jobs = (int)krc_option_number(options, KRC_OPTION_JOBS), .new_history = true,
+                   .follow = krc_option_number(options, KRC_OPTION_FOLLOW),
+                   .join = krc_option_number(options, KRC_OPTION_JOIN), .wants = wants_partition,
+                   .arg = &run, .progress = pass_progress, .result = count_result,
+                   .failure = note_round_failure}};
+    run.steward = (struct krc_steward){archive, run.config, &run.outcome,
+                                       krc_option_number(options, KRC_OPTION_KEEP_MS),
+                                       .follows = run.replay.follow};
+    int covers = krc_coverage_open(&run.coverage, config, options, &why);
+    int rc = krc_outcome_open(&run.outcome, config->findings, !run.replay.follow, &why);
+    if (covers < 0 || rc < 0 || run.config == NULL)
+        rc = why.code < 0 ? why.code : krc_fail_nomem(&why, sizeof *config);
+    else
+        rc = run_to_verdict(&run, &why);
+    krc_steward_close(&run.steward);
+    krc_covered_free(&run.covered);
+    krc_outcome_close(&run.outcome);
+    krc_coverage_close(&run.coverage);
+    krc_config_free(run.config);
+    return krc_return(rc, &why, error);
+}

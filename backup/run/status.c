@@ -1,0 +1,271 @@
+/*
+ * krc_check_backup: judges a backup by its newest point and the record of its last run.  It reads no
+ * journal, so its cost does not grow with the archive.
+ */
+#include <stdio.h>
+
+#include "admin/options.h"
+#include "backup/points/shelf.h"
+#include "backup/run/layout.h"
+#include "backup/run/record.h"
+#include "base/clock.h"
+#include "consumer/config/config.h"
+#include "consumer/config/findings.h"
+
+enum { CLOCKS_DIFFER_MS = 10 * 60 * 1000, PAGES_WITHOUT_RECORD = 2 };
+
+struct checked_backup {
+    struct krc_backup_status status; /* first: it is what the caller gets */
+    struct krc_run_record record;
+    struct krc_findings findings;
+};
+
+struct backup_check {
+    struct checked_backup *result;
+    const krc_config *config;
+    const krc_options *options;
+    struct krc_storage *storage;
+    struct krc_saved_point point; /* the newest */
+    krc_error *error;
+};
+
+#define STATUS_FINDING(c, kind, spot, ...) \
+    krc_report(&(c)->result->findings, KRC_FOUND_##kind, spot, (c)->error, __VA_ARGS__)
+
+void krc_backup_status_free(struct krc_backup_status *status)
+{
+    struct checked_backup *result = (struct checked_backup *)status;
+    if (result == NULL)
+        return;
+    krc_loss_tally_free(&result->record.reported);
+    krc_findings_clear(&result->findings);
+    free(result);
+}
+
+struct age_text {
+    char text[32];
+};
+
+static struct age_text describe_age(int64_t ms)
+{
+    static const struct {
+        const char *unit;
+        int64_t ms;
+    } units[] = {{"d", 86400000}, {"h", 3600000}, {"min", 60000}, {"s", 1000}};
+    struct age_text age;
+    size_t i = 0;
+    while (i < 3 && ms < 3 * units[i].ms)
+        i++;
+    snprintf(age.text, sizeof age.text, "%lld %s", (long long)(ms / units[i].ms), units[i].unit);
+    return age;
+}
+
+/* ---- The last run ---------------------------------------------------------------------------- */
+
+static int check_last_run(struct backup_check *c)
+{
+    struct krc_backup_status *s = &c->result->status;
+    struct krc_run_record *r = &c->result->record;
+    int rc = krc_run_record_read(r, c->storage, c->error);
+    if (rc == KRC_E_CORRUPT) {
+        krc_loss_tally_free(&r->reported);
+        *r = (struct krc_run_record){0};
+        return STATUS_FINDING(c, RUN_FAILED, KRC_NOWHERE, "%s", c->error->message);
+    }
+    if (rc <= 0)
+        return rc;
+    s->run_begun_ms = r->begun_ms;
+    s->run_ended_ms = r->ended_ms > 0 ? r->ended_ms : -1;
+    s->is_running = r->ended_ms == 0 && !krc_run_was_killed(r);
+    if (r->ended_ms == 0 && !s->is_running)
+        snprintf(r->failure, sizeof r->failure, "it was killed, or its machine has stopped");
+    if (r->failure[0] == '\0')
+        return KRC_OK;
+    s->failure = r->failure;
+    return STATUS_FINDING(c, RUN_FAILED, KRC_NOWHERE, "the last run failed: %s", r->failure);
+}
+
+/* ---- The points ------------------------------------------------------------------------------ */
+
+static int count_groups(struct backup_check *c)
+{
+    struct krc_partition_map seen = {0};
+    const struct krc_committed *row;
+    int rc = KRC_OK;
+    for (size_t i = 0; rc >= 0 && (row = krc_committed_at(c->point.offsets, i)) != NULL; i++)
+        if (krc_options_cover(c->options, row->topic, row->partition) &&
+            (rc = krc_partition_map_add(&seen, row->group, 0, 0, c->error)) == 0)
+            c->result->status.groups++;
+    krc_partition_map_free(&seen);
+    return rc;
+}
+
+static int check_coverage(struct backup_check *c)
+{
+    struct krc_backup_status *s = &c->result->status;
+    const struct krc_committed *row;
+    const char *last = "";
+    for (const struct krc_point_log *log = c->point.logs; log < c->point.logs + c->point.log_count;
+         log++)
+        if (krc_options_cover(c->options, log->topic, log->partition)) {
+            s->partitions++;
+            s->topics += strcmp(last, log->topic) != 0;
+            last = log->topic;
+            if (log->may_lack_tombstones)
+                KRC_TRY(STATUS_FINDING(c, WARNING, KRC_IN_TOPIC(log->topic),
+                                       "topic %s may lack tombstones, so its restore exits with 3; "
+                                       "krc repair -b saves it anew",
+                                       log->topic));
+        }
+    for (size_t i = 0; (row = krc_committed_at(krc_options_selection(c->options), i)) != NULL; i++)
+        if (krc_point_find_log(&c->point, row->topic, row->partition < 0 ? 0 : row->partition) ==
+            NULL)
+            KRC_TRY(STATUS_FINDING(c, PARTITION_MISSING, KRC_IN_TOPIC(row->topic),
+                                   "the newest point does not cover topic %s", row->topic));
+    if (s->partitions == 0 && krc_options_selection(c->options) == NULL)
+        KRC_TRY(STATUS_FINDING(c, PARTITION_MISSING, KRC_NOWHERE,
+                               "the newest point covers none of the selected topics"));
+    return count_groups(c);
+}
+
+static int check_newest_point(struct backup_check *c, int64_t id)
+{
+    struct krc_backup_status *s = &c->result->status;
+    int rc = krc_point_load(&c->point, c->storage, id, c->error);
+    s->point = id;
+    if (rc == KRC_E_CORRUPT)
+        return STATUS_FINDING(c, POINT_DAMAGED, KRC_NOWHERE, "%s", c->error->message);
+    if (rc <= 0)
+        return rc < 0 ? rc
+                      : STATUS_FINDING(c, POINT_DAMAGED, KRC_NOWHERE, "the newest point is gone");
+    s->point_ms = c->point.time_ms;
+    const char *doubt = krc_point_doubt_for(&c->point, krc_options_cover, c->options);
+    s->is_consistent = doubt == NULL;
+    if (doubt != NULL)
+        KRC_TRY(STATUS_FINDING(c, NOT_CONSISTENT, KRC_NOWHERE,
+                               "the newest point may not be consistent: %s", doubt));
+    return check_coverage(c);
+}
+
+static int date_oldest_point(struct backup_check *c, int64_t id)
+{
+    struct krc_backup_status *s = &c->result->status;
+    struct krc_saved_point oldest = {0};
+    int rc =
+        id == s->point ? 0 : krc_point_load_part(&oldest, c->storage, id, KRC_POINT_HEAD, c->error);
+    s->oldest_point = id;
+    s->oldest_point_ms = id == s->point ? s->point_ms : rc == 1 ? oldest.time_ms : id;
+    krc_saved_point_free(&oldest);
+    return rc == KRC_E_CORRUPT
+               ? STATUS_FINDING(c, POINT_DAMAGED, KRC_NOWHERE, "%s", c->error->message)
+               : rc;
+}
+
+static int report_no_points(struct backup_check *c)
+{
+    struct krc_archive_layout layout = {.exists = c->result->record.written_ms > 0};
+    if (!layout.exists)
+        KRC_TRY(krc_archive_layout_read(&layout, c->storage, c->config, c->error));
+    if (!layout.exists)
+        return krc_fail(c->error, KRC_E_NOT_FOUND, "%s is no backup: name the --to of krc backup",
+                        c->storage->location);
+    return STATUS_FINDING(c, BACKUP_STALE, KRC_NOWHERE, "%s has no restore point yet",
+                          c->storage->location);
+}
+
+/* The record and the mark are read first, because a running backup writes them last. */
+static int check_points_of_backup(struct backup_check *c)
+{
+    const struct krc_run_record *r = &c->result->record;
+    struct krc_point_mark mark;
+    int64_t newest, oldest = r->oldest_point;
+    KRC_TRY(krc_points_read_mark(c->storage, &mark, c->error));
+    KRC_TRY(krc_points_span(c->storage, &newest, &oldest, c->error));
+    int64_t named = mark.id > r->point ? mark.id : r->point;
+    if (newest < named)
+        KRC_TRY(STATUS_FINDING(c, POINT_DAMAGED, KRC_NOWHERE,
+                               "the newest point, %s/%s, is missing: put it back, or back up again",
+                               c->storage->location, krc_point_name(named).text));
+    if (mark.id == newest && mark.why_outdated[0] != '\0' && r->failure[0] == '\0' &&
+        !c->result->status.is_running)
+        KRC_TRY(STATUS_FINDING(c, RUN_FAILED, KRC_NOWHERE, "the last run failed: %s",
+                               mark.why_outdated));
+    if (newest == 0)
+        return report_no_points(c);
+    KRC_TRY(check_newest_point(c, newest));
+    return date_oldest_point(c, oldest);
+}
+
+/* A run that finds nothing new writes no point, but confirms the last one. */
+static int check_age(struct backup_check *c)
+{
+    struct krc_backup_status *s = &c->result->status;
+    const struct krc_run_record *r = &c->result->record;
+    int64_t limit_ms = krc_option_number(c->options, KRC_OPTION_MAX_AGE_MS);
+    s->confirmed_ms = r->point == s->point ? r->confirmed_ms : s->point_ms;
+    int64_t age_ms = krc_now_ms() - s->confirmed_ms;
+    if (limit_ms == 0 || s->confirmed_ms < 0)
+        return KRC_OK;
+    if (age_ms < -CLOCKS_DIFFER_MS)
+        return STATUS_FINDING(
+            c, BACKUP_STALE, KRC_NOWHERE,
+            "the newest point is dated %s ahead, so its age is unknown: check the "
+            "clocks of this machine and of the backup",
+            describe_age(-age_ms).text);
+    return age_ms <= limit_ms
+               ? KRC_OK
+               : STATUS_FINDING(c, BACKUP_STALE, KRC_NOWHERE,
+                                "no run has confirmed the newest point for %s, and %s allows %s",
+                                describe_age(age_ms).text,
+                                krc_option_label(c->options, KRC_OPTION_MAX_AGE_MS),
+                                describe_age(limit_ms).text);
+}
+
+static int check_whole_backup(struct backup_check *c, const char *archive)
+{
+    struct krc_backup_status *s = &c->result->status;
+    struct krc_archive_size *size = &c->result->record.size;
+    KRC_TRY(krc_storage_open(&c->storage, archive, c->config, c->error));
+    KRC_TRY(check_last_run(c));
+    KRC_TRY(check_points_of_backup(c));
+    KRC_TRY(check_age(c));
+    if (size->measured_ms == 0)
+        KRC_TRY(krc_archive_measure(size, c->storage, PAGES_WITHOUT_RECORD, c->error));
+    s->files = size->measured_ms > 0 ? size->files : -1;
+    s->bytes = size->measured_ms > 0 ? size->bytes : -1;
+    const struct krc_restore_finding *problem =
+        krc_findings_first(&c->result->findings, KRC_SEVERITY_INCOMPLETE);
+    s->is_ok = problem == NULL;
+    s->problem = problem != NULL ? problem->message : NULL;
+    return KRC_OK;
+}
+
+int krc_check_backup(const krc_config *config, const char *archive, const krc_options *options,
+                     struct krc_backup_status **status, krc_error *error)
+{
+    krc_error why = {0};
+    *status = NULL;
+    KRC_TRY(krc_options_check(
+        options, KRC_USES(SELECTION) | KRC_USES(FILTER) | KRC_USES(MAX_AGE_MS), __func__, error));
+    if (archive == NULL || archive[0] == '\0')
+        return krc_fail(error, KRC_E_INVALID, "nothing to check: name an archive");
+    struct backup_check c = {calloc(1, sizeof *c.result), config, options, .error = &why};
+    if (c.result == NULL)
+        return krc_fail_nomem(error, sizeof *c.result);
+    c.result->findings = krc_findings_for(config);
+    c.result->status = (struct krc_backup_status){.point = -1,
+                                                  .point_ms = -1,
+                                                  .confirmed_ms = -1,
+                                                  .oldest_point = -1,
+                                                  .oldest_point_ms = -1,
+                                                  .run_begun_ms = -1,
+                                                  .run_ended_ms = -1};
+    int rc = check_whole_backup(&c, archive);
+    krc_saved_point_free(&c.point);
+    krc_storage_close(c.storage);
+    if (rc < 0)
+        krc_backup_status_free(&c.result->status);
+    else
+        *status = &c.result->status;
+    return krc_return(rc, &why, error);
+}

@@ -1,0 +1,249 @@
+/*
+ * Only one thread at a time uses the record and the storage: the caller's, except between
+ * krc_steward_start and krc_steward_finish.
+ */
+#include "backup/run/steward.h"
+
+#include <errno.h>
+#include <limits.h>
+#include <stdio.h>
+#include <time.h>
+
+#include "archive/commit.h"
+#include "backup/points/shelf.h"
+#include "base/bytes.h"
+#include "base/clock.h"
+#include "base/files.h"
+#include "base/thread.h"
+#include "consumer/config/config.h"
+
+enum {
+    STEWARD_NAP_MS = 20,
+    LAST_RECORD_MS = 10000, /* after an interrupt */
+    HOUR_IN_MS = 60 * 60 * 1000,
+    DAY_IN_MS = 24 * HOUR_IN_MS,
+    FEW_FILES = 3000, /* are counted each time; more, once a day */
+};
+
+static bool is_record_late(void *arg)
+{
+    struct krc_steward *s = arg;
+    if (s->interrupted_ms == 0 && krc_is_interrupted(&s->given->interrupt))
+        s->interrupted_ms = krc_monotonic_ms();
+    return s->interrupted_ms != 0 && krc_monotonic_ms() - s->interrupted_ms > LAST_RECORD_MS;
+}
+
+static int open_steward_storage(struct krc_steward *s, krc_error *error)
+{
+    if (s->storage != NULL)
+        return KRC_OK;
+    int rc = krc_storage_open(&s->storage, s->archive, s->config, error);
+    if (rc < 0) {
+        krc_storage_close(s->storage);
+        s->storage = NULL;
+    }
+    return rc;
+}
+
+/* A storage is of no use after a timeout. */
+static int write_run_record(struct krc_steward *s, krc_error *error)
+{
+    if (s->point > 0) {
+        s->record.point = s->point;
+        s->record.confirmed_ms = s->confirmed_ms;
+    }
+    KRC_TRY(open_steward_storage(s, error));
+    int rc = krc_run_record_write(&s->record, s->storage, error);
+    if (rc < 0) {
+        krc_storage_close(s->storage);
+        s->storage = NULL;
+    }
+    return rc;
+}
+
+int krc_steward_open(struct krc_steward *s, krc_error *error)
+{
+    struct stat status;
+    if ((s->config = krc_config_copy(s->given)) == NULL)
+        return krc_fail_nomem(error, sizeof *s->config);
+    krc_config_set_interrupt(s->config, is_record_late, s);
+    krc_config_set_stats(s->config, NULL);
+    int rc = krc_location_has(s->archive, KRC_HAS_PATHS)
+                 ? krc_path_status(s->archive, &status, error)
+                 : 1;
+    if (rc == 1 && (rc = open_steward_storage(s, error)) >= 0)
+        rc = krc_archive_layout_read(&s->layout, s->storage, s->given, error);
+    KRC_TRY(rc);
+    if (s->layout.exists && (rc = krc_run_record_read(&s->record, s->storage, error)) < 0) {
+        krc_loss_tally_free(&s->record.reported);
+        s->record = (struct krc_run_record){0};
+        KRC_TRY(rc == KRC_E_CORRUPT ? KRC_OK : rc); /* a new record is the cure */
+    }
+    s->had_record = rc > 0 || !s->layout.exists;
+    s->is_archive = s->layout.exists;
+    krc_run_record_begin(&s->record);
+    return s->is_archive ? write_run_record(s, error) : KRC_OK;
+}
+
+void krc_steward_close(struct krc_steward *s)
+{
+    krc_loss_tally_free(&s->record.reported);
+    krc_storage_close(s->storage);
+    krc_config_free(s->config);
+}
+
+void krc_steward_confirm(struct krc_steward *s, int64_t point, int64_t time_ms)
+{
+    s->confirmed_ms = time_ms;
+    s->point = point;
+}
+
+/* ---- Chores ---------------------------------------------------------------------------------- */
+
+static int prune_with(struct krc_steward *s, krc_config *config, krc_options *options,
+                      krc_error *error)
+{
+    const struct krc_pruned *row;
+    krc_pruning *pruning;
+    char keep[24];
+    long long files = 0, bytes = 0;
+    snprintf(keep, sizeof keep, "%lld", (long long)s->keep_ms);
+    krc_config_set_stats(config, NULL);
+    KRC_TRY(krc_config_set(config, "archive.store.file", s->given->store_file, error));
+    KRC_TRY(krc_options_set(options, "keep-ms", keep, error));
+    KRC_TRY(krc_prune(config, s->archive, 0, options, &pruning, error));
+    for (size_t i = 0; (row = krc_pruning_at(pruning, i)) != NULL; i++) {
+        files += row->files;
+        bytes += row->bytes;
+    }
+    if (files > 0 || krc_pruning_points(pruning) > 0)
+        krc_tell(s->outcome->findings, KRC_FOUND_NOTE, KRC_NOWHERE,
+                 "expired %zu restore points, and %lld files with %lld bytes",
+                 krc_pruning_points(pruning), files, bytes);
+    krc_pruning_free(pruning);
+    return KRC_OK;
+}
+
+/* If another prune has come between, the next run does what that has left. */
+static int prune_by_points(struct krc_steward *s, krc_error *error)
+{
+    krc_config *config = krc_config_copy(s->given);
+    krc_options *options = krc_options_new();
+    int rc = config == NULL || options == NULL ? krc_fail_nomem(error, sizeof *config)
+                                               : prune_with(s, config, options, error);
+    krc_options_free(options);
+    krc_config_free(config);
+    if (rc < 0)
+        krc_error_in(error, "the backup is saved, but not pruned");
+    return rc == KRC_E_BUSY ? KRC_OK : rc;
+}
+
+static int take_stock(struct krc_steward *s, krc_error *error)
+{
+    struct krc_archive_size *size = &s->record.size;
+    int64_t newest, age_ms = krc_now_ms() - size->measured_ms;
+    KRC_TRY(open_steward_storage(s, error));
+    if (size->files < FEW_FILES || age_ms < 0 || age_ms > DAY_IN_MS - HOUR_IN_MS)
+        KRC_TRY(krc_archive_measure(size, s->storage, INT_MAX, error));
+    return size->files < FEW_FILES
+               ? KRC_OK
+               : krc_points_span(s->storage, &newest, &s->record.oldest_point, error);
+}
+
+/* Returns whether that is news. */
+static bool note_verdict(struct krc_steward *s, int64_t memory_ms)
+{
+    krc_error why;
+    const char *failure = krc_outcome_judge(s->outcome, memory_ms, &why) < 0 ? why.message : "";
+    bool is_news = (*failure == '\0') != (s->record.failure[0] == '\0');
+    snprintf(s->record.failure, sizeof s->record.failure, "%s", failure);
+    return is_news;
+}
+
+/* A backup that follows has no end, so a loss spoils it for a day. */
+static void do_chores_of_follower(struct krc_steward *s, int64_t *due_ms)
+{
+    int64_t now_ms = krc_monotonic_ms();
+    int64_t period_ms = s->keep_ms > 0 ? krc_least(s->keep_ms, HOUR_IN_MS) : HOUR_IN_MS;
+    krc_error error;
+    if (s->point == 0 && krc_outcome_judge(s->outcome, DAY_IN_MS, &error) >= 0)
+        return; /* the verdict of the run before stands */
+    if (note_verdict(s, DAY_IN_MS))
+        *due_ms = now_ms;
+    if (s->pruned_ms != 0 && now_ms - s->pruned_ms < period_ms)
+        return;
+    int rc = s->keep_ms > 0 && s->record.failure[0] == '\0' ? prune_by_points(s, &error) : KRC_OK;
+    if (rc >= 0)
+        rc = take_stock(s, &error);
+    if (rc < 0 && rc != KRC_E_INTERRUPTED)
+        krc_tell(s->outcome->findings, KRC_FOUND_WARNING, KRC_NOWHERE, "%s", error.message);
+    *due_ms = s->pruned_ms = krc_monotonic_ms();
+}
+
+static void *keep_watch(void *arg)
+{
+    struct krc_steward *s = arg;
+    int64_t due_ms = s->layout.exists ? krc_monotonic_ms() + KRC_RUN_RECORD_EVERY_MS : 0;
+    krc_error ignored; /* the replay meets the same trouble, and the last record is checked */
+    while (!s->is_ending) {
+        nanosleep(&(struct timespec){.tv_nsec = STEWARD_NAP_MS * 1000000L}, NULL);
+        if (s->is_archive && s->follows)
+            do_chores_of_follower(s, &due_ms);
+        if (s->is_archive && !s->is_ending && krc_monotonic_ms() >= due_ms) {
+            (void)!write_run_record(s, &ignored);
+            due_ms = krc_monotonic_ms() + KRC_RUN_RECORD_EVERY_MS;
+        }
+    }
+    return NULL;
+}
+
+/* ---- Beginning and end ----------------------------------------------------------------------- */
+
+/* A first run that was killed may have left the beginning of its settings. */
+static int prepare_directory(struct krc_steward *s, krc_error *error)
+{
+    if (mkdir(s->archive, 0755) != 0 && errno != EEXIST)
+        return krc_fail_errno(error, "cannot make the directory %s%s", s->archive,
+                              errno == ENOENT ? " (create its parent first, with mkdir -p)" : "");
+    KRC_TRY(open_steward_storage(s, error));
+    return s->storage->ops->remove(s->storage, KRC_SETTINGS_OBJECT KRC_STAGED, error);
+}
+
+int krc_steward_start(struct krc_steward *s, krc_error *error)
+{
+    if (!s->layout.exists && krc_location_has(s->archive, KRC_HAS_PATHS))
+        KRC_TRY(prepare_directory(s, error));
+    KRC_TRY(krc_thread_start(&s->thread, keep_watch, s, error));
+    s->has_thread = true;
+    return KRC_OK;
+}
+
+static void report_chore(struct krc_steward *s, int rc, const krc_error *error)
+{
+    if (rc < 0)
+        krc_findings_add_error(s->outcome->findings, error);
+    krc_outcome_settle(s->outcome);
+}
+
+/* Without a record, a loss is from before the first run of krc_run_backup.  A member cannot tell
+ * whether another one has reported it. */
+void krc_steward_finish(struct krc_steward *s, bool is_member)
+{
+    enum krc_found kind = s->had_record && !is_member ? KRC_FOUND_OFFSETS_LOST : KRC_FOUND_WARNING;
+    krc_error error;
+    s->is_ending = true;
+    if (s->has_thread)
+        pthread_join(s->thread, NULL);
+    report_chore(s, krc_outcome_check_losses(s->outcome, &s->record.reported, kind, &error),
+                 &error);
+    if (!s->is_archive)
+        return;
+    bool is_stopped = krc_is_interrupted(&s->given->interrupt);
+    if (s->keep_ms > 0 && !is_stopped && krc_outcome_judge(s->outcome, INT64_MAX, &error) >= 0)
+        report_chore(s, prune_by_points(s, &error), &error);
+    if (!is_stopped && s->has_thread)
+        report_chore(s, take_stock(s, &error), &error);
+    (void)note_verdict(s, INT64_MAX);
+    s->record.ended_ms = krc_now_ms();
+    report_chore(s, write_run_record(s, &error), &error);
+}

@@ -1,0 +1,48 @@
+/*
+ * Looks after the archive of a backup, beside its records: keeps the run's record up to date, and
+ * prunes.  A thread does that while the backup runs.
+ */
+#ifndef KRC_BACKUP_RUN_STEWARD_H
+#define KRC_BACKUP_RUN_STEWARD_H
+
+#include <stdatomic.h>
+
+#include "backup/run/layout.h"
+#include "backup/run/outcome.h"
+
+/* Set the first five; the rest begins as zero. */
+struct krc_steward {
+    const char *archive;
+    const krc_config *given; /* outlives it */
+    struct krc_backup_outcome *outcome;
+    int64_t keep_ms; /* 0: for ever */
+    bool follows;
+
+    krc_config *config;
+    struct krc_storage *storage; /* NULL: the directory does not exist yet */
+    struct krc_archive_layout layout;
+    struct krc_run_record record;
+    bool had_record, has_thread;
+    pthread_t thread;
+    atomic_bool is_archive, is_ending;
+    _Atomic int64_t point, confirmed_ms; /* of this run; 0: none yet */
+    _Atomic int64_t interrupted_ms;
+    int64_t pruned_ms;
+};
+
+/* Reads the layout, and records that a run has begun if there is an archive.  Close it after an error,
+ * too. */
+int krc_steward_open(struct krc_steward *steward, krc_error *error) KRC_MUST_USE;
+void krc_steward_close(struct krc_steward *steward);
+
+/* Before the first round: creates the directory, and starts the thread. */
+int krc_steward_start(struct krc_steward *steward, krc_error *error) KRC_MUST_USE;
+
+/* From any thread: the cluster was like this proven point at that time. */
+void krc_steward_confirm(struct krc_steward *steward, int64_t point, int64_t time_ms);
+
+/* After the last round: reports losses that no run has reported, prunes if all is well, and records the
+ * result.  `is_member`: others write to the archive, too. */
+void krc_steward_finish(struct krc_steward *steward, bool is_member);
+
+#endif

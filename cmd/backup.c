@@ -1,0 +1,198 @@
+/*
+ * krc backup: saves a cluster's topics with their settings and groups, and a restore point.
+ */
+#include <inttypes.h>
+#include <string.h>
+
+#include "cmd/cmd.h"
+#include "cmd/common/admin.h"
+#include "cmd/common/progress.h"
+#include "cmd/common/report.h"
+#include "cmd/common/run.h"
+#include "cmd/common/stop.h"
+#include "cmd/common/verdict.h"
+#include "cmd/metrics/metrics.h"
+
+enum { BACKUP_STOP_S = 28 }; /* Kubernetes kills after 30 */
+
+struct backup {
+    struct cmd_source source;
+    struct metrics_options metrics;
+    krc_options *options;
+    const char *archive;
+    int64_t keep_ms;
+    bool json;
+    struct cmd_progress progress;
+};
+
+static void show_saved(void *line, const struct krc_progress *progress)
+{
+    cmd_progress_show(line, progress->read);
+}
+
+static bool is_backup_stopped(void *arg)
+{
+    (void)arg;
+    return cmd_stop_asked();
+}
+
+static int back_up(void *arg)
+{
+    struct backup *b = arg;
+    krc_error error;
+    cmd_stop_allow(BACKUP_STOP_S);
+    cmd_stop_begin();
+    krc_config_set_interrupt(b->source.config, is_backup_stopped, NULL);
+    cmd_progress_begin(&b->progress, !b->source.messages.quiet);
+    krc_options_set_progress(b->options, show_saved, &b->progress);
+    int rc = krc_run_backup(b->source.config, b->archive, b->options, &error);
+    cmd_wipe_progress();
+    if (rc >= 0 || krc_findings_verdict(cmd_findings(), true) != KRC_OUTCOME_COMPLETE)
+        return CMD_DONE;
+    return rc == KRC_E_INVALID ? cmd_usage("backup: %s", error.message) : cmd_fail(&error);
+}
+
+static int run_backup(void *arg)
+{
+    struct backup *b = arg;
+    cmd_set_finding_style(b->json ? CMD_JSON : CMD_MARKED);
+    return metrics_run(&b->metrics, &b->source, back_up, b);
+}
+
+/* ---- Flags ----------------------------------------------------------------------------------- */
+
+static int set_backup_option(struct backup *b, struct cmd_option option)
+{
+    krc_error error;
+    int rc = cmd_set_options(&b->options, CMD_OPTIONS(option), &error);
+    return rc == KRC_OK          ? CMD_DONE
+           : rc == KRC_E_INVALID ? cmd_usage("%s", error.message)
+                                 : cmd_fail(&error);
+}
+
+/* Sets the library's option of the same name. */
+static int pass_flag(void *target, const struct cmd_flag *flag, const char *typed, char *value)
+{
+    return set_backup_option(
+        target, (struct cmd_option){flag->name, value != NULL ? value : "true", typed});
+}
+
+static int set_backup_registry(void *target, const struct cmd_flag *flag, const char *typed,
+                               char *value)
+{
+    krc_config *config = ((struct backup *)target)->source.config;
+    (void)typed;
+    int status = cmd_configure(config, flag->property, value);
+    return status == CMD_DONE && *value != '\0' &&
+                   strcmp(krc_config_get(config, "save.schemas"), "true") != 0
+               ? cmd_configure(config, "save.schemas", "auto")
+               : status;
+}
+
+static int check_backup_flags(void *arg)
+{
+    struct backup *b = arg;
+    char keep[24];
+    if (b->archive == NULL || b->archive[0] == '\0')
+        return cmd_usage("backup: no archive: name a directory or s3://BUCKET/PREFIX with --to");
+    int status = cmd_choose_source(&b->source, true);
+    if (status == CMD_DONE && !cmd_source_is_cluster(&b->source))
+        return cmd_usage("backup: no cluster: name one with -b");
+    if (status == CMD_DONE)
+        status = cmd_source_check(&b->source, "backup");
+    if (status == CMD_DONE)
+        status = cmd_configure(b->source.config, "strict", "true");
+    snprintf(keep, sizeof keep, "%" PRId64, b->keep_ms);
+    return status == CMD_DONE
+               ? set_backup_option(
+                     b, (struct cmd_option){"keep-ms", b->keep_ms > 0 ? keep : NULL, "--keep"})
+               : status;
+}
+
+static int start_backup(const struct cmd_command *self, int argc, char **argv)
+{
+    struct backup b = {.source = {.any_topic = true}};
+    int status = cmd_run(self, &b, &b.source, argc, argv);
+    krc_options_free(b.options);
+    return status;
+}
+
+#define AT(field) .at = offsetof(struct backup, field)
+
+static const struct cmd_flag backup_flags[] = {
+    {'b', "bootstrap-server", "HOST:PORT[,...]", "back up this cluster", .set = cmd_set_common,
+     .property = "bootstrap.servers", .repeat = CMD_REPEAT_REFUSED},
+    {0, "to", "ARCHIVE", "write to a directory, or to s3://BUCKET/PREFIX", .set = cmd_set_text,
+     AT(archive), .repeat = CMD_REPEAT_REFUSED},
+    {0, "keep", "DURATION",
+     "expire older restore points, and the files that only they need: 30d, 12w (default: keep "
+     "everything)",
+     .set = cmd_set_period, AT(keep_ms), .repeat = CMD_REPEAT_REFUSED},
+    {'t', "topic", "TOPIC|^REGEX", "save only these topics; repeatable (default: all but __*)",
+     .set = pass_flag},
+    {0, "exclude", "TOPIC|^REGEX", "leave these topics out; repeatable", .set = pass_flag},
+    {0, "compress", "zstd|none",
+     "compress the batches that their producer did not compress (default zstd)", .set = pass_flag,
+     .repeat = CMD_REPEAT_WARNS},
+    {'r', "registry", "URL", "also save the records' schemas from this schema registry",
+     .set = set_backup_registry, .property = "schema.registry.url", .repeat = CMD_REPEAT_WARNS},
+    {0, "follow", NULL, "keep saving new records and restore points until Ctrl-C or SIGTERM",
+     .set = pass_flag},
+    {0, "jobs", "N", "use N threads (default 1)", .set = pass_flag},
+    {0, "join", NULL, "share the work with the other members of the group (-g)", .set = pass_flag},
+    {'g', "group", "GROUP", "join this group", .set = cmd_set_common, .property = "group.id",
+     .repeat = CMD_REPEAT_REFUSED},
+    {0},
+};
+
+static const struct cmd_flag other_backup_flags[] = {
+    {'F', "command-config", "FILE", "load a Java properties file", .set = cmd_set_common},
+    {'X', NULL, "NAME=VALUE", "set a property by Kafka's name; -X list prints all",
+     .set = cmd_set_common, .repeat = CMD_REPEAT_BY_NAME},
+    {0, "moved-cluster", NULL, "continue from another cluster that has the same offsets",
+     .set = cmd_set_common, .property = "offset.store.moved.cluster"},
+    {0, "timeout-ms", "N", "give up what has not responded for N ms (default 60000)",
+     .set = cmd_set_common},
+    {0, "strict", NULL, "exit with 3 if krc cannot prove that nothing is missing (always on)",
+     .set = cmd_set_common},
+    {'J', "json", NULL, "print the findings as JSON lines on standard output", .set = cmd_set_true,
+     AT(json)},
+    {0, "log-level", "warn|info|debug", "print fewer or more messages", .set = cmd_set_common},
+    {'q', "quiet", NULL, "print only warnings and errors", .set = cmd_set_common},
+    {0},
+};
+
+static const struct cmd_section backup_sections[] = {
+    {"Flags", backup_flags, 0, NULL},
+    {"Other flags", other_backup_flags, 0, NULL},
+    {NULL, cmd_message_format_flags, 0, NULL},
+    {"Metrics", metrics_flags, offsetof(struct backup, metrics), NULL},
+    {0},
+};
+
+static const struct cmd_note backup_notes[] = {
+    {"Exit status",
+     "0 all is saved and proven, 1 failed, 2 wrong usage, 3 the cluster has deleted records before "
+     "they were saved, groups or settings may be missing, or there is no consistent restore point. "
+     "After 1 or 3, the topics without trouble are still saved.\n"},
+    {0},
+};
+
+const struct cmd_command cmd_backup = {
+    .name = "backup",
+    .summary = "save topics, groups and settings, with a restore point",
+    .usage = "-b HOST:PORT --to DIR|s3://BUCKET/PREFIX [--keep DURATION] [flags]",
+    .text =
+        "Save the committed records of a cluster, the settings of its topics, and the offsets of "
+        "its groups. Each run adds what is new, and a restore point at which all of that "
+        "agrees. After any interruption, run the same command again.\n"
+        "\n"
+        "krc status says whether the backup is well, and krc restore writes it into a "
+        "cluster.\n",
+    .examples = "  krc backup -b localhost:9092 --to s3://backups/kafka --keep 30d",
+    .sections = backup_sections,
+    .notes = backup_notes,
+    .main = start_backup,
+    .check = check_backup_flags,
+    .run = run_backup,
+};

@@ -1,0 +1,196 @@
+/*
+ * krc status: whether a backup is well, on one screen.
+ */
+#include <inttypes.h>
+
+#include "base/json_writer.h"
+#include "cmd/cmd.h"
+#include "cmd/common/admin.h"
+#include "cmd/common/partitions.h"
+#include "cmd/common/progress.h"
+#include "cmd/common/report.h"
+#include "cmd/common/run.h"
+#include "cmd/common/times.h"
+#include "cmd/common/verdict.h"
+
+struct status {
+    struct cmd_source source;
+    const char *archive;
+    int64_t max_age_ms;
+    bool json;
+};
+
+/* `s` is NULL if the backup cannot be read. */
+static void print_status_json(const struct krc_backup_status *s)
+{
+    struct krc_json_line line = krc_line_begin(stdout);
+    krc_line_truth(&line, "ok", s != NULL && s->is_ok);
+    krc_line_count(&line, "point", s != NULL ? s->point : -1);
+    if (s != NULL) {
+        krc_line_count(&line, "pointTime", s->point_ms);
+        krc_line_truth(&line, "consistent", s->is_consistent);
+        krc_line_count(&line, "confirmed", s->confirmed_ms);
+        krc_line_count(&line, "oldestPoint", s->oldest_point);
+        krc_line_count(&line, "oldestPointTime", s->oldest_point_ms);
+        krc_line_count(&line, "topics", s->topics);
+        krc_line_count(&line, "partitions", s->partitions);
+        krc_line_count(&line, "groups", s->groups);
+        krc_line_count(&line, "files", s->files);
+        krc_line_count(&line, "bytes", s->bytes);
+        krc_line_count(&line, "runBegun", s->run_begun_ms);
+        krc_line_count(&line, "runEnded", s->run_ended_ms);
+        krc_line_truth(&line, "running", s->is_running);
+        krc_line_text(&line, "failure", s->failure);
+    }
+    krc_line_end(&line);
+}
+
+static const char *plural(int64_t count)
+{
+    return count == 1 ? "" : "s";
+}
+
+static void print_points(const struct krc_backup_status *s)
+{
+    char time[40];
+    cmd_format_datetime(s->point_ms >= 0 ? s->point_ms : s->point, time);
+    printf("newest point  %s, id %" PRId64 ", %s\n", time, s->point,
+           s->is_consistent ? "consistent" : "not proven");
+    if (s->confirmed_ms > s->point_ms) {
+        cmd_format_datetime(s->confirmed_ms, time);
+        printf("confirmed     %s, when nothing had changed\n", time);
+    }
+    cmd_format_datetime(s->oldest_point_ms, time);
+    printf("oldest point  %s, id %" PRId64 "\n", time, s->oldest_point);
+    printf("covers        %" PRId64 " topic%s, %" PRId64 " partition%s, %" PRId64 " group%s\n",
+           s->topics, plural(s->topics), s->partitions, plural(s->partitions), s->groups,
+           plural(s->groups));
+}
+
+static void print_last_run(const struct krc_backup_status *s)
+{
+    char time[40];
+    cmd_format_datetime(s->run_begun_ms, time);
+    if (s->run_begun_ms < 0)
+        puts("last run      unknown: only krc backup records its runs");
+    else if (s->run_ended_ms < 0)
+        printf("last run      %s, %s\n", time, s->is_running ? "still running" : "killed");
+    else
+        printf("last run      %s, %s after %.1f s\n", time,
+               s->failure != NULL ? "failed" : "succeeded",
+               (double)(s->run_ended_ms - s->run_begun_ms) / 1000);
+}
+
+static void print_status(const struct krc_backup_status *s)
+{
+    char size[32];
+    if (s->is_ok)
+        puts("ok: the newest restore point is consistent, and no run has failed since");
+    else
+        printf("not ok: %s\n", s->problem);
+    if (s->point >= 0)
+        print_points(s);
+    cmd_format_bytes((double)s->bytes, size);
+    if (s->files >= 0)
+        printf("size          %s in %" PRId64 " files\n", size, s->files);
+    else
+        puts("size          unknown until krc backup has counted it");
+    print_last_run(s);
+}
+
+static int load_status(struct status *a, struct krc_backup_status **result, krc_error *error)
+{
+    krc_options *options = NULL;
+    char age[24];
+    snprintf(age, sizeof age, "%" PRId64, a->max_age_ms);
+    int rc = cmd_set_options(
+        &options, CMD_OPTIONS({"max-age-ms", a->max_age_ms > 0 ? age : NULL, "--max-age"}), error);
+    if (rc >= 0 && a->source.selection.count > 0) {
+        krc_options_set_filter(options, cmd_wants, &a->source);
+        rc = cmd_select_named(&options, &a->source.selection, error);
+    }
+    if (rc >= 0)
+        rc = krc_check_backup(a->source.config, a->archive, options, result, error);
+    krc_options_free(options);
+    return rc;
+}
+
+static int run_status(void *arg)
+{
+    struct status *a = arg;
+    struct krc_backup_status *result = NULL;
+    krc_error error;
+    cmd_set_finding_style(a->json ? CMD_JSON : CMD_MARKED);
+    cmd_hold_findings();
+    int rc = load_status(a, &result, &error);
+    if (a->json)
+        print_status_json(result);
+    else if (rc >= 0 && !a->source.messages.quiet)
+        print_status(result);
+    fflush(stdout);
+    krc_backup_status_free(result);
+    return rc < 0 ? cmd_fail(&error) : CMD_DONE;
+}
+
+/* The archive's properties may come from the same file as the backup's. */
+static int check_status_flags(void *arg)
+{
+    struct status *a = arg;
+    if (a->archive == NULL)
+        return cmd_usage("status: name an archive, the --to of krc backup");
+    int status = cmd_choose_source(&a->source, false);
+    return status == CMD_DONE ? cmd_configure(a->source.config, "strict", "true") : status;
+}
+
+static int start_status(const struct cmd_command *self, int argc, char **argv)
+{
+    struct status a = {.source = {.any_topic = true}};
+    return cmd_run(self, &a, &a.source, argc, argv);
+}
+
+static const struct cmd_flag status_flags[] = {
+    {0, "max-age", "DURATION",
+     "exit with 3 if no run has confirmed the newest point within this time: 90min, 26h",
+     .set = cmd_set_period, .at = offsetof(struct status, max_age_ms),
+     .repeat = CMD_REPEAT_REFUSED},
+    {'t', "topic", "TOPIC|^REGEX",
+     "require these topics, and ignore doubts about others; repeatable", .set = cmd_set_common},
+    {'F', "command-config", "FILE", "load a Java properties file", .set = cmd_set_common},
+    {'X', NULL, "NAME=VALUE", "set a property by Kafka's name; -X list prints all",
+     .set = cmd_set_common, .repeat = CMD_REPEAT_BY_NAME},
+    {0, "strict", NULL, "exit with 3 if krc cannot prove that nothing is missing (always on)",
+     .set = cmd_set_common},
+    {'J', "json", NULL, "print a JSON line with the state, and then one for each finding",
+     .set = cmd_set_true, .at = offsetof(struct status, json)},
+    {'q', "quiet", NULL, "print only what is wrong", .set = cmd_set_common},
+    {0},
+};
+
+static const struct cmd_section status_sections[] = {
+    {"Flags", status_flags, 0, NULL},
+    {NULL, cmd_message_format_flags, 0, NULL},
+    {0},
+};
+
+static const struct cmd_note status_notes[] = {
+    {"Exit status", "0 the backup is well, 1 it cannot be read, 2 wrong usage, 3 its last run has "
+                    "failed, its newest point is not proven, or that is too old.\n"},
+    {0},
+};
+
+const struct cmd_command cmd_status = {
+    .name = "status",
+    .summary = "say whether a backup is well",
+    .usage = "DIR|s3://BUCKET/PREFIX [--max-age DURATION] [flags]",
+    .text =
+        "Show the newest and the oldest restore point of a backup, what it covers, its size, and "
+        "how its last run has ended. This needs no cluster, and reads only a few small files. "
+        "krc verify also checks the records.\n",
+    .examples = "  krc status s3://backups/kafka --max-age 26h",
+    .sections = status_sections,
+    .notes = status_notes,
+    .operand = offsetof(struct status, archive),
+    .main = start_status,
+    .check = check_status_flags,
+    .run = run_status,
+};

@@ -1,0 +1,13 @@
+# The life of a backup against scripted brokers: a seeded model, and single cases.
+BACKUP_CLUSTER := $(BUILD)/tests/backup/cluster
+
+$(BACKUP_CLUSTER): $(BACKUP_CLUSTER).o $(SUPPORT_OBJ) $(BUILD)/libkrc.a
+	$(Q)$(CC) $(ALL_LDFLAGS) -Wl,--wrap=_mark_point,--wrap=_ck_assert_failed $^ -o $@ \
+	    $(CHECK_LIBS) $(LIBS)
+
+.PHONY: backups
+backups: $(BUILD)/krc $(BACKUP_CLUSTER)
+	@KRC=$(BUILD)/krc $(IN_MEMORY) scripts/tally -j backups \
+	    $(patsubst %,"pytest-3 -p no:cacheprovider %",$(wildcard tests/backup/test_*.py))
+
+-include $(BACKUP_CLUSTER).d

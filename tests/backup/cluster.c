@@ -1,0 +1,272 @@
+/*
+ * The scripted brokers, on local sockets, as a cluster that a backup outlives.  It prints its address,
+ * and then answers each line of standard input with one line.  cluster.py describes the lines.
+ */
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "tests/support/broker_produce.h"
+#include "tests/support/coordinator.h"
+#include "tests/support/serve.h"
+
+enum { ONGOING_MAX = 16, BATCH_RECORDS_MAX = 64 };
+
+static void (*tell_ports)(enum krc_api_name api, void *response);
+static struct krc_listed_transaction ongoing[ONGOING_MAX];
+static int ongoing_count, responses;
+static int64_t fetched_bytes;
+static struct {
+    int process, signal, countdown;
+} trap;
+
+void __wrap__ck_assert_failed(const char *file, int line, const char *text, const char *format,
+                              ...);
+
+void __wrap__ck_assert_failed(const char *file, int line, const char *text, const char *format, ...)
+{
+    (void)format;
+    fprintf(stderr, "%s:%d: %s\n", file, line, text);
+    abort();
+}
+
+static void count_fetched(const struct krc_fetch_response *r)
+{
+    for (int32_t t = 0; t < r->topic_count; t++)
+        for (int32_t p = 0; p < r->topics[t].partition_count; p++)
+            fetched_bytes += (int64_t)r->topics[t].partitions[p].records.len;
+}
+
+static void edit_response(enum krc_api_name api, void *response)
+{
+    tell_ports(api, response);
+    if (api == KRC_API_LIST_TRANSACTIONS)
+        *(struct krc_list_transactions_response *)response =
+            (struct krc_list_transactions_response){.transactions = ongoing,
+                                                    .transaction_count = ongoing_count};
+    if (api == KRC_API_FETCH)
+        count_fetched(response);
+    responses++;
+    if (trap.countdown > 0 && --trap.countdown == 0)
+        kill(trap.process, trap.signal);
+}
+
+/* ---- Words of a line ------------------------------------------------------------------------- */
+
+static char *rest;
+
+static char *word(void)
+{
+    return strsep(&rest, " ");
+}
+
+static int64_t number(void)
+{
+    return strtoll(word(), NULL, 10);
+}
+
+static struct world_topic *topic(void)
+{
+    return world_find(build_text(word()));
+}
+
+static struct world_partition *partition(void)
+{
+    struct world_topic *t = topic();
+    return &t->partitions[number()];
+}
+
+/* ---- Verbs ----------------------------------------------------------------------------------- */
+
+static void create(void)
+{
+    const char *name = word();
+    struct world_topic *t = world_topic(name, (int32_t)number());
+    t->setting_count = 0;
+    t->error_code = 0;
+}
+
+static void delete(void)
+{
+    struct world_topic *t = topic(), gone = *t;
+    *t = world.topics[--world.topic_count];
+    world.topics[world.topic_count] = gone;
+}
+
+static void clear(void)
+{
+    for (int i = 0; i < WORLD_TOPICS; i++)
+        world.topics[i].setting_count = 0;
+    world.topic_count = ongoing_count = 0;
+}
+
+static void grow(void)
+{
+    struct world_topic *t = topic();
+    t->count = (int32_t)number();
+}
+
+static void set(void)
+{
+    struct world_topic *t = topic();
+    const char *name = word(), *value = word();
+    world_set(t, name, value);
+    if (strcmp(name, "cleanup.policy") == 0)
+        t->cleanup = strcmp(value, "compact") == 0 ? "compact" : "delete";
+}
+
+static void hide(void)
+{
+    struct world_topic *t = topic();
+    t->error_code = number() ? KRC_KAFKA_TOPIC_AUTHORIZATION_FAILED : 0;
+    world.is_hidden = t->error_code != 0;
+}
+
+static void lead(void)
+{
+    struct world_partition *p = partition();
+    world_lead(p, (int32_t)number());
+}
+
+static void produce(void)
+{
+    struct build_record records[BATCH_RECORDS_MAX];
+    struct world_partition *p = partition();
+    struct build_batch batch = {p->end, .leader_epoch = p->epoch, .records = records};
+    batch.producer_id = number();
+    batch.transactional = batch.producer_id != 0;
+    batch.base_timestamp = batch.max_timestamp = number();
+    for (; rest != NULL; batch.count++) {
+        records[batch.count] = (struct build_record){batch.count, .key = build_text(word())};
+        records[batch.count].value = build_text(word());
+    }
+    build_batch(&p->log, &batch);
+    p->end += batch.count;
+}
+
+static void mark(void)
+{
+    struct world_partition *p = partition();
+    int64_t producer = number();
+    (number() ? put_commit : put_abort)(p, producer);
+}
+
+static void list_ongoing(void)
+{
+    for (ongoing_count = 0; rest != NULL; ongoing_count++)
+        ongoing[ongoing_count] =
+            (struct krc_listed_transaction){build_text("x"), number(), build_text("Ongoing")};
+}
+
+static void trim(void)
+{
+    struct world_partition *p = partition();
+    world_delete(p, number());
+}
+
+static void truncate_log(void)
+{
+    struct world_partition *p = partition();
+    world_truncate(p, number());
+    world_lead(p, p->leader);
+}
+
+static void drop(void)
+{
+    struct world_partition *p = partition();
+    struct krc_batch_header h;
+    int64_t offset = number();
+    for (size_t at = 0; krc_batch_parse(p->log.data + at, p->log.len - at, &h, NULL) == 1;
+         at += (size_t)h.size)
+        if (h.base_offset == offset) {
+            p->log.len -= (size_t)h.size;
+            memmove(p->log.data + at, p->log.data + at + h.size, p->log.len - at);
+            return;
+        }
+}
+
+static void commit(void)
+{
+    struct world_partition *p = partition();
+    p->committed = number();
+}
+
+static void set_trap(void)
+{
+    trap.process = (int)number();
+    trap.signal = (int)number();
+    trap.countdown = (int)number();
+}
+
+static void count(void)
+{
+    printf("%d %lld", responses, (long long)fetched_bytes);
+}
+
+static void dump(void)
+{
+    for (const struct world_topic *t = world.topics; t < world.topics + world.topic_count; t++) {
+        printf("%s|", t->name);
+        for (int i = 0; i < t->setting_count; i++)
+            printf("%s=%s ", t->settings[i].name, t->settings[i].value);
+        for (const struct world_partition *p = t->partitions; p < t->partitions + t->count; p++) {
+            printf("|%s/", world_committed_text(p, 0));
+            fputs(p->committed < 0 ? "none" : world_committed_text(p, p->committed), stdout);
+        }
+        putchar(';');
+    }
+}
+
+static void obey(char *line)
+{
+    static const struct {
+        const char *name;
+        void (*run)(void);
+    } verbs[] = {{"create", create},
+                 {"delete", delete},
+                 {"clear", clear},
+                 {"grow", grow},
+                 {"set", set},
+                 {"hide", hide},
+                 {"lead", lead},
+                 {"produce", produce},
+                 {"mark", mark},
+                 {"trim", trim},
+                 {"truncate", truncate_log},
+                 {"drop", drop},
+                 {"commit", commit},
+                 {"ongoing", list_ongoing},
+                 {"trap", set_trap},
+                 {"count", count},
+                 {"dump", dump}};
+    size_t i = 0;
+    rest = strsep(&line, "\n");
+    for (const char *verb = word(); strcmp(verbs[i].name, verb) != 0;)
+        if (++i == sizeof verbs / sizeof *verbs)
+            abort();
+    serve_lock();
+    verbs[i].run();
+    serve_unlock();
+    putchar('\n');
+}
+
+int main(void)
+{
+    char *line = NULL;
+    size_t size = 0;
+    world_open();
+    group_open(true);
+    world.takes_records = true;
+    serve_begin();
+    serve_lock();
+    tell_ports = world.edit;
+    world.edit = edit_response;
+    serve_unlock();
+    puts(serve_address());
+    while (fflush(stdout) == 0 && getline(&line, &size, stdin) > 0)
+        obey(line);
+    serve_end();
+    free(line);
+    return 0;
+}

@@ -1,0 +1,114 @@
+"""A cluster, its backup, and an empty cluster to restore into; and the commands that act on them."""
+
+import contextlib
+import json
+import os
+import signal
+import subprocess
+from dataclasses import dataclass
+
+from model import KRC, Brokers, Cluster, fault_of
+
+TIMEOUT_S = 120
+
+
+@dataclass
+class Done:
+    status: int
+    out: str
+    err: str
+
+    def __str__(self):
+        return f"status {self.status}\n{self.out}{self.err}"
+
+
+def start(*words):
+    """It waits for a line on its standard input, so that a trap can be set for it."""
+    return subprocess.Popen(
+        ["sh", "-c", 'read -r _; exec "$@"', "sh", KRC, *map(str, words)],
+        stdin=subprocess.PIPE,
+        stdout=subprocess.PIPE,
+        stderr=subprocess.PIPE,
+        text=True,
+    )
+
+
+def release(process):
+    with contextlib.suppress(ValueError):
+        process.stdin.close()
+    process.stdin = None
+    return process
+
+
+def finish(process):
+    try:
+        out, err = process.communicate(timeout=TIMEOUT_S)
+    finally:
+        process.kill()
+    return Done(process.returncode, out, err)
+
+
+def krc(*words, status=None):
+    done = finish(release(start(*words)))
+    assert status in (None, done.status), f"krc {' '.join(map(str, words))}: {done}"
+    return done
+
+
+class Scene(contextlib.ExitStack):
+    def __init__(self, folder):
+        super().__init__()
+        self.folder, self.archive = folder, folder / "archive"
+        self.source, self.target = self.enter_context(Brokers()), self.enter_context(Brokers())
+        self.cluster = Cluster(self.source)
+
+    def backup_words(self, *more):
+        return "backup", "-b", self.source.address, "--to", self.archive, *more
+
+    def replay_words(self, *more):
+        """A backup as earlier releases make it."""
+        how = "-t", "^", "--format", "segment", "--with-groups", "--new-history"
+        return "replay", *self.backup_words(*how, *more)[1:]
+
+    def back_up(self, *more, status=0):
+        return krc(*self.backup_words(*more), status=status)
+
+    def trapped(self, words, responses, meanwhile=None):
+        """Stops the command after so many responses and calls `meanwhile`; without that, kills it."""
+        process = start(*words)
+        how = signal.SIGSTOP if meanwhile else signal.SIGKILL
+        self.source.tell("trap", process.pid, int(how), responses)
+        release(process)
+        event = os.waitid(os.P_PID, process.pid, os.WEXITED | os.WSTOPPED | os.WNOWAIT)
+        self.source.tell("trap 0 0 0")
+        if event.si_code == os.CLD_STOPPED:
+            try:
+                meanwhile()
+            finally:
+                process.send_signal(signal.SIGCONT)
+        return finish(process)
+
+    def points(self, archive=None):
+        done = krc("points", archive or self.archive, "-J")
+        return [json.loads(line) for line in done.out.splitlines()]
+
+    def status(self, *more, status=0):
+        return json.loads(krc("status", self.archive, "-J", *more, status=status).out.split("\n")[0])
+
+    def restore_words(self, *more, archive=None):
+        """The scripted brokers know only one transactional id."""
+        target = "-b", self.target.address, "--no-transactions", "--execute"
+        return "restore", "-d", archive or self.archive, *target, *more
+
+    def restore(self, *more, archive=None, status=None):
+        self.target.tell("clear")
+        return krc(*self.restore_words(*more, archive=archive), status=status)
+
+    def check_restore(self, *more, state=None, only=None):
+        """It must give this state, or else the present one."""
+        topics = [word for topic in only or () for word in ("-t", topic)]
+        done = self.restore(*more, *topics, status=0)
+        assert not (fault := fault_of(self.target.dump(), [state or self.cluster.topics], only)), fault
+        return done
+
+    def files(self, pattern="**/*"):
+        return sorted(path for path in self.archive.glob(pattern) if path.is_file())
