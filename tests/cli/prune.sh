@@ -24,6 +24,8 @@ prunes() {
     same "$*: a plan deletes nothing" "$count" "$(find "$dir"/to/txns* -type f | wc -l)"
     run 0 prune "$dir/to" --before "@$before" --execute
     same "$*: files left" $((count - old)) "$(find "$dir"/to/txns* -type f | wc -l)"
+    [ -d "$dir/to/_krc/commits" ] || same "$*: the rows of old files become one" $((count - old + 1)) \
+        "$(sqlite3 "$dir/to/krc.db" 'SELECT count(*) FROM files')"
     replay_until hwm "$@"
     run 0 verify -d "$dir/to"
     for start in "beginning $first" "@$before @$before"; do

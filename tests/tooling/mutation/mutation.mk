@@ -1,24 +1,40 @@
 # Mutation testing: see README.md.  Only the library has AddressSanitizer's checks, to save time.
 
-MUTATED_MODULES := offsets txnfilter kafka/records
+WHOLE_MODULES   := offsets txnfilter kafka/records
 # These need a log or a cluster, so the tests of consumer/ and the simulation cover them.
 NOT_MUTATED     := txnfilter/batch_filter.c txnfilter/lookahead.c txnfilter/txn_fates.c
+# Of these modules, FILE chooses any other file.
+MUTATED_MODULES := $(WHOLE_MODULES) archive backup/points backup/prune
+MUTATED_FILES   := $(filter-out $(NOT_MUTATED),$(wildcard $(WHOLE_MODULES:=/*.c))) \
+                   archive/expiry.c archive/proof.c
+# What judges such a file, besides the module's own unit tests.
+JUDGES_archive       := $(patsubst %,tests/cli/%.sh,files prune stale verify)
+JUDGES_backup/points := $(patsubst %,tests/unit/admin/api/test_%.c,backups points)
+JUDGES_backup/prune  := tests/cli/prune.sh
+
 MUTATED         := $(BUILD)/mutated
-MUTATED_SRC     := $(addprefix $(MUTATED)/,$(filter-out $(NOT_MUTATED),$(wildcard $(MUTATED_MODULES:=/*.c))))
-MUTATED_TESTS   := $(patsubst %.c,$(MUTATED)/%,$(wildcard $(MUTATED_MODULES:%=tests/unit/%/test_*.c)))
-CHOSEN_MODULES  := $(or $(sort $(patsubst %/,%,$(dir $(FILE)))),$(MODULE),$(MUTATED_MODULES))
+MUTATED_SRC     := $(addprefix $(MUTATED)/,$(sort $(MUTATED_FILES) $(FILE)))
+CHOSEN_MODULES  := $(or $(sort $(patsubst %/,%,$(dir $(FILE)))),$(MODULE),$(WHOLE_MODULES) archive)
+files_of         = $(filter $1/%,$(or $(FILE),$(MUTATED_FILES)))
+judges_of        = $(wildcard tests/unit/$1/test_*.c) $(if $(filter-out $(MUTATED_FILES),$(FILE)),$(JUDGES_$1))
+CHOSEN_JUDGES   := $(foreach module,$(CHOSEN_MODULES),$(call judges_of,$(module)))
+MUTATED_TESTS   := $(patsubst %.c,$(MUTATED)/%,$(filter %.c,$(CHOSEN_JUDGES)))
+# What is not mutated comes from the release build.
+UNMUTATED       := build/release
 # The one for which python3-clang is installed.
 CLANG_PYTHON  ?= /usr/bin/python3
 
 .PHONY: mutants
 ifneq ($(VARIANT),mutants)
-mutants: ## change each condition and constant, and expect a test to fail: MODULE=offsets, FILE=
+mutants: all ## change each condition and constant, and expect a test to fail: MODULE=offsets, FILE=
 	$(if $(filter-out $(MUTATED_MODULES),$(CHOSEN_MODULES)),$(error mutants: only in $(MUTATED_MODULES)))
+	$(if $(call files_of,$(firstword $(CHOSEN_MODULES))),,$(error mutants: choose one of its files with FILE))
 	+@$(MAKE) --no-print-directory mutants VARIANT=mutants
 else
-mutants: $(filter $(CHOSEN_MODULES:%=$(MUTATED)/tests/unit/%/%),$(MUTATED_TESTS))
+mutants: $(MUTATED_TESTS) $(if $(filter %.sh,$(CHOSEN_JUDGES)),$(MUTATED)/krc)
 	@scripts/tally mutants $(foreach module,$(CHOSEN_MODULES), \
-	    "python3 -B tests/tooling/mutation/run.py $(BUILD) $(module) $(filter $(module)/%,$(FILE))")
+	    "python3 -B tests/tooling/mutation/run.py $(BUILD) $(module) $(or $(SAMPLE),1) \
+	        $(call files_of,$(module)) $(call judges_of,$(module))")
 
 $(MUTATED_SRC): $(MUTATED)/%: % tests/tooling/mutation/instrument.py | deps
 	@mkdir -p $(@D)
@@ -31,16 +47,23 @@ $(MUTATED_SRC:.c=.o): %.o: %.c
 $(BUILD)/tests/%.o: ALL_CFLAGS += -fno-sanitize=address
 $(BUILD)/base/%.o $(BUILD)/tests/tooling/mutation/%.o: ALL_CFLAGS += -O1
 
-$(MUTATED)/lib.a: $(MUTATED_SRC:.c=.o) $(filter $(BUILD)/base/%,$(LIB_OBJ)) \
-                  $(patsubst %,$(BUILD)/tests/support/%.o,build expected mark_point)
-	@rm -f $@
+$(MUTATED)/lib.a: $(filter $(BUILD)/base/%,$(LIB_OBJ)) $(SUPPORT_OBJ)
+	@mkdir -p $(@D) && rm -f $@
 	$(Q)$(AR) rcs $@ $^
+
+# FILE changes the list of objects.
+$(MUTATED)/krc $(MUTATED_TESTS): $(MUTATED_SRC:.c=.o) FORCE
+
+$(MUTATED)/krc: $(BUILD)/tests/tooling/mutation/chooser.o $(MUTATED)/lib.a
+	$(Q)$(CC) $(ALL_LDFLAGS) $(CMD_SRC:%.c=$(UNMUTATED)/%.o) $(filter %.o,$^) \
+	    $(UNMUTATED)/libkrc.a -o $@ $(LIBS)
 
 OF_LIBCHECK := _mark_point _tcase_add_test tcase_add_checked_fixture _ck_assert_failed \
                srunner_run_all
 $(MUTATED_TESTS): $(MUTATED)/%: $(BUILD)/%.o $(BUILD)/tests/tooling/mutation/runner.o $(MUTATED)/lib.a
 	@mkdir -p $(@D)
-	$(Q)$(CC) $(ALL_LDFLAGS) $(OF_LIBCHECK:%=-Wl,--wrap=%) $^ -o $@ $(CHECK_LIBS) $(LIBS)
+	$(Q)$(CC) $(ALL_LDFLAGS) $(OF_LIBCHECK:%=-Wl,--wrap=%) $(filter %.o,$^) \
+	    -Wl,--start-group $(MUTATED)/lib.a $(UNMUTATED)/libkrc.a -Wl,--end-group -o $@ $(CHECK_LIBS) $(LIBS)
 
 -include $(MUTATED_SRC:.c=.d)
 endif

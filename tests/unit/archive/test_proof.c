@@ -2,6 +2,7 @@
  * Checksums of files, and their marks.
  */
 #include "archive/proof.h"
+#include "base/bytes.h"
 #include "tests/support/run.h"
 
 START_TEST(the_check_value_in_any_two_parts)
@@ -56,9 +57,44 @@ START_TEST(marks_of_a_file_that_outgrows_them_twice)
 }
 END_TEST
 
+START_TEST(a_proof_has_all_bytes_or_none)
+{
+    struct krc_proof proof = KRC_EMPTY_PROOF, unknown = {.bytes = 0};
+    ck_assert_int_eq(krc_proof_extend(&proof, krc_bytes_of("123456789"), NULL), KRC_OK);
+    ck_assert(proof.bytes == 9 && proof.checksum.value == krc_crc64(0, "123456789", 9));
+    ck_assert_int_eq(krc_proof_extend(&unknown, krc_bytes_of("1"), NULL), KRC_OK);
+    ck_assert(unknown.bytes == 0 && unknown.checksum.value == 0);
+    ck_assert(!krc_are_marks_of(NULL, 1 << 20) && !krc_are_marks_of("0123456789abcdefg", 1 << 20));
+}
+END_TEST
+
+START_TEST(the_checksum_of_a_stored_beginning)
+{
+    static uint8_t data[(1 << 20) + 2] = {1, [1 << 20] = 2, 3};
+    struct krc_storage *s;
+    ck_assert_int_eq(krc_storage_open_memory(&s, NULL), KRC_OK);
+    ck_assert_int_eq(s->ops->put(s, "f", (struct krc_bytes){data, sizeof data}, KRC_REPLACE, NULL),
+                     1);
+    for (int64_t bytes = sizeof data - 2; bytes <= (int64_t)sizeof data; bytes++) {
+        struct krc_checksum right = {.is_known = true, .value = krc_crc64(0, data, (size_t)bytes)};
+        ck_assert_int_eq(krc_has_checksum(s, "f", bytes, right, NULL), 1);
+        ck_assert_int_eq(krc_has_checksum(s, "f", bytes - 1, right, NULL), 0);
+    }
+    const struct krc_checksum of_nothing = {.is_known = true}, unknown = {.value = 1};
+    ck_assert_int_eq(krc_has_checksum(s, "gone", 1, of_nothing, NULL), 0);
+    ck_assert_int_eq(krc_has_checksum(s, "gone", 0, of_nothing, NULL), 1);
+    ck_assert_int_eq(krc_has_checksum(s, "gone", 1, unknown, NULL), 1);
+    krc_storage_close(s);
+}
+END_TEST
+
 int main(void)
 {
-    const TTest *const tests[] = {the_check_value_in_any_two_parts, any_length_as_byte_by_byte,
-                                  only_exact_texts, marks_of_a_file_that_outgrows_them_twice};
+    const TTest *const tests[] = {the_check_value_in_any_two_parts,
+                                  any_length_as_byte_by_byte,
+                                  only_exact_texts,
+                                  marks_of_a_file_that_outgrows_them_twice,
+                                  a_proof_has_all_bytes_or_none,
+                                  the_checksum_of_a_stored_beginning};
     return run_tests("archive: proofs", tests, sizeof tests / sizeof *tests, NULL, NULL);
 }
