@@ -38,6 +38,10 @@ def differ(want, got):
     return None
 
 
+def same(what, want, got):
+    check(what, differ([want], [got]))
+
+
 def attempt(what, part, *arguments):
     """A part of a scenario; if it fails, the next parts still run."""
     print(f"check-brokers: {what}", flush=True)
@@ -173,6 +177,15 @@ class Running:
 
 
 # ---- Records
+
+def crc32c(data):
+    crc = 0xffffffff
+    for byte in data:
+        crc ^= byte
+        for _ in range(8):
+            crc = crc >> 1 ^ 0x82f63b78 * (crc & 1)
+    return crc ^ 0xffffffff
+
 
 def partition_of(line):
     return line["topic"], line["partition"]

@@ -8,7 +8,7 @@ import subprocess
 import tempfile
 import time
 
-from common import attempt, check, differ, krc, run
+from common import attempt, check, crc32c, differ, krc, run
 from kafka import Broker, Helper
 from processes import java
 
@@ -40,15 +40,6 @@ def acl(bootstrap, how, who, *what):
 
 
 # ---- A producer that no coordinator knows of
-
-def crc32c(data):
-    crc = 0xffffffff
-    for byte in data:
-        crc ^= byte
-        for _ in range(8):
-            crc = crc >> 1 ^ (0x82f63b78 if crc & 1 else 0)
-    return crc ^ 0xffffffff
-
 
 def batch(producer, epoch, now):
     """One record "v" in a transaction."""

@@ -9,21 +9,13 @@ import json
 import zlib
 from urllib.parse import parse_qsl, unquote, urlsplit
 
+from checksums import crc64
 from logs import TIME, Record, batch, krc
 from servers import BUCKET, error
 
 COMMIT_MS, RECORDS = 8 * 60 * 1000, 10
 DAY = 24 * 3600 * 1000 // COMMIT_MS  # in commits
 COMMITS, LAST = "_krc/commits/", 999_999_999_999
-
-
-def crc64(data):
-    crc = 2**64 - 1
-    for byte in data:
-        crc ^= byte
-        for _ in range(8):
-            crc = crc >> 1 ^ (crc & 1) * 0xC96C5795D7870F42
-    return f"{crc ^ 2**64 - 1:016x}"
 
 
 def time_of(file):

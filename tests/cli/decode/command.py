@@ -13,7 +13,7 @@ from pathlib import Path
 
 import common
 from certificates import HERE, PASSWORD, Certificates
-from common import Running, check, differ, krc, run
+from common import Running, krc, run, same
 from decode import compare, output
 from processes import wait_until
 from provider import CLIENT, SECRET, Provider
@@ -24,10 +24,6 @@ LOGS = ("-d", GOLDEN / "logs", "--decode", "key=q,value=avro", "-X", "retry.back
 NO_RETRY = ("-X", "default.api.timeout.ms=0")
 NOBODY = "http://127.0.0.1:1"
 BUSY = 503, b"<html>"
-
-
-def same(what, want, got):
-    check(what, differ([want], [got]))
 
 
 def sql(path, statement):

@@ -11,7 +11,7 @@ from contextlib import closing
 from pathlib import Path
 
 import common
-from common import check, differ, krc, run
+from common import crc32c, krc, run, same
 from registry import GOLDEN, Registry
 
 DATA = json.loads((GOLDEN / "frames.json").read_text())
@@ -21,19 +21,6 @@ VALUE = {"cents": 0, "tags": [{"shop.Tag": "B"}]}
 
 for variable in [name for name in os.environ if name.lower().endswith("_proxy")]:
     del os.environ[variable]
-
-
-def same(what, want, got):
-    check(what, differ([want], [got]))
-
-
-def crc32c(data):
-    crc = 0xffffffff
-    for byte in data:
-        crc ^= byte
-        for _ in range(8):
-            crc = crc >> 1 ^ 0x82f63b78 * (crc & 1)
-    return crc ^ 0xffffffff
 
 
 def long(number):

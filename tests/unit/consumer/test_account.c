@@ -12,6 +12,7 @@
 #include "tests/support/consume.h"
 #include "tests/support/expected.h"
 #include "tests/support/tempdir.h"
+#include "tests/support/run.h"
 
 #define FIXTURES "tests/data/fixtures/"
 #define DUMPS "tests/data/dump/"
@@ -337,21 +338,13 @@ END_TEST
 
 int main(void)
 {
-    Suite *suite = suite_create("consumer/account");
-    TCase *plain = tcase_create("dumps"), *copies = tcase_create("copies");
-    tcase_add_loop_test(plain, compared_with_the_dumps, 0, TOPICS);
-    tcase_add_loop_test(plain, compared_with_read_uncommitted, 0, TOPICS);
-    tcase_add_test(plain, old_formats_have_only_records);
-    tcase_add_test(plain, known_numbers);
-    tcase_add_test(plain, open_transactions_count_up_to_the_requested_end);
-    tcase_add_checked_fixture(copies, tempdir_make, tempdir_remove);
-    tcase_add_test(copies, records_beyond_the_high_watermark);
-    tcase_add_test(copies, until_the_high_watermark);
-    suite_add_tcase(suite, plain);
-    suite_add_tcase(suite, copies);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed ? EXIT_FAILURE : EXIT_SUCCESS;
+    TCase *tc = begin_tests("consumer/account", tempdir_make, tempdir_remove);
+    tcase_add_loop_test(tc, compared_with_the_dumps, 0, TOPICS);
+    tcase_add_loop_test(tc, compared_with_read_uncommitted, 0, TOPICS);
+    tcase_add_test(tc, old_formats_have_only_records);
+    tcase_add_test(tc, known_numbers);
+    tcase_add_test(tc, open_transactions_count_up_to_the_requested_end);
+    tcase_add_test(tc, records_beyond_the_high_watermark);
+    tcase_add_test(tc, until_the_high_watermark);
+    return end_tests("consumer/account", tc);
 }

@@ -8,6 +8,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "tests/support/columns.h"
 #include "tests/support/consume.h"
 #include "tests/support/makelog.h"
 #include "tests/support/run.h"
@@ -37,15 +38,6 @@ static void teardown(void)
 {
     ck_assert_int_eq(sqlite3_close(db), SQLITE_OK);
     make_teardown();
-}
-
-static int each_column(void *arg, int count, char **values, char **names)
-{
-    char *text = arg;
-    (void)names;
-    for (int i = 0; i < count; i++)
-        sprintf(text + strlen(text), "%s%s", *text == '\0' ? "" : " ", values[i] ? values[i] : "-");
-    return 0;
 }
 
 /* The rows as another connection sees them; columns are separated by blanks. */

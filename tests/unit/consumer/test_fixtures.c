@@ -15,6 +15,7 @@
 #include "tests/support/consume.h"
 #include "tests/support/expected.h"
 #include "tests/support/tempdir.h"
+#include "tests/support/run.h"
 
 #define FIXTURES "tests/data/fixtures/"
 
@@ -548,8 +549,7 @@ END_TEST
 
 int main(void)
 {
-    Suite *suite = suite_create("consumer/fixtures");
-    TCase *tc = tcase_create("fixtures");
+    TCase *tc = begin_tests("consumer/fixtures", NULL, NULL);
     tcase_set_timeout(tc, 300);
     tcase_add_loop_test(tc, as_kafka_reads_them, 0, TOPICS);
     tcase_add_loop_test(tc, damaged_companions, 0, TOPICS);
@@ -558,10 +558,5 @@ int main(void)
     tcase_add_test(tc, from_after_the_last_stable_offset);
     tcase_add_test(tc, committed_offsets_of_groups);
     tcase_add_test(tc, the_transaction_log);
-    suite_add_tcase(suite, tc);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed ? EXIT_FAILURE : EXIT_SUCCESS;
+    return end_tests("consumer/fixtures", tc);
 }

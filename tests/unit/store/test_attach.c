@@ -10,6 +10,7 @@
 
 #include "store/private.h"
 #include "store/store.h"
+#include "tests/support/columns.h"
 #include "tests/support/consume.h"
 #include "tests/support/run.h"
 #include "tests/support/tempdir.h"
@@ -42,15 +43,6 @@ static void teardown(void)
 {
     ck_assert_int_eq(sqlite3_close(db), SQLITE_OK); /* fails if a statement is still open */
     tempdir_remove();
-}
-
-static int each_column(void *arg, int count, char **values, char **names)
-{
-    char *text = arg;
-    (void)names;
-    for (int i = 0; i < count; i++)
-        sprintf(text + strlen(text), "%s%s", *text == '\0' ? "" : " ", values[i] ? values[i] : "-");
-    return 0;
 }
 
 /* Checks what another connection sees: all rows and columns, separated by spaces. */

@@ -11,6 +11,7 @@
 #include "store/store.h"
 #include "tests/support/consume.h"
 #include "tests/support/tempdir.h"
+#include "tests/support/run.h"
 
 static krc_error error;
 
@@ -259,10 +260,7 @@ END_TEST
 
 int main(void)
 {
-    TCase *tc = tcase_create("store/untrusted");
-    Suite *suite = suite_create("store/untrusted");
-    suite_add_tcase(suite, tc);
-    tcase_add_checked_fixture(tc, tempdir_make, tempdir_remove);
+    TCase *tc = begin_tests("store/untrusted", tempdir_make, tempdir_remove);
     tcase_add_test(tc, functions_in_triggers);
     tcase_add_test(tc, all_modes_distrust_the_schema);
     tcase_add_test(tc, a_view_without_end);
@@ -271,9 +269,5 @@ int main(void)
     tcase_add_loop_test(tc, a_fifo_beside_the_store, 0, 3);
     tcase_add_loop_test(tc, invalid_rows, 0, sizeof changes / sizeof *changes);
     tcase_add_test(tc, invalid_epochs);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed != 0;
+    return end_tests("store/untrusted", tc);
 }

@@ -185,19 +185,11 @@ END_TEST
 
 int main(void)
 {
-    Suite *suite = suite_create("names");
-    TCase *tc = tcase_create("names");
-    tcase_set_timeout(tc, 120);
-    tcase_add_checked_fixture(tc, begin, close_readers);
+    TCase *tc = begin_tests("names", begin, close_readers);
     tcase_add_test(tc, topics_in_metadata);
     tcase_add_loop_test(tc, each_invalid_name, 0, BAD_NAMES);
     tcase_add_loop_test(tc, brokers_in_metadata, 0, BAD_ADDRESSES);
     tcase_add_loop_test(tc, a_coordinator, 0, BAD_ADDRESSES);
     tcase_add_loop_test(tc, a_leader_in_a_fetch, 0, BAD_ADDRESSES);
-    suite_add_tcase(suite, tc);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed ? EXIT_FAILURE : EXIT_SUCCESS;
+    return end_tests("names", tc);
 }

@@ -685,19 +685,11 @@ int main(void)
         seeks_around_damage,
     };
     int n = sizeof logs / sizeof *logs;
-    Suite *suite = suite_create("logdir: damage");
-    TCase *tc = tcase_create("damage");
-    tcase_set_timeout(tc, 60);
-    tcase_add_checked_fixture(tc, setup, teardown);
+    TCase *tc = begin_tests("logdir: damage", setup, teardown);
     tcase_add_loop_test(tc, a_batch_torn_at_every_byte, 0, n);
     tcase_add_loop_test(tc, a_batch_torn_in_a_preallocated_file, 0, n);
     tcase_add_loop_test(tc, zeros_after_the_log, 0, n);
     for (size_t i = 0; i < sizeof tests / sizeof *tests; i++)
         tcase_add_test(tc, tests[i]);
-    suite_add_tcase(suite, tc);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed ? EXIT_FAILURE : EXIT_SUCCESS;
+    return end_tests("logdir: damage", tc);
 }

@@ -366,19 +366,12 @@ END_TEST
 int main(void)
 {
     int n = sizeof folders / sizeof *folders;
-    Suite *suite = suite_create("logdir: seek");
-    TCase *tc = tcase_create("seek");
-    tcase_set_timeout(tc, 60);
+    TCase *tc = begin_tests("logdir: seek", NULL, NULL);
     tcase_add_loop_test(tc, every_offset_with_every_index, 0, n);
     tcase_add_loop_test(tc, every_time_with_every_index, 0, n);
     tcase_add_test(tc, indexes_that_are_not_regular_files);
     tcase_add_test(tc, an_index_into_a_value);
     tcase_add_test(tc, seeks_into_wrappers);
     tcase_add_test(tc, decreasing_timestamps);
-    suite_add_tcase(suite, tc);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed ? EXIT_FAILURE : EXIT_SUCCESS;
+    return end_tests("logdir: seek", tc);
 }
