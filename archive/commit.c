@@ -4,6 +4,8 @@
  *     {"version":2,"number":7,"published":6,"owner":"...",...}             archive/sealed.h
  *     [{"history":1,"firstOffset":0,...,"name":"...","upload":"...",...},...]
  *     {"cluster":"...","offsets":[...],...}                                store/snapshot.h
+ *
+ * A fourth line may follow (archive/carried.h).
  */
 #include "archive/commit.h"
 
@@ -30,7 +32,7 @@ static struct krc_object_name name_of(const struct krc_commit_object *c, int64_t
 struct krc_commit_object krc_no_commit(struct krc_storage *storage, const char *topic,
                                        int32_t partition)
 {
-    struct krc_commit_object c = {storage, .partition = partition};
+    struct krc_commit_object c = {storage, .partition = partition, .version = KRC_BUCKET_VERSION};
     snprintf(c.topic, sizeof c.topic, "%s", topic);
     return c;
 }
@@ -39,6 +41,7 @@ void krc_commit_free(struct krc_commit_object *c)
 {
     krc_strbuf_free(&c->files);
     krc_strbuf_free(&c->state);
+    krc_buffer_free(&c->content);
     free(c->summary.spans);
     c->summary = (struct krc_summary){0};
 }
@@ -148,6 +151,8 @@ static int take_lines(struct krc_commit_object *c, const struct krc_json *head, 
     krc_build_bytes(&c->state, middle + 3, (size_t)(end - middle - 3));
     KRC_TRY(krc_strbuf_check(&c->files, error));
     KRC_TRY(krc_strbuf_check(&c->state, error));
+    if (end[2] == '"')
+        KRC_TRY(krc_buffer_append(&c->content, end + 3, strcspn(end + 3, "\""), error));
     KRC_TRY(take_summary(c, head, error));
     return 1;
 }
@@ -162,6 +167,8 @@ static int read_numbered(struct krc_commit_object *c, int64_t number, krc_error 
     if (number == 0)
         return 1;
     int rc = krc_sealed_get(c->storage, name_of(c, number).text, &text, &head, error);
+    if (rc > c->version)
+        c->version = rc;
     if (rc > 0)
         rc = take_lines(c, head, (const char *)text.data, error);
     krc_json_free(head);
@@ -247,9 +254,11 @@ int krc_commit_append(struct krc_commit_object *c, enum krc_files_state files, k
         c->published = c->number;
     print_head(c, &head);
     krc_build(&rest, "[%s]\n{%s}\n", krc_built(&c->files), krc_built(&c->state));
+    if (c->content.len > 0)
+        krc_build(&rest, "\"%.*s\"\n", (int)c->content.len, (const char *)c->content.data);
     head.has_failed |= rest.has_failed || c->files.has_failed || c->state.has_failed;
-    int rc = krc_sealed_put(c->storage, name_of(c, c->number).text, &head, krc_built(&rest),
-                            KRC_IF_ABSENT, error);
+    int rc = krc_sealed_put_as(c->version, c->storage, name_of(c, c->number).text, &head,
+                               krc_built(&rest), KRC_IF_ABSENT, error);
     krc_strbuf_free(&head);
     krc_strbuf_free(&rest);
     return rc == 0 ? require_own(c, error) : rc < 0 ? rc : KRC_OK;
@@ -266,6 +275,7 @@ int krc_commit_summarise(struct krc_commit_object *c, krc_error *error)
     krc_summary_fold(&c->summary);
     krc_json_free(files);
     krc_strbuf_free(&c->files);
+    krc_buffer_free(&c->content);
     return rc;
 }
 
@@ -279,6 +289,8 @@ void krc_commit_begin_file(struct krc_strbuf *files, const struct krc_stored_fil
         "{\"history\":%d,\"firstOffset\":%lld,\"lastOffset\":%lld,\"records\":%lld,\"bytes\":%lld,",
         (int)row->history, (long long)row->first_offset, (long long)row->last_offset,
         (long long)row->records, (long long)row->bytes);
+    if (row->plain_bytes > 0)
+        krc_build(files, "\"plainBytes\":%lld,", (long long)row->plain_bytes);
     if (row->max_time_ms >= 0)
         krc_build(files, "\"minTime\":%lld,\"maxTime\":%lld,", (long long)row->min_time_ms,
                   (long long)row->max_time_ms);
@@ -305,7 +317,8 @@ static bool parse_row(const struct krc_commit_object *c, const struct krc_json *
         .name = krc_json_text_of(file, "name"),
         .min_time_ms = krc_json_natural_of(file, "minTime", INT64_MAX),
         .max_time_ms = krc_json_natural_of(file, "maxTime", INT64_MAX),
-        .marks = krc_json_text_of(file, "marks")};
+        .marks = krc_json_text_of(file, "marks"),
+        .plain_bytes = krc_greatest(krc_json_natural_of(file, "plainBytes", UINT32_MAX), 0)};
     if (krc_json_member(file, "lost") != NULL)
         row->fate = KRC_FILE_LOST;
     return row->history > 0 && row->first_offset >= 0 && row->bytes >= 0 &&

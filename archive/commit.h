@@ -24,6 +24,7 @@ struct krc_commit_object {
     struct krc_storage *storage;
     char topic[256];
     int32_t partition;
+    int version;    /* that its successor gets */
     int64_t number; /* from 1; 0: there is none yet */
     /* The newest commit, up to this one, whose files were all published when it was written. */
     int64_t published;
@@ -32,6 +33,7 @@ struct krc_commit_object {
     struct krc_summary summary;
     const struct krc_strbuf *settings; /* the writer's, of which each commit gets a copy; or NULL */
     struct krc_strbuf files, state;    /* the items of a JSON array; the members of an object */
+    struct krc_buffer content; /* of the file that it carries (archive/carried.h); empty: none */
 };
 
 struct krc_commit_object krc_no_commit(struct krc_storage *storage, const char *topic,

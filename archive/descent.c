@@ -69,6 +69,8 @@ static int add_own_files(const struct branch *b, const struct krc_commit_object 
     for (const struct krc_json *f = krc_json_items(files); rc >= 0 && f != NULL; f = f->next) {
         struct krc_manifest_file file = {.row = krc_commit_row(c, f)};
         file.span = krc_span_of(&file.row, c->number);
+        if (c->number == b->history->published_commit && krc_json_member(f, "carried") != NULL)
+            file.state = KRC_ARCHIVED_STAGED; /* until its object is found */
         if (takes_part(b, &file.span, rest))
             rc = add_found(b, &file, error);
     }

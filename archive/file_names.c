@@ -28,8 +28,10 @@ int krc_load_naming(struct krc_store *store, struct krc_naming *naming, krc_erro
         naming->pattern = KRC_TOPIC_DIRECTORY;
     if (is[PARQUET])
         stpcpy(naming->extension, ".parquet");
-    if (is[SEGMENT])
-        *naming = (struct krc_naming){KRC_STEM_DIRECTORY, .extension = ".log"};
+    if (is[SEGMENT]) {
+        *naming = (struct krc_naming){.pattern = KRC_STEM_DIRECTORY};
+        stpcpy(naming->extension, is[ZSTD] ? KRC_COMPRESSED_SEGMENT : ".log");
+    }
     return KRC_OK;
 }
 

@@ -12,6 +12,8 @@
 
 enum { KRC_OFFSET_DIGITS = 20 };
 
+#define KRC_COMPRESSED_SEGMENT ".log.zst" /* archive/frames.h */
+
 /* Beside the records: backup/points/saved_names.h. */
 #define KRC_SAVED_DIRECTORY "krc-topics"
 #define KRC_SAVED_MARKERS "_krc/saved/"

@@ -41,7 +41,8 @@ static int open_journal(struct manifest_loading *l, krc_error *error)
         m->scope = (struct krc_manifest_scope){KRC_ALL_FILES.offsets, .until_ms = INT64_MAX,
                                                .has_expired = m->scope.has_expired};
     KRC_TRY(find_expiry(m, error));
-    KRC_TRY(krc_survey_states(m->storage, l->store, &l->newest, error));
+    KRC_TRY(rc = krc_survey_scope(m->storage, l->store, &m->scope, &l->newest, error));
+    m->scope.omits_topics = rc == 1;
     KRC_TRY(krc_manifest_take_histories(m, l->store, error));
     KRC_TRY(krc_manifest_descend(m, &l->newest, error));
     KRC_TRY(krc_manifest_list(m, error));

@@ -86,6 +86,10 @@ const char *krc_file_lack(const struct krc_manifest_file *file)
         return file->state == KRC_ARCHIVED_SHORT ? "is truncated" : NULL;
     if (file->state == KRC_ARCHIVED_SKIPPED)
         return "was not looked up";
+    if (file->state == KRC_ARCHIVED_STAGED && file->row.is_finished &&
+        file->manifest->origin == KRC_FROM_JOURNAL)
+        return "is missing, but its commit has a copy; run the backup again, or krc replay "
+               "--recover";
     return file->state == KRC_ARCHIVED_STAGED
                ? "is not published yet; run the replay again, or krc replay --recover"
                : "is missing";

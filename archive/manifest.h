@@ -33,6 +33,8 @@ struct krc_manifest_scope {
     /* Where the offsets end in one history; NULL: as in all.  As `selects`, it is valid while loading. */
     int64_t (*until_in)(const void *bounds, const struct krc_manifest_history *history);
     const void *bounds;
+    bool
+        omits_topics; /* a topic with journals, of which none is selected, need not be known at all */
 };
 
 #define KRC_ALL_FILES ((struct krc_manifest_scope){{0, INT64_MAX}, .until_ms = INT64_MAX})
@@ -105,7 +107,8 @@ struct krc_archive_settings {
     bool is_base64, is_decoded, is_filtered, is_by_time;
     bool is_committed; /* it was read in read_committed */
     bool is_shared;    /* by the members of a group */
-    bool is_backup;    /* krc_run_backup has begun it */
+    bool is_compressed;
+    bool is_backup; /* krc_run_backup has begun it */
 };
 
 struct krc_manifest {

@@ -95,15 +95,31 @@ static int list_runs(struct run_listing *r, krc_error *error)
     return krc_manifest_list_new_files(r->m, error);
 }
 
+/* They would seem to have no commits. */
+static void drop_unselected_names(struct krc_manifest *m)
+{
+    struct krc_listing *l = &m->listing;
+    struct krc_file_id id;
+    size_t kept = 0;
+    for (size_t i = 0; i < l->count; i++)
+        if (krc_parse_any_file_name(l->entries[i].name, &id) < 0 ||
+            m->scope.selects(m->scope.selection, id.topic, id.partition))
+            l->entries[kept++] = l->entries[i];
+    l->count = kept;
+}
+
 int krc_manifest_list(struct krc_manifest *m, krc_error *error)
 {
     struct run_listing r = {m, PTHREAD_MUTEX_INITIALIZER};
-    bool has_skipped = false;
+    bool has_skipped = m->scope.omits_topics;
     for (size_t i = 0; i < m->file_count; i++)
         has_skipped |= m->files[i].state == KRC_ARCHIVED_SKIPPED;
-    if (!has_skipped || !krc_storage_has(m->storage, KRC_HAS_SERVER))
-        return krc_storage_list(m->storage, &m->listing, error);
-    return list_runs(&r, error);
+    KRC_TRY(has_skipped && krc_storage_has(m->storage, KRC_HAS_SERVER)
+                ? list_runs(&r, error)
+                : krc_storage_list(m->storage, &m->listing, error));
+    if (m->scope.omits_topics)
+        drop_unselected_names(m);
+    return KRC_OK;
 }
 
 /* ---- Looking --------------------------------------------------------------------------------- */
@@ -129,7 +145,8 @@ static int look_for_file(struct krc_manifest_file *file, krc_error *error)
     const char *const names[] = {file->row.name, staged, file->row.name};
     snprintf(staged, sizeof staged, "%s" KRC_STAGED, krc_last_part(file->row.name));
     bool is_unpublished = m->origin == KRC_FROM_JOURNAL && !file->row.is_finished;
-    file->state = is_unpublished ? KRC_ARCHIVED_STAGED : KRC_ARCHIVED_MISSING;
+    if (file->state != KRC_ARCHIVED_STAGED)
+        file->state = is_unpublished ? KRC_ARCHIVED_STAGED : KRC_ARCHIVED_MISSING;
     for (size_t i = 0; i < 3 && file->storage == NULL; i++) {
         struct krc_entry entry = {.name = names[i]};
         int is_there = find_entry(file, &entry, error);

@@ -14,8 +14,15 @@
 int krc_sealed_put(struct krc_storage *s, const char *name, const struct krc_strbuf *head,
                    const char *rest, enum krc_put_condition condition, krc_error *error)
 {
+    return krc_sealed_put_as(KRC_BUCKET_VERSION, s, name, head, rest, condition, error);
+}
+
+int krc_sealed_put_as(int version, struct krc_storage *s, const char *name,
+                      const struct krc_strbuf *head, const char *rest,
+                      enum krc_put_condition condition, krc_error *error)
+{
     struct krc_strbuf text = {.has_failed = head->has_failed};
-    krc_build(&text, "{\"version\":%d,%s", KRC_BUCKET_VERSION, krc_built(head));
+    krc_build(&text, "{\"version\":%d,%s", version, krc_built(head));
     uint32_t crc = krc_crc32(krc_crc32(0, krc_built(&text), text.buffer.len), rest, strlen(rest));
     krc_build(&text, SEAL "%lu}\n%s", (unsigned long)crc, rest);
     int rc = krc_strbuf_check(&text, error);
@@ -45,12 +52,15 @@ int krc_sealed_parse(struct krc_bytes text, struct krc_json **head, krc_error *e
     if (krc_json_parse(head, line, error) == KRC_E_NOMEM)
         return KRC_E_NOMEM;
     int version = (int)krc_json_natural_of(*head, "version", INT32_MAX);
-    if (version > KRC_BUCKET_VERSION)
+    if (version > KRC_COMPRESSED_VERSION)
         return krc_fail(error, KRC_E_UNSUPPORTED, "it has version %d; use a newer krc", version);
     struct krc_bytes rest = {text.data + line.len, text.len - line.len};
-    return version > 0 && is_sealed(line, rest, version)
-               ? version
-               : krc_fail(error, KRC_E_CORRUPT, NOT_SEALED);
+    if (version > 0 && is_sealed(line, rest, version))
+        return version;
+    return krc_fail(error, KRC_E_CORRUPT,
+                    version > KRC_BUCKET_VERSION
+                        ? "it is damaged, or needs a newer krc; restore _krc/"
+                        : NOT_SEALED);
 }
 
 int krc_sealed_get(struct krc_storage *s, const char *name, struct krc_buffer *text,

@@ -8,12 +8,18 @@
 #include "archive/storage.h"
 #include "base/json.h"
 
-enum { KRC_BUCKET_VERSION = 2 };
+enum {
+    KRC_BUCKET_VERSION = 2,
+    KRC_COMPRESSED_VERSION = 3, /* of the settings and the commits of compressed segments */
+};
 
 /* `head`: its members but those two.  `rest`: the other lines.  Returns as krc_storage_ops.put does. */
 int krc_sealed_put(struct krc_storage *storage, const char *name, const struct krc_strbuf *head,
                    const char *rest, enum krc_put_condition condition,
                    krc_error *error) KRC_MUST_USE;
+int krc_sealed_put_as(int version, struct krc_storage *storage, const char *name,
+                      const struct krc_strbuf *head, const char *rest,
+                      enum krc_put_condition condition, krc_error *error) KRC_MUST_USE;
 
 /* Returns its version.  Free the head also after an error.
  * KRC_E_UNSUPPORTED: a later krc has written it.  KRC_E_CORRUPT. */

@@ -95,6 +95,27 @@ const struct krc_entry *krc_listing_find(const struct krc_listing *l, const char
     return l->count > 0 ? bsearch(&key, l->entries, l->count, sizeof key, compare_entries) : NULL;
 }
 
+static bool precedes_part(const char *name, const struct krc_listing *part)
+{
+    return strcmp(name, part->prefix) < 0 ||
+           (part->after != NULL && strcmp(name, part->after) <= 0);
+}
+
+struct krc_listing krc_listing_part(const struct krc_listing *l, struct krc_listing part)
+{
+    size_t low = 0, len = strlen(part.prefix);
+    for (size_t high = l->count; low < high;)
+        if (precedes_part(l->entries[low + (high - low) / 2].name, &part))
+            low += (high - low) / 2 + 1;
+        else
+            high = low + (high - low) / 2;
+    while (low + part.count < l->count && (part.enough == 0 || part.count < part.enough) &&
+           strncmp(l->entries[low + part.count].name, part.prefix, len) == 0)
+        part.count++;
+    part.entries = part.count > 0 ? &l->entries[low] : NULL;
+    return part;
+}
+
 void krc_listing_free(struct krc_listing *l)
 {
     free(l->entries);

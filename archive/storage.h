@@ -48,8 +48,9 @@ struct krc_storage {
     const struct krc_storage_ops *ops;
     char *location;             /* its path or URL, without a slash at the end */
     enum krc_patience patience; /* its owner's choice */
-    struct krc_pool *pool;      /* the threads that wait for its server; NULL: it has none */
-    int connections;            /* how many requests they make at once */
+    int64_t held_max; /* the same: `stage` may hold back a file of so many bytes; see `take_held` */
+    struct krc_pool *pool; /* the threads that wait for its server; NULL: it has none */
+    int connections;       /* how many requests they make at once */
 };
 
 struct krc_entry {
@@ -88,7 +89,8 @@ enum krc_file_mode {
 struct krc_file {
     struct krc_storage *storage;
     char name[KRC_FILE_NAME_MAX];
-    int64_t length; /* the back end keeps it up to date */
+    int64_t length;       /* the back end keeps it up to date */
+    int64_t plain_length; /* its owner's: krc_stored_file.plain_bytes */
     enum krc_file_mode mode;
     /* SHARED: its own, for `publish`; for `begin`, NULL or that of a lost file that it stands in for. */
     const struct krc_json *receipt;
@@ -135,6 +137,13 @@ struct krc_storage_ops {
 
     /* The rest may be NULL.  This is durable; KRC_E_CORRUPT: the file is shorter. */
     int (*truncate)(struct krc_file *file, int64_t length, krc_error *error);
+    /* Appends the bytes of a file that `stage` has held back; 0: it has not.  Such a file has no receipt
+     * until `send_held`, which does nothing to others. */
+    int (*take_held)(struct krc_file *file, struct krc_buffer *to, krc_error *error);
+    void (*send_held)(struct krc_file *file);
+    /* As `put` with KRC_IF_ABSENT, but the file is stored like one that is written in steps. */
+    int (*put_records)(struct krc_storage *s, const char *name, struct krc_bytes content,
+                       krc_error *error);
     /* Lets all requests fail with this error, as an interrupt and a timeout do; NULL: no longer. */
     void (*cancel)(struct krc_storage *s, const krc_error *why);
 };
@@ -161,6 +170,8 @@ int krc_storage_list(struct krc_storage *storage, struct krc_listing *listing,
                      krc_error *error) KRC_MUST_USE;
 void krc_listing_sort(struct krc_listing *listing);
 const struct krc_entry *krc_listing_find(const struct krc_listing *listing, const char *name);
+/* The entries of a sorted listing that another one asks for.  They stay the first one's. */
+struct krc_listing krc_listing_part(const struct krc_listing *listing, struct krc_listing wanted);
 void krc_listing_free(struct krc_listing *listing);
 
 /* Replaces `content` by a whole file, with a NUL after its length.  0: there is none. */

@@ -3,6 +3,7 @@
  */
 #include "archive/survey.h"
 
+#include "base/partition_map.h"
 #include <pthread.h>
 #include <stdio.h>
 
@@ -39,26 +40,60 @@ static int load_state(void *arg, size_t index, krc_error *error)
     int rc = krc_commit_restore(c, s->store, s->group, cluster_id, error);
     pthread_mutex_unlock(&s->mutex);
     krc_strbuf_free(&c->state);
+    krc_buffer_free(&c->content);
     return rc;
 }
 
-static int load_states(struct bucket_survey *s, struct krc_newest_commits *newest, krc_error *error)
+/* 1: it has omitted some.  If none is selected, an error will suggest their names. */
+static int omit_topics(struct bucket_survey *s, const struct krc_manifest_scope *scope,
+                       krc_error *error)
+{
+    struct krc_partition_map topics = {0};
+    struct krc_listing *l = &s->listing;
+    struct krc_commit_object c;
+    size_t all = l->count, kept = 0;
+    int rc = KRC_OK;
+    for (size_t i = 0; rc >= 0 && i < all; i++)
+        if (krc_commit_parse_name(&c, s->storage, l->entries[i].name) &&
+            scope->selects(scope->selection, c.topic, c.partition))
+            rc = krc_partition_map_add(&topics, c.topic, 0, 0, error);
+    for (size_t i = 0; rc >= 0 && i < all; i++)
+        if (krc_commit_parse_name(&c, s->storage, l->entries[i].name) &&
+            krc_partition_map_find(&topics, c.topic, 0) != NULL)
+            l->entries[kept++] = l->entries[i];
+    l->count = kept > 0 ? kept : all;
+    krc_partition_map_free(&topics);
+    return rc < 0 ? rc : l->count < all;
+}
+
+static int load_states(struct bucket_survey *s, const struct krc_manifest_scope *scope,
+                       struct krc_newest_commits *newest, krc_error *error)
 {
     KRC_TRY(find_group(s, error));
     KRC_TRY(krc_storage_list(s->storage, &s->listing, error));
+    int has_omitted = scope->omits_topics ? omit_topics(s, scope, error) : 0;
+    KRC_TRY(has_omitted);
     if ((s->newest = calloc(s->listing.count + 1, sizeof *s->newest)) == NULL)
         return krc_fail_nomem(error, s->listing.count * sizeof *s->newest);
     *newest = (struct krc_newest_commits){s->newest, s->listing.count};
-    return krc_storage_run_each(s->storage, s->listing.count, load_state, s, error);
+    KRC_TRY(krc_storage_run_each(s->storage, s->listing.count, load_state, s, error));
+    return has_omitted;
 }
 
 int krc_survey_states(struct krc_storage *storage, struct krc_store *store,
                       struct krc_newest_commits *newest, krc_error *error)
 {
+    return krc_survey_scope(storage, store, &KRC_ALL_FILES, newest, error);
+}
+
+int krc_survey_scope(struct krc_storage *storage, struct krc_store *store,
+                     const struct krc_manifest_scope *scope, struct krc_newest_commits *newest,
+                     krc_error *error)
+{
     struct bucket_survey s = {storage, store, PTHREAD_MUTEX_INITIALIZER,
                               .listing = {KRC_LIST_DIRECTORIES, .prefix = KRC_COMMITS}};
     *newest = (struct krc_newest_commits){0};
-    int rc = load_states(&s, newest, error);
+    int rc = load_states(&s, scope, newest, error);
     krc_listing_free(&s.listing);
     return rc;
 }

@@ -6,6 +6,7 @@
 #define KRC_ARCHIVE_SURVEY_H
 
 #include "archive/commit.h"
+#include "archive/manifest.h"
 
 /* The newest commit of each partition, without its state. */
 struct krc_newest_commits {
@@ -17,6 +18,11 @@ void krc_newest_commits_free(struct krc_newest_commits *newest);
 /* The newest states of all partitions, whoever owns them.  Free `newest` also after an error. */
 int krc_survey_states(struct krc_storage *storage, struct krc_store *store,
                       struct krc_newest_commits *newest, krc_error *error) KRC_MUST_USE;
+
+/* The same, but a scope may omit topics.  1: it has. */
+int krc_survey_scope(struct krc_storage *storage, struct krc_store *store,
+                     const struct krc_manifest_scope *scope, struct krc_newest_commits *newest,
+                     krc_error *error) KRC_MUST_USE;
 
 /* Passes the listed files that have a replay's names, but lie beyond what the store has committed.  If
  * they were listed after a survey, `journals` is its storage, whose newer commits count; else NULL. */

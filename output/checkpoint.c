@@ -78,8 +78,8 @@ static int replace(struct checkpoints *c, bool has_failed, krc_error *error)
 int krc_output_checkpoint(const struct krc_output *out, bool has_failed, krc_error *error)
 {
     struct checkpoints c = {.out = out, .error = error};
-    if (!out->kind.format->whole_batches)
-        return KRC_OK;
+    if (!out->kind.format->whole_batches || out->kind.compression->codec != KRC_NONE)
+        return KRC_OK; /* no broker could use its files */
     KRC_TRY(KRC_OPTIONAL(out->kind.target->refresh, &out->target, error));
     int rc = replace(&c, has_failed, error);
 

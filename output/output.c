@@ -126,7 +126,9 @@ static int open_in_bucket(struct krc_output *out, const struct krc_cluster_here 
     KRC_TRY(krc_store_open_in_memory(&out->db, out->path, error));
     KRC_TRY(out->kind.sink->claim(out, error));
     struct krc_journal_site site = {out->target.storage, .naming = &out->naming,
-                                    out->config->s3_missing_files, .yields = !out->options.join};
+                                    out->config->s3_missing_files, .yields = !out->options.join,
+                                    .fences_late = krc_is_backup(out->config) &&
+                                                   !out->options.join && !out->options.follow};
     site.storage->patience = out->options.follow ? KRC_WAITS_FOREVER : KRC_WAITS_FOR_TIMEOUT;
     KRC_TRY(krc_bucket_open(&out->bucket, &site, out->db, error));
     out->target.state = out->bucket;

@@ -77,6 +77,9 @@ static int open_sink(struct krc_sink *sink, krc_error *error)
     if ((sink->whole = calloc(1, sizeof *sink->whole)) == NULL)
         return krc_fail_nomem(error, sizeof *sink->whole);
     sink->whole->backlog.spool.scratch = sink->encoder.scratch = sink->output->whole->scratch;
+    struct krc_stream *stream = &sink->encoder.stream;
+    stream->has_labels = strcmp(stream->naming->extension, KRC_COMPRESSED_SEGMENT) == 0;
+    stream->rested.scratch = sink->encoder.scratch;
     return KRC_OK;
 }
 

@@ -31,7 +31,8 @@ struct krc_stored_file {
     struct krc_checksum checksum; /* of the committed bytes; earlier releases have stored none */
     struct krc_checksum schema;   /* the id of its columns, if it has decoded ones */
     enum krc_file_fate fate;
-    const char *marks; /* of the checksum (archive/proof.h); NULL: none */
+    const char *marks;   /* of the checksum (archive/proof.h); NULL: none */
+    int64_t plain_bytes; /* of a compressed segment, which only a journal can have; else 0 */
 };
 
 static inline struct krc_checksum krc_columns_id(const char *columns)

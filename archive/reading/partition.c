@@ -146,6 +146,15 @@ int krc_archived_expect(const struct krc_archived_partition *p, struct krc_offse
     return KRC_OK;
 }
 
+int krc_archived_read_ahead(const struct krc_archived_partition *p, int64_t offset,
+                            krc_error *error)
+{
+    size_t i = first_extent(p, offset);
+    return i < p->extents.count && p->extents.list[i].file->storage != NULL
+               ? krc_prefetch_begin(p->prefetch, p->extents.list[i].file, error)
+               : KRC_OK;
+}
+
 bool krc_archived_may_have_markers(const struct krc_archived_partition *p, int64_t offset)
 {
     const struct krc_manifest_history *h = p->history;

@@ -72,6 +72,10 @@ int64_t krc_history_kept_until(const struct krc_manifest_history *history,
 int krc_archived_expect(const struct krc_archived_partition *partition,
                         struct krc_offset_range range, krc_error *error) KRC_MUST_USE;
 
+/* krc_prefetch_begin for the file that has this offset, or the next. */
+int krc_archived_read_ahead(const struct krc_archived_partition *partition, int64_t offset,
+                            krc_error *error) KRC_MUST_USE;
+
 /* For the readable files of a range, which may be none.  Lowers `range->to` to where the files of
  * another history begin, or those that are not looked up. */
 int krc_archived_plan(const struct krc_archived_partition *partition, const krc_config *config,

@@ -8,7 +8,7 @@
 #include "base/bytes.h"
 #include "base/vec.h"
 
-enum { PIECE_BYTES = 2 << 20, LOCAL_BYTES = 256 << 10, DEPTH_MAX = 64 };
+enum { PIECE_BYTES = 2 << 20, LOCAL_BYTES = 256 << 10, DEPTH_MAX = 64, FEW_READERS = 16 };
 
 struct krc_fetched_piece {
     const struct krc_manifest_file *file;
@@ -144,7 +144,12 @@ static int look_ahead(struct krc_fetcher *f, size_t index, int64_t at, krc_error
     struct allowance left = {(int64_t)shared->depth, KRC_PREFETCH_BYTES / (int64_t)shared->readers};
     int rc = 1;
     spend_on_unused(&left, f->pieces);
+    bool gets_a_piece = left.pieces == (int64_t)shared->depth && shared->depth > 0 &&
+                        shared->readers <= FEW_READERS;
     spend_on_unused(&left, shared->spare);
+    if (gets_a_piece)
+        left =
+            (struct allowance){krc_greatest(left.pieces, 1), krc_greatest(left.bytes, PIECE_BYTES)};
     for (size_t i = index; rc == 1 && i < f->extents.count; i++) {
         const struct krc_manifest_file *file = f->extents.list[i].file;
         struct krc_offset_range bytes = {i == index ? at : f->needed_from[i],
@@ -176,6 +181,17 @@ int krc_prefetch_expect(struct krc_prefetch *shared, const struct krc_manifest_f
     int rc = KRC_GROW(shared->expected, shared->expected_count, error);
     if (rc >= 0)
         shared->expected[shared->expected_count++] = file;
+    pthread_mutex_unlock(&shared->mutex);
+    return rc;
+}
+
+int krc_prefetch_begin(struct krc_prefetch *shared, const struct krc_manifest_file *file,
+                       krc_error *error)
+{
+    if (!is_remote(file) || krc_readable_bytes(file) == 0)
+        return KRC_OK;
+    pthread_mutex_lock(&shared->mutex);
+    int rc = ask_for_piece(shared, &shared->spare, file, 0, error);
     pthread_mutex_unlock(&shared->mutex);
     return rc;
 }

@@ -25,7 +25,7 @@ struct krc_extents {
     size_t count;
 };
 
-enum { KRC_PREFETCH_BYTES = 24 << 20 }; /* for all readers together */
+enum { KRC_PREFETCH_BYTES = 24 << 20 }; /* for all readers together; a few get a piece each */
 
 /* What readers in any threads share.  Begins all zero but for the mutex. */
 struct krc_prefetch {
@@ -39,6 +39,9 @@ struct krc_prefetch {
 /* A reader will want this file after those that were named before.  Makes no request. */
 int krc_prefetch_expect(struct krc_prefetch *prefetch, const struct krc_manifest_file *file,
                         krc_error *error) KRC_MUST_USE;
+/* A reader is about to begin with this file.  Asks for its first piece. */
+int krc_prefetch_begin(struct krc_prefetch *prefetch, const struct krc_manifest_file *file,
+                       krc_error *error) KRC_MUST_USE;
 void krc_prefetch_free(struct krc_prefetch *prefetch);
 
 /* One thread at a time uses it.  Files are named by their index in `extents`. */

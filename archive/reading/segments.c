@@ -3,6 +3,7 @@
  */
 #include "archive/reading/segments.h"
 
+#include "archive/reading/frame_reader.h"
 #include "base/bytes.h"
 #include "kafka/logdir/cursor.h"
 
@@ -10,22 +11,31 @@ struct segment_files {
     struct krc_log_files base;
     struct krc_extents extents;
     struct krc_checked_reader bytes;
+    struct krc_frame_reader frames;
     size_t current;
     struct krc_buffer end_markers;
 };
+
+static int64_t size_in_log(const struct krc_manifest_file *file)
+{
+    return file->row.plain_bytes > 0 ? file->row.plain_bytes : krc_readable_bytes(file);
+}
 
 static int read_segment(struct krc_log_files *files, size_t segment, int64_t at, void *to,
                         size_t len, krc_error *error)
 {
     struct segment_files *s = (struct segment_files *)files;
-    int64_t committed = krc_readable_bytes(s->extents.list[segment].file);
+    const struct krc_manifest_file *file = s->extents.list[segment].file;
+    int64_t committed = size_in_log(file);
     size_t first = at < committed ? (size_t)krc_least((int64_t)len, committed - at) : 0;
     for (; s->current != segment; s->current = s->current < segment ? s->current + 1 : segment)
         krc_checked_leave(&s->bytes, s->current);
     if (first < len)
         memcpy((uint8_t *)to + first, s->end_markers.data + (at + (int64_t)first - committed),
                len - first);
-    return krc_checked_read(&s->bytes, segment, at, to, first, error);
+    return file->row.plain_bytes > 0
+               ? krc_frame_reader_read(&s->frames, segment, at, to, first, error)
+               : krc_checked_read(&s->bytes, segment, at, to, first, error);
 }
 
 static const char *path_of_segment(const struct krc_log_files *files, size_t segment)
@@ -36,6 +46,7 @@ static const char *path_of_segment(const struct krc_log_files *files, size_t seg
 static void close_segment_files(struct krc_log_files *files)
 {
     struct segment_files *s = (struct segment_files *)files;
+    krc_frame_reader_close(&s->frames);
     krc_checked_close(&s->bytes);
     krc_buffer_free(&s->end_markers);
     free(s->extents.list);
@@ -50,11 +61,12 @@ static int list_extents(struct krc_log *log, const struct krc_batches_plan *plan
     for (size_t i = 0; i < s->extents.count; i++) {
         const struct krc_manifest_file *file = s->extents.list[i].file;
         log->segments[log->segment_count++] =
-            (struct krc_segment){file->row.first_offset, .size = krc_readable_bytes(file)};
+            (struct krc_segment){file->row.first_offset, .size = size_in_log(file)};
     }
     KRC_TRY(
         krc_checked_open(&s->bytes, plan->prefetch, s->extents, &plan->config->interrupt, error));
     s->bytes.tolerates_damage = plan->config->skip_corrupt;
+    s->frames = (struct krc_frame_reader){&s->bytes, .batch_max = plan->config->max_message_bytes};
     return KRC_OK;
 }
 

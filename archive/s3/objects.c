@@ -65,16 +65,36 @@ static int read_object(struct krc_storage *s, const char *name, int64_t at, size
     return krc_s3_request_end(&r, rc);
 }
 
-static int put_object(struct krc_storage *s, const char *name, struct krc_bytes content,
-                      enum krc_put_condition condition, krc_error *error)
+static struct krc_s3_request request_to_put(const struct krc_s3 *s3, const char *name,
+                                            struct krc_bytes content,
+                                            enum krc_put_condition condition)
 {
-    struct krc_s3 *s3 = krc_s3_of(s);
     struct krc_s3_request r = {"PUT", name, "write", "s3:PutObject", .body.bytes = content};
     krc_build(&r.headers, "%s%sx-amz-checksum-crc32:%s\n", krc_built(&s3->encryption),
               condition == KRC_IF_ABSENT ? "if-none-match:*\n" : "",
               krc_s3_checksum(krc_crc32(0, content.data, content.len)).text);
-    int rc = krc_s3_send(s3, &r, error);
-    return krc_s3_request_end(&r, rc >= 0 ? 1 : r.status == 412 ? 0 : rc);
+    return r;
+}
+
+static int send_put(struct krc_s3 *s3, struct krc_s3_request *r, krc_error *error)
+{
+    int rc = krc_s3_send(s3, r, error);
+    return krc_s3_request_end(r, rc >= 0 ? 1 : r->status == 412 ? 0 : rc);
+}
+
+static int put_object(struct krc_storage *s, const char *name, struct krc_bytes content,
+                      enum krc_put_condition condition, krc_error *error)
+{
+    struct krc_s3_request r = request_to_put(krc_s3_of(s), name, content, condition);
+    return send_put(krc_s3_of(s), &r, error);
+}
+
+static int put_records(struct krc_storage *s, const char *name, struct krc_bytes content,
+                       krc_error *error)
+{
+    struct krc_s3_request r = request_to_put(krc_s3_of(s), name, content, KRC_IF_ABSENT);
+    krc_s3_mark_records(krc_s3_of(s), &r);
+    return send_put(krc_s3_of(s), &r, error);
 }
 
 static int remove_object(struct krc_storage *s, const char *name, krc_error *error)
@@ -213,6 +233,9 @@ int krc_storage_open_s3(struct krc_storage **storage, const char *url, const krc
         .end = krc_upload_end,
         .publish = krc_upload_publish,
         .abandon = krc_upload_abandon,
+        .take_held = krc_upload_take_held,
+        .send_held = krc_upload_send_held,
+        .put_records = put_records,
         .cancel = krc_s3_cancel,
     };
     KRC_TRY(krc_storage_new(storage, sizeof(struct krc_s3), &ops, url, error));

@@ -42,30 +42,36 @@ struct krc_upload {
     char *id; /* after the creation */
     char tag[17];
     atomic_bool is_dropped;
+    bool is_held; /* it is staged, but nothing is sent */
     struct upload_part first, *last;
     char name[];
 };
 
 /* ---- Sending --------------------------------------------------------------------------------- */
 
+void krc_s3_mark_records(const struct krc_s3 *s3, struct krc_s3_request *r)
+{
+    const char *tier = krc_config_text(s3->config, "s3.storage.class");
+    const char *tags = krc_config_text(s3->config, "s3.tags");
+    if (*tier != '\0')
+        krc_build(&r->headers, "x-amz-storage-class:%s\n", tier);
+    if (*tags != '\0') {
+        r->right = "s3:PutObject and s3:PutObjectTagging";
+        krc_build(&r->headers, "x-amz-tagging:");
+        krc_build_url(&r->headers, tags, "=&");
+        krc_build(&r->headers, "\n");
+    }
+}
+
 static int create(void *arg, krc_error *error)
 {
     struct krc_upload *u = arg;
-    const char *tier = krc_config_text(u->s3->config, "s3.storage.class");
     struct krc_s3_request r = {"POST", u->name, "upload", "s3:PutObject", .result = "</UploadId>"};
-    const char *tags = krc_config_text(u->s3->config, "s3.tags");
     char id[2048];
     krc_s3_add_parameter(&r, "uploads", "");
     krc_build(&r.headers, "%sx-amz-checksum-algorithm:CRC32\n" TAG_HEADER ":%s\n",
               krc_built(&u->s3->encryption), u->tag);
-    if (*tier != '\0')
-        krc_build(&r.headers, "x-amz-storage-class:%s\n", tier);
-    if (*tags != '\0') {
-        r.right = "s3:PutObject and s3:PutObjectTagging";
-        krc_build(&r.headers, "x-amz-tagging:");
-        krc_build_url(&r.headers, tags, "=&");
-        krc_build(&r.headers, "\n");
-    }
+    krc_s3_mark_records(u->s3, &r);
     int rc = krc_s3_send(u->s3, &r, error);
     if (rc >= 0 && !krc_xml_text(krc_built_bytes(&r.response.body), "UploadId", id, sizeof id))
         rc = krc_fail(error, KRC_E_UNSUPPORTED, "cannot upload %s: invalid UploadId", u->name);
@@ -112,7 +118,6 @@ static void submit_last(struct krc_upload *u)
     p->errand =
         (struct krc_errand){send_part, p, .weight = krc_spool_length(&p->spool) + PART_OVERHEAD};
     krc_pool_submit(u->s3->storage.pool, &p->errand);
-    krc_pool_throttle(u->s3->storage.pool, UNSENT_MAX);
 }
 
 /* ---- Writing --------------------------------------------------------------------------------- */
@@ -149,6 +154,7 @@ static int add_part(struct krc_upload *u, krc_error *error)
         return krc_fail_nomem(error, sizeof *p);
     *p = (struct upload_part){u, u->last->number + 1, .spool.scratch = u->last->spool.scratch};
     submit_last(u);
+    krc_pool_throttle(u->s3->storage.pool, UNSENT_MAX);
     u->last->next = p;
     u->last = p;
     return KRC_OK;
@@ -171,9 +177,31 @@ int krc_upload_write(struct krc_file *file, struct krc_bytes bytes, krc_error *e
 int krc_upload_stage(struct krc_file *files, krc_error *error)
 {
     (void)error;
-    for (; files != NULL; files = files->next)
-        submit_last(files->state);
+    for (; files != NULL; files = files->next) {
+        struct krc_upload *u = files->state;
+        u->is_held = files->length > 0 && files->length <= files->storage->held_max;
+        if (u->is_held)
+            continue;
+        submit_last(u);
+        krc_pool_throttle(u->s3->storage.pool, UNSENT_MAX);
+    }
     return KRC_OK;
+}
+
+int krc_upload_take_held(struct krc_file *file, struct krc_buffer *to, krc_error *error)
+{
+    struct krc_upload *u = file->state;
+    while (u->is_held && krc_spool_length(&u->first.spool) > 0)
+        KRC_TRY(krc_spool_take(&u->first.spool, to, error));
+    return u->is_held;
+}
+
+void krc_upload_send_held(struct krc_file *file)
+{
+    struct krc_upload *u = file->state;
+    if (u->is_held)
+        submit_last(u);
+    u->is_held = false;
 }
 
 static void add_to_receipt(struct krc_strbuf *json, const char *etag, const char *checksum)
@@ -276,6 +304,30 @@ static int fate_after(const struct krc_s3_request *r, int rc)
     return rc;
 }
 
+/* Ceph answers the completion of such an upload with a status that is otherwise worth a retry. */
+static bool is_upload_gone(struct krc_s3 *s3, const struct krc_json *receipt)
+{
+    struct krc_s3_request r = {"GET",
+                               NULL,
+                               "list",
+                               "s3:ListBucketMultipartUploads",
+                               "</ListMultipartUploadsResult>",
+                               .is_optional = true};
+    char text[2048];
+    krc_error ignored;
+    krc_s3_add_parameter(&r, "prefix", s3->prefix);
+    krc_build_url(&r.query, krc_json_text_of(receipt, "name"), "");
+    krc_s3_add_parameter(&r, "uploads", "");
+    bool is_gone = krc_s3_send(s3, &r, &ignored) >= 0;
+    struct krc_bytes rest = krc_built_bytes(&r.response.body), upload;
+    is_gone &= !krc_xml_text(rest, "IsTruncated", text, sizeof text) || strcmp(text, "true") != 0;
+    while (is_gone && krc_xml_next(&rest, "Upload", &upload))
+        is_gone = krc_xml_text(upload, "UploadId", text, sizeof text) &&
+                  strcmp(text, krc_json_text_of(receipt, "upload")) != 0;
+    krc_s3_request_end(&r, KRC_OK);
+    return is_gone;
+}
+
 /* A completion that fails may have made the object all the same. */
 static int complete_once(struct krc_s3 *s3, const struct krc_json *receipt, struct krc_bytes xml,
                          bool persists, krc_error *error)
@@ -298,18 +350,26 @@ static int complete_once(struct krc_s3 *s3, const struct krc_json *receipt, stru
     return fate < 0 && fate_after(&r, rc) < 0 ? krc_return(rc, &why, error) : fate;
 }
 
+static int complete_patiently(struct krc_s3 *s3, const struct krc_json *receipt,
+                              struct krc_bytes xml, krc_error *error)
+{
+    int fate = complete_once(s3, receipt, xml, false, error);
+    if (fate != KRC_E_TIMEOUT)
+        return fate;
+    return is_upload_gone(s3, receipt) ? find_object(s3, receipt, KRC_STAGED_GONE, error)
+                                       : complete_once(s3, receipt, xml, true, error);
+}
+
 /* While the server works on an earlier attempt, it may have neither upload nor object. */
 static int complete_with(struct krc_s3 *s3, const struct krc_json *receipt, struct krc_bytes xml,
                          krc_error *error)
 {
     enum { LOOK_AGAIN_MS = 500 };
-    int fate = complete_once(s3, receipt, xml, false, error);
-    if (fate == KRC_E_TIMEOUT)
-        fate = complete_once(s3, receipt, xml, true, error);
+    int fate = complete_patiently(s3, receipt, xml, error);
     if (fate != KRC_STAGED_GONE && fate != KRC_STAGED_DAMAGED)
         return fate;
     krc_pool_sleep(LOOK_AGAIN_MS);
-    int again = complete_once(s3, receipt, xml, true, error);
+    int again = complete_patiently(s3, receipt, xml, error);
     return again == KRC_STAGED_GONE ? fate : again;
 }
 

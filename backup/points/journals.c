@@ -4,7 +4,7 @@
 #include "backup/points/journals.h"
 
 #include "admin/calls.h"
-#include "archive/commit.h"
+#include "archive/carried.h"
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/uuid.h"
@@ -103,9 +103,7 @@ static int read_journal_if_due(void *arg, size_t index, krc_error *error)
     if (!lags || !may_have_moved)
         return KRC_OK;
     struct krc_commit_object c = krc_no_commit(r->storage, log->topic, log->partition);
-    int rc = krc_commit_read_newest(&c, error);
-    if (rc >= 0 && c.published < c.number)
-        rc = krc_commit_read(&c, c.published, error);
+    int rc = krc_commit_read_published(&c, error);
     if (rc >= 0 && c.number > 0)
         rc = take_journal_state(j, &c, r->all->group, error);
     krc_commit_free(&c);

@@ -81,10 +81,13 @@ static int sweep_commits_below(struct sweeping *s, const struct krc_manifest_his
     struct krc_object_name directory = krc_commit_name(h->topic, h->partition, 0);
     struct krc_object_name after = krc_series_name(directory.text, limit);
     struct krc_listing l = {KRC_LIST_FILES, directory.text, .after = after.text};
+    /* the first commit may carry records, and no writer of version 1 has seen such an archive */
+    bool may_carry = s->m->settings.has_segments && s->m->settings.is_compressed;
+    int64_t kept = may_carry ? 0 : h->journal.summarised_from;
     int rc = krc_storage_list(s->m->storage, &l, error);
     for (size_t i = l.count; rc >= 0 && i-- > 0;) {
         int64_t number = krc_series_number(directory.text, l.entries[i].name);
-        if (number > h->journal.summarised_from && !is_needed(s, &files, number))
+        if (number > kept && !is_needed(s, &files, number))
             rc = doom(s, l.entries[i].name, error);
     }
     if (rc >= 0)

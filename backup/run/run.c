@@ -150,7 +150,7 @@ static void choose_compression(struct backup_run *run)
                  krc_option_label(run->options, KRC_OPTION_COMPRESS), asked, run->replay.to,
                  layout->is_compressed ? "compressed" : "uncompressed");
     if (layout->exists ? layout->is_compressed : compresses)
-        run->replay.compression = KRC_REPLAY_PLAIN; /* KRC_REPLAY_ZSTD */
+        run->replay.compression = KRC_REPLAY_ZSTD;
 }
 
 /* A file of properties may be that of an application, with its group and its reset policy. */

@@ -5,11 +5,12 @@
 
 #include <stdlib.h>
 
-enum { PIECES_PER_HELPER = 3 };
+enum { PIECES_PER_HELPER = 3, FASTEST_ZSTD_LEVEL = -(1 << 17) };
 
 struct krc_piece {
     struct krc_task task;
     const struct krc_compression *how;
+    int level;
     struct krc_buffer plain, frame;
     int rc;
     krc_error error;
@@ -20,7 +21,7 @@ static void compress_piece(struct krc_task *task, struct krc_codecs *codecs)
 {
     struct krc_piece *p = (struct krc_piece *)task;
     struct krc_bytes in = {p->plain.data, p->plain.len};
-    p->rc = krc_compress(codecs, p->how->codec, p->how->level, in, &p->frame, &p->error);
+    p->rc = krc_compress(codecs, p->how->codec, p->level, in, &p->frame, &p->error);
 }
 
 static void free_piece(struct krc_piece *p)
@@ -40,6 +41,7 @@ int krc_compressor_put(struct krc_compressor *c, struct krc_buffer *plain, krc_e
     c->taken = NULL;
     p->task.run = compress_piece;
     p->how = &c->how;
+    p->level = c->is_dense ? FASTEST_ZSTD_LEVEL : c->how.level;
     p->plain.len = 0;
     krc_buffer_swap(&p->plain, plain);
     if (c->count++ == 0)
@@ -68,6 +70,11 @@ int krc_compressor_take(struct krc_compressor *c, bool drain, struct krc_bytes *
     krc_task_wait(&c->how.worker, &p->task);
     *frame = (struct krc_bytes){p->frame.data, p->frame.len};
     return p->rc < 0 ? krc_fail(error, p->rc, "%s", p->error.message) : 1;
+}
+
+size_t krc_compressor_taken_size(const struct krc_compressor *c)
+{
+    return c->taken->plain.len;
 }
 
 void krc_compressor_clear(struct krc_compressor *c)

@@ -16,6 +16,7 @@ struct krc_compression {
 /* Begins with all but `how` zero. */
 struct krc_compressor {
     struct krc_compression how;
+    bool is_dense; /* the next piece is compressed already, so no time is spent on it; zstd only */
     struct krc_piece *first, *last; /* submitted, and not taken */
     size_t count;
     struct krc_piece *taken; /* the last one; its memory is reused */
@@ -29,6 +30,9 @@ int krc_compressor_put(struct krc_compressor *compressor, struct krc_buffer *pla
  * as many pieces are left as keep the helpers busy. */
 int krc_compressor_take(struct krc_compressor *compressor, bool drain, struct krc_bytes *frame,
                         krc_error *error) KRC_MUST_USE;
+
+/* The size of that frame's piece. */
+size_t krc_compressor_taken_size(const struct krc_compressor *compressor);
 
 /* Drops all pieces and frees the memory; the compressor can be used again. */
 void krc_compressor_clear(struct krc_compressor *compressor);

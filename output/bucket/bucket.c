@@ -19,6 +19,7 @@ int krc_bucket_open(struct krc_bucket **bucket, const struct krc_journal_site *s
     pthread_mutex_init(&b->mutex, NULL);
     b->site = *site;
     b->site.pool = site->storage->pool;
+    b->needs_overview = site->fences_late && krc_storage_has(site->storage, KRC_HAS_SERVER);
     return b->site.pool != NULL ? KRC_OK
                                 : krc_pool_new(&b->site.pool, DISK_THREADS, NULL, NULL, error);
 }
@@ -35,6 +36,7 @@ void krc_bucket_close(struct krc_bucket *b)
         krc_journal_free(b->journals[i]);
     free(b->journals);
     krc_strbuf_free(&b->site.settings);
+    krc_listing_free(&b->overview);
     krc_partition_map_free(&b->places);
     if (b->site.pool != storage->pool)
         krc_pool_free(b->site.pool);
@@ -87,6 +89,23 @@ static int find_leftovers(struct krc_bucket *b, const struct krc_partition_map *
     return rc;
 }
 
+/* A few pages may spare each partition its own listings. */
+static int take_overview(struct krc_bucket *b, size_t partitions, krc_error *error)
+{
+    enum { PAGE_NAMES = 1000, PARTITIONS_PER_PAGE = 64 };
+    struct krc_listing *l = &b->overview;
+    *l = (struct krc_listing){KRC_LIST_FILES, "",
+                              .enough = PAGE_NAMES * (1 + partitions / PARTITIONS_PER_PAGE)};
+    KRC_TRY(krc_storage_list(b->site.storage, l, error));
+    if (l->count < l->enough) {
+        b->site.overview = l;
+    } else {
+        krc_listing_free(l);
+        *l = (struct krc_listing){0};
+    }
+    return KRC_OK;
+}
+
 static int claim(struct krc_bucket *b, const struct krc_replay_partition *list, size_t count,
                  struct krc_partition_map *wanted, krc_error *error)
 {
@@ -101,6 +120,8 @@ static int claim(struct krc_bucket *b, const struct krc_replay_partition *list, 
     bool seems_empty = atomic_exchange(&b->is_untouched, false);
     if (!seems_empty)
         KRC_TRY(find_leftovers(b, wanted, error));
+    if (atomic_exchange(&b->needs_overview, false) && !seems_empty)
+        KRC_TRY(take_overview(b, count, error));
     for (size_t i = 0; i < count; i++) {
         KRC_TRY(krc_bucket_journal(b, list[i].topic, list[i].partition, &journal, error));
         if (!journal->is_claimed)

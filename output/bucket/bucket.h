@@ -16,9 +16,11 @@
 
 struct krc_bucket {
     struct krc_journal_site site;
-    struct krc_store *store;  /* the owner's */
-    int version;              /* of its settings, as they were read */
-    bool has_objects;         /* before this run */
+    struct krc_store *store; /* the owner's */
+    int version;             /* of its settings, as they were read */
+    bool has_objects;        /* before this run */
+    struct krc_listing overview;
+    atomic_bool needs_overview;
     atomic_bool is_untouched; /* this run has created it, and has claimed nothing yet */
 
     pthread_mutex_t mutex; /* for what follows */

@@ -5,8 +5,12 @@
  *     publish      check that the commit is the newest; complete the uploads; append a commit that says so
  *     take over    list the uploads; append a copy of the newest commit; publish; abort those listed
  *     amend        if that finds files missing: commit them again with the others; abort only then
+ *     carry        append a commit that has its file; check that it is the newest; create the object
+ *     fence late   if no upload is listed or unpublished, the first commit takes the place of the copy
  */
 #include "output/bucket/journal.h"
+
+#include "archive/carried.h"
 
 #include <stdio.h>
 
@@ -30,6 +34,10 @@ static int fence(struct krc_commit_object *newest, krc_error *error)
 static int publish(struct krc_journal *j, struct krc_missing_files *missing, krc_error *error)
 {
     struct krc_commit_object *newest = &j->newest;
+    if (newest->content.len > 0) {
+        KRC_TRY(krc_carried_publish(newest, error));
+        return krc_commit_summarise(newest, error);
+    }
     if (newest->published == newest->number)
         return KRC_OK;
     KRC_TRY(krc_commit_require_newest(newest, error));
@@ -63,13 +71,28 @@ static int abort_leftovers(struct krc_journal *j, krc_error *error)
     return KRC_OK;
 }
 
+/* What it shows was there before the journal was first read. */
+static const struct krc_listing *overview_of(const struct krc_journal *j)
+{
+    return j->owners.count <= 1 ? j->site->overview : NULL;
+}
+
+/* A fence also lets a prune remove the commit that carries an expired file. */
 static int fence_as_new_owner(struct krc_journal *j, krc_error *error)
 {
+    bool may_wait = j->site->fences_late && j->owners.count == 0 && j->leftovers.buffer.len == 0 &&
+                    j->newest.published == j->newest.number;
     if (j->owners.count == 0)
         KRC_TRY(krc_random_seed(&j->owners.first, error));
     uint64_t owner = j->owners.first + j->owners.count++;
     snprintf(j->newest.owner, sizeof j->newest.owner, "%016llx", (unsigned long long)owner);
+    j->hold = KRC_JOURNAL_UNFENCED;
+    int carried = krc_carried_state(&j->newest, overview_of(j), error);
+    KRC_TRY(carried == KRC_CARRIED_DUE ? krc_carried_publish(&j->newest, error) : carried);
+    if (may_wait && carried != KRC_CARRIED_EXPIRED)
+        return krc_commit_summarise(&j->newest, error);
     KRC_TRY(fence(&j->newest, error));
+    j->hold = KRC_JOURNAL_OWNED;
     j->owners.has_owned = true;
     return KRC_OK;
 }
@@ -97,16 +120,41 @@ static int take_over(void *arg, krc_error *error)
     return KRC_OK;
 }
 
-static int read_and_take_over(void *arg, krc_error *error)
+static int refuse_strays(struct krc_journal *j, krc_error *error)
 {
-    struct krc_journal *j = arg;
     krc_error why;
-    KRC_TRY(read_newest_unless_taken(j, error));
-    KRC_TRY(take_over(j, error));
-    int rc = krc_refuse_strays(&j->newest, j->site->naming, &why);
+    int rc = krc_refuse_strays(&j->newest, j->site->naming, overview_of(j), &why);
     if (rc == KRC_E_MISMATCH)
         KRC_TRY(krc_commit_require_newest(&j->newest, error)); /* they may be a later owner's */
     return krc_return(rc, &why, error);
+}
+
+/* If the overview is outdated, the fence or the first commit shows that. */
+static int read_for_claim(struct krc_journal *j, krc_error *error)
+{
+    struct krc_object_name directory = krc_commit_name(j->newest.topic, j->newest.partition, 0);
+    if (j->site->overview == NULL || j->owners.count > 0)
+        return read_newest_unless_taken(j, error);
+    const struct krc_listing first = krc_listing_part(
+        j->site->overview, (struct krc_listing){.prefix = directory.text, .enough = 1});
+    if (first.count == 0)
+        return KRC_OK;
+    j->newest.number = krc_series_number(directory.text, first.entries->name);
+    int64_t listed = j->newest.number;
+    KRC_TRY(krc_commit_read(&j->newest, listed, error));
+    return listed > 0 && j->newest.number == listed ? KRC_OK : read_newest_unless_taken(j, error);
+}
+
+/* A partition that stays unchanged has no strays, as their records are in the log. */
+static int read_and_take_over(void *arg, krc_error *error)
+{
+    struct krc_journal *j = arg;
+    KRC_TRY(read_for_claim(j, error));
+    KRC_TRY(take_over(j, error));
+    if (j->hold == KRC_JOURNAL_OWNED)
+        return refuse_strays(j, error);
+    j->hold = KRC_JOURNAL_UNCHECKED;
+    return KRC_OK;
 }
 
 void krc_journal_claim(struct krc_journal *j, bool seems_empty)
@@ -145,6 +193,11 @@ static int wait_for_uploads(struct krc_commit_object *newest,
 {
     int rc = KRC_OK;
     krc_error why;
+    for (struct krc_uploaded_file *file = change->first;
+         file != NULL && newest->storage->ops->send_held != NULL; file = file->next) {
+        struct krc_file staged = file_of(newest->storage, file);
+        staged.storage->ops->send_held(&staged);
+    }
     for (struct krc_uploaded_file *file = change->first; rc >= 0 && file != NULL;
          file = file->next) {
         krc_build_comma(files);
@@ -174,23 +227,59 @@ static int publish_own(struct krc_journal *j, krc_error *error)
     return rc;
 }
 
+/* 1: the next commit carries the change's only file. */
+static int try_to_carry(struct krc_journal *j, const struct krc_journal_change *change,
+                        krc_error *error)
+{
+    struct krc_storage *storage = j->site->storage;
+    struct krc_buffer content = {0};
+    if (change->count != 1 || j->missing.count > 0 || storage->ops->take_held == NULL)
+        return 0;
+    struct krc_file staged = file_of(storage, change->first);
+    int is_held = storage->ops->take_held(&staged, &content, error), rc = is_held;
+    if (is_held == 1) {
+        krc_build(&j->newest.files, "%s", krc_built(&change->first->row));
+        rc = krc_carry(&j->newest, staged.name, (struct krc_bytes){content.data, content.len},
+                       error);
+    }
+    krc_buffer_free(&content);
+    return rc < 0 ? rc : is_held;
+}
+
+/* Gives the next commit its files, and returns their enum krc_files_state. */
+static int name_files(struct krc_journal *j, const struct krc_journal_change *change,
+                      krc_error *error)
+{
+    struct krc_strbuf *files = &j->newest.files;
+    if (j->hold == KRC_JOURNAL_UNCHECKED)
+        KRC_TRY(refuse_strays(j, error));
+    krc_strbuf_free(files);
+    int rc = try_to_carry(j, change, error);
+    if (rc != 0)
+        return rc < 0 ? rc : KRC_FILES_PUBLISHED;
+    if (j->missing.count > 0)
+        krc_missing_keep_others(&j->missing, files);
+    KRC_TRY(wait_for_uploads(&j->newest, change, files, error));
+    return files->buffer.len > 0 ? KRC_FILES_UPLOADED : KRC_FILES_PUBLISHED;
+}
+
 static int append(struct krc_journal *j, struct krc_journal_change *change, krc_error *error)
 {
-    struct krc_commit_object *newest = &j->newest;
-    struct krc_strbuf files = {0};
-    if (j->missing.count > 0)
-        krc_missing_keep_others(&j->missing, &files);
-    int rc = wait_for_uploads(newest, change, &files, error);
-    bool may_be_named = false, has_files = files.buffer.len > 0;
+    int rc = name_files(j, change, error);
+    bool may_be_named = false;
     if (rc >= 0) {
-        krc_buffer_swap(&newest->files.buffer, &files.buffer);
-        krc_buffer_swap(&newest->state.buffer, &change->state.buffer);
-        rc = krc_commit_append(newest, has_files ? KRC_FILES_UPLOADED : KRC_FILES_PUBLISHED, error);
+        krc_buffer_swap(&j->newest.state.buffer, &change->state.buffer);
+        rc = krc_commit_append(&j->newest, (enum krc_files_state)rc, error);
         may_be_named = rc != KRC_E_FENCED;
     }
-    krc_strbuf_free(&files);
     free_change(j, change, !may_be_named);
+    if (rc == KRC_E_FENCED && j->hold != KRC_JOURNAL_OWNED) {
+        j->is_repairable = true; /* the next claim fences at once */
+        return KRC_E_IO;
+    }
     KRC_TRY(rc);
+    j->hold = KRC_JOURNAL_OWNED;
+    j->owners.has_owned = true;
     KRC_TRY(abort_leftovers(j, error));
     return publish_own(j, error);
 }
@@ -228,9 +317,10 @@ int krc_journal_add(struct krc_journal *j, struct krc_file *staged, const struct
     struct krc_uploaded_file *file = malloc(sizeof *file + strlen(staged->name) + 1);
     if (file == NULL)
         return krc_fail_nomem(error, sizeof *file);
-    *file = (struct krc_uploaded_file){
-        staged->state,
-        .key = {j->newest.topic, id->partition, id->history, .first_offset = id->first_offset}};
+    *file = (struct krc_uploaded_file){staged->state,
+                                       .key = {j->newest.topic, id->partition, id->history,
+                                               .first_offset = id->first_offset,
+                                               .plain_bytes = staged->plain_length}};
     stpcpy(file->name, staged->name);
     staged->state = NULL;
     add_files(&j->next, &(struct krc_journal_change){file, file, .count = 1});
@@ -240,7 +330,9 @@ int krc_journal_add(struct krc_journal *j, struct krc_file *staged, const struct
 int krc_journal_describe(struct krc_uploaded_file *file, const struct krc_stored_file *row,
                          krc_error *error)
 {
-    krc_commit_begin_file(&file->row, row);
+    struct krc_stored_file whole = *row;
+    whole.plain_bytes = file->key.plain_bytes; /* a store has no such column */
+    krc_commit_begin_file(&file->row, &whole);
     return krc_strbuf_check(&file->row, error);
 }
 
@@ -300,6 +392,7 @@ struct krc_journal *krc_journal_new(const struct krc_journal_site *site, const c
     if (j != NULL) {
         *j = (struct krc_journal){site, .newest = krc_no_commit(site->storage, topic, partition)};
         j->newest.settings = &site->settings;
+        j->newest.version = site->version;
         pthread_mutex_init(&j->mutex, NULL);
     }
     return j;

@@ -18,6 +18,9 @@ struct krc_journal_site {
     int64_t missing_files;      /* s3.missing.files */
     bool yields;                /* a journal that was owned is not taken back from another owner */
     struct krc_strbuf settings; /* as members of a JSON object */
+    bool fences_late; /* by the first commit that changes something, if nothing needs it earlier */
+    int version;      /* of those, and of new commits */
+    const struct krc_listing *overview; /* all objects before the first claim; NULL: unknown */
 };
 
 /* A writer's commits up to one of them, for metrics. */
@@ -65,10 +68,15 @@ struct krc_journal {
         uint64_t first, count; /* each attempt to take it over has the next id */
         bool has_owned;
     } owners;
+    enum {
+        KRC_JOURNAL_UNCHECKED, /* it was read, but strays were not looked for */
+        KRC_JOURNAL_UNFENCED,  /* nobody else knows of this owner */
+        KRC_JOURNAL_OWNED,
+    } hold;
     struct krc_missing_files missing; /* if the claim finds any, the next commit amends `newest` */
     struct krc_strbuf leftovers; /* uploads from before the claim: name and id, each with a NUL */
     int failed_publications;     /* in a row, for missing files */
-    bool is_repairable;          /* the errand has failed for those, and not too often */
+    bool is_repairable; /* the errand has failed for those, not too often; or for a late fence */
 
     pthread_mutex_t mutex; /* for what follows */
     bool is_appending;     /* the errand will look at `waiting` again, unless it fails */

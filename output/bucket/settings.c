@@ -4,6 +4,8 @@
 #include <stdio.h>
 
 #include "output/bucket/bucket.h"
+
+#include "archive/carried.h"
 #include "store/snapshot.h"
 
 /* The settings are a replay's first object.  So in this order, one that starts at the same time is
@@ -23,12 +25,18 @@ static int write_settings(struct krc_bucket *b, enum krc_put_condition condition
     struct krc_strbuf *text = &b->site.settings;
     krc_strbuf_free(text);
     KRC_TRY(krc_snapshot_take(b->store, NULL, text, error));
-    return krc_sealed_put(b->site.storage, KRC_SETTINGS_OBJECT, text, "", condition, error);
+    b->site.version = strcmp(b->site.naming->extension, KRC_COMPRESSED_SEGMENT) == 0
+                          ? KRC_COMPRESSED_VERSION
+                          : KRC_BUCKET_VERSION;
+    if (b->site.version == KRC_COMPRESSED_VERSION)
+        b->site.storage->held_max = KRC_CARRIED_MAX;
+    return krc_sealed_put_as(b->site.version, b->site.storage, KRC_SETTINGS_OBJECT, text, "",
+                             condition, error);
 }
 
 int krc_bucket_upgrade(struct krc_bucket *b, char note[KRC_UPGRADE_NOTE_MAX], krc_error *error)
 {
-    if (b->version == KRC_BUCKET_VERSION)
+    if (b->version >= KRC_BUCKET_VERSION)
         return KRC_OK;
     KRC_TRY(write_settings(b, KRC_REPLACE, error));
     snprintf(note, KRC_UPGRADE_NOTE_MAX,

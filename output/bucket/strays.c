@@ -41,7 +41,7 @@ static int judge_page(const struct krc_commit_object *c, const struct krc_naming
 }
 
 int krc_refuse_strays(const struct krc_commit_object *c, const struct krc_naming *naming,
-                      krc_error *error)
+                      const struct krc_listing *known, krc_error *error)
 {
     char prefix[KRC_FILE_NAME_MAX], newest[KRC_FILE_NAME_MAX];
     struct krc_stored_sink at;
@@ -51,6 +51,10 @@ int krc_refuse_strays(const struct krc_commit_object *c, const struct krc_naming
     bool is_inside = strncmp(newest, prefix, strlen(prefix)) == 0;
     struct krc_listing page = {KRC_LIST_FILES, prefix, is_inside ? newest : NULL,
                                .enough = PAGE_NAMES};
+    if (known != NULL) {
+        page = krc_listing_part(known, page);
+        return judge_page(c, naming, &at, &page, error);
+    }
     int rc = krc_storage_list(c->storage, &page, error);
     if (rc >= 0)
         rc = judge_page(c, naming, &at, &page, error);

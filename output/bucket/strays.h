@@ -7,8 +7,8 @@
 
 #include "archive/commit.h"
 
-/* KRC_E_MISMATCH: there are some; or a later owner has published files. */
+/* KRC_E_MISMATCH: there are some; or a later owner has published files.  `known`: all objects, or NULL. */
 int krc_refuse_strays(const struct krc_commit_object *newest, const struct krc_naming *naming,
-                      krc_error *error) KRC_MUST_USE;
+                      const struct krc_listing *known, krc_error *error) KRC_MUST_USE;
 
 #endif

@@ -103,6 +103,8 @@ static int write_batch(struct krc_encoder *e, struct krc_item *item, krc_error *
     KRC_TRY(krc_stream_begin(&e->stream, base, error));
     KRC_TRY(krc_buffer_append(&e->stream.plain, item->batch.bytes, (size_t)header->size, error));
     e->bytes += header->size;
+    if (e->stream.has_labels && header->codec != KRC_NONE)
+        e->stream.dense_bytes += (size_t)header->size;
     return krc_stream_spill(&e->stream, error);
 }
 
@@ -113,7 +115,8 @@ static void close_segment(struct krc_encoder *e)
 
 static const char *objection(const krc_config *config, const krc_replay_options *options)
 {
-    if (krc_asks_for_compression(options) || config->format_07)
+    bool is_backups_zstd = krc_is_backup(config) && options->compression == KRC_REPLAY_ZSTD;
+    if ((krc_asks_for_compression(options) && !is_backups_zstd) || config->format_07)
         return "segments keep batches as they are: they cannot be compressed, or come from Kafka "
                "0.7";
     if (*krc_config_text(config, "record.filter") != '\0')

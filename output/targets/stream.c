@@ -3,6 +3,8 @@
  */
 #include "output/targets/stream.h"
 
+#include "archive/frames.h"
+
 #include <stdio.h>
 
 #include "base/json.h"
@@ -18,9 +20,14 @@ static bool is_compressed(const struct krc_stream *s)
     return s->compressor.how.codec != KRC_NONE;
 }
 
+static size_t waiting_bytes(const struct krc_stream *s)
+{
+    return (size_t)krc_spool_length(&s->rested) + s->plain.len;
+}
+
 const char *krc_stream_check(const struct krc_stream *s)
 {
-    if (s->state == KRC_STREAM_CLOSED && (s->plain.len > 0 || s->compressor.count > 0))
+    if (s->state == KRC_STREAM_CLOSED && (waiting_bytes(s) > 0 || s->compressor.count > 0))
         return "nothing waits to be written to a closed file";
     if (s->compressor.count > 0 && !is_compressed(s))
         return "only a compressed file has frames";
@@ -35,6 +42,7 @@ int krc_stream_resume(struct krc_stream *s, krc_error *error)
         krc_file_id_of(s->place->topic, s->place->partition, s->at->history, s->at->file_offset);
     id.period = s->period;
     s->file.length = s->at->length;
+    s->file.plain_length = 0;
     s->file.state = NULL;
     krc_format_file_name(s->naming, &id, s->file.name);
     if (s->file.receipt != NULL)
@@ -53,6 +61,8 @@ void krc_stream_close(struct krc_stream *s)
         krc_task_cancel(&s->compressor.how.worker, &s->write.task);
     krc_buffer_free(&s->write.bytes);
     krc_buffer_free(&s->plain);
+    krc_spool_clear(&s->rested);
+    s->dense_bytes = 0;
     free(s->proof.marks);
     s->proof.marks = NULL;
     krc_compressor_clear(&s->compressor);
@@ -159,13 +169,46 @@ static int begin_write(struct krc_stream *s, krc_error *error)
     return KRC_OK;
 }
 
+static int write_label(struct krc_stream *s, struct krc_bytes frame, krc_error *error)
+{
+    uint8_t label[KRC_LABEL_BYTES];
+    krc_put_label(label, (struct krc_frame_label){s->file.plain_length, (int64_t)frame.len});
+    s->file.plain_length += (int64_t)krc_compressor_taken_size(&s->compressor);
+    return write_proven(s, (struct krc_bytes){label, sizeof label}, error);
+}
+
 static int write_frames(struct krc_stream *s, bool drain, krc_error *error)
 {
     struct krc_bytes frame;
     int rc;
-    while ((rc = krc_compressor_take(&s->compressor, drain, &frame, error)) == 1)
+    while ((rc = krc_compressor_take(&s->compressor, drain, &frame, error)) == 1) {
+        if (s->has_labels)
+            KRC_TRY(write_label(s, frame, error));
         KRC_TRY(write_proven(s, frame, error));
+    }
     return rc;
+}
+
+/* Puts the rested bytes back in front of `plain`. */
+static int wake_rested(struct krc_stream *s, krc_error *error)
+{
+    struct krc_buffer all = {0};
+    int rc = krc_buffer_reserve(&all, waiting_bytes(s), error);
+    while (rc >= 0 && krc_spool_length(&s->rested) > 0)
+        rc = krc_spool_take(&s->rested, &all, error);
+    if (rc >= 0 && (rc = krc_buffer_append(&all, s->plain.data, s->plain.len, error)) >= 0)
+        krc_buffer_swap(&s->plain, &all);
+    krc_buffer_free(&all);
+    return rc;
+}
+
+static int begin_frame(struct krc_stream *s, krc_error *error)
+{
+    if (krc_spool_length(&s->rested) > 0)
+        KRC_TRY(wake_rested(s, error));
+    s->compressor.is_dense = s->dense_bytes > s->plain.len - s->plain.len / 16 - 1;
+    s->dense_bytes = 0;
+    return krc_compressor_put(&s->compressor, &s->plain, error);
 }
 
 /* Empties `plain`, into the file or into one frame. */
@@ -173,10 +216,10 @@ static int hand_on(struct krc_stream *s, krc_error *error)
 {
     struct krc_bytes bytes = {s->plain.data, s->plain.len};
     KRC_TRY(end_write(s, error));
-    if (bytes.len == 0)
+    if (waiting_bytes(s) == 0)
         return KRC_OK;
     if (is_compressed(s))
-        return krc_compressor_put(&s->compressor, &s->plain, error);
+        return begin_frame(s, error);
     s->plain.len = 0;
     return write_proven(s, bytes, error);
 }
@@ -185,7 +228,8 @@ int krc_stream_spill(struct krc_stream *s, krc_error *error)
 {
     const struct krc_compression *how = &s->compressor.how;
     KRC_CHECK(krc_stream_check(s));
-    if (s->plain.len < (how->codec == KRC_ZSTD && how->level > 1 ? LONG_FRAME_BYTES : SPILL_BYTES))
+    if (waiting_bytes(s) <
+        (how->codec == KRC_ZSTD && how->level > 1 ? LONG_FRAME_BYTES : SPILL_BYTES))
         return KRC_OK;
     bool is_huge = s->plain.len > PLAIN_KEPT; /* such pieces must not pile up */
     bool has_helpers = how->worker.all->helpers > 0;
@@ -197,6 +241,10 @@ int krc_stream_spill(struct krc_stream *s, krc_error *error)
 int krc_stream_rest(struct krc_stream *s, krc_error *error)
 {
     KRC_TRY(is_compressed(s) ? write_frames(s, true, error) : hand_on(s, error));
+    if (s->has_labels) { /* thousands of partitions may each have most of a frame */
+        KRC_TRY(krc_spool_append(&s->rested, s->plain.data, s->plain.len, error));
+        s->plain.len = 0;
+    }
     krc_compressor_clear(&s->compressor);
     krc_buffer_free(&s->write.bytes);
     krc_buffer_shrink(&s->plain);

@@ -6,6 +6,7 @@
 #define KRC_OUTPUT_TARGETS_STREAM_H
 
 #include "archive/proof.h"
+#include "archive/spool.h"
 #include "base/topic_partition.h"
 #include "kafka/records/compress.h"
 #include "archive/file_names.h"
@@ -36,6 +37,11 @@ struct krc_stream {
     struct krc_stored_sink *at;       /* the present file, and its committed length */
     struct krc_compressor compressor; /* codec KRC_NONE: not compressed */
     struct krc_stream_write write;
+
+    /* For compressed segments (archive/frames.h).  The owner sets `has_labels` and the scratch. */
+    bool has_labels;
+    struct krc_spool rested; /* what precedes `plain` in the next frame */
+    size_t dense_bytes;      /* of both: the encoder counts those that are not worth compressing */
 };
 
 /* NULL, or the invariant that does not hold. */

@@ -121,7 +121,10 @@ active [REPLAYS] proctype replay() {
     listed = open;
     d_step { number = commits; position = newest.position; upload = newest.upload; summary = newest.summary }
 #ifndef NO_FENCE
-    append_or_end(); /* trying again is what another replay does */
+    if
+    :: _pid == 0 && listed == 0 && upload == NONE /* a backup: its first commit will be the fence */
+    :: append_or_end() /* trying again is what another replay does */
+    fi;
 #endif
 #ifdef ABORTS_EARLY
     open = open & ~listed;
