@@ -103,7 +103,11 @@ static int verify_paths(krc_verification *v, const krc_config *config, const cha
         return krc_fail_nomem(error, (count + 1) * sizeof *paths);
     for (size_t i = 0; i <= count; i++)
         paths[i] = i == 0 ? archive : more[i - 1];
-    int rc = krc_archives_open(&set, paths, count + 1, config, &KRC_ALL_FILES, error);
+    struct krc_manifest_scope scope = KRC_ALL_FILES;
+    scope.selects = krc_options_cover;
+    scope.selection = options;
+    scope.omits_topics = true;
+    int rc = krc_archives_open(&set, paths, count + 1, config, &scope, error);
     if (rc >= 0)
         rc = verify_open(v, set, archive, options, error);
     krc_archives_close(set);

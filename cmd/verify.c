@@ -213,6 +213,9 @@ static void report_left_out(const struct verifying *v)
 static int verify(struct verifying *v, krc_error *error)
 {
     int rc = krc_config_set(v->source.config, "skip.corrupt.batches", "true", error);
+    if (v->source.selection.count > 0)
+        krc_verify_only(v->source.config,
+                        &(struct krc_archive_checks){is_to_be_verified, .selection = &v->source});
     if (rc == KRC_OK)
         rc = krc_open(&v->krc, v->source.config, error);
     if (rc == KRC_OK)

@@ -409,6 +409,12 @@ static int prove(struct proving *v)
     return check_as_backup(v);
 }
 
+void krc_verify_only(krc_config *config, const struct krc_archive_checks *checks)
+{
+    config->archived.selects = checks->selects;
+    config->archived.selection = checks->selection;
+}
+
 int krc_verify_archives(struct krc_archives *archives, const struct krc_archive_checks *checks,
                         krc_error *error)
 {

@@ -31,6 +31,9 @@ struct krc_archive_checks {
     void *arg;
 };
 
+/* Lets krc_open look up no more of an archive than these checks need. */
+void krc_verify_only(krc_config *config, const struct krc_archive_checks *checks);
+
 /* An error means that not everything could be checked.  Paths that are no archives are left out. */
 int krc_verify_archives(struct krc_archives *archives, const struct krc_archive_checks *checks,
                         krc_error *error) KRC_MUST_USE;

@@ -150,6 +150,11 @@ struct krc_config {
     void (*caught_up)(void *arg, bool is_caught_up);               /* NULL: none */
     void (*durable)(void *arg, const struct krc_durable *durable); /* the same, from any thread */
     struct krc_backup_role backup;
+    struct {
+        bool (*selects)(const void *selection, const char *topic,
+                        int32_t partition); /* NULL: all */
+        const void *selection;
+    } archived;             /* the only partitions that krc_open needs of an archive */
     krc_stats *stats;       /* NULL: none */
     krc_findings *findings; /* the same */
     char ignored[480];      /* a note that names the properties without effect; "": none */

@@ -289,6 +289,7 @@ krc_config *krc_config_copy(const krc_config *config)
     copy->caught_up = config->caught_up;
     copy->durable = config->durable;
     copy->backup = config->backup;
+    copy->archived = config->archived;
     copy->stats = config->stats;
     copy->findings = config->findings;
     krc_config_share_tokens(copy, config);

@@ -48,7 +48,10 @@ static int open_all_places(struct krc_log_places *places, const krc_config *conf
     struct krc_manifest_scope scope = config->archive_start_ms >= 0 ? KRC_ALL_FILES : KRC_NO_FILES;
     struct krc_archives *archives;
     scope.from_ms = config->archive_start_ms;
-    scope.has_outline = true;
+    scope.selects = config->archived.selects;
+    scope.selection = config->archived.selection;
+    scope.omits_topics = scope.selects != NULL;
+    scope.has_outline = !scope.omits_topics;
     KRC_TRY(krc_archives_open(&archives, (const char *const *)config->log_dirs,
                               config->log_dir_count, config, &scope, error));
     int rc = krc_archives_adopt_partitions(archives, error);
