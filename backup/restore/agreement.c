@@ -40,7 +40,7 @@ static struct restored_state restored_state_of(const struct krc_backup *b)
         s.parts++;
         s.topics += strcmp(last_topic, part->topic) != 0;
         last_topic = part->topic;
-        s.has_transactions |= part->has_transactions;
+        s.has_transactions |= part->transactions_end > 0;
         s.is_short |= krc_is_short_of_point(part);
         s.is_beyond |= part->has_later_transactions;
     }

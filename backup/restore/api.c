@@ -37,8 +37,10 @@ void krc_restore_free(krc_restore *r)
 {
     if (r == NULL)
         return;
-    for (size_t i = 0; i < r->count; i++)
+    for (size_t i = 0; i < r->count; i++) {
         free(r->partitions[i].stops);
+        free(r->partitions[i].legs);
+    }
     for (size_t i = 0; i < r->topic_count; i++) {
         krc_saved_topic_free(&r->topics[i].saved);
         free(r->topics[i].settings.list);

@@ -23,6 +23,7 @@ int krc_backup_part(struct krc_backup *b, const char *topic, int32_t partition,
     **part = (struct krc_backup_part){.topic = name,
                                       .partition = partition,
                                       .is_selected = b->selects(b->selection, topic, partition),
+                                      .from = KRC_EARLIEST,
                                       .until = KRC_NO_END,
                                       .current_until = KRC_NO_END,
                                       .oldest_ms = -1,
@@ -56,9 +57,14 @@ void krc_backup_free_parts(struct krc_backup *b)
 {
     for (size_t i = 0; i < b->count; i++) {
         free(b->parts[i].epochs);
+        free(b->parts[i].trail.log.later);
         krc_index_free(&b->parts[i].open_transactions);
     }
     free(b->parts);
+    for (size_t i = 0; i < b->downloaded.count; i++)
+        krc_buffer_free(&b->downloaded.list[i].text);
+    free(b->downloaded.list);
+    krc_partition_map_free(&b->downloaded.by_name);
     krc_partition_map_free(&b->by_name);
     krc_arena_free(&b->arena);
     krc_archive_view_close(b->view);

@@ -12,6 +12,17 @@
 #include "base/index.h"
 #include "base/partition_map.h"
 
+/* What earlier restores have left in the target (trail.c).  All zero: nothing. */
+struct krc_trail {
+    struct krc_uuid target_id;
+    struct krc_point_log log;            /* which records; only `until` and `later` are set */
+    int64_t records_end, records_target; /* the offset after the last of them, on each side */
+    int64_t target;                      /* the end of the target's log then */
+    int64_t late_end; /* records before this offset may have been restored after later ones */
+    int64_t begun_ms; /* tells it from an earlier one that the target has lost */
+    int64_t legs, records, bytes, changes_offsets;
+};
+
 struct krc_backup_part {
     const char *topic;
     int32_t partition;
@@ -29,23 +40,32 @@ struct krc_backup_part {
     int64_t expired_until; /* the last expired offset is before it */
     int64_t current_until; /* a later history has other records from here on */
     const struct krc_point_log *in_point; /* NULL: the backup's point does not cover it */
+    struct krc_trail trail;               /* `from` is after it, but the survey's sums include it */
 
     /* what the survey has found there: */
     int64_t records, bytes;
     int64_t read_until;
     int64_t purged_until; /* of a repartition topic: where its last lost offsets end */
     int32_t last_epoch;
-    bool has_transactions, has_later_transactions; /* than the point */
-    struct krc_index open_transactions;            /* by producer: no marker is in the range */
-    int64_t oldest_ms, newest_ms;                  /* -1: no record has a timestamp */
-    int32_t largest_batch, largest_record;         /* bytes; only of records that fill a batch */
-    bool is_measured;                              /* again, with gzip (packing.h) */
+    bool is_incomplete;          /* a finding says that it lacks records */
+    int64_t transactions_end;    /* the offset after the last record of any; 0: there is none */
+    bool has_later_transactions; /* than the point */
+    enum { KRC_KEYS_UNSEEN, KRC_KEYS_PRESENT, KRC_KEYS_LACKING } keys;
+    struct krc_index open_transactions;    /* by producer: no marker is in the range */
+    int64_t oldest_ms, newest_ms;          /* -1: no record has a timestamp */
+    int64_t largest_batch, largest_record; /* bytes; only of records that fill a batch */
+    bool is_measured;                      /* again, with gzip (packing.h) */
     struct krc_backup_epoch {
         int32_t epoch;
         int64_t from;
     } *epochs; /* ascending; only of a log that was truncated */
     size_t epoch_count;
 };
+
+static inline bool krc_has_trail(const struct krc_backup_part *part)
+{
+    return part->trail.log.until > 0;
+}
 
 /* Which records are wanted; -1: no limit. */
 struct krc_backup_range {
@@ -87,6 +107,14 @@ struct krc_backup {
 
     struct krc_archives *archives;
     struct krc_archive_view *view;
+    struct {
+        struct krc_downloaded_file {
+            const char *name;
+            struct krc_buffer text;
+        } *list;
+        size_t count;
+        struct krc_partition_map by_name;
+    } downloaded; /* saved_files.h */
     krc_config *archive_config;
     struct krc_log_places places; /* of the other paths, if they are log directories */
     struct krc_line_spool *spool; /* if they are JSON lines */

@@ -56,7 +56,7 @@ static int compare_batch(void *arg, void *owner, krc_batch *batch,
             difference(&there, &wanted, r->forces && info->timestamp_type == KRC_LOG_APPEND_TIME);
         if (field != NULL)
             return fail_different(r, w, &there, &wanted, field);
-        krc_restore_walk_pass(w, wanted.offset, there.offset, 1);
+        KRC_TRY(krc_restore_walk_pass(w, wanted.offset, there.offset, 1, error));
     }
     return 0;
 }
@@ -192,6 +192,7 @@ int krc_restore_catch_up(krc_restore *r, const struct krc_restore_topic *t,
                        ? compare(r, p, log.last_stable_offset)
                        : 0;
     KRC_TRY(has_more);
+    p->leaves_trail &= !has_more;
     if (has_more)
         return KRC_REPORT(r, RECORDS_DIFFER, KRC_IN_PARTITION(t->name, index),
                           "%s-%d has all records of the backup, and others from offset %lld on",
@@ -207,7 +208,7 @@ int krc_restore_catch_up(krc_restore *r, const struct krc_restore_topic *t,
 int krc_restore_find_progress(krc_restore *r, const struct krc_restore_topic *t,
                               struct krc_restore_partition *p)
 {
-    const struct krc_restore_place beginning = p->done;
+    const struct krc_restore_partition beginning = *p;
     int rc = krc_restore_load_progress(r, t, p);
     KRC_TRY(rc);
     if (rc == 1) {
@@ -218,8 +219,10 @@ int krc_restore_find_progress(krc_restore *r, const struct krc_restore_topic *t,
             rc >= 0 || rc == KRC_E_BUSY || rc == KRC_E_MISMATCH || rc == KRC_E_TRUNCATED;
         if (p->done.records > stored || !is_about_log)
             return rc;
-        p->done = beginning;
-        p->row.restored = 0;
+        p->done = beginning.done;
+        p->row.restored = beginning.row.restored;
+        p->leaves_trail = beginning.leaves_trail;
+        p->earlier_legs = beginning.earlier_legs;
     }
     return krc_restore_catch_up(r, t, p);
 }

@@ -16,6 +16,7 @@ enum {
     FAR_BUILT_BYTES_MAX = 1 << 20,
     ROUND_TRIPS_MIN = 100, /* that a round may write for, as its other steps take about five */
     WAVE_BYTES_MAX = 16 << 20,
+    WAVE_FILES_MAX = 512, /* that a round can download from far away */
     SETBACKS_MAX = 6,
     FENCINGS_MAX = 2, /* by delayed requests; more of them are another restore's */
 };
@@ -107,8 +108,8 @@ static int pass_on(struct copy *c, struct writer *w)
 {
     const struct krc_batch_view *batch = &w->walk.cursor.item.batch;
     KRC_TRY(send_built(c, w));
-    krc_restore_walk_pass(&w->walk, batch->header.base_offset, w->lane->end_offset,
-                          batch->header.count);
+    KRC_TRY(krc_restore_walk_pass(&w->walk, batch->header.base_offset, w->lane->end_offset,
+                                  batch->header.count, c->r->error));
     return krc_producer_send(&c->producer, w->lane,
                              (struct krc_bytes){batch->bytes, (size_t)batch->header.size},
                              batch->header.count, c->r->error);
@@ -127,7 +128,8 @@ static int rebuild(struct copy *c, struct writer *w)
             KRC_TRY(send_built(c, w));
         if (w->builder.count == 0 || codec != KRC_NONE)
             w->codec = codec == KRC_NONE || codec == KRC_ZSTD ? codec : KRC_GZIP;
-        krc_restore_walk_pass(&w->walk, record.offset, w->lane->end_offset + w->builder.count, 1);
+        KRC_TRY(krc_restore_walk_pass(&w->walk, record.offset,
+                                      w->lane->end_offset + w->builder.count, 1, c->r->error));
         KRC_TRY(krc_builder_add(&w->builder, &record, c->r->error));
     }
     return KRC_OK;
@@ -156,8 +158,11 @@ static bool has_room(const struct topic_wave *wave, int64_t bytes)
 static int write_batches(struct copy *c)
 {
     int64_t bytes = 0, before;
-    for (int i = 0; i < c->producer.lane_count; i++)
-        KRC_TRY(krc_restore_walk_begin(c->r, c->writers[i].walk.partition, &c->writers[i].walk));
+    for (int i = 0; i < c->producer.lane_count; i++) {
+        struct krc_restore_partition *p = c->writers[i].walk.partition;
+        KRC_TRY(krc_backup_read_ahead(&c->r->backup, p->part, p->done.source, c->r->error));
+        KRC_TRY(krc_restore_walk_begin(c->r, p, &c->writers[i].walk));
+    }
     do {
         before = bytes;
         for (int i = 0; i < c->producer.lane_count; i++) {
@@ -183,11 +188,23 @@ static int queue_batches(struct copy *c)
     return rc;
 }
 
+static int expect_wave(const struct topic_wave *wave)
+{
+    for (const struct copy *c = wave->first; c < wave->end; c++)
+        for (int i = 0; i < c->producer.lane_count; i++) {
+            const struct krc_restore_partition *p = c->writers[i].walk.partition;
+            KRC_TRY(krc_backup_expect(&wave->r->backup, p->part, p->done.source, wave->r->error));
+        }
+    return KRC_OK;
+}
+
 /* Topics for which no time is left commit nothing, so that no transaction times out. */
 static int write_wave(struct topic_wave *wave)
 {
     bool has_time = true;
     wave->began_ms = krc_loop_now_ms();
+    if (wave->end - wave->first > 1)
+        KRC_TRY(expect_wave(wave));
     for (struct copy *c = wave->first; c < wave->end; c++) {
         for (int i = 0; !has_time && i < c->producer.lane_count; i++)
             c->producer.lanes[i].state = KRC_LANE_ENDED;
@@ -443,15 +460,23 @@ static int copy_wave(krc_restore *r, struct krc_restore_topic *topics, size_t co
     return rc;
 }
 
-/* All records of a wave may be in memory at once.  A topic without transactions goes alone: the
+/* All records of a wave may be in memory at once, and its sources stay open between rounds.  A topic without transactions goes alone: the
  * failure of another one would leave its requests in flight, and nothing fences those. */
 static size_t wave_size(const struct krc_restore_topic *topics, size_t left)
 {
     size_t count = 0;
-    for (int64_t bytes = 0; count < left && count < KRC_WAVE_MAX; count++) {
-        for (size_t i = 0; i < topics[count].count; i++)
-            bytes += topics[count].partitions[i].row.bytes;
-        if (bytes > WAVE_BYTES_MAX || topics[count].transactional_id == NULL)
+    size_t parked = 0;
+    for (int64_t bytes = 0, files = 0; count < left && count < KRC_WAVE_MAX; count++) {
+        int64_t before = bytes, files_before = files;
+        for (size_t i = 0; i < topics[count].count; i++) {
+            const struct krc_backup_part *part = topics[count].partitions[i].part;
+            bytes += part->bytes - part->trail.bytes;
+            files += krc_backup_downloads(part);
+        }
+        parked +=
+            bytes - before > FIRST_ROUND_BYTES && files > files_before ? topics[count].count : 0;
+        if (bytes > WAVE_BYTES_MAX || files > WAVE_FILES_MAX || parked > KRC_PARKED_MAX ||
+            topics[count].transactional_id == NULL)
             break;
     }
     return count > 0 ? count : 1;

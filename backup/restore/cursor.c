@@ -33,6 +33,45 @@ static struct krc_source *unpark(struct krc_backup *b, const struct krc_backup_p
     return NULL;
 }
 
+int64_t krc_backup_downloads(const struct krc_backup_part *part)
+{
+    int64_t count = 0;
+    if (part->place == NULL || part->place->keeper == NULL)
+        return 0;
+    const struct krc_extents *all = &krc_archived(part->place)->extents;
+    for (size_t i = 0; i < all->count; i++) {
+        const struct krc_extent *e = &all->list[i];
+        count += e->to > part->from && e->from < part->until && e->file->storage != NULL &&
+                 krc_storage_has(e->file->storage, KRC_HAS_SERVER);
+    }
+    return count;
+}
+
+static bool needs_new_reader(const struct krc_backup *b, const struct krc_backup_part *part)
+{
+    for (size_t i = 0; i < KRC_PARKED_MAX; i++)
+        if (b->parked[i].part == part)
+            return false;
+    return part->place != NULL && part->place->keeper != NULL;
+}
+
+int krc_backup_expect(const struct krc_backup *b, const struct krc_backup_part *part,
+                      int64_t offset, krc_error *error)
+{
+    return needs_new_reader(b, part)
+               ? krc_archived_expect(krc_archived(part->place),
+                                     (struct krc_offset_range){offset, part->until}, error)
+               : KRC_OK;
+}
+
+int krc_backup_read_ahead(const struct krc_backup *b, const struct krc_backup_part *part,
+                          int64_t offset, krc_error *error)
+{
+    return needs_new_reader(b, part)
+               ? krc_archived_read_ahead(krc_archived(part->place), offset, error)
+               : KRC_OK;
+}
+
 static void park(struct krc_backup_cursor *c)
 {
     struct krc_parked_source *slot = c->backup->parked;
@@ -91,6 +130,7 @@ static void report_event(void *arg, const struct krc_event *event,
         return;
     }
     enum krc_found kind = krc_found_of_event(event);
+    c->has_met_loss |= event->type != KRC_EVENT_NOTE;
     if (event->type == KRC_EVENT_INCOMPLETE) /* the target cannot get those records later */
         kind = KRC_FOUND_OFFSETS_LOST;
     (void)!krc_backup_report_event(c->backup->findings, kind,
@@ -111,11 +151,21 @@ static int64_t seek_point_tail(struct krc_backup_cursor *c, int64_t offset)
     return log->tail_from;
 }
 
+static bool is_in_trail(const struct krc_backup_part *part, int64_t from,
+                        const struct krc_batch_header *header)
+{
+    return from < part->trail.log.until && krc_point_has_batch(&part->trail.log, header);
+}
+
 static int next_of_point_tail(struct krc_backup_cursor *c)
 {
     struct krc_batch_header h;
-    if (c->tail == NULL || !krc_tail_batch_at(c->tail, c->tail_at, &h))
-        return 0;
+    for (;; c->tail_at += (size_t)h.size) {
+        if (c->tail == NULL || !krc_tail_batch_at(c->tail, c->tail_at, &h))
+            return 0;
+        if (!is_in_trail(c->part, h.base_offset, &h))
+            break;
+    }
     const uint8_t *bytes = c->tail->data + c->tail_at;
     c->item = (struct krc_item){KRC_ITEM_RECORDS,       h.base_offset,
                                 h.last_offset + 1,      .batch = {h, bytes, .end = bytes + h.size},
@@ -169,7 +219,8 @@ bool krc_backup_is_in_point(const struct krc_backup_cursor *c)
 static bool is_to_pass(const struct krc_backup_cursor *c)
 {
     if (c->item.type == KRC_ITEM_RECORDS)
-        return c->backup->keeps_to_point && !krc_backup_is_in_point(c);
+        return (c->backup->keeps_to_point && !krc_backup_is_in_point(c)) ||
+               is_in_trail(c->part, c->item.from, &c->item.batch.header);
     return c->item.type == KRC_ITEM_CAUGHT_UP;
 }
 

@@ -18,12 +18,23 @@ struct krc_backup_cursor {
     const struct krc_buffer *tail; /* of the restore point, which follows the tracker's end */
     size_t tail_at;
     int64_t purged_until; /* for the part */
-    krc_error failure;    /* that an event has caused */
+    bool has_met_loss;
+    krc_error failure; /* that an event has caused */
 };
 
 /* NULL: the partition has no records. */
 int krc_backup_source(struct krc_backup *backup, const struct krc_backup_part *part,
                       struct krc_source **source, krc_error *error) KRC_MUST_USE;
+
+/* How many of a surveyed part's files are in a bucket. */
+int64_t krc_backup_downloads(const struct krc_backup_part *part);
+
+/* Both say that a cursor will begin there, and spare round trips.  The first is for few small parts
+ * that are read in this order; the second for those that are read side by side, now. */
+int krc_backup_expect(const struct krc_backup *backup, const struct krc_backup_part *part,
+                      int64_t offset, krc_error *error) KRC_MUST_USE;
+int krc_backup_read_ahead(const struct krc_backup *backup, const struct krc_backup_part *part,
+                          int64_t offset, krc_error *error) KRC_MUST_USE;
 
 /* `offset` is the part's `from`, or where an item has begun or ended.  End a cursor after an error,
  * too.  One that is all zero, or has ended, may be ended. */

@@ -5,6 +5,7 @@
 #include "backup/restore/at_point.h"
 #include "backup/restore/restore.h"
 #include "backup/restore/saved_topics.h"
+#include "backup/restore/survey.h"
 #include "backup/restore/transaction.h"
 #include "base/names.h"
 
@@ -292,12 +293,15 @@ int krc_restore_make_plan(krc_restore *r)
     KRC_TRY(join(r, "", krc_option_label(r->options, KRC_OPTION_FORCE), &r->force_label));
     if (store != NULL)
         KRC_TRY(join(r, "", store, &r->store_path));
+    KRC_TRY(krc_restore_open_store(r, false));
+    KRC_TRY(krc_restore_load_trails(r));
+    KRC_TRY(krc_backup_survey(&r->backup, r->error));
     KRC_TRY(add_topics(r));
     KRC_TRY(check_names(r));
     KRC_TRY(r->backup.keeps_to_point ? krc_backup_check_point(&r->backup, r->error)
                                      : krc_backup_check_agreement(&r->backup, r->error));
-    KRC_TRY(krc_restore_open_store(r, false));
     KRC_TRY(krc_restore_plan_groups(r));
+    KRC_TRY(krc_restore_begin_at_trails(r));
     KRC_TRY(check_apis(r));
     for (size_t i = 0; i < r->topic_count; i += KRC_WAVE_MAX)
         KRC_TRY(check_targets(r, &r->topics[i],

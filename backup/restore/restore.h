@@ -3,7 +3,9 @@
  * Calls go from the files below to those above:
  *
  *     walk.c       a position in both the backup and the target
- *     progress.c   the store
+ *     store.c      numbers in the store
+ *     trail.c      what complete restores have left
+ *     progress.c   how far this one has come
  *     catch_up.c   how much of the backup the target's log has already
  *     copy.c       the rounds that write the rest
  *     settings.c   which settings a topic gets, and what others would spoil
@@ -21,13 +23,20 @@
 
 enum { KRC_WAVE_MAX = 256 }; /* topics or groups whose requests travel together */
 
+/* The backup's records in [from, to) have consecutive offsets in the target. */
+struct krc_restore_leg {
+    int64_t from, to, target, records;
+};
+
 /* The backup's records before this place are the target's committed records before `target`. */
 struct krc_restore_place {
     int64_t source; /* where an item of the backup begins, */
     int32_t skip;   /* and how many of its records are before the place */
     int64_t target;
-    int64_t records; /* before it */
-    size_t stops;    /* that are translated */
+    int64_t records;            /* before it */
+    size_t stops;               /* that are translated */
+    size_t legs;                /* that have ended, */
+    struct krc_restore_leg leg; /* and the one after those */
 };
 
 /* An offset at which groups stand, and that of their next record in the target. */
@@ -47,6 +56,11 @@ struct krc_restore_partition {
         end_offset; /* of the target's log; or, if others have continued it, of the restored records */
     struct krc_group_stop *stops; /* ascending */
     size_t stop_count, stored_stops;
+    bool leaves_trail; /* only then are there legs: */
+    struct krc_restore_leg *legs;
+    size_t stored_legs;
+    int64_t earlier_legs;          /* that the store has of other runs */
+    int64_t withheld_from;         /* where the point begins to leave transactions out */
     struct krc_log_offsets listed; /* of the target, for the next catching up */
     bool is_listed;
 };
@@ -127,15 +141,42 @@ int krc_restore_walk_record(struct krc_restore_walk *walk, struct krc_record *re
                             krc_error *error) KRC_MUST_USE;
 
 /* The next records have consecutive offsets on both sides, from these on. */
-void krc_restore_walk_pass(struct krc_restore_walk *walk, int64_t source, int64_t target,
-                           int32_t count);
+int krc_restore_walk_pass(struct krc_restore_walk *walk, int64_t source, int64_t target,
+                          int32_t count, krc_error *error) KRC_MUST_USE;
 
 /* All that it has passed is committed. */
 void krc_restore_walk_keep(const struct krc_restore_walk *walk);
 
-/* ---- progress.c: without a store these do nothing -------------------------------------------- */
+/* ---- store.c --------------------------------------------------------------------------------- */
 
+/* Does nothing without one. */
 int krc_restore_open_store(krc_restore *r, bool writes) KRC_MUST_USE;
+/* Begins a transaction; krc_store_end follows only after a success. */
+int krc_restore_begin_storing(krc_restore *r) KRC_MUST_USE;
+
+/* False: the text does not go on with a number of at least `least`. */
+bool krc_restore_take_number(const char **text, int64_t least, int64_t *number);
+/* 1: the row has so many, and none is negative. */
+int krc_restore_load_numbers(krc_restore *r, const char *key, int64_t *numbers,
+                             int count) KRC_MUST_USE;
+int krc_restore_put_numbers(krc_restore *r, const char *key, const int64_t *numbers,
+                            int count) KRC_MUST_USE;
+
+/* ---- trail.c --------------------------------------------------------------------------------- */
+
+/* Before the survey: gives the parts those trails that this run continues. */
+int krc_restore_load_trails(krc_restore *r) KRC_MUST_USE;
+/* Once the partitions have their stops: moves `done` over the trails. */
+int krc_restore_begin_at_trails(krc_restore *r) KRC_MUST_USE;
+
+/* For stored progress.  1: `earlier_legs` counts the legs up to there. */
+int krc_restore_load_legs(krc_restore *r, const struct krc_restore_topic *t,
+                          struct krc_restore_partition *p) KRC_MUST_USE;
+/* In a transaction: the legs, and the trail of a complete partition. */
+int krc_restore_save_trail(krc_restore *r, const struct krc_restore_topic *t,
+                           struct krc_restore_partition *p) KRC_MUST_USE;
+
+/* ---- progress.c: without a store these do nothing -------------------------------------------- */
 
 /* 1: `done` is what the store has; the target's log has to confirm it. */
 int krc_restore_load_progress(krc_restore *r, const struct krc_restore_topic *t,

@@ -15,6 +15,13 @@
 #include "base/vec.h"
 #include "consumer/private.h"
 
+/* Its file has changed, or is not trusted to be there. */
+struct due_topic {
+    const char *topic;
+    struct krc_uuid id;
+    char *text;
+};
+
 struct saving {
     krc_admin *admin;
     const char *directory;
@@ -24,6 +31,9 @@ struct saving {
     krc_committed_list *offsets; /* of all topics */
     int omissions;
     bool may_lack_groups;
+    struct due_topic *due;
+    size_t due_count;
+    struct krc_listing markers; /* without a prefix: not listed */
     krc_error *error;
 };
 
@@ -46,67 +56,82 @@ void krc_save_memory_free(struct krc_save_memory *m)
     free(m->topics);
 }
 
-static int put_file(const struct saving *s, const char *topic, struct krc_bytes text)
-{
-    char name[KRC_FILE_NAME_MAX];
-    snprintf(name, sizeof name, KRC_SAVED_NAME, topic);
-    return s->storage->ops->put(s->storage, name, text, KRC_REPLACE, s->error);
-}
+/* ---- Writing, in many threads ---------------------------------------------------------------- */
 
-static int put_marker(const struct saving *s, const char *topic)
+static int put_marker(const struct saving *s, const char *topic, krc_error *error)
 {
     char name[KRC_FILE_NAME_MAX];
     int64_t bytes;
     snprintf(name, sizeof name, KRC_SAVED_MARKER, topic);
-    int rc = s->storage->ops->stat(s->storage, name, &bytes, s->error);
-    return rc != 0
-               ? rc
-               : s->storage->ops->put(s->storage, name, krc_bytes_of(""), KRC_REPLACE, s->error);
+    int rc = s->markers.prefix != NULL ? krc_listing_find(&s->markers, name) != NULL
+                                       : s->storage->ops->stat(s->storage, name, &bytes, error);
+    return rc != 0 ? rc
+                   : s->storage->ops->put(s->storage, name, krc_bytes_of(""), KRC_REPLACE, error);
 }
 
-static int put_saved(const struct saving *s, const char *topic, struct krc_bytes text)
+static int put_saved(const struct saving *s, const char *topic, struct krc_bytes text,
+                     krc_error *error)
 {
-    KRC_TRY(put_file(s, topic, text));
-    return put_marker(s, topic);
+    char name[KRC_FILE_NAME_MAX];
+    snprintf(name, sizeof name, KRC_SAVED_NAME, topic);
+    KRC_TRY(s->storage->ops->put(s->storage, name, text, KRC_REPLACE, error));
+    return put_marker(s, topic, error);
 }
 
 /* The archive keeps the records of a deleted topic, so it keeps its groups.  A damaged file is only
  * replaced. */
-static int keep_deleted(const struct saving *s, const struct krc_saved_topic *saved,
-                        const char *name, struct krc_bytes text)
+static int keep_deleted(const struct saving *s, const struct due_topic *due, const char *name,
+                        struct krc_bytes text, krc_error *error)
 {
     char deleted[KRC_DELETED_NAME_SIZE];
     struct krc_saved_topic old = {0};
     struct krc_arena arena = {0};
-    int rc = krc_saved_topic_read(&old, name, text, &arena, s->error);
+    int rc = krc_saved_topic_read(&old, name, text, &arena, error);
     krc_name_deleted_topic(&old.id, deleted);
     if (rc == KRC_E_CORRUPT || rc == KRC_E_INVALID)
         rc = KRC_OK;
-    else if (rc >= 0 && krc_uuid_differs(&old.id, &saved->id))
-        rc = put_saved(s, deleted, text);
+    else if (rc >= 0 && krc_uuid_differs(&old.id, &due->id))
+        rc = put_saved(s, deleted, text, error);
     krc_saved_topic_free(&old);
     krc_arena_free(&arena);
     return rc;
 }
 
-static int put_if_different(const struct saving *s, const struct krc_saved_topic *saved,
-                            const char *text)
+static int put_if_different(void *saving, size_t index, krc_error *error)
 {
+    const struct saving *s = saving;
+    const struct due_topic *due = &s->due[index];
     char name[KRC_FILE_NAME_MAX];
     struct krc_buffer file = {0};
-    snprintf(name, sizeof name, KRC_SAVED_NAME, saved->topic);
-    int rc = krc_storage_get(s->storage, name, &file, s->error);
+    snprintf(name, sizeof name, KRC_SAVED_NAME, due->topic);
+    int rc = krc_storage_get(s->storage, name, &file, error);
     struct krc_bytes old = {file.data, file.len};
-    bool is_same = rc == 1 && krc_bytes_are(old, text);
+    bool is_same = rc == 1 && krc_bytes_are(old, due->text);
     if (rc == 1 && !is_same)
-        rc = keep_deleted(s, saved, name, old);
+        rc = keep_deleted(s, due, name, old, error);
     krc_buffer_free(&file);
     KRC_TRY(rc);
-    return is_same ? put_marker(s, saved->topic) : put_saved(s, saved->topic, krc_bytes_of(text));
+    KRC_TRY(is_same ? put_marker(s, due->topic, error)
+                    : put_saved(s, due->topic, krc_bytes_of(due->text), error));
+    krc_save_memo(s->memory, due->topic)->trusted_until_ms = krc_monotonic_ms() + KRC_RECHECK_MS;
+    return KRC_OK;
 }
 
-static int put_if_changed(const struct saving *s, const struct krc_saved_topic *saved,
-                          const char *text)
+static int put_due_topics(struct saving *s)
+{
+    enum { WORTH_A_LISTING = 16 };
+    if (s->due_count >= WORTH_A_LISTING) {
+        s->markers = (struct krc_listing){KRC_LIST_FILES, .prefix = KRC_SAVED_MARKERS};
+        KRC_TRY(krc_storage_list(s->storage, &s->markers, s->error));
+    }
+    return krc_storage_run_each(s->storage, s->due_count, put_if_different, s, s->error);
+}
+
+/* ---- What is written ------------------------------------------------------------------------- */
+
+/* 1 or 0. */
+static int note_change(const struct saving *s, const struct krc_saved_topic *saved,
+                       const char *text)
 {
     struct krc_save_memory *m = s->memory;
     struct krc_topic_memo *memo = krc_save_memo(m, saved->topic);
@@ -116,13 +141,11 @@ static int put_if_changed(const struct saving *s, const struct krc_saved_topic *
         KRC_TRY(krc_partition_map_add(&m->by_name, saved->topic, 0, m->count, s->error));
         memo = &m->topics[m->count++];
     } else if (memo->checksum == checksum && krc_monotonic_ms() < memo->trusted_until_ms) {
-        return KRC_OK;
+        return 0;
     }
     *memo =
         (struct krc_topic_memo){checksum, .is_purged = krc_saved_is_purged(saved, saved->topic)};
-    KRC_TRY(put_if_different(s, saved, text));
-    memo->trusted_until_ms = krc_monotonic_ms() + KRC_RECHECK_MS;
-    return KRC_OK;
+    return 1;
 }
 
 static enum krc_found omission(const struct saving *s, enum krc_found kind)
@@ -158,13 +181,16 @@ static int describe(struct saving *s, const char *topic, struct krc_saved_topic 
     return KRC_OK;
 }
 
-static int save_topic(struct saving *s, const struct krc_saved_topic *saved)
+static int add_if_due(struct saving *s, const struct krc_saved_topic *saved)
 {
     char *text;
     int rc = krc_saved_topic_print(saved, &text, s->error);
     if (rc >= 0)
-        rc = put_if_changed(s, saved, text);
-    free(text);
+        rc = KRC_GROW(s->due, s->due_count, s->error);
+    if (rc >= 0 && (rc = note_change(s, saved, text)) == 1)
+        s->due[s->due_count++] = (struct due_topic){saved->topic, saved->id, text};
+    else
+        free(text);
     return rc;
 }
 
@@ -223,12 +249,12 @@ static int save_together(struct saving *s, struct krc_saved_topic *topics, size_
         if (rc >= 0)
             rc = describe(s, topics[i].topic, &topics[i], &calls[i].refusal);
         if (rc >= 0)
-            rc = save_topic(s, &topics[i]);
+            rc = add_if_due(s, &topics[i]);
         krc_saved_topic_free(&topics[i]);
     }
     krc_arena_free(&texts);
     free(calls);
-    return rc;
+    return rc < 0 ? rc : put_due_topics(s);
 }
 
 static int save_topics(struct saving *s, const krc_committed_list *selection)
@@ -279,6 +305,10 @@ int krc_save_groups_again(krc_admin *admin, const char *directory, const krc_opt
     int rc = krc_options_check(options, KRC_USES(SELECTION), "krc_admin_save_groups", &why);
     if (rc >= 0)
         rc = save(&s, krc_options_selection(options));
+    while (s.due_count > 0)
+        free(s.due[--s.due_count].text);
+    free(s.due);
+    krc_listing_free(&s.markers);
     krc_storage_close(s.storage);
     krc_committed_list_free(s.offsets);
     return krc_return(rc, &why, error);

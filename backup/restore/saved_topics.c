@@ -3,6 +3,7 @@
  */
 #include "backup/restore/saved_topics.h"
 
+#include "backup/restore/saved_files.h"
 #include "base/files.h"
 #include "base/names.h"
 
@@ -17,7 +18,10 @@ static int load_named(struct krc_backup *b, const char *name, struct krc_buffer 
                       krc_error *error)
 {
     const struct krc_archives *a = b->archives;
-    int rc = 0;
+    const struct krc_buffer *downloaded = krc_backup_downloaded(b, name);
+    int rc = downloaded != NULL;
+    if (downloaded != NULL)
+        KRC_TRY(krc_buffer_append(text, downloaded->data, downloaded->len, error));
     for (size_t i = 0; rc == 0 && i < a->count; i++)
         if (krc_listing_find(&a->manifests[i]->listing, name) != NULL)
             rc = krc_storage_get(a->manifests[i]->storage, name, text, error);

@@ -9,6 +9,7 @@
 #include "backup/restore/directories.h"
 #include "backup/restore/jsonl.h"
 #include "backup/restore/left_out.h"
+#include "backup/restore/saved_files.h"
 #include "backup/restore/saved_topics.h"
 #include "backup/restore/spool.h"
 #include "base/bytes.h"
@@ -34,7 +35,6 @@ static int apply_range(struct krc_backup *b, struct krc_backup_part *part, krc_e
 {
     const struct krc_backup_range *range = &b->range;
     struct krc_source *source;
-    part->from = KRC_EARLIEST;
     if (part->place == NULL)
         return KRC_OK;
     if (range->until >= 0 || range->until_ms >= 0)
@@ -76,7 +76,8 @@ static void count_item(struct krc_backup_part *part, struct krc_item *item)
         part->largest_record = header->size;
     if (header->size > part->largest_batch)
         part->largest_batch = header->size;
-    part->has_transactions |= header->transactional;
+    if (header->transactional)
+        part->transactions_end = krc_greatest(part->transactions_end, item->to);
     part->last_epoch = item->epoch;
     part->records += item->count;
     part->bytes += header->size;
@@ -104,16 +105,41 @@ static int follow_transactions(struct krc_backup_part *part, const struct krc_it
     return KRC_OK;
 }
 
+/* Before count_item, which takes a record. */
+static int look_at_keys(struct krc_backup_part *part, struct krc_backup_cursor *c, krc_error *error)
+{
+    struct krc_record record;
+    if (part->keys != KRC_KEYS_PRESENT)
+        return KRC_OK;
+    KRC_TRY(krc_backup_unpack(c, error));
+    for (struct krc_item rest = c->item; krc_item_next_record(&rest, &record);)
+        if (record.key.data == NULL)
+            part->keys = KRC_KEYS_LACKING;
+    return KRC_OK;
+}
+
+static bool trail_has_later_transactions(const struct krc_backup_part *part)
+{
+    const struct krc_point_log *log = part->in_point;
+    int64_t in_point_until = log != NULL ? log->until : 0;
+    for (size_t i = 0; log != NULL && i < log->later_count; i++)
+        in_point_until = krc_least(in_point_until, log->later[i].from);
+    return part->transactions_end > in_point_until;
+}
+
 /* Narrows the range to the records that are there now, so that the backup may grow meanwhile. */
 static int survey(struct krc_backup *b, struct krc_backup_part *part, krc_error *error)
 {
     struct krc_backup_cursor c;
-    int64_t from = 0, until = 0;
+    int64_t from = part->trail.log.until, until = from;
+    part->has_later_transactions = !b->keeps_to_point && trail_has_later_transactions(part);
     int rc = krc_backup_seek(&c, b, part, part->from, error);
     while (rc >= 0 && (rc = krc_backup_step(&c, error)) == 1) {
         if ((rc = follow_transactions(part, &c.item, error)) < 0 || c.item.type == KRC_ITEM_PASSED)
             continue;
-        from = part->records == 0 ? c.item.from : from;
+        if ((rc = look_at_keys(part, &c, error)) < 0)
+            break;
+        from = part->records == part->trail.records ? c.item.from : from;
         until = c.item.to;
         count_item(part, &c.item);
         part->has_later_transactions |=
@@ -121,6 +147,8 @@ static int survey(struct krc_backup *b, struct krc_backup_part *part, krc_error 
         rc = note_epoch(part, &c.item, error);
     }
     part->purged_until = c.purged_until;
+    part->is_incomplete =
+        c.has_met_loss && krc_findings_first(b->findings, KRC_SEVERITY_INCOMPLETE) != NULL;
     part->read_until = c.tracker.source != NULL ? c.tracker.offsets.position : part->until;
     if (rc >= 0)
         rc = krc_backup_report_left_out(&c, error);
@@ -130,7 +158,23 @@ static int survey(struct krc_backup *b, struct krc_backup_part *part, krc_error 
     return rc;
 }
 
-static int survey_all(struct krc_backup *b, krc_error *error)
+/* A compacted topic takes no record without a key.  To look for those later costs a download. */
+static int survey_topic(struct krc_backup *b, struct krc_backup_part *parts, size_t count,
+                        krc_error *error)
+{
+    int is_compacted = -1;
+    for (struct krc_backup_part *part = parts; part < parts + count; part++) {
+        if (!part->is_selected)
+            continue;
+        if (is_compacted < 0)
+            KRC_TRY(is_compacted = krc_backup_seems_compacted(b, part, error));
+        part->keys = is_compacted ? KRC_KEYS_PRESENT : KRC_KEYS_UNSEEN;
+        KRC_TRY(survey(b, part, error));
+    }
+    return KRC_OK;
+}
+
+int krc_backup_survey(struct krc_backup *b, krc_error *error)
 {
     for (size_t i = 0; i < b->count; i++)
         KRC_TRY(apply_range(b, &b->parts[i], error));
@@ -138,9 +182,10 @@ static int survey_all(struct krc_backup *b, krc_error *error)
         if (b->parts[i].place != NULL)
             KRC_TRY(
                 krc_place_expect(b->parts[i].place, b->parts[i].from, b->parts[i].until, error));
-    for (size_t i = 0; i < b->count; i++)
-        if (b->parts[i].is_selected)
-            KRC_TRY(survey(b, &b->parts[i], error));
+    for (size_t first = 0, count; first < b->count; first += count) {
+        count = krc_backup_parts_of_topic(b, first);
+        KRC_TRY(survey_topic(b, &b->parts[first], count, error));
+    }
     b->is_surveyed = true;
     return KRC_OK;
 }
@@ -209,7 +254,7 @@ int krc_backup_open(struct krc_backup *b, enum krc_option named_by, krc_error *e
     KRC_TRY(require_history(b, error));
     KRC_TRY(krc_backup_apply_point(b, error));
     KRC_TRY(krc_backup_check_saved_names(b, error));
-    return survey_all(b, error);
+    return krc_backup_download_saved(b, error);
 }
 
 void krc_backup_close(struct krc_backup *b)

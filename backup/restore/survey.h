@@ -6,10 +6,12 @@
 
 #include "backup/restore/backup.h"
 
-/* Finds the partitions in the paths of KRC_OPTION_LOG_DIR or KRC_OPTION_JSONL, and surveys the selected
- * ones: that reads and checks all their batches.  Close it after an error, too. */
+/* Finds the partitions in the paths of KRC_OPTION_LOG_DIR or KRC_OPTION_JSONL.  Close it after an error, too. */
 int krc_backup_open(struct krc_backup *backup, enum krc_option paths,
                     krc_error *error) KRC_MUST_USE;
 void krc_backup_close(struct krc_backup *backup);
+
+/* Reads and checks all batches of the selected ones, but for those of their trails. */
+int krc_backup_survey(struct krc_backup *backup, krc_error *error) KRC_MUST_USE;
 
 #endif

@@ -195,6 +195,9 @@ static int look_for_keyless(krc_restore *r, struct krc_restore_topic *t)
         const struct krc_backup_part *part = t->partitions[i].part;
         struct krc_backup_cursor c;
         struct krc_record record;
+        t->lacks_keys = part->keys == KRC_KEYS_LACKING;
+        if (part->keys != KRC_KEYS_UNSEEN)
+            continue;
         int rc = krc_backup_seek(&c, &r->backup, part, part->from, r->error);
         while (rc >= 0 && (rc = krc_backup_next(&c, r->error)) == 1 &&
                (rc = krc_backup_unpack(&c, r->error)) >= 0)

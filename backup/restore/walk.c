@@ -3,6 +3,7 @@
  * each record is in the target, which translates the offsets of groups.
  */
 #include "backup/restore/restore.h"
+#include "base/vec.h"
 
 int krc_restore_walk_begin(krc_restore *r, struct krc_restore_partition *p,
                            struct krc_restore_walk *w)
@@ -47,8 +48,30 @@ int krc_restore_walk_record(struct krc_restore_walk *w, struct krc_record *recor
     return krc_item_next_record(&w->cursor.item, record);
 }
 
-void krc_restore_walk_pass(struct krc_restore_walk *w, int64_t source, int64_t target,
-                           int32_t count)
+/* Where a transaction may be left out, a gap ends the leg, as a later backup may fill it.  Records that
+ * are restored after later ones have none. */
+static int extend_legs(struct krc_restore_walk *w, int64_t source, int64_t target, int32_t count,
+                       krc_error *error)
+{
+    struct krc_restore_partition *p = w->partition;
+    struct krc_restore_leg *leg = &w->at.leg;
+    if (!p->leaves_trail || source < p->part->trail.records_end)
+        return KRC_OK;
+    if (leg->records > 0 && (target != leg->target + leg->records ||
+                             (source != leg->to && source > p->withheld_from))) {
+        KRC_TRY(KRC_GROW(p->legs, w->at.legs, error));
+        p->legs[w->at.legs++] = *leg;
+        leg->records = 0;
+    }
+    if (leg->records == 0)
+        *leg = (struct krc_restore_leg){source, .target = target};
+    leg->to = source + count;
+    leg->records += count;
+    return KRC_OK;
+}
+
+int krc_restore_walk_pass(struct krc_restore_walk *w, int64_t source, int64_t target, int32_t count,
+                          krc_error *error)
 {
     const struct krc_restore_partition *p = w->partition;
     w->partition->row.changes_offsets |= source != target;
@@ -67,6 +90,7 @@ void krc_restore_walk_pass(struct krc_restore_walk *w, int64_t source, int64_t t
         w->at.source = w->cursor.item.to;
         w->at.skip = 0;
     }
+    return extend_legs(w, source, target, count, error);
 }
 
 void krc_restore_walk_keep(const struct krc_restore_walk *w)
