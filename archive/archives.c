@@ -233,20 +233,30 @@ static bool is_of_other_log(const struct krc_archives *a, const char *name)
     return may_belong_to_a_log(name);
 }
 
-/* 1: it has no other logs. */
+bool krc_may_be_dump(const char *name)
+{
+    bool is_own = strncmp(name, "_krc/", 5) == 0 || strstr(name, "/_krc/") != NULL ||
+                  strstr(name, "krc-topics/") != NULL;
+    return !is_own && strstr(name, ".jsonl") == NULL &&
+           (strstr(name, ".json") != NULL || strstr(name, ".ndjson") != NULL);
+}
+
+/* 1: it has no other logs, and is not just a directory of dumps. */
 static int take_moved_files(struct krc_archives *a, struct krc_storage *annex,
                             const struct krc_listing *listing, krc_error *error)
 {
-    bool has_others = false;
+    bool has_others = false, has_dumps = false, has_moved = false;
     for (size_t i = 0; i < listing->count; i++) {
         const struct krc_entry *entry = &listing->entries[i];
         struct krc_manifest_file *file = krc_archives_identify(a, entry);
+        has_moved |= file != NULL;
+        has_dumps |= krc_may_be_dump(entry->name);
         if (file == NULL)
             has_others |= is_of_other_log(a, entry->name);
         else if (krc_file_lack(file) != NULL && entry->bytes >= file->row.bytes)
             KRC_TRY(krc_manifest_place_file(file, annex, entry, error));
     }
-    return !has_others;
+    return !has_others && (has_moved || !has_dumps);
 }
 
 static int add_annex(struct krc_archives *a, const char *path, krc_error *error)

@@ -36,4 +36,7 @@ void krc_archives_explain_others(const struct krc_archives *archives, krc_error 
 struct krc_manifest_file *krc_archives_identify(const struct krc_archives *archives,
                                                 const struct krc_entry *entry);
 
+/* Whether a file in one of the other paths is named like JSON, but not like a replay's own files. */
+bool krc_may_be_dump(const char *name);
+
 #endif

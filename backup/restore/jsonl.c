@@ -268,13 +268,15 @@ static bool has_jsonl_name(const char *name)
     return false;
 }
 
-static bool looks_like_dump(const char *name)
+static bool has_any_jsonl(const struct krc_listing *listing)
 {
-    return strstr(name, ".jsonl") == NULL &&
-           (strstr(name, ".json") != NULL || strstr(name, ".ndjson") != NULL);
+    for (size_t i = 0; i < listing->count; i++)
+        if (has_jsonl_name(listing->entries[i].name))
+            return true;
+    return false;
 }
 
-/* Without the files that were moved there from an archive. */
+/* Without the files that were moved there from an archive.  Beside *.jsonl, other JSON may be anything. */
 static int add_tree(struct inputs *all, struct input tree, krc_error *error)
 {
     char path[PATH_MAX];
@@ -283,13 +285,14 @@ static int add_tree(struct inputs *all, struct input tree, krc_error *error)
     int rc = krc_storage_open_directory(&storage, tree.path, error);
     if (rc >= 0)
         rc = krc_storage_list(storage, &listing, error);
+    bool takes_json = !has_any_jsonl(&listing);
     for (size_t i = 0; rc >= 0 && i < listing.count; i++) {
         const struct krc_entry *entry = &listing.entries[i];
         snprintf(path, sizeof path, "%s/%s", tree.path, entry->name);
-        if (has_jsonl_name(entry->name) &&
+        if ((takes_json ? krc_may_be_dump(entry->name) : has_jsonl_name(entry->name)) &&
             krc_archives_identify(all->backup->archives, entry) == NULL)
             rc = add_file(all, (struct input){path, .is_base64 = tree.is_base64}, error);
-        else if (looks_like_dump(entry->name))
+        else if (krc_may_be_dump(entry->name))
             rc = krc_report(all->backup->findings, KRC_FOUND_LEFT_OUT,
                             KRC_IN_TOPIC("", .file = path), error,
                             "%s is left out: name it by itself, or rename it to *.jsonl", path);

@@ -81,6 +81,12 @@ refused 1 "was written with --format parquet" -d "$dir/--format=parquet"
 run 0 replay -d "$LOGS" -t txns --to "$dir/text"
 refused 1 "not written in base64: leave out --encoding base64" --jsonl "$dir/text" --encoding base64
 
+mkdir "$dir/dumps" && echo '{"topic":"t"}' >"$dir/dumps/t.json"
+refused 1 'dumps/t.json, line 1: "partition" is missing' --jsonl "$dir/dumps"
+refused 1 'dumps/t.json, line 1: "partition" is missing' --jsonl "$dir/text" --jsonl "$dir/dumps"
+: >"$dir/dumps/t.jsonl"
+refused 1 'dumps/t.json is left out' --jsonl "$dir/dumps"
+
 refused 1 "has segments: name it with -d" --jsonl "$dir/all"
 
 for codec in gzip zstd; do
