@@ -1225,7 +1225,7 @@ KRC_API const struct krc_finding_kind *krc_finding_kind_at(size_t i); /* NULL: t
 /* ---- Arrow ----------------------------------------------------------------------------------- */
 
 /*
- * Collects records in the columns of docs/archive/tables.md, and hands them out through Arrow's C data
+ * Collects records in the columns of docs/reference/tables.md, and hands them out through Arrow's C data
  * interface.  "decode.key", "decode.value", "columns.portable" and "record.filter" apply.  Notes go to
  * the function of krc_config_set_note.  One thread at a time may use it.  After a failure to decode or
  * to get memory, all its calls fail.

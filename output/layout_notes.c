@@ -49,16 +49,65 @@ static int send_news(const struct krc_output *out, const char *topic, struct krc
             owner->arg, KRC_KIND_COLUMNS_CHANGED, topic,
             fits ? krc_built(text)
                  : "columns have changed, so a query of old and new files may fail or round: see "
-                   "docs/archive/query.md, or replay the topic into a new archive");
+                   "docs/reference/tables.md, or replay the topic into a new archive");
     krc_strbuf_free(text);
     return rc;
 }
 
+struct variant_list {
+    struct krc_strbuf names;
+    size_t unnamed;
+};
+
+static void list_new_variants(struct variant_list *list, const struct krc_type *type,
+                              const char *path)
+{
+    enum { NAMES_BYTES = 150 };
+    const struct krc_type *member;
+    char inner[160];
+    if (type->variant_of != 0 && !type->is_stored && list->names.buffer.len > NAMES_BYTES)
+        list->unnamed++;
+    else if (type->variant_of != 0 && !type->is_stored)
+        krc_build(&list->names, "%s%s", list->names.buffer.len > 0 ? ", " : "", path);
+    KRC_EACH_TYPE (member, type) {
+        bool has_name = type->kind == KRC_TYPE_RECORD;
+        snprintf(inner, sizeof inner, "%s%s%s", path, has_name ? "." : "",
+                 has_name ? member->name : "");
+        list_new_variants(list, member, inner);
+    }
+}
+
+/* It is a warning if earlier files lack them, because then there may be queries that do. */
+static int note_variants(const struct krc_output *out, const char *topic,
+                         const struct krc_layout *layout, enum krc_kind kind, krc_error *error)
+{
+    const struct krc_decoder_owner *owner = krc_decoder_owner_of(out->decoder);
+    struct variant_list list = {0};
+    krc_error text;
+    KRC_KEY_AND_VALUE (which)
+        list_new_variants(&list, &layout->sides[which].type, side_names[which]);
+    if (list.unnamed > 0)
+        krc_build(&list.names, " and %zu more", list.unnamed);
+    int rc = krc_strbuf_check(&list.names, error);
+    (void)krc_fail(&text, KRC_E_MISMATCH,
+                   "fields have changed their types; the values that their first columns cannot "
+                   "hold are in %s",
+                   krc_built(&list.names));
+    if (rc >= 0 && list.names.buffer.len > 0)
+        owner->note(owner->arg, kind, topic, text.message);
+    krc_strbuf_free(&list.names);
+    return rc;
+}
+
 int krc_note_layout_news(const struct krc_output *out, const char *topic,
-                         const struct krc_layout_news *news, krc_error *error)
+                         const struct krc_layout *layout, const struct krc_layout_news *news,
+                         krc_error *error)
 {
     static const char *const directories[] = {"", "*/", "*/*/"};
     struct krc_strbuf text = {0};
+    KRC_TRY(note_variants(
+        out, topic, layout,
+        news->change == KRC_SAME_COLUMNS ? KRC_KIND_OTHER : KRC_KIND_COLUMNS_CHANGED, error));
     if (news->change == KRC_SAME_COLUMNS)
         return KRC_OK;
     krc_build(&text,
@@ -69,7 +118,8 @@ int krc_note_layout_news(const struct krc_output *out, const char *topic,
         build_casts_to_json(&text, out->decoder);
     else
         krc_build(&text, "union_by_name = true");
-    krc_build(&text, ") in DuckDB, or replay into a new archive");
+    krc_build(&text,
+              ") in DuckDB, or replay into a new archive, whose files all get the same columns");
     KRC_TRY(send_news(out, topic, &text, error));
     if (news->change == KRC_JOINED_WITH_NESTING) {
         krc_build(&text, "if that query fails with an internal error, as it may in DuckDB 2.0.1, "

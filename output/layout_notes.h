@@ -18,7 +18,8 @@ void krc_layout_news_add(struct krc_layout_news *news, const struct krc_layout *
 void krc_layout_news_free(struct krc_layout_news *news);
 
 int krc_note_layout_news(const struct krc_output *out, const char *topic,
-                         const struct krc_layout_news *news, krc_error *error) KRC_MUST_USE;
+                         const struct krc_layout *layout, const struct krc_layout_news *news,
+                         krc_error *error) KRC_MUST_USE;
 void krc_note_foreign_type(const struct krc_output *out, const char *topic,
                            enum krc_record_field which);
 

@@ -150,11 +150,14 @@ int krc_output_check_settings(struct krc_output *out, const struct krc_cluster_h
     static const char *const periods[] = {"none", "day", "hour"};
     const krc_replay_options *o = &out->options;
     const char *isolation = out->config->read_uncommitted ? "read_uncommitted" : "read_committed";
+    const char *begun = "";
     char rotation[64], delimiter[80] = "", group[256], decode[256];
     describe_rotation(out, rotation, sizeof rotation);
     for (size_t i = 0; i < o->delimiter.len; i++)
         snprintf(delimiter + 2 * i, 3, "%02x", o->delimiter.data[i]);
     snprintf(group, sizeof group, "%s", krc_store_group(out->config)); /* as releases stored it */
+    KRC_TRY(krc_store_get_setting(out->db, "decode", &begun, error));
+    krc_decoder_continue(out->decoder, begun);
     krc_decoder_describe(out->decoder, decode, sizeof decode);
     const struct setting settings[] = {
         {"format", "--format", out->kind.format->name, ""},

@@ -7,10 +7,11 @@
 #include "base/clock.h"
 #include "base/vec.h"
 #include "output/bucket/layouts.h"
+#include "output/decode/json_shape.h"
 #include "output/layout_notes.h"
-#include "output/log_ends.h"
 
 enum { RENEW_MS = 60 * 60 * 1000, LAYOUT_ATTEMPTS_MAX = 1000, RECORDS_PER_STRAY = 100 };
+enum { STRAYS_MAX = 1000 }; /* for which it pays to read ahead */
 
 struct topic_layout {
     struct krc_strbuf text;    /* that this run has used last; empty: none */
@@ -53,6 +54,21 @@ void krc_topic_layouts_free(struct krc_topic_layouts *all)
     free(all);
 }
 
+int krc_layout_request_add(struct krc_layout_request *request, int32_t partition,
+                           const struct krc_census census[2], krc_error *error)
+{
+    struct krc_commit_spans *spans = &request->spans;
+    KRC_TRY(KRC_GROW(spans->list, spans->count, error));
+    spans->list[spans->count++] = (struct krc_commit_span){partition, census->from, census->to};
+    return krc_census_add_all(request->census, census, error);
+}
+
+void krc_layout_request_clear(struct krc_layout_request *request)
+{
+    free(request->spans.list);
+    krc_census_clear(request->census);
+}
+
 /* One attempt. */
 struct layout_draft {
     struct krc_topic_layouts *all;
@@ -63,6 +79,8 @@ struct layout_draft {
     struct krc_layout layout;
     struct krc_strbuf text;
     struct krc_layout_news news;
+    struct krc_census ahead[2]; /* of the records after the commit */
+    bool has_read_ahead;
 };
 
 /* ---- The manifest ---------------------------------------------------------------------------- */
@@ -76,9 +94,10 @@ static void hold_store(const struct layout_draft *d, bool is_held)
 static int load_newest_layout(struct layout_draft *d, krc_error *error)
 {
     if (d->out->bucket != NULL)
-        return krc_bucket_load_layout(d->out->target.storage, d->request->topic, &d->stored, error);
+        return krc_bucket_load_layout(d->out->target.storage, d->request->spans.topic, &d->stored,
+                                      error);
     hold_store(d, true);
-    int rc = krc_store_load_layout(d->out->db, d->request->topic, &d->stored, error);
+    int rc = krc_store_load_layout(d->out->db, d->request->spans.topic, &d->stored, error);
     hold_store(d, false);
     return rc;
 }
@@ -86,7 +105,7 @@ static int load_newest_layout(struct layout_draft *d, krc_error *error)
 /* 0: that version exists. */
 static int store_next_layout(const struct layout_draft *d, krc_error *error)
 {
-    const char *topic = d->request->topic, *text = krc_built(&d->text);
+    const char *topic = d->request->spans.topic, *text = krc_built(&d->text);
     if (d->out->bucket != NULL)
         return krc_bucket_put_layout(d->out->target.storage, topic, d->stored.version + 1, text,
                                      error);
@@ -110,10 +129,10 @@ static int each_earlier_layout(struct layout_draft *d, krc_file_layout_fn *each,
     if (out->bucket != NULL)
         return out->bucket->has_objects
                    ? krc_bucket_each_file_layout(out->target.storage, &d->all->states,
-                                                 d->request->topic, each, d, error)
+                                                 d->request->spans.topic, each, d, error)
                    : KRC_OK;
     hold_store(d, true);
-    int rc = krc_store_each_file_layout(out->db, d->request->topic, each, d, error);
+    int rc = krc_store_each_file_layout(out->db, d->request->spans.topic, each, d, error);
     hold_store(d, false);
     return rc;
 }
@@ -131,11 +150,13 @@ static int add_earlier_layout(void *draft, struct krc_checksum id, const char *t
     struct layout_draft *d = draft;
     int rc = text != NULL ? krc_layout_add_text(&d->layout, text, error) : KRC_OK;
     (void)id;
+    if (rc == KRC_E_UNSUPPORTED)
+        krc_error_in(error, "cannot continue \"%s\" in %s", d->request->spans.topic, d->out->path);
     if (rc != KRC_E_CORRUPT)
         return rc;
     return krc_fail(error, KRC_E_STORE,
                     "the manifest of %s has invalid columns for \"%s\"; restore it from a backup",
-                    d->out->path, d->request->topic);
+                    d->out->path, d->request->spans.topic);
 }
 
 static int compare_earlier_layout(void *draft, struct krc_checksum id, const char *text,
@@ -163,6 +184,11 @@ static bool outvotes_files(const struct layout_draft *d, enum krc_record_field w
            before <= krc_census_records(&d->request->census[which]) / RECORDS_PER_STRAY;
 }
 
+static bool lacks_schemas(const struct krc_census *census)
+{
+    return census->count > 0 && krc_census_most_frequent(census)->self == &krc_any_json;
+}
+
 static void weigh_request(struct layout_draft *d, enum krc_record_field which)
 {
     const struct krc_census *census = &d->request->census[which];
@@ -175,28 +201,75 @@ static void weigh_request(struct layout_draft *d, enum krc_record_field which)
         return;
     if (outvotes_files(d, which))
         side->is_settled = false;
-    else
-        krc_note_foreign_type(d->out, d->request->topic, which);
+    else if (!lacks_schemas(census)) /* the columns serve those, too */
+        krc_note_foreign_type(d->out, d->request->spans.topic, which);
+}
+
+/* Without a list of versions, only the records can tell.  But a column of JSON text takes them all, and
+ * many topics have no keys. */
+static bool needs_other_records(struct layout_draft *d, enum krc_record_field which,
+                                const struct krc_known_schemas *known, bool are_listed)
+{
+    if (are_listed)
+        return krc_layout_depends_on_use(&d->layout, which, known);
+    if (!krc_decoder_has_versions(d->out->decoder, which))
+        return false;
+    if (known->census->count == 0)
+        return d->request->census[!which].count == 0;
+    return !lacks_schemas(known->census) || krc_census_records(known->census) < STRAYS_MAX;
+}
+
+/* `census` decides the type of the topic. */
+static int begin_side(struct layout_draft *d, enum krc_record_field which,
+                      const struct krc_census *census, krc_error *error)
+{
+    const struct krc_census *own = &d->request->census[which];
+    struct krc_versions versions = {0};
+    const struct krc_known_schemas known = {census, &versions,
+                                            census == own ? &d->ahead[which] : own};
+    int rc = krc_decoder_list_versions(d->out->decoder, which, d->request->spans.topic,
+                                       krc_census_most_frequent(census), &versions, error);
+    if (rc >= 0 && !d->has_read_ahead && needs_other_records(d, which, &known, rc > 0)) {
+        d->has_read_ahead = true;
+        rc = krc_census_add_unwritten(d->ahead, d->out, &d->request->spans, rc > 0, error);
+    }
+    krc_layout_add(&d->layout, which, &known);
+    free(versions.list);
+    return rc;
+}
+
+static int add_first_records(struct layout_draft *d, enum krc_record_field which, krc_error *error)
+{
+    const struct krc_census *own = &d->request->census[which], *ahead = &d->ahead[which];
+    KRC_TRY(begin_side(d, which, own, error));
+    if (krc_census_records(own) > krc_census_records(ahead) / RECORDS_PER_STRAY ||
+        !krc_layout_is_foreign(&d->layout, which, ahead))
+        return KRC_OK;
+    d->layout.sides[which].is_settled = false;
+    return begin_side(d, which, ahead, error);
+}
+
+static int add_units(struct layout_draft *d, enum krc_record_field which, krc_error *error)
+{
+    struct krc_census written[2] = {0};
+    int rc = krc_census_add_written(written, d->out, &d->request->spans, error);
+    krc_layout_add_units(&d->layout, which, &written[which], &d->request->census[which]);
+    krc_census_clear(written);
+    return rc;
 }
 
 /* The registry is asked for the first version, and when a side gets its first records. */
 static int add_requested(struct layout_draft *d, enum krc_record_field which, krc_error *error)
 {
     const struct krc_census *census = &d->request->census[which];
-    struct krc_versions versions = {0};
-    struct krc_census ends[2] = {0};
-    const struct krc_known_schemas known = {census, &versions, &ends[which]};
-    int rc = KRC_OK;
     weigh_request(d, which);
     if (!d->layout.sides[which].is_settled && (census->count > 0 || d->stored.version == 0))
-        rc = krc_decoder_list_versions(d->out->decoder, which, d->request->topic,
-                                       krc_census_most_frequent(census), &versions, error);
-    if (rc >= 0 && krc_layout_depends_on_use(&d->layout, which, &known))
-        rc = krc_census_add_log_ends(ends, d->out, d->request->topic, error);
-    krc_layout_add(&d->layout, which, &known);
-    krc_census_clear(ends);
-    free(versions.list);
-    return rc;
+        return add_first_records(d, which, error);
+    if (krc_layout_lacks_units(&d->layout, which, census))
+        KRC_TRY(add_units(d, which, error));
+    krc_layout_add(&d->layout, which,
+                   &(struct krc_known_schemas){census, .versions = &(struct krc_versions){0}});
+    return KRC_OK;
 }
 
 static bool is_stored_text(const struct layout_draft *d, const struct krc_strbuf *text)
@@ -221,19 +294,20 @@ static int agree_on_layout(struct layout_draft *d, krc_error *error)
     if (is_stored_text(d, &d->known->text) && holds_all_requested(d))
         return 1;
     KRC_TRY(each_earlier_layout(d, add_earlier_layout, error));
-    KRC_KEY_AND_VALUE (which)
-        KRC_TRY(add_requested(d, which, error));
+    KRC_TRY(add_requested(d, KRC_RECORD_VALUE, error)); /* first: its reading ahead serves both */
+    KRC_TRY(add_requested(d, KRC_RECORD_KEY, error));
     KRC_TRY(krc_layout_finish(&d->layout, error));
     KRC_TRY(krc_layout_print(&d->layout, &d->text, error));
     KRC_TRY(each_earlier_layout(d, compare_earlier_layout, error));
     int rc = is_stored_text(d, &d->text) ? 1 : store_next_layout(d, error);
     if (rc <= 0)
         return rc;
-    KRC_TRY(krc_note_layout_news(d->out, d->request->topic, &d->news, error));
-    if (d->stored.version == 0 || strcmp(krc_built(&d->known->text), krc_built(&d->text)) != 0)
+    KRC_TRY(krc_note_layout_news(d->out, d->request->spans.topic, &d->layout, &d->news, error));
+    bool has_changed = strcmp(krc_built(&d->known->text), krc_built(&d->text)) != 0;
+    if (d->stored.version == 0 || has_changed)
         d->known->renew_at_ms = 0;
     krc_buffer_swap(&d->known->text.buffer, &d->text.buffer);
-    if (d->request->begins_history)
+    if (d->request->begins_history || has_changed) /* a wider column may need variants for them */
         krc_census_clear(d->known->held);
     KRC_TRY(krc_census_add_all(d->known->held, d->request->census, error));
     return 1;
@@ -249,25 +323,26 @@ static int settle_layout(struct krc_topic_layouts *all, const struct krc_layout_
         krc_layout_free(&d.layout);
         krc_strbuf_free(&d.text);
         krc_layout_news_free(&d.news);
+        krc_census_clear(d.ahead);
         if (rc != 0)
             return rc;
     }
     return krc_fail(
         error, KRC_E_IO,
         "cannot store the columns of \"%s\" in %s: listings do not show their newest version",
-        request->topic, all->out->path);
+        request->spans.topic, all->out->path);
 }
 
 static int find_layout(struct krc_topic_layouts *all, const struct krc_layout_request *request,
                        struct krc_buffer *text, krc_error *error)
 {
-    if (krc_partition_map_find(&all->names, request->topic, 0) == NULL) {
+    if (krc_partition_map_find(&all->names, request->spans.topic, 0) == NULL) {
         KRC_TRY(KRC_GROW(all->topics, all->count, error));
-        KRC_TRY(krc_partition_map_add(&all->names, request->topic, 0, all->count, error));
+        KRC_TRY(krc_partition_map_add(&all->names, request->spans.topic, 0, all->count, error));
         all->topics[all->count++] = (struct topic_layout){0};
     }
     struct topic_layout *known =
-        &all->topics[*krc_partition_map_find(&all->names, request->topic, 0)];
+        &all->topics[*krc_partition_map_find(&all->names, request->spans.topic, 0)];
     KRC_TRY(settle_layout(all, request, known, error));
     KRC_KEY_AND_VALUE (which)
         if (known->records[which] >= 0)

@@ -5,20 +5,23 @@
 #ifndef KRC_OUTPUT_TOPIC_LAYOUTS_H
 #define KRC_OUTPUT_TOPIC_LAYOUTS_H
 
-#include "output/output.h"
-#include "output/schema/census.h"
+#include "output/read_ahead.h"
 
 struct krc_topic_layouts;
 
 struct krc_topic_layouts *krc_topic_layouts_new(const struct krc_output *out); /* NULL: no memory */
 void krc_topic_layouts_free(struct krc_topic_layouts *all);
 
-/* What a commit has of one topic. */
+/* What a commit has of one topic.  Begins all zero, but for `spans.topic`. */
 struct krc_layout_request {
-    const char *topic;
+    struct krc_commit_spans spans;
     struct krc_census census[2];
     bool begins_history; /* a later one, so the topic may have been recreated */
 };
+
+int krc_layout_request_add(struct krc_layout_request *request, int32_t partition,
+                           const struct krc_census census[2], krc_error *error) KRC_MUST_USE;
+void krc_layout_request_clear(struct krc_layout_request *request);
 
 /* For any thread that is not using the store.  `text` gets a stored layout with columns for these
  * schemas, and a NUL. */

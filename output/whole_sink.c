@@ -305,20 +305,21 @@ static bool needs_layout_of(const struct krc_sink *sink, const char *topic)
  * layout for each. */
 static int choose_layout(struct krc_sink *first, krc_error *error)
 {
-    struct krc_layout_request request = {.topic = first->place->topic};
+    struct krc_layout_request request = {.spans.topic = first->place->topic};
     int rc = KRC_OK;
     for (const struct krc_sink *sink = first; rc >= 0 && sink != NULL; sink = sink->next)
-        if (needs_layout_of(sink, request.topic)) {
-            rc = krc_census_add_all(request.census, sink->whole->census, error);
+        if (needs_layout_of(sink, first->place->topic)) {
+            rc = krc_layout_request_add(&request, sink->place->partition, sink->whole->census,
+                                        error);
             request.begins_history |= sink->at.history > 1 && sink->at.file_offset < 0;
         }
     if (rc >= 0)
         rc = krc_topic_layout_for(first->output->whole->layouts, &request, &first->whole->layout,
                                   error);
     for (struct krc_sink *sink = first; rc >= 0 && sink != NULL; sink = sink->next)
-        if (needs_layout_of(sink, request.topic))
+        if (needs_layout_of(sink, first->place->topic))
             sink->encoder.layout = (const char *)first->whole->layout.data;
-    krc_census_clear(request.census);
+    krc_layout_request_clear(&request);
     return rc;
 }
 

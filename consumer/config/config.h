@@ -131,11 +131,12 @@ struct krc_config {
     int64_t keystore_type, truststore_type;  /* enum krc_store_type */
 
     /* decoding */
-    int64_t decode_frame;     /* the position of the value among the choices */
-    int64_t saves_schemas;    /* false, true or auto: 0 to 2 */
-    int64_t is_strict;        /* 0 or 1 */
-    int64_t portable_columns; /* columns.portable: 0 or 1 */
-    int64_t connect_types;    /* decode.connect.types: 0 or 1 */
+    int64_t decode_frame;        /* the position of the value among the choices */
+    int64_t saves_schemas;       /* false, true or auto: 0 to 2 */
+    int64_t is_strict;           /* 0 or 1 */
+    int64_t portable_columns;    /* columns.portable: 0 or 1 */
+    int64_t reads_columns_ahead; /* columns.read.ahead: 0 or 1 */
+    int64_t connect_types;       /* decode.connect.types: 0 or 1 */
     int64_t registry_connect_ms, registry_read_ms, registry_proxy_port;
 
     krc_config *registry_tls; /* schema.registry.ssl.*, as its ssl.*; NULL: none is set */

@@ -103,6 +103,9 @@ enum {
     P_FLAG("columns.portable", "false", portable_columns, \
         "true: Parquet and Arrow have only types and encodings that all engines read, and JSON " \
         "that has a schema gets columns (--portable)"), \
+    P_FLAG("columns.read.ahead", "true", reads_columns_ahead, \
+        "true: if the columns of a new Parquet archive depend on which schemas its records use, " \
+        "read all existing records once before the first file"), \
     P_FLAG("commit.async.queue", "false", queues_commits, \
         "true: krc_commit_async waits behind the program's own commit in progress, instead of " \
         "returning KRC_E_BUSY"), \

@@ -1,18 +1,19 @@
 /*
- * Walks a writer's type and the topic's as output/schema/merge.c does.  False means no memory.
+ * Walks a writer's type and the topic's as output/schema/variants.c does.  False means no memory.
  */
 #include "output/columns/route.h"
 
 #include <stdlib.h>
 
 #include "output/decode/json_shape.h"
-#include "output/schema/match.h"
+#include "output/schema/holding.h"
 
 enum { ROUTES_BYTES_MAX = 16 << 20 }; /* then they are made anew */
 
 struct krc_schema_route {
     const void *schema;
     const char *other_record; /* its name, if there is no route */
+    bool lacks_schema;
     struct krc_route route;
 };
 
@@ -47,6 +48,27 @@ static bool plan_member(struct destination to, const struct krc_type *field,
     return true;
 }
 
+/* `columns`: those of the record's members. */
+static bool plan_field(struct destination record, struct krc_column *const *columns,
+                       struct krc_field_match own, const struct krc_type *field,
+                       struct krc_route *route)
+{
+    enum krc_holding holding = krc_holding(own.member, field, record.column->is_portable);
+    struct krc_field_match variant = {0};
+    if (holding != KRC_HOLDS_ALL)
+        variant = krc_find_variant(record.type, own.index, field);
+    if (variant.member != NULL && holding == KRC_HOLDS_NONE)
+        own = variant;
+    if (!plan_member((struct destination){record.arena, own.member, columns[own.index]}, field,
+                     route))
+        return false;
+    if (variant.member == NULL || holding == KRC_HOLDS_NONE)
+        return true;
+    return (route->detour = krc_arena_take(record.arena, sizeof *route->detour)) != NULL &&
+           plan_member((struct destination){record.arena, variant.member, columns[variant.index]},
+                       field, &route->detour->route);
+}
+
 /* `fields` may be branches. */
 static bool plan_members(struct destination to, const struct krc_type *fields,
                          struct krc_route *routes)
@@ -64,8 +86,7 @@ static bool plan_members(struct destination to, const struct krc_type *fields,
         if (fields->is_branch && krc_holds_branch(to.type, fields))
             ok = plan_plain(to, fields, &routes[i]);
         else if (match.member != NULL)
-            ok = plan_member((struct destination){to.arena, match.member, columns[match.index]},
-                             fields, &routes[i]);
+            ok = plan_field(to, columns, match, fields, &routes[i]);
         else
             routes[i] =
                 route_to(to.column, fields->is_branch ? KRC_ROUTE_UNFIT : KRC_ROUTE_NOWHERE);
@@ -94,27 +115,6 @@ static enum krc_value_type plain_value_of(enum krc_type_kind column, enum krc_ty
     }
 }
 
-/* As in Avro, an integer takes the reader's logical type.  Not so a branch that was added beside a time,
- * nor a field of Protobuf, whose times are messages. */
-static bool counts_time(struct destination to, const struct krc_type *from)
-{
-    for (const struct krc_column *c = to.column; c != NULL; c = c->parent)
-        if (c->type.number != 0)
-            return false;
-    return krc_is_temporal(to.type) && !to.type->has_mixed_units && !krc_is_temporal(from) &&
-           from->is_branch == to.type->is_branch;
-}
-
-/* Whether a string is base64, or an integer a time, only the writer's schema can say. */
-static bool is_native_to_json(const struct krc_type *type)
-{
-    const struct krc_type *member;
-    KRC_EACH_TYPE (member, type)
-        if (!is_native_to_json(member))
-            return false;
-    return !krc_is_temporal(type) && type->kind != KRC_TYPE_DECIMAL && type->kind != KRC_TYPE_BYTES;
-}
-
 /* The value is read as if its schema were that of the columns. */
 static bool plan_document(struct destination to, struct krc_route *route)
 {
@@ -139,16 +139,17 @@ static bool plan_document(struct destination to, struct krc_route *route)
 static bool plan_plain(struct destination to, const struct krc_type *from, struct krc_route *route)
 {
     enum krc_type_kind kind = krc_common_kind(to.type, from);
-    if (from->vacancy == KRC_ANY_VALUE && is_native_to_json(to.type))
+    if (from->vacancy == KRC_ANY_VALUE && from->kind != to.type->kind &&
+        krc_is_native_to_json(to.type))
         return plan_document(to, route);
-    if (kind == KRC_TYPE_NOTHING) {
+    if (kind == KRC_TYPE_NOTHING || !krc_has_same_unit(to.type, from)) {
         *route = route_to(to.column, KRC_ROUTE_UNFIT);
         return true;
     }
     if (kind < KRC_TYPE_LIST) {
         *route = route_to(to.column, KRC_ROUTE_SCALAR);
         route->plain = (uint8_t)plain_value_of(to.column->type.kind, from->kind);
-        route->time = counts_time(to, from) ? to.type : NULL;
+        route->is_duration = from->kind == KRC_TYPE_TIME && from->is_of_connect;
         return true;
     }
     if (from->vacancy == KRC_ANY_FIELDS)
@@ -180,26 +181,37 @@ static bool plan_route(struct destination to, const struct krc_type *from, struc
     return plan_members(to, &branch, route);
 }
 
-static int add_route(struct krc_column_routes *r, const struct krc_writer_schema *schema,
-                     krc_error *error)
+static bool plan_schema(struct destination to, const struct krc_writer_schema *schema,
+                        struct krc_schema_route *made)
 {
     struct krc_types types = {0};
     struct krc_type from = {0};
-    if (r->arena.total > ROUTES_BYTES_MAX)
-        krc_routes_free(r);
-    struct krc_schema_route *made = krc_arena_take(&r->arena, sizeof *made);
     schema->describe(schema->self, &types, &from);
-    bool ok = made != NULL && !types.has_failed;
-    if (ok && r->type->kind == KRC_TYPE_RECORD && r->type->record != NULL &&
-        krc_is_other_record(r->type, &from))
+    bool ok = !types.has_failed, is_record = to.type->kind == KRC_TYPE_RECORD;
+    made->lacks_schema = is_record && schema->self == &krc_any_json;
+    if (is_record && to.type->record != NULL && krc_is_other_record(to.type, &from))
         made->other_record = from.record != NULL ? from.record : "";
     else if (ok)
-        ok = plan_route((struct destination){&r->arena, r->type, r->column}, &from, &made->route);
+        ok = made->lacks_schema ? plan_document(to, &made->route)
+                                : plan_route(to, &from, &made->route);
     krc_arena_free(&types.arena);
-    if (!ok)
+    return ok;
+}
+
+static int add_route(struct krc_column_routes *r, const struct krc_writer_schema *schema,
+                     krc_error *error)
+{
+    struct krc_arena *arena = schema->is_passing ? &r->passing : &r->arena;
+    if (r->arena.total > ROUTES_BYTES_MAX)
+        krc_routes_free(r);
+    krc_arena_reset(&r->passing);
+    struct krc_schema_route *made = krc_arena_take(arena, sizeof *made);
+    if (made == NULL || !plan_schema((struct destination){arena, r->type, r->column}, schema, made))
         return krc_fail_nomem(error, sizeof *made);
-    made->schema = schema->self;
     r->last = made;
+    if (schema->is_passing)
+        return KRC_OK;
+    made->schema = schema->self;
     return krc_index_put(&r->by_schema, (uintptr_t)schema->self, made, error);
 }
 
@@ -210,6 +222,7 @@ int krc_routes_find(struct krc_column_routes *r, const struct krc_writer_schema 
         (r->last = krc_index_find(&r->by_schema, (uintptr_t)schema->self)) == NULL)
         KRC_TRY(add_route(r, schema, error));
     *route = &r->last->route;
+    r->lacks_schema = r->last->lacks_schema;
     if (r->last->other_record == NULL)
         return KRC_OK;
     return krc_fail(error, KRC_E_CORRUPT, "the type is \"%s\", but the columns are for \"%s\"",
@@ -220,5 +233,6 @@ void krc_routes_free(struct krc_column_routes *r)
 {
     krc_index_free(&r->by_schema);
     krc_arena_free(&r->arena);
+    krc_arena_free(&r->passing);
     *r = (struct krc_column_routes){r->type, .column = r->column};
 }

@@ -22,11 +22,19 @@ struct krc_route {
     struct krc_column *column;
     struct krc_route *members;          /* as in the writer's type */
     const struct krc_json_shape *shape; /* stands in for a schema that leaves it open; or NULL */
-    const struct krc_type *time; /* the logical type of the writer's plain integers; or NULL */
+    struct krc_detour *detour;          /* for values that do not fit; or NULL */
     uint32_t count;
     uint8_t kind;
     bool enters_union; /* the slot is that of the column's parent */
     uint8_t plain;     /* the enum krc_value_type that needs no conversion; INVALID: none */
+    bool is_duration;  /* its times may be beyond a day, as MySQL's are */
+};
+
+/* The route to a variant.  While it is taken, it has changed places with the usual one. */
+struct krc_detour {
+    struct krc_route route;
+    struct krc_route *usual; /* NULL: the present record does not need it */
+    struct krc_detour *next;
 };
 
 /* Begins all zero, but for `type` and `column`, which was laid out from it. */
@@ -34,7 +42,8 @@ struct krc_column_routes {
     const struct krc_type *type;
     struct krc_column *column;
     struct krc_index by_schema;
-    struct krc_arena arena;
+    struct krc_arena arena, passing; /* the second is for a schema that is not kept */
+    bool lacks_schema; /* the last route reads JSON without a schema by the types of the columns */
     const struct krc_schema_route *last;
 };
 

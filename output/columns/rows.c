@@ -8,6 +8,7 @@
 #include "base/bytes.h"
 #include "base/timestamp_type.h"
 #include "output/columns/scalar.h"
+#include "output/schema/holding.h"
 
 /* A column of keys is followed by that of values, as in enum krc_record_field. */
 enum {
@@ -139,33 +140,101 @@ static void put_headers(struct krc_column *list, struct krc_bytes rest)
     }
 }
 
-static int put_decoded(struct krc_rows *r, enum krc_record_field which,
-                       const struct krc_topic_partition *place, const struct krc_record *record,
-                       size_t i, krc_error *error)
+/* A key or value that is not null. */
+struct field_to_put {
+    enum krc_record_field which;
+    const struct krc_topic_partition *place;
+    const struct krc_record *record;
+    struct krc_bytes bytes;
+    size_t i; /* in the slice */
+};
+
+static inline int shred_field(struct krc_rows *r, const struct field_to_put *f, krc_error *error)
 {
     enum { CELLS_MAX = 1 << 28 }; /* readers need memory for each null */
-    struct krc_column **at = r->at + which;
-    struct krc_decoded_field *field = &r->field;
-    struct krc_shredder *s = &r->shredder;
-    struct krc_bytes bytes = which == KRC_RECORD_KEY ? record->key : record->value;
-    if (bytes.data == NULL)
-        return KRC_OK;
-    krc_shredder_begin(s, &r->routes[which], at[AT_FIELDS]->rows + i, bytes.len,
-                       r->is_dense ? krc_decoded_max(bytes.len) : CELLS_MAX);
-    KRC_TRY(krc_decode_field(r->layout.decoder, which, place, record, &s->visitor, field, error));
-    if (field->schema_id != -1)
-        krc_put_same_number(at[AT_SCHEMA_IDS], at[AT_SCHEMA_IDS]->rows + i, field->schema_id, 1);
-    if (field->outcome == KRC_UNDECODABLE) {
-        krc_column_truncate(at[AT_FIELDS], at[AT_FIELDS]->rows + i);
-        put_text(at[AT_ERRORS], at[AT_ERRORS]->rows + i,
-                 (struct krc_bytes){field->text.data, field->text.len});
-    } else if (s->faults[0] != '\0') {
-        put_text(at[AT_ERRORS], at[AT_ERRORS]->rows + i, krc_bytes_of(s->faults));
-        krc_decoder_count_null_fields(r->layout.decoder, which, place, record, s->faults);
-    } else if (!field->is_partial && !s->is_truncated) {
-        return KRC_OK;
+    krc_shredder_begin(&r->shredder, &r->routes[f->which], r->at[AT_FIELDS + f->which]->rows + f->i,
+                       f->bytes.len, r->is_dense ? krc_decoded_max(f->bytes.len) : CELLS_MAX);
+    return krc_decode_field(r->layout.decoder, f->which, f->place, f->record, &r->shredder.visitor,
+                            &r->field, error);
+}
+
+/* That a value does not fit may show only in the middle of a list, so it is decoded again. */
+static int shred_into_variants(struct krc_rows *r, const struct field_to_put *f, krc_error *error)
+{
+    struct krc_column *column = r->at[AT_FIELDS + f->which];
+    int rc = KRC_OK;
+    while (rc >= 0 && r->shredder.wanted != NULL && r->field.outcome == KRC_DECODED) {
+        krc_column_truncate(column, column->rows + f->i);
+        krc_shredder_take_detours(&r->shredder);
+        rc = shred_field(r, f, error);
     }
-    krc_put_bytes(at[AT_BYTES], at[AT_BYTES]->rows + i, bytes);
+    krc_shredder_leave_detours(&r->shredder);
+    return rc;
+}
+
+static void put_error(struct krc_rows *r, const struct field_to_put *f, struct krc_bytes why)
+{
+    struct krc_column *errors = r->at[AT_ERRORS + f->which];
+    put_text(errors, errors->rows + f->i, why);
+}
+
+static void put_faults(struct krc_rows *r, const struct field_to_put *f)
+{
+    struct krc_shredder *s = &r->shredder;
+    size_t len = strlen(s->faults);
+    if (s->unnamed_fields > 0)
+        snprintf(s->faults + len, sizeof s->faults - len, "; and %zu more", s->unnamed_fields);
+    put_error(r, f, krc_bytes_of(s->faults));
+    krc_decoder_count_null_fields(r->layout.decoder, f->which, f->place, f->record, s->null_fields,
+                                  s->faults);
+}
+
+static bool has_any_member(const struct krc_column *record)
+{
+    const struct krc_column *member;
+    KRC_EACH_MEMBER (member, record)
+        if (member->slots > 0 && member->slots == record->values)
+            return true;
+    return false;
+}
+
+/* JSON without a schema, among records that have one.  Returns whether its bytes are needed. */
+static bool judge_unschemed(struct krc_rows *r, const struct field_to_put *f)
+{
+    static const char foreign[] = "the record has no schema, and no field of the columns";
+    struct krc_column *column = r->at[AT_FIELDS + f->which];
+    if (column->slots <= column->rows + f->i) /* it is JSON's null */
+        return false;
+    if (r->shredder.null_fields > 0 || has_any_member(column)) {
+        krc_decoder_note_unschemed(r->layout.decoder, f->which, f->place);
+        return !krc_is_native_to_json(&r->layout.sides[f->which].type);
+    }
+    krc_column_truncate(column, column->rows + f->i);
+    put_error(r, f, krc_bytes_of(foreign));
+    krc_decoder_count_null_fields(r->layout.decoder, f->which, f->place, f->record, 1, foreign);
+    return true;
+}
+
+static int put_decoded(struct krc_rows *r, const struct field_to_put *f, krc_error *error)
+{
+    struct krc_column **at = r->at + f->which;
+    const struct krc_decoded_field *field = &r->field;
+    const struct krc_shredder *s = &r->shredder;
+    int rc = shred_field(r, f, error);
+    KRC_TRY(s->wanted != NULL && rc >= 0 ? shred_into_variants(r, f, error) : rc);
+    if (field->schema_id != -1)
+        krc_put_same_number(at[AT_SCHEMA_IDS], at[AT_SCHEMA_IDS]->rows + f->i, field->schema_id, 1);
+    if (field->outcome == KRC_UNDECODABLE) {
+        krc_column_truncate(at[AT_FIELDS], at[AT_FIELDS]->rows + f->i);
+        put_error(r, f, (struct krc_bytes){field->text.data, field->text.len});
+    } else {
+        bool is_guessed = r->routes[f->which].lacks_schema && judge_unschemed(r, f);
+        if (s->null_fields > 0)
+            put_faults(r, f);
+        else if (!is_guessed && !field->is_partial && !s->is_truncated)
+            return KRC_OK;
+    }
+    krc_put_bytes(at[AT_BYTES], at[AT_BYTES]->rows + f->i, f->bytes);
     return KRC_OK;
 }
 
@@ -175,12 +244,17 @@ static int put_all_fields(struct krc_rows *r, enum krc_record_field which,
 {
     struct krc_column *column = r->at[AT_FIELDS + which];
     const struct krc_record *record = slice.begin;
-    if (krc_decoder_decodes(r->layout.decoder, which, NULL))
-        for (size_t i = 0; record < slice.end; record++, i++)
-            KRC_TRY(put_decoded(r, which, place, record, i, error));
-    else
+    if (!krc_decoder_decodes(r->layout.decoder, which, NULL)) {
         for (size_t slot = column->rows; record < slice.end; record++, slot++)
             put_nullable(column, slot, which == KRC_RECORD_KEY ? record->key : record->value);
+        return KRC_OK;
+    }
+    for (struct field_to_put f = {which, place, .record = record}; f.record < slice.end;
+         f.record++, f.i++) {
+        f.bytes = which == KRC_RECORD_KEY ? f.record->key : f.record->value;
+        if (f.bytes.data != NULL)
+            KRC_TRY(put_decoded(r, &f, error));
+    }
     return KRC_OK;
 }
 

@@ -1,5 +1,5 @@
 /*
- * Records as rows of columns, which docs/archive/tables.md lists.
+ * Records as rows of columns, which docs/reference/tables.md lists.
  */
 #ifndef KRC_OUTPUT_COLUMNS_ROWS_H
 #define KRC_OUTPUT_COLUMNS_ROWS_H

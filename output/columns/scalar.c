@@ -42,6 +42,11 @@ static bool to_time(const struct krc_value *value, int scale, int64_t *ticks)
            *ticks >= 0 && *ticks < day;
 }
 
+bool krc_is_within_day(const struct krc_value *time)
+{
+    return to_time(time, time->scale, &(int64_t){time->integer});
+}
+
 static bool is_int64(const struct krc_value *value)
 {
     return value->type == KRC_VALUE_INTEGER ||
@@ -72,16 +77,14 @@ static bool to_number(const struct krc_value *value, const struct krc_column *le
     enum krc_value_type is = value->type;
     int64_t n = *number = value->integer;
     bool is_signed = is_int64(value);
-    /* As in Avro, an integer that has gained a logical type can still be read as the number. */
-    bool is_time = is >= KRC_VALUE_DATE && is <= KRC_VALUE_LOCAL_TIMESTAMP;
     switch (type->kind) {
     case KRC_TYPE_BOOLEAN:
         return is == KRC_VALUE_BOOLEAN;
     case KRC_TYPE_INT32:
-        return (is_signed || is_time) && n == (int32_t)n;
+        return is_signed && n == (int32_t)n;
     case KRC_TYPE_UINT32:
     case KRC_TYPE_INT64:
-        return is_signed || is_time;
+        return is_signed;
     case KRC_TYPE_UINT64:
         return is == KRC_VALUE_UNSIGNED || (is_signed && n >= 0);
     case KRC_TYPE_DATE:

@@ -13,6 +13,8 @@
 enum krc_fit { KRC_UNFIT, KRC_FITS, KRC_FITS_TRUNCATED };
 enum krc_fit krc_put_scalar(struct krc_column *leaf, size_t slot, const struct krc_value *value);
 
+bool krc_is_within_day(const struct krc_value *time);
+
 /* Engines fail a whole query for one time that they cannot represent: some outside the years 1 to
  * 9999, and most beyond 260,000 years. */
 static inline bool krc_is_readable_time(const struct krc_column *leaf, int64_t ms)

@@ -15,20 +15,41 @@
 
 static int shred(struct krc_visitor *visitor, const struct krc_value *value, krc_error *error);
 
+/* The innermost one around the present value.  Routes are not constant in their owner. */
+static void want_detour(struct krc_shredder *s)
+{
+    const struct krc_shred_frame *f = s->top;
+    while (f > s->frames && f->target->detour == NULL)
+        f--;
+    struct krc_detour *detour = f->target->detour;
+    if (detour == NULL || detour->usual != NULL)
+        return;
+    detour->usual = (struct krc_route *)(uintptr_t)f->target;
+    detour->next = s->wanted;
+    s->wanted = detour;
+}
+
 /* The column stays null.  `why` is not in `error`. */
 static int fail_field(struct krc_shredder *s, const struct krc_column *column, const char *why,
                       krc_error *error)
 {
+    enum { FAULTS_BYTES = 256 }; /* after which no other one begins */
     char path[200];
     size_t len = strlen(s->faults);
     if (s->top == s->frames)
         return krc_fail(error, KRC_E_CORRUPT, "%s", why);
-    if (column == s->last_fault || len > sizeof s->faults / 2)
+    want_detour(s);
+    s->null_fields++;
+    if (column == s->last_fault)
         return KRC_OK;
     s->last_fault = column;
+    if (len > FAULTS_BYTES) {
+        s->unnamed_fields++;
+        return KRC_OK;
+    }
     krc_column_path(column, path, sizeof path);
-    snprintf(s->faults + len, sizeof s->faults - len, "%s%s: %.200s", len > 0 ? "; " : "", path,
-             why);
+    snprintf(s->faults + len, sizeof s->faults - len, "%s%s: %.200s%s", len > 0 ? "; " : "", path,
+             why, strlen(why) > 200 ? "..." : "");
     return KRC_OK;
 }
 
@@ -197,29 +218,48 @@ __attribute__((noinline)) static int end_nested(struct krc_shredder *s, krc_erro
 
 /* ---- Values ---------------------------------------------------------------------------------- */
 
+/* Such as "-36:00:00.000". */
+static int put_duration(struct krc_shredder *s, size_t slot, const struct krc_value *value,
+                        krc_error *error)
+{
+    unsigned long long per_second = 1, ticks = (unsigned long long)value->integer;
+    char text[64];
+    for (int i = 0; i < value->scale; i++)
+        per_second *= 10;
+    ticks = value->integer < 0 ? -ticks : ticks;
+    unsigned long long seconds = ticks / per_second;
+    snprintf(text, sizeof text, "%s%02llu:%02llu:%02llu.%0*llu", value->integer < 0 ? "-" : "",
+             seconds / 3600, seconds / 60 % 60, seconds % 60, (int)value->scale,
+             ticks % per_second);
+    krc_put_bytes(s->top->target->column, slot, krc_bytes_of(text));
+    return spend_bytes(s, strlen(text), error);
+}
+
+static const char *why_unfit(const struct krc_route *route, const struct krc_value *value)
+{
+    if (route->column->type.kind == KRC_TYPE_STRING && value->type >= KRC_VALUE_STRING)
+        return NOT_TEXT;
+    return route->is_duration ? UNFIT ": it is not a time of day; --portable keeps it as a string"
+                              : UNFIT;
+}
+
 static int put_converted(struct krc_shredder *s, size_t slot, const struct krc_value *value,
                          krc_error *error)
 {
     struct krc_column *leaf = s->top->target->column;
-    const struct krc_type *time = s->top->target->time;
-    if (time != NULL && value->type == KRC_VALUE_INTEGER) {
-        static const enum krc_value_type types[] = {KRC_VALUE_DATE, KRC_VALUE_TIME,
-                                                    KRC_VALUE_TIMESTAMP, KRC_VALUE_LOCAL_TIMESTAMP};
-        struct krc_value ticks = {types[time->kind - KRC_TYPE_DATE], time->scale,
-                                  .integer = value->integer};
-        return put_converted(s, slot, &ticks, error);
-    }
     size_t before = leaf->bytes.len;
     bool is_string = leaf->type.kind == KRC_TYPE_STRING;
-    if (is_string && (value->type == KRC_VALUE_DECIMAL || value->type == KRC_VALUE_UUID ||
-                      value->type == KRC_VALUE_TIME))
+    if (is_string && value->type == KRC_VALUE_TIME && s->top->target->is_duration &&
+        !krc_is_within_day(value))
+        return put_duration(s, slot, value, error);
+    if ((is_string && (value->type == KRC_VALUE_UUID || value->type == KRC_VALUE_TIME)) ||
+        (value->type == KRC_VALUE_DECIMAL && (is_string || leaf->type.kind == KRC_TYPE_BYTES)))
         return print_value(s, slot, value, error);
     enum krc_fit fit = krc_put_scalar(leaf, slot, value);
     s->is_truncated |= fit == KRC_FITS_TRUNCATED || value->is_truncated;
     if (fit != KRC_UNFIT)
         return spend_bytes(s, leaf->bytes.len - before, error);
-    return skip_value(s, value, is_string && value->type >= KRC_VALUE_STRING ? NOT_TEXT : UNFIT,
-                      error);
+    return skip_value(s, value, why_unfit(s->top->target, value), error);
 }
 
 static int put_routed(struct krc_shredder *s, size_t slot, const struct krc_value *value,
@@ -233,7 +273,7 @@ static int put_routed(struct krc_shredder *s, size_t slot, const struct krc_valu
     }
     if (value->type == KRC_VALUE_NULL)
         return KRC_OK;
-    if (route->kind <= KRC_ROUTE_UNFIT)
+    if (route->kind <= KRC_ROUTE_UNFIT && value->type != KRC_VALUE_INVALID)
         return skip_value(s, value,
                           route->kind == KRC_ROUTE_UNFIT ? UNFIT : "a field has no column", error);
     if (route->enters_union) {
@@ -348,7 +388,10 @@ static int take_writer_schema(struct krc_visitor *visitor, const struct krc_writ
                               krc_error *error)
 {
     struct krc_shredder *s = (struct krc_shredder *)visitor;
-    return krc_routes_find(s->routes, schema, &s->frames->next, error);
+    if (s->taken == NULL)
+        KRC_TRY(krc_routes_find(s->routes, schema, &s->root, error));
+    s->frames->next = s->root;
+    return KRC_OK;
 }
 
 void krc_shredder_begin(struct krc_shredder *s, struct krc_column_routes *routes, size_t slot,
@@ -358,6 +401,7 @@ void krc_shredder_begin(struct krc_shredder *s, struct krc_column_routes *routes
         shred,       is_typed, take_writer_schema, .counts_fields = true, shape_of_document,
         shred_fields};
     s->faults[0] = '\0';
+    s->null_fields = s->unnamed_fields = 0;
     s->is_truncated = false;
     s->routes = routes;
     s->top = s->frames;
@@ -366,6 +410,32 @@ void krc_shredder_begin(struct krc_shredder *s, struct krc_column_routes *routes
     s->cells_left = (int64_t)cells;
     s->last_fault = NULL;
     s->whole.depth = 0;
+}
+
+static void change_places(struct krc_detour *detour)
+{
+    struct krc_route other = *detour->usual;
+    *detour->usual = detour->route;
+    detour->route = other;
+}
+
+void krc_shredder_take_detours(struct krc_shredder *s)
+{
+    for (struct krc_detour *detour; (detour = s->wanted) != NULL; s->taken = detour) {
+        s->wanted = detour->next;
+        detour->next = s->taken;
+        change_places(detour);
+    }
+}
+
+void krc_shredder_leave_detours(struct krc_shredder *s)
+{
+    for (; s->wanted != NULL; s->wanted = s->wanted->next)
+        s->wanted->usual = NULL;
+    for (; s->taken != NULL; s->taken = s->taken->next) {
+        change_places(s->taken);
+        s->taken->usual = NULL;
+    }
 }
 
 void krc_shredder_free(struct krc_shredder *s)

@@ -11,11 +11,15 @@
 /* Begins all zero, and is reused. */
 struct krc_shredder {
     struct krc_visitor visitor;
-    char faults[512];  /* why fields of the last value are null; "": none is */
+    char faults[1024];                  /* why the first fields of the last value are null */
+    size_t null_fields, unnamed_fields; /* all of those; the ones that `faults` leaves out */
+    struct krc_detour *wanted;          /* a list: fields that would fit into variants */
     bool is_truncated; /* its columns lack some of its digits, or a repeated member */
 
     /* private */
     struct krc_column_routes *routes;
+    const struct krc_route *root;
+    struct krc_detour *taken;
     struct krc_shred_frame {
         const struct krc_route *route;         /* a list, map, record or union that has begun */
         const struct krc_route *target, *next; /* of its present value, and of the following one */
@@ -37,6 +41,11 @@ struct krc_shredder {
  * and maps counts against `cells`, once for each column.  If it fails to decode, truncate the column. */
 void krc_shredder_begin(struct krc_shredder *shredder, struct krc_column_routes *routes,
                         size_t slot, size_t len, size_t cells);
+
+/* After a value with `wanted` detours: they apply when it is decoded again, until they are left. */
+void krc_shredder_take_detours(struct krc_shredder *shredder);
+void krc_shredder_leave_detours(struct krc_shredder *shredder);
+
 void krc_shredder_free(struct krc_shredder *shredder);
 
 #endif

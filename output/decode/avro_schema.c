@@ -71,6 +71,27 @@ enum krc_avro_logical krc_connect_logical_type(const char *name, int32_t *scale)
     return KRC_AVRO_PLAIN;
 }
 
+const char *krc_connect_unit(const char *name)
+{
+    static const char *const units[][2] = {{"Date", "date"},
+                                           {"Time", "time_ms"},
+                                           {"MicroTime", "time_us"},
+                                           {"NanoTime", "time_ns"},
+                                           {"Timestamp", "timestamp_ms"},
+                                           {"MicroTimestamp", "timestamp_us"},
+                                           {"NanoTimestamp", "timestamp_ns"},
+                                           {"MicroDuration", "duration_us"},
+                                           {"NanoDuration", "duration_ns"}};
+    const char *own = krc_short_name(name);
+    struct krc_bytes space = {(const uint8_t *)name, (size_t)(own - name)};
+    if (krc_bytes_are(space, "io.debezium.time.") ||
+        krc_bytes_are(space, "org.apache.kafka.connect.data."))
+        for (size_t i = 0; i < sizeof units / sizeof *units; i++)
+            if (strcmp(units[i][0], own) == 0)
+                return units[i][1];
+    return NULL;
+}
+
 struct scope {
     struct krc_avro_parser *parser;
     struct krc_bytes space; /* the namespace */
@@ -256,6 +277,27 @@ static void set_connect_type(const struct krc_json *node, struct krc_avro_type *
         type->logical = KRC_AVRO_PLAIN;
 }
 
+/* Not inline, to keep the array out of the recursion. */
+__attribute__((noinline)) static int set_unit(const struct scope *s, const struct krc_json *node,
+                                              struct krc_avro_type *type)
+{
+    const char *name = text_of(node, "connect.name");
+    struct krc_avro_type decimal;
+    char unit[32];
+    type->is_of_connect = name != NULL;
+    if (name == NULL || type->logical != KRC_AVRO_PLAIN)
+        return KRC_OK;
+    if (type->kind == KRC_AVRO_INT || type->kind == KRC_AVRO_LONG)
+        type->unit = krc_connect_unit(name);
+    if ((type->kind != KRC_AVRO_BYTES && type->kind != KRC_AVRO_FIXED) ||
+        krc_connect_logical_type(name, &decimal.scale) != KRC_AVRO_DECIMAL ||
+        !read_connect_scale(node, &decimal))
+        return KRC_OK;
+    snprintf(unit, sizeof unit, "scale_%s%d", decimal.scale < 0 ? "minus_" : "",
+             abs(decimal.scale));
+    return keep_name(s, unit, &type->unit);
+}
+
 static int parse_type(struct scope s, const struct krc_json *node,
                       const struct krc_avro_type **out);
 
@@ -348,7 +390,7 @@ static int parse_type(struct scope s, const struct krc_json *node, const struct 
     if (type->logical == KRC_AVRO_PLAIN && s.parser->has_connect_types)
         set_connect_type(node, type);
     *out = type;
-    return KRC_OK;
+    return set_unit(&s, node, type);
 }
 
 int krc_avro_parse(struct krc_avro_parser *parser, const char *text,

@@ -57,6 +57,8 @@ struct krc_avro_type {
     struct krc_avro_member *members;
     const struct krc_avro_type *items; /* of an array or a map */
     struct krc_type_alias *aliases;
+    const char *unit; /* as in struct krc_type */
+    bool is_of_connect;
 };
 
 /* Begins all zero, but for the arena, which owns the types, and `has_connect_types`. */
@@ -78,5 +80,8 @@ void krc_avro_parser_free(struct krc_avro_parser *parser);
 
 /* What one of the logical types of Kafka Connect and Debezium stands for; PLAIN: it is none. */
 enum krc_avro_logical krc_connect_logical_type(const char *name, int32_t *scale);
+
+/* The unit of such a type if it stays an integer; NULL: it has none. */
+const char *krc_connect_unit(const char *name);
 
 #endif

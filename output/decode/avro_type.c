@@ -113,6 +113,8 @@ static void describe(struct nesting at, struct krc_types *types, struct krc_type
         [KRC_AVRO_DURATION] = KRC_TYPE_RECORD};
     const struct krc_avro_type *avro = at.avro;
     type->kind = avro->logical != KRC_AVRO_PLAIN ? logical[avro->logical] : plain[avro->kind];
+    type->unit = avro->unit;
+    type->is_of_connect = avro->is_of_connect;
     name_type(avro, types, type);
     if (avro->logical == KRC_AVRO_DURATION)
         describe_duration(at.depth, types, type);

@@ -5,6 +5,7 @@
 
 #include <stdio.h>
 
+#include "base/metrics/stats.h"
 #include "output/decode/lookups.h"
 #include "output/decode/protobuf.h"
 #include "output/decode/rules.h"
@@ -23,6 +24,7 @@ int krc_decoder_open(struct krc_decoder **decoder, const struct krc_decoder_owne
     if (d == NULL)
         return krc_fail_nomem(error, sizeof *d);
     *d = (struct krc_decoder){.owner = *owner, .key.name = "key", .value.name = "value"};
+    pthread_mutex_init(&d->mutex, NULL);
     if (strcmp(key, "protobuf") == 0 || strcmp(value, "protobuf") == 0)
         owner->note(owner->arg, KRC_KIND_OTHER, "",
                     "protobuf shows only the frame: to decode the message, use protobuf:registry "
@@ -40,6 +42,8 @@ void krc_decoder_close(struct krc_decoder *d)
     krc_protobuf_free(d->key.pool);
     krc_protobuf_free(d->value.pool);
     krc_arena_free(&d->schemas);
+    krc_partition_map_free(&d->warned);
+    pthread_mutex_destroy(&d->mutex);
     free(d);
 }
 
@@ -78,6 +82,15 @@ void krc_decoder_describe(const struct krc_decoder *d, char *text, size_t size)
              has_frame ? krc_config_text(config, "decode.frame") : "");
 }
 
+void krc_decoder_continue(struct krc_decoder *d, const char *begun)
+{
+    const char *value = strstr(begun, ",value=");
+    if (d == NULL || value == NULL || strncmp(begun, "key=", strlen("key=")) != 0)
+        return;
+    krc_rule_continue(&d->key, begun + strlen("key="));
+    krc_rule_continue(&d->value, value + strlen(",value="));
+}
+
 /* ---- Schemas ------------------------------------------------------------------------------- */
 
 static bool finds_schemas(const struct krc_decode_rule *rule)
@@ -88,6 +101,12 @@ static bool finds_schemas(const struct krc_decode_rule *rule)
 bool krc_decoder_has_schemas(const struct krc_decoder *d)
 {
     return d != NULL && (finds_schemas(&d->key) || finds_schemas(&d->value));
+}
+
+bool krc_decoder_has_versions(const struct krc_decoder *d, enum krc_record_field which)
+{
+    const struct krc_decode_rule *rule = which == KRC_RECORD_KEY ? &d->key : &d->value;
+    return rule->row != NULL && rule->row->schema == KRC_SCHEMA_IN_REGISTRY;
 }
 
 bool krc_decoder_decodes(const struct krc_decoder *d, enum krc_record_field which,
@@ -104,6 +123,7 @@ bool krc_decoder_decodes(const struct krc_decoder *d, enum krc_record_field whic
     if (schema->self == NULL && rule->row->format == KRC_SCHEMA_JSON)
         schema->self = &krc_any_json;
     schema->describe = rule->row->describe;
+    schema->is_passing = false;
     return true;
 }
 
@@ -121,10 +141,18 @@ static void explain(krc_error *error, const struct krc_decode_rule *rule,
                  (int)place->partition, rule->name, (long long)record->offset);
 }
 
+static inline void end_task(struct krc_decode_task *t)
+{
+    if (t->frame.is_compressed)
+        krc_buffer_free(&t->inflated);
+    if (t->passing != NULL)
+        krc_passing_schema_free(t->passing);
+}
+
 int krc_decoder_find_schema(struct krc_decoder *d, enum krc_record_field which,
                             const struct krc_topic_partition *place,
                             const struct krc_record *record, struct krc_writer_schema *schema,
-                            krc_error *error)
+                            struct krc_schema_parts *parts, krc_error *error)
 {
     const struct krc_decode_rule *rule = which == KRC_RECORD_KEY ? &d->key : &d->value;
     struct krc_bytes in = which == KRC_RECORD_KEY ? record->key : record->value;
@@ -136,9 +164,12 @@ int krc_decoder_find_schema(struct krc_decoder *d, enum krc_record_field which,
                                 record,
                                 place->topic,
                                 .frame.id = -1};
-    *schema = (struct krc_writer_schema){rule->row->find(&t), rule->row->describe};
-    if (t.frame.is_compressed)
-        krc_buffer_free(&t.inflated);
+    *schema = (struct krc_writer_schema){rule->row->find(&t), .describe = rule->row->describe};
+    if (t.passing != NULL && krc_decoding_ok(&t.d) && schema->self != &krc_any_json) {
+        t.d.rc = krc_envelope_split(d->envelopes, schema->self, parts, error);
+        schema->self = NULL;
+    }
+    end_task(&t);
     if (t.d.rc >= 0 || t.d.rc == KRC_E_CORRUPT)
         return krc_decoding_ok(&t.d);
     suggest_framing(&t, t.d.rc);
@@ -160,7 +191,7 @@ static int prepare_field(struct krc_decoder *d, const struct krc_decode_rule *ru
                                 .frame.id = -1,
                                 .is_ahead = true};
     (void)rule->row->find(&t);
-    krc_buffer_free(&t.inflated);
+    end_task(&t);
     return krc_lookup_may_pass(t.d.rc) ? t.d.rc : KRC_OK;
 }
 
@@ -242,30 +273,65 @@ void krc_decoder_report(struct krc_decoder *d)
     d->owner.note(d->owner.arg, KRC_KIND_OTHER, "", text);
 }
 
-static void note_null_rows(const struct krc_decoder *d, const char *part, const char *name)
+enum topic_warning { WARNED_OF_VALUES, WARNED_OF_FIELDS, WARNED_OF_SCHEMAS };
+
+/* Without memory, a warning is repeated. */
+static bool is_first_warning(struct krc_decoder *d, enum krc_record_field which, const char *topic,
+                             enum topic_warning warning)
 {
+    int32_t number = 2 * (int32_t)warning + (int32_t)which;
+    pthread_mutex_lock(&d->mutex);
+    bool is_old = krc_partition_map_find(&d->warned, topic, number) != NULL ||
+                  krc_partition_map_add(&d->warned, topic, number, 0, NULL) == 1;
+    pthread_mutex_unlock(&d->mutex);
+    return !is_old;
+}
+
+static void count_nulls(struct krc_decoder *d, enum krc_record_field which,
+                        const struct krc_topic_partition *place, enum topic_warning warning,
+                        size_t fields)
+{
+    const char *name = (which == KRC_RECORD_KEY ? &d->key : &d->value)->name;
+    krc_stats *row;
     char text[160];
+    if (krc_stats_partition(d->owner.config->stats, place->topic, place->partition, &row, NULL) >=
+        0)
+        krc_stats_add(row, KRC_STAT_NULL_FIELDS, (int64_t)fields);
+    if (!is_first_warning(d, which, place->topic, warning))
+        return;
     snprintf(
         text, sizeof text,
         "some rows have null in place of %stheir %s: %s_bytes has the data, and %s_error says why",
-        part, name, name, name);
-    d->owner.note(d->owner.arg, KRC_KIND_NULL_ROWS, "", text);
+        warning == WARNED_OF_FIELDS ? "a field of " : "", name, name, name);
+    d->owner.note(d->owner.arg, KRC_KIND_NULL_ROWS, place->topic, text);
 }
 
 void krc_decoder_count_null_fields(struct krc_decoder *d, enum krc_record_field which,
                                    const struct krc_topic_partition *place,
-                                   const struct krc_record *record, const char *why)
+                                   const struct krc_record *record, size_t fields, const char *why)
 {
     struct krc_decode_rule *rule = which == KRC_RECORD_KEY ? &d->key : &d->value;
-    long long count = ++rule->null_fields;
     krc_error text;
-    if (count > NOTES_MOST)
+    if (++rule->null_fields <= NOTES_MOST) {
+        (void)krc_fail(&text, KRC_E_CORRUPT, "%s-%d: a field is null at offset %lld: %s",
+                       place->topic, (int)place->partition, (long long)record->offset, why);
+        d->owner.note(d->owner.arg, KRC_KIND_OTHER, "", text.message);
+    }
+    count_nulls(d, which, place, WARNED_OF_FIELDS, fields);
+}
+
+void krc_decoder_note_unschemed(struct krc_decoder *d, enum krc_record_field which,
+                                const struct krc_topic_partition *place)
+{
+    char text[300];
+    if (!is_first_warning(d, which, place->topic, WARNED_OF_SCHEMAS))
         return;
-    (void)krc_fail(&text, KRC_E_CORRUPT, "%s-%d: a field is null at offset %lld: %s", place->topic,
-                   (int)place->partition, (long long)record->offset, why);
-    d->owner.note(d->owner.arg, KRC_KIND_OTHER, "", text.message);
-    if (count == 1)
-        note_null_rows(d, "a field of ", rule->name);
+    snprintf(text, sizeof text,
+             "some %ss have no schema, so krc reads them by the types of the columns, and cannot "
+             "notice a new field, scale or unit; if Kafka Connect writes them, set its converter's "
+             "schemas.enable to true",
+             (which == KRC_RECORD_KEY ? &d->key : &d->value)->name);
+    d->owner.note(d->owner.arg, KRC_KIND_NO_SCHEMAS, place->topic, text);
 }
 
 int krc_decode_field(struct krc_decoder *d, enum krc_record_field which,
@@ -295,8 +361,7 @@ int krc_decode_field(struct krc_decoder *d, enum krc_record_field which,
     field->is_text = rule->is_text;
     field->schema_id = t.frame.id;
     field->schema_guid = t.frame.kind != KRC_ID_FINGERPRINT ? t.frame.bytes : NULL;
-    if (t.frame.is_compressed)
-        krc_buffer_free(&t.inflated);
+    end_task(&t);
     if ((field->is_partial = t.is_partial))
         rule->partial++;
     field->outcome = rc == KRC_OK ? KRC_DECODED : KRC_UNDECODABLE;
@@ -306,13 +371,13 @@ int krc_decode_field(struct krc_decoder *d, enum krc_record_field which,
     field->text.len = 0;
     KRC_TRY(krc_buffer_append(&field->text, error->message, strlen(error->message), error));
     long long failures = rc == KRC_E_CORRUPT ? ++rule->failures : 0;
-    if (failures > NOTES_MOST)
-        return KRC_OK;
-    explain(error, rule, place, record);
+    if (failures <= NOTES_MOST)
+        explain(error, rule, place, record);
     if (rc != KRC_E_CORRUPT)
         return rc;
-    d->owner.note(d->owner.arg, KRC_KIND_OTHER, "", error->message);
-    if (failures == 1 && visitor->is_typed != NULL)
-        note_null_rows(d, "", rule->name);
+    if (failures <= NOTES_MOST)
+        d->owner.note(d->owner.arg, KRC_KIND_OTHER, "", error->message);
+    if (visitor->is_typed != NULL)
+        count_nulls(d, which, place, WARNED_OF_VALUES, 1);
     return KRC_OK;
 }

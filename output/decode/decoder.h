@@ -12,7 +12,7 @@
 #include "output/decode/visitor.h"
 #include "store/store.h"
 
-/* `*decoder` is NULL if nothing is to be decoded; the next four functions accept that.  Close it
+/* `*decoder` is NULL if nothing is to be decoded; the next five functions accept that.  Close it
  * also after an error. */
 int krc_decoder_open(struct krc_decoder **decoder, const struct krc_decoder_owner *owner,
                      krc_error *error) KRC_MUST_USE;
@@ -25,6 +25,10 @@ int krc_decoder_use_store(struct krc_decoder *decoder, struct krc_store *store,
 /* "key=string,value=avro", with a checksum in place of a file, and the properties that change the
  * result; "none". */
 void krc_decoder_describe(const struct krc_decoder *decoder, char *text, size_t size);
+
+/* `begun`: that text, as an output has stored it.  If an earlier release made fewer columns of the same
+ * JSON Schema, the output keeps them. */
+void krc_decoder_continue(struct krc_decoder *decoder, const char *begun);
 
 /* Notes how many keys and values could not be decoded since the last report, if any. */
 void krc_decoder_report(struct krc_decoder *decoder);
@@ -43,11 +47,15 @@ enum krc_record_field { KRC_RECORD_KEY, KRC_RECORD_VALUE };
 bool krc_decoder_decodes(const struct krc_decoder *decoder, enum krc_record_field which,
                          struct krc_writer_schema *schema);
 
-/* The schema that a record names: 1 found; 0 none.  `error` is not NULL. */
+/* Whether its records may name any number of schemas, unlike the messages of one file. */
+bool krc_decoder_has_versions(const struct krc_decoder *decoder, enum krc_record_field which);
+
+/* The schema that a record names: 1 found; 0 none.  If it is not kept, its `self` is NULL, and `parts`
+ * is filled.  `error` is not NULL. */
 int krc_decoder_find_schema(struct krc_decoder *decoder, enum krc_record_field which,
                             const struct krc_topic_partition *place,
                             const struct krc_record *record, struct krc_writer_schema *schema,
-                            krc_error *error) KRC_MUST_USE;
+                            struct krc_schema_parts *parts, krc_error *error) KRC_MUST_USE;
 
 /* Gets the record's schemas into the store, without a long wait for the registry.  It fails only if a
  * later call may succeed; decoding reports all other errors. */
@@ -80,6 +88,10 @@ int krc_decode_field(struct krc_decoder *decoder, enum krc_record_field which,
 /* For a key or value that was decoded, but some of whose fields the visitor could not keep. */
 void krc_decoder_count_null_fields(struct krc_decoder *decoder, enum krc_record_field which,
                                    const struct krc_topic_partition *place,
-                                   const struct krc_record *record, const char *why);
+                                   const struct krc_record *record, size_t fields, const char *why);
+
+/* For JSON without a schema, which the visitor has read by the types of its columns. */
+void krc_decoder_note_unschemed(struct krc_decoder *decoder, enum krc_record_field which,
+                                const struct krc_topic_partition *place);
 
 #endif

@@ -7,15 +7,22 @@
 #include "base/bytes.h"
 #include "output/decode/json_shape.h"
 
-/* Owns the shapes of all schemas that it has seen. */
+/* Keeps the first schemas of each topic.  But a schema may follow each payload, as an outbox router's
+ * does, so later ones are only *passing*, and just their distinct fields are kept. */
 struct krc_envelopes;
 
 struct krc_envelopes *krc_envelopes_new(void); /* NULL: no memory */
 void krc_envelopes_free(struct krc_envelopes *all);
 
-/* For any thread.  If `in` has an envelope, it is narrowed to the payload; else the shape is
- * krc_any_json. */
-int krc_envelope_open(struct krc_envelopes *all, struct krc_cursor *in,
-                      const struct krc_json_shape **shape, krc_error *error) KRC_MUST_USE;
+/* These are for any thread.  If `in` has an envelope, it is narrowed to the payload; else the shape is
+ * krc_any_json.  Free `*passing` in any case if it is set: it owns a shape that is not kept. */
+int krc_envelope_open(struct krc_envelopes *all, const char *topic, struct krc_cursor *in,
+                      const struct krc_json_shape **shape, struct krc_arena **passing,
+                      krc_error *error) KRC_MUST_USE;
+void krc_passing_schema_free(struct krc_arena *passing);
+
+/* After an error, there are no parts. */
+int krc_envelope_split(struct krc_envelopes *all, const struct krc_json_shape *passing,
+                       struct krc_schema_parts *parts, krc_error *error) KRC_MUST_USE;
 
 #endif

@@ -1,6 +1,6 @@
 /*
- * Several subschemas may apply to one value: by $ref, by allOf, and by a oneOf or anyOf that has one
- * choice beside null.  They are gathered as its *parts*, and the first one with a keyword counts.
+ * The sure parts of a value (json_parts.h) decide its type.  The others add fields, and where the sure
+ * ones leave only JSON text, they add a twin.  So a choice or a condition never changes a column's type.
  */
 #include "output/decode/json_schema.h"
 
@@ -9,361 +9,304 @@
 
 #include "base/bytes.h"
 #include "base/crc.h"
-#include "consumer/config/config.h"
+#include "base/strbuf.h"
+#include "output/decode/json_omissions.h"
+#include "output/decode/json_tokens.h"
 
-enum { SCHEMA_PARTS_MAX = 32, SCHEMA_FILES_MAX = 1000 };
-
-struct krc_json_documents {
-    struct krc_json_documents *next;
-    struct krc_json *root;
-    char name[];
-};
-
-int krc_json_documents_add(struct krc_json_documents **all, const char *name, const char *text,
-                           krc_error *error)
-{
-    struct krc_json_documents *added = calloc(1, sizeof *added + strlen(name) + 1);
-    if (added == NULL)
-        return krc_fail_nomem(error, sizeof *added);
-    stpcpy(added->name, name);
-    added->next = *all;
-    *all = added;
-    KRC_TRY(krc_json_parse(&added->root, krc_bytes_of(text), error));
-    if (added->root->type != KRC_JSON_OBJECT && added->root->type != KRC_JSON_TRUE)
-        return krc_fail(error, KRC_E_CORRUPT, "it is not an object");
-    return KRC_OK;
-}
-
-void krc_json_documents_free(struct krc_json_documents *all)
-{
-    for (struct krc_json_documents *next; all != NULL; all = next) {
-        next = all->next;
-        krc_json_free(all->root);
-        free(all);
-    }
-}
-
-struct schema_reading {
+struct shaping {
     struct krc_shape_builder builder;
-    struct krc_json_documents *documents;
-    int files; /* that were read; 0: the documents are a registry's */
-    int rc;
-    krc_error *error;
+    struct krc_schema_reading *reading;
+    bool only_sure;
 };
 
-struct subschema {
-    const struct krc_json *node; /* NULL: none */
-    const struct krc_json_documents *document;
+enum type_source {
+    BY_SURE_PARTS,
+    BY_ALL_PARTS,  /* for a field that the sure parts lack */
+    BY_ANY_CHOICE, /* for a twin: of several types, the one that has fields */
 };
 
-struct schema_parts {
-    const struct schema_parts *outer;
-    int depth;
-    size_t count;
-    struct subschema list[SCHEMA_PARTS_MAX];
-};
+static void shape_parts(struct shaping *s, const struct krc_json_parts *parts,
+                        enum type_source source, struct krc_json_shape *shape);
 
-/* ---- References ------------------------------------------------------------------------------ */
-
-static const struct krc_json_documents *read_document(struct schema_reading *r, const char *path)
+static size_t deciding(const struct krc_json_parts *parts, enum type_source source)
 {
-    struct krc_buffer text = {0};
-    if (r->rc >= 0 && ++r->files > SCHEMA_FILES_MAX)
-        r->rc = krc_fail(r->error, KRC_E_CORRUPT, "too many references");
-    if (r->rc >= 0 && (r->rc = krc_read_text(path, &text, r->error)) >= 0 &&
-        (r->rc = krc_json_documents_add(&r->documents, path, (char *)text.data, r->error)) < 0 &&
-        r->files > 1)
-        krc_error_in(r->error, "%s", path);
-    krc_buffer_free(&text);
-    return r->rc >= 0 ? r->documents : NULL;
+    return source == BY_SURE_PARTS ? parts->sure : parts->count;
 }
 
-/* A relative reference matches the end of a URL. */
-static bool is_reference_to(const char *reference, const char *name)
+static struct krc_json_parts member_parts(const struct shaping *s,
+                                          const struct krc_json_parts *outer, const char *keyword,
+                                          const char *name)
 {
-    size_t len = strlen(reference), all = name != NULL ? strlen(name) : 0;
-    return name != NULL && all >= len && strcmp(name + all - len, reference) == 0 &&
-           (all == len || name[all - len - 1] == '/');
+    struct krc_json_parts parts = {outer, outer->depth + 1, .only_sure = s->only_sure};
+    krc_parts_gather_member(s->reading, &parts, keyword, name);
+    return parts;
 }
 
-/* No URL is ever fetched. */
-static const struct krc_json_documents *find_document(struct schema_reading *r, const char *from,
-                                                      const char *reference)
-{
-    char joined[4096], path[4096];
-    const char *slash = *reference != '/' ? strrchr(from, '/') : NULL;
-    bool is_file = r->files > 0 && strchr(reference, ':') == NULL;
-    reference += strncmp(reference, "./", 2) == 0 ? 2 : 0;
-    snprintf(joined, sizeof joined, "%.*s%s", slash != NULL ? (int)(slash + 1 - from) : 0, from,
-             reference);
-    const char *file = is_file && realpath(joined, path) != NULL ? path : joined;
-    for (const struct krc_json_documents *d = r->documents; d != NULL; d = d->next)
-        if (is_file ? strcmp(d->name, file) == 0
-                    : is_reference_to(reference, d->name) ||
-                          is_reference_to(reference, krc_json_text_of(d->root, "$id")))
-            return d;
-    return is_file ? read_document(r, file) : NULL;
-}
+/* ---- Nesting --------------------------------------------------------------------------------- */
 
-/* RFC 6901, in the fragment of a URL.  Overwrites the token. */
-static const struct krc_json *follow_token(const struct krc_json *node, char *token)
-{
-    char *out = token;
-    for (const char *at = token; *at != '\0'; at++, out++)
-        if (*at == '~' && (at[1] == '0' || at[1] == '1')) {
-            *out = *++at == '0' ? '~' : '/';
-        } else if (*at == '%' && at[1] != '\0' && at[2] != '\0') {
-            *out = (char)strtol((char[]){at[1], at[2], '\0'}, NULL, 16);
-            at += 2;
-        } else {
-            *out = *at;
-        }
-    *out = '\0';
-    const struct krc_json *item = krc_json_items(node);
-    for (long index = strtol(token, NULL, 10); item != NULL && index > 0; index--)
-        item = item->next;
-    return item != NULL ? item : krc_json_member(node, token);
-}
-
-/* Not inline, to keep the arrays out of the recursion. */
-__attribute__((noinline)) static struct subschema follow_reference(struct schema_reading *r,
-                                                                   struct subschema at)
-{
-    char text[1024], *rest = text;
-    const char *reference = krc_json_text_of(at.node, "$ref");
-    if (reference == NULL || snprintf(text, sizeof text, "%s", reference) >= (int)sizeof text)
-        return (struct subschema){0};
-    if (*strsep(&rest, "#") != '\0')
-        at.document = find_document(r, at.document->name, text);
-    if (at.document == NULL || (rest != NULL && *strsep(&rest, "/") != '\0' /* an anchor */))
-        return (struct subschema){0};
-    for (at.node = at.document->root; rest != NULL;)
-        at.node = follow_token(at.node, strsep(&rest, "/"));
-    return at;
-}
-
-/* ---- Parts ----------------------------------------------------------------------------------- */
-
-static bool is_word(const char *text, const char *word)
-{
-    return text != NULL && strcmp(text, word) == 0;
-}
-
-/* Of an array of subschemas or of the names of types: the only item that is not null. */
-static const struct krc_json *only_choice(const struct krc_json *array)
-{
-    const struct krc_json *only = NULL;
-    for (const struct krc_json *item = krc_json_items(array); item != NULL; item = item->next) {
-        if (is_word(krc_json_text(item), "null") || is_word(krc_json_text_of(item, "type"), "null"))
-            continue;
-        if (only != NULL)
-            return NULL;
-        only = item;
-    }
-    return only;
-}
-
-static bool has_part(const struct schema_parts *parts, const struct krc_json *node)
-{
-    for (size_t i = 0; i < parts->count; i++)
-        if (parts->list[i].node == node)
-            return true;
-    return false;
-}
-
-static void gather_parts(struct schema_reading *r, struct schema_parts *parts, struct subschema at)
-{
-    static const char *const choices[] = {"oneOf", "anyOf"};
-    if (at.node == NULL || parts->count == SCHEMA_PARTS_MAX || has_part(parts, at.node))
-        return;
-    parts->list[parts->count++] = at;
-    gather_parts(r, parts, follow_reference(r, at));
-    const struct krc_json *item = krc_json_items(krc_json_member(at.node, "allOf"));
-    for (; item != NULL; item = item->next)
-        gather_parts(r, parts, (struct subschema){item, at.document});
-    for (size_t i = 0; i < sizeof choices / sizeof *choices; i++)
-        gather_parts(
-            r, parts,
-            (struct subschema){only_choice(krc_json_member(at.node, choices[i])), at.document});
-}
-
-static struct subschema keyword_of(const struct schema_parts *parts, const char *name)
-{
-    struct subschema found = {0};
-    for (size_t i = 0; i < parts->count && found.node == NULL; i++)
-        found =
-            (struct subschema){krc_json_member(parts->list[i].node, name), parts->list[i].document};
-    return found;
-}
-
-/* Whether a value around this one has all of its parts that have members. */
-static bool is_recursive(const struct schema_parts *parts)
-{
-    for (const struct schema_parts *outer = parts->outer; outer != NULL; outer = outer->outer) {
-        bool has_any = false, has_all = true;
-        for (const struct subschema *p = parts->list; p < parts->list + parts->count; p++)
-            if (krc_json_member(p->node, "properties") != NULL ||
-                krc_json_member(p->node, "additionalProperties") != NULL ||
-                krc_json_member(p->node, "items") != NULL) {
-                has_any = true;
-                has_all &= has_part(outer, p->node);
-            }
-        if (has_any && has_all)
-            return true;
-    }
-    return false;
-}
-
-static bool has_only_strings(const struct krc_json *array)
-{
-    const struct krc_json *item = krc_json_items(array);
-    while (item != NULL && (item->type == KRC_JSON_STRING || item->type == KRC_JSON_NULL))
-        item = item->next;
-    return array != NULL && item == NULL;
-}
-
-static const char *type_of_parts(const struct schema_parts *parts)
-{
-    const struct krc_json *type = keyword_of(parts, "type").node;
-    if (type != NULL)
-        return krc_json_text(type->type == KRC_JSON_ARRAY ? only_choice(type) : type);
-    if (keyword_of(parts, "properties").node != NULL)
-        return "object";
-    return has_only_strings(keyword_of(parts, "enum").node) ||
-                   krc_json_text(keyword_of(parts, "const").node) != NULL
-               ? "string"
-               : NULL;
-}
-
-/* ---- Shapes ---------------------------------------------------------------------------------- */
-
-static void shape_parts(struct schema_reading *r, const struct schema_parts *parts,
-                        struct krc_json_shape *shape);
-
-static void shape_items(struct schema_reading *r, const struct schema_parts *outer,
-                        enum krc_type_kind kind, struct subschema items,
+static void shape_items(struct shaping *s, const struct krc_json_parts *outer,
+                        enum type_source source, enum krc_type_kind kind,
                         struct krc_json_shape *shape)
 {
-    struct schema_parts parts = {outer, .depth = outer->depth + 1};
-    if (!krc_json_is(items.node, KRC_JSON_OBJECT) ||
-        krc_shape_nest(&r->builder, shape, kind, 1, outer->depth) == NULL)
+    const char *keyword = kind == KRC_TYPE_LIST ? "items" : "additionalProperties";
+    if (!krc_json_is(krc_parts_keyword(outer, deciding(outer, source), keyword), KRC_JSON_OBJECT) ||
+        krc_shape_nest(&s->builder, shape, kind, 1, outer->depth) == NULL)
         return;
-    gather_parts(r, &parts, items);
-    shape_parts(r, &parts, shape->members);
+    struct krc_json_parts parts = member_parts(s, outer, keyword, NULL);
+    shape_parts(s, &parts, source, shape->members);
+    free(parts.list);
 }
 
-static struct subschema property_in(struct subschema part, const char *name)
+static const struct krc_json_shape *innermost(const struct krc_json_shape *shape)
 {
-    return (struct subschema){krc_json_member(krc_json_member(part.node, "properties"), name),
-                              part.document};
+    while (shape->kind == KRC_TYPE_LIST || shape->kind == KRC_TYPE_MAP)
+        shape = shape->members;
+    return shape;
 }
 
-static void shape_property(struct schema_reading *r, const struct schema_parts *outer, size_t part,
-                           const struct krc_json *property, struct krc_json_shape *shape)
+/* It is named like a variant (output/schema/holding.h). */
+static void name_twin(struct shaping *s, const struct krc_json_shape *field,
+                      struct krc_json_shape *twin)
 {
-    struct schema_parts parts = {outer, .depth = outer->depth + 1};
-    krc_shape_set_name(&r->builder, shape, property->name);
-    gather_parts(r, &parts, (struct subschema){property, outer->list[part].document});
-    while (++part < outer->count)
-        gather_parts(r, &parts, property_in(outer->list[part], property->name));
-    shape_parts(r, &parts, shape);
+    struct krc_strbuf name = {0};
+    const struct krc_json_shape *at = twin;
+    krc_build(&name, "%s__", (const char *)field->name.data);
+    for (; at != innermost(twin); at = at->members)
+        krc_build(&name, "%s", at->kind == KRC_TYPE_LIST ? "list_" : "map_");
+    krc_build(&name, "%s", at->kind == KRC_TYPE_RECORD ? "struct" : "decimal_38_0");
+    s->builder.has_failed |= name.has_failed;
+    krc_shape_set_name(&s->builder, twin, krc_built(&name));
+    krc_strbuf_free(&name);
 }
 
-/* Counts the distinct ones, and shapes them unless `fields` is NULL. */
-static size_t each_property(struct schema_reading *r, const struct schema_parts *parts,
-                            struct krc_json_shape *fields)
+static void add_twin(struct shaping *s, const struct krc_json_parts *parts,
+                     struct krc_json_shape *record, struct krc_json_shape *field)
 {
-    size_t count = 0;
-    for (size_t i = 0; i < parts->count; i++) {
-        const struct krc_json *all = krc_json_member(parts->list[i].node, "properties");
-        if (all != NULL && all->count > KRC_TYPES_MAX - r->builder.count && fields == NULL)
-            return all->count;
-        for (const struct krc_json *p = all != NULL ? all->first : NULL; p != NULL; p = p->next) {
-            bool is_new = p->name != NULL;
-            for (size_t earlier = 0; is_new && earlier < i; earlier++)
-                is_new = property_in(parts->list[earlier], p->name).node == NULL;
-            if (is_new && fields != NULL)
-                shape_property(r, parts, i, p, &fields[count]);
-            count += is_new;
-        }
+    enum krc_type_kind kind = innermost(field)->kind;
+    struct krc_json_shape twin = krc_any_json;
+    size_t count = s->builder.count;
+    if (s->only_sure || (kind != KRC_TYPE_JSON && kind != KRC_TYPE_INT64))
+        return;
+    shape_parts(s, parts, BY_ANY_CHOICE, &twin);
+    if (innermost(&twin)->kind != (kind == KRC_TYPE_JSON ? KRC_TYPE_RECORD : KRC_TYPE_DECIMAL)) {
+        s->builder.count = count;
+    } else if ((field->twin = krc_shapes_new(&s->builder, 1)) != NULL) {
+        name_twin(s, field, &twin);
+        twin.position = (uint32_t)(record->count + record->twins++);
+        twin.is_lenient = kind == KRC_TYPE_JSON;
+        field->is_lenient = !twin.is_lenient;
+        *field->twin = twin;
     }
-    return count;
 }
 
-static void shape_object(struct schema_reading *r, const struct schema_parts *parts,
-                         struct krc_json_shape *shape)
+static void shape_fields(struct shaping *s, const struct krc_json_parts *outer,
+                         enum type_source source, const struct krc_json_properties *all,
+                         struct krc_json_shape *record)
 {
-    size_t count = each_property(r, parts, NULL);
-    if (count == 0 && keyword_of(parts, "patternProperties").node == NULL) {
-        shape_items(r, parts, KRC_TYPE_MAP, keyword_of(parts, "additionalProperties"), shape);
+    for (size_t i = 0; i < record->count; i++) {
+        struct krc_json_shape *field = &record->members[i];
+        struct krc_json_parts parts = member_parts(s, outer, "properties", all->names[i]);
+        krc_shape_set_name(&s->builder, field, all->names[i]);
+        shape_parts(s, &parts,
+                    source == BY_SURE_PARTS && i < all->sure ? BY_SURE_PARTS : BY_ALL_PARTS, field);
+        add_twin(s, &parts, record, field);
+        free(parts.list);
+    }
+    krc_shape_sort_fields(&s->builder, record);
+}
+
+static void shape_object(struct shaping *s, const struct krc_json_parts *parts,
+                         enum type_source source, struct krc_json_shape *shape)
+{
+    struct krc_json_properties all = krc_parts_properties(s->reading, parts, parts->count);
+    size_t count = source == BY_SURE_PARTS && all.sure == 0 ? 0 : all.count;
+    if (count == 0 &&
+        krc_parts_keyword(parts, deciding(parts, source), "patternProperties") == NULL) {
+        shape_items(s, parts, source, KRC_TYPE_MAP, shape);
         shape->is_open_object = shape->kind == KRC_TYPE_JSON;
-    } else if (krc_shape_nest(&r->builder, shape, KRC_TYPE_RECORD, count, parts->depth) != NULL) {
-        each_property(r, parts, shape->members);
-        krc_shape_sort_fields(&r->builder, shape);
+    } else if (krc_shape_nest(&s->builder, shape, KRC_TYPE_RECORD, count, parts->depth) != NULL) {
+        shape_fields(s, parts, source, &all, shape);
     }
+    free(all.names);
+}
+
+/* ---- Types ----------------------------------------------------------------------------------- */
+
+static const char *type_of_choices(const struct krc_json_parts *parts, enum type_source source)
+{
+    static const char *const names[KRC_MAY_BE_ANYTHING + 1] = {
+        [KRC_MAY_BE_BOOLEAN] = "boolean",
+        [KRC_MAY_BE_INTEGER] = "integer",
+        [KRC_MAY_BE_INTEGER | KRC_MAY_BE_FRACTION] = "number",
+        [KRC_MAY_BE_ARRAY] = "array",
+        [KRC_MAY_BE_OBJECT] = "object"};
+    if (parts->types == KRC_MAY_BE_STRING) /* as JSON text, it would have quotes */
+        return "string";
+    if (source != BY_ANY_CHOICE || names[parts->types] != NULL)
+        return source != BY_SURE_PARTS ? names[parts->types] : NULL;
+    if ((parts->types & KRC_MAY_BE_OBJECT) != 0 &&
+        (krc_parts_keyword(parts, parts->count, "properties") != NULL ||
+         krc_parts_keyword(parts, parts->count, "items") == NULL))
+        return "object";
+    return (parts->types & KRC_MAY_BE_ARRAY) != 0 ? "array" : NULL;
+}
+
+/* JavaScript rounds the limits of 64 bits up, so this has a margin. */
+static bool is_beyond_int64(const struct krc_json *limit)
+{
+    double real = 0;
+    if (!krc_json_is(limit, KRC_JSON_NUMBER))
+        return false;
+    struct krc_cursor in = krc_cursor(limit->text, strlen(limit->text));
+    struct krc_json_number number = krc_json_take_number(&in);
+    return !in.failed &&
+           (!krc_json_to_real(&number, false, &real) || real > 9.3e18 || real < -9.3e18);
+}
+
+static bool is_wide_integer(const struct krc_json_parts *parts)
+{
+    static const char *const limits[] = {"maximum", "exclusiveMaximum", "minimum",
+                                         "exclusiveMinimum"};
+    for (const struct krc_subschema *p = parts->list; p < parts->list + parts->count; p++) {
+        const char *format = krc_json_text_of(p->node, "format");
+        if (format != NULL && (strcmp(format, "uint64") == 0 || strstr(format, "int128") != NULL))
+            return true;
+        for (size_t i = 0; i < sizeof limits / sizeof *limits; i++)
+            if (is_beyond_int64(krc_json_member(p->node, limits[i])))
+                return true;
+    }
+    return false;
 }
 
 /* Confluent's converter puts Connect's types into "connect.type" and "title". */
-static void shape_parts(struct schema_reading *r, const struct schema_parts *parts,
-                        struct krc_json_shape *shape)
+static void shape_scalar(const struct krc_json_parts *parts, const char *type,
+                         enum type_source source, struct krc_json_shape *shape)
 {
-    const char *type = type_of_parts(parts);
-    const char *primitive = krc_json_text(keyword_of(parts, "connect.type").node);
+    const unsigned decimal = KRC_MAY_BE_INTEGER | KRC_MAY_BE_FRACTION | KRC_MAY_BE_STRING;
+    const char *primitive = krc_json_text(krc_parts_keyword(parts, parts->sure, "connect.type"));
     if (primitive == NULL)
-        primitive = is_word(type, "integer") ? "int64" : is_word(type, "number") ? "double" : type;
-    krc_shape_set_connect_type(shape, primitive, krc_json_text(keyword_of(parts, "title").node),
-                               keyword_of(parts, "connect.parameters").node);
-    if (shape->kind != KRC_TYPE_JSON || is_recursive(parts))
-        return;
-    if (is_word(type, "object"))
-        shape_object(r, parts, shape);
-    else if (is_word(type, "array") && keyword_of(parts, "prefixItems").node == NULL)
-        shape_items(r, parts, KRC_TYPE_LIST, keyword_of(parts, "items"), shape);
+        primitive = strcmp(type, "integer") == 0  ? "int64"
+                    : strcmp(type, "number") == 0 ? "double"
+                                                  : type;
+    krc_shape_set_connect_type(shape, primitive,
+                               krc_json_text(krc_parts_keyword(parts, parts->sure, "title")),
+                               krc_parts_keyword(parts, parts->sure, "connect.parameters"));
+    if (shape->kind == KRC_TYPE_JSON && parts->types == decimal) {
+        shape->kind = KRC_TYPE_STRING;
+        shape->takes_numbers = true;
+    } else if (shape->kind == KRC_TYPE_INT64 && source != BY_SURE_PARTS && is_wide_integer(parts)) {
+        shape->kind = KRC_TYPE_DECIMAL;
+        shape->precision = KRC_DECIMAL_DIGITS;
+        shape->is_wide_integer = true;
+    }
 }
 
-static int shape_document(struct schema_reading *r, const struct krc_json_shape **result)
+static void shape_parts(struct shaping *s, const struct krc_json_parts *parts,
+                        enum type_source source, struct krc_json_shape *shape)
 {
-    struct schema_parts parts = {0};
-    struct krc_json_shape *shape = krc_shapes_new(&r->builder, 1);
-    gather_parts(r, &parts, (struct subschema){r->documents->root, r->documents});
-    if ((*result = shape) != NULL)
-        shape_parts(r, &parts, shape);
-    return r->builder.has_failed ? krc_fail_nomem(r->error, sizeof *shape) : r->rc;
+    const char *type = krc_parts_sure_type(parts);
+    if (type == NULL && (type = type_of_choices(parts, source)) == NULL)
+        type = "";
+    shape_scalar(parts, type, source, shape);
+    if (shape->kind != KRC_TYPE_JSON ||
+        (source == BY_SURE_PARTS ? krc_parts_extend_outer(parts) : krc_parts_recur(parts)))
+        return;
+    if (strcmp(type, "object") == 0)
+        shape_object(s, parts, source, shape);
+    else if (strcmp(type, "array") == 0 &&
+             krc_parts_keyword(parts, deciding(parts, source), "prefixItems") == NULL)
+        shape_items(s, parts, source, KRC_TYPE_LIST, shape);
+}
+
+/* ---- Documents ------------------------------------------------------------------------------- */
+
+/* NULL: the reading has failed. */
+static struct krc_json_shape *shape_root(struct shaping *s, struct krc_subschema root,
+                                         enum type_source source)
+{
+    struct krc_json_parts parts = {.only_sure = s->only_sure};
+    struct krc_json_shape *shape = krc_shapes_new(&s->builder, 1);
+    s->reading->steps = 0;
+    krc_parts_gather(s->reading, &parts, root);
+    if (shape != NULL)
+        shape_parts(s, &parts, source, shape);
+    free(parts.list);
+    if (s->builder.has_failed)
+        s->reading->rc = krc_fail_nomem(s->reading->error, sizeof *shape);
+    return s->reading->rc >= 0 ? shape : NULL;
+}
+
+static struct krc_json_shape *shape_sure_parts(struct krc_schema_reading *r,
+                                               struct krc_subschema root, struct krc_arena *arena)
+{
+    return shape_root(&(struct shaping){{.arena = arena}, r, true}, root, BY_SURE_PARTS);
+}
+
+/* If there is no room for all fields, the sure ones get it. */
+static struct krc_json_shape *shape_all_parts(struct krc_schema_reading *r,
+                                              struct krc_subschema root, struct krc_arena *arena,
+                                              enum type_source source)
+{
+    struct shaping s = {{.arena = arena}, .reading = r};
+    struct krc_json_shape *shape = shape_root(&s, root, source);
+    if (shape != NULL && s.builder.is_full)
+        shape = shape_sure_parts(r, root, arena);
+    if (shape != NULL)
+        krc_find_omissions(r, root, shape, arena);
+    return shape;
 }
 
 int krc_json_schema_shape(struct krc_json_documents *all, struct krc_arena *arena,
                           const struct krc_json_shape **shape, krc_error *error)
 {
-    return shape_document(&(struct schema_reading){{.arena = arena}, all, .error = error}, shape);
+    struct krc_schema_reading r = {all, .error = error};
+    *shape = shape_all_parts(&r, krc_json_document_root(all), arena, BY_SURE_PARTS);
+    return r.rc;
 }
 
-static uint32_t checksum_of_shape(uint32_t crc, const struct krc_json_shape *shape)
+static int shape_file(struct krc_schema_reading *r, struct krc_arena *arena,
+                      struct krc_json_schema_file *file)
+{
+    struct krc_subschema root = krc_json_document_root(r->documents);
+    struct krc_json_shape *sure = shape_sure_parts(r, root, arena);
+    if ((file->sure = sure) == NULL)
+        return r->rc;
+    krc_find_omissions(r, root, sure, arena);
+    file->shape = shape_all_parts(r, root, arena,
+                                  sure->kind == KRC_TYPE_JSON ? BY_ANY_CHOICE : BY_SURE_PARTS);
+    if (r->rc < 0 || file->shape->kind != KRC_TYPE_JSON)
+        return r->rc;
+    if (file->shape->omissions != NULL)
+        return krc_fail(r->error, KRC_E_CORRUPT,
+                        "none of its fields can get a column, because they are more than %d, or "
+                        "krc cannot find them: %.*s; to keep values as text, decode them as json",
+                        KRC_TYPES_MAX, (int)strcspn(file->shape->omissions->text, "\n"),
+                        file->shape->omissions->text);
+    return krc_fail(r->error, KRC_E_CORRUPT,
+                    "it has no \"properties\", and no single \"type\"; to keep values as text, "
+                    "decode them as json");
+}
+
+int krc_json_schema_read(const char *path, const char *text, struct krc_arena *arena,
+                         struct krc_json_schema_file *file, krc_error *error)
+{
+    struct krc_schema_reading r = {.files = 1, .error = error};
+    int rc = krc_json_documents_add(&r.documents, path, text, error);
+    if (rc >= 0)
+        rc = shape_file(&r, arena, file);
+    krc_json_documents_free(r.documents);
+    return rc;
+}
+
+uint32_t krc_json_shape_checksum(uint32_t before, const struct krc_json_shape *shape)
 {
     char text[100];
     int len = snprintf(text, sizeof text, " %d %d %d %d %zu ", (int)shape->kind, (int)shape->scale,
                        (int)shape->precision, shape->has_own_scale, shape->count);
-    crc = krc_crc32c(crc, text, (size_t)len);
+    uint32_t crc = krc_crc32c(before, text, (size_t)len);
     if (shape->name.len > 0)
         crc = krc_crc32c(crc, shape->name.data, shape->name.len);
     for (size_t i = 0; i < shape->count; i++)
-        crc = checksum_of_shape(crc, &shape->members[i]);
-    return crc;
-}
-
-int krc_json_schema_read(const char *path, struct krc_arena *arena,
-                         const struct krc_json_shape **shape, uint32_t *checksum, krc_error *error)
-{
-    krc_error why;
-    struct schema_reading r = {{.arena = arena}, .error = &why};
-    int rc = read_document(&r, path) != NULL ? shape_document(&r, shape) : r.rc;
-    krc_json_documents_free(r.documents);
-    if (rc >= 0 && (*shape)->kind == KRC_TYPE_JSON)
-        rc = krc_fail(&why, KRC_E_CORRUPT,
-                      "it has no \"properties\", and no single \"type\"; to keep values as text, "
-                      "decode them as json");
-    if (rc < 0)
-        return krc_fail(error, rc == KRC_E_CORRUPT ? KRC_E_INVALID : rc,
-                        "cannot use the JSON Schema %s: %s", path, why.message);
-    *checksum = checksum_of_shape(0, *shape);
-    return KRC_OK;
+        crc = krc_json_shape_checksum(crc, &shape->members[i]);
+    return shape->twin != NULL ? krc_json_shape_checksum(crc, shape->twin) : crc;
 }

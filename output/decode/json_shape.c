@@ -25,30 +25,45 @@ const struct krc_json_shape *krc_json_shape_field(const struct krc_json_shape *r
     return found != NULL ? *found : NULL;
 }
 
+/* Returns the type after it. */
+static struct krc_type *describe_json_member(const struct krc_json_shape *member,
+                                             struct krc_types *types, struct krc_type *type)
+{
+    type->name = (const char *)member->name.data;
+    krc_describe_json(member, types, type);
+    if (member->kind == KRC_TYPE_JSON && !member->is_open_object)
+        type->vacancy = KRC_ANY_VALUE;
+    return type->next;
+}
+
 /* Titles and Connect's names come and go, so all objects are versions of one type. */
 void krc_describe_json(const void *self, struct krc_types *types, struct krc_type *type)
 {
-    const struct krc_json_shape *shape = self, *member = shape->members;
+    const struct krc_json_shape *shape = self;
     type->kind = shape->has_own_scale ? KRC_TYPE_STRING : shape->kind;
     type->record = shape->kind == KRC_TYPE_RECORD || shape->is_open_object ? "object" : NULL;
     type->vacancy = shape->is_open_object ? KRC_ANY_FIELDS : KRC_NOT_VACANT;
+    if (shape->takes_numbers)
+        type->vacancy = KRC_ANY_VALUE;
+    type->unit = shape->unit;
+    type->is_of_connect = shape->is_of_connect;
     if (type->kind == KRC_TYPE_DECIMAL)
         krc_describe_decimal(shape->precision, shape->scale, type);
     else
         type->scale = shape->scale;
     if (shape->kind < KRC_TYPE_LIST)
         return;
-    for (type = krc_type_nest(types, type, shape->kind, shape->count, 0); type != NULL;
-         type = type->next, member++) {
-        type->name = (const char *)member->name.data;
-        krc_describe_json(member, types, type);
-        if (member->kind == KRC_TYPE_JSON && !member->is_open_object)
-            type->vacancy = KRC_ANY_VALUE;
-    }
+    type = krc_type_nest(types, type, shape->kind, shape->count + shape->twins, 0);
+    for (size_t i = 0; type != NULL && i < shape->count; i++)
+        type = describe_json_member(&shape->members[i], types, type);
+    for (size_t i = 0; type != NULL && i < shape->count; i++)
+        if (shape->members[i].twin != NULL)
+            type = describe_json_member(shape->members[i].twin, types, type);
 }
 
 struct krc_json_shape *krc_shapes_new(struct krc_shape_builder *b, size_t count)
 {
+    b->is_full |= count > KRC_TYPES_MAX - b->count;
     if (count == 0 || count > KRC_TYPES_MAX - b->count)
         return NULL;
     struct krc_json_shape *shapes = krc_arena_take(b->arena, count * sizeof *shapes);
@@ -92,6 +107,12 @@ void krc_shape_sort_fields(struct krc_shape_builder *b, struct krc_json_shape *r
     qsort(record->by_name, record->count, size, compare_shape_names);
 }
 
+static void refuse_values(struct krc_json_shape *field)
+{
+    *field = (struct krc_json_shape){KRC_TYPE_NOTHING, .is_plain_name = field->is_plain_name,
+                                     .name = field->name};
+}
+
 void krc_shape_from_type(struct krc_shape_builder *b, struct krc_json_shape *shape,
                          const struct krc_type *type, int depth)
 {
@@ -101,9 +122,11 @@ void krc_shape_from_type(struct krc_shape_builder *b, struct krc_json_shape *sha
     if (kind == KRC_TYPE_NOTHING || kind == KRC_TYPE_UINT32 || kind == KRC_TYPE_UINT64 ||
         kind == KRC_TYPE_UUID)
         return; /* no schema of JSON has these */
-    shape->kind = kind;
+    shape->kind = type->has_mixed_units ? KRC_TYPE_NOTHING : kind;
     shape->scale = type->scale;
     shape->precision = type->precision;
+    shape->unit = type->unit;
+    shape->is_of_connect = kind == KRC_TYPE_TIME;
     KRC_EACH_TYPE (member, type)
         count++;
     if (count == 0 || krc_shape_nest(b, shape, kind, count, depth) == NULL)
@@ -112,7 +135,11 @@ void krc_shape_from_type(struct krc_shape_builder *b, struct krc_json_shape *sha
     KRC_EACH_TYPE (member, type) {
         krc_shape_set_name(b, field,
                            member->renamed_from != NULL ? member->renamed_from : member->name);
-        krc_shape_from_type(b, field++, member, depth + 1);
+        if (member->variant_of == 0)
+            krc_shape_from_type(b, field, member, depth + 1);
+        else if (member->kind != KRC_TYPE_JSON)
+            refuse_values(&shape->members[member->variant_of - 1]);
+        field++;
     }
     krc_shape_sort_fields(b, shape);
 }
@@ -146,7 +173,10 @@ static void set_logical_shape(struct krc_json_shape *shape, const char *name,
     } else if (logical == KRC_AVRO_VARIABLE_DECIMAL) {
         shape->kind = KRC_TYPE_DECIMAL;
         shape->has_own_scale = true;
+    } else if (is_integer) {
+        shape->unit = krc_connect_unit(name);
     }
+    shape->is_of_connect |= logical != KRC_AVRO_PLAIN || shape->unit != NULL;
 }
 
 void krc_shape_set_connect_type(struct krc_json_shape *shape, const char *primitive,

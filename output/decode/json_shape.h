@@ -13,12 +13,22 @@ struct krc_json_shape {
     int32_t scale, precision; /* a DECIMAL's may be beyond those of columns */
     bool has_own_scale;       /* a DECIMAL that is Debezium's object of a scale and a value */
     bool is_of_envelope;      /* the outermost one: no registry has it */
+    bool is_of_connect;       /* as in struct krc_type, like `unit` */
     bool is_open_object;      /* of the kind JSON, as nothing is said about its members */
+    bool takes_numbers;       /* a STRING that also takes their text, as a decimal may be either */
+    bool is_wide_integer;     /* a DECIMAL that is never base64 */
+    bool is_lenient;          /* a value that it cannot hold is null, and no fault */
     bool is_plain_name;       /* JSON needs no escape for it */
     struct krc_bytes name;    /* of a field, with a NUL after it */
+    const char *unit;
     size_t count;
     struct krc_json_shape *members;
     const struct krc_json_shape **by_name; /* of a RECORD */
+    /* A field may have a *twin*, which reads the same value again, as another type.  Of the two, the one
+     * that cannot hold all values is lenient.  A record's twins are described after its members. */
+    struct krc_json_shape *twin;
+    uint32_t twins, position;             /* of a RECORD; of a twin */
+    struct krc_json_omissions *omissions; /* of the outermost one; NULL: none */
 };
 
 extern const struct krc_json_shape krc_any_json;
@@ -36,6 +46,7 @@ struct krc_shape_builder {
     struct krc_arena *arena;
     size_t count;
     bool has_failed;
+    bool is_full; /* some were refused as too many */
 };
 
 /* Of the kind JSON.  NULL: none, too many, or no memory. */
@@ -48,7 +59,8 @@ void krc_shape_set_name(struct krc_shape_builder *b, struct krc_json_shape *fiel
                         const char *name);
 void krc_shape_sort_fields(struct krc_shape_builder *b, struct krc_json_shape *record);
 
-/* Makes a shape of the kind JSON that of the values that a type at this depth can hold. */
+/* Makes a shape of the kind JSON that of the values that a type at this depth can hold.  A field that
+ * has had several types or units gets the kind NOTHING, which no value has. */
 void krc_shape_from_type(struct krc_shape_builder *b, struct krc_json_shape *shape,
                          const struct krc_type *type, int depth);
 

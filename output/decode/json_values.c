@@ -15,7 +15,7 @@ struct json_walk {
     struct krc_decoding *d;
     struct krc_cursor *in;
     struct krc_buffer text, binary;
-    bool is_partial;
+    bool is_partial, is_lenient;
 };
 
 static void walk_value(struct json_walk *w, const struct krc_json_shape *shape);
@@ -150,11 +150,21 @@ static bool read_scaled_decimal(struct json_walk *w, struct krc_value *value)
            value->scale <= KRC_DECIMAL_SCALE_MAX;
 }
 
+static bool read_number_as_text(struct json_walk *w, struct krc_value *value)
+{
+    const uint8_t *first = w->in->p;
+    (void)krc_json_take_number(w->in);
+    value->bytes = (struct krc_bytes){first, (size_t)(w->in->p - first)};
+    return true;
+}
+
 static bool read_scalar(struct json_walk *w, const struct krc_json_shape *shape, uint8_t first,
                         struct krc_value *value)
 {
     if (first == '"' && !shape->has_own_scale)
-        return read_quoted(w, value);
+        return read_quoted(w, value) && !shape->is_wide_integer;
+    if (begins_number(first) && shape->takes_numbers)
+        return read_number_as_text(w, value);
     if (begins_number(first))
         return read_numeric(w, shape->kind, value);
     if (shape->has_own_scale && krc_json_take(w->in, '{'))
@@ -173,6 +183,8 @@ __attribute__((noinline)) static void walk_scalar(struct json_walk *w,
         enum krc_value_type type;
         const char *fault;
     } scalars[] = {
+        [KRC_TYPE_NOTHING] = {KRC_VALUE_INVALID,
+                              "it has no schema, and the field has had several types"},
         [KRC_TYPE_BOOLEAN] = {KRC_VALUE_BOOLEAN, "it is not a boolean"},
         [KRC_TYPE_INT32] = {KRC_VALUE_INTEGER, "it is not an integer of 32 bits"},
         [KRC_TYPE_INT64] = {KRC_VALUE_INTEGER, "it is not an integer of 64 bits"},
@@ -191,6 +203,8 @@ __attribute__((noinline)) static void walk_scalar(struct json_walk *w,
     struct krc_value value = {scalars[shape->kind].type, .scale = shape->scale};
     if (read_scalar(w, shape, first, &value))
         krc_visit(w->d, &value);
+    else if (w->is_lenient)
+        KRC_VISIT(w->d, NULL);
     else
         KRC_VISIT(w->d, INVALID, .bytes = krc_bytes_of(scalars[shape->kind].fault));
 }
@@ -209,8 +223,8 @@ __attribute__((always_inline)) static inline bool take_name_of(struct krc_cursor
 
 static inline bool may_be_simple(const struct krc_json_shape *field)
 {
-    return field->kind == KRC_TYPE_STRING || field->kind == KRC_TYPE_INT64 ||
-           field->kind == KRC_TYPE_INT32;
+    return field->kind == KRC_TYPE_STRING ||
+           (field->kind == KRC_TYPE_INT64 && field->twin == NULL) || field->kind == KRC_TYPE_INT32;
 }
 
 /* False: the next member is another field, or is not simple. */
@@ -242,6 +256,25 @@ __attribute__((noinline)) static size_t walk_run(struct krc_decoding *d,
     return n;
 }
 
+/* A visitor that does not count fields prints them, and must not get the value twice. */
+__attribute__((noinline)) static void walk_twins(struct json_walk *w,
+                                                 const struct krc_json_shape *field)
+{
+    const struct krc_cursor before = *w->in;
+    bool was_lenient = w->is_lenient;
+    w->is_lenient |= field->is_lenient;
+    walk_value(w, field);
+    bool was_partial = w->is_partial;
+    if (krc_decoding_ok(w->d) && w->d->visitor->counts_fields) {
+        *w->in = before;
+        w->is_lenient = was_lenient || field->twin->is_lenient;
+        KRC_VISIT(w->d, FIELD, .scale = (int32_t)field->twin->position, .bytes = field->twin->name);
+        walk_value(w, field->twin);
+    }
+    w->is_partial = was_partial;
+    w->is_lenient = was_lenient;
+}
+
 /* Members mostly come in the order of the schema. */
 static void walk_record(struct json_walk *w, const struct krc_json_shape *shape)
 {
@@ -265,8 +298,8 @@ static void walk_record(struct json_walk *w, const struct krc_json_shape *shape)
         if (field != next || !w->d->visitor->counts_fields)
             KRC_VISIT(w->d, FIELD, .scale = (int32_t)(field - shape->members),
                       .bytes = field->name);
-        walk_value(w, field);
-        next = field + 1;
+        field->twin == NULL ? walk_value(w, field) : walk_twins(w, field);
+        next = field->twin == NULL ? field + 1 : end;
     }
     KRC_VISIT(w->d, END_RECORD);
 }
@@ -296,12 +329,19 @@ static void walk_document(struct json_walk *w)
         KRC_VISIT(w->d, JSON, .bytes = krc_json_take_value(w->in));
 }
 
+/* The column may be from a version that had only numbers, or any JSON. */
+static bool wants_text(const struct json_walk *w)
+{
+    const struct krc_visitor *v = w->d->visitor;
+    return krc_decoding_ok(w->d) && v->is_typed(v) && v->shape_of_document(v) == NULL;
+}
+
 static void walk_value(struct json_walk *w, const struct krc_json_shape *shape)
 {
     uint8_t first = krc_json_peek(w->in);
     if (first == 'n' && krc_json_take_text(w->in, krc_bytes_of("null")))
         KRC_VISIT(w->d, NULL);
-    else if (shape->kind == KRC_TYPE_JSON)
+    else if (shape->kind == KRC_TYPE_JSON || (shape->takes_numbers && !wants_text(w)))
         walk_document(w);
     else if (shape->kind < KRC_TYPE_LIST ||
              !krc_json_take(w->in, shape->kind == KRC_TYPE_LIST ? '[' : '{'))

@@ -110,28 +110,23 @@ void krc_protobuf_free(struct krc_proto_pool *pool)
         module->free(pool);
 }
 
-int krc_protobuf_read(struct krc_proto_pool **pool, const char *argument,
-                      const struct krc_proto_message **message, uint32_t *checksum,
-                      krc_error *error)
+int krc_protobuf_read(struct krc_proto_file *file, const char *path, const char *text,
+                      const char *message, krc_error *error)
 {
-    const char *end = strrchr(argument, message != NULL ? ':' : '\0');
-    char path[4096];
     krc_error why;
-    if (end == NULL)
-        return krc_fail(error, KRC_E_INVALID,
-                        "bare-protobuf needs a message: use bare-protobuf:%s:PACKAGE.MESSAGE",
-                        argument);
-    snprintf(path, sizeof path, "%.*s", (int)(end - argument), argument);
-    int rc = module->load(pool, path, &why);
+    int rc = text != NULL ? module->add(&file->pool, NULL, path, text, &why)
+                          : module->load(&file->pool, path, &why);
     if (rc < 0)
         return krc_fail(error, rc == KRC_E_CORRUPT ? KRC_E_INVALID : rc,
                         "cannot use the Protobuf schema %s: %s", path, why.message);
-    if (message != NULL && (*message = module->named(*pool, end + 1)) == NULL)
+    if (message != NULL && (file->message = module->named(file->pool, message)) == NULL)
         return krc_fail(error, KRC_E_INVALID,
                         "%s has no message \"%s\": use its full name, such as shop.Order", path,
-                        end + 1);
-    struct krc_bytes definitions = module->definitions(*pool);
-    *checksum = krc_crc32c(krc_crc32c(0, definitions.data, definitions.len), end, strlen(end));
+                        message);
+    struct krc_bytes definitions = module->definitions(file->pool);
+    file->checksum = krc_crc32c(0, definitions.data, definitions.len);
+    if (message != NULL)
+        file->checksum = krc_crc32c(krc_crc32c(file->checksum, ":", 1), message, strlen(message));
     return KRC_OK;
 }
 

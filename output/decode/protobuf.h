@@ -24,11 +24,15 @@ int krc_protobuf_add(struct krc_proto_pools *all, const struct krc_proto_pool **
 void krc_protobuf_free_all(struct krc_proto_pools *all);
 void krc_protobuf_free(struct krc_proto_pool *pool); /* NULL is always fine */
 
-/* Reads FILE, or FILE:MESSAGE unless `message` is NULL.  The checksum is of the definitions and of
- * that name.  Free the pool also after an error. */
-int krc_protobuf_read(struct krc_proto_pool **pool, const char *argument,
-                      const struct krc_proto_message **message, uint32_t *checksum,
-                      krc_error *error) KRC_MUST_USE;
+struct krc_proto_file {
+    struct krc_proto_pool *pool; /* free it also after an error */
+    const struct krc_proto_message *message;
+    uint32_t checksum; /* of the definitions, and of the message's name */
+};
+
+/* `text` stands in for the file's own.  Both it and `message` may be NULL. */
+int krc_protobuf_read(struct krc_proto_file *file, const char *path, const char *text,
+                      const char *message, krc_error *error) KRC_MUST_USE;
 
 /* Confluent's message indexes are varints: their count, and then each.  A count of 0 means [0].  They
  * follow the id: in `header`, unless its data is NULL, or else before the message. */

@@ -9,10 +9,12 @@
 #include "base/utf8.h"
 #include "output/decode/avro.h"
 #include "output/decode/fingerprint.h"
+#include "output/decode/json_omissions.h"
 #include "output/decode/json_schema.h"
 #include "output/decode/json_values.h"
 #include "output/decode/pack.h"
 #include "output/decode/protobuf.h"
+#include "output/decode/schema_file.h"
 
 void krc_decoder_note_once(struct krc_decoder *d, enum krc_decoder_note which, const char *text)
 {
@@ -48,8 +50,9 @@ static bool begin_value(struct krc_decode_task *t, const void *schema)
 {
     struct krc_visitor *v = t->d.visitor;
     if (v->begin != NULL && krc_decoding_ok(&t->d))
-        t->d.rc =
-            v->begin(v, &(struct krc_writer_schema){schema, t->rule->row->describe}, t->d.error);
+        t->d.rc = v->begin(
+            v, &(struct krc_writer_schema){schema, t->rule->row->describe, t->passing != NULL},
+            t->d.error);
     return krc_decoding_ok(&t->d);
 }
 
@@ -141,7 +144,8 @@ static const void *find_json_shape(struct krc_decode_task *t)
     if (shape != NULL || !krc_decoding_ok(&t->d))
         return shape;
     if (t->frame.kind == KRC_ID_NONE || t->frame.kind >= KRC_ID_FINGERPRINT) {
-        t->d.rc = krc_envelope_open(t->decoder->envelopes, &t->d.in, &shape, t->d.error);
+        t->d.rc = krc_envelope_open(t->decoder->envelopes, t->topic, &t->d.in, &shape, &t->passing,
+                                    t->d.error);
         return shape;
     }
     shape = ask_catalog(t);
@@ -151,6 +155,21 @@ static const void *find_json_shape(struct krc_decode_task *t)
     krc_decoder_note_once(t->decoder, KRC_NOTE_NO_JSON_SCHEMA, t->d.error->message);
     t->d.rc = KRC_OK;
     return &krc_any_json;
+}
+
+static void note_omissions(const struct krc_decode_task *t, struct krc_json_omissions *omissions)
+{
+    const struct krc_decoder_owner *owner = &t->decoder->owner;
+    char text[KRC_OMISSIONS_LINE_MAX + 200];
+    if (omissions->is_told || atomic_exchange(&omissions->is_told, true))
+        return;
+    for (const char *at = omissions->text, *end; (end = strchr(at, '\n')) != NULL; at = end + 1) {
+        snprintf(text, sizeof text,
+                 "these fields of the JSON Schema of %ss get no columns: %.*s; their data is in "
+                 "the JSON text of the field around them, or else in %s_bytes",
+                 t->rule->name, (int)(end - at), at, t->rule->name);
+        owner->note(owner->arg, KRC_KIND_LEFT_OUT, t->topic, text);
+    }
 }
 
 /* Text gets all of a record, also its envelope and what its schema lacks. */
@@ -165,6 +184,8 @@ static void decode_typed_json(struct krc_decode_task *t)
     const struct krc_json_shape *shape = find_json_shape(t);
     if (!begin_value(t, shape))
         return;
+    if (shape->omissions != NULL)
+        note_omissions(t, shape->omissions);
     if (v->is_typed(v)) {
         t->is_partial = krc_decode_json(&t->d, shape);
         return;
@@ -271,9 +292,15 @@ static const struct krc_decode_type *find_type(const char *text, bool is_portabl
 
 /* ---- Schemas in files ---------------------------------------------------------------------- */
 
+static void set_checksum(char setting[KRC_SETTING_SIZE], const struct krc_decode_rule *rule,
+                         uint32_t checksum)
+{
+    snprintf(setting, KRC_SETTING_SIZE, "%s(CRC-32C %08x)", rule->row->name, (unsigned)checksum);
+}
+
 /* The checksum leaves out the blanks between tokens, unless the text is more than plain JSON. */
-static int parse_file(struct krc_decoder *d, struct krc_decode_rule *rule, const char *text,
-                      krc_error *error)
+static int parse_avro_file(struct krc_decoder *d, struct krc_decode_rule *rule, const char *text,
+                           krc_error *error)
 {
     struct krc_avro_parser parser = {.arena = &d->schemas,
                                      .has_connect_types = d->owner.config->connect_types};
@@ -285,49 +312,89 @@ static int parse_file(struct krc_decoder *d, struct krc_decode_rule *rule, const
     if (rc >= 0)
         rc = krc_avro_fingerprint(rule->schema, &rule->fingerprint, error);
     if (rc >= 0 && (rc = krc_json_copy(&compact, krc_bytes_of(text), error)) >= 0)
-        snprintf(rule->setting, sizeof rule->setting, "%s(CRC-32C %08x)", rule->row->name,
-                 (unsigned)(rc == 1 ? krc_crc32c(0, compact.data, compact.len)
-                                    : krc_crc32c(0, text, strlen(text))));
+        set_checksum(rule->setting, rule,
+                     rc == 1 ? krc_crc32c(0, compact.data, compact.len)
+                             : krc_crc32c(0, text, strlen(text)));
     krc_avro_parser_free(&parser);
     krc_buffer_free(&compact);
     return rc;
 }
 
-static int read_file(struct krc_decoder *d, struct krc_decode_rule *rule, const char *path,
-                     krc_error *error)
+static int parse_json_file(struct krc_decoder *d, struct krc_decode_rule *rule, const char *path,
+                           const char *text, krc_error *error)
 {
-    struct krc_buffer text = {0};
+    struct krc_json_schema_file file;
+    KRC_TRY(krc_json_schema_read(path, text, &d->schemas, &file, error));
+    rule->schema = file.shape;
+    rule->sure_shape = file.sure;
+    set_checksum(rule->setting, rule, krc_json_shape_checksum(0, file.shape));
+    return KRC_OK;
+}
+
+void krc_rule_continue(struct krc_decode_rule *rule, const char *begun)
+{
+    char setting[KRC_SETTING_SIZE];
+    if (rule->sure_shape == NULL)
+        return;
+    set_checksum(setting, rule, krc_json_shape_checksum(0, rule->sure_shape));
+    if (strncmp(begun, setting, strlen(setting)) != 0)
+        return;
+    rule->schema = rule->sure_shape;
+    memcpy(rule->setting, setting, sizeof setting);
+}
+
+/* `message`: the name of that of all records; NULL: they name theirs. */
+static int parse_proto_file(struct krc_decode_rule *rule, const char *path, const char *text,
+                            const char *message, krc_error *error)
+{
+    struct krc_proto_file file = {0};
+    krc_protobuf_free(rule->pool);
+    int rc = krc_protobuf_read(&file, path, text, message, error);
+    rule->pool = file.pool;
+    rule->schema = file.message;
+    set_checksum(rule->setting, rule, file.checksum);
+    return rc;
+}
+
+/* `text` stands in for the file's own, unless it is NULL. */
+static int parse_schema_file(struct krc_decoder *d, struct krc_decode_rule *rule, const char *path,
+                             const char *text, const char *message, krc_error *error)
+{
+    struct krc_buffer own = {0};
+    bool is_json = rule->row->format == KRC_SCHEMA_JSON;
     krc_error why;
-    int rc = krc_read_text(path, &text, error);
-    if (rc >= 0 && (rc = parse_file(d, rule, (const char *)text.data, &why)) < 0)
-        rc = krc_fail(error, rc == KRC_E_CORRUPT ? KRC_E_INVALID : rc,
-                      "cannot use the Avro schema %s: %s", path, why.message);
-    krc_buffer_free(&text);
+    if (rule->row->format == KRC_SCHEMA_PROTOBUF)
+        return parse_proto_file(rule, path, text, message, error);
+    int rc = text == NULL ? krc_read_text(path, &own, error) : KRC_OK;
+    text = text != NULL ? text : (const char *)own.data;
+    if (rc >= 0 && (rc = is_json ? parse_json_file(d, rule, path, text, &why)
+                                 : parse_avro_file(d, rule, text, &why)) < 0)
+        rc = krc_fail(error, rc == KRC_E_CORRUPT ? KRC_E_INVALID : rc, "cannot use the %s %s: %s",
+                      is_json ? "JSON Schema" : "Avro schema", path, why.message);
+    krc_buffer_free(&own);
     return rc < 0 ? rc : KRC_OK;
 }
 
-static int read_proto(struct krc_decode_rule *rule, const char *argument, krc_error *error)
+/* `argument`: the path, and for bare Protobuf the message. */
+static int read_schema_file(struct krc_decoder *d, struct krc_decode_rule *rule,
+                            const char *argument, krc_error *error)
 {
-    const struct krc_proto_message *message = NULL;
-    uint32_t checksum;
-    KRC_TRY(krc_protobuf_read(&rule->pool, argument, rule->row->find == NULL ? &message : NULL,
-                              &checksum, error));
-    rule->schema = message;
-    snprintf(rule->setting, sizeof rule->setting, "%s(CRC-32C %08x)", rule->row->name,
-             (unsigned)checksum);
-    return KRC_OK;
-}
-
-static int read_json_schema(struct krc_decoder *d, struct krc_decode_rule *rule, const char *path,
-                            krc_error *error)
-{
-    const struct krc_json_shape *shape;
-    uint32_t checksum;
-    KRC_TRY(krc_json_schema_read(path, &d->schemas, &shape, &checksum, error));
-    rule->schema = shape;
-    snprintf(rule->setting, sizeof rule->setting, "%s(CRC-32C %08x)", rule->row->name,
-             (unsigned)checksum);
-    return KRC_OK;
+    bool has_message = rule->row->format == KRC_SCHEMA_PROTOBUF && rule->row->find == NULL;
+    const char *end = strrchr(argument, has_message ? ':' : '\0');
+    struct krc_buffer inner = {0};
+    char path[4096];
+    if (end == NULL)
+        return krc_fail(error, KRC_E_INVALID,
+                        "bare-protobuf needs a message: use bare-protobuf:%s:PACKAGE.MESSAGE",
+                        argument);
+    snprintf(path, sizeof path, "%.*s", (int)(end - argument), argument);
+    const char *message = has_message ? end + 1 : NULL;
+    int rc = parse_schema_file(d, rule, path, NULL, message, error);
+    if (rc == KRC_E_INVALID &&
+        (rc = krc_schema_file_unwrap(path, rule->row->format, &inner, error)) == 1)
+        rc = parse_schema_file(d, rule, path, (const char *)inner.data, message, error);
+    krc_buffer_free(&inner);
+    return rc;
 }
 
 int krc_rule_set(struct krc_decoder *d, struct krc_decode_rule *rule, const char *text,
@@ -353,8 +420,7 @@ int krc_rule_set(struct krc_decoder *d, struct krc_decode_rule *rule, const char
     if (is_protobuf)
         KRC_TRY(krc_protobuf_load(error));
     if (rule->row->schema == KRC_SCHEMA_IN_FILE)
-        return is_protobuf ? read_proto(rule, argument, error)
-                           : (is_json ? read_json_schema : read_file)(d, rule, argument, error);
+        return read_schema_file(d, rule, argument, error);
     if (is_json && d->envelopes == NULL && (d->envelopes = krc_envelopes_new()) == NULL)
         return krc_fail_nomem(error, sizeof *d);
     return d->catalog != NULL ? KRC_OK : krc_catalog_new(&d->catalog, &d->owner, error);

@@ -4,6 +4,7 @@
 #ifndef KRC_OUTPUT_DECODE_RULES_H
 #define KRC_OUTPUT_DECODE_RULES_H
 
+#include <pthread.h>
 #include <stdatomic.h>
 
 #include "output/decode/catalog.h"
@@ -13,11 +14,12 @@ enum { KRC_SETTING_SIZE = 100 };
 
 /* How keys, or values, are decoded. */
 struct krc_decode_rule {
-    const char *name;                  /* "key", "value" */
-    const struct krc_decode_type *row; /* NULL: they stay bytes */
-    char setting[KRC_SETTING_SIZE];    /* the type, as a replay stores it */
-    const void *schema;                /* of a file, if all records have the same */
-    struct krc_proto_pool *pool;       /* of a file */
+    const char *name;                        /* "key", "value" */
+    const struct krc_decode_type *row;       /* NULL: they stay bytes */
+    char setting[KRC_SETTING_SIZE];          /* the type, as a replay stores it */
+    const void *schema;                      /* of a file, if all records have the same */
+    struct krc_proto_pool *pool;             /* of a file */
+    const struct krc_json_shape *sure_shape; /* of a file: for outputs that began with it */
     uint64_t fingerprint;
     bool is_text;
     _Atomic(long long) failures, partial, null_fields;
@@ -30,6 +32,8 @@ struct krc_decoder {
     struct krc_envelopes *envelopes; /* NULL: the same */
     struct krc_arena schemas;        /* of files */
     atomic_uint notes;               /* a bit for each that was made */
+    pthread_mutex_t mutex;           /* for what follows */
+    struct krc_partition_map warned; /* topics, with a number for each warning that they have had */
 };
 
 /* One key or value. */
@@ -41,6 +45,7 @@ struct krc_decode_task {
     const char *topic;
     struct krc_schema_id frame;
     struct krc_buffer inflated;
+    struct krc_arena *passing; /* owns a schema that is not kept; NULL: there is none */
     bool is_partial, is_ahead;
 };
 
@@ -61,5 +66,8 @@ struct krc_decode_type {
 /* `text`: the value of decode.key or decode.value. */
 int krc_rule_set(struct krc_decoder *decoder, struct krc_decode_rule *rule, const char *text,
                  krc_error *error) KRC_MUST_USE;
+
+/* `begun`: the rule's setting, and more, that an output was begun with. */
+void krc_rule_continue(struct krc_decode_rule *rule, const char *begun);
 
 #endif

@@ -5,6 +5,13 @@
 
 #include "base/bytes.h"
 
+const char *krc_kind_name(enum krc_type_kind kind)
+{
+#define KIND_NAME(kind) #kind,
+    static const char *const names[] = {KRC_TYPE_KINDS(KIND_NAME)};
+    return names[kind];
+}
+
 struct krc_type *krc_types_new(struct krc_types *types, size_t count)
 {
     types->is_full |= count > KRC_TYPES_MAX - types->count;

@@ -49,7 +49,10 @@ struct krc_type {
     const char *renamed_from; /* the field's name in schemas; NULL: `name` */
     struct krc_type_alias *aliases, *record_aliases; /* other names of the field, and of the type */
     enum krc_vacancy vacancy;
-    bool has_mixed_units; /* of time, in its versions: so a plain integer could mean either */
+    bool has_mixed_units; /* in its versions: so a number without a schema could mean either */
+    bool is_of_connect;   /* Kafka Connect has described it */
+    uint32_t variant_of;  /* the position, from 1, of the field that also has this type; 0: none */
+    const char *unit;     /* what undecoded integers or bytes mean, such as "time_us"; or NULL */
 };
 
 #define KRC_EACH_TYPE(member, of) \
@@ -64,6 +67,8 @@ static inline bool krc_is_temporal(const struct krc_type *type)
 {
     return type->kind >= KRC_TYPE_DATE && type->kind <= KRC_TYPE_LOCAL_TIMESTAMP;
 }
+
+const char *krc_kind_name(enum krc_type_kind kind);
 
 /* Owns types.  Begins all zero, and remembers if memory has run out. */
 struct krc_types {
@@ -85,10 +90,18 @@ void krc_types_add_alias(struct krc_types *types, struct krc_type_alias **list, 
 struct krc_type *krc_type_nest(struct krc_types *types, struct krc_type *type,
                                enum krc_type_kind kind, size_t count, int depth);
 
-/* A schema, which lives as long as its decoder.  `describe` fills in all of a type but its name. */
+/* `describe` fills in all of a type but its name. */
 struct krc_writer_schema {
     const void *self; /* identifies it */
     void (*describe)(const void *self, struct krc_types *types, struct krc_type *type);
+    bool is_passing; /* it lives only while its record is decoded; else as long as the decoder */
+};
+
+/* Schemas of one field each, which live as long as the decoder.  Together they have all that a passing
+ * schema has.  The caller frees the list. */
+struct krc_schema_parts {
+    const void **list;
+    size_t count;
 };
 
 /* A precision below 1 is unknown. */

@@ -125,7 +125,8 @@ struct krc_writer_schema krc_version_at(const struct krc_versions *v, size_t ind
 {
     if (v->format == KRC_SCHEMA_PROTOBUF)
         return (struct krc_writer_schema){krc_message_like(v->list[index], record),
-                                          krc_describe_protobuf};
-    return (struct krc_writer_schema){
-        v->list[index], v->format == KRC_SCHEMA_JSON ? krc_describe_json : krc_describe_avro};
+                                          .describe = krc_describe_protobuf};
+    return (struct krc_writer_schema){v->list[index], .describe = v->format == KRC_SCHEMA_JSON
+                                                                      ? krc_describe_json
+                                                                      : krc_describe_avro};
 }

@@ -1,6 +1,6 @@
 /*
  * Parquet: joins records as rows (output/columns/) to the writer (output/parquet/), and says in each
- * file's metadata where its records are from.  docs/archive/tables.md describes the files.
+ * file's metadata where its records are from.  docs/reference/tables.md describes the files.
  */
 #include <inttypes.h>
 #include <stdio.h>

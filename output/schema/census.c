@@ -43,14 +43,35 @@ int64_t krc_census_records(const struct krc_census *c)
     return records;
 }
 
+/* The record counts for the first part. */
+static int add_parts(struct krc_census *c, struct krc_schema_count one,
+                     struct krc_schema_parts *parts, krc_error *error)
+{
+    int rc = KRC_OK;
+    for (size_t i = 0; rc >= 0 && i < parts->count; i++, one.records = 0) {
+        one.schema.self = parts->list[i];
+        rc = krc_census_add(c, one, error);
+    }
+    free(parts->list);
+    return rc;
+}
+
 int krc_census_add_record(struct krc_census both[2], struct krc_decoder *decoder,
                           const struct krc_topic_partition *place, const struct krc_record *record,
                           krc_error *error)
 {
+    if (both->to == 0)
+        both->from = record->offset;
+    both->to = record->offset + 1;
     KRC_KEY_AND_VALUE (which) {
         struct krc_schema_count one = {.records = 1};
-        int found = krc_decoder_find_schema(decoder, which, place, record, &one.schema, error);
-        KRC_TRY(found > 0 ? krc_census_add(&both[which], one, error) : found);
+        struct krc_schema_parts parts;
+        int found =
+            krc_decoder_find_schema(decoder, which, place, record, &one.schema, &parts, error);
+        if (found > 0)
+            found = one.schema.self != NULL ? krc_census_add(&both[which], one, error)
+                                            : add_parts(&both[which], one, &parts, error);
+        KRC_TRY(found);
     }
     return KRC_OK;
 }

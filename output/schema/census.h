@@ -15,6 +15,7 @@ struct krc_census {
     } *seen; /* in the order of their first records */
     size_t count, last;
     struct krc_index positions;
+    int64_t from, to; /* the offsets that krc_census_add_record has seen; only in that of keys */
 };
 
 int krc_census_add(struct krc_census *census, struct krc_schema_count more,

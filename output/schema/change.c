@@ -1,5 +1,5 @@
 /*
- * docs/archive/query.md says what DuckDB does with each change.
+ * docs/reference/tables.md says what DuckDB does with each change.
  */
 #include "output/schema/change.h"
 

@@ -1,5 +1,6 @@
 /*
- * The text of a layout has two lines: the type of keys, and that of values.
+ * The text of a layout has two lines: the type of keys, and that of values.  If it has variants, which
+ * earlier releases would take for fields, a line with the format's number comes first.
  */
 #include "output/schema/layout.h"
 
@@ -7,6 +8,9 @@
 #include "output/schema/merge.h"
 #include "output/schema/names.h"
 #include "output/schema/text.h"
+#include "output/schema/variants.h"
+
+enum { FORMAT_WITH_VARIANTS = 2 };
 
 static void clear_side(struct krc_layout_side *side)
 {
@@ -52,17 +56,19 @@ static int add_stored_side(struct krc_layout_side *side, const struct krc_json *
                            krc_error *error)
 {
     struct krc_layout_side stored = {0};
-    bool is_provisional;
-    if (!krc_type_parse(&stored.types, &stored.type, &is_provisional, json)) {
+    struct krc_type_marks marks;
+    if (!krc_type_parse(&stored.types, &stored.type, &marks, json)) {
         clear_side(&stored);
         return stored.types.has_failed ? krc_fail_nomem(error, sizeof stored)
                                        : krc_fail(error, KRC_E_CORRUPT, "a type is not valid");
     }
-    stored.is_settled = !is_provisional && stored.type.kind != KRC_TYPE_NOTHING;
+    stored.has_units = marks.has_units;
+    stored.is_settled = !marks.is_provisional && stored.type.kind != KRC_TYPE_NOTHING;
     if (side->type.kind == KRC_TYPE_NOTHING || (stored.is_settled && !side->is_settled)) {
         drop_side(&stored, side);
         *side = stored;
     } else if (stored.is_settled) {
+        side->has_units &= stored.has_units;
         (void)absorb(side, stored, &side->type, KRC_MERGE_EXTEND);
     } else {
         clear_side(&stored);
@@ -70,22 +76,39 @@ static int add_stored_side(struct krc_layout_side *side, const struct krc_json *
     return KRC_OK;
 }
 
+static int add_stored_sides(struct krc_layout *layout, const struct krc_json *line,
+                            krc_error *error)
+{
+    int64_t format = krc_json_natural(line, INT32_MAX);
+    if (format > FORMAT_WITH_VARIANTS)
+        return krc_fail(error, KRC_E_UNSUPPORTED,
+                        "a newer krc has stored the columns, in format %d; upgrade krc",
+                        (int)format);
+    if (format == FORMAT_WITH_VARIANTS)
+        line = line->next;
+    KRC_TRY(add_stored_side(&layout->sides[KRC_RECORD_KEY], line, error));
+    return add_stored_side(&layout->sides[KRC_RECORD_VALUE], line->next, error);
+}
+
 int krc_layout_add_text(struct krc_layout *layout, const char *text, krc_error *error)
 {
     struct krc_json *json;
     int rc = krc_json_parse_sequence(&json, krc_bytes_of(text), error);
     if (rc >= 0)
-        rc = add_stored_side(&layout->sides[KRC_RECORD_KEY], json->first, error);
-    if (rc >= 0)
-        rc = add_stored_side(&layout->sides[KRC_RECORD_VALUE], json->first->next, error);
+        rc = add_stored_sides(layout, json->first, error);
     krc_json_free(json);
     return rc;
 }
 
 int krc_layout_print(const struct krc_layout *layout, struct krc_strbuf *text, krc_error *error)
 {
+    if (krc_has_variants(&layout->sides[KRC_RECORD_KEY].type) ||
+        krc_has_variants(&layout->sides[KRC_RECORD_VALUE].type))
+        krc_build(text, "%d\n", FORMAT_WITH_VARIANTS);
     KRC_KEY_AND_VALUE (which) {
-        krc_type_print(&layout->sides[which].type, !layout->sides[which].is_settled, text);
+        const struct krc_layout_side *side = &layout->sides[which];
+        krc_type_print(&side->type, (struct krc_type_marks){!side->is_settled, side->has_units},
+                       text);
         krc_build(text, "\n");
     }
     return krc_strbuf_check(text, error);
@@ -139,13 +162,12 @@ static void absorb_used(struct krc_layout_side *side, const struct krc_writer_sc
 struct seed {
     struct krc_known_schemas known;
     struct krc_writer_schema anchor;
-    enum { USED_VERSIONS_DECIDE, ALL_VERSIONS_DECIDE, NEWEST_VERSION_DECIDES } rule;
+    enum { USED_VERSIONS_DECIDE, NEWEST_VERSION_DECIDES } rule;
 };
 
 static bool decides(const struct seed *s, const struct krc_writer_schema *version)
 {
-    return s->rule == ALL_VERSIONS_DECIDE || version->self == s->anchor.self ||
-           krc_census_has(s->known.census, version) ||
+    return version->self == s->anchor.self || krc_census_has(s->known.census, version) ||
            (s->known.elsewhere != NULL && krc_census_has(s->known.elsewhere, version));
 }
 
@@ -199,35 +221,101 @@ static struct seed seed_of(const struct krc_layout *layout, const struct krc_kno
 {
     struct seed s = {*known,
                      .rule = layout->is_portable ? NEWEST_VERSION_DECIDES : USED_VERSIONS_DECIDE};
-    if (known->census->count == 0 && known->elsewhere != NULL)
-        s.known.census = known->elsewhere;
-    s.anchor = s.known.census->count > 0
-                   ? *krc_census_most_frequent(s.known.census)
+    s.anchor = known->census->count > 0
+                   ? *krc_census_most_frequent(known->census)
                    : krc_version_at(known->versions, known->versions->count - 1, NULL);
     return s;
+}
+
+static bool is_of_connect(const struct krc_type *type)
+{
+    const struct krc_type *member;
+    KRC_EACH_TYPE (member, type)
+        if (is_of_connect(member))
+            return true;
+    return type->is_of_connect;
+}
+
+/* Avro's and Protobuf's own rules promote a type even if that costs digits.  A database's ALTER TABLE,
+ * which Connect reports, has no such rules. */
+static void extend_side(struct krc_layout_side *side, const struct krc_writer_schema *schema,
+                        bool has_files)
+{
+    struct krc_layout_side version = side_of(schema);
+    bool has_units = is_of_connect(&version.type);
+    side->has_units |= has_units;
+    (void)absorb(side, version, &side->type,
+                 has_files && has_units ? KRC_MERGE_EXACT : KRC_MERGE_EXTEND);
+}
+
+static void add_variants_for(struct krc_layout_side *side, const struct krc_writer_schema *schema,
+                             bool is_portable)
+{
+    struct krc_layout_side version = side_of(schema);
+    if (!krc_is_other_record(&side->type, &version.type))
+        krc_add_variants(&side->types, &side->type, &version.type, is_portable);
+    drop_side(side, &version);
+}
+
+/* Which variants are needed is known only when all columns have their final types. */
+static void add_used(struct krc_layout_side *side, const struct krc_known_schemas *known,
+                     bool has_files, bool is_portable)
+{
+    const struct krc_census *const all[] = {known->census, known->elsewhere, NULL};
+    for (const struct krc_census *const *c = all; *c != NULL; c++)
+        for (size_t i = 0; i < (*c)->count; i++)
+            extend_side(side, &(*c)->seen[i].schema, has_files);
+    for (const struct krc_census *const *c = all; *c != NULL; c++)
+        for (size_t i = 0; i < (*c)->count; i++)
+            add_variants_for(side, &(*c)->seen[i].schema, is_portable);
 }
 
 void krc_layout_add(struct krc_layout *layout, enum krc_record_field which,
                     const struct krc_known_schemas *known)
 {
     struct krc_layout_side *side = &layout->sides[which];
-    const struct krc_census *census = known->census;
-    if (needs_seed(side, known)) {
-        struct seed s = seed_of(layout, known);
+    struct krc_known_schemas used = *known;
+    bool has_files = side->is_settled;
+    if (used.census->count == 0 && used.elsewhere != NULL)
+        used.census = used.elsewhere;
+    if (needs_seed(side, &used)) {
+        struct seed s = seed_of(layout, &used);
         seed_side(side, &s);
-        side->is_settled = census->count > 0;
+        side->is_settled = used.census->count > 0;
     }
-    for (size_t i = 0; i < census->count; i++)
-        (void)absorb(side, side_of(&census->seen[i].schema), &side->type, KRC_MERGE_EXTEND);
+    add_used(side, &used, has_files, layout->is_portable);
 }
 
-static void print_seeded(struct krc_layout_side *owner, const struct seed *s,
+/* ---- Whether it matters which versions are used ---------------------------------------------- */
+
+/* False: one is of another type, or there is no memory. */
+static bool list_unused(struct krc_layout_side *owner, const struct seed *s,
+                        struct krc_census *unused)
+{
+    struct krc_layout_side usual = side_of(&s->anchor);
+    const struct krc_versions *v = s->known.versions;
+    bool ok = true;
+    for (size_t i = 0; ok && i < v->count; i++) {
+        struct krc_schema_count one = {krc_version_at(v, i, usual.type.record), 1};
+        if (krc_census_has(s->known.census, &one.schema))
+            continue;
+        struct krc_layout_side version = side_of(&one.schema);
+        ok = !krc_is_other_record(&usual.type, &version.type) &&
+             (one.schema.self == NULL || krc_census_add(unused, one, NULL) >= 0);
+        drop_side(owner, &version);
+    }
+    drop_side(owner, &usual);
+    return ok;
+}
+
+static void print_seeded(struct krc_layout_side *owner, const struct seed *s, bool is_portable,
                          struct krc_strbuf *text)
 {
     struct krc_layout_side side = {0};
     seed_side(&side, s);
+    add_used(&side, &s->known, false, is_portable);
     krc_name_columns(&side.types, &side.type, false);
-    krc_type_print(&side.type, false, text);
+    krc_type_print(&side.type, (struct krc_type_marks){0}, text);
     side.types.has_failed |= text->has_failed;
     drop_side(owner, &side);
 }
@@ -237,18 +325,48 @@ bool krc_layout_depends_on_use(struct krc_layout *layout, enum krc_record_field 
 {
     struct krc_layout_side *side = &layout->sides[which];
     struct krc_strbuf by_few = {0}, by_all = {0};
-    if (layout->is_portable || known->versions->count == 0 || !needs_seed(side, known))
+    struct krc_census unused[2] = {0};
+    if (known->versions->count == 0 || !needs_seed(side, known))
         return false;
     if (known->census->count == 0)
         return known->versions->count > 1;
     struct seed s = seed_of(layout, known);
-    print_seeded(side, &s, &by_few);
-    s.rule = ALL_VERSIONS_DECIDE;
-    print_seeded(side, &s, &by_all);
-    bool differs = strcmp(krc_built(&by_few), krc_built(&by_all)) != 0;
+    bool differs = !list_unused(side, &s, unused);
+    if (!differs && unused->count > 0) {
+        print_seeded(side, &s, layout->is_portable, &by_few);
+        s.known.elsewhere = unused;
+        print_seeded(side, &s, layout->is_portable, &by_all);
+        differs = strcmp(krc_built(&by_few), krc_built(&by_all)) != 0;
+    }
+    krc_census_clear(unused);
     krc_strbuf_free(&by_few);
     krc_strbuf_free(&by_all);
     return differs;
+}
+
+/* ---- A side that has files ------------------------------------------------------------------- */
+
+bool krc_layout_lacks_units(struct krc_layout *layout, enum krc_record_field which,
+                            const struct krc_census *census)
+{
+    struct krc_layout_side *side = &layout->sides[which];
+    bool lacks = false;
+    for (size_t i = 0; side->is_settled && !side->has_units && !lacks && i < census->count; i++) {
+        struct krc_layout_side version = side_of(&census->seen[i].schema);
+        lacks = is_of_connect(&version.type);
+        drop_side(side, &version);
+    }
+    return lacks;
+}
+
+void krc_layout_add_units(struct krc_layout *layout, enum krc_record_field which,
+                          const struct krc_census *written, const struct krc_census *next)
+{
+    struct krc_layout_side *side = &layout->sides[which];
+    for (size_t i = written->count; i-- > 0;)
+        (void)absorb(side, side_of(&written->seen[i].schema), &side->type, KRC_MERGE_UNITS);
+    for (size_t i = 0; i < next->count; i++)
+        (void)absorb(side, side_of(&next->seen[i].schema), &side->type, KRC_MERGE_UNITS);
 }
 
 void krc_layout_reconsider(struct krc_layout *layout, enum krc_record_field which,

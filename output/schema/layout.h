@@ -16,12 +16,14 @@ struct krc_layout {
         struct krc_types types;
         struct krc_type type;
         bool is_settled; /* records have had this type, so it can only be extended */
+        bool has_units;  /* as in struct krc_type_marks */
     } sides[2];
 };
 
 void krc_layout_free(struct krc_layout *layout);
 
-/* Adds what krc_layout_print has written.  KRC_E_CORRUPT: the text is not valid. */
+/* Adds what krc_layout_print has written.  KRC_E_CORRUPT: the text is not valid;
+ * KRC_E_UNSUPPORTED: a newer release has written it. */
 int krc_layout_add_text(struct krc_layout *layout, const char *text, krc_error *error) KRC_MUST_USE;
 
 /* What is known of the schemas of a topic's keys, or of its values. */
@@ -31,14 +33,24 @@ struct krc_known_schemas {
     const struct krc_census *elsewhere;  /* of other records; NULL: none */
 };
 
-/* Adds the schemas of the census.  A side that is not settled begins with the versions that are of the
- * same type of record as the most frequent schema, which also decides conflicts. */
+/* Adds the schemas of both censuses, so that each of their fields has a column for all its values.  A
+ * side that is not settled begins with the versions that are of the same type of record as the most
+ * frequent schema at hand, which also decides conflicts. */
 void krc_layout_add(struct krc_layout *layout, enum krc_record_field which,
                     const struct krc_known_schemas *known);
 
-/* Whether `elsewhere` matters: a version that the census lacks would rename or retype a column. */
+/* Whether `elsewhere` matters: a version that the census lacks would change the columns, or is of
+ * another type. */
 bool krc_layout_depends_on_use(struct krc_layout *layout, enum krc_record_field which,
                                const struct krc_known_schemas *known);
+
+/* Whether the side was stored without units, and the census has schemas that may have some. */
+bool krc_layout_lacks_units(struct krc_layout *layout, enum krc_record_field which,
+                            const struct krc_census *census);
+
+/* Gives its columns the units of the records that were `written` last, or else of the `next` ones. */
+void krc_layout_add_units(struct krc_layout *layout, enum krc_record_field which,
+                          const struct krc_census *written, const struct krc_census *next);
 
 /* For a recreated topic: lets the side begin again if its columns cannot hold the most frequent
  * schema. */

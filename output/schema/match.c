@@ -73,6 +73,12 @@ enum krc_type_kind krc_common_kind(const struct krc_type *a, const struct krc_ty
     return is_held ? b->kind : KRC_TYPE_NOTHING;
 }
 
+bool krc_has_same_unit(const struct krc_type *a, const struct krc_type *b)
+{
+    return krc_is_temporal(a) == krc_is_temporal(b) &&
+           strcmp(a->unit != NULL ? a->unit : "", b->unit != NULL ? b->unit : "") == 0;
+}
+
 struct krc_type krc_as_branch(const struct krc_type *type)
 {
     return (struct krc_type){type->record != NULL ? type->record : "",
@@ -85,7 +91,9 @@ struct krc_type krc_as_branch(const struct krc_type *type)
                              .aliases = type->record_aliases,
                              .record_aliases = type->record_aliases,
                              .vacancy = type->vacancy,
-                             .has_mixed_units = type->has_mixed_units};
+                             .has_mixed_units = type->has_mixed_units,
+                             .is_of_connect = type->is_of_connect,
+                             .unit = type->unit};
 }
 
 bool krc_has_branches(const struct krc_type *type)
@@ -151,13 +159,15 @@ static void add_member_key(struct matching *m, struct member_key key, struct krc
 static void list_member_keys(struct matching *m, const struct krc_type *record)
 {
     m->count = 0;
-    for (struct krc_field_match at = {record->first, 0}; at.member != NULL; at.index++) {
+    for (struct krc_field_match at = {record->first, 0}; at.member != NULL;
+         at.member = at.member->next, at.index++) {
         const struct krc_type_alias names = {krc_field_name_of(at.member), at.member->aliases};
+        if (at.member->variant_of != 0)
+            continue;
         if (at.member->number != 0)
             add_member_key(m, (struct member_key){at.member->number, .name = ""}, at);
         for (const struct krc_type_alias *alias = &names; alias != NULL; alias = alias->next)
             add_member_key(m, key_of_name(at.member, alias->name), at);
-        at.member = at.member->next;
     }
 }
 
@@ -204,7 +214,7 @@ static struct krc_field_match match_field(struct matching *m, enum match_round r
                                           const struct krc_type *field)
 {
     struct krc_field_match match = {0};
-    if (round == BY_NUMBER && field->number == 0)
+    if (field->variant_of != 0 || (round == BY_NUMBER && field->number == 0))
         return match;
     if (round == BY_NUMBER)
         return claim_member(m, round, field, (struct member_key){field->number, .name = ""});
@@ -221,8 +231,9 @@ static bool match_in_order(struct krc_type *member, const struct krc_type *field
                            struct krc_field_match *matches)
 {
     for (size_t i = 0; field != NULL; field = field->next, member = member->next, i++) {
-        if (member == NULL || member->number != field->number ||
-            member->is_branch != field->is_branch || !has_same_name(member, field))
+        if (member == NULL || member->number != field->number || member->variant_of != 0 ||
+            field->variant_of != 0 || member->is_branch != field->is_branch ||
+            !has_same_name(member, field))
             return false;
         matches[i] = (struct krc_field_match){member, i};
     }

@@ -23,6 +23,15 @@ bool krc_is_other_record(const struct krc_type *a, const struct krc_type *b);
 /* The kind that holds the values of both; NOTHING: there is none. */
 enum krc_type_kind krc_common_kind(const struct krc_type *a, const struct krc_type *b);
 
+/* Whether the same number means the same in both, apart from the digits of a second. */
+bool krc_has_same_unit(const struct krc_type *a, const struct krc_type *b);
+
+/* Before the point, of a decimal or an integer. */
+static inline int32_t krc_whole_digits(const struct krc_type *type)
+{
+    return type->kind == KRC_TYPE_DECIMAL ? type->precision - type->scale : KRC_UINT64_DIGITS;
+}
+
 /* A type as the only branch of a union. */
 struct krc_type krc_as_branch(const struct krc_type *type);
 bool krc_has_branches(const struct krc_type *type);
@@ -35,8 +44,8 @@ struct krc_field_match {
     size_t index;
 };
 
-/* Finds the record's member for each of a list of fields; no member is found twice.  The caller frees
- * the result.  NULL: no memory. */
+/* Finds the record's member for each of a list of fields; no member is found twice, and variants are
+ * left out.  The caller frees the result.  NULL: no memory. */
 struct krc_field_match *krc_match_fields(const struct krc_type *record,
                                          const struct krc_type *fields);
 

@@ -1,12 +1,12 @@
 /*
- * docs/archive/tables.md lists what each change of a schema does.
+ * docs/reference/tables.md lists what each change of a schema does.
  */
 #include "output/schema/merge.h"
 
 #include <stdlib.h>
 #include <strings.h>
 
-#include "output/schema/match.h"
+#include "output/schema/holding.h"
 
 struct type_merge {
     struct krc_types *types;
@@ -35,6 +35,7 @@ static void copy_type(struct krc_types *types, struct krc_type *to, const struct
     to->precision = from->precision;
     to->vacancy = from->vacancy;
     to->has_mixed_units |= from->has_mixed_units;
+    to->unit = krc_types_text(types, from->unit);
     to->record = krc_types_text(types, from->record);
     to->record_aliases = NULL;
     to->first = NULL;
@@ -54,6 +55,7 @@ static void copy_field(struct krc_types *types, struct krc_type *to, const struc
     to->number = from->number;
     to->is_branch = from->is_branch;
     to->is_stored = from->is_stored;
+    to->variant_of = from->variant_of;
     add_aliases(types, &to->aliases, krc_field_name_of(to),
                 (struct krc_type_alias){.next = from->aliases});
     copy_type(types, to, from);
@@ -80,38 +82,68 @@ static void merge_field(struct type_merge *m, struct krc_type *member, const str
     merge_type(m, member, field);
 }
 
+/* The result has no member if there is no room. */
+static struct krc_field_match append_field(struct krc_types *types, struct krc_type *record,
+                                           struct krc_field_match *last,
+                                           const struct krc_type *field)
+{
+    if (last->member == NULL)
+        last->member = record->first;
+    for (; last->member->next != NULL; last->index++)
+        last->member = last->member->next;
+    struct krc_field_match added = {last->member->next = krc_types_new(types, 1), last->index + 1};
+    if (added.member != NULL)
+        copy_field(types, added.member, field);
+    return added;
+}
+
+/* A stored variant follows its field, which may have another position here. */
+static void merge_variant(struct type_merge *m, struct krc_type *record,
+                          struct krc_field_match *last, struct krc_field_match owner,
+                          const struct krc_type *field)
+{
+    if (owner.member == NULL)
+        return;
+    struct krc_type *variant = krc_find_variant(record, owner.index, field).member;
+    if (variant != NULL)
+        merge_type(m, variant, field);
+    else if ((variant = append_field(m->types, record, last, field).member) != NULL)
+        variant->variant_of = (uint32_t)owner.index + 1;
+}
+
 /* `fields` may be branches.  A type that stays single takes those that it can hold; if it is a record,
  * the others join its fields. */
 static void merge_members(struct type_merge *m, struct krc_type *type,
                           const struct krc_type *fields)
 {
-    struct krc_field_match *matches = NULL;
-    struct krc_type **end = &type->first;
+    struct krc_field_match *matches = NULL, last = {0};
     if (type->kind == KRC_TYPE_RECORD && (matches = krc_match_fields(type, fields)) == NULL)
         m->types->has_failed = true;
     for (size_t i = 0; fields != NULL; fields = fields->next, i++) {
-        while (*end != NULL)
-            end = &(*end)->next;
         if (fields->is_branch && krc_holds_branch(type, fields))
             merge_plain(m, type, fields);
-        else if (matches != NULL && matches[i].member != NULL)
+        else if (matches == NULL)
+            continue;
+        else if (fields->variant_of != 0)
+            merge_variant(m, type, &last, matches[fields->variant_of - 1], fields);
+        else if (matches[i].member != NULL)
             merge_field(m, matches[i].member, fields);
-        else if (matches != NULL && (*end = krc_types_new(m->types, 1)) != NULL)
-            copy_field(m->types, *end, fields);
+        else
+            matches[i] = append_field(m->types, type, &last, fields);
     }
     free(matches);
-}
-
-static int32_t whole_digits(const struct krc_type *type)
-{
-    return type->kind == KRC_TYPE_DECIMAL ? type->precision - type->scale : KRC_UINT64_DIGITS;
 }
 
 /* No more digits than needed: to join files, DuckDB rounds if their types need more than 38. */
 static void widen_scalar(struct krc_type *type, const struct krc_type *other,
                          enum krc_type_kind kind)
 {
-    int32_t whole = whole_digits(whole_digits(type) > whole_digits(other) ? type : other);
+    int32_t whole =
+        krc_whole_digits(krc_whole_digits(type) > krc_whole_digits(other) ? type : other);
+    if (krc_is_temporal(type))
+        type->unit = other->unit;
+    else if (kind != type->kind && kind != KRC_TYPE_INT64)
+        type->unit = NULL;
     if (type->kind != other->kind)
         type->scale = 0;
     else if (other->scale > type->scale)
@@ -136,7 +168,7 @@ static bool is_lossless(const struct krc_type *type, const struct krc_type *wide
     case KRC_TYPE_UINT64:
         return wider->kind != KRC_TYPE_DOUBLE;
     case KRC_TYPE_DECIMAL:
-        return wider->kind == type->kind && whole_digits(wider) >= whole_digits(type);
+        return wider->kind == type->kind && krc_whole_digits(wider) >= krc_whole_digits(type);
     case KRC_TYPE_TIMESTAMP:
     case KRC_TYPE_LOCAL_TIMESTAMP:
         return wider->kind == type->kind && wider->scale < 9;
@@ -150,23 +182,44 @@ static bool takes_over(const struct type_merge *m)
     return reshapes(m) || m->mode == KRC_MERGE_PREVAIL;
 }
 
+static bool may_become(const struct type_merge *m, const struct krc_type *type,
+                       const struct krc_type *merged)
+{
+    bool is_joinable =
+        merged->kind == type->kind || (is_numeric(type->kind) && is_numeric(merged->kind));
+    return (m->mode > KRC_MERGE_EXACT || is_joinable) &&
+           ((m->mode != KRC_MERGE_EXACT && m->mode != KRC_MERGE_LOSSLESS) ||
+            is_lossless(type, merged));
+}
+
+/* In a layout, `is_of_connect` says that a version has been asked. */
+static void adopt_unit(struct krc_types *types, struct krc_type *type, const struct krc_type *other,
+                       enum krc_type_kind kind)
+{
+    if (!type->is_of_connect && type->unit == NULL && kind == type->kind &&
+        (kind <= KRC_TYPE_INT64 || kind == KRC_TYPE_BYTES))
+        type->unit = krc_types_text(types, other->unit);
+    type->is_of_connect = true;
+}
+
 static void merge_scalar(const struct type_merge *m, struct krc_type *type,
                          const struct krc_type *other, enum krc_type_kind kind)
 {
     struct krc_type merged = *type;
-    bool is_promoted =
-        m->mode == KRC_MERGE_PREVAIL && kind == KRC_TYPE_DOUBLE && type->kind >= KRC_TYPE_FLOAT;
-    bool is_joinable = kind == type->kind || (is_numeric(type->kind) && is_numeric(kind));
+    bool has_same_unit = krc_has_same_unit(type, other);
+    bool is_promoted = m->mode == KRC_MERGE_PREVAIL && kind == KRC_TYPE_DOUBLE &&
+                       type->kind >= KRC_TYPE_FLOAT && has_same_unit;
     if (takes_over(m) && !is_promoted)
         merged = *other;
-    else
+    else if (has_same_unit || m->mode == KRC_MERGE_UNITE)
         widen_scalar(&merged, other, kind);
-    if ((m->mode == KRC_MERGE_EXTEND && !is_joinable) ||
-        (m->mode == KRC_MERGE_LOSSLESS && !is_lossless(type, &merged)))
+    if (!may_become(m, type, &merged))
         return;
     type->kind = merged.kind;
     type->scale = merged.scale;
     type->precision = merged.precision;
+    if (type->unit != merged.unit)
+        type->unit = krc_types_text(m->types, merged.unit);
     if (other->vacancy == KRC_NOT_VACANT)
         type->vacancy = KRC_NOT_VACANT;
 }
@@ -176,7 +229,8 @@ static void merge_scalar(const struct type_merge *m, struct krc_type *type,
 static void merge_plain(struct type_merge *m, struct krc_type *type, const struct krc_type *other)
 {
     enum krc_type_kind kind = krc_common_kind(type, other);
-    if (krc_is_temporal(type) && krc_is_temporal(other))
+    if ((krc_is_temporal(type) && krc_is_temporal(other)) ||
+        (type->kind == KRC_TYPE_DECIMAL && other->kind == KRC_TYPE_DECIMAL))
         type->has_mixed_units |= type->kind != other->kind || type->scale != other->scale;
     if (kind == KRC_TYPE_NOTHING || (reshapes(m) && other->vacancy == KRC_ANY_FIELDS)) {
         m->has_conflict = true;
@@ -191,6 +245,8 @@ static void merge_plain(struct type_merge *m, struct krc_type *type, const struc
         merge_members(m, type, other->first);
     } else if (kind >= KRC_TYPE_LIST) {
         merge_type(m, type->first, other->first);
+    } else if (m->mode == KRC_MERGE_UNITS) {
+        adopt_unit(m->types, type, other, kind);
     } else {
         merge_scalar(m, type, other, kind);
     }
@@ -205,7 +261,7 @@ static void make_union(struct krc_types *types, struct krc_type *type)
     type->kind = KRC_TYPE_RECORD;
     type->scale = type->precision = 0;
     type->vacancy = KRC_NOT_VACANT;
-    type->record = NULL;
+    type->record = type->unit = NULL;
     type->record_aliases = NULL;
     type->first = branch;
 }

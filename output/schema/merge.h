@@ -6,10 +6,14 @@
 
 #include "output/decode/type.h"
 
-/* All add fields.  Only the first is for a type that files may have. */
+/* All add fields.  Only the first three are for a type that files may have. */
 enum krc_merge_mode {
     /* Widens numbers, so that engines can join earlier files with later ones. */
     KRC_MERGE_EXTEND,
+    /* The same, but only to a type that has all values of the earlier files. */
+    KRC_MERGE_EXACT,
+    /* Widens nothing.  A column that was stored without its unit gets that of the first version. */
+    KRC_MERGE_UNITS,
     /* Takes over the other's names and types, and makes a union of a single type. */
     KRC_MERGE_RESHAPE,
     /* The same for a version that records use, whose fields have the first claim to their names. */

@@ -86,7 +86,7 @@ static int compare_any_case(const void *a, const void *b)
 
 static int claim_to_name(const struct krc_type *field)
 {
-    return 2 * field->is_stored + (field->renamed_from == NULL);
+    return 2 * field->is_stored + (field->renamed_from == NULL && field->variant_of == 0);
 }
 
 static int compare_claims(const void *one, const void *other)

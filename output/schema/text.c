@@ -5,8 +5,22 @@
  */
 #include "output/schema/text.h"
 
-#define KIND_NAME(kind) #kind,
-static const char *const kind_names[] = {KRC_TYPE_KINDS(KIND_NAME)};
+static void print_text_detail(const char *key, const char *value, struct krc_strbuf *text)
+{
+    if (value == NULL)
+        return;
+    krc_build_comma(text);
+    krc_build(text, "\"%s\":", key);
+    krc_build_json(text, value);
+}
+
+static void print_number_detail(const char *key, int64_t value, struct krc_strbuf *text)
+{
+    if (value == 0)
+        return;
+    krc_build_comma(text);
+    krc_build(text, "\"%s\":%lld", key, (long long)value);
+}
 
 static void print_aliases(const char *key, const struct krc_type_alias *alias,
                           struct krc_strbuf *text)
@@ -27,20 +41,17 @@ static void print_details(const struct krc_type *type, const char *first, struct
 {
     const struct krc_type_alias *records =
         type->kind == KRC_TYPE_RECORD ? type->record_aliases : NULL;
-    bool has_mixed_units = type->has_mixed_units && krc_is_temporal(type);
+    bool has_mixed_units =
+        type->has_mixed_units && (krc_is_temporal(type) || type->kind == KRC_TYPE_DECIMAL);
     if (first == NULL && !has_mixed_units && !type->is_branch && type->number == 0 &&
-        type->renamed_from == NULL && type->aliases == NULL && records == NULL)
+        type->renamed_from == NULL && type->aliases == NULL && records == NULL &&
+        type->unit == NULL && type->variant_of == 0)
         return;
     krc_build(text, ",{%s", first != NULL ? first : type->is_branch ? "\"branch\":true" : "");
-    if (type->number != 0) {
-        krc_build_comma(text);
-        krc_build(text, "\"number\":%d", (int)type->number);
-    }
-    if (type->renamed_from != NULL) {
-        krc_build_comma(text);
-        krc_build(text, "\"field\":");
-        krc_build_json(text, type->renamed_from);
-    }
+    print_number_detail("number", type->number, text);
+    print_text_detail("field", type->renamed_from, text);
+    print_number_detail("variantOf", type->variant_of, text);
+    print_text_detail("unit", type->unit, text);
     if (has_mixed_units) {
         krc_build_comma(text);
         krc_build(text, "\"mixedUnits\":true");
@@ -53,7 +64,7 @@ static void print_details(const struct krc_type *type, const char *first, struct
 static void print_type(const struct krc_type *type, const char *details, struct krc_strbuf *text)
 {
     const struct krc_type *member;
-    krc_build(text, "[\"%s\",%d,%d,", kind_names[type->kind], (int)type->scale,
+    krc_build(text, "[\"%s\",%d,%d,", krc_kind_name(type->kind), (int)type->scale,
               (int)type->precision);
     krc_build_json(text, type->name != NULL ? type->name : "");
     krc_build_comma(text);
@@ -66,9 +77,11 @@ static void print_type(const struct krc_type *type, const char *details, struct 
     krc_build(text, "]");
 }
 
-void krc_type_print(const struct krc_type *type, bool is_provisional, struct krc_strbuf *text)
+void krc_type_print(const struct krc_type *type, struct krc_type_marks marks,
+                    struct krc_strbuf *text)
 {
-    print_type(type, is_provisional ? "\"provisional\":true" : "", text);
+    const char *settled = marks.has_units ? "\"units\":true" : "";
+    print_type(type, marks.is_provisional ? "\"provisional\":true" : settled, text);
 }
 
 /* ---- Parsing --------------------------------------------------------------------------------- */
@@ -79,7 +92,7 @@ static bool parse_head(struct krc_types *types, struct krc_type *type, const str
 {
     const char *kind = krc_json_text(item);
     int k = KRC_TYPE_RECORD;
-    while (k >= 0 && (kind == NULL || strcmp(kind, kind_names[k]) != 0))
+    while (k >= 0 && (kind == NULL || strcmp(kind, krc_kind_name((enum krc_type_kind)k)) != 0))
         k--;
     type->kind = (enum krc_type_kind)k;
     type->scale = (int32_t)krc_json_natural(item->next, KRC_DECIMAL_DIGITS);
@@ -109,6 +122,9 @@ static void parse_details(struct krc_types *types, struct krc_type *type,
 {
     int64_t number = krc_json_natural(krc_json_member(details, "number"), INT32_MAX);
     type->number = number > 0 ? (int32_t)number : 0;
+    int64_t owner = krc_json_natural(krc_json_member(details, "variantOf"), KRC_TYPES_MAX);
+    type->variant_of = owner > 0 ? (uint32_t)owner : 0;
+    type->unit = krc_types_text(types, krc_json_text_of(details, "unit"));
     type->is_branch = krc_json_member(details, "branch") != NULL;
     type->has_mixed_units = krc_json_member(details, "mixedUnits") != NULL;
     type->renamed_from = krc_types_text(types, krc_json_text_of(details, "field"));
@@ -144,6 +160,7 @@ static bool parse_stored_type(struct krc_types *types, struct krc_type *type,
         return false;
     for (struct krc_type *member = type->first; member != NULL; member = member->next) {
         if (!parse_stored_type(types, member, item, depth + 1) ||
+            member->variant_of > (size_t)(member - type->first) ||
             (member->is_branch && type->kind != KRC_TYPE_RECORD))
             return false;
         item = item->next;
@@ -162,13 +179,14 @@ static void mark_branches(struct krc_type *type)
     }
 }
 
-bool krc_type_parse(struct krc_types *types, struct krc_type *type, bool *is_provisional,
+bool krc_type_parse(struct krc_types *types, struct krc_type *type, struct krc_type_marks *marks,
                     const struct krc_json *json)
 {
     if (!parse_stored_type(types, type, json, 0))
         return false;
     if (!krc_json_is(after_head(json), KRC_JSON_OBJECT))
         mark_branches(type);
-    *is_provisional = krc_json_member(after_head(json), "provisional") != NULL;
+    marks->is_provisional = krc_json_member(after_head(json), "provisional") != NULL;
+    marks->has_units = krc_json_member(after_head(json), "units") != NULL;
     return !types->has_failed;
 }

@@ -8,11 +8,17 @@
 #include "base/strbuf.h"
 #include "output/decode/type.h"
 
-/* `is_provisional`: no record has had this type yet. */
-void krc_type_print(const struct krc_type *type, bool is_provisional, struct krc_strbuf *text);
+/* What is stored with the outermost type. */
+struct krc_type_marks {
+    bool is_provisional; /* no record has had this type yet */
+    bool has_units;      /* a column without a unit has none; earlier releases stored no units */
+};
+
+void krc_type_print(const struct krc_type *type, struct krc_type_marks marks,
+                    struct krc_strbuf *text);
 
 /* False: the text is not valid, or `types` has failed. */
-bool krc_type_parse(struct krc_types *types, struct krc_type *type, bool *is_provisional,
+bool krc_type_parse(struct krc_types *types, struct krc_type *type, struct krc_type_marks *marks,
                     const struct krc_json *json);
 
 #endif

@@ -105,19 +105,19 @@ def test_a_field_gets_several_types(topic, is_late):
         topic.write([old]).replay("--portable")
     new = topic.json(object_of(n={"type": ["integer", "string"]}, o={}))
     topic.write([old, old, old, new({"n": 4, "o": {"s": "a"}}), new({"n": "x"})])
-    topic.replay("--portable")
+    said = topic.replay("--portable")
     assert query(topic, "value.n, value.o, value_error")[2:] == (
-        [(1, None, None), (4, {"s": "a"}, None),
-         (None, None, "value.n: it is not an integer of 64 bits")] if is_late else
+        [(1, None, None), (4, {"s": "a"}, None), (None, None, None)] if is_late else
         [("1", None, None), ("4", '{"s":"a"}', None), ('"x"', None, None)])
+    assert not is_late or query(topic, "value.n__json", suggested(said))[3:] == [None, '"x"']
 
 
 def test_a_string_of_several_types_is_not_taken_for_base64(topic):
     price = NUMBER | {"title": CONNECT + "Decimal", "connect.parameters": {"scale": "2"}}
     topic.write([old := topic.json(object_of(n=price))({"n": 1})]).replay("--portable")
     new = topic.json(object_of(n={"type": ["number", "string"]}))({"n": "1234"})
-    topic.write([old, new]).replay("--portable")
-    assert query(topic, "value.n, value_bytes") == [(1, None), (None, new)]
+    said = topic.write([old, new]).replay("--portable")
+    assert query(topic, "value.n, value.n__string", suggested(said)) == [(1, None), (None, "1234")]
 
 
 def test_damaged_text_is_judged_as_python_does(topic):
@@ -160,9 +160,8 @@ def test_the_envelope_of_connect(topic):
 def test_envelopes_that_change_after_tombstones(topic):
     values = [enveloped(**{f"f{i}": ({"type": "int32"}, i)}) for i in range(12)] * 2
     said = topic.write([None], values).replay("--portable", "--rotate", 1)
-    for note in said.split("a new version")[1:]:
-        assert query(topic, "value.f11::INT", suggested(note))[::12] == [None, 11, 11]
-    assert "a new version" in said
+    assert query(topic, "value.f11")[::12] == [None, 11, 11]
+    assert "a new version" not in said
 
 
 def test_nothing_is_inferred(topic):

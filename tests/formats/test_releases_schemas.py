@@ -4,10 +4,10 @@ import shutil
 
 import pyarrow.parquet
 import pytest
-from judges import parquet_files
+from judges import parquet_files, query
 from logs import krc
 from released import RELEASES
-from topics import payments
+from topics import finer_times, orders_with_choices, payments
 
 
 @pytest.fixture(params=sorted(RELEASES.glob("*-schemas.tar.xz")), ids=lambda path: path.name[:8])
@@ -31,3 +31,29 @@ def test_saved_schemas_decode_without_the_registry(released):
     decoded = krc("read", "-d", archive, "--decode", "value=avro").stdout
     assert decoded == krc("read", "-d", released.logs, *released.decode).stdout
     assert decoded.count(b'"kg"') == 4
+
+
+@pytest.fixture(params=sorted(RELEASES.glob("*-changes.tar.xz")), ids=lambda path: path.name[:8])
+def begun(request, topic):
+    shutil.unpack_archive(request.param, topic.work)
+    topic.subject = "unlisted"
+    return topic
+
+
+def joined(topic, name, what):
+    files = topic.work / name / "t/*.parquet"
+    return query(topic, what, f"FROM read_parquet('{files}', union_by_name = true)")
+
+
+@pytest.mark.parametrize("old", [1, 2])
+def test_a_stored_column_has_the_unit_of_its_records(begun, old):
+    """Also if the type has changed since the release's last record."""
+    begun.write(finer_times(begun)[2 - old :]).replay("--portable", to="finer_times")
+    rows = joined(begun, "finer_times", "value.at, value.at__int64_timestamp_us")
+    assert rows == [(1000, None)] * old + [(None, 10**6)]
+
+
+def test_an_archive_keeps_the_columns_of_its_schema_file(begun):
+    said = begun.write(orders_with_choices(begun)).replay("--portable", to="orders_with_choices")
+    assert "get no columns: card, cash;" in said
+    assert joined(begun, "orders_with_choices", "value.state") == ['"paid"', '"open"']

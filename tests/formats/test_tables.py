@@ -206,16 +206,18 @@ def test_an_empty_version(topic, versions, expected, order):
 @pytest.mark.parametrize("type", [MILLIS, logical("int", "date"), logical("int", "time-millis")])
 def test_a_later_version_drops_the_logical_type(topic, form, type):
     topic.write([old := with_x(topic, type, 1500)]).replay(*form)
-    assert topic.write([old, with_x(topic, type["type"], 1500)]).replay("-q", *form) == ""
-    before, after = query(topic, "value.x::VARCHAR")
-    assert before == after is not None
+    said = topic.write([old, with_x(topic, type["type"], 1500)]).replay("-q", *form)
+    plain = "value.x__int32" if type["type"] == "int" else "value.x__int64"
+    assert plain in said
+    assert query(topic, f"value.x IS NULL, {plain}", suggested(said)) == [
+        (False, None), (True, 1500)]
 
 
 def test_the_unit_of_an_integer_is_not_guessed(topic):
     values = [with_x(topic, type, 1500) for type in (MILLIS, MICROS, "long")]
     topic.write(values).replay(*EACH)
-    assert query(topic, "epoch_us(value.x), value_bytes") == [
-        (1500000, None), (1500, None), (None, values[2])]
+    assert query(topic, "epoch_us(value.x), value.x__int64") == [
+        (1500000, None), (1500, None), (None, 1500)]
 
 
 def test_the_suggested_query_does_not_overflow(topic):

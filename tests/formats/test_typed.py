@@ -131,14 +131,15 @@ def test_versions_widen_the_columns(tmp_path, avro):
     files = replay(tmp_path, values, *flags, per_batch=3)
     expected = {one: {"id": 1, "old": "x", "sum": 0.5, "new": None},
                 two: {"id": 2**40, "old": None, "sum": 0.1, "new": [7]},
-                conflict: dict.fromkeys(["id", "old", "sum", "new"])}
+                conflict: dict.fromkeys(["id", "old", "sum", "new"]) | {"id__string": "1"}}
+    expected = {data: {"id__string": None} | value for data, value in expected.items()}
     rows = by_duckdb(files)
     assert len(files) == len(batches)
     assert [row["value"] for row in rows] == [expected.get(value) for value in values]
-    assert [row["value_bytes"] for row in rows] == [None if v in (one, two) else v for v in values]
+    assert [row["value_bytes"] for row in rows] == [None if v in expected else v for v in values]
     assert [row["value_schema_id"] for row in rows] == [value and value[4] for value in values]
     assert rows[3]["value_error"] == 'the type is "Refund", but the columns are for "a.Order"'
-    assert rows[8]["value_error"] == "value.id: the data does not fit the type of the column"
+    assert rows[8]["value_error"] is None
     for until in 3, 6, 9, 12:
         replay(tmp_path, values, *flags, "--until", until, to="steps", per_batch=3)
     assert contents(tmp_path / "steps") == contents(tmp_path / "out")
@@ -173,7 +174,8 @@ def test_decimals_are_exact_or_bytes(tmp_path, avro):
     beyond = [decimal(*d) for d in [(10**38, 2), (-10**38, 2), (-10**36, 0), (2**150, 2)]]
     rows = by_pyarrow(replay(tmp_path, [decimal(*d) for d in fit] + beyond, *avro))
     assert [row["value"]["d"] for row in rows[:4]] == [Decimal(f"{n}E-{s}") for n, s in fit]
-    assert [row["value_bytes"] for row in rows[4:]] == beyond
+    assert [row["value_bytes"] for row in rows[4:]] == [*beyond[:2], None, beyond[3]]
+    assert rows[6]["value"] == {"d": None, "d__decimal_38_0": -10**36}
 
 
 @pytest.mark.parametrize("type, data, value", [
@@ -240,15 +242,18 @@ def test_a_decimal_beyond_its_precision_stays_bytes(tmp_path, avro, digits):
     ("int", logical("int", "date"), 2)])
 def test_partitions_that_begin_with_different_types(tmp_path, avro, old, new, value):
     files = evolve(tmp_path, avro, field_x(old, value), field_x(new, value))
-    assert select("value", files, "union_by_name = false") == [{"x": value, "y": 7}] * 4
+    assert select("value.y", files, "union_by_name = false") == [7] * 4
+    assert select("value.x", files, "union_by_name = false") == [
+        value, value if isinstance(new, list) else None] * 2
 
 
 def test_quiet_still_warns_of_a_value_without_a_column(tmp_path, avro):
-    text = field_x(["int", "string"], "a")
-    write_log(tmp_path / "logs", [*map(Record, [field_x("int", 1)] * 3 + [text] * 2)])
+    clock = logical("int", "time-millis")
+    text = field_x(clock, -1)
+    write_log(tmp_path / "logs", [*map(Record, [field_x(clock, 1)] * 3 + [text] * 2)])
     run = krc("replay", "-q", "-d", tmp_path / "logs", "--to", tmp_path / "out", "--format",
               "parquet", *avro)
-    assert run.stderr == (b"krc: some rows have null in place of a field of their value: "
+    assert run.stderr == (b"krc: t: some rows have null in place of a field of their value: "
                           b"value_bytes has the data, and value_error says why\n")
     assert select("value_bytes", parquet_files(tmp_path / "out")) == [None] * 3 + [text] * 2
     assert krc("read", "-q", "-J", "-d", tmp_path / "logs", "--decode", "json").stderr == b""

@@ -98,6 +98,28 @@ class Topic:
 CARD, CASH = record("Card", cents="int"), record("Cash", coins="int")
 
 
+def of_debezium(type, name):
+    """As Confluent's AvroConverter writes a time of Debezium."""
+    return {"type": type, "connect.name": f"io.debezium.time.{name}"}
+
+
+def finer_times(topic):
+    """The same second twice in milliseconds, and then in microseconds."""
+    ms, us = (topic.avro(record("R", at=of_debezium("long", name)))
+              for name in ("Timestamp", "MicroTimestamp"))
+    return [ms({"at": 1000}), ms({"at": 1000}), us({"at": 10**6})]
+
+
+def orders_with_choices(topic):
+    """Two records, whose JSON Schema is in a file."""
+    file = topic.work / "order.json"
+    file.write_text(json.dumps({
+        "properties": {"state": {"anyOf": [{"const": "paid"}, {"const": "open"}]}},
+        "oneOf": [{"properties": {name: {"type": "integer"}}} for name in ("card", "cash")]}))
+    topic.type = f"json:{file}"
+    return [b'{"state":"paid","card":1}', b'{"state":"open","cash":2}']
+
+
 def payments(topic):
     return topic.write(*([topic.avro(record("R", kg=type, pay=[CARD, CASH], E="int", e="int"))(
         {"kg": kg, "pay": {"cents": 5}, "e": 6, "E": 7})] * 2

@@ -83,6 +83,40 @@ bool has_extensions(const Part &part, const Messages &all)
     return !part.extension().empty();
 }
 
+/* Joins the ranges that no field lies between. */
+void join_extension_ranges(pb::DescriptorProto &message)
+{
+    std::set<int> numbers;
+    for (const pb::FieldDescriptorProto &field : message.field())
+        numbers.insert(field.number());
+    auto &ranges = *message.mutable_extension_range();
+    std::sort(ranges.pointer_begin(), ranges.pointer_end(),
+              [](const auto *a, const auto *b) { return a->start() < b->start(); });
+    int kept = 0;
+    for (int i = 1; i < ranges.size(); i++) {
+        auto field = numbers.lower_bound(ranges[kept].end());
+        if (field == numbers.end() || *field >= ranges[i].start())
+            ranges[kept].set_end(std::max(ranges[kept].end(), ranges[i].end()));
+        else
+            ranges.SwapElements(++kept, i);
+    }
+    while (ranges.size() > kept + 1)
+        ranges.RemoveLast();
+}
+
+/* libprotobuf compares each range of numbers with all others.  Decoding needs no reserved ones. */
+template <typename Part>
+void simplify_ranges(Part &part, pb::RepeatedPtrField<pb::DescriptorProto> &messages)
+{
+    for (pb::EnumDescriptorProto &symbols : *part.mutable_enum_type())
+        symbols.clear_reserved_range();
+    for (pb::DescriptorProto &message : messages) {
+        message.clear_reserved_range();
+        join_extension_ranges(message);
+        simplify_ranges(message, *message.mutable_nested_type());
+    }
+}
+
 void sort_fields(krc_proto_message &message)
 {
     auto is_before = [](const auto *a, const auto *b) { return a->number < b->number; };
@@ -241,7 +275,9 @@ const pb::FileDescriptor *krc_proto_pool::build(pb::FileDescriptorProto file, in
         FirstBuildError error;
         for (const std::string &name : file.dependency())
             import(name, depth + 1);
-        if ((built = descriptors.BuildFileCollectingErrors(file, &error)) == nullptr)
+        pb::FileDescriptorProto simpler = file;
+        simplify_ranges(simpler, *simpler.mutable_message_type());
+        if ((built = descriptors.BuildFileCollectingErrors(simpler, &error)) == nullptr)
             throw Failure{error.text + missing_imports};
     }
     learn_file(built);

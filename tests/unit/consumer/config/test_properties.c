@@ -68,6 +68,7 @@ START_TEST(all_properties)
         {"client.id", "krc"},
         {"client.rack", ""},
         {"columns.portable", "false"},
+        {"columns.read.ahead", "true"},
         {"commit.async.queue", "false"},
         {"commit.interval.bytes", "4194304"},
         {"commit.max.delay.ms", "5000"},

@@ -1,0 +1,24 @@
+/*
+ * Finds the fields that a JSON Schema declares, and that its shape has no column for.
+ */
+#ifndef KRC_OUTPUT_DECODE_JSON_OMISSIONS_H
+#define KRC_OUTPUT_DECODE_JSON_OMISSIONS_H
+
+#include <stdatomic.h>
+
+#include "output/decode/json_parts.h"
+#include "output/decode/json_shape.h"
+
+enum { KRC_OMISSIONS_LINE_MAX = 300 };
+
+/* Their paths, such as "lines.note, tags.*".  Each line ends with a newline. */
+struct krc_json_omissions {
+    atomic_bool is_told;
+    char text[];
+};
+
+/* Sets the shape's `omissions`, if there are any.  Failures are in the reading. */
+void krc_find_omissions(struct krc_schema_reading *r, struct krc_subschema root,
+                        struct krc_json_shape *shape, struct krc_arena *arena);
+
+#endif

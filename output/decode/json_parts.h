@@ -1,0 +1,63 @@
+/*
+ * Several subschemas may describe one value.  These are its *parts*.  The *sure* ones always apply: by
+ * $ref, by allOf, and by a oneOf or anyOf that has one choice beside null.  The others are those of
+ * choices and conditions.
+ */
+#ifndef KRC_OUTPUT_DECODE_JSON_PARTS_H
+#define KRC_OUTPUT_DECODE_JSON_PARTS_H
+
+#include "output/decode/json_references.h"
+
+/* A set of these says what a value can be, beside null. */
+enum {
+    KRC_MAY_BE_BOOLEAN = 1,
+    KRC_MAY_BE_INTEGER = 2,
+    KRC_MAY_BE_FRACTION = 4,
+    KRC_MAY_BE_STRING = 8,
+    KRC_MAY_BE_ARRAY = 16,
+    KRC_MAY_BE_OBJECT = 32,
+    KRC_MAY_BE_ANYTHING = 63,
+};
+
+/* Begins all zero, but for the first three members. */
+struct krc_json_parts {
+    const struct krc_json_parts *outer;
+    int depth;
+    bool only_sure; /* the others are not looked for */
+    struct krc_subschema *list;
+    size_t count, sure; /* the sure ones are first */
+    unsigned types;
+    const char *lost; /* a reference that leads nowhere; NULL: none */
+    bool is_cut;      /* there are too many */
+};
+
+/* The parts of a value that one subschema declares.  Failures are in the reading. */
+void krc_parts_gather(struct krc_schema_reading *r, struct krc_json_parts *parts,
+                      struct krc_subschema declared);
+
+/* Those of the value that the outer parts declare under a keyword, or under a `name` (NULL: none) in it. */
+void krc_parts_gather_member(struct krc_schema_reading *r, struct krc_json_parts *parts,
+                             const char *keyword, const char *name);
+
+/* Of the first `count` parts, the first that has it counts. */
+const struct krc_json *krc_parts_keyword(const struct krc_json_parts *parts, size_t count,
+                                         const char *keyword);
+
+/* The only type beside null that the sure parts name; NULL: none. */
+const char *krc_parts_sure_type(const struct krc_json_parts *parts);
+
+/* Whether a value around this one has all of its sure parts that have members. */
+bool krc_parts_extend_outer(const struct krc_json_parts *parts);
+
+/* Whether a value around this one has just the same parts with members. */
+bool krc_parts_recur(const struct krc_json_parts *parts);
+
+/* The distinct properties of the first `count` parts, in their order.  The caller frees the list. */
+struct krc_json_properties {
+    const char **names;
+    size_t count, sure; /* the sure ones are first */
+};
+struct krc_json_properties krc_parts_properties(struct krc_schema_reading *r,
+                                                const struct krc_json_parts *parts, size_t count);
+
+#endif

@@ -1,0 +1,42 @@
+/*
+ * The documents of a JSON Schema, and the references between them.  No URL is ever fetched, and a
+ * registry's schema opens no file.
+ */
+#ifndef KRC_OUTPUT_DECODE_JSON_REFERENCES_H
+#define KRC_OUTPUT_DECODE_JSON_REFERENCES_H
+
+#include "base/json.h"
+
+/* A list, from the newest on; NULL: empty. */
+struct krc_json_documents;
+
+/* Adds a schema that others may refer to by this name.  KRC_E_CORRUPT: it is not a schema. */
+int krc_json_documents_add(struct krc_json_documents **all, const char *name, const char *text,
+                           krc_error *error) KRC_MUST_USE;
+void krc_json_documents_free(struct krc_json_documents *all);
+
+struct krc_subschema {
+    const struct krc_json *node; /* NULL: none */
+    const struct krc_json_documents *document;
+};
+
+struct krc_subschema krc_json_document_root(const struct krc_json_documents *document);
+
+/* It remembers its first failure. */
+struct krc_schema_reading {
+    struct krc_json_documents *documents;
+    int files;    /* that were read; 0: the documents are a registry's */
+    size_t steps; /* taken so far: references can make a small schema endless */
+    int rc;
+    krc_error *error;
+};
+
+/* Where the "$ref" of a subschema leads.  A path to a file that cannot be read is a failure. */
+struct krc_subschema krc_follow_reference(struct krc_schema_reading *r, struct krc_subschema at);
+
+/* The same, but it fails only for want of memory.  `takes_urls`: also one that stands for a local
+ * file, which is one of the scheme "file", or one beside the document's "$id". */
+struct krc_subschema krc_try_reference(struct krc_schema_reading *r, struct krc_subschema at,
+                                       bool takes_urls);
+
+#endif

@@ -1,0 +1,16 @@
+/*
+ * Adds the variants (holding.h) that a writer's type needs.
+ */
+#ifndef KRC_OUTPUT_SCHEMA_VARIANTS_H
+#define KRC_OUTPUT_SCHEMA_VARIANTS_H
+
+#include "output/decode/type.h"
+
+/* `from` was merged into `type` before.  A later merge may widen a column, which may then need more
+ * variants for the same writer. */
+void krc_add_variants(struct krc_types *types, struct krc_type *type, const struct krc_type *from,
+                      bool is_portable);
+
+bool krc_has_variants(const struct krc_type *type); /* at any depth */
+
+#endif

@@ -1,0 +1,19 @@
+"""Writes the log in tests/data/debezium/logs."""
+
+from pathlib import Path
+
+from logs import Record, write_log
+from topics import enveloped
+
+TEXT, INTEGER = {"type": "string"}, {"type": "int32"}
+DECIMAL = {
+    "type": "bytes",
+    "name": "org.apache.kafka.connect.data.Decimal",
+    "parameters": {"scale": "2", "connect.decimal.precision": "10"},
+}
+ROWS = [("tea", (INTEGER, 1)), ("rice", (INTEGER, 25)), ("salt", (DECIMAL, "APo="))]
+
+logs = Path("tests/data/debezium/logs")
+records = [Record(enveloped(item=(TEXT, item), kg=kg)) for item, kg in ROWS]
+write_log(logs, records, "stock-0", per_batch=1)
+(logs / "meta.properties").write_text("version=1\nnode.id=1\ncluster.id=a3JjIGNoZWNrLWJyb2tlcg\n")
