@@ -329,7 +329,7 @@ check-cmake: ## build the last commit in another project, with CMake's FetchCont
 	@scripts/tally check-cmake "sh tests/tooling/install/cmake.sh"
 
 SLOW := model-full mutants coverage check-prometheus check-minimal check-reproducible check-arch \
-        check-fresh check-static check-cmake check-engines check-editions \
+        check-fresh check-static check-cmake check-engines check-editions check-debezium check-pydantic \
         check-brokers check-sanitized check-versions check-mirror check-translate check-pip soak
 
 .PHONY: check-slow

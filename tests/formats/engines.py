@@ -20,6 +20,12 @@ def duckdb(directory):
     return rows_of(connect().sql(f"FROM '{directory}/*.parquet'"))
 
 
+def duckdb_by_name(directory):
+    from judges import connect
+    return rows_of(connect().sql(
+        f"FROM read_parquet('{directory}/*.parquet', union_by_name = true)"))
+
+
 def polars(directory):
     import polars
     return polars.read_parquet(directory).to_dicts()
@@ -41,8 +47,21 @@ def session():
         "spark.driver.extraJavaOptions": "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC"}).getOrCreate()
 
 
+def rows_by(reader, directory):
+    return [row.asDict(recursive=True) for row in reader.parquet(directory).collect()]
+
+
 def spark4(directory):
-    return [row.asDict(recursive=True) for row in session().read.parquet(directory).collect()]
+    return rows_by(session().read, directory)
+
+
+def spark4_merged(directory):
+    return rows_by(session().read.option("mergeSchema", True), directory)
+
+
+def spark4_by_newest(directory):
+    newest = max(glob(f"{directory}/*.parquet"), key=os.path.getmtime)
+    return rows_by(session().read.schema(session().read.parquet(newest).schema), directory)
 
 
 spark3 = spark4

@@ -10,10 +10,11 @@ $(JUDGES)/installed: tests/formats/requirements.txt | java
 $(JUDGES)/ReadParquet.class: tests/formats/ReadParquet.java $(BROKERS)/parquet/libs
 	@javac -proc:none -cp '$(BROKERS)/parquet/libs/*' -d $(@D) $<
 
-# Spark 4; and Spark 3.5 with the other engines.
+# Spark 4; Spark 3.5 with the other engines; and pydantic.
 SPARK   := build/spark
 ENGINES := build/engines
-$(SPARK)/installed $(ENGINES)/installed: build/%/installed: tests/formats/requirements-%.txt | java
+PYDANTIC := build/pydantic
+$(SPARK)/installed $(ENGINES)/installed $(PYDANTIC)/installed: build/%/installed: tests/formats/requirements-%.txt | java
 	@python3 -m venv $(@D) && $(@D)/bin/pip install -q --disable-pip-version-check --no-compile -r $<
 	@touch $@
 
@@ -29,6 +30,15 @@ check-formats: all $(BUILD)/python/krc/_lists.abi3.so judges $(JUDGES)/ReadParqu
 check-engines: all $(BUILD)/python/krc/_lists.abi3.so judges $(ENGINES)/installed ## the same for Spark 3.5, Iceberg, Delta, DataFusion and fastparquet
 	@ENGINES='spark3 iceberg delta datafusion fastparquet' $(PYTEST_FORMATS) tests/formats/test_engines.py $(ONLY)
 	@PATH="$(abspath $(ENGINES))/bin:$$PATH" python3 -B tests/tooling/docs.py $(BUILD)/krc docs/archive/lakehouse.md
+
+.PHONY: check-debezium check-pydantic
+check-debezium: all $(BUILD)/python/krc/_lists.abi3.so judges $(SPARK)/installed $(ARCHIVE) $(BROKERS)/debezium/libs ## alter tables of PostgreSQL under Debezium, and compare SELECT with DuckDB and Spark
+	@scripts/setup debezium
+	@BROKERS=$(BROKERS) $(PYTEST_FORMATS) tests/formats/debezium.py $(ONLY)
+
+check-pydantic: all $(BUILD)/python/krc/_lists.abi3.so judges $(PYDANTIC)/installed ## decode what pydantic writes by the schemas that it generates
+	@$(PYDANTIC)/bin/python -B tests/formats/models.py > $(PYDANTIC)/models.json
+	@MODELS=$(PYDANTIC)/models.json $(PYTEST_FORMATS) tests/formats/test_json_schema.py -k pydantic
 
 # The command finds the module beside itself, so only that is built again.
 NEW_PROTOBUF := $(abspath build/libprotobuf)

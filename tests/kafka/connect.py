@@ -14,7 +14,7 @@ QUICK = ("-Xmx400m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1")
 
 
 class Connect(Server):
-    def __init__(self, folder, bootstrap, jvm=QUICK, more=""):
+    def __init__(self, folder, bootstrap, jvm=QUICK, more="", libs="connect"):
         (port,) = free_ports(1)
         properties = Path(folder, "worker.properties")
         properties.parent.mkdir(parents=True, exist_ok=True)
@@ -24,7 +24,7 @@ class Connect(Server):
             f"offset.storage.file.filename={folder}/offsets\nplugin.discovery=service_load\n{more}"
         )
         command = ["java", *jvm, "-Dorg.slf4j.simpleLogger.defaultLogLevel=error"]
-        command += ["-cp", f"{BROKERS}/connect/libs/*"]
+        command += ["-cp", f"{BROKERS}/{libs}/libs/*"]
         command += ["org.apache.kafka.connect.cli.ConnectStandalone", properties]
         super().__init__(folder, port, command)
 
