@@ -98,7 +98,8 @@ static int take_event(void *arg, void *owner, const struct krc_event *event, krc
         krc_admin_note(c->admins[reader->side]->config, "%s", event->message);
     else if (event->type == KRC_EVENT_INCOMPLETE)
         krc_admin_report(c->admins[reader->side]->config, krc_found_of_event(event),
-                         krc_spot_of_event(event), "%s", event->message);
+                         krc_spot_of_event(event), "%s-%d: %s", event->topic, (int)event->partition,
+                         event->message);
     else if (event->type != KRC_EVENT_CAUGHT_UP && lane != NULL)
         return krc_compare_doubt(c, &lane->compared->row, reader->side, event->message);
     return KRC_OK;

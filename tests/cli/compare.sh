@@ -60,3 +60,7 @@ same 'a list of files that cannot be read' 1 "$(grep -c 'whole/krc.db is not a k
 damaged_logs
 finds 1 .verdict 'failed equal' -d "$LOGS" -t txns --to-log-dir "$dir/corrupt"
 finds 3 '.doubt!=null' 'true false' -d "$dir/corrupt" -t txns --to-log-dir "$LOGS" -X skip.corrupt.batches=true
+
+# ---- a warning names its partition
+run 0 compare -d "$dir/short" -t txns --to-log-dir "$dir/short"
+same 'a log that ends early' 1 "$(grep -c -m 1 '^krc: txns-0: the log ends at offset 122' "$dir/err")"
