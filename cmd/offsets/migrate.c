@@ -67,6 +67,8 @@ static const struct cmd_flag from_flags[] = {
      .set = set_group},
     {0, "all-groups", NULL, "select all groups; those with members are named, and left alone",
      .set = cmd_set_true, AT(all_groups)},
+    {0, "skip-corrupt", NULL, "skip batches of the source that fail their checks",
+     .set = cmd_set_property, AT(from.source.config), .property = "skip.corrupt.batches"},
     {0},
 };
 

@@ -307,3 +307,12 @@ across_hole() {
 across_hole 3 80 '78 by timestamp true'
 across_hole 3 58 '58 by timestamp true'
 across_hole 0 160 '160 exact false'
+
+# ---- a corrupt source
+damaged_logs
+cp -r "$LOGS"/__consumer_offsets-* "$dir/corrupt"
+set -- offsets migrate -d "$dir/corrupt" -g billing -t txns:0 --to-log-dir "$LOGS" --to-store "$dir/past.db" -J
+run 3 "$@"
+same 'an offset before a corrupt batch' 'not found' "$(jq -r .verdict "$dir/out")"
+run 3 "$@" --skip-corrupt
+same 'with --skip-corrupt' 58 "$(jq -r .toOffset "$dir/out")"
