@@ -196,7 +196,7 @@ hardening: all ## check the protections of a release build
 $(BUILD)/readme/reader: README.md $(BUILD)/libkrc.a
 	@mkdir -p $(@D)
 	@sed -n '/^```c$$/,/^```$$/p' $< | sed '/^```/d; s/"kafka1:9092"/getenv("BROKERS")/' >$@.c
-	$(Q)$(CC) -O2 $(LDFLAGS) -include stdlib.h -Iinclude $@.c $(BUILD)/libkrc.a -o $@ $(LIBS) $(WITH_ARCHIVES)
+	$(Q)$(CC) -O2 $(LDFLAGS) -DKRC_WITHOUT_ARCHIVES -include stdlib.h -Iinclude $@.c $(BUILD)/libkrc.a -o $@ $(LIBS) $(WITH_ARCHIVES)
 
 .PHONY: footprint
 footprint: $(BUILD)/readme/reader ## check that a plain consumer links no code of tools
@@ -265,7 +265,7 @@ brokers: judges $(ARCHIVE) $(BROKERS)/avro/libs
 check-brokers: brokers $(BUILD)/krc $(PROTOBUF) $(EXAMPLES) ## with Kafka's broker, clients and tools: SCENARIOS=NAME
 	@$(BROKER_RUN) $(SCENARIOS)
 
-check-brokers: $(if $(filter service,$(or $(SCENARIOS),service)),$(BUILD)/python/krc/_lists.abi3.so)
+check-brokers: $(if $(filter service migrate,$(or $(SCENARIOS),service)),$(BUILD)/python/krc/_lists.abi3.so)
 
 check-brokers: $(if $(filter drill,$(or $(SCENARIOS),drill)),$(BROKERS)/streams/classes)
 

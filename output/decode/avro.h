@@ -1,5 +1,5 @@
 /*
- * Avro's binary encoding; docs/consume/decode.md shows each type.
+ * Avro's binary encoding; docs/reference/decoding.md shows each type.
  */
 #ifndef KRC_OUTPUT_DECODE_AVRO_H
 #define KRC_OUTPUT_DECODE_AVRO_H

@@ -132,7 +132,7 @@ class Migration:
 
 @dataclass(frozen=True, kw_only=True)
 class Comparison:
-    """A partition and its copy; docs/migrate/verdicts.md explains the counts."""
+    """A partition and its copy; docs/reference/migration.md has the counts."""
     topic: str  # in the source
     to_topic: str  # in the target
     partition: int

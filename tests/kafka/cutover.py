@@ -14,7 +14,8 @@ from mirror import PARTITIONS, TOPIC, Scenario
 from processes import start, wait_until
 
 COMPARE, PLAN, MOVE, MOVE_BACK, UNDO = re.findall(
-    r"^```sh\n(.*?)\n```", Path("docs/migrate/cutover.md").read_text(), re.M | re.S)
+    r"^\$ (krc (?:compare|offsets) .*)",
+    Path("docs/migrate/cutover.md").read_text().replace("\\\n>", ""), re.M)
 NAMES = TOPIC, f"old.{TOPIC}"
 GROUPS = [f"group-{i}" for i in range(8)]
 OLD, NEW = 0, 1

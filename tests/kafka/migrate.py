@@ -11,6 +11,7 @@ from collections import Counter
 from broker import compacted
 from common import KRC, Running, attempt, check, differ, java_read, krc, run
 from kafka import Broker, Helper
+from pages import check_pages
 from processes import java, start, wait_until
 
 SMALL = ["internal.segment.bytes=40000", "min.cleanable.dirty.ratio=0.001"]
@@ -225,6 +226,7 @@ def check_migrate():
             Broker(f"{folder}/2") as there, Helper(here.bootstrap, f"{folder}/1") as helper, \
             Helper(there.bootstrap, f"{folder}/2") as other:
         brokers, helpers = (here, there), (helper, other)
+        attempt("the manual", check_pages, folder, here.bootstrap, there.bootstrap, helper)
         produce(folder, brokers, helpers, seed)
         sides = read_sides(folder, helpers)
         attempt("groups in two clusters", check_groups, brokers, helpers, sides, chance)

@@ -11,6 +11,7 @@ export PKG_CONFIG_PATH="$PREFIX/lib/pkgconfig" LD_LIBRARY_PATH="$PREFIX/lib"
 for page in docs/*/*.md; do
     [ "$page" != docs/archive/lakehouse.md ] || continue # make check-engines runs it
     [ "$page" != docs/archive/query.md ] || continue # it needs DuckDB: make check-formats runs it
+    ! grep -q "\"$page\"" tests/kafka/pages.py || continue # it needs a cluster
     python3 -B tests/tooling/docs.py "$KRC" "$page" >"$dir/out" 2>&1
     same "$page" 0 $?
     grep -v '^docs: .* 0 failed$' "$dir/out" >&2
@@ -39,9 +40,9 @@ for name in $("$KRC" --help | sed -n 's/^  krc \([a-z]*\) .*/\1/p'); do
 done
 
 for code in $(sed -n 's/^    X(\(KRC_E_[A-Z_]*\), -.*/\1/p' include/krc.h); do
-    grep -q "^| \`$code\` |" docs/operate/troubleshoot.md || echo "$code"
+    grep -q "^| \`$code\` |" docs/reference/errors.md || echo "$code"
 done >"$dir/codes"
-same 'errors that docs/operate/troubleshoot.md lacks' '' "$(cat "$dir/codes")"
+same 'errors that docs/reference/errors.md lacks' '' "$(cat "$dir/codes")"
 
 if command -v systemd-analyze >/dev/null; then
     touch "$dir/default"

@@ -1,5 +1,5 @@
 /*
- * Reads offsets from JSON.  docs/migrate/offsets.md describes the forms.
+ * Reads offsets from JSON.  docs/reference/offset-files.md describes the forms.
  */
 #ifndef KRC_ADMIN_GROUPS_TEXT_COMMITTED_JSON_H
 #define KRC_ADMIN_GROUPS_TEXT_COMMITTED_JSON_H

@@ -116,8 +116,7 @@ def test_every_error_and_event():
         == [*enumerate(re.findall(r"X\(KRC_EVENT_(\w+)", HEADER))]
 
 
-@pytest.mark.parametrize("page", ["docs/consume/python.md", "docs/migrate/programs.md",
-                                  "docs/archive/replay.md"])
+@pytest.mark.parametrize("page", ["docs/consume/python.md", "docs/migrate/programs.md"])
 def test_guide(page, tmp_path, monkeypatch):
     with open(page) as file:  # tests/formats/ has the libraries for Arrow's section
         (tmp_path / "guide").write_text(file.read().split("\n## Arrow tables\n")[0])

@@ -1,0 +1,42 @@
+"""Runs the pages of the manual that need a cluster.  Both clusters must still be empty."""
+
+import json
+import os
+import subprocess
+import sys
+import time
+from pathlib import Path
+
+from common import KRC, check, krc
+
+BUILD = os.path.dirname(os.path.abspath(KRC))
+PAGES = "docs/migrate/cutover.md", "docs/consume/c.md", "docs/consume/service.md"
+
+
+def mirror_orders(folder, old, new, helper):
+    """The old cluster has deleted its first records, so the copy has other offsets."""
+    place, now = {"topic": "orders", "partition": 0}, int(time.time() * 1000)
+    orders = [place | {"timestamp": now + i, "value": f"order {i}"} for i in range(1000)]
+    Path(folder, "orders.jsonl").write_text("".join(json.dumps(one) + "\n" for one in orders))
+    how = "--no-transactions", "--execute"
+    krc("restore", "--jsonl", f"{folder}/orders.jsonl", "-b", old, *how)
+    helper("trim", "orders", 0, 400)
+    helper("commit", "billing", "orders", 0, 700)
+    krc("replay", "-b", old, "-t", "orders", "--to", f"{folder}/orders")
+    krc("restore", "-d", f"{folder}/orders", "-b", new, "--topic-prefix", "old.", *how)
+
+
+def check_pages(folder, old, new, helper):
+    mirror_orders(folder, old, new, helper)
+    Path(folder, "krc.pc").write_text(
+        f"Name: krc\nDescription: this build\nVersion: 0\nCflags: -I{os.getcwd()}/include\n"
+        f"Libs: -L{BUILD} -lkrc -Wl,-rpath,{BUILD}\n"
+    )
+    variables = {"OLD": old, "NEW": new, "KAFKA": old}
+    variables |= {"PKG_CONFIG_PATH": folder, "PYTHONPATH": f"{BUILD}/python"}
+    for page in PAGES:
+        command = sys.executable, "-B", "tests/tooling/docs.py", KRC, page
+        done = subprocess.run(
+            command, env=os.environ | variables, capture_output=True, text=True, check=False
+        )
+        check(page, done.stdout + done.stderr if done.returncode else None)
