@@ -4,13 +4,15 @@
  */
 #include "output/read_ahead.h"
 
+#include <poll.h>
 #include <stdio.h>
 
+#include "base/clock.h"
 #include "base/vec.h"
 #include "consumer/scan.h"
 #include "output/selection.h"
 
-enum { LAST_OFFSETS = 100, NOTED_OFFSETS = 1000 * 1000 };
+enum { LAST_OFFSETS = 100, NOTED_OFFSETS = 1000 * 1000, REGISTRY_WAIT_MS = 5000 };
 
 struct sampled_partition {
     int32_t partition;
@@ -32,6 +34,19 @@ struct sampling {
 
 /* ---- Reading --------------------------------------------------------------------------------- */
 
+/* A following replay outlives a registry that is down, which a plain lookup would end it for. */
+static int await_schemas(const struct sampling *s, const struct krc_record *record,
+                         krc_error *error)
+{
+    int rc = krc_decoder_prepare(s->out->decoder, s->commit->topic, record, error);
+    for (int64_t end_ms = rc == KRC_E_BUSY ? krc_monotonic_ms() + REGISTRY_WAIT_MS : 0;
+         rc == KRC_E_BUSY && krc_monotonic_ms() < end_ms; (void)poll(NULL, 0, 10)) {
+        KRC_TRY(krc_check_interrupt(&s->out->config->interrupt, "reading ahead", error));
+        rc = krc_decoder_prepare(s->out->decoder, s->commit->topic, record, error);
+    }
+    return rc;
+}
+
 static int count_schemas(void *arg, void *owner, krc_batch *batch,
                          const struct krc_batch_info *info, krc_error *error)
 {
@@ -46,8 +61,11 @@ static int count_schemas(void *arg, void *owner, krc_batch *batch,
             krc_scan_drop(&s->scan, place.topic, place.partition);
             break;
         }
-        if (s->out->selection == NULL || krc_is_selected(s->out->selection, &record))
-            KRC_TRY(krc_census_add_record(p->census, s->out->decoder, &place, &record, error));
+        if (s->out->selection != NULL && !krc_is_selected(s->out->selection, &record))
+            continue;
+        if (s->out->options.follow)
+            KRC_TRY(await_schemas(s, &record, error));
+        KRC_TRY(krc_census_add_record(p->census, s->out->decoder, &place, &record, error));
     }
     return KRC_OK;
 }

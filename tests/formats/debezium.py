@@ -26,7 +26,10 @@ from altered import (
     replay,
     topic_of,
 )
+from confluent_kafka import Producer
+from judges import parquet_files
 from logs import KRC, krc
+from topics import record
 
 sys.path.append("tests/kafka")
 from connect import Connect  # noqa: E402
@@ -180,3 +183,26 @@ def test_spark_merges_all_but_widened_columns(archives):
 def test_spark_widens_by_the_newest_file(archives):
     selected, work = archives
     assert_tables(selected, read_with("spark4_by_newest", work / "continued"))
+
+
+def test_a_follower_outlives_the_registry_while_it_reads_ahead(topic):
+    topic.subject, answer = "unlisted", topic.registry.answer
+    old, new = (topic.avro(record("R", **{name: "int"}))({name: 1}) for name in "ab")
+    late = f"/schemas/ids/{new[4]}"
+    topic.registry.answer = lambda path, who: (503, {}) if late in path else answer(path, who)
+    with Broker(f"{topic.work}/broker", more="auto.create.topics.enable=true\n") as broker:
+        producer = Producer({"bootstrap.servers": broker.bootstrap})
+        for value in old, old, new:
+            producer.produce("t", value)
+            assert producer.flush(PATIENCE) == 0
+        flags = "--format", "parquet", "--rotate", "1", "--follow", "-Xcommit.max.delay.ms=200"
+        source = "-b", broker.bootstrap, "-t", "t", "-Xdefault.api.timeout.ms=3000", *topic.decode
+        follower = start(KRC, "replay", *source, "--to", topic.out, *flags)
+        try:
+            wait_until("a file", lambda: follower.poll() is not None or parquet_files(topic.out))
+            topic.registry.answer = answer
+            wait_until("all", lambda: follower.poll() is not None or parquet_files(topic.out)[2:])
+            follower.send_signal(signal.SIGINT)
+            assert follower.wait(PATIENCE) == 0
+        finally:
+            follower.kill()

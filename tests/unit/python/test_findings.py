@@ -185,13 +185,12 @@ def columns_changed(s):
     threading.Thread(target=registry.serve_forever, args=(0.01,)).start()
     s.stack.callback(registry.shutdown)
     url = f"http://127.0.0.1:{registry.server_port}"
-    logs = s.logs(
-        Log().add(Record("a", 1, prefix=b"\0\0\0\0\1\2"), Record("b", 2, prefix=b"\0\0\0\0\2\0\2"))
-    )
+    old, new = Record("a", 1, prefix=b"\0\0\0\0\1\2"), Record("b", 2, prefix=b"\0\0\0\0\2\0\2")
+    logs = s.logs(Log().add(old).add(new))
     run(
         "replay",
         "-d",
-        logs,
+        s.logs(Log().add(old), "earlier"),
         "--to",
         s.out,
         "--format",
@@ -200,8 +199,6 @@ def columns_changed(s):
         "value=avro",
         "--registry",
         url,
-        "--until",
-        1,
     )
     return Job(
         "parquet",
