@@ -33,8 +33,8 @@
       "An earlier release wrote the file, and stored no checksum for it.", \
       "Nothing has to be done. New files get checksums.") \
     X(LEFT_OUT, "left-out", WARNING, \
-      "Something is left out on purpose, such as an internal topic, an earlier history, or a " \
-      "transaction that has not ended.", \
+      "Something is left out on purpose, such as an internal topic, an earlier history, a " \
+      "transaction that has not ended, or the column of a field.", \
       "If you want it, select it as the message says.") \
     X(OFFSETS_PURGED, "offsets-purged", WARNING, \
       "A repartition topic lacks offsets. Kafka Streams deletes the records of such a topic as " \
