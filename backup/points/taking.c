@@ -7,7 +7,7 @@
 #include "consumer/private.h"
 
 enum {
-    WAITING_ROWS_MAX = 100000, /* logs and offsets */
+    WAITING_ROWS_MAX = 600000, /* logs and offsets */
     STABLE_MS = 5000,
     TAKINGS_MAX = 3,
 };
@@ -167,12 +167,27 @@ static int take_waiting(struct krc_recorder *r, struct krc_waiting_point *w,
     return check_partitions_again(r, w, error);
 }
 
-/* If too many wait, the newest gives way: the oldest is the next to become durable. */
+/* The one whose neighbours are closest in time.  Partitions commit at different moments, so the newest
+ * durable point is only as fresh as the gaps are small.  The oldest is the next to become durable. */
+static void thin_waiting(struct krc_recorder *r, int64_t next_ms)
+{
+    size_t chosen = r->count - 1;
+    int64_t least_ms = next_ms - r->waiting[chosen - 1].taken_ms;
+    for (size_t i = 1; i + 1 < r->count; i++)
+        if (r->waiting[i + 1].taken_ms - r->waiting[i - 1].taken_ms < least_ms) {
+            least_ms = r->waiting[i + 1].taken_ms - r->waiting[i - 1].taken_ms;
+            chosen = i;
+        }
+    krc_waiting_free(&r->waiting[chosen]);
+    memmove(&r->waiting[chosen], &r->waiting[chosen + 1],
+            (--r->count - chosen) * sizeof *r->waiting);
+}
+
 static void add_waiting(struct krc_recorder *r, const struct krc_waiting_point *w)
 {
     size_t rows = w->point.log_count + w->point.offsets->count;
     if (r->count == KRC_WAITING_MAX || (r->count > 1 && r->count * rows > WAITING_ROWS_MAX))
-        krc_waiting_free(&r->waiting[--r->count]);
+        thin_waiting(r, w->taken_ms);
     r->waiting[r->count++] = *w;
     if (w->point.reason[0] == '\0')
         r->prefers_proven_ms = krc_proven_lasts_until(r, w);
