@@ -67,6 +67,7 @@ bench: $(BENCH_BIN) $(BUILD)/krc $(BUILD)/examples/checksum ## compares krc with
 	@$(MAKE) -s bench-restore-far >>$B/folders.md
 	@ROUNDS=3 $(MAKE) -s bench-s3 >>$B/folders.md
 	@$(MAKE) -s bench-s3-read >>$B/folders.md
+	@$(MAKE) -s bench-backup >>$B/folders.md
 	@$(MAKE) -s bench-age >>$B/folders.md
 	@$(MAKE) -s bench-checksums >>$B/folders.md
 	@BUILD=$(BUILD) BROKERS=$(BROKERS) JARS=$(JARS) python3 -B bench/peers.py $B/folders.md

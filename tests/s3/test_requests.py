@@ -117,7 +117,9 @@ def test_a_carried_file_comes_back_unless_it_has_expired(cluster, prefix, tmp_pa
     fill(cluster, tmp_path, {"carried-0": [Record(b"secret", timestamp=TIME)]})
     back_up(cluster, "carried", prefix, "-X", "s3.tags=kind=records")
     (name,) = segments(prefix)
-    assert prefix.call("get_object_tagging", name)["TagSet"] == [{"Key": "kind", "Value": "records"}]
+    assert prefix.call("get_object_tagging", name)["TagSet"] == [
+        {"Key": "kind", "Value": "records"}
+    ]
     data = prefix.read(name)
     for cure in ["replay", "--recover"], ["backup", "-b", cluster.bootstrap, "-t", "carried"]:
         prefix.call("delete_object", name)

@@ -88,11 +88,17 @@ def test_a_store_vouches_for_no_other_topic_or_point(cluster, follow, tmp_path):
     for first in 0, 3:
         helper("send", topic, 0, first, 3, 2)
         follow(topic)
-    ids = sorted(json.loads(p)["id"] for p in krc("points", tmp_path / "backup", "-J").stdout.split(b"\n")[:-1])
+    ids = sorted(
+        json.loads(p)["id"]
+        for p in krc("points", tmp_path / "backup", "-J").stdout.split(b"\n")[:-1]
+    )
     assert b"and others from offset" in follow(topic, "--point", ids[0], status=3).stderr
     follow(topic)
     helper("delete", f"spare.{topic}")
-    wait_until("the deletion", lambda: b"spare.vouched" not in krc("topics", "-b", cluster.bootstrap).stdout)
+    wait_until(
+        "the deletion",
+        lambda: b"spare.vouched" not in krc("topics", "-b", cluster.bootstrap).stdout,
+    )
     follow(topic)
     assert values(cluster, f"spare.{topic}") == values(cluster, topic)
     helper("send", f"spare.{topic}", 0, 77, 1, 2)
