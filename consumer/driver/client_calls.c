@@ -125,6 +125,15 @@ static size_t answered(const struct krc_partition_query *queries, size_t count)
     return answered;
 }
 
+/* Both metadata and its last leader say that the partition does not exist. */
+static bool is_disowned(const struct krc_partition_query *query, const struct krc_partition_info *p)
+{
+    const int16_t unknown = KRC_KAFKA_UNKNOWN_TOPIC_OR_PARTITION;
+    return query->last_error == unknown &&
+           (p->error_code == unknown || query->topic->error_code == unknown ||
+            query->topic->is_omitted);
+}
+
 /* Whether to stop waiting: several metadata responses since `before` have shown no leader for the
  * partitions whose queries are not answered. */
 static bool have_no_leader(const struct krc_client *client, uint64_t before,
@@ -136,7 +145,7 @@ static bool have_no_leader(const struct krc_client *client, uint64_t before,
         const struct krc_partition_info *p =
             krc_partition_info(queries[i].topic, queries[i].partition);
         bool has_whom_to_ask = queries[i].type == KRC_QUERY_COMMITTED || /* the coordinator */
-                               (p != NULL && p->leader_id >= 0);
+                               (p != NULL && p->leader_id >= 0 && !is_disowned(&queries[i], p));
         if (queries[i].state != KRC_QUERY_DONE && has_whom_to_ask)
             return false;
     }

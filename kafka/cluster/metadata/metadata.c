@@ -246,8 +246,8 @@ static bool is_waited_for(const struct krc_topic *topic)
 /* An answer with all topics leaves out those that do not exist. */
 static void check_unanswered(const struct krc_metadata *metadata, struct krc_topic *topic)
 {
-    if (metadata->has_all && !metadata->is_partial && !topic->is_answered &&
-        (topic->is_wanted || !topic->is_known))
+    topic->is_omitted = metadata->has_all && !metadata->is_partial && !topic->is_answered;
+    if (topic->is_omitted && (topic->is_wanted || !topic->is_known))
         topic->error_code = KRC_KAFKA_UNKNOWN_TOPIC_OR_PARTITION;
     topic->is_answered = false;
 }

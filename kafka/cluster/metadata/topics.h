@@ -46,6 +46,7 @@ struct krc_topic {
     bool is_wanted;   /* requested by name */
     bool was_asked;   /* by name, in the newest request */
     bool is_answered; /* in the answer being handled */
+    bool is_omitted;  /* by the last answer, which had all topics */
     char name[];
 };
 
