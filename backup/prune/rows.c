@@ -15,6 +15,14 @@ static bool is_row_spent(const struct krc_manifest_history *h, size_t i)
            krc_file_has_expired(h, &h->files[i]);
 }
 
+/* Files by time overlap, so neighbours may have expired in different ranges.  One range has to explain
+ * the joined row. */
+static bool may_join(const struct krc_manifest_history *h, size_t first, size_t last)
+{
+    return is_row_spent(h, first) && is_row_spent(h, last) &&
+           krc_expired_has_file(&h->expired, h->files[first].span.from, h->files[last].span.to);
+}
+
 static int join_rows(struct krc_store *store, const struct krc_manifest_history *h, size_t first,
                      size_t last, krc_error *error)
 {
@@ -27,11 +35,12 @@ static int join_rows(struct krc_store *store, const struct krc_manifest_history 
 static int join_spent_rows(struct krc_store *store, const struct krc_manifest_history *h,
                            krc_error *error)
 {
-    for (size_t first = 0, i = 0; i < h->file_count; i++)
-        if (!is_row_spent(h, i))
-            first = i + 1;
-        else if (i > first && (!is_row_spent(h, i + 1) || i % ROWS_PER_TRANSACTION == 0))
-            KRC_TRY(join_rows(store, h, first, i, error));
+    for (size_t first = 0, last; first < h->file_count; first = last + 1) {
+        for (last = first; last - first < ROWS_PER_TRANSACTION && may_join(h, first, last + 1);)
+            last++;
+        if (last > first)
+            KRC_TRY(join_rows(store, h, first, last, error));
+    }
     return KRC_OK;
 }
 
