@@ -168,14 +168,28 @@ int krc_manifest_open_part(struct krc_manifest **manifest, const char *location,
                            const krc_config *config, const struct krc_manifest_scope *scope,
                            krc_error *error)
 {
+    struct krc_storage *storage = NULL;
+    int rc = krc_storage_open(&storage, location, config, error);
+    if (rc >= 0)
+        return krc_manifest_open_in(manifest, storage, store, config, scope, error);
+    krc_storage_close(storage);
+    *manifest = NULL;
+    return rc;
+}
+
+int krc_manifest_open_in(struct krc_manifest **manifest, struct krc_storage *storage,
+                         const char *store, const krc_config *config,
+                         const struct krc_manifest_scope *scope, krc_error *error)
+{
     struct manifest_loading l = { *manifest = calloc(1, sizeof **manifest), .config = config};
-    if (l.m == NULL)
+    if (l.m == NULL) {
+        krc_storage_close(storage);
         return krc_fail_nomem(error, sizeof *l.m);
+    }
+    l.m->storage = storage;
     l.m->listing.prefix = "";
     l.m->scope = *scope;
-    int rc = krc_storage_open(&l.m->storage, location, config, error);
-    if (rc >= 0)
-        rc = load_manifest(&l, store != NULL && *store != '\0' ? store : NULL, error);
+    int rc = load_manifest(&l, store != NULL && *store != '\0' ? store : NULL, error);
     krc_store_close(l.store);
     krc_buffer_free(&l.image);
     krc_surplus_free(&l.surplus);

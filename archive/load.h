@@ -17,4 +17,9 @@ int krc_manifest_open_part(struct krc_manifest **manifest, const char *location,
                            const krc_config *config, const struct krc_manifest_scope *scope,
                            krc_error *error) KRC_MUST_USE;
 
+/* The same in an open storage, which becomes the manifest's, also after an error. */
+int krc_manifest_open_in(struct krc_manifest **manifest, struct krc_storage *storage,
+                         const char *store, const krc_config *config,
+                         const struct krc_manifest_scope *scope, krc_error *error) KRC_MUST_USE;
+
 #endif

@@ -9,7 +9,7 @@
 #include "base/crc.h"
 
 #define SEAL ",\"crc32\":"
-#define NOT_SEALED "it is damaged, or not krc's; restore _krc/, or use another prefix"
+#define NOT_SEALED "it is damaged, or not krc's; restore _krc/, or run krc repair on a backup"
 
 int krc_sealed_put(struct krc_storage *s, const char *name, const struct krc_strbuf *head,
                    const char *rest, enum krc_put_condition condition, krc_error *error)

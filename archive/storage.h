@@ -6,6 +6,8 @@
 #ifndef KRC_ARCHIVE_STORAGE_H
 #define KRC_ARCHIVE_STORAGE_H
 
+#include <stdatomic.h>
+
 #include "base/arena.h"
 #include "base/strbuf.h"
 
@@ -49,8 +51,9 @@ struct krc_storage {
     char *location;             /* its path or URL, without a slash at the end */
     enum krc_patience patience; /* its owner's choice */
     int64_t held_max; /* the same: `stage` may hold back a file of so many bytes; see `take_held` */
-    struct krc_pool *pool; /* the threads that wait for its server; NULL: it has none */
-    int connections;       /* how many requests they make at once */
+    struct krc_pool *pool;      /* the threads that wait for its server; NULL: it has none */
+    int connections;            /* how many requests they make at once */
+    atomic_bool keeps_versions; /* a removal has only hidden its file */
 };
 
 struct krc_entry {

@@ -12,6 +12,7 @@ const struct cmd_command *const cmd_commands[] = {
     &cmd_files,
     &cmd_points,
     &cmd_prune,
+    &cmd_repair,
     &cmd_restore,
     &cmd_verify,
     &cmd_compare,

@@ -52,11 +52,12 @@ static const char *plural(int64_t count)
 
 static void print_points(const struct krc_backup_status *s)
 {
+    enum { NOTABLE_MS = 60 * 1000 };
     char time[40];
     cmd_format_datetime(s->point_ms >= 0 ? s->point_ms : s->point, time);
     printf("newest point  %s, id %" PRId64 ", %s\n", time, s->point,
            s->is_consistent ? "consistent" : "not proven");
-    if (s->confirmed_ms > s->point_ms) {
+    if (s->confirmed_ms - s->point_ms >= NOTABLE_MS) {
         cmd_format_datetime(s->confirmed_ms, time);
         printf("confirmed     %s, when nothing had changed\n", time);
     }

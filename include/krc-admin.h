@@ -781,6 +781,19 @@ KRC_API int krc_check_backup(const krc_config *config, const char *archive,
 KRC_API void krc_backup_status_free(struct krc_backup_status *status);
 
 /*
+ * Mends a backup, as krc repair does: checks all its files, rebuilds its metadata from what survives, and
+ * records what is gone.  With "bootstrap.servers", it reads damaged or missing records again.  It deletes
+ * nothing, but moves damaged files to _krc/damaged/.  Option:
+ *
+ *     dry-run   change nothing
+ *
+ * Returns the number of its steps, each of which is a finding "repair-step"; 0: the backup is sound.
+ * KRC_E_INCOMPLETE: all steps are done, but records or a point are gone.  KRC_E_BUSY: a backup is running.
+ */
+KRC_API int krc_repair(const krc_config *config, const char *archive, const krc_options *options,
+                       krc_error *error) KRC_MUST_USE;
+
+/*
  * Backs up a cluster's topics, as krc replay --with-groups does: krc_replay with KRC_REPLAY_SEGMENT,
  * and krc_admin_save_groups for the topics of `partitions` and those that `wants` accepts.  The
  * groups are saved once a minute by a second thread, which also calls `wants` and `event`, and again

@@ -45,6 +45,7 @@ void krc_durability_submit(struct krc_partition_writer *w, int64_t offset)
     if (!krc_durability_waits(d))
         set_waiting(w, true);
     follow_ends(w, offset);
+    d->has_reached_end |= w->is_caught_up;
     d->submitted.commits++;
     d->submitted.bytes += w->sink.uncommitted;
     d->submitted.read_ms = d->read_ms;

@@ -24,7 +24,8 @@ struct krc_durability {
     int64_t waiting_ms; /* since when no submitted commit has become durable */
     struct {
         int64_t end, seen_ms;
-    } goal; /* the next `read_ms`, once the position is there */
+    } goal;               /* the next `read_ms`, once the position is there */
+    bool has_reached_end; /* with a commit */
 };
 
 struct krc_patient_ops {

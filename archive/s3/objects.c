@@ -100,7 +100,11 @@ static int put_records(struct krc_storage *s, const char *name, struct krc_bytes
 static int remove_object(struct krc_storage *s, const char *name, krc_error *error)
 {
     struct krc_s3_request r = {"DELETE", name, "remove", .right = "s3:DeleteObject"};
+    char marker[8];
     int rc = krc_s3_send(krc_s3_of(s), &r, error);
+    if (rc >= 0 && krc_s3_header(&r, "x-amz-delete-marker", marker, sizeof marker) &&
+        strcmp(marker, "true") == 0)
+        s->keeps_versions = true;
     return krc_s3_request_end(&r, strcmp(r.code, "NoSuchKey") == 0 ? KRC_OK : rc);
 }
 

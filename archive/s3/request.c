@@ -252,7 +252,9 @@ static int judge(struct s3_attempt *a, int status, krc_error *error)
         return krc_fail(error, KRC_E_REFUSED, "status %d%s; allow %s%s", status, reason, r->right,
                         r->name == NULL ? ", or check the spelling of the bucket and the prefix"
                                         : "");
-    return krc_fail(error, KRC_E_REFUSED, "status %d%s; %s", status, reason, advice_for(r));
+    bool is_of_object = has_code(r, " InvalidObjectState ");
+    return krc_fail(error, is_of_object ? KRC_E_IO : KRC_E_REFUSED, "status %d%s; %s", status,
+                    reason, advice_for(r));
 }
 
 /* ---- All attempts ---------------------------------------------------------------------------- */

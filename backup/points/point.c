@@ -86,8 +86,12 @@ void krc_point_doubt(struct krc_saved_point *point, const char *format, ...)
     va_list arguments;
     if (point->is_doubted_whole)
         return;
+    size_t len = strlen(point->reason); /* that of a topic stays first, if there is room */
+    len = len > 0 && len < sizeof point->reason / 2
+              ? (size_t)(stpcpy(point->reason + len, "; ") - point->reason)
+              : 0;
     va_start(arguments, format);
-    vsnprintf(point->reason, sizeof point->reason, format, arguments);
+    vsnprintf(point->reason + len, sizeof point->reason - len, format, arguments);
     va_end(arguments);
     point->is_doubted_whole = true;
 }

@@ -169,6 +169,16 @@ static int check_saved_records(struct krc_recorder *r, struct krc_waiting_point 
     return KRC_OK;
 }
 
+/* A history that has all of the log has no older records that a tombstone was meant for. */
+static bool is_saved_anew(const struct krc_recorder *r, const struct krc_point_log *log,
+                          const struct krc_log_since *since)
+{
+    const struct krc_point_log *then =
+        krc_point_find_log(&r->shelf.newest, log->topic, log->partition);
+    return then != NULL && then->history > 0 && then->history < log->history &&
+           since->saved.kept_from <= log->start;
+}
+
 static void warn_of_tombstones(const struct krc_recorder *r, const struct krc_point_log *log)
 {
     krc_admin_report(
@@ -208,7 +218,8 @@ static int publish_point(struct krc_recorder *r, struct krc_waiting_point *w, kr
         return KRC_POINT_SPOILED;
     }
     for (struct krc_point_log *log = point->logs; log < point->logs + point->log_count; log++)
-        if (krc_point_check_tombstones(point, log, &r->shelf.newest, krc_now_ms()))
+        if (!is_saved_anew(r, log, &w->since[log - point->logs]) &&
+            krc_point_check_tombstones(point, log, &r->shelf.newest, krc_now_ms()))
             warn_of_tombstones(r, log);
     KRC_TRY(krc_shelf_add(&r->shelf, r->storage, point, error));
     if (!is_proven)

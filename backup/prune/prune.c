@@ -116,7 +116,12 @@ static int expire_files_of(const struct krc_prune_request *r, struct krc_manifes
     int rc = krc_prune_sweep(r, m, error);
     if (rc < 0)
         krc_error_in(error, "the files have expired, but are not all deleted, so prune again");
-    return rc;
+    if (rc < 0 || !m->storage->keeps_versions)
+        return rc;
+    return krc_report(&result->findings, KRC_FOUND_WARNING, KRC_NOWHERE, error,
+                      "%s is in a versioned bucket, so deleted files take their space until a "
+                      "lifecycle rule expires noncurrent versions",
+                      m->storage->location);
 }
 
 /* Points go before the files that only they need.  If they still serve other partitions, they stay, and

@@ -44,9 +44,8 @@ static int take_layout(struct krc_archive_layout *layout, struct krc_store *stor
     return KRC_OK;
 }
 
-/* 0: there is none. */
-static int open_settings(struct krc_store **store, struct krc_storage *storage,
-                         const krc_config *config, krc_error *error)
+int krc_archive_open_settings(struct krc_store **store, struct krc_storage *storage,
+                              const char *store_file, const krc_config *config, krc_error *error)
 {
     char path[4200];
     int has_journals =
@@ -56,8 +55,8 @@ static int open_settings(struct krc_store **store, struct krc_storage *storage,
         KRC_TRY(krc_store_open_in_memory(store, storage->location, error));
         return krc_settings_read(storage, *store, error);
     }
-    if (config->store_file[0] != '\0')
-        snprintf(path, sizeof path, "%s", config->store_file);
+    if (store_file != NULL && *store_file != '\0')
+        snprintf(path, sizeof path, "%s", store_file);
     else
         snprintf(path, sizeof path, "%s/" KRC_STORE_NAME, storage->location);
     int rc = krc_store_open_until(store, path, KRC_STORE_READ_ONLY, &config->interrupt, error);
@@ -69,7 +68,7 @@ int krc_archive_layout_read(struct krc_archive_layout *layout, struct krc_storag
 {
     struct krc_store *store = NULL;
     *layout = (struct krc_archive_layout){0};
-    int rc = open_settings(&store, storage, config, error);
+    int rc = krc_archive_open_settings(&store, storage, config->store_file, config, error);
     if (rc > 0)
         rc = take_layout(layout, store, storage->location, error);
     krc_store_close(store);

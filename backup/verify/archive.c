@@ -25,7 +25,8 @@ struct proving {
     struct krc_checksum last_schema; /* that was checked */
     const struct krc_archived_partition *partition;
     struct krc_archive_summary summary;
-    bool is_damaged; /* that partition */
+    bool is_damaged;    /* that partition */
+    bool was_cut_short; /* its reading, so later files are not proven yet */
     struct krc_archive_flaws flaws;
     const struct krc_manifest *manifest; /* of that partition */
     bool leaves_losses_to_points;
@@ -36,14 +37,29 @@ struct proving {
 #define FINDING(v, kind, spot, ...) \
     krc_report((v)->checks.findings, KRC_FOUND_##kind, spot, (v)->error, __VA_ARGS__)
 
+/* Whether a prune has expired the file with this offset since the manifest was loaded: 1 or 0.  If so, the
+ * offset moves past that file. */
+static int passes_expired_file(const struct proving *v, int64_t *offset, krc_error *error)
+{
+    const struct krc_manifest_history *h = v->partition->history;
+    size_t next = 1;
+    if (h->file_count == 0 || *offset >= v->partition->end)
+        return 0;
+    while (next < h->file_count && h->files[next].row.first_offset <= *offset)
+        next++;
+    int rc = krc_has_expired_meanwhile(h, &(int64_t){h->files[next - 1].row.first_offset}, error);
+    if (rc == 1)
+        *offset = next < h->file_count ? h->files[next].row.first_offset : v->partition->end;
+    return rc;
+}
+
 /* Turns an error about one file into a finding, so that the others are still checked. */
 static int keep_going(struct proving *v, struct krc_spot spot, int rc)
 {
     if (rc != KRC_E_CORRUPT && rc != KRC_E_IO && rc != KRC_E_TOO_LARGE && rc != KRC_E_UNSUPPORTED &&
         rc != KRC_E_INVALID && rc != KRC_E_MISMATCH)
         return rc;
-    if (spot.from >= 0 &&
-        krc_has_expired_meanwhile(v->partition->history, &(int64_t){spot.from}, NULL) == 1)
+    if (spot.from >= 0 && passes_expired_file(v, &(int64_t){spot.from}, NULL) == 1)
         return KRC_OK;
     v->is_damaged = true;
     if (spot.partition >= 0)
@@ -60,7 +76,7 @@ static int take_event(struct proving *v, enum krc_found kind, const struct krc_e
     const struct krc_manifest_history *h = v->partition->history;
     struct krc_archive_flaw flaw = {h, event->from, .to = event->to};
     if (kind == KRC_FOUND_FILE_MISSING || kind == KRC_FOUND_FILE_DAMAGED) {
-        int has_expired = krc_has_expired_meanwhile(h, &(int64_t){event->from}, &v->failure);
+        int has_expired = passes_expired_file(v, &(int64_t){event->from}, &v->failure);
         if (has_expired != 0)
             return has_expired;
         v->is_damaged |= kind == KRC_FOUND_FILE_DAMAGED;
@@ -119,11 +135,9 @@ static int read_records_from(struct proving *v, int64_t *from)
 static int read_all_records(struct proving *v)
 {
     int64_t from = KRC_EARLIEST;
-    int rc;
-    do
-        rc = read_records_from(v, &from);
-    while (rc < 0 && rc != KRC_E_INTERRUPTED &&
-           krc_has_expired_meanwhile(v->partition->history, &from, NULL) == 1);
+    int rc = read_records_from(v, &from);
+    while (rc < 0 && rc != KRC_E_INTERRUPTED && passes_expired_file(v, &from, NULL) == 1)
+        rc = from < v->partition->end ? read_records_from(v, &from) : KRC_OK;
     return rc;
 }
 
@@ -203,7 +217,7 @@ static int check_sums(struct proving *v, struct krc_extents files)
 static int check_all_files(struct proving *v, struct krc_extents *unproven)
 {
     const struct krc_extents *all = &v->partition->extents;
-    bool was_damaged = v->is_damaged;
+    bool was_damaged = v->is_damaged && !v->was_cut_short;
     for (size_t i = 0; i < all->count; i++) {
         const struct krc_manifest_file *file = all->list[i].file;
         if (file->storage == NULL)
@@ -234,10 +248,11 @@ static int check_history(struct proving *v, const struct krc_archived_partition 
         (struct krc_archive_summary){p->history, p->start, p->end, .account = p->history->account};
     bool is_readable =
         krc_manifest_check_readable(p->history->manifest, !v->config->read_uncommitted, NULL) >= 0;
-    KRC_TRY(keep_going(v, KRC_IN_PARTITION(p->place.topic, p->place.partition),
-                       is_readable ? read_all_records(v) : report_lacks(v)));
+    int rc = is_readable ? read_all_records(v) : report_lacks(v);
+    v->was_cut_short = rc == KRC_E_IO;
+    KRC_TRY(keep_going(v, KRC_IN_PARTITION(p->place.topic, p->place.partition), rc));
     KRC_TRY(krc_backup_report_unplaced(v->checks.findings, p, v->error));
-    int rc = check_all_files(v, &unproven);
+    rc = check_all_files(v, &unproven);
     free(unproven.list);
     KRC_TRY(rc);
     if (v->summary.unchecked > 0)
@@ -368,6 +383,13 @@ static int check_saved_files(struct proving *v, struct krc_backup *b)
     return krc_backup_check_saved_names(b, v->error);
 }
 
+/* A topic may be recreated before its file is saved.  A backup's points have what that would have had. */
+static bool is_left_to_points(const struct proving *v, const struct krc_finding *f)
+{
+    return v->leaves_losses_to_points && f->kind == KRC_FOUND_GROUPS_MISSING && f->topic != NULL &&
+           f->topic[0] != '\0';
+}
+
 /* A restore's warnings are about its choices, not about the archive. */
 static int check_as_backup(struct proving *v)
 {
@@ -380,7 +402,7 @@ static int check_as_backup(struct proving *v)
     int rc = check_saved_files(v, &b);
     for (size_t i = 0; rc >= 0 && i < found.count; i++) {
         const struct krc_finding *f = &found.list[i]->finding;
-        if (found.list[i]->released.severity > KRC_SEVERITY_WARNING)
+        if (found.list[i]->released.severity > KRC_SEVERITY_WARNING && !is_left_to_points(v, f))
             rc = krc_report(v->checks.findings, f->kind,
                             KRC_IN_OFFSETS(f->topic, f->partition, f->from, f->to, .file = f->file),
                             v->error, "%s", f->message);

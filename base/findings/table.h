@@ -51,6 +51,9 @@
     X(FILES_SPARED, "files-spared", WARNING, \
       "A prune keeps old files, because their topic is compacted, or their age is unknown.", \
       "If you do not need them, add --force.") \
+    X(REPAIR_STEP, "repair-step", WARNING, \
+      "A repair has changed a file of a backup, or its plan would.", \
+      "Add --execute to carry out a plan. Delete _krc/damaged/ once you no longer need it.") \
     \
     X(LOG_UNPROVEN, "log-unproven", UNPROVEN, \
       "A broker's checkpoints list records that its directory does not have, and the broker did " \
@@ -107,12 +110,12 @@
       "Name all disks or archives with -d, or select only the partitions that are there.") \
     X(FILE_MISSING, "file-missing", INCOMPLETE, \
       "A file that the archive lists is not there, or is too short.", \
-      "Put it back. If you have moved it, name that place with a second -d. If you have deleted " \
+      "Put it back, or run krc repair on a backup. If you have moved it, name that place with a second -d. If you have deleted " \
       "it on purpose, record that with krc prune --missing-only.") \
     X(MANIFEST_OUTDATED, "manifest-outdated", INCOMPLETE, \
       "The archive has newer files or points than its list of files knows. It was probably " \
       "copied while a replay wrote to it.", \
-      "Copy krc.db or _krc/ again from the original.") \
+      "Copy krc.db or _krc/ again from the original. If that is gone, krc repair mends a backup.") \
     X(NOT_CONSISTENT, "not-consistent", INCOMPLETE, \
       "The restore would tear a transaction, or its groups would not agree with its records, or " \
       "its point is not proven.", \
@@ -146,7 +149,8 @@
     \
     X(FILE_DAMAGED, "file-damaged", FAILED, \
       "A checksum is wrong, or a batch, an index or a saved file cannot be read.", \
-      "Replace the file from a copy or another replica. --skip-corrupt reads the rest.") \
+      "Replace the file from a copy or another replica, or run krc repair on a backup. " \
+      "--skip-corrupt reads the rest.") \
     X(TARGET_REFUSES, "target-refuses", FAILED, \
       "A restore cannot begin, because the target lacks a right or a partition, has other " \
       "records, or has settings that would harm the restored ones.", \

@@ -43,7 +43,7 @@ __all__ += ["Translated", "Translation"]
 __all__ += ["ArchiveFile", "ArchiveFiles", "Backup", "Presence", "Verification", "Verified",
             "back_up", "list_files", "verify_archive"]
 __all__ += ["RestorePoint", "list_points", "Pruned", "Pruning", "prune"]
-__all__ += ["BackupStatus", "check_backup", "run_backup"]
+__all__ += ["BackupStatus", "check_backup", "repair", "run_backup"]
 
 if _typing.TYPE_CHECKING:
     from ._admin import Admin, Plan, Restore
@@ -55,7 +55,7 @@ if _typing.TYPE_CHECKING:
                                Presence, Pruned, Restored, RestoreFinding, RestorePoint, Severity,
                                Transaction, TransactionalId, TransactionState, TransactionSummary,
                                Translated, Verdict, Verified)
-    from ._backup import check_backup, run_backup
+    from ._backup import check_backup, repair, run_backup
 else:
     def __getattr__(name: str) -> object:
         """Imports the admin part at its first use, so that a consumer does not pay for it."""

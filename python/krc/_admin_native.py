@@ -204,6 +204,7 @@ FUNCTIONS: dict[str, tuple[Any, ...]] = {  # the result, then the parameters
     "krc_findings_add_plan": (None, P, P),
     "krc_findings_add_translation": (None, P, P),
     "krc_run_backup": (c_int, P, c_char_p, P, ERROR),
+    "krc_repair": (c_int, P, c_char_p, P, ERROR),
     "krc_check_backup": (c_int, P, c_char_p, P, OUT, ERROR),
     "krc_backup_status_free": (None, P),
     "krc_back_up": (c_int, P, POINTER(_native.ReplayOptions), ERROR),

@@ -1,4 +1,4 @@
-"""Backs up a cluster, and says whether the backup is well."""
+"""Backs up a cluster, says whether the backup is well, and repairs it."""
 
 import ctypes
 import threading
@@ -53,6 +53,24 @@ def names_of(topics: str | Iterable[str]) -> list[str]:
     return [topics] if isinstance(topics, str) else [*topics]
 
 
+def call_with_findings(
+    config: Config, findings: Findings | None, function: Callable[..., int], *arguments: object
+) -> int:
+    """For a function that has added the causes of its error to the findings."""
+
+    code = 0
+
+    def call(error: _native.Error) -> int:
+        nonlocal code
+        code = function(config.pointer, *arguments, error)
+        if code < 0 and findings is not None and findings.verdict(strict=True):
+            raise exception_of(error)
+        return code
+
+    config.long_call(call)
+    return code
+
+
 def run_backup(
     properties: Properties,
     *,
@@ -93,15 +111,9 @@ def run_backup(
         def report(_: object, progress: Any) -> None:
             watch.guard(on_progress, Progress(*values_of(progress.contents.read.contents)))
 
-        def run(error: _native.Error) -> int:
-            code: int = lib.krc_run_backup(config.pointer, text(to), options, error)
-            if code < 0 and findings is not None and findings.verdict(strict=True):
-                raise exception_of(error)  # its causes are findings already
-            return code
-
         callback = native.OnProgress(report)
         lib.krc_options_set_progress(options, callback, None)
-        config.long_call(run)
+        call_with_findings(config, findings, lib.krc_run_backup, text(to), options)
 
 
 def check_backup(
@@ -123,3 +135,23 @@ def check_backup(
     options = Options(max_age_ms=max_age_ms).select(partitions)
     config.long_call(lib.krc_check_backup, config.pointer, text(archive), options, found)
     return row_of(BackupStatus, ctypes.cast(found, ctypes.POINTER(native.BackupStatus)).contents)
+
+
+def repair(
+    archive: Path,
+    partitions: Selection | None = None,
+    *,
+    execute: bool = False,
+    properties: Properties | None = None,
+    config_file: Path | None = None,
+    findings: Findings | None = None,
+) -> int:
+    """Mends a backup, as `krc repair` does; without `execute`, it only plans that.
+
+    With "bootstrap.servers" among the properties, it reads damaged or missing records again.
+    Returns the number of steps, which `findings` gets as "repair-step"; 0 means that the backup is
+    sound.  IncompleteError means that all steps are done, but records or a point are gone.
+    """
+    config = Config(properties or {}, config_file, None, findings)
+    options = Options(dry_run=not execute).select(partitions)
+    return call_with_findings(config, findings, lib.krc_repair, text(archive), options)

@@ -1,6 +1,6 @@
 /*
  * The scripted brokers, on local sockets, as a cluster that a backup outlives.  It prints its address,
- * and then answers each line of standard input with one line.  cluster.py describes the lines.
+ * and then answers each line of standard input with one line.  model.py describes the lines.
  */
 #include <signal.h>
 #include <stdio.h>

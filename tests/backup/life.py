@@ -1,4 +1,4 @@
-"""A backup's life, by a seed: the cluster changes, and krc backs it up, prunes, verifies and repairs.
+"""A backup's life, by a seed: the cluster changes, and krc backs up, prunes and repairs.
 
     life.py [--released] FIRST-SEED [LAST-SEED]
 
@@ -49,7 +49,9 @@ class Life(Scene):
 
     def place(self, *, compacted=None):
         topics = self.cluster.topics
-        places = [p for p in self.cluster.places() if compacted in (None, topics[p[0]].is_compacted)]
+        places = [
+            p for p in self.cluster.places() if compacted in (None, topics[p[0]].is_compacted)
+        ]
         return self.random.choice(places) if places else None
 
     def produce(self):
@@ -159,7 +161,9 @@ class Life(Scene):
 
         before, stable = self.begin_run()
         states, self.must_lose = [before], False
-        self.end_run(self.trapped(self.words(), self.random.randint(1, 60), meanwhile), states, stable)
+        self.end_run(
+            self.trapped(self.words(), self.random.randint(1, 60), meanwhile), states, stable
+        )
 
     def run_with_others(self):
         if not self.has_run or self.is_released:
@@ -181,7 +185,9 @@ class Life(Scene):
         done = self.restore("--point", point["id"])
         self.note("restore", point["id"], done.status)
         assert done.status == 0, done
-        assert not (fault := fault_of(self.target.dump(), states or self.states[point["id"]])), fault
+        assert not (fault := fault_of(self.target.dump(), states or self.states[point["id"]])), (
+            fault
+        )
 
     def check_some_point(self):
         if self.has_run:
@@ -191,11 +197,14 @@ class Life(Scene):
         if self.has_run:
             how = ("--before", "@-90d") if self.is_released else ("--keep", "1s")
             self.note("prune:", krc("prune", self.archive, *how, "--execute", status=0))
-            self.check_point(self.points()[-1 if self.is_released else 0])
+            consistent = [point for point in self.points() if point["consistent"]]
+            self.check_point(consistent[-1 if self.is_released else 0])
 
     def verify(self):
         if self.has_run:
             self.note("verify:", krc("verify", "-d", self.archive, status=0))
+        if self.has_run and not self.is_released and not self.was_killed:
+            assert "needs no repair" in (done := self.repair(status=0)).err, done
 
     def check_no_wrong_restore(self, archive):
         """Verify may pass only if all points restore."""
@@ -215,13 +224,16 @@ class Life(Scene):
         left = files[: self.random.choice([0, 1, 1, 2, len(files) // 2])]
         self.note("copy without", left)
         shutil.rmtree(copy, ignore_errors=True)
-        shutil.copytree(self.archive, copy, ignore=lambda d, ns: [n for n in ns if Path(d, n) in left])
+        shutil.copytree(
+            self.archive, copy, ignore=lambda d, ns: [n for n in ns if Path(d, n) in left]
+        )
         if not left:
             krc("verify", "-d", copy, status=0)
         self.check_no_wrong_restore(copy)
 
     def spoil(self):
-        path = self.random.choice(self.files(self.random.choice(["**/*", "*/*.log"])) or self.files())
+        pattern = self.random.choice(["**/*", "*/*.log*", "_krc/commits/**/*"])
+        path = self.random.choice(self.files(pattern) or self.files())
         how = self.random.choice(["flip", "truncate", "empty", "delete", "stray"])
         data = bytearray(path.read_bytes())
         self.note(how, path)
@@ -238,9 +250,11 @@ class Life(Scene):
     def damage_and_repair(self):
         if not self.has_run or self.is_released:
             return
-        self.spoil()
+        for _ in range(self.random.choice([1, 1, 3])):
+            self.spoil()
         self.check_no_wrong_restore(self.archive)
-        done = krc("repair", self.archive, "-b", self.source.address, "--execute")
+        plan = self.repair()
+        done = self.repair("--execute", status=plan.status)
         self.note("repair:", done)
         assert done.status in (0, 3), done
         self.may_lose, self.lost_logs = True, []
@@ -251,7 +265,8 @@ class Life(Scene):
 
     def live(self):
         steps = [self.run] * 4 + [self.run_disturbed] * 3 + [self.run_killed, self.run_with_others]
-        steps += [self.check_some_point, self.prune, self.verify, self.copy]  # REPAIR
+        steps += [self.check_some_point, self.prune, self.verify, self.copy]
+        steps += [self.damage_and_repair] * 2
         for _ in range(STEPS):
             for _ in range(self.random.randint(0, 8)):
                 self.change()
@@ -277,7 +292,7 @@ def main(*words):
             live(folder, seed, is_released="--released" in words)
             shutil.rmtree(folder)
         except AssertionError as error:
-            print(f"FAILED in {folder}: {str(error)[:1500]}\n")
+            print(f"FAILED in {folder}: {str(error)[:300]}\n...{str(error)[-1500:]}\n")
             failed.append(seed)
     print("failed seeds:", failed)
     return bool(failed)

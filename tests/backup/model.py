@@ -2,7 +2,8 @@
 
 The lines of cluster.c, in which PLACE is a topic and a partition:
 
-    create TOPIC PARTITIONS    delete TOPIC    clear    grow TOPIC PARTITIONS    set TOPIC NAME VALUE
+    create TOPIC PARTITIONS    delete TOPIC    clear
+    grow TOPIC PARTITIONS      set TOPIC NAME VALUE
     hide TOPIC 0|1 (the newest topic)          lead PLACE NODE (-1: none)
     produce PLACE PRODUCER TIME KEY VALUE...   mark PLACE PRODUCER 0|1 (abort or commit)
     ongoing PRODUCER... (those that the coordinators list)
@@ -11,6 +12,7 @@ The lines of cluster.c, in which PLACE is a topic and a partition:
 """
 
 import copy
+import hashlib
 import itertools
 import os
 import subprocess
@@ -127,9 +129,14 @@ class Cluster:
         self.brokers.tell("set", name, setting, value)
         self.topics[name].settings[setting] = str(value)
 
+    def value(self, padding):
+        """Its padding can hardly be compressed."""
+        number = next(self.values)
+        return f"v{number}" + hashlib.shake_128(b"%d" % number).hexdigest(padding // 2)
+
     def produce(self, place, keys="k", *, producer=0, time=NOW_MS, padding=0, is_listed=True):
         log = self.log(place)
-        pairs = [(key, f"v{next(self.values)}" + "x" * padding) for key in keys]
+        pairs = [(key, self.value(padding)) for key in keys]
         self.brokers.tell("produce", *place, producer, time, *itertools.chain(*pairs))
         records = [f"{key}={value}@{time}" for key, value in pairs]
         log.batches.append(Batch(log.end, records, producer, "open" if producer else "committed"))
@@ -229,7 +236,11 @@ def fault_of(restored, states, only=None):
             if name in restored
         )
 
-    for what, agrees in ("records", has_records), ("groups", has_groups), ("settings", has_settings):
+    for what, agrees in (
+        ("records", has_records),
+        ("groups", has_groups),
+        ("settings", has_settings),
+    ):
         if not of_some(agrees):
             return f"its {what} are wrong: {restored}\nthe cluster had: {states}"
     return None

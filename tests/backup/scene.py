@@ -1,15 +1,16 @@
-"""A cluster, its backup, and an empty cluster to restore into; and the commands that act on them."""
+"""A cluster, its backup, an empty cluster to restore into, and the commands that act on them."""
 
 import contextlib
 import json
 import os
 import signal
 import subprocess
+import time
 from dataclasses import dataclass
 
 from model import KRC, Brokers, Cluster, fault_of
 
-TIMEOUT_S = 120
+TIMEOUT_S = 60
 
 
 @dataclass
@@ -43,8 +44,9 @@ def release(process):
 def finish(process):
     try:
         out, err = process.communicate(timeout=TIMEOUT_S)
-    finally:
+    except subprocess.TimeoutExpired:
         process.kill()
+        raise AssertionError(f"it does not end: {process.communicate()}") from None
     return Done(process.returncode, out, err)
 
 
@@ -61,6 +63,25 @@ class Scene(contextlib.ExitStack):
         self.source, self.target = self.enter_context(Brokers()), self.enter_context(Brokers())
         self.cluster = Cluster(self.source)
 
+    def produce_everywhere(self, keys="kl"):
+        for place in self.cluster.places():
+            self.cluster.produce(place, keys)
+
+    def follow(self, *more):
+        """A backup that runs until the scene ends."""
+        process = release(start(*self.backup_words("--follow", *more)))
+        self.callback(
+            lambda: process.returncode is None and (process.kill(), process.communicate())
+        )
+        return process
+
+    def wait_for_point(self, after=0):
+        deadline = time.monotonic() + TIMEOUT_S
+        while not (new := [p for p in self.points() if p["id"] > after]):
+            assert time.monotonic() < deadline
+            time.sleep(0.1)
+        return new[-1]
+
     def backup_words(self, *more):
         return "backup", "-b", self.source.address, "--to", self.archive, *more
 
@@ -72,8 +93,11 @@ class Scene(contextlib.ExitStack):
     def back_up(self, *more, status=0):
         return krc(*self.backup_words(*more), status=status)
 
+    def repair(self, *more, status=None):
+        return krc("repair", self.archive, "-b", self.source.address, *more, status=status)
+
     def trapped(self, words, responses, meanwhile=None):
-        """Stops the command after so many responses and calls `meanwhile`; without that, kills it."""
+        """After so many responses, stops the command during `meanwhile`, or else kills it."""
         process = start(*words)
         how = signal.SIGSTOP if meanwhile else signal.SIGKILL
         self.source.tell("trap", process.pid, int(how), responses)
@@ -92,7 +116,9 @@ class Scene(contextlib.ExitStack):
         return [json.loads(line) for line in done.out.splitlines()]
 
     def status(self, *more, status=0):
-        return json.loads(krc("status", self.archive, "-J", *more, status=status).out.split("\n")[0])
+        return json.loads(
+            krc("status", self.archive, "-J", *more, status=status).out.split("\n")[0]
+        )
 
     def restore_words(self, *more, archive=None):
         """The scripted brokers know only one transactional id."""
@@ -107,7 +133,9 @@ class Scene(contextlib.ExitStack):
         """It must give this state, or else the present one."""
         topics = [word for topic in only or () for word in ("-t", topic)]
         done = self.restore(*more, *topics, status=0)
-        assert not (fault := fault_of(self.target.dump(), [state or self.cluster.topics], only)), fault
+        assert not (fault := fault_of(self.target.dump(), [state or self.cluster.topics], only)), (
+            fault
+        )
         return done
 
     def files(self, pattern="**/*"):

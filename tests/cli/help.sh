@@ -7,7 +7,7 @@ me=tests/cli/help.sh
 # ---- --help, krc help, krc COMMAND --help
 run 0 --help
 commands=$(sed -n 's/^  krc \([a-z]*\) .*/\1/p' "$dir/out")
-same 'commands' 'read replay backup status files points prune restore verify compare topics txns watch report offsets' "$(echo $commands)"
+same 'commands' 'read replay backup status files points prune repair restore verify compare topics txns watch report offsets' "$(echo $commands)"
 cp "$dir/out" "$dir/whole"
 for all in help -h; do
     run 0 $all
@@ -41,7 +41,7 @@ while IFS='|' read -r typed message; do
     expect 2 '' "krc: $message$more" $typed
 done <<'END'
 raed|unknown command "raed"; did you mean "read"?
-consume|unknown command "consume": use one of read, replay, backup, status, files, points, prune, restore, verify, compare, topics, txns, watch, report, offsets
+consume|unknown command "consume": use one of read, replay, backup, status, files, points, prune, repair, restore, verify, compare, topics, txns, watch, report, offsets
 help topic|unknown command "topic"; did you mean "topics"?
 -b x:1 -t y|no command before -b: use krc read -b ...
 -L -b x:1|unknown flag -L: krc topics lists topics; krc offsets groups lists groups

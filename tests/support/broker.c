@@ -76,7 +76,7 @@ static struct krc_metadata_partition describe_partition(struct world_topic *topi
 static struct krc_metadata_topic describe_topic(struct krc_bytes name, int16_t version)
 {
     struct world_topic *topic = world_find(name);
-    if (world.is_hidden && topic == &world.topics[world.topic_count - 1])
+    if (world.is_hidden && topic == &world.topics[world.topic_count - 1] && topic->error_code == 0)
         topic = NULL;
     if (topic == NULL || topic->error_code != 0)
         return (struct krc_metadata_topic){

@@ -151,6 +151,13 @@ static void call_with_cluster(void)
                                        .partitions = &part,
                                        .partition_count = 1};
     SUCCEEDS(krc_back_up, config, &backup);
+    char *to = strdup(tempdir_path("cluster-backup"));
+    struct krc_backup_status *status;
+    SUCCEEDS(krc_run_backup, config, to, NULL);
+    SUCCEEDS(krc_check_backup, config, to, NULL, &status);
+    SUCCEEDS(krc_repair, config, to, NULL);
+    krc_backup_status_free(status);
+    free(to);
 }
 
 static void call_embedded(void)

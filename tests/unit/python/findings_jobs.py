@@ -41,6 +41,7 @@ def words_of(job):
         "backup": ["replay", "-t", first, "--to", second, "--format", "segment", "--with-groups"],
         "cluster": ["backup", "-t", first, "--to", second],
         "status": ["status", first, "--max-age", f"{second[:-3]}s"],
+        "repair": ["repair", first],
         "verify": ["verify", "-d", first],
         "files": ["files", first],
         "points": ["points", first],
@@ -116,6 +117,8 @@ def by_python(job):
                 krc.run_backup(job.properties, topic=job.first, to=job.second, findings=findings)
             case "status":
                 krc.check_backup(job.first, max_age_ms=job.second, **how)
+            case "repair":
+                krc.repair(job.first, **how)
             case "verify":
                 krc.verify_archive(job.first, **how)
             case "files":

@@ -126,6 +126,14 @@ static int check_backup(const char *archive, const char *max_age_ms)
     return 0;
 }
 
+static int plan_repair(const char *archive)
+{
+    TRY(krc_options_set(options, "dry-run", "true", &error));
+    return krc_repair(config, archive, options, &error) < 0 && !krc_findings_verdict(findings, true)
+               ? -1
+               : 0;
+}
+
 static int open_both(const char *copy)
 {
     TRY(krc_admin_open(&admin, config, &error));
@@ -166,6 +174,7 @@ static int run(const char *verb, char *first, char *second, char **properties)
            : strcmp(verb, "backup") == 0    ? replay_as(KRC_REPLAY_SEGMENT, first, second)
            : strcmp(verb, "cluster") == 0   ? back_up(first, second)
            : strcmp(verb, "status") == 0    ? check_backup(first, second)
+           : strcmp(verb, "repair") == 0    ? plan_repair(first)
            : strcmp(verb, "restore") == 0   ? plan_restore(first, second)
            : strcmp(verb, "compare") == 0   ? compare(first, second)
            : strcmp(verb, "translate") == 0 ? translate(first, second)

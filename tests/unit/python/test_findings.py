@@ -244,6 +244,13 @@ def files_spared(s):
     return Job("prune", s.archive(log=log), FAR_FUTURE_MS)
 
 
+@row(0)
+def repair_step(s):
+    with min(s.archive().glob("*/*.log")).open("ab") as file:
+        file.write(b"more")
+    return Job("repair", s.out)
+
+
 # ---- Doubts
 
 
@@ -367,7 +374,8 @@ def point_damaged(s):
 
 @row(3)
 def run_failed(s):
-    run("backup", "-b", s.cluster()["bootstrap.servers"], "--to", s.out, "-t", "t", "-t", "u", status=1)
+    address = s.cluster()["bootstrap.servers"]
+    run("backup", "-b", address, "--to", s.out, "-t", "t", "-t", "u", status=1)
     return Job("status", s.out, 3_600_000)
 
 

@@ -179,7 +179,7 @@ static void go_on_and_purge(void)
 }
 
 /* In a new archive the replay begins later, and in an older one it meets a loss. */
-START_TEST(a_purge_spoils_a_point_only_if_its_groups_need_those_records)
+START_TEST(a_purge_spoils_a_point_even_if_its_groups_have_read_those_records)
 {
     for (int i = 0; i < 4; i++) {
         bool continues = i / 2, is_needed = i % 2;
@@ -192,7 +192,7 @@ START_TEST(a_purge_spoils_a_point_only_if_its_groups_need_those_records)
                change = go_on_and_purge, p0->committed = 4);
         back_up();
         const struct krc_restore_point *first = krc_restore_point_at(points, continues);
-        ck_assert_msg(first->is_consistent == !is_needed, "%d: %s", i, first->reason);
+        ck_assert_msg(!first->is_consistent, "%d: %s", i, first->reason);
         if (is_needed)
             check_says(plan_of(beside("point", "latest")), "t-0 before offset 9 were deleted");
     }
@@ -477,7 +477,7 @@ END_TEST
 int main(void)
 {
     const TTest *const tests[] = {
-        a_purge_spoils_a_point_only_if_its_groups_need_those_records,
+        a_purge_spoils_a_point_even_if_its_groups_have_read_those_records,
         records_that_were_gone_before_a_point_do_not_spoil_it,
         a_group_skips_nothing_that_came_after_its_point,
         no_point_has_a_group_without_the_new_topic_of_its_results,

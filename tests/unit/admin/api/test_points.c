@@ -204,11 +204,13 @@ START_TEST(a_point_belongs_to_its_history)
     LOCKED(world_truncate(p0, 0), world_lead(p0, p0->leader), put_plain(p0, 12));
     back_up();
     ck_assert_uint_eq(krc_restore_point_count(points), 2);
-    FAILS(plan_with("point", id_of(1)), KRC_E_MISMATCH, "another history of t-0");
+    OK(plan_with("point", id_of(1)));
+    ck_assert_int_eq(krc_restore_at(restore, 0)->records, 10);
     OK(plan_with("point", id_of(2)));
     LOCKED(world_recreate(world.topics), put_plain(p0, 20));
     back_up();
-    FAILS(plan_with("point", id_of(2)), KRC_E_MISMATCH, "another history of t-0");
+    OK(plan_with("point", id_of(2)));
+    ck_assert_int_eq(krc_restore_at(restore, 0)->records, 12);
 }
 END_TEST
 

@@ -1,0 +1,127 @@
+/*
+ * krc_repair.  Each step leaves an archive that the next repair can go on with: points get their doubts
+ * before a journal records the loss, and a file exists before a commit names it.
+ */
+#include <stdio.h>
+
+#include "archive/witness.h"
+#include "backup/repair/changes.h"
+#include "backup/run/record.h"
+#include "base/bytes.h"
+#include "consumer/config/findings.h"
+#include "output/targets/lock.h"
+
+/* A damaged record says nothing, and the repair sets it aside. */
+static int refuse_running_backup(struct krc_repairing *r)
+{
+    struct krc_run_record record = {0};
+    int rc = krc_run_record_read(&record, r->storage, r->error);
+    krc_loss_tally_free(&record.reported);
+    if (rc <= 0 || record.ended_ms > 0 || krc_run_was_killed(&record))
+        return rc == KRC_E_CORRUPT ? KRC_OK : rc;
+    return krc_fail(r->error, KRC_E_BUSY,
+                    "a backup is writing to %s: stop it, or wait for its end, and repair again",
+                    r->storage->location);
+}
+
+static int lock_out_replays(struct krc_repairing *r, struct krc_lock *lock)
+{
+    int64_t bytes;
+    int rc = r->executes && krc_storage_has(r->storage, KRC_HAS_PATHS)
+                 ? r->storage->ops->stat(r->storage, KRC_LOCK_NAME, &bytes, r->error)
+                 : 0;
+    return rc <= 0 ? rc
+                   : krc_lock_take(lock, krc_repair_path(r, KRC_LOCK_NAME), "in",
+                                   r->storage->location, r->error);
+}
+
+static void number_repair(struct krc_repairing *r)
+{
+    const struct krc_listing earlier =
+        krc_listing_part(&r->listing, (struct krc_listing){.prefix = KRC_DAMAGED});
+    for (size_t i = 0; i < earlier.count; i++)
+        r->number = krc_greatest(r->number,
+                                 strtoll(earlier.entries[i].name + strlen(KRC_DAMAGED), NULL, 10));
+    r->number = krc_least(r->number, INT32_MAX) + 1;
+}
+
+/* A store describes all partitions or none. */
+static int leave_unselected(struct krc_repairing *r)
+{
+    size_t left = 0;
+    for (struct krc_mended_partition *p = r->partitions; p < r->partitions + r->count; p++)
+        left += p->is_left = !krc_options_cover(r->options, p->topic, p->partition);
+    if (left > 0 && left == r->count)
+        return krc_fail(r->error, KRC_E_NOT_FOUND,
+                        "%s has none of the selected partitions: krc topics -d lists those it has",
+                        r->storage->location);
+    if (left > 0 && !krc_repair_has_journals(r))
+        return krc_fail(r->error, KRC_E_INVALID,
+                        "all topics of %s have one list of files: repair it without a selection",
+                        r->storage->location);
+    return KRC_OK;
+}
+
+static int repair_archive(struct krc_repairing *r, const char *archive, struct krc_lock *lock)
+{
+    if (archive == NULL || archive[0] == '\0')
+        return krc_fail(r->error, KRC_E_INVALID,
+                        "nothing to repair: name a directory, or s3://BUCKET/PREFIX");
+    KRC_TRY(krc_storage_open(&r->storage, archive, r->config, r->error));
+    KRC_TRY(refuse_running_backup(r));
+    KRC_TRY(lock_out_replays(r, lock));
+    KRC_TRY(krc_storage_list(r->storage, &r->listing, r->error));
+    number_repair(r);
+    KRC_TRY(krc_repair_load(r));
+    KRC_TRY(krc_repair_list_histories(r));
+    KRC_TRY(krc_repair_read_points(r));
+    KRC_TRY(leave_unselected(r));
+    KRC_TRY(krc_repair_set_damaged_aside(r));
+    KRC_TRY(krc_repair_files(r));
+    KRC_TRY(krc_repair_points(r));
+    return krc_repair_journals(r);
+}
+
+static int judge_repair(const struct krc_repairing *r)
+{
+    const struct krc_restore_finding *failure =
+        krc_findings_first(&r->findings, KRC_SEVERITY_OBSTACLE);
+    const struct krc_restore_finding *lack =
+        krc_findings_first(&r->findings, KRC_SEVERITY_INCOMPLETE);
+    if (lack == NULL)
+        return r->steps;
+    return krc_fail(r->error, failure != NULL ? KRC_E_IO : KRC_E_INCOMPLETE, "%s",
+                    (failure != NULL ? failure : lack)->message);
+}
+
+int krc_repair(const krc_config *config, const char *archive, const krc_options *options,
+               krc_error *error)
+{
+    krc_error why = {0};
+    struct krc_lock lock = {.fd = -1};
+    KRC_TRY(krc_options_check(
+        options, KRC_USES(DRY_RUN) | KRC_USES(FILTER) | KRC_USES(SELECTION) | KRC_USES(PROGRESS),
+        "krc_repair", error));
+    struct krc_repairing r = {config,
+                              options,
+                              !krc_option_number(options, KRC_OPTION_DRY_RUN),
+                              krc_findings_for(config),
+                              &why,
+                              .listing.prefix = "",
+                              .damaged.prefix = ""};
+    int rc = repair_archive(&r, archive, &lock);
+    if (rc < 0 && r.findings.parent != NULL)
+        krc_findings_add_error(r.findings.parent, &why);
+    if (rc >= 0)
+        rc = judge_repair(&r);
+    krc_admin_close(r.admin);
+    krc_repair_free_table(&r);
+    krc_store_close(r.store);
+    krc_manifest_close(r.manifest);
+    krc_listing_free(&r.damaged);
+    krc_listing_free(&r.listing);
+    krc_lock_release(&lock, false);
+    krc_storage_close(r.storage);
+    krc_findings_clear(&r.findings);
+    return krc_return(rc, &why, error);
+}

@@ -1,0 +1,145 @@
+/*
+ * A bucket cannot rename, so a file is copied there before it is removed.
+ */
+#include "backup/repair/changes.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+
+#include "base/bytes.h"
+#include "output/targets/aside.h"
+
+int krc_repair_step(struct krc_repairing *r, struct krc_spot spot, const char *format, ...)
+{
+    char text[sizeof r->error->message];
+    va_list arguments;
+    va_start(arguments, format);
+    vsnprintf(text, sizeof text, format, arguments);
+    va_end(arguments);
+    r->steps += r->steps < INT32_MAX;
+    return KRC_REPAIR_FINDS(r, REPAIR_STEP, spot, "%s%s", r->executes ? "" : "would ", text);
+}
+
+const char *krc_repair_path(struct krc_repairing *r, const char *name)
+{
+    size_t size = strlen(r->storage->location) + strlen(name) + 2;
+    char *path = krc_arena_take(&r->texts, size);
+    if (path != NULL)
+        snprintf(path, size, "%s/%s", r->storage->location, name);
+    return path != NULL ? path : r->storage->location;
+}
+
+/* ---- Copying --------------------------------------------------------------------------------- */
+
+static int pour_into(struct krc_file *file, struct krc_storage *from, const char *name,
+                     int64_t bytes, krc_error *error)
+{
+    enum { PIECE_BYTES = 8 << 20 };
+    struct krc_buffer piece = {0};
+    int rc = KRC_OK;
+    for (int64_t at = 0; rc >= 0 && at < bytes; at += (int64_t)piece.len) {
+        piece.len = 0;
+        rc = from->ops->read_at(from, name, at, (size_t)krc_least(bytes - at, PIECE_BYTES), &piece,
+                                error);
+        if (rc >= 0 && piece.len == 0)
+            rc = krc_fail(error, KRC_E_IO, "%s/%s has changed during the repair: run it again",
+                          from->location, name);
+        if (rc >= 0)
+            rc = file->storage->ops->write(file, (struct krc_bytes){piece.data, piece.len}, error);
+    }
+    krc_buffer_free(&piece);
+    return rc;
+}
+
+static int stage_copy(struct krc_file *file, struct krc_storage *from, const char *name,
+                      int64_t bytes, struct krc_strbuf *receipt, krc_error *error)
+{
+    const struct krc_storage_ops *ops = file->storage->ops;
+    KRC_TRY(ops->begin(file, error));
+    KRC_TRY(pour_into(file, from, name, bytes, error));
+    KRC_TRY(ops->stage(file, error));
+    krc_build(receipt, "{");
+    KRC_TRY(ops->receipt(file, receipt, error));
+    krc_build(receipt, "}");
+    return krc_strbuf_check(receipt, error);
+}
+
+int krc_repair_copy(struct krc_repairing *r, struct krc_storage *from, const char *name,
+                    int64_t bytes, const char *new_name)
+{
+    struct krc_file file = {r->storage, .mode = KRC_FILE_SHARED};
+    struct krc_strbuf text = {0};
+    struct krc_json *receipt = NULL;
+    if (!r->executes)
+        return KRC_OK;
+    if (bytes == 0)
+        return krc_repair_put(r, new_name, krc_bytes_of(""));
+    snprintf(file.name, sizeof file.name, "%s", new_name);
+    int rc = stage_copy(&file, from, name, bytes, &text, r->error);
+    r->storage->ops->end(&file, rc < 0);
+    if (rc >= 0 && (rc = krc_json_parse(&receipt, krc_built_bytes(&text), r->error)) >= 0) {
+        file.receipt = receipt;
+        rc = r->storage->ops->publish(&file, r->error);
+    }
+    krc_json_free(receipt);
+    krc_strbuf_free(&text);
+    return rc <= KRC_PUBLISHED
+               ? rc
+               : krc_fail(r->error, KRC_E_IO,
+                          "cannot create %s/%s: stop all backups to that place, and "
+                          "repair it again",
+                          r->storage->location, new_name);
+}
+
+int krc_repair_put(struct krc_repairing *r, const char *name, struct krc_bytes content)
+{
+    return r->executes ? r->storage->ops->put(r->storage, name, content, KRC_REPLACE, r->error) : 0;
+}
+
+/* ---- Setting aside --------------------------------------------------------------------------- */
+
+static struct krc_object_name name_when_aside(const struct krc_repairing *r, const char *name)
+{
+    struct krc_object_name aside;
+    snprintf(aside.text, sizeof aside.text, KRC_DAMAGED "%lld/%.590s", (long long)r->number, name);
+    return aside;
+}
+
+static int move_aside(struct krc_repairing *r, const char *name, const char *new_name)
+{
+    struct krc_storage *s = r->storage;
+    int64_t bytes;
+    int rc = s->ops->stat(s, name, &bytes, r->error);
+    if (rc <= 0)
+        return rc;
+    if (!krc_storage_has(s, KRC_HAS_PATHS)) {
+        KRC_TRY(krc_repair_copy(r, s, name, bytes, new_name));
+        return s->ops->remove(s, name, r->error);
+    }
+    rc = krc_set_aside(s, name, new_name, false, r->error);
+    return rc != 0 ? rc
+                   : krc_fail(r->error, KRC_E_IO,
+                              "%s/%s is behind a symbolic link, where krc changes nothing: move it "
+                              "away yourself",
+                              s->location, name);
+}
+
+int krc_repair_set_aside(struct krc_repairing *r, const char *name, const char *why)
+{
+    const struct krc_object_name aside = name_when_aside(r, name);
+    const char *path = krc_repair_path(r, name);
+    if (r->executes)
+        KRC_TRY(move_aside(r, name, aside.text));
+    return krc_repair_step(r, KRC_IN_TOPIC("", .file = path),
+                           "set %s aside, in " KRC_DAMAGED "%lld/: %s", path, (long long)r->number,
+                           why);
+}
+
+int krc_repair_shorten(struct krc_repairing *r, const char *name, int64_t bytes, const char *why)
+{
+    const char *path = krc_repair_path(r, name);
+    KRC_TRY(krc_repair_set_aside(r, name, why));
+    KRC_TRY(krc_repair_copy(r, r->storage, name_when_aside(r, name).text, bytes, name));
+    return krc_repair_step(r, KRC_IN_TOPIC("", .file = path), "put the first %lld bytes of %s back",
+                           (long long)bytes, path);
+}

@@ -1,0 +1,34 @@
+/*
+ * How a repair changes files.  It never overwrites one that it has not kept below KRC_DAMAGED.
+ */
+#ifndef KRC_BACKUP_REPAIR_CHANGES_H
+#define KRC_BACKUP_REPAIR_CHANGES_H
+
+#include "backup/repair/repair.h"
+
+/* Each repair has a directory there, with the next number. */
+#define KRC_DAMAGED "_krc/damaged/"
+
+/* Reports a step.  In a plan, "would" precedes the text, so begin it with "set", "put" or "read". */
+int krc_repair_step(struct krc_repairing *r, struct krc_spot spot, const char *format, ...)
+    KRC_PRINTF(3, 4) KRC_MUST_USE;
+
+/* A file's path, for people.  It lasts as long as the repair. */
+const char *krc_repair_path(struct krc_repairing *r, const char *name);
+
+/* Moves a file out of the way, and reports that step.  `why` is a sentence about it. */
+int krc_repair_set_aside(struct krc_repairing *r, const char *name, const char *why) KRC_MUST_USE;
+
+/* Leaves only the first bytes of a file, and sets all of it aside. */
+int krc_repair_shorten(struct krc_repairing *r, const char *name, int64_t bytes,
+                       const char *why) KRC_MUST_USE;
+
+/* Creates a file with the first bytes of another one. */
+int krc_repair_copy(struct krc_repairing *r, struct krc_storage *from, const char *name,
+                    int64_t bytes, const char *new_name) KRC_MUST_USE;
+
+/* Creates or replaces a small file. */
+int krc_repair_put(struct krc_repairing *r, const char *name,
+                   struct krc_bytes content) KRC_MUST_USE;
+
+#endif

@@ -1,0 +1,374 @@
+/*
+ * Walks through each history in the order of its offsets.  A file with a row must have its checksum.  One
+ * without a row is *adopted* as far as its batches are sound.  What remains are holes.
+ */
+#include "archive/witness.h"
+#include "backup/repair/changes.h"
+#include "backup/repair/holes.h"
+#include "backup/repair/scan.h"
+#include "base/bytes.h"
+#include "base/topic_partition.h"
+#include "base/vec.h"
+#include "consumer/config/config.h"
+#include "output/bucket/missing.h"
+
+struct history_walk {
+    struct krc_repairing *r;
+    struct krc_mended_partition *p;
+    struct krc_mended_history *h;
+    struct krc_listing names; /* of its directory, from the next one on */
+    int64_t counted;          /* records of the next file that the account has already */
+};
+
+/* Takes the next file that begins before an offset; NULL: there is none. */
+static const struct krc_entry *next_name(struct history_walk *w, int64_t before, int64_t *offset)
+{
+    struct krc_file_id id;
+    for (; w->names.count > 0; w->names.entries++, w->names.count--) {
+        if (!krc_is_own_name(&w->r->naming, w->names.entries->name, &id))
+            continue;
+        if ((*offset = id.first_offset) >= before)
+            return NULL;
+        w->names.count--;
+        return w->names.entries++;
+    }
+    return NULL;
+}
+
+static int fill(struct history_walk *w, int64_t from, int64_t to,
+                const struct krc_manifest_file *file)
+{
+    return krc_fill_hole(w->r, (struct krc_hole){w->p, w->h, {from, to}, file});
+}
+
+/* ---- Files without rows ---------------------------------------------------------------------- */
+
+struct adoption {
+    struct krc_scanned_segment *files;
+    size_t count;
+    int64_t used; /* offsets, by their records and markers */
+};
+
+/* Only a file that could grow may have markers too early, and only the last. */
+static int scan_orphan(struct history_walk *w, struct adoption *a, const struct krc_entry *entry,
+                       int64_t offset)
+{
+    struct krc_repairing *r = w->r;
+    struct history_walk rest = *w;
+    bool has_grown =
+        !krc_repair_has_journals(r) && krc_listing_find(&r->listing, KRC_LOCK_NAME) != NULL;
+    const struct krc_scan_request request = {
+        r->storage, entry, offset, r->is_compressed,
+        has_grown && next_name(&rest, INT64_MAX, &(int64_t){0}) == NULL};
+    KRC_TRY(KRC_GROW(a->files, a->count, r->error));
+    struct krc_scanned_segment *found = &a->files[a->count++];
+    KRC_TRY(krc_scan_segment(found, &request, r->error));
+    a->used += found->markers + found->row.records;
+    if (found->row.bytes == 0)
+        return krc_repair_set_aside(r, entry->name, "it is damaged");
+    return found->row.bytes == entry->bytes
+               ? KRC_OK
+               : krc_repair_shorten(r, entry->name, found->row.bytes, "its end is not sound");
+}
+
+/* A point counts the offsets that compaction had removed.  If that explains all gaps, none is a hole. */
+static bool are_gaps_explained(const struct krc_mended_history *h, const struct adoption *a,
+                               int64_t end)
+{
+    int64_t gaps = end - h->account.from - a->used;
+    return h->listed == NULL && end == h->points.needs &&
+           (gaps == h->points.absent ||
+            (h->points.lowest_start < 0 && gaps + h->account.from == h->points.absent));
+}
+
+static int place_orphans(struct history_walk *w, const struct adoption *a,
+                         struct krc_offset_range range)
+{
+    int64_t last = a->count > 0 ? a->files[a->count - 1].to : range.from;
+    bool is_whole = are_gaps_explained(w->h, a, krc_greatest(last, range.to));
+    for (const struct krc_scanned_segment *f = a->files; f < a->files + a->count; f++) {
+        if (f->row.bytes == 0)
+            continue;
+        krc_mended_extend(w->h, f->to, f->row.records - w->counted);
+        w->counted = 0;
+        if (!is_whole)
+            KRC_TRY(fill(w, range.from, f->row.first_offset, NULL));
+        KRC_TRY(krc_mended_add_row(w->r, w->h, f->row));
+        range.from = f->to;
+    }
+    krc_mended_extend(w->h, range.to, 0);
+    return is_whole ? KRC_OK : fill(w, range.from, range.to, NULL);
+}
+
+/* The history had records throughout the range.  Its files begin before `limit`. */
+static int adopt(struct history_walk *w, struct krc_offset_range range, int64_t limit)
+{
+    struct adoption a = {0};
+    const struct krc_entry *entry;
+    int64_t offset;
+    int rc = KRC_OK;
+    w->p->is_changed = true;
+    while (rc >= 0 && (entry = next_name(w, limit, &offset)) != NULL)
+        rc = scan_orphan(w, &a, entry, offset);
+    if (rc >= 0)
+        rc = place_orphans(w, &a, range);
+    for (size_t i = 0; i < a.count; i++)
+        free(a.files[i].proof.marks);
+    free(a.files);
+    return rc;
+}
+
+/* ---- Files with rows ------------------------------------------------------------------------- */
+
+/* Whether its committed bytes are as they were: 1 or 0. */
+static int is_intact(const struct krc_repairing *r, const struct krc_stored_file *row,
+                     int64_t bytes, krc_error *error)
+{
+    struct krc_scanned_segment found;
+    if (bytes < row->bytes || row->checksum.is_known)
+        return bytes >= row->bytes
+                   ? krc_has_checksum(r->storage, row->name, row->bytes, row->checksum, error)
+                   : 0;
+    const struct krc_entry entry = {row->name, .bytes = row->bytes};
+    int rc = krc_scan_segment(
+        &found, &(struct krc_scan_request){r->storage, &entry, .first_offset = row->first_offset},
+        error);
+    free(found.proof.marks);
+    return rc < 0 ? rc : found.row.bytes == row->bytes;
+}
+
+struct file_checks {
+    const struct history_walk *w;
+    struct file_check {
+        int64_t bytes; /* -1: it is not there */
+        bool is_intact;
+    } *results;
+};
+
+/* A file may have been published since the listing. */
+static int check_listed_file(void *arg, size_t index, krc_error *error)
+{
+    const struct file_checks *c = arg;
+    const struct krc_repairing *r = c->w->r;
+    const struct krc_manifest_history *listed = c->w->h->listed;
+    const struct krc_manifest_file *file = &listed->files[index];
+    struct file_check *result = &c->results[index];
+    KRC_TRY(krc_check_interrupt(&r->config->interrupt, "repairing", error));
+    int rc = krc_is_stand_in(file)
+                 ? 0
+                 : r->storage->ops->stat(r->storage, file->row.name, &result->bytes, error);
+    if (rc == 0)
+        result->bytes = -1;
+    if (rc == 1 && !krc_file_has_expired(listed, file))
+        rc = is_intact(r, &file->row, result->bytes, error);
+    result->is_intact = rc == 1;
+    return rc;
+}
+
+static int set_unknown_files_aside(struct history_walk *w, int64_t before)
+{
+    const struct krc_entry *entry;
+    int64_t offset;
+    while ((entry = next_name(w, before, &offset)) != NULL)
+        if (w->h->listed == NULL || krc_expired_skip(&w->h->listed->expired, offset) == offset)
+            KRC_TRY(krc_repair_set_aside(w->r, entry->name, "no commit names it"));
+    return KRC_OK;
+}
+
+/* A replay goes on in the newest file of a directory that has a store, and cuts it first. */
+static bool may_be_longer(const struct history_walk *w, const struct krc_manifest_file *file)
+{
+    return !krc_repair_has_journals(w->r) && !file->row.is_finished;
+}
+
+static int mend_listed_file(struct history_walk *w, size_t index, struct file_check check)
+{
+    const struct krc_manifest_history *listed = w->h->listed;
+    const struct krc_manifest_file *file = &listed->files[index];
+    const struct krc_stored_file *row = &file->row;
+    const struct krc_offset_range range = krc_range_of_file(listed, index);
+    int64_t next = index + 1 < listed->file_count ? file[1].row.first_offset : listed->account.to;
+    KRC_TRY(set_unknown_files_aside(w, row->first_offset));
+    if (krc_is_stand_in(file))
+        return krc_file_has_expired(listed, file) ? KRC_OK : adopt(w, range, next);
+    (void)next_name(w, row->first_offset + 1, &(int64_t){0});
+    if (krc_file_has_expired(listed, file) && check.bytes < 0)
+        return KRC_OK;
+    bool is_pending =
+        !w->r->executes && krc_repair_has_journals(w->r) && !row->is_finished && check.bytes < 0;
+    if (check.is_intact && check.bytes > row->bytes && !may_be_longer(w, file))
+        KRC_TRY(krc_repair_shorten(w->r, row->name, row->bytes, "it is too long"));
+    if (check.is_intact || is_pending || row->fate == KRC_FILE_LOST)
+        return krc_mended_add_row(w->r, w->h, *row);
+    if (check.bytes >= 0)
+        KRC_TRY(krc_repair_set_aside(w->r, row->name, "it is damaged"));
+    return fill(w, range.from, range.to, file);
+}
+
+static int mend_listed_files(struct history_walk *w)
+{
+    size_t count = w->h->listed->file_count;
+    struct file_checks c = {w, calloc(count + 1, sizeof *c.results)};
+    if (c.results == NULL)
+        return krc_fail_nomem(w->r->error, count * sizeof *c.results);
+    int rc = krc_storage_run_each(w->r->storage, count, check_listed_file, &c, w->r->error);
+    for (size_t i = 0; rc >= 0 && i < count; i++)
+        rc = mend_listed_file(w, i, c.results[i]);
+    free(c.results);
+    return rc;
+}
+
+/* ---- Histories ------------------------------------------------------------------------------- */
+
+static struct history_walk begin_walk(struct krc_repairing *r, struct krc_mended_partition *p,
+                                      struct krc_mended_history *h)
+{
+    char directory[KRC_FILE_NAME_MAX];
+    struct krc_file_id id = krc_file_id_of(h->topic, h->partition, h->number, 0);
+    krc_format_file_name(&r->naming, &id, directory);
+    strchr(directory, '/')[1] = '\0';
+    return (struct history_walk){
+        r, p, h, .names = krc_listing_part(&r->listing, (struct krc_listing){.prefix = directory})};
+}
+
+/* A history with the same topic before it began when the log was truncated. */
+static int begin_unlisted(const struct history_walk *w)
+{
+    struct krc_mended_history *h = w->h;
+    struct history_walk ahead = *w;
+    int64_t first = h->points.needs;
+    (void)next_name(&ahead, INT64_MAX, &first);
+    if (h > w->p->histories)
+        h->cause = krc_uuid_equal(&h[-1].topic_id, &h->topic_id) && !h->is_compacted &&
+                           !krc_uuid_is_zero(&h->topic_id)
+                       ? KRC_HISTORY_TRUNCATED
+                       : KRC_HISTORY_RECREATED;
+    bool has_start = h->points.lowest_start >= 0 && h->cause != KRC_HISTORY_TRUNCATED;
+    h->account.from = h->account.to =
+        krc_greatest(has_start ? krc_least(first, h->points.lowest_start) : first, 0);
+    if (has_start || h->account.from == 0 || h->cause == KRC_HISTORY_TRUNCATED)
+        return KRC_OK;
+    return KRC_REPAIR_FINDS(w->r, ARCHIVE_UNPROVEN, KRC_IN_PARTITION(h->topic, h->partition),
+                            "%s-%d begins at offset %lld, and nothing says whether it had earlier "
+                            "files",
+                            h->topic, (int)h->partition, (long long)h->account.from);
+}
+
+/* If the store is older than its files, the last one that it knows may have grown. */
+static void reopen_last_file(struct history_walk *w)
+{
+    struct krc_mended_history *h = w->h;
+    const struct krc_stored_file *last = &h->rows[--h->row_count];
+    struct history_walk again = begin_walk(w->r, w->p, h);
+    while (next_name(&again, last->first_offset, &(int64_t){0}) != NULL)
+        continue;
+    w->names = again.names;
+    w->counted = last->records >= 0 ? last->records : INT32_MAX;
+}
+
+/* What a killed replay has left beyond its store is no damage, as long as that store stays. */
+static int mend_history_end(struct history_walk *w, bool gives_up_store)
+{
+    struct krc_mended_history *h = w->h;
+    struct krc_offset_range range = {h->account.to, krc_greatest(h->account.to, h->points.needs)};
+    struct history_walk ahead = *w;
+    const struct krc_entry *last =
+        h->row_count > 0 ? krc_listing_find(&w->r->listing, h->rows[h->row_count - 1].name) : NULL;
+    bool has_orphans = next_name(&ahead, INT64_MAX, &(int64_t){0}) != NULL;
+    if (!krc_repair_has_journals(w->r) && !gives_up_store)
+        return KRC_OK;
+    if (gives_up_store && last != NULL && last->bytes > h->rows[h->row_count - 1].bytes &&
+        h->listed != NULL && may_be_longer(w, &h->listed->files[h->listed->file_count - 1])) {
+        reopen_last_file(w);
+        range.from = h->rows[h->row_count].first_offset;
+        range.to = h->points.needs > h->account.to ? range.to : range.from;
+        has_orphans = true;
+    }
+    return has_orphans || range.from < range.to || h->listed == NULL ? adopt(w, range, INT64_MAX)
+                                                                     : KRC_OK;
+}
+
+/* ---- Partitions ------------------------------------------------------------------------------ */
+
+/* A killed backup leaves the files of its last commit to the next one.  One that fails here is a hole. */
+static int publish_pending(struct krc_repairing *r, const struct krc_mended_partition *p)
+{
+    struct krc_commit_object c = krc_no_commit(r->storage, p->topic, p->partition);
+    struct krc_missing_files missing = {0};
+    const struct krc_manifest_history *h =
+        krc_manifest_find(r->manifest, p->topic, p->partition, INT32_MAX);
+    if (h == NULL || h->published_commit == p->last_commit)
+        return KRC_OK;
+    int rc = krc_commit_read_newest(&c, r->error);
+    if (rc >= 0 && c.published < c.number)
+        rc = krc_complete_files(&c, &missing, r->error);
+    krc_missing_free(&missing);
+    krc_commit_free(&c);
+    return rc == KRC_E_MISMATCH ? KRC_OK : rc;
+}
+
+static int mend_listed_part(struct krc_repairing *r, struct krc_mended_partition *p)
+{
+    if (r->executes && krc_repair_has_journals(r))
+        KRC_TRY(publish_pending(r, p));
+    for (struct krc_mended_history *h = p->histories; h < p->histories + p->count; h++) {
+        struct history_walk w = begin_walk(r, p, h);
+        if (h->listed == NULL)
+            continue;
+        KRC_TRY(mend_listed_files(&w));
+        KRC_TRY(set_unknown_files_aside(&w, h->account.to));
+    }
+    return KRC_OK;
+}
+
+static int mend_rest(struct krc_repairing *r, struct krc_mended_partition *p, bool gives_up_store)
+{
+    for (struct krc_mended_history *h = p->histories; h < p->histories + p->count; h++) {
+        struct history_walk w = begin_walk(r, p, h);
+        if (h->listed == NULL && (gives_up_store || krc_repair_has_journals(r)))
+            KRC_TRY(begin_unlisted(&w));
+        while (h->listed != NULL && next_name(&w, h->account.to, &(int64_t){0}) != NULL)
+            continue;
+        KRC_TRY(mend_history_end(&w, gives_up_store));
+    }
+    p->is_changed |= gives_up_store;
+    return p->count > 0 ? krc_renew_history(r, p) : KRC_OK;
+}
+
+/* The other partitions go on after a file that cannot be read, or a topic that is not allowed.  A store
+ * is given up for all of them or none. */
+static int keep_repairing(struct krc_repairing *r, struct krc_mended_partition *p, int rc)
+{
+    if (rc >= 0 || !krc_repair_has_journals(r) || (rc != KRC_E_IO && rc != KRC_E_REFUSED))
+        return rc;
+    p->is_left = true;
+    return KRC_REPAIR_FINDS(r, ERROR, KRC_IN_PARTITION(p->topic, p->partition), "%s",
+                            r->error->message);
+}
+
+static bool contradicts_store(const struct krc_mended_partition *p)
+{
+    bool does = p->is_changed;
+    for (const struct krc_mended_history *h = p->histories; h < p->histories + p->count; h++)
+        does |= h->needs_successor || h->points.needs > h->account.to;
+    return does;
+}
+
+int krc_repair_files(struct krc_repairing *r)
+{
+    bool gives_up_store = r->manifest == NULL;
+    for (size_t i = 0;
+         !krc_repair_has_journals(r) && !gives_up_store && i < r->manifest->history_count; i++)
+        gives_up_store = r->manifest->histories[i].stray != NULL;
+    for (size_t i = 0; i < r->count; i++) {
+        struct krc_mended_partition *p = &r->partitions[i];
+        if (!p->is_left)
+            KRC_TRY(keep_repairing(r, p, mend_listed_part(r, p)));
+        gives_up_store |= !krc_repair_has_journals(r) && contradicts_store(p);
+        krc_options_report(r->options, &(struct krc_progress){i + 1, .total = r->count});
+    }
+    for (struct krc_mended_partition *p = r->partitions; p < r->partitions + r->count; p++)
+        if (!p->is_left)
+            KRC_TRY(keep_repairing(r, p, mend_rest(r, p, gives_up_store)));
+    return KRC_OK;
+}

@@ -1,0 +1,204 @@
+/*
+ * What the cluster gives for a hole counts only if it is what the backup had.  Compaction may have
+ * removed records that a point needs, and tombstones of keys that older files have.  So a log that it has
+ * changed is saved anew, as another history.
+ */
+#include "backup/repair/holes.h"
+
+#include "backup/repair/changes.h"
+#include "backup/repair/source.h"
+#include "base/base64.h"
+#include "base/bytes.h"
+
+static struct krc_spot spot_of_hole(struct krc_repairing *r, const struct krc_hole *hole)
+{
+    return KRC_IN_OFFSETS(
+        hole->history->topic, hole->history->partition, hole->offsets.from, hole->offsets.to,
+        .file = hole->file != NULL ? krc_repair_path(r, hole->file->row.name) : NULL);
+}
+
+static bool is_in_newest(const struct krc_hole *hole)
+{
+    return hole->history == &hole->partition->histories[hole->partition->count - 1];
+}
+
+/* ---- From a commit --------------------------------------------------------------------------- */
+
+/* 1: `content` has the file. */
+static int read_carried(struct krc_repairing *r, const struct krc_manifest_file *file,
+                        struct krc_commit_object *c, struct krc_buffer *content)
+{
+    KRC_TRY(krc_commit_read(c, file->span.last_commit, r->error));
+    KRC_TRY(krc_buffer_reserve(content, c->content.len + 1, r->error));
+    return c->content.len > 0 &&
+           krc_base64_decode(content->data, &content->len,
+                             (struct krc_bytes){c->content.data, c->content.len}) &&
+           krc_crc64(0, content->data, content->len) == file->row.checksum.value;
+}
+
+static int fill_from_commit(struct krc_repairing *r, const struct krc_hole *hole)
+{
+    const struct krc_stored_file *row = &hole->file->row;
+    struct krc_commit_object c = krc_no_commit(r->manifest->storage, row->topic, row->partition);
+    struct krc_buffer content = {0};
+    int is_carried = read_carried(r, hole->file, &c, &content), rc = is_carried;
+    if (is_carried == 1)
+        rc = krc_repair_put(r, row->name, (struct krc_bytes){content.data, content.len});
+    krc_buffer_free(&content);
+    krc_commit_free(&c);
+    if (rc < 0 || !is_carried)
+        return rc;
+    KRC_TRY(krc_mended_add_row(r, hole->history, *row));
+    KRC_TRY(krc_repair_step(r, spot_of_hole(r, hole), "put %s back, from the copy in its commit",
+                            krc_repair_path(r, row->name)));
+    return 1;
+}
+
+/* ---- From the cluster ------------------------------------------------------------------------ */
+
+static int take_reread_files(struct krc_repairing *r, struct krc_mended_history *h,
+                             const struct krc_second_reading *x)
+{
+    for (size_t i = 0; i < x->history->file_count; i++) {
+        const struct krc_stored_file *row = &x->history->files[i].row;
+        KRC_TRY(krc_mended_add_row(r, h, *row));
+        KRC_TRY(krc_repair_copy(r, x->manifest->storage, row->name, row->bytes,
+                                h->rows[h->row_count - 1].name));
+    }
+    return KRC_OK;
+}
+
+static bool is_same_file(const struct krc_hole *hole, const struct krc_second_reading *x)
+{
+    const struct krc_stored_file *now = &x->history->files->row;
+    return hole->file != NULL && x->history->file_count == 1 && hole->file->row.checksum.is_known &&
+           now->bytes == hole->file->row.bytes &&
+           now->checksum.value == hole->file->row.checksum.value;
+}
+
+/* Another version of zstd gives other bytes. */
+static bool has_same_records(const struct krc_hole *hole, const struct krc_second_reading *x)
+{
+    const struct krc_account *a = &x->history->account;
+    if (!is_in_newest(hole) || a->to < hole->offsets.to)
+        return false;
+    if (hole->file == NULL || hole->file->row.records < 0 || a->from > hole->offsets.from)
+        return a->absent == 0;
+    return a->delivered == hole->file->row.records;
+}
+
+/* 1: the history has all of the hole from `from` on. */
+static int fill_from_cluster(struct krc_repairing *r, const struct krc_hole *hole, int64_t from)
+{
+    struct krc_mended_history *h = hole->history;
+    struct krc_second_reading x = {0};
+    int rc = krc_reread(&x, r, h, (struct krc_offset_range){from, hole->offsets.to});
+    bool is_filled = rc >= 0 && (is_same_file(hole, &x) || has_same_records(hole, &x));
+    if (is_filled) {
+        hole->partition->is_changed |= !is_same_file(hole, &x);
+        rc = take_reread_files(r, h, &x);
+    }
+    krc_reread_free(&x);
+    if (rc < 0 || !is_filled)
+        return rc;
+    KRC_TRY(krc_repair_step(
+        r, spot_of_hole(r, hole), "read offsets %lld to %lld of %s-%d from the cluster again",
+        (long long)from, (long long)hole->offsets.to - 1, h->topic, (int)h->partition));
+    return 1;
+}
+
+/* ---- From nowhere ---------------------------------------------------------------------------- */
+
+/* A row without a file keeps the hole visible, and open for a repair that has the cluster. */
+static int leave_open(struct krc_repairing *r, const struct krc_hole *hole)
+{
+    const struct krc_stored_file unknown = {.first_offset = hole->offsets.from,
+                                            hole->offsets.to - 1,
+                                            .records = -1,
+                                            .bytes = 1,
+                                            .min_time_ms = -1,
+                                            .max_time_ms = -1};
+    KRC_TRY(krc_mended_add_row(r, hole->history, hole->file != NULL ? hole->file->row : unknown));
+    return KRC_REPAIR_FINDS(r, FILE_MISSING, spot_of_hole(r, hole),
+                            "%s-%d lacks offsets %lld to %lld, which the cluster may still have: "
+                            "repair again with its brokers (-b)",
+                            hole->history->topic, (int)hole->history->partition,
+                            (long long)hole->offsets.from, (long long)hole->offsets.to - 1);
+}
+
+/* Whether the log had the offset at the newest point.  Without any point, it may have. */
+static bool may_be_live(const struct krc_hole *hole)
+{
+    const struct krc_mended_history *h = hole->history;
+    return is_in_newest(hole) &&
+           (h->points.needs < 0 ||
+            (h->points.newest_start >= 0 && hole->offsets.to > h->points.newest_start));
+}
+
+int krc_fill_hole(struct krc_repairing *r, struct krc_hole hole)
+{
+    struct krc_mended_history *h = hole.history;
+    struct krc_offset_range log, lost;
+    int rc = 0;
+    if (h->listed != NULL)
+        hole.offsets.from = krc_expired_skip(&h->listed->expired, hole.offsets.from);
+    if (hole.offsets.from >= hole.offsets.to)
+        return KRC_OK;
+    if (hole.file != NULL && r->is_compressed && (rc = fill_from_commit(r, &hole)) != 0)
+        return rc;
+    int state = krc_repair_find_log(r, h, &log);
+    KRC_TRY(state);
+    if (state == KRC_LOG_UNASKED && may_be_live(&hole))
+        return leave_open(r, &hole);
+    lost = hole.offsets;
+    if (state == KRC_LOG_THERE && lost.to > log.from) {
+        int64_t from = krc_greatest(lost.from, log.from);
+        KRC_TRY(rc = lost.to <= log.to ? fill_from_cluster(r, &hole, from) : 0);
+        if (rc == 1)
+            lost.to = from;
+        h->needs_successor |= rc == 0;
+    }
+    hole.partition->is_changed |= lost.from < lost.to;
+    return krc_mended_lose(r, h, lost);
+}
+
+/* ---- A new history --------------------------------------------------------------------------- */
+
+static int begin_successor(struct krc_repairing *r, struct krc_mended_partition *p,
+                           struct krc_offset_range log, struct krc_second_reading *x)
+{
+    const struct krc_mended_history old = p->histories[p->count - 1];
+    struct krc_mended_history *h;
+    if (r->executes && log.from < log.to)
+        KRC_TRY(krc_reread(x, r, &old, log));
+    KRC_TRY(krc_repair_history(r, p, old.number + 1, &h));
+    h->cause = KRC_HISTORY_RECREATED;
+    h->topic_id = old.topic_id;
+    h->is_compacted = old.is_compacted;
+    h->account = x->history != NULL ? x->history->account
+                                    : (struct krc_account){.from = log.from, .to = log.from};
+    p->is_changed = true;
+    return x->history != NULL ? take_reread_files(r, h, x) : KRC_OK;
+}
+
+int krc_renew_history(struct krc_repairing *r, struct krc_mended_partition *p)
+{
+    const struct krc_mended_history *h = &p->histories[p->count - 1];
+    struct krc_offset_range log;
+    struct krc_second_reading x = {0};
+    int rc = h->needs_successor ? krc_repair_find_log(r, h, &log) : KRC_LOG_GONE;
+    if (rc == KRC_LOG_UNASKED)
+        return KRC_REPAIR_FINDS(r, OFFSETS_LOST, KRC_IN_PARTITION(p->topic, p->partition),
+                                "%s-%d may lack tombstones: repair again with the brokers (-b)",
+                                p->topic, (int)p->partition);
+    if (rc != KRC_LOG_THERE)
+        return rc;
+    rc = begin_successor(r, p, log, &x);
+    krc_reread_free(&x);
+    KRC_TRY(rc);
+    return krc_repair_step(
+        r, KRC_IN_PARTITION(p->topic, p->partition),
+        "read all of %s-%d again, as a new history, because its log has changed; "
+        "the next backup takes a point with it",
+        p->topic, (int)p->partition);
+}

@@ -1,0 +1,220 @@
+/*
+ * A commit without a summary that names all files of its partition replaces the commits before it, for
+ * every release that reads journals.  So a repair only appends, and is safe beside a prune or a copy.
+ */
+#include <stdio.h>
+
+#include "backup/repair/changes.h"
+#include "backup/run/record.h"
+#include "base/bytes.h"
+#include "base/random.h"
+#include "store/snapshot.h"
+
+enum { EPOCHS_KEPT = 64 };
+
+struct journal_writing {
+    struct krc_repairing *r;
+    struct krc_strbuf settings;
+    int version;
+    char group[256], cluster_id[256];
+};
+
+/* ---- The state ------------------------------------------------------------------------------- */
+
+static int put_files_of(struct krc_store *store, const struct krc_mended_history *h,
+                        krc_error *error)
+{
+    struct krc_stored_sink sink = {h->number, .file_offset = -1, .max_timestamp_ms = -1};
+    for (const struct krc_stored_file *row = h->rows; row < h->rows + h->row_count; row++) {
+        sink = (struct krc_stored_sink){h->number, row->first_offset, row->bytes,
+                                        krc_greatest(sink.max_timestamp_ms, row->max_time_ms)};
+        KRC_TRY(krc_store_put_file(store, row, error));
+    }
+    return krc_store_put_sink(store, h->topic, h->partition, &sink, error);
+}
+
+/* Each history replaces the position of the one before it. */
+static int put_history(const struct journal_writing *w, const struct krc_mended_history *h,
+                       const struct krc_stored *before)
+{
+    struct krc_store *store = w->r->store;
+    krc_error *error = w->r->error;
+    struct krc_stored row = {h->account.to, -1, h->number, h->topic_id, -1, .account = h->account};
+    if (before->history == h->number && before->offset == row.offset)
+        row.leader_epoch = before->leader_epoch;
+    KRC_TRY(krc_store_put(store, w->group, h->topic, h->partition, &row, error));
+    if (h->cause != KRC_HISTORY_FIRST)
+        KRC_TRY(krc_store_put_cause(
+            store, &(struct krc_stored_cause){h->topic, h->partition, h->number, h->cause}, error));
+    if (h->is_compacted)
+        KRC_TRY(krc_store_put_policy(store,
+                                     &(struct krc_policy_key){h->topic, h->partition, h->number},
+                                     KRC_POLICY_COMPACT, error));
+    for (const struct krc_mended_loss *loss = h->losses; loss < h->losses + h->loss_count; loss++)
+        if (loss->from < loss->to)
+            KRC_TRY(
+                krc_store_put_loss(store,
+                                   &(struct krc_stored_loss){h->topic, h->partition, h->number,
+                                                             loss->from, loss->to, KRC_LOSS_LOST},
+                                   error));
+    return put_files_of(store, h, error);
+}
+
+/* Of the old state, only the leader epochs stay, and only with their position. */
+static int replace_state(struct journal_writing *w, const struct krc_mended_partition *p,
+                         struct krc_commit_object *c)
+{
+    const struct krc_snapshot_key key = {w->group, p->topic, p->partition};
+    const struct krc_mended_history *newest = &p->histories[p->count - 1];
+    struct krc_store *store = w->r->store;
+    krc_error *error = w->r->error;
+    struct krc_stored_epoch epochs[EPOCHS_KEPT];
+    struct krc_stored before = {0};
+    char cluster_id[256];
+    KRC_TRY(krc_commit_restore(c, store, w->group, cluster_id, error));
+    KRC_TRY(krc_store_load(store, w->group, p->topic, p->partition, &before, error));
+    int count =
+        krc_store_load_epochs(store, w->group, p->topic, p->partition, epochs, EPOCHS_KEPT, error);
+    KRC_TRY(count);
+    KRC_TRY(krc_snapshot_restore(store, &key, NULL, error));
+    KRC_TRY(krc_store_begin(store, error));
+    int rc = KRC_OK;
+    for (size_t i = 0; rc >= 0 && i < p->count; i++)
+        rc = put_history(w, &p->histories[i], &before);
+    if (rc >= 0 && before.history == newest->number && before.offset == newest->account.to)
+        rc = krc_store_put_epochs(store, w->group, p->topic, p->partition, epochs, count, error);
+    KRC_TRY(krc_store_end(store, rc, error));
+    krc_commit_free(c);
+    krc_build(&c->state, "\"cluster\":");
+    krc_build_json(&c->state, *cluster_id != '\0' ? cluster_id : w->cluster_id);
+    return krc_snapshot_take(store, &key, &c->state, error);
+}
+
+/* ---- The commit ------------------------------------------------------------------------------ */
+
+static void print_all_files(const struct krc_mended_partition *p, struct krc_strbuf *files)
+{
+    for (const struct krc_mended_history *h = p->histories; h < p->histories + p->count; h++)
+        for (const struct krc_stored_file *row = h->rows; row < h->rows + h->row_count; row++) {
+            krc_commit_begin_file(files, row);
+            krc_begin_receipt(files, row->name, "");
+            krc_build(files, row->fate == KRC_FILE_LOST ? ",\"lost\":true}" : "}");
+        }
+}
+
+/* A journal that begins with commit 2 has no origin, as the records of expiry of a store have none. */
+static int append_description(struct journal_writing *w, const struct krc_mended_partition *p,
+                              struct krc_commit_object *c)
+{
+    krc_error *error = w->r->error;
+    uint64_t owner;
+    KRC_TRY(krc_commit_read_newest(c, error));
+    if (c->number > p->last_commit)
+        return krc_fail(error, KRC_E_BUSY,
+                        "a backup has written to %s during the repair: stop it, and repair again",
+                        c->storage->location);
+    KRC_TRY(replace_state(w, p, c));
+    KRC_TRY(krc_random_seed(&owner, error));
+    snprintf(c->owner, sizeof c->owner, "%016llx", (unsigned long long)owner);
+    c->number = krc_greatest(p->last_commit, 1);
+    c->version = w->version;
+    c->settings = &w->settings;
+    print_all_files(p, &c->files);
+    return krc_commit_append(c, KRC_FILES_PUBLISHED, error);
+}
+
+static int describe_anew(struct journal_writing *w, const struct krc_mended_partition *p)
+{
+    struct krc_commit_object c = krc_no_commit(w->r->storage, p->topic, p->partition);
+    int rc = w->r->executes ? append_description(w, p, &c) : KRC_OK;
+    krc_commit_free(&c);
+    KRC_TRY(rc);
+    return krc_repair_step(w->r, KRC_IN_PARTITION(p->topic, p->partition),
+                           "put the list of the files of %s-%d together again", p->topic,
+                           (int)p->partition);
+}
+
+/* ---- The archive ----------------------------------------------------------------------------- */
+
+static int read_archive_settings(struct journal_writing *w)
+{
+    const char *group = "default", *cluster_id = "";
+    struct krc_repairing *r = w->r;
+    KRC_TRY(krc_store_get_setting(r->store, "group.id", &group, r->error));
+    snprintf(w->group, sizeof w->group, "%s", group);
+    KRC_TRY(krc_store_get_setting(r->store, "cluster.id", &cluster_id, r->error));
+    snprintf(w->cluster_id, sizeof w->cluster_id, "%s", cluster_id);
+    w->version = r->is_compressed ? KRC_COMPRESSED_VERSION : KRC_BUCKET_VERSION;
+    return krc_snapshot_take(r->store, NULL, &w->settings, r->error);
+}
+
+static int put_settings_object(const struct journal_writing *w)
+{
+    struct krc_repairing *r = w->r;
+    const char *path = krc_repair_path(r, KRC_SETTINGS_OBJECT);
+    if (krc_listing_find(&r->listing, KRC_SETTINGS_OBJECT) != NULL &&
+        krc_listing_find(&r->damaged, KRC_SETTINGS_OBJECT) == NULL)
+        return KRC_OK;
+    if (r->executes)
+        KRC_TRY(krc_sealed_put_as(w->version, r->storage, KRC_SETTINGS_OBJECT, &w->settings, "",
+                                  KRC_REPLACE, r->error));
+    return krc_repair_step(r, KRC_IN_TOPIC("", .file = path), "put %s together", path);
+}
+
+static int set_store_aside(struct krc_repairing *r)
+{
+    static const char *const names[] = {KRC_STORE_NAME, KRC_STORE_NAME "-wal",
+                                        KRC_STORE_NAME "-shm"};
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++)
+        if (krc_listing_find(&r->listing, names[i]) != NULL)
+            KRC_TRY(krc_repair_set_aside(r, names[i], "_krc/commits/ takes its place"));
+    return KRC_OK;
+}
+
+/* The repair has reported its losses, so the next run does not fail for them. */
+static int tally_losses(struct krc_repairing *r, struct krc_run_record *record)
+{
+    bool has_new = false;
+    int rc = krc_run_record_read(record, r->storage, r->error);
+    for (size_t i = 0; rc > 0 && i < r->count; i++) {
+        const struct krc_mended_partition *p = &r->partitions[i];
+        if (!p->is_changed || p->is_left || p->count == 0)
+            continue;
+        const struct krc_mended_history *h = &p->histories[p->count - 1];
+        has_new |= h->account.lost > 0;
+        KRC_TRY(krc_loss_tally_put(&record->reported,
+                                   (struct krc_tallied_loss){h->topic, h->partition, h->number,
+                                                             h->account.lost + h->account.skipped},
+                                   r->error));
+    }
+    return has_new ? krc_run_record_write(record, r->storage, r->error) : rc;
+}
+
+static int write_journals(struct journal_writing *w, struct krc_run_record *record)
+{
+    struct krc_repairing *r = w->r;
+    bool has_store = r->manifest != NULL && r->manifest->origin != KRC_FROM_JOURNAL;
+    bool has_changes = false;
+    for (size_t i = 0; i < r->count; i++)
+        has_changes |= r->partitions[i].is_changed;
+    if (has_store && !has_changes)
+        return KRC_OK;
+    KRC_TRY(read_archive_settings(w));
+    KRC_TRY(put_settings_object(w));
+    for (const struct krc_mended_partition *p = r->partitions; p < r->partitions + r->count; p++)
+        if (p->is_changed && !p->is_left && p->count > 0)
+            KRC_TRY(describe_anew(w, p));
+    if (has_store || r->manifest == NULL)
+        KRC_TRY(set_store_aside(r));
+    return r->executes ? tally_losses(r, record) : KRC_OK;
+}
+
+int krc_repair_journals(struct krc_repairing *r)
+{
+    struct journal_writing w = {.r = r};
+    struct krc_run_record record = {0};
+    int rc = write_journals(&w, &record);
+    krc_loss_tally_free(&record.reported);
+    krc_strbuf_free(&w.settings);
+    return rc;
+}

@@ -1,0 +1,326 @@
+/*
+ * Points are a second witness of what the archive had: its partitions, their topics, and their offsets.
+ */
+#include <stdio.h>
+
+#include "backup/points/shelf.h"
+#include "backup/repair/changes.h"
+#include "backup/restore/saved.h"
+#include "base/bytes.h"
+#include "base/uuid.h"
+
+static bool is_sound_object(const struct krc_repairing *r, const char *name)
+{
+    return krc_listing_find(&r->listing, name) != NULL &&
+           krc_listing_find(&r->damaged, name) == NULL;
+}
+
+typedef int sound_point_fn(struct krc_repairing *r, struct krc_saved_point *point, bool is_newest);
+
+/* The newest comes first.  A result of 1 ends the walk. */
+static int each_sound_point(struct krc_repairing *r, sound_point_fn *each)
+{
+    const struct krc_listing names =
+        krc_listing_part(&r->listing, (struct krc_listing){.prefix = KRC_POINTS});
+    int rc = 0;
+    for (size_t i = 0, count = 0; rc == 0 && i < names.count; i++) {
+        struct krc_saved_point point = {0};
+        int64_t id = krc_point_id_of(names.entries[i].name);
+        if (id > 0 && krc_listing_find(&r->damaged, names.entries[i].name) == NULL &&
+            (rc = krc_point_load(&point, r->storage, id, r->error)) == 1)
+            rc = each(r, &point, count++ == 0);
+        krc_saved_point_free(&point);
+    }
+    return rc;
+}
+
+/* ---- What they say --------------------------------------------------------------------------- */
+
+static int take_point_log(struct krc_repairing *r, const struct krc_saved_point *point,
+                          const struct krc_point_log *log, bool is_newest)
+{
+    const struct krc_topic_settings *settings = krc_point_settings(point, log);
+    struct krc_mended_partition *p;
+    struct krc_mended_history *h;
+    KRC_TRY(krc_repair_partition(r, log->topic, log->partition, &p));
+    KRC_TRY(krc_repair_history(r, p, log->history, &h));
+    if (h->listed == NULL && h->points.needs < 0) {
+        h->topic_id = log->topic_id;
+        h->is_compacted =
+            settings != NULL && krc_settings_contain(settings, "cleanup.policy", "compact");
+    }
+    if (is_newest) {
+        h->points.newest_start = krc_greatest(log->start, 0);
+        h->needs_successor = log->may_lack_tombstones;
+    }
+    if (krc_point_needs(log) > h->points.needs) {
+        h->points.needs = krc_point_needs(log);
+        h->points.absent = log->absent;
+    }
+    if (log->start >= 0 && (h->points.lowest_start < 0 || log->start < h->points.lowest_start))
+        h->points.lowest_start = log->start;
+    return KRC_OK;
+}
+
+/* Once all its points have expired, only its saved file knows the partitions of a deleted topic. */
+static int take_deleted_topic(struct krc_repairing *r, const char *topic, struct krc_buffer *text,
+                              struct krc_saved_topic *saved)
+{
+    char name[KRC_FILE_NAME_MAX];
+    struct krc_mended_partition *p;
+    struct krc_mended_history *h;
+    snprintf(name, sizeof name, KRC_SAVED_NAME, topic);
+    int rc = is_sound_object(r, name) ? krc_storage_get(r->storage, name, text, r->error) : 0;
+    if (rc <= 0)
+        return rc;
+    KRC_TRY(krc_saved_topic_parse(saved, (struct krc_bytes){text->data, text->len}, &r->texts,
+                                  r->error));
+    for (int32_t i = 0; i < saved->partitions; i++) {
+        KRC_TRY(krc_repair_partition(r, topic, i, &p));
+        if (p->count > 0)
+            continue;
+        KRC_TRY(krc_repair_history(r, p, 1, &h));
+        h->topic_id = saved->id;
+    }
+    return KRC_OK;
+}
+
+static int take_deleted_topics(struct krc_repairing *r, struct krc_saved_point *point,
+                               bool is_newest)
+{
+    int rc = KRC_OK;
+    for (size_t i = 0; rc >= 0 && is_newest && i < point->deleted_count; i++) {
+        struct krc_buffer text = {0};
+        struct krc_saved_topic saved = {0};
+        rc = take_deleted_topic(r, point->deleted[i].name, &text, &saved);
+        krc_saved_topic_free(&saved);
+        krc_buffer_free(&text);
+    }
+    return rc < 0 ? rc : 1;
+}
+
+/* A log without a history was in trouble, and was not saved. */
+static int take_point_logs(struct krc_repairing *r, struct krc_saved_point *point, bool is_newest)
+{
+    for (const struct krc_point_log *log = point->logs; log < point->logs + point->log_count; log++)
+        if (log->history > 0)
+            KRC_TRY(take_point_log(r, point, log, is_newest));
+    return 0;
+}
+
+int krc_repair_read_points(struct krc_repairing *r)
+{
+    KRC_TRY(each_sound_point(r, take_point_logs));
+    return each_sound_point(r, take_deleted_topics);
+}
+
+/* ---- Doubts ---------------------------------------------------------------------------------- */
+
+/* After a truncation, a log still has the earlier offsets of the history before. */
+static const struct krc_mended_loss *new_loss_in(const struct krc_mended_partition *p,
+                                                 const struct krc_point_log *log)
+{
+    int64_t until = krc_point_needs(log);
+    for (size_t i = p->count; i-- > 0;) {
+        const struct krc_mended_history *h = &p->histories[i];
+        if (h->number > log->history)
+            continue;
+        for (const struct krc_mended_loss *loss = h->losses; loss < h->losses + h->loss_count;
+             loss++)
+            if (loss->is_new && loss->from < until && loss->to > log->start)
+                return loss;
+        if (h->cause != KRC_HISTORY_TRUNCATED)
+            break;
+        until = krc_least(until, h->account.from);
+    }
+    return NULL;
+}
+
+static int doubt_if_hit(struct krc_repairing *r, struct krc_saved_point *point, bool is_newest)
+{
+    const struct krc_point_name name = krc_point_name(point->id);
+    const char *first = NULL;
+    char *text;
+    (void)is_newest;
+    for (const struct krc_point_log *log = point->logs; log < point->logs + point->log_count;
+         log++) {
+        const size_t *at = krc_partition_map_find(&r->by_name, log->topic, log->partition);
+        const struct krc_mended_loss *loss = at != NULL && !r->partitions[*at].is_left
+                                                 ? new_loss_in(&r->partitions[*at], log)
+                                                 : NULL;
+        if (loss == NULL || krc_point_doubt_of(point, log->topic) != NULL)
+            continue;
+        first = first != NULL ? first : log->topic;
+        krc_point_doubt_topic(point, log->topic, KRC_LASTING,
+                              "the file with offsets %lld to %lld of %s-%d was damaged or lost",
+                              (long long)loss->from, (long long)loss->to - 1, log->topic,
+                              (int)log->partition);
+    }
+    if (first == NULL)
+        return 0;
+    int rc = krc_point_print(point, &text, r->error);
+    if (rc >= 0)
+        rc = krc_repair_put(r, name.text, krc_bytes_of(text));
+    free(text);
+    KRC_TRY(rc);
+    KRC_TRY(krc_repair_step(r, KRC_IN_TOPIC(first, .file = krc_repair_path(r, name.text)),
+                            "put a note into point %lld that it lacks records of topic %s",
+                            (long long)point->id, first));
+    return 0;
+}
+
+/* Returns how many there are. */
+static int report_new_losses(struct krc_repairing *r, const struct krc_mended_history *h)
+{
+    int count = 0;
+    for (const struct krc_mended_loss *loss = h->losses; loss < h->losses + h->loss_count; loss++)
+        if (loss->is_new && ++count > 0)
+            KRC_TRY(KRC_REPAIR_FINDS(
+                r, OFFSETS_LOST, KRC_IN_OFFSETS(h->topic, h->partition, loss->from, loss->to),
+                "offsets %lld to %lld of %s-%d are gone: no sound file has them, and the cluster "
+                "no "
+                "longer has them as they were",
+                (long long)loss->from, (long long)loss->to - 1, h->topic, (int)h->partition));
+    return count;
+}
+
+/* ---- The mark of the newest point ------------------------------------------------------------ */
+
+static int64_t newest_listed_point(const struct krc_repairing *r, bool must_be_sound)
+{
+    const struct krc_listing names =
+        krc_listing_part(&r->listing, (struct krc_listing){.prefix = KRC_POINTS});
+    for (const struct krc_entry *e = names.entries; e < names.entries + names.count; e++)
+        if (krc_point_id_of(e->name) > 0 &&
+            (!must_be_sound || krc_listing_find(&r->damaged, e->name) == NULL))
+            return krc_point_id_of(e->name);
+    return 0;
+}
+
+/* "latest" must not silently mean an earlier point. */
+static int mend_mark(struct krc_repairing *r)
+{
+    char text[sizeof(struct krc_point_name) + 80];
+    struct krc_point_mark mark;
+    KRC_TRY(krc_points_read_mark(r->storage, &mark, r->error));
+    int64_t sound = newest_listed_point(r, true);
+    int64_t newest = krc_greatest(mark.id, newest_listed_point(r, false));
+    if (newest == sound)
+        return KRC_OK;
+    snprintf(text, sizeof text, "%s\nthe later point %lld was damaged or lost",
+             sound > 0 ? krc_point_name(sound).text : "", (long long)newest);
+    KRC_TRY(krc_repair_put(r, KRC_NEWEST_POINT, krc_bytes_of(text)));
+    return krc_repair_step(r, KRC_IN_TOPIC("", .file = krc_repair_path(r, KRC_NEWEST_POINT)),
+                           "put a note into %s that point %lld is gone",
+                           krc_repair_path(r, KRC_NEWEST_POINT), (long long)newest);
+}
+
+static int report_lost_points(struct krc_repairing *r)
+{
+    struct krc_point_mark mark;
+    KRC_TRY(krc_points_read_mark(r->storage, &mark, r->error));
+    for (size_t i = 0; i <= r->damaged.count; i++) {
+        int64_t id = i < r->damaged.count ? krc_point_id_of(r->damaged.entries[i].name) : mark.id;
+        if (id > 0 && (i < r->damaged.count || id > newest_listed_point(r, false)))
+            KRC_TRY(KRC_REPAIR_FINDS(r, POINT_DAMAGED, KRC_NOWHERE,
+                                     "restore point %lld is gone; its records are not",
+                                     (long long)id));
+    }
+    return KRC_OK;
+}
+
+/* ---- Saved settings and groups --------------------------------------------------------------- */
+
+/* Nothing says how many replicas the topic had. */
+static int print_from_point(const struct krc_saved_point *point, const struct krc_point_log *log,
+                            char **text, krc_error *error)
+{
+    const struct krc_committed *row;
+    struct krc_saved_topic saved = {log->topic, log->partitions, .id = log->topic_id,
+                                    .settings = *krc_point_settings(point, log),
+                                    .offsets = krc_committed_list_new()};
+    int rc = saved.offsets == NULL ? krc_fail_nomem(error, sizeof saved) : KRC_OK;
+    for (size_t i = 0; rc >= 0 && (row = krc_committed_at(point->offsets, i)) != NULL; i++)
+        if (strcmp(row->topic, log->topic) == 0)
+            rc = krc_committed_add(saved.offsets, row, error);
+    if (rc >= 0)
+        rc = krc_saved_topic_print(&saved, text, error);
+    krc_committed_list_free(saved.offsets);
+    return rc;
+}
+
+static int restore_saved_file(struct krc_repairing *r, const struct krc_saved_point *point,
+                              const struct krc_point_log *log)
+{
+    char name[KRC_FILE_NAME_MAX], *text = NULL;
+    const size_t *at = krc_partition_map_find(&r->by_name, log->topic, log->partition);
+    if (at == NULL || !r->partitions[*at].lacks_saved_file || log->partitions == 0 ||
+        krc_point_settings(point, log) == NULL)
+        return KRC_OK;
+    r->partitions[*at].lacks_saved_file = false;
+    snprintf(name, sizeof name, KRC_SAVED_NAME, log->topic);
+    int rc = print_from_point(point, log, &text, r->error);
+    if (rc >= 0)
+        rc = krc_repair_put(r, name, krc_bytes_of(text));
+    free(text);
+    KRC_TRY(rc);
+    return krc_repair_step(r, KRC_IN_TOPIC(log->topic, .file = krc_repair_path(r, name)),
+                           "put %s together again, from point %lld", krc_repair_path(r, name),
+                           (long long)point->id);
+}
+
+static int restore_saved_files(struct krc_repairing *r, struct krc_saved_point *point,
+                               bool is_newest)
+{
+    (void)is_newest;
+    for (size_t i = 0; i < point->log_count; i++)
+        KRC_TRY(restore_saved_file(r, point, &point->logs[i]));
+    return 0;
+}
+
+/* The marker of a topic's file, if that is gone; else "". */
+static struct krc_object_name marker_of_lost(const struct krc_repairing *r, const char *topic)
+{
+    struct krc_object_name name, marker;
+    snprintf(name.text, sizeof name.text, KRC_SAVED_NAME, topic);
+    snprintf(marker.text, sizeof marker.text, KRC_SAVED_MARKER, topic);
+    if (is_sound_object(r, name.text) ||
+        (!is_sound_object(r, marker.text) && krc_listing_find(&r->damaged, name.text) == NULL))
+        marker.text[0] = '\0';
+    return marker;
+}
+
+static int mend_saved_files(struct krc_repairing *r)
+{
+    bool lacks_any = false;
+    for (struct krc_mended_partition *p = r->partitions; p < r->partitions + r->count; p++)
+        lacks_any |= p->lacks_saved_file =
+            !p->is_left && p->partition == 0 && marker_of_lost(r, p->topic).text[0] != '\0';
+    KRC_TRY(lacks_any ? each_sound_point(r, restore_saved_files) : KRC_OK);
+    for (const struct krc_mended_partition *p = r->partitions; p < r->partitions + r->count; p++) {
+        if (!p->lacks_saved_file)
+            continue;
+        KRC_TRY(krc_repair_set_aside(r, marker_of_lost(r, p->topic).text, "its file is gone"));
+        KRC_TRY(
+            KRC_REPAIR_FINDS(r, SETTINGS_MISSING, KRC_IN_TOPIC(p->topic),
+                             "the saved settings of topic %s are gone, and no point has them; if "
+                             "the topic exists, the next backup saves them again",
+                             p->topic));
+    }
+    return KRC_OK;
+}
+
+int krc_repair_points(struct krc_repairing *r)
+{
+    bool has_losses = false;
+    for (const struct krc_mended_partition *p = r->partitions; p < r->partitions + r->count; p++)
+        for (size_t i = 0; !p->is_left && i < p->count; i++) {
+            int count = report_new_losses(r, &p->histories[i]);
+            KRC_TRY(count);
+            has_losses |= count > 0;
+        }
+    KRC_TRY(has_losses ? each_sound_point(r, doubt_if_hit) : KRC_OK);
+    KRC_TRY(report_lost_points(r));
+    KRC_TRY(mend_mark(r));
+    return mend_saved_files(r);
+}

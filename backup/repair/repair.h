@@ -1,0 +1,124 @@
+/*
+ * What the parts of a repair share.  A plan runs the same code as the repair itself: only the functions
+ * of changes.h and the writer of journals do nothing in it.
+ */
+#ifndef KRC_BACKUP_REPAIR_REPAIR_H
+#define KRC_BACKUP_REPAIR_REPAIR_H
+
+#include "admin/options.h"
+#include "archive/manifest.h"
+#include "base/findings/findings.h"
+#include "base/partition_map.h"
+
+/* A history as the repair will leave it. */
+struct krc_mended_history {
+    const char *topic;
+    int32_t partition, number;
+    enum krc_history_cause cause;
+    struct krc_uuid topic_id;
+    bool is_compacted;
+    struct krc_account account;
+    struct krc_stored_file *rows; /* ascending */
+    struct krc_mended_loss {
+        int64_t from, to;
+        bool is_new;
+    } *losses; /* ascending, and apart */
+    size_t row_count, loss_count;
+
+    const struct krc_manifest_history *listed; /* NULL: only its files and the points know it */
+    struct {                                   /* what the points say; -1: nothing */
+        int64_t lowest_start, needs, absent;   /* `absent` is that of the last one */
+        int64_t newest_start;                  /* only of the newest point of all */
+    } points;
+    bool needs_successor; /* it lacks records, and compaction has changed the log since */
+};
+
+struct krc_mended_partition {
+    const char *topic;
+    int32_t partition;
+    struct krc_mended_history *histories; /* ascending */
+    size_t count;
+    int64_t last_commit;   /* the highest number among the names, also of a damaged one */
+    bool is_changed;       /* its journal no longer describes it */
+    bool is_left;          /* as it is: it is not selected, or its repair has failed */
+    bool lacks_saved_file; /* of its topic; only a first partition does */
+};
+
+struct krc_repairing {
+    const krc_config *config;
+    const krc_options *options;
+    bool executes;
+    struct krc_findings findings;
+    krc_error *error;
+    int steps;
+
+    struct krc_storage *storage;
+    struct krc_listing listing; /* before any change */
+    struct krc_listing damaged; /* the metadata among it that is of no use */
+    int64_t number;             /* of its directory below KRC_DAMAGED */
+
+    struct krc_manifest *manifest; /* what the rest of the metadata says; NULL: nothing */
+    struct krc_store *store;       /* in memory, with the archive's settings */
+    struct krc_naming naming;
+    bool is_compressed;
+
+    struct krc_mended_partition *partitions;
+    size_t count;
+    struct krc_partition_map by_name;
+    struct krc_arena texts;
+
+    krc_admin *admin; /* of the cluster; NULL: none was needed yet */
+};
+
+static inline bool krc_repair_has_journals(const struct krc_repairing *r)
+{
+    return r->manifest != NULL && r->manifest->origin == KRC_FROM_JOURNAL;
+}
+
+#define KRC_REPAIR_FINDS(r, kind, spot, ...) \
+    krc_report(&(r)->findings, KRC_FOUND_##kind, spot, (r)->error, __VA_ARGS__)
+
+/* ---- table.c --------------------------------------------------------------------------------- */
+
+/* These two find it, or add it.  Each call may move the others. */
+int krc_repair_partition(struct krc_repairing *r, const char *topic, int32_t partition,
+                         struct krc_mended_partition **found) KRC_MUST_USE;
+int krc_repair_history(struct krc_repairing *r, struct krc_mended_partition *p, int32_t number,
+                       struct krc_mended_history **found) KRC_MUST_USE;
+
+/* Fills the table from the manifest, and from the names in the listing. */
+int krc_repair_list_histories(struct krc_repairing *r) KRC_MUST_USE;
+void krc_repair_free_table(struct krc_repairing *r);
+
+/* Copies the row's texts, and gives it the history's key and a name. */
+int krc_mended_add_row(struct krc_repairing *r, struct krc_mended_history *h,
+                       struct krc_stored_file row) KRC_MUST_USE;
+
+/* Counts the offsets as lost that the history does not count so already. */
+int krc_mended_lose(struct krc_repairing *r, struct krc_mended_history *h,
+                    struct krc_offset_range lost) KRC_MUST_USE;
+
+/* Moves the end of the account forward, over so many records. */
+void krc_mended_extend(struct krc_mended_history *h, int64_t to, int64_t records);
+
+/* ---- The steps, in their order --------------------------------------------------------------- */
+
+/* metadata.c: fills `damaged`, and then loads the manifest and the settings without those objects. */
+int krc_repair_load(struct krc_repairing *r) KRC_MUST_USE;
+
+/* points.c: adds what the points say to the table. */
+int krc_repair_read_points(struct krc_repairing *r) KRC_MUST_USE;
+
+/* metadata.c: moves the damaged objects of the selected partitions away. */
+int krc_repair_set_damaged_aside(struct krc_repairing *r) KRC_MUST_USE;
+
+/* files.c: checks the files of all partitions, and gives each history its rows. */
+int krc_repair_files(struct krc_repairing *r) KRC_MUST_USE;
+
+/* points.c: doubts the points that need what is gone, and mends what is saved beside them. */
+int krc_repair_points(struct krc_repairing *r) KRC_MUST_USE;
+
+/* journals.c: describes each changed partition anew, in one commit. */
+int krc_repair_journals(struct krc_repairing *r) KRC_MUST_USE;
+
+#endif

@@ -1,0 +1,30 @@
+/*
+ * Makes the row of a segment from its bytes, for a file whose commit is gone.
+ */
+#ifndef KRC_BACKUP_REPAIR_SCAN_H
+#define KRC_BACKUP_REPAIR_SCAN_H
+
+#include "archive/proof.h"
+#include "store/files.h"
+
+/* It describes the sound beginning of the file, which may be empty.  Free `proof.marks`. */
+struct krc_scanned_segment {
+    struct krc_stored_file row; /* without key and name, but for its first offset */
+    struct krc_proof proof;
+    int64_t to;      /* the offset after its last batch */
+    int64_t markers; /* of transactions */
+};
+
+/* `may_end_early`: a replay has appended the markers of transactions whose records it had not all read.
+ * Those do not count. */
+struct krc_scan_request {
+    struct krc_storage *storage;
+    const struct krc_entry *entry;
+    int64_t first_offset;
+    bool is_compressed, may_end_early;
+};
+
+int krc_scan_segment(struct krc_scanned_segment *found, const struct krc_scan_request *request,
+                     krc_error *error) KRC_MUST_USE;
+
+#endif

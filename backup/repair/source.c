@@ -1,0 +1,138 @@
+/*
+ * The replay that has written a file writes it again, so the same records give the same bytes.
+ */
+#include "backup/repair/source.h"
+
+#include <ftw.h>
+#include <stdio.h>
+
+#include "admin/handle.h"
+#include "archive/load.h"
+#include "consumer/config/config.h"
+#include "consumer/private.h"
+
+/* ---- The log --------------------------------------------------------------------------------- */
+
+static int open_repair_cluster(struct krc_repairing *r)
+{
+    krc_config *config = krc_config_copy(r->config);
+    if (config == NULL)
+        return krc_fail_nomem(r->error, sizeof *config);
+    int rc = krc_config_set(config, "offset.store.file", "", r->error);
+    if (rc >= 0)
+        rc = krc_admin_open(&r->admin, config, r->error);
+    krc_config_free(config);
+    return rc;
+}
+
+/* Only the archive's own cluster can show that a topic is gone. */
+static int require_own_cluster(struct krc_repairing *r, const struct krc_mended_history *h)
+{
+    const struct krc_cluster_here here = krc_handle_here(krc_admin_source(r->admin));
+    const char *then = "", *now = krc_cluster_id_here(&here);
+    KRC_TRY(krc_store_get_setting(r->store, "cluster.id", &then, r->error));
+    if (*then == '\0' || *now == '\0' || strcmp(then, now) == 0)
+        return KRC_OK;
+    return krc_fail(
+        r->error, KRC_E_MISMATCH,
+        "cannot read topic %s again: %s is a backup of the cluster \"%.63s\", and these "
+        "brokers are of \"%.63s\"; name those of the backup, or none",
+        h->topic, r->storage->location, then, now);
+}
+
+int krc_repair_find_log(struct krc_repairing *r, const struct krc_mended_history *h,
+                        struct krc_offset_range *offsets)
+{
+    struct krc_offset_query q[] = {{h->topic, h->partition, .kind = KRC_LOG_START_OFFSET},
+                                   {h->topic, h->partition, .kind = KRC_LAST_STABLE_OFFSET}};
+    struct krc_partition now = {0};
+    if (r->config->bootstrap_servers[0] == '\0')
+        return KRC_LOG_UNASKED;
+    if (r->admin == NULL)
+        KRC_TRY(open_repair_cluster(r));
+    krc *source = krc_admin_source(r->admin);
+    int rc = krc_load_topics(source, &h->topic, 1, r->error);
+    KRC_TRY(rc == KRC_E_NOT_FOUND ? KRC_OK : rc);
+    bool is_there = rc >= 0 && krc_source_find(source, h->topic, h->partition, &now) &&
+                    !krc_uuid_differs(&now.topic_id, &h->topic_id);
+    if (!is_there || krc_uuid_is_zero(&h->topic_id) || krc_uuid_is_zero(&now.topic_id))
+        KRC_TRY(require_own_cluster(r, h));
+    if (!is_there)
+        return KRC_LOG_GONE;
+    KRC_TRY(krc_list_offsets(source, q, 2, r->error));
+    for (size_t i = 0; i < 2; i++)
+        KRC_TRY(krc_return(q[i].error.code, &q[i].error, r->error));
+    *offsets = (struct krc_offset_range){q[0].offset, q[1].offset};
+    return KRC_LOG_THERE;
+}
+
+/* ---- Reading --------------------------------------------------------------------------------- */
+
+static bool covers_any_topic(void *arg, const char *topic, bool is_internal)
+{
+    (void)arg, (void)topic, (void)is_internal;
+    return true;
+}
+
+static int replay_again(struct krc_second_reading *x, struct krc_repairing *r, krc_config *config,
+                        const struct krc_replay_partition *partition)
+{
+    static const char *const properties[][2] = {
+        {"auto.offset.reset", "none"}, {"isolation.level", "read_committed"},
+        {"commit.to.group", "false"},  {"offset.store.file", ""},
+        {"group.id", "default"},       {"rotate.interval.ms", "0"}};
+    const krc_replay_options options = {x->directory,
+                                        KRC_REPLAY_SEGMENT,
+                                        r->is_compressed ? KRC_REPLAY_ZSTD : KRC_REPLAY_PLAIN,
+                                        .rotate_bytes = 1 << 30,
+                                        .partitions = partition,
+                                        .partition_count = 1};
+    for (size_t i = 0; i < sizeof properties / sizeof *properties; i++)
+        KRC_TRY(krc_config_set(config, properties[i][0], properties[i][1], r->error));
+    config->backup = (struct krc_backup_role){.covers = covers_any_topic};
+    config->findings = NULL;
+    config->caught_up = NULL;
+    KRC_TRY(krc_replay(config, &options, r->error));
+    KRC_TRY(krc_manifest_open(&x->manifest, x->directory, NULL, r->config, r->error));
+    x->history = krc_manifest_find(x->manifest, partition->topic, partition->partition, 1);
+    return KRC_OK;
+}
+
+int krc_reread(struct krc_second_reading *x, struct krc_repairing *r,
+               const struct krc_mended_history *h, struct krc_offset_range offsets)
+{
+    const struct krc_replay_partition partition = {h->topic, h->partition, offsets.from,
+                                                   offsets.to};
+    const char *temporary = getenv("TMPDIR");
+    temporary = temporary != NULL && *temporary != '\0' ? temporary : "/tmp";
+    snprintf(x->directory, sizeof x->directory, "%s/krc-repair-XXXXXX", temporary);
+    if (mkdtemp(x->directory) == NULL) {
+        x->directory[0] = '\0';
+        return krc_fail_errno(r->error, "cannot make a directory in %s (TMPDIR chooses another)",
+                              temporary);
+    }
+    krc_config *config = krc_config_copy(r->config);
+    int rc = config == NULL ? krc_fail_nomem(r->error, sizeof *config)
+                            : replay_again(x, r, config, &partition);
+    krc_config_free(config);
+    if (rc >= 0 && (x->history == NULL || krc_uuid_differs(&x->history->topic_id, &h->topic_id)))
+        rc = krc_fail(r->error, KRC_E_RECREATED, "the topic has changed meanwhile: repair again");
+    if (rc < 0)
+        krc_error_in(r->error, "cannot read %s-%d again", h->topic, (int)h->partition);
+    return rc == KRC_E_INCOMPLETE ? (r->error->code = KRC_E_IO) : rc;
+}
+
+static int remove_temporary(const char *path, const struct stat *status, int type, struct FTW *at)
+{
+    (void)status, (void)type, (void)at;
+    (void)remove(path);
+    return 0;
+}
+
+void krc_reread_free(struct krc_second_reading *x)
+{
+    enum { OPEN_DIRECTORIES = 8 };
+    krc_manifest_close(x->manifest);
+    if (x->directory[0] != '\0')
+        (void)nftw(x->directory, remove_temporary, OPEN_DIRECTORIES, FTW_DEPTH | FTW_PHYS);
+}

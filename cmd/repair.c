@@ -1,0 +1,113 @@
+/*
+ * krc repair: mends a backup with what survives of it, and with what its cluster still has.
+ */
+#include "cmd/cmd.h"
+#include "cmd/common/admin.h"
+#include "cmd/common/partitions.h"
+#include "cmd/common/progress.h"
+#include "cmd/common/report.h"
+#include "cmd/common/run.h"
+#include "cmd/common/verdict.h"
+
+struct repair {
+    struct cmd_source source;
+    struct cmd_progress progress;
+    const char *archive;
+    bool execute, json;
+};
+
+static void show_repair_progress(void *line, const struct krc_progress *partitions)
+{
+    cmd_progress_count(line, partitions->done, partitions->total, "partitions checked");
+}
+
+static int configure_repair(struct repair *a, krc_options **options, krc_error *error)
+{
+    const char *store = krc_config_get(a->source.config, "offset.store.file");
+    if (store != NULL)
+        KRC_TRY(krc_config_set(a->source.config, "archive.store.file", store, error));
+    if (!a->source.has_servers) /* those of a properties file may be gone */
+        KRC_TRY(krc_config_set(a->source.config, "bootstrap.servers", "", error));
+    KRC_TRY(cmd_set_options(options, CMD_OPTIONS({"dry-run", CMD_IF(!a->execute), NULL}), error));
+    KRC_TRY(cmd_select_named(options, &a->source.selection, error));
+    krc_options_set_filter(*options, cmd_wants, &a->source);
+    krc_options_set_progress(*options, show_repair_progress, &a->progress);
+    return KRC_OK;
+}
+
+/* The library has made each failure a finding. */
+static int run_repair(void *arg)
+{
+    struct repair *a = arg;
+    krc_options *options = NULL;
+    krc_error error;
+    cmd_set_finding_style(a->json ? CMD_JSON : CMD_PLAIN);
+    int rc = configure_repair(a, &options, &error);
+    if (rc < 0) {
+        krc_options_free(options);
+        return cmd_fail(&error);
+    }
+    cmd_progress_begin(&a->progress, !a->source.messages.quiet);
+    rc = krc_repair(a->source.config, a->archive, options, &error);
+    cmd_wipe_progress();
+    krc_options_free(options);
+    if (rc == 0)
+        CMD_FIND(NOTE, KRC_NOWHERE, "%s needs no repair", a->archive);
+    else if (krc_findings_count_of(cmd_findings(), "repair-step") > 0 && !cmd_has_failed())
+        CMD_FIND(NOTE, KRC_NOWHERE, "%s",
+                 a->execute ? "the repair is done; run krc backup for a new restore point"
+                            : "this is a plan; nothing changes without --execute");
+    return CMD_DONE;
+}
+
+static int check_repair_flags(void *arg)
+{
+    const struct repair *a = arg;
+    if (a->archive == NULL)
+        return cmd_usage("repair: name an archive, the --to of krc backup");
+    return CMD_DONE;
+}
+
+static int start_repair(const struct cmd_command *self, int argc, char **argv)
+{
+    struct repair a = {.source = {.any_topic = true}};
+    return cmd_run(self, &a, &a.source, argc, argv);
+}
+
+static const struct cmd_flag repair_flags[] = {
+    {0, "execute", NULL, "do it; without this, only show the plan", .set = cmd_set_true,
+     .at = offsetof(struct repair, execute)},
+    {'J', "json", NULL, "print each step and each loss as a JSON line", .set = cmd_set_true,
+     .at = offsetof(struct repair, json)},
+    {0},
+};
+
+static const struct cmd_section repair_sections[] = {
+    {"Flags", repair_flags, 0, NULL},
+    CMD_SOURCE(struct repair, source,
+               " bootstrap-server topic store strict command-config log-format log-level quiet "),
+    {0},
+};
+
+static const struct cmd_note repair_notes[] = {
+    {"Exit status", "0 nothing is lost, 1 failed, 2 wrong usage, 3 records or a restore point are "
+                    "gone. A plan has the status that the repair will have.\n"},
+    {0},
+};
+
+const struct cmd_command cmd_repair = {
+    .name = "repair",
+    .summary = "mend a backup whose files are damaged or missing",
+    .usage = "DIR|s3://BUCKET/PREFIX [-b HOST:PORT] [--execute] [flags]",
+    .text =
+        "Check every file of a backup. Rebuild its metadata from what survives, read damaged or "
+        "missing records from the cluster again, and record what is gone. A repair deletes "
+        "nothing: it moves damaged files to _krc/damaged/. No backup may be running.\n",
+    .examples = "  krc repair s3://backups/kafka -b localhost:9092 --execute",
+    .sections = repair_sections,
+    .notes = repair_notes,
+    .operand = offsetof(struct repair, archive),
+    .main = start_repair,
+    .check = check_repair_flags,
+    .run = run_repair,
+};

@@ -1,0 +1,113 @@
+"""What --keep and --before delete in a backup."""
+
+import json
+import lzma
+import time
+
+import pytest
+from model import NOW_MS
+from scene import krc
+
+A0, B0 = ("a", 0), ("b", 0)
+DAY_MS = 86_400_000
+
+
+def nights(s, count, *more):
+    """Each is a second after the last, and the cluster keeps only the records of one."""
+    for _ in range(count):
+        s.cluster.trim(A0, s.cluster.log(A0).end)
+        s.produce_everywhere()
+        s.cluster.compact(B0)
+        time.sleep(1.05)
+        s.back_up(*more)
+
+
+def crc64(data):
+    """An .xz file ends its only block with this checksum, before an index and a footer."""
+    packed = lzma.compress(data, check=lzma.CHECK_CRC64)
+    index = (int.from_bytes(packed[-8:-4], "little") + 1) * 4
+    return int.from_bytes(packed[-20 - index : -12 - index], "little")
+
+
+def move_point(path, by_ms):
+    """As if the clock had been so far ahead when the point was taken."""
+    text = path.read_text()
+    point = json.loads(text)
+    head, _, rest = text.partition(point["checksum"])
+    for field in ("id", "time"):
+        rest = rest.replace(f'"{field}":{point[field]}', f'"{field}":{point[field] + by_ms}', 1)
+    digits = f"{9_999_999_999_999 - point['id'] - by_ms:013}"
+    moved = path.parent.parent / digits[:4] / f"{digits[4:]}.json"
+    moved.parent.mkdir()
+    moved.write_text(f"{head}{crc64(rest.encode()):016x}{rest}")
+    path.unlink()
+
+
+def test_keep_levels_off_and_spares_compacted_topics(s):
+    s.back_up()
+    nights(s, 3, "--keep", "1s")
+    assert (len(s.points()), len(s.files("a-0/*")), len(s.files("b-0/*"))) == (2, 2, 4)
+    s.check_restore()
+    krc("verify", "-d", s.archive, status=0)
+
+
+def test_a_deleted_topic_goes_with_the_last_point_that_has_it(s):
+    s.cluster.create("c")
+    s.produce_everywhere()
+    s.back_up()
+    s.cluster.delete("c")
+    nights(s, 1, "--keep", "1s")
+    assert s.files("c-0/*")
+    nights(s, 1, "--keep", "1s")
+    assert not s.files("c-0/*")
+    s.check_restore()
+
+
+def test_an_excluded_topic_is_not_taken_for_deleted(s):
+    s.back_up()
+    nights(s, 2, "--keep", "1s", "--exclude", "b")
+    assert s.files("b-0/*")
+
+
+def test_a_run_that_fails_prunes_nothing(s):
+    s.back_up()
+    nights(s, 2)
+    s.cluster.produce(A0)
+    s.cluster.trim(A0, s.cluster.log(A0).end)
+    s.back_up("--keep", "1s", status=3)
+    assert len(s.points()) == 4
+
+
+@pytest.mark.parametrize("before", ["@-90d", "@+90d", "@-6m", "2099-01-01"])
+def test_before_spares_what_the_newest_point_needs(s, before):
+    s.cluster.produce(A0, time=NOW_MS - 400 * DAY_MS)
+    s.back_up()
+    krc("prune", s.archive, "--before", before, "--execute", status=0)
+    s.check_restore()
+    krc("prune", s.archive, "--before", "@+90d", "--ignore-points", "--execute", status=0)
+    assert not s.files("a-*/*")
+
+
+def test_epoch_seconds_get_a_warning(s):
+    s.back_up()
+    assert "seconds" in krc("prune", s.archive, "--before", "@1790000000", status=0).err
+
+
+def test_every_printed_time_chooses_its_point(s):
+    s.back_up()
+    state = s.cluster.snapshot()
+    nights(s, 1)
+    line = krc("points", s.archive, status=0).out.splitlines()[1].split()
+    printed = next(word for word in line if word.count("-") == 2)
+    s.check_restore("--point", printed, state=state)
+
+
+def test_a_clock_that_has_jumped_does_not_empty_the_window(s):
+    for _ in range(3):
+        s.produce_everywhere()
+        s.back_up()
+    move_point(s.files("_krc/points/*/*")[0], 400 * DAY_MS)
+    krc("prune", s.archive, "--keep", "30d", "--execute", status=0)
+    assert len(s.points()) == 3
+    krc("prune", s.archive, "--keep", "6d", "--execute", status=0)
+    assert [point["consistent"] for point in s.points()] == [True, True]

@@ -1,0 +1,173 @@
+"""Single damages, and what krc repair makes of them."""
+
+import shutil
+
+import pytest
+from scene import krc
+
+A0, B0 = ("a", 0), ("b", 0)
+
+
+def two_runs(s, *more, is_replay=False):
+    """Returns the first point and its state."""
+    first = None
+    for _ in range(2):
+        s.produce_everywhere()
+        s.cluster.produce(A0, producer=7)
+        s.cluster.end_transaction(7)
+        krc(*(s.replay_words(*more) if is_replay else s.backup_words()), status=0)
+        first = first or (s.points()[-1]["id"], s.cluster.snapshot())
+    return first
+
+
+def flip(path):
+    data = bytearray(path.read_bytes())
+    data[len(data) // 2] ^= 0x10
+    path.write_bytes(data)
+    return bytes(data)
+
+
+def contents(s):
+    return {path: path.read_bytes() for path in s.files()}
+
+
+def check_goes_on(s):
+    s.produce_everywhere()
+    s.back_up()
+    krc("verify", "-d", s.archive, status=0)
+    s.check_restore("--point", "latest")
+    assert "needs no repair" in s.repair(status=0).err
+
+
+@pytest.mark.parametrize("how", ["zstd", "none", "replay"])
+def test_a_damaged_file_gets_its_bytes_back_and_is_kept(s, how):
+    for _ in range(40):
+        s.cluster.produce(A0, padding=6000)
+    krc(*(s.replay_words() if how == "replay" else s.backup_words("--compress", how)), status=0)
+    path = s.files("a-0/*")[0]
+    sound, damaged, before = path.read_bytes(), flip(path), contents(s)
+    assert "would read offsets 0 to 41 of a-0" in s.repair(status=0).err
+    assert contents(s) == before
+    s.repair("--execute", status=0)
+    assert path.read_bytes() == sound
+    assert [file.read_bytes() for file in s.files("_krc/damaged/**/*")] == [damaged]
+    check_goes_on(s)
+
+
+def test_without_a_cluster_a_hole_stays_open_for_one(s):
+    two_runs(s)
+    flip(s.files("a-0/*")[0])
+    assert "-b" in krc("repair", s.archive, "--execute", status=3).err
+    s.restore(status=3)
+    s.repair("--execute", status=0)
+    s.check_restore()
+
+
+def test_what_the_cluster_has_deleted_is_recorded_once(s):
+    first, _ = two_runs(s)
+    s.files("a-0/*")[0].unlink()
+    s.cluster.trim(A0, 2)
+    assert "offsets 0 to 1 of a-0 are gone" in s.repair("--execute", status=3).err
+    assert not any(point["consistent"] for point in s.points())
+    s.restore("--point", first, status=3)
+    s.check_restore(only=["b"])
+    check_goes_on(s)
+
+
+def test_a_log_that_compaction_has_changed_is_saved_anew(s):
+    first, _ = two_runs(s)
+    s.cluster.compact(B0)
+    flip(s.files("b-0/*")[0])
+    assert "as a new history" in s.repair("--execute", status=3).err
+    s.restore("--point", first, status=3)
+    check_goes_on(s)
+
+
+def test_missed_tombstones_fail_until_a_repair(s):
+    s.cluster.configure("b", "delete.retention.ms", 1)
+    s.back_up()
+    s.produce_everywhere()
+    s.produce_everywhere()
+    s.cluster.compact(B0)
+    assert "krc repair" in s.back_up(status=3).err
+    s.restore(status=3)
+    s.repair("--execute", status=0)
+    check_goes_on(s)
+
+
+@pytest.mark.parametrize(
+    "pattern",
+    ["_krc/settings", "_krc/commits/a-0/*/*", "_krc/commits", "krc-topics", "_krc/runs/*/*"],
+)
+@pytest.mark.parametrize("how", ["empty", "delete"])
+def test_metadata_is_rebuilt_without_a_cluster(s, pattern, how):
+    s.cluster.commit(A0, 1)
+    first, state = two_runs(s)
+    for path in s.files(pattern) + s.files(pattern + "/**/*"):
+        path.write_bytes(b"") if how == "empty" else path.unlink()
+    krc("repair", s.archive, "--execute", status=0)
+    s.check_restore("--point", first, state=state)
+    s.check_restore()
+    check_goes_on(s)
+
+
+@pytest.mark.parametrize("how", ["delete", "damage", "outdate"])
+def test_a_store_is_replaced_by_journals(s, how):
+    s.produce_everywhere()
+    s.cluster.compact(B0)
+    krc(*s.replay_words(), status=0)
+    store, old = s.archive / "krc.db", (s.archive / "krc.db").read_bytes()
+    first, state = two_runs(s, is_replay=True)
+    store.unlink() if how == "delete" else store.write_bytes(
+        old if how == "outdate" else old[:5000]
+    )
+    krc("repair", s.archive, "--execute", status=0)
+    assert not store.exists()
+    s.check_restore("--point", first, state=state)
+    check_goes_on(s)
+
+
+def test_a_file_that_is_gone_with_its_commits_is_missed(s):
+    two_runs(s)
+    shutil.rmtree(s.archive / "_krc/commits/a-0")
+    s.files("a-0/*")[0].unlink()
+    krc("repair", s.archive, "--execute", status=3)
+    s.restore(status=3)
+    s.repair("--execute", status=0)
+    s.check_restore()
+
+
+def test_one_emptied_commit_blocks_no_other_topic(s):
+    two_runs(s)
+    s.files("_krc/commits/a-0/*/*")[0].write_bytes(b"")
+    s.check_restore(only=["b"])
+    krc("verify", "-d", s.archive, "-t", "b", status=0)
+    s.produce_everywhere()
+    assert "krc repair" in s.back_up(status=1).err
+    s.check_restore(only=["b"])
+    assert "needs no repair" in s.repair("-t", "b", "--execute", status=0).err
+    s.repair("--execute", status=0)
+    check_goes_on(s)
+
+
+def test_latest_does_not_silently_mean_an_earlier_point(s):
+    first, state = two_runs(s)
+    flip(s.files("_krc/points/*/*")[0])
+    s.repair("--execute", status=3)
+    s.restore(status=3)
+    s.check_restore("--point", first, state=state)
+    check_goes_on(s)
+
+
+def test_what_is_no_backup_stays_untouched(s):
+    krc("replay", "-b", s.source.address, "-t", "a", "--to", s.archive, status=0)
+    assert "only backups" in s.repair("--execute", status=1).err
+    s.archive = s.folder / "broker"
+    krc(*s.replay_words(), status=0)
+    for name in ("_krc", "krc-topics"):
+        shutil.rmtree(s.archive / name)
+    for path in s.files("krc.*"):
+        path.unlink()
+    before = contents(s)
+    assert "no backup" in s.repair("--execute", status=1).err
+    assert contents(s) == before
