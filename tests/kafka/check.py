@@ -21,6 +21,7 @@ from ledger.scenario import check_ledger
 from metrics import check_metrics
 from migrate import check_migrate
 from mirror import check_mirror
+from nights import check_nights
 from offsets import check_offsets
 from pool import check_pool
 from processes import end_all, start
@@ -76,6 +77,7 @@ SCENARIOS = {
     "restore-policy": check_restore_policy,
     "changing": check_changing,
     "drill": check_drill,
+    "nights": check_nights,
     "years": check_years,
     "python": check_python,
     "ledger": check_ledger,

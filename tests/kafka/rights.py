@@ -7,7 +7,7 @@ import tempfile
 import time
 
 from broker import compacted
-from common import Running, attempt, check, differ, krc, run
+from common import Running, attempt, check, differ, krc, run, same
 from kafka import Helper, Node, free_ports
 from processes import wait_until
 from secure import OAUTH_MODULE, token
@@ -318,11 +318,25 @@ class Rights:
         check("60 changes of owner", differ([60, "krc1 ... "],
                                             [row["committedOffset"], row["metadata"][:9]]))
 
+    def check_backup(self):
+        """With the ACLs of its page.  Without any one of them, it must not claim success."""
+        with open("docs/archive/backup.md") as page:
+            rows = re.findall(r"^\| (topic|group|transactional id|cluster).* \| (.*) \|$",
+                              page.read(), re.M)
+        acls = [f"ALLOW,{right},{kind.upper().replace(' ', '_')},"
+                + ("kafka-cluster" if kind == "cluster" else "*")
+                for kind, rights in rows for right in rights.split(", ")]
+        same("the ACLs of a backup", 5, len(acls))
+        line = "backup USER -t t -t open --to DIR -X default.api.timeout.ms=3000"
+        for lacking in [None, *acls]:
+            name = self.user({}, *(acl for acl in acls if acl != lacking))
+            self.run(name, line).expect(*((1, 3) if lacking else (0,)))
+
 
 def check_rights():
     with tempfile.TemporaryDirectory() as folder, Rights(folder) as it, \
             Helper(it.admin, folder) as helper:
         it.prepare(helper)
         for part in (it.check_needed, it.check_further, it.check_hidden_group,
-                     it.check_new_subject, it.check_owners):
+                     it.check_new_subject, it.check_owners, it.check_backup):
             attempt(f"rights: {part.__name__}", part)
