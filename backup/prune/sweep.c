@@ -63,16 +63,24 @@ struct journal_files {
     const struct krc_manifest_file *first, *end;
 };
 
+/* A commit may have files of several histories, and a stand-in has only the number of its last commit. */
+static bool may_begin_earlier(const struct sweeping *s, const struct krc_manifest_file *file,
+                              const struct krc_manifest_file *before)
+{
+    return krc_is_stand_in(file) && file->span.commits > 1 && !is_swept(s, file) &&
+           file->row.history != before->row.history;
+}
+
 /* Drops the files of earlier commits, so ask in ascending order. */
 static bool is_needed(const struct sweeping *s, struct journal_files *files, int64_t commit)
 {
     while (files->first < files->end && files->first->span.last_commit < commit)
         files->first++;
-    for (const struct krc_manifest_file *f = files->first;
-         f < files->end && f->span.last_commit == files->first->span.last_commit; f++)
+    const struct krc_manifest_file *f = files->first;
+    for (; f < files->end && f->span.last_commit == files->first->span.last_commit; f++)
         if (!is_swept(s, f))
             return true;
-    return files->first == files->end;
+    return files->first == files->end || (f < files->end && may_begin_earlier(s, f, f - 1));
 }
 
 static int sweep_commits_below(struct sweeping *s, const struct krc_manifest_history *h,

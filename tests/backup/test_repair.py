@@ -1,6 +1,7 @@
 """Single damages, and what krc repair makes of them."""
 
 import shutil
+import time
 
 import pytest
 from scene import krc
@@ -80,7 +81,12 @@ def test_a_log_that_compaction_has_changed_is_saved_anew(s):
     flip(s.files("b-0/*")[0])
     assert "as a new history" in s.repair("--execute", status=3).err
     s.restore("--point", first, status=3)
-    check_goes_on(s)
+    for _ in range(3):  # the old history expires, and the new one still needs the repair's commit
+        time.sleep(1.05)
+        check_goes_on(s)
+        krc("prune", s.archive, "--keep", "1s", "--execute", status=0)
+    assert not s.files("b-0/*")
+    s.check_restore()
 
 
 def test_missed_tombstones_fail_until_a_repair(s):
