@@ -59,7 +59,7 @@ int krc_sealed_parse(struct krc_bytes text, struct krc_json **head, krc_error *e
         return version;
     return krc_fail(error, KRC_E_CORRUPT,
                     version > KRC_BUCKET_VERSION
-                        ? "it is damaged, or needs a newer krc; restore _krc/"
+                        ? "it is damaged, or needs a newer krc; restore _krc/, or run krc repair"
                         : NOT_SEALED);
 }
 

@@ -51,7 +51,7 @@ const struct krc_gap_rule krc_gap_rules[] = {
     RULE(TAIL,   0,                       UNKNOWN,   "the topic is not compacted now (cleanup.policy=delete): check the broker's log and try again, or set log.gaps to compacted or lost"),
 
     RULE(ARCHIVE, F(UNREAD),              LOST,      "the replay did not get them"),
-    RULE(ARCHIVE, F(LISTED),              LOST,      "put it back, or also name the directory that has it, or see krc prune --missing-only"),
+    RULE(ARCHIVE, F(LISTED),              LOST,      "put it back, name its new directory too, or run krc repair on a backup; if it was deleted on purpose, see krc prune --missing-only"),
     RULE(ARCHIVE, F(SAID_COMPACTED),      COMPACTED, NULL),
     RULE(ARCHIVE, F(PRUNED),              LOST,      "they have expired"),
     RULE(ARCHIVE, F(UNPLACED),            LOST,      "the replay has lost offsets, perhaps these"),

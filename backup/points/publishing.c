@@ -190,6 +190,24 @@ static void warn_of_tombstones(const struct krc_recorder *r, const struct krc_po
         r->means.narrows ? "run krc repair -b, and back up" : "back up into a new archive, and");
 }
 
+/* The next point lacks the topic, too, so this is said once. */
+static void warn_of_dropped_topics(const struct krc_recorder *r,
+                                   const struct krc_saved_point *point)
+{
+    const struct krc_saved_point *last = &r->shelf.newest;
+    for (const struct krc_point_log *log = last->logs; log < last->logs + last->log_count; log++)
+        if (log->partition == 0 && krc_point_find_log(point, log->topic, 0) == NULL &&
+            krc_point_doubt_of(point, log->topic) == NULL)
+            krc_admin_report(
+                r->config, KRC_FOUND_LEFT_OUT, KRC_IN_TOPIC(log->topic),
+                "topic %s %s, so the new restore point lacks it; the last one that has "
+                "it is %lld",
+                log->topic,
+                krc_point_find_deleted(point, log->topic) != NULL ? "was deleted"
+                                                                  : "is no longer selected",
+                (long long)last->id);
+}
+
 static int complete_point(struct krc_recorder *r, struct krc_waiting_point *w, krc_error *error)
 {
     krc *handle;
@@ -221,6 +239,8 @@ static int publish_point(struct krc_recorder *r, struct krc_waiting_point *w, kr
         if (!is_saved_anew(r, log, &w->since[log - point->logs]) &&
             krc_point_check_tombstones(point, log, &r->shelf.newest, krc_now_ms()))
             warn_of_tombstones(r, log);
+    if (r->means.narrows)
+        warn_of_dropped_topics(r, point);
     KRC_TRY(krc_shelf_add(&r->shelf, r->storage, point, error));
     if (!is_proven)
         return KRC_POINT_UNPROVEN;

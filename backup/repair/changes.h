@@ -9,9 +9,15 @@
 /* Each repair has a directory there, with the next number. */
 #define KRC_DAMAGED "_krc/damaged/"
 
-/* Reports a step.  In a plan, "would" precedes the text, so begin it with "set", "put" or "read". */
+/* Reports a step.  In a plan, "would" precedes the text, so begin it with "set", "put", "read", or
+ * krc_rebuilding. */
 int krc_repair_step(struct krc_repairing *r, struct krc_spot spot, const char *format, ...)
     KRC_PRINTF(3, 4) KRC_MUST_USE;
+
+static inline const char *krc_rebuilding(const struct krc_repairing *r)
+{
+    return r->executes ? "rebuilt" : "rebuild";
+}
 
 /* A file's path, for people.  It lasts as long as the repair. */
 const char *krc_repair_path(struct krc_repairing *r, const char *name);

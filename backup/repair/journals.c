@@ -130,7 +130,7 @@ static int describe_anew(struct journal_writing *w, const struct krc_mended_part
     krc_commit_free(&c);
     KRC_TRY(rc);
     return krc_repair_step(w->r, KRC_IN_PARTITION(p->topic, p->partition),
-                           "put the list of the files of %s-%d together again", p->topic,
+                           "%s the list of the files of %s-%d", krc_rebuilding(w->r), p->topic,
                            (int)p->partition);
 }
 
@@ -158,7 +158,7 @@ static int put_settings_object(const struct journal_writing *w)
     if (r->executes)
         KRC_TRY(krc_sealed_put_as(w->version, r->storage, KRC_SETTINGS_OBJECT, &w->settings, "",
                                   KRC_REPLACE, r->error));
-    return krc_repair_step(r, KRC_IN_TOPIC("", .file = path), "put %s together", path);
+    return krc_repair_step(r, KRC_IN_TOPIC("", .file = path), "%s %s", krc_rebuilding(r), path);
 }
 
 static int set_store_aside(struct krc_repairing *r)

@@ -265,7 +265,7 @@ static int restore_saved_file(struct krc_repairing *r, const struct krc_saved_po
     free(text);
     KRC_TRY(rc);
     return krc_repair_step(r, KRC_IN_TOPIC(log->topic, .file = krc_repair_path(r, name)),
-                           "put %s together again, from point %lld", krc_repair_path(r, name),
+                           "%s %s from point %lld", krc_rebuilding(r), krc_repair_path(r, name),
                            (long long)point->id);
 }
 

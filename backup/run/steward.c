@@ -11,6 +11,7 @@
 
 #include "archive/commit.h"
 #include "backup/points/shelf.h"
+#include "backup/run/roll_call.h"
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/files.h"
@@ -22,7 +23,8 @@ enum {
     LAST_RECORD_MS = 10000, /* after an interrupt */
     HOUR_IN_MS = 60 * 60 * 1000,
     DAY_IN_MS = 24 * HOUR_IN_MS,
-    FEW_FILES = 3000, /* are counted each time; more, once a day */
+    FEW_FILES = 3000,    /* are counted each time; more, once a day */
+    MANY_FILES = 100000, /* are left to verify */
 };
 
 static bool is_record_late(void *arg)
@@ -138,12 +140,29 @@ static int prune_by_points(struct krc_steward *s, krc_error *error)
     return rc == KRC_E_BUSY ? KRC_OK : rc;
 }
 
+static bool is_of_other_day(const struct krc_archive_size *size)
+{
+    return size->measured_ms / DAY_IN_MS != krc_now_ms() / DAY_IN_MS;
+}
+
+/* Where that takes requests, only the first run of a day looks, and one that follows a failure. */
+static int look_for_files(struct krc_steward *s, krc_error *error)
+{
+    const struct krc_archive_size *size = &s->record.size;
+    bool is_cheap = size->files < FEW_FILES && !krc_location_has(s->archive, KRC_HAS_SERVER);
+    bool is_due = is_of_other_day(size) || s->record.failure[0] != '\0';
+    if (s->point == 0 || size->measured_ms == 0 || size->files >= MANY_FILES ||
+        s->given->store_file[0] != '\0' || !(is_cheap || is_due))
+        return KRC_OK;
+    return krc_call_the_roll(s->archive, s->point, s->config, s->outcome->findings, error);
+}
+
 static int take_stock(struct krc_steward *s, krc_error *error)
 {
     struct krc_archive_size *size = &s->record.size;
-    int64_t newest, age_ms = krc_now_ms() - size->measured_ms;
+    int64_t newest;
     KRC_TRY(open_steward_storage(s, error));
-    if (size->files < FEW_FILES || age_ms < 0 || age_ms > DAY_IN_MS - HOUR_IN_MS)
+    if (size->files < FEW_FILES || is_of_other_day(size))
         KRC_TRY(krc_archive_measure(size, s->storage, INT_MAX, error));
     return size->files < FEW_FILES
                ? KRC_OK
@@ -172,7 +191,9 @@ static void do_chores_of_follower(struct krc_steward *s, int64_t *due_ms)
         *due_ms = now_ms;
     if (s->pruned_ms != 0 && now_ms - s->pruned_ms < period_ms)
         return;
-    int rc = s->keep_ms > 0 && s->record.failure[0] == '\0' ? prune_by_points(s, &error) : KRC_OK;
+    int rc = look_for_files(s, &error);
+    if (rc >= 0 && s->keep_ms > 0 && krc_outcome_judge(s->outcome, DAY_IN_MS, NULL) >= 0)
+        rc = prune_by_points(s, &error);
     if (rc >= 0)
         rc = take_stock(s, &error);
     if (rc < 0 && rc != KRC_E_INTERRUPTED)
@@ -239,6 +260,8 @@ void krc_steward_finish(struct krc_steward *s, bool is_member)
     if (!s->is_archive)
         return;
     bool is_stopped = krc_is_interrupted(&s->given->interrupt);
+    if (!is_stopped)
+        report_chore(s, look_for_files(s, &error), &error);
     if (s->keep_ms > 0 && !is_stopped && krc_outcome_judge(s->outcome, INT64_MAX, &error) >= 0)
         report_chore(s, prune_by_points(s, &error), &error);
     if (!is_stopped && s->has_thread)

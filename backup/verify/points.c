@@ -61,7 +61,8 @@ static const struct krc_point_log *log_ahead(const struct point_proving *p,
         const struct krc_point_log *log = &point->logs[i];
         const struct krc_manifest_history *h =
             krc_manifest_find(p->m, log->topic, log->partition, INT32_MAX);
-        if (!p->m->is_whole || (h != NULL && h->is_read_as_log) || krc_point_needs(log) <= 0 ||
+        if (!p->m->is_whole || (h != NULL && h->is_read_as_log) ||
+            (krc_point_needs(log) <= 0 && (!p->m->settings.is_backup || log->history == 0)) ||
             !p->checks->selects(p->checks->selection, log->topic, log->partition))
             continue;
         h = krc_manifest_find(m, log->topic, log->partition, INT32_MAX);
@@ -135,7 +136,7 @@ static void explain_failing(const struct point_proving *p, const struct krc_save
     if (hit != NULL)
         snprintf(why, size, "needs records of %s-%d that are %s", hit->history->topic,
                  (int)hit->history->partition,
-                 hit->message != NULL ? "lost" : "damaged or missing");
+                 hit->message != NULL ? "lost" : "damaged or missing; krc repair may mend that");
     else if (ahead != NULL)
         snprintf(why, size, "needs more of %s-%d than there is", ahead->topic,
                  (int)ahead->partition);

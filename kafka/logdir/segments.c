@@ -28,6 +28,7 @@ struct found {
     bool is_swapped;   /* there is a .swap segment */
     bool other_format; /* there is a segment of the format that is not wanted (0.7, or 0.8 and
                           later) */
+    bool is_packed;    /* there is a compressed segment, as a backup has them */
 };
 
 /* The size of a segment file.  1: found; 0: a running broker has just deleted it.  A dangling
@@ -98,6 +99,7 @@ static int add_entry(struct found *f, const char *name, krc_error *error)
     if (base >= 0 && (only == NULL || strcmp(only, name) == 0))
         return add_segment(f, name, base, false, error);
     f->other_format |= krc_segment_name(name, log->format_07 ? ".log" : ".kafka") >= 0;
+    f->is_packed |= krc_segment_name(name, ".log.zst") >= 0;
     return only == NULL && !log->format_07 ? add_beside(f, name, error) : KRC_OK;
 }
 
@@ -111,6 +113,11 @@ static int read_folder(struct found *f, krc_error *error)
     }
     if (errno != 0)
         return krc_fail_errno(error, "cannot read the folder %s", place->folder);
+    if (f->log->segment_count == 0 && f->is_packed)
+        return krc_fail(error, KRC_E_CORRUPT,
+                        "these are compressed segments of a backup that lacks its _krc/; put that "
+                        "back, or run krc repair on the backup: %s",
+                        place->folder);
     if (f->log->segment_count > 0 || !f->other_format)
         return KRC_OK;
     return krc_fail(

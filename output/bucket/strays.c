@@ -36,7 +36,8 @@ static int judge_page(const struct krc_commit_object *c, const struct krc_naming
     return krc_fail(error, KRC_E_MISMATCH,
                     "cannot continue in %s: no commit names %s, and a file is not written if "
                     "another object has that name or its records; copy or restore the rest of "
-                    "_krc/, or move away all files of %s-%d from that offset on (at least %zu)",
+                    "_krc/, run krc repair on a backup, or move away all files of %s-%d from that "
+                    "offset on (at least %zu)",
                     c->storage->location, first, c->topic, (int)c->partition, count);
 }
 

@@ -133,6 +133,18 @@ def test_a_store_is_replaced_by_journals(s, how):
     check_goes_on(s)
 
 
+def test_compressed_segments_without_any_metadata_are_not_taken_for_empty_logs(s):
+    s.back_up()
+    shutil.rmtree(s.archive / "_krc")
+    for done in (
+        s.restore(status=1),
+        *(krc(v, "-d", s.archive, status=1) for v in ("read", "verify")),
+    ):
+        assert "krc repair" in done.out + done.err
+    krc("repair", s.archive, "--execute", status=0)
+    check_goes_on(s)
+
+
 def test_a_file_that_is_gone_with_its_commits_is_missed(s):
     two_runs(s)
     shutil.rmtree(s.archive / "_krc/commits/a-0")

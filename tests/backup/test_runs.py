@@ -151,6 +151,25 @@ def test_a_purge_of_streams_costs_no_point(s, is_read):
         assert s.target.dump()[place[0]][1][0][1] in ([], unread)
 
 
+def test_a_run_misses_a_file_that_its_point_needs_and_prunes_nothing(s):
+    s.back_up()
+    s.files("a-0/*")[0].unlink()
+    for _ in range(2):
+        assert "krc repair" in s.back_up("--keep", "1s", status=3).err
+    s.repair("--execute", status=0)
+    s.back_up()
+
+
+def test_a_topic_that_leaves_the_points_is_named_once(s):
+    s.cluster.create("c")
+    s.back_up()
+    s.cluster.delete("c")
+    said = s.back_up("-t", "a").err
+    assert "topic c was deleted" in said and "topic b is no longer selected" in said
+    s.produce_everywhere()
+    assert "warning" not in s.back_up("-t", "a").err
+
+
 def test_excluded_and_unselected_topics_are_not_saved(s):
     s.cluster.create("c")
     s.back_up("-t", "^[ab]", "--exclude", "b")
