@@ -9,10 +9,13 @@
 #include "migrate/match/settings.h"
 #include "base/buffer.h"
 
+enum { KRC_NO_WRITER };
+
 /* A record without its bytes. */
 struct krc_mark {
     struct krc_content content; /* without the timestamp */
     int64_t offset, timestamp_ms;
+    uint32_t writer;  /* stands for its batch's producer id; KRC_NO_WRITER: it has none */
     bool is_appended; /* the broker has set the timestamp */
 };
 

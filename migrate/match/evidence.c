@@ -170,7 +170,7 @@ static void report_passed(struct migrating *g, const struct krc_passed *passed)
 {
     const struct krc_migrate_labels *labels = &g->options->labels;
     struct krc_migration *m = g->m;
-    m->passed = passed->doubt == KRC_FOREIGN_SURE ? 0 : -1;
+    m->passed = passed->doubt == KRC_FOREIGN_SURE && passed->suspect == 0 ? 0 : -1;
     if (passed->count > 0 && m->offset == passed->first) {
         krc_remark(g, "this offset is earlier, because %" PRId64 " %s only there, and unread",
                    passed->count, records_are(passed->count));
@@ -184,7 +184,12 @@ static void report_passed(struct migrating *g, const struct krc_passed *passed)
                    "safe offset is %" PRId64 " (use %s)",
                    passed->count, records_are(passed->count), passed->first, labels->safe_offsets);
     }
-    if (passed->trusts)
+    if (passed->suspect > 0)
+        krc_remark(g,
+                   "from offset %" PRId64 " there, records that are not read may be a moved "
+                   "producer's, or copies of those that are gone here",
+                   passed->suspect - 1);
+    else if (passed->trusts)
         krc_remark(g, "earlier records there are taken for copies of those that are gone here");
     if (passed->doubt == KRC_FOREIGN_OLDER)
         krc_remark(g,

@@ -7,23 +7,27 @@
 #include "base/bytes.h"
 #include "base/index.h"
 #include "base/vec.h"
+#include "migrate/match/writers.h"
 
 enum {
     REACH_LEAST = 1000000,
     LONG_STRETCH = 1 << 15, /* offsets; a shorter one is always read */
     ANCHORS_AHEAD = 64,     /* FROM's records after the last committed offset */
+    STRANGERS_AHEAD = 1024, /* are enough to see beyond the place that a producer has moved */
     NO_ANCHOR = -1,         /* in the table: a record that is neither foreign nor an anchor */
 };
 
 struct original {
-    int64_t offset;
+    int64_t offset, timestamp_ms;
     int64_t lost;        /* at most so many offsets before it have lost their records */
     int64_t met, met_at; /* copies of those right before it: how many, and the first one's offset */
+    uint32_t writer;
 };
 
 struct stranger {
     uint64_t key;
     int64_t offset, timestamp_ms;
+    uint32_t writer;
 };
 
 /* The same record on both sides. */
@@ -43,11 +47,18 @@ struct finding {
     size_t count, ahead;
     int64_t earliest_ms, latest_ms;
     bool is_in_order; /* FROM's timestamps go back no further than expected */
+    bool goes_back;   /* at all */
 
     struct stranger *run;
     size_t run_count;
     int64_t anchor, anchor_last; /* the indexes of the last one's originals; -1: none yet */
     struct pair first;           /* the first anchor */
+
+    const struct krc_writers *known; /* from an earlier comparison */
+    struct krc_writers writers;
+    int64_t anchors_wanted; /* after the last trusted record, to see whether a producer has moved */
+    bool looks_ahead;       /* for those, beyond the place */
+    bool has_foreign, has_moved;
 };
 
 int64_t krc_foreign_reach(const struct krc_migrate_options *options)
@@ -134,10 +145,12 @@ static int take_original(void *arg, const struct krc_mark *mark, krc_error *erro
     uint64_t first = equal != NULL ? (uint64_t)*equal >> 32 : f->count;
     KRC_TRY(krc_index_put_number(&f->table, key, (int64_t)(first << 32 | f->count), error));
     KRC_TRY(KRC_GROW(f->originals, f->count, error));
-    f->originals[f->count++] = (struct original){.offset = mark->offset};
+    f->originals[f->count++] = (struct original){
+        .offset = mark->offset, .timestamp_ms = mark->timestamp_ms, .writer = mark->writer};
     f->earliest_ms = krc_least(f->earliest_ms, mark->timestamp_ms);
     f->latest_ms = krc_greatest(f->latest_ms, mark->timestamp_ms);
     f->is_in_order &= f->latest_ms - f->search->slack_ms <= mark->timestamp_ms;
+    f->goes_back |= mark->timestamp_ms < f->latest_ms;
     f->ahead += mark->offset >= f->result.committed_to;
     return f->ahead == ANCHORS_AHEAD || f->count == INT32_MAX;
 }
@@ -182,6 +195,9 @@ static int read_aborted(struct finding *f, krc_error *error)
 static int add_foreign(struct finding *f, int64_t offset, int64_t count, krc_error *error)
 {
     struct krc_foreign_records *r = &f->result;
+    f->has_foreign = true;
+    if (f->looks_ahead)
+        return KRC_OK;
     if (r->count > 0 && r->list[r->count - 1].offset + r->list[r->count - 1].count == offset) {
         r->list[r->count - 1].count += count;
         return KRC_OK;
@@ -209,22 +225,69 @@ static int64_t use_room(struct finding *f, int64_t index, int64_t records, int64
     return records - used;
 }
 
-/* Takes the run's records for copies of lost ones, unless they are later than `late_ms`.  `*trusted`
- * gets the first of them, and how many differ. */
+/* Leaves in the run what may be copies of lost records: those of no producer, and not later than
+ * `late_ms`.  `*trusted` gets the first of them, and how many differ. */
 static int trust_run(struct finding *f, int64_t late_ms, struct krc_foreign_range *trusted,
                      krc_error *error)
 {
+    size_t kept = 0;
     for (const struct stranger *r = f->run; r < f->run + f->run_count; r++) {
-        if (r->timestamp_ms > late_ms) {
+        if (r->timestamp_ms > late_ms || krc_writer_is_producer(f->known, r->writer)) {
             KRC_TRY(add_foreign(f, r->offset, 1, error));
+            KRC_TRY(krc_writers_add_foreign(&f->writers, r->writer, error));
         } else if (krc_index_number(&f->table, r->key) == NULL) {
+            f->run[kept++] = *r;
             KRC_TRY(krc_index_put_number(&f->table, r->key, NO_ANCHOR, error));
             trusted->offset = trusted->count++ == 0 ? r->offset : trusted->offset;
         }
     }
-    f->run_count = 0;
+    f->run_count = kept;
     if (trusted->count > 0 && f->result.trusted_after == 0)
         f->result.trusted_after = trusted->offset + 1;
+    return KRC_OK;
+}
+
+/* Whether all offsets of FROM that were read have a record, or have lost it.  Otherwise some of the
+ * lost ones may have been markers, too, which leave room for foreign records. */
+static bool has_only_records(const struct finding *f)
+{
+    size_t last = f->ahead < ANCHORS_AHEAD ? f->count : f->count - 1;
+    return f->originals[last].offset - f->originals[last].lost == (int64_t)last;
+}
+
+/* Whether two records cannot have been in this order in FROM, to judge by those that it still has. */
+static bool breaks_order(const struct finding *f, int64_t first_ms, int64_t second_ms)
+{
+    int64_t most_ms, slack_ms = f->goes_back ? f->search->slack_ms : 0;
+    return f->search->timed && f->is_in_order &&
+           !__builtin_add_overflow(second_ms, slack_ms, &most_ms) && first_ms > most_ms;
+}
+
+/* The timestamp of the first original that follows all that is lost before this one; INT64_MAX: none. */
+static int64_t time_after_loss(const struct finding *f, size_t index)
+{
+    const struct original *o = f->originals;
+    size_t low = 0, high = index;
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+        if (o[middle].lost < o[index].lost)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low < f->count ? o[low].timestamp_ms : INT64_MAX;
+}
+
+/* Takes the rest of the run for copies of records that preceded one with the timestamp `next_ms`. */
+static int end_run(struct finding *f, int64_t next_ms, bool is_counted, krc_error *error)
+{
+    for (const struct stranger *r = f->run, *end = r + f->run_count; r < end; r++) {
+        f->has_moved |= breaks_order(f, r->timestamp_ms, r + 1 < end ? r[1].timestamp_ms : next_ms);
+        KRC_TRY(krc_writers_add_trusted(&f->writers, r->writer, r->offset, is_counted, error));
+    }
+    if (f->run_count > 0 && !f->looks_ahead)
+        f->anchors_wanted = ANCHORS_AHEAD;
+    f->run_count = 0;
     return KRC_OK;
 }
 
@@ -246,11 +309,31 @@ static int judge_run(struct finding *f, int64_t first, int64_t last, int64_t lat
     else if (went_back)
         late_ms = INT64_MAX;
     KRC_TRY(trust_run(f, late_ms, &trusted, error));
+    int64_t copies = trusted.count + (f->anchor < 0 ? f->from : 0);
+    int64_t next_ms = last < (int64_t)f->count ? time_after_loss(f, (size_t)high) : INT64_MAX;
+    KRC_TRY(end_run(f, next_ms, is_plain && copies == room && has_only_records(f), error));
     if (is_plain)
         (void)use_room(f, high, use_room(f, low, trusted.count, trusted.offset), trusted.offset);
     if (trusted.count <= room)
         return KRC_OK;
     return add_foreign(f, krc_least(met_at, trusted.offset), trusted.count - room, error);
+}
+
+/* No anchor follows this run.  What is later than all of FROM is no copy, unless FROM has records
+ * that were not read. */
+static int judge_last_run(struct finding *f, krc_error *error)
+{
+    const struct krc_migrate_log *from = f->search->from;
+    bool has_all =
+        f->ahead < ANCHORS_AHEAD && from->log.last_stable_offset >= krc_migrate_log_end(from);
+    for (const struct stranger *r = f->run; has_all && r < f->run + f->run_count; r++)
+        if (r->timestamp_ms >= f->latest_ms) {
+            f->has_moved |= f->anchors_wanted > 0;
+            KRC_TRY(krc_writers_add_foreign(&f->writers, r->writer, error));
+        }
+    if (f->looks_ahead)
+        return KRC_OK;
+    return judge_run(f, 0, (int64_t)f->count, INT64_MAX, error);
 }
 
 static int by_foreign_offset(const void *left, const void *right)
@@ -270,8 +353,8 @@ static int take_stranger(struct finding *f, const struct krc_mark *mark, krc_err
     }
     KRC_TRY(KRC_GROW(f->run, f->run_count, error));
     f->run[f->run_count++] =
-        (struct stranger){key_of(f->search, mark), mark->offset, mark->timestamp_ms};
-    return KRC_OK;
+        (struct stranger){key_of(f->search, mark), mark->offset, mark->timestamp_ms, mark->writer};
+    return f->looks_ahead && f->run_count == STRANGERS_AHEAD;
 }
 
 static int take_anchor(struct finding *f, const struct krc_mark *mark, int64_t originals,
@@ -287,8 +370,15 @@ static int take_anchor(struct finding *f, const struct krc_mark *mark, int64_t o
         f->first = (struct pair){f->originals[first].offset, mark->offset};
     f->anchor = first;
     f->anchor_last = last;
-    f->result.place_to = mark->offset + 1;
-    return mark->offset + 1 >= f->place && f->originals[first].offset + 1 >= f->result.committed_to;
+    f->has_moved |= f->has_foreign;
+    f->anchors_wanted -= f->anchors_wanted > 0;
+    KRC_TRY(krc_writers_add_anchor(&f->writers, mark->writer, f->originals[first].writer, error));
+    if (!f->looks_ahead)
+        f->result.place_to = mark->offset + 1;
+    f->looks_ahead |=
+        mark->offset + 1 >= f->place && f->originals[first].offset + 1 >= f->result.committed_to;
+    bool is_last_known = f->ahead == ANCHORS_AHEAD && last + 1 == (int64_t)f->count;
+    return f->looks_ahead && (f->anchors_wanted == 0 || is_last_known);
 }
 
 static int take_record(void *arg, const struct krc_mark *mark, krc_error *error)
@@ -304,9 +394,11 @@ static int read_runs(struct finding *f, krc_error *error)
 {
     f->anchor = f->anchor_last = -1;
     f->result.count = 0;
+    f->looks_ahead = false;
+    krc_writers_free(&f->writers);
     KRC_TRY(krc_migrate_log_read(f->search->to, f->from, f->to, take_record, f, NULL, error));
     if (f->run_count > 0)
-        KRC_TRY(judge_run(f, 0, (int64_t)f->count, INT64_MAX, error));
+        KRC_TRY(judge_last_run(f, error));
     if (f->result.count > 0)
         qsort(f->result.list, f->result.count, sizeof *f->result.list, by_foreign_offset);
     return KRC_OK;
@@ -353,7 +445,9 @@ static int check_reach(struct finding *f, krc_error *error)
     return KRC_OK;
 }
 
-static int find_foreign(const struct krc_search *s, int64_t place, krc_error *error)
+/* Replaces `writers` with what it finds out about them. */
+static int compare_logs(const struct krc_search *s, int64_t place, struct krc_writers *writers,
+                        krc_error *error)
 {
     struct krc_foreign_records *known = &s->to->foreign;
     int64_t reach = krc_foreign_reach(s->from->options);
@@ -368,18 +462,33 @@ static int find_foreign(const struct krc_search *s, int64_t place, krc_error *er
                         .earliest_ms = INT64_MAX,
                         .is_in_order = true,
                         .anchor = -1,
-                        .anchor_last = -1};
+                        .anchor_last = -1,
+                        .known = writers};
     int rc = read_both_logs(&f, error);
     if (rc >= 0)
         rc = check_reach(&f, error);
+    krc_writers_free(writers);
+    *writers = f.writers;
     krc_index_free(&f.table);
     free(f.originals);
     free(f.run);
     free(rc < 0 ? f.result.list : known->list);
     KRC_TRY(rc);
     f.result.shift = known->shift;
+    f.result.first_suspect = krc_writers_first_suspect(writers, f.has_moved);
     *known = f.result;
     return KRC_OK;
+}
+
+/* A later record may show whose an earlier one is.  Then the runs are judged again. */
+static int find_foreign(const struct krc_search *s, int64_t place, krc_error *error)
+{
+    struct krc_writers writers = {0};
+    int rc = compare_logs(s, place, &writers, error);
+    if (rc >= 0 && krc_writers_expose_trusted(&writers))
+        rc = compare_logs(s, place, &writers, error);
+    krc_writers_free(&writers);
+    return rc;
 }
 
 int krc_foreign_find(const struct krc_search *s, const struct krc_migration *m,
@@ -401,5 +510,6 @@ int krc_foreign_find(const struct krc_search *s, const struct krc_migration *m,
         passed->first = known->list->offset;
     passed->doubt = known->doubt;
     passed->trusts = known->trusted_after > 0 && known->trusted_after <= passed->first;
+    passed->suspect = known->first_suspect < passed->first ? known->first_suspect + 1 : 0;
     return KRC_OK;
 }

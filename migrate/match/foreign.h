@@ -7,7 +7,12 @@
  * or compaction.  They are foreign
  *
  *   - if FROM has lost no offset between the same anchors, or fewer than the run has records;
- *   - if their timestamps are too late for a record before the next anchor.
+ *   - if their timestamps are too late for a record before the next anchor;
+ *   - if their producer id is not a copier's.
+ *
+ * The rest are *trusted*.  writers.h judges the ids, and says when that trust is in doubt: above all
+ * when a producer seems to have moved.  The signs of that are a foreign record before an anchor, or
+ * only a few anchors after a trusted record; and a trusted record that breaks FROM's order of time.
  *
  * Records that are older than all of a whole log are only a doubt: FROM may itself be a copy that
  * began after them.
@@ -25,6 +30,7 @@ struct krc_passed {
     int64_t first;                /* the offset before which there is none; if there are any */
     enum krc_foreign_doubt doubt; /* why there may be more */
     bool trusts;                  /* others are taken for copies of lost records */
+    int64_t suspect;              /* 1 + the first offset of those that may be foreign; 0: none */
 };
 
 /* After krc_search_run.  What is read also serves the partition's later groups. */

@@ -108,24 +108,24 @@ static void compare(const struct hinting *h, struct probe *probe, const struct f
 
 /* ---- Both logs ------------------------------------------------------------------------------- */
 
-static int take_probe(void *arg, const struct krc_record *record, enum krc_timestamp_type type,
+static int take_probe(void *arg, const struct krc_record *record, const krc_batch *batch,
                       krc_error *error)
 {
     struct hinting *h = arg;
     struct probe *probe = &h->probes[h->count++];
-    (void)type;
+    (void)batch;
     *probe = (struct probe){.fields = fields_of(record), .differences = UNLIKE};
     KRC_TRY(krc_buffer_append(&probe->headers, record->headers.data, record->headers.len, error));
     return h->count == PROBES;
 }
 
-static int take_copy(void *arg, const struct krc_record *record, enum krc_timestamp_type type,
+static int take_copy(void *arg, const struct krc_record *record, const krc_batch *batch,
                      krc_error *error)
 {
     struct hinting *h = arg;
     struct fields fields = fields_of(record);
     unsigned all = 0;
-    (void)type;
+    (void)batch;
     (void)error;
     for (size_t i = 0; i < h->count; i++) {
         compare(h, &h->probes[i], &fields, record->headers);

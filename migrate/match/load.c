@@ -118,7 +118,7 @@ static int take_batch(void *arg, void *owner, krc_batch *batch, const struct krc
     struct krc_log_tail *read = &part->read;
     while (krc_next(batch, &record) == 1) {
         KRC_TRY(KRC_GROW(read->marks, read->count, error));
-        KRC_TRY(krc_migrate_log_mark(part->side, &record, info->timestamp_type, &l->scratch,
+        KRC_TRY(krc_migrate_log_mark(part->side, &record, batch, &l->scratch,
                                      &read->marks[read->count++], error));
     }
     return advance(part, info->base_offset, info->next_offset, error);

@@ -231,7 +231,7 @@ static int stream_batch(void *arg, void *owner, krc_batch *batch, const struct k
     int rc = 0;
     note_unseen(s, owner, info->next_offset);
     while (rc == 0 && krc_next(batch, &record) == 1)
-        rc = s->each(s->arg, &record, info->timestamp_type, error);
+        rc = s->each(s->arg, &record, batch, error);
     return rc > 0 ? KRC_SCAN_ENOUGH : rc;
 }
 
@@ -270,12 +270,14 @@ int krc_migrate_log_stream(struct krc_migrate_log *side, int64_t from, int64_t u
 /* ---- Marks ----------------------------------------------------------------------------------- */
 
 int krc_migrate_log_mark(struct krc_migrate_log *side, const struct krc_record *record,
-                         enum krc_timestamp_type type, struct krc_buffer *scratch,
-                         struct krc_mark *mark, krc_error *error)
+                         const krc_batch *batch, struct krc_buffer *scratch, struct krc_mark *mark,
+                         krc_error *error)
 {
+    int64_t producer = batch->item.batch.header.producer_id;
     mark->offset = record->offset;
     mark->timestamp_ms = record->timestamp_ms;
-    mark->is_appended = type == KRC_LOG_APPEND_TIME;
+    mark->writer = producer < 0 ? KRC_NO_WRITER : (uint32_t)(producer % UINT32_MAX) + 1;
+    mark->is_appended = batch->item.records.timestamp_type == KRC_LOG_APPEND_TIME;
     side->has_schema_ids |= krc_has_schema_id(record->key) || krc_has_schema_id(record->value);
     return krc_content_of(record, side->options, scratch, &mark->content, error);
 }
@@ -287,14 +289,14 @@ struct marking {
     struct krc_buffer scratch;
 };
 
-static int mark_record(void *arg, const struct krc_record *record, enum krc_timestamp_type type,
+static int mark_record(void *arg, const struct krc_record *record, const krc_batch *batch,
                        krc_error *error)
 {
     struct marking *m = arg;
     struct krc_mark mark;
     if (m->each == NULL)
         return KRC_OK;
-    KRC_TRY(krc_migrate_log_mark(m->side, record, type, &m->scratch, &mark, error));
+    KRC_TRY(krc_migrate_log_mark(m->side, record, batch, &m->scratch, &mark, error));
     return m->each(m->arg, &mark, error);
 }
 

@@ -66,6 +66,7 @@ struct krc_foreign_records {
     size_t count;
     int64_t
         trusted_after; /* 1 + the first offset that is taken for a lost record's copy; 0: none */
+    int64_t first_suspect; /* of those (writers.h); INT64_MAX: none */
     enum krc_foreign_doubt doubt;
     struct {
         int64_t by;
@@ -144,7 +145,7 @@ int krc_migrate_log_read(struct krc_migrate_log *side, int64_t from, int64_t unt
 
 /* The same with whole records, which are always read directly. */
 typedef int krc_migrate_record_fn(void *arg, const struct krc_record *record,
-                                  enum krc_timestamp_type type, krc_error *error);
+                                  const krc_batch *batch, krc_error *error);
 int krc_migrate_log_stream(struct krc_migrate_log *side, int64_t from, int64_t until,
                            krc_migrate_record_fn *each, void *arg, struct krc_unseen *unseen,
                            krc_error *error) KRC_MUST_USE;
@@ -159,7 +160,7 @@ int krc_migrate_log_take_event(void *arg, void *owner, const struct krc_event *e
 struct krc_unseen krc_migrate_log_unseen(const struct krc_migrate_log *side);
 
 int krc_migrate_log_mark(struct krc_migrate_log *side, const struct krc_record *record,
-                         enum krc_timestamp_type type, struct krc_buffer *scratch,
-                         struct krc_mark *mark, krc_error *error) KRC_MUST_USE;
+                         const krc_batch *batch, struct krc_buffer *scratch, struct krc_mark *mark,
+                         krc_error *error) KRC_MUST_USE;
 
 #endif

@@ -34,12 +34,12 @@ static int rest_of(struct id_search *s, const struct krc_record *record, uint64_
     return rc;
 }
 
-static int keep_ids(void *arg, const struct krc_record *record, enum krc_timestamp_type type,
+static int keep_ids(void *arg, const struct krc_record *record, const krc_batch *batch,
                     krc_error *error)
 {
     struct id_search *s = arg;
     uint64_t rest;
-    (void)type;
+    (void)batch;
     KRC_TRY(rest_of(s, record, &rest, error));
     const int64_t *known = krc_index_number(&s->ids, rest);
     s->earliest_ms = krc_least(s->earliest_ms, record->timestamp_ms);
@@ -47,12 +47,12 @@ static int keep_ids(void *arg, const struct krc_record *record, enum krc_timesta
     return krc_index_put_number(&s->ids, rest, ids, error);
 }
 
-static int compare_ids(void *arg, const struct krc_record *record, enum krc_timestamp_type type,
+static int compare_ids(void *arg, const struct krc_record *record, const krc_batch *batch,
                        krc_error *error)
 {
     struct id_search *s = arg;
     uint64_t rest;
-    (void)type;
+    (void)batch;
     KRC_TRY(rest_of(s, record, &rest, error));
     const int64_t *known = krc_index_number(&s->ids, rest);
     s->differ = known != NULL && *known != SEVERAL_IDS && *known != ids_of(record);

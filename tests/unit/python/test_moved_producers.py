@@ -118,6 +118,50 @@ def test_copies_of_what_the_source_no_longer_delivers_do_not_count(tmp_path, sou
     assert (m.verdict == krc.Verdict.EXACT) == (not passed)
 
 
+def by(writer, records):
+    return [replace(record, writer=writer) for record in records]
+
+
+EARLY = [replace(record, second=95) for record in MOVED[:5]]
+AFTER = [Record("after", 121)]
+
+
+@pytest.mark.parametrize(("writer", "copy", "passed", "safe"), [
+    # sound copies that began late
+    (None, A[90:], 0, 30),
+    (1, A[90:], 0, 30),
+    (1, [*by(8, A[90:95]), *by(9, A[95:])], 0, 30),
+    (1, [*by(2, A[90:92]), *by(1, A[92:95]), *by(2, A[95:97]), *by(1, A[97:])], 0, 30),
+    # a producer has moved, but the count or the ids vouch for the copies
+    (None, [*A, *AFTER], 0, 120),
+    (1, [*A[90:], *by(2, AFTER)], 0, 30),
+    (None, [*by(9, A[90:]), *AFTER], 0, 30),
+    # the ids show whose they are
+    (1, [*A[90:95], *by(2, EARLY), *A[95:]], 5, 5),
+    (1, [*A[:95], *by(2, EARLY), *A[95:]], 5, 95),
+    (1, [*by(9, A[90:95]), *by(2, EARLY), *by(9, A[95:]), *by(2, AFTER)], 5, 5),
+    # there are only signs
+    (None, [*A[90:95], *EARLY, *A[95:], *AFTER], None, 35),
+    (None, [*A[90:95], Record("m", 101), *A[95:]], None, 31),
+    (None, [*A[90:93], *EARLY, *A[93:]], None, 35),
+    (1, [*by(2, EARLY), *A[95:]], None, 30),
+    (1, [*by(9, A[90:95]), *by(2, EARLY), *by(9, A[95:])], None, 35),
+])
+def test_moved_records_are_told_from_copies_of_expired_ones(tmp_path, writer, copy, passed, safe):
+    m, = Sides(tmp_path, log(*by(writer, A), start=100), log(*copy)).find(120)
+    assert (m.passed, m.safe_offset, m.is_incomplete) == (passed, safe, bool(passed)), m.evidence
+
+
+def test_a_safe_offset_that_may_still_pass_records_is_unproven(tmp_path):
+    sides = Sides(tmp_path, log(*A, start=100),
+                  log(*A[90:95], *EARLY, *A[95:110], MOVED[9], *A[110:]))
+    done = sides.translate(120, "-q", "--safe-offsets")
+    assert (done.returncode, done.stdout) == (0, "t,0,25")
+    assert "from offset 0 there, records that are not read may be a moved producer's" in done.stderr
+    assert sides.translate(120, "--safe-offsets", "--strict").returncode == 3
+    assert sides.migrate(120, "--safe-offsets", "--strict").returncode == 3
+
+
 def test_old_records_that_cannot_be_read_are_a_doubt(tmp_path):
     records = [Record(f"a{i}", 10 * i) for i in range(500)]
     sides = Sides(tmp_path, log(*records, start=1), log(*records))

@@ -1,11 +1,12 @@
 """A seeded model of the copies that mirrors leave, which judges migrations and translations alike.
 
 Producers write to the source, and move to the copy one by one. The mirror lags, starts again, may
-copy aborted records, and may rewrite schema ids. Then either log may expire, and the source may be
-compacted. Each seed is a topic; SEEDS=FIRST:END chooses others."""
+copy aborted records, and may rewrite schema ids. Either may have producer ids. Then either log may
+expire, and the source may be compacted. Each seed is a topic; SEEDS=FIRST:END chooses others."""
 
 import os
 import random
+import re
 from collections import Counter
 from dataclasses import dataclass, replace
 
@@ -21,16 +22,17 @@ class Cutover:
     def __init__(self, seed):
         self.chance = chance = random.Random(seed)
         self.source, self.copy, self.mirrored = Log(), Log(), 0
-        self.has_restarted = False
         self.copies_aborted, self.restarts, self.rewrites, rolls = (
             chance.random() < p for p in (0.3, 0.3, 0.2, 0.6))
         steps = chance.choice([0, 5, 60, 60, 200])
         moves = [chance.randint(steps // 4, 2 * steps) if rolls else steps for _ in range(3)]
         states = chance.choice([["plain"], ["plain", "committed", "aborted"]])
+        has_ids, self.writer = seed % 2 == 1, 100 if seed % 3 == 0 else None
         for step in range(steps):
-            moved = step > chance.choice(moves)
+            producer = chance.choice(range(3))
+            moved = step > moves[producer]
             record = Record(f"{'m' if moved else 'a'}{step}", step, chance.choice(states),
-                            chance.choice([OLD_ID, OLD_ID, b""]))
+                            chance.choice([OLD_ID, OLD_ID, b""]), producer if has_ids else None)
             (self.copy if moved else self.source).add(record)
             self.mirror(chance.choice([0, 0, 1, 5]))
         self.restarts = False
@@ -43,12 +45,12 @@ class Cutover:
     def mirror(self, count):
         if self.restarts and self.chance.random() < 0.03:
             self.mirrored = self.chance.choice([0, self.chance.randint(0, self.mirrored)])
-            self.has_restarted = True
+            self.writer = self.writer and self.writer + 1
         for entry in self.source.entries[self.mirrored:self.mirrored + count]:
             self.mirrored += 1
             if isinstance(entry, Record) and (entry.state != "aborted" or self.copies_aborted):
                 prefix = NEW_ID if entry.prefix and self.rewrites else entry.prefix
-                self.copy.add(replace(entry, state="plain", prefix=prefix))
+                self.copy.add(replace(entry, state="plain", prefix=prefix, writer=self.writer))
 
     def clean(self):
         entries = self.source.entries
@@ -71,18 +73,6 @@ class Cutover:
         return Truth({at: record.name for at, record in there.items()}, unread, first,
                      [at for at, record in there.items() if record.name[0] == "m"],
                      {name for name, at in self.originals.items() if at < committed})
-
-    def may_hide(self, moved):
-        """Whether nothing can tell a moved record from the copy of one that the source has lost:
-        the copy lacks other lost offsets, and the mirror may have been among them."""
-        kept = [record.name for record in self.source.delivered().values()]
-        there = self.copy.delivered()
-        after = next((r.name for at, r in there.items() if at > moved and r.name in kept), None)
-        lost = {r.name for r in there.values() if r.name[0] == "a"}
-        lost -= {getattr(entry, "name", None) for entry in self.source.entries[self.source.start:]}
-        if self.loss == "expired":
-            return after in kept[:1] and (len(lost) < self.source.start or self.has_restarted)
-        return self.loss == "compacted" and self.has_restarted
 
 
 @dataclass
@@ -112,13 +102,16 @@ def judge(cutover, m, is_safe):
         assert cutover.loss in ("copy", "idle") and (truth.unread or truth.there)
         return
     passed = [at for at in truth.moved if at < m.offset]
+    if "may be a moved producer's" in m.evidence:  # the command warns, or exits with 3
+        assert cutover.loss in ("compacted", "expired") and truth.moved and m.passed != 0
+        suspect = int(re.search(r"from offset (\d+) there", m.evidence)[1])
+        assert suspect <= min(passed, default=suspect)
+        assert not set(truth.unread) - set(truth.gets(m.offset))
+        return
     if m.passed is None:  # the command warns
-        assert "older than all here" in m.evidence
+        assert "older than all here" in m.evidence and passed
         assert cutover.copy.entries[passed[0]].second < min(
             record.second for record in cutover.source.delivered().values())
-        return
-    if passed and cutover.may_hide(passed[0]) and m.safe_offset > passed[0]:
-        assert "taken for copies" in m.evidence
         return
     assert m.is_incomplete or not truth.skipped(m.offset)
     assert m.verdict != krc.Verdict.EXACT or not m.is_incomplete

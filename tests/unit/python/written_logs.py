@@ -28,8 +28,9 @@ def short(data):
     return bytes([2 * len(data)]) + data
 
 
-def batch(offset, time, key, value, attributes=0):
-    producer = (7, 0, 0) if attributes else (-1, -1, -1)
+def batch(offset, time, key, value, attributes=0, writer=None):
+    writer = 7 if attributes and writer is None else writer
+    producer = (-1, -1, -1) if writer is None else (writer, 0, 0)
     body = struct.pack(">hiqqqhii", attributes, 0, time, time, *producer, 1)
     body += short(b"\0\0\0" + short(key) + short(value) + b"\0")
     return struct.pack(">qiibI", offset, len(body) + 9, 0, 2, crc32c(body)) + body
@@ -41,6 +42,7 @@ class Record:
     second: float
     state: str = "plain"  # or "committed" or "aborted", by a marker that follows it
     prefix: bytes = b""  # of its value
+    writer: int | None = None  # its producer id; a transaction always has one
 
 
 @dataclass
@@ -66,7 +68,8 @@ class Log:
             if isinstance(entry, Record):
                 name = entry.name.encode()
                 yield batch(at, EPOCH_MS + int(1000 * entry.second), name, entry.prefix + name,
-                            0 if entry.state == "plain" else TRANSACTIONAL)
+                            0 if entry.state == "plain" else TRANSACTIONAL,
+                            entry.writer if entry.state == "plain" else None)
             elif entry is not None:
                 yield batch(at, EPOCH_MS, struct.pack(">hh", 0, entry == "committed"), bytes(6),
                             TRANSACTIONAL | CONTROL)
