@@ -5,7 +5,6 @@
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/bytes.h"
 #include "base/kind.h"
@@ -501,14 +500,15 @@ static bool remark_beyond_high_watermark(const struct krc_folder_source *s, stru
 
 static bool remark_missing_end(const struct krc_folder_source *s, struct krc_event *event)
 {
+    static const char more[] = ", and reads the committed records behind the open transaction";
     event->type = KRC_EVENT_INCOMPLETE;
     event->from = s->log_end;
     event->to = s->kept_to;
     snprintf(event->message, sizeof event->message,
              "the log ends at offset %lld, but its checkpoints say %lld: the last segment is "
              "missing or incomplete, or the checkpoints are newer than the rest of a copy "
-             "(--until hwm counts the missing offsets as lost)",
-             (long long)s->log_end, (long long)s->kept_to);
+             "(--until hwm counts the missing offsets as lost%s)",
+             (long long)s->log_end, (long long)s->kept_to, undecided(&s->base) > 0 ? more : "");
     if (s->log->place->lacks_manifest)
         snprintf(event->message, sizeof event->message, "offsets %lld to %lld are missing: %s",
                  (long long)s->log_end, (long long)s->kept_to - 1,

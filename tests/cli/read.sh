@@ -190,6 +190,16 @@ expect 0 '' "$short" replay -q -d "$dir/hwm" -t trimmed --to "$dir/ends-early"
 run 0 verify -q -d "$dir/hwm" -t trimmed
 same 'by verify, too' "$short" "$(cat "$dir/err")"
 
+# the lost end has a marker, so reading stops before committed records
+cp -r "$LOGS" "$dir/cut"
+truncate -s 20000 "$dir/cut/txns-1/00000000000000000000.log"
+run 0 replay -q -d "$dir/cut" -t txns:1 --to "$dir/cut-saved"
+same 'the advice' 1 "$(grep -c 'until hwm .* reads the committed records behind' "$dir/err")"
+run 3 replay -q -d "$dir/cut" -t txns:1 --to "$dir/cut-saved" --strict
+same 'without the advice' 60 "$(cat "$dir/cut-saved"/txns-1*.jsonl | wc -l)"
+run 3 replay -q -d "$dir/cut" -t txns:1 --to "$dir/cut-saved" --until hwm
+same 'with the advice' 62 "$(cat "$dir/cut-saved"/txns-1*.jsonl | wc -l)"
+
 # a partition that the checkpoints list has no folder
 mv "$dir/hwm/txns-0" "$dir/txns-0"
 gone='krc: no folder for txns-0, but the checkpoints list records there: they are lost, unless they were deleted, or moved to another broker or disk (name all disks of a broker with -d)'
