@@ -114,6 +114,19 @@ static int count_items(struct proving *v, struct krc_tracker *tracker, int64_t f
     }
 }
 
+/* Lines do not show why an offset has none, but the replay has counted that. */
+static void explain_absent(struct krc_account *read, const struct krc_manifest_history *h)
+{
+    const struct krc_account *saved = &h->account;
+    if (h->manifest->settings.has_segments || read->from != saved->from || read->to != saved->to ||
+        read->aborted + read->control > 0 || saved->aborted < 0 || saved->control < 0 ||
+        saved->aborted > read->absent - saved->control)
+        return;
+    read->aborted = saved->aborted;
+    read->control = saved->control;
+    read->absent -= saved->aborted + saved->control;
+}
+
 /* `*from` moves to where it has ended. */
 static int read_records_from(struct proving *v, int64_t *from)
 {
@@ -126,6 +139,7 @@ static int read_records_from(struct proving *v, int64_t *from)
     int rc = count_items(v, &tracker, *from);
     *from = krc_greatest(tracker.offsets.position, krc_greatest(*from, v->partition->start));
     v->summary.account = tracker.offsets.account;
+    explain_absent(&v->summary.account, v->partition->history);
     v->summary.undecided = source->ops->undecided(source);
     krc_tracker_close(&tracker);
     return rc;

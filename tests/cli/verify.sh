@@ -19,6 +19,10 @@ expect 0 'txns-0: offsets 0 to 189; segments 1, bytes 31871, batches 127, record
     'TOPIC PARTITION FROM  TO DELIVERED ABORTED CONTROL COMPACTED LOST SKIPPED IN-OPEN-TXN' \
     'txns          0    0 189       106      59      24         0    0       0           0')" \
     verify -d "$LOGS" -t txns -p 0
+cp "$dir/err" "$dir/of-log"
+run 0 replay -q -d "$LOGS" -t txns:0 --to "$dir/as-lines"
+run 0 verify -d "$dir/as-lines"
+same 'the account of JSON lines' "$(cat "$dir/of-log")" "$(cat "$dir/err")"
 
 # ---- the account against the batches that Kafka's tool shows
 # offsets of the dump's batches below the end: control batches', and all that are in a batch
