@@ -6,8 +6,8 @@
 #include "archive/load.h"
 #include "backup/points/point.h"
 
-static void report_first_absent(const struct krc_manifest_history *h, const struct krc_point_log *log,
-                                krc_findings *findings)
+static void report_first_absent(const struct krc_manifest_history *h,
+                                const struct krc_point_log *log, krc_findings *findings)
 {
     for (size_t i = 0; i < h->file_count; i++) {
         const struct krc_manifest_file *file = &h->files[i];

@@ -320,12 +320,13 @@ static int judge_run(struct finding *f, int64_t first, int64_t last, int64_t lat
 }
 
 /* No anchor follows this run.  What is later than all of FROM is no copy, unless FROM has records
- * that were not read. */
+ * that were not read, or has lost its last ones. */
 static int judge_last_run(struct finding *f, krc_error *error)
 {
     const struct krc_migrate_log *from = f->search->from;
     bool has_all =
         f->ahead < ANCHORS_AHEAD && from->log.last_stable_offset >= krc_migrate_log_end(from);
+    has_all &= f->count == 0 || f->originals[f->count].lost == f->originals[f->count - 1].lost;
     for (const struct stranger *r = f->run; has_all && r < f->run + f->run_count; r++)
         if (r->timestamp_ms >= f->latest_ms) {
             f->has_moved |= f->anchors_wanted > 0;
