@@ -55,11 +55,11 @@ static int scan_orphan(struct history_walk *w, struct adoption *a, const struct 
 {
     struct krc_repairing *r = w->r;
     struct history_walk rest = *w;
-    bool has_grown =
+    bool could_grow =
         !krc_repair_has_journals(r) && krc_listing_find(&r->listing, KRC_LOCK_NAME) != NULL;
     const struct krc_scan_request request = {
         r->storage, entry, offset, r->is_compressed,
-        has_grown && next_name(&rest, INT64_MAX, &(int64_t){0}) == NULL};
+        could_grow && next_name(&rest, INT64_MAX, &(int64_t){0}) == NULL};
     KRC_TRY(KRC_GROW(a->files, a->count, r->error));
     struct krc_scanned_segment *found = &a->files[a->count++];
     KRC_TRY(krc_scan_segment(found, &request, r->error));
@@ -175,12 +175,6 @@ static int set_unknown_files_aside(struct history_walk *w, int64_t before)
     return KRC_OK;
 }
 
-/* A replay goes on in the newest file of a directory that has a store, and cuts it first. */
-static bool may_be_longer(const struct history_walk *w, const struct krc_manifest_file *file)
-{
-    return !krc_repair_has_journals(w->r) && !file->row.is_finished;
-}
-
 static int mend_listed_file(struct history_walk *w, size_t index, struct file_check check)
 {
     const struct krc_manifest_history *listed = w->h->listed;
@@ -196,7 +190,9 @@ static int mend_listed_file(struct history_walk *w, size_t index, struct file_ch
         return KRC_OK;
     bool is_pending =
         !w->r->executes && krc_repair_has_journals(w->r) && !row->is_finished && check.bytes < 0;
-    if (check.is_intact && check.bytes > row->bytes && !may_be_longer(w, file))
+    bool is_longer = check.is_intact && check.bytes > row->bytes;
+    w->h->has_grown = is_longer && !krc_repair_has_journals(w->r) && !row->is_finished;
+    if (is_longer && !w->h->has_grown)
         KRC_TRY(krc_repair_shorten(w->r, row->name, row->bytes, "it is too long"));
     if (check.is_intact || is_pending || row->fate == KRC_FILE_LOST)
         return krc_mended_add_row(w->r, w->h, *row);
@@ -271,19 +267,15 @@ static int mend_history_end(struct history_walk *w, bool gives_up_store)
 {
     struct krc_mended_history *h = w->h;
     struct krc_offset_range range = {h->account.to, krc_greatest(h->account.to, h->points.needs)};
-    struct history_walk ahead = *w;
-    const struct krc_entry *last =
-        h->row_count > 0 ? krc_listing_find(&w->r->listing, h->rows[h->row_count - 1].name) : NULL;
-    bool has_orphans = next_name(&ahead, INT64_MAX, &(int64_t){0}) != NULL;
     if (!krc_repair_has_journals(w->r) && !gives_up_store)
         return KRC_OK;
-    if (gives_up_store && last != NULL && last->bytes > h->rows[h->row_count - 1].bytes &&
-        h->listed != NULL && may_be_longer(w, &h->listed->files[h->listed->file_count - 1])) {
+    if (h->has_grown) {
         reopen_last_file(w);
         range.from = h->rows[h->row_count].first_offset;
         range.to = h->points.needs > h->account.to ? range.to : range.from;
-        has_orphans = true;
     }
+    struct history_walk ahead = *w;
+    bool has_orphans = next_name(&ahead, INT64_MAX, &(int64_t){0}) != NULL;
     return has_orphans || range.from < range.to || h->listed == NULL ? adopt(w, range, INT64_MAX)
                                                                      : KRC_OK;
 }

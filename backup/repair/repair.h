@@ -30,6 +30,7 @@ struct krc_mended_history {
         int64_t lowest_start, needs, absent;   /* `absent` is that of the last one */
         int64_t newest_start;                  /* only of the newest point of all */
     } points;
+    bool has_grown; /* its last row is of an unfinished file, which is longer than a store says */
     bool needs_successor; /* it lacks records, and compaction has changed the log since */
 };
 
