@@ -12,7 +12,7 @@
 #include "base/clock.h"
 #include "consumer/config/config.h"
 
-enum { ROUNDS_MAX = 6, PAUSE_STEP_MS = 50, MEMBER_PAUSE_MS = 2000, MEMBER_PAUSE_MAX_MS = 30000 };
+enum { ROUNDS_MAX = 12, PAUSE_STEP_MS = 50, MEMBER_PAUSE_MS = 2000, MEMBER_PAUSE_MAX_MS = 30000 };
 
 struct backup_run {
     const krc_options *options;

@@ -114,17 +114,19 @@ static int count_items(struct proving *v, struct krc_tracker *tracker, int64_t f
     }
 }
 
-/* Lines do not show why an offset has none, but the replay has counted that. */
+/* Files do not show why an offset has no record, but the replay has counted that. */
 static void explain_absent(struct krc_account *read, const struct krc_manifest_history *h)
 {
     const struct krc_account *saved = &h->account;
-    if (h->manifest->settings.has_segments || read->from != saved->from || read->to != saved->to ||
-        read->aborted + read->control > 0 || saved->aborted < 0 || saved->control < 0 ||
-        saved->aborted > read->absent - saved->control)
+    const struct krc_archive_settings *settings = &h->manifest->settings;
+    if ((settings->has_segments && !settings->is_backup) || read->from != saved->from ||
+        read->to != saved->to || read->aborted > 0 || saved->aborted < 0 ||
+        saved->control < read->control ||
+        saved->aborted > read->absent - (saved->control - read->control))
         return;
+    read->absent -= saved->aborted + (saved->control - read->control);
     read->aborted = saved->aborted;
     read->control = saved->control;
-    read->absent -= saved->aborted + saved->control;
 }
 
 /* `*from` moves to where it has ended. */

@@ -23,6 +23,15 @@ def test_a_new_backup_has_no_store_and_changes_no_segment(s):
     s.check_restore()
 
 
+def test_verify_does_not_call_aborted_records_compacted(s):
+    s.cluster.produce(A0, "klm", producer=7)
+    s.cluster.end_transaction(7, commits=False)
+    s.back_up()
+    table = krc("verify", "-d", s.archive, "-t", "a", "-p", 0, status=0).err.splitlines()[-2:]
+    account = dict(zip(*map(str.split, table), strict=True))
+    assert [account[name] for name in ("ABORTED", "CONTROL", "COMPACTED")] == ["3", "1", "0"]
+
+
 def test_a_loss_fails_only_the_run_that_finds_it(s):
     s.back_up()
     s.produce_everywhere()

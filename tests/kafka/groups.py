@@ -188,7 +188,11 @@ def check_killed(folder, bootstrap, helper, strategy):
              f"partition.assignment.strategy={strategy}"]
 
     def written():
-        return sorted(places(to)) if os.path.isdir(to) else []
+        """A new run removes a file that the killed one has not committed."""
+        try:
+            return sorted(places(to))
+        except (FileNotFoundError, subprocess.CalledProcessError):
+            return []
 
     helper("create", topic, 2)
     for i in range(4):

@@ -1,19 +1,19 @@
 """A backup that cron starts again and again, beside the applications of drill.py.  Topics come and
 go, retention moves on, and on a few nights it deletes records too early.  NIGHTS says how many."""
 
-import json
 import os
 import random
 import tempfile
 import time
 from pathlib import Path
 
-from common import check, krc, run, same
+from common import check, run, same
 from drill import TOPICS, Site, check_exact, points
 from kafka import Helper
 
 NIGHTS = int(os.environ.get("NIGHTS", "60"))
 CHANGELOG = "counter-digits-changelog"
+COMPACTION = "segment.ms=2000", "delete.retention.ms=60000", "min.cleanable.dirty.ratio=0"
 CLICKS = 200  # each night
 
 
@@ -46,43 +46,34 @@ class Nights:
         files = [*self.archive.glob("clicks-*/*"), *self.archive.glob("visitor*/*")]
         self.sizes.append(sum(file.stat().st_size for file in files))
 
-    def check_point(self, name, point):
-        self.site.restore(self.archive, "--point", point["id"], "--topic-prefix", name).expect(0)
-        check_exact(f"the {name} point", verdict := self.site.judge(name))
-        print(f"nights: {name} {verdict}", flush=True)
+    def go_by(self):
+        for topic in *TOPICS, "clicks":
+            self.helper("create", topic, 2)
+        self.site.work()
+        for setting in COMPACTION:
+            self.helper("config", CHANGELOG, *setting.split("="))
+        losses = set(self.dice.sample(range(1, NIGHTS - 1), 1 + NIGHTS // 100))
+        for night in range(NIGHTS):
+            self.back_up(night, has_loss=night in losses)
+        first, second = max(self.sizes[: NIGHTS // 2]), max(self.sizes[NIGHTS // 2 :])
+        check("the size levels off", None if second < 1.5 * first else f"{first}, then {second}")
+        print(
+            f"nights: {NIGHTS} runs of {sum(self.seconds) / NIGHTS:.1f} s, at most "
+            f"{max(self.seconds):.1f} s; losses on {sorted(losses)}; the topics that expire take "
+            f"at most {first} bytes in the first half, and {second} in the second"
+        )
 
 
 def check_nights():
-    with (
-        tempfile.TemporaryDirectory() as folder,
-        Site(f"{folder}/0") as site,
-        Helper(site.bootstrap, folder) as helper,
-    ):
-        for topic in *TOPICS, "clicks":
-            helper("create", topic, 2)
-        site.work()
-        for setting in (
-            "segment.ms=2000",
-            "delete.retention.ms=60000",
-            "min.cleanable.dirty.ratio=0",
-        ):
-            helper("config", CHANGELOG, *setting.split("="))
-        it = Nights(site, helper, Path(folder, "archive"))
-        losses = set(it.dice.sample(range(1, NIGHTS - 1), 1 + NIGHTS // 100))
-        for night in range(NIGHTS):
-            it.back_up(night, has_loss=night in losses)
-        for name in list(site.applications):
-            site.end(name)
-        run("verify", "-d", it.archive).expect(0)
-        kept = points(it.archive)
+    with tempfile.TemporaryDirectory() as folder:
+        archive = Path(folder, "archive")
+        with Site(f"{folder}/0") as site, Helper(site.bootstrap, folder) as helper:
+            Nights(site, helper, archive).go_by()
+        run("verify", "-d", archive).expect(0)
+        kept = points(archive)
         same("all points are consistent", [], [p for p in kept if not p["consistent"]])
-        it.check_point("oldest.", kept[0])
-        it.check_point("newest.", kept[-1])
-        middle, last = max(it.sizes[: NIGHTS // 2]), max(it.sizes[NIGHTS // 2 :])
-        check("the size levels off", None if last < 1.5 * middle else f"{middle}, then {last}")
-        status = json.loads(krc("status", it.archive, "-J"))
-        print(
-            f"nights: {NIGHTS} runs of {sum(it.seconds) / NIGHTS:.1f} s, at most "
-            f"{max(it.seconds):.1f} s; losses on {sorted(losses)}; {len(kept)} points; expiring "
-            f"topics at most {middle} bytes in the first half, {last} in the second; {status}"
-        )
+        with Site(f"{folder}/1") as site:
+            for name, point in ("oldest.", kept[0]), ("newest.", kept[-1]):
+                site.restore(archive, "--point", point["id"], "--topic-prefix", name).expect(0)
+                check_exact(f"the point {name}", verdict := site.judge(name))
+                print(f"nights: {name} {verdict}", flush=True)

@@ -323,7 +323,7 @@ class Rights:
         with open("docs/archive/backup.md") as page:
             rows = re.findall(r"^\| (topic|group|transactional id|cluster).* \| (.*) \|$",
                               page.read(), re.M)
-        acls = [f"ALLOW,{right},{kind.upper().replace(' ', '_')},"
+        acls = [f"ALLOW,{right.replace('Configs', '_Configs')},{kind.upper().replace(' ', '_')},"
                 + ("kafka-cluster" if kind == "cluster" else "*")
                 for kind, rights in rows for right in rights.split(", ")]
         same("the ACLs of a backup", 5, len(acls))
