@@ -138,6 +138,7 @@ int krc_topic_census_explain(struct krc_topic_census *c, struct krc_storage *sto
             KRC_TRY(ask_topic_state(client, t, error));
         if (krc_point_find_log(point, t->name, 0) != NULL)
             continue;
+        point->omits_topics |= t->state != TOPIC_DELETED;
         if (t->state == TOPIC_DELETED)
             KRC_TRY(
                 krc_point_add_deleted(point, (struct krc_deleted_topic){t->name, t->id}, error));

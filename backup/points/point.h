@@ -76,6 +76,7 @@ struct krc_saved_point {
     krc_committed_list *offsets;       /* NULL: none */
     struct krc_deleted_topic *deleted; /* sorted */
     size_t deleted_count;
+    bool omits_topics;                   /* that both the archive and the cluster had */
     struct krc_topic_settings *settings; /* topics with the same ones share them */
     size_t settings_count;
     struct krc_arena texts;

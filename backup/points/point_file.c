@@ -91,7 +91,7 @@ static void write_point_topics(const struct krc_saved_point *point, FILE *out)
         krc_write_json_string(point->doubts[i].reason, out);
         fputc('}', out);
     }
-    fputc(']', out);
+    fputs(point->omits_topics ? "],\"omitsTopics\":true" : "]", out);
 }
 
 static void write_point(const void *what, FILE *out)
@@ -199,6 +199,7 @@ static int read_point_topics(struct krc_saved_point *point, const struct krc_jso
                              krc_error *error)
 {
     const struct krc_json *id = krc_json_items(krc_json_member(root, "deletedIds"));
+    point->omits_topics = krc_json_is(krc_json_member(root, "omitsTopics"), KRC_JSON_TRUE);
     for (const struct krc_json *name = krc_json_items(krc_json_member(root, "deleted"));
          name != NULL; name = name->next, id = id != NULL ? id->next : NULL) {
         struct krc_deleted_topic topic = {.name = krc_json_text(name)};

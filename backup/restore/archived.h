@@ -27,4 +27,11 @@ int krc_backup_report_event(krc_findings *findings, enum krc_found kind,
                             const struct krc_archived_partition *partition,
                             const struct krc_event *event, krc_error *error) KRC_MUST_USE;
 
+/* Whether its archive was begun by krc_run_backup. */
+static inline bool krc_is_part_of_backup(const struct krc_backup_part *part)
+{
+    return part->place != NULL && part->place->keeper != NULL &&
+           krc_archived(part->place)->history->manifest->settings.is_backup;
+}
+
 #endif

@@ -4,6 +4,7 @@
 #include "backup/restore/at_point.h"
 
 #include "backup/points/shelf.h"
+#include "backup/restore/archived.h"
 #include "base/bytes.h"
 
 #define POINT_FINDING(kind, spot, ...) \
@@ -157,12 +158,14 @@ static int leave_out_deleted(struct krc_backup *b, struct krc_backup_part *part,
     return leave_out_topic(b, part, "was deleted before", error);
 }
 
+/* krc backup warns when a topic leaves its points.  A replay does not. */
 static bool is_younger_than_point(const struct krc_backup *b, const struct krc_backup_part *part)
 {
     for (size_t i = 0; i < b->point.log_count; i++)
         if (strcmp(b->point.logs[i].topic, part->topic) == 0)
             return false;
-    return krc_point_knows_what_it_lacks(&b->point) && !is_part_named(b, part);
+    return krc_point_knows_what_it_lacks(&b->point) && !is_part_named(b, part) &&
+           (!b->point.omits_topics || krc_is_part_of_backup(part));
 }
 
 static int find_point_log(struct krc_backup *b, struct krc_backup_part *part, krc_error *error)

@@ -228,7 +228,7 @@ static struct krc_manifest_scope scope_of(const struct krc_backup *b)
         r->until_ms >= 0 ? r->until_ms : INT64_MAX,
         b->selects,
         .selection = b->selection,
-        .omits_topics = true};
+        .omits_topics = krc_options_selection(b->options) != NULL};
 }
 
 int krc_backup_open(struct krc_backup *b, enum krc_option named_by, krc_error *error)
