@@ -84,7 +84,7 @@ completed() { # completed LINE: what bash completes the line to
         _krc krc "${1##* }" ""; echo "${COMPREPLY[@]}"' "$PREFIX/share/bash-completion/completions/krc" "$1"
 }
 if command -v bash >/dev/null; then
-    same 'commands' 'read replay restore report' "$(completed 'krc re')"
+    same 'commands' 'read replay repair restore report' "$(completed 'krc re')"
     same 'actions' 'reset' "$(completed 'krc offsets re')"
     same 'flags' '--to-earliest' "$(completed 'krc offsets reset --to-e')"
     same 'values' 'jsonl' "$(completed 'krc replay --format j')"
