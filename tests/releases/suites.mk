@@ -14,8 +14,11 @@ COMPILE    := $(CC) -std=c11 -D_GNU_SOURCE -Iinclude -I. -I$(BUILD) -w -pipe $(F
 TODAYS     := -L$(TODAY) -Wl,--no-as-needed -lkrc -Wl,-rpath,$(TODAY)
 
 # A test with any other private header relies on the library's insides.  Arrow's ABI is not krc's.
-private_headers = $(filter-out $(OWN_LAYERS) tests/% include/% output/arrow/abi.h, \
-                               $(filter %.h,$(shell $(COMPILE) -MM $1)))
+# With base/metrics/, a test would read the library's own metrics by the release's private layout.
+headers_of      = $(filter %.h,$(shell $(COMPILE) -MM $1))
+private_among   = $(filter-out $(OWN_LAYERS) tests/% include/% output/arrow/abi.h,$1) \
+                  $(filter base/metrics/stats.h,$1)
+private_headers = $(strip $(call private_among,$(call headers_of,$1)))
 API_TESTS := $(wildcard $(patsubst %,tests/unit/%/test_*.c,consumer replay replay/group admin/api))
 C_TESTS   := $(foreach test,$(call chosen,c,$(API_TESTS)),$(if $(call private_headers,$(test)),,$(test)))
 C_BIN     := $(C_TESTS:%.c=$(BUILD)/%)
