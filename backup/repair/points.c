@@ -7,7 +7,7 @@
 #include "backup/repair/changes.h"
 #include "backup/restore/saved.h"
 #include "base/bytes.h"
-#include "base/uuid.h"
+#include "base/topic_partition.h"
 
 static bool is_sound_object(const struct krc_repairing *r, const char *name)
 {
@@ -62,6 +62,14 @@ static int take_point_log(struct krc_repairing *r, const struct krc_saved_point 
     return KRC_OK;
 }
 
+static bool has_history_of(const struct krc_mended_partition *p, const struct krc_uuid *topic_id)
+{
+    for (size_t i = 0; i < p->count; i++)
+        if (!krc_uuid_differs(&p->histories[i].topic_id, topic_id))
+            return true;
+    return false;
+}
+
 /* Once all its points have expired, only its saved file knows the partitions of a deleted topic. */
 static int take_deleted_topic(struct krc_repairing *r, const char *topic, struct krc_buffer *text,
                               struct krc_saved_topic *saved)
@@ -75,11 +83,17 @@ static int take_deleted_topic(struct krc_repairing *r, const char *topic, struct
         return rc;
     KRC_TRY(krc_saved_topic_parse(saved, (struct krc_bytes){text->data, text->len}, &r->texts,
                                   r->error));
+    bool was_saved = false; /* else it may have been recreated at the end of a run */
     for (int32_t i = 0; i < saved->partitions; i++) {
         KRC_TRY(krc_repair_partition(r, topic, i, &p));
-        if (p->count > 0)
+        was_saved |= has_history_of(p, &saved->id);
+    }
+    for (int32_t i = 0; i < saved->partitions; i++) {
+        KRC_TRY(krc_repair_partition(r, topic, i, &p));
+        if (p->count > 0 && (!was_saved || has_history_of(p, &saved->id)))
             continue;
-        KRC_TRY(krc_repair_history(r, p, 1, &h));
+        KRC_TRY(
+            krc_repair_history(r, p, p->count > 0 ? p->histories[p->count - 1].number + 1 : 1, &h));
         h->topic_id = saved->id;
     }
     return KRC_OK;
