@@ -152,8 +152,7 @@ static int put_settings_object(const struct journal_writing *w)
 {
     struct krc_repairing *r = w->r;
     const char *path = krc_repair_path(r, KRC_SETTINGS_OBJECT);
-    if (krc_listing_find(&r->listing, KRC_SETTINGS_OBJECT) != NULL &&
-        krc_listing_find(&r->damaged, KRC_SETTINGS_OBJECT) == NULL)
+    if (krc_is_sound_object(r, KRC_SETTINGS_OBJECT))
         return KRC_OK;
     if (r->executes)
         KRC_TRY(krc_sealed_put_as(w->version, r->storage, KRC_SETTINGS_OBJECT, &w->settings, "",

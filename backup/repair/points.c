@@ -9,12 +9,6 @@
 #include "base/bytes.h"
 #include "base/topic_partition.h"
 
-static bool is_sound_object(const struct krc_repairing *r, const char *name)
-{
-    return krc_listing_find(&r->listing, name) != NULL &&
-           krc_listing_find(&r->damaged, name) == NULL;
-}
-
 typedef int sound_point_fn(struct krc_repairing *r, struct krc_saved_point *point, bool is_newest);
 
 /* The newest comes first.  A result of 1 ends the walk. */
@@ -78,7 +72,7 @@ static int take_deleted_topic(struct krc_repairing *r, const char *topic, struct
     struct krc_mended_partition *p;
     struct krc_mended_history *h;
     snprintf(name, sizeof name, KRC_SAVED_NAME, topic);
-    int rc = is_sound_object(r, name) ? krc_storage_get(r->storage, name, text, r->error) : 0;
+    int rc = krc_is_sound_object(r, name) ? krc_storage_get(r->storage, name, text, r->error) : 0;
     if (rc <= 0)
         return rc;
     KRC_TRY(krc_saved_topic_parse(saved, (struct krc_bytes){text->data, text->len}, &r->texts,
@@ -298,8 +292,8 @@ static struct krc_object_name marker_of_lost(const struct krc_repairing *r, cons
     struct krc_object_name name, marker;
     snprintf(name.text, sizeof name.text, KRC_SAVED_NAME, topic);
     snprintf(marker.text, sizeof marker.text, KRC_SAVED_MARKER, topic);
-    if (is_sound_object(r, name.text) ||
-        (!is_sound_object(r, marker.text) && krc_listing_find(&r->damaged, name.text) == NULL))
+    if (krc_is_sound_object(r, name.text) ||
+        (!krc_is_sound_object(r, marker.text) && krc_listing_find(&r->damaged, name.text) == NULL))
         marker.text[0] = '\0';
     return marker;
 }

@@ -76,6 +76,12 @@ static inline bool krc_repair_has_journals(const struct krc_repairing *r)
     return r->manifest != NULL && r->manifest->origin == KRC_FROM_JOURNAL;
 }
 
+static inline bool krc_is_sound_object(const struct krc_repairing *r, const char *name)
+{
+    return krc_listing_find(&r->listing, name) != NULL &&
+           krc_listing_find(&r->damaged, name) == NULL;
+}
+
 #define KRC_REPAIR_FINDS(r, kind, spot, ...) \
     krc_report(&(r)->findings, KRC_FOUND_##kind, spot, (r)->error, __VA_ARGS__)
 

@@ -94,14 +94,6 @@ void krc_outcome_close(struct krc_backup_outcome *o)
 
 /* ---- Between rounds -------------------------------------------------------------------------- */
 
-bool krc_outcome_has_held(struct krc_backup_outcome *o)
-{
-    pthread_mutex_lock(&o->mutex);
-    bool result = o->held_count > 0;
-    pthread_mutex_unlock(&o->mutex);
-    return result;
-}
-
 static void pass_held(struct krc_backup_outcome *o, const struct krc_held_failure *held)
 {
     const krc_error *e = &held->error;

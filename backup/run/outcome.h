@@ -28,9 +28,6 @@ int krc_outcome_open(struct krc_backup_outcome *outcome, krc_findings *parent, b
                      krc_error *error) KRC_MUST_USE;
 void krc_outcome_close(struct krc_backup_outcome *outcome);
 
-/* Whether the round that has just ended had a failure. */
-bool krc_outcome_has_held(struct krc_backup_outcome *outcome);
-
 /* Another round follows.  Of this one's failures, only the records of topics that are gone count. */
 void krc_outcome_retake(struct krc_backup_outcome *outcome,
                         const struct krc_covered_partitions *before,
