@@ -18,53 +18,39 @@ int krc_carry(struct krc_commit_object *c, const char *name, struct krc_bytes co
     return krc_strbuf_check(&c->files, error);
 }
 
+static int refuse_carrier(const struct krc_commit_object *c, krc_error *error)
+{
+    return krc_sealed_refuse(c->storage, krc_commit_name(c->topic, c->partition, c->number).text,
+                             error);
+}
+
 /* The row's texts are those of `files`.  Free that also after an error. */
 static int find_carried(const struct krc_commit_object *c, struct krc_json **files,
                         struct krc_stored_file *row, krc_error *error)
 {
     KRC_TRY(krc_commit_files(c, files, error));
     if ((*files)->count != 1)
-        return krc_sealed_refuse(c->storage,
-                                 krc_commit_name(c->topic, c->partition, c->number).text, error);
+        return refuse_carrier(c, error);
     *row = krc_commit_row(c, (*files)->first);
     return KRC_OK;
 }
 
 /* ---- Whether the object is due --------------------------------------------------------------- */
 
-struct expiry_question {
-    const struct krc_commit_object *commit;
-    int32_t history;
-    struct krc_expired answer;
-};
-
-static struct krc_expired *answer_if_asked(void *arg, const struct krc_expiry_key *key)
-{
-    struct expiry_question *q = arg;
-    const struct krc_commit_object *c = q->commit;
-    return key->partition == c->partition && key->history == q->history &&
-                   strcmp(key->topic, c->topic) == 0 && strcmp(key->origin, c->origin.id) == 0
-               ? &q->answer
-               : NULL;
-}
-
 /* A prune records an expiry before it deletes, so the record is read last. */
 static int state_of_row(const struct krc_commit_object *c, const struct krc_stored_file *row,
                         const struct krc_listing *known, krc_error *error)
 {
     struct krc_storage *s = c->storage;
-    struct expiry_question q = {c, .history = row->history};
-    int64_t bytes, number;
+    const struct krc_expiry_key key = {c->topic, c->partition, row->history, c->origin.id};
+    int64_t bytes, offset = row->first_offset;
     int rc = known != NULL && krc_listing_find(known, row->name) != NULL
                  ? 1
                  : s->ops->stat(s, row->name, &bytes, error);
     if (rc != 0)
         return rc < 0 ? rc : KRC_CARRIED_SETTLED;
-    KRC_TRY(krc_series_find(s, KRC_EXPIRY, 0, &number, error));
-    rc = krc_expiry_read(s, number, answer_if_asked, &q, error);
-    bool has_expired = krc_expired_skip(&q.answer, row->first_offset) > row->first_offset;
-    free(q.answer.list);
-    return rc < 0 ? rc : has_expired ? KRC_CARRIED_EXPIRED : KRC_CARRIED_DUE;
+    KRC_TRY(rc = krc_expiry_skip_now(s, &key, 0, &offset, error));
+    return rc == 1 ? KRC_CARRIED_EXPIRED : KRC_CARRIED_DUE;
 }
 
 int krc_carried_state(const struct krc_commit_object *c, const struct krc_listing *known,
@@ -93,15 +79,20 @@ int krc_commit_read_published(struct krc_commit_object *c, krc_error *error)
 
 /* ---- Publishing ------------------------------------------------------------------------------ */
 
-static int put_carried(const struct krc_commit_object *c, const struct krc_stored_file *row,
-                       struct krc_buffer *content, krc_error *error)
+int krc_carried_read(const struct krc_commit_object *c, const struct krc_stored_file *row,
+                     struct krc_buffer *content, krc_error *error)
 {
-    struct krc_storage *s = c->storage;
+    if (c->content.len == 0)
+        return 0;
     KRC_TRY(krc_buffer_reserve(content, c->content.len, error));
-    if (!krc_base64_decode(content->data, &content->len,
-                           (struct krc_bytes){c->content.data, c->content.len}))
-        return krc_sealed_refuse(s, krc_commit_name(c->topic, c->partition, c->number).text, error);
-    KRC_TRY(krc_commit_require_newest(c, error));
+    return krc_base64_decode(content->data, &content->len,
+                             (struct krc_bytes){c->content.data, c->content.len}) &&
+           krc_crc64(0, content->data, content->len) == row->checksum.value;
+}
+
+int krc_carried_put(struct krc_storage *s, const struct krc_stored_file *row,
+                    const struct krc_buffer *content, krc_error *error)
+{
     const struct krc_bytes bytes = {content->data, content->len};
     int rc = s->ops->put_records != NULL ? s->ops->put_records(s, row->name, bytes, error)
                                          : s->ops->put(s, row->name, bytes, KRC_IF_ABSENT, error);
@@ -113,6 +104,17 @@ static int put_carried(const struct krc_commit_object *c, const struct krc_store
                               s->location, row->name);
 }
 
+static int publish_row(const struct krc_commit_object *c, const struct krc_stored_file *row,
+                       struct krc_buffer *content, krc_error *error)
+{
+    int is_sound = krc_carried_read(c, row, content, error);
+    KRC_TRY(is_sound);
+    if (!is_sound)
+        return refuse_carrier(c, error);
+    KRC_TRY(krc_commit_require_newest(c, error));
+    return krc_carried_put(c->storage, row, content, error);
+}
+
 int krc_carried_publish(const struct krc_commit_object *c, krc_error *error)
 {
     struct krc_json *files;
@@ -120,7 +122,7 @@ int krc_carried_publish(const struct krc_commit_object *c, krc_error *error)
     struct krc_buffer content = {0};
     int rc = find_carried(c, &files, &row, error);
     if (rc >= 0)
-        rc = put_carried(c, &row, &content, error);
+        rc = publish_row(c, &row, &content, error);
     krc_buffer_free(&content);
     krc_json_free(files);
     return rc < 0 ? rc : KRC_OK;

@@ -23,8 +23,15 @@ enum krc_carried_state {
 int krc_carried_state(const struct krc_commit_object *commit, const struct krc_listing *known,
                       krc_error *error) KRC_MUST_USE;
 
-/* Creates the object, if the commit is the newest.  KRC_E_FENCED: it is not.  KRC_E_MISMATCH: another
- * file has the name. */
+/* 1: the commit carries the file of this row, and the empty `content` has got its bytes. */
+int krc_carried_read(const struct krc_commit_object *commit, const struct krc_stored_file *row,
+                     struct krc_buffer *content, krc_error *error) KRC_MUST_USE;
+
+/* Creates the object from those bytes.  KRC_E_MISMATCH: another file has the name. */
+int krc_carried_put(struct krc_storage *storage, const struct krc_stored_file *row,
+                    const struct krc_buffer *content, krc_error *error) KRC_MUST_USE;
+
+/* Does both, if the commit is the newest.  KRC_E_FENCED: it is not. */
 int krc_carried_publish(const struct krc_commit_object *commit, krc_error *error) KRC_MUST_USE;
 
 /* Reads the newest commit whose files have all become objects. */

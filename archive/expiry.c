@@ -86,6 +86,33 @@ int krc_expiry_read(struct krc_storage *s, int64_t number, krc_expired_fn *find,
     return rc == 0 ? krc_sealed_refuse(s, name.text, error) : rc;
 }
 
+struct one_history {
+    const struct krc_expiry_key *key;
+    struct krc_expired expired;
+};
+
+static struct krc_expired *if_same_history(void *arg, const struct krc_expiry_key *key)
+{
+    struct one_history *h = arg;
+    return key->partition == h->key->partition && key->history == h->key->history &&
+                   strcmp(key->topic, h->key->topic) == 0 &&
+                   strcmp(key->origin, h->key->origin) == 0
+               ? &h->expired
+               : NULL;
+}
+
+int krc_expiry_skip_now(struct krc_storage *s, const struct krc_expiry_key *key, int64_t known,
+                        int64_t *offset, krc_error *error)
+{
+    struct one_history h = {.key = key};
+    int64_t number, asked = *offset;
+    KRC_TRY(krc_series_find(s, KRC_EXPIRY, 0, &number, error));
+    int rc = number > known ? krc_expiry_read(s, number, if_same_history, &h, error) : KRC_OK;
+    *offset = krc_expired_skip(&h.expired, asked);
+    free(h.expired.list);
+    return rc < 0 ? rc : *offset > asked;
+}
+
 void krc_expiry_print(struct krc_strbuf *ranges, const struct krc_expiry_key *key,
                       const struct krc_expired *e)
 {

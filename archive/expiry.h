@@ -43,6 +43,11 @@ typedef struct krc_expired *krc_expired_fn(void *arg, const struct krc_expiry_ke
 int krc_expiry_read(struct krc_storage *storage, int64_t number, krc_expired_fn *find, void *arg,
                     krc_error *error) KRC_MUST_USE;
 
+/* krc_expired_skip by the newest record, if that is later than the number `known`.  1: it has moved the
+ * offset. */
+int krc_expiry_skip_now(struct krc_storage *storage, const struct krc_expiry_key *key,
+                        int64_t known, int64_t *offset, krc_error *error) KRC_MUST_USE;
+
 /* Print the ranges of all histories, and then write them.  KRC_E_BUSY: another prune has that number. */
 void krc_expiry_print(struct krc_strbuf *ranges, const struct krc_expiry_key *key,
                       const struct krc_expired *expired);

@@ -5,9 +5,9 @@
  */
 #include "backup/repair/holes.h"
 
+#include "archive/carried.h"
 #include "backup/repair/changes.h"
 #include "backup/repair/source.h"
-#include "base/base64.h"
 #include "base/bytes.h"
 
 static struct krc_spot spot_of_hole(struct krc_repairing *r, const struct krc_hole *hole)
@@ -24,26 +24,17 @@ static bool is_in_newest(const struct krc_hole *hole)
 
 /* ---- From a commit --------------------------------------------------------------------------- */
 
-/* 1: `content` has the file. */
-static int read_carried(struct krc_repairing *r, const struct krc_manifest_file *file,
-                        struct krc_commit_object *c, struct krc_buffer *content)
-{
-    KRC_TRY(krc_commit_read(c, file->span.last_commit, r->error));
-    KRC_TRY(krc_buffer_reserve(content, c->content.len + 1, r->error));
-    return c->content.len > 0 &&
-           krc_base64_decode(content->data, &content->len,
-                             (struct krc_bytes){c->content.data, c->content.len}) &&
-           krc_crc64(0, content->data, content->len) == file->row.checksum.value;
-}
-
 static int fill_from_commit(struct krc_repairing *r, const struct krc_hole *hole)
 {
     const struct krc_stored_file *row = &hole->file->row;
     struct krc_commit_object c = krc_no_commit(r->manifest->storage, row->topic, row->partition);
     struct krc_buffer content = {0};
-    int is_carried = read_carried(r, hole->file, &c, &content), rc = is_carried;
-    if (is_carried == 1)
-        rc = krc_repair_put(r, row->name, (struct krc_bytes){content.data, content.len});
+    int rc = krc_commit_read(&c, hole->file->span.last_commit, r->error);
+    if (rc >= 0)
+        rc = krc_carried_read(&c, row, &content, r->error);
+    bool is_carried = rc == 1;
+    if (is_carried && r->executes)
+        rc = krc_carried_put(r->storage, row, &content, r->error);
     krc_buffer_free(&content);
     krc_commit_free(&c);
     if (rc < 0 || !is_carried)

@@ -1,6 +1,6 @@
 /*
  * What the parts of a repair share.  A plan runs the same code as the repair itself: only the functions
- * of changes.h and the writer of journals do nothing in it.
+ * that write do nothing in it.
  */
 #ifndef KRC_BACKUP_REPAIR_REPAIR_H
 #define KRC_BACKUP_REPAIR_REPAIR_H

@@ -80,34 +80,11 @@ static const char *path_of_event(const struct krc_archived_partition *p,
     return gap.file != NULL ? gap.file->path : NULL;
 }
 
-struct later_expiry {
-    const struct krc_manifest_history *history;
-    struct krc_expired expired;
-};
-
-static struct krc_expired *expired_in_history(void *arg, const struct krc_expiry_key *key)
-{
-    struct later_expiry *e = arg;
-    const struct krc_manifest_history *h = e->history;
-    return key->partition == h->partition && key->history == h->number &&
-                   strcmp(key->topic, h->topic) == 0 && strcmp(key->origin, h->journal.id) == 0
-               ? &e->expired
-               : NULL;
-}
-
 int krc_has_expired_meanwhile(const struct krc_manifest_history *h, int64_t *offset,
                               krc_error *error)
 {
-    struct later_expiry e = {.history = h};
-    int64_t number;
-    KRC_TRY(krc_series_find(h->manifest->storage, KRC_EXPIRY, 0, &number, error));
-    int rc = number > h->manifest->expiry
-                 ? krc_expiry_read(h->manifest->storage, number, expired_in_history, &e, error)
-                 : KRC_OK;
-    int64_t asked = *offset;
-    *offset = krc_expired_skip(&e.expired, asked);
-    free(e.expired.list);
-    return rc < 0 ? rc : *offset > asked;
+    const struct krc_expiry_key key = {h->topic, h->partition, h->number, h->journal.id};
+    return krc_expiry_skip_now(h->manifest->storage, &key, h->manifest->expiry, offset, error);
 }
 
 int krc_backup_report_event(krc_findings *findings, enum krc_found kind,
