@@ -8,9 +8,8 @@
 #include "backup/run/record.h"
 #include "base/bytes.h"
 #include "base/random.h"
+#include "consumer/source/history.h"
 #include "store/snapshot.h"
-
-enum { EPOCHS_KEPT = 64 };
 
 struct journal_writing {
     struct krc_repairing *r;
@@ -68,13 +67,13 @@ static int replace_state(struct journal_writing *w, const struct krc_mended_part
     const struct krc_mended_history *newest = &p->histories[p->count - 1];
     struct krc_store *store = w->r->store;
     krc_error *error = w->r->error;
-    struct krc_stored_epoch epochs[EPOCHS_KEPT];
+    struct krc_stored_epoch epochs[KRC_EPOCH_ROWS];
     struct krc_stored before = {0};
     char cluster_id[256];
     KRC_TRY(krc_commit_restore(c, store, w->group, cluster_id, error));
     KRC_TRY(krc_store_load(store, w->group, p->topic, p->partition, &before, error));
-    int count =
-        krc_store_load_epochs(store, w->group, p->topic, p->partition, epochs, EPOCHS_KEPT, error);
+    int count = krc_store_load_epochs(store, w->group, p->topic, p->partition, epochs,
+                                      KRC_EPOCH_ROWS, error);
     KRC_TRY(count);
     KRC_TRY(krc_snapshot_restore(store, &key, NULL, error));
     KRC_TRY(krc_store_begin(store, error));
