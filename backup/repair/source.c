@@ -3,9 +3,6 @@
  */
 #include "backup/repair/source.h"
 
-#include <ftw.h>
-#include <stdio.h>
-
 #include "admin/handle.h"
 #include "archive/load.h"
 #include "consumer/config/config.h"
@@ -81,7 +78,7 @@ static int replay_again(struct krc_second_reading *x, struct krc_repairing *r, k
         {"auto.offset.reset", "none"}, {"isolation.level", "read_committed"},
         {"commit.to.group", "false"},  {"offset.store.file", ""},
         {"group.id", "default"},       {"rotate.interval.ms", "0"}};
-    const krc_replay_options options = {x->directory,
+    const krc_replay_options options = {x->scratch.path,
                                         KRC_REPLAY_SEGMENT,
                                         r->is_compressed ? KRC_REPLAY_ZSTD : KRC_REPLAY_PLAIN,
                                         .rotate_bytes = 1 << 30,
@@ -93,7 +90,7 @@ static int replay_again(struct krc_second_reading *x, struct krc_repairing *r, k
     config->findings = NULL;
     config->caught_up = NULL;
     KRC_TRY(krc_replay(config, &options, r->error));
-    KRC_TRY(krc_manifest_open(&x->manifest, x->directory, NULL, r->config, r->error));
+    KRC_TRY(krc_manifest_open(&x->manifest, x->scratch.path, NULL, r->config, r->error));
     x->history = krc_manifest_find(x->manifest, partition->topic, partition->partition, 1);
     return KRC_OK;
 }
@@ -103,14 +100,7 @@ int krc_reread(struct krc_second_reading *x, struct krc_repairing *r,
 {
     const struct krc_replay_partition partition = {h->topic, h->partition, offsets.from,
                                                    offsets.to};
-    const char *temporary = getenv("TMPDIR");
-    temporary = temporary != NULL && *temporary != '\0' ? temporary : "/tmp";
-    snprintf(x->directory, sizeof x->directory, "%s/krc-repair-XXXXXX", temporary);
-    if (mkdtemp(x->directory) == NULL) {
-        x->directory[0] = '\0';
-        return krc_fail_errno(r->error, "cannot make a directory in %s (TMPDIR chooses another)",
-                              temporary);
-    }
+    KRC_TRY(krc_scratch_make(&x->scratch, r->error));
     krc_config *config = krc_config_copy(r->config);
     int rc = config == NULL ? krc_fail_nomem(r->error, sizeof *config)
                             : replay_again(x, r, config, &partition);
@@ -122,17 +112,8 @@ int krc_reread(struct krc_second_reading *x, struct krc_repairing *r,
     return rc == KRC_E_INCOMPLETE ? (r->error->code = KRC_E_IO) : rc;
 }
 
-static int remove_temporary(const char *path, const struct stat *status, int type, struct FTW *at)
-{
-    (void)status, (void)type, (void)at;
-    (void)remove(path);
-    return 0;
-}
-
 void krc_reread_free(struct krc_second_reading *x)
 {
-    enum { OPEN_DIRECTORIES = 8 };
     krc_manifest_close(x->manifest);
-    if (x->directory[0] != '\0')
-        (void)nftw(x->directory, remove_temporary, OPEN_DIRECTORIES, FTW_DEPTH | FTW_PHYS);
+    krc_scratch_remove(&x->scratch);
 }

@@ -4,9 +4,8 @@
 #ifndef KRC_BACKUP_REPAIR_SOURCE_H
 #define KRC_BACKUP_REPAIR_SOURCE_H
 
-#include <limits.h>
-
 #include "backup/repair/repair.h"
+#include "backup/repair/scratch.h"
 
 enum krc_live_log {
     KRC_LOG_UNASKED, /* the repair has no cluster */
@@ -20,7 +19,7 @@ int krc_repair_find_log(struct krc_repairing *r, const struct krc_mended_history
 
 /* A temporary archive with one history, in the format of the one under repair.  All zero: none. */
 struct krc_second_reading {
-    char directory[PATH_MAX];
+    struct krc_scratch scratch;
     struct krc_manifest *manifest;
     const struct krc_manifest_history *history;
 };

@@ -189,3 +189,17 @@ def test_what_is_no_backup_stays_untouched(s):
     before = contents(s)
     assert "no backup" in s.repair("--execute", status=1).err
     assert contents(s) == before
+
+
+def test_a_repair_removes_what_a_killed_one_has_left(s, monkeypatch):
+    temporary = s.folder / "tmp"
+    (temporary / "krc-repair-backup").mkdir(mode=0o700, parents=True)
+    monkeypatch.setenv("TMPDIR", str(temporary))
+    s.back_up()
+    flip(s.files("a-0/*")[0])
+    responses, plan = 0, ("repair", s.archive, "-b", s.source.address)
+    while not list(temporary.glob("*/*")):
+        responses += 1
+        assert s.trapped(plan, responses).status < 0
+    assert s.trapped(plan, responses, lambda: s.repair(status=0)).status == 0
+    assert not list(temporary.glob("*/*")) and (temporary / "krc-repair-backup").exists()
