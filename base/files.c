@@ -1,12 +1,16 @@
 /*
- * Lists folders, reads files, and finds out whether files exist.
+ * Lists and flushes folders, reads files, and finds out whether files exist.
  */
 #include "base/files.h"
 
 #include <errno.h>
+#include <fcntl.h>
+#include <libgen.h>
 #include <limits.h>
 #include <stdio.h>
 #include <unistd.h>
+
+#include "base/system.h"
 
 int krc_next_entry(DIR *dir, const char *path, const char **name, krc_error *error)
 {
@@ -33,6 +37,19 @@ int krc_has_file(const char *folder, const char *name, krc_error *error)
     struct stat status;
     snprintf(path, sizeof path, "%s/%s", folder, name);
     return krc_path_status(path, &status, error);
+}
+
+int krc_flush_parent(const char *path, krc_error *error)
+{
+    char copy[PATH_MAX];
+    snprintf(copy, sizeof copy, "%s", path);
+    const char *parent = dirname(copy);
+    int fd = open(parent, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (fd < 0) /* without access, it is another user's, who has also made the entry */
+        return errno == EACCES ? KRC_OK : krc_fail_errno(error, "cannot open %s", parent);
+    int rc = krc_sync_folder(fd) == 0 ? KRC_OK : krc_fail_errno(error, "cannot flush %s", parent);
+    close(fd);
+    return rc;
 }
 
 int krc_read_to_end(int fd, struct krc_buffer *buffer, size_t max)

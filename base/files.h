@@ -18,6 +18,9 @@ int krc_path_status(const char *path, struct stat *status, krc_error *error) KRC
 /* 1: the folder has an entry of that name; 0: it does not. */
 int krc_has_file(const char *folder, const char *name, krc_error *error) KRC_MUST_USE;
 
+/* Makes the name of a new file or directory durable. */
+int krc_flush_parent(const char *path, krc_error *error) KRC_MUST_USE;
+
 /* Appends what is left of a file, but stops once the buffer has over `max` bytes.  It grows only if
  * it is full, so reserve enough for a secret.  0, or -1 and errno. */
 int krc_read_to_end(int fd, struct krc_buffer *buffer, size_t max) KRC_MUST_USE;

@@ -226,6 +226,7 @@ static int prepare_directory(struct krc_steward *s, krc_error *error)
     if (mkdir(s->archive, 0755) != 0 && errno != EEXIST)
         return krc_fail_errno(error, "cannot make the directory %s%s", s->archive,
                               errno == ENOENT ? " (create its parent first, with mkdir -p)" : "");
+    KRC_TRY(krc_flush_parent(s->archive, error));
     KRC_TRY(open_steward_storage(s, error));
     return s->storage->ops->remove(s->storage, KRC_SETTINGS_OBJECT KRC_STAGED, error);
 }

@@ -3,7 +3,6 @@
  */
 #include <errno.h>
 #include <fcntl.h>
-#include <libgen.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -147,19 +146,6 @@ static int check_begun_or_empty(const struct krc_target *t, krc_error *error)
     return rc == KRC_E_MISMATCH && is_begun(t, NULL) > 0 ? KRC_OK : rc;
 }
 
-static int flush_parent(const char *path, krc_error *error)
-{
-    char copy[PATH_SIZE];
-    snprintf(copy, sizeof copy, "%s", path);
-    const char *parent = dirname(copy);
-    int fd = open(parent, KRC_AS_DIRECTORY);
-    if (fd < 0) /* without access, it is another user's, who has also made the directory */
-        return errno == EACCES ? KRC_OK : krc_fail_errno(error, "cannot open %s", parent);
-    int rc = flush_directory(fd, parent, error);
-    close(fd);
-    return rc;
-}
-
 /* Flushes the directory's entry, and those in it, even if they existed: a run that crashed may have
  * made them just before. */
 static int open_directory(struct krc_target *t, krc_error *error)
@@ -177,7 +163,7 @@ static int open_directory(struct krc_target *t, krc_error *error)
     KRC_TRY(check_begun_or_empty(t, error));
     snprintf(lock, sizeof lock, "%s/krc.lock", t->path);
     KRC_TRY(krc_lock_take(t->lock, lock, "in", t->path, error));
-    KRC_TRY(flush_parent(t->path, error));
+    KRC_TRY(krc_flush_parent(t->path, error));
     return flush_directory(krc_root_of(t->storage), t->path, error);
 }
 
