@@ -16,8 +16,8 @@ from registry import Registry  # noqa: E402
 
 RECORDS, ORDERS, RUNS = 2_000_000, 200_000, 5
 KRC = f"{BUILD}/krc"
-PYTHON = ["env", f"PYTHONPATH={BUILD}/python:tests/formats", "build/judges/bin/python", "-B",
-          f"{HERE}/python_ways.py"]
+PYTHON = ["env", f"PYTHONPATH={BUILD}/python:tests/formats:tests/kafka", "build/judges/bin/python",
+          "-B", f"{HERE}/python_ways.py"]
 FILTERS = ["", "--key k000123", "--header trace", "--grep refund", "--grep 556048239312",
            "--latest-per-key"]
 

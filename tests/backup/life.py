@@ -1,6 +1,6 @@
 """A backup's life, by a seed: the cluster changes, and krc backs up, prunes and repairs.
 
-    life.py [--released] FIRST-SEED [LAST-SEED]
+    PYTHONPATH=tests/kafka python3 tests/backup/life.py [--released] FIRST-SEED [LAST-SEED]
 
 After each step, the points that krc calls consistent restore to what the model had. Without a fault
 every status is 0, and a fault is reported. `--released` uses only what earlier releases have.
@@ -15,7 +15,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from model import NOW_MS, SETTING, fault_of
-from scene import Scene, finish, krc, release, start
+from scene import Scene, finish, krc, start
 
 NAMES = "abc"
 DAY_MS = 86_400_000
@@ -125,22 +125,23 @@ class Life(Scene):
         self.note("backup:", done)
         for point in self.points() if self.archive.exists() else ():
             self.states.setdefault(point["id"], states)
-        self.was_killed = done.status == -signal.SIGKILL
+        self.was_killed = done.returncode == -signal.SIGKILL
         if self.was_killed:
             return
-        assert done.status in ({3} if self.must_lose else {0, 3} if self.may_lose else {0}), done
+        right = {3} if self.must_lose else {0, 3} if self.may_lose else {0}
+        assert done.returncode in right, done
         self.may_lose, self.has_run, self.lost_logs = False, True, []
         for log, offset in stable:
             self.saved[id(log)].least = offset
             self.may_lose |= log.start > offset
         self.check_point(self.points()[-1], states)
         if not self.is_released:
-            assert self.status("--max-age", "1h", status=done.status)["consistent"]
+            assert self.status("--max-age", "1h", status=done.returncode)["consistent"]
 
     def run(self):
         self.must_lose = bool(self.lost_logs)
         before, stable = self.begin_run()
-        self.end_run(krc(*self.words()), [before], stable)
+        self.end_run(krc(*self.words(), status=None), [before], stable)
 
     def run_killed(self):
         self.must_lose = bool(self.lost_logs)
@@ -171,10 +172,10 @@ class Life(Scene):
         self.must_lose = bool(self.lost_logs)
         before, stable = self.begin_run()
         prune = "prune", self.archive, "--keep", "1s", "--execute"
-        others = [release(start(*words)) for words in (prune, ("verify", "-d", self.archive))]
-        done = krc(*self.backup_words())
+        others = [start(*words) for words in (prune, ("verify", "-d", self.archive))]
+        done = krc(*self.backup_words(), status=None)
         for other in map(finish, others):
-            assert other.status == 0, other
+            assert other.returncode == 0, other
         self.end_run(done, [before], stable)
 
     # ---- What is done to the archive
@@ -183,8 +184,8 @@ class Life(Scene):
         """After a kill, the newest point is chosen by its id."""
         assert point["consistent"], point
         done = self.restore("--point", point["id"])
-        self.note("restore", point["id"], done.status)
-        assert done.status == 0, done
+        self.note("restore", point["id"], done.returncode)
+        assert done.returncode == 0, done
         assert not (fault := fault_of(self.target.dump(), states or self.states[point["id"]])), (
             fault
         )
@@ -204,16 +205,16 @@ class Life(Scene):
         if self.has_run:
             self.note("verify:", krc("verify", "-d", self.archive, status=0))
         if self.has_run and not self.is_released and not self.was_killed:
-            assert "needs no repair" in (done := self.repair(status=0)).err, done
+            assert "needs no repair" in (done := self.repair(status=0)).stderr, done
 
     def check_no_wrong_restore(self, archive):
         """Verify may pass only if all points restore."""
-        verified = krc("verify", "-d", archive)
+        verified = krc("verify", "-d", archive, status=None)
         self.note("verify:", verified)
         for point in [p for p in self.points(archive) if p["consistent"]][-3:]:
             done = self.restore("--point", point["id"], archive=archive)
-            assert done.status == 0 or verified.status != 0, done
-            fault = done.status == 0 and fault_of(self.target.dump(), self.states[point["id"]])
+            assert done.returncode == 0 or verified.returncode != 0, done
+            fault = done.returncode == 0 and fault_of(self.target.dump(), self.states[point["id"]])
             assert not fault, fault
 
     def copy(self):
@@ -254,9 +255,9 @@ class Life(Scene):
             self.spoil()
         self.check_no_wrong_restore(self.archive)
         plan = self.repair()
-        done = self.repair("--execute", status=plan.status)
+        done = self.repair("--execute", status=plan.returncode)
         self.note("repair:", done)
-        assert done.status in (0, 3), done
+        assert done.returncode in (0, 3), done
         self.may_lose, self.lost_logs = True, []
         self.run()
         self.verify()

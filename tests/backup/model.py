@@ -14,35 +14,18 @@ The lines of cluster.c, in which PLACE is a topic and a partition:
 import copy
 import hashlib
 import itertools
-import os
-import subprocess
 from dataclasses import dataclass, field
-from pathlib import Path
 
-KRC = os.environ.get("KRC", "build/release/krc")
-SERVER = os.environ.get("BACKUP_CLUSTER", Path(KRC).parent / "tests/backup/cluster")
+from logs import BUILD
+from scripted import Scripted
+
 SETTING = "flush.messages"
 NOW_MS = 1_790_000_000_000
 
 
-class Brokers:
+class Brokers(Scripted):
     def __init__(self):
-        self.process = subprocess.Popen(
-            [SERVER], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True
-        )
-        self.address = self.process.stdout.readline().strip()
-
-    def __enter__(self):
-        return self
-
-    def __exit__(self, *_):
-        self.process.communicate()
-
-    def tell(self, *words):
-        print(*words, file=self.process.stdin, flush=True)
-        line = self.process.stdout.readline()
-        assert line, f"the brokers have died at {words}"
-        return line.rstrip("\n")
+        super().__init__(BUILD / "tests/backup/cluster")
 
     def dump(self):
         """For each topic its settings, and for each partition its records and the unread ones."""

@@ -1,59 +1,31 @@
 """A cluster, its backup, an empty cluster to restore into, and the commands that act on them."""
 
 import contextlib
+import functools
 import json
 import os
 import signal
 import subprocess
-import time
-from dataclasses import dataclass
 
-from model import KRC, Brokers, Cluster, fault_of
+import logs
+from model import Brokers, Cluster, fault_of
+from processes import PATIENCE, wait_until
 
-TIMEOUT_S = 60
-
-
-@dataclass
-class Done:
-    status: int
-    out: str
-    err: str
-
-    def __str__(self):
-        return f"status {self.status}\n{self.out}{self.err}"
+krc = functools.partial(logs.krc, text=True)
 
 
-def start(*words):
-    """It waits for a line on its standard input, so that a trap can be set for it."""
-    return subprocess.Popen(
-        ["sh", "-c", 'read -r _; exec "$@"', "sh", KRC, *map(str, words)],
-        stdin=subprocess.PIPE,
-        stdout=subprocess.PIPE,
-        stderr=subprocess.PIPE,
-        text=True,
-    )
-
-
-def release(process):
-    with contextlib.suppress(ValueError):
-        process.stdin.close()
-    process.stdin = None
-    return process
+def start(*words, before=()):
+    pipes = dict.fromkeys(("stdin", "stdout", "stderr"), subprocess.PIPE)
+    return subprocess.Popen([*before, logs.KRC, *map(str, words)], text=True, **pipes)
 
 
 def finish(process):
     try:
-        out, err = process.communicate(timeout=TIMEOUT_S)
+        output = process.communicate(timeout=PATIENCE)
     except subprocess.TimeoutExpired:
         process.kill()
         raise AssertionError(f"it does not end: {process.communicate()}") from None
-    return Done(process.returncode, out, err)
-
-
-def krc(*words, status=None):
-    done = finish(release(start(*words)))
-    assert status in (None, done.status), f"krc {' '.join(map(str, words))}: {done}"
-    return done
+    return subprocess.CompletedProcess(process.args, process.returncode, *output)
 
 
 class Scene(contextlib.ExitStack):
@@ -69,18 +41,14 @@ class Scene(contextlib.ExitStack):
 
     def follow(self, *more):
         """A backup that runs until the scene ends."""
-        process = release(start(*self.backup_words("--follow", *more)))
+        process = start(*self.backup_words("--follow", *more))
         self.callback(
             lambda: process.returncode is None and (process.kill(), process.communicate())
         )
         return process
 
     def wait_for_point(self, after=0):
-        deadline = time.monotonic() + TIMEOUT_S
-        while not (new := [p for p in self.points() if p["id"] > after]):
-            assert time.monotonic() < deadline
-            time.sleep(0.1)
-        return new[-1]
+        return wait_until("a point", lambda: [p for p in self.points() if p["id"] > after])[-1]
 
     def backup_words(self, *more):
         return "backup", "-b", self.source.address, "--to", self.archive, *more
@@ -98,10 +66,10 @@ class Scene(contextlib.ExitStack):
 
     def trapped(self, words, responses, meanwhile=None):
         """After so many responses, stops the command during `meanwhile`, or else kills it."""
-        process = start(*words)
+        process = start(*words, before=("sh", "-c", 'read -r _; exec "$@"', "sh"))
         how = signal.SIGSTOP if meanwhile else signal.SIGKILL
         self.source.tell("trap", process.pid, int(how), responses)
-        release(process)
+        print(file=process.stdin, flush=True)
         event = os.waitid(os.P_PID, process.pid, os.WEXITED | os.WSTOPPED | os.WNOWAIT)
         self.source.tell("trap 0 0 0")
         if event.si_code == os.CLD_STOPPED:
@@ -112,12 +80,12 @@ class Scene(contextlib.ExitStack):
         return finish(process)
 
     def points(self, archive=None):
-        done = krc("points", archive or self.archive, "-J")
-        return [json.loads(line) for line in done.out.splitlines()]
+        done = krc("points", archive or self.archive, "-J", status=None)
+        return [json.loads(line) for line in done.stdout.splitlines()]
 
     def status(self, *more, status=0):
         return json.loads(
-            krc("status", self.archive, "-J", *more, status=status).out.split("\n")[0]
+            krc("status", self.archive, "-J", *more, status=status).stdout.split("\n")[0]
         )
 
     def restore_words(self, *more, archive=None):

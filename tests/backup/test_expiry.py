@@ -1,10 +1,10 @@
 """What --keep and --before delete in a backup."""
 
 import json
-import lzma
 import time
 
 import pytest
+from logs import crc64
 from model import NOW_MS
 from scene import krc
 
@@ -22,13 +22,6 @@ def nights(s, count, *more):
         s.back_up(*more)
 
 
-def crc64(data):
-    """An .xz file ends its only block with this checksum, before an index and a footer."""
-    packed = lzma.compress(data, check=lzma.CHECK_CRC64)
-    index = (int.from_bytes(packed[-8:-4], "little") + 1) * 4
-    return int.from_bytes(packed[-20 - index : -12 - index], "little")
-
-
 def move_point(path, by_ms):
     """As if the clock had been so far ahead when the point was taken."""
     text = path.read_text()
@@ -39,7 +32,7 @@ def move_point(path, by_ms):
     digits = f"{9_999_999_999_999 - point['id'] - by_ms:013}"
     moved = path.parent.parent / digits[:4] / f"{digits[4:]}.json"
     moved.parent.mkdir()
-    moved.write_text(f"{head}{crc64(rest.encode()):016x}{rest}")
+    moved.write_text(f"{head}{crc64(rest.encode())}{rest}")
     path.unlink()
 
 
@@ -90,14 +83,14 @@ def test_before_spares_what_the_newest_point_needs(s, before):
 
 def test_epoch_seconds_get_a_warning(s):
     s.back_up()
-    assert "seconds" in krc("prune", s.archive, "--before", "@1790000000", status=0).err
+    assert "seconds" in krc("prune", s.archive, "--before", "@1790000000", status=0).stderr
 
 
 def test_every_printed_time_chooses_its_point(s):
     s.back_up()
     state = s.cluster.snapshot()
     nights(s, 1)
-    line = krc("points", s.archive, status=0).out.splitlines()[1].split()
+    line = krc("points", s.archive, status=0).stdout.splitlines()[1].split()
     printed = next(word for word in line if word.count("-") == 2)
     s.check_restore("--point", printed, state=state)
 

@@ -8,8 +8,8 @@ import sys
 from pathlib import Path
 
 import pytest
-from model import KRC
-from scene import Scene, finish, krc, release, start
+from logs import KRC
+from scene import Scene, finish, krc, start
 
 PAGE = Path("docs/archive/backup.md").read_text()
 
@@ -39,12 +39,12 @@ def test_a_recipe_makes_a_backup(s, language, pattern):
     properties = s.folder / "backup.properties"
     properties.write_text(f"bootstrap.servers={s.source.address}\n")
     words[words.index("-F") + 1], words[words.index("--to") + 1] = properties, s.archive
-    process = release(start(*words))
+    process = start(*words)
     if "--follow" in words:
         s.wait_for_point()
         process.send_signal(signal.SIGTERM)
     done = finish(process)
-    assert done.status == 0 and ("-q" not in words or not done.out + done.err), done
+    assert done.returncode == 0 and ("-q" not in words or not done.stdout + done.stderr), done
     krc("status", s.archive, status=0)
     s.check_restore()
 

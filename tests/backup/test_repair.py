@@ -37,7 +37,7 @@ def check_goes_on(s):
     s.back_up()
     krc("verify", "-d", s.archive, status=0)
     s.check_restore("--point", "latest")
-    assert "needs no repair" in s.repair(status=0).err
+    assert "needs no repair" in s.repair(status=0).stderr
 
 
 @pytest.mark.parametrize("how", ["zstd", "none", "replay"])
@@ -47,7 +47,7 @@ def test_a_damaged_file_gets_its_bytes_back_and_is_kept(s, how):
     krc(*(s.replay_words() if how == "replay" else s.backup_words("--compress", how)), status=0)
     path = s.files("a-0/*")[0]
     sound, damaged, before = path.read_bytes(), flip(path), contents(s)
-    assert "would read offsets 0 to 41 of a-0" in s.repair(status=0).err
+    assert "would read offsets 0 to 41 of a-0" in s.repair(status=0).stderr
     assert contents(s) == before
     s.repair("--execute", status=0)
     assert path.read_bytes() == sound
@@ -58,7 +58,7 @@ def test_a_damaged_file_gets_its_bytes_back_and_is_kept(s, how):
 def test_without_a_cluster_a_hole_stays_open_for_one(s):
     two_runs(s)
     flip(s.files("a-0/*")[0])
-    assert "-b" in krc("repair", s.archive, "--execute", status=3).err
+    assert "-b" in krc("repair", s.archive, "--execute", status=3).stderr
     s.restore(status=3)
     s.repair("--execute", status=0)
     s.check_restore()
@@ -68,7 +68,7 @@ def test_what_the_cluster_has_deleted_is_recorded_once(s):
     first, _ = two_runs(s)
     s.files("a-0/*")[0].unlink()
     s.cluster.trim(A0, 2)
-    assert "offsets 0 to 1 of a-0 are gone" in s.repair("--execute", status=3).err
+    assert "offsets 0 to 1 of a-0 are gone" in s.repair("--execute", status=3).stderr
     assert not any(point["consistent"] for point in s.points())
     s.restore("--point", first, status=3)
     s.check_restore(only=["b"])
@@ -79,7 +79,7 @@ def test_a_log_that_compaction_has_changed_is_saved_anew(s):
     first, _ = two_runs(s)
     s.cluster.compact(B0)
     flip(s.files("b-0/*")[0])
-    assert "as a new history" in s.repair("--execute", status=3).err
+    assert "as a new history" in s.repair("--execute", status=3).stderr
     s.restore("--point", first, status=3)
     for _ in range(3):  # the old history expires, and the new one still needs the repair's commit
         time.sleep(1.05)
@@ -95,7 +95,7 @@ def test_missed_tombstones_fail_until_a_repair(s):
     s.produce_everywhere()
     s.produce_everywhere()
     s.cluster.compact(B0)
-    assert "krc repair" in s.back_up(status=3).err
+    assert "krc repair" in s.back_up(status=3).stderr
     s.restore(status=3)
     s.repair("--execute", status=0)
     check_goes_on(s)
@@ -140,7 +140,7 @@ def test_compressed_segments_without_any_metadata_are_not_taken_for_empty_logs(s
         s.restore(status=1),
         *(krc(v, "-d", s.archive, status=1) for v in ("read", "verify")),
     ):
-        assert "krc repair" in done.out + done.err
+        assert "krc repair" in done.stdout + done.stderr
     krc("repair", s.archive, "--execute", status=0)
     check_goes_on(s)
 
@@ -161,9 +161,9 @@ def test_one_emptied_commit_blocks_no_other_topic(s):
     s.check_restore(only=["b"])
     krc("verify", "-d", s.archive, "-t", "b", status=0)
     s.produce_everywhere()
-    assert "krc repair" in s.back_up(status=1).err
+    assert "krc repair" in s.back_up(status=1).stderr
     s.check_restore(only=["b"])
-    assert "needs no repair" in s.repair("-t", "b", "--execute", status=0).err
+    assert "needs no repair" in s.repair("-t", "b", "--execute", status=0).stderr
     s.repair("--execute", status=0)
     check_goes_on(s)
 
@@ -179,7 +179,7 @@ def test_latest_does_not_silently_mean_an_earlier_point(s):
 
 def test_what_is_no_backup_stays_untouched(s):
     krc("replay", "-b", s.source.address, "-t", "a", "--to", s.archive, status=0)
-    assert "only backups" in s.repair("--execute", status=1).err
+    assert "only backups" in s.repair("--execute", status=1).stderr
     s.archive = s.folder / "broker"
     krc(*s.replay_words(), status=0)
     for name in ("_krc", "krc-topics"):
@@ -187,7 +187,7 @@ def test_what_is_no_backup_stays_untouched(s):
     for path in s.files("krc.*"):
         path.unlink()
     before = contents(s)
-    assert "no backup" in s.repair("--execute", status=1).err
+    assert "no backup" in s.repair("--execute", status=1).stderr
     assert contents(s) == before
 
 

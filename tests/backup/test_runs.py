@@ -27,7 +27,7 @@ def test_verify_does_not_call_aborted_records_compacted(s):
     s.cluster.produce(A0, "klm", producer=7)
     s.cluster.end_transaction(7, commits=False)
     s.back_up()
-    table = krc("verify", "-d", s.archive, "-t", "a", "-p", 0, status=0).err.splitlines()[-2:]
+    table = krc("verify", "-d", s.archive, "-t", "a", "-p", 0, status=0).stderr.splitlines()[-2:]
     account = dict(zip(*map(str.split, table), strict=True))
     assert [account[name] for name in ("ABORTED", "CONTROL", "COMPACTED")] == ["3", "1", "0"]
 
@@ -36,7 +36,7 @@ def test_a_loss_fails_only_the_run_that_finds_it(s):
     s.back_up()
     s.produce_everywhere()
     s.cluster.trim(A0, 4)
-    assert "a-0" in s.back_up(status=3).err
+    assert "a-0" in s.back_up(status=3).stderr
     assert "a-0" in s.status(status=3)["failure"]
     s.back_up()
     assert s.status()["ok"]
@@ -66,7 +66,7 @@ def test_a_topic_that_is_younger_than_the_point_is_no_fault(s):
     s.cluster.grow("a")
     s.produce_everywhere()
     s.back_up()
-    assert "topic c is left out" in s.check_restore("--point", first, state=state).err
+    assert "topic c is left out" in s.check_restore("--point", first, state=state).stderr
 
 
 def test_a_hanging_transaction_spoils_only_its_topic(s):
@@ -90,7 +90,7 @@ def test_a_topic_in_trouble_leaves_the_others_restorable(s, trouble):
     s.back_up()
     s.produce_everywhere()
     s.source.tell(trouble)
-    assert s.back_up(*QUICKLY, status=None).status in (1, 3)
+    assert s.back_up(*QUICKLY, status=None).returncode in (1, 3)
     assert not s.points()[-1]["consistent"]
     s.check_restore(only=["b"])
     s.source.tell("lead a 0 1" if "lead" in trouble else "hide a 0")
@@ -117,9 +117,9 @@ def test_a_follower_fetches_an_open_transaction_once_and_ends_well(s):
         fetched.append(int(s.source.tell("count").split()[1]))
     assert fetched[2] - fetched[1] < 500_000
     assert s.status()["running"]
-    assert "a backup is writing" in s.repair("--execute", status=1).err
+    assert "a backup is writing" in s.repair("--execute", status=1).stderr
     follower.send_signal(signal.SIGTERM)
-    assert finish(follower).status == 0
+    assert finish(follower).returncode == 0
     s.check_restore()
 
 
@@ -135,7 +135,7 @@ def test_a_changelog_that_was_compacted_before_may_get_a_key_during_the_run(s):
     for responses in range(10, 60, 12):
         s.archive = s.folder / f"archive{responses}"
         done = s.trapped(s.backup_words(), responses, lambda: s.cluster.produce(B0, "m"))
-        assert done.status == 0, done
+        assert done.returncode == 0, done
 
 
 @pytest.mark.parametrize("is_read", [False, True])
@@ -155,7 +155,7 @@ def test_a_purge_of_streams_costs_no_point(s, is_read):
         log = s.cluster.log(place)
         s.cluster.commit(place, log.end if is_read else log.start)
         unread = log.records(log.committed)
-        assert (done := s.trapped(s.backup_words(), responses, purge)).status == 0, done
+        assert (done := s.trapped(s.backup_words(), responses, purge)).returncode == 0, done
         s.restore(status=0)
         assert s.target.dump()[place[0]][1][0][1] in ([], unread)
 
@@ -164,7 +164,7 @@ def test_a_run_misses_a_file_that_its_point_needs_and_prunes_nothing(s):
     s.back_up()
     s.files("a-0/*")[0].unlink()
     for _ in range(2):
-        assert "krc repair" in s.back_up("--keep", "1s", status=3).err
+        assert "krc repair" in s.back_up("--keep", "1s", status=3).stderr
     s.repair("--execute", status=0)
     s.back_up()
 
@@ -173,10 +173,10 @@ def test_a_topic_that_leaves_the_points_is_named_once(s):
     s.cluster.create("c")
     s.back_up()
     s.cluster.delete("c")
-    said = s.back_up("-t", "a").err
+    said = s.back_up("-t", "a").stderr
     assert "topic c was deleted" in said and "topic b is no longer selected" in said
     s.produce_everywhere()
-    assert "warning" not in s.back_up("-t", "a").err
+    assert "warning" not in s.back_up("-t", "a").stderr
 
 
 def test_excluded_and_unselected_topics_are_not_saved(s):
@@ -184,7 +184,7 @@ def test_excluded_and_unselected_topics_are_not_saved(s):
     s.back_up("-t", "^[ab]", "--exclude", "b")
     assert s.status()["topics"] == 1
     assert not s.files("[bc]-*/*")
-    assert "nope" in s.back_up("-t", "a", "-t", "nope", status=1).err
+    assert "nope" in s.back_up("-t", "a", "-t", "nope", status=1).stderr
 
 
 def test_an_archive_of_a_replay_is_continued_in_its_layout(s):
@@ -197,7 +197,7 @@ def test_an_archive_of_a_replay_is_continued_in_its_layout(s):
 
 
 def test_status_demands_a_recent_run_even_if_nothing_has_changed(s):
-    assert krc("status", s.archive, status=1).err
+    assert krc("status", s.archive, status=1).stderr
     s.back_up()
     first = s.status("--max-age", "1h")
     s.back_up()

@@ -9,7 +9,6 @@ import os
 import shutil
 import signal
 import subprocess
-import sys
 import tempfile
 from contextlib import contextmanager
 from pathlib import Path
@@ -27,14 +26,12 @@ from altered import (
     topic_of,
 )
 from confluent_kafka import Producer
+from connect import Connect
 from judges import parquet_files
+from kafka import Broker, free_ports
 from logs import KRC, krc
+from processes import PATIENCE, end_all, start, wait_until
 from topics import record
-
-sys.path.append("tests/kafka")
-from connect import Connect  # noqa: E402
-from kafka import Broker, free_ports  # noqa: E402
-from processes import PATIENCE, end_all, start, wait_until  # noqa: E402
 
 JSON = "org.apache.kafka.connect.json.JsonConverter"
 DECODE = "--decode", "json", "--portable"

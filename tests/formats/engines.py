@@ -15,15 +15,14 @@ def rows_of(table):
     return pyarrow.table(table).to_pylist(maps_as_pydicts="strict")
 
 
-def duckdb(directory):
-    from judges import connect
-    return rows_of(connect().sql(f"FROM '{directory}/*.parquet'"))
+def duckdb(directory, options=""):
+    import duckdb
+    connection = duckdb.connect(config={"autoinstall_known_extensions": False})
+    return rows_of(connection.sql(f"FROM read_parquet('{directory}/*.parquet'{options})"))
 
 
 def duckdb_by_name(directory):
-    from judges import connect
-    return rows_of(connect().sql(
-        f"FROM read_parquet('{directory}/*.parquet', union_by_name = true)"))
+    return duckdb(directory, ", union_by_name = true")
 
 
 def polars(directory):

@@ -19,7 +19,7 @@ $(SPARK)/installed $(ENGINES)/installed $(PYDANTIC)/installed: build/%/installed
 	@touch $@
 
 PYTEST_FORMATS = KRC=$(WRITER) PYTHONPATH=$(abspath $(BUILD)/python) \
-    CLASSPATH='$(JUDGES):$(BROKERS)/parquet/libs/*' $(JUDGES)/bin/python -B -m pytest -q -p no:cacheprovider
+    CLASSPATH='$(JUDGES):$(BROKERS)/parquet/libs/*' $(JUDGES)/bin/python -B -m pytest
 
 .PHONY: judges check-formats check-engines
 judges: $(JUDGES)/installed

@@ -1,4 +1,4 @@
-"""Writes the log in tests/data/debezium/logs."""
+"""Writes the log in tests/data/debezium/logs.  It needs PYTHONPATH=tests/kafka."""
 
 from pathlib import Path
 

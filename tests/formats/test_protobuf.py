@@ -4,7 +4,6 @@ import json
 import random
 import shutil
 import subprocess
-import sys
 from datetime import date, datetime, time, timezone
 
 import pyarrow.parquet
@@ -16,9 +15,7 @@ from judges import (assert_same_as_arrow, by_duckdb, by_polars, by_pyarrow, conn
                     parquet_files)
 from logs import KRC, Record, krc, write_log
 from messages import DESCRIPTOR_SET, PROTO, All, Order, canonical, fill
-
-sys.path.append("tests/kafka")
-from registry import Registry  # noqa: E402
+from registry import Registry
 
 ALL = f"bare-protobuf:{PROTO}/shop/all.proto:shop.All"
 FRAME = b"\0\0\0\0\7"

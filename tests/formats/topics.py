@@ -1,14 +1,11 @@
 """The topic "t", with its schemas in a mock registry."""
 import io
 import json
-import sys
 
 import fastavro
 
 from logs import Record, krc, write_log
-
-sys.path.append("tests/kafka")
-from registry import Registry as Registry  # noqa: E402
+from registry import Registry as Registry
 
 
 def record(name, /, **fields):

@@ -178,15 +178,6 @@ class Running:
 
 # ---- Records
 
-def crc32c(data):
-    crc = 0xffffffff
-    for byte in data:
-        crc ^= byte
-        for _ in range(8):
-            crc = crc >> 1 ^ 0x82f63b78 * (crc & 1)
-    return crc ^ 0xffffffff
-
-
 def partition_of(line):
     return line["topic"], line["partition"]
 

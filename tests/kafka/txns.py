@@ -8,8 +8,9 @@ import subprocess
 import tempfile
 import time
 
-from common import attempt, check, crc32c, differ, krc, run
+from common import attempt, check, differ, krc, run
 from kafka import Broker, Helper
+from logs import TRANSACTIONAL, Record, batch
 from processes import java
 
 SETTINGS = """\
@@ -41,21 +42,14 @@ def acl(bootstrap, how, who, *what):
 
 # ---- A producer that no coordinator knows of
 
-def batch(producer, epoch, now):
-    """One record "v" in a transaction."""
-    record = bytes([0, 0, 0, 1, 2]) + b"v" + bytes([0])  # both deltas 0, no key, no headers
-    body = struct.pack(">hiqqqhii", 1 << 4, 0, now, now, producer, epoch, 0, 1) \
-        + bytes([2 * len(record)]) + record
-    return struct.pack(">qiibI", 0, 9 + len(body), -1, 2, crc32c(body)) + body
-
-
 def text(string):
     return struct.pack(">h", len(string)) + string.encode()
 
 
 def produce(bootstrap, topic, partition, producer, epoch, age_ms=0):
     """Writes as a producer whose coordinator has forgotten the transaction; returns the offset."""
-    records = batch(producer, epoch, int(time.time() * 1000) - age_ms)
+    record = Record(b"v", timestamp=int(time.time() * 1000) - age_ms)
+    records = batch(0, [record], TRANSACTIONAL, (producer, epoch, 0), leader_epoch=-1)
     request = struct.pack(">hhi", *PRODUCE, 7) + text("check-brokers") + text("stray") \
         + struct.pack(">hii", -1, 10_000, 1) + text(topic) + struct.pack(">iii", 1, partition,
                                                                         len(records)) + records

@@ -1,12 +1,12 @@
 """Archives in all formats and places, for the tests that read them."""
 
+import functools
 import json
-import os
 import subprocess
 import sys
 
 from conftest import Prefix
-from logs import FIXTURES, KRC, krc
+from logs import BUILD, FIXTURES, krc
 
 LOGS = FIXTURES / "kafka-4.3.1"
 TXNS = ["-d", LOGS, "-t", "txns"]
@@ -31,21 +31,15 @@ with krc.Consumer({"log.dirs": sys.argv[1]}) as consumer:
     sys.exit(3 * any(consumer.position(sys.argv[2], p).read.lost for p in (0, 1)))
 """
 
-
-def run(*arguments, program=KRC, **options):
-    """With any exit status."""
-    return subprocess.run(
-        [program, *map(str, arguments)], capture_output=True, check=False, **options
-    )
+run = functools.partial(krc, status=None)
 
 
 def in_c(path, name="consumer"):
-    return run(path, program=f"{os.environ['BUILD']}/tests/s3/{name}")
+    return subprocess.run([BUILD / "tests/s3" / name, str(path)], capture_output=True)
 
 
 def in_python(path, topic):
-    environment = {**os.environ, "PYTHONPATH": "build/release/python"}
-    return run("-Bc", PYTHON, path, topic, program=sys.executable, env=environment)
+    return subprocess.run([sys.executable, "-c", PYTHON, str(path), topic], capture_output=True)
 
 
 def rows(*arguments, status=0):

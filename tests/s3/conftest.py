@@ -1,12 +1,14 @@
 import itertools
 import json
+import os
 
 import pytest
 from kafka import Helper, ProxiedCluster
-from logs import TIME, Record, krc, write_log
+from logs import BUILD, TIME, Record, krc, write_log
 from processes import end_all
 from servers import BUCKET, Minio, Proxy
 
+os.environ["PYTHONPATH"] = str(BUILD / "python")  # for the programs that tests start
 numbers = itertools.count()
 
 

@@ -9,8 +9,7 @@ import json
 import zlib
 from urllib.parse import parse_qsl, unquote, urlsplit
 
-from checksums import crc64
-from logs import TIME, Record, batch, krc
+from logs import TIME, Record, batch, crc64, krc
 from servers import BUCKET, error
 
 COMMIT_MS, RECORDS = 8 * 60 * 1000, 10

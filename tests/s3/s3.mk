@@ -3,7 +3,7 @@
 MINIO := build/minio/bin/minio
 WEED  := build/seaweedfs/bin/weed
 S3_PYTHON = KRC=$(BUILD)/krc BUILD=$(BUILD) BROKERS=$(BROKERS) MINIO=$(MINIO) WEED=$(WEED) \
-            PYTHONPATH=tests/s3:tests/formats:tests/kafka:tests/fault $(JUDGES)/bin/python -B
+            PYTHONPATH=tests/s3:tests/formats:tests/kafka $(JUDGES)/bin/python -B
 
 $(MINIO):
 	@scripts/setup s3
@@ -17,7 +17,7 @@ $(JUDGES)/installed-s3: tests/s3/requirements.txt $(JUDGES)/installed
 S3_NEEDS := $(BUILD)/krc $(BUILD)/tests/unit/archive/test_storage $(MINIO) $(WEED) $(JUDGES)/installed-s3
 S3_SERVERS := $(MINIO) $(WEED) $(JUDGES)/installed-s3 $(BROKERS)/$(NEWEST)/classes $(BROKERS)/apicurio/runner.jar
 S3_TESTS = work=$$($(IN_MEMORY) mktemp -d) && trap 'rm -rf "$$work"' EXIT && \
-           $(S3_PYTHON) -m pytest -q -p no:cacheprovider --basetemp "$$work"
+           $(S3_PYTHON) -m pytest --basetemp "$$work"
 
 .PHONY: check-s3 threaded-s3 bench-s3 bench-s3-read bench-age bench-backup
 check-s3: all $(PACKAGE)/_lists.abi3.so $(S3_NEEDS) $(S3_SERVERS) ## buckets of MinIO and SeaweedFS, AWS credentials, MSK IAM

@@ -1,7 +1,6 @@
 """Formats, addresses, retries and errors."""
 
 import json
-import os
 import random
 import signal
 import ssl
@@ -95,11 +94,7 @@ def test_parts_from_the_scratch_file_survive_damage(prefix, proxy, tmp_path, con
 
 def test_python(prefix, log, tmp_path):
     code = f"import krc; krc.replay({{'log.dirs': '{log}'}}, 't', to='{prefix}', format='parquet')"
-    subprocess.run(
-        [sys.executable, "-B", "-c", code],
-        check=True,
-        env={**os.environ, "PYTHONPATH": os.environ["BUILD"] + "/python"},
-    )
+    subprocess.run([sys.executable, "-c", code], check=True)
     assert (
         pyarrow.parquet.read_table(prefix.download(tmp_path / "copy"))["offset"].to_pylist() == ALL
     )

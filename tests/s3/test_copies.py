@@ -4,6 +4,7 @@ import json
 import shutil
 
 import pytest
+from archived import files_of, put
 from conftest import Prefix
 from logs import Record, krc, write_log
 from test_client import ALL, replay
@@ -91,20 +92,14 @@ def test_down_and_up_again(minio, prefix, log, tmp_path):
     down.call("put_object", "_krc/commits/t-0/999999999/995.tmp", Body=b"half")
     replay(log, down, "--until", 100)
     assert not list(down.path.rglob("*.tmp"))
-    upload(down.path, up)
+    put(up, files_of(down.path))
     replay(log, up)
     assert up.offsets() == ALL and [file["records"] for file in up.files()] == [50, 50, 100]
 
 
-def upload(directory, prefix):
-    for path in directory.rglob("*"):
-        if path.is_file():
-            prefix.call("put_object", str(path.relative_to(directory)), Body=path.read_bytes())
-
-
 def test_an_uploaded_directory(prefix, log, tmp_path):
     replay(log, tmp_path / "local", "--until", 100)
-    upload(tmp_path / "local", prefix)
+    put(prefix, files_of(tmp_path / "local"))
     assert "continue it in a directory" in replay(log, prefix, status=1)
     assert not prefix.names(own=True)
 

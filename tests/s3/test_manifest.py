@@ -7,8 +7,7 @@ import zlib
 from contextlib import closing
 
 import pytest
-from checksums import crc64
-from logs import TIME, Record, batch, contents, write_log
+from logs import TIME, Record, batch, contents, crc64, write_log
 from servers import Mock
 from test_client import REAL, replay
 from test_commits import BY_HOUR, identify

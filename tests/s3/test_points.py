@@ -1,11 +1,10 @@
 """Restore points of a backup that follows into a bucket."""
 
 import json
-import os
 import time
 from contextlib import contextmanager
 
-from logs import krc
+from logs import KRC, krc
 from processes import start, wait_until
 from servers import BUCKET
 
@@ -23,7 +22,7 @@ def points(prefix):
 @contextmanager
 def following(cluster, topics, prefix, **pipes):
     flags = "--follow", "--jobs=2", "-X", "commit.max.delay.ms=1000"
-    backup = start(os.environ["KRC"], *backup_of(cluster, topics, prefix), *flags, **pipes)
+    backup = start(KRC, *backup_of(cluster, topics, prefix), *flags, **pipes)
     try:
         wait_until("a point", lambda: points(prefix))
         yield
@@ -144,7 +143,7 @@ def test_a_point_of_members_waits_for_the_records_of_all(cluster, prefix):
     line = *backup_of(cluster, "^shared$", prefix), "--follow", "--join", "-g", "savers"
     line += "-X", "heartbeat.interval.ms=200", "-X", "partition.assignment.strategy=range"
     hasty, slow = (
-        start(os.environ["KRC"], *line, f"-Xgroup.instance.id={ms}", f"-Xcommit.max.delay.ms={ms}")
+        start(KRC, *line, f"-Xgroup.instance.id={ms}", f"-Xcommit.max.delay.ms={ms}")
         for ms in (100, 600000)
     )
     try:

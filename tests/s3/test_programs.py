@@ -1,6 +1,5 @@
 """A program backs up into a bucket, and lists and verifies it."""
 
-import os
 import subprocess
 import sys
 
@@ -14,11 +13,10 @@ print(backup.omissions, sum(file.records for file in krc.list_files(archive)),
 
 
 def test_back_up_list_and_verify(cluster, prefix):
+    where = cluster.bootstrap, prefix.url
+
     def run():
-        return subprocess.check_output(
-            [sys.executable, "-c", PROGRAM, cluster.bootstrap, prefix.url],
-            env=os.environ | {"PYTHONPATH": f"{os.environ['BUILD']}/python"},
-        )
+        return subprocess.check_output([sys.executable, "-c", PROGRAM, *where])
 
     cluster.helper("create", "program", 1)
     cluster.helper("send", "program", 0, 0, 50, 10)
@@ -35,5 +33,4 @@ def test_back_up_as_a_member(cluster, prefix):
 krc.back_up({properties}, "program-member", to="{prefix}", join=True)
 print(krc.list_points("{prefix}")[-1].is_consistent)"""
     cluster.helper("create", "program-member", 1)
-    environment = os.environ | {"PYTHONPATH": f"{os.environ['BUILD']}/python"}
-    assert subprocess.check_output([sys.executable, "-c", program], env=environment) == b"True\n"
+    assert subprocess.check_output([sys.executable, "-c", program]) == b"True\n"

@@ -2,7 +2,6 @@
 the contexts and GUIDs that it lacks."""
 
 import json
-import os
 import uuid
 from contextlib import contextmanager
 from urllib.request import Request, urlopen
@@ -10,7 +9,7 @@ from urllib.request import Request, urlopen
 import pytest
 from confluent_kafka import Producer
 from kafka import Server, free_ports
-from logs import Record, krc, write_log
+from logs import KRC, Record, krc, write_log
 from processes import BROKERS, start, wait_until
 from servers import NOBODY, Mock
 
@@ -148,7 +147,7 @@ def test_a_follower_does_without_a_registry_that_refuses_it(cluster, prefix):
     line = "replay", "-b", cluster.bootstrap, "-t", "refused-avro", "--to", str(prefix), "--follow"
     with Mock(lambda request: (401, {}, b"")) as registry:
         flags = "--format=segment", "-Xcommit.max.delay.ms=100", "--registry", registry.url
-        follower = start(os.environ["KRC"], *line, *flags)
+        follower = start(KRC, *line, *flags)
         try:
             wait_until("the record", lambda: "refused-avro-0/" in str(prefix.names()))
         finally:
@@ -175,7 +174,7 @@ def test_a_registry_that_is_down_holds_up_only_its_topics(cluster, prefix):
     line = "replay", "-b", cluster.bootstrap, "-t", "^mixed-.*", "--to", str(prefix), "--follow"
     with Registry(is_broken=True) as registry:
         flags = "--format=segment", "-Xcommit.max.delay.ms=100", "--registry", registry.url
-        follower = start(os.environ["KRC"], *line, *flags)
+        follower = start(KRC, *line, *flags)
         try:
             wait_until("the other topic", lambda: prefix.names() and len(registry.asked) > 2)
             assert "mixed-avro" not in str(prefix.names())

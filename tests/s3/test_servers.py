@@ -1,12 +1,11 @@
 """The suite of all back ends, and whole replays, on each server.  `make check-threads` runs this
 file under ThreadSanitizer."""
 
-import os
 import subprocess
 
 import pytest
 from conftest import Prefix
-from logs import Record, krc, write_log
+from logs import BUILD, Record, krc, write_log
 from servers import Proxy, Seaweed
 from test_client import ALL, replay
 from test_commits import BY_HOUR, Held
@@ -26,7 +25,7 @@ def server(request, monkeypatch):
 
 
 def test_storage(server):
-    suite = f"{os.environ['BUILD']}/tests/unit/archive/test_storage"
+    suite = BUILD / "tests/unit/archive/test_storage"
     subprocess.run([suite, Prefix(server).url], check=True)
 
 

@@ -256,7 +256,6 @@ def test_a_consumer_goes_on_after_ctrl_c(archive, proxy, tmp_path, monkeypatch):
 
     proxy.answer = answer
     monkeypatch.setenv("AWS_ENDPOINT_URL", proxy.url)
-    monkeypatch.setenv("PYTHONPATH", "build/release/python")
     code = f"""if True:
         import krc, signal
         signal.signal(signal.SIGINT, signal.default_int_handler)

@@ -11,7 +11,8 @@ from contextlib import closing
 from pathlib import Path
 
 import common
-from common import crc32c, krc, run, same
+from common import krc, run, same
+from logs import Record, sized, write_log, zigzag
 from registry import GOLDEN, Registry
 
 DATA = json.loads((GOLDEN / "frames.json").read_text())
@@ -23,23 +24,9 @@ for variable in [name for name in os.environ if name.lower().endswith("_proxy")]
     del os.environ[variable]
 
 
-def long(number):
-    zigzag = number << 1 ^ number >> 63
-    groups = [zigzag >> shift & 127 for shift in range(0, zigzag.bit_length() or 1, 7)]
-    return bytes([*(128 | group for group in groups[:-1]), groups[-1]])
-
-
-def sized(data):
-    return long(len(data)) + data
-
-
 def log(folder, value, headers=(), topic="t"):
-    record = sized(b"\0\0\0\1" + sized(value) + bytes([2 * len(headers)])
-                   + b"".join(sized(name.encode()) + sized(data) for name, data in headers))
-    body = struct.pack(">hiqqqhii", 0, 0, 0, 0, -1, -1, -1, 1) + record
-    os.makedirs(f"{folder}/logs/{topic}-0", exist_ok=True)
-    Path(f"{folder}/logs/{topic}-0/{0:020}.log").write_bytes(
-        struct.pack(">qiibI", 0, len(body) + 9, 0, 2, crc32c(body)) + body)
+    record = Record(value, timestamp=0, headers=[(name.encode(), data) for name, data in headers])
+    write_log(Path(folder, "logs"), [record], f"{topic}-0")
     return "-d", f"{folder}/logs", "-s", "value=avro"
 
 
@@ -175,7 +162,7 @@ def each_connect_type(folder, _):
         (debezium + "MicroTimestamp", "long", -1, "1969-12-31T23:59:59.999999"),
         (debezium + "NanoTimestamp", "long", 1709210096789012345, "2024-02-29T12:34:56.789012345"),
         (debezium + "Year", "int", 2024, 2024))
-    fields = [({"type": kind, "connect.name": name}, long(n), want)
+    fields = [({"type": kind, "connect.name": name}, zigzag(n), want)
               for name, kind, n, want in cases]
     decimal = {"type": "bytes", "connect.name": connect + "Decimal"}
     for scale, want in (("2", "-1.23"), ("-2", "-12300"), ("two", "hQ==")):

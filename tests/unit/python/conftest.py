@@ -40,7 +40,5 @@ def silent():
                "default.api.timeout.ms": 600_000, "request.timeout.ms": 600_000}
 
 
-def pytest_terminal_summary(terminalreporter):
-    """For scripts/tally."""
-    passed, *failed = (len(terminalreporter.stats.get(k, ())) for k in ("passed", "failed", "error"))
-    terminalreporter.line(f"pytest: {passed} passed, {sum(failed)} failed")
+def pytest_configure(config):
+    config.addinivalue_line("filterwarnings", "error")

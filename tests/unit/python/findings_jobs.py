@@ -5,15 +5,12 @@ Each way returns the names of its findings, and its status.
 
 import contextlib
 import json
-import os
 import subprocess
 from dataclasses import dataclass, field
-from pathlib import Path
 
 import krc
-
-KRC = os.environ.get("KRC", "build/release/krc")
-BUILD = Path(KRC).parent
+from logs import BUILD
+from logs import krc as command
 
 
 @dataclass
@@ -59,7 +56,7 @@ def by_command(job):
         words += [flags[name], str(value)] if name in flags else ["-X", f"{name}={value}"]
     if job.verb == "verify":
         words.append("-J")
-    done = subprocess.run([KRC, *words], capture_output=True, timeout=60, check=False)
+    done = command(*words, status=None)
     lines = done.stdout if job.verb == "verify" else done.stderr
     return {json.loads(line).get("finding") for line in lines.splitlines()} - {
         None

@@ -4,6 +4,7 @@ A row is a function with the name of the kind. It prepares an input, and returns
 """
 
 import contextlib
+import functools
 import http.server
 import json
 import os
@@ -17,26 +18,17 @@ from pathlib import Path
 
 import krc
 import pytest
-from findings_jobs import BUILD, KRC, Job, by_c, by_command, by_python
+from findings_jobs import Job, by_c, by_command, by_python
+from logs import BUILD, KRC
+from logs import krc as command
+from scripted import Scripted
 from written_logs import Log, Record, write_logs
 
 RECORDS = [Record(f"r{i}", i) for i in range(9)]
 FAR_FUTURE_MS = 4_000_000_000_000
 GENERAL = {"note", "warning", "error"}  # the command has such lines of its own, as for a dry run
 ROWS = {}
-
-
-def run(*words, status=0, **how):
-    done = subprocess.run(
-        [KRC, *map(str, words)],
-        capture_output="stdout" not in how,
-        text=True,
-        timeout=60,
-        check=False,
-        **how,
-    )
-    assert done.returncode == status, done.stderr
-    return done
+run = functools.partial(command, text=True)
 
 
 class Scene:
@@ -73,23 +65,12 @@ class Scene:
 
     def cluster(self, *faults, committed=-1):
         """tests/fault/cluster.c"""
-        self.process = self.stack.enter_context(
-            subprocess.Popen(
-                [BUILD / "tests/fault/cluster", "none", "none"],
-                stdin=subprocess.PIPE,
-                stdout=subprocess.PIPE,
-                text=True,
-            )
-        )
-        address = self.process.stdout.readline().strip()
+        brokers = self.stack.enter_context(Scripted(BUILD / "tests/fault/cluster", "none", "none"))
+        self.tell = brokers.tell
         self.tell("begin classic " + f"{committed},-1,;" * 4)
         for fault in faults:
             self.tell(f"spoil {fault}")
-        return {"bootstrap.servers": address}
-
-    def tell(self, line):
-        print(line, file=self.process.stdin, flush=True)
-        self.process.stdout.readline()
+        return {"bootstrap.servers": brokers.address}
 
     def backup(self, cluster, topic="t", how=("--rotate", 1)):
         run(
@@ -530,7 +511,7 @@ def test_a_full_output_fails(verb, scene):
     scene.backup(scene.cluster())
     with open("/dev/full", "w") as full:
         before = ["--before", f"@{FAR_FUTURE_MS}"] * (verb == "prune")
-        done = run(verb, scene.out, *before, status=1, stdout=full, stderr=subprocess.PIPE)
+        done = run(verb, scene.out, *before, status=1, stdout=full)
     assert "cannot write to standard output" in done.stderr
 
 

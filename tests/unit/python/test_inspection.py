@@ -1,6 +1,5 @@
 """list_files and verify_archive, beside the command."""
 import json
-import os
 import shutil
 import subprocess
 from pathlib import Path
@@ -8,17 +7,14 @@ from pathlib import Path
 import pytest
 
 import krc
+from logs import krc as command
 
 STATUSES = {krc.Severity.WARNING: 0, krc.Severity.INCOMPLETE: 3, krc.Severity.OBSTACLE: 1}
 
 
-def command(*words):
-    return subprocess.run([os.environ["KRC"], *words], capture_output=True, text=True)
-
-
 def verdict(archive, status, name=""):
     result = krc.verify_archive(archive)
-    assert command("verify", "-d", archive).returncode == status
+    command("verify", "-d", archive, status=status)
     assert bool(result) == result.is_sound == (status == 0)
     assert status == 0 or any(STATUSES[one.severity] == status and name in one.message
                               for one in result.findings)
@@ -32,10 +28,10 @@ def archive(request, source, tmp_path):
 
 
 def test_list(archive):
-    files = krc.list_files(archive)
+    files, listed = krc.list_files(archive), command("files", archive, "-J", status=None)
     assert [(one.path, one.records, one.bytes, one.checksum, one.max_time_ms) for one in files] \
         == [(one["path"], one["records"], one["bytes"], one["checksum"], one["maxTimestamp"])
-            for one in map(json.loads, command("files", archive, "-J").stdout.splitlines())]
+            for one in map(json.loads, listed.stdout.splitlines())]
     assert (archive / files[0].name).stat().st_size == files[0].bytes and not files.findings
     assert sum(one.records for one in krc.list_files(archive, [("txns", 1)])) == 122
 

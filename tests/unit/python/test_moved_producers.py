@@ -1,15 +1,13 @@
 """Records that only the copy has, in krc offsets migrate and translate."""
 
 import json
-import os
-import subprocess
 from dataclasses import replace
 
 import krc
 import pytest
+from logs import krc as command
 from written_logs import Log, Record, batch, write_logs
 
-KRC = os.environ.get("KRC", "build/release/krc")
 A = [Record(f"a{i}", i) for i in range(120)]
 MOVED = [Record(f"m{i}", 99 + i / 100) for i in range(50)]
 LATE = [replace(record, second=1000) for record in MOVED]
@@ -32,8 +30,7 @@ class Sides:
         self.new = write_logs(folder / "new", {"t": copy})
 
     def run(self, verb, *words, text=""):
-        return subprocess.run([KRC, "offsets", verb, "-d", self.old, *words], input=text,
-                              capture_output=True, text=True, timeout=60, check=False)
+        return command("offsets", verb, "-d", self.old, *words, input=text, text=True, status=None)
 
     def migrate(self, offset, *words):
         store = "--store", self.folder / "old.db"

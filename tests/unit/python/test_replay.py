@@ -1,15 +1,9 @@
 """replay() writes what the command writes."""
-import os
-import subprocess
-
 import pytest
 
 import krc
-
-
-def files(folder):
-    return {path.relative_to(folder): path.read_bytes() for path in folder.rglob("*")
-            if path.is_file() and not path.name.startswith("krc.")}
+from logs import contents
+from logs import krc as command
 
 
 @pytest.mark.parametrize("options, flags", [
@@ -19,10 +13,10 @@ def files(folder):
     ({"compression": "gzip", "base64": True}, "--compress gzip --encoding base64"),
     ({"start": 20, "until": 150, "rotate_bytes": 4096}, "-o 20 --until 150 --rotate 4KiB")])
 def test_as_the_command(source, tmp_path, options, flags):
-    subprocess.run([os.environ["KRC"], "replay", "-qd", source["log.dirs"], "-t", "txns", "--to",
-                    tmp_path / "a", *flags.split()], check=True)
+    command("replay", "-qd", source["log.dirs"], "-t", "txns", "--to", tmp_path / "a",
+            *flags.split())
     krc.replay(source, "txns", to=tmp_path / "b", **options)
-    assert files(tmp_path / "a") == files(tmp_path / "b") != {}
+    assert contents(tmp_path / "a") == contents(tmp_path / "b") != {}
 
 
 def test_an_exception_in_a_callback_stops_it_and_the_next_call_continues(source, stored, tmp_path):
@@ -30,7 +24,7 @@ def test_an_exception_in_a_callback_stops_it_and_the_next_call_continues(source,
         krc.replay(stored, "txns", to=tmp_path / "a", max_records=50, on_progress=lambda _: 1 / 0)
     assert krc.replay(stored, "txns", to=tmp_path / "a") \
         == krc.replay(source, "txns", to=tmp_path / "b")
-    assert files(tmp_path / "a") == files(tmp_path / "b")
+    assert contents(tmp_path / "a") == contents(tmp_path / "b")
 
 
 def test_a_corrupt_batch(damaged, tmp_path):

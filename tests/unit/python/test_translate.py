@@ -7,15 +7,14 @@ import os
 import re
 import shutil
 import struct
-import subprocess
 import zlib
 from pathlib import Path
 
 import krc
 import pytest
+from logs import krc as command
 from written_logs import Log, Record, write_logs
 
-KRC = os.environ.get("KRC", "build/release/krc")
 DATA = Path("tests/data/spark")
 SOURCE, COPY = DATA / "source", DATA / "copy"
 SIDES = "-d", SOURCE, "--to-log-dir", COPY
@@ -23,8 +22,7 @@ MIRRORED = *SIDES, "--topic-prefix", "old."
 
 
 def run(*words, text=b"", status=0):
-    done = subprocess.run([KRC, *words], input=text, capture_output=True, timeout=60)
-    assert done.returncode == status, done.stderr
+    done = command(*words, input=text, status=status)
     return done.stdout.decode(), done.stderr.decode()
 
 

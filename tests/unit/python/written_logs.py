@@ -2,38 +2,15 @@
 
 import struct
 from dataclasses import dataclass, field
-from itertools import accumulate
 
-EPOCH_MS = 1_700_000_000_000
-TRANSACTIONAL, CONTROL = 0x10, 0x20
-
-
-def crc_of_byte(crc):
-    *_, last = accumulate(range(8), lambda c, _: c >> 1 ^ (0x82F63B78 if c & 1 else 0), initial=crc)
-    return last
-
-
-CRCS = [crc_of_byte(byte) for byte in range(256)]
-
-
-def crc32c(data):
-    crc = 0xFFFFFFFF
-    for byte in data:
-        crc = CRCS[(crc ^ byte) & 255] ^ crc >> 8
-    return crc ^ 0xFFFFFFFF
-
-
-def short(data):
-    assert len(data) < 64
-    return bytes([2 * len(data)]) + data
+import logs
+from logs import CONTROL, TIME, TRANSACTIONAL
 
 
 def batch(offset, time, key, value, attributes=0, writer=None):
     writer = 7 if attributes and writer is None else writer
     producer = (-1, -1, -1) if writer is None else (writer, 0, 0)
-    body = struct.pack(">hiqqqhii", attributes, 0, time, time, *producer, 1)
-    body += short(b"\0\0\0" + short(key) + short(value) + b"\0")
-    return struct.pack(">qiibI", offset, len(body) + 9, 0, 2, crc32c(body)) + body
+    return logs.batch(offset, [logs.Record(value, key, time)], attributes, producer, leader_epoch=0)
 
 
 @dataclass(frozen=True)
@@ -67,11 +44,11 @@ class Log:
         for at, entry in list(enumerate(self.entries))[self.start:]:
             if isinstance(entry, Record):
                 name = entry.name.encode()
-                yield batch(at, EPOCH_MS + int(1000 * entry.second), name, entry.prefix + name,
+                yield batch(at, TIME + int(1000 * entry.second), name, entry.prefix + name,
                             0 if entry.state == "plain" else TRANSACTIONAL,
                             entry.writer if entry.state == "plain" else None)
             elif entry is not None:
-                yield batch(at, EPOCH_MS, struct.pack(">hh", 0, entry == "committed"), bytes(6),
+                yield batch(at, TIME, struct.pack(">hh", 0, entry == "committed"), bytes(6),
                             TRANSACTIONAL | CONTROL)
 
 
