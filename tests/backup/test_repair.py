@@ -200,6 +200,6 @@ def test_a_repair_removes_what_a_killed_one_has_left(s, monkeypatch):
     responses, plan = 0, ("repair", s.archive, "-b", s.source.address)
     while not list(temporary.glob("*/*")):
         responses += 1
-        assert s.trapped(plan, responses).status < 0
-    assert s.trapped(plan, responses, lambda: s.repair(status=0)).status == 0
+        assert s.trapped(plan, responses).returncode < 0
+    assert s.trapped(plan, responses, lambda: s.repair(status=0)).returncode == 0
     assert not list(temporary.glob("*/*")) and (temporary / "krc-repair-backup").exists()
