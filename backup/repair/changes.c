@@ -51,6 +51,18 @@ static int pour_into(struct krc_file *file, struct krc_storage *from, const char
     return rc;
 }
 
+/* What a killed repair has begun under that name.  A failure only costs space. */
+static void abandon_earlier_copies(struct krc_storage *s, const char *name)
+{
+    struct krc_listing l = {KRC_LIST_STAGED, .prefix = name};
+    krc_error ignored;
+    if (krc_storage_list(s, &l, &ignored) >= 0)
+        for (size_t i = 0; i < l.count; i++)
+            if (strcmp(l.entries[i].name, name) == 0)
+                s->ops->abandon(s, name, l.entries[i].upload);
+    krc_listing_free(&l);
+}
+
 static int stage_copy(struct krc_file *file, struct krc_storage *from, const char *name,
                       int64_t bytes, struct krc_strbuf *receipt, krc_error *error)
 {
@@ -75,6 +87,7 @@ int krc_repair_copy(struct krc_repairing *r, struct krc_storage *from, const cha
     if (bytes == 0)
         return krc_repair_put(r, new_name, krc_bytes_of(""));
     snprintf(file.name, sizeof file.name, "%s", new_name);
+    abandon_earlier_copies(r->storage, new_name);
     int rc = stage_copy(&file, from, name, bytes, &text, r->error);
     r->storage->ops->end(&file, rc < 0);
     if (rc >= 0 && (rc = krc_json_parse(&receipt, krc_built_bytes(&text), r->error)) >= 0) {
@@ -105,18 +118,21 @@ static struct krc_object_name name_when_aside(const struct krc_repairing *r, con
     return aside;
 }
 
-static int move_aside(struct krc_repairing *r, const char *name, const char *new_name)
+enum removal { REMOVES_FILE, KEEPS_FILE };
+
+static int put_aside(struct krc_repairing *r, const char *name, enum removal removal)
 {
+    const struct krc_object_name aside = name_when_aside(r, name);
     struct krc_storage *s = r->storage;
     int64_t bytes;
-    int rc = s->ops->stat(s, name, &bytes, r->error);
+    int rc = r->executes ? s->ops->stat(s, name, &bytes, r->error) : 0;
     if (rc <= 0)
         return rc;
     if (!krc_storage_has(s, KRC_HAS_PATHS)) {
-        KRC_TRY(krc_repair_copy(r, s, name, bytes, new_name));
-        return s->ops->remove(s, name, r->error);
+        KRC_TRY(krc_repair_copy(r, s, name, bytes, aside.text));
+        return removal == REMOVES_FILE ? s->ops->remove(s, name, r->error) : KRC_OK;
     }
-    rc = krc_set_aside(s, name, new_name, false, r->error);
+    rc = krc_set_aside(s, name, aside.text, removal == KEEPS_FILE, r->error);
     return rc != 0 ? rc
                    : krc_fail(r->error, KRC_E_IO,
                               "%s/%s is behind a symbolic link, where krc changes nothing: move it "
@@ -124,22 +140,43 @@ static int move_aside(struct krc_repairing *r, const char *name, const char *new
                               s->location, name);
 }
 
-int krc_repair_set_aside(struct krc_repairing *r, const char *name, const char *why)
+static int report_aside(struct krc_repairing *r, const char *name, const char *why)
 {
-    const struct krc_object_name aside = name_when_aside(r, name);
     const char *path = krc_repair_path(r, name);
-    if (r->executes)
-        KRC_TRY(move_aside(r, name, aside.text));
     return krc_repair_step(r, KRC_IN_TOPIC("", .file = path),
                            "set %s aside, in " KRC_DAMAGED "%lld/: %s", path, (long long)r->number,
                            why);
 }
 
+int krc_repair_set_aside(struct krc_repairing *r, const char *name, const char *why)
+{
+    KRC_TRY(put_aside(r, name, REMOVES_FILE));
+    return report_aside(r, name, why);
+}
+
+static int truncate_in_place(struct krc_repairing *r, const char *name, int64_t bytes)
+{
+    const struct krc_storage_ops *ops = r->storage->ops;
+    struct krc_file file = {r->storage, .length = bytes, .mode = KRC_FILE_GROWING};
+    if (!r->executes)
+        return KRC_OK;
+    snprintf(file.name, sizeof file.name, "%s", name);
+    int rc = ops->begin(&file, r->error);
+    if (rc >= 0)
+        rc = ops->truncate(&file, bytes, r->error);
+    ops->end(&file, false);
+    return rc;
+}
+
+/* Where a file can be truncated, its sound part never leaves its place. */
 int krc_repair_shorten(struct krc_repairing *r, const char *name, int64_t bytes, const char *why)
 {
     const char *path = krc_repair_path(r, name);
-    KRC_TRY(krc_repair_set_aside(r, name, why));
-    KRC_TRY(krc_repair_copy(r, r->storage, name_when_aside(r, name).text, bytes, name));
+    bool truncates = r->storage->ops->truncate != NULL && bytes > 0;
+    KRC_TRY(put_aside(r, name, truncates ? KEEPS_FILE : REMOVES_FILE));
+    KRC_TRY(report_aside(r, name, why));
+    KRC_TRY(truncates ? truncate_in_place(r, name, bytes)
+                      : krc_repair_copy(r, r->storage, name_when_aside(r, name).text, bytes, name));
     return krc_repair_step(r, KRC_IN_TOPIC("", .file = path), "put the first %lld bytes of %s back",
                            (long long)bytes, path);
 }

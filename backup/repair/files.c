@@ -2,7 +2,6 @@
  * Walks through each history in the order of its offsets.  A file with a row must have its checksum.  One
  * without a row is *adopted* as far as its batches are sound.  What remains are holes.
  */
-#include "archive/witness.h"
 #include "backup/repair/changes.h"
 #include "backup/repair/holes.h"
 #include "backup/repair/scan.h"
@@ -55,8 +54,7 @@ static int scan_orphan(struct history_walk *w, struct adoption *a, const struct 
 {
     struct krc_repairing *r = w->r;
     struct history_walk rest = *w;
-    bool could_grow =
-        !krc_repair_has_journals(r) && krc_listing_find(&r->listing, KRC_LOCK_NAME) != NULL;
+    bool could_grow = krc_had_store(r) && (!krc_repair_has_journals(r) || w->p->last_commit == 0);
     const struct krc_scan_request request = {
         r->storage, entry, offset, r->is_compressed,
         could_grow && next_name(&rest, INT64_MAX, &(int64_t){0}) == NULL};

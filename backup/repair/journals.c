@@ -202,7 +202,7 @@ static int write_journals(struct journal_writing *w, struct krc_run_record *reco
     for (const struct krc_mended_partition *p = r->partitions; p < r->partitions + r->count; p++)
         if (p->is_changed && !p->is_left && p->count > 0)
             KRC_TRY(describe_anew(w, p));
-    if (has_store || r->manifest == NULL)
+    if (has_store || r->manifest == NULL || krc_had_store(r))
         KRC_TRY(set_store_aside(r));
     return r->executes ? tally_losses(r, record) : KRC_OK;
 }

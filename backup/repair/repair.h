@@ -7,6 +7,7 @@
 
 #include "admin/options.h"
 #include "archive/manifest.h"
+#include "archive/witness.h"
 #include "base/findings/findings.h"
 #include "base/partition_map.h"
 
@@ -74,6 +75,12 @@ struct krc_repairing {
 static inline bool krc_repair_has_journals(const struct krc_repairing *r)
 {
     return r->manifest != NULL && r->manifest->origin == KRC_FROM_JOURNAL;
+}
+
+/* It was begun with a store, which a repair may have given up since, or may have begun to. */
+static inline bool krc_had_store(const struct krc_repairing *r)
+{
+    return krc_listing_find(&r->listing, KRC_LOCK_NAME) != NULL;
 }
 
 static inline bool krc_is_sound_object(const struct krc_repairing *r, const char *name)

@@ -44,8 +44,8 @@ static void remove_if_abandoned(const char *path)
     if (fd < 0)
         return;
     if (fstat(fd, &status) == 0 && status.st_uid == geteuid() &&
-        (status.st_mode & (S_IRWXG | S_IRWXO)) == 0 && krc_has_file(path, SCRATCH_NAME, NULL) == 1 &&
-        flock(fd, LOCK_EX | LOCK_NB) == 0)
+        (status.st_mode & (S_IRWXG | S_IRWXO)) == 0 &&
+        krc_has_file(path, SCRATCH_NAME, NULL) == 1 && flock(fd, LOCK_EX | LOCK_NB) == 0)
         remove_parent(path);
     close(fd);
 }
@@ -79,7 +79,8 @@ int krc_scratch_make(struct krc_scratch *s, krc_error *error)
     snprintf(s->path, sizeof s->path, "%s/" SCRATCH_NAME, s->parent);
     if ((s->lock = open_parent(s->parent)) < 0)
         return krc_fail_errno(error, "cannot open %s", s->parent);
-    (void)flock(s->lock, LOCK_EX | LOCK_NB); /* where that fails, nobody else gets the lock either */
+    (void)flock(s->lock,
+                LOCK_EX | LOCK_NB); /* where that fails, nobody else gets the lock either */
     return mkdir(s->path, 0700) == 0 ? KRC_OK : krc_fail_errno(error, "cannot make %s", s->path);
 }
 
