@@ -2,7 +2,8 @@
  * The cluster of faults.py: scripted brokers on local sockets.  `cluster CERTIFICATE KEY` prints
  * its address, and then answers each line of standard input with the group's offsets:
  *
- *   begin MODE OFFSETS   a new group with these offsets; MODE: classic, consumer, tls, scram, growing
+ *   begin MODE OFFSETS   a new group with these offsets; MODE: classic, consumer, tls, scram, growing,
+ *                        young (only the first batch), emptied (that is deleted), trimmed (all others)
  *   expire               closes all connections, and ends the sessions of all members
  *   spoil HOW            hidden-groups, hidden-settings, hidden-end, aborted-lists, stall, repartition,
  *                        grown or purged
@@ -28,6 +29,7 @@ enum { PARTITIONS = 2, ALL = 2 * PARTITIONS, RECORDS = 4 /* in a batch */, STEP_
 #define FIRST_MS INT64_C(1700000000000)
 
 static struct tlspeer_settings tls;
+static bool is_growing;
 static void (*serve_edit)(enum krc_api_name api, void *response);
 
 /* Reports a failed assertion of tests/support, without a test runner. */
@@ -75,7 +77,7 @@ static void fill(struct world_partition *p)
 static void grow(enum krc_api_name api, void *response)
 {
     serve_edit(api, response);
-    for (int i = 0; i < ALL && api == KRC_API_FETCH; i++)
+    for (int i = 0; i < ALL && api == KRC_API_FETCH && is_growing; i++)
         partition(i)->high = -1;
 }
 
@@ -168,9 +170,12 @@ static void begin(const char *mode, char *offsets)
     group_close();
     group_open(strcmp(mode, "consumer") != 0);
     group.first_target = group_set("t-0 t-1");
+    is_growing = strcmp(mode, "growing") == 0;
+    bool is_emptied = strcmp(mode, "emptied") == 0;
     for (int i = 0; i < ALL; i++) {
         struct world_partition *p = partition(i);
-        p->high = strcmp(mode, "growing") == 0 ? RECORDS : -1;
+        p->high = is_growing || is_emptied || strcmp(mode, "young") == 0 ? RECORDS : -1;
+        p->start = is_emptied || strcmp(mode, "trimmed") == 0 ? RECORDS : 0;
         p->committed = atoll(strsep(&offsets, ","));
         p->committed_epoch = atoi(strsep(&offsets, ","));
         snprintf(p->committed_text, sizeof p->committed_text, "%s", strsep(&offsets, ";"));

@@ -3,6 +3,7 @@ import hashlib
 import os
 import re
 import signal
+import time
 import zlib
 from collections import Counter, namedtuple
 
@@ -33,8 +34,14 @@ def must_equal(expected, got, what):
 def starts(machine, command):
     """Puts the machine into each state that the command could start from, the best one first."""
     machine.restore(command.mode, EMPTY, b"")
-    if command.before:
+    for mode in (command.past or command.mode).split() if command.before else ():
+        if mode == "pause":
+            time.sleep(1.05)
+            continue
+        machine.begin(mode, machine.state().offsets)
         run = must_succeed(machine.run(command.before, "count"), "the preparation")
+    for pattern in command.damaged.split():
+        machine.damage(f"disk/to/{pattern}")
     if not command.crash:
         yield machine.state()
         return
@@ -47,6 +54,8 @@ def starts(machine, command):
 def make_plan(machine, command):
     for start in starts(machine, command):
         trace = read("trace")
+        if command.past:
+            machine.begin(command.mode, start.offsets)
         run = must_succeed(machine.run(command.line, "count"), "the undisturbed run")
         result = command.result(machine.state())
         if (result != command.result(start)) == command.changes:

@@ -1,4 +1,5 @@
 """A disk, a cluster, and krc between them.  Each process has one, in its working directory."""
+import glob
 import os
 import shutil
 import signal
@@ -46,6 +47,14 @@ def clear(folder):
         (os.rmdir if entry.is_dir() else os.unlink)(entry.path)
 
 
+def put_files(state, folder):
+    """Replaces the disk/ of that folder."""
+    os.makedirs(f"{folder}/disk", exist_ok=True)
+    clear(f"{folder}/disk")
+    for path, data in state.files:
+        os.mkdir(f"{folder}/{path}") if data is None else write(f"{folder}/{path}", data)
+
+
 def on_alarm(*_):
     raise Wrong(f"no end within {HANG_S} s")
 
@@ -70,6 +79,7 @@ def wait(pid, while_stopped):
 class Machine:
     def __init__(self):
         os.mkdir("disk")
+        os.mkdir("tmp")
         os.symlink(LOGS, "logs")
         signal.signal(signal.SIGALRM, on_alarm)
         self.cluster = subprocess.Popen([CLUSTER, "../cert.pem", "../key.pem"], text=True,
@@ -81,11 +91,20 @@ class Machine:
         return next(self.cluster.stdout).rstrip("\n")
 
     def restore(self, mode, state, trace):
-        clear("disk")
-        for path, data in state.files:
-            os.mkdir(path) if data is None else write(path, data)
+        put_files(state, ".")
         write("trace", trace)
-        self.ask(f"begin {mode} {state.offsets}")
+        self.begin(mode, state.offsets)
+
+    def begin(self, mode, offsets):
+        self.ask(f"begin {mode} {offsets}")
+
+    @staticmethod
+    def damage(pattern):
+        """The files lose their second half, also after a power cut."""
+        for path in glob.glob(pattern) or [pattern]:
+            length, name = os.path.getsize(path) // 2, path.removeprefix("disk/")
+            os.truncate(path, length)
+            write("trace", read("trace") + f"cut {length} {name}\nflush {name}\n".encode())
 
     def state(self):
         """Also ends all connections and sessions, so that the state cannot change later."""
@@ -93,7 +112,7 @@ class Machine:
 
     def run(self, line, fault=None, while_stopped=None, name="run"):
         """With a fault, the changes on the disk are appended to the trace."""
-        environment = dict(ENVIRONMENT)
+        environment = dict(ENVIRONMENT, TMPDIR="tmp")
         if fault:
             environment.update(LD_PRELOAD=SHIM, KRC_FAULT=fault, KRC_FAULT_BELOW="disk",
                                KRC_FAULT_LOG=f"{name}.calls", KRC_FAULT_TRACE="trace")

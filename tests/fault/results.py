@@ -5,11 +5,12 @@ import json
 import os
 import re
 import sqlite3
+import subprocess
 from collections import defaultdict
 from contextlib import closing
 
 from checksums import crc64
-from machine import Wrong, clear, write
+from machine import ENVIRONMENT, KRC, Wrong, clear, put_files, write
 
 CLOCKS = ("commit_time_ms", "time_ms")
 
@@ -118,6 +119,35 @@ def pruned(state):
     paths = sorted(path for path in result if re.search(r"/_krc/expired/\d+/\d+$", path))
     newest_first = [json.loads(result.pop(path))["expired"] for path in paths]
     return {**result, "expired": newest_first[:1]}
+
+
+def objections(state, *lines):
+    """What an undisturbed krc has against a copy of the disk."""
+    put_files(state, "judged")
+    for line in lines:
+        run = subprocess.run([KRC, *line.split()], cwd="judged", env=ENVIRONMENT, check=False,
+                             capture_output=True)
+        yield line, run.returncode and run.stdout + run.stderr
+
+
+def without(pattern, state):
+    return state._replace(files=[file for file in state.files if not re.search(pattern, file[0])])
+
+
+def saved(state):
+    """Commits have random owners, and a run that has failed may leave a point.  So krc judges those."""
+    result = pruned(without("/_krc/(commits|runs)/", state))
+    result["expired"] = [[{**row, "origin": None} for row in rows] for rows in result["expired"]]
+    return {**{key: value for key, value in result.items() if not re.match("point [1-9]", key)},
+            **dict(objections(state, "verify -d disk/to", "status disk/to"))}
+
+
+def repaired(state):
+    """Of a file that several repairs have set aside, the last copy counts.  The store may be damaged."""
+    aside = {re.sub(r".*/_krc/damaged/\d+/", "", path): data
+             for path, data in state.files if "/_krc/damaged/" in path and data}
+    return {**exact(without("/_krc/(commits|runs|damaged)/|/krc.db", state)),
+            "set aside": aside, **dict(objections(state, "verify -d disk/to"))}
 
 
 def records(*outputs):

@@ -3,7 +3,7 @@ from collections import namedtuple
 from pathlib import Path
 from signal import SIGABRT, SIGSEGV
 
-from results import decompressed, exact, joined, migrated, pruned, restored
+from results import decompressed, exact, joined, migrated, pruned, repaired, restored, saved
 
 # line    the arguments of krc, and then its limit of open files, if any; it writes below disk/
 # result  what is compared (results.py)
@@ -12,8 +12,10 @@ from results import decompressed, exact, joined, migrated, pruned, restored
 # crash   that command is killed at its last call of this kind that leaves work for `line`
 # done    the error of a second run if the first has done the work
 # changes false: it only reads, and what it prints is compared
-Command = namedtuple("Command", "line result mode before crash done changes",
-                     defaults=(exact, "classic", None, None, None, True))
+# past    `before` runs once in each of these modes, and not in `mode`; "pause" lets a second pass
+# damaged after `before`, the files of these patterns below disk/to lose their second half
+Command = namedtuple("Command", "line result mode before crash done changes past damaged",
+                     defaults=(exact, "classic", None, None, None, True, "", ""))
 
 ONLINE = "-b BROKER -F ../quick"
 REPLAY = f"replay {ONLINE} -t t --to disk/to -X commit.interval.bytes=1500"
@@ -32,6 +34,8 @@ RESET = f"offsets reset {ONLINE} -g g -t t --to-offset 4 --execute"
 MIGRATE = (f"offsets migrate {ONLINE} -g g -t t --map-topic t=copy --to-bootstrap-server BROKER "
            "--to-command-config ../quick --execute")
 BACKUP = f"{REPLAY} --format segment --with-groups"
+SAVE = f"backup {ONLINE} -t t --to disk/to"  # it compresses
+REPAIR = f"repair disk/to {ONLINE} --execute"
 SMALL_FILES = f"--rotate 300 {SMALL}"
 PRUNE = "prune disk/to --before @4102444800000 --execute"  # all that is finished
 RESTORE = f"restore {ONLINE} --map-topic t=new --execute -q"
@@ -108,11 +112,23 @@ COMMANDS = {
                              before=f"{BACKUP} -g g --commit"),
     "prune": Command(PRUNE, pruned, before=f"{REPLAY} {SMALL_FILES}"),
     "prune-points": Command(PRUNE, pruned, before=f"{BACKUP} {SMALL_FILES}"),
+    "backup": Command(SAVE, saved, before=IMPORT),
+    "backup-keep": Command(f"{SAVE} --keep 1s", saved, "trimmed", SAVE, past="young emptied pause"),
+    "prune-keep": Command("prune disk/to --keep 1s --execute", pruned, before=SAVE,
+                          past="young emptied pause trimmed"),
+    "repair": Command(REPAIR, repaired, before=SAVE, past="young classic",
+                      damaged="t-0/*0.log.zst _krc/commits/t-1/*/* _krc/settings"),
+    "repair-store": Command(REPAIR, repaired, before=f"{BACKUP} {SMALL_FILES}",
+                            damaged="t-0/*00.log krc.db"),
+    "status": Command("status disk/to -J", before=SAVE, past="young classic", changes=False),
     "read-archive": Command("read -d disk/to -J", before=f"{BACKUP} {SMALL_FILES}", changes=False),
     "verify": Command("verify -d disk/to", before=f"{BACKUP} {SMALL_FILES}", changes=False),
     "files": Command("files disk/to", before=f"{REPLAY} {SMALL_FILES}", changes=False),
     "points": Command("points disk/to", before=BACKUP, changes=False),
 }
+
+# A sample has half as many of these, because each run takes long.
+COSTLY = {"backup", "backup-keep", "prune-keep", "repair", "repair-store", "status"}
 
 # action  of the shim, at the calls of `kinds` (shim/shim.h)
 # reason  what the message of a failed run must have; None: the run must not fail
