@@ -53,15 +53,6 @@ class Site(Broker):
         self.backup = "replay", *self.cluster, *BACKUP
         self.applications = {}
 
-    def start(self):
-        """Only the first one pays for a JVM that formats its log directory."""
-        blank = f"{self.folder}/../blank"
-        if not os.path.exists(blank):
-            check("a formatted log directory", self.node.run(self.node.format).wait() or None)
-            os.rename(self.logs, blank)
-        shutil.copytree(blank, self.logs)
-        super().start()
-
     def __exit__(self, *_):
         for name in list(self.applications):
             self.end(name)

@@ -2,13 +2,13 @@
 only the rights of `kafka-acls --consumer`."""
 import glob
 import os
-import subprocess
 import tempfile
 from concurrent.futures import ThreadPoolExecutor
 
 from common import check, differ, run
 from kafka import Broker, Helper
-from processes import java, wait_until
+from processes import wait_until
+from tools import tool
 
 AUTHORIZER = """\
 authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer
@@ -58,10 +58,9 @@ def check_with_all_rights(broker):
 
 
 def check_as_a_consumer(broker):
-    subprocess.run(java("200m", "org.apache.kafka.tools.AclCommand", "--bootstrap-server",
-                        broker.bootstrap, "--add", "--allow-principal", "User:ANONYMOUS",
-                        "--consumer", "--group", "g", "--topic", "middle", "--topic", "tail"),
-                   check=True, capture_output=True)
+    tool("org.apache.kafka.tools.AclCommand", "--bootstrap-server", broker.bootstrap, "--add",
+         "--allow-principal", "User:ANONYMOUS", "--consumer", "--group", "g", "--topic", "middle",
+         "--topic", "tail")
     cluster = ("-b", broker.bootstrap, "-e")
     wait_until("the ACLs", lambda: b"DescribeConfigs" in read(*cluster, "-t", "middle").err)
     expect(read(*cluster, "-t", "middle"), 3, "DescribeConfigs", delivered=5, absent=0, lost=1)

@@ -15,6 +15,7 @@ from outputs import places
 from processes import java, start, wait_until
 from segments import check_internal_topics
 from stress import acknowledged
+from tools import GROUPS, tool
 
 SETTINGS = """\
 group.min.session.timeout.ms=1000
@@ -50,7 +51,7 @@ def load(helper, folder):
     """Writes transactions, some aborted; returns the committed values, sorted."""
     names = [f"producer-{i}" for i in range(PRODUCERS)]
     for name in names:
-        helper("load", name, "shared", PARTITIONS, RECORDS // PRODUCERS, 60, 0,
+        helper("load", name, "shared", PARTITIONS, RECORDS // PRODUCERS, 600, 0,
                random.randrange(1 << 31), f"{folder}/{name}.log")
     wait_until("the producers' end",
                lambda: all(helper("loaded", name).endswith("false") for name in names), PATIENCE)
@@ -252,10 +253,8 @@ def java_member(folder, bootstrap, group, protocol):
 
 def describe(bootstrap, group):
     """PARTITION -> committed offset, log end offset, client, by Kafka's own tool."""
-    lines = subprocess.run(
-        java("200m", "org.apache.kafka.tools.consumer.group.ConsumerGroupCommand",
-             "--bootstrap-server", bootstrap, "--describe", "--group", group),
-        stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, check=True).stdout.decode().splitlines()
+    lines = tool(GROUPS, "--bootstrap-server", bootstrap, "--describe", "--group",
+                 group).splitlines()
     rows = [line.split() for line in lines if line.startswith(group)]
     return {int(row[2]): (row[3], row[4], row[8]) for row in rows}
 

@@ -10,6 +10,7 @@ import subprocess
 
 from common import check
 from processes import NEWEST, PATIENCE, java, start, wait_until
+from tools import tool
 
 CLUSTER = base64.urlsafe_b64encode(b"krc check-broker").decode()[:22]
 COMMON = """\
@@ -32,6 +33,8 @@ log.retention.check.interval.ms=300
 log.initial.task.delay.ms=300
 log.message.timestamp.before.max.ms=9223372036854775807
 log.cleaner.backoff.ms=200
+log.cleaner.dedupe.buffer.size=16000000
+metadata.max.idle.interval.ms=2000
 """
 FAILOVER = """\
 broker.session.timeout.ms=3000
@@ -123,7 +126,7 @@ class Node(Server):
                 "authenticate=false")] + ["-Djava.rmi.server.hostname=127.0.0.1"]
         super().__init__(folder, port, java("700m" if "broker" in roles else "200m", *options,
                                             "kafka.Kafka", properties, version=version))
-        self.node, self.metrics = node, metrics
+        self.node, self.metrics, self.version = node, metrics, version
         with open(properties, "w") as out:
             out.write(COMMON.format(roles=roles, node=node, voters=voters, folder=folder,
                                     replication=replication))
@@ -136,12 +139,11 @@ class Node(Server):
             if replication > 1:
                 out.write(FAILOVER.format(node=node))
             out.write(more)
-        self.format = java("200m", "kafka.tools.StorageTool", "format", "-t", CLUSTER, "-c",
-                           properties, version=version)
+        self.format = ["kafka.tools.StorageTool", "format", "-t", CLUSTER, "-c", properties]
 
     def begin(self):
         if not os.path.exists(f"{self.logs}/meta.properties"):
-            check("a formatted log folder", self.run(self.format).wait() or None)
+            tool(*self.format, version=self.version)
         super().begin()
 
 

@@ -5,6 +5,7 @@ import re
 import subprocess
 import tempfile
 
+import tools
 from common import attempt, check, differ, krc, run
 from kafka import Broker, Helper
 from processes import java, start, wait_until
@@ -17,10 +18,7 @@ GROUPS = ["g", "two words", 'a "quoted", one']  # the names that CSV is about
 
 def kafka_groups(bootstrap, *arguments):
     """The output of kafka-consumer-groups.sh."""
-    return subprocess.run(
-        java("200m", "org.apache.kafka.tools.consumer.group.ConsumerGroupCommand",
-             "--bootstrap-server", bootstrap, *arguments),
-        stdout=subprocess.PIPE, stderr=subprocess.PIPE, check=True).stdout.decode()
+    return tools.tool(tools.GROUPS, "--bootstrap-server", bootstrap, *arguments)
 
 
 def kafka_export(bootstrap, group):
@@ -268,10 +266,8 @@ SPOTS = {"earliest": "earliest", "latest": "latest", "max-timestamp": "maxTimest
 
 def kafka_offsets(bootstrap, time):
     """The output of kafka-get-offsets.sh, by TOPIC, PARTITION; it leaves out what is not known."""
-    lines = subprocess.run(
-        java("200m", "org.apache.kafka.tools.GetOffsetShell", "--bootstrap-server", bootstrap,
-             "--exclude-internal-topics", "--time", str(time)),
-        stdout=subprocess.PIPE, check=True).stdout.decode().splitlines()
+    lines = tools.tool("org.apache.kafka.tools.GetOffsetShell", "--bootstrap-server", bootstrap,
+                       "--exclude-internal-topics", "--time", time).splitlines()
     rows_of = {(topic, int(partition)): int(offset) if offset else -1
                for topic, partition, offset in (line.split(":") for line in lines)}
     return {place: offset for place, offset in rows_of.items() if offset >= 0}

@@ -1,6 +1,5 @@
 """A restore into a broker that has policies for creating and altering topics."""
 import json
-import subprocess
 import tempfile
 import time
 from pathlib import Path
@@ -11,17 +10,7 @@ from processes import wait_until
 
 DAY_MS = 86_400_000
 WEEK = f"retention.ms={7 * DAY_MS}"
-
-
-def broker_with_policy(folder):
-    broker = Broker(folder, more="alter.config.policy.class.name=Policies\n"
-                                 "create.topic.policy.class.name=Policies\n")
-    for command in (broker.node.format, broker.node.command):
-        at = command.index("-cp") + 1
-        command[at] += f":{folder}/plugins"
-    subprocess.run(["javac", "-cp", command[at], "-d", f"{folder}/plugins",
-                    "tests/kafka/plugins/Policies.java"], check=True)
-    return broker
+POLICIES = "alter.config.policy.class.name=Policies\ncreate.topic.policy.class.name=Policies\n"
 
 
 class Cases:
@@ -103,7 +92,7 @@ class Cases:
 
 
 def check_restore_policy():
-    with tempfile.TemporaryDirectory() as folder, broker_with_policy(folder) as broker, \
+    with tempfile.TemporaryDirectory() as folder, Broker(folder, more=POLICIES) as broker, \
             Helper(broker.bootstrap, folder) as helper:
         cases = Cases(folder, broker, helper)
         for name in vars(Cases):

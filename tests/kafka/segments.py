@@ -3,14 +3,12 @@ import base64
 import glob
 import os
 import re
-import subprocess
 import tempfile
 
 from common import LEVELS, check, differ, krc, read
-from processes import java
+from tools import DUMP, run_tool
 
 ROTATIONS = ([], ["--rotate", "9KiB"])
-ARGUMENT_BYTES = 100_000  # the kernel takes 128 KiB in one argument
 ENTRY = re.compile(rb"^(?=Dumping |Log starting offset: |baseOffset: |offset: |\| offset: )", re.M)
 COMPLAINT = re.compile(r"mismatch|isvalid: false|isValid: false|Found record size|"
                        r"Found timestamp|exception|error", re.I)
@@ -41,36 +39,20 @@ class Batch:
         return b"endTxnMarker: COMMIT" in self.records[0] if self.records else None
 
 
-def groups(paths):
-    """The paths in lists that fit into one argument each."""
-    group, size = [], 0
-    for path in paths:
-        if size + len(path) > ARGUMENT_BYTES:
-            yield group
-            group, size = [], 0
-        group.append(path)
-        size += len(path) + 1
-    yield group
-
-
 def show(paths, flag):
-    """What the tool prints, in parts."""
-    for group in groups(paths):
-        done = subprocess.run(
-            java("300m", "org.apache.kafka.tools.DumpLogSegments", "--deep-iteration", flag,
-                 "--files", ",".join(group)), capture_output=True)
-        errors = done.stderr.decode(errors="replace")
-        # gaps are no fault of a log from which batches were left out
-        check("DumpLogSegments", f"exit status {done.returncode}: {errors[-2000:]}"
-              if done.returncode != 0 or COMPLAINT.search(errors) else None)
-        yield done.stdout
+    """What the tool prints."""
+    done = run_tool(DUMP, "--deep-iteration", flag, "--files", ",".join(paths))
+    errors = done.stderr.decode(errors="replace")
+    # gaps are no fault of a log from which batches were left out
+    check("DumpLogSegments", f"exit status {done.returncode}: {errors[-2000:]}"
+          if done.returncode != 0 or COMPLAINT.search(errors) else None)
+    return done.stdout
 
 
 def dump(paths):
     """PATH -> its batches."""
     batches = {}
-    for output in show(paths, "--print-data-log"):
-        take_entries(output, batches)
+    take_entries(show(paths, "--print-data-log"), batches)
     return batches
 
 
@@ -196,7 +178,7 @@ def check_internal_topics(folder):
         paths = glob.glob(f"{folder}/{topic}-[0-9]*/*.log")
         if not paths:
             continue
-        want = by_file(show(paths, decoder))
+        want = by_file([show(paths, decoder)])
         got = by_file([krc("verify", "-q", "-d", folder, "-t", topic, "--records")])
         check(f"files of {topic} in {folder}", differ(sorted(want), sorted(got)))
         for name, lines in want.items():

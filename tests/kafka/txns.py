@@ -8,6 +8,7 @@ import subprocess
 import tempfile
 import time
 
+import tools
 from common import attempt, check, differ, krc, run
 from kafka import Broker, Helper
 from logs import TRANSACTIONAL, Record, batch
@@ -27,10 +28,8 @@ PRODUCE = 0, 8  # the last version whose strings have fixed lengths
 
 def tool(bootstrap, *arguments):
     """The rows of its table, as lists of words."""
-    lines = subprocess.run(
-        java("200m", "org.apache.kafka.tools.TransactionsCommand", "--bootstrap-server", bootstrap,
-             *map(str, arguments)),
-        stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, check=True).stdout.decode().splitlines()
+    lines = tools.tool("org.apache.kafka.tools.TransactionsCommand", "--bootstrap-server",
+                       bootstrap, *arguments).splitlines()
     return [re.split(r"\s*\t\s*|\s+", line.strip()) for line in lines[1:] if line.strip()]
 
 

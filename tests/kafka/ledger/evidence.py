@@ -9,7 +9,7 @@ import sqlite3
 import subprocess
 
 from outputs import UNPACK, parquet_rows
-from processes import java
+from tools import DUMP, tool
 
 Record = collections.namedtuple("Record", "topic partition offset timestamp key value")
 Reset = collections.namedtuple("Reset", "topic partition before after")
@@ -78,9 +78,7 @@ def from_sqlite(to):
 def from_segments(to):
     """By Kafka's own tool, which would also show aborted records. Its stderr lists the gaps."""
     paths = ",".join(sorted(glob.glob(f"{to}/*/*.log")))
-    for line in subprocess.check_output(java(
-            "200m", "org.apache.kafka.tools.DumpLogSegments", "--print-data-log", "--files",
-            paths), text=True, stderr=subprocess.DEVNULL).splitlines():
+    for line in tool(DUMP, "--print-data-log", "--files", paths).splitlines():
         if line.startswith("Dumping "):
             topic, partition, history = NAME.match(line).groups()
         elif found := DUMPED.match(line):
