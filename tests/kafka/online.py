@@ -7,7 +7,7 @@ import subprocess
 from common import KRC, LEVELS, attempt, check, compare, differ, krc, run
 from kafka import free_ports
 from proxy import Proxy, Shears
-from refused import check_address, check_unknown
+from refused import NO_HOST, check_address, check_unknown
 
 TOPICS = ("mixed", "appended", "trimmed", "compacted", "never")
 REPLAYS = {"jsonl": [], "raw": ["--format", "raw"], "segment": ["--format", "segment"],
@@ -207,7 +207,7 @@ class Online:
         """Bootstrap servers that do not listen are skipped; a controller is not a broker; a
         missing topic is reported."""
         good = self.broker.bootstrap
-        for bootstrap in (f"127.0.0.1:{free_ports(1)[0]},{good}", f"{good},no-such-host.invalid:9",
+        for bootstrap in (f"127.0.0.1:{free_ports(1)[0]},{good}", f"{good},{NO_HOST}:9",
                           good.replace("127.0.0.1", "localhost")):
             done = run("read", "-q", "-b", bootstrap, "-e", "-t", "mixed", *BASE64).expect(0)
             compare(f"-b {bootstrap}", {p: r for p, r in self.by_java["read_committed"][0].items()

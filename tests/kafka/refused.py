@@ -7,6 +7,7 @@ import threading
 from common import attempt, check, run
 from kafka import free_ports
 
+NO_HOST = "x" * 64 + ".invalid"  # too long for DNS, so no server is asked
 TIMEOUT = ["--timeout-ms", "3000"]
 HTTP = b"HTTP/1.1 400 Bad Request\r\nContent-Length: 0\r\n\r\n"
 TLS_ALERT = bytes([21, 3, 1, 0, 2, 2, 70])  # fatal: the protocol's version
@@ -82,7 +83,7 @@ def check_refused():
     port, other = free_ports(2)
     attempt("nobody there", check_address, f"127.0.0.1:{port}")
     attempt("nobody there, twice", check_address, f"127.0.0.1:{port},127.0.0.1:{other}")
-    attempt("no such host", check_address, "no-such-host.invalid:9092", "no-such-host.invalid")
+    attempt("no such host", check_address, f"{NO_HOST}:9092", NO_HOST)
     for what, answer in (("HTTP", HTTP), ("TLS", TLS_ALERT), ("no answer", None),
                          ("the end", b""), ("a length that is none", b"\xff\xff\xff\xff"),
                          ("a great length", b"\x7f\xff\xff\xff"),
