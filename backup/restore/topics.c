@@ -287,7 +287,7 @@ static int check_new(krc_restore *r, struct krc_restore_topic *t)
         return check_changes(r, t, &t->initial);
     return KRC_REPORT(r, TARGET_DIFFERS, KRC_NOWHERE,
                       "topics without saved settings are created with the partitions that the "
-                      "backup has, and without retention or compaction");
+                      "source has, and without retention or compaction");
 }
 
 int krc_restore_check_topic(krc_restore *r, struct krc_restore_topic *t)

@@ -14,7 +14,7 @@ from mirror import PARTITIONS, TOPIC, Scenario
 from processes import start, wait_until
 
 COMPARE, PLAN, MOVE, MOVE_BACK, UNDO = re.findall(
-    r"^\$ (krc (?:compare|offsets) .*)",
+    r"^\$ (krc (?:compare|offsets migrate) .*)",
     Path("docs/migrate/cutover.md").read_text().replace("\\\n>", ""), re.M)
 NAMES = TOPIC, f"old.{TOPIC}"
 GROUPS = [f"group-{i}" for i in range(8)]
