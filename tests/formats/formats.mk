@@ -10,12 +10,14 @@ $(JUDGES)/installed: tests/formats/requirements.txt | java
 $(JUDGES)/ReadParquet.class: tests/formats/ReadParquet.java $(BROKERS)/parquet/libs
 	@javac -proc:none -cp '$(BROKERS)/parquet/libs/*' -d $(@D) $<
 
-# Spark 4; Spark 3.5 with the other engines; and pydantic.
+# Spark 4; Spark 3.5 with the other engines; and pydantic.  pip makes a wheel of Spark, and need not
+# compress its jars for that.
 SPARK   := build/spark
 ENGINES := build/engines
 PYDANTIC := build/pydantic
 $(SPARK)/installed $(ENGINES)/installed $(PYDANTIC)/installed: build/%/installed: tests/formats/requirements-%.txt | java
-	@python3 -m venv $(@D) && $(@D)/bin/pip install -q --disable-pip-version-check --no-compile -r $<
+	@python3 -m venv $(@D) && printf '[bdist_wheel]\ncompression = stored\n' > $(@D)/wheel.cfg
+	@DIST_EXTRA_CONFIG=$(abspath $(@D))/wheel.cfg $(@D)/bin/pip install -q --disable-pip-version-check --no-compile -r $<
 	@touch $@
 
 PYTEST_FORMATS = KRC=$(WRITER) PYTHONPATH=$(abspath $(BUILD)/python) \

@@ -6,7 +6,6 @@ me=tests/tooling/ci.sh
 mkdir "$dir/.ci" "$dir/scripts" "$dir/bin"
 cp .ci/run "$dir/.ci"
 printf '#!/bin/sh\n' >"$dir/scripts/setup"
-printf '#!/bin/sh\necho "$0"\n' >"$dir/bin/python3"
 cat >"$dir/bin/make" <<'END'
 #!/bin/sh
 echo "begin $*" >>calls
