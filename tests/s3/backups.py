@@ -65,19 +65,20 @@ class Rounds:
     """Holds requests until no more come, and so counts those that wait for each other."""
 
     def __init__(self, proxy):
-        self.proxy, self.count, self.active, self.last = proxy, 0, 0, 0.0
+        self.proxy, self.count, self.waiting, self.active, self.last = proxy, 0, 0, 0, 0.0
         self.changed, self.downloaded = threading.Condition(), Counter()
         proxy.answer = self.answer
 
     def answer(self, request):
         with self.changed:
             mine, self.last = self.count, time.monotonic()
-            while self.count == mine:
-                if self.active == 0 and time.monotonic() - self.last > 0.05:
-                    self.count += 1
-                    self.changed.notify_all()
-                else:
+            self.waiting += 1
+            if self.waiting == 1:
+                while self.active or time.monotonic() - self.last <= 0.05:
                     self.changed.wait(0.02)
+                self.count, self.waiting = mine + 1, 0
+                self.changed.notify_all()
+            self.changed.wait_for(lambda: self.count > mine)
             self.active += 1
         response = self.proxy.forward(request)
         with self.changed:

@@ -3,13 +3,41 @@ import json
 import os
 
 import pytest
-from kafka import Helper, ProxiedCluster
+from kafka import Broker, Helper, ProxiedCluster
 from logs import BUILD, TIME, Record, krc, write_log
 from processes import end_all
 from servers import BUCKET, Minio, Proxy
 
 os.environ["PYTHONPATH"] = str(BUILD / "python")  # for the programs that tests start
 numbers = itertools.count()
+
+# No test waits for the servers' work in the background, which grows with objects and topics.
+THRIFTY = "GOMAXPROCS=1", "_MINIO_SCANNER=off"
+SETTINGS = """\
+group.min.session.timeout.ms=1000
+broker.session.timeout.ms=20000
+broker.heartbeat.interval.ms=2000
+log.retention.check.interval.ms=300000
+log.cleaner.backoff.ms=15000
+"""
+PARTS = ["no_broker", "one_broker", "three_brokers"]
+
+
+def pytest_generate_tests(metafunc):
+    if metafunc.definition.get_closest_marker("three_brokers"):
+        metafunc.parametrize("cluster", ["three brokers"], indirect=True, scope="session")
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_collection_modifyitems(items):
+    """Marks the three parts, and runs them in turn, so that no broker waits for its tests."""
+
+    def part(item):
+        return ("cluster" in item.fixturenames) + bool(item.get_closest_marker("three_brokers"))
+
+    items.sort(key=part)
+    for item in items:
+        item.add_marker(PARTS[part(item)])
 
 
 class Prefix:
@@ -67,7 +95,7 @@ class Prefix:
 
 @pytest.fixture(scope="session")
 def minio(tmp_path_factory):
-    with Minio(tmp_path_factory.mktemp("minio")) as server:
+    with Minio(tmp_path_factory.mktemp("minio"), *THRIFTY) as server:
         yield server
     end_all()
 
@@ -93,12 +121,11 @@ def log(tmp_path):
 
 
 @pytest.fixture(scope="session")
-def cluster(tmp_path_factory):
-    folder = tmp_path_factory.mktemp("kafka")
+def cluster(request, tmp_path_factory):
+    folder, has_three = tmp_path_factory.mktemp("kafka"), hasattr(request, "param")
     with (
-        ProxiedCluster(
-            folder, "group.min.session.timeout.ms=1000\nbroker.session.timeout.ms=20000\n"
-        ) as brokers,
+        (ProxiedCluster if has_three else Broker)(folder, more=SETTINGS) as brokers,
         Helper(brokers.bootstrap, folder) as brokers.helper,
     ):
+        brokers.log_dirs = sorted(folder.glob("[123]/logs" if has_three else "logs"))
         yield brokers

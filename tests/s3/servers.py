@@ -1,13 +1,17 @@
 """S3 servers, a proxy, and a base for mocks. Importing this removes the user's AWS settings
 and proxies from the environment, so that no request can leave this machine."""
 
-import http.client
 import os
+import queue
 import re
+import socket
 import threading
+import time
 from contextlib import suppress
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from http.client import HTTPMessage
+from http.server import ThreadingHTTPServer
 from pathlib import Path
+from socketserver import StreamRequestHandler
 
 import boto3
 from botocore.auth import S3SigV4Auth
@@ -60,13 +64,14 @@ class BucketServer(Server):
 
 
 class Minio(BucketServer):
-    def __init__(self, folder):
+    def __init__(self, folder, *variables):
         (port,) = free_ports(1)
         super().__init__(
             folder,
             port,
             [
                 "env",
+                *variables,
                 "MINIO_UPDATE=off",
                 "MINIO_BROWSER=off",
                 "MINIO_DOMAIN=localhost",
@@ -124,30 +129,57 @@ def error(status, code, message="as the test wants", **headers):
     )
 
 
-class Request(BaseHTTPRequestHandler):
-    protocol_version = "HTTP/1.1"
+def read_head(stream):
+    """The first line's words, and the headers. Python's own parser takes longer than MinIO."""
+    words, headers = stream.readline().decode().split(), HTTPMessage()
+    while (line := stream.readline()) != b"\r\n":
+        if not line.endswith(b"\n"):
+            raise ConnectionResetError
+        name, _, value = line.decode("latin-1").partition(":")
+        headers.set_raw(name, value.strip())
+    return words, headers
+
+
+def read_body(stream, headers):
+    def take(size):
+        if len(data := stream.read(size)) < size:
+            raise ConnectionResetError
+        return data
+
+    if "Transfer-Encoding" not in headers:
+        return take(int(headers.get("Content-Length", 0)))
+    chunks = []
+    while chunk := take(int(stream.readline(), 16) + 2)[:-2]:
+        chunks.append(chunk)
+    del headers["Transfer-Encoding"]
+    return b"".join(chunks)
+
+
+def head_of(line, headers, size):
+    fields = [f"{n}: {v}" for n, v in headers.items() if n.lower() != "content-length"]
+    return "\r\n".join([line, *fields, f"Content-Length: {size}\r\n\r\n"]).encode("latin-1")
+
+
+class Request(StreamRequestHandler):
     disable_nagle_algorithm = True
 
-    def serve(self):
-        length = int(self.headers.get("Content-Length", 0))
-        self.body = self.rfile.read(length)
-        response = self.server.answer(self) if len(self.body) == length else None
-        if response is None:
-            self.close_connection = True
-            return
-        status, headers, body = response
-        self.send_response_only(status)
-        size = headers.get("Content-Length", 0) if self.command == "HEAD" else len(body)
-        for name, value in {**headers, "Content-Length": size}.items():
-            self.send_header(name, value)
-        self.end_headers()
-        self.wfile.write(body * (self.command != "HEAD"))
-
-    do_GET = do_PUT = do_POST = do_HEAD = do_DELETE = serve
-
     def handle(self):
-        with suppress(OSError):  # the client was killed
-            super().handle()
+        with suppress(OSError):  # the client has ended
+            while self.serve():
+                pass
+
+    def serve(self):
+        (self.command, self.path, _), self.headers = read_head(self.rfile)
+        if self.headers["Expect"]:
+            self.wfile.write(b"HTTP/1.1 100 Continue\r\n\r\n")
+        self.body = read_body(self.rfile, self.headers)
+        if (response := self.server.answer(self)) is None:
+            return False
+        status, headers, body = response
+        size = headers.get("Content-Length", 0) if self.command == "HEAD" else len(body)
+        head = head_of(f"HTTP/1.1 {status} ", headers, size)
+        self.wfile.write(head + body * (self.command != "HEAD"))
+        return self.headers["Connection"] != "close"
 
     @property
     def kind(self):
@@ -204,32 +236,65 @@ class Mock(ThreadingHTTPServer):
         self.url = f"http{'s' * bool(tls)}://127.0.0.1:{self.server_port}"
         if tls:
             self.socket = tls.wrap_socket(self.socket, server_side=True)
-        threading.Thread(target=self.serve_forever, args=(0.01,), daemon=True).start()
+        threading.Thread(target=self.serve_forever, args=(None,), daemon=True).start()
 
     def __exit__(self, *_):
+        self.socket.shutdown(socket.SHUT_RDWR)  # wakes the thread
         self.shutdown()
         self.server_close()
+
+
+class Upstream:
+    def __init__(self, port):
+        self.socket, self.used = socket.create_connection(("127.0.0.1", port)), 0
+        self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        self.stream = self.socket.makefile("rb")
+
+    def ask(self, request):
+        line = f"{request.command} {request.path} HTTP/1.1"
+        self.socket.sendall(head_of(line, request.headers, len(request.body)) + request.body)
+        status = "100"
+        while status == "100":
+            (_, status, *_), headers = read_head(self.stream)
+        body = b"" if request.command == "HEAD" else read_body(self.stream, headers)
+        self.used = time.monotonic()
+        return int(status), dict(headers.items()), body
+
+    def close(self):
+        self.stream.close()
+        self.socket.close()
 
 
 class Proxy(Mock):
     """Replace `answer` to disturb requests."""
 
     def __init__(self, port, tls=None):
-        self.port, self.kinds = port, []
+        self.port, self.kinds, self.idle = port, [], queue.SimpleQueue()
         super().__init__(self.forward, tls)
+
+    def __exit__(self, *_):
+        super().__exit__()
+        while not self.idle.empty():
+            self.idle.get().close()
+
+    def connection(self):
+        """The server ends idle connections, so only one that was just used is used again."""
+        with suppress(queue.Empty):
+            while True:
+                if time.monotonic() - (server := self.idle.get_nowait()).used < 2:
+                    return server
+                server.close()
+        return Upstream(self.port)
 
     def forward(self, request):
         self.kinds.append(request.kind)
-        server = http.client.HTTPConnection("127.0.0.1", self.port)
-        try:
-            server.request(
-                request.command, request.path, request.body or None, dict(request.headers)
-            )
-            response = server.getresponse()
-            headers = {n: v for n, v in response.headers.items() if n != "Transfer-Encoding"}
-            return response.status, headers, response.read()
-        finally:
-            server.close()
+        server = self.connection()
+        status, headers, body = server.ask(request)
+        if (status < 300 or status == 404 and not request.body) and "Connection" not in headers:
+            self.idle.put(server)
+        else:
+            server.close()  # after a refusal MinIO does so, too, without saying it
+        return status, headers, body
 
     def forward_as_root(self, request):
         """For a request that was changed, or has keys that MinIO does not know."""

@@ -7,7 +7,6 @@ import shutil
 import struct
 import subprocess
 import uuid
-from pathlib import Path
 
 import pytest
 from archived import BACKUPS, TXNS, rows
@@ -19,7 +18,7 @@ class Target:
 
     def __init__(self, cluster):
         self.servers, self.topic = ["-b", cluster.bootstrap], uuid.uuid4().hex
-        self.logs = [Path(broker.logs) for broker in cluster.brokers.values()]
+        self.logs = cluster.log_dirs
 
     def plan(self, *flags, **options):
         """Returns the number of records, and keeps the messages."""
@@ -121,6 +120,7 @@ def test_logs_that_are_no_replicas(target, tmp_path):
     assert "exists twice" in target.said
 
 
+@pytest.mark.three_brokers
 def test_the_disks_of_real_brokers(cluster, target, tmp_path):
     """They stop at 5, 10 and 15 records: each acknowledged one is on all three."""
     cluster.helper("create", "disks", "1,2,3")

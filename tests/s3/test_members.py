@@ -8,10 +8,12 @@ import time
 from types import SimpleNamespace
 
 import duckdb
+import pytest
 from logs import KRC, krc
 from processes import start, wait_until
 from servers import error
 
+pytestmark = pytest.mark.three_brokers
 QUICK = [
     word
     for setting in (

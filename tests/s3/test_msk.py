@@ -19,6 +19,7 @@ from botocore.credentials import CredentialProvider, Credentials
 from logs import krc
 from test_credentials import CONTAINER, ROLE, WEB, issuer  # noqa: F401
 
+pytestmark = pytest.mark.three_brokers
 HANDSHAKE, AUTHENTICATE, REGION = 17, 36, "eu-west-1"
 PACKAGE = "software.amazon.msk.auth.iam"
 KAFKAS = "org.apache.kafka.common.security.oauthbearer"

@@ -23,6 +23,7 @@ def writes(proxy):
     return count
 
 
+@pytest.mark.three_brokers
 def test_a_hundred_small_topics(cluster, prefix, proxy, tmp_path):
     def round_trips(job, *arguments):
         rounds = Rounds(proxy)
@@ -49,6 +50,7 @@ def test_a_hundred_small_topics(cluster, prefix, proxy, tmp_path):
     assert len(proxy.kinds) < 30
 
 
+@pytest.mark.three_brokers
 def test_large_partitions_are_restored_side_by_side(cluster, prefix, proxy, tmp_path):
     dice = random.Random(1)
     records = [Record(dice.randbytes(10000), b"%d" % i) for i in range(450)]

@@ -11,6 +11,7 @@ from logs import krc
         ("lines", "--partition-by day", "--jsonl"),
     ],
 )
+@pytest.mark.three_brokers
 def test_restore(cluster, prefix, tmp_path, monkeypatch, topic, flags, source):
     monkeypatch.setenv("TMPDIR", str(tmp_path))
     helper, servers = cluster.helper, ["-b", cluster.bootstrap]

@@ -97,6 +97,7 @@ def test_a_prune_says_that_versions_keep_their_space(cluster, proxy, prefix):
     assert b"noncurrent versions" in krc("prune", prefix, "--keep", "1s", "--execute").stderr
 
 
+@pytest.mark.three_brokers
 def test_members_share_a_backup(cluster, prefix):
     for topic in "crew-a", "crew-b", "crew-not":
         cluster.helper("create", topic, 2)
