@@ -11,6 +11,8 @@ import pyarrow.parquet
 from krc import read
 from logs import krc
 
+JAVA = "java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData"
+
 
 def parquet_files(directory):
     return sorted(map(str, directory.rglob("*.parquet")))
@@ -45,8 +47,7 @@ def from_base64(text):
 
 
 def java_rows(files, offset=0):
-    run = subprocess.run(["java", "-XX:TieredStopAtLevel=1", "ReadParquet", str(offset), *files],
-                         capture_output=True)
+    run = subprocess.run([*JAVA, "ReadParquet", str(offset), *files], capture_output=True)
     assert run.returncode == 0, run.stderr.decode()
     return [json.loads(line) for line in run.stdout.splitlines()]
 
