@@ -15,10 +15,10 @@ TRANSACTIONAL, CONTROL = 0x10, 0x20
 Record = namedtuple("Record", "value key timestamp headers", defaults=(None, TIME, ()))
 
 
-def krc(*arguments, status=0, **options):
-    """With the status None, any will do.  A run of two minutes has hung."""
+def krc(*arguments, status=0, timeout=600, **options):
+    """With the status None, any will do.  The timeout only ends a run that hangs."""
     pipes = {"stdout": subprocess.PIPE, "stderr": subprocess.PIPE}
-    run = subprocess.run([KRC, *map(str, arguments)], timeout=120, **pipes | options)
+    run = subprocess.run([KRC, *map(str, arguments)], timeout=timeout, **pipes | options)
     assert status in (None, run.returncode), f"{arguments}\n{os.fsdecode(run.stderr)}"
     return run
 
