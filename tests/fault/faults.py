@@ -9,6 +9,7 @@ import tempfile
 from collections import Counter
 from concurrent.futures import ProcessPoolExecutor
 
+sys.path.append("tests/kafka")
 from judge import Judge, make_plan
 from machine import Machine, Wrong, write
 from tables import ALWAYS, COMMANDS, COSTLY, FAULTS, INPUTS

@@ -6,6 +6,8 @@ import signal
 import subprocess
 from collections import namedtuple
 
+from scripted import Scripted
+
 KRC, SHIM, POWERCUT, CLUSTER = (os.path.abspath(os.environ[name])
                                 for name in ("KRC", "SHIM", "POWERCUT", "CLUSTER"))
 LOGS = os.path.abspath("tests/data/fixtures/kafka-4.3.1")
@@ -82,13 +84,8 @@ class Machine:
         os.mkdir("tmp")
         os.symlink(LOGS, "logs")
         signal.signal(signal.SIGALRM, on_alarm)
-        self.cluster = subprocess.Popen([CLUSTER, "../cert.pem", "../key.pem"], text=True,
-                                        bufsize=1, stdin=subprocess.PIPE, stdout=subprocess.PIPE)
-        self.address = self.cluster.stdout.readline().strip()
-
-    def ask(self, line):
-        self.cluster.stdin.write(line + "\n")
-        return next(self.cluster.stdout).rstrip("\n")
+        cluster = Scripted(CLUSTER, "../cert.pem", "../key.pem")
+        self.address, self.ask = cluster.address, cluster.tell
 
     def restore(self, mode, state, trace):
         put_files(state, ".")

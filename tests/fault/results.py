@@ -9,7 +9,7 @@ import subprocess
 from collections import defaultdict
 from contextlib import closing
 
-from checksums import crc64
+from logs import crc64
 from machine import ENVIRONMENT, KRC, Wrong, clear, put_files, write
 
 CLOCKS = ("commit_time_ms", "time_ms")
