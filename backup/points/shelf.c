@@ -164,13 +164,13 @@ static int try_point(void *arg, int64_t id, krc_error *error)
 {
     const struct point_search *s = arg;
     int rc = krc_point_load(s->point, s->storage, id, error);
-    if (rc == 0 || id <= s->latest_ms || (rc == 1 && s->point->time_ms <= s->latest_ms))
+    if (id <= s->latest_ms || (rc == 1 && s->point->time_ms <= s->latest_ms))
         return rc;
-    bool is_ahead = rc == 1 && s->point->time_ms < id;
+    bool may_be_ahead = s->point->time_ms < id; /* also if it has no time that can be read */
     krc_saved_point_free(s->point);
     if (rc < 0 && rc != KRC_E_CORRUPT && rc != KRC_E_UNSUPPORTED)
         return rc;
-    return is_ahead ? 0 : IDS_ARE_TIMES;
+    return may_be_ahead ? 0 : IDS_ARE_TIMES;
 }
 
 /* After a clock has run ahead, the newest ids say nothing of their times.  Those points are read. */
