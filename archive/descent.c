@@ -135,7 +135,7 @@ static int read_old_commit(const struct old_commits *old, struct krc_commit_obje
         gap.last_commit = krc_series_number(old->directory.text, entries[index - 1].name) - 1;
     KRC_TRY(krc_commit_read(c, number, error));
     gap.from = offset_before(b, c);
-    if (c->number == number && c->published == number)
+    if (c->published == number)
         KRC_TRY(add_own_files(b, c, &gap, error));
     if (c->number == gap.last_commit)
         return KRC_OK;
@@ -202,7 +202,7 @@ static bool is_in_scope(const struct krc_manifest_history *h, size_t i, struct d
     if (w->phase == BEFORE_START && file->span.max_time_ms < scope->from_ms)
         return false;
     bool is_inside = range.to > scope->offsets.from && range.from < scope->offsets.to &&
-                     (file->row.min_time_ms < scope->until_ms || scope->until_ms == INT64_MAX);
+                     file->row.min_time_ms < scope->until_ms;
     bool needs_more =
         scope->enough == 0 || w->found < scope->enough || range.from <= scope->offsets.from;
     bool is_wanted =

@@ -77,7 +77,7 @@ static bool parse_span(struct krc_file_span *s, const struct krc_json *array)
                                &s->to,      &s->min_time_ms, &s->max_time_ms, &s->lost};
     const struct krc_json *item = krc_json_items(array);
     for (size_t i = 0; i < sizeof fields / sizeof *fields; i++, item = item->next)
-        if (item == NULL || (*fields[i] = krc_json_natural(item, INT64_MAX)) < 0)
+        if ((*fields[i] = krc_json_natural(item, INT64_MAX)) < 0)
             return false;
     return s->last_commit > 0 && s->commits <= s->last_commit && s->history <= INT32_MAX &&
            s->from < s->to;

@@ -23,10 +23,9 @@ bool krc_log_is_suspect(const struct krc_point_log *log, const struct krc_log_si
 }
 
 /* A log that still has those records was not purged: the replay was told to begin after them. */
-static bool was_purged(const struct krc_point_log *log, const struct krc_log_since *since)
+static bool was_purged(const struct krc_log_since *since)
 {
-    return lacks_from(log, since, log->start) &&
-           (since->start < 0 || since->start >= since->saved.kept_from);
+    return since->start < 0 || since->start >= since->saved.kept_from;
 }
 
 /* Kafka Streams purges all the time, but only what it has read.  Any other log is needed whole. */
@@ -49,7 +48,7 @@ void krc_point_check_spoilage(struct krc_saved_point *point, const struct krc_lo
          log++, since++) {
         if (!krc_log_is_suspect(log, since))
             continue;
-        if (was_purged(log, since) && lacks_from(log, since, first_needed(point, log)))
+        if (lacks_from(log, since, first_needed(point, log)) && was_purged(since))
             krc_point_doubt_topic(
                 point, log->topic, KRC_CURABLE,
                 "the records of %s-%d before offset %lld were deleted before they were "

@@ -91,9 +91,8 @@ static int is_as_committed(const struct prune_planner *p, const struct krc_manif
     if (file->storage == NULL)
         return 1;
     KRC_TRY(krc_check_interrupt(&p->request->config->interrupt, "pruning", p->error));
-    int rc = file->size > row->bytes && file->manifest->settings.has_segments
-                 ? krc_load_end_markers(file, &markers, p->error)
-                 : KRC_OK;
+    int rc = file->manifest->settings.has_segments ? krc_load_end_markers(file, &markers, p->error)
+                                                   : KRC_OK;
     if (rc >= 0)
         rc = file->size == row->bytes + (int64_t)markers.len;
     krc_buffer_free(&markers);
@@ -158,21 +157,23 @@ static int is_old_enough(const struct prune_planner *p, const struct krc_manifes
                          struct krc_manifest_file *file, bool follows_kept)
 {
     int age = age_of(p, h, file, follows_kept);
+    KRC_TRY(age);
     if (age == AGE_UNKNOWN)
         KRC_TRY(PRUNE_FINDING(p, FILES_SPARED, KRC_IN_TOPIC(h->topic),
                               "topic %s keeps files whose times are unknown; once they are gone, "
                               "%s expires them",
                               h->topic, force_label(p)));
     if (age != AGE_OLD)
-        return age < 0 ? age : 0;
+        return 0;
     if (p->policy == POLICY_COMPACT && !p->forces)
         return PRUNE_FINDING(p, FILES_SPARED, KRC_IN_TOPIC(h->topic),
                              "topic %s is spared: it is compacted, so an old file may have a key's "
                              "only value; %s includes it",
                              h->topic, force_label(p));
     int is_spared = spare_for_point(p, h, file);
-    if (is_spared != 0)
-        return is_spared < 0 ? is_spared : 0;
+    KRC_TRY(is_spared);
+    if (is_spared)
+        return 0;
     return p->forces ? 1 : is_as_committed(p, file);
 }
 
@@ -339,9 +340,7 @@ static void choose_policy(struct prune_planner *p, const struct named_histories 
                           const struct krc_manifest_history *h)
 {
     const struct krc_topic_setting *saved = krc_settings_find(&p->saved.settings, "cleanup.policy");
-    if (h->policy == KRC_POLICY_COMPACT && !all->is_live)
-        p->policy = POLICY_COMPACT;
-    else if (saved != NULL && saved->value != NULL)
+    if (saved != NULL && (all->is_live || h->policy != KRC_POLICY_COMPACT))
         p->policy = strstr(saved->value, "compact") != NULL ? POLICY_COMPACT : POLICY_DELETE;
     else if (h->policy == KRC_POLICY_COMPACT || shows_compaction(all, h))
         p->policy = POLICY_COMPACT;

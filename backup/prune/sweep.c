@@ -71,16 +71,16 @@ static bool may_begin_earlier(const struct sweeping *s, const struct krc_manifes
            file->row.history != before->row.history;
 }
 
-/* Drops the files of earlier commits, so ask in ascending order. */
+/* Drops the files of earlier commits, so ask in ascending order, and not beyond the last file. */
 static bool is_needed(const struct sweeping *s, struct journal_files *files, int64_t commit)
 {
-    while (files->first < files->end && files->first->span.last_commit < commit)
+    while (files->first->span.last_commit < commit)
         files->first++;
     const struct krc_manifest_file *f = files->first;
     for (; f < files->end && f->span.last_commit == files->first->span.last_commit; f++)
         if (!is_swept(s, f))
             return true;
-    return files->first == files->end || (f < files->end && may_begin_earlier(s, f, f - 1));
+    return f < files->end && may_begin_earlier(s, f, f - 1);
 }
 
 static int sweep_commits_below(struct sweeping *s, const struct krc_manifest_history *h,
