@@ -3,19 +3,12 @@
  */
 #include "archive/expiry.h"
 #include "base/bytes.h"
-#include "tests/support/run.h"
+#include "tests/unit/archive/watched.h"
 
 enum { OFFSETS = 12 };
 
-static krc_error error;
 static struct krc_expired expired, loaded;
-static struct krc_storage *storage;
 static const struct krc_expiry_key key = {"t", 1, 2, "origin"};
-
-static void setup(void)
-{
-    ck_assert_int_eq(krc_storage_open_memory(&storage, &error), KRC_OK);
-}
 
 static void teardown(void)
 {
@@ -103,8 +96,33 @@ START_TEST(a_record_is_written_once)
     ck_assert_int_ge(read_record(1), 0);
     ck_assert_uint_eq(loaded.count, 2);
     ck_assert_mem_eq(loaded.list, expired.list, 2 * sizeof *loaded.list);
+    PASSES_ON_FAILURES(read_record(1));
+    PASSES_ON_FAILURES(write_record(1));
     add(20, 21, 21);
     ck_assert_int_eq(write_record(1), KRC_E_BUSY);
+}
+END_TEST
+
+static int64_t skip_now(struct krc_expiry_key of, int64_t known, int64_t offset)
+{
+    int64_t asked = offset;
+    int rc = krc_expiry_skip_now(storage, &of, known, &offset, &error);
+    ck_assert(rc < 0 || rc == (offset > asked));
+    return rc < 0 ? rc : offset;
+}
+
+START_TEST(one_history_is_looked_up_in_a_later_record)
+{
+    add(0, 4, 6);
+    ck_assert_int_eq(skip_now(key, 0, 1), 1);
+    ck_assert_int_ge(write_record(1), 0);
+    ck_assert(skip_now(key, 0, 1) == 4 && skip_now(key, 0, 4) == 4 && skip_now(key, 1, 1) == 1);
+    const struct krc_expiry_key others[] = {
+        {"u", 1, 2, "origin"}, {"t", 0, 2, "origin"}, {"t", 1, 1, "origin"}, {"t", 1, 2, ""}};
+    for (size_t i = 0; i < sizeof others / sizeof *others; i++)
+        ck_assert_int_eq(skip_now(others[i], 0, 1), 1);
+    put_text(krc_series_name(KRC_EXPIRY, 2).text, "damaged");
+    ck_assert_int_eq(skip_now(key, 1, 1), KRC_E_CORRUPT);
 }
 END_TEST
 
@@ -142,7 +160,8 @@ END_TEST
 
 int main(void)
 {
-    const TTest *const tests[] = {any_ranges_in_any_order, a_range_ends_at_a_file_that_is_kept,
-                                  a_record_is_written_once, an_invalid_record_is_refused};
-    return run_tests("archive/expiry", tests, sizeof tests / sizeof *tests, setup, teardown);
+    const TTest *const tests[] = {
+        any_ranges_in_any_order, a_range_ends_at_a_file_that_is_kept, a_record_is_written_once,
+        one_history_is_looked_up_in_a_later_record, an_invalid_record_is_refused};
+    return run_tests("archive/expiry", tests, sizeof tests / sizeof *tests, open_watched, teardown);
 }

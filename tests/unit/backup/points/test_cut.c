@@ -206,13 +206,13 @@ static const char *fault_of_cut(void)
 }
 
 /* Returns in how many of 100 histories there was a cut. */
-static int run_model(int bumping, int hidden, int least_looks)
+static int run_model(int bumping, int hidden, int least_looks, unsigned seeds)
 {
     static int64_t ends[KRC_LOOKS_MAX * LOGS];
     static struct krc_txn_piece pieces[MOST];
     static struct krc_txn_offset offsets[MOST];
     int cuts = 0;
-    for (unsigned seed = 0; seed < SEEDS; seed++) {
+    for (unsigned seed = 0; seed < seeds; seed++) {
         int64_t producer;
         memset(m.txns, 0, (size_t)(m.txn_count + 1) * sizeof *m.txns);
         memset(m.reader, 0, sizeof m.reader);
@@ -233,26 +233,108 @@ static int run_model(int bumping, int hidden, int least_looks)
         cuts += has_cut;
         krc_index_free(&e.ongoing);
     }
-    return cuts * 100 / SEEDS;
+    return cuts * 100 / (int)seeds;
 }
 
 START_TEST(a_cut_from_few_looks_is_consistent)
 {
-    ck_assert_int_gt(run_model(0, 0, 2), 20);
-    ck_assert_int_gt(run_model(2, 1, 2), 20);
-    ck_assert_int_gt(run_model(PRODUCERS, 2, 2), 20);
+    ck_assert_int_gt(run_model(0, 0, 2, SEEDS), 20);
+    ck_assert_int_gt(run_model(2, 1, 2, SEEDS), 20);
+    ck_assert_int_gt(run_model(PRODUCERS, 2, 2, SEEDS), 20);
 }
 END_TEST
 
 START_TEST(coordinators_show_boundaries_within_an_epoch)
 {
-    ck_assert_int_gt(run_model(0, 0, 20), 80);
+    ck_assert_int_gt(run_model(0, 0, 20, SEEDS), 80);
 }
 END_TEST
 
 START_TEST(an_epoch_for_each_transaction_needs_no_coordinator)
 {
-    ck_assert_int_gt(run_model(PRODUCERS, PRODUCERS, 20), 95);
+    ck_assert_int_gt(run_model(PRODUCERS, PRODUCERS, 20, SEEDS), 95);
+}
+END_TEST
+
+/* ---- Single cases ---------------------------------------------------------------------------- */
+
+enum { LOOKS = 5, NEVER = LOOKS, PIECES_MAX = 4 };
+
+/* A piece in a log of its own, by the first looks that see its batch and its marker. */
+struct case_piece {
+    enum krc_txn_fate fate;
+    int ended, began;
+    int16_t epoch, marker_epoch;
+    int64_t producer;
+};
+
+#define COMMITTED(first, ...) {KRC_TXN_COMMITTED, .began = first, .ended = __VA_ARGS__}
+#define ABORTED(first, ...) {KRC_TXN_ABORTED, .began = first, .ended = __VA_ARGS__}
+#define OPEN(...) {KRC_TXN_UNDECIDED, NEVER, .began = __VA_ARGS__}
+
+/* "x" for each piece that is in, and the kind of the cut.  `ongoing` is about producer 0. */
+static const char *cut_of(int64_t ongoing, const struct case_piece *given, size_t count)
+{
+    static const char *const kinds[] = {"none", " later", " first"};
+    static char text[PIECES_MAX + 8];
+    int64_t *ends = calloc(LOOKS * count, sizeof *ends), producer;
+    struct krc_txn_piece pieces[PIECES_MAX];
+    struct krc_evidence e = {count, LOOKS, ends, .pieces = pieces, .piece_count = count};
+    for (size_t i = 0; i < count; i++) {
+        const struct case_piece *g = &given[i];
+        pieces[i] = (struct krc_txn_piece){
+            i,       g->producer, g->epoch, g->marker_epoch, 0, 1, g->ended < NEVER ? 1 : INT64_MAX,
+            g->fate, true};
+        for (int look = 0; look < LOOKS; look++)
+            krc_ends_at(&e, look)[i] = (look >= g->began) + (look >= g->ended);
+    }
+    ck_assert_int_ge(krc_index_put_number(&e.ongoing, 0, ongoing, NULL), 0);
+    int kind = krc_find_cut(&e, &producer, NULL);
+    krc_index_free(&e.ongoing);
+    free(ends);
+    ck_assert(kind != KRC_CUT_NONE || producer == 0);
+    size_t len = 0;
+    for (; kind != KRC_CUT_NONE && len < count; len++)
+        text[len] = pieces[len].is_in ? 'x' : '.';
+    strcpy(text + len, kinds[kind]);
+    return text;
+}
+
+#define CUTS(expected, ongoing, ...)                                                      \
+    do {                                                                                  \
+        const struct case_piece given[] = {__VA_ARGS__};                                  \
+        ck_assert_str_eq(cut_of(ongoing, given, sizeof given / sizeof *given), expected); \
+    } while (0)
+
+START_TEST(the_nearest_look_is_the_boundary)
+{
+    CUTS("x. first", 0, COMMITTED(0, 0), COMMITTED(2, 3));
+    CUTS("x. later", 0, COMMITTED(1, 1), COMMITTED(3, 4));
+    CUTS("x later", 0, COMMITTED(0, 3));
+    CUTS(". first", 1, COMMITTED(0, 3));
+    CUTS("none", 0, COMMITTED(0, 4));
+    CUTS("none", 0, OPEN(0), COMMITTED(0, 0, .producer = 1));
+    CUTS(". first", 0, ABORTED(0, 1));
+    CUTS("x. later", 0, COMMITTED(0, 1), COMMITTED(2, 2, .producer = 1));
+}
+END_TEST
+
+START_TEST(an_epoch_is_a_boundary_if_a_look_has_followed_the_next)
+{
+    CUTS("x. later", 0, COMMITTED(0, 2), OPEN(3, .epoch = 1));
+    CUTS("none", 0, COMMITTED(0, 3), OPEN(4, .epoch = 1));
+    CUTS("x. later", 0, COMMITTED(0, 3, .marker_epoch = 1), OPEN(4, .epoch = 1));
+    CUTS("none", 0, COMMITTED(0, 4, .marker_epoch = 1));
+    CUTS("none", 0, OPEN(0), OPEN(3, .epoch = 1));
+    CUTS("x.. later", 0, COMMITTED(0, 1), ABORTED(1, 2, .epoch = 1), OPEN(2, .epoch = 1));
+    CUTS("xx. later", 0, COMMITTED(1, 2, .epoch = 1), COMMITTED(0, 1), OPEN(2, .epoch = 2));
+}
+END_TEST
+
+/* It is enough to refute most mistakes. */
+START_TEST(a_few_histories_are_consistent)
+{
+    run_model(2, 1, 2, 100);
 }
 END_TEST
 
@@ -260,6 +342,9 @@ int main(void)
 {
     const TTest *const tests[] = {a_cut_from_few_looks_is_consistent,
                                   coordinators_show_boundaries_within_an_epoch,
-                                  an_epoch_for_each_transaction_needs_no_coordinator};
+                                  an_epoch_for_each_transaction_needs_no_coordinator,
+                                  the_nearest_look_is_the_boundary,
+                                  an_epoch_is_a_boundary_if_a_look_has_followed_the_next,
+                                  a_few_histories_are_consistent};
     return run_tests("cut", tests, sizeof tests / sizeof *tests, NULL, NULL);
 }
