@@ -102,7 +102,7 @@ def test_a_file_is_written_again_with_the_same_bytes(minio, cluster, archives, p
     assert len(rows("read", "-d", prefix)) == RECORDS
 
 
-def test_a_replay_stays_plain(cluster, minio, proxy):
+def test_a_replay_stays_plain(cluster, minio, proxy, archives):
     command = "replay", "-b", cluster.bootstrap, "-t", "packed", "--format", "segment"
     refused = krc(*command, "--to", Prefix(minio), "--compress", "zstd", status=2)
     assert b"cannot be compressed" in refused.stderr
