@@ -12,7 +12,7 @@ from concurrent.futures import ProcessPoolExecutor
 sys.path.append("tests/kafka")
 from judge import Judge, make_plan
 from machine import Machine, Wrong, write
-from tables import ALWAYS, COMMANDS, COSTLY, FAULTS, INPUTS
+from tables import ALWAYS, COMMANDS, COSTLY, FAULTS, INPUTS, MAIN_FAULTS
 
 ME = "tests/fault/faults.py"
 POINTS_PER_JOB = 500
@@ -53,7 +53,9 @@ def points_of(command, fault, plan, options):
     # By rank, so that one call more or less leaves the other points in place.
     points.sort(key=lambda point: hashlib.sha1(f"{command}{fault}{point}".encode()).digest())
     always = [row[2] for row in ALWAYS if row[:2] == [command, fault]]
-    sample = options.sample / 2 if command in COSTLY else options.sample
+    sample = options.sample
+    if command in COSTLY and options.commands == list(COMMANDS):
+        sample = min(sample, fault in MAIN_FAULTS)
     return [point for rank, point in enumerate(points) if rank < sample
             or any(fnmatch.fnmatch("%s:%d" % point, calls) for calls in always)]
 

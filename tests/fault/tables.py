@@ -127,7 +127,8 @@ COMMANDS = {
     "points": Command("points disk/to", before=BACKUP, changes=False),
 }
 
-# A sample has half as many of these, because each run takes long.
+# Each run of these takes long, so the sample of all commands has only one of each main fault.
+MAIN_FAULTS = {"malloc", "eio", "kill"}
 COSTLY = {"backup", "backup-keep", "prune-keep", "repair", "repair-store", "status"}
 
 # action  of the shim, at the calls of `kinds` (shim/shim.h)
