@@ -42,7 +42,7 @@ precedes shared-programs check
 precedes test-programs 'command VARIANT=asan'
 precedes threaded-programs check-threads
 
-ci check-s3 test-programs
+ci check-formats test-programs
 same 'the others still run' "$all" "$parts"
 same 'two fail' "1 ci: $((all - 2)) passed, 2 failed" "$status $(tail -n 1 "$dir/out")"
-same 'they end the table' 2 "$(tail -n 3 "$dir/out" | grep -cE 'FAILED.*(check-s3|test-programs)')"
+same 'they end the table' 2 "$(tail -n 3 "$dir/out" | grep -cE 'FAILED.*(check-formats|test-programs)')"
