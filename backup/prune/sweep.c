@@ -95,7 +95,7 @@ static int sweep_commits_below(struct sweeping *s, const struct krc_manifest_his
     int rc = krc_storage_list(s->m->storage, &l, error);
     for (size_t i = l.count; rc >= 0 && i-- > 0;) {
         int64_t number = krc_series_number(directory.text, l.entries[i].name);
-        if (number > kept && !is_needed(s, &files, number))
+        if (number > kept && number < limit && !is_needed(s, &files, number))
             rc = doom(s, l.entries[i].name, error);
     }
     if (rc >= 0)
