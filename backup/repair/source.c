@@ -100,7 +100,7 @@ int krc_reread(struct krc_second_reading *x, struct krc_repairing *r,
 {
     const struct krc_replay_partition partition = {h->topic, h->partition, offsets.from,
                                                    offsets.to};
-    KRC_TRY(krc_scratch_make(&x->scratch, r->error));
+    KRC_TRY(krc_workspace_make(&x->scratch, r->error));
     krc_config *config = krc_config_copy(r->config);
     int rc = config == NULL ? krc_fail_nomem(r->error, sizeof *config)
                             : replay_again(x, r, config, &partition);
@@ -115,5 +115,5 @@ int krc_reread(struct krc_second_reading *x, struct krc_repairing *r,
 void krc_reread_free(struct krc_second_reading *x)
 {
     krc_manifest_close(x->manifest);
-    krc_scratch_remove(&x->scratch);
+    krc_workspace_remove(&x->scratch);
 }

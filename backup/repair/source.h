@@ -5,7 +5,7 @@
 #define KRC_BACKUP_REPAIR_SOURCE_H
 
 #include "backup/repair/repair.h"
-#include "backup/repair/scratch.h"
+#include "backup/repair/workspace.h"
 
 enum krc_live_log {
     KRC_LOG_UNASKED, /* the repair has no cluster */
@@ -19,7 +19,7 @@ int krc_repair_find_log(struct krc_repairing *r, const struct krc_mended_history
 
 /* A temporary archive with one history, in the format of the one under repair.  All zero: none. */
 struct krc_second_reading {
-    struct krc_scratch scratch;
+    struct krc_workspace scratch;
     struct krc_manifest *manifest;
     const struct krc_manifest_history *history;
 };

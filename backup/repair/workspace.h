@@ -1,22 +1,22 @@
 /*
  * A directory in TMPDIR.  If its process is killed, the next one that makes such a directory removes it.
  */
-#ifndef KRC_BACKUP_REPAIR_SCRATCH_H
-#define KRC_BACKUP_REPAIR_SCRATCH_H
+#ifndef KRC_BACKUP_REPAIR_WORKSPACE_H
+#define KRC_BACKUP_REPAIR_WORKSPACE_H
 
 #include <limits.h>
 
 #include "base/error.h"
 
 /* All zero: none. */
-struct krc_scratch {
+struct krc_workspace {
     char path[PATH_MAX];
     char parent[PATH_MAX - 32];
     int lock; /* a descriptor of the parent */
 };
 
 /* Remove it after an error, too. */
-int krc_scratch_make(struct krc_scratch *scratch, krc_error *error) KRC_MUST_USE;
-void krc_scratch_remove(struct krc_scratch *scratch);
+int krc_workspace_make(struct krc_workspace *workspace, krc_error *error) KRC_MUST_USE;
+void krc_workspace_remove(struct krc_workspace *workspace);
 
 #endif

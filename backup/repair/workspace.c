@@ -2,7 +2,7 @@
  * The directory is TMPDIR/krc-repair-XXXXXX/second-reading.  Its owner locks the parent before that gets
  * this entry, so a parent that has the entry and is not locked has been abandoned.
  */
-#include "backup/repair/scratch.h"
+#include "backup/repair/workspace.h"
 
 #include <fcntl.h>
 #include <ftw.h>
@@ -65,7 +65,7 @@ static void remove_abandoned(const char *temporary)
     closedir(dir);
 }
 
-int krc_scratch_make(struct krc_scratch *s, krc_error *error)
+int krc_workspace_make(struct krc_workspace *s, krc_error *error)
 {
     const char *temporary = getenv("TMPDIR");
     temporary = temporary != NULL && *temporary != '\0' ? temporary : "/tmp";
@@ -84,7 +84,7 @@ int krc_scratch_make(struct krc_scratch *s, krc_error *error)
     return mkdir(s->path, 0700) == 0 ? KRC_OK : krc_fail_errno(error, "cannot make %s", s->path);
 }
 
-void krc_scratch_remove(struct krc_scratch *s)
+void krc_workspace_remove(struct krc_workspace *s)
 {
     if (s->parent[0] == '\0')
         return;
