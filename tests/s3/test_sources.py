@@ -7,7 +7,6 @@ import signal
 import sqlite3
 import subprocess
 import sys
-import tarfile
 from contextlib import closing
 from pathlib import Path
 from threading import Event
@@ -137,8 +136,7 @@ def test_markers_decide_if_the_replay_has_not(archive):
 
 @pytest.mark.parametrize("release", sorted(Path("tests/data/releases").glob("*.tar.gz")), ids=str)
 def test_files_of_releases_are_unchecked(archive, minio, tmp_path, release):
-    with tarfile.open(release) as packed:
-        packed.extractall(tmp_path, filter="data")
+    subprocess.run(["tar", "-xf", release, "-C", tmp_path], check=True)
     wanted = rows("read", *TXNS)
     paths = [
         p.parent for p in tmp_path.rglob("krc.db") if re.match("segment|jsonl|zstd", p.parent.name)
