@@ -27,13 +27,13 @@ static inline void begin_manifest(void)
         free(histories[i].expired.list);
     krc_arena_free(&manifest.texts);
     krc_listing_free(&manifest.listing);
-    manifest = (struct krc_manifest){
-        storage,
-        .path = KRC_STORE_NAME,
-        .settings = {"segment", .has_segments = true, .is_committed = true},
-        .histories = histories,
-        .files = files,
-        .listing.prefix = ""};
+    manifest =
+        (struct krc_manifest){storage,
+                              .path = KRC_STORE_NAME,
+                              .settings = {"segment", .has_segments = true, .is_committed = true},
+                              .histories = histories,
+                              .files = files,
+                              .listing.prefix = ""};
 }
 
 static inline void end_manifest(void)
@@ -47,8 +47,14 @@ static inline struct krc_manifest_history *add_history(const char *topic, int32_
                                                        enum krc_history_cause cause, uint8_t id)
 {
     struct krc_manifest_history *h = &histories[manifest.history_count++];
-    *h = (struct krc_manifest_history){&manifest, topic, partition, 1, cause, .is_newest = true,
-                                       .topic_id = id_of(id), .files = &files[manifest.file_count]};
+    *h = (struct krc_manifest_history){&manifest,
+                                       topic,
+                                       partition,
+                                       1,
+                                       cause,
+                                       .is_newest = true,
+                                       .topic_id = id_of(id),
+                                       .files = &files[manifest.file_count]};
     if (cause != KRC_HISTORY_FIRST) {
         h->number = h[-1].number + 1;
         h[-1].is_newest = false;

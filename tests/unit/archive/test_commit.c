@@ -254,7 +254,8 @@ static int parse_files(const char *items)
 static void add_row(struct krc_stored_file row)
 {
     krc_commit_begin_file(&writer.files, &row);
-    krc_build(&writer.files, "\"name\":\"f\"%s}", row.fate == KRC_FILE_LOST ? ",\"lost\":true" : "");
+    krc_build(&writer.files, "\"name\":\"f\"%s}",
+              row.fate == KRC_FILE_LOST ? ",\"lost\":true" : "");
 }
 
 static struct krc_stored_file printed_and_parsed(struct krc_stored_file row)
@@ -291,15 +292,16 @@ END_TEST
 
 START_TEST(an_invalid_row_is_refused)
 {
-    static const char *const rows[] = {"{\"history\":0,\"firstOffset\":0,\"bytes\":0,\"name\":\"f\"}",
-                                       "{\"history\":1,\"bytes\":0,\"name\":\"f\"}",
-                                       NAMED("null"),
-                                       NAMED("0,\"checksum\":\"x\""),
-                                       NAMED("0,\"schema\":\"x\""),
-                                       NAMED("0,\"marks\":\"x\""),
-                                       ROW("\"bytes\":0"),
-                                       ROW("\"bytes\":0,\"name\":\"../f\""),
-                                       NAMED("0") ",{}"};
+    static const char *const rows[] = {
+        "{\"history\":0,\"firstOffset\":0,\"bytes\":0,\"name\":\"f\"}",
+        "{\"history\":1,\"bytes\":0,\"name\":\"f\"}",
+        NAMED("null"),
+        NAMED("0,\"checksum\":\"x\""),
+        NAMED("0,\"schema\":\"x\""),
+        NAMED("0,\"marks\":\"x\""),
+        ROW("\"bytes\":0"),
+        ROW("\"bytes\":0,\"name\":\"../f\""),
+        NAMED("0") ",{}"};
     char text[KRC_FILE_NAME_MAX + 100];
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++)
         ck_assert_msg(parse_files(rows[i]) == KRC_E_CORRUPT, "%s", rows[i]);
@@ -327,12 +329,8 @@ static void check_summary(const struct krc_commit_object *c, const char *expecte
 /* It has two records, whose times are ten times their offsets. */
 static struct krc_stored_file row_at(int32_t history, int64_t offset)
 {
-    return (struct krc_stored_file){.history = history,
-                                    offset,
-                                    offset + 1,
-                                    2,
-                                    .min_time_ms = 10 * offset,
-                                    10 * (offset + 1)};
+    return (struct krc_stored_file){
+        .history = history, offset, offset + 1, 2, .min_time_ms = 10 * offset, 10 * (offset + 1)};
 }
 
 static void commit_and_summarise(struct krc_stored_file row)
@@ -382,10 +380,10 @@ START_TEST(a_span_has_bounds_for_what_is_unknown)
 }
 END_TEST
 
-#define OLD_LINES(files)                                                                     \
-    "[{\"history\":2,\"firstOffset\":1,\"bytes\":0,\"name\":\"f\"}]\n{\"files\":[" files     \
-    "],\"histories\":[{\"history\":1,\"from_offset\":5,\"to_offset\":9},"                    \
-    "{\"history\":2,\"from_offset\":0,\"to_offset\":9},{\"history\":3,\"from_offset\":9,"    \
+#define OLD_LINES(files)                                                                  \
+    "[{\"history\":2,\"firstOffset\":1,\"bytes\":0,\"name\":\"f\"}]\n{\"files\":[" files  \
+    "],\"histories\":[{\"history\":1,\"from_offset\":5,\"to_offset\":9},"                 \
+    "{\"history\":2,\"from_offset\":0,\"to_offset\":9},{\"history\":3,\"from_offset\":9," \
     "\"to_offset\":9},{\"history\":4,\"to_offset\":0}]}\n"
 
 START_TEST(a_commit_of_version_1_implies_its_summary)
@@ -419,9 +417,10 @@ START_TEST(the_state_names_the_newest_file)
     char name[KRC_FILE_NAME_MAX];
     SUCCEEDS(krc_commit_newest_file(&reader, &at, name, &error));
     ck_assert(at.history == 1 && at.file_offset == -1 && name[0] == '\0');
-    set_state("\"files\":[{\"history\":1,\"first_offset\":0,\"name\":\"a\"},"
-              "{\"history\":2,\"first_offset\":5,\"name\":\"b\"},{\"history\":3,\"first_offset\":0},"
-              "{\"history\":2,\"first_offset\":4,\"name\":\"c\"}]");
+    set_state(
+        "\"files\":[{\"history\":1,\"first_offset\":0,\"name\":\"a\"},"
+        "{\"history\":2,\"first_offset\":5,\"name\":\"b\"},{\"history\":3,\"first_offset\":0},"
+        "{\"history\":2,\"first_offset\":4,\"name\":\"c\"}]");
     SUCCEEDS(krc_commit_newest_file(&reader, &at, name, &error));
     ck_assert(at.history == 2 && at.file_offset == 5 && strcmp(name, "b") == 0);
     krc_strbuf_free(&reader.state);
@@ -609,6 +608,27 @@ END_TEST
 
 int main(void)
 {
-    const TTest *const tests[] = {only_the_names_of_commits_are_parsed, a_commit_that_is_gone_leads_to_the_one_before, the_newest_commit_never_leads_back, a_commit_is_read_as_it_was_written, a_commit_without_a_carried_file_has_three_lines, summaries_begin_with_the_first_commit_that_has_one, a_number_has_one_owner, a_text_that_lacked_memory_is_not_written, a_commit_that_makes_no_sense_is_refused, a_row_has_only_what_is_known, an_invalid_row_is_refused, spans_of_equally_many_commits_are_joined, a_span_has_bounds_for_what_is_unknown, a_commit_of_version_1_implies_its_summary, the_state_names_the_newest_file, the_state_replaces_the_rows_of_its_partition, the_settings_come_from_a_commit_if_their_object_is_gone, settings_or_commits_show_journals, columns_are_named_by_their_checksum, a_carried_file_is_due_until_it_exists_or_has_expired, only_the_newest_commit_publishes_its_file, a_carried_file_must_be_the_one_of_its_row};
+    const TTest *const tests[] = {only_the_names_of_commits_are_parsed,
+                                  a_commit_that_is_gone_leads_to_the_one_before,
+                                  the_newest_commit_never_leads_back,
+                                  a_commit_is_read_as_it_was_written,
+                                  a_commit_without_a_carried_file_has_three_lines,
+                                  summaries_begin_with_the_first_commit_that_has_one,
+                                  a_number_has_one_owner,
+                                  a_text_that_lacked_memory_is_not_written,
+                                  a_commit_that_makes_no_sense_is_refused,
+                                  a_row_has_only_what_is_known,
+                                  an_invalid_row_is_refused,
+                                  spans_of_equally_many_commits_are_joined,
+                                  a_span_has_bounds_for_what_is_unknown,
+                                  a_commit_of_version_1_implies_its_summary,
+                                  the_state_names_the_newest_file,
+                                  the_state_replaces_the_rows_of_its_partition,
+                                  the_settings_come_from_a_commit_if_their_object_is_gone,
+                                  settings_or_commits_show_journals,
+                                  columns_are_named_by_their_checksum,
+                                  a_carried_file_is_due_until_it_exists_or_has_expired,
+                                  only_the_newest_commit_publishes_its_file,
+                                  a_carried_file_must_be_the_one_of_its_row};
     return run_tests("archive/commit", tests, sizeof tests / sizeof *tests, setup, teardown);
 }

@@ -35,9 +35,12 @@ static void add_row(int64_t records, int64_t min_ms, int64_t max_ms, const char 
 {
     struct krc_manifest_history *h = newest_history();
     const struct krc_file_id id = krc_file_id_of("t", 0, h->number, h->account.to);
-    const struct krc_stored_file row = {
-        .history = h->number,  id.first_offset,      id.first_offset + OFFSETS_PER_FILE - 1,
-        .records = records, .min_time_ms = min_ms, max_ms};
+    const struct krc_stored_file row = {.history = h->number,
+                                        id.first_offset,
+                                        id.first_offset + OFFSETS_PER_FILE - 1,
+                                        .records = records,
+                                        .min_time_ms = min_ms,
+                                        max_ms};
     char name[KRC_FILE_NAME_MAX];
     krc_format_file_name(&(struct krc_naming){.pattern = KRC_STEM_DIRECTORY}, &id, name);
     krc_commit_begin_file(&writer.files, &row);
@@ -216,7 +219,8 @@ START_TEST(a_few_files_may_be_enough)
     scope.offsets.from = 0;
     scope.from_ms = 30;
     LISTS("[0-20] [20-30] 30 40 50 [60-70] 70 80");
-    add_history("t", 0, KRC_HISTORY_RECREATED, 2)->account = (struct krc_account){.from = 10, .to = 10};
+    add_history("t", 0, KRC_HISTORY_RECREATED, 2)->account =
+        (struct krc_account){.from = 10, .to = 10};
     commit_files(2);
     scope.from_ms = 0;
     scope.enough = 1;
@@ -364,6 +368,18 @@ END_TEST
 
 int main(void)
 {
-    const TTest *const tests[] = {only_the_offsets_of_the_scope_are_looked_up, a_range_by_time_has_all_after_its_first_record, a_range_by_time_goes_on_only_after_a_truncation, a_few_files_may_be_enough, an_outline_has_the_last_files_or_all_of_a_short_journal, a_stand_in_has_the_times_of_its_files, the_files_of_a_commit_that_is_gone_keep_a_stand_in, only_the_newest_commit_has_files_that_are_not_published, commits_without_summaries_are_all_read, summaries_may_follow_commits_without, all_files_that_may_have_the_first_offset_are_needed, a_row_that_does_not_fit_is_refused, an_outline_has_all_commits_without_summaries};
+    const TTest *const tests[] = {only_the_offsets_of_the_scope_are_looked_up,
+                                  a_range_by_time_has_all_after_its_first_record,
+                                  a_range_by_time_goes_on_only_after_a_truncation,
+                                  a_few_files_may_be_enough,
+                                  an_outline_has_the_last_files_or_all_of_a_short_journal,
+                                  a_stand_in_has_the_times_of_its_files,
+                                  the_files_of_a_commit_that_is_gone_keep_a_stand_in,
+                                  only_the_newest_commit_has_files_that_are_not_published,
+                                  commits_without_summaries_are_all_read,
+                                  summaries_may_follow_commits_without,
+                                  all_files_that_may_have_the_first_offset_are_needed,
+                                  a_row_that_does_not_fit_is_refused,
+                                  an_outline_has_all_commits_without_summaries};
     return run_tests("archive/descent", tests, sizeof tests / sizeof *tests, setup, teardown);
 }

@@ -484,6 +484,22 @@ END_TEST
 
 int main(void)
 {
-    const TTest *const tests[] = {a_history_is_found_by_its_number_or_as_the_newest, a_segment_reaches_to_the_next_file, a_stand_in_has_expired_only_with_all_its_files, a_file_says_what_it_lacks, only_segments_and_plain_lines_give_records_back, a_manifest_frees_what_its_histories_have, a_file_is_found_among_any_number_of_rows, a_file_without_a_row_is_noted, what_was_set_aside_is_a_stray_until_it_is_read_again, only_committed_records_make_a_surplus_a_stray, each_reason_is_one_finding_with_its_first_file, end_markers_are_no_surplus, the_witness_tells_a_crash_from_an_old_store, a_crash_leaves_one_surplus_in_a_partition, the_checkpoint_tells_how_far_the_last_run_has_come, other_formats_have_records_if_they_begin_like_some, a_whole_file_appears_only_after_its_commit};
+    const TTest *const tests[] = {a_history_is_found_by_its_number_or_as_the_newest,
+                                  a_segment_reaches_to_the_next_file,
+                                  a_stand_in_has_expired_only_with_all_its_files,
+                                  a_file_says_what_it_lacks,
+                                  only_segments_and_plain_lines_give_records_back,
+                                  a_manifest_frees_what_its_histories_have,
+                                  a_file_is_found_among_any_number_of_rows,
+                                  a_file_without_a_row_is_noted,
+                                  what_was_set_aside_is_a_stray_until_it_is_read_again,
+                                  only_committed_records_make_a_surplus_a_stray,
+                                  each_reason_is_one_finding_with_its_first_file,
+                                  end_markers_are_no_surplus,
+                                  the_witness_tells_a_crash_from_an_old_store,
+                                  a_crash_leaves_one_surplus_in_a_partition,
+                                  the_checkpoint_tells_how_far_the_last_run_has_come,
+                                  other_formats_have_records_if_they_begin_like_some,
+                                  a_whole_file_appears_only_after_its_commit};
     return run_tests("archive/manifest", tests, sizeof tests / sizeof *tests, setup, teardown);
 }

@@ -26,13 +26,13 @@ static struct mishap {
 #define SUCCEEDS(call) ck_assert_msg((call) >= 0, "%s: %s", #call, error.message)
 
 /* The call must pass on the failure of each of its calls of the storage. */
-#define PASSES_ON_FAILURES(call)                                          \
-    for (int nth = 1, result = KRC_E_IO; result == KRC_E_IO; nth++) {     \
-        mishap = (struct mishap){.due = nth};                             \
-        result = (call);                                                  \
-        ck_assert_int_eq(result == KRC_E_IO, mishap.due == 0);            \
-        ck_assert(result == KRC_E_IO || (result >= 0 && nth > 1));        \
-        mishap.due = 0;                                                   \
+#define PASSES_ON_FAILURES(call)                                      \
+    for (int nth = 1, result = KRC_E_IO; result == KRC_E_IO; nth++) { \
+        mishap = (struct mishap){.due = nth};                         \
+        result = (call);                                              \
+        ck_assert_int_eq(result == KRC_E_IO, mishap.due == 0);        \
+        ck_assert(result == KRC_E_IO || (result >= 0 && nth > 1));    \
+        mishap.due = 0;                                               \
     }
 
 static inline int watch_call(int *count, krc_error *e)

@@ -144,6 +144,9 @@ END_TEST
 
 int main(void)
 {
-    const TTest *const tests[] = {records_may_be_deleted_before_they_are_saved, a_repartition_topic_is_needed_from_its_slowest_group_on, gaps_spoil_a_point_if_later_records_may_have_caused_them, tombstones_may_be_missed_after_a_long_pause};
+    const TTest *const tests[] = {records_may_be_deleted_before_they_are_saved,
+                                  a_repartition_topic_is_needed_from_its_slowest_group_on,
+                                  gaps_spoil_a_point_if_later_records_may_have_caused_them,
+                                  tombstones_may_be_missed_after_a_long_pause};
     return run_tests("spoilage", tests, sizeof tests / sizeof *tests, NULL, teardown);
 }

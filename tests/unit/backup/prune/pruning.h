@@ -39,7 +39,7 @@ static inline bool always_interrupts(void *arg)
 static inline void add_log(struct krc_saved_point *point, int32_t partition, int32_t history,
                            uint8_t id, int64_t start)
 {
-    const struct krc_point_log log = {"t",     partition,    id_of(id),
+    const struct krc_point_log log = {"t",     partition,     id_of(id),
                                       history, .until = 1000, .start = start};
     SUCCEEDS(krc_point_add_log(point, log, &error));
 }

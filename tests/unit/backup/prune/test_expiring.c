@@ -18,8 +18,7 @@ static int point_count;
 static void add_point_at(int64_t id, int64_t time_ms, char kind)
 {
     point_ids[point_count++] = id;
-    put_point_as(krc_point_name(id).text, id + (kind == 'd'), time_ms, 0,
-                 kind == 'u' ? "?" : NULL);
+    put_point_as(krc_point_name(id).text, id + (kind == 'd'), time_ms, 0, kind == 'u' ? "?" : NULL);
 }
 
 /* The oldest first, a minute apart. */
@@ -166,8 +165,8 @@ static void oldest_has_log(int32_t history, uint8_t id, int64_t start)
 static void oldest_has_deleted(uint8_t id)
 {
     krc_saved_point_free(&retention.oldest);
-    SUCCEEDS(
-        krc_point_add_deleted(&retention.oldest, (struct krc_deleted_topic){"t", id_of(id)}, &error));
+    SUCCEEDS(krc_point_add_deleted(&retention.oldest, (struct krc_deleted_topic){"t", id_of(id)},
+                                   &error));
 }
 
 START_TEST(the_lower_start_of_the_two_points_counts)
@@ -523,7 +522,24 @@ END_TEST
 
 int main(void)
 {
-    const TTest *const tests[] = {a_proven_point_before_the_window_stays, without_one_the_window_begins_with_its_oldest_point, a_clock_that_jumps_ages_points_by_a_week_at_most, a_point_is_read_for_its_time_only_if_its_id_may_be_ahead, a_point_counts_only_if_all_of_it_can_be_read, the_lower_start_of_the_two_points_counts, a_truncated_log_goes_on_in_its_next_history, a_topic_is_needed_until_a_point_shows_its_successor, the_first_partition_speaks_for_those_that_the_new_topic_lacks, only_files_that_are_chosen_and_recorded_are_deleted, a_long_sweep_reports_and_can_be_interrupted, a_commit_goes_with_its_files_or_those_of_the_next, the_first_commit_goes_only_if_it_may_carry_records, files_that_were_not_looked_up_keep_their_commits, a_commit_may_have_the_first_files_of_the_next_history, the_files_of_another_partition_do_not_count, rows_of_deleted_files_are_joined_except_the_last, one_range_has_to_explain_a_joined_row};
+    const TTest *const tests[] = {a_proven_point_before_the_window_stays,
+                                  without_one_the_window_begins_with_its_oldest_point,
+                                  a_clock_that_jumps_ages_points_by_a_week_at_most,
+                                  a_point_is_read_for_its_time_only_if_its_id_may_be_ahead,
+                                  a_point_counts_only_if_all_of_it_can_be_read,
+                                  the_lower_start_of_the_two_points_counts,
+                                  a_truncated_log_goes_on_in_its_next_history,
+                                  a_topic_is_needed_until_a_point_shows_its_successor,
+                                  the_first_partition_speaks_for_those_that_the_new_topic_lacks,
+                                  only_files_that_are_chosen_and_recorded_are_deleted,
+                                  a_long_sweep_reports_and_can_be_interrupted,
+                                  a_commit_goes_with_its_files_or_those_of_the_next,
+                                  the_first_commit_goes_only_if_it_may_carry_records,
+                                  files_that_were_not_looked_up_keep_their_commits,
+                                  a_commit_may_have_the_first_files_of_the_next_history,
+                                  the_files_of_another_partition_do_not_count,
+                                  rows_of_deleted_files_are_joined_except_the_last,
+                                  one_range_has_to_explain_a_joined_row};
     return run_tests("prune/expiring", tests, sizeof tests / sizeof *tests, begin_request,
                      end_request);
 }

@@ -575,6 +575,25 @@ END_TEST
 
 int main(void)
 {
-    const TTest *const tests[] = {each_file_expires_by_its_own_newest_record, only_force_expires_what_is_gone_and_may_be_new, files_of_earlier_releases_are_read_up_to_the_first_that_is_kept, a_row_speaks_only_for_its_own_file, what_is_not_published_or_not_looked_up_stays, a_record_of_expiry_condemns_no_file_that_is_there, an_unfinished_file_is_named_if_a_backup_would_be_rid_of_it, a_backup_does_not_recommend_itself, a_tombstone_or_a_marker_outlives_its_record, files_that_overlap_expire_together_if_the_order_counts, markers_wait_for_the_next_file, a_range_reaches_from_the_file_before_to_the_last_record, a_row_counts_the_files_of_a_history, a_backup_keeps_what_its_newest_point_needs, by_points_only_the_offsets_count, groups_are_named_that_have_not_read_what_expires, any_sign_of_compaction_spares_a_topic, each_history_has_the_policy_of_its_own_topic, the_saved_settings_are_read_once_for_a_topic, the_cluster_knows_better_than_the_archive};
+    const TTest *const tests[] = {each_file_expires_by_its_own_newest_record,
+                                  only_force_expires_what_is_gone_and_may_be_new,
+                                  files_of_earlier_releases_are_read_up_to_the_first_that_is_kept,
+                                  a_row_speaks_only_for_its_own_file,
+                                  what_is_not_published_or_not_looked_up_stays,
+                                  a_record_of_expiry_condemns_no_file_that_is_there,
+                                  an_unfinished_file_is_named_if_a_backup_would_be_rid_of_it,
+                                  a_backup_does_not_recommend_itself,
+                                  a_tombstone_or_a_marker_outlives_its_record,
+                                  files_that_overlap_expire_together_if_the_order_counts,
+                                  markers_wait_for_the_next_file,
+                                  a_range_reaches_from_the_file_before_to_the_last_record,
+                                  a_row_counts_the_files_of_a_history,
+                                  a_backup_keeps_what_its_newest_point_needs,
+                                  by_points_only_the_offsets_count,
+                                  groups_are_named_that_have_not_read_what_expires,
+                                  any_sign_of_compaction_spares_a_topic,
+                                  each_history_has_the_policy_of_its_own_topic,
+                                  the_saved_settings_are_read_once_for_a_topic,
+                                  the_cluster_knows_better_than_the_archive};
     return run_tests("prune/plan", tests, sizeof tests / sizeof *tests, setup, teardown);
 }
