@@ -168,9 +168,14 @@ format: ## format all C files
 check-format: ## fail if a C file is not formatted
 	@scripts/format check
 
+# As one file, the library is linted in a tenth of the time.  If that finds something, each file is
+# linted, so that the places are named.
 .PHONY: lint
-lint: compile_commands.json ## clang-tidy, ruff, mypy and shellcheck
-	@scripts/lint $(LIB_SRC) $(CMD_SRC)
+lint: compile_commands.json $(BUILD)/crc32c_table.h ## clang-tidy, ruff, mypy and shellcheck
+	@mkdir -p $(BUILD)/lint && packaging/amalgamate $(BUILD)/lint $(BUILD) $(LIB_SRC)
+	@COMPILER_FLAGS="-std=c11 $(DEPS_CFLAGS) $(CHECKED)" scripts/lint $(BUILD)/lint/krc.c >/dev/null || \
+	    scripts/lint $(LIB_SRC)
+	@scripts/lint $(CMD_SRC)
 	@COMPILER_FLAGS="$(PROTOBUF_FLAGS) $(PROTOBUF_REST)" ALSO='[.]cc$$' scripts/lint $(PROTOBUF_MAIN)
 	@scripts/lint-new -std=c11 -D_GNU_SOURCE -Iinclude -I. $(DEPS_CFLAGS) $(CHECK_CFLAGS) -isystem $(PYTHON_INCLUDE)
 
