@@ -1,7 +1,8 @@
 #!/bin/sh
 # Threads that share a partition, and partitions that share a commit.
 #
-# SHIM is the built shim/, GENERATE the built bench/generate.c.
+# SHIM is the built shim/, GENERATE the built bench/generate.c.  RECORDS are compared among numbers of
+# threads; ThreadSanitizer needs fewer to see a race.
 
 me=tests/fault/sharing.sh
 . tests/cli/common
@@ -25,7 +26,7 @@ whatever_the_jobs() { # whatever_the_jobs STATUS FLAGS...
 }
 for codec in zstd gzip; do
     rm -rf "$dir/log"
-    "$GENERATE" "$dir/log" $codec 60000 93 1 || exit 1
+    "$GENERATE" "$dir/log" $codec "${RECORDS:-60000}" 93 1 || exit 1
     records=$("$KRC" read -q -d "$dir/log" -J | cksum)
     whatever_the_jobs 0
     whatever_the_jobs 0 --compress $codec --rotate 1MiB
@@ -34,7 +35,7 @@ for codec in zstd gzip; do
     whatever_the_jobs 0 --compress $codec:8
     same "$codec:8, decompressed" "$records" "$(cat "$dir"/to/bench-* | $codec -dc | cksum)"
     same "$codec:8 is smaller" 1 $(($(cat "$dir"/to/bench-* | wc -c) < fastest))
-    damage "$dir/log/bench-0/00000000000000000000.log" 1000000
+    damage "$dir/log/bench-0/00000000000000000000.log" $((${RECORDS:-60000} * 50 / 3))
     whatever_the_jobs 1 --compress $codec
     whatever_the_jobs 3 -X skip.corrupt.batches=true
 done
@@ -42,6 +43,7 @@ done
 # ---- A write that fails in a helping thread is reported, and nothing of it is committed
 rm -rf "$dir/log"
 "$GENERATE" "$dir/log" zstd 60000 93 1 || exit 1
+records=$("$KRC" read -q -d "$dir/log" -J | cksum)
 for room in 1000000 5000000 9000000; do
     rm -rf "$dir/to"
     KRC_FAULT=room:$room KRC_FAULT_BELOW=$dir LD_PRELOAD=$SHIM \
