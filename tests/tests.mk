@@ -10,10 +10,15 @@ EXAMPLES    := $(patsubst %.c,$(BUILD)/%,$(sort $(wildcard examples/*.c))) $(BUI
 
 $(BUILD)/tests/%.o: ALL_CFLAGS += $(CHECK_CFLAGS)
 # Optimising the tests' own code takes longer than running it.
-$(UNIT_BIN:=.o): ALL_CFLAGS += -O0 -U_FORTIFY_SOURCE
+$(UNIT_BIN:=.o): ALL_CFLAGS += -O0 -U_FORTIFY_SOURCE $(UNIT_CFLAGS)
 $(UNIT_BIN): ALL_LDFLAGS += $(UNIT_LDFLAGS)
-$(UNIT_BIN): $(BUILD)/tests/%: $(BUILD)/tests/%.o $(SUPPORT_OBJ) $(BUILD)/libkrc.a
-	$(Q)$(CC) $(ALL_LDFLAGS) $(filter %.o,$^) $(BUILD)/libkrc.a -o $@ $(CHECK_LIBS) $(LIBS)
+$(UNIT_BIN): $(BUILD)/tests/%: $(BUILD)/tests/%.o $(BUILD)/tests/support.a $(BUILD)/libkrc.a
+	$(Q)$(CC) $(ALL_LDFLAGS) $(filter %.o,$^) $(filter %.a,$^) -o $@ $(CHECK_LIBS) $(LIBS)
+
+# An archive, so that a test links only what it uses.
+$(BUILD)/tests/support.a: $(SUPPORT_OBJ)
+	@rm -f $@
+	$(Q)$(AR) rcs $@ $^
 
 $(UNIT_BIN): ALL_LDFLAGS += $(if $(MARK_POINTS),,-Xlinker --wrap=_mark_point)
 
@@ -77,7 +82,7 @@ check-threads: ## the tests with several threads, under ThreadSanitizer
 threaded-programs: $(THREADED) $(BUILD)/krc $(BUILD)/bench/generate $(BUILD)/tests/fault/shim.so
 threaded: threaded-programs
 	@$(FAULT_RUN) $(IN_MEMORY) TSAN_OPTIONS=die_after_fork=0:suppressions=$(CURDIR)/tests/support/tsan.supp \
-	    scripts/tally -j threads "sh tests/fault/sharing.sh" "sh tests/cli/replay.sh" \
+	    scripts/tally -j threads "RECORDS=24000 sh tests/fault/sharing.sh" "sh tests/cli/replay.sh" \
 	    "sh tests/cli/metrics.sh" $(THREADED)
 
 # A broker that sends invalid responses.
@@ -231,6 +236,7 @@ NEWEST  := 4.3.1
 LATEST  := 4.4.0
 CLIENT  := 3.9.1
 OLDER   := 0.11.0.3 1.1.1 2.8.2
+QUICK_JVM  := -J-XX:TieredStopAtLevel=1 -J-XX:+UseSerialGC
 BROKER_RUN := BROKERS=$(BROKERS) KRC=$(BUILD)/krc python3 -B tests/kafka/check.py
 
 .PHONY: java
@@ -245,11 +251,11 @@ $(BROKERS)/%/libs: tests/kafka/poms/%.xml | java
 
 $(BROKERS)/%/classes: $(BROKERS)/%/libs $(wildcard tests/kafka/java/*.java)
 	@rm -rf $@
-	@javac -Xlint:all -Werror -cp '$</*' -d $@ tests/kafka/java/*.java
+	@javac $(QUICK_JVM) -Xlint:all -Werror -cp '$</*' -d $@ tests/kafka/java/*.java
 
 $(BROKERS)/streams/classes: $(BROKERS)/streams/libs tests/kafka/applications/Payments.java
 	@rm -rf $@
-	@javac -Xlint:all -Werror -cp '$</*' -d $@ $(lastword $^)
+	@javac $(QUICK_JVM) -Xlint:all -Werror -cp '$</*' -d $@ $(lastword $^)
 
 ARCHIVE := $(BROKERS)/$(NEWEST)/classes.jsa
 $(ARCHIVE): $(BROKERS)/$(NEWEST)/libs | $(BROKERS)/$(NEWEST)/classes

@@ -4,11 +4,12 @@ JUDGES := build/judges
 WRITER := $(BUILD)/krc
 
 $(JUDGES)/installed: tests/formats/requirements.txt | java
-	@python3 -m venv $(@D) && $(@D)/bin/pip install -q --disable-pip-version-check --only-binary :all: -r $<
+	@python3 -m venv $(@D) && $(@D)/bin/pip install -q --disable-pip-version-check --no-compile --only-binary :all: -r $<
+	@$(@D)/bin/python -m compileall -q -x /tests/ $(@D)/lib
 	@touch $@
 
 $(JUDGES)/ReadParquet.class: tests/formats/ReadParquet.java $(BROKERS)/parquet/libs
-	@javac -proc:none -cp '$(BROKERS)/parquet/libs/*' -d $(@D) $<
+	@javac $(QUICK_JVM) -proc:none -cp '$(BROKERS)/parquet/libs/*' -d $(@D) $<
 
 # Spark 4; Spark 3.5 with the other engines; and pydantic.  pip makes a wheel of Spark, and need not
 # compress its jars for that.

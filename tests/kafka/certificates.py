@@ -68,7 +68,8 @@ class Certificates:
             self.write(f"folder/{name}.crt", self.text(f"{name}.crt"))
 
     def keytool(self, *arguments):
-        subprocess.run(["keytool", "-noprompt", "-J-Dkeystore.pkcs12.legacy", *arguments],
+        subprocess.run(["keytool", "-noprompt", "-J-Dkeystore.pkcs12.legacy",
+                        "-J-XX:TieredStopAtLevel=1", "-J-XX:+UseSerialGC", *arguments],
                        cwd=self.folder, check=True, stdin=subprocess.DEVNULL, capture_output=True)
 
     def store_with_keytool(self):

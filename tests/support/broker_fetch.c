@@ -168,7 +168,8 @@ static struct krc_bytes slice(const struct broker_request *r, const struct world
             records.data = p->log.data + at;
         if (records.len == 0 && (size_t)h.size > most)
             most = is_first ? (size_t)h.size : 0; /* the first batch is complete, or left out */
-        records.len += (size_t)h.size;
+        if ((records.len += (size_t)h.size) >= most)
+            break;
     }
     if (records.len > most)
         records.len = most;

@@ -6,7 +6,7 @@
 #include <string.h>
 #include <zlib.h>
 
-enum { LINE = 1 << 20 };
+enum { LINE = 1 << 14 };
 #define FIXTURES "tests/data/fixtures/"
 
 void expected_open(struct expected *expected, const char *path)
@@ -84,6 +84,7 @@ bool expected_next(struct expected *expected)
     if (gzgets(expected->file, expected->line, LINE) == NULL)
         return false;
     const char *line = expected->line;
+    ck_assert_msg(strchr(line, '\n') != NULL, "a line is too long: %s", line);
     expected->bytes.len = 0;
     ck_assert_int_eq(krc_buffer_reserve(&expected->bytes, strlen(line) + 1, NULL), KRC_OK);
     expected->is_record = strstr(line, "\"offset\":") != NULL;
