@@ -130,7 +130,7 @@ START_TEST(an_idle_writer_only_replaces_what_has_expired)
     remove_name(KRC_NEWEST_POINT);
     requests();
     ck_assert(add(&one, 200, 1) == 0 && requests() == 0);
-    one.trusted_until_ms -= KRC_RECHECK_MS;
+    one.trusted_until_ms -= KRC_RECHECK_MS + 2; /* clearly past, also within one millisecond */
     ck_assert_int_eq(add(&one, 300, 1), 300);
     ck_assert(krc_points_marked(storage, &marked, &error) == 1 && marked == 300);
 }
