@@ -51,14 +51,8 @@ def show(paths, flag):
 
 def dump(paths):
     """PATH -> its batches."""
-    batches = {}
-    take_entries(show(paths, "--print-data-log"), batches)
-    return batches
-
-
-def take_entries(output, batches):
-    path, strange = None, []
-    for entry in ENTRY.split(output):
+    batches, path, strange = {}, None, []
+    for entry in ENTRY.split(show(paths, "--print-data-log")):
         entry = entry[:-1]
         if entry.startswith(b"Dumping "):
             path = entry[8:].decode()
@@ -70,6 +64,7 @@ def take_entries(output, batches):
                 strange.append((path, entry))
             batches[path].append(Batch(entry))
     check("batches are valid", f"the tool shows {strange[:3]}" if strange else None)
+    return batches
 
 
 def logs(folder):
@@ -161,10 +156,10 @@ DECODERS = {"__consumer_offsets": "--offsets-decoder",
             "__cluster_metadata": "--cluster-metadata-decoder"}
 
 
-def by_file(outputs):
+def by_file(output):
     """The first line, with the path -> the others."""
     files = {}
-    for line in b"".join(outputs).splitlines():
+    for line in output.splitlines():
         if line.startswith(b"Dumping "):
             lines = files.setdefault(line.decode(), [])
         else:
@@ -178,8 +173,8 @@ def check_internal_topics(folder):
         paths = glob.glob(f"{folder}/{topic}-[0-9]*/*.log")
         if not paths:
             continue
-        want = by_file([show(paths, decoder)])
-        got = by_file([krc("verify", "-q", "-d", folder, "-t", topic, "--records")])
+        want = by_file(show(paths, decoder))
+        got = by_file(krc("verify", "-q", "-d", folder, "-t", topic, "--records"))
         check(f"files of {topic} in {folder}", differ(sorted(want), sorted(got)))
         for name, lines in want.items():
             check(f"{name}, decoded", differ(lines, got.get(name, [])))
