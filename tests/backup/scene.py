@@ -11,7 +11,7 @@ import logs
 from model import Brokers, Cluster, fault_of
 from processes import PATIENCE, wait_until
 
-krc = functools.partial(logs.krc, text=True)
+krc = functools.partial(logs.krc, text=True, timeout=PATIENCE)
 
 
 def start(*words, before=()):

@@ -56,7 +56,7 @@ def by_command(job):
         words += [flags[name], str(value)] if name in flags else ["-X", f"{name}={value}"]
     if job.verb == "verify":
         words.append("-J")
-    done = command(*words, status=None)
+    done = command(*words, status=None, timeout=60)
     lines = done.stdout if job.verb == "verify" else done.stderr
     return {json.loads(line).get("finding") for line in lines.splitlines()} - {
         None

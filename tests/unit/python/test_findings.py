@@ -28,7 +28,7 @@ RECORDS = [Record(f"r{i}", i) for i in range(9)]
 FAR_FUTURE_MS = 4_000_000_000_000
 GENERAL = {"note", "warning", "error"}  # the command has such lines of its own, as for a dry run
 ROWS = {}
-run = functools.partial(command, text=True)
+run = functools.partial(command, text=True, timeout=60)
 
 
 class Scene:

@@ -30,7 +30,8 @@ class Sides:
         self.new = write_logs(folder / "new", {"t": copy})
 
     def run(self, verb, *words, text=""):
-        return command("offsets", verb, "-d", self.old, *words, input=text, text=True, status=None)
+        return command("offsets", verb, "-d", self.old, *words, input=text, text=True, status=None,
+                       timeout=60)
 
     def migrate(self, offset, *words):
         store = "--store", self.folder / "old.db"

@@ -22,7 +22,7 @@ MIRRORED = *SIDES, "--topic-prefix", "old."
 
 
 def run(*words, text=b"", status=0):
-    done = command(*words, input=text, status=status)
+    done = command(*words, input=text, status=status, timeout=60)
     return done.stdout.decode(), done.stderr.decode()
 
 
