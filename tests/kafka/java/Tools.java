@@ -5,9 +5,9 @@ import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.PrintStream;
 import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
-import org.apache.kafka.common.utils.Exit;
 
 /**
  * Runs Kafka's command-line tools in one JVM, because a new one takes seconds. Each line of the input
@@ -24,15 +24,31 @@ public final class Tools {
 
     public static void main(String[] args) throws Exception {
         PrintStream answers = System.out;
-        Exit.setExitProcedure((code, message) -> {
-            status = status == null ? code : status;
-            throw new Ended();
-        });
+        catchExits();
         BufferedReader in =
             new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
         for (String line = in.readLine(); line != null; line = in.readLine())
             answers.println(run(line.split("\0", -1)));
         Runtime.getRuntime().halt(0);
+    }
+
+    /** Kafka 4.4 has this class in another package. */
+    static Class<?> exitClass() throws ClassNotFoundException {
+        try {
+            return Class.forName("org.apache.kafka.common.utils.Exit");
+        } catch (ClassNotFoundException moved) {
+            return Class.forName("org.apache.kafka.common.utils.internals.Exit");
+        }
+    }
+
+    static void catchExits() throws ReflectiveOperationException {
+        Class<?> exit = exitClass(), procedure = Class.forName(exit.getName() + "$Procedure");
+        Object ending = Proxy.newProxyInstance(
+            exit.getClassLoader(), new Class<?>[] {procedure}, (proxy, method, arguments) -> {
+                status = status == null ? (Integer) arguments[0] : status;
+                throw new Ended();
+            });
+        exit.getMethod("setExitProcedure", procedure).invoke(null, ending);
     }
 
     static PrintStream open(String path) throws IOException {
