@@ -83,9 +83,10 @@ enum { KRC_READ_MAX = 256 << 20 }; /* bytes that one call may yield */
 enum krc_put_condition { KRC_IF_ABSENT, KRC_REPLACE };
 
 enum krc_file_mode {
-    KRC_FILE_WHOLE,   /* it appears when it is published; the last part of its name is unique */
-    KRC_FILE_SHARED,  /* the same, but others may stage that name too; the only mode of S3 */
-    KRC_FILE_GROWING, /* readers see it grow; only where there is `truncate` */
+    KRC_FILE_WHOLE,     /* it appears when it is published; the last part of its name is unique */
+    KRC_FILE_SHARED,    /* the same, but others may stage that name too; the usual mode of S3 */
+    KRC_FILE_GROWING,   /* readers see it grow; only where there is `truncate` */
+    KRC_FILE_REPLACING, /* as SHARED, but it takes the place of a file in one step; only in S3 */
 };
 
 /* A file that is written in steps: begin, write, stage, end, publish. */

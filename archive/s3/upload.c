@@ -275,18 +275,18 @@ static bool is_own_receipt(const struct krc_json *receipt)
            krc_json_text_of(receipt, "upload") != NULL && krc_json_text_of(receipt, "tag") != NULL;
 }
 
-static int find_object(struct krc_s3 *s3, const struct krc_json *receipt, int fate_without,
-                       krc_error *error)
+static int find_object(const struct krc_file *file, int fate_without, krc_error *error)
 {
-    struct krc_s3_request r = {"HEAD", krc_json_text_of(receipt, "name"), "find",
+    struct krc_s3_request r = {"HEAD", krc_json_text_of(file->receipt, "name"), "find",
                                .right = "s3:GetObject"};
-    const char *own = krc_json_text_of(receipt, "tag");
+    const char *own = krc_json_text_of(file->receipt, "tag");
+    int fate_with_other = file->mode == KRC_FILE_REPLACING ? fate_without : KRC_NAME_TAKEN;
     char tag[32];
-    int rc = krc_s3_send(s3, &r, error);
+    int rc = krc_s3_send(krc_s3_of(file->storage), &r, error);
     if (rc >= 0)
         rc = own != NULL && krc_s3_header(&r, TAG_HEADER, tag, sizeof tag) && strcmp(tag, own) == 0
                  ? KRC_PUBLISHED
-                 : KRC_NAME_TAKEN;
+                 : fate_with_other;
     return krc_s3_request_end(&r, r.status == 404 ? fate_without : rc);
 }
 
@@ -329,11 +329,11 @@ static bool is_upload_gone(struct krc_s3 *s3, const struct krc_json *receipt)
 }
 
 /* A completion that fails may have made the object all the same. */
-static int complete_once(struct krc_s3 *s3, const struct krc_json *receipt, struct krc_bytes xml,
-                         bool persists, krc_error *error)
+static int complete_once(const struct krc_file *file, struct krc_bytes xml, bool persists,
+                         krc_error *error)
 {
     struct krc_s3_request r = {"POST",
-                               krc_json_text_of(receipt, "name"),
+                               krc_json_text_of(file->receipt, "name"),
                                "publish",
                                "s3:PutObject",
                                "</CompleteMultipartUploadResult>",
@@ -341,46 +341,46 @@ static int complete_once(struct krc_s3 *s3, const struct krc_json *receipt, stru
                                .ends_at_conflict = true,
                                .body.bytes = xml};
     krc_error why;
-    krc_s3_add_parameter(&r, "uploadId", krc_json_text_of(receipt, "upload"));
-    krc_build(&r.headers, "content-type:application/xml\nif-none-match:*\n");
-    int rc = krc_s3_request_end(&r, krc_s3_send(s3, &r, &why));
+    krc_s3_add_parameter(&r, "uploadId", krc_json_text_of(file->receipt, "upload"));
+    krc_build(&r.headers, "content-type:application/xml\n%s",
+              file->mode == KRC_FILE_REPLACING ? "" : "if-none-match:*\n");
+    int rc = krc_s3_request_end(&r, krc_s3_send(krc_s3_of(file->storage), &r, &why));
     if (rc >= 0)
         return KRC_PUBLISHED;
-    int fate = find_object(s3, receipt, fate_after(&r, rc), error);
+    int fate = find_object(file, fate_after(&r, rc), error);
     return fate < 0 && fate_after(&r, rc) < 0 ? krc_return(rc, &why, error) : fate;
 }
 
-static int complete_patiently(struct krc_s3 *s3, const struct krc_json *receipt,
-                              struct krc_bytes xml, krc_error *error)
+static int complete_patiently(const struct krc_file *file, struct krc_bytes xml, krc_error *error)
 {
-    int fate = complete_once(s3, receipt, xml, false, error);
+    int fate = complete_once(file, xml, false, error);
     if (fate != KRC_E_TIMEOUT)
         return fate;
-    return is_upload_gone(s3, receipt) ? find_object(s3, receipt, KRC_STAGED_GONE, error)
-                                       : complete_once(s3, receipt, xml, true, error);
+    return is_upload_gone(krc_s3_of(file->storage), file->receipt)
+               ? find_object(file, KRC_STAGED_GONE, error)
+               : complete_once(file, xml, true, error);
 }
 
 /* While the server works on an earlier attempt, it may have neither upload nor object. */
-static int complete_with(struct krc_s3 *s3, const struct krc_json *receipt, struct krc_bytes xml,
-                         krc_error *error)
+static int complete_with(const struct krc_file *file, struct krc_bytes xml, krc_error *error)
 {
     enum { LOOK_AGAIN_MS = 500 };
-    int fate = complete_patiently(s3, receipt, xml, error);
+    int fate = complete_patiently(file, xml, error);
     if (fate != KRC_STAGED_GONE && fate != KRC_STAGED_DAMAGED)
         return fate;
     krc_pool_sleep(LOOK_AGAIN_MS);
-    int again = complete_patiently(s3, receipt, xml, error);
+    int again = complete_patiently(file, xml, error);
     return again == KRC_STAGED_GONE ? fate : again;
 }
 
-static int complete(struct krc_s3 *s3, const struct krc_json *receipt, krc_error *error)
+static int complete(const struct krc_file *file, krc_error *error)
 {
     struct krc_strbuf xml = {0};
     int number = 0;
-    if (!is_own_receipt(receipt))
-        return find_object(s3, receipt, KRC_STAGED_GONE, error);
+    if (!is_own_receipt(file->receipt))
+        return find_object(file, KRC_STAGED_GONE, error);
     krc_build(&xml, "<CompleteMultipartUpload xmlns=\"http://s3.amazonaws.com/doc/2006-03-01/\">");
-    for (const struct krc_json *p = parts_of(receipt); p != NULL; p = p->next)
+    for (const struct krc_json *p = parts_of(file->receipt); p != NULL; p = p->next)
         krc_build(&xml,
                   "<Part><ETag>%s</ETag><ChecksumCRC32>%s</ChecksumCRC32>"
                   "<PartNumber>%d</PartNumber></Part>",
@@ -388,7 +388,7 @@ static int complete(struct krc_s3 *s3, const struct krc_json *receipt, krc_error
     krc_build(&xml, "</CompleteMultipartUpload>");
     int rc = krc_strbuf_check(&xml, error);
     if (rc >= 0)
-        rc = complete_with(s3, receipt, krc_built_bytes(&xml), error);
+        rc = complete_with(file, krc_built_bytes(&xml), error);
     krc_strbuf_free(&xml);
     return rc;
 }
@@ -397,6 +397,6 @@ int krc_upload_publish(struct krc_file *files, krc_error *error)
 {
     int rc = KRC_PUBLISHED;
     for (; rc == KRC_PUBLISHED && files != NULL; files = files->next)
-        rc = complete(krc_s3_of(files->storage), files->receipt, error);
+        rc = complete(files, error);
     return rc;
 }

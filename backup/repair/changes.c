@@ -76,10 +76,10 @@ static int stage_copy(struct krc_file *file, struct krc_storage *from, const cha
     return krc_strbuf_check(receipt, error);
 }
 
-int krc_repair_copy(struct krc_repairing *r, struct krc_storage *from, const char *name,
-                    int64_t bytes, const char *new_name)
+static int copy_as(enum krc_file_mode mode, struct krc_repairing *r, struct krc_storage *from,
+                   const char *name, int64_t bytes, const char *new_name)
 {
-    struct krc_file file = {r->storage, .mode = KRC_FILE_SHARED};
+    struct krc_file file = {r->storage, .mode = mode};
     struct krc_strbuf text = {0};
     struct krc_json *receipt = NULL;
     if (!r->executes)
@@ -102,6 +102,12 @@ int krc_repair_copy(struct krc_repairing *r, struct krc_storage *from, const cha
                           "cannot create %s/%s: stop all backups to that place, and "
                           "repair it again",
                           r->storage->location, new_name);
+}
+
+int krc_repair_copy(struct krc_repairing *r, struct krc_storage *from, const char *name,
+                    int64_t bytes, const char *new_name)
+{
+    return copy_as(KRC_FILE_SHARED, r, from, name, bytes, new_name);
 }
 
 int krc_repair_put(struct krc_repairing *r, const char *name, struct krc_bytes content)
@@ -168,15 +174,15 @@ static int truncate_in_place(struct krc_repairing *r, const char *name, int64_t 
     return rc;
 }
 
-/* Where a file can be truncated, its sound part never leaves its place. */
+/* The sound part never leaves its place, so that the next repair finds it if this one is killed. */
 int krc_repair_shorten(struct krc_repairing *r, const char *name, int64_t bytes, const char *why)
 {
     const char *path = krc_repair_path(r, name);
     bool truncates = r->storage->ops->truncate != NULL && bytes > 0;
-    KRC_TRY(put_aside(r, name, truncates ? KEEPS_FILE : REMOVES_FILE));
+    KRC_TRY(put_aside(r, name, KEEPS_FILE));
     KRC_TRY(report_aside(r, name, why));
     KRC_TRY(truncates ? truncate_in_place(r, name, bytes)
-                      : krc_repair_copy(r, r->storage, name_when_aside(r, name).text, bytes, name));
+                      : copy_as(KRC_FILE_REPLACING, r, r->storage, name, bytes, name));
     return krc_repair_step(r, KRC_IN_TOPIC("", .file = path), "put the first %lld bytes of %s back",
                            (long long)bytes, path);
 }
