@@ -39,6 +39,11 @@ int krc_has_file(const char *folder, const char *name, krc_error *error)
     return krc_path_status(path, &status, error);
 }
 
+int krc_flush_directory(int fd, const char *path, krc_error *error)
+{
+    return krc_sync_folder(fd) == 0 ? KRC_OK : krc_fail_errno(error, "cannot flush %s", path);
+}
+
 int krc_flush_parent(const char *path, krc_error *error)
 {
     char copy[PATH_MAX];
@@ -47,7 +52,7 @@ int krc_flush_parent(const char *path, krc_error *error)
     int fd = open(parent, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (fd < 0) /* without access, it is another user's, who has also made the entry */
         return errno == EACCES ? KRC_OK : krc_fail_errno(error, "cannot open %s", parent);
-    int rc = krc_sync_folder(fd) == 0 ? KRC_OK : krc_fail_errno(error, "cannot flush %s", parent);
+    int rc = krc_flush_directory(fd, parent, error);
     close(fd);
     return rc;
 }

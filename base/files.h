@@ -18,6 +18,9 @@ int krc_path_status(const char *path, struct stat *status, krc_error *error) KRC
 /* 1: the folder has an entry of that name; 0: it does not. */
 int krc_has_file(const char *folder, const char *name, krc_error *error) KRC_MUST_USE;
 
+/* Makes the entries of an open directory durable.  `path` is for the message. */
+int krc_flush_directory(int fd, const char *path, krc_error *error) KRC_MUST_USE;
+
 /* Makes the name of a new file or directory durable. */
 int krc_flush_parent(const char *path, krc_error *error) KRC_MUST_USE;
 

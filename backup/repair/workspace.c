@@ -5,7 +5,6 @@
 #include "backup/repair/workspace.h"
 
 #include <fcntl.h>
-#include <ftw.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,23 +12,10 @@
 #include <unistd.h>
 
 #include "base/files.h"
+#include "base/tree.h"
 
 #define PARENT_PREFIX "krc-repair-"
 #define SCRATCH_NAME "second-reading"
-
-static int remove_scratch_entry(const char *path, const struct stat *status, int type,
-                                struct FTW *at)
-{
-    (void)status, (void)type, (void)at;
-    (void)remove(path);
-    return 0;
-}
-
-static void remove_parent(const char *path)
-{
-    enum { OPEN_DIRECTORIES = 8 };
-    (void)nftw(path, remove_scratch_entry, OPEN_DIRECTORIES, FTW_DEPTH | FTW_PHYS | FTW_MOUNT);
-}
 
 static int open_parent(const char *path)
 {
@@ -46,7 +32,7 @@ static void remove_if_abandoned(const char *path)
     if (fstat(fd, &status) == 0 && status.st_uid == geteuid() &&
         (status.st_mode & (S_IRWXG | S_IRWXO)) == 0 &&
         krc_has_file(path, SCRATCH_NAME, NULL) == 1 && flock(fd, LOCK_EX | LOCK_NB) == 0)
-        remove_parent(path);
+        krc_remove_tree(path);
     close(fd);
 }
 
@@ -88,7 +74,7 @@ void krc_workspace_remove(struct krc_workspace *s)
 {
     if (s->parent[0] == '\0')
         return;
-    remove_parent(s->parent);
+    krc_remove_tree(s->parent);
     if (s->lock >= 0)
         close(s->lock);
 }

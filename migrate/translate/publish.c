@@ -5,7 +5,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <ftw.h>
 #include <libgen.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -13,6 +12,7 @@
 #include "migrate/translate/files.h"
 #include "base/partition_map.h"
 #include "base/system.h"
+#include "base/tree.h"
 
 enum { COPY_DEPTH_MAX = 16 };
 
@@ -188,12 +188,6 @@ static int stage_and_rename(struct publishing *p, const char *stage, const char 
     return rename(p->to, to) == 0 ? KRC_OK : krc_fail_errno(p->error, "cannot create %s", to);
 }
 
-static int remove_from_stage(const char *path, const struct stat *status, int type, struct FTW *at)
-{
-    (void)status, (void)type, (void)at;
-    return remove(path);
-}
-
 int krc_publish_documents(const struct krc_documents *all,
                           const struct krc_spark_checkpoint *checkpoint, const char *to,
                           const struct krc_interrupt *interrupt, krc_error *error)
@@ -206,6 +200,6 @@ int krc_publish_documents(const struct krc_documents *all,
         return krc_fail_errno(error, "cannot create %s", to);
     int rc = stage_and_rename(&p, stage, to);
     krc_partition_map_free(&p.replaced);
-    (void)nftw(stage, remove_from_stage, COPY_DEPTH_MAX, FTW_DEPTH | FTW_PHYS);
+    krc_remove_tree(stage);
     return rc < 0 ? rc : flush_output_directory(parent, error);
 }

@@ -20,11 +20,6 @@ static int publish(const struct krc_target *t, struct krc_file *files, krc_error
     return rc == KRC_STAGED_GONE ? KRC_E_NOT_FOUND : rc;
 }
 
-static int flush_directory(int fd, const char *path, krc_error *error)
-{
-    return krc_sync_folder(fd) == 0 ? KRC_OK : krc_fail_errno(error, "cannot flush %s", path);
-}
-
 /* ---- Walking --------------------------------------------------------------------------------- */
 
 struct walk {
@@ -164,7 +159,7 @@ static int open_directory(struct krc_target *t, krc_error *error)
     snprintf(lock, sizeof lock, "%s/krc.lock", t->path);
     KRC_TRY(krc_lock_take(t->lock, lock, "in", t->path, error));
     KRC_TRY(krc_flush_parent(t->path, error));
-    return flush_directory(krc_root_of(t->storage), t->path, error);
+    return krc_flush_directory(krc_root_of(t->storage), t->path, error);
 }
 
 static int prepare(const struct krc_target *t, struct krc_file *files, krc_error *error)

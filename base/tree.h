@@ -1,0 +1,10 @@
+/*
+ * Directories with all that is below them.
+ */
+#ifndef KRC_BASE_TREE_H
+#define KRC_BASE_TREE_H
+
+/* Removes what it can of a temporary directory.  It follows no link. */
+void krc_remove_tree(const char *path);
+
+#endif
