@@ -19,6 +19,7 @@ from measure import BUILD, Runs, both, table  # noqa: E402
 COUNTS = [int(count) for count in os.environ.get("BENCH_COUNTS", "10 1000 10000 100000").split()]
 DOUBLING_MAX = 2.4  # linear is 2, quadratic is 4; caches and sorting add a little
 STARTS = 50
+ROUNDS = 2  # a virtual machine charges more for memory that it has not used lately
 IN_MEMORY = "/dev/shm" if os.path.isdir("/dev/shm") else None  # a disk's flushes are not the subject
 KRC = f"{BUILD}/krc"
 
@@ -42,7 +43,7 @@ def commands(work, count):
     }
 
 
-def measure_growth():
+def measure_round():
     """For each command, one run for each of COUNTS."""
     runs = {}
     for count in COUNTS:
@@ -51,6 +52,14 @@ def measure_growth():
             for name, command in commands(work, count).items():
                 runs.setdefault(name, Runs()).run(command, work, subprocess.DEVNULL)
     return runs
+
+
+def measure_growth():
+    """The same, with the least CPU time of all rounds."""
+    rounds = [measure_round() for _ in range(ROUNDS)]
+    for name, runs in rounds[0].items():
+        runs.cpu = [min(times) for times in zip(*(taken[name].cpu for taken in rounds))]
+    return rounds[0]
 
 
 def doubling(runs):
@@ -81,7 +90,7 @@ def main():
     print(f"## Start and size\n\n{start_table()}", flush=True)
     runs = measure_growth()
     print("## Growth with the number of partitions\n\n"
-          "CPU microseconds per partition, with the start of the process; one run each. The logs have four\n"
+          f"CPU microseconds per partition, with the start of the process; the best of {ROUNDS} runs. The logs have four\n"
           "batches each, and are in memory. Half of the partitions belong to one topic; each of the others is a\n"
           "topic of its own. *Doubling* is the factor of CPU time for twice the partitions, between the two\n"
           "largest counts: 2 is linear, 4 is quadratic.\n")
