@@ -25,7 +25,7 @@ ALL_GROUPS = f"""
 `make bench-all-groups`. Two brokers have the same {RECORDS:,} records of 100 bytes in each of
 {PARTITIONS} partitions. Each of {GROUPS:,} groups is at a random offset in every partition. One
 run of `offsets migrate --all-groups --report FILE --execute`, into an empty target. The goal is a
-fifth of the CPU of the release `a43ab9e3`, in 64 MB.
+fifth of the CPU of the last release of 0.1.0, in 64 MB.
 """
 COMPARE = f"""
 ## Comparing a copy
@@ -49,7 +49,7 @@ def all_groups(work: str, old: Broker, new: Broker, helpers: list[Helper]) -> No
     subprocess.run([KRC, "offsets", "import", "-b", old.bootstrap], check=True, text=True,
                    input="\n".join(offsets), capture_output=True)
     runs = Runs()
-    ways = {"a43ab9e3": [os.path.abspath(os.environ["RELEASED"])], "this one": [KRC],
+    ways = {"0.1.0": [os.path.abspath(os.environ["RELEASED"])], "this one": [KRC],
             "this one, with -J": [KRC, "-J"]}
     for number, (program, *flags) in enumerate(ways.values()):
         report, to = f"{work}/report{number}", ["--to-bootstrap-server", new.bootstrap, "--execute"]
