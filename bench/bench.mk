@@ -46,30 +46,18 @@ $(PEERS)/%.class: bench/peers/%.java $(JARS)
 .PHONY: bench-peers
 bench-peers: $(addprefix $(PEERS)/,rdkafka-debian rdkafka-wheel franz JavaReader.class Committer.class python)
 
+# These sections print their tables, or append them to BENCH_APPEND, without what make itself prints.
+BENCH_REST := growth rebalances size workers connect groups migrate all-groups compare archives tables \
+              restore restore-far s3 s3-read backup age checksums
+BENCH_OUT = $(if $(BENCH_APPEND),>>$(BENCH_APPEND))
+
 .PHONY: bench
 bench: $(BENCH_BIN) $(BUILD)/krc $(BUILD)/examples/checksum ## compares krc with other clients
 	@scripts/setup bench
 	@$(MAKE) -k -s bench-peers || echo "bench: continues without the clients that could not be built" >&2
 	@$(MAKE) -s $(BROKERS)/$(NEWEST)/classes
 	@BUILD=$(BUILD) python3 -B bench/folders.py >$B/folders.md
-	@$(MAKE) -s bench-growth >>$B/folders.md
-	@$(MAKE) -s bench-rebalances >>$B/folders.md
-	@$(MAKE) -s bench-size >>$B/folders.md
-	@$(MAKE) -s bench-workers >>$B/folders.md
-	@$(MAKE) -s bench-connect >>$B/folders.md
-	@$(MAKE) -s bench-groups >>$B/folders.md
-	@$(MAKE) -s bench-migrate >>$B/folders.md
-	@$(MAKE) -s bench-all-groups >>$B/folders.md
-	@$(MAKE) -s bench-compare >>$B/folders.md
-	@$(MAKE) -s bench-archives >>$B/folders.md
-	@$(MAKE) -s bench-tables >>$B/folders.md
-	@$(MAKE) -s bench-restore >>$B/folders.md
-	@$(MAKE) -s bench-restore-far >>$B/folders.md
-	@ROUNDS=3 $(MAKE) -s bench-s3 >>$B/folders.md
-	@$(MAKE) -s bench-s3-read >>$B/folders.md
-	@$(MAKE) -s bench-backup >>$B/folders.md
-	@$(MAKE) -s bench-age >>$B/folders.md
-	@$(MAKE) -s bench-checksums >>$B/folders.md
+	@$(MAKE) -j1 -s $(BENCH_REST:%=bench-%) BENCH_APPEND=$B/folders.md
 	@BUILD=$(BUILD) BROKERS=$(BROKERS) JARS=$(JARS) python3 -B bench/peers.py $B/folders.md
 
 # Single sections, beside the clients that `make bench-peers` has built.  BENCH_BEFORE=DIR adds
@@ -83,27 +71,27 @@ bench-far bench-first bench-headlines: bench-%: $(BENCH_BIN) $(BUILD)/krc $(BROK
 
 .PHONY: bench-rebalances
 bench-rebalances: $B/measure $(BUILD)/krc ## 1,000 and 10,000 partitions of a cluster, also in a group
-	@BUILD=$(BUILD) python3 -B bench/rebalances.py
+	@BUILD=$(BUILD) python3 -B bench/rebalances.py $(BENCH_OUT)
 
 .PHONY: bench-growth
 bench-growth: $B/measure $B/assign $(BUILD)/krc ## the cost of a partition, from 10 to 100,000; fails if it grows
-	@BUILD=$(BUILD) python3 -B bench/growth.py
+	@BUILD=$(BUILD) python3 -B bench/growth.py $(BENCH_OUT)
 
 .PHONY: bench-size
 bench-size: $(BUILD)/readme/reader $(BROKERS)/$(NEWEST)/classes ## the code and memory of the README's program; fails above 475 KB
-	@BUILD=$(BUILD) BROKERS=$(BROKERS) python3 -B bench/size.py
+	@BUILD=$(BUILD) BROKERS=$(BROKERS) python3 -B bench/size.py $(BENCH_OUT)
 
 .PHONY: bench-workers
 bench-workers: $B/measure $B/pool $(PEERS)/rdkafka-pool $(BROKERS)/$(NEWEST)/classes ## a member with four workers, beside librdkafka; and pauses
-	@BUILD=$(BUILD) BROKERS=$(BROKERS) python3 -B bench/workers.py
+	@BUILD=$(BUILD) BROKERS=$(BROKERS) python3 -B bench/workers.py $(BENCH_OUT)
 
 .PHONY: bench-groups
 bench-groups: $B/measure $(BUILD)/krc $(BROKERS)/$(NEWEST)/classes ## the time to list thousands of lagging groups
-	@BUILD=$(BUILD) BROKERS=$(BROKERS) python3 -B bench/lagging.py
+	@BUILD=$(BUILD) BROKERS=$(BROKERS) python3 -B bench/lagging.py $(BENCH_OUT)
 
 .PHONY: bench-migrate
 bench-migrate: $B/measure $(BUILD)/krc $(BROKERS)/$(NEWEST)/classes ## a migration of up to 1,000 partitions, beside reading them
-	@BUILD=$(BUILD) BROKERS=$(BROKERS) python3 -B bench/migrate.py
+	@BUILD=$(BUILD) BROKERS=$(BROKERS) python3 -B bench/migrate.py $(BENCH_OUT)
 
 .PHONY: bench-all-groups
 RELEASED := build/a43ab9e3/build/release/krc
@@ -111,34 +99,34 @@ $(RELEASED):
 	@mkdir -p build/a43ab9e3 && git archive a43ab9e3 | tar -x -C build/a43ab9e3
 	@$(MAKE) -s -C build/a43ab9e3 VARIANT=release build/release/krc >&2
 bench-all-groups: $(RELEASED) $B/measure $(BUILD)/krc $(BROKERS)/$(NEWEST)/classes ## a migration of 1,000 groups on 100 partitions
-	@BUILD=$(BUILD) BROKERS=$(BROKERS) RELEASED=$(RELEASED) python3 -B bench/cutover.py all-groups
+	@BUILD=$(BUILD) BROKERS=$(BROKERS) RELEASED=$(RELEASED) python3 -B bench/cutover.py all-groups $(BENCH_OUT)
 
 .PHONY: bench-compare
 bench-compare: $B/measure $(BUILD)/krc $(BROKERS)/$(NEWEST)/classes ## krc compare, beside reading both sides
-	@BUILD=$(BUILD) BROKERS=$(BROKERS) python3 -B bench/cutover.py compare
+	@BUILD=$(BUILD) BROKERS=$(BROKERS) python3 -B bench/cutover.py compare $(BENCH_OUT)
 
 .PHONY: bench-archives
 bench-archives: all $B/measure $B/generate $(PACKAGE)/_lists.abi3.so judges $(BROKERS)/$(NEWEST)/classes ## Parquet, Arrow, typed values and filters
-	@BUILD=$(BUILD) BROKERS=$(BROKERS) python3 -B bench/archives.py
+	@BUILD=$(BUILD) BROKERS=$(BROKERS) python3 -B bench/archives.py $(BENCH_OUT)
 
 .PHONY: bench-tables
 bench-tables: all $B/measure judges ## Parquet of small, large and wide records, and of wide and many schemas
-	@BUILD=$(BUILD) PYTHONPATH=tests/formats $(JUDGES)/bin/python -B bench/tables.py
+	@BUILD=$(BUILD) PYTHONPATH=tests/formats $(JUDGES)/bin/python -B bench/tables.py $(BENCH_OUT)
 
 .PHONY: bench-checksums
 bench-checksums: $B/measure $B/generate $B/krc-unchecked $(BUILD)/krc ## what checksums add to a replay's CPU time
-	@BUILD=$(BUILD) PYTHONPATH=tests/kafka python3 -B bench/checksums.py
+	@BUILD=$(BUILD) PYTHONPATH=tests/kafka python3 -B bench/checksums.py $(BENCH_OUT)
 
 .PHONY: bench-restore
 bench-restore: $B/measure $B/generate $(BUILD)/krc $(BROKERS)/$(NEWEST)/classes ## restoring a compressed archive, beside kcat -P
-	@BUILD=$(BUILD) BROKERS=$(BROKERS) python3 -B bench/restoring.py
+	@BUILD=$(BUILD) BROKERS=$(BROKERS) python3 -B bench/restoring.py $(BENCH_OUT)
 
 .PHONY: bench-restore-far
 bench-restore-far: $B/measure $B/generate $B/delay $(BUILD)/krc $(BROKERS)/$(NEWEST)/classes ## the same at 2, 20 and 60 ms, and with many topics
-	@BUILD=$(BUILD) BROKERS=$(BROKERS) python3 -B bench/restoring_far.py
+	@BUILD=$(BUILD) BROKERS=$(BROKERS) python3 -B bench/restoring_far.py $(BENCH_OUT)
 
 .PHONY: bench-connect
 bench-connect: $B/measure $(BUILD)/krc $(BROKERS)/$(NEWEST)/classes $(BROKERS)/connect/libs ## a replay, beside Kafka Connect's file sink
-	@BUILD=$(BUILD) BROKERS=$(BROKERS) PYTHONPATH=tests/kafka python3 -B bench/file_sink.py
+	@BUILD=$(BUILD) BROKERS=$(BROKERS) PYTHONPATH=tests/kafka python3 -B bench/file_sink.py $(BENCH_OUT)
 
 -include $(wildcard $B/*.d)

@@ -19,7 +19,7 @@ from measure import BUILD, Runs, table
 from processes import end_all, start, wait_until
 from servers import BUCKET, Minio, client
 
-ROUNDS = int(os.environ.get("ROUNDS", "1"))
+ROUNDS = int(os.environ.get("ROUNDS", "3"))
 RECORDS, PARTITIONS = 4_000_000, 1000
 prefixes = itertools.count()
 

@@ -34,7 +34,7 @@ threaded-s3: $(S3_NEEDS)
 	@export TSAN_OPTIONS=suppressions=$(CURDIR)/tests/support/tsan.supp && $(S3_TESTS) tests/s3/test_servers.py
 
 bench-s3: $(addprefix $(BUILD)/,krc bench/generate bench/measure bench/delay) $(MINIO) $(JUDGES)/installed-s3 $(BROKERS)/$(NEWEST)/classes ## a replay into MinIO, beside one to disk and boto3
-	@$(S3_PYTHON) bench/buckets.py
+	@$(S3_PYTHON) bench/buckets.py $(BENCH_OUT)
 
 .PHONY: record-buckets
 record-buckets: $(MINIO) $(JUDGES)/installed-s3 $(BROKERS)/$(NEWEST)/classes # see tests/data/releases/README.md
@@ -42,13 +42,13 @@ record-buckets: $(MINIO) $(JUDGES)/installed-s3 $(BROKERS)/$(NEWEST)/classes # s
 	@$(subst KRC=$(BUILD)/krc,KRC=$(ITS_KRC),$(S3_PYTHON)) tests/formats/released.py $(COMMIT)
 
 bench-s3-read: $(addprefix $(BUILD)/,krc bench/generate bench/measure bench/delay) $(MINIO) $(JUDGES)/installed-s3 ## reading a bucket 30 ms away, beside boto3's download
-	@$(S3_PYTHON) bench/bucket_reading.py
+	@$(S3_PYTHON) bench/bucket_reading.py $(BENCH_OUT)
 
 bench-backup: $(addprefix $(BUILD)/,krc bench/generate bench/measure bench/delay) $(MINIO) $(JUDGES)/installed-s3 $(BROKERS)/$(NEWEST)/classes ## compression, and a backup and a restore of 2,000 partitions
-	@$(S3_PYTHON) bench/backups.py
+	@$(S3_PYTHON) bench/backups.py $(BENCH_OUT)
 
 bench-age: $(addprefix $(BUILD)/,krc bench/measure) $(MINIO) $(JUDGES)/installed-s3 $(BROKERS)/$(NEWEST)/classes ## requests and memory for a bucket after a day and after a year
-	@$(IN_MEMORY) $(S3_PYTHON) bench/age.py
+	@$(IN_MEMORY) $(S3_PYTHON) bench/age.py $(BENCH_OUT)
 
 # A consumer of archives, and one that has not asked for their code.
 S3_CONSUMERS := $(BUILD)/tests/s3/consumer $(BUILD)/tests/s3/plain_consumer
