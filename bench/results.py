@@ -1,4 +1,6 @@
 """The page of results."""
+import re
+
 sections: list[str] = []
 
 
@@ -9,4 +11,4 @@ def say(text: str, is_first: bool = False) -> None:
 
 def page() -> str:
     title = "# krc beside other clients\n\nMade by `make bench`.\n"
-    return "\n".join([title, *sections]).rstrip() + "\n"
+    return re.sub("\n+## ", "\n\n## ", "\n".join([title, *sections])).rstrip() + "\n"
