@@ -60,8 +60,8 @@ def measure_far(broker: Broker, work: str) -> None:
     say(f"## A broker that is far away\n\n{FAR_TOPICS[0].records:,} records of about 107 bytes, "
         f"uncompressed, through a proxy that delays them. Rows with a size of fetches\nare tuned: "
         f"that size was the fastest at which the client stayed within {MOST_MB} MB in a trial.\n"
-        f"The lower limit is five round trips (connecting, ApiVersions, Metadata, ListOffsets, Fetch) "
-        f"plus the wall's time\nfor the same bytes. At 2 ms, the reader, the proxy and the broker "
-        f"compete for the processors, so those rows vary most.\n")
+        f"The lower limit is five round trips (connecting, ApiVersions, Metadata, ListOffsets, "
+        f"Fetch) plus the wall's time\nfor the same bytes. At 2 ms, the reader, the proxy and the "
+        f"broker compete for the processors, so those rows vary most.\n")
     say(table(["round trip ms", "partitions", "reader", "runs", "wall s", "wall × krc", "CPU s",
                "largest peak MB"], rows))

@@ -25,9 +25,9 @@ TEXT = f"""
 ## Migrating a group
 
 `make bench-migrate`. Two brokers have the same {RECORDS:,} records of 100 bytes in each partition,
-and the group is in the middle. The migration compares the unread records and the {WINDOW} before them,
-on both sides. In logs this short, it also reads all earlier ones, to find records that only the copy has.
-The baseline leaves those out, prints nothing, and knows where to begin:
+and the group is in the middle. The migration compares the unread records and the {WINDOW} before
+them, on both sides. In logs this short, it also reads all earlier ones, to find records that only
+the copy has. The baseline leaves those out, prints nothing, and knows where to begin:
 `krc read -o {RECORDS // 2 - WINDOW} -e -f ''` of the source, then of the copy.
 *Doubling* is the factor of the migration's time for twice the partitions: 2 is linear.
 """
