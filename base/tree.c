@@ -13,5 +13,5 @@ static int remove_from_tree(const char *path, const struct stat *status, int typ
 void krc_remove_tree(const char *path)
 {
     enum { OPEN_DIRECTORIES = 8 };
-    (void)nftw(path, remove_from_tree, OPEN_DIRECTORIES, FTW_DEPTH | FTW_PHYS);
+    (void)nftw(path, remove_from_tree, OPEN_DIRECTORIES, FTW_DEPTH | FTW_PHYS | FTW_MOUNT);
 }
