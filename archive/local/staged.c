@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/files.h"
 #include "base/system.h"
 
 struct krc_staged_name krc_staged_name_of(const char *name, const char *upload)
@@ -127,5 +128,5 @@ int krc_local_publish(struct krc_file *files, krc_error *error)
             previous = file->name;
         }
     }
-    return krc_sync_folder(root) == 0 ? KRC_OK : krc_fail_errno(error, "cannot flush %s", path);
+    return krc_flush_directory(root, path, error);
 }

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "archive/local/directory.h"
+#include "base/files.h"
 #include "base/random.h"
 #include "base/system.h"
 
@@ -257,8 +258,8 @@ int krc_local_stage(struct krc_file *files, krc_error *error)
         if (f->is_new_below)
             KRC_TRY(flush_entry(file, error));
         if (f->is_new_in_root && !is_root_flushed) {
-            if (krc_sync_folder(krc_root_of(file->storage)) != 0)
-                return krc_fail_errno(error, "cannot flush %s", file->storage->location);
+            KRC_TRY(
+                krc_flush_directory(krc_root_of(file->storage), file->storage->location, error));
             is_root_flushed = true;
         }
         f->is_new_in_root = f->is_new_below = false;
