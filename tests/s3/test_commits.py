@@ -61,6 +61,23 @@ def nth_request(n):
     return lambda _: next(counter) == n
 
 
+def killed_after(proxy, n, uncounted, *words):
+    """Kills krc once the server has served its request n, and returns the exit status.
+    `uncounted` names HTTP methods."""
+    is_due, running = nth_request(n), []
+
+    def kill(request):
+        response = proxy.forward(request)
+        if request.command not in uncounted and is_due(request):
+            running[0].kill()
+        return response
+
+    proxy.answer = kill
+    running.append(start(KRC, *words))
+    status, proxy.answer = running[0].wait(60), proxy.forward
+    return status
+
+
 @pytest.mark.parametrize("fate", ["killed", "killed, and its request arrives late", "suspended"])
 def test_at_every_request(minio, proxy, log, fate):
     for n in itertools.count():

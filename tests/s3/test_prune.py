@@ -13,10 +13,9 @@ from pathlib import Path
 import pytest
 from archived import FORMATS, PLACES, TXNS, files_of, make_archive, put, rows, run, store_with
 from conftest import Prefix
-from logs import FIXTURES, KRC, TIME, Record, batch, krc, write_log
-from processes import start
+from logs import FIXTURES, TIME, Record, batch, krc, write_log
 from servers import BUCKET, error
-from test_commits import BY_HOUR, Held, identify, nth_request
+from test_commits import BY_HOUR, Held, identify, killed_after, nth_request
 
 HOUR = 3600000
 
@@ -186,18 +185,9 @@ def test_killed_at_every_request(minio, proxy, prefix, hourly):
     files = files_of(prefix)
     prune(prefix, 2)
     for n in itertools.count():
-        copy, is_due, running = put(Prefix(minio), files), nth_request(n), []
-
-        def kill(request, is_due=is_due, running=running):
-            response = proxy.forward(request)
-            if request.command != "GET" and is_due(request):
-                running[0].kill()
-            return response
-
-        proxy.answer = kill
+        copy = put(Prefix(minio), files)
         flags = ["--before", at(2), "--execute", "-q", "-X", "s3.connections=1"]
-        running.append(start(KRC, "prune", copy.url, *flags))
-        status, proxy.answer = running[0].wait(60), proxy.forward
+        status = killed_after(proxy, n, ["GET"], "prune", copy.url, *flags)
         assert offsets(copy) == [*range(20, 100)]
         prune(copy, 2)
         assert all("/expired/" in name for name in files_of(copy).keys() ^ files_of(prefix))

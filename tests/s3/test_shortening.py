@@ -6,10 +6,9 @@ import pytest
 from archived import files_of, put
 from backups import back_up, segments
 from conftest import Prefix
-from logs import KRC, krc
-from processes import start
+from logs import krc
 from servers import error
-from test_commits import nth_request
+from test_commits import killed_after
 
 JUNK = b"no batch"
 
@@ -32,17 +31,8 @@ def test_killed_at_every_change(minio, cluster, proxy, prefix, commits):
         put(prefix, {own: None for own in prefix.names(own=True) if "/commits/" in own})
     files = files_of(prefix)
     for n in itertools.count():
-        copy, is_due, running = put(Prefix(minio), files), nth_request(n), []
-
-        def kill(request, is_due=is_due, running=running):
-            response = proxy.forward(request)
-            if request.command not in ("GET", "HEAD") and is_due(request):
-                running[0].kill()
-            return response
-
-        proxy.answer = kill
-        running.append(start(KRC, "repair", copy.url, "--execute", "-q"))
-        status, proxy.answer = running[0].wait(60), proxy.forward
+        copy = put(Prefix(minio), files)
+        status = killed_after(proxy, n, ["GET", "HEAD"], "repair", copy.url, "--execute", "-q")
         krc("repair", copy, "--execute")
         assert copy.read(name) == sound
         assert copy.read(f"_krc/damaged/1/{name}") == sound + JUNK
