@@ -71,6 +71,7 @@ def test_two_members_in_one_loop_read_each_record_once(cluster, mixed, protocol)
                     consumer.ack(batch)
                     readers.add(name)
                     await asyncio.sleep(0.3 if len(readers) < 2 else 0)
+            consumer.leave()  # with a commit, because the other's last poll may take over
 
     async def main():
         first = asyncio.create_task(member("first"))
@@ -79,6 +80,26 @@ def test_two_members_in_one_loop_read_each_record_once(cluster, mixed, protocol)
         await asyncio.gather(first, member("second"))
     asyncio.run(main())
     assert sorted(got) == mixed and len(readers) == 2 and krc.EventType.REVOKED in events
+
+
+@pytest.mark.parametrize("protocol", ["classic", "consumer"])
+@pytest.mark.parametrize("ending", ["leave", "close"])
+def test_the_member_that_stays_continues_at_the_last_commit(cluster, mixed, protocol, ending):
+    cluster |= {"group.protocol": protocol, "heartbeat.interval.ms": 200}
+    with krc.Consumer(cluster) as stays, krc.Consumer(cluster) as goes:
+        stays.join("mixed")
+        while not stays.assignment():
+            stays.poll(0.05)
+        goes.join("mixed")
+        while (last := goes.poll(0.05)) is None:
+            stays.poll(0.05)
+        goes.ack(last)
+        getattr(goes, ending)()
+        while (batch := stays.poll()).partition != last.partition:
+            pass
+    offsets = [offset for partition, offset, _ in mixed if partition == last.partition]
+    assert last[0].offset == offsets[0]
+    assert batch[0].offset == offsets[len(last) if ending == "leave" else 0]
 
 
 def test_a_waiting_task_gets_new_partitions_and_records(cluster, java):
