@@ -170,7 +170,7 @@ const struct cmd_command cmd_files = {
     .examples = "  krc files archive\n"
                 "  krc files archive --finished | xargs -r mv -t /mnt/cold",
     .sections = sections,
-    .notes = cmd_exit_notes,
+    .notes = cmd_archive_notes,
     .operand = offsetof(struct listing, directory),
     .main = start,
     .check = check,

@@ -25,6 +25,8 @@
 
 const struct cmd_note cmd_exit_notes[] = {ENVIRONMENT_NOTE, EXIT_NOTE, {NULL, NULL}};
 
+const struct cmd_note cmd_archive_notes[] = {EXIT_NOTE, {NULL, NULL}};
+
 const struct cmd_note cmd_record_notes[] = {
     {"JSON fields, and what kcat calls them",
      "  topic, partition, offset, key  the same\n"
