@@ -55,17 +55,17 @@ static int run_repair(void *arg)
         CMD_FIND(NOTE, KRC_NOWHERE, "%s needs no repair", a->archive);
     else if (krc_findings_count_of(cmd_findings(), "repair-step") > 0 && !cmd_has_failed())
         CMD_FIND(NOTE, KRC_NOWHERE, "%s",
-                 a->execute ? "the repair is done; run krc backup for a new restore point"
+                 a->execute ? "the repair is done, and backups can run again"
                             : "this is a plan; nothing changes without --execute");
     return CMD_DONE;
 }
 
 static int check_repair_flags(void *arg)
 {
-    const struct repair *a = arg;
+    struct repair *a = arg;
     if (a->archive == NULL)
-        return cmd_usage("repair: name an archive, the --to of krc backup");
-    return CMD_DONE;
+        return cmd_usage("repair: name the backup without a flag, as in krc repair DIR");
+    return cmd_choose_source(&a->source, false);
 }
 
 static int start_repair(const struct cmd_command *self, int argc, char **argv)
@@ -77,15 +77,29 @@ static int start_repair(const struct cmd_command *self, int argc, char **argv)
 static const struct cmd_flag repair_flags[] = {
     {0, "execute", NULL, "do it; without this, only show the plan", .set = cmd_set_true,
      .at = offsetof(struct repair, execute)},
+    {'b', "bootstrap-server", "HOST:PORT[,...]", "read missing records from this cluster again",
+     .set = cmd_set_common, .property = "bootstrap.servers", .repeat = CMD_REPEAT_REFUSED},
+    {'t', "topic", "TOPIC|^REGEX",
+     "check only these topics, or some of their partitions (TOPIC:0,2-4); repeatable",
+     .set = cmd_set_common},
+    {0, "store", "FILE", "use this offset store, if the backup has its list of files there",
+     .set = cmd_set_common, .property = "offset.store.file", .repeat = CMD_REPEAT_REFUSED},
+    {'F', "command-config", "FILE", "load a Java properties file (default: $KRC_CONFIG)",
+     .set = cmd_set_common},
+    {'X', NULL, "NAME=VALUE", "set a property by Kafka's name; -X list prints all",
+     .set = cmd_set_common, .repeat = CMD_REPEAT_BY_NAME},
+    {0, "strict", NULL, "exit with 3, not 0, if krc cannot prove that nothing is missing",
+     .set = cmd_set_common, .property = "strict"},
     {'J', "json", NULL, "print each step and each loss as a JSON line", .set = cmd_set_true,
      .at = offsetof(struct repair, json)},
+    {0, "log-level", "warn|info|debug", "print fewer or more messages", .set = cmd_set_common},
+    {'q', "quiet", NULL, "print only warnings and errors", .set = cmd_set_common},
     {0},
 };
 
 static const struct cmd_section repair_sections[] = {
     {"Flags", repair_flags, 0, NULL},
-    CMD_SOURCE(struct repair, source,
-               " bootstrap-server topic store strict command-config log-format log-level quiet "),
+    {NULL, cmd_message_format_flags, 0, NULL},
     {0},
 };
 

@@ -138,7 +138,7 @@ static int check_status_flags(void *arg)
 {
     struct status *a = arg;
     if (a->archive == NULL)
-        return cmd_usage("status: name an archive, the --to of krc backup");
+        return cmd_usage("status: name the backup without a flag, as in krc status DIR");
     int status = cmd_choose_source(&a->source, false);
     return status == CMD_DONE ? cmd_configure(a->source.config, "strict", "true") : status;
 }

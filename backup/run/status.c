@@ -167,7 +167,9 @@ static int report_no_points(struct backup_check *c)
     if (!layout.exists)
         KRC_TRY(krc_archive_layout_read(&layout, c->storage, c->config, c->error));
     if (!layout.exists)
-        return krc_fail(c->error, KRC_E_NOT_FOUND, "%s is no backup: name the --to of krc backup",
+        return krc_fail(c->error, KRC_E_NOT_FOUND,
+                        "%s holds no backup: it is not the --to of krc backup, or no run has saved "
+                        "anything there yet",
                         c->storage->location);
     return STATUS_FINDING(c, BACKUP_STALE, KRC_NOWHERE, "%s has no restore point yet",
                           c->storage->location);

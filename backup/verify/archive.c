@@ -199,8 +199,9 @@ static int check_length(struct proving *v, const struct krc_manifest_file *file)
         return KRC_OK;
     if (file->row.is_finished || file->manifest->origin == KRC_FROM_JOURNAL)
         return FINDING(v, FILE_DAMAGED, krc_spot_of_file(file),
-                       "%s has %lld bytes too many: truncate it to %lld", file->path, extra,
-                       (long long)file->size - extra);
+                       "%s has %lld bytes too many: run krc repair on a backup, or truncate the "
+                       "file to %lld bytes",
+                       file->path, extra, (long long)file->size - extra);
     return FINDING(v, WARNING, krc_spot_of_file(file),
                    "%s ends with %lld bytes that are not committed yet", file->path, extra);
 }

@@ -177,6 +177,17 @@ def test_latest_does_not_silently_mean_an_earlier_point(s):
     check_goes_on(s)
 
 
+def test_verify_names_the_repair_for_a_file_that_is_too_long(s):
+    two_runs(s)
+    path = s.files("a-0/*")[0]
+    sound = path.read_bytes()
+    path.write_bytes(sound + b"no batch")
+    assert "8 bytes too many: run krc repair" in krc("verify", "-d", s.archive, status=1).stdout
+    assert "backups can run again" in s.repair("--execute", status=0).stderr
+    assert path.read_bytes() == sound
+    check_goes_on(s)
+
+
 def test_what_is_no_backup_stays_untouched(s):
     krc("replay", "-b", s.source.address, "-t", "a", "--to", s.archive, status=0)
     assert "only backups" in s.repair("--execute", status=1).stderr

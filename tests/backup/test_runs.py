@@ -198,6 +198,8 @@ def test_an_archive_of_a_replay_is_continued_in_its_layout(s):
 
 def test_status_demands_a_recent_run_even_if_nothing_has_changed(s):
     assert krc("status", s.archive, status=1).stderr
+    s.archive.mkdir()
+    assert "no run has saved anything" in krc("status", s.archive, status=1).stderr
     s.back_up()
     first = s.status("--max-age", "1h")
     s.back_up()

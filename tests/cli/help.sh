@@ -85,6 +85,12 @@ offsets list --delete-offsets|offsets list: unknown flag --delete-offsets: use k
 txns abort -b x:1|txns abort: no topic: name one with -t, or all that match with -t ^REGEX
 txns abort -d x -t t|txns abort: cannot change a data folder: name a cluster with -b
 txns abort -b x:1 -t t --execute --dry-run|txns abort: --execute and --dry-run exclude each other
+status -d backup|status: name the archive without -d
+status --to backup|status: name the backup without a flag, as in krc status DIR
+repair --to backup|repair: name the backup without a flag, as in krc repair DIR
+repair backup --log-dir=other|repair: name the archive without --log-dir
+repair backup --until 3 --execute|repair: does not use --until, which is a flag of krc read
+repair backup -g billing|repair: does not use -g, which is a flag of krc read
 offsets lag --execute|offsets lag: does not use --execute, which is a flag of krc offsets import
 END
 
@@ -109,4 +115,5 @@ expect 1 '' "$refused" topics
 expect 0 0 '' read -q -d "$LOGS" -t codec-none -c 1 -f %o
 export KRC_CONFIG="$dir/none"
 expect 2 '' "krc: cannot open DIR/none: No such file or directory$more" topics
+expect 2 '' "krc: cannot open DIR/none: No such file or directory$more" repair "$dir"
 expect 0 0 '' read -q -d "$LOGS" -F /dev/null -t codec-none -c 1 -f %o
