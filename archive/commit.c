@@ -367,6 +367,22 @@ int krc_commit_newest_file(const struct krc_commit_object *c, struct krc_stored_
     return blame(c, rc, error);
 }
 
+int krc_commit_progress_of(const struct krc_commit_object *c, int32_t history,
+                           struct krc_commit_progress *progress, krc_error *error)
+{
+    struct krc_json *state;
+    int rc = parse_within("{}", &c->state, &state, error);
+    *progress = (struct krc_commit_progress){-1, -1};
+    for (const struct krc_json *h = krc_json_items(krc_json_member(state, "histories")); h != NULL;
+         h = h->next)
+        if (krc_json_natural_of(h, "history", INT32_MAX) == history)
+            *progress =
+                (struct krc_commit_progress){krc_json_natural_of(h, "to_offset", INT64_MAX),
+                                             krc_json_natural_of(h, "delivered", INT64_MAX)};
+    krc_json_free(state);
+    return blame(c, rc, error);
+}
+
 int krc_commit_restore(const struct krc_commit_object *c, struct krc_store *store,
                        const char *group, char cluster_id[256], krc_error *error)
 {

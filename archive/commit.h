@@ -80,6 +80,13 @@ struct krc_stored_file krc_commit_row(const struct krc_commit_object *commit,
 int krc_commit_newest_file(const struct krc_commit_object *commit, struct krc_stored_sink *at,
                            char name[KRC_FILE_NAME_MAX], krc_error *error) KRC_MUST_USE;
 
+/* How far a history had come with this commit; -1: it does not say. */
+struct krc_commit_progress {
+    int64_t end, records;
+};
+int krc_commit_progress_of(const struct krc_commit_object *commit, int32_t history,
+                           struct krc_commit_progress *progress, krc_error *error) KRC_MUST_USE;
+
 /* Replaces the partition's rows in the store.  `cluster_id` gets that of their source, or "". */
 int krc_commit_restore(const struct krc_commit_object *commit, struct krc_store *store,
                        const char *group, char cluster_id[256], krc_error *error) KRC_MUST_USE;

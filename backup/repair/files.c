@@ -2,6 +2,7 @@
  * Walks through each history in the order of its offsets.  A file with a row must have its checksum.  One
  * without a row is *adopted* as far as its batches are sound.  What remains are holes.
  */
+#include "backup/repair/bounds.h"
 #include "backup/repair/changes.h"
 #include "backup/repair/holes.h"
 #include "backup/repair/scan.h"
@@ -34,18 +35,13 @@ static const struct krc_entry *next_name(struct history_walk *w, int64_t before,
     return NULL;
 }
 
-static int fill(struct history_walk *w, int64_t from, int64_t to,
-                const struct krc_manifest_file *file)
-{
-    return krc_fill_hole(w->r, (struct krc_hole){w->p, w->h, {from, to}, file});
-}
-
 /* ---- Files without rows ---------------------------------------------------------------------- */
 
 struct adoption {
     struct krc_scanned_segment *files;
     size_t count;
-    int64_t used; /* offsets, by their records and markers */
+    int64_t records, markers; /* that they have */
+    bool has_damage;
 };
 
 /* Only a file that could grow may have markers too early, and only the last. */
@@ -61,7 +57,9 @@ static int scan_orphan(struct history_walk *w, struct adoption *a, const struct 
     KRC_TRY(KRC_GROW(a->files, a->count, r->error));
     struct krc_scanned_segment *found = &a->files[a->count++];
     KRC_TRY(krc_scan_segment(found, &request, r->error));
-    a->used += found->markers + found->row.records;
+    a->records += found->row.records;
+    a->markers += found->markers;
+    a->has_damage |= found->row.bytes < entry->bytes;
     if (found->row.bytes == 0)
         return krc_repair_set_aside(r, entry->name, "it is damaged");
     return found->row.bytes == entry->bytes
@@ -73,15 +71,26 @@ static int scan_orphan(struct history_walk *w, struct adoption *a, const struct 
 static bool are_gaps_explained(const struct krc_mended_history *h, const struct adoption *a,
                                int64_t end)
 {
-    int64_t gaps = end - h->account.from - a->used;
+    int64_t gaps = end - h->account.from - a->records - a->markers;
     return h->listed == NULL && end == h->points.needs &&
            (gaps == h->points.absent ||
             (h->points.lowest_start < 0 && gaps + h->account.from == h->points.absent));
 }
 
-static int place_orphans(struct history_walk *w, const struct adoption *a,
-                         struct krc_offset_range range)
+static int fill_gap(struct history_walk *w, const struct adoption *a,
+                    const struct krc_unlisted_bounds *b, struct krc_offset_range gap)
 {
+    bool lacks_no_record =
+        (b->records >= 0 && a->records == b->records) || gap.from >= b->records_end;
+    struct krc_hole hole = {w->p, w->h, gap, NULL};
+    return lacks_no_record && !a->has_damage ? krc_fill_markers(w->r, hole)
+                                             : krc_fill_hole(w->r, hole);
+}
+
+static int place_orphans(struct history_walk *w, const struct adoption *a,
+                         const struct krc_unlisted_bounds *b)
+{
+    struct krc_offset_range range = b->offsets;
     int64_t last = a->count > 0 ? a->files[a->count - 1].to : range.from;
     bool is_whole = are_gaps_explained(w->h, a, krc_greatest(last, range.to));
     for (const struct krc_scanned_segment *f = a->files; f < a->files + a->count; f++) {
@@ -90,16 +99,16 @@ static int place_orphans(struct history_walk *w, const struct adoption *a,
         krc_mended_extend(w->h, f->to, f->row.records - w->counted);
         w->counted = 0;
         if (!is_whole)
-            KRC_TRY(fill(w, range.from, f->row.first_offset, NULL));
+            KRC_TRY(fill_gap(w, a, b, (struct krc_offset_range){range.from, f->row.first_offset}));
         KRC_TRY(krc_mended_add_row(w->r, w->h, f->row));
         range.from = f->to;
     }
     krc_mended_extend(w->h, range.to, 0);
-    return is_whole ? KRC_OK : fill(w, range.from, range.to, NULL);
+    return is_whole ? KRC_OK : fill_gap(w, a, b, range);
 }
 
-/* The history had records throughout the range.  Its files begin before `limit`. */
-static int adopt(struct history_walk *w, struct krc_offset_range range, int64_t limit)
+/* Its files begin before `limit`. */
+static int adopt(struct history_walk *w, const struct krc_unlisted_bounds *bounds, int64_t limit)
 {
     struct adoption a = {0};
     const struct krc_entry *entry;
@@ -109,7 +118,7 @@ static int adopt(struct history_walk *w, struct krc_offset_range range, int64_t 
     while (rc >= 0 && (entry = next_name(w, limit, &offset)) != NULL)
         rc = scan_orphan(w, &a, entry, offset);
     if (rc >= 0)
-        rc = place_orphans(w, &a, range);
+        rc = place_orphans(w, &a, bounds);
     for (size_t i = 0; i < a.count; i++)
         free(a.files[i].proof.marks);
     free(a.files);
@@ -173,16 +182,24 @@ static int set_unknown_files_aside(struct history_walk *w, int64_t before)
     return KRC_OK;
 }
 
+/* Moves the index to the last stand-in that it has dealt with. */
+static int mend_unlisted_files(struct history_walk *w, size_t *index)
+{
+    const struct krc_manifest_history *listed = w->h->listed;
+    struct krc_unlisted_bounds bounds;
+    if (krc_file_has_expired(listed, &listed->files[*index]))
+        return KRC_OK;
+    KRC_TRY(krc_bounds_of_unlisted(listed, *index, &bounds, w->r->error));
+    *index = bounds.next - 1;
+    return adopt(w, &bounds, bounds.offsets.to);
+}
+
 static int mend_listed_file(struct history_walk *w, size_t index, struct file_check check)
 {
     const struct krc_manifest_history *listed = w->h->listed;
     const struct krc_manifest_file *file = &listed->files[index];
     const struct krc_stored_file *row = &file->row;
-    const struct krc_offset_range range = krc_range_of_file(listed, index);
-    int64_t next = index + 1 < listed->file_count ? file[1].row.first_offset : listed->account.to;
-    KRC_TRY(set_unknown_files_aside(w, row->first_offset));
-    if (krc_is_stand_in(file))
-        return krc_file_has_expired(listed, file) ? KRC_OK : adopt(w, range, next);
+    struct krc_hole hole = {w->p, w->h, .file = file};
     (void)next_name(w, row->first_offset + 1, &(int64_t){0});
     if (krc_file_has_expired(listed, file) && check.bytes < 0)
         return KRC_OK;
@@ -196,7 +213,8 @@ static int mend_listed_file(struct history_walk *w, size_t index, struct file_ch
         return krc_mended_add_row(w->r, w->h, *row);
     if (check.bytes >= 0)
         KRC_TRY(krc_repair_set_aside(w->r, row->name, "it is damaged"));
-    return fill(w, range.from, range.to, file);
+    KRC_TRY(krc_bounds_of_file(listed, index, &hole.offsets, w->r->error));
+    return krc_fill_hole(w->r, hole);
 }
 
 static int mend_listed_files(struct history_walk *w)
@@ -206,8 +224,13 @@ static int mend_listed_files(struct history_walk *w)
     if (c.results == NULL)
         return krc_fail_nomem(w->r->error, count * sizeof *c.results);
     int rc = krc_storage_run_each(w->r->storage, count, check_listed_file, &c, w->r->error);
-    for (size_t i = 0; rc >= 0 && i < count; i++)
-        rc = mend_listed_file(w, i, c.results[i]);
+    for (size_t i = 0; rc >= 0 && i < count; i++) {
+        const struct krc_manifest_file *file = &w->h->listed->files[i];
+        rc = set_unknown_files_aside(w, file->row.first_offset);
+        if (rc >= 0)
+            rc = krc_is_stand_in(file) ? mend_unlisted_files(w, &i)
+                                       : mend_listed_file(w, i, c.results[i]);
+    }
     free(c.results);
     return rc;
 }
@@ -274,7 +297,9 @@ static int mend_history_end(struct history_walk *w, bool gives_up_store)
     }
     struct history_walk ahead = *w;
     bool has_orphans = next_name(&ahead, INT64_MAX, &(int64_t){0}) != NULL;
-    return has_orphans || range.from < range.to || h->listed == NULL ? adopt(w, range, INT64_MAX)
+    const struct krc_unlisted_bounds bounds = {
+        .offsets = range, .records_end = range.to, .records = -1};
+    return has_orphans || range.from < range.to || h->listed == NULL ? adopt(w, &bounds, INT64_MAX)
                                                                      : KRC_OK;
 }
 

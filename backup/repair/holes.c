@@ -153,6 +153,17 @@ int krc_fill_hole(struct krc_repairing *r, struct krc_hole hole)
     return krc_mended_lose(r, h, lost);
 }
 
+int krc_fill_markers(struct krc_repairing *r, struct krc_hole gap)
+{
+    struct krc_offset_range log;
+    if (gap.offsets.from >= gap.offsets.to)
+        return KRC_OK;
+    int rc = krc_repair_find_log(r, gap.history, &log);
+    if (rc == KRC_LOG_THERE && log.from <= gap.offsets.from && gap.offsets.to <= log.to)
+        rc = fill_from_cluster(r, &gap, gap.offsets.from);
+    return rc < 0 ? rc : KRC_OK;
+}
+
 /* ---- A new history --------------------------------------------------------------------------- */
 
 static int begin_successor(struct krc_repairing *r, struct krc_mended_partition *p,

@@ -16,6 +16,9 @@ struct krc_hole {
 /* Gives the history rows for it, or records it as lost.  Fill holes in the order of their offsets. */
 int krc_fill_hole(struct krc_repairing *r, struct krc_hole hole) KRC_MUST_USE;
 
+/* For a gap that has lost no record, but perhaps markers: takes those from the cluster, if it has them. */
+int krc_fill_markers(struct krc_repairing *r, struct krc_hole gap) KRC_MUST_USE;
+
 /* If the newest history needs a successor, saves all of the log as that. */
 int krc_renew_history(struct krc_repairing *r, struct krc_mended_partition *p) KRC_MUST_USE;
 

@@ -1,0 +1,26 @@
+/*
+ * What the commits that survive say about the files of those that are gone.  A stand-in knows only where
+ * its last record is.  Markers may follow that, and segments leave out aborted transactions, so offsets
+ * alone show neither where a file ends nor whether a gap has lost anything.
+ */
+#ifndef KRC_BACKUP_REPAIR_BOUNDS_H
+#define KRC_BACKUP_REPAIR_BOUNDS_H
+
+#include "archive/manifest.h"
+
+/* The offsets of a file with a row, including the markers at its end. */
+int krc_bounds_of_file(const struct krc_manifest_history *history, size_t index,
+                       struct krc_offset_range *offsets, krc_error *error) KRC_MUST_USE;
+
+struct krc_unlisted_bounds {
+    size_t next; /* the index of the row after them */
+    struct krc_offset_range offsets;
+    int64_t records_end; /* the offset after their last record */
+    int64_t records;     /* -1: unknown */
+};
+
+/* Of the stand-ins in a row from `index` on, as far as they have not expired. */
+int krc_bounds_of_unlisted(const struct krc_manifest_history *history, size_t index,
+                           struct krc_unlisted_bounds *bounds, krc_error *error) KRC_MUST_USE;
+
+#endif

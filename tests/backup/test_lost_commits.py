@@ -1,0 +1,58 @@
+"""A summary knows where the records of a lost commit were, but not its markers and gaps.
+
+Each seed makes a backup whose files end in different ways, and repairs copies of it that have lost
+some commits and files. SEEDS=FIRST:END chooses others."""
+
+import os
+import random
+import shutil
+
+import pytest
+from scene import krc
+
+SEEDS = range(*map(int, os.environ.get("SEEDS", "0:4").split(":")))
+RUNS, COPIES = 6, 8
+PLAIN, COMPACTED = ("a", 0), ("b", 0)
+
+
+def back_up_often(s, chance, place):
+    """Returns the state of each point."""
+    states, how = {}, chance.choice(["zstd", "none"])
+    for _ in range(RUNS):
+        producers = chance.choice([[0], [0, 0], [7], [7], [7, 8], [8, 0]])
+        for producer in producers:
+            s.cluster.produce(place, "kl", producer=producer, padding=chance.choice([0, 9000]))
+        for producer in filter(None, producers):
+            s.cluster.end_transaction(producer, commits=chance.random() < 0.7)
+        if place == COMPACTED:
+            s.cluster.compact(place)
+        s.back_up("--compress", how)
+        states[s.points()[-1]["id"]] = s.cluster.snapshot()
+    return states
+
+
+@pytest.mark.parametrize("seed", SEEDS)
+def test_a_repair_brings_back_each_offset_once(s, seed):
+    """Only a log that is unchanged can replace files and the newest commit."""
+    chance, place = random.Random(seed), COMPACTED if seed % 4 == 3 else PLAIN
+    states = back_up_often(s, chance, place)
+    sound, name, is_unchanged = s.archive, f"{place[0]}-0", seed % 4 < 2
+    if seed % 4 == 2:
+        s.cluster.trim(place, s.cluster.log(place).end)
+    for copy in range(COPIES):
+        s.archive = shutil.copytree(sound, s.folder / f"copy{copy}")
+        newest, *older = s.files(f"_krc/commits/{name}/*/*")
+        gone = chance.sample(older, chance.choice([1, 2, 4]))
+        needs_cluster = is_unchanged and chance.random() < 0.6
+        if needs_cluster:
+            gone += chance.sample([newest, *s.files(f"{name}/*")], chance.choice([1, 2]))
+        print("without", *gone, sep="\n")
+        for path in gone:
+            path.unlink()
+        cluster = ("-b", s.source.address) if needs_cluster or chance.random() < 0.4 else ()
+        for execute in (), ("--execute",):
+            krc("repair", s.archive, *cluster, *execute, status=0)
+        krc("verify", "-d", s.archive, status=0)
+        point = chance.choice(sorted(states))
+        s.check_restore("--point", point, state=states[point])
+        s.check_restore(state=states[max(states)])
