@@ -53,7 +53,7 @@ static int add_groups_of(struct krc_saved_topic *topic, const char *name,
 static int describe_live_topic(struct krc_pruned_topics *t, const char *name,
                                struct krc_saved_topic *topic, krc_error *error)
 {
-    struct krc_topic_call call = {KRC_TOPIC_DESCRIBE, name, .settings = &topic->settings};
+    struct krc_topic_call call = {KRC_TOPIC_DESCRIBE_LISTED, name, .settings = &topic->settings};
     KRC_TRY(add_groups_of(topic, name, t->offsets, error));
     KRC_TRY(krc_call_topics(t->logs->client, &call, 1, &t->texts, error));
     return krc_return(call.refusal.code, &call.refusal, error);

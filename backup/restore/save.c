@@ -242,7 +242,7 @@ static int save_together(struct saving *s, struct krc_saved_topic *topics, size_
         return krc_fail_nomem(s->error, count * sizeof *calls);
     for (size_t i = 0; i < count; i++)
         if (krc_source_find(s->logs, topics[i].topic, 0, &first))
-            calls[i] = (struct krc_topic_call){KRC_TOPIC_DESCRIBE, topics[i].topic,
+            calls[i] = (struct krc_topic_call){KRC_TOPIC_DESCRIBE_LISTED, topics[i].topic,
                                                .settings = &topics[i].settings};
     int rc = krc_call_topics(s->logs->client, calls, count, &texts, s->error);
     for (size_t i = 0; i < count; i++) {

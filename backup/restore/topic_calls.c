@@ -10,6 +10,7 @@
 struct topic_call {
     struct krc_topic_call *asked;
     const char *right;
+    struct krc_metadata *metadata;
     struct krc_arena *texts, *scratch;
     union {
         struct krc_metadata_request_topic wanted;
@@ -87,6 +88,24 @@ static enum krc_answer_action take_settings(struct krc_request *request,
     return conclude(request->arg, *code, r->results->error_message);
 }
 
+/* A broker may not know a new topic yet, so only the metadata shows that one was deleted. */
+static enum krc_answer_action take_listed_settings(struct krc_request *request,
+                                                   const struct krc_answer *answer, int16_t *code)
+{
+    const struct topic_call *call = request->arg;
+    enum krc_answer_action action = take_settings(request, answer, code);
+    if (*code != KRC_KAFKA_UNKNOWN_TOPIC_OR_PARTITION)
+        return action;
+    const struct krc_topic *topic =
+        krc_topic_find(call->metadata, krc_bytes_of(call->asked->topic));
+    if (topic != NULL && !topic->is_omitted && !krc_topic_is_missing(topic)) {
+        krc_metadata_refresh(call->metadata);
+        return action;
+    }
+    krc_fail(&call->asked->refusal, KRC_E_NOT_FOUND, "it was deleted meanwhile");
+    return KRC_ANSWER_FINAL;
+}
+
 static enum krc_answer_action take_altered(struct krc_request *request,
                                            const struct krc_answer *answer, int16_t *code)
 {
@@ -133,7 +152,7 @@ static void ask_settings(struct topic_call *call, struct krc_request *request)
     call->body.describe = (struct krc_describe_configs_request){&call->described, 1};
     call->right = "DescribeConfigs";
     request->api = &krc_describe_configs_api;
-    request->take = take_settings;
+    request->take = call->asked->verb == KRC_TOPIC_DESCRIBE ? take_settings : take_listed_settings;
 }
 
 static int ask_to_alter(struct topic_call *call, struct krc_request *request, krc_error *error)
@@ -190,7 +209,7 @@ static int fill_topic_request(const struct krc_client *client, struct topic_call
     *request = (struct krc_request){.node_id = -1, .body = &call->body, .arg = call};
     if (verb == KRC_TOPIC_LOOK_UP)
         ask_facts(call, request);
-    else if (verb == KRC_TOPIC_DESCRIBE)
+    else if (verb == KRC_TOPIC_DESCRIBE || verb == KRC_TOPIC_DESCRIBE_LISTED)
         ask_settings(call, request);
     else if (verb == KRC_TOPIC_ALTER)
         KRC_TRY(ask_to_alter(call, request, error));
@@ -213,7 +232,8 @@ static int send_topic_calls(struct krc_client *client, struct krc_topic_call *as
         asked[i].refusal.code = KRC_OK;
         if (asked[i].verb == KRC_TOPIC_SKIP)
             continue;
-        calls[sent] = (struct topic_call){&asked[i], .texts = texts, .scratch = scratch};
+        calls[sent] = (struct topic_call){&asked[i], .metadata = &client->cluster.metadata,
+                                          .texts = texts, .scratch = scratch};
         KRC_TRY(fill_topic_request(client, &calls[sent], &requests[sent], error));
         sent++;
     }

@@ -24,8 +24,9 @@ struct krc_topic_facts {
 
 enum krc_topic_verb {
     KRC_TOPIC_SKIP,
-    KRC_TOPIC_LOOK_UP,  /* sets `facts` */
-    KRC_TOPIC_DESCRIBE, /* replaces `settings`; after a refusal there are none */
+    KRC_TOPIC_LOOK_UP,         /* sets `facts` */
+    KRC_TOPIC_DESCRIBE,        /* replaces `settings`; after a refusal there are none */
+    KRC_TOPIC_DESCRIBE_LISTED, /* the same; KRC_E_NOT_FOUND once the metadata lacks it, too */
     KRC_TOPIC_ALTER,
     KRC_TOPIC_VALIDATE, /* whether it could be created */
     KRC_TOPIC_CREATE,   /* no error if it exists: that may be the work of our own earlier request */

@@ -9,6 +9,7 @@ from scene import finish, krc
 
 A0, A1, B0 = ("a", 0), ("a", 1), ("b", 0)
 QUICKLY = "-X", "default.api.timeout.ms=1000"
+SHORT_PAUSES = "-X", "retry.backoff.ms=5", "-X", "retry.backoff.max.ms=20"
 
 
 def test_a_new_backup_has_no_store_and_changes_no_segment(s):
@@ -194,6 +195,20 @@ def test_an_archive_of_a_replay_is_continued_in_its_layout(s):
     assert s.files("krc.db") and not s.files("_krc/commits/**/*") and not s.files("*/*.zst")
     assert s.status()["ok"]
     s.check_restore("--point", "latest")
+
+
+def test_a_run_never_waits_for_a_topic_that_is_deleted_meanwhile(s):
+    s.back_up()
+    responses = 0
+    while "c" not in s.cluster.topics:
+        responses += 1
+        s.cluster.create("c")
+        s.produce_everywhere()
+        words = s.backup_words("--timeout-ms", 600_000, *SHORT_PAUSES)
+        done = s.trapped(words, responses, lambda: s.cluster.delete("c"))
+        assert done.returncode in (0, 3), done
+    assert responses > 30
+    s.check_restore()
 
 
 def test_status_demands_a_recent_run_even_if_nothing_has_changed(s):
