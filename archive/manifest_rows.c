@@ -293,6 +293,15 @@ int krc_manifest_add_stray(struct krc_manifest *m, const char *name, const struc
     return KRC_OK;
 }
 
+/* Such as someone's copy of a segment, with another extension. */
+static bool is_foreign_to_backup(const struct krc_manifest *m, const char *name)
+{
+    const char *extension = strchr(krc_last_part(name), '.');
+    return m->settings.is_backup &&
+           (extension == NULL ||
+            (strcmp(extension, ".log") != 0 && strcmp(extension, KRC_COMPRESSED_SEGMENT) != 0));
+}
+
 /* A file that grows is begun before its first commit, so a kill may leave one in each partition. */
 static int keep_stray(void *arg, const char *name, const struct krc_file_id *id)
 {
@@ -303,7 +312,7 @@ static int keep_stray(void *arg, const char *name, const struct krc_file_id *id)
     bool is_second =
         t->last_stray.partition == id->partition && strcmp(t->last_stray.topic, id->topic) == 0;
     t->last_stray = *id;
-    if (grows && (!is_second || m->settings.is_shared))
+    if (is_foreign_to_backup(m, name) || (grows && (!is_second || m->settings.is_shared)))
         return KRC_OK;
     return krc_manifest_add_stray(t->m, name, id, t->error);
 }

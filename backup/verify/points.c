@@ -106,8 +106,8 @@ static bool is_hit(const struct krc_saved_point *point, const struct krc_archive
     if (log == NULL || log->history != h->number || flaw->from >= krc_point_needs(log))
         return false;
     return flaw->message == NULL ||
-           (flaw->to > log->start && krc_point_doubt_of(point, h->topic) == NULL &&
-            !krc_has_repartition_name(h->topic));
+           (krc_least(flaw->to, krc_point_needs(log)) > log->start &&
+            krc_point_doubt_of(point, h->topic) == NULL && !krc_has_repartition_name(h->topic));
 }
 
 static const struct krc_point_log *log_without_tombstones(const struct point_proving *p,

@@ -75,6 +75,31 @@ def test_what_the_cluster_has_deleted_is_recorded_once(s):
     check_goes_on(s)
 
 
+def test_a_point_with_an_empty_log_needs_no_lost_record(s):
+    s.back_up()
+    s.cluster.trim(A0, 2)
+    s.back_up()
+    empty, state = s.points()[-1]["id"], s.cluster.snapshot()
+    s.cluster.produce(A0)
+    s.back_up()
+    s.cluster.trim(A0, 3)
+    for path in s.files("a-0/*"):
+        path.unlink()
+    s.repair("--execute", status=3)
+    check_goes_on(s)
+    s.check_restore("--point", empty, state=state)
+
+
+def test_a_copy_of_a_segment_with_another_extension_is_no_file_of_the_backup(s):
+    s.back_up()
+    (path,) = s.files("a-0/*")
+    path.rename(f"{path}.bak")
+    s.cluster.trim(A0, 2)
+    s.repair("--execute", status=3)
+    s.back_up()
+    krc("verify", "-d", s.archive, status=0)
+
+
 def test_a_log_that_compaction_has_changed_is_saved_anew(s):
     first, _ = two_runs(s)
     s.cluster.compact(B0)
