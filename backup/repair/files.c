@@ -203,8 +203,9 @@ static int mend_listed_file(struct history_walk *w, size_t index, struct file_ch
     (void)next_name(w, row->first_offset + 1, &(int64_t){0});
     if (krc_file_has_expired(listed, file) && check.bytes < 0)
         return KRC_OK;
-    bool is_pending =
-        !w->r->executes && krc_repair_has_journals(w->r) && !row->is_finished && check.bytes < 0;
+    bool is_pending = /* a point comes after its files are published */
+        !w->r->executes && krc_repair_has_journals(w->r) && !row->is_finished && check.bytes < 0 &&
+        w->h->points.needs <= row->first_offset;
     bool is_longer = check.is_intact && check.bytes > row->bytes;
     w->h->has_grown = is_longer && !krc_repair_has_journals(w->r) && !row->is_finished;
     if (is_longer && !w->h->has_grown)

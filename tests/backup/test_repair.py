@@ -100,6 +100,15 @@ def test_a_copy_of_a_segment_with_another_extension_is_no_file_of_the_backup(s):
     krc("verify", "-d", s.archive, status=0)
 
 
+def test_a_plan_does_not_take_a_lost_file_for_one_that_is_not_published_yet(s):
+    s.back_up()
+    s.files("_krc/commits/a-0/*/*")[0].unlink()
+    s.files("a-0/*")[0].unlink()
+    s.cluster.trim(A0, 2)
+    for execute in (), ("--execute",):
+        assert "offsets 0 to 1 of a-0 are gone" in s.repair(*execute, status=3).stderr
+
+
 def test_a_log_that_compaction_has_changed_is_saved_anew(s):
     first, _ = two_runs(s)
     s.cluster.compact(B0)
