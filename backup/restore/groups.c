@@ -31,10 +31,12 @@ static int by_group(const void *left, const void *right)
 
 /* An offset counts only as far as its own history has the restored records.  The group has read none
  * of a later leader epoch than its commit's, or than the partition's when it was saved. */
-static int64_t shared_offset(const struct krc_backup_part *part, const struct krc_committed *row,
-                             const struct krc_saved_topic *saved)
+static int64_t shared_offset(const struct krc_backup *b, const struct krc_backup_part *part,
+                             const struct krc_committed *row, const struct krc_saved_topic *saved)
 {
-    int64_t offset = krc_least(row->offset, part->current_until);
+    bool is_of_history = /* as a point's offsets are, whatever has happened since */
+        b->keeps_to_point && part->in_point != NULL && part->in_point->history == part->history;
+    int64_t offset = is_of_history ? row->offset : krc_least(row->offset, part->current_until);
     int32_t epoch = row->leader_epoch;
     if (epoch < 0 && (size_t)row->partition < saved->epoch_count)
         epoch = saved->epochs[row->partition];
@@ -71,7 +73,7 @@ static int add_offset(krc_restore *r, const struct krc_restore_topic *t,
                           "group %s is not restored in topic %s: its saved offsets may belong to "
                           "another history; set them with krc offsets reset",
                           row->group, t->name);
-    int64_t source = shared_offset(p->part, row, &t->saved);
+    int64_t source = shared_offset(&r->backup, p->part, row, &t->saved);
     if (source < p->part->expired_until)
         KRC_TRY(KRC_REPORT(r, GROUP_OFFSET, KRC_IN_TOPIC(t->name, .group = row->group),
                            "group %s has not read records of topic %s that have expired, and "

@@ -197,6 +197,18 @@ def test_an_archive_of_a_replay_is_continued_in_its_layout(s):
     s.check_restore("--point", "latest")
 
 
+def test_a_point_keeps_its_groups_after_a_truncation(s):
+    s.produce_everywhere()
+    s.cluster.commit(A0, 4)
+    s.back_up()
+    point, state = s.points()[-1]["id"], s.cluster.snapshot()
+    s.cluster.truncate(A0, 2)
+    s.cluster.commit(A0, 2)
+    assert "truncated" in s.back_up(status=3).stderr
+    assert "truncated" not in s.check_restore("--point", point, state=state).stderr
+    s.check_restore()
+
+
 def test_a_run_never_waits_for_a_topic_that_is_deleted_meanwhile(s):
     s.back_up()
     responses = 0
