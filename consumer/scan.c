@@ -80,6 +80,22 @@ static bool has_ended(const struct krc_scan *scan)
     return scan->assigned == 0 || krc_ended(scan->handle);
 }
 
+static int check_deletions(const struct krc_scan *scan, krc_error *failure)
+{
+    for (const struct krc_scan_range *r = scan->ranges; r < scan->ranges + scan->count; r++) {
+        const struct krc_assigned_partition *a =
+            r->state == RANGE_ASSIGNED ? krc_find_assigned(scan->handle, r->topic, r->partition)
+                                       : NULL;
+        if (a == NULL || a->state == KRC_ASSIGNED_DONE || a->topic == NULL ||
+            a->topic->error_code != KRC_KAFKA_UNKNOWN_TOPIC_OR_PARTITION)
+            continue;
+        int rc = krc_fail(failure, KRC_E_NOT_FOUND, "topic %s was deleted meanwhile", r->topic);
+        krc_error_at(failure, r->topic, r->partition, -1, -1);
+        return rc;
+    }
+    return KRC_OK;
+}
+
 /* As krc_poll, but 0 means that all ranges have ended. */
 static int await_batch(struct krc_scan *scan, krc_batch **batch, krc_error *failure)
 {
@@ -87,13 +103,15 @@ static int await_batch(struct krc_scan *scan, krc_batch **batch, krc_error *fail
         scan->timeout_ms != 0 ? scan->timeout_ms : scan->handle->config->api_timeout_ms;
     int64_t began_ms = krc_loop_now_ms(), left_ms = timeout_ms;
     while (!has_ended(scan)) {
-        int most_ms = scan->ops->idle != NULL ? IDLE_MS : INT32_MAX;
+        int most_ms = scan->ops->idle != NULL || scan->ops->expects_deletions ? IDLE_MS : INT32_MAX;
         int rc = krc_poll(scan->handle, timeout_ms < 0 ? most_ms : (int)krc_least(left_ms, most_ms),
                           batch);
         if (rc != 0)
             return krc_return(rc, krc_last_error(scan->handle), failure);
         if (scan->ops->idle != NULL)
             scan->ops->idle(scan->arg);
+        if (scan->ops->expects_deletions)
+            KRC_TRY(check_deletions(scan, failure));
         left_ms = timeout_ms - (krc_loop_now_ms() - began_ms);
         if (timeout_ms >= 0 && left_ms <= 0 && !has_ended(scan))
             return krc_fail(failure, KRC_E_TIMEOUT,

@@ -26,6 +26,8 @@ struct krc_scan_ops {
     void (*idle)(void *arg);
     /* Offsets without records to deliver, such as a marker.  It must leave the ranges alone. */
     int (*passed)(void *arg, void *owner, const struct krc_item *item, krc_error *error);
+    /* A range fails with KRC_E_NOT_FOUND as soon as the metadata lacks its topic. */
+    bool expects_deletions;
 };
 
 /* Set the first four; the rest begins as zero. */

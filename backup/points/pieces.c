@@ -127,7 +127,8 @@ static int observe_passed(void *arg, void *owner, const struct krc_item *item, k
 
 int krc_observer_read(struct krc_observer *o)
 {
-    static const struct krc_scan_ops ops = {.batch = observe_batch, .passed = observe_passed};
+    static const struct krc_scan_ops ops = {
+        .batch = observe_batch, .passed = observe_passed, .expects_deletions = true};
     struct krc_scan scan = {o->handle, &ops, .arg = o};
     const int64_t *ends = krc_ends_at(&o->evidence, o->evidence.looks - 1);
     int rc = KRC_OK;

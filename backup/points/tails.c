@@ -49,7 +49,7 @@ static int copy_tail_batch(void *arg, void *owner, krc_batch *batch,
 int krc_observer_copy_tails(const struct krc_observer *o, struct krc_saved_point *point,
                             size_t bytes)
 {
-    static const struct krc_scan_ops ops = {.batch = copy_tail_batch};
+    static const struct krc_scan_ops ops = {.batch = copy_tail_batch, .expects_deletions = true};
     struct tail_copying c = {&o->evidence, point, {o->handle, &ops, .arg = &c}, bytes};
     struct krc_offset_query *stable;
     bool may_have_any = false;

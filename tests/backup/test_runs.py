@@ -216,6 +216,7 @@ def test_a_run_never_waits_for_a_topic_that_is_deleted_meanwhile(s):
         responses += 1
         s.cluster.create("c")
         s.produce_everywhere()
+        s.cluster.produce(("c", 0), producer=7)  # a point has to read this
         words = s.backup_words("--timeout-ms", 600_000, *SHORT_PAUSES)
         done = s.trapped(words, responses, lambda: s.cluster.delete("c"))
         assert done.returncode in (0, 3), done
