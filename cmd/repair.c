@@ -35,6 +35,15 @@ static int configure_repair(struct repair *a, krc_options **options, krc_error *
     return KRC_OK;
 }
 
+static const char *last_words(const struct repair *a)
+{
+    if (!a->execute)
+        return "this is a plan; nothing changes without --execute";
+    return krc_findings_count_of(cmd_findings(), "file-missing") > 0
+               ? "the repair is not complete"
+               : "the repair is done, and backups can run again";
+}
+
 /* The library has made each failure a finding. */
 static int run_repair(void *arg)
 {
@@ -54,9 +63,7 @@ static int run_repair(void *arg)
     if (rc == 0)
         CMD_FIND(NOTE, KRC_NOWHERE, "%s needs no repair", a->archive);
     else if (krc_findings_count_of(cmd_findings(), "repair-step") > 0 && !cmd_has_failed())
-        CMD_FIND(NOTE, KRC_NOWHERE, "%s",
-                 a->execute ? "the repair is done, and backups can run again"
-                            : "this is a plan; nothing changes without --execute");
+        CMD_FIND(NOTE, KRC_NOWHERE, "%s", last_words(a));
     return CMD_DONE;
 }
 

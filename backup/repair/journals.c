@@ -169,11 +169,18 @@ static int set_store_aside(struct krc_repairing *r)
     return KRC_OK;
 }
 
-/* The repair has reported its losses, so the next run does not fail for them. */
+/* The repair has reported its losses, so the next run does not fail for them.  An open hole counts as a
+ * failure, after which a run looks for missing files even in a bucket. */
 static int tally_losses(struct krc_repairing *r, struct krc_run_record *record)
 {
     bool has_new = false;
     int rc = krc_run_record_read(record, r->storage, r->error);
+    if (rc > 0 && r->leaves_holes) {
+        has_new = true;
+        snprintf(
+            record->failure, sizeof record->failure,
+            "a repair has found records missing: repair again with the brokers (-b), and back up");
+    }
     for (size_t i = 0; rc > 0 && i < r->count; i++) {
         const struct krc_mended_partition *p = &r->partitions[i];
         if (!p->is_changed || p->is_left || p->count == 0)

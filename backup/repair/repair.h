@@ -53,6 +53,7 @@ struct krc_repairing {
     struct krc_findings findings;
     krc_error *error;
     int steps;
+    bool leaves_holes; /* for a repair that has the cluster */
 
     struct krc_storage *storage;
     struct krc_listing listing; /* before any change */

@@ -58,7 +58,9 @@ def test_a_damaged_file_gets_its_bytes_back_and_is_kept(s, how):
 def test_without_a_cluster_a_hole_stays_open_for_one(s):
     two_runs(s)
     flip(s.files("a-0/*")[0])
-    assert "-b" in krc("repair", s.archive, "--execute", status=3).stderr
+    done = krc("repair", s.archive, "--execute", status=3)
+    assert "-b" in done.stderr and "is not complete" in done.stderr
+    assert "repair again" in s.status(status=3)["failure"]
     s.restore(status=3)
     s.repair("--execute", status=0)
     s.check_restore()

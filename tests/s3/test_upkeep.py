@@ -64,6 +64,19 @@ def test_a_repair_keeps_what_it_replaces(cluster, prefix):
     assert sorted(values(cluster, "remended")) == sorted(values(cluster, "mended"))
 
 
+def test_a_backup_fails_while_a_repair_has_left_a_hole(cluster, prefix):
+    nights(cluster, "holed", prefix, 1)
+    cluster.helper("send", "holed", 0, 10, 60000, 100)
+    back_up(cluster, "holed", prefix)
+    prefix.call("delete_object", max(name for name in segments(prefix) if "holed-0/" in name))
+    krc("repair", prefix, "--execute", status=3)
+    backup = "backup", "-b", cluster.bootstrap, "-t", "holed", "--to", prefix
+    assert b"krc repair" in krc(*backup, status=3).stderr
+    krc("repair", prefix, "-b", cluster.bootstrap, "--execute")
+    krc(*backup)
+    krc("status", prefix)
+
+
 def test_a_cold_object_is_neither_damaged_nor_the_end_of_a_check(cluster, proxy, prefix):
     nights(cluster, "frozen", prefix, 3)
     cold, second, *_ = segments(prefix)
