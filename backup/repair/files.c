@@ -194,6 +194,18 @@ static int mend_unlisted_files(struct history_walk *w, size_t *index)
     return adopt(w, &bounds, bounds.offsets.to);
 }
 
+/* Whether the repair itself would first publish this upload of a killed backup: 1 or 0. */
+static int awaits_publishing(struct krc_repairing *r, const struct krc_stored_file *row)
+{
+    struct krc_listing staged = {KRC_LIST_STAGED, .prefix = row->name};
+    if (r->executes || !krc_repair_has_journals(r) || row->is_finished)
+        return 0;
+    int rc = krc_storage_list(r->storage, &staged, r->error);
+    bool is_staged = staged.count > 0;
+    krc_listing_free(&staged);
+    return rc < 0 ? rc : is_staged;
+}
+
 static int mend_listed_file(struct history_walk *w, size_t index, struct file_check check)
 {
     const struct krc_manifest_history *listed = w->h->listed;
@@ -203,9 +215,8 @@ static int mend_listed_file(struct history_walk *w, size_t index, struct file_ch
     (void)next_name(w, row->first_offset + 1, &(int64_t){0});
     if (krc_file_has_expired(listed, file) && check.bytes < 0)
         return KRC_OK;
-    bool is_pending = /* a point comes after its files are published */
-        !w->r->executes && krc_repair_has_journals(w->r) && !row->is_finished && check.bytes < 0 &&
-        w->h->points.needs <= row->first_offset;
+    int is_pending = check.bytes < 0 ? awaits_publishing(w->r, row) : 0;
+    KRC_TRY(is_pending);
     bool is_longer = check.is_intact && check.bytes > row->bytes;
     w->h->has_grown = is_longer && !krc_repair_has_journals(w->r) && !row->is_finished;
     if (is_longer && !w->h->has_grown)
@@ -215,6 +226,7 @@ static int mend_listed_file(struct history_walk *w, size_t index, struct file_ch
     if (check.bytes >= 0)
         KRC_TRY(krc_repair_set_aside(w->r, row->name, "it is damaged"));
     KRC_TRY(krc_bounds_of_file(listed, index, &hole.offsets, w->r->error));
+    KRC_TRY(set_unknown_files_aside(w, hole.offsets.to)); /* their names may be needed */
     return krc_fill_hole(w->r, hole);
 }
 

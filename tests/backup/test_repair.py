@@ -1,5 +1,6 @@
 """Single damages, and what krc repair makes of them."""
 
+import re
 import shutil
 import time
 
@@ -102,13 +103,40 @@ def test_a_copy_of_a_segment_with_another_extension_is_no_file_of_the_backup(s):
     krc("verify", "-d", s.archive, status=0)
 
 
-def test_a_plan_does_not_take_a_lost_file_for_one_that_is_not_published_yet(s):
+@pytest.mark.parametrize("has_point", [False, True])
+def test_a_plan_does_not_take_a_lost_file_for_one_that_is_not_published_yet(s, has_point):
     s.back_up()
     s.files("_krc/commits/a-0/*/*")[0].unlink()
     s.files("a-0/*")[0].unlink()
+    if not has_point:
+        shutil.rmtree(s.archive / "_krc/points")
     s.cluster.trim(A0, 2)
     for execute in (), ("--execute",):
         assert "offsets 0 to 1 of a-0 are gone" in s.repair(*execute, status=3).stderr
+
+
+def test_a_file_that_is_not_published_yet_needs_no_repair(s):
+    s.back_up()
+    published, uploaded = s.files("_krc/commits/a-0/*/*")
+    published.unlink()
+    (path,) = s.files("a-0/*")
+    upload = re.search(r'"upload":"(\w+)"', uploaded.read_text())[1]
+    path.rename(s.archive / f"a-0+{path.name}~{upload}.tmp")
+    s.cluster.trim(A0, 2)
+    for execute in (), ("--execute",):
+        assert "needs no repair" in s.repair(*execute, status=0).stderr
+    assert path.exists()
+
+
+def test_the_commit_of_an_earlier_repair_is_lost(s):
+    s.cluster.produce(A0)
+    s.back_up()
+    s.cluster.trim(A0, 2)
+    flip(s.files("a-0/*")[0])
+    s.repair("--execute", status=3)
+    s.files("_krc/commits/a-0/*/*")[0].unlink()
+    assert "read offsets 2 to 2 of a-0" in s.repair("--execute", status=3).stderr
+    check_goes_on(s)
 
 
 def test_a_log_that_compaction_has_changed_is_saved_anew(s):
