@@ -311,7 +311,7 @@ static int mend_history_end(struct history_walk *w, bool gives_up_store)
     struct history_walk ahead = *w;
     bool has_orphans = next_name(&ahead, INT64_MAX, &(int64_t){0}) != NULL;
     const struct krc_unlisted_bounds bounds = {
-        .offsets = range, .records_end = range.to, .records = -1};
+        .offsets = range, .records_end = INT64_MAX, .records = -1};
     return has_orphans || range.from < range.to || h->listed == NULL ? adopt(w, &bounds, INT64_MAX)
                                                                      : KRC_OK;
 }

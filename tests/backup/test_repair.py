@@ -219,6 +219,18 @@ def test_a_file_that_is_gone_with_its_commits_is_missed(s):
     s.check_restore()
 
 
+def test_a_file_that_is_gone_after_the_last_point_is_missed(s):
+    for _ in range(4):
+        s.produce_everywhere()
+        s.back_up()
+    for path in [*s.files("_krc/points/*/*")[:3], s.files("a-0/*")[2]]:
+        path.unlink()
+    shutil.rmtree(s.archive / "_krc/commits/a-0")
+    assert "offsets 6 to 7 of a-0" in s.repair(status=3).stderr
+    done = krc("repair", s.archive, "--execute", status=3)
+    assert "offsets 6 to 7" in done.stderr
+
+
 def test_one_emptied_commit_blocks_no_other_topic(s):
     two_runs(s)
     s.files("_krc/commits/a-0/*/*")[0].write_bytes(b"")
