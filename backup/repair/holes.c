@@ -61,9 +61,10 @@ static int take_reread_files(struct krc_repairing *r, struct krc_mended_history 
 
 static bool is_same_file(const struct krc_hole *hole, const struct krc_second_reading *x)
 {
+    if (hole->file == NULL || x->history->file_count != 1)
+        return false;
     const struct krc_stored_file *now = &x->history->files->row;
-    return hole->file != NULL && x->history->file_count == 1 && hole->file->row.checksum.is_known &&
-           now->bytes == hole->file->row.bytes &&
+    return hole->file->row.checksum.is_known && now->bytes == hole->file->row.bytes &&
            now->checksum.value == hole->file->row.checksum.value;
 }
 
