@@ -92,11 +92,25 @@ static struct krc_commit_object commit_of(const struct branch *b)
     return krc_no_commit(b->descent->m->storage, b->history->topic, b->history->partition);
 }
 
+/* A repair describes all files anew, so the parts of a commit before that may not fit into its span. */
+static bool is_superseded(const struct branch *b, const struct krc_commit_object *c)
+{
+    for (size_t i = 0; c->number < b->span.last_commit && i < c->summary.count; i++) {
+        const struct krc_file_span *part = &c->summary.spans[i];
+        if (part->history == b->span.history && part->from < b->span.from &&
+            part->to > b->span.from)
+            return true;
+    }
+    return false;
+}
+
 /* If its last commit is gone, any earlier one has the part before itself. */
 static int open_span(const struct branch *b, struct krc_commit_object *c, krc_error *error)
 {
     struct krc_file_span rest = b->span;
     KRC_TRY(krc_commit_read(c, b->span.last_commit, error));
+    if (is_superseded(b, c))
+        return add_stand_in(b, rest, KRC_ARCHIVED_UNLISTED, error);
     KRC_TRY(add_earlier_spans(b, c, &rest, error));
     if (c->published == c->number)
         KRC_TRY(add_own_files(b, c, &rest, error));

@@ -139,6 +139,24 @@ def test_the_commit_of_an_earlier_repair_is_lost(s):
     check_goes_on(s)
 
 
+def test_a_commit_that_a_repair_has_replaced_hides_no_file(s):
+    for _ in range(4):
+        s.back_up()
+        s.produce_everywhere()
+    s.files("a-0/*")[0].unlink()
+    s.cluster.trim(A0, 2)
+    s.repair("--execute", status=3)
+    of_repair = s.files("_krc/commits/a-0/*/*")[0]
+    s.back_up()
+    of_repair.unlink()
+    files = s.files("a-0/*")
+    krc("verify", "-d", s.archive, status=3)
+    s.restore(status=3)
+    krc("repair", s.archive, "--execute", status=0)
+    assert s.files("a-0/*") == files
+    check_goes_on(s)
+
+
 def test_a_log_that_compaction_has_changed_is_saved_anew(s):
     first, _ = two_runs(s)
     s.cluster.compact(B0)
