@@ -19,6 +19,7 @@ PRIVATE = {
     "test_header.py::test_parameters",
     "test_header.py::test_results",
     "test_header.py::test_python_has_all_of_the_admin_header",
+    "test_header.py::test_python_has_all_options",
 }
 test = None
 

@@ -24,6 +24,8 @@ C_TESTS   := $(foreach test,$(call chosen,c,$(API_TESTS)),$(if $(call private_he
 C_BIN     := $(C_TESTS:%.c=$(BUILD)/%)
 BROKERS   := $(BUILD)/tests/cli/hostile $(BUILD)/tests/fault/cluster
 EXAMPLES  := $(patsubst %,$(BUILD)/%,$(basename $(wildcard examples/*.c examples/*.cc)))
+JOBS      := $(patsubst %.c,$(BUILD)/%,$(wildcard tests/unit/python/jobs.c))
+LIVES     := $(patsubst %.c,$(BUILD)/%,$(wildcard tests/backup/cluster.c))
 CONSUMERS := $(if $(wildcard tests/s3/consumer.c),$(BUILD)/tests/s3/consumer $(BUILD)/tests/s3/plain_consumer)
 
 $(BUILD)/%.o: %.c
@@ -46,9 +48,9 @@ $(BUILD)/own.a: $(OWN_OBJ)
 	@rm -f $@ && $(AR) rcs $@ $^
 	@objcopy $$(nm -DP --defined-only $(TODAY)/libkrc.so | sed 's/ .*//; s/^/-L/') $@
 
-$(C_BIN) $(BROKERS) $(EXAMPLES): %: %.o $(BUILD)/own.a
+$(C_BIN) $(BROKERS) $(EXAMPLES) $(JOBS) $(LIVES): %: %.o $(BUILD)/own.a
 	@$(CXX) $< $(TODAYS) $(BUILD)/own.a -Wl,--wrap=_mark_point $(WRAP) -o $@ $(LIBS)
-$(BUILD)/tests/fault/cluster: WRAP := -Wl,--wrap=_ck_assert_failed
+$(BUILD)/tests/fault/cluster $(LIVES): WRAP := -Wl,--wrap=_ck_assert_failed
 
 $(CONSUMERS): tests/s3/consumer.c $(TODAY)/libkrc.a
 	@mkdir -p $(@D)
@@ -62,7 +64,14 @@ PYTHON   := $(call chosen,python,$(filter-out %/test_cluster.py,$(wildcard tests
 TYPED    := $(call chosen,examples,$(wildcard examples/*.py))
 FORMATS  := $(call chosen,formats,$(wildcard tests/formats/test_*.py))
 BUCKETS  := $(call chosen,s3,$(wildcard tests/s3/test_*.py))
+BACKUPS  := $(call chosen,backups,$(filter-out %/test_life.py,$(wildcard tests/backup/test_*.py)))
 ALONE    := tests/cli/stop.sh
+
+# A scenario with real brokers is chosen, and its differences are listed, by its file.
+file_of   = tests/kafka/$(subst -,_,$(patsubst online,broker,$(1:ledger=ledger/scenario))).py
+NAMED     := $(shell sed -n '/^SCENARIOS = /,/^}/s/^ *"\([a-z-]*\)":.*/\1/p' tests/kafka/check.py)
+SCENARIOS := $(strip $(foreach name,$(filter-out static versions,$(NAMED)), \
+                 $(if $(call chosen,brokers,$(call file_of,$(name))),$(name))))
 
 export HARNESS BUILD
 export KRC      := $(BUILD)/krc
@@ -76,6 +85,7 @@ export AWS_ENDPOINT_URL := http://127.0.0.1:0
 # $(call judged,FILES,COMMAND)
 judged = $(if $(strip $1),"python3 $(HARNESS)/judge.py $(RELEASE) . '$(strip $2)' $1")
 script = $(call judged,$1,EXAMPLES=$(BUILD)/examples sh $1)
+scenario = $(call judged,$(call file_of,$1),BROKERS=build/brokers python3 $(HARNESS)/scenario.py $1)
 JUDGES := build/judges/bin/python -m pytest -q -p no:cacheprovider -p go_on
 IN_FORMATS := CLASSPATH=build/judges:build/brokers/parquet/libs/\*
 IN_BUCKETS := BROKERS=build/brokers MINIO=build/minio/bin/minio WEED=build/seaweedfs/bin/weed \
@@ -85,12 +95,15 @@ IN_BUCKETS := BROKERS=build/brokers MINIO=build/minio/bin/minio WEED=build/seawe
 .DELETE_ON_ERROR:
 .PHONY: check
 check: $(C_BIN) $(if $(strip $(SCRIPTS)),$(BROKERS)) $(if $(filter %/check.sh,$(SCRIPTS)),$(EXAMPLES)) \
-       $(if $(BUCKETS),$(CONSUMERS))
+       $(if $(BUCKETS),$(CONSUMERS)) $(if $(PYTHON),$(JOBS) $(BROKERS)) $(if $(BACKUPS),$(LIVES)) \
+       $(if $(SCENARIOS),$(EXAMPLES))
 	@$(HARNESS)/../../scripts/tally -j $(RELEASE) \
 	    $(call judged,$(BUCKETS),$(IN_BUCKETS) $(JUDGES) $(BUCKETS)) \
 	    $(call judged,$(FORMATS),$(IN_FORMATS) $(JUDGES) $(FORMATS)) \
 	    $(call judged,$(PYTHON),pytest-3 -p go_on $(PYTHON)) \
+	    $(call judged,$(BACKUPS),pytest-3 -p go_on $(BACKUPS)) \
 	    $(foreach test,$(C_TESTS),$(call judged,$(test),$(BUILD)/$(test:.c=))) \
 	    $(foreach test,$(filter-out $(ALONE),$(SCRIPTS)),$(call script,$(test))) \
 	    $(call judged,$(TYPED),mypy --strict --cache-dir $(BUILD)/mypy $(TYPED)) \
-	    $(foreach test,$(filter $(ALONE),$(SCRIPTS)),-- $(call script,$(test)))
+	    $(foreach test,$(filter $(ALONE),$(SCRIPTS)),-- $(call script,$(test))) \
+	    $(foreach name,$(SCENARIOS),-- $(call scenario,$(name)))
