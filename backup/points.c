@@ -2,7 +2,7 @@
  * krc_list_points.  It needs the manifest only to tell an archive without points from a wrong path.
  */
 #include "backup/selection.h"
-#include "backup/points/shelf.h"
+#include "backup/points/catalog.h"
 #include "archive/load.h"
 #include "base/findings/findings.h"
 #include "base/vec.h"

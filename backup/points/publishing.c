@@ -65,7 +65,7 @@ static void shorten_log(struct krc_recorder *r, struct krc_point_log *log)
 {
     const struct krc_durable report = krc_recorder_report_of(r, log);
     const struct krc_point_log *then =
-        krc_point_find_log(&r->shelf.newest, log->topic, log->partition);
+        krc_point_find_log(&r->catalog.newest, log->topic, log->partition);
     krc_buffer_free(&log->tail);
     log->is_unseen = true;
     log->later_count = 0;
@@ -174,7 +174,7 @@ static bool is_saved_anew(const struct krc_recorder *r, const struct krc_point_l
                           const struct krc_log_since *since)
 {
     const struct krc_point_log *then =
-        krc_point_find_log(&r->shelf.newest, log->topic, log->partition);
+        krc_point_find_log(&r->catalog.newest, log->topic, log->partition);
     return then != NULL && then->history > 0 && then->history < log->history &&
            since->saved.kept_from <= log->start;
 }
@@ -194,7 +194,7 @@ static void warn_of_tombstones(const struct krc_recorder *r, const struct krc_po
 static void warn_of_dropped_topics(const struct krc_recorder *r,
                                    const struct krc_saved_point *point)
 {
-    const struct krc_saved_point *last = &r->shelf.newest;
+    const struct krc_saved_point *last = &r->catalog.newest;
     for (const struct krc_point_log *log = last->logs; log < last->logs + last->log_count; log++)
         if (log->partition == 0 && krc_point_find_log(point, log->topic, 0) == NULL &&
             krc_point_doubt_of(point, log->topic) == NULL)
@@ -212,7 +212,7 @@ static int complete_point(struct krc_recorder *r, struct krc_waiting_point *w, k
 {
     krc *handle;
     KRC_TRY(krc_recorder_open_storage(r, error));
-    KRC_TRY(krc_shelf_look(&r->shelf, r->storage, error));
+    KRC_TRY(krc_catalog_look(&r->catalog, r->storage, error));
     KRC_TRY(shorten_stuck_logs(r, w, error));
     KRC_TRY(check_saved_records(r, w, error));
     if (r->options.follows)
@@ -237,17 +237,17 @@ static int publish_point(struct krc_recorder *r, struct krc_waiting_point *w, kr
     }
     for (struct krc_point_log *log = point->logs; log < point->logs + point->log_count; log++)
         if (!is_saved_anew(r, log, &w->since[log - point->logs]) &&
-            krc_point_check_tombstones(point, log, &r->shelf.newest, krc_now_ms()))
+            krc_point_check_tombstones(point, log, &r->catalog.newest, krc_now_ms()))
             warn_of_tombstones(r, log);
     if (r->means.narrows)
         warn_of_dropped_topics(r, point);
-    KRC_TRY(krc_shelf_add(&r->shelf, r->storage, point, error));
+    KRC_TRY(krc_catalog_add(&r->catalog, r->storage, point, error));
     if (!is_proven)
         return KRC_POINT_UNPROVEN;
     r->keeps_proven_ms = krc_proven_lasts_until(r, w);
     krc_stats_set_point(r->options.stats, point->time_ms);
     if (r->options.has_proven != NULL)
-        r->options.has_proven(r->options.arg, r->shelf.newest_id, point->time_ms);
+        r->options.has_proven(r->options.arg, r->catalog.newest_id, point->time_ms);
     return KRC_POINT_PROVEN;
 }
 
@@ -310,7 +310,7 @@ int krc_recorder_admit_lack(struct krc_recorder *r, int64_t since_ms, const krc_
                             krc_error *error)
 {
     if (krc_recorder_open_storage(r, error) < 0 ||
-        krc_shelf_outdate(&r->shelf, r->storage, since_ms, why->message, error) < 0)
+        krc_catalog_outdate(&r->catalog, r->storage, since_ms, why->message, error) < 0)
         return krc_recorder_close_after(r, "record the lack of", error);
     return KRC_OK;
 }

@@ -11,7 +11,7 @@
 #include "backup/points/census.h"
 #include "backup/points/journals.h"
 #include "backup/points/recorder.h"
-#include "backup/points/shelf.h"
+#include "backup/points/catalog.h"
 #include "backup/points/spoilage.h"
 #include "backup/points/take.h"
 
@@ -36,7 +36,7 @@ struct krc_recorder {
     int64_t prefers_proven_ms, keeps_proven_ms; /* by the last that waits; that is published */
     struct krc_waiting_point waiting[KRC_WAITING_MAX];
     size_t count;
-    struct krc_point_shelf shelf;
+    struct krc_point_catalog catalog;
     struct krc_topic_census census;
     struct krc_watched_journals journals;
 

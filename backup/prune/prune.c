@@ -2,7 +2,7 @@
  * krc_prune: plans, records the expiry, and only then deletes (tests/models/spin/prune.pml).
  */
 #include "backup/selection.h"
-#include "backup/points/shelf.h"
+#include "backup/points/catalog.h"
 #include "backup/prune/plan.h"
 #include "backup/prune/rows.h"
 #include "backup/prune/sweep.h"

@@ -4,7 +4,7 @@
  */
 #include "backup/prune/retention.h"
 
-#include "backup/points/shelf.h"
+#include "backup/points/catalog.h"
 #include "base/bytes.h"
 #include "base/topic_partition.h"
 #include "base/vec.h"

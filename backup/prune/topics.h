@@ -5,7 +5,7 @@
 #ifndef KRC_BACKUP_PRUNE_TOPICS_H
 #define KRC_BACKUP_PRUNE_TOPICS_H
 
-#include "backup/points/shelf.h"
+#include "backup/points/catalog.h"
 #include "backup/restore/saved.h"
 #include "archive/manifest.h"
 

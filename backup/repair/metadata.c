@@ -9,7 +9,7 @@
 #include "archive/witness.h"
 #include "backup/points/point.h"
 #include "backup/repair/changes.h"
-#include "backup/repair/screen.h"
+#include "backup/repair/filtered_storage.h"
 #include "backup/restore/saved.h"
 #include "backup/run/layout.h"
 #include "base/bytes.h"
@@ -171,13 +171,13 @@ static int is_store_damaged(const struct krc_repairing *r)
     return rc == 1 && (version <= LAST_VERSION || version > PLAUSIBLE_VERSIONS);
 }
 
-static int load_screened_manifest(struct krc_repairing *r, const char *store)
+static int load_filtered_manifest(struct krc_repairing *r, const char *store)
 {
     static const struct krc_manifest_scope all = {
         {0, INT64_MAX}, .until_ms = INT64_MAX, .has_expired = true};
-    struct krc_storage *screen = NULL;
-    KRC_TRY(krc_screen_open(&screen, r->storage, &r->damaged, r->error));
-    int rc = krc_manifest_open_in(&r->manifest, screen, store, r->config, &all, r->error);
+    struct krc_storage *filtered = NULL;
+    KRC_TRY(krc_filtered_storage_open(&filtered, r->storage, &r->damaged, r->error));
+    int rc = krc_manifest_open_in(&r->manifest, filtered, store, r->config, &all, r->error);
     if (rc == KRC_E_STORE && store == NULL && !has_name_below(r, KRC_COMMITS) &&
         is_store_damaged(r))
         return KRC_OK;
@@ -269,7 +269,7 @@ int krc_repair_load(struct krc_repairing *r)
     store = store != NULL && *store != '\0' ? store : NULL;
     KRC_TRY(check_is_backup(r, store));
     KRC_TRY(find_damaged_objects(r));
-    KRC_TRY(load_screened_manifest(r, store));
+    KRC_TRY(load_filtered_manifest(r, store));
     KRC_TRY(krc_store_open_in_memory(&r->store, r->storage->location, r->error));
     if (r->manifest != NULL)
         KRC_TRY(check_is_repairable(r));

@@ -3,7 +3,7 @@
  */
 #include <stdio.h>
 
-#include "backup/points/shelf.h"
+#include "backup/points/catalog.h"
 #include "backup/repair/changes.h"
 #include "backup/restore/saved.h"
 #include "base/bytes.h"

@@ -5,7 +5,7 @@
  */
 #include "backup/restore/agreement.h"
 
-#include "backup/points/shelf.h"
+#include "backup/points/catalog.h"
 #include "backup/restore/at_point.h"
 #include "backup/restore/cursor.h"
 

@@ -3,7 +3,7 @@
  */
 #include "backup/restore/at_point.h"
 
-#include "backup/points/shelf.h"
+#include "backup/points/catalog.h"
 #include "backup/restore/archived.h"
 #include "base/bytes.h"
 

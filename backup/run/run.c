@@ -7,7 +7,7 @@
 #include <time.h>
 
 #include "backup/back_up.h"
-#include "backup/run/steward.h"
+#include "backup/run/maintenance.h"
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "consumer/config/config.h"
@@ -20,7 +20,7 @@ struct backup_run {
     krc_replay_options replay;
     struct krc_coverage coverage;
     struct krc_backup_outcome outcome;
-    struct krc_steward steward;
+    struct krc_maintenance maintenance;
     struct krc_covered_partitions covered;
     int64_t earlier_records, records; /* of the rounds before; of this one */
     bool has_failure;                 /* of this round, among the findings */
@@ -58,12 +58,12 @@ static void note_round_failure(void *arg, const krc_error *error)
 
 static void note_archive(void *arg)
 {
-    ((struct backup_run *)arg)->steward.is_archive = true;
+    ((struct backup_run *)arg)->maintenance.is_archive = true;
 }
 
 static void note_proven_point(void *arg, int64_t id, int64_t time_ms)
 {
-    krc_steward_confirm(&((struct backup_run *)arg)->steward, id, time_ms);
+    krc_maintenance_confirm(&((struct backup_run *)arg)->maintenance, id, time_ms);
 }
 
 static void note_purged_topic(void *arg, const char *topic)
@@ -141,7 +141,7 @@ static void run_rounds(struct backup_run *run)
 
 static void choose_compression(struct backup_run *run)
 {
-    const struct krc_archive_layout *layout = &run->steward.layout;
+    const struct krc_archive_layout *layout = &run->maintenance.layout;
     const char *asked = krc_option_text(run->options, KRC_OPTION_COMPRESS);
     bool compresses = asked == NULL || strcmp(asked, "zstd") == 0;
     if (layout->exists && asked != NULL && compresses != layout->is_compressed)
@@ -156,7 +156,7 @@ static void choose_compression(struct backup_run *run)
 /* A file of properties may be that of an application, with its group and its reset policy. */
 static int adopt_layout(struct backup_run *run, krc_error *error)
 {
-    const struct krc_archive_layout *layout = &run->steward.layout;
+    const struct krc_archive_layout *layout = &run->maintenance.layout;
     char period[24];
     if (!layout->exists && run->config->store_file[0] != '\0')
         return krc_fail(error, KRC_E_INVALID,
@@ -195,15 +195,15 @@ static int configure_backup(struct backup_run *run, krc_error *error)
 static int back_up_cluster(struct backup_run *run, krc_error *error)
 {
     KRC_TRY(configure_backup(run, error));
-    KRC_TRY(krc_steward_open(&run->steward, error));
+    KRC_TRY(krc_maintenance_open(&run->maintenance, error));
     KRC_TRY(adopt_layout(run, error));
     KRC_TRY(krc_coverage_list(&run->coverage, run->config, &run->covered, error));
     KRC_TRY(krc_coverage_check(&run->coverage, &run->covered, run->replay.follow,
                                run->outcome.findings, error));
     krc_outcome_settle(&run->outcome);
-    KRC_TRY(krc_steward_start(&run->steward, error));
+    KRC_TRY(krc_maintenance_start(&run->maintenance, error));
     run_rounds(run);
-    if (run->replay.follow || run->steward.point > 0 ||
+    if (run->replay.follow || run->maintenance.point > 0 ||
         !krc_is_interrupted(&run->config->interrupt))
         return KRC_OK;
     krc_outcome_retake(&run->outcome, &run->covered, &run->covered);
@@ -214,15 +214,15 @@ static void summarise_run(const struct backup_run *run)
 {
     long long records = run->earlier_records + run->records;
     size_t topics = run->covered.topic_count;
-    if (run->steward.point > 0 && run->replay.follow)
+    if (run->maintenance.point > 0 && run->replay.follow)
         krc_tell(run->outcome.findings, KRC_FOUND_NOTE, KRC_NOWHERE,
                  "stopped; the last consistent restore point is %lld",
-                 (long long)run->steward.point);
-    else if (run->steward.point > 0)
+                 (long long)run->maintenance.point);
+    else if (run->maintenance.point > 0)
         krc_tell(run->outcome.findings, KRC_FOUND_NOTE, KRC_NOWHERE,
                  "saved %lld new record%s of %zu topic%s; restore point %lld is consistent",
                  records, records == 1 ? "" : "s", topics, topics == 1 ? "" : "s",
-                 (long long)run->steward.point);
+                 (long long)run->maintenance.point);
 }
 
 static int check_backup_call(const krc_config *config, const char *archive,
@@ -253,7 +253,7 @@ static int run_to_verdict(struct backup_run *run, krc_error *error)
     if (back_up_cluster(run, &why) < 0)
         krc_findings_add_error(run->outcome.findings, &why);
     summarise_run(run);
-    krc_steward_finish(&run->steward, run->replay.join);
+    krc_maintenance_finish(&run->maintenance, run->replay.join);
     return krc_outcome_judge(&run->outcome, INT64_MAX, error);
 }
 
@@ -270,16 +270,16 @@ int krc_run_backup(const krc_config *config, const char *archive, const krc_opti
                    .join = krc_option_number(options, KRC_OPTION_JOIN), .wants = wants_partition,
                    .arg = &run, .progress = pass_progress, .result = count_result,
                    .failure = note_round_failure}};
-    run.steward = (struct krc_steward){archive, run.config, &run.outcome,
-                                       krc_option_number(options, KRC_OPTION_KEEP_MS),
-                                       .follows = run.replay.follow};
+    run.maintenance = (struct krc_maintenance){archive, run.config, &run.outcome,
+                                               krc_option_number(options, KRC_OPTION_KEEP_MS),
+                                               .follows = run.replay.follow};
     int covers = krc_coverage_open(&run.coverage, config, options, &why);
     int rc = krc_outcome_open(&run.outcome, config->findings, !run.replay.follow, &why);
     if (covers < 0 || rc < 0 || run.config == NULL)
         rc = why.code < 0 ? why.code : krc_fail_nomem(&why, sizeof *config);
     else
         rc = run_to_verdict(&run, &why);
-    krc_steward_close(&run.steward);
+    krc_maintenance_close(&run.maintenance);
     krc_covered_free(&run.covered);
     krc_outcome_close(&run.outcome);
     krc_coverage_close(&run.coverage);

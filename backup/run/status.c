@@ -5,7 +5,7 @@
 #include <stdio.h>
 
 #include "admin/options.h"
-#include "backup/points/shelf.h"
+#include "backup/points/catalog.h"
 #include "backup/run/layout.h"
 #include "backup/run/record.h"
 #include "base/clock.h"

@@ -6,7 +6,7 @@
 #include <stdio.h>
 
 #include "archive/load.h"
-#include "backup/points/shelf.h"
+#include "backup/points/catalog.h"
 #include "base/bytes.h"
 #include "base/vec.h"
 

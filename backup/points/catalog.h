@@ -2,8 +2,8 @@
  * The points of an archive: finding, adding and removing them.  Finding one takes two listings, however
  * many there are.  Several writers may add points at once.
  */
-#ifndef KRC_BACKUP_POINTS_SHELF_H
-#define KRC_BACKUP_POINTS_SHELF_H
+#ifndef KRC_BACKUP_POINTS_CATALOG_H
+#define KRC_BACKUP_POINTS_CATALOG_H
 
 #include "backup/points/point.h"
 
@@ -53,30 +53,30 @@ int krc_points_expire(struct krc_storage *storage, int64_t before_ms, bool remov
 enum { KRC_RECENT_POINTS = 120, KRC_KEPT_POINT_MS = 10 * 60 * 1000 };
 
 /* One writer's view.  It begins as zero. */
-struct krc_point_shelf {
+struct krc_point_catalog {
     int64_t trusted_until_ms; /* that the next three are still in the archive */
     int64_t newest_id, marked_id;
     struct krc_saved_point newest; /* empty if it is damaged */
     size_t added;
-    struct krc_shelved_point {
+    struct krc_added_point {
         int64_t id;
         bool is_proven;
     } recent[KRC_RECENT_POINTS], kept; /* a ring; the last one that has left it, and stays */
 };
 
 /* Reads `newest` at the first call, and then every KRC_RECHECK_MS. */
-int krc_shelf_look(struct krc_point_shelf *shelf, struct krc_storage *storage,
-                   krc_error *error) KRC_MUST_USE;
+int krc_catalog_look(struct krc_point_catalog *catalog, struct krc_storage *storage,
+                     krc_error *error) KRC_MUST_USE;
 
 /* 1: it has its id, and is durable; 0: the archive's newest point is the same, or further on. */
-int krc_shelf_add(struct krc_point_shelf *shelf, struct krc_storage *storage,
-                  struct krc_saved_point *point, krc_error *error) KRC_MUST_USE;
+int krc_catalog_add(struct krc_point_catalog *catalog, struct krc_storage *storage,
+                    struct krc_saved_point *point, krc_error *error) KRC_MUST_USE;
 
-/* Marks the newest point as outdated, if it is from before this time, until the next krc_shelf_add.
+/* Marks the newest point as outdated, if it is from before this time, until the next krc_catalog_add.
  * An archive without points gets the mark, too. */
-int krc_shelf_outdate(struct krc_point_shelf *shelf, struct krc_storage *storage, int64_t before_ms,
-                      const char *why, krc_error *error) KRC_MUST_USE;
+int krc_catalog_outdate(struct krc_point_catalog *catalog, struct krc_storage *storage,
+                        int64_t before_ms, const char *why, krc_error *error) KRC_MUST_USE;
 
-void krc_shelf_free(struct krc_point_shelf *shelf);
+void krc_catalog_free(struct krc_point_catalog *catalog);
 
 #endif

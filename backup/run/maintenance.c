@@ -1,8 +1,8 @@
 /*
  * Only one thread at a time uses the record and the storage: the caller's, except between
- * krc_steward_start and krc_steward_finish.
+ * krc_maintenance_start and krc_maintenance_finish.
  */
-#include "backup/run/steward.h"
+#include "backup/run/maintenance.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -10,7 +10,7 @@
 #include <time.h>
 
 #include "archive/commit.h"
-#include "backup/points/shelf.h"
+#include "backup/points/catalog.h"
 #include "backup/run/roll_call.h"
 #include "base/bytes.h"
 #include "base/clock.h"
@@ -19,7 +19,7 @@
 #include "consumer/config/config.h"
 
 enum {
-    STEWARD_NAP_MS = 20,
+    MAINTENANCE_NAP_MS = 20,
     LAST_RECORD_MS = 10000, /* after an interrupt */
     HOUR_IN_MS = 60 * 60 * 1000,
     DAY_IN_MS = 24 * HOUR_IN_MS,
@@ -29,13 +29,13 @@ enum {
 
 static bool is_record_late(void *arg)
 {
-    struct krc_steward *s = arg;
+    struct krc_maintenance *s = arg;
     if (s->interrupted_ms == 0 && krc_is_interrupted(&s->given->interrupt))
         s->interrupted_ms = krc_monotonic_ms();
     return s->interrupted_ms != 0 && krc_monotonic_ms() - s->interrupted_ms > LAST_RECORD_MS;
 }
 
-static int open_steward_storage(struct krc_steward *s, krc_error *error)
+static int open_maintenance_storage(struct krc_maintenance *s, krc_error *error)
 {
     if (s->storage != NULL)
         return KRC_OK;
@@ -48,13 +48,13 @@ static int open_steward_storage(struct krc_steward *s, krc_error *error)
 }
 
 /* A storage is of no use after a timeout. */
-static int write_run_record(struct krc_steward *s, krc_error *error)
+static int write_run_record(struct krc_maintenance *s, krc_error *error)
 {
     if (s->point > 0) {
         s->record.point = s->point;
         s->record.confirmed_ms = s->confirmed_ms;
     }
-    KRC_TRY(open_steward_storage(s, error));
+    KRC_TRY(open_maintenance_storage(s, error));
     int rc = krc_run_record_write(&s->record, s->storage, error);
     if (rc < 0) {
         krc_storage_close(s->storage);
@@ -63,7 +63,7 @@ static int write_run_record(struct krc_steward *s, krc_error *error)
     return rc;
 }
 
-int krc_steward_open(struct krc_steward *s, krc_error *error)
+int krc_maintenance_open(struct krc_maintenance *s, krc_error *error)
 {
     struct stat status;
     if ((s->config = krc_config_copy(s->given)) == NULL)
@@ -73,7 +73,7 @@ int krc_steward_open(struct krc_steward *s, krc_error *error)
     int rc = krc_location_has(s->archive, KRC_HAS_PATHS)
                  ? krc_path_status(s->archive, &status, error)
                  : 1;
-    if (rc == 1 && (rc = open_steward_storage(s, error)) >= 0)
+    if (rc == 1 && (rc = open_maintenance_storage(s, error)) >= 0)
         rc = krc_archive_layout_read(&s->layout, s->storage, s->given, error);
     KRC_TRY(rc);
     if (s->layout.exists && (rc = krc_run_record_read(&s->record, s->storage, error)) < 0) {
@@ -87,14 +87,14 @@ int krc_steward_open(struct krc_steward *s, krc_error *error)
     return s->is_archive ? write_run_record(s, error) : KRC_OK;
 }
 
-void krc_steward_close(struct krc_steward *s)
+void krc_maintenance_close(struct krc_maintenance *s)
 {
     krc_loss_tally_free(&s->record.reported);
     krc_storage_close(s->storage);
     krc_config_free(s->config);
 }
 
-void krc_steward_confirm(struct krc_steward *s, int64_t point, int64_t time_ms)
+void krc_maintenance_confirm(struct krc_maintenance *s, int64_t point, int64_t time_ms)
 {
     s->confirmed_ms = time_ms;
     s->point = point;
@@ -102,7 +102,7 @@ void krc_steward_confirm(struct krc_steward *s, int64_t point, int64_t time_ms)
 
 /* ---- Chores ---------------------------------------------------------------------------------- */
 
-static int prune_with(struct krc_steward *s, krc_config *config, krc_options *options,
+static int prune_with(struct krc_maintenance *s, krc_config *config, krc_options *options,
                       krc_error *error)
 {
     const struct krc_pruned *row;
@@ -127,7 +127,7 @@ static int prune_with(struct krc_steward *s, krc_config *config, krc_options *op
 }
 
 /* If another prune has come between, the next run does what that has left. */
-static int prune_by_points(struct krc_steward *s, krc_error *error)
+static int prune_by_points(struct krc_maintenance *s, krc_error *error)
 {
     krc_config *config = krc_config_copy(s->given);
     krc_options *options = krc_options_new();
@@ -146,7 +146,7 @@ static bool is_of_other_day(const struct krc_archive_size *size)
 }
 
 /* Where that takes requests, only the first run of a day looks, and one that follows a failure. */
-static int look_for_files(struct krc_steward *s, krc_error *error)
+static int look_for_files(struct krc_maintenance *s, krc_error *error)
 {
     const struct krc_archive_size *size = &s->record.size;
     bool is_cheap = size->files < FEW_FILES && !krc_location_has(s->archive, KRC_HAS_SERVER);
@@ -157,11 +157,11 @@ static int look_for_files(struct krc_steward *s, krc_error *error)
     return krc_call_the_roll(s->archive, s->point, s->config, s->outcome->findings, error);
 }
 
-static int take_stock(struct krc_steward *s, krc_error *error)
+static int take_stock(struct krc_maintenance *s, krc_error *error)
 {
     struct krc_archive_size *size = &s->record.size;
     int64_t newest;
-    KRC_TRY(open_steward_storage(s, error));
+    KRC_TRY(open_maintenance_storage(s, error));
     if (size->files < FEW_FILES || is_of_other_day(size))
         KRC_TRY(krc_archive_measure(size, s->storage, INT_MAX, error));
     return size->files < FEW_FILES
@@ -170,7 +170,7 @@ static int take_stock(struct krc_steward *s, krc_error *error)
 }
 
 /* Returns whether that is news. */
-static bool note_verdict(struct krc_steward *s, int64_t memory_ms)
+static bool note_verdict(struct krc_maintenance *s, int64_t memory_ms)
 {
     krc_error why;
     const char *failure = krc_outcome_judge(s->outcome, memory_ms, &why) < 0 ? why.message : "";
@@ -180,7 +180,7 @@ static bool note_verdict(struct krc_steward *s, int64_t memory_ms)
 }
 
 /* A backup that follows has no end, so a loss spoils it for a day. */
-static void do_chores_of_follower(struct krc_steward *s, int64_t *due_ms)
+static void do_chores_of_follower(struct krc_maintenance *s, int64_t *due_ms)
 {
     int64_t now_ms = krc_monotonic_ms();
     int64_t period_ms = s->keep_ms > 0 ? krc_least(s->keep_ms, HOUR_IN_MS) : HOUR_IN_MS;
@@ -203,11 +203,11 @@ static void do_chores_of_follower(struct krc_steward *s, int64_t *due_ms)
 
 static void *keep_watch(void *arg)
 {
-    struct krc_steward *s = arg;
+    struct krc_maintenance *s = arg;
     int64_t due_ms = s->layout.exists ? krc_monotonic_ms() + KRC_RUN_RECORD_EVERY_MS : 0;
     krc_error ignored; /* the replay meets the same trouble, and the last record is checked */
     while (!s->is_ending) {
-        nanosleep(&(struct timespec){.tv_nsec = STEWARD_NAP_MS * 1000000L}, NULL);
+        nanosleep(&(struct timespec){.tv_nsec = MAINTENANCE_NAP_MS * 1000000L}, NULL);
         if (s->is_archive && s->follows)
             do_chores_of_follower(s, &due_ms);
         if (s->is_archive && !s->is_ending && krc_monotonic_ms() >= due_ms) {
@@ -221,17 +221,17 @@ static void *keep_watch(void *arg)
 /* ---- Beginning and end ----------------------------------------------------------------------- */
 
 /* A first run that was killed may have left the beginning of its settings. */
-static int prepare_directory(struct krc_steward *s, krc_error *error)
+static int prepare_directory(struct krc_maintenance *s, krc_error *error)
 {
     if (mkdir(s->archive, 0755) != 0 && errno != EEXIST)
         return krc_fail_errno(error, "cannot make the directory %s%s", s->archive,
                               errno == ENOENT ? " (create its parent first, with mkdir -p)" : "");
     KRC_TRY(krc_flush_parent(s->archive, error));
-    KRC_TRY(open_steward_storage(s, error));
+    KRC_TRY(open_maintenance_storage(s, error));
     return s->storage->ops->remove(s->storage, KRC_SETTINGS_OBJECT KRC_STAGED, error);
 }
 
-int krc_steward_start(struct krc_steward *s, krc_error *error)
+int krc_maintenance_start(struct krc_maintenance *s, krc_error *error)
 {
     if (!s->layout.exists && krc_location_has(s->archive, KRC_HAS_PATHS))
         KRC_TRY(prepare_directory(s, error));
@@ -240,7 +240,7 @@ int krc_steward_start(struct krc_steward *s, krc_error *error)
     return KRC_OK;
 }
 
-static void report_chore(struct krc_steward *s, int rc, const krc_error *error)
+static void report_chore(struct krc_maintenance *s, int rc, const krc_error *error)
 {
     if (rc < 0)
         krc_findings_add_error(s->outcome->findings, error);
@@ -249,7 +249,7 @@ static void report_chore(struct krc_steward *s, int rc, const krc_error *error)
 
 /* Without a record, a loss is from before the first run of krc_run_backup.  A member cannot tell
  * whether another one has reported it. */
-void krc_steward_finish(struct krc_steward *s, bool is_member)
+void krc_maintenance_finish(struct krc_maintenance *s, bool is_member)
 {
     enum krc_found kind = s->had_record && !is_member ? KRC_FOUND_OFFSETS_LOST : KRC_FOUND_WARNING;
     krc_error error;

@@ -1,14 +1,14 @@
 /*
  * The points of an archive: their ids, their cost, and several writers.
  */
-#include "backup/points/shelf.h"
+#include "backup/points/catalog.h"
 #include "backup/points/seal.h"
 #include "tests/unit/archive/watched.h"
 
 #define DAY INT64_C(86400000)
 #define NAME(id) krc_point_name(id).text
 
-static struct krc_point_shelf one, two;
+static struct krc_point_catalog one, two;
 
 static int requests(void)
 {
@@ -19,28 +19,28 @@ static int requests(void)
 
 static void tear_down(void)
 {
-    krc_shelf_free(&one);
-    krc_shelf_free(&two);
+    krc_catalog_free(&one);
+    krc_catalog_free(&two);
     krc_storage_close(storage);
 }
 
 /* These return its id, or an error; 0: it was not needed.  `doubt` is about the log's topic. */
-static int64_t add_log(struct krc_point_shelf *shelf, int64_t time_ms, struct krc_point_log log,
+static int64_t add_log(struct krc_point_catalog *catalog, int64_t time_ms, struct krc_point_log log,
                        const char *doubt)
 {
     struct krc_saved_point point = {.time_ms = time_ms};
     SUCCEEDS(krc_point_add_log(&point, log, &error));
     if (doubt != NULL)
         krc_point_doubt_topic(&point, log.topic, KRC_LASTING, "%s", doubt);
-    int rc = krc_shelf_add(shelf, storage, &point, &error);
+    int rc = krc_catalog_add(catalog, storage, &point, &error);
     int64_t id = rc == 1 ? point.id : rc;
     krc_saved_point_free(&point);
     return id;
 }
 
-static int64_t add(struct krc_point_shelf *shelf, int64_t time_ms, int64_t until)
+static int64_t add(struct krc_point_catalog *catalog, int64_t time_ms, int64_t until)
 {
-    return add_log(shelf, time_ms, (struct krc_point_log){"t", .until = until}, NULL);
+    return add_log(catalog, time_ms, (struct krc_point_log){"t", .until = until}, NULL);
 }
 
 /* 0: there is no point. */
@@ -280,7 +280,7 @@ END_TEST
 
 START_TEST(a_writer_looks_again_only_if_it_has_a_reason)
 {
-    SUCCEEDS(krc_shelf_look(&one, storage, &error));
+    SUCCEEDS(krc_catalog_look(&one, storage, &error));
     ck_assert_int_eq(requests(), 2);
     add(&one, 100, 1);
     requests();
@@ -294,7 +294,7 @@ START_TEST(a_writer_looks_again_only_if_it_has_a_reason)
         mishap = (struct mishap){.due = call};
         ck_assert_int_eq(add(&one, 500 * call, 10 * call), KRC_E_IO);
         requests();
-        SUCCEEDS(krc_shelf_look(&one, storage, &error));
+        SUCCEEDS(krc_catalog_look(&one, storage, &error));
         ck_assert_int_eq(requests() > 0, call < 3);
     }
 }
@@ -309,20 +309,20 @@ START_TEST(a_backup_that_goes_on_without_a_point_marks_its_last_one)
 {
     int64_t bytes;
     SUCCEEDS(check_current(0));
-    SUCCEEDS(krc_shelf_outdate(&one, storage, 50, "?", &error));
+    SUCCEEDS(krc_catalog_outdate(&one, storage, 50, "?", &error));
     ck_assert_int_eq(check_current(0), KRC_E_INCOMPLETE);
     ck_assert(memory_ops.stat(storage, KRC_NEWEST_POINT, &bytes, &error) == 1 && bytes == 2);
     add(&one, 1, 1);
-    SUCCEEDS(krc_shelf_outdate(&one, storage, 1, "why", &error));
+    SUCCEEDS(krc_catalog_outdate(&one, storage, 1, "why", &error));
     SUCCEEDS(check_current(1));
-    SUCCEEDS(krc_shelf_outdate(&one, storage, 2, "why", &error));
+    SUCCEEDS(krc_catalog_outdate(&one, storage, 2, "why", &error));
     ck_assert(check_current(1) == KRC_E_INCOMPLETE && strstr(error.message, "(why)") != NULL);
     SUCCEEDS(check_current(0));
     ck_assert(add(&one, 200, 1) == 0 && check_current(1) == KRC_OK);
-    SUCCEEDS(krc_shelf_outdate(&one, storage, 2, "why", &error));
+    SUCCEEDS(krc_catalog_outdate(&one, storage, 2, "why", &error));
     ck_assert(add(&two, 200, 1) == 0 && check_current(1) == KRC_OK);
     remove_name(NAME(1)); /* the mark shows that loss */
-    SUCCEEDS(krc_shelf_outdate(&one, storage, 2, "why", &error));
+    SUCCEEDS(krc_catalog_outdate(&one, storage, 2, "why", &error));
     SUCCEEDS(check_current(0));
 }
 END_TEST
@@ -341,5 +341,5 @@ int main(void)
                                   a_slow_writer_is_told_from_a_slow_clock,
                                   a_writer_looks_again_only_if_it_has_a_reason,
                                   a_backup_that_goes_on_without_a_point_marks_its_last_one};
-    return run_tests("shelf", tests, sizeof tests / sizeof *tests, open_watched, tear_down);
+    return run_tests("catalog", tests, sizeof tests / sizeof *tests, open_watched, tear_down);
 }

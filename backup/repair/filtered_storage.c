@@ -1,23 +1,23 @@
 /*
- * With a screen, a plan loads the manifest that the archive will have once its damaged objects are aside.
+ * With this, a plan loads the manifest that the archive will have once its damaged objects are aside.
  */
-#include "backup/repair/screen.h"
+#include "backup/repair/filtered_storage.h"
 
-struct screen {
+struct filtered_storage {
     struct krc_storage base;
     struct krc_storage_ops ops;
     struct krc_storage *behind;
     const struct krc_listing *hidden;
 };
 
-static void close_screen(struct krc_storage *s)
+static void close_filtered(struct krc_storage *s)
 {
     (void)s;
 }
 
 static int list_unhidden(struct krc_storage *storage, struct krc_listing *listing, krc_error *error)
 {
-    const struct screen *s = (struct screen *)storage;
+    const struct filtered_storage *s = (struct filtered_storage *)storage;
     struct krc_listing all = {listing->kind, listing->prefix, .after = listing->after};
     if (listing->enough > 0)
         all.enough = listing->enough + s->hidden->count;
@@ -32,7 +32,7 @@ static int list_unhidden(struct krc_storage *storage, struct krc_listing *listin
 static int stat_unhidden(struct krc_storage *storage, const char *name, int64_t *bytes,
                          krc_error *error)
 {
-    const struct screen *s = (struct screen *)storage;
+    const struct filtered_storage *s = (struct filtered_storage *)storage;
     return krc_listing_find(s->hidden, name) != NULL
                ? 0
                : s->behind->ops->stat(s->behind, name, bytes, error);
@@ -41,19 +41,20 @@ static int stat_unhidden(struct krc_storage *storage, const char *name, int64_t 
 static int read_unhidden(struct krc_storage *storage, const char *name, int64_t at, size_t len,
                          struct krc_buffer *to, krc_error *error)
 {
-    const struct screen *s = (struct screen *)storage;
+    const struct filtered_storage *s = (struct filtered_storage *)storage;
     return krc_listing_find(s->hidden, name) != NULL
                ? 0
                : s->behind->ops->read_at(s->behind, name, at, len, to, error);
 }
 
-int krc_screen_open(struct krc_storage **screen, struct krc_storage *behind,
-                    const struct krc_listing *hidden, krc_error *error)
+int krc_filtered_storage_open(struct krc_storage **filtered, struct krc_storage *behind,
+                              const struct krc_listing *hidden, krc_error *error)
 {
     static const struct krc_storage_ops ops = {
-        .close = close_screen, list_unhidden, stat_unhidden, read_unhidden};
-    KRC_TRY(krc_storage_new(screen, sizeof(struct screen), &ops, behind->location, error));
-    struct screen *s = (struct screen *)*screen;
+        .close = close_filtered, list_unhidden, stat_unhidden, read_unhidden};
+    KRC_TRY(
+        krc_storage_new(filtered, sizeof(struct filtered_storage), &ops, behind->location, error));
+    struct filtered_storage *s = (struct filtered_storage *)*filtered;
     s->ops = ops;
     s->ops.features = behind->ops->features;
     s->base.ops = &s->ops;

@@ -2,7 +2,7 @@
  * A point's id is its time, or the next free number if the archive has a later id.  So ids ascend even
  * if a clock does not, and an id is never before its time.
  */
-#include "backup/points/shelf.h"
+#include "backup/points/catalog.h"
 
 #include "base/bytes.h"
 #include "base/clock.h"
@@ -13,7 +13,7 @@ struct point_walk {
     struct krc_storage *storage;
     krc_point_id_fn *each;
     void *arg;
-    bool sweeps; /* away what a crash has left half written: no later point has that name */
+    bool removes_partial_files; /* Delete point files that a crash left half written. */
     char after[KRC_FILE_NAME_MAX];
 };
 
@@ -22,7 +22,7 @@ static int pass_point_name(const struct point_walk *w, const char *name, krc_err
     int64_t id = krc_point_id_of(name);
     if (id > 0)
         return w->each(w->arg, id, error);
-    if (w->sweeps && krc_is_staged_name(name))
+    if (w->removes_partial_files && krc_is_staged_name(name))
         KRC_TRY(w->storage->ops->remove(w->storage, name, error));
     return 0;
 }
@@ -234,11 +234,11 @@ int krc_points_expire(struct krc_storage *storage, int64_t before_ms, bool remov
 
 /* ---- Adding ---------------------------------------------------------------------------------- */
 
-static int read_shelf(struct krc_point_shelf *s, struct krc_storage *storage, krc_error *error)
+static int read_catalog(struct krc_point_catalog *s, struct krc_storage *storage, krc_error *error)
 {
-    struct point_walk w = {storage, keep_point_id, &s->newest_id, .sweeps = true};
+    struct point_walk w = {storage, keep_point_id, &s->newest_id, .removes_partial_files = true};
     struct krc_point_mark mark;
-    krc_shelf_free(s);
+    krc_catalog_free(s);
     KRC_TRY(krc_points_read_mark(storage, &mark, error));
     s->marked_id = *mark.why_outdated == '\0' ? mark.id : 0;
     KRC_TRY(walk_points(&w, KRC_LAST_POINT, error));
@@ -251,9 +251,9 @@ static int read_shelf(struct krc_point_shelf *s, struct krc_storage *storage, kr
     return KRC_OK;
 }
 
-int krc_shelf_look(struct krc_point_shelf *s, struct krc_storage *storage, krc_error *error)
+int krc_catalog_look(struct krc_point_catalog *s, struct krc_storage *storage, krc_error *error)
 {
-    return krc_monotonic_ms() < s->trusted_until_ms ? KRC_OK : read_shelf(s, storage, error);
+    return krc_monotonic_ms() < s->trusted_until_ms ? KRC_OK : read_catalog(s, storage, error);
 }
 
 /* Offsets tell a writer that was slow from one whose clock is. */
@@ -270,7 +270,7 @@ static bool is_overtaken(const struct krc_saved_point *p, const struct krc_saved
     return false;
 }
 
-static int is_new_state(const struct krc_point_shelf *s, const struct krc_saved_point *point,
+static int is_new_state(const struct krc_point_catalog *s, const struct krc_saved_point *point,
                         krc_error *error)
 {
     char *text = NULL, *newest = NULL;
@@ -284,10 +284,10 @@ static int is_new_state(const struct krc_point_shelf *s, const struct krc_saved_
 }
 
 /* A run removes only points that it has added itself.  A failure to do so only costs space. */
-static void thin_out(struct krc_point_shelf *s, struct krc_storage *storage,
-                     struct krc_shelved_point added)
+static void thin_out(struct krc_point_catalog *s, struct krc_storage *storage,
+                     struct krc_added_point added)
 {
-    struct krc_shelved_point *slot = &s->recent[s->added++ % KRC_RECENT_POINTS], old = *slot;
+    struct krc_added_point *slot = &s->recent[s->added++ % KRC_RECENT_POINTS], old = *slot;
     krc_error ignored;
     *slot = added;
     if (old.id == 0)
@@ -299,7 +299,7 @@ static void thin_out(struct krc_point_shelf *s, struct krc_storage *storage,
 }
 
 /* 0: another writer has taken its id. */
-static int put_point(struct krc_point_shelf *s, struct krc_storage *storage,
+static int put_point(struct krc_point_catalog *s, struct krc_storage *storage,
                      const struct krc_saved_point *point, krc_error *error)
 {
     char *text;
@@ -311,7 +311,7 @@ static int put_point(struct krc_point_shelf *s, struct krc_storage *storage,
         rc = storage->ops->put(storage, krc_point_name(point->id).text, krc_bytes_of(text),
                                KRC_IF_ABSENT, error);
     if (rc == 1) {
-        thin_out(s, storage, (struct krc_shelved_point){point->id, point->reason[0] == '\0'});
+        thin_out(s, storage, (struct krc_added_point){point->id, point->reason[0] == '\0'});
         krc_saved_point_free(&s->newest);
         s->newest_id = point->id;
         rc = krc_point_parse(&s->newest, point->id, krc_bytes_of(text), error);
@@ -320,7 +320,7 @@ static int put_point(struct krc_point_shelf *s, struct krc_storage *storage,
     return rc;
 }
 
-static int put_if_new(struct krc_point_shelf *s, struct krc_storage *storage,
+static int put_if_new(struct krc_point_catalog *s, struct krc_storage *storage,
                       struct krc_saved_point *point, krc_error *error)
 {
     int rc = is_new_state(s, point, error);
@@ -331,7 +331,7 @@ static int put_if_new(struct krc_point_shelf *s, struct krc_storage *storage,
     point->id = point->time_ms - 1;
     for (bool is_stale = marked_id != s->marked_id;; is_stale = true) {
         if (is_stale)
-            KRC_TRY(read_shelf(s, storage, error));
+            KRC_TRY(read_catalog(s, storage, error));
         if (is_stale && (rc = is_new_state(s, point, error)) <= 0)
             return rc;
         point->id = (point->id > s->newest_id ? point->id : s->newest_id) + 1;
@@ -340,13 +340,13 @@ static int put_if_new(struct krc_point_shelf *s, struct krc_storage *storage,
     }
 }
 
-int krc_shelf_add(struct krc_point_shelf *s, struct krc_storage *storage,
-                  struct krc_saved_point *point, krc_error *error)
+int krc_catalog_add(struct krc_point_catalog *s, struct krc_storage *storage,
+                    struct krc_saved_point *point, krc_error *error)
 {
-    KRC_TRY(krc_shelf_look(s, storage, error));
+    KRC_TRY(krc_catalog_look(s, storage, error));
     int rc = put_if_new(s, storage, point, error);
     if (rc < 0) { /* the file may have arrived */
-        krc_shelf_free(s);
+        krc_catalog_free(s);
         return rc;
     }
     if (s->marked_id != s->newest_id)
@@ -357,11 +357,11 @@ int krc_shelf_add(struct krc_point_shelf *s, struct krc_storage *storage,
     return rc;
 }
 
-int krc_shelf_outdate(struct krc_point_shelf *s, struct krc_storage *storage, int64_t before_ms,
-                      const char *why, krc_error *error)
+int krc_catalog_outdate(struct krc_point_catalog *s, struct krc_storage *storage, int64_t before_ms,
+                        const char *why, krc_error *error)
 {
     char text[sizeof(struct krc_point_name) + sizeof(struct krc_point_mark)];
-    KRC_TRY(read_shelf(s, storage, error));
+    KRC_TRY(read_catalog(s, storage, error));
     if (s->newest.time_ms >= before_ms || (s->newest_id == 0 && s->marked_id > 0))
         return KRC_OK; /* the second: the mark shows the loss of a point */
     s->marked_id = 0;
@@ -370,7 +370,7 @@ int krc_shelf_outdate(struct krc_point_shelf *s, struct krc_storage *storage, in
     return storage->ops->put(storage, KRC_NEWEST_POINT, krc_bytes_of(text), KRC_REPLACE, error);
 }
 
-void krc_shelf_free(struct krc_point_shelf *s)
+void krc_catalog_free(struct krc_point_catalog *s)
 {
     krc_saved_point_free(&s->newest);
     s->trusted_until_ms = s->newest_id = 0;

@@ -2,8 +2,8 @@
  * Looks after the archive of a backup, beside its records: keeps the run's record up to date, and
  * prunes.  A thread does that while the backup runs.
  */
-#ifndef KRC_BACKUP_RUN_STEWARD_H
-#define KRC_BACKUP_RUN_STEWARD_H
+#ifndef KRC_BACKUP_RUN_MAINTENANCE_H
+#define KRC_BACKUP_RUN_MAINTENANCE_H
 
 #include <stdatomic.h>
 
@@ -11,7 +11,7 @@
 #include "backup/run/outcome.h"
 
 /* Set the first five; the rest begins as zero. */
-struct krc_steward {
+struct krc_maintenance {
     const char *archive;
     const krc_config *given; /* outlives it */
     struct krc_backup_outcome *outcome;
@@ -32,17 +32,17 @@ struct krc_steward {
 
 /* Reads the layout, and records that a run has begun if there is an archive.  Close it after an error,
  * too. */
-int krc_steward_open(struct krc_steward *steward, krc_error *error) KRC_MUST_USE;
-void krc_steward_close(struct krc_steward *steward);
+int krc_maintenance_open(struct krc_maintenance *maintenance, krc_error *error) KRC_MUST_USE;
+void krc_maintenance_close(struct krc_maintenance *maintenance);
 
 /* Before the first round: creates the directory, and starts the thread. */
-int krc_steward_start(struct krc_steward *steward, krc_error *error) KRC_MUST_USE;
+int krc_maintenance_start(struct krc_maintenance *maintenance, krc_error *error) KRC_MUST_USE;
 
 /* From any thread: the cluster was like this proven point at that time. */
-void krc_steward_confirm(struct krc_steward *steward, int64_t point, int64_t time_ms);
+void krc_maintenance_confirm(struct krc_maintenance *maintenance, int64_t point, int64_t time_ms);
 
 /* After the last round: reports losses that no run has reported, prunes if all is well, and records the
  * result.  `is_member`: others write to the archive, too. */
-void krc_steward_finish(struct krc_steward *steward, bool is_member);
+void krc_maintenance_finish(struct krc_maintenance *maintenance, bool is_member);
 
 #endif
