@@ -238,7 +238,7 @@ static int read_catalog(struct krc_point_catalog *s, struct krc_storage *storage
 {
     struct point_walk w = {storage, keep_point_id, &s->newest_id, .removes_partial_files = true};
     struct krc_point_mark mark;
-    krc_catalog_free(s);
+    krc_point_catalog_free(s);
     KRC_TRY(krc_points_read_mark(storage, &mark, error));
     s->marked_id = *mark.why_outdated == '\0' ? mark.id : 0;
     KRC_TRY(walk_points(&w, KRC_LAST_POINT, error));
@@ -346,7 +346,7 @@ int krc_catalog_add(struct krc_point_catalog *s, struct krc_storage *storage,
     KRC_TRY(krc_catalog_look(s, storage, error));
     int rc = put_if_new(s, storage, point, error);
     if (rc < 0) { /* the file may have arrived */
-        krc_catalog_free(s);
+        krc_point_catalog_free(s);
         return rc;
     }
     if (s->marked_id != s->newest_id)
@@ -370,7 +370,7 @@ int krc_catalog_outdate(struct krc_point_catalog *s, struct krc_storage *storage
     return storage->ops->put(storage, KRC_NEWEST_POINT, krc_bytes_of(text), KRC_REPLACE, error);
 }
 
-void krc_catalog_free(struct krc_point_catalog *s)
+void krc_point_catalog_free(struct krc_point_catalog *s)
 {
     krc_saved_point_free(&s->newest);
     s->trusted_until_ms = s->newest_id = 0;

@@ -77,6 +77,6 @@ int krc_catalog_add(struct krc_point_catalog *catalog, struct krc_storage *stora
 int krc_catalog_outdate(struct krc_point_catalog *catalog, struct krc_storage *storage,
                         int64_t before_ms, const char *why, krc_error *error) KRC_MUST_USE;
 
-void krc_catalog_free(struct krc_point_catalog *catalog);
+void krc_point_catalog_free(struct krc_point_catalog *catalog);
 
 #endif

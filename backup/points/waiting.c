@@ -64,7 +64,7 @@ void krc_recorder_free(struct krc_recorder *r)
     krc_recorder_drop_oldest(r, r->count);
     krc_admin_close(r->admin);
     krc_storage_close(r->storage);
-    krc_catalog_free(&r->catalog);
+    krc_point_catalog_free(&r->catalog);
     krc_partition_map_free(&r->by_name);
     krc_partition_map_free(&r->given_up);
     krc_topic_census_free(&r->census);

@@ -19,8 +19,8 @@ static int requests(void)
 
 static void tear_down(void)
 {
-    krc_catalog_free(&one);
-    krc_catalog_free(&two);
+    krc_point_catalog_free(&one);
+    krc_point_catalog_free(&two);
     krc_storage_close(storage);
 }
 
