@@ -30,6 +30,7 @@ struct backing_up {
     krc_pattern **patterns;         /* of a member */
     size_t pattern_count;
     struct krc_save_memory saved;
+    size_t saved_changes; /* krc_recorder_topic_changes when the settings were last saved */
     struct krc_point_schedule points;
     atomic_bool
         has_begun; /* the replay has made the archive its own; a new one had to be empty until then */
@@ -272,7 +273,6 @@ static void *keep_saving(void *arg)
     struct backing_up *b = arg;
     krc_error error;
     int64_t allowed_ms = krc_monotonic_ms() + FIRST_MS, due_ms = 0, warn_ms = 0;
-    size_t saved_changes = 0;
     while (b->phase == BESIDE_REPLAY) {
         nanosleep(&(struct timespec){.tv_nsec = NAP_MS * 1000000L}, NULL);
         if (!b->has_begun)
@@ -280,9 +280,9 @@ static void *keep_saving(void *arg)
         krc_schedule_take(&b->points);
         size_t changes = krc_recorder_topic_changes(b->points.recorder);
         int64_t now_ms = krc_monotonic_ms();
-        if (now_ms >= allowed_ms && (now_ms >= due_ms || changes != saved_changes)) {
+        if (now_ms >= allowed_ms && (now_ms >= due_ms || changes != b->saved_changes)) {
             if (save(b, &error) >= 0) {
-                saved_changes = changes;
+                b->saved_changes = changes;
             } else if (error.code != KRC_E_INTERRUPTED && now_ms >= warn_ms) {
                 warn_unsaved(b, &error, "; retrying within a minute");
                 warn_ms = now_ms + EVERY_MS;
@@ -290,7 +290,7 @@ static void *keep_saving(void *arg)
             allowed_ms = krc_monotonic_ms() + FIRST_MS;
             due_ms = krc_monotonic_ms() + EVERY_MS;
         }
-        if (changes == saved_changes)
+        if (changes == b->saved_changes)
             krc_schedule_publish(&b->points);
     }
     return NULL;
@@ -316,6 +316,11 @@ static bool is_saving_interrupted(void *arg)
 static int save_with_point(struct backing_up *b, int replayed, krc_error *error)
 {
     int omissions = save(b, error);
+    if (omissions == KRC_E_MISMATCH && b->options->follow) { /* another cluster has the address */
+        if (krc_recorder_topic_changes(b->points.recorder) == b->saved_changes)
+            krc_schedule_publish_last(&b->points);
+        return omissions;
+    }
     if (omissions < 0) {
         krc_schedule_give_up(&b->points, error);
         return omissions;
@@ -340,7 +345,8 @@ static int save_last(struct backing_up *b, int rc, krc_error *error)
     if (omissions >= 0)
         return rc < 0 ? rc : omissions;
     if (rc < 0 && rc != KRC_E_INCOMPLETE) {
-        warn_unsaved(b, &unsaved, "");
+        if (rc != KRC_E_MISMATCH || omissions != rc)
+            warn_unsaved(b, &unsaved, "");
         return rc;
     }
     relay_failure(b, &unsaved);

@@ -3,6 +3,7 @@
  */
 #include "backup/selection.h"
 #include "backup/points/catalog.h"
+#include "backup/points/gone_topics.h"
 #include "archive/load.h"
 #include "base/findings/findings.h"
 #include "base/vec.h"
@@ -12,6 +13,7 @@ struct krc_restore_point_list {
     struct listed_point {
         struct krc_restore_point point;
         char *reason;
+        struct krc_point_topics topics;
     } *rows; /* the newest first */
     size_t count;
 };
@@ -36,8 +38,10 @@ void krc_restore_point_list_free(krc_restore_point_list *points)
 {
     if (points == NULL)
         return;
-    for (size_t i = 0; i < points->count; i++)
+    for (size_t i = 0; i < points->count; i++) {
         free(points->rows[i].reason);
+        free(points->rows[i].topics.gone);
+    }
     free(points->rows);
     free(points);
 }
@@ -65,6 +69,8 @@ static int describe_point(void *arg, size_t index, krc_error *error)
     struct krc_saved_point point = {0};
     int rc = krc_point_load_part(&point, l->storage, row->id,
                                  l->selection != NULL ? KRC_POINT_LOGS : KRC_POINT_HEAD, error);
+    l->points->rows[index].topics =
+        (struct krc_point_topics){row->id, .digest = krc_digest_of_topics(&point)};
     row->time_ms = rc == 1 ? point.time_ms : row->id;
     row->is_damaged = rc == KRC_E_CORRUPT;
     row->is_consistent = rc == 1 && point.reason[0] == '\0';
@@ -87,6 +93,24 @@ static int add_listed_point(void *arg, int64_t id, krc_error *error)
     return 0;
 }
 
+static int mark_listed_points(struct point_listing *l, krc_error *error)
+{
+    struct listed_point *rows = l->points->rows;
+    struct krc_point_topics *intact = calloc(l->points->count + 1, sizeof *intact);
+    size_t count = 0;
+    if (intact == NULL)
+        return krc_fail_nomem(error, l->points->count * sizeof *intact);
+    for (size_t i = 0; i < l->points->count; i++)
+        if (!rows[i].point.is_damaged)
+            intact[count++] = rows[i].topics;
+    int rc = krc_mark_gone_topics(intact, count, l->storage, error);
+    for (size_t i = 0, k = 0; k < count; i++)
+        if (!rows[i].point.is_damaged)
+            rows[i].point.gone_topics = rows[i].topics.gone = intact[k++].gone;
+    free(intact);
+    return rc;
+}
+
 static int list_point_files(struct point_listing *l, krc_error *error)
 {
     krc_restore_point_list *points = l->points;
@@ -97,7 +121,7 @@ static int list_point_files(struct point_listing *l, krc_error *error)
         if (points->rows[i].point.id != 0)
             points->rows[kept++] = points->rows[i];
     points->count = kept;
-    return KRC_OK;
+    return mark_listed_points(l, error);
 }
 
 static int require_archive(const krc_config *config, const char *archive,

@@ -149,7 +149,7 @@ static const struct cmd_flag other_backup_flags[] = {
     {'F', "command-config", "FILE", "load a Java properties file", .set = cmd_set_common},
     {'X', NULL, "NAME=VALUE", "set a property by Kafka's name; -X list prints all",
      .set = cmd_set_common, .repeat = CMD_REPEAT_BY_NAME},
-    {0, "moved-cluster", NULL, "continue from another cluster that has the same offsets",
+    {0, "moved-cluster", NULL, "continue from another cluster, such as a restored one",
      .set = cmd_set_common, .property = "offset.store.moved.cluster"},
     {0, "timeout-ms", "N", "give up what has not responded for N ms (default 60000)",
      .set = cmd_set_common},

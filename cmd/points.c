@@ -30,18 +30,26 @@ static void print_json(const krc_restore_point_list *list)
         krc_line_integer(&line, "time", p->time_ms);
         krc_line_truth(&line, "consistent", p->is_consistent);
         krc_line_text(&line, "reason", p->reason);
+        if (p->gone_topics != NULL)
+            krc_line_text(&line, "goneTopics", p->gone_topics);
         krc_line_end(&line);
     }
 }
 
 static int print_table(const krc_restore_point_list *list, krc_error *error)
 {
-    static const struct cmd_column columns[] = {
-        {"ID", false}, {"TIME", true}, {"CONSISTENT", true}, {"REASON", true}};
+    static const struct cmd_column columns[] = {{"ID", false},
+                                                {"TIME", true},
+                                                {"CONSISTENT", true},
+                                                {"REASON", true},
+                                                {"GONE-TOPICS", true}};
     const struct krc_restore_point *p;
     struct cmd_table table;
     char time[40];
-    cmd_table_init(&table, columns, sizeof columns / sizeof *columns);
+    bool has_gone_topics = false;
+    for (size_t i = 0; (p = krc_restore_point_at(list, i)) != NULL; i++)
+        has_gone_topics |= p->gone_topics != NULL;
+    cmd_table_init(&table, columns, sizeof columns / sizeof *columns - !has_gone_topics);
     for (size_t i = 0; (p = krc_restore_point_at(list, i)) != NULL; i++) {
         cmd_format_datetime(p->time_ms, time);
         cmd_table_add_number(&table, p->id);
@@ -51,6 +59,8 @@ static int print_table(const krc_restore_point_list *list, krc_error *error)
                       : p->is_damaged  ? "damaged"
                                        : "unproven");
         cmd_table_add(&table, "%s", p->reason != NULL ? p->reason : "-");
+        if (has_gone_topics)
+            cmd_table_add(&table, "%s", p->gone_topics != NULL ? p->gone_topics : "-");
     }
     int rc = cmd_table_print(&table, stdout, error);
     cmd_table_free(&table);
@@ -139,7 +149,8 @@ const struct cmd_command cmd_points = {
         "List the restore points that krc backup has saved, oldest first. A "
         "consistent "
         "point has each transaction whole or not at all, and group offsets that agree with that. "
-        "krc restore --point restores one. With -t NAME, list only those that cover this topic.\n",
+        "krc restore --point restores one. GONE-TOPICS were deleted or recreated since the point "
+        "before. With -t NAME, list only those that cover this topic.\n",
     .examples = "  krc points archive",
     .sections = sections,
     .notes = notes,

@@ -980,6 +980,8 @@ struct krc_restore_point {
     bool is_consistent; /* proven: each transaction is whole or absent, and the groups agree */
     bool is_damaged;    /* it cannot be restored */
     const char *reason; /* why it is not consistent; else NULL */
+    /* deleted or recreated since the point before, with commas between them; NULL: none */
+    const char *gone_topics;
     /* may grow */
 };
 

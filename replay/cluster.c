@@ -329,13 +329,13 @@ static bool is_over(struct krc_replay_job *job, bool was_late)
            (job->count == 0 && run->closed == 0 && !may_come) || krc_run_is_stopped(run);
 }
 
-/* They worked at the start, so a following replay waits for new ones. */
-static void check_credentials(struct krc_replay_job *job)
+/* The credentials worked at the start, so a following replay waits for new ones. */
+static void check_cluster_access(struct krc_replay_job *job)
 {
     enum { REFUSALS_APART_MS = 60000 };
     krc_error error;
     int rc = krc_client_check(job->client, &error);
-    if (!job->run->options->follow) {
+    if (!job->run->options->follow || rc == KRC_E_MISMATCH) {
         end_run(job->run, rc, &error);
     } else if (rc < 0 && krc_loop_now_ms() >= job->refusal_ms) {
         job->refusal_ms = krc_loop_now_ms() + REFUSALS_APART_MS;
@@ -356,7 +356,7 @@ static void wait_for_records(struct krc_replay_job *job, int64_t until_ms)
     krc_loop_run(job->client->loop, until_ms);
     /* a process that was suspended has not waited */
     job->waited_ms += krc_least(krc_loop_now_ms() - begun_ms, QUIET_MS);
-    check_credentials(job);
+    check_cluster_access(job);
 }
 
 static void read_partitions(struct krc_replay_job *job)

@@ -68,7 +68,10 @@ static int put_cluster(const struct krc_output *out, krc_error *error)
     if (id[0] == '\0')
         return KRC_OK;
     KRC_TRY(krc_store_set_setting(out->db, KRC_CLUSTER_SETTING, id, error));
-    return out->cluster.moved ? krc_store_move(out->db, group, id, error) : KRC_OK;
+    /* a backup moves each partition by itself, and its points need the topic ids of old histories */
+    if (out->cluster.moved && !krc_is_backup(out->config))
+        KRC_TRY(krc_store_move(out->db, group, id, error));
+    return KRC_OK;
 }
 
 /* Ends the sinks' samples, and stores one for all: its duration is their mean, weighted by records. */

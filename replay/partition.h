@@ -64,9 +64,10 @@ struct krc_partition_writer {
     int64_t noted_offset;        /* that the group has; -1: none */
     struct krc_rewrite *rewrite; /* NULL: none is under way (replay/journal/rewrite.h) */
     struct krc_partition_writer *next_ended;
-    bool is_done;      /* it has read all, and waits for its last commit */
-    bool is_caught_up; /* a cluster: the last item was the end of the log */
-    int64_t wrote_ms;  /* a cluster: when it began, or its output last grew */
+    bool has_unstored_move; /* of a backup: the history has another topic id now */
+    bool is_done;           /* it has read all, and waits for its last commit */
+    bool is_caught_up;      /* a cluster: the last item was the end of the log */
+    int64_t wrote_ms;       /* a cluster: when it began, or its output last grew */
     struct {
         int64_t first_ms, last_ms;
     } taken; /* a cluster: when the items since the last commit came; 0: there are none */

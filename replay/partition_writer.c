@@ -5,6 +5,7 @@
 
 #include "base/clock.h"
 #include "base/vec.h"
+#include "replay/move.h"
 #include "replay/policy.h"
 #include "output/encoders/json.h"
 
@@ -150,7 +151,7 @@ static int after_commit(struct krc_partition_writer *writer, const struct krc_co
         krc_sink_end_file(&writer->sink);
     writer->committed = account;
     writer->committed_filtered = filtered_of(writer);
-    writer->has_noted = false;
+    writer->has_noted = writer->has_unstored_move = false;
     KRC_TRY(krc_tracker_ack(tracker, point->offset, point->epoch, &point->account, error));
     return krc_tracker_committed(tracker, tracker->offsets.seek_generation, point->offset, error);
 }
@@ -407,7 +408,7 @@ bool krc_writer_has_uncommitted(const struct krc_partition_writer *writer)
     const struct krc_offsets *o = &writer->tracker.offsets;
     return has_position(writer) &&
            (o->position != o->committed || writer->history.reset_count > 0 ||
-            krc_writer_policy_has_changed(writer));
+            writer->has_unstored_move || krc_writer_policy_has_changed(writer));
 }
 
 /* Commits also where a broken log ended the reading: what lies before is replayed. */
@@ -477,8 +478,8 @@ static int load(struct krc_partition_writer *writer, bool has_moved, struct krc_
     int has_offset = krc_history_load(&writer->history, out->db, krc_store_group(out->config), true,
                                       start, error);
     KRC_TRY(has_offset);
-    if (has_moved)
-        krc_history_move(&writer->history, start);
+    if (has_moved && start->found)
+        krc_writer_move(writer, start);
     KRC_TRY(krc_writer_load_policy(writer, error));
     int has_sink = krc_sink_load(&writer->sink, out, error);
     KRC_TRY(has_sink);

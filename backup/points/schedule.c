@@ -82,6 +82,12 @@ void krc_schedule_publish(struct krc_point_schedule *s)
     s->publish_ms = krc_monotonic_ms() + (rc < 0 ? KRC_POINT_EVERY_MS : PUBLISH_EVERY_MS);
 }
 
+void krc_schedule_publish_last(struct krc_point_schedule *s)
+{
+    s->publish_ms = 0;
+    krc_schedule_publish(s);
+}
+
 /* If the applications stand still by now, the end of the replay is a point, too.  Returns the outcome
  * of the newest point that was saved. */
 static int save_last_points(struct krc_point_schedule *s, int replayed, krc_error *error)

@@ -31,6 +31,9 @@ void krc_schedule_publish(struct krc_point_schedule *schedule);
 int krc_schedule_end(struct krc_point_schedule *schedule, int replayed,
                      krc_error *error) KRC_MUST_USE;
 
+/* In place of that, if the cluster is gone: publishes what the last commits have made durable. */
+void krc_schedule_publish_last(struct krc_point_schedule *schedule);
+
 /* In place of that, if the settings could not be saved. */
 void krc_schedule_give_up(struct krc_point_schedule *schedule, const krc_error *why);
 

@@ -1,7 +1,7 @@
 /*
  * The public calls of a restore.  They connect to the target on their own, with settings for this job.
  */
-#include "backup/restore/restore.h"
+#include "backup/restore/earlier_point.h"
 #include "backup/restore/survey.h"
 #include "consumer/config/findings.h"
 #include "consumer/private.h"
@@ -134,6 +134,17 @@ static int open_backup(krc_restore *r)
     return krc_backup_open(b, dir_count > 0 ? KRC_OPTION_LOG_DIR : KRC_OPTION_JSONL, r->error);
 }
 
+static int open_and_plan(krc_restore *r)
+{
+    if ((r->config = krc_config_copy(r->admin->config)) == NULL)
+        return krc_fail_nomem(r->error, sizeof *r->config);
+    KRC_TRY(krc_config_set(r->config, "isolation.level", "read_committed", r->error));
+    KRC_TRY(krc_config_set(r->config, "auto.offset.reset", "nearest", r->error));
+    KRC_TRY(open_backup(r));
+    KRC_TRY(connect_to_target(r));
+    return krc_restore_make_plan(r);
+}
+
 static int plan(krc_restore *r)
 {
     const uint64_t used = KRC_USES(LOG_DIR) | KRC_USES(JSONL) | KRC_USES(BASE64) | KRC_USES(START) |
@@ -149,13 +160,8 @@ static int plan(krc_restore *r)
             "a restore writes to a cluster: set bootstrap.servers, and no offset.store.file");
     r->admin_id = r->admin->id;
     r->findings = krc_findings_for(r->admin->config);
-    if ((r->config = krc_config_copy(r->admin->config)) == NULL)
-        return krc_fail_nomem(r->error, sizeof *r->config);
-    KRC_TRY(krc_config_set(r->config, "isolation.level", "read_committed", r->error));
-    KRC_TRY(krc_config_set(r->config, "auto.offset.reset", "nearest", r->error));
-    KRC_TRY(open_backup(r));
-    KRC_TRY(connect_to_target(r));
-    return krc_restore_make_plan(r);
+    KRC_TRY(open_and_plan(r));
+    return krc_restore_check_interrupted(r, open_and_plan, krc_restore_free);
 }
 
 static bool is_restored(const void *options, const char *topic, int32_t partition)

@@ -133,7 +133,7 @@ static bool is_part_named(const struct krc_backup *b, const struct krc_backup_pa
            krc_committed_find(named, "", part->topic, KRC_ALL_PARTITIONS) != NULL;
 }
 
-/* A topic that has wholly expired needs no word. */
+/* A topic that has wholly expired needs no word, and earlier_point.c has a better one for some. */
 static int leave_out_topic(struct krc_backup *b, struct krc_backup_part *part, const char *why,
                            krc_error *error)
 {
@@ -141,15 +141,24 @@ static int leave_out_topic(struct krc_backup *b, struct krc_backup_part *part, c
                      krc_archived(part->place)->extents.count > 0;
     part->is_selected = false;
     part->place = NULL;
-    return !has_files ? KRC_OK
-                      : POINT_FINDING(LEFT_OUT, KRC_IN_TOPIC(part->topic),
-                                      "topic %s is left out: it %s point %lld", part->topic, why,
-                                      (long long)b->point.id);
+    return !has_files || krc_gone_topic_named(&b->gone, part->topic) != NULL
+               ? KRC_OK
+               : POINT_FINDING(LEFT_OUT, KRC_IN_TOPIC(part->topic),
+                               "topic %s is left out: it %s point %lld", part->topic, why,
+                               (long long)b->point.id);
 }
 
 /* Whoever names a topic wants its records. */
 static int leave_out_deleted(struct krc_backup *b, struct krc_backup_part *part, krc_error *error)
 {
+    const struct krc_gone_topic *gone = krc_gone_topic_named(&b->gone, part->topic);
+    if (is_part_named(b, part) && gone != NULL)
+        return krc_fail(
+            error, KRC_E_NOT_FOUND,
+            "topic %s was deleted before point %lld: use %s %lld, or choose another from "
+            "krc points -t %s",
+            part->topic, (long long)b->point.id, krc_option_label(b->options, KRC_OPTION_POINT),
+            (long long)gone->last_point, part->topic);
     if (is_part_named(b, part))
         return krc_fail(
             error, KRC_E_NOT_FOUND,
@@ -214,13 +223,30 @@ static const char *choice_of_point(const struct krc_backup *b)
     return NULL;
 }
 
+/* Whoever names a point, a history or a range has made a choice. */
+static int find_gone_topics(struct krc_backup *b, krc_error *error)
+{
+    const char *choice = krc_option_text(b->options, KRC_OPTION_POINT);
+    if ((choice != NULL && strcmp(choice, "latest") != 0) || has_limits(&b->range) ||
+        krc_option_number(b->options, KRC_OPTION_HISTORY) > 0 || b->point.id == 0)
+        return KRC_OK;
+    for (size_t i = 0; i < b->archives->count; i++)
+        if (b->archives->manifests[i]->is_whole)
+            KRC_TRY(krc_find_gone_topics(&b->gone, b->archives->manifests[i], &b->point, b->selects,
+                                         b->selection, error));
+    return KRC_OK;
+}
+
 int krc_backup_choose_point(struct krc_backup *b, krc_error *error)
 {
     const char *choice = choice_of_point(b);
-    b->keeps_to_point = choice != NULL;
+    b->keeps_to_point = choice != NULL || b->trial_point > 0;
+    if (b->trial_point > 0)
+        return load_last_point(b, b->trial_point, -1, error);
     if (choice == NULL || *choice < '0' || *choice > '9')
         KRC_TRY(krc_backup_check_newest_point(b, error));
-    return choice != NULL ? load_chosen_point(b, choice, error) : load_nearest_point(b, error);
+    KRC_TRY(choice != NULL ? load_chosen_point(b, choice, error) : load_nearest_point(b, error));
+    return find_gone_topics(b, error);
 }
 
 int krc_backup_apply_point(struct krc_backup *b, krc_error *error)

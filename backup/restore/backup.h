@@ -6,7 +6,7 @@
 #define KRC_BACKUP_RESTORE_BACKUP_H
 
 #include "admin/options.h"
-#include "backup/points/point.h"
+#include "backup/points/gone_topics.h"
 #include "base/findings/findings.h"
 #include "archive/reading/view.h"
 #include "base/index.h"
@@ -89,6 +89,7 @@ struct krc_backup {
     krc_restore_selects_fn *selects; /* this and the next two: only valid while the plan is made */
     const void *selection;
     const krc_options *options;
+    int64_t trial_point; /* in place of the option (earlier_point.h); 0: none */
 
     struct krc_backup_part *parts; /* sorted by topic and partition once it is open */
     size_t count;
@@ -100,6 +101,7 @@ struct krc_backup {
 
     struct krc_saved_point point; /* see at_point.h; its id is 0 if there is none */
     bool keeps_to_point;
+    struct krc_gone_topics gone; /* only if the point is the newest by default */
     struct {
         bool were_saved;
         size_t offsets, same, ahead; /* compared with the point */

@@ -4,24 +4,6 @@
 #include "backup/restore/restore.h"
 #include "consumer/scan.h"
 
-static bool is_same(struct krc_bytes a, struct krc_bytes b)
-{
-    return (a.data == NULL) == (b.data == NULL) && krc_bytes_compare(a, b) == 0;
-}
-
-/* The first field that differs; NULL: none. */
-static const char *difference(const struct krc_record *a, const struct krc_record *b,
-                              bool has_own_time)
-{
-    if (!is_same(a->key, b->key))
-        return "key";
-    if (!is_same(a->value, b->value))
-        return "value";
-    if (krc_bytes_compare(a->headers, b->headers) != 0)
-        return "headers";
-    return has_own_time || a->timestamp_ms == b->timestamp_ms ? NULL : "timestamp";
-}
-
 static int fail_different(krc_restore *r, const struct krc_restore_walk *w,
                           const struct krc_record *there, const struct krc_record *wanted,
                           const char *field)
@@ -52,8 +34,8 @@ static int compare_batch(void *arg, void *owner, krc_batch *batch,
             w->partition->end_offset = there.offset;
             return KRC_SCAN_ENOUGH;
         }
-        const char *field =
-            difference(&there, &wanted, r->forces && info->timestamp_type == KRC_LOG_APPEND_TIME);
+        const char *field = krc_record_difference(
+            &there, &wanted, r->forces && info->timestamp_type == KRC_LOG_APPEND_TIME);
         if (field != NULL)
             return fail_different(r, w, &there, &wanted, field);
         KRC_TRY(krc_restore_walk_pass(w, wanted.offset, there.offset, 1, error));

@@ -272,3 +272,20 @@ int krc_backup_unpack(struct krc_backup_cursor *c, krc_error *error)
         krc_error_in(error, "%s-%d", c->part->topic, (int)c->part->partition);
     return rc;
 }
+
+static bool is_same(struct krc_bytes a, struct krc_bytes b)
+{
+    return (a.data == NULL) == (b.data == NULL) && krc_bytes_compare(a, b) == 0;
+}
+
+const char *krc_record_difference(const struct krc_record *a, const struct krc_record *b,
+                                  bool has_own_time)
+{
+    if (!is_same(a->key, b->key))
+        return "key";
+    if (!is_same(a->value, b->value))
+        return "value";
+    if (krc_bytes_compare(a->headers, b->headers) != 0)
+        return "headers";
+    return has_own_time || a->timestamp_ms == b->timestamp_ms ? NULL : "timestamp";
+}

@@ -55,4 +55,9 @@ bool krc_backup_is_in_point(const struct krc_backup_cursor *cursor);
 /* Prepares the present item for krc_item_next_record. */
 int krc_backup_unpack(struct krc_backup_cursor *cursor, krc_error *error) KRC_MUST_USE;
 
+/* The first field in which a saved record and a cluster's differ; NULL: none.  `has_own_time`: the
+ * cluster sets timestamps. */
+const char *krc_record_difference(const struct krc_record *a, const struct krc_record *b,
+                                  bool has_own_time);
+
 #endif

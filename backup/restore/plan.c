@@ -3,7 +3,7 @@
  */
 #include "backup/restore/agreement.h"
 #include "backup/restore/at_point.h"
-#include "backup/restore/restore.h"
+#include "backup/restore/earlier_point.h"
 #include "backup/restore/saved_topics.h"
 #include "backup/restore/survey.h"
 #include "backup/restore/transaction.h"
@@ -296,6 +296,7 @@ int krc_restore_make_plan(krc_restore *r)
     KRC_TRY(krc_restore_open_store(r, false));
     KRC_TRY(krc_restore_load_trails(r));
     KRC_TRY(krc_backup_survey(&r->backup, r->error));
+    KRC_TRY(krc_backup_report_gone_topics(&r->backup, r->error));
     KRC_TRY(add_topics(r));
     KRC_TRY(check_names(r));
     KRC_TRY(r->backup.keeps_to_point ? krc_backup_check_point(&r->backup, r->error)

@@ -267,6 +267,7 @@ void krc_backup_close(struct krc_backup *b)
         krc_spool_close(b);
     krc_backup_free_parts(b);
     krc_saved_point_free(&b->point);
+    free(b->gone.list);
     krc_places_close(&b->places);
     krc_archives_close(b->archives);
     krc_config_free(b->archive_config);

@@ -3,6 +3,8 @@
  */
 #include "backup/run/coverage.h"
 
+#include <stdio.h>
+
 #include "base/bytes.h"
 #include "base/topic_partition.h"
 #include "base/vec.h"
@@ -110,6 +112,8 @@ int krc_coverage_list(struct krc_coverage *c, const krc_config *config,
     for (size_t i = 0; rc >= 0 && krc_source_partition(handle, i, &p); i++)
         if (krc_covers(c, p.topic, p.is_internal))
             rc = add_covered(found, &p, error);
+    if (rc >= 0)
+        snprintf(found->cluster_id, sizeof found->cluster_id, "%s", krc_cluster_name(handle));
     krc_close(handle);
     return rc;
 }

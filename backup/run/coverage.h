@@ -39,6 +39,7 @@ struct krc_covered_partitions {
     size_t count, topic_count;
     struct krc_partition_map by_name;
     struct krc_arena names;
+    char cluster_id[64]; /* "": unknown */
 };
 
 /* Asks the cluster.  Free the list after an error, too. */

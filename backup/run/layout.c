@@ -26,7 +26,7 @@ static void parse_stored_rotation(const char *text, struct krc_archive_layout *l
 static int take_layout(struct krc_archive_layout *layout, struct krc_store *store,
                        const char *location, krc_error *error)
 {
-    const char *format, *compression = "none", *rotation = "", *group = "";
+    const char *format, *compression = "none", *rotation = "", *group = "", *cluster_id = "";
     int rc = krc_store_get_setting(store, "format", &format, error);
     if (rc <= 0)
         return rc;
@@ -41,6 +41,8 @@ static int take_layout(struct krc_archive_layout *layout, struct krc_store *stor
     parse_stored_rotation(rotation, layout);
     KRC_TRY(krc_store_get_setting(store, "group.id", &group, error));
     snprintf(layout->group, sizeof layout->group, "%s", group);
+    KRC_TRY(krc_store_get_setting(store, "cluster.id", &cluster_id, error));
+    snprintf(layout->cluster_id, sizeof layout->cluster_id, "%s", cluster_id);
     return KRC_OK;
 }
 

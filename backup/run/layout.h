@@ -10,7 +10,8 @@ struct krc_archive_layout {
     bool exists; /* else the rest is zero */
     bool is_compressed;
     int64_t rotate_bytes, rotate_ms;
-    char group[256]; /* under which it keeps its offsets */
+    char group[256];     /* under which it keeps its offsets */
+    char cluster_id[64]; /* "": unknown */
 };
 
 /* KRC_E_MISMATCH: it is an archive of another format than segments. */

@@ -8,6 +8,7 @@
 
 #include "backup/back_up.h"
 #include "backup/run/maintenance.h"
+#include "backup/run/moved_cluster.h"
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "consumer/config/config.h"
@@ -22,6 +23,8 @@ struct backup_run {
     struct krc_backup_outcome outcome;
     struct krc_maintenance maintenance;
     struct krc_covered_partitions covered;
+    char cluster_id[64];
+    struct krc_partition_map continued;
     int64_t earlier_records, records; /* of the rounds before; of this one */
     bool has_failure;                 /* of this round, among the findings */
 };
@@ -180,7 +183,8 @@ static int configure_backup(struct backup_run *run, krc_error *error)
     const struct krc_topic_filter *included = &run->coverage.included;
     for (size_t i = 0; i < sizeof properties / sizeof *properties; i++)
         KRC_TRY(krc_config_set(run->config, properties[i][0], properties[i][1], error));
-    run->config->backup = (struct krc_backup_role){covers_topic, &run->coverage};
+    run->config->backup =
+        (struct krc_backup_role){covers_topic, &run->coverage, run->cluster_id, &run->continued};
     run->config->caught_up = NULL; /* its argument would not be the application's */
     run->config->findings = run->outcome.findings;
     if (run->replay.join) {
@@ -188,6 +192,17 @@ static int configure_backup(struct backup_run *run, krc_error *error)
         run->replay.topic_count = included->count > 0 ? included->count : 1;
     }
     return KRC_OK;
+}
+
+/* A cluster that takes the address later on is refused. */
+static int adopt_cluster(struct backup_run *run, krc_error *error)
+{
+    const struct krc_archive_layout *layout = &run->maintenance.layout;
+    memcpy(run->cluster_id, run->covered.cluster_id, sizeof run->cluster_id);
+    if (!layout->exists || !run->config->moved_cluster ||
+        strcmp(layout->cluster_id, run->cluster_id) == 0)
+        return KRC_OK;
+    return krc_prepare_move(run->replay.to, run->config, &run->covered, &run->continued, error);
 }
 
 /* ---- The call -------------------------------------------------------------------------------- */
@@ -200,6 +215,7 @@ static int back_up_cluster(struct backup_run *run, krc_error *error)
     KRC_TRY(krc_coverage_list(&run->coverage, run->config, &run->covered, error));
     KRC_TRY(krc_coverage_check(&run->coverage, &run->covered, run->replay.follow,
                                run->outcome.findings, error));
+    KRC_TRY(adopt_cluster(run, error));
     krc_outcome_settle(&run->outcome);
     KRC_TRY(krc_maintenance_start(&run->maintenance, error));
     run_rounds(run);
@@ -281,6 +297,7 @@ int krc_run_backup(const krc_config *config, const char *archive, const krc_opti
         rc = run_to_verdict(&run, &why);
     krc_maintenance_close(&run.maintenance);
     krc_covered_free(&run.covered);
+    krc_partition_map_free(&run.continued);
     krc_outcome_close(&run.outcome);
     krc_coverage_close(&run.coverage);
     krc_config_free(run.config);

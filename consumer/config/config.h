@@ -61,6 +61,8 @@ struct krc_durable {
 struct krc_backup_role {
     bool (*covers)(void *arg, const char *topic, bool is_internal); /* from any thread */
     void *arg;
+    const char *cluster_id; /* its clients refuse any other cluster; NULL or "": any will do */
+    const struct krc_partition_map *continued; /* after a move: those that keep their histories */
 };
 
 struct krc_config {

@@ -26,6 +26,7 @@ struct krc_start {
     struct krc_uuid topic_id; /* all zero: unknown */
     bool settled;             /* no transaction that began before is open */
     bool was_compacted;       /* the stored account has absent offsets */
+    bool is_of_other_log;     /* whatever the topic ids say, so a new history begins */
 };
 
 /* Changes that a source reports by itself. */

@@ -120,7 +120,7 @@ class ArchiveFile(Structure):
 
 class RestorePoint(Structure):
     _fields_ = [*fields(c_int64, "id time_ms"), *fields(c_bool, "is_consistent is_damaged"),
-                ("reason", c_char_p)]
+                *fields(c_char_p, "reason gone_topics")]
 
 
 class BackupStatus(Structure):

@@ -241,6 +241,7 @@ class RestorePoint:
     is_consistent: bool  # proven: each transaction is whole or absent, and the groups agree
     is_damaged: bool  # it cannot be restored
     reason: str | None  # why it is not consistent
+    gone_topics: str | None = None  # deleted or recreated since the point before, as "a,b"
 
 
 @dataclass(frozen=True, kw_only=True)

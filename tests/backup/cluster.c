@@ -101,6 +101,13 @@ static void clear(void)
     world.topic_count = ongoing_count = 0;
 }
 
+static void identify(void)
+{
+    static char id[64];
+    snprintf(id, sizeof id, "%s", word());
+    world.cluster_id = id;
+}
+
 static void grow(void)
 {
     struct world_topic *t = topic();
@@ -223,23 +230,12 @@ static void obey(char *line)
     static const struct {
         const char *name;
         void (*run)(void);
-    } verbs[] = {{"create", create},
-                 {"delete", delete},
-                 {"clear", clear},
-                 {"grow", grow},
-                 {"set", set},
-                 {"hide", hide},
-                 {"lead", lead},
-                 {"produce", produce},
-                 {"mark", mark},
-                 {"trim", trim},
-                 {"truncate", truncate_log},
-                 {"drop", drop},
-                 {"commit", commit},
-                 {"ongoing", list_ongoing},
-                 {"trap", set_trap},
-                 {"count", count},
-                 {"dump", dump}};
+    } verbs[] = {{"create", create},     {"delete", delete}, {"clear", clear},
+                 {"identify", identify}, {"grow", grow},     {"set", set},
+                 {"hide", hide},         {"lead", lead},     {"produce", produce},
+                 {"mark", mark},         {"trim", trim},     {"truncate", truncate_log},
+                 {"drop", drop},         {"commit", commit}, {"ongoing", list_ongoing},
+                 {"trap", set_trap},     {"count", count},   {"dump", dump}};
     size_t i = 0;
     rest = strsep(&line, "\n");
     for (const char *verb = word(); strcmp(verbs[i].name, verb) != 0;)

@@ -2,7 +2,7 @@
 
 The lines of cluster.c, in which PLACE is a topic and a partition:
 
-    create TOPIC PARTITIONS    delete TOPIC    clear
+    create TOPIC PARTITIONS    delete TOPIC    clear    identify CLUSTER-ID
     grow TOPIC PARTITIONS      set TOPIC NAME VALUE
     hide TOPIC 0|1 (the newest topic)          lead PLACE NODE (-1: none)
     produce PLACE PRODUCER TIME KEY VALUE...   mark PLACE PRODUCER 0|1 (abort or commit)

@@ -15,6 +15,7 @@ struct krc_sasl_settings;
 /* The properties of the same names (docs/reference/properties.md); times are in milliseconds. */
 struct krc_cluster_settings {
     const char *client_id, *rack, *group;
+    const char *only_cluster; /* metadata with another cluster id is refused; NULL or "": none is */
     bool read_committed;
     bool auto_create_topics;
     bool rebootstrap; /* metadata.recovery.strategy */

@@ -258,16 +258,24 @@ static void rebootstrap(struct krc_metadata *metadata, const char *why)
     krc_nodes_forget(metadata->nodes, why);
 }
 
+static void take_cluster_id(struct krc_metadata *metadata, struct krc_bytes id)
+{
+    const char *only = metadata->link->settings.only_cluster;
+    if (id.data == NULL || metadata->is_other_cluster ||
+        krc_bytes_compare(id, krc_bytes_of(metadata->cluster_id)) == 0)
+        return; /* the application may be reading it (krc_cluster_name) */
+    snprintf(metadata->cluster_id, sizeof metadata->cluster_id, "%.*s", (int)id.len,
+             (const char *)id.data);
+    metadata->is_other_cluster =
+        only != NULL && *only != '\0' && strcmp(only, metadata->cluster_id) != 0;
+}
+
 static void take_metadata(struct krc_metadata *metadata, const struct krc_metadata_response *from)
 {
     bool waiting = false, pending = false;
     metadata->missing = metadata->listed = 0;
     metadata->is_partial = false;
     take_brokers(metadata, from);
-    if (from->cluster_id.data != NULL && /* the application may be reading it (krc_cluster_name) */
-        krc_bytes_compare(from->cluster_id, krc_bytes_of(metadata->cluster_id)) != 0)
-        snprintf(metadata->cluster_id, sizeof metadata->cluster_id, "%.*s",
-                 (int)from->cluster_id.len, (const char *)from->cluster_id.data);
     take_topics(metadata, from->rows);
     for (size_t i = 0; i < metadata->count; i++) {
         check_unanswered(metadata, metadata->list[i]);
@@ -312,6 +320,11 @@ static void answered(struct krc_metadata *metadata, const struct krc_answer *ans
         metadata->refresh = true; /* a starting broker answers so */
         metadata->fault = response->error_code != 0 ? krc_kafka_error_text(response->error_code)
                                                     : "a broker returned metadata without brokers";
+        krc_backoff_fail(metadata->link, &metadata->backoff);
+        return;
+    }
+    take_cluster_id(metadata, response->cluster_id);
+    if (metadata->is_other_cluster) {
         krc_backoff_fail(metadata->link, &metadata->backoff);
         return;
     }

@@ -57,7 +57,8 @@ struct krc_metadata {
         void *arg, struct krc_topic *topic,
         int32_t index); /* called when a partition that is read gets another leader */
     void *leader_changed_arg;
-    char cluster_id[64]; /* "": unknown */
+    char cluster_id[64];   /* "": unknown */
+    bool is_other_cluster; /* than the settings' only_cluster; no later metadata is taken */
 
     struct krc_topic **list;  /* sorted by name */
     struct krc_topic **by_id; /* topics that have an id, sorted by it */

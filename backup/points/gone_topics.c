@@ -1,0 +1,262 @@
+/*
+ * Every topic has a partition 0, so the histories of that partition put the topics of one name in order.
+ */
+#include "backup/points/gone_topics.h"
+
+#include "backup/points/catalog.h"
+#include "base/crc64.h"
+#include "base/strbuf.h"
+#include "base/topic_partition.h"
+#include "base/vec.h"
+
+/* 0: it is gone or damaged, which others report.  It is empty then. */
+static int load_point_topics(struct krc_saved_point *point, struct krc_storage *storage, int64_t id,
+                             krc_error *error)
+{
+    int rc = krc_point_load_part(point, storage, id, KRC_POINT_LOGS, error);
+    if (rc <= 0)
+        krc_saved_point_free(point);
+    return rc == KRC_E_CORRUPT || rc == KRC_E_UNSUPPORTED ? 0 : rc;
+}
+
+/* ---- The histories of a name ----------------------------------------------------------------- */
+
+struct topic_histories {
+    const struct krc_manifest_history *first, *end; /* of all its partitions */
+};
+
+static bool has_saved_records(struct topic_histories all, const struct krc_uuid *id)
+{
+    for (const struct krc_manifest_history *h = all.first; h < all.end; h++)
+        if (krc_uuid_equal(&h->topic_id, id) && h->account.delivered > 0)
+            return true;
+    return false;
+}
+
+static bool is_later_topic(const struct krc_manifest_history *h, const struct krc_uuid *id)
+{
+    for (; !krc_uuid_equal(&h->topic_id, id); h--)
+        if (h->cause == KRC_HISTORY_FIRST)
+            return true;
+    return false;
+}
+
+/* Whether the topic of this history had gone when the point was taken. */
+static bool is_gone_at(const struct krc_manifest_history *h, const struct krc_saved_point *point)
+{
+    const struct krc_point_log *log = krc_point_find_log(point, h->topic, 0);
+    const struct krc_deleted_topic *deleted = krc_point_find_deleted(point, h->topic);
+    if (log != NULL)
+        return log->history > 0 ? log->history > h->number : is_later_topic(h, &log->topic_id);
+    return deleted != NULL &&
+           (!krc_uuid_differs(&deleted->id, &h->topic_id) || is_later_topic(h, &deleted->id));
+}
+
+/* A truncation, or a new copy of a compacted partition, begins a history of the same topic. */
+static bool is_last_of_topic(const struct krc_manifest_history *h)
+{
+    return h->is_newest ||
+           (h[1].cause == KRC_HISTORY_RECREATED && krc_uuid_differs(&h->topic_id, &h[1].topic_id));
+}
+
+static const struct krc_manifest_history *choose_gone_history(struct topic_histories all,
+                                                              const struct krc_saved_point *newest)
+{
+    const struct krc_manifest_history *chosen = NULL;
+    for (const struct krc_manifest_history *h = all.first; h < all.end && h->partition == 0; h++)
+        if (is_last_of_topic(h) && is_gone_at(h, newest) &&
+            (chosen == NULL || has_saved_records(all, &h->topic_id) ||
+             !has_saved_records(all, &chosen->topic_id)))
+            chosen = h;
+    return chosen;
+}
+
+/* ---- The last point of each gone topic ------------------------------------------------------- */
+
+struct gone_search {
+    struct sought_topic {
+        const struct krc_manifest_history *history;
+        size_t low, high; /* the points before `low` lack it; it had not gone at `high` */
+        struct krc_gone_topic found;
+    } *topics;
+    int64_t *ids; /* the newest first */
+    size_t count, id_count;
+};
+
+static int add_searched_point(void *arg, int64_t id, krc_error *error)
+{
+    struct gone_search *s = arg;
+    KRC_TRY(KRC_GROW(s->ids, s->id_count, error));
+    s->ids[s->id_count++] = id;
+    return 0;
+}
+
+static bool has_offsets_at(const struct krc_saved_point *point, const char *topic)
+{
+    const struct krc_point_log *log;
+    for (int32_t i = 0; (log = krc_point_find_log(point, topic, i)) != NULL; i++)
+        if (log->until > 0 && log->until > log->start)
+            return true;
+    return false;
+}
+
+static void narrow_search(struct sought_topic *t, const struct krc_saved_point *point, size_t index)
+{
+    if (index < t->low || index >= t->high)
+        return;
+    if (is_gone_at(t->history, point)) {
+        t->low = index + 1;
+        t->found.gone_ms = point->time_ms;
+    } else {
+        t->high = index;
+        t->found.last_point = krc_point_find_log(point, t->found.name, 0) != NULL ? point->id : 0;
+        t->found.had_records = has_offsets_at(point, t->found.name);
+    }
+}
+
+static void drop_searched_point(struct gone_search *s, size_t index)
+{
+    memmove(&s->ids[index], &s->ids[index + 1], (--s->id_count - index) * sizeof *s->ids);
+    for (struct sought_topic *t = s->topics; t < s->topics + s->count; t++) {
+        t->low -= t->low > index;
+        t->high -= t->high > index;
+    }
+}
+
+/* Each point that is loaded serves all topics, as many often go together. */
+static int probe_point(struct gone_search *s, struct krc_storage *storage, size_t index,
+                       krc_error *error)
+{
+    struct krc_saved_point point = {0};
+    int rc = load_point_topics(&point, storage, s->ids[index], error);
+    if (rc == 0)
+        drop_searched_point(s, index);
+    for (size_t i = 0; rc == 1 && i < s->count; i++)
+        narrow_search(&s->topics[i], &point, index);
+    krc_saved_point_free(&point);
+    return rc;
+}
+
+static int search_points(struct gone_search *s, struct krc_storage *storage, int64_t newest,
+                         struct krc_gone_topics *gone, krc_error *error)
+{
+    KRC_TRY(krc_points_each(storage, newest - 1, add_searched_point, s, error));
+    for (size_t i = 0; i < s->count; i++)
+        s->topics[i].high = s->id_count;
+    for (const struct sought_topic *t = s->topics; t < s->topics + s->count; t++) {
+        while (t->low < t->high)
+            KRC_TRY(probe_point(s, storage, (t->low + t->high) / 2, error));
+        if (t->found.last_point == 0)
+            continue; /* its points have expired */
+        KRC_TRY(KRC_GROW(gone->list, gone->count, error));
+        gone->list[gone->count++] = t->found;
+    }
+    return KRC_OK;
+}
+
+int krc_find_gone_topics(struct krc_gone_topics *gone, const struct krc_manifest *m,
+                         const struct krc_saved_point *newest,
+                         bool (*selects)(const void *selection, const char *topic,
+                                         int32_t partition),
+                         const void *selection, krc_error *error)
+{
+    struct gone_search s = {0};
+    int rc = KRC_OK;
+    for (size_t first = 0, end = 0; rc >= 0 && first < m->history_count; first = end) {
+        const char *topic = m->histories[first].topic;
+        bool is_selected = false;
+        for (; end < m->history_count && strcmp(m->histories[end].topic, topic) == 0; end++)
+            is_selected |= selects(selection, topic, m->histories[end].partition);
+        const struct krc_manifest_history *h = choose_gone_history(
+            (struct topic_histories){&m->histories[first], &m->histories[end]}, newest);
+        if (is_selected && h != NULL && (rc = KRC_GROW(s.topics, s.count, error)) >= 0)
+            s.topics[s.count++] = (struct sought_topic){
+                h, .found = {topic, krc_point_find_log(newest, topic, 0) != NULL,
+                             .gone_ms = newest->time_ms}};
+    }
+    if (rc >= 0 && s.count > 0)
+        rc = search_points(&s, m->storage, newest->id, gone, error);
+    free(s.topics);
+    free(s.ids);
+    return rc;
+}
+
+const struct krc_gone_topic *krc_gone_topic_named(const struct krc_gone_topics *gone,
+                                                  const char *name)
+{
+    for (size_t i = 0; i < gone->count; i++)
+        if (strcmp(gone->list[i].name, name) == 0)
+            return &gone->list[i];
+    return NULL;
+}
+
+/* ---- In a list of points --------------------------------------------------------------------- */
+
+static uint64_t digest_of_topic(const char *name, const struct krc_uuid *id, bool is_deleted)
+{
+    return krc_crc64(krc_crc64(is_deleted, name, strlen(name)), id, sizeof *id);
+}
+
+uint64_t krc_digest_of_topics(const struct krc_saved_point *point)
+{
+    uint64_t sum = 0;
+    for (size_t i = 0; i < point->log_count; i++)
+        sum += digest_of_topic(point->logs[i].topic, &point->logs[i].topic_id, false);
+    for (size_t i = 0; i < point->deleted_count; i++)
+        sum += digest_of_topic(point->deleted[i].name, &point->deleted[i].id, true);
+    return sum;
+}
+
+static int load_topics_digest(struct krc_point_topics *p, struct krc_storage *storage,
+                              krc_error *error)
+{
+    struct krc_saved_point point = {0};
+    if (p->digest != 0)
+        return KRC_OK;
+    KRC_TRY(load_point_topics(&point, storage, p->id, error));
+    p->digest = krc_digest_of_topics(&point);
+    krc_saved_point_free(&point);
+    return KRC_OK;
+}
+
+static bool has_gone_since(const struct krc_point_log *then, const struct krc_saved_point *point)
+{
+    const struct krc_point_log *now = krc_point_find_log(point, then->topic, 0);
+    return now != NULL ? krc_uuid_differs(&then->topic_id, &now->topic_id)
+                       : krc_point_find_deleted(point, then->topic) != NULL;
+}
+
+static int compare_with_point_before(struct krc_point_topics *p, struct krc_storage *storage,
+                                     krc_error *error)
+{
+    struct krc_saved_point point = {0}, before = {0};
+    struct krc_strbuf names = {0};
+    int rc = load_point_topics(&point, storage, p[0].id, error);
+    if (rc == 1)
+        rc = load_point_topics(&before, storage, p[1].id, error);
+    for (size_t i = 0; i < before.log_count; i++)
+        if (before.logs[i].partition == 0 && has_gone_since(&before.logs[i], &point))
+            krc_build(&names, "%s%s", names.buffer.len > 0 ? "," : "", before.logs[i].topic);
+    if (rc >= 0 && (rc = krc_strbuf_check(&names, error)) >= 0 && names.buffer.len > 0 &&
+        (p->gone = strdup(krc_built(&names))) == NULL)
+        rc = krc_fail_nomem(error, names.buffer.len);
+    krc_strbuf_free(&names);
+    krc_saved_point_free(&point);
+    krc_saved_point_free(&before);
+    return rc;
+}
+
+int krc_mark_gone_topics(struct krc_point_topics *points, size_t count, struct krc_storage *storage,
+                         krc_error *error)
+{
+    if (count < 2)
+        return KRC_OK;
+    KRC_TRY(load_topics_digest(&points[0], storage, error));
+    KRC_TRY(load_topics_digest(&points[count - 1], storage, error));
+    if (points[0].digest == points[count - 1].digest)
+        return KRC_OK;
+    if (count == 2)
+        return compare_with_point_before(points, storage, error);
+    KRC_TRY(krc_mark_gone_topics(points, count / 2 + 1, storage, error));
+    return krc_mark_gone_topics(points + count / 2, count - count / 2, storage, error);
+}

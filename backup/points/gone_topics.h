@@ -1,0 +1,51 @@
+/*
+ * Finds the points at which topics were deleted or recreated.  Topic ids never return, so both searches
+ * bisect, and load few points.
+ */
+#ifndef KRC_BACKUP_POINTS_GONE_TOPICS_H
+#define KRC_BACKUP_POINTS_GONE_TOPICS_H
+
+#include "archive/manifest.h"
+#include "backup/points/point.h"
+
+/* A topic that an earlier point has, and the newest one does not, or only under another id. */
+struct krc_gone_topic {
+    const char *name; /* in the manifest's memory */
+    bool was_recreated;
+    bool had_records;
+    int64_t last_point; /* that has it */
+    int64_t gone_ms;    /* the time of the next point */
+};
+
+struct krc_gone_topics {
+    struct krc_gone_topic *list;
+    size_t count;
+};
+
+/* Adds the selected ones.  Of several topics of one name, it takes the last that had
+ * records.  Free the list after an error, too. */
+int krc_find_gone_topics(struct krc_gone_topics *gone, const struct krc_manifest *manifest,
+                         const struct krc_saved_point *newest,
+                         bool (*selects)(const void *selection, const char *topic,
+                                         int32_t partition),
+                         const void *selection, krc_error *error) KRC_MUST_USE;
+
+const struct krc_gone_topic *krc_gone_topic_named(const struct krc_gone_topics *gone,
+                                                  const char *name);
+
+/* ---- In a list of points --------------------------------------------------------------------- */
+
+struct krc_point_topics {
+    int64_t id;
+    uint64_t digest; /* krc_digest_of_topics; 0: not known yet */
+    char *gone;      /* the result: names with commas between them, to be freed; NULL: none */
+};
+
+/* Equal for two points if no topic has come or gone between them.  0: its logs are not loaded. */
+uint64_t krc_digest_of_topics(const struct krc_saved_point *point);
+
+/* `points`: the newest first.  Gives each the topics that have gone since the one before. */
+int krc_mark_gone_topics(struct krc_point_topics *points, size_t count, struct krc_storage *storage,
+                         krc_error *error) KRC_MUST_USE;
+
+#endif

@@ -1,0 +1,170 @@
+/*
+ * A restore leaves no note of its point in the target.  But a plan for the earlier point shows whether
+ * the target is what an interrupted restore of that point would have left.
+ */
+#include "backup/restore/earlier_point.h"
+
+#include "base/clock.h"
+#include "base/names.h"
+#include "consumer/private.h"
+
+enum { GONE_RECENTLY_MS = 7 * 24 * 60 * 60 * 1000 };
+
+static bool has_gone_recently(const struct krc_gone_topic *topic)
+{
+    return krc_now_ms() - topic->gone_ms < GONE_RECENTLY_MS;
+}
+
+int krc_backup_report_gone_topics(struct krc_backup *b, krc_error *error)
+{
+    const char *label = krc_option_label(b->options, KRC_OPTION_POINT);
+    int64_t records = 0, better_point = 0;
+    for (size_t i = 0; i < b->count; i++)
+        records += b->parts[i].is_selected ? b->parts[i].records : 0;
+    for (size_t i = 0; i < b->gone.count; i++) {
+        const struct krc_gone_topic *t = &b->gone.list[i];
+        if (t->had_records && t->last_point > better_point)
+            better_point = t->last_point;
+        KRC_TRY(krc_report(b->findings, has_gone_recently(t) ? KRC_FOUND_LEFT_OUT : KRC_FOUND_NOTE,
+                           KRC_IN_TOPIC(t->name), error,
+                           "topic %s %s before point %lld; %s %lld restores it as it was before",
+                           t->name,
+                           t->was_recreated    ? "was recreated"
+                           : b->keeps_to_point ? "is left out: it was deleted"
+                                               : "was deleted",
+                           (long long)b->point.id, label, (long long)t->last_point));
+    }
+    if (records > 0 || better_point == 0)
+        return KRC_OK;
+    return krc_report(b->findings, KRC_FOUND_HISTORY_CHANGED, KRC_NOWHERE, error,
+                      "the newest point has no record of the selected topics, because they were "
+                      "deleted or recreated: use %s %lld",
+                      label, (long long)better_point);
+}
+
+/* ---- An interrupted restore ------------------------------------------------------------------ */
+
+struct trial_selection {
+    const struct krc_backup *backup;
+    int64_t point;
+};
+
+static bool is_in_trial(const void *selection, const char *topic, int32_t partition)
+{
+    const struct trial_selection *s = selection;
+    const struct krc_gone_topic *gone = krc_gone_topic_named(&s->backup->gone, topic);
+    return gone != NULL && gone->last_point == s->point &&
+           s->backup->selects(s->backup->selection, topic, partition);
+}
+
+static bool has_other_records(const krc_restore *trial, const struct krc_restore_topic *t)
+{
+    const struct krc_finding *f;
+    for (size_t i = 0; (f = krc_finding_at(&trial->findings, i)) != NULL; i++)
+        if (f->topic != NULL && strcmp(f->topic, t->name) == 0 &&
+            (f->kind == KRC_FOUND_TARGET_REFUSES || f->kind == KRC_FOUND_RECORDS_DIFFER))
+            return true;
+    return false;
+}
+
+/* Only a point of the target's own topic shows that. */
+static bool lacks_its_groups(const struct krc_saved_point *newest, const krc_restore *trial,
+                             const struct krc_restore_topic *t)
+{
+    const struct krc_point_log *log = krc_point_find_log(newest, t->to_name, 0);
+    const struct krc_committed *row;
+    bool has_groups = false;
+    for (size_t i = 0; (row = krc_committed_at(newest->offsets, i)) != NULL; i++)
+        if (strcmp(row->topic, t->to_name) == 0)
+            return false;
+    for (size_t i = 0; i < trial->group_count; i++)
+        has_groups |= trial->groups[i].topic == t;
+    return has_groups && log != NULL && krc_uuid_equal(&log->topic_id, &t->facts.id);
+}
+
+/* A trail shows that the restore has ended, as that of a standby has. */
+static bool is_half_restored(const krc_restore *r, const krc_restore *trial,
+                             const struct krc_restore_topic *t)
+{
+    bool has_begun = t->converges;
+    bool is_unfinished =
+        t->converges && (t->changes.count > 0 || lacks_its_groups(&r->backup.point, trial, t));
+    for (const struct krc_restore_partition *p = t->partitions; p < t->partitions + t->count; p++) {
+        has_begun |= p->row.found > 0;
+        is_unfinished |= p->row.found < p->row.records && !krc_has_trail(p->part);
+    }
+    return !t->partitions->row.creates_topic && has_begun && is_unfinished &&
+           !has_other_records(trial, t);
+}
+
+static int report_half_restored(krc_restore *r, const krc_restore *trial)
+{
+    for (size_t i = 0; i < trial->topic_count; i++)
+        if (is_half_restored(r, trial, &trial->topics[i]))
+            KRC_TRY(KRC_REPORT(r, HISTORY_CHANGED, KRC_IN_TOPIC(trial->topics[i].name),
+                               "topic %s has an unfinished restore, which the newest point cannot "
+                               "continue: use %s %lld",
+                               trial->topics[i].to_name,
+                               krc_option_label(r->options, KRC_OPTION_POINT),
+                               (long long)trial->backup.point.id));
+    return KRC_OK;
+}
+
+/* 1: the target has the topic. */
+static int is_in_target(krc_restore *r, const struct krc_gone_topic *topic)
+{
+    char name[KRC_TARGET_NAME_SIZE];
+    struct krc_topic_facts facts = {0};
+    struct krc_topic_call call = {KRC_TOPIC_LOOK_UP, name, .facts = &facts};
+    for (size_t i = 0; i < r->topic_count; i++)
+        if (strcmp(r->topics[i].name, topic->name) == 0)
+            return !r->topics[i].partitions->row.creates_topic;
+    krc_name_in_target(r->options, topic->name, name);
+    KRC_TRY(krc_call_topics(r->client, &call, 1, &r->arena, r->error));
+    return facts.partitions > 0;
+}
+
+/* The lowest point above `after` that is worth a trial, or 0. */
+static int64_t next_trial_point(krc_restore *r, int64_t after)
+{
+    int64_t next = 0;
+    for (size_t i = 0; i < r->backup.gone.count; i++) {
+        const struct krc_gone_topic *t = &r->backup.gone.list[i];
+        if (t->last_point <= after || (next > 0 && t->last_point >= next) || !has_gone_recently(t))
+            continue;
+        int is_there = is_in_target(r, t);
+        KRC_TRY(is_there);
+        next = is_there ? t->last_point : next;
+    }
+    return next;
+}
+
+/* A damaged earlier point is no fault of this restore. */
+static bool is_fault_of_point(int rc)
+{
+    return rc == KRC_E_CORRUPT || rc == KRC_E_NOT_FOUND || rc == KRC_E_MISMATCH;
+}
+
+int krc_restore_check_interrupted(krc_restore *r, int (*plan)(krc_restore *trial),
+                                  void (*discard)(krc_restore *trial))
+{
+    struct trial_selection selection = {&r->backup, 0};
+    while ((selection.point = next_trial_point(r, selection.point)) > 0) {
+        krc_restore *trial = malloc(sizeof *trial);
+        if (trial == NULL)
+            return krc_fail_nomem(r->error, sizeof *trial);
+        *trial = (krc_restore){.backup = {.selects = is_in_trial,
+                                          .selection = &selection,
+                                          .trial_point = selection.point},
+                               .admin = r->admin,
+                               .options = r->options,
+                               .error = r->error};
+        int rc = plan(trial);
+        if (rc >= 0)
+            rc = report_half_restored(r, trial);
+        krc_store_close(trial->store);
+        discard(trial);
+        KRC_TRY(is_fault_of_point(rc) ? KRC_OK : rc);
+    }
+    return (int)selection.point;
+}

@@ -1,0 +1,27 @@
+/*
+ * A partition whose last commit is from another cluster.
+ */
+#ifndef KRC_REPLAY_MOVE_H
+#define KRC_REPLAY_MOVE_H
+
+#include "base/partition_map.h"
+#include "replay/partition.h"
+
+/* A replay takes the user's word that the offsets are the same.  A backup has compared them
+ * (backup/run/moved_cluster.h). */
+static inline void krc_writer_move(struct krc_partition_writer *writer, struct krc_start *start)
+{
+    const struct krc_partition_map *continued = writer->run->config->backup.continued;
+    const struct krc_topic_partition *place = &writer->place;
+    if (continued == NULL) {
+        krc_history_move(&writer->history, start);
+    } else if (krc_partition_map_find(continued, place->topic, place->partition) == NULL) {
+        start->is_of_other_log = true;
+    } else {
+        krc_history_move(&writer->history, start);
+        start->topic_id = place->topic_id;
+        writer->has_unstored_move = true;
+    }
+}
+
+#endif

@@ -1,0 +1,124 @@
+"""The day after: another cluster has the address, or the topics are gone, and backups go on."""
+
+import re
+
+import pytest
+from model import NOW_MS
+from scene import Scene, finish, krc
+
+A0, A1, B0 = ("a", 0), ("a", 1), ("b", 0)
+
+
+def records(brokers) -> dict[str, list[list[str]]]:
+    return {name: [log[0] for log in logs] for name, (_, logs) in brokers.dump().items()}
+
+
+def newest(s: Scene) -> int:
+    return s.points()[-1]["id"]
+
+
+def restore_source(s: Scene, *more: object, status: int = 0):
+    target = "-b", s.source.address, "--no-transactions", "--execute"
+    return krc("restore", "-d", s.archive, *target, *more, status=status)
+
+
+def replace_cluster(s: Scene) -> None:
+    s.source.tell("identify new")
+    s.source.tell("clear")
+
+
+def recreate(s: Scene, name: str) -> None:
+    s.cluster.delete(name)
+    s.cluster.create(name)
+
+
+def test_a_follower_refuses_a_cluster_that_takes_the_address(s):
+    follower = s.follow()
+    s.wait_for_point()
+    replace_cluster(s)
+    s.source.tell("create a 1")
+    done = finish(follower)
+    assert done.returncode == 1 and "--moved-cluster" in done.stderr, done
+    assert "cluster.id" in s.status(status=3)["failure"]
+    s.check_restore()
+
+
+@pytest.mark.parametrize("begun_by", [Scene.backup_words, Scene.replay_words])
+@pytest.mark.parametrize("offsets", ["same", "shifted", "expired"])
+def test_all_points_restore_after_a_move(s, begun_by, offsets):
+    if offsets == "shifted":
+        s.cluster.produce(A0, "klm", producer=7)
+        s.cluster.end_transaction(7)
+    krc(*begun_by(s), status=0)
+    before = newest(s)
+    replace_cluster(s)
+    restore_source(s)
+    for value in "xyz":
+        s.source.tell("produce", *A0, 0, NOW_MS, "k", value)
+    if offsets == "expired":
+        s.source.tell("trim", *A0, 2)
+    assert "--moved-cluster" in s.back_up(status=1).stderr
+    for flags in ["--moved-cluster"], []:
+        s.back_up(*flags)
+        s.restore("--point", "latest", status=0)
+        assert records(s.target) == records(s.source)
+    assert bool(s.files("a-0.h2/*")) == (offsets != "same") and not s.files("b-0.h2/*")
+    s.check_restore("--point", before)
+    krc("verify", "-d", s.archive, status=0)
+
+
+def test_a_restore_of_emptied_topics_names_the_last_good_point(s):
+    s.back_up()
+    s.produce_everywhere()
+    s.back_up()
+    good, state = newest(s), s.cluster.snapshot()
+    for _ in range(2):
+        recreate(s, "a")
+        recreate(s, "b")
+        s.back_up()
+    assert f"use --point {good}" in s.restore(status=3).stderr
+    assert [p.get("goneTopics") for p in s.points()] == [None, None, "a,b", "a,b"]
+    assert krc("points", s.archive).stdout.split()[-1] == "a,b"
+    assert "recreated" not in s.check_restore("--point", newest(s)).stderr
+    s.check_restore("--point", good, state=state)
+
+
+def test_each_gone_topic_is_named_with_its_own_point(s):
+    s.back_up()
+    with_b = newest(s)
+    s.cluster.delete("b")
+    s.back_up()
+    with_a = newest(s)
+    recreate(s, "a")
+    s.produce_everywhere()
+    s.back_up()
+    named = re.findall(r"warning: topic (.) .* --point (\d+)", s.check_restore("-q").stderr)
+    assert named == [("a", str(with_a)), ("b", str(with_b))]
+    assert f"--point {with_b}" in s.restore("-t", "b", status=1).stderr
+    assert "topic b" not in s.check_restore(only=["a"]).stderr
+
+
+@pytest.mark.parametrize("written", [0, 1, 2])
+def test_an_interrupted_restore_names_its_point_after_a_backup(s, written):
+    """The restore has written so many of the two partitions."""
+    s.back_up()
+    own, wanted = newest(s), records(s.source)
+    s.source.tell("delete a")
+    restore_source(s, "-t", "a")
+    for partition in range(written, 2):
+        s.source.tell("truncate a", partition, 0)
+    s.back_up()
+    said = restore_source(s, status=0 if written == 2 else 3).stderr
+    assert (f"cannot continue: use --point {own}" in said) == (written < 2)
+    restore_source(s, "--point", own)
+    assert records(s.source) == wanted
+
+
+def test_an_interrupted_restore_elsewhere_names_its_point_after_a_deletion(s):
+    s.back_up()
+    own = newest(s)
+    s.restore(status=0)
+    s.target.tell("truncate", *A1, 0)
+    s.cluster.delete("a")
+    s.back_up()
+    assert f"use --point {own}" in krc(*s.restore_words(), status=3).stderr
