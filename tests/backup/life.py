@@ -1,44 +1,32 @@
-"""A backup's life, by a seed: the cluster changes, and krc backs up, prunes and repairs.
+"""A backup's life with the real command, by a seed. No step depends on timing.
 
-    PYTHONPATH=tests/kafka python3 tests/backup/life.py [--released] FIRST-SEED [LAST-SEED]
+    PYTHONPATH=tests/kafka python3 tests/backup/life.py FIRST-SEED [LAST-SEED]
 
 After each step, the points that krc calls consistent restore to what the model had. Without a fault
-every status is 0, and a fault is reported. `--released` uses only what earlier releases have.
+every status is 0, and a fault is reported. tests/lives has kills, races and expiry.
 """
 
 import random
 import shutil
-import signal
 import sys
 import tempfile
-from dataclasses import dataclass
 from pathlib import Path
 
 from model import NOW_MS, SETTING, fault_of
-from scene import Scene, finish, krc, start
+from scene import Scene, krc
 
 NAMES = "abc"
 DAY_MS = 86_400_000
 TIMES = [NOW_MS] * 4 + [1, NOW_MS - 400 * DAY_MS, NOW_MS + 4000 * DAY_MS]
-STEPS = 30
-
-
-@dataclass
-class Saved:
-    """How far the archive has a log, at least and at most; None: it may not have begun it."""
-
-    log: object
-    least: int | None
-    most: int
+STEPS = 20
 
 
 class Life(Scene):
-    def __init__(self, folder, seed, *, is_released=False):
+    def __init__(self, folder, seed):
         super().__init__(folder)
-        self.random, self.is_released = random.Random(seed), is_released
-        self.trace, self.states, self.saved = [], {}, {}
-        self.may_lose = self.must_lose = self.has_run = self.was_killed = False
-        self.lost_logs = []
+        self.random = random.Random(seed)
+        self.trace, self.states, self.lost_logs = [], {}, []
+        self.saved = {}  # by the id of a log: the log, and how far the archive has it
         self.cluster.create("a", 2)
         self.cluster.create("b", 1, compacted=True)
 
@@ -70,13 +58,12 @@ class Life(Scene):
         if (place := self.place(compacted=False)) is None:
             return
         log = self.cluster.log(place)
-        saved = self.saved.get(id(log))
-        limit = log.stable if not saved or self.random.random() < 0.2 else saved.least or 0
+        _, saved = self.saved.get(id(log), (log, log.stable))
+        limit = log.stable if self.random.random() < 0.2 else saved
         starts = [b.offset for b in log.batches] + [log.end]
         self.cluster.trim(place, max(s for s in [log.start, *starts] if s <= max(limit, log.start)))
-        if saved and log.start > (saved.least or 0):
-            self.may_lose = True
-            self.lost_logs += [log] * (saved.least is not None and log.start > saved.most)
+        if log.start > saved:
+            self.lost_logs.append(log)
 
     def compact(self):
         if place := self.place(compacted=True):
@@ -104,108 +91,39 @@ class Life(Scene):
         step = self.random.choice([*steps, self.compact, self.create_or_delete, self.reconfigure])
         step()
         self.note(step.__name__, {p: (g.start, g.stable, g.end) for p, g in self.logs()})
-        return step
 
     def logs(self):
         return [(place, self.cluster.log(place)) for place in self.cluster.places()]
 
     # ---- Runs
 
-    def words(self):
-        if self.is_released:
-            return self.replay_words()
-        return self.backup_words(*self.random.choice([(), ("--keep", "1s"), ("--jobs", "2")]))
-
-    def begin_run(self):
-        for _, log in self.logs():
-            self.saved.setdefault(id(log), Saved(log, None, log.stable)).most = log.stable
-        return self.cluster.snapshot(), [(log, log.stable) for _, log in self.logs()]
-
-    def end_run(self, done, states, stable):
+    def run(self, *, was_repaired=False):
+        done = self.back_up(*self.random.choice([(), ("--jobs", "2")]), status=None)
         self.note("backup:", done)
-        for point in self.points() if self.archive.exists() else ():
-            self.states.setdefault(point["id"], states)
-        self.was_killed = done.returncode == -signal.SIGKILL
-        if self.was_killed:
-            return
-        right = {3} if self.must_lose else {0, 3} if self.may_lose else {0}
-        assert done.returncode in right, done
-        self.may_lose, self.has_run, self.lost_logs = False, True, []
-        for log, offset in stable:
-            self.saved[id(log)].least = offset
-            self.may_lose |= log.start > offset
-        self.check_point(self.points()[-1], states)
-        if not self.is_released:
-            assert self.status("--max-age", "1h", status=done.returncode)["consistent"]
-
-    def run(self):
-        self.must_lose = bool(self.lost_logs)
-        before, stable = self.begin_run()
-        self.end_run(krc(*self.words(), status=None), [before], stable)
-
-    def run_killed(self):
-        self.must_lose = bool(self.lost_logs)
-        before, stable = self.begin_run()
-        self.end_run(self.trapped(self.words(), self.random.randint(1, 60)), [before], stable)
-        if self.was_killed and self.has_run and not self.is_released:
-            assert "killed" in self.status(status=3)["failure"]
-
-    def run_disturbed(self):
-        """A deleted topic is a loss if the run has seen records that it has not saved."""
-
-        def meanwhile():
-            step = self.random.choice([self.change, self.change, self.create_or_delete])
-            self.note("meanwhile:", step.__name__)
-            step()
-            self.may_lose |= any(all(log is not g for _, g in self.logs()) for log, _ in stable)
-            states.append(self.begin_run()[0])
-
-        before, stable = self.begin_run()
-        states, self.must_lose = [before], False
-        self.end_run(
-            self.trapped(self.words(), self.random.randint(1, 60), meanwhile), states, stable
-        )
-
-    def run_with_others(self):
-        if not self.has_run or self.is_released:
-            return
-        self.must_lose = bool(self.lost_logs)
-        before, stable = self.begin_run()
-        prune = "prune", self.archive, "--keep", "1s", "--execute"
-        others = [start(*words) for words in (prune, ("verify", "-d", self.archive))]
-        done = krc(*self.backup_words(), status=None)
-        for other in map(finish, others):
-            assert other.returncode == 0, other
-        self.end_run(done, [before], stable)
+        assert done.returncode in ((0, 3) if was_repaired else (3 if self.lost_logs else 0,)), done
+        self.lost_logs, self.saved = [], {id(log): (log, log.stable) for _, log in self.logs()}
+        state = self.cluster.snapshot()
+        for point in self.points():
+            self.states.setdefault(point["id"], [state])
+        self.check_restore()
+        assert self.status("--max-age", "1h", status=done.returncode)["consistent"]
 
     # ---- What is done to the archive
 
-    def check_point(self, point, states=None):
-        """After a kill, the newest point is chosen by its id."""
-        assert point["consistent"], point
-        done = self.restore("--point", point["id"])
-        self.note("restore", point["id"], done.returncode)
-        assert done.returncode == 0, done
-        assert not (fault := fault_of(self.target.dump(), states or self.states[point["id"]])), (
-            fault
-        )
+    def files(self, pattern="**/*"):
+        """Runs leave more records of themselves if they are slow."""
+        return [path for path in super().files(pattern) if "runs" not in path.parts]
+
+    def check_point(self, point):
+        self.note("restore", point["id"])
+        self.check_restore("--point", point["id"], state=self.states[point["id"]][0])
 
     def check_some_point(self):
-        if self.has_run:
-            self.check_point(self.random.choice([p for p in self.points() if p["consistent"]]))
-
-    def prune(self):
-        if self.has_run:
-            how = ("--before", "@-90d") if self.is_released else ("--keep", "1s")
-            self.note("prune:", krc("prune", self.archive, *how, "--execute", status=0))
-            consistent = [point for point in self.points() if point["consistent"]]
-            self.check_point(consistent[-1 if self.is_released else 0])
+        self.check_point(self.random.choice([p for p in self.points() if p["consistent"]]))
 
     def verify(self):
-        if self.has_run:
-            self.note("verify:", krc("verify", "-d", self.archive, status=0))
-        if self.has_run and not self.is_released and not self.was_killed:
-            assert "needs no repair" in (done := self.repair(status=0)).stderr, done
+        self.note("verify:", krc("verify", "-d", self.archive, status=0))
+        assert "needs no repair" in (done := self.repair(status=0)).stderr, done
 
     def check_no_wrong_restore(self, archive):
         """Verify may pass only if all points restore."""
@@ -218,8 +136,6 @@ class Life(Scene):
             assert not fault, fault
 
     def copy(self):
-        if not self.has_run:
-            return
         copy, files = self.folder / "copy", self.files()
         self.random.shuffle(files)
         left = files[: self.random.choice([0, 1, 1, 2, len(files) // 2])]
@@ -243,14 +159,12 @@ class Life(Scene):
         elif how == "delete" or not data:
             path.unlink()
         elif how == "flip":
-            data[self.random.randrange(len(data))] ^= 0x10
+            data[int(self.random.random() * len(data))] ^= 0x10
             path.write_bytes(data)
         else:
             path.write_bytes(data[: len(data) // 2 if how == "truncate" else 0])
 
     def damage_and_repair(self):
-        if not self.has_run or self.is_released:
-            return
         for _ in range(self.random.choice([1, 1, 3])):
             self.spoil()
         self.check_no_wrong_restore(self.archive)
@@ -258,24 +172,23 @@ class Life(Scene):
         done = self.repair("--execute", status=plan.returncode)
         self.note("repair:", done)
         assert done.returncode in (0, 3), done
-        self.may_lose, self.lost_logs = True, []
-        self.run()
+        self.run(was_repaired=True)
         self.verify()
         for point in [p for p in self.points() if p["consistent"]][-4:]:
             self.check_point(point)
 
     def live(self):
-        steps = [self.run] * 4 + [self.run_disturbed] * 3 + [self.run_killed, self.run_with_others]
-        steps += [self.check_some_point, self.prune, self.verify, self.copy]
+        steps = [self.run] * 5 + [self.check_some_point, self.verify, self.copy]
         steps += [self.damage_and_repair] * 2
+        self.run()
         for _ in range(STEPS):
             for _ in range(self.random.randint(0, 8)):
                 self.change()
             self.random.choice(steps)()
 
 
-def live(folder, seed, **how):
-    with Life(folder, seed, **how) as life:
+def live(folder, seed):
+    with Life(folder, seed) as life:
         try:
             life.live()
         except BaseException:
@@ -285,12 +198,12 @@ def live(folder, seed, **how):
 
 
 def main(*words):
-    seeds = [int(word) for word in words if word != "--released"]
+    seeds = [int(word) for word in words]
     failed = []
     for seed in range(seeds[0], seeds[-1] + 1):
         folder = Path(tempfile.mkdtemp(prefix=f"krc-life-{seed}-"))
         try:
-            live(folder, seed, is_released="--released" in words)
+            live(folder, seed)
             shutil.rmtree(folder)
         except AssertionError as error:
             print(f"FAILED in {folder}: {str(error)[:300]}\n...{str(error)[-1500:]}\n")

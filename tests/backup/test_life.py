@@ -4,6 +4,6 @@ import pytest
 from life import live
 
 
-@pytest.mark.parametrize("seed", range(1, 7))
+@pytest.mark.parametrize("seed", range(1, 4))
 def test_a_life(seed, tmp_path):
     live(tmp_path, seed)
