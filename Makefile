@@ -129,6 +129,7 @@ include packaging/static.mk
 include python/python.mk
 include bench/bench.mk
 include tests/backup/backup.mk
+include tests/lives/lives.mk
 include tests/s3/s3.mk
 include tests/releases/releases.mk
 

@@ -1,0 +1,55 @@
+/*
+ * krc's commands, as processes that call krc-admin.h.
+ */
+#ifndef KRC_TESTS_LIVES_COMMANDS_H
+#define KRC_TESTS_LIVES_COMMANDS_H
+
+#include <krc-admin.h>
+
+#include "tests/lives/scheduler.h"
+
+#define KEEP_MS (12 * HOUR_MS)
+
+enum verb { BACKUP, REPLAY, STATUS, POINTS, VERIFY, PRUNE, REPAIR, RESTORE, READ };
+
+enum flag {
+    FOLLOW = 1 << 0,
+    KEEP = 1 << 1,
+    TWO_JOBS = 1 << 2,
+    MOVED_CLUSTER = 1 << 3,
+    DRY_RUN = 1 << 4,
+    OF_COPY = 1 << 5, /* instead of the archive */
+};
+
+enum { KILLED = -1, DONE = 0, FAILED = 1, INCOMPLETE = 3 }; /* statuses */
+
+/* Set the first ones.  It stays in place while it runs. */
+struct command {
+    enum verb verb;
+    unsigned flags;
+    int64_t point;     /* for RESTORE, where 0 is the default; from STATUS */
+    bool *is_readable; /* for READ to set, by the numbers of records */
+
+    struct process process;
+    bool is_interrupted;
+    int64_t begun_ms;
+    int status;
+    char complaint[600]; /* the first */
+    int repair_steps;
+    krc_restore_point_list *points; /* from POINTS; free it */
+};
+
+void command_start(struct command *command);
+
+/* These return the status. */
+int command_finish(struct command *command);
+int command_run(struct command *command);
+int command_stop(struct command *command); /* as with SIGTERM */
+int command_kill(struct command *command); /* unless it has ended */
+
+/* Lets all commands run, until this one is anywhere in its work. */
+void command_run_in_part(struct command *command);
+
+const char *command_name(const struct command *command);
+
+#endif

@@ -1,0 +1,86 @@
+/*
+ * What disks, people and unfinished copies do to an archive.
+ */
+#include <fnmatch.h>
+#include <stdio.h>
+
+#include "base/bytes.h"
+#include "tests/lives/files.h"
+
+#define SEGMENTS ARCHIVE "/?-*.log*"
+
+enum harm { FLIP, HALVE, EMPTY, DELETE, ADD_STRAY, HARMS };
+
+static void add_stray_beside(const char *path, struct krc_bytes content)
+{
+    char stray[PATH_BYTES + 16];
+    if (one_in(2))
+        snprintf(stray, sizeof stray, "%s.bak", path);
+    else
+        snprintf(stray, sizeof stray, "%.*s/.DS_Store", (int)(strrchr(path, '/') - path), path);
+    trace("  it is %s", stray);
+    write_file(stray, content);
+}
+
+static enum damage harm_file(const char *path, enum harm harm)
+{
+    static const char *const names[HARMS] = {"flip a bit of", "halve", "empty", "delete",
+                                             "add a stray beside"};
+    struct krc_strbuf content = {0};
+    struct krc_buffer *bytes = &content.buffer;
+    trace("  %s %s", names[harm], path);
+    read_file(path, &content);
+    if (harm == FLIP && bytes->len > 0)
+        bytes->data[any((int)bytes->len)] ^= 0x10;
+    if (harm == HALVE || harm == EMPTY)
+        bytes->len = harm == HALVE ? bytes->len / 2 : 0;
+    if (harm == DELETE)
+        remove(path);
+    else if (harm == ADD_STRAY)
+        add_stray_beside(path, krc_built_bytes(&content));
+    else
+        write_file(path, krc_built_bytes(&content));
+    krc_strbuf_free(&content);
+    return harm == DELETE && fnmatch(SEGMENTS, path, 0) == 0 ? MISSING_RECORDS : HIDDEN_DAMAGE;
+}
+
+enum damage damage_archive(void)
+{
+    static const char *const patterns[] = {ARCHIVE "/*", SEGMENTS, ARCHIVE "/_krc/commits/*"};
+    enum damage worst = NO_DAMAGE;
+    for (int left = one_in(3) ? 3 : 1; left > 0; left--) {
+        struct files files = find_files(patterns[any(COUNT(patterns))]);
+        enum harm harm = (enum harm)any(HARMS);
+        enum damage damage =
+            files.count > 0 ? harm_file(files.list[any((int)files.count)].path, harm) : NO_DAMAGE;
+        worst = damage > worst ? damage : worst;
+        free(files.list);
+    }
+    return worst;
+}
+
+static void copy_file(const char *path)
+{
+    char target[PATH_BYTES];
+    struct krc_strbuf content = {0};
+    snprintf(target, sizeof target, COPY "%s", path + strlen(ARCHIVE));
+    read_file(path, &content);
+    write_file(target, krc_built_bytes(&content));
+    krc_strbuf_free(&content);
+}
+
+enum damage copy_archive_in_part(void)
+{
+    struct files files = find_files(ARCHIVE "/*");
+    int count = (int)files.count, lacking = one_in(5) ? count / 2 : any(3);
+    remove_tree(COPY);
+    for (int i = 0, to_omit = lacking; i < count; i++)
+        if (any(count - i) < to_omit) {
+            trace("  without %s", files.list[i].path);
+            to_omit--;
+        } else {
+            copy_file(files.list[i].path);
+        }
+    free(files.list);
+    return lacking > 0 ? HIDDEN_DAMAGE : NO_DAMAGE;
+}

@@ -1,0 +1,45 @@
+/*
+ * The archives as files in the working directory.  A bucket keeps its objects there, too.
+ */
+#ifndef KRC_TESTS_LIVES_FILES_H
+#define KRC_TESTS_LIVES_FILES_H
+
+#include "base/strbuf.h"
+#include "tests/lives/life.h"
+
+#define ARCHIVE "archive"
+#define COPY "copy"
+
+enum { PATH_BYTES = 200 };
+
+struct files {
+    struct file {
+        char path[PATH_BYTES];
+        int64_t bytes;
+    } *list; /* sorted; free it */
+    size_t count;
+};
+
+/* `pattern`: as for fnmatch, with a directory before its first star.  A star also matches slashes. */
+struct files find_files(const char *pattern);
+
+/* Appends the content.  False: there is no such file. */
+bool read_file(const char *path, struct krc_strbuf *content);
+void write_file(const char *path, struct krc_bytes content); /* with its directories */
+void remove_tree(const char *path);
+
+/* ---- damage.c ---- */
+
+/* By how far a command must look to see it. */
+enum damage { NO_DAMAGE, MISSING_RECORDS, HIDDEN_DAMAGE };
+
+enum damage damage_archive(void);
+enum damage copy_archive_in_part(void);
+
+/* ---- bucket.c: replaces base/http_session.c ---- */
+
+#define BUCKET "s3://lake/"
+
+void bucket_open(void);
+
+#endif

@@ -1,0 +1,116 @@
+#include "tests/lives/losses.h"
+
+#include "base/bytes.h"
+#include "tests/lives/cluster.h"
+
+/* How far the archive has a log. */
+static struct progress {
+    bool may_be_begun, is_begun;
+    int least, most;
+    int goal;            /* of the present run; -1: the log is younger */
+    int compacted_until; /* the offset after its last gap */
+    bool has_certain_loss;
+} logs[TOPICS][PARTITIONS];
+
+static bool is_running, may_lack_tombstones;
+static bool may_have_lost, may_have_lost_in_run;
+static int64_t begun_ms, saved_ms = BIRTH_MS; /* of the present run, and the last complete one */
+
+static void note_possible_loss(void)
+{
+    may_have_lost = true;
+    may_have_lost_in_run |= is_running;
+}
+
+void losses_note_change(void)
+{
+    for (int topic = 0; is_running && topic < TOPICS; topic++)
+        for (int i = 0; i < model.topics[topic].partitions; i++) {
+            logs[topic][i].may_be_begun = true;
+            logs[topic][i].most = (int)krc_greatest(logs[topic][i].most, stable_offset(topic, i));
+        }
+}
+
+void losses_note_expiry(int topic, int partition, int start)
+{
+    struct progress *p = &logs[topic][partition];
+    if (p->may_be_begun && start > p->least)
+        note_possible_loss();
+    p->has_certain_loss |= p->is_begun && start > p->most;
+}
+
+void losses_note_compaction(int topic, int partition, int offset)
+{
+    struct progress *p = &logs[topic][partition];
+    p->compacted_until = (int)krc_greatest(p->compacted_until, offset + 1);
+}
+
+void losses_note_truncation(int topic, int partition, int end)
+{
+    struct progress *p = &logs[topic][partition];
+    if (is_running || end < p->most)
+        note_possible_loss();
+    p->least = (int)krc_least(p->least, end);
+    p->goal = (int)krc_least(p->goal, end);
+}
+
+void losses_note_deletion(int topic)
+{
+    if (is_running)
+        note_possible_loss();
+    for (int i = 0; i < PARTITIONS; i++)
+        logs[topic][i] = (struct progress){.goal = -1};
+}
+
+int losses_saved_until(int topic, int partition)
+{
+    return logs[topic][partition].least;
+}
+
+void losses_begin_run(void)
+{
+    is_running = true;
+    begun_ms = life.now_ms;
+    may_have_lost_in_run = false;
+    for (int topic = 0; topic < TOPICS; topic++)
+        for (int i = 0; i < PARTITIONS; i++)
+            logs[topic][i].goal = i < model.topics[topic].partitions ? stable_offset(topic, i) : -1;
+    losses_note_change();
+}
+
+/* krc cannot know what a gap was, so any may have been a tombstone if the backup is late. */
+enum likelihood losses_end_run(bool is_complete)
+{
+    enum likelihood loss = may_have_lost ? POSSIBLE : IMPOSSIBLE;
+    bool is_late = life.now_ms - saved_ms >= TOMBSTONES_KEPT_MS;
+    for (int i = 0; i < TOPICS * PARTITIONS; i++) {
+        struct progress *p = &logs[i / PARTITIONS][i % PARTITIONS];
+        may_lack_tombstones |= is_late && p->compacted_until > p->least;
+        loss = p->has_certain_loss && is_complete ? CERTAIN : loss;
+        p->has_certain_loss = false;
+        if (is_complete && p->goal >= 0) {
+            p->is_begun = true;
+            p->least = p->goal;
+        }
+    }
+    if (is_complete) {
+        may_have_lost = may_have_lost_in_run;
+        saved_ms = begun_ms;
+    }
+    is_running = false;
+    return loss == IMPOSSIBLE && may_lack_tombstones ? POSSIBLE : loss;
+}
+
+bool losses_may_include_tombstones(void)
+{
+    return may_lack_tombstones;
+}
+
+/* It may have taken any log back, or read it further. */
+void losses_note_repair(void)
+{
+    may_lack_tombstones = false;
+    note_possible_loss();
+    for (int i = 0; i < TOPICS * PARTITIONS; i++)
+        logs[i / PARTITIONS][i % PARTITIONS].has_certain_loss = false;
+}

@@ -1,0 +1,61 @@
+/*
+ * What the cluster has, and has had.  It shares no code with krc.
+ */
+#ifndef KRC_TESTS_LIVES_MODEL_H
+#define KRC_TESTS_LIVES_MODEL_H
+
+#include "tests/lives/life.h"
+
+#define SETTING "flush.messages"
+
+enum { TOPICS = 3, COMPACTED_TOPIC = 1, PARTITIONS = 3, KEYS = 3 };
+enum { LOG_RECORDS_MAX = 100, RECORDS_MAX = 4000 };
+
+extern const char *const topic_names[TOPICS];
+
+/* A record's number is its index here, and the last digits of its timestamp. */
+extern struct record {
+    int key;
+    bool is_tombstone;
+    int64_t timestamp_ms, produced_ms;
+} records[RECORDS_MAX];
+
+/* A record in a log.  It stays in the model when the brokers lose it. */
+struct entry {
+    int record, offset;
+    int producer, marker; /* 0: it is in no transaction; the offset of that transaction's end */
+    enum { OPEN, ABORTED, COMMITTED, COMPACTED, TRUNCATED } fate;
+};
+
+struct log {
+    struct entry entries[LOG_RECORDS_MAX];
+    int count;
+    int start, group_offset; /* -1: the group has none */
+};
+
+struct state {
+    struct topic {
+        int partitions; /* 0: it does not exist */
+        int setting;
+        bool is_compacted;
+        struct log logs[PARTITIONS];
+    } topics[TOPICS];
+};
+
+extern struct state model;
+
+/* After each change. */
+void model_remember(void);
+
+/* What the scripted brokers have after a restore. */
+void read_brokers(struct state *restored);
+
+/* What is wrong with it, if the model was not like that at any of those times; else NULL. */
+const char *compare_with_past(const struct state *restored, int64_t from_ms, int64_t to_ms);
+
+int count_records(const struct state *state); /* from the log start offsets on */
+
+/* Whether it had any at all of those times. */
+bool had_records(int64_t from_ms, int64_t to_ms);
+
+#endif

@@ -1,0 +1,361 @@
+/*
+ * What people and schedulers do with a backup.  All commands of a step end within it.
+ */
+#include "tests/lives/cluster.h"
+#include "tests/lives/rules.h"
+
+enum { PAUSE_MS = 10000 }; /* keeps the changes apart from points that must not have them */
+
+static bool was_cut_short; /* the last run may have left work undone */
+
+static struct command any_backup(unsigned flags)
+{
+    static const unsigned more[] = {0, KEEP, TWO_JOBS};
+    return (struct command){BACKUP, .flags = flags | more[any(COUNT(more))]};
+}
+
+static void begin_run(struct command *backup)
+{
+    losses_begin_run();
+    command_start(backup);
+}
+
+static enum likelihood end_run(bool is_complete)
+{
+    was_cut_short = !is_complete;
+    points_watch();
+    return losses_end_run(is_complete);
+}
+
+static void finish_backup(struct command *backup)
+{
+    command_finish(backup);
+    judge_backup(backup, end_run(true), NO_DAMAGE);
+}
+
+/* ---- Runs that end by themselves ---- */
+
+static void back_up_with(unsigned flags)
+{
+    struct command backup = any_backup(flags);
+    begin_run(&backup);
+    finish_backup(&backup);
+}
+
+static void back_up(void)
+{
+    back_up_with(0);
+}
+
+static void kill_backup_with(unsigned flags)
+{
+    struct command backup = any_backup(flags);
+    begin_run(&backup);
+    command_run_in_part(&backup);
+    end_run(command_kill(&backup) != KILLED);
+    judge_status();
+}
+
+static void kill_backup(void)
+{
+    kill_backup_with(0);
+}
+
+static void change_during_backup(void)
+{
+    struct command backup = any_backup(0);
+    begin_run(&backup);
+    command_run_in_part(&backup);
+    (one_in(3) ? cluster_change_topics : cluster_change)();
+    finish_backup(&backup);
+}
+
+static void back_up_beside_others(void)
+{
+    struct command backup = any_backup(0), prune = {PRUNE, .flags = KEEP},
+                   verify = {.verb = VERIFY};
+    bool was_good = newest_point()->is_good;
+    backup.flags &= ~(unsigned)KEEP;
+    begin_run(&backup);
+    command_run_in_part(&backup);
+    command_start(&prune);
+    command_run(&verify);
+    command_finish(&prune);
+    finish_backup(&backup);
+    if (was_good && newest_point()->is_good) {
+        require_success(&prune);
+        require_success(&verify);
+    }
+}
+
+/* Either may fail, because the other has taken its partitions. */
+static void overlap_backups(void)
+{
+    struct command first = any_backup(0), second = any_backup(0);
+    begin_run(&first);
+    command_run_in_part(&first);
+    first.process.resumes_ms = life.now_ms + any(2000);
+    cluster_change();
+    command_run(&second);
+    command_finish(&first);
+    end_run(false);
+    if (judge_status() != DONE && (first.status == DONE || second.status == DONE))
+        judge_some_point();
+}
+
+/* ---- Followers ---- */
+
+static void stop_follower(struct command *follower)
+{
+    cluster_end_transactions();
+    run_for(2 * (int64_t)PAUSE_MS);
+    follower->begun_ms = life.now_ms; /* its last point must have all changes */
+    command_stop(follower);
+    finish_backup(follower);
+}
+
+static void change_for_a_while(void)
+{
+    for (int left = any(8); left > 0; left--) {
+        run_for(500 + any(3000));
+        cluster_change();
+    }
+    run_for(any(4000));
+}
+
+static void follow(void)
+{
+    struct command follower = any_backup(FOLLOW);
+    begin_run(&follower);
+    change_for_a_while();
+    stop_follower(&follower);
+    judge_some_point();
+}
+
+static void kill_follower(void)
+{
+    struct command follower = any_backup(FOLLOW), cron = any_backup(0);
+    begin_run(&follower);
+    change_for_a_while();
+    if (one_in(2))
+        command_run(&cron);
+    change_for_a_while();
+    command_kill(&follower);
+    end_run(false);
+    judge_status();
+    judge_some_point();
+}
+
+static void follow_until_points_are_thinned(void)
+{
+    enum { POINT_MS = 3100, EVENTFUL_POINTS = 8, RECENT_POINTS = 120 };
+    struct command follower = any_backup(FOLLOW);
+    cluster_end_transactions();
+    begin_run(&follower);
+    for (int i = 0; i < EVENTFUL_POINTS + RECENT_POINTS; i++) {
+        run_for(POINT_MS);
+        (i < EVENTFUL_POINTS && one_in(3) ? cluster_change_topics : cluster_change_setting)();
+        if (i == RECENT_POINTS / 2)
+            points_watch();
+    }
+    stop_follower(&follower);
+}
+
+/* ---- Upkeep ---- */
+
+static void prune(void)
+{
+    struct command prune = {PRUNE, .flags = KEEP};
+    command_start(&prune);
+    if (one_in(3)) {
+        command_run_in_part(&prune);
+        command_kill(&prune);
+    }
+    if (command_finish(&prune) != KILLED && newest_point()->is_good)
+        require_success(&prune);
+    points_watch();
+    judge_some_point();
+}
+
+static void verify(void)
+{
+    struct command plan = {REPAIR, .flags = DRY_RUN};
+    judge_verify(0, NO_DAMAGE);
+    if (was_cut_short || losses_may_include_tombstones())
+        return;
+    command_run(&plan);
+    require_success(&plan);
+    if (plan.repair_steps > 0)
+        violated("a sound archive needs a repair: %d steps", plan.repair_steps);
+}
+
+static void verify_copy(void)
+{
+    judge_verify(OF_COPY, copy_archive_in_part());
+}
+
+static void damage_and_repair(void)
+{
+    struct command backup = any_backup(0);
+    enum damage damage = damage_archive();
+    points_accept_damage();
+    judge_verify(0, damage);
+    if (one_in(3)) {
+        begin_run(&backup);
+        command_finish(&backup);
+        judge_backup(&backup, end_run(false), damage);
+    }
+    judge_repair();
+    back_up();
+    verify();
+}
+
+/* ---- Disasters ---- */
+
+/* Applications create a topic again, while cron and perhaps a follower go on.  Returns its time. */
+static int64_t strike(void (*disaster)(void))
+{
+    struct command follower = any_backup(FOLLOW), cron = any_backup(0);
+    bool has_follower = one_in(2);
+    follower.flags &= ~(unsigned)KEEP;
+    cron.flags &= ~(unsigned)KEEP;
+    losses_begin_run();
+    if (has_follower) {
+        command_start(&follower);
+        change_for_a_while();
+    }
+    int64_t struck_ms = life.now_ms;
+    disaster();
+    run_for(any(PAUSE_MS));
+    cluster_change_topics();
+    run_for(PAUSE_MS);
+    command_run(&cron);
+    if (has_follower)
+        command_stop(&follower);
+    end_run(false);
+    run_for(PAUSE_MS);
+    return struck_ms;
+}
+
+static void restore_cluster(const struct point *point)
+{
+    struct command restore = {RESTORE, .point = point->id};
+    command_run(&restore);
+    require_success(&restore);
+    cluster_adopt_restored();
+    for (int left = any(4); left > 0; left--)
+        cluster_change();
+    run_for(PAUSE_MS);
+}
+
+static void replace_cluster(void)
+{
+    int64_t struck_ms = strike(cluster_replace);
+    if (newest_point()->time_ms > struck_ms)
+        violated("a backup adopts another cluster: point %lld", (long long)newest_point()->id);
+    cluster_wipe();
+    restore_cluster(newest_good_point());
+    if (one_in(4))
+        kill_backup_with(MOVED_CLUSTER);
+    back_up_with(MOVED_CLUSTER);
+    life.outcome->tallies[MOVES]++;
+    verify();
+}
+
+static void wipe_cluster(void)
+{
+    const struct point *good = newest_good_point();
+    struct command restore = {.verb = RESTORE};
+    int64_t struck_ms = strike(cluster_wipe);
+    if (drill(&restore) == DONE && count_records(&restored) == 0 &&
+        had_records(good->time_ms - PAUSE_MS, struck_ms - 1))
+        violated("an empty restore succeeds: point %lld", (long long)newest_point()->id);
+    cluster_wipe();
+    restore_cluster(good);
+    back_up();
+}
+
+/* The same command must then finish the restore, or say that it cannot. */
+static void back_up_during_restore(void)
+{
+    struct command first = {.verb = RESTORE}, again = first;
+    back_up();
+    const struct point *point = newest_good_point();
+    int64_t saved_ms = life.now_ms;
+    if (point != newest_point())
+        return;
+    run_for(PAUSE_MS);
+    cluster_wipe();
+    command_start(&first);
+    command_run_in_part(&first);
+    command_kill(&first);
+    cluster_adopt_restored();
+    losses_begin_run();
+    end_run(command_run(&(struct command){.verb = BACKUP}) == DONE);
+    run_for(PAUSE_MS);
+    if (command_run(&again) == DONE) {
+        read_brokers(&restored);
+        if (had_records(saved_ms, saved_ms) &&
+            compare_with_past(&restored, saved_ms, saved_ms) != NULL)
+            violated("an interrupted restore succeeds in part: point %lld", (long long)point->id);
+    }
+    restore_cluster(point);
+}
+
+/* ---- A life ---- */
+
+static void begin_as_replay(void)
+{
+    struct command replay = {.verb = REPLAY};
+    begin_run(&replay);
+    command_finish(&replay);
+    end_run(true);
+    require_success(&replay);
+}
+
+static const struct choice *any_step(bool is_first)
+{
+    enum { NEED_NO_POINT = 6 };
+    static const struct choice replay = CHOICE(begin_as_replay, 1);
+    static const struct choice steps[] = {
+        CHOICE(back_up, 30),
+        CHOICE(change_during_backup, 30),
+        CHOICE(kill_backup, 14),
+        CHOICE(overlap_backups, 12),
+        CHOICE(follow, 10),
+        CHOICE(kill_follower, 8),
+        CHOICE(follow_until_points_are_thinned, 1),
+        CHOICE(back_up_beside_others, 10),
+        CHOICE(judge_some_point, 8),
+        CHOICE(prune, 12),
+        CHOICE(verify, 8),
+        CHOICE(verify_copy, 10),
+        CHOICE(damage_and_repair, 18),
+        CHOICE(replace_cluster, 6),
+        CHOICE(wipe_cluster, 4),
+        CHOICE(back_up_during_restore, 4),
+    };
+    if (is_first && life.plan->begins_as_replay)
+        return &replay;
+    return any_of(steps, newest_good_point() != NULL ? COUNT(steps) : NEED_NO_POINT);
+}
+
+void live(void)
+{
+    const struct plan *plan = life.plan;
+    int steps = 0;
+    life.now_ms = BIRTH_MS;
+    bucket_open();
+    cluster_open();
+    for (const struct action *a = plan->actions; a < plan->actions + plan->count; a++) {
+        life.random = a->seed;
+        run_for(one_in(50) ? TOMBSTONES_KEPT_MS : PAUSE_MS + any(2 * HOUR_MS));
+        if (a->is_step) {
+            const struct choice *step = any_step(steps++ == 0);
+            trace("%s", step->name);
+            step->run();
+        } else {
+            cluster_change();
+        }
+    }
+}
