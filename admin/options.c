@@ -129,6 +129,7 @@ static const struct row {
     ROW(TOPIC, "topic", REPEATABLE),
     ROW(EXCLUDE, "exclude", REPEATABLE),
     ROW(COMPRESS, "compress", TEXT, .check = check_compression),
+    ROW(FULL_EVERY_MS, "full-every-ms", NUMBER, .least = 1, .most = INT64_MAX / 2),
     ROW(KEEP_MS, "keep-ms", NUMBER, .least = 1, .most = INT64_MAX / 2),
     ROW(JOBS, "jobs", NUMBER, .least = 1, .most = 1024, .default_value = 1),
     ROW(FOLLOW, "follow", SWITCH),

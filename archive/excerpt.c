@@ -31,12 +31,10 @@ int krc_excerpt_make(struct krc_manifest *m, const struct krc_manifest_history *
                      const struct krc_manifest_scope *scope, krc_error *error)
 {
     const struct krc_manifest *all = last->manifest;
-    const struct krc_manifest_history *first = last;
+    const struct krc_manifest_history *first = krc_first_of_log(last);
     *m =
         (struct krc_manifest){all->storage,     all->origin,     all->path,           all->settings,
                               .is_whole = true, .scope = *scope, .listing.prefix = ""};
-    while (first->cause == KRC_HISTORY_TRUNCATED)
-        first--;
     for (const struct krc_manifest_history *h = first; h <= last; h++)
         KRC_TRY(borrow_history(m, h, error));
     int rc = look_up_more(m, error);

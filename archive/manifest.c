@@ -5,6 +5,8 @@
 
 #include <stdio.h>
 
+#include "base/bytes.h"
+
 static int compare_partitions(const struct krc_manifest_history *h, const char *topic,
                               int32_t partition)
 {
@@ -36,6 +38,29 @@ struct krc_manifest_history *krc_manifest_find(const struct krc_manifest *m, con
                    (h->number == number || number == INT32_MAX)
                ? h
                : NULL;
+}
+
+const struct krc_manifest_history *krc_first_of_log(const struct krc_manifest_history *h)
+{
+    while (h->cause == KRC_HISTORY_TRUNCATED)
+        h--;
+    return h;
+}
+
+const struct krc_manifest_history *krc_last_of_log(const struct krc_manifest_history *h)
+{
+    while (!h->is_newest && h[1].cause == KRC_HISTORY_TRUNCATED)
+        h++;
+    return h;
+}
+
+int64_t krc_history_kept_until(const struct krc_manifest_history *h,
+                               const struct krc_manifest_history *later)
+{
+    int64_t until = KRC_NO_END;
+    for (; h < later; h++)
+        until = krc_least(until, h[1].account.from);
+    return until;
 }
 
 /* A segment may have markers after its last record. */

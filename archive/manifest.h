@@ -162,6 +162,15 @@ struct krc_manifest_history *krc_manifest_find(const struct krc_manifest *manife
 size_t krc_manifest_count_up_to(const struct krc_manifest *manifest, const char *topic,
                                 int32_t partition, int32_t number);
 
+/* A truncation begins a new history, but the log keeps its earlier offsets.  These two return the first
+ * and the last history of the same log. */
+const struct krc_manifest_history *krc_first_of_log(const struct krc_manifest_history *history);
+const struct krc_manifest_history *krc_last_of_log(const struct krc_manifest_history *history);
+
+/* The lowest offset to which the log was truncated between two of its histories; else KRC_NO_END. */
+int64_t krc_history_kept_until(const struct krc_manifest_history *history,
+                               const struct krc_manifest_history *later);
+
 /* The offsets that a history's file stands for. */
 struct krc_offset_range krc_range_of_file(const struct krc_manifest_history *history, size_t index);
 

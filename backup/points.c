@@ -4,6 +4,8 @@
 #include "backup/selection.h"
 #include "backup/points/catalog.h"
 #include "backup/points/gone_topics.h"
+#include "backup/points/judge.h"
+#include "backup/points/run_record.h"
 #include "archive/load.h"
 #include "base/findings/findings.h"
 #include "base/vec.h"
@@ -22,6 +24,7 @@ struct point_listing {
     struct krc_storage *storage;
     const krc_committed_list *selection;
     krc_restore_point_list *points;
+    struct krc_run_record last_run;
 };
 
 size_t krc_restore_point_count(const krc_restore_point_list *points)
@@ -61,26 +64,40 @@ static bool has_selected_logs(const struct krc_saved_point *point,
     return true;
 }
 
+static int explain_listed_point(struct listed_point *row, const char *reason, krc_error *error)
+{
+    row->point.reason = row->reason = strdup(reason);
+    return row->reason == NULL ? krc_fail_nomem(error, strlen(reason)) : KRC_OK;
+}
+
+static int judge_listed_point(const struct point_listing *l, struct listed_point *row,
+                              const struct krc_saved_point *point, krc_error *error)
+{
+    const struct krc_point_evidence evidence = {.damage = &l->last_run.damage};
+    struct krc_flaw flaw;
+    if ((row->point.is_consistent = krc_point_is_good(point, &evidence, &flaw)))
+        return KRC_OK;
+    const struct krc_flaw_text why = krc_describe_flaw(&flaw);
+    return explain_listed_point(row, flaw.kind == KRC_FLAW_DOUBT ? point->reason : why.text, error);
+}
+
 /* A row that is not to be listed gets the id 0. */
 static int describe_point(void *arg, size_t index, krc_error *error)
 {
     const struct point_listing *l = arg;
     struct krc_restore_point *row = &l->points->rows[index].point;
     struct krc_saved_point point = {0};
-    int rc = krc_point_load_part(&point, l->storage, row->id,
-                                 l->selection != NULL ? KRC_POINT_LOGS : KRC_POINT_HEAD, error);
+    int rc = krc_point_load_part(&point, l->storage, row->id, KRC_POINT_LOGS, error);
     l->points->rows[index].topics =
         (struct krc_point_topics){row->id, .digest = krc_digest_of_topics(&point)};
     row->time_ms = rc == 1 ? point.time_ms : row->id;
     row->is_damaged = rc == KRC_E_CORRUPT;
-    row->is_consistent = rc == 1 && point.reason[0] == '\0';
-    if (rc == 0 || (rc == 1 && !has_selected_logs(&point, l->selection))) {
+    if (rc == 0 || (rc == 1 && !has_selected_logs(&point, l->selection)))
         row->id = 0;
-    } else if (row->is_damaged || (rc == 1 && !row->is_consistent)) {
-        row->reason = l->points->rows[index].reason =
-            strdup(row->is_damaged ? error->message : point.reason);
-        rc = row->reason == NULL ? krc_fail_nomem(error, sizeof point.reason) : KRC_OK;
-    }
+    else if (row->is_damaged)
+        rc = explain_listed_point(&l->points->rows[index], error->message, error);
+    else if (rc == 1)
+        rc = judge_listed_point(l, &l->points->rows[index], &point, error);
     krc_saved_point_free(&point);
     return rc < 0 ? rc : KRC_OK;
 }
@@ -115,6 +132,8 @@ static int list_point_files(struct point_listing *l, krc_error *error)
 {
     krc_restore_point_list *points = l->points;
     size_t kept = 0;
+    int rc = krc_run_record_read(&l->last_run, l->storage, error);
+    KRC_TRY(rc == KRC_E_CORRUPT ? KRC_OK : rc); /* krc status reports that */
     KRC_TRY(krc_points_each(l->storage, KRC_LAST_POINT, add_listed_point, points, error));
     KRC_TRY(krc_storage_run_each(l->storage, points->count, describe_point, l, error));
     for (size_t i = 0; i < points->count; i++)
@@ -143,12 +162,14 @@ int krc_list_points(const krc_config *config, const char *archive, const krc_opt
     KRC_TRY(krc_options_check(options, KRC_USES(SELECTION), __func__, error));
     if (archive == NULL || archive[0] == '\0')
         return krc_fail(error, KRC_E_INVALID, "nothing to list: name an archive");
-    struct point_listing l = {NULL, krc_options_selection(options), calloc(1, sizeof *l.points)};
+    struct point_listing l = {NULL, krc_options_selection(options),
+                              .points = calloc(1, sizeof *l.points)};
     if (l.points == NULL)
         return krc_fail_nomem(error, sizeof *l.points);
     int rc = krc_storage_open(&l.storage, archive, config, &why);
     if (rc >= 0)
         rc = list_point_files(&l, &why);
+    krc_run_record_free(&l.last_run);
     krc_storage_close(l.storage);
     if (rc >= 0 && l.points->count == 0)
         rc = require_archive(config, archive, options, &why);

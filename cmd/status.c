@@ -41,6 +41,8 @@ static void print_status_json(const struct krc_backup_status *s)
         krc_line_count(&line, "runEnded", s->run_ended_ms);
         krc_line_truth(&line, "running", s->is_running);
         krc_line_text(&line, "failure", s->failure);
+        krc_line_text(&line, "loss", s->loss);
+        krc_line_count(&line, "lossTime", s->loss_ms);
     }
     krc_line_end(&line);
 }
@@ -84,7 +86,7 @@ static void print_last_run(const struct krc_backup_status *s)
 
 static void print_status(const struct krc_backup_status *s)
 {
-    char size[32];
+    char size[32], time[40];
     if (s->is_ok)
         puts("ok: the newest restore point is consistent, and no run has failed since");
     else
@@ -97,6 +99,9 @@ static void print_status(const struct krc_backup_status *s)
     else
         puts("size          unknown until krc backup has counted it");
     print_last_run(s);
+    cmd_format_datetime(s->loss_ms, time);
+    if (s->loss != NULL)
+        printf("last loss     %s, %s\n", time, s->loss);
 }
 
 static int load_status(struct status *a, struct krc_backup_status **result, krc_error *error)
@@ -175,7 +180,7 @@ static const struct cmd_section status_sections[] = {
 
 static const struct cmd_note status_notes[] = {
     {"Exit status", "0 the backup is well, 1 it cannot be read, 2 wrong usage, 3 its last run has "
-                    "failed, its newest point is not proven, or that is too old.\n"},
+                    "failed, its newest point would not restore in full, or that is too old.\n"},
     {0},
 };
 

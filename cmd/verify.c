@@ -142,7 +142,8 @@ static int verify_all(struct verifying *v, krc_error *error)
             v->parts[kept++] = v->parts[i];
     }
     v->count = kept;
-    return krc_verify_archives(krc_archives_of(v->krc), &checks, error);
+    KRC_TRY(krc_verify_archives(krc_archives_of(v->krc), &checks, error));
+    return krc_verify_unlisted(v->krc, &checks, error);
 }
 
 /* ---- The account: what a reader would see -------------------------------------------------- */

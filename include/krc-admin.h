@@ -738,7 +738,10 @@ KRC_API int krc_admin_compare(krc_admin *source, krc_admin *target, const krc_op
  *     topic       a name, or ^ and a regular expression; repeatable (default: all but "__*")
  *     exclude     the same for topics to leave out
  *     compress    of a new archive: zstd (default) or none
- *     keep-ms     prune afterwards, as krc_prune does with this option, unless the run is incomplete
+ *     keep-ms     prune afterwards, as krc_prune does with this option, unless the run has failed, or
+ *                 has found a loss
+ *     full-every-ms  save a compacted partition anew when its last full copy is that old, or has
+ *                 missed tombstones, so that keep-ms can free the old copy
  *     jobs        threads that read the cluster (default 1)
  *     follow      go on until the interrupt function returns true
  *     join        share the work with the other members of "group.id"
@@ -764,12 +767,15 @@ struct krc_backup_status {
     int64_t run_begun_ms, run_ended_ms; /* of the last krc_run_backup */
     bool is_running;
     const char *failure; /* of that run, or of the one before it while it runs; NULL: none */
+    const char *loss;    /* the last one that a run or a repair has found; NULL: none */
+    int64_t loss_ms;     /* when */
     /* may grow */
 };
 
 /*
  * Tells whether a backup is well, as krc status does: its last run has not failed, and its newest point
- * is consistent.  This reads a few small files, and no records: krc_verify_archive does that.  Option:
+ * restores in full, by what runs have recorded.  This reads a few small files, and no records:
+ * krc_verify_archive does that.  Option:
  *
  *     max-age-ms   a run must also have confirmed the point within this time
  *

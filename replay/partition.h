@@ -45,8 +45,9 @@ struct krc_partition_writer {
     struct krc_sink sink;
     struct krc_history history;
     struct krc_incidents incidents;
-    int64_t unknown_ms; /* since when the cluster has not known its topic; 0: it does */
-    int64_t lost_until; /* in this history, since this writer began */
+    int64_t unknown_ms;             /* since when the cluster has not known its topic; 0: it does */
+    int64_t lost_until;             /* in this history, since this writer began */
+    int64_t plain_from, earlier_to; /* as in struct krc_durable */
     struct krc_partition_query policy;    /* for a prune; no commit waits for it */
     enum krc_stored_policy stored_policy; /* of the present history */
     struct krc_joined joined;

@@ -145,8 +145,11 @@ static int after_commit(struct krc_partition_writer *writer, const struct krc_co
         writer->taken.first_ms = 0;
     report_base64(writer, KRC_JSON_KEY_BASE64, "key");
     report_base64(writer, KRC_JSON_VALUE_BASE64, "value");
-    if (reason == KRC_COMMIT_HISTORY_END)
-        return KRC_OK; /* the tracker is in the next history */
+    if (reason == KRC_COMMIT_HISTORY_END) { /* the tracker is in the next history */
+        writer->earlier_to = point->offset;
+        writer->plain_from = 0;
+        return KRC_OK;
+    }
     if (reason == KRC_COMMIT_NEW_FILE)
         krc_sink_end_file(&writer->sink);
     writer->committed = account;
@@ -334,6 +337,9 @@ static int take(struct krc_partition_writer *writer, struct krc_item *item, krc_
     krc_durability_show_bytes(writer);
     if (writer->client != NULL && writer->sink.uncommitted > before)
         writer->wrote_ms = krc_loop_now_ms();
+    if (item->type == KRC_ITEM_PASSED ||
+        (item->type == KRC_ITEM_RECORDS && item->batch.header.transactional))
+        writer->plain_from = item->to;
     report_progress(writer, item);
     return commit(writer, krc_sink_due(&writer->sink, NULL), error);
 }
@@ -400,7 +406,8 @@ void krc_writer_report_durable(const struct krc_partition_writer *w)
     w->run->config->durable(w->run->options->arg,
                             &(struct krc_durable){w->place.topic, w->place.partition,
                                                   w->history.number, w->place.topic_id, durable.to,
-                                                  o->account.absent, durable.absent, kept_from});
+                                                  o->account.absent, durable.absent, kept_from,
+                                                  o->position, w->plain_from, w->earlier_to});
 }
 
 bool krc_writer_has_uncommitted(const struct krc_partition_writer *writer)
@@ -525,6 +532,7 @@ int krc_writer_begin(struct krc_partition_writer *writer, struct krc_source *sou
     int goes_on = take_and_load(writer, &start, error);
     KRC_TRY(goes_on);
     writer->committed = writer->history.base;
+    writer->plain_from = writer->committed.to;
     if (krc_history_unprotected(&writer->history, &start) && is_first(run, NOTE_UNPROTECTED))
         krc_run_report(run, krc_unprotected(&(struct krc_event){0}, &writer->place, 0));
     KRC_TRY(krc_sink_open(&writer->sink, &run->output, writer->history.number, error));

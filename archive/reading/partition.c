@@ -215,15 +215,6 @@ static bool explains_kept_gap(const struct krc_log_place *place, int64_t from, i
 
 /* ---- Putting it together --------------------------------------------------------------------- */
 
-int64_t krc_history_kept_until(const struct krc_manifest_history *h,
-                               const struct krc_manifest_history *last)
-{
-    int64_t until = KRC_NO_END;
-    for (; h != last && !h->is_newest && h[1].cause == KRC_HISTORY_TRUNCATED; h++)
-        until = krc_least(until, h[1].account.from);
-    return until;
-}
-
 /* All that the replay has passed, or as much of it as the selected files span. */
 static struct krc_offset_range selected_range(const struct krc_manifest_history *h)
 {
@@ -306,9 +297,7 @@ int krc_archived_add(struct krc_archived_partition *p, const struct krc_manifest
                      krc_error *error)
 {
     const struct krc_archive_settings *settings = &last->manifest->settings;
-    const struct krc_manifest_history *h = last;
-    while (h->cause == KRC_HISTORY_TRUNCATED)
-        h--;
+    const struct krc_manifest_history *h = krc_first_of_log(last);
     bool is_counted = p->history == NULL && h == last && !settings->is_filtered &&
                       !settings->is_shared && settings->is_committed;
     p->delivered = is_counted ? last->account.delivered : -1;

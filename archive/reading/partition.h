@@ -64,10 +64,6 @@ int krc_archived_add(struct krc_archived_partition *partition,
 int krc_archived_finish(struct krc_archived_partition *partition, krc_error *error) KRC_MUST_USE;
 void krc_archived_free(struct krc_archived_partition *partition);
 
-/* The lowest offset to which the log was truncated after `history`, and up to `last` (NULL: ever). */
-int64_t krc_history_kept_until(const struct krc_manifest_history *history,
-                               const struct krc_manifest_history *last);
-
 /* krc_prefetch_expect for the files of a range. */
 int krc_archived_expect(const struct krc_archived_partition *partition,
                         struct krc_offset_range range, krc_error *error) KRC_MUST_USE;

@@ -4,6 +4,7 @@
  */
 #include "backup/points/catalog.h"
 
+#include "backup/points/judge.h"
 #include "base/bytes.h"
 #include "base/clock.h"
 
@@ -234,11 +235,17 @@ int krc_points_expire(struct krc_storage *storage, int64_t before_ms, bool remov
 
 /* ---- Adding ---------------------------------------------------------------------------------- */
 
+static void forget_newest(struct krc_point_catalog *s)
+{
+    krc_saved_point_free(&s->newest);
+    s->trusted_until_ms = s->newest_id = 0;
+}
+
 static int read_catalog(struct krc_point_catalog *s, struct krc_storage *storage, krc_error *error)
 {
     struct point_walk w = {storage, keep_point_id, &s->newest_id, .removes_partial_files = true};
     struct krc_point_mark mark;
-    krc_point_catalog_free(s);
+    forget_newest(s);
     KRC_TRY(krc_points_read_mark(storage, &mark, error));
     s->marked_id = *mark.why_outdated == '\0' ? mark.id : 0;
     KRC_TRY(walk_points(&w, KRC_LAST_POINT, error));
@@ -285,16 +292,18 @@ static int is_new_state(const struct krc_point_catalog *s, const struct krc_save
 
 /* A run removes only points that it has added itself.  A failure to do so only costs space. */
 static void thin_out(struct krc_point_catalog *s, struct krc_storage *storage,
-                     struct krc_added_point added)
+                     const struct krc_saved_point *added)
 {
+    s->recent[(s->added + KRC_RECENT_POINTS - 1) % KRC_RECENT_POINTS].is_irreplaceable =
+        s->last_added.id == 0 || !krc_point_supersedes(added, &s->last_added);
     struct krc_added_point *slot = &s->recent[s->added++ % KRC_RECENT_POINTS], old = *slot;
     krc_error ignored;
-    *slot = added;
+    *slot = (struct krc_added_point){added->id, .is_proven = added->reason[0] == '\0'};
     if (old.id == 0)
         return;
     if (old.id - s->kept.id >= KRC_KEPT_POINT_MS || (old.is_proven && !s->kept.is_proven))
         s->kept = old;
-    else
+    else if (!old.is_irreplaceable)
         (void)storage->ops->remove(storage, krc_point_name(old.id).text, &ignored);
 }
 
@@ -311,10 +320,12 @@ static int put_point(struct krc_point_catalog *s, struct krc_storage *storage,
         rc = storage->ops->put(storage, krc_point_name(point->id).text, krc_bytes_of(text),
                                KRC_IF_ABSENT, error);
     if (rc == 1) {
-        thin_out(s, storage, (struct krc_added_point){point->id, point->reason[0] == '\0'});
+        thin_out(s, storage, point);
         krc_saved_point_free(&s->newest);
+        krc_saved_point_free(&s->last_added);
         s->newest_id = point->id;
-        rc = krc_point_parse(&s->newest, point->id, krc_bytes_of(text), error);
+        if ((rc = krc_point_parse(&s->newest, point->id, krc_bytes_of(text), error)) >= 0)
+            rc = krc_point_parse(&s->last_added, point->id, krc_bytes_of(text), error);
     }
     free(text);
     return rc;
@@ -346,7 +357,7 @@ int krc_catalog_add(struct krc_point_catalog *s, struct krc_storage *storage,
     KRC_TRY(krc_catalog_look(s, storage, error));
     int rc = put_if_new(s, storage, point, error);
     if (rc < 0) { /* the file may have arrived */
-        krc_point_catalog_free(s);
+        forget_newest(s);
         return rc;
     }
     if (s->marked_id != s->newest_id)
@@ -372,6 +383,6 @@ int krc_catalog_outdate(struct krc_point_catalog *s, struct krc_storage *storage
 
 void krc_point_catalog_free(struct krc_point_catalog *s)
 {
-    krc_saved_point_free(&s->newest);
-    s->trusted_until_ms = s->newest_id = 0;
+    forget_newest(s);
+    krc_saved_point_free(&s->last_added);
 }

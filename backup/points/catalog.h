@@ -56,11 +56,13 @@ enum { KRC_RECENT_POINTS = 120, KRC_KEPT_POINT_MS = 10 * 60 * 1000 };
 struct krc_point_catalog {
     int64_t trusted_until_ms; /* that the next three are still in the archive */
     int64_t newest_id, marked_id;
-    struct krc_saved_point newest; /* empty if it is damaged */
+    struct krc_saved_point newest;     /* empty if it is damaged */
+    struct krc_saved_point last_added; /* by this writer */
     size_t added;
     struct krc_added_point {
         int64_t id;
         bool is_proven;
+        bool is_irreplaceable;         /* the next one lacks one of its logs, or is worse */
     } recent[KRC_RECENT_POINTS], kept; /* a ring; the last one that has left it, and stays */
 };
 

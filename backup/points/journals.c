@@ -80,7 +80,8 @@ static int take_journal_state(struct krc_watched_journal *j, const struct krc_co
                                           .to = row.offset,
                                           .absent = row.account.absent,
                                           .all_absent = row.account.absent,
-                                          .kept_from = row.account.from};
+                                          .kept_from = row.account.from,
+                                          .plain_from = INT64_MAX};
         j->epoch = j->valid_epoch = row.leader_epoch;
         rc = krc_store_each_loss(store, pass_journal_loss, &j->durable, error);
     }

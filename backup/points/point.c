@@ -134,23 +134,6 @@ const char *krc_point_doubt_of(const struct krc_saved_point *point, const char *
     return point->is_doubted_whole ? point->reason : doubt != NULL ? doubt->reason : NULL;
 }
 
-const char *krc_point_doubt_for(const struct krc_saved_point *point,
-                                bool (*selects)(const void *selection, const char *topic,
-                                                int32_t partition),
-                                const void *selection)
-{
-    for (size_t i = 0; !point->is_doubted_whole && i < point->doubt_count; i++) {
-        const char *topic = point->doubts[i].topic;
-        bool is_selected = selects(selection, topic, 0);
-        for (size_t k = 0; !is_selected && k < point->log_count; k++)
-            is_selected = strcmp(point->logs[k].topic, topic) == 0 &&
-                          selects(selection, topic, point->logs[k].partition);
-        if (is_selected)
-            return point->doubts[i].reason;
-    }
-    return point->is_doubted_whole ? point->reason : NULL;
-}
-
 size_t krc_point_look_away(struct krc_saved_point *point)
 {
     size_t count = 0;

@@ -14,7 +14,7 @@
 
 #define KRC_POINTS "_krc/points/"
 #define KRC_NEWEST_POINT "_krc/newest-point"  /* has its name, so that a reader notices its loss */
-#define KRC_RUNS "_krc/runs/"                 /* backup/run/record.h */
+#define KRC_RUNS "_krc/runs/"                 /* backup/points/run_record.h */
 #define KRC_LAST_POINT INT64_C(9999999999999) /* the highest id */
 
 struct krc_point_log {
@@ -111,12 +111,8 @@ void krc_point_doubt_topic(struct krc_saved_point *point, const char *topic,
                            enum krc_curability curability, const char *format, ...)
     KRC_PRINTF(4, 5);
 
-/* Why it is not proven in a topic, or in any that is selected; NULL: it is. */
+/* Why it is not proven in a topic; NULL: it is. */
 const char *krc_point_doubt_of(const struct krc_saved_point *point, const char *topic);
-const char *krc_point_doubt_for(const struct krc_saved_point *point,
-                                bool (*selects)(const void *selection, const char *topic,
-                                                int32_t partition),
-                                const void *selection);
 
 /* Leaves the topics with a doubt out of the proof.  Returns how many logs that are new. */
 size_t krc_point_look_away(struct krc_saved_point *point);
@@ -151,8 +147,8 @@ int krc_point_load(struct krc_saved_point *point, struct krc_storage *storage, i
 
 /* Where each byte is a download, it reads no more than this, and then cannot check the checksum. */
 enum krc_point_part {
-    KRC_POINT_HEAD, /* id, time and reason */
-    KRC_POINT_LOGS, /* all but the offsets */
+    KRC_POINT_HEAD, /* id, time and doubts */
+    KRC_POINT_LOGS, /* all but the offsets; it also checks the end of the file */
 };
 int krc_point_load_part(struct krc_saved_point *point, struct krc_storage *storage, int64_t id,
                         enum krc_point_part part, krc_error *error) KRC_MUST_USE;

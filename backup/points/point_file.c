@@ -320,6 +320,24 @@ static int download_part(struct krc_storage *storage, const char *name, enum krc
     }
 }
 
+/* The checksum needs all of the file, but its last bytes show whether it was truncated. */
+static int check_point_end(struct krc_storage *storage, const char *name, krc_error *error)
+{
+    static const char end[] = "\n]\n}\n";
+    struct krc_buffer last = {0};
+    int64_t bytes;
+    int rc = storage->ops->stat(storage, name, &bytes, error);
+    if (rc == 1)
+        rc = storage->ops->read_at(storage, name, krc_greatest(bytes - (int64_t)strlen(end), 0),
+                                   strlen(end), &last, error);
+    if (rc == 1 && (last.len != strlen(end) || memcmp(last.data, end, last.len) != 0))
+        rc = krc_fail(error, KRC_E_CORRUPT,
+                      "%s/%s: the file is truncated or damaged; remove it, or use another point",
+                      storage->location, name);
+    krc_buffer_free(&last);
+    return rc;
+}
+
 static int parse_part(struct krc_saved_point *point, int64_t id, enum krc_point_part part,
                       struct krc_bytes text, krc_error *error)
 {
@@ -329,6 +347,8 @@ static int parse_part(struct krc_saved_point *point, int64_t id, enum krc_point_
                           : read_point_head(point, root, id, error);
     if (rc >= 0 && part == KRC_POINT_LOGS)
         rc = read_point_logs(point, root, error);
+    else if (rc >= 0 && krc_json_member(root, "configs") != NULL) /* they follow the topics */
+        rc = read_point_topics(point, root, error);
     krc_json_free(root);
     return rc < 0 ? rc : 1;
 }
@@ -341,6 +361,8 @@ int krc_point_load_part(struct krc_saved_point *point, struct krc_storage *stora
     if (!krc_storage_has(storage, KRC_HAS_SERVER))
         return krc_point_load(point, storage, id, error);
     int rc = download_part(storage, name.text, part, &text, error);
+    if (rc == GOT_PART && part == KRC_POINT_LOGS)
+        rc = check_point_end(storage, name.text, error);
     const struct krc_bytes got = {text.data, text.len};
     if (rc > GOT_NOTHING && (rc = rc == GOT_ALL ? krc_point_parse(point, id, got, error)
                                                 : parse_part(point, id, part, got, error)) < 0)

@@ -239,6 +239,7 @@ static int publish_point(struct krc_recorder *r, struct krc_waiting_point *w, kr
         if (!is_saved_anew(r, log, &w->since[log - point->logs]) &&
             krc_point_check_tombstones(point, log, &r->catalog.newest, krc_now_ms()))
             warn_of_tombstones(r, log);
+    KRC_TRY(krc_recorder_close_deleted(r, point, error));
     if (r->means.narrows)
         warn_of_dropped_topics(r, point);
     KRC_TRY(krc_catalog_add(&r->catalog, r->storage, point, error));
@@ -251,26 +252,49 @@ static int publish_point(struct krc_recorder *r, struct krc_waiting_point *w, kr
     return KRC_POINT_PROVEN;
 }
 
+/* Of the first so many points, how many end with the newest that can be published. */
+static size_t count_up_to_publishable(struct krc_recorder *r, size_t count)
+{
+    while (count > 0 && !is_publishable(r, &r->waiting[count - 1]))
+        count--;
+    return count;
+}
+
+/* The same for all points, but it passes no deleted topic whose records are saved, or soon will be. */
+static size_t count_up_to_next(struct krc_recorder *r)
+{
+    size_t durable = count_up_to_publishable(r, r->count);
+    for (size_t i = 1; i < durable; i++) {
+        if (!krc_recorder_loses_logs_at(r, i))
+            continue;
+        size_t earlier = count_up_to_publishable(r, i);
+        if (earlier > 0 || krc_recorder_awaits_deleted(r, &r->waiting[i - 1].point, &r->waiting[i]))
+            durable = earlier;
+    }
+    return durable > 0 && krc_recorder_awaits_deleted(r, &r->catalog.newest, &r->waiting[0])
+               ? 0
+               : durable;
+}
+
 int krc_recorder_publish(struct krc_recorder *r, krc_error *error)
 {
-    size_t durable = r->count;
+    int outcome = KRC_POINT_NONE;
     pthread_mutex_lock(&r->mutex);
     int rc = krc_return(r->failure.code, &r->failure, error);
     r->failure.code = KRC_OK;
     pthread_mutex_unlock(&r->mutex);
-    while (durable > 0 && !is_publishable(r, &r->waiting[durable - 1]))
-        durable--;
     KRC_TRY(rc);
-    if (durable == 0)
-        return KRC_POINT_NONE;
-    struct krc_waiting_point *w = &r->waiting[durable - 1];
-    if ((rc = publish_point(r, w, error)) < 0)
-        return krc_recorder_close_after(r, "save", error);
-    if (rc > KRC_POINT_PROVEN)
-        krc_fail(error, KRC_E_INCOMPLETE, "the restore point may not be consistent: %s",
-                 w->point.reason);
-    krc_recorder_drop_oldest(r, durable);
-    return rc;
+    for (size_t count; outcome <= KRC_POINT_PROVEN && (count = count_up_to_next(r)) > 0;) {
+        struct krc_waiting_point *w = &r->waiting[count - 1];
+        if ((rc = publish_point(r, w, error)) < 0)
+            return krc_recorder_close_after(r, "save", error);
+        if (rc > KRC_POINT_PROVEN)
+            krc_fail(error, KRC_E_INCOMPLETE, "the restore point may not be consistent: %s",
+                     w->point.reason);
+        outcome = rc != KRC_POINT_NONE ? rc : outcome;
+        krc_recorder_drop_oldest(r, count);
+    }
+    return outcome;
 }
 
 bool krc_recorder_has_waiting(const struct krc_recorder *r)

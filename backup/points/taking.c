@@ -174,7 +174,8 @@ static void thin_waiting(struct krc_recorder *r, int64_t next_ms)
     size_t chosen = r->count - 1;
     int64_t least_ms = next_ms - r->waiting[chosen - 1].taken_ms;
     for (size_t i = 1; i + 1 < r->count; i++)
-        if (r->waiting[i + 1].taken_ms - r->waiting[i - 1].taken_ms < least_ms) {
+        if (r->waiting[i + 1].taken_ms - r->waiting[i - 1].taken_ms < least_ms &&
+            !krc_recorder_loses_logs_at(r, i + 1)) {
             least_ms = r->waiting[i + 1].taken_ms - r->waiting[i - 1].taken_ms;
             chosen = i;
         }

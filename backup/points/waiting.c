@@ -2,6 +2,7 @@
  * A recorder's beginning and end, and what the replay has reported of each partition.
  */
 #include "backup/points/waiting.h"
+#include "base/bytes.h"
 #include "base/metrics/stats.h"
 #include "base/uuid.h"
 #include "base/vec.h"
@@ -80,8 +81,13 @@ void krc_recorder_free(struct krc_recorder *r)
 /* ---- The replay's reports -------------------------------------------------------------------- */
 
 /* A writer that follows a failed one does not know its losses. */
-static void replace_report(struct krc_durable *old, struct krc_durable d)
+static void replace_report(struct krc_partition_reports *reports, struct krc_durable d)
 {
+    struct krc_durable *old = &reports->newest;
+    if (d.history == old->history + 1 && krc_uuid_differs(&d.topic_id, &old->topic_id)) {
+        old->to = old->position = krc_greatest(old->to, krc_least(old->position, d.earlier_to));
+        reports->of_deleted = *old;
+    }
     if (old->history == d.history && old->kept_from > d.kept_from)
         d.kept_from = old->kept_from;
     *old = d;
@@ -96,7 +102,7 @@ void krc_recorder_note(struct krc_recorder *r, const struct krc_durable *d)
     else if (KRC_GROW(r->reports, r->report_count, &r->failure) >= 0 &&
              krc_partition_map_add(&r->by_name, d->topic, d->partition, r->report_count,
                                    &r->failure) >= 0)
-        r->reports[r->report_count++] = *d;
+        r->reports[r->report_count++] = (struct krc_partition_reports){.newest = *d};
     pthread_mutex_unlock(&r->mutex);
 }
 
@@ -123,7 +129,11 @@ struct krc_durable krc_recorder_report_of(struct krc_recorder *r, const struct k
         return krc_journals_report(&r->journals, log);
     pthread_mutex_lock(&r->mutex);
     const size_t *index = krc_partition_map_find(&r->by_name, log->topic, log->partition);
-    struct krc_durable report = index != NULL ? r->reports[*index] : (struct krc_durable){.to = -1};
+    struct krc_durable report =
+        index != NULL ? r->reports[*index].newest : (struct krc_durable){.to = -1};
+    if (r->options.follows && index != NULL && krc_uuid_differs(&report.topic_id, &log->topic_id) &&
+        krc_uuid_equal(&r->reports[*index].of_deleted.topic_id, &log->topic_id))
+        report = r->reports[*index].of_deleted;
     pthread_mutex_unlock(&r->mutex);
     return report;
 }

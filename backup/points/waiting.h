@@ -1,6 +1,6 @@
 /*
- * The inside of a recorder, for its three files: waiting.c keeps what the replay has reported, taking.c
- * adds points that wait, and publishing.c saves them.
+ * The inside of a recorder, for its files: waiting.c keeps what the replay has reported, taking.c adds
+ * points that wait, and publishing.c saves them.
  */
 #ifndef KRC_BACKUP_POINTS_WAITING_H
 #define KRC_BACKUP_POINTS_WAITING_H
@@ -42,7 +42,9 @@ struct krc_recorder {
 
     pthread_mutex_t mutex; /* for the rest */
     struct krc_partition_map by_name;
-    struct krc_durable *reports;
+    struct krc_partition_reports {
+        struct krc_durable newest, of_deleted; /* topic of that name */
+    } *reports;
     size_t report_count;
     struct krc_partition_map given_up;
     krc_error failure; /* to add a partition */
@@ -68,6 +70,19 @@ bool krc_recorder_has_given_up(struct krc_recorder *r, const struct krc_point_lo
 bool krc_recorder_lags(struct krc_recorder *r, const struct krc_point_log *log);
 const struct krc_point_log *krc_recorder_lagging_log(struct krc_recorder *r,
                                                      const struct krc_saved_point *point);
+
+/* ---- Topics that are deleted under a follower: deleted_topics.c ------------------------------ */
+
+/* Whether the point before this one is the last that waits with some log. */
+bool krc_recorder_loses_logs_at(const struct krc_recorder *r, size_t index);
+
+/* Whether the replay is about to save more of a log that `earlier` has, and `later` lacks. */
+bool krc_recorder_awaits_deleted(struct krc_recorder *r, const struct krc_saved_point *earlier,
+                                 const struct krc_waiting_point *later);
+
+/* Before `next` is added: adds a point with what was saved of such logs since the archive's newest. */
+int krc_recorder_close_deleted(struct krc_recorder *r, const struct krc_saved_point *next,
+                               krc_error *error) KRC_MUST_USE;
 
 /* ---- The cluster and the archive ------------------------------------------------------------- */
 

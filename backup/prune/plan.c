@@ -253,9 +253,11 @@ static int expire_files(const struct prune_planner *p, struct krc_manifest_histo
     while (some.end < h->file_count) {
         size_t i = some.end++;
         struct krc_manifest_file *file = &h->files[i];
-        int expires = is_to_expire(p, h, file, follows_kept);
+        bool is_spared = p->request->retention != NULL &&
+                         krc_retention_spares(p->request->retention, h, krc_range_of_file(h, i));
+        int expires = is_spared ? 0 : is_to_expire(p, h, file, follows_kept);
         KRC_TRY(expires);
-        follows_kept = !expires;
+        follows_kept = !expires && !is_spared;
         keeps_any |= !expires;
         reached = krc_greatest(reached, reach_of_file(h, i));
         bool waits = p->request->retention == NULL &&
@@ -275,7 +277,7 @@ static int name_slow_groups(const struct prune_planner *p, const struct krc_mani
                             int64_t last_offset)
 {
     const struct krc_committed *group;
-    int64_t end = krc_least(last_offset + 1, krc_history_kept_until(h, NULL));
+    int64_t end = krc_least(last_offset + 1, krc_history_kept_until(h, krc_last_of_log(h)));
     if (krc_uuid_differs(&p->saved.id, &h->topic_id))
         return KRC_OK;
     for (size_t i = 0; (group = krc_committed_at(p->saved.offsets, i)) != NULL; i++)
@@ -310,14 +312,6 @@ static int plan_history(const struct prune_planner *p, struct krc_manifest_histo
 }
 
 /* ---- One topic ------------------------------------------------------------------------------- */
-
-/* A truncation begins a new history, but the topic stays the same. */
-static const struct krc_manifest_history *last_of_same_topic(const struct krc_manifest_history *h)
-{
-    while (!h->is_newest && h[1].cause == KRC_HISTORY_TRUNCATED)
-        h++;
-    return h;
-}
 
 /* All histories of one name, and the one whose topic the planner has loaded. */
 struct named_histories {
@@ -373,8 +367,8 @@ static int plan_topic_prune(struct prune_planner *p, struct krc_manifest_history
         if (r->retention != NULL) {
             p->floor = krc_retention_floor(r->retention, h);
         } else {
-            KRC_TRY(load_topic_of(p, &all, last_of_same_topic(h)));
-            choose_policy(p, &all, last_of_same_topic(h));
+            KRC_TRY(load_topic_of(p, &all, krc_last_of_log(h)));
+            choose_policy(p, &all, krc_last_of_log(h));
             p->floor = krc_point_floor(&p->topics->point, h);
         }
         KRC_TRY(plan_history(p, h));

@@ -178,6 +178,24 @@ static int load_and_prune(const struct krc_prune_request *r, krc_pruning *result
     return rc < 0 ? rc : KRC_OK;
 }
 
+/* The manifest is loaded after the points were listed, so that it has all that they need. */
+static int spare_good_points(const struct krc_prune_request *r, struct krc_retention *retention,
+                             struct krc_storage *storage, krc_error *error)
+{
+    struct krc_manifest *m = NULL;
+    struct krc_damage_list damage = {0};
+    if (!r->trusts_files)
+        KRC_TRY(krc_manifest_open(&m, r->archive, krc_config_get(r->config, "archive.store.file"),
+                                  r->config, error));
+    const struct krc_point_evidence evidence = {.damage = &damage, .manifest = m};
+    int rc = m != NULL ? krc_damage_add_listed(&damage, m, error) : KRC_OK;
+    if (rc >= 0)
+        rc = krc_retention_spare(retention, storage, &evidence, error);
+    krc_damage_free(&damage);
+    krc_manifest_close(m);
+    return rc;
+}
+
 /* Without log starts, nothing shows which files the points need, so the points stay, too. */
 static int find_retention(const struct krc_prune_request *r, struct krc_retention *retention,
                           krc_pruning *result, krc_error *error)
@@ -187,14 +205,20 @@ static int find_retention(const struct krc_prune_request *r, struct krc_retentio
     if (rc >= 0)
         rc = krc_retention_find(retention, storage,
                                 krc_option_number(r->options, KRC_OPTION_KEEP_MS), error);
+    if (rc >= 0 && retention->expiring_count > 0)
+        rc = spare_good_points(r, retention, storage, error);
     krc_storage_close(storage);
+    for (size_t i = 0; rc >= 0 && i < retention->spared_count; i++)
+        rc = krc_report(&result->findings, KRC_FOUND_NOTE, KRC_NOWHERE, error,
+                        "restore point %lld is kept: no later one restores all its topics in full",
+                        (long long)retention->spared[i].id);
     if (rc < 0 || krc_point_knows_what_it_lacks(&retention->oldest))
         return rc;
     if (retention->oldest.id == 0 || !krc_point_knows_what_it_lacks(&retention->newest))
         retention->expiring_count = 0;
     return krc_report(
         &result->findings, KRC_FOUND_FILES_SPARED, KRC_NOWHERE, error, "no file expires: %s",
-        rc == 0 ? "the archive has no proven restore point; krc backup saves one"
+        retention->newest.id == 0 ? "the archive has no proven restore point; krc backup saves one"
         : retention->oldest.id == 0
             ? "the oldest restore point that is kept is damaged"
             : "the oldest restore point that is kept is of an earlier release, and has "
@@ -223,25 +247,30 @@ static int prune_archive(struct krc_prune_request r, krc_pruning *result, krc_er
     return rc;
 }
 
+int krc_prune_as(const struct krc_prune_request *request, krc_pruning **pruning, krc_error *error)
+{
+    krc_error why = {0};
+    krc_pruning *result = calloc(1, sizeof *result);
+    if (result == NULL)
+        return krc_fail_nomem(error, sizeof *result);
+    result->findings = krc_findings_for(request->config);
+    int rc = prune_archive(*request, result, &why);
+    if (rc < 0)
+        krc_pruning_free(result);
+    else
+        *pruning = result;
+    return krc_return(rc, &why, error);
+}
+
 int krc_prune(const krc_config *config, const char *archive, int64_t before_ms,
               const krc_options *options, krc_pruning **pruning, krc_error *error)
 {
     const struct krc_prune_request request = {config, archive, before_ms, .options = options};
-    krc_error why = {0};
     *pruning = NULL;
     KRC_TRY(krc_options_check(options,
                               KRC_USES(FILTER) | KRC_USES(SELECTION) | KRC_USES(PROGRESS) |
                                   KRC_USES(DRY_RUN) | KRC_USES(MISSING_ONLY) | KRC_USES(FORCE) |
                                   KRC_USES(KEEP_MS) | KRC_USES(IGNORE_POINTS),
                               "krc_prune", error));
-    krc_pruning *result = calloc(1, sizeof *result);
-    if (result == NULL)
-        return krc_fail_nomem(error, sizeof *result);
-    result->findings = krc_findings_for(config);
-    int rc = prune_archive(request, result, &why);
-    if (rc < 0)
-        krc_pruning_free(result);
-    else
-        *pruning = result;
-    return krc_return(rc, &why, error);
+    return krc_prune_as(&request, pruning, error);
 }

@@ -13,6 +13,11 @@ struct krc_prune_request {
     int64_t before_ms;
     const krc_options *options;
     const struct krc_retention *retention; /* in place of `before_ms`; or NULL */
+    bool trusts_files;                     /* the caller knows that the newest point lacks none */
 };
+
+/* krc_prune, with options that are valid. */
+int krc_prune_as(const struct krc_prune_request *request, krc_pruning **pruning,
+                 krc_error *error) KRC_MUST_USE;
 
 #endif

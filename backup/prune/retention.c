@@ -6,7 +6,6 @@
 
 #include "backup/points/catalog.h"
 #include "base/bytes.h"
-#include "base/topic_partition.h"
 #include "base/vec.h"
 
 #define GAP_MAX_MS (INT64_C(7) * 24 * 60 * 60 * 1000)
@@ -18,7 +17,7 @@ struct point_series {
     struct krc_storage *storage;
     struct dated_point {
         int64_t id, time_ms;
-        enum { POINT_UNREAD, POINT_PROVEN, POINT_UNPROVEN } proof;
+        enum point_proof { POINT_UNREAD, POINT_UNPROVEN, POINT_PARTLY_PROVEN, POINT_PROVEN } proof;
     } *points; /* the newest first */
     size_t count;
 };
@@ -39,7 +38,9 @@ static int read_dated_point(const struct point_series *s, size_t i, krc_error *e
     if (d->proof != POINT_UNREAD)
         return KRC_OK;
     int rc = krc_point_load_part(&point, s->storage, d->id, KRC_POINT_HEAD, error);
-    d->proof = rc == 1 && point.reason[0] == '\0' ? POINT_PROVEN : POINT_UNPROVEN;
+    d->proof = rc != 1 || point.is_doubted_whole ? POINT_UNPROVEN
+               : point.doubt_count > 0           ? POINT_PARTLY_PROVEN
+                                                 : POINT_PROVEN;
     d->time_ms = rc == 1 ? point.time_ms : d->id;
     krc_saved_point_free(&point);
     return rc == KRC_E_CORRUPT ? KRC_OK : rc;
@@ -53,13 +54,13 @@ static int date_point(void *arg, size_t i, krc_error *error)
     return may_be_ahead ? read_dated_point(s, i, error) : KRC_OK;
 }
 
-/* Moves `*i` to the first proven point from there on, and loads it.  0: there is none. */
-static int load_next_proven(const struct point_series *s, size_t *i, struct krc_saved_point *point,
-                            krc_error *error)
+/* Moves `*i` to the first point from there on that has at least this proof, and loads it.  0: there is none. */
+static int load_next_proven(const struct point_series *s, enum point_proof least, size_t *i,
+                            struct krc_saved_point *point, krc_error *error)
 {
     for (; *i < s->count; ++*i) {
         KRC_TRY(read_dated_point(s, *i, error));
-        int rc = s->points[*i].proof == POINT_PROVEN
+        int rc = s->points[*i].proof >= least
                      ? krc_point_load(point, s->storage, s->points[*i].id, error)
                      : 0;
         if (rc != 0 && rc != KRC_E_CORRUPT)
@@ -83,17 +84,18 @@ static size_t end_of_window(const struct point_series *s, size_t newest, int64_t
     return i;
 }
 
+/* A topic that stays in doubt does not keep the period from moving on. */
 static int choose_points(struct krc_retention *r, struct point_series *s, int64_t keep_ms,
                          krc_error *error)
 {
     size_t newest = 0;
     KRC_TRY(krc_points_each(s->storage, KRC_LAST_POINT, add_to_series, s, error));
     KRC_TRY(krc_storage_run_each(s->storage, s->count, date_point, s, error));
-    int rc = load_next_proven(s, &newest, &r->newest, error);
+    int rc = load_next_proven(s, POINT_PARTLY_PROVEN, &newest, &r->newest, error);
     if (rc <= 0)
         return rc;
     size_t end = end_of_window(s, newest, keep_ms), last = end;
-    KRC_TRY(rc = load_next_proven(s, &last, &r->oldest, error));
+    KRC_TRY(rc = load_next_proven(s, s->points[newest].proof, &last, &r->oldest, error));
     for (size_t i = end; i < s->count; i++)
         if (i != last) {
             KRC_TRY(KRC_GROW(r->expiring, r->expiring_count, error));
@@ -118,76 +120,122 @@ void krc_retention_free(struct krc_retention *r)
 {
     krc_saved_point_free(&r->oldest);
     krc_saved_point_free(&r->newest);
+    for (size_t i = 0; i < r->spared_count; i++)
+        krc_saved_point_free(&r->spared[i]);
+    free(r->spared);
     free(r->expiring);
 }
 
+/* ---- The last good points -------------------------------------------------------------------- */
+
+struct good_point_search {
+    struct krc_retention *retention;
+    struct krc_storage *storage;
+    const struct krc_point_evidence *evidence;
+    const char *
+        *wanted; /* topics for which no good point is known yet; NULL stands for all at once */
+    size_t count;
+    krc_error *error;
+};
+
+static int want_good_point(struct good_point_search *s, const char *topic)
+{
+    KRC_TRY(KRC_GROW(s->wanted, s->count, s->error));
+    s->wanted[s->count++] = topic;
+    return KRC_OK;
+}
+
+/* The flaws of a topic mostly follow each other. */
+static int want_flawed_topic(void *arg, const struct krc_flaw *flaw)
+{
+    struct good_point_search *s = arg;
+    if (s->count == 0)
+        KRC_TRY(want_good_point(s, NULL));
+    else if (strcmp(s->wanted[s->count - 1], flaw->topic) == 0)
+        return 0;
+    return want_good_point(s, flaw->topic);
+}
+
+static bool is_wanted_topic(const void *wanted, const char *topic, int32_t partition)
+{
+    (void)partition;
+    return wanted == NULL || strcmp(wanted, topic) == 0;
+}
+
+static bool is_good_in(const struct krc_saved_point *point, const char *topic,
+                       struct krc_point_evidence evidence)
+{
+    struct krc_flaw flaw;
+    evidence.selects = is_wanted_topic;
+    evidence.selection = topic;
+    return (topic == NULL || krc_point_find_log(point, topic, 0) != NULL) &&
+           krc_point_is_good(point, &evidence, &flaw);
+}
+
+/* If it would expire, this takes the point, and leaves it empty. */
+static int spare_point(struct krc_retention *r, struct krc_saved_point *point, krc_error *error)
+{
+    size_t i = 0;
+    while (i < r->expiring_count && r->expiring[i] != point->id)
+        i++;
+    if (i == r->expiring_count)
+        return KRC_OK;
+    KRC_TRY(KRC_GROW(r->spared, r->spared_count, error));
+    r->spared[r->spared_count++] = *point;
+    *point = (struct krc_saved_point){0};
+    memmove(&r->expiring[i], &r->expiring[i + 1], (--r->expiring_count - i) * sizeof *r->expiring);
+    return KRC_OK;
+}
+
+static int spare_if_wanted(void *arg, int64_t id, krc_error *error)
+{
+    struct good_point_search *s = arg;
+    struct krc_saved_point point = {0};
+    size_t before = s->count;
+    int rc = krc_point_load(&point, s->storage, id, error);
+    for (size_t i = before; rc == 1 && i-- > 0;)
+        if (is_good_in(&point, s->wanted[i], *s->evidence))
+            s->wanted[i] = s->wanted[--s->count];
+    if (s->count < before)
+        rc = spare_point(s->retention, &point, error);
+    krc_saved_point_free(&point);
+    KRC_TRY(rc == KRC_E_CORRUPT ? KRC_OK : rc);
+    return s->count == 0;
+}
+
+int krc_retention_spare(struct krc_retention *r, struct krc_storage *storage,
+                        const struct krc_point_evidence *evidence, krc_error *error)
+{
+    struct good_point_search s = {r, storage, evidence, .error = error};
+    int rc = krc_judge_point(&r->newest, evidence, want_flawed_topic, &s);
+    if (rc >= 0 && s.count > 0)
+        rc = krc_points_each(storage, r->newest.id, spare_if_wanted, &s, error);
+    free((void *)s.wanted);
+    return rc;
+}
+
 /* ---- Which offsets --------------------------------------------------------------------------- */
-
-/* Whether the partition had begun another topic's log by the point. */
-static bool was_replaced(const struct krc_saved_point *point, const struct krc_manifest_history *h)
-{
-    const struct krc_point_log *log = krc_point_find_log(point, h->topic, h->partition);
-    const struct krc_deleted_topic *deleted = krc_point_find_deleted(point, h->topic);
-    for (bool is_other = false; !h->is_newest;) {
-        h++;
-        is_other |= h->cause == KRC_HISTORY_RECREATED;
-        if (is_other && (log != NULL ? h->number <= log->history
-                                     : deleted != NULL && !krc_uuid_is_zero(&deleted->id) &&
-                                           krc_uuid_equal(&deleted->id, &h->topic_id)))
-            return true;
-    }
-    return false;
-}
-
-/* The new topic may have fewer partitions, so its first one speaks for the others.  That a point lacks a
- * topic proves nothing. */
-static bool was_deleted_by(const struct krc_saved_point *point,
-                           const struct krc_manifest_history *h)
-{
-    const struct krc_deleted_topic *deleted = krc_point_find_deleted(point, h->topic);
-    const struct krc_point_log *log = krc_point_find_log(point, h->topic, 0);
-    const struct krc_manifest_history *first =
-        krc_manifest_find(h->manifest, h->topic, 0, INT32_MAX);
-    if (was_replaced(point, h))
-        return true;
-    if (krc_uuid_is_zero(&h->topic_id) ||
-        (log != NULL && !krc_uuid_differs(&log->topic_id, &h->topic_id)))
-        return false;
-    if (deleted != NULL && krc_uuid_equal(&deleted->id, &h->topic_id))
-        return true;
-    while (first != NULL && !krc_uuid_equal(&first->topic_id, &h->topic_id))
-        first = first->cause == KRC_HISTORY_FIRST ? NULL : first - 1;
-    return first != NULL && was_replaced(point, first);
-}
-
-/* After a truncation, the point's log has the earlier offsets of the histories before it.  -1: the
- * point does not read this history, or does not say where its log starts. */
-static int64_t start_in_point(const struct krc_saved_point *point,
-                              const struct krc_manifest_history *h)
-{
-    const struct krc_point_log *log = krc_point_find_log(point, h->topic, h->partition);
-    while (log != NULL && h->number < log->history && !h->is_newest &&
-           h[1].cause == KRC_HISTORY_TRUNCATED)
-        h++;
-    return log != NULL && h->number == log->history &&
-                   !krc_uuid_differs(&h->topic_id, &log->topic_id)
-               ? log->start
-               : -1;
-}
 
 /* An unclean election may move a log's start back, so the newest point counts, too. */
 int64_t krc_retention_floor(const void *retention, const struct krc_manifest_history *h)
 {
     const struct krc_retention *r = retention;
-    int64_t then = start_in_point(&r->oldest, h), now = start_in_point(&r->newest, h);
-    if (then < 0)
-        return now < 0 && was_deleted_by(&r->oldest, h) ? INT64_MAX : 0;
-    return now >= 0 ? krc_least(then, now) : then;
+    struct krc_offset_range then, now;
+    bool is_needed_now = krc_point_needs_of(&r->newest, h, &now);
+    if (!krc_point_needs_of(&r->oldest, h, &then))
+        return !is_needed_now && krc_point_outlives(&r->oldest, h) ? INT64_MAX : 0;
+    return is_needed_now ? krc_least(then.from, now.from) : then.from;
 }
 
-int64_t krc_point_floor(const struct krc_saved_point *point, const struct krc_manifest_history *h)
+/* The file after a point's end stays, too, so that no expired range has that end.  In a compacted log all
+ * later files stay, because they have the tombstones of the point's records. */
+bool krc_retention_spares(const struct krc_retention *r, const struct krc_manifest_history *h,
+                          struct krc_offset_range file)
 {
-    const struct krc_point_log *log = krc_point_find_log(point, h->topic, h->partition);
-    return log == NULL || was_replaced(point, h) ? INT64_MAX
-                                                 : krc_greatest(start_in_point(point, h), 0);
+    struct krc_offset_range needs;
+    for (size_t i = 0; i < r->spared_count; i++)
+        if (krc_point_needs_of(&r->spared[i], h, &needs) && file.to > needs.from &&
+            (file.from <= needs.to || h->policy >= KRC_POLICY_COMPACT))
+            return true;
+    return false;
 }

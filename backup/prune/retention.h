@@ -1,19 +1,19 @@
 /*
- * What restore points need of an archive, and which of them the option "keep-ms" keeps.
+ * Which restore points the option "keep-ms" keeps, and so which offsets.
  *
  * A log's start never moves back within a history, so the oldest point that is kept needs the most.
  */
 #ifndef KRC_BACKUP_PRUNE_RETENTION_H
 #define KRC_BACKUP_PRUNE_RETENTION_H
 
-#include "archive/manifest.h"
-#include "backup/points/point.h"
+#include "backup/points/judge.h"
 
 /* All zero: it has no points, and keeps everything. */
 struct krc_retention {
-    struct krc_saved_point oldest, newest; /* that are kept */
-    int64_t *expiring;                     /* the ids of the others */
-    size_t expiring_count;
+    struct krc_saved_point oldest, newest; /* of the period */
+    struct krc_saved_point *spared;        /* earlier ones that stay */
+    int64_t *expiring;                     /* the ids of the others, descending */
+    size_t spared_count, expiring_count;
 };
 
 /* 0: there is no proven point.  Free it after an error, too. */
@@ -21,11 +21,16 @@ int krc_retention_find(struct krc_retention *retention, struct krc_storage *stor
                        int64_t keep_ms, krc_error *error) KRC_MUST_USE;
 void krc_retention_free(struct krc_retention *retention);
 
-/* No point that is kept needs the offsets of this history below the result. */
+/* If the newest point has flaws, this spares the last good one, and the last that is good in each topic
+ * with a flaw. */
+int krc_retention_spare(struct krc_retention *retention, struct krc_storage *storage,
+                        const struct krc_point_evidence *evidence, krc_error *error) KRC_MUST_USE;
+
+/* No point of the period needs the offsets of this history below the result. */
 int64_t krc_retention_floor(const void *retention, const struct krc_manifest_history *history);
 
-/* The same for a single point, which needs nothing of a topic that it does not cover. */
-int64_t krc_point_floor(const struct krc_saved_point *point,
-                        const struct krc_manifest_history *history);
+/* Whether a file with these offsets has to stay for a spared point. */
+bool krc_retention_spares(const struct krc_retention *retention,
+                          const struct krc_manifest_history *history, struct krc_offset_range file);
 
 #endif

@@ -6,7 +6,7 @@
 
 #include "archive/witness.h"
 #include "backup/repair/changes.h"
-#include "backup/run/record.h"
+#include "backup/points/run_record.h"
 #include "base/bytes.h"
 #include "consumer/config/findings.h"
 #include "output/targets/lock.h"
@@ -16,8 +16,9 @@ static int refuse_running_backup(struct krc_repairing *r)
 {
     struct krc_run_record record = {0};
     int rc = krc_run_record_read(&record, r->storage, r->error);
-    krc_loss_tally_free(&record.reported);
-    if (rc <= 0 || record.ended_ms > 0 || krc_run_was_killed(&record))
+    bool is_running = rc > 0 && record.ended_ms == 0 && !krc_run_note_kill(&record);
+    krc_run_record_free(&record);
+    if (!is_running)
         return rc == KRC_E_CORRUPT ? KRC_OK : rc;
     return krc_fail(r->error, KRC_E_BUSY,
                     "a backup is writing to %s: stop it, or wait for its end, and repair again",
@@ -79,7 +80,8 @@ static int repair_archive(struct krc_repairing *r, const char *archive, struct k
     KRC_TRY(krc_repair_set_damaged_aside(r));
     KRC_TRY(krc_repair_files(r));
     KRC_TRY(krc_repair_points(r));
-    return krc_repair_journals(r);
+    KRC_TRY(krc_repair_journals(r));
+    return r->executes ? krc_repair_record(r) : KRC_OK;
 }
 
 static int judge_repair(const struct krc_repairing *r)

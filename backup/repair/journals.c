@@ -5,7 +5,6 @@
 #include <stdio.h>
 
 #include "backup/repair/changes.h"
-#include "backup/run/record.h"
 #include "base/bytes.h"
 #include "base/random.h"
 #include "consumer/source/history.h"
@@ -169,33 +168,7 @@ static int set_store_aside(struct krc_repairing *r)
     return KRC_OK;
 }
 
-/* The repair has reported its losses, so the next run does not fail for them.  An open hole counts as a
- * failure, after which a run looks for missing files even in a bucket. */
-static int tally_losses(struct krc_repairing *r, struct krc_run_record *record)
-{
-    bool has_new = false;
-    int rc = krc_run_record_read(record, r->storage, r->error);
-    if (rc > 0 && r->leaves_holes) {
-        has_new = true;
-        snprintf(
-            record->failure, sizeof record->failure,
-            "a repair has found records missing: repair again with the brokers (-b), and back up");
-    }
-    for (size_t i = 0; rc > 0 && i < r->count; i++) {
-        const struct krc_mended_partition *p = &r->partitions[i];
-        if (!p->is_changed || p->is_left || p->count == 0)
-            continue;
-        const struct krc_mended_history *h = &p->histories[p->count - 1];
-        has_new |= h->account.lost > 0;
-        KRC_TRY(krc_loss_tally_put(&record->reported,
-                                   (struct krc_tallied_loss){h->topic, h->partition, h->number,
-                                                             h->account.lost + h->account.skipped},
-                                   r->error));
-    }
-    return has_new ? krc_run_record_write(record, r->storage, r->error) : rc;
-}
-
-static int write_journals(struct journal_writing *w, struct krc_run_record *record)
+static int write_journals(struct journal_writing *w)
 {
     struct krc_repairing *r = w->r;
     bool has_store = r->manifest != NULL && r->manifest->origin != KRC_FROM_JOURNAL;
@@ -211,15 +184,13 @@ static int write_journals(struct journal_writing *w, struct krc_run_record *reco
             KRC_TRY(describe_anew(w, p));
     if (has_store || r->manifest == NULL || krc_had_store(r))
         KRC_TRY(set_store_aside(r));
-    return r->executes ? tally_losses(r, record) : KRC_OK;
+    return KRC_OK;
 }
 
 int krc_repair_journals(struct krc_repairing *r)
 {
     struct journal_writing w = {.r = r};
-    struct krc_run_record record = {0};
-    int rc = write_journals(&w, &record);
-    krc_loss_tally_free(&record.reported);
+    int rc = write_journals(&w);
     krc_strbuf_free(&w.settings);
     return rc;
 }

@@ -124,48 +124,31 @@ int krc_repair_read_points(struct krc_repairing *r)
 
 /* ---- Doubts ---------------------------------------------------------------------------------- */
 
-/* After a truncation, a log still has the earlier offsets of the history before. */
-static const struct krc_mended_loss *new_loss_in(const struct krc_mended_partition *p,
-                                                 const struct krc_point_log *log)
+static int doubt_lost_records(void *point, const struct krc_flaw *f)
 {
-    int64_t until = krc_point_needs(log);
-    for (size_t i = p->count; i-- > 0;) {
-        const struct krc_mended_history *h = &p->histories[i];
-        if (h->number > log->history)
-            continue;
-        for (const struct krc_mended_loss *loss = h->losses; loss < h->losses + h->loss_count;
-             loss++)
-            if (loss->is_new && loss->from < until && loss->to > log->start)
-                return loss;
-        if (h->cause != KRC_HISTORY_TRUNCATED)
-            break;
-        until = krc_least(until, h->account.from);
-    }
-    return NULL;
+    if (f->kind == KRC_FLAW_LOSS && krc_point_doubt_of(point, f->topic) == NULL)
+        krc_point_doubt_topic(point, f->topic, KRC_LASTING,
+                              "the file with offsets %lld to %lld of %s-%d was damaged or lost",
+                              (long long)f->offsets.from, (long long)f->offsets.to - 1, f->topic,
+                              (int)f->log->partition);
+    return 0;
 }
 
 static int doubt_if_hit(struct krc_repairing *r, struct krc_saved_point *point, bool is_newest)
 {
+    const struct krc_point_evidence evidence = {.damage = &r->damage};
     const struct krc_point_name name = krc_point_name(point->id);
-    const char *first = NULL;
+    size_t known = point->doubt_count;
     char *text;
     (void)is_newest;
-    for (const struct krc_point_log *log = point->logs; log < point->logs + point->log_count;
-         log++) {
-        const size_t *at = krc_partition_map_find(&r->by_name, log->topic, log->partition);
-        const struct krc_mended_loss *loss = at != NULL && !r->partitions[*at].is_left
-                                                 ? new_loss_in(&r->partitions[*at], log)
-                                                 : NULL;
-        if (loss == NULL || krc_point_doubt_of(point, log->topic) != NULL)
-            continue;
-        first = first != NULL ? first : log->topic;
-        krc_point_doubt_topic(point, log->topic, KRC_LASTING,
-                              "the file with offsets %lld to %lld of %s-%d was damaged or lost",
-                              (long long)loss->from, (long long)loss->to - 1, log->topic,
-                              (int)log->partition);
-    }
-    if (first == NULL)
+    if (point->is_doubted_whole)
         return 0;
+    (void)krc_judge_point(point, &evidence, doubt_lost_records, point);
+    if (point->is_doubted_whole)
+        return krc_fail_nomem(r->error, sizeof *point->doubts);
+    if (point->doubt_count == known)
+        return 0;
+    const char *first = point->doubts[known].topic;
     int rc = krc_point_print(point, &text, r->error);
     if (rc >= 0)
         rc = krc_repair_put(r, name.text, krc_bytes_of(text));
@@ -177,19 +160,25 @@ static int doubt_if_hit(struct krc_repairing *r, struct krc_saved_point *point, 
     return 0;
 }
 
-/* Returns how many there are. */
-static int report_new_losses(struct krc_repairing *r, const struct krc_mended_history *h)
+static int report_new_losses(struct krc_repairing *r, const struct krc_mended_partition *p,
+                             const struct krc_mended_history *h)
 {
-    int count = 0;
-    for (const struct krc_mended_loss *loss = h->losses; loss < h->losses + h->loss_count; loss++)
-        if (loss->is_new && ++count > 0)
-            KRC_TRY(KRC_REPAIR_FINDS(
-                r, OFFSETS_LOST, KRC_IN_OFFSETS(h->topic, h->partition, loss->from, loss->to),
-                "offsets %lld to %lld of %s-%d are gone: no sound file has them, and the cluster "
-                "no "
-                "longer has them as they were",
-                (long long)loss->from, (long long)loss->to - 1, h->topic, (int)h->partition));
-    return count;
+    for (const struct krc_mended_loss *loss = h->losses; loss < h->losses + h->loss_count; loss++) {
+        char text[KRC_TOPIC_NAME_MAX + 200];
+        const struct krc_damaged_range range = {
+            h->topic, h->partition, h->number, {loss->from, loss->to}, KRC_LOST_FILE, text};
+        if (!loss->is_new)
+            continue;
+        snprintf(text, sizeof text,
+                 "offsets %lld to %lld of %s-%d are gone: no sound file has them, and the cluster "
+                 "no longer has them as they were",
+                 (long long)loss->from, (long long)loss->to - 1, h->topic, (int)h->partition);
+        KRC_TRY(krc_repair_note_damage(r, p, range));
+        KRC_TRY(KRC_REPAIR_FINDS(r, OFFSETS_LOST,
+                                 KRC_IN_OFFSETS(h->topic, h->partition, loss->from, loss->to), "%s",
+                                 text));
+    }
+    return KRC_OK;
 }
 
 /* ---- The mark of the newest point ------------------------------------------------------------ */
@@ -320,14 +309,10 @@ static int mend_saved_files(struct krc_repairing *r)
 
 int krc_repair_points(struct krc_repairing *r)
 {
-    bool has_losses = false;
     for (const struct krc_mended_partition *p = r->partitions; p < r->partitions + r->count; p++)
-        for (size_t i = 0; !p->is_left && i < p->count; i++) {
-            int count = report_new_losses(r, &p->histories[i]);
-            KRC_TRY(count);
-            has_losses |= count > 0;
-        }
-    KRC_TRY(has_losses ? each_sound_point(r, doubt_if_hit) : KRC_OK);
+        for (size_t i = 0; !p->is_left && i < p->count; i++)
+            KRC_TRY(report_new_losses(r, p, &p->histories[i]));
+    KRC_TRY(r->damage.count > 0 ? each_sound_point(r, doubt_if_hit) : KRC_OK);
     KRC_TRY(report_lost_points(r));
     KRC_TRY(mend_mark(r));
     return mend_saved_files(r);

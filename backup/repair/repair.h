@@ -8,7 +8,7 @@
 #include "admin/options.h"
 #include "archive/manifest.h"
 #include "archive/witness.h"
-#include "base/findings/findings.h"
+#include "backup/points/judge.h"
 #include "base/partition_map.h"
 
 /* A history as the repair will leave it. */
@@ -53,7 +53,8 @@ struct krc_repairing {
     struct krc_findings findings;
     krc_error *error;
     int steps;
-    bool leaves_holes; /* for a repair that has the cluster */
+    struct krc_damage_list
+        damage; /* new losses, and holes that it leaves for a repair with the cluster */
 
     struct krc_storage *storage;
     struct krc_listing listing; /* before any change */
@@ -113,6 +114,10 @@ int krc_mended_add_row(struct krc_repairing *r, struct krc_mended_history *h,
 int krc_mended_lose(struct krc_repairing *r, struct krc_mended_history *h,
                     struct krc_offset_range lost) KRC_MUST_USE;
 
+/* Adds to the repair's damage, also under the later histories that share these offsets. */
+int krc_repair_note_damage(struct krc_repairing *r, const struct krc_mended_partition *p,
+                           struct krc_damaged_range range) KRC_MUST_USE;
+
 /* Moves the end of the account forward, over so many records. */
 void krc_mended_extend(struct krc_mended_history *h, int64_t to, int64_t records);
 
@@ -135,5 +140,8 @@ int krc_repair_points(struct krc_repairing *r) KRC_MUST_USE;
 
 /* journals.c: describes each changed partition anew, in one commit. */
 int krc_repair_journals(struct krc_repairing *r) KRC_MUST_USE;
+
+/* verdict.c: brings the record of the last run up to date. */
+int krc_repair_record(struct krc_repairing *r) KRC_MUST_USE;
 
 #endif

@@ -3,6 +3,8 @@
  */
 #include "backup/restore/archived.h"
 
+#include "backup/points/needs.h"
+
 static int report_choice(const struct krc_backup *b, const struct krc_manifest_history *h,
                          krc_error *error)
 {
@@ -28,6 +30,17 @@ static int report_choice(const struct krc_backup *b, const struct krc_manifest_h
         h->topic, (int)h->partition, (long long)h->account.from, path, label, (int)h[-1].number);
 }
 
+/* A prune may have kept the point, and expired later files. */
+static int64_t end_of_expired(const struct krc_backup *b, const struct krc_archived_partition *p)
+{
+    const struct krc_point_log *log =
+        krc_point_find_log(&b->point, p->place.topic, p->place.partition);
+    int64_t until = b->keeps_to_point && log != NULL ? log->until : KRC_NO_END, end = 0;
+    for (size_t i = 0; i < p->expired.count && p->expired.list[i].from < until; i++)
+        end = p->expired.list[i].to;
+    return end;
+}
+
 static int add_archived_part(struct krc_backup *b, const struct krc_archived_partition *p,
                              krc_error *error)
 {
@@ -41,8 +54,8 @@ static int add_archived_part(struct krc_backup *b, const struct krc_archived_par
     part->topic_id = h->topic_id;
     part->was_truncated = h->cause == KRC_HISTORY_TRUNCATED;
     part->saved_from = part->was_truncated || h->manifest->settings.is_shared ? 0 : h->account.from;
-    part->expired_until = p->expired.count > 0 ? p->expired.list[p->expired.count - 1].to : 0;
-    part->current_until = krc_history_kept_until(h, NULL);
+    part->expired_until = end_of_expired(b, p);
+    part->current_until = krc_history_kept_until(h, krc_last_of_log(h));
     for (const struct krc_manifest_history *later = h; !later->is_newest; later++)
         part->is_doubtful |=
             later[1].cause == KRC_HISTORY_RECREATED && krc_uuid_is_zero(&h->topic_id);
@@ -98,18 +111,11 @@ int krc_backup_report_event(krc_findings *findings, enum krc_found kind,
                       event->message);
 }
 
-/* A log without a history was in trouble, and is of any that has its topic's id. */
 static const struct krc_manifest_history *history_of_point(const void *point,
                                                            const struct krc_manifest_history *h)
 {
     const struct krc_point_log *log = krc_point_find_log(point, h->topic, h->partition);
-    const struct krc_manifest_history *found = NULL;
-    do
-        if (log != NULL && !krc_uuid_differs(&log->topic_id, &h->topic_id) &&
-            (log->history == 0 || log->history == h->number))
-            found = h;
-    while (!h++->is_newest);
-    return found;
+    return log != NULL ? krc_history_of_log(h->manifest, log) : NULL;
 }
 
 /* Whether the point shows that the topic did not have this partition. */

@@ -4,6 +4,7 @@
 #include "backup/restore/at_point.h"
 
 #include "backup/points/catalog.h"
+#include "backup/points/judge.h"
 #include "backup/restore/archived.h"
 #include "base/bytes.h"
 
@@ -94,13 +95,7 @@ static int load_chosen_point(struct krc_backup *b, const char *choice, krc_error
                         "it has%s",
                         label, choice,
                         number < 0 ? ", and \"none\" restores all saved records" : "");
-    if (rc > 0 && number < 0)
-        rc = warn_of_old_point(b, error);
-    const char *doubt = krc_point_doubt_for(&b->point, b->selects, b->selection);
-    if (rc < 0 || doubt == NULL)
-        return rc;
-    return POINT_FINDING(NOT_CONSISTENT, KRC_NOWHERE, "point %lld may not be consistent: %s",
-                         (long long)b->point.id, doubt);
+    return rc > 0 && number < 0 ? warn_of_old_point(b, error) : rc;
 }
 
 /* The last one before the end of the range, or else the newest.  A restore of all records does not
@@ -177,20 +172,25 @@ static bool is_younger_than_point(const struct krc_backup *b, const struct krc_b
            (!b->point.omits_topics || krc_is_part_of_backup(part));
 }
 
+/* Of the nearest point's flaws, only this one concerns a restore of all records. */
+static int check_tombstones_of_part(struct krc_backup *b, const struct krc_backup_part *part,
+                                    krc_error *error)
+{
+    const struct krc_flaw flaw = {KRC_FLAW_TOMBSTONES, &b->point, part->topic,
+                                  .log = part->in_point};
+    return flaw.log != NULL && flaw.log->may_lack_tombstones
+               ? krc_report_flaw(b->findings, &flaw, error)
+               : KRC_OK;
+}
+
 static int find_point_log(struct krc_backup *b, struct krc_backup_part *part, krc_error *error)
 {
     const struct krc_point_log *log = krc_point_find_log(&b->point, part->topic, part->partition);
     if (log != NULL && !krc_uuid_differs(&log->topic_id, &part->topic_id) &&
         log->history <= part->history)
         part->in_point = log;
-    if (part->in_point != NULL && part->in_point->may_lack_tombstones)
-        KRC_TRY(
-            POINT_FINDING(OFFSETS_LOST, KRC_IN_TOPIC(part->topic),
-                          "topic %s may get back keys that were deleted: compaction had the time "
-                          "to remove their tombstones between two backups",
-                          part->topic));
     if (!b->keeps_to_point)
-        return KRC_OK;
+        return check_tombstones_of_part(b, part, error);
     if (log == NULL && krc_point_find_deleted(&b->point, part->topic) != NULL)
         return leave_out_deleted(b, part, error);
     if (log == NULL && is_younger_than_point(b, part))
@@ -382,37 +382,45 @@ int krc_backup_adjust_groups(struct krc_backup *b, const char *topic, struct krc
 
 /* ---- Completeness ---------------------------------------------------------------------------- */
 
+static int compare_log_with_part(const void *key, const void *member)
+{
+    const struct krc_point_log *log = key;
+    const struct krc_backup_part *part = member;
+    int order = strcmp(log->topic, part->topic);
+    return order != 0 ? order
+                      : (log->partition > part->partition) - (log->partition < part->partition);
+}
+
+static struct krc_found_log find_surveyed_log(const void *backup, const struct krc_point_log *log)
+{
+    const struct krc_backup *b = backup;
+    const struct krc_backup_part *part =
+        b->count > 0 ? bsearch(log, b->parts, b->count, sizeof *part, compare_log_with_part) : NULL;
+    if (part == NULL || part->in_point == NULL || !part->is_selected)
+        return (struct krc_found_log){NULL, -1};
+    if (part->place == NULL)
+        return (struct krc_found_log){NULL, KRC_NO_END};
+    return (struct krc_found_log){
+        part->place->keeper != NULL ? krc_archived(part->place)->history : NULL, part->read_until};
+}
+
+/* The survey has reported damage where it has met it. */
 int krc_backup_check_point(struct krc_backup *b, krc_error *error)
 {
-    size_t lacking = 0;
-    for (size_t i = 0; i < b->point.log_count; i++)
-        lacking += b->point.logs[i].until > 0 &&
-                   b->selects(b->selection, b->point.logs[i].topic, b->point.logs[i].partition);
+    const struct krc_point_evidence evidence = {b->selects, b->selection, .find = find_surveyed_log,
+                                                .logs = b};
     for (const struct krc_backup_part *part = b->parts; part < b->parts + b->count; part++) {
-        if (part->in_point == NULL || !part->is_selected)
+        const struct krc_point_log *log = part->in_point;
+        if (log == NULL || !part->is_selected)
             continue;
-        lacking -= part->in_point->until > 0;
-        if (part->in_point->leader_epoch >= 0 && part->last_epoch > part->in_point->leader_epoch)
-            return refuse_other_history(b, part, part->in_point->history, error);
-        if (part->in_point->until > 0 && part->in_point->until < part->expired_until)
-            KRC_TRY(POINT_FINDING(NOT_CONSISTENT, KRC_IN_TOPIC(part->topic),
-                                  "records of topic %s have expired beyond point %lld: choose a "
-                                  "later one",
-                                  part->topic, (long long)b->point.id));
-        else if (part->in_point->start >= 0 && part->in_point->start < part->expired_until)
+        if (log->leader_epoch >= 0 && part->last_epoch > log->leader_epoch)
+            return refuse_other_history(b, part, log->history, error);
+        if (log->start >= 0 && log->start < part->expired_until &&
+            part->expired_until <= log->until)
             KRC_TRY(POINT_FINDING(LEFT_OUT, KRC_IN_TOPIC(part->topic),
                                   "topic %s is restored without its oldest records: it had them at "
                                   "point %lld, but they have expired in the backup",
                                   part->topic, (long long)b->point.id));
-        if (krc_is_short_of_point(part) && part->read_until < krc_point_needs(part->in_point))
-            KRC_TRY(POINT_FINDING(NOT_CONSISTENT, KRC_IN_PARTITION(part->topic, part->partition),
-                                  "%s-%d ends at offset %lld, but point %lld needs it up to %lld: "
-                                  "choose an earlier point",
-                                  part->topic, (int)part->partition, (long long)part->read_until,
-                                  (long long)b->point.id, (long long)part->in_point->until));
     }
-    return lacking == 0 ? KRC_OK
-                        : POINT_FINDING(PARTITION_MISSING, KRC_NOWHERE,
-                                        "the backup lacks %zu of the partitions of point %lld",
-                                        lacking, (long long)b->point.id);
+    return krc_report_flaws(b->findings, &b->point, &evidence, error);
 }

@@ -101,13 +101,30 @@ static bool is_loss_before_point(struct krc_backup_cursor *c, const struct krc_e
                                       NULL) == 1);
 }
 
+/* A log's end may show that later files are unpublished or unlisted, as in a copy that lags.  A point does
+ * not need those, but unlisted ones may mean that it is not the latest. */
+static bool is_after_point(const struct krc_backup_cursor *c, const struct krc_event *event)
+{
+    const struct krc_backup *b = c->backup;
+    enum krc_found kind = krc_found_of_event(event);
+    if (!b->keeps_to_point || c->part->in_point == NULL ||
+        event->from < krc_point_needs(c->part->in_point))
+        return false;
+    if (kind != KRC_FOUND_MANIFEST_OUTDATED)
+        return kind == KRC_FOUND_FILE_MISSING;
+    if (b->is_surveyed)
+        return true;
+    const char *choice = krc_option_text(b->options, KRC_OPTION_POINT);
+    return choice != NULL && strcmp(choice, "latest") != 0;
+}
+
 /* After the survey, a loss that it has not reported must not leave a hole in the target. */
 static void report_event(void *arg, const struct krc_event *event,
                          const struct krc_offset_update *reset)
 {
     struct krc_backup_cursor *c = arg;
     (void)reset;
-    if (event->type == KRC_EVENT_CAUGHT_UP)
+    if (event->type == KRC_EVENT_CAUGHT_UP || is_after_point(c, event))
         return;
     if (is_loss_before_point(c, event)) {
         if (!krc_has_repartition_name(c->part->topic))

@@ -11,7 +11,8 @@
 
 #include "archive/commit.h"
 #include "backup/points/catalog.h"
-#include "backup/run/roll_call.h"
+#include "backup/prune/request.h"
+#include "backup/run/file_check.h"
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/files.h"
@@ -23,8 +24,9 @@ enum {
     LAST_RECORD_MS = 10000, /* after an interrupt */
     HOUR_IN_MS = 60 * 60 * 1000,
     DAY_IN_MS = 24 * HOUR_IN_MS,
+    FEW_OBJECTS = 200,   /* are checked each time, even in a bucket */
     FEW_FILES = 3000,    /* are counted each time; more, once a day */
-    MANY_FILES = 100000, /* are left to verify */
+    MANY_FILES = 100000, /* are left to verify, unless damage is known */
 };
 
 static bool is_record_late(void *arg)
@@ -76,11 +78,8 @@ int krc_maintenance_open(struct krc_maintenance *s, krc_error *error)
     if (rc == 1 && (rc = open_maintenance_storage(s, error)) >= 0)
         rc = krc_archive_layout_read(&s->layout, s->storage, s->given, error);
     KRC_TRY(rc);
-    if (s->layout.exists && (rc = krc_run_record_read(&s->record, s->storage, error)) < 0) {
-        krc_loss_tally_free(&s->record.reported);
-        s->record = (struct krc_run_record){0};
+    if (s->layout.exists && (rc = krc_run_record_read(&s->record, s->storage, error)) < 0)
         KRC_TRY(rc == KRC_E_CORRUPT ? KRC_OK : rc); /* a new record is the cure */
-    }
     s->had_record = rc > 0 || !s->layout.exists;
     s->is_archive = s->layout.exists;
     krc_run_record_begin(&s->record);
@@ -89,7 +88,7 @@ int krc_maintenance_open(struct krc_maintenance *s, krc_error *error)
 
 void krc_maintenance_close(struct krc_maintenance *s)
 {
-    krc_loss_tally_free(&s->record.reported);
+    krc_run_record_free(&s->record);
     krc_storage_close(s->storage);
     krc_config_free(s->config);
 }
@@ -113,7 +112,9 @@ static int prune_with(struct krc_maintenance *s, krc_config *config, krc_options
     krc_config_set_stats(config, NULL);
     KRC_TRY(krc_config_set(config, "archive.store.file", s->given->store_file, error));
     KRC_TRY(krc_options_set(options, "keep-ms", keep, error));
-    KRC_TRY(krc_prune(config, s->archive, 0, options, &pruning, error));
+    const struct krc_prune_request request = {config, s->archive, .options = options,
+                                              .trusts_files = s->record.damage.count == 0};
+    KRC_TRY(krc_prune_as(&request, &pruning, error));
     for (size_t i = 0; (row = krc_pruning_at(pruning, i)) != NULL; i++) {
         files += row->files;
         bytes += row->bytes;
@@ -145,16 +146,68 @@ static bool is_of_other_day(const struct krc_archive_size *size)
     return size->measured_ms / DAY_IN_MS != krc_now_ms() / DAY_IN_MS;
 }
 
-/* Where that takes requests, only the first run of a day looks, and one that follows a failure. */
-static int look_for_files(struct krc_maintenance *s, krc_error *error)
+/* Unless that is cheap, files are checked once a day, after a failure, and before the points that were
+ * good at the last check expire. */
+static enum krc_checked_files files_to_check(const struct krc_maintenance *s)
 {
-    const struct krc_archive_size *size = &s->record.size;
-    bool is_cheap = size->files < FEW_FILES && !krc_location_has(s->archive, KRC_HAS_SERVER);
-    bool is_due = is_of_other_day(size) || s->record.failure[0] != '\0';
-    if (s->point == 0 || size->measured_ms == 0 || size->files >= MANY_FILES ||
-        s->given->store_file[0] != '\0' || !(is_cheap || is_due))
+    const struct krc_run_record *r = &s->record;
+    bool is_cheap =
+        r->size.files < (krc_location_has(s->archive, KRC_HAS_SERVER) ? FEW_OBJECTS : FEW_FILES);
+    bool is_due = r->checked_ms / DAY_IN_MS != krc_now_ms() / DAY_IN_MS ||
+                  (s->keep_ms > 0 && krc_now_ms() - r->checked_ms >= s->keep_ms) ||
+                  (r->failure[0] != '\0' && r->cause == KRC_FAILED_RUN);
+    if (!s->layout.exists && r->size.measured_ms == 0) /* this run has just written them */
+        return KRC_CHECK_DAMAGED;
+    return is_cheap || (is_due && r->size.files < MANY_FILES) || r->cause == KRC_FAILED_ARCHIVE
+               ? KRC_CHECK_ALL
+               : KRC_CHECK_DAMAGED;
+}
+
+/* The round has reported the doubts. */
+static int note_point_flaw(void *arg, const struct krc_flaw *flaw)
+{
+    struct krc_maintenance *s = arg;
+    struct krc_findings told = {.parent = s->outcome->passed.parent};
+    if (flaw->kind == KRC_FLAW_DOUBT)
+        return 0;
+    if (s->flaw.code == KRC_OK)
+        (void)krc_fail(&s->flaw, KRC_E_INCOMPLETE, "%s", krc_describe_flaw(flaw).text);
+    int rc = krc_report_flaw(&told, flaw, &s->flaw);
+    krc_findings_clear(&told);
+    return rc;
+}
+
+/* A prune may expire the files that are missing, so their partitions are checked again. */
+static int check_and_prune(struct krc_maintenance *s, const struct krc_saved_point *newest,
+                           int64_t memory_ms, krc_error *error)
+{
+    struct krc_damage_list *damage = &s->record.damage;
+    enum krc_checked_files which = files_to_check(s);
+    KRC_TRY(krc_check_files(damage, which, newest, s->archive, s->config, error));
+    if (which == KRC_CHECK_ALL || s->record.size.measured_ms == 0)
+        s->record.checked_ms = krc_now_ms();
+    if (s->keep_ms == 0 || !krc_outcome_is_harmless(s->outcome, memory_ms))
         return KRC_OK;
-    return krc_call_the_roll(s->archive, s->point, s->config, s->outcome->findings, error);
+    KRC_TRY(prune_by_points(s, error));
+    return krc_check_files(damage, KRC_CHECK_DAMAGED, newest, s->archive, s->config, error);
+}
+
+static int look_after_points(struct krc_maintenance *s, int64_t memory_ms, krc_error *error)
+{
+    const struct krc_point_evidence evidence = {.damage = &s->record.damage};
+    struct krc_saved_point newest = {0};
+    if (s->point == 0 && !krc_outcome_is_harmless(s->outcome, memory_ms))
+        return KRC_OK;
+    KRC_TRY(open_maintenance_storage(s, error));
+    int rc = s->point > 0 ? krc_point_load(&newest, s->storage, s->point, error)
+                          : krc_points_load_last(&newest, s->storage, KRC_LAST_POINT, error);
+    if (rc == 1) {
+        rc = check_and_prune(s, &newest, memory_ms, error);
+        s->flaw.code = KRC_OK;
+        (void)krc_judge_point(&newest, &evidence, note_point_flaw, s);
+    }
+    krc_saved_point_free(&newest);
+    return rc;
 }
 
 static int take_stock(struct krc_maintenance *s, krc_error *error)
@@ -172,11 +225,14 @@ static int take_stock(struct krc_maintenance *s, krc_error *error)
 /* Returns whether that is news. */
 static bool note_verdict(struct krc_maintenance *s, int64_t memory_ms)
 {
-    krc_error why;
-    const char *failure = krc_outcome_judge(s->outcome, memory_ms, &why) < 0 ? why.message : "";
-    bool is_news = (*failure == '\0') != (s->record.failure[0] == '\0');
-    snprintf(s->record.failure, sizeof s->record.failure, "%s", failure);
-    return is_news;
+    struct krc_run_record *r = &s->record;
+    bool had_failed = r->failure[0] != '\0';
+    krc_outcome_record(s->outcome, memory_ms, r);
+    if (r->failure[0] == '\0' && s->flaw.code < 0) {
+        snprintf(r->failure, sizeof r->failure, "%s", s->flaw.message);
+        r->cause = KRC_FAILED_POINT;
+    }
+    return had_failed != (r->failure[0] != '\0');
 }
 
 /* A backup that follows has no end, so a loss spoils it for a day. */
@@ -187,18 +243,16 @@ static void do_chores_of_follower(struct krc_maintenance *s, int64_t *due_ms)
     krc_error error;
     if (s->point == 0 && krc_outcome_judge(s->outcome, DAY_IN_MS, &error) >= 0)
         return; /* the verdict of the run before stands */
+    if (s->pruned_ms == 0 || now_ms - s->pruned_ms >= period_ms) {
+        int rc = look_after_points(s, DAY_IN_MS, &error);
+        if (rc >= 0)
+            rc = take_stock(s, &error);
+        if (rc < 0 && rc != KRC_E_INTERRUPTED)
+            krc_tell(s->outcome->findings, KRC_FOUND_WARNING, KRC_NOWHERE, "%s", error.message);
+        *due_ms = s->pruned_ms = krc_monotonic_ms();
+    }
     if (note_verdict(s, DAY_IN_MS))
         *due_ms = now_ms;
-    if (s->pruned_ms != 0 && now_ms - s->pruned_ms < period_ms)
-        return;
-    int rc = look_for_files(s, &error);
-    if (rc >= 0 && s->keep_ms > 0 && krc_outcome_judge(s->outcome, DAY_IN_MS, NULL) >= 0)
-        rc = prune_by_points(s, &error);
-    if (rc >= 0)
-        rc = take_stock(s, &error);
-    if (rc < 0 && rc != KRC_E_INTERRUPTED)
-        krc_tell(s->outcome->findings, KRC_FOUND_WARNING, KRC_NOWHERE, "%s", error.message);
-    *due_ms = s->pruned_ms = krc_monotonic_ms();
 }
 
 static void *keep_watch(void *arg)
@@ -247,27 +301,29 @@ static void report_chore(struct krc_maintenance *s, int rc, const krc_error *err
     krc_outcome_settle(s->outcome);
 }
 
-/* Without a record, a loss is from before the first run of krc_run_backup.  A member cannot tell
- * whether another one has reported it. */
-void krc_maintenance_finish(struct krc_maintenance *s, bool is_member)
+static void do_last_chores(struct krc_maintenance *s)
 {
-    enum krc_found kind = s->had_record && !is_member ? KRC_FOUND_OFFSETS_LOST : KRC_FOUND_WARNING;
     krc_error error;
-    s->is_ending = true;
-    if (s->has_thread)
-        pthread_join(s->thread, NULL);
-    report_chore(s, krc_outcome_check_losses(s->outcome, &s->record.reported, kind, &error),
-                 &error);
-    if (!s->is_archive)
-        return;
-    bool is_stopped = krc_is_interrupted(&s->given->interrupt);
-    if (!is_stopped)
-        report_chore(s, look_for_files(s, &error), &error);
-    if (s->keep_ms > 0 && !is_stopped && krc_outcome_judge(s->outcome, INT64_MAX, &error) >= 0)
-        report_chore(s, prune_by_points(s, &error), &error);
-    if (!is_stopped && s->has_thread)
+    if (s->has_thread && !krc_is_interrupted(&s->given->interrupt)) {
+        report_chore(s, look_after_points(s, INT64_MAX, &error), &error);
         report_chore(s, take_stock(s, &error), &error);
+    }
     (void)note_verdict(s, INT64_MAX);
     s->record.ended_ms = krc_now_ms();
     report_chore(s, write_run_record(s, &error), &error);
+}
+
+/* Without a record, a loss is from before the first run of krc_run_backup.  A member cannot tell
+ * whether another one has reported it. */
+int krc_maintenance_finish(struct krc_maintenance *s, bool is_member, krc_error *error)
+{
+    enum krc_found kind = s->had_record && !is_member ? KRC_FOUND_OFFSETS_LOST : KRC_FOUND_WARNING;
+    s->is_ending = true;
+    if (s->has_thread)
+        pthread_join(s->thread, NULL);
+    report_chore(s, krc_outcome_check_losses(s->outcome, &s->record.reported, kind, error), error);
+    if (s->is_archive)
+        do_last_chores(s);
+    KRC_TRY(krc_outcome_judge(s->outcome, INT64_MAX, error));
+    return krc_return(s->flaw.code, &s->flaw, error);
 }

@@ -28,6 +28,7 @@ struct krc_maintenance {
     _Atomic int64_t point, confirmed_ms; /* of this run; 0: none yet */
     _Atomic int64_t interrupted_ms;
     int64_t pruned_ms;
+    krc_error flaw; /* the first of the newest point, other than a doubt; KRC_OK: none */
 };
 
 /* Reads the layout, and records that a run has begun if there is an archive.  Close it after an error,
@@ -41,8 +42,9 @@ int krc_maintenance_start(struct krc_maintenance *maintenance, krc_error *error)
 /* From any thread: the cluster was like this proven point at that time. */
 void krc_maintenance_confirm(struct krc_maintenance *maintenance, int64_t point, int64_t time_ms);
 
-/* After the last round: reports losses that no run has reported, prunes if all is well, and records the
- * result.  `is_member`: others write to the archive, too. */
-void krc_maintenance_finish(struct krc_maintenance *maintenance, bool is_member);
+/* After the last round: reports losses that no run has reported, checks the newest point, prunes,
+ * and records the result, which it returns.  `is_member`: others write to the archive, too. */
+int krc_maintenance_finish(struct krc_maintenance *maintenance, bool is_member,
+                           krc_error *error) KRC_MUST_USE;
 
 #endif

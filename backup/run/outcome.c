@@ -16,12 +16,25 @@ struct krc_held_failure {
     krc_error error;
 };
 
+static bool is_loss_of_records(enum krc_found kind)
+{
+    return kind == KRC_FOUND_OFFSETS_LOST || kind == KRC_FOUND_OFFSETS_SKIPPED ||
+           kind == KRC_FOUND_OFFSET_RESET || kind == KRC_FOUND_HISTORY_CHANGED ||
+           kind == KRC_FOUND_END_NOT_REACHED;
+}
+
 static void note_if_worst(struct krc_backup_outcome *o, const struct krc_finding *f)
 {
     if (f->severity < KRC_FINDING_UNPROVEN)
         return;
     bool has_failed = f->severity == KRC_FINDING_FAILED;
     o->worst_ms = krc_monotonic_ms();
+    if (f->kind != KRC_FOUND_NO_POINT)
+        o->harm_ms = o->worst_ms;
+    if (is_loss_of_records((enum krc_found)f->kind)) {
+        (void)krc_fail(&o->loss, KRC_E_INCOMPLETE, "%s", f->message);
+        o->loss_ms = krc_now_ms();
+    }
     if (o->worst.code == KRC_OK || (has_failed && o->worst.code == KRC_E_INCOMPLETE))
         (void)krc_fail(&o->worst,
                        !has_failed        ? KRC_E_INCOMPLETE
@@ -179,4 +192,27 @@ int krc_outcome_judge(struct krc_backup_outcome *o, int64_t memory_ms, krc_error
     int rc = krc_return(is_forgotten ? KRC_OK : o->worst.code, &o->worst, error);
     pthread_mutex_unlock(&o->mutex);
     return rc;
+}
+
+bool krc_outcome_is_harmless(struct krc_backup_outcome *o, int64_t memory_ms)
+{
+    pthread_mutex_lock(&o->mutex);
+    bool result = o->harm_ms == 0 || (o->worst.code == KRC_E_INCOMPLETE &&
+                                      krc_monotonic_ms() - o->harm_ms > memory_ms);
+    pthread_mutex_unlock(&o->mutex);
+    return result;
+}
+
+void krc_outcome_record(struct krc_backup_outcome *o, int64_t memory_ms, struct krc_run_record *r)
+{
+    krc_error why;
+    int rc = krc_outcome_judge(o, memory_ms, &why);
+    snprintf(r->failure, sizeof r->failure, "%s", rc < 0 ? why.message : "");
+    r->cause = rc == KRC_E_CORRUPT || rc == KRC_E_STORE ? KRC_FAILED_ARCHIVE : KRC_FAILED_RUN;
+    pthread_mutex_lock(&o->mutex);
+    if (o->loss_ms > 0) {
+        snprintf(r->loss, sizeof r->loss, "%s", o->loss.message);
+        r->loss_ms = o->loss_ms;
+    }
+    pthread_mutex_unlock(&o->mutex);
 }

@@ -6,7 +6,7 @@
 #define KRC_BACKUP_RUN_OUTCOME_H
 
 #include "backup/run/coverage.h"
-#include "backup/run/record.h"
+#include "backup/points/run_record.h"
 
 /* Any thread may add to `findings`, and call the functions below. */
 struct krc_backup_outcome {
@@ -19,6 +19,9 @@ struct krc_backup_outcome {
     size_t held_count;
     krc_error worst;  /* the first of the most severe findings; KRC_OK: all is well */
     int64_t worst_ms; /* the latest of them, by the monotonic clock */
+    int64_t harm_ms;  /* the same, without the mere lack of a proof; 0: none */
+    krc_error loss;   /* the latest */
+    int64_t loss_ms;  /* since 1970; 0: none */
     struct krc_loss_tally counted;
     struct krc_partition_map explained; /* partitions and topics whose losses need no more words */
 };
@@ -49,5 +52,12 @@ int krc_outcome_check_losses(struct krc_backup_outcome *outcome, struct krc_loss
 
 /* Returns the code of what is wrong, or KRC_OK.  What is only incomplete counts for `memory_ms`. */
 int krc_outcome_judge(struct krc_backup_outcome *outcome, int64_t memory_ms, krc_error *error);
+
+/* Whether nothing was wrong within `memory_ms`, except that a point is not proven. */
+bool krc_outcome_is_harmless(struct krc_backup_outcome *outcome, int64_t memory_ms);
+
+/* Sets the record's failure as krc_outcome_judge does, and its last loss. */
+void krc_outcome_record(struct krc_backup_outcome *outcome, int64_t memory_ms,
+                        struct krc_run_record *record);
 
 #endif

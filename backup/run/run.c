@@ -236,9 +236,10 @@ static void summarise_run(const struct backup_run *run)
                  (long long)run->maintenance.point);
     else if (run->maintenance.point > 0)
         krc_tell(run->outcome.findings, KRC_FOUND_NOTE, KRC_NOWHERE,
-                 "saved %lld new record%s of %zu topic%s; restore point %lld is consistent",
-                 records, records == 1 ? "" : "s", topics, topics == 1 ? "" : "s",
-                 (long long)run->maintenance.point);
+                 "saved %lld new record%s of %zu topic%s; restore point %lld is %s", records,
+                 records == 1 ? "" : "s", topics, topics == 1 ? "" : "s",
+                 (long long)run->maintenance.point,
+                 run->maintenance.flaw.code < 0 ? "incomplete" : "consistent");
 }
 
 static int check_backup_call(const krc_config *config, const char *archive,
@@ -268,9 +269,9 @@ static int run_to_verdict(struct backup_run *run, krc_error *error)
     krc_error why = {0};
     if (back_up_cluster(run, &why) < 0)
         krc_findings_add_error(run->outcome.findings, &why);
+    int rc = krc_maintenance_finish(&run->maintenance, run->replay.join, error);
     summarise_run(run);
-    krc_maintenance_finish(&run->maintenance, run->replay.join);
-    return krc_outcome_judge(&run->outcome, INT64_MAX, error);
+    return rc;
 }
 
 int krc_run_backup(const krc_config *config, const char *archive, const krc_options *options,

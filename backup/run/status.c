@@ -6,8 +6,9 @@
 
 #include "admin/options.h"
 #include "backup/points/catalog.h"
+#include "backup/points/judge.h"
+#include "backup/points/run_record.h"
 #include "backup/run/layout.h"
-#include "backup/run/record.h"
 #include "base/clock.h"
 #include "consumer/config/config.h"
 #include "consumer/config/findings.h"
@@ -37,7 +38,7 @@ void krc_backup_status_free(struct krc_backup_status *status)
     struct checked_backup *result = (struct checked_backup *)status;
     if (result == NULL)
         return;
-    krc_loss_tally_free(&result->record.reported);
+    krc_run_record_free(&result->record);
     krc_findings_clear(&result->findings);
     free(result);
 }
@@ -67,21 +68,20 @@ static int check_last_run(struct backup_check *c)
     struct krc_backup_status *s = &c->result->status;
     struct krc_run_record *r = &c->result->record;
     int rc = krc_run_record_read(r, c->storage, c->error);
-    if (rc == KRC_E_CORRUPT) {
-        krc_loss_tally_free(&r->reported);
-        *r = (struct krc_run_record){0};
+    if (rc == KRC_E_CORRUPT)
         return STATUS_FINDING(c, RUN_FAILED, KRC_NOWHERE, "%s", c->error->message);
-    }
     if (rc <= 0)
         return rc;
     s->run_begun_ms = r->begun_ms;
     s->run_ended_ms = r->ended_ms > 0 ? r->ended_ms : -1;
-    s->is_running = r->ended_ms == 0 && !krc_run_was_killed(r);
-    if (r->ended_ms == 0 && !s->is_running)
-        snprintf(r->failure, sizeof r->failure, "it was killed, or its machine has stopped");
+    s->is_running = r->ended_ms == 0 && !krc_run_note_kill(r);
+    s->loss = r->loss_ms > 0 ? r->loss : NULL;
+    s->loss_ms = r->loss_ms > 0 ? r->loss_ms : -1;
     if (r->failure[0] == '\0')
         return KRC_OK;
     s->failure = r->failure;
+    if (r->cause == KRC_FAILED_POINT && r->damage.count == 0)
+        return KRC_OK; /* the point itself shows which topics that concerns */
     return STATUS_FINDING(c, RUN_FAILED, KRC_NOWHERE, "the last run failed: %s", r->failure);
 }
 
@@ -111,11 +111,6 @@ static int check_coverage(struct backup_check *c)
             s->partitions++;
             s->topics += strcmp(last, log->topic) != 0;
             last = log->topic;
-            if (log->may_lack_tombstones)
-                KRC_TRY(STATUS_FINDING(c, WARNING, KRC_IN_TOPIC(log->topic),
-                                       "topic %s may lack tombstones, so its restore exits with 3; "
-                                       "krc repair -b saves it anew",
-                                       log->topic));
         }
     for (size_t i = 0; (row = krc_committed_at(krc_options_selection(c->options), i)) != NULL; i++)
         if (krc_point_find_log(&c->point, row->topic, row->partition < 0 ? 0 : row->partition) ==
@@ -131,6 +126,8 @@ static int check_coverage(struct backup_check *c)
 static int check_newest_point(struct backup_check *c, int64_t id)
 {
     struct krc_backup_status *s = &c->result->status;
+    const struct krc_point_evidence evidence = {krc_options_cover, c->options,
+                                                .damage = &c->result->record.damage};
     int rc = krc_point_load(&c->point, c->storage, id, c->error);
     s->point = id;
     if (rc == KRC_E_CORRUPT)
@@ -139,11 +136,8 @@ static int check_newest_point(struct backup_check *c, int64_t id)
         return rc < 0 ? rc
                       : STATUS_FINDING(c, POINT_DAMAGED, KRC_NOWHERE, "the newest point is gone");
     s->point_ms = c->point.time_ms;
-    const char *doubt = krc_point_doubt_for(&c->point, krc_options_cover, c->options);
-    s->is_consistent = doubt == NULL;
-    if (doubt != NULL)
-        KRC_TRY(STATUS_FINDING(c, NOT_CONSISTENT, KRC_NOWHERE,
-                               "the newest point may not be consistent: %s", doubt));
+    s->is_consistent = krc_point_is_good(&c->point, &evidence, &(struct krc_flaw){0});
+    KRC_TRY(krc_report_flaws(&c->result->findings, &c->point, &evidence, c->error));
     return check_coverage(c);
 }
 
@@ -261,7 +255,8 @@ int krc_check_backup(const krc_config *config, const char *archive, const krc_op
                                                   .oldest_point = -1,
                                                   .oldest_point_ms = -1,
                                                   .run_begun_ms = -1,
-                                                  .run_ended_ms = -1};
+                                                  .run_ended_ms = -1,
+                                                  .loss_ms = -1};
     int rc = check_whole_backup(&c, archive);
     krc_saved_point_free(&c.point);
     krc_storage_close(c.storage);

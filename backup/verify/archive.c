@@ -25,9 +25,9 @@ struct proving {
     struct krc_checksum last_schema; /* that was checked */
     const struct krc_archived_partition *partition;
     struct krc_archive_summary summary;
-    bool is_damaged;    /* that partition */
-    bool was_cut_short; /* its reading, so later files are not proven yet */
-    struct krc_archive_flaws flaws;
+    bool is_damaged;                     /* that partition */
+    bool was_cut_short;                  /* its reading, so later files are not proven yet */
+    struct krc_damage_list *damage;      /* of each archive */
     const struct krc_manifest *manifest; /* of that partition */
     bool leaves_losses_to_points;
     krc_error failure; /* in an event */
@@ -53,6 +53,18 @@ static int passes_expired_file(const struct proving *v, int64_t *offset, krc_err
     return rc;
 }
 
+static int note_damage(struct proving *v, struct krc_offset_range offsets,
+                       enum krc_damage_cause cause, const char *detail, krc_error *error)
+{
+    const struct krc_manifest_history *h = v->partition->history;
+    const struct krc_damaged_range range = {h->topic, h->partition, h->number,
+                                            offsets,  cause,        detail};
+    size_t i = 0;
+    while (v->archives->manifests[i] != h->manifest)
+        i++;
+    return krc_damage_add(&v->damage[i], range, error);
+}
+
 /* Turns an error about one file into a finding, so that the others are still checked. */
 static int keep_going(struct proving *v, struct krc_spot spot, int rc)
 {
@@ -63,9 +75,8 @@ static int keep_going(struct proving *v, struct krc_spot spot, int rc)
         return KRC_OK;
     v->is_damaged = true;
     if (spot.partition >= 0)
-        KRC_TRY(krc_flaws_add(
-            &v->flaws, (struct krc_archive_flaw){v->partition->history, spot.from, .to = spot.to},
-            v->error));
+        KRC_TRY(note_damage(v, (struct krc_offset_range){spot.from, spot.to}, KRC_DAMAGED_FILE, "",
+                            v->error));
     return FINDING(v, FILE_DAMAGED, spot, "%s", v->error->message);
 }
 
@@ -73,17 +84,15 @@ static int keep_going(struct proving *v, struct krc_spot spot, int rc)
 
 static int take_event(struct proving *v, enum krc_found kind, const struct krc_event *event)
 {
-    const struct krc_manifest_history *h = v->partition->history;
-    struct krc_archive_flaw flaw = {h, event->from, .to = event->to};
+    const struct krc_offset_range offsets = {event->from, event->to};
     if (kind == KRC_FOUND_FILE_MISSING || kind == KRC_FOUND_FILE_DAMAGED) {
         int has_expired = passes_expired_file(v, &(int64_t){event->from}, &v->failure);
         if (has_expired != 0)
             return has_expired;
         v->is_damaged |= kind == KRC_FOUND_FILE_DAMAGED;
-        KRC_TRY(krc_flaws_add(&v->flaws, flaw, &v->failure));
+        KRC_TRY(note_damage(v, offsets, KRC_DAMAGED_FILE, "", &v->failure));
     } else if (kind == KRC_FOUND_OFFSETS_LOST && v->leaves_losses_to_points) {
-        flaw.message = event->message;
-        return krc_flaws_add(&v->flaws, flaw, &v->failure);
+        return note_damage(v, offsets, KRC_LOST_OFFSETS, event->message, &v->failure);
     }
     return krc_backup_report_event(v->checks.findings, kind, v->partition, event, &v->failure);
 }
@@ -389,11 +398,10 @@ static int check_saved_files(struct proving *v, struct krc_backup *b)
         KRC_TRY(keep_going(v, KRC_IN_TOPIC(b->parts[first].topic), rc));
     }
     for (size_t i = 0; i < v->archives->count; i++) {
+        const struct krc_point_evidence evidence = {b->selects, b->selection, &v->damage[i],
+                                                    .manifest = v->archives->manifests[i]};
         KRC_TRY(check_deleted_topics(v, b, &v->archives->manifests[i]->listing));
-        KRC_TRY(krc_verify_points(
-            v->archives->manifests[i], v->config,
-            &(struct krc_point_checks){b->selects, b->selection, v->checks.findings}, &v->flaws,
-            v->error));
+        KRC_TRY(krc_verify_points(&evidence, v->config, v->checks.findings, v->error));
         KRC_TRY(check_saved_schemas(v, v->archives->manifests[i]->storage));
     }
     KRC_TRY(krc_backup_check_newest_point(b, v->error));
@@ -440,7 +448,7 @@ static bool selects_all(const void *selection, const char *topic, int32_t partit
 /* A loss without a place is reported once, not for each gap. */
 static int prove(struct proving *v)
 {
-    if (v->config == NULL || v->codecs == NULL)
+    if (v->config == NULL || v->codecs == NULL || v->damage == NULL)
         return krc_fail_nomem(v->error, sizeof *v->config);
     KRC_TRY(krc_config_set(v->config, "skip.corrupt.batches", "true", v->error));
     KRC_TRY(krc_config_set(v->config, "log.gaps", "compacted", v->error));
@@ -457,12 +465,18 @@ void krc_verify_only(krc_config *config, const struct krc_archive_checks *checks
 int krc_verify_archives(struct krc_archives *archives, const struct krc_archive_checks *checks,
                         krc_error *error)
 {
-    struct proving v = {*checks, archives, krc_config_copy(archives->config), krc_codecs_new(),
+    struct proving v = {*checks,
+                        archives,
+                        krc_config_copy(archives->config),
+                        krc_codecs_new(),
+                        .damage = calloc(archives->count + 1, sizeof *v.damage),
                         .error = error};
     if (v.checks.selects == NULL)
         v.checks.selects = selects_all;
     int rc = prove(&v);
-    krc_flaws_free(&v.flaws);
+    for (size_t i = 0; v.damage != NULL && i < archives->count; i++)
+        krc_damage_free(&v.damage[i]);
+    free(v.damage);
     krc_buffer_free(&v.scratch);
     krc_codecs_free(v.codecs);
     krc_config_free(v.config);

@@ -38,4 +38,8 @@ void krc_verify_only(krc_config *config, const struct krc_archive_checks *checks
 int krc_verify_archives(struct krc_archives *archives, const struct krc_archive_checks *checks,
                         krc_error *error) KRC_MUST_USE;
 
+/* Compares a handle's other paths with the restore points in them, if they have any. */
+int krc_verify_unlisted(const krc *handle, const struct krc_archive_checks *checks,
+                        krc_error *error) KRC_MUST_USE;
+
 #endif

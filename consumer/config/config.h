@@ -54,6 +54,9 @@ struct krc_durable {
     int64_t absent;     /* compacted offsets that this run has met, also beyond `to` */
     int64_t all_absent; /* with those of earlier runs */
     int64_t kept_from;  /* where the history begins, or the last loss of this run ends */
+    int64_t position;   /* how far it has read */
+    int64_t plain_from; /* from here on, it has met no transaction or gap; INT64_MAX: unknown */
+    int64_t earlier_to; /* where this run has ended the history before; 0: it has not */
 };
 
 /* All zero, except in the replay of krc_run_backup.  That gives a new directory journals, begins a new

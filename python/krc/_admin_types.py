@@ -264,6 +264,8 @@ class BackupStatus:
     run_ended_ms: int | None
     is_running: bool
     failure: str | None  # of the last run
+    loss: str | None = None  # the last one that a run or a repair has found
+    loss_ms: int | None = None
 
     def __bool__(self) -> bool:
         return self.is_ok

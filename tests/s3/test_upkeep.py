@@ -41,6 +41,8 @@ def test_status_and_points_read_little(cluster, proxy, prefix):
     assert len(rows("points", prefix)) == 4
     newest = min(name for name in prefix.names(own=True) if "/points/" in name)
     assert max(downloaded) < len(prefix.read(newest)) / 2
+    prefix.call("put_object", newest, Body=prefix.read(newest)[:-100])
+    assert b"truncated" in krc("points", prefix, status=3).stdout
 
 
 def test_a_repair_keeps_what_it_replaces(cluster, prefix):

@@ -69,8 +69,8 @@ START_TEST(older_points_are_thinned_out)
     }
     for (int64_t i = 2; i <= 31; i++)
         ck_assert_int_eq(has_name(NAME(i * STEP_MS)),
-                         i == 3 || i == 13 || i == 15 || i == 25 || i == 31);
-    ck_assert(!has_name(NAME(1)) && calls.removals == 26);
+                         i == 3 || i == 12 || i == 13 || i == 15 || i == 25 || i == 31);
+    ck_assert(!has_name(NAME(1)) && calls.removals == 25);
 }
 END_TEST
 

@@ -3,10 +3,10 @@
  * saved.  The records are a series, of which only the newest counts.  docs/reference/archive.md has
  * their fields.
  */
-#ifndef KRC_BACKUP_RUN_RECORD_H
-#define KRC_BACKUP_RUN_RECORD_H
+#ifndef KRC_BACKUP_POINTS_RUN_RECORD_H
+#define KRC_BACKUP_POINTS_RUN_RECORD_H
 
-#include "archive/storage.h"
+#include "backup/points/damage.h"
 #include "base/partition_map.h"
 
 enum { KRC_RUN_RECORD_EVERY_MS = 20 * 1000 };
@@ -33,6 +33,13 @@ struct krc_archive_size {
     int64_t measured_ms; /* 0: never */
 };
 
+/* What has failed a run, and so what cures that. */
+enum krc_failure_cause {
+    KRC_FAILED_RUN,     /* only another run */
+    KRC_FAILED_ARCHIVE, /* damaged metadata: a repair, too */
+    KRC_FAILED_POINT,   /* nothing but flaws of its point: whatever makes that good */
+};
+
 /* All zero: there is none.  Times are milliseconds since 1970. */
 struct krc_run_record {
     int64_t written_ms;
@@ -40,16 +47,23 @@ struct krc_run_record {
     char machine[160];          /* on which `process` names it */
     int64_t process;
     char failure[1024]; /* of this run, or else of the one before; "": none */
+    enum krc_failure_cause cause;
     int64_t point,
         confirmed_ms; /* the last proven point, and when the cluster was last like that */
     int64_t oldest_point;
     struct krc_archive_size size;
     struct krc_loss_tally reported; /* the losses for which a run has failed already */
+    char loss[1024];                /* the last one that a run or a repair has found; "": none */
+    int64_t loss_ms;
+    struct krc_damage_list damage; /* of each log of the newest point, the first */
+    int64_t checked_ms;            /* when a run last looked for all files; 0: unknown */
 };
 
-/* 1: there is one.  KRC_E_CORRUPT.  Free its losses after an error, too. */
+/* 1: there is one.  KRC_E_CORRUPT.  After an error, it is all zero. */
 int krc_run_record_read(struct krc_run_record *record, struct krc_storage *storage,
                         krc_error *error) KRC_MUST_USE;
+
+void krc_run_record_free(struct krc_run_record *record);
 
 /* Adds it as the newest one, and removes old ones. */
 int krc_run_record_write(struct krc_run_record *record, struct krc_storage *storage,
@@ -58,8 +72,8 @@ int krc_run_record_write(struct krc_run_record *record, struct krc_storage *stor
 /* Makes it the record of a run that this process begins. */
 void krc_run_record_begin(struct krc_run_record *record);
 
-/* Whether its run has not ended, and never will. */
-bool krc_run_was_killed(const struct krc_run_record *record);
+/* Whether its run has not ended, and never will.  If so, that becomes its failure. */
+bool krc_run_note_kill(struct krc_run_record *record);
 
 /* Lists at most so many pages of names; leaves the size as it is if there are more. */
 int krc_archive_measure(struct krc_archive_size *size, struct krc_storage *storage, int pages_max,

@@ -1,7 +1,7 @@
 /*
  * A record is never changed, because tools that copy only new or resized files would miss that.
  */
-#include "backup/run/record.h"
+#include "backup/points/run_record.h"
 
 #include <errno.h>
 #include <signal.h>
@@ -76,6 +76,27 @@ static int64_t *number_field(struct krc_run_record *r, size_t i)
     return (int64_t *)(void *)((char *)r + number_fields[i].at);
 }
 
+static const char *const failure_causes[] = {
+    [KRC_FAILED_RUN] = "run", [KRC_FAILED_ARCHIVE] = "archive", [KRC_FAILED_POINT] = "point"};
+
+static void print_damage(const struct krc_damage_list *damage, struct krc_strbuf *head)
+{
+    for (size_t i = 0; i < damage->count; i++) {
+        const struct krc_damaged_range *d = &damage->ranges[i];
+        krc_build_comma(head);
+        krc_build(head, "{\"topic\":");
+        krc_build_json(head, d->topic);
+        krc_build(head, ",\"partition\":%d,\"history\":%d,\"from\":%lld,\"to\":%lld",
+                  (int)d->partition, (int)d->history, (long long)d->offsets.from,
+                  (long long)d->offsets.to);
+        if (d->cause == KRC_DAMAGED_FILE) {
+            krc_build(head, ",\"file\":");
+            krc_build_json(head, d->detail);
+        }
+        krc_build(head, "}");
+    }
+}
+
 static void print_run_record(struct krc_run_record *r, struct krc_strbuf *head)
 {
     for (size_t i = 0; i < NUMBER_FIELDS; i++)
@@ -84,7 +105,12 @@ static void print_run_record(struct krc_run_record *r, struct krc_strbuf *head)
     krc_build_json(head, r->machine);
     krc_build(head, ",\"failure\":");
     krc_build_json(head, r->failure);
-    krc_build(head, ",\"losses\":[");
+    krc_build(head, ",\"cause\":\"%s\",\"checked\":%lld,\"lossTime\":%lld,\"loss\":",
+              failure_causes[r->cause], (long long)r->checked_ms, (long long)r->loss_ms);
+    krc_build_json(head, r->loss);
+    krc_build(head, ",\"damage\":[");
+    print_damage(&r->damage, head);
+    krc_build(head, "],\"losses\":[");
     for (size_t i = 0; i < r->reported.count; i++) {
         const struct krc_tallied_loss *loss = &r->reported.rows[i];
         krc_build_comma(head);
@@ -94,6 +120,41 @@ static void print_run_record(struct krc_run_record *r, struct krc_strbuf *head)
                   (int)loss->history, (long long)loss->offsets);
     }
     krc_build(head, "]");
+}
+
+/* 0: it is not valid. */
+static int parse_damage(struct krc_damage_list *damage, const struct krc_json *list,
+                        krc_error *error)
+{
+    for (const struct krc_json *one = krc_json_items(list); one != NULL; one = one->next) {
+        const char *file = krc_json_text_of(one, "file");
+        const struct krc_damaged_range range = {
+            krc_json_text_of(one, "topic"),
+            (int32_t)krc_json_natural_of(one, "partition", INT32_MAX),
+            (int32_t)krc_json_natural_of(one, "history", INT32_MAX),
+            {krc_json_natural_of(one, "from", INT64_MAX),
+             krc_json_natural_of(one, "to", INT64_MAX)},
+            file != NULL ? KRC_DAMAGED_FILE : KRC_LOST_OFFSETS,
+            file != NULL ? file : ""};
+        if (range.topic == NULL)
+            return 0;
+        KRC_TRY(krc_damage_add(damage, range, error));
+    }
+    return 1;
+}
+
+/* Records of 0.3.0 lack these.  Their failures name the repair if that is the cure. */
+static void parse_optional_fields(struct krc_run_record *r, const struct krc_json *head)
+{
+    const char *cause = krc_json_text_of(head, "cause"), *loss = krc_json_text_of(head, "loss");
+    if (cause == NULL && strstr(r->failure, " repair") != NULL)
+        r->cause = KRC_FAILED_ARCHIVE;
+    for (enum krc_failure_cause i = 0; cause != NULL && i <= KRC_FAILED_POINT; i++)
+        if (strcmp(cause, failure_causes[i]) == 0)
+            r->cause = i;
+    snprintf(r->loss, sizeof r->loss, "%s", loss != NULL ? loss : "");
+    r->loss_ms = krc_greatest(krc_json_natural_of(head, "lossTime", INT64_MAX), 0);
+    r->checked_ms = krc_greatest(krc_json_natural_of(head, "checked", INT64_MAX), 0);
 }
 
 /* 0: it is not valid. */
@@ -119,7 +180,15 @@ static int parse_run_record(struct krc_run_record *r, const struct krc_json *hea
             return 0;
         KRC_TRY(krc_loss_tally_put(&r->reported, loss, error));
     }
-    return 1;
+    parse_optional_fields(r, head);
+    return parse_damage(&r->damage, krc_json_member(head, "damage"), error);
+}
+
+void krc_run_record_free(struct krc_run_record *r)
+{
+    krc_loss_tally_free(&r->reported);
+    krc_damage_free(&r->damage);
+    *r = (struct krc_run_record){0};
 }
 
 /* ---- The series ------------------------------------------------------------------------------ */
@@ -165,6 +234,8 @@ int krc_run_record_read(struct krc_run_record *r, struct krc_storage *s, krc_err
             rc = read_named_record(r, s, l.entries[0].name, error);
         krc_listing_free(&l);
     }
+    if (rc < 0)
+        krc_run_record_free(r);
     return rc;
 }
 
@@ -223,7 +294,7 @@ static void name_machine(char *text, size_t size)
     snprintf(text, size, "%s %s", host, space);
 }
 
-bool krc_run_was_killed(const struct krc_run_record *r)
+static bool was_run_killed(const struct krc_run_record *r)
 {
     char machine[sizeof r->machine];
     if (r->written_ms == 0 || r->ended_ms > 0)
@@ -234,10 +305,18 @@ bool krc_run_was_killed(const struct krc_run_record *r)
             kill((pid_t)r->process, 0) != 0 && errno == ESRCH);
 }
 
+bool krc_run_note_kill(struct krc_run_record *r)
+{
+    if (!was_run_killed(r))
+        return false;
+    snprintf(r->failure, sizeof r->failure, "it was killed, or its machine has stopped");
+    r->cause = KRC_FAILED_RUN;
+    return true;
+}
+
 void krc_run_record_begin(struct krc_run_record *r)
 {
-    if (krc_run_was_killed(r))
-        snprintf(r->failure, sizeof r->failure, "it was killed, or its machine has stopped");
+    krc_run_note_kill(r);
     name_machine(r->machine, sizeof r->machine);
     r->process = getpid();
     r->begun_ms = krc_now_ms();

@@ -1,0 +1,63 @@
+/*
+ * A staged file is no damage: the backup that is running, or the next one, publishes it.
+ */
+#include "backup/points/damage.h"
+
+#include "base/bytes.h"
+#include "base/vec.h"
+
+int krc_damage_add(struct krc_damage_list *list, struct krc_damaged_range range, krc_error *error)
+{
+    range.topic = krc_arena_text(&list->texts, krc_bytes_of(range.topic));
+    range.detail = krc_arena_text(&list->texts, krc_bytes_of(range.detail));
+    if (range.topic == NULL || range.detail == NULL)
+        return krc_fail_nomem(error, sizeof range);
+    KRC_TRY(KRC_GROW(list->ranges, list->count, error));
+    list->ranges[list->count++] = range;
+    return KRC_OK;
+}
+
+static int add_absent_files(struct krc_damage_list *list, const struct krc_manifest_history *h,
+                            krc_error *error)
+{
+    for (size_t i = 0; i < h->file_count; i++) {
+        const struct krc_manifest_file *file = &h->files[i];
+        const struct krc_damaged_range range = {h->topic,         h->partition,
+                                                h->number,        krc_range_of_file(h, i),
+                                                KRC_DAMAGED_FILE, file->path};
+        if (file->state == KRC_ARCHIVED_MISSING || file->state == KRC_ARCHIVED_SHORT ||
+            file->state == KRC_ARCHIVED_UNLISTED)
+            KRC_TRY(krc_damage_add(list, range, error));
+    }
+    return KRC_OK;
+}
+
+static int add_recorded_losses(struct krc_damage_list *list, const struct krc_manifest_history *h,
+                               krc_error *error)
+{
+    for (size_t i = 1; i < h->read_count; i++) {
+        const struct krc_damaged_range range = {
+            h->topic,         h->partition,
+            h->number,        {h->read[i - 1].to, h->read[i].from},
+            KRC_LOST_OFFSETS, ""};
+        KRC_TRY(krc_damage_add(list, range, error));
+    }
+    return KRC_OK;
+}
+
+int krc_damage_add_listed(struct krc_damage_list *list, const struct krc_manifest *m,
+                          krc_error *error)
+{
+    for (size_t i = 0; i < m->history_count; i++) {
+        KRC_TRY(add_absent_files(list, &m->histories[i], error));
+        KRC_TRY(add_recorded_losses(list, &m->histories[i], error));
+    }
+    return KRC_OK;
+}
+
+void krc_damage_free(struct krc_damage_list *list)
+{
+    free(list->ranges);
+    krc_arena_free(&list->texts);
+    *list = (struct krc_damage_list){0};
+}

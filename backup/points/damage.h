@@ -1,0 +1,40 @@
+/*
+ * Offsets that an archive should have, but cannot give.
+ */
+#ifndef KRC_BACKUP_POINTS_DAMAGE_H
+#define KRC_BACKUP_POINTS_DAMAGE_H
+
+#include "archive/manifest.h"
+
+enum krc_damage_cause {
+    KRC_DAMAGED_FILE, /* or a missing one; a repair may mend that */
+    KRC_LOST_FILE,    /* a repair is about to record them as lost */
+    KRC_LOST_OFFSETS, /* the manifest has recorded them as lost */
+};
+
+struct krc_damaged_range {
+    const char *topic;
+    int32_t partition, history;
+    struct krc_offset_range offsets;
+    enum krc_damage_cause cause;
+    const char *detail; /* the file's path, or a sentence about the loss; "": none */
+};
+
+/* All zero: empty. */
+struct krc_damage_list {
+    struct krc_damaged_range *ranges;
+    size_t count;
+    struct krc_arena texts;
+};
+
+/* Copies the texts. */
+int krc_damage_add(struct krc_damage_list *list, struct krc_damaged_range range,
+                   krc_error *error) KRC_MUST_USE;
+
+/* Adds what a manifest shows without reading a file. */
+int krc_damage_add_listed(struct krc_damage_list *list, const struct krc_manifest *manifest,
+                          krc_error *error) KRC_MUST_USE;
+
+void krc_damage_free(struct krc_damage_list *list); /* it is empty again */
+
+#endif

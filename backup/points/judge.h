@@ -1,0 +1,76 @@
+/*
+ * Whether a restore point is good, which means that it restores with status 0.  All commands ask here,
+ * and differ only in the evidence that they have gathered.  No I/O.
+ */
+#ifndef KRC_BACKUP_POINTS_JUDGE_H
+#define KRC_BACKUP_POINTS_JUDGE_H
+
+#include "backup/points/damage.h"
+#include "backup/points/needs.h"
+#include "base/findings/findings.h"
+
+/* What an archive has of a point's log. */
+struct krc_found_log {
+    const struct krc_manifest_history *history; /* NULL: no manifest describes it */
+    int64_t end;                                /* -1: it is not there; KRC_NO_END: unknown */
+};
+
+/* All zero: only the point itself, in all its topics. */
+struct krc_point_evidence {
+    bool (*selects)(const void *selection, const char *topic, int32_t partition);
+    const void *selection;
+    const struct krc_damage_list *damage;
+    /* Without a manifest, damage counts only in the history that a log ends in. */
+    const struct krc_manifest *manifest;
+    /* For a caller that has read the logs, and so knows better than a manifest. */
+    struct krc_found_log (*find)(const void *logs, const struct krc_point_log *log);
+    const void *logs;
+};
+
+/* One reason why a point is not good. */
+struct krc_flaw {
+    enum krc_flaw_kind {
+        KRC_FLAW_DOUBT,      /* it is not proven to be consistent */
+        KRC_FLAW_TOMBSTONES, /* deleted keys may come back */
+        KRC_FLAW_NO_LOG,
+        KRC_FLAW_SHORT_LOG,
+        KRC_FLAW_EXPIRED, /* even its last records */
+        KRC_FLAW_FILE,
+        KRC_FLAW_LOSS,
+    } kind;
+    const struct krc_saved_point *point;
+    const char *topic;                      /* NULL: all */
+    const struct krc_point_log *log;        /* NULL in a doubt */
+    struct krc_offset_range offsets;        /* that cannot be restored */
+    const struct krc_damaged_range *damage; /* of the last two kinds */
+};
+
+/* Passes each flaw, until `each` returns other than 0; returns that. */
+typedef int krc_flaw_fn(void *arg, const struct krc_flaw *flaw);
+int krc_judge_point(const struct krc_saved_point *point, const struct krc_point_evidence *evidence,
+                    krc_flaw_fn *each, void *arg);
+
+/* If it is not, `first` gets a flaw. */
+bool krc_point_is_good(const struct krc_saved_point *point,
+                       const struct krc_point_evidence *evidence, struct krc_flaw *first);
+
+/* Whether the later point has all logs of the earlier one, in the same histories, and is as good. */
+bool krc_point_supersedes(const struct krc_saved_point *later,
+                          const struct krc_saved_point *earlier);
+
+/* ---- flaws.c --------------------------------------------------------------------------------- */
+
+/* A sentence, with the cure. */
+struct krc_flaw_text {
+    char text[1024];
+};
+struct krc_flaw_text krc_describe_flaw(const struct krc_flaw *flaw);
+
+int krc_report_flaw(krc_findings *findings, const struct krc_flaw *flaw,
+                    krc_error *error) KRC_MUST_USE;
+
+/* Judges the point, and reports all its flaws. */
+int krc_report_flaws(krc_findings *findings, const struct krc_saved_point *point,
+                     const struct krc_point_evidence *evidence, krc_error *error) KRC_MUST_USE;
+
+#endif

@@ -1,0 +1,160 @@
+"""All commands agree on whether a point restores, and --keep never removes the last that does."""
+
+import re
+import shutil
+import time
+from pathlib import Path
+
+import pytest
+from scene import Scene, krc
+
+A0, B0 = ("a", 0), ("b", 0)
+
+
+def night(s: Scene, *more: str, status: int = 0) -> None:
+    """It is a second after the last, and a-0 keeps only its records."""
+    s.cluster.trim(A0, s.cluster.log(A0).end)
+    s.produce_everywhere()
+    time.sleep(1.05)
+    s.back_up(*more, status=status)
+
+
+def miss_tombstones(s: Scene) -> None:
+    s.cluster.configure("b", "delete.retention.ms", 1)
+    s.produce_everywhere()
+    s.produce_everywhere()
+    s.cluster.compact(B0)
+
+
+def check_verdicts(s: Scene, status: int) -> None:
+    assert s.status(status=status)["ok"] == s.points()[-1]["consistent"] == (status == 0)
+    krc("verify", "-d", s.archive, status=status)
+    s.restore("--point", "latest", status=status)
+
+
+def silence_lock(archive: Path) -> None:
+    """As 0.2.0 leaves it."""
+    lock = archive / "krc.lock"
+    lock.write_text(lock.read_text().split("\n")[0] + "\n")
+
+
+def test_missed_tombstones_keep_the_last_good_point_and_nothing_else(s: Scene) -> None:
+    s.cluster.commit(A0, 1)
+    s.back_up()
+    good, state = s.points()[-1]["id"], s.cluster.snapshot()
+    miss_tombstones(s)
+    s.back_up("--keep", "1s", status=3)
+    for _ in range(4):
+        s.cluster.commit(A0, s.cluster.log(A0).end)
+        night(s, "--keep", "1s", status=3)
+    check_verdicts(s, 3)
+    assert "--full-every" in krc("status", s.archive, status=3).stdout
+    assert [p["id"] for p in s.points() if p["consistent"]] == [good]
+    assert (len(s.points()), len(s.files("a-0/*"))) == (3, 4)
+    assert "oldest records" not in s.check_restore("--point", good, state=state).stderr
+    s.status("-t", "a")
+    s.check_restore(only=["a"])
+    s.repair("--execute", status=0)
+    for _ in range(2):
+        night(s, "--keep", "1s")
+    check_verdicts(s, 0)
+    assert (len(s.points()), len(s.files("a-0/*")), len(s.files("b-0/*"))) == (2, 2, 0)
+
+
+def test_a_topic_in_doubt_does_not_keep_the_others(s: Scene) -> None:
+    s.cluster.create("c")
+    s.back_up()
+    good, state = s.points()[-1]["id"], s.cluster.snapshot()
+    s.source.tell("hide c 1")
+    for _ in range(4):
+        night(s, "--keep", "1s", status=3)
+    assert (len(s.points()), len(s.files("a-0/*"))) == (3, 4)
+    s.check_restore("--point", good, state=state)
+
+
+def test_a_file_below_the_log_start_is_missed_until_it_expires(s: Scene) -> None:
+    s.back_up()
+    night(s)
+    s.files("a-0/*")[0].unlink()
+    assert "krc repair" in s.back_up(status=3).stderr
+    check_verdicts(s, 3)
+    night(s, "--keep", "1s")
+    check_verdicts(s, 0)
+
+
+@pytest.mark.parametrize("begun", ["by a backup", "by a replay", "before a truncation"])
+def test_a_missing_file_fails_until_it_is_back(s: Scene, begun: str) -> None:
+    krc(*(s.replay_words() if "replay" in begun else s.backup_words()), status=0)
+    s.produce_everywhere()
+    s.back_up()
+    if "truncation" in begun:
+        s.cluster.truncate(A0, 2)
+        s.back_up(status=3)
+    s.files("a-0/*")[0].unlink()
+    s.back_up(status=3)
+    check_verdicts(s, 3)
+    s.repair("--execute", status=0)
+    check_verdicts(s, 0)
+
+
+def test_a_prune_finds_the_last_good_point_by_itself(s: Scene) -> None:
+    s.back_up()
+    good, state = s.points()[-1]["id"], s.cluster.snapshot()
+    night(s)
+    night(s)
+    s.files("a-1/*")[1].unlink()
+    assert str(good) in krc("prune", s.archive, "--keep", "1s", "--execute", status=0).stderr
+    s.check_restore("--point", good, state=state)
+
+
+def test_status_shows_a_past_loss(s: Scene) -> None:
+    s.back_up()
+    assert s.status()["loss"] is None
+    s.produce_everywhere()
+    s.cluster.trim(A0, 4)
+    s.back_up(status=3)
+    s.back_up()
+    status = s.status()
+    assert "a-0" in status["loss"] and 0 < status["lossTime"] <= status["runBegun"]
+    assert re.search("last loss +20.*a-0", krc("status", s.archive, status=0).stdout)
+
+
+@pytest.mark.parametrize(("commits", "files"), [(0, 1), (1, 1), (2, 0)])
+def test_a_copy_that_lags_restores_an_earlier_point(s: Scene, commits: int, files: int) -> None:
+    s.back_up()
+    first, state = s.points()[-1]["id"], s.cluster.snapshot()
+    s.produce_everywhere()
+    s.back_up()
+    for path in s.files("_krc/commits/a-0/*/*")[:commits] + s.files("a-0/*")[::-1][:files]:
+        path.unlink()
+    s.check_restore("--point", first, state=state)
+    s.restore(status=3)
+
+
+def test_without_a_store_the_points_show_that_a_segment_is_gone(s: Scene) -> None:
+    s.produce_everywhere()
+    krc(*s.replay_words("--rotate", "1"), status=0)
+    silence_lock(s.archive)
+    for path in s.files("krc.db*"):
+        path.unlink()
+    krc("verify", "-d", s.archive, status=0)
+    s.files("a-0/*.log")[-1].unlink()
+    assert "needs it up to 4" in krc("verify", "-d", s.archive, status=3).stdout
+    shutil.rmtree(s.archive / "a-0")
+    krc("verify", "-d", s.archive, status=3)
+
+
+def test_an_empty_deleted_partition_may_lose_its_commit(s: Scene) -> None:
+    s.cluster.create("c", 2)
+    s.cluster.produce(("c", 0))
+    s.back_up()
+    s.cluster.delete("c")
+    s.cluster.create("d")
+    for _ in range(2):
+        night(s, "--keep", "1s")
+    s.cluster.delete("d")
+    s.back_up()
+    for partition in "c-1", "d-0":
+        shutil.rmtree(s.archive / "_krc/commits" / partition)
+    s.repair("--execute", status=0)
+    check_verdicts(s, 0)
