@@ -9,6 +9,7 @@
 #include "consumer/private.h"
 #include "consumer/source/newest_record.h"
 #include "consumer/source/places.h"
+#include "consumer/source/time_search.h"
 
 /* ---- Topics and brokers --------------------------------------------------------------------- */
 
@@ -308,19 +309,17 @@ struct open_query {
 };
 
 /* False: it needs another question. */
-static bool take_answer(krc *handle, struct open_query *open,
-                        const struct krc_partition_query *answer)
+static bool take_answer(struct open_query *open, const struct krc_partition_query *answer)
 {
     struct krc_offset_query *q = open->query;
     bool is_search = q->kind == KRC_OFFSET_FOR_TIME;
-    int rc = is_search ? krc_time_search_take(&open->search, answer, &handle->client->cluster.link)
-                       : answer->rc;
+    int rc = is_search ? krc_time_search_take(&open->search, answer) : answer->rc;
     if (rc < 0)
         explain(answer, q);
     else if (is_search && open->search.step != KRC_SEARCH_DONE)
         return false;
     else
-        q->offset = is_search ? open->search.offset : answer->offset;
+        q->offset = is_search ? krc_time_scan_result(&open->search.scan) : answer->offset;
     return true;
 }
 
@@ -332,14 +331,15 @@ static int ask_round(krc *handle, struct open_query *open, size_t *count,
     for (size_t i = 0; i < *count; i++) {
         if (!put(handle, open[i].query, &questions[asked]))
             continue;
-        if (open[i].query->kind == KRC_OFFSET_FOR_TIME)
-            krc_time_search_ask(&open[i].search, &questions[asked]);
-        open[asked++] = open[i];
+        open[asked] = open[i];
+        if (open[asked].query->kind == KRC_OFFSET_FOR_TIME)
+            krc_time_search_ask(&open[asked].search, &questions[asked]);
+        asked++;
     }
     KRC_TRY(krc_client_ask(handle->client, questions, asked, error));
     *count = 0;
     for (size_t i = 0; i < asked; i++)
-        if (!take_answer(handle, &open[i], &questions[i]))
+        if (!take_answer(&open[i], &questions[i]))
             open[(*count)++] = open[i];
     return KRC_OK;
 }
@@ -353,8 +353,10 @@ static int ask_cluster(krc *handle, struct krc_offset_query *queries, size_t cou
                                                : KRC_OK;
     for (size_t i = 0; rc >= 0 && i < count; i++)
         open[i] = (struct open_query){&queries[i],
-                                      {.time_ms = queries[i].timestamp_ms,
-                                       .read_committed = !handle->config->read_uncommitted}};
+                                      {.queries = &handle->client->cluster.queries,
+                                       .config = handle->config,
+                                       .codecs = handle->codecs,
+                                       .scan = {queries[i].timestamp_ms, .is_start = true}}};
     while (rc >= 0 && count > 0)
         rc = ask_round(handle, open, &count, questions, error);
     free(questions);

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/json_writer.h"
+#include "cmd/common/library.h"
 #include "cmd/common/partitions.h"
 #include "cmd/common/report.h"
 #include "cmd/common/run.h"
@@ -32,6 +33,7 @@ enum { SPOTS = sizeof spots / sizeof *spots };
 struct listing {
     const struct offsets_options *options;
     krc *krc;
+    krc *uncommitted; /* for times in open transactions; NULL: not opened yet */
     struct spot wanted[SPOTS];
     size_t width; /* how many are wanted */
     int64_t timestamp_ms;
@@ -114,6 +116,53 @@ static void add_row(struct listing *l, const struct krc_offset_query *answers)
 
 /* ---- Queries --------------------------------------------------------------------------------- */
 
+static int ask_uncommitted(struct listing *l, struct krc_offset_query *query, krc_error *error)
+{
+    krc_config *config = l->options->source.config;
+    if (l->uncommitted == NULL) {
+        KRC_TRY(krc_config_set(config, "isolation.level", "read_uncommitted", error));
+        KRC_TRY(krc_open(&l->uncommitted, config, error));
+    }
+    if (!krc_source_has(l->uncommitted, query->topic, query->partition, NULL))
+        KRC_TRY(krc_load_topics(l->uncommitted, &query->topic, 1, error));
+    return krc_list_offsets(l->uncommitted, query, 1, error);
+}
+
+/* Asks again where a reader of committed records fails, or stops at an open transaction. */
+static int search_unstable(struct listing *l, struct krc_offset_query *found,
+                           const struct krc_offset_query ends[2], krc_error *error)
+{
+    bool is_held = found->offset >= ends[0].offset && found->offset < ends[1].offset;
+    struct krc_offset_query again = *found;
+    if (found->error.code < 0 ? l->options->source.has_servers : !is_held)
+        return KRC_OK;
+    int rc = ask_uncommitted(l, &again, error);
+    if (again.error.code < 0 || again.offset > found->offset || found->error.code < 0)
+        *found = again;
+    return rc;
+}
+
+/* Aborted records do not count for a time, but those of open transactions do. */
+static int list_times(struct listing *l, struct krc_offset_query *queries, size_t count,
+                      krc_error *error)
+{
+    struct krc_offset_query(*all)[3] = calloc(count, sizeof *all);
+    if (all == NULL)
+        return cmd_error(error, KRC_E_NOMEM, "out of memory");
+    for (size_t i = 0; i < count; i++) {
+        all[i][0] = all[i][1] = all[i][2] = queries[i];
+        all[i][1].kind = KRC_LAST_STABLE_OFFSET;
+        all[i][2].kind = l->options->source.has_servers ? KRC_HIGH_WATERMARK : KRC_LOG_END_OFFSET;
+    }
+    int rc = krc_list_offsets(l->krc, (struct krc_offset_query *)all, 3 * count, error);
+    for (size_t i = 0; rc == KRC_OK && i < count; i++) {
+        queries[i] = all[i][0];
+        rc = search_unstable(l, &queries[i], &all[i][1], error);
+    }
+    free(all);
+    return rc;
+}
+
 /* Asks for the offsets of some partitions, and shows them. */
 static int list_some(struct listing *l, const struct krc_replay_partition *parts, size_t count,
                      struct krc_offset_query *queries, krc_error *error)
@@ -127,7 +176,9 @@ static int list_some(struct listing *l, const struct krc_replay_partition *parts
             .kind = is_folder && kind == KRC_HIGH_WATERMARK ? KRC_LOG_END_OFFSET : kind,
             .timestamp_ms = l->timestamp_ms};
     }
-    int rc = krc_list_offsets(l->krc, queries, count * l->width, error);
+    int rc = l->wanted->kind == KRC_OFFSET_FOR_TIME
+                 ? list_times(l, queries, count, error)
+                 : krc_list_offsets(l->krc, queries, count * l->width, error);
     for (size_t i = 0; rc == KRC_OK && i < count; i++) {
         report(l, &queries[i * l->width]);
         if (l->options->json)
@@ -161,7 +212,7 @@ int offsets_at(const struct offsets_options *options)
     struct listing l = {.options = options};
     krc_error error;
     int status = choose(&l, options->where);
-    if (status == CMD_DONE) /* as Kafka's tool: up to the high watermark */
+    if (status == CMD_DONE && l.wanted->kind != KRC_OFFSET_FOR_TIME) /* as Kafka's tool */
         status = cmd_configure(options->source.config, "isolation.level", "read_uncommitted");
     if (status != CMD_DONE)
         return status;
@@ -172,6 +223,7 @@ int offsets_at(const struct offsets_options *options)
         rc = list_all(&l, &error);
     free(l.parts);
     krc_close(l.krc);
+    krc_close(l.uncommitted);
     if (rc < 0)
         return cmd_fail(&error);
     return cmd_flush() == CMD_DONE && !l.failed ? CMD_DONE : CMD_FAILED;

@@ -10,6 +10,7 @@
 #include "archive/reading/unproven.h"
 #include "base/bytes.h"
 #include "base/kind.h"
+#include "consumer/source/time_rule.h"
 #include "txnfilter/lookahead.h"
 
 enum { FIRST_WINDOW_FILES = 16, WINDOW_FILES_MAX = 1024 };
@@ -233,6 +234,24 @@ static int fill_item(struct archive_source *s, bool settled, struct krc_buffer *
     return position < s->stable ? read_item(s, scratch, item, error) : KRC_OK;
 }
 
+/* The look-up ignores markers, but not the aborted records that some archives have. */
+static int find_archived_time(const struct krc_archive_search *search, int64_t time_ms,
+                              enum krc_range_edge edge, int64_t *offset, krc_error *error)
+{
+    const struct krc_archived_partition *p = search->partition;
+    struct krc_source *own;
+    KRC_TRY(krc_archived_find_time(search, time_ms, edge, offset, error));
+    if (!needs_markers(p) || search->config->read_uncommitted)
+        return KRC_OK;
+    struct krc_time_scan scan = {time_ms, edge == KRC_RANGE_START, *offset, *offset, .end = p->end};
+    KRC_TRY(krc_archive_source_new(&own, &p->place, search->config, search->codecs, error));
+    archive_of(own)->offered = *offset;
+    int rc = krc_time_scan_files(&scan, own, p->place.topic, p->place.partition, error);
+    own->ops->close(own);
+    *offset = krc_time_scan_result(&scan);
+    return rc;
+}
+
 static int fetch_archived(struct krc_source *source, int64_t position, bool settled,
                           struct krc_buffer *scratch, struct krc_item *item, krc_error *error)
 {
@@ -240,8 +259,7 @@ static int fetch_archived(struct krc_source *source, int64_t position, bool sett
     const struct krc_archive_search search = {s->partition, source->config, source->filter.codecs};
     int64_t until = source->until;
     if (krc_until_is_time(until))
-        KRC_TRY(
-            krc_archived_find_time(&search, krc_until_time(until), KRC_RANGE_END, &until, error));
+        KRC_TRY(find_archived_time(&search, krc_until_time(until), KRC_RANGE_END, &until, error));
     source->until = until;
     krc_item_begin(item, position);
     int rc = fill_item(s, settled, scratch, item, error);
@@ -278,7 +296,7 @@ static int find_offset(const struct krc_archive_search *search, enum krc_ask ask
     if (ask != KRC_ASK_START && !search->config->read_uncommitted)
         KRC_TRY(find_stable(search->partition, offset, error));
     if (ask == KRC_ASK_TIME)
-        KRC_TRY(krc_archived_find_time(search, timestamp_ms, KRC_RANGE_START, &found, error));
+        KRC_TRY(find_archived_time(search, timestamp_ms, KRC_RANGE_START, &found, error));
     *offset = krc_least(*offset, found);
     return KRC_ANSWERED;
 }

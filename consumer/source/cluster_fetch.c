@@ -399,6 +399,10 @@ static int take(struct krc_cluster_source *s, struct krc_buffer *scratch, struct
                                   .bytes = s->bytes,
                                   .end = completed->records.data + completed->records.len,
                                   .chunk = &completed->frame->chunk};
+    if (s->watches_time)
+        KRC_TRY(krc_source_watch_time(s, &view, item->from, error));
+    if (item->from >= s->end)
+        return KRC_ANSWERED;
     bool taken = false;
     int rc =
         krc_item_of_batch(&s->base.filter, &s->base, &view, s->end, scratch, item, &taken, error);
@@ -426,19 +430,6 @@ static void note_discarded(struct krc_cluster_source *s)
     krc_txn_fates_discard(&s->fates);
 }
 
-/* The batch may have the first record of that time: asks the broker for its offset, once for each
- * such batch. */
-static int find_time_in_batch(struct krc_cluster_source *s, krc_error *error)
-{
-    if (!awaits_time(s) || s->header.base_offset == s->time_asked ||
-        s->header.max_timestamp < krc_until_time(s->base.until))
-        return KRC_ANSWERED;
-    krc_query_drop(&s->fetch->query); /* it may be the scheduled one */
-    s->time_asked = s->header.base_offset;
-    s->end = -1;
-    return krc_source_find_end(s, error);
-}
-
 /* Whether `until` is reached.  A later position may be out of range, which only a fetch shows. */
 static bool is_at_end(const struct krc_cluster_source *s, int64_t position)
 {
@@ -454,7 +445,9 @@ const struct krc_batch_header *krc_cluster_source_peek(struct krc_source *source
     bool has_one = s->end > position && !awaits_time(s) && !s->fetch->new_epoch &&
                    krc_uuid_equal(&s->fetch->topic->id, &s->fetch->seen_topic_id) &&
                    have_batch(s, position, &ignored) > 0 && !is_unstable(s);
-    return has_one ? &s->header : NULL;
+    bool may_end = has_one && s->watches_time && !s->header.control &&
+                   s->header.max_timestamp >= krc_until_time(source->until);
+    return has_one && !may_end ? &s->header : NULL;
 }
 
 int krc_cluster_source_fetch(struct krc_source *source, int64_t position, bool settled,
@@ -470,7 +463,7 @@ int krc_cluster_source_fetch(struct krc_source *source, int64_t position, bool s
     if (awaits_time(s) && krc_source_ms_to_end(s) <= 0)
         s->end = -1;
     if (s->end < 0) {
-        int rc = krc_source_find_end(s, error);
+        int rc = krc_source_find_end(s, position, error);
         if (rc <= 0)
             return rc;
     }
@@ -482,8 +475,5 @@ int krc_cluster_source_fetch(struct krc_source *source, int64_t position, bool s
     int rc = have_batch(s, position, error);
     if (rc < 0)
         return skip_broken(s, item, rc, error);
-    if (rc == 0)
-        return await_batch(s, item, error);
-    rc = find_time_in_batch(s, error);
-    return rc <= 0 ? rc : take(s, scratch, item, error);
+    return rc == 0 ? await_batch(s, item, error) : take(s, scratch, item, error);
 }

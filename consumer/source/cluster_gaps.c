@@ -2,9 +2,8 @@
  * Collects the facts about offsets that a broker does not return, and acts on the verdict of
  * offsets/gaps.h.
  */
-#include <string.h>
-
 #include "base/bytes.h"
+#include "consumer/source/cluster_facts.h"
 #include "consumer/source/cluster_source.h"
 
 static const struct krc_gap_rule *decide(const struct krc_cluster_source *s,
@@ -15,8 +14,7 @@ static const struct krc_gap_rule *decide(const struct krc_cluster_source *s,
 
 static bool is_redpanda(const struct krc_cluster_source *s)
 {
-    static const char prefix[] = "redpanda.";
-    return strncmp(s->fetch->fetching->metadata->cluster_id, prefix, sizeof prefix - 1) == 0;
+    return krc_fact_of_vendor(s->fetch->fetching->metadata) == KRC_FACT_REDPANDA;
 }
 
 /* The cleaner works from the start of a log, so it has been everywhere before a trace. */
@@ -26,15 +24,6 @@ static unsigned facts_of_log(const struct krc_cluster_source *s, int64_t from)
     if (from < s->gaps.traces_to)
         return kind | KRC_FACT_TRACES;
     return kind | (s->gaps.traces_to > 0 || s->base.was_compacted ? KRC_FACT_EARLIER_TRACES : 0);
-}
-
-static unsigned fact_of_policy(const struct krc_cluster_source *s)
-{
-    static const unsigned facts[] = {[KRC_CLEANUP_UNKNOWN] = KRC_FACT_UNASKED,
-                                     [KRC_CLEANUP_DELETE] = KRC_FACT_DELETE,
-                                     [KRC_CLEANUP_COMPACT] = KRC_FACT_COMPACT,
-                                     [KRC_CLEANUP_REFUSED] = KRC_FACT_REFUSED};
-    return facts[s->fetch->topic->cleanup];
 }
 
 static int ask_policy(struct krc_cluster_source *s, krc_error *error)
@@ -94,7 +83,7 @@ static int examine_responses(struct krc_cluster_source *s, krc_error *error)
  * response with the gap, because the policy may have changed. */
 static unsigned facts_inside(const struct krc_cluster_source *s, int64_t from, int64_t to)
 {
-    unsigned policy = fact_of_policy(s);
+    unsigned policy = krc_fact_of_policy(s->fetch->topic);
     bool is_old = policy != KRC_FACT_COMPACT && to > s->gaps.policy_to;
     bool fits = (uint64_t)(to - from) <= s->gaps.producers.count;
     return facts_of_log(s, from) | (is_old ? KRC_FACT_UNASKED : policy) |
@@ -145,7 +134,7 @@ static int ask_about_tail(struct krc_cluster_source *s, krc_error *error)
         int rc = ask_policy(s, error);
         if (rc <= 0)
             return rc;
-        tail->policy = fact_of_policy(s);
+        tail->policy = krc_fact_of_policy(s->fetch->topic);
         tail->step = KRC_TAIL_LOCAL_START;
     }
     tail->local_start = -1;

@@ -75,30 +75,12 @@ KRC_COLD static int range(struct krc_source *source, int64_t position, int64_t *
     return KRC_ANSWERED;
 }
 
-KRC_COLD static int search_time(struct krc_cluster_source *s, int64_t time_ms, int64_t *offset,
-                                krc_error *error)
-{
-    s->search.time_ms = time_ms;
-    s->search.read_committed = krc_reads_committed(&s->base);
-    while (s->search.step != KRC_SEARCH_DONE) {
-        struct krc_partition_query query = {0};
-        krc_time_search_ask(&s->search, &query);
-        int rc = krc_source_ask(s, query, error);
-        if (rc == KRC_NOT_YET ||
-            krc_time_search_take(&s->search, &s->fetch->query, s->fetch->fetching->link) < 0)
-            return rc;
-    }
-    *offset = s->search.offset;
-    s->search.step = KRC_SEARCH_TIME;
-    return KRC_ANSWERED;
-}
-
 KRC_COLD static int where(struct krc_source *source, enum krc_ask what, int64_t timestamp_ms,
                           int64_t *offset, krc_error *error)
 {
     struct krc_cluster_source *s = krc_cluster_source_of(source);
     if (what == KRC_ASK_TIME)
-        return search_time(s, timestamp_ms, offset, error);
+        return krc_source_find_start(s, timestamp_ms, offset, error);
     return krc_source_ask_offset(
         s, what == KRC_ASK_START ? KRC_TIMESTAMP_EARLIEST : KRC_TIMESTAMP_LATEST,
         krc_reads_committed(source), offset, error);
@@ -113,13 +95,15 @@ static void doubt_end(struct krc_cluster_source *s)
     if (s->end >= 0)
         s->earlier_end = s->end;
     krc_query_drop(&s->fetch->high_query);
-    s->end = s->present_end = s->time_asked = -1;
+    s->end = s->present_end = -1;
+    krc_source_cancel_search(s);
 }
 
 static void forget_end(struct krc_cluster_source *s)
 {
     s->earlier_end = KRC_NO_END;
-    s->end = s->present_end = s->time_asked = -1;
+    s->end = s->present_end = -1;
+    krc_source_cancel_search(s);
 }
 
 static enum krc_notice notice(struct krc_source *source)
@@ -214,7 +198,6 @@ static void moved(struct krc_source *source)
     forget_end(s);
     s->range_start = -1;
     s->caught_up_at = -1;
-    s->search.step = KRC_SEARCH_TIME;
     s->fetched = false;
     krc_txn_fates_forget(&s->fates);
     krc_fetch_ready(s->fetch);
@@ -238,6 +221,7 @@ static void close_source(struct krc_source *source)
     krc_frame_drop(s->frame);
     krc_txn_fates_free(&s->fates);
     krc_index_free(&s->gaps.producers);
+    krc_source_cancel_search(s);
     krc_fetch_close(s->fetch);
     free(s);
 }
@@ -277,7 +261,6 @@ int krc_cluster_source_new(struct krc_source **source, struct krc_cluster *clust
         .end = -1,
         .earlier_end = KRC_NO_END,
         .present_end = -1,
-        .time_asked = -1,
         .unstable_at = -1,
         .caught_up_at = -1,
         .range_start = -1,

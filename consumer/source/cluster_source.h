@@ -11,7 +11,7 @@
 
 #include "kafka/cluster/cluster.h"
 #include "txnfilter/txn_fates.h"
-#include "consumer/source/source.h"
+#include "consumer/source/time_search.h"
 
 /* What the broker says about offsets for which it returns no records. */
 struct krc_tail {
@@ -43,12 +43,11 @@ struct krc_cluster_source {
     int64_t end;               /* the offset of `until`; -1: not known yet */
     int64_t earlier_end;       /* the end before the leader changed; KRC_NO_END: none */
     int64_t present_end;       /* UNTIL_TIME: the end when that time had passed; -1: it has not */
-    int64_t time_asked;   /* UNTIL_TIME: the offset of the last batch in which a record of that time
-                            was looked for; -1: none */
+    bool watches_time;    /* UNTIL_TIME: its record was not found yet, so any batch may have it */
     int64_t caught_up_at; /* the offset for which CAUGHT_UP was returned; -1: none */
     bool fetched;         /* since the last seek, a fetch was answered */
     bool has_new_leader;  /* since the last batch */
-    struct krc_time_search search; /* for the start offset */
+    struct krc_time_search *search; /* for the start or the end; NULL: none is under way */
     struct krc_gap_evidence gaps;
     int64_t crossed_to;       /* after the last batch that had the high watermark inside; 0: none */
     int64_t unstable_at;      /* where a response last had records beyond its end; -1: nowhere */
@@ -102,8 +101,18 @@ void krc_source_note_trace(struct krc_cluster_source *source,
 int krc_cluster_source_tail(struct krc_cluster_source *source, struct krc_item *item,
                             krc_error *error) KRC_MUST_USE;
 
-/* Sets `end` to the offset of `until`. */
-int krc_source_find_end(struct krc_cluster_source *source, krc_error *error) KRC_MUST_USE;
+/* The offset at which a range starts for a time. */
+int krc_source_find_start(struct krc_cluster_source *source, int64_t time_ms, int64_t *offset,
+                          krc_error *error) KRC_MUST_USE;
+void krc_source_cancel_search(struct krc_cluster_source *source);
+
+/* Sets `end` to the offset of `until`, for a reader at `position`. */
+int krc_source_find_end(struct krc_cluster_source *source, int64_t position,
+                        krc_error *error) KRC_MUST_USE;
+
+/* While `watches_time`: sets `end` if a reader gets a record of that time from the batch. */
+int krc_source_watch_time(struct krc_cluster_source *source, const struct krc_batch_view *batch,
+                          int64_t position, krc_error *error) KRC_MUST_USE;
 
 /* UNTIL_TIME: milliseconds until that time. */
 int64_t krc_source_ms_to_end(const struct krc_cluster_source *source);

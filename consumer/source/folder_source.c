@@ -8,6 +8,8 @@
 
 #include "base/bytes.h"
 #include "base/kind.h"
+#include "consumer/source/time_rule.h"
+#include "kafka/logdir/times.h"
 
 static const struct krc_source_ops ops;
 static const struct krc_filter_ops filter_ops;
@@ -273,114 +275,47 @@ KRC_COLD int krc_folder_source_batch_at(struct krc_folder_source *source, int64_
                                         struct krc_log_batch *batch, krc_error *error)
 {
     source->expected = -1; /* the reader has moved */
-    KRC_TRY(krc_reader_seek(source->reader, offset, error));
-    int rc = krc_reader_next(source->reader, batch, error);
-    if (rc == 0)
-        rc = krc_fail(error, KRC_E_CORRUPT, "the batch at offset %lld is gone: the log changed",
-                      (long long)offset);
-    return rc < 0 ? rc : KRC_OK;
+    return krc_reader_batch_at(source->reader, offset, batch, error);
 }
 
-/* The first record of a time. */
-struct found {
-    int64_t offset; /* -1: none */
-    bool is_first;  /* in its batch */
-};
-
-/* Looks for it in a batch; a corrupt one has none if these are skipped. */
-static int find_in_batch(struct krc_folder_source *s, const struct krc_log_batch *batch,
-                         int64_t timestamp_ms, struct krc_buffer *scratch, struct found *found,
-                         krc_error *error)
+static int scan_folder_for_time(const struct krc_folder_source *s, struct krc_time_scan *scan,
+                                krc_error *error)
 {
-    struct krc_records records;
-    struct krc_record record;
-    int rc = krc_records_open(&records, batch->bytes, &batch->header, s->base.filter.codecs,
-                              (size_t)s->base.config->max_decompressed_bytes, scratch, error);
-    if (rc == KRC_E_CORRUPT && s->base.config->skip_corrupt)
-        return KRC_OK;
-    KRC_TRY(rc);
-    while (found->offset < 0 && krc_records_next(&records, &record))
-        if (record.timestamp_ms >= timestamp_ms && record.offset >= s->log->log_start_offset)
-            *found = (struct found){record.offset, record.offset == records.first_offset};
-    return KRC_OK;
-}
-
-/* 1: continues after a corrupt batch; else `rc`. */
-static int go_past_damage(struct krc_folder_source *s, int rc, krc_error *error)
-{
-    struct krc_damage damage;
-    if (rc != KRC_E_CORRUPT || !s->base.config->skip_corrupt)
-        return rc;
-    KRC_TRY(krc_reader_resync(s->reader, &damage, error));
-    return 1;
-}
-
-static int search_time(struct krc_folder_source *s, int64_t timestamp_ms, struct found *found,
-                       struct krc_buffer *scratch, krc_error *error)
-{
-    struct krc_log_batch batch;
-    int rc = krc_reader_seek_time(s->reader, timestamp_ms, error);
-    while (found->offset < 0) {
-        if (rc < 0)
-            rc = go_past_damage(s, rc, error);
-        if (rc < 0)
-            return rc;
-        rc = krc_reader_next(s->reader, &batch, error);
-        if (rc == 0)
-            return KRC_OK;
-        if (rc > 0 && batch.header.max_timestamp >= timestamp_ms)
-            KRC_TRY(find_in_batch(s, &batch, timestamp_ms, scratch, found, error));
-    }
-    return KRC_OK;
-}
-
-/* If offsets before the record are missing, they may have had that time: begins there, so that they
- * count as lost. */
-static int include_hole(struct krc_folder_source *s, int64_t *offset, krc_error *error)
-{
-    struct krc_log_batch before;
-    int rc = krc_folder_source_batch_at(s, *offset - 1, &before, error);
-    if (rc == KRC_E_CORRUPT && s->base.config->skip_corrupt)
-        return KRC_OK;
-    KRC_TRY(rc);
-    if (before.header.base_offset < *offset)
-        return KRC_OK;
-    int64_t end;
-    KRC_TRY(krc_log_end_before(s->log, *offset, &end, error));
-    rc = krc_log_explains_gap(s->log, end, *offset, error);
-    if (rc == 0)
-        *offset = end;
+    const struct krc_log_place *place = s->log->place;
+    struct krc_folder_source own;
+    KRC_TRY(krc_folder_source_open(&own, place, s->base.config, s->base.filter.codecs, error));
+    int rc = krc_time_scan_files(scan, &own.base, place->topic, place->partition, error);
+    krc_folder_source_close(&own);
     return rc;
 }
 
-/* No record was found: perhaps because they have no timestamps.  The last batch shows that, unless
- * it is corrupt. */
-static int examine_times(struct krc_folder_source *s, krc_error *error)
+KRC_COLD static int find_folder_time(struct krc_folder_source *s, struct krc_time_scan scan,
+                                     int64_t *offset, krc_error *error)
 {
-    struct krc_log_batch last;
-    int rc = krc_folder_source_batch_at(s, s->batch_end - 1, &last, error);
-    s->lacks_times = rc == KRC_OK && last.header.max_timestamp < 0;
-    return rc == KRC_E_CORRUPT ? KRC_OK : rc;
+    const struct krc_filter *filter = &s->base.filter;
+    const struct krc_log_lookup lookup = {s->log,
+                                          s->reader,
+                                          s->batch_end,
+                                          filter->codecs,
+                                          filter->max_decompressed_bytes,
+                                          filter->skip_corrupt};
+    struct krc_log_match match;
+    KRC_TRY(krc_folder_source_end(s, &scan.end, error));
+    s->expected = -1; /* the reader has moved */
+    KRC_TRY(krc_log_look_up_time(&lookup, scan.time_ms, &match, error));
+    s->lacks_times |= match.lacks_times;
+    scan.candidate = scan.next = match.offset < 0 ? scan.end : krc_least(match.offset, scan.end);
+    if (match.may_be_hidden)
+        KRC_TRY(scan_folder_for_time(s, &scan, error));
+    *offset = krc_time_scan_result(&scan);
+    return KRC_OK;
 }
 
-KRC_COLD int krc_folder_source_find_time(struct krc_folder_source *source, int64_t timestamp_ms,
-                                         int64_t *offset, krc_error *error)
+int krc_folder_source_find_time(struct krc_folder_source *source, int64_t timestamp_ms,
+                                int64_t *offset, krc_error *error)
 {
-    struct krc_buffer scratch = {0};
-    int64_t end;
-    KRC_TRY(krc_folder_source_end(source, &end, error));
-    source->expected = -1; /* the reader has moved */
-    struct found found = {.offset = -1};
-    int rc = search_time(source, timestamp_ms, &found, &scratch, error);
-    krc_buffer_free(&scratch);
-    *offset = found.offset;
-    if (rc >= 0 && found.is_first && *offset > source->log->log_start_offset)
-        rc = include_hole(source, offset, error);
-    if (rc >= 0 && *offset < 0 && source->batch_end > 0)
-        rc = examine_times(source, error);
-    if (*offset < 0 || *offset > end)
-        *offset = end;
-    return rc;
+    return find_folder_time(source, (struct krc_time_scan){timestamp_ms, .is_start = true}, offset,
+                            error);
 }
 
 /* ---- As a source --------------------------------------------------------------------------- */
@@ -432,8 +367,9 @@ static int fetch(struct krc_source *source, int64_t position, bool settled,
                  struct krc_buffer *scratch, struct krc_item *item, krc_error *error)
 {
     if (krc_until_is_time(source->until))
-        KRC_TRY(krc_folder_source_find_time(krc_folder_source_of(source),
-                                            krc_until_time(source->until), &source->until, error));
+        KRC_TRY(find_folder_time(krc_folder_source_of(source),
+                                 (struct krc_time_scan){.time_ms = krc_until_time(source->until)},
+                                 &source->until, error));
     KRC_TRY(fetch_item(krc_folder_source_of(source), position, until_of(source), settled, scratch,
                        item, error));
     return KRC_ANSWERED;

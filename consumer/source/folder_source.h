@@ -51,8 +51,7 @@ int krc_folder_source_end(struct krc_folder_source *source, int64_t *end,
     "the records have no timestamps (message format before Kafka 0.10), so they cannot be found " \
     "by time: use offsets instead"
 
-/* The offset of the first record with this timestamp or a later one; if there is none, the visible
- * end. */
+/* The offset at which a range starts for a time (time_rule.h). */
 int krc_folder_source_find_time(struct krc_folder_source *source, int64_t timestamp_ms,
                                 int64_t *offset, krc_error *error) KRC_MUST_USE;
 

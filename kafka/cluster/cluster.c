@@ -9,12 +9,12 @@
 #include "kafka/cluster/fetch/stalled.h"
 #include "kafka/cluster/metadata/committed_query.h"
 #include "kafka/cluster/metadata/partition_query.h"
+#include "kafka/cluster/metadata/records_query.h"
 
 static const struct krc_query_kind *const kinds[KRC_QUERY_TYPES] = {
-    [KRC_QUERY_OFFSET] = &krc_list_offsets_kind,
-    [KRC_QUERY_EPOCH_END] = &krc_epoch_end_kind,
-    [KRC_QUERY_COMMITTED] = &krc_committed_kind,
-    [KRC_QUERY_CLEANUP] = &krc_cleanup_kind,
+    [KRC_QUERY_OFFSET] = &krc_list_offsets_kind, [KRC_QUERY_EPOCH_END] = &krc_epoch_end_kind,
+    [KRC_QUERY_COMMITTED] = &krc_committed_kind, [KRC_QUERY_CLEANUP] = &krc_cleanup_kind,
+    [KRC_QUERY_RECORDS] = &krc_records_kind,
 };
 
 int krc_cluster_open(struct krc_cluster *cluster, const struct krc_cluster_settings *settings,

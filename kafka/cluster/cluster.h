@@ -21,7 +21,6 @@
 #include "kafka/cluster/metadata/metadata.h"
 #include "kafka/cluster/metadata/queries.h"
 #include "kafka/cluster/metadata/request.h"
-#include "kafka/cluster/metadata/time_search.h"
 
 /* When errors that last were looked for, in all parts: once a second while there are any, and when
  * something arrives. */

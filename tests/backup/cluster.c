@@ -152,6 +152,28 @@ static void produce(void)
     p->end += batch.count;
 }
 
+static void load(void)
+{
+    struct world_partition *p = partition();
+    FILE *file = fopen(word(), "rb");
+    char bytes[4096];
+    for (size_t len; (len = fread(bytes, 1, sizeof bytes, file)) > 0;)
+        build_append(&p->log, bytes, len);
+    fclose(file);
+    p->end = number();
+}
+
+static void unload(void)
+{
+    struct world_partition *p = partition();
+    p->unloaded = (int)number();
+}
+
+static void deny_probes(void)
+{
+    world.denies_probes = true;
+}
+
 static void mark(void)
 {
     struct world_partition *p = partition();
@@ -233,6 +255,7 @@ static void obey(char *line)
     } verbs[] = {{"create", create},     {"delete", delete}, {"clear", clear},
                  {"identify", identify}, {"grow", grow},     {"set", set},
                  {"hide", hide},         {"lead", lead},     {"produce", produce},
+                 {"load", load},         {"unload", unload}, {"deny-probes", deny_probes},
                  {"mark", mark},         {"trim", trim},     {"truncate", truncate_log},
                  {"drop", drop},         {"commit", commit}, {"ongoing", list_ongoing},
                  {"trap", set_trap},     {"count", count},   {"dump", dump}};

@@ -6,6 +6,7 @@ The lines of cluster.c, in which PLACE is a topic and a partition:
     grow TOPIC PARTITIONS      set TOPIC NAME VALUE
     hide TOPIC 0|1 (the newest topic)          lead PLACE NODE (-1: none)
     produce PLACE PRODUCER TIME KEY VALUE...   mark PLACE PRODUCER 0|1 (abort or commit)
+    load PLACE SEGMENT-FILE END    unload PLACE TIMES (of __consumer_offsets)    deny-probes
     ongoing PRODUCER... (those that the coordinators list)
     trim PLACE START    truncate PLACE END    drop PLACE OFFSET (a batch)    commit PLACE OFFSET
     trap PROCESS SIGNAL RESPONSES    count (responses, and fetched bytes)    dump

@@ -10,6 +10,8 @@ from xml.etree import ElementTree
 from common import check
 from processes import start
 
+SCRIPTED = "all_groups", "starts", "times"  # they mostly test the command
+
 
 def check_python():
     wheel, = glob.glob("build/wheel/krc-*-abi3-manylinux*.whl")
@@ -18,6 +20,7 @@ def check_python():
         subprocess.run([f"{folder}/bin/pip", "install", "-q", "--disable-pip-version-check", wheel,
                         "pytest"], check=True)
         status = start(f"{folder}/bin/pytest", "tests/unit/python", f"--junitxml={folder}/results",
+                       *(f"--ignore=tests/unit/python/test_{name}.py" for name in SCRIPTED),
                        env=os.environ | {"PYTHONPATH": "tests/kafka"}).wait()
         check("pytest's exit status", status or None)
         for case in ElementTree.parse(f"{folder}/results").iter("testcase"):

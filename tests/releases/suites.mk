@@ -95,7 +95,7 @@ IN_BUCKETS := BROKERS=build/brokers MINIO=build/minio/bin/minio WEED=build/seawe
 .DELETE_ON_ERROR:
 .PHONY: check
 check: $(C_BIN) $(if $(strip $(SCRIPTS)),$(BROKERS)) $(if $(filter %/check.sh,$(SCRIPTS)),$(EXAMPLES)) \
-       $(if $(BUCKETS),$(CONSUMERS)) $(if $(PYTHON),$(JOBS) $(BROKERS)) $(if $(BACKUPS),$(LIVES)) \
+       $(if $(BUCKETS),$(CONSUMERS)) $(if $(PYTHON),$(JOBS) $(BROKERS)) $(if $(BACKUPS)$(PYTHON),$(LIVES)) \
        $(if $(SCENARIOS),$(EXAMPLES))
 	@$(HARNESS)/../../scripts/tally -j $(RELEASE) \
 	    $(call judged,$(BUCKETS),$(IN_BUCKETS) $(JUDGES) $(BUCKETS)) \

@@ -1,4 +1,5 @@
 #include "tests/support/apis.h"
+#include "kafka/records/records.h"
 #include "tests/support/broker_produce.h"
 #include "tests/support/coordinator.h"
 
@@ -113,6 +114,22 @@ static void answer_metadata(const struct broker_request *r, struct krc_metadata_
 
 /* ---- ListOffsets, OffsetForLeaderEpoch ------------------------------------------------------ */
 
+/* Many tests give a time only to the header. */
+static int64_t record_for_time(const uint8_t *bytes, const struct krc_batch_header *h,
+                               int64_t timestamp)
+{
+    struct krc_records records;
+    struct krc_record record;
+    struct krc_buffer scratch = {0};
+    int64_t offset = -1;
+    if (h->codec == KRC_NONE &&
+        krc_records_open(&records, bytes, h, NULL, INT32_MAX, &scratch, NULL) >= 0)
+        while (offset < 0 && krc_records_next(&records, &record))
+            offset = record.timestamp_ms >= timestamp ? record.offset : -1;
+    krc_buffer_free(&scratch);
+    return offset >= 0 ? offset : h->base_offset;
+}
+
 /* Looks only into the first segment with a header of that time, even if it has no such record. */
 static int64_t offset_for_time(const struct world_partition *p, int64_t timestamp)
 {
@@ -125,7 +142,7 @@ static int64_t offset_for_time(const struct world_partition *p, int64_t timestam
         if (h.base_offset < p->roll)
             segment_end = p->roll;
         if (h.count != 0 && h.base_offset < segment_end)
-            return h.base_offset;
+            return record_for_time(p->log.data + at, &h, timestamp);
     }
     return -1;
 }

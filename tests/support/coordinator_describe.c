@@ -51,9 +51,41 @@ void group_tell_consumer(struct broker_request *r,
     to->state = build_text(to->member_count == 0 ? "Empty" : "Stable");
 }
 
+/* Kafka finds a group's partition by Java's hash of its name. */
+static struct world_partition *offsets_partition_of(struct krc_bytes name)
+{
+    struct world_topic *topic = world_find(build_text("__consumer_offsets"));
+    uint32_t hash = 0;
+    for (size_t i = 0; i < name.len; i++)
+        hash = 31 * hash + name.data[i];
+    return &topic->partitions[(hash > INT32_MAX ? -hash : hash) % (uint32_t)topic->count];
+}
+
+/* krc names several groups only to find out who serves their partitions. */
+static void tell_coordinated(struct broker_request *r,
+                             struct krc_describe_groups_response *response)
+{
+    const struct krc_describe_groups_request *request = r->frame.body;
+    response->group_count = request->group_count;
+    response->groups = group_take_memory((size_t)request->group_count, sizeof *response->groups);
+    for (int32_t i = 0; i < request->group_count; i++) {
+        struct world_partition *p = offsets_partition_of(request->groups[i]);
+        response->groups[i] =
+            (struct krc_described_group){.group = request->groups[i], .state = build_text("Dead")};
+        if (world.denies_probes)
+            response->groups[i].error_code = KRC_KAFKA_GROUP_AUTHORIZATION_FAILED;
+        else if (p->leader != r->node || p->unloaded-- > 0)
+            response->groups[i].error_code = KRC_KAFKA_NOT_COORDINATOR;
+    }
+}
+
 void group_tell_classic(struct broker_request *r, struct krc_describe_groups_response *response)
 {
     const struct krc_describe_groups_request *request = r->frame.body;
+    if (request->group_count > 1) {
+        tell_coordinated(r, response);
+        return;
+    }
     struct krc_described_group *to = group_take_memory(1, sizeof *to);
     *to = (struct krc_described_group){.error_code = r->error_code,
                                        .group = request->groups[0],
@@ -81,6 +113,9 @@ void group_tell_names(struct broker_request *r, struct krc_list_groups_response 
 {
     response->error_code = world_fault(KRC_API_LIST_GROUPS, -1);
     if (response->error_code != 0 || r->node != world.coordinator)
+        return;
+    if (world_find(build_text("__consumer_offsets")) != NULL &&
+        offsets_partition_of(build_text("g"))->unloaded > 0)
         return;
     response->groups = group_take_memory(1, sizeof *response->groups);
     response->groups[0] = (struct krc_listed_group){.group = build_text("g"),

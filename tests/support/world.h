@@ -30,11 +30,12 @@ struct world_partition {
     char committed_text[2048]; /* its metadata */
     bool is_pending;           /* a newer commit is in an open transaction */
     bool is_in_transaction;    /* of a restore */
-    int64_t expired_to;        /* the leader has forgotten the producers of earlier batches */
+    int unloaded; /* of __consumer_offsets: its leader disowns its groups so many more times */
+    int64_t expired_to; /* the leader has forgotten the producers of earlier batches */
 };
 
 struct world_topic {
-    char name[24];
+    char name[256];
     struct krc_uuid id;  /* all zero: none */
     int16_t error_code;  /* in metadata */
     const char *cleanup; /* cleanup.policy; NULL: the broker does not return it */
@@ -49,7 +50,7 @@ struct world_topic {
 /* A partition in a fetch request. */
 struct world_part {
     struct krc_uuid id; /* all zero: requested by name */
-    char name[24];
+    char name[256];
     int32_t index, epoch, max_bytes;
     int64_t offset;
     int64_t told_high, told_start; /* last sent in this session; -1: nothing yet */
@@ -108,6 +109,7 @@ extern struct world {
     const char *cluster_id;
     bool is_blind;          /* fetches are not checked, and may have more partitions than exist */
     bool denies_cluster;    /* the client has no right on the cluster */
+    bool denies_probes;     /* nor to describe groups other than its own */
     bool is_hidden;         /* the newest topic is not in metadata yet */
     int64_t missing_stable; /* brokers do not report the last stable offset */
     void (*edit)(enum krc_api_name api,

@@ -110,7 +110,7 @@ static void leader_changed(void *arg, struct krc_topic *topic, int32_t index)
     struct krc_fetching *fetching = arg;
     struct krc_partition_fetch *fetch = krc_fetch_find(fetching, topic, index);
     enum krc_query_type asked = fetch->query.type;
-    if (asked == KRC_QUERY_OFFSET || asked == KRC_QUERY_EPOCH_END)
+    if (asked == KRC_QUERY_OFFSET || asked == KRC_QUERY_EPOCH_END || asked == KRC_QUERY_RECORDS)
         krc_query_drop(&fetch->query);
     krc_query_drop(&fetch->high_query);
     krc_fetch_discard(fetch);

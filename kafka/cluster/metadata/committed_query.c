@@ -152,5 +152,8 @@ static int16_t version_for(const struct krc_query_batch *batch, const struct krc
     return version;
 }
 
-const struct krc_query_kind krc_committed_kind = {
-    .api = &krc_offset_fetch_api, .version = version_for, .put = put, .take = take};
+const struct krc_query_kind krc_committed_kind = {.api = &krc_offset_fetch_api,
+                                                  .version = version_for,
+                                                  .put = put,
+                                                  .takes_failures = true,
+                                                  .take = take};

@@ -151,7 +151,7 @@ static void answered(void *arg, const struct krc_answer *answer)
     index_batch(batch);
     for (struct krc_partition_query *q = batch->list; q != NULL; q = q->next)
         q->had_answer = answer->rc >= 0;
-    if (answer->rc >= 0 || batch->coordinator != NULL)
+    if (answer->rc >= 0 || batch->kind->takes_failures)
         batch->kind->take(batch, answer);
     end_batch(batch);
 }
@@ -170,10 +170,10 @@ static struct krc_conn *conn_for(struct krc_queries *queries, const struct krc_p
     return node == NULL ? NULL : krc_node_conn(node, KRC_FOR_REQUESTS);
 }
 
-/* The broker does not support the API.  A reader can do without the answer, except for offsets. */
+/* The broker does not support the API.  A reader can do without epochs and cleanup.policy. */
 static void finish_unknown(struct krc_partition_query *q)
 {
-    if (q->type == KRC_QUERY_OFFSET || q->type == KRC_QUERY_COMMITTED) {
+    if (q->type != KRC_QUERY_EPOCH_END && q->type != KRC_QUERY_CLEANUP) {
         krc_query_fail(q, KRC_E_UNSUPPORTED, KRC_KAFKA_UNSUPPORTED_VERSION);
         return;
     }

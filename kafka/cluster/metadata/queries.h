@@ -13,7 +13,15 @@ enum krc_query_type {
     KRC_QUERY_EPOCH_END, /* OffsetForLeaderEpoch to the leader: the end of `epoch` */
     KRC_QUERY_COMMITTED, /* OffsetFetch to the coordinator: the group's committed offset */
     KRC_QUERY_CLEANUP,   /* DescribeConfigs to any broker: the topic's cleanup.policy */
+    KRC_QUERY_RECORDS,   /* Fetch to the leader: shows `examiner` the batches at `position` */
     KRC_QUERY_TYPES
+};
+
+struct krc_partition_query;
+struct krc_records_examiner {
+    /* The response is valid during the call.  False: it had nothing of use. */
+    bool (*examine)(const struct krc_partition_query *query, const struct krc_fetch_partition *p);
+    bool needs_more; /* than the few bytes of a first request */
 };
 
 struct krc_partition_query {
@@ -21,9 +29,10 @@ struct krc_partition_query {
     struct krc_topic *topic;
     int32_t partition;
     int64_t timestamp;   /* OFFSET: KRC_TIMESTAMP_..., or milliseconds */
-    bool read_committed; /* OFFSET */
-    int64_t position;    /* OFFSET: an offset that a leader has shown; 0: none */
-    int32_t epoch;       /* EPOCH_END */
+    bool read_committed; /* OFFSET, RECORDS */
+    int64_t position;    /* OFFSET: an offset that a leader has shown, or 0; RECORDS */
+    struct krc_records_examiner *examiner; /* RECORDS */
+    int32_t epoch;                         /* EPOCH_END */
     bool stable; /* COMMITTED: fail with KRC_E_UNSUPPORTED if the broker cannot report pending
                     commits */
 
@@ -61,6 +70,8 @@ struct krc_queries {
     struct krc_stall retry_stall;
     char pending[400]; /* committed offsets in open transactions, as a sentence; "": none */
     struct krc_stall stall;
+    int64_t search_note_ms;               /* searches for times note their progress no sooner */
+    const struct krc_topic *unsearchable; /* the last one of which they noted a missing right */
 };
 
 /* Starts a query, whose fields up to `stable` are set.  The newest one is sent first. */
@@ -81,7 +92,7 @@ void krc_queries_look(struct krc_queries *queries, struct krc_look *look);
 /* Sends what is due; returns when to call again. */
 int64_t krc_queries_tick(struct krc_queries *queries);
 
-/* ---- For partition_query.c and committed_query.c ------------------------------------------- */
+/* ---- For the kinds of queries -------------------------------------------------------------- */
 
 /* Queries of one kind that were sent to one broker in one request. */
 struct krc_query_batch {
@@ -103,9 +114,9 @@ struct krc_query_kind {
     int16_t (*lowest)(const struct krc_partition_query *query);
     /* Builds the request in the link's arena; NULL: out of memory. */
     const void *(*put)(const struct krc_query_batch *batch);
-    /* Handles the answer.  Queries that it does not include are resent.  Also called for a lost
-     * answer of COMMITTED. */
+    /* Handles the answer.  Queries that it does not include are resent. */
     void (*take)(struct krc_query_batch *batch, const struct krc_answer *answer);
+    bool takes_failures; /* `take` is also called for a lost answer */
 };
 
 /* The query about a partition in the answer; NULL: none, or already answered. */

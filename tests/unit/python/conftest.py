@@ -5,6 +5,8 @@ import shutil
 import socket
 
 import pytest
+from logs import BUILD
+from scripted import Scripted
 
 
 @pytest.fixture(autouse=True)
@@ -38,6 +40,13 @@ def silent():
     with socket.create_server(("127.0.0.1", 0)) as server:
         yield {"bootstrap.servers": "%s:%d" % server.getsockname(),
                "default.api.timeout.ms": 600_000, "request.timeout.ms": 600_000}
+
+
+@pytest.fixture
+def brokers():
+    """An empty scripted cluster; tests/backup/model.py lists what it can be told."""
+    with Scripted(BUILD / "tests/backup/cluster") as scripted:
+        yield scripted
 
 
 def pytest_configure(config):

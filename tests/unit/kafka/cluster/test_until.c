@@ -51,7 +51,7 @@ START_TEST(a_record_of_that_time_arrives)
     read_to("t", 0, 0, KRC_UNTIL_TIME(900000));
     sim_run(500);
     put(p, (struct build_batch){.max_timestamp = 899999}, 5);
-    put(p, (struct build_batch){.max_timestamp = 900000}, 5);
+    put(p, (struct build_batch){.base_timestamp = 900000, .max_timestamp = 900000}, 5);
     sim_run(500);
     check_handed_out("records 0-4\n"
                      "caught up 5\n"

@@ -1,0 +1,256 @@
+/*
+ * The steps of a search for a time.
+ */
+#include "consumer/source/time_search.h"
+
+#include <stdio.h>
+
+#include "consumer/source/cluster_facts.h"
+#include "txnfilter/aborted.h"
+
+/* ---- The batches of a response --------------------------------------------------------------- */
+
+struct searched_response {
+    struct krc_time_search *search;
+    struct krc_bytes rest; /* after the present batch */
+    struct krc_aborted_list aborted;
+    int64_t traces_to;   /* compaction has reached this offset */
+    int64_t txn_batches; /* no more transactions than this begin in the response */
+};
+
+static bool split_off_batch(struct krc_bytes *rest, struct krc_batch_view *batch)
+{
+    if (rest->len == 0 || krc_batch_parse(rest->data, rest->len, &batch->header, NULL) != 1 ||
+        (size_t)batch->header.size > rest->len)
+        return false;
+    batch->bytes = rest->data;
+    rest->data += batch->header.size;
+    rest->len -= (size_t)batch->header.size;
+    return true;
+}
+
+static void collect_gap_evidence(struct searched_response *r)
+{
+    struct krc_batch_view batch;
+    for (struct krc_bytes rest = r->rest; split_off_batch(&rest, &batch);) {
+        r->txn_batches += batch.header.transactional;
+        if (krc_batch_shows_compaction(&batch.header)) {
+            r->traces_to = batch.header.last_offset + 1;
+            r->search->gap_facts |= KRC_FACT_EARLIER_TRACES;
+        }
+    }
+}
+
+/* False: the scan does not go on behind the gap, or not yet. */
+static bool scan_over_gap(struct searched_response *r, int64_t to)
+{
+    struct krc_time_search *search = r->search;
+    struct krc_time_scan *scan = &search->scan;
+    unsigned facts = search->gap_facts | (scan->next < r->traces_to ? KRC_FACT_TRACES : 0) |
+                     (to - scan->next <= r->txn_batches ? KRC_FACT_FENCES : 0);
+    const struct krc_gap_rule *rule =
+        krc_gap_decide(KRC_GAP_INSIDE, facts, (enum krc_gap_setting)search->config->log_gaps);
+    if (rule->verdict == KRC_GAP_ASK && scan->is_start) {
+        search->step = KRC_SEARCH_POLICY;
+        return false;
+    }
+    krc_time_scan_pass(scan, to, krc_gap_fate(rule->verdict));
+    return krc_time_scan_goes_on(scan);
+}
+
+/* The broker's list can be incomplete (txnfilter/txn_fates.h), so a marker at hand also counts. */
+static bool was_aborted_in(const struct searched_response *r, const struct krc_batch_header *h)
+{
+    struct krc_batch_view later;
+    int type;
+    if (!h->transactional || r->search->config->read_uncommitted)
+        return false;
+    if (krc_aborted_drops(&r->aborted, h->producer_id, h->last_offset))
+        return true;
+    for (struct krc_bytes rest = r->rest; split_off_batch(&rest, &later);)
+        if (later.header.control && later.header.producer_id == h->producer_id)
+            return krc_batch_control_type(later.bytes, &later.header, &type, NULL) >= 0 &&
+                   type == KRC_CONTROL_ABORT;
+    return false;
+}
+
+static int scan_fetched_batch(struct searched_response *r, const struct krc_batch_view *batch)
+{
+    struct krc_time_search *search = r->search;
+    struct krc_time_scan *scan = &search->scan;
+    const struct krc_batch_header *h = &batch->header;
+    bool is_recent = h->max_timestamp >= scan->time_ms;
+    KRC_TRY(krc_batch_check_crc(batch->bytes, h, NULL));
+    if (h->control || h->count == 0 || (!is_recent && scan->has_passed_records) ||
+        was_aborted_in(r, h))
+        scan->next = h->last_offset + 1;
+    else if (search->is_broker_match && scan->next == scan->candidate && is_recent)
+        scan->state = KRC_TIME_FOUND;
+    else
+        return krc_time_scan_records(scan, batch, search->config, search->codecs, NULL);
+    return KRC_OK;
+}
+
+static void scan_response(struct searched_response *r)
+{
+    struct krc_time_scan *scan = &r->search->scan;
+    struct krc_batch_view batch;
+    const struct krc_batch_header *h = &batch.header;
+    while (krc_time_scan_goes_on(scan) && split_off_batch(&r->rest, &batch)) {
+        if (h->magic >= 2 && h->base_offset > scan->next && !scan_over_gap(r, h->base_offset))
+            return;
+        if (h->control)
+            krc_aborted_marker(&r->aborted, h->producer_id, h->base_offset);
+        if (h->last_offset >= scan->next && scan_fetched_batch(r, &batch) < 0)
+            scan->state = KRC_TIME_BLOCKED;
+    }
+}
+
+/* The end is that of the first response, or a busy topic would keep the scan going. */
+static bool examine_for_time(const struct krc_partition_query *query,
+                             const struct krc_fetch_partition *p)
+{
+    struct krc_time_search *search = (struct krc_time_search *)query->examiner;
+    struct krc_time_scan *scan = &search->scan;
+    struct searched_response r = {search, .rest = p->records};
+    int64_t end = query->read_committed && p->last_stable_offset >= 0 ? p->last_stable_offset
+                                                                      : p->high_watermark;
+    if (end > scan->next)
+        scan->end = krc_least(scan->end, end);
+    krc_aborted_begin(&r.aborted, (struct krc_aborted *)(void *)p->aborted,
+                      p->aborted_count > 0 ? (size_t)p->aborted_count : 0);
+    collect_gap_evidence(&r);
+    scan_response(&r);
+    return scan->next > query->position || !krc_time_scan_goes_on(scan) ||
+           search->step == KRC_SEARCH_POLICY;
+}
+
+/* ---- Notes ----------------------------------------------------------------------------------- */
+
+/* One note stands for all partitions that are searched at a time. */
+static void note_search_progress(const struct krc_time_search *search,
+                                 const struct krc_partition_query *query)
+{
+    struct krc_queries *queries = search->queries;
+    int64_t now_ms = queries->link->now_ms;
+    char text[240];
+    if (now_ms - search->began_ms < KRC_SCAN_FIRST_NOTE_MS || now_ms < queries->search_note_ms ||
+        !search->scan.has_passed_records)
+        return;
+    queries->search_note_ms = now_ms + KRC_SCAN_NOTES_APART_MS;
+    krc_time_scan_describe(&search->scan, query->partition, text, sizeof text);
+    krc_note(queries->link, KRC_KIND_OTHER, query->topic->name, text);
+}
+
+static void note_search_blocked(const struct krc_time_search *search,
+                                const struct krc_partition_query *query)
+{
+    struct krc_queries *queries = search->queries;
+    char text[240];
+    if (query->rc < 0 && query->last_error == KRC_KAFKA_TOPIC_AUTHORIZATION_FAILED) {
+        if (queries->unsearchable != query->topic)
+            krc_note(queries->link, KRC_KIND_OTHER, query->topic->name,
+                     "using the broker's offsets for the time, which may be those of transaction "
+                     "markers before older records: to check that, krc needs Read on the topic");
+        queries->unsearchable = query->topic;
+        return;
+    }
+    snprintf(text, sizeof text,
+             "partition %d: the search for the time stops at offset %lld, which is lost or cannot "
+             "be read, so older records may be included",
+             (int)query->partition, (long long)search->scan.next);
+    krc_note(queries->link, KRC_KIND_OTHER, query->topic->name, text);
+}
+
+/* ---- Steps ----------------------------------------------------------------------------------- */
+
+void krc_time_search_ask(struct krc_time_search *search, struct krc_partition_query *query)
+{
+    bool reads = search->step == KRC_SEARCH_RECORDS;
+    query->type = reads                               ? KRC_QUERY_RECORDS
+                  : search->step == KRC_SEARCH_POLICY ? KRC_QUERY_CLEANUP
+                                                      : KRC_QUERY_OFFSET;
+    query->read_committed =
+        !search->config->read_uncommitted && (search->step <= KRC_SEARCH_END || reads);
+    query->timestamp = search->step == KRC_SEARCH_END      ? KRC_TIMESTAMP_LATEST
+                       : search->step == KRC_SEARCH_NEWEST ? KRC_TIMESTAMP_MAX
+                       : search->step == KRC_SEARCH_START  ? KRC_TIMESTAMP_EARLIEST
+                                                           : krc_greatest(search->scan.time_ms, 0);
+    query->position = reads ? search->scan.next : 0;
+    query->examiner = &search->examiner;
+}
+
+static void begin_time_scan(struct krc_time_search *search, int64_t candidate)
+{
+    search->examiner.examine = examine_for_time;
+    search->scan.candidate = search->scan.next = candidate;
+    search->scan.end = KRC_NO_END;
+    search->began_ms = search->queries->link->now_ms;
+    search->gap_facts = KRC_FACT_UNASKED | krc_fact_of_vendor(search->queries->metadata);
+    search->is_broker_match = search->step != KRC_SEARCH_START;
+    search->step = KRC_SEARCH_RECORDS;
+}
+
+/* Until there is a better one, the candidate is the end. */
+static void take_looked_up(struct krc_time_search *search, const struct krc_partition_query *query)
+{
+    struct krc_time_scan *scan = &search->scan;
+    bool is_candidate = false, is_done = false;
+    switch (search->step) {
+    case KRC_SEARCH_TIME:
+        scan->candidate = -1;
+        is_candidate = query->offset >= 0;
+        is_done = !scan->is_start;
+        break;
+    case KRC_SEARCH_END:
+        scan->candidate = query->offset;
+        break;
+    case KRC_SEARCH_NEWEST:
+        search->newest =
+            query->rc >= 0 && query->found_timestamp >= scan->time_ms ? query->offset : -1;
+        break;
+    case KRC_SEARCH_AGAIN:
+        is_candidate = query->offset >= 0 && query->offset < scan->candidate;
+        is_done = query->offset >= 0 || search->newest < 0;
+        break;
+    default:
+        is_candidate = query->offset <= search->newest && query->offset < scan->candidate;
+        is_done = true;
+    }
+    if (is_candidate)
+        begin_time_scan(search, query->offset);
+    else
+        search->step = is_done ? KRC_SEARCH_DONE : search->step + 1;
+}
+
+static void take_scanned(struct krc_time_search *search, const struct krc_partition_query *query)
+{
+    struct krc_time_scan *scan = &search->scan;
+    bool is_left_to_reader =
+        !scan->is_start && scan->has_passed_records && scan->next >= search->reader_position;
+    if (query->rc < 0)
+        scan->state = KRC_TIME_BLOCKED;
+    if (scan->state == KRC_TIME_BLOCKED && scan->is_start)
+        note_search_blocked(search, query);
+    if (krc_time_scan_goes_on(scan) && !is_left_to_reader)
+        note_search_progress(search, query);
+    else
+        search->step = KRC_SEARCH_DONE;
+}
+
+int krc_time_search_take(struct krc_time_search *search, const struct krc_partition_query *query)
+{
+    bool is_too_old = query->rc == KRC_E_UNSUPPORTED && search->step == KRC_SEARCH_NEWEST;
+    if (query->type == KRC_QUERY_RECORDS && query->rc != KRC_E_TIMEOUT) {
+        take_scanned(search, query);
+    } else if (query->rc < 0 && !is_too_old) {
+        return query->rc;
+    } else if (query->type == KRC_QUERY_CLEANUP) {
+        search->gap_facts &= ~(unsigned)KRC_FACT_UNASKED;
+        search->gap_facts |= krc_fact_of_policy(query->topic);
+        search->step = KRC_SEARCH_RECORDS;
+    } else {
+        take_looked_up(search, query);
+    }
+    return KRC_OK;
+}

@@ -1,0 +1,34 @@
+/*
+ * Looks a timestamp up in a log as a broker does, so markers and aborted records match, too.
+ */
+#ifndef KRC_KAFKA_LOGDIR_TIMES_H
+#define KRC_KAFKA_LOGDIR_TIMES_H
+
+#include "kafka/logdir/cursor.h"
+#include "kafka/records/records.h"
+
+struct krc_log_lookup {
+    struct krc_log *log;
+    struct krc_reader *reader; /* is moved */
+    int64_t batch_end;         /* of the last batch */
+    struct krc_codecs *codecs;
+    size_t max_decompressed_bytes;
+    bool skip_corrupt;
+};
+
+struct krc_log_match {
+    int64_t offset;     /* of the record, or of the lost offsets right before it; -1: none */
+    bool begins_batch;  /* the record does */
+    bool may_be_hidden; /* from readers: it is a control record, or in a transaction */
+    bool lacks_times;   /* there is none, because the records have no timestamps */
+};
+
+/* The first record with this timestamp or a later one. */
+int krc_log_look_up_time(const struct krc_log_lookup *lookup, int64_t timestamp_ms,
+                         struct krc_log_match *match, krc_error *error) KRC_MUST_USE;
+
+/* Reads the batch with `offset`, or the next one, which has to exist. */
+int krc_reader_batch_at(struct krc_reader *reader, int64_t offset, struct krc_log_batch *batch,
+                        krc_error *error) KRC_MUST_USE;
+
+#endif
