@@ -22,7 +22,7 @@ static inline int krc_root_of(const struct krc_storage *s)
     return ((const struct krc_directory *)s)->root;
 }
 
-/* ---- storage.c: these return -1 and errno for an error --------------------------------------- */
+/* ---- subdirectories.c: these return -1 and errno for an error -------------------------------- */
 
 int krc_close_after(int fd, int result); /* returns that result, and keeps errno */
 
@@ -43,11 +43,13 @@ void krc_local_end(struct krc_file *file, bool abandons);
 
 /*
  * A file is staged at the top of the directory, so that the subdirectories hold only complete ones:
- * as LAST-PART.tmp, or if it is shared, as NAME~UPLOAD.tmp with "+" for each "/".
+ * as LAST-PART.tmp, or if it is shared, as NAME~UPLOAD.tmp with "+" for each "/".  If that is too long
+ * for one name, it keeps its slashes, below KRC_LONG_STAGED.
  */
+#define KRC_LONG_STAGED "_krc/staged/"
 enum { KRC_UPLOAD_DIGITS = 16 };
 struct krc_staged_name {
-    char text[KRC_FILE_NAME_MAX + KRC_UPLOAD_DIGITS + sizeof "~" KRC_STAGED];
+    char text[KRC_FILE_NAME_MAX + KRC_UPLOAD_DIGITS + sizeof KRC_LONG_STAGED "~" KRC_STAGED];
 };
 struct krc_staged_name krc_staged_name_of(const char *name, const char *upload);
 

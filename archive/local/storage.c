@@ -35,15 +35,28 @@ struct tree_walk {
 
 static int list_below(struct tree_walk *w, size_t len, krc_error *error);
 
+static int list_staged_entry(struct tree_walk *w, size_t len, krc_error *error)
+{
+    char name[sizeof w->name];
+    if (krc_is_staged_name(w->name))
+        return krc_listing_add(w->listing, krc_parse_staged_name(memcpy(name, w->name, len + 1)),
+                               error);
+    if (w->depth > 1)
+        stpcpy(w->name + len, "/");
+    else if (strcmp(w->name, "_krc") == 0)
+        stpcpy(w->name, KRC_LONG_STAGED);
+    else
+        return KRC_OK;
+    return list_below(w, strlen(w->name), error);
+}
+
 static int list_entry(struct tree_walk *w, krc_error *error)
 {
     struct krc_listing *l = w->listing;
     struct stat status;
     size_t len = strlen(w->name);
     if (l->kind == KRC_LIST_STAGED)
-        return krc_is_staged_name(w->name)
-                   ? krc_listing_add(l, krc_parse_staged_name(w->name), error)
-                   : KRC_OK;
+        return list_staged_entry(w, len, error);
     if (strncmp(w->name, l->prefix, strlen(l->prefix)) != 0 || strcmp(w->name, "lost+found") == 0)
         return KRC_OK;
     if ((l->enough == 1 && l->count > 0 && strcmp(w->name, l->entries[l->count - 1].name) > 0) ||
@@ -164,29 +177,6 @@ static int read_local(struct krc_storage *s, const char *name, int64_t at, size_
 }
 
 /* ---- Small files: the helpers return -1 and errno for an error ------------------------------- */
-
-int krc_close_after(int fd, int result)
-{
-    int cause = errno;
-    close(fd);
-    errno = cause;
-    return result;
-}
-
-/* A directory is flushed even if it existed: a run that crashed may have made it. */
-int krc_open_directory_of(const struct krc_storage *s, const char *name, bool makes)
-{
-    char part[KRC_FILE_NAME_MAX];
-    int fd = openat(krc_root_of(s), ".", KRC_AS_DIRECTORY);
-    for (size_t len; fd >= 0 && name[len = strcspn(name, "/")] == '/'; name += len + 1) {
-        snprintf(part, sizeof part, "%.*s", (int)len, name);
-        if (makes &&
-            ((mkdirat(fd, part, 0755) != 0 && errno != EEXIST) || krc_sync_folder(fd) != 0))
-            return krc_close_after(fd, -1);
-        fd = krc_close_after(fd, openat(fd, part, KRC_AS_DIRECTORY | O_NOFOLLOW));
-    }
-    return fd;
-}
 
 /* The holder may be suspended, so the wait has an end.  A file system without locks is no reason to
  * fail. */

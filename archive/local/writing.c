@@ -26,9 +26,15 @@ struct open_file {
     char path[];
 };
 
+/* Its name in the storage while it is written. */
+static const char *written_name(const struct krc_file *file)
+{
+    return ((const struct open_file *)file->state)->path + strlen(file->storage->location) + 1;
+}
+
 static bool is_below(const struct krc_file *file)
 {
-    return file->mode == KRC_FILE_GROWING && strchr(file->name, '/') != NULL;
+    return strchr(written_name(file), '/') != NULL;
 }
 
 static void name_subdirectory(const struct krc_file *file, char name[KRC_FILE_NAME_MAX])
@@ -48,12 +54,28 @@ static int make_subdirectory(const struct krc_file *file, krc_error *error)
     return KRC_OK;
 }
 
+static int open_staging_directory(const struct krc_file *file, bool makes, krc_error *error)
+{
+    const struct open_file *f = file->state;
+    int fd = krc_open_directory_of(file->storage, written_name(file), makes);
+    return fd >= 0 ? fd : krc_fail_errno(error, "cannot open the folder of %s", f->path);
+}
+
+static int make_staging_directory(const struct krc_file *file, krc_error *error)
+{
+    int fd = open_staging_directory(file, true, error);
+    ((struct open_file *)file->state)->is_new_below = true;
+    return fd < 0 ? fd : krc_close_after(fd, KRC_OK);
+}
+
 /* Returns a descriptor of the directory that has the file, for close_parent. */
 static int open_parent(const struct krc_file *file, krc_error *error)
 {
     char name[KRC_FILE_NAME_MAX];
     if (!is_below(file))
         return krc_root_of(file->storage);
+    if (file->mode != KRC_FILE_GROWING)
+        return open_staging_directory(file, false, error);
     name_subdirectory(file, name);
     int fd = openat(krc_root_of(file->storage), name, KRC_AS_DIRECTORY | O_NOFOLLOW);
     return fd >= 0 ? fd : krc_fail_errno(error, "cannot open %s/%s", file->storage->location, name);
@@ -171,8 +193,8 @@ int krc_local_begin(struct krc_file *file, krc_error *error)
     uint64_t id = 0;
     if (file->mode == KRC_FILE_SHARED)
         KRC_TRY(krc_random_seed(&id, error));
-    size_t path_size =
-        strlen(location) + strlen(file->name) + KRC_UPLOAD_DIGITS + sizeof "/~" KRC_STAGED;
+    size_t path_size = strlen(location) + strlen(file->name) + KRC_UPLOAD_DIGITS +
+                       sizeof KRC_LONG_STAGED "/~" KRC_STAGED;
     struct open_file *f = file->state = malloc(sizeof *f + path_size);
     bool is_new = file->length == 0;
     if (f == NULL)
@@ -185,7 +207,8 @@ int krc_local_begin(struct krc_file *file, krc_error *error)
                                             : krc_staged_name_of(file->name, f->upload).text);
     f->entry = strrchr(f->path, '/') + 1;
     if (is_below(file))
-        KRC_TRY(make_subdirectory(file, error));
+        KRC_TRY(file->mode == KRC_FILE_GROWING ? make_subdirectory(file, error)
+                                               : make_staging_directory(file, error));
     KRC_TRY(open_descriptor(file, is_new ? O_WRONLY | O_CREAT : O_RDWR, error));
     return release(file, is_new ? truncate_held(file, 0, error) : KRC_OK);
 }
