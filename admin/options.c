@@ -88,6 +88,7 @@ static const struct row {
     check_fn *check;
 } option_rows[KRC_OPTION_COUNT] = {
     ROW(GROUP, "group", TEXT),
+    ROW(PARTIAL, "partial", SWITCH),
     ROW(PRINTABLE, "printable", SWITCH),
     ROW(EXACT, "exact", SWITCH),
     ROW(READ_MAX, "read-max", NUMBER, .least = 1, .most = INT64_MAX),

@@ -173,6 +173,11 @@ KRC_API const struct krc_member *krc_group_owner(const struct krc_group *group, 
  * with its error.  Groups that do not consume topics, such as those of Kafka Connect, are not
  * listed.
  *
+ * Brokers do not list the groups in a partition of __consumer_offsets that has no leader or is moving.
+ * If that lasts five seconds, the call fails with KRC_E_TIMEOUT.  To notice it, krc needs Describe on
+ * all groups, or on that topic.  With the option "partial", the call returns the other groups, and
+ * adds the finding groups-missing.
+ *
  * KRC_E_NOT_FOUND: no such group or store, or the log directory has no __consumer_offsets.
  * KRC_E_CORRUPT, KRC_E_UNSUPPORTED: a record of that topic is damaged, or of a newer version.
  */
@@ -257,8 +262,8 @@ KRC_API int krc_committed_put_from(krc_committed_list *offsets, const krc_commit
  * only those that you may describe.
  *
  * KRC_E_UNSUPPORTED: the named group is a share group.  KRC_E_MISMATCH: the store's offsets are of
- * another cluster than the logs (see "offset.store.moved.cluster").  Other errors as
- * krc_admin_describe_groups.
+ * another cluster than the logs (see "offset.store.moved.cluster").  Other errors, and the option
+ * "partial", as krc_admin_describe_groups.
  */
 KRC_API int krc_admin_fetch_offsets(krc_admin *admin, const char *group, const krc_options *options,
                                     krc_committed_list **offsets, krc_group_list **groups,
@@ -436,7 +441,7 @@ KRC_API void krc_findings_add_plan(krc_findings *findings, const krc_plan *plan)
 enum krc_reset_target {
     KRC_TO_EARLIEST, /* the log start offset */
     KRC_TO_LATEST,   /* the end that is visible at "isolation.level" */
-    KRC_TO_TIME,     /* the first record with a timestamp at or after `value`; if none, the end */
+    KRC_TO_TIME,     /* krc_offset_for_time of `value` */
     KRC_TO_OFFSET,   /* `value` */
     KRC_TO_SHIFTED,  /* the committed offset plus `value`, which may be negative */
     KRC_TO_CURRENT,  /* the committed offset, even if it is out of range: commits it again */

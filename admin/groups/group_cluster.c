@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "admin/calls.h"
+#include "admin/groups/coordinators.h"
 #include "admin/groups/group_cluster.h"
 #include "admin/groups/group_describe.h"
 #include "admin/groups/group_records.h"
@@ -43,6 +44,7 @@ struct reading {
     krc_committed_list *offsets;
     struct query *list;
     size_t count;
+    krc_error omission; /* why `list` may lack groups */
     krc_error *error;
 };
 
@@ -327,14 +329,21 @@ static void remove_duplicates(struct reading *r)
 }
 
 /* Each broker lists the groups that it coordinates. */
-static int list_groups(struct reading *r)
+static int ask_brokers_for_groups(void *reading)
 {
+    struct reading *r = reading;
     struct krc_list_groups_request request = {0};
     struct krc_request call = {
         .api = &krc_list_groups_api, .body = &request, .take = take_names, .arg = r};
     int rc = krc_call_brokers(r->client, &call, krc_request_explain, r->error);
     remove_duplicates(r);
     return rc;
+}
+
+static int list_groups(struct reading *r)
+{
+    return krc_list_at_all_coordinators(r->client, ask_brokers_for_groups, r, &r->omission,
+                                        r->error);
 }
 
 /* ---- Reading -------------------------------------------------------------------------------- */
@@ -464,6 +473,9 @@ int krc_groups_fetch_offsets(struct krc_client *client,
 {
     struct reading r = {client, topics, topic_count, offsets, .error = error};
     int rc = list_groups(&r);
+    if (r.omission.code < 0)
+        (void)krc_fail(left_out, r.omission.code, "a whole list of groups; %.700s",
+                       r.omission.message);
     prepare_queries(&r);
     if (rc >= 0)
         rc = request_offsets(&r);
@@ -516,5 +528,5 @@ int krc_group_cluster_read(krc *handle, const char *group, krc_committed_list *o
     if (rc >= 0 && group != NULL)
         rc = krc_group_check_offsets(krc_group_find(groups, group), error);
     end(&r);
-    return rc;
+    return rc < 0 ? rc : krc_return(r.omission.code, &r.omission, error);
 }

@@ -37,7 +37,7 @@ int krc_group_log_read(const krc *krc, const char *group, krc_committed_list *of
  * The same from a cluster's coordinators, which do not report pending offsets. KRC_E_NOT_FOUND: no
  * such group. KRC_E_STATE: log folders. Other errors as in krc_load_topics. When reading all
  * groups, the error of one is stored in it, and it has no offsets.  `offsets` may be NULL: then they
- * are not requested.
+ * are not requested.  KRC_E_INCOMPLETE: the lists are filled, but may lack groups (coordinators.h).
  */
 int krc_group_cluster_read(krc *krc, const char *group, krc_committed_list *offsets,
                            krc_group_list *groups, krc_error *error) KRC_MUST_USE;

@@ -35,6 +35,18 @@ int krc_admin_read(krc_admin *admin, const char *group, krc_committed_list **off
                : krc_group_log_read(logs, group, *offsets, *groups, error);
 }
 
+/* A list that may lack groups is no result, unless the caller has asked for one. */
+static int judge_listing(const krc_admin *admin, const krc_options *options, int rc,
+                         krc_error *error)
+{
+    if (rc != KRC_E_INCOMPLETE || !krc_admin_has_cluster(admin))
+        return rc;
+    if (!krc_option_number(options, KRC_OPTION_PARTIAL))
+        return error->code = KRC_E_TIMEOUT;
+    krc_admin_report(admin->config, KRC_FOUND_GROUPS_MISSING, KRC_NOWHERE, "%s", error->message);
+    return KRC_OK;
+}
+
 static int read_existing(krc_admin *admin, const char *group, krc_committed_list **offsets,
                          krc_group_list **groups, krc_error *error)
 {
@@ -80,11 +92,13 @@ static int keep_selected(krc_admin *admin, const krc_committed_list *selection,
     return krc_explain_missing(rc, admin->logs[admin->isolation], selection, error);
 }
 
-static int fetch(krc_admin *admin, const char *group, const krc_committed_list *selection,
+static int fetch(krc_admin *admin, const char *group, const krc_options *options,
                  krc_committed_list **offsets, krc_group_list **groups, krc_error *error)
 {
     struct krc_committed *row;
-    KRC_TRY(read_existing(admin, group, offsets, groups, error));
+    const krc_committed_list *selection = krc_options_selection(options);
+    int rc = read_existing(admin, group, offsets, groups, error);
+    KRC_TRY(judge_listing(admin, options, rc, error));
     for (size_t i = 0; (row = krc_committed_row(*offsets, i)) != NULL; i++) {
         const struct krc_group *of = krc_group_find(*groups, row->group);
         row->is_fetched = true;
@@ -99,9 +113,9 @@ int krc_admin_fetch_offsets(krc_admin *admin, const char *group, const krc_optio
     krc_error why = {0};
     krc_committed_list *rows = NULL;
     krc_group_list *found = NULL;
-    int rc = krc_options_check(options, KRC_USES(SELECTION), __func__, &why);
+    int rc = krc_options_check(options, KRC_USES(SELECTION) | KRC_USES(PARTIAL), __func__, &why);
     if (rc >= 0)
-        rc = fetch(admin, group, krc_options_selection(options), &rows, &found, &why);
+        rc = fetch(admin, group, options, &rows, &found, &why);
     if (rc >= 0)
         rows->is_of_all_groups = group == NULL;
     if (rc >= 0 && groups == NULL)
@@ -155,9 +169,9 @@ int krc_admin_describe_groups(krc_admin *admin, const char *group, const krc_opt
 {
     krc_error why = {0};
     *groups = NULL;
-    int rc = krc_options_check(options, 0, __func__, &why);
+    int rc = krc_options_check(options, KRC_USES(PARTIAL), __func__, &why);
     if (rc >= 0)
-        rc = describe(admin, group, groups, &why);
+        rc = judge_listing(admin, options, describe(admin, group, groups, &why), &why);
     if (rc == KRC_E_UNSUPPORTED && group != NULL &&
         krc_group_is_share(krc_group_find(*groups, group)))
         rc = KRC_OK; /* it only lacks offsets */

@@ -8,7 +8,7 @@
 #include "admin/groups/store_offsets.h"
 
 /* Makes both lists of a group, or of all (NULL); the caller frees them whatever it returns.  A
- * group that a store lacks is no error. */
+ * group that a store lacks is no error.  KRC_E_INCOMPLETE as krc_group_cluster_read. */
 int krc_admin_read(krc_admin *admin, const char *group, krc_committed_list **offsets,
                    krc_group_list **groups, krc_error *error) KRC_MUST_USE;
 

@@ -7,11 +7,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "admin/groups/groups.h"
+#include "admin/groups/group_cluster.h"
 #include "admin/options.h"
 #include "base/bytes.h"
 #include "base/system.h"
 #include "base/topic_partition.h"
+#include "consumer/private.h"
 
 struct krc_replaced_lists {
     krc_committed_list *old_offsets;
@@ -225,6 +226,26 @@ const char *krc_plan_obstacle(const krc_plan *plan, const char *group)
     return found != NULL && found->member_count > 0 ? "it has active members in the target" : NULL;
 }
 
+int krc_plan_read_current(krc_admin *admin, const krc_plan *plan, krc_committed_list **offsets,
+                          krc_group_list **groups, krc_error *error)
+{
+    int rc = krc_admin_read(admin, krc_plan_only_group(plan), offsets, groups, error);
+    if (rc != KRC_E_INCOMPLETE || !krc_admin_has_cluster(admin))
+        return rc;
+    krc_committed_list *unlisted = krc_committed_list_new();
+    rc = unlisted == NULL ? krc_fail_nomem(error, sizeof *unlisted) : KRC_OK;
+    for (const struct krc_planned *p = plan->list; rc >= 0 && p < plan->list + plan->count; p++) {
+        struct krc_committed row = krc_committed_of(p->change.group, p->change.topic, 0, -1);
+        if (krc_group_find(*groups, row.group) == NULL)
+            rc = krc_committed_add(unlisted, &row, error);
+    }
+    if (rc >= 0)
+        rc = krc_groups_read_listed(krc_admin_source(admin)->client, unlisted, *offsets, *groups,
+                                    error);
+    krc_committed_list_free(unlisted);
+    return rc;
+}
+
 int krc_plan_read_groups(krc_admin *admin, krc_plan *plan, krc_error *error)
 {
     krc_committed_list *offsets;
@@ -237,7 +258,7 @@ int krc_plan_read_groups(krc_admin *admin, krc_plan *plan, krc_error *error)
     krc_plan_set_groups(plan, krc_committed_list_new(), krc_group_list_new());
     if (plan->old_offsets == NULL || plan->groups == NULL)
         return krc_fail_nomem(error, sizeof *plan->old_offsets);
-    int rc = krc_admin_read(admin, krc_plan_only_group(plan), &offsets, &groups, error);
+    int rc = krc_plan_read_current(admin, plan, &offsets, &groups, error);
     if (rc >= 0)
         rc = take_groups(plan, offsets, groups, error);
     else if (rc == KRC_E_NOT_FOUND)

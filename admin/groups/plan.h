@@ -90,4 +90,8 @@ const char *krc_plan_obstacle(const krc_plan *plan, const char *group);
 /* The group of all changes; NULL: there are several.  The plan is not empty. */
 const char *krc_plan_only_group(const krc_plan *plan);
 
+/* As krc_admin_read, for at least the plan's groups, also if the cluster cannot list all. */
+int krc_plan_read_current(krc_admin *admin, const krc_plan *plan, krc_committed_list **offsets,
+                          krc_group_list **groups, krc_error *error) KRC_MUST_USE;
+
 #endif

@@ -39,7 +39,7 @@ static int prepare_reset(krc_admin *admin, krc_plan *plan, struct krc_committed_
     how->before = plan->old_offsets;
     if (admin->store != NULL)
         return KRC_OK;
-    int rc = krc_admin_read(admin, krc_plan_only_group(plan), &now, &groups, error);
+    int rc = krc_plan_read_current(admin, plan, &now, &groups, error);
     if (rc >= 0 || rc == KRC_E_NOT_FOUND)
         rc = check_unmoved(plan, now, groups, error);
     krc_committed_list_free(now);

@@ -131,10 +131,10 @@
       "A backup has no restore point, or no run has confirmed its newest one within --max-age.", \
       "Check that krc backup is still started, and that it ends.") \
     X(GROUPS_MISSING, "groups-missing", INCOMPLETE, \
-      "The offsets of a group were not saved, restored or moved, or the brokers may have hidden " \
-      "groups.", \
+      "The offsets of a group were not saved, restored or moved, or the brokers may have left " \
+      "groups out of their list: for lack of a right, or because a coordinator is down.", \
       "Grant Describe on the cluster and the groups, and Read to commit. Stop the group's " \
-      "members in the target. Then run the command again.") \
+      "members in the target. Run the command again when all brokers are up.") \
     X(SETTINGS_MISSING, "settings-missing", INCOMPLETE, \
       "The settings of a topic were not saved, or the target did not accept them.", \
       "Grant DescribeConfigs in the source and AlterConfigs in the target, or set them by hand.") \

@@ -9,7 +9,7 @@
 #include <stdio.h>
 
 #include "archive/storage.h"
-#include "admin/topics.h"
+#include "admin/handle.h"
 #include "backup/verify/archive.h"
 #include "backup/verify/logs.h"
 #include "base/json_string.h"

@@ -155,7 +155,7 @@ int offsets_groups(const struct offsets_options *options)
     krc_error error;
     int rc = offsets_open(options, &admin, &error);
     if (rc == KRC_OK)
-        rc = offsets_load_known(options, admin, &l.rows, &error);
+        rc = offsets_load_to_show(options, admin, &l.rows, &error);
     if (rc == KRC_E_UNSUPPORTED && admin != NULL && options->group != NULL) /* a share group */
         rc = krc_admin_describe_groups(admin, options->group, NULL, &l.rows.groups, &error);
     if (rc == KRC_OK) {

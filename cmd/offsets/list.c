@@ -358,7 +358,7 @@ static int list(const struct offsets_options *options, unsigned where)
     if (rc == KRC_OK)
         rc = options->file != NULL
                  ? offsets_read(options, admin, options->file, "measure", &rows.list, &error)
-                 : offsets_load_known(options, admin, &rows, &error);
+                 : offsets_load_to_show(options, admin, &rows, &error);
     if (rc == KRC_OK)
         rc = offsets_add_owned(options, &rows, &error);
     if (rc == KRC_OK) {

@@ -59,7 +59,7 @@ int offsets_export(const struct offsets_options *options)
     bool failed = false;
     int rc = offsets_open(options, &admin, &error);
     if (rc == KRC_OK)
-        rc = offsets_load_known(options, admin, &rows, &error);
+        rc = offsets_load_to_show(options, admin, &rows, &error);
     if (rc == KRC_OK && offsets_have_log(options))
         rc = offsets_mark(admin, rows.list, &error);
     if (rc == KRC_OK) {

@@ -85,6 +85,10 @@ int offsets_load(const struct offsets_options *options, krc_admin *admin, const 
 int offsets_fetch(krc_admin *admin, const char *store, const char *group, struct offsets_rows *rows,
                   krc_error *error) KRC_MUST_USE;
 
+/* offsets_load_known, with a note if the user's rights may hide groups. */
+int offsets_load_to_show(const struct offsets_options *options, krc_admin *admin,
+                         struct offsets_rows *rows, krc_error *error) KRC_MUST_USE;
+
 /* offsets_load of the group that -g names, which must exist in a store, too. */
 int offsets_load_known(const struct offsets_options *options, krc_admin *admin,
                        struct offsets_rows *rows, krc_error *error) KRC_MUST_USE;

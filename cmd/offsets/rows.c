@@ -49,7 +49,12 @@ static void name_nearest(krc_admin *admin, const char *group, krc_error *error)
 static int fetch(krc_admin *admin, const char *group, struct offsets_rows *rows, krc_error *error)
 {
     *rows = (struct offsets_rows){0};
-    int rc = krc_admin_fetch_offsets(admin, group, NULL, &rows->all, &rows->groups, error);
+    krc_options *settings = krc_options_new();
+    int rc = settings == NULL ? cmd_error(error, KRC_E_NOMEM, "out of memory")
+                              : krc_options_set(settings, "partial", "true", error);
+    if (rc >= 0)
+        rc = krc_admin_fetch_offsets(admin, group, settings, &rows->all, &rows->groups, error);
+    krc_options_free(settings);
     offsets_report_left_out(rows->all);
     return rc;
 }
@@ -75,6 +80,15 @@ int offsets_load_known(const struct offsets_options *options, krc_admin *admin,
     if (rc == KRC_E_NOT_FOUND && options->group != NULL)
         name_nearest(admin, options->group, error);
     return rc < 0 ? rc : offsets_select(&options->source.selection, rows->all, &rows->list, error);
+}
+
+int offsets_load_to_show(const struct offsets_options *options, krc_admin *admin,
+                         struct offsets_rows *rows, krc_error *error)
+{
+    int rc = offsets_load_known(options, admin, rows, error);
+    if (rc == KRC_OK && options->group == NULL)
+        rc = krc_admin_check_hidden_groups(admin, KRC_FOUND_NOTE, error);
+    return rc < 0 ? rc : KRC_OK;
 }
 
 void offsets_free(struct offsets_rows *rows)

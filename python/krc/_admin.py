@@ -108,18 +108,19 @@ class Admin(Handle):
 
     # ---- Groups
 
-    def list_groups(self) -> list[Group]:
+    def list_groups(self, *, partial: bool = False) -> list[Group]:
         """Describes all groups that consume topics, sorted by id.  One that cannot be read is
-        listed with its `error`."""
-        return self._describe(None)
+        listed with its `error`.  If the brokers cannot list all groups now, that raises an error;
+        with `partial` it adds the finding groups-missing instead."""
+        return self._describe(None, partial)
 
     def describe_group(self, group: str) -> Group:
         """NotFoundError: there is no such group."""
         found, = self._describe(encoded(group))
         return found
 
-    def _describe(self, group: bytes | None) -> list[Group]:
-        self._call(lib.krc_admin_describe_groups, group, None,
+    def _describe(self, group: bytes | None, partial: bool = False) -> list[Group]:
+        self._call(lib.krc_admin_describe_groups, group, Options(partial=partial),
                    groups := Object(lib.krc_group_list_free))
         return list(groups_of(groups).values())
 
@@ -130,9 +131,10 @@ class Admin(Handle):
     # ---- Committed offsets
 
     def fetch_offsets(self, group: str | None = None, *, partitions: Selection | None = None,
-                      skip_unreadable: bool = False) -> Offsets:
+                      skip_unreadable: bool = False, partial: bool = False) -> Offsets:
         """The offsets of a group, or of all groups.  If one of those cannot be read, its error is
-        raised; with `skip_unreadable` it is in the result's `groups` instead.
+        raised; with `skip_unreadable` it is in the result's `groups` instead.  `partial` is as in
+        list_groups.
 
         Brokers leave out topics that you may not describe, and do not say so.  Name the topics, or
         pairs of topic and partition, that you expect in `partitions`: then such a topic raises
@@ -140,7 +142,7 @@ class Admin(Handle):
         """
         rows, groups = Object(lib.krc_committed_list_free), Object(lib.krc_group_list_free)
         self._call(lib.krc_admin_fetch_offsets, None if group is None else encoded(group),
-                   Options().select(partitions), rows, groups)
+                   Options(partial=partial).select(partitions), rows, groups)
         offsets = Offsets()._read(rows)
         offsets.groups = groups_of(groups)
         for one in offsets.groups.values():

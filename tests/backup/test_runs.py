@@ -142,7 +142,7 @@ def test_a_changelog_that_was_compacted_before_may_get_a_key_during_the_run(s):
 @pytest.mark.parametrize("is_read", [False, True])
 def test_a_purge_of_streams_costs_no_point(s, is_read):
     """If the group of the point has not read what is purged, the run takes another point."""
-    place = "group-x-repartition", 0
+    place = "g-x-repartition", 0
     s.cluster.create(place[0])
     s.cluster.configure(place[0], "retention.ms", -1)
 

@@ -18,6 +18,7 @@ from gaps import check_gaps
 from groups import check_groups
 from kerberos import check_kerberos
 from ledger.scenario import check_ledger
+from lookups import check_lookups
 from metrics import check_metrics
 from migrate import check_migrate
 from mirror import check_mirror
@@ -59,6 +60,7 @@ SCENARIOS = {
     "cluster": check_cluster,
     "elections": check_elections,
     "gaps": check_gaps,
+    "lookups": check_lookups,
     "metrics": check_metrics,
     "stalls": check_stalls,
     "refused": check_refused,

@@ -1,0 +1,20 @@
+/*
+ * Whether a list of groups is whole.  Each broker lists the groups in the partitions of
+ * __consumer_offsets that it serves.  If a partition has no leader, or is moving, no broker lists its
+ * groups, and none says so.  So krc finds out who serves each partition, before and after it lists.
+ *
+ * The brokers tell that when they are asked about a group of each partition, which need not exist.
+ * Without the right to ask, the topic's leaders and their epochs stand in.  Without either right,
+ * nothing is known to be missing.
+ */
+#ifndef KRC_ADMIN_GROUPS_COORDINATORS_H
+#define KRC_ADMIN_GROUPS_COORDINATORS_H
+
+#include "consumer/driver/client.h"
+
+/* Calls `list` until all partitions have stayed with their coordinators meanwhile.  If that does not
+ * happen within some seconds, fills `omission` with KRC_E_INCOMPLETE, and still succeeds. */
+int krc_list_at_all_coordinators(struct krc_client *client, int (*list)(void *arg), void *arg,
+                                 krc_error *omission, krc_error *error) KRC_MUST_USE;
+
+#endif
