@@ -471,7 +471,7 @@ int krc_back_up_round(const krc_config *config, const krc_replay_options *option
     if (rc >= 0)
         rc = replay_and_save(&b, &why);
     krc_recorder_free(b.points.recorder);
-    krc_losses_end(&b.losses);
+    krc_losses_end(&b.losses, config->new_losses_only);
     krc_config_free(b.for_replay);
     krc_config_free(b.for_saving);
     krc_partition_map_free(&b.named);

@@ -96,6 +96,7 @@ static void report_events(struct reading *r)
     krc_error error;
     while (krc_event_next(r->krc, &event) == 1) {
         cmd_report_event(&event);
+        cmd_explain_waiting(&r->options->source, &event);
         if (event.type == KRC_EVENT_ASSIGNED && /* it has an account, also without records */
             find_partition(r, event.topic, event.partition, &error) < 0) {
             r->failed = true;
@@ -353,6 +354,8 @@ static int assign(struct reading *r, krc_error *error)
     cmd_report_absent(source, r->krc);
     int rc = cmd_list_partitions(source, r->krc, &r->parts, &r->count, error);
     r->failed |= cmd_has_failed();
+    if (rc == KRC_OK)
+        read_explain_start(r->options);
     for (size_t i = 0; rc == KRC_OK && i < r->count; i++) {
         const struct krc_replay_partition *part = &r->parts[i];
         if (is_to_end(r))

@@ -22,6 +22,7 @@ struct read_options {
     struct cmd_format format; /* of DELIMITED and FORMAT */
     const char *delimiter, *key_delimiter;
     enum krc_json_encoding encoding;
+    bool has_start; /* a flag gives it */
     bool unbuffered;
     bool shows_offsets; /* at the end */
     bool commits, joins;
@@ -80,5 +81,8 @@ int read_flush(struct reading *r, krc_error *error) KRC_MUST_USE;
 
 /* From begin to end, with a struct read_options: an enum cmd_status. */
 int read_all(void *options);
+
+/* read_start.c */
+void read_explain_start(const struct read_options *options);
 
 #endif

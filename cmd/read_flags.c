@@ -111,7 +111,8 @@ static int check_offsets(struct read_options *options, bool is_cluster)
     if (!has_store && !has_group && options->source.from.kind == CMD_STORED)
         return cmd_usage("read: -o stored needs an offset store: name it with --store%s",
                          is_cluster ? ", or a group with -g" : "");
-    if ((has_store || has_group) && options->source.from.kind == CMD_NOT_GIVEN)
+    options->has_start = options->source.from.kind != CMD_NOT_GIVEN;
+    if ((has_store || has_group) && !options->has_start)
         options->source.from.kind = CMD_STORED;
     return options->commits ? cmd_configure(options->source.config, "commit.to.group", "true")
                             : CMD_DONE;

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "cmd/cmd.h"
 #include "cmd/common/decode_flags.h"
 #include "cmd/common/filter_flags.h"
@@ -57,7 +58,9 @@ static void on_caught_up(void *arg, bool is_caught_up)
 
 static void on_event(void *arg, const struct krc_event *event)
 {
-    cmd_report_caught_up(&((struct arguments *)arg)->source.messages, event);
+    const struct cmd_source *source = &((struct arguments *)arg)->source;
+    cmd_report_caught_up(&source->messages, event);
+    cmd_explain_waiting(source, event);
 }
 
 static void on_failure(void *arg, const krc_error *error)
@@ -332,7 +335,9 @@ static const struct cmd_flag flags[] = {
     {0, "new-history", NULL,
      "go on into TOPIC-PARTITION.h2... where the log was truncated below what was written, or the "
      "topic was recreated",
-     .set = cmd_set_true, AT(options.new_history)},
+     .set = cmd_set_true, AT(options.new_history), .abbreviation = "new-"},
+    {0, "new-losses-only", NULL, "exit with 3 for a loss only until one run has reported it",
+     .set = cmd_set_property, AT(source.config), .property = "replay.new.losses.only"},
     {0, "with-groups", NULL,
      "also save the topics' settings, all groups' offsets and restore points, for krc restore "
      "(--format segment)",
@@ -451,6 +456,13 @@ static int check_recovery(struct arguments *arguments)
                : status;
 }
 
+/* A time to come means the present end, which moves. */
+static bool is_fixed(const struct cmd_offset_spec *from)
+{
+    return from->kind == CMD_OFFSET ||
+           (from->kind == CMD_TIME && !from->is_relative && from->number <= krc_now_ms());
+}
+
 static int check(void *arg)
 {
     struct arguments *arguments = arg;
@@ -490,6 +502,7 @@ static int check(void *arg)
         return status;
     if (source->from.kind == CMD_NOT_GIVEN)
         source->from.kind = CMD_STORED;
+    source->config->is_start_fixed = is_fixed(&source->from);
     status = cmd_source_check(source, "replay");
     return status == CMD_DONE ? check_follow(arguments) : status;
 }

@@ -171,7 +171,8 @@ enum krc_level {
     X(KRC_KIND_LEFT_OUT, KRC_LEVEL_WARNING, "an archive has records that were not asked for")    \
     X(KRC_KIND_FILE_MISSING, KRC_LEVEL_ERROR, "an archive lacks a file")                         \
     X(KRC_KIND_MANIFEST_OUTDATED, KRC_LEVEL_ERROR, "an archive has files after its last commit") \
-    X(KRC_KIND_FINDING, KRC_LEVEL_WARNING, "a call of krc-admin.h warns; see Findings")
+    X(KRC_KIND_FINDING, KRC_LEVEL_WARNING, "a call of krc-admin.h warns; see Findings")          \
+    X(KRC_KIND_OTHER_START, KRC_LEVEL_WARNING, "a replay ignores a start, or rewinds a group")
 
 enum krc_kind {
 #define KRC_KIND_ENUM(name, level, text) name,
@@ -490,8 +491,7 @@ enum krc_offset_kind {
     KRC_LAST_STABLE_OFFSET, /* where read_committed ends */
     KRC_HIGH_WATERMARK,     /* the checkpointed one of a folder */
     KRC_LOG_END_OFFSET,     /* only of folders: clusters do not report it to clients */
-    KRC_OFFSET_FOR_TIME,    /* of the first record with a timestamp at or after `timestamp_ms`; if
-                               there is none, the end that is visible at the isolation level */
+    KRC_OFFSET_FOR_TIME,    /* of `timestamp_ms`, as krc_offset_for_time */
     /* of the first record with the largest timestamp (brokers: Kafka 3.0 and later) */
     KRC_MAX_TIMESTAMP_OFFSET,
     /* where the local log begins; earlier records are in tiered storage (Kafka 3.5 and later) */
@@ -529,8 +529,15 @@ struct krc_log_offsets {
 KRC_API int krc_log_offsets(krc *krc, const char *topic, int32_t partition,
                             struct krc_log_offsets *offsets, krc_error *error) KRC_MUST_USE;
 
-/* The offset of the first record with a timestamp at or after `timestamp_ms`; if there is none, the
- * end that is visible at the isolation level.  Errors as krc_log_offsets. */
+/*
+ * The offset from which the first record to be delivered is the log's first with a timestamp at or
+ * after `timestamp_ms`; if there is none, the end that is visible at the isolation level.  Markers do
+ * not count, nor aborted records with read_committed.  Errors as krc_log_offsets.
+ *
+ * Kafka's own look-up counts both, so krc reads on from its result, and keeps that if no older record
+ * follows.  The search stops at lost offsets.  Notes tell of that, of a long search, and of a missing
+ * right to read, without which the result is Kafka's.
+ */
 KRC_API int krc_offset_for_time(krc *krc, const char *topic, int32_t partition,
                                 int64_t timestamp_ms, int64_t *offset,
                                 krc_error *error) KRC_MUST_USE;
@@ -548,8 +555,8 @@ enum {
 
 /* For `until`: the first record with a timestamp at or after `ms`; if there is none, the present
  * end.  A partition of a cluster is followed until such a record arrives, or the local clock passes
- * that time; krc does not wait for a transaction that is open then.  Timestamps of aborted records
- * count, too, as in Kafka's own lookup.  `ms`: from 0. */
+ * that time; krc does not wait for a transaction that is open then.  Only records that krc would
+ * deliver count, as in krc_offset_for_time.  `ms`: from 0. */
 #define KRC_UNTIL_TIME(ms) (INT64_MIN + (int64_t)(ms))
 
 /*

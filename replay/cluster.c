@@ -7,7 +7,7 @@
 
 #include "base/clock.h"
 #include "kafka/cluster/cluster.h"
-#include "replay/job.h"
+#include "replay/starts.h"
 
 enum { QUIET_MS = 1000 }; /* following: commit after so long without data */
 enum { LAST_COMMITS_MS = 15000 };
@@ -103,6 +103,8 @@ static void begin_partitions(struct krc_replay_job *job)
         else if (is_mine(job, p->topic, p->partition))
             krc_job_begin(job, topic, p->partition, p->start, p->until, NULL);
     }
+    if (!options->join)
+        end_run(job->run, krc_explain_starts_in_cluster(job, &error), &error);
 }
 
 /* One that has ended is not begun again. */

@@ -8,6 +8,7 @@
 #include "base/bytes.h"
 #include "base/vec.h"
 #include "consumer/source/cluster_source.h"
+#include "replay/reported.h"
 
 int krc_job_open(struct krc_replay_job *job, struct krc_replay_run *run, size_t number,
                  krc_error *error)
@@ -67,6 +68,7 @@ static int conclude(struct krc_replay_job *job, struct krc_partition_writer *wri
     if (h == NULL && rc == KRC_E_IO && job->run->state == KRC_RUN_GOES_ON &&
         KRC_OPTIONAL(job->run->protocol->postpone, job, writer, error) == 1)
         return KRC_OK;
+    result.was_loss_reported = krc_losses_were_reported(job->run, &result.result);
     if (h != NULL)
         leave_health(writer, &result);
     if (h != NULL && rc == KRC_E_INTERRUPTED && writer->run->state == KRC_RUN_STOPPED &&
@@ -173,6 +175,14 @@ void krc_job_end_soon(struct krc_replay_job *job, struct krc_partition_writer *w
 
 /* ---- Beginning partitions -------------------------------------------------------------------- */
 
+static int admit_spelling(struct krc_replay_run *run, const char *topic, krc_error *error)
+{
+    pthread_mutex_lock(&run->mutex);
+    int rc = krc_spellings_admit(&run->spellings, topic, error);
+    pthread_mutex_unlock(&run->mutex);
+    return rc;
+}
+
 struct krc_partition_writer *krc_job_add(struct krc_replay_job *job,
                                          const struct krc_topic_partition *place, int64_t start,
                                          int64_t until)
@@ -181,6 +191,8 @@ struct krc_partition_writer *krc_job_add(struct krc_replay_job *job,
     struct krc_partition_writer *writer = malloc(sizeof *writer);
     int rc = writer == NULL ? krc_fail_nomem(&error, sizeof *writer)
                             : KRC_GROW(job->writers, job->count, &error);
+    if (rc >= 0)
+        rc = admit_spelling(job->run, place->topic, &error);
     if (rc < 0) {
         free(writer);
         krc_run_fail(job->run, rc, &error);

@@ -1,12 +1,28 @@
 /*
  * Turns what a replay reports into findings.  Its accounts cover all runs, so a loss of an earlier run
- * counts, too.  All functions do nothing without a list of findings.  One thread at a time calls them.
+ * counts, too.  The list of findings may be NULL.  One thread at a time calls these functions.
  */
 #ifndef KRC_REPLAY_LOSSES_H
 #define KRC_REPLAY_LOSSES_H
 
 #include "base/findings/findings.h"
+#include "base/names.h"
 #include "base/partition_map.h"
+
+/* Each result of a replay is one of these, because a public struct cannot grow. */
+struct krc_full_result {
+    struct krc_replay_result result; /* its topic is NULL if there is none */
+    int64_t filtered;
+    bool was_loss_reported; /* by an earlier run (replay/reported.h) */
+};
+
+struct krc_lossy_account {
+    char topic[KRC_TOPIC_NAME_MAX + 1];
+    int32_t partition, history;
+    int64_t from, lost, skipped;
+    bool was_reported;
+};
+struct krc_lossy_account krc_lossy_account_of(const struct krc_replay_result *result);
 
 /* Set the first; the rest begins as zero. */
 struct krc_replay_losses {
@@ -25,7 +41,8 @@ void krc_losses_add_result(struct krc_replay_losses *losses,
 /* The lost offsets of this topic do not count.  False: it has none. */
 bool krc_losses_excuse(struct krc_replay_losses *losses, const char *topic);
 
-/* Reports the losses of earlier runs, and frees the rows. */
-void krc_losses_end(struct krc_replay_losses *losses);
+/* Reports the losses of earlier runs, and frees the rows.  `new_only`: those that a run has reported
+ * are only a note. */
+void krc_losses_end(struct krc_replay_losses *losses, bool new_only);
 
 #endif

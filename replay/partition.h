@@ -40,6 +40,7 @@ struct krc_partition_writer {
     int64_t start, until;          /* as they were asked for */
     struct krc_client *client;     /* a cluster: the job's; NULL: a log folder */
     bool has_noted, cannot_note;   /* the group (replay/store_protocol.c) */
+    int64_t group_offset;          /* when the run began (replay/starts.h); 0 or -1: unknown */
     struct krc_topic_partition place;
     struct krc_tracker tracker;
     struct krc_sink sink;

@@ -50,20 +50,12 @@ static struct krc_full_result result_of(const struct krc_partition_writer *write
                        : writer->committed,
         .undecided = writer->tracker.source->ops->undecided(writer->tracker.source),
     };
-    return (struct krc_full_result){result, writer->committed_filtered};
-}
-
-/* Notes that a run reports once: enum krc_json_base64_field, and this one. */
-enum { NOTE_UNPROTECTED = 4 };
-
-static bool is_first(struct krc_replay_run *run, int note)
-{
-    return (note & ~run->notes) != 0 && (atomic_fetch_or(&run->notes, note) & note) == 0;
+    return (struct krc_full_result){result, .filtered = writer->committed_filtered};
 }
 
 static void report_base64(struct krc_partition_writer *writer, int field, const char *name)
 {
-    if (is_first(writer->run, writer->sink.encoder.base64_fields & field))
+    if (krc_run_is_first(writer->run, writer->sink.encoder.base64_fields & field))
         krc_run_event(writer->run, KRC_EVENT_NOTE, &writer->place, 0, 0,
                       "a %s is not UTF-8, so its line has \"%sBase64\" instead of \"%s\": the two "
                       "forms may be mixed, and jq and DuckDB show a missing field as null; read "
@@ -533,7 +525,8 @@ int krc_writer_begin(struct krc_partition_writer *writer, struct krc_source *sou
     KRC_TRY(goes_on);
     writer->committed = writer->history.base;
     writer->plain_from = writer->committed.to;
-    if (krc_history_unprotected(&writer->history, &start) && is_first(run, NOTE_UNPROTECTED))
+    if (krc_history_unprotected(&writer->history, &start) &&
+        krc_run_is_first(run, KRC_ONCE_UNPROTECTED))
         krc_run_report(run, krc_unprotected(&(struct krc_event){0}, &writer->place, 0));
     KRC_TRY(krc_sink_open(&writer->sink, &run->output, writer->history.number, error));
     int repairs = KRC_OPTIONAL(run->protocol->begin_repair, writer, &start, error);

@@ -12,6 +12,7 @@
 #include "output/custody.h"
 #include "replay/job.h"
 #include "replay/publish.h"
+#include "replay/reported.h"
 #include "store/filtered.h"
 
 /* ---- Threads ------------------------------------------------------------------------------- */
@@ -228,10 +229,20 @@ static int take_custody_step(struct krc_replay_run *run,
     return rc;
 }
 
+/* Before anything is written or recovered. */
+static int check_spellings(struct krc_replay_run *run, krc_error *error)
+{
+    KRC_TRY(krc_spellings_load(&run->spellings, &run->output, error));
+    for (size_t i = 0; i < run->options->partition_count; i++)
+        KRC_TRY(krc_spellings_admit(&run->spellings, run->options->partitions[i].topic, error));
+    return KRC_OK;
+}
+
 static int prepare(struct krc_replay_run *run, krc_error *error)
 {
     run->protocol = protocol_of(&run->output);
     KRC_TRY(check_partitions(run, error));
+    KRC_TRY(check_spellings(run, error));
     if (!run->options->recover)
         KRC_TRY(krc_decoder_use_store(run->decoder, run->output.db, error));
     KRC_TRY(take_custody_step(run, krc_custody_begin, error));
@@ -348,6 +359,9 @@ static int run_all(struct krc_replay_run *run, krc_error *error)
     bool stays = rc >= 0 && run->options->join; /* a member's output, for its next run */
     if (rc >= 0)
         rc = prepare_and_work(run, error);
+    if (rc >= 0)
+        krc_note_reported_losses(run);
+    krc_spellings_free(&run->spellings);
     krc_committer_free(&run->committer);
     krc_output_close(&run->output, rc < 0 && !stays);
     return rc;
@@ -391,7 +405,7 @@ static int replay(const krc_config *config, const krc_replay_options *options, k
     krc_client_close(run.client); /* before the run that its callbacks use */
     krc_places_close(&run.places);
     free(run.member_id);
-    krc_losses_end(&run.losses);
+    krc_losses_end(&run.losses, config->new_losses_only);
     pthread_mutex_destroy(&run.mutex);
     krc_config_free(copy);
     return rc;

@@ -11,7 +11,7 @@
 #include "replay/protocol.h"
 #include "replay/group/lineage.h"
 #include "output/decode/schema_saver.h"
-#include "output/output.h"
+#include "output/letter_case.h"
 
 enum krc_run_state {
     KRC_RUN_GOES_ON,
@@ -30,6 +30,7 @@ struct krc_replay_run {
     struct krc_decoder *decoder;           /* NULL: none */
     struct krc_schema_saver *schema_saver; /* NULL: none */
     struct krc_output output;
+    struct krc_topic_spellings spellings; /* under the mutex */
     const struct krc_commit_ops *protocol;
     struct krc_committer committer;
     struct krc_partition_writer *inserting; /* whose turn it is, if one sink at a time writes */
@@ -60,11 +61,19 @@ struct krc_replay_run {
     krc_error error;
 };
 
-/* A public struct cannot grow. */
-struct krc_full_result {
-    struct krc_replay_result result; /* its topic is NULL if there is none */
-    int64_t filtered;
+/* Notes that a run reports once, besides those of enum krc_json_base64_field. */
+enum krc_run_once {
+    KRC_ONCE_UNPROTECTED = 1 << 2,
+    KRC_ONCE_START_IGNORED = 1 << 3,
+    KRC_ONCE_START_PASSED = 1 << 4,
+    KRC_ONCE_GROUP_IGNORED = 1 << 5,
+    KRC_ONCE_GROUP_MOVED_BACK = 1 << 6,
 };
+
+static inline bool krc_run_is_first(struct krc_replay_run *run, int note)
+{
+    return (note & ~run->notes) != 0 && (atomic_fetch_or(&run->notes, note) & note) == 0;
+}
 
 /* Hands it to the application, if there is one, and clears it. */
 void krc_run_report_result(struct krc_replay_run *run, struct krc_full_result *full);

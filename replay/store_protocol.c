@@ -3,7 +3,7 @@
  * see; a failure of that is only reported.
  */
 #include "kafka/cluster/cluster.h"
-#include "replay/partition.h"
+#include "replay/starts.h"
 
 static int recover(struct krc_replay_run *run, krc_error *error)
 {
@@ -26,8 +26,10 @@ static void note_group(struct krc_partition_writer *writer, const struct krc_poi
         return;
     writer->has_noted = true;
     int rc = krc_writer_send_commit(writer, &entry, &error);
-    if (rc >= 0)
+    if (rc >= 0) {
+        krc_warn_if_group_moves_back(writer, point->offset);
         return;
+    }
     writer->cannot_note = true; /* a retry at each commit would take long... */
     if (rc == KRC_E_TIMEOUT || rc == KRC_E_IO)
         writer->run->group_unreachable = true; /* ...and of each partition */

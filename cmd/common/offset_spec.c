@@ -27,6 +27,7 @@ static bool parse_time(const char *text, struct cmd_offset_spec *where)
     bool is_time = (cmd_parse_number(text, &where->number) && where->number >= 0) ||
                    cmd_parse_moment(text, &where->number);
     where->kind = CMD_TIME;
+    where->is_relative = *text < '0' || *text > '9';
     if (where->number < 0) /* before 1970, as every record */
         where->number = 0;
     if (where->number > last_ms)

@@ -18,7 +18,8 @@ struct cmd_offset_spec {
         CMD_TAIL, /* the same, in records */
         CMD_TIME,
     } kind;
-    int64_t number; /* an offset, how far before the end, or a time in ms */
+    int64_t number;   /* an offset, how far before the end, or a time in ms */
+    bool is_relative; /* a time, to the present */
 };
 
 /* Parses a decimal number that is the whole text. */

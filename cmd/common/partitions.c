@@ -282,3 +282,22 @@ void cmd_report_absent(const struct cmd_source *source, const krc *handle)
     krc_findings_add_absent(cmd_findings(), handle, cmd_wants, &copy,
                             asks_for_end(&source->until) ? 0 : KRC_NO_END);
 }
+
+void cmd_explain_waiting(const struct cmd_source *source, const struct krc_event *event)
+{
+    static bool is_explained;
+    const struct cmd_offset_spec *until = &source->until;
+    char goal[40] = "the time";
+    if (event->type != KRC_EVENT_CAUGHT_UP || is_explained || !cmd_source_is_cluster(source))
+        return;
+    if (until->kind == CMD_OFFSET && event->from < until->number)
+        snprintf(goal, sizeof goal, "offset %" PRId64, until->number);
+    else if (!source->has_exit || !cmd_awaits_time(source))
+        return;
+    is_explained = true;
+    krc_tell(cmd_findings(), KRC_FOUND_NOTE, KRC_IN_PARTITION(event->topic, event->partition),
+             "%s-%" PRId32 " ends at offset %" PRId64 " for now: waiting for %s of --until%s; to "
+             "stop at the present end, use -e without --until",
+             event->topic, event->partition, event->from, goal,
+             source->has_exit ? ", which overrides -e" : "");
+}

@@ -36,4 +36,7 @@ krc_wants_fn cmd_wants;
 /* Reports selected partitions that have no folder, although the checkpoints list them. */
 void cmd_report_absent(const struct cmd_source *source, const krc *handle);
 
+/* Says once that --until keeps the command waiting, if the event shows that. */
+void cmd_explain_waiting(const struct cmd_source *source, const struct krc_event *event);
+
 #endif

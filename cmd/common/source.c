@@ -287,6 +287,7 @@ static int set_tail(void *target, const struct cmd_flag *flag, const char *typed
 static int set_until(void *target, const struct cmd_flag *flag, const char *typed, char *value)
 {
     struct cmd_offset_spec *until = &((struct cmd_source *)target)->until;
+    ((struct cmd_source *)target)->has_exit |= value == NULL;
     if (value == NULL && until->kind == CMD_NOT_GIVEN)
         until->kind = CMD_END;
     (void)flag;

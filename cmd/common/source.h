@@ -21,6 +21,7 @@ struct cmd_source {
     bool has_servers;     /* -b is given */
     bool has_registry;    /* --registry is given */
     bool has_file;        /* a properties file was loaded */
+    bool has_exit;        /* -e is given */
     bool follows;         /* a cluster, past its present end */
     bool any_topic;       /* -t may be absent */
     bool may_be_empty;    /* accept a cluster without topics */

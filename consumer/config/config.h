@@ -77,6 +77,7 @@ struct krc_config {
     char *group_id;                /* "": none */
     char *store_file;              /* "": none */
     int64_t moved_cluster;         /* offset.store.moved.cluster: 0 or 1 */
+    int64_t new_losses_only;       /* replay.new.losses.only: 0 or 1 */
     int64_t read_uncommitted;      /* isolation.level */
     int64_t reset_policy;          /* auto.offset.reset: enum krc_reset_policy */
     int64_t reset_duration_ms;
@@ -160,8 +161,9 @@ struct krc_config {
         bool (*selects)(const void *selection, const char *topic,
                         int32_t partition); /* NULL: all */
         const void *selection;
-    } archived;             /* the only partitions that krc_open needs of an archive */
-    krc_stats *stats;       /* NULL: none */
+    } archived;          /* the only partitions that krc_open needs of an archive */
+    bool is_start_fixed; /* a replay gets the same start in each run, unlike with "an hour ago" */
+    krc_stats *stats;    /* NULL: none */
     krc_findings *findings; /* the same */
     char ignored[480];      /* a note that names the properties without effect; "": none */
     char *exposed;          /* a properties file with secrets that others can read; NULL: none */
@@ -193,6 +195,9 @@ bool krc_config_next_secret(const krc_config *config, size_t *i, const char **na
 
 /* The first property with this prefix that was set; NULL: none. */
 const char *krc_config_given(const krc_config *config, const char *prefix);
+
+/* Whether the value of this property, which exists, comes from a properties file. */
+bool krc_config_is_from_file(const krc_config *config, const char *name);
 
 /* Reads a text file, and appends a NUL.  UTF-16 is converted to UTF-8. */
 int krc_read_text(const char *path, struct krc_buffer *text, krc_error *error) KRC_MUST_USE;

@@ -100,6 +100,8 @@ enum {
     P_TEXT("client.rack", "text", "", client_rack, P_WIRE_TEXT, \
         "rack of this client, as in the brokers' broker.rack; brokers with a replica selector " \
         "then let it fetch from replicas in the same rack"), \
+    P_FLAG("replay.new.losses.only", "false", new_losses_only, \
+        "true: a loss makes a replay incomplete only until one run has reported it"), \
     P_FLAG("columns.portable", "false", portable_columns, \
         "true: Parquet and Arrow have only types and encodings that all engines read, and JSON " \
         "that has a schema gets columns (--portable)"), \

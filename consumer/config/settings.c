@@ -162,6 +162,11 @@ const char *krc_config_given(const krc_config *config, const char *prefix)
     return NULL;
 }
 
+bool krc_config_is_from_file(const krc_config *config, const char *name)
+{
+    return config->settings[krc_property_find(name)].by == KRC_BY_FILE;
+}
+
 /* Does not change the text of "log.dirs", where a comma separates paths. */
 static int add_log_dir(krc_config *config, const char *path, krc_error *error)
 {
@@ -290,6 +295,7 @@ krc_config *krc_config_copy(const krc_config *config)
     copy->durable = config->durable;
     copy->backup = config->backup;
     copy->archived = config->archived;
+    copy->is_start_fixed = config->is_start_fixed;
     copy->stats = config->stats;
     copy->findings = config->findings;
     krc_config_share_tokens(copy, config);

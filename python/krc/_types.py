@@ -101,6 +101,7 @@ class Kind(enum.Enum):
     FILE_MISSING = 24
     MANIFEST_OUTDATED = 25
     FINDING = 26
+    OTHER_START = 27
 
 
 @dataclass(frozen=True)

@@ -6,6 +6,7 @@
 #include "replay/job.h"
 #include "replay/journal/rewrite.h"
 #include "replay/journal/writer.h"
+#include "replay/starts.h"
 
 enum { GROUP_COMMITS_APART_MS = 500, GROUP_RETRY_MS = 5000 };
 
@@ -47,6 +48,7 @@ static int commit_to_group(struct krc_replay_job *job, struct krc_commit_entry *
         entries[commit.count++] = (struct krc_commit_entry){
             topic, w->place.partition, w->confirmed.offset, .epoch = w->confirmed.epoch};
         w->noted_offset = w->confirmed.offset;
+        krc_warn_if_group_moves_back(w, w->noted_offset);
     }
     qsort(entries, commit.count, sizeof *entries, compare_topics);
     return commit.count > 0 ? krc_client_commit(job->client, &commit, error) : KRC_OK;

@@ -35,7 +35,7 @@ same 'continued' '0 11 8 0 0 3 0 0 0' "$(account w 0)"
 # ---- a later run of a replay says why its status is 3
 run 3 replay -b "$b" -t t --to "$dir/lost" -q
 same 'the first run' 0 "$(grep -c 'earlier runs' "$dir/err")"
-expect 3 '' 'krc: t-0: earlier runs counted 2 offsets as lost and 0 as skipped; only a replay into a new output counts them anew' \
+expect 3 '' 'krc: t-0: earlier runs counted 2 offsets as lost and 0 as skipped; only a replay into a new output counts them anew, and with --new-losses-only they fail no further run' \
     replay -b "$b" -t t --to "$dir/lost" -q
 
 # ---- an empty tail: the position stays, and what came before is committed

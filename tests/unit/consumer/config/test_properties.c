@@ -67,6 +67,7 @@ START_TEST(all_properties)
         {"client.dns.lookup", "use_all_dns_ips"},
         {"client.id", "krc"},
         {"client.rack", ""},
+        {"replay.new.losses.only", "false"},
         {"columns.portable", "false"},
         {"columns.read.ahead", "true"},
         {"commit.async.queue", "false"},

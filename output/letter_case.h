@@ -1,0 +1,25 @@
+/*
+ * Kafka tells the topics "Orders" and "orders" apart, but many disks do not.  There they would share
+ * their files, so an output admits only the first of them.
+ */
+#ifndef KRC_OUTPUT_LETTER_CASE_H
+#define KRC_OUTPUT_LETTER_CASE_H
+
+#include "output/output.h"
+
+/* All zero: it admits all topics. */
+struct krc_topic_spellings {
+    const char *location; /* NULL: its names keep their case */
+    void *tree;           /* of names, compared without case */
+};
+
+/* Examines the disk, and learns the topics that the output has.  Free it also after a failure. */
+int krc_spellings_load(struct krc_topic_spellings *spellings, const struct krc_output *out,
+                       krc_error *error) KRC_MUST_USE;
+void krc_spellings_free(struct krc_topic_spellings *spellings);
+
+/* KRC_E_MISMATCH: its files would be those of another topic.  One thread at a time calls this. */
+int krc_spellings_admit(struct krc_topic_spellings *spellings, const char *topic,
+                        krc_error *error) KRC_MUST_USE;
+
+#endif

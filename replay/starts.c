@@ -1,0 +1,156 @@
+/*
+ * The command of a first run must be quiet when it is repeated.  Its start may then be any later
+ * offset, as with "an hour ago", and the log may start later than the output.
+ */
+#include "replay/starts.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+
+enum { START_QUERIES_MS = 5000 };
+
+KRC_PRINTF(4, 5)
+static void tell_of_start(const struct krc_partition_writer *w, enum krc_run_once once,
+                          enum krc_kind kind, const char *format, ...)
+{
+    char text[440];
+    va_list args;
+    if (!krc_run_is_first(w->run, once))
+        return;
+    va_start(args, format);
+    vsnprintf(text, sizeof text, format, args);
+    va_end(args);
+    struct krc_event note = krc_note_event(kind, w->place.topic, text);
+    note.partition = w->place.partition;
+    krc_run_report(w->run, &note);
+}
+
+/* ---- The start that was given ---------------------------------------------------------------- */
+
+static bool may_ignore_start(const struct krc_partition_writer *w)
+{
+    int64_t start = w->start == KRC_EARLIEST ? 0 : w->start, from = w->committed.from;
+    if (!w->tracker.stored.found || w->history.number != 1 || krc_is_backup(w->run->config))
+        return false;
+    return start >= 0 && (start < from || (start > from && w->run->config->is_start_fixed));
+}
+
+static void explain_ignored_start(const struct krc_partition_writer *w, int64_t log_start)
+{
+    long long asked = krc_greatest(w->start, log_start);
+    long long from = w->committed.from, next = w->tracker.stored.offset;
+    if (asked < from)
+        tell_of_start(w, KRC_ONCE_START_IGNORED, KRC_KIND_OTHER_START,
+                      "the start (-o, --from-beginning) is ignored in each partition that the "
+                      "output has: this one began at offset %lld and continues at %lld, so it "
+                      "lacks offsets %lld to %lld; to get them, replay into a new output",
+                      from, next, asked, from - 1);
+    else if (w->start > log_start && asked != next)
+        tell_of_start(w, asked > next ? KRC_ONCE_START_IGNORED : KRC_ONCE_START_PASSED,
+                      asked > next ? KRC_KIND_OTHER_START : KRC_KIND_OTHER,
+                      "the start (-o) is ignored in each partition that the output has: this one "
+                      "began at offset %lld and continues at %lld; to start at %lld, replay into a "
+                      "new output",
+                      from, next, asked);
+}
+
+void krc_explain_start_in_files(const struct krc_partition_writer *w)
+{
+    struct krc_log_offsets log;
+    w->tracker.source->ops->log_offsets(w->tracker.source, &log);
+    if (may_ignore_start(w))
+        explain_ignored_start(w, log.log_start_offset);
+}
+
+/* ---- The group ------------------------------------------------------------------------------- */
+
+static bool may_ignore_group(const struct krc_partition_writer *w)
+{
+    return *w->run->config->group_id != '\0' && w->start == KRC_STORED &&
+           !w->tracker.stored.found && !krc_is_backup(w->run->config);
+}
+
+static void explain_ignored_group(const struct krc_partition_writer *w, int64_t log_start)
+{
+    if (w->group_offset > log_start)
+        tell_of_start(w, KRC_ONCE_GROUP_IGNORED, KRC_KIND_OTHER,
+                      "group %.150s is at offset %lld, but a replay keeps its own offsets, so it "
+                      "starts %s; to start at the group's offsets, add --join and use a new output",
+                      w->run->config->group_id, (long long)w->group_offset,
+                      krc_config_skips_existing(w->run->config) ? "by auto.offset.reset"
+                                                                : "at the earliest offset");
+}
+
+void krc_warn_if_group_moves_back(const struct krc_partition_writer *w, int64_t offset)
+{
+    if (offset < w->group_offset)
+        tell_of_start(w, KRC_ONCE_GROUP_MOVED_BACK, KRC_KIND_OTHER_START,
+                      "--commit moves group %.150s back from offset %lld to %lld, and does so "
+                      "wherever the output is behind the group; if an application uses that group, "
+                      "give the replay one of its own",
+                      w->run->config->group_id, (long long)w->group_offset, (long long)offset);
+}
+
+/* ---- Asking a cluster ------------------------------------------------------------------------ */
+
+struct start_queries {
+    struct krc_partition_query log_start, committed;
+};
+
+static void ask_about_start(const struct krc_partition_writer *w, struct start_queries *q)
+{
+    const krc_config *config = w->run->config;
+    struct krc_queries *queries = &w->client->cluster.queries;
+    q->log_start = q->committed = (struct krc_partition_query){
+        KRC_QUERY_OFFSET, w->policy.topic, w->place.partition, .timestamp = KRC_TIMESTAMP_EARLIEST};
+    q->committed.type = KRC_QUERY_COMMITTED;
+    if (may_ignore_start(w) || may_ignore_group(w))
+        krc_query_ask(queries, &q->log_start);
+    if (may_ignore_group(w) || (config->group_commit && *config->group_id != '\0'))
+        krc_query_ask(queries, &q->committed);
+}
+
+/* -1: it was not asked, has failed, or is late. */
+static int64_t await_start_query(struct krc_replay_job *job, struct krc_partition_query *q,
+                                 int64_t deadline_ms)
+{
+    while ((q->state == KRC_QUERY_OPEN || q->state == KRC_QUERY_SENT) &&
+           krc_loop_now_ms() < deadline_ms && !krc_run_is_stopped(job->run))
+        krc_loop_wait(job->client->loop, krc_client_look_ms(job->client, deadline_ms));
+    int64_t offset = q->state == KRC_QUERY_DONE && q->rc >= 0 ? q->offset : -1;
+    krc_query_drop(q);
+    return offset;
+}
+
+static bool needs_start_queries(const struct krc_replay_job *job)
+{
+    for (size_t i = 0; i < job->count; i++)
+        if (may_ignore_start(job->writers[i]) || *job->run->config->group_id != '\0')
+            return true;
+    return false;
+}
+
+int krc_explain_starts_in_cluster(struct krc_replay_job *job, krc_error *error)
+{
+    int64_t deadline_ms =
+        krc_loop_now_ms() + krc_least(START_QUERIES_MS, job->run->config->api_timeout_ms / 4);
+    if (!needs_start_queries(job))
+        return KRC_OK;
+    struct start_queries *queries = calloc(job->count, sizeof *queries);
+    if (queries == NULL)
+        return krc_fail_nomem(error, job->count * sizeof *queries);
+    for (size_t i = 0; i < job->count; i++)
+        if (job->writers[i]->rewrite == NULL)
+            ask_about_start(job->writers[i], &queries[i]);
+    for (size_t i = 0; i < job->count; i++) {
+        struct krc_partition_writer *w = job->writers[i];
+        int64_t log_start = await_start_query(job, &queries[i].log_start, deadline_ms);
+        w->group_offset = await_start_query(job, &queries[i].committed, deadline_ms);
+        if (log_start >= 0 && may_ignore_start(w))
+            explain_ignored_start(w, log_start);
+        else if (log_start >= 0)
+            explain_ignored_group(w, log_start);
+    }
+    free(queries);
+    return KRC_OK;
+}
