@@ -130,6 +130,21 @@ version3() {
     same "$release, its report" 1 "$(grep -c 'an earlier run has committed it' "$dir/out")"
 }
 
+# Its compressed segments, and its records of runs and repairs.
+backups() {
+    for name in compressed repaired; do
+        for state in 'as it was' continued; do
+            run 0 verify -d "$data/$name"
+            run 0 status "$data/$name"
+            tell "begin classic $NO_OFFSETS"
+            restored 0 -d "$data/$name"
+            same_as_restored "$release, $name, $state"
+            tell "begin classic $SAVED_OFFSETS"
+            run 0 backup -b "$address" -t t --to "$data/$name"
+        done
+    done
+}
+
 echo "$REPLAYS" >"$dir/replays"
 while read -r name flags; do
     uninterrupted "$name" $FOLDER $flags
@@ -161,6 +176,7 @@ for archive in tests/data/releases/*.tar.gz; do
 
     ! has "$release" version3 || version3
     ! has "$release" finished || finished
+    ! has "$release" backup || backups
 
     # looking at a store does not upgrade it; each command that writes does, once
     store="--store $data/copy.db -g billing"

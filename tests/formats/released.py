@@ -6,7 +6,7 @@ import tempfile
 from pathlib import Path
 
 from logs import krc
-from topics import Registry, Topic, finer_times, orders_with_choices, payments
+from topics import Registry, Topic, finer_times, payments
 
 RELEASES = Path("tests/data/releases")
 
@@ -29,16 +29,14 @@ def main(commit):
                 tar.add(topic.work / name, name, filter=anonymous)
 
 
-def before_changes(commit):
-    with tarfile.open(RELEASES / f"{commit}-changes.tar.xz", "w:xz") as tar:
-        for make in finer_times, orders_with_choices:
-            with tempfile.TemporaryDirectory() as folder, Registry() as registry:
-                topic = Topic(Path(folder), registry)
-                topic.subject = "unlisted"
-                topic.write(make(topic)[:1]).replay("--portable")
-                tar.add(topic.out, make.__name__, filter=anonymous)
+def with_a_variant(commit):
+    with tempfile.TemporaryDirectory() as folder, Registry() as registry:
+        topic = Topic(Path(folder), registry)
+        topic.write(finer_times(topic)).replay("--portable")
+        with tarfile.open(RELEASES / f"{commit}-variants.tar.xz", "w:xz") as tar:
+            tar.add(topic.out, "variants", filter=anonymous)
 
 
 if __name__ == "__main__":
     main(sys.argv[1])
-    before_changes(sys.argv[1])
+    with_a_variant(sys.argv[1])

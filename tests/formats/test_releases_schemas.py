@@ -57,3 +57,11 @@ def test_an_archive_keeps_the_columns_of_its_schema_file(begun):
     said = begun.write(orders_with_choices(begun)).replay("--portable", to="orders_with_choices")
     assert "get no columns: card, cash;" in said
     assert joined(begun, "orders_with_choices", "value.state") == ['"paid"', '"open"']
+
+
+@pytest.mark.parametrize("path", sorted(RELEASES.glob("*-variants.tar.xz")), ids=lambda p: p.name)
+def test_stored_variants_get_later_values(topic, path):
+    shutil.unpack_archive(path, topic.work)
+    assert topic.write(finer_times(topic) * 2).replay("-q", "--portable", to="variants") == ""
+    rows = joined(topic, "variants", "value.at, value.at__int64_timestamp_us")
+    assert rows == [(1000, None), (1000, None), (None, 10**6)] * 2

@@ -56,7 +56,7 @@ def play(proxy, requests, prefix):
     proxy.answer = lambda r: translate(r) if "upload" in r.path else proxy.forward(r)
 
 
-def record(*runs):
+def record(*runs, verb="replay"):
     requests = []
 
     def keep(request):
@@ -83,7 +83,7 @@ def record(*runs):
     ):
         proxy.answer = keep
         for flags in runs:
-            command = ["prune"] if "--before" in flags else ["replay", "--to"]
+            command = ["prune"] if "--before" in flags else [verb, "--to"]
             krc(*command, f"s3:/{ROOT}", "-X", "s3.connections=1", *flags)
     return requests
 
@@ -97,7 +97,11 @@ def record_backup():
         helper("create", "saved", 2, "segment.ms=123456")
         helper("send", "saved", 0, 0, 50, 10)
         helper("commit", "readers", "saved", 0, 23)
-        return record(["-b", broker.bootstrap, "-t", "saved", "--format=segment", "--with-groups"])
+        flags = ["-b", broker.bootstrap, "-t", "saved"]
+        return {
+            "backup": record([*flags, "--format=segment", "--with-groups"]),
+            "compressed": record(flags, verb="backup"),
+        }
 
 
 def record_schemas():
@@ -111,7 +115,7 @@ def record_schemas():
 
 
 def main(commit):
-    archives = {"backup": record_backup(), **record_schemas()}
+    archives = {**record_backup(), **record_schemas()}
     segments = [*SOURCE, "--format=segment"]
     prune = ["--before", "@2100-01-01", "--execute"]
     archives["pruned"] = record([*segments, "--until", 100], prune, [*segments, "--until", 150])

@@ -107,7 +107,8 @@ def test_restore(cluster, minio, proxy, release):
 
 
 def test_a_point(cluster, prefix, proxy, of_format_2):
-    play(proxy, of_format_2["backup"], prefix)
+    play(proxy, of_format_2.get("compressed", of_format_2["backup"]), prefix)
+    krc("verify", "-d", prefix)
     assert krc("points", prefix, "-J").stdout.count(b"\n") == 1
     topic, servers = f"point-{prefix.key.split('/')[0]}", ["-b", cluster.bootstrap]
     flags = "--map-topic", f"saved={topic}", "--point", "latest", "--execute"

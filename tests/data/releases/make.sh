@@ -83,6 +83,15 @@ if has "$commit" version3; then
         --report "$dir/data/report" --execute >/dev/null
 fi
 
+if has "$commit" backup; then
+    tell "begin classic $SAVED_OFFSETS"
+    for name in compressed repaired; do
+        "$krc" backup -q -b "$address" -t t --to "$dir/data/$name"
+    done
+    find "$dir/data/repaired" -path '*t-0/*.log*' | sort | head -n 1 | xargs rm
+    "$krc" repair -q "$dir/data/repaired" -b "$address" --execute
+fi
+
 find "$dir/data" -name '*-shm' -delete
 tar -C "$dir/data" --sort=name --owner=0 --group=0 --numeric-owner --mtime=@0 -c . |
     gzip -9n >"tests/data/releases/$commit.tar.gz"
