@@ -57,11 +57,18 @@ static bool plan_field(struct destination record, struct krc_column *const *colu
     struct krc_field_match variant = {0};
     if (holding != KRC_HOLDS_ALL)
         variant = krc_find_variant(record.type, own.index, field);
-    if (variant.member != NULL && holding == KRC_HOLDS_NONE)
+    struct krc_column *copy = NULL;
+    if (variant.member != NULL && holding == KRC_HOLDS_NONE) {
+        copy = krc_gets_copies(own.member, field) ? columns[own.index] : NULL;
         own = variant;
+    }
     if (!plan_member((struct destination){record.arena, own.member, columns[own.index]}, field,
                      route))
         return false;
+    if ((route->copy = copy) != NULL) {
+        route->plain = KRC_VALUE_INVALID;
+        route->copy_scale = (uint8_t)krc_timestamp_scale(field);
+    }
     if (variant.member == NULL || holding == KRC_HOLDS_NONE)
         return true;
     return (route->detour = krc_arena_take(record.arena, sizeof *route->detour)) != NULL &&

@@ -23,11 +23,13 @@ struct krc_route {
     struct krc_route *members;          /* as in the writer's type */
     const struct krc_json_shape *shape; /* stands in for a schema that leaves it open; or NULL */
     struct krc_detour *detour;          /* for values that do not fit; or NULL */
+    struct krc_column *copy;            /* of a variant: see krc_gets_copies; or NULL */
     uint32_t count;
     uint8_t kind;
-    bool enters_union; /* the slot is that of the column's parent */
-    uint8_t plain;     /* the enum krc_value_type that needs no conversion; INVALID: none */
-    bool is_duration;  /* its times may be beyond a day, as MySQL's are */
+    bool enters_union;  /* the slot is that of the column's parent */
+    uint8_t plain;      /* the enum krc_value_type that needs no conversion; INVALID: none */
+    bool is_duration;   /* its times may be beyond a day, as MySQL's are */
+    uint8_t copy_scale; /* of its timestamps */
 };
 
 /* The route to a variant.  While it is taken, it has changed places with the usual one. */

@@ -108,12 +108,17 @@ static struct int128 times_ten(struct int128 n)
     return (struct int128){n.high * 10 + carry, n.low * 10};
 }
 
+static struct int128 negated(struct int128 n)
+{
+    return (struct int128){~n.high + (n.low == 0), -n.low};
+}
+
 /* Whether a number is between -10^digits and 10^digits. */
 static bool has_digits(struct int128 n, int digits)
 {
     struct int128 limit = {0, 1};
     if (n.high > INT64_MAX)
-        n = (struct int128){~n.high + (n.low == 0), -n.low};
+        n = negated(n);
     for (; digits >= 0; digits--, limit = times_ten(limit))
         if (n.high < limit.high || (n.high == limit.high && n.low < limit.low))
             return true;
@@ -220,4 +225,50 @@ enum krc_fit krc_put_scalar(struct krc_column *leaf, size_t slot, const struct k
     else
         return KRC_UNFIT;
     return KRC_FITS;
+}
+
+/* ---- Copies ---------------------------------------------------------------------------------- */
+
+/* False: there is a remainder. */
+static bool divide_by_ten(struct int128 *n)
+{
+    bool is_negative = n->high > INT64_MAX;
+    struct int128 m = is_negative ? negated(*n) : *n;
+    uint64_t middle = m.high % 10 << 32 | m.low >> 32;
+    uint64_t low = middle % 10 << 32 | (m.low & UINT32_MAX);
+    m = (struct int128){m.high / 10, middle / 10 << 32 | low / 10};
+    *n = is_negative ? negated(m) : m;
+    return low % 10 == 0;
+}
+
+static bool drop_zeros(struct krc_value *decimal, int scale, uint8_t out[WIDE])
+{
+    struct int128 n;
+    if (!parse_int128(decimal->bytes, &n))
+        return false;
+    for (; decimal->scale > scale; decimal->scale--)
+        if (!divide_by_ten(&n))
+            return false;
+    krc_put_be64(out, n.high);
+    krc_put_be64(out + 8, n.low);
+    decimal->bytes = (struct krc_bytes){out, WIDE};
+    return true;
+}
+
+void krc_put_copy(struct krc_column *leaf, size_t slot, struct krc_value value, int scale)
+{
+    uint8_t wide[WIDE];
+    enum krc_type_kind kind = leaf->type.kind;
+    if (leaf->slots > slot)
+        krc_column_truncate(leaf, slot);
+    if (scale > 0 && (value.type == KRC_VALUE_INTEGER || value.type == KRC_VALUE_TIMESTAMP ||
+                      value.type == KRC_VALUE_LOCAL_TIMESTAMP)) {
+        value.scale = scale;
+        value.type = kind == KRC_TYPE_TIMESTAMP         ? KRC_VALUE_TIMESTAMP
+                     : kind == KRC_TYPE_LOCAL_TIMESTAMP ? KRC_VALUE_LOCAL_TIMESTAMP
+                                                        : KRC_VALUE_INTEGER;
+    } else if (value.type != KRC_VALUE_DECIMAL || !drop_zeros(&value, leaf->type.scale, wide)) {
+        return;
+    }
+    (void)krc_put_scalar(leaf, slot, &value);
 }

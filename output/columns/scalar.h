@@ -39,4 +39,8 @@ static inline bool krc_is_utf8_text(struct krc_bytes text)
     return (bits & UINT64_C(0x8080808080808080)) == 0 || krc_utf8_prefix(text) == text.len;
 }
 
+/* For a decimal with a larger scale than the column's, or a timestamp of another type that has `scale`.
+ * The slot stays null unless it holds the value exactly. */
+void krc_put_copy(struct krc_column *leaf, size_t slot, struct krc_value value, int scale);
+
 #endif

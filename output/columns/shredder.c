@@ -271,6 +271,8 @@ static int put_routed(struct krc_shredder *s, size_t slot, const struct krc_valu
         krc_column_truncate(c, slot); /* of JSON's members with one name, the last counts */
         s->is_truncated = true;
     }
+    if (route->copy != NULL)
+        krc_put_copy(route->copy, slot, *value, route->copy_scale);
     if (value->type == KRC_VALUE_NULL)
         return KRC_OK;
     if (route->kind <= KRC_ROUTE_UNFIT && value->type != KRC_VALUE_INVALID)

@@ -79,6 +79,27 @@ enum krc_holding krc_holding(const struct krc_type *column, const struct krc_typ
     }
 }
 
+int krc_timestamp_scale(const struct krc_type *type)
+{
+    static const char *const units[] = {"timestamp_ms", "timestamp_us", "timestamp_ns"};
+    if (type->kind == KRC_TYPE_TIMESTAMP || type->kind == KRC_TYPE_LOCAL_TIMESTAMP)
+        return type->scale;
+    for (int i = 0; i < 3 && type->kind == KRC_TYPE_INT64 && type->unit != NULL; i++)
+        if (strcmp(type->unit, units[i]) == 0)
+            return 3 * (i + 1);
+    return 0;
+}
+
+bool krc_gets_copies(const struct krc_type *column, const struct krc_type *from)
+{
+    if (!from->is_of_connect || from->is_branch)
+        return false;
+    if (column->kind == KRC_TYPE_DECIMAL)
+        return from->kind == KRC_TYPE_DECIMAL;
+    return krc_timestamp_scale(column) > 0 &&
+           krc_timestamp_scale(column) == krc_timestamp_scale(from);
+}
+
 struct krc_type_label krc_label_of(const struct krc_type *type)
 {
     static const char *const units[] = {[3] = "ms", [6] = "us", [9] = "ns"};

@@ -4,6 +4,7 @@ import json
 import random
 import resource
 import sqlite3
+from base64 import b64encode
 from datetime import UTC, datetime
 from decimal import Decimal
 
@@ -11,7 +12,8 @@ import pyarrow.parquet
 import pytest
 from judges import parquet_files, query, streamed, suggested
 from logs import KRC, Record, contents, write_log
-from topics import CARD, array, decimal_type, enveloped, field, finer_times, logical, record
+from topics import (CARD, array, decimal_type, enveloped, field, finer_times, logical, of_debezium,
+                    record)
 
 CONNECT = "org.apache.kafka.connect.data."
 INT32, INT64, TEXT = ({"type": type} for type in ("int32", "int64", "string"))
@@ -206,6 +208,33 @@ def test_memory_does_not_follow_the_number_of_schemas(topic):
 
 
 # ---- Kafka Connect
+
+
+@pytest.mark.parametrize("flags", [[], ["--portable"], ["-X", "decode.connect.types=true"]])
+@pytest.mark.parametrize("step", [1, -1])
+def test_a_timestamp_of_the_same_unit_stays_in_its_column(topic, flags, step):
+    topic.subject = "unlisted"
+    types = of_debezium("long", "Timestamp"), MILLIS | {"connect.name": CONNECT + "Timestamp"}
+    values = [with_x(topic, type, 1000) for type in types[::step]]
+    topic.write(values[:1]).replay(*flags)
+    topic.write(values).replay(*flags)
+    old, new = (pyarrow.parquet.read_table(it)["value"][0] for it in parquet_files(topic.out))
+    assert new["x"] == old["x"] and len(filled(new.as_py())) == 2
+
+
+def test_a_decimal_that_gains_scale_stays_in_its_column_if_it_fits(topic):
+    def price(scale, number):
+        type = {"type": "bytes", "name": CONNECT + "Decimal", "parameters": {"scale": str(scale)}}
+        return enveloped(x=(type, b64encode(number.to_bytes(16, signed=True)).decode()))
+
+    numbers = 12300, 12345, -500, 0, 7 * 10**25, 1 - 10**25
+    values = [price(2, 1), *(price(4, it) for it in numbers)]
+    topic.write(values[:1]).replay("--portable")
+    topic.write(values).replay("--portable")
+    assert pyarrow.parquet.read_table(parquet_files(topic.out)[1])["value"].to_pylist() == [
+        {"x": None if it % 100 else Decimal(it) / 10**4, "x__decimal_38_4": Decimal(it) / 10**4}
+        for it in numbers
+    ]
 
 
 def test_the_converter_stops_sending_schemas(topic):
