@@ -291,6 +291,26 @@ static int end_run(struct finding *f, int64_t next_ms, bool is_counted, krc_erro
     return KRC_OK;
 }
 
+/* Takes changed copies of the originals between the last anchor and `next` out of the run.  Without
+ * timestamps, only their number can tell, and only between two anchors. */
+static void drop_changed(struct finding *f, int64_t next)
+{
+    int64_t at = f->anchor_last + 1;
+    size_t kept = 0;
+    bool is_timed = f->search->timed;
+    if (!is_timed &&
+        (f->anchor < 0 || next == (int64_t)f->count || next - at != (int64_t)f->run_count))
+        return;
+    for (size_t i = 0; i < f->run_count; i++) {
+        const struct stranger *r = &f->run[i];
+        if (at < next && (!is_timed || f->originals[at].timestamp_ms == r->timestamp_ms))
+            at++;
+        else
+            f->run[kept++] = *r;
+    }
+    f->run_count = kept;
+}
+
 /* The run ends at an anchor with the originals from `first` to `last`.  A copier that has gone back
  * to it has also copied what followed the last anchor.  Of too many records, each may be foreign. */
 static int judge_run(struct finding *f, int64_t first, int64_t last, int64_t late_ms,
@@ -365,6 +385,7 @@ static int take_anchor(struct finding *f, const struct krc_mark *mark, int64_t o
     if (!f->search->timed || !f->is_in_order ||
         __builtin_add_overflow(mark->timestamp_ms, f->search->slack_ms, &late_ms))
         late_ms = INT64_MAX;
+    drop_changed(f, first);
     if (f->run_count > 0)
         KRC_TRY(judge_run(f, first, last, late_ms, error));
     if (f->anchor < 0)
@@ -398,6 +419,7 @@ static int read_runs(struct finding *f, krc_error *error)
     f->looks_ahead = false;
     krc_writers_free(&f->writers);
     KRC_TRY(krc_migrate_log_read(f->search->to, f->from, f->to, take_record, f, NULL, error));
+    drop_changed(f, (int64_t)f->count);
     if (f->run_count > 0)
         KRC_TRY(judge_last_run(f, error));
     if (f->result.count > 0)

@@ -10,6 +10,9 @@
  *   - if their timestamps are too late for a record before the next anchor;
  *   - if their producer id is not a copier's.
  *
+ * A record that stands in the place of one of FROM's, with its timestamp, is a copy that the copier has
+ * changed, for example by masking a field.
+ *
  * The rest are *trusted*.  writers.h judges the ids, and says when that trust is in doubt: above all
  * when a producer seems to have moved.  The signs of that are a foreign record before an anchor, or
  * only a few anchors after a trusted record; and a trusted record that breaks FROM's order of time.

@@ -116,6 +116,16 @@ def test_copies_of_what_the_source_no_longer_delivers_do_not_count(tmp_path, sou
     assert (m.verdict == krc.Verdict.EXACT) == (not passed)
 
 
+@pytest.mark.parametrize("masked", [[0], [20], [20, 21, 22, 50]])
+@pytest.mark.parametrize("moved", [0, 2])
+def test_a_masked_record_that_was_processed_does_not_count(tmp_path, masked, moved):
+    copy = [replace(one, prefix=b"***") if at in masked else one for at, one in enumerate(A)]
+    sides = Sides(tmp_path, log(*A), log(*copy[:21], *MOVED[:moved], *copy[21:]))
+    done = sides.translate(110)
+    assert (done.returncode, done.stdout) == (3 if moved else 0, f"t,0,{110 + moved}")
+    assert sides.find(110)[0].passed == moved
+
+
 def by(writer, records):
     return [replace(record, writer=writer) for record in records]
 
