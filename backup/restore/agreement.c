@@ -7,7 +7,7 @@
 
 #include "backup/points/catalog.h"
 #include "backup/restore/at_point.h"
-#include "backup/restore/cursor.h"
+#include "backup/restore/torn.h"
 
 /* What the selected partitions add up to. */
 struct restored_state {
@@ -29,10 +29,8 @@ static bool has_groups_of_point(const struct krc_backup *b)
 
 static struct restored_state restored_state_of(const struct krc_backup *b)
 {
-    const struct krc_backup_range *range = &b->range;
     struct restored_state s = {.has_other_groups = !has_groups_of_point(b),
-                               .has_end = range->until >= 0 || range->until_ms >= 0 ||
-                                          range->ends_at_high_watermark};
+                               .has_end = krc_backup_range_has_end(&b->range)};
     const char *last_topic = "";
     for (const struct krc_backup_part *part = b->parts; part < b->parts + b->count; part++) {
         if (!part->is_selected)
@@ -45,57 +43,6 @@ static struct restored_state restored_state_of(const struct krc_backup *b)
         s.is_beyond |= part->has_later_transactions;
     }
     return s;
-}
-
-/* ---- A range that ends inside a transaction --------------------------------------------------- */
-
-/* 1: a transaction that is open at the part's end has more records.  The restore does not need them, so
- * a fault in them only ends the search. */
-static int is_transaction_split(const struct krc_backup *b, const struct krc_backup_part *part,
-                                krc_error *error)
-{
-    struct krc_findings ignored = {0};
-    struct krc_backup backup = *b;
-    struct krc_backup_part rest = *part;
-    struct krc_backup_cursor c;
-    size_t open = part->open_transactions.count;
-    struct krc_index ended = {0};
-    backup.findings = &ignored;
-    backup.is_surveyed = false;
-    rest.until = KRC_NO_END;
-    int rc = krc_backup_seek(&c, &backup, &rest, part->read_until, error), is_split = 0;
-    while (rc >= 0 && !is_split && ended.count < open && (rc = krc_backup_step(&c, error)) == 1) {
-        const struct krc_batch_header *h = &c.item.batch.header;
-        if (c.item.batch.bytes == NULL || !h->transactional ||
-            krc_index_number(&part->open_transactions, (uint64_t)h->producer_id) == NULL ||
-            krc_index_number(&ended, (uint64_t)h->producer_id) != NULL)
-            continue;
-        is_split = c.item.type == KRC_ITEM_RECORDS;
-        rc = krc_index_put_number(&ended, (uint64_t)h->producer_id, 0, error);
-    }
-    krc_backup_end(&c);
-    krc_index_free(&ended);
-    krc_findings_clear(&ignored);
-    return rc == KRC_E_INTERRUPTED || rc == KRC_E_NOMEM ? rc : is_split;
-}
-
-/* 1: it has reported one. */
-static int report_split_transaction(struct krc_backup *b, krc_error *error)
-{
-    for (const struct krc_backup_part *part = b->parts; part < b->parts + b->count; part++) {
-        int rc = part->open_transactions.count > 0 ? is_transaction_split(b, part, error) : 0;
-        KRC_TRY(rc);
-        if (rc == 0)
-            continue;
-        KRC_TRY(krc_report(b->findings, KRC_FOUND_NOT_CONSISTENT,
-                           KRC_IN_PARTITION(part->topic, part->partition), error,
-                           "%s-%d ends inside a transaction, at offset %lld, so that is "
-                           "restored in part; choose another end, or use %s",
-                           part->topic, (int)part->partition, (long long)part->read_until,
-                           krc_option_label(b->options, KRC_OPTION_POINT)));
-        return 1;
-    }
-    return 0;
 }
 
 /* ---- The verdict ----------------------------------------------------------------------------- */
@@ -149,7 +96,7 @@ static int check_transactions_agree(struct krc_backup *b, const struct restored_
                           "may be restored in part; a backup with groups has restore "
                           "points for %s",
                           krc_option_label(b->options, KRC_OPTION_POINT));
-    int rc = s->has_end ? report_split_transaction(b, error) : 0;
+    int rc = s->has_end ? krc_backup_report_torn(b, error) : 0;
     if (rc != 0)
         return rc;
     KRC_TRY(rc = shows_running_transactions(b, s, error));

@@ -59,6 +59,7 @@ void krc_backup_free_parts(struct krc_backup *b)
         free(b->parts[i].epochs);
         free(b->parts[i].trail.log.later);
         krc_index_free(&b->parts[i].open_transactions);
+        free(b->parts[i].markers);
     }
     free(b->parts);
     for (size_t i = 0; i < b->downloaded.count; i++)

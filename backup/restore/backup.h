@@ -51,7 +51,9 @@ struct krc_backup_part {
     int64_t transactions_end;    /* the offset after the last record of any; 0: there is none */
     bool has_later_transactions; /* than the point */
     enum { KRC_KEYS_UNSEEN, KRC_KEYS_PRESENT, KRC_KEYS_LACKING } keys;
-    struct krc_index open_transactions;    /* by producer: no marker is in the range */
+    struct krc_index open_transactions; /* by producer: no marker is in the range */
+    struct krc_commit_marker *markers;  /* around its end: torn.h */
+    size_t marker_count;
     int64_t oldest_ms, newest_ms;          /* -1: no record has a timestamp */
     int64_t largest_batch, largest_record; /* bytes; only of records that fill a batch */
     bool is_measured;                      /* again, with gzip (packing.h) */
@@ -77,6 +79,11 @@ struct krc_backup_range {
 static inline bool krc_is_within_times(const struct krc_backup_range *range, int64_t ms)
 {
     return ms >= 0 && ms >= range->from_ms && ms < range->until_ms;
+}
+
+static inline bool krc_backup_range_has_end(const struct krc_backup_range *range)
+{
+    return range->until >= 0 || range->until_ms >= 0 || range->ends_at_high_watermark;
 }
 
 enum { KRC_PARKED_MAX = 16 };

@@ -9,6 +9,7 @@
 #include "backup/restore/directories.h"
 #include "backup/restore/jsonl.h"
 #include "backup/restore/left_out.h"
+#include "backup/restore/torn.h"
 #include "backup/restore/saved_files.h"
 #include "backup/restore/saved_topics.h"
 #include "backup/restore/spool.h"
@@ -93,18 +94,6 @@ static int note_epoch(struct krc_backup_part *part, const struct krc_item *item,
     return KRC_OK;
 }
 
-static int follow_transactions(struct krc_backup_part *part, const struct krc_item *item,
-                               krc_error *error)
-{
-    const struct krc_batch_header *h = &item->batch.header;
-    if (item->batch.bytes == NULL || !h->transactional)
-        return KRC_OK;
-    if (item->type == KRC_ITEM_RECORDS)
-        return krc_index_put_number(&part->open_transactions, (uint64_t)h->producer_id, 0, error);
-    krc_index_remove(&part->open_transactions, (uint64_t)h->producer_id);
-    return KRC_OK;
-}
-
 /* Before count_item, which takes a record. */
 static int look_at_keys(struct krc_backup_part *part, struct krc_backup_cursor *c, krc_error *error)
 {
@@ -135,7 +124,8 @@ static int survey(struct krc_backup *b, struct krc_backup_part *part, krc_error 
     part->has_later_transactions = !b->keeps_to_point && trail_has_later_transactions(part);
     int rc = krc_backup_seek(&c, b, part, part->from, error);
     while (rc >= 0 && (rc = krc_backup_step(&c, error)) == 1) {
-        if ((rc = follow_transactions(part, &c.item, error)) < 0 || c.item.type == KRC_ITEM_PASSED)
+        if ((rc = krc_backup_follow_transactions(b, part, &c.item, error)) < 0 ||
+            c.item.type == KRC_ITEM_PASSED)
             continue;
         if ((rc = look_at_keys(part, &c, error)) < 0)
             break;

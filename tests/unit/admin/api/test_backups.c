@@ -409,6 +409,41 @@ START_TEST(a_range_is_incomplete_only_if_it_ends_inside_a_transaction)
 }
 END_TEST
 
+/* One record, and its marker.  Under KIP-890, that has the next epoch. */
+static void put_part(struct world_partition *p, int64_t ms, int64_t marker_ms, int16_t epoch)
+{
+    static const uint8_t key[] = {0, 0, 0, 1}, value[6];
+    const struct build_record commit = {.key = {key, sizeof key}, .value = {value, sizeof value}};
+    struct build_batch batch = {.transactional = true, .producer_id = 7, .producer_epoch = epoch};
+    batch.base_timestamp = batch.max_timestamp = ms;
+    put(p, batch, 1);
+    batch.base_timestamp = batch.max_timestamp = marker_ms;
+    batch.base_offset = p->end++;
+    batch.leader_epoch = p->epoch;
+    batch.producer_epoch = (int16_t)(epoch + (epoch > 0));
+    batch.control = true;
+    batch.records = &commit;
+    batch.count = 1;
+    build_batch(&p->log, &batch);
+}
+
+/* Each debit is a millisecond older than its credit.  The later ones have slow markers, but epochs. */
+START_TEST(a_range_is_incomplete_if_it_has_a_debit_without_its_credit)
+{
+    const int64_t first_ms = 1780000000000;
+    for (int64_t i = 0; i < 6; i++) {
+        int16_t epoch = (int16_t)(i < 3 ? 0 : i);
+        LOCKED(put_part(p0, first_ms + 2 * i, first_ms + 100 + 6 * i, epoch),
+               put_part(p1, first_ms + 2 * i + 1, first_ms + (i < 3 ? 101 : 300) + 6 * i, epoch));
+    }
+    back_up();
+    for (int64_t end = 1; end <= 12; end++) {
+        const char *flaws = plan_of(beside("until-ms", text_of(first_ms + end)));
+        ck_assert_msg((*flaws != '\0') == end % 2, "%d: %s", (int)end, flaws);
+    }
+}
+END_TEST
+
 START_TEST(a_point_shows_that_a_later_transaction_may_be_torn)
 {
     LOCKED(add_output());
@@ -490,6 +525,7 @@ int main(void)
         a_group_that_stays_ahead_of_a_restored_output_is_named_every_time,
         a_backup_without_points_is_incomplete_only_for_the_strict,
         a_range_is_incomplete_only_if_it_ends_inside_a_transaction,
+        a_range_is_incomplete_if_it_has_a_debit_without_its_credit,
         a_point_shows_that_a_later_transaction_may_be_torn,
         an_end_in_time_leaves_the_group_of_a_single_partition,
         an_end_in_time_that_leaves_nothing_out_is_the_later_point,

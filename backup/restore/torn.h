@@ -1,0 +1,20 @@
+/*
+ * Finds a committed transaction that the end of a range restores in part.
+ *
+ * In one partition that is certain: the transaction is open at the end, and has more records.  Between
+ * partitions, markers tell which parts belong together.  Under KIP-890 each transaction has its own
+ * producer epoch; otherwise only their times show that markers were written at once.
+ */
+#ifndef KRC_BACKUP_RESTORE_TORN_H
+#define KRC_BACKUP_RESTORE_TORN_H
+
+#include "backup/restore/cursor.h"
+
+/* For each item of a part's range. */
+int krc_backup_follow_transactions(const struct krc_backup *backup, struct krc_backup_part *part,
+                                   const struct krc_item *item, krc_error *error) KRC_MUST_USE;
+
+/* After the survey.  1: it has reported one. */
+int krc_backup_report_torn(struct krc_backup *backup, krc_error *error) KRC_MUST_USE;
+
+#endif
