@@ -107,11 +107,56 @@ int krc_store_attach(struct krc_store **store, struct sqlite3 *db, krc_error *er
         return krc_fail_nomem(error, sizeof *s);
     }
     s->db = db;
-    s->attached = true;
+    s->attached = s->is_borrowed = true;
     int rc = require_tables(s, error);
     if (rc < 0)
         krc_store_close(s);
     else
         *store = s;
     return rc;
+}
+
+/* ---- From outside the application ------------------------------------------------------------ */
+
+/* 0: it has no tables of krc.  Its header and its journal mode stay as they are. */
+static int open_application(struct krc_store *store, enum krc_store_mode mode, krc_error *error)
+{
+    sqlite3_int64 version;
+    bool had_log = krc_store_has_log(store->path);
+    int rc = krc_store_connect_to_read(store, error);
+    if (had_log && store->db != NULL)
+        sqlite3_db_config(store->db, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, NULL);
+    KRC_TRY(rc);
+    KRC_TRY(read_version(store, &version, error));
+    if (version == 0)
+        return 0;
+    store->version = (int)version;
+    if (mode != KRC_STORE_READ_ONLY)
+        KRC_TRY(krc_store_execute(store, "PRAGMA query_only = OFF; PRAGMA synchronous = FULL",
+                                  "begin a transaction", error));
+    bool keeps_version = mode == KRC_STORE_READ_ONLY && version == 1;
+    KRC_TRY(keeps_version ? krc_store_require_tables(store, error) : require_tables(store, error));
+    return 1;
+}
+
+int krc_store_open_offsets(struct krc_store **store, const char *path, enum krc_store_mode mode,
+                           const struct krc_interrupt *interrupt, krc_error *error)
+{
+    int refused = krc_store_open_until(store, path, mode, interrupt, error);
+    if (refused != KRC_E_STORE || !krc_store_is_foreign(path))
+        return refused;
+    struct krc_store *s = calloc(1, sizeof *s);
+    if (s == NULL || (s->path = strdup(path)) == NULL) {
+        free(s);
+        return krc_fail_nomem(error, sizeof *s);
+    }
+    s->attached = true;
+    s->interrupt = interrupt;
+    int rc = open_application(s, mode, error);
+    if (rc <= 0) {
+        krc_store_close(s);
+        return rc < 0 ? rc : refused;
+    }
+    *store = s;
+    return KRC_OK;
 }

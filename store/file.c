@@ -69,6 +69,11 @@ bool krc_store_has_log(const char *path)
     return companion_has_bytes(path, "-wal");
 }
 
+static bool is_sqlite(const uint8_t *header, int64_t size)
+{
+    return size >= HEADER_BYTES && memcmp(header, "SQLite format 3", 16) == 0;
+}
+
 /*
  * SQLite's header, numbers big-endian:
  *      0  "SQLite format 3\0"
@@ -82,7 +87,7 @@ bool krc_store_has_log(const char *path)
 int krc_store_check_header(const char *path, const uint8_t *header, int64_t size, krc_error *error)
 {
     uint32_t version = krc_be32(header + 60);
-    if (size < HEADER_BYTES || memcmp(header, "SQLite format 3", 16) != 0)
+    if (!is_sqlite(header, size))
         return krc_fail(error, KRC_E_STORE,
                         "%s is not a krc offset store (not a SQLite file); left unchanged", path);
     if (krc_be32(header + 68) != KRC_STORE_APPLICATION_ID)
@@ -96,6 +101,16 @@ int krc_store_check_header(const char *path, const uint8_t *header, int64_t size
                         "to %d); left unchanged",
                         path, version, KRC_STORE_ARCHIVE_VERSION);
     return KRC_OK;
+}
+
+bool krc_store_is_foreign(const char *path)
+{
+    struct stat st;
+    uint8_t header[HEADER_BYTES] = {0};
+    sqlite3_int64 size = 0;
+    return stat(path, &st) == 0 && S_ISREG(st.st_mode) &&
+           read_header(path, header, &size) == SQLITE_OK && is_sqlite(header, size) &&
+           krc_be32(header + 68) != KRC_STORE_APPLICATION_ID;
 }
 
 /* 1: the file has its full size.  0: krc was killed while it created the file. */

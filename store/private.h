@@ -60,7 +60,8 @@ struct krc_store {
     char *path;                            /* for error messages */
     int version;                           /* of its tables; 1 only if read-only */
     int upgraded_from;                     /* by this connection; 0: it was not */
-    bool attached;                         /* `db` belongs to the application */
+    bool attached;                         /* the tables are in an application's database */
+    bool is_borrowed;                      /* `db` is the application's connection */
     const struct krc_interrupt *interrupt; /* NULL: none */
     int waited_ms;                         /* time spent waiting for a lock... */
     bool ends;                             /* ...since the application asked to stop */
@@ -108,8 +109,14 @@ int krc_store_require_tables(struct krc_store *store, krc_error *error) KRC_MUST
  */
 int krc_store_check_file(const char *path, krc_error *error) KRC_MUST_USE;
 
+/* Whether it is a SQLite file of another program. */
+bool krc_store_is_foreign(const char *path);
+
 int krc_store_check_header(const char *path, const uint8_t *header, int64_t size,
                            krc_error *error) KRC_MUST_USE;
+
+/* Opens store->path with query_only, whatever it has. */
+int krc_store_connect_to_read(struct krc_store *store, krc_error *error) KRC_MUST_USE;
 
 /* Limits what a file from somebody else can do.  Returns SQLite's code. */
 int krc_store_distrust(sqlite3 *db);

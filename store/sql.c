@@ -58,7 +58,7 @@ int krc_store_fail(struct krc_store *store, krc_error *error, const char *doing)
                         doing, store->path);
     case SQLITE_BUSY:
     case SQLITE_LOCKED:
-        if (store->attached)
+        if (store->is_borrowed)
             return krc_fail(
                 error, KRC_E_BUSY,
                 "cannot %s in the offset store %s: locked by another connection; try again", doing,

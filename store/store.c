@@ -144,6 +144,14 @@ int krc_store_distrust(sqlite3 *db)
     return rc == SQLITE_OK ? sqlite3_db_config(db, SQLITE_DBCONFIG_DEFENSIVE, 1, NULL) : rc;
 }
 
+/* krc uses none of the application's tables, and its triggers must not either.  Without trust, some
+ * versions of SQLite refuse the whole file for an index on JSON. */
+static int ignore_application(sqlite3 *db)
+{
+    int rc = sqlite3_db_config(db, SQLITE_DBCONFIG_ENABLE_TRIGGER, 0, NULL);
+    return rc == SQLITE_OK ? sqlite3_db_config(db, SQLITE_DBCONFIG_TRUSTED_SCHEMA, 1, NULL) : rc;
+}
+
 /* SQLite's busy handler: whether to try again after `tries` attempts.  After the application asked
  * to stop, all calls together wait for at most one second. */
 static int on_busy(void *arg, int tries)
@@ -168,6 +176,8 @@ static int connect(struct krc_store *store, const char *name, int flags, krc_err
     int rc = sqlite3_open_v2(name, &store->db, flags, NULL);
     if (rc == SQLITE_OK)
         rc = krc_store_distrust(store->db); /* must come before SQLite reads the schema */
+    if (rc == SQLITE_OK && store->attached)
+        rc = ignore_application(store->db);
     if (rc != SQLITE_OK)
         return rc;
     KRC_TRY(krc_store_check_companions(store->db, error));
@@ -258,6 +268,22 @@ static int require_tables(struct krc_store *store, krc_error *error)
     return check_tables(store, error);
 }
 
+static int connect_in(struct krc_store *store, enum krc_store_mode mode, krc_error *error)
+{
+    char *name = plain_name(store->path);
+    if (name == NULL)
+        return krc_fail_nomem(error, strlen(store->path));
+    int rc = mode == KRC_STORE_READ_ONLY ? connect_to_read(store, name, error)
+                                         : connect_to_write(store, name, mode, error);
+    free(name);
+    return rc;
+}
+
+int krc_store_connect_to_read(struct krc_store *store, krc_error *error)
+{
+    return connect_in(store, KRC_STORE_READ_ONLY, error);
+}
+
 static int open_file(struct krc_store *store, enum krc_store_mode mode, bool upgrades,
                      krc_error *error)
 {
@@ -267,13 +293,8 @@ static int open_file(struct krc_store *store, enum krc_store_mode mode, bool upg
         return there;
     if (!there && mode != KRC_STORE_CREATE && mode != KRC_STORE_CREATE_FOR_RECORDS)
         return fail_none(store, error);
-    char *name = plain_name(store->path);
-    if (name == NULL)
-        return krc_fail_nomem(error, strlen(store->path));
     bool had_log = krc_store_has_log(store->path);
-    int rc = mode == KRC_STORE_READ_ONLY ? connect_to_read(store, name, error)
-                                         : connect_to_write(store, name, mode, error);
-    free(name);
+    int rc = connect_in(store, mode, error);
     if (rc == KRC_OK)
         rc = require_tables(store, error);
     if (rc == KRC_OK && upgrades)
@@ -339,7 +360,7 @@ void krc_store_close(struct krc_store *store)
         return;
     for (int i = 0; i < KRC_STATEMENTS; i++)
         sqlite3_finalize(store->statements[i]);
-    if (!store->attached)
+    if (!store->is_borrowed)
         sqlite3_close(store->db);
     krc_buffer_free(&store->text);
     free(store->path);
@@ -360,7 +381,7 @@ struct sqlite3 *krc_store_connection(struct krc_store *store)
 int krc_store_begin(struct krc_store *store, krc_error *error)
 {
     bool is_open = !sqlite3_get_autocommit(store->db);
-    if (is_open && !store->attached)
+    if (is_open && !store->is_borrowed)
         return krc_fail(error, KRC_E_STATE, "the offset store %s already has an open transaction",
                         store->path);
     store->nested = is_open;

@@ -33,8 +33,13 @@ int krc_store_open(struct krc_store **store, const char *path, enum krc_store_mo
 int krc_store_open_until(struct krc_store **store, const char *path, enum krc_store_mode mode,
                          const struct krc_interrupt *interrupt, krc_error *error) KRC_MUST_USE;
 
-/* The same without upgrading an older store, for a caller that may still refuse it.  Call
- * krc_store_upgrade before writing more than settings. */
+/* The same for tools that need only offsets: `path` may also be an application's database, if
+ * krc_store_attach has made its tables there. */
+int krc_store_open_offsets(struct krc_store **store, const char *path, enum krc_store_mode mode,
+                           const struct krc_interrupt *interrupt, krc_error *error) KRC_MUST_USE;
+
+/* krc_store_open_until without upgrading an older store, for a caller that may still refuse it.
+ * Call krc_store_upgrade before writing more than settings. */
 int krc_store_open_as_it_is(struct krc_store **store, const char *path, enum krc_store_mode mode,
                             const struct krc_interrupt *interrupt, krc_error *error) KRC_MUST_USE;
 int krc_store_upgrade(struct krc_store *store, krc_error *error) KRC_MUST_USE;

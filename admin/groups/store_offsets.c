@@ -86,8 +86,8 @@ static int open_store(struct krc_store **store, const struct krc_committed_place
 {
     char note[KRC_UPGRADE_NOTE_MAX];
     const krc_config *config = place->config;
-    KRC_TRY(krc_store_open_until(store, place->store, mode,
-                                 config == NULL ? NULL : &config->interrupt, error));
+    KRC_TRY(krc_store_open_offsets(store, place->store, mode,
+                                   config == NULL ? NULL : &config->interrupt, error));
     if (config != NULL && krc_store_was_upgraded(*store, note))
         krc_admin_note(config, "%s", note);
     return KRC_OK;
