@@ -216,7 +216,7 @@ static bool put_entries(struct krc_group_commit *commit)
 static bool is_deleted(const struct krc_commit_entry *entry, const struct krc_uuid *id)
 {
     return krc_uuid_differs(id, &entry->topic->id) ||
-           (is_gone(entry->error_code) && is_gone(entry->topic->error_code));
+           (is_gone(entry->error_code) && krc_topic_is_gone(entry->topic));
 }
 
 /* Before version 10, the next topic of the same name would accept the offsets of a deleted one.

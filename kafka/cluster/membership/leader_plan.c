@@ -117,7 +117,7 @@ static int32_t partitions_of(const struct krc_metadata *metadata, struct krc_byt
     const struct krc_topic *topic = krc_topic_find(metadata, name);
     if (topic == NULL || topic->error_code == KRC_TOPIC_UNANSWERED)
         return -1;
-    return topic->partition_count;
+    return krc_topic_live_partitions(topic);
 }
 
 bool krc_leader_plan_is_known(const struct krc_leader_plan *leader_plan,

@@ -17,7 +17,7 @@ static int64_t count_subscribed(const struct krc_membership *member)
             krc_topic_find(member->metadata,
                            plan != NULL ? plan->topics[i].name : krc_bytes_of(member->topics[i]));
         if (topic != NULL && topic->error_code == 0)
-            count += topic->partition_count;
+            count += krc_topic_live_partitions(topic);
     }
     return count;
 }

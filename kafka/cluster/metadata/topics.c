@@ -219,3 +219,18 @@ bool krc_topic_is_missing(const struct krc_topic *topic)
         return krc_topic_is_pending(topic);
     return topic->error_code != 0 && topic->error_code != KRC_TOPIC_UNANSWERED;
 }
+
+bool krc_topic_is_gone(const struct krc_topic *topic)
+{
+    return topic->is_omitted || topic->error_code == KRC_KAFKA_UNKNOWN_TOPIC_OR_PARTITION ||
+           topic->error_code == KRC_KAFKA_UNKNOWN_TOPIC_ID;
+}
+
+int32_t krc_topic_live_partitions(const struct krc_topic *topic)
+{
+    int32_t count = krc_topic_is_gone(topic) ? 0 : topic->partition_count;
+    while (count > 0 && topic->recreations > 0 &&
+           topic->partitions[count - 1].error_code == KRC_KAFKA_UNKNOWN_TOPIC_OR_PARTITION)
+        count--;
+    return count;
+}

@@ -107,6 +107,12 @@ bool krc_topic_is_pending(const struct krc_topic *topic);
 /* Whether the last answer about it was an error. */
 bool krc_topic_is_missing(const struct krc_topic *topic);
 
+/* Whether the newest metadata says that it does not exist. */
+bool krc_topic_is_gone(const struct krc_topic *topic);
+
+/* How many partitions it has now.  `partition_count` never shrinks, because readers refer to them. */
+int32_t krc_topic_live_partitions(const struct krc_topic *topic);
+
 /* A unique number for a partition. */
 static inline uint64_t krc_partition_key(const struct krc_topic *topic, int32_t index)
 {

@@ -1,0 +1,68 @@
+/*
+ * A member whose topics are deleted, or recreated with fewer partitions.
+ */
+#include "tests/support/member.h"
+
+static size_t assigned_count(void)
+{
+    return krc_list_assignment(handle, NULL, 0);
+}
+
+static void join_both(void)
+{
+    set("metadata.max.age.ms", "50");
+    set("default.api.timeout.ms", "8000");
+    group.first_target = group_set("t-0 t-1 u-0 u-1");
+    open_consumer();
+    OK(krc_join(handle, (const char *[]){"^[tu]$"}, 1, &error));
+    UNTIL(assigned_count() == 4, poll_once());
+}
+
+BOTH(one_topic_of_a_pattern_is_deleted)
+{
+    join_both();
+    for (int i = 0; i < 2; i++) {
+        serve_lock();
+        put_plain(&world.topics[i].partitions[1], 10);
+        serve_unlock();
+        krc_done(next_batch(1, 0));
+    }
+    serve_lock();
+    world.topic_count--;
+    serve_unlock();
+    OK(krc_commit(handle, &error));
+    ck_assert_int_eq(committed(1), 10);
+    if (!is_classic)
+        give(1, "t-0 t-1");
+    UNTIL(assigned_count() == 2, poll_once());
+    serve_lock();
+    world.topic_count++;
+    world_recreate(&world.topics[1]);
+    serve_unlock();
+    give(1, "t-0 t-1 u-0 u-1");
+    UNTIL(assigned_count() == 4, poll_once());
+}
+
+START_TEST(the_leader_deals_out_only_partitions_that_exist)
+{
+    begin(true);
+    join_both();
+    for (int count = 1; count <= 2; count++) {
+        serve_lock();
+        if (count == 1)
+            world_recreate(&world.topics[1]);
+        world.topics[1].count = count;
+        serve_unlock();
+        UNTIL(assigned_count() == 2 + (size_t)count, poll_once());
+    }
+    end();
+}
+END_TEST
+
+int main(void)
+{
+    const TTest *const tests[] = {one_topic_of_a_pattern_is_deleted,
+                                  the_leader_deals_out_only_partitions_that_exist};
+    return run_tests("consumer/deleted_topics", tests, sizeof tests / sizeof *tests, nothing,
+                     nothing);
+}
