@@ -3,19 +3,12 @@
  */
 #include "consumer/private.h"
 
-/* Counts from the batch's first record, because the application may have walked past some. */
-static int64_t count_records(const void *records, int64_t from, int64_t to)
-{
-    const struct krc_records *all = records;
-    int64_t count = krc_records_count_between(all, from, to);
-    return all->header.magic == KRC_MAGIC_07 ? count > 0 : count;
-}
-
 void krc_assigned_progressed(struct krc_assigned_partition *assigned)
 {
     krc *handle = assigned->krc;
     krc_assigned_changed(assigned);
     krc_commit_timer_start(handle);
+    handle->timer.finishing = KRC_FINISHING_KNOWN;
     if (handle->assigner != NULL && handle->assigner->progressed != NULL)
         handle->assigner->progressed(handle);
 }
@@ -25,15 +18,21 @@ static int acknowledge(struct krc_assigned_partition *assigned, int64_t next_off
 {
     const struct krc_offsets *offsets = &assigned->tracker.offsets;
     krc *handle = assigned->krc;
-    int rc = krc_work_ack(&assigned->work, next_offset, count_records, error);
+    bool was_valid = next_offset >= offsets->acknowledged && next_offset <= offsets->position;
+    if (krc_is_retry_due(handle))
+        krc_batches_take_back(handle);
+    int rc = krc_work_ack(&assigned->work, next_offset, krc_count_records, error);
+    if (rc == KRC_E_INVALID && was_valid)
+        rc = KRC_OK; /* a batch that was just taken back has covered it */
     if (rc == KRC_E_INVALID)
-        return krc_fail(
-            error, rc, "%s-%d: cannot acknowledge offset %lld: must be from %lld to %lld",
-            assigned->place.topic, (int)assigned->place.partition, (long long)next_offset,
-            (long long)offsets->acknowledged, (long long)offsets->position);
+        rc = krc_fail(error, rc, "%s-%d: cannot acknowledge offset %lld: must be from %lld to %lld",
+                      assigned->place.topic, (int)assigned->place.partition, (long long)next_offset,
+                      (long long)offsets->acknowledged, (long long)offsets->position);
     krc_assigned_progressed(assigned);
     if (handle->assigner != NULL && handle->assigner->heartbeat != NULL)
         handle->assigner->heartbeat(handle);
+    if (handle->config->auto_commit)
+        krc_commit_timer_catch_up(handle);
     return rc;
 }
 
@@ -72,6 +71,24 @@ int krc_ack_checked(krc *handle, const char *topic, int32_t partition, int64_t n
     krc_error why;
     int rc = krc_ack(handle, topic, partition, next_offset, &why);
     bool is_repeated = rc == KRC_E_INVALID && assigned != NULL &&
-                       next_offset <= assigned->tracker.offsets.acknowledged;
+                       next_offset <= krc_greatest(assigned->tracker.offsets.acknowledged,
+                                                   krc_work_target(&assigned->work));
     return is_repeated ? KRC_OK : krc_return(rc, &why, error);
+}
+
+int krc_ack_batch(krc_batch *batch, int64_t next_offset, krc_error *error)
+{
+    krc *handle = batch->krc;
+    const struct krc_topic_partition *place = &batch->place;
+    KRC_HOLD(handle);
+    if (next_offset < batch->item.from || next_offset > batch->item.to)
+        return krc_fail(error, KRC_E_INVALID,
+                        "%s-%d: cannot acknowledge offset %lld in a batch from %lld to %lld",
+                        place->topic, (int)place->partition, (long long)next_offset,
+                        (long long)batch->item.from, (long long)batch->item.to);
+    if (krc_is_retry_due(handle))
+        krc_batches_take_back(handle);
+    return krc_ack_checked(handle, place->topic, place->partition,
+                           krc_least(next_offset, batch->retried_from), &place->topic_id,
+                           batch->item.epoch, error);
 }

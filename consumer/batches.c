@@ -55,6 +55,7 @@ void krc_batch_hand_out(struct krc_batch *batch)
     handle->pace.handed = (struct krc_paced_batch){batch->place.topic, batch->place.partition,
                                                    batch->item.count, batch->item.from};
     batch->take_back = NULL;
+    batch->retried_from = INT64_MAX;
     KRC_LIST_INSERT(&handle->out, batch, next, back);
     if (handle->client != NULL)
         handle->client->cluster.link.frames->held += batch->counted = batch->scratch.capacity;
@@ -65,7 +66,7 @@ bool krc_batch_is_stale(const struct krc_batch *batch)
     return batch->assigned == NULL || batch->seeks != batch->assigned->seeks;
 }
 
-static void drop_memory(struct krc_batch *batch)
+void krc_batch_drop_memory(struct krc_batch *batch)
 {
     krc_chunk_drop(batch->item.batch.chunk);
     batch->item.batch.chunk = NULL;
@@ -74,29 +75,15 @@ static void drop_memory(struct krc_batch *batch)
     batch->counted = 0;
 }
 
-/* Its buffer goes to a batch that is kept for reuse. */
-void krc_drop_records(krc_batch *batch)
-{
-    KRC_HOLD(batch->krc);
-    struct krc_batch *heir = krc_batch_new(batch->krc);
-    if (batch->delivery != NULL)
-        batch->delivery->records = NULL;
-    drop_memory(batch);
-    batch->item.records.left = batch->item.records.viewed = batch->item.count = 0;
-    if (heir != NULL) {
-        krc_buffer_swap(&heir->scratch, &batch->scratch);
-        krc_batch_recycle(heir);
-    }
-    krc_buffer_free(&batch->scratch);
-}
-
 void krc_batch_release(struct krc_batch *batch)
 {
     struct krc_assigned_partition *assigned = batch->assigned;
     if (batch->delivery != NULL)
         krc_work_release(&assigned->work, batch->delivery, assigned->revocation != KRC_REVOKE_NONE);
     batch->krc->has_released = true;
-    drop_memory(batch);
+    krc_batch_drop_memory(batch);
+    free(batch->dropped);
+    batch->dropped = NULL;
     KRC_LIST_REMOVE(batch, next, back);
     krc_batch_recycle(batch);
 }
@@ -126,6 +113,15 @@ void krc_batches_take_back(krc *handle)
             batch->take_back(batch);
         krc_batch_release(batch);
     }
+}
+
+/* Workers only push, so the thread that takes batches back may walk the stack. */
+bool krc_is_retry_due(const krc *handle)
+{
+    const struct krc_batch *batch = atomic_load(&handle->returned);
+    while (batch != NULL && !batch->has_failed)
+        batch = batch->next_returned;
+    return batch != NULL;
 }
 
 /* Not inline, so that krc_next saves no registers. */

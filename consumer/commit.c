@@ -5,7 +5,7 @@
 #include "base/clock.h"
 #include "consumer/private.h"
 
-static int put_all(krc *handle, krc_error *error)
+static int put_all(krc *handle, enum krc_commit_scope scope, krc_error *error)
 {
     const char *group = krc_store_group(handle->config);
     int64_t now_ms = krc_now_ms();
@@ -17,7 +17,7 @@ static int put_all(krc *handle, krc_error *error)
             continue;
         struct krc_point point = krc_assigned_point(a);
         KRC_TRY(krc_history_put(&a->history, handle->store, group, &point, now_ms,
-                                krc_assigned_settled(a), error));
+                                scope != KRC_COMMIT_NAMED && krc_assigned_settled(a), error));
     }
     return KRC_OK;
 }
@@ -29,7 +29,7 @@ static int commit_to_store(krc *handle, enum krc_commit_scope scope, krc_error *
         return KRC_OK;
     int rc = krc_store_begin(handle->store, error);
     if (rc >= 0)
-        rc = krc_store_end(handle->store, put_all(handle, error), error);
+        rc = krc_store_end(handle->store, put_all(handle, scope, error), error);
     krc_stats_count_store_commit(handle->config->stats, rc);
     KRC_TRY(rc);
     handle->claims_cluster = false;
@@ -38,7 +38,7 @@ static int commit_to_store(krc *handle, enum krc_commit_scope scope, krc_error *
             continue;
         struct krc_point point = krc_assigned_point(a);
         krc_history_committed(&a->history, &a->history, &point);
-        KRC_TRY(krc_assigned_committed(a, krc_assigned_stamp(a), point.offset, error));
+        KRC_TRY(krc_assigned_committed(a, krc_assigned_stamp(a, scope), point.offset, error));
     }
     return KRC_OK;
 }
@@ -60,6 +60,8 @@ static int commit_to_group(krc *handle, enum krc_commit_scope scope, krc_error *
                         "krc_commit_async");
     KRC_TRY(await_earlier_commit(handle, error));
     if (handle->commit_queue != NULL) {
+        if (handle->commit_queue->awaits_seeks)
+            (void)!krc_await_seeks(handle, NULL); /* its callback gets the error */
         handle->commit_queue->advance(handle);
         KRC_TRY(await_earlier_commit(handle, error));
     }
@@ -100,12 +102,23 @@ int krc_commit_now(krc *handle, enum krc_commit_scope scope, krc_error *error)
     return KRC_OK;
 }
 
+/* A seek that leads nowhere must not cost other partitions their work.  But inside the application's
+ * transaction, a commit that fails changes nothing. */
+static int commit_all(krc *handle, krc_error *error)
+{
+    krc_error unlocated;
+    int rc = krc_has_offsets(handle) ? krc_await_seeks(handle, &unlocated) : KRC_OK;
+    if (rc >= 0 || !handle->is_attached)
+        KRC_TRY(krc_commit_now(handle, KRC_COMMIT_ALL, error));
+    return krc_return(rc < 0 ? rc : KRC_OK, &unlocated, error);
+}
+
 int krc_commit(krc *handle, krc_error *error)
 {
     KRC_HOLD(handle);
     krc_error why = {0};
     krc_batches_take_back(handle);
-    return krc_return(krc_commit_now(handle, KRC_COMMIT_ALL, &why), &why, error);
+    return krc_return(commit_all(handle, &why), &why, error);
 }
 
 int krc_commit_begin(krc *handle, enum krc_commit_scope scope, krc_committed_fn *done, void *arg,

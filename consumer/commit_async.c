@@ -1,5 +1,6 @@
 /*
- * krc_commit_async.  Calls that find a commit in progress wait in a queue, and share the next commit.
+ * krc_commit_async.  Calls that find a commit in progress, or a seek whose target is not known yet, wait in
+ * a queue, and share the next commit.
  */
 #include <stdlib.h>
 
@@ -17,7 +18,8 @@ struct callers {
 struct queue {
     struct krc_commit_queue ops; /* first, for queue_of */
     struct callers waiting, sent;
-    uint64_t losses; /* of the member, when the first caller began to wait */
+    uint64_t losses;     /* of the member, when the first caller began to wait */
+    int64_t deadline_ms; /* for the seeks */
 };
 
 static struct queue *queue_of(const krc *handle)
@@ -45,6 +47,20 @@ static void call_back(void *arg, const krc_error *error)
     free(callers.list);
 }
 
+/* 1: the commit can begin; 0: not yet. */
+static int check_waiting(krc *handle, const struct queue *queue, krc_error *error)
+{
+    if (queue->losses != losses_of(handle))
+        return krc_fail(error, KRC_E_FENCED,
+                        "partitions were revoked before their offsets were committed");
+    int rc = krc_locate_seeks(handle, error);
+    if (rc == 0 && handle->client->cluster.link.now_ms >= queue->deadline_ms)
+        return krc_fail(error, KRC_E_TIMEOUT,
+                        "nothing was committed: the target of a seek was not found within "
+                        "default.api.timeout.ms");
+    return rc;
+}
+
 static void advance(krc *handle)
 {
     struct queue *queue = queue_of(handle);
@@ -52,12 +68,14 @@ static void advance(krc *handle)
     if (queue->waiting.count == 0 || queue->sent.count > 0 || handle->close_asked ||
         (handle->store != NULL ? handle->store_jobs != NULL : handle->group_job != NULL))
         return;
+    int rc = check_waiting(handle, queue, &error);
+    queue->ops.awaits_seeks = rc == 0;
+    if (rc == 0)
+        return;
     queue->sent = queue->waiting;
     queue->waiting = (struct callers){0};
-    int rc = queue->losses != losses_of(handle)
-                 ? krc_fail(&error, KRC_E_FENCED,
-                            "partitions were revoked before their offsets were committed")
-                 : krc_commit_begin(handle, KRC_COMMIT_ALL, call_back, handle, &error);
+    if (rc > 0)
+        rc = krc_commit_begin(handle, KRC_COMMIT_ALL, call_back, handle, &error);
     if (rc < 0)
         call_back(handle, &error);
 }
@@ -76,12 +94,14 @@ static int enqueue(krc *handle, krc_committed_fn *done, void *arg, krc_error *er
     if (queue == NULL) {
         if ((queue = calloc(1, sizeof *queue)) == NULL)
             return krc_fail_nomem(error, sizeof *queue);
-        queue->ops = (struct krc_commit_queue){advance, close_queue};
+        queue->ops = (struct krc_commit_queue){advance, close_queue, false};
         handle->commit_queue = &queue->ops;
     }
     KRC_TRY(KRC_GROW(queue->waiting.list, queue->waiting.count, error));
-    if (queue->waiting.count == 0)
+    if (queue->waiting.count == 0) {
         queue->losses = losses_of(handle);
+        queue->deadline_ms = krc_loop_now_ms() + handle->config->api_timeout_ms;
+    }
     queue->waiting.list[queue->waiting.count++] = (struct caller){done, arg};
     return KRC_OK;
 }
@@ -89,6 +109,14 @@ static int enqueue(krc *handle, krc_committed_fn *done, void *arg, krc_error *er
 static int commit_or_wait(krc *handle, krc_committed_fn *done, void *arg, krc_error *error)
 {
     bool is_first = queue_of(handle) == NULL || queue_of(handle)->waiting.count == 0;
+    bool is_possible = handle->client != NULL && krc_has_offsets(handle) && !handle->is_attached;
+    int is_located = is_first && is_possible ? krc_locate_seeks(handle, error) : 1;
+    KRC_TRY(is_located);
+    if (!is_located) {
+        KRC_TRY(enqueue(handle, done, arg, error));
+        handle->commit_queue->awaits_seeks = true;
+        return KRC_OK;
+    }
     int rc = is_first ? krc_commit_begin(handle, KRC_COMMIT_ALL, done, arg, error) : KRC_E_BUSY;
     if (rc != KRC_E_BUSY)
         return rc;

@@ -32,8 +32,9 @@ static bool fill_entry(const struct krc_assigned_partition *assigned, bool mirro
     const struct krc_offsets *o = &assigned->tracker.offsets;
     const struct krc_work_mark *mark = &assigned->committing.mark;
     int64_t offset = mirrors ? krc_work_committed_offset(&assigned->work) : mark->offset;
-    if (o->position < 0 || offset < 0 ||
-        (assigned->is_deleted && krc_topic_is_missing(assigned->topic)) ||
+    if ((mirrors && o->position < 0 && assigned->work.pinned < 0) || offset < 0 ||
+        (assigned->is_deleted &&
+         assigned->place.partition >= krc_topic_live_partitions(assigned->topic)) ||
         krc_uuid_differs(&assigned->place.topic_id, &assigned->topic->id) ||
         (mirrors && offset == assigned->mirrored_offset))
         return false;
@@ -70,8 +71,12 @@ static void add_entries(struct krc_group_job *job, enum krc_commit_scope scope)
              a = a->next_changed)
             *count += fill_entry(a, false, &entries[*count]);
     qsort(entries, *count, sizeof *entries, by_topic);
-    for (size_t i = 0; i < *count; i++)
-        job->stamps[i] = krc_assigned_stamp(assigned_of(job, i));
+    for (size_t i = 0; i < *count; i++) {
+        const struct krc_assigned_partition *assigned = assigned_of(job, i);
+        job->stamps[i] = krc_assigned_stamp(assigned, scope);
+        if (scope == KRC_COMMIT_NAMED && assigned->named.metadata != NULL)
+            entries[i].metadata = krc_bytes_of(assigned->named.metadata);
+    }
 }
 
 static int new_job(krc *handle, struct krc_group_job **out, krc_error *error)

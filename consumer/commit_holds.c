@@ -7,6 +7,11 @@
 
 enum { PATIENCE_MS = 5000 };
 
+static struct krc_hold hold_of(const struct krc_assigned_partition *assigned)
+{
+    return krc_work_hold(&assigned->work, assigned->krc->store != NULL);
+}
+
 /* A worker pool drops the queued batches of a revoked partition, which is no mistake. */
 static void note(struct krc_assigned_partition *assigned, struct krc_hold hold)
 {
@@ -17,6 +22,8 @@ static void note(struct krc_assigned_partition *assigned, struct krc_hold hold)
         [KRC_HOLD_RELEASED] = "the batch there is not finished: acknowledge it, or seek back to it",
         [KRC_HOLD_SEEK] =
             "no batch was finished since the seek: call krc_commit to store its target",
+        [KRC_HOLD_UNCOUNTED] = "the records there can no longer be counted for the offset store: "
+                               "acknowledge before you release a batch, or up to its end",
     };
     if (assigned->held.noted == hold.offset || assigned->revocation != KRC_REVOKE_NONE)
         return;
@@ -33,17 +40,19 @@ static void note(struct krc_assigned_partition *assigned, struct krc_hold hold)
 void krc_note_mistake(struct krc_assigned_partition *assigned)
 {
     const struct krc_work *work = &assigned->work;
-    struct krc_hold hold = krc_work_hold(work);
+    struct krc_hold hold = hold_of(assigned);
     if (hold.cause == KRC_HOLD_NONE || hold.cause == KRC_HOLD_SEEK)
         return;
-    if (work->has_workers ? hold.cause == KRC_HOLD_RELEASED && krc_work_is_waiting(work, hold)
-                          : hold.offset < assigned->tracker.offsets.start)
+    bool is_mistake = work->has_workers
+                          ? hold.cause == KRC_HOLD_RELEASED && krc_work_is_waiting(work, hold)
+                          : hold.offset < assigned->tracker.offsets.start;
+    if (is_mistake || hold.cause == KRC_HOLD_UNCOUNTED)
         note(assigned, hold);
 }
 
 void krc_note_released(struct krc_assigned_partition *assigned)
 {
-    struct krc_hold hold = krc_work_hold(&assigned->work);
+    struct krc_hold hold = hold_of(assigned);
     if (hold.cause == KRC_HOLD_RELEASED)
         note(assigned, hold);
 }
@@ -67,7 +76,7 @@ bool krc_watch_holds(krc *handle, int64_t now_ms)
 {
     bool any = false;
     for (struct krc_assigned_partition *a = handle->changed; a != NULL; a = a->next_changed) {
-        struct krc_hold hold = krc_work_hold(&a->work);
+        struct krc_hold hold = hold_of(a);
         if (hold.cause == KRC_HOLD_NONE || hold.offset != a->held.offset) {
             a->held.offset = hold.cause == KRC_HOLD_NONE ? -1 : hold.offset;
             a->held.since_ms = now_ms;

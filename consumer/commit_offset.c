@@ -1,7 +1,6 @@
 /*
- * krc_set_commit_offset: a seek before the first batch, and afterwards an acknowledgement that is
- * also exact inside a released batch.  Both are ordinary events of the state machine, so the
- * account stays true.
+ * Offsets that the application names.  krc_set_commit_offset is a seek before the first batch, and
+ * afterwards an acknowledgement.  krc_commit_exactly changes only what is committed.
  */
 #include "consumer/private.h"
 
@@ -25,40 +24,51 @@ static int start_at(struct krc_assigned_partition *assigned, int64_t offset, krc
     const struct krc_topic_partition *place = &assigned->place;
     KRC_TRY(find_in_cluster(assigned->krc, place->topic, place->partition, error));
     KRC_TRY(krc_seek(assigned->krc, place->topic, place->partition, offset, error));
-    int rc = assigned->state == KRC_ASSIGNED_WAITING ? krc_assigned_open(assigned, error) : KRC_OK;
-    if (rc < 0)
-        krc_assigned_end(assigned);
-    return rc < 0 ? rc : krc_ack(assigned->krc, place->topic, place->partition, offset, error);
+    KRC_TRY(krc_assigned_open_or_end(assigned, error));
+    return krc_ack(assigned->krc, place->topic, place->partition, offset, error);
 }
 
 /* ---- Among delivered records ----------------------------------------------------------------- */
 
-static int set_offset(krc *handle, const char *topic, int32_t partition, int64_t offset,
-                      krc_error *error)
+static int check_named(const krc *handle, const char *topic, int32_t partition, int64_t offset,
+                       krc_error *error)
 {
-    struct krc_assigned_partition *assigned = krc_find_assigned(handle, topic, partition);
-    if (assigned == NULL)
+    if (krc_find_assigned(handle, topic, partition) == NULL)
         return krc_fail(error, KRC_E_NOT_FOUND, "%s-%d is not assigned", topic, (int)partition);
     if (offset < 0)
         return krc_fail(error, KRC_E_INVALID,
                         "%s-%d: cannot commit offset %lld: must be 0 or greater", topic,
                         (int)partition, (long long)offset);
+    return KRC_OK;
+}
+
+static int set_offset(krc *handle, const char *topic, int32_t partition, int64_t offset,
+                      krc_error *error)
+{
+    struct krc_assigned_partition *assigned = krc_find_assigned(handle, topic, partition);
+    KRC_TRY(check_named(handle, topic, partition, offset, error));
     if (!assigned->work.has_delivered)
         return start_at(assigned, offset, error);
+    if (krc_is_retry_due(handle))
+        krc_batches_take_back(handle);
+    if (assigned->tracker.offsets.position < 0)
+        KRC_TRY(krc_await_seeks(handle, error));
+    int64_t finished = krc_work_finished(&assigned->work);
     const struct krc_offsets *offsets = &assigned->tracker.offsets;
     /* the markers after the application's last offset are acknowledged with it */
     bool is_repeated = offset >= assigned->work.last_ack && offset >= offsets->start;
-    if (offset > offsets->position || (offset < offsets->acknowledged && !is_repeated))
+    if (offset > offsets->position || (offset < finished && !is_repeated))
         return krc_fail(
             error, KRC_E_INVALID,
             "%s-%d: cannot commit offset %lld: it is not between the acknowledged offset, "
             "%lld, and the position, %lld; seek to it first",
-            topic, (int)partition, (long long)offset, (long long)offsets->acknowledged,
+            topic, (int)partition, (long long)offset, (long long)finished,
             (long long)offsets->position);
     if (offset >= offsets->acknowledged)
         KRC_TRY(krc_ack(handle, topic, partition, offset, error));
-    return offset > offsets->acknowledged ? krc_work_ack_released(&assigned->work, offset, error)
-                                          : KRC_OK;
+    int rc = offset > offsets->acknowledged ? krc_work_ack_released(&assigned->work, offset, error)
+                                            : KRC_OK;
+    return rc == 1 && handle->store == NULL ? KRC_OK : rc; /* a group keeps no account */
 }
 
 int krc_set_commit_offset(krc *handle, const char *topic, int32_t partition, int64_t offset,
@@ -67,4 +77,57 @@ int krc_set_commit_offset(krc *handle, const char *topic, int32_t partition, int
     KRC_HOLD(handle);
     krc_error why = {0};
     return krc_return(set_offset(handle, topic, partition, offset, &why), &why, error);
+}
+
+/* ---- Exactly these -------------------------------------------------------------------------- */
+
+static int name_offset(krc *handle, const struct krc_exact_offset *named, krc_error *error)
+{
+    KRC_TRY(check_named(handle, named->topic, named->partition, named->offset, error));
+    struct krc_assigned_partition *assigned =
+        krc_find_assigned(handle, named->topic, named->partition);
+    if (handle->store != NULL && named->metadata != NULL && named->metadata[0] != '\0')
+        return krc_fail(
+            error, KRC_E_UNSUPPORTED,
+            "%s-%d: a consumer commits metadata only to a group, not to an offset store",
+            named->topic, (int)named->partition);
+    KRC_TRY(find_in_cluster(handle, named->topic, named->partition, error));
+    KRC_TRY(krc_assigned_open_or_end(assigned, error));
+    assigned->named.mark = krc_work_mark_at(&assigned->work, named->offset, krc_count_records);
+    assigned->named.metadata = named->metadata;
+    krc_assigned_changed(assigned);
+    return KRC_OK;
+}
+
+/* A commit leaves out the offsets of deleted topics. */
+static int check_committed(const krc *handle, const struct krc_exact_offset *named,
+                           krc_error *error)
+{
+    const struct krc_assigned_partition *a =
+        krc_find_assigned(handle, named->topic, named->partition);
+    if (a != NULL && a->work.pinned == a->named.mark.offset)
+        return KRC_OK;
+    return krc_fail(error, KRC_E_RECREATED,
+                    "%s-%d: offset %lld was not committed: the topic was deleted or recreated; "
+                    "poll again",
+                    named->topic, (int)named->partition, (long long)named->offset);
+}
+
+int krc_commit_exactly(krc *handle, const struct krc_exact_offset *offsets, size_t count,
+                       krc_error *error)
+{
+    KRC_HOLD(handle);
+    krc_error why = {0};
+    int rc = KRC_OK;
+    krc_batches_take_back(handle);
+    for (size_t i = 0; rc >= 0 && i < count; i++)
+        rc = name_offset(handle, &offsets[i], &why);
+    handle->timer.finishing = KRC_FINISHING_KNOWN;
+    if (rc >= 0)
+        rc = krc_commit_now(handle, KRC_COMMIT_NAMED, &why);
+    for (size_t i = 0; rc >= 0 && i < count; i++)
+        rc = check_committed(handle, &offsets[i], &why);
+    for (struct krc_assigned_partition *a = handle->changed; a != NULL; a = a->next_changed)
+        a->named.mark.offset = -1;
+    return krc_return(rc, &why, error);
 }

@@ -146,7 +146,8 @@ static const struct krc_store_job_ops ops = {wait_for_jobs, forget_jobs};
 
 /* ---- Begin ---------------------------------------------------------------------------------- */
 
-static int copy_partitions(krc *handle, struct krc_store_job *job, krc_error *error)
+static int copy_partitions(krc *handle, enum krc_commit_scope scope, struct krc_store_job *job,
+                           krc_error *error)
 {
     for (struct krc_assigned_partition *a = handle->changed; a != NULL; a = a->next_changed) {
         if (a->committing.mark.offset < 0)
@@ -155,7 +156,7 @@ static int copy_partitions(krc *handle, struct krc_store_job *job, krc_error *er
         *p = (struct stored_partition){.assigned = a,
                                        .place = a->place,
                                        .point = krc_assigned_point(a),
-                                       .stamp = krc_assigned_stamp(a),
+                                       .stamp = krc_assigned_stamp(a, scope),
                                        .settled = krc_assigned_settled(a)};
         KRC_TRY(krc_history_copy(&p->history, &a->history, &p->place, error));
         job->count++;
@@ -192,7 +193,7 @@ int krc_store_job_begin(krc *handle, enum krc_commit_scope scope, krc_committed_
         snprintf(job->cluster_id, sizeof job->cluster_id, "%s", krc_cluster_name(handle));
     pthread_mutex_init(&job->mutex, NULL);
     pthread_cond_init(&job->over, NULL);
-    int rc = copy_partitions(handle, job, error);
+    int rc = copy_partitions(handle, scope, job, error);
     if (rc >= 0)
         rc = krc_loop_work(handle->client->loop, run, over, job, error);
     if (rc < 0) {

@@ -15,6 +15,32 @@ static void note_failure(void *handle, const krc_error *error)
         krc_note_kind(handle, KRC_KIND_COMMIT_FAILED, "", error->message);
 }
 
+static bool has_unfinished(const krc *handle, bool only_released)
+{
+    for (const struct krc_assigned_partition *a = handle->changed; a != NULL; a = a->next_changed)
+        if (a->work.current != NULL && (!only_released || a->work.current->holder == NULL))
+            return true;
+    return false;
+}
+
+void krc_note_unfinished(krc *handle)
+{
+    if (!handle->config->auto_commit || handle->timer.finishing == KRC_FINISHING_KNOWN ||
+        !has_unfinished(handle, false))
+        return;
+    handle->timer.finishing = KRC_FINISHING_KNOWN;
+    krc_note_kind(handle, KRC_KIND_COMMIT_HELD, "", KRC_NOTHING_FINISHED);
+}
+
+/* An application may acknowledge after it has released a batch, so it gets a whole interval. */
+static void watch_finishing(krc *handle)
+{
+    if (handle->timer.finishing == KRC_FINISHING_AWAITED)
+        krc_note_unfinished(handle);
+    else if (handle->timer.finishing == KRC_FINISHING_UNKNOWN && has_unfinished(handle, true))
+        handle->timer.finishing = KRC_FINISHING_AWAITED;
+}
+
 static void commit_if_due(krc *handle, int64_t now_ms)
 {
     const enum krc_commit_scope scope = KRC_COMMIT_ACKNOWLEDGED;
@@ -22,6 +48,7 @@ static void commit_if_due(krc *handle, int64_t now_ms)
     if (now_ms < handle->timer.commit_ms || krc_is_committing(handle))
         return;
     handle->timer.commit_ms = now_ms + handle->config->commit_interval_ms;
+    watch_finishing(handle);
     if (krc_choose_commits(handle, scope) == 0)
         return;
     krc_committed_fn *done =
@@ -48,6 +75,21 @@ static void tick(krc *handle)
             krc_sooner(timer->commit_ms, watches ? timer->watch_ms : INT64_MAX);
 }
 
+/* The timer's last commit may still be waiting for a turn of the loop. */
+void krc_commit_timer_catch_up(krc *handle)
+{
+    int64_t now_ms = krc_loop_now_ms();
+    if (now_ms < handle->timer.commit_ms || handle->is_embedded || handle->in_callback ||
+        handle->leaving != NULL ||
+        (krc_is_committing(handle) && handle->last_scope == KRC_COMMIT_ALL))
+        return;
+    if (krc_is_committing(handle) && krc_loop_is_overdue(handle->client->loop))
+        krc_loop_wait(handle->client->loop, 0);
+    if (handle->group_job != NULL)
+        handle->group_job_ops->advance(handle);
+    commit_if_due(handle, now_ms);
+}
+
 /* With enable.auto.commit, an application may expect krc_close to commit. */
 static void warn_of_dropped(krc *handle)
 {
@@ -56,6 +98,7 @@ static void warn_of_dropped(krc *handle)
     if (!handle->config->auto_commit)
         return;
     krc_batches_take_back(handle);
+    krc_note_unfinished(handle);
     for (const struct krc_assigned_partition *a = handle->changed; a != NULL; a = a->next_changed) {
         struct krc_choice choice = krc_committable(a, KRC_COMMIT_ACKNOWLEDGED);
         count += !choice.is_tentative && choice.mark.offset > krc_work_committed_offset(&a->work);

@@ -16,6 +16,8 @@ struct krc_choice krc_committable(const struct krc_assigned_partition *assigned,
                                      .needs_account = assigned->krc->store != NULL,
                                      .keeps_start = resumes && has_moving_start,
                                      .keeps_passed = resumes && config->auto_commit};
+    if (scope == KRC_COMMIT_NAMED)
+        return (struct krc_choice){.mark = assigned->named.mark};
     if (scope == KRC_COMMIT_REVOKED && assigned->revocation != KRC_REVOKE_WILL_COMMIT)
         return (struct krc_choice){.mark.offset = -1};
     return krc_work_choose(&assigned->work, rules);
@@ -35,12 +37,13 @@ size_t krc_choose_commits(krc *handle, enum krc_commit_scope scope)
     size_t count = 0;
     for (struct krc_assigned_partition *a = handle->changed, *next; a != NULL; a = next) {
         next = a->next_changed;
-        pass_markers(a);
+        if (scope != KRC_COMMIT_NAMED)
+            pass_markers(a);
         if (scope == KRC_COMMIT_ALL)
             krc_note_mistake(a);
         a->committing = krc_committable(a, scope);
         count += a->committing.mark.offset >= 0;
-        if (krc_work_is_settled(&a->work))
+        if (krc_work_is_settled(&a->work) && a->named.mark.offset < 0)
             KRC_LIST_REMOVE(a, next_changed, back_changed);
     }
     return count;
@@ -64,17 +67,26 @@ bool krc_assigned_settled(const struct krc_assigned_partition *assigned)
                                                 : assigned->settled;
 }
 
-struct krc_commit_stamp krc_assigned_stamp(const struct krc_assigned_partition *assigned)
+struct krc_commit_stamp krc_assigned_stamp(const struct krc_assigned_partition *assigned,
+                                           enum krc_commit_scope scope)
 {
     return (struct krc_commit_stamp){assigned->opening, assigned->tracker.offsets.seek_generation,
-                                     assigned->history.number};
+                                     assigned->history.number, scope == KRC_COMMIT_NAMED};
 }
 
 int krc_assigned_committed(struct krc_assigned_partition *assigned, struct krc_commit_stamp stamp,
                            int64_t offset, krc_error *error)
 {
-    if (stamp.history != assigned->history.number || !krc_work_committed(&assigned->work, offset) ||
-        stamp.opening != assigned->opening)
+    struct krc_tracker *tracker = &assigned->tracker;
+    if (stamp.history != assigned->history.number)
         return KRC_OK;
-    return krc_tracker_committed(&assigned->tracker, stamp.seek_generation, offset, error);
+    bool has_jumped = stamp.opening != assigned->opening ||
+                      stamp.seek_generation != tracker->offsets.seek_generation;
+    bool is_read = krc_work_committed(&assigned->work, offset,
+                                      stamp.is_named ? KRC_NAMED
+                                      : has_jumped   ? KRC_CHOSEN_BEFORE_JUMP
+                                                     : KRC_CHOSEN);
+    tracker->commits_later = !is_read;
+    krc_stats_set(tracker->stats, KRC_STAT_COMMITTED, offset);
+    return is_read ? krc_tracker_committed(tracker, stamp.seek_generation, offset, error) : KRC_OK;
 }

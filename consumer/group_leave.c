@@ -28,6 +28,7 @@ static void begin_to_leave(krc *handle)
 {
     struct krc_membership *member = handle->client->cluster.member;
     atomic_store(&handle->is_stopped, true);
+    krc_note_unfinished(handle);
     krc_member_leave(member);
     for (size_t i = 0; i < member->owned_count; i++)
         krc_release_owned(handle, &member->owned[i]);

@@ -70,6 +70,8 @@ int krc_open_handle(krc **out, const krc_config *config, struct uv_loop_s *loop,
     }
     if (config->auto_commit && krc_linked_commit_timer != NULL)
         krc_linked_commit_timer(handle);
+    else if (config->auto_commit)
+        krc_note_kind(handle, KRC_KIND_COMMIT_HELD, "", KRC_NOTHING_FINISHED);
     *out = handle;
     return KRC_OK;
 }

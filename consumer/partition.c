@@ -11,6 +11,7 @@
 static void leave_history(struct krc_assigned_partition *assigned,
                           const struct krc_offset_update *reset)
 {
+    assigned->held.noted = -1;
     if (reset->cause == KRC_CAUSE_RECREATED) {
         krc_work_recreated(&assigned->work);
         return;
@@ -102,6 +103,14 @@ int krc_assigned_open(struct krc_assigned_partition *assigned, krc_error *error)
     return krc_tracker_assign(&assigned->tracker, assigned->start, &assigned->stored, error);
 }
 
+int krc_assigned_open_or_end(struct krc_assigned_partition *assigned, krc_error *error)
+{
+    int rc = assigned->state == KRC_ASSIGNED_WAITING ? krc_assigned_open(assigned, error) : KRC_OK;
+    if (rc < 0)
+        krc_assigned_end(assigned);
+    return rc;
+}
+
 /* The application has got an error for a truncated or recreated log, and its seek is the answer. */
 static void accept_divergence(struct krc_assigned_partition *assigned)
 {
@@ -122,17 +131,17 @@ int krc_assigned_reopen(struct krc_assigned_partition *assigned, krc_error *erro
         return KRC_OK; /* it has no position, and may not exist */
     if (krc_cause_starts_history(assigned->tracker.offsets.cause))
         accept_divergence(assigned);
-    int rc = krc_assigned_open(assigned, error);
-    if (rc < 0)
-        krc_assigned_end(assigned);
-    return rc;
+    return krc_assigned_open_or_end(assigned, error);
 }
 
 /* ---- Read ----------------------------------------------------------------------------------- */
 
-static int reserve_delivery(struct krc_work *work, krc_error *error)
+/* An offset store needs the account up to any offset that is committed, so it remembers more batches. */
+static int reserve_delivery(const krc *handle, struct krc_work *work, krc_error *error)
 {
-    if (!krc_work_needs_memory(work))
+    enum { KEPT_FOR_STORE = 65536 };
+    size_t kept = handle->store != NULL ? KEPT_FOR_STORE / handle->assigned_count : 0;
+    if (!krc_work_needs_memory(work, kept))
         return KRC_OK;
     struct krc_delivery *memory = malloc(sizeof *memory);
     if (memory == NULL)
@@ -149,7 +158,7 @@ int krc_assigned_next(struct krc_assigned_partition *assigned, struct krc_batch 
         KRC_TRY(krc_assigned_open(assigned, error));
     krc_assigned_changed(assigned);
     /* first: the position must not pass a batch that cannot be handed out */
-    KRC_TRY(reserve_delivery(&assigned->work, error));
+    KRC_TRY(reserve_delivery(assigned->krc, &assigned->work, error));
     do {
         const krc *handle = assigned->krc;
         KRC_TRY(krc_tracker_next(&assigned->tracker, &batch->scratch, item, error));
@@ -164,7 +173,7 @@ int krc_assigned_next(struct krc_assigned_partition *assigned, struct krc_batch 
         const struct krc_point *before = &assigned->tracker.before;
         krc_work_deliver(&assigned->work,
                          &(struct krc_work_mark){before->offset, before->epoch, before->account},
-                         &item->records, &batch->delivery);
+                         batch, &batch->delivery);
     }
     return (int)item->type;
 }

@@ -172,7 +172,7 @@ bool krc_ended(const krc *handle)
 {
     if (is_stopped(handle))
         return true;
-    return handle->unfinished == 0 &&
+    return handle->unfinished == 0 && !krc_is_retry_due(handle) &&
            (handle->client == NULL ||
             (handle->assigned_count > 0 &&
              (handle->assigner == NULL || handle->assigner->is_complete(handle))));

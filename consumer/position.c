@@ -16,8 +16,8 @@ static int64_t lag_of(const struct krc_config *config, const struct krc_log_offs
 static int64_t committed_of(const struct krc_assigned_partition *assigned)
 {
     const krc *handle = assigned->krc;
-    if (assigned->tracker.offsets.committed >= 0)
-        return assigned->tracker.offsets.committed;
+    if (assigned->tracker.offsets.committed >= 0 || assigned->work.pinned >= 0)
+        return krc_work_committed_offset(&assigned->work);
     if (handle->store == NULL && assigned->tracker.has_no_commit)
         return assigned->work.committed; /* -1, unless a batch below the position held it back */
     if (handle->store != NULL)

@@ -9,6 +9,7 @@
  *     commit_holds.c, committable.c  what holds commits back; what a commit stores
  *     commit_group.c, commit_store.c commits that are in progress
  *     partition.c                    an assigned partition is opened, read, ended
+ *     commit_seeks.c                 a commit first looks up where seeks have led
  *     commit.c, commit_async.c       krc_commit; krc_commit_async
  *     commit_timer.c                 enable.auto.commit
  *     ack.c, seek.c                  krc_ack; krc_seek and krc_pause
@@ -48,6 +49,7 @@ struct krc_assigned_partition {
     bool is_new;     /* a subscription has found it after its first metadata */
     bool is_deleted; /* its topic, as the last commit to the group has shown */
     uint32_t seeks;
+    bool has_target; /* its last jump was to an offset, or to an end of the log */
     enum {
         KRC_REVOKE_NONE,
         KRC_REVOKE_REPORTED,
@@ -66,7 +68,11 @@ struct krc_assigned_partition {
         **back_changed; /* in handle->changed; NULL: it is not */
     struct krc_work work;
     struct krc_choice committing; /* see krc_choose_commits */
-    int64_t divergence;           /* the lowest offset that a truncation has replaced; -1: none */
+    struct {
+        struct krc_work_mark mark; /* offset -1: none */
+        const char *metadata;
+    } named;            /* during krc_commit_exactly */
+    int64_t divergence; /* the lowest offset that a truncation has replaced; -1: none */
     struct {
         int64_t offset, since_ms;
         int64_t noted;
@@ -84,14 +90,17 @@ struct krc_batch {
     struct krc_topic_partition place;
     struct krc_item item;
     struct krc_buffer scratch;
-    size_t counted;                 /* bytes of `scratch` that count for buffered.max.bytes */
-    uint32_t seeks;                 /* of the partition, when the batch was read */
-    struct krc_delivery *delivery;  /* in assigned->work; NULL: it no longer matters there */
+    size_t counted;                /* bytes of `scratch` that count for buffered.max.bytes */
+    uint32_t seeks;                /* of the partition, when the batch was read */
+    struct krc_delivery *delivery; /* in assigned->work; NULL: it no longer matters there */
+    int64_t retried_from; /* the lowest offset that a retry has gone back to since; or INT64_MAX */
+    struct krc_dropped *dropped;    /* see krc_drop_records; NULL: it has its records, or no gaps */
     struct krc_batch *next, **back; /* in handle->out, or handle->reuse */
 
     /* After krc_done or krc_retry: */
     struct krc_batch *next_returned;
     void (*take_back)(struct krc_batch *batch);
+    bool has_failed;
 };
 
 /*
@@ -116,6 +125,7 @@ enum krc_commit_scope {
     KRC_COMMIT_ALL,          /* as asked for: also a start, or the target of a seek */
     KRC_COMMIT_ACKNOWLEDGED, /* by krc's own decision: only finished work */
     KRC_COMMIT_REVOKED,      /* the same, of the partitions that WILL_COMMIT */
+    KRC_COMMIT_NAMED,        /* only the offsets of krc_commit_exactly */
 };
 
 struct krc_commit_timer {
@@ -123,7 +133,16 @@ struct krc_commit_timer {
     void (*close)(krc *handle);
     int64_t commit_ms, watch_ms; /* when each is due */
     bool is_watching;            /* a hold may have to be reported later */
+    enum {
+        KRC_FINISHING_UNKNOWN, /* no timed commit has seen a released batch yet */
+        KRC_FINISHING_AWAITED, /* one has */
+        KRC_FINISHING_KNOWN,   /* the application finishes records, or was told that it does not */
+    } finishing;
 };
+
+#define KRC_NOTHING_FINISHED                                                                     \
+    "enable.auto.commit commits only finished records, and the program has finished none: call " \
+    "ack or done for each batch (in C, krc_ack or krc_done)"
 
 /* krc_commit_timer_start; NULL: the program has no code that acknowledges. */
 extern void (*krc_linked_commit_timer)(krc *handle);
@@ -131,6 +150,7 @@ extern void (*krc_linked_commit_timer)(krc *handle);
 struct krc_commit_queue {
     void (*advance)(krc *handle); /* begins the commit of those who wait, if it can */
     void (*close)(krc *handle);
+    bool awaits_seeks; /* it cannot, because their targets are being looked up */
 };
 
 struct krc_group_job_ops {
@@ -252,11 +272,21 @@ void krc_batch_hand_out(struct krc_batch *batch);
 /* Whether a callback has seeked or unassigned its partition since it was read. */
 bool krc_batch_is_stale(const struct krc_batch *batch);
 
+/* Lets go of the response that its records are in. */
+void krc_batch_drop_memory(struct krc_batch *batch);
+
 /* Also one that a worker has returned. */
 void krc_batch_release(struct krc_batch *batch);
 
 /* Applies the calls of krc_done and krc_retry so far. */
 void krc_batches_take_back(krc *handle);
+
+/* Whether a krc_retry is among them. */
+bool krc_is_retry_due(const krc *handle);
+
+/* ---- batch_records.c ------------------------------------------------------------------------ */
+
+krc_count_fn krc_count_records; /* of a krc_batch */
 
 /* ---- offset_store.c ------------------------------------------------------------------------- */
 
@@ -336,14 +366,17 @@ struct krc_commit_stamp {
     uint64_t opening;
     uint32_t seek_generation;
     int32_t history;
+    bool is_named;
 };
-struct krc_commit_stamp krc_assigned_stamp(const struct krc_assigned_partition *assigned);
+struct krc_commit_stamp krc_assigned_stamp(const struct krc_assigned_partition *assigned,
+                                           enum krc_commit_scope scope);
 int krc_assigned_committed(struct krc_assigned_partition *assigned, struct krc_commit_stamp stamp,
                            int64_t offset, krc_error *error) KRC_MUST_USE;
 
 static inline bool krc_is_committing(const krc *handle)
 {
-    return handle->group_job != NULL || handle->store_jobs != NULL;
+    return handle->group_job != NULL || handle->store_jobs != NULL ||
+           (handle->commit_queue != NULL && handle->commit_queue->awaits_seeks);
 }
 
 /* ---- commit_group.c: commits to a group of the cluster -------------------------------------- */
@@ -380,6 +413,10 @@ int krc_assigned_load(struct krc_assigned_partition *assigned, krc_error *error)
 /* Opens its source; in a cluster, metadata has to have it. */
 int krc_assigned_open(struct krc_assigned_partition *assigned, krc_error *error) KRC_MUST_USE;
 
+/* The same if it is WAITING; after an error it is DONE. */
+int krc_assigned_open_or_end(struct krc_assigned_partition *assigned,
+                             krc_error *error) KRC_MUST_USE;
+
 /* One that is DONE continues at its `start`. */
 int krc_assigned_reopen(struct krc_assigned_partition *assigned, krc_error *error) KRC_MUST_USE;
 
@@ -395,6 +432,12 @@ void krc_assigned_end(struct krc_assigned_partition *assigned);
 /* Unassigns it. */
 void krc_assigned_remove(struct krc_assigned_partition *assigned);
 
+/* ---- commit_seeks.c ------------------------------------------------------------------------- */
+
+/* Looks up the targets of seeks that no poll has followed yet.  1: all are known; 0: not yet. */
+int krc_locate_seeks(krc *handle, krc_error *error) KRC_MUST_USE;
+int krc_await_seeks(krc *handle, krc_error *error) KRC_MUST_USE;
+
 /* ---- commit.c, commit_timer.c --------------------------------------------------------------- */
 
 /* krc_commit and krc_commit_async. */
@@ -404,6 +447,12 @@ int krc_commit_begin(krc *handle, enum krc_commit_scope scope, krc_committed_fn 
 
 /* From now on polls watch what holds commits back, and commit under enable.auto.commit. */
 void krc_commit_timer_start(krc *handle);
+
+/* Between polls: begins a timed commit that is due.  It calls no callback of the application. */
+void krc_commit_timer_catch_up(krc *handle);
+
+/* Warns, once, if enable.auto.commit has had nothing to commit because nothing was finished. */
+void krc_note_unfinished(krc *handle);
 
 /* ---- ack.c, seek.c -------------------------------------------------------------------------- */
 

@@ -45,12 +45,17 @@ int krc_assigned_jump(struct krc_assigned_partition *assigned, int64_t offset, k
         forget_position(assigned);
     krc_assigned_changed(assigned);
     assigned->seeks++;
+    assigned->has_target = offset != KRC_STORED;
     assigned->tracker.has_sought = true;
     krc_wake_embedded(assigned->krc);
     if (assigned->state == KRC_ASSIGNED_OPEN)
         return krc_tracker_assign(&assigned->tracker, offset, NULL, error);
     assigned->start = offset;
-    return assigned->state == KRC_ASSIGNED_DONE ? krc_assigned_reopen(assigned, error) : KRC_OK;
+    if (assigned->state == KRC_ASSIGNED_DONE)
+        KRC_TRY(krc_assigned_reopen(assigned, error));
+    /* its earlier batches are judged by the target */
+    bool is_urgent = assigned->work.has_delivered && assigned->has_target;
+    return is_urgent ? krc_assigned_open_or_end(assigned, error) : KRC_OK;
 }
 
 static int seek(krc *handle, const char *topic, int32_t partition, int64_t offset, krc_error *error)
@@ -62,7 +67,7 @@ static int seek(krc *handle, const char *topic, int32_t partition, int64_t offse
         return krc_fail(error, KRC_E_INVALID, "%s-%d: cannot seek to offset %lld", topic,
                         (int)partition, (long long)offset);
     krc_batches_take_back(handle); /* an earlier krc_retry must not undo this seek */
-    krc_work_seek(&assigned->work, handle->config->is_collected);
+    krc_work_seek(&assigned->work, offset, handle->config->is_collected);
     return krc_assigned_jump(assigned, offset, error);
 }
 

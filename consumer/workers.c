@@ -5,13 +5,16 @@
 #include "consumer/private.h"
 #include "consumer/source/cluster_source.h"
 
-static void give_back(krc_batch *batch, void (*take_back)(krc_batch *batch))
+static void give_back(krc_batch *batch, void (*take_back)(krc_batch *batch), bool has_failed)
 {
     if (batch == NULL)
         return;
     krc *handle = batch->krc;
     krc_batch *newest = atomic_load(&handle->returned);
     batch->take_back = take_back;
+    batch->has_failed = has_failed;
+    if (!has_failed && handle->client != NULL && handle->client->keeper != NULL)
+        atomic_store_explicit(&handle->client->keeper->has_progress, true, memory_order_relaxed);
     do
         batch->next_returned = newest;
     while (!atomic_compare_exchange_weak(&handle->returned, &newest, batch));
@@ -64,16 +67,19 @@ static void take_failed(krc_batch *batch)
     if (krc_cause_starts_history(assigned->tracker.offsets.cause))
         return; /* the offset has another record now; the reset in progress decides */
     int64_t offset = krc_work_retry(&assigned->work, batch->delivery);
+    for (krc_batch *old = batch->krc->out; offset >= 0 && old != NULL; old = old->next)
+        if (old->assigned == assigned)
+            old->retried_from = krc_least(old->retried_from, offset);
     if (offset >= 0 && go_back(assigned, offset, &error) < 0)
         krc_note_kind(batch->krc, KRC_KIND_STALLED, "", error.message);
 }
 
 void krc_done(krc_batch *batch)
 {
-    give_back(batch, take_done);
+    give_back(batch, take_done, false);
 }
 
 void krc_retry(krc_batch *batch)
 {
-    give_back(batch, take_failed);
+    give_back(batch, take_failed, true);
 }

@@ -79,8 +79,8 @@ extern "C" {
 /* ---- Version ------------------------------------------------------------------------------- */
 
 /* Of this header; krc_version is that of the library, with the optional parts that it was built
- * with: "0.3.0 (ISA-L, no libcurl, Kerberos)". */
-#define KRC_VERSION "0.3.0"
+ * with: "0.4.0 (ISA-L, no libcurl, Kerberos)". */
+#define KRC_VERSION "0.4.0"
 KRC_API const char *krc_version(void);
 
 /* ---- Errors -------------------------------------------------------------------------------- */
@@ -671,10 +671,11 @@ KRC_API int krc_unassign(krc *krc, const char *topic, int32_t partition) KRC_MUS
  * Continues at an offset, KRC_EARLIEST, KRC_LATEST or KRC_STORED; `until` stays.  Fetches and resets
  * in progress have no effect any more, and the account starts again.
  *
- * A seek acknowledges nothing.  krc_commit stores the new position, but a rebalance, a timed commit
- * and krc_leave do so only once a later batch is finished.  No commit passes a batch below that
- * position while it is out: not released, acknowledged or done.  Records below it that are not out are
- * skipped, unless their batch is released while the partition is revoked.
+ * A seek acknowledges nothing.  krc_commit stores the new position, and waits for it if it is an end of
+ * the log; but a rebalance, a timed commit and krc_leave do so only once a later batch is finished.
+ * No commit passes a batch below that position while it is out: not released, acknowledged or done.
+ * Records below it that are not out are skipped, unless their batch is released while the partition is
+ * revoked.
  *
  * KRC_E_NOT_FOUND: not assigned.  KRC_E_INVALID: not a valid offset, or KRC_STORED without an offset
  * store and without "group.id" in a cluster.
@@ -707,8 +708,8 @@ typedef struct krc_batch krc_batch;
  */
 KRC_API int krc_poll(krc *krc, int timeout_ms, krc_batch **batch) KRC_MUST_USE;
 
-/* Whether all assigned partitions have reached their ends or failed, or the consumer has stopped or
- * left its group. */
+/* Whether all assigned partitions have reached their ends or failed, and no krc_retry is due; or the
+ * consumer has stopped or left its group. */
 KRC_API bool krc_ended(const krc *krc);
 
 /* Why no records arrive: the last error of each broker, as a sentence in `text`; "": no error. */
@@ -757,8 +758,9 @@ KRC_API void krc_release(krc_batch *batch);
 
 /*
  * For workers: both release the batch, from any thread and in any order, so do not call krc_release,
- * too.  They take effect in the handle's next poll, commit, seek or krc_keep_alive.  They have none if
- * the partition is gone, or if the batch is delivered again anyway.
+ * too.  They take effect in the handle's next poll, commit, seek or krc_keep_alive, and a retry also
+ * before any later krc_ack.  They have none if the partition is gone, or if the batch is delivered again
+ * anyway.
  *
  * krc_done acknowledges the batch as soon as all earlier batches of its partition are done.  So after
  * a batch that was only released, nothing more is committed until a seek or a rebalance.
@@ -776,9 +778,13 @@ KRC_API void krc_drop_records(krc_batch *batch);
  * Offsets after the last acknowledged batch that have nothing to deliver (markers, aborted
  * transactions) are acknowledged with it.
  *
- * Acknowledge before you release the batch: an offset inside a released batch acknowledges only
- * what is before that batch, or, if more than 32 released batches are not acknowledged, before an
- * earlier one.  KRC_E_INVALID: less than what was acknowledged, or more than what was delivered.
+ * An offset that a krc_retry is still to deliver again acknowledges only what is before the retried batch.
+ * Once it is delivered again, only krc_ack_batch can tell the old copy from the new one.
+ *
+ * An offset inside a released batch is committed, although krc_position counts only whole released
+ * batches.  If the records there can no longer be counted for an offset store (krc_set_commit_offset),
+ * an earlier offset is committed, with a note.
+ * KRC_E_INVALID: less than what was acknowledged, or more than what was delivered.
  * KRC_E_NOT_FOUND: not assigned.
  */
 KRC_API int krc_ack(krc *krc, const char *topic, int32_t partition, int64_t next_offset,
@@ -793,15 +799,19 @@ KRC_API int krc_ack_checked(krc *krc, const char *topic, int32_t partition, int6
                             const struct krc_uuid *topic_id, int32_t leader_epoch,
                             krc_error *error) KRC_MUST_USE;
 
+/* krc_ack_checked for an offset in a batch that is still out, or at its end.  It acknowledges nothing
+ * that a krc_retry has gone back to since the batch was delivered. */
+KRC_API int krc_ack_batch(krc_batch *batch, int64_t next_offset, krc_error *error) KRC_MUST_USE;
+
 /*
  * Makes `offset` the one that the next commit stores for an assigned partition, for applications
  * that track offsets themselves.
  *
  *   - Before the partition's first batch it may be any offset, and reading begins there.  This may
  *     wait for a cluster's metadata, as krc_load_topics does.
- *   - Afterwards it acknowledges as krc_ack does, but exactly, even inside a released batch.  It
- *     returns 1 if the records there can no longer be counted, because compaction or transactions
- *     have left gaps between them; an earlier offset is acknowledged then.
+ *   - Afterwards it acknowledges as krc_ack does.  With an offset store, it returns 1 if the records
+ *     before the offset can no longer be counted: inside a released batch that compaction has left gaps
+ *     in, or after 65,536 released batches, shared among the partitions, without an acknowledgement.
  *
  * KRC_E_INVALID: it is below an acknowledged offset, or beyond the position; call krc_seek first.
  * KRC_E_NOT_FOUND: not assigned, or the cluster has no such partition.
@@ -811,9 +821,9 @@ KRC_API int krc_set_commit_offset(krc *krc, const char *topic, int32_t partition
 
 /*
  * Commits the acknowledged offsets of all partitions.  A partition that krc_poll has not begun to
- * read has none, whatever its `start` is; if there is nothing to commit, the call returns 0.  To
- * commit a given offset, see krc_set_commit_offset, and krc_admin_set_offsets in krc-admin.h.
- * With "enable.auto.commit", polls also commit acknowledged offsets at intervals.
+ * read has none, unless it was sought; if there is nothing to commit, the call returns 0.  To
+ * commit a given offset, see krc_commit_exactly, and krc_admin_set_offsets in krc-admin.h.
+ * With "enable.auto.commit", krc_poll and krc_ack also commit acknowledged offsets at intervals.
  *
  * To an offset store, if there is one: offsets, accounts and resets in one transaction on disk.
  * With "commit.to.group" krc then commits the same offsets to the group in the cluster; if that
@@ -831,6 +841,22 @@ KRC_API int krc_set_commit_offset(krc *krc, const char *topic, int32_t partition
  * a newer commit; then the group reads some records again.
  */
 KRC_API int krc_commit(krc *krc, krc_error *error) KRC_MUST_USE;
+
+/*
+ * Commits these offsets of assigned partitions, forwards or backwards, and nothing else.  It moves no
+ * position, and acknowledges nothing.  Until the next seek, other commits only go forward from there.
+ * KRC_E_NOT_FOUND: not assigned.  KRC_E_INVALID: a negative offset.  KRC_E_UNSUPPORTED: metadata for
+ * an offset store.  KRC_E_RECREATED: a topic is gone; the other offsets are committed.  Other errors as
+ * krc_commit.
+ */
+struct krc_exact_offset {
+    const char *topic;
+    int32_t partition;
+    int64_t offset;       /* the next one to read */
+    const char *metadata; /* NULL: none */
+};
+KRC_API int krc_commit_exactly(krc *krc, const struct krc_exact_offset *offsets, size_t count,
+                               krc_error *error) KRC_MUST_USE;
 
 struct sqlite3;
 

@@ -17,7 +17,9 @@ void krc_work_init(struct krc_work *work, struct krc_offsets *offsets)
                               .limit.offset = -1,
                               .base = no_account,
                               .origin = -1,
-                              .committed = -1};
+                              .committed = -1,
+                              .pinned = -1,
+                              .retried = {-1, -1}};
 }
 
 static const char *check_delivery(const struct krc_delivery *d)
@@ -98,10 +100,10 @@ static void merge_released(struct krc_work *work)
         work->merge_at *= 2;
 }
 
-bool krc_work_needs_memory(struct krc_work *work)
+bool krc_work_needs_memory(struct krc_work *work, size_t kept)
 {
     KRC_CHECK(krc_work_check(work));
-    if (work->count >= work->merge_at)
+    if (work->count >= work->merge_at && work->count > kept)
         merge_released(work);
     return work->spare == NULL;
 }
@@ -178,8 +180,7 @@ void krc_work_jump(struct krc_work *work, const struct krc_account *read,
     }
     while (work->current != NULL)
         krc_work_step(work, work->current, event);
-    if (work->offsets->committed >= 0)
-        work->committed = work->offsets->committed;
+    work->committed = krc_work_committed_offset(work);
     work->last_ack = 0;
 }
 
@@ -187,7 +188,8 @@ void krc_work_jump(struct krc_work *work, const struct krc_account *read,
 static void begin_history(struct krc_work *work)
 {
     work->base = no_account;
-    work->limit.offset = work->origin = work->committed = -1;
+    work->limit.offset = work->origin = work->committed = work->pinned = -1;
+    work->retried.to = -1;
     work->last_ack = 0;
     if (work->progress != KRC_PROGRESS_SINCE_SEEK)
         work->progress = KRC_PROGRESS_NONE;

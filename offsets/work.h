@@ -39,7 +39,7 @@ struct krc_work_mark {
 struct krc_delivery {
     struct krc_delivery *next, **back;
     struct krc_delivery **holder; /* set to NULL when the delivery is gone; NULL: it is released */
-    const void *records;          /* for krc_count_fn; NULL: they are freed */
+    const void *records;          /* for krc_count_fn; NULL: it is released */
     enum krc_delivery_state state;
     int32_t epoch;
     int64_t from, to;
@@ -74,6 +74,12 @@ struct krc_work {
     int64_t origin;             /* SOUGHT: the start, if none was stored; else -1 */
     int64_t last_ack;           /* as the application gave it, since the last jump */
     int64_t committed;          /* also before the last jump; -1: unknown */
+    int64_t
+        pinned; /* the same, if the machine of the position could not take it, because it is not the
+                       acknowledged offset; else -1.  Until a seek, commits only go forward from it */
+    struct {
+        int64_t from, to;
+    } retried; /* what retries deliver again; it matters while the position is before `to` */
 };
 
 /* ---- work.c --------------------------------------------------------------------------------- */
@@ -84,9 +90,9 @@ void krc_work_init(struct krc_work *work, struct krc_offsets *offsets);
 /* NULL, or the invariant that is broken. */
 const char *krc_work_check(const struct krc_work *work);
 
-/* Whether the next delivery needs memory from krc_work_give.  Released neighbours are merged first,
- * so that an application that never acknowledges needs a bounded number. */
-bool krc_work_needs_memory(struct krc_work *work);
+/* Whether the next delivery needs memory from krc_work_give.  Released neighbours are merged first
+ * if there are more than `kept`, so that an application that never acknowledges needs a bounded number. */
+bool krc_work_needs_memory(struct krc_work *work, size_t kept);
 void krc_work_give(struct krc_work *work, struct krc_delivery *memory);
 
 /* Ends all deliveries, and returns all memory as a list. */
@@ -115,14 +121,45 @@ static inline bool krc_delivery_is_current(const struct krc_delivery *delivery)
     return delivery->state <= KRC_DELIVERY_DONE;
 }
 
+/* Where the position has jumped to.  While that is being looked up, the end of the log counts as
+ * beyond all batches, and any other target as before them. */
+static inline int64_t krc_work_target(const struct krc_work *work)
+{
+    const struct krc_offsets *o = work->offsets;
+    return o->start < 0 && o->state == KRC_LOCATING && o->wanted == KRC_ASK_END ? INT64_MAX
+                                                                                : o->start;
+}
+
+/* Since the last jump, all below it is finished.  Inside a released batch, that is more than the machine
+ * of the position has acknowledged. */
+static inline int64_t krc_work_finished(const struct krc_work *work)
+{
+    return work->current != NULL ? work->current->unfinished : work->offsets->acknowledged;
+}
+
+static inline bool krc_delivery_has_gaps(const struct krc_delivery *delivery)
+{
+    return delivery->delivered != delivery->to - delivery->from;
+}
+
+/* Moves a mark inside a batch, past `delivered` records. */
+static inline void krc_work_mark_move(struct krc_work_mark *mark, int64_t offset, int32_t epoch,
+                                      int64_t delivered)
+{
+    mark->account.delivered += delivered;
+    mark->account.absent += offset - mark->offset - delivered;
+    mark->account.to = mark->offset = offset;
+    mark->epoch = epoch;
+}
+
 /* ---- work_finish.c -------------------------------------------------------------------------- */
 
-/* All below `offset` is finished.  KRC_E_INVALID, without a message: it is outside what was delivered
- * and is not acknowledged yet. */
+/* All below `offset` is finished, except what a retry is still to deliver again.  KRC_E_INVALID, without
+ * a message: it is outside what was delivered and is not acknowledged yet. */
 int krc_work_ack(struct krc_work *work, int64_t offset, krc_count_fn *count,
                  krc_error *error) KRC_MUST_USE;
 
-/* After krc_work_ack, which stops before a batch whose records are freed: acknowledges inside it if
+/* After krc_work_ack, which stops before a released batch: acknowledges inside it if
  * each of its offsets had a record.  1: some had none. */
 int krc_work_ack_released(struct krc_work *work, int64_t offset, krc_error *error) KRC_MUST_USE;
 
@@ -131,7 +168,7 @@ int krc_work_done(struct krc_work *work, struct krc_delivery *delivery,
 
 /* Call it before the position jumps.  `is_collected`: the application cannot release batches, so
  * unless it has workers, it no longer needs the newest one. */
-void krc_work_seek(struct krc_work *work, bool is_collected);
+void krc_work_seek(struct krc_work *work, int64_t target, bool is_collected);
 
 /* Returns the offset that the position must jump to; -1: the batch is delivered again anyway. */
 int64_t krc_work_retry(struct krc_work *work, struct krc_delivery *delivery);
@@ -152,14 +189,25 @@ struct krc_choice {
 
 struct krc_choice krc_work_choose(const struct krc_work *work, struct krc_commit_rules rules);
 
+/* For an offset that the application has named.  It has the account up to there if that is known. */
+struct krc_work_mark krc_work_mark_at(const struct krc_work *work, int64_t offset,
+                                      krc_count_fn *count);
+
 /* The last offset that was loaded or committed; -1: none, or unknown. */
 static inline int64_t krc_work_committed_offset(const struct krc_work *work)
 {
-    return work->offsets->committed >= 0 ? work->offsets->committed : work->committed;
+    return work->offsets->committed >= 0 && work->pinned < 0 ? work->offsets->committed
+                                                             : work->committed;
 }
 
+enum krc_commit_origin {
+    KRC_CHOSEN, /* by krc_work_choose, since the last jump */
+    KRC_CHOSEN_BEFORE_JUMP,
+    KRC_NAMED, /* by the application */
+};
+
 /* A commit has succeeded.  True: the machine of the position has to be told, too. */
-bool krc_work_committed(struct krc_work *work, int64_t offset);
+bool krc_work_committed(struct krc_work *work, int64_t offset, enum krc_commit_origin origin);
 
 /* The check of a tentative commit has found another offset. */
 void krc_work_foreign(struct krc_work *work);
@@ -175,10 +223,11 @@ struct krc_hold {
         KRC_HOLD_OVERTAKEN, /* the same, although the position has jumped past it */
         KRC_HOLD_RELEASED,  /* a batch that it has released unfinished */
         KRC_HOLD_SEEK,      /* nothing is finished since a seek */
+        KRC_HOLD_UNCOUNTED, /* an acknowledgement in a released batch, whose account is unknown */
     } cause;
     int64_t offset;
 };
-struct krc_hold krc_work_hold(const struct krc_work *work);
+struct krc_hold krc_work_hold(const struct krc_work *work, bool needs_account);
 
 /* Whether a batch after that hold is finished. */
 bool krc_work_is_waiting(const struct krc_work *work, struct krc_hold hold);

@@ -5,12 +5,20 @@
 
 static const struct krc_choice nothing = {.mark.offset = -1};
 
+/* A skip that is committed stands, because only a seek moves a commit back. */
+static bool is_skipped(const struct krc_work *work, const struct krc_delivery *d)
+{
+    if (d->state == KRC_DELIVERY_DOUBTFUL)
+        return !work->has_workers || d->unfinished < krc_work_committed_offset(work);
+    return d->state == KRC_DELIVERY_FORGOTTEN;
+}
+
 /* The lowest unfinished batch that the position has jumped past; NULL: none. */
 static const struct krc_delivery *first_overtaken(const struct krc_work *work)
 {
     const struct krc_delivery *first = NULL;
     for (const struct krc_delivery *d = work->overtaken; d != NULL; d = d->next)
-        if (d->state != KRC_DELIVERY_FORGOTTEN && d->unfinished < work->offsets->start &&
+        if (!is_skipped(work, d) && d->unfinished < krc_work_target(work) &&
             (first == NULL || d->unfinished < first->unfinished))
             first = d;
     return first;
@@ -21,14 +29,50 @@ static struct krc_work_mark bare_mark(int64_t offset, int32_t epoch)
     return (struct krc_work_mark){offset, epoch, {.from = offset, .to = offset}};
 }
 
+static struct krc_work_mark acknowledged_mark(const struct krc_work *work)
+{
+    const struct krc_offsets *o = work->offsets;
+    return (struct krc_work_mark){o->acknowledged, o->acked_epoch,
+                                  krc_account_join(&work->base, &o->acked)};
+}
+
+struct krc_work_mark krc_work_mark_at(const struct krc_work *work, int64_t offset,
+                                      krc_count_fn *count)
+{
+    const struct krc_delivery *d = work->current;
+    int32_t epoch = krc_offsets_epoch_before(work->offsets, offset);
+    if (offset == work->offsets->acknowledged)
+        return acknowledged_mark(work);
+    while (d != NULL && d->to < offset)
+        d = d->next;
+    if (d == NULL || offset < d->marked.offset)
+        return bare_mark(offset, epoch);
+    struct krc_work_mark mark = d->marked;
+    int64_t delivered = offset - mark.offset;
+    if (delivered > 0 && krc_delivery_has_gaps(d)) {
+        if (d->records == NULL || count == NULL)
+            return bare_mark(offset, epoch);
+        delivered = count(d->records, mark.offset, offset);
+    }
+    krc_work_mark_move(&mark, offset, epoch, delivered);
+    mark.account = krc_account_join(&work->base, &mark.account);
+    return mark;
+}
+
+/* Whether it is unknown how many of its finished offsets had records. */
+static bool is_uncounted(const struct krc_delivery *d)
+{
+    return d != NULL && d->unfinished > d->marked.offset && krc_delivery_has_gaps(d);
+}
+
 /* All below it is finished or skipped. */
 static struct krc_work_mark frontier(const struct krc_work *work, const struct krc_delivery *held,
                                      bool needs_account)
 {
-    const struct krc_offsets *o = work->offsets;
     if (held == NULL)
-        return (struct krc_work_mark){o->acknowledged, o->acked_epoch,
-                                      krc_account_join(&work->base, &o->acked)};
+        return needs_account && is_uncounted(work->current)
+                   ? acknowledged_mark(work)
+                   : krc_work_mark_at(work, krc_work_finished(work), NULL);
     bool is_exact = held->marked.offset == held->unfinished;
     return is_exact || needs_account ? held->marked : bare_mark(held->unfinished, held->epoch);
 }
@@ -57,15 +101,32 @@ static struct krc_choice without_work(const struct krc_work *work, struct krc_wo
     return choice;
 }
 
+/* The end of the log is still being looked up, but the work before that seek is known. */
+static struct krc_choice before_seek_to_end(const struct krc_work *work, bool needs_account)
+{
+    const struct krc_delivery *held = first_overtaken(work);
+    if (work->progress != KRC_PROGRESS_BEFORE_SEEK)
+        return nothing;
+    bool is_held = held != NULL && held->unfinished <= work->limit.offset;
+    return forward_only(work, is_held ? frontier(work, held, needs_account) : work->limit);
+}
+
+static bool is_all_committed(const struct krc_work *work)
+{
+    return krc_work_finished(work) == (work->pinned >= 0 ? work->pinned : work->offsets->committed);
+}
+
 struct krc_choice krc_work_choose(const struct krc_work *work, struct krc_commit_rules rules)
 {
     const struct krc_offsets *o = work->offsets;
-    if (o->position < 0 || o->acknowledged == o->committed)
+    if (krc_work_target(work) == INT64_MAX)
+        return before_seek_to_end(work, rules.needs_account);
+    if (o->position < 0 || is_all_committed(work))
         return nothing;
     const struct krc_delivery *held = first_overtaken(work);
     struct krc_work_mark mark = frontier(work, held, rules.needs_account);
     if (held == NULL && (rules.is_asked || work->progress == KRC_PROGRESS_SINCE_SEEK))
-        return (struct krc_choice){mark, false};
+        return work->pinned >= 0 ? forward_only(work, mark) : (struct krc_choice){mark, false};
     if (work->progress < KRC_PROGRESS_BEFORE_SEEK)
         return rules.is_asked ? nothing : without_work(work, mark, rules);
     if (work->progress == KRC_PROGRESS_BEFORE_SEEK && work->limit.offset < mark.offset &&
@@ -74,11 +135,17 @@ struct krc_choice krc_work_choose(const struct krc_work *work, struct krc_commit
     return forward_only(work, mark);
 }
 
-bool krc_work_committed(struct krc_work *work, int64_t offset)
+bool krc_work_committed(struct krc_work *work, int64_t offset, enum krc_commit_origin origin)
 {
+    const struct krc_offsets *o = work->offsets;
+    bool is_read = origin == KRC_CHOSEN && o->position >= 0 && offset >= o->start;
+    bool pins = is_read ? offset > o->acknowledged : origin == KRC_NAMED || work->pinned >= 0;
     work->committed = offset;
+    work->pinned = pins ? offset : -1;
     work->origin = -1;
-    return work->offsets->position >= 0 && offset >= work->offsets->start;
+    if (origin == KRC_NAMED)
+        krc_work_foreign(work);
+    return is_read && !pins;
 }
 
 void krc_work_foreign(struct krc_work *work)
@@ -89,16 +156,17 @@ void krc_work_foreign(struct krc_work *work)
 
 bool krc_work_is_settled(const struct krc_work *work)
 {
-    const struct krc_offsets *o = work->offsets;
-    return work->current == NULL && (o->position < 0 || o->acknowledged == o->committed);
+    return work->current == NULL && work->offsets->position >= 0 && is_all_committed(work);
 }
 
-struct krc_hold krc_work_hold(const struct krc_work *work)
+struct krc_hold krc_work_hold(const struct krc_work *work, bool needs_account)
 {
     const struct krc_delivery *d = first_overtaken(work);
     if (d != NULL)
         return (struct krc_hold){d->holder != NULL ? KRC_HOLD_OVERTAKEN : KRC_HOLD_RELEASED,
                                  d->unfinished};
+    if (needs_account && is_uncounted(work->current))
+        return (struct krc_hold){KRC_HOLD_UNCOUNTED, work->current->marked.offset};
     if ((d = work->current) != NULL)
         return (struct krc_hold){d->holder != NULL ? KRC_HOLD_OUT : KRC_HOLD_RELEASED,
                                  d->unfinished};

@@ -3,6 +3,8 @@
  */
 #include "offsets/work.h"
 
+#include "base/bytes.h"
+
 static struct krc_work_mark position_mark(const struct krc_offsets *o)
 {
     return (struct krc_work_mark){o->position, o->epoch, o->account};
@@ -10,29 +12,16 @@ static struct krc_work_mark position_mark(const struct krc_offsets *o)
 
 /* ---- Acknowledge ---------------------------------------------------------------------------- */
 
-static void move_mark(struct krc_delivery *d, int64_t offset, int64_t delivered)
-{
-    struct krc_work_mark *mark = &d->marked;
-    mark->account.delivered += delivered;
-    mark->account.absent += offset - mark->offset - delivered;
-    mark->account.to = mark->offset = offset;
-    mark->epoch = d->epoch;
-}
-
-static bool has_no_gaps(const struct krc_delivery *d)
-{
-    return d->delivered == d->to - d->from;
-}
-
 static void finish_part(struct krc_delivery *d, int64_t offset, krc_count_fn *count)
 {
     if (offset <= d->unfinished)
         return;
     d->unfinished = offset;
     if (d->records != NULL)
-        move_mark(d, offset, count(d->records, d->marked.offset, offset));
-    else if (!krc_delivery_is_current(d) && has_no_gaps(d))
-        move_mark(d, offset, offset - d->marked.offset);
+        krc_work_mark_move(&d->marked, offset, d->epoch,
+                           count(d->records, d->marked.offset, offset));
+    else if (!krc_delivery_is_current(d) && !krc_delivery_has_gaps(d))
+        krc_work_mark_move(&d->marked, offset, d->epoch, offset - d->marked.offset);
 }
 
 /* Acknowledges all before the oldest delivery's mark, after those that are done. */
@@ -70,7 +59,7 @@ static bool ack_overtaken(struct krc_work *work, int64_t offset, krc_count_fn *c
     bool any = false;
     for (struct krc_delivery *d = work->overtaken, *next; d != NULL; d = next) {
         next = d->next;
-        if (d->unfinished >= offset || (offset > work->offsets->start && d->holder != NULL))
+        if (d->unfinished >= offset || (offset > krc_work_target(work) && d->holder != NULL))
             continue;
         any = true;
         count_overtaken(work, d);
@@ -85,7 +74,15 @@ static bool ack_overtaken(struct krc_work *work, int64_t offset, krc_count_fn *c
 int krc_work_ack(struct krc_work *work, int64_t offset, krc_count_fn *count, krc_error *error)
 {
     const struct krc_offsets *o = work->offsets;
-    if (offset > o->position || (offset > o->start && offset < o->acknowledged))
+    if (offset > o->position && offset <= work->retried.to) {
+        ack_overtaken(work, work->retried.from, count);
+        return KRC_OK;
+    }
+    if (krc_work_target(work) == INT64_MAX)
+        return ack_overtaken(work, offset, count) ? KRC_OK : KRC_E_INVALID;
+    if (offset > o->start && offset < o->acknowledged) /* markers may have followed the last one */
+        return offset == work->last_ack ? KRC_OK : KRC_E_INVALID;
+    if (offset > o->position)
         return KRC_E_INVALID;
     bool is_overtaken = ack_overtaken(work, offset, count);
     if (offset < o->acknowledged)
@@ -101,10 +98,10 @@ int krc_work_ack(struct krc_work *work, int64_t offset, krc_count_fn *count, krc
 int krc_work_ack_released(struct krc_work *work, int64_t offset, krc_error *error)
 {
     struct krc_delivery *d = work->current;
-    if (d == NULL || offset <= d->marked.offset || !has_no_gaps(d))
+    if (d == NULL || offset <= d->marked.offset || krc_delivery_has_gaps(d))
         return 1;
-    move_mark(d, offset, offset - d->marked.offset);
-    d->marked.epoch = krc_offsets_epoch_before(work->offsets, offset); /* it may be a merged one */
+    int32_t epoch = krc_offsets_epoch_before(work->offsets, offset); /* it may be a merged one */
+    krc_work_mark_move(&d->marked, offset, epoch, offset - d->marked.offset);
     return advance(work, error);
 }
 
@@ -129,7 +126,7 @@ static const struct krc_delivery *first_released(const struct krc_work *work)
     while (first != NULL && first->state != KRC_DELIVERY_RELEASED)
         first = first->next;
     for (const struct krc_delivery *d = work->overtaken; d != NULL; d = d->next)
-        if (d->state == KRC_DELIVERY_ABANDONED && d->unfinished < work->offsets->start &&
+        if (d->state == KRC_DELIVERY_ABANDONED && d->unfinished < krc_work_target(work) &&
             (first == NULL || d->unfinished < first->unfinished))
             first = d;
     return first;
@@ -137,6 +134,8 @@ static const struct krc_delivery *first_released(const struct krc_work *work)
 
 static struct krc_work_mark whole_mark(const struct krc_work *work, const struct krc_delivery *d)
 {
+    if (d != NULL && krc_delivery_is_current(d) && d->unfinished > d->marked.offset)
+        return krc_work_mark_at(work, d->unfinished, NULL);
     struct krc_work_mark mark = d != NULL ? d->marked : position_mark(work->offsets);
     if (d == NULL || krc_delivery_is_current(d))
         mark.account = krc_account_join(&work->base, &mark.account);
@@ -152,7 +151,7 @@ static bool keeps_limit(const struct krc_work *work)
            (work->limit.offset < work->offsets->start || work->offsets->position < 0);
 }
 
-void krc_work_seek(struct krc_work *work, bool is_collected)
+void krc_work_seek(struct krc_work *work, int64_t target, bool is_collected)
 {
     const struct krc_offsets *o = work->offsets;
     struct krc_delivery *newest = work->current;
@@ -169,8 +168,18 @@ void krc_work_seek(struct krc_work *work, bool is_collected)
     }
     krc_work_jump(work, &o->account, KRC_DELIVERY_ON_SEEK);
     if (forgets)
-        newest->state = KRC_DELIVERY_FORGOTTEN;
+        newest->state = target > newest->from && target <= newest->to ? KRC_DELIVERY_FORGOTTEN
+                                                                      : KRC_DELIVERY_DOUBTFUL;
+    work->pinned = work->retried.to = -1;
     work->base = (struct krc_account){.from = -1, .to = -1};
+}
+
+static int64_t delivered_to(const struct krc_work *work)
+{
+    int64_t end = work->offsets->position;
+    for (const struct krc_delivery *d = work->overtaken; d != NULL; d = d->next)
+        end = krc_greatest(end, d->to);
+    return end;
 }
 
 /* A retry skips nothing, so it also goes back to batches that were only released. */
@@ -178,15 +187,18 @@ int64_t krc_work_retry(struct krc_work *work, struct krc_delivery *d)
 {
     const struct krc_offsets *o = work->offsets;
     work->has_workers = true;
-    if (d == NULL || (!krc_delivery_is_current(d) && d->unfinished >= o->start))
+    if (d == NULL || (!krc_delivery_is_current(d) && d->unfinished >= krc_work_target(work)))
         return -1;
-    if (d->state == KRC_DELIVERY_FORGOTTEN && d->unfinished < krc_work_committed_offset(work))
+    if (d->state >= KRC_DELIVERY_FORGOTTEN && d->unfinished < krc_work_committed_offset(work))
         return -1; /* its skip is committed, and only a seek moves a commit back */
     const struct krc_delivery *first = first_released(work);
     if (first == NULL || d->unfinished < first->unfinished)
         first = d;
     int64_t offset = first->unfinished;
     struct krc_account base = whole_mark(work, first).account;
+    bool is_rereading = o->position < work->retried.to;
+    work->retried.from = is_rereading ? krc_least(work->retried.from, offset) : offset;
+    work->retried.to = krc_greatest(work->retried.to, delivered_to(work));
     krc_work_jump(work, &o->account, KRC_DELIVERY_ON_REWIND);
     work->base = base;
     return offset;

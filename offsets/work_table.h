@@ -14,6 +14,7 @@
     X(SOUGHT, "the application has it, and a seek has overtaken it")                      \
     X(ABANDONED, "it was overtaken and released, but neither finished nor skipped")       \
     X(FORGOTTEN, "a seek has skipped it; only the variable of a loop still refers to it") \
+    X(DOUBTFUL, "the same, unless the application turns out to have workers")             \
     X(GONE, "it no longer matters")
 
 #define KRC_DELIVERY_EVENTS(X)                                                   \
@@ -32,7 +33,8 @@
   T(REWOUND,   GONE,      ABANDONED, ABANDONED, SOUGHT,    REWOUND)                                \
   T(SOUGHT,    GONE,      GONE,      ABANDONED, SOUGHT,    SOUGHT)                                 \
   T(ABANDONED, GONE,      ABANDONED, ABANDONED, GONE,      ABANDONED)                              \
-  T(FORGOTTEN, GONE,      GONE,      GONE,      FORGOTTEN, FORGOTTEN)
+  T(FORGOTTEN, GONE,      GONE,      GONE,      FORGOTTEN, FORGOTTEN)                              \
+  T(DOUBTFUL,  GONE,      GONE,      GONE,      DOUBTFUL,  DOUBTFUL)
 /* clang-format on */
 
 #endif

@@ -18,7 +18,8 @@ $(JOBS): $(JOBS).o $(BUILD)/libkrc.so
 -include $(JOBS).d
 
 .PHONY: python
-python: $(PACKAGE)/_lists.abi3.so $(JOBS) $(BUILD)/tests/fault/cluster $(BUILD)/tests/backup/cluster ## the tests of the package for Python, and its types
+python: $(EXAMPLES) $(BUILD)/tests/backup/cluster
+python: $(PACKAGE)/_lists.abi3.so $(JOBS) $(BUILD)/tests/fault/cluster ## the tests of the package for Python, and its types
 	@KRC=$(BUILD)/krc PYTHONPATH=$(abspath $(BUILD)/python) \
 	    scripts/tally -j python "pytest-3 tests/unit/python --ignore tests/unit/python/test_cluster.py" \
 	    "mypy --strict --cache-dir $(BUILD)/mypy python/krc $(wildcard examples/*.py)" \

@@ -78,6 +78,8 @@ static void *run(void *arg)
     pthread_mutex_lock(&k->mutex);
     while (!k->is_stopped) {
         int64_t wait_ms = krc_sooner(1 + k->cluster->member->interval_ms / 4, PATIENCE_MAX_MS);
+        if (atomic_exchange_explicit(&k->ops.has_progress, false, memory_order_relaxed))
+            k->cluster->member->polled_ms = krc_loop_now_ms();
         if (*turned_ms == own_turn_ms || krc_loop_now_ms() - *turned_ms >= wait_ms) {
             stand_in(k);
             own_turn_ms = *turned_ms;
@@ -137,7 +139,7 @@ int krc_keeper_start(struct krc_keeper **keeper, struct krc_cluster *cluster, st
     struct keeper *k = malloc(sizeof *k);
     if (k == NULL)
         return krc_fail_nomem(error, sizeof *k);
-    *k = (struct keeper){.ops = {hold, let_go, stop}, .cluster = cluster, .loop = loop};
+    *k = (struct keeper){.ops = {hold, let_go, stop, false}, .cluster = cluster, .loop = loop};
     pthread_mutex_init(&k->mutex, NULL);
     pthread_condattr_init(&attributes);
 #ifndef __APPLE__

@@ -8,6 +8,8 @@
 #ifndef KRC_CONSUMER_DRIVER_KEEPER_H
 #define KRC_CONSUMER_DRIVER_KEEPER_H
 
+#include <stdatomic.h>
+
 #include "consumer/driver/loop.h"
 
 /* A table, so that only programs that join link the thread. */
@@ -15,6 +17,8 @@ struct krc_keeper {
     void (*hold)(struct krc_keeper *keeper); /* may be nested */
     void (*let_go)(struct krc_keeper *keeper);
     void (*stop)(struct krc_keeper *keeper); /* and frees it; it must not be held */
+    atomic_bool
+        has_progress; /* any thread sets it when it has finished work, which counts as a poll */
 };
 
 /* The cluster has a member.  The client is not held afterwards. */

@@ -466,6 +466,14 @@ int krc_tracker_next(struct krc_tracker *t, struct krc_buffer *scratch, struct k
     return rc;
 }
 
+KRC_COLD int krc_tracker_locate(struct krc_tracker *t, krc_error *error)
+{
+    if (t->offsets.position >= 0 || t->offsets.state != KRC_LOCATING)
+        return KRC_ANSWERED;
+    KRC_TRY(handle_notice(t, error));
+    return answer_where(t, error);
+}
+
 static bool pass_one(struct krc_tracker *t, bool or_aborted)
 {
     struct krc_source *source = t->source;

@@ -75,6 +75,10 @@ int krc_tracker_recall(struct krc_tracker *tracker, struct krc_epochs read, int3
 int krc_tracker_next(struct krc_tracker *tracker, struct krc_buffer *scratch, struct krc_item *item,
                      krc_error *error) KRC_MUST_USE;
 
+/* Finds the position, if it is not known, without reading.  1: it is known; 0: not yet.  After an error,
+ * krc_tracker_next asks again. */
+int krc_tracker_locate(struct krc_tracker *tracker, krc_error *error) KRC_MUST_USE;
+
 /* Passes the markers at the position that the source has at hand, and aborted batches after one.
  * `tries_any`: also aborted batches before the first marker, which a log folder has to search for. */
 void krc_tracker_pass_ahead(struct krc_tracker *tracker, bool tries_any);

@@ -331,7 +331,7 @@ static int open_v2(struct krc_records *records, const uint8_t *bytes, const stru
     return read_all(records, views, kept, error);
 }
 
-static void rewind_walk(struct krc_records *records)
+void krc_records_rewind(struct krc_records *records)
 {
     records->p = records->start;
     records->left = records->count;
@@ -350,7 +350,7 @@ int krc_records_open(struct krc_records *records, const uint8_t *bytes,
         KRC_TRY(krc_legacy_07_open(records, bytes, &to, error));
     else
         KRC_TRY(krc_legacy_open(records, bytes, &to, error));
-    rewind_walk(records);
+    krc_records_rewind(records);
     return KRC_OK;
 }
 
@@ -386,7 +386,7 @@ int32_t krc_records_count_between(const struct krc_records *records, int64_t fro
     struct krc_records walk = *records;
     struct krc_record record;
     int32_t n = 0;
-    rewind_walk(&walk);
+    krc_records_rewind(&walk);
     while (krc_records_next(&walk, &record))
         n += record.offset >= from && record.offset < to;
     return n;

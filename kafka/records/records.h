@@ -37,4 +37,7 @@ static inline const struct krc_record *krc_records_next_view(struct krc_records 
 /* How many records of the batch have offsets in [from, to).  Does not move the walk. */
 int32_t krc_records_count_between(const struct krc_records *records, int64_t from, int64_t to);
 
+/* krc_records_next begins with the first record again. */
+void krc_records_rewind(struct krc_records *records);
+
 #endif

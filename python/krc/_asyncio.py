@@ -2,15 +2,15 @@
 import asyncio
 import contextlib
 import threading
-from collections.abc import AsyncIterator, Awaitable, Callable
+from collections.abc import AsyncIterator, Awaitable, Callable, Sized
 
 from ._batch import Batch
 
 
 @contextlib.asynccontextmanager
-async def holding(lock: "threading.RLock") -> AsyncIterator[None]:
+async def holding(lock: "threading.RLock", backlog: Sized) -> AsyncIterator[None]:
     await asyncio.sleep(0)  # also if records are always ready
-    while not lock.acquire(blocking=False):
+    while backlog or not lock.acquire(blocking=False):
         await asyncio.sleep(0.002)
     try:
         yield

@@ -256,8 +256,8 @@ class Config:
             raise
         finally:
             self.worker = (self.partner or self).worker = None
-        if worker.error is not None:
-            raise worker.error
+        if worker.errors:
+            raise worker.errors.pop()  # a cycle through its traceback would keep batches out
 
 
 class Worker(threading.Thread):
@@ -265,7 +265,7 @@ class Worker(threading.Thread):
         super().__init__(name="krc")
         self.work: Callable[[], None] | None = work
         self.working = threading.Lock()
-        self.error: Exception | None = None
+        self.errors: list[Exception] = []
 
     def run(self) -> None:
         with self.working:
@@ -273,7 +273,7 @@ class Worker(threading.Thread):
                 if self.work is not None:
                     self.work()
             except Exception as error:
-                self.error = error
+                self.errors.append(error)
 
     def finish(self) -> None:
         try:

@@ -3,7 +3,6 @@
 libkrc is only polled without waiting.  Python waits, for krc_descriptor, so that signals, other
 threads and asyncio's tasks get their turn.
 """
-import collections
 import contextlib
 import ctypes
 import functools
@@ -18,6 +17,7 @@ from typing import TYPE_CHECKING
 
 from . import _native, errors
 from ._arrow import Builder
+from ._backlog import Backlog, Outcome
 from ._batch import NO_TOPIC_ID, Batch
 from ._calls import (Config, Path, Properties, TokenSource, call, integer, log,
                      logged_event, partition_of, text, texts, topic_names, values_of, whole)
@@ -32,11 +32,20 @@ from ._types import EARLIEST, NO_END, STORED, Event, GroupMetadata, LogOffsets, 
 if TYPE_CHECKING:
     import asyncio
 
+Finished = Batch | Record | Mapping[tuple[str, int], int]
+
 LONGEST_WAIT = 0.5  # seconds until a waiting poll notices that the consumer was closed
 
 
 def deadline_of(timeout: float | None) -> float:
     return math.inf if timeout is None else time.monotonic() + timeout
+
+
+def offsets_of(offsets: Mapping[tuple[str, int], int]) -> dict[tuple[str, int], int]:
+    if not isinstance(offsets, Mapping):
+        raise TypeError(f"pass {{(topic, partition): offset}}, not a {type(offsets).__name__}")
+    return {partition_of(pair, "{(topic, partition): offset}"): whole(offset, "an offset")
+            for pair, offset in offsets.items()}
 
 
 def set_and_commit(handle: ctypes.c_void_p, offsets: Mapping[tuple[str, int], int],
@@ -49,8 +58,8 @@ def set_and_commit(handle: ctypes.c_void_p, offsets: Mapping[tuple[str, int], in
         if code == 1:
             raise errors.InvalidError(
                 f"{topic}-{partition}: cannot commit offset {offset}: it is inside an earlier "
-                "batch with gaps, whose records can no longer be counted; commit the next_offset "
-                "of a batch, or commit before the next poll")
+                "batch with gaps, whose records can no longer be counted; keep the batch until "
+                "then, or use commit_exactly()")
     return int(lib.krc_commit(handle, error))
 
 
@@ -78,8 +87,7 @@ class Consumer(Handle):
         self._is_waiting = False
         self._returned: Reference | None = None  # what it has returned
         self._outstanding = Outstanding()
-        self._deferred: collections.deque[Callable[[], None]] = collections.deque()
-        self._background_commits: set[object] = set()
+        self._backlog = Backlog()
         self._is_stopped = False
         self._has_events = False  # perhaps; they come before libkrc's next poll
         self._failure: errors.Error | None = None  # of that poll, to be raised after them
@@ -93,6 +101,7 @@ class Consumer(Handle):
             config.set_token(token)
         super().__init__(config, lib.krc_open, lib.krc_close)
         self._builder = Builder(self._config)
+        self._has_timer = lib.krc_config_get(config.pointer, b"enable.auto.commit").lower() == b"true"
         self._config.check_archives()
 
     def close(self) -> None:
@@ -102,13 +111,14 @@ class Consumer(Handle):
         super().close()
 
     def stop(self) -> None:
-        """Ends the iteration after the present batch; polls return None from now on.  The consumer
-        can still acknowledge, commit and leave().  A signal handler may call it."""
+        """Ends the iteration after the present batch; polls return None at once from now on, but
+        still serve the group.  The consumer can acknowledge, commit and leave().  A signal handler
+        may call it."""
         self._is_stopped = True
         if os.getpid() == self._pid and self._lock.acquire(blocking=False):
             try:  # otherwise a poll that waits notices it within LONGEST_WAIT
                 if self._handle:
-                    lib.krc_wakeup(self._handle)
+                    lib.krc_stop(self._handle)
             finally:
                 self._lock.release()
 
@@ -125,33 +135,28 @@ class Consumer(Handle):
     def _unless_committing(self, action: Callable[[], None]) -> None:
         """An event loop must not wait for commit_async(), so that commit's thread takes the action
         over.  Any later call with the handle comes after the action."""
-        if not self._background_commits:
+        if not self._backlog.calls:
             return self._now(action)
         self._open_handle()
-        self._deferred.append(action)
-        if not self._background_commits:  # it has just ended
-            self._catch_up_now()
+        self._backlog.calls.append(deferred := functools.partial(self._using, action))
+        with contextlib.suppress(IndexError):
+            if self._backlog.calls[0] is deferred:  # the commit has just ended
+                self._catch_up()
 
-    @exclusive
-    def _now(self, action: Callable[[], None]) -> None:
+    def _using(self, action: Callable[[], None]) -> None:
         with self._use():
             action()
 
-    @exclusive
-    def _catch_up_now(self) -> None:
-        self._catch_up()
+    _now = exclusive(_using)
 
+    @exclusive
     def _catch_up(self) -> None:
-        while self._deferred and self._handle:
-            try:
-                self._deferred.popleft()()
-            except errors.Error as error:  # its caller has returned
-                log.warning("%s", error)
+        self._backlog.run()
 
     @contextlib.contextmanager
     def _use(self) -> Iterator[ctypes.c_void_p]:
         try:
-            self._catch_up()
+            self._backlog.run()
             yield self._open_handle()
         finally:
             if self._is_waiting and self._handle:
@@ -295,6 +300,7 @@ class Consumer(Handle):
     def ended(self) -> bool:
         """Whether all partitions have reached their ends or failed, or the consumer has stopped, left
         its group or closed."""
+        self._backlog.run()
         has_more = self._has_events or (self._batch and not self._returned_by)
         return not self._handle or self._is_stopped or (not has_more and lib.krc_ended(self._handle))
 
@@ -334,7 +340,7 @@ class Consumer(Handle):
                     self._handling = self._handler = None
                     handling.result()
             with contextlib.ExitStack() as stack:
-                async with _asyncio.holding(self._own_lock()):
+                async with _asyncio.holding(self._own_lock(), self._backlog.calls):
                     found = self._step(object(), me := threading.get_ident())
                     if not isinstance(found, Event):
                         if found is not None or self.ended or time.monotonic() >= deadline:
@@ -381,8 +387,8 @@ class Consumer(Handle):
         that each record can be acknowledged."""
         if not self._handle or self._handler not in (None, me):
             return None
-        self._catch_up()
-        if not self._has_events and not self._is_stopped:
+        self._backlog.run()
+        if not self._has_events:
             self._fetch()
         if (event := self._next_event()) is not None:
             self._has_events, self._handler = True, me
@@ -390,7 +396,9 @@ class Consumer(Handle):
         self._has_events = False
         if (failure := self._failure) is not None:
             self._failure = None
-            raise failure
+            if not self._is_stopped:
+                raise failure
+            log.warning("%s", failure)
         if not self._batch or self._returned_by or self._is_stopped:
             return None
         batch = Batch(self._batch, self._builder)
@@ -399,7 +407,9 @@ class Consumer(Handle):
 
     def _fetch(self) -> None:
         self._outstanding.release_collected()
-        if self._returned_by:
+        if self._is_stopped:
+            lib.krc_stop(self._handle)
+        if self._returned_by or self._is_stopped:
             self._retire()
         if not self._batch and self._config.poll(lib.krc_poll, self._handle, 0, self._batch) < 0:
             if not self._config.is_closing:
@@ -448,13 +458,15 @@ class Consumer(Handle):
     # ---- Offsets
 
     def ack(self, done: Batch | Record) -> None:
-        """Marks this, and all before it in its partition, as processed.  A record in the middle of
-        a batch counts until the next poll; later, only what is before its batch does.  Records of a
-        topic that was recreated since, or that were truncated, count for nothing."""
+        """Marks this, and all before it in its partition, as processed.  Records that a retry()
+        has gone back to since, or whose topic was recreated or truncated, count for nothing."""
         self._unless_committing(functools.partial(self._ack, done))
 
     def _ack(self, done: Batch | Record) -> None:
         batch = getattr(done, "batch", done)
+        if isinstance(batch, Batch):
+            if pointer := self._batch if self._is_newest(batch) else self._outstanding.find(batch):
+                return call(lib.krc_ack_batch, pointer, done.next_offset)
         epoch = getattr(batch, "leader_epoch", None)
         call(lib.krc_ack_checked, self._handle, text(done.topic), done.partition, done.next_offset,
              getattr(batch, "_topic_id", NO_TOPIC_ID), -1 if epoch is None else epoch)
@@ -462,7 +474,7 @@ class Consumer(Handle):
     def done(self, batch: Batch) -> None:
         """For workers: marks only this batch as processed, in any order.  It is acknowledged once all
         earlier batches of its partition are done.  If the partition is gone, nothing happens."""
-        self._give_back(lib.krc_done, batch)
+        self._give_back(self._done, batch)
 
     def retry(self, batch: Batch) -> None:
         """For workers: this batch is delivered again, and so are all after it in its partition."""
@@ -474,11 +486,19 @@ class Consumer(Handle):
         self._unless_committing(functools.partial(self._pass_batch, function, batch))
 
     def _pass_batch(self, function: Callable[[int | None], None], batch: Batch) -> None:
-        if self._returned_by and self._returned is not None and self._returned() is batch:
+        if self._is_newest(batch):
             self._retire()
         function(self._outstanding.take(batch))
 
-    def commit(self, done: Batch | Record | Mapping[tuple[str, int], int] | None = None) -> None:
+    def _done(self, pointer: int | None) -> None:
+        lib.krc_done(pointer)
+        if self._has_timer:
+            lib.krc_keep_alive(self._handle, None)  # the next poll reports lost partitions
+
+    def _is_newest(self, batch: Batch) -> bool:
+        return bool(self._returned_by) and self._returned is not None and self._returned() is batch
+
+    def commit(self, done: Finished | None = None) -> None:
         """Acknowledges `done`, and commits all that is acknowledged: to "offset.store.file", or
         else to the group.
 
@@ -488,22 +508,29 @@ class Consumer(Handle):
         aborted records and gaps that directly follow a batch are committed with its end.
         After an error nothing is committed, but some of the offsets may be acknowledged.
         """
-        if isinstance(done, Mapping):
-            return self._commit_offsets({
-                partition_of(pair, "{(topic, partition): offset}"): whole(offset, "an offset")
-                for pair, offset in done.items()})
-        if done is not None:
-            self._now(functools.partial(self._ack, done))
-        self._commit()
+        self._now(self._commit_of(done))
 
-    @exclusive
-    def _commit(self) -> None:
-        self._open_handle()
+    def commit_exactly(self, offsets: Mapping[tuple[str, int], int]) -> None:
+        """Commits these offsets of assigned partitions, forwards or backwards, and nothing else.  It
+        moves no position.  Until the next seek(), other commits only go forward from there."""
+        rows = [_native.ExactOffset(text(topic), integer(partition, 32), integer(offset))
+                for (topic, partition), offset in offsets_of(offsets).items()]
+        self._now(functools.partial(self._long_call, lib.krc_commit_exactly,
+                                    (_native.ExactOffset * len(rows))(*rows), len(rows)))
+
+    def _commit_of(self, done: Finished | None) -> Callable[[], None]:
+        if isinstance(done, Mapping):
+            return functools.partial(self._commit_offsets, offsets_of(done))
+        return functools.partial(self._commit, done)
+
+    def _commit(self, done: Batch | Record | None) -> None:
+        if done is not None:
+            self._ack(done)
         self._outstanding.release_collected()
         self._long_call(lib.krc_commit)
 
-    @exclusive
     def _commit_offsets(self, offsets: dict[tuple[str, int], int]) -> None:
+        self._outstanding.release_collected()
         at = _native.Position()
         for (topic, partition), offset in offsets.items():
             try:
@@ -520,23 +547,17 @@ class Consumer(Handle):
             self._call_assigned(lib.krc_position, topic, partition, at)
             if at.committed < offset:  # krc_commit leaves out offsets of a deleted topic
                 raise errors.RecreatedError(f"{topic}-{partition}: offset {offset} was not "
-                                            "committed: the topic was recreated; poll again")
+                                            "committed: the topic was recreated, or an earlier "
+                                            "batch is not finished; poll again")
 
-    async def commit_async(
-            self, done: Batch | Record | Mapping[tuple[str, int], int] | None = None) -> None:
-        """commit() in a thread.  If it is cancelled, the commit goes on.  Meanwhile ack(), done()
-        and retry() return at once, and an error of ack() is only logged."""
+    async def commit_async(self, done: Finished | None = None) -> None:
+        """commit() in a thread, after all earlier calls.  If it is cancelled, the commit goes on.
+        Meanwhile ack(), done() and retry() return at once, and an error of ack() is only logged."""
         import asyncio
-
-        def commit() -> None:
-            try:
-                self.commit(done)
-            finally:
-                self._background_commits.discard(commit)
-                self._catch_up_now()
-
-        self._background_commits.add(commit)
-        await asyncio.shield(asyncio.to_thread(commit))
+        self._backlog.calls.append(
+            commit := Outcome(functools.partial(self._using, self._commit_of(done))))
+        await asyncio.shield(asyncio.get_running_loop().run_in_executor(None, self._catch_up))
+        commit.check()
 
     @exclusive
     def position(self, topic: str, partition: int) -> Position:

@@ -83,6 +83,11 @@ class GroupMetadata(Structure):
     _fields_ = [*fields(c_char_p, "group_id member_id group_instance_id"), ("generation_id", c_int32)]
 
 
+class ExactOffset(Structure):
+    _fields_ = [("topic", c_char_p), ("partition", c_int32), ("offset", c_int64),
+                ("metadata", c_char_p)]
+
+
 class AssignmentEntry(Structure):
     _fields_ = [("topic", c_char_p), ("partition", c_int32), *fields(c_bool, "is_paused is_revoked")]
 
@@ -150,6 +155,8 @@ FUNCTIONS: dict[str, tuple[Any, ...]] = {  # the result, then the parameters
     "krc_open": (c_int, POINTER(P), P, ERROR),
     "krc_close": (None, P),
     "krc_wakeup": (None, P),
+    "krc_stop": (None, P),
+    "krc_keep_alive": (c_int, P, ERROR),
     "krc_load_topics": (c_int, P, POINTER(c_char_p), c_size_t, ERROR),
     "krc_source_partition": (c_bool, P, c_size_t, POINTER(Partition)),
     "krc_log_offsets": (c_int, *PARTITION, POINTER(LogOffsets), ERROR),
@@ -178,6 +185,8 @@ FUNCTIONS: dict[str, tuple[Any, ...]] = {  # the result, then the parameters
     "krc_batch_topic_id": (P, P),
     "krc_ack_checked": (c_int, *PARTITION, c_int64, c_char_p, c_int32, ERROR),
     "krc_set_commit_offset": (c_int, *PARTITION, c_int64, ERROR),
+    "krc_ack_batch": (c_int, P, c_int64, ERROR),
+    "krc_commit_exactly": (c_int, P, POINTER(ExactOffset), c_size_t, ERROR),
     "krc_commit": (c_int, P, ERROR),
     "krc_position": (c_int, *PARTITION, POINTER(Position)),
     "krc_event_next": (c_int, P, POINTER(Event)),

@@ -28,6 +28,9 @@ class Outstanding:
             self._kept[reference] = pointer
             lib.krc_drop_records(pointer)
 
+    def find(self, batch: Batch) -> int | None:
+        return self._kept.get(weakref.ref(batch))
+
     def take(self, batch: Batch) -> int | None:
         """None: it was taken before."""
         return self._kept.pop(weakref.ref(batch), None)

@@ -87,8 +87,8 @@ def partitions_of(source: Consumer, topics: Sequence[str],
         if stop():
             return []
         worker.join(0.1)
-    if worker.error is not None:
-        raise worker.error
+    if worker.errors:
+        raise worker.errors.pop()
     return found
 
 

@@ -51,8 +51,14 @@ static void call_readers(void)
     SUCCEEDS(krc_ack, handle, "t", 0, 5);
     SUCCEEDS(krc_ack_checked, handle, "t", 0, 5, &(struct krc_uuid){0}, -1);
     SUCCEEDS(krc_set_commit_offset, handle, "t", 0, 5);
+    SUCCEEDS(krc_commit_exactly, handle, &(struct krc_exact_offset){"t", 0, 3, NULL}, 1);
     SUCCEEDS(krc_commit, handle);
     ck_assert_str_eq(consume_all(handle), "");
+    SUCCEEDS(krc_seek, handle, "t", 0, 0);
+    krc_batch *again;
+    ck_assert_int_eq(krc_poll(handle, -1, &again), 1);
+    SUCCEEDS(krc_ack_batch, again, 0);
+    krc_release(again);
     SUCCEEDS(krc_seek, handle, "t", 0, 0);
 }
 

@@ -3,12 +3,15 @@
  *
  * Safety: no commit passes a record that was neither finished nor skipped on purpose, and only a seek
  * moves one back.  Progress: commits reach the finished records, and at last the end of the log, unless a
- * note names the batch that holds them back.
+ * note names the batch that holds them back.  A record that is retried is delivered again.
+ *
+ * tests/unit/python/test_work_model.py checks that each call of the consumer is made here, or excused.
  *
  * FIRST_SEED and SEEDS choose the runs.  A failure prints its seed and its calls.
  */
 #include <stdarg.h>
 #include <stdio.h>
+#include <unistd.h>
 
 #include "tests/support/member.h"
 
@@ -16,26 +19,35 @@ enum { OFFSETS_MAX = 256, OUT_MAX = 6, STEPS = 60, NOBODY = -1 };
 
 struct out {
     krc_batch *batch;
-    int id;
+    int id, era;
     int64_t from, to;
-    int64_t skipped_to; /* a seek has passed its offsets below this */
+    int64_t skipped_to;   /* a seek has passed its offsets below this */
+    int64_t retried_from; /* a later retry has gone back to here */
+    int64_t
+        void_from; /* the position has gone back to here, so finishing the rest need not count */
     bool is_of_old_topic;
 };
 
 static struct model {
     unsigned seed;
     uint64_t random;
-    bool has_store, has_timer, seeks, acks;
+    bool has_store, has_timer, seeks, acks, names;
     bool is_careful; /* it releases only what needs no more work, so commits must reach the end */
     struct offset {
         bool is_record;
         bool may_be_passed; /* it was finished or skipped at some time */
         bool is_done;       /* its newest copy */
         bool is_dropped;    /* its newest copy was only released */
+        bool is_skipped;    /* a seek has passed it, and it was not out */
+        bool is_due;        /* it was retried, and is not delivered again yet */
         bool was_noted;
+        int era;   /* of its newest copy */
         int owner; /* the batch with its newest copy */
     } offsets[OFFSETS_MAX];
-    int64_t end, committed, lowest_seek;
+    int64_t end, committed, lowest_seek, resumed_at;
+    int64_t cursor; /* the position is at most this */
+    int era;        /* counts the calls that may make the position jump */
+    int callbacks;
     struct out out[OUT_MAX];
     int out_count, batches;
     int assignments, revocations, recreations;
@@ -84,7 +96,7 @@ static void append(int kind)
 static void fill_log(void)
 {
     memset(m.offsets, 0, sizeof m.offsets);
-    m.end = 0;
+    m.end = m.cursor = 0;
     m.committed = -1;
     m.lowest_seek = INT64_MAX;
     for (int i = 0; i < 10; i++)
@@ -108,11 +120,54 @@ static void check_safety(void)
     require(m.committed >= before || m.committed >= m.lowest_seek, "a commit goes back", before);
 }
 
-static void check_finished_is_committed(void)
+/* Whether a jump may have passed a batch that is not finished. */
+static bool is_held_back(void)
 {
-    int64_t position = consume_position(handle, "t", 1).position;
-    for (int64_t at = 0; at < position && (!m.offsets[at].is_record || m.offsets[at].is_done); at++)
-        require(!m.offsets[at].is_record || at < m.committed, "finished work is not committed", at);
+    bool any = false;
+    for (int i = 0; i < m.out_count; i++)
+        any |= m.out[i].era != m.era;
+    for (int64_t at = 0; at < m.end; at++)
+        any |= m.offsets[at].is_dropped;
+    return any;
+}
+
+/* What a commit has to reach.  One that is asked for also passes skipped records. */
+static int64_t finished_to(bool is_asked)
+{
+    int64_t to = -1;
+    bool passes_skipped = is_asked && !is_held_back();
+    for (int64_t at = 0; at < m.cursor; at++) {
+        const struct offset *o = &m.offsets[at];
+        if (o->is_record && !o->is_done && !(o->is_skipped && passes_skipped))
+            break;
+        to = o->is_record ? at + 1 : to;
+    }
+    return to;
+}
+
+static void check_commit(bool is_asked)
+{
+    check_safety();
+    require(m.committed >= finished_to(is_asked), "finished work is not committed",
+            finished_to(is_asked));
+}
+
+static int64_t first_due(void)
+{
+    int64_t at = 0;
+    while (at < m.end && !m.offsets[at].is_due)
+        at++;
+    return at;
+}
+
+/* All from `target` on is delivered again. */
+static void jump(int64_t target)
+{
+    m.cursor = target;
+    for (int i = 0; i < m.out_count; i++)
+        m.out[i].void_from = krc_least(m.out[i].void_from, target);
+    for (int64_t at = target; at < m.end; at++)
+        m.offsets[at].is_done = m.offsets[at].is_skipped = false;
 }
 
 /* ---- The calls ------------------------------------------------------------------------------ */
@@ -144,13 +199,20 @@ static void keep(krc_batch *batch)
     struct krc_record first;
     krc_batch_info(batch, &info);
     ck_assert_int_eq(krc_next(batch, &first), 1);
+    jump(first.offset);
     struct out *out = &m.out[m.out_count++];
-    *out = (struct out){batch, m.batches++, first.offset, info.next_offset, 0, false};
+    *out = (struct out){batch, m.batches++, m.era,     first.offset, info.next_offset,
+                        0,     INT64_MAX,   INT64_MAX, false};
     say(" poll=%lld-%lld", (long long)out->from, (long long)out->to);
+    require(out->from <= first_due(), "a retry is ignored", first_due());
+    m.cursor = out->to;
     for (int64_t at = out->from; at < out->to; at++) {
         m.offsets[at].owner = out->id;
-        m.offsets[at].is_done = m.offsets[at].is_dropped = false;
+        m.offsets[at].era = m.era;
+        m.offsets[at].is_due = m.offsets[at].is_dropped = false;
     }
+    if (pick(3) == 0)
+        krc_drop_records(batch);
 }
 
 /* False: the log has no more.  Each call waits, so that a seed always makes the same calls. */
@@ -161,6 +223,8 @@ static bool deliver(void)
           check_safety());
     if (batch != NULL)
         keep(batch);
+    else
+        require(first_due() == m.end, "a retry is ignored", first_due());
     return batch != NULL;
 }
 
@@ -179,9 +243,26 @@ static void finish(int index)
     struct out out = take(index, "done");
     for (int64_t at = out.from; at < out.to; at++) {
         m.offsets[at].may_be_passed = true;
-        m.offsets[at].is_done |= m.offsets[at].owner == out.id;
+        m.offsets[at].is_done |= m.offsets[at].owner == out.id && at < out.void_from;
     }
     krc_done(out.batch);
+}
+
+static void retry(int index)
+{
+    struct out out = take(index, "retry");
+    m.era++;
+    for (int64_t at = out.to; at-- > out.from;) {
+        struct offset *o = &m.offsets[at];
+        if (o->owner != out.id || o->is_done || at >= m.cursor)
+            continue;
+        jump(at);
+        o->is_due = !o->may_be_passed;
+        for (int i = 0; o->is_due && out.era == m.era - 1 && i < m.out_count; i++)
+            m.out[i].retried_from = krc_least(m.out[i].retried_from, at);
+    }
+    krc_retry(out.batch);
+    require(first_due() == m.end || !krc_ended(handle), "it has ended before a retry", first_due());
 }
 
 /* Whether each of its records is skipped, or has a newer copy. */
@@ -203,44 +284,160 @@ static void release(int index)
     krc_release(out.batch);
 }
 
+enum ack { BY_OFFSET, CHECKED, AS_COMMIT_OFFSET, BY_BATCH, AFTER_RELEASE, ACK_KINDS };
+
+static int call_ack(enum ack how, krc_batch *batch, int64_t offset)
+{
+    switch (how) {
+    case CHECKED:
+        return krc_ack_checked(handle, "t", 1, offset, krc_batch_topic_id(batch), -1, &error);
+    case AS_COMMIT_OFFSET:
+        return krc_set_commit_offset(handle, "t", 1, offset, &error);
+    case BY_BATCH:
+        return krc_ack_batch(batch, offset, &error);
+    default:
+        return krc_ack(handle, "t", 1, offset, &error);
+    }
+}
+
 /* The batch may be an old copy, whose offsets cannot be acknowledged at present. */
 static void acknowledge(int index)
 {
-    const struct out *out = &m.out[index];
-    int64_t offset = pick(2) ? out->to : out->from + 1 + pick(out->to - out->from);
-    if (out->is_of_old_topic || krc_ack(handle, "t", 1, offset, &error) < 0)
+    const struct out out = m.out[index];
+    int64_t offset = pick(2) ? out.to : out.from + 1 + pick(out.to - out.from);
+    enum ack how = (enum ack)pick(m.is_careful ? AFTER_RELEASE : ACK_KINDS);
+    if (out.is_of_old_topic) {
+        require(call_ack(how == CHECKED ? how : BY_BATCH, out.batch, offset) == 1,
+                "a deleted record counts", offset);
         return;
-    say(" ack(%lld)", (long long)offset);
-    for (int64_t at = 0; at < offset; at++)
-        m.offsets[at].may_be_passed = true;
+    }
+    if (how == AFTER_RELEASE)
+        release(index);
+    say(" ack%d(%lld#%d)", (int)how, (long long)offset, out.id);
+    bool is_current = out.era == m.era;
+    if (call_ack(how, out.batch, offset) < 0) {
+        require(!is_current || m.offsets[offset - 1].may_be_passed, "an ack is refused", offset);
+        return;
+    }
+    offset = krc_least(krc_least(offset, first_due()), how == BY_BATCH ? out.retried_from : offset);
+    for (int64_t at = 0; at < offset; at++) {
+        struct offset *o = &m.offsets[at];
+        o->may_be_passed = true;
+        o->is_done |= is_current && o->owner != NOBODY && o->era == m.era;
+    }
 }
 
-static void seek(int64_t target)
+static void on_result(void *arg, const krc_error *result)
 {
-    say(" seek(%lld)", (long long)target);
-    for (int64_t at = 0; at < target; at++) {
-        bool is_out = false;
-        for (int i = 0; i < m.out_count; i++)
-            is_out |= m.out[i].id == m.offsets[at].owner;
-        m.offsets[at].may_be_passed |= !is_out;
-        m.offsets[at].is_dropped = false;
-    }
-    for (int i = 0; i < m.out_count; i++)
-        m.out[i].skipped_to = target;
-    m.lowest_seek = target < m.lowest_seek ? target : m.lowest_seek;
-    OK(krc_seek(handle, "t", 1, target, &error));
-    UNTIL(consume_position(handle, "t", 1).position >= 0, poll_briefly());
-    OK(krc_keep_alive(handle, &error)); /* an earlier retry takes effect here at the latest */
-    require(consume_position(handle, "t", 1).position == target, "a seek is ignored", target);
+    (void)arg;
+    ck_assert_msg(result->code == KRC_OK, "%s", result->message);
+    m.callbacks++;
 }
 
 static void commit(void)
 {
-    say(" commit");
-    OK(krc_commit(handle, &error));
+    int callbacks = m.callbacks;
+    bool waits = pick(3) > 0;
+    say(waits ? " commit" : " commit_async");
+    if (waits) {
+        OK(krc_commit(handle, &error));
+    } else {
+        OK(krc_pause(handle, "t", 1));
+        OK(krc_commit_async(handle, on_result, NULL, &error));
+        UNTIL(m.callbacks > callbacks, poll_briefly());
+        OK(krc_resume(handle, "t", 1));
+    }
+    check_commit(true);
+}
+
+static void commit_exactly(void)
+{
+    const struct krc_exact_offset named = {"t", 1, pick(m.end), NULL};
+    say(" exactly(%lld)", (long long)named.offset);
+    OK(krc_keep_alive(handle, &error));
+    int64_t position = consume_position(handle, "t", 1).position;
+    OK(krc_commit_exactly(handle, &named, 1, &error));
+    m.committed = stored();
+    require(m.committed == named.offset, "another offset is committed", named.offset);
+    require(consume_position(handle, "t", 1).position == position, "the position moves", position);
+    for (int64_t at = 0; at < named.offset; at++)
+        m.offsets[at].may_be_passed = true;
+    for (int64_t at = named.offset; at < m.resumed_at; at++)
+        m.offsets[at].is_done = false; /* that was the work of an earlier assignment */
+}
+
+static void skip_to(int64_t target)
+{
+    for (int64_t at = 0; at < m.end; at++) {
+        struct offset *o = &m.offsets[at];
+        bool is_out = false;
+        for (int i = 0; i < m.out_count; i++)
+            is_out |= m.out[i].id == o->owner;
+        o->is_skipped = at < target && !is_out;
+        o->may_be_passed |= o->is_skipped;
+        o->is_dropped &= at >= target;
+        o->is_due = false;
+    }
+    for (int i = 0; i < m.out_count; i++)
+        m.out[i].skipped_to = target;
+    jump(target);
+    m.era++;
+}
+
+/* No poll follows, so the next call may find a symbolic offset not looked up yet. */
+static void seek(int64_t offset)
+{
+    if (offset == KRC_STORED && m.has_timer)
+        commit(); /* otherwise the clock would decide where that is */
+    int64_t target =
+        offset == KRC_LATEST ? m.end : krc_greatest(offset == KRC_STORED ? m.committed : offset, 0);
+    say(" seek(%lld)", (long long)offset);
+    skip_to(target);
+    m.lowest_seek =
+        m.names ? 0 : krc_least(m.lowest_seek, target); /* it also ends a named offset */
+    OK(krc_seek(handle, "t", 1, offset, &error));
+    OK(krc_keep_alive(handle, &error)); /* an earlier retry takes effect here at the latest */
+    require(offset < 0 || consume_position(handle, "t", 1).position == target, "a seek is ignored",
+            target);
+}
+
+/* Long work without a poll.  Timed commits go on, if the application makes one of these calls. */
+static void pass_time(int index)
+{
+    const struct out *out = index < 0 ? NULL : &m.out[index];
+    bool acks = out != NULL && out->era == m.era && out->from < finished_to(false);
+    say(acks ? " time(ack)" : " time");
+    OK(krc_keep_alive(handle, &error));
+    for (int i = 0; i < SOON_MS && m.committed < finished_to(false); i++) {
+        usleep(1000);
+        OK(acks ? call_ack(CHECKED, out->batch, out->from + 1) : krc_keep_alive(handle, &error));
+        check_safety();
+    }
+    check_commit(false);
+}
+
+/* Reading begins anew, at the committed offset. */
+static void resume(void)
+{
     check_safety();
-    if (m.lowest_seek == INT64_MAX)
-        check_finished_is_committed();
+    skip_to(m.resumed_at = krc_greatest(m.committed, 0));
+    deliver();
+}
+
+static void assign(void)
+{
+    OK(krc_assign(handle, "t", 1, KRC_STORED, KRC_NO_END, &error));
+}
+
+static void assign_again(void)
+{
+    commit();
+    say(" unassign");
+    OK(krc_unassign(handle, "t", 1));
+    assign();
+    while (m.out_count > 0)
+        (pick(2) ? krc_done : krc_retry)(take(0, "stale").batch);
+    resume();
 }
 
 /* The queued batches of a revoked partition are dropped, which skips nothing. */
@@ -249,23 +446,24 @@ static void rebalance(void)
     int revocations = m.revocations, assignments = m.assignments;
     say(" rebalance");
     OK(krc_pause(handle, "t", 1));
+    OK(krc_set_topics(handle, &t, 1, &error));
     give(1, "t-0");
-    serve_lock();
-    if (group.is_classic)
-        group_rebalance();
-    serve_unlock();
     UNTIL(m.revocations > revocations, poll_briefly());
     while (m.out_count > 0)
         krc_release(take(0, "drop").batch);
     UNTIL(group.is_classic || has(1) == group_set("t-0"), poll_briefly());
     give(1, "t-0 t-1");
     UNTIL(m.assignments > assignments, poll_briefly());
-    deliver();
+    check_commit(false);
+    resume();
 }
 
 static void recreate(void)
 {
     int recreations = m.recreations;
+    if (m.out_count == OUT_MAX)
+        finish(0);
+    deliver(); /* only a reader that has begun can notice it */
     say(" recreate");
     OK(krc_commit(handle, &error));
     serve_lock();
@@ -273,6 +471,7 @@ static void recreate(void)
     serve_unlock();
     UNTIL(m.recreations > recreations, krc_release(poll_briefly()));
     fill_log();
+    m.era++;
     for (int i = 0; i < m.out_count; i++)
         m.out[i].is_of_old_topic = true;
     OK(krc_commit(handle, &error));
@@ -282,22 +481,28 @@ static void step(void)
 {
     int64_t choice = pick(100);
     int index = m.out_count > 0 ? (int)pick(m.out_count) : -1;
-    if (index < 0 || (choice < 36 && m.out_count < OUT_MAX))
+    if (choice >= 88 && choice < 91 && m.seeks)
+        seek(-1 - pick(3));
+    else if (choice >= 91 && choice < 93 && m.has_timer)
+        pass_time(index);
+    else if (choice >= 93 && choice < 96 && m.names)
+        commit_exactly();
+    else if ((index < 0 && choice < 88) || (choice < 36 && m.out_count < OUT_MAX))
         deliver();
     else if (m.is_careful && choice < 60 && is_needless(&m.out[index]))
         commit(); /* a slow worker still has it */
     else if (choice < 60)
-        finish(index);
+        (m.acks && pick(2) ? acknowledge : finish)(index);
     else if (choice < 68)
-        krc_retry(take(index, "retry").batch);
+        retry(index);
     else if (choice < 75 && !m.is_careful)
         release(index);
     else if (choice < 81 && m.acks)
         acknowledge(index);
     else if (choice >= 81 && choice < 88 && m.seeks)
         seek(pick(2) ? pick(m.end) : (m.out[index].from + pick(11)) % m.end);
-    else if (choice == 98 && !m.has_store)
-        rebalance();
+    else if (choice == 98)
+        (m.has_store ? assign_again : rebalance)();
     else if (choice == 99 && m.has_store)
         recreate();
     else
@@ -310,13 +515,37 @@ static void step(void)
 static bool is_any(bool wants_note)
 {
     bool any = false;
-    for (int64_t at = m.committed < 0 || !wants_note ? 0 : m.committed; at < m.end; at++)
+    for (int64_t at = m.committed < 0 || m.names || !wants_note ? 0 : m.committed; at < m.end; at++)
         any |= wants_note ? m.offsets[at].was_noted : m.offsets[at].is_dropped;
     return any;
 }
 
+/* A clean shutdown: workers finish some batches, and the last commit has them. */
+static void shut_down(void)
+{
+    int callbacks = m.callbacks;
+    say(" stop");
+    krc_stop(handle);
+    for (int64_t left = pick(m.out_count + 1); left > 0; left--)
+        finish((int)pick(m.out_count));
+    require(poll_briefly() == NULL && krc_ended(handle), "it does not stop", m.cursor);
+    if (m.has_timer && pick(2))
+        pass_time(-1);
+    if (m.has_store) {
+        OK(krc_commit(handle, &error));
+    } else if (pick(2)) {
+        OK(krc_leave(handle, &error));
+    } else {
+        OK(krc_leave_async(handle, on_result, NULL, &error));
+        UNTIL(m.callbacks > callbacks, poll_briefly());
+    }
+    check_commit(m.has_store);
+}
+
 static void finish_all(void)
 {
+    if (consume_position(handle, "t", 1).position < 0)
+        commit(); /* before the end of the log moves */
     append(0);
     append(1 + (int)pick(2));
     do
@@ -339,6 +568,7 @@ static void open_model(void)
     set("partition.assignment.strategy", "range");
     set("enable.auto.commit", m.has_timer ? "true" : "false");
     set("auto.commit.interval.ms", "1");
+    set("heartbeat.thread", m.seed % 3 == 0 ? "true" : "false");
     if (m.seed % 5 == 0)
         set("max.poll.records", "4");
     group.first_target = group_set("t-0 t-1");
@@ -346,7 +576,14 @@ static void open_model(void)
         set("offset.store.file", tempdir_path("offsets.db"));
     open_consumer();
     if (m.has_store) {
-        consume_assign(handle, "t", 1, KRC_STORED, KRC_NO_END);
+        if (pick(2))
+            assign();
+        else
+            OK(krc_subscribe(handle, "t", KRC_STORED, KRC_NO_END, &error));
+        struct krc_position at;
+        krc_batch *none = NULL;
+        UNTIL(krc_position(handle, "t", 1, &at) == 0, none = poll_briefly());
+        ck_assert_ptr_null(none);
         return;
     }
     OK(krc_join(handle, &t, 1, &error));
@@ -361,13 +598,14 @@ static void run(unsigned seed)
     m.seeks = pick(3) > 0;
     m.acks = pick(2);
     m.is_careful = pick(2);
+    m.names = pick(3) == 0;
     say("%s%s", m.has_store ? " store" : " group", m.has_timer ? " timer" : "");
     begin(pick(2));
-    fill_log();
     open_model();
+    fill_log();
     for (int64_t left = 1 + pick(STEPS); left > 0; left--) /* later calls may heal a fault */
         step();
-    finish_all();
+    (pick(2) ? finish_all : shut_down)();
     end();
 }
 

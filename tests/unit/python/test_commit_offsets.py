@@ -1,5 +1,6 @@
 """Consumer.commit with a mapping, to a store.  test_cluster.py commits to a group."""
 import asyncio
+import pickle
 
 import pytest
 
@@ -87,6 +88,8 @@ def test_an_offset_that_cannot_be_counted(consumer, committed):
     consumer.assign("compacted", 0)
     batches = list(consumer)
     batch = next(b for b in batches if b[-1].offset - b[0].offset >= len(b))
+    index, batches = batches.index(batch), pickle.loads(pickle.dumps(batches))  # releases them
+    batch = batches[index]
     with pytest.raises(errors.InvalidError, match="no longer be counted"):
         consumer.commit({("compacted", 0): batch[0].offset + 1})
     assert committed() == {}
