@@ -1,6 +1,7 @@
 /*
  * Follows a topic, and prints its values.  Stores its position in a SQLite file, and continues
- * there when it is started again.  Ctrl-C ends it cleanly.
+ * there when it is started again.  SIGTERM and Ctrl-C end it cleanly.  After a crash, it prints
+ * about a second of records again.
  *
  *     follow HOST:PORT TOPIC offsets.db
  */
@@ -8,6 +9,7 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
+#include <time.h>
 
 static krc *volatile running;
 static volatile sig_atomic_t stopped;
@@ -64,9 +66,10 @@ static int commit(krc *consumer, krc_error *error)
                                : fail(error, KRC_E_IO, "cannot write");
 }
 
-/* Commits after a second without records, and at the end. */
+/* Commits once a second, however busy the topic is, and at the end. */
 static int follow(krc *consumer, bool *incomplete, krc_error *error)
 {
+    time_t committed = time(NULL);
     while (!stopped) {
         krc_batch *batch;
         int rc = krc_poll(consumer, 1000, &batch);
@@ -75,7 +78,12 @@ static int follow(krc *consumer, bool *incomplete, krc_error *error)
             *error = *krc_last_error(consumer);
             return rc;
         }
-        rc = rc == 1 ? take(consumer, batch, error) : commit(consumer, error);
+        if (rc == 1)
+            rc = take(consumer, batch, error);
+        if (rc >= 0 && time(NULL) != committed) {
+            rc = commit(consumer, error);
+            committed = time(NULL);
+        }
         if (rc < 0)
             return rc;
     }
@@ -108,6 +116,7 @@ int main(int argc, char **argv)
         rc = krc_subscribe(consumer, argv[2], KRC_STORED, KRC_NO_END, &error);
     running = consumer;
     signal(SIGINT, on_signal);
+    signal(SIGTERM, on_signal);
     if (rc >= 0)
         rc = follow(consumer, &incomplete, &error);
     running = NULL;

@@ -1,6 +1,6 @@
 /*
  * A member of a consumer group that prints values, each at least once.  Its output may block for up to
- * max.poll.interval.ms.  Ctrl-C ends it cleanly.
+ * max.poll.interval.ms.  SIGTERM and Ctrl-C end it cleanly.
  *
  *     member TOPIC bootstrap.servers=HOST:PORT group.id=GROUP [NAME=VALUE]...
  */

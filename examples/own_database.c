@@ -1,6 +1,6 @@
 /*
  * Counts the records of a topic in the application's own SQLite database, and commits the offsets
- * in the same transaction, so that each record is counted exactly once.
+ * in the same transaction, so that each record is counted exactly once, however the program ends.
  *
  *     own_database HOST:PORT|LOG-FOLDER TOPIC totals.db
  */
@@ -92,7 +92,7 @@ static int read_all(sqlite3 *db, krc *consumer, bool *incomplete, krc_error *err
         if (rc == 1 && (rc = count(db, consumer, batch, error)) < 0)
             return rc; /* closing the database rolls its transaction back */
     }
-    return KRC_OK;
+    return krc_commit(consumer, error); /* markers, aborted records or a reset at the end */
 }
 
 static int run(sqlite3 *db, char **argv, bool *incomplete, krc_error *error)
@@ -145,6 +145,8 @@ int main(int argc, char **argv)
     int rc = sqlite3_open(argv[3], &db) == SQLITE_OK
                  ? KRC_OK
                  : fail(&error, KRC_E_STORE, sqlite3_errmsg(db));
+    if (rc >= 0)
+        sqlite3_busy_timeout(db, 60000); /* krc offsets, or a report, may be reading it */
     if (rc >= 0)
         rc = run_sql(db,
                      "CREATE TABLE IF NOT EXISTS totals (topic, partition, records, bytes, "

@@ -1,7 +1,7 @@
 /*
  * A member of a consumer group with four workers, which finish batches in any order.  They print the
  * partition and offset of each record; the value "sleep N" stands for N seconds of work.  The group's
- * offset never passes a record that is not printed or set aside.  Ctrl-C ends it cleanly.
+ * offset never passes a record that is not printed or set aside.  SIGTERM ends it cleanly.
  *
  * With DEAD_LETTERS, the value "fail N" stands for a record that fails N times.  Its batch is retried,
  * and after three failures the record goes to that file.

@@ -46,14 +46,13 @@ def serve(consumer: krc.Consumer, dead_letters: str) -> None:
 
     jobs: set[Future[None]] = set()
     with ThreadPoolExecutor(WORKERS) as pool:
-        while not consumer.ended:
-            if (batch := consumer.poll(1)) is not None:
+        while jobs or not consumer.ended:  # after a stop, polls still commit and serve rebalances
+            if len(jobs) < QUEUE_MAX and (batch := consumer.poll(1)) is not None:
                 jobs.add(pool.submit(work, batch))
-            finished, jobs = wait(jobs, None if len(jobs) >= QUEUE_MAX else 0, FIRST_COMPLETED)
+            must_wait = len(jobs) >= QUEUE_MAX or consumer.ended
+            finished, jobs = wait(jobs, 1 if must_wait else 0, FIRST_COMPLETED)
             for job in finished:
                 job.result()
-    for job in jobs:
-        job.result()
 
 
 def main(topic: str, dead_letters: str, *settings: str) -> None:
