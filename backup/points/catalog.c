@@ -7,6 +7,7 @@
 #include "backup/points/judge.h"
 #include "base/bytes.h"
 #include "base/clock.h"
+#include "base/topic_partition.h"
 
 /* ---- Finding --------------------------------------------------------------------------------- */
 
@@ -263,17 +264,25 @@ int krc_catalog_look(struct krc_point_catalog *s, struct krc_storage *storage, k
     return krc_monotonic_ms() < s->trusted_until_ms ? KRC_OK : read_catalog(s, storage, error);
 }
 
-/* Offsets tell a writer that was slow from one whose clock is. */
+/* Offsets tell a writer that was slow from one whose clock is.  A log that its writer could not save
+ * ends where the point before did, so it is behind only if another writer has gone on with it. */
+static bool is_log_overtaken(const struct krc_point_log *log, int64_t time_ms,
+                             const struct krc_saved_point *newest)
+{
+    const struct krc_point_log *other = krc_point_find_log(newest, log->topic, log->partition);
+    if (other == NULL)
+        return false;
+    if (log->is_unseen)
+        return !krc_uuid_differs(&other->topic_id, &log->topic_id) && krc_log_is_behind(log, other);
+    return newest->id >= time_ms && (other->history != log->history ? other->history > log->history
+                                                                    : other->until > log->until);
+}
+
 static bool is_overtaken(const struct krc_saved_point *p, const struct krc_saved_point *newest)
 {
-    for (size_t i = 0; newest->id >= p->time_ms && i < p->log_count; i++) {
-        const struct krc_point_log *log = &p->logs[i];
-        const struct krc_point_log *other = krc_point_find_log(newest, log->topic, log->partition);
-        if (other != NULL && krc_point_doubt_of(p, log->topic) == NULL &&
-            (other->history != log->history ? other->history > log->history
-                                            : other->until > log->until))
+    for (size_t i = 0; i < p->log_count; i++)
+        if (is_log_overtaken(&p->logs[i], p->time_ms, newest))
             return true;
-    }
     return false;
 }
 

@@ -51,6 +51,13 @@ static inline int64_t krc_point_needs(const struct krc_point_log *log)
     return log->tail.len > 0 ? log->tail_from : log->until;
 }
 
+static inline bool krc_log_is_behind(const struct krc_point_log *log,
+                                     const struct krc_point_log *other)
+{
+    return log->history != other->history ? log->history < other->history
+                                          : log->until < krc_point_needs(other);
+}
+
 /* Why a point is not proven in one topic. */
 struct krc_topic_doubt {
     const char *topic, *reason;

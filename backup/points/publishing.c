@@ -60,7 +60,7 @@ static void doubt_stuck_log(struct krc_recorder *r, struct krc_waiting_point *w,
                               (int)log->partition, (long long)log->until);
 }
 
-/* It gets what the archive has of it: by the replay's report, or else by the point before. */
+/* It gets what the archive has of it: by the replay's report or the point before, whichever is further. */
 static void shorten_log(struct krc_recorder *r, struct krc_point_log *log)
 {
     const struct krc_durable report = krc_recorder_report_of(r, log);
@@ -76,7 +76,9 @@ static void shorten_log(struct krc_recorder *r, struct krc_point_log *log)
         log->history = report.history;
         log->until = report.to;
         log->absent = report.all_absent;
-    } else if (then != NULL && !krc_uuid_differs(&then->topic_id, &log->topic_id)) {
+    }
+    if (then != NULL && !krc_uuid_differs(&then->topic_id, &log->topic_id) &&
+        krc_log_is_behind(log, then)) {
         log->history = then->history;
         log->until = krc_point_needs(then);
         log->absent = then->absent;

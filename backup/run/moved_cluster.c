@@ -145,6 +145,30 @@ static int compare_moved_topic(struct cluster_move *m, const struct krc_backup_p
     return KRC_OK;
 }
 
+static bool is_continued(const struct cluster_move *m, const struct krc_point_log *log)
+{
+    const size_t *history =
+        log != NULL ? krc_partition_map_find(m->continued, log->topic, log->partition) : NULL;
+    return history != NULL && *history == (size_t)log->history;
+}
+
+/* Returns whether the point had any. */
+static bool forget_continued_ids(const struct cluster_move *m, struct krc_saved_point *point)
+{
+    bool had_ids = false;
+    for (size_t i = 0; i < point->log_count; i++)
+        if (is_continued(m, &point->logs[i])) {
+            had_ids |= !krc_uuid_is_zero(&point->logs[i].topic_id);
+            point->logs[i].topic_id = (struct krc_uuid){{0}};
+        }
+    for (size_t i = 0; krc_committed_at(point->offsets, i) != NULL; i++) {
+        struct krc_committed *row = krc_committed_row(point->offsets, i);
+        if (is_continued(m, krc_point_find_log(point, row->topic, row->partition)))
+            row->topic_id = (struct krc_uuid){{0}};
+    }
+    return had_ids;
+}
+
 /* The number of the history still says which log the point means.  So a crash here does no harm. */
 static int remove_old_topic_ids(void *arg, int64_t id, krc_error *error)
 {
@@ -152,17 +176,9 @@ static int remove_old_topic_ids(void *arg, int64_t id, krc_error *error)
     struct krc_storage *storage = m->saved.archives->manifests[0]->storage;
     struct krc_saved_point point = {0};
     char *text = NULL;
-    bool has_changed = false;
     int rc = krc_point_load(&point, storage, id, error);
-    for (size_t i = 0; rc == 1 && i < point.log_count; i++) {
-        struct krc_point_log *log = &point.logs[i];
-        const size_t *history = krc_partition_map_find(m->continued, log->topic, log->partition);
-        if (history != NULL && *history == (size_t)log->history) {
-            has_changed |= !krc_uuid_is_zero(&log->topic_id);
-            log->topic_id = (struct krc_uuid){{0}};
-        }
-    }
-    if (has_changed && (rc = krc_point_print(&point, &text, error)) >= 0)
+    if (rc == 1 && forget_continued_ids(m, &point) &&
+        (rc = krc_point_print(&point, &text, error)) >= 0)
         rc = storage->ops->put(storage, krc_point_name(id).text, krc_bytes_of(text), KRC_REPLACE,
                                error);
     free(text);

@@ -49,6 +49,7 @@ def test_all_points_restore_after_a_move(s, begun_by, offsets):
     if offsets == "shifted":
         s.cluster.produce(A0, "klm", producer=7)
         s.cluster.end_transaction(7)
+    s.cluster.commit(A0, 2)
     krc(*begun_by(s), status=0)
     before = newest(s)
     replace_cluster(s)

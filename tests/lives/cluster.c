@@ -140,8 +140,9 @@ static void expire(void)
 {
     if (at.topic == COMPACTED_TOPIC)
         return;
-    at.log->start = any_border(one_in(4) ? (int)world_stable(at.replica)
-                                         : losses_saved_until(at.topic, at.partition));
+    int limit =
+        one_in(3) ? (int)world_stable(at.replica) : losses_saved_until(at.topic, at.partition);
+    at.log->start = one_in(2) && limit > at.log->start ? limit : any_border(limit);
     world_delete(at.replica, at.log->start);
     losses_note_expiry(at.topic, at.partition, at.log->start);
 }
@@ -290,7 +291,8 @@ void cluster_change(void)
     if (one_in(20))
         cluster_change_topics();
     else
-        change_some_partition(any_of(changes, COUNT(changes)));
+        for (int left = 1 + any(3); left > 0; left--)
+            change_some_partition(any_of(changes, COUNT(changes)));
 }
 
 void cluster_change_setting(void)

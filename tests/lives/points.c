@@ -33,6 +33,9 @@ static void read_logs(struct point *point, const char *json)
             &point->logs[member(line, "topic")[1] - 'a'][number(line, "partition")];
         *log =
             (struct point_log){.history = number(line, "history"), .until = number(line, "until")};
+        const char *tail = member(line, "tailFrom");
+        log->archived_until =
+            *tail != '\0' && tail < strchr(line, '\n') ? strtoll(tail, NULL, 10) : log->until;
         snprintf(log->topic_id, sizeof log->topic_id, "%.22s", member(line, "topicId") + 1);
     }
 }
@@ -117,7 +120,7 @@ static void check_order(const struct point *older, const struct point *newer)
         for (int i = 0; i < PARTITIONS; i++) {
             const struct point_log *then = &older->logs[topic][i], *now = &newer->logs[topic][i];
             if (strcmp(then->topic_id, now->topic_id) == 0 && then->history == now->history &&
-                now->until < then->until)
+                now->until < then->archived_until)
                 violated("a newer point ends earlier: %lld ends %s-%d at %d, and %lld at %d",
                          (long long)newer->id, topic_names[topic], i, (int)now->until,
                          (long long)older->id, (int)then->until);

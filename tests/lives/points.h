@@ -13,6 +13,7 @@ struct point {
     struct point_log {
         char topic_id[24]; /* "": the point lacks this partition */
         int64_t history, until;
+        int64_t archived_until; /* the history ends here; the rest is in the point itself */
     } logs[TOPICS][PARTITIONS];
 };
 
