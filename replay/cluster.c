@@ -337,6 +337,8 @@ static void check_cluster_access(struct krc_replay_job *job)
     enum { REFUSALS_APART_MS = 60000 };
     krc_error error;
     int rc = krc_client_check(job->client, &error);
+    if (rc == KRC_E_MISMATCH && job->run->state != KRC_RUN_GOES_ON)
+        return; /* another cluster has the address, and that was said */
     if (!job->run->options->follow || rc == KRC_E_MISMATCH) {
         end_run(job->run, rc, &error);
     } else if (rc < 0 && krc_loop_now_ms() >= job->refusal_ms) {

@@ -46,9 +46,12 @@ struct krc_partition_writer {
     struct krc_sink sink;
     struct krc_history history;
     struct krc_incidents incidents;
-    int64_t unknown_ms;             /* since when the cluster has not known its topic; 0: it does */
-    int64_t lost_until;             /* in this history, since this writer began */
-    int64_t plain_from, earlier_to; /* as in struct krc_durable */
+    int64_t unknown_ms;      /* since when the cluster has not known its topic; 0: it does */
+    int32_t unchecked_epoch; /* as in struct krc_durable */
+    int64_t
+        history_begun_commit; /* the number of its first commit in `durability`; 0: an earlier run's */
+    int64_t lost_until;       /* in this history, since this writer began */
+    int64_t plain_from, earlier_to;       /* as in struct krc_durable */
     struct krc_partition_query policy;    /* for a prune; no commit waits for it */
     enum krc_stored_policy stored_policy; /* of the present history */
     struct krc_joined joined;
@@ -111,6 +114,16 @@ int krc_writer_finish(struct krc_partition_writer *writer, int rc, struct krc_fu
 /* Whether the other partitions go on after this failure. */
 bool krc_writer_fails_alone(const struct krc_partition_writer *writer, int rc);
 void krc_writer_close(struct krc_partition_writer *writer);
+
+static inline bool krc_writer_has_position(const struct krc_partition_writer *writer)
+{
+    return writer->tracker.offsets.position >= 0 && writer->diverged == KRC_EVENT_NOTE;
+}
+
+/* ---- For restore points: replay/point_reports.c ---------------------------------------------- */
+
+/* After each step of the tracker. */
+void krc_writer_note_leader(struct krc_partition_writer *writer);
 
 /* To the configuration's `durable`, if there is anything to tell. */
 void krc_writer_report_durable(const struct krc_partition_writer *writer);

@@ -273,8 +273,10 @@ static void on_event(void *arg, const struct krc_event *event,
     }
     if (reset != NULL && reset->new_history && writer->rc >= 0)
         (void)commit(writer, KRC_COMMIT_HISTORY_END, NULL); /* the writer keeps a failure */
-    if (reset != NULL && reset->new_history)
+    if (reset != NULL && reset->new_history) {
         krc_writer_forget_policy(writer);
+        writer->history_begun_commit = writer->durability.submitted.commits + 1;
+    }
     if (reset != NULL)
         krc_history_reset(&writer->history, event, reset, &writer->tracker.left);
     keep_incident(writer, event, reset);
@@ -362,6 +364,7 @@ int krc_writer_next(struct krc_partition_writer *writer, struct krc_buffer *scra
         return refuse_divergence(writer, error);
     KRC_TRY(failed_before(writer, error));
     KRC_TRY(rc);
+    krc_writer_note_leader(writer);
     bool is_news = item->type != KRC_ITEM_WAIT && item->type != KRC_ITEM_CAUGHT_UP;
     if (!is_news)
         return KRC_OK;
@@ -373,39 +376,10 @@ int krc_writer_next(struct krc_partition_writer *writer, struct krc_buffer *scra
     return rc;
 }
 
-static bool has_position(const struct krc_partition_writer *writer)
-{
-    return writer->tracker.offsets.position >= 0 && writer->diverged == KRC_EVENT_NOTE;
-}
-
-/* A stored position counts only once the log has confirmed it, and a commit only in its own history. */
-void krc_writer_report_durable(const struct krc_partition_writer *w)
-{
-    const struct krc_offsets *o = &w->tracker.offsets;
-    if (w->run->config->durable == NULL || w->tracker.source == NULL || !has_position(w) ||
-        w->rewrite != NULL ||
-        !(w->is_caught_up || o->state == KRC_ENDED || o->account.to > o->account.from))
-        return;
-    struct krc_account durable = w->committed;
-    if (w->run->protocol->settle != NULL)
-        durable = w->confirmed.offset >= 0 &&
-                          !krc_uuid_differs(&w->confirmed.topic_id, &w->place.topic_id)
-                      ? w->confirmed.account
-                      : (struct krc_account){.to = -1};
-    if (w->history.stored_history != w->history.number || durable.from != w->committed.from)
-        return;
-    int64_t kept_from = w->lost_until > durable.from ? w->lost_until : durable.from;
-    w->run->config->durable(w->run->options->arg,
-                            &(struct krc_durable){w->place.topic, w->place.partition,
-                                                  w->history.number, w->place.topic_id, durable.to,
-                                                  o->account.absent, durable.absent, kept_from,
-                                                  o->position, w->plain_from, w->earlier_to});
-}
-
 bool krc_writer_has_uncommitted(const struct krc_partition_writer *writer)
 {
     const struct krc_offsets *o = &writer->tracker.offsets;
-    return has_position(writer) &&
+    return krc_writer_has_position(writer) &&
            (o->position != o->committed || writer->history.reset_count > 0 ||
             writer->has_unstored_move || krc_writer_policy_has_changed(writer));
 }
@@ -417,7 +391,8 @@ int krc_writer_commit(struct krc_partition_writer *writer, krc_error *error)
     KRC_TRY(failed_before(writer, error));
     if (krc_writer_has_uncommitted(writer))
         return commit(writer, KRC_COMMIT_ASKED, error);
-    if (has_position(writer) && !writer->has_noted) /* after a shared commit, or a crash */
+    if (krc_writer_has_position(writer) &&
+        !writer->has_noted) /* after a shared commit, or a crash */
         announce(writer, &now);
     return KRC_OK;
 }

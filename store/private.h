@@ -55,6 +55,8 @@ enum krc_statement {
     KRC_STATEMENTS
 };
 
+enum { KRC_SNAPSHOT_STATEMENTS = 64 };
+
 struct krc_store {
     sqlite3 *db;
     char *path;                            /* for error messages */
@@ -68,6 +70,7 @@ struct krc_store {
     bool is_in_doubt;                      /* a commit has failed */
     bool nested;                           /* krc_store_begin found an open transaction */
     sqlite3_stmt *statements[KRC_STATEMENTS];
+    sqlite3_stmt *snapshot_statements[KRC_SNAPSHOT_STATEMENTS]; /* the last one stays NULL */
     struct krc_buffer text; /* the text that the last call returned */
 };
 

@@ -83,6 +83,7 @@ struct snapshot_query {
     const struct krc_json *row; /* has the other parameters */
     struct krc_strbuf sql;
     sqlite3_stmt *statement;
+    bool is_kept; /* by the store */
 };
 
 static int bind_parameter(const struct snapshot_query *q, int at)
@@ -97,11 +98,31 @@ static int bind_parameter(const struct snapshot_query *q, int at)
                              SQLITE_STATIC);
 }
 
+static bool has_sql(sqlite3_stmt *statement, const struct krc_strbuf *sql)
+{
+    const char *text = sqlite3_sql(statement);
+    return text != NULL && strcmp(text, krc_built(sql)) == 0;
+}
+
+/* A journal is read commit by commit, and parsing a statement costs more than running it. */
+static int prepare_once(struct snapshot_query *q)
+{
+    sqlite3_stmt **kept = q->store->snapshot_statements;
+    size_t i = 0;
+    while (i + 1 < KRC_SNAPSHOT_STATEMENTS && kept[i] != NULL && !has_sql(kept[i], &q->sql))
+        i++;
+    q->is_kept = i + 1 < KRC_SNAPSHOT_STATEMENTS;
+    int rc = (q->statement = kept[i]) != NULL
+                 ? SQLITE_OK
+                 : sqlite3_prepare_v2(q->store->db, krc_built(&q->sql), -1, &q->statement, NULL);
+    if (q->is_kept)
+        kept[i] = q->statement;
+    return rc;
+}
+
 static int first_step(struct snapshot_query *q)
 {
-    int rc = q->sql.has_failed
-                 ? SQLITE_NOMEM
-                 : sqlite3_prepare_v2(q->store->db, krc_built(&q->sql), -1, &q->statement, NULL);
+    int rc = q->sql.has_failed ? SQLITE_NOMEM : prepare_once(q);
     for (int i = 1; rc == SQLITE_OK && i <= sqlite3_bind_parameter_count(q->statement); i++)
         rc = bind_parameter(q, i);
     return rc == SQLITE_OK ? sqlite3_step(q->statement) : rc;
@@ -113,7 +134,12 @@ static int end_query(struct snapshot_query *q, int step, krc_error *error)
     int rc = step == SQLITE_DONE    ? KRC_OK
              : step == SQLITE_NOMEM ? krc_fail_nomem(error, 1)
                                     : krc_store_fail(q->store, error, "copy rows");
-    sqlite3_finalize(q->statement);
+    if (q->is_kept && q->statement != NULL) {
+        sqlite3_reset(q->statement);
+        sqlite3_clear_bindings(q->statement);
+    } else {
+        sqlite3_finalize(q->statement);
+    }
     krc_strbuf_free(&q->sql);
     return rc;
 }

@@ -360,6 +360,8 @@ void krc_store_close(struct krc_store *store)
         return;
     for (int i = 0; i < KRC_STATEMENTS; i++)
         sqlite3_finalize(store->statements[i]);
+    for (int i = 0; store->snapshot_statements[i] != NULL; i++)
+        sqlite3_finalize(store->snapshot_statements[i]);
     if (!store->is_borrowed)
         sqlite3_close(store->db);
     krc_buffer_free(&store->text);

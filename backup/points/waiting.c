@@ -138,13 +138,21 @@ struct krc_durable krc_recorder_report_of(struct krc_recorder *r, const struct k
     return report;
 }
 
+/* A truncation may lie between the point and what the replay has read, in either order. */
+static bool may_have_diverged(const struct krc_point_log *log, const struct krc_durable *report)
+{
+    return log->leader_epoch >= 0 &&
+           ((report->unchecked_epoch > 0 && log->leader_epoch >= report->unchecked_epoch) ||
+            (report->last_epoch > log->leader_epoch && report->last_epoch_from < log->until));
+}
+
 bool krc_recorder_lags(struct krc_recorder *r, const struct krc_point_log *log)
 {
     const struct krc_durable report = krc_recorder_report_of(r, log);
     if (log->is_unseen)
         return false;
     return report.to < krc_point_needs(log) || krc_uuid_differs(&report.topic_id, &log->topic_id) ||
-           (log->history > 0 && log->history != report.history);
+           (log->history > 0 && log->history != report.history) || may_have_diverged(log, &report);
 }
 
 const struct krc_point_log *krc_recorder_lagging_log(struct krc_recorder *r,

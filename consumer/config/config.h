@@ -54,7 +54,11 @@ struct krc_durable {
     int64_t absent;     /* compacted offsets that this run has met, also beyond `to` */
     int64_t all_absent; /* with those of earlier runs */
     int64_t kept_from;  /* where the history begins, or the last loss of this run ends */
-    int64_t position;   /* how far it has read */
+    int32_t
+        unchecked_epoch; /* a leader of this epoch or a later one may have truncated it; 0: unknown */
+    int32_t last_epoch;      /* of the records that were read from... */
+    int64_t last_epoch_from; /* ...here on */
+    int64_t position;        /* how far it has read */
     int64_t plain_from; /* from here on, it has met no transaction or gap; INT64_MAX: unknown */
     int64_t earlier_to; /* where this run has ended the history before; 0: it has not */
 };

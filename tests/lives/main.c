@@ -6,6 +6,7 @@
  */
 #include <err.h>
 #include <inttypes.h>
+#include <sqlite3.h>
 #include <stdio.h>
 #include <sys/mman.h>
 #include <sys/resource.h>
@@ -152,6 +153,7 @@ int main(int argc, char **argv)
     if (life.outcome == MAP_FAILED || mkdtemp(directory) == NULL || chdir(directory) != 0)
         err(2, "cannot create a temporary directory");
     setvbuf(stdout, NULL, _IOLBF, 0);
+    sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0); /* which takes a lock for each allocation */
     krc_use_archives();
     struct plan plan = make_plan(first);
     bool has_passed = argc == 2 ? show(&plan) : try_seeds(first, count);

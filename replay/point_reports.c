@@ -1,0 +1,57 @@
+/*
+ * Tells a backup how far a partition is durable, so that it can publish its points.
+ */
+#include "base/bytes.h"
+#include "consumer/source/cluster_source.h"
+#include "replay/partition.h"
+
+/* The tracker asks for records only once the leader has confirmed its position. */
+void krc_writer_note_leader(struct krc_partition_writer *w)
+{
+    if (w->run->config->durable == NULL || w->client == NULL)
+        return;
+    const struct krc_partition_fetch *fetch = krc_cluster_source_of(w->tracker.source)->fetch;
+    bool is_confirmed =
+        w->tracker.todo.ask == KRC_ASK_FETCH || w->tracker.offsets.state == KRC_ENDED;
+    if (!is_confirmed || fetch->new_epoch || fetch->index >= fetch->topic->partition_count)
+        return;
+    int32_t epoch = fetch->topic->partitions[fetch->index].leader_epoch;
+    w->unchecked_epoch = epoch < INT32_MAX ? epoch + 1 : 0;
+}
+
+static struct krc_account durable_account(const struct krc_partition_writer *w)
+{
+    if (w->run->protocol->settle == NULL)
+        return w->committed;
+    return w->confirmed.offset >= 0 && w->confirmed.tally.commits >= w->history_begun_commit &&
+                   !krc_uuid_differs(&w->confirmed.topic_id, &w->place.topic_id)
+               ? w->confirmed.account
+               : (struct krc_account){.to = -1};
+}
+
+/* A stored position counts only once the log has confirmed it, and a commit only in its own history. */
+void krc_writer_report_durable(const struct krc_partition_writer *w)
+{
+    const struct krc_offsets *o = &w->tracker.offsets;
+    if (w->run->config->durable == NULL || w->tracker.source == NULL ||
+        !krc_writer_has_position(w) || w->rewrite != NULL ||
+        !(w->is_caught_up || o->state == KRC_ENDED || o->account.to > o->account.from))
+        return;
+    const struct krc_account durable = durable_account(w);
+    if (w->history.stored_history != w->history.number || durable.from != w->committed.from)
+        return;
+    struct krc_durable report = {.topic = w->place.topic,
+                                 .partition = w->place.partition,
+                                 .history = w->history.number,
+                                 .topic_id = w->place.topic_id,
+                                 .to = durable.to,
+                                 .absent = o->account.absent,
+                                 .all_absent = durable.absent,
+                                 .kept_from = krc_greatest(w->lost_until, durable.from),
+                                 .unchecked_epoch = w->unchecked_epoch};
+    if (o->epochs.count > 0) {
+        report.last_epoch = o->epochs.epoch[o->epochs.count - 1];
+        report.last_epoch_from = o->epochs.first[o->epochs.count - 1];
+    }
+    w->run->config->durable(w->run->options->arg, &report);
+}
