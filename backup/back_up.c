@@ -117,16 +117,26 @@ static bool may_be_purge(const struct krc_event *event)
            event->from < event->to && krc_has_repartition_name(event->topic);
 }
 
+static void tell_of_new_history(const struct backing_up *b, const struct krc_event *event)
+{
+    if (krc_partition_map_find(b->config->backup.renewed, event->topic, event->partition) != NULL)
+        krc_tell(b->losses.findings, KRC_FOUND_NOTE,
+                 KRC_IN_PARTITION(event->topic, event->partition),
+                 "saving %s-%d anew, as a full copy", event->topic, (int)event->partition);
+    else
+        krc_tell(b->losses.findings, KRC_FOUND_WARNING, KRC_IN_TOPIC(event->topic),
+                 "topic %s was recreated, so it begins a new history; earlier restore points still "
+                 "have the old one",
+                 event->topic);
+}
+
 static void relay_event(void *arg, const struct krc_event *event)
 {
     struct backing_up *b = enter(arg);
     if (may_be_purge(event))
         krc_tell_event(b->losses.findings, KRC_FOUND_OFFSETS_PURGED, event);
     else if (b->round != NULL && event->type == KRC_EVENT_RECREATED)
-        krc_tell(b->losses.findings, KRC_FOUND_WARNING, KRC_IN_TOPIC(event->topic),
-                 "topic %s was recreated, so it begins a new history; earlier restore points still "
-                 "have the old one",
-                 event->topic);
+        tell_of_new_history(b, event);
     else
         krc_losses_add_event(&b->losses, event);
     if (b->options->event != NULL)
@@ -254,11 +264,19 @@ static void relay_proven(void *arg, int64_t id, int64_t time_ms)
         b->round->has_proven(b->options->arg, id, time_ms);
 }
 
+/* A follower also ends a round to begin full copies. */
+static bool goes_on_following(const struct backing_up *b)
+{
+    const struct krc_full_copies *copies = b->points.options.full_copies;
+    return b->options->follow && copies != NULL && copies->is_any_due &&
+           !krc_is_interrupted(&b->config->interrupt);
+}
+
 /* While the replay runs, a later point may still be proven. */
 static void warn_of_point(void *arg, const krc_error *what)
 {
     struct backing_up *b = arg;
-    bool is_final = b->phase == AFTER_REPLAY;
+    bool is_final = b->phase == AFTER_REPLAY && !goes_on_following(b);
     b->has_told_of_lack |= is_final;
     krc_admin_report(b->for_saving, is_final ? KRC_FOUND_NO_POINT : KRC_FOUND_WARNING, KRC_NOWHERE,
                      "%s", what->message);
@@ -330,7 +348,7 @@ static int save_with_point(struct backing_up *b, int replayed, krc_error *error)
     bool is_proven = outcome == KRC_POINT_PROVEN;
     if (b->round != NULL)
         b->round->point = (enum krc_point_outcome)outcome;
-    if (!is_proven && !b->has_told_of_lack && replayed >= 0)
+    if (!is_proven && !b->has_told_of_lack && replayed >= 0 && !goes_on_following(b))
         krc_tell(b->losses.findings, KRC_FOUND_NO_POINT, KRC_NOWHERE,
                  "this run ends without a proven restore point");
     return omissions + (b->config->is_strict && !is_proven);
@@ -437,6 +455,10 @@ static int prepare_backup(struct backing_up *b, krc_error *error)
                                       .stats = b->config->stats,
                                       .may_retake = b->round != NULL && b->round->may_retake,
                                       .has_proven = relay_proven};
+    if (b->round != NULL) {
+        b->points.options.confirmed = b->round->confirmed;
+        b->points.options.full_copies = b->round->full_copies;
+    }
     return krc_recorder_new(&b->points.recorder, b->for_saving, b->points.options, error);
 }
 

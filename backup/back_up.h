@@ -14,7 +14,9 @@ struct krc_backup_round {
     void (*has_begun)(void *arg); /* the archive exists; it may be called often */
     void (*has_proven)(void *arg, int64_t id, int64_t time_ms);
     void (*was_purged)(void *arg, const char *topic); /* as Kafka Streams does */
-    enum krc_point_outcome point;                     /* the result */
+    struct krc_confirmation confirmed;                /* these two are for its recorder */
+    struct krc_full_copies *full_copies;
+    enum krc_point_outcome point; /* the result */
 };
 
 /* `config` is that of a backup (krc_is_backup).  Losses of earlier runs are left to the caller. */

@@ -20,7 +20,7 @@ struct backup {
     struct metrics_options metrics;
     krc_options *options;
     const char *archive;
-    int64_t keep_ms;
+    int64_t keep_ms, full_every_ms;
     bool json;
     struct cmd_progress progress;
 };
@@ -89,10 +89,16 @@ static int set_backup_registry(void *target, const struct cmd_flag *flag, const 
                : status;
 }
 
+static int pass_period(struct backup *b, const char *option, int64_t ms, const char *flag)
+{
+    char text[24];
+    snprintf(text, sizeof text, "%" PRId64, ms);
+    return set_backup_option(b, (struct cmd_option){option, ms > 0 ? text : NULL, flag});
+}
+
 static int check_backup_flags(void *arg)
 {
     struct backup *b = arg;
-    char keep[24];
     if (b->archive == NULL || b->archive[0] == '\0')
         return cmd_usage("backup: no archive: name a directory or s3://BUCKET/PREFIX with --to");
     int status = cmd_choose_source(&b->source, true);
@@ -102,11 +108,9 @@ static int check_backup_flags(void *arg)
         status = cmd_source_check(&b->source, "backup");
     if (status == CMD_DONE)
         status = cmd_configure(b->source.config, "strict", "true");
-    snprintf(keep, sizeof keep, "%" PRId64, b->keep_ms);
-    return status == CMD_DONE
-               ? set_backup_option(
-                     b, (struct cmd_option){"keep-ms", b->keep_ms > 0 ? keep : NULL, "--keep"})
-               : status;
+    if (status == CMD_DONE)
+        status = pass_period(b, "full-every-ms", b->full_every_ms, "--full-every");
+    return status == CMD_DONE ? pass_period(b, "keep-ms", b->keep_ms, "--keep") : status;
 }
 
 static int start_backup(const struct cmd_command *self, int argc, char **argv)
@@ -128,6 +132,10 @@ static const struct cmd_flag backup_flags[] = {
      "expire older restore points, and the files that only they need: 30d, 12w (default: keep "
      "everything)",
      .set = cmd_set_period, AT(keep_ms), .repeat = CMD_REPEAT_REFUSED},
+    {0, "full-every", "DURATION",
+     "save a compacted partition anew when its last full copy is that old, or has missed "
+     "tombstones",
+     .set = cmd_set_period, AT(full_every_ms), .repeat = CMD_REPEAT_REFUSED},
     {'t', "topic", "TOPIC|^REGEX", "save only these topics; repeatable (default: all but __*)",
      .set = pass_flag},
     {0, "exclude", "TOPIC|^REGEX", "leave these topics out; repeatable", .set = pass_flag},
@@ -137,7 +145,7 @@ static const struct cmd_flag backup_flags[] = {
     {'r', "registry", "URL", "also save the records' schemas from this schema registry",
      .set = set_backup_registry, .property = "schema.registry.url", .repeat = CMD_REPEAT_WARNS},
     {0, "follow", NULL, "keep saving new records and restore points until Ctrl-C or SIGTERM",
-     .set = pass_flag},
+     .set = pass_flag, .abbreviation = "f"},
     {0, "jobs", "N", "use N threads (default 1)", .set = pass_flag},
     {0, "join", NULL, "share the work with the other members of the group (-g)", .set = pass_flag},
     {'g', "group", "GROUP", "join this group", .set = cmd_set_common, .property = "group.id",

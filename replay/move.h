@@ -1,5 +1,5 @@
 /*
- * A partition whose last commit is from another cluster.
+ * A partition whose last commit is from another cluster, or that a backup saves anew.
  */
 #ifndef KRC_REPLAY_MOVE_H
 #define KRC_REPLAY_MOVE_H
@@ -22,6 +22,14 @@ static inline void krc_writer_move(struct krc_partition_writer *writer, struct k
         start->topic_id = place->topic_id;
         writer->has_unstored_move = true;
     }
+}
+
+static inline bool krc_writer_is_renewed(const struct krc_partition_writer *w)
+{
+    const struct krc_partition_map *all = w->run->config->backup.renewed;
+    const size_t *ending =
+        all != NULL ? krc_partition_map_find(all, w->place.topic, w->place.partition) : NULL;
+    return ending != NULL && *ending == (size_t)w->history.number;
 }
 
 #endif

@@ -37,7 +37,8 @@ static bool is_asked_for(const struct krc_history_choice *c, const struct krc_ma
 static bool was_deleted(const struct choosing *c, const struct krc_uuid *id)
 {
     for (const struct krc_manifest_history *h = c->first; h < c->end; h++)
-        if (h->cause == KRC_HISTORY_RECREATED && krc_uuid_equal(&h[-1].topic_id, id))
+        if (h->cause == KRC_HISTORY_RECREATED && krc_uuid_equal(&h[-1].topic_id, id) &&
+            !krc_uuid_equal(&h->topic_id, id))
             return true;
     return false;
 }

@@ -34,6 +34,12 @@ const struct krc_topic_settings *krc_point_settings(const struct krc_saved_point
     return log != NULL && log->settings > 0 ? &point->settings[log->settings - 1] : NULL;
 }
 
+bool krc_is_log_compacted(const struct krc_saved_point *point, const struct krc_point_log *log)
+{
+    const struct krc_topic_settings *settings = krc_point_settings(point, log);
+    return settings != NULL && krc_settings_contain(settings, "cleanup.policy", "compact");
+}
+
 int krc_point_add_deleted(struct krc_saved_point *point, struct krc_deleted_topic topic,
                           krc_error *error)
 {

@@ -39,6 +39,7 @@ struct krc_point_log {
     int64_t start;      /* the log start offset; -1: unknown */
     size_t settings;    /* of its topic: their number in the point, from 1; 0: unknown */
     int32_t partitions; /* how many its topic had; 0: unknown */
+    int64_t copied_ms;  /* of a compacted log: when it was last saved in full; 0: unknown */
 
     /* Only until it is saved: */
     int64_t stable; /* the last stable offset when the point was begun */
@@ -105,6 +106,7 @@ static inline bool krc_point_knows_what_it_lacks(const struct krc_saved_point *p
 /* NULL: unknown. */
 const struct krc_topic_settings *krc_point_settings(const struct krc_saved_point *point,
                                                     const struct krc_point_log *log);
+bool krc_is_log_compacted(const struct krc_saved_point *point, const struct krc_point_log *log);
 
 int krc_point_add_deleted(struct krc_saved_point *point, struct krc_deleted_topic topic,
                           krc_error *error) KRC_MUST_USE;

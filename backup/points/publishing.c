@@ -189,7 +189,30 @@ static void warn_of_tombstones(const struct krc_recorder *r, const struct krc_po
         "%s-%d was compacted, and its last backup is older than its delete.retention.ms: "
         "tombstones may be missing, so a restore may bring back deleted keys; %s more often",
         log->topic, (int)log->partition,
-        r->means.narrows ? "run krc repair -b, and back up" : "back up into a new archive, and");
+        r->means.narrows ? "add --full-every or run krc repair -b, and back up"
+                         : "back up into a new archive, and");
+}
+
+/* 1: a log may lack tombstones, and the next round cures that. */
+static int check_compacted_logs(struct krc_recorder *r, struct krc_waiting_point *w,
+                                krc_error *error)
+{
+    const struct krc_saved_point *last = &r->catalog.newest;
+    struct krc_full_copies *copies = r->options.full_copies;
+    bool awaits_copy = false;
+    for (size_t i = 0; i < w->point.log_count; i++) {
+        struct krc_point_log *log = &w->point.logs[i];
+        bool is_anew = is_saved_anew(r, log, &w->since[i]);
+        bool is_news = !is_anew &&
+                       krc_point_check_tombstones(&w->point, log, last, r->confirmed, krc_now_ms());
+        krc_point_date_copy(&w->point, log, last, is_anew);
+        int gets_copy = copies != NULL ? krc_full_copies_check(copies, &w->point, log, error) : 0;
+        KRC_TRY(gets_copy);
+        awaits_copy |= gets_copy && log->may_lack_tombstones;
+        if (is_news && !gets_copy)
+            warn_of_tombstones(r, log);
+    }
+    return awaits_copy;
 }
 
 /* The next point lacks the topic, too, so this is said once. */
@@ -224,7 +247,7 @@ static int complete_point(struct krc_recorder *r, struct krc_waiting_point *w, k
     return krc_recorder_explain_topics(r, handle, &w->point, error);
 }
 
-/* Returns enum krc_point_outcome; KRC_POINT_NONE: it is spoiled, and a proven one is recent. */
+/* Returns enum krc_point_outcome; KRC_POINT_NONE: it is spoiled, and a better one is recent or near. */
 static int publish_point(struct krc_recorder *r, struct krc_waiting_point *w, krc_error *error)
 {
     struct krc_saved_point *point = &w->point;
@@ -237,10 +260,12 @@ static int publish_point(struct krc_recorder *r, struct krc_waiting_point *w, kr
             krc_point_doubt(point, "topics or partitions were created meanwhile");
         return KRC_POINT_SPOILED;
     }
-    for (struct krc_point_log *log = point->logs; log < point->logs + point->log_count; log++)
-        if (!is_saved_anew(r, log, &w->since[log - point->logs]) &&
-            krc_point_check_tombstones(point, log, &r->catalog.newest, krc_now_ms()))
-            warn_of_tombstones(r, log);
+    int awaits_copy = check_compacted_logs(r, w, error);
+    KRC_TRY(awaits_copy);
+    if (awaits_copy) {
+        krc_point_doubt(point, "it may lack tombstones");
+        return r->options.follows ? KRC_POINT_NONE : KRC_POINT_SPOILED;
+    }
     KRC_TRY(krc_recorder_close_deleted(r, point, error));
     if (r->means.narrows)
         warn_of_dropped_topics(r, point);
@@ -248,6 +273,7 @@ static int publish_point(struct krc_recorder *r, struct krc_waiting_point *w, kr
     if (!is_proven)
         return KRC_POINT_UNPROVEN;
     r->keeps_proven_ms = krc_proven_lasts_until(r, w);
+    r->confirmed = (struct krc_confirmation){r->catalog.newest_id, point->time_ms};
     krc_stats_set_point(r->options.stats, point->time_ms);
     if (r->options.has_proven != NULL)
         r->options.has_proven(r->options.arg, r->catalog.newest_id, point->time_ms);

@@ -8,7 +8,8 @@
 #ifndef KRC_BACKUP_POINTS_RECORDER_H
 #define KRC_BACKUP_POINTS_RECORDER_H
 
-#include "consumer/config/config.h"
+#include "backup/points/full_copies.h"
+#include "backup/points/spoilage.h"
 
 struct krc_recorder;
 
@@ -28,6 +29,8 @@ struct krc_recorder_options {
     /* For krc_run_backup, where trouble in one topic casts doubt on that alone: */
     bool may_retake; /* a point that another round may cure is not saved */
     void (*has_proven)(void *arg, int64_t id, int64_t time_ms); /* NULL: none */
+    struct krc_confirmation confirmed;                          /* before this recorder */
+    struct krc_full_copies *full_copies;                        /* NULL: no later round makes any */
 };
 
 /* It copies the configuration, with its interrupt.  Free it after an error, too; NULL is fine. */

@@ -64,10 +64,20 @@ void krc_point_check_spoilage(struct krc_saved_point *point, const struct krc_lo
     }
 }
 
-/* A tombstone that is younger than the last point is removed no sooner than delete.retention.ms after it,
+/* A run that finds nothing new writes no point, but has looked.  A point without the log's start has not:
+ * its topic was in trouble. */
+static int64_t last_look_ms(const struct krc_saved_point *last, const struct krc_point_log *then,
+                            struct krc_confirmation confirmed)
+{
+    bool was_unseen = then->start < 0 && confirmed.point > 0;
+    return confirmed.point == last->id || was_unseen ? confirmed.time_ms : last->time_ms;
+}
+
+/* A tombstone that is younger than the last look is removed no sooner than delete.retention.ms after it,
  * and leaves a gap.  The archive keeps the older records of its key, so the doubt stays. */
 bool krc_point_check_tombstones(const struct krc_saved_point *point, struct krc_point_log *log,
-                                const struct krc_saved_point *last, int64_t now_ms)
+                                const struct krc_saved_point *last,
+                                struct krc_confirmation confirmed, int64_t now_ms)
 {
     const struct krc_point_log *then = krc_point_find_log(last, log->topic, log->partition);
     const struct krc_topic_settings *settings = krc_point_settings(point, log);
@@ -75,10 +85,11 @@ bool krc_point_check_tombstones(const struct krc_saved_point *point, struct krc_
         return false;
     log->may_lack_tombstones = then->may_lack_tombstones;
     if (log->may_lack_tombstones ||
-        log->absent <= (then->history == log->history ? then->absent : 0) || settings == NULL ||
-        !krc_settings_contain(settings, "cleanup.policy", "compact"))
+        log->absent <= (then->history == log->history ? then->absent : 0) ||
+        !krc_is_log_compacted(point, log))
         return false;
     int64_t kept_ms = krc_settings_number(settings, "delete.retention.ms");
-    log->may_lack_tombstones = kept_ms >= 0 && now_ms - last->time_ms >= kept_ms;
+    log->may_lack_tombstones =
+        kept_ms >= 0 && now_ms - last_look_ms(last, then, confirmed) >= kept_ms;
     return log->may_lack_tombstones;
 }

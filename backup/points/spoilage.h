@@ -21,8 +21,14 @@ bool krc_log_is_suspect(const struct krc_point_log *log, const struct krc_log_si
 /* Doubts the point if the archive may lack some of its records.  `since` has a row for each log. */
 void krc_point_check_spoilage(struct krc_saved_point *point, const struct krc_log_since *since);
 
+/* The last proven point, and when the cluster was last found like it.  All zero: unknown. */
+struct krc_confirmation {
+    int64_t point, time_ms;
+};
+
 /* Sets `may_lack_tombstones`, by the archive's `last` point.  True: that doubt is new. */
 bool krc_point_check_tombstones(const struct krc_saved_point *point, struct krc_point_log *log,
-                                const struct krc_saved_point *last, int64_t now_ms);
+                                const struct krc_saved_point *last,
+                                struct krc_confirmation confirmed, int64_t now_ms);
 
 #endif

@@ -29,6 +29,7 @@ int krc_recorder_new(struct krc_recorder **out, const krc_config *config,
         return krc_fail_nomem(error, sizeof *r);
     pthread_mutex_init(&r->mutex, NULL);
     r->options = options;
+    r->confirmed = options.confirmed;
     r->means =
         (struct krc_point_means){true, options.follows ? 0 : TAIL_BYTES, .own_group = options.group,
                                  .narrows = krc_is_backup(config)};

@@ -37,6 +37,7 @@ struct krc_recorder {
     struct krc_waiting_point waiting[KRC_WAITING_MAX];
     size_t count;
     struct krc_point_catalog catalog;
+    struct krc_confirmation confirmed;
     struct krc_topic_census census;
     struct krc_watched_journals journals;
 

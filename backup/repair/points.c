@@ -33,15 +33,13 @@ static int each_sound_point(struct krc_repairing *r, sound_point_fn *each)
 static int take_point_log(struct krc_repairing *r, const struct krc_saved_point *point,
                           const struct krc_point_log *log, bool is_newest)
 {
-    const struct krc_topic_settings *settings = krc_point_settings(point, log);
     struct krc_mended_partition *p;
     struct krc_mended_history *h;
     KRC_TRY(krc_repair_partition(r, log->topic, log->partition, &p));
     KRC_TRY(krc_repair_history(r, p, log->history, &h));
     if (h->listed == NULL && h->points.needs < 0) {
         h->topic_id = log->topic_id;
-        h->is_compacted =
-            settings != NULL && krc_settings_contain(settings, "cleanup.policy", "compact");
+        h->is_compacted = krc_is_log_compacted(point, log);
     }
     if (is_newest) {
         h->points.newest_start = krc_greatest(log->start, 0);

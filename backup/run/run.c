@@ -25,6 +25,8 @@ struct backup_run {
     struct krc_covered_partitions covered;
     char cluster_id[64];
     struct krc_partition_map continued;
+    struct krc_full_copies full_copies;
+    struct krc_confirmation confirmed;
     int64_t earlier_records, records; /* of the rounds before; of this one */
     bool has_failure;                 /* of this round, among the findings */
 };
@@ -66,12 +68,19 @@ static void note_archive(void *arg)
 
 static void note_proven_point(void *arg, int64_t id, int64_t time_ms)
 {
-    krc_maintenance_confirm(&((struct backup_run *)arg)->maintenance, id, time_ms);
+    struct backup_run *run = arg;
+    run->confirmed = (struct krc_confirmation){id, time_ms};
+    krc_maintenance_confirm(&run->maintenance, id, time_ms);
 }
 
 static void note_purged_topic(void *arg, const char *topic)
 {
     krc_outcome_excuse(&((struct backup_run *)arg)->outcome, topic);
+}
+
+static bool is_full_copy_due(void *arg)
+{
+    return ((struct backup_run *)arg)->full_copies.is_any_due;
 }
 
 /* ---- Rounds ---------------------------------------------------------------------------------- */
@@ -84,6 +93,9 @@ static int run_round(struct backup_run *run, struct krc_backup_round *round)
         run->replay.partitions = run->covered.list;
         run->replay.partition_count = run->covered.count;
     }
+    if (run->full_copies.every_ms > 0 && (round->may_retake || run->replay.follow))
+        round->full_copies = &run->full_copies;
+    round->confirmed = run->confirmed;
     run->has_failure = false;
     run->earlier_records += run->records;
     run->records = 0;
@@ -127,8 +139,13 @@ static void run_rounds(struct backup_run *run)
                                          .has_proven = note_proven_point,
                                          .was_purged = note_purged_topic};
         int rc = run_round(run, &round);
-        if (!round.may_retake || (round.point == KRC_POINT_PROVEN && rc >= 0) ||
-            krc_is_interrupted(&run->config->interrupt))
+        if (krc_is_interrupted(&run->config->interrupt))
+            return;
+        if (krc_full_copies_begin(&run->full_copies) && (rc >= 0 || !run->replay.follow)) {
+            (void)prepare_retake(run, true); /* else that round says what is wrong */
+            continue;
+        }
+        if (!round.may_retake || (round.point == KRC_POINT_PROVEN && rc >= 0))
             return;
         if (round.point == KRC_POINT_AWAITED && rc >= 0) {
             pause_member(run, ++waits);
@@ -183,8 +200,12 @@ static int configure_backup(struct backup_run *run, krc_error *error)
     const struct krc_topic_filter *included = &run->coverage.included;
     for (size_t i = 0; i < sizeof properties / sizeof *properties; i++)
         KRC_TRY(krc_config_set(run->config, properties[i][0], properties[i][1], error));
-    run->config->backup =
-        (struct krc_backup_role){covers_topic, &run->coverage, run->cluster_id, &run->continued};
+    run->config->backup = (struct krc_backup_role){covers_topic, &run->coverage, run->cluster_id,
+                                                   &run->continued, &run->full_copies.begun};
+    run->full_copies.every_ms = krc_option_number(run->options, KRC_OPTION_FULL_EVERY_MS);
+    run->full_copies.before_ms = run->replay.follow ? INT64_MAX : krc_now_ms();
+    run->replay.stop =
+        run->replay.follow && run->full_copies.every_ms > 0 ? is_full_copy_due : NULL;
     run->config->caught_up = NULL; /* its argument would not be the application's */
     run->config->findings = run->outcome.findings;
     if (run->replay.join) {
@@ -211,6 +232,8 @@ static int back_up_cluster(struct backup_run *run, krc_error *error)
 {
     KRC_TRY(configure_backup(run, error));
     KRC_TRY(krc_maintenance_open(&run->maintenance, error));
+    run->confirmed = (struct krc_confirmation){run->maintenance.record.point,
+                                               run->maintenance.record.confirmed_ms};
     KRC_TRY(adopt_layout(run, error));
     KRC_TRY(krc_coverage_list(&run->coverage, run->config, &run->covered, error));
     KRC_TRY(krc_coverage_check(&run->coverage, &run->covered, run->replay.follow,
@@ -247,8 +270,8 @@ static int check_backup_call(const krc_config *config, const char *archive,
 {
     KRC_TRY(krc_options_check(options,
                               KRC_USES(TOPIC) | KRC_USES(EXCLUDE) | KRC_USES(COMPRESS) |
-                                  KRC_USES(KEEP_MS) | KRC_USES(JOBS) | KRC_USES(FOLLOW) |
-                                  KRC_USES(JOIN) | KRC_USES(PROGRESS),
+                                  KRC_USES(KEEP_MS) | KRC_USES(FULL_EVERY_MS) | KRC_USES(JOBS) |
+                                  KRC_USES(FOLLOW) | KRC_USES(JOIN) | KRC_USES(PROGRESS),
                               "krc_run_backup", error));
     if (archive == NULL || archive[0] == '\0' || strncmp(archive, "sqlite:", 7) == 0)
         return krc_fail(error, KRC_E_INVALID,
@@ -297,6 +320,7 @@ int krc_run_backup(const krc_config *config, const char *archive, const krc_opti
     else
         rc = run_to_verdict(&run, &why);
     krc_maintenance_close(&run.maintenance);
+    krc_full_copies_free(&run.full_copies);
     krc_covered_free(&run.covered);
     krc_partition_map_free(&run.continued);
     krc_outcome_close(&run.outcome);

@@ -70,6 +70,8 @@ struct krc_backup_role {
     void *arg;
     const char *cluster_id; /* its clients refuse any other cluster; NULL or "": any will do */
     const struct krc_partition_map *continued; /* after a move: those that keep their histories */
+    const struct krc_partition_map
+        *renewed; /* those that begin a new one, if they are in this one */
 };
 
 struct krc_config {

@@ -78,6 +78,7 @@ def run_backup(
     topic: str | Iterable[str] = (),
     exclude: str | Iterable[str] = (),
     keep_ms: int | None = None,
+    full_every_ms: int | None = None,
     compress: Literal["zstd", "none"] | None = None,
     jobs: int = 1,
     follow: bool = False,
@@ -94,13 +95,15 @@ def run_backup(
     expressions that begin with ^; by default it saves all topics but "__*".  With `follow`, it goes
     on until `stop` returns true.  It returns only if all is saved and proven.  IncompleteError
     means that records were lost since the last run, or that there is no consistent point; the rest
-    is then saved.  `findings` gets all causes.
+    is then saved.  `findings` gets all causes.  With `full_every_ms`, a compacted partition is
+    saved anew when its last full copy is that old, or has missed tombstones.
     """
     config = Config(properties, config_file, stats._pointer if stats else None, findings)
     options = Options(
         topic=names_of(topic),
         exclude=names_of(exclude),
         keep_ms=keep_ms,
+        full_every_ms=full_every_ms,
         compress=compress,
         jobs=jobs,
         follow=follow,

@@ -94,10 +94,12 @@ START_TEST(gaps_spoil_a_point_if_later_records_may_have_caused_them)
 }
 END_TEST
 
+static struct krc_confirmation confirmed;
+
 static bool newly_lacks_tombstones(int64_t now_ms)
 {
     point.logs->may_lack_tombstones = false;
-    bool is_new = krc_point_check_tombstones(&point, point.logs, &last, now_ms);
+    bool is_new = krc_point_check_tombstones(&point, point.logs, &last, confirmed, now_ms);
     ck_assert(point.logs->may_lack_tombstones || !is_new);
     return is_new;
 }
@@ -113,6 +115,16 @@ START_TEST(tombstones_may_be_missed_after_a_long_pause)
     ck_assert(!newly_lacks_tombstones(1000));
     struct krc_point_log *then = add_log(&last, "t");
     ck_assert(!newly_lacks_tombstones(99) && newly_lacks_tombstones(100));
+    confirmed = (struct krc_confirmation){last.id = 1, 50}; /* by a run that found nothing new */
+    ck_assert(!newly_lacks_tombstones(149) && newly_lacks_tombstones(150));
+    last.id = 2;
+    last.time_ms = 70;
+    ck_assert(!newly_lacks_tombstones(169) && newly_lacks_tombstones(170));
+    then->start = -1;
+    ck_assert(!newly_lacks_tombstones(149) && newly_lacks_tombstones(150));
+    confirmed.point = 0;
+    ck_assert(!newly_lacks_tombstones(169));
+    last.time_ms = 0;
     list[1].value = "0";
     ck_assert(newly_lacks_tombstones(0));
 

@@ -1,0 +1,64 @@
+"""Compacted topics: when tombstones count as missed, and what --full-every saves anew."""
+
+import signal
+import time
+
+import pytest
+from processes import wait_until
+from scene import Scene, finish, krc
+
+B0 = "b", 0
+
+
+def overwrite_keys(s: Scene) -> None:
+    s.cluster.produce(B0, "kl")
+    s.cluster.produce(B0, "kl")
+    s.cluster.compact(B0)
+
+
+def restored_records(s: Scene) -> int:
+    s.check_restore("--point", "latest")
+    return len(s.target.dump()["b"][1][0][0])
+
+
+def histories(s: Scene) -> set[str]:
+    return {path.parent.name for path in s.files("*/*.log*")}
+
+
+@pytest.mark.parametrize("is_replay", [False, True])
+def test_keep_frees_the_old_copies(s: Scene, is_replay: bool) -> None:
+    s.cluster.commit(B0, 2)
+    krc(*(s.replay_words() if is_replay else s.backup_words()), status=0)
+    overwrite_keys(s)
+    s.back_up("--full-every", "1h")
+    assert restored_records(s) == 4
+    for _ in range(3):
+        overwrite_keys(s)
+        time.sleep(1.05)
+        assert not s.back_up("--full-every", "1s", "--keep", "1s", "-q").stderr
+    assert restored_records(s) == 2
+    assert histories(s) - {"b-0.h3"} == {"a-0", "a-1", "b-0.h4"}
+    krc("verify", "-d", s.archive, status=0)
+
+
+@pytest.mark.parametrize("is_known", [False, True])
+def test_it_cures_missed_tombstones_in_one_run(s: Scene, is_known: bool) -> None:
+    s.cluster.configure("b", "delete.retention.ms", 1)
+    s.back_up()
+    overwrite_keys(s)
+    if is_known:
+        s.back_up(status=3)
+    assert "saving b-0 anew" in s.back_up("--full-every", "30d").stderr
+    assert [point["consistent"] for point in s.points()] == [True, *[False] * is_known, True]
+    assert s.status()["ok"] and restored_records(s) == 2
+
+
+def test_a_follower_makes_a_copy_and_goes_on(s: Scene) -> None:
+    s.cluster.configure("b", "delete.retention.ms", 1)
+    s.back_up()
+    overwrite_keys(s)
+    follower = s.follow("--f", "--full-every", "30d", "-X", "commit.max.delay.ms=200")
+    wait_until("a point", lambda: len(s.points()) > 1)
+    assert s.status()["running"] and restored_records(s) == 2
+    follower.send_signal(signal.SIGTERM)
+    assert (done := finish(follower)).returncode == 0, done
