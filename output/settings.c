@@ -94,7 +94,10 @@ int krc_output_become_group(struct krc_output *out, krc_error *error)
 static int compare(struct krc_output *out, const struct setting *now,
                    const struct krc_cluster_here *here, krc_error *error)
 {
-    const char *then = now->once;
+    const char *then = now->once, *assumed = "";
+    KRC_TRY(krc_store_get_setting(out->db, "assumed", &assumed, error));
+    if (strcmp(assumed, now->name) == 0) /* by a repair, after the settings were lost */
+        return KRC_OK;
     KRC_TRY(krc_store_get_setting(out->db, now->name, &then, error));
     if (strcmp(then, now->value) == 0)
         return KRC_OK;

@@ -160,6 +160,13 @@ int krc_repair_set_aside(struct krc_repairing *r, const char *name, const char *
     return report_aside(r, name, why);
 }
 
+int krc_repair_replace(struct krc_repairing *r, const char *name, struct krc_bytes content)
+{
+    KRC_TRY(put_aside(r, name, KEEPS_FILE));
+    KRC_TRY(report_aside(r, name, "it is damaged"));
+    return krc_repair_put(r, name, content);
+}
+
 static int truncate_in_place(struct krc_repairing *r, const char *name, int64_t bytes)
 {
     const struct krc_storage_ops *ops = r->storage->ops;

@@ -25,6 +25,10 @@ const char *krc_repair_path(struct krc_repairing *r, const char *name);
 /* Moves a file out of the way, and reports that step.  `why` is a sentence about it. */
 int krc_repair_set_aside(struct krc_repairing *r, const char *name, const char *why) KRC_MUST_USE;
 
+/* Gives a damaged file other content in one step, and sets the old one aside. */
+int krc_repair_replace(struct krc_repairing *r, const char *name,
+                       struct krc_bytes content) KRC_MUST_USE;
+
 /* Leaves only the first bytes of a file, and sets all of it aside. */
 int krc_repair_shorten(struct krc_repairing *r, const char *name, int64_t bytes,
                        const char *why) KRC_MUST_USE;

@@ -1,10 +1,12 @@
 /*
  * Walks through each history in the order of its offsets.  A file with a row must have its checksum.  One
- * without a row is *adopted* as far as its batches are sound.  What remains are holes.
+ * without a row is *adopted* as far as its batches are sound.  A damaged one that cannot be replaced
+ * is salvaged.  What remains are holes.
  */
 #include "backup/repair/bounds.h"
 #include "backup/repair/changes.h"
 #include "backup/repair/holes.h"
+#include "backup/repair/salvage.h"
 #include "backup/repair/scan.h"
 #include "base/bytes.h"
 #include "base/topic_partition.h"
@@ -82,7 +84,7 @@ static int fill_gap(struct history_walk *w, const struct adoption *a,
 {
     bool lacks_no_record =
         (b->records >= 0 && a->records == b->records) || gap.from >= b->records_end;
-    struct krc_hole hole = {w->p, w->h, gap, NULL};
+    struct krc_hole hole = {w->p, w->h, .offsets = gap};
     return lacks_no_record && !a->has_damage ? krc_fill_markers(w->r, hole)
                                              : krc_fill_hole(w->r, hole);
 }
@@ -98,13 +100,20 @@ static int place_orphans(struct history_walk *w, const struct adoption *a,
             continue;
         krc_mended_extend(w->h, f->to, f->row.records - w->counted);
         w->counted = 0;
-        if (!is_whole)
+        if (!is_whole && !f->continues)
             KRC_TRY(fill_gap(w, a, b, (struct krc_offset_range){range.from, f->row.first_offset}));
         KRC_TRY(krc_mended_add_row(w->r, w->h, f->row));
         range.from = f->to;
     }
     krc_mended_extend(w->h, range.to, 0);
     return is_whole ? KRC_OK : fill_gap(w, a, b, range);
+}
+
+static void free_adoption(struct adoption *a)
+{
+    for (size_t i = 0; i < a->count; i++)
+        free(a->files[i].proof.marks);
+    free(a->files);
 }
 
 /* Its files begin before `limit`. */
@@ -119,10 +128,103 @@ static int adopt(struct history_walk *w, const struct krc_unlisted_bounds *bound
         rc = scan_orphan(w, &a, entry, offset);
     if (rc >= 0)
         rc = place_orphans(w, &a, bounds);
-    for (size_t i = 0; i < a.count; i++)
-        free(a.files[i].proof.marks);
-    free(a.files);
+    free_adoption(&a);
     return rc;
+}
+
+static int set_unknown_files_aside(struct history_walk *w, int64_t before)
+{
+    const struct krc_entry *entry;
+    int64_t offset;
+    while ((entry = next_name(w, before, &offset)) != NULL)
+        if (w->h->listed == NULL || krc_expired_skip(&w->h->listed->expired, offset) == offset)
+            KRC_TRY(krc_repair_set_aside(w->r, entry->name, "no commit names it"));
+    return KRC_OK;
+}
+
+/* ---- Damaged files --------------------------------------------------------------------------- */
+
+struct damaged_file {
+    struct history_walk *w;
+    const struct krc_manifest_file *file;
+    bool is_there;
+    struct adoption pieces;
+    struct krc_buffer first; /* the piece that gets its name */
+};
+
+static int clear_damaged_file(void *arg, const struct krc_hole *hole)
+{
+    const struct damaged_file *d = arg;
+    if (d->is_there)
+        KRC_TRY(krc_repair_set_aside(d->w->r, d->file->row.name, "it is damaged"));
+    return set_unknown_files_aside(d->w, hole->offsets.to); /* their names may be needed */
+}
+
+static int keep_salvaged_piece(void *arg, struct krc_salvaged_piece *piece)
+{
+    struct damaged_file *d = arg;
+    struct krc_repairing *r = d->w->r;
+    const struct krc_mended_history *h = d->w->h;
+    const struct krc_bytes bytes = {piece->bytes.data, piece->bytes.len};
+    const struct krc_scan_request request = {.first_offset = piece->first_offset, r->is_compressed};
+    struct krc_file_id id = krc_file_id_of(h->topic, h->partition, h->number, piece->first_offset);
+    char name[KRC_FILE_NAME_MAX];
+    KRC_TRY(KRC_GROW(d->pieces.files, d->pieces.count, r->error));
+    struct krc_scanned_segment *found = &d->pieces.files[d->pieces.count++];
+    KRC_TRY(krc_scan_bytes(found, bytes, request, r->error));
+    found->continues = piece->continues;
+    d->pieces.records += found->row.records;
+    KRC_TRY(set_unknown_files_aside(d->w, found->to));
+    krc_format_file_name(&r->naming, &id, name);
+    if (piece->first_offset == d->file->row.first_offset)
+        krc_buffer_swap(&d->first, &piece->bytes);
+    else
+        KRC_TRY(krc_repair_put(r, name, bytes));
+    return krc_repair_step(r,
+                           KRC_IN_OFFSETS(h->topic, h->partition, piece->first_offset, found->to),
+                           "put the sound offsets %lld to %lld of %s into a file of their own",
+                           (long long)piece->first_offset, (long long)found->to - 1, d->file->path);
+}
+
+/* The damaged file goes last.  If a repair is killed after that, the next one adopts its pieces. */
+static int gather_pieces(struct damaged_file *d, struct krc_offset_range offsets)
+{
+    struct krc_repairing *r = d->w->r;
+    const char *name = d->file->row.name;
+    const struct krc_entry *entry;
+    int64_t offset;
+    if (d->is_there && d->file->storage != NULL)
+        KRC_TRY(krc_salvage(r, d->file, offsets, keep_salvaged_piece, d));
+    if (d->first.len > 0)
+        KRC_TRY(krc_repair_replace(r, name, (struct krc_bytes){d->first.data, d->first.len}));
+    else if (d->is_there)
+        KRC_TRY(krc_repair_set_aside(r, name, "it is damaged"));
+    while ((entry = next_name(d->w, offsets.to, &offset)) != NULL)
+        KRC_TRY(scan_orphan(d->w, &d->pieces, entry, offset));
+    return KRC_OK;
+}
+
+static int mend_damaged_file(struct damaged_file *d, struct krc_offset_range offsets)
+{
+    struct history_walk *w = d->w;
+    const struct krc_stored_file *row = &d->file->row;
+    const struct krc_unlisted_bounds bounds = {
+        .offsets = offsets,
+        .records_end = row->last_offset >= 0 ? row->last_offset + 1 : INT64_MAX,
+        .records = row->records};
+    struct krc_hole hole = {w->p, w->h, offsets, d->file, clear_damaged_file, d};
+    struct history_walk ahead = *w;
+    int64_t next_file = offsets.to;
+    (void)next_name(&ahead, offsets.to, &next_file);
+    int rc = krc_replace_file(w->r, &hole, d->is_there ? offsets.from : next_file);
+    if (rc != 0)
+        return rc;
+    KRC_TRY(gather_pieces(d, offsets));
+    hole.clear = NULL;
+    if (d->pieces.count == 0)
+        return krc_fill_hole(w->r, hole);
+    w->p->is_changed = true;
+    return place_orphans(w, &d->pieces, &bounds);
 }
 
 /* ---- Files with rows ------------------------------------------------------------------------- */
@@ -172,16 +274,6 @@ static int check_listed_file(void *arg, size_t index, krc_error *error)
     return rc;
 }
 
-static int set_unknown_files_aside(struct history_walk *w, int64_t before)
-{
-    const struct krc_entry *entry;
-    int64_t offset;
-    while ((entry = next_name(w, before, &offset)) != NULL)
-        if (w->h->listed == NULL || krc_expired_skip(&w->h->listed->expired, offset) == offset)
-            KRC_TRY(krc_repair_set_aside(w->r, entry->name, "no commit names it"));
-    return KRC_OK;
-}
-
 /* Moves the index to the last stand-in that it has dealt with. */
 static int mend_unlisted_files(struct history_walk *w, size_t *index)
 {
@@ -206,12 +298,24 @@ static int awaits_publishing(struct krc_repairing *r, const struct krc_stored_fi
     return rc < 0 ? rc : is_staged;
 }
 
+/* A backup has given it up, and counted its records as lost.  As a row, it would fail every point. */
+static int place_lost_file(struct history_walk *w, const struct krc_manifest_file *file,
+                           struct krc_offset_range offsets)
+{
+    int64_t counted = krc_least(file->span.lost, w->h->account.lost);
+    w->h->account.lost -= counted;
+    w->h->account.delivered += counted;
+    w->p->is_changed = true;
+    return krc_mended_lose(w->r, w->h, offsets);
+}
+
 static int mend_listed_file(struct history_walk *w, size_t index, struct file_check check)
 {
     const struct krc_manifest_history *listed = w->h->listed;
     const struct krc_manifest_file *file = &listed->files[index];
     const struct krc_stored_file *row = &file->row;
-    struct krc_hole hole = {w->p, w->h, .file = file};
+    struct damaged_file damaged = {w, file, .is_there = check.bytes >= 0};
+    struct krc_offset_range offsets;
     (void)next_name(w, row->first_offset + 1, &(int64_t){0});
     if (krc_file_has_expired(listed, file) && check.bytes < 0)
         return KRC_OK;
@@ -221,13 +325,15 @@ static int mend_listed_file(struct history_walk *w, size_t index, struct file_ch
     w->h->has_grown = is_longer && !krc_repair_has_journals(w->r) && !row->is_finished;
     if (is_longer && !w->h->has_grown)
         KRC_TRY(krc_repair_shorten(w->r, row->name, row->bytes, "it is too long"));
-    if (check.is_intact || is_pending || row->fate == KRC_FILE_LOST)
+    if (check.is_intact || is_pending)
         return krc_mended_add_row(w->r, w->h, *row);
-    if (check.bytes >= 0)
-        KRC_TRY(krc_repair_set_aside(w->r, row->name, "it is damaged"));
-    KRC_TRY(krc_bounds_of_file(listed, index, &hole.offsets, w->r->error));
-    KRC_TRY(set_unknown_files_aside(w, hole.offsets.to)); /* their names may be needed */
-    return krc_fill_hole(w->r, hole);
+    KRC_TRY(krc_bounds_of_file(listed, index, &offsets, w->r->error));
+    if (row->fate == KRC_FILE_LOST)
+        return place_lost_file(w, file, offsets);
+    int rc = mend_damaged_file(&damaged, offsets);
+    free_adoption(&damaged.pieces);
+    krc_buffer_free(&damaged.first);
+    return rc;
 }
 
 static int mend_listed_files(struct history_walk *w)

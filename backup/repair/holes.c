@@ -22,6 +22,11 @@ static bool is_in_newest(const struct krc_hole *hole)
     return hole->history == &hole->partition->histories[hole->partition->count - 1];
 }
 
+static int clear_hole(const struct krc_hole *hole)
+{
+    return hole->clear != NULL ? hole->clear(hole->arg, hole) : KRC_OK;
+}
+
 /* ---- From a commit --------------------------------------------------------------------------- */
 
 static int fill_from_commit(struct krc_repairing *r, const struct krc_hole *hole)
@@ -33,7 +38,7 @@ static int fill_from_commit(struct krc_repairing *r, const struct krc_hole *hole
     if (rc >= 0)
         rc = krc_carried_read(&c, row, &content, r->error);
     bool is_carried = rc == 1;
-    if (is_carried && r->executes)
+    if (is_carried && (rc = clear_hole(hole)) >= 0 && r->executes)
         rc = krc_carried_put(r->storage, row, &content, r->error);
     krc_buffer_free(&content);
     krc_commit_free(&c);
@@ -86,7 +91,7 @@ static int fill_from_cluster(struct krc_repairing *r, const struct krc_hole *hol
     struct krc_second_reading x = {0};
     int rc = krc_reread(&x, r, h, (struct krc_offset_range){from, hole->offsets.to});
     bool is_filled = rc >= 0 && (is_same_file(hole, &x) || has_same_records(hole, &x));
-    if (is_filled) {
+    if (is_filled && (rc = clear_hole(hole)) >= 0) {
         hole->partition->is_changed |= !is_same_file(hole, &x);
         rc = take_reread_files(r, h, &x);
     }
@@ -140,8 +145,6 @@ int krc_fill_hole(struct krc_repairing *r, struct krc_hole hole)
         hole.offsets.from = krc_expired_skip(&h->listed->expired, hole.offsets.from);
     if (hole.offsets.from >= hole.offsets.to)
         return KRC_OK;
-    if (hole.file != NULL && r->is_compressed && (rc = fill_from_commit(r, &hole)) != 0)
-        return rc;
     int state = krc_repair_find_log(r, h, &log);
     KRC_TRY(state);
     if (state == KRC_LOG_UNASKED && may_be_live(&hole))
@@ -156,6 +159,22 @@ int krc_fill_hole(struct krc_repairing *r, struct krc_hole hole)
     }
     hole.partition->is_changed |= lost.from < lost.to;
     return krc_mended_lose(r, h, lost);
+}
+
+int krc_replace_file(struct krc_repairing *r, const struct krc_hole *hole, int64_t remains_from)
+{
+    struct krc_offset_range log, lost = hole->offsets;
+    int rc = r->is_compressed ? fill_from_commit(r, hole) : 0;
+    if (rc != 0 || remains_from >= lost.to)
+        return rc;
+    KRC_TRY(rc = krc_repair_find_log(r, hole->history, &log));
+    if (rc != KRC_LOG_THERE || log.from > remains_from || log.to < lost.to)
+        return 0;
+    lost.to = krc_greatest(lost.from, log.from);
+    if ((rc = fill_from_cluster(r, hole, lost.to)) == 1)
+        KRC_TRY(krc_mended_lose(r, hole->history, lost));
+    hole->partition->is_changed |= lost.from < lost.to;
+    return rc;
 }
 
 int krc_fill_markers(struct krc_repairing *r, struct krc_hole gap)

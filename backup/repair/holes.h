@@ -11,10 +11,18 @@ struct krc_hole {
     struct krc_mended_history *history;
     struct krc_offset_range offsets;
     const struct krc_manifest_file *file; /* that was there; NULL: unknown */
+    /* Sets aside what is left there, right before it is replaced.  NULL: there is nothing. */
+    int (*clear)(void *arg, const struct krc_hole *hole);
+    void *arg;
 };
 
 /* Gives the history rows for it, or records it as lost.  Fill holes in the order of their offsets. */
 int krc_fill_hole(struct krc_repairing *r, struct krc_hole hole) KRC_MUST_USE;
+
+/* The same, but only if a commit has its file, or the cluster has all that remains of it, which begins at
+ * this offset: 1 or 0. */
+int krc_replace_file(struct krc_repairing *r, const struct krc_hole *hole,
+                     int64_t remains_from) KRC_MUST_USE;
 
 /* For a gap that has lost no record, but perhaps markers: takes those from the cluster, if it has them. */
 int krc_fill_markers(struct krc_repairing *r, struct krc_hole gap) KRC_MUST_USE;

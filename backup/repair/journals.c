@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "backup/repair/changes.h"
+#include "backup/repair/scan.h"
 #include "base/bytes.h"
 #include "base/random.h"
 #include "consumer/source/history.h"
@@ -31,15 +32,33 @@ static int put_files_of(struct krc_store *store, const struct krc_mended_history
     return krc_store_put_sink(store, h->topic, h->partition, &sink, error);
 }
 
+/* By the leader epoch at its position, the next backup notices a truncation.  An earlier batch may have an
+ * epoch that has ended before that. */
+static int find_last_epoch(const struct krc_repairing *r, const struct krc_mended_history *h,
+                           int32_t *epoch)
+{
+    struct krc_scanned_segment found;
+    if (h->row_count == 0)
+        return KRC_OK;
+    const struct krc_stored_file *last = &h->rows[h->row_count - 1];
+    const struct krc_entry entry = {last->name, .bytes = last->bytes};
+    const struct krc_scan_request request = {r->storage, &entry, last->first_offset,
+                                             .is_compressed = r->is_compressed};
+    int rc = krc_scan_segment(&found, &request, r->error);
+    free(found.proof.marks);
+    if (rc >= 0 && found.row.bytes > 0 && found.to == h->account.to)
+        *epoch = found.epoch;
+    return rc;
+}
+
 /* Each history replaces the position of the one before it. */
 static int put_history(const struct journal_writing *w, const struct krc_mended_history *h,
-                       const struct krc_stored *before)
+                       int32_t epoch)
 {
     struct krc_store *store = w->r->store;
     krc_error *error = w->r->error;
-    struct krc_stored row = {h->account.to, -1, h->number, h->topic_id, -1, .account = h->account};
-    if (before->history == h->number && before->offset == row.offset)
-        row.leader_epoch = before->leader_epoch;
+    struct krc_stored row = {h->account.to, epoch, h->number,
+                             h->topic_id,   -1,    .account = h->account};
     KRC_TRY(krc_store_put(store, w->group, h->topic, h->partition, &row, error));
     if (h->cause != KRC_HISTORY_FIRST)
         KRC_TRY(krc_store_put_cause(
@@ -76,10 +95,12 @@ static int replace_state(struct journal_writing *w, const struct krc_mended_part
     KRC_TRY(count);
     KRC_TRY(krc_snapshot_restore(store, &key, NULL, error));
     KRC_TRY(krc_store_begin(store, error));
-    int rc = KRC_OK;
+    bool has_moved = before.history != newest->number || before.offset != newest->account.to;
+    int32_t epoch = has_moved ? -1 : before.leader_epoch;
+    int rc = has_moved ? find_last_epoch(w->r, newest, &epoch) : KRC_OK;
     for (size_t i = 0; rc >= 0 && i < p->count; i++)
-        rc = put_history(w, &p->histories[i], &before);
-    if (rc >= 0 && before.history == newest->number && before.offset == newest->account.to)
+        rc = put_history(w, &p->histories[i], epoch);
+    if (rc >= 0 && !has_moved)
         rc = krc_store_put_epochs(store, w->group, p->topic, p->partition, epochs, count, error);
     KRC_TRY(krc_store_end(store, rc, error));
     krc_commit_free(c);

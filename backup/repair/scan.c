@@ -32,8 +32,10 @@ static int look_ahead(struct scanning *s, int64_t len, const uint8_t **bytes)
                                          (size_t)krc_greatest(len, SCANNED_AT_ONCE), &s->window,
                                          s->error));
     }
+    if (at + len > s->window_at + (int64_t)s->window.len)
+        return 0;
     *bytes = s->window.data + (at - s->window_at);
-    return at + len <= s->window_at + (int64_t)s->window.len;
+    return 1;
 }
 
 /* A batch has no least time, so the file's stays open.  Returns its size, or 0 if it is not sound. */
@@ -45,6 +47,7 @@ static int32_t take_batch(struct krc_scanned_segment *to, const uint8_t *bytes, 
         h.last_offset == INT64_MAX)
         return 0;
     to->to = h.last_offset + 1;
+    to->epoch = h.leader_epoch;
     to->markers += h.control;
     if (h.control)
         return h.size;
@@ -128,5 +131,19 @@ int krc_scan_segment(struct krc_scanned_segment *found, const struct krc_scan_re
     krc_buffer_free(&s.window);
     krc_buffer_free(&s.plain);
     krc_codecs_free(s.codecs);
+    return rc;
+}
+
+int krc_scan_bytes(struct krc_scanned_segment *found, struct krc_bytes bytes,
+                   struct krc_scan_request request, krc_error *error)
+{
+    const struct krc_entry entry = {"segment", .bytes = (int64_t)bytes.len};
+    *found = (struct krc_scanned_segment){0};
+    request.entry = &entry;
+    int rc = krc_storage_open_memory(&request.storage, error);
+    if (rc >= 0 && (rc = request.storage->ops->put(request.storage, entry.name, bytes, KRC_REPLACE,
+                                                   error)) >= 0)
+        rc = krc_scan_segment(found, &request, error);
+    krc_storage_close(request.storage);
     return rc;
 }

@@ -13,6 +13,8 @@ struct krc_scanned_segment {
     struct krc_proof proof;
     int64_t to;      /* the offset after its last batch */
     int64_t markers; /* of transactions */
+    int32_t epoch;   /* of its last batch */
+    bool continues;  /* for the caller: nothing is missing between it and the file before */
 };
 
 /* `may_end_early`: a replay has appended the markers of transactions whose records it had not all read.
@@ -26,5 +28,9 @@ struct krc_scan_request {
 
 int krc_scan_segment(struct krc_scanned_segment *found, const struct krc_scan_request *request,
                      krc_error *error) KRC_MUST_USE;
+
+/* The same for bytes in memory.  The request has no storage and no entry. */
+int krc_scan_bytes(struct krc_scanned_segment *found, struct krc_bytes bytes,
+                   struct krc_scan_request request, krc_error *error) KRC_MUST_USE;
 
 #endif

@@ -5,6 +5,7 @@
 
 #include "admin/handle.h"
 #include "archive/load.h"
+#include "backup/run/layout.h"
 #include "consumer/config/config.h"
 #include "consumer/private.h"
 
@@ -78,10 +79,13 @@ static int replay_again(struct krc_second_reading *x, struct krc_repairing *r, k
         {"auto.offset.reset", "none"}, {"isolation.level", "read_committed"},
         {"commit.to.group", "false"},  {"offset.store.file", ""},
         {"group.id", "default"},       {"rotate.interval.ms", "0"}};
+    struct krc_archive_layout layout = {0};
+    KRC_TRY(krc_archive_layout_of(&layout, r->store, r->storage->location, r->error));
     const krc_replay_options options = {x->scratch.path,
                                         KRC_REPLAY_SEGMENT,
                                         r->is_compressed ? KRC_REPLAY_ZSTD : KRC_REPLAY_PLAIN,
-                                        .rotate_bytes = 1 << 30,
+                                        .rotate_bytes =
+                                            layout.rotate_bytes > 0 ? layout.rotate_bytes : 1 << 30,
                                         .partitions = partition,
                                         .partition_count = 1};
     for (size_t i = 0; i < sizeof properties / sizeof *properties; i++)

@@ -23,8 +23,8 @@ static void parse_stored_rotation(const char *text, struct krc_archive_layout *l
     }
 }
 
-static int take_layout(struct krc_archive_layout *layout, struct krc_store *store,
-                       const char *location, krc_error *error)
+int krc_archive_layout_of(struct krc_archive_layout *layout, struct krc_store *store,
+                          const char *location, krc_error *error)
 {
     const char *format, *compression = "none", *rotation = "", *group = "", *cluster_id = "";
     int rc = krc_store_get_setting(store, "format", &format, error);
@@ -72,7 +72,7 @@ int krc_archive_layout_read(struct krc_archive_layout *layout, struct krc_storag
     *layout = (struct krc_archive_layout){0};
     int rc = krc_archive_open_settings(&store, storage, config->store_file, config, error);
     if (rc > 0)
-        rc = take_layout(layout, store, storage->location, error);
+        rc = krc_archive_layout_of(layout, store, storage->location, error);
     krc_store_close(store);
     return rc;
 }

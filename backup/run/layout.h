@@ -18,9 +18,13 @@ struct krc_archive_layout {
 int krc_archive_layout_read(struct krc_archive_layout *layout, struct krc_storage *storage,
                             const krc_config *config, krc_error *error) KRC_MUST_USE;
 
+/* The same from a store that has the settings.  `layout` begins as zero. */
+struct krc_store;
+int krc_archive_layout_of(struct krc_archive_layout *layout, struct krc_store *store,
+                          const char *location, krc_error *error) KRC_MUST_USE;
+
 /* Opens a store that has the archive's settings.  `store_file`: NULL or "" if the archive has its own.
  * 0: there are none.  Close the store after an error, too. */
-struct krc_store;
 int krc_archive_open_settings(struct krc_store **store, struct krc_storage *storage,
                               const char *store_file, const krc_config *config,
                               krc_error *error) KRC_MUST_USE;

@@ -1,0 +1,21 @@
+/*
+ * Keeps what a reader with skip.corrupt.batches gets of a damaged file, as new files.
+ */
+#ifndef KRC_BACKUP_REPAIR_SALVAGE_H
+#define KRC_BACKUP_REPAIR_SALVAGE_H
+
+#include "backup/repair/repair.h"
+
+/* The bytes of a segment in the archive's format, with consecutive batches of the damaged one. */
+struct krc_salvaged_piece {
+    struct krc_buffer bytes; /* the callee may take them */
+    int64_t first_offset;
+    bool continues; /* no damage lies between it and the piece before */
+};
+typedef int krc_piece_fn(void *arg, struct krc_salvaged_piece *piece);
+
+/* Passes the pieces in their order.  `offsets`: those that the file may have. */
+int krc_salvage(const struct krc_repairing *r, const struct krc_manifest_file *file,
+                struct krc_offset_range offsets, krc_piece_fn *each, void *arg) KRC_MUST_USE;
+
+#endif
