@@ -196,6 +196,11 @@ static int open_branch(void *descent, size_t index, krc_error *error)
     struct krc_commit_object c = commit_of(b);
     int rc = b->span.commits > 0 ? open_span(b, &c, error) : open_old_span(b, error);
     krc_commit_free(&c);
+    if (rc != KRC_E_CORRUPT || !b->descent->m->scope.defers_damage || error == NULL)
+        return rc;
+    pthread_mutex_lock(&b->descent->mutex);
+    rc = krc_manifest_defer_damage(b->descent->m, c.topic, c.partition, error->message, error);
+    pthread_mutex_unlock(&b->descent->mutex);
     return rc;
 }
 

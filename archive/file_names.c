@@ -140,3 +140,19 @@ bool krc_is_own_name(const struct krc_naming *naming, const char *name, struct k
     krc_format_file_name(naming, id, own);
     return depth_of(own) == depth_of(name) && strncmp(own, name, strcspn(own, "=") + 1) == 0;
 }
+
+/* A topic's name may begin with a dot, too, but then a partition's number follows. */
+bool krc_is_system_name(const char *name)
+{
+    static const char *const starts[] = {"@", "#", "$", "lost+found", "System Volume Information"};
+    struct krc_file_id id;
+    for (size_t i = 0; i < sizeof starts / sizeof *starts; i++)
+        if (strncmp(name, starts[i], strlen(starts[i])) == 0)
+            return true;
+    if (*name != '.')
+        return strcmp(name, "Thumbs.db") == 0 || strcmp(name, "desktop.ini") == 0;
+    for (size_t len = strcspn(name, "/"); len > 0; len--)
+        if (strchr("./", name[len]) != NULL && krc_parse_stem(name, len, &id))
+            return false;
+    return true;
+}

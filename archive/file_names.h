@@ -84,4 +84,7 @@ int krc_parse_any_file_name(const char *text, struct krc_file_id *id);
 /* Whether a replay to this place gives that name.  Another replay may write below it. */
 bool krc_is_own_name(const struct krc_naming *naming, const char *name, struct krc_file_id *id);
 
+/* Whether the name is at or below an entry that file systems and file managers add to any directory. */
+bool krc_is_system_name(const char *name);
+
 #endif

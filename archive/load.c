@@ -28,6 +28,14 @@ static int find_expiry(struct krc_manifest *m, krc_error *error)
     return krc_series_find(m->storage, KRC_EXPIRY, 0, &m->expiry, error);
 }
 
+static int require_readable_partition(const struct krc_manifest *m, krc_error *error)
+{
+    for (size_t i = 0; i < m->history_count; i++)
+        if (m->histories[i].unreadable == NULL)
+            return KRC_OK;
+    return m->history_count > 0 ? krc_history_check_readable(m->histories, error) : KRC_OK;
+}
+
 static int open_journal(struct manifest_loading *l, krc_error *error)
 {
     struct krc_manifest *m = l->m;
@@ -44,7 +52,12 @@ static int open_journal(struct manifest_loading *l, krc_error *error)
     KRC_TRY(rc = krc_survey_scope(m->storage, l->store, &m->scope, &l->newest, error));
     m->scope.omits_topics = rc == 1;
     KRC_TRY(krc_manifest_take_histories(m, l->store, error));
+    for (size_t i = 0; i < l->newest.damage_count; i++) {
+        const krc_error *e = &l->newest.damage[i];
+        KRC_TRY(krc_manifest_defer_damage(m, e->topic, e->partition, e->message, error));
+    }
     KRC_TRY(krc_manifest_descend(m, &l->newest, error));
+    KRC_TRY(require_readable_partition(m, error));
     KRC_TRY(krc_manifest_list(m, error));
     return 1;
 }

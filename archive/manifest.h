@@ -35,6 +35,7 @@ struct krc_manifest_scope {
     const void *bounds;
     bool
         omits_topics; /* a topic with journals, of which none is selected, need not be known at all */
+    bool defers_damage; /* a damaged commit fails only the readers of its partition */
 };
 
 #define KRC_ALL_FILES ((struct krc_manifest_scope){{0, INT64_MAX}, .until_ms = INT64_MAX})
@@ -93,6 +94,7 @@ struct krc_manifest_history {
     struct krc_expired expired;
     struct krc_journal_origin journal;
     int64_t published_commit; /* the newest of that journal */
+    const char *unreadable;   /* why, if damage is deferred; NULL: it is not */
     const char *stray;   /* a file that only a later state of the replay explains; NULL: none */
     bool is_read_as_log; /* it has only strays, and their directory is among the other paths */
     struct {
@@ -139,6 +141,13 @@ void krc_manifest_close(struct krc_manifest *manifest); /* NULL is fine */
  * not. */
 int krc_manifest_check_readable(const struct krc_manifest *manifest, bool reads_committed,
                                 krc_error *error) KRC_MUST_USE;
+
+KRC_MUST_USE static inline int
+krc_history_check_readable(const struct krc_manifest_history *history, krc_error *error)
+{
+    return history->unreadable != NULL ? krc_fail(error, KRC_E_CORRUPT, "%s", history->unreadable)
+                                       : KRC_OK;
+}
 
 /* The path of a name, in the manifest's memory.  Without a storage, the name is one. */
 int krc_manifest_path(struct krc_manifest *manifest, const struct krc_storage *storage,

@@ -293,6 +293,19 @@ int krc_manifest_add_stray(struct krc_manifest *m, const char *name, const struc
     return KRC_OK;
 }
 
+int krc_manifest_defer_damage(struct krc_manifest *m, const char *topic, int32_t partition,
+                              const char *why, krc_error *error)
+{
+    struct taking t = {m, .error = error};
+    struct krc_manifest_history *h = krc_manifest_find(m, topic, partition, INT32_MAX);
+    KRC_TRY(copy_text(&t, &why));
+    if (h == NULL)
+        KRC_TRY(insert_history(&t, topic, partition, 1, &h));
+    for (h->unreadable = why; h->cause != KRC_HISTORY_FIRST; h--)
+        h[-1].unreadable = why;
+    return KRC_OK;
+}
+
 /* Such as someone's copy of a segment, with another extension. */
 static bool is_foreign_to_backup(const struct krc_manifest *m, const char *name)
 {

@@ -28,6 +28,10 @@ int krc_manifest_order_files(struct krc_manifest *manifest, krc_error *error) KR
 int krc_manifest_add_stray(struct krc_manifest *manifest, const char *name,
                            const struct krc_file_id *id, krc_error *error) KRC_MUST_USE;
 
+/* Marks the partition's histories, and adds one if it has none. */
+int krc_manifest_defer_damage(struct krc_manifest *manifest, const char *topic, int32_t partition,
+                              const char *why, krc_error *error) KRC_MUST_USE;
+
 /* Needs the listing, too. */
 int krc_manifest_finish(struct krc_manifest *manifest, struct krc_store *store,
                         krc_error *error) KRC_MUST_USE;

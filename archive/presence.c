@@ -95,15 +95,23 @@ static int list_runs(struct run_listing *r, krc_error *error)
     return krc_manifest_list_new_files(r->m, error);
 }
 
+static bool has_unread_journal(const struct krc_manifest *m, const struct krc_file_id *id)
+{
+    const struct krc_manifest_history *h =
+        krc_manifest_find(m, id->topic, id->partition, INT32_MAX);
+    return (h != NULL && h->unreadable != NULL) ||
+           (m->scope.omits_topics &&
+            !m->scope.selects(m->scope.selection, id->topic, id->partition));
+}
+
 /* They would seem to have no commits. */
-static void drop_unselected_names(struct krc_manifest *m)
+static void drop_unread_names(struct krc_manifest *m)
 {
     struct krc_listing *l = &m->listing;
     struct krc_file_id id;
     size_t kept = 0;
     for (size_t i = 0; i < l->count; i++)
-        if (krc_parse_any_file_name(l->entries[i].name, &id) < 0 ||
-            m->scope.selects(m->scope.selection, id.topic, id.partition))
+        if (krc_parse_any_file_name(l->entries[i].name, &id) < 0 || !has_unread_journal(m, &id))
             l->entries[kept++] = l->entries[i];
     l->count = kept;
 }
@@ -117,8 +125,8 @@ int krc_manifest_list(struct krc_manifest *m, krc_error *error)
     KRC_TRY(has_skipped && krc_storage_has(m->storage, KRC_HAS_SERVER)
                 ? list_runs(&r, error)
                 : krc_storage_list(m->storage, &m->listing, error));
-    if (m->scope.omits_topics)
-        drop_unselected_names(m);
+    if (m->scope.omits_topics || m->scope.defers_damage)
+        drop_unread_names(m);
     return KRC_OK;
 }
 

@@ -6,6 +6,7 @@
 
 #include <stdio.h>
 
+#include "archive/file_names.h"
 #include "base/crc.h"
 
 #define SEAL ",\"crc32\":"
@@ -102,6 +103,12 @@ int64_t krc_series_number(const char *directory, const char *name)
 }
 
 /* A directory, or its copy, may have the staged files of objects that were never made. */
+static bool is_beside_series(const char *directory, const char *name)
+{
+    return *name != '\0' && (krc_is_staged_name(name) || krc_is_system_name(krc_last_part(name)) ||
+                             krc_is_system_name(name + strlen(directory)));
+}
+
 int krc_series_find(struct krc_storage *s, const char *directory, int64_t below, int64_t *number,
                     krc_error *error)
 {
@@ -114,7 +121,7 @@ int krc_series_find(struct krc_storage *s, const char *directory, int64_t below,
         krc_listing_free(&l);
         KRC_TRY(rc);
         after = name.text;
-    } while (krc_is_staged_name(name.text) && strlen(name.text) < sizeof name.text - 1);
+    } while (is_beside_series(directory, name.text) && strlen(name.text) < sizeof name.text - 1);
     *number = krc_series_number(directory, name.text);
     return *number > 0 || name.text[0] == '\0' ? KRC_OK : krc_sealed_refuse(s, name.text, error);
 }

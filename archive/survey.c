@@ -8,6 +8,7 @@
 #include <stdio.h>
 
 #include "base/names.h"
+#include "base/vec.h"
 #include "store/snapshot.h"
 
 struct bucket_survey {
@@ -15,7 +16,8 @@ struct bucket_survey {
     struct krc_store *store;
     pthread_mutex_t mutex; /* for the store */
     struct krc_listing listing;
-    struct krc_commit_object *newest; /* for each of its entries */
+    struct krc_commit_object *newest;    /* for each of its entries */
+    struct krc_newest_commits *deferred; /* gets the damage; NULL: that is an error */
     char group[256];
     struct krc_store *later; /* states that were read again after the objects were listed */
 };
@@ -28,6 +30,16 @@ static int find_group(struct bucket_survey *s, krc_error *error)
     return KRC_OK;
 }
 
+static int defer_damaged_commit(struct krc_newest_commits *newest, struct krc_commit_object *c,
+                                krc_error *error)
+{
+    c->number = 0;
+    krc_error_at(error, c->topic, c->partition, -1, -1);
+    KRC_TRY(KRC_GROW(newest->damage, newest->damage_count, error));
+    newest->damage[newest->damage_count++] = *error;
+    return KRC_OK;
+}
+
 static int load_state(void *arg, size_t index, krc_error *error)
 {
     struct bucket_survey *s = arg;
@@ -35,9 +47,12 @@ static int load_state(void *arg, size_t index, krc_error *error)
     char cluster_id[256];
     if (!krc_commit_parse_name(c, s->storage, s->listing.entries[index].name))
         return KRC_OK;
-    KRC_TRY(krc_commit_read_newest(c, error));
+    int rc = krc_commit_read_newest(c, error);
     pthread_mutex_lock(&s->mutex);
-    int rc = krc_commit_restore(c, s->store, s->group, cluster_id, error);
+    if (rc >= 0)
+        rc = krc_commit_restore(c, s->store, s->group, cluster_id, error);
+    else if (rc == KRC_E_CORRUPT && s->deferred != NULL && error != NULL)
+        rc = defer_damaged_commit(s->deferred, c, error);
     pthread_mutex_unlock(&s->mutex);
     krc_strbuf_free(&c->state);
     krc_buffer_free(&c->content);
@@ -75,7 +90,8 @@ static int load_states(struct bucket_survey *s, const struct krc_manifest_scope 
     KRC_TRY(has_omitted);
     if ((s->newest = calloc(s->listing.count + 1, sizeof *s->newest)) == NULL)
         return krc_fail_nomem(error, s->listing.count * sizeof *s->newest);
-    *newest = (struct krc_newest_commits){s->newest, s->listing.count};
+    *newest = (struct krc_newest_commits){s->newest, .count = s->listing.count};
+    s->deferred = scope->defers_damage ? newest : NULL;
     KRC_TRY(krc_storage_run_each(s->storage, s->listing.count, load_state, s, error));
     return has_omitted;
 }
@@ -103,6 +119,7 @@ void krc_newest_commits_free(struct krc_newest_commits *newest)
     for (size_t i = 0; i < newest->count; i++)
         krc_commit_free(&newest->list[i]);
     free(newest->list);
+    free(newest->damage);
 }
 
 /* ---- Files without a commit ------------------------------------------------------------------ */

@@ -12,6 +12,8 @@
 struct krc_newest_commits {
     struct krc_commit_object *list;
     size_t count;
+    krc_error *damage; /* that a scope has deferred, with its partitions */
+    size_t damage_count;
 };
 void krc_newest_commits_free(struct krc_newest_commits *newest);
 

@@ -9,6 +9,7 @@
 #include "archive/proof.h"
 #include "archive/surplus.h"
 #include "base/bytes.h"
+#include "consumer/config/config.h"
 #include "output/targets/aside.h"
 #include "store/files.h"
 #include "store/losses.h"
@@ -192,6 +193,26 @@ static int set_surplus_aside(const struct inspection *in, char *note, krc_error 
     return KRC_OK;
 }
 
+static int finish_if_committed(void *arg, const struct krc_stored_file *file, krc_error *error)
+{
+    const struct inspection *in = arg;
+    const struct krc_entry *entry = krc_listing_find(&in->listing, file->name);
+    const struct krc_file_id id = krc_file_id_of(file->topic, file->partition, 0, 0);
+    const struct krc_stored_file none = {id.topic, .partition = id.partition};
+    return entry != NULL && entry->bytes == file->bytes
+               ? krc_store_finish_other_file(in->c->db, &none, error)
+               : KRC_OK;
+}
+
+/* A backup extends no file of an earlier run.  Only finished ones can expire, and an idle or deleted
+ * topic has no commit that would finish its last. */
+static int finish_earlier_files(struct inspection *in, krc_error *error)
+{
+    struct krc_store *db = in->c->db;
+    KRC_TRY(krc_store_begin(db, error));
+    return krc_store_end(db, krc_store_each_open_file(db, finish_if_committed, in, error), error);
+}
+
 int krc_custody_begin(struct krc_custody *c, char note[KRC_CUSTODY_NOTE_MAX], krc_error *error)
 {
     struct inspection in;
@@ -200,6 +221,8 @@ int krc_custody_begin(struct krc_custody *c, char note[KRC_CUSTODY_NOTE_MAX], kr
         return KRC_OK;
     struct krc_witness *w = &c->witness;
     int rc = inspect(&in, c, error);
+    if (rc >= 0 && krc_is_backup(c->target->config))
+        rc = finish_earlier_files(&in, error);
     KRC_TRY(end_inspection(&in, rc < 0 ? rc : set_surplus_aside(&in, note, error)));
     if (in.search.is_store_behind)
         *w->newest.topic = '\0';
@@ -218,8 +241,25 @@ static int overlaps_file(void *arg, const struct krc_stored_loss *loss, krc_erro
            loss->from < file->to && loss->to > file->from && strcmp(loss->topic, file->topic) == 0;
 }
 
-/* 1: it is gone.  A segment has whole batches, so the same bytes may now begin with records that count
- * as lost, and that no reader of the archive gets. */
+/* Whether the archive has the aside file's bytes from `at` on in this file, as far as that goes: 1 or 0.
+ * A segment has whole batches, so the same bytes may now begin with records that count as lost, and that
+ * no reader of the archive gets. */
+static int is_replaced_in(const struct inspection *in, const struct krc_entry *aside, int64_t at,
+                          const struct krc_entry *own, krc_error *error)
+{
+    struct krc_file_id id;
+    struct found_row row;
+    int rc =
+        krc_is_own_name(&in->search.naming, own->name, &id) ? find_row(in->c, &id, &row, error) : 0;
+    if (rc != 1)
+        return rc;
+    struct krc_stored_loss range = {id.topic, id.partition, id.history, id.first_offset,
+                                    .to = row.last_offset};
+    KRC_TRY(rc = krc_store_each_loss(in->c->db, overlaps_file, &range, error));
+    return rc == 0 ? krc_aside_continues_as(in->c->target->storage, aside, at, own, error) : 0;
+}
+
+/* 1: it is gone.  A backup has written its end into the next segment. */
 static int drop_if_replaced(const struct inspection *in, const struct krc_entry *aside,
                             krc_error *error)
 {
@@ -229,12 +269,18 @@ static int drop_if_replaced(const struct inspection *in, const struct krc_entry 
         !krc_is_own_or_staged(&in->search.naming, krc_name_before_aside(aside->name), &id))
         return 0;
     int rc = find_row(in->c, &id, &row, error);
-    if (rc != 1)
-        return rc;
-    struct krc_stored_loss range = {id.topic, id.partition, id.history, id.first_offset,
-                                    .to = row.last_offset};
-    KRC_TRY(rc = krc_store_each_loss(in->c->db, overlaps_file, &range, error));
-    return rc == 0 ? krc_drop_aside(in->c->target->storage, aside, row.name, error) : 0;
+    const struct krc_entry *own = krc_listing_find(&in->listing, row.name);
+    size_t directory = (size_t)(krc_last_part(row.name) - row.name);
+    for (int64_t at = 0; rc == 1 && at < aside->bytes; at += own++->bytes) {
+        if (own == NULL || own == in->listing.entries + in->listing.count ||
+            (at > 0 && (in->search.naming.pattern != KRC_STEM_DIRECTORY ||
+                        strncmp(own->name, row.name, directory) != 0)))
+            return 0;
+        rc = is_replaced_in(in, aside, at, own, error);
+    }
+    if (rc == 1)
+        KRC_TRY(krc_drop_aside(in->c->target->storage, aside->name, error));
+    return rc;
 }
 
 static int review_aside(const struct inspection *in, char *note, krc_error *error)

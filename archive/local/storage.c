@@ -8,6 +8,7 @@
 #include <sys/file.h>
 #include <unistd.h>
 
+#include "archive/file_names.h"
 #include "archive/local/directory.h"
 #include "base/files.h"
 #include "base/system.h"
@@ -50,6 +51,18 @@ static int list_staged_entry(struct tree_walk *w, size_t len, krc_error *error)
     return list_below(w, strlen(w->name), error);
 }
 
+/* Snapshots are large, and have copies of krc's files.  Other entries of the system are often private. */
+static bool is_others_directory(const struct tree_walk *w)
+{
+    static const char *const names[] = {"lost+found", ".snapshot", ".snapshots", ".zfs"};
+    const char *last = krc_last_part(w->name);
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++)
+        if (strcmp(last, names[i]) == 0)
+            return true;
+    return (krc_is_system_name(last) || strncmp(last, ".Trash-", strlen(".Trash-")) == 0) &&
+           faccessat(krc_root_of(w->storage), w->name, R_OK, AT_EACCESS) != 0 && errno == EACCES;
+}
+
 static int list_entry(struct tree_walk *w, krc_error *error)
 {
     struct krc_listing *l = w->listing;
@@ -57,7 +70,7 @@ static int list_entry(struct tree_walk *w, krc_error *error)
     size_t len = strlen(w->name);
     if (l->kind == KRC_LIST_STAGED)
         return list_staged_entry(w, len, error);
-    if (strncmp(w->name, l->prefix, strlen(l->prefix)) != 0 || strcmp(w->name, "lost+found") == 0)
+    if (strncmp(w->name, l->prefix, strlen(l->prefix)) != 0 || is_others_directory(w))
         return KRC_OK;
     if ((l->enough == 1 && l->count > 0 && strcmp(w->name, l->entries[l->count - 1].name) > 0) ||
         (l->after != NULL && strncmp(w->name, l->after, len) < 0))

@@ -429,7 +429,8 @@ void krc_archive_window_close(struct krc_archive_window *w)
 int krc_archived_look_up_all(const struct krc_archived_partition **partition, krc_error *error)
 {
     struct krc_archived_partition *p = (struct krc_archived_partition *)(uintptr_t)*partition;
-    int rc = KRC_OK;
+    int rc = krc_history_check_readable(p->history, error);
+    KRC_TRY(rc);
     if (p->whole == NULL && krc_archived_known_until(p, KRC_ALL_FILES.offsets) < p->end &&
         (rc = krc_archive_window_open(&p->whole, p, &KRC_ALL_FILES, error)) < 0) {
         krc_archive_window_close(p->whole);

@@ -12,7 +12,11 @@
 /* What an archive has of a point's log. */
 struct krc_found_log {
     const struct krc_manifest_history *history; /* NULL: no manifest describes it */
-    int64_t end;                                /* -1: it is not there; KRC_NO_END: unknown */
+    int64_t end;                                /* KRC_NO_END: unknown; or: */
+};
+enum {
+    KRC_NO_LOG = -1,    /* an empty one is not missed */
+    KRC_OTHER_LOG = -2, /* the partition has only other histories */
 };
 
 /* All zero: only the point itself, in all its topics. */

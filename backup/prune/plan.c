@@ -213,6 +213,15 @@ static int64_t next_file_at(const struct krc_manifest_history *h, size_t i)
     return i + 1 < h->file_count ? h->files[i + 1].span.from : h->account.to;
 }
 
+/* Files by time overlap.  A range has to go on across those that have expired before, because a reader
+ * takes the offsets between two ranges for a file's once their commit is deleted. */
+static int64_t next_kept_file_at(const struct krc_manifest_history *h, size_t i)
+{
+    while (i + 1 < h->file_count && krc_file_has_expired(h, &h->files[i + 1]))
+        i++;
+    return next_file_at(h, i);
+}
+
 static int64_t reach_of_file(const struct krc_manifest_history *h, size_t i)
 {
     const struct krc_manifest_file *file = &h->files[i];
@@ -239,7 +248,7 @@ static int expire_together(struct krc_manifest_history *h, struct expiring_files
     return reach < 0
                ? KRC_OK
                : krc_expired_add(&h->expired, krc_least(some.from, h->files[some.first].span.from),
-                                 next_file_at(h, some.end - 1), reach, error);
+                                 next_kept_file_at(h, some.end - 1), reach, error);
 }
 
 /* A file waits for the next if it has only markers, whose age is unknown, or if the two overlap where the

@@ -74,7 +74,8 @@ static int check_object(struct krc_storage *s, const char *name, krc_error *erro
 {
     const char *series = is_below(name, KRC_EXPIRY) ? KRC_EXPIRY : KRC_RUNS;
     char topic[KRC_TOPIC_NAME_MAX + 1];
-    if (krc_is_staged_name(name))
+    if (krc_is_staged_name(name) ||
+        (is_below(name, "_krc/") && krc_is_system_name(krc_last_part(name))))
         return KRC_OK;
     if (is_below(name, KRC_COMMITS))
         return check_commit(s, name, error);
@@ -230,6 +231,7 @@ static int assume_settings(struct krc_repairing *r)
         {"format", "segment"},
         {"compression", extension != NULL && strcmp(extension, ".log") != 0 ? "zstd" : "none"},
         {"rotation", "none"},
+        {"assumed", "rotation"},
         {"isolation.level", "read_committed"},
         {"encoding", "text"},
         {"delimiter", "0a"},

@@ -145,6 +145,23 @@ static int add_viewed(struct krc_backup *b, const struct krc_archived_partition 
                                            : "did not exist at the point");
 }
 
+/* The point has all that there is to know of an empty partition, even if its only commit is lost. */
+static int add_empty_logs(struct krc_backup *b, krc_error *error)
+{
+    struct krc_backup_part *part;
+    for (size_t i = 0; i < b->point.log_count; i++) {
+        const struct krc_point_log *log = &b->point.logs[i];
+        if (log->until > 0 || log->history == 0 ||
+            !b->selects(b->selection, log->topic, log->partition) ||
+            krc_partition_map_find(&b->by_name, log->topic, log->partition) != NULL)
+            continue;
+        KRC_TRY(krc_backup_part(b, log->topic, log->partition, &part, error));
+        part->history = log->history;
+        part->topic_id = log->topic_id;
+    }
+    return KRC_OK;
+}
+
 int krc_backup_add_archived(struct krc_backup *b, krc_error *error)
 {
     struct krc_history_choice choice = {(int32_t)krc_option_number(b->options, KRC_OPTION_HISTORY),
@@ -154,5 +171,6 @@ int krc_backup_add_archived(struct krc_backup *b, krc_error *error)
     KRC_TRY(krc_archive_view_open(&b->view, b->archives, &choice, error));
     for (size_t i = 0; i < b->view->count; i++)
         KRC_TRY(add_viewed(b, &b->view->partitions[i], error));
-    return KRC_OK;
+    return b->keeps_to_point && b->archives->manifests[0]->is_whole ? add_empty_logs(b, error)
+                                                                    : KRC_OK;
 }

@@ -397,7 +397,7 @@ static struct krc_found_log find_surveyed_log(const void *backup, const struct k
     const struct krc_backup_part *part =
         b->count > 0 ? bsearch(log, b->parts, b->count, sizeof *part, compare_log_with_part) : NULL;
     if (part == NULL || part->in_point == NULL || !part->is_selected)
-        return (struct krc_found_log){NULL, -1};
+        return (struct krc_found_log){NULL, KRC_NO_LOG};
     if (part->place == NULL)
         return (struct krc_found_log){NULL, KRC_NO_END};
     return (struct krc_found_log){

@@ -3,6 +3,7 @@
  */
 #include "backup/verify/archive.h"
 
+#include "backup/points/catalog.h"
 #include "backup/restore/archived.h"
 #include "backup/restore/at_point.h"
 #include "backup/restore/saved_topics.h"
@@ -170,6 +171,7 @@ static int read_all_records(struct proving *v)
 static int report_lacks(struct proving *v)
 {
     const struct krc_archived_partition *p = v->partition;
+    KRC_TRY(krc_history_check_readable(p->history, v->error));
     for (size_t i = 0; i < p->extents.count; i++) {
         const struct krc_manifest_file *file = p->extents.list[i].file;
         if (krc_file_lack(file) != NULL)
@@ -408,11 +410,20 @@ static int check_saved_files(struct proving *v, struct krc_backup *b)
     return krc_backup_check_saved_names(b, v->error);
 }
 
-/* A topic may be recreated before its file is saved.  A backup's points have what that would have had. */
-static bool is_left_to_points(const struct proving *v, const struct krc_finding *f)
+/* A topic may be recreated before its file is saved.  A backup's points have what that would have had.
+ * They also say what is needed of a deleted topic. */
+static int is_left_to_points(const struct proving *v, struct krc_saved_point *newest,
+                             const struct krc_finding *f)
 {
-    return v->leaves_losses_to_points && f->kind == KRC_FOUND_GROUPS_MISSING && f->topic != NULL &&
-           f->topic[0] != '\0';
+    if (!v->leaves_losses_to_points || f->topic == NULL || f->topic[0] == '\0')
+        return 0;
+    if (f->kind != KRC_FOUND_PARTITION_MISSING)
+        return f->kind == KRC_FOUND_GROUPS_MISSING;
+    int rc = newest->id > 0
+                 ? 1
+                 : krc_points_load_last(newest, v->manifest->storage, KRC_LAST_POINT, v->error);
+    KRC_TRY(rc == KRC_E_CORRUPT ? KRC_OK : rc);
+    return krc_point_find_deleted(newest, f->topic) != NULL;
 }
 
 /* A restore's warnings are about its choices, not about the archive. */
@@ -424,14 +435,17 @@ static int check_as_backup(struct proving *v)
                            .selects = v->checks.selects,
                            .selection = v->checks.selection,
                            .archives = v->archives};
+    struct krc_saved_point newest = {0};
     int rc = check_saved_files(v, &b);
     for (size_t i = 0; rc >= 0 && i < found.count; i++) {
         const struct krc_finding *f = &found.list[i]->finding;
-        if (found.list[i]->released.severity > KRC_SEVERITY_WARNING && !is_left_to_points(v, f))
+        if (found.list[i]->released.severity > KRC_SEVERITY_WARNING &&
+            (rc = is_left_to_points(v, &newest, f)) == 0)
             rc = krc_report(v->checks.findings, f->kind,
                             KRC_IN_OFFSETS(f->topic, f->partition, f->from, f->to, .file = f->file),
                             v->error, "%s", f->message);
     }
+    krc_saved_point_free(&newest);
     krc_backup_free_parts(&b);
     krc_findings_clear(&found);
     return rc;

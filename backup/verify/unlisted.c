@@ -14,7 +14,7 @@ static struct krc_found_log find_unlisted_log(const void *places, const struct k
 {
     const struct krc_log_place *place = krc_log_places_get(places, log->topic, log->partition);
     struct krc_log *segments = NULL;
-    int64_t end = -1;
+    int64_t end = KRC_NO_LOG;
     krc_error ignored;
     if (log->history != 1 || log->start >= log->until)
         return (struct krc_found_log){NULL, KRC_NO_END};

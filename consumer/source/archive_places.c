@@ -51,6 +51,7 @@ static int open_all_places(struct krc_log_places *places, const krc_config *conf
     scope.selects = config->archived.selects;
     scope.selection = config->archived.selection;
     scope.omits_topics = scope.selects != NULL;
+    scope.defers_damage = true;
     scope.has_outline = !scope.omits_topics;
     KRC_TRY(krc_archives_open(&archives, (const char *const *)config->log_dirs,
                               config->log_dir_count, config, &scope, error));

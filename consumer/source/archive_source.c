@@ -495,6 +495,7 @@ static bool remark_on_archive(const struct krc_source *source, int i, struct krc
 static int check_formats(const struct krc_archived_partition *p, const krc_config *config,
                          krc_error *error)
 {
+    KRC_TRY(krc_history_check_readable(p->history, error));
     int rc = krc_manifest_check_readable(p->history->manifest, !config->read_uncommitted, error);
     for (size_t i = 0; rc >= 0 && i < p->extents.count; i++)
         rc = krc_manifest_check_readable(p->extents.list[i].file->manifest,

@@ -8,15 +8,29 @@
 #include "archive/carried.h"
 #include "store/snapshot.h"
 
+/* 1 or 0.  Those of the system do not count. */
+static int has_any_object(struct krc_storage *storage, krc_error *error)
+{
+    char name[KRC_FILE_NAME_MAX] = "";
+    do {
+        struct krc_listing l = {KRC_LIST_FILES, "", *name != '\0' ? name : NULL, .enough = 1};
+        int rc = krc_storage_list(storage, &l, error);
+        bool is_found = l.count > 0;
+        snprintf(name, sizeof name, "%s", is_found ? l.entries[0].name : "");
+        krc_listing_free(&l);
+        if (rc < 0 || !is_found)
+            return rc < 0 ? rc : 0;
+    } while (krc_is_system_name(name) && strlen(name) < sizeof name - 1);
+    return 1;
+}
+
 /* The settings are a replay's first object.  So in this order, one that starts at the same time is
  * not taken for a stranger. */
 int krc_bucket_load_settings(struct krc_bucket *b, krc_error *error)
 {
-    struct krc_listing l = {KRC_LIST_FILES, "", .enough = 1};
-    int rc = b->has_objects ? KRC_OK : krc_storage_list(b->site.storage, &l, error);
-    b->has_objects |= l.count > 0;
-    krc_listing_free(&l);
+    int rc = b->has_objects ? 1 : has_any_object(b->site.storage, error);
     KRC_TRY(rc);
+    b->has_objects = rc;
     return b->version = b->has_objects ? krc_settings_read(b->site.storage, b->store, error) : 0;
 }
 

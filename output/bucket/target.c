@@ -20,6 +20,12 @@ static int check_empty(const struct krc_target *target, krc_error *error)
                         "%s is the copy of a replay's directory, which can be read here, but not "
                         "continued: continue it in a directory, or use an empty prefix",
                         target->path);
+    if (krc_storage_has(target->storage, KRC_HAS_PATHS) &&
+        target->storage->ops->stat(target->storage, "krc.lock", &bytes, error) == 1)
+        return krc_fail(error, KRC_E_MISMATCH,
+                        "%s has the files of a replay, but no krc.db: name that replay's --store "
+                        "with -X offset.store.file=FILE; if the store is lost, run krc repair",
+                        target->path);
     return krc_fail(error, KRC_E_MISMATCH,
                     "%s has objects, but no _krc/settings of a replay: use an empty prefix",
                     target->path);

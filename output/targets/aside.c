@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "archive/local/directory.h"
+#include "base/bytes.h"
 #include "base/system.h"
 
 enum { PIECE_BYTES = 1 << 20 };
@@ -59,15 +60,17 @@ int krc_set_aside(struct krc_storage *s, const char *name, const char *new_name,
                                 name, s->location, new_name);
 }
 
-static int begins_with_file(struct krc_storage *s, const char *name, const struct krc_entry *start,
-                            krc_error *error)
+int krc_aside_continues_as(struct krc_storage *s, const struct krc_entry *aside, int64_t at,
+                           const struct krc_entry *other, krc_error *error)
 {
     struct krc_buffer a = {0}, b = {0};
+    int64_t common = krc_least(aside->bytes - at, other->bytes);
     int rc = 1;
-    for (int64_t at = 0; rc == 1 && at < start->bytes; at += PIECE_BYTES) {
+    for (int64_t done = 0; rc == 1 && done < common; done += PIECE_BYTES) {
+        size_t len = (size_t)krc_least(common - done, PIECE_BYTES);
         a.len = b.len = 0;
-        if ((rc = s->ops->read_at(s, start->name, at, PIECE_BYTES, &a, error)) == 1 &&
-            (rc = s->ops->read_at(s, name, at, a.len, &b, error)) == 1)
+        if ((rc = s->ops->read_at(s, aside->name, at + done, len, &a, error)) == 1 &&
+            (rc = s->ops->read_at(s, other->name, done, len, &b, error)) == 1)
             rc = a.len > 0 && a.len == b.len && memcmp(a.data, b.data, a.len) == 0;
     }
     krc_buffer_free(&a);
@@ -88,13 +91,9 @@ static void remove_empty_directories(struct krc_storage *s, const char *name)
     }
 }
 
-int krc_drop_aside(struct krc_storage *s, const struct krc_entry *aside, const char *other,
-                   krc_error *error)
+int krc_drop_aside(struct krc_storage *s, const char *name, krc_error *error)
 {
-    int rc = begins_with_file(s, other, aside, error);
-    if (rc != 1)
-        return rc;
-    KRC_TRY(s->ops->remove(s, aside->name, error));
-    remove_empty_directories(s, aside->name);
-    return 1;
+    KRC_TRY(s->ops->remove(s, name, error));
+    remove_empty_directories(s, name);
+    return KRC_OK;
 }

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "archive/file_names.h"
 #include "archive/local/directory.h"
 #include "base/files.h"
 #include "base/system.h"
@@ -95,14 +96,14 @@ static int recover(const struct krc_target *t, krc_file_fn *judge, void *arg, kr
 /* Accepts the lock, the store and the files that SQLite keeps beside it. */
 static int refuse_foreign(void *target, char name[KRC_FILE_NAME_MAX], krc_error *error)
 {
-    static const char *const others[] = {".", "..", "lost+found", "krc.lock"};
     static const char *const suffixes[] = {"", "-wal", "-shm", "-journal"};
     const struct krc_target *t = target;
     const char *store = krc_last_part(t->store);
     size_t len = strlen(store);
+    if (krc_is_system_name(name) || strcmp(name, "krc.lock") == 0)
+        return KRC_FILE_IGNORED;
     for (size_t i = 0; i < 4; i++)
-        if (strcmp(name, others[i]) == 0 ||
-            (strncmp(name, store, len) == 0 && strcmp(name + len, suffixes[i]) == 0))
+        if (strncmp(name, store, len) == 0 && strcmp(name + len, suffixes[i]) == 0)
             return KRC_FILE_IGNORED;
     return krc_fail(error, KRC_E_MISMATCH,
                     "%s has %s, but no replay was started there (%s has none, or krc.lock is "

@@ -147,14 +147,69 @@ def test_without_a_store_the_points_show_that_a_segment_is_gone(s: Scene) -> Non
 def test_an_empty_deleted_partition_may_lose_its_commit(s: Scene) -> None:
     s.cluster.create("c", 2)
     s.cluster.produce(("c", 0))
-    s.back_up()
-    s.cluster.delete("c")
     s.cluster.create("d")
-    for _ in range(2):
-        night(s, "--keep", "1s")
-    s.cluster.delete("d")
+    s.cluster.commit(("d", 0), 0)
     s.back_up()
-    for partition in "c-1", "d-0":
-        shutil.rmtree(s.archive / "_krc/commits" / partition)
-    s.repair("--execute", status=0)
+    first, state = s.points()[-1]["id"], s.cluster.snapshot()
+    for topic, partition in ("c", 1), ("d", 0):
+        s.cluster.delete(topic)
+        shutil.rmtree(s.archive / f"_krc/commits/{topic}-{partition}")
+    s.back_up()
     check_verdicts(s, 0)
+    s.check_restore("--point", first, state=state)
+    shutil.rmtree(s.archive / "_krc/commits/c-0")
+    shutil.rmtree(s.archive / "c-0")
+    krc("verify", "-d", s.archive, status=3)
+
+
+# ---- Directories that a replay has begun
+
+
+def test_what_a_killed_replay_had_not_committed_is_no_alarm(s: Scene) -> None:
+    krc(*s.replay_words(), status=0)
+    silence_lock(s.archive)
+    killed, s.archive = s.archive, s.folder / "further"
+    s.produce_everywhere()
+    krc(*s.replay_words(), status=0)
+    shutil.copy(s.files("a-0/*.log")[0], killed / "a-0")
+    s.archive = killed
+    s.back_up()
+    assert not s.files("_krc/aside/**/*")
+    check_verdicts(s, 0)
+
+
+def test_the_last_files_of_idle_and_deleted_topics_expire(s: Scene) -> None:
+    krc(*s.replay_words(), status=0)
+    s.cluster.delete("b")
+    s.cluster.trim(A0, 2)
+    for _ in range(2):
+        s.cluster.produce(("a", 1))
+        time.sleep(1.05)
+        s.back_up("--keep", "1s")
+    assert not s.files("[ab]-0/*.log")
+    s.produce_everywhere()
+    s.back_up()
+    check_verdicts(s, 0)
+
+
+def test_a_store_elsewhere_is_asked_for_and_used(s: Scene) -> None:
+    store = s.folder / "own.db"
+    krc(*s.replay_words("--store", store), status=0)
+    assert "offset.store.file" in s.back_up(status=1).stderr
+    s.produce_everywhere()
+    s.back_up("-X", f"offset.store.file={store}")
+    s.files("a-0/*.log")[0].unlink()
+    s.back_up("-X", f"offset.store.file={store}", status=3)
+
+
+@pytest.mark.parametrize("is_lost", [False, True])
+def test_a_replay_goes_on_with_its_rotation_after_a_repair(s: Scene, is_lost: bool) -> None:
+    s.produce_everywhere()
+    krc(*s.replay_words("--rotate", "1"), status=0)
+    s.files("krc.db" if is_lost else "a-0/*.log")[0].unlink()
+    s.cluster.trim(A0, 2)
+    s.repair("--execute", status=0 if is_lost else 3)
+    for _ in range(2):
+        s.produce_everywhere()
+    krc(*s.replay_words("--rotate", "1"), status=0 if is_lost else 3)
+    assert len(s.files("a-1/*.log")) == 4

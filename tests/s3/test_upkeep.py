@@ -158,3 +158,14 @@ def test_prunes_of_late_records_by_the_hour_leave_no_loss(tmp_path, seed):
         kept = {json.loads(line)["offset"] for line in krc("read", "-d", out, "-J").stdout.split()}
         assert kept >= {i for i in range(90) if hours[i] > hour}
         assert kept <= {i for i in range(90) if hours[i] >= hour - 1}
+
+
+def test_a_file_that_expires_after_the_late_ones_within_it_leaves_no_loss(tmp_path, prefix):
+    hours = [1, 0, 1, 2, 3]
+    records = [Record(b"%d" % i, timestamp=TIME + hour * HOUR) for i, hour in enumerate(hours)]
+    log = write_log(tmp_path / "log", records, per_batch=1)
+    for end in 3, 4, 5:
+        krc("replay", "-d", log, "--to", prefix, "--until", end, "--partition-by", "hour")
+    for hour in 1, 2, 3:
+        krc("prune", prefix, "--before", f"@{TIME + hour * HOUR}", "--execute")
+        krc("verify", "-d", prefix)
