@@ -1,6 +1,6 @@
 /*
- * The extension module has what is too slow in Python, and what other libraries call from C.  All calls
- * of libkrc go through ctypes.
+ * The extension module has what runs for each batch or record, and what other libraries call from C.
+ * All other calls of libkrc go through ctypes.
  */
 #ifndef KRC_PYTHON_EXTENSION_H
 #define KRC_PYTHON_EXTENSION_H
@@ -8,12 +8,70 @@
 #define PY_SSIZE_T_CLEAN
 #define Py_LIMITED_API 0x030A0000
 #include <Python.h>
+#include <krc.h>
+#include <structmember.h>
 
-/* record.c: adds the class Record; records(batch) iterates over a batch. */
+#define SLOT(name, function) {Py_##name, __extension__(void *)(function)}
+
+/* ---- lists.c: the module --------------------------------------------------------------------- */
+
+#define LIBRARY_FUNCTIONS(X)                                                               \
+    X(poll)                                                                                \
+    X(ended) X(descriptor) X(wakeup) X(stop) X(event_next) X(batch_info) X(batch_topic_id) \
+        X(batch_spans) X(header_next) X(release) X(drop_records) X(done) X(ack_batch)      \
+            X(keep_alive)
+
+/* Of the libkrc that ctypes has loaded. */
+extern struct library {
+#define LIBRARY_FIELD(name) __typeof__(krc_##name) *name; /* NOLINT(bugprone-macro-parentheses) */
+    LIBRARY_FUNCTIONS(LIBRARY_FIELD)
+} lib;
+
+/* The end of each tp_dealloc. */
+void free_object(PyObject *object);
+
+/* ---- batch.c --------------------------------------------------------------------------------- */
+
+struct batch {
+    PyObject head;
+    PyObject *topic, *partition, *leader_epoch, *next_offset, *timestamp_type, *builder;
+    PyObject *bytes, *view; /* a memoryview of them; NULL: none was needed yet */
+    PyObject *rows;         /* bytes, which these point into: */
+    const struct krc_record_spans *first, *end;
+    struct krc_batch_info info;
+    struct krc_uuid topic_id;
+
+    /* libkrc's batch stays out, so that libkrc knows which work is unfinished. */
+    struct batch **newest; /* its reader's, which has libkrc's batch; NULL: it is an earlier one */
+    krc_batch *out;        /* of an earlier one; NULL: it was given back */
+    PyObject *collected;   /* its reader's list, which gets `out` when this is freed */
+};
+
+extern PyTypeObject *batch_type;
+int add_batch_type(PyObject *module);
+
+/* Copies the records.  `type`: krc.Batch. */
+struct batch *batch_of(PyTypeObject *type, const krc_batch *from);
+PyObject *view_of(struct batch *batch, struct krc_span span);
+
+/* ---- record.c -------------------------------------------------------------------------------- */
+
+/* An iterator is a record, too: the next one. */
+struct record {
+    PyObject head;
+    struct batch *batch;
+    const struct krc_record_spans *spans;
+};
+
+extern PyTypeObject *record_type;
 int add_record_types(PyObject *module);
-PyObject *records(PyObject *module, PyObject *batch);
+PyObject *records_of(struct batch *batch);
 
-/* stream.c: arrow_stream(source) is a capsule of an ArrowArrayStream. */
+/* ---- reader.c, stream.c ---------------------------------------------------------------------- */
+
+int add_reader_type(PyObject *module);
+
+/* arrow_stream(source) is a capsule of an ArrowArrayStream. */
 PyObject *arrow_stream(PyObject *module, PyObject *source);
 
 #endif

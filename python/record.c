@@ -3,114 +3,133 @@
  */
 #include "python/extension.h"
 
-#include <krc.h>
-
-/* An iterator is a record, too: the next one. */
-struct record {
-    PyObject head;
-    PyObject *batch, *data, *rows; /* with its `_data`, and its `_rows`, which these point into: */
-    const struct krc_record_spans *first, *spans, *end;
-};
-
 enum { ROW = sizeof(struct krc_record_spans) / sizeof(int64_t) };
 
-static PyTypeObject *record_type, *iterator_type;
+PyTypeObject *record_type;
+static PyTypeObject *iterator_type;
 
 static void free_record(struct record *r)
 {
-    PyTypeObject *type = Py_TYPE(&r->head);
-    Py_XDECREF(r->batch);
-    Py_XDECREF(r->data);
-    Py_XDECREF(r->rows);
-    (__extension__(freefunc) PyType_GetSlot(type, Py_tp_free))(r);
-    Py_DECREF(type);
+    Py_DECREF(&r->batch->head);
+    free_object(&r->head);
 }
 
-static struct record *first_of(PyTypeObject *type, PyObject *batch)
+static PyObject *point_at(struct record *r, struct batch *batch,
+                          const struct krc_record_spans *spans)
 {
-    struct record *r = (struct record *)PyType_GenericAlloc(type, 0);
-    PyObject *info = NULL, *address;
-    Py_ssize_t numbers;
-    if (r != NULL && (r->data = PyObject_GetAttrString(batch, "_data")) != NULL &&
-        (r->rows = PyObject_GetAttrString(batch, "_rows")) != NULL &&
-        (info = PyObject_CallMethod(r->rows, "buffer_info", NULL)) != NULL &&
-        PyArg_ParseTuple(info, "On", &address, &numbers)) {
-        r->batch = Py_NewRef(batch);
-        r->first = r->spans = PyLong_AsVoidPtr(address);
-        r->end = r->first + numbers / ROW;
-    } else {
-        Py_CLEAR(r);
-    }
-    Py_XDECREF(info);
-    return r;
+    if (r == NULL)
+        return NULL;
+    r->batch = (struct batch *)Py_NewRef(&batch->head);
+    r->spans = spans;
+    return &r->head;
 }
 
 static PyObject *new_record(PyTypeObject *type, PyObject *arguments, PyObject *named)
 {
     static char batch_name[] = "batch", row_name[] = "row", *names[] = {batch_name, row_name, NULL};
-    PyObject *batch;
+    struct batch *batch;
     Py_ssize_t row;
-    struct record *r;
-    if (!PyArg_ParseTupleAndKeywords(arguments, named, "On", names, &batch, &row) ||
-        (r = first_of(type, batch)) == NULL)
+    if (!PyArg_ParseTupleAndKeywords(arguments, named, "O!n", names, batch_type, &batch, &row))
         return NULL;
-    if (row < 0 || row / ROW >= r->end - r->first) {
-        Py_DECREF(&r->head);
+    if (row < 0 || row / ROW >= batch->end - batch->first)
         return PyErr_Format(PyExc_IndexError, "the batch has no such record");
-    }
-    r->spans += row / ROW;
-    return &r->head;
+    return point_at((struct record *)PyType_GenericAlloc(type, 0), batch, batch->first + row / ROW);
 }
 
-PyObject *records(PyObject *Py_UNUSED(module), PyObject *batch)
+PyObject *records_of(struct batch *batch)
 {
-    return (PyObject *)first_of(iterator_type, batch);
+    return point_at(PyObject_New(struct record, iterator_type), batch, batch->first);
 }
 
 static PyObject *next_record(struct record *next)
 {
-    struct record *r = next->spans < next->end ? PyObject_New(struct record, record_type) : NULL;
-    if (r == NULL)
+    if (next->spans == next->batch->end)
         return NULL;
-    *r = (struct record){r->head,     next->batch,   next->data, next->rows,
-                         next->first, next->spans++, next->end};
-    Py_INCREF(r->batch);
-    Py_INCREF(r->data);
-    Py_INCREF(r->rows);
-    return &r->head;
+    return point_at(PyObject_New(struct record, record_type), next->batch, next->spans++);
 }
 
 /* ---- Fields ---------------------------------------------------------------------------------- */
 
-static PyObject *view_of(const struct record *r, struct krc_span span)
+/* Records usually have the same names at the same places. */
+static PyObject *header_name(struct krc_bytes name, size_t index)
 {
-    return span.start < 0
-               ? Py_NewRef(Py_None)
-               : PySequence_GetSlice(r->data, (Py_ssize_t)span.start, (Py_ssize_t)span.end);
+    static struct known_name {
+        PyObject *text;
+        size_t len;
+        char bytes[48];
+    } known[16];
+    struct known_name *k = &known[index % 16];
+    if (k->text != NULL && k->len == name.len && memcmp(k->bytes, name.data, name.len) == 0)
+        return Py_NewRef(k->text);
+    PyObject *text =
+        PyUnicode_DecodeUTF8((const char *)name.data, (Py_ssize_t)name.len, "surrogateescape");
+    if (text != NULL && name.len <= sizeof k->bytes) {
+        Py_XDECREF(k->text);
+        k->text = Py_NewRef(text);
+        memcpy(k->bytes, name.data, k->len = name.len);
+    }
+    return text;
+}
+
+static PyObject *pair_of(const struct krc_header *header, size_t index)
+{
+    struct krc_bytes bytes = header->value;
+    PyObject *name = header_name(header->key, index);
+    if (name == NULL)
+        return NULL;
+    PyObject *value = bytes.data == NULL ? Py_NewRef(Py_None)
+                                         : PyBytes_FromStringAndSize((const char *)bytes.data,
+                                                                     (Py_ssize_t)bytes.len);
+    PyObject *pair = value != NULL ? PyTuple_Pack(2, name, value) : NULL;
+    Py_DECREF(name);
+    Py_XDECREF(value);
+    return pair;
+}
+
+static PyObject *headers_of(const struct record *r)
+{
+    struct krc_span span = r->spans->headers;
+    PyObject *list = PyList_New(0);
+    if (span.start < 0)
+        return list;
+    struct krc_bytes rest = {(const uint8_t *)PyBytes_AsString(r->batch->bytes) + span.start,
+                             (size_t)(span.end - span.start)};
+    struct krc_header header;
+    for (size_t i = 0; list != NULL && lib.header_next(&rest, &header); i++) {
+        PyObject *pair = pair_of(&header, i);
+        if (pair == NULL || PyList_Append(list, pair) < 0)
+            Py_CLEAR(list);
+        Py_XDECREF(pair);
+    }
+    return list;
+}
+
+/* A program can delete a batch's attribute. */
+static PyObject *or_none(PyObject *attribute)
+{
+    return Py_NewRef(attribute != NULL ? attribute : Py_None);
 }
 
 static Py_ssize_t row_of(const struct record *r)
 {
-    return (r->spans - r->first) * ROW;
+    return (r->spans - r->batch->first) * ROW;
 }
 
 #define RECORD_FIELDS(X)                                                                       \
-    X(batch, NULL, Py_NewRef(r->batch))                                                        \
-    X(topic, NULL, PyObject_GetAttrString(r->batch, "topic"))                                  \
-    X(partition, NULL, PyObject_GetAttrString(r->batch, "partition"))                          \
+    X(batch, NULL, Py_NewRef(&r->batch->head))                                                 \
+    X(topic, NULL, or_none(r->batch->topic))                                                   \
+    X(partition, NULL, or_none(r->batch->partition))                                           \
     X(offset, NULL, PyLong_FromLongLong(r->spans->offset))                                     \
     X(next_offset, "The offset to commit when this record is processed.",                      \
-      r->spans + 1 == r->end ? PyObject_GetAttrString(r->batch, "next_offset")                 \
-                             : PyLong_FromLongLong(r->spans->offset + 1))                      \
+      r->spans + 1 == r->batch->end ? or_none(r->batch->next_offset)                           \
+                                    : PyLong_FromLongLong(r->spans->offset + 1))               \
     X(timestamp_ms, "Since 1970 UTC; -1 in formats without timestamps.",                       \
       PyLong_FromLongLong(r->spans->timestamp_ms))                                             \
-    X(key, NULL, view_of(r, r->spans->key))                                                    \
-    X(value, NULL, view_of(r, r->spans->value))                                                \
+    X(key, NULL, view_of(r->batch, r->spans->key))                                             \
+    X(value, NULL, view_of(r->batch, r->spans->value))                                         \
     X(headers,                                                                                 \
       "In their order; names may repeat.  Invalid UTF-8 in a name becomes surrogate escapes.", \
-      r->spans->headers.end > r->spans->headers.start                                          \
-          ? PyObject_CallMethod(r->batch, "_headers", "n", row_of(r))                          \
-          : PyList_New(0))
+      headers_of(r))
 
 #define GETTER(name, doc, result)                                         \
     static PyObject *get_##name(PyObject *self, void *Py_UNUSED(closure)) \
@@ -140,7 +159,6 @@ static PyObject *reduce_record(PyObject *self, PyObject *Py_UNUSED(none))
 }
 
 #define FIELD_ROW(name, doc, result) {#name, get_##name, NULL, doc, NULL},
-#define SLOT(name, function) {Py_tp_##name, __extension__(void *)(function)}
 
 int add_record_types(PyObject *module)
 {
@@ -148,16 +166,16 @@ int add_record_types(PyObject *module)
                         "memory; bytes(view) is a copy that does not.";
     static PyGetSetDef fields[] = {RECORD_FIELDS(FIELD_ROW){0}};
     static PyMethodDef methods[] = {{"__reduce__", reduce_record, METH_NOARGS, NULL}, {0}};
-    PyType_Slot of_record[] = {SLOT(new, new_record),
-                               SLOT(dealloc, free_record),
-                               SLOT(repr, show_record),
-                               SLOT(getset, fields),
-                               SLOT(methods, methods),
-                               SLOT(doc, doc),
+    PyType_Slot of_record[] = {SLOT(tp_new, new_record),
+                               SLOT(tp_dealloc, free_record),
+                               SLOT(tp_repr, show_record),
+                               SLOT(tp_getset, fields),
+                               SLOT(tp_methods, methods),
+                               SLOT(tp_doc, doc),
                                {0}};
-    PyType_Slot of_iterator[] = {SLOT(iter, PyObject_SelfIter),
-                                 SLOT(iternext, next_record),
-                                 SLOT(dealloc, free_record),
+    PyType_Slot of_iterator[] = {SLOT(tp_iter, PyObject_SelfIter),
+                                 SLOT(tp_iternext, next_record),
+                                 SLOT(tp_dealloc, free_record),
                                  {0}};
     PyType_Spec record = {"krc.Record", sizeof(struct record), 0, Py_TPFLAGS_BASETYPE, of_record};
     PyType_Spec iterator = {"krc.Records", sizeof(struct record), 0,

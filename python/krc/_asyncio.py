@@ -9,7 +9,6 @@ from ._batch import Batch
 
 @contextlib.asynccontextmanager
 async def holding(lock: "threading.RLock", backlog: Sized) -> AsyncIterator[None]:
-    await asyncio.sleep(0)  # also if records are always ready
     while backlog or not lock.acquire(blocking=False):
         await asyncio.sleep(0.002)
     try:

@@ -9,22 +9,20 @@ from . import errors
 from ._calls import log
 
 
-class Backlog:
-    def __init__(self) -> None:
-        self.calls: collections.deque[Callable[[], None]] = collections.deque()
-        self._is_running = False
+class Backlog(collections.deque[Callable[[], None]]):
+    _is_running = False
 
     def run(self) -> None:
-        """A call stays in `calls` until it has ended, so that later ones line up behind it."""
-        while self.calls and not self._is_running:
+        """A call stays here until it has ended, so that later ones line up behind it."""
+        while self and not self._is_running:
             try:
                 self._is_running = True
-                self.calls[0]()
+                self[0]()
             except errors.Error as error:  # its caller has returned
                 log.warning("%s", error)
             finally:
                 self._is_running = False
-                self.calls.popleft()
+                self.popleft()
 
 
 class Outcome:

@@ -1,11 +1,12 @@
 """The consumer.
 
 libkrc is only polled without waiting.  Python waits, for krc_descriptor, so that signals, other
-threads and asyncio's tasks get their turn.
+threads and asyncio's tasks get their turn.  python/reader.c has the usual case of poll, ack and done.
 """
 import contextlib
 import ctypes
 import functools
+import logging
 import math
 import os
 import select
@@ -23,9 +24,8 @@ from ._calls import (Config, Path, Properties, TokenSource, call, integer, log,
                      logged_event, partition_of, text, texts, topic_names, values_of, whole)
 from ._findings import Findings
 from ._handle import Handle, closed_at_exit, exclusive
-from ._lists import Record
+from ._lists import Reader, Record
 from ._native import lib
-from ._outstanding import Outstanding, Reference
 from ._stats import Stats
 from ._types import EARLIEST, NO_END, STORED, Event, GroupMetadata, LogOffsets, Position
 
@@ -63,7 +63,7 @@ def set_and_commit(handle: ctypes.c_void_p, offsets: Mapping[tuple[str, int], in
     return int(lib.krc_commit(handle, error))
 
 
-class Consumer(Handle):
+class Consumer(Handle, Reader):
     """Reads partitions of a cluster ("bootstrap.servers") or of log directories ("log.dirs").
 
     `properties` have Kafka's names, and override those in the Java properties file `config_file`.
@@ -82,15 +82,9 @@ class Consumer(Handle):
                  stats: Stats | None = None, token: TokenSource | None = None,
                  findings: Findings | None = None) -> None:
         self._on_event = on_event
-        self._event, self._batch = _native.Event(), ctypes.c_void_p()
-        self._returned_by: object = None  # stands for the poll that has returned `_batch`
-        self._is_waiting = False
-        self._returned: Reference | None = None  # what it has returned
-        self._outstanding = Outstanding()
+        self._event = _native.Event()
         self._backlog = Backlog()
-        self._is_stopped = False
-        self._has_events = False  # perhaps; they come before libkrc's next poll
-        self._failure: errors.Error | None = None  # of that poll, to be raised after them
+        self._failure: errors.Error | None = None  # of a poll, to be raised after its events
         self._handler: object = None  # the thread or task in `on_event`; other polls wait for it
         self._handling: asyncio.Future[object] | None = None  # its coroutine
         config = Config(properties, config_file, stats._pointer if stats else None, findings)
@@ -102,6 +96,9 @@ class Consumer(Handle):
         super().__init__(config, lib.krc_open, lib.krc_close)
         self._builder = Builder(self._config)
         self._has_timer = lib.krc_config_get(config.pointer, b"enable.auto.commit").lower() == b"true"
+        self._has_cluster = config.has("bootstrap.servers")
+        self._bind(ctypes.addressof(self._handle), ctypes.addressof(self._event),
+                   ctypes.addressof(config.flag), self._lock, Batch, self._builder)
         self._config.check_archives()
 
     def close(self) -> None:
@@ -135,12 +132,12 @@ class Consumer(Handle):
     def _unless_committing(self, action: Callable[[], None]) -> None:
         """An event loop must not wait for commit_async(), so that commit's thread takes the action
         over.  Any later call with the handle comes after the action."""
-        if not self._backlog.calls:
+        if not self._backlog:
             return self._now(action)
         self._open_handle()
-        self._backlog.calls.append(deferred := functools.partial(self._using, action))
+        self._backlog.append(deferred := functools.partial(self._using, action))
         with contextlib.suppress(IndexError):
-            if self._backlog.calls[0] is deferred:  # the commit has just ended
+            if self._backlog[0] is deferred:  # the commit has just ended
                 self._catch_up()
 
     def _using(self, action: Callable[[], None]) -> None:
@@ -281,7 +278,7 @@ class Consumer(Handle):
         """Continues at an offset, EARLIEST, LATEST or STORED.  The account starts again.  No commit
         passes an earlier batch that the program still has, until it is acknowledged or done."""
         self._open_handle()
-        self._outstanding.release_collected()
+        self._release_collected()
         self._long_call(lib.krc_seek, text(topic), integer(partition, 32), integer(offset))
         self._drop_batch_of(topic, partition)
 
@@ -301,7 +298,7 @@ class Consumer(Handle):
         """Whether all partitions have reached their ends or failed, or the consumer has stopped, left
         its group or closed."""
         self._backlog.run()
-        has_more = self._has_events or (self._batch and not self._returned_by)
+        has_more = self._has_events or (self._fetched() and not self._returned_by)
         return not self._handle or self._is_stopped or (not has_more and lib.krc_ended(self._handle))
 
     def poll(self, timeout: float | None = math.inf) -> Batch | None:
@@ -310,20 +307,49 @@ class Consumer(Handle):
         An Error usually concerns one partition; the next poll continues with the others.  An
         unreachable cluster is not an error: krc logs it, and keeps trying.
         """
-        deadline, this_poll = deadline_of(timeout), object()
+        this_poll = object()
         try:
+            left = math.inf if timeout is None else timeout
+            deadline = time.monotonic() + left
             while True:
-                batch = self._take(this_poll)
-                if batch is not None or self.ended or time.monotonic() >= deadline:
+                if found := self._quick_poll(this_poll, left if left < LONGEST_WAIT else LONGEST_WAIT):
+                    return found
+                if found is None and ((batch := self._take(this_poll)) is not None or self.ended):
                     return batch
-                with self._waiting(deadline) as (descriptor, seconds):
-                    poller = select.poll()
-                    if descriptor is not None:
-                        poller.register(descriptor, select.POLLIN)
-                    poller.poll(seconds * 1000)
+                if (left := deadline - time.monotonic()) <= 0:
+                    return None
+                if found is None:
+                    self._wait(deadline)
+                    left = deadline - time.monotonic()
         except BaseException:
             if self._returned_by is this_poll:  # a signal handler has raised it
                 self._returned_by = None
+            raise
+
+    def _wait(self, deadline: float) -> None:
+        with self._waiting(deadline) as (descriptor, seconds):
+            poller = select.poll()
+            if descriptor is not None:
+                poller.register(descriptor, select.POLLIN)
+            poller.poll(seconds * 1000)
+
+    def poll_many(self, timeout: float | None = math.inf, *, records: int = 1000) -> list[Batch]:
+        """For worker pools: poll(), and then the batches that are ready, until they have that many
+        records.  An event or an error ends the list, and comes with the next call."""
+        batches: list[Batch] = []
+        this_poll = object()
+        try:
+            batch = self.poll(timeout)
+            while batch:
+                batches.append(batch)
+                records -= len(batch)
+                batch = records > 0 and self._quick_poll(this_poll, 0) or None
+            return batches
+        except BaseException:  # a signal handler has raised it
+            if self._returned_by is this_poll and self._pointer_of(batches[-1]) != self._fetched():
+                self._returned_by = None
+            for batch in batches if self._handle else ():
+                self.retry(batch)
             raise
 
     async def poll_async(self, timeout: float | None = math.inf) -> Batch | None:
@@ -334,13 +360,16 @@ class Consumer(Handle):
         from . import _asyncio
         deadline = deadline_of(timeout)
         while True:
+            await asyncio.sleep(0)  # also if records are always ready
+            if batch := self._quick_poll(object(), 0):
+                return batch
             while (handling := self._handling) is not None:
                 await asyncio.wait([handling])
                 if self._handling is handling:
                     self._handling = self._handler = None
                     handling.result()
             with contextlib.ExitStack() as stack:
-                async with _asyncio.holding(self._own_lock(), self._backlog.calls):
+                async with _asyncio.holding(self._own_lock(), self._backlog):
                     found = self._step(object(), me := threading.get_ident())
                     if not isinstance(found, Event):
                         if found is not None or self.ended or time.monotonic() >= deadline:
@@ -388,8 +417,9 @@ class Consumer(Handle):
         if not self._handle or self._handler not in (None, me):
             return None
         self._backlog.run()
-        if not self._has_events:
-            self._fetch()
+        if not self._has_events and self._config.poll(self._fetch) < 0:
+            self._keep_failure()
+        self._is_quick = not self._config.reads_bucket  # which needs a thread, for Ctrl-C
         if (event := self._next_event()) is not None:
             self._has_events, self._handler = True, me
             return event
@@ -399,39 +429,25 @@ class Consumer(Handle):
             if not self._is_stopped:
                 raise failure
             log.warning("%s", failure)
-        if not self._batch or self._returned_by or self._is_stopped:
-            return None
-        batch = Batch(self._batch, self._builder)
-        self._returned, self._returned_by = self._outstanding.watch(batch), poll
-        return batch
+        return self._hand_out(poll)
 
-    def _fetch(self) -> None:
-        self._outstanding.release_collected()
-        if self._is_stopped:
-            lib.krc_stop(self._handle)
-        if self._returned_by or self._is_stopped:
-            self._retire()
-        if not self._batch and self._config.poll(lib.krc_poll, self._handle, 0, self._batch) < 0:
-            if not self._config.is_closing:
-                self._failure = self._config.failure_of(lib.krc_last_error(self._handle).contents)
+    def _keep_failure(self) -> None:
+        if not self._config.is_closing:
+            self._failure = self._config.failure_of(lib.krc_last_error(self._handle).contents)
+
+    def _wants_caught_up(self) -> bool:
+        return self._on_event is not None or log.isEnabledFor(logging.DEBUG)
 
     def _next_event(self) -> Event | None:
-        has_one = lib.krc_event_next(self._handle, self._event) == 1
+        has_one = self._has_peeked or lib.krc_event_next(self._handle, self._event) == 1
+        self._has_peeked = False
         if has_one and self._config.findings:
             lib.krc_findings_add_event(self._config.findings, self._event)
         return logged_event(self._event) if has_one else None
 
-    def _retire(self) -> None:
-        returned = self._returned if self._returned_by else None
-        pointer, self._batch.value, self._returned_by = self._batch.value, None, None
-        if returned is None or pointer is None:
-            lib.krc_release(pointer)
-        else:
-            self._outstanding.keep(returned, pointer)
-
     def _drop_batch_of(self, topic: str, partition: int) -> None:
-        if self._batch:
-            lib.krc_batch_info(self._batch, info := _native.BatchInfo())
+        if pointer := self._fetched():
+            lib.krc_batch_info(pointer, info := _native.BatchInfo())
             if (info.topic, info.partition) == (text(topic), partition):
                 self._retire()
 
@@ -440,7 +456,7 @@ class Consumer(Handle):
         """A duplicate, which close() cannot take away.  Folders have none, and wait only while they
         are paused."""
         self._is_waiting = True
-        has_one = self._handle and self._handler is None and self._config.has("bootstrap.servers")
+        has_one = self._handle and self._handler is None and self._has_cluster
         return os.dup(lib.krc_descriptor(self._handle, ms)) if has_one else None
 
     @contextlib.contextmanager
@@ -460,13 +476,13 @@ class Consumer(Handle):
     def ack(self, done: Batch | Record) -> None:
         """Marks this, and all before it in its partition, as processed.  Records that a retry()
         has gone back to since, or whose topic was recreated or truncated, count for nothing."""
-        self._unless_committing(functools.partial(self._ack, done))
+        if not self._quick_ack(done):
+            self._unless_committing(functools.partial(self._ack, done))
 
     def _ack(self, done: Batch | Record) -> None:
         batch = getattr(done, "batch", done)
-        if isinstance(batch, Batch):
-            if pointer := self._batch if self._is_newest(batch) else self._outstanding.find(batch):
-                return call(lib.krc_ack_batch, pointer, done.next_offset)
+        if pointer := self._pointer_of(batch):
+            return call(lib.krc_ack_batch, pointer, done.next_offset)
         epoch = getattr(batch, "leader_epoch", None)
         call(lib.krc_ack_checked, self._handle, text(done.topic), done.partition, done.next_offset,
              getattr(batch, "_topic_id", NO_TOPIC_ID), -1 if epoch is None else epoch)
@@ -474,29 +490,20 @@ class Consumer(Handle):
     def done(self, batch: Batch) -> None:
         """For workers: marks only this batch as processed, in any order.  It is acknowledged once all
         earlier batches of its partition are done.  If the partition is gone, nothing happens."""
-        self._give_back(self._done, batch)
+        if not self._quick_done(batch):
+            self._give_back(self._finish, batch)
 
     def retry(self, batch: Batch) -> None:
         """For workers: this batch is delivered again, and so are all after it in its partition."""
-        self._give_back(lib.krc_retry, batch)
+        self._give_back(self._retry, batch)
 
-    def _give_back(self, function: Callable[[int | None], None], batch: Batch) -> None:
+    def _retry(self, batch: Batch) -> None:
+        lib.krc_retry(self._take_pointer(batch))
+
+    def _give_back(self, function: Callable[[Batch], None], batch: Batch) -> None:
         if not isinstance(batch, Batch) or batch._builder is not self._builder:
             raise errors.InvalidError("pass the very Batch that this consumer has returned")
-        self._unless_committing(functools.partial(self._pass_batch, function, batch))
-
-    def _pass_batch(self, function: Callable[[int | None], None], batch: Batch) -> None:
-        if self._is_newest(batch):
-            self._retire()
-        function(self._outstanding.take(batch))
-
-    def _done(self, pointer: int | None) -> None:
-        lib.krc_done(pointer)
-        if self._has_timer:
-            lib.krc_keep_alive(self._handle, None)  # the next poll reports lost partitions
-
-    def _is_newest(self, batch: Batch) -> bool:
-        return bool(self._returned_by) and self._returned is not None and self._returned() is batch
+        self._unless_committing(functools.partial(function, batch))
 
     def commit(self, done: Finished | None = None) -> None:
         """Acknowledges `done`, and commits all that is acknowledged: to "offset.store.file", or
@@ -526,11 +533,11 @@ class Consumer(Handle):
     def _commit(self, done: Batch | Record | None) -> None:
         if done is not None:
             self._ack(done)
-        self._outstanding.release_collected()
+        self._release_collected()
         self._long_call(lib.krc_commit)
 
     def _commit_offsets(self, offsets: dict[tuple[str, int], int]) -> None:
-        self._outstanding.release_collected()
+        self._release_collected()
         at = _native.Position()
         for (topic, partition), offset in offsets.items():
             try:
@@ -554,7 +561,7 @@ class Consumer(Handle):
         """commit() in a thread, after all earlier calls.  If it is cancelled, the commit goes on.
         Meanwhile ack(), done() and retry() return at once, and an error of ack() is only logged."""
         import asyncio
-        self._backlog.calls.append(
+        self._backlog.append(
             commit := Outcome(functools.partial(self._using, self._commit_of(done))))
         await asyncio.shield(asyncio.get_running_loop().run_in_executor(None, self._catch_up))
         commit.check()

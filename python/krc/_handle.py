@@ -36,8 +36,7 @@ def exclusive(method: Method) -> Method:
                 return method(self, *arguments, **named)
             finally:
                 self._is_busy = False
-                if self._config.is_closing:
-                    self._close()
+                self._close_if_asked()
     return cast(Method, guarded)
 
 
@@ -62,6 +61,10 @@ class Handle:
         with self._own_lock():
             if not self._is_busy:
                 self._close()
+
+    def _close_if_asked(self) -> None:
+        if self._config.is_closing:
+            self._close()
 
     def __reduce__(self) -> NoReturn:
         raise TypeError(f"cannot pickle the {self._noun}: create one in each process")

@@ -20,10 +20,6 @@ class Bytes(Structure):
     _fields_ = [("data", c_void_p), ("len", c_size_t)]
 
 
-class Header(Structure):
-    _fields_ = fields(Bytes, "key value")
-
-
 class Account(Structure):
     _fields_ = fields(c_int64, "from to delivered aborted control absent lost skipped")
 
@@ -127,7 +123,6 @@ FUNCTIONS: dict[str, tuple[Any, ...]] = {  # the result, then the parameters
     "krc_error_level": (c_int, ERROR),
     "krc_event_kind": (c_int, POINTER(Event)),
     "krc_event_level": (c_int, POINTER(Event)),
-    "krc_header_next": (c_bool, POINTER(Bytes), POINTER(Header)),
     "krc_config_new": (P,),
     "krc_config_free": (None, P),
     "krc_config_set": (c_int, P, c_char_p, c_char_p, ERROR),
@@ -156,7 +151,6 @@ FUNCTIONS: dict[str, tuple[Any, ...]] = {  # the result, then the parameters
     "krc_close": (None, P),
     "krc_wakeup": (None, P),
     "krc_stop": (None, P),
-    "krc_keep_alive": (c_int, P, ERROR),
     "krc_load_topics": (c_int, P, POINTER(c_char_p), c_size_t, ERROR),
     "krc_source_partition": (c_bool, P, c_size_t, POINTER(Partition)),
     "krc_log_offsets": (c_int, *PARTITION, POINTER(LogOffsets), ERROR),
@@ -172,17 +166,11 @@ FUNCTIONS: dict[str, tuple[Any, ...]] = {  # the result, then the parameters
     "krc_seek": (c_int, *PARTITION, c_int64, ERROR),
     "krc_pause": (c_int, *PARTITION),
     "krc_resume": (c_int, *PARTITION),
-    "krc_poll": (c_int, P, c_int, POINTER(P)),
     "krc_descriptor": (c_int, P, POINTER(c_int)),
     "krc_ended": (c_bool, P),
     "krc_last_error": (ERROR, P),
     "krc_batch_info": (None, P, POINTER(BatchInfo)),
-    "krc_batch_spans": (Bytes, P, P),
-    "krc_release": (None, P),
-    "krc_done": (None, P),
     "krc_retry": (None, P),
-    "krc_drop_records": (None, P),
-    "krc_batch_topic_id": (P, P),
     "krc_ack_checked": (c_int, *PARTITION, c_int64, c_char_p, c_int32, ERROR),
     "krc_set_commit_offset": (c_int, *PARTITION, c_int64, ERROR),
     "krc_ack_batch": (c_int, P, c_int64, ERROR),

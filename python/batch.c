@@ -1,0 +1,190 @@
+/*
+ * The base of krc.Batch: a copy of the records, and where each field is in it.
+ */
+#include "python/extension.h"
+
+PyTypeObject *batch_type;
+static PyObject *timestamp_types;
+
+/* Any thread may free a batch at any time, so its reader releases it later. */
+static void free_batch(struct batch *b)
+{
+    if (b->newest != NULL)
+        *b->newest = NULL;
+    if (b->out != NULL) {
+        PyObject *type, *value, *traceback;
+        PyErr_Fetch(&type, &value, &traceback);
+        PyObject *pointer = PyLong_FromVoidPtr(b->out);
+        if (pointer == NULL || PyList_Append(b->collected, pointer) < 0)
+            PyErr_WriteUnraisable(NULL);
+        Py_XDECREF(pointer);
+        PyErr_Restore(type, value, traceback);
+    }
+    PyObject *owned[] = {b->topic,          b->partition, b->leader_epoch, b->next_offset,
+                         b->timestamp_type, b->builder,   b->view,         b->bytes,
+                         b->rows,           b->collected};
+    for (size_t i = 0; i < sizeof owned / sizeof(PyObject *); i++)
+        Py_XDECREF(owned[i]);
+    free_object(&b->head);
+}
+
+/* Batches of one topic usually follow each other. */
+static PyObject *name_of(const char *topic)
+{
+    static PyObject *last;
+    if (last == NULL || PyUnicode_CompareWithASCIIString(last, topic) != 0) {
+        Py_XDECREF(last);
+        last = PyUnicode_FromString(topic);
+    }
+    return Py_XNewRef(last);
+}
+
+static bool copy_records(struct batch *b, const krc_batch *from)
+{
+    b->rows = PyBytes_FromStringAndSize(NULL, b->info.records * (Py_ssize_t)sizeof *b->first);
+    if (b->rows == NULL)
+        return false;
+    struct krc_record_spans *spans = (void *)PyBytes_AsString(b->rows);
+    struct krc_bytes bytes = lib.batch_spans(from, spans);
+    b->first = spans;
+    b->end = spans + b->info.records;
+    b->bytes = PyBytes_FromStringAndSize((const char *)bytes.data, (Py_ssize_t)bytes.len);
+    return b->bytes != NULL;
+}
+
+struct batch *batch_of(PyTypeObject *type, const krc_batch *from)
+{
+    struct batch *b = (struct batch *)PyType_GenericAlloc(type, 0);
+    if (b == NULL)
+        return NULL;
+    const struct krc_batch_info *info = &b->info;
+    lib.batch_info(from, &b->info);
+    b->topic_id = *lib.batch_topic_id(from);
+    b->timestamp_type = Py_NewRef(PyTuple_GetItem(timestamp_types, info->timestamp_type));
+    b->leader_epoch =
+        info->leader_epoch < 0 ? Py_NewRef(Py_None) : PyLong_FromLong(info->leader_epoch);
+    if (b->leader_epoch == NULL || (b->topic = name_of(info->topic)) == NULL ||
+        (b->partition = PyLong_FromLong(info->partition)) == NULL ||
+        (b->next_offset = PyLong_FromLongLong(info->next_offset)) == NULL || !copy_records(b, from))
+        Py_CLEAR(b);
+    return b;
+}
+
+/* ---- Pickles --------------------------------------------------------------------------------- */
+
+static bool is_inside(struct krc_span span, Py_ssize_t len)
+{
+    return span.start < 0 || (span.start <= span.end && span.end <= len);
+}
+
+static PyObject *restore(PyObject *self, PyObject *arguments)
+{
+    struct batch *b = (struct batch *)self;
+    PyObject *bytes, *rows, *id;
+    if (!PyArg_ParseTuple(arguments, "SSS", &bytes, &rows, &id))
+        return NULL;
+    const struct krc_record_spans *first = (void *)PyBytes_AsString(rows);
+    const struct krc_record_spans *end = first + (size_t)PyBytes_Size(rows) / sizeof *first;
+    Py_ssize_t len = PyBytes_Size(bytes);
+    bool is_valid = b->bytes == NULL && PyBytes_Size(id) == sizeof b->topic_id;
+    for (const struct krc_record_spans *r = first; r < end; r++)
+        is_valid &=
+            is_inside(r->key, len) && is_inside(r->value, len) && is_inside(r->headers, len);
+    if (!is_valid)
+        return PyErr_Format(PyExc_ValueError, "not the state of a batch");
+    memcpy(&b->topic_id, PyBytes_AsString(id), sizeof b->topic_id);
+    b->bytes = Py_NewRef(bytes);
+    b->rows = Py_NewRef(rows);
+    b->first = first;
+    b->end = end;
+    return Py_NewRef(Py_None);
+}
+
+static PyObject *get_topic_id(PyObject *self, void *Py_UNUSED(closure))
+{
+    const struct krc_uuid *id = &((struct batch *)self)->topic_id;
+    return PyBytes_FromStringAndSize((const char *)id, sizeof *id);
+}
+
+static PyObject *get_info(PyObject *self, void *Py_UNUSED(closure))
+{
+    const struct krc_batch_info *info = &((struct batch *)self)->info;
+    return PyBytes_FromStringAndSize((const char *)info, sizeof *info);
+}
+
+/* ---- Lists ----------------------------------------------------------------------------------- */
+
+PyObject *view_of(struct batch *b, struct krc_span span)
+{
+    if (span.start < 0)
+        return Py_NewRef(Py_None);
+    if (b->view == NULL && (b->view = PyMemoryView_FromObject(b->bytes)) == NULL)
+        return NULL;
+    return PySequence_GetSlice(b->view, (Py_ssize_t)span.start, (Py_ssize_t)span.end);
+}
+
+static PyObject *copy_of(const struct batch *b, struct krc_span span)
+{
+    return span.start < 0 ? Py_NewRef(Py_None)
+                          : PyBytes_FromStringAndSize(PyBytes_AsString(b->bytes) + span.start,
+                                                      (Py_ssize_t)(span.end - span.start));
+}
+
+static Py_ssize_t count_of(const struct batch *b)
+{
+    return b->end - b->first;
+}
+
+#define BATCH_LISTS(X)                                                    \
+    X(offsets, NULL, PyLong_FromLongLong(r->offset))                      \
+    X(timestamps_ms, "Since 1970 UTC; -1 in formats without timestamps.", \
+      PyLong_FromLongLong(r->timestamp_ms))                               \
+    X(keys, NULL, view_of(b, r->key))                                     \
+    X(values, NULL, view_of(b, r->value))                                 \
+    X(key_bytes, NULL, copy_of(b, r->key))                                \
+    X(value_bytes, "Copies.  Small ones cost Python less than views.", copy_of(b, r->value))
+
+#define LISTER(name, doc, result)                                                          \
+    static PyObject *list_##name(PyObject *self, PyObject *Py_UNUSED(none))                \
+    {                                                                                      \
+        struct batch *b = (struct batch *)self;                                            \
+        PyObject *list = PyList_New(count_of(b)), *item;                                   \
+        for (const struct krc_record_spans *r = b->first; list != NULL && r < b->end; r++) \
+            if ((item = (result)) == NULL || PyList_SetItem(list, r - b->first, item) < 0) \
+                Py_CLEAR(list);                                                            \
+        return list;                                                                       \
+    }
+BATCH_LISTS(LISTER)
+
+#define LIST_ROW(name, doc, result) {#name, list_##name, METH_NOARGS, doc},
+#define MEMBER(name, field, flags) {name, T_OBJECT, offsetof(struct batch, field), flags, NULL}
+
+int add_batch_type(PyObject *module)
+{
+    static PyMethodDef methods[] = {BATCH_LISTS(LIST_ROW){"_restore", restore, METH_VARARGS, NULL},
+                                    {0}};
+    static PyGetSetDef fields[] = {
+        {"_topic_id", .get = get_topic_id}, {"_info", .get = get_info}, {0}};
+    static PyMemberDef members[] = {MEMBER("topic", topic, 0),
+                                    MEMBER("partition", partition, 0),
+                                    MEMBER("leader_epoch", leader_epoch, 0),
+                                    MEMBER("next_offset", next_offset, 0),
+                                    MEMBER("timestamp_type", timestamp_type, 0),
+                                    MEMBER("_builder", builder, READONLY),
+                                    MEMBER("_bytes", bytes, READONLY),
+                                    MEMBER("_rows", rows, READONLY),
+                                    {0}};
+    PyType_Slot slots[] = {SLOT(tp_dealloc, free_batch),
+                           SLOT(tp_iter, records_of),
+                           SLOT(sq_length, count_of),
+                           SLOT(tp_methods, methods),
+                           SLOT(tp_getset, fields),
+                           SLOT(tp_members, members),
+                           {0}};
+    PyType_Spec spec = {"krc._lists.BatchBase", sizeof(struct batch), 0, Py_TPFLAGS_BASETYPE,
+                        slots};
+    timestamp_types = Py_BuildValue("sss", "NoTimestampType", "CreateTime", "LogAppendTime");
+    if (timestamp_types == NULL || (batch_type = (PyTypeObject *)PyType_FromSpec(&spec)) == NULL)
+        return -1;
+    return PyModule_AddType(module, batch_type);
+}
