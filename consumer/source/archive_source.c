@@ -106,14 +106,28 @@ static int open_files(struct archive_source *s, int64_t position, bool settled, 
     return plan.extents.count > 0 ? krc_batches_open(&s->batches, &plan, error) : KRC_OK;
 }
 
+/* If no batch follows, the gap goes on beyond the end of the reading.  Only that shows the loss in a file
+ * that is truncated. */
+static struct krc_archive_gap judge_read_gap(const struct archive_source *s, int64_t from,
+                                             int64_t to)
+{
+    const struct krc_archived_partition *p = known_files(s);
+    enum krc_gap_setting setting = (enum krc_gap_setting)s->base.config->log_gaps;
+    struct krc_archive_gap gap = {0};
+    if (!s->has_batch)
+        gap = krc_archived_judge_gap(p, (struct krc_offset_range){from, p->end}, setting, s->wish);
+    if (gap.file == NULL || gap.file->state != KRC_ARCHIVED_SHORT)
+        return krc_archived_judge_gap(p, (struct krc_offset_range){from, to}, setting, s->wish);
+    gap.to = krc_least(gap.to, to);
+    return gap;
+}
+
 static int pass_archive_gap(struct krc_source *source, struct krc_item *item, int64_t to,
                             krc_error *error)
 {
     struct archive_source *s = archive_of(source);
     const struct krc_archived_partition *p = known_files(s);
-    struct krc_archive_gap gap =
-        krc_archived_judge_gap(p, (struct krc_offset_range){item->from, to},
-                               (enum krc_gap_setting)source->config->log_gaps, s->wish);
+    const struct krc_archive_gap gap = judge_read_gap(s, item->from, to);
     long long first = item->from, last = gap.to - 1;
     (void)error;
     if (gap.rule->facts == KRC_FACT_PRUNED && item->from == s->sought)

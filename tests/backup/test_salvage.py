@@ -52,3 +52,13 @@ def test_a_truncation_is_noticed_after_the_commits_were_rebuilt(s: Scene) -> Non
     s.cluster.produce(A0, "klm")
     assert "truncated" in s.back_up(status=3).stderr
     s.check_restore()
+
+
+def test_a_range_that_ends_inside_a_truncated_file_is_incomplete(s: Scene) -> None:
+    for _ in range(2):
+        s.cluster.produce(A0, "kl")
+    s.back_up("--compress", "none")
+    (path,) = s.files("a-0/*")
+    os.truncate(path, path.stat().st_size // 2)
+    for until, status in (2, 0), (4, 3):
+        krc("read", "-d", s.archive, "-t", "a:0", "--until", until, status=status)
