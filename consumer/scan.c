@@ -87,7 +87,7 @@ static int check_deletions(const struct krc_scan *scan, krc_error *failure)
             r->state == RANGE_ASSIGNED ? krc_find_assigned(scan->handle, r->topic, r->partition)
                                        : NULL;
         if (a == NULL || a->state == KRC_ASSIGNED_DONE || a->topic == NULL ||
-            a->topic->error_code != KRC_KAFKA_UNKNOWN_TOPIC_OR_PARTITION)
+            !krc_topic_is_gone(a->topic))
             continue;
         int rc = krc_fail(failure, KRC_E_NOT_FOUND, "topic %s was deleted meanwhile", r->topic);
         krc_error_at(failure, r->topic, r->partition, -1, -1);

@@ -17,24 +17,34 @@
 
 struct snapshot_table {
     const char *name, *condition;
+    const char *columns; /* They are the format of journals, so they never change with a table. */
 };
 
 static const struct snapshot_table *tables_of(const struct krc_snapshot_key *key)
 {
-    static const struct snapshot_table of_output[] = {{"settings", "true"}, {0}};
-    static const struct snapshot_table of_partition[] = {{"offsets", IN_GROUP},
-                                                         {"histories", IN_GROUP},
-                                                         {"epochs", IN_GROUP},
-                                                         {"resets", IN_GROUP},
-                                                         {"sinks", IN_PARTITION},
-                                                         {"files", IN_PARTITION},
-                                                         {"late_batches", IN_PARTITION},
-                                                         {"filtered", IN_PARTITION},
-                                                         {"causes", IN_PARTITION},
-                                                         {"losses", IN_PARTITION},
-                                                         {"compacted", IN_PARTITION},
-                                                         {"policies", IN_PARTITION},
-                                                         {0}};
+    static const struct snapshot_table of_output[] = {{"settings", "true", "name, value"}, {0}};
+    static const struct snapshot_table of_partition[] = {
+        {"offsets", IN_GROUP,
+         "group_id, topic, partition, history, offset, leader_epoch, metadata, commit_time_ms, "
+         "settled"},
+        {"histories", IN_GROUP,
+         "group_id, topic, partition, history, topic_id, from_offset, to_offset, delivered, "
+         "aborted, control, absent, lost, skipped"},
+        {"epochs", IN_GROUP, "group_id, topic, partition, leader_epoch, first_offset"},
+        {"resets", IN_GROUP,
+         "id, time_ms, group_id, topic, partition, history, from_offset, to_offset, lost_from, "
+         "lost_to, reason"},
+        {"sinks", IN_PARTITION, "topic, partition, history, file_offset, length, max_timestamp_ms"},
+        {"files", IN_PARTITION,
+         "topic, partition, history, first_offset, last_offset, records, bytes, finished, name, "
+         "columns, min_time_ms, max_time_ms, checksum, marks, schema, fate"},
+        {"late_batches", IN_PARTITION, "topic, partition, newest_ms, doubt, wrong_ms"},
+        {"filtered", IN_PARTITION, "topic, partition, offset, records"},
+        {"causes", IN_PARTITION, "topic, partition, history, cause"},
+        {"losses", IN_PARTITION, "topic, partition, history, from_offset, to_offset, kind"},
+        {"compacted", IN_PARTITION, "topic, partition"},
+        {"policies", IN_PARTITION, "topic, partition, history, compacted"},
+        {0}};
     return key != NULL ? of_partition : of_output;
 }
 
@@ -191,7 +201,8 @@ static int write_table(struct krc_store *store, const struct krc_snapshot_key *k
 {
     struct snapshot_query q = {store, .key = key};
     int step;
-    krc_build(&q.sql, "SELECT * FROM %s WHERE %s ORDER BY 1", table->name, table->condition);
+    krc_build(&q.sql, "SELECT %s FROM %s WHERE %s ORDER BY 1", table->columns, table->name,
+              table->condition);
     krc_build_comma(json);
     krc_build(json, "\"%s\":[", table->name);
     for (step = first_step(&q); step == SQLITE_ROW; step = sqlite3_step(q.statement)) {
@@ -212,9 +223,9 @@ int krc_snapshot_take(struct krc_store *store, const struct krc_snapshot_key *ke
                       struct krc_strbuf *json, krc_error *error)
 {
     static const struct snapshot_table old[] = {
-        {"resets",
-         "id IN (SELECT id FROM resets WHERE " IN_GROUP " ORDER BY id DESC LIMIT -1 OFFSET 100)"},
-        {"files", IN_PARTITION " AND (history, first_offset) > " FILE_AT(
+        {"resets", .condition = "id IN (SELECT id FROM resets WHERE " IN_GROUP
+                                " ORDER BY id DESC LIMIT -1 OFFSET 100)"},
+        {"files", .condition = IN_PARTITION " AND (history, first_offset) > " FILE_AT(
                       "1, 2") " AND (history, first_offset) < " FILE_AT("1 DESC, 2 DESC")}};
     for (size_t i = 0; key != NULL && i < sizeof old / sizeof *old; i++)
         KRC_TRY(delete_rows(store, key, &old[i], error));
@@ -226,21 +237,18 @@ int krc_snapshot_take(struct krc_store *store, const struct krc_snapshot_key *ke
 /* ---- From JSON ------------------------------------------------------------------------------- */
 
 static int insert_row(struct krc_store *store, const struct krc_snapshot_key *key,
-                      const char *table, const struct krc_json *row, krc_error *error)
+                      const struct snapshot_table *table, const struct krc_json *row,
+                      krc_error *error)
 {
-    struct snapshot_query columns = {.store = store}, q = {store, key, .row = row};
-    krc_build(&columns.sql, "SELECT * FROM %s LIMIT 0", table);
-    int step = first_step(&columns);
-    krc_build(&q.sql, "INSERT INTO %s VALUES (", table);
-    for (int i = 0; i < sqlite3_column_count(columns.statement); i++) {
-        const char *name = sqlite3_column_name(columns.statement, i);
-        q.sql.has_failed |= name == NULL;
-        krc_build(&q.sql, "%s:%s", i > 0 ? ", " : "", name != NULL ? name : "");
+    struct snapshot_query q = {store, key, .row = row};
+    krc_build(&q.sql, "INSERT INTO %s (%s) VALUES (", table->name, table->columns);
+    for (const char *name = table->columns; *name != '\0'; name += strspn(name, " ")) {
+        int len = (int)strcspn(name, " ");
+        krc_build(&q.sql, ":%.*s", len, name); /* with its comma */
+        name += len;
     }
     krc_build(&q.sql, ")");
-    int rc = end_query(&q, step == SQLITE_DONE ? first_step(&q) : step, error);
-    end_query(&columns, SQLITE_DONE, NULL);
-    return rc;
+    return end_query(&q, first_step(&q), error);
 }
 
 static int replace_rows(struct krc_store *store, const struct krc_snapshot_key *key,
@@ -250,7 +258,7 @@ static int replace_rows(struct krc_store *store, const struct krc_snapshot_key *
         const struct krc_json *row = krc_json_items(krc_json_member(object, table->name));
         KRC_TRY(delete_rows(store, key, table, error));
         for (; row != NULL; row = row->next)
-            KRC_TRY(insert_row(store, key, table->name, row, error));
+            KRC_TRY(insert_row(store, key, table, row, error));
     }
     bool is_earlier = key != NULL && krc_json_member(object, "offsets") != NULL &&
                       krc_json_member(object, "losses") == NULL;

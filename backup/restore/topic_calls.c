@@ -98,7 +98,7 @@ static enum krc_answer_action take_listed_settings(struct krc_request *request,
         return action;
     const struct krc_topic *topic =
         krc_topic_find(call->metadata, krc_bytes_of(call->asked->topic));
-    if (topic != NULL && !topic->is_omitted && !krc_topic_is_missing(topic)) {
+    if (topic != NULL && !krc_topic_is_gone(topic)) {
         krc_metadata_refresh(call->metadata);
         return action;
     }

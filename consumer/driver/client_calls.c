@@ -130,8 +130,7 @@ static bool is_disowned(const struct krc_partition_query *query, const struct kr
 {
     const int16_t unknown = KRC_KAFKA_UNKNOWN_TOPIC_OR_PARTITION;
     return query->last_error == unknown &&
-           (p->error_code == unknown || query->topic->error_code == unknown ||
-            query->topic->is_omitted);
+           (p->error_code == unknown || krc_topic_is_gone(query->topic));
 }
 
 /* Whether to stop waiting: several metadata responses since `before` have shown no leader for the
