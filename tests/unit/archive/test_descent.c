@@ -111,7 +111,8 @@ static int descend(void)
     manifest.file_count = 0;
     int rc = krc_commit_read_newest(list, &error);
     if (rc >= 0)
-        rc = krc_manifest_descend(&manifest, &(struct krc_newest_commits){list, 1}, &error);
+        rc =
+            krc_manifest_descend(&manifest, &(struct krc_newest_commits){list, .count = 1}, &error);
     krc_commit_free(list);
     free(list);
     return rc;
@@ -366,12 +367,27 @@ START_TEST(an_outline_has_all_commits_without_summaries)
 }
 END_TEST
 
+START_TEST(a_scope_may_defer_the_damage_of_a_commit)
+{
+    commit_files(2);
+    scope.defers_damage = true;
+    SUCCEEDS(descend());
+    ck_assert_ptr_null(histories->unreadable);
+    put_text(krc_commit_name("t", 0, 1).text, "");
+    SUCCEEDS(descend());
+    ck_assert_int_eq(krc_history_check_readable(histories, &error), KRC_E_CORRUPT);
+    scope.defers_damage = false;
+    ck_assert_int_eq(descend(), KRC_E_CORRUPT);
+}
+END_TEST
+
 int main(void)
 {
     const TTest *const tests[] = {only_the_offsets_of_the_scope_are_looked_up,
                                   a_range_by_time_has_all_after_its_first_record,
                                   a_range_by_time_goes_on_only_after_a_truncation,
                                   a_few_files_may_be_enough,
+                                  a_scope_may_defer_the_damage_of_a_commit,
                                   an_outline_has_the_last_files_or_all_of_a_short_journal,
                                   a_stand_in_has_the_times_of_its_files,
                                   the_files_of_a_commit_that_is_gone_keep_a_stand_in,

@@ -63,6 +63,22 @@ START_TEST(a_history_is_found_by_its_number_or_as_the_newest)
 }
 END_TEST
 
+START_TEST(a_log_goes_on_through_its_truncations)
+{
+    add_partition(0);
+    add_history("t", 0, KRC_HISTORY_TRUNCATED, 1)->account.from = 5;
+    add_history("t", 0, KRC_HISTORY_TRUNCATED, 1)->account.from = 7;
+    add_history("t", 0, KRC_HISTORY_RECREATED, 2);
+    for (int i = 0; i < 4; i++) {
+        ck_assert_ptr_eq(krc_first_of_log(&histories[i]), &histories[i < 3 ? 0 : 3]);
+        ck_assert_ptr_eq(krc_last_of_log(&histories[i]), &histories[i < 3 ? 2 : 3]);
+    }
+    ck_assert_int_eq(krc_history_kept_until(&histories[0], &histories[2]), 5);
+    ck_assert_int_eq(krc_history_kept_until(&histories[1], &histories[2]), 7);
+    ck_assert_int_eq(krc_history_kept_until(&histories[2], &histories[2]), KRC_NO_END);
+}
+END_TEST
+
 START_TEST(a_segment_reaches_to_the_next_file)
 {
     const struct krc_manifest_history *h = add_partition(0);
@@ -485,6 +501,7 @@ END_TEST
 int main(void)
 {
     const TTest *const tests[] = {a_history_is_found_by_its_number_or_as_the_newest,
+                                  a_log_goes_on_through_its_truncations,
                                   a_segment_reaches_to_the_next_file,
                                   a_stand_in_has_expired_only_with_all_its_files,
                                   a_file_says_what_it_lacks,

@@ -74,6 +74,15 @@ START_TEST(older_points_are_thinned_out)
 }
 END_TEST
 
+START_TEST(the_last_point_of_a_topic_is_not_thinned_out)
+{
+    for (int64_t i = 1; i <= KRC_RECENT_POINTS + 6; i++)
+        add_log(&one, i, (struct krc_point_log){i <= 3 ? "deleted" : "t", .until = i}, NULL);
+    for (int64_t i = 2; i <= 6; i++)
+        ck_assert_int_eq(has_name(NAME(i)), i == 3);
+}
+END_TEST
+
 START_TEST(a_year_of_points_is_searched_and_expired)
 {
     for (int64_t day = 1; day <= 365; day++)
@@ -330,6 +339,7 @@ END_TEST
 int main(void)
 {
     const TTest *const tests[] = {older_points_are_thinned_out,
+                                  the_last_point_of_a_topic_is_not_thinned_out,
                                   a_year_of_points_is_searched_and_expired,
                                   two_writers_share_no_id_and_never_go_back,
                                   a_clock_that_has_run_ahead_hides_no_point,

@@ -34,7 +34,10 @@ static int find_retention(int64_t keep_ms)
 {
     krc_retention_free(&retention);
     retention = (struct krc_retention){0};
-    return krc_retention_find(&retention, storage, keep_ms, &error);
+    int rc = krc_retention_find(&retention, storage, keep_ms, &error);
+    if (rc == 1)
+        KRC_TRY(krc_retention_spare(&retention, storage, &(struct krc_point_evidence){0}, &error));
+    return rc;
 }
 
 /* For each point: "x" expires, "[" is the oldest that is kept, "]" the newest, and "I" both. */
@@ -147,6 +150,55 @@ START_TEST(a_point_counts_only_if_all_of_it_can_be_read)
 }
 END_TEST
 
+/* A letter for each of the topics a and b: "g" is good, "t" lacks tombstones, "u" is unproven, "-" is
+ * not there.  "dd" is damaged. */
+static void add_points_of_two(const char *kinds)
+{
+    add_points("");
+    for (int64_t ms = WEEK; *kinds != '\0'; ms += MINUTE, kinds += strspn(kinds + 2, " ") + 2) {
+        struct krc_saved_point point = {ms + (*kinds == 'd'), .time_ms = ms};
+        char *text;
+        for (int i = 0; i < 4; i++) {
+            const struct krc_point_log log = {i < 2 ? "a" : "b", i % 2,
+                                              .may_lack_tombstones = kinds[i / 2] == 't'};
+            if (kinds[i / 2] != '-' && i < 3)
+                SUCCEEDS(krc_point_add_log(&point, log, &error));
+            if (kinds[i / 2] == 'u')
+                krc_point_doubt_topic(&point, log.topic, KRC_LASTING, "?");
+        }
+        SUCCEEDS(krc_point_print(&point, &text, &error));
+        put_text(krc_point_name(point_ids[point_count++] = ms).text, text);
+        free(text);
+        krc_saved_point_free(&point);
+    }
+}
+
+START_TEST(the_last_good_points_are_spared)
+{
+    add_points_of_two("gg gg tg gt gt dd tt tt");
+    KEEPS(1, "x..x.x[]");
+    ck_assert_uint_eq(retention.spared_count, 3);
+    PASSES_ON_FAILURES(find_retention(1));
+    add_points_of_two("gg g- gt gt");
+    KEEPS(1, "..[]");
+    add_points_of_two("gg gg gg gt");
+    calls.reads = 0;
+    KEEPS(1, "xx[]");
+    ck_assert(retention.spared_count == 0 && calls.reads == 7);
+    add_points_of_two("tg tg tg");
+    KEEPS(1, "x[]");
+}
+END_TEST
+
+START_TEST(a_topic_in_doubt_does_not_hold_the_window)
+{
+    add_points_of_two("gg gg gu gu gu");
+    KEEPS(1, "x.x[]");
+    add_points_of_two("gg gg gu gu gg");
+    KEEPS(1, "x[xx]");
+}
+END_TEST
+
 /* ---- Which offsets --------------------------------------------------------------------------- */
 
 #define NEEDS_NOTHING INT64_MAX
@@ -223,26 +275,22 @@ START_TEST(a_topic_is_needed_until_a_point_shows_its_successor)
 }
 END_TEST
 
-START_TEST(the_first_partition_speaks_for_those_that_the_new_topic_lacks)
+static bool is_spared(int64_t from, int64_t to)
 {
-    add_history("s", 0, KRC_HISTORY_FIRST, 3);
-    add_history("s", 0, KRC_HISTORY_RECREATED, 4);
+    return krc_retention_spares(&retention, histories, (struct krc_offset_range){from, to});
+}
+
+START_TEST(a_spared_point_keeps_its_own_files_and_the_next)
+{
     add_partition(0);
-    add_history("t", 0, KRC_HISTORY_RECREATED, 2);
     add_partition(1);
-    add_history("t", 2, KRC_HISTORY_FIRST, 3);
-    add_history("u", 1, KRC_HISTORY_FIRST, 1);
-    oldest_has_log(2, 2, 20);
-    const struct krc_point_log of_s = {"s", 0, id_of(4), .history = 2};
-    SUCCEEDS(krc_point_add_log(&retention.oldest, of_s, &error));
-    ck_assert(floor_of(4) == NEEDS_NOTHING && floor_of(5) == 0 && floor_of(6) == 0);
-    ck_assert_int_eq(krc_point_floor(&retention.oldest, &histories[5]), NEEDS_NOTHING);
-    add_log(&retention.oldest, 1, 1, 1, 0);
-    ck_assert_int_eq(floor_of(4), 0);
-    oldest_has_log(2, 0, 20);
-    ck_assert_int_eq(floor_of(4), 0);
-    oldest_has_log(1, 3, 20);
-    ck_assert_int_eq(floor_of(4), 0);
+    retention.spared = calloc(retention.spared_count = 1, sizeof *retention.spared);
+    add_log(retention.spared, 0, 1, 1, 20);
+    ck_assert(!is_spared(0, 20) && is_spared(0, 21) && is_spared(1000, 1001) &&
+              !is_spared(1001, 1002));
+    histories->policy = KRC_POLICY_COMPACT;
+    ck_assert(!is_spared(0, 20) && is_spared(1001, 1002));
+    ck_assert(!krc_retention_spares(&retention, &histories[1], (struct krc_offset_range){0, 1000}));
 }
 END_TEST
 
@@ -530,7 +578,9 @@ int main(void)
                                   the_lower_start_of_the_two_points_counts,
                                   a_truncated_log_goes_on_in_its_next_history,
                                   a_topic_is_needed_until_a_point_shows_its_successor,
-                                  the_first_partition_speaks_for_those_that_the_new_topic_lacks,
+                                  a_spared_point_keeps_its_own_files_and_the_next,
+                                  the_last_good_points_are_spared,
+                                  a_topic_in_doubt_does_not_hold_the_window,
                                   only_files_that_are_chosen_and_recorded_are_deleted,
                                   a_long_sweep_reports_and_can_be_interrupted,
                                   a_commit_goes_with_its_files_or_those_of_the_next,

@@ -476,6 +476,35 @@ START_TEST(by_points_only_the_offsets_count)
 }
 END_TEST
 
+START_TEST(files_expire_between_a_spared_point_and_the_period)
+{
+    for (int i = 0; i < 5; i++)
+        add_file(NEW);
+    keep_from(40);
+    retention.spared = calloc(retention.spared_count = 1, sizeof *retention.spared);
+    add_log(retention.spared, 0, 1, 1, 10);
+    retention.spared->logs->until = 20;
+    PLANS("x..x.");
+}
+END_TEST
+
+START_TEST(a_range_goes_on_across_files_that_have_expired_before)
+{
+    struct krc_pruning result = {0};
+    add_file(OLD)->row.last_offset = 29;
+    add_file(OLD)->row.last_offset = 10;
+    histories->account.to = 30;
+    update_span(&files[0]);
+    update_span(&files[1]);
+    take_away(expire(&files[1]), KRC_ARCHIVED_MISSING);
+    SUCCEEDS(krc_prune_plan(&request, &manifest, &result, &error));
+    ck_assert_int_eq(krc_expired_skip(&histories->expired, 0), 30);
+    krc_findings_clear(&result.findings);
+    krc_arena_free(&result.texts);
+    free(result.rows);
+}
+END_TEST
+
 /* ---- Topics ---------------------------------------------------------------------------------- */
 
 START_TEST(groups_are_named_that_have_not_read_what_expires)
@@ -590,6 +619,8 @@ int main(void)
                                   a_row_counts_the_files_of_a_history,
                                   a_backup_keeps_what_its_newest_point_needs,
                                   by_points_only_the_offsets_count,
+                                  files_expire_between_a_spared_point_and_the_period,
+                                  a_range_goes_on_across_files_that_have_expired_before,
                                   groups_are_named_that_have_not_read_what_expires,
                                   any_sign_of_compaction_spares_a_topic,
                                   each_history_has_the_policy_of_its_own_topic,
