@@ -266,7 +266,7 @@ int krc_catalog_look(struct krc_point_catalog *s, struct krc_storage *storage, k
 
 /* Offsets tell a writer that was slow from one whose clock is.  A log that its writer could not save
  * ends where the point before did, so it is behind only if another writer has gone on with it. */
-static bool is_log_overtaken(const struct krc_point_log *log, int64_t time_ms,
+static bool is_log_overtaken(const struct krc_point_log *log, int64_t begun_ms,
                              const struct krc_saved_point *newest)
 {
     const struct krc_point_log *other = krc_point_find_log(newest, log->topic, log->partition);
@@ -274,14 +274,14 @@ static bool is_log_overtaken(const struct krc_point_log *log, int64_t time_ms,
         return false;
     if (log->is_unseen)
         return !krc_uuid_differs(&other->topic_id, &log->topic_id) && krc_log_is_behind(log, other);
-    return newest->id >= time_ms && (other->history != log->history ? other->history > log->history
-                                                                    : other->until > log->until);
+    return newest->id >= begun_ms && (other->history != log->history ? other->history > log->history
+                                                                     : other->until > log->until);
 }
 
 static bool is_overtaken(const struct krc_saved_point *p, const struct krc_saved_point *newest)
 {
     for (size_t i = 0; i < p->log_count; i++)
-        if (is_log_overtaken(&p->logs[i], p->time_ms, newest))
+        if (is_log_overtaken(&p->logs[i], p->time_ms - p->taking_ms, newest))
             return true;
     return false;
 }

@@ -10,6 +10,7 @@ enum krc_damage_cause {
     KRC_DAMAGED_FILE, /* or a missing one; a repair may mend that */
     KRC_LOST_FILE,    /* a repair is about to record them as lost */
     KRC_LOST_OFFSETS, /* the manifest has recorded them as lost */
+    KRC_UNPUBLISHED,  /* a backup is just writing their file, or was killed then */
 };
 
 struct krc_damaged_range {
@@ -17,7 +18,8 @@ struct krc_damaged_range {
     int32_t partition, history;
     struct krc_offset_range offsets;
     enum krc_damage_cause cause;
-    const char *detail; /* the file's path, or a sentence about the loss; "": none */
+    const char *
+        detail; /* the file's path (if unpublished, its name), or a sentence about the loss; "": none */
 };
 
 /* All zero: empty. */

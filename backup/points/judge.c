@@ -122,12 +122,12 @@ static void judge_damage(struct trial *t, const struct krc_damaged_range *d)
     if (log == NULL || !is_judged(t, d->topic, d->partition) ||
         !find_needs(t, log, d->history, &needs))
         return;
-    if (d->cause == KRC_DAMAGED_FILE
-            ? d->offsets.from < needs.to
-            : krc_ranges_overlap(d->offsets, needs) &&
-                  (d->cause == KRC_LOST_FILE || !krc_has_repartition_name(d->topic)))
-        pass_flaw(t, (struct krc_flaw){d->cause == KRC_DAMAGED_FILE ? KRC_FLAW_FILE : KRC_FLAW_LOSS,
-                                       .topic = log->topic, log, d->offsets, d});
+    bool is_file = d->cause == KRC_DAMAGED_FILE || d->cause == KRC_UNPUBLISHED;
+    if (is_file ? d->offsets.from < needs.to
+                : krc_ranges_overlap(d->offsets, needs) &&
+                      (d->cause == KRC_LOST_FILE || !krc_has_repartition_name(d->topic)))
+        pass_flaw(t, (struct krc_flaw){is_file ? KRC_FLAW_FILE : KRC_FLAW_LOSS, .topic = log->topic,
+                                       log, d->offsets, d});
 }
 
 /* ---- Points ---------------------------------------------------------------------------------- */

@@ -74,6 +74,7 @@ struct krc_deleted_topic {
 /* All zero: empty. */
 struct krc_saved_point {
     int64_t id, time_ms;
+    int64_t taking_ms;     /* only until it is saved: it was begun so long before its time */
     char reason[400];      /* why it is not proven to be consistent; "": it is */
     bool is_doubted_whole; /* else the topics without a doubt are consistent with each other */
     struct krc_topic_doubt *doubts;

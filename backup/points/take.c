@@ -309,7 +309,9 @@ int krc_take_point(krc *handle, struct krc_saved_point *point, struct krc_point_
                    krc_error *error)
 {
     for (;;) {
+        int64_t begun_ms = krc_now_ms();
         int rc = take_with(handle, point, means, error);
+        point->taking_ms = point->time_ms > begun_ms ? point->time_ms - begun_ms : 0;
         if (rc == KRC_E_REFUSED && means->may_read_groups &&
             strcmp(error->topic, KRC_GROUP_LOG) == 0)
             means->may_read_groups = false;

@@ -86,6 +86,11 @@ static int keep_going(struct proving *v, struct krc_spot spot, int rc)
 static int take_event(struct proving *v, enum krc_found kind, const struct krc_event *event)
 {
     const struct krc_offset_range offsets = {event->from, event->to};
+    const struct krc_manifest_file *unpublished = v->partition->unpublished;
+    if (kind == KRC_FOUND_FILE_MISSING && event->from == event->to && unpublished != NULL &&
+        v->leaves_losses_to_points)
+        return note_damage(v, (struct krc_offset_range){event->from, INT64_MAX}, KRC_UNPUBLISHED,
+                           unpublished->row.name, &v->failure);
     if (kind == KRC_FOUND_FILE_MISSING || kind == KRC_FOUND_FILE_DAMAGED) {
         int has_expired = passes_expired_file(v, &(int64_t){event->from}, &v->failure);
         if (has_expired != 0)

@@ -55,6 +55,23 @@ static int catch_up_with(struct point_proving *p, const struct krc_saved_point *
     return KRC_OK;
 }
 
+/* Such a backup has published a point's files before the point.  No point needs a range at the end. */
+static int look_for_unpublished(const struct point_proving *p)
+{
+    struct krc_storage *storage = p->m->storage;
+    for (size_t i = 0; p->count == 0 && i < p->evidence.damage->count; i++) {
+        struct krc_damaged_range *d = &p->evidence.damage->ranges[i];
+        int64_t bytes;
+        int rc = d->cause == KRC_UNPUBLISHED
+                     ? storage->ops->stat(storage, d->detail, &bytes, p->error)
+                     : 0;
+        KRC_TRY(rc);
+        if (rc == 1)
+            d->offsets.from = INT64_MAX;
+    }
+    return KRC_OK;
+}
+
 /* A loss that a point names in a doubt has been reported before. */
 static int note_verified_flaw(void *arg, const struct krc_flaw *f)
 {
@@ -88,6 +105,7 @@ static int check_loaded_point(struct point_proving *p, const struct krc_saved_po
 {
     struct krc_flaw flaw;
     KRC_TRY(catch_up_with(p, point));
+    KRC_TRY(look_for_unpublished(p));
     KRC_TRY(krc_judge_point(point, &p->evidence, note_verified_flaw, p));
     if (!krc_point_is_good(point, &p->evidence, &flaw))
         return count_failing_point(p, point->id, krc_describe_flaw(&flaw));
@@ -117,6 +135,12 @@ static int check_one_point(void *arg, int64_t id, krc_error *error)
 static int report_recorded_loss(const struct point_proving *p, const struct krc_damaged_range *d,
                                 bool is_needed)
 {
+    if (d->cause == KRC_UNPUBLISHED)
+        return POINTS_FINDING(p, is_needed ? KRC_FOUND_FILE_MISSING : KRC_FOUND_NOTE,
+                              KRC_IN_PARTITION(d->topic, d->partition), "%s/%s %s",
+                              p->m->storage->location, d->detail,
+                              is_needed ? "is missing; run the backup again, or else krc repair"
+                                        : "was not published yet, so it is not checked");
     if (d->cause != KRC_LOST_OFFSETS)
         return KRC_OK;
     if (krc_has_repartition_name(d->topic))

@@ -83,7 +83,7 @@ static void produce(void)
         return;
     for (int i = 0; i < count; i++) {
         struct record *r = &records[++last_record];
-        *r = (struct record){any(KEYS), false, batch.base_timestamp + last_record, life.now_ms};
+        *r = (struct record){any(KEYS), false, batch.base_timestamp + last_record, 0};
         r->is_tombstone = is_compacted && one_in(3);
         snprintf(values[i], sizeof values[i], "v%d", last_record);
         list[i] = (struct build_record){i, last_record, .key = build_text(keys[r->key])};
@@ -157,7 +157,7 @@ static bool is_obsolete(const struct entry *e, int stable)
                 return true;
             has_others = true;
         }
-    return r->is_tombstone && !has_others && life.now_ms - r->produced_ms >= TOMBSTONES_KEPT_MS;
+    return r->is_tombstone && !has_others && life.now_ms - r->stable_ms >= TOMBSTONES_KEPT_MS;
 }
 
 /* False: the record shares its batch, or is in the last one, which the cleaner keeps. */
@@ -260,8 +260,18 @@ static void delete_topic(int topic)
 
 /* ---- Changes ---- */
 
+static void note_stable_records(struct place p)
+{
+    int64_t stable = world_stable(p.replica);
+    for (const struct entry *e = p.log->entries; e < p.log->entries + p.log->count; e++)
+        if (e->offset < stable && records[e->record].stable_ms == 0)
+            records[e->record].stable_ms = life.now_ms;
+}
+
 static void end_change(void)
 {
+    for (int i = 0; i < model.topics[COMPACTED_TOPIC].partitions; i++)
+        note_stable_records(place_of(COMPACTED_TOPIC, i));
     model_remember();
     losses_note_change();
     thread_wake(&world);
@@ -375,6 +385,8 @@ int cluster_number(void)
 void cluster_adopt_restored(void)
 {
     read_brokers(&model);
+    for (int i = 0; i < RECORDS_MAX; i++)
+        records[i].stable_ms = 0;
     if (model.topics[COMPACTED_TOPIC].is_compacted)
         brokers_topic(COMPACTED_TOPIC)->cleanup = "compact";
     end_change();

@@ -122,10 +122,39 @@ static bool has_log(const struct log *got, const struct log *log, bool is_compac
     return found == got->count;
 }
 
-static bool has_records(const struct topic *got, const struct topic *t)
+static const struct past *next_in(const struct period *period, const struct past *p)
 {
+    while (p != NULL && p->from_ms > period->to_ms)
+        p = p->earlier;
+    return p != NULL && p->to_ms >= period->from_ms ? p : NULL;
+}
+
+/* A restored topic, and that of the model at one moment of the period. */
+struct pair {
+    const struct topic *got, *then;
+    int topic;
+    const struct period *period;
+};
+
+static bool had_log_at_any_moment(const struct pair *pair, int partition)
+{
+    for (const struct past *p = next_in(pair->period, latest); p != NULL;
+         p = next_in(pair->period, p->earlier)) {
+        const struct topic *t = &p->state.topics[pair->topic];
+        if (partition < t->partitions &&
+            has_log(&pair->got->logs[partition], &t->logs[partition], t->is_compacted))
+            return true;
+    }
+    return false;
+}
+
+static bool has_records(const struct pair *pair)
+{
+    const struct topic *got = pair->got, *t = pair->then;
     for (int i = 0; i < t->partitions; i++)
-        if (!has_log(&got->logs[i], &t->logs[i], t->is_compacted))
+        if (pair->period->is_extended[pair->topic][i]
+                ? !had_log_at_any_moment(pair, i)
+                : !has_log(&got->logs[i], &t->logs[i], t->is_compacted))
             return false;
     return got->partitions == t->partitions;
 }
@@ -138,8 +167,9 @@ static bool has_group_read(const struct log *log, int record)
     return false;
 }
 
-static bool has_group(const struct topic *got, const struct topic *t)
+static bool has_group(const struct pair *pair)
 {
+    const struct topic *got = pair->got, *t = pair->then;
     for (int i = 0; i < t->partitions && i < got->partitions; i++) {
         const struct log *log = &got->logs[i];
         if ((log->group_offset < 0) != (t->logs[i].group_offset < 0))
@@ -151,8 +181,9 @@ static bool has_group(const struct topic *got, const struct topic *t)
     return true;
 }
 
-static bool has_settings(const struct topic *got, const struct topic *t)
+static bool has_settings(const struct pair *pair)
 {
+    const struct topic *got = pair->got, *t = pair->then;
     return got->partitions == 0 ||
            (got->setting == t->setting && got->is_compacted == t->is_compacted);
 }
@@ -172,31 +203,32 @@ static void trace_state(const char *whose, const struct state *state)
         }
 }
 
-typedef bool agrees_fn(const struct topic *got, const struct topic *t);
-
-static bool agrees_at_some_time(agrees_fn *agrees, const struct state *restored, int64_t from_ms,
-                                int64_t to_ms)
+static bool agrees_at_some_moment(bool (*agrees)(const struct pair *pair),
+                                  const struct state *restored, const struct period *period)
 {
-    for (const struct past *p = latest; p != NULL && p->to_ms >= from_ms; p = p->earlier) {
-        bool all_agree = p->from_ms <= to_ms;
+    for (const struct past *p = next_in(period, latest); p != NULL;
+         p = next_in(period, p->earlier)) {
+        bool all_agree = true;
         for (int i = 0; all_agree && i < TOPICS; i++)
-            all_agree = agrees(&restored->topics[i], &p->state.topics[i]);
+            all_agree =
+                agrees(&(struct pair){&restored->topics[i], &p->state.topics[i], i, period});
         if (all_agree)
             return true;
     }
+    for (const struct past *p = next_in(period, latest); p != NULL;
+         p = next_in(period, p->earlier)) {
+        trace_state("model", &p->state);
+    }
     trace_state("restored", restored);
-    for (const struct past *p = latest; p != NULL && p->to_ms >= from_ms; p = p->earlier)
-        if (p->from_ms <= to_ms)
-            trace_state("model", &p->state);
     return false;
 }
 
 /* A point may take these three from different moments, but each of them from one. */
-const char *compare_with_past(const struct state *restored, int64_t from_ms, int64_t to_ms)
+const char *compare_with_past(const struct state *restored, struct period period)
 {
-    if (!agrees_at_some_time(has_records, restored, from_ms, to_ms))
+    if (!agrees_at_some_moment(has_records, restored, &period))
         return "records";
-    if (!agrees_at_some_time(has_group, restored, from_ms, to_ms))
+    if (!agrees_at_some_moment(has_group, restored, &period))
         return "groups";
-    return agrees_at_some_time(has_settings, restored, from_ms, to_ms) ? NULL : "settings";
+    return agrees_at_some_moment(has_settings, restored, &period) ? NULL : "settings";
 }

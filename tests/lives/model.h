@@ -17,7 +17,8 @@ extern const char *const topic_names[TOPICS];
 extern struct record {
     int key;
     bool is_tombstone;
-    int64_t timestamp_ms, produced_ms;
+    int64_t timestamp_ms;
+    int64_t stable_ms; /* since when the cleaner can see it; 0: not yet */
 } records[RECORDS_MAX];
 
 /* A record in a log.  It stays in the model when the brokers lose it. */
@@ -50,8 +51,14 @@ void model_remember(void);
 /* What the scripted brokers have after a restore. */
 void read_brokers(struct state *restored);
 
-/* What is wrong with it, if the model was not like that at any of those times; else NULL. */
-const char *compare_with_past(const struct state *restored, int64_t from_ms, int64_t to_ms);
+/* When a point may have seen the cluster. */
+struct period {
+    int64_t from_ms, to_ms;
+    bool is_extended[TOPICS][PARTITIONS]; /* this log is of another moment than the rest */
+};
+
+/* What is wrong with it, if the model was never like that in the period; else NULL. */
+const char *compare_with_past(const struct state *restored, struct period period);
 
 int count_records(const struct state *state); /* from the log start offsets on */
 

@@ -7,6 +7,9 @@
 
 #define POINT_FILES ARCHIVE "/_krc/points/"
 
+/* A point shows the cluster at most so long before or after its time, even if its process is stalled. */
+enum { TAKING_MS = 4000 };
+
 static struct point points[2000];
 static int count;
 
@@ -25,18 +28,20 @@ static int64_t number(const char *json, const char *name)
     return strtoll(member(json, name), NULL, 10);
 }
 
-/* Each log has a line. */
-static void read_logs(struct point *point, const char *json)
+/* The last point of a deleted topic is a copy of the point before, extended by the rest of that topic's
+ * saved records.  Such a log has no epoch. */
+static void read_log(struct point *point, const char *line)
 {
-    for (const char *line = member(json, "logs"); (line = strchr(line, '\n') + 1)[0] == '{';) {
-        struct point_log *log =
-            &point->logs[member(line, "topic")[1] - 'a'][number(line, "partition")];
-        *log =
-            (struct point_log){.history = number(line, "history"), .until = number(line, "until")};
-        const char *tail = member(line, "tailFrom");
-        log->archived_until =
-            *tail != '\0' && tail < strchr(line, '\n') ? strtoll(tail, NULL, 10) : log->until;
-        snprintf(log->topic_id, sizeof log->topic_id, "%.22s", member(line, "topicId") + 1);
+    int topic = member(line, "topic")[1] - 'a', partition = (int)number(line, "partition");
+    struct point_log *log = &point->logs[topic][partition];
+    const char *tail = member(line, "tailFrom");
+    *log = (struct point_log){.history = number(line, "history"), .until = number(line, "until")};
+    log->archived_until =
+        *tail != '\0' && tail < strchr(line, '\n') ? strtoll(tail, NULL, 10) : log->until;
+    snprintf(log->topic_id, sizeof log->topic_id, "%.22s", member(line, "topicId") + 1);
+    if (number(line, "leaderEpoch") < 0 && point > points) {
+        point->period.is_extended[topic][partition] = true;
+        point->period.from_ms = point[-1].period.from_ms;
     }
 }
 
@@ -65,7 +70,10 @@ static void read_point(const char *path)
     if (point == NULL) {
         point = &points[count++];
         *point = (struct point){id_of(path), .time_ms = number(json, "time")};
-        read_logs(point, json);
+        point->period =
+            (struct period){point->time_ms - TAKING_MS, .to_ms = point->time_ms + TAKING_MS};
+        for (const char *line = member(json, "logs"); (line = strchr(line, '\n') + 1)[0] == '{';)
+            read_log(point, line);
         trace("    (there is a point %lld)", (long long)point->id);
     }
     point->is_present = true;

@@ -8,6 +8,7 @@
 
 struct point {
     int64_t id, time_ms;
+    struct period period;
     bool is_good; /* by what its file says */
     bool is_present;
     struct point_log {

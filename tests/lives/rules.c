@@ -2,9 +2,6 @@
 
 #include "tests/lives/cluster.h"
 
-/* A point shows the cluster at most so long before or after its time, even if its process is stalled. */
-enum { TAKING_MS = 4000 };
-
 struct state restored;
 
 void require_success(const struct command *command)
@@ -25,8 +22,7 @@ int drill(struct command *restore)
     if (restore->status != DONE)
         return restore->status;
     const struct point *point = restore->point > 0 ? point_by_id(restore->point) : newest_point();
-    const char *wrong =
-        compare_with_past(&restored, point->time_ms - TAKING_MS, point->time_ms + TAKING_MS);
+    const char *wrong = compare_with_past(&restored, point->period);
     if (wrong != NULL)
         violated("a restore succeeds with wrong %s: point %lld", wrong, (long long)point->id);
     life.outcome->tallies[RESTORES]++;
@@ -93,7 +89,8 @@ void judge_backup(const struct command *backup, enum likelihood loss, enum damag
     command_run(&status);
     require_success(&status);
     require_restorable(status.point, backup);
-    const char *stale = compare_with_past(&restored, backup->begun_ms, life.now_ms);
+    const char *stale =
+        compare_with_past(&restored, (struct period){backup->begun_ms, .to_ms = life.now_ms});
     if (stale != NULL)
         violated("a backup succeeds with stale %s: point %lld", stale, (long long)status.point);
 }

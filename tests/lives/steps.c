@@ -53,7 +53,8 @@ static void kill_backup_with(unsigned flags)
     begin_run(&backup);
     command_run_in_part(&backup);
     end_run(command_kill(&backup) != KILLED);
-    judge_status();
+    if (judge_status() != DONE && newest_good_point() != NULL)
+        require_restorable(newest_good_point()->id, &(struct command){.verb = POINTS});
 }
 
 static void kill_backup(void)
@@ -296,7 +297,7 @@ static void back_up_during_restore(void)
     if (command_run(&again) == DONE) {
         read_brokers(&restored);
         if (had_records(saved_ms, saved_ms) &&
-            compare_with_past(&restored, saved_ms, saved_ms) != NULL)
+            compare_with_past(&restored, (struct period){saved_ms, .to_ms = saved_ms}) != NULL)
             violated("an interrupted restore succeeds in part: point %lld", (long long)point->id);
     }
     restore_cluster(point);
