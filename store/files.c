@@ -11,17 +11,18 @@
 #include "store/losses.h"
 #include "store/private.h"
 
-#define COLUMNS                                                           \
-    "  topic TEXT NOT NULL,\n"                                            \
-    "  partition INT NOT NULL,\n"                                         \
-    "  history INT NOT NULL,\n"                                           \
-    "  first_offset INT NOT NULL,\n"                                      \
-    "  last_offset INT,\n"                                                \
-    "  records INT,\n"                                                    \
-    "  bytes INT NOT NULL,            -- committed\n"                     \
-    "  finished INT NOT NULL,         -- 1: it may be moved or deleted\n" \
-    "  name TEXT NOT NULL,\n"                                             \
-    "  columns TEXT,                  -- of the newest file of each commit\n"
+#define COLUMNS                                                                                 \
+    "  topic TEXT NOT NULL,\n"                                                                  \
+    "  partition INT NOT NULL,\n"                                                               \
+    "  history INT NOT NULL,\n"                                                                 \
+    "  first_offset INT NOT NULL,\n"                                                            \
+    "  last_offset INT,\n"                                                                      \
+    "  records INT,\n"                                                                          \
+    "  bytes INT NOT NULL,            -- committed\n"                                           \
+    "  finished INT NOT NULL,         -- 1: it may be moved or deleted\n"                       \
+    "  name TEXT NOT NULL,\n"                                                                   \
+    "  columns TEXT, min_time_ms INT, max_time_ms INT, checksum TEXT, marks TEXT, schema TEXT," \
+    " fate INT,                  -- of the newest file of each commit\n"
 
 static const char tables[] =
     "CREATE TABLE files (             -- all that were committed\n" COLUMNS
@@ -31,7 +32,7 @@ static const char tables[] =
     "  PRIMARY KEY (topic, partition)\n"
     ") STRICT, WITHOUT ROWID";
 
-/* Additions of version 3. */
+/* Additions of version 3.  Each makes SQLite parse all tables again, so new ones have them at once. */
 #define ADD_COLUMNS(table)                       \
     "ALTER TABLE " table " ADD min_time_ms INT;" \
     "ALTER TABLE " table " ADD max_time_ms INT;" \
@@ -40,12 +41,13 @@ static const char tables[] =
     "ALTER TABLE " table " ADD schema TEXT;"     \
     "ALTER TABLE " table " ADD fate INT;"
 
-static const char additions[] =
-    "CREATE TABLE file_schemas (      -- of decoded values\n"
-    "  id TEXT NOT NULL PRIMARY KEY,  -- the checksum of columns\n"
-    "  columns TEXT NOT NULL\n"
-    ") STRICT;\n"
-    "PRAGMA user_version = 3;" ADD_COLUMNS("files") ADD_COLUMNS("pending_files");
+static const char added_columns[] = ADD_COLUMNS("files") ADD_COLUMNS("pending_files");
+
+static const char additions[] = "CREATE TABLE file_schemas (      -- of decoded values\n"
+                                "  id TEXT NOT NULL PRIMARY KEY,  -- the checksum of columns\n"
+                                "  columns TEXT NOT NULL\n"
+                                ") STRICT;\n"
+                                "PRAGMA user_version = 3";
 
 /* The parameters of all statements are the columns, in their order. */
 #define OF_PARTITION " WHERE topic = ?1 AND partition = ?2"
@@ -211,8 +213,8 @@ int krc_store_make_archive(struct krc_store *store, krc_error *error)
     sqlite3_int64 is_begun;
     int has_list = krc_store_has_files(store, error);
     KRC_TRY(has_list);
-    if (!has_list)
-        KRC_TRY(krc_store_execute(store, tables, "create the tables", error));
+    KRC_TRY(
+        krc_store_execute(store, has_list ? added_columns : tables, "create the tables", error));
     KRC_TRY(krc_store_execute(store, additions, "create the tables", error));
     KRC_TRY(krc_store_create_losses(store, error));
     KRC_TRY(krc_store_derive_losses(store, NULL, 0, error));
