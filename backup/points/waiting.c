@@ -111,6 +111,8 @@ void krc_recorder_note_failure(struct krc_recorder *r, const krc_error *failure)
 {
     if (failure->topic[0] == '\0' || failure->partition < 0)
         return;
+    if (failure->code == KRC_E_FENCED)
+        r->was_fenced = true;
     pthread_mutex_lock(&r->mutex);
     (void)!krc_partition_map_add(&r->given_up, failure->topic, failure->partition, 0, &r->failure);
     pthread_mutex_unlock(&r->mutex);

@@ -48,7 +48,8 @@ struct krc_recorder {
     } *reports;
     size_t report_count;
     struct krc_partition_map given_up;
-    krc_error failure; /* to add a partition */
+    atomic_bool was_fenced; /* another run has taken one of those over */
+    krc_error failure;      /* to add a partition */
 };
 
 void krc_waiting_free(struct krc_waiting_point *w);

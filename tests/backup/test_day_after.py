@@ -123,3 +123,12 @@ def test_an_interrupted_restore_elsewhere_names_its_point_after_a_deletion(s):
     s.cluster.delete("a")
     s.back_up()
     assert f"use --point {own}" in krc(*s.restore_words(), status=3).stderr
+
+
+def test_an_empty_partition_is_restored_from_a_copy_that_has_only_its_point(s):
+    s.cluster.grow("a")
+    s.back_up()
+    for pattern in "_krc/commits/a-2/*/*", "_krc/saved/a.mark", "krc-topics/a.json":
+        for path in s.files(pattern):
+            path.unlink()
+    s.check_restore()
