@@ -176,6 +176,8 @@ static void apply_flags(struct call *c, unsigned flags)
     }
     if (flags & KEEP)
         set_number(c, "keep-ms", KEEP_MS);
+    if (flags & FULL_EVERY)
+        set_number(c, "full-every-ms", 2 * KEEP_MS);
     if (flags & TWO_JOBS)
         set_number(c, "jobs", 2);
     if (flags & MOVED_CLUSTER)
@@ -216,8 +218,8 @@ const char *command_name(const struct command *command)
 
 void command_start(struct command *command)
 {
-    static const char *const flags[] = {"--follow",        "--keep",   "--jobs 2",
-                                        "--moved-cluster", "(a plan)", COPY};
+    static const char *const flags[] = {"--follow", "--keep", "--jobs 2",    "--moved-cluster",
+                                        "(a plan)", COPY,     "--full-every"};
     struct krc_strbuf words = {0};
     for (int i = 0; i < COUNT(flags); i++)
         if (command->flags & 1U << i)

@@ -19,6 +19,7 @@ enum flag {
     MOVED_CLUSTER = 1 << 3,
     DRY_RUN = 1 << 4,
     OF_COPY = 1 << 5, /* instead of the archive */
+    FULL_EVERY = 1 << 6,
 };
 
 enum { KILLED = -1, DONE = 0, FAILED = 1, INCOMPLETE = 3 }; /* statuses */

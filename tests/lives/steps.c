@@ -10,7 +10,7 @@ static bool was_cut_short; /* the last run may have left work undone */
 
 static struct command any_backup(unsigned flags)
 {
-    static const unsigned more[] = {0, KEEP, TWO_JOBS};
+    static const unsigned more[] = {0, 0, KEEP, TWO_JOBS, KEEP | FULL_EVERY};
     return (struct command){BACKUP, .flags = flags | more[any(COUNT(more))]};
 }
 
