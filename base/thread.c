@@ -14,5 +14,7 @@ int krc_thread_start(pthread_t *thread, void *(*run)(void *arg), void *arg, krc_
     int failure = pthread_create(thread, NULL, run, arg);
     pthread_sigmask(SIG_SETMASK, &before, NULL);
     errno = failure;
-    return failure == 0 ? KRC_OK : krc_fail_errno(error, "cannot start a thread");
+    return failure == 0 ? KRC_OK
+                        : krc_fail_errno(
+                              error, "cannot start a thread (out of memory, or too many threads)");
 }
