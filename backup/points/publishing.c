@@ -171,50 +171,6 @@ static int check_saved_records(struct krc_recorder *r, struct krc_waiting_point 
     return KRC_OK;
 }
 
-/* A history that has all of the log has no older records that a tombstone was meant for. */
-static bool is_saved_anew(const struct krc_recorder *r, const struct krc_point_log *log,
-                          const struct krc_log_since *since)
-{
-    const struct krc_point_log *then =
-        krc_point_find_log(&r->catalog.newest, log->topic, log->partition);
-    return then != NULL && then->history > 0 && then->history < log->history &&
-           since->saved.kept_from <= log->start;
-}
-
-static void warn_of_tombstones(const struct krc_recorder *r, const struct krc_point_log *log)
-{
-    krc_admin_report(
-        r->config, r->means.narrows ? KRC_FOUND_OFFSETS_LOST : KRC_FOUND_WARNING,
-        KRC_IN_PARTITION(log->topic, log->partition),
-        "%s-%d was compacted, and its last backup is older than its delete.retention.ms: "
-        "tombstones may be missing, so a restore may bring back deleted keys; %s more often",
-        log->topic, (int)log->partition,
-        r->means.narrows ? "add --full-every or run krc repair -b, and back up"
-                         : "back up into a new archive, and");
-}
-
-/* 1: a log may lack tombstones, and the next round cures that. */
-static int check_compacted_logs(struct krc_recorder *r, struct krc_waiting_point *w,
-                                krc_error *error)
-{
-    const struct krc_saved_point *last = &r->catalog.newest;
-    struct krc_full_copies *copies = r->options.full_copies;
-    bool awaits_copy = false;
-    for (size_t i = 0; i < w->point.log_count; i++) {
-        struct krc_point_log *log = &w->point.logs[i];
-        bool is_anew = is_saved_anew(r, log, &w->since[i]);
-        bool is_news = !is_anew &&
-                       krc_point_check_tombstones(&w->point, log, last, r->confirmed, krc_now_ms());
-        krc_point_date_copy(&w->point, log, last, is_anew);
-        int gets_copy = copies != NULL ? krc_full_copies_check(copies, &w->point, log, error) : 0;
-        KRC_TRY(gets_copy);
-        awaits_copy |= gets_copy && log->may_lack_tombstones;
-        if (is_news && !gets_copy)
-            warn_of_tombstones(r, log);
-    }
-    return awaits_copy;
-}
-
 /* The next point lacks the topic, too, so this is said once. */
 static void warn_of_dropped_topics(const struct krc_recorder *r,
                                    const struct krc_saved_point *point)
@@ -262,7 +218,7 @@ static int publish_point(struct krc_recorder *r, struct krc_waiting_point *w, kr
             krc_point_doubt(point, "topics or partitions were created meanwhile");
         return KRC_POINT_SPOILED;
     }
-    int awaits_copy = check_compacted_logs(r, w, error);
+    int awaits_copy = krc_recorder_check_compacted(r, w, error);
     KRC_TRY(awaits_copy);
     if (awaits_copy) {
         krc_point_doubt(point, "it may lack tombstones");

@@ -73,6 +73,12 @@ bool krc_recorder_lags(struct krc_recorder *r, const struct krc_point_log *log);
 const struct krc_point_log *krc_recorder_lagging_log(struct krc_recorder *r,
                                                      const struct krc_saved_point *point);
 
+/* ---- compacted_logs.c ------------------------------------------------------------------------ */
+
+/* Before a point is added.  1: a log may lack tombstones, and the next round cures that. */
+int krc_recorder_check_compacted(struct krc_recorder *r, struct krc_waiting_point *w,
+                                 krc_error *error) KRC_MUST_USE;
+
 /* ---- Topics that are deleted under a follower: deleted_topics.c ------------------------------ */
 
 /* Whether the point before this one is the last that waits with some log. */

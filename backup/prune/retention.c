@@ -135,6 +135,7 @@ struct good_point_search {
     const char *
         *wanted; /* topics for which no good point is known yet; NULL stands for all at once */
     size_t count;
+    struct krc_partition_map flawed; /* the topics that were ever among them */
     krc_error *error;
 };
 
@@ -145,15 +146,13 @@ static int want_good_point(struct good_point_search *s, const char *topic)
     return KRC_OK;
 }
 
-/* The flaws of a topic mostly follow each other. */
 static int want_flawed_topic(void *arg, const struct krc_flaw *flaw)
 {
     struct good_point_search *s = arg;
-    if (s->count == 0)
-        KRC_TRY(want_good_point(s, NULL));
-    else if (strcmp(s->wanted[s->count - 1], flaw->topic) == 0)
-        return 0;
-    return want_good_point(s, flaw->topic);
+    const char *name = flaw->topic != NULL ? flaw->topic : "";
+    int is_known = krc_partition_map_add(&s->flawed, name, 0, 0, s->error);
+    KRC_TRY(is_known);
+    return is_known ? 0 : want_good_point(s, flaw->topic);
 }
 
 static bool is_wanted_topic(const void *wanted, const char *topic, int32_t partition)
@@ -203,14 +202,23 @@ static int spare_if_wanted(void *arg, int64_t id, krc_error *error)
     return s->count == 0;
 }
 
+static int search_good_points(struct good_point_search *s)
+{
+    const struct krc_saved_point *newest = &s->retention->newest;
+    KRC_TRY(krc_judge_point(newest, s->evidence, want_flawed_topic, s));
+    if (s->count == 0)
+        return KRC_OK;
+    KRC_TRY(want_good_point(s, NULL));
+    return krc_points_each(s->storage, newest->id, spare_if_wanted, s, s->error);
+}
+
 int krc_retention_spare(struct krc_retention *r, struct krc_storage *storage,
                         const struct krc_point_evidence *evidence, krc_error *error)
 {
     struct good_point_search s = {r, storage, evidence, .error = error};
-    int rc = krc_judge_point(&r->newest, evidence, want_flawed_topic, &s);
-    if (rc >= 0 && s.count > 0)
-        rc = krc_points_each(storage, r->newest.id, spare_if_wanted, &s, error);
+    int rc = search_good_points(&s);
     free((void *)s.wanted);
+    krc_partition_map_free(&s.flawed);
     return rc;
 }
 
@@ -232,7 +240,7 @@ int64_t krc_retention_floor(const void *retention, const struct krc_manifest_his
 bool krc_retention_spares(const struct krc_retention *r, const struct krc_manifest_history *h,
                           struct krc_offset_range file)
 {
-    struct krc_offset_range needs;
+    struct krc_offset_range needs = {0};
     for (size_t i = 0; i < r->spared_count; i++)
         if (krc_point_needs_of(&r->spared[i], h, &needs) && file.to > needs.from &&
             (file.from <= needs.to || h->policy >= KRC_POLICY_COMPACT))

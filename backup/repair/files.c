@@ -46,6 +46,70 @@ struct adoption {
     bool has_damage;
 };
 
+/* The piece keeps only the bytes that its row describes. */
+static int add_piece(const struct history_walk *w, struct adoption *a,
+                     struct krc_salvaged_piece *piece, bool may_end_early)
+{
+    const struct krc_scan_request request = {
+        .first_offset = piece->first_offset, w->r->is_compressed, may_end_early};
+    KRC_TRY(KRC_GROW(a->files, a->count, w->r->error));
+    struct krc_scanned_segment *found = &a->files[a->count++];
+    KRC_TRY(krc_scan_bytes(found, (struct krc_bytes){piece->bytes.data, piece->bytes.len}, request,
+                           w->r->error));
+    piece->bytes.len = (size_t)found->row.bytes;
+    found->continues = piece->continues;
+    a->records += found->row.records;
+    a->markers += found->markers;
+    return KRC_OK;
+}
+
+static int put_piece(const struct history_walk *w, const struct krc_salvaged_piece *piece)
+{
+    const struct krc_file_id id =
+        krc_file_id_of(w->h->topic, w->h->partition, w->h->number, piece->first_offset);
+    char name[KRC_FILE_NAME_MAX];
+    krc_format_file_name(&w->r->naming, &id, name);
+    return krc_repair_put(w->r, name, (struct krc_bytes){piece->bytes.data, piece->bytes.len});
+}
+
+static int report_piece(const struct history_walk *w, const struct krc_scanned_segment *found,
+                        const char *path)
+{
+    return krc_repair_step(
+        w->r, KRC_IN_OFFSETS(w->h->topic, w->h->partition, found->row.first_offset, found->to),
+        "put the sound offsets %lld to %lld of %s into a file of their own",
+        (long long)found->row.first_offset, (long long)found->to - 1, path);
+}
+
+struct orphan_rest {
+    const struct history_walk *w;
+    struct adoption *adoption;
+    const struct krc_scan_request *request;
+    const char *path;
+};
+
+static int adopt_piece(void *arg, struct krc_salvaged_piece *piece)
+{
+    const struct orphan_rest *o = arg;
+    if (!piece->has_records || piece->first_offset == o->request->first_offset)
+        return KRC_OK;
+    KRC_TRY(add_piece(o->w, o->adoption, piece, o->request->may_end_early));
+    KRC_TRY(put_piece(o->w, piece));
+    return report_piece(o->w, &o->adoption->files[o->adoption->count - 1], o->path);
+}
+
+/* Plain segments can be read without any manifest, also behind their damage. */
+static int salvage_orphan(const struct history_walk *w, struct adoption *a,
+                          const struct krc_scan_request *q, struct krc_offset_range rest)
+{
+    const struct krc_manifest_file file = {
+        {w->h->topic, w->h->partition, w->h->number, q->first_offset, -1, .bytes = q->entry->bytes},
+        .path = krc_repair_path(w->r, q->entry->name),
+        .name = q->entry->name,
+        .size = q->entry->bytes};
+    return krc_salvage(w->r, &file, rest, adopt_piece, &(struct orphan_rest){w, a, q, file.path});
+}
+
 /* Only a file that could grow may have markers too early, and only the last. */
 static int scan_orphan(struct history_walk *w, struct adoption *a, const struct krc_entry *entry,
                        int64_t offset)
@@ -53,20 +117,24 @@ static int scan_orphan(struct history_walk *w, struct adoption *a, const struct 
     struct krc_repairing *r = w->r;
     struct history_walk rest = *w;
     bool could_grow = krc_had_store(r) && (!krc_repair_has_journals(r) || w->p->last_commit == 0);
-    const struct krc_scan_request request = {
-        r->storage, entry, offset, r->is_compressed,
-        could_grow && next_name(&rest, INT64_MAX, &(int64_t){0}) == NULL};
+    int64_t next = INT64_MAX;
+    bool is_last = next_name(&rest, INT64_MAX, &next) == NULL;
+    const struct krc_scan_request request = {r->storage, entry, offset, r->is_compressed,
+                                             could_grow && is_last};
     KRC_TRY(KRC_GROW(a->files, a->count, r->error));
     struct krc_scanned_segment *found = &a->files[a->count++];
     KRC_TRY(krc_scan_segment(found, &request, r->error));
     a->records += found->row.records;
     a->markers += found->markers;
-    a->has_damage |= found->row.bytes < entry->bytes;
-    if (found->row.bytes == 0)
+    int64_t sound_bytes = found->row.bytes;
+    a->has_damage |= sound_bytes < entry->bytes;
+    if (sound_bytes < entry->bytes && !r->is_compressed)
+        KRC_TRY(salvage_orphan(w, a, &request, (struct krc_offset_range){found->to, next}));
+    if (sound_bytes == 0)
         return krc_repair_set_aside(r, entry->name, "it is damaged");
-    return found->row.bytes == entry->bytes
+    return sound_bytes == entry->bytes
                ? KRC_OK
-               : krc_repair_shorten(r, entry->name, found->row.bytes, "its end is not sound");
+               : krc_repair_shorten(r, entry->name, sound_bytes, "its end is not sound");
 }
 
 /* A point counts the offsets that compaction had removed.  If that explains all gaps, none is a hole. */
@@ -163,27 +231,14 @@ static int clear_damaged_file(void *arg, const struct krc_hole *hole)
 static int keep_salvaged_piece(void *arg, struct krc_salvaged_piece *piece)
 {
     struct damaged_file *d = arg;
-    struct krc_repairing *r = d->w->r;
-    const struct krc_mended_history *h = d->w->h;
-    const struct krc_bytes bytes = {piece->bytes.data, piece->bytes.len};
-    const struct krc_scan_request request = {.first_offset = piece->first_offset, r->is_compressed};
-    struct krc_file_id id = krc_file_id_of(h->topic, h->partition, h->number, piece->first_offset);
-    char name[KRC_FILE_NAME_MAX];
-    KRC_TRY(KRC_GROW(d->pieces.files, d->pieces.count, r->error));
-    struct krc_scanned_segment *found = &d->pieces.files[d->pieces.count++];
-    KRC_TRY(krc_scan_bytes(found, bytes, request, r->error));
-    found->continues = piece->continues;
-    d->pieces.records += found->row.records;
+    KRC_TRY(add_piece(d->w, &d->pieces, piece, false));
+    const struct krc_scanned_segment *found = &d->pieces.files[d->pieces.count - 1];
     KRC_TRY(set_unknown_files_aside(d->w, found->to));
-    krc_format_file_name(&r->naming, &id, name);
     if (piece->first_offset == d->file->row.first_offset)
         krc_buffer_swap(&d->first, &piece->bytes);
     else
-        KRC_TRY(krc_repair_put(r, name, bytes));
-    return krc_repair_step(r,
-                           KRC_IN_OFFSETS(h->topic, h->partition, piece->first_offset, found->to),
-                           "put the sound offsets %lld to %lld of %s into a file of their own",
-                           (long long)piece->first_offset, (long long)found->to - 1, d->file->path);
+        KRC_TRY(put_piece(d->w, piece));
+    return report_piece(d->w, found, d->file->path);
 }
 
 /* The damaged file goes last.  If a repair is killed after that, the next one adopts its pieces. */

@@ -49,7 +49,7 @@ static int end_salvaged_piece(struct salvaging *s, krc_error *error)
     if (s->piece.bytes.len > 0)
         KRC_TRY(s->each(s->arg, &s->piece));
     s->piece.bytes.len = 0;
-    s->piece.continues = false;
+    s->piece.continues = s->piece.has_records = false;
     s->plain_bytes = 0;
     return KRC_OK;
 }
@@ -69,6 +69,7 @@ static int salvage_batch(struct salvaging *s, const struct krc_batch_view *batch
     }
     if (s->piece.bytes.len + s->batches.len == 0)
         s->piece.first_offset = krc_greatest(h->base_offset, s->left.from);
+    s->piece.has_records |= !h->control;
     s->left.from = h->last_offset + 1;
     KRC_TRY(krc_buffer_append(&s->batches, batch->bytes, (size_t)h->size, error));
     if (h->magic == 2)
@@ -109,7 +110,7 @@ static int salvage_file(struct salvaging *s, struct krc_manifest_file *file, krc
                                           .extents = {malloc(sizeof(struct krc_extent)), 1}};
     if (plan.extents.list == NULL)
         return krc_fail_nomem(error, sizeof(struct krc_extent));
-    *plan.extents.list = (struct krc_extent){file, s->left.from, .to = s->left.to};
+    *plan.extents.list = (struct krc_extent){file, file->row.first_offset, .to = s->left.to};
     int rc = krc_segment_batches_open(&batches, &plan, error);
     if (rc >= 0)
         rc = salvage_batches(s, batches, error);

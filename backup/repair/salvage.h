@@ -10,7 +10,8 @@
 struct krc_salvaged_piece {
     struct krc_buffer bytes; /* the callee may take them */
     int64_t first_offset;
-    bool continues; /* no damage lies between it and the piece before */
+    bool has_records; /* and not only markers */
+    bool continues;   /* no damage lies between it and the piece before */
 };
 typedef int krc_piece_fn(void *arg, struct krc_salvaged_piece *piece);
 

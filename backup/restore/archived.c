@@ -16,6 +16,9 @@ static int report_choice(const struct krc_backup *b, const struct krc_manifest_h
                           "current records, name %s without %s",
                           h->topic, h[1].cause == KRC_HISTORY_RECREATED ? "recreated" : "truncated",
                           path, label);
+    if (h->cause == KRC_HISTORY_RECREATED && !krc_uuid_is_zero(&h->topic_id) &&
+        krc_uuid_equal(&h->topic_id, &h[-1].topic_id))
+        return KRC_OK; /* a full copy of the same topic */
     if (h->cause == KRC_HISTORY_RECREATED)
         return krc_report(b->findings, KRC_FOUND_LEFT_OUT, KRC_IN_TOPIC(h->topic), error,
                           "topic %s was recreated, and only its current records are "

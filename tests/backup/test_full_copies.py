@@ -62,3 +62,12 @@ def test_a_follower_makes_a_copy_and_goes_on(s: Scene) -> None:
     assert s.status()["running"] and restored_records(s) == 2
     follower.send_signal(signal.SIGTERM)
     assert (done := finish(follower)).returncode == 0, done
+
+
+def test_tombstones_are_missed_while_a_topic_is_excluded(s: Scene) -> None:
+    s.cluster.configure("b", "delete.retention.ms", 1)
+    s.back_up()
+    for _ in range(2):
+        overwrite_keys(s)
+        s.back_up("--exclude", "b")
+        assert "tombstones" in s.back_up(status=3).stderr

@@ -62,3 +62,19 @@ def test_a_range_that_ends_inside_a_truncated_file_is_incomplete(s: Scene) -> No
     os.truncate(path, path.stat().st_size // 2)
     for until, status in (2, 0), (4, 3):
         krc("read", "-d", s.archive, "-t", "a:0", "--until", until, status=status)
+
+
+@pytest.mark.parametrize("batch", [0, 2])
+def test_without_its_store_a_file_keeps_what_follows_the_damage(s: Scene, batch: int) -> None:
+    for _ in range(4):
+        s.cluster.produce(A0, "kl")
+    krc(*s.replay_words(), status=0)
+    s.cluster.trim(A0, 10)
+    (path,) = s.files("a-0/*.log")
+    data = bytearray(path.read_bytes())
+    data[len(data) * batch // 5 + 50] ^= 0x10
+    path.write_bytes(data)
+    (s.archive / "krc.db").unlink()
+    before = readable(s)
+    s.repair("--execute", status=3)
+    assert len(before) == 8 and readable(s) == before

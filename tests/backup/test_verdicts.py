@@ -3,6 +3,7 @@
 import re
 import shutil
 import time
+import zlib
 from pathlib import Path
 
 import pytest
@@ -93,6 +94,19 @@ def test_a_missing_file_fails_until_it_is_back(s: Scene, begun: str) -> None:
     s.files("a-0/*")[0].unlink()
     s.back_up(status=3)
     check_verdicts(s, 3)
+    s.repair("--execute", status=0)
+    check_verdicts(s, 0)
+
+
+def test_a_hole_is_not_forgotten_in_an_archive_that_is_too_large_to_check(s: Scene) -> None:
+    s.back_up()
+    record = s.files("_krc/runs/*/*")[0]
+    head = re.sub(r'"files":\d+', '"files":200000', record.read_text().split(',"crc32"')[0])
+    record.write_text(f'{head},"crc32":{zlib.crc32(head.encode())}}}\n')
+    s.files("a-0/*")[0].unlink()
+    krc("repair", s.archive, "--execute", status=3)
+    s.back_up(status=3)
+    assert s.status(status=3)["files"] == 200000
     s.repair("--execute", status=0)
     check_verdicts(s, 0)
 

@@ -1,0 +1,90 @@
+/*
+ * What a point takes over from the last one for a compacted log: a doubt about tombstones, and the age of
+ * its full copy.
+ */
+#include "backup/points/waiting.h"
+#include "base/clock.h"
+
+/* A history that has all of the log has no older records that a tombstone was meant for. */
+static bool is_saved_anew(const struct krc_saved_point *last, const struct krc_point_log *log,
+                          const struct krc_log_since *since)
+{
+    const struct krc_point_log *then = krc_point_find_log(last, log->topic, log->partition);
+    return then != NULL && then->history > 0 && then->history < log->history &&
+           since->saved.kept_from <= log->start;
+}
+
+static void warn_of_tombstones(const struct krc_recorder *r, const struct krc_point_log *log)
+{
+    krc_admin_report(
+        r->config, r->means.narrows ? KRC_FOUND_OFFSETS_LOST : KRC_FOUND_WARNING,
+        KRC_IN_PARTITION(log->topic, log->partition),
+        "%s-%d was compacted, and its last backup is older than its delete.retention.ms: "
+        "tombstones may be missing, so a restore may bring back deleted keys; %s more often",
+        log->topic, (int)log->partition,
+        r->means.narrows ? "add --full-every or run krc repair -b, and back up"
+                         : "back up into a new archive, and");
+}
+
+/* The last point with a topic that the newest one lacks, because it was hidden or excluded. */
+struct earlier_point {
+    struct krc_storage *storage;
+    const char *topic;
+    struct krc_saved_point point; /* empty: there is none */
+};
+
+static int keep_if_with_topic(void *arg, int64_t id, krc_error *error)
+{
+    struct earlier_point *e = arg;
+    int rc = krc_point_load_part(&e->point, e->storage, id, KRC_POINT_LOGS, error);
+    bool may_be_earlier = rc != 1 || e->point.omits_topics;
+    if (rc == 1 && krc_point_find_log(&e->point, e->topic, 0) != NULL)
+        return 1;
+    krc_saved_point_free(&e->point);
+    KRC_TRY(rc == KRC_E_CORRUPT ? KRC_OK : rc);
+    return !may_be_earlier;
+}
+
+static int find_earlier_point(struct earlier_point *e, const char *topic, krc_error *error)
+{
+    if (strcmp(e->topic, topic) == 0)
+        return KRC_OK;
+    e->topic = topic;
+    krc_saved_point_free(&e->point);
+    return krc_points_each(e->storage, KRC_LAST_POINT, keep_if_with_topic, e, error);
+}
+
+/* 1: it may lack tombstones, and the next round cures that. */
+static int check_compacted_log(struct krc_recorder *r, struct krc_waiting_point *w, size_t index,
+                               struct earlier_point *earlier, krc_error *error)
+{
+    const struct krc_saved_point *last = &r->catalog.newest;
+    struct krc_full_copies *copies = r->options.full_copies;
+    struct krc_point_log *log = &w->point.logs[index];
+    if (log->absent > 0 && r->catalog.newest_id > 0 &&
+        krc_point_find_log(last, log->topic, 0) == NULL) {
+        KRC_TRY(find_earlier_point(earlier, log->topic, error));
+        last = &earlier->point;
+    }
+    bool is_anew = is_saved_anew(last, log, &w->since[index]);
+    bool is_news =
+        !is_anew && krc_point_check_tombstones(&w->point, log, last, r->confirmed, krc_now_ms());
+    krc_point_date_copy(&w->point, log, last, is_anew);
+    int gets_copy = copies != NULL ? krc_full_copies_check(copies, &w->point, log, error) : 0;
+    KRC_TRY(gets_copy);
+    if (is_news && !gets_copy)
+        warn_of_tombstones(r, log);
+    return gets_copy && log->may_lack_tombstones;
+}
+
+int krc_recorder_check_compacted(struct krc_recorder *r, struct krc_waiting_point *w,
+                                 krc_error *error)
+{
+    struct earlier_point earlier = {r->storage, .topic = ""};
+    bool awaits_copy = false;
+    int rc = 0;
+    for (size_t i = 0; rc >= 0 && i < w->point.log_count; i++)
+        awaits_copy |= (rc = check_compacted_log(r, w, i, &earlier, error)) == 1;
+    krc_saved_point_free(&earlier.point);
+    return rc < 0 ? rc : awaits_copy;
+}
