@@ -280,10 +280,17 @@ START_TEST(a_slow_writer_is_told_from_a_slow_clock)
     ck_assert_int_eq(add(&one, 101, 4), 101);
     ck_assert_int_eq(add_log(&one, 50, (struct krc_point_log){"t", .until = 4, .absent = 1}, NULL),
                      102);
-    ck_assert_int_eq(add_log(&one, 50, (struct krc_point_log){"t", .until = 3}, "?"), 103);
+    struct krc_point_log unsaved = {"t", .topic_id = {{1}}, .until = 3, .is_unseen = true};
+    ck_assert_int_eq(add_log(&one, 200, unsaved, "?"), 0);
+    unsaved.until = 4;
+    ck_assert_int_eq(add_log(&one, 50, unsaved, "?"), 103);
     ck_assert_int_eq(add_log(&one, 50, of_second, NULL), 104);
     ck_assert_int_eq(add(&one, 50, 9), 0);
     ck_assert_int_eq(add_log(&one, 50, (struct krc_point_log){.topic = "u"}, NULL), 105);
+    ck_assert_int_eq(add_log(&one, 50, unsaved, "?"), 106);
+    unsaved.topic_id = (struct krc_uuid){{2}};
+    unsaved.until = 0;
+    ck_assert_int_eq(add_log(&one, 50, unsaved, "?"), 107);
 }
 END_TEST
 
