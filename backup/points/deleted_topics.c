@@ -77,6 +77,7 @@ int krc_recorder_close_deleted(struct krc_recorder *r, const struct krc_saved_po
         if (has_later_records(r, next, &last.logs[i], &report))
             extend_deleted_log(r, &last.logs[i], &report);
     last.time_ms = next->time_ms - 1;
+    last.taking_ms = last.time_ms - last.id; /* another writer may have a later point than that */
     if (rc == 1)
         rc = krc_catalog_add(&r->catalog, r->storage, &last, error);
     krc_saved_point_free(&last);

@@ -136,6 +136,16 @@ static bool may_be_live(const struct krc_hole *hole)
             (h->points.newest_start >= 0 && hole->offsets.to > h->points.newest_start));
 }
 
+/* After a truncation, the log still has the offsets before it. */
+static struct krc_mended_history *last_history_with(const struct krc_hole *hole, int64_t offset)
+{
+    struct krc_mended_history *h = hole->history;
+    while (h + 1 < hole->partition->histories + hole->partition->count &&
+           h[1].cause == KRC_HISTORY_TRUNCATED && h[1].account.from > offset)
+        h++;
+    return h;
+}
+
 int krc_fill_hole(struct krc_repairing *r, struct krc_hole hole)
 {
     struct krc_mended_history *h = hole.history;
@@ -155,7 +165,7 @@ int krc_fill_hole(struct krc_repairing *r, struct krc_hole hole)
         KRC_TRY(rc = lost.to <= log.to ? fill_from_cluster(r, &hole, from) : 0);
         if (rc == 1)
             lost.to = from;
-        h->needs_successor |= rc == 0;
+        last_history_with(&hole, from)->needs_successor |= rc == 0;
     }
     hole.partition->is_changed |= lost.from < lost.to;
     return krc_mended_lose(r, h, lost);

@@ -3,13 +3,13 @@
 import re
 
 import pytest
-from model import NOW_MS
+from model import NOW_MS, Brokers
 from scene import Scene, finish, krc
 
-A0, A1, B0 = ("a", 0), ("a", 1), ("b", 0)
+A0, A1 = ("a", 0), ("a", 1)
 
 
-def records(brokers) -> dict[str, list[list[str]]]:
+def records(brokers: Brokers) -> dict[str, list[list[str]]]:
     return {name: [log[0] for log in logs] for name, (_, logs) in brokers.dump().items()}
 
 
@@ -65,6 +65,18 @@ def test_all_points_restore_after_a_move(s, begun_by, offsets):
         assert records(s.target) == records(s.source)
     assert bool(s.files("a-0.h2/*")) == (offsets != "same") and not s.files("b-0.h2/*")
     s.check_restore("--point", before)
+    krc("verify", "-d", s.archive, status=0)
+
+
+def test_a_backup_continues_after_the_marker_of_a_restore(s):
+    s.cluster.delete("b")
+    s.back_up()
+    replace_cluster(s)
+    krc("restore", "-d", s.archive, "-b", s.source.address, "--execute", status=0)
+    s.source.tell("produce", *A0, 0, NOW_MS, "k", "x")
+    assert "saved 1 new record " in s.back_up("--moved-cluster").stderr
+    assert "recreated" not in s.restore(status=0).stderr
+    assert records(s.target) == records(s.source)
     krc("verify", "-d", s.archive, status=0)
 
 

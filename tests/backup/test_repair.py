@@ -308,3 +308,14 @@ def test_a_repair_removes_what_a_killed_one_has_left(s, monkeypatch):
         assert s.trapped(plan, responses).returncode < 0
     assert s.trapped(plan, responses, lambda: s.repair(status=0)).returncode == 0
     assert not list(temporary.glob("*/*")) and (temporary / "krc-repair-backup").exists()
+
+
+def test_a_log_is_saved_anew_if_it_lacks_a_file_from_before_its_truncation(s):
+    s.cluster.produce(("a", 0), "klm")
+    s.back_up("--compress", "none")
+    s.cluster.truncate(("a", 0), 2)
+    s.back_up(status=3)
+    s.files("a-0/*")[0].unlink()
+    s.repair("--execute", status=3)
+    s.back_up()
+    s.check_restore()

@@ -155,6 +155,9 @@ static void hear_finding(void *arg, const struct krc_finding *finding)
     struct command *command = arg;
     if (strcmp(finding->name, "target-differs") != 0)
         trace("      p%d %s: %s", command->process.id, finding->name, finding->message);
+    if (finding->severity == KRC_FINDING_WARNING &&
+        strstr(finding->message, "restores it as it was") != NULL)
+        command->warns_of_gone_topics = true;
     if (finding->severity >= KRC_FINDING_UNPROVEN)
         complain(command, finding->message);
 }

@@ -268,9 +268,14 @@ static void wipe_cluster(void)
     const struct point *good = newest_good_point();
     struct command restore = {.verb = RESTORE};
     int64_t struck_ms = strike(cluster_wipe);
+    bool is_recent = !one_in(4);
+    run_for(is_recent ? 0 : HOUR_MS * 24 * 7);
     if (drill(&restore) == DONE && count_records(&restored) == 0 &&
         had_records(good->time_ms - PAUSE_MS, struck_ms - 1))
         violated("an empty restore succeeds: point %lld", (long long)newest_point()->id);
+    if (newest_point()->time_ms > struck_ms && restore.warns_of_gone_topics != is_recent)
+        violated("a restore does not warn of gone topics for just a week: %s",
+                 is_recent ? "not at once" : "for longer");
     cluster_wipe();
     restore_cluster(good);
     back_up();
