@@ -48,6 +48,9 @@ void krc_writer_report_durable(const struct krc_partition_writer *w)
                                  .absent = o->account.absent,
                                  .all_absent = durable.absent,
                                  .kept_from = krc_greatest(w->lost_until, durable.from),
+                                 .position = o->position,
+                                 .plain_from = w->plain_from,
+                                 .earlier_to = w->earlier_to,
                                  .unchecked_epoch = w->unchecked_epoch};
     if (o->epochs.count > 0) {
         report.last_epoch = o->epochs.epoch[o->epochs.count - 1];
