@@ -47,7 +47,7 @@ $(PEERS)/%.class: bench/peers/%.java $(JARS)
 bench-peers: $(addprefix $(PEERS)/,rdkafka-debian rdkafka-wheel franz JavaReader.class Committer.class python)
 
 # These sections print their tables, or append them to BENCH_APPEND, without what make itself prints.
-BENCH_REST := growth rebalances size workers connect groups migrate all-groups compare archives tables \
+BENCH_REST := traffic growth rebalances size workers connect groups migrate all-groups compare archives tables \
               restore restore-far s3 s3-read backup age checksums
 BENCH_OUT = $(if $(BENCH_APPEND),>>$(BENCH_APPEND))
 
@@ -84,6 +84,11 @@ bench-size: $(BUILD)/readme/reader $(BROKERS)/$(NEWEST)/classes ## the code and 
 .PHONY: bench-workers
 bench-workers: $B/measure $B/pool $(PEERS)/rdkafka-pool $(BROKERS)/$(NEWEST)/classes ## a member with four workers, beside librdkafka; and pauses
 	@BUILD=$(BUILD) BROKERS=$(BROKERS) python3 -B bench/workers.py $(BENCH_OUT)
+
+.PHONY: bench-traffic
+bench-traffic: $B/measure $B/krc_reader $(PACKAGE)/_lists.abi3.so $(PEERS)/rdkafka-wheel $(PEERS)/franz
+bench-traffic: $(BROKERS)/$(NEWEST)/classes ## small batches with headers, in C and Python, also live
+	@BUILD=$(BUILD) BROKERS=$(BROKERS) PYTHONPATH=$(PEERS)/wheel python3 -B bench/traffic.py $(BENCH_OUT)
 
 .PHONY: bench-groups
 bench-groups: $B/measure $(BUILD)/krc $(BROKERS)/$(NEWEST)/classes ## the time to list thousands of lagging groups

@@ -1,0 +1,50 @@
+"""A service's loop: it reads key, value and headers of each record, and finishes the work.
+
+service.py done|ack|confluent HOST:PORT TOPIC PARTITIONS RECORDS    prints the bytes that it has seen
+"""
+
+import sys
+import uuid
+
+
+def with_krc(properties: dict[str, str], topic: str, left: int, acks: bool) -> int:
+    import krc
+
+    total = 0
+    with krc.Consumer(properties) as consumer:
+        consumer.subscribe(topic)
+        for batch in consumer:
+            for record in batch:
+                total += len(record.key) + len(record.value) + len(record.headers)
+                if acks:
+                    consumer.ack(record)
+            if not acks:
+                consumer.done(batch)
+            if (left := left - len(batch)) <= 0:
+                break
+        consumer.commit()
+    return total
+
+
+def with_confluent(properties: dict[str, str], topic: str, partitions: int, left: int) -> int:
+    from confluent_kafka import Consumer, TopicPartition
+
+    total, consumer = 0, Consumer(properties)
+    consumer.assign([TopicPartition(topic, number) for number in range(partitions)])
+    while left > 0:
+        if (message := consumer.poll(1)) is not None:
+            total += len(message.key()) + len(message.value()) + len(message.headers())
+            left -= 1
+    consumer.close()
+    return total
+
+
+def main(way: str, servers: str, topic: str, partitions: str, records: str) -> int:
+    properties = {"bootstrap.servers": servers, "group.id": uuid.uuid4().hex,
+                  "auto.offset.reset": "earliest", "enable.auto.commit": "true"}
+    if way == "confluent":
+        return with_confluent(properties, topic, int(partitions), int(records))
+    return with_krc(properties, topic, int(records), way == "ack")
+
+
+print(main(*sys.argv[1:]))
