@@ -184,8 +184,9 @@ static bool has_nothing_to_wait_for(const krc *handle)
 }
 
 /* The loop runs at least once, however short the time is. */
-static int poll_until(krc *handle, int64_t deadline_ms, krc_batch **out, krc_error *error)
+static int poll_until(krc *handle, int timeout_ms, krc_batch **out, krc_error *error)
 {
+    int64_t deadline_ms = timeout_ms < 0 ? INT64_MAX : 0; /* a batch that is ready needs no clock */
     krc_batches_take_back(handle); /* first: they show that the member is alive */
     if (handle->client != NULL && krc_loop_is_overdue(handle->client->loop))
         krc_loop_run(handle->client->loop, 0); /* the group may have news since the last batch */
@@ -205,6 +206,8 @@ static int poll_until(krc *handle, int64_t deadline_ms, krc_batch **out, krc_err
             return rc;
         if (atomic_exchange(&handle->woken, false) || handle->client == NULL)
             return 0;
+        if (deadline_ms == 0 && timeout_ms > 0)
+            deadline_ms = krc_loop_now_ms() + timeout_ms;
         int64_t until_ms = has_nothing_to_wait_for(handle) ? 0 : deadline_ms;
         if (has_run && krc_loop_now_ms() >= until_ms)
             return 0;
@@ -219,7 +222,6 @@ int krc_poll(krc *handle, int timeout_ms, krc_batch **out)
 {
     KRC_HOLD(handle);
     krc_error error;
-    int64_t deadline_ms = timeout_ms < 0 ? INT64_MAX : krc_loop_now_ms() + timeout_ms;
     *out = NULL;
     handle->has_group_events = false;
     if (handle->client != NULL)
@@ -229,7 +231,7 @@ int krc_poll(krc *handle, int timeout_ms, krc_batch **out)
             (krc_error){.code = KRC_OK, .partition = -1, .offset = -1, .file_position = -1};
     int rc = handle->is_embedded ? krc_fail(&error, KRC_E_STATE,
                                             "an embedded consumer cannot poll: it has callbacks")
-                                 : poll_until(handle, deadline_ms, out, &error);
+                                 : poll_until(handle, timeout_ms, out, &error);
     if (handle->close_asked) { /* in a callback */
         krc_release(*out);
         *out = NULL;

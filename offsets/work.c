@@ -138,15 +138,14 @@ void krc_work_deliver(struct krc_work *work, const struct krc_work_mark *before,
     const struct krc_offsets *o = work->offsets;
     struct krc_delivery *d = *holder = work->spare;
     work->spare = d->next;
-    *d = (struct krc_delivery){.holder = holder,
-                               .records = records,
-                               .state = KRC_DELIVERY_OUT,
-                               .epoch = o->epoch,
-                               .from = before->offset,
-                               .to = o->position,
-                               .delivered = o->account.delivered - before->account.delivered,
-                               .unfinished = before->offset,
-                               .marked = *before};
+    d->holder = holder; /* one by one: clearing it first is slow */
+    d->records = records;
+    d->state = KRC_DELIVERY_OUT;
+    d->epoch = o->epoch;
+    d->from = d->unfinished = before->offset;
+    d->to = o->position;
+    d->delivered = o->account.delivered - before->account.delivered;
+    d->marked = *before;
     KRC_LIST_INSERT(work->last, d, next, back);
     work->last = &d->next;
     work->count++;

@@ -19,6 +19,7 @@ struct reader {
     PyObject *acquire, *release, *batch_class, *builder;
     PyObject *collected; /* pointers of batches that Python has freed */
     unsigned forks;
+    struct timespec ticked;
 
     krc_batch *fetched;    /* by the last poll; it keeps its records until the next one */
     struct batch *newest;  /* its copy; NULL: there is none, or it was freed */
@@ -258,12 +259,20 @@ static bool acknowledge(struct reader *r, PyObject *done)
     return rc >= 0;
 }
 
+/* True at most every few milliseconds. */
+static bool has_clock_ticked(struct reader *r)
+{
+    long before = r->ticked.tv_nsec;
+    clock_gettime(CLOCK_MONOTONIC_COARSE, &r->ticked);
+    return r->ticked.tv_nsec != before;
+}
+
 static bool finish(struct reader *r, PyObject *batch)
 {
     krc_batch *pointer = take_pointer(r, batch);
     PyThreadState *thread = begin_finishing(r);
     lib.done(pointer);
-    if (r->has_timer)
+    if (r->has_timer && has_clock_ticked(r))
         (void)!lib.keep_alive(*r->handle, NULL); /* the next poll reports lost partitions */
     end_finishing(r, thread);
     return pointer != NULL;

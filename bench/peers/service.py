@@ -1,6 +1,6 @@
 """A service's loop: it reads key, value and headers of each record, and finishes the work.
 
-service.py done|ack|confluent HOST:PORT TOPIC PARTITIONS RECORDS    prints the bytes that it has seen
+service.py done|ack|confluent HOST:PORT TOPIC PARTITIONS RECORDS    prints a sum of lengths
 """
 
 import sys

@@ -455,7 +455,9 @@ int krc_cluster_source_fetch(struct krc_source *source, int64_t position, bool s
 {
     struct krc_cluster_source *s = krc_cluster_source_of(source);
     (void)settled; /* only for log folders */
-    memset(item, 0, offsetof(struct krc_item, why));
+    volatile size_t size =
+        offsetof(struct krc_item, why); /* GCC's inline memset is slow to start */
+    memset(item, 0, size);
     krc_item_begin(item, position);
     item->type = KRC_ITEM_WAIT;
     drop_frame(s);

@@ -256,7 +256,9 @@ KRC_COLD static void note_lost(struct krc_tracker *t)
 
 static int step(struct krc_tracker *t, struct krc_offset_event event, krc_error *error)
 {
-    struct krc_point before = krc_tracker_point(t);
+    struct krc_point other, *before = &t->before; /* which `fetch` has just taken */
+    if (event.type != KRC_ON_BATCH && event.type != KRC_ON_PASSED)
+        take_point(t, before = &other);
     event.match = t->todo.generation;
     if (event.type != KRC_ON_BATCH)
         krc_slices_end(&t->slices);
@@ -264,9 +266,9 @@ static int step(struct krc_tracker *t, struct krc_offset_event event, krc_error 
     krc_error_at(rc < 0 ? error : NULL, t->place->topic, t->place->partition, -1, -1);
     KRC_TRY(rc);
     if (t->stats != NULL)
-        count_step(t, &before.account);
+        count_step(t, &before->account);
     if (t->todo.reset) {
-        t->left = before;
+        t->left = *before;
         t->reported_end = -1;
         note_lost(t);
         report_reset(t, &t->todo);

@@ -310,7 +310,7 @@ class Consumer(Handle, Reader):
         this_poll = object()
         try:
             left = math.inf if timeout is None else timeout
-            deadline = time.monotonic() + left
+            deadline = left if left == math.inf else time.monotonic() + left
             while True:
                 if found := self._quick_poll(this_poll, left if left < LONGEST_WAIT else LONGEST_WAIT):
                     return found
