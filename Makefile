@@ -78,7 +78,7 @@ $(BUILD)/%.o: %.c $(OPTIONS)/COMPILING | deps
 COLD := consumer/config/% kafka/security/% kafka/cluster/metadata/% store/% \
         offsets/reset_policy.c $(patsubst %,base/%.c,error files http library names nearest retry text) \
         $(patsubst %,consumer/%.c,krc cluster_check offset_store driver/client driver/login) \
-        $(patsubst %,consumer/%.c,events driver/loop driver/socket driver/work driver/identity) \
+        $(patsubst %,consumer/%.c,events driver/loop driver/tcp driver/socket driver/work driver/identity) \
         $(patsubst %,base/%.c,kind thread uuid metrics/stats system) kafka/records/finder.c \
         $(patsubst %,kafka/cluster/%.c,cluster broker/connection fetch/fetching fetch/session) \
         base/printable.c base/crc_powers.c kafka/protocol/offset_for_leader_epoch.c \

@@ -118,6 +118,7 @@ struct krc_config {
 
     /* connections; no time is longer than KRC_LONGEST_MS */
     int64_t security_protocol; /* enum krc_security_protocol */
+    int64_t address_family;    /* enum krc_address_family */
     int64_t dns_lookup;        /* client.dns.lookup: enum krc_dns_lookup */
     int64_t metadata_max_age_ms;
     int64_t rebootstrap; /* metadata.recovery.strategy: 0 or 1 */

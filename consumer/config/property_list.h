@@ -86,6 +86,8 @@ enum {
         "token for schema.registry.url; a secret, see sasl.password"), \
     P_PARSED("bootstrap.servers", "HOST:PORT, separated by commas", "", krc_value_servers, \
         "brokers to connect to first; IPv6 addresses in brackets"), \
+    P_CHOICE("broker.address.family", "any, v4, v6", "any", krc_value_choice, address_family, \
+        "any v4 v6", "which addresses of a broker's host name are used"), \
     P_BYTES("buffered.max.bytes", "67108864", buffered_max_bytes, 1, INT64_MAX, \
         "limit for responses that were received and not released yet; beyond it krc fetches " \
         "nothing until batches are released"), \
@@ -245,7 +247,8 @@ enum {
         "the records that krc read and replays select (--key, --header, --grep), with %XX for " \
         "any byte; krc_next returns all records"), \
     P_MS("request.timeout.ms", "30000", request_timeout_ms, 0, INT32_MAX, \
-        "fail a request that is not answered within this time, and close its connection"), \
+        "fail a request, and close its connection, after this much silence; a response that " \
+        "arrives at 64 kbit/s or more may take longer"), \
     P_MS("retry.backoff.max.ms", "1000", retry_backoff_max_ms, 0, INT64_MAX, \
         "longest wait before a request is retried"), \
     P_MS("retry.backoff.ms", "100", retry_backoff_ms, 0, INT64_MAX, \

@@ -26,6 +26,7 @@ static struct krc_cluster_settings settings_of(const krc_config *c)
         .partition_max_bytes = (int32_t)c->partition_max_bytes,
         .buffered_max_bytes = c->buffered_max_bytes,
         .receive_max_bytes = c->max_message_bytes,
+        .address_family = (enum krc_address_family)c->address_family,
         .request_timeout_ms = c->request_timeout_ms,
         .connect_timeout_ms = c->connect_timeout_ms,
         .connect_timeout_max_ms = c->connect_timeout_max_ms,

@@ -54,7 +54,10 @@ int64_t krc_socket_set_low_water(int fd, int *mark, const struct krc_conn *conn,
 
 void krc_socket_look_up(struct krc_lookup *lookup)
 {
-    struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_family = AF_UNSPEC}, *found;
+    static const int families[] = {
+        [KRC_ANY_FAMILY] = AF_UNSPEC, [KRC_IPV4] = AF_INET, [KRC_IPV6] = AF_INET6};
+    struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_family = families[lookup->family]},
+                    *found;
     char port[16];
     snprintf(port, sizeof port, "%d", (int)lookup->port);
     int rc = getaddrinfo(lookup->host, port, &hints, &found);
@@ -71,6 +74,36 @@ void krc_socket_look_up(struct krc_lookup *lookup)
         lookup->count++;
     }
     freeaddrinfo(found);
+}
+
+void krc_winners_add(struct krc_winners *winners, const struct krc_address *address)
+{
+    winners->list[winners->added++ % KRC_WINNERS_KEPT] = *address;
+}
+
+static size_t rank_of_address(const struct krc_winners *winners, const struct krc_address *address)
+{
+    size_t rank = 0;
+    for (size_t age = 0; age < winners->added && age < KRC_WINNERS_KEPT; age++) {
+        const struct krc_address *won =
+            &winners->list[(winners->added - 1 - age) % KRC_WINNERS_KEPT];
+        if (won->len == address->len && memcmp(won->bytes, address->bytes, won->len) == 0)
+            return 1 + KRC_WINNERS_KEPT - age;
+        rank |= age == 0 && won->len == address->len;
+    }
+    return rank;
+}
+
+void krc_winners_first(const struct krc_winners *winners, struct krc_lookup *lookup)
+{
+    struct krc_address *list = lookup->addresses;
+    size_t best = 0;
+    for (size_t i = 1; i < lookup->count; i++)
+        if (rank_of_address(winners, &list[i]) > rank_of_address(winners, &list[best]))
+            best = i;
+    struct krc_address first = list[best];
+    memmove(list + 1, list, best * sizeof *list);
+    list[0] = first;
 }
 
 /* Read-only, so that writing to a closed output still fails. */

@@ -9,6 +9,7 @@
 struct krc_lookup {
     char host[256];
     int32_t port;
+    enum krc_address_family family;
     struct krc_address addresses[KRC_ADDRESSES_MOST]; /* the first that were found */
     size_t count;
     const char *why; /* if there are none */
@@ -16,6 +17,17 @@ struct krc_lookup {
 
 /* Resolves `host` and `port`; it blocks. */
 void krc_socket_look_up(struct krc_lookup *lookup);
+
+/* The last addresses that have connected although they were not the first of their name. */
+enum { KRC_WINNERS_KEPT = 16 };
+struct krc_winners {
+    struct krc_address list[KRC_WINNERS_KEPT]; /* a ring */
+    size_t added;
+};
+void krc_winners_add(struct krc_winners *winners, const struct krc_address *address);
+
+/* Moves the newest winner to the front; without one, the first address of the last winner's family. */
+void krc_winners_first(const struct krc_winners *winners, struct krc_lookup *lookup);
 
 /* Occupies descriptors 0 to 2 if they are closed.  libuv aborts rather than close one of these, and
  * the application's output must not go to a broker. */

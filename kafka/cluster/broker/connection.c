@@ -514,9 +514,21 @@ static void take_frame(struct krc_conn *conn)
     krc_frame_drop(frame);
 }
 
+/* A timeout measures silence.  But each byte earns only so much time, so a trickle cannot stretch it. */
+static void extend_deadlines(struct krc_conn *conn, size_t len)
+{
+    enum { BYTES_PER_MS_MIN = 8 };
+    int64_t latest_ms = now(conn) + conn->link->settings.request_timeout_ms;
+    for (struct krc_inflight *sent = conn->first; sent != NULL; sent = sent->next)
+        if (sent->deadline_ms < latest_ms)
+            sent->deadline_ms =
+                krc_sooner(sent->deadline_ms + (int64_t)len / BYTES_PER_MS_MIN, latest_ms);
+}
+
 void krc_conn_received(struct krc_conn *conn, size_t len)
 {
     conn->heard_ms = now(conn);
+    extend_deadlines(conn, len);
     if (conn->frame == NULL) {
         conn->prefix_len += len;
         if (conn->prefix_len < sizeof conn->prefix || !begin_frame(conn))

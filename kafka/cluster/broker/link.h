@@ -9,11 +9,14 @@
 #include "kafka/protocol/api.h"
 
 struct krc_address;
+
+enum krc_address_family { KRC_ANY_FAMILY, KRC_IPV4, KRC_IPV6 };
 struct krc_conn;
 struct krc_sasl_settings;
 
 /* The properties of the same names (docs/reference/properties.md); times are in milliseconds. */
 struct krc_cluster_settings {
+    enum krc_address_family address_family; /* of host names */
     const char *client_id, *rack, *group;
     const char *only_cluster; /* metadata with another cluster id is refused; NULL or "": none is */
     bool read_committed;

@@ -1,0 +1,347 @@
+/*
+ * Looks names up, connects, reads and writes.  The addresses of a name race, as in RFC 8305.
+ */
+#include "consumer/driver/tcp.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <sys/socket.h>
+
+#include "base/system.h"
+#include "consumer/driver/login.h"
+#include "consumer/driver/work.h"
+
+enum {
+    CIPHER_BYTES = 256 << 10,
+    HEAD_START_MS = 250, /* of an address, before the next one is tried beside it */
+    KEEPALIVE_S = 45,    /* NATs and load balancers forget idle connections, some after a minute */
+};
+
+/* The socket of a connection.  It lives until libuv has closed it, which may be later. */
+struct link {
+    uv_tcp_t tcp;
+    struct krc_lookup lookup; /* another thread's while `has_lookup` */
+    uv_connect_t connect;
+    struct krc_loop *loop;
+    struct krc_conn *conn; /* NULL: the connection is closed */
+    struct krc_tls_link tls;
+    struct link *rival; /* an earlier attempt to connect, which is still under way; or NULL */
+    const struct krc_address *address; /* the connection's, while it connects */
+    int64_t race_ms; /* when the next address is tried, too; INT64_MAX: it has connected */
+    int low_water;
+    bool has_tcp, has_lookup;
+};
+
+/* ---- Names ---------------------------------------------------------------------------------- */
+
+static void free_link(struct link *link)
+{
+    if (link->has_tcp || link->has_lookup)
+        return;
+    struct krc_loop *loop = link->loop;
+    krc_tls_free(link->tls.tls);
+    free(link);
+    loop->links--;
+    end_if_over(loop);
+}
+
+static void look_up(void *link)
+{
+    krc_socket_look_up(&((struct link *)link)->lookup);
+}
+
+static void on_lookup(void *arg)
+{
+    struct link *link = arg;
+    struct krc_conn *conn = link->conn;
+    link->has_lookup = false;
+    if (conn == NULL) {
+        free_link(link);
+        return;
+    }
+    link->loop->cluster->link.now_ms = krc_uv_now_ms();
+    krc_winners_first(&link->loop->winners, &link->lookup);
+    if (link->lookup.count > 0)
+        krc_conn_resolved(conn, link->lookup.addresses, link->lookup.count);
+    else
+        krc_conn_failed(conn, true, "cannot resolve the host name: %s", link->lookup.why);
+}
+
+/* An IP address needs no look-up. */
+static bool is_number(const struct krc_conn *conn, struct krc_address *address)
+{
+    struct sockaddr_in v4;
+    struct sockaddr_in6 v6;
+    if (uv_ip4_addr(conn->host, conn->port, &v4) == 0) {
+        memcpy(address->bytes, &v4, address->len = sizeof v4);
+        return true;
+    }
+    if (uv_ip6_addr(conn->host, conn->port, &v6) == 0) {
+        memcpy(address->bytes, &v6, address->len = sizeof v6);
+        return true;
+    }
+    return false;
+}
+
+static struct link *new_link(struct krc_loop *loop, struct krc_conn *conn)
+{
+    struct link *link = calloc(1, sizeof *link);
+    if (link == NULL)
+        return NULL;
+    link->loop = loop;
+    link->conn = conn;
+    link->connect.data = link->tcp.data = link;
+    link->rival = conn->io;
+    conn->io = link;
+    loop->links++;
+    return link;
+}
+
+void krc_tcp_resolve(void *io, struct krc_conn *conn)
+{
+    struct krc_loop *loop = io;
+    struct krc_address address;
+    krc_error error;
+    if (is_number(conn, &address)) {
+        krc_conn_resolved(conn, &address, 1);
+        return;
+    }
+    struct link *link = new_link(loop, conn);
+    if (link == NULL) {
+        krc_conn_failed(conn, false, "out of memory");
+        return;
+    }
+    snprintf(link->lookup.host, sizeof link->lookup.host, "%s", conn->host);
+    link->lookup.port = conn->port;
+    link->lookup.family = conn->link->settings.address_family;
+    link->has_lookup = krc_work_begin(loop->uv, look_up, on_lookup, link, &error) >= 0;
+    if (!link->has_lookup)
+        krc_conn_failed(conn, false, "cannot resolve the host name: %s", error.message);
+}
+
+/* ---- Bytes ---------------------------------------------------------------------------------- */
+
+static void on_space(uv_handle_t *handle, size_t suggested, uv_buf_t *buffer)
+{
+    struct link *link = handle->data;
+    uint8_t *bytes = NULL;
+    size_t len = 0;
+    (void)suggested;
+    if (link->tls.tls != NULL) {
+        bytes = link->loop->cipher;
+        len = CIPHER_BYTES;
+    } else if (link->conn != NULL) {
+        krc_conn_space(link->conn, &bytes, &len);
+    }
+    *buffer = uv_buf_init((char *)bytes, len > UINT32_MAX ? UINT32_MAX : (unsigned)len);
+}
+
+static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buffer)
+{
+    struct link *link = stream->data;
+    if (link->conn == NULL || n == 0)
+        return;
+    link->loop->cluster->link.now_ms = krc_uv_now_ms();
+    if (n < 0) {
+        krc_socket_ended(link->conn, &link->tls, n == UV_EOF ? NULL : uv_strerror((int)n));
+    } else if (link->tls.tls != NULL) {
+        krc_tls_link_received(&link->tls, (const uint8_t *)buffer->base, (size_t)n);
+    } else {
+        krc_conn_received(link->conn, (size_t)n);
+    }
+}
+
+static void send_raw(void *arg, const uint8_t *bytes, size_t len);
+
+static void begin_tls(struct link *link)
+{
+    struct krc_loop *loop = link->loop;
+    if (loop->cipher == NULL)
+        loop->cipher = malloc(CIPHER_BYTES);
+    link->tls = (struct krc_tls_link){.conn = &link->conn, .send = send_raw, .arg = link};
+    if (loop->cipher == NULL)
+        krc_conn_failed(link->conn, false, "out of memory for TLS");
+    else
+        krc_tls_link_begin(&link->tls, loop->tls);
+}
+
+static void on_closed(uv_handle_t *handle)
+{
+    struct link *link = handle->data;
+    link->has_tcp = false;
+    free_link(link);
+}
+
+static void drop_link(struct krc_conn *conn, struct link *link)
+{
+    struct link *first = conn->io, **at = &first;
+    while (*at != link)
+        at = &(*at)->rival;
+    *at = link->rival;
+    conn->io = first;
+    link->conn = NULL;
+    if (link->has_tcp)
+        uv_close((uv_handle_t *)&link->tcp, on_closed);
+    else
+        free_link(link);
+}
+
+void krc_tcp_close(void *io, struct krc_conn *conn)
+{
+    if (conn->io != NULL)
+        krc_login_cancel(((struct krc_loop *)io)->login, conn);
+    while (conn->io != NULL)
+        drop_link(conn, conn->io);
+}
+
+/* The connection hears only of the last attempt that is left.  `link` may be NULL. */
+static void fail_attempt(struct krc_conn *conn, struct link *link, bool refused, int status)
+{
+    if (link != NULL && (link != conn->io || link->rival != NULL))
+        drop_link(conn, link);
+    else
+        krc_conn_failed(conn, refused, "cannot connect: %s", uv_strerror(status));
+}
+
+static void win_race(struct krc_conn *conn, struct link *link)
+{
+    while (conn->io != link || link->rival != NULL)
+        drop_link(conn, conn->io != link ? conn->io : link->rival);
+    link->race_ms = INT64_MAX;
+    conn->address_at = (size_t)(link->address - conn->addresses); /* its handshake may still fail */
+    if (conn->address_at > 0)
+        krc_winners_add(&link->loop->winners, link->address);
+    uv_tcp_keepalive(&link->tcp, 1, KEEPALIVE_S);
+}
+
+static void on_connect(uv_connect_t *request, int status)
+{
+    struct link *link = request->data;
+    struct krc_conn *conn = link->conn;
+    if (conn == NULL)
+        return;
+    link->loop->cluster->link.now_ms = krc_uv_now_ms();
+    if (status == 0)
+        status = uv_read_start((uv_stream_t *)&link->tcp, on_space, on_read);
+    if (status != 0) {
+        fail_attempt(conn, link, status == UV_ECONNREFUSED, status);
+        return;
+    }
+    win_race(conn, link);
+    if (link->loop->tls != NULL) {
+        conn->was_reached = true;
+        begin_tls(link);
+    } else
+        krc_conn_connected(conn);
+}
+
+/* Each address is tried with a new socket. */
+static void try_address(struct krc_loop *loop, struct krc_conn *conn,
+                        const struct krc_address *address)
+{
+    struct link *link = new_link(loop, conn);
+    krc_socket_reserve_standard();
+    int rc = link == NULL ? UV_ENOMEM : uv_tcp_init(loop->uv, &link->tcp);
+    if (rc == 0) {
+        link->has_tcp = true;
+        link->address = address;
+        link->race_ms = conn->link->now_ms + HEAD_START_MS;
+        uv_tcp_nodelay(&link->tcp, 1);
+        rc = uv_tcp_connect(&link->connect, &link->tcp,
+                            (const struct sockaddr *)(const void *)address->bytes, on_connect);
+    }
+    if (rc == 0 && loop->send_bytes > 0)
+        uv_send_buffer_size((uv_handle_t *)&link->tcp, &loop->send_bytes);
+    if (rc == 0 && loop->receive_bytes > 0)
+        uv_recv_buffer_size((uv_handle_t *)&link->tcp, &loop->receive_bytes);
+    if (rc != 0)
+        fail_attempt(conn, link, false, rc);
+}
+
+void krc_tcp_connect(void *io, struct krc_conn *conn, const struct krc_address *address)
+{
+    krc_tcp_close(io, conn);
+    try_address(io, conn, address);
+}
+
+struct rest {
+    uv_write_t request;
+    struct link *link;
+    size_t len;
+    char bytes[];
+};
+
+static void on_written(uv_write_t *request, int status)
+{
+    struct rest *rest = request->data;
+    struct krc_conn *conn = rest->link->conn;
+    krc_wipe(rest->bytes, rest->len); /* it may hold a password */
+    free(rest);
+    if (status != 0 && conn != NULL)
+        krc_conn_failed(conn, false, "connection lost: %s", uv_strerror(status));
+}
+
+/* After bytes could not be sent: makes reading report the end of the connection. */
+static void give_up(struct link *link)
+{
+    uv_os_fd_t fd;
+    if (uv_fileno((uv_handle_t *)&link->tcp, &fd) == 0)
+        shutdown(fd, SHUT_RD);
+}
+
+/* How much the socket accepts at once. */
+static size_t send_now(struct link *link, const uint8_t *bytes, size_t len)
+{
+    uv_os_fd_t fd;
+    if (uv_stream_get_write_queue_size((uv_stream_t *)&link->tcp) > 0 ||
+        uv_fileno((uv_handle_t *)&link->tcp, &fd) != 0)
+        return 0;
+    return krc_socket_send(fd, bytes, len);
+}
+
+/* Keeps what the socket does not accept at once.  libuv calls on_written before on_closed. */
+static void send_raw(void *arg, const uint8_t *bytes, size_t len)
+{
+    struct link *link = arg;
+    size_t sent = send_now(link, bytes, len);
+    if (sent == len)
+        return;
+    struct rest *rest = malloc(sizeof *rest + len - sent);
+    if (rest == NULL) {
+        give_up(link);
+        return;
+    }
+    rest->link = link;
+    rest->len = len - sent;
+    rest->request.data = rest;
+    memcpy(rest->bytes, bytes + sent, rest->len);
+    uv_buf_t buffer = uv_buf_init(rest->bytes, (unsigned)rest->len);
+    if (uv_write(&rest->request, (uv_stream_t *)&link->tcp, &buffer, 1, on_written) != 0) {
+        free(rest);
+        give_up(link);
+    }
+}
+
+void krc_tcp_send(void *io, struct krc_conn *conn, const uint8_t *bytes, size_t len)
+{
+    struct link *link = conn->io;
+    (void)io;
+    if (link->tls.tls == NULL)
+        send_raw(link, bytes, len);
+    else if (!krc_tls_link_send(&link->tls, bytes, len))
+        give_up(link);
+}
+
+int64_t krc_tcp_prepare_wait(struct krc_conn *conn)
+{
+    struct link *link = conn->io;
+    uv_os_fd_t fd;
+    if (link == NULL || !link->has_tcp || uv_fileno((uv_handle_t *)&link->tcp, &fd) != 0)
+        return INT64_MAX;
+    if (link->race_ms == INT64_MAX || conn->address_at + 1 >= conn->address_count)
+        return krc_socket_set_low_water(fd, &link->low_water, conn, link->loop->tls != NULL);
+    if (conn->link->now_ms < link->race_ms)
+        return link->race_ms;
+    try_address(link->loop, conn, &conn->addresses[++conn->address_at]);
+    return conn->link->now_ms;
+}
