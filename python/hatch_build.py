@@ -26,6 +26,8 @@ def fail(message: str) -> NoReturn:
 
 def check_tools(root: Path, include: Path) -> None:
     """Checks what `make deps` cannot."""
+    if "t" in sys.abiflags:
+        fail("free-threaded Python is not supported: use a build with the GIL")
     found = {"make": shutil.which("make"), f"{include}/Python.h": (include / "Python.h").exists()}
     if missing := [name for name in found if not found[name]]:
         advice = subprocess.check_output(["/bin/sh", root / "scripts/setup", "show", "python"],

@@ -56,6 +56,7 @@ endif
 
 .PHONY: deps
 deps:
+	@[ "$$(uname -s 2>/dev/null)" != Darwin ] || { scripts/setup show >&2; exit 1; }
 	@for tool in $(firstword $(CC)) pkg-config; do command -v $$tool >/dev/null || \
 	    { echo "missing program: $$tool" >&2; scripts/setup show >&2; exit 1; }; done
 ifneq ($(MISSING),)
@@ -63,4 +64,6 @@ ifneq ($(MISSING),)
 	@scripts/setup show >&2
 	@exit 1
 endif
+	@$(PKG) --atleast-version=3.37 sqlite3 || { echo "krc needs SQLite 3.37, but this system has" \
+	    "$$($(PKG) --modversion sqlite3); set PKG_CONFIG_PATH to a newer one, or use the Containerfile" >&2; exit 1; }
 	@for line in $(LOST); do echo "$$line"; done

@@ -11,6 +11,8 @@ jobs:
     steps:
       - run: apt-get update && apt-get install -y git make
       - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # the releases' tests come from the history
       - run: git config --global --add safe.directory '*'
       - uses: mamba-org/setup-micromamba@v2 # for MinIO
       - run: .ci/run

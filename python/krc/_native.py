@@ -2,6 +2,7 @@
 import ctypes
 import importlib
 import os
+import sys
 from ctypes import (CFUNCTYPE, POINTER, Structure, c_bool, c_char, c_char_p, c_int, c_int32,
                     c_int64, c_size_t, c_void_p)
 from typing import Any
@@ -212,6 +213,8 @@ def declare(library: ctypes.CDLL, functions: dict[str, tuple[Any, ...]]) -> ctyp
 
 
 def load() -> ctypes.CDLL:
+    if "t" in sys.abiflags:  # the extension module has the stable ABI, and relies on the GIL
+        raise ImportError("krc does not support free-threaded Python: use a build with the GIL")
     share_sqlite()
     return declare(ctypes.CDLL(os.path.join(os.path.dirname(__file__), "libkrc.so.0")), FUNCTIONS)
 

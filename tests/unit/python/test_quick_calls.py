@@ -3,6 +3,7 @@ import gc
 import os
 import pickle
 import signal
+import subprocess
 import sys
 import threading
 import time
@@ -137,3 +138,9 @@ def test_a_forked_child_is_refused(singles):
             finally:
                 os._exit(sys.exc_info()[0] is not krc.errors.StateError)
         assert os.waitpid(child, 0)[1] == 0
+
+
+def test_free_threaded_python_is_refused_before_the_module_is_loaded():
+    program = "import sys; sys.abiflags = 't'; sys.modules['krc._lists'] = None; import krc"
+    done = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True)
+    assert "ImportError: krc does not support free-threaded" in done.stderr
