@@ -3,6 +3,7 @@
  * without a row is *adopted* as far as its batches are sound.  A damaged one that cannot be replaced
  * is salvaged.  What remains are holes.
  */
+#include "archive/reading/segments.h"
 #include "backup/repair/bounds.h"
 #include "backup/repair/changes.h"
 #include "backup/repair/holes.h"
@@ -364,6 +365,18 @@ static int place_lost_file(struct history_walk *w, const struct krc_manifest_fil
     return krc_mended_lose(w->r, w->h, offsets);
 }
 
+/* A history may end with the markers of transactions that a replay had read in part. */
+static int remove_extra_bytes(struct krc_repairing *r, const struct krc_manifest_file *file)
+{
+    struct krc_buffer markers = {0};
+    int rc = krc_load_end_markers(file, &markers, r->error);
+    int64_t sound = file->row.bytes + (int64_t)markers.len;
+    krc_buffer_free(&markers);
+    return rc < 0 || sound == file->size
+               ? rc
+               : krc_repair_shorten(r, file->row.name, sound, "it is too long");
+}
+
 static int mend_listed_file(struct history_walk *w, size_t index, struct file_check check)
 {
     const struct krc_manifest_history *listed = w->h->listed;
@@ -379,7 +392,7 @@ static int mend_listed_file(struct history_walk *w, size_t index, struct file_ch
     bool is_longer = check.is_intact && check.bytes > row->bytes;
     w->h->has_grown = is_longer && !krc_repair_has_journals(w->r) && !row->is_finished;
     if (is_longer && !w->h->has_grown)
-        KRC_TRY(krc_repair_shorten(w->r, row->name, row->bytes, "it is too long"));
+        KRC_TRY(remove_extra_bytes(w->r, file));
     if (check.is_intact || is_pending)
         return krc_mended_add_row(w->r, w->h, *row);
     KRC_TRY(krc_bounds_of_file(listed, index, &offsets, w->r->error));

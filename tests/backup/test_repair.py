@@ -319,3 +319,15 @@ def test_a_log_is_saved_anew_if_it_lacks_a_file_from_before_its_truncation(s):
     s.repair("--execute", status=3)
     s.back_up()
     s.check_restore()
+
+
+def test_the_markers_at_the_end_of_a_history_need_no_repair(s):
+    s.cluster.produce(("a", 0), producer=7)
+    s.cluster.produce(("a", 0), producer=8)
+    s.cluster.end_transaction(7)
+    krc(*s.replay_words(), status=0)
+    s.cluster.delete("a")
+    s.cluster.create("a")
+    s.produce_everywhere()
+    s.back_up()
+    assert "needs no repair" in s.repair(status=0).stderr
