@@ -123,6 +123,14 @@ static int ask_topic_state(struct krc_client *client, struct krc_counted_topic *
     return call.rc < 0 ? krc_request_explain(&call, error) : KRC_OK;
 }
 
+/* The point would have it otherwise.  Its settings may be saved already. */
+static bool was_created_meanwhile(const struct krc_topic_census *c,
+                                  const struct krc_counted_topic *t)
+{
+    return t->state == TOPIC_NOT_SAVED && t->partitions == 0 && c->expects != NULL &&
+           c->expects(c->arg, t->name, false);
+}
+
 int krc_topic_census_explain(struct krc_topic_census *c, struct krc_storage *storage,
                              struct krc_client *client, struct krc_saved_point *point,
                              krc_error *error)
@@ -138,7 +146,7 @@ int krc_topic_census_explain(struct krc_topic_census *c, struct krc_storage *sto
             KRC_TRY(ask_topic_state(client, t, error));
         if (krc_point_find_log(point, t->name, 0) != NULL)
             continue;
-        point->omits_topics |= t->state != TOPIC_DELETED;
+        point->omits_topics |= t->state != TOPIC_DELETED && !was_created_meanwhile(c, t);
         if (t->state == TOPIC_DELETED)
             KRC_TRY(
                 krc_point_add_deleted(point, (struct krc_deleted_topic){t->name, t->id}, error));
