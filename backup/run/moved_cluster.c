@@ -93,6 +93,8 @@ static int compare_moved_records(struct cluster_move *m, const struct krc_backup
     struct krc_log_offsets live;
     struct krc_record unmatched;
     KRC_TRY(krc_log_offsets(m->cluster, part->topic, part->partition, &live, error));
+    if (live.log_start_offset < part->in_point->start)
+        return 0; /* a prune takes the files before that start for needless */
     if (live.log_start_offset >= log->end || live.last_stable_offset < log->end)
         return log->end == 0 && live.log_start_offset == 0;
     KRC_TRY(krc_backup_seek(&log->cursor, &m->saved, part, live.log_start_offset, error));
@@ -116,7 +118,7 @@ static bool is_archive_damage(int rc)
 static int has_same_offsets(struct cluster_move *m, const struct krc_backup_part *part,
                             krc_error *error)
 {
-    if (part->place == NULL || part->place->keeper == NULL ||
+    if (part->place == NULL || part->place->keeper == NULL || part->in_point == NULL ||
         krc_partition_map_find(&m->covered->by_name, part->topic, part->partition) == NULL)
         return 0;
     struct moved_log log = {.end = krc_archived(part->place)->history->account.to};

@@ -80,6 +80,15 @@ def test_a_backup_continues_after_the_marker_of_a_restore(s):
     krc("verify", "-d", s.archive, status=0)
 
 
+def test_a_topic_that_got_expired_records_back_is_saved_anew(s):
+    s.back_up()
+    s.cluster.trim(A0, 2)
+    s.back_up()
+    replace_cluster(s)
+    restore_source(s)
+    assert "topic a does not match" in s.back_up("--moved-cluster").stderr
+
+
 def test_a_restore_of_emptied_topics_names_the_last_good_point(s):
     s.back_up()
     s.produce_everywhere()
