@@ -47,7 +47,7 @@ $(BUILD)/tests/unit/kafka/cluster/test_scale $(BUILD)/tests/unit/admin/test_comm
 
 # Each target ends with "N passed, N failed", and `check` with the sum (scripts/tally).
 CHECKS := layers documented header $(if $(filter release,$(VARIANT)),hardening footprint abi python) \
-          unit model command backups simulate corpora limits examples tooling faults
+          unit model command backups lives simulate corpora limits examples tooling faults
 
 .PHONY: check
 check: ## all tests that need no Java, network or root

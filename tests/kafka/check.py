@@ -12,6 +12,7 @@ from cluster import check_cluster
 from common import attempt, check, summary
 from cutover import check_cutover
 from decode import check_decode
+from disasters import check_disasters
 from drill import check_drill
 from elections import check_elections
 from gaps import check_gaps
@@ -78,6 +79,7 @@ SCENARIOS = {
     "restore-kills": check_restore_kills,
     "restore-policy": check_restore_policy,
     "changing": check_changing,
+    "disasters": check_disasters,
     "drill": check_drill,
     "nights": check_nights,
     "years": check_years,

@@ -3,13 +3,13 @@ LIVES_OBJ := $(patsubst %.c,$(BUILD)/%.o,$(wildcard tests/lives/*.c \
              $(patsubst %,tests/support/%.c,broker* coordinator* world build frames)))
 LIVES_WRAPPED = pthread_self $(shell sed -n 's/^WRAP.\([a-z0-9_]*\),.*/\1/p' tests/lives/system.c)
 FIRST_LIFE ?= 1
-LIVES      ?= 100
+LIVES      ?= 60
 
 $(BUILD)/lives: $(LIVES_OBJ) $(BUILD)/libkrc.a
 	$(Q)$(CC) $(ALL_LDFLAGS) $(LIVES_WRAPPED:%=-Wl,--wrap=%) $^ -o $@ -lsnappy $(LIBS)
 
 .PHONY: lives
-lives: $(BUILD)/lives ## backups, repairs and disasters in a simulated cluster: LIVES=100 FIRST_LIFE=1
+lives: $(BUILD)/lives ## backups, repairs and disasters in a simulated cluster: LIVES=60 FIRST_LIFE=1
 	@$(IN_MEMORY) $< $(FIRST_LIFE) $(LIVES)
 
 -include $(LIVES_OBJ:.o=.d)
