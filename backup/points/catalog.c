@@ -333,7 +333,7 @@ static int put_point(struct krc_point_catalog *s, struct krc_storage *storage,
         krc_saved_point_free(&s->newest);
         krc_saved_point_free(&s->last_added);
         s->newest_id = point->id;
-        if ((rc = krc_point_parse(&s->newest, point->id, krc_bytes_of(text), error)) >= 0)
+        if ((rc = krc_point_parse(&s->newest, point->id, krc_bytes_of(text), error)) == 1)
             rc = krc_point_parse(&s->last_added, point->id, krc_bytes_of(text), error);
     }
     free(text);

@@ -108,7 +108,7 @@ static void print_run_record(struct krc_run_record *r, struct krc_strbuf *head)
     krc_build(head, ",\"cause\":\"%s\",\"checked\":%lld,\"lossTime\":%lld,\"loss\":",
               failure_causes[r->cause], (long long)r->checked_ms, (long long)r->loss_ms);
     krc_build_json(head, r->loss);
-    krc_build(head, ",\"damage\":[");
+    krc_build(head, ",\"lastingBytes\":%lld,\"damage\":[", (long long)r->size.lasting_bytes);
     print_damage(&r->damage, head);
     krc_build(head, "],\"losses\":[");
     for (size_t i = 0; i < r->reported.count; i++) {
@@ -154,6 +154,7 @@ static void parse_optional_fields(struct krc_run_record *r, const struct krc_jso
             r->cause = i;
     snprintf(r->loss, sizeof r->loss, "%s", loss != NULL ? loss : "");
     r->loss_ms = krc_greatest(krc_json_natural_of(head, "lossTime", INT64_MAX), 0);
+    r->size.lasting_bytes = krc_greatest(krc_json_natural_of(head, "lastingBytes", INT64_MAX), 0);
     r->checked_ms = krc_greatest(krc_json_natural_of(head, "checked", INT64_MAX), 0);
 }
 
@@ -333,8 +334,11 @@ int krc_archive_measure(struct krc_archive_size *size, struct krc_storage *s, in
                                 .enough = NAMES_PER_PAGE};
         int rc = krc_storage_list(s, &l, error);
         size_t count = l.count;
-        for (size_t i = 0; i < count; i++)
+        for (size_t i = 0; i < count; i++) {
             sum.bytes += l.entries[i].bytes;
+            if (strncmp(l.entries[i].name, KRC_RUNS, strlen(KRC_RUNS)) != 0)
+                sum.lasting_bytes += l.entries[i].bytes;
+        }
         sum.files += (int64_t)count;
         snprintf(after, sizeof after, "%s", count > 0 ? l.entries[count - 1].name : "");
         krc_listing_free(&l);

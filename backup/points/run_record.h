@@ -30,7 +30,8 @@ void krc_loss_tally_free(struct krc_loss_tally *tally);
 
 struct krc_archive_size {
     int64_t files, bytes;
-    int64_t measured_ms; /* 0: never */
+    int64_t measured_ms;   /* 0: never */
+    int64_t lasting_bytes; /* without the records of runs; 0: unknown */
 };
 
 /* What has failed a run, and so what cures that. */

@@ -24,8 +24,8 @@ enum {
     LAST_RECORD_MS = 10000, /* after an interrupt */
     HOUR_IN_MS = 60 * 60 * 1000,
     DAY_IN_MS = 24 * HOUR_IN_MS,
-    FEW_OBJECTS = 200,   /* are checked each time, even in a bucket */
     FEW_FILES = 3000,    /* are counted each time; more, once a day */
+    FEW_PAGES = 3,       /* list those */
     MANY_FILES = 100000, /* are left to verify, unless damage is known */
 };
 
@@ -151,8 +151,7 @@ static bool is_of_other_day(const struct krc_archive_size *size)
 static enum krc_checked_files files_to_check(const struct krc_maintenance *s)
 {
     const struct krc_run_record *r = &s->record;
-    bool is_cheap =
-        r->size.files < (krc_location_has(s->archive, KRC_HAS_SERVER) ? FEW_OBJECTS : FEW_FILES);
+    bool is_cheap = r->size.files < FEW_FILES && !krc_location_has(s->archive, KRC_HAS_SERVER);
     bool is_due = r->checked_ms / DAY_IN_MS != krc_now_ms() / DAY_IN_MS ||
                   (s->keep_ms > 0 && krc_now_ms() - r->checked_ms >= s->keep_ms) ||
                   (r->failure[0] != '\0' && r->cause == KRC_FAILED_RUN);
@@ -285,10 +284,24 @@ static int prepare_directory(struct krc_maintenance *s, krc_error *error)
     return s->storage->ops->remove(s->storage, KRC_SETTINGS_OBJECT KRC_STAGED, error);
 }
 
+/* A check reads every commit, but a few listings show whether anything has changed between two runs. */
+static int compare_size_with_last_run(struct krc_maintenance *s, krc_error *error)
+{
+    struct krc_archive_size now = {0};
+    if (s->record.size.lasting_bytes == 0 || s->record.size.files >= FEW_FILES ||
+        !krc_location_has(s->archive, KRC_HAS_SERVER))
+        return KRC_OK;
+    KRC_TRY(krc_archive_measure(&now, s->storage, FEW_PAGES, error));
+    if (now.lasting_bytes != s->record.size.lasting_bytes)
+        s->record.checked_ms = 0;
+    return KRC_OK;
+}
+
 int krc_maintenance_start(struct krc_maintenance *s, krc_error *error)
 {
     if (!s->layout.exists && krc_location_has(s->archive, KRC_HAS_PATHS))
         KRC_TRY(prepare_directory(s, error));
+    KRC_TRY(compare_size_with_last_run(s, error));
     KRC_TRY(krc_thread_start(&s->thread, keep_watch, s, error));
     s->has_thread = true;
     return KRC_OK;

@@ -79,6 +79,17 @@ def test_a_backup_fails_while_a_repair_has_left_a_hole(cluster, prefix):
     krc("status", prefix)
 
 
+def test_the_next_run_misses_an_object(cluster, proxy, prefix):
+    nights(cluster, "missed", prefix, 2)
+    prefix.call("delete_object", segments(prefix)[0])
+    assert b"krc repair" in back_up(cluster, "missed", prefix, status=3).stderr
+    proxy.kinds.clear()
+    krc("status", prefix, status=3)
+    assert len(proxy.kinds) <= 10, proxy.kinds
+    krc("repair", prefix, "--execute")
+    krc("status", prefix)
+
+
 def test_a_cold_object_is_neither_damaged_nor_the_end_of_a_check(cluster, proxy, prefix):
     nights(cluster, "frozen", prefix, 3)
     cold, second, *_ = segments(prefix)

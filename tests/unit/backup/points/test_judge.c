@@ -249,6 +249,7 @@ static const char *with_damage(enum krc_damage_cause cause, int64_t from, int64_
 START_TEST(a_file_counts_below_the_log_start_and_a_loss_does_not)
 {
     ck_assert_str_eq(with_damage(KRC_DAMAGED_FILE, 0, 10), "file");
+    ck_assert_str_eq(with_damage(KRC_UNPUBLISHED, 0, 10), "file");
     ck_assert_str_eq(with_damage(KRC_DAMAGED_FILE, 30, 40), "");
     ck_assert_str_eq(with_damage(KRC_LOST_OFFSETS, 0, 10), "");
     ck_assert_str_eq(with_damage(KRC_LOST_OFFSETS, 0, 11), "loss");

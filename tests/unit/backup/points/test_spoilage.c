@@ -118,6 +118,7 @@ START_TEST(tombstones_may_be_missed_after_a_long_pause)
     confirmed = (struct krc_confirmation){last.id = 1, 50}; /* by a run that found nothing new */
     ck_assert(!newly_lacks_tombstones(149) && newly_lacks_tombstones(150));
     last.id = 2;
+    then->start = 0;
     last.time_ms = 70;
     ck_assert(!newly_lacks_tombstones(169) && newly_lacks_tombstones(170));
     then->start = -1;
