@@ -320,6 +320,7 @@ int krc_archive_answer(const struct krc_log_place *place, struct krc_codecs *cod
 {
     const struct krc_archived_partition *p = krc_archived(place);
     const struct krc_archive_search search = {p, p->config, codecs};
+    KRC_TRY(krc_history_check_readable(p->history, error));
     switch (q->kind) {
     case KRC_LOG_START_OFFSET:
     case KRC_EARLIEST_LOCAL_OFFSET:

@@ -45,6 +45,7 @@ def test_an_emptied_commit_fails_only_the_readers_of_its_partition(s: Scene, age
     for path in s.files("_krc/commits/a-0/*/*")[age:]:
         path.write_bytes(b"")
     assert len(krc("read", "-d", s.archive, "-t", "b", "-t", "a:1", status=0).stdout.split()) == 8
-    for words in ["read"], ["read", "-t", "a"], ["verify"], ["replay", "--to", s.folder / "copy"]:
+    copies = ["replay", "--to", s.folder / "copy"], ["compare", "--to-log-dir", s.archive]
+    for words in ["read"], ["read", "-t", "a"], ["verify"], ["topics"], *copies:
         done = krc(*words, "-d", s.archive, status=1)
         assert "commits/a-0" in done.stdout + done.stderr
