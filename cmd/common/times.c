@@ -42,9 +42,13 @@ static bool take_fraction(const char **p, int64_t *ms)
     return true;
 }
 
-/* Z, +hh, +hh:mm, +hhmm or nothing: minutes east of Greenwich. */
+/* Z, UTC, +hh, +hh:mm or +hhmm, perhaps after a space, or nothing: minutes east of Greenwich. */
 static bool take_zone(const char **p, int *minutes)
 {
+    if ((*p)[0] == ' ' && (*p)[1] != '\0')
+        ++*p;
+    if (strcmp(*p, "UTC") == 0)
+        *p += strlen(*p);
     int hour, minute = 0, sign = **p == '-' ? -1 : 1;
     *minutes = 0;
     if (take(p, 'Z') || **p == '\0')
@@ -73,10 +77,10 @@ static bool take_date(const char **p, struct tm *tm)
     return month >= 1 && month <= 12 && tm->tm_mday >= 1 && tm->tm_mday <= month_days[month - 1];
 }
 
-/* Thh:mm[:ss[.f...]] and the zone. */
+/* Thh:mm[:ss[.f...]] and the zone.  SQL prints a space for the T. */
 static bool take_time(const char **p, struct tm *tm, int64_t *fraction_ms, int *minutes)
 {
-    if (!take(p, 'T') || !take_digits(p, 2, &tm->tm_hour) || !take(p, ':') ||
+    if (!(take(p, 'T') || take(p, ' ')) || !take_digits(p, 2, &tm->tm_hour) || !take(p, ':') ||
         !take_digits(p, 2, &tm->tm_min))
         return false;
     if (take(p, ':') && !take_digits(p, 2, &tm->tm_sec))
