@@ -5,7 +5,9 @@
  */
 #include <stdio.h>
 #include <time.h>
+#include <unistd.h>
 
+#include "archive/spool.h"
 #include "backup/back_up.h"
 #include "backup/run/maintenance.h"
 #include "backup/run/moved_cluster.h"
@@ -228,9 +230,20 @@ static int adopt_cluster(struct backup_run *run, krc_error *error)
 
 /* ---- The call -------------------------------------------------------------------------------- */
 
+/* A small run needs no scratch file, so a trial would not show that a large one fails. */
+static void check_scratch_directory(const struct backup_run *run)
+{
+    if (access(krc_scratch_directory(), W_OK | X_OK) != 0)
+        krc_tell(run->outcome.findings, KRC_FOUND_WARNING, KRC_NOWHERE,
+                 "cannot write to %s, so a run with more records than fit in memory will fail; set "
+                 "TMPDIR to a writable directory",
+                 krc_scratch_directory());
+}
+
 static int back_up_cluster(struct backup_run *run, krc_error *error)
 {
     KRC_TRY(configure_backup(run, error));
+    check_scratch_directory(run);
     KRC_TRY(krc_maintenance_open(&run->maintenance, error));
     run->confirmed = (struct krc_confirmation){run->maintenance.record.point,
                                                run->maintenance.record.confirmed_ms};
