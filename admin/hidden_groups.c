@@ -6,13 +6,21 @@
 #include "consumer/driver/client.h"
 #include "consumer/private.h"
 
-enum { LAST_WITH_CLUSTER_RIGHTS = 10 /* version of Metadata */, MAY_DESCRIBE = 1 << 8 };
+enum { FIRST_WITH_CLUSTER_RIGHTS = 8, LAST_WITH_CLUSTER_RIGHTS = 10 }; /* versions of Metadata */
+enum { MAY_DESCRIBE = 1 << 8 };
 
+/* Without Describe on the cluster, Kafka returns no rights, but Redpanda leaves the field unset. */
 static enum krc_answer_action take_cluster_rights(struct krc_request *call,
                                                   const struct krc_answer *answer, int16_t *code)
 {
     const struct krc_metadata_response *r = answer->response;
-    *(int32_t *)call->arg = r->cluster_authorized_operations;
+    static const char redpanda[] = "redpanda.";
+    bool is_redpanda = r->cluster_id.len >= strlen(redpanda) &&
+                       memcmp(r->cluster_id.data, redpanda, strlen(redpanda)) == 0;
+    int32_t *rights = call->arg;
+    *rights = r->cluster_authorized_operations;
+    if (*rights < 0 && is_redpanda && answer->version >= FIRST_WITH_CLUSTER_RIGHTS)
+        *rights = 0;
     *code = 0;
     return KRC_ANSWER_FINAL;
 }

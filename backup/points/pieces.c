@@ -102,7 +102,7 @@ static int observe_batch(void *arg, void *owner, krc_batch *batch,
     return KRC_OK;
 }
 
-/* A gap may have had a marker. */
+/* A gap may have had a marker, unless it is the hidden batch with which Redpanda begins a transaction. */
 static int observe_passed(void *arg, void *owner, const struct krc_item *item, krc_error *error)
 {
     struct krc_observer *o = arg;
@@ -110,9 +110,11 @@ static int observe_passed(void *arg, void *owner, const struct krc_item *item, k
     const struct krc_batch_header *h = &item->batch.header;
     const struct krc_offset_query *named = &o->queries[log - o->logs];
     int type;
-    if (item->fate != KRC_CONTROL || item->batch.bytes == NULL)
+    if (item->fate != KRC_CONTROL)
         return krc_fail(error, KRC_E_OUT_OF_RANGE, "%s-%d no longer has offset %lld", named->topic,
                         (int)named->partition, (long long)item->from);
+    if (item->batch.bytes == NULL)
+        return KRC_OK;
     KRC_TRY(krc_batch_control_type(item->batch.bytes, h, &type, error));
     const int64_t *open = krc_index_number(&log->open, (uint64_t)h->producer_id);
     if (open == NULL || (type != KRC_CONTROL_COMMIT && type != KRC_CONTROL_ABORT))

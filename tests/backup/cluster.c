@@ -47,6 +47,9 @@ static void edit_response(enum krc_api_name api, void *response)
                                                     .transaction_count = ongoing_count};
     if (api == KRC_API_FETCH)
         count_fetched(response);
+    if (api == KRC_API_METADATA && world.denies_cluster &&
+        strstr(world.cluster_id, "redpanda") != NULL)
+        ((struct krc_metadata_response *)response)->cluster_authorized_operations = INT32_MIN;
     responses++;
     if (trap.countdown > 0 && --trap.countdown == 0)
         kill(trap.process, trap.signal);
@@ -174,6 +177,32 @@ static void deny_probes(void)
     world.denies_probes = true;
 }
 
+static void deny_cluster(void)
+{
+    world.denies_cluster = true;
+}
+
+static void dictate_replicas(void)
+{
+    world_dictates_replicas = true;
+}
+
+static void print_replicas(void)
+{
+    printf("%d", topic()->asked_replicas);
+}
+
+static void shrink(void)
+{
+    world.node_count = world.coordinator = 1;
+}
+
+static void fence(void)
+{
+    world.stops_at_fences = true;
+    put_hole(partition(), 1);
+}
+
 static void mark(void)
 {
     struct world_partition *p = partition();
@@ -252,13 +281,33 @@ static void obey(char *line)
     static const struct {
         const char *name;
         void (*run)(void);
-    } verbs[] = {{"create", create},     {"delete", delete}, {"clear", clear},
-                 {"identify", identify}, {"grow", grow},     {"set", set},
-                 {"hide", hide},         {"lead", lead},     {"produce", produce},
-                 {"load", load},         {"unload", unload}, {"deny-probes", deny_probes},
-                 {"mark", mark},         {"trim", trim},     {"truncate", truncate_log},
-                 {"drop", drop},         {"commit", commit}, {"ongoing", list_ongoing},
-                 {"trap", set_trap},     {"count", count},   {"dump", dump}};
+    } verbs[] = {{"create", create},
+                 {"delete", delete},
+                 {"clear", clear},
+                 {"identify", identify},
+                 {"grow", grow},
+                 {"set", set},
+                 {"hide", hide},
+                 {"lead", lead},
+                 {"produce", produce},
+                 {"load", load},
+                 {"unload", unload},
+                 {"deny-probes", deny_probes},
+                 {"mark", mark},
+                 {"trim", trim},
+                 {"truncate", truncate_log},
+                 {"drop", drop},
+                 {"commit", commit},
+                 {"ongoing", list_ongoing},
+                 {"trap", set_trap},
+                 {"count", count},
+                 {"dump", dump},
+                 {"deny-cluster", deny_cluster},
+                 {"dictate-replicas", dictate_replicas},
+                 {"replicas", print_replicas},
+                 {"shrink", shrink},
+                 {"redpanda", world_be_redpanda},
+                 {"fence", fence}};
     size_t i = 0;
     rest = strsep(&line, "\n");
     for (const char *verb = word(); strcmp(verbs[i].name, verb) != 0;)

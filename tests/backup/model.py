@@ -9,6 +9,8 @@ The lines of cluster.c, in which PLACE is a topic and a partition:
     load PLACE SEGMENT-FILE END    unload PLACE TIMES (of __consumer_offsets)    deny-probes
     ongoing PRODUCER... (those that the coordinators list)
     trim PLACE START    truncate PLACE END    drop PLACE OFFSET (a batch)    commit PLACE OFFSET
+    shrink (to one broker)    dictate-replicas    replicas TOPIC (that its creator asked for)
+    deny-cluster    redpanda    fence PLACE (the offset that Redpanda hides)
     trap PROCESS SIGNAL RESPONSES    count (responses, and fetched bytes)    dump
 """
 

@@ -50,8 +50,9 @@ void world_set(struct world_topic *topic, const char *name, const char *value)
 }
 
 const char *world_forbidden_setting;
+bool world_dictates_replicas;
 
-/* The setting "unknown" is always rejected. */
+/* As in Kafka 4, there is no message format.  Nor is there a setting "unknown". */
 static int16_t judge_setting(struct krc_bytes name, struct krc_bytes value)
 {
     char pair[200];
@@ -59,7 +60,9 @@ static int16_t judge_setting(struct krc_bytes name, struct krc_bytes value)
     snprintf(pair, sizeof pair, "%s=%s", text_of(name), value.data == NULL ? "" : text_of(value));
     if (forbidden != NULL && (krc_bytes_are(name, forbidden) || strcmp(pair, forbidden) == 0))
         return KRC_KAFKA_POLICY_VIOLATION;
-    return krc_bytes_are(name, "unknown") ? KRC_KAFKA_INVALID_CONFIG : 0;
+    return krc_bytes_are(name, "unknown") || krc_bytes_are(name, "message.format.version")
+               ? KRC_KAFKA_INVALID_CONFIG
+               : 0;
 }
 
 static void create_topic(const struct krc_create_topics_request *request,
@@ -71,12 +74,15 @@ static void create_topic(const struct krc_create_topics_request *request,
     response->topics->error_code = world_find(wanted->name) != NULL
                                        ? KRC_KAFKA_TOPIC_ALREADY_EXISTS
                                        : world_fault(KRC_API_CREATE_TOPICS, -1);
+    if (world_dictates_replicas && wanted->replication_factor != -1)
+        response->topics->error_code = KRC_KAFKA_POLICY_VIOLATION;
     for (int32_t i = 0; response->topics->error_code == 0 && i < wanted->config_count; i++)
         response->topics->error_code =
             judge_setting(wanted->configs[i].name, wanted->configs[i].value);
     if (response->topics->error_code != 0 || request->validate_only)
         return;
     struct world_topic *topic = world_topic(text_of(wanted->name), wanted->partition_count);
+    topic->asked_replicas = wanted->replication_factor;
     for (int32_t i = 0; i < wanted->config_count; i++)
         world_set(topic, text_of(wanted->configs[i].name), text_of(wanted->configs[i].value));
 }

@@ -17,6 +17,7 @@ void world_abort_transaction(void);
 
 /* The policies for creating and altering reject this NAME or NAME=VALUE; NULL: none. */
 extern const char *world_forbidden_setting;
+extern bool world_dictates_replicas; /* new topics must take the default */
 
 /* A NULL value removes it; get returns NULL if it is not set. */
 void world_set(struct world_topic *topic, const char *name, const char *value);

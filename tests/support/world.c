@@ -192,7 +192,7 @@ int64_t world_stable(const struct world_partition *p)
     walk(p, &txns, note_txn);
     for (int i = 0; i < txns.count; i++)
         if (txns.list[i].last < 0 && txns.list[i].first < world_high(p))
-            return txns.list[i].first;
+            return txns.list[i].first - world.stops_at_fences;
     return world_high(p);
 }
 

@@ -45,6 +45,7 @@ struct world_topic {
         char name[40], value[24];
     } settings[12];
     int setting_count;
+    int16_t asked_replicas; /* by CreateTopics; the metadata always has two */
 };
 
 /* A partition in a fetch request. */
@@ -107,6 +108,7 @@ extern struct world {
     int32_t throttle_ms;     /* a quota is exceeded: fetches are answered without partitions */
     bool lists_when_throttled; /* as Event Hubs does: with their ends, but without records */
     const char *cluster_id;
+    bool stops_at_fences;   /* as in Redpanda, the last stable offset is that of the hidden batch */
     bool is_blind;          /* fetches are not checked, and may have more partitions than exist */
     bool denies_cluster;    /* the client has no right on the cluster */
     bool denies_probes;     /* nor to describe groups other than its own */
