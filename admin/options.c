@@ -79,6 +79,13 @@ static const char *check_compression(const struct value *earlier, const char *te
     return strcmp(text, "zstd") == 0 || strcmp(text, "none") == 0 ? NULL : "use zstd or none";
 }
 
+static const char *check_replicas(const struct value *earlier, const char *text)
+{
+    (void)earlier;
+    return strtoll(text, NULL, 10) != 0 ? NULL
+                                        : "use a number above 0, or -1 for the target's default";
+}
+
 #define ROW(id, text, ...) [KRC_OPTION_##id] = {text, "option " text, .type = __VA_ARGS__}
 
 static const struct row {
@@ -122,6 +129,10 @@ static const struct row {
     ROW(STORE, "store", TEXT),
     ROW(TRANSACTIONAL_ID_PREFIX, "transactional-id-prefix", TEXT),
     ROW(NO_TRANSACTIONS, "no-transactions", SWITCH),
+    ROW(NO_GROUPS, "no-groups", SWITCH),
+    ROW(AS_IT_WAS, "as-it-was", SWITCH),
+    ROW(REPLICATION_FACTOR, "replication-factor", NUMBER, .least = -1, .most = INT16_MAX,
+        .check = check_replicas),
     ROW(STAY_CONNECTED, "stay-connected", SWITCH),
     ROW(HISTORY, "history", NUMBER, .least = 1, .most = INT32_MAX),
     ROW(POINT, "point", TEXT, .check = check_point),
@@ -203,10 +214,6 @@ static int set_number(krc_options *options, int i, const char *text, krc_error *
 static int set_text(krc_options *options, int i, const char *text, krc_error *error)
 {
     struct value *value = &options->values[i];
-    const char *fault = option_rows[i].check == NULL ? NULL : option_rows[i].check(value, text);
-    if (fault != NULL)
-        return krc_fail(error, KRC_E_INVALID, "%s \"%s\": %s", krc_option_label(options, i), text,
-                        fault);
     const char *copy = krc_arena_text(&options->arena, krc_bytes_of(text));
     if (copy == NULL)
         return krc_fail_nomem(error, strlen(text));
@@ -225,6 +232,11 @@ int krc_options_set(krc_options *options, const char *name, const char *value, k
     if (value == NULL)
         return krc_fail(error, KRC_E_INVALID, "%s has no value: it is NULL",
                         krc_option_label(options, i));
+    const char *fault =
+        option_rows[i].check == NULL ? NULL : option_rows[i].check(&options->values[i], value);
+    if (fault != NULL)
+        return krc_fail(error, KRC_E_INVALID, "%s \"%s\": %s", krc_option_label(options, i), value,
+                        fault);
     KRC_TRY(option_rows[i].type == SWITCH   ? set_switch(options, i, value, error)
             : option_rows[i].type == NUMBER ? set_number(options, i, value, error)
                                             : set_text(options, i, value, error));

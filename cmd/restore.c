@@ -14,12 +14,13 @@
 #include "cmd/common/run.h"
 #include "cmd/common/stop.h"
 #include "cmd/common/table.h"
+#include "cmd/common/times.h"
 #include "cmd/common/verdict.h"
 
 struct restore {
     struct cmd_source source; /* the selection, and the target's configuration */
     krc_options *options;
-    bool has_segments, has_lines, has_point, execute, dry_run, json;
+    bool has_segments, has_lines, has_point, as_it_was, execute, dry_run, json;
     enum { AS_TEXT, AS_BASE64 } encoding;
     krc_restore *plan;
     struct cmd_progress progress;
@@ -112,6 +113,14 @@ static void report_changed_offsets(const struct restore *r)
                 changed, krc_restore_count(r->plan));
 }
 
+static void name_point(const krc_restore *plan)
+{
+    char time[40];
+    cmd_format_datetime(krc_restore_point_time_ms(plan), time);
+    cmd_log(&(struct cmd_log_line){.level = "info"}, "restoring as of point %" PRId64 " (%s)",
+            krc_restore_point_id(plan), time);
+}
+
 static void summarise(const struct restore *r)
 {
     const struct cmd_log_line info = {.level = "info"};
@@ -168,6 +177,10 @@ static int set_options(struct restore *r, krc_error *error)
                     {"base64", CMD_IF(r->encoding == AS_BASE64), "--encoding base64"},
                     {"force", NULL, "--force"}, {"point", has_range ? "none" : NULL, "--point"},
                     {"history", NULL, "--history"}, {"log-dir", NULL, "-d"},
+                    {"exclude", NULL, "--exclude"}, {"no-groups", NULL, "--no-groups"},
+                    {"as-it-was", NULL, "--as-it-was"},
+                    {"no-transactions", NULL, "--no-transactions"},
+                    {"replication-factor", NULL, "--replication-factor"},
                     {"jsonl", NULL, "--jsonl"}, {"stay-connected", "true", NULL},
                     {"store", krc_config_get(r->source.config, "offset.store.file"), "--store"}),
         error);
@@ -198,8 +211,7 @@ static int plan_and_execute(struct restore *r, krc_admin **target, krc_error *er
     if (!r->json && !(r->execute && r->source.messages.quiet))
         KRC_TRY(print_plan(r->plan, error));
     if (krc_restore_point_id(r->plan) >= 0 && !r->source.messages.quiet)
-        cmd_log(&(struct cmd_log_line){.level = "info"}, "restoring as of point %" PRId64,
-                krc_restore_point_id(r->plan));
+        name_point(r->plan);
     cmd_release_findings();
     if (cmd_has_failed())
         return cmd_error(error, KRC_E_STATE, "cannot restore; nothing changed");
@@ -270,11 +282,12 @@ static const struct cmd_flag from_flags[] = {
      .set = add_backup, AT(has_lines)},
     {0, "encoding", "text|base64",
      "read lines that were written with this --encoding; a replay's directory knows it",
-     .set = cmd_set_choice, AT(encoding)},
+     .set = cmd_set_choice, AT(encoding), .abbreviation = "e" /* must not become --execute */},
     {'t', "topic", "TOPIC",
      "select a topic, some of its partitions (TOPIC:0,2-4), or all topics that match ^REGEX; "
      "repeatable",
      .set = cmd_set_common},
+    {0, "exclude", "TOPIC|^REGEX", "leave these topics out; repeatable", .set = set_option},
     {'p', "partition", "LIST", "select partitions: 0 or 0,3 or 0-7", .set = cmd_set_common,
      .repeat = CMD_REPEAT_WARNS, .abbreviation = "p"},
     {'o', "offset", "WHERE", "start at earliest (default), offset N or @TIME",
@@ -286,6 +299,8 @@ static const struct cmd_flag from_flags[] = {
      "restore whole transactions, and groups that agree with them, as of this point of krc points; "
      "for a time, the last one not after it (default for an archive of krc backup: latest)",
      .set = set_point, AT(has_point), .repeat = CMD_REPEAT_REFUSED},
+    {0, "as-it-was", NULL, "leave out the records that Kafka had deleted before the point",
+     .set = add_backup, AT(as_it_was)},
     {0, "history", "N",
      "restore a truncated or recreated log as it was in this history of replay --new-history: 1 is "
      "the first (default: the newest)",
@@ -307,12 +322,18 @@ static const struct cmd_flag to_flags[] = {
      "write each topic with the transactional id P + its name (default krc-restore-)",
      .set = set_option, .repeat = CMD_REPEAT_REFUSED},
     {0, "no-transactions", NULL,
-     "write without transactions, and stop at the first unexpected offset", .set = set_option},
+     "write without transactions, and stop at the first unexpected offset", .set = set_option,
+     .abbreviation = "no-"},
+    {0, "no-groups", NULL, "neither read nor change any group, as in a drill", .set = set_option},
+    {0, "replication-factor", "N",
+     "create topics with N replicas, or -1 for the target's default (default: as saved)",
+     .set = set_option, .repeat = CMD_REPEAT_REFUSED},
     {0},
 };
 
 static const struct cmd_flag flags[] = {
-    {0, "execute", NULL, "carry out the plan", .set = cmd_set_true, AT(execute)},
+    {0, "execute", NULL, "carry out the plan", .set = cmd_set_true, AT(execute),
+     .abbreviation = "ex"},
     {0, "dry-run", NULL, "only print the plan (the default)", .set = cmd_set_true, AT(dry_run)},
     {0, "force", NULL,
      "accept settings that delete records or replace timestamps, and rewind groups that are ahead",
@@ -342,9 +363,10 @@ static int check(void *arguments)
         return cmd_usage("restore: no target: name a cluster with --to-bootstrap-server");
     if (r->execute && r->dry_run)
         return cmd_usage("restore: --execute and --dry-run exclude each other");
-    if (r->has_point &&
+    if ((r->has_point || r->as_it_was) &&
         (r->has_lines || from->kind != CMD_NOT_GIVEN || until->kind != CMD_NOT_GIVEN))
-        return cmd_usage("restore: --point needs -d, and excludes -o and --until");
+        return cmd_usage("restore: %s needs -d, and excludes -o and --until",
+                         r->has_point ? "--point" : "--as-it-was");
     if (from->kind == CMD_STORED || from->kind == CMD_END || from->kind == CMD_BEFORE_END)
         return cmd_usage("restore: -o takes earliest, an offset or @TIME");
     if (from->kind == until->kind && from->number > until->number)

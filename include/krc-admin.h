@@ -872,8 +872,9 @@ KRC_API size_t krc_restore_count(const krc_restore *restore);
 KRC_API const struct krc_restored *krc_restore_at(const krc_restore *restore, size_t i);
 KRC_API void krc_restore_free(krc_restore *restore);
 
-/* The id of the restore point that the option "point" has chosen; -1: none. */
+/* The id and the time of the restore point that the option "point" has chosen; -1: none. */
 KRC_API int64_t krc_restore_point_id(const krc_restore *restore);
+KRC_API int64_t krc_restore_point_time_ms(const krc_restore *restore);
 
 /* The i-th finding, and the i-th saved offset of a group; NULL: there are no more.
  * krc_admin_restore appends findings, and sets the new offsets.  The changes of a group that is
@@ -898,7 +899,13 @@ KRC_API const struct krc_change *krc_restore_change_at(const krc_restore *restor
  *                         id, "@" and a time in ms for the last one that is not later, or "none".
  *                         For an archive that krc_run_backup has begun, the default is "latest",
  *                         unless there is a start, an end or a history
+ *     as-it-was           only the records from each partition's log start offset at the point,
+ *                         which is "latest" by default.  A saved retention that would delete some
+ *                         at once still needs "force"
  *     history             of a truncated or recreated log: 1 is the first (default: the newest)
+ *     exclude             a topic to leave out, or "^" and a regular expression; repeatable
+ *     no-groups           neither read nor change any group
+ *     replication-factor  of new topics; -1: the target's default (default: the saved one)
  *     map-topic           OLD=NEW: a topic's name in the target; repeatable
  *     topic-prefix        what the other topics' names begin with there
  *     store               a SQLite file for the progress, so that the next plan compares less

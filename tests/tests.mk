@@ -285,7 +285,8 @@ pictures: $(BUILD)/krc $(ARCHIVE) ## make docs/pictures/ with a real broker and 
 check-versions: $(BROKERS)/$(CLIENT)/classes $(BROKERS)/$(NEWEST)/classes $(BROKERS)/kfake
 check-versions: $(BROKERS)/$(LATEST)/classes
 check-versions: $(BUILD)/krc $(OLDER:%=$(BROKERS)/%/libs) ## test with Kafka 0.11 to 4.4, and with kfake
-	@$(BROKER_RUN) versions
+	@$(BROKER_RUN) versions restore-settings
+check-brokers: $(if $(filter restore-settings,$(SCENARIOS)),$(BROKERS)/$(CLIENT)/classes)
 
 .PHONY: check-mirror
 check-mirror: $(BUILD)/krc $(ARCHIVE) $(BROKERS)/mirror/libs ## migrate groups to copies by MirrorMaker 2

@@ -35,8 +35,9 @@ bool krc_settings_contain(const struct krc_topic_settings *s, const char *name, 
     return found != NULL && strstr(found->value, word) != NULL;
 }
 
-static int add_copy(struct krc_topic_settings *s, struct krc_bytes name, struct krc_bytes value,
-                    bool is_override, struct krc_arena *texts, krc_error *error)
+int krc_settings_add_copy(struct krc_topic_settings *s, struct krc_bytes name,
+                          struct krc_bytes value, bool is_override, struct krc_arena *texts,
+                          krc_error *error)
 {
     const struct krc_topic_setting setting = {krc_arena_text(texts, name),
                                               krc_arena_text(texts, value), is_override};
@@ -51,8 +52,9 @@ int krc_settings_add_described(struct krc_topic_settings *s, const struct krc_co
     for (int32_t i = 0; i < result->entry_count; i++) {
         const struct krc_config_entry *e = &result->entries[i];
         if (e->value.data != NULL)
-            KRC_TRY(add_copy(s, e->name, e->value,
-                             e->source == (version == 0 ? 0 : KRC_SOURCE_TOPIC), texts, error));
+            KRC_TRY(krc_settings_add_copy(s, e->name, e->value,
+                                          e->source == (version == 0 ? 0 : KRC_SOURCE_TOPIC), texts,
+                                          error));
     }
     return KRC_OK;
 }
@@ -98,8 +100,8 @@ static int read_settings(struct krc_topic_settings *s, const struct krc_json *ro
         if (m->name == NULL || m->text == NULL)
             return krc_fail(error, KRC_E_CORRUPT, "the setting at line %u is not a string",
                             (unsigned)m->line);
-        KRC_TRY(
-            add_copy(s, krc_bytes_of(m->name), krc_bytes_of(m->text), is_override, texts, error));
+        KRC_TRY(krc_settings_add_copy(s, krc_bytes_of(m->name), krc_bytes_of(m->text), is_override,
+                                      texts, error));
     }
     return KRC_OK;
 }

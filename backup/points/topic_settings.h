@@ -21,6 +21,9 @@ struct krc_topic_settings {
 };
 int krc_settings_add(struct krc_topic_settings *settings, struct krc_topic_setting setting,
                      krc_error *error) KRC_MUST_USE;
+int krc_settings_add_copy(struct krc_topic_settings *settings, struct krc_bytes name,
+                          struct krc_bytes value, bool is_override, struct krc_arena *texts,
+                          krc_error *error) KRC_MUST_USE;
 const struct krc_topic_setting *krc_settings_find(const struct krc_topic_settings *settings,
                                                   const char *name);
 int64_t krc_settings_number(const struct krc_topic_settings *settings,

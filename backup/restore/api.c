@@ -33,6 +33,11 @@ int64_t krc_restore_point_id(const krc_restore *r)
     return r != NULL && r->backup.keeps_to_point ? r->backup.point.id : -1;
 }
 
+int64_t krc_restore_point_time_ms(const krc_restore *r)
+{
+    return r != NULL && r->backup.keeps_to_point ? r->backup.point.time_ms : -1;
+}
+
 void krc_restore_free(krc_restore *r)
 {
     if (r == NULL)
@@ -47,8 +52,10 @@ void krc_restore_free(krc_restore *r)
         free(r->topics[i].wanted.list);
         free(r->topics[i].initial.list);
         free(r->topics[i].changes.list);
+        free(r->topics[i].preview.settings.list);
     }
     krc_close(r->logs);
+    krc_topic_filter_close(&r->excluded);
     free(r->calls);
     free(r->groups);
     krc_backup_close(&r->backup);
@@ -152,7 +159,9 @@ static int plan(krc_restore *r)
                           KRC_USES(UNTIL_HWM) | KRC_USES(MAP_TOPIC) | KRC_USES(TOPIC_PREFIX) |
                           KRC_USES(STORE) | KRC_USES(FORCE) | KRC_USES(TRANSACTIONAL_ID_PREFIX) |
                           KRC_USES(NO_TRANSACTIONS) | KRC_USES(HISTORY) | KRC_USES(POINT) |
-                          KRC_USES(SELECTION) | KRC_USES(FILTER) | KRC_USES(STAY_CONNECTED);
+                          KRC_USES(SELECTION) | KRC_USES(FILTER) | KRC_USES(STAY_CONNECTED) |
+                          KRC_USES(EXCLUDE) | KRC_USES(NO_GROUPS) | KRC_USES(AS_IT_WAS) |
+                          KRC_USES(REPLICATION_FACTOR);
     KRC_TRY(krc_options_check(r->options, used, "krc_admin_plan_restore", r->error));
     if (r->admin->store != NULL || !krc_admin_has_cluster(r->admin))
         return krc_fail(
@@ -160,14 +169,18 @@ static int plan(krc_restore *r)
             "a restore writes to a cluster: set bootstrap.servers, and no offset.store.file");
     r->admin_id = r->admin->id;
     r->findings = krc_findings_for(r->admin->config);
+    KRC_TRY(krc_topic_filter_open(&r->excluded, r->options, KRC_OPTION_EXCLUDE, r->error));
     KRC_TRY(open_and_plan(r));
     return krc_restore_check_interrupted(r, open_and_plan, krc_restore_free);
 }
 
-static bool is_restored(const void *options, const char *topic, int32_t partition)
+static bool is_restored(const void *restore, const char *topic, int32_t partition)
 {
-    return krc_options_choose(options) ? krc_options_cover(options, topic, partition)
-                                       : strncmp(topic, "__", 2) != 0;
+    const krc_restore *r = restore;
+    if (krc_topic_filter_matches(&r->excluded, topic, false))
+        return false;
+    return krc_options_choose(r->options) ? krc_options_cover(r->options, topic, partition)
+                                          : strncmp(topic, "__", 2) != 0;
 }
 
 int krc_admin_plan_restore(krc_admin *target, const krc_options *options, krc_restore **restore,
@@ -177,7 +190,7 @@ int krc_admin_plan_restore(krc_admin *target, const krc_options *options, krc_re
     if (r == NULL)
         return krc_fail_nomem(error, sizeof *r);
     r->backup.selects = is_restored;
-    r->backup.selection = options;
+    r->backup.selection = r;
     int rc = run_call(r, plan, target, options, error);
     if (rc < 0) {
         krc_restore_free(r);
@@ -188,6 +201,21 @@ int krc_admin_plan_restore(krc_admin *target, const krc_options *options, krc_re
     return rc;
 }
 
+/* Of several runs that share a topic, the first to end may lift the holds.  What the others write
+ * then is rejected or aborted, so they put the holds back, and continue. */
+static int prepare_and_copy(krc_restore *r)
+{
+    for (;;) {
+        KRC_TRY(krc_restore_prepare_topics(r));
+        int rc = krc_restore_copy(r);
+        if (rc != KRC_E_MISMATCH && rc != KRC_E_REFUSED && rc != KRC_E_TOO_LARGE)
+            return rc;
+        const krc_error why = *r->error;
+        if (krc_restore_has_lost_holds(r) <= 0)
+            return krc_return(rc, &why, r->error);
+    }
+}
+
 /* Holds are lifted last: once compaction and retention work, the log no longer shows what was restored. */
 static int execute(krc_restore *r)
 {
@@ -196,8 +224,7 @@ static int execute(krc_restore *r)
     if (r->logs == NULL)
         KRC_TRY(connect_to_target(r));
     krc_restore_connect_ahead(r);
-    KRC_TRY(krc_restore_prepare_topics(r));
-    KRC_TRY(krc_restore_copy(r));
+    KRC_TRY(prepare_and_copy(r));
     KRC_TRY(krc_restore_commit_groups(r));
     return krc_restore_configure_topics(r);
 }

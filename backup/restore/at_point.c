@@ -217,6 +217,8 @@ static const char *choice_of_point(const struct krc_backup *b)
         return strcmp(choice, "none") == 0 ? NULL : choice;
     if (has_limits(&b->range) || krc_option_number(b->options, KRC_OPTION_HISTORY) > 0)
         return NULL;
+    if (krc_option_number(b->options, KRC_OPTION_AS_IT_WAS))
+        return "latest";
     for (size_t i = 0; i < b->archives->count; i++)
         if (b->archives->manifests[i]->settings.is_backup && b->archives->manifests[i]->is_whole)
             return "latest";
@@ -241,6 +243,12 @@ int krc_backup_choose_point(struct krc_backup *b, krc_error *error)
 {
     const char *choice = choice_of_point(b);
     b->keeps_to_point = choice != NULL || b->trial_point > 0;
+    if (!b->keeps_to_point && krc_option_number(b->options, KRC_OPTION_AS_IT_WAS))
+        return krc_fail(
+            error, KRC_E_INVALID,
+            "%s needs a restore point: choose one with %s, and give no start and no end",
+            krc_option_label(b->options, KRC_OPTION_AS_IT_WAS),
+            krc_option_label(b->options, KRC_OPTION_POINT));
     if (b->trial_point > 0)
         return load_last_point(b, b->trial_point, -1, error);
     if (choice == NULL || *choice < '0' || *choice > '9')
@@ -318,7 +326,7 @@ static int take_point_offsets(struct krc_backup *b, const char *topic,
 {
     const struct krc_committed *row;
     for (size_t i = 0; (row = krc_committed_at(saved->offsets, i)) != NULL; i++)
-        if (row_in_point(b, row) == NULL)
+        if (row_in_point(b, row) == NULL && krc_backup_wants_groups(b))
             KRC_TRY(POINT_FINDING(
                 GROUP_OFFSET, KRC_IN_TOPIC(topic, .group = row->group),
                 "group %s lacked offsets in topic %s at point %lld: its consumers start "
@@ -365,6 +373,8 @@ int krc_backup_adjust_groups(struct krc_backup *b, const char *topic, struct krc
         return take_point_offsets(b, topic, saved, error);
     bool takes_back = takes_groups_back(b);
     b->groups.were_saved |= saved->partitions > 0;
+    if (!krc_backup_wants_groups(b))
+        return KRC_OK;
     for (size_t i = 0; krc_committed_at(saved->offsets, i) != NULL; i++) {
         struct krc_committed *row = krc_committed_row(saved->offsets, i);
         const struct krc_committed *then = row_in_point(b, row);

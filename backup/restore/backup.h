@@ -133,6 +133,12 @@ struct krc_backup {
     } parked[KRC_PARKED_MAX];
 };
 
+/* Only while the plan is made. */
+static inline bool krc_backup_wants_groups(const struct krc_backup *backup)
+{
+    return !krc_option_number(backup->options, KRC_OPTION_NO_GROUPS);
+}
+
 /* Finds or adds a partition, which stays in place until the next one is added. */
 int krc_backup_part(struct krc_backup *backup, const char *topic, int32_t partition,
                     struct krc_backup_part **part, krc_error *error) KRC_MUST_USE;

@@ -11,11 +11,13 @@ static int fail_different(krc_restore *r, const struct krc_restore_walk *w,
     const struct krc_restored *row = &w->partition->row;
     krc_fail(r->error, KRC_E_MISMATCH,
              "%s-%d is not empty, and its offset %lld differs in the %s from %s %lld of the "
-             "backup, after %lld "
-             "equal records: somebody else has written there, or records were deleted; delete the "
-             "topic, or restore under another name",
+             "backup, after %lld equal records: %s; restore under another name, or leave the topic "
+             "out with %s",
              row->to_topic, (int)row->partition, (long long)there->offset, field, r->backup.unit,
-             (long long)wanted->offset, (long long)w->at.records);
+             (long long)wanted->offset, (long long)w->at.records,
+             w->at.records == 0 ? "a restore cannot append to other records"
+                                : "somebody else has written there, or records were deleted",
+             r->exclude_label);
     krc_error_at(r->error, row->to_topic, row->partition, there->offset, -1);
     return KRC_E_MISMATCH;
 }

@@ -10,7 +10,6 @@
 #include "kafka/records/builder.h"
 
 enum {
-    FIRST_ROUND_BYTES = 1 << 20, /* rounds grow, so that short runs make progress, too */
     ROUND_BYTES_MAX = 256 << 20,
     ROUND_MS = 5000,
     FAR_BUILT_BYTES_MAX = 1 << 20,
@@ -376,7 +375,7 @@ static void back_off(struct topic_wave *wave)
 {
     const krc_restore *r = wave->r;
     int64_t until_ms = krc_loop_now_ms() + (50 << wave->setbacks);
-    wave->round_bytes = FIRST_ROUND_BYTES;
+    wave->round_bytes = KRC_FIRST_ROUND_BYTES;
     while (krc_loop_now_ms() < until_ms && !krc_is_interrupted(&r->config->interrupt))
         krc_loop_wait(r->client->loop, krc_client_look_ms(r->client, until_ms));
 }
@@ -416,7 +415,9 @@ static void prepare_round(struct topic_wave *wave)
             .txn = &c->txn,
             .topic = krc_topic_find(&r->client->cluster.metadata, krc_bytes_of(c->t->to_name)),
             .unit = r->backup.unit,
-            .accepts_append_time = r->forces,
+            .accepts_append_time =
+                r->forces &&
+                !krc_settings_contain(&c->t->settings, "message.timestamp.type", "CreateTime"),
             .is_far = wave->trip_ms > 0,
             .previous = c > wave->first ? &c[-1].producer : NULL};
     }
@@ -446,7 +447,7 @@ static int copy_wave(krc_restore *r, struct krc_restore_topic *topics, size_t co
         return krc_fail_nomem(r->error, count * sizeof *copies);
     struct topic_wave wave = {r, copies, copies + count,
                               (size_t)(topics->partitions - r->partitions),
-                              .round_bytes = FIRST_ROUND_BYTES};
+                              .round_bytes = KRC_FIRST_ROUND_BYTES};
     for (size_t i = 0; i < count; i++) {
         copies[i].r = r;
         copies[i].t = &topics[i];
@@ -473,8 +474,9 @@ static size_t wave_size(const struct krc_restore_topic *topics, size_t left)
             bytes += part->bytes - part->trail.bytes;
             files += krc_backup_downloads(part);
         }
-        parked +=
-            bytes - before > FIRST_ROUND_BYTES && files > files_before ? topics[count].count : 0;
+        parked += bytes - before > KRC_FIRST_ROUND_BYTES && files > files_before
+                      ? topics[count].count
+                      : 0;
         if (bytes > WAVE_BYTES_MAX || files > WAVE_FILES_MAX || parked > KRC_PARKED_MAX ||
             topics[count].transactional_id == NULL)
             break;

@@ -89,7 +89,7 @@ static int add_offset(krc_restore *r, const struct krc_restore_topic *t,
                                    row,
                                    t,
                                    p,
-                                   source};
+                                   .source = source};
     return source == row->offset
                ? KRC_OK
                : KRC_REPORT(r, GROUP_OFFSET,
@@ -145,6 +145,8 @@ static int read_group(struct group_wave *w, struct target_group *g)
         const struct krc_committed *old =
             krc_committed_find(w->offsets, c->group, c->topic, c->partition);
         c->old_offset = old == NULL ? -1 : old->offset;
+        g->rows[i].reads_original =
+            krc_committed_find(w->offsets, c->group, g->rows[i].topic->name, c->partition) != NULL;
     }
     if (group == NULL)
         return 0;
@@ -188,8 +190,9 @@ static int64_t translate(const struct krc_restore_group *g)
     return stop != NULL ? stop->target : p->end_offset;
 }
 
-/* Its consumers may have continued since an earlier run. */
-static int add_change(struct group_wave *w, struct krc_restore_group *g,
+/* Its consumers may have continued since an earlier run.  Without members an offset expires, so an
+ * unchanged one is committed again, as it is. */
+static int add_change(struct group_wave *w, struct krc_restore_group *g, int members,
                       struct krc_group_commit *commit)
 {
     krc_restore *r = w->r;
@@ -202,13 +205,17 @@ static int add_change(struct group_wave *w, struct krc_restore_group *g,
         return KRC_REPORT(r, GROUP_OFFSET, KRC_IN_TOPIC(g->partition->row.topic, .group = c->group),
                           "group %s is further on in topic %s, and stays there; %s rewinds it",
                           c->group, c->topic, r->force_label);
-    if (c->status != KRC_CHANGE_PLANNED)
+    if (c->status != KRC_CHANGE_PLANNED && members > 0)
         return KRC_OK;
+    const struct krc_committed *same =
+        c->status == KRC_CHANGE_PLANNED
+            ? NULL
+            : krc_committed_find(w->offsets, c->group, c->topic, c->partition);
     struct krc_commit_entry *entry = &commit->entries[commit->count++];
-    const char *metadata = g->saved->metadata;
+    const char *metadata = (same != NULL ? same : g->saved)->metadata;
     *entry = (struct krc_commit_entry){
         krc_topic_with_partition(&r->client->cluster.metadata, c->topic, c->partition),
-        c->partition, c->new_offset, .epoch = -1};
+        c->partition, c->new_offset, .epoch = same != NULL ? same->leader_epoch : -1};
     if (entry->topic == NULL)
         return krc_fail(r->error, KRC_E_NOT_FOUND,
                         "%s-%d was deleted during the restore; run it again", c->topic,
@@ -230,7 +237,7 @@ static int begin_group_commit(struct group_wave *w, struct target_group *g)
     if (g->commit.coordinator == NULL || g->commit.entries == NULL)
         return krc_fail_nomem(w->r->error, g->count * sizeof *g->commit.entries);
     for (size_t i = 0; i < g->count; i++)
-        KRC_TRY(add_change(w, &g->rows[i], &g->commit));
+        KRC_TRY(add_change(w, &g->rows[i], members, &g->commit));
     if (g->commit.count == 0)
         return KRC_OK;
     if (members > 0)
@@ -370,16 +377,6 @@ static bool is_original(const struct krc_restore_topic *t)
     return t->facts.partitions > 0 && !krc_uuid_is_zero(id) && !krc_uuid_differs(id, &t->facts.id);
 }
 
-static bool is_untouched(const struct krc_restore_topic *t)
-{
-    int64_t found = 0, records = 0;
-    for (size_t i = 0; i < t->count; i++) {
-        found += t->partitions[i].row.found;
-        records += t->partitions[i].row.records;
-    }
-    return found == 0 && (records > 0 || t->facts.partitions == 0);
-}
-
 /* A group cannot be ahead of records that the target still lacks. */
 static bool will_stay_ahead(const struct krc_restore_group *g)
 {
@@ -396,7 +393,7 @@ int krc_restore_check_groups_ahead(krc_restore *r)
     const struct krc_restore_topic *replaced = NULL, *untouched = NULL;
     for (const struct krc_restore_topic *t = r->topics; t < r->topics + r->topic_count; t++) {
         replaced = replaced == NULL && !is_original(t) ? t : replaced;
-        untouched = untouched == NULL && is_untouched(t) ? t : untouched;
+        untouched = untouched == NULL && krc_restore_is_untouched(t) ? t : untouched;
     }
     for (size_t i = 0; !r->forces && i < r->group_count; i++) {
         const struct krc_restore_group *g = &r->groups[i];

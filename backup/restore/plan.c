@@ -3,8 +3,10 @@
  */
 #include "backup/restore/agreement.h"
 #include "backup/restore/at_point.h"
+#include "backup/restore/differences.h"
 #include "backup/restore/earlier_point.h"
 #include "backup/restore/saved_topics.h"
+#include "backup/restore/side_effects.h"
 #include "backup/restore/survey.h"
 #include "backup/restore/transaction.h"
 #include "base/names.h"
@@ -50,7 +52,8 @@ static int name_topic(krc_restore *r, struct krc_restore_topic *t)
 static int name_unselected_topic(krc_restore *r, const char *topic)
 {
     if (strncmp(topic, "__", 2) != 0 || is_written_by_brokers(topic) ||
-        r->backup.archives->count == 0 || krc_options_selection(r->options) != NULL)
+        r->backup.archives->count == 0 || krc_options_selection(r->options) != NULL ||
+        krc_topic_filter_matches(&r->excluded, topic, false))
         return KRC_OK;
     return KRC_REPORT(
         r, LEFT_OUT, KRC_IN_TOPIC(topic),
@@ -291,6 +294,7 @@ int krc_restore_make_plan(krc_restore *r)
     const char *store = krc_option_text(r->options, KRC_OPTION_STORE);
     r->forces = krc_option_number(r->options, KRC_OPTION_FORCE);
     KRC_TRY(join(r, "", krc_option_label(r->options, KRC_OPTION_FORCE), &r->force_label));
+    KRC_TRY(join(r, "", krc_option_label(r->options, KRC_OPTION_EXCLUDE), &r->exclude_label));
     if (store != NULL)
         KRC_TRY(join(r, "", store, &r->store_path));
     KRC_TRY(krc_restore_open_store(r, false));
@@ -301,11 +305,14 @@ int krc_restore_make_plan(krc_restore *r)
     KRC_TRY(check_names(r));
     KRC_TRY(r->backup.keeps_to_point ? krc_backup_check_point(&r->backup, r->error)
                                      : krc_backup_check_agreement(&r->backup, r->error));
-    KRC_TRY(krc_restore_plan_groups(r));
+    if (krc_backup_wants_groups(&r->backup))
+        KRC_TRY(krc_restore_plan_groups(r));
     KRC_TRY(krc_restore_begin_at_trails(r));
     KRC_TRY(check_apis(r));
     for (size_t i = 0; i < r->topic_count; i += KRC_WAVE_MAX)
         KRC_TRY(check_targets(r, &r->topics[i],
                               (size_t)krc_least((int64_t)(r->topic_count - i), KRC_WAVE_MAX)));
+    KRC_TRY(krc_restore_compare_topics(r));
+    KRC_TRY(krc_restore_report_side_effects(r));
     return krc_restore_check_groups_ahead(r);
 }

@@ -9,6 +9,8 @@
  *     catch_up.c   how much of the backup the target's log has already
  *     copy.c       the rounds that write the rest
  *     settings.c   which settings a topic gets, and what others would spoil
+ *     creation.c   how the target lets a missing topic be created
+ *     differences.c  how the result will differ from the original
  *     topics.c     checking, creating and configuring the topics
  *     groups.c     the groups' offsets
  *     plan.c       names in the target, and all checks
@@ -18,10 +20,14 @@
 #define KRC_BACKUP_RESTORE_RESTORE_H
 
 #include "admin/handle.h"
+#include "admin/topic_filter.h"
 #include "backup/restore/cursor.h"
 #include "backup/restore/saved.h"
 
 enum { KRC_WAVE_MAX = 256 }; /* topics or groups whose requests travel together */
+enum {
+    KRC_FIRST_ROUND_BYTES = 1 << 20
+}; /* of a topic; rounds grow, so that short runs make progress, too */
 
 /* The backup's records in [from, to) have consecutive offsets in the target. */
 struct krc_restore_leg {
@@ -79,17 +85,20 @@ struct krc_restore_topic {
     bool lacks_keys; /* it was compacted, but a record has no key */
     bool packs;      /* its plain batches get gzip (packing.h) */
     enum { KRC_OTHERS_EMPTY, KRC_OTHERS_FILLED, KRC_OTHERS_BUSY } others; /* not selected */
+    uint64_t others_ends;                               /* the sum of their end offsets */
     int64_t found_ms, found_bytes;                      /* its retention before this run's holds */
     struct krc_topic_settings wanted, initial, changes; /* settings.h */
-    const char *rejection;                              /* of the best offer to create it */
+    int16_t replicas;                 /* to create it with; -1: the target's default */
+    struct krc_topic_preview preview; /* of a topic to create */
     struct krc_topic_call *call;
 };
 
 struct krc_restore {
     uint64_t admin_id;
     krc_config *config;
-    const char *store_path, *force_label; /* no store: NULL */
+    const char *store_path, *force_label, *exclude_label; /* no store: NULL */
     bool forces, has_alter_api;
+    struct krc_topic_filter excluded; /* only valid while the plan is made */
     struct krc_backup backup;
     struct krc_findings findings;
     struct krc_restore_topic *topics;
@@ -120,6 +129,30 @@ static inline int krc_restore_refuse_obstacle(const krc_restore *r)
     return obstacle != NULL
                ? krc_fail(r->error, KRC_E_STATE, "cannot restore: %s", obstacle->message)
                : KRC_OK;
+}
+
+static inline bool krc_restore_creates(const struct krc_restore_topic *t)
+{
+    return t->facts.partitions == 0;
+}
+
+static inline bool krc_restore_lacks_records(const struct krc_restore_topic *t)
+{
+    for (size_t i = 0; i < t->count; i++)
+        if (t->partitions[i].row.restored < t->partitions[i].row.records)
+            return true;
+    return false;
+}
+
+/* Whether the plan has found no work of an earlier run. */
+static inline bool krc_restore_is_untouched(const struct krc_restore_topic *t)
+{
+    int64_t found = 0, records = 0;
+    for (size_t i = 0; i < t->count; i++) {
+        found += t->partitions[i].row.found;
+        records += t->partitions[i].row.records;
+    }
+    return found == 0 && (records > 0 || t->facts.partitions == 0);
 }
 
 /* ---- walk.c ---------------------------------------------------------------------------------- */
@@ -222,6 +255,9 @@ int krc_restore_check_topic(krc_restore *r, struct krc_restore_topic *t) KRC_MUS
 int krc_restore_prepare_topics(krc_restore *r) KRC_MUST_USE;
 int krc_restore_configure_topics(krc_restore *r) KRC_MUST_USE;
 
+/* After a failed copy.  1: a run that restores other partitions of a topic has changed its settings. */
+int krc_restore_has_lost_holds(krc_restore *r) KRC_MUST_USE;
+
 /* ---- groups.c -------------------------------------------------------------------------------- */
 
 struct krc_restore_group {
@@ -229,7 +265,8 @@ struct krc_restore_group {
     const struct krc_committed *saved;
     const struct krc_restore_topic *topic;
     const struct krc_restore_partition *partition;
-    int64_t source; /* the saved offset, or where its history leaves the restored one */
+    int64_t source;      /* the saved offset, or where its history leaves the restored one */
+    bool reads_original; /* in the target, it has an offset under the topic's old name */
 };
 
 /* Lists them, and gives the partitions their stops. */

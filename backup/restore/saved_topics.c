@@ -108,7 +108,7 @@ int krc_backup_load_saved(struct krc_backup *b, const struct krc_backup_part *pa
     const struct krc_point_log *log = b->keeps_to_point ? parts[first].in_point : NULL;
     if (log != NULL && log->partitions > 0 && saved->partitions > 0)
         saved->partitions = log->partitions;
-    if (saved->may_lack_groups &&
+    if (saved->may_lack_groups && krc_backup_wants_groups(b) &&
         (log == NULL || log->partitions == 0)) /* else its reason says so */
         KRC_TRY(krc_report(b->findings, KRC_FOUND_GROUPS_MISSING, KRC_NOWHERE, error,
                            "the backup may lack groups: it was saved without the rights to "

@@ -203,12 +203,21 @@ static bool is_essential(const struct krc_topic_settings *settings, const char *
     return stage_of(name) == STAGE_COMPACTION && is_compacting(settings);
 }
 
+bool krc_setting_is_obsolete(const char *name)
+{
+    return strcmp(name, "message.format.version") == 0 ||
+           strcmp(name, "message.downconversion.enable") == 0;
+}
+
 /* Throttles name the old cluster's brokers. */
 int krc_restore_want_settings(krc_restore *r, struct krc_restore_topic *t)
 {
     const struct krc_topic_settings *saved = &t->saved.settings;
     for (size_t i = 0; i < saved->count; i++) {
         const struct krc_topic_setting *s = &saved->list[i];
+        if (krc_setting_is_obsolete(s->name) && t->settings.count > 0 &&
+            krc_settings_find(&t->settings, s->name) == NULL)
+            continue;
         if (is_essential(saved, s->name) ||
             (s->is_override && strstr(s->name, ".throttled.replicas") == NULL))
             KRC_TRY(propose(r, &t->wanted, s->name, s->value));
@@ -297,9 +306,19 @@ static bool must_come_last(const struct krc_restore_topic *t, const char *name)
         return exceeds(extremes_of(t).largest_batch, &t->wanted, name);
     if (strcmp(name, "min.insync.replicas") == 0)
         return krc_settings_number(&t->wanted, name) >
-               krc_least(t->saved.replicas, t->facts.brokers);
+               krc_least(t->replicas > 0 ? t->replicas : 1, t->facts.brokers);
     return strcmp(name, "message.format.version") == 0 ||
            (stage_of(name) == STAGE_LIMITS && may_meet_limits(t));
+}
+
+bool krc_restore_setting_is_urgent(const struct krc_restore_topic *t, const char *name)
+{
+    static const char *const prefixes[] = {"compression.", "remote.storage.", "local.retention.",
+                                           "min.insync."};
+    for (size_t i = 0; i < sizeof prefixes / sizeof *prefixes; i++)
+        if (strncmp(name, prefixes[i], strlen(prefixes[i])) == 0)
+            return !must_come_last(t, name);
+    return false;
 }
 
 /* A rejection does not say which setting is to blame.  So each kind of holds is offered with all

@@ -24,6 +24,12 @@ int krc_restore_want_settings(krc_restore *r, struct krc_restore_topic *t) KRC_M
 int krc_restore_offer_settings(krc_restore *r, struct krc_restore_topic *t,
                                int number) KRC_MUST_USE;
 
+/* Whether a wanted setting decides how records are stored, so that it should come before them. */
+bool krc_restore_setting_is_urgent(const struct krc_restore_topic *t, const char *name);
+
+/* Whether it is about old message formats, which Kafka 4.0 has removed with their settings. */
+bool krc_setting_is_obsolete(const char *name);
+
 /* Whether the topic's own settings are just those that a restore of this backup gives it: 1 or 0. */
 int krc_restore_recognise_settings(krc_restore *r, const struct krc_restore_topic *t) KRC_MUST_USE;
 

@@ -31,11 +31,38 @@ static int find_start(struct krc_source *source, const struct krc_backup_range *
     return KRC_OK;
 }
 
+static int apply_start(struct krc_backup *b, struct krc_backup_part *part,
+                       const struct krc_backup_range *range, krc_error *error)
+{
+    struct krc_source *source;
+    KRC_TRY(krc_backup_source(b, part, &source, error));
+    int rc = find_start(source, range, &part->from, error);
+    source->ops->close(source);
+    return rc;
+}
+
+/* A standby may be further on already. */
+static int start_at_log_start(struct krc_backup *b, struct krc_backup_part *part, krc_error *error)
+{
+    const struct krc_backup_range range = {krc_least(part->in_point->start, part->until),
+                                           .from_ms = -1};
+    if (range.from < 0)
+        return krc_report(b->findings, KRC_FOUND_RESTORE_UNPROVEN, KRC_IN_TOPIC(part->topic), error,
+                          "topic %s gets all saved records despite %s: point %lld does not have "
+                          "its log start offsets",
+                          part->topic, krc_option_label(b->options, KRC_OPTION_AS_IT_WAS),
+                          (long long)b->point.id);
+    if (range.from == 0 || (krc_has_trail(part) && part->from >= range.from))
+        return KRC_OK;
+    KRC_TRY(apply_start(b, part, &range, error));
+    part->from = krc_least(part->from, part->until);
+    return KRC_OK;
+}
+
 /* The spool has only what is in range. */
 static int apply_range(struct krc_backup *b, struct krc_backup_part *part, krc_error *error)
 {
     const struct krc_backup_range *range = &b->range;
-    struct krc_source *source;
     if (part->place == NULL)
         return KRC_OK;
     if (range->until >= 0 || range->until_ms >= 0)
@@ -44,13 +71,9 @@ static int apply_range(struct krc_backup *b, struct krc_backup_part *part, krc_e
         return krc_fail(error, KRC_E_NOT_FOUND,
                         "no high watermark is checkpointed for %s: choose another end",
                         part->place->folder);
-    if (range->from >= 0 || range->from_ms >= 0) {
-        KRC_TRY(krc_backup_source(b, part, &source, error));
-        int rc = find_start(source, range, &part->from, error);
-        source->ops->close(source);
-        KRC_TRY(rc);
-    }
-    return KRC_OK;
+    if (part->in_point != NULL && krc_option_number(b->options, KRC_OPTION_AS_IT_WAS))
+        return start_at_log_start(b, part, error);
+    return range->from >= 0 || range->from_ms >= 0 ? apply_start(b, part, range, error) : KRC_OK;
 }
 
 /* ---- The survey ------------------------------------------------------------------------------ */

@@ -31,6 +31,7 @@ static enum krc_answer_action conclude(struct topic_call *call, int16_t code,
 {
     if (code != 0 && krc_kafka_error_retriable(code))
         return KRC_ANSWER_RETRY;
+    call->asked->error_code = code;
     if (message.len == 0)
         message = krc_bytes_of(krc_kafka_error_text(code));
     if (code == KRC_KAFKA_TOPIC_AUTHORIZATION_FAILED ||
@@ -38,11 +39,13 @@ static enum krc_answer_action conclude(struct topic_call *call, int16_t code,
         krc_fail(&call->asked->refusal, KRC_E_REFUSED,
                  "not authorized for this topic: grant %s on it", call->right);
     else if (code != 0)
-        krc_fail(
-            &call->asked->refusal,
-            code == KRC_KAFKA_INVALID_CONFIG || code == KRC_KAFKA_POLICY_VIOLATION ? KRC_E_INVALID
-                                                                                   : KRC_E_REFUSED,
-            "%s (%.*s)", krc_kafka_error_name(code), (int)message.len, (const char *)message.data);
+        krc_fail(&call->asked->refusal,
+                 code == KRC_KAFKA_INVALID_CONFIG || code == KRC_KAFKA_POLICY_VIOLATION ||
+                         code == KRC_KAFKA_INVALID_REPLICATION_FACTOR
+                     ? KRC_E_INVALID
+                     : KRC_E_REFUSED,
+                 "%s (%.*s)", krc_kafka_error_name(code), (int)message.len,
+                 (const char *)message.data);
     return KRC_ANSWER_FINAL;
 }
 
@@ -116,6 +119,19 @@ static enum krc_answer_action take_altered(struct krc_request *request,
     return conclude(request->arg, *code, r->results->error_message);
 }
 
+static int take_preview(const struct topic_call *call, const struct krc_created_topic *topic)
+{
+    struct krc_topic_preview *preview = call->asked->preview;
+    preview->replicas = topic->replication_factor > 0 ? topic->replication_factor : 0;
+    preview->settings.count = 0;
+    for (int32_t i = 0; i < topic->config_count; i++)
+        if (topic->configs[i].value.data != NULL)
+            KRC_TRY(krc_settings_add_copy(&preview->settings, topic->configs[i].name,
+                                          topic->configs[i].value, false, call->texts,
+                                          &call->asked->refusal));
+    return KRC_OK;
+}
+
 /* With KRaft any broker forwards the request; with ZooKeeper only the controller takes it. */
 static enum krc_answer_action take_created(struct krc_request *request,
                                            const struct krc_answer *answer, int16_t *code)
@@ -126,6 +142,8 @@ static enum krc_answer_action take_created(struct krc_request *request,
         return lack_result(request);
     if ((*code = r->topics->error_code) == KRC_KAFKA_NOT_CONTROLLER)
         request->node_id = call->asked->facts->controller;
+    if (*code == 0 && call->asked->preview != NULL)
+        (void)take_preview(call, r->topics);
     return *code == KRC_KAFKA_TOPIC_ALREADY_EXISTS
                ? KRC_ANSWER_FINAL
                : conclude(call, *code, r->topics->error_message);

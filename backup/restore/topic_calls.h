@@ -22,13 +22,19 @@ struct krc_topic_facts {
     int32_t brokers, controller;
 };
 
+/* What a new topic would get.  All zero: the target does not tell. */
+struct krc_topic_preview {
+    int32_t replicas;
+    struct krc_topic_settings settings;
+};
+
 enum krc_topic_verb {
     KRC_TOPIC_SKIP,
     KRC_TOPIC_LOOK_UP,         /* sets `facts` */
     KRC_TOPIC_DESCRIBE,        /* replaces `settings`; after a refusal there are none */
     KRC_TOPIC_DESCRIBE_LISTED, /* the same; KRC_E_NOT_FOUND once the metadata lacks it, too */
     KRC_TOPIC_ALTER,
-    KRC_TOPIC_VALIDATE, /* whether it could be created */
+    KRC_TOPIC_VALIDATE, /* whether it could be created; if so, it replaces `preview` */
     KRC_TOPIC_CREATE,   /* no error if it exists: that may be the work of our own earlier request */
 };
 
@@ -39,8 +45,10 @@ struct krc_topic_call {
     struct krc_topic_facts *facts; /* creating needs the controller */
     int32_t partitions;
     int16_t replicas;
-    /* KRC_E_INVALID: the broker or its policy rejects a setting.  KRC_E_REFUSED: it has another
-     * reason.  KRC_E_UNSUPPORTED: it lacks the API. */
+    struct krc_topic_preview *preview; /* NULL: not wanted */
+    int16_t error_code;                /* Kafka's, for a refusal */
+    /* KRC_E_INVALID: the broker or its policy rejects a setting or the replicas.  KRC_E_REFUSED: it
+     * has another reason.  KRC_E_UNSUPPORTED: it lacks the API. */
     krc_error refusal;
 };
 

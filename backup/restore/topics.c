@@ -1,6 +1,8 @@
 /*
  * Checks, creates and configures the target's topics.  Each step asks for all of them together.
  */
+#include "backup/restore/creation.h"
+#include "backup/restore/differences.h"
 #include "backup/restore/packing.h"
 #include "backup/restore/settings.h"
 #include "consumer/driver/client.h"
@@ -14,19 +16,6 @@ static int for_topics(krc_restore *r, topic_step *step)
     return KRC_OK;
 }
 
-static bool is_to_create(const struct krc_restore_topic *t)
-{
-    return t->facts.partitions == 0;
-}
-
-static bool lacks_records(const struct krc_restore_topic *t)
-{
-    for (size_t i = 0; i < t->count; i++)
-        if (t->partitions[i].row.restored < t->partitions[i].row.records)
-            return true;
-    return false;
-}
-
 static bool may_alter(const krc_restore *r, const struct krc_restore_topic *t)
 {
     return t->converges && r->has_alter_api && (t->facts.rights & KRC_MAY_ALTER_CONFIGS) != 0;
@@ -38,9 +27,7 @@ static void queue_call(struct krc_restore_topic *t, enum krc_topic_verb verb,
                        struct krc_topic_settings *settings)
 {
     *t->call = (struct krc_topic_call){verb,      t->to_name,         settings,
-                                       &t->facts, t->partition_count, .replicas = -1};
-    if (t->saved.replicas > 1)
-        t->call->replicas = (int16_t)krc_least(t->saved.replicas, t->facts.brokers);
+                                       &t->facts, t->partition_count, .replicas = t->replicas};
 }
 
 /* Returns how many were queued. */
@@ -76,7 +63,7 @@ static int send_and_await_topics(krc_restore *r, bool also_new)
     uint64_t generation = metadata->generation;
     const struct krc_restore_topic *end = r->topics + r->topic_count;
     for (const struct krc_restore_topic *t = r->topics; t < end; t++)
-        if (also_new || !is_to_create(t)) {
+        if (also_new || !krc_restore_creates(t)) {
             if (krc_topic_want(metadata, t->to_name) == NULL)
                 return krc_fail_nomem(r->error, strlen(t->to_name));
             krc_metadata_want(metadata);
@@ -84,7 +71,7 @@ static int send_and_await_topics(krc_restore *r, bool also_new)
         }
     KRC_TRY(send_queued(r));
     for (const struct krc_restore_topic *t = r->topics; t < end; t++)
-        if (also_new || !is_to_create(t))
+        if (also_new || !krc_restore_creates(t))
             KRC_TRY(await_leaders(r, t->to_name, generation));
     return KRC_OK;
 }
@@ -124,8 +111,10 @@ static int look_at_others(krc_restore *r, struct krc_restore_topic *t)
     size_t count = name_other_partitions(t, q);
     int rc = krc_list_offsets(r->logs, q, count, r->error);
     bool is_filled = false, is_busy = false;
+    t->others_ends = 0;
     for (size_t i = 0; i < count; i += 2) {
         is_filled |= q[i + 1].offset != 0 || q[i + 1].error.code < 0;
+        t->others_ends += (uint64_t)q[i + 1].offset;
         is_busy |= q[i].offset >= 0 && q[i].offset < q[i + 1].offset;
     }
     t->others = is_busy ? KRC_OTHERS_BUSY : is_filled ? KRC_OTHERS_FILLED : KRC_OTHERS_EMPTY;
@@ -153,13 +142,14 @@ static int check_rights(krc_restore *r, struct krc_restore_topic *t)
                            "not authorized for topic %s: grant Write on it", t->to_name));
     if ((t->facts.rights & KRC_MAY_READ) == 0)
         KRC_TRY(krc_report(&r->findings,
-                           t->saved.offsets != NULL ? KRC_FOUND_GROUPS_MISSING
-                                                    : KRC_FOUND_TARGET_DIFFERS,
+                           t->saved.offsets != NULL && krc_backup_wants_groups(&r->backup)
+                               ? KRC_FOUND_GROUPS_MISSING
+                               : KRC_FOUND_TARGET_DIFFERS,
                            KRC_IN_TOPIC(t->name), r->error,
                            "to continue after an interruption, and to restore groups, krc must "
                            "read topic %s: grant Read on it",
                            t->to_name));
-    if (is_to_create(t) && (t->facts.rights & KRC_MAY_DESCRIBE_CONFIGS) == 0)
+    if (krc_restore_creates(t) && (t->facts.rights & KRC_MAY_DESCRIBE_CONFIGS) == 0)
         return report_unchecked(r, t, "not authorized for this topic: grant DescribeConfigs on it");
     return KRC_OK;
 }
@@ -167,13 +157,13 @@ static int check_rights(krc_restore *r, struct krc_restore_topic *t)
 static int check_existing(krc_restore *r, struct krc_restore_topic *t)
 {
     int has = (int)t->facts.partitions, needs = (int)t->partitions[t->count - 1].row.partition + 1;
-    if (is_to_create(t))
+    if (krc_restore_creates(t))
         return KRC_OK;
     if (has < needs)
-        KRC_TRY(KRC_REPORT(
-            r, TARGET_REFUSES, KRC_IN_TOPIC(t->name),
-            "topic %s has too few partitions: %d instead of %d; add some, or delete the topic",
-            t->to_name, has, (int)t->partition_count));
+        KRC_TRY(KRC_REPORT(r, TARGET_REFUSES, KRC_IN_TOPIC(t->name),
+                           "topic %s has too few partitions: %d instead of %d; add some, or "
+                           "restore under another name",
+                           t->to_name, has, (int)t->partition_count));
     else if (t->saved.partitions > 0 && has != t->partition_count)
         KRC_TRY(KRC_REPORT(r, TARGET_DIFFERS, KRC_IN_TOPIC(t->name),
                            "topic %s has %d partitions instead of %d, so producers will send keys "
@@ -209,38 +199,6 @@ static int look_for_keyless(krc_restore *r, struct krc_restore_topic *t)
     return KRC_OK;
 }
 
-/* If the target takes no offer, the user hears why it rejected the best one. */
-static int make_offer(krc_restore *r, struct krc_restore_topic *t, int number)
-{
-    const krc_error *why = &t->call->refusal;
-    if (number == 0 ? !is_to_create(t) : why->code == KRC_OK)
-        return KRC_OK;
-    bool is_negotiable = number == 0 || why->code == KRC_E_INVALID;
-    if ((number == 1 || !is_negotiable) &&
-        (t->rejection = krc_arena_text(&r->arena, krc_bytes_of(why->message))) == NULL)
-        return krc_fail_nomem(r->error, sizeof why->message);
-    int has_offer = is_negotiable ? krc_restore_offer_settings(r, t, number) : 0;
-    KRC_TRY(has_offer);
-    if (!has_offer)
-        return KRC_REPORT(
-            r, TARGET_REFUSES, KRC_IN_TOPIC(t->name), "cannot create topic %s: %s%s", t->to_name,
-            t->rejection,
-            is_negotiable ? "; create it yourself, with settings that the cluster allows" : "");
-    queue_call(t, KRC_TOPIC_VALIDATE, &t->initial);
-    return KRC_OK;
-}
-
-static int negotiate_new_topics(krc_restore *r)
-{
-    int rc = 1;
-    for (int number = 0; rc > 0; number++) {
-        for (size_t i = 0; i < r->topic_count; i++)
-            KRC_TRY(make_offer(r, &r->topics[i], number));
-        rc = send_queued(r);
-    }
-    return rc;
-}
-
 int krc_restore_look_up_topics(krc_restore *r)
 {
     if ((r->calls = calloc(r->topic_count, sizeof *r->calls)) == NULL)
@@ -257,7 +215,7 @@ int krc_restore_look_up_topics(krc_restore *r)
     KRC_TRY(for_topics(r, look_at_others));
     KRC_TRY(for_topics(r, look_for_keyless));
     KRC_TRY(for_topics(r, learn_settings));
-    return negotiate_new_topics(r);
+    return krc_restore_negotiate_topics(r);
 }
 
 static int check_changes(krc_restore *r, struct krc_restore_topic *t,
@@ -279,10 +237,6 @@ static int check_changes(krc_restore *r, struct krc_restore_topic *t,
 
 static int check_new(krc_restore *r, struct krc_restore_topic *t)
 {
-    if (t->saved.replicas > t->facts.brokers)
-        KRC_TRY(KRC_REPORT(r, TARGET_DIFFERS, KRC_IN_TOPIC(t->name),
-                           "topic %s had %d replicas, and gets %d, one for each broker", t->to_name,
-                           (int)t->saved.replicas, (int)t->facts.brokers));
     if (t->saved.settings.count > 0)
         return check_changes(r, t, &t->initial);
     return KRC_REPORT(r, TARGET_DIFFERS, KRC_NOWHERE,
@@ -292,9 +246,9 @@ static int check_new(krc_restore *r, struct krc_restore_topic *t)
 
 int krc_restore_check_topic(krc_restore *r, struct krc_restore_topic *t)
 {
-    if (is_to_create(t))
+    if (krc_restore_creates(t))
         return check_new(r, t);
-    if (lacks_records(t) && !may_alter(r, t)) {
+    if (krc_restore_lacks_records(t) && !may_alter(r, t)) {
         KRC_TRY(krc_restore_pack_to_fit(r, t));
         KRC_TRY(krc_restore_check_settings(r, t));
     }
@@ -314,14 +268,14 @@ static int check_created(krc_restore *r, struct krc_restore_topic *t)
 /* Somebody else may have been faster, such as a consumer that creates topics. */
 static int adopt_created(krc_restore *r, struct krc_restore_topic *t)
 {
-    if (!is_to_create(t))
+    if (!krc_restore_creates(t))
         return KRC_OK;
     if (!krc_source_has(r->logs, t->to_name, t->partition_count - 1, &t->facts.id))
         return krc_fail(r->error, KRC_E_MISMATCH,
                         "somebody else has created topic %s meanwhile, with too few partitions",
                         t->to_name);
     t->facts.partitions = t->partition_count;
-    return KRC_OK;
+    return krc_restore_compare_inherited(r, t); /* the target may not have told the plan */
 }
 
 static int read_all_settings(krc_restore *r)
@@ -354,7 +308,7 @@ static int put_holds(krc_restore *r, enum krc_holds holds)
 {
     for (struct krc_restore_topic *t = r->topics; t < r->topics + r->topic_count; t++) {
         t->changes.count = 0;
-        if (may_alter(r, t) && lacks_records(t))
+        if (may_alter(r, t) && krc_restore_lacks_records(t))
             KRC_TRY(krc_restore_list_holds(r, t, holds));
         if (!krc_settings_include(&t->settings, &t->changes))
             queue_call(t, KRC_TOPIC_ALTER, &t->changes);
@@ -366,7 +320,7 @@ static int put_holds(krc_restore *r, enum krc_holds holds)
 static int check_prepared(krc_restore *r, struct krc_restore_topic *t)
 {
     t->batch_max = krc_settings_batch_max(t->settings.count > 0 ? &t->settings : &t->initial);
-    if (!lacks_records(t))
+    if (!krc_restore_lacks_records(t))
         return KRC_OK;
     KRC_TRY(krc_restore_pack_to_fit(r, t));
     return krc_restore_check_settings(r, t);
@@ -375,7 +329,7 @@ static int check_prepared(krc_restore *r, struct krc_restore_topic *t)
 int krc_restore_prepare_topics(krc_restore *r)
 {
     for (struct krc_restore_topic *t = r->topics; t < r->topics + r->topic_count; t++)
-        queue_call(t, is_to_create(t) ? KRC_TOPIC_CREATE : KRC_TOPIC_SKIP, &t->initial);
+        queue_call(t, krc_restore_creates(t) ? KRC_TOPIC_CREATE : KRC_TOPIC_SKIP, &t->initial);
     KRC_TRY(send_queued(r));
     KRC_TRY(for_topics(r, check_created));
     KRC_TRY(read_all_settings(r));
@@ -386,13 +340,58 @@ int krc_restore_prepare_topics(krc_restore *r)
     return krc_restore_refuse_obstacle(r);
 }
 
+static bool may_be_shared(const krc_restore *r, const struct krc_restore_topic *t)
+{
+    return may_alter(r, t) && t->count < (size_t)t->facts.partitions;
+}
+
+/* 1: they are not those that this run has seen last. */
+static int have_settings_changed(krc_restore *r, struct krc_restore_topic *t)
+{
+    struct krc_topic_settings now = {0};
+    struct krc_topic_call call = {KRC_TOPIC_DESCRIBE, t->to_name, .settings = &now};
+    int rc = krc_call_topics(r->client, &call, 1, &r->arena, r->error);
+    if (rc >= 0)
+        rc = now.count > 0 && !krc_settings_include(&now, &t->settings);
+    free(now.list);
+    return rc;
+}
+
+int krc_restore_has_lost_holds(krc_restore *r)
+{
+    int rc = 0;
+    for (struct krc_restore_topic *t = r->topics; rc == 0 && t < r->topics + r->topic_count; t++)
+        if (may_be_shared(r, t) && krc_restore_lacks_records(t) && t->transactional_id != NULL)
+            rc = have_settings_changed(r, t);
+    if (rc > 0)
+        KRC_TRY(for_topics(r, look_at_others));
+    return rc;
+}
+
 /* ---- After the records ----------------------------------------------------------------------- */
+
+/* A run without transactions cannot undo a replaced timestamp, and only its growing logs show it. */
+static int watch_others(krc_restore *r, struct krc_restore_topic *t)
+{
+    enum { WATCH_MS = 1000 };
+    KRC_TRY(look_at_others(r, t));
+    if (t->transactional_id != NULL || !may_be_shared(r, t) ||
+        !krc_settings_contain(&t->wanted, "message.timestamp.type", "LogAppendTime"))
+        return KRC_OK;
+    uint64_t ends = t->others_ends;
+    for (int64_t until_ms = krc_loop_now_ms() + WATCH_MS; krc_loop_now_ms() < until_ms;)
+        krc_loop_wait(r->client->loop, until_ms);
+    KRC_TRY(look_at_others(r, t));
+    if (t->others_ends != ends)
+        t->others = KRC_OTHERS_BUSY;
+    return KRC_OK;
+}
 
 static int queue_changes(krc_restore *r, struct krc_restore_topic *t)
 {
     if (!t->converges)
         return krc_restore_report_differences(r, t);
-    KRC_TRY(look_at_others(r, t));
+    KRC_TRY(watch_others(r, t));
     KRC_TRY(check_changes(r, t, &t->settings));
     if (t->changes.count > 0 && t->others == KRC_OTHERS_BUSY)
         return krc_report(

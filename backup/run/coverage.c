@@ -10,64 +10,30 @@
 #include "base/vec.h"
 #include "consumer/config/config.h"
 
-static int open_topic_filter(struct krc_topic_filter *f, const krc_options *options,
-                             enum krc_option option, krc_error *error)
-{
-    size_t count;
-    f->texts = krc_option_values(options, option, &count);
-    if ((f->patterns = (krc_pattern **)calloc(count + 1, sizeof(krc_pattern *))) == NULL)
-        return krc_fail_nomem(error, count * sizeof(krc_pattern *));
-    for (f->count = 0; f->count < count; f->count++)
-        KRC_TRY(f->texts[f->count][0] == '^'
-                    ? krc_pattern_new(&f->patterns[f->count], f->texts[f->count], error)
-                    : krc_check_topic_name(f->texts[f->count], error));
-    return KRC_OK;
-}
-
-static void close_topic_filter(struct krc_topic_filter *f)
-{
-    for (size_t i = 0; i < f->count; i++)
-        krc_pattern_free(f->patterns[i]);
-    free((void *)f->patterns);
-}
-
 int krc_coverage_open(struct krc_coverage *c, const krc_config *config, const krc_options *options,
                       krc_error *error)
 {
     *c = (struct krc_coverage){.skips_internal = config->exclude_internal_topics};
     pthread_mutex_init(&c->mutex, NULL);
-    KRC_TRY(open_topic_filter(&c->included, options, KRC_OPTION_TOPIC, error));
-    return open_topic_filter(&c->excluded, options, KRC_OPTION_EXCLUDE, error);
+    KRC_TRY(krc_topic_filter_open(&c->included, options, KRC_OPTION_TOPIC, error));
+    return krc_topic_filter_open(&c->excluded, options, KRC_OPTION_EXCLUDE, error);
 }
 
 void krc_coverage_close(struct krc_coverage *c)
 {
-    close_topic_filter(&c->included);
-    close_topic_filter(&c->excluded);
+    krc_topic_filter_close(&c->included);
+    krc_topic_filter_close(&c->excluded);
     pthread_mutex_destroy(&c->mutex);
-}
-
-static bool matches_at(const struct krc_topic_filter *f, size_t i, const char *topic)
-{
-    return f->patterns[i] != NULL ? krc_pattern_matches(f->patterns[i], topic)
-                                  : strcmp(f->texts[i], topic) == 0;
-}
-
-static bool matches_any(const struct krc_topic_filter *f, const char *topic, bool only_by_name)
-{
-    for (size_t i = 0; i < f->count; i++)
-        if ((f->patterns[i] == NULL || !only_by_name) && matches_at(f, i, topic))
-            return true;
-    return false;
 }
 
 bool krc_covers(struct krc_coverage *c, const char *topic, bool is_internal)
 {
     pthread_mutex_lock(&c->mutex);
-    bool is_included = c->included.count == 0
-                           ? strncmp(topic, "__", 2) != 0
-                           : matches_any(&c->included, topic, is_internal && c->skips_internal);
-    bool result = is_included && !matches_any(&c->excluded, topic, false);
+    bool is_included =
+        c->included.count == 0
+            ? strncmp(topic, "__", 2) != 0
+            : krc_topic_filter_matches(&c->included, topic, is_internal && c->skips_internal);
+    bool result = is_included && !krc_topic_filter_matches(&c->excluded, topic, false);
     pthread_mutex_unlock(&c->mutex);
     return result;
 }
@@ -133,7 +99,8 @@ static bool selects_any(struct krc_coverage *c, size_t i,
     bool result = false;
     pthread_mutex_lock(&c->mutex);
     for (size_t k = 0; !result && k < found->count; k++)
-        result = found->list[k].partition == 0 && matches_at(&c->included, i, found->list[k].topic);
+        result = found->list[k].partition == 0 &&
+                 krc_topic_filter_matches_at(&c->included, i, found->list[k].topic);
     pthread_mutex_unlock(&c->mutex);
     return result;
 }

@@ -6,17 +6,9 @@
 
 #include <pthread.h>
 
-#include "admin/options.h"
+#include "admin/topic_filter.h"
 #include "base/findings/findings.h"
 #include "base/partition_map.h"
-#include "base/pattern.h"
-
-/* Names, and regular expressions with a leading ^. */
-struct krc_topic_filter {
-    const char *const *texts;
-    krc_pattern **patterns; /* NULL for a name */
-    size_t count;
-};
 
 struct krc_coverage {
     struct krc_topic_filter included, excluded;

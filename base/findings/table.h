@@ -72,6 +72,11 @@
       "krc cannot prove that the restored transactions, groups and settings belong to one " \
       "moment. They do if the applications stood still during the backup.", \
       "Restore with --point latest. krc points lists the points of a backup.") \
+    X(TARGET_WEAKER, "target-weaker", UNPROVEN, \
+      "A restored topic may lose records that the original kept: it has fewer replicas, or " \
+      "another cleanup policy.", \
+      "Start all brokers, or change the topic, before you add --execute. To accept fewer " \
+      "replicas, name their number with --replication-factor.") \
     X(OFFSET_UNPROVEN, "offset-unproven", UNPROVEN, \
       "krc cannot tell whether a migrated or translated offset passes records that only the copy " \
       "has, or it has not compared all unread records.", \

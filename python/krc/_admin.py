@@ -355,7 +355,9 @@ class Admin(Handle):
                      store: Path | None = None, force: bool = False,
                      transactional_id_prefix: str | None = None,
                      no_transactions: bool = False, history: int | None = None,
-                     point: int | str | None = None) -> "Restore":
+                     point: int | str | None = None, exclude: str | Iterable[str] = (),
+                     no_groups: bool = False, as_it_was: bool = False,
+                     replication_factor: int | None = None) -> "Restore":
         """Plans to write the committed records of a backup into this cluster, exactly once.  This
         reads the whole backup.  Check Restore.findings.
 
@@ -375,13 +377,19 @@ class Admin(Handle):
             no_transactions     write as without the right to use that id
             history             of a truncated or recreated log: 1 is the first; None: the newest
             point               a restore point: "latest", its id, or "@" and a time in ms
+            exclude             topics to leave out: names, or regular expressions with a leading ^
+            no_groups           neither read nor change any group
+            as_it_was           only the records from each partition's log start at the point
+            replication_factor  of new topics; -1: the target's default; None: the saved one
         """
         options = Options(
             log_dir=paths_of(log_dir), jsonl=paths_of(jsonl), base64=base64, start=start,
             start_ms=start_ms, until=until, until_ms=until_ms, until_hwm=until_hwm,
             map_topic=topic_pairs(map_topic), topic_prefix=topic_prefix, store=path_of(store),
             force=force, transactional_id_prefix=transactional_id_prefix,
-            no_transactions=no_transactions, history=history, point=point).select(partitions)
+            no_transactions=no_transactions, history=history, point=point,
+            exclude=names_of(exclude), no_groups=no_groups, as_it_was=as_it_was,
+            replication_factor=replication_factor).select(partitions)
         self._call(lib.krc_admin_plan_restore, options, plan := Object(lib.krc_restore_free))
         return Restore(self, plan)
 
@@ -489,10 +497,12 @@ class Restore(Rows[Restored]):
     findings: tuple[RestoreFinding, ...]
     changes: tuple[Change, ...]  # the saved offsets of groups; apply() sets the new ones
     point: int | None  # the id of the restore point that was chosen
+    point_time_ms: int | None
 
     def __init__(self, admin: Admin, plan: Object) -> None:
         self._admin, self._plan = admin, plan
         self.point = chosen if (chosen := lib.krc_restore_point_id(plan)) > 0 else None
+        self.point_time_ms = lib.krc_restore_point_time_ms(plan) if self.point else None
         self._read()
 
     def _read(self) -> None:

@@ -222,6 +222,7 @@ FUNCTIONS: dict[str, tuple[Any, ...]] = {  # the result, then the parameters
     "krc_restore_point_at": (POINTER(RestorePoint), P, c_size_t),
     "krc_restore_point_list_free": (None, P),
     "krc_restore_point_id": (c_int64, P),
+    "krc_restore_point_time_ms": (c_int64, P),
     "krc_pruning_at": (POINTER(Pruned), P, c_size_t),
     "krc_pruning_finding_at": (POINTER(RestoreFinding), P, c_size_t),
     "krc_pruning_points": (c_size_t, P),

@@ -6,7 +6,7 @@
  *                        young (only the first batch), emptied (that is deleted), trimmed (all others)
  *   expire               closes all connections, and ends the sessions of all members
  *   spoil HOW            hidden-groups, hidden-settings, hidden-end, aborted-lists, stall, repartition,
- *                        grown or purged
+ *                        grown, purged or compacted
  *
  * OFFSETS has "OFFSET,EPOCH,METADATA;" for each partition of the topics t and copy.  Once a
  * restore has created a topic, "|CONTENT|BYTES" follows: what a judge compares, and all its state.
@@ -230,6 +230,8 @@ static void spoil(const char *how)
         world.edit = recover_late;
     } else if (strcmp(how, "repartition") == 0) {
         strcpy(world.topics[0].name, "t-repartition");
+    } else if (strcmp(how, "compacted") == 0) {
+        world.topics[0].cleanup = "compact";
     } else if (strcmp(how, "grown") == 0) {
         put_at(partition(0), FIRST_MS, KRC_NONE, 0);
     } else if (strcmp(how, "purged") == 0) {

@@ -32,6 +32,7 @@ from refused import check_refused
 from restore import check_restore
 from restore_kills import check_restore_kills
 from restore_policy import check_restore_policy
+from restore_settings import check_restore_settings
 from rights import check_rights
 from rolling import check_rolling
 from secure import check_secure
@@ -78,6 +79,7 @@ SCENARIOS = {
     "restore": check_restore,
     "restore-kills": check_restore_kills,
     "restore-policy": check_restore_policy,
+    "restore-settings": check_restore_settings,
     "changing": check_changing,
     "disasters": check_disasters,
     "drill": check_drill,
@@ -92,7 +94,7 @@ SCENARIOS = {
     "translate": check_translate,
     "static": check_static,
 }
-ON_REQUEST = "versions", "mirror", "rolling", "cutover", "translate", "static"
+ON_REQUEST = "versions", "mirror", "rolling", "cutover", "translate", "static", "restore-settings"
 DEFAULT = [name for name in SCENARIOS if name not in ON_REQUEST]
 
 

@@ -88,8 +88,9 @@ def read(job, findings):
 def administer(job, findings):
     with krc.Admin(job.properties, findings=findings) as admin:
         if job.verb == "restore":
-            option, value = job.second.split("=")
+            option, value = job.second.split("=", 1)
             value = int(value) if value.isdigit() else value
+            value = dict([value.split("=")]) if option == "map-topic" else value
             return admin.plan_restore(log_dir=job.first, **{option.replace("-", "_"): value})
         with krc.Admin({"log.dirs": job.second}, findings=findings) as copy:
             if job.verb == "compare":

@@ -259,6 +259,11 @@ def restore_unproven(s):
 
 
 @row(0)
+def target_weaker(s):
+    return Job("restore", s.backup(s.cluster("compacted")), "map-topic=t=copy", s.cluster())
+
+
+@row(0)
 def offset_unproven(s):
     (s.folder / "offsets.csv").write_text("t,0,2\n")
     copy = s.logs(Log().add(Record("older", -5), *RECORDS), "copy")

@@ -856,10 +856,87 @@ START_TEST(offsets_change_if_only_the_end_moves)
 }
 END_TEST
 
+START_TEST(an_unchanged_offset_is_committed_again_unless_the_group_runs)
+{
+    commit(admin, "g,t,0,4");
+    use_archive(KRC_REPLAY_SEGMENT);
+    OK(run_restore());
+    int commits = serve_requests(KRC_API_OFFSET_COMMIT);
+    OK(run_restore());
+    ck_assert_int_eq(serve_requests(KRC_API_OFFSET_COMMIT), commits + 1);
+    ck_assert_int_eq(krc_restore_change_at(restore, 0)->status, KRC_CHANGE_APPLIED_EARLIER);
+    join_group();
+    OK(run_restore());
+    ck_assert(!has_finding(KRC_SEVERITY_INCOMPLETE, ""));
+    ck_assert_int_eq(target->committed, 4);
+}
+END_TEST
+
+/* The run for the other partition ends just before this one writes. */
+static void lift_holds_early(enum krc_api_name api, void *response)
+{
+    const char *name = "message.timestamp.type";
+    if (api == KRC_API_INIT_PRODUCER_ID && target->end == 0)
+        world_set(created, name, "LogAppendTime");
+    if (api == KRC_API_PRODUCE && strcmp(world_get(created, name), "LogAppendTime") == 0)
+        ((struct krc_produce_response *)response)->topics->partitions->log_append_time_ms = 1;
+    served_edit(api, response);
+}
+
+START_TEST(a_run_puts_back_the_holds_that_another_has_lifted)
+{
+    world_set(world.topics, "message.timestamp.type", "LogAppendTime");
+    served_edit = world.edit;
+    world.edit = lift_holds_early;
+    use_archive(KRC_REPLAY_SEGMENT);
+    OK(krc_options_select(options, "t", 0, &error));
+    option("force", "true");
+    OK(run_restore());
+    check_copy(0, 0);
+    ck_assert(has_finding(KRC_SEVERITY_WARNING, "has aborted records"));
+    ck_assert_str_eq(world_get(created, "message.timestamp.type"), "LogAppendTime");
+}
+END_TEST
+
+static void write_other_partition(enum krc_api_name api, void *response)
+{
+    if (api == KRC_API_LIST_OFFSETS && target->end > 0)
+        put_plain(&target[1], 1);
+    served_edit(api, response);
+}
+
+START_TEST(holds_stay_while_another_run_writes_without_transactions)
+{
+    world_set(world.topics, "message.timestamp.type", "LogAppendTime");
+    served_edit = world.edit;
+    world.edit = write_other_partition;
+    use_archive(KRC_REPLAY_SEGMENT);
+    OK(krc_options_select(options, "t", 0, &error));
+    option("no-transactions", "true");
+    OK(run_restore());
+    ck_assert_str_eq(world_get(created, "message.timestamp.type"), "CreateTime");
+}
+END_TEST
+
+START_TEST(a_rejected_setting_does_not_delay_the_compression)
+{
+    world_set(world.topics, "unknown", "1");
+    world_set(world.topics, "compression.type", "zstd");
+    use_archive(KRC_REPLAY_SEGMENT);
+    world_fail(KRC_API_PRODUCE, 1, KRC_KAFKA_INVALID_RECORD, 1);
+    FAILS(run_restore(), KRC_E_REFUSED, "INVALID_RECORD");
+    ck_assert_pstr_eq(world_get(created, "compression.type"), "zstd");
+}
+END_TEST
+
 int main(void)
 {
     const TTest *const tests[] = {a_compressed_batch_is_passed_on_and_a_group_finds_its_record,
                                   offsets_change_if_only_the_end_moves,
+                                  an_unchanged_offset_is_committed_again_unless_the_group_runs,
+                                  a_run_puts_back_the_holds_that_another_has_lifted,
+                                  holds_stay_while_another_run_writes_without_transactions,
+                                  a_rejected_setting_does_not_delay_the_compression,
                                   empty_topics_come_back_with_their_groups,
                                   a_part_of_an_archive_has_its_groups_and_settings,
                                   a_part_of_an_archive_has_its_losses,

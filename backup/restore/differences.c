@@ -1,0 +1,220 @@
+/*
+ * Most settings that a topic had from its brokers are named, not set: they are the operator's choice
+ * for a cluster, and an override would hide a later change of the default.
+ */
+#include "backup/restore/differences.h"
+
+#include "backup/restore/settings.h"
+#include "consumer/private.h"
+
+/* ---- The target's defaults ------------------------------------------------------------------- */
+
+struct broker_settings {
+    struct krc_topic_settings settings;
+    struct krc_arena texts;
+    krc_error failure;
+};
+
+/* A refusal leaves the list empty. */
+static enum krc_answer_action take_broker_settings(struct krc_request *call,
+                                                   const struct krc_answer *answer, int16_t *code)
+{
+    struct broker_settings *b = call->arg;
+    const struct krc_describe_configs_response *r = answer->response;
+    *code = 0;
+    if (r->result_count == 1 && r->results->error_code == 0)
+        (void)!krc_settings_add_described(&b->settings, r->results, answer->version, &b->texts,
+                                          &b->failure);
+    return KRC_ANSWER_FINAL;
+}
+
+/* A preview has the defaults of the controller, whose file may differ from those of the brokers.  The
+ * controller that the metadata names is always a broker. */
+static int describe_a_broker(krc_restore *r, struct broker_settings *b)
+{
+    enum { RESOURCE_BROKER = 4 };
+    const struct krc_restore_topic *t = r->topics, *end = t + r->topic_count;
+    while (t < end && (t->preview.settings.count == 0 || t->saved.settings.count == 0))
+        t++;
+    if (t == end || t->facts.controller < 0)
+        return KRC_OK;
+    char id[12];
+    snprintf(id, sizeof id, "%d", (int)t->facts.controller);
+    struct krc_describe_configs_resource broker = {RESOURCE_BROKER, krc_bytes_of(id), NULL, -1};
+    const struct krc_describe_configs_request body = {&broker, 1};
+    struct krc_request call = {.node_id = t->facts.controller,
+                               .api = &krc_describe_configs_api,
+                               .body = &body,
+                               .take = take_broker_settings,
+                               .arg = b};
+    int rc = krc_client_request(r->client, &call, r->error);
+    return rc == KRC_E_NOMEM || rc == KRC_E_INTERRUPTED
+               ? rc
+               : krc_return(b->failure.code, &b->failure, r->error);
+}
+
+/* By the name of a topic's setting. */
+static const struct krc_topic_setting *find_broker_default(const struct broker_settings *b,
+                                                           const char *name)
+{
+    static const char *const prefixes[] = {"", "log.", "log.cleaner."};
+    static const char *const irregular[][2] = {
+        {"max.message.bytes", "message.max.bytes"},
+        {"segment.ms", "log.roll.ms"},
+        {"segment.jitter.ms", "log.roll.jitter.ms"},
+        {"segment.index.bytes", "log.index.size.max.bytes"},
+        {"flush.messages", "log.flush.interval.messages"},
+        {"flush.ms", "log.flush.interval.ms"},
+        {"file.delete.delay.ms", "log.segment.delete.delay.ms"},
+        {"min.cleanable.dirty.ratio", "log.cleaner.min.cleanable.ratio"},
+    };
+    const struct krc_topic_setting *found = NULL;
+    for (size_t i = 0; i < sizeof irregular / sizeof *irregular; i++)
+        if (strcmp(name, irregular[i][0]) == 0)
+            return krc_settings_find(&b->settings, irregular[i][1]);
+    for (size_t i = 0; found == NULL && i < sizeof prefixes / sizeof *prefixes; i++) {
+        char synonym[128];
+        snprintf(synonym, sizeof synonym, "%s%s", prefixes[i], name);
+        found = krc_settings_find(&b->settings, synonym);
+    }
+    return found;
+}
+
+/* ---- Inherited settings ---------------------------------------------------------------------- */
+
+/* The message has no topic, so that it appears once for all. */
+static int compare_default(krc_restore *r, const struct krc_restore_topic *t,
+                           const struct krc_topic_setting *saved,
+                           const struct krc_topic_setting *actual)
+{
+    if (actual == NULL || actual->is_override || saved->is_override ||
+        strcmp(saved->value, actual->value) == 0 || krc_setting_is_obsolete(saved->name) ||
+        krc_settings_find(&t->wanted, saved->name) != NULL)
+        return KRC_OK;
+    return KRC_REPORT(r, TARGET_DIFFERS, KRC_IN_TOPIC(t->name),
+                      "topics that had %s=%s from their brokers get the target's default, %s; to "
+                      "keep the old value, set it on the brokers or the topics",
+                      saved->name, saved->value, actual->value);
+}
+
+int krc_restore_compare_inherited(krc_restore *r, const struct krc_restore_topic *t)
+{
+    for (size_t i = 0; i < t->saved.settings.count; i++) {
+        const struct krc_topic_setting *s = &t->saved.settings.list[i];
+        KRC_TRY(compare_default(r, t, s, krc_settings_find(&t->settings, s->name)));
+    }
+    return KRC_OK;
+}
+
+static int compare_preview(krc_restore *r, const struct krc_restore_topic *t,
+                           const struct broker_settings *broker)
+{
+    for (size_t i = 0; i < t->saved.settings.count; i++) {
+        const struct krc_topic_setting *s = &t->saved.settings.list[i];
+        const struct krc_topic_setting *actual = find_broker_default(broker, s->name);
+        if (actual == NULL && krc_settings_find(&t->initial, s->name) == NULL)
+            actual = krc_settings_find(&t->preview.settings, s->name);
+        KRC_TRY(compare_default(r, t, s, actual));
+    }
+    return KRC_OK;
+}
+
+/* ---- Replicas and policies ------------------------------------------------------------------- */
+
+/* Below 1: not known. */
+static int replicas_in_target(const krc_restore *r, const struct krc_restore_topic *t)
+{
+    struct krc_partition first;
+    if (krc_restore_creates(t))
+        return t->preview.replicas > 0 ? t->preview.replicas : t->replicas;
+    return krc_source_find(r->logs, t->to_name, 0, &first) ? first.replica_count : 0;
+}
+
+static int compare_replicas(krc_restore *r, const struct krc_restore_topic *t)
+{
+    const char *label = krc_option_label(r->options, KRC_OPTION_REPLICATION_FACTOR);
+    int64_t asked = krc_option_number(r->options, KRC_OPTION_REPLICATION_FACTOR);
+    int had = t->saved.replicas, gets = replicas_in_target(r, t);
+    if (gets < 1 && had > 1 && asked == 0 && krc_restore_creates(t))
+        return KRC_REPORT(
+            r, TARGET_WEAKER, KRC_IN_TOPIC(t->name),
+            "topic %s had %d replicas, and gets the target's default; %s -1 accepts that",
+            t->to_name, had, label);
+    if (asked > 0 && gets > 0 && gets != asked)
+        KRC_TRY(KRC_REPORT(r, TARGET_DIFFERS, KRC_IN_TOPIC(t->name),
+                           "topic %s has %d replicas in the target, despite %s %d", t->to_name,
+                           gets, label, (int)asked));
+    if (had < 1 || gets < 1 || gets == had)
+        return KRC_OK;
+    if (gets > had || (asked != 0 && gets >= asked))
+        return KRC_REPORT(r, NOTE, KRC_IN_TOPIC(t->name),
+                          "topics that had a replication factor of %d get %d", had, gets);
+    return KRC_REPORT(r, TARGET_WEAKER, KRC_IN_TOPIC(t->name),
+                      "topic %s had %d replicas, and gets %d, %s, or accept that with %s %d",
+                      t->to_name, had, gets,
+                      !krc_restore_creates(t) ? "because it exists; reassign its partitions"
+                      : t->replicas == gets   ? "one for each broker that is up; start the others"
+                                              : "as the target dictates; change its policy",
+                      label, gets);
+}
+
+static int check_in_sync_replicas(krc_restore *r, const struct krc_restore_topic *t)
+{
+    long long needs = krc_settings_number(&t->wanted, "min.insync.replicas");
+    int gets = replicas_in_target(r, t);
+    if (gets < 1 || needs <= gets || needs > t->saved.replicas)
+        return KRC_OK;
+    return KRC_REPORT(r, TARGET_DIFFERS, KRC_IN_TOPIC(t->name),
+                      "topic %s gets fewer replicas than its saved min.insync.replicas=%lld, so "
+                      "producers with acks=all may fail; lower that after the restore",
+                      t->to_name, needs);
+}
+
+static int compare_policy(krc_restore *r, const struct krc_restore_topic *t)
+{
+    static const char *const ways[][2] = {
+        {"delete", "retention may remove the only value of a key"},
+        {"compact", "compaction will keep only the last record of each key"}};
+    const struct krc_topic_setting *saved = krc_settings_find(&t->saved.settings, "cleanup.policy");
+    for (size_t i = 0; saved != NULL && !t->converges && i < sizeof ways / sizeof *ways; i++)
+        if (krc_settings_contain(&t->settings, saved->name, ways[i][0]) &&
+            strstr(saved->value, ways[i][0]) == NULL)
+            KRC_TRY(KRC_REPORT(r, TARGET_WEAKER, KRC_IN_TOPIC(t->name),
+                               "topic %s exists with another cleanup policy, so %s; set its "
+                               "cleanup.policy to \"%s\"",
+                               t->to_name, ways[i][1], saved->value));
+    return KRC_OK;
+}
+
+/* ---- All topics ------------------------------------------------------------------------------ */
+
+/* A standby's first run has reported the differences of its topics. */
+static int compare_each_topic(krc_restore *r, const struct broker_settings *broker)
+{
+    bool is_standby = false;
+    for (size_t i = 0; i < r->count; i++)
+        is_standby |= krc_has_trail(r->partitions[i].part);
+    for (const struct krc_restore_topic *t = r->topics; t < r->topics + r->topic_count; t++) {
+        KRC_TRY(compare_policy(r, t));
+        if (krc_restore_creates(t) || !is_standby)
+            KRC_TRY(compare_replicas(r, t));
+        if (krc_restore_creates(t)) {
+            KRC_TRY(check_in_sync_replicas(r, t));
+            KRC_TRY(compare_preview(r, t, broker));
+        } else if (krc_restore_is_untouched(t)) {
+            KRC_TRY(krc_restore_compare_inherited(r, t));
+        }
+    }
+    return KRC_OK;
+}
+
+int krc_restore_compare_topics(krc_restore *r)
+{
+    struct broker_settings broker = {0};
+    int rc = describe_a_broker(r, &broker);
+    if (rc >= 0)
+        rc = compare_each_topic(r, &broker);
+    free(broker.settings.list);
+    krc_arena_free(&broker.texts);
+    return rc;
+}

@@ -1,0 +1,15 @@
+/*
+ * Reports how restored topics will differ from the originals in what a restore does not set.
+ */
+#ifndef KRC_BACKUP_RESTORE_DIFFERENCES_H
+#define KRC_BACKUP_RESTORE_DIFFERENCES_H
+
+#include "backup/restore/restore.h"
+
+/* For the plan, once the progress is known: replicas, cleanup policies and inherited settings. */
+int krc_restore_compare_topics(krc_restore *r) KRC_MUST_USE;
+
+/* The settings that an existing topic has from its brokers. */
+int krc_restore_compare_inherited(krc_restore *r, const struct krc_restore_topic *t) KRC_MUST_USE;
+
+#endif
