@@ -49,6 +49,19 @@ def test_a_recipe_makes_a_backup(s, language, pattern):
     s.check_restore()
 
 
+def test_status_shows_the_loss_of_a_follower_that_keeps_running(s):
+    s.back_up()
+    before = s.points()[-1]["id"]
+    s.cluster.produce(("a", 0))
+    s.cluster.trim(("a", 0), 3)
+    follower = s.follow("-X", "commit.max.delay.ms=100")
+    for _ in range(3):
+        before = s.wait_for_point(before)["id"]
+        s.produce_everywhere()
+    assert "lost" in (done := krc("status", s.archive, status=3)).stdout + done.stderr
+    assert follower.poll() is None
+
+
 @pytest.mark.skipif(not shutil.which("systemd-analyze"), reason="needs systemd")
 def test_systemd_accepts_the_unit(tmp_path):
     unit = tmp_path / "krc-backup.service"
