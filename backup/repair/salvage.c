@@ -17,7 +17,7 @@ struct salvaging {
     const struct krc_repairing *r;
     const struct krc_stored_file *row;
     struct krc_offset_range left; /* where the next batch may be */
-    krc_piece_fn *each;
+    krc_salvaged_fn *each;
     void *arg;
     struct krc_compressor compressor;
     struct krc_salvaged_piece piece;
@@ -122,7 +122,7 @@ static int salvage_file(struct salvaging *s, struct krc_manifest_file *file, krc
 /* The reader gets the file as whole and without a checksum, so that it reports exactly the damage that
  * it passes. */
 int krc_salvage(const struct krc_repairing *r, const struct krc_manifest_file *file,
-                struct krc_offset_range offsets, krc_piece_fn *each, void *arg)
+                struct krc_offset_range offsets, krc_salvaged_fn *each, void *arg)
 {
     struct krc_manifest_file unchecked = {file->row,          file->manifest,
                                           .path = file->path, .storage = r->storage,

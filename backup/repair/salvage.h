@@ -13,10 +13,10 @@ struct krc_salvaged_piece {
     bool has_records; /* and not only markers */
     bool continues;   /* no damage lies between it and the piece before */
 };
-typedef int krc_piece_fn(void *arg, struct krc_salvaged_piece *piece);
+typedef int krc_salvaged_fn(void *arg, struct krc_salvaged_piece *piece);
 
 /* Passes the pieces in their order.  `offsets`: those that the file may have. */
 int krc_salvage(const struct krc_repairing *r, const struct krc_manifest_file *file,
-                struct krc_offset_range offsets, krc_piece_fn *each, void *arg) KRC_MUST_USE;
+                struct krc_offset_range offsets, krc_salvaged_fn *each, void *arg) KRC_MUST_USE;
 
 #endif
