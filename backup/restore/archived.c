@@ -165,6 +165,14 @@ static int add_empty_logs(struct krc_backup *b, krc_error *error)
     return KRC_OK;
 }
 
+/* The partition has only other histories then. */
+static bool lacks_empty_log(const struct krc_backup *b, const struct krc_manifest_history *h)
+{
+    const struct krc_point_log *log = krc_point_find_log(&b->point, h->topic, h->partition);
+    return log != NULL && log->until == 0 && log->history > 0 && h->manifest->is_whole &&
+           krc_history_of_log(h->manifest, log) == NULL;
+}
+
 int krc_backup_add_archived(struct krc_backup *b, krc_error *error)
 {
     struct krc_history_choice choice = {(int32_t)krc_option_number(b->options, KRC_OPTION_HISTORY),
@@ -173,7 +181,8 @@ int krc_backup_add_archived(struct krc_backup *b, krc_error *error)
         choice.pin = history_of_point;
     KRC_TRY(krc_archive_view_open(&b->view, b->archives, &choice, error));
     for (size_t i = 0; i < b->view->count; i++)
-        KRC_TRY(add_viewed(b, &b->view->partitions[i], error));
+        if (choice.pin == NULL || !lacks_empty_log(b, b->view->partitions[i].history))
+            KRC_TRY(add_viewed(b, &b->view->partitions[i], error));
     return b->keeps_to_point && b->archives->manifests[0]->is_whole ? add_empty_logs(b, error)
                                                                     : KRC_OK;
 }

@@ -146,6 +146,16 @@ def test_an_interrupted_restore_elsewhere_names_its_point_after_a_deletion(s):
     assert f"use --point {own}" in krc(*s.restore_words(), status=3).stderr
 
 
+def test_an_empty_topic_is_restored_although_only_its_predecessor_has_commits(s):
+    s.back_up()
+    earlier = s.files("_krc/commits/a-0/*/*")
+    recreate(s, "a")
+    s.back_up()
+    for path in {*s.files("_krc/commits/a-0/*/*")} - {*earlier}:
+        path.unlink()
+    s.check_restore()
+
+
 def test_an_empty_partition_is_restored_from_a_copy_that_has_only_its_point(s):
     s.cluster.grow("a")
     s.back_up()
