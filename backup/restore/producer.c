@@ -46,17 +46,26 @@ static void retry_later(struct krc_producer *p, struct krc_lane *lane, int16_t c
 {
     struct krc_cluster *cluster = &p->txn->client->cluster;
     lane->state = KRC_LANE_DRAINING;
-    lane->has_resent = true;
     p->retried_code = code;
     krc_backoff_fail(&cluster->link, &lane->backoff);
     krc_metadata_refresh(&cluster->metadata);
+}
+
+/* For a duplicate, brokers report the batch's highest timestamp as its append time, in any topic. */
+static bool has_replaced_times(const struct krc_lane *lane, int64_t append_ms)
+{
+    struct krc_batch_header h;
+    if (append_ms == -1)
+        return false;
+    return krc_batch_parse(lane->first->bytes, lane->first->size, &h, NULL) != 1 ||
+           h.max_timestamp != append_ms;
 }
 
 static enum krc_producer_stop take_offset(struct krc_producer *p, struct krc_lane *lane,
                                           const struct krc_produce_partition *result)
 {
     int64_t offset = result->base_offset;
-    if (result->log_append_time_ms != -1 && !lane->has_resent && !p->accepts_append_time) {
+    if (has_replaced_times(lane, result->log_append_time_ms) && !p->accepts_append_time) {
         krc_fail(&p->error, KRC_E_MISMATCH,
                  "topic %s replaces the timestamps (LogAppendTime); set its message.timestamp.type "
                  "to CreateTime",

@@ -26,7 +26,6 @@ struct krc_lane {
         KRC_LANE_DRAINING, /* one has failed; all are sent again when none is in flight */
         KRC_LANE_ENDED,    /* one was too large; it and all later ones are dropped */
     } state;
-    bool has_resent; /* for a duplicate, brokers report an append time in any topic */
     struct krc_backoff backoff;
 };
 

@@ -88,7 +88,8 @@ struct krc_restore_topic {
     uint64_t others_ends;                               /* the sum of their end offsets */
     int64_t found_ms, found_bytes;                      /* its retention before this run's holds */
     struct krc_topic_settings wanted, initial, changes; /* settings.h */
-    int16_t replicas;                 /* to create it with; -1: the target's default */
+    bool has_fresh_holds; /* its leaders may learn of them later than the broker that was asked */
+    int16_t replicas;     /* to create it with; -1: the target's default */
     struct krc_topic_preview preview; /* of a topic to create */
     struct krc_topic_call *call;
 };
@@ -255,7 +256,7 @@ int krc_restore_check_topic(krc_restore *r, struct krc_restore_topic *t) KRC_MUS
 int krc_restore_prepare_topics(krc_restore *r) KRC_MUST_USE;
 int krc_restore_configure_topics(krc_restore *r) KRC_MUST_USE;
 
-/* After a failed copy.  1: a run that restores other partitions of a topic has changed its settings. */
+/* After a failed copy.  1: a run that restores other partitions of a topic may have caused that. */
 int krc_restore_has_lost_holds(krc_restore *r) KRC_MUST_USE;
 
 /* ---- groups.c -------------------------------------------------------------------------------- */

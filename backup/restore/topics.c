@@ -129,6 +129,7 @@ static int learn_settings(krc_restore *r, struct krc_restore_topic *t)
     int rc = krc_restore_recognise_settings(r, t);
     KRC_TRY(rc);
     t->converges = rc;
+    t->has_fresh_holds = false;
     return t->call->refusal.code < 0 ? report_unchecked(r, t, t->call->refusal.message) : KRC_OK;
 }
 
@@ -296,6 +297,8 @@ static int await_holds(krc_restore *r)
                 t->changes.count = 0;
             else if (!krc_settings_include(&t->settings, &t->changes))
                 queue_call(t, KRC_TOPIC_DESCRIBE, &t->settings);
+            else
+                t->has_fresh_holds |= t->changes.count > 0;
         int rc = send_queued(r);
         if (rc <= 0 || krc_loop_now_ms() >= deadline_ms)
             return rc;
@@ -312,6 +315,8 @@ static int put_holds(krc_restore *r, enum krc_holds holds)
             KRC_TRY(krc_restore_list_holds(r, t, holds));
         if (!krc_settings_include(&t->settings, &t->changes))
             queue_call(t, KRC_TOPIC_ALTER, &t->changes);
+        else
+            t->changes.count = 0;
     }
     KRC_TRY(send_queued(r));
     return await_holds(r);
@@ -362,7 +367,7 @@ int krc_restore_has_lost_holds(krc_restore *r)
     int rc = 0;
     for (struct krc_restore_topic *t = r->topics; rc == 0 && t < r->topics + r->topic_count; t++)
         if (may_be_shared(r, t) && krc_restore_lacks_records(t) && t->transactional_id != NULL)
-            rc = have_settings_changed(r, t);
+            rc = t->has_fresh_holds ? 1 : have_settings_changed(r, t);
     if (rc > 0)
         KRC_TRY(for_topics(r, look_at_others));
     return rc;

@@ -208,8 +208,10 @@ static int16_t check_sequence(const struct world_partition *p, const struct krc_
                : KRC_KAFKA_OUT_OF_ORDER_SEQUENCE_NUMBER;
 }
 
-static int16_t append(struct world_partition *p, struct krc_bytes batch, int64_t *offset)
+static int16_t append(struct world_partition *p, struct krc_bytes batch,
+                      struct krc_produce_partition *result)
 {
+    int64_t *offset = &result->base_offset;
     struct krc_batch_header h;
     size_t at = p->log.len;
     if (krc_batch_parse(batch.data, batch.len, &h, NULL) != 1 ||
@@ -221,6 +223,8 @@ static int16_t append(struct world_partition *p, struct krc_bytes batch, int64_t
         return KRC_KAFKA_MESSAGE_TOO_LARGE;
     *offset = p->end;
     int16_t code = check_sequence(p, &h, offset);
+    if (*offset < p->end) /* a duplicate */
+        result->log_append_time_ms = h.max_timestamp;
     if (code != 0 || *offset < p->end)
         return code;
     build_append(&p->log, batch.data, batch.len);
@@ -246,7 +250,7 @@ static void produce(const struct broker_request *r, struct krc_produce_response 
                                              : world_fault(KRC_API_PRODUCE, index);
         *result = (struct krc_produce_partition){index, .log_append_time_ms = -1};
         if (fault == 0 || fault == KRC_KAFKA_REQUEST_TIMED_OUT)
-            result->error_code = append(p, from->partitions[i].records, &result->base_offset);
+            result->error_code = append(p, from->partitions[i].records, result);
         if (fault != 0)
             result->error_code = fault;
     }

@@ -891,6 +891,8 @@ START_TEST(a_run_puts_back_the_holds_that_another_has_lifted)
     use_archive(KRC_REPLAY_SEGMENT);
     OK(krc_options_select(options, "t", 0, &error));
     option("force", "true");
+    world_fail(KRC_API_PRODUCE, 0, KRC_KAFKA_NOT_LEADER_OR_FOLLOWER,
+               1); /* a retry is checked, too */
     OK(run_restore());
     check_copy(0, 0);
     ck_assert(has_finding(KRC_SEVERITY_WARNING, "has aborted records"));
