@@ -2,6 +2,7 @@
 
 import subprocess
 import tempfile
+import time
 
 from common import KRC, attempt, check, differ, krc, run
 from kafka import Broker, Cluster, Helper
@@ -13,6 +14,7 @@ INHERITED = {
     "max.compaction.lag.ms": "log.cleaner.max.compaction.lag.ms=7200000",
 }
 ON_ALL_BROKERS = "log.segment.bytes=50000000\n"  # but not on the controller
+EXPIRY = "offsets.retention.minutes=1\noffsets.retention.check.interval.ms=500\n"
 OBSOLETE = "message.format.version=3.0", "message.downconversion.enable=false"
 
 
@@ -58,7 +60,7 @@ class Cases:
             self.helper("send", "stamped", partition, 0, count, 1000)
         self.back_up("stamped")
         for prefix in "abcde":
-            words = self.words("stamped", "--execute", "--topic-prefix", prefix)
+            words = self.words("stamped", "--execute", "-q", "--topic-prefix", prefix)
             runs = [
                 start(KRC, *words, "-p", p, "--transactional-id-prefix", p, stdout=subprocess.PIPE)
                 for p in "10"
@@ -66,6 +68,21 @@ class Cases:
             check("both runs succeed", differ([0, 0], [process.wait() for process in runs]))
             check("timestamps", differ(self.times("stamped"), self.times(f"{prefix}stamped")))
             self.expect_setting(f"{prefix}stamped", "message.timestamp.type=LogAppendTime")
+
+    def check_standby(self):
+        """An offset that was committed after the standby's shows when that would have expired."""
+        self.helper("create", "idle", 1)
+        self.helper("send", "idle", 0, 0, 10, 8)
+        self.helper("commit", "reader", "idle", 0, 4)
+        self.back_up("idle")
+        store = f"{self.folder}/standby.db"
+        words = self.words("idle", "--topic-prefix", "standby.", "--store", store, "--execute")
+        krc(*words)
+        self.helper("commit", "canary", "idle", 0, 4)
+        time.sleep(40)
+        check("a standby is quiet", run(*words, "-q").expect(0).err or None)
+        wait_until("expiry", lambda: self.helper("committed", "idle", 0, "canary") != "4")
+        check("its offset", differ(["4"], [self.helper("committed", "standby.idle", 0, "reader")]))
 
     def check_broker_that_is_down(self):
         krc(*self.words("old", "--execute", "--map-topic", "old=two", "--replication-factor", 2))
@@ -85,7 +102,7 @@ def check_restore_settings():
         cluster = Cluster(folder)
         for broker in cluster.brokers.values():
             with open(f"{broker.folder}/server.properties", "a") as properties:
-                properties.write(ON_ALL_BROKERS)
+                properties.write(ON_ALL_BROKERS + EXPIRY)
         with cluster, Helper(cluster.bootstrap, folder) as helper:
             cases = Cases(folder, cluster, helper)
             for name in vars(Cases):

@@ -1,0 +1,29 @@
+"""The choices of a restore reach the library."""
+
+from logs import TIME
+
+import krc
+
+
+def test_a_drill_of_one_topic_as_it_was(brokers, tmp_path):
+    servers = {"bootstrap.servers": brokers.address}
+    for topic in "t", "other":
+        brokers.tell("create", topic, 1)
+        brokers.tell("produce", topic, 0, 0, TIME, "k old k new")
+    brokers.tell("commit t 0 1")
+    krc.run_backup(servers, to=tmp_path)
+    brokers.tell("trim t 0 1")
+    krc.run_backup(servers, to=tmp_path)
+    with krc.Admin(servers) as admin:
+        restore = admin.plan_restore(
+            log_dir=tmp_path,
+            topic_prefix="drill.",
+            exclude="^o.*",
+            no_groups=True,
+            as_it_was=True,
+            replication_factor=1,
+        )
+        restore.apply()
+    assert [(row.to_topic, row.restored) for row in restore] == [("drill.t", 1)]
+    assert restore.changes == () and brokers.tell("replicas drill.t") == "1"
+    assert restore.point_time_ms == krc.list_points(tmp_path)[-1].time_ms
