@@ -79,7 +79,7 @@ static const char *check_compression(const struct value *earlier, const char *te
     return strcmp(text, "zstd") == 0 || strcmp(text, "none") == 0 ? NULL : "use zstd or none";
 }
 
-static const char *check_replicas(const struct value *earlier, const char *text)
+static const char *check_replication_factor(const struct value *earlier, const char *text)
 {
     (void)earlier;
     return strtoll(text, NULL, 10) != 0 ? NULL
@@ -132,7 +132,7 @@ static const struct row {
     ROW(NO_GROUPS, "no-groups", SWITCH),
     ROW(AS_IT_WAS, "as-it-was", SWITCH),
     ROW(REPLICATION_FACTOR, "replication-factor", NUMBER, .least = -1, .most = INT16_MAX,
-        .check = check_replicas),
+        .check = check_replication_factor),
     ROW(STAY_CONNECTED, "stay-connected", SWITCH),
     ROW(HISTORY, "history", NUMBER, .least = 1, .most = INT32_MAX),
     ROW(POINT, "point", TEXT, .check = check_point),

@@ -130,7 +130,7 @@ static int replicas_in_target(const krc_restore *r, const struct krc_restore_top
     return krc_source_find(r->logs, t->to_name, 0, &first) ? first.replica_count : 0;
 }
 
-static int compare_replicas(krc_restore *r, const struct krc_restore_topic *t)
+static int compare_replica_counts(krc_restore *r, const struct krc_restore_topic *t)
 {
     const char *label = krc_option_label(r->options, KRC_OPTION_REPLICATION_FACTOR);
     int64_t asked = krc_option_number(r->options, KRC_OPTION_REPLICATION_FACTOR);
@@ -197,7 +197,7 @@ static int compare_each_topic(krc_restore *r, const struct broker_settings *brok
     for (const struct krc_restore_topic *t = r->topics; t < r->topics + r->topic_count; t++) {
         KRC_TRY(compare_policy(r, t));
         if (krc_restore_creates(t) || !is_standby)
-            KRC_TRY(compare_replicas(r, t));
+            KRC_TRY(compare_replica_counts(r, t));
         if (krc_restore_creates(t)) {
             KRC_TRY(check_in_sync_replicas(r, t));
             KRC_TRY(compare_preview(r, t, broker));
