@@ -22,8 +22,8 @@ static void note(struct krc_assigned_partition *assigned, struct krc_hold hold)
         [KRC_HOLD_RELEASED] = "the batch there is not finished: acknowledge it, or seek back to it",
         [KRC_HOLD_SEEK] =
             "no batch was finished since the seek: call krc_commit to store its target",
-        [KRC_HOLD_UNCOUNTED] = "the records there can no longer be counted for the offset store: "
-                               "acknowledge before you release a batch, or up to its end",
+        [KRC_HOLD_UNCOUNTED] =
+            "its records can no longer be counted: acknowledge before you release a batch",
     };
     if (assigned->held.noted == hold.offset || assigned->revocation != KRC_REVOKE_NONE)
         return;

@@ -15,11 +15,11 @@
 
 /* ---- lists.c: the module --------------------------------------------------------------------- */
 
-#define LIBRARY_FUNCTIONS(X)                                                               \
-    X(poll)                                                                                \
-    X(ended) X(descriptor) X(wakeup) X(stop) X(event_next) X(batch_info) X(batch_topic_id) \
-        X(batch_spans) X(header_next) X(release) X(drop_records) X(done) X(ack_batch)      \
-            X(keep_alive)
+/* clang-format off */
+#define LIBRARY_FUNCTIONS(X)                                                                       \
+    X(poll) X(ended) X(descriptor) X(wakeup) X(stop) X(event_next) X(batch_info) X(batch_topic_id) \
+    X(batch_spans) X(header_next) X(release) X(drop_records) X(done) X(ack_batch) X(keep_alive)
+/* clang-format on */
 
 /* Of the libkrc that ctypes has loaded. */
 extern struct library {

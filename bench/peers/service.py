@@ -15,7 +15,7 @@ def with_krc(properties: dict[str, str], topic: str, left: int, acks: bool) -> i
         consumer.subscribe(topic)
         for batch in consumer:
             for record in batch:
-                total += len(record.key) + len(record.value) + len(record.headers)
+                total += len(record.key) + len(record.value) + len(record.headers)  # type: ignore
                 if acks:
                     consumer.ack(record)
             if not acks:

@@ -14,7 +14,8 @@ static group_parts set_of(const struct krc_topic_partitions *topics, int32_t cou
 {
     group_parts set = 0;
     for (int32_t t = 0; t < count; t++)
-        for (int32_t i = 0; i < topics[t].partition_count; i++)
+        for (int32_t i = 0; world_find(topics[t].topic) != NULL && i < topics[t].partition_count;
+             i++)
             set |=
                 (group_parts)1 << group_bit(world_find(topics[t].topic), topics[t].partitions[i]);
     return set;
