@@ -21,6 +21,9 @@ PRIVATE = {
     "test_header.py::test_python_has_all_of_the_admin_header",
     "test_header.py::test_python_has_all_options",
 }
+# No release had these: their parameter comes from today's list of findings, and only today's tests
+# have a scene for it.
+UNRELEASED = {"test_strict_counts_a_doubt[target-weaker]"}
 test = None
 
 
@@ -69,6 +72,7 @@ pytest.register_assert_rewrite(*{Path(name).stem for name, _ in PLACES})
 
 def pytest_collection_modifyitems(items):
     items[:] = [it for it in items if f"{it.path.name}::{it.name.split('[')[0]}" not in PRIVATE]
+    items[:] = [it for it in items if it.name not in UNRELEASED]
 
 
 def pytest_runtest_setup(item):
