@@ -230,10 +230,11 @@ static int adopt_cluster(struct backup_run *run, krc_error *error)
 
 /* ---- The call -------------------------------------------------------------------------------- */
 
-/* A small run needs no scratch file, so a trial would not show that a large one fails. */
+/* Only large uploads need a scratch file, so a trial would not show that they fail. */
 static void check_scratch_directory(const struct backup_run *run)
 {
-    if (access(krc_scratch_directory(), W_OK | X_OK) != 0)
+    if (strncmp(run->replay.to, "s3://", 5) == 0 &&
+        access(krc_scratch_directory(), W_OK | X_OK) != 0)
         krc_tell(run->outcome.findings, KRC_FOUND_WARNING, KRC_NOWHERE,
                  "cannot write to %s, so a run with more records than fit in memory will fail; set "
                  "TMPDIR to a writable directory",

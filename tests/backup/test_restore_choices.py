@@ -129,8 +129,3 @@ def test_a_point_has_its_time(s):
     for zone in "+00", " +0000", " UTC":
         said = plan(s, "--point", f"{then:%F %T}.999{zone}")
         assert f"point {point} ({then:%FT%T}" in said
-
-
-def test_a_small_backup_shows_that_a_large_one_lacks_scratch_space(s, monkeypatch):
-    monkeypatch.setenv("TMPDIR", str(s.folder / "missing"))
-    assert "TMPDIR" in s.back_up("-q").stderr

@@ -188,3 +188,9 @@ def test_a_follower_goes_on_after_a_deletion_and_then_rests(cluster, prefix):
         time.sleep(4)
         assert points(prefix).count(b"checksum") == count
     krc("restore", "-d", prefix, "-b", cluster.bootstrap, "--point=latest", "--topic-prefix=re")
+
+
+def test_a_small_backup_shows_that_a_large_one_lacks_scratch_space(cluster, prefix, monkeypatch):
+    cluster.helper("create", "trial", 1)
+    monkeypatch.setenv("TMPDIR", "/nonexistent")
+    assert b"TMPDIR" in krc("backup", "-qb", cluster.bootstrap, "-ttrial", "--to", prefix).stderr
