@@ -50,7 +50,7 @@ struct krc_partition_writer {
     int32_t unchecked_epoch; /* as in struct krc_durable */
     int64_t
         history_begun_commit; /* the number of its first commit in `durability`; 0: an earlier run's */
-    int64_t lost_until;       /* in this history, since this writer began */
+    int64_t lost_until;       /* in this history */
     int64_t plain_from, earlier_to;       /* as in struct krc_durable */
     struct krc_partition_query policy;    /* for a prune; no commit waits for it */
     enum krc_stored_policy stored_policy; /* of the present history */
@@ -121,6 +121,9 @@ static inline bool krc_writer_has_position(const struct krc_partition_writer *wr
 }
 
 /* ---- For restore points: replay/point_reports.c ---------------------------------------------- */
+
+/* With its last commit. */
+int krc_writer_load_losses(struct krc_partition_writer *writer, krc_error *error) KRC_MUST_USE;
 
 /* After each step of the tracker. */
 void krc_writer_note_leader(struct krc_partition_writer *writer);

@@ -456,6 +456,7 @@ static int load(struct krc_partition_writer *writer, bool has_moved, struct krc_
         krc_writer_move(writer, start);
     start->is_of_other_log |= krc_writer_is_renewed(writer);
     KRC_TRY(krc_writer_load_policy(writer, error));
+    KRC_TRY(krc_writer_load_losses(writer, error));
     int has_sink = krc_sink_load(&writer->sink, out, error);
     KRC_TRY(has_sink);
     if (has_offset != has_sink)

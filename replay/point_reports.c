@@ -5,6 +5,19 @@
 #include "consumer/source/cluster_source.h"
 #include "replay/partition.h"
 
+/* A run that overlaps this one may have met a loss after this one has taken its point. */
+int krc_writer_load_losses(struct krc_partition_writer *w, krc_error *error)
+{
+    struct krc_stored_loss loss = {w->place.topic, w->place.partition, w->history.number,
+                                   .kind = KRC_LOSS_LOST};
+    if (w->run->config->durable == NULL || w->history.base.lost == 0 ||
+        !krc_store_is_archive(w->run->output.db))
+        return KRC_OK;
+    KRC_TRY(krc_store_find_last_loss(w->run->output.db, &loss, error));
+    w->lost_until = loss.to;
+    return KRC_OK;
+}
+
 /* The tracker asks for records only once the leader has confirmed its position. */
 void krc_writer_note_leader(struct krc_partition_writer *w)
 {

@@ -156,3 +156,17 @@ int krc_store_withdraw_losses(struct krc_store *store, const char *topic, int32_
     KRC_TRY(write_rows(store, later, topic, (int64_t[]){partition, from}, error));
     return write_rows(store, extended, topic, (int64_t[]){partition, from}, error);
 }
+
+int krc_store_find_last_loss(struct krc_store *store, struct krc_stored_loss *loss,
+                             krc_error *error)
+{
+    char sql[2 * KRC_TOPIC_NAME_MAX + 200];
+    sqlite3_int64 to;
+    sqlite3_snprintf(sizeof sql, sql,
+                     "SELECT ifnull(max(to_offset), 0) FROM losses"
+                     " WHERE topic = %Q AND partition = %d AND history = %d AND kind = %d",
+                     loss->topic, (int)loss->partition, (int)loss->history, (int)loss->kind);
+    KRC_TRY(krc_store_query_number(store, sql, &to, error));
+    loss->to = to;
+    return KRC_OK;
+}

@@ -49,6 +49,10 @@ int krc_store_put_cause(struct krc_store *store, const struct krc_stored_cause *
 int krc_store_put_loss(struct krc_store *store, const struct krc_stored_loss *row,
                        krc_error *error) KRC_MUST_USE;
 
+/* Sets `to`: where the last one of that history and kind ends, or 0.  The store is an archive's. */
+int krc_store_find_last_loss(struct krc_store *store, struct krc_stored_loss *loss,
+                             krc_error *error) KRC_MUST_USE;
+
 /* For a commit that the group has refused. */
 int krc_store_withdraw_losses(struct krc_store *store, const char *topic, int32_t partition,
                               int64_t from, krc_error *error) KRC_MUST_USE;
