@@ -158,6 +158,17 @@ static int fill_gap(struct history_walk *w, const struct adoption *a,
                                              : krc_fill_hole(w->r, hole);
 }
 
+/* More compacted offsets than the points know would look like missed tombstones to the next backup. */
+static void recount_transactions(struct krc_mended_history *h, int64_t markers)
+{
+    int64_t excess = h->account.absent - h->points.absent;
+    if (h->account.to > h->points.needs || h->points.absent < 0 || excess <= 0)
+        return;
+    h->account.absent -= excess;
+    h->account.control += krc_least(markers, excess);
+    h->account.aborted += excess - krc_least(markers, excess);
+}
+
 static int place_orphans(struct history_walk *w, const struct adoption *a,
                          const struct krc_unlisted_bounds *b)
 {
@@ -175,7 +186,9 @@ static int place_orphans(struct history_walk *w, const struct adoption *a,
         range.from = f->to;
     }
     krc_mended_extend(w->h, range.to, 0);
-    return is_whole ? KRC_OK : fill_gap(w, a, b, range);
+    KRC_TRY(is_whole ? KRC_OK : fill_gap(w, a, b, range));
+    recount_transactions(w->h, a->markers);
+    return KRC_OK;
 }
 
 static void free_adoption(struct adoption *a)

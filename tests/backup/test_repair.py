@@ -331,3 +331,14 @@ def test_the_markers_at_the_end_of_a_history_need_no_repair(s):
     s.produce_everywhere()
     s.back_up()
     assert "needs no repair" in s.repair(status=0).stderr
+
+
+def test_markers_do_not_count_as_compacted_after_a_lost_commit(s):
+    s.cluster.configure("b", "delete.retention.ms", 0)
+    s.cluster.produce(("b", 0), producer=7)
+    s.cluster.end_transaction(7)
+    s.back_up()
+    for path in s.files("_krc/commits/b-0/*/*"):
+        path.unlink()
+    s.repair("--execute", status=0)
+    s.back_up()
