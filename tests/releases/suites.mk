@@ -105,5 +105,6 @@ check: $(C_BIN) $(if $(strip $(SCRIPTS)),$(BROKERS)) $(if $(filter %/check.sh,$(
 	    $(foreach test,$(C_TESTS),$(call judged,$(test),$(BUILD)/$(test:.c=))) \
 	    $(foreach test,$(filter-out $(ALONE),$(SCRIPTS)),$(call script,$(test))) \
 	    $(call judged,$(TYPED),mypy --strict --cache-dir $(BUILD)/mypy $(TYPED)) \
-	    $(foreach test,$(filter $(ALONE),$(SCRIPTS)),-- $(call script,$(test))) \
-	    $(foreach name,$(SCENARIOS),-- $(call scenario,$(name)))
+	    $(if $(filter $(ALONE),$(SCRIPTS))$(SCENARIOS),--) \
+	    $(foreach test,$(filter $(ALONE),$(SCRIPTS)),$(call script,$(test))) \
+	    $(foreach name,$(SCENARIOS),$(call scenario,$(name)))
