@@ -61,6 +61,8 @@ void krc_writer_report_durable(const struct krc_partition_writer *w)
                                  .absent = o->account.absent,
                                  .all_absent = durable.absent,
                                  .kept_from = krc_greatest(w->lost_until, durable.from),
+                                 .earlier_gaps_to =
+                                     w->history.base.absent > 0 ? o->account.from : 0,
                                  .position = o->position,
                                  .plain_from = w->plain_from,
                                  .earlier_to = w->earlier_to,

@@ -6,9 +6,10 @@
 #include "base/bytes.h"
 #include "base/topic_partition.h"
 
-static bool has_met_gaps(const struct krc_log_since *since)
+/* A run that has read beyond the point did so after the point was taken. */
+static bool has_met_gaps(const struct krc_point_log *log, const struct krc_log_since *since)
 {
-    return since->saved.absent != since->absent_before;
+    return since->saved.absent != since->absent_before || since->saved.earlier_gaps_to > log->until;
 }
 
 static bool lacks_from(const struct krc_point_log *log, const struct krc_log_since *since,
@@ -19,7 +20,7 @@ static bool lacks_from(const struct krc_point_log *log, const struct krc_log_sin
 
 bool krc_log_is_suspect(const struct krc_point_log *log, const struct krc_log_since *since)
 {
-    return !log->is_unseen && (has_met_gaps(since) || lacks_from(log, since, log->start));
+    return !log->is_unseen && (has_met_gaps(log, since) || lacks_from(log, since, log->start));
 }
 
 /* A log that still has those records was not purged: the replay was told to begin after them. */
@@ -54,7 +55,7 @@ void krc_point_check_spoilage(struct krc_saved_point *point, const struct krc_lo
                 "the records of %s-%d before offset %lld were deleted before they were "
                 "saved, so applications would skip some; back up again",
                 log->topic, (int)log->partition, (long long)since->saved.kept_from);
-        if (has_met_gaps(since) &&
+        if (has_met_gaps(log, since) &&
             (since->end < 0 || since->end > log->until || log->later_count > 0))
             krc_point_doubt_topic(
                 point, log->topic, KRC_CURABLE,

@@ -53,7 +53,9 @@ struct krc_durable {
     int64_t to;
     int64_t absent;     /* compacted offsets that this run has met, also beyond `to` */
     int64_t all_absent; /* with those of earlier runs */
-    int64_t kept_from;  /* where the history begins, or the last loss of this run ends */
+    int64_t kept_from;  /* where the history begins, or its last loss ends */
+    int64_t
+        earlier_gaps_to; /* other runs have met compacted offsets, and read up to here; else 0 */
     int32_t
         unchecked_epoch; /* a leader of this epoch or a later one may have truncated it; 0: unknown */
     int32_t last_epoch;      /* of the records that were read from... */

@@ -48,6 +48,16 @@ START_TEST(records_may_be_deleted_before_they_are_saved)
 }
 END_TEST
 
+START_TEST(an_overlapping_run_may_have_met_the_gaps)
+{
+    const struct krc_point_log *log = add_log(&point, "t");
+    since[0] = (struct krc_log_since){.saved.earlier_gaps_to = log->until, .end = 30};
+    ck_assert(!doubts(""));
+    since->saved.earlier_gaps_to++;
+    ck_assert(doubts("compaction"));
+}
+END_TEST
+
 static void add_offset(const char *group, const char *topic, int32_t partition, int64_t offset)
 {
     const struct krc_committed row = krc_committed_of(group, topic, partition, offset);
@@ -158,6 +168,7 @@ END_TEST
 int main(void)
 {
     const TTest *const tests[] = {records_may_be_deleted_before_they_are_saved,
+                                  an_overlapping_run_may_have_met_the_gaps,
                                   a_repartition_topic_is_needed_from_its_slowest_group_on,
                                   gaps_spoil_a_point_if_later_records_may_have_caused_them,
                                   tombstones_may_be_missed_after_a_long_pause};
