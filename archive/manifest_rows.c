@@ -310,7 +310,7 @@ int krc_manifest_defer_damage(struct krc_manifest *m, const char *topic, int32_t
 static bool is_foreign_to_backup(const struct krc_manifest *m, const char *name)
 {
     const char *extension = strchr(krc_last_part(name), '.');
-    return m->settings.is_backup &&
+    return m->settings.has_segments && m->origin == KRC_FROM_JOURNAL &&
            (extension == NULL ||
             (strcmp(extension, ".log") != 0 && strcmp(extension, KRC_COMPRESSED_SEGMENT) != 0));
 }

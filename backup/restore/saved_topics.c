@@ -62,6 +62,11 @@ static int find_saved(struct krc_backup *b, const struct krc_backup_part *part,
     char name[sizeof KRC_SAVED_NAME + KRC_TOPIC_NAME_MAX], deleted[KRC_DELETED_NAME_SIZE];
     snprintf(name, sizeof name, KRC_SAVED_NAME, part->topic);
     int rc = krc_backup_read_saved(b, name, saved, error);
+    if (rc == 0 && part->place == NULL && b->keeps_to_point &&
+        krc_point_settings(&b->point, part->in_point) != NULL)
+        return krc_report(b->findings, KRC_FOUND_TARGET_DIFFERS, KRC_IN_TOPIC(part->topic), error,
+                          "%s is missing, so the number of the topic's replicas is not known",
+                          name);
     if (rc == 0)
         return report_if_marked(b, part->topic, error);
     if (rc < 0 || !krc_uuid_differs(&saved->id, &part->topic_id))

@@ -163,3 +163,11 @@ def test_an_empty_partition_is_restored_from_a_copy_that_has_only_its_point(s):
         for path in s.files(pattern):
             path.unlink()
     s.check_restore()
+
+
+def test_an_empty_topic_is_restored_from_its_point_alone(s):
+    s.cluster.create("c")
+    s.back_up()
+    for path in s.files("_krc/commits/c-0/*/*") + s.files("krc-topics/c.json"):
+        path.unlink()
+    assert "replicas is not known" in s.check_restore().stderr
