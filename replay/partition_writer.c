@@ -334,6 +334,8 @@ static int take(struct krc_partition_writer *writer, struct krc_item *item, krc_
     if (item->type == KRC_ITEM_PASSED ||
         (item->type == KRC_ITEM_RECORDS && item->batch.header.transactional))
         writer->plain_from = item->to;
+    if (writer->run->options->follow) /* the next item may be of another topic already */
+        krc_writer_report_durable(writer);
     report_progress(writer, item);
     return commit(writer, krc_sink_due(&writer->sink, NULL), error);
 }

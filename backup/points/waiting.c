@@ -86,6 +86,8 @@ static void replace_report(struct krc_partition_reports *reports, struct krc_dur
 {
     struct krc_durable *old = &reports->newest;
     if (d.history == old->history + 1 && krc_uuid_differs(&d.topic_id, &old->topic_id)) {
+        if (d.to < 0)
+            return; /* the last commit of the deleted topic may not be durable yet */
         old->to = old->position = krc_greatest(old->to, krc_least(old->position, d.earlier_to));
         reports->of_deleted = *old;
     }
