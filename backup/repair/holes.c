@@ -73,11 +73,22 @@ static bool is_same_file(const struct krc_hole *hole, const struct krc_second_re
            now->checksum.value == hole->file->row.checksum.value;
 }
 
+/* After a move, the cluster may have the same records in other batches. */
+static bool overlaps_other_files(const struct krc_hole *hole, const struct krc_second_reading *x)
+{
+    const struct krc_mended_history *h = hole->history;
+    const struct krc_manifest_file *files = x->history->files;
+    size_t count = x->history->file_count;
+    return count > 0 && ((h->row_count > 0 &&
+                          h->rows[h->row_count - 1].last_offset >= files[0].row.first_offset) ||
+                         files[count - 1].row.last_offset >= hole->offsets.to);
+}
+
 /* Another version of zstd gives other bytes. */
 static bool has_same_records(const struct krc_hole *hole, const struct krc_second_reading *x)
 {
     const struct krc_account *a = &x->history->account;
-    if (!is_in_newest(hole) || a->to < hole->offsets.to)
+    if (!is_in_newest(hole) || a->to < hole->offsets.to || overlaps_other_files(hole, x))
         return false;
     if (hole->file == NULL || hole->file->row.records < 0 || a->from > hole->offsets.from)
         return a->absent == 0;

@@ -416,7 +416,7 @@ static int check_saved_files(struct proving *v, struct krc_backup *b)
 }
 
 /* A topic may be recreated before its file is saved.  A backup's points have what that would have had.
- * They also say what is needed of a deleted topic. */
+ * They also say what is needed of a deleted topic, and which partitions were added since. */
 static int is_left_to_points(const struct proving *v, struct krc_saved_point *newest,
                              const struct krc_finding *f)
 {
@@ -428,7 +428,9 @@ static int is_left_to_points(const struct proving *v, struct krc_saved_point *ne
                  ? 1
                  : krc_points_load_last(newest, v->manifest->storage, KRC_LAST_POINT, v->error);
     KRC_TRY(rc == KRC_E_CORRUPT ? KRC_OK : rc);
-    return krc_point_find_deleted(newest, f->topic) != NULL;
+    const struct krc_point_log *first = krc_point_find_log(newest, f->topic, 0);
+    return first != NULL ? first->partitions > 0 && f->partition >= first->partitions
+                         : krc_point_find_deleted(newest, f->topic) != NULL;
 }
 
 /* A restore's warnings are about its choices, not about the archive. */

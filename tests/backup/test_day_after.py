@@ -80,6 +80,21 @@ def test_a_backup_continues_after_the_marker_of_a_restore(s):
     krc("verify", "-d", s.archive, status=0)
 
 
+@pytest.mark.parametrize("lost", [0, 1])
+def test_a_repair_after_a_move_meets_other_batches(s, lost):
+    for _ in range(2):
+        s.produce_everywhere()
+        s.back_up("--compress", "none")
+    replace_cluster(s)
+    restore_source(s)
+    s.back_up("--moved-cluster")
+    s.files("a-0/*")[lost].unlink()
+    assert s.repair("--execute").returncode in (0, 3)
+    s.back_up()
+    s.check_restore()
+    krc("verify", "-d", s.archive, status=0)
+
+
 def test_a_topic_that_got_expired_records_back_is_saved_anew(s):
     s.back_up()
     s.cluster.trim(A0, 2)
