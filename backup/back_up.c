@@ -385,7 +385,7 @@ static int check_backup(const krc_config *config, const krc_replay_options *opti
     if (options->recover)
         return krc_fail(error, KRC_E_INVALID,
                         "a recovery saves no groups: run it as a plain replay");
-    if (options->join && !krc_is_backup(config) &&
+    if (options->join && !krc_runs_as_backup(config) &&
         (!krc_location_has(options->to, KRC_HAS_MANY_WRITERS) || config->group_id[0] == '\0'))
         return krc_fail(error, KRC_E_INVALID,
                         "a member shares a backup only in a bucket, and with a group.id; for a "

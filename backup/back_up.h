@@ -19,7 +19,7 @@ struct krc_backup_round {
     enum krc_point_outcome point; /* the result */
 };
 
-/* `config` is that of a backup (krc_is_backup).  Losses of earlier runs are left to the caller. */
+/* `config` is that of a backup (krc_runs_as_backup).  Losses of earlier runs are left to the caller. */
 int krc_back_up_round(const krc_config *config, const krc_replay_options *options,
                       struct krc_backup_round *round, krc_error *error) KRC_MUST_USE;
 

@@ -221,7 +221,7 @@ int krc_custody_begin(struct krc_custody *c, char note[KRC_CUSTODY_NOTE_MAX], kr
         return KRC_OK;
     struct krc_witness *w = &c->witness;
     int rc = inspect(&in, c, error);
-    if (rc >= 0 && krc_is_backup(c->target->config))
+    if (rc >= 0 && krc_runs_as_backup(c->target->config))
         rc = finish_earlier_files(&in, error);
     KRC_TRY(end_inspection(&in, rc < 0 ? rc : set_surplus_aside(&in, note, error)));
     if (in.search.is_store_behind)

@@ -21,7 +21,7 @@ static int open_sink(struct krc_sink *sink, krc_error *error)
     sink->proof.marks = NULL;
     KRC_TRY(krc_stream_resume(&e->stream, error));
     /* only a finished file can expire */
-    if (is_full(sink->output, sink->at.length) || krc_is_backup(sink->output->config))
+    if (is_full(sink->output, sink->at.length) || krc_runs_as_backup(sink->output->config))
         krc_sink_end_file(sink);
     return ops->resume != NULL ? ops->resume(e, error) : krc_stream_truncate(&e->stream, 0, error);
 }

@@ -44,7 +44,7 @@ static int change_cluster(struct krc_output *out, const struct setting *now, con
                           const struct krc_cluster_here *here, krc_error *error)
 {
     const char *hint =
-        krc_is_backup(out->config)
+        krc_runs_as_backup(out->config)
             ? "; if the cluster was lost, restore it first; then go on with --moved-cluster"
             : "; if the topics moved there with their offsets, --moved-cluster";
     snprintf(out->cluster.id, sizeof out->cluster.id, "%.63s", now->value);
@@ -127,8 +127,8 @@ static int store(const struct krc_output *out, const struct setting *settings, k
                         "%s has offsets that no replay committed: use another store", out->store);
     for (; settings->name != NULL; settings++)
         KRC_TRY(krc_store_set_setting(out->db, settings->name, settings->value, error));
-    return krc_is_backup(out->config) ? krc_store_set_setting(out->db, "backup", "yes", error)
-                                      : KRC_OK;
+    return krc_runs_as_backup(out->config) ? krc_store_set_setting(out->db, "backup", "yes", error)
+                                           : KRC_OK;
 }
 
 /* A new output has to be empty, because krc removes files there that no commit refers to. */

@@ -214,7 +214,7 @@ static bool is_due(const struct krc_partition_writer *writer, int64_t now_ms)
     const struct krc_output *out = &writer->run->output;
     bool ends_files = out->kind.sink->commit_ends_files && writer->sink.uncommitted > 0;
     bool is_quiet = now_ms - writer->taken.last_ms >= QUIET_MS;
-    bool owes_first_point = krc_is_backup(writer->run->config) && writer->is_caught_up &&
+    bool owes_first_point = krc_runs_as_backup(writer->run->config) && writer->is_caught_up &&
                             !writer->durability.has_reached_end;
     return writer->taken.first_ms != 0 && !is_commit_denied(writer) &&
            ((is_quiet && !ends_files) || owes_first_point || tries_bucket(writer) ||

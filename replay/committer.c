@@ -69,7 +69,7 @@ static int put_cluster(const struct krc_output *out, krc_error *error)
         return KRC_OK;
     KRC_TRY(krc_store_set_setting(out->db, KRC_CLUSTER_SETTING, id, error));
     /* a backup moves each partition by itself, and its points need the topic ids of old histories */
-    if (out->cluster.moved && !krc_is_backup(out->config))
+    if (out->cluster.moved && !krc_runs_as_backup(out->config))
         KRC_TRY(krc_store_move(out->db, group, id, error));
     return KRC_OK;
 }

@@ -52,7 +52,8 @@ static void end_deleted_writer(struct krc_replay_job *job, struct krc_partition_
     bool has_unread = position >= 0 && position < fetch_of(w)->last_stable_offset;
     krc_error why;
     (void)krc_fail(
-        &why, has_unread || !krc_is_backup(job->run->config) ? KRC_E_INCOMPLETE : KRC_E_NOT_FOUND,
+        &why,
+        has_unread || !krc_runs_as_backup(job->run->config) ? KRC_E_INCOMPLETE : KRC_E_NOT_FOUND,
         "%s-%d: the topic was deleted before it was read to its end; what is archived of "
         "it stays",
         w->place.topic, (int)w->place.partition);
@@ -66,8 +67,8 @@ static void end_deleted_writers(struct krc_replay_job *job, int64_t now_ms)
 {
     enum { UNKNOWN_MS = 10000, UNKNOWN_IN_ROUND_MS = 500 };
     const krc_config *config = job->run->config;
-    int64_t patience_ms =
-        krc_least(krc_is_backup(config) ? UNKNOWN_IN_ROUND_MS : UNKNOWN_MS, config->api_timeout_ms);
+    int64_t patience_ms = krc_least(krc_runs_as_backup(config) ? UNKNOWN_IN_ROUND_MS : UNKNOWN_MS,
+                                    config->api_timeout_ms);
     for (size_t i = job->count; i-- > 0;) {
         if (i >= job->count) /* several writers have ended together */
             continue;
@@ -197,7 +198,7 @@ void krc_job_heal(struct krc_replay_job *job, int64_t now_ms)
 {
     if (!job->run->options->follow && !job->run->options->join)
         end_deleted_writers(job, now_ms);
-    if (!job->run->options->follow && krc_is_backup(job->run->config))
+    if (!job->run->options->follow && krc_runs_as_backup(job->run->config))
         end_stalled_writers(job);
     try_group_again(job, now_ms);
     for (struct krc_health *h = job->health; h != NULL && job->run->state == KRC_RUN_GOES_ON;

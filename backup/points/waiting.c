@@ -32,7 +32,7 @@ int krc_recorder_new(struct krc_recorder **out, const krc_config *config,
     r->confirmed = options.confirmed;
     r->means =
         (struct krc_point_means){true, options.follows ? 0 : TAIL_BYTES, .own_group = options.group,
-                                 .narrows = krc_is_backup(config)};
+                                 .narrows = krc_runs_as_backup(config)};
     r->census = (struct krc_topic_census){config->backup.covers, .arg = config->backup.arg};
     r->journals.group = options.group;
     if (options.follows) /* so that an alert fires if there never is one */

@@ -11,6 +11,7 @@
 #include "base/bytes.h"
 #include "base/vec.h"
 #include "kafka/records/codec.h"
+#include "backup/points/origin.h"
 
 struct prune_planner {
     const struct krc_prune_request *request;
@@ -123,7 +124,7 @@ static int spare_for_point(const struct prune_planner *p, const struct krc_manif
     if (p->takes_only_missing || krc_range_of_file(h, (size_t)(file - h->files)).to <= p->floor ||
         krc_option_number(p->request->options, KRC_OPTION_IGNORE_POINTS))
         return 0;
-    if (!h->manifest->settings.is_backup)
+    if (!krc_was_begun_by_backup(h->manifest))
         return PRUNE_FINDING(p, WARNING, KRC_IN_TOPIC(h->topic),
                              "the newest restore point loses records of topic %s that the cluster "
                              "still had; to expire by points, use %s",
@@ -145,7 +146,7 @@ static int name_unfinished(const struct prune_planner *p, const struct krc_manif
                       : p->topics->point.id > 0 && file->row.min_time_ms >= 0 &&
                             file->row.min_time_ms < p->request->before_ms;
     if (!is_due || h->manifest->origin == KRC_FROM_JOURNAL || p->takes_only_missing ||
-        krc_is_backup(p->request->config))
+        krc_runs_as_backup(p->request->config))
         return KRC_OK;
     return PRUNE_FINDING(p, FILES_SPARED, KRC_IN_TOPIC(h->topic),
                          "topic %s has old records in a file that is not finished, so they cannot "

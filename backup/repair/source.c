@@ -66,12 +66,6 @@ int krc_repair_find_log(struct krc_repairing *r, const struct krc_mended_history
 
 /* ---- Reading --------------------------------------------------------------------------------- */
 
-static bool covers_any_topic(void *arg, const char *topic, bool is_internal)
-{
-    (void)arg, (void)topic, (void)is_internal;
-    return true;
-}
-
 static int replay_again(struct krc_second_reading *x, struct krc_repairing *r, krc_config *config,
                         const struct krc_replay_partition *partition)
 {
@@ -90,7 +84,7 @@ static int replay_again(struct krc_second_reading *x, struct krc_repairing *r, k
                                         .partition_count = 1};
     for (size_t i = 0; i < sizeof properties / sizeof *properties; i++)
         KRC_TRY(krc_config_set(config, properties[i][0], properties[i][1], r->error));
-    config->backup = (struct krc_backup_role){.covers = covers_any_topic};
+    config->backup = (struct krc_backup_role){.is_active = true};
     config->findings = NULL;
     config->caught_up = NULL;
     KRC_TRY(krc_replay(config, &options, r->error));

@@ -5,6 +5,7 @@
 #define KRC_BACKUP_RESTORE_ARCHIVED_H
 
 #include "backup/restore/backup.h"
+#include "backup/points/origin.h"
 
 /* Opens the backup's view of its archives, and says which histories that has chosen. */
 int krc_backup_add_archived(struct krc_backup *backup, krc_error *error) KRC_MUST_USE;
@@ -27,11 +28,10 @@ int krc_backup_report_event(krc_findings *findings, enum krc_found kind,
                             const struct krc_archived_partition *partition,
                             const struct krc_event *event, krc_error *error) KRC_MUST_USE;
 
-/* Whether its archive was begun by krc_run_backup. */
-static inline bool krc_is_part_of_backup(const struct krc_backup_part *part)
+static inline bool krc_part_was_begun_by_backup(const struct krc_backup_part *part)
 {
     return part->place != NULL && part->place->keeper != NULL &&
-           krc_archived(part->place)->history->manifest->settings.is_backup;
+           krc_was_begun_by_backup(krc_archived(part->place)->history->manifest);
 }
 
 #endif

@@ -7,6 +7,7 @@
 #include "backup/points/judge.h"
 #include "backup/restore/archived.h"
 #include "base/bytes.h"
+#include "backup/points/origin.h"
 
 #define POINT_FINDING(kind, spot, ...) \
     krc_report(b->findings, KRC_FOUND_##kind, spot, error, __VA_ARGS__)
@@ -169,7 +170,7 @@ static bool is_younger_than_point(const struct krc_backup *b, const struct krc_b
         if (strcmp(b->point.logs[i].topic, part->topic) == 0)
             return false;
     return krc_point_knows_what_it_lacks(&b->point) && !is_part_named(b, part) &&
-           (!b->point.omits_topics || krc_is_part_of_backup(part));
+           (!b->point.omits_topics || krc_part_was_begun_by_backup(part));
 }
 
 /* Of the nearest point's flaws, only this one concerns a restore of all records. */
@@ -220,7 +221,8 @@ static const char *choice_of_point(const struct krc_backup *b)
     if (krc_option_number(b->options, KRC_OPTION_AS_IT_WAS))
         return "latest";
     for (size_t i = 0; i < b->archives->count; i++)
-        if (b->archives->manifests[i]->settings.is_backup && b->archives->manifests[i]->is_whole)
+        if (krc_was_begun_by_backup(b->archives->manifests[i]) &&
+            b->archives->manifests[i]->is_whole)
             return "latest";
     return NULL;
 }

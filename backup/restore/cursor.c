@@ -93,7 +93,7 @@ static bool is_loss_before_point(struct krc_backup_cursor *c, const struct krc_e
     if (!c->backup->keeps_to_point || part->in_point == NULL || event->type != KRC_EVENT_LOST ||
         event->to > part->in_point->start || part->place->keeper == NULL)
         return false;
-    if (krc_has_repartition_name(part->topic) && !krc_is_part_of_backup(part))
+    if (krc_has_repartition_name(part->topic) && !krc_part_was_begun_by_backup(part))
         return false; /* its groups decide */
     return krc_found_of_event(event) == KRC_FOUND_OFFSETS_LOST ||
            (!c->backup->is_surveyed &&

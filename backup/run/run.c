@@ -202,8 +202,12 @@ static int configure_backup(struct backup_run *run, krc_error *error)
     const struct krc_topic_filter *included = &run->coverage.included;
     for (size_t i = 0; i < sizeof properties / sizeof *properties; i++)
         KRC_TRY(krc_config_set(run->config, properties[i][0], properties[i][1], error));
-    run->config->backup = (struct krc_backup_role){covers_topic, &run->coverage, run->cluster_id,
-                                                   &run->continued, &run->full_copies.begun};
+    run->config->backup = (struct krc_backup_role){.is_active = true,
+                                                   .covers = covers_topic,
+                                                   .arg = &run->coverage,
+                                                   .cluster_id = run->cluster_id,
+                                                   .continued = &run->continued,
+                                                   .renewed = &run->full_copies.begun};
     run->full_copies.every_ms = krc_option_number(run->options, KRC_OPTION_FULL_EVERY_MS);
     run->full_copies.before_ms = run->replay.follow ? INT64_MAX : krc_now_ms();
     run->replay.stop =

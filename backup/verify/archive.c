@@ -16,6 +16,7 @@
 #include "base/vec.h"
 #include "consumer/source/archive_source.h"
 #include "consumer/source/tracker.h"
+#include "backup/points/origin.h"
 
 struct proving {
     struct krc_archive_checks checks;
@@ -134,9 +135,9 @@ static void explain_absent(struct krc_account *read, const struct krc_manifest_h
 {
     const struct krc_account *saved = &h->account;
     const struct krc_archive_settings *settings = &h->manifest->settings;
-    if ((settings->has_segments && !settings->is_backup) || read->from != saved->from ||
-        read->to != saved->to || read->aborted > 0 || saved->aborted < 0 ||
-        saved->control < read->control ||
+    if ((settings->has_segments && !krc_was_begun_by_backup(h->manifest)) ||
+        read->from != saved->from || read->to != saved->to || read->aborted > 0 ||
+        saved->aborted < 0 || saved->control < read->control ||
         saved->aborted > read->absent - (saved->control - read->control))
         return;
     read->absent -= saved->aborted + (saved->control - read->control);

@@ -8,14 +8,7 @@
 #include "archive/load.h"
 #include "backup/points/catalog.h"
 #include "base/topic_partition.h"
-
-bool krc_is_run_by_backup(const struct krc_manifest *m)
-{
-    for (size_t i = 0; !m->settings.is_backup && i < m->listing.count; i++)
-        if (strncmp(m->listing.entries[i].name, KRC_RUNS, strlen(KRC_RUNS)) == 0)
-            return true;
-    return m->settings.is_backup;
-}
+#include "backup/points/origin.h"
 
 struct point_proving {
     const struct krc_manifest *m;

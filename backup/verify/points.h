@@ -6,9 +6,6 @@
 
 #include "backup/points/judge.h"
 
-/* Whether krc_run_backup looks after the archive.  Its losses are then left to krc_verify_points. */
-bool krc_is_run_by_backup(const struct krc_manifest *manifest);
-
 /* Checks the files of the points in the evidence's manifest, and says which points do not restore. */
 int krc_verify_points(const struct krc_point_evidence *evidence, const krc_config *config,
                       krc_findings *findings, krc_error *error) KRC_MUST_USE;

@@ -68,6 +68,7 @@ struct krc_durable {
 /* All zero, except in the replay of krc_run_backup.  That gives a new directory journals, begins a new
  * segment in each run, and does not wait for ever. */
 struct krc_backup_role {
+    bool is_active;
     bool (*covers)(void *arg, const char *topic, bool is_internal); /* from any thread */
     void *arg;
     const char *cluster_id; /* its clients refuse any other cluster; NULL or "": any will do */
@@ -178,9 +179,10 @@ struct krc_config {
     char *exposed;          /* a properties file with secrets that others can read; NULL: none */
 };
 
-static inline bool krc_is_backup(const krc_config *config)
+/* About this run.  For an archive, see backup/points/origin.h. */
+static inline bool krc_runs_as_backup(const krc_config *config)
 {
-    return config->backup.covers != NULL;
+    return config->backup.is_active;
 }
 
 static inline void krc_log_event(const krc_config *config, const struct krc_event *event)

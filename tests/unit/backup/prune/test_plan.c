@@ -338,17 +338,11 @@ START_TEST(an_unfinished_file_is_named_if_a_backup_would_be_rid_of_it)
 }
 END_TEST
 
-static bool covers_all(void *arg, const char *topic, bool is_internal)
-{
-    (void)arg, (void)topic, (void)is_internal;
-    return true;
-}
-
 START_TEST(a_backup_does_not_recommend_itself)
 {
     add_file(OLD)->row.is_finished = false;
     keep_from(1);
-    config->backup.covers = covers_all;
+    config->backup.is_active = true;
     PLANS(".");
 }
 END_TEST
