@@ -12,7 +12,7 @@ void krc_set_passed(struct krc_item *item, int64_t to, enum krc_fate fate)
     item->type = KRC_ITEM_PASSED;
     item->to = to;
     item->fate = fate;
-    item->kind = KRC_KIND_OTHER;
+    item->missing.length = 0;
 }
 
 void krc_pass_gap(struct krc_item *item, int64_t to, const struct krc_gap_rule *rule,

@@ -8,6 +8,7 @@
 #include "kafka/records/unpacker.h"
 #include "offsets/gaps.h"
 #include "txnfilter/markers.h"
+#include "base/kind.h"
 
 /* What is at a position: a batch of records, or offsets [from, to) without records to deliver. */
 struct krc_item {
@@ -26,10 +27,10 @@ struct krc_item {
     int32_t count;               /* RECORDS: how many are in [from, to) */
     int64_t delivered;           /* RECORDS: their offsets; in Kafka 0.7 a set of records has one */
     int32_t epoch;               /* leader epoch there, -1: none */
-    enum krc_kind kind;          /* PASSED as lost: of its event */
-    bool is_misjudged;           /* PASSED as control: a marker shows that its transaction, */
-    int64_t misjudged_from;      /* from this offset on, was delivered or left out by mistake */
-    char why[512];               /* the reason, if lost, skipped or misjudged; else a note, or "" */
+    struct krc_path_span missing; /* PASSED as lost: the missing file in `why`, if any */
+    bool is_misjudged;            /* PASSED as control: a marker shows that its transaction, */
+    int64_t misjudged_from;       /* from this offset on, was delivered or left out by mistake */
+    char why[512]; /* the reason, if lost, skipped or misjudged; else a note, or "" */
 };
 
 /* An END at the position. */

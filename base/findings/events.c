@@ -2,11 +2,9 @@
  * What a consumer's events, errors and accounts mean for the verdict.
  */
 #include <stdio.h>
-#include <string.h>
 
 #include "base/findings/findings.h"
-
-enum { EVENT_PATH_MAX = 350 }; /* where a message cuts a path short */
+#include "base/kind.h"
 
 static enum krc_found found_of_note(const struct krc_event *event)
 {
@@ -86,28 +84,12 @@ struct krc_spot krc_spot_of_event(const struct krc_event *event)
                : KRC_IN_PARTITION(event->topic, event->partition);
 }
 
-/* An event cannot gain a field, so only its message has a missing file: "[offsets ..., because ]PATH
- * LACK", with the words of krc_file_lack.  NULL: none, or its path may be cut short. */
-static const char *file_of_event(const struct krc_event *event, char file[EVENT_PATH_MAX])
-{
-    static const char *const lacks[] = {" is missing", " is truncated", " is not published yet"};
-    static const char before[] = " are lost, because ";
-    if (krc_event_kind(event) != KRC_KIND_FILE_MISSING)
-        return NULL;
-    const char *path = strstr(event->message, before), *end = NULL;
-    path = path != NULL ? path + strlen(before) : event->message;
-    for (size_t i = 0; end == NULL && i < sizeof lacks / sizeof *lacks; i++)
-        end = strstr(path, lacks[i]);
-    if (end == NULL || end - path >= EVENT_PATH_MAX)
-        return NULL;
-    snprintf(file, EVENT_PATH_MAX, "%.*s", (int)(end - path), path);
-    return file;
-}
-
 void krc_tell_event(krc_findings *findings, enum krc_found kind, const struct krc_event *event)
 {
-    char text[sizeof event->message + 300], file[EVENT_PATH_MAX];
+    char text[sizeof event->message + 300], file[KRC_EVENT_PATH_MAX];
+    const struct krc_path_span path = krc_event_path(event);
     struct krc_spot spot = krc_spot_of_event(event);
+    snprintf(file, sizeof file, "%.*s", (int)path.length, event->message + path.start);
     if (event->partition >= 0)
         snprintf(text, sizeof text, "%s-%d: %s", event->topic, (int)event->partition,
                  event->message);
@@ -120,7 +102,7 @@ void krc_tell_event(krc_findings *findings, enum krc_found kind, const struct kr
                                           .partition = spot.partition,
                                           .from = spot.from,
                                           .to = spot.to,
-                                          .file = file_of_event(event, file),
+                                          .file = path.length > 0 ? file : NULL,
                                           .event = event});
 }
 

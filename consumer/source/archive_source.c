@@ -5,6 +5,7 @@
 #include "consumer/source/archive_source.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #include "archive/reading/times.h"
 #include "archive/reading/unproven.h"
@@ -122,6 +123,18 @@ static struct krc_archive_gap judge_read_gap(const struct archive_source *s, int
     return gap;
 }
 
+static void explain_lost_file(struct krc_item *item, const struct krc_archive_gap *gap)
+{
+    const char *lack = krc_file_lack(gap->file);
+    char lead[80];
+    snprintf(lead, sizeof lead, "offsets %lld to %lld are lost, because ", (long long)item->from,
+             (long long)gap->to - 1);
+    snprintf(item->why, sizeof item->why, "%s%.*s %s: %s", lead, KRC_EVENT_PATH_MAX,
+             gap->file->path, lack != NULL ? lack : "is damaged", gap->rule->why);
+    if (lack != NULL)
+        item->missing = (struct krc_path_span){strlen(lead), strlen(gap->file->path)};
+}
+
 static int pass_archive_gap(struct krc_source *source, struct krc_item *item, int64_t to,
                             krc_error *error)
 {
@@ -133,14 +146,8 @@ static int pass_archive_gap(struct krc_source *source, struct krc_item *item, in
     if (gap.rule->facts == KRC_FACT_PRUNED && item->from == s->sought)
         s->start = gap.to;
     krc_set_passed(item, gap.to, krc_gap_fate(gap.rule->verdict));
-    if (gap.file != NULL && krc_file_lack(gap.file) != NULL)
-        item->kind = KRC_KIND_FILE_MISSING;
     if (gap.file != NULL)
-        snprintf(item->why, sizeof item->why,
-                 "offsets %lld to %lld are lost, because %.350s %s: %s", first, last,
-                 gap.file->path,
-                 krc_file_lack(gap.file) != NULL ? krc_file_lack(gap.file) : "is damaged",
-                 gap.rule->why);
+        explain_lost_file(item, &gap);
     else if (gap.rule->why != NULL)
         snprintf(item->why, sizeof item->why,
                  "%.150s lacks %lld offsets of %.150s-%d, %lld to %lld: %s",
@@ -403,7 +410,7 @@ static bool remark_unpublished(const struct archive_source *s, struct krc_event 
         return false;
     event->type = KRC_EVENT_LOST;
     snprintf(event->message, sizeof event->message, "%.400s %s", file->path, krc_file_lack(file));
-    krc_event_is(KRC_KIND_FILE_MISSING, event);
+    krc_event_misses_file((struct krc_path_span){0, strlen(file->path)}, event);
     return true;
 }
 

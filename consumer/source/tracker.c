@@ -174,7 +174,10 @@ static void report_lost(struct krc_tracker *t, const struct krc_item *item)
 {
     struct krc_event event = event_at(t, KRC_EVENT_LOST, item->from, item->to);
     memcpy(event.message, item->why, strlen(item->why) + 1);
-    krc_event_is(item->kind, &event);
+    if (item->missing.length > 0)
+        krc_event_misses_file(item->missing, &event);
+    else
+        krc_event_is(KRC_KIND_OTHER, &event);
     t->on_event(t->arg, &event, NULL);
 }
 
