@@ -8,6 +8,7 @@
 #include "backup/restore/saved.h"
 #include "base/bytes.h"
 #include "base/topic_partition.h"
+#include "store/snapshot.h"
 
 typedef int sound_point_fn(struct krc_repairing *r, struct krc_saved_point *point, bool is_newest);
 
@@ -30,6 +31,37 @@ static int each_sound_point(struct krc_repairing *r, sound_point_fn *each)
 
 /* ---- What they say --------------------------------------------------------------------------- */
 
+/* 1: its newest sound commit is from another cluster than the archive is now. */
+static int has_lost_its_move(struct krc_repairing *r, const struct krc_mended_partition *p)
+{
+    struct krc_commit_object c = krc_no_commit(r->manifest->storage, p->topic, p->partition);
+    struct krc_store *rows = NULL;
+    const char *now = "";
+    char then[256] = "";
+    int rc = krc_commit_read_newest(&c, r->error);
+    if (rc >= 0 && (rc = krc_store_open_in_memory(&rows, r->storage->location, r->error)) >= 0 &&
+        (rc = krc_commit_restore(&c, rows, "default", then, r->error)) >= 0)
+        rc = krc_store_get_setting(r->store, "cluster.id", &now, r->error);
+    krc_store_close(rows);
+    krc_commit_free(&c);
+    return rc < 0 ? rc : *then != '\0' && *now != '\0' && strcmp(then, now) != 0;
+}
+
+/* A history that continues in another cluster gets that topic's id. */
+static int take_moved_id(struct krc_repairing *r, struct krc_mended_partition *p,
+                         struct krc_mended_history *h, const struct krc_point_log *log)
+{
+    if (h->listed == NULL || !h->listed->is_newest ||
+        !krc_uuid_differs(&h->topic_id, &log->topic_id))
+        return KRC_OK;
+    int rc = has_lost_its_move(r, p);
+    if (rc == 1) {
+        h->topic_id = log->topic_id;
+        p->is_changed = true;
+    }
+    return rc;
+}
+
 static int take_point_log(struct krc_repairing *r, const struct krc_saved_point *point,
                           const struct krc_point_log *log, bool is_newest)
 {
@@ -42,6 +74,7 @@ static int take_point_log(struct krc_repairing *r, const struct krc_saved_point 
         h->is_compacted = krc_is_log_compacted(point, log);
     }
     if (is_newest) {
+        KRC_TRY(take_moved_id(r, p, h, log));
         h->points.newest_start = krc_greatest(log->start, 0);
         h->needs_successor = log->may_lack_tombstones;
     }

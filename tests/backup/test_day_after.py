@@ -95,6 +95,20 @@ def test_a_repair_after_a_move_meets_other_batches(s, lost):
     krc("verify", "-d", s.archive, status=0)
 
 
+def test_a_repair_replaces_the_commit_of_a_move(s):
+    s.back_up()
+    earlier = s.files("_krc/commits/a-0/*/*")
+    replace_cluster(s)
+    restore_source(s)
+    s.back_up("--moved-cluster")
+    for path in {*s.files("_krc/commits/a-0/*/*")} - {*earlier}:
+        path.unlink()
+    s.repair("--execute", status=0)
+    s.back_up()
+    for point in s.points():
+        s.check_restore("--point", point["id"])
+
+
 def test_a_topic_that_got_expired_records_back_is_saved_anew(s):
     s.back_up()
     s.cluster.trim(A0, 2)
