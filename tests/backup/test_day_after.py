@@ -104,6 +104,7 @@ def test_a_repair_replaces_the_commit_of_a_move(s):
     for path in {*s.files("_krc/commits/a-0/*/*")} - {*earlier}:
         path.unlink()
     s.repair("--execute", status=0)
+    s.check_restore()
     s.back_up()
     for point in s.points():
         s.check_restore("--point", point["id"])
