@@ -6,6 +6,7 @@
 #include "base/json_writer.h"
 #include "cmd/cmd.h"
 #include "cmd/common/admin.h"
+#include "cmd/common/library.h"
 #include "cmd/common/partitions.h"
 #include "cmd/common/progress.h"
 #include "cmd/common/report.h"
@@ -78,6 +79,8 @@ static void print_last_run(const struct krc_backup_status *s)
         puts("last run      unknown: only krc backup records its runs");
     else if (s->run_ended_ms < 0)
         printf("last run      %s, %s\n", time, s->is_running ? "still running" : "killed");
+    else if (s->failure == NULL && krc_last_run_was_mended(s))
+        printf("last run      %s, failed; a repair has mended the backup since\n", time);
     else
         printf("last run      %s, %s after %.1f s\n", time,
                s->failure != NULL ? "failed" : "succeeded",
@@ -87,7 +90,9 @@ static void print_last_run(const struct krc_backup_status *s)
 static void print_status(const struct krc_backup_status *s)
 {
     char size[32], time[40];
-    if (s->is_ok)
+    if (s->is_ok && krc_last_run_was_mended(s))
+        puts("ok: the newest restore point is consistent, and no run has failed since the repair");
+    else if (s->is_ok)
         puts("ok: the newest restore point is consistent, and no run has failed since");
     else
         printf("not ok: %s\n", s->problem);

@@ -20,7 +20,7 @@ struct krc_flaw_text krc_describe_flaw(const struct krc_flaw *f)
     case KRC_FLAW_TOMBSTONES:
         FLAW_TEXT("topic %s may get back keys that were deleted: compaction had the time to remove "
                   "their tombstones between two backups; to save it anew, back up with "
-                  "--full-every, or after krc repair -b",
+                  "--full-every, or after krc repair ARCHIVE -b BROKERS --execute",
                   f->topic);
         break;
     case KRC_FLAW_NO_LOG:
@@ -39,7 +39,8 @@ struct krc_flaw_text krc_describe_flaw(const struct krc_flaw *f)
                   f->topic, id);
         break;
     case KRC_FLAW_FILE:
-        FLAW_TEXT("%s is missing or damaged, and point %lld needs it for %s-%d: run krc repair -b",
+        FLAW_TEXT("%s is missing or damaged, and point %lld needs it for %s-%d: run "
+                  "krc repair ARCHIVE -b BROKERS --execute",
                   *f->damage->detail != '\0' ? f->damage->detail : "a file", id, f->topic,
                   partition);
         break;

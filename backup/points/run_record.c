@@ -108,6 +108,8 @@ static void print_run_record(struct krc_run_record *r, struct krc_strbuf *head)
     krc_build(head, ",\"cause\":\"%s\",\"checked\":%lld,\"lossTime\":%lld,\"loss\":",
               failure_causes[r->cause], (long long)r->checked_ms, (long long)r->loss_ms);
     krc_build_json(head, r->loss);
+    if (r->mended_ms > 0)
+        krc_build(head, ",\"mended\":%lld", (long long)r->mended_ms);
     krc_build(head, ",\"lastingBytes\":%lld,\"damage\":[", (long long)r->size.lasting_bytes);
     print_damage(&r->damage, head);
     krc_build(head, "],\"losses\":[");
@@ -155,6 +157,7 @@ static void parse_optional_fields(struct krc_run_record *r, const struct krc_jso
     snprintf(r->loss, sizeof r->loss, "%s", loss != NULL ? loss : "");
     r->loss_ms = krc_greatest(krc_json_natural_of(head, "lossTime", INT64_MAX), 0);
     r->size.lasting_bytes = krc_greatest(krc_json_natural_of(head, "lastingBytes", INT64_MAX), 0);
+    r->mended_ms = krc_greatest(krc_json_natural_of(head, "mended", INT64_MAX), 0);
     r->checked_ms = krc_greatest(krc_json_natural_of(head, "checked", INT64_MAX), 0);
 }
 
@@ -321,7 +324,7 @@ void krc_run_record_begin(struct krc_run_record *r)
     name_machine(r->machine, sizeof r->machine);
     r->process = getpid();
     r->begun_ms = krc_now_ms();
-    r->ended_ms = 0;
+    r->ended_ms = r->mended_ms = 0;
 }
 
 int krc_archive_measure(struct krc_archive_size *size, struct krc_storage *s, int pages_max,

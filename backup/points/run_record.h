@@ -49,6 +49,7 @@ struct krc_run_record {
     int64_t process;
     char failure[1024]; /* of this run, or else of the one before; "": none */
     enum krc_failure_cause cause;
+    int64_t mended_ms; /* when a repair took this run's failure away; 0: none has */
     int64_t point,
         confirmed_ms; /* the last proven point, and when the cluster was last like that */
     int64_t oldest_point;

@@ -65,8 +65,10 @@ static int update_run_record(const struct krc_repairing *r, struct krc_run_recor
     if (krc_run_note_kill(record))
         record->ended_ms = record->written_ms;
     forget_mended_damage(r, &record->damage);
-    if (has_cured(r, record))
+    if (record->failure[0] != '\0' && has_cured(r, record)) {
         record->failure[0] = '\0';
+        record->mended_ms = krc_now_ms();
+    }
     for (size_t i = 0; i < r->damage.count; i++)
         KRC_TRY(record_new_damage(r, &r->damage.ranges[i], record));
     KRC_TRY(tally_losses(r, record));

@@ -2,6 +2,8 @@
  * krc_check_backup: judges a backup by its newest point and the record of its last run.  It reads no
  * journal, so its cost does not grow with the archive.
  */
+#include "backup/run/status.h"
+
 #include <stdio.h>
 
 #include "admin/options.h"
@@ -43,6 +45,11 @@ void krc_backup_status_free(struct krc_backup_status *status)
     free(result);
 }
 
+bool krc_last_run_was_mended(const struct krc_backup_status *status)
+{
+    return ((const struct checked_backup *)status)->record.mended_ms > 0;
+}
+
 struct age_text {
     char text[32];
 };
@@ -80,8 +87,21 @@ static int check_last_run(struct backup_check *c)
     if (r->failure[0] == '\0')
         return KRC_OK;
     s->failure = r->failure;
-    if (r->cause == KRC_FAILED_POINT && r->damage.count == 0)
+    if (r->cause == KRC_FAILED_POINT)
         return KRC_OK; /* the point itself shows which topics that concerns */
+    return STATUS_FINDING(c, RUN_FAILED, KRC_NOWHERE, "the last run failed: %s", r->failure);
+}
+
+/* After the points, which have usually said the same. */
+static int report_damage_of_run(struct backup_check *c)
+{
+    const struct krc_run_record *r = &c->result->record;
+    const struct krc_finding *f;
+    if (r->failure[0] == '\0' || r->cause != KRC_FAILED_POINT || r->damage.count == 0)
+        return KRC_OK;
+    for (size_t i = 0; (f = krc_finding_at(&c->result->findings, i)) != NULL; i++)
+        if (strcmp(f->message, r->failure) == 0)
+            return KRC_OK;
     return STATUS_FINDING(c, RUN_FAILED, KRC_NOWHERE, "the last run failed: %s", r->failure);
 }
 
@@ -224,6 +244,7 @@ static int check_whole_backup(struct backup_check *c, const char *archive)
     KRC_TRY(krc_storage_open(&c->storage, archive, c->config, c->error));
     KRC_TRY(check_last_run(c));
     KRC_TRY(check_points_of_backup(c));
+    KRC_TRY(report_damage_of_run(c));
     KRC_TRY(check_age(c));
     if (size->measured_ms == 0)
         KRC_TRY(krc_archive_measure(size, c->storage, PAGES_WITHOUT_RECORD, c->error));

@@ -342,3 +342,14 @@ def test_markers_do_not_count_as_compacted_after_a_lost_commit(s):
         path.unlink()
     s.repair("--execute", status=0)
     s.back_up()
+
+
+def test_status_does_not_call_a_failed_run_a_success_after_a_repair(s):
+    s.back_up()
+    s.files("a-0/*")[0].unlink()
+    s.back_up(status=3)
+    assert krc("status", s.archive, status=3).stderr.count("-b BROKERS --execute") == 1
+    s.repair("--execute", status=0)
+    assert "failed; a repair has mended" in krc("status", s.archive, status=0).stdout
+    s.back_up()
+    assert "succeeded" in krc("status", s.archive, status=0).stdout
