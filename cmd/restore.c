@@ -218,6 +218,15 @@ static int plan_and_execute(struct restore *r, krc_admin **target, krc_error *er
     return r->execute ? execute(r, *target, error) : KRC_OK;
 }
 
+static bool is_incomplete(const krc_restore *plan)
+{
+    const struct krc_restore_finding *f;
+    for (size_t i = 0; (f = krc_restore_finding_at(plan, i)) != NULL; i++)
+        if (f->severity == KRC_SEVERITY_INCOMPLETE)
+            return true;
+    return false;
+}
+
 static int run(void *arguments)
 {
     struct restore *r = arguments;
@@ -226,6 +235,7 @@ static int run(void *arguments)
     cmd_stop_begin();
     krc_config_set_interrupt(r->source.config, is_stopped, NULL);
     int rc = plan_and_execute(r, &target, &error);
+    bool is_declined = rc == KRC_E_INCOMPLETE && is_incomplete(r->plan);
     cmd_release_findings();
     if (r->json)
         print_json(r->plan);
@@ -233,6 +243,10 @@ static int run(void *arguments)
         summarise(r);
     krc_restore_free(r->plan);
     krc_admin_close(target);
+    if (is_declined) {
+        cmd_say("%s", error.message);
+        return CMD_DONE; /* the plan's finding gives the status */
+    }
     if (rc == KRC_E_INTERRUPTED)
         cmd_error(&error, rc, "interrupted; the same command continues the restore");
     return rc < 0 ? cmd_fail(&error) : CMD_DONE;

@@ -12,7 +12,7 @@
 /* What the selected partitions add up to. */
 struct restored_state {
     size_t parts, topics;
-    bool has_transactions;
+    bool has_transactions, starts_late;
     bool is_short, is_beyond; /* of the point's records; of its transactions */
     bool has_other_groups;    /* than the point */
     bool has_end;             /* that the user has chosen */
@@ -39,6 +39,7 @@ static struct restored_state restored_state_of(const struct krc_backup *b)
         s.topics += strcmp(last_topic, part->topic) != 0;
         last_topic = part->topic;
         s.has_transactions |= part->transactions_end > 0;
+        s.starts_late |= part->starts_late;
         s.is_short |= krc_is_short_of_point(part);
         s.is_beyond |= part->has_later_transactions;
     }
@@ -57,6 +58,9 @@ static int report_disagreement(struct krc_backup *b, bool has_evidence, const ch
                           "%s, unless the applications stood still; the backup has no "
                           "restore point for %s",
                           what, label);
+    if (b->range.until_ms >= 0 && b->point.time_ms > b->range.until_ms)
+        return krc_report(b->findings, kind, KRC_NOWHERE, error,
+                          "%s; all points that %s could restore are after that time", what, label);
     return krc_report(b->findings, kind, KRC_NOWHERE, error, "%s; %s %lld restores a state %s",
                       what, label, (long long)b->point.id,
                       b->point.reason[0] == '\0' ? "in which they agree"
@@ -109,6 +113,10 @@ int krc_backup_check_agreement(struct krc_backup *b, krc_error *error)
     const struct restored_state s = restored_state_of(b);
     bool is_the_point = b->point.id > 0 && b->point.reason[0] == '\0' && !s.is_short &&
                         !s.is_beyond && !s.has_other_groups;
+    if (s.has_transactions && s.starts_late)
+        KRC_TRY(krc_report(b->findings, KRC_FOUND_RESTORE_UNPROVEN, KRC_NOWHERE, error,
+                           "a transaction that began before the chosen start may be restored in "
+                           "part; to rule that out, give no start"));
     if (s.has_transactions && !is_the_point && (s.parts > 1 || b->groups.offsets > 0))
         return check_transactions_agree(b, &s, error);
     if (s.topics > 1 && (b->groups.ahead > 0 || (s.is_short && b->groups.offsets > 0)))

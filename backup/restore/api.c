@@ -220,6 +220,11 @@ static int prepare_and_copy(krc_restore *r)
 static int execute(krc_restore *r)
 {
     KRC_TRY(krc_restore_refuse_obstacle(r));
+    if (r->needs_point)
+        return krc_fail(r->error, KRC_E_INCOMPLETE,
+                        "nothing changed: name the point of the unfinished restore, or point %lld "
+                        "to go on without it",
+                        (long long)r->backup.point.id);
     KRC_TRY(krc_restore_open_store(r, true));
     if (r->logs == NULL)
         KRC_TRY(connect_to_target(r));

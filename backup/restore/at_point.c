@@ -3,6 +3,8 @@
  */
 #include "backup/restore/at_point.h"
 
+#include <time.h>
+
 #include "backup/points/catalog.h"
 #include "backup/points/judge.h"
 #include "backup/restore/archived.h"
@@ -80,6 +82,26 @@ static bool has_limits(const struct krc_backup_range *range)
            range->ends_at_high_watermark;
 }
 
+/* 0: the backup has no point to name instead. */
+static int refuse_early_time(struct krc_backup *b, const char *choice, krc_error *error)
+{
+    int64_t newest, oldest = 0;
+    char text[32];
+    struct tm utc;
+    for (size_t i = 0; oldest == 0 && i < b->archives->count; i++)
+        KRC_TRY(krc_points_span(b->archives->manifests[i]->storage, &newest, &oldest, error));
+    int rc = oldest > 0 ? load_last_point(b, oldest, -1, error) : 0;
+    if (rc <= 0)
+        return rc;
+    const time_t seconds = (time_t)(b->point.time_ms / 1000);
+    if (gmtime_r(&seconds, &utc) == NULL || strftime(text, sizeof text, "%FT%TZ", &utc) == 0)
+        return 0;
+    return krc_fail(error, KRC_E_NOT_FOUND,
+                    "%s %s: the backup has no such restore point; its oldest is %lld, of %s",
+                    krc_option_label(b->options, KRC_OPTION_POINT), choice, (long long)oldest,
+                    text);
+}
+
 static int load_chosen_point(struct krc_backup *b, const char *choice, krc_error *error)
 {
     const char *label = krc_option_label(b->options, KRC_OPTION_POINT);
@@ -90,6 +112,8 @@ static int load_chosen_point(struct krc_backup *b, const char *choice, krc_error
         strcmp(choice, "latest") == 0 ? -1 : strtoll(choice + (*choice == '@'), NULL, 10);
     int rc = *choice == '@' ? load_last_point(b, -1, number, error)
                             : load_last_point(b, number, -1, error);
+    if (rc == 0 && *choice == '@')
+        rc = refuse_early_time(b, choice, error);
     if (rc == 0)
         return krc_fail(error, KRC_E_NOT_FOUND,
                         "%s %s: the backup has no such restore point; krc points lists those that "

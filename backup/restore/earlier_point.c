@@ -4,6 +4,7 @@
  */
 #include "backup/restore/earlier_point.h"
 
+#include "backup/restore/fitting_points.h"
 #include "base/clock.h"
 #include "base/names.h"
 #include "consumer/private.h"
@@ -97,17 +98,58 @@ static bool is_half_restored(const krc_restore *r, const krc_restore *trial,
            !has_other_records(trial, t);
 }
 
-static int report_half_restored(krc_restore *r, const krc_restore *trial)
+/* Repeated restores may have missed the last records of a topic that is deleted now. */
+static int report_half_restored(krc_restore *r, krc_restore *trial)
 {
-    for (size_t i = 0; i < trial->topic_count; i++)
-        if (is_half_restored(r, trial, &trial->topics[i]))
-            KRC_TRY(KRC_REPORT(r, HISTORY_CHANGED, KRC_IN_TOPIC(trial->topics[i].name),
-                               "topic %s has an unfinished restore, which the newest point cannot "
-                               "continue: use %s %lld",
-                               trial->topics[i].to_name,
-                               krc_option_label(r->options, KRC_OPTION_POINT),
-                               (long long)trial->backup.point.id));
+    const char *label = krc_option_label(r->options, KRC_OPTION_POINT);
+    struct krc_fitting_points fitting = {0};
+    for (size_t i = 0; i < trial->topic_count; i++) {
+        const struct krc_restore_topic *t = &trial->topics[i];
+        if (!is_half_restored(r, trial, t))
+            continue;
+        if (fitting.count == 0)
+            KRC_TRY(krc_restore_find_fitting_points(trial, &fitting));
+        if (fitting.is_finished && krc_restore_lacks_records(t) &&
+            !krc_gone_topic_named(&r->backup.gone, t->name)->was_recreated)
+            continue;
+        r->needs_point = true;
+        KRC_TRY(KRC_REPORT(r, HISTORY_CHANGED, KRC_IN_TOPIC(t->name),
+                           "topic %s seems to have an unfinished restore, which the newest point "
+                           "cannot continue: use %s %s, or whichever that restore had",
+                           t->to_name, label, fitting.ids));
+    }
     return KRC_OK;
+}
+
+static bool continues_without_trail(const krc_restore *r)
+{
+    bool has_begun = false, lacks_records = false;
+    for (const struct krc_restore_partition *p = r->partitions; p < r->partitions + r->count; p++) {
+        if (krc_has_trail(p->part))
+            return false;
+        has_begun |= p->row.found > 0;
+        lacks_records |= p->row.found < p->row.records;
+    }
+    for (size_t i = 0; i < r->topic_count; i++)
+        has_begun |= r->topics[i].converges && !r->topics[i].partitions->row.creates_topic;
+    return has_begun && lacks_records;
+}
+
+/* An interrupted restore of the newest point looks the same, and its command must continue it. */
+static int warn_of_other_points(krc_restore *r)
+{
+    struct krc_fitting_points fitting;
+    if (r->needs_point || !r->backup.keeps_to_point ||
+        krc_option_text(r->options, KRC_OPTION_POINT) != NULL || !continues_without_trail(r) ||
+        krc_findings_first(&r->findings, KRC_SEVERITY_OBSTACLE) != NULL)
+        return KRC_OK;
+    KRC_TRY(krc_restore_find_fitting_points(r, &fitting));
+    if (fitting.is_finished || fitting.count == 1)
+        return KRC_OK;
+    return KRC_REPORT(r, TARGET_DIFFERS, KRC_NOWHERE,
+                      "the target may have an unfinished restore of point %s; this one goes on to "
+                      "the newest, unless you give %s",
+                      fitting.ids, krc_option_label(r->options, KRC_OPTION_POINT));
 }
 
 /* 1: the target has the topic. */
@@ -166,5 +208,5 @@ int krc_restore_check_interrupted(krc_restore *r, int (*plan)(krc_restore *trial
         discard(trial);
         KRC_TRY(is_fault_of_point(rc) ? KRC_OK : rc);
     }
-    return (int)selection.point;
+    return selection.point < 0 ? (int)selection.point : warn_of_other_points(r);
 }

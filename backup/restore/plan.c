@@ -144,6 +144,22 @@ static bool has_named(const struct krc_backup *b, const struct krc_committed *ro
     return false;
 }
 
+/* With named topics, the others are not even listed. */
+static int warn_of_idle_exclusions(krc_restore *r)
+{
+    if (krc_options_selection(r->options) != NULL)
+        return KRC_OK;
+    for (size_t i = 0; i < r->excluded.count; i++) {
+        bool matches = false;
+        for (size_t k = 0; !matches && k < r->backup.count; k++)
+            matches = krc_topic_filter_matches_at(&r->excluded, i, r->backup.parts[k].topic);
+        if (!matches)
+            KRC_TRY(KRC_REPORT(r, WARNING, KRC_NOWHERE, "%s %s matches no topic of the backup",
+                               r->exclude_label, r->excluded.texts[i]));
+    }
+    return KRC_OK;
+}
+
 /* A mistyped name would leave a topic out, or restore it under its old name. */
 static int check_names(krc_restore *r)
 {
@@ -247,6 +263,17 @@ static int check_transactions(krc_restore *r, struct krc_restore_topic *topics, 
     return rc;
 }
 
+static int report_other_records(krc_restore *r, const struct krc_restore_partition *p)
+{
+    const struct krc_point_log *log = p->part->in_point;
+    if (!r->backup.keeps_to_point || log == NULL || log->start <= p->part->from ||
+        p->row.found > 0 || krc_option_number(r->options, KRC_OPTION_AS_IT_WAS))
+        return KRC_REPORT(r, TARGET_REFUSES, KRC_IN_TOPIC(p->row.topic), "%s", r->error->message);
+    return KRC_REPORT(r, TARGET_REFUSES, KRC_IN_TOPIC(p->row.topic),
+                      "%s; if an earlier restore had %s, give that again", r->error->message,
+                      krc_option_label(r->options, KRC_OPTION_AS_IT_WAS));
+}
+
 /* An open transaction is probably that of a run that was killed, which the first round ends. */
 static int check_logs(krc_restore *r, struct krc_restore_topic *t)
 {
@@ -257,7 +284,9 @@ static int check_logs(krc_restore *r, struct krc_restore_topic *t)
         if (rc == KRC_E_REFUSED)
             krc_error_in(r->error, "cannot compare topic %s, which is not empty, with the backup",
                          t->to_name);
-        if (rc == KRC_E_MISMATCH || rc == KRC_E_REFUSED)
+        if (rc == KRC_E_MISMATCH)
+            return report_other_records(r, p);
+        if (rc == KRC_E_REFUSED)
             return KRC_REPORT(r, TARGET_REFUSES, KRC_IN_TOPIC(t->name), "%s", r->error->message);
         if (rc == KRC_E_BUSY)
             rc = KRC_REPORT(r, TARGET_DIFFERS, KRC_IN_TOPIC(t->name),
@@ -303,6 +332,7 @@ int krc_restore_make_plan(krc_restore *r)
     KRC_TRY(krc_backup_report_gone_topics(&r->backup, r->error));
     KRC_TRY(add_topics(r));
     KRC_TRY(check_names(r));
+    KRC_TRY(warn_of_idle_exclusions(r));
     KRC_TRY(r->backup.keeps_to_point ? krc_backup_check_point(&r->backup, r->error)
                                      : krc_backup_check_agreement(&r->backup, r->error));
     if (krc_backup_wants_groups(&r->backup))

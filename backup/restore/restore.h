@@ -99,6 +99,7 @@ struct krc_restore {
     krc_config *config;
     const char *store_path, *force_label, *exclude_label; /* no store: NULL */
     bool forces, has_alter_api;
+    bool needs_point;                 /* so it must not be executed: earlier_point.h */
     struct krc_topic_filter excluded; /* only valid while the plan is made */
     struct krc_backup backup;
     struct krc_findings findings;

@@ -73,7 +73,12 @@ static int apply_range(struct krc_backup *b, struct krc_backup_part *part, krc_e
                         part->place->folder);
     if (part->in_point != NULL && krc_option_number(b->options, KRC_OPTION_AS_IT_WAS))
         return start_at_log_start(b, part, error);
-    return range->from >= 0 || range->from_ms >= 0 ? apply_start(b, part, range, error) : KRC_OK;
+    if (range->from < 0 && range->from_ms < 0)
+        return KRC_OK;
+    KRC_TRY(apply_start(b, part, range, error));
+    part->starts_late = part->from > krc_greatest(part->saved_from, part->expired_until) &&
+                        (range->from_ms > 0 || part->from <= range->from);
+    return KRC_OK;
 }
 
 /* ---- The survey ------------------------------------------------------------------------------ */

@@ -201,3 +201,36 @@ def test_an_empty_topic_is_restored_from_its_point_alone(s):
     for path in s.files("_krc/commits/c-0/*/*") + s.files("krc-topics/c.json"):
         path.unlink()
     assert "replicas is not known" in s.check_restore().stderr
+
+
+@pytest.mark.parametrize("is_deleted", [False, True])
+def test_all_points_that_an_interrupted_restore_may_have_had_are_named(s, is_deleted):
+    s.back_up()
+    own = newest(s)
+    s.restore(status=0)
+    s.target.tell("truncate", *A1, 0)
+    s.cluster.produce(("b", 0), "x")
+    s.back_up()
+    later, before = newest(s), s.target.dump()
+    if is_deleted:
+        s.cluster.delete("a")
+        s.back_up()
+    said = krc(*s.restore_words("-q"), status=3 if is_deleted else 0).stderr
+    assert f"point {later} or {own}" in said
+    assert (s.target.dump() == before) == is_deleted
+
+
+@pytest.mark.parametrize("is_deleted", [False, True])
+def test_a_repeated_restore_is_not_taken_for_an_interrupted_one(s, is_deleted):
+    s.cluster.produce(A0, "klm", producer=7)
+    s.cluster.end_transaction(7)
+    s.back_up()
+    s.restore(status=0)
+    for _ in range(2):
+        s.produce_everywhere()
+        s.back_up()
+    if is_deleted:
+        s.cluster.delete("a")
+        s.back_up()
+    assert "unfinished" not in krc(*s.restore_words(), status=0).stderr
+    assert records(s.target)["b"] == records(s.source)["b"]

@@ -129,3 +129,40 @@ def test_a_point_has_its_time(s):
     for zone in "+00", " +0000", " UTC":
         said = plan(s, "--point", f"{then:%F %T}.999{zone}")
         assert f"point {point} ({then:%FT%T}" in said
+
+
+def test_a_start_among_transactions_is_unproven(s):
+    now = int(time.time() * 1000) + 10_000
+    s.cluster.produce(A0, "d", time=now, producer=7)
+    s.cluster.produce(A1, "cc", time=now + 100, producer=7)
+    s.cluster.end_transaction(7)
+    s.back_up()
+    for start in 3, f"@{now + 50}":
+        assert "before the chosen start" in s.restore("-o", start, status=0).stderr
+        s.restore("-o", start, "--strict", status=3)
+    s.restore("-o", 0, "--strict", status=0)
+    s.restore("-o", 1, "-t", "b", "--strict", status=0)
+
+
+def test_an_exclusion_that_matches_nothing_is_named(s):
+    s.back_up()
+    said = plan(s, "--exclude", "b", "--exclude", "typo")
+    assert "--exclude typo matches no" in said and "--exclude b" not in said
+
+
+def test_a_time_before_all_points_is_called_so(s):
+    s.cluster.create("c", 2)
+    for at in 1000, 3000:
+        s.cluster.produce(("c", 0), "k", time=at, producer=7)
+        s.cluster.end_transaction(7)
+    s.back_up()
+    assert f"oldest is {s.points()[0]['id']}, of 2" in plan(s, "--point", "2001-01-01", status=1)
+    assert "are after that time" in plan(s, "-t", "c", "--until", "@2000")
+
+
+def test_a_rerun_is_reminded_of_as_it_was(s):
+    s.back_up()
+    s.cluster.trim(A0, 1)
+    s.back_up()
+    s.restore("--as-it-was", status=0)
+    assert "had --as-it-was" in plan(s, status=1)

@@ -1,0 +1,92 @@
+/*
+ * Goes back from the plan's point, and compares each point's ends with the progress in the target.
+ */
+#include "backup/restore/fitting_points.h"
+
+#include <stdio.h>
+
+#include "backup/points/catalog.h"
+
+struct fitting_search {
+    const krc_restore *restore;
+    struct krc_storage *storage;
+    int64_t *lacks_from; /* for each partition, an offset of the backup */
+    struct krc_fitting_points *result;
+};
+
+enum point_fit { POINT_HAS_LESS, POINT_HAS_SAME, POINT_HAS_MORE };
+
+static int find_first_lacking(krc_restore *r, struct krc_restore_partition *p, int64_t *offset)
+{
+    struct krc_restore_walk walk;
+    *offset = p->row.found < p->row.records ? p->part->from : INT64_MAX;
+    if (p->row.found == 0 || p->row.found >= p->row.records)
+        return KRC_OK;
+    int rc = krc_restore_walk_begin(r, p, &walk);
+    if (rc >= 0 && (rc = krc_restore_walk_item(&walk, r->error)) == 1)
+        *offset = walk.cursor.item.from;
+    krc_backup_end(&walk.cursor);
+    return rc;
+}
+
+static enum point_fit fit_of_point(const struct fitting_search *s,
+                                   const struct krc_saved_point *point)
+{
+    bool has_more = false, has_any = false;
+    for (size_t i = 0; i < s->restore->count; i++) {
+        const struct krc_restore_partition *p = &s->restore->partitions[i];
+        const struct krc_point_log *log = krc_point_find_log(point, p->row.topic, p->row.partition);
+        int64_t until =
+            log == NULL || krc_uuid_differs(&log->topic_id, &p->part->topic_id) ? 0 : log->until;
+        if (p->row.found > 0 && p->last_item.source >= until)
+            return POINT_HAS_LESS;
+        has_any |= p->row.found > 0;
+        has_more |= s->lacks_from[i] < until;
+    }
+    return has_more ? POINT_HAS_MORE : has_any ? POINT_HAS_SAME : POINT_HAS_LESS;
+}
+
+/* 1: the list is full. */
+static int add_fitting_point(struct krc_fitting_points *f, int64_t id)
+{
+    size_t used = strlen(f->ids);
+    if (f->count == KRC_FITTING_MAX) {
+        snprintf(f->ids + used, sizeof f->ids - used, " or an earlier one");
+        return 1;
+    }
+    snprintf(f->ids + used, sizeof f->ids - used, "%s%lld", f->count++ > 0 ? " or " : "",
+             (long long)id);
+    return 0;
+}
+
+/* A damaged earlier point is no fault of this restore, and only ends the search. */
+static int try_earlier_point(void *search, int64_t id, krc_error *error)
+{
+    const struct fitting_search *s = search;
+    struct krc_saved_point point = {0};
+    int rc = krc_point_load(&point, s->storage, id, error);
+    enum point_fit fit = rc > 0 ? fit_of_point(s, &point) : POINT_HAS_LESS;
+    krc_saved_point_free(&point);
+    if (rc < 0 && rc != KRC_E_CORRUPT && rc != KRC_E_UNSUPPORTED)
+        return rc;
+    s->result->is_finished = fit == POINT_HAS_SAME;
+    return fit == POINT_HAS_MORE ? add_fitting_point(s->result, id) : 1;
+}
+
+int krc_restore_find_fitting_points(krc_restore *r, struct krc_fitting_points *fitting)
+{
+    const struct krc_backup *b = &r->backup;
+    size_t size = r->count * sizeof(int64_t);
+    struct fitting_search s = {r, .lacks_from = krc_arena_take(&r->arena, size), .result = fitting};
+    *fitting = (struct krc_fitting_points){0};
+    if (s.lacks_from == NULL)
+        return krc_fail_nomem(r->error, size);
+    for (size_t i = 0; i < r->count; i++)
+        KRC_TRY(find_first_lacking(r, &r->partitions[i], &s.lacks_from[i]));
+    int rc = add_fitting_point(fitting, b->point.id);
+    for (size_t i = 0; rc == 0 && i < b->archives->count; i++) {
+        s.storage = b->archives->manifests[i]->storage;
+        rc = krc_points_each(s.storage, b->point.id - 1, try_earlier_point, &s, r->error);
+    }
+    return rc;
+}

@@ -1,0 +1,22 @@
+/*
+ * A restore leaves no note of its point in the target.  The records there only show which points it
+ * may have had: those that have all of them, and more.
+ */
+#ifndef KRC_BACKUP_RESTORE_FITTING_POINTS_H
+#define KRC_BACKUP_RESTORE_FITTING_POINTS_H
+
+#include "backup/restore/restore.h"
+
+enum { KRC_FITTING_MAX = 8 };
+
+struct krc_fitting_points {
+    size_t count;                        /* the plan's own point is the first */
+    char ids[KRC_FITTING_MAX * 24 + 24]; /* for a message */
+    bool is_finished;                    /* the target has just the records of an earlier point */
+};
+
+/* After the plan.  It looks at no more than KRC_FITTING_MAX earlier points. */
+int krc_restore_find_fitting_points(krc_restore *r,
+                                    struct krc_fitting_points *fitting) KRC_MUST_USE;
+
+#endif
