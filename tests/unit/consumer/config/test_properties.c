@@ -63,6 +63,7 @@ START_TEST(all_properties)
         {"bearer.auth.scope", ""},
         {"bearer.auth.token", ""},
         {"bootstrap.servers", ""},
+        {"broker.address.family", "any"},
         {"buffered.max.bytes", "67108864"},
         {"client.dns.lookup", "use_all_dns_ips"},
         {"client.id", "krc"},
