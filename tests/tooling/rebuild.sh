@@ -52,7 +52,7 @@ same 'two makes at once' '0 ' "$? $(written)"
 # A library is installed later.
 mkdir "$dir/packages"
 for name in $(make -s print-REQUIRED); do
-    printf 'Name: a\nDescription: a\nVersion: 1\n' >"$dir/packages/$name.pc"
+    printf 'Name: a\nDescription: a\nVersion: 99\n' >"$dir/packages/$name.pc"
 done
 export PKG_CONFIG_LIBDIR="$dir/packages" PKG_CONFIG_PATH=
 builds "$everything"
