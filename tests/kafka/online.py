@@ -129,7 +129,7 @@ class Online:
         for topic in ("mixed", "appended"):
             records = self.by_java["read_committed"][0][topic, 0]
             time = self.random.choice(records)["timestamp"]
-            at = int(self.helper("at", topic, 0, time))
+            at = next(r["offset"] for r in records if r["timestamp"] >= time)
             for flags, which in ((["-o", f"@{time}"], lambda r: r["offset"] >= at),
                                  (["--until", f"@{time}"], lambda r: r["offset"] < at),
                                  (["-o", f"s@{time}"], lambda r: r["offset"] >= at)):
