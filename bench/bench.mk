@@ -2,7 +2,7 @@
 
 B := $(BUILD)/bench
 PEERS := $(BUILD)/peers
-BENCH_BIN := $(addprefix $B/,generate bare escape wall measure delay krc_reader commits assign)
+BENCH_BIN := $(addprefix $B/,generate bare escape wall measure delay wire krc_reader commits assign)
 WHEEL := confluent-kafka==2.16.1
 JARS  := $(BROKERS)/$(NEWEST)/libs
 
@@ -16,7 +16,7 @@ $B/escape: $B/escape.o $(BUILD)/libkrc.a
 	$(Q)$(CC) $(ALL_LDFLAGS) $^ -o $@ $(LIBS)
 $B/krc-unchecked: $B/no_checksum.o $(CMD_OBJ) $(BUILD)/libkrc.a
 	$(Q)$(CC) $(ALL_LDFLAGS) -pie -Wl,--wrap=krc_crc64 $^ -o $@ $(LIBS)
-$B/measure $B/delay: %: %.o
+$B/measure $B/delay $B/wire: %: %.o
 	$(Q)$(CC) $(ALL_LDFLAGS) $^ -o $@
 
 # The other clients.  Each may be missing if its library, its language or the network is.
