@@ -321,8 +321,9 @@ enum krc_text_format {
  * Spark and Kafka Connect (docs/migrate/offsets.md).  Only topic, partition and offset are required.
  * Option:
  *
- *     group   the group of rows that name none; also replaces the text's group if it has only one.
- *             Without it such rows are in the group "default", which only a store accepts
+ *     group   the group of rows that name none; also replaces the text's group if it has only one,
+ *             and is selected if it is one of several.  Without this option, rows that name no
+ *             group are in the group "default", which only a store accepts
  *
  * KRC_E_INVALID: the message says where the text is wrong.
  */

@@ -97,6 +97,10 @@ struct table {
     size_t rows, numeric_topics, zero_topics, split_offsets;
     size_t row_numbers; /* groups that count the rows from 0, as pandas' index does */
 
+    /* rpk group describe begins each group with "GROUP name", and more lines of that form. */
+    struct krc_cells summary; /* that line; count 0: there is none */
+    bool is_in_summary;
+
     size_t group_title;  /* a line that is skipped, and speaks of a group; 0: none */
     uint64_t offset_sum; /* of the rows so far that cannot be totals */
 };
@@ -144,6 +148,7 @@ static int name_columns(struct table *t, enum krc_file_field (*named)(const char
 static int take_header(struct table *t)
 {
     const struct krc_cells *c = &t->cells;
+    t->is_in_summary = false;
     forget_columns(t);
     KRC_TRY(name_columns(t, krc_field_named));
     KRC_TRY(name_columns(t, krc_field_prefixed));
@@ -183,6 +188,19 @@ static int refuse_width(struct table *t)
                     place_of(t, 0), c->count, hint);
 }
 
+/* rpk leaves the last columns, from MEMBER-ID on, blank if a partition has no member.  The cells
+ * before them must stand exactly below their names. */
+static bool lacks_only_member(const struct table *t)
+{
+    for (size_t i = 0; i < t->width && t->cells.count < t->width; i++) {
+        if (strcmp(krc_cell_text(&t->header, i), "MEMBER-ID") == 0)
+            return i > t->columns[KRC_FIELD_OFFSET];
+        if (i == t->cells.count || t->cells.list[i].column != t->header.list[i].column)
+            break;
+    }
+    return false;
+}
+
 /* Without a header, the first row decides.  Only aligned columns cannot have empty cells. */
 static int check_width(struct table *t)
 {
@@ -197,6 +215,8 @@ static int check_width(struct table *t)
         is_good = count <= t->width;
     else if (t->header.count > 0 && strcmp(krc_cell_text(&t->header, t->width - 1), "NOTE") == 0)
         is_good = count + 1 >= t->width; /* krc's own column, of any number of words */
+    else if (t->header.count > 0)
+        is_good |= lacks_only_member(t);
     return is_good ? KRC_OK : refuse_width(t);
 }
 
@@ -250,11 +270,19 @@ static int check_no_group(struct table *t)
                     t->group_title);
 }
 
+static const char *group_of_row(const struct table *t)
+{
+    const char *group = text_of(t, KRC_FIELD_GROUP);
+    return group == NULL && t->summary.count > 0 ? krc_cell_text(&t->summary, 1) : group;
+}
+
 static int check_group(struct table *t)
 {
     const struct krc_cells *c = &t->cells;
     size_t column = t->columns[KRC_FIELD_GROUP];
     const char *group = text_of(t, KRC_FIELD_GROUP);
+    if (group == NULL && t->summary.count > 0)
+        return krc_offsets_file_check_group(t->in, group_of_row(t), place_of(t, 0));
     if (group == NULL)
         return check_no_group(t);
     if (*group == '#' && !c->list[column].is_quoted)
@@ -348,6 +376,7 @@ static int add_cells(struct table *t, struct krc_committed row)
 static int take_offsets(struct table *t)
 {
     int64_t partition, offset, epoch = -1;
+    t->is_in_summary = false;
     if (t->cells.fault != NULL)
         return krc_fail(t->in->error, KRC_E_INVALID, "%s: %s", place_at(t, &t->cells.fault_at),
                         t->cells.fault);
@@ -367,7 +396,7 @@ static int take_offsets(struct table *t)
     if (t->header.count == 0)
         count_doubts(t);
     struct krc_committed row = {
-        .group = text_of(t, KRC_FIELD_GROUP),
+        .group = group_of_row(t),
         .topic = text_of(t, KRC_FIELD_TOPIC),
         .partition = (int32_t)partition,
         .leader_epoch = (int32_t)epoch,
@@ -424,8 +453,26 @@ static bool is_comment(const struct table *t)
 static void note_skipped(struct table *t)
 {
     for (size_t i = 0; i < t->cells.count; i++)
-        if (strcasestr(krc_cell_text(&t->cells, i), "group") != NULL)
+        if (strcasestr(krc_cell_text(&t->cells, i), "group") != NULL) {
             t->group_title = t->cells.list[0].line;
+            t->summary.count = 0;
+        }
+}
+
+static bool is_summary(const struct table *t)
+{
+    const struct krc_cells *c = &t->cells;
+    return c->separator == ' ' && c->fault == NULL && c->count <= 2 &&
+           (t->is_in_summary || (c->count == 2 && strcmp(krc_cell_text(c, 0), "GROUP") == 0));
+}
+
+static int take_summary(struct table *t)
+{
+    t->is_in_summary = true;
+    if (strcmp(krc_cell_text(&t->cells, 0), "GROUP") != 0)
+        return KRC_OK;
+    krc_cells_begin(&t->summary, (const char *)t->row.data, t->row.len, ' ');
+    return krc_cells_next(&t->summary, t->in->error);
 }
 
 /* Words in one cell, which are no offsets with another separator either. */
@@ -473,7 +520,9 @@ static int read_rows(struct table *t, struct krc_bytes text)
     krc_cells_begin(&t->cells, (const char *)text.data, text.len, separator);
     while ((rc = next_row(t)) == 1) {
         enum kind kind = t->cells.list[0].line < first ? EMPTY : kind_of(&t->cells);
-        if (kind == HEADER)
+        if (is_summary(t))
+            KRC_TRY(take_summary(t));
+        else if (kind == HEADER)
             KRC_TRY(take_header(t));
         else if (kind != EMPTY && !is_comment(t))
             KRC_TRY(take_offsets(t));
@@ -489,5 +538,6 @@ int krc_committed_read_csv(struct krc_offsets_file *in, struct krc_bytes text)
     int rc = read_rows(&t, text);
     krc_cells_free(&t.cells);
     krc_cells_free(&t.header);
+    krc_cells_free(&t.summary);
     return rc;
 }

@@ -209,7 +209,10 @@ static int add_to_list(struct krc_offsets_file *in, struct krc_committed *row, c
 int krc_offsets_file_add(struct krc_offsets_file *in, struct krc_mention *mention,
                          const char *place)
 {
+    const char *group = mention->row.group;
     in->mentions++;
+    if (in->has_group && group != NULL && *group != '\0' && strcmp(group, in->group) != 0)
+        return KRC_OK;
     if (mention->row.offset != KRC_NO_OFFSET)
         KRC_TRY(add_to_list(in, &mention->row, place));
     else if (!krc_is_topic_name(mention->row.topic, strlen(mention->row.topic)))

@@ -59,6 +59,7 @@ struct krc_offsets_file {
     krc_committed_list *list;
     const char *group; /* the one that the caller has named; NULL: none */
     char *named;       /* group in the text that is renamed to `group`; NULL: none yet */
+    bool has_group;    /* the text has `group`, so its other groups are skipped, not renamed */
     enum {
         KRC_GROUPS_NEEDED,
         KRC_GROUPS_UNUSED, /* so a doubt about them is no error */

@@ -70,6 +70,28 @@ static int read_json_or_table(struct krc_offsets_file *in)
     return in->text.data[0] == '{' ? krc_committed_read_json(in, in->text) : rc;
 }
 
+static int stop_at_named_group(void *arg, const struct krc_mention *mention, krc_error *error)
+{
+    struct krc_offsets_file *in = arg;
+    in->has_group = mention->row.group != NULL && strcmp(mention->row.group, in->group) == 0;
+    return in->has_group ? krc_fail(error, KRC_E_INTERRUPTED, "the group is found") : KRC_OK;
+}
+
+/* Sets `has_group` in a first pass.  The second one reports what is wrong with the text. */
+static int look_for_named_group(struct krc_offsets_file *in)
+{
+    krc_error error = {0};
+    struct krc_offsets_file pass = {.text = in->text,
+                                    .list = krc_committed_list_new(),
+                                    .groups = KRC_GROUPS_UNKNOWN,
+                                    .mentioned = stop_at_named_group,
+                                    .arg = in,
+                                    .error = &error};
+    int rc = pass.list == NULL ? KRC_E_NOMEM : read_json_or_table(&pass);
+    krc_committed_list_free(pass.list);
+    return rc == KRC_E_NOMEM ? krc_fail_nomem(in->error, in->text.len) : KRC_OK;
+}
+
 int krc_offsets_file_read(struct krc_offsets_file *in, struct krc_buffer *file)
 {
     KRC_TRY(krc_text_to_utf8(file, in->error));
@@ -82,6 +104,8 @@ int krc_offsets_file_read(struct krc_offsets_file *in, struct krc_buffer *file)
     if (is_checkpoint_file(text))
         return krc_fail(in->error, KRC_E_INVALID,
                         "this is one file of a Spark checkpoint: name the checkpoint's directory");
+    if (in->group != NULL)
+        KRC_TRY(look_for_named_group(in));
     int rc = read_json_or_table(in);
     free(in->named);
     in->named = NULL;

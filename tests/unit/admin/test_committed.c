@@ -93,8 +93,8 @@ START_TEST(csv_errors_have_a_location)
     for (size_t i = 0; i < sizeof faults / sizeof *faults; i++)
         ck_assert_str_eq(parsed(faults[i].text, NULL), faults[i].message);
     ck_assert_str_eq(
-        parsed("other,t,0,6\nother,t,1,6\nmine,t,2,6", "mine"),
-        "line 3, column 1: groups \"mine\" and \"other\" cannot both become group \"mine\"");
+        parsed("other,t,0,6\nother,t,1,6\nmine,t,2,6", "new"),
+        "line 3, column 1: groups \"mine\" and \"other\" cannot both become group \"new\"");
     ck_assert_str_eq(
         parsed("{\"topic\":\"t\",\"partition\":0,\"offset\":1}\n\n{\"topic\":1}", NULL),
         "line 3: \"topic\" is missing or not a string");
