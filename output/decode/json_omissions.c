@@ -110,6 +110,17 @@ static bool audit_keyword(struct audit *a, const struct krc_json_parts *parts, c
     return has_any;
 }
 
+/* "additionalProperties": true or {} declares members of any type.  Its absence declares nothing. */
+static bool declares_any_member(const struct krc_json_parts *parts, const char *keyword)
+{
+    for (const struct krc_subschema *p = parts->list; p < parts->list + parts->count; p++) {
+        const struct krc_json *node = krc_json_member(p->node, keyword);
+        if (krc_json_is(node, KRC_JSON_TRUE) || krc_json_is(node, KRC_JSON_OBJECT))
+            return true;
+    }
+    return false;
+}
+
 static void audit_other_members(struct audit *a, const struct krc_json_parts *parts,
                                 const struct krc_json_shape *shape)
 {
@@ -120,6 +131,8 @@ static void audit_other_members(struct audit *a, const struct krc_json_parts *pa
         audit_member(a, parts, "additionalProperties", NULL, shape->members);
     else
         has_any |= audit_keyword(a, parts, "additionalProperties");
+    has_any |= declares_any_member(parts, "additionalProperties") ||
+               declares_any_member(parts, "unevaluatedProperties");
     if (has_any && shape->kind == KRC_TYPE_RECORD)
         omit(a, "", "");
     a->path[len] = '\0';

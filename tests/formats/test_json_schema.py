@@ -181,8 +181,11 @@ def nested(depth):
             [f"w.f{i}" for i in range(4000)],
         ),
         (object_of(self={"$ref": "#"}), []),
+        (A | {"additionalProperties": True}, ["*"]),
+        (object_of(x=A | {"additionalProperties": {}}), ["x.*"]),
+        (A | {"additionalProperties": False}, []),
     ],
-    ids=range(9),
+    ids=range(12),
 )
 def test_a_warning_names_the_others(topic, declare, schema, names):
     said = topic.write([declare(schema)({})] * 2).replay("-q", "--portable", "--log-format", "json")
