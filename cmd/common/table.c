@@ -3,50 +3,21 @@
  */
 #include "cmd/common/table.h"
 
-#include <limits.h>
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
-#include <wchar.h>
 
 #include "base/decimal.h"
 #include "cmd/common/library.h"
 #include "cmd/common/report.h"
-
-enum { WIDEST = 300 }; /* a longer cell does not widen the other rows */
-
-/* How many printable ASCII characters the text begins with. */
-static size_t plain_length(const char *text)
-{
-    size_t len = 0;
-    while (text[len] >= ' ' && text[len] <= '~' && text[len] != '\\')
-        len++;
-    return len;
-}
-
-/* The width of a text on a terminal, as far as the locale knows (see main); about WIDEST at most. */
-static int columns_of(const char *text)
-{
-    size_t plain = plain_length(text);
-    int columns = plain < WIDEST ? (int)plain : WIDEST;
-    text += columns;
-    mbstate_t state = {0};
-    for (wchar_t c; *text != '\0' && columns < WIDEST;) {
-        size_t len = strnlen(text, MB_LEN_MAX), n = mbrtowc(&c, text, len, &state);
-        bool is_known = n > 0 && n <= len && wcwidth(c) >= 0;
-        columns += is_known ? wcwidth(c) : 1;
-        text += is_known ? n : 1;
-        if (!is_known)
-            state = (mbstate_t){0};
-    }
-    return columns;
-}
+#include "cmd/common/table_fit.h"
+#include "cmd/common/width.h"
 
 void cmd_table_init(struct cmd_table *table, const struct cmd_column *columns, size_t width)
 {
     *table = (struct cmd_table){.columns = columns, .width = width};
     for (size_t c = 0; c < width; c++)
-        table->widths[c] = columns_of(columns[c].title);
+        table->widths[c] = cmd_text_width(columns[c].title);
 }
 
 static bool grow(struct cmd_table *table, size_t len)
@@ -71,7 +42,7 @@ static bool is_padded(const struct cmd_table *table, size_t column)
 static void print_cell(const struct cmd_table *table, size_t column, const char *text, FILE *out)
 {
     bool is_text = table->columns[column].is_text;
-    int blanks = is_padded(table, column) ? table->widths[column] - columns_of(text) : 0;
+    int blanks = is_padded(table, column) ? table->widths[column] - cmd_text_width(text) : 0;
     if (is_text)
         fputs(text, out);
     while (blanks-- > 0)
@@ -98,7 +69,7 @@ static void add(struct cmd_table *table, const char *cell)
         print_cell(table, column, cell, table->out);
         return;
     }
-    int columns = is_padded(table, column) ? columns_of(cell) : 0;
+    int columns = is_padded(table, column) ? cmd_text_width(cell) : 0;
     if (columns > table->widths[column])
         table->widths[column] = columns;
     if (table->mode == CMD_TABLE_KEEPS)
@@ -109,7 +80,7 @@ void cmd_table_add_text(struct cmd_table *table, const char *text)
 {
     if (table->failed)
         return;
-    bool is_plain = text[plain_length(text)] == '\0';
+    bool is_plain = text[cmd_plain_length(text)] == '\0';
     char *escaped = is_plain ? NULL : krc_printable_copy(text, strlen(text));
     table->failed = !is_plain && escaped == NULL;
     if (!table->failed)
@@ -145,17 +116,31 @@ static void print_titles(const struct cmd_table *table, FILE *out)
         print_cell(table, c, table->columns[c].title, out);
 }
 
-void cmd_table_measure(struct cmd_table *table)
+static void print_kept(const struct cmd_table *table, FILE *out)
 {
-    table->mode = CMD_TABLE_MEASURES;
+    if (cmd_table_print_fitted(table, out))
+        return;
+    print_titles(table, out);
+    const char *cell = table->cells;
+    for (size_t i = 0; i < table->count; i++, cell += strlen(cell) + 1)
+        print_cell(table, i % table->width, cell, out);
 }
 
-void cmd_table_stream(struct cmd_table *table, FILE *out)
+/* Fitting a table to a terminal needs all its cells. */
+void cmd_table_measure(struct cmd_table *table, FILE *out)
 {
-    table->mode = CMD_TABLE_STREAMS;
+    table->mode = cmd_terminal_width(out) > 0 ? CMD_TABLE_KEEPS : CMD_TABLE_MEASURES;
     table->out = out;
+}
+
+void cmd_table_stream(struct cmd_table *table)
+{
+    bool is_kept = table->mode == CMD_TABLE_KEEPS;
     if (!table->failed)
-        print_titles(table, out);
+        (is_kept ? print_kept : print_titles)(table, table->out);
+    table->mode = is_kept ? CMD_TABLE_MEASURES : CMD_TABLE_STREAMS;
+    free(table->cells);
+    table->cells = NULL;
 }
 
 int cmd_table_check(const struct cmd_table *table, krc_error *error)
@@ -167,10 +152,7 @@ int cmd_table_print(const struct cmd_table *table, FILE *out, krc_error *error)
 {
     if (table->failed)
         return cmd_table_check(table, error);
-    print_titles(table, out);
-    const char *cell = table->cells;
-    for (size_t i = 0; i < table->count; i++, cell += strlen(cell) + 1)
-        print_cell(table, i % table->width, cell, out);
+    print_kept(table, out);
     return KRC_OK;
 }
 

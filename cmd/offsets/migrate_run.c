@@ -214,9 +214,9 @@ static int print_table(const struct migrate *m, const krc_plan *plan, krc_error 
         if ((i != GROUP || only_group(m) == NULL) && (i != TO_TOPIC || m->renames_topics))
             columns[width++] = columns[i];
     cmd_table_init(&table, columns, width);
-    cmd_table_measure(&table);
+    cmd_table_measure(&table, stdout);
     add_migration_rows(m, plan, &table);
-    cmd_table_stream(&table, stdout);
+    cmd_table_stream(&table);
     add_migration_rows(m, plan, &table);
     return cmd_table_check(&table, error);
 }

@@ -1,5 +1,5 @@
 #!/bin/sh
-# On a terminal, a replay that follows shows that it has caught up.
+# On a terminal, a replay that follows shows that it has caught up, and tables fit the width.
 
 me=tests/cli/terminal.sh
 . tests/cli/common
@@ -21,3 +21,35 @@ with subprocess.Popen([krc, "replay", "-b", address, "-t", "t", "--to", to, "--f
 print(re.sub(", .*,", ",", shown.decode().split("\033[K")[-1]))
 PYTHON
 )"
+
+# A narrow table has every value of the wide one.
+values() {
+    grep -v '^krc: ' | tr -s ' ' '\n' | grep -v '^[A-Z:-]*$' | sort -u
+}
+run 0 backup -b "$address" -t t --to "$dir/b"
+while read -r command; do
+    "$KRC" $command >"$dir/piped" 2>&1
+    for width in 80 50; do
+        on_terminal $width $command
+        same "$command: wider than $width" '' "$(awk -v w=$width 'length > w && NF > 1 && !/^krc: /' "$dir/out")"
+        same "$command: values at $width" "$(values <"$dir/piped")" "$(values <"$dir/out")"
+    done
+done <<END
+read -d $LOGS --count
+topics -b $address
+files $dir/b
+points $dir/b
+offsets list -d $LOGS
+offsets at -d $LOGS
+offsets migrate -d $LOGS -g billing --to-log-dir $LOGS --to-store $dir/krc.db
+compare -d $LOGS -t txns --to-log-dir $LOGS
+END
+
+on_terminal 200 offsets lag -d "$LOGS" -g billing
+same 'a wide terminal' "$("$KRC" offsets lag -d "$LOGS" -g billing)" "$(cat "$dir/out")"
+on_terminal 60 offsets lag -d "$LOGS" -g billing
+same 'a narrow one' 'GROUP: billing  IN-OPEN-TXN: 0
+                 LOG-            LAST-     HIGH- LOG-
+TOPIC PARTITION START COMMITTED STABLE WATERMARK  END LAG
+txns          0     0        57    189       189  189 132
+txns          1     0        33    212       212  212 179' "$(cat "$dir/out")"

@@ -1,0 +1,29 @@
+/*
+ * The contents of a table.
+ */
+#ifndef KRC_CMD_TABLE_CELLS_H
+#define KRC_CMD_TABLE_CELLS_H
+
+#include <stdbool.h>
+#include <stdio.h>
+
+struct cmd_column {
+    const char *title;
+    bool is_text; /* left-aligned; numbers are right-aligned */
+};
+
+enum { CMD_COLUMNS_MOST = 16 };
+
+struct cmd_table {
+    const struct cmd_column *columns;
+    size_t width; /* columns */
+    char *cells;  /* row by row, each with its NUL */
+    size_t len, capacity;
+    size_t count;                 /* of cells */
+    int widths[CMD_COLUMNS_MOST]; /* of the widest cell of each column */
+    enum { CMD_TABLE_KEEPS, CMD_TABLE_MEASURES, CMD_TABLE_STREAMS } mode;
+    FILE *out;   /* while it streams */
+    bool failed; /* out of memory */
+};
+
+#endif

@@ -1,0 +1,12 @@
+/*
+ * Fits a wide table to a terminal, without leaving out or shortening any value.
+ */
+#ifndef KRC_CMD_TABLE_FIT_H
+#define KRC_CMD_TABLE_FIT_H
+
+#include "cmd/common/table_cells.h"
+
+/* false: nothing was printed, because `out` is no terminal, or is wide enough. */
+bool cmd_table_print_fitted(const struct cmd_table *table, FILE *out);
+
+#endif
