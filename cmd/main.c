@@ -13,6 +13,7 @@
 #include "cmd/common/mistyped.h"
 #include "cmd/common/parse.h"
 #include "cmd/common/report.h"
+#include "cmd/common/stop.h"
 #include "cmd/common/verdict.h"
 
 /* Opens closed standard streams: the next file or socket would get the number, and be written
@@ -75,6 +76,7 @@ int main(int argc, char **argv)
     setvbuf(stderr, NULL, _IOLBF, BUFSIZ); /* one write for a row of a table, not two for a cell */
     setlocale(LC_CTYPE, "C.UTF-8");        /* for the width of wide characters */
     signal(SIGPIPE, SIG_IGN); /* a closed pipe is reported and cleaned up after like any error */
+    cmd_stop_init();
     krc_use_aws();
     cmd_know_commands(cmd_commands);
     return cmd_end(run(argc, argv));

@@ -53,18 +53,29 @@ static void handle_all(void (*handler)(int))
             handle(signals[i], handler);
 }
 
+static void exit_as_killed(int number)
+{
+    _exit(128 + number);
+}
+
 static void on_signal(int number)
 {
     (void)number;
     asked = true;
-    handle_all(SIG_DFL);
+    handle_all(getpid() == 1 ? exit_as_killed : SIG_DFL);
     cmd_stop_watch();
+}
+
+void cmd_stop_init(void)
+{
+    struct sigaction hangup;
+    ignores_hangup = sigaction(SIGHUP, NULL, &hangup) == 0 && hangup.sa_handler == SIG_IGN;
+    if (getpid() == 1)
+        handle_all(exit_as_killed);
 }
 
 void cmd_stop_begin(void)
 {
-    struct sigaction hangup;
-    ignores_hangup = sigaction(SIGHUP, NULL, &hangup) == 0 && hangup.sa_handler == SIG_IGN;
     handle(SIGALRM, on_alarm);
     handle_all(on_signal);
 }

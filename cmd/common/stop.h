@@ -7,6 +7,10 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+/* Call it first.  Lets these signals end process 1 of a container, for which the kernel drops any
+ * signal that has no handler. */
+void cmd_stop_init(void);
+
 /* Begins to handle these signals. A second one ends the process at once. */
 void cmd_stop_begin(void);
 

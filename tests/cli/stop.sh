@@ -194,3 +194,15 @@ exec 3<>"$dir/pipe"
 pid=$!
 until grep -q '^State:.S' /proc/$pid/status; do sleep 0.05; done
 stop 1 'krc: ended in the midst of what did not end in time'
+
+# ---- as process 1 of a container, with a command that has nothing to finish; the pipe is still full
+if unshare -rpf true; then
+    timeout -s KILL 30 unshare -rpf --kill-child sh -c 'read -r pid rest </proc/self/stat; echo $pid >"$0"; exec "$@"' \
+        "$dir/pid" "$KRC" verify -d "$LOGS" --records >"$dir/pipe" 3<&- &
+    until [ -s "$dir/pid" ] && grep -q '(krc) S' "/proc/$(cat "$dir/pid")/stat"; do sleep 0.05; done
+    kill "$(cat "$dir/pid")"
+    wait $!
+    same 'SIGTERM for process 1' 143 $?
+else
+    echo "$me: this system allows no PID namespace, so krc was not run as process 1" >&2
+fi
