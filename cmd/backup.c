@@ -171,10 +171,10 @@ static const struct cmd_flag other_backup_flags[] = {
 };
 
 static const struct cmd_section backup_sections[] = {
-    {"Flags", backup_flags, 0, NULL},
-    {"Other flags", other_backup_flags, 0, NULL},
-    {NULL, cmd_message_format_flags, 0, NULL},
-    {"Metrics", metrics_flags, offsetof(struct backup, metrics), NULL},
+    {"Flags", backup_flags, 0},
+    {"Other flags", other_backup_flags, 0},
+    {NULL, cmd_message_format_flags, 0},
+    {"Metrics", metrics_flags, offsetof(struct backup, metrics)},
     {0},
 };
 

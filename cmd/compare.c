@@ -289,12 +289,12 @@ static const struct cmd_flag flags[] = {
 };
 
 static const struct cmd_section sections[] = {
-    {"Source (without -t: all topics but __*)", cmd_log_flags, AT(sides.from.source), NULL},
-    {"Target", migrate_copy_flags, AT(sides.to.source), NULL},
-    {NULL, migrate_name_flags, AT(sides), NULL},
-    {"Other flags", flags, 0, NULL},
-    {NULL, migrate_ignore_flags, AT(sides), NULL},
-    {NULL, cmd_message_format_flags, 0, NULL},
+    {"Source (without -t: all topics but __*)", cmd_log_flags, AT(sides.from.source)},
+    {"Target", migrate_copy_flags, AT(sides.to.source)},
+    {NULL, migrate_name_flags, AT(sides)},
+    {"Other flags", flags, 0},
+    {NULL, migrate_ignore_flags, AT(sides)},
+    {NULL, cmd_message_format_flags, 0},
     {0},
 };
 

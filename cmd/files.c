@@ -150,9 +150,8 @@ static int start(const struct cmd_command *self, int argc, char **argv)
 }
 
 static const struct cmd_section sections[] = {
-    {"Flags", flags, 0, NULL},
-    CMD_SOURCE(struct listing, source,
-               " topic partition store strict command-config log-format log-level quiet "),
+    {"Flags", flags, 0},
+    CMD_SOURCE(struct listing, source),
     {0},
 };
 

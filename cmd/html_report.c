@@ -158,7 +158,7 @@ static const struct cmd_flag flags[] = {
 };
 
 static const struct cmd_section sections[] = {
-    {"Flags", flags, 0, NULL},
+    {"Flags", flags, 0},
     GATHER_SECTIONS(struct report),
     {0},
 };

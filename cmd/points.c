@@ -131,8 +131,8 @@ static const struct cmd_flag flags[] = {
 };
 
 static const struct cmd_section sections[] = {
-    {"Flags", flags, 0, NULL},
-    CMD_SOURCE(struct points, source, " topic command-config log-format log-level quiet "),
+    {"Flags", flags, 0},
+    CMD_SOURCE(struct points, source),
     {0},
 };
 

@@ -218,10 +218,8 @@ static const struct cmd_flag flags[] = {
 };
 
 static const struct cmd_section sections[] = {
-    {"Flags", flags, 0, NULL},
-    CMD_SOURCE(struct prune, source,
-               " bootstrap-server topic partition store strict command-config log-format log-level "
-               "quiet "),
+    {"Flags", flags, 0},
+    CMD_SOURCE(struct prune, source),
     {0},
 };
 

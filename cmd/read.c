@@ -379,6 +379,9 @@ static int begin_output(struct reading *r, krc_error *error)
         rc = cmd_error(error, KRC_E_INVALID, "--digest and --decode exclude each other");
     if (rc >= 0)
         rc = krc_selection_new(&r->selection, r->options->source.config, error);
+    if (rc >= 0 && r->options->output == READ_CSV)
+        rc = krc_text_add(r->out, KRC_CSV_HEADER, strlen(KRC_CSV_HEADER), error);
+    r->watches_for_binary = read_shows_bytes_on_terminal(r->options);
     r->is_misused = rc == KRC_E_INVALID;
     return rc < 0 ? rc : KRC_OK;
 }
@@ -408,6 +411,8 @@ static int end(struct reading *r, krc_error *error)
         rc = read_print_latest(r, error);
     if (rc == KRC_OK && r->options->output == READ_DIGEST)
         rc = read_print_digests(r, error);
+    if (rc == KRC_OK && r->options->output == READ_COUNT)
+        rc = read_print_count(r, error);
     if (rc == KRC_OK)
         rc = commit(r, error);
     if (rc == KRC_OK && r->options->joins)
@@ -446,8 +451,9 @@ int read_all(void *arg)
     struct reading r = {
         .options = options,
         .left = source->max_messages > 0 ? source->max_messages : INT64_MAX,
-        .commits = options->joins || options->commits ||
-                   krc_config_get(source->config, "offset.store.file") != NULL,
+        .commits =
+            options->joins || options->commits ||
+            (krc_config_get(source->config, "offset.store.file") != NULL && !options->counts),
         .is_group_store = krc_config_get(source->config, "offset.store.file") == NULL,
         .commit_interval_ms =
             strtoll(krc_config_get(source->config, "auto.commit.interval.ms"), NULL, 10),

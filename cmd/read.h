@@ -13,14 +13,15 @@
 
 enum { READ_OUT_BYTES = 256 << 10 }; /* written at once */
 
-enum read_output { READ_DELIMITED, READ_FORMAT, READ_JSON, READ_DIGEST };
+enum read_output { READ_DELIMITED, READ_FORMAT, READ_JSON, READ_CSV, READ_DIGEST, READ_COUNT };
 
 struct read_options {
     struct cmd_source source;
     struct metrics_options metrics;
     enum read_output output;
-    struct cmd_format format; /* of DELIMITED and FORMAT */
-    const char *delimiter, *key_delimiter;
+    struct cmd_format format;                            /* of DELIMITED and FORMAT */
+    const char *format_text, *delimiter, *key_delimiter; /* as typed; NULL: not given */
+    bool counts; /* --count, which replaces any other output of records */
     enum krc_json_encoding encoding;
     bool has_start; /* a flag gives it */
     bool unbuffered;
@@ -51,8 +52,10 @@ struct reading {
     size_t at;    /* the partition of the last batch */
     int64_t left; /* records until -c is reached */
     bool commits, decodes;
-    bool failed;     /* an error was reported: exit status 1 */
-    bool is_misused; /* the error is in the flags: exit status 2 */
+    bool watches_for_binary; /* values go to a terminal as they are, and all were text so far */
+    int csv_changes;         /* the krc_csv_changes that were reported */
+    bool failed;             /* an error was reported: exit status 1 */
+    bool is_misused;         /* the error is in the flags: exit status 2 */
 
     bool stopped;           /* by -c or a failure to decode, in partition `at` */
     bool is_group_store;    /* commits go to a cluster's group only */
@@ -72,7 +75,8 @@ int read_print_batch(struct reading *r, krc_batch *batch, const struct krc_batch
 /* At the end: prints what --latest-per-key has kept. */
 int read_print_latest(struct reading *r, krc_error *error) KRC_MUST_USE;
 
-/* Lines at the end, into `out`: --digest's and -O's. */
+/* Lines at the end, into `out`: those of --count, --digest and -O. */
+int read_print_count(struct reading *r, krc_error *error) KRC_MUST_USE;
 int read_print_digests(struct reading *r, krc_error *error) KRC_MUST_USE;
 int read_print_offsets(struct reading *r, krc_error *error) KRC_MUST_USE;
 
@@ -81,6 +85,11 @@ int read_flush(struct reading *r, krc_error *error) KRC_MUST_USE;
 
 /* From begin to end, with a struct read_options: an enum cmd_status. */
 int read_all(void *options);
+
+/* read_hints.c */
+void read_explain_output(const struct read_options *options);
+bool read_shows_bytes_on_terminal(const struct read_options *options);
+bool read_explain_binary(struct krc_bytes value); /* false: it is text */
 
 /* read_start.c */
 void read_explain_start(const struct read_options *options);

@@ -16,7 +16,8 @@ static int set_output(void *target, const struct cmd_flag *flag, const char *typ
     (void)typed;
     (void)value;
     if (options->output != READ_DELIMITED && options->output != output)
-        return cmd_usage("read: --json, --digest and -f exclude each other");
+        return cmd_usage("read: %s--json, --digest and -f exclude each other",
+                         output == READ_CSV || options->output == READ_CSV ? "--csv, " : "");
     options->output = output;
     return CMD_DONE;
 }
@@ -25,6 +26,7 @@ static int set_format(void *target, const struct cmd_flag *flag, const char *typ
 {
     struct cmd_format *format = &((struct read_options *)target)->format;
     const char *reason;
+    ((struct read_options *)target)->format_text = value;
     cmd_format_free(format);
     *format = (struct cmd_format){.says_null = format->says_null};
     if (!cmd_format_parse(format, value, &reason))
@@ -43,10 +45,14 @@ static const struct cmd_flag flags[] = {
      "print all keys, values and headers in base64; or values that are JSON as they are, as "
      "valueJson (--json)",
      .set = cmd_set_choice, AT(encoding), .least = KRC_JSON_BASE64},
+    {0, "csv", NULL, "print CSV with a header, for spreadsheets", .set = set_output,
+     .least = READ_CSV},
+    {0, "count", NULL, "print only the number of records; exit as with -e, and commit nothing",
+     .set = cmd_set_true, AT(counts)},
     {'f', "format", "FORMAT",
-     "print by a format: %t topic, %p partition, %o offset, %T timestamp, %k key, %s value, %h "
-     "headers, %K and %S their lengths (-1: null), %R the value's length as a binary int32, %%; "
-     "\\n \\t \\r \\xNN. '' reads and checks everything, and prints nothing",
+     "print by a format: %t topic, %p partition, %o offset, %T timestamp, %I the same in ISO 8601, "
+     "%k key, %s value, %K and %S their lengths (-1: null), %h headers, %R the value's length as a "
+     "binary int32, %%; \\n \\t \\r \\xNN. '' reads and checks everything, and prints nothing",
      .set = set_format, .least = READ_FORMAT},
     {'D', NULL, "DELIMITER", "print this after each value instead of a newline",
      .set = cmd_set_text, AT(delimiter)},
@@ -126,12 +132,28 @@ static int announce_start(const struct cmd_source *source)
     return cmd_configure(source->config, "archive.start.ms", text);
 }
 
+static int check_output(struct read_options *options)
+{
+    if (options->encoding != KRC_JSON_TEXT && options->output != READ_JSON)
+        return cmd_usage("read: --encoding needs --json");
+    if (options->shows_offsets && (options->counts || options->output == READ_CSV))
+        return cmd_usage("read: -O would add other lines to --csv or --count: use krc topics");
+    if (!options->counts)
+        return CMD_DONE;
+    if (options->output == READ_DIGEST)
+        return cmd_usage("read: --count and --digest exclude each other");
+    if (options->joins || options->commits)
+        return cmd_usage("read: --count commits no offsets: leave out --commit and --join");
+    options->output = READ_COUNT;
+    return CMD_DONE;
+}
+
 static int check(void *arg)
 {
     struct read_options *options = arg;
-    if (options->encoding != KRC_JSON_TEXT && options->output != READ_JSON)
-        return cmd_usage("read: --encoding needs --json");
-    int status = cmd_source_check(&options->source, "read");
+    int status = check_output(options);
+    if (status == CMD_DONE)
+        status = cmd_source_check(&options->source, "read");
     bool is_cluster = cmd_source_is_cluster(&options->source);
     if (status == CMD_DONE)
         status = check_offsets(options, is_cluster);
@@ -140,9 +162,12 @@ static int check(void *arg)
                                                        : cmd_announce_whole_logs(&options->source);
     if (status != CMD_DONE)
         return status;
+    if (options->counts && is_cluster && options->source.until.kind == CMD_NOT_GIVEN)
+        options->source.until.kind = CMD_END;
     options->source.follows = is_cluster && options->source.until.kind == CMD_NOT_GIVEN;
     if (options->output == READ_DELIMITED &&
-        !cmd_format_delimited(&options->format, options->key_delimiter, options->delimiter)) {
+        !cmd_format_delimited(&options->format, options->key_delimiter,
+                              options->delimiter != NULL ? options->delimiter : "\n")) {
         krc_error error;
         cmd_error(&error, KRC_E_NOMEM, "out of memory");
         return cmd_fail(&error);
@@ -155,24 +180,26 @@ static int check(void *arg)
 static int run_with_metrics(void *arg)
 {
     struct read_options *options = arg;
+    read_explain_output(options);
+    cmd_explain_filters(options->source.config);
     return metrics_run(&options->metrics, &options->source, read_all, options);
 }
 
 static int start(const struct cmd_command *self, int argc, char **argv)
 {
-    struct read_options options = {.delimiter = "\n"};
+    struct read_options options = {.output = READ_DELIMITED};
     int status = cmd_run(self, &options, &options.source, argc, argv);
     cmd_format_free(&options.format);
     return status;
 }
 
 static const struct cmd_section sections[] = {
-    {"Output", flags, 0, NULL},
-    {NULL, cmd_decode_flags, offsetof(struct read_options, source), NULL},
-    {CMD_FILTER_TITLE, cmd_filter_flags, offsetof(struct read_options, source.config), NULL},
-    {NULL, latest_flags, 0, NULL},
-    CMD_SOURCE(struct read_options, source, NULL),
-    {"Metrics", metrics_flags, offsetof(struct read_options, metrics), NULL},
+    {"Output", flags, 0},
+    {NULL, cmd_decode_flags, offsetof(struct read_options, source)},
+    {CMD_FILTER_TITLE, cmd_filter_flags, offsetof(struct read_options, source.config)},
+    {NULL, latest_flags, 0},
+    CMD_SOURCE(struct read_options, source),
+    {"Metrics", metrics_flags, offsetof(struct read_options, metrics)},
     {0},
 };
 

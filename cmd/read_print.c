@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "cmd/common/report.h"
+#include "cmd/common/times.h"
 #include "cmd/common/verdict.h"
 #include "cmd/read.h"
 
@@ -26,12 +27,40 @@ int read_flush(struct reading *r, krc_error *error)
     return KRC_OK;
 }
 
+/* Warns once of each way in which a field differs from the record. */
+static int add_csv_row(struct reading *r, const struct krc_batch_info *batch,
+                       const struct krc_record *record, krc_error *error)
+{
+    char time[40];
+    cmd_format_datetime(record->timestamp_ms, time);
+    int changes =
+        krc_text_add_csv(r->out, batch, record, record->timestamp_ms == -1 ? NULL : time, error);
+    KRC_TRY(changes);
+    changes &= ~r->csv_changes;
+    r->csv_changes |= changes;
+    if (changes & KRC_CSV_BASE64)
+        cmd_say("warning: bytes that are not UTF-8 are written as base64:..., first in %s-%" PRId32
+                " at offset %" PRId64 "; --decode reads Avro, Protobuf and numbers",
+                batch->topic, batch->partition, record->offset);
+    if (changes & KRC_CSV_FORMULA)
+        cmd_say("warning: texts that a spreadsheet would run as a formula get a leading ', first "
+                "in %s-%" PRId32 " at offset %" PRId64 "; -J prints them unchanged",
+                batch->topic, batch->partition, record->offset);
+    return KRC_OK;
+}
+
 static int format_record(struct reading *r, const struct krc_batch_info *batch,
                          const struct krc_record *record, krc_error *error)
 {
     struct read_tally *tally = &r->tallies[r->at];
     tally->records++;
+    if (r->watches_for_binary)
+        r->watches_for_binary = !read_explain_binary(record->value);
     switch (r->options->output) {
+    case READ_COUNT:
+        return KRC_OK;
+    case READ_CSV:
+        return add_csv_row(r, batch, record, error);
     case READ_DIGEST:
         tally->digest = krc_digest_record(tally->digest, record);
         return KRC_OK;
@@ -128,6 +157,15 @@ int read_print_latest(struct reading *r, krc_error *error)
 static int add_text(struct reading *r, const char *text, krc_error *error)
 {
     return krc_text_add(r->out, text, strlen(text), error);
+}
+
+int read_print_count(struct reading *r, krc_error *error)
+{
+    int64_t records = 0;
+    for (size_t i = 0; i < r->count; i++)
+        records += r->tallies[i].records;
+    KRC_TRY(krc_text_add_number(r->out, records, error));
+    return add_text(r, "\n", error);
 }
 
 /* TOPIC PARTITION FIRST NEXT RECORDS CRC; leaves out partitions that were not started. */

@@ -105,8 +105,8 @@ static const struct cmd_flag repair_flags[] = {
 };
 
 static const struct cmd_section repair_sections[] = {
-    {"Flags", repair_flags, 0, NULL},
-    {NULL, cmd_message_format_flags, 0, NULL},
+    {"Flags", repair_flags, 0},
+    {NULL, cmd_message_format_flags, 0},
     {0},
 };
 

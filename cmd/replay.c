@@ -22,6 +22,7 @@
 #include "cmd/common/verdict.h"
 #include "cmd/metrics/metrics.h"
 #include "cmd/replay_accounts.h"
+#include "cmd/replay_hints.h"
 
 enum { MINUTE_MS = 60 * 1000, HOUR_MS = 60 * MINUTE_MS };
 
@@ -435,19 +436,6 @@ static int check_follow(struct arguments *arguments)
     return CMD_DONE;
 }
 
-/* "--to out.db" and "--to s3a://lake" name folders. */
-static void note_folder(const char *to)
-{
-    const char *dot = strrchr(to, '.'), *slash = strchr(to, '/');
-    if (strncmp(to, "sqlite:", 7) == 0 || !krc_location_has(to, KRC_HAS_PATHS) ||
-        access(to, F_OK) == 0)
-        return;
-    if (slash != NULL && slash > to && slash[-1] == ':')
-        cmd_say("%s is taken as a local path; for a bucket use --to s3://BUCKET/PREFIX", to);
-    else if (dot != NULL && (strcmp(dot, ".db") == 0 || strncmp(dot, ".sqlite", 7) == 0))
-        cmd_say("%s will be a folder; for a SQLite table use --to sqlite:%s", to, to);
-}
-
 static int check_recovery(struct arguments *arguments)
 {
     int status = configure_period(arguments);
@@ -476,7 +464,7 @@ static int check(void *arg)
     source->messages.shows_filtered = krc_config_get(source->config, "record.filter") != NULL;
     if (options->to == NULL || options->to[0] == '\0')
         return cmd_usage("replay: no output: name a folder or sqlite:FILE with --to");
-    note_folder(options->to);
+    replay_explain_target(options);
     if (options->delimiter.data != NULL && options->format != KRC_REPLAY_RAW)
         return cmd_usage("replay: -D needs --format raw");
     if (options->base64 &&
@@ -510,6 +498,7 @@ static int check(void *arg)
 static int run_with_metrics(void *arg)
 {
     struct arguments *arguments = arg;
+    cmd_explain_filters(arguments->source.config);
     return metrics_run(&arguments->metrics, &arguments->source, replay_all, arguments);
 }
 
@@ -520,11 +509,11 @@ static int start(const struct cmd_command *self, int argc, char **argv)
 }
 
 static const struct cmd_section sections[] = {
-    {"Output", flags, 0, NULL},
-    {NULL, cmd_decode_flags, offsetof(struct arguments, source), NULL},
-    {CMD_FILTER_TITLE, cmd_filter_flags, offsetof(struct arguments, source.config), NULL},
-    CMD_SOURCE(struct arguments, source, NULL),
-    {"Metrics", metrics_flags, offsetof(struct arguments, metrics), NULL},
+    {"Output", flags, 0},
+    {NULL, cmd_decode_flags, offsetof(struct arguments, source)},
+    {CMD_FILTER_TITLE, cmd_filter_flags, offsetof(struct arguments, source.config)},
+    CMD_SOURCE(struct arguments, source),
+    {"Metrics", metrics_flags, offsetof(struct arguments, metrics)},
     {0},
 };
 

@@ -403,10 +403,10 @@ static int start(const struct cmd_command *self, int argc, char **argv)
 }
 
 static const struct cmd_section sections[] = {
-    {"From (without -t: all topics but __*)", from_flags, 0, NULL},
-    {"To", to_flags, 0, NULL},
-    {"Other flags", flags, 0, NULL},
-    {NULL, cmd_message_format_flags, 0, NULL},
+    {"From (without -t: all topics but __*)", from_flags, 0},
+    {"To", to_flags, 0},
+    {"Other flags", flags, 0},
+    {NULL, cmd_message_format_flags, 0},
     {0},
 };
 

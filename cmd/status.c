@@ -178,8 +178,8 @@ static const struct cmd_flag status_flags[] = {
 };
 
 static const struct cmd_section status_sections[] = {
-    {"Flags", status_flags, 0, NULL},
-    {NULL, cmd_message_format_flags, 0, NULL},
+    {"Flags", status_flags, 0},
+    {NULL, cmd_message_format_flags, 0},
     {0},
 };
 

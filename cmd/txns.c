@@ -134,10 +134,8 @@ static int start(const struct cmd_command *self, int argc, char **argv)
 }
 
 static const struct cmd_section sections[] = {
-    {"Flags", flags, 0, NULL},
-    CMD_SOURCE(struct txns, source,
-               " bootstrap-server log-dir kafka-0.7 topic partition command-config skip-corrupt "
-               "log-format timeout-ms log-level quiet "),
+    {"Flags", flags, 0},
+    CMD_SOURCE(struct txns, source),
     {0},
 };
 

@@ -138,12 +138,10 @@ static int start(const struct cmd_command *self, int argc, char **argv)
 }
 
 static const struct cmd_section sections[] = {
-    {"Flags", flags, 0, NULL},
-    {"Cluster and partitions", cmd_log_flags, offsetof(struct aborting, source),
-     " bootstrap-server topic partition command-config "},
-    {NULL, cmd_reading_flags, offsetof(struct aborting, source), " timeout-ms "},
-    {"Messages, on stderr", cmd_message_flags, offsetof(struct aborting, source),
-     " log-level log-format quiet "},
+    {"Flags", flags, 0},
+    {"Cluster and partitions", cmd_log_flags, offsetof(struct aborting, source)},
+    {NULL, cmd_reading_flags, offsetof(struct aborting, source)},
+    {"Messages, on stderr", cmd_message_flags, offsetof(struct aborting, source)},
     {0},
 };
 

@@ -305,11 +305,8 @@ static int start(const struct cmd_command *self, int argc, char **argv)
 }
 
 static const struct cmd_section sections[] = {
-    {"Flags", flags, 0, NULL},
-    CMD_SOURCE(
-        struct verifying, source,
-        " log-dir kafka-0.7 topic partition isolation-level strict log-format log-level account "
-        "quiet "),
+    {"Flags", flags, 0},
+    CMD_SOURCE(struct verifying, source),
     {0},
 };
 

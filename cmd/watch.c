@@ -209,7 +209,7 @@ static const struct cmd_flag flags[] = {
 };
 
 static const struct cmd_section sections[] = {
-    {"Flags", flags, 0, NULL},
+    {"Flags", flags, 0},
     GATHER_SECTIONS(struct watch),
     {0},
 };

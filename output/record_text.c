@@ -11,6 +11,7 @@
 
 #include "base/bytes.h"
 #include "base/crc.h"
+#include "base/decimal.h"
 #include "consumer/private.h"
 #include "output/decode/json_printer.h"
 #include "output/encoders/json.h"
@@ -20,6 +21,7 @@ enum { KEPT_BYTES = 4 << 20 }; /* memory that a cleared text keeps */
 struct krc_text {
     struct krc_buffer bytes;
     struct krc_buffer prefix;    /* of the JSON lines of the named partition */
+    struct krc_buffer headers;   /* of the last row of CSV, as JSON */
     struct krc_decoder *decoder; /* NULL: none */
     struct krc_decoded decoded;
 };
@@ -35,6 +37,7 @@ void krc_text_free(krc_text *text)
         return;
     krc_buffer_free(&text->bytes);
     krc_buffer_free(&text->prefix);
+    krc_buffer_free(&text->headers);
     krc_decoder_close(text->decoder);
     krc_decoded_free(&text->decoded);
     free(text);
@@ -77,6 +80,38 @@ int krc_text_add_json(krc_text *text, const struct krc_record *record, enum krc_
     int rc =
         krc_json_line(&text->bytes, &text->prefix, record, &text->decoded, type, encoding, error);
     return rc < 0 ? rc : KRC_OK;
+}
+
+static struct krc_bytes json_or_bytes(const struct krc_decoded_field *field, struct krc_bytes bytes)
+{
+    return field->outcome == KRC_DECODED ? (struct krc_bytes){field->text.data, field->text.len}
+                                         : bytes;
+}
+
+int krc_text_add_csv(krc_text *text, const struct krc_batch_info *batch,
+                     const struct krc_record *record, const char *time, krc_error *error)
+{
+    uint8_t partition[24], offset[24];
+    int changes = 0;
+    text->headers.len = 0;
+    KRC_TRY(krc_json_headers(&text->headers, record, false, error));
+    const struct krc_bytes fields[] = {
+        krc_bytes_of(batch->topic),
+        {partition, (size_t)(krc_put_decimal(partition, batch->partition) - partition)},
+        {offset, (size_t)(krc_put_decimal(offset, record->offset) - offset)},
+        time == NULL ? (struct krc_bytes){0} : krc_bytes_of(time),
+        json_or_bytes(&text->decoded.key, record->key),
+        json_or_bytes(&text->decoded.value, record->value),
+        {text->headers.data, text->headers.len},
+    };
+    for (size_t i = 0; i < sizeof fields / sizeof *fields; i++) {
+        KRC_TRY(krc_text_add(text, ",", i > 0, error));
+        int change = krc_csv_field(&text->bytes, fields[i], error);
+        KRC_TRY(change);
+        changes |= change;
+    }
+    KRC_TRY(krc_text_add(text, "\r\n", 2, error));
+    return changes;
 }
 
 int krc_text_begin_decoding(krc_text *text, krc *handle, krc_error *error)

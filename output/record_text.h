@@ -6,6 +6,7 @@
 
 #include <krc.h>
 
+#include "output/encoders/csv.h"
 #include "output/encoders/json_encoding.h"
 
 /* A growing text. */
@@ -28,12 +29,20 @@ int krc_text_name_partition(krc_text *text, const char *topic, int32_t partition
 int krc_text_add_json(krc_text *text, const struct krc_record *record, enum krc_timestamp_type type,
                       enum krc_json_encoding encoding, krc_error *error) KRC_MUST_USE;
 
+#define KRC_CSV_HEADER "topic,partition,offset,timestamp,key,value,headers\r\n"
+
+/* Adds a record as a row of CSV.  `time` is its timestamp as text; NULL: it has none.  Returns the
+ * krc_csv_changes of its fields, combined. */
+int krc_text_add_csv(krc_text *text, const struct krc_batch_info *batch,
+                     const struct krc_record *record, const char *time,
+                     krc_error *error) KRC_MUST_USE;
+
 /* Lets a text decode records, as the handle's properties say; it uses the handle's offset store,
  * so not beside krc_commit_async.  1: there is something to decode; 0: nothing. */
 int krc_text_begin_decoding(krc_text *text, krc *handle, krc_error *error) KRC_MUST_USE;
 void krc_text_report_decoding(const krc_text *text); /* a note that counts the failures */
 
-/* Decodes a record for the next krc_text_add_json, and replaces its key and value by texts. */
+/* Decodes a record for the next line of JSON or CSV, and replaces its key and value by texts. */
 int krc_text_decode(krc_text *text, const struct krc_batch_info *batch, struct krc_record *record,
                     krc_error *error) KRC_MUST_USE;
 

@@ -18,7 +18,7 @@ static void each_flag(const struct cmd_command *command, put_flag_fn *put)
 {
     for (const struct cmd_section *s = command->sections; s != NULL && s->flags != NULL; s++)
         for (const struct cmd_flag *flag = s->flags; flag->set != NULL; flag++)
-            if (cmd_flag_is_shown(s, flag))
+            if (cmd_flag_is_used(flag, command->name))
                 put(command, flag);
 }
 

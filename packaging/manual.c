@@ -140,15 +140,16 @@ static void put_flag(const struct cmd_flag *flag)
     putc('\n', page);
 }
 
-static void put_flags(const struct cmd_section *section)
+static void put_flags(const struct cmd_command *command)
 {
+    const struct cmd_section *section = command->sections;
     if (section != NULL)
         begin_section(".SH", "Options");
     for (; section != NULL && section->flags != NULL; section++) {
         if (section->title != NULL)
             begin_section(".SS", section->title);
         for (const struct cmd_flag *flag = section->flags; flag->set != NULL; flag++)
-            if (cmd_flag_is_shown(section, flag))
+            if (cmd_flag_is_used(flag, command->name))
                 put_flag(flag);
     }
 }
@@ -177,7 +178,7 @@ static void write_command(const char *folder, const struct cmd_command *command)
     begin_section(".SH", "Description");
     put_paragraphs(command->text);
     put_actions(command);
-    put_flags(command->sections);
+    put_flags(command);
     for (const struct cmd_note *note = command->notes; note != NULL && note->title != NULL;
          note++) {
         begin_section(".SH", note->title);

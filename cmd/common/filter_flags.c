@@ -3,6 +3,9 @@
  */
 #include "cmd/common/filter_flags.h"
 
+#include <stdlib.h>
+#include <string.h>
+
 #include "cmd/common/library.h"
 #include "cmd/common/report.h"
 #include "cmd/common/verdict.h"
@@ -29,3 +32,65 @@ const struct cmd_flag cmd_filter_flags[] = {
      .set = add_term},
     {0},
 };
+
+/* The text of the filter's first term that begins with `kind`, up to a & or the end; NULL: none. */
+static const char *first_term(const char *filter, const char *kind)
+{
+    for (const char *at = filter; at != NULL && (at = strstr(at, kind)) != NULL; at++)
+        if (at == filter || at[-1] == '&')
+            return at + strlen(kind);
+    return NULL;
+}
+
+static bool is_binary(const char *type)
+{
+    return type != NULL && !cmd_is_listed("bytes|string|s", type) && strncmp(type, "json", 4) != 0;
+}
+
+static bool is_number(const char *term)
+{
+    size_t len = strcspn(term, "&");
+    return len > 0 && strspn(term, "-.0123456789") == len;
+}
+
+/* Writes the bytes of a decimal key as %XX; false unless the type is one integer. */
+static bool encode_key(const char *type, const char *key, char escaped[25])
+{
+    static const char integers[] = "bhiqBHIQ";
+    const char *letter = type + strspn(type, "<>"), *found = strchr(integers, *letter);
+    if (found == NULL || strlen(letter) != 1 || !is_number(key))
+        return false;
+    size_t size = (size_t)1 << (found - integers) % 4;
+    unsigned long long bits = strtoull(key, NULL, 10);
+    for (size_t i = 0; i < size; i++)
+        snprintf(escaped + 3 * i, 4, "%%%02X",
+                 (uint8_t)(bits >> 8 * (*type == '<' ? i : size - 1 - i)));
+    return true;
+}
+
+static void explain_key(const char *type, const char *key)
+{
+    char escaped[25];
+    if (encode_key(type, key, escaped))
+        cmd_say("warning: --key compares the bytes before --decode, so it does not find the number "
+                "%.*s; use -X record.filter=key=%s",
+                (int)strcspn(key, "&"), key, escaped);
+    else if (key[0] != '%' || strncmp(key, "%22", 3) == 0) /* not given as bytes */
+        CMD_FIND(NOTE, KRC_NOWHERE,
+                 "--key compares the bytes before --decode; to select by the "
+                 "decoded key, pipe krc read -J into jq 'select(.key == ...)'");
+}
+
+/* Avro and Protobuf keep strings as they are, but neither numbers nor the quoted names of fields. */
+void cmd_explain_filters(const krc_config *config)
+{
+    const char *filter = krc_config_get(config, "record.filter");
+    const char *key = first_term(filter, "key="), *text = first_term(filter, "grep=");
+    if (key != NULL && is_binary(krc_config_get(config, "decode.key")))
+        explain_key(krc_config_get(config, "decode.key"), key);
+    if (text != NULL && is_binary(krc_config_get(config, "decode.value")) &&
+        (is_number(text) || strstr(text, "%22") != NULL))
+        CMD_FIND(NOTE, KRC_NOWHERE,
+                 "--grep searches the bytes before --decode, so it finds no "
+                 "numbers or names of fields; for those, pipe krc read into grep or jq");
+}

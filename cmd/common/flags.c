@@ -18,13 +18,27 @@ bool cmd_flag_is(const struct cmd_flag *flag, const char *typed)
     return flag->letter != 0 && typed[0] == '-' && typed[1] == flag->letter && typed[2] == '\0';
 }
 
-bool cmd_flag_is_shown(const struct cmd_section *section, const struct cmd_flag *flag)
+/* -1: the list does not have it. */
+static int index_in(const char *list, const char *word)
 {
-    char name[40];
-    if (section->shown == NULL || flag->name == NULL)
-        return true;
-    snprintf(name, sizeof name, " %s ", flag->name);
-    return strstr(section->shown, name) != NULL;
+    for (int i = 0; list != NULL; i++) {
+        size_t len = strcspn(list, "|");
+        if (len == strlen(word) && strncmp(list, word, len) == 0)
+            return i;
+        list = list[len] == '|' ? list + len + 1 : NULL;
+    }
+    return -1;
+}
+
+bool cmd_is_listed(const char *list, const char *word)
+{
+    return word != NULL && index_in(list, word) >= 0;
+}
+
+bool cmd_flag_is_used(const struct cmd_flag *flag, const char *command)
+{
+    return flag->only_in != NULL ? cmd_is_listed(flag->only_in, command)
+                                 : !cmd_is_listed(flag->not_in, command);
 }
 
 static void *place_of(void *target, const struct cmd_flag *flag)
@@ -78,15 +92,9 @@ static void list_choices(const char *choices, char text[100])
 int cmd_choice(const struct cmd_flag *flag, const char *typed, const char *value)
 {
     char text[100];
-    size_t len = strlen(value);
-    int i = 0;
-    for (const char *choice = flag->value; choice != NULL && strchr(value, '|') == NULL; i++) {
-        if (strncmp(choice, value, len) == 0 && (choice[len] == '|' || choice[len] == '\0'))
-            return i;
-        choice = strchr(choice, '|');
-        if (choice != NULL)
-            choice++;
-    }
+    int choice = index_in(flag->value, value);
+    if (choice >= 0)
+        return choice;
     list_choices(flag->value, text);
     cmd_usage("%s \"%s\": use %s", typed, value, text);
     return -1;

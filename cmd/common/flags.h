@@ -37,6 +37,13 @@ struct cmd_flag {
     /* The beginning of `name` that flags of later releases share: it and its own beginnings keep
      * meaning this flag.  NULL: none. */
     const char *abbreviation;
+
+    /* Of the commands that include its table, those that use the flag, as "read|txns abort": only
+     * the first list, or all but the second.  The others do not show it.  They accept it because
+     * releases did, and say that it has no effect. */
+    const char *only_in, *not_in;
+    bool narrows;       /* it selects a part, so ignoring it changes the result... */
+    const char *widest; /* ...except with these values, "a|b" */
 };
 
 /* Flags of one target, under a heading of --help. */
@@ -44,13 +51,14 @@ struct cmd_section {
     const char *title;            /* NULL: they go on with the section before */
     const struct cmd_flag *flags; /* end with an empty one */
     size_t at;                    /* offsetof their target in the arguments of the command */
-    const char *shown; /* the long names that --help lists, each between blanks: the command takes
-                          the others, too, but they change nothing; NULL: all */
 };
 
 /* Whether `typed` is the flag, "-x" or "--name". */
 bool cmd_flag_is(const struct cmd_flag *flag, const char *typed);
-bool cmd_flag_is_shown(const struct cmd_section *section, const struct cmd_flag *flag);
+bool cmd_flag_is_used(const struct cmd_flag *flag, const char *command);
+
+/* Whether a list "a|b" has the word.  Both may be NULL. */
+bool cmd_is_listed(const char *list, const char *word);
 
 /* ---- Setters, of what is `at` in the target --------------------------------------------- */
 

@@ -7,6 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cmd/common/times.h"
+
 struct cmd_piece {
     char kind; /* the letter after the %, or LITERAL */
     const char *text;
@@ -87,11 +89,11 @@ bool cmd_format_parse(struct cmd_format *format, const char *text, const char **
     *reason = "out of memory";
     if (!make_room(format, strlen(text)))
         return false;
-    *reason = "after a % use one of: t p o k s h T S K R %";
+    *reason = "after a % use one of: t p o k s h T I S K R %";
     for (char *room = format->literals; *text != '\0';) {
         size_t len = strcspn(text, "%");
         if (len == 0) {
-            if (text[1] == '\0' || strchr("tpokshTSKR%", text[1]) == NULL)
+            if (text[1] == '\0' || strchr("tpokshTISKR%", text[1]) == NULL)
                 return false;
             format->pieces[format->count++] =
                 (struct cmd_piece){.kind = text[1], .text = "%", .len = 1};
@@ -133,6 +135,16 @@ static int add_bytes(krc_text *out, struct krc_bytes bytes, bool says_null, krc_
     if (bytes.data == NULL && says_null)
         return krc_text_add(out, "NULL", 4, error);
     return krc_text_add(out, bytes.data, bytes.len, error);
+}
+
+/* A record without a timestamp has -1, which is printed like null. */
+static int add_time(krc_text *out, int64_t ms, bool says_null, krc_error *error)
+{
+    char text[40];
+    if (ms == -1)
+        return add_bytes(out, (struct krc_bytes){0}, says_null, error);
+    cmd_format_datetime(ms, text);
+    return krc_text_add(out, text, strlen(text), error);
 }
 
 static int64_t length_of(struct krc_bytes bytes)
@@ -184,6 +196,8 @@ static int add_piece(const struct cmd_format *format, const struct cmd_piece *pi
         return add_headers(out, record, error);
     case 'T':
         return krc_text_add_number(out, record->timestamp_ms, error);
+    case 'I':
+        return add_time(out, record->timestamp_ms, format->says_null, error);
     case 'S':
         return krc_text_add_number(out, length_of(record->value), error);
     case 'K':

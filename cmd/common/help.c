@@ -72,13 +72,14 @@ static void print_actions(const struct cmd_command *self)
         print_meaning(printf("  krc %s", action->name), action->summary);
 }
 
-static void print_sections(const struct cmd_section *section)
+static void print_sections(const struct cmd_command *self)
 {
+    const struct cmd_section *section = self->sections;
     for (; section != NULL && section->flags != NULL; section++) {
         if (section->title != NULL)
             printf("\n%s:\n", section->title);
         for (const struct cmd_flag *flag = section->flags; flag->set != NULL; flag++)
-            if (cmd_flag_is_shown(section, flag))
+            if (cmd_flag_is_used(flag, self->name))
                 print_flag(flag);
     }
 }
@@ -114,7 +115,7 @@ int cmd_help(const struct cmd_command *self)
     puts("");
     print_wrapped(self->text);
     print_actions(self);
-    print_sections(self->sections);
+    print_sections(self);
     for (const struct cmd_note *note = self->notes; note != NULL && note->title != NULL; note++) {
         printf("\n%s:\n", note->title);
         print_wrapped(note->text);

@@ -44,30 +44,39 @@ static const struct {
     {" -L --list ", "krc topics lists topics; krc offsets groups lists groups"},
     {" --describe ", "use krc topics or krc offsets groups"},
     {" -Q ", "use krc offsets at, such as krc offsets at @-1h"},
+    {" --members --state ", "krc offsets list shows members, and krc offsets groups states"},
+    {" --export ", "use krc offsets export"},
+    {" -n --num ", "krc read -c N stops after N records"},
+    {" --regex ", "use -t ^REGEX"},
     {" --reset-offsets ", "use krc offsets reset"},
     {" --delete --delete-offsets ", "use krc offsets delete"},
     {" -P --producer.config ", "krc only reads, except for krc restore"},
-    {" --property --formatter --formatter-property ",
+    {" --property --formatter --formatter-property --print-keys --print-headers "
+     "--print-timestamps ",
      "use -J for keys, headers and timestamps, -K DELIMITER for keys, or -f FORMAT"},
     {" --include --whitelist ", "use -t ^REGEX"},
     {" --consumer.config --consumer-config ", "use -F FILE"},
     {" --consumer-property ", "use -X NAME=VALUE"},
     {" --skip-message-on-error ", "use --skip-corrupt"},
     {" --key-deserializer --value-deserializer ", "use --decode key=TYPE,value=TYPE"},
-    {" --all-groups ", "krc offsets list, lag and export have all groups without -g"},
+    {" --all-groups ", "krc offsets list, export and groups have all groups without -g; lag, reset "
+                       "and migrate take this flag"},
     {" --all-topics ", "all topics are the default: leave out -t"},
     {" --files ", "use -d DIR"},
     {" --print-data-log --deep-iteration ", "use krc verify --records"},
     {" --offsets-decoder --transaction-log-decoder --cluster-metadata-decoder "
      "--share-group-state-decoder ",
      "krc verify --records decodes the topics that -t names"},
-    {" --broker-list ", "use -b HOST:PORT"},
+    {" --broker-list --brokers ", "use -b HOST:PORT"},
     {" --zookeeper ", "use -b HOST:PORT of a broker"},
 };
 
-static const char *instead_of(const char *typed)
+static const char *instead_of(const struct cmd_command *command, const char *typed)
 {
     char word[44];
+    if (strcmp(typed, "--all-topics") == 0 && command != NULL &&
+        cmd_is_listed("read|replay|txns abort", command->name))
+        return "use -t '^.*'";
     snprintf(word, sizeof word, " %s ", typed);
     for (size_t i = 0; i < sizeof foreign / sizeof *foreign; i++)
         if (strstr(foreign[i].flags, word) != NULL)
@@ -80,9 +89,9 @@ static bool has_flag(const struct cmd_command *command, const char *typed,
 {
     for (const struct cmd_section *s = command->sections; s != NULL && s->flags != NULL; s++)
         for (const struct cmd_flag *flag = s->flags; flag->set != NULL; flag++) {
-            if (cmd_flag_is(flag, typed) && cmd_flag_is_shown(s, flag))
+            if (cmd_flag_is(flag, typed) && cmd_flag_is_used(flag, command->name))
                 return true;
-            if (nearest != NULL && flag->name != NULL && cmd_flag_is_shown(s, flag))
+            if (nearest != NULL && flag->name != NULL && cmd_flag_is_used(flag, command->name))
                 krc_nearest_consider(nearest, flag->name, strlen(flag->name));
         }
     return false;
@@ -114,7 +123,7 @@ static bool is_operand(const struct cmd_command *command, const char *typed)
 
 int cmd_refuse_flag(const struct cmd_command *command, const char *typed)
 {
-    const char *instead = instead_of(typed);
+    const char *instead = instead_of(command, typed);
     struct krc_nearest nearest = krc_nearest(typed + strspn(typed, "-"));
     if (command == NULL && instead != NULL)
         return cmd_usage("unknown flag %s: %s", typed, instead);

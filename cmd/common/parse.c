@@ -12,6 +12,7 @@
 #include "cmd/common/help.h"
 #include "cmd/common/mistyped.h"
 #include "cmd/common/report.h"
+#include "cmd/common/verdict.h"
 
 enum { FLAGS_MOST = 64, ABBREVIATIONS_MAX = 32 };
 
@@ -55,12 +56,30 @@ static void add_flag(struct parser *parser, const struct cmd_flag *flag, void *t
     parser->targets[parser->count++] = target;
 }
 
+static bool has_option(const struct parser *parser, const char *name)
+{
+    for (int i = 0; name != NULL && i < parser->option_count; i++)
+        if (strcmp(parser->options[i].name, name) == 0)
+            return true;
+    return false;
+}
+
+static void add_flags(struct parser *parser, const struct cmd_command *self, void *arguments,
+                      bool used)
+{
+    for (const struct cmd_section *s = self->sections; s != NULL && s->flags != NULL; s++)
+        for (const struct cmd_flag *flag = s->flags; flag->set != NULL; flag++)
+            if (cmd_flag_is_used(flag, self->name) == used &&
+                (used || !has_option(parser, flag->name)))
+                add_flag(parser, flag, (char *)arguments + s->at);
+}
+
+/* Of two rows with one name, the command gets the one that it uses. */
 static void begin(struct parser *parser, const struct cmd_command *self, void *arguments)
 {
     *parser = (struct parser){.letters = ":h"}; /* ':': a value that is missing has a code */
-    for (const struct cmd_section *s = self->sections; s != NULL && s->flags != NULL; s++)
-        for (const struct cmd_flag *flag = s->flags; flag->set != NULL; flag++)
-            add_flag(parser, flag, (char *)arguments + s->at);
+    add_flags(parser, self, arguments, true);
+    add_flags(parser, self, arguments, false);
     static const char *const help[] = {"help", "he", "h"}; /* --header came in a later release */
     for (int i = 0; i < 3; i++)
         parser->options[parser->option_count + i] =
@@ -192,6 +211,31 @@ static bool wants_json_log(int argc, char **argv)
     return false;
 }
 
+/* The flags of the command line that have no effect, by their numbers in the parser. */
+static struct unused_flag {
+    char typed[40]; /* "": none */
+    bool changes_result;
+} unused[FLAGS_MOST];
+
+static void keep_unused(struct unused_flag *kept, const struct cmd_flag *flag, const char *typed,
+                        const char *value)
+{
+    snprintf(kept->typed, sizeof kept->typed, "%s", typed);
+    kept->changes_result = flag->narrows && !cmd_is_listed(flag->widest, value);
+}
+
+void cmd_report_unused_flags(const struct cmd_command *self)
+{
+    for (const struct unused_flag *flag = unused; flag < unused + FLAGS_MOST; flag++)
+        if (flag->changes_result)
+            cmd_say("warning: %s has no effect on krc %s, so it does not limit the result; krc %s "
+                    "--help lists the flags that do",
+                    flag->typed, self->name, self->name);
+        else if (flag->typed[0] != '\0')
+            CMD_FIND(NOTE, KRC_NOWHERE, "%s has no effect on krc %s: leave it out", flag->typed,
+                     self->name);
+}
+
 int cmd_parse(const struct cmd_command *self, void *arguments, int argc, char **argv)
 {
     struct parser parser;
@@ -211,6 +255,8 @@ int cmd_parse(const struct cmd_command *self, void *arguments, int argc, char **
         int i = flag_of(&parser, option, typed);
         if (optarg != NULL && optarg == argv[optind - 1] && is_flag(&parser, optarg))
             return cmd_usage("%s: %s needs a value, not the flag %s", self->name, typed, optarg);
+        if (!cmd_flag_is_used(parser.flags[i], self->name))
+            keep_unused(&unused[i], parser.flags[i], typed, optarg);
         status = check_repeat(&parser, self, i, optarg);
         if (status == CMD_DONE)
             status = parser.flags[i]->set(parser.targets[i], parser.flags[i], typed, optarg);

@@ -94,8 +94,10 @@ int cmd_run(const struct cmd_command *self, void *arguments, struct cmd_source *
         status = obeying(source, cmd_parse(self, arguments, argc, argv));
     if (status == CMD_DONE)
         status = obeying(source, self->check(arguments));
-    if (status == CMD_DONE)
+    if (status == CMD_DONE) {
+        cmd_report_unused_flags(self);
         status = obeying(source, self->run(arguments));
+    }
     cmd_source_free(source);
     return status;
 }

@@ -12,14 +12,13 @@
 int cmd_run(const struct cmd_command *self, void *arguments, struct cmd_source *source, int argc,
             char **argv);
 
-/* The flags of a struct cmd_source, `field` of the arguments.  `shown`: as in struct
- * cmd_section. */
-#define CMD_SOURCE(type, field, shown)                                          \
+/* The flags of a struct cmd_source, `field` of the arguments. */
+#define CMD_SOURCE(type, field)                                                 \
     {"Where records come from (without -t: all topics but __*)", cmd_log_flags, \
-     offsetof(type, field), shown},                                             \
-        {NULL, cmd_reading_flags, offsetof(type, field), shown},                \
+     offsetof(type, field)},                                                    \
+        {NULL, cmd_reading_flags, offsetof(type, field)},                       \
     {                                                                           \
-        "Messages, on stderr", cmd_message_flags, offsetof(type, field), shown  \
+        "Messages, on stderr", cmd_message_flags, offsetof(type, field)         \
     }
 
 /* For a command that takes only some of those flags, and whose arguments begin with a cmd_source: does

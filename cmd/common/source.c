@@ -331,21 +331,26 @@ static int set_log_format_or_07(void *target, const struct cmd_flag *flag, const
 
 #define AT(field) .at = offsetof(struct cmd_source, field)
 #define CONFIG(name) .set = cmd_set_property, AT(config), .property = name
+#define READERS "read|replay"
+#define ON_ARCHIVE "files|points|prune"
 
 const struct cmd_flag cmd_log_flags[] = {
     {'b', "bootstrap-server", "HOST:PORT[,...]", "read from a cluster", .set = cmd_set_servers,
-     .property = "bootstrap.servers", .repeat = CMD_REPEAT_REFUSED},
+     .property = "bootstrap.servers", .repeat = CMD_REPEAT_REFUSED,
+     .not_in = "files|points|verify"},
     {'d', "log-dir", "DIR",
      "read a broker's log directory, a part of it, or an archive, also s3://...; repeatable",
-     .set = cmd_add_log_dir},
+     .set = cmd_add_log_dir, .not_in = ON_ARCHIVE "|txns abort"},
+    {'d', "log-dir", "DIR", "name the archive, instead of the operand", .set = cmd_add_log_dir,
+     .repeat = CMD_REPEAT_WARNS, .only_in = ON_ARCHIVE},
     {0, "kafka-0.7", NULL, "read -d in the format of Kafka 0.7, which cannot be detected",
-     .set = set_kafka_07},
+     .set = set_kafka_07, .not_in = ON_ARCHIVE "|txns abort"},
     {'t', "topic", "TOPIC",
      "select a topic, some of its partitions (TOPIC:0,2-4), or all topics that match ^REGEX; "
      "repeatable",
      .set = select_topic},
     {'p', "partition", "LIST", "select partitions: 0 or 0,3 or 0-7", .set = select_partitions,
-     .repeat = CMD_REPEAT_WARNS, .abbreviation = "partitio"},
+     .repeat = CMD_REPEAT_WARNS, .abbreviation = "partitio", .not_in = "points", .narrows = true},
     {'X', NULL, "NAME=VALUE", "set a property by Kafka's name; -X list prints all",
      .set = set_named_property, .repeat = CMD_REPEAT_BY_NAME},
     {'F', "command-config", "FILE",
@@ -361,39 +366,41 @@ const struct cmd_flag cmd_reading_flags[] = {
      "beginning), latest (end), N, -N (N before the end), @MS, @now, @-10m (s, m, h, d) or "
      "@YYYY-MM-DD[Thh:mm:ss[+hh:mm]], by default UTC (also s@...); if no record has that time yet, "
      "at the present end",
-     .set = set_from},
-    {0, "from-beginning", NULL, "start at the earliest offset, as -o earliest", .set = set_from},
+     .set = set_from, .only_in = READERS, .narrows = true, .widest = "earliest|beginning|0"},
+    {0, "from-beginning", NULL, "start at the earliest offset, as -o earliest", .set = set_from,
+     .only_in = READERS},
     {0, "tail", "N", "start at the last N records of each partition", .set = set_tail, .least = 1,
-     .most = 10000000},
+     .most = 10000000, .only_in = READERS, .narrows = true},
     {0, "until", "WHERE",
      "stop before N, @TIME (also e@TIME), end, or hwm, the checkpointed high watermark; a cluster "
      "is followed until a time in the future",
-     .set = set_until},
+     .set = set_until, .only_in = READERS, .narrows = true, .widest = "end"},
     {'e', "exit", NULL, "exit at the end offsets seen at startup, as --until end; implied by -d",
-     .set = set_until},
+     .set = set_until, .only_in = READERS},
     {'c', "max-messages", "N", "stop after N records", .set = cmd_set_number, AT(max_messages),
-     .least = 1},
+     .least = 1, .only_in = READERS, .narrows = true},
     {'g', "group", "GROUP",
      "use the offsets of a group: in the store (default: \"default\"), or without one in the "
      "cluster",
-     CONFIG("group.id"), .repeat = CMD_REPEAT_REFUSED, .abbreviation = "gr"},
+     CONFIG("group.id"), .repeat = CMD_REPEAT_REFUSED, .abbreviation = "gr", .only_in = READERS},
     {0, "store", "FILE", "use a SQLite offset store", CONFIG("offset.store.file"),
-     .repeat = CMD_REPEAT_REFUSED, .abbreviation = "st"},
+     .repeat = CMD_REPEAT_REFUSED, .abbreviation = "st", .only_in = READERS "|files|prune"},
     {0, "moved-cluster", NULL,
      "use the store's offsets although they were read from another cluster",
-     CONFIG("offset.store.moved.cluster")},
+     CONFIG("offset.store.moved.cluster"), .only_in = READERS},
     {0, "auto-offset-reset", "POLICY",
      "choose what to do if an offset is out of range: nearest, earliest, latest, none or "
      "by_duration:PT1H",
-     CONFIG("auto.offset.reset")},
+     CONFIG("auto.offset.reset"), .only_in = READERS},
     {0, "isolation-level", "read_committed|read_uncommitted",
-     "read only committed records (default), or all", CONFIG("isolation.level")},
+     "read only committed records (default), or all", CONFIG("isolation.level"),
+     .only_in = READERS "|verify"},
     {0, "skip-corrupt", NULL, "skip batches that fail their checks, and count them as skipped",
-     CONFIG("skip.corrupt.batches")},
+     CONFIG("skip.corrupt.batches"), .only_in = READERS "|topics|txns"},
     {0, "strict", NULL, "exit with 3, not 0, if krc cannot prove that nothing is missing",
      CONFIG("strict")},
     {0, "timeout-ms", "N", "exit if nothing arrives from the cluster for N ms",
-     .set = cmd_set_number, AT(timeout_ms), .most = INT32_MAX},
+     .set = cmd_set_number, AT(timeout_ms), .most = INT32_MAX, .not_in = ON_ARCHIVE},
     {0},
 };
 
@@ -405,7 +412,7 @@ const struct cmd_flag cmd_message_format_flags[] = {
 
 const struct cmd_flag cmd_message_flags[] = {
     {0, "account", "json", "print the account as the last line, instead of a table",
-     .set = cmd_set_constant, AT(messages.account_json)},
+     .set = cmd_set_constant, AT(messages.account_json), .only_in = READERS "|verify"},
     {0, "log-level", "warn|info|debug",
      "choose how much to print: warn omits notes and the account; debug adds where each partition "
      "ends",
@@ -479,7 +486,6 @@ int cmd_limit_timeout(krc_config *config, int64_t timeout_ms)
     return cmd_configure(config, name, text);
 }
 
-/* Milliseconds that would be a recent time if they were seconds. */
 static void warn(const struct cmd_source *source)
 {
     char text[512];

@@ -345,6 +345,41 @@ static int list_rows(const struct offsets_options *options, krc_admin *admin,
     return rc;
 }
 
+/* If the group cannot be read, that is reported, and the others are still shown. */
+static int add_named_group(const struct offsets_options *options, krc_admin *admin,
+                           const char *group, krc_committed_list *list, krc_error *error)
+{
+    struct offsets_options of_one = *options;
+    struct offsets_rows rows;
+    of_one.group = group;
+    int rc = offsets_load_known(&of_one, admin, &rows, error);
+    if (rc == KRC_OK)
+        rc = offsets_add_owned(options, &rows, error);
+    if (rc == KRC_OK)
+        rc = offsets_copy_group(list, rows.list, group, error);
+    offsets_free(&rows);
+    if (rc != KRC_E_NOT_FOUND && rc != KRC_E_REFUSED && rc != KRC_E_UNSUPPORTED)
+        return rc;
+    cmd_fail(error);
+    return KRC_OK;
+}
+
+static int load(const struct offsets_options *options, krc_admin *admin, struct offsets_rows *rows,
+                krc_error *error)
+{
+    if (options->file != NULL)
+        return offsets_read(options, admin, options->file, "measure", &rows->list, error);
+    if (options->group_count <= 1) {
+        KRC_TRY(offsets_load_to_show(options, admin, rows, error));
+        return offsets_add_owned(options, rows, error);
+    }
+    if ((rows->list = krc_committed_list_new()) == NULL)
+        return cmd_error(error, KRC_E_NOMEM, "out of memory");
+    for (size_t i = 0; i < options->group_count; i++)
+        KRC_TRY(add_named_group(options, admin, options->groups[i], rows->list, error));
+    return KRC_OK;
+}
+
 static int list(const struct offsets_options *options, unsigned where)
 {
     struct offsets_rows rows = {0};
@@ -356,11 +391,7 @@ static int list(const struct offsets_options *options, unsigned where)
     if (rc == KRC_OK)
         rc = offsets_open(options, &admin, &error);
     if (rc == KRC_OK)
-        rc = options->file != NULL
-                 ? offsets_read(options, admin, options->file, "measure", &rows.list, &error)
-                 : offsets_load_to_show(options, admin, &rows, &error);
-    if (rc == KRC_OK)
-        rc = offsets_add_owned(options, &rows, &error);
+        rc = load(options, admin, &rows, &error);
     if (rc == KRC_OK) {
         report_groups(&rows, where);
         failed = offsets_report_failures(&rows) || offsets_report_missing(options, admin, &rows);

@@ -283,15 +283,15 @@ static int start(const struct cmd_command *self, int argc, char **argv)
 }
 
 static const struct cmd_section sections[] = {
-    {"From", cmd_log_flags, offsetof(struct migrate, from.source), NULL},
-    {NULL, from_flags, 0, NULL},
-    {"To", to_log_flags, offsetof(struct migrate, to.source), NULL},
-    {NULL, to_flags, 0, NULL},
-    {NULL, migrate_name_flags, 0, NULL},
-    {"Other flags", flags, 0, NULL},
-    {NULL, migrate_search_flags, 0, NULL},
-    {NULL, migrate_ignore_flags, 0, NULL},
-    {NULL, cmd_message_format_flags, 0, NULL},
+    {"From", cmd_log_flags, offsetof(struct migrate, from.source)},
+    {NULL, from_flags, 0},
+    {"To", to_log_flags, offsetof(struct migrate, to.source)},
+    {NULL, to_flags, 0},
+    {NULL, migrate_name_flags, 0},
+    {"Other flags", flags, 0},
+    {NULL, migrate_search_flags, 0},
+    {NULL, migrate_ignore_flags, 0},
+    {NULL, cmd_message_format_flags, 0},
     {0},
 };
 

@@ -103,7 +103,8 @@ static int import(const struct offsets_options *options, krc_admin *admin,
         offsets_report_unchecked();
     if (rc == KRC_OK) {
         offsets_report_range(plan);
-        rc = offsets_carry_out(admin, plan, options->dry_run ? "nothing imported" : NULL, error);
+        rc =
+            offsets_carry_out(admin, &plan, 1, options->dry_run ? "nothing imported" : NULL, error);
     }
     krc_plan_free(plan);
     return rc;

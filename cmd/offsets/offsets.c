@@ -3,6 +3,7 @@
  */
 #include "cmd/offsets/offsets.h"
 
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -11,6 +12,7 @@
 #include "cmd/common/report.h"
 #include "cmd/common/run.h"
 #include "cmd/common/times.h"
+#include "cmd/common/verdict.h"
 
 /* ---- Flags ----------------------------------------------------------------------------------- */
 
@@ -54,6 +56,31 @@ static int set_target(void *target, const struct cmd_flag *flag, const char *typ
     return parse_target(options, typed, &options->target_number);
 }
 
+static bool names_group(const struct offsets_options *options, const char *group)
+{
+    for (size_t i = 0; i < options->group_count; i++)
+        if (strcmp(options->groups[i], group) == 0)
+            return true;
+    return false;
+}
+
+static int add_group(void *target, const struct cmd_flag *flag, const char *typed, char *value)
+{
+    struct offsets_options *options = target;
+    (void)flag;
+    if (names_group(options, value))
+        return CMD_DONE;
+    if (options->group != NULL && *options->group == '\0') /* a later -g replaces an empty one */
+        options->group_count = 0;
+    const char **groups = realloc(options->groups, (options->group_count + 1) * sizeof *groups);
+    if (groups == NULL)
+        return cmd_check_value(typed, value, "out of memory");
+    options->groups = groups;
+    groups[options->group_count++] = value;
+    options->group = options->group_count == 1 ? value : NULL;
+    return CMD_DONE;
+}
+
 /* ---- Rows of the tables of flags ------------------------------------------------------------- */
 
 #define AT(field) .at = offsetof(struct offsets_options, field)
@@ -75,6 +102,8 @@ static int set_target(void *target, const struct cmd_flag *flag, const char *typ
      AT(group),              \
      .property = "group.id", \
      .repeat = CMD_REPEAT_REFUSED}
+#define GROUPS(help) {'g', "group", "GROUP", help "; repeatable", .set = add_group}
+#define ALL_GROUPS(help) {0, "all-groups", NULL, help, .set = cmd_set_true, AT(all_groups)}
 #define JSON(help) {'J', "json", NULL, help, .set = cmd_set_true, AT(json)}
 #define DRY_RUN(help) {0, "dry-run", NULL, help, .set = cmd_set_true, AT(dry_run)}
 #define ISOLATION                                                             \
@@ -84,7 +113,8 @@ static int set_target(void *target, const struct cmd_flag *flag, const char *typ
      "choose where the end is: read_committed (default) or read_uncommitted", \
      .set = cmd_set_property,                                                 \
      AT(source.config),                                                       \
-     .property = "isolation.level"}
+     .property = "isolation.level",                                           \
+     .not_in = "offsets list|offsets lag"}
 #define MOVED_CLUSTER                                                       \
     {0,                                                                     \
      "moved-cluster",                                                       \
@@ -124,6 +154,22 @@ static int check_place(const struct offsets_options *options)
     return CMD_DONE;
 }
 
+/* The property group.id selects no group here: a file that has it may be an application's. */
+static int check_groups(const struct offsets_options *options)
+{
+    const char *name = options->action->command.name;
+    const char *property = krc_config_get(options->source.config, "group.id");
+    if (options->all_groups && options->group_count > 0)
+        return cmd_usage("%s: -g and --all-groups exclude each other", name);
+    if (property == NULL || krc_config_is_from_file(options->source.config, "group.id"))
+        return CMD_DONE;
+    if (options->group_count > 0 && !names_group(options, property))
+        return cmd_usage("%s: -X group.id names another group than -g: name each with -g", name);
+    if (options->group_count == 0 && options->group == NULL)
+        CMD_FIND(NOTE, KRC_NOWHERE, "-X group.id selects no group in krc %s: use -g", name);
+    return CMD_DONE;
+}
+
 static int check(void *arg)
 {
     struct offsets_options *options = arg;
@@ -132,6 +178,8 @@ static int check(void *arg)
     source->has_servers = cmd_source_is_cluster(source);
     if (status == CMD_DONE)
         status = check_place(options);
+    if (status == CMD_DONE)
+        status = check_groups(options);
     return status == CMD_DONE ? cmd_limit_timeout(source->config, source->timeout_ms) : status;
 }
 
@@ -145,14 +193,16 @@ static int start(const struct cmd_command *self, int argc, char **argv)
 {
     struct offsets_options options = {.action = (const struct offsets_action *)self,
                                       .source = {.may_be_empty = true}};
-    return cmd_run(self, &options, &options.source, argc, argv);
+    int status = cmd_run(self, &options, &options.source, argc, argv);
+    free(options.groups);
+    return status;
 }
 
 /* ---- Actions --------------------------------------------------------------------------------- */
 
 #define RUN .notes = cmd_exit_notes, .main = start, .check = check, .run = act
-#define LOGS {"Logs and partitions", cmd_log_flags, offsetof(struct offsets_options, source), NULL}
-#define MESSAGES {"Messages, on stderr", cmd_message_format_flags, 0, NULL}
+#define LOGS {"Logs and partitions", cmd_log_flags, offsetof(struct offsets_options, source)}
+#define MESSAGES {"Messages, on stderr", cmd_message_format_flags, 0}
 #define PLACES                                                                                 \
     "The offsets are in a SQLite store (--store; -b or -d then name the log), in a cluster's " \
     "groups (-b), or in a log directory's __consumer_offsets (-d)."
@@ -175,8 +225,7 @@ static const struct cmd_flag list_flags[] = {
     TIMEOUT,
     {0},
 };
-static const struct cmd_section list_sections[] = {
-    {"Flags", list_flags, 0, NULL}, LOGS, MESSAGES, {0}};
+static const struct cmd_section list_sections[] = {{"Flags", list_flags, 0}, LOGS, MESSAGES, {0}};
 
 const struct offsets_action cmd_offsets_list = {
     .command = {.name = "offsets list",
@@ -193,7 +242,8 @@ const struct offsets_action cmd_offsets_list = {
 
 static const struct cmd_flag lag_flags[] = {
     STORE,
-    GROUP("select a group (default: all)"),
+    GROUPS("select a group"),
+    ALL_GROUPS("select all groups (the default)"),
     JSON("print one JSON object per line"),
     {0, "from-file", "PATH",
      "use the offsets of a file or a Spark checkpoint; -g then names their group",
@@ -204,8 +254,7 @@ static const struct cmd_flag lag_flags[] = {
     TIMEOUT,
     {0},
 };
-static const struct cmd_section lag_sections[] = {
-    {"Flags", lag_flags, 0, NULL}, LOGS, MESSAGES, {0}};
+static const struct cmd_section lag_sections[] = {{"Flags", lag_flags, 0}, LOGS, MESSAGES, {0}};
 
 const struct offsets_action cmd_offsets_lag = {
     .command = {.name = "offsets lag",
@@ -231,7 +280,7 @@ static const struct cmd_flag export_flags[] = {
     {0},
 };
 static const struct cmd_section export_sections[] = {
-    {"Flags", export_flags, 0, NULL}, LOGS, MESSAGES, {0}};
+    {"Flags", export_flags, 0}, LOGS, MESSAGES, {0}};
 
 const struct offsets_action cmd_offsets_export = {
     .command = {.name = "offsets export",
@@ -247,7 +296,8 @@ const struct offsets_action cmd_offsets_export = {
 
 static const struct cmd_flag import_flags[] = {
     STORE,
-    GROUP("import into this group (default: that of the file; in a store: \"default\")"),
+    GROUP("take this group of the file, or rename its only one (default: that of the file; in a "
+          "store: \"default\")"),
     {0, "execute", NULL, "commit them (the default)", .set = cmd_set_true, AT(execute)},
     DRY_RUN("change nothing, only show the plan"),
     ISOLATION,
@@ -256,7 +306,7 @@ static const struct cmd_flag import_flags[] = {
     {0},
 };
 static const struct cmd_section import_sections[] = {
-    {"Flags", import_flags, 0, NULL}, LOGS, MESSAGES, {0}};
+    {"Flags", import_flags, 0}, LOGS, MESSAGES, {0}};
 
 const struct offsets_action cmd_offsets_import = {
     .command = {.name = "offsets import",
@@ -296,7 +346,8 @@ static const struct cmd_flag targets[] = {
 
 static const struct cmd_flag reset_flags[] = {
     STORE,
-    GROUP("select the group (default in a store: \"default\")"),
+    GROUPS("select a group (default in a store: \"default\")"),
+    ALL_GROUPS("select all groups that have offsets of the selected partitions"),
     {0, "execute", NULL, "commit the plan", .set = cmd_set_true, AT(execute)},
     DRY_RUN("change nothing, only show the plan (the default)"),
     ISOLATION,
@@ -305,7 +356,7 @@ static const struct cmd_flag reset_flags[] = {
     {0},
 };
 static const struct cmd_section reset_sections[] = {
-    {"Targets", targets, 0, NULL}, {"Flags", reset_flags, 0, NULL}, LOGS, MESSAGES, {0}};
+    {"Targets", targets, 0}, {"Flags", reset_flags, 0}, LOGS, MESSAGES, {0}};
 
 const struct offsets_action cmd_offsets_reset = {
     .command = {.name = "offsets reset",
@@ -326,7 +377,7 @@ static const struct cmd_flag at_flags[] = {
     TIMEOUT,
     {0},
 };
-static const struct cmd_section at_sections[] = {{"Flags", at_flags, 0, NULL}, LOGS, MESSAGES, {0}};
+static const struct cmd_section at_sections[] = {{"Flags", at_flags, 0}, LOGS, MESSAGES, {0}};
 
 const struct offsets_action cmd_offsets_at = {
     .command = {.name = "offsets at",
@@ -360,7 +411,7 @@ static const struct cmd_flag delete_flags[] = {
     {0},
 };
 static const struct cmd_section delete_sections[] = {
-    {"Flags", delete_flags, 0, NULL}, LOGS, MESSAGES, {0}};
+    {"Flags", delete_flags, 0}, LOGS, MESSAGES, {0}};
 
 const struct offsets_action cmd_offsets_delete = {
     .command = {.name = "offsets delete",
@@ -385,7 +436,7 @@ static const struct cmd_flag groups_flags[] = {
     {0},
 };
 static const struct cmd_section groups_sections[] = {
-    {"Flags", groups_flags, 0, NULL}, LOGS, MESSAGES, {0}};
+    {"Flags", groups_flags, 0}, LOGS, MESSAGES, {0}};
 
 const struct offsets_action cmd_offsets_groups = {
     .command = {.name = "offsets groups",

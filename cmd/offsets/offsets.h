@@ -40,7 +40,10 @@ enum offsets_target {
 struct offsets_options {
     const struct offsets_action *action;
     const char *store;
-    const char *group;        /* NULL: not named */
+    const char *group;   /* NULL: none is named, or several */
+    const char **groups; /* all that -g names, where it is repeatable */
+    size_t group_count;
+    bool all_groups;
     const char *file;         /* of import or lag; "-": standard input */
     const char *where;        /* of at; NULL: all offsets */
     struct cmd_source source; /* the logs; has_servers: -b, or a properties file */
@@ -126,6 +129,10 @@ void offsets_report_members(const krc_group_list *groups, const krc_committed_li
 int offsets_select(const struct cmd_selection *selection, const krc_committed_list *all,
                    krc_committed_list **selected, krc_error *error) KRC_MUST_USE;
 
+/* Adds the rows of one group to another list. */
+int offsets_copy_group(krc_committed_list *to, const krc_committed_list *from, const char *group,
+                       krc_error *error) KRC_MUST_USE;
+
 /* Reads the selected rows of a file or a checkpoint; it is an error if there are none.  `purpose`
  * is for that message: "import". */
 int offsets_read(const struct offsets_options *options, krc_admin *admin, const char *path,
@@ -141,8 +148,9 @@ int offsets_plan_file(krc_admin *admin, const krc_committed_list *rows, bool is_
 void offsets_report_range(const krc_plan *plan);
 void offsets_report_unchecked(void);
 
-/* Applies a plan and prints it; or, with `dry_run`, prints it and then says that. */
-int offsets_carry_out(krc_admin *admin, krc_plan *plan, const char *dry_run,
+/* Applies plans and prints them in one table; or, with `dry_run`, prints them and then says that.
+ * A plan that fails is reported as an error of the command, and the others go on. */
+int offsets_carry_out(krc_admin *admin, krc_plan *const *plans, size_t count, const char *dry_run,
                       krc_error *error) KRC_MUST_USE;
 
 /* Prints the same table for rows that are deleted. */

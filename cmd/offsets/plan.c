@@ -5,6 +5,7 @@
 
 #include "cmd/common/report.h"
 #include "cmd/common/table.h"
+#include "cmd/common/verdict.h"
 #include "cmd/offsets/offsets.h"
 
 int offsets_plan_file(krc_admin *admin, const krc_committed_list *rows, bool is_reset,
@@ -75,22 +76,43 @@ int offsets_print_deleted(const krc_committed_list *rows, krc_error *error)
     return end_table(&table, error);
 }
 
-/* A refused plan is not printed: it would look as if it was done. */
-int offsets_carry_out(krc_admin *admin, krc_plan *plan, const char *dry_run, krc_error *error)
+static void add_changes(struct cmd_table *table, const krc_plan *plan)
 {
     const struct krc_change *c;
-    struct cmd_table table;
-    int rc = dry_run != NULL ? KRC_OK : krc_admin_apply(admin, plan, NULL, error);
-    if (rc < 0)
-        return rc;
-    begin_table(&table);
     for (size_t i = 0; (c = krc_plan_at(plan, i)) != NULL; i++)
-        add_row(&table, c->group, c->topic, c->partition, c->old_offset, c->new_offset);
-    rc = end_table(&table, error);
-    if (rc < 0 || dry_run == NULL)
-        return rc;
-    for (size_t i = 0; i < krc_group_count(krc_plan_groups(plan)); i++)
-        offsets_report_group_members(krc_group_at(krc_plan_groups(plan), i));
-    cmd_say_dry_run("dry run: %s", dry_run);
+        add_row(table, c->group, c->topic, c->partition, c->old_offset, c->new_offset);
+}
+
+static void report_dry_run(krc_plan *const *plans, size_t count, const char *text)
+{
+    for (size_t p = 0; p < count; p++)
+        for (size_t i = 0; i < krc_group_count(krc_plan_groups(plans[p])); i++)
+            offsets_report_group_members(krc_group_at(krc_plan_groups(plans[p]), i));
+    cmd_say_dry_run("dry run: %s", text);
+}
+
+/* A refused plan is not printed: it would look as if it was done. */
+int offsets_carry_out(krc_admin *admin, krc_plan *const *plans, size_t count, const char *dry_run,
+                      krc_error *error)
+{
+    struct cmd_table table;
+    size_t refused = 0;
+    begin_table(&table);
+    for (size_t i = 0; i < count; i++)
+        if (dry_run != NULL || krc_admin_apply(admin, plans[i], NULL, error) >= 0) {
+            add_changes(&table, plans[i]);
+        } else {
+            cmd_fail(error);
+            refused++;
+        }
+    if (refused == count)
+        return KRC_OK;
+    KRC_TRY(end_table(&table, error));
+    if (refused > 0)
+        cmd_say(
+            "%zu of %zu groups failed; those in the table were changed, so repeat only the others",
+            refused, count);
+    if (dry_run != NULL)
+        report_dry_run(plans, count, dry_run);
     return KRC_OK;
 }

@@ -12,10 +12,13 @@
 
 #define MAX_NAMED 100000 /* more partitions are a typing mistake */
 
+/* Of one group. */
 struct planning {
     const struct offsets_options *options;
     const char *group;
     krc_admin *admin;
+    int64_t now_ms;
+    const krc_committed_list *file;
     struct offsets_rows current; /* the group's present offsets */
     krc_committed_list *chosen;  /* the partitions to move; with --from-file, to these offsets */
     size_t named;
@@ -52,53 +55,42 @@ static int choose_named(void *arg, const char *topic, int32_t partition)
 }
 
 /* Fails if a selected topic does not exist: then nothing is moved. */
-static int check_selected(struct planning *planning)
+static int check_selected(const struct offsets_options *options, const krc_admin *admin,
+                          const krc_committed_list *chosen, const krc_committed_list *all,
+                          krc_error *error)
 {
-    const struct cmd_selection *selection = &planning->options->source.selection;
-    const struct cmd_known chosen = {.list = planning->chosen};
     size_t *unknown, count;
-    int rc = cmd_find_unknown(&chosen, selection, &unknown, &count, planning->error);
+    int rc = cmd_find_unknown(&(struct cmd_known){.list = chosen}, &options->source.selection,
+                              &unknown, &count, error);
     if (count > 0)
-        rc = offsets_missing(planning->options, planning->admin, planning->current.all, unknown[0],
-                             planning->error);
+        rc = offsets_missing(options, admin, all, unknown[0], error);
     free(unknown);
     return rc;
 }
 
 /* Chooses partitions with a committed offset, those named in full, and those of the named topics
- * that have a log. */
+ * that have a log.  --all-groups gives no group a topic that it has not read. */
 static int choose_selected(struct planning *planning)
 {
     const struct cmd_selection *selection = &planning->options->source.selection;
     const struct krc_committed *row;
     const krc *source = krc_admin_source(planning->admin);
+    const struct cmd_known current = {.list = planning->current.list};
     struct krc_partition log;
-    planning->chosen = krc_committed_list_new();
-    int rc = planning->chosen == NULL ? cmd_error(planning->error, KRC_E_NOMEM, "out of memory")
-                                      : KRC_OK;
+    int rc = KRC_OK;
     for (size_t i = 0; rc == KRC_OK && (row = krc_committed_at(planning->current.list, i)); i++)
         rc = choose(planning, row->topic, row->partition);
-    if (rc == KRC_OK)
+    if (rc == KRC_OK && !planning->options->all_groups)
         rc = cmd_each_named(selection, choose_named, planning);
     bool any_log = source != NULL && selection->count > 0;
     for (size_t i = 0; any_log && rc == KRC_OK && krc_source_partition(source, i, &log); i++)
-        if (cmd_selects(selection, log.topic, log.partition))
+        if (cmd_selects(selection, log.topic, log.partition) &&
+            (!planning->options->all_groups || cmd_knows_topic(&current, log.topic)))
             rc = choose(planning, log.topic, log.partition);
-    return rc == KRC_OK ? check_selected(planning) : rc;
-}
-
-static int choose_of_file(struct planning *planning)
-{
-    const struct offsets_options *options = planning->options;
-    const struct krc_committed *row;
-    int rc = offsets_read(options, planning->admin, options->target_value, "reset to",
-                          &planning->chosen, planning->error);
-    for (size_t i = 0; rc == KRC_OK && (row = krc_committed_at(planning->chosen, i)) != NULL; i++)
-        if (strcmp(row->group, planning->group) != 0)
-            rc = cmd_error(planning->error, KRC_E_INVALID,
-                           "%s has offsets of group \"%s\": name it with -g", options->target_value,
-                           row->group);
-    return rc;
+    if (rc < 0 || planning->options->all_groups)
+        return rc;
+    return check_selected(planning->options, planning->admin, planning->chosen,
+                          planning->current.all, planning->error);
 }
 
 static int choose_all(struct planning *planning)
@@ -109,7 +101,11 @@ static int choose_all(struct planning *planning)
     if (rc < 0 && !(rc == KRC_E_NOT_FOUND && options->store == NULL))
         return rc; /* a cluster creates the group with its first offset */
     krc_findings_add_offsets(cmd_findings(), planning->current.list);
-    rc = options->target == FROM_FILE ? choose_of_file(planning) : choose_selected(planning);
+    if ((planning->chosen = krc_committed_list_new()) == NULL)
+        return cmd_error(planning->error, KRC_E_NOMEM, "out of memory");
+    rc = planning->file != NULL ? offsets_copy_group(planning->chosen, planning->file,
+                                                     planning->group, planning->error)
+                                : choose_selected(planning);
     if (rc == KRC_OK && krc_committed_count(planning->chosen) == 0)
         rc = cmd_error(planning->error, KRC_E_NOT_FOUND,
                        "nothing to reset: group \"%s\" has no committed offset of these partitions "
@@ -129,7 +125,7 @@ static int plan_target(const struct planning *planning, krc_plan **plan)
     const struct offsets_options *options = planning->options;
     const struct krc_committed *row;
     krc_options *selection = NULL;
-    int64_t value = options->target == BY_DURATION ? cmd_now_ms() - options->target_number
+    int64_t value = options->target == BY_DURATION ? planning->now_ms - options->target_number
                                                    : options->target_number;
     int rc = KRC_OK;
     for (size_t i = 0; rc == KRC_OK && (row = krc_committed_at(planning->chosen, i)) != NULL; i++)
@@ -141,26 +137,123 @@ static int plan_target(const struct planning *planning, krc_plan **plan)
     return rc;
 }
 
-static int reset(const struct planning *planning)
+static int plan_group(struct planning *planning, krc_plan **plan)
 {
-    const struct offsets_options *options = planning->options;
-    krc_plan *plan = NULL;
-    int rc = options->target == FROM_FILE ? offsets_plan_file(planning->admin, planning->chosen,
-                                                              true, &plan, planning->error)
-                                          : plan_target(planning, &plan);
-    if (rc < 0)
-        return rc;
-    if (offsets_have_log(options))
-        offsets_report_range(plan);
+    KRC_TRY(choose_all(planning));
+    KRC_TRY(planning->file != NULL
+                ? offsets_plan_file(planning->admin, planning->chosen, true, plan, planning->error)
+                : plan_target(planning, plan));
+    if (offsets_have_log(planning->options))
+        offsets_report_range(*plan);
     if (krc_committed_count(planning->current.all) == 0)
         cmd_say("group \"%s\" has no committed offsets yet", planning->group);
+    return KRC_OK;
+}
+
+/* ---- Which groups ---------------------------------------------------------------------------- */
+
+/* All groups are planned before the first one is changed. */
+struct resetting {
+    const struct offsets_options *options;
+    krc_admin *admin;
+    int64_t now_ms;
+    krc_committed_list *file; /* NULL: the target is no file */
+    krc_plan **plans;         /* one for each group */
+    size_t count;
+    krc_error error;
+};
+
+static int add_plan(struct resetting *r, const char *group)
+{
+    struct offsets_options of_one = *r->options; /* for messages */
+    if (of_one.group_count > 1) {
+        of_one.group = group;
+        of_one.group_count = 1;
+    }
+    struct planning planning = {&of_one, group, r->admin, r->now_ms, r->file, .error = &r->error};
+    krc_plan **plans = realloc(r->plans, (r->count + 1) * sizeof(krc_plan *));
+    if (plans == NULL)
+        return cmd_error(&r->error, KRC_E_NOMEM, "out of memory");
+    r->plans = plans;
+    plans[r->count] = NULL;
+    int rc = plan_group(&planning, &plans[r->count++]);
+    offsets_free(&planning.current);
+    krc_committed_list_free(planning.chosen);
+    return rc;
+}
+
+static bool is_planned(const struct resetting *r, const char *group)
+{
+    for (size_t i = r->count; i-- > 0;)
+        if (strcmp(krc_plan_at(r->plans[i], 0)->group, group) == 0)
+            return true;
+    return false;
+}
+
+static int plan_groups_of(struct resetting *r, const krc_committed_list *list)
+{
+    const struct krc_committed *row;
+    for (size_t i = 0; (row = krc_committed_at(list, i)) != NULL; i++)
+        if (!is_planned(r, row->group))
+            KRC_TRY(add_plan(r, row->group));
+    return KRC_OK;
+}
+
+static int plan_all_groups(struct resetting *r)
+{
+    struct offsets_rows rows;
+    int rc = offsets_load(r->options, r->admin, NULL, &rows, &r->error);
+    if (rc >= 0)
+        rc = krc_admin_check_hidden_groups(r->admin, KRC_FOUND_WARNING, &r->error);
+    if (rc >= 0) {
+        (void)offsets_report_failures(&rows);
+        rc = check_selected(r->options, r->admin, rows.list, rows.all, &r->error);
+    }
+    if (rc >= 0)
+        rc = plan_groups_of(r, rows.list);
+    if (rc >= 0 && r->count == 0)
+        rc = cmd_error(&r->error, KRC_E_NOT_FOUND,
+                       "nothing to reset: no group has a committed offset of these partitions");
+    offsets_free(&rows);
+    return rc;
+}
+
+static int plan_file(struct resetting *r)
+{
+    const struct offsets_options *options = r->options;
+    const struct krc_committed *row;
+    KRC_TRY(
+        offsets_read(options, r->admin, options->target_value, "reset to", &r->file, &r->error));
+    bool is_default = !options->all_groups && options->group_count == 0;
+    for (size_t i = 0; is_default && (row = krc_committed_at(r->file, i)) != NULL; i++)
+        if (strcmp(row->group, "default") != 0)
+            return cmd_error(&r->error, KRC_E_INVALID,
+                             "%s has offsets of group \"%s\": name it with -g",
+                             options->target_value, row->group);
+    return plan_groups_of(r, r->file);
+}
+
+static int plan_groups(struct resetting *r)
+{
+    if (r->options->target == FROM_FILE)
+        return plan_file(r);
+    if (r->options->all_groups)
+        return plan_all_groups(r);
+    for (size_t i = 0; i < r->options->group_count; i++)
+        KRC_TRY(add_plan(r, r->options->groups[i]));
+    return r->count == 0 ? add_plan(r, "default") : KRC_OK;
+}
+
+static int reset(struct resetting *r)
+{
+    const struct offsets_options *options = r->options;
+    KRC_TRY(offsets_open(options, &r->admin, &r->error));
+    KRC_TRY(plan_groups(r));
     if (!offsets_have_log(options) && options->target != TO_CURRENT)
         offsets_report_unchecked();
-    rc = offsets_carry_out(planning->admin, plan,
-                           options->execute ? NULL : "nothing changed; use --execute to apply",
-                           planning->error);
-    krc_plan_free(plan);
-    return rc;
+    return offsets_carry_out(r->admin, r->plans, r->count,
+                             options->execute ? NULL : "nothing changed; use --execute to apply",
+                             &r->error);
 }
 
 int offsets_reset(const struct offsets_options *options)
@@ -172,23 +265,16 @@ int offsets_reset(const struct offsets_options *options)
     if (needs_log && !offsets_have_log(options))
         return cmd_usage("offsets reset: --%s needs the log: name it with -b or -d",
                          options->target_flag);
-    if (options->store == NULL && options->group == NULL)
+    if (options->store == NULL && options->group_count == 0 && !options->all_groups)
         return cmd_usage("offsets reset: no group: name one with -g");
     if (options->execute && options->dry_run)
         return cmd_usage("offsets reset: --execute and --dry-run exclude each other");
-    krc_error error;
-    struct planning planning = {
-        .options = options,
-        .group = options->group != NULL ? options->group : "default",
-        .error = &error,
-    };
-    int rc = offsets_open(options, &planning.admin, &error);
-    if (rc == KRC_OK)
-        rc = choose_all(&planning);
-    if (rc == KRC_OK)
-        rc = reset(&planning);
-    krc_admin_close(planning.admin);
-    offsets_free(&planning.current);
-    krc_committed_list_free(planning.chosen);
-    return rc < 0 ? cmd_fail(&error) : cmd_flush();
+    struct resetting r = {.options = options, .now_ms = cmd_now_ms()};
+    int rc = reset(&r);
+    for (size_t i = 0; i < r.count; i++)
+        krc_plan_free(r.plans[i]);
+    free(r.plans);
+    krc_committed_list_free(r.file);
+    krc_admin_close(r.admin);
+    return rc < 0 ? cmd_fail(&r.error) : cmd_flush();
 }

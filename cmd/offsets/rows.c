@@ -116,6 +116,8 @@ int offsets_missing(const struct offsets_options *options, const krc_admin *admi
         return cmd_missing_topic(&known, topic, NULL, error);
     if (options->file != NULL)
         snprintf(has_no, sizeof has_no, "the file has no offset of");
+    else if (options->group_count > 1)
+        snprintf(has_no, sizeof has_no, "none of these groups has a committed offset of");
     else if (options->group == NULL)
         snprintf(has_no, sizeof has_no, "no group has a committed offset of");
     else
@@ -220,6 +222,36 @@ int offsets_open(const struct offsets_options *options, krc_admin **admin, krc_e
                : rc;
 }
 
+int offsets_copy_group(krc_committed_list *to, const krc_committed_list *from, const char *group,
+                       krc_error *error)
+{
+    const struct krc_committed *row;
+    for (size_t i = 0; (row = krc_committed_at(from, i)) != NULL; i++)
+        if (strcmp(row->group, group) == 0)
+            KRC_TRY(krc_committed_put_from(to, from, i, error));
+    return KRC_OK;
+}
+
+/* Replaces a file's rows by those of the named groups, each of which must have some. */
+static int keep_named_groups(const struct offsets_options *options, const char *path,
+                             krc_committed_list **list, krc_error *error)
+{
+    krc_committed_list *all = *list;
+    *list = krc_committed_list_new();
+    int rc = *list == NULL ? cmd_error(error, KRC_E_NOMEM, "out of memory") : KRC_OK;
+    for (size_t i = 0; rc == KRC_OK && i < options->group_count; i++) {
+        size_t before = krc_committed_count(*list);
+        rc = offsets_copy_group(*list, all, options->groups[i], error);
+        if (rc == KRC_OK && krc_committed_count(*list) == before)
+            rc = cmd_error(error, KRC_E_NOT_FOUND,
+                           "%s has no selected offsets of group \"%s\"; to give it "
+                           "those of the file, name only this group",
+                           path, options->groups[i]);
+    }
+    krc_committed_list_free(all);
+    return rc;
+}
+
 int offsets_read(const struct offsets_options *options, krc_admin *admin, const char *path,
                  const char *purpose, krc_committed_list **list, krc_error *error)
 {
@@ -231,6 +263,8 @@ int offsets_read(const struct offsets_options *options, krc_admin *admin, const 
         rc = krc_admin_read_offsets(admin, path, settings, &all, error);
     if (rc == KRC_OK)
         rc = offsets_select(&options->source.selection, all, list, error);
+    if (rc == KRC_OK && options->group_count > 1)
+        rc = keep_named_groups(options, path, list, error);
     if (rc == KRC_OK && krc_committed_count(*list) == 0)
         rc = cmd_error(error, KRC_E_INVALID, "%s has no offsets to %s%s",
                        strcmp(path, "-") == 0 ? "standard input" : path, purpose,

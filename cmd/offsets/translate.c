@@ -229,14 +229,14 @@ static const struct cmd_flag flags[] = {
 };
 
 static const struct cmd_section sections[] = {
-    {"Files", file_flags, 0, NULL},
-    {"Source (with -t, other topics stay as they are)", cmd_log_flags, AT(sides.from.source), NULL},
-    {"Target", migrate_copy_flags, AT(sides.to.source), NULL},
-    {NULL, migrate_name_flags, AT(sides), NULL},
-    {"Other flags", flags, 0, NULL},
-    {NULL, migrate_search_flags, AT(sides), NULL},
-    {NULL, migrate_ignore_flags, AT(sides), NULL},
-    {NULL, cmd_message_format_flags, 0, NULL},
+    {"Files", file_flags, 0},
+    {"Source (with -t, other topics stay as they are)", cmd_log_flags, AT(sides.from.source)},
+    {"Target", migrate_copy_flags, AT(sides.to.source)},
+    {NULL, migrate_name_flags, AT(sides)},
+    {"Other flags", flags, 0},
+    {NULL, migrate_search_flags, AT(sides)},
+    {NULL, migrate_ignore_flags, AT(sides)},
+    {NULL, cmd_message_format_flags, 0},
     {0},
 };
 

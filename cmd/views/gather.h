@@ -21,11 +21,9 @@ extern const struct cmd_note gather_notes[];
 
 #define GATHER_SECTIONS(type)                                        \
     {"What to show (without -t: all topics but __*)", cmd_log_flags, \
-     offsetof(type, gather.options.source), NULL},                   \
-        {NULL, gather_flags, offsetof(type, gather.options), NULL},  \
-    {                                                                \
-        "Messages, on stderr", cmd_message_format_flags, 0, NULL     \
-    }
+     offsetof(type, gather.options.source)},                         \
+        {NULL, gather_flags, offsetof(type, gather.options)},        \
+        {"Messages, on stderr", cmd_message_format_flags, 0}
 
 /* Once all flags are set: CMD_DONE, or as reported. */
 int gather_check(struct gather *gather, const char *command);

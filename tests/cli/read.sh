@@ -485,9 +485,9 @@ expect 2 '' "krc: --log-level \"x\": use warn, info or debug$more" read -d "$LOG
 expect 2 '' "krc: --encoding \"x\": use base64 or json$more" read -d "$LOGS" -J --encoding x
 expect 2 '' "krc: read: --encoding needs --json$more" read -d "$LOGS" --encoding base64
 expect 2 '' "krc: read: --json, --digest and -f exclude each other$more" read -d "$LOGS" -J -f %s
-expect 2 '' "krc: -f \"%x\": after a % use one of: t p o k s h T S K R %$more" \
+expect 2 '' "krc: -f \"%x\": after a % use one of: t p o k s h T I S K R %$more" \
     read -d "$LOGS" -f %x
-expect 2 '' "krc: -f \"%\": after a % use one of: t p o k s h T S K R %$more" read -d "$LOGS" -f %
+expect 2 '' "krc: -f \"%\": after a % use one of: t p o k s h T I S K R %$more" read -d "$LOGS" -f %
 expect 2 '' "krc: read: -o stored needs an offset store: name it with --store$more" \
     read -d "$LOGS" -o stored
 expect 2 '' "krc: read: -g needs a cluster or an offset store: name it with --store$more" \

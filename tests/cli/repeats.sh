@@ -21,7 +21,9 @@ while read -r command; do
         *log-dir | *command-config) continue ;; # all are used
         --from-file) continue ;;                # like any second target of a reset, it is refused
         esac
-        [ "$command $flag" != "offsets migrate --group" ] || continue # all are moved
+        case "$command $flag" in
+        "offsets migrate --group" | "offsets lag --group" | "offsets reset --group") continue ;;
+        esac
         case $kind in
         HOST) a=127.0.0.1:1 b=127.0.0.1:2 ;;
         URL) a=http://127.0.0.1:1 b=http://127.0.0.1:2 ;;

@@ -1,0 +1,82 @@
+/*
+ * Says why the output of krc read may not be what the user has expected, and which flag gives that.
+ */
+#include <string.h>
+#include <unistd.h>
+
+#include "base/utf8.h"
+#include "cmd/common/report.h"
+#include "cmd/common/verdict.h"
+#include "cmd/read.h"
+
+/* Other tools, and krc replay, take the name of a format, or a template with braces. */
+static void explain_format(const char *text)
+{
+    static const char name_characters[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-";
+    bool is_name = strlen(text) > 2 && text[strspn(text, name_characters)] == '\0';
+    if (cmd_is_listed("json|jsonl", text)) /* the flag has warned */
+        return;
+    if (is_name || (strchr(text, '%') == NULL && strchr(text, '{') != NULL))
+        CMD_FIND(NOTE, KRC_NOWHERE, "-f (--format) prints the text \"%s\" for each record; %s",
+                 text,
+                 strcasecmp(text, "csv") == 0 ? "for CSV, use --csv"
+                 : cmd_is_listed("parquet|segment", text)
+                     ? "for such files, use krc replay --to DIR --format"
+                     : "use -J, --csv, or fields such as -f '%k\\t%s\\n'");
+}
+
+static void explain_unused(bool is_given, const char *flag, enum read_output output)
+{
+    static const char *const flags[] = {[READ_FORMAT] = "-f",
+                                        [READ_JSON] = "--json",
+                                        [READ_CSV] = "--csv",
+                                        [READ_DIGEST] = "--digest",
+                                        [READ_COUNT] = "--count"};
+    if (is_given)
+        CMD_FIND(NOTE, KRC_NOWHERE, "%s has no effect with %s: leave it out", flag, flags[output]);
+}
+
+void read_explain_output(const struct read_options *options)
+{
+    enum read_output output = options->output;
+    if (output == READ_DELIMITED)
+        return;
+    if (output == READ_FORMAT)
+        explain_format(options->format_text);
+    explain_unused(options->delimiter != NULL, "-D", output);
+    explain_unused(options->key_delimiter != NULL, "-K", output);
+    explain_unused(options->format.says_null && output != READ_FORMAT, "-Z", output);
+}
+
+bool read_shows_bytes_on_terminal(const struct read_options *options)
+{
+    bool shows_values =
+        options->output == READ_DELIMITED || options->output == READ_CSV ||
+        (options->output == READ_FORMAT && strstr(options->format_text, "%s") != NULL);
+    return shows_values &&
+           cmd_is_listed("bytes", krc_config_get(options->source.config, "decode.value")) &&
+           isatty(STDOUT_FILENO);
+}
+
+static bool is_text(struct krc_bytes value)
+{
+    for (size_t at = 0, len; at < value.len; at += len) {
+        uint8_t c = value.data[at];
+        len = c < 0x80 ? 1 : krc_utf8_sequence(value.data + at, value.len - at);
+        if (len == 0 || (c < ' ' && c != '\t' && c != '\n' && c != '\r'))
+            return false;
+    }
+    return true;
+}
+
+bool read_explain_binary(struct krc_bytes value)
+{
+    enum { SCHEMA_ID_BYTES = 5 }; /* a zero and an int32 */
+    if (is_text(value))
+        return false;
+    CMD_FIND(NOTE, KRC_NOWHERE, "a value is binary, which a terminal does not show; %s",
+             value.len >= SCHEMA_ID_BYTES && value.data[0] == 0
+                 ? "if it is Avro, add --decode value=avro --registry URL; --help has other types"
+                 : "add --decode value=TYPE, or -J --encoding base64");
+    return true;
+}

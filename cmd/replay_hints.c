@@ -1,0 +1,54 @@
+/*
+ * Any --to that is neither sqlite:FILE nor a bucket names a directory, even out.csv or HOST:PORT.
+ */
+#include "cmd/replay_hints.h"
+
+#include <fnmatch.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "cmd/common/flags.h"
+#include "cmd/common/library.h"
+#include "cmd/common/report.h"
+#include "cmd/common/verdict.h"
+
+static bool is_address(const char *to)
+{
+    return fnmatch("?*:[0-9][0-9][0-9]*", to, FNM_PATHNAME) == 0;
+}
+
+/* How to get what the name suggests; NULL: it suggests a directory. */
+static const char *cure_for(const struct krc_replay_options *options, const char *extension)
+{
+    if (cmd_is_listed("-|stdout", options->to))
+        return "to print the records, use krc read";
+    if (is_address(options->to))
+        return "to copy topics into a cluster, use krc backup and then krc restore";
+    if (cmd_is_listed(".csv|.CSV|.tsv|.xls|.xlsx", extension))
+        return "for a CSV file, use krc read -e --csv > FILE";
+    if (cmd_is_listed(".parquet|.pq|.orc|.arrow|.avro|.duckdb", extension))
+        return options->format == KRC_REPLAY_PARQUET
+                   ? NULL
+                   : "for Parquet files, use --format parquet and a new directory";
+    if (cmd_is_listed(".json|.jsonl|.ndjson|.txt|.log", extension))
+        return "for a single file, use krc read -e -J > FILE";
+    if (cmd_is_listed(".gz|.tgz|.zst|.zip|.tar", extension))
+        return "--compress compresses the files in it";
+    return NULL;
+}
+
+void replay_explain_target(const struct krc_replay_options *options)
+{
+    const char *to = options->to, *dot = strrchr(to, '.'), *slash = strchr(to, '/');
+    if (strncmp(to, "sqlite:", 7) == 0 || !krc_location_has(to, KRC_HAS_PATHS) ||
+        access(to, F_OK) == 0)
+        return;
+    const char *cure = cure_for(options, dot);
+    if (slash != NULL && slash > to && slash[-1] == ':')
+        cmd_say("%s is taken as a local path; for a bucket use --to s3://BUCKET/PREFIX", to);
+    else if (dot != NULL && (strcmp(dot, ".db") == 0 || strncmp(dot, ".sqlite", 7) == 0))
+        cmd_say("%s will be a folder; for a SQLite table use --to sqlite:%s", to, to);
+    else if (cure != NULL)
+        CMD_FIND(NOTE, KRC_NOWHERE, "\"%s\" will be a directory%s; %s", to,
+                 options->format == KRC_REPLAY_JSONL ? " of JSON lines" : "", cure);
+}

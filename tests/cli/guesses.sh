@@ -1,0 +1,85 @@
+#!/bin/sh
+# CSV, counts and times of krc read; and the hints for guesses that do something else.
+
+me=tests/cli/guesses.sh
+. tests/cli/common
+. tests/fault/common
+
+PYTHONPATH=tests/kafka python3 -B - "$dir/logs" <<'PYTHON'
+import pathlib, sys
+from logs import Record, write_log
+
+to = pathlib.Path(sys.argv[1])
+values = [None, b"", b'a,"b"\nc', b"\xff", b"\xfe", b"=1+1", b"-2+3", b" @x", b"-1.5e3", b"+7", "é".encode()]
+write_log(to, [Record(value) for value in values])
+write_log(to, [Record(b'{"a": 1}', (14).to_bytes(8, "big"), -1, [(b"h", b"v")])], "keyed-0")
+PYTHON
+logs="-d $dir/logs"
+
+# ---- --csv and %I
+header=topic,partition,offset,timestamp,key,value,headers
+run 0 read $logs -t t --csv -q
+same 'rows' "$header<"'
+0,,,[]<
+1,,"",[]<
+2,,"a,""b""
+c",[]<'"
+3,,base64:/w==,[]<
+4,,base64:/g==,[]<
+5,,'=1+1,[]<
+6,,'-2+3,[]<
+7,,' @x,[]<
+8,,-1.5e3,[]<
+9,,+7,[]<
+10,,é,[]<" "$(tr '\r' '<' <"$dir/out" | sed 's/^t,0,\([0-9]*\),2023-11-14T22:13:20.000Z/\1/')"
+said 'base64:..., first in t-0 at offset 3'
+said "a leading ', first in t-0 at offset 5"
+same 'one warning of each' 2 "$(wc -l <"$dir/err")"
+expect 0 "$(printf '%s\r\n' $header 'keyed,0,0,,14,"{""a"":1}","[{""key"":""h"",""value"":""v""}]"')" '' \
+    read $logs -t keyed --csv --decode key=q,value=json -q
+expect 0 "$(printf '%s\r' $header)" '' read $logs -t t --csv --key none -q
+run 2 read $logs --csv -J
+run 2 read $logs --csv -O
+expect 0 2023-11-14T22:13:20.000Z '' read $logs -t t -c 1 -f %I -q
+expect 0 NULL '' read $logs -t keyed -Z -f %I -q
+
+# ---- --count
+for flags in '' '-c 7' '--key k31' --latest-per-key '--tail 2' '--key none'; do
+    expect 0 "$("$KRC" read -d "$LOGS" -t txns $flags -J -q | wc -l)" '' read -d "$LOGS" -t txns $flags --count -q
+done
+start_cluster
+expect 0 40 '' read -b "$address" -t t --count -q
+run 2 read -b "$address" -t t --count -g g --commit
+run 0 read $logs -t t -c 3 --store "$dir/krc.db"
+expect 0 8 '' read $logs -t t --count --store "$dir/krc.db" -q
+expect 0 11 '' read $logs -t t --count --store "$dir/krc.db" -o earliest -q
+expect 0 8 '' read $logs -t t --count --store "$dir/krc.db" -q
+
+# ---- Hints, whose advice works
+run 0 read $logs -t t -c 2 --format csv
+same 'the released result' csvcsv "$(cat "$dir/out")"
+said 'use --csv'
+run 0 read $logs -t keyed --decode key=q --key 14 -q
+expect 0 14 '' read $logs -t keyed --decode key=q -X "$(sed 's/.* -X //' "$dir/err")" -f %k -q
+run 2 replay -b "$address" --to "$dir/all" --all-topics
+said "use -t '^.*'"
+run 0 replay -b "$address" --to "$dir/all" -t '^.*'
+on_terminal 80 read -d tests/data/decode/logs -t orders
+same 'Avro on a terminal' 1 "$(grep -ac 'add --decode value=avro' "$dir/out")"
+on_terminal 80 read $logs -t keyed
+same 'text on a terminal' 0 "$(grep -ac binary "$dir/out")"
+
+KRC=$(realpath "$KRC")
+cd "$dir" || exit 1
+while read -r to cure; do
+    run 0 replay $logs -t keyed --to "$to"
+    said "$cure"
+    run 0 replay $logs -t keyed --to "$to"
+    same "--to $to again" 0 "$(grep -c 'will be' "$dir/err")"
+done <<'END'
+out.csv --csv
+out.parquet --format parquet
+out.jsonl for a single file
+- use krc read
+127.0.0.1:9092 krc restore
+END
