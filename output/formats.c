@@ -28,7 +28,7 @@ static struct krc_output_kind kind_of_place(const krc_config *config, const char
         return (struct krc_output_kind){"sqlite:", &krc_table_sink, .format = &krc_table_format};
     if (krc_location_has(to, KRC_HAS_MANY_WRITERS) || krc_has_journals(to, NULL) == 1 ||
         gets_journals(config, to))
-        return (struct krc_output_kind){"", &krc_whole_sink, .target = &krc_bucket_target};
+        return (struct krc_output_kind){"", &krc_whole_sink, .target = &krc_journals_target};
     return (struct krc_output_kind){"", &krc_growing_sink, .target = &krc_directory_target};
 }
 

@@ -66,12 +66,12 @@ int krc_spellings_load(struct krc_topic_spellings *s, const struct krc_output *o
     int64_t bytes;
     if (storage == NULL || !krc_storage_has(storage, KRC_HAS_PATHS))
         return KRC_OK;
-    const char *own = out->bucket != NULL ? "_KRC/SETTINGS" : "KRC.LOCK";
+    const char *own = out->journals != NULL ? "_KRC/SETTINGS" : "KRC.LOCK";
     int ignores_case = storage->ops->stat(storage, own, &bytes, error);
     if (ignores_case <= 0)
         return ignores_case;
     s->location = storage->location;
-    if (out->bucket != NULL)
+    if (out->journals != NULL)
         return admit_journal_topics(s, storage, error);
     return krc_store_each(out->db, NULL, admit_stored_topic, &(struct stored_spellings){s, error},
                           error);

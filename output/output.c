@@ -15,7 +15,7 @@
 #include "base/names.h"
 #include "base/system.h"
 #include "consumer/source/history.h"
-#include "output/custody.h"
+#include "output/file_guard.h"
 #include "output/rotation.h"
 #include "store/files.h"
 #include "store/filtered.h"
@@ -94,8 +94,8 @@ static int open_on_disk(struct krc_output *out, const struct krc_cluster_here *h
     bool had_log = stat(log, &st) == 0 && st.st_size > 0;
     KRC_TRY(krc_store_open_as_it_is(&out->db, out->store, mode, &out->config->interrupt, error));
     if (out->kind.target != NULL && out->lock.is_held) {
-        KRC_TRY(krc_custody_open(&out->custody, &out->target, out->db, had_log, error));
-        KRC_TRY(out->is_store_new ? KRC_OK : krc_custody_check_store(out->custody, error));
+        KRC_TRY(krc_file_guard_open(&out->guard, &out->target, out->db, had_log, error));
+        KRC_TRY(out->is_store_new ? KRC_OK : krc_file_guard_check_store(out->guard, error));
     }
     KRC_TRY(krc_output_check_settings(out, here, error));
     KRC_TRY(krc_store_upgrade(out->db, error));
@@ -111,13 +111,13 @@ static int open_on_disk(struct krc_output *out, const struct krc_cluster_here *h
 static int agree_on_settings(struct krc_output *out, const struct krc_cluster_here *here,
                              krc_error *error)
 {
-    int found = krc_bucket_load_settings(out->bucket, error);
+    int found = krc_journals_load_settings(out->journals, error);
     KRC_TRY(found);
     KRC_TRY(krc_output_check_settings(out, here, error));
-    int rc = found ? 1 : krc_bucket_create_settings(out->bucket, error);
+    int rc = found ? 1 : krc_journals_create_settings(out->journals, error);
     if (rc != 0)
         return rc;
-    KRC_TRY(krc_bucket_load_settings(out->bucket, error));
+    KRC_TRY(krc_journals_load_settings(out->journals, error));
     return krc_output_check_settings(out, here, error);
 }
 
@@ -133,17 +133,17 @@ static int open_in_bucket(struct krc_output *out, const struct krc_cluster_here 
                                     .fences_late = krc_runs_as_backup(out->config) &&
                                                    !out->options.join && !out->options.follow};
     site.storage->patience = out->options.follow ? KRC_WAITS_FOREVER : KRC_WAITS_FOR_TIMEOUT;
-    KRC_TRY(krc_bucket_open(&out->bucket, &site, out->db, error));
-    out->target.state = out->bucket;
+    KRC_TRY(krc_journals_open(&out->journals, &site, out->db, error));
+    out->target.state = out->journals;
     KRC_TRY(agree_on_settings(out, here, error));
-    KRC_TRY(krc_bucket_check_server(out->bucket, error));
-    KRC_TRY(krc_bucket_upgrade(out->bucket, out->upgrade_note, error));
+    KRC_TRY(krc_journals_check_server(out->journals, error));
+    KRC_TRY(krc_journals_upgrade(out->journals, out->upgrade_note, error));
     if (out->single_group[0] != '\0') /* the journals have all that the members need */
         KRC_TRY(krc_output_become_group(out, error));
     if (out->cluster.id[0] == '\0')
         return KRC_OK;
     memset(&out->cluster, 0, sizeof out->cluster);
-    return krc_bucket_change_setting(out->bucket, KRC_CLUSTER_SETTING, out->cluster_id, error);
+    return krc_journals_change_setting(out->journals, KRC_CLUSTER_SETTING, out->cluster_id, error);
 }
 
 int krc_output_open(struct krc_output *out, const krc_config *config,
@@ -226,11 +226,11 @@ static void remove_store(const struct krc_output *out)
 void krc_output_close(struct krc_output *out, bool discards)
 {
     bool removes = discards && is_unused(out);
-    krc_bucket_close(out->bucket);
+    krc_journals_close(out->journals);
     out->kind.sink->stop(out);
     krc_store_close(out->db);
     krc_selection_free(out->selection);
-    free(out->custody);
+    free(out->guard);
     if (removes)
         remove_store(out);
     krc_lock_release(&out->lock, removes || (discards && !out->lock.is_held));

@@ -5,7 +5,7 @@
 #define KRC_OUTPUT_OUTPUT_H
 
 #include "consumer/cluster_check.h"
-#include "output/bucket/bucket.h"
+#include "output/journal/journals.h"
 #include "output/selection.h"
 #include "output/sink.h"
 
@@ -57,12 +57,12 @@ struct krc_output {
     /* A member continues the output of a single replay, whose offsets have this group; "": no. */
     char single_group[256];
     struct krc_lock lock;
-    struct krc_target target;    /* files */
-    struct krc_naming naming;    /* files */
-    struct krc_custody *custody; /* of a directory */
+    struct krc_target target;     /* files */
+    struct krc_naming naming;     /* files */
+    struct krc_file_guard *guard; /* of a directory */
     struct krc_whole_output *whole;
     struct krc_table *table;
-    struct krc_bucket *bucket; /* of a shared target; then `db` is in memory, and only a copy */
+    struct krc_journals *journals; /* of a shared target; then `db` is in memory, and only a copy */
 };
 
 /* Creates it if necessary, takes the lock, opens the store, and compares this run's settings with

@@ -87,8 +87,8 @@ int krc_output_become_group(struct krc_output *out, krc_error *error)
     KRC_TRY(krc_store_begin(out->db, error));
     KRC_TRY(krc_store_end(out->db, store_group(out, error), error));
     out->single_group[0] = '\0';
-    return out->bucket != NULL ? krc_bucket_change_setting(out->bucket, "join", "yes", error)
-                               : KRC_OK;
+    return out->journals != NULL ? krc_journals_change_setting(out->journals, "join", "yes", error)
+                                 : KRC_OK;
 }
 
 static int compare(struct krc_output *out, const struct setting *now,

@@ -6,7 +6,7 @@
 
 #include "base/clock.h"
 #include "base/vec.h"
-#include "output/bucket/layouts.h"
+#include "output/journal/layouts.h"
 #include "output/decode/json_shape.h"
 #include "output/layout_notes.h"
 
@@ -26,7 +26,7 @@ struct krc_topic_layouts {
     struct krc_partition_map names;
     struct topic_layout *topics;
     size_t count;
-    struct krc_store *states; /* for krc_bucket_each_file_layout */
+    struct krc_store *states; /* for krc_journals_each_file_layout */
 };
 
 struct krc_topic_layouts *krc_topic_layouts_new(const struct krc_output *out)
@@ -93,9 +93,9 @@ static void hold_store(const struct layout_draft *d, bool is_held)
 
 static int load_newest_layout(struct layout_draft *d, krc_error *error)
 {
-    if (d->out->bucket != NULL)
-        return krc_bucket_load_layout(d->out->target.storage, d->request->spans.topic, &d->stored,
-                                      error);
+    if (d->out->journals != NULL)
+        return krc_journals_load_layout(d->out->target.storage, d->request->spans.topic, &d->stored,
+                                        error);
     hold_store(d, true);
     int rc = krc_store_load_layout(d->out->db, d->request->spans.topic, &d->stored, error);
     hold_store(d, false);
@@ -106,9 +106,9 @@ static int load_newest_layout(struct layout_draft *d, krc_error *error)
 static int store_next_layout(const struct layout_draft *d, krc_error *error)
 {
     const char *topic = d->request->spans.topic, *text = krc_built(&d->text);
-    if (d->out->bucket != NULL)
-        return krc_bucket_put_layout(d->out->target.storage, topic, d->stored.version + 1, text,
-                                     error);
+    if (d->out->journals != NULL)
+        return krc_journals_put_layout(d->out->target.storage, topic, d->stored.version + 1, text,
+                                       error);
     hold_store(d, true);
     int rc = krc_store_put_layout(d->out->db, topic, d->stored.version + 1, text, error);
     hold_store(d, false);
@@ -126,10 +126,10 @@ static int each_earlier_layout(struct layout_draft *d, krc_file_layout_fn *each,
         KRC_TRY(each(d, (struct krc_checksum){0}, krc_built(&d->known->text), error));
     if (d->stored.version > 0 || d->known->text.buffer.len > 0)
         return KRC_OK;
-    if (out->bucket != NULL)
-        return out->bucket->has_objects
-                   ? krc_bucket_each_file_layout(out->target.storage, &d->all->states,
-                                                 d->request->spans.topic, each, d, error)
+    if (out->journals != NULL)
+        return out->journals->has_objects
+                   ? krc_journals_each_file_layout(out->target.storage, &d->all->states,
+                                                   d->request->spans.topic, each, d, error)
                    : KRC_OK;
     hold_store(d, true);
     int rc = krc_store_each_file_layout(out->db, d->request->spans.topic, each, d, error);
@@ -347,7 +347,7 @@ static int find_layout(struct krc_topic_layouts *all, const struct krc_layout_re
     KRC_KEY_AND_VALUE (which)
         if (known->records[which] >= 0)
             known->records[which] += krc_census_records(&request->census[which]);
-    if (all->out->bucket != NULL && krc_monotonic_ms() >= known->renew_at_ms) {
+    if (all->out->journals != NULL && krc_monotonic_ms() >= known->renew_at_ms) {
         KRC_TRY(krc_columns_write(all->out->target.storage, krc_built(&known->text), error));
         known->renew_at_ms = krc_monotonic_ms() + RENEW_MS;
     }

@@ -375,7 +375,7 @@ static int store(const struct krc_sink *sink, krc_error *error)
         row.is_finished = true;
         row.name = file.name;
         bool is_newest = row.first_offset == sink->at.file_offset;
-        row.columns = is_newest && sink->output->bucket == NULL ? sink->encoder.layout : NULL;
+        row.columns = is_newest && sink->output->journals == NULL ? sink->encoder.layout : NULL;
         KRC_TRY(krc_store_put_file(sink->output->db, &row, error));
     }
     return KRC_OK;

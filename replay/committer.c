@@ -4,7 +4,7 @@
 #include "replay/committer.h"
 
 #include "base/clock.h"
-#include "output/custody.h"
+#include "output/file_guard.h"
 #include "store/filtered.h"
 
 void krc_committer_init(struct krc_committer *c, struct krc_output *output)
@@ -105,8 +105,8 @@ static int put_all(struct krc_output *out, const struct krc_commit *first, krc_e
     out->cluster.id[0] = '\0';
     for (const struct krc_commit *commit = first; commit != NULL; commit = commit->next)
         if (commit->pending.topic == NULL && commit->sink->uncommitted > 0)
-            krc_custody_witness(out->custody, commit->history->place, &commit->sink->at);
-    krc_custody_write(out->custody);
+            krc_file_guard_witness(out->guard, commit->history->place, &commit->sink->at);
+    krc_file_guard_write(out->guard);
     return KRC_OK;
 }
 
@@ -173,7 +173,7 @@ int krc_witness_stored_commit(const struct krc_output *out, const struct krc_top
     struct krc_stored_sink at;
     int found = krc_store_load_sink(out->db, place->topic, place->partition, &at, error);
     if (found == 1)
-        krc_custody_witness(out->custody, place, &at);
-    krc_custody_write(out->custody);
+        krc_file_guard_witness(out->guard, place, &at);
+    krc_file_guard_write(out->guard);
     return found < 0 ? found : KRC_OK;
 }

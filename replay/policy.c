@@ -41,7 +41,7 @@ void krc_writer_policy_committed(struct krc_partition_writer *w, enum krc_stored
 bool krc_writer_policy_has_changed(const struct krc_partition_writer *w)
 {
     return (w->is_caught_up || w->tracker.offsets.state == KRC_ENDED) &&
-           (!w->run->output.options.join || w->run->output.bucket != NULL) &&
+           (!w->run->output.options.join || w->run->output.journals != NULL) &&
            krc_writer_new_policy(w) != KRC_POLICY_UNKNOWN;
 }
 

@@ -13,7 +13,7 @@
 struct publisher {
     struct krc_storage *storage;
     struct krc_store *store;
-    struct krc_bucket *bucket;
+    struct krc_journals *journals;
     struct krc_naming naming;
 };
 
@@ -25,25 +25,25 @@ static int take_all_journals(struct krc_replay_run *run, struct publisher *p, kr
     KRC_TRY(krc_store_open_in_memory(&p->store, to, error));
     const struct krc_journal_site site = {p->storage, .naming = &p->naming,
                                           .missing_files = run->config->s3_missing_files};
-    KRC_TRY(krc_bucket_open(&p->bucket, &site, p->store, error));
-    int found = krc_bucket_load_settings(p->bucket, error);
+    KRC_TRY(krc_journals_open(&p->journals, &site, p->store, error));
+    int found = krc_journals_load_settings(p->journals, error);
     KRC_TRY(found != 0 ? found
                        : krc_fail(error, KRC_E_NOT_FOUND, "%s has no replay to recover", to));
     KRC_TRY(krc_load_naming(p->store, &p->naming, error));
     if (p->naming.pattern == KRC_STEM)
         p->naming.pattern = KRC_STEM_OFFSET;
-    KRC_TRY(krc_bucket_check_server(p->bucket, error));
-    KRC_TRY(krc_bucket_upgrade(p->bucket, note, error));
+    KRC_TRY(krc_journals_check_server(p->journals, error));
+    KRC_TRY(krc_journals_upgrade(p->journals, note, error));
     if (*note != '\0')
         krc_run_note_kind(run, KRC_KIND_STORE_UPGRADED, "", note);
-    return krc_bucket_recover(p->bucket, error);
+    return krc_journals_recover(p->journals, error);
 }
 
 static int publish_journals(struct krc_replay_run *run, krc_error *error)
 {
     struct publisher p = {0};
     int rc = take_all_journals(run, &p, error);
-    krc_bucket_close(p.bucket);
+    krc_journals_close(p.journals);
     krc_store_close(p.store);
     krc_storage_close(p.storage);
     return rc < 0 ? rc : 1;

@@ -9,7 +9,7 @@
 #include "base/names.h"
 #include "base/partition_map.h"
 #include "consumer/source/places.h"
-#include "output/custody.h"
+#include "output/file_guard.h"
 #include "replay/job.h"
 #include "replay/publish.h"
 #include "replay/reported.h"
@@ -218,12 +218,12 @@ static const struct krc_commit_ops *protocol_of(const struct krc_output *out)
     return out->options.join ? &krc_group_protocol : &krc_store_protocol;
 }
 
-static int take_custody_step(struct krc_replay_run *run,
-                             int (*step)(struct krc_custody *, char *, krc_error *),
-                             krc_error *error)
+static int take_guard_step(struct krc_replay_run *run,
+                           int (*step)(struct krc_file_guard *, char *, krc_error *),
+                           krc_error *error)
 {
-    char note[KRC_CUSTODY_NOTE_MAX];
-    int rc = step(run->output.custody, note, error);
+    char note[KRC_FILE_GUARD_NOTE_MAX];
+    int rc = step(run->output.guard, note, error);
     if (*note != '\0')
         krc_run_note_kind(run, KRC_KIND_UNPROVEN, "", note);
     return rc;
@@ -245,7 +245,7 @@ static int prepare(struct krc_replay_run *run, krc_error *error)
     KRC_TRY(check_spellings(run, error));
     if (!run->options->recover)
         KRC_TRY(krc_decoder_use_store(run->decoder, run->output.db, error));
-    KRC_TRY(take_custody_step(run, krc_custody_begin, error));
+    KRC_TRY(take_guard_step(run, krc_file_guard_begin, error));
     KRC_TRY(run->protocol->recover(run, error));
     return count_records(run, error);
 }
@@ -341,7 +341,7 @@ static int prepare_and_work(struct krc_replay_run *run, krc_error *error)
     if (rc >= 0)
         rc = krc_committer_store_cluster(&run->committer, error);
     if (rc >= 0)
-        rc = take_custody_step(run, krc_custody_end, error);
+        rc = take_guard_step(run, krc_file_guard_end, error);
     if (rc >= 0)
         return krc_output_checkpoint(&run->output, false, error);
     krc_error ignored; /* the other partitions must be readable; the first failure is reported */

@@ -13,7 +13,7 @@ static struct loss_note loss_note_of(const struct krc_output *out,
                                      const struct krc_lossy_account *a)
 {
     struct loss_note note;
-    snprintf(note.name, sizeof note.name, "%sreported/%s-%d", out->bucket != NULL ? "_krc/" : "",
+    snprintf(note.name, sizeof note.name, "%sreported/%s-%d", out->journals != NULL ? "_krc/" : "",
              a->topic, (int)a->partition);
     snprintf(note.text, sizeof note.text, "%d %lld %lld %lld", (int)a->history, (long long)a->from,
              (long long)a->lost, (long long)a->skipped);
@@ -48,8 +48,8 @@ bool krc_losses_were_reported(struct krc_replay_run *run, const struct krc_repla
         return false;
     const struct krc_lossy_account account = krc_lossy_account_of(result);
     const struct loss_note note = loss_note_of(&run->output, &account);
-    return run->output.bucket != NULL ? has_loss_object(run->output.target.storage, &note)
-                                      : has_loss_setting(run, &note);
+    return run->output.journals != NULL ? has_loss_object(run->output.target.storage, &note)
+                                        : has_loss_setting(run, &note);
 }
 
 static int put_loss_note(struct krc_replay_run *run, const struct krc_lossy_account *account,
@@ -57,7 +57,7 @@ static int put_loss_note(struct krc_replay_run *run, const struct krc_lossy_acco
 {
     struct krc_storage *storage = run->output.target.storage;
     const struct loss_note note = loss_note_of(&run->output, account);
-    if (run->output.bucket == NULL)
+    if (run->output.journals == NULL)
         return krc_run_store_setting(run, note.name, note.text, error);
     return storage->ops->put(storage, note.name, krc_bytes_of(note.text), KRC_REPLACE, error);
 }

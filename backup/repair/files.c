@@ -13,7 +13,7 @@
 #include "base/topic_partition.h"
 #include "base/vec.h"
 #include "consumer/config/config.h"
-#include "output/bucket/missing.h"
+#include "output/journal/missing.h"
 
 struct history_walk {
     struct krc_repairing *r;

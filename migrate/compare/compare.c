@@ -1,11 +1,11 @@
 /*
- * krc_admin_compare: lists the partitions of both sides, finds their ends, and runs the waves.
+ * krc_admin_compare: lists the partitions of both sides, finds their ends, and compares them.
  */
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "admin/committed.h"
-#include "migrate/compare/wave.h"
+#include "migrate/compare/reading.h"
 #include "admin/options.h"
 #include "base/bytes.h"
 #include "base/random.h"
@@ -265,7 +265,7 @@ static int compare(struct krc_comparing *c)
     KRC_TRY(measure(c, KRC_COPY));
     KRC_TRY(measure(c, KRC_ORIGINAL));
     while (c->done < c->result->count)
-        KRC_TRY(krc_compare_wave(c));
+        KRC_TRY(krc_compare_next(c));
     return KRC_OK;
 }
 

@@ -15,7 +15,7 @@
 #include "consumer/private.h"
 
 enum {
-    WAVE_SIZE = 1024,        /* partitions that are searched side by side */
+    JOB_SET_MAX = 1024,      /* partitions that are searched side by side */
     SEARCHES_PER_CHECK = 16, /* for an interrupt, which may take longer than a search */
     UNREAD_DEFAULT = 1000000,
     /* The earliest searches are served first, so that they end and release their marks. */
@@ -33,7 +33,7 @@ struct job {
     bool is_direct;
 };
 
-struct wave {
+struct job_set {
     struct krc_migrate_options options, without_ids;
     struct job *jobs;
     size_t count, reported;
@@ -110,17 +110,17 @@ static int run_job(struct job *job, krc_error *error)
     return KRC_OK;
 }
 
-static int run_jobs(struct wave *w, krc_error *error)
+static int run_jobs(struct job_set *set, krc_error *error)
 {
-    for (size_t i = w->reported; i < w->count; i++) {
-        struct job *job = &w->jobs[i];
+    for (size_t i = set->reported; i < set->count; i++) {
+        struct job *job = &set->jobs[i];
         if (job->done < job->count && !is_waiting(job))
             KRC_TRY(run_job(job, error));
-        if (job->done < job->count || i != w->reported)
+        if (job->done < job->count || i != set->reported)
             continue;
-        w->reported++;
-        for (size_t k = 0; w->options.done != NULL && k < job->count; k++)
-            KRC_TRY(w->options.done(w->options.arg, job->migrations[k], error));
+        set->reported++;
+        for (size_t k = 0; set->options.done != NULL && k < job->count; k++)
+            KRC_TRY(set->options.done(set->options.arg, job->migrations[k], error));
     }
     return KRC_OK;
 }
@@ -131,64 +131,64 @@ static int64_t wanted_offsets(const struct krc_migrate_log *side)
 }
 
 /* Returns the index after the last job that is served in this round.  The first one always is. */
-static size_t choose_jobs(const struct wave *w)
+static size_t choose_jobs(const struct job_set *set)
 {
     int64_t room = KEPT_MARKS;
-    size_t end = w->reported;
-    for (size_t i = w->reported; i < w->count; i++)
-        room -= (int64_t)(w->jobs[i].from.tail.count + w->jobs[i].to.tail.count);
+    size_t end = set->reported;
+    for (size_t i = set->reported; i < set->count; i++)
+        room -= (int64_t)(set->jobs[i].from.tail.count + set->jobs[i].to.tail.count);
     room = room < 0 ? 0 : krc_least(room, ROUND_OFFSETS);
-    for (; end < w->count; end++) {
-        room -= wanted_offsets(&w->jobs[end].from) + wanted_offsets(&w->jobs[end].to);
-        if (room < 0 && end > w->reported)
+    for (; end < set->count; end++) {
+        room -= wanted_offsets(&set->jobs[end].from) + wanted_offsets(&set->jobs[end].to);
+        if (room < 0 && end > set->reported)
             break;
     }
     return end;
 }
 
-static int load_side(struct wave *w, size_t end, bool is_copy, krc_error *error)
+static int load_side(struct job_set *set, size_t end, bool is_copy, krc_error *error)
 {
     size_t count = 0;
-    for (size_t i = w->reported; i < end; i++) {
-        struct krc_migrate_log *side = is_copy ? &w->jobs[i].to : &w->jobs[i].from;
+    for (size_t i = set->reported; i < end; i++) {
+        struct krc_migrate_log *side = is_copy ? &set->jobs[i].to : &set->jobs[i].from;
         if (side->want != KRC_WANTS_NOTHING)
-            w->loading[count++] = side;
+            set->loading[count++] = side;
     }
-    return krc_migrate_load(w->loading, count, error);
+    return krc_migrate_load(set->loading, count, error);
 }
 
 /* The copy's end is requested first: then FROM has the originals of all records before it, also
  * while producers and the copier are running. */
-static int run_wave(struct wave *w, krc_error *error)
+static int run_job_set(struct job_set *set, krc_error *error)
 {
     for (;;) {
-        KRC_TRY(run_jobs(w, error));
-        if (w->reported == w->count)
+        KRC_TRY(run_jobs(set, error));
+        if (set->reported == set->count)
             return KRC_OK;
-        size_t end = choose_jobs(w);
-        KRC_TRY(load_side(w, end, true, error));
-        KRC_TRY(load_side(w, end, false, error));
+        size_t end = choose_jobs(set);
+        KRC_TRY(load_side(set, end, true, error));
+        KRC_TRY(load_side(set, end, false, error));
     }
 }
 
 /* ---- All partitions -------------------------------------------------------------------------- */
 
 /* Returns how many of the `left` migrations are of the first one's partition. */
-static size_t add_job(struct wave *w, krc *from, krc *to, struct krc_migration *const *all,
+static size_t add_job(struct job_set *set, krc *from, krc *to, struct krc_migration *const *all,
                       size_t left, struct krc_routes *routes)
 {
-    struct job *job = &w->jobs[w->count++];
+    struct job *job = &set->jobs[set->count++];
     const struct krc_migration *m = all[0];
     struct krc_migrate_log side = {.handle = from,
                                    .topic = m->topic,
                                    .partition = m->partition,
-                                   .options = &w->options,
+                                   .options = &set->options,
                                    .is_direct = &job->is_direct};
     *job = (struct job){.migrations = all,
                         .from = side,
                         .to = side,
                         .routes = routes,
-                        .without_ids = &w->without_ids};
+                        .without_ids = &set->without_ids};
     job->to.handle = to;
     job->to.topic = m->to_topic != NULL ? m->to_topic : m->topic;
     while (job->count < left && all[job->count]->partition == m->partition &&
@@ -197,15 +197,16 @@ static size_t add_job(struct wave *w, krc *from, krc *to, struct krc_migration *
     return job->count;
 }
 
-static int run_waves(struct wave *w, krc *from, krc *to, struct krc_migration *const *migrations,
-                     size_t count, struct krc_routes *routes, krc_error *error)
+static int run_job_sets(struct job_set *set, krc *from, krc *to,
+                        struct krc_migration *const *migrations, size_t count,
+                        struct krc_routes *routes, krc_error *error)
 {
     for (size_t i = 0; i < count;) {
-        for (w->count = w->reported = 0; i < count && w->count < WAVE_SIZE;) {
+        for (set->count = set->reported = 0; i < count && set->count < JOB_SET_MAX;) {
             routes += i > 0 && strcmp(migrations[i]->topic, migrations[i - 1]->topic) != 0;
-            i += add_job(w, from, to, &migrations[i], count - i, routes);
+            i += add_job(set, from, to, &migrations[i], count - i, routes);
         }
-        KRC_TRY(run_wave(w, error));
+        KRC_TRY(run_job_set(set, error));
     }
     return KRC_OK;
 }
@@ -220,24 +221,24 @@ int krc_migrate(krc *from, krc *to, const struct krc_migrate_options *options,
         topics += is_new_topic;
         partitions += is_new_topic || migrations[i]->partition != migrations[i - 1]->partition;
     }
-    size_t size = partitions < WAVE_SIZE ? partitions : WAVE_SIZE;
+    size_t size = partitions < JOB_SET_MAX ? partitions : JOB_SET_MAX;
     struct krc_routes *routes = calloc(topics, sizeof *routes);
-    struct wave w = {.options = *options,
-                     .jobs = calloc(size, sizeof *w.jobs),
-                     .loading = calloc(size, sizeof *w.loading)};
-    w.options.unread_max = options->unread_max > 0 ? options->unread_max : UNREAD_DEFAULT;
-    w.without_ids = w.options;
-    w.without_ids.ignores_schema_ids = true;
-    int rc = routes == NULL || w.jobs == NULL || w.loading == NULL
-                 ? krc_fail_nomem(&own, size * sizeof *w.jobs)
-                 : run_waves(&w, from, to, migrations, count, routes, &own);
-    for (size_t i = 0; i < w.count; i++) {
-        krc_migrate_log_trim(&w.jobs[i].from);
-        krc_migrate_log_trim(&w.jobs[i].to);
+    struct job_set set = {.options = *options,
+                          .jobs = calloc(size, sizeof *set.jobs),
+                          .loading = calloc(size, sizeof *set.loading)};
+    set.options.unread_max = options->unread_max > 0 ? options->unread_max : UNREAD_DEFAULT;
+    set.without_ids = set.options;
+    set.without_ids.ignores_schema_ids = true;
+    int rc = routes == NULL || set.jobs == NULL || set.loading == NULL
+                 ? krc_fail_nomem(&own, size * sizeof *set.jobs)
+                 : run_job_sets(&set, from, to, migrations, count, routes, &own);
+    for (size_t i = 0; i < set.count; i++) {
+        krc_migrate_log_trim(&set.jobs[i].from);
+        krc_migrate_log_trim(&set.jobs[i].to);
     }
     free(routes);
-    free(w.jobs);
-    free(w.loading);
+    free(set.jobs);
+    free(set.loading);
     if (rc < 0 && error != NULL)
         *error = own;
     return rc;

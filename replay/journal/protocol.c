@@ -85,7 +85,7 @@ static void confirm(struct krc_replay_job *job, size_t waiting_max)
     struct krc_partition_writer *ended = NULL, **last = &ended;
     size_t waiting = 0;
     krc_error error = {0};
-    krc_pool_watch(job->run->output.bucket->site.pool);
+    krc_pool_watch(job->run->output.journals->site.pool);
     for (size_t i = 0; i < job->count; i++)
         waiting += job->writers[i]->is_done;
     for (size_t i = 0; i < job->count; i++) {
@@ -143,7 +143,8 @@ static int begin_in_bucket(struct krc_replay_job *job, bool retakes, krc_error *
         if (is_to_take(job, &member->owned[i], retakes))
             list[count++] = (struct krc_replay_partition){member->owned[i].topic->name,
                                                           .partition = member->owned[i].partition};
-    int rc = KRC_AWAY(job->client, krc_bucket_claim(job->run->output.bucket, list, count, error));
+    int rc =
+        KRC_AWAY(job->client, krc_journals_claim(job->run->output.journals, list, count, error));
     free(list);
     for (size_t i = 0; rc >= 0 && i < member->owned_count && job->run->state == KRC_RUN_GOES_ON;
          i++) {
@@ -195,7 +196,7 @@ static int recover(struct krc_replay_run *run, krc_error *error)
     const krc_replay_options *o = run->options;
     if (krc_run_retries(run, KRC_E_IO))
         run->output.target.storage->patience = KRC_WAITS_FOR_SERVER;
-    return krc_bucket_claim(run->output.bucket, o->partitions, o->partition_count, error);
+    return krc_journals_claim(run->output.journals, o->partitions, o->partition_count, error);
 }
 
 const struct krc_commit_ops krc_journal_protocol = {

@@ -122,7 +122,8 @@ static int amend_commit(struct krc_partition_writer *w, krc_error *error)
 {
     struct krc_replay_run *run = w->run;
     krc_committer_pause(&run->committer);
-    int rc = krc_bucket_amend(run->output.bucket, w->journal, krc_store_group(run->config), error);
+    int rc =
+        krc_journals_amend(run->output.journals, w->journal, krc_store_group(run->config), error);
     krc_committer_resume(&run->committer);
     KRC_TRY(rc);
     KRC_TRY(krc_journal_commit(w->journal, error));

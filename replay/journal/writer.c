@@ -22,8 +22,8 @@ int krc_run_take_journal(struct krc_replay_run *run, const char *topic, int32_t 
     const struct krc_output *out = &run->output;
     struct krc_replay_partition wanted = {topic, .partition = partition};
     char then[sizeof out->cluster_id];
-    KRC_TRY(krc_bucket_claim(out->bucket, &wanted, 1, error));
-    KRC_TRY(krc_bucket_journal(out->bucket, topic, partition, &journal, error));
+    KRC_TRY(krc_journals_claim(out->journals, &wanted, 1, error));
+    KRC_TRY(krc_journals_find(out->journals, topic, partition, &journal, error));
     KRC_TRY(spread_failure(run, journal, krc_journal_wait(journal, error)));
     krc_committer_pause(&run->committer);
     int rc =
@@ -36,8 +36,8 @@ int krc_run_take_journal(struct krc_replay_run *run, const char *topic, int32_t 
 
 static int find_journal(struct krc_partition_writer *w, krc_error *error)
 {
-    return krc_bucket_journal(w->run->output.bucket, w->place.topic, w->place.partition,
-                              &w->journal, error);
+    return krc_journals_find(w->run->output.journals, w->place.topic, w->place.partition,
+                             &w->journal, error);
 }
 
 int krc_writer_take_journal(struct krc_partition_writer *w, struct krc_start *start,
@@ -71,8 +71,8 @@ static int send_commit(struct krc_partition_writer *writer, const struct krc_com
         point->topic_id,  krc_history_account(commit->history, &point->account),
         commit->filtered, writer->durability.submitted};
     krc_committer_pause(&run->committer);
-    int rc = krc_bucket_describe(run->output.bucket, writer->journal, krc_store_group(run->config),
-                                 run->output.cluster_id, error);
+    int rc = krc_journals_describe(run->output.journals, writer->journal,
+                                   krc_store_group(run->config), run->output.cluster_id, error);
     krc_committer_resume(&run->committer);
     return spread_failure(run, writer->journal,
                           rc < 0 ? rc : krc_journal_commit(writer->journal, error));

@@ -1,7 +1,7 @@
 /*
  * A topic's versions are a series of sealed objects: a head with the topic's name, and then the text.
  */
-#include "output/bucket/layouts.h"
+#include "output/journal/layouts.h"
 
 #include <stdio.h>
 
@@ -16,9 +16,9 @@ static struct krc_object_name layouts_of(const char *topic)
     return directory;
 }
 
-/* One that has just expired counts as none. */
-int krc_bucket_load_layout(struct krc_storage *storage, const char *topic,
-                           struct krc_stored_layout *layout, krc_error *error)
+/* A version that has just expired counts as absent. */
+int krc_journals_load_layout(struct krc_storage *storage, const char *topic,
+                             struct krc_stored_layout *layout, krc_error *error)
 {
     struct krc_json *head = NULL;
     KRC_TRY(krc_series_find(storage, layouts_of(topic).text, 0, &layout->version, error));
@@ -38,8 +38,8 @@ int krc_bucket_load_layout(struct krc_storage *storage, const char *topic,
     return rc;
 }
 
-int krc_bucket_put_layout(struct krc_storage *storage, const char *topic, int64_t version,
-                          const char *text, krc_error *error)
+int krc_journals_put_layout(struct krc_storage *storage, const char *topic, int64_t version,
+                            const char *text, krc_error *error)
 {
     struct krc_strbuf head = {0};
     krc_build(&head, "\"topic\":");
@@ -69,9 +69,9 @@ static int pass_with_text(void *arg, struct krc_checksum id, const char *text, k
     return rc;
 }
 
-int krc_bucket_each_file_layout(struct krc_storage *storage, struct krc_store **states,
-                                const char *topic, krc_file_layout_fn *each, void *arg,
-                                krc_error *error)
+int krc_journals_each_file_layout(struct krc_storage *storage, struct krc_store **states,
+                                  const char *topic, krc_file_layout_fn *each, void *arg,
+                                  krc_error *error)
 {
     struct krc_newest_commits newest = {0};
     int rc = KRC_OK;

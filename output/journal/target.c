@@ -2,7 +2,7 @@
  * An archive with journals as a target.  `prepare` hands each file to its partition's journal, which
  * commits, publishes and recovers it.
  */
-#include "output/bucket/bucket.h"
+#include "output/journal/journals.h"
 
 static int open_target(struct krc_target *target, krc_error *error)
 {
@@ -13,7 +13,7 @@ static int open_target(struct krc_target *target, krc_error *error)
 static int check_empty(const struct krc_target *target, krc_error *error)
 {
     int64_t bytes;
-    if (!((const struct krc_bucket *)target->state)->has_objects)
+    if (!((const struct krc_journals *)target->state)->has_objects)
         return KRC_OK;
     if (target->storage->ops->stat(target->storage, "krc.db", &bytes, error) == 1)
         return krc_fail(error, KRC_E_MISMATCH,
@@ -33,13 +33,13 @@ static int check_empty(const struct krc_target *target, krc_error *error)
 
 static int prepare(const struct krc_target *target, struct krc_file *files, krc_error *error)
 {
-    struct krc_bucket *b = target->state;
+    struct krc_journals *all = target->state;
     struct krc_journal *journal;
     struct krc_file_id id;
     KRC_TRY(target->storage->ops->stage(files, error));
     for (; files != NULL; files = files->next) {
-        krc_parse_file_name(b->site.naming, files->name, &id);
-        KRC_TRY(krc_bucket_journal(b, id.topic, id.partition, &journal, error));
+        krc_parse_file_name(all->site.naming, files->name, &id);
+        KRC_TRY(krc_journals_find(all, id.topic, id.partition, &journal, error));
         KRC_TRY(krc_journal_add(journal, files, &id, error));
     }
     return KRC_OK;
@@ -47,14 +47,14 @@ static int prepare(const struct krc_target *target, struct krc_file *files, krc_
 
 static int refresh(const struct krc_target *target, krc_error *error)
 {
-    const struct krc_bucket *b = target->state;
+    const struct krc_journals *all = target->state;
     struct krc_newest_commits newest;
-    int rc = krc_survey_states(target->storage, b->store, &newest, error);
+    int rc = krc_survey_states(target->storage, all->store, &newest, error);
     krc_newest_commits_free(&newest);
     return rc;
 }
 
-const struct krc_target_ops krc_bucket_target = {
+const struct krc_target_ops krc_journals_target = {
     .is_shared = true,
     .open = open_target,
     .check_empty = check_empty,

@@ -1,7 +1,7 @@
 /*
  * A file that was given up stays in its commit, with "lost":true, so that krc files shows the gap.
  */
-#include "output/bucket/missing.h"
+#include "output/journal/missing.h"
 
 #include <stdio.h>
 
@@ -10,7 +10,7 @@ struct completion {
     struct krc_missing_file *files;
 };
 
-/* Only its bytes show whose file it is, once it has been copied. */
+/* In a copied archive, only the content shows whether a file is the one that the commit names. */
 static int require_content(struct krc_storage *s, const struct krc_stored_file *row,
                            krc_error *error)
 {

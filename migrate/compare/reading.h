@@ -2,11 +2,11 @@
  * Reads partitions and their copies, and feeds their aligners.
  *
  * A handle delivers its partitions in any order, so one side of a partition may arrive whole before
- * the other begins.  Partitions are therefore read in waves whose digests fit into memory; small ones
- * then share their requests.  A large one is a wave of its own, whose sides are read in step.
+ * the other begins.  Partitions are therefore read in sets whose digests fit into memory; small ones
+ * then share their requests.  A large one is a set of its own, whose sides are read in step.
  */
-#ifndef KRC_MIGRATE_COMPARE_WAVE_H
-#define KRC_MIGRATE_COMPARE_WAVE_H
+#ifndef KRC_MIGRATE_COMPARE_READING_H
+#define KRC_MIGRATE_COMPARE_READING_H
 
 #include "migrate/compare/digest.h"
 #include "admin/handle.h"
@@ -25,7 +25,7 @@ struct krc_comparison_list {
 
 struct krc_comparing {
     krc_admin *admins[KRC_SIDES];
-    krc *logs[KRC_SIDES];                 /* read_committed, and not the same */
+    krc *logs[KRC_SIDES];                 /* two distinct read_committed handles */
     krc_committed_list *names[KRC_SIDES]; /* the source's partitions; the target's topics */
     const krc_options *options;
     struct krc_digester digester;
@@ -56,11 +56,11 @@ static inline int64_t krc_compared_offsets(const struct krc_compared *c, enum kr
     return count > 0 ? count : 0;
 }
 
-/* Sets the row's doubt, unless it has one. */
+/* Records why the row's result is uncertain.  The first reason is kept. */
 int krc_compare_doubt(struct krc_comparing *c, struct krc_comparison *row, enum krc_side side,
                       const char *why) KRC_MUST_USE;
 
-/* Compares the next partitions, and advances `done`.  The failure of one is in its row. */
-int krc_compare_wave(struct krc_comparing *c) KRC_MUST_USE;
+/* Compares the next partitions, and advances `done`.  A partition that fails has the error in its row. */
+int krc_compare_next(struct krc_comparing *c) KRC_MUST_USE;
 
 #endif

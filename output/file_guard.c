@@ -2,7 +2,7 @@
  * A witness that is not up to date proves less, but nothing wrong.  So only the start of a run is
  * flushed, and a later failure to write is ignored.
  */
-#include "output/custody.h"
+#include "output/file_guard.h"
 
 #include <stdio.h>
 
@@ -14,7 +14,7 @@
 #include "store/files.h"
 #include "store/losses.h"
 
-struct krc_custody {
+struct krc_file_guard {
     const struct krc_target *target;
     struct krc_store *db;
     struct krc_witness witness;
@@ -22,7 +22,7 @@ struct krc_custody {
     bool has_news;
 };
 
-static int write_witness(const struct krc_custody *c, bool flushes, krc_error *error)
+static int write_witness(const struct krc_file_guard *c, bool flushes, krc_error *error)
 {
     struct krc_strbuf text = {0};
     krc_witness_print(&c->witness, &text);
@@ -33,8 +33,8 @@ static int write_witness(const struct krc_custody *c, bool flushes, krc_error *e
     return rc;
 }
 
-void krc_custody_witness(struct krc_custody *c, const struct krc_topic_partition *place,
-                         const struct krc_stored_sink *at)
+void krc_file_guard_witness(struct krc_file_guard *c, const struct krc_topic_partition *place,
+                            const struct krc_stored_sink *at)
 {
     if (c == NULL || at->file_offset < 0)
         return;
@@ -44,7 +44,7 @@ void krc_custody_witness(struct krc_custody *c, const struct krc_topic_partition
     c->has_news = true;
 }
 
-void krc_custody_write(struct krc_custody *c)
+void krc_file_guard_write(struct krc_file_guard *c)
 {
     if (c == NULL || !c->has_news)
         return;
@@ -55,7 +55,7 @@ void krc_custody_write(struct krc_custody *c)
 /* ---- The store ------------------------------------------------------------------------------- */
 
 /* "": the store is the directory's own, or a line cannot hold its path. */
-static void locate_store(const struct krc_custody *c, struct krc_witness *w)
+static void locate_store(const struct krc_file_guard *c, struct krc_witness *w)
 {
     if (!c->target->is_store_named || realpath(c->target->store, w->store) == NULL ||
         realpath(c->target->path, w->directory) == NULL || strchr(w->store, '\n') != NULL ||
@@ -63,7 +63,7 @@ static void locate_store(const struct krc_custody *c, struct krc_witness *w)
         *w->store = '\0';
 }
 
-int krc_custody_check_store(struct krc_custody *c, krc_error *error)
+int krc_file_guard_check_store(struct krc_file_guard *c, krc_error *error)
 {
     struct krc_witness *then = &c->witness, now;
     struct krc_store *main_file;
@@ -84,10 +84,10 @@ int krc_custody_check_store(struct krc_custody *c, krc_error *error)
                     *then->store != '\0' ? then->store : "its krc.db");
 }
 
-int krc_custody_open(struct krc_custody **custody, const struct krc_target *target,
-                     struct krc_store *db, bool had_log, krc_error *error)
+int krc_file_guard_open(struct krc_file_guard **guard, const struct krc_target *target,
+                        struct krc_store *db, bool had_log, krc_error *error)
 {
-    struct krc_custody *c = *custody = calloc(1, sizeof *c);
+    struct krc_file_guard *c = *guard = calloc(1, sizeof *c);
     if (c == NULL)
         return krc_fail_nomem(error, sizeof *c);
     c->target = target;
@@ -99,12 +99,12 @@ int krc_custody_open(struct krc_custody **custody, const struct krc_target *targ
 /* ---- Setting aside --------------------------------------------------------------------------- */
 
 struct inspection {
-    struct krc_custody *c;
+    struct krc_file_guard *c;
     struct krc_listing listing;
     struct krc_surplus_search search;
 };
 
-static int inspect(struct inspection *in, struct krc_custody *c, krc_error *error)
+static int inspect(struct inspection *in, struct krc_file_guard *c, krc_error *error)
 {
     *in = (struct inspection){
         c, {KRC_LIST_FILES, .prefix = ""}, {c->target->storage, .listing = &in->listing}};
@@ -136,7 +136,7 @@ static int take_found_row(void *arg, const struct krc_stored_file *file, krc_err
     return 1;
 }
 
-static int find_row(const struct krc_custody *c, const struct krc_file_id *id,
+static int find_row(const struct krc_file_guard *c, const struct krc_file_id *id,
                     struct found_row *row, krc_error *error)
 {
     const struct krc_stored_file key = {id->topic, id->partition, id->history,
@@ -148,7 +148,7 @@ static int find_row(const struct krc_custody *c, const struct krc_file_id *id,
 /* Bytes that are no records may be the middle of one, in a file that is not the store's. */
 static int must_keep(const struct inspection *in, const struct krc_surplus *x, krc_error *error)
 {
-    const struct krc_custody *c = in->c;
+    const struct krc_file_guard *c = in->c;
     struct found_row row;
     if (in->search.is_store_behind) /* records may follow a damaged start */
         return 1;
@@ -174,7 +174,7 @@ static long next_aside_number(const struct krc_listing *l)
 /* A file of which a part is committed is copied whole, so that the copy can be read by itself. */
 static int set_surplus_aside(const struct inspection *in, char *note, krc_error *error)
 {
-    const struct krc_custody *c = in->c;
+    const struct krc_file_guard *c = in->c;
     char name[KRC_FILE_NAME_MAX + 32];
     long number = next_aside_number(&in->listing);
     for (size_t i = 0; i < in->search.count; i++) {
@@ -185,7 +185,7 @@ static int set_surplus_aside(const struct inspection *in, char *note, krc_error 
             rc = krc_set_aside(c->target->storage, x->name, name, x->committed > 0, error);
         KRC_TRY(rc);
         if (rc == 1 && x->origin == KRC_SURPLUS_COMMITTED && *note == '\0')
-            snprintf(note, KRC_CUSTODY_NOTE_MAX,
+            snprintf(note, KRC_FILE_GUARD_NOTE_MAX,
                      "%.150s is older than files such as %.120s, or of another archive: they are "
                      "kept in " KRC_ASIDE "%ld, and the replay goes on from its last commit",
                      c->target->store, x->name, number);
@@ -213,7 +213,8 @@ static int finish_earlier_files(struct inspection *in, krc_error *error)
     return krc_store_end(db, krc_store_each_open_file(db, finish_if_committed, in, error), error);
 }
 
-int krc_custody_begin(struct krc_custody *c, char note[KRC_CUSTODY_NOTE_MAX], krc_error *error)
+int krc_file_guard_begin(struct krc_file_guard *c, char note[KRC_FILE_GUARD_NOTE_MAX],
+                         krc_error *error)
 {
     struct inspection in;
     *note = '\0';
@@ -293,14 +294,15 @@ static int review_aside(const struct inspection *in, char *note, krc_error *erro
             left += !is_gone;
         }
     if (left > 0)
-        snprintf(note, KRC_CUSTODY_NOTE_MAX,
+        snprintf(note, KRC_FILE_GUARD_NOTE_MAX,
                  "%.300s/" KRC_ASIDE " has %zu files whose records the archive may lack: read "
                  "them there, and then move or delete them",
                  in->c->target->path, left);
     return KRC_OK;
 }
 
-int krc_custody_end(struct krc_custody *c, char note[KRC_CUSTODY_NOTE_MAX], krc_error *error)
+int krc_file_guard_end(struct krc_file_guard *c, char note[KRC_FILE_GUARD_NOTE_MAX],
+                       krc_error *error)
 {
     struct inspection in;
     *note = '\0';

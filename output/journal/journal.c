@@ -8,14 +8,14 @@
  *     carry        append a commit that has its file; check that it is the newest; create the object
  *     fence late   if no upload is listed or unpublished, the first commit takes the place of the copy
  */
-#include "output/bucket/journal.h"
+#include "output/journal/journal.h"
 
 #include "archive/carried.h"
 
 #include <stdio.h>
 
 #include "base/random.h"
-#include "output/bucket/strays.h"
+#include "output/journal/uncommitted.h"
 
 enum { WAITING_FILES_MAX = 256, REPAIRS_MAX = 3 };
 
@@ -56,7 +56,7 @@ static int publish(struct krc_journal *j, struct krc_missing_files *missing, krc
 
 /* ---- Taking over ----------------------------------------------------------------------------- */
 
-/* They were listed before the fence, so none is a later owner's. */
+/* These uploads were listed before the fence, so none belongs to a later owner. */
 static int abort_leftovers(struct krc_journal *j, krc_error *error)
 {
     if (j->leftovers.buffer.len > 0)
@@ -71,7 +71,7 @@ static int abort_leftovers(struct krc_journal *j, krc_error *error)
     return KRC_OK;
 }
 
-/* What it shows was there before the journal was first read. */
+/* The listing of the archive, which was taken before the journal was first read. */
 static const struct krc_listing *overview_of(const struct krc_journal *j)
 {
     return j->owners.count <= 1 ? j->site->overview : NULL;
@@ -120,10 +120,10 @@ static int take_over(void *arg, krc_error *error)
     return KRC_OK;
 }
 
-static int refuse_strays(struct krc_journal *j, krc_error *error)
+static int check_uncommitted(struct krc_journal *j, krc_error *error)
 {
     krc_error why;
-    int rc = krc_refuse_strays(&j->newest, j->site->naming, overview_of(j), &why);
+    int rc = krc_refuse_uncommitted(&j->newest, j->site->naming, overview_of(j), &why);
     if (rc == KRC_E_MISMATCH)
         KRC_TRY(krc_commit_require_newest(&j->newest, error)); /* they may be a later owner's */
     return krc_return(rc, &why, error);
@@ -145,14 +145,14 @@ static int read_for_claim(struct krc_journal *j, krc_error *error)
     return listed > 0 && j->newest.number == listed ? KRC_OK : read_newest_unless_taken(j, error);
 }
 
-/* A partition that stays unchanged has no strays, as their records are in the log. */
+/* The check for uncommitted files can wait for the first commit: if there are any, the log has new records. */
 static int read_and_take_over(void *arg, krc_error *error)
 {
     struct krc_journal *j = arg;
     KRC_TRY(read_for_claim(j, error));
     KRC_TRY(take_over(j, error));
     if (j->hold == KRC_JOURNAL_OWNED)
-        return refuse_strays(j, error);
+        return check_uncommitted(j, error);
     j->hold = KRC_JOURNAL_UNCHECKED;
     return KRC_OK;
 }
@@ -252,7 +252,7 @@ static int name_files(struct krc_journal *j, const struct krc_journal_change *ch
 {
     struct krc_strbuf *files = &j->newest.files;
     if (j->hold == KRC_JOURNAL_UNCHECKED)
-        KRC_TRY(refuse_strays(j, error));
+        KRC_TRY(check_uncommitted(j, error));
     krc_strbuf_free(files);
     int rc = try_to_carry(j, change, error);
     if (rc != 0)
@@ -350,7 +350,7 @@ int krc_journal_commit(struct krc_journal *j, krc_error *error)
     j->is_appending = true;
     pthread_mutex_unlock(&j->mutex);
     if (!was_appending) {
-        KRC_TRY(krc_journal_wait(j, error)); /* it may be about to return */
+        KRC_TRY(krc_journal_wait(j, error)); /* the last task may be about to return */
         j->errand.run = append_waiting;
         krc_pool_submit(j->site->pool, &j->errand);
     }

@@ -2,13 +2,13 @@
  * A partition's *journal* is the series of its commit objects.  This is its owner's side: it takes the
  * journal over, and appends commits, both in the background.  One thread at a time calls these.
  */
-#ifndef KRC_OUTPUT_BUCKET_JOURNAL_H
-#define KRC_OUTPUT_BUCKET_JOURNAL_H
+#ifndef KRC_OUTPUT_JOURNAL_JOURNAL_H
+#define KRC_OUTPUT_JOURNAL_JOURNAL_H
 
 #include <pthread.h>
 
 #include "archive/pool.h"
-#include "output/bucket/missing.h"
+#include "output/journal/missing.h"
 
 /* What the journals of an archive share. */
 struct krc_journal_site {
@@ -18,8 +18,8 @@ struct krc_journal_site {
     int64_t missing_files;      /* s3.missing.files */
     bool yields;                /* a journal that was owned is not taken back from another owner */
     struct krc_strbuf settings; /* as members of a JSON object */
-    bool fences_late; /* by the first commit that changes something, if nothing needs it earlier */
-    int version;      /* of those, and of new commits */
+    bool fences_late; /* fence other owners only with the first real commit, if that is safe */
+    int version;      /* of the settings, and of new commits */
     const struct krc_listing *overview; /* all objects before the first claim; NULL: unknown */
 };
 
@@ -29,7 +29,7 @@ struct krc_commit_tally {
     int64_t read_ms; /* they have all records that had arrived by then; 0: unknown */
 };
 
-/* What the writer wants to hear again when its commit is in the bucket. */
+/* The writer's position at a commit, which krc_journal_confirmed returns once it is published. */
 struct krc_journal_mark {
     int64_t offset; /* -1: none */
     int32_t epoch;
@@ -62,21 +62,21 @@ struct krc_journal {
     struct krc_missing_file *rewritten; /* which a new file replaces; NULL: none */
     struct krc_errand errand;
 
-    /* The errand's, while it runs: */
+    /* Owned by the background task (`errand`) while that runs: */
     struct krc_commit_object newest;
     struct {
         uint64_t first, count; /* each attempt to take it over has the next id */
         bool has_owned;
     } owners;
     enum {
-        KRC_JOURNAL_UNCHECKED, /* it was read, but strays were not looked for */
+        KRC_JOURNAL_UNCHECKED, /* read, but not checked for uncommitted files */
         KRC_JOURNAL_UNFENCED,  /* nobody else knows of this owner */
         KRC_JOURNAL_OWNED,
     } hold;
     struct krc_missing_files missing; /* if the claim finds any, the next commit amends `newest` */
     struct krc_strbuf leftovers; /* uploads from before the claim: name and id, each with a NUL */
     int failed_publications;     /* in a row, for missing files */
-    bool is_repairable; /* the errand has failed for those, not too often; or for a late fence */
+    bool is_repairable;          /* the failure was a missing file or a late fence: claim again */
 
     pthread_mutex_t mutex; /* for what follows */
     bool is_appending;     /* the errand will look at `waiting` again, unless it fails */
@@ -99,7 +99,7 @@ void krc_journal_release(struct krc_journal *journal);
 int krc_journal_add(struct krc_journal *journal, struct krc_file *staged,
                     const struct krc_file_id *id, krc_error *error) KRC_MUST_USE;
 
-/* Each of those needs this before the commit. */
+/* Gives an added file its row of the manifest.  Each needs one before the commit. */
 int krc_journal_describe(struct krc_uploaded_file *file, const struct krc_stored_file *row,
                          krc_error *error) KRC_MUST_USE;
 

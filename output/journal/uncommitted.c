@@ -1,11 +1,11 @@
 /*
- * One page of names after the newest file is enough, however old the archive is.  A stray elsewhere, as
+ * One page of names after the newest file is enough, however old the archive is.  A file elsewhere, as
  * in an earlier directory by time, shows when a new file gets its name.
  *
- * krc does not delete strays.  If commits were lost, they may be the only copy of their records; and an
+ * krc does not delete such files.  If commits were lost, they may be the only copy of their records; and an
  * owner that is suspended before the deletion would later delete its successor's file.
  */
-#include "output/bucket/strays.h"
+#include "output/journal/uncommitted.h"
 
 #include <stdio.h>
 
@@ -41,8 +41,8 @@ static int judge_page(const struct krc_commit_object *c, const struct krc_naming
                     c->storage->location, first, c->topic, (int)c->partition, count);
 }
 
-int krc_refuse_strays(const struct krc_commit_object *c, const struct krc_naming *naming,
-                      const struct krc_listing *known, krc_error *error)
+int krc_refuse_uncommitted(const struct krc_commit_object *c, const struct krc_naming *naming,
+                           const struct krc_listing *known, krc_error *error)
 {
     char prefix[KRC_FILE_NAME_MAX], newest[KRC_FILE_NAME_MAX];
     struct krc_stored_sink at;

@@ -1,8 +1,8 @@
 /*
  * Completes the uploads of a commit.  A file that does not become an object is *missing*.
  */
-#ifndef KRC_OUTPUT_BUCKET_MISSING_H
-#define KRC_OUTPUT_BUCKET_MISSING_H
+#ifndef KRC_OUTPUT_JOURNAL_MISSING_H
+#define KRC_OUTPUT_JOURNAL_MISSING_H
 
 #include "archive/commit.h"
 
@@ -24,7 +24,7 @@ struct krc_missing_files {
     size_t count;
 };
 
-/* For errands.  Free `missing` also after an error. */
+/* Runs in a background task.  Free `missing` also after an error. */
 int krc_complete_files(const struct krc_commit_object *commit, struct krc_missing_files *missing,
                        krc_error *error) KRC_MUST_USE;
 void krc_missing_free(struct krc_missing_files *missing);
@@ -34,7 +34,7 @@ int krc_missing_check(const struct krc_commit_object *commit,
                       const struct krc_missing_files *missing, int64_t policy,
                       krc_error *error) KRC_MUST_USE;
 
-/* The error of an owner that cannot write them again. */
+/* Fills the error for an owner that cannot write the missing files again. */
 int krc_missing_defer(const struct krc_commit_object *commit,
                       const struct krc_missing_files *missing, krc_error *error) KRC_MUST_USE;
 

@@ -1,0 +1,36 @@
+/*
+ * Keeps a replay to a directory from destroying what its store does not know: it writes the witness
+ * (archive/witness.h), and sets a surplus aside unless a crash explains it (archive/surplus.h).
+ */
+#ifndef KRC_OUTPUT_FILE_GUARD_H
+#define KRC_OUTPUT_FILE_GUARD_H
+
+#include "archive/file_names.h"
+#include "base/topic_partition.h"
+#include "output/targets/target.h"
+
+struct krc_file_guard;
+
+enum { KRC_FILE_GUARD_NOTE_MAX = 512 };
+
+/* The target's lock is held.  Free the guard after an error, too. */
+int krc_file_guard_open(struct krc_file_guard **guard, const struct krc_target *target,
+                        struct krc_store *db, bool had_log, krc_error *error) KRC_MUST_USE;
+
+/* Checks an existing store, before its write-ahead log is flushed. */
+int krc_file_guard_check_store(struct krc_file_guard *guard, krc_error *error) KRC_MUST_USE;
+
+/* The others do nothing for NULL.  This one comes before recovery.  `note` gets a warning, or "". */
+int krc_file_guard_begin(struct krc_file_guard *guard, char note[KRC_FILE_GUARD_NOTE_MAX],
+                         krc_error *error) KRC_MUST_USE;
+
+/* After a commit that is final, by the thread that has the store.  Call krc_file_guard_write then. */
+void krc_file_guard_witness(struct krc_file_guard *guard, const struct krc_topic_partition *place,
+                            const struct krc_stored_sink *at);
+void krc_file_guard_write(struct krc_file_guard *guard);
+
+/* After a run's last commit.  Removes what was set aside if the archive has the same bytes again. */
+int krc_file_guard_end(struct krc_file_guard *guard, char note[KRC_FILE_GUARD_NOTE_MAX],
+                       krc_error *error) KRC_MUST_USE;
+
+#endif
