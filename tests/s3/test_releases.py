@@ -106,15 +106,17 @@ def test_restore(cluster, minio, proxy, release):
     assert "segment.ms=123456" in cluster.helper("settings", topic)
 
 
-def test_a_point(cluster, prefix, proxy, of_format_2):
-    play(proxy, of_format_2.get("compressed", of_format_2["backup"]), prefix)
-    krc("verify", "-d", prefix)
-    assert krc("points", prefix, "-J").stdout.count(b"\n") == 1
-    topic, servers = f"point-{prefix.key.split('/')[0]}", ["-b", cluster.bootstrap]
-    flags = "--map-topic", f"saved={topic}", "--point", "latest", "--execute"
-    krc("restore", "-d", prefix, *servers, *flags)
-    assert krc("read", *servers, "-t", topic, "-e").stdout.count(b"\n") == 50
-    assert cluster.helper("committed", topic, 0, "readers").split()[0] == "23"
+def test_a_point(cluster, minio, proxy, of_format_2):
+    for name in ("backup", *{"compressed"} & of_format_2.keys()):
+        prefix = Prefix(minio)
+        play(proxy, of_format_2[name], prefix)
+        krc("verify", "-d", prefix)
+        assert krc("points", prefix, "-J").stdout.count(b"\n") == 1
+        topic, servers = f"point-{prefix.key.split('/')[0]}", ["-b", cluster.bootstrap]
+        flags = "--map-topic", f"saved={topic}", "--point", "latest", "--execute"
+        krc("restore", "-d", prefix, *servers, *flags)
+        assert krc("read", *servers, "-t", topic, "-e").stdout.count(b"\n") == 50
+        assert cluster.helper("committed", topic, 0, "readers").split()[0] == "23"
 
 
 def test_expired_files(prefix, proxy, of_format_2):
