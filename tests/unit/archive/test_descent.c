@@ -280,6 +280,36 @@ START_TEST(the_files_of_a_commit_that_is_gone_keep_a_stand_in)
 }
 END_TEST
 
+/* Commit 3 has a span up to offset 20, and a file.  Commit 4, which has described them anew, is gone. */
+START_TEST(a_commit_before_a_repair_counts_only_if_its_spans_fit)
+{
+    static const struct {
+        int64_t from;
+        const char *files;
+    } cases[] = {{10, "(10-40)"}, {20, "20 (30-40)"}, {0, "0 10 20 (30-40)"}};
+    commit_files(3);
+    histories->account.to = 40;
+    writer.number = 4;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        writer.summary.count = 1;
+        writer.summary.spans[0] = (struct krc_file_span){1, 4, 1, cases[i].from, .to = 40};
+        SUCCEEDS(krc_commit_append(&writer, KRC_FILES_PUBLISHED, &error));
+        LISTS(cases[i].files);
+    }
+}
+END_TEST
+
+START_TEST(the_spans_of_another_history_need_not_fit)
+{
+    commit_files(2);
+    add_history("t", 0, KRC_HISTORY_TRUNCATED, 1)->account =
+        (struct krc_account){.from = 5, .to = 5};
+    commit_files(3);
+    remove_commit(4);
+    LISTS("0 10 5 (15-25) 25");
+}
+END_TEST
+
 START_TEST(only_the_newest_commit_has_files_that_are_not_published)
 {
     add_plain_row("");
@@ -391,6 +421,8 @@ int main(void)
                                   an_outline_has_the_last_files_or_all_of_a_short_journal,
                                   a_stand_in_has_the_times_of_its_files,
                                   the_files_of_a_commit_that_is_gone_keep_a_stand_in,
+                                  a_commit_before_a_repair_counts_only_if_its_spans_fit,
+                                  the_spans_of_another_history_need_not_fit,
                                   only_the_newest_commit_has_files_that_are_not_published,
                                   commits_without_summaries_are_all_read,
                                   summaries_may_follow_commits_without,
