@@ -59,11 +59,8 @@ static struct krc_found_log find_judged_log(const struct krc_point_evidence *e,
     if (e->manifest == NULL)
         return (struct krc_found_log){NULL, KRC_NO_END};
     const struct krc_manifest_history *h = krc_history_of_log(e->manifest, log);
-    if (h == NULL) {
-        bool has_other = log->history > 0 && krc_manifest_find(e->manifest, log->topic,
-                                                               log->partition, INT32_MAX) != NULL;
-        return (struct krc_found_log){NULL, has_other ? KRC_OTHER_LOG : KRC_NO_LOG};
-    }
+    if (h == NULL)
+        return (struct krc_found_log){NULL, KRC_NO_LOG};
     return (struct krc_found_log){h, h->is_read_as_log || h->unreadable != NULL ? KRC_NO_END
                                                                                 : h->account.to};
 }
@@ -90,7 +87,7 @@ static void judge_log(struct trial *t, const struct krc_point_log *log)
     const struct krc_offset_range needs = krc_log_needs(log);
     if (log->may_lack_tombstones)
         pass_log_flaw(t, KRC_FLAW_TOMBSTONES, log, needs.from);
-    if (found.end == KRC_OTHER_LOG || (found.end == KRC_NO_LOG && log->until > 0))
+    if (found.end == KRC_NO_LOG && log->until > 0)
         pass_log_flaw(t, KRC_FLAW_NO_LOG, log, needs.from);
     if (found.end >= 0 && found.end < needs.to)
         pass_log_flaw(t, KRC_FLAW_SHORT_LOG, log, found.end);

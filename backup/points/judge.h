@@ -14,10 +14,7 @@ struct krc_found_log {
     const struct krc_manifest_history *history; /* NULL: no manifest describes it */
     int64_t end;                                /* KRC_NO_END: unknown; or: */
 };
-enum {
-    KRC_NO_LOG = -1,    /* an empty one is not missed */
-    KRC_OTHER_LOG = -2, /* the partition has only other histories */
-};
+enum { KRC_NO_LOG = -1 }; /* a point restores an empty log all the same */
 
 /* All zero: only the point itself, in all its topics. */
 struct krc_point_evidence {

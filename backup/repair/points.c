@@ -12,7 +12,7 @@
 
 typedef int sound_point_fn(struct krc_repairing *r, struct krc_saved_point *point, bool is_newest);
 
-/* The newest comes first.  A result of 1 ends the walk. */
+/* The newest comes first. */
 static int each_sound_point(struct krc_repairing *r, sound_point_fn *each)
 {
     const struct krc_listing names =
@@ -87,57 +87,6 @@ static int take_point_log(struct krc_repairing *r, const struct krc_saved_point 
     return KRC_OK;
 }
 
-static bool has_history_of(const struct krc_mended_partition *p, const struct krc_uuid *topic_id)
-{
-    for (size_t i = 0; i < p->count; i++)
-        if (!krc_uuid_differs(&p->histories[i].topic_id, topic_id))
-            return true;
-    return false;
-}
-
-/* Once all its points have expired, only its saved file knows the partitions of a deleted topic. */
-static int take_deleted_topic(struct krc_repairing *r, const char *topic, struct krc_buffer *text,
-                              struct krc_saved_topic *saved)
-{
-    char name[KRC_FILE_NAME_MAX];
-    struct krc_mended_partition *p;
-    struct krc_mended_history *h;
-    snprintf(name, sizeof name, KRC_SAVED_NAME, topic);
-    int rc = krc_is_sound_object(r, name) ? krc_storage_get(r->storage, name, text, r->error) : 0;
-    if (rc <= 0)
-        return rc;
-    KRC_TRY(krc_saved_topic_parse(saved, (struct krc_bytes){text->data, text->len}, &r->texts,
-                                  r->error));
-    bool was_saved = false; /* else it may have been recreated at the end of a run */
-    for (int32_t i = 0; i < saved->partitions; i++) {
-        KRC_TRY(krc_repair_partition(r, topic, i, &p));
-        was_saved |= has_history_of(p, &saved->id);
-    }
-    for (int32_t i = 0; i < saved->partitions; i++) {
-        KRC_TRY(krc_repair_partition(r, topic, i, &p));
-        if (p->count > 0 && (!was_saved || has_history_of(p, &saved->id)))
-            continue;
-        KRC_TRY(
-            krc_repair_history(r, p, p->count > 0 ? p->histories[p->count - 1].number + 1 : 1, &h));
-        h->topic_id = saved->id;
-    }
-    return KRC_OK;
-}
-
-static int take_deleted_topics(struct krc_repairing *r, struct krc_saved_point *point,
-                               bool is_newest)
-{
-    int rc = KRC_OK;
-    for (size_t i = 0; rc >= 0 && is_newest && i < point->deleted_count; i++) {
-        struct krc_buffer text = {0};
-        struct krc_saved_topic saved = {0};
-        rc = take_deleted_topic(r, point->deleted[i].name, &text, &saved);
-        krc_saved_topic_free(&saved);
-        krc_buffer_free(&text);
-    }
-    return rc < 0 ? rc : 1;
-}
-
 /* A log without a history was in trouble, and was not saved. */
 static int take_point_logs(struct krc_repairing *r, struct krc_saved_point *point, bool is_newest)
 {
@@ -149,8 +98,7 @@ static int take_point_logs(struct krc_repairing *r, struct krc_saved_point *poin
 
 int krc_repair_read_points(struct krc_repairing *r)
 {
-    KRC_TRY(each_sound_point(r, take_point_logs));
-    return each_sound_point(r, take_deleted_topics);
+    return each_sound_point(r, take_point_logs);
 }
 
 /* ---- Doubts ---------------------------------------------------------------------------------- */

@@ -29,6 +29,15 @@ static int by_group(const void *left, const void *right)
     return krc_committed_compare(a->saved, b->saved);
 }
 
+/* The partition's leader epoch when the offsets were saved; -1: unknown. */
+static int32_t epoch_when_saved(const struct krc_backup *b, const struct krc_backup_part *part,
+                                const struct krc_saved_topic *saved)
+{
+    if (b->keeps_to_point && part->in_point != NULL)
+        return part->in_point->leader_epoch;
+    return (size_t)part->partition < saved->epoch_count ? saved->epochs[part->partition] : -1;
+}
+
 /* An offset counts only as far as its own history has the restored records.  The group has read none
  * of a later leader epoch than its commit's, or than the partition's when it was saved. */
 static int64_t shared_offset(const struct krc_backup *b, const struct krc_backup_part *part,
@@ -37,9 +46,7 @@ static int64_t shared_offset(const struct krc_backup *b, const struct krc_backup
     bool is_of_history = /* as a point's offsets are, whatever has happened since */
         b->keeps_to_point && part->in_point != NULL && part->in_point->history == part->history;
     int64_t offset = is_of_history ? row->offset : krc_least(row->offset, part->current_until);
-    int32_t epoch = row->leader_epoch;
-    if (epoch < 0 && (size_t)row->partition < saved->epoch_count)
-        epoch = saved->epochs[row->partition];
+    int32_t epoch = row->leader_epoch >= 0 ? row->leader_epoch : epoch_when_saved(b, part, saved);
     for (size_t i = 0; epoch >= 0 && i < part->epoch_count; i++)
         if (part->epochs[i].epoch > epoch)
             return krc_least(offset, part->epochs[i].from);

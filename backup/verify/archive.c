@@ -417,7 +417,7 @@ static int check_saved_files(struct proving *v, struct krc_backup *b)
 }
 
 /* A topic may be recreated before its file is saved.  A backup's points have what that would have had.
- * They also say what is needed of a deleted topic, and what was created since. */
+ * They also say which partitions are needed, whereas the file may be ahead of the commits. */
 static int is_left_to_points(const struct proving *v, struct krc_saved_point *newest,
                              const struct krc_finding *f)
 {
@@ -430,7 +430,7 @@ static int is_left_to_points(const struct proving *v, struct krc_saved_point *ne
                  : krc_points_load_last(newest, v->manifest->storage, KRC_LAST_POINT, v->error);
     KRC_TRY(rc == KRC_E_CORRUPT ? KRC_OK : rc);
     const struct krc_point_log *first = krc_point_find_log(newest, f->topic, 0);
-    return first != NULL ? first->partitions > 0 && f->partition >= first->partitions
+    return first != NULL ? first->partitions > 0
                          : krc_point_find_deleted(newest, f->topic) != NULL ||
                                (krc_point_knows_what_it_lacks(newest) && !newest->omits_topics);
 }

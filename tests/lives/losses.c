@@ -106,6 +106,16 @@ bool losses_may_include_tombstones(void)
     return may_lack_tombstones;
 }
 
+/* Only the lost point had the proof that the gaps since the one before were seen in time. */
+void losses_note_lost_point(const struct point *before)
+{
+    saved_ms = krc_least(saved_ms, before->time_ms);
+    for (int topic = 0; topic < TOPICS; topic++)
+        for (int i = 0; i < PARTITIONS; i++)
+            logs[topic][i].least =
+                (int)krc_least(logs[topic][i].least, before->logs[topic][i].archived_until);
+}
+
 /* It may have taken any log back, or read it further. */
 void losses_note_repair(void)
 {

@@ -4,7 +4,7 @@
 #ifndef KRC_TESTS_LIVES_LOSSES_H
 #define KRC_TESTS_LIVES_LOSSES_H
 
-#include "tests/lives/life.h"
+#include "tests/lives/points.h"
 
 /* ---- What the cluster does ---- */
 
@@ -28,5 +28,8 @@ enum likelihood losses_end_run(bool is_complete);
 /* That lasts until a repair. */
 bool losses_may_include_tombstones(void);
 void losses_note_repair(void);
+
+/* Damage has destroyed the newest point. */
+void losses_note_lost_point(const struct point *before);
 
 #endif

@@ -198,6 +198,7 @@ static void verify_copy(void)
 static void damage_and_repair(void)
 {
     struct command backup = any_backup(0);
+    int64_t newest = newest_point()->id;
     enum damage damage = damage_archive();
     points_accept_damage();
     judge_verify(0, damage);
@@ -207,6 +208,8 @@ static void damage_and_repair(void)
         judge_backup(&backup, end_run(false), damage);
     }
     judge_repair();
+    if (newest_point() != NULL && newest_point()->id < newest)
+        losses_note_lost_point(newest_point());
     back_up();
     verify();
 }

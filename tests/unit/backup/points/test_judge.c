@@ -198,9 +198,9 @@ START_TEST(the_archive_must_have_each_log_up_to_its_end)
     point.logs->until = 0;
     FINDS("");
     add_history("t", 0, KRC_HISTORY_FIRST, 2)->account.to = 29;
-    FINDS("no-log");
-    point.logs->history = 0;
     FINDS("");
+    point.logs->until = 1;
+    FINDS("no-log");
     point_has(1, 2);
     FINDS("short");
     histories->is_read_as_log = true;
