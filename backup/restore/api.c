@@ -2,6 +2,7 @@
  * The public calls of a restore.  They connect to the target on their own, with settings for this job.
  */
 #include "backup/restore/earlier_point.h"
+#include "backup/restore/own_point.h"
 #include "backup/restore/survey.h"
 #include "consumer/config/findings.h"
 #include "consumer/private.h"
@@ -56,6 +57,7 @@ void krc_restore_free(krc_restore *r)
     }
     krc_close(r->logs);
     krc_topic_filter_close(&r->excluded);
+    krc_point_marks_free(&r->marks);
     free(r->calls);
     free(r->groups);
     krc_backup_close(&r->backup);
@@ -113,7 +115,7 @@ static int refuse_both(const krc_restore *r, enum krc_option a, enum krc_option 
                     krc_option_label(r->options, a), krc_option_label(r->options, b));
 }
 
-static int open_backup(krc_restore *r)
+static int open_backup(krc_restore *r, enum krc_option named_by)
 {
     struct krc_backup *b = &r->backup;
     const krc_options *o = b->options = r->options;
@@ -138,17 +140,22 @@ static int open_backup(krc_restore *r)
         return krc_fail(r->error, KRC_E_INVALID, "a restore takes only one start and one end");
     b->config = r->config;
     b->findings = &r->findings;
-    return krc_backup_open(b, dir_count > 0 ? KRC_OPTION_LOG_DIR : KRC_OPTION_JSONL, r->error);
+    return krc_backup_open(b, named_by, r->error);
 }
 
 static int open_and_plan(krc_restore *r)
 {
+    size_t dir_count;
+    (void)krc_option_values(r->options, KRC_OPTION_LOG_DIR, &dir_count);
+    enum krc_option named_by = dir_count > 0 ? KRC_OPTION_LOG_DIR : KRC_OPTION_JSONL;
     if ((r->config = krc_config_copy(r->admin->config)) == NULL)
         return krc_fail_nomem(r->error, sizeof *r->config);
     KRC_TRY(krc_config_set(r->config, "isolation.level", "read_committed", r->error));
     KRC_TRY(krc_config_set(r->config, "auto.offset.reset", "nearest", r->error));
-    KRC_TRY(open_backup(r));
+    KRC_TRY(open_backup(r, named_by));
     KRC_TRY(connect_to_target(r));
+    KRC_TRY(krc_restore_resume_point(r));
+    KRC_TRY(krc_backup_list_parts(&r->backup, named_by, r->error));
     return krc_restore_make_plan(r);
 }
 
@@ -171,7 +178,8 @@ static int plan(krc_restore *r)
     r->findings = krc_findings_for(r->admin->config);
     KRC_TRY(krc_topic_filter_open(&r->excluded, r->options, KRC_OPTION_EXCLUDE, r->error));
     KRC_TRY(open_and_plan(r));
-    return krc_restore_check_interrupted(r, open_and_plan, krc_restore_free);
+    return r->resumed != NULL ? krc_restore_check_resumed_point(r)
+                              : krc_restore_check_interrupted(r, open_and_plan, krc_restore_free);
 }
 
 static bool is_restored(const void *restore, const char *topic, int32_t partition)
@@ -207,6 +215,7 @@ static int prepare_and_copy(krc_restore *r)
 {
     for (;;) {
         KRC_TRY(krc_restore_prepare_topics(r));
+        KRC_TRY(krc_restore_mark_point(r));
         int rc = krc_restore_copy(r);
         if (rc != KRC_E_MISMATCH && rc != KRC_E_REFUSED && rc != KRC_E_TOO_LARGE)
             return rc;
@@ -222,16 +231,16 @@ static int execute(krc_restore *r)
     KRC_TRY(krc_restore_refuse_obstacle(r));
     if (r->needs_point)
         return krc_fail(r->error, KRC_E_INCOMPLETE,
-                        "nothing changed: name the point of the unfinished restore, or point %lld "
-                        "to go on without it",
-                        (long long)r->backup.point.id);
+                        "nothing changed: name the point of the unfinished restore, or another "
+                        "by its id to go on without it");
     KRC_TRY(krc_restore_open_store(r, true));
     if (r->logs == NULL)
         KRC_TRY(connect_to_target(r));
     krc_restore_connect_ahead(r);
     KRC_TRY(prepare_and_copy(r));
     KRC_TRY(krc_restore_commit_groups(r));
-    return krc_restore_configure_topics(r);
+    KRC_TRY(krc_restore_configure_topics(r));
+    return krc_restore_unmark_point(r, NULL);
 }
 
 int krc_admin_restore(krc_admin *target, krc_restore *restore, const krc_options *options,

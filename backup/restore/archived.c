@@ -5,6 +5,12 @@
 
 #include "backup/points/needs.h"
 
+static bool is_new_full_copy(const struct krc_manifest_history *h)
+{
+    return h->cause == KRC_HISTORY_RECREATED && !krc_uuid_is_zero(&h->topic_id) &&
+           krc_uuid_equal(&h->topic_id, &h[-1].topic_id);
+}
+
 static int report_choice(const struct krc_backup *b, const struct krc_manifest_history *h,
                          krc_error *error)
 {
@@ -16,9 +22,8 @@ static int report_choice(const struct krc_backup *b, const struct krc_manifest_h
                           "current records, name %s without %s",
                           h->topic, h[1].cause == KRC_HISTORY_RECREATED ? "recreated" : "truncated",
                           path, label);
-    if (h->cause == KRC_HISTORY_RECREATED && !krc_uuid_is_zero(&h->topic_id) &&
-        krc_uuid_equal(&h->topic_id, &h[-1].topic_id))
-        return KRC_OK; /* a full copy of the same topic */
+    if (is_new_full_copy(h))
+        return KRC_OK;
     if (h->cause == KRC_HISTORY_RECREATED)
         return krc_report(b->findings, KRC_FOUND_LEFT_OUT, KRC_IN_TOPIC(h->topic), error,
                           "topic %s was recreated, and only its current records are "
@@ -56,6 +61,7 @@ static int add_archived_part(struct krc_backup *b, const struct krc_archived_par
     part->history = h->number;
     part->topic_id = h->topic_id;
     part->was_truncated = h->cause == KRC_HISTORY_TRUNCATED;
+    part->is_saved_anew = is_new_full_copy(h);
     part->saved_from = part->was_truncated || h->manifest->settings.is_shared ? 0 : h->account.from;
     part->expired_until = end_of_expired(b, p);
     part->current_until = krc_history_kept_until(h, krc_last_of_log(h));

@@ -234,13 +234,18 @@ static int find_point_log(struct krc_backup *b, struct krc_backup_part *part, kr
                              part->topic, (int)part->partition, (long long)b->point.id);
 }
 
+bool krc_backup_has_range_or_history(const struct krc_backup *b)
+{
+    return has_limits(&b->range) || krc_option_number(b->options, KRC_OPTION_HISTORY) > 0;
+}
+
 /* NULL: the restore keeps to none. */
 static const char *choice_of_point(const struct krc_backup *b)
 {
     const char *choice = krc_option_text(b->options, KRC_OPTION_POINT);
     if (choice != NULL)
         return strcmp(choice, "none") == 0 ? NULL : choice;
-    if (has_limits(&b->range) || krc_option_number(b->options, KRC_OPTION_HISTORY) > 0)
+    if (krc_backup_has_range_or_history(b))
         return NULL;
     if (krc_option_number(b->options, KRC_OPTION_AS_IT_WAS))
         return "latest";
@@ -255,8 +260,8 @@ static const char *choice_of_point(const struct krc_backup *b)
 static int find_gone_topics(struct krc_backup *b, krc_error *error)
 {
     const char *choice = krc_option_text(b->options, KRC_OPTION_POINT);
-    if ((choice != NULL && strcmp(choice, "latest") != 0) || has_limits(&b->range) ||
-        krc_option_number(b->options, KRC_OPTION_HISTORY) > 0 || b->point.id == 0)
+    if ((choice != NULL && strcmp(choice, "latest") != 0) || krc_backup_has_range_or_history(b) ||
+        b->point.id == 0)
         return KRC_OK;
     for (size_t i = 0; i < b->archives->count; i++)
         if (b->archives->manifests[i]->is_whole)
@@ -268,19 +273,36 @@ static int find_gone_topics(struct krc_backup *b, krc_error *error)
 int krc_backup_choose_point(struct krc_backup *b, krc_error *error)
 {
     const char *choice = choice_of_point(b);
-    b->keeps_to_point = choice != NULL || b->trial_point > 0;
+    b->keeps_to_point = choice != NULL || b->given_point > 0;
     if (!b->keeps_to_point && krc_option_number(b->options, KRC_OPTION_AS_IT_WAS))
         return krc_fail(
             error, KRC_E_INVALID,
             "%s needs a restore point: choose one with %s, and give no start and no end",
             krc_option_label(b->options, KRC_OPTION_AS_IT_WAS),
             krc_option_label(b->options, KRC_OPTION_POINT));
-    if (b->trial_point > 0)
-        return load_last_point(b, b->trial_point, -1, error);
+    if (b->given_point > 0)
+        return load_last_point(b, b->given_point, -1, error);
     if (choice == NULL || *choice < '0' || *choice > '9')
         KRC_TRY(krc_backup_check_newest_point(b, error));
     KRC_TRY(choice != NULL ? load_chosen_point(b, choice, error) : load_nearest_point(b, error));
     return find_gone_topics(b, error);
+}
+
+int krc_backup_replace_point(struct krc_backup *b, int64_t id, krc_error *error)
+{
+    struct krc_saved_point before = b->point;
+    b->point = (struct krc_saved_point){0};
+    int rc = id <= KRC_LAST_POINT ? load_last_point(b, id, -1, error) : 0;
+    if (rc <= 0) {
+        krc_saved_point_free(&b->point);
+        b->point = before;
+        return rc;
+    }
+    krc_saved_point_free(&before);
+    b->given_point = id;
+    b->keeps_to_point = true;
+    b->gone.count = 0;
+    return 1;
 }
 
 int krc_backup_apply_point(struct krc_backup *b, krc_error *error)

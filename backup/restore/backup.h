@@ -35,6 +35,7 @@ struct krc_backup_part {
     int32_t history; /* 0: no replay's store says it */
     struct krc_uuid topic_id;
     bool was_truncated;    /* its first records are from an earlier history */
+    bool is_saved_anew;    /* the history before is another copy of the same log */
     bool is_doubtful;      /* there are several, and saved offsets may belong to any */
     int64_t saved_from;    /* where the replay began; 0: not known */
     int64_t expired_until; /* the last expired offset is before it */
@@ -97,7 +98,7 @@ struct krc_backup {
     krc_restore_selects_fn *selects; /* this and the next two: only valid while the plan is made */
     const void *selection;
     const krc_options *options;
-    int64_t trial_point; /* in place of the option (earlier_point.h); 0: none */
+    int64_t given_point; /* in place of the option (own_point.h, earlier_point.h); 0: none */
 
     struct krc_backup_part *parts; /* sorted by topic and partition once it is open */
     size_t count;

@@ -1,6 +1,6 @@
 /*
- * A restore leaves no note of its point in the target.  But a plan for the earlier point shows whether
- * the target is what an interrupted restore of that point would have left.
+ * An interrupted restore may have left no mark of its point.  But a plan for the earlier point shows
+ * whether the target is what a restore of that point would have left.
  */
 #include "backup/restore/earlier_point.h"
 
@@ -135,8 +135,9 @@ static bool continues_without_trail(const krc_restore *r)
     return has_begun && lacks_records;
 }
 
-/* An interrupted restore of the newest point looks the same, and its command must continue it. */
-static int warn_of_other_points(krc_restore *r)
+/* An interrupted restore of the newest point looks the same, and its command must continue it, as
+ * released.  The option no-groups, which rules marks out, has no such promise. */
+static int report_other_points(krc_restore *r)
 {
     struct krc_fitting_points fitting;
     if (r->needs_point || !r->backup.keeps_to_point ||
@@ -146,6 +147,12 @@ static int warn_of_other_points(krc_restore *r)
     KRC_TRY(krc_restore_find_fitting_points(r, &fitting));
     if (fitting.is_finished || fitting.count == 1)
         return KRC_OK;
+    r->needs_point = !krc_backup_wants_groups(&r->backup);
+    if (r->needs_point)
+        return KRC_REPORT(
+            r, HISTORY_CHANGED, KRC_NOWHERE,
+            "the target has an unfinished restore of point %s: choose the point with %s",
+            fitting.ids, krc_option_label(r->options, KRC_OPTION_POINT));
     return KRC_REPORT(r, TARGET_DIFFERS, KRC_NOWHERE,
                       "the target may have an unfinished restore of point %s; this one goes on to "
                       "the newest, unless you give %s",
@@ -197,7 +204,7 @@ int krc_restore_check_interrupted(krc_restore *r, int (*plan)(krc_restore *trial
             return krc_fail_nomem(r->error, sizeof *trial);
         *trial = (krc_restore){.backup = {.selects = is_in_trial,
                                           .selection = &selection,
-                                          .trial_point = selection.point},
+                                          .given_point = selection.point},
                                .admin = r->admin,
                                .options = r->options,
                                .error = r->error};
@@ -208,5 +215,5 @@ int krc_restore_check_interrupted(krc_restore *r, int (*plan)(krc_restore *trial
         discard(trial);
         KRC_TRY(is_fault_of_point(rc) ? KRC_OK : rc);
     }
-    return selection.point < 0 ? (int)selection.point : warn_of_other_points(r);
+    return selection.point < 0 ? (int)selection.point : report_other_points(r);
 }

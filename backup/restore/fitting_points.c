@@ -1,17 +1,20 @@
 /*
- * Goes back from the plan's point, and compares each point's ends with the progress in the target.
+ * Compares the ends of earlier points with the progress in the target.  Ends only grow, so a binary search
+ * finds the last point that has no more than the target.
  */
 #include "backup/restore/fitting_points.h"
 
 #include <stdio.h>
 
 #include "backup/points/catalog.h"
+#include "base/vec.h"
 
 struct fitting_search {
     const krc_restore *restore;
     struct krc_storage *storage;
     int64_t *lacks_from; /* for each partition, an offset of the backup */
-    struct krc_fitting_points *result;
+    int64_t *ids;        /* of the storage's earlier points, the newest first */
+    size_t count;
 };
 
 enum point_fit { POINT_HAS_LESS, POINT_HAS_SAME, POINT_HAS_MORE };
@@ -46,47 +49,73 @@ static enum point_fit fit_of_point(const struct fitting_search *s,
     return has_more ? POINT_HAS_MORE : has_any ? POINT_HAS_SAME : POINT_HAS_LESS;
 }
 
-/* 1: the list is full. */
-static int add_fitting_point(struct krc_fitting_points *f, int64_t id)
+static void add_fitting_point(struct krc_fitting_points *f, int64_t id)
 {
     size_t used = strlen(f->ids);
-    if (f->count == KRC_FITTING_MAX) {
+    if (f->count < KRC_FITTING_MAX)
+        snprintf(f->ids + used, sizeof f->ids - used, "%s%lld", f->count > 0 ? " or " : "",
+                 (long long)id);
+    else if (f->count == KRC_FITTING_MAX)
         snprintf(f->ids + used, sizeof f->ids - used, " or an earlier one");
-        return 1;
-    }
-    snprintf(f->ids + used, sizeof f->ids - used, "%s%lld", f->count++ > 0 ? " or " : "",
-             (long long)id);
+    f->count++;
+}
+
+static int list_earlier_point(void *search, int64_t id, krc_error *error)
+{
+    struct fitting_search *s = search;
+    KRC_TRY(KRC_GROW(s->ids, s->count, error));
+    s->ids[s->count++] = id;
     return 0;
 }
 
-/* A damaged earlier point is no fault of this restore, and only ends the search. */
-static int try_earlier_point(void *search, int64_t id, krc_error *error)
+/* Returns its fit.  A damaged earlier point is no fault of this restore. */
+static int try_earlier_point(const struct fitting_search *s, int64_t id, krc_error *error)
 {
-    const struct fitting_search *s = search;
     struct krc_saved_point point = {0};
     int rc = krc_point_load(&point, s->storage, id, error);
     enum point_fit fit = rc > 0 ? fit_of_point(s, &point) : POINT_HAS_LESS;
     krc_saved_point_free(&point);
-    if (rc < 0 && rc != KRC_E_CORRUPT && rc != KRC_E_UNSUPPORTED)
-        return rc;
-    s->result->is_finished = fit == POINT_HAS_SAME;
-    return fit == POINT_HAS_MORE ? add_fitting_point(s->result, id) : 1;
+    return rc < 0 && rc != KRC_E_CORRUPT && rc != KRC_E_UNSUPPORTED ? rc : (int)fit;
+}
+
+static int search_earlier_points(struct fitting_search *s, struct krc_fitting_points *f,
+                                 krc_error *error)
+{
+    size_t low = 0;
+    s->count = 0;
+    KRC_TRY(
+        krc_points_each(s->storage, s->restore->backup.point.id - 1, list_earlier_point, s, error));
+    for (size_t high = s->count; low < high;) {
+        size_t middle = 3 * low < high ? 2 * low : (low + high) / 2; /* it is usually recent */
+        int fit = try_earlier_point(s, s->ids[middle], error);
+        KRC_TRY(fit);
+        f->is_finished |= fit == POINT_HAS_SAME;
+        if (fit == POINT_HAS_MORE)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    for (size_t i = 0; i < low; i++)
+        add_fitting_point(f, s->ids[i]);
+    return KRC_OK;
 }
 
 int krc_restore_find_fitting_points(krc_restore *r, struct krc_fitting_points *fitting)
 {
     const struct krc_backup *b = &r->backup;
     size_t size = r->count * sizeof(int64_t);
-    struct fitting_search s = {r, .lacks_from = krc_arena_take(&r->arena, size), .result = fitting};
+    struct fitting_search s = {r, .lacks_from = krc_arena_take(&r->arena, size)};
     *fitting = (struct krc_fitting_points){0};
     if (s.lacks_from == NULL)
         return krc_fail_nomem(r->error, size);
     for (size_t i = 0; i < r->count; i++)
         KRC_TRY(find_first_lacking(r, &r->partitions[i], &s.lacks_from[i]));
-    int rc = add_fitting_point(fitting, b->point.id);
+    add_fitting_point(fitting, b->point.id);
+    int rc = KRC_OK;
     for (size_t i = 0; rc == 0 && i < b->archives->count; i++) {
         s.storage = b->archives->manifests[i]->storage;
-        rc = krc_points_each(s.storage, b->point.id - 1, try_earlier_point, &s, r->error);
+        rc = search_earlier_points(&s, fitting, r->error);
     }
+    free(s.ids);
     return rc;
 }

@@ -1,6 +1,6 @@
 /*
- * A restore leaves no note of its point in the target.  The records there only show which points it
- * may have had: those that have all of them, and more.
+ * Without a mark (point_marks.h), the target's records only show which points a restore may have had:
+ * those that have all of them, and more.
  */
 #ifndef KRC_BACKUP_RESTORE_FITTING_POINTS_H
 #define KRC_BACKUP_RESTORE_FITTING_POINTS_H
@@ -15,7 +15,7 @@ struct krc_fitting_points {
     bool is_finished;                    /* the target has just the records of an earlier point */
 };
 
-/* After the plan.  It looks at no more than KRC_FITTING_MAX earlier points. */
+/* After the plan.  It names no more than KRC_FITTING_MAX points. */
 int krc_restore_find_fitting_points(krc_restore *r,
                                     struct krc_fitting_points *fitting) KRC_MUST_USE;
 

@@ -266,6 +266,11 @@ static int check_transactions(krc_restore *r, struct krc_restore_topic *topics, 
 static int report_other_records(krc_restore *r, const struct krc_restore_partition *p)
 {
     const struct krc_point_log *log = p->part->in_point;
+    if (p->part->is_saved_anew && r->store_path != NULL)
+        return KRC_REPORT(r, TARGET_REFUSES, KRC_IN_TOPIC(p->row.topic),
+                          "%s-%d was saved anew, so a standby with its earlier copy must delete "
+                          "topic %s first: %s",
+                          p->row.topic, (int)p->row.partition, p->row.to_topic, r->error->message);
     if (!r->backup.keeps_to_point || log == NULL || log->start <= p->part->from ||
         p->row.found > 0 || krc_option_number(r->options, KRC_OPTION_AS_IT_WAS))
         return KRC_REPORT(r, TARGET_REFUSES, KRC_IN_TOPIC(p->row.topic), "%s", r->error->message);

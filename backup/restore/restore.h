@@ -22,6 +22,7 @@
 #include "admin/handle.h"
 #include "admin/topic_filter.h"
 #include "backup/restore/cursor.h"
+#include "backup/restore/point_marks.h"
 #include "backup/restore/saved.h"
 
 enum { KRC_WAVE_MAX = 256 }; /* topics or groups whose requests travel together */
@@ -99,8 +100,12 @@ struct krc_restore {
     krc_config *config;
     const char *store_path, *force_label, *exclude_label; /* no store: NULL */
     bool forces, has_alter_api;
-    bool needs_point;                 /* so it must not be executed: earlier_point.h */
-    struct krc_topic_filter excluded; /* only valid while the plan is made */
+    bool needs_point;      /* so it must not be executed: earlier_point.h */
+    bool has_chosen_point; /* by its id or time */
+    struct krc_point_marks marks;
+    const struct krc_point_mark_row
+        *resumed; /* NULL: none; as the next, only while the plan is made */
+    struct krc_topic_filter excluded;
     struct krc_backup backup;
     struct krc_findings findings;
     struct krc_restore_topic *topics;

@@ -264,7 +264,11 @@ int krc_backup_open(struct krc_backup *b, enum krc_option named_by, krc_error *e
     for (size_t i = 0; i < b->archives->count; i++)
         KRC_TRY(check_archive(b, b->archives->manifests[i], named_by, error));
     KRC_TRY(krc_archives_adopt_partitions(b->archives, error));
-    KRC_TRY(krc_backup_choose_point(b, error));
+    return krc_backup_choose_point(b, error);
+}
+
+int krc_backup_list_parts(struct krc_backup *b, enum krc_option named_by, krc_error *error)
+{
     KRC_TRY(krc_backup_add_archived(b, error));
     if (b->archives->other_count > 0)
         KRC_TRY(named_by == KRC_OPTION_JSONL ? krc_backup_add_lines(b, error)

@@ -6,10 +6,14 @@
 
 #include "backup/restore/backup.h"
 
-/* Finds the partitions in the paths of KRC_OPTION_LOG_DIR or KRC_OPTION_JSONL.  Close it after an error, too. */
+/* Opens the paths of KRC_OPTION_LOG_DIR or KRC_OPTION_JSONL, and chooses a point.  Close it after an error, too. */
 int krc_backup_open(struct krc_backup *backup, enum krc_option paths,
                     krc_error *error) KRC_MUST_USE;
 void krc_backup_close(struct krc_backup *backup);
+
+/* Finds the partitions in the same paths. */
+int krc_backup_list_parts(struct krc_backup *backup, enum krc_option paths,
+                          krc_error *error) KRC_MUST_USE;
 
 /* Reads and checks all batches of the selected ones, but for those of their trails. */
 int krc_backup_survey(struct krc_backup *backup, krc_error *error) KRC_MUST_USE;

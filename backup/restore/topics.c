@@ -3,6 +3,7 @@
  */
 #include "backup/restore/creation.h"
 #include "backup/restore/differences.h"
+#include "backup/restore/own_point.h"
 #include "backup/restore/packing.h"
 #include "backup/restore/settings.h"
 #include "consumer/driver/client.h"
@@ -375,7 +376,8 @@ int krc_restore_has_lost_holds(krc_restore *r)
 
 /* ---- After the records ----------------------------------------------------------------------- */
 
-/* A run without transactions cannot undo a replaced timestamp, and only its growing logs show it. */
+/* A run without transactions cannot undo a replaced timestamp.  Only its mark or its growing logs
+ * show it.  Of two runs that end together, at least one sees the other's mark gone. */
 static int watch_others(krc_restore *r, struct krc_restore_topic *t)
 {
     enum { WATCH_MS = 1000 };
@@ -384,10 +386,12 @@ static int watch_others(krc_restore *r, struct krc_restore_topic *t)
         !krc_settings_contain(&t->wanted, "message.timestamp.type", "LogAppendTime"))
         return KRC_OK;
     uint64_t ends = t->others_ends;
+    KRC_TRY(krc_restore_unmark_point(r, t));
     for (int64_t until_ms = krc_loop_now_ms() + WATCH_MS; krc_loop_now_ms() < until_ms;)
         krc_loop_wait(r->client->loop, until_ms);
     KRC_TRY(look_at_others(r, t));
-    if (t->others_ends != ends)
+    KRC_TRY(krc_point_marks_read(&r->marks, r->client, r->error));
+    if (t->others_ends != ends || krc_restore_is_marked(r, t))
         t->others = KRC_OTHERS_BUSY;
     return KRC_OK;
 }

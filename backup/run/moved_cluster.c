@@ -203,6 +203,8 @@ static int compare_moved_topics(struct cluster_move *m, const char *archive, krc
     KRC_TRY(krc_options_set(options, "log-dir", archive, error));
     KRC_TRY(krc_options_set(options, "point", "none", error));
     int rc = krc_backup_open(&m->saved, KRC_OPTION_LOG_DIR, error);
+    if (rc >= 0)
+        rc = krc_backup_list_parts(&m->saved, KRC_OPTION_LOG_DIR, error);
     if (rc < 0 || m->saved.archives->count == 0)
         return is_archive_damage(rc) ? KRC_OK : rc;
     KRC_TRY(krc_open(&m->cluster, config, error));

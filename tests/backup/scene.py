@@ -64,14 +64,15 @@ class Scene(contextlib.ExitStack):
     def repair(self, *more, status=None):
         return krc("repair", self.archive, "-b", self.source.address, *more, status=status)
 
-    def trapped(self, words, responses, meanwhile=None):
+    def trapped(self, words, responses, meanwhile=None, at=None):
         """After so many responses, stops the command during `meanwhile`, or else kills it."""
         process = start(*words, before=("sh", "-c", 'read -r _; exec "$@"', "sh"))
         how = signal.SIGSTOP if meanwhile else signal.SIGKILL
-        self.source.tell("trap", process.pid, int(how), responses)
+        brokers = at or self.source
+        brokers.tell("trap", process.pid, int(how), responses)
         print(file=process.stdin, flush=True)
         event = os.waitid(os.P_PID, process.pid, os.WEXITED | os.WSTOPPED | os.WNOWAIT)
-        self.source.tell("trap 0 0 0")
+        brokers.tell("trap 0 0 0")
         if event.si_code == os.CLD_STOPPED:
             try:
                 meanwhile()

@@ -226,7 +226,7 @@ def test_a_repeated_restore_is_not_taken_for_an_interrupted_one(s, is_deleted):
     s.cluster.end_transaction(7)
     s.back_up()
     s.restore(status=0)
-    for _ in range(2):
+    for _ in range(11):
         s.produce_everywhere()
         s.back_up()
     if is_deleted:
@@ -234,3 +234,41 @@ def test_a_repeated_restore_is_not_taken_for_an_interrupted_one(s, is_deleted):
         s.back_up()
     assert "unfinished" not in krc(*s.restore_words(), status=0).stderr
     assert records(s.target)["b"] == records(s.source)["b"]
+
+
+def test_the_groups_of_a_point_do_not_depend_on_an_older_saved_file(s):
+    """A follower saves that file less often than it takes points."""
+    s.back_up()
+    saved = s.archive / "krc-topics/a.json"
+    older = saved.read_bytes()
+    s.source.tell("truncate", *A0, 0)
+    for value in "xyz":
+        s.source.tell("produce", *A0, 0, NOW_MS, "k", value)
+    s.source.tell("commit", *A0, 2)
+    s.back_up(status=3)
+    saved.write_bytes(older)
+    s.restore(status=0)
+    assert s.target.dump()["a"][1] == s.source.dump()["a"][1]
+
+
+def test_verify_accepts_a_recreated_topic_that_is_saved_in_part(s):
+    s.back_up()
+    earlier, mark = s.files(), s.archive / "_krc/newest-point"
+    named = mark.read_bytes()
+    s.cluster.delete("a")
+    s.cluster.create("a", 2)
+    s.back_up()
+    for path in {*s.files("_krc/commits/a-0/*/*"), *s.files("_krc/points/*/*")} - {*earlier}:
+        path.unlink()
+    mark.write_bytes(named)
+    krc("verify", "-d", s.archive, status=0)
+
+
+def test_a_deleted_partition_that_was_never_saved_needs_no_repair(s):
+    s.cluster.grow("a")
+    s.back_up()
+    for path in s.files("_krc/commits/a-2/*/*") + s.files("_krc/points/*/*"):
+        path.unlink()
+    s.cluster.delete("a")
+    s.back_up()
+    assert "would" not in s.repair(status=0).stderr

@@ -71,3 +71,15 @@ def test_tombstones_are_missed_while_a_topic_is_excluded(s: Scene) -> None:
         overwrite_keys(s)
         s.back_up("--exclude", "b")
         assert "tombstones" in s.back_up(status=3).stderr
+
+
+def test_a_standby_is_told_why_it_cannot_follow(s: Scene) -> None:
+    s.cluster.configure("b", "delete.retention.ms", 1)
+    s.back_up()
+    words = s.restore_words("--store", s.folder / "standby.db")
+    krc(*words, status=0)
+    overwrite_keys(s)
+    s.back_up("--full-every", "30d")
+    assert "must delete topic b first" in krc(*words, status=1).stderr
+    s.target.tell("delete b")
+    krc(*words, status=0)

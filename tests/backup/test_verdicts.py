@@ -206,6 +206,23 @@ def test_the_last_files_of_idle_and_deleted_topics_expire(s: Scene) -> None:
     check_verdicts(s, 0)
 
 
+def test_a_prune_names_a_last_file_that_its_end_markers_keep_unfinished(s: Scene) -> None:
+    for producer in 7, 8:
+        s.cluster.produce(("b", 0), producer=producer)
+    s.cluster.end_transaction(7)
+    krc(*s.replay_words(), status=0)
+    s.cluster.delete("b")
+    for _ in range(2):
+        s.cluster.produce(A0)
+        time.sleep(1.05)
+        s.back_up()
+    said = krc("prune", s.archive, "--keep", "1s", "--execute", status=0).stderr
+    assert "topic b has old records in a file that is not finished" in said
+    s.cluster.create("b")
+    s.back_up()
+    check_verdicts(s, 0)
+
+
 def test_a_store_elsewhere_is_asked_for_and_used(s: Scene) -> None:
     store = s.folder / "own.db"
     krc(*s.replay_words("--store", store), status=0)

@@ -473,6 +473,8 @@ void broker_drop(struct broker_request *r)
 
 static void fill(struct broker_request *r, void *response)
 {
+    if (broker_answer_marks(r, response))
+        return;
     switch (r->frame.api) {
     case KRC_API_FETCH:
         broker_answer_fetch(r, response);

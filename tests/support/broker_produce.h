@@ -12,6 +12,9 @@ enum { RESTORE_PRODUCER = 1000 };
 /* False: it is not such a request. */
 bool broker_answer_producer(struct broker_request *request, void *response);
 
+/* The same for the group in which a restore marks its point; `world.denies_probes` refuses it. */
+bool broker_answer_marks(const struct broker_request *request, void *response);
+
 /* As its timeout does. */
 void world_abort_transaction(void);
 

@@ -28,6 +28,7 @@ struct world_partition {
     int64_t committed;   /* the group's offset; -1: none */
     int32_t committed_epoch;
     char committed_text[2048]; /* its metadata */
+    char restore_mark[288];    /* the metadata of group krc-restore */
     bool is_pending;           /* a newer commit is in an open transaction */
     bool is_in_transaction;    /* of a restore */
     int unloaded; /* of __consumer_offsets: its leader disowns its groups so many more times */

@@ -1,0 +1,124 @@
+/*
+ * Marks concern a run only if it restores their partitions.  Others belong to parallel runs.
+ */
+#include "backup/restore/own_point.h"
+
+#include "backup/restore/at_point.h"
+
+/* ---- The plan -------------------------------------------------------------------------------- */
+
+static bool is_mark_selected(const krc_restore *r, const struct krc_point_mark_row *mark)
+{
+    char name[KRC_TARGET_NAME_SIZE];
+    krc_name_in_target(r->options, mark->original, name);
+    return strcmp(name, mark->topic) == 0 &&
+           r->backup.selects(r->backup.selection, mark->original, mark->partition);
+}
+
+static int ask_for_point(krc_restore *r, const struct krc_point_mark_row *mark, const char *why)
+{
+    r->needs_point = true;
+    return KRC_REPORT(
+        r, HISTORY_CHANGED, KRC_IN_TOPIC(mark->original),
+        "topic %s has an unfinished restore of point %lld, %s: choose the point with %s",
+        mark->topic, (long long)mark->point, why, krc_option_label(r->options, KRC_OPTION_POINT));
+}
+
+/* A standby must not stop for good because a point that nobody has chosen has expired. */
+static int resume_marked_point(krc_restore *r, const struct krc_point_mark_row *mark)
+{
+    r->resumed = mark;
+    if (r->backup.keeps_to_point && r->backup.point.id == mark->point && !mark->was_chosen)
+        return KRC_OK;
+    int is_there = krc_backup_replace_point(&r->backup, mark->point, r->error);
+    KRC_TRY(is_there);
+    if (!is_there) {
+        r->resumed = NULL;
+        return mark->was_chosen ? ask_for_point(r, mark, "which this backup lacks") : KRC_OK;
+    }
+    r->has_chosen_point = mark->was_chosen;
+    return KRC_REPORT(
+        r, WARNING, KRC_NOWHERE,
+        "the target has an unfinished restore of point %lld, so this run finishes that; "
+        "for another point, give %s",
+        (long long)mark->point, krc_option_label(r->options, KRC_OPTION_POINT));
+}
+
+int krc_restore_resume_point(krc_restore *r)
+{
+    const char *choice = krc_option_text(r->options, KRC_OPTION_POINT);
+    const struct krc_point_mark_row *first = NULL;
+    r->has_chosen_point = choice != NULL && strcmp(choice, "latest") != 0;
+    r->marks.is_unusable = r->backup.point.id == 0 || r->backup.given_point > 0 ||
+                           !krc_backup_wants_groups(&r->backup);
+    if (choice != NULL || krc_backup_has_range_or_history(&r->backup))
+        return KRC_OK;
+    KRC_TRY(krc_point_marks_read(&r->marks, r->client, r->error));
+    for (size_t i = 0; i < r->marks.count; i++) {
+        const struct krc_point_mark_row *mark = &r->marks.list[i];
+        if (!is_mark_selected(r, mark))
+            continue;
+        first = first != NULL ? first : mark;
+        if (mark->point != first->point) {
+            KRC_TRY(ask_for_point(r, first, "unlike other partitions"));
+            return ask_for_point(r, mark, "unlike other partitions");
+        }
+    }
+    return first != NULL ? resume_marked_point(r, first) : KRC_OK;
+}
+
+bool krc_restore_is_marked(const krc_restore *r, const struct krc_restore_topic *t)
+{
+    for (size_t i = 0; i < r->marks.count; i++)
+        if (strcmp(r->marks.list[i].topic, t->to_name) == 0)
+            return true;
+    return false;
+}
+
+int krc_restore_check_resumed_point(krc_restore *r)
+{
+    for (const struct krc_restore_topic *t = r->topics; t < r->topics + r->topic_count; t++)
+        if (r->backup.given_point > 0 && krc_restore_lacks_records(t) &&
+            (krc_restore_creates(t) || !krc_restore_is_marked(r, t)))
+            return ask_for_point(r, r->resumed, "unlike other topics");
+    return KRC_OK;
+}
+
+/* ---- The restore ----------------------------------------------------------------------------- */
+
+int krc_restore_mark_point(krc_restore *r)
+{
+    if (!r->backup.keeps_to_point)
+        return KRC_OK;
+    KRC_TRY(krc_point_marks_read(&r->marks, r->client, r->error));
+    struct krc_point_mark_row *rows = krc_arena_take(&r->arena, r->topic_count * sizeof *rows);
+    if (rows == NULL)
+        return krc_fail_nomem(r->error, r->topic_count * sizeof *rows);
+    for (size_t i = 0; i < r->topic_count; i++) {
+        const struct krc_restore_topic *t = &r->topics[i];
+        rows[i] = (struct krc_point_mark_row){t->to_name, t->name, t->partitions->row.partition,
+                                              r->backup.point.id, r->has_chosen_point};
+    }
+    return krc_point_marks_commit(&r->marks, r->client, rows, r->topic_count, r->error);
+}
+
+static bool restores_marked(const struct krc_restore_topic *t,
+                            const struct krc_point_mark_row *mark)
+{
+    if (strcmp(t->to_name, mark->topic) != 0)
+        return false;
+    for (size_t i = 0; i < t->count; i++)
+        if (t->partitions[i].row.partition == mark->partition)
+            return true;
+    return false;
+}
+
+int krc_restore_unmark_point(krc_restore *r, const struct krc_restore_topic *only)
+{
+    KRC_TRY(krc_point_marks_read(&r->marks, r->client, r->error));
+    for (const struct krc_restore_topic *t = r->topics; t < r->topics + r->topic_count; t++)
+        for (size_t i = 0; i < r->marks.count; i++)
+            if ((only == NULL || only == t) && restores_marked(t, &r->marks.list[i]))
+                r->marks.list[i].point = 0;
+    return krc_point_marks_remove(&r->marks, r->client, r->error);
+}

@@ -1,0 +1,44 @@
+/*
+ * The records in a target do not show at which point an interrupted restore was to end.  So while a
+ * restore runs, the group krc-restore has a mark for its first partition of each topic: the offset -1,
+ * which all tools take for none, with the point in its metadata.  Kafka deletes it with the topic.
+ *
+ * A restore also works without that group's rights or coordinator; earlier_point.h then has to guess.
+ */
+#ifndef KRC_BACKUP_RESTORE_POINT_MARKS_H
+#define KRC_BACKUP_RESTORE_POINT_MARKS_H
+
+#include "consumer/driver/client.h"
+
+#define KRC_MARKS_GROUP "krc-restore"
+
+struct krc_point_mark_row {
+    const char *topic, *original; /* its names in the target and in the backup */
+    int32_t partition;
+    int64_t point;   /* 0 in a commit: removes the mark */
+    bool was_chosen; /* by its id or time; else it was the newest */
+};
+
+/* All zero: not read yet. */
+struct krc_point_marks {
+    struct krc_point_mark_row *list;
+    size_t count;
+    bool is_unusable; /* the target refuses it, or the group is somebody else's */
+    struct krc_arena texts;
+};
+
+/* Replaces the list.  This and the next two do nothing once the group is unusable. */
+int krc_point_marks_read(struct krc_point_marks *marks, struct krc_client *client,
+                         krc_error *error) KRC_MUST_USE;
+
+int krc_point_marks_commit(struct krc_point_marks *marks, struct krc_client *client,
+                           const struct krc_point_mark_row *rows, size_t count,
+                           krc_error *error) KRC_MUST_USE;
+
+/* Removes those of the list that have point 0, and with the last one the group. */
+int krc_point_marks_remove(struct krc_point_marks *marks, struct krc_client *client,
+                           krc_error *error) KRC_MUST_USE;
+
+void krc_point_marks_free(struct krc_point_marks *marks);
+
+#endif

@@ -1,0 +1,101 @@
+"""A restore is killed, and repeated without --point."""
+
+import itertools
+
+import pytest
+from model import fault_of
+from scene import Scene, krc
+
+
+def back_up_more(s: Scene) -> int:
+    s.produce_everywhere()
+    s.back_up()
+    return s.points()[-1]["id"]
+
+
+def has_records(s: Scene) -> bool:
+    return any(log[0] for _, logs in s.target.dump().values() for log in logs)
+
+
+def kill_after(s: Scene, responses: int, *flags: object) -> bool:
+    s.target.tell("clear")
+    return s.trapped(s.restore_words(*flags), responses, at=s.target).returncode != 0
+
+
+def kill_at_first_record(s: Scene, *flags: object) -> None:
+    for responses in itertools.count(10):
+        assert kill_after(s, responses, *flags)
+        if has_records(s):
+            return
+
+
+@pytest.mark.parametrize("begun_by", [Scene.backup_words, Scene.replay_words])
+def test_it_continues_with_its_own_point_wherever_it_was_killed(s: Scene, begun_by) -> None:
+    s.cluster.commit(("a", 0), 1)
+    krc(*begun_by(s), status=0)
+    own, state, continued = s.points()[-1]["id"], s.cluster.snapshot(), 0
+    back_up_more(s)
+    for responses in itertools.count(10):
+        if not kill_after(s, responses, "--point", own):
+            break
+        if has_records(s) and fault_of(s.target.dump(), [state], None):
+            assert f"restore of point {own}" in krc(*s.restore_words("-q"), status=0).stderr
+            assert not fault_of(s.target.dump(), [state], None)
+            continued += 1
+    assert continued > 3
+    assert "unfinished" not in krc(*s.restore_words(), status=0).stderr
+    assert not fault_of(s.target.dump(), [s.cluster.topics], None)
+
+
+def test_the_same_command_says_nothing(s: Scene) -> None:
+    s.back_up()
+    back_up_more(s)
+    kill_at_first_record(s)
+    assert "unfinished" not in krc(*s.restore_words(), status=0).stderr
+
+
+def test_a_standby_finishes_its_point_before_it_goes_on(s: Scene) -> None:
+    s.back_up()
+    store, state = ("--store", s.folder / "standby.db"), s.cluster.snapshot()
+    kill_at_first_record(s, *store)
+    back_up_more(s)
+    for wanted in state, s.cluster.topics:
+        krc(*s.restore_words(*store), status=0)
+        assert not fault_of(s.target.dump(), [wanted], None)
+
+
+@pytest.mark.parametrize("is_chosen", [False, True])
+def test_only_a_chosen_point_is_missed(s: Scene, is_chosen: bool) -> None:
+    own = back_up_more(s)
+    kill_at_first_record(s, "--point", own if is_chosen else "latest")
+    back_up_more(s)
+    s.files("_krc/points/*/*")[-1].unlink()
+    assert (str(own) in krc(*s.restore_words(), status=3 * is_chosen).stderr) == is_chosen
+
+
+@pytest.mark.parametrize(("first", "again"), [(["-t", "a"], []), (["--no-groups"],) * 2])
+def test_in_doubt_it_names_the_point(s: Scene, first: list[str], again: list[str]) -> None:
+    own = back_up_more(s)
+    back_up_more(s)
+    kill_at_first_record(s, "--point", own, *first)
+    before = s.target.dump()
+    assert str(own) in krc(*s.restore_words(*again), status=3).stderr
+    assert s.target.dump() == before
+    krc(*s.restore_words("--point", "latest", *again), status=0)
+    assert "unfinished" not in krc(*s.restore_words(*again), status=0).stderr
+
+
+def test_without_the_right_to_the_group_it_warns(s: Scene) -> None:
+    own, later = back_up_more(s), back_up_more(s)
+    s.target.tell("deny-probes")
+    kill_at_first_record(s, "--point", own)
+    assert f"point {later} or {own}" in krc(*s.restore_words("-q"), status=0).stderr
+
+
+def test_a_parallel_run_may_pause_without_transactions(s: Scene) -> None:
+    s.cluster.configure("a", "message.timestamp.type", "LogAppendTime")
+    s.back_up()
+    kill_at_first_record(s, "-t", "a:1")
+    for partition, wanted in ("a:0", "CreateTime"), ("a:1", "LogAppendTime"):
+        krc(*s.restore_words("-t", partition), status=0)
+        assert s.target.dump()["a"][0]["message.timestamp.type"] == wanted
