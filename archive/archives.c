@@ -6,7 +6,7 @@
 #include <limits.h>
 #include <stdio.h>
 
-#include "archive/witness.h"
+#include "archive/lock_note.h"
 #include "base/files.h"
 #include "base/vec.h"
 #include "consumer/config/config.h"
@@ -53,13 +53,13 @@ static int open_manifest(const struct krc_archives *a, struct krc_manifest **m,
                          const char *location, const char *store,
                          const struct krc_manifest_scope *scope, krc_error *error)
 {
-    struct krc_witness witness;
+    struct krc_lock_note lock_note;
     int rc = krc_manifest_open_part(m, location, store, a->config, scope, error);
     if (rc != KRC_E_NOT_FOUND || *store != '\0' || !krc_location_has(location, KRC_HAS_PATHS))
         return rc;
-    KRC_TRY(krc_witness_read_in(&witness, location, error));
-    return krc_witness_has_store(&witness, location)
-               ? krc_manifest_open_part(m, location, witness.store, a->config, scope, error)
+    KRC_TRY(krc_lock_note_read_in(&lock_note, location, error));
+    return krc_lock_note_has_store(&lock_note, location)
+               ? krc_manifest_open_part(m, location, lock_note.store, a->config, scope, error)
                : rc;
 }
 

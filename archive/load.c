@@ -88,7 +88,7 @@ static int read_witnesses(struct manifest_loading *l, krc_error *error)
     l->surplus.storage = l->m->storage;
     l->surplus.listing = &l->m->listing;
     KRC_TRY(krc_surplus_read_witnesses(&l->surplus, error));
-    int rc = krc_witness_bypass_log(&l->surplus.witness, l->store, &main_file, error);
+    int rc = krc_lock_note_bypass_log(&l->surplus.lock_note, l->store, &main_file, error);
     if (rc == 1) {
         krc_store_close(l->store);
         l->store = main_file;

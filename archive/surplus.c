@@ -31,7 +31,7 @@ bool krc_is_own_or_staged(const struct krc_naming *naming, const char *name, str
 int krc_surplus_read_witnesses(struct krc_surplus_search *s, krc_error *error)
 {
     if (krc_listing_find(s->listing, KRC_LOCK_NAME) != NULL)
-        KRC_TRY(krc_witness_read(&s->witness, s->storage, error));
+        KRC_TRY(krc_lock_note_read(&s->lock_note, s->storage, error));
     if (krc_listing_find(s->listing, CLEANER_CHECKPOINT) != NULL)
         KRC_TRY(krc_storage_get(s->storage, CLEANER_CHECKPOINT, &s->checkpoint, error));
     return KRC_OK;
@@ -39,7 +39,7 @@ int krc_surplus_read_witnesses(struct krc_surplus_search *s, krc_error *error)
 
 /* ---- What it has ----------------------------------------------------------------------------- */
 
-/* Without a witness, a partition that the checkpoint lacks was not written by the last run here. */
+/* Without a lock note, a partition that the checkpoint lacks was not written by the last run here. */
 static bool is_against_checkpoint(const struct krc_surplus_search *s, const struct krc_surplus *x,
                                   int64_t offset, bool is_known)
 {
@@ -49,7 +49,7 @@ static bool is_against_checkpoint(const struct krc_surplus_search *s, const stru
     snprintf(start, sizeof start, "\n%s %d ", x->id.topic, (int)x->id.partition);
     const char *line = strstr((const char *)s->checkpoint.data, start);
     return line != NULL ? strtoll(line + strlen(start), NULL, 10) > offset
-                        : !is_known && s->witness.state < KRC_WITNESS_RUNNING;
+                        : !is_known && s->lock_note.state < KRC_LOCK_NOTE_RUNNING;
 }
 
 /* 0: there are only end markers, which belong there. */
@@ -124,10 +124,10 @@ static int add_surplus(struct krc_surplus_search *s, struct krc_surplus x, int64
                        bool is_known, krc_error *error)
 {
     struct krc_buffer head = {0};
-    if (s->is_store_behind || s->witness.state == KRC_WITNESS_ENDED ||
+    if (s->is_store_behind || s->lock_note.state == KRC_LOCK_NOTE_ENDED ||
         s->naming.pattern == KRC_TOPIC_DIRECTORY)
         x.origin = KRC_SURPLUS_COMMITTED;
-    else if (s->witness.state != KRC_WITNESS_RUNNING)
+    else if (s->lock_note.state != KRC_LOCK_NOTE_RUNNING)
         x.origin = KRC_SURPLUS_IN_DOUBT;
     int rc = s->naming.pattern == KRC_STEM_DIRECTORY
                  ? examine_batches(s, &x, size, is_known, &head, error)
@@ -155,7 +155,7 @@ static int judge_pairs(struct krc_surplus_search *s, struct krc_store *store, kr
 int krc_surplus_find(struct krc_surplus_search *s, struct krc_store *store, krc_error *error)
 {
     struct stored_end end = {.of.partition = -1};
-    int is_behind = krc_witness_is_ahead(&s->witness, store, error);
+    int is_behind = krc_lock_note_is_ahead(&s->lock_note, store, error);
     KRC_TRY(is_behind);
     s->is_store_behind = is_behind;
     KRC_TRY(krc_load_naming(store, &s->naming, error));

@@ -5,7 +5,7 @@
 #ifndef KRC_ARCHIVE_SURPLUS_H
 #define KRC_ARCHIVE_SURPLUS_H
 
-#include "archive/witness.h"
+#include "archive/lock_note.h"
 
 /* A replay keeps a surplus as ASIDE/NUMBER/NAME, with a new number in each run. */
 #define KRC_ASIDE "_krc/aside/"
@@ -17,7 +17,7 @@ struct krc_surplus {
     bool has_records;  /* it begins as records of its format do */
     enum {
         KRC_SURPLUS_OF_CRASH,  /* or of the replay that is running */
-        KRC_SURPLUS_IN_DOUBT,  /* there is no witness */
+        KRC_SURPLUS_IN_DOUBT,  /* there is no lock note */
         KRC_SURPLUS_COMMITTED, /* a crash does not explain it */
     } origin;
 };
@@ -26,11 +26,11 @@ struct krc_surplus {
 struct krc_surplus_search {
     struct krc_storage *storage;
     const struct krc_listing *listing;
-    struct krc_witness witness;
+    struct krc_lock_note lock_note;
     struct krc_buffer checkpoint; /* the cleaner's, which a replay to segments writes at its end */
 
     struct krc_naming naming;
-    bool is_store_behind; /* the witness */
+    bool is_store_behind; /* the lock note */
     struct krc_surplus *list;
     size_t count;
 };

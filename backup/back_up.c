@@ -10,7 +10,7 @@
 #include "admin/handle.h"
 #include "admin/options.h"
 #include "backup/points/schedule.h"
-#include "backup/restore/save.h"
+#include "backup/save_topics.h"
 #include "archive/storage.h"
 #include "base/clock.h"
 #include "base/partition_map.h"

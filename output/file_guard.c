@@ -1,5 +1,5 @@
 /*
- * A witness that is not up to date proves less, but nothing wrong.  So only the start of a run is
+ * A lock note that is not up to date proves less, but nothing wrong.  So only the start of a run is
  * flushed, and a later failure to write is ignored.
  */
 #include "output/file_guard.h"
@@ -17,15 +17,15 @@
 struct krc_file_guard {
     const struct krc_target *target;
     struct krc_store *db;
-    struct krc_witness witness;
+    struct krc_lock_note lock_note;
     bool was_killed; /* the store had a write-ahead log */
     bool has_news;
 };
 
-static int write_witness(const struct krc_file_guard *c, bool flushes, krc_error *error)
+static int write_lock_note(const struct krc_file_guard *c, bool flushes, krc_error *error)
 {
     struct krc_strbuf text = {0};
-    krc_witness_print(&c->witness, &text);
+    krc_lock_note_print(&c->lock_note, &text);
     int rc = krc_strbuf_check(&text, error);
     if (rc >= 0)
         rc = krc_lock_write(c->target->lock, krc_built(&text), flushes, error);
@@ -33,14 +33,14 @@ static int write_witness(const struct krc_file_guard *c, bool flushes, krc_error
     return rc;
 }
 
-void krc_file_guard_witness(struct krc_file_guard *c, const struct krc_topic_partition *place,
-                            const struct krc_stored_sink *at)
+void krc_file_guard_lock_note(struct krc_file_guard *c, const struct krc_topic_partition *place,
+                              const struct krc_stored_sink *at)
 {
     if (c == NULL || at->file_offset < 0)
         return;
-    c->witness.newest =
+    c->lock_note.newest =
         krc_file_id_of(place->topic, place->partition, at->history, at->file_offset);
-    c->witness.length = at->length;
+    c->lock_note.length = at->length;
     c->has_news = true;
 }
 
@@ -49,13 +49,13 @@ void krc_file_guard_write(struct krc_file_guard *c)
     if (c == NULL || !c->has_news)
         return;
     c->has_news = false;
-    (void)write_witness(c, false, NULL);
+    (void)write_lock_note(c, false, NULL);
 }
 
 /* ---- The store ------------------------------------------------------------------------------- */
 
 /* "": the store is the directory's own, or a line cannot hold its path. */
-static void locate_store(const struct krc_file_guard *c, struct krc_witness *w)
+static void locate_store(const struct krc_file_guard *c, struct krc_lock_note *w)
 {
     if (!c->target->is_store_named || realpath(c->target->store, w->store) == NULL ||
         realpath(c->target->path, w->directory) == NULL || strchr(w->store, '\n') != NULL ||
@@ -65,9 +65,9 @@ static void locate_store(const struct krc_file_guard *c, struct krc_witness *w)
 
 int krc_file_guard_check_store(struct krc_file_guard *c, krc_error *error)
 {
-    struct krc_witness *then = &c->witness, now;
+    struct krc_lock_note *then = &c->lock_note, now;
     struct krc_store *main_file;
-    int rc = krc_witness_bypass_log(then, c->db, &main_file, error);
+    int rc = krc_lock_note_bypass_log(then, c->db, &main_file, error);
     krc_store_close(main_file);
     KRC_TRY(rc);
     if (rc == 1)
@@ -76,7 +76,8 @@ int krc_file_guard_check_store(struct krc_file_guard *c, krc_error *error)
                         "remove it, and the file that ends with -shm",
                         c->target->store);
     locate_store(c, &now);
-    if (strcmp(now.store, then->store) == 0 || (rc = krc_witness_is_ahead(then, c->db, error)) <= 0)
+    if (strcmp(now.store, then->store) == 0 ||
+        (rc = krc_lock_note_is_ahead(then, c->db, error)) <= 0)
         return rc;
     return krc_fail(error, KRC_E_MISMATCH,
                     "%s lacks the last commit to %s, whose replay used %s: check --store",
@@ -93,7 +94,7 @@ int krc_file_guard_open(struct krc_file_guard **guard, const struct krc_target *
     c->target = target;
     c->db = db;
     c->was_killed = had_log;
-    return krc_witness_read(&c->witness, target->storage, error);
+    return krc_lock_note_read(&c->lock_note, target->storage, error);
 }
 
 /* ---- Setting aside --------------------------------------------------------------------------- */
@@ -109,7 +110,7 @@ static int inspect(struct inspection *in, struct krc_file_guard *c, krc_error *e
     *in = (struct inspection){
         c, {KRC_LIST_FILES, .prefix = ""}, {c->target->storage, .listing = &in->listing}};
     KRC_TRY(krc_storage_list(c->target->storage, &in->listing, error));
-    KRC_TRY(krc_surplus_read_witnesses(&in->search, error));
+    KRC_TRY(krc_surplus_read_lock_notees(&in->search, error));
     return krc_surplus_find(&in->search, c->db, error);
 }
 
@@ -220,16 +221,16 @@ int krc_file_guard_begin(struct krc_file_guard *c, char note[KRC_FILE_GUARD_NOTE
     *note = '\0';
     if (c == NULL)
         return KRC_OK;
-    struct krc_witness *w = &c->witness;
+    struct krc_lock_note *w = &c->lock_note;
     int rc = inspect(&in, c, error);
     if (rc >= 0 && krc_runs_as_backup(c->target->config))
         rc = finish_earlier_files(&in, error);
     KRC_TRY(end_inspection(&in, rc < 0 ? rc : set_surplus_aside(&in, note, error)));
     if (in.search.is_store_behind)
         *w->newest.topic = '\0';
-    w->state = KRC_WITNESS_RUNNING;
+    w->state = KRC_LOCK_NOTE_RUNNING;
     locate_store(c, w);
-    return write_witness(c, !c->target->lock->is_new, error);
+    return write_lock_note(c, !c->target->lock->is_new, error);
 }
 
 /* ---- The end of a run ------------------------------------------------------------------------ */
@@ -310,8 +311,8 @@ int krc_file_guard_end(struct krc_file_guard *c, char note[KRC_FILE_GUARD_NOTE_M
         return KRC_OK;
     int rc = inspect(&in, c, error);
     if (rc >= 0 && in.search.count == 0) {
-        c->witness.state = KRC_WITNESS_ENDED;
-        (void)write_witness(c, false, NULL);
+        c->lock_note.state = KRC_LOCK_NOTE_ENDED;
+        (void)write_lock_note(c, false, NULL);
     }
     return end_inspection(&in, rc < 0 ? rc : review_aside(&in, note, error));
 }

@@ -58,7 +58,8 @@ void krc_committer_pause(struct krc_committer *committer);
 void krc_committer_resume(struct krc_committer *committer);
 
 /* A member's commit is final once its group has taken it. */
-int krc_witness_stored_commit(const struct krc_output *out, const struct krc_topic_partition *place,
-                              krc_error *error) KRC_MUST_USE;
+int krc_lock_note_stored_commit(const struct krc_output *out,
+                                const struct krc_topic_partition *place,
+                                krc_error *error) KRC_MUST_USE;
 
 #endif

@@ -111,7 +111,7 @@ static bool find_needs(const struct trial *t, const struct krc_point_log *log, i
 }
 
 /* A restore also reads the files below the log start.  A loss that spoils a point is a doubt already if
- * it is in a repartition topic, which Kafka Streams purges all the time (spoilage.h). */
+ * it is in a repartition topic, which Kafka Streams purges all the time (late_losses.h). */
 static void judge_damage(struct trial *t, const struct krc_damaged_range *d)
 {
     const struct krc_point_log *log = krc_point_find_log(t->point, d->topic, d->partition);

@@ -167,7 +167,7 @@ static int check_saved_records(struct krc_recorder *r, struct krc_waiting_point 
                              : ask_suspect_logs(r, w, queries, error);
     free(queries);
     KRC_TRY(rc);
-    krc_point_check_spoilage(&w->point, w->since);
+    krc_point_check_late_losses(&w->point, w->since);
     return KRC_OK;
 }
 

@@ -9,7 +9,7 @@
 #define KRC_BACKUP_POINTS_RECORDER_H
 
 #include "backup/points/full_copies.h"
-#include "backup/points/spoilage.h"
+#include "backup/points/late_losses.h"
 
 struct krc_recorder;
 

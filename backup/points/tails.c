@@ -3,7 +3,7 @@
  * itself cannot wait for those, so the point carries them.
  */
 #include "backup/points/observer.h"
-#include "backup/points/surroundings.h"
+#include "backup/points/log_facts.h"
 #include "consumer/private.h"
 #include "consumer/scan.h"
 

@@ -1,7 +1,7 @@
 /*
  * Takes a point of the partitions that the replay covers, and lets it wait for their records.
  */
-#include "backup/points/surroundings.h"
+#include "backup/points/log_facts.h"
 #include "backup/points/waiting.h"
 #include "base/clock.h"
 #include "consumer/private.h"
@@ -149,7 +149,7 @@ static int take_waiting(struct krc_recorder *r, struct krc_waiting_point *w,
         return 0;
     if (r->means.narrows)
         leave_out_troubled(handle, point, troubles);
-    KRC_TRY(krc_topic_census_count(&r->census, point, error));
+    KRC_TRY(krc_known_topics_count(&r->known_topics, point, error));
     if (r->options.follows)
         KRC_TRY(krc_recorder_explain_topics(r, handle, point, error));
     KRC_TRY(watch_journals(r, handle, point, r->means.own_offsets, error));
@@ -214,7 +214,7 @@ int krc_recorder_take(struct krc_recorder *r, krc_error *error)
 
 size_t krc_recorder_topic_changes(const struct krc_recorder *r)
 {
-    return r->census.changes;
+    return r->known_topics.changes;
 }
 
 static int check_stable(struct krc_recorder *r, const struct krc_saved_point *point,

@@ -33,7 +33,7 @@ int krc_recorder_new(struct krc_recorder **out, const krc_config *config,
     r->means =
         (struct krc_point_means){true, options.follows ? 0 : TAIL_BYTES, .own_group = options.group,
                                  .narrows = krc_runs_as_backup(config)};
-    r->census = (struct krc_topic_census){config->backup.covers, .arg = config->backup.arg};
+    r->known_topics = (struct krc_known_topics){config->backup.covers, .arg = config->backup.arg};
     r->journals.group = options.group;
     if (options.follows) /* so that an alert fires if there never is one */
         krc_stats_set_point(options.stats, 0);
@@ -69,7 +69,7 @@ void krc_recorder_free(struct krc_recorder *r)
     krc_point_catalog_free(&r->catalog);
     krc_partition_map_free(&r->by_name);
     krc_partition_map_free(&r->given_up);
-    krc_topic_census_free(&r->census);
+    krc_known_topics_free(&r->known_topics);
     krc_journals_free(&r->journals);
     krc_committed_list_free(r->means.own_offsets);
     krc_observed_memory_free(&r->means.memory);
@@ -218,7 +218,7 @@ int krc_recorder_explain_topics(struct krc_recorder *r, krc *handle, struct krc_
                                 krc_error *error)
 {
     KRC_TRY(krc_recorder_open_storage(r, error));
-    return krc_topic_census_explain(&r->census, r->storage, handle->client, point, error);
+    return krc_known_topics_explain(&r->known_topics, r->storage, handle->client, point, error);
 }
 
 bool krc_is_log_there(krc *handle, const struct krc_point_log *log)

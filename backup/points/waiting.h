@@ -8,11 +8,11 @@
 #include <pthread.h>
 
 #include "admin/handle.h"
-#include "backup/points/census.h"
+#include "backup/points/known_topics.h"
 #include "backup/points/journals.h"
 #include "backup/points/recorder.h"
 #include "backup/points/catalog.h"
-#include "backup/points/spoilage.h"
+#include "backup/points/late_losses.h"
 #include "backup/points/take.h"
 
 enum {
@@ -38,7 +38,7 @@ struct krc_recorder {
     size_t count;
     struct krc_point_catalog catalog;
     struct krc_confirmation confirmed;
-    struct krc_topic_census census;
+    struct krc_known_topics known_topics;
     struct krc_watched_journals journals;
 
     pthread_mutex_t mutex; /* for the rest */

@@ -4,7 +4,7 @@
  */
 #include <stdio.h>
 
-#include "archive/witness.h"
+#include "archive/lock_note.h"
 #include "backup/repair/changes.h"
 #include "backup/points/run_record.h"
 #include "base/bytes.h"

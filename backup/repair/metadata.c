@@ -6,7 +6,7 @@
 
 #include "archive/load.h"
 #include "archive/saved_schemas.h"
-#include "archive/witness.h"
+#include "archive/lock_note.h"
 #include "backup/points/point.h"
 #include "backup/repair/changes.h"
 #include "backup/repair/filtered_storage.h"
@@ -147,17 +147,18 @@ static bool has_name_below(const struct krc_repairing *r, const char *directory)
 /* A broker's directory has segments, too. */
 static int check_is_backup(const struct krc_repairing *r, const char *store)
 {
-    struct krc_witness witness;
-    KRC_TRY(krc_witness_read(&witness, r->storage, r->error));
+    struct krc_lock_note lock_note;
+    KRC_TRY(krc_lock_note_read(&lock_note, r->storage, r->error));
     if (!has_name_below(r, "_krc/") && !has_name_below(r, KRC_SAVED_DIRECTORY "/") &&
-        !has_name_below(r, KRC_STORE_NAME) && witness.state == KRC_WITNESS_NO_LOCK && store == NULL)
+        !has_name_below(r, KRC_STORE_NAME) && lock_note.state == KRC_LOCK_NOTE_NO_LOCK &&
+        store == NULL)
         return krc_fail(r->error, KRC_E_NOT_FOUND, "%s is no backup: name the --to of krc backup",
                         r->storage->location);
-    if (store == NULL && krc_witness_has_store(&witness, r->storage->location) &&
+    if (store == NULL && krc_lock_note_has_store(&lock_note, r->storage->location) &&
         !has_name_below(r, KRC_COMMITS))
         return krc_fail(r->error, KRC_E_INVALID,
                         "%s has its list of files in %.300s: name that store, too",
-                        r->storage->location, witness.store);
+                        r->storage->location, lock_note.store);
     return KRC_OK;
 }
 

@@ -1,5 +1,5 @@
 /*
- * Points are a second witness of what the archive had: its partitions, their topics, and their offsets.
+ * Points are a second record of what the archive had: its partitions, their topics, and their offsets.
  */
 #include <stdio.h>
 

@@ -7,7 +7,7 @@
 
 #include "admin/options.h"
 #include "archive/manifest.h"
-#include "archive/witness.h"
+#include "archive/lock_note.h"
 #include "backup/points/judge.h"
 #include "base/partition_map.h"
 

@@ -45,7 +45,7 @@ void krc_restore_free(krc_restore *r)
         return;
     for (size_t i = 0; i < r->count; i++) {
         free(r->partitions[i].stops);
-        free(r->partitions[i].legs);
+        free(r->partitions[i].mappings);
     }
     for (size_t i = 0; i < r->topic_count; i++) {
         krc_saved_topic_free(&r->topics[i].saved);

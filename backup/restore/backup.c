@@ -57,7 +57,7 @@ void krc_backup_free_parts(struct krc_backup *b)
 {
     for (size_t i = 0; i < b->count; i++) {
         free(b->parts[i].epochs);
-        free(b->parts[i].trail.log.later);
+        free(b->parts[i].checkpoint.log.later);
         krc_index_free(&b->parts[i].open_transactions);
         free(b->parts[i].markers);
     }

@@ -12,15 +12,15 @@
 #include "base/index.h"
 #include "base/partition_map.h"
 
-/* What earlier restores have left in the target (trail.c).  All zero: nothing. */
-struct krc_trail {
+/* What earlier restores have left in the target (checkpoint.c).  All zero: nothing. */
+struct krc_checkpoint {
     struct krc_uuid target_id;
     struct krc_point_log log;            /* which records; only `until` and `later` are set */
     int64_t records_end, records_target; /* the offset after the last of them, on each side */
     int64_t target;                      /* the end of the target's log then */
     int64_t late_end; /* records before this offset may have been restored after later ones */
     int64_t begun_ms; /* tells it from an earlier one that the target has lost */
-    int64_t legs, records, bytes, changes_offsets;
+    int64_t mappings, records, bytes, changes_offsets;
 };
 
 struct krc_backup_part {
@@ -41,7 +41,7 @@ struct krc_backup_part {
     int64_t expired_until; /* the last expired offset is before it */
     int64_t current_until; /* a later history has other records from here on */
     const struct krc_point_log *in_point; /* NULL: the backup's point does not cover it */
-    struct krc_trail trail;               /* `from` is after it, but the survey's sums include it */
+    struct krc_checkpoint checkpoint;     /* `from` is after it, but the survey's sums include it */
 
     /* what the survey has found there: */
     int64_t records, bytes;
@@ -66,9 +66,9 @@ struct krc_backup_part {
     size_t epoch_count;
 };
 
-static inline bool krc_has_trail(const struct krc_backup_part *part)
+static inline bool krc_has_checkpoint(const struct krc_backup_part *part)
 {
-    return part->trail.log.until > 0;
+    return part->checkpoint.log.until > 0;
 }
 
 /* Which records are wanted; -1: no limit. */

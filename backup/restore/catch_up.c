@@ -176,7 +176,7 @@ int krc_restore_catch_up(krc_restore *r, const struct krc_restore_topic *t,
                        ? compare(r, p, log.last_stable_offset)
                        : 0;
     KRC_TRY(has_more);
-    p->leaves_trail &= !has_more;
+    p->leaves_checkpoint &= !has_more;
     if (has_more)
         return KRC_REPORT(r, RECORDS_DIFFER, KRC_IN_PARTITION(t->name, index),
                           "%s-%d has all records of the backup, and others from offset %lld on",
@@ -205,8 +205,8 @@ int krc_restore_find_progress(krc_restore *r, const struct krc_restore_topic *t,
             return rc;
         p->done = beginning.done;
         p->row.restored = beginning.row.restored;
-        p->leaves_trail = beginning.leaves_trail;
-        p->earlier_legs = beginning.earlier_legs;
+        p->leaves_checkpoint = beginning.leaves_checkpoint;
+        p->earlier_mappings = beginning.earlier_mappings;
     }
     return krc_restore_catch_up(r, t, p);
 }

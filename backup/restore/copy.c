@@ -2,7 +2,7 @@
  * Writes a topic in rounds.  Each round fences, catches up with the target's log, writes to some
  * partitions, and commits.  So a round after a failure or a kill is like any other.
  *
- * Small topics form a wave, and take each step together.  Each has its own transaction.
+ * Small topics form a set, and take each step together.  Each has its own transaction.
  */
 #include "backup/restore/packing.h"
 #include "backup/restore/producer.h"
@@ -14,15 +14,15 @@ enum {
     ROUND_MS = 5000,
     FAR_BUILT_BYTES_MAX = 1 << 20,
     ROUND_TRIPS_MIN = 100, /* that a round may write for, as its other steps take about five */
-    WAVE_BYTES_MAX = 16 << 20,
-    WAVE_FILES_MAX = 512, /* that a round can download from far away */
+    SET_BYTES_MAX = 16 << 20,
+    SET_FILES_MAX = 512, /* that a round can download from far away */
     SETBACKS_MAX = 6,
     FENCINGS_MAX = 2, /* by delayed requests; more of them are another restore's */
 };
 
 struct writer {
     struct krc_restore_walk walk;
-    struct krc_lane *lane;
+    struct krc_queue *queue;
     struct krc_builder builder;
     int codec; /* of the batch that is being built */
 };
@@ -33,18 +33,18 @@ struct copy {
     struct krc_restore_txn txn;
     size_t finished,
         seen; /* partitions, from the first on: that are complete; that the round has looked at */
-    struct topic_wave *wave;
+    struct topic_set *set;
     bool is_fenced;  /* in this round */
     int quiet_epoch; /* a fence that gives this one has had nothing to abort; -1: not known */
-    int32_t partitions[KRC_LANES_MAX];
+    int32_t partitions[KRC_QUEUES_MAX];
     struct krc_producer producer;
-    struct writer writers[KRC_LANES_MAX];
+    struct writer writers[KRC_QUEUES_MAX];
 };
 
-struct topic_wave {
+struct topic_set {
     krc_restore *r;
     struct copy *first, *end;
-    size_t finished; /* partitions, with those of earlier waves */
+    size_t finished; /* partitions, with those of earlier sets */
     int64_t trip_ms; /* 0: the brokers are near */
     int64_t round_bytes, began_ms;
     int setbacks, fencings; /* since the last commit */
@@ -71,9 +71,9 @@ static int send_built(struct copy *c, struct writer *w)
     if (count == 0)
         return KRC_OK;
     int codec = w->codec == KRC_NONE && needs_gzip(c, w->builder.plain.len) ? KRC_GZIP : w->codec;
-    KRC_TRY(krc_builder_finish(&w->builder, c->r->backup.codecs, codec, &c->wave->scratch, &batch,
+    KRC_TRY(krc_builder_finish(&w->builder, c->r->backup.codecs, codec, &c->set->scratch, &batch,
                                c->r->error));
-    return krc_producer_send(&c->producer, w->lane, batch, count, c->r->error);
+    return krc_producer_send(&c->producer, w->queue, batch, count, c->r->error);
 }
 
 /* A partition takes five batches for each round trip.  Joining pays if it is faster than that, which
@@ -82,7 +82,7 @@ static bool is_worth_joining(const struct copy *c, const struct krc_restore_walk
 {
     enum { PLAIN_BYTES = 8 << 10, PACKED_BYTES = 512, BYTES_PER_MS = 16 << 10, FEW_BATCHES = 10 };
     const struct krc_batch_header *h = &w->cursor.item.batch.header;
-    int64_t far_bytes = krc_least(c->wave->trip_ms * BYTES_PER_MS, FAR_BUILT_BYTES_MAX / 2);
+    int64_t far_bytes = krc_least(c->set->trip_ms * BYTES_PER_MS, FAR_BUILT_BYTES_MAX / 2);
     if (h->codec == KRC_NONE)
         return h->size < PLAIN_BYTES || h->size < far_bytes;
     return w->partition->row.records / FEW_BATCHES > h->count &&
@@ -107,9 +107,9 @@ static int pass_on(struct copy *c, struct writer *w)
 {
     const struct krc_batch_view *batch = &w->walk.cursor.item.batch;
     KRC_TRY(send_built(c, w));
-    KRC_TRY(krc_restore_walk_pass(&w->walk, batch->header.base_offset, w->lane->end_offset,
+    KRC_TRY(krc_restore_walk_pass(&w->walk, batch->header.base_offset, w->queue->end_offset,
                                   batch->header.count, c->r->error));
-    return krc_producer_send(&c->producer, w->lane,
+    return krc_producer_send(&c->producer, w->queue,
                              (struct krc_bytes){batch->bytes, (size_t)batch->header.size},
                              batch->header.count, c->r->error);
 }
@@ -119,7 +119,7 @@ static int rebuild(struct copy *c, struct writer *w)
 {
     int codec = w->walk.cursor.item.batch.header.codec;
     size_t limit = (size_t)krc_least(
-        (int64_t)c->t->batch_max, c->wave->trip_ms > 0 ? FAR_BUILT_BYTES_MAX : KRC_BUILT_BYTES_MAX);
+        (int64_t)c->t->batch_max, c->set->trip_ms > 0 ? FAR_BUILT_BYTES_MAX : KRC_BUILT_BYTES_MAX);
     struct krc_record record;
     while (w->walk.left > 0) {
         KRC_TRY(krc_restore_walk_record(&w->walk, &record, c->r->error));
@@ -128,7 +128,7 @@ static int rebuild(struct copy *c, struct writer *w)
         if (w->builder.count == 0 || codec != KRC_NONE)
             w->codec = codec == KRC_NONE || codec == KRC_ZSTD ? codec : KRC_GZIP;
         KRC_TRY(krc_restore_walk_pass(&w->walk, record.offset,
-                                      w->lane->end_offset + w->builder.count, 1, c->r->error));
+                                      w->queue->end_offset + w->builder.count, 1, c->r->error));
         KRC_TRY(krc_builder_add(&w->builder, &record, c->r->error));
     }
     return KRC_OK;
@@ -137,7 +137,7 @@ static int rebuild(struct copy *c, struct writer *w)
 /* The size of the item; 0: there is none, or the application interrupts, which the next round sees. */
 static int write_item(struct copy *c, struct writer *w)
 {
-    if (w->walk.at.records == w->walk.partition->row.records || w->lane->state == KRC_LANE_ENDED)
+    if (w->walk.at.records == w->walk.partition->row.records || w->queue->state == KRC_QUEUE_ENDED)
         return 0;
     int rc = krc_restore_walk_item(&w->walk, c->r->error);
     if (rc <= 0)
@@ -146,31 +146,31 @@ static int write_item(struct copy *c, struct writer *w)
     return w->walk.cursor.item.batch.header.size;
 }
 
-static bool has_room(const struct topic_wave *wave, int64_t bytes)
+static bool has_room(const struct topic_set *set, int64_t bytes)
 {
-    int64_t ms = krc_loop_now_ms() - wave->began_ms;
+    int64_t ms = krc_loop_now_ms() - set->began_ms;
     return ms < ROUND_MS &&
-           (bytes < wave->round_bytes || (wave->setbacks == 0 && bytes < ROUND_BYTES_MAX &&
-                                          ms < ROUND_TRIPS_MIN * wave->trip_ms));
+           (bytes < set->round_bytes ||
+            (set->setbacks == 0 && bytes < ROUND_BYTES_MAX && ms < ROUND_TRIPS_MIN * set->trip_ms));
 }
 
 static int write_batches(struct copy *c)
 {
     int64_t bytes = 0, before;
-    for (int i = 0; i < c->producer.lane_count; i++) {
+    for (int i = 0; i < c->producer.queue_count; i++) {
         struct krc_restore_partition *p = c->writers[i].walk.partition;
         KRC_TRY(krc_backup_read_ahead(&c->r->backup, p->part, p->done.source, c->r->error));
         KRC_TRY(krc_restore_walk_begin(c->r, p, &c->writers[i].walk));
     }
     do {
         before = bytes;
-        for (int i = 0; i < c->producer.lane_count; i++) {
+        for (int i = 0; i < c->producer.queue_count; i++) {
             int size = write_item(c, &c->writers[i]);
             KRC_TRY(size);
             bytes += size;
         }
-    } while (bytes > before && has_room(c->wave, bytes));
-    for (int i = 0; i < c->producer.lane_count; i++)
+    } while (bytes > before && has_room(c->set, bytes));
+    for (int i = 0; i < c->producer.queue_count; i++)
         KRC_TRY(send_built(c, &c->writers[i]));
     return KRC_OK;
 }
@@ -179,7 +179,7 @@ static int write_batches(struct copy *c)
 static int queue_batches(struct copy *c)
 {
     int rc = write_batches(c);
-    for (int i = 0; i < c->producer.lane_count; i++) {
+    for (int i = 0; i < c->producer.queue_count; i++) {
         krc_backup_end(&c->writers[i].walk.cursor);
         krc_buffer_free(&c->writers[i].builder.plain);
         c->writers[i].builder.count = 0;
@@ -187,33 +187,33 @@ static int queue_batches(struct copy *c)
     return rc;
 }
 
-static int expect_wave(const struct topic_wave *wave)
+static int expect_set(const struct topic_set *set)
 {
-    for (const struct copy *c = wave->first; c < wave->end; c++)
-        for (int i = 0; i < c->producer.lane_count; i++) {
+    for (const struct copy *c = set->first; c < set->end; c++)
+        for (int i = 0; i < c->producer.queue_count; i++) {
             const struct krc_restore_partition *p = c->writers[i].walk.partition;
-            KRC_TRY(krc_backup_expect(&wave->r->backup, p->part, p->done.source, wave->r->error));
+            KRC_TRY(krc_backup_expect(&set->r->backup, p->part, p->done.source, set->r->error));
         }
     return KRC_OK;
 }
 
 /* Topics for which no time is left commit nothing, so that no transaction times out. */
-static int write_wave(struct topic_wave *wave)
+static int write_set(struct topic_set *set)
 {
     bool has_time = true;
-    wave->began_ms = krc_loop_now_ms();
-    if (wave->end - wave->first > 1)
-        KRC_TRY(expect_wave(wave));
-    for (struct copy *c = wave->first; c < wave->end; c++) {
-        for (int i = 0; !has_time && i < c->producer.lane_count; i++)
-            c->producer.lanes[i].state = KRC_LANE_ENDED;
-        if (has_time && c->producer.lane_count > 0) {
+    set->began_ms = krc_loop_now_ms();
+    if (set->end - set->first > 1)
+        KRC_TRY(expect_set(set));
+    for (struct copy *c = set->first; c < set->end; c++) {
+        for (int i = 0; !has_time && i < c->producer.queue_count; i++)
+            c->producer.queues[i].state = KRC_QUEUE_ENDED;
+        if (has_time && c->producer.queue_count > 0) {
             KRC_TRY(note_fencing(c, queue_batches(c)));
-            has_time = has_room(wave, 0);
+            has_time = has_room(set, 0);
         }
     }
-    for (struct copy *c = wave->end; c > wave->first; c--)
-        KRC_TRY(note_fencing(c - 1, krc_producer_flush(&c[-1].producer, wave->r->error)));
+    for (struct copy *c = set->end; c > set->first; c--)
+        KRC_TRY(note_fencing(c - 1, krc_producer_flush(&c[-1].producer, set->r->error)));
     return KRC_OK;
 }
 
@@ -222,20 +222,20 @@ static int write_wave(struct topic_wave *wave)
 static void report_progress(const struct copy *c, const struct krc_restore_partition *p)
 {
     krc_options_report(c->r->options,
-                       &(struct krc_progress){c->wave->finished, c->r->count, .restored = &p->row});
+                       &(struct krc_progress){c->set->finished, c->r->count, .restored = &p->row});
 }
 
-/* Gives a lane to the first partitions that lack records.  Large batches take memory in each. */
-static int open_lanes(struct copy *c)
+/* Gives a queue to the first partitions that lack records.  Large batches take memory in each. */
+static int open_queues(struct copy *c)
 {
-    enum { LANES_BYTES_MAX = 4 << 20 };
+    enum { QUEUES_BYTES_MAX = 4 << 20 };
     size_t first = c->finished;
     int64_t bytes = 0;
-    for (c->seen = first;
-         c->seen < c->t->count && c->producer.lane_count < KRC_LANES_MAX && bytes < LANES_BYTES_MAX;
+    for (c->seen = first; c->seen < c->t->count && c->producer.queue_count < KRC_QUEUES_MAX &&
+                          bytes < QUEUES_BYTES_MAX;
          c->seen++) {
         struct krc_restore_partition *p = &c->t->partitions[c->seen];
-        struct writer *w = &c->writers[c->producer.lane_count];
+        struct writer *w = &c->writers[c->producer.queue_count];
         if (!p->is_complete) {
             KRC_TRY(krc_restore_catch_up(c->r, c->t, p));
             p->is_complete = p->done.records == p->row.records;
@@ -245,30 +245,30 @@ static int open_lanes(struct copy *c)
         }
         if (p->is_complete && c->finished == c->seen) {
             c->finished++;
-            c->wave->finished++;
+            c->set->finished++;
         }
         report_progress(c, p);
         if (p->is_complete)
             continue;
         bytes += p->part->largest_batch;
-        c->partitions[c->producer.lane_count] = p->row.partition;
-        w->lane = krc_producer_add_lane(&c->producer, p->row.partition, p->end_offset);
+        c->partitions[c->producer.queue_count] = p->row.partition;
+        w->queue = krc_producer_add_queue(&c->producer, p->row.partition, p->end_offset);
         w->walk.partition = p;
     }
     return krc_restore_save_progress(c->r, c->t, &c->t->partitions[first], c->seen - first);
 }
 
-/* Where a lane has ended early, the next round finds in the log. */
+/* Where a queue has ended early, the next round finds in the log. */
 static int take_commit(struct copy *c)
 {
     c->quiet_epoch = c->txn.epoch + 1;
-    for (int i = 0; i < c->producer.lane_count; i++) {
+    for (int i = 0; i < c->producer.queue_count; i++) {
         struct writer *w = &c->writers[i];
-        if (w->lane->state == KRC_LANE_ENDED) {
+        if (w->queue->state == KRC_QUEUE_ENDED) {
             c->quiet_epoch = -1;
             continue;
         }
-        w->walk.at.target = w->lane->end_offset;
+        w->walk.at.target = w->queue->end_offset;
         krc_restore_walk_keep(&w->walk);
         w->walk.partition->markers = c->txn.id != NULL;
     }
@@ -280,10 +280,10 @@ static int take_commit(struct copy *c)
 }
 
 /* After a failure, the requests of the other topics may or may not take effect. */
-static int await_wave(struct topic_wave *wave, krc_error *error)
+static int await_set(struct topic_set *set, krc_error *error)
 {
     int rc = KRC_OK;
-    for (struct copy *c = wave->first; c < wave->end; c++) {
+    for (struct copy *c = set->first; c < set->end; c++) {
         if (rc >= 0)
             rc = note_fencing(c, krc_restore_txn_await(&c->txn, error));
         krc_restore_txn_drop(&c->txn);
@@ -291,26 +291,26 @@ static int await_wave(struct topic_wave *wave, krc_error *error)
     return rc;
 }
 
-static int commit_wave(struct topic_wave *wave)
+static int commit_set(struct topic_set *set)
 {
-    for (struct copy *c = wave->first; c < wave->end; c++)
-        if (c->producer.lane_count > 0)
+    for (struct copy *c = set->first; c < set->end; c++)
+        if (c->producer.queue_count > 0)
             krc_restore_txn_commit(&c->txn);
-    KRC_TRY(await_wave(wave, wave->r->error));
-    wave->setbacks = wave->fencings = 0;
-    wave->round_bytes = krc_least(4 * wave->round_bytes, ROUND_BYTES_MAX);
+    KRC_TRY(await_set(set, set->r->error));
+    set->setbacks = set->fencings = 0;
+    set->round_bytes = krc_least(4 * set->round_bytes, ROUND_BYTES_MAX);
     int rc = KRC_OK;
-    for (struct copy *c = wave->first; c < wave->end; c++) {
+    for (struct copy *c = set->first; c < set->end; c++) {
         int taken = take_commit(c);
         rc = taken < 0 ? taken : rc;
     }
     return rc;
 }
 
-static int list_wave(const struct topic_wave *wave)
+static int list_set(const struct topic_set *set)
 {
-    return krc_restore_list_logs(wave->r, wave->first->t, (size_t)(wave->end - wave->first),
-                                 4 * KRC_LANES_MAX);
+    return krc_restore_list_logs(set->r, set->first->t, (size_t)(set->end - set->first),
+                                 4 * KRC_QUEUES_MAX);
 }
 
 /* It has changed no log if the id is new, or if its last transaction was our own and had its markers
@@ -322,79 +322,80 @@ static bool was_fence_quiet(const struct copy *c)
 
 /* The logs are listed while the fence is under way, and again if it may have changed them.  Without
  * transactions nothing can be aborted, so they are listed as late as possible. */
-static int fence_and_list(struct topic_wave *wave)
+static int fence_and_list(struct topic_set *set)
 {
-    bool is_listed = wave->first->txn.id != NULL;
-    for (struct copy *c = wave->first; c < wave->end; c++)
+    bool is_listed = set->first->txn.id != NULL;
+    for (struct copy *c = set->first; c < set->end; c++)
         if (c->finished < c->t->count)
             krc_restore_txn_fence(&c->txn);
-    int rc = is_listed ? list_wave(wave) : KRC_OK;
+    int rc = is_listed ? list_set(set) : KRC_OK;
     if (rc >= 0)
-        rc = await_wave(wave, wave->r->error);
+        rc = await_set(set, set->r->error);
     else if (rc != KRC_E_TIMEOUT) /* the fence may end a transaction that blocks consumers */
-        (void)await_wave(wave, &(krc_error){0});
-    for (struct copy *c = wave->first; c < wave->end; c++) {
+        (void)await_set(set, &(krc_error){0});
+    for (struct copy *c = set->first; c < set->end; c++) {
         if (c->finished < c->t->count)
             is_listed &= was_fence_quiet(c);
         c->quiet_epoch = -1;
         krc_restore_txn_drop(&c->txn);
     }
-    return rc < 0 || is_listed ? rc : list_wave(wave);
+    return rc < 0 || is_listed ? rc : list_set(set);
 }
 
-static int run_round(struct topic_wave *wave)
+static int run_round(struct topic_set *set)
 {
-    krc_restore *r = wave->r;
+    krc_restore *r = set->r;
     KRC_TRY(krc_check_interrupt(&r->config->interrupt, "restoring", r->error));
-    KRC_TRY(fence_and_list(wave));
-    for (struct copy *c = wave->first; c < wave->end; c++)
+    KRC_TRY(fence_and_list(set));
+    for (struct copy *c = set->first; c < set->end; c++)
         if (c->finished < c->t->count)
-            KRC_TRY(open_lanes(c));
-    for (struct copy *c = wave->first; c < wave->end; c++)
-        if (c->producer.lane_count > 0)
-            krc_restore_txn_begin(&c->txn, c->t->to_name, c->partitions, c->producer.lane_count);
-    KRC_TRY(await_wave(wave, r->error));
-    KRC_TRY(write_wave(wave));
-    return commit_wave(wave);
+            KRC_TRY(open_queues(c));
+    for (struct copy *c = set->first; c < set->end; c++)
+        if (c->producer.queue_count > 0)
+            krc_restore_txn_begin(&c->txn, c->t->to_name, c->partitions, c->producer.queue_count);
+    KRC_TRY(await_set(set, r->error));
+    KRC_TRY(write_set(set));
+    return commit_set(set);
 }
 
 /* ---- Failures -------------------------------------------------------------------------------- */
 
-static bool may_try_again(struct topic_wave *wave, int rc)
+static bool may_try_again(struct topic_set *set, int rc)
 {
     bool can_abort = false;
     if (rc == KRC_E_FENCED)
-        return ++wave->fencings <= FENCINGS_MAX;
-    for (const struct copy *c = wave->first; c < wave->end; c++)
+        return ++set->fencings <= FENCINGS_MAX;
+    for (const struct copy *c = set->first; c < set->end; c++)
         can_abort |= c->producer.stop == KRC_PRODUCER_SURPRISED && c->txn.id != NULL;
     return (can_abort || rc == KRC_E_BUSY || rc == KRC_E_TRUNCATED) &&
-           ++wave->setbacks <= SETBACKS_MAX;
+           ++set->setbacks <= SETBACKS_MAX;
 }
 
-static void back_off(struct topic_wave *wave)
+static void back_off(struct topic_set *set)
 {
-    const krc_restore *r = wave->r;
-    int64_t until_ms = krc_loop_now_ms() + (50 << wave->setbacks);
-    wave->round_bytes = KRC_FIRST_ROUND_BYTES;
+    const krc_restore *r = set->r;
+    int64_t until_ms = krc_loop_now_ms() + (50 << set->setbacks);
+    set->round_bytes = KRC_FIRST_ROUND_BYTES;
     while (krc_loop_now_ms() < until_ms && !krc_is_interrupted(&r->config->interrupt))
         krc_loop_wait(r->client->loop, krc_client_look_ms(r->client, until_ms));
 }
 
 /* Aborts the transactions if the cluster responds, so that consumers need not wait for their timeout. */
-static int give_up(struct topic_wave *wave, int rc)
+static int give_up(struct topic_set *set, int rc)
 {
     krc_error ignored;
-    for (struct copy *c = wave->first; c < wave->end; c++) {
-        if (c->txn.id != NULL && c->producer.lane_count > 0 && !c->is_fenced && rc != KRC_E_TIMEOUT)
+    for (struct copy *c = set->first; c < set->end; c++) {
+        if (c->txn.id != NULL && c->producer.queue_count > 0 && !c->is_fenced &&
+            rc != KRC_E_TIMEOUT)
             krc_restore_txn_fence(&c->txn);
         if (c->txn.id == NULL && c->producer.stop == KRC_PRODUCER_SURPRISED)
-            krc_error_in(wave->r->error, "without transactions, krc cannot undo this");
+            krc_error_in(set->r->error, "without transactions, krc cannot undo this");
     }
-    (void)await_wave(wave, &ignored);
+    (void)await_set(set, &ignored);
     return rc;
 }
 
-/* ---- Waves ----------------------------------------------------------------------------------- */
+/* ---- Sets ------------------------------------------------------------------------------------ */
 
 /* A clock of milliseconds may measure 1 on loopback. */
 static int64_t shortest_trip_ms(const struct krc_nodes *nodes)
@@ -405,11 +406,11 @@ static int64_t shortest_trip_ms(const struct krc_nodes *nodes)
     return ms > 1 && ms < INT64_MAX ? ms : 0;
 }
 
-static void prepare_round(struct topic_wave *wave)
+static void prepare_round(struct topic_set *set)
 {
-    krc_restore *r = wave->r;
-    wave->trip_ms = shortest_trip_ms(&r->client->cluster.nodes);
-    for (struct copy *c = wave->first; c < wave->end; c++) {
+    krc_restore *r = set->r;
+    set->trip_ms = shortest_trip_ms(&r->client->cluster.nodes);
+    for (struct copy *c = set->first; c < set->end; c++) {
         c->is_fenced = false;
         c->producer = (struct krc_producer){
             .txn = &c->txn,
@@ -418,66 +419,65 @@ static void prepare_round(struct topic_wave *wave)
             .accepts_append_time =
                 r->forces &&
                 !krc_settings_contain(&c->t->settings, "message.timestamp.type", "CreateTime"),
-            .is_far = wave->trip_ms > 0,
-            .previous = c > wave->first ? &c[-1].producer : NULL};
+            .is_far = set->trip_ms > 0,
+            .previous = c > set->first ? &c[-1].producer : NULL};
     }
 }
 
-static int run_rounds(struct topic_wave *wave)
+static int run_rounds(struct topic_set *set)
 {
-    const struct krc_restore_topic *last = wave->end[-1].t;
-    size_t goal = (size_t)(last->partitions - wave->r->partitions) + last->count;
-    while (wave->finished < goal) {
-        prepare_round(wave);
-        int rc = run_round(wave);
-        for (struct copy *c = wave->first; c < wave->end; c++)
+    const struct krc_restore_topic *last = set->end[-1].t;
+    size_t goal = (size_t)(last->partitions - set->r->partitions) + last->count;
+    while (set->finished < goal) {
+        prepare_round(set);
+        int rc = run_round(set);
+        for (struct copy *c = set->first; c < set->end; c++)
             krc_producer_close(&c->producer);
-        if (rc < 0 && (wave->finished == goal || !may_try_again(wave, rc)))
-            return give_up(wave, rc);
+        if (rc < 0 && (set->finished == goal || !may_try_again(set, rc)))
+            return give_up(set, rc);
         if (rc < 0)
-            back_off(wave);
+            back_off(set);
     }
     return KRC_OK;
 }
 
-static int copy_wave(krc_restore *r, struct krc_restore_topic *topics, size_t count)
+static int copy_set(krc_restore *r, struct krc_restore_topic *topics, size_t count)
 {
     struct copy *copies = calloc(count, sizeof *copies);
     if (copies == NULL)
         return krc_fail_nomem(r->error, count * sizeof *copies);
-    struct topic_wave wave = {r, copies, copies + count,
-                              (size_t)(topics->partitions - r->partitions),
-                              .round_bytes = KRC_FIRST_ROUND_BYTES};
+    struct topic_set set = {r, copies, copies + count, (size_t)(topics->partitions - r->partitions),
+                            .round_bytes = KRC_FIRST_ROUND_BYTES};
     for (size_t i = 0; i < count; i++) {
         copies[i].r = r;
         copies[i].t = &topics[i];
-        copies[i].wave = &wave;
+        copies[i].set = &set;
         copies[i].txn =
             (struct krc_restore_txn){.client = r->client, .id = topics[i].transactional_id};
     }
-    int rc = run_rounds(&wave);
-    krc_buffer_free(&wave.scratch);
+    int rc = run_rounds(&set);
+    krc_buffer_free(&set.scratch);
     free(copies);
     return rc;
 }
 
-/* All records of a wave may be in memory at once, and its sources stay open between rounds.  A topic without transactions goes alone: the
+/* All records of a set may be in memory at once, and its sources stay open between rounds.  A topic without transactions goes alone: the
  * failure of another one would leave its requests in flight, and nothing fences those. */
-static size_t wave_size(const struct krc_restore_topic *topics, size_t left)
+static size_t set_size(const struct krc_restore_topic *topics, size_t left)
 {
     size_t count = 0;
     size_t parked = 0;
-    for (int64_t bytes = 0, files = 0; count < left && count < KRC_WAVE_MAX; count++) {
+    for (int64_t bytes = 0, files = 0; count < left && count < KRC_TOGETHER_MAX; count++) {
         int64_t before = bytes, files_before = files;
         for (size_t i = 0; i < topics[count].count; i++) {
             const struct krc_backup_part *part = topics[count].partitions[i].part;
-            bytes += part->bytes - part->trail.bytes;
+            bytes += part->bytes - part->checkpoint.bytes;
             files += krc_backup_downloads(part);
         }
         parked += bytes - before > KRC_FIRST_ROUND_BYTES && files > files_before
                       ? topics[count].count
                       : 0;
-        if (bytes > WAVE_BYTES_MAX || files > WAVE_FILES_MAX || parked > KRC_PARKED_MAX ||
+        if (bytes > SET_BYTES_MAX || files > SET_FILES_MAX || parked > KRC_PARKED_MAX ||
             topics[count].transactional_id == NULL)
             break;
     }
@@ -487,7 +487,7 @@ static size_t wave_size(const struct krc_restore_topic *topics, size_t left)
 void krc_restore_connect_ahead(krc_restore *r)
 {
     struct krc_cluster *cluster = &r->client->cluster;
-    const struct krc_restore_topic *end = r->topics + wave_size(r->topics, r->topic_count);
+    const struct krc_restore_topic *end = r->topics + set_size(r->topics, r->topic_count);
     int64_t ignored_ms = cluster->link.now_ms = krc_loop_now_ms();
     for (const struct krc_restore_topic *t = r->topics; t < end; t++) {
         struct krc_coordinator *c =
@@ -496,7 +496,7 @@ void krc_restore_connect_ahead(krc_restore *r)
                 : krc_coordinator_of(&cluster->coordinators, KRC_TRANSACTION, t->transactional_id);
         if (c != NULL)
             (void)krc_coordinator_conn(c, KRC_FOR_REQUESTS, &ignored_ms);
-        for (size_t i = 0; i < t->count && i < KRC_LANES_MAX; i++) {
+        for (size_t i = 0; i < t->count && i < KRC_QUEUES_MAX; i++) {
             struct krc_partition p;
             struct krc_node *leader;
             if (krc_source_find(r->logs, t->to_name, t->partitions[i].row.partition, &p) &&
@@ -512,8 +512,8 @@ int krc_restore_copy(krc_restore *r)
 {
     krc_restore_connect_ahead(r);
     for (size_t first = 0, count; first < r->topic_count; first += count) {
-        count = wave_size(&r->topics[first], r->topic_count - first);
-        KRC_TRY(copy_wave(r, &r->topics[first], count));
+        count = set_size(&r->topics[first], r->topic_count - first);
+        KRC_TRY(copy_set(r, &r->topics[first], count));
     }
     return KRC_OK;
 }

@@ -170,10 +170,10 @@ static int64_t seek_point_tail(struct krc_backup_cursor *c, int64_t offset)
     return log->tail_from;
 }
 
-static bool is_in_trail(const struct krc_backup_part *part, int64_t from,
-                        const struct krc_batch_header *header)
+static bool is_in_checkpoint(const struct krc_backup_part *part, int64_t from,
+                             const struct krc_batch_header *header)
 {
-    return from < part->trail.log.until && krc_point_has_batch(&part->trail.log, header);
+    return from < part->checkpoint.log.until && krc_point_has_batch(&part->checkpoint.log, header);
 }
 
 static int next_of_point_tail(struct krc_backup_cursor *c)
@@ -182,7 +182,7 @@ static int next_of_point_tail(struct krc_backup_cursor *c)
     for (;; c->tail_at += (size_t)h.size) {
         if (c->tail == NULL || !krc_tail_batch_at(c->tail, c->tail_at, &h))
             return 0;
-        if (!is_in_trail(c->part, h.base_offset, &h))
+        if (!is_in_checkpoint(c->part, h.base_offset, &h))
             break;
     }
     const uint8_t *bytes = c->tail->data + c->tail_at;
@@ -239,7 +239,7 @@ static bool is_to_pass(const struct krc_backup_cursor *c)
 {
     if (c->item.type == KRC_ITEM_RECORDS)
         return (c->backup->keeps_to_point && !krc_backup_is_in_point(c)) ||
-               is_in_trail(c->part, c->item.from, &c->item.batch.header);
+               is_in_checkpoint(c->part, c->item.from, &c->item.batch.header);
     return c->item.type == KRC_ITEM_CAUGHT_UP;
 }
 

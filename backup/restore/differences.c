@@ -193,7 +193,7 @@ static int compare_each_topic(krc_restore *r, const struct broker_settings *brok
 {
     bool is_standby = false;
     for (size_t i = 0; i < r->count; i++)
-        is_standby |= krc_has_trail(r->partitions[i].part);
+        is_standby |= krc_has_checkpoint(r->partitions[i].part);
     for (const struct krc_restore_topic *t = r->topics; t < r->topics + r->topic_count; t++) {
         KRC_TRY(compare_policy(r, t));
         if (krc_restore_creates(t) || !is_standby)

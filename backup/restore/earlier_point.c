@@ -83,7 +83,7 @@ static bool lacks_its_groups(const struct krc_saved_point *newest, const krc_res
     return has_groups && log != NULL && krc_uuid_equal(&log->topic_id, &t->facts.id);
 }
 
-/* A trail shows that the restore has ended, as that of a standby has. */
+/* A checkpoint shows that the restore has ended, as that of a standby has. */
 static bool is_half_restored(const krc_restore *r, const krc_restore *trial,
                              const struct krc_restore_topic *t)
 {
@@ -92,7 +92,7 @@ static bool is_half_restored(const krc_restore *r, const krc_restore *trial,
         t->converges && (t->changes.count > 0 || lacks_its_groups(&r->backup.point, trial, t));
     for (const struct krc_restore_partition *p = t->partitions; p < t->partitions + t->count; p++) {
         has_begun |= p->row.found > 0;
-        is_unfinished |= p->row.found < p->row.records && !krc_has_trail(p->part);
+        is_unfinished |= p->row.found < p->row.records && !krc_has_checkpoint(p->part);
     }
     return !t->partitions->row.creates_topic && has_begun && is_unfinished &&
            !has_other_records(trial, t);
@@ -121,11 +121,11 @@ static int report_half_restored(krc_restore *r, krc_restore *trial)
     return KRC_OK;
 }
 
-static bool continues_without_trail(const krc_restore *r)
+static bool continues_without_checkpoint(const krc_restore *r)
 {
     bool has_begun = false, lacks_records = false;
     for (const struct krc_restore_partition *p = r->partitions; p < r->partitions + r->count; p++) {
-        if (krc_has_trail(p->part))
+        if (krc_has_checkpoint(p->part))
             return false;
         has_begun |= p->row.found > 0;
         lacks_records |= p->row.found < p->row.records;
@@ -141,7 +141,7 @@ static int report_other_points(krc_restore *r)
 {
     struct krc_fitting_points fitting;
     if (r->needs_point || !r->backup.keeps_to_point ||
-        krc_option_text(r->options, KRC_OPTION_POINT) != NULL || !continues_without_trail(r) ||
+        krc_option_text(r->options, KRC_OPTION_POINT) != NULL || !continues_without_checkpoint(r) ||
         krc_findings_first(&r->findings, KRC_SEVERITY_OBSTACLE) != NULL)
         return KRC_OK;
     KRC_TRY(krc_restore_find_fitting_points(r, &fitting));

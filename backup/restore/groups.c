@@ -133,10 +133,10 @@ struct target_group {
 };
 
 /* Groups whose requests travel together. */
-struct group_wave {
+struct group_set {
     krc_restore *r;
-    struct target_group list[KRC_WAVE_MAX];
-    struct krc_request heartbeats[KRC_WAVE_MAX];
+    struct target_group list[KRC_TOGETHER_MAX];
+    struct krc_request heartbeats[KRC_TOGETHER_MAX];
     size_t count;
     krc_committed_list *names, *offsets;
     krc_group_list *found;
@@ -144,7 +144,7 @@ struct group_wave {
 };
 
 /* Sets the old offsets, and returns the number of members. */
-static int read_group(struct group_wave *w, struct target_group *g)
+static int read_group(struct group_set *w, struct target_group *g)
 {
     const struct krc_group *group = krc_group_find(w->found, g->rows->change.group);
     for (size_t i = 0; i < g->count; i++) {
@@ -170,7 +170,7 @@ static enum krc_answer_action take_heartbeat(struct krc_request *call,
     return KRC_ANSWER_FINAL;
 }
 
-static int check_group(struct group_wave *w, struct target_group *g)
+static int check_group(struct group_set *w, struct target_group *g)
 {
     krc_restore *r = w->r;
     const char *id = g->rows->change.group;
@@ -199,7 +199,7 @@ static int64_t translate(const struct krc_restore_group *g)
 
 /* Its consumers may have continued since an earlier run.  Without members an offset expires, so an
  * unchanged one is committed again, as it is. */
-static int add_change(struct group_wave *w, struct krc_restore_group *g, int members,
+static int add_change(struct group_set *w, struct krc_restore_group *g, int members,
                       struct krc_group_commit *commit)
 {
     krc_restore *r = w->r;
@@ -233,7 +233,7 @@ static int add_change(struct group_wave *w, struct krc_restore_group *g, int mem
     return KRC_OK;
 }
 
-static int begin_group_commit(struct group_wave *w, struct target_group *g)
+static int begin_group_commit(struct group_set *w, struct target_group *g)
 {
     struct krc_client *client = w->r->client;
     const char *id = g->rows->change.group;
@@ -252,7 +252,7 @@ static int begin_group_commit(struct group_wave *w, struct target_group *g)
     return krc_group_commit_begin(&g->commit, &client->cluster.requests, w->r->error);
 }
 
-static int await_group_commit(struct group_wave *w, struct target_group *g)
+static int await_group_commit(struct group_set *w, struct target_group *g)
 {
     krc_restore *r = w->r;
     const struct krc_request *call = &g->commit.request;
@@ -284,8 +284,7 @@ static int leave_out(krc_restore *r, struct krc_restore_group *rows, size_t coun
     return KRC_OK;
 }
 
-static int each_group(struct group_wave *w,
-                      int (*each)(struct group_wave *w, struct target_group *g))
+static int each_group(struct group_set *w, int (*each)(struct group_set *w, struct target_group *g))
 {
     for (struct target_group *g = w->list; g < w->list + w->count; g++) {
         int rc = g->rows->change.warning != NULL ? KRC_OK : each(w, g);
@@ -297,7 +296,7 @@ static int each_group(struct group_wave *w,
 }
 
 /* The heartbeat of a stranger needs the same right as a commit, and changes nothing. */
-static int check_group_wave(struct group_wave *w)
+static int check_group_set(struct group_set *w)
 {
     for (size_t i = 0; i < w->count; i++) {
         struct target_group *g = &w->list[i];
@@ -312,7 +311,7 @@ static int check_group_wave(struct group_wave *w)
     return each_group(w, check_group);
 }
 
-static int commit_group_wave(struct group_wave *w)
+static int commit_group_set(struct group_set *w)
 {
     int rc = each_group(w, begin_group_commit);
     if (rc >= 0)
@@ -323,7 +322,7 @@ static int commit_group_wave(struct group_wave *w)
 }
 
 /* Reads the groups from the row `*next` on, as many as fit. */
-static int read_group_wave(struct group_wave *w, size_t *next)
+static int read_group_set(struct group_set *w, size_t *next)
 {
     krc_restore *r = w->r;
     w->names = krc_committed_list_new();
@@ -331,7 +330,7 @@ static int read_group_wave(struct group_wave *w, size_t *next)
     w->found = krc_group_list_new();
     if (w->names == NULL || w->offsets == NULL || w->found == NULL)
         return krc_fail_nomem(r->error, sizeof *w->names);
-    while (*next < r->group_count && w->count < KRC_WAVE_MAX) {
+    while (*next < r->group_count && w->count < KRC_TOGETHER_MAX) {
         struct target_group *g = &w->list[w->count++];
         g->rows = &r->groups[*next];
         for (; *next < r->group_count &&
@@ -343,15 +342,15 @@ static int read_group_wave(struct group_wave *w, size_t *next)
     return krc_groups_read_listed(r->client, w->names, w->offsets, w->found, r->error);
 }
 
-static int each_group_wave(krc_restore *r, int (*job)(struct group_wave *w))
+static int each_group_set(krc_restore *r, int (*job)(struct group_set *w))
 {
     int rc = KRC_OK;
     for (size_t next = 0; rc >= 0 && next < r->group_count;) {
-        struct group_wave *w = calloc(1, sizeof *w);
+        struct group_set *w = calloc(1, sizeof *w);
         if (w == NULL)
             return krc_fail_nomem(r->error, sizeof *w);
         w->r = r;
-        if ((rc = read_group_wave(w, &next)) >= 0)
+        if ((rc = read_group_set(w, &next)) >= 0)
             rc = job(w);
         krc_committed_list_free(w->names);
         krc_committed_list_free(w->offsets);
@@ -368,12 +367,12 @@ int krc_restore_plan_groups(krc_restore *r)
         KRC_TRY(add_offsets(r, &r->topics[i]));
     if (r->group_count > 0)
         qsort(r->groups, r->group_count, sizeof *r->groups, by_group);
-    return each_group_wave(r, check_group_wave);
+    return each_group_set(r, check_group_set);
 }
 
 int krc_restore_commit_groups(krc_restore *r)
 {
-    return each_group_wave(r, commit_group_wave);
+    return each_group_set(r, commit_group_set);
 }
 
 /* ---- Groups that are ahead ------------------------------------------------------------------- */

@@ -16,7 +16,7 @@
 #include "backup/restore/spool.h"
 #include "archive/reading/json_record.h"
 #include "archive/reading/line_reader.h"
-#include "archive/witness.h"
+#include "archive/lock_note.h"
 #include "base/bytes.h"
 #include "base/files.h"
 #include "base/utf8.h"
@@ -365,9 +365,9 @@ static int add_path(struct inputs *all, const char *path, krc_error *error)
     KRC_TRY(rc);
     if (rc == 0 || !S_ISDIR(status.st_mode))
         return spool_file(all, in, error);
-    struct krc_witness witness;
-    KRC_TRY(krc_witness_read_in(&witness, path, error));
-    all->is_unproven |= witness.state == KRC_WITNESS_SILENT || *witness.store != '\0';
+    struct krc_lock_note lock_note;
+    KRC_TRY(krc_lock_note_read_in(&lock_note, path, error));
+    all->is_unproven |= lock_note.state == KRC_LOCK_NOTE_SILENT || *lock_note.store != '\0';
     KRC_TRY(add_tree(all, in, error));
     return krc_report(
         b->findings, KRC_FOUND_ARCHIVE_UNPROVEN, KRC_NOWHERE, error,

@@ -332,7 +332,7 @@ int krc_restore_make_plan(krc_restore *r)
     if (store != NULL)
         KRC_TRY(join(r, "", store, &r->store_path));
     KRC_TRY(krc_restore_open_store(r, false));
-    KRC_TRY(krc_restore_load_trails(r));
+    KRC_TRY(krc_restore_load_checkpoints(r));
     KRC_TRY(krc_backup_survey(&r->backup, r->error));
     KRC_TRY(krc_backup_report_gone_topics(&r->backup, r->error));
     KRC_TRY(add_topics(r));
@@ -342,11 +342,11 @@ int krc_restore_make_plan(krc_restore *r)
                                      : krc_backup_check_agreement(&r->backup, r->error));
     if (krc_backup_wants_groups(&r->backup))
         KRC_TRY(krc_restore_plan_groups(r));
-    KRC_TRY(krc_restore_begin_at_trails(r));
+    KRC_TRY(krc_restore_begin_at_checkpoints(r));
     KRC_TRY(check_apis(r));
-    for (size_t i = 0; i < r->topic_count; i += KRC_WAVE_MAX)
+    for (size_t i = 0; i < r->topic_count; i += KRC_TOGETHER_MAX)
         KRC_TRY(check_targets(r, &r->topics[i],
-                              (size_t)krc_least((int64_t)(r->topic_count - i), KRC_WAVE_MAX)));
+                              (size_t)krc_least((int64_t)(r->topic_count - i), KRC_TOGETHER_MAX)));
     KRC_TRY(krc_restore_compare_topics(r));
     KRC_TRY(krc_restore_report_side_effects(r));
     return krc_restore_check_groups_ahead(r);

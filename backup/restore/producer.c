@@ -1,6 +1,6 @@
 /*
  * A request may have one batch for each partition, and a broker handles a connection's requests one
- * by one.  So the lanes of a leader share requests, and several are in flight.
+ * by one.  So the queues of a leader share requests, and several are in flight.
  */
 #include "backup/restore/producer.h"
 
@@ -26,15 +26,15 @@ struct krc_queued_batch {
 /* A request in flight.  Its connection frees it. */
 struct krc_produce_sent {
     struct krc_producer *producer; /* NULL: it was closed */
-    struct krc_lane *lanes[KRC_LANES_MAX];
+    struct krc_queue *queues[KRC_QUEUES_MAX];
     int count;
     struct krc_produce_sent *next, **back;
 };
 
-static void drop_first(struct krc_producer *p, struct krc_lane *lane)
+static void drop_first(struct krc_producer *p, struct krc_queue *queue)
 {
-    struct krc_queued_batch *batch = lane->first;
-    lane->first = batch->next;
+    struct krc_queued_batch *batch = queue->first;
+    queue->first = batch->next;
     p->queued_bytes -= batch->size;
     p->queued_count--;
     free(batch);
@@ -42,68 +42,68 @@ static void drop_first(struct krc_producer *p, struct krc_lane *lane)
 
 /* ---- Responses ------------------------------------------------------------------------------- */
 
-static void retry_later(struct krc_producer *p, struct krc_lane *lane, int16_t code)
+static void retry_later(struct krc_producer *p, struct krc_queue *queue, int16_t code)
 {
     struct krc_cluster *cluster = &p->txn->client->cluster;
-    lane->state = KRC_LANE_DRAINING;
+    queue->state = KRC_QUEUE_DRAINING;
     p->retried_code = code;
-    krc_backoff_fail(&cluster->link, &lane->backoff);
+    krc_backoff_fail(&cluster->link, &queue->backoff);
     krc_metadata_refresh(&cluster->metadata);
 }
 
 /* For a duplicate, brokers report the batch's highest timestamp as its append time, in any topic. */
-static bool has_replaced_times(const struct krc_lane *lane, int64_t append_ms)
+static bool has_replaced_times(const struct krc_queue *queue, int64_t append_ms)
 {
     struct krc_batch_header h;
     if (append_ms == -1)
         return false;
-    return krc_batch_parse(lane->first->bytes, lane->first->size, &h, NULL) != 1 ||
+    return krc_batch_parse(queue->first->bytes, queue->first->size, &h, NULL) != 1 ||
            h.max_timestamp != append_ms;
 }
 
-static enum krc_producer_stop take_offset(struct krc_producer *p, struct krc_lane *lane,
+static enum krc_producer_stop take_offset(struct krc_producer *p, struct krc_queue *queue,
                                           const struct krc_produce_partition *result)
 {
     int64_t offset = result->base_offset;
-    if (has_replaced_times(lane, result->log_append_time_ms) && !p->accepts_append_time) {
+    if (has_replaced_times(queue, result->log_append_time_ms) && !p->accepts_append_time) {
         krc_fail(&p->error, KRC_E_MISMATCH,
                  "topic %s replaces the timestamps (LogAppendTime); set its message.timestamp.type "
                  "to CreateTime",
                  p->topic->name);
         return KRC_PRODUCER_FAILED;
     }
-    if (offset != lane->first->offset) {
+    if (offset != queue->first->offset) {
         krc_fail(&p->error, KRC_E_MISMATCH,
                  "%s-%d: a batch was appended at offset %lld instead of %lld: somebody else writes "
                  "there, "
                  "or a delayed request has arrived",
-                 p->topic->name, (int)lane->partition, (long long)offset,
-                 (long long)lane->first->offset);
+                 p->topic->name, (int)queue->partition, (long long)offset,
+                 (long long)queue->first->offset);
         return KRC_PRODUCER_SURPRISED;
     }
-    drop_first(p, lane);
-    krc_backoff_clear(&lane->backoff);
-    lane->state = p->txn->id != NULL ? KRC_LANE_FLOWING : KRC_LANE_PROBING;
+    drop_first(p, queue);
+    krc_backoff_clear(&queue->backoff);
+    queue->state = p->txn->id != NULL ? KRC_QUEUE_FLOWING : KRC_QUEUE_PROBING;
     p->deadline_ms = krc_loop_now_ms() + p->txn->client->config->api_timeout_ms;
     p->retried_code = 0;
     return KRC_PRODUCER_RUNS;
 }
 
-/* The other lanes go on, so that what was written can be committed. */
-static void end_lane(struct krc_producer *p, struct krc_lane *lane)
+/* The other queues go on, so that what was written can be committed. */
+static void end_queue(struct krc_producer *p, struct krc_queue *queue)
 {
-    p->rejected_bytes = lane->first->size;
-    p->rejected_count = lane->first->count;
-    lane->state = KRC_LANE_ENDED;
-    lane->unsent = NULL;
-    while (lane->first != NULL)
-        drop_first(p, lane);
+    p->rejected_bytes = queue->first->size;
+    p->rejected_count = queue->first->count;
+    queue->state = KRC_QUEUE_ENDED;
+    queue->unsent = NULL;
+    while (queue->first != NULL)
+        drop_first(p, queue);
 }
 
-static enum krc_producer_stop take_rejection(struct krc_producer *p, struct krc_lane *lane,
+static enum krc_producer_stop take_rejection(struct krc_producer *p, struct krc_queue *queue,
                                              const struct krc_produce_partition *result)
 {
-    const struct krc_queued_batch *batch = lane->first;
+    const struct krc_queued_batch *batch = queue->first;
     int16_t code = result->error_code;
     bool is_too_large =
         code == KRC_KAFKA_MESSAGE_TOO_LARGE || code == KRC_KAFKA_RECORD_LIST_TOO_LARGE;
@@ -117,11 +117,11 @@ static enum krc_producer_stop take_rejection(struct krc_producer *p, struct krc_
         return KRC_PRODUCER_FAILED;
     krc_fail(&p->error, is_too_large ? KRC_E_TOO_LARGE : KRC_E_REFUSED,
              "%s-%d rejects the batch of %zu bytes at %s %lld of the backup: %s (%.*s)",
-             p->topic->name, (int)lane->partition, batch->size, p->unit,
+             p->topic->name, (int)queue->partition, batch->size, p->unit,
              (long long)batch->source_offset, krc_kafka_error_name(code), (int)why.len,
              (const char *)why.data);
     if (is_too_large) {
-        end_lane(p, lane);
+        end_queue(p, queue);
         return KRC_PRODUCER_RUNS;
     }
     return code == KRC_KAFKA_OUT_OF_ORDER_SEQUENCE_NUMBER ||
@@ -152,19 +152,19 @@ static enum krc_producer_stop take_after_end(int16_t code)
     return is_rejected ? KRC_PRODUCER_RUNS : KRC_PRODUCER_SURPRISED;
 }
 
-static void take_result(struct krc_producer *p, struct krc_lane *lane,
+static void take_result(struct krc_producer *p, struct krc_queue *queue,
                         const struct krc_produce_partition *result)
 {
     int16_t code = result == NULL ? KRC_KAFKA_NETWORK_EXCEPTION : result->error_code;
-    if (lane->state == KRC_LANE_ENDED)
+    if (queue->state == KRC_QUEUE_ENDED)
         p->stop = take_after_end(code);
     else if (code == 0)
-        p->stop = take_offset(p, lane, result);
+        p->stop = take_offset(p, queue, result);
     else if (result == NULL ||
              (krc_kafka_error_retriable(code) && code != KRC_KAFKA_CORRUPT_MESSAGE))
-        retry_later(p, lane, code);
+        retry_later(p, queue, code);
     else
-        p->stop = take_rejection(p, lane, result);
+        p->stop = take_rejection(p, queue, result);
 }
 
 static void responded(void *arg, const struct krc_answer *answer)
@@ -172,12 +172,12 @@ static void responded(void *arg, const struct krc_answer *answer)
     struct krc_produce_sent *sent = arg;
     struct krc_producer *p = sent->producer;
     for (int i = 0; p != NULL && i < sent->count; i++) {
-        struct krc_lane *lane = sent->lanes[i];
-        if (lane->state != KRC_LANE_DRAINING && p->stop == KRC_PRODUCER_RUNS)
-            take_result(p, lane, result_for(answer, lane->partition));
-        if (--lane->in_flight == 0 && lane->state == KRC_LANE_DRAINING) {
-            lane->state = KRC_LANE_PROBING;
-            lane->unsent = lane->first;
+        struct krc_queue *queue = sent->queues[i];
+        if (queue->state != KRC_QUEUE_DRAINING && p->stop == KRC_PRODUCER_RUNS)
+            take_result(p, queue, result_for(answer, queue->partition));
+        if (--queue->in_flight == 0 && queue->state == KRC_QUEUE_DRAINING) {
+            queue->state = KRC_QUEUE_PROBING;
+            queue->unsent = queue->first;
         }
     }
     if (p != NULL)
@@ -187,38 +187,39 @@ static void responded(void *arg, const struct krc_answer *answer)
 
 /* ---- Requests -------------------------------------------------------------------------------- */
 
-/* The connection on which the lane may send now; NULL: none. */
-static struct krc_conn *conn_of(struct krc_producer *p, const struct krc_lane *lane)
+/* The connection on which the queue may send now; NULL: none. */
+static struct krc_conn *conn_of(struct krc_producer *p, const struct krc_queue *queue)
 {
     struct krc_cluster *cluster = &p->txn->client->cluster;
-    if (lane->unsent == NULL || lane->in_flight >= (lane->state == KRC_LANE_FLOWING ? WINDOW : 1) ||
-        krc_backoff_waits(&cluster->link, &lane->backoff))
+    if (queue->unsent == NULL ||
+        queue->in_flight >= (queue->state == KRC_QUEUE_FLOWING ? WINDOW : 1) ||
+        krc_backoff_waits(&cluster->link, &queue->backoff))
         return NULL;
-    const struct krc_partition_info *info = krc_partition_info(p->topic, lane->partition);
+    const struct krc_partition_info *info = krc_partition_info(p->topic, queue->partition);
     struct krc_node *leader = info == NULL ? NULL : krc_node_find(&cluster->nodes, info->leader_id);
     if (leader == NULL) {
         krc_metadata_refresh(&cluster->metadata);
         return NULL;
     }
     struct krc_conn *conn = krc_node_conn(leader, KRC_FOR_PRODUCING);
-    return lane->in_flight == 0 || conn == lane->conn ? conn : NULL;
+    return queue->in_flight == 0 || conn == queue->conn ? conn : NULL;
 }
 
 static int send_request(struct krc_producer *p, struct krc_conn *conn, krc_error *error)
 {
-    struct krc_produce_request_partition data[KRC_LANES_MAX];
+    struct krc_produce_request_partition data[KRC_QUEUES_MAX];
     struct krc_produce_sent *sent = calloc(1, sizeof *sent);
     if (sent == NULL)
         return krc_fail_nomem(error, sizeof *sent);
-    for (struct krc_lane *lane = p->lanes; lane < p->lanes + p->lane_count; lane++) {
-        if (conn_of(p, lane) != conn)
+    for (struct krc_queue *queue = p->queues; queue < p->queues + p->queue_count; queue++) {
+        if (conn_of(p, queue) != conn)
             continue;
         data[sent->count] = (struct krc_produce_request_partition){
-            lane->partition, {lane->unsent->bytes, lane->unsent->size}};
-        sent->lanes[sent->count++] = lane;
-        lane->unsent = lane->unsent->next;
-        lane->conn = conn;
-        lane->in_flight++;
+            queue->partition, {queue->unsent->bytes, queue->unsent->size}};
+        sent->queues[sent->count++] = queue;
+        queue->unsent = queue->unsent->next;
+        queue->conn = conn;
+        queue->in_flight++;
     }
     struct krc_produce_request_topic topic = {krc_bytes_of(p->topic->name), data, sent->count};
     struct krc_produce_request body = {.acks = -1,
@@ -239,26 +240,26 @@ static int send_request(struct krc_producer *p, struct krc_conn *conn, krc_error
     return rc;
 }
 
-/* After a failure to send, a producer's lanes no longer match its requests. */
+/* After a failure to send, a producer's queues no longer match its requests. */
 static void send_due_batches(struct krc_producer *last)
 {
     struct krc_conn *conn;
     for (struct krc_producer *p = last; p != NULL; p = p->previous)
-        for (int i = 0; i < p->lane_count; i++)
-            while (p->stop == KRC_PRODUCER_RUNS && (conn = conn_of(p, &p->lanes[i])) != NULL)
+        for (int i = 0; i < p->queue_count; i++)
+            while (p->stop == KRC_PRODUCER_RUNS && (conn = conn_of(p, &p->queues[i])) != NULL)
                 if (send_request(p, conn, &p->error) < 0)
                     p->stop = KRC_PRODUCER_FAILED;
 }
 
-/* Nothing else wakes the loop when a lane's backoff ends. */
+/* Nothing else wakes the loop when a queue's backoff ends. */
 static int64_t next_resend_ms(const struct krc_producer *last, int64_t now_ms)
 {
     enum { BRIEF_MS = 50 };
     int64_t next_ms = now_ms + BRIEF_MS;
     for (const struct krc_producer *p = last; p != NULL; p = p->previous)
-        for (int i = 0; i < p->lane_count; i++)
-            if (p->lanes[i].backoff.not_before_ms > now_ms)
-                next_ms = krc_sooner(next_ms, p->lanes[i].backoff.not_before_ms);
+        for (int i = 0; i < p->queue_count; i++)
+            if (p->queues[i].backoff.not_before_ms > now_ms)
+                next_ms = krc_sooner(next_ms, p->queues[i].backoff.not_before_ms);
     return next_ms;
 }
 
@@ -291,33 +292,34 @@ static int run_until(struct krc_producer *p, size_t bytes, size_t count, krc_err
 
 /* ---- Queues ---------------------------------------------------------------------------------- */
 
-struct krc_lane *krc_producer_add_lane(struct krc_producer *p, int32_t partition,
-                                       int64_t end_offset)
+struct krc_queue *krc_producer_add_queue(struct krc_producer *p, int32_t partition,
+                                         int64_t end_offset)
 {
-    p->lanes[p->lane_count] = (struct krc_lane){.partition = partition, .end_offset = end_offset};
-    return &p->lanes[p->lane_count++];
+    p->queues[p->queue_count] =
+        (struct krc_queue){.partition = partition, .end_offset = end_offset};
+    return &p->queues[p->queue_count++];
 }
 
-int krc_producer_send(struct krc_producer *p, struct krc_lane *lane, struct krc_bytes bytes,
+int krc_producer_send(struct krc_producer *p, struct krc_queue *queue, struct krc_bytes bytes,
                       int32_t count, krc_error *error)
 {
-    const struct krc_batch_stamp stamp = {p->txn->producer_id, p->txn->epoch, lane->sequence,
+    const struct krc_batch_stamp stamp = {p->txn->producer_id, p->txn->epoch, queue->sequence,
                                           p->txn->id != NULL};
-    if (lane->state == KRC_LANE_ENDED)
+    if (queue->state == KRC_QUEUE_ENDED)
         return KRC_OK;
     struct krc_queued_batch *batch = malloc(sizeof *batch + bytes.len);
     if (batch == NULL)
         return krc_fail_nomem(error, bytes.len);
     *batch = (struct krc_queued_batch){.source_offset = (int64_t)krc_be64(bytes.data),
-                                       .offset = lane->end_offset,
+                                       .offset = queue->end_offset,
                                        .count = count,
                                        .size = bytes.len};
     krc_batch_stamp(memcpy(batch->bytes, bytes.data, bytes.len), bytes.len, &stamp);
-    *(lane->first == NULL ? &lane->first : &lane->last->next) = batch;
-    lane->last = batch;
-    lane->unsent = lane->unsent == NULL ? batch : lane->unsent;
-    lane->end_offset += count;
-    lane->sequence = (int32_t)(((int64_t)lane->sequence + count) & INT32_MAX);
+    *(queue->first == NULL ? &queue->first : &queue->last->next) = batch;
+    queue->last = batch;
+    queue->unsent = queue->unsent == NULL ? batch : queue->unsent;
+    queue->end_offset += count;
+    queue->sequence = (int32_t)(((int64_t)queue->sequence + count) & INT32_MAX);
     p->queued_bytes += bytes.len;
     p->queued_count++;
     if (p->is_far && bytes.len >= EAGER_BYTES) {
@@ -336,7 +338,7 @@ void krc_producer_close(struct krc_producer *p)
 {
     for (; p->sent != NULL; p->sent = p->sent->next)
         p->sent->producer = NULL;
-    for (int i = 0; i < p->lane_count; i++)
-        while (p->lanes[i].first != NULL)
-            drop_first(p, &p->lanes[i]);
+    for (int i = 0; i < p->queue_count; i++)
+        while (p->queues[i].first != NULL)
+            drop_first(p, &p->queues[i]);
 }

@@ -7,13 +7,13 @@
 
 #include "backup/restore/transaction.h"
 
-enum { KRC_LANES_MAX = 16 };
+enum { KRC_QUEUES_MAX = 16 };
 
 /* As a member's requests, these may wait long, and must not delay metadata. */
 #define KRC_FOR_PRODUCING KRC_FOR_GROUP
 
 /* The batches of a partition that are not acknowledged yet. */
-struct krc_lane {
+struct krc_queue {
     int32_t partition;
     int64_t end_offset; /* after the last one */
     int32_t sequence;   /* of the next one */
@@ -21,10 +21,10 @@ struct krc_lane {
     int in_flight;
     const struct krc_conn *conn; /* that has those in flight; only for comparing */
     enum {
-        KRC_LANE_PROBING, /* one at a time: a leader without our state would accept any sequence */
-        KRC_LANE_FLOWING,
-        KRC_LANE_DRAINING, /* one has failed; all are sent again when none is in flight */
-        KRC_LANE_ENDED,    /* one was too large; it and all later ones are dropped */
+        KRC_QUEUE_PROBING, /* one at a time: a leader without our state would accept any sequence */
+        KRC_QUEUE_FLOWING,
+        KRC_QUEUE_DRAINING, /* one has failed; all are sent again when none is in flight */
+        KRC_QUEUE_ENDED,    /* one was too large; it and all later ones are dropped */
     } state;
     struct krc_backoff backoff;
 };
@@ -43,8 +43,8 @@ struct krc_producer {
     bool accepts_append_time;
     bool is_far; /* from the brokers: it queues more, and sends large batches at once */
     struct krc_producer *previous; /* of another topic: it sends, too, while this one waits */
-    struct krc_lane lanes[KRC_LANES_MAX];
-    int lane_count;
+    struct krc_queue queues[KRC_QUEUES_MAX];
+    int queue_count;
     struct krc_produce_sent *sent;
     size_t queued_bytes, queued_count;
     int64_t deadline_ms;  /* for the next acknowledgement */
@@ -55,12 +55,12 @@ struct krc_producer {
     krc_error error; /* why it has stopped, or else about that batch */
 };
 
-struct krc_lane *krc_producer_add_lane(struct krc_producer *producer, int32_t partition,
-                                       int64_t end_offset);
+struct krc_queue *krc_producer_add_queue(struct krc_producer *producer, int32_t partition,
+                                         int64_t end_offset);
 
 /* Queues a copy of a batch of magic 2 with consecutive offsets.  Waits while the queues are full. */
-int krc_producer_send(struct krc_producer *producer, struct krc_lane *lane, struct krc_bytes batch,
-                      int32_t count, krc_error *error) KRC_MUST_USE;
+int krc_producer_send(struct krc_producer *producer, struct krc_queue *queue,
+                      struct krc_bytes batch, int32_t count, krc_error *error) KRC_MUST_USE;
 
 /* Waits until all in-sync replicas have all batches. */
 int krc_producer_flush(struct krc_producer *producer, krc_error *error) KRC_MUST_USE;

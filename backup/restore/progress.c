@@ -43,9 +43,9 @@ int krc_restore_load_progress(krc_restore *r, const struct krc_restore_topic *t,
         if ((rc = krc_restore_load_numbers(r, key_of(t, p, &p->stops[place.stops]).text,
                                            &p->stops[place.stops].target, 1)) <= 0)
             return rc;
-    if (p->leaves_trail) { /* not after the run of an earlier release */
-        KRC_TRY(rc = krc_restore_load_legs(r, t, p));
-        p->leaves_trail = rc == 1 || place.source < p->part->trail.records_end;
+    if (p->leaves_checkpoint) { /* not after the run of an earlier release */
+        KRC_TRY(rc = krc_restore_load_mappings(r, t, p));
+        p->leaves_checkpoint = rc == 1 || place.source < p->part->checkpoint.records_end;
     }
     p->done = place;
     return 1;
@@ -71,10 +71,10 @@ int krc_restore_save_progress(krc_restore *r, const struct krc_restore_topic *t,
         return KRC_OK;
     KRC_TRY(krc_restore_begin_storing(r));
     for (struct krc_restore_partition *p = first; rc >= 0 && p < first + count; p++) {
-        if (p->done.records > p->part->trail.records)
+        if (p->done.records > p->part->checkpoint.records)
             rc = put_partition(r, t, p);
         if (rc >= 0)
-            rc = krc_restore_save_trail(r, t, p);
+            rc = krc_restore_save_checkpoint(r, t, p);
     }
     return krc_store_end(r->store, rc, r->error);
 }

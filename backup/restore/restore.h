@@ -4,7 +4,7 @@
  *
  *     walk.c       a position in both the backup and the target
  *     store.c      numbers in the store
- *     trail.c      what complete restores have left
+ *     checkpoint.c what complete restores have left
  *     progress.c   how far this one has come
  *     catch_up.c   how much of the backup the target's log has already
  *     copy.c       the rounds that write the rest
@@ -25,13 +25,13 @@
 #include "backup/restore/point_marks.h"
 #include "backup/restore/saved.h"
 
-enum { KRC_WAVE_MAX = 256 }; /* topics or groups whose requests travel together */
+enum { KRC_TOGETHER_MAX = 256 }; /* topics or groups whose requests travel together */
 enum {
     KRC_FIRST_ROUND_BYTES = 1 << 20
 }; /* of a topic; rounds grow, so that short runs make progress, too */
 
 /* The backup's records in [from, to) have consecutive offsets in the target. */
-struct krc_restore_leg {
+struct krc_restore_mapping {
     int64_t from, to, target, records;
 };
 
@@ -40,10 +40,10 @@ struct krc_restore_place {
     int64_t source; /* where an item of the backup begins, */
     int32_t skip;   /* and how many of its records are before the place */
     int64_t target;
-    int64_t records;            /* before it */
-    size_t stops;               /* that are translated */
-    size_t legs;                /* that have ended, */
-    struct krc_restore_leg leg; /* and the one after those */
+    int64_t records;                    /* before it */
+    size_t stops;                       /* that are translated */
+    size_t mappings;                    /* that have ended, */
+    struct krc_restore_mapping mapping; /* and the one after those */
 };
 
 /* An offset at which groups stand, and that of their next record in the target. */
@@ -63,10 +63,10 @@ struct krc_restore_partition {
         end_offset; /* of the target's log; or, if others have continued it, of the restored records */
     struct krc_group_stop *stops; /* ascending */
     size_t stop_count, stored_stops;
-    bool leaves_trail; /* only then are there legs: */
-    struct krc_restore_leg *legs;
-    size_t stored_legs;
-    int64_t earlier_legs;          /* that the store has of other runs */
+    bool leaves_checkpoint; /* only then are there mappings: */
+    struct krc_restore_mapping *mappings;
+    size_t stored_mappings;
+    int64_t earlier_mappings;      /* that the store has of other runs */
     int64_t withheld_from;         /* where the point begins to leave transactions out */
     struct krc_log_offsets listed; /* of the target, for the next catching up */
     bool is_listed;
@@ -202,19 +202,19 @@ int krc_restore_load_numbers(krc_restore *r, const char *key, int64_t *numbers,
 int krc_restore_put_numbers(krc_restore *r, const char *key, const int64_t *numbers,
                             int count) KRC_MUST_USE;
 
-/* ---- trail.c --------------------------------------------------------------------------------- */
+/* ---- checkpoint.c --------------------------------------------------------------------------------- */
 
-/* Before the survey: gives the parts those trails that this run continues. */
-int krc_restore_load_trails(krc_restore *r) KRC_MUST_USE;
-/* Once the partitions have their stops: moves `done` over the trails. */
-int krc_restore_begin_at_trails(krc_restore *r) KRC_MUST_USE;
+/* Before the survey: gives the parts those checkpoints that this run continues. */
+int krc_restore_load_checkpoints(krc_restore *r) KRC_MUST_USE;
+/* Once the partitions have their stops: moves `done` over the checkpoints. */
+int krc_restore_begin_at_checkpoints(krc_restore *r) KRC_MUST_USE;
 
-/* For stored progress.  1: `earlier_legs` counts the legs up to there. */
-int krc_restore_load_legs(krc_restore *r, const struct krc_restore_topic *t,
-                          struct krc_restore_partition *p) KRC_MUST_USE;
-/* In a transaction: the legs, and the trail of a complete partition. */
-int krc_restore_save_trail(krc_restore *r, const struct krc_restore_topic *t,
-                           struct krc_restore_partition *p) KRC_MUST_USE;
+/* For stored progress.  1: `earlier_mappings` counts the mappings up to there. */
+int krc_restore_load_mappings(krc_restore *r, const struct krc_restore_topic *t,
+                              struct krc_restore_partition *p) KRC_MUST_USE;
+/* In a transaction: the mappings, and the checkpoint of a complete partition. */
+int krc_restore_save_checkpoint(krc_restore *r, const struct krc_restore_topic *t,
+                                struct krc_restore_partition *p) KRC_MUST_USE;
 
 /* ---- progress.c: without a store these do nothing -------------------------------------------- */
 

@@ -1,6 +1,6 @@
 /*
  * A restore uses the table of settings, so that consumers and replays refuse its store.  The row
- * "format" is "restore 1".  progress.c and trail.c have the others; an earlier release ignores those
+ * "format" is "restore 1".  progress.c and checkpoint.c have the others; an earlier release ignores those
  * that it does not know.
  */
 #include "backup/restore/restore.h"

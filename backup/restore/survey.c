@@ -52,7 +52,7 @@ static int start_at_log_start(struct krc_backup *b, struct krc_backup_part *part
                           "its log start offsets",
                           part->topic, krc_option_label(b->options, KRC_OPTION_AS_IT_WAS),
                           (long long)b->point.id);
-    if (range.from == 0 || (krc_has_trail(part) && part->from >= range.from))
+    if (range.from == 0 || (krc_has_checkpoint(part) && part->from >= range.from))
         return KRC_OK;
     KRC_TRY(apply_start(b, part, &range, error));
     part->from = krc_least(part->from, part->until);
@@ -135,7 +135,7 @@ static int look_at_keys(struct krc_backup_part *part, struct krc_backup_cursor *
     return KRC_OK;
 }
 
-static bool trail_has_later_transactions(const struct krc_backup_part *part)
+static bool checkpoint_has_later_transactions(const struct krc_backup_part *part)
 {
     const struct krc_point_log *log = part->in_point;
     int64_t in_point_until = log != NULL ? log->until : 0;
@@ -148,8 +148,8 @@ static bool trail_has_later_transactions(const struct krc_backup_part *part)
 static int survey(struct krc_backup *b, struct krc_backup_part *part, krc_error *error)
 {
     struct krc_backup_cursor c;
-    int64_t from = part->trail.log.until, until = from;
-    part->has_later_transactions = !b->keeps_to_point && trail_has_later_transactions(part);
+    int64_t from = part->checkpoint.log.until, until = from;
+    part->has_later_transactions = !b->keeps_to_point && checkpoint_has_later_transactions(part);
     int rc = krc_backup_seek(&c, b, part, part->from, error);
     while (rc >= 0 && (rc = krc_backup_step(&c, error)) == 1) {
         if ((rc = krc_backup_follow_transactions(b, part, &c.item, error)) < 0 ||
@@ -157,7 +157,7 @@ static int survey(struct krc_backup *b, struct krc_backup_part *part, krc_error 
             continue;
         if ((rc = look_at_keys(part, &c, error)) < 0)
             break;
-        from = part->records == part->trail.records ? c.item.from : from;
+        from = part->records == part->checkpoint.records ? c.item.from : from;
         until = c.item.to;
         count_item(part, &c.item);
         part->has_later_transactions |=

@@ -48,25 +48,25 @@ int krc_restore_walk_record(struct krc_restore_walk *w, struct krc_record *recor
     return krc_item_next_record(&w->cursor.item, record);
 }
 
-/* Where a transaction may be left out, a gap ends the leg, as a later backup may fill it.  Records that
+/* Where a transaction may be left out, a gap ends the mapping, as a later backup may fill it.  Records that
  * are restored after later ones have none. */
-static int extend_legs(struct krc_restore_walk *w, int64_t source, int64_t target, int32_t count,
-                       krc_error *error)
+static int extend_mappings(struct krc_restore_walk *w, int64_t source, int64_t target,
+                           int32_t count, krc_error *error)
 {
     struct krc_restore_partition *p = w->partition;
-    struct krc_restore_leg *leg = &w->at.leg;
-    if (!p->leaves_trail || source < p->part->trail.records_end)
+    struct krc_restore_mapping *mapping = &w->at.mapping;
+    if (!p->leaves_checkpoint || source < p->part->checkpoint.records_end)
         return KRC_OK;
-    if (leg->records > 0 && (target != leg->target + leg->records ||
-                             (source != leg->to && source > p->withheld_from))) {
-        KRC_TRY(KRC_GROW(p->legs, w->at.legs, error));
-        p->legs[w->at.legs++] = *leg;
-        leg->records = 0;
+    if (mapping->records > 0 && (target != mapping->target + mapping->records ||
+                                 (source != mapping->to && source > p->withheld_from))) {
+        KRC_TRY(KRC_GROW(p->mappings, w->at.mappings, error));
+        p->mappings[w->at.mappings++] = *mapping;
+        mapping->records = 0;
     }
-    if (leg->records == 0)
-        *leg = (struct krc_restore_leg){source, .target = target};
-    leg->to = source + count;
-    leg->records += count;
+    if (mapping->records == 0)
+        *mapping = (struct krc_restore_mapping){source, .target = target};
+    mapping->to = source + count;
+    mapping->records += count;
     return KRC_OK;
 }
 
@@ -90,7 +90,7 @@ int krc_restore_walk_pass(struct krc_restore_walk *w, int64_t source, int64_t ta
         w->at.source = w->cursor.item.to;
         w->at.skip = 0;
     }
-    return extend_legs(w, source, target, count, error);
+    return extend_mappings(w, source, target, count, error);
 }
 
 void krc_restore_walk_keep(const struct krc_restore_walk *w)

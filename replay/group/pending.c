@@ -76,6 +76,6 @@ int krc_pending_resolve(struct krc_replay_run *run, const struct krc_pending *p,
     if (rc >= 0 && !taken)
         rc = krc_store_undo_pending(out->db, p->topic, p->partition, error);
     KRC_TRY(krc_store_end(out->db, rc, error));
-    return taken ? krc_witness_stored_commit(out, &place, error)
+    return taken ? krc_lock_note_stored_commit(out, &place, error)
                  : krc_pending_cut(run, &place, error);
 }

@@ -7,7 +7,7 @@ NOT_MUTATED     := txnfilter/batch_filter.c txnfilter/lookahead.c txnfilter/txn_
 MUTATED_MODULES := $(WHOLE_MODULES) archive backup/points backup/prune
 MUTATED_FILES   := $(filter-out $(NOT_MUTATED),$(wildcard $(WHOLE_MODULES:=/*.c))) \
                    $(patsubst %,archive/%.c,carried commit descent expiry left_out manifest proof summary surplus) \
-                   $(patsubst %,backup/points/%.c,catalog cut damage judge needs spoilage) \
+                   $(patsubst %,backup/points/%.c,catalog cut damage judge needs late_losses) \
                    $(patsubst %,backup/prune/%.c,plan retention rows sweep)
 # What judges such a file, besides the module's own unit tests.
 JUDGES_archive       := $(patsubst %,tests/cli/%.sh,files prune stale verify)

@@ -298,18 +298,19 @@ static void commit_up_to(int32_t history, int64_t file_offset, int64_t length)
     SUCCEEDS(krc_store_commit(store, &error));
 }
 
-static void put_witness(struct krc_witness witness)
+static void put_lock_note(struct krc_lock_note lock_note)
 {
     struct krc_strbuf lines = {0}, text = {0};
-    krc_witness_print(&witness, &lines);
+    krc_lock_note_print(&lock_note, &lines);
     krc_build(&text, "1\n%s", krc_built(&lines));
     put_text(KRC_LOCK_NAME, krc_built(&text));
     krc_strbuf_free(&lines);
     krc_strbuf_free(&text);
 }
 
-#define RUNNING ((struct krc_witness){.state = KRC_WITNESS_RUNNING})
-#define AHEAD ((struct krc_witness){KRC_WITNESS_RUNNING, .newest = krc_file_id_of("t", 0, 9, 0)})
+#define RUNNING ((struct krc_lock_note){.state = KRC_LOCK_NOTE_RUNNING})
+#define AHEAD \
+    ((struct krc_lock_note){KRC_LOCK_NOTE_RUNNING, .newest = krc_file_id_of("t", 0, 9, 0)})
 
 /* After the text `start`, "m" is a marker and "r" a record at `offset`.  "-" cuts off the last byte, and
  * "?" spoils the magic byte of a first batch. */
@@ -388,25 +389,25 @@ static void empty_the_segment(void)
     put_text(SEGMENT("t-0", 00), "");
 }
 
-START_TEST(the_witness_tells_a_crash_from_an_old_store)
+START_TEST(the_lock_note_tells_a_crash_from_an_old_store)
 {
     put_segment(SEGMENT("t-0", 00), "", "r", 0);
     FINDS("0:doubt+");
     mishap = (struct mishap){1, empty_the_segment}; /* a replay has taken it back */
     FINDS("");
     put_segment(SEGMENT("t-0", 00), "", "r", 0);
-    put_witness(RUNNING);
+    put_lock_note(RUNNING);
     FINDS("0:crash+");
-    put_witness((struct krc_witness){.state = KRC_WITNESS_ENDED});
+    put_lock_note((struct krc_lock_note){.state = KRC_LOCK_NOTE_ENDED});
     FINDS("0:committed+");
-    put_witness(AHEAD);
+    put_lock_note(AHEAD);
     FINDS("0:committed+");
 }
 END_TEST
 
 START_TEST(a_crash_leaves_one_surplus_in_a_partition)
 {
-    put_witness(RUNNING);
+    put_lock_note(RUNNING);
     put_segment(SEGMENT("s-1", 00), "", "r", 0);
     put_segment(SEGMENT("t-1", 00), "", "r", 0);
     put_segment(SEGMENT("t-2", 00), "", "r", 0);
@@ -431,7 +432,7 @@ START_TEST(the_checkpoint_tells_how_far_the_last_run_has_come)
     FINDS("0:doubt+");
     put_text("cleaner-offset-checkpoint", "0\n0\n");
     FINDS("0:committed+");
-    put_witness(RUNNING);
+    put_lock_note(RUNNING);
     FINDS("0:crash+");
     remove_name(KRC_LOCK_NAME);
     commit_up_to(1, -1, 0);
@@ -489,7 +490,7 @@ START_TEST(a_whole_file_appears_only_after_its_commit)
     FINDS("0:committed+");
     mishap = (struct mishap){1, remove_the_parquet_file};
     FINDS("");
-    put_witness(AHEAD);
+    put_lock_note(AHEAD);
     FINDS("0:committed+");
     ck_assert_str_eq(search.list->name, PARQUET(30) KRC_STAGED);
     set("format", "jsonl");
@@ -513,7 +514,7 @@ int main(void)
                                   only_committed_records_make_a_surplus_a_stray,
                                   each_reason_is_one_finding_with_its_first_file,
                                   end_markers_are_no_surplus,
-                                  the_witness_tells_a_crash_from_an_old_store,
+                                  the_lock_note_tells_a_crash_from_an_old_store,
                                   a_crash_leaves_one_surplus_in_a_partition,
                                   the_checkpoint_tells_how_far_the_last_run_has_come,
                                   other_formats_have_records_if_they_begin_like_some,

@@ -1,7 +1,7 @@
 /*
  * Whether Kafka has deleted or compacted what a point needs, before it was saved.
  */
-#include "backup/points/spoilage.h"
+#include "backup/points/late_losses.h"
 #include "tests/support/run.h"
 
 static struct krc_saved_point point, last;
@@ -23,7 +23,7 @@ static void teardown(void)
 static bool doubts(const char *why)
 {
     point.doubt_count = 0;
-    krc_point_check_spoilage(&point, since);
+    krc_point_check_late_losses(&point, since);
     return point.doubt_count > 0 && strstr(point.doubts->reason, why) != NULL;
 }
 
@@ -172,5 +172,5 @@ int main(void)
                                   a_repartition_topic_is_needed_from_its_slowest_group_on,
                                   gaps_spoil_a_point_if_later_records_may_have_caused_them,
                                   tombstones_may_be_missed_after_a_long_pause};
-    return run_tests("spoilage", tests, sizeof tests / sizeof *tests, NULL, teardown);
+    return run_tests("late_losses", tests, sizeof tests / sizeof *tests, NULL, teardown);
 }

@@ -1,7 +1,7 @@
 /*
  * Records that were gone before the point was taken are no part of it.
  */
-#include "backup/points/spoilage.h"
+#include "backup/points/late_losses.h"
 
 #include "base/bytes.h"
 #include "base/topic_partition.h"
@@ -43,7 +43,7 @@ static int64_t first_needed(const struct krc_saved_point *point, const struct kr
     return lowest == INT64_MAX || lowest < log->start ? log->start : lowest;
 }
 
-void krc_point_check_spoilage(struct krc_saved_point *point, const struct krc_log_since *since)
+void krc_point_check_late_losses(struct krc_saved_point *point, const struct krc_log_since *since)
 {
     for (const struct krc_point_log *log = point->logs; log < point->logs + point->log_count;
          log++, since++) {

@@ -1,14 +1,14 @@
 /*
- * A *trail* is what complete restores have left in a partition of the target.  The next one begins after
+ * A *checkpoint* is what complete restores have left in a partition of the target.  The next one begins after
  * it and compares none of it, so a prune or the target's compaction does no harm.  The ids of both
- * topics vouch for it.  Its rows are beside those of progress.c; TRAIL is "TOPIC-PARTITION TOPIC-ID
+ * topics vouch for it.  Its rows are beside those of progress.c; KEY is "TOPIC-PARTITION TOPIC-ID
  * ORIGINAL-ID.HISTORY".
  *
- *     trails             "yes"
- *     TRAIL trail 0      the numbers of `trail_fields`, and "PRODUCER OFFSET" for each that is withheld
- *     TRAIL leg N        "FROM TO TARGET RECORDS"; they ascend
- *     TRAIL legs FIRST   how many there are, during a run whose records begin at that offset
- *     TRAIL stop OFFSET  the translation of a group's offset, and the trail's `begun_ms`
+ *     trails           "yes"
+ *     KEY trail 0      the numbers of `checkpoint_fields`, and "PRODUCER OFFSET" for each that is withheld
+ *     KEY leg N        a mapping: "FROM TO TARGET RECORDS"; they ascend
+ *     KEY legs FIRST   how many there are, during a run whose records begin at that offset
+ *     KEY stop OFFSET  the translation of a group's offset, and the checkpoint's `begun_ms`
  */
 #include "backup/restore/restore.h"
 
@@ -19,47 +19,38 @@
 #include "base/vec.h"
 #include "store/store.h"
 
-enum { TRAIL_FIELDS = 15 };
+enum { CHECKPOINT_FIELDS = 15 };
 
-struct trail_key {
+struct checkpoint_key {
     char text[384];
 };
 
-static struct trail_key trail_key(const char *topic, const struct krc_backup_part *part,
-                                  const char *kind, int64_t number)
+static struct checkpoint_key checkpoint_key(const char *topic, const struct krc_backup_part *part,
+                                            const char *kind, int64_t number)
 {
-    struct trail_key key;
+    struct checkpoint_key key;
     char target[KRC_UUID_LETTERS + 1], source[KRC_UUID_LETTERS + 1];
-    krc_uuid_format(&part->trail.target_id, target);
+    krc_uuid_format(&part->checkpoint.target_id, target);
     krc_uuid_format(&part->topic_id, source);
     snprintf(key.text, sizeof key.text, "%.255s-%d %s %s.%d %s %lld", topic, (int)part->partition,
              target, source, (int)part->history, kind, (long long)number);
     return key;
 }
 
-static void trail_fields(struct krc_backup_part *part, int64_t *fields[TRAIL_FIELDS])
+static void checkpoint_fields(struct krc_backup_part *part, int64_t *fields[CHECKPOINT_FIELDS])
 {
-    struct krc_trail *t = &part->trail;
-    int64_t *const all[TRAIL_FIELDS] = {&t->log.until,
-                                        &t->records_end,
-                                        &t->target,
-                                        &t->legs,
-                                        &t->records,
-                                        &t->bytes,
-                                        &t->changes_offsets,
-                                        &part->oldest_ms,
-                                        &part->newest_ms,
-                                        &part->largest_batch,
-                                        &part->largest_record,
-                                        &part->transactions_end,
-                                        &t->begun_ms,
-                                        &t->late_end,
-                                        &t->records_target};
+    struct krc_checkpoint *t = &part->checkpoint;
+    int64_t *const all[CHECKPOINT_FIELDS] = {
+        &t->log.until,        &t->records_end,       &t->target,
+        &t->mappings,         &t->records,           &t->bytes,
+        &t->changes_offsets,  &part->oldest_ms,      &part->newest_ms,
+        &part->largest_batch, &part->largest_record, &part->transactions_end,
+        &t->begun_ms,         &t->late_end,          &t->records_target};
     memcpy(fields, all, sizeof all);
 }
 
 /* Only then does the part's log up to an offset say what was restored. */
-static bool can_have_trail(const struct krc_backup *b, const struct krc_backup_part *part)
+static bool can_have_checkpoint(const struct krc_backup *b, const struct krc_backup_part *part)
 {
     const struct krc_backup_range *r = &b->range;
     return part->is_selected && part->place != NULL && part->place->keeper != NULL &&
@@ -88,56 +79,57 @@ static bool withholds(const struct krc_point_log *log, struct krc_later_txns txn
 /* ---- Loading --------------------------------------------------------------------------------- */
 
 /* 0: the text is not valid. */
-static int parse_trail(struct krc_backup_part *part, const char *text, krc_error *error)
+static int parse_checkpoint(struct krc_backup_part *part, const char *text, krc_error *error)
 {
-    int64_t *fields[TRAIL_FIELDS];
+    int64_t *fields[CHECKPOINT_FIELDS];
     struct krc_later_txns txns;
-    trail_fields(part, fields);
-    for (int i = 0; i < TRAIL_FIELDS; i++)
+    checkpoint_fields(part, fields);
+    for (int i = 0; i < CHECKPOINT_FIELDS; i++)
         if (!krc_restore_take_number(&text, -1, fields[i]))
             return 0;
     while (krc_restore_take_number(&text, 0, &txns.producer)) {
         if (!krc_restore_take_number(&text, 0, &txns.from))
             return 0;
-        KRC_TRY(krc_point_leave_out(&part->trail.log, txns, error));
+        KRC_TRY(krc_point_leave_out(&part->checkpoint.log, txns, error));
     }
-    const struct krc_trail *t = &part->trail;
-    return *text == '\0' && t->log.until > 0 && t->target >= 0 && t->legs >= 0 && t->records >= 0 &&
-           t->records <= t->target && t->bytes >= 0 && t->bytes < INT64_MAX / 4;
+    const struct krc_checkpoint *t = &part->checkpoint;
+    return *text == '\0' && t->log.until > 0 && t->target >= 0 && t->mappings >= 0 &&
+           t->records >= 0 && t->records <= t->target && t->bytes >= 0 && t->bytes < INT64_MAX / 4;
 }
 
-/* Whether this run restores all that the trail has. */
-static bool continues_trail(const struct krc_backup *b, const struct krc_backup_part *part)
+/* Whether this run restores all that the checkpoint has. */
+static bool continues_checkpoint(const struct krc_backup *b, const struct krc_backup_part *part)
 {
-    const struct krc_point_log *now = withheld(b, part), *then = &part->trail.log;
+    const struct krc_point_log *now = withheld(b, part), *then = &part->checkpoint.log;
     for (size_t i = 0; i < now->later_count; i++)
         if (now->later[i].from < then->until && !withholds(then, now->later[i]))
             return false;
     return then->until <= (b->keeps_to_point ? now->until : krc_archived(part->place)->end);
 }
 
-static void forget_trail(struct krc_backup_part *part)
+static void forget_checkpoint(struct krc_backup_part *part)
 {
-    free(part->trail.log.later);
-    part->trail = (struct krc_trail){0};
+    free(part->checkpoint.log.later);
+    part->checkpoint = (struct krc_checkpoint){0};
     part->oldest_ms = part->newest_ms = -1;
     part->largest_batch = part->largest_record = part->transactions_end = 0;
 }
 
 /* 1: the part has one, so two queries ask for the start and the end of the target's log. */
-static int load_trail(krc_restore *r, struct krc_backup_part *part, struct krc_offset_query *query)
+static int load_checkpoint(krc_restore *r, struct krc_backup_part *part,
+                           struct krc_offset_query *query)
 {
     char name[KRC_TARGET_NAME_SIZE];
     const char *text = "";
     krc_name_in_target(r->options, part->topic, name);
-    if (!can_have_trail(&r->backup, part) ||
-        !krc_source_has(r->logs, name, part->partition, &part->trail.target_id))
+    if (!can_have_checkpoint(&r->backup, part) ||
+        !krc_source_has(r->logs, name, part->partition, &part->checkpoint.target_id))
         return 0;
-    KRC_TRY(
-        krc_store_get_setting(r->store, trail_key(name, part, "trail", 0).text, &text, r->error));
-    int rc = parse_trail(part, text, r->error);
-    if (rc <= 0 || !continues_trail(&r->backup, part)) {
-        forget_trail(part);
+    KRC_TRY(krc_store_get_setting(r->store, checkpoint_key(name, part, "trail", 0).text, &text,
+                                  r->error));
+    int rc = parse_checkpoint(part, text, r->error);
+    if (rc <= 0 || !continues_checkpoint(&r->backup, part)) {
+        forget_checkpoint(part);
         return rc < 0 ? rc : 0;
     }
     query[0] = query[1] = (struct krc_offset_query){krc_arena_text(&r->arena, krc_bytes_of(name)),
@@ -147,29 +139,30 @@ static int load_trail(krc_restore *r, struct krc_backup_part *part, struct krc_o
 }
 
 /* The survey begins at the first record that is due. */
-static void begin_after_trail(const struct krc_backup *b, struct krc_backup_part *part)
+static void begin_after_checkpoint(const struct krc_backup *b, struct krc_backup_part *part)
 {
-    const struct krc_point_log *then = &part->trail.log;
+    const struct krc_point_log *then = &part->checkpoint.log;
     part->from = then->until;
-    part->records = part->trail.records;
-    part->bytes = part->trail.bytes;
+    part->records = part->checkpoint.records;
+    part->bytes = part->checkpoint.bytes;
     for (size_t i = 0; i < then->later_count; i++)
         if (!withholds(withheld(b, part), then->later[i]))
             part->from = krc_least(part->from, then->later[i].from);
 }
 
 /* Only a point can show that the original has been emptied, too. */
-static int confirm_trail(krc_restore *r, struct krc_backup_part *part,
-                         const struct krc_offset_query *start, const struct krc_offset_query *end)
+static int confirm_checkpoint(krc_restore *r, struct krc_backup_part *part,
+                              const struct krc_offset_query *start,
+                              const struct krc_offset_query *end)
 {
-    const struct krc_trail *t = &part->trail;
+    const struct krc_checkpoint *t = &part->checkpoint;
     bool is_emptied = t->records > 0 && start->offset >= t->records_target;
     if (start->error.code < 0 || end->error.code < 0 || end->offset < t->target ||
         (is_emptied && !r->backup.keeps_to_point)) {
-        forget_trail(part);
+        forget_checkpoint(part);
         return KRC_OK;
     }
-    begin_after_trail(&r->backup, part);
+    begin_after_checkpoint(&r->backup, part);
     if (!is_emptied || part->in_point->start >= t->records_end)
         return KRC_OK;
     return KRC_REPORT(r, RECORDS_DIFFER, KRC_IN_PARTITION(part->topic, part->partition),
@@ -184,22 +177,22 @@ static int load_and_confirm(krc_restore *r, struct krc_offset_query *queries)
     size_t count = 0;
     KRC_TRY(krc_load_topics(r->logs, NULL, 0, r->error));
     for (size_t i = 0; i < b->count; i++) {
-        int has_trail = load_trail(r, &b->parts[i], &queries[count]);
-        KRC_TRY(has_trail);
-        count += 2 * (size_t)has_trail;
+        int has_checkpoint = load_checkpoint(r, &b->parts[i], &queries[count]);
+        KRC_TRY(has_checkpoint);
+        count += 2 * (size_t)has_checkpoint;
     }
     if (count > 0)
         KRC_TRY(krc_list_offsets(r->logs, queries, count, r->error));
     for (struct krc_backup_part *part = b->parts; part < b->parts + b->count; part++) {
-        if (!krc_has_trail(part))
+        if (!krc_has_checkpoint(part))
             continue;
-        KRC_TRY(confirm_trail(r, part, &queries[0], &queries[1]));
+        KRC_TRY(confirm_checkpoint(r, part, &queries[0], &queries[1]));
         queries += 2;
     }
     return KRC_OK;
 }
 
-int krc_restore_load_trails(krc_restore *r)
+int krc_restore_load_checkpoints(krc_restore *r)
 {
     const char *text;
     int rc = r->store != NULL ? krc_store_get_setting(r->store, "trails", &text, r->error) : 0;
@@ -212,14 +205,14 @@ int krc_restore_load_trails(krc_restore *r)
     return rc;
 }
 
-/* ---- Reading the records of a trail again ---------------------------------------------------- */
+/* ---- Reading the records of a checkpoint again ---------------------------------------------------- */
 
-typedef int trail_record_fn(void *arg, const struct krc_batch_header *header,
-                            const struct krc_record *record, krc_error *error);
+typedef int checkpoint_record_fn(void *arg, const struct krc_batch_header *header,
+                                 const struct krc_record *record, krc_error *error);
 
 /* Passes all committed records of a range.  0: the backup lacks some. */
 static int read_range(krc_restore *r, const struct krc_backup_part *part,
-                      struct krc_offset_range range, trail_record_fn *each, void *arg)
+                      struct krc_offset_range range, checkpoint_record_fn *each, void *arg)
 {
     struct krc_findings findings = {0};
     struct krc_backup backup = r->backup;
@@ -274,10 +267,11 @@ static int follow_key(void *arg, const struct krc_batch_header *header,
 /* 1: a late record follows a newer one of its key. */
 static int overtakes_a_key(krc_restore *r, const struct krc_backup_part *part)
 {
-    struct key_order order = {&part->trail.log,
+    struct key_order order = {&part->checkpoint.log,
                               .now = r->backup.keeps_to_point ? part->in_point : NULL};
-    int rc = read_range(r, part, (struct krc_offset_range){part->from, part->trail.records_end},
-                        follow_key, &order);
+    int rc =
+        read_range(r, part, (struct krc_offset_range){part->from, part->checkpoint.records_end},
+                   follow_key, &order);
     int64_t key, is_stale = 0;
     for (size_t at = 0; !is_stale && krc_index_next(&order.stale, &at, &key, &is_stale);)
         continue;
@@ -302,14 +296,15 @@ static int report_late_records(krc_restore *r, const struct krc_restore_topic *t
 
 /* ---- The offsets of groups ------------------------------------------------------------------- */
 
-static int load_leg(krc_restore *r, const struct krc_restore_partition *p, int64_t index,
-                    struct krc_restore_leg *leg)
+static int load_mapping(krc_restore *r, const struct krc_restore_partition *p, int64_t index,
+                        struct krc_restore_mapping *mapping)
 {
     int64_t n[4];
-    int rc =
-        krc_restore_load_numbers(r, trail_key(p->row.to_topic, p->part, "leg", index).text, n, 4);
-    if (rc == 1 && n[0] < n[1] && n[3] <= n[1] - n[0] && n[3] <= p->part->trail.target - n[2]) {
-        *leg = (struct krc_restore_leg){n[0], n[1], n[2], n[3]};
+    int rc = krc_restore_load_numbers(
+        r, checkpoint_key(p->row.to_topic, p->part, "leg", index).text, n, 4);
+    if (rc == 1 && n[0] < n[1] && n[3] <= n[1] - n[0] &&
+        n[3] <= p->part->checkpoint.target - n[2]) {
+        *mapping = (struct krc_restore_mapping){n[0], n[1], n[2], n[3]};
         return KRC_OK;
     }
     return rc < 0 ? rc
@@ -318,75 +313,77 @@ static int load_leg(krc_restore *r, const struct krc_restore_partition *p, int64
                              r->store_path);
 }
 
-/* The one that has the offset, or else the next.  Late records lie between legs, so a group that may
+/* The one that has the offset, or else the next.  Late records lie between mappings, so a group that may
  * not have read them stays at the end of the one before. */
-static int find_leg(krc_restore *r, const struct krc_restore_partition *p, int64_t offset,
-                    struct krc_restore_leg *leg)
+static int find_mapping(krc_restore *r, const struct krc_restore_partition *p, int64_t offset,
+                        struct krc_restore_mapping *mapping)
 {
     int64_t low = 0;
-    for (int64_t high = p->part->trail.legs; high - low > 1;) {
+    for (int64_t high = p->part->checkpoint.mappings; high - low > 1;) {
         int64_t middle = low + (high - low) / 2;
-        KRC_TRY(load_leg(r, p, middle, leg));
-        *(leg->from <= offset ? &low : &high) = middle;
+        KRC_TRY(load_mapping(r, p, middle, mapping));
+        *(mapping->from <= offset ? &low : &high) = middle;
     }
-    KRC_TRY(load_leg(r, p, low, leg));
-    bool takes_next =
-        offset >= leg->to && offset >= p->part->trail.late_end && low + 1 < p->part->trail.legs;
-    return takes_next ? load_leg(r, p, low + 1, leg) : KRC_OK;
+    KRC_TRY(load_mapping(r, p, low, mapping));
+    bool takes_next = offset >= mapping->to && offset >= p->part->checkpoint.late_end &&
+                      low + 1 < p->part->checkpoint.mappings;
+    return takes_next ? load_mapping(r, p, low + 1, mapping) : KRC_OK;
 }
 
-/* If the backup no longer has the rest of the leg, the group reads all of it. */
-static int translate_in_trail(krc_restore *r, const struct krc_restore_partition *p,
-                              struct krc_group_stop *stop)
+/* If the backup no longer has the rest of the mapping, the group reads all of it. */
+static int translate_in_checkpoint(krc_restore *r, const struct krc_restore_partition *p,
+                                   struct krc_group_stop *stop)
 {
-    struct krc_restore_leg leg = {0};
+    struct krc_restore_mapping mapping = {0};
     int64_t known[2] = {0};
     int rc = krc_restore_load_numbers(
-        r, trail_key(p->row.to_topic, p->part, "stop", stop->source).text, known, 2);
+        r, checkpoint_key(p->row.to_topic, p->part, "stop", stop->source).text, known, 2);
     stop->target = known[0];
-    if (rc < 0 || (rc == 1 && known[1] == p->part->trail.begun_ms))
+    if (rc < 0 || (rc == 1 && known[1] == p->part->checkpoint.begun_ms))
         return rc;
-    KRC_TRY(find_leg(r, p, stop->source, &leg));
-    int64_t unread = leg.to - krc_least(krc_greatest(stop->source, leg.from), leg.to);
-    if (unread > 0 && stop->source > leg.from && leg.records < leg.to - leg.from) {
+    KRC_TRY(find_mapping(r, p, stop->source, &mapping));
+    int64_t unread = mapping.to - krc_least(krc_greatest(stop->source, mapping.from), mapping.to);
+    if (unread > 0 && stop->source > mapping.from && mapping.records < mapping.to - mapping.from) {
         unread = 0;
-        KRC_TRY(rc = read_range(r, p->part, (struct krc_offset_range){stop->source, leg.to},
+        KRC_TRY(rc = read_range(r, p->part, (struct krc_offset_range){stop->source, mapping.to},
                                 count_record, &unread));
-        unread = rc == 1 ? unread : leg.records;
+        unread = rc == 1 ? unread : mapping.records;
     }
-    stop->target = leg.target + leg.records - krc_least(unread, leg.records);
+    stop->target = mapping.target + mapping.records - krc_least(unread, mapping.records);
     return KRC_OK;
 }
 
-static int begin_at_trail(krc_restore *r, const struct krc_restore_topic *t,
-                          struct krc_restore_partition *p)
+static int begin_at_checkpoint(krc_restore *r, const struct krc_restore_topic *t,
+                               struct krc_restore_partition *p)
 {
-    const struct krc_trail *trail = &p->part->trail;
-    p->done.target = trail->target;
-    p->done.records = p->row.restored = trail->records;
-    p->row.changes_offsets = trail->changes_offsets;
-    p->earlier_legs = trail->legs;
-    for (; p->done.stops < p->stop_count && p->stops[p->done.stops].source < trail->records_end;
+    const struct krc_checkpoint *checkpoint = &p->part->checkpoint;
+    p->done.target = checkpoint->target;
+    p->done.records = p->row.restored = checkpoint->records;
+    p->row.changes_offsets = checkpoint->changes_offsets;
+    p->earlier_mappings = checkpoint->mappings;
+    for (;
+         p->done.stops < p->stop_count && p->stops[p->done.stops].source < checkpoint->records_end;
          p->done.stops++)
-        KRC_TRY(translate_in_trail(r, p, &p->stops[p->done.stops]));
+        KRC_TRY(translate_in_checkpoint(r, p, &p->stops[p->done.stops]));
     p->stored_stops = p->done.stops;
-    return p->part->from < trail->records_end ? report_late_records(r, t, p->part) : KRC_OK;
+    return p->part->from < checkpoint->records_end ? report_late_records(r, t, p->part) : KRC_OK;
 }
 
-int krc_restore_begin_at_trails(krc_restore *r)
+int krc_restore_begin_at_checkpoints(krc_restore *r)
 {
     for (const struct krc_restore_topic *t = r->topics; t < r->topics + r->topic_count; t++)
         for (struct krc_restore_partition *p = t->partitions; p < t->partitions + t->count; p++) {
             const struct krc_point_log *now;
-            p->leaves_trail = r->store_path != NULL && can_have_trail(&r->backup, p->part);
-            if (!p->leaves_trail)
+            p->leaves_checkpoint =
+                r->store_path != NULL && can_have_checkpoint(&r->backup, p->part);
+            if (!p->leaves_checkpoint)
                 continue;
             now = withheld(&r->backup, p->part);
             p->withheld_from = INT64_MAX;
             for (size_t i = 0; i < now->later_count; i++)
                 p->withheld_from = krc_least(p->withheld_from, now->later[i].from);
-            if (krc_has_trail(p->part))
-                KRC_TRY(begin_at_trail(r, t, p));
+            if (krc_has_checkpoint(p->part))
+                KRC_TRY(begin_at_checkpoint(r, t, p));
         }
     return KRC_OK;
 }
@@ -398,86 +395,91 @@ static struct krc_backup_part part_in(const struct krc_restore_topic *t,
                                       const struct krc_restore_partition *p)
 {
     struct krc_backup_part part = *p->part;
-    part.trail.target_id = t->facts.id;
+    part.checkpoint.target_id = t->facts.id;
     return part;
 }
 
-int krc_restore_load_legs(krc_restore *r, const struct krc_restore_topic *t,
-                          struct krc_restore_partition *p)
+int krc_restore_load_mappings(krc_restore *r, const struct krc_restore_topic *t,
+                              struct krc_restore_partition *p)
 {
     const struct krc_backup_part part = part_in(t, p);
-    return krc_restore_load_numbers(r, trail_key(t->to_name, &part, "legs", part.from).text,
-                                    &p->earlier_legs, 1);
+    return krc_restore_load_numbers(r, checkpoint_key(t->to_name, &part, "legs", part.from).text,
+                                    &p->earlier_mappings, 1);
 }
 
-static int put_trail_row(krc_restore *r, struct trail_key key, const int64_t *numbers, int count)
+static int put_checkpoint_row(krc_restore *r, struct checkpoint_key key, const int64_t *numbers,
+                              int count)
 {
     return krc_restore_put_numbers(r, key.text, numbers, count);
 }
 
 /* The last one may still grow, so it is written each time. */
-static int put_legs(krc_restore *r, struct krc_restore_partition *p, struct krc_backup_part *part)
+static int put_mappings(krc_restore *r, struct krc_restore_partition *p,
+                        struct krc_backup_part *part)
 {
-    size_t count = p->done.legs + (p->done.leg.records > 0);
-    for (size_t i = p->stored_legs; i < count; i++) {
-        const struct krc_restore_leg *leg = i < p->done.legs ? &p->legs[i] : &p->done.leg;
-        KRC_TRY(put_trail_row(r,
-                              trail_key(p->row.to_topic, part, "leg", p->earlier_legs + (int64_t)i),
-                              (const int64_t[]){leg->from, leg->to, leg->target, leg->records}, 4));
+    size_t count = p->done.mappings + (p->done.mapping.records > 0);
+    for (size_t i = p->stored_mappings; i < count; i++) {
+        const struct krc_restore_mapping *mapping =
+            i < p->done.mappings ? &p->mappings[i] : &p->done.mapping;
+        KRC_TRY(put_checkpoint_row(
+            r, checkpoint_key(p->row.to_topic, part, "leg", p->earlier_mappings + (int64_t)i),
+            (const int64_t[]){mapping->from, mapping->to, mapping->target, mapping->records}, 4));
     }
-    p->stored_legs = p->done.legs;
-    part->trail.legs = p->earlier_legs + (int64_t)count;
+    p->stored_mappings = p->done.mappings;
+    part->checkpoint.mappings = p->earlier_mappings + (int64_t)count;
     if (count > 0) {
-        part->trail.records_end = p->done.leg.to;
-        part->trail.records_target = p->done.leg.target + p->done.leg.records;
+        part->checkpoint.records_end = p->done.mapping.to;
+        part->checkpoint.records_target = p->done.mapping.target + p->done.mapping.records;
     }
-    return count == 0 ? KRC_OK
-                      : put_trail_row(r, trail_key(p->row.to_topic, part, "legs", part->from),
-                                      &part->trail.legs, 1);
+    return count == 0
+               ? KRC_OK
+               : put_checkpoint_row(r, checkpoint_key(p->row.to_topic, part, "legs", part->from),
+                                    &part->checkpoint.mappings, 1);
 }
 
-static int put_trail(krc_restore *r, const char *topic, struct krc_backup_part *part)
+static int put_checkpoint(krc_restore *r, const char *topic, struct krc_backup_part *part)
 {
     const struct krc_point_log *now = withheld(&r->backup, part);
     struct krc_strbuf text = {0};
-    int64_t *fields[TRAIL_FIELDS];
-    trail_fields(part, fields);
-    for (int i = 0; i < TRAIL_FIELDS; i++)
+    int64_t *fields[CHECKPOINT_FIELDS];
+    checkpoint_fields(part, fields);
+    for (int i = 0; i < CHECKPOINT_FIELDS; i++)
         krc_build(&text, "%s%lld", i > 0 ? " " : "", (long long)*fields[i]);
     for (size_t i = 0; i < now->later_count; i++)
         krc_build(&text, " %lld %lld", (long long)now->later[i].producer,
                   (long long)now->later[i].from);
     int rc = krc_strbuf_check(&text, r->error);
     if (rc >= 0)
-        rc = krc_store_set_setting(r->store, trail_key(topic, part, "trail", 0).text,
+        rc = krc_store_set_setting(r->store, checkpoint_key(topic, part, "trail", 0).text,
                                    krc_built(&text), r->error);
     krc_strbuf_free(&text);
     return rc < 0 ? rc : krc_store_set_setting(r->store, "trails", "yes", r->error);
 }
 
-int krc_restore_save_trail(krc_restore *r, const struct krc_restore_topic *t,
-                           struct krc_restore_partition *p)
+int krc_restore_save_checkpoint(krc_restore *r, const struct krc_restore_topic *t,
+                                struct krc_restore_partition *p)
 {
     struct krc_backup_part part = part_in(t, p);
     const struct krc_point_log *now = withheld(&r->backup, &part);
-    if (!p->leaves_trail || krc_uuid_is_zero(&t->facts.id))
+    if (!p->leaves_checkpoint || krc_uuid_is_zero(&t->facts.id))
         return KRC_OK;
-    if (!krc_has_trail(&part)) { /* the legs of one that this run does not continue are replaced */
-        KRC_TRY(put_trail_row(r, trail_key(t->to_name, &part, "trail", 0), NULL, 0));
-        part.trail.begun_ms = krc_now_ms();
+    if (!krc_has_checkpoint(
+            &part)) { /* the mappings of one that this run does not continue are replaced */
+        KRC_TRY(put_checkpoint_row(r, checkpoint_key(t->to_name, &part, "trail", 0), NULL, 0));
+        part.checkpoint.begun_ms = krc_now_ms();
     }
-    if (part.from < part.trail.records_end)
-        part.trail.late_end = part.trail.records_end;
-    KRC_TRY(put_legs(r, p, &part));
+    if (part.from < part.checkpoint.records_end)
+        part.checkpoint.late_end = part.checkpoint.records_end;
+    KRC_TRY(put_mappings(r, p, &part));
     if (!p->is_complete || part.is_incomplete || part.read_until < krc_point_needs(now))
         return KRC_OK;
     for (const struct krc_group_stop *stop = p->stops; stop < p->stops + p->done.stops; stop++)
-        KRC_TRY(put_trail_row(r, trail_key(t->to_name, &part, "stop", stop->source),
-                              (const int64_t[]){stop->target, part.trail.begun_ms}, 2));
-    part.trail.log.until = krc_greatest(part.read_until, now->until);
-    part.trail.target = p->end_offset;
-    part.trail.records = part.records;
-    part.trail.bytes = part.bytes;
-    part.trail.changes_offsets = p->row.changes_offsets;
-    return put_trail(r, t->to_name, &part);
+        KRC_TRY(put_checkpoint_row(r, checkpoint_key(t->to_name, &part, "stop", stop->source),
+                                   (const int64_t[]){stop->target, part.checkpoint.begun_ms}, 2));
+    part.checkpoint.log.until = krc_greatest(part.read_until, now->until);
+    part.checkpoint.target = p->end_offset;
+    part.checkpoint.records = part.records;
+    part.checkpoint.bytes = part.bytes;
+    part.checkpoint.changes_offsets = p->row.changes_offsets;
+    return put_checkpoint(r, t->to_name, &part);
 }

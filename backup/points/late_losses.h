@@ -2,8 +2,8 @@
  * A replay saves a point's records after the point was taken.  In between, Kafka may compact or delete
  * them.  These functions tell whether it has, without I/O.
  */
-#ifndef KRC_BACKUP_POINTS_SPOILAGE_H
-#define KRC_BACKUP_POINTS_SPOILAGE_H
+#ifndef KRC_BACKUP_POINTS_LATE_LOSSES_H
+#define KRC_BACKUP_POINTS_LATE_LOSSES_H
 
 #include "backup/points/point.h"
 #include "consumer/config/config.h"
@@ -19,7 +19,7 @@ struct krc_log_since {
 bool krc_log_is_suspect(const struct krc_point_log *log, const struct krc_log_since *since);
 
 /* Doubts the point if the archive may lack some of its records.  `since` has a row for each log. */
-void krc_point_check_spoilage(struct krc_saved_point *point, const struct krc_log_since *since);
+void krc_point_check_late_losses(struct krc_saved_point *point, const struct krc_log_since *since);
 
 /* The last proven point, and when the cluster was last found like it.  All zero: unknown. */
 struct krc_confirmation {

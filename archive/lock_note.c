@@ -1,7 +1,7 @@
 /*
  * The lines are overwritten in place, so a checksum ends them.  docs/reference/archive.md lists them.
  */
-#include "archive/witness.h"
+#include "archive/lock_note.h"
 
 #include <stdio.h>
 
@@ -11,10 +11,10 @@
 
 #define CHECK_LINE "crc32 %08x\n"
 
-void krc_witness_print(const struct krc_witness *w, struct krc_strbuf *text)
+void krc_lock_note_print(const struct krc_lock_note *w, struct krc_strbuf *text)
 {
     const struct krc_file_id *id = &w->newest;
-    krc_build(text, "state %s\n", w->state == KRC_WITNESS_ENDED ? "ended" : "running");
+    krc_build(text, "state %s\n", w->state == KRC_LOCK_NOTE_ENDED ? "ended" : "running");
     if (*id->topic != '\0')
         krc_build(text, "commit %s %d %d %lld %lld\n", id->topic, (int)id->partition,
                   (int)id->history, (long long)id->first_offset, (long long)w->length);
@@ -23,7 +23,7 @@ void krc_witness_print(const struct krc_witness *w, struct krc_strbuf *text)
     krc_build(text, CHECK_LINE, (unsigned)krc_crc32(0, text->buffer.data, text->buffer.len));
 }
 
-static void take_witnessed_commit(struct krc_witness *w, char *fields)
+static void take_witnessed_commit(struct krc_lock_note *w, char *fields)
 {
     const char *topic = strsep(&fields, " ");
     int64_t numbers[4] = {0};
@@ -33,13 +33,13 @@ static void take_witnessed_commit(struct krc_witness *w, char *fields)
     w->length = numbers[3];
 }
 
-static void take_witness_line(struct krc_witness *w, char *line)
+static void take_lock_note_line(struct krc_lock_note *w, char *line)
 {
     const char *key = strsep(&line, " ");
     if (line == NULL)
         return;
     if (strcmp(key, "state") == 0)
-        w->state = strcmp(line, "ended") == 0 ? KRC_WITNESS_ENDED : KRC_WITNESS_RUNNING;
+        w->state = strcmp(line, "ended") == 0 ? KRC_LOCK_NOTE_ENDED : KRC_LOCK_NOTE_RUNNING;
     else if (strcmp(key, "commit") == 0)
         take_witnessed_commit(w, line);
     else if (strcmp(key, "store") == 0)
@@ -49,10 +49,10 @@ static void take_witness_line(struct krc_witness *w, char *line)
 }
 
 /* False: there are lines, but they are not whole. */
-static bool parse_witness(struct krc_witness *w, char *lock)
+static bool parse_lock_note(struct krc_lock_note *w, char *lock)
 {
     char check[sizeof CHECK_LINE + 8], *lines = strchr(lock, '\n');
-    w->state = KRC_WITNESS_SILENT;
+    w->state = KRC_LOCK_NOTE_SILENT;
     if (lines == NULL || *++lines == '\0')
         return true;
     char *end = strstr(lines, "\ncrc32 ");
@@ -64,11 +64,11 @@ static bool parse_witness(struct krc_witness *w, char *lock)
         return false;
     *end = '\0';
     while (lines != NULL)
-        take_witness_line(w, strsep(&lines, "\n"));
+        take_lock_note_line(w, strsep(&lines, "\n"));
     return true;
 }
 
-int krc_witness_read(struct krc_witness *w, struct krc_storage *storage, krc_error *error)
+int krc_lock_note_read(struct krc_lock_note *w, struct krc_storage *storage, krc_error *error)
 {
     enum { TRIES = 3 }; /* a running replay may be writing them */
     struct krc_buffer text = {0};
@@ -76,24 +76,24 @@ int krc_witness_read(struct krc_witness *w, struct krc_storage *storage, krc_err
     memset(w, 0, sizeof *w);
     for (int i = 0; i < TRIES && rc == 1; i++)
         if ((rc = krc_storage_get(storage, KRC_LOCK_NAME, &text, error)) == 1 &&
-            parse_witness(w, (char *)text.data))
+            parse_lock_note(w, (char *)text.data))
             break;
     krc_buffer_free(&text);
     return rc < 0 ? rc : KRC_OK;
 }
 
-int krc_witness_read_in(struct krc_witness *w, const char *directory, krc_error *error)
+int krc_lock_note_read_in(struct krc_lock_note *w, const char *directory, krc_error *error)
 {
     struct krc_storage *storage = NULL;
     memset(w, 0, sizeof *w);
     int rc = krc_has_file(directory, KRC_LOCK_NAME, error);
     if (rc == 1 && (rc = krc_storage_open_directory(&storage, directory, error)) >= 0)
-        rc = krc_witness_read(w, storage, error);
+        rc = krc_lock_note_read(w, storage, error);
     krc_storage_close(storage);
     return rc;
 }
 
-int krc_witness_is_ahead(const struct krc_witness *w, struct krc_store *store, krc_error *error)
+int krc_lock_note_is_ahead(const struct krc_lock_note *w, struct krc_store *store, krc_error *error)
 {
     const struct krc_file_id *id = &w->newest;
     struct krc_stored_sink at;
@@ -107,16 +107,16 @@ int krc_witness_is_ahead(const struct krc_witness *w, struct krc_store *store, k
 }
 
 /* Without its log, a sound store may look damaged, so errors only mean that the log is needed. */
-int krc_witness_bypass_log(const struct krc_witness *w, struct krc_store *store,
-                           struct krc_store **main_file, krc_error *error)
+int krc_lock_note_bypass_log(const struct krc_lock_note *w, struct krc_store *store,
+                             struct krc_store **main_file, krc_error *error)
 {
     krc_error ignored;
-    int rc = krc_witness_is_ahead(w, store, error);
+    int rc = krc_lock_note_is_ahead(w, store, error);
     *main_file = NULL;
     if (rc <= 0)
         return rc;
     if (krc_store_open_main_file(main_file, store, &ignored) >= 0 &&
-        krc_witness_is_ahead(w, *main_file, &ignored) == 0) {
+        krc_lock_note_is_ahead(w, *main_file, &ignored) == 0) {
         krc_store_keep_log(store);
         return 1;
     }
@@ -125,19 +125,19 @@ int krc_witness_bypass_log(const struct krc_witness *w, struct krc_store *store,
     return 0;
 }
 
-bool krc_witness_has_store(const struct krc_witness *w, const char *directory)
+bool krc_lock_note_has_store(const struct krc_lock_note *w, const char *directory)
 {
-    struct krc_witness original;
+    struct krc_lock_note original;
     struct stat status;
     char real[PATH_MAX];
     if (*w->store == '\0' || stat(w->store, &status) != 0)
         return false;
     if (realpath(directory, real) != NULL && strcmp(real, w->directory) == 0)
         return true;
-    if (krc_witness_read_in(&original, w->directory, NULL) < 0)
+    if (krc_lock_note_read_in(&original, w->directory, NULL) < 0)
         return false;
     const struct krc_file_id *a = &w->newest, *b = &original.newest;
-    return original.state == KRC_WITNESS_NO_LOCK ||
+    return original.state == KRC_LOCK_NOTE_NO_LOCK ||
            (strcmp(a->topic, b->topic) == 0 && a->partition == b->partition &&
             a->history == b->history && a->first_offset == b->first_offset &&
             w->length == original.length);

@@ -1,7 +1,7 @@
 /*
  * A following backup asks all this every few seconds, so one request describes many topics.
  */
-#include "backup/points/surroundings.h"
+#include "backup/points/log_facts.h"
 
 #include "admin/calls.h"
 #include "backup/points/observer.h"

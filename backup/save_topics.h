@@ -1,8 +1,8 @@
 /*
  * krc_admin_save_groups for a backup that calls it again and again.
  */
-#ifndef KRC_BACKUP_RESTORE_SAVE_H
-#define KRC_BACKUP_RESTORE_SAVE_H
+#ifndef KRC_BACKUP_SAVE_TOPICS_H
+#define KRC_BACKUP_SAVE_TOPICS_H
 
 #include "admin/handle.h"
 #include "base/partition_map.h"

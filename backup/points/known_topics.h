@@ -2,14 +2,14 @@
  * The topics of an archive, and why a point lacks some.  In a cluster's list of topics, one that may not
  * be described looks like a deleted one; only a request that names it tells them apart.
  */
-#ifndef KRC_BACKUP_POINTS_CENSUS_H
-#define KRC_BACKUP_POINTS_CENSUS_H
+#ifndef KRC_BACKUP_POINTS_KNOWN_TOPICS_H
+#define KRC_BACKUP_POINTS_KNOWN_TOPICS_H
 
 #include "backup/points/point.h"
 #include "consumer/driver/client.h"
 
 /* Set the first two, or none; the rest begins as zero. */
-struct krc_topic_census {
+struct krc_known_topics {
     /* Whether a point needs a topic of earlier runs.  With this, deleted topics also get their ids. */
     bool (*expects)(void *arg, const char *topic, bool is_internal);
     void *arg;
@@ -21,14 +21,14 @@ struct krc_topic_census {
     size_t changes; /* grows if a point has a topic or a partition that is new, or recreated */
 };
 
-int krc_topic_census_count(struct krc_topic_census *census, const struct krc_saved_point *point,
-                           krc_error *error) KRC_MUST_USE;
+int krc_known_topics_count(struct krc_known_topics *known_topics,
+                           const struct krc_saved_point *point, krc_error *error) KRC_MUST_USE;
 
 /* Gives the point its deleted topics, and doubts those that it should have, but lacks. */
-int krc_topic_census_explain(struct krc_topic_census *census, struct krc_storage *storage,
+int krc_known_topics_explain(struct krc_known_topics *known_topics, struct krc_storage *storage,
                              struct krc_client *client, struct krc_saved_point *point,
                              krc_error *error) KRC_MUST_USE;
 
-void krc_topic_census_free(struct krc_topic_census *census);
+void krc_known_topics_free(struct krc_known_topics *known_topics);
 
 #endif

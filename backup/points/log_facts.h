@@ -2,8 +2,8 @@
  * What a point knows of the cluster besides its cut: where the logs start, the settings of their
  * topics, and whether a partition that it lacks has records.
  */
-#ifndef KRC_BACKUP_POINTS_SURROUNDINGS_H
-#define KRC_BACKUP_POINTS_SURROUNDINGS_H
+#ifndef KRC_BACKUP_POINTS_LOG_FACTS_H
+#define KRC_BACKUP_POINTS_LOG_FACTS_H
 
 #include "backup/points/point.h"
 

@@ -1,7 +1,7 @@
 /*
  * The topics of earlier runs are those that have saved settings.
  */
-#include "backup/points/census.h"
+#include "backup/points/known_topics.h"
 
 #include "admin/calls.h"
 #include "backup/points/seal.h"
@@ -19,7 +19,7 @@ struct krc_counted_topic {
 };
 
 /* Returns its index. */
-static int count_topic(struct krc_topic_census *c, const char *name, krc_error *error)
+static int count_topic(struct krc_known_topics *c, const char *name, krc_error *error)
 {
     const size_t *index = krc_partition_map_find(&c->by_name, name, 0);
     if (index != NULL)
@@ -33,7 +33,7 @@ static int count_topic(struct krc_topic_census *c, const char *name, krc_error *
     return (int)c->count++;
 }
 
-int krc_topic_census_count(struct krc_topic_census *c, const struct krc_saved_point *point,
+int krc_known_topics_count(struct krc_known_topics *c, const struct krc_saved_point *point,
                            krc_error *error)
 {
     for (size_t i = 0; i < c->count; i++)
@@ -54,7 +54,7 @@ int krc_topic_census_count(struct krc_topic_census *c, const struct krc_saved_po
     return KRC_OK;
 }
 
-static int count_saved_topics(struct krc_topic_census *c, struct krc_storage *storage,
+static int count_saved_topics(struct krc_known_topics *c, struct krc_storage *storage,
                               krc_error *error)
 {
     struct krc_listing l = {KRC_LIST_FILES, .prefix = KRC_SAVED_DIRECTORY "/"};
@@ -69,7 +69,7 @@ static int count_saved_topics(struct krc_topic_census *c, struct krc_storage *st
 }
 
 struct id_search {
-    struct krc_topic_census *census;
+    struct krc_known_topics *known_topics;
     struct krc_storage *storage;
 };
 
@@ -77,7 +77,7 @@ struct id_search {
 static int read_saved_id(void *arg, size_t index, krc_error *error)
 {
     const struct id_search *s = arg;
-    struct krc_counted_topic *t = &s->census->topics[index];
+    struct krc_counted_topic *t = &s->known_topics->topics[index];
     char name[KRC_FILE_NAME_MAX];
     struct krc_buffer text = {0};
     struct krc_json *root = NULL;
@@ -124,14 +124,14 @@ static int ask_topic_state(struct krc_client *client, struct krc_counted_topic *
 }
 
 /* The point would have it otherwise.  Its settings may be saved already. */
-static bool was_created_meanwhile(const struct krc_topic_census *c,
+static bool was_created_meanwhile(const struct krc_known_topics *c,
                                   const struct krc_counted_topic *t)
 {
     return t->state == TOPIC_NOT_SAVED && t->partitions == 0 && c->expects != NULL &&
            c->expects(c->arg, t->name, false);
 }
 
-int krc_topic_census_explain(struct krc_topic_census *c, struct krc_storage *storage,
+int krc_known_topics_explain(struct krc_known_topics *c, struct krc_storage *storage,
                              struct krc_client *client, struct krc_saved_point *point,
                              krc_error *error)
 {
@@ -161,7 +161,7 @@ int krc_topic_census_explain(struct krc_topic_census *c, struct krc_storage *sto
     return KRC_OK;
 }
 
-void krc_topic_census_free(struct krc_topic_census *c)
+void krc_known_topics_free(struct krc_known_topics *c)
 {
     free(c->topics);
     krc_partition_map_free(&c->by_name);

@@ -1,7 +1,7 @@
 /*
  * krc_admin_save_groups: replaces the file of each topic, atomically and durably.
  */
-#include "backup/restore/save.h"
+#include "backup/save_topics.h"
 
 #include <stdio.h>
 

@@ -1,0 +1,47 @@
+/*
+ * A second source beside a directory's store: the lines that a replay leaves in its lock.  They are
+ * written after each commit, so a store that lacks their commit is old, or another archive's.
+ */
+#ifndef KRC_ARCHIVE_LOCK_NOTE_H
+#define KRC_ARCHIVE_LOCK_NOTE_H
+
+#include <limits.h>
+
+#include "archive/file_names.h"
+
+#define KRC_LOCK_NAME "krc.lock"
+
+struct krc_lock_note {
+    enum {
+        KRC_LOCK_NOTE_NO_LOCK,
+        KRC_LOCK_NOTE_SILENT,  /* the lock is of an earlier release, or damaged */
+        KRC_LOCK_NOTE_RUNNING, /* or killed: files may have more than is committed */
+        KRC_LOCK_NOTE_ENDED,   /* all that was written is committed */
+    } state;
+    struct krc_file_id newest; /* the file that a commit has last extended; topic "": none */
+    int64_t length;            /* of that file */
+    /* If the replay has its store elsewhere, where that and the directory were; else "". */
+    char store[PATH_MAX], directory[PATH_MAX];
+};
+
+int krc_lock_note_read(struct krc_lock_note *lock_note, struct krc_storage *storage,
+                       krc_error *error) KRC_MUST_USE;
+int krc_lock_note_read_in(struct krc_lock_note *lock_note, const char *directory,
+                          krc_error *error) KRC_MUST_USE;
+
+/* The lines that follow the lock's first one. */
+void krc_lock_note_print(const struct krc_lock_note *lock_note, struct krc_strbuf *text);
+
+/* Whether the store lacks the lock note's commit: 1 or 0.  Read the lock note first. */
+int krc_lock_note_is_ahead(const struct krc_lock_note *lock_note, struct krc_store *store,
+                           krc_error *error) KRC_MUST_USE;
+
+/* A write-ahead log of an earlier copy hides what the store's main file has.  If so, this returns 1
+ * and opens that file alone, and closing `store` leaves both files as they are. */
+int krc_lock_note_bypass_log(const struct krc_lock_note *lock_note, struct krc_store *store,
+                             struct krc_store **main_file, krc_error *error) KRC_MUST_USE;
+
+/* Whether the noted store exists, and describes this directory: that of a copy may have moved on. */
+bool krc_lock_note_has_store(const struct krc_lock_note *lock_note, const char *directory);
+
+#endif
