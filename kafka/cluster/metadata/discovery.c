@@ -30,20 +30,13 @@ void krc_discovery_refresh(struct krc_discovery *d)
     krc_metadata_want(d->metadata);
 }
 
-/* The topic was recreated with fewer partitions. */
-static bool is_gone(const struct krc_topic *topic, int32_t partition)
-{
-    return topic->recreations > 0 &&
-           topic->partitions[partition].error_code == KRC_KAFKA_UNKNOWN_TOPIC_OR_PARTITION;
-}
-
 static int report_topic(struct krc_discovery *d, struct krc_topic *topic, krc_found_fn *found,
                         void *arg, krc_error *error)
 {
     uint64_t key = krc_partition_key(topic, topic->recreations);
     const int64_t *reported = krc_index_number(&d->found, key);
     int32_t before = reported == NULL ? 0 : (int32_t)*reported, p = before;
-    for (; p < topic->partition_count && !is_gone(topic, p); p++)
+    for (; p < topic->partition_count && !krc_partition_is_gone(topic, p); p++)
         KRC_TRY(found(arg, topic, p, d->was_current || before > 0, error));
     return p > before ? krc_index_put_number(&d->found, key, p, error) : KRC_OK;
 }

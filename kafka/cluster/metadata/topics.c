@@ -226,11 +226,16 @@ bool krc_topic_is_gone(const struct krc_topic *topic)
            topic->error_code == KRC_KAFKA_UNKNOWN_TOPIC_ID;
 }
 
+bool krc_partition_is_gone(const struct krc_topic *topic, int32_t index)
+{
+    return topic->recreations > 0 &&
+           topic->partitions[index].error_code == KRC_KAFKA_UNKNOWN_TOPIC_OR_PARTITION;
+}
+
 int32_t krc_topic_live_partitions(const struct krc_topic *topic)
 {
     int32_t count = krc_topic_is_gone(topic) ? 0 : topic->partition_count;
-    while (count > 0 && topic->recreations > 0 &&
-           topic->partitions[count - 1].error_code == KRC_KAFKA_UNKNOWN_TOPIC_OR_PARTITION)
+    while (count > 0 && krc_partition_is_gone(topic, count - 1))
         count--;
     return count;
 }

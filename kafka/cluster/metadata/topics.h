@@ -113,6 +113,9 @@ bool krc_topic_is_gone(const struct krc_topic *topic);
 /* How many partitions it has now.  `partition_count` never shrinks, because readers refer to them. */
 int32_t krc_topic_live_partitions(const struct krc_topic *topic);
 
+/* Whether the topic was recreated without this partition. */
+bool krc_partition_is_gone(const struct krc_topic *topic, int32_t index);
+
 /* A unique number for a partition. */
 static inline uint64_t krc_partition_key(const struct krc_topic *topic, int32_t index)
 {
