@@ -24,6 +24,7 @@ void krc_conn_init(struct krc_conn *conn, const char *host, int32_t port)
                               .node = conn->node,
                               .is_server = conn->is_server,
                               .purpose = conn->purpose,
+                              .is_extra = conn->is_extra,
                               .next = conn->next,
                               .back = conn->back,
                               .host = host,
@@ -108,6 +109,7 @@ static void fail(struct krc_conn *conn, int rc, bool refused, const char *format
     vsnprintf(conn->error, sizeof conn->error, format, args);
     va_end(args);
     krc_make_printable(conn->error, sizeof conn->error); /* it may contain text from the broker */
+    conn->failed_in_use = conn->state != KRC_CONN_READY || conn->first != NULL;
     hang_up(conn);
     conn->refused = refused;
     conn->auth_failed = false;
@@ -127,7 +129,7 @@ void krc_conn_auth_failed(struct krc_conn *conn, int rc, const char *format, ...
     va_end(args);
     fail(conn, rc, true, "%s", why);
     conn->auth_failed = true;
-    conn->auth_failure_reported = false;
+    conn->auth_failure_reported = conn->is_extra;
 }
 
 static void connect_next(struct krc_conn *conn)
@@ -433,6 +435,7 @@ static bool begin_frame(struct krc_conn *conn)
         conn->round_trip_ms = krc_sooner(conn->round_trip_ms, now(conn) - conn->first->sent_at_ms);
     conn->frame = krc_frame_take(conn->link->frames, (size_t)size);
     conn->frame_len = 0;
+    conn->began_ms = now(conn);
     if (conn->frame == NULL)
         fail(conn, KRC_E_NOMEM, false, "out of memory for a response");
     return conn->frame != NULL;
@@ -494,6 +497,7 @@ static void handle_response(struct krc_conn *conn, struct krc_inflight *sent,
     sent->answer(sent->arg, &(struct krc_answer){.rc = KRC_OK,
                                                  .version = sent->version,
                                                  .sent_at_ms = sent->sent_at_ms,
+                                                 .began_ms = conn->began_ms,
                                                  .node = conn->node,
                                                  .response = response,
                                                  .frame = frame});
@@ -554,7 +558,7 @@ void krc_conn_tick(struct krc_conn *conn)
         fail(conn, KRC_E_IO, false, "no response to %s within request.timeout.ms",
              conn->first->api->name);
     else if (conn->state == KRC_CONN_READY && conn->first == NULL &&
-             conn->used_at_ms + conn->link->settings.idle_close_ms <= now(conn))
+             krc_conn_idle_end_ms(conn) <= now(conn))
         krc_conn_close(conn, "idle");
     else if (conn->state == KRC_CONN_READY && conn->first == NULL &&
              conn->session_ends_ms <= now(conn))

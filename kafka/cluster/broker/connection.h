@@ -53,6 +53,7 @@ struct krc_answer {
     int16_t version;
     int64_t sent_at_ms;      /* KRC_OK: when the request was sent... */
     struct krc_node *node;   /* ...and to whom */
+    int64_t began_ms;        /* KRC_OK: when the response began to arrive */
     void *response;          /* the API's struct; valid during the call; it points into... */
     struct krc_frame *frame; /* ...this frame, which may be kept */
 };
@@ -73,7 +74,8 @@ struct krc_conn {
     struct krc_link *link;
     struct krc_node *node;
     bool is_server;                /* the node is a bootstrap server */
-    int purpose;                   /* enum krc_purpose */
+    int purpose;                   /* enum krc_purpose, or beyond: its place in the node */
+    bool is_extra;                 /* see krc_node_extra_conn */
     struct krc_conn *next, **back; /* in the list of all connections */
     const char *host;              /* of the node */
     int32_t port;
@@ -94,6 +96,7 @@ struct krc_conn {
     size_t prefix_len;
     struct krc_frame *frame; /* the response being received; NULL until its size is known */
     size_t frame_len;        /* how many of its bytes arrived */
+    int64_t began_ms;        /* when the first of them did */
     int64_t heard_ms;        /* when bytes last arrived */
     int64_t round_trip_ms;   /* the shortest wait for a response to begin; INT64_MAX: none has */
 
@@ -109,8 +112,9 @@ struct krc_conn {
     int failures;         /* since the last answered request */
     int32_t refused_size; /* of a response over the limit */
     size_t cut_at;        /* how many bytes had arrived of a response that was cut off */
-    bool refused;     /* the last failure will repeat: connection refused, or not a Kafka broker */
-    bool auth_failed; /* authentication failed, ours or the broker's... */
+    bool refused; /* the last failure will repeat: connection refused, or not a Kafka broker */
+    bool failed_in_use;         /* not while it was idle; until the node has seen that */
+    bool auth_failed;           /* authentication failed, ours or the broker's... */
     bool auth_failure_reported; /* ...and krc_cluster_auth_failed has returned it */
     int64_t throttled_to_ms;
     int64_t used_at_ms, wanted_ms;
@@ -150,6 +154,9 @@ void krc_conn_close(struct krc_conn *conn, const char *why);
 
 /* Handles time-outs, idle connections and expiring sessions. */
 void krc_conn_tick(struct krc_conn *conn);
+
+/* When it closes, if it has no request until then. */
+int64_t krc_conn_idle_end_ms(const struct krc_conn *conn);
 
 /* When to call krc_conn_tick next. */
 int64_t krc_conn_deadline(const struct krc_conn *conn);

@@ -64,13 +64,21 @@ const char *krc_conn_check(const struct krc_conn *conn)
     return NULL;
 }
 
+int64_t krc_conn_idle_end_ms(const struct krc_conn *conn)
+{
+    enum { EXTRA_IDLE_MS = 3000 };
+    if (conn->is_extra)
+        return krc_greatest(conn->used_at_ms, conn->wanted_ms) + EXTRA_IDLE_MS;
+    return conn->used_at_ms + conn->link->settings.idle_close_ms;
+}
+
 int64_t krc_conn_deadline(const struct krc_conn *conn)
 {
     int64_t at = conn->deadline_ms;
     if (conn->first != NULL)
         at = krc_sooner(at, conn->first->deadline_ms);
     else if (conn->state == KRC_CONN_READY)
-        at = krc_sooner(at, conn->used_at_ms + conn->link->settings.idle_close_ms);
+        at = krc_sooner(at, krc_conn_idle_end_ms(conn));
     if (conn->state == KRC_CONN_READY && conn->first == NULL)
         at = krc_sooner(at, conn->session_ends_ms);
     if (overdue_ms(conn) > now(conn))

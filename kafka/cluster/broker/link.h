@@ -23,6 +23,7 @@ struct krc_cluster_settings {
     bool auto_create_topics;
     bool rebootstrap; /* metadata.recovery.strategy */
     int32_t fetch_max_wait_ms, fetch_min_bytes, fetch_max_bytes, partition_max_bytes;
+    int fetch_connections_max;
     int64_t buffered_max_bytes, receive_max_bytes;
     int64_t request_timeout_ms;
     int64_t connect_timeout_ms, connect_timeout_max_ms;

@@ -46,6 +46,7 @@ static struct krc_conn *new_conn(struct krc_node *node, int purpose)
     conn->node = node;
     conn->is_server = node->is_server;
     conn->purpose = purpose;
+    conn->is_extra = purpose >= KRC_PURPOSES;
     KRC_LIST_INSERT(nodes->last_conn, conn, next, back);
     nodes->last_conn = &conn->next;
     krc_conn_init(conn, node->host, node->port);
@@ -61,11 +62,11 @@ static void free_conn(struct krc_conn *conn)
 }
 
 /* NULL: out of memory. */
-static struct krc_conn *want_conn(struct krc_node *node, enum krc_purpose purpose)
+static struct krc_conn *want_conn(struct krc_node *node, int purpose)
 {
     struct krc_conn *conn = node->conns[purpose];
     if (conn == NULL)
-        conn = new_conn(node, (int)purpose);
+        conn = new_conn(node, purpose);
     if (conn != NULL)
         krc_conn_want(conn);
     return conn;
@@ -97,7 +98,7 @@ static void adopt_conn(struct krc_node *node)
 
 static void close_conns(struct krc_node *node, const char *why)
 {
-    for (int i = 0; i < KRC_PURPOSES; i++)
+    for (int i = 0; i < KRC_NODE_CONNS; i++)
         if (node->conns[i] != NULL)
             krc_conn_close(node->conns[i], why);
 }
@@ -107,7 +108,7 @@ static void close_conns(struct krc_node *node, const char *why)
 static void free_node(struct krc_node *node)
 {
     close_conns(node, "closed");
-    for (int i = 0; i < KRC_PURPOSES; i++)
+    for (int i = 0; i < KRC_NODE_CONNS; i++)
         if (node->conns[i] != NULL)
             free_conn(node->conns[i]);
     free(node->host);
@@ -148,7 +149,7 @@ static bool add_node(struct krc_nodes *nodes, struct krc_node *node)
 static void move(struct krc_node *node, char *host, int32_t port)
 {
     close_conns(node, "the address of the broker changed");
-    for (int i = 0; i < KRC_PURPOSES; i++)
+    for (int i = 0; i < KRC_NODE_CONNS; i++)
         if (node->conns[i] != NULL)
             krc_conn_init(node->conns[i], host, port);
     free(node->host);
@@ -336,6 +337,46 @@ struct krc_conn *krc_another_conn(struct krc_nodes *nodes)
     return is_free ? conn : NULL;
 }
 
+/* ---- Extra connections ---------------------------------------------------------------------- */
+
+struct krc_conn *krc_node_extra_conn(struct krc_node *node, int index)
+{
+    KRC_ASSERT(index >= 0 && index < KRC_EXTRA_CONNS_MOST);
+    if (krc_node_refuses_extras(node))
+        return NULL;
+    struct krc_conn *conn = want_conn(node, KRC_PURPOSES + index);
+    return conn != NULL && krc_conn_usable(conn) ? conn : NULL;
+}
+
+static bool has_open_extras(const struct krc_node *node)
+{
+    for (int i = KRC_PURPOSES; i < KRC_NODE_CONNS; i++)
+        if (node->conns[i] != NULL && node->conns[i]->state != KRC_CONN_CLOSED)
+            return true;
+    return false;
+}
+
+/* At max.connections.per.ip a broker closes a new connection; at max.connections it lets it wait. */
+static void notice_refusal(struct krc_conn *conn)
+{
+    enum { PAUSE_MS = 60000, DOUBLINGS_MOST = 5 };
+    struct krc_node *node = conn->node;
+    bool is_refused = conn->failed_in_use || (!conn->is_extra && conn->state != KRC_CONN_READY &&
+                                              krc_conn_is_overdue(conn));
+    conn->failed_in_use = false;
+    if (is_refused && !krc_node_refuses_extras(node) && (conn->is_extra || has_open_extras(node)))
+        node->refuses_to_ms =
+            conn->link->now_ms + (PAUSE_MS << krc_least(node->refusals++, DOUBLINGS_MOST));
+}
+
+static void close_refused_extras(struct krc_nodes *nodes)
+{
+    for (struct krc_conn *conn = nodes->conns; conn != NULL; conn = conn->next)
+        if (conn->is_extra && krc_node_refuses_extras(conn->node) &&
+            (conn->state != KRC_CONN_READY || conn->in_flight == 0))
+            krc_conn_close(conn, "the broker refuses further connections");
+}
+
 /* ---- What is wrong -------------------------------------------------------------------------- */
 
 /* Fetch sessions report their own quota. */
@@ -431,7 +472,9 @@ void krc_nodes_tick(struct krc_nodes *nodes)
     for (struct krc_conn *conn = nodes->conns, *next; conn != NULL; conn = next) {
         next = conn->next;
         krc_conn_tick(conn);
+        notice_refusal(conn);
     }
+    close_refused_extras(nodes);
 }
 
 int64_t krc_nodes_next_ms(const struct krc_nodes *nodes)

@@ -15,6 +15,8 @@ enum krc_purpose {
     KRC_PURPOSES
 };
 
+enum { KRC_EXTRA_CONNS_MOST = 31, KRC_NODE_CONNS = KRC_PURPOSES + KRC_EXTRA_CONNS_MOST };
+
 struct krc_nodes;
 
 struct krc_node {
@@ -22,12 +24,14 @@ struct krc_node {
     int32_t id; /* -1: a bootstrap server */
     char *host; /* printable; an invalid one is never connected to */
     int32_t port;
-    char *rack;                           /* NULL: none */
-    bool known;                           /* listed in the newest metadata */
-    struct krc_conn *conns[KRC_PURPOSES]; /* NULL: never used */
-    bool is_server;                       /* a bootstrap server */
-    struct krc_stall stall;               /* of its connections */
-    int64_t metadata_ms;                  /* when its newest metadata was requested; 0: never */
+    char *rack;                             /* NULL: none */
+    bool known;                             /* listed in the newest metadata */
+    struct krc_conn *conns[KRC_NODE_CONNS]; /* by purpose, then the extra ones; NULL: never used */
+    bool is_server;                         /* a bootstrap server */
+    struct krc_stall stall;                 /* of its connections */
+    int64_t metadata_ms;                    /* when its newest metadata was requested; 0: never */
+    int refusals;                           /* of extra connections */
+    int64_t refuses_to_ms;                  /* until when none is opened */
 };
 
 /* Large clusters have many brokers that we never use, so whatever runs often loops over
@@ -80,6 +84,20 @@ struct krc_conn *krc_node_conn(struct krc_node *node, enum krc_purpose purpose);
 /* The same for the first fetch, which does not wait for its connection if the one for requests is
  * idle: the two change places. */
 struct krc_conn *krc_node_first_fetch_conn(struct krc_node *node);
+
+/*
+ * Like krc_node_conn, for the extra connection with this index.  Those only add throughput on a long
+ * link, so their failures are not reported, and each closes when it is not wanted for a few seconds.
+ *
+ * A broker may limit its connections.  So if any fails while extra ones are open, it counts as
+ * refusing them for a minute, and for longer each time.  They then close after their last answer.
+ */
+struct krc_conn *krc_node_extra_conn(struct krc_node *node, int index);
+
+static inline bool krc_node_refuses_extras(const struct krc_node *node)
+{
+    return node->nodes->link->now_ms < node->refuses_to_ms;
+}
 
 /* Whether a connection that is not for fetching is overdue; and closes such connections. */
 bool krc_node_is_overdue(const struct krc_node *node);

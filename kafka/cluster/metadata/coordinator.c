@@ -168,7 +168,7 @@ static void leave_if_silent(struct krc_coordinator *c)
 static bool any_overdue(const struct krc_nodes *nodes)
 {
     for (const struct krc_conn *conn = nodes->conns; conn != NULL; conn = conn->next)
-        if (conn->purpose != KRC_FOR_FETCHING && krc_conn_is_overdue(conn))
+        if (conn->purpose != KRC_FOR_FETCHING && !conn->is_extra && krc_conn_is_overdue(conn))
             return true;
     return false;
 }
