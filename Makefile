@@ -88,6 +88,7 @@ COLD := consumer/config/% kafka/security/% kafka/cluster/metadata/% store/% \
         $(patsubst %,kafka/logdir/%.c,files folder load lost_folders resync seek segments snapshot \
                                       torn_tail file_names log times) \
         $(patsubst %,kafka/cluster/%.c,broker/node broker/sasl broker/stall fetch/stalled) \
+        $(patsubst %,kafka/cluster/fetch/%.c,backlog spread sizing window lanes probe) \
         $(patsubst %,kafka/protocol/%.c,errors metadata rights api_versions describe_configs \
                                         find_coordinator list_offsets offset_fetch)
 WARM := kafka/security/openssl.c kafka/cluster/metadata/topics.c

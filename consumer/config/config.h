@@ -106,7 +106,7 @@ struct krc_config {
 
     /* fetching */
     int64_t fetch_max_wait_ms, fetch_min_bytes, fetch_max_bytes, partition_max_bytes;
-    int64_t buffered_max_bytes;
+    int64_t buffered_max_bytes, fetch_connections_max;
     int64_t auto_create_topics, exclude_internal_topics; /* 0 or 1 */
 
     /* groups */

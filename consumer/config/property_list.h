@@ -155,6 +155,10 @@ enum {
     P_FLAG("exclude.internal.topics", "true", exclude_internal_topics, \
         "true: patterns do not match internal topics (__consumer_offsets and others), which " \
         "then have to be named in full"), \
+    P_NUMBER("fetch.connections.max", "connections", "8", krc_value_number, \
+        fetch_connections_max, 1, 32, \
+        "most connections to one broker for fetching; krc uses more than one only while several " \
+        "partitions are behind and one connection cannot fill a long link"), \
     P_BYTES("fetch.max.bytes", "1048576", fetch_max_bytes, 0, INT32_MAX, \
         "size limit for a fetch response (default of Kafka's clients: 50 MiB); a single batch " \
         "may exceed it. If it is not set, it grows while many partitions are behind or the " \

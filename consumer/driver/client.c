@@ -39,6 +39,7 @@ static struct krc_cluster_settings settings_of(const krc_config *c)
         .idle_close_ms = c->idle_close_ms < 0      ? KRC_LONGEST_MS
                          : c->idle_close_ms < 1000 ? 1000
                                                    : c->idle_close_ms,
+        .fetch_connections_max = (int)c->fetch_connections_max,
         .many_partitions = 250,
         .fetch_grown_bytes = krc_config_given(c, "fetch.max.bytes") != NULL ? 0 : 6 << 20,
         .partition_grows = krc_config_given(c, "max.partition.fetch.bytes") == NULL,

@@ -51,7 +51,7 @@ void logs_open(void)
     memset(logs, 0, sizeof logs);
     for (int p = 0; p < PARTITIONS; p++) {
         truths[p] = (struct truth){.lowest_fork = OFFSETS, .group_start = -1, .starts = {true}};
-        partition_at(p)->leader = 1 + any(NODES);
+        partition_at(p)->leader = run.plan->has_small_buffers ? 1 : 1 + any(NODES);
     }
 }
 

@@ -112,6 +112,7 @@ static void add(struct outcome *sum, const struct outcome *one)
     sum->damaged_uploads += one->damaged_uploads;
     sum->histories += one->histories;
     sum->fourth_histories += one->fourth_histories;
+    sum->extra_fetches += one->extra_fetches;
     sum->misjudged += one->misjudged;
 }
 
@@ -120,7 +121,7 @@ static bool has_effects(const struct outcome *sum, uint64_t seeds)
 {
     if (seeds < 200 || (sum->crashes > 0 && sum->fourth_histories > 0 && sum->delivered > 0 &&
                         sum->misjudged > 0 && sum->lost > 0 && sum->objects > 0 &&
-                        sum->damaged_uploads > 0 && sum->restored > 0))
+                        sum->damaged_uploads > 0 && sum->restored > 0 && sum->extra_fetches > 0))
         return true;
     puts("some kind of fault had no effect: a count is 0");
     return false;
@@ -143,12 +144,13 @@ static bool try_seeds(uint64_t first, uint64_t count)
             show(&plan);
         }
     }
-    printf("%" PRIu64 " seeds, %" PRIu64 " failed: %" PRId64 " steps in %" PRId64
-           " virtual minutes, %" PRId64 " crashes, %" PRId64 " new histories (%" PRId64
-           " after three divergences); %" PRId64 " records delivered, %" PRId64
-           " misjudged, %" PRId64 " offsets lost; %" PRId64 " complete restores\n",
-           count, failed, sum.steps, sum.ms / 60000, sum.crashes, sum.histories,
-           sum.fourth_histories, sum.delivered, sum.misjudged, sum.lost, sum.restored);
+    printf(
+        "%" PRIu64 " seeds, %" PRIu64 " failed: %" PRId64 " steps in %" PRId64
+        " virtual minutes, %" PRId64 " crashes, %" PRId64 " new histories (%" PRId64
+        " after three divergences); %" PRId64 " records delivered, %" PRId64 " misjudged, %" PRId64
+        " offsets lost; %" PRId64 " complete restores; %" PRId64 " fetches on extra connections\n",
+        count, failed, sum.steps, sum.ms / 60000, sum.crashes, sum.histories, sum.fourth_histories,
+        sum.delivered, sum.misjudged, sum.lost, sum.restored, sum.extra_fetches);
     return failed == 0 && has_effects(&sum, count);
 }
 

@@ -98,6 +98,7 @@ static void answer(struct link *link)
 {
     static struct krc_buffer frame;
     enum spoil spoil = link->requests->spoil;
+    bool is_slow = run.plan->has_small_buffers && link->request.frame.api == KRC_API_FETCH;
     frame.len = 0;
     swap_session(link);
     brokers_answer(&link->request, sender_of(link), &frame);
@@ -110,6 +111,7 @@ static void answer(struct link *link)
         return;
     }
     struct packet *rest = push(&link->responses, DATA, frame.data + head, frame.len - head);
+    rest->arrival_ms += is_slow ? (int64_t)frame.len / 3 : 0;
     if (spoil == LATE_RESPONSE)
         rest->arrival_ms = end_of_delay();
 }
@@ -267,6 +269,7 @@ static void send_frame(void *io, struct krc_conn *conn, const uint8_t *bytes, si
     if (link->is_cut)
         return;
     struct packet *packet = push(&link->requests, DATA, bytes, len);
+    run.outcome->extra_fetches += conn->is_extra && key == krc_apis[KRC_API_FETCH].key;
     packet->spoil = *spoil;
     *spoil = NONE;
     if (packet->spoil == LATE_REQUEST)

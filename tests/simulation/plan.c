@@ -154,6 +154,7 @@ static void plan_readers(struct plan *plan, uint64_t seed)
     plan->is_redpanda = plan->has_old_brokers && !plan->is_compacted && draw(&seed, 2);
     plan->diverges = plan->diverges && !plan->is_redpanda; /* Raft has no unclean elections */
     plan->hides_policy = draw(&seed, 3) == 0;
+    plan->has_small_buffers = plan->partitions > 1 && plan->seed % 7 < 2;
     plan->states_gaps = plan->hides_policy && plan->is_compacted && draw(&seed, 3) == 0;
     choose_actions(plan, &seed);
 }

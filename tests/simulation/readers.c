@@ -75,6 +75,10 @@ static int configure(krc_config *config, krc_error *error)
     run.api_timeout_ms = atoi(krc_config_get(config, "default.api.timeout.ms"));
     if (run.plan->grows) /* by default, a new partition may be unknown for five minutes */
         KRC_TRY(krc_config_set(config, "metadata.max.age.ms", "10000", error));
+    if (run.plan->has_small_buffers) { /* so that a short log is a backlog */
+        KRC_TRY(krc_config_set(config, "fetch.max.bytes", "600", error));
+        KRC_TRY(krc_config_set(config, "max.partition.fetch.bytes", "40", error));
+    }
     if (run.plan->resets_to_start)
         KRC_TRY(krc_config_set(config, "auto.offset.reset", "earliest", error));
     if (run.plan->states_gaps)

@@ -33,7 +33,8 @@ struct plan {
     int processes, partitions, session_ms;
     bool is_classic, is_static, is_compacted, has_old_brokers, resets_to_start;
     bool is_redpanda;
-    bool has_bucket; /* replays write into it, instead of tables */
+    bool has_small_buffers; /* a response takes many round trips, so readers add connections */
+    bool has_bucket;        /* replays write into it, instead of tables */
     bool damages_uploads, drops_uploads;
     bool hides_policy; /* DescribeConfigs is refused until the faults end */
     bool states_gaps;  /* log.gaps=compacted */
@@ -53,6 +54,7 @@ struct plan {
 struct outcome {
     int64_t steps, ms, crashes, delivered, lost, histories, misjudged, restored;
     int64_t fourth_histories; /* a reader has met three divergences */
+    int64_t extra_fetches;    /* on such connections */
     int64_t objects, damaged_uploads;
     char violation[1200]; /* "law: details"; "": none */
 };

@@ -25,7 +25,8 @@ struct sim_link {
     int pending_count;
     struct krc_buffer out; /* sent, and not delivered yet */
     size_t out_at, carried;
-    bool ends; /* closes after `out` is delivered */
+    int64_t delivered_ms; /* with a rate: when it last had its part */
+    bool ends;            /* closes after `out` is delivered */
     bool is_silent;
 };
 
@@ -302,16 +303,35 @@ static void answer_requests(struct sim_link *link)
     }
 }
 
-/* Delivers one byte of the responses, or all.  This may close the connection. */
+/* How many bytes may arrive now. */
+static size_t take_credit(struct sim_link *link)
+{
+    size_t others = 0;
+    if (sim.conn_rate == 0 && sim.link_rate == 0)
+        return SIZE_MAX;
+    if (link->delivered_ms == sim.now_ms)
+        return 0;
+    link->delivered_ms = sim.now_ms;
+    for (const struct sim_link *other = sim.links; other != NULL; other = other->next)
+        others += other != link && other->out_at < other->out.len;
+    return sim.conn_rate > 0 ? sim.conn_rate : sim.link_rate / (others + 1);
+}
+
+/* Delivers one byte of the responses, or all that the rate allows.  This may close the connection. */
 static bool deliver(struct sim_link *link)
 {
     bool any = false;
+    size_t credit = take_credit(link);
     while (link->conn != NULL && link->out_at < link->out.len) {
+        if (credit == 0)
+            return any;
         uint8_t *to;
         size_t room, left = link->out.len - link->out_at;
         krc_conn_space(link->conn, &to, &room);
         ck_assert_uint_gt(room, 0);
         size_t n = sim.splits ? 1 : left < room ? left : room;
+        n = n < credit ? n : credit;
+        credit -= n;
         memcpy(to, link->out.data + link->out_at, n);
         link->out_at += n;
         link->carried += n;
@@ -330,11 +350,20 @@ static bool deliver(struct sim_link *link)
     return true;
 }
 
+int sim_connections(void)
+{
+    int count = 0;
+    for (const struct sim_link *link = sim.links; link != NULL; link = link->next)
+        count += link->conn != NULL && link->is_connected;
+    return count;
+}
+
 static bool finish_connect(struct sim_link *link)
 {
     if (link->conn == NULL || link->is_connected || sim.now_ms < link->connect_ms)
         return false;
     link->is_connected = true;
+    link->ends = sim.connections_most > 0 && sim_connections() > sim.connections_most;
     if (link->refuses || !world.nodes[link->node].is_up)
         krc_conn_failed(link->conn, true, "cannot connect: refused");
     else
@@ -383,6 +412,8 @@ static int64_t next_arrival(void)
     for (const struct sim_link *link = sim.links; link != NULL; link = link->next) {
         if (!link->is_connected)
             next_ms = krc_sooner(next_ms, link->connect_ms);
+        if (link->out_at < link->out.len)
+            next_ms = krc_sooner(next_ms, sim.now_ms + 1);
         bool answers = !link->is_silent && !world.nodes[link->node].is_mute;
         if (link->pending_count > 0 && answers) { /* later ones wait for the first */
             const struct pending *p = &link->pending[0];
@@ -451,6 +482,7 @@ void sim_open(void)
                      .rebootstrap = true,
                      .fetch_max_wait_ms = 500,
                      .fetch_min_bytes = 1,
+                     .fetch_connections_max = 8,
                      .fetch_max_bytes = 1 << 20,
                      .partition_max_bytes = 1 << 20,
                      .buffered_max_bytes = 64 << 20,

@@ -41,8 +41,11 @@ extern struct sim {
     bool is_reversed;      /* two responses are swapped */
     int64_t delay_ms;      /* before each response */
     int64_t beat_delay_ms; /* more, before each ConsumerGroupHeartbeat */
-    size_t cut_after;      /* connections close after this many bytes; 0: never */
-    bool stalls;           /* they stay open then, but no more bytes arrive */
+    size_t conn_rate; /* bytes of responses in a millisecond, on each connection; 0: any number */
+    size_t link_rate; /* the same, for all connections together */
+    int connections_most; /* a broker closes further ones; 0: no limit */
+    size_t cut_after;     /* connections close after this many bytes; 0: never */
+    bool stalls;          /* they stay open then, but no more bytes arrive */
     struct {
         enum krc_api_name api;
         enum sim_fate fate;
@@ -76,6 +79,9 @@ void sim_fate(enum krc_api_name api, enum sim_fate fate, int times);
 /* Stops a broker, or starts it again. */
 void sim_down(int32_t node);
 void sim_up(int32_t node);
+
+/* How many connections are open. */
+int sim_connections(void);
 
 /* Runs for a time, or until this text is in the trace. */
 void sim_run(int64_t ms);

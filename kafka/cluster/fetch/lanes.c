@@ -38,29 +38,38 @@ static bool is_idle(const struct krc_session *lane)
            !krc_backoff_waits(lane->fetching->link, &lane->backoff);
 }
 
-static struct krc_session *new_lane(struct krc_session *first)
+static struct krc_session *new_lane(const struct krc_session *last)
 {
     struct krc_session *lane = calloc(1, sizeof *lane);
     if (lane == NULL)
         return NULL;
-    lane->fetching = first->fetching;
-    lane->node_id = first->node_id;
-    lane->first_lane = first;
+    lane->fetching = last->fetching;
+    lane->node_id = last->node_id;
+    lane->first_lane = last->first_lane;
+    lane->lane_number = last->lane_number + 1;
     return lane;
 }
 
-struct krc_session *krc_lanes_idle(struct krc_session *first)
+struct krc_session *krc_lanes_next_idle(struct krc_session *lane)
 {
-    struct krc_session *lane = first;
-    if (!first->in_flight || !first->is_shared ||
-        krc_lanes_total(first).in_flight >= first->sizing.lanes)
+    const struct krc_session *first = lane->first_lane;
+    bool may_follow = krc_lanes_are_spread(first) || (first->in_flight && first->is_shared);
+    if (!may_follow || krc_lanes_total(first).in_flight >= first->sizing.lanes)
         return NULL;
-    for (int i = 1; i < first->sizing.lanes && lane != NULL; i++) {
+    while (lane != NULL && lane->lane_number + 1 < first->sizing.lanes) {
         if (lane->next_lane == NULL)
-            lane->next_lane = new_lane(first);
+            lane->next_lane = new_lane(lane);
         lane = lane->next_lane;
         if (lane != NULL && is_idle(lane))
             return lane;
     }
     return NULL;
+}
+
+struct krc_conn *krc_lanes_conn(const struct krc_session *lane, struct krc_node *node)
+{
+    if (lane->lane_number > 0 && krc_lanes_are_spread(lane))
+        return krc_node_extra_conn(node, lane->lane_number - 1);
+    return lane->first_lane->sent_count == 0 ? krc_node_first_fetch_conn(node)
+                                             : krc_node_conn(node, KRC_FOR_FETCHING);
 }

@@ -11,6 +11,8 @@
  *   - a request shares the connection only if it has a partition that flows, and is no probe;
  *   - other lanes send only while such a request of the first lane is in flight, so they cannot
  *     starve it.
+ *
+ * While the lanes are *spread* (spread.h), each has a connection of its own, and waits for no other.
  */
 #ifndef KRC_KAFKA_CLUSTER_FETCH_LANES_H
 #define KRC_KAFKA_CLUSTER_FETCH_LANES_H
@@ -21,6 +23,11 @@ enum { KRC_LANES_MOST = 6 };
 
 /* Whether the broker has records for the partition, and is expected to return them at once. */
 bool krc_lanes_flows(const struct krc_partition_fetch *fetch);
+
+static inline bool krc_lanes_are_spread(const struct krc_session *session)
+{
+    return session->first_lane->sizing.spread.state != KRC_SPREAD_SINGLE;
+}
 
 /* Whether a request in any lane of this session's broker has the partition. */
 static inline bool krc_lanes_have(const struct krc_session *session,
@@ -36,10 +43,13 @@ struct krc_lane_totals {
 };
 struct krc_lane_totals krc_lanes_total(const struct krc_session *session);
 
-/* The size limits of all requests in flight that share a connection, to any broker. */
+/* The size limits of all requests in flight beside other lanes, to any broker. */
 int64_t krc_lanes_reserved_bytes(const struct krc_fetching *fetching);
 
-/* A lane that may send now, behind the first one; NULL: none, or out of memory. */
-struct krc_session *krc_lanes_idle(struct krc_session *first);
+/* The next lane after this one that may send now; NULL: none, or out of memory. */
+struct krc_session *krc_lanes_next_idle(struct krc_session *lane);
+
+/* The connection for the lane's next request; NULL: it is not usable yet. */
+struct krc_conn *krc_lanes_conn(const struct krc_session *lane, struct krc_node *node);
 
 #endif

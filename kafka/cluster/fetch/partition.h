@@ -112,6 +112,7 @@ struct krc_fetching {
     struct krc_session *sessions, **last_session;
     struct krc_index sessions_by_id; /* keys: node ids */
     struct krc_stall full;           /* of buffered.max.bytes */
+    bool noted_small_buffer;         /* of any broker */
     char text[300];                  /* krc_fetch_broker's */
 };
 

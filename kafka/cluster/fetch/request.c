@@ -100,10 +100,12 @@ static size_t choose(struct krc_session *session, const struct krc_node *node,
         flowing += krc_lanes_flows(list[i]);
     for (const struct krc_session *lane = session->first_lane; lane != NULL; lane = lane->next_lane)
         elsewhere += lane->in_flight ? lane->sent_count : 0;
-    if (elsewhere > 0 && (flowing == 0 || session->purpose != KRC_FETCH_USUAL))
-        return 0;
-    if (session == session->first_lane)
-        krc_sizing_spread(session, flowing + elsewhere);
+    if (!krc_lanes_are_spread(session)) {
+        if (elsewhere > 0 && (flowing == 0 || session->purpose != KRC_FETCH_USUAL))
+            return 0;
+        if (session == session->first_lane)
+            krc_sizing_count_lanes(session, flowing + elsewhere);
+    }
     session->is_shared = elsewhere > 0 || session->sizing.lanes > 1;
     return krc_sizing_select(session, list, count);
 }
@@ -237,17 +239,34 @@ static void leave_others(struct krc_session *session, struct krc_partition_fetch
     krc_session_check_returned(session, mark);
 }
 
+static bool has_spread_backlog(const struct krc_session *session)
+{
+    return krc_lanes_are_spread(session) && session->first_lane->sizing.behind > 0;
+}
+
+static bool are_caught_up(struct krc_partition_fetch **list, size_t count)
+{
+    for (size_t i = 0; i < count; i++)
+        if (krc_fetch_next_offset(list[i]) < krc_fetch_visible_end(list[i]))
+            return false;
+    return true;
+}
+
 /*
  * Max wait to send.  An empty fetch costs the broker two passes over its partitions, so with many
  * idle partitions we wait longer: 2x from many_partitions on, 3x from twice that.  Not with
- * fetch.min.bytes > 1, where the configured wait bounds latency.
+ * fetch.min.bytes > 1, where the configured wait bounds latency.  While other connections fetch a
+ * backlog, the wait is short: this one must take over their partitions as they catch up.
  */
-static int32_t fetch_wait_ms(const struct krc_session *session, size_t count)
+static int32_t fetch_wait_ms(const struct krc_session *session, struct krc_partition_fetch **list,
+                             size_t count)
 {
-    enum { MOST_TIMES = 8 };
+    enum { MOST_TIMES = 8, BACKLOG_WAIT_MS = 50 };
     const struct krc_cluster_settings *s = &session->fetching->link->settings;
     int64_t times = krc_sooner(MOST_TIMES, 1 + (int64_t)(count / s->many_partitions));
     bool somebody_waits = session->fetching->wake_ms != INT64_MAX; /* in backoff */
+    if (has_spread_backlog(session) && are_caught_up(list, count))
+        return (int32_t)krc_sooner(s->fetch_max_wait_ms, BACKLOG_WAIT_MS);
     if (!session->nothing_came || somebody_waits || session->undrained > 0 || session->is_shared ||
         s->fetch_min_bytes > 1)
         return s->fetch_max_wait_ms;
@@ -266,10 +285,10 @@ static int send(struct krc_session *session, struct krc_conn *conn,
         krc_session_reset(session, session->id);
     session->by_id = by_id;
     int32_t wait_ms = krc_probe_send(&session->probes, session->purpose,
-                                     fetch_wait_ms(session, count), fetching->link->now_ms);
+                                     fetch_wait_ms(session, list, count), fetching->link->now_ms);
     struct krc_fetch_request request = {
         .max_wait_ms = wait_ms,
-        .min_bytes = s->fetch_min_bytes,
+        .min_bytes = has_spread_backlog(session) ? 1 : s->fetch_min_bytes,
         .max_bytes = krc_sizing_max_bytes(session),
         .isolation_level = s->read_committed,
         .rack = krc_bytes_of(s->rack),
@@ -407,7 +426,7 @@ static void cut_short(struct krc_session *session, struct krc_node *node)
     krc_session_reset(session, id);
 }
 
-/* Returns whether a request was sent. */
+/* Returns whether the next lane should try, too. */
 static bool fetch_in_lane(struct krc_session *lane, struct krc_node *node)
 {
     struct krc_fetching *fetching = lane->fetching;
@@ -422,9 +441,11 @@ static bool fetch_in_lane(struct krc_session *lane, struct krc_node *node)
     }
     if (!has_memory(lane)) /* with fewer lanes, the limit has grown */
         return false;
-    struct krc_conn *conn = lane->first_lane->sent_count == 0
-                                ? krc_node_first_fetch_conn(node)
-                                : krc_node_conn(node, KRC_FOR_FETCHING);
+    struct krc_conn *conn = krc_lanes_conn(lane, node);
+    if (conn == NULL && krc_lanes_are_spread(lane)) {
+        note_miss(lane->first_lane);
+        return true;
+    }
     if (conn != NULL && send(lane, conn, list, count, &error) < 0) {
         krc_session_reset(lane, lane->id);
         krc_backoff_fail(fetching->link, &lane->backoff);
@@ -446,7 +467,7 @@ static void fetch_from(struct krc_session *session, struct krc_node *node)
     if (!session->in_flight && !krc_backoff_waits(fetching->link, &session->backoff) &&
         has_room(session))
         fetch_in_lane(session, node);
-    for (struct krc_session *lane; (lane = krc_lanes_idle(session)) != NULL;)
+    for (struct krc_session *lane = session; (lane = krc_lanes_next_idle(lane)) != NULL;)
         if (!has_memory(lane) || !fetch_in_lane(lane, node))
             break;
 }

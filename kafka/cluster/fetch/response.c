@@ -3,6 +3,7 @@
  */
 #include "kafka/cluster/fetch/response.h"
 
+#include "kafka/cluster/fetch/backlog.h"
 #include "kafka/cluster/fetch/sizing.h"
 #include "kafka/cluster/metadata/error_action.h"
 #include "kafka/cluster/metadata/metadata.h"
@@ -337,6 +338,7 @@ static void take_response(struct krc_session *session, const struct krc_answer *
     };
     bool reopen = false;
     uint64_t queue_end = fetching->queue_end;
+    int64_t idle_from_ms = session->first_lane->sizing.window.read_ms;
     krc_sizing_answered(session, bytes, filled, krc_node_round_trip_ms(answer->node));
     session->nothing_came = filled == 0;
     session->is_throttled = empty.is_throttled && filled == 0;
@@ -354,6 +356,7 @@ static void take_response(struct krc_session *session, const struct krc_answer *
     handle_omitted_partitions(session, &empty);
     if (!empty.is_throttled)
         krc_sizing_find_stuck(session, queue_end);
+    krc_backlog_answered(session, answer, bytes, idle_from_ms);
     pace(session, use);
     if (reopen)
         krc_session_reset(session, session->id);

@@ -10,6 +10,7 @@
 #define KRC_KAFKA_CLUSTER_FETCH_SESSION_H
 
 #include "kafka/cluster/fetch/partition.h"
+#include "kafka/cluster/fetch/spread.h"
 #include "kafka/cluster/fetch/window.h"
 
 /* A partition to be removed from the broker's session. */
@@ -29,11 +30,15 @@ struct krc_sizing {
     int64_t dropped_bytes; /* of krc_fetching, at the last response */
     int64_t lane_bytes;    /* of records that other lanes have received since then */
     int lanes;             /* how many requests may be in flight */
+    struct krc_spread spread;
+    int64_t batch_bytes; /* about the largest batch that has lately begun a partition's records */
+    size_t behind;       /* while spread: how many of the broker's partitions have more records */
 };
 
 struct krc_session {
     struct krc_session *next;
     struct krc_session *first_lane, *next_lane;
+    int lane_number; /* 0: the first */
     struct krc_fetching *fetching;
     int32_t node_id; /* of the broker */
     int32_t id, epoch;

@@ -40,23 +40,59 @@ static int64_t room(const struct krc_session *session)
     return krc_sooner(largest_response(session, session->first_lane->sizing.lanes), left / 2);
 }
 
+/* What all connections together may request.  Each may also have a response that is being read. */
+static int64_t spread_budget(const struct krc_session *session)
+{
+    const struct krc_cluster_settings *s = settings_of(session);
+    return krc_least(share(session) / 2,
+                     s->fetch_grown_bytes > 0 ? MOST_BYTES : s->fetch_max_bytes);
+}
+
+int64_t krc_sizing_least_bytes(const struct krc_session *session)
+{
+    const struct krc_cluster_settings *s = settings_of(session);
+    return krc_greatest(1,
+                        krc_least(1 << 20, krc_least(s->fetch_max_bytes, s->partition_max_bytes)));
+}
+
+/* A single batch may exceed the limit of its request, and so might one on each connection. */
+int64_t krc_sizing_most_connections(const struct krc_session *session)
+{
+    const struct krc_cluster_settings *s = settings_of(session);
+    const struct krc_session *first = session->first_lane;
+    if (first->alone > 0 || first->sizing.most_bytes > 0)
+        return 1;
+    int64_t each = krc_greatest(krc_sizing_least_bytes(session), first->sizing.batch_bytes);
+    return krc_least(s->fetch_connections_max, spread_budget(session) / each);
+}
+
+static int64_t spread_bytes(const struct krc_session *session)
+{
+    enum { SPARE = 2 }; /* for frames that are kept for reuse */
+    const struct krc_spread *spread = &session->first_lane->sizing.spread;
+    int64_t most = krc_least(spread_budget(session) / (spread->connections + SPARE), room(session));
+    return krc_greatest(krc_sizing_least_bytes(session), krc_least(spread->fetch_bytes, most));
+}
+
 static int64_t window_bytes(const struct krc_session *session)
 {
     const struct krc_sizing *sizing = &session->first_lane->sizing;
+    if (krc_lanes_are_spread(session))
+        return spread_bytes(session);
     return krc_sooner(sizing->window.bytes / sizing->lanes, room(session));
 }
 
 /* A limit that the user has set is also one for what is in flight.  With fetch.min.bytes, a broker
  * may delay any request. */
-void krc_sizing_spread(struct krc_session *session, size_t flowing)
+void krc_sizing_count_lanes(struct krc_session *session, size_t flowing)
 {
     const struct krc_cluster_settings *s = settings_of(session);
     int64_t each = krc_greatest(largest_response(session, KRC_LANES_MOST), s->fetch_max_bytes);
     int64_t lanes = krc_sooner(session->sizing.window.bytes, share(session) - each) / each;
-    bool may_spread = s->fetch_grown_bytes > 0 && s->fetch_min_bytes <= 1 && session->alone == 0 &&
-                      session->sizing.most_bytes == 0 && session->purpose == KRC_FETCH_USUAL;
+    bool may_share = s->fetch_grown_bytes > 0 && s->fetch_min_bytes <= 1 && session->alone == 0 &&
+                     session->sizing.most_bytes == 0 && session->purpose == KRC_FETCH_USUAL;
     lanes = krc_sooner(lanes, krc_sooner(KRC_LANES_MOST, (int64_t)flowing));
-    session->sizing.lanes = may_spread && lanes > 1 ? (int)lanes : 1;
+    session->sizing.lanes = may_share && lanes > 1 ? (int)lanes : 1;
 }
 
 int32_t krc_sizing_partition_bytes(const struct krc_session *session)
@@ -73,6 +109,8 @@ int32_t krc_sizing_max_bytes(const struct krc_session *session)
     int64_t window = window_bytes(session);
     if (sizing->most_bytes > 0)
         return sizing->most_bytes;
+    if (krc_lanes_are_spread(session))
+        return (int32_t)window;
     if (s->fetch_grown_bytes > 0)
         return (int32_t)krc_greatest(krc_greatest(s->fetch_max_bytes, window),
                                      krc_sooner(sizing->grown_bytes, room(session)));
@@ -127,10 +165,14 @@ static size_t enough_partitions(const struct krc_session *session)
     return (size_t)krc_sizing_max_bytes(session) / partition_bytes + s->spare_partitions;
 }
 
-/* Each lane that is not in flight gets as many of the partitions that are behind. */
+/* Each lane that is not in flight gets as many of the partitions that are behind.  Connections leave
+ * the remainder waiting, so that partitions take turns, and all reach their ends together. */
 static size_t even_part(const struct krc_session *session, size_t behind)
 {
-    int64_t idle = session->first_lane->sizing.lanes - krc_lanes_total(session).in_flight;
+    const struct krc_sizing *sizing = &session->first_lane->sizing;
+    if (krc_lanes_are_spread(session))
+        return (size_t)krc_greatest(1, (int64_t)sizing->behind / sizing->lanes);
+    int64_t idle = sizing->lanes - krc_lanes_total(session).in_flight;
     return idle > 1 ? (behind + (size_t)idle - 1) / (size_t)idle : behind;
 }
 
@@ -174,8 +216,9 @@ void krc_sizing_answered(struct krc_session *session, size_t bytes, size_t fille
 {
     const struct krc_fetching *fetching = session->fetching;
     struct krc_sizing *sizing = &session->first_lane->sizing;
-    if (session != session->first_lane) { /* the window is measured once in a round of all lanes */
-        sizing->lane_bytes += (int64_t)bytes;
+    if (session !=
+        session->first_lane) { /* one connection's window, once in a round of its lanes */
+        sizing->lane_bytes += krc_lanes_are_spread(session) ? 0 : (int64_t)bytes;
         return;
     }
     bool is_low = sizing->most_bytes < settings_of(session)->fetch_max_bytes / 2;

@@ -15,8 +15,12 @@
 int32_t krc_sizing_max_bytes(const struct krc_session *session);
 int32_t krc_sizing_partition_bytes(const struct krc_session *session);
 
-/* Decides how many lanes the broker gets, when so many of its partitions flow (lanes.h). */
-void krc_sizing_spread(struct krc_session *session, size_t flowing);
+/* Decides how many lanes share the connection, when so many partitions flow (lanes.h). */
+void krc_sizing_count_lanes(struct krc_session *session, size_t flowing);
+
+/* For spread.h: how many connections are allowed now, and the smallest limit of each. */
+int64_t krc_sizing_most_connections(const struct krc_session *session);
+int64_t krc_sizing_least_bytes(const struct krc_session *session);
 
 /* Removes the partitions that can wait from the list; returns how many are left. */
 size_t krc_sizing_select(struct krc_session *session, struct krc_partition_fetch **list,

@@ -6,12 +6,10 @@
 #include "base/bytes.h"
 
 enum {
-    NEAR_MS = 1,       /* a clock of milliseconds may measure this on loopback */
     IDLE_MIN_MS = 5,   /* a fetch also waits for the broker, unlike the shortest round trip */
     PATH_TRIPS = 8,    /* the link idles for one of these */
     READER_TRIPS = 3,  /* reading hides the round trip, so the reader needs fewer */
     TIMEOUT_PARTS = 4, /* a response should take only one of these */
-    FAR_MS = 16,       /* less may be a busy broker nearby, until more round trips are measured */
 };
 
 /* The bytes of `span_ms`, at a measured rate.  The clock may have lost up to a millisecond. */
@@ -28,7 +26,7 @@ void krc_window_read(struct krc_fetch_window *window, int64_t now_ms)
 void krc_window_answered(struct krc_fetch_window *window,
                          const struct krc_window_response *response)
 {
-    int64_t trip_ms = response->round_trip_ms > NEAR_MS ? response->round_trip_ms : 0;
+    int64_t trip_ms = response->round_trip_ms > KRC_NEAR_MS ? response->round_trip_ms : 0;
     int64_t idle_ms = trip_ms > 0 && trip_ms < IDLE_MIN_MS ? IDLE_MIN_MS : trip_ms;
     int64_t span_ms = krc_least(PATH_TRIPS * idle_ms, response->timeout_ms / TIMEOUT_PARTS);
     int64_t read_bytes =
@@ -38,10 +36,11 @@ void krc_window_answered(struct krc_fetch_window *window,
     int64_t consumed = at_rate(read_bytes, window->read_ms - window->came_ms,
                                krc_least(READER_TRIPS * idle_ms, span_ms));
     int64_t before = window->bytes > response->bytes ? window->bytes : response->bytes;
-    bool has_waited = response->now_ms - window->read_ms > NEAR_MS;
-    int64_t grown = !has_waited        ? before
-                    : trip_ms < FAR_MS ? before + before * krc_least(trip_ms, span_ms) / FAR_MS
-                                       : INT64_MAX;
+    bool has_waited = response->now_ms - window->read_ms > KRC_NEAR_MS;
+    int64_t grown = !has_waited ? before
+                    : trip_ms < KRC_FAR_MS
+                        ? before + before * krc_least(trip_ms, span_ms) / KRC_FAR_MS
+                        : INT64_MAX;
     *window = (struct krc_fetch_window){.bytes = krc_least(krc_least(carried, consumed), grown),
                                         .came_ms = response->now_ms,
                                         .came_bytes = response->bytes,

@@ -11,6 +11,12 @@
 
 #include <stdint.h>
 
+/* Round trips. */
+enum {
+    KRC_NEAR_MS = 1, /* a clock of milliseconds may measure this on loopback */
+    KRC_FAR_MS = 16, /* less may be a busy broker nearby, until more round trips are measured */
+};
+
 /* All zero at first. */
 struct krc_fetch_window {
     int64_t bytes;               /* the result */
