@@ -87,7 +87,7 @@ static int read_witnesses(struct manifest_loading *l, krc_error *error)
     struct krc_store *main_file;
     l->surplus.storage = l->m->storage;
     l->surplus.listing = &l->m->listing;
-    KRC_TRY(krc_surplus_read_witnesses(&l->surplus, error));
+    KRC_TRY(krc_surplus_read_evidence(&l->surplus, error));
     int rc = krc_lock_note_bypass_log(&l->surplus.lock_note, l->store, &main_file, error);
     if (rc == 1) {
         krc_store_close(l->store);

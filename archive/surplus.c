@@ -28,7 +28,7 @@ bool krc_is_own_or_staged(const struct krc_naming *naming, const char *name, str
     return strchr(name, '/') == NULL && krc_parse_file_name(naming, last, id);
 }
 
-int krc_surplus_read_witnesses(struct krc_surplus_search *s, krc_error *error)
+int krc_surplus_read_evidence(struct krc_surplus_search *s, krc_error *error)
 {
     if (krc_listing_find(s->listing, KRC_LOCK_NAME) != NULL)
         KRC_TRY(krc_lock_note_read(&s->lock_note, s->storage, error));

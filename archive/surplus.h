@@ -36,7 +36,7 @@ struct krc_surplus_search {
 };
 
 /* A replay may be running, so keep this order: list, read the witnesses, and only then the store. */
-int krc_surplus_read_witnesses(struct krc_surplus_search *search, krc_error *error) KRC_MUST_USE;
+int krc_surplus_read_evidence(struct krc_surplus_search *search, krc_error *error) KRC_MUST_USE;
 int krc_surplus_find(struct krc_surplus_search *search, struct krc_store *store,
                      krc_error *error) KRC_MUST_USE;
 void krc_surplus_free(struct krc_surplus_search *search);

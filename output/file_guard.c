@@ -33,8 +33,8 @@ static int write_lock_note(const struct krc_file_guard *c, bool flushes, krc_err
     return rc;
 }
 
-void krc_file_guard_lock_note(struct krc_file_guard *c, const struct krc_topic_partition *place,
-                              const struct krc_stored_sink *at)
+void krc_file_guard_note_commit(struct krc_file_guard *c, const struct krc_topic_partition *place,
+                                const struct krc_stored_sink *at)
 {
     if (c == NULL || at->file_offset < 0)
         return;
@@ -110,7 +110,7 @@ static int inspect(struct inspection *in, struct krc_file_guard *c, krc_error *e
     *in = (struct inspection){
         c, {KRC_LIST_FILES, .prefix = ""}, {c->target->storage, .listing = &in->listing}};
     KRC_TRY(krc_storage_list(c->target->storage, &in->listing, error));
-    KRC_TRY(krc_surplus_read_lock_notees(&in->search, error));
+    KRC_TRY(krc_surplus_read_evidence(&in->search, error));
     return krc_surplus_find(&in->search, c->db, error);
 }
 

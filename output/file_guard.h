@@ -1,6 +1,6 @@
 /*
- * Keeps a replay to a directory from destroying what its store does not know: it writes the witness
- * (archive/witness.h), and sets a surplus aside unless a crash explains it (archive/surplus.h).
+ * Keeps a replay to a directory from destroying what its store does not know: it writes the lock note
+ * (archive/lock_note.h), and sets a surplus aside unless a crash explains it (archive/surplus.h).
  */
 #ifndef KRC_OUTPUT_FILE_GUARD_H
 #define KRC_OUTPUT_FILE_GUARD_H
@@ -25,8 +25,9 @@ int krc_file_guard_begin(struct krc_file_guard *guard, char note[KRC_FILE_GUARD_
                          krc_error *error) KRC_MUST_USE;
 
 /* After a commit that is final, by the thread that has the store.  Call krc_file_guard_write then. */
-void krc_file_guard_witness(struct krc_file_guard *guard, const struct krc_topic_partition *place,
-                            const struct krc_stored_sink *at);
+void krc_file_guard_note_commit(struct krc_file_guard *guard,
+                                const struct krc_topic_partition *place,
+                                const struct krc_stored_sink *at);
 void krc_file_guard_write(struct krc_file_guard *guard);
 
 /* After a run's last commit.  Removes what was set aside if the archive has the same bytes again. */

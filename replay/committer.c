@@ -105,7 +105,7 @@ static int put_all(struct krc_output *out, const struct krc_commit *first, krc_e
     out->cluster.id[0] = '\0';
     for (const struct krc_commit *commit = first; commit != NULL; commit = commit->next)
         if (commit->pending.topic == NULL && commit->sink->uncommitted > 0)
-            krc_file_guard_lock_note(out->guard, commit->history->place, &commit->sink->at);
+            krc_file_guard_note_commit(out->guard, commit->history->place, &commit->sink->at);
     krc_file_guard_write(out->guard);
     return KRC_OK;
 }
@@ -173,7 +173,7 @@ int krc_lock_note_stored_commit(const struct krc_output *out,
     struct krc_stored_sink at;
     int found = krc_store_load_sink(out->db, place->topic, place->partition, &at, error);
     if (found == 1)
-        krc_file_guard_lock_note(out->guard, place, &at);
+        krc_file_guard_note_commit(out->guard, place, &at);
     krc_file_guard_write(out->guard);
     return found < 0 ? found : KRC_OK;
 }
