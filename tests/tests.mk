@@ -3,7 +3,8 @@
 CHECK_CFLAGS := $(shell $(PKG) --cflags check 2>/dev/null)
 CHECK_LIBS   := $(shell $(PKG) --libs check openssl 2>/dev/null) -lsnappy
 
-UNIT_SRC    := $(sort $(wildcard tests/unit/*/test_*.c tests/unit/*/*/test_*.c tests/fault/test_*.c))
+UNIT_SRC    := $(sort $(wildcard tests/unit/*/test_*.c tests/unit/*/*/test_*.c \
+                                 tests/unit/*/*/*/test_*.c tests/fault/test_*.c))
 UNIT_BIN    := $(UNIT_SRC:%.c=$(BUILD)/%)
 SUPPORT_OBJ := $(patsubst %.c,$(BUILD)/%.o,$(wildcard tests/support/*.c))
 EXAMPLES    := $(patsubst %.c,$(BUILD)/%,$(sort $(wildcard examples/*.c))) $(BUILD)/examples/raii
@@ -59,12 +60,6 @@ WAITS := %/fault/test_alloc %/replay/group/test_member # the longest start first
 unit: $(UNIT) ## all unit tests
 	@scripts/tally -j unit $(filter $(WAITS),$(UNIT)) $(filter-out $(WAITS),$(UNIT))
 
-MODULE ?= $(ROOM)
-.PHONY: test
-test: $(foreach bin,$(UNIT_BIN),$(if $(findstring /$(MODULE)/,$(bin)),$(bin))) ## the unit tests of one module: MODULE=kafka/cluster
-	@$(if $^,scripts/tally -j $(MODULE) $^,echo "test: which module? MODULE=..., one of: \
-	    $(sort $(patsubst tests/unit/%/,%,$(filter tests/unit/%,$(dir $(UNIT_SRC)))))" >&2; exit 1)
-
 .PHONY: check-fast
 check-fast: ## what a change breaks most often, within a minute
 	+@scripts/tally -j "" $(patsubst %,"$(MAKE) --no-print-directory %",layers documented header model) \
@@ -98,12 +93,14 @@ $(COMPARISONS): tests/cli/comparisons.c
 	$(Q)$(CC) -std=c11 -fPIC -O2 $(WARN) -shared $< -o $@
 
 COMMAND_BIN := $(BUILD)/krc $(HOSTILE) $(ASSIGN) $(COMPARISONS) $(BUILD)/tests/fault/cluster
+COMMAND_ENV := KRC=$(BUILD)/krc HOSTILE=$(HOSTILE) ASSIGN=$(ASSIGN) COMPARISONS=$(COMPARISONS) \
+               CLUSTER=$(BUILD)/tests/fault/cluster
+
+include tests/modules.mk
 
 .PHONY: command
 command: $(COMMAND_BIN) ## the tests of the command: tests/cli/*.sh
-	@KRC=$(BUILD)/krc HOSTILE=$(HOSTILE) ASSIGN=$(ASSIGN) COMPARISONS=$(COMPARISONS) \
-	    CLUSTER=$(BUILD)/tests/fault/cluster \
-	    scripts/tally -j command \
+	@$(COMMAND_ENV) scripts/tally -j command \
 	    $(patsubst %,"sh %",$(filter-out tests/cli/stop.sh $(WITHOUT),$(sort $(wildcard tests/cli/*.sh)))) \
 	    -- "sh tests/cli/stop.sh"
 

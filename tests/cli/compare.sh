@@ -1,5 +1,5 @@
 #!/bin/sh
-# krc compare of log directories.  How records are paired is in tests/unit/admin/compare/.
+# krc compare of log directories.  How records are paired is in tests/unit/migrate/compare/.
 
 me=tests/cli/compare.sh
 . tests/cli/common

@@ -19,7 +19,8 @@ headers_of      = $(filter %.h,$(shell $(COMPILE) -MM $1))
 private_among   = $(filter-out $(OWN_LAYERS) tests/% include/% output/arrow/abi.h,$1) \
                   $(filter base/metrics/stats.h,$1)
 private_headers = $(strip $(call private_among,$(call headers_of,$1)))
-API_TESTS := $(wildcard $(patsubst %,tests/unit/%/test_*.c,consumer replay replay/group admin/api))
+API_TESTS := $(wildcard $(patsubst %,tests/unit/%/test_*.c,consumer replay replay/group admin/api \
+                 admin/groups admin/transactions backup backup/restore migrate/compare))
 C_TESTS   := $(foreach test,$(call chosen,c,$(API_TESTS)),$(if $(call private_headers,$(test)),,$(test)))
 C_BIN     := $(C_TESTS:%.c=$(BUILD)/%)
 BROKERS   := $(BUILD)/tests/cli/hostile $(BUILD)/tests/fault/cluster

@@ -11,7 +11,7 @@ MUTATED_FILES   := $(filter-out $(NOT_MUTATED),$(wildcard $(WHOLE_MODULES:=/*.c)
                    $(patsubst %,backup/prune/%.c,plan retention rows sweep)
 # What judges such a file, besides the module's own unit tests.
 JUDGES_archive       := $(patsubst %,tests/cli/%.sh,files prune stale verify)
-JUDGES_backup/points := $(patsubst %,tests/unit/admin/api/test_%.c,backups points)
+JUDGES_backup/points := $(patsubst %,tests/unit/backup/test_%.c,backups points)
 JUDGES_backup/prune  := tests/cli/prune.sh
 
 MUTATED         := $(BUILD)/mutated

@@ -2,7 +2,7 @@
  * Scans of the scripted cluster.
  */
 #include "consumer/scan.h"
-#include "tests/unit/admin/api/api.h"
+#include "tests/support/admin_api.h"
 
 static struct krc_scan scan;
 static struct seen {

@@ -260,9 +260,9 @@ static void call_admin(void)
     krc_plan_free(plan);
     krc_committed_list_free(offsets);
     krc_admin_close(admin);
-    /* this one needs scripted responses: tests/unit/admin/api/test_transactions.c checks it */
+    /* this one needs scripted responses: tests/unit/admin/transactions/test_api.c checks it */
     strcat(called, " krc_admin_abort_transaction(");
-    /* and these a cluster that takes records: tests/unit/admin/api/test_restore.c */
+    /* and these a cluster that takes records: tests/unit/backup/restore/test_restore.c */
     strcat(called, " krc_admin_save_groups( krc_admin_plan_restore( krc_admin_restore(");
 }
 

@@ -4,7 +4,7 @@
  */
 #include <time.h>
 
-#include "tests/unit/admin/api/api.h"
+#include "tests/support/admin_api.h"
 
 static void (*serves)(enum krc_api_name api, void *response);
 static int64_t written_ms;

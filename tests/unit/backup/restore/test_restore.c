@@ -7,7 +7,7 @@
 #include "backup/restore/saved.h"
 #include "archive/storage.h"
 #include "tests/support/broker_produce.h"
-#include "tests/unit/admin/api/api.h"
+#include "tests/support/admin_api.h"
 
 #define LINE(rest) "{\"topic\":\"new\",\"partition\":0," rest "}\n"
 #define TIMED(offset, value) \

@@ -1,7 +1,7 @@
 /*
  * krc-admin.h: the handle, options, groups, offsets and lag.
  */
-#include "tests/unit/admin/api/api.h"
+#include "tests/support/admin_api.h"
 
 START_TEST(a_handle_needs_one_source_or_a_store)
 {

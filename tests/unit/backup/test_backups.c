@@ -5,7 +5,7 @@
 #include <time.h>
 
 #include "tests/support/broker_produce.h"
-#include "tests/unit/admin/api/api.h"
+#include "tests/support/admin_api.h"
 
 #define LOCKED(...) (serve_lock(), __VA_ARGS__, serve_unlock())
 

@@ -1,7 +1,7 @@
 /*
  * krc-admin.h: plans of resets, imports and migrations.
  */
-#include "tests/unit/admin/api/api.h"
+#include "tests/support/admin_api.h"
 
 static int reset(enum krc_reset_target target, int64_t value)
 {

@@ -2,7 +2,7 @@
  * krc_admin_compare between two topics of the scripted cluster, through one handle.
  */
 #include "admin/handle.h"
-#include "tests/unit/admin/api/api.h"
+#include "tests/support/admin_api.h"
 
 static struct world_partition *here, *there;
 static struct krc_comparison row; /* of partition 0, without its texts */

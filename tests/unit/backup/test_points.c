@@ -8,7 +8,7 @@
 #include "archive/commit.h"
 #include "store/snapshot.h"
 #include "tests/support/broker_produce.h"
-#include "tests/unit/admin/api/api.h"
+#include "tests/support/admin_api.h"
 
 static char archive[256];
 static krc_restore *restore;

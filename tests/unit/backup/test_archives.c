@@ -3,7 +3,7 @@
  */
 #include <unistd.h>
 
-#include "tests/unit/admin/api/api.h"
+#include "tests/support/admin_api.h"
 
 static const struct krc_replay_partition parts[] = {{"t", 0, KRC_EARLIEST, KRC_NO_END},
                                                     {"t", 1, KRC_EARLIEST, KRC_NO_END}};
