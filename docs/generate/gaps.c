@@ -23,7 +23,7 @@ static const char *const verdicts[] = {
 
 static void print_rules(enum krc_gap_place place)
 {
-    puts("\n| if | then | message |\n|---|---|---|");
+    puts("\n| if | then |\n|---|---|");
     for (const struct krc_gap_rule *r = krc_gap_rules; r < krc_gap_rules + krc_gap_rule_count;
          r++) {
         const char *separator = "| ";
@@ -34,8 +34,7 @@ static void print_rules(enum krc_gap_place place)
                 printf("%s%s", separator, facts[bit]);
                 separator = ", and ";
             }
-        printf("%s | %s | %s |\n", r->facts == 0 ? "| otherwise" : "", verdicts[r->verdict],
-               r->why != NULL ? r->why : "");
+        printf("%s | %s |\n", r->facts == 0 ? "| otherwise" : "", verdicts[r->verdict]);
     }
 }
 

@@ -4,6 +4,7 @@
 #ifndef KRC_DOCS_TRANSITIONS_H
 #define KRC_DOCS_TRANSITIONS_H
 
+#include <assert.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
@@ -15,12 +16,39 @@ struct transition {
 /* Whether to leave a transition out of the diagram, because nearly every state has it. */
 typedef bool is_common_fn(const struct transition *transition);
 
+static inline bool same_reaction(const struct transition *a, const struct transition *b)
+{
+    return strcmp(a->event, b->event) == 0 && strcmp(a->action, b->action) == 0;
+}
+
+static inline void print_row(const struct transition *table, int count, int first, bool *is_printed)
+{
+    const char *to = table[first].to;
+    bool all_stay = true, all_meet = true;
+    printf("| %s | ", table[first].event);
+    for (int k = first; k < count; k++) {
+        bool stays = all_stay && strcmp(table[k].from, table[k].to) == 0;
+        bool meets = all_meet && strcmp(table[k].to, to) == 0;
+        if (is_printed[k] || !same_reaction(&table[first], &table[k]) || !(stays || meets))
+            continue;
+        printf("%s%s", k == first ? "" : ", ", table[k].from);
+        is_printed[k] = true;
+        all_stay = stays;
+        all_meet = meets;
+    }
+    printf(" | %s | `%s` |\n", all_stay ? "unchanged" : to, table[first].action);
+}
+
+/* By event.  States share a row if they take the same action, and all stay or go to one state. */
 static inline void print_table(const struct transition *table, int count)
 {
-    puts("\n## Transitions\n\n| state | event | next state | action |\n|---|---|---|---|");
+    bool is_printed[512] = {false};
+    assert((size_t)count <= sizeof is_printed);
+    puts("\n## Transitions\n\n| event | states | next state | action |\n|---|---|---|---|");
     for (int i = 0; i < count; i++)
-        printf("| %s | %s | %s | `%s` |\n", table[i].from, table[i].event, table[i].to,
-               table[i].action);
+        for (int k = i; k < count; k++)
+            if (!is_printed[k] && strcmp(table[k].event, table[i].event) == 0)
+                print_row(table, count, k, is_printed);
 }
 
 static inline bool same_arrow(const struct transition *a, const struct transition *b,

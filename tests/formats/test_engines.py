@@ -1,4 +1,4 @@
-"""The table of engines in docs/reference/tables.md: what each reads from portable files.
+"""The engines in docs/reference/tables.md: what each reads from portable files.
 
 With CONTROL=1, pyarrow rewrites the files first, which shows whether a failure is krc's.
 """

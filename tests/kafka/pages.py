@@ -10,7 +10,12 @@ from pathlib import Path
 from common import KRC, check, krc
 
 BUILD = os.path.dirname(os.path.abspath(KRC))
-PAGES = "docs/migrate/cutover.md", "docs/consume/c.md", "docs/consume/service.md"
+PAGES = (
+    "docs/consume/kcat.md",
+    "docs/migrate/cutover.md",
+    "docs/consume/c.md",
+    "docs/consume/service.md",
+)
 
 
 def mirror_orders(folder, old, new, helper):
