@@ -7,7 +7,7 @@ import sys
 import time
 from pathlib import Path
 
-from common import KRC, check, krc
+from common import KRC, Running, check, krc, run, same
 
 BUILD = os.path.dirname(os.path.abspath(KRC))
 PAGES = (
@@ -31,8 +31,24 @@ def mirror_orders(folder, old, new, helper):
     krc("restore", "-d", f"{folder}/orders", "-b", new, "--topic-prefix", "old.", *how)
 
 
+def check_several_groups(folder, cluster):
+    """As docs/migrate/offsets.md says, a group with members does not stop the reset of others."""
+    orders = "-b", cluster, "-t", "orders"
+    member = Running(folder, "busy", "read", *orders, "-g", "busy", "--join")
+    member.wait_for("a member", 1)
+    reset = "offsets", "reset", *orders, "--to-offset", 500, "--execute"
+    done = run(*reset, "-g", "busy", "-g", "idle")
+    done.expect(1).expect_word("has active members")
+    same("only the idle group", b"idle orders 0 - 500".split(), done.out.split()[5:])
+    same("its offset", b"orders,0,500", krc("offsets", "export", *orders, "-g", "idle").strip())
+    member.interrupt()
+    for group in "busy", "idle":
+        krc("offsets", "delete", "-b", cluster, "-g", group, "--execute")
+
+
 def check_pages(folder, old, new, helper):
     mirror_orders(folder, old, new, helper)
+    check_several_groups(folder, old)
     Path(folder, "krc.pc").write_text(
         f"Name: krc\nDescription: this build\nVersion: 0\nCflags: -I{os.getcwd()}/include\n"
         f"Libs: -L{BUILD} -lkrc -Wl,-rpath,{BUILD}\n"
