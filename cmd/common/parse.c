@@ -194,6 +194,9 @@ static int refuse_operand(const struct parser *parser, const struct cmd_command 
     if (strstr(word, u8"\u2013") == word || strstr(word, u8"\u2014") == word)
         return cmd_usage("%s: \"%s\" begins with a typographic dash: type - or --", self->name,
                          word);
+    if (is_flag(parser, "--count") && *word != '\0' && word[strspn(word, "0123456789")] == '\0')
+        return cmd_usage("%s: unexpected argument \"%s\"; to stop after so many records, use -c %s",
+                         self->name, word, word);
     bool is_path = strchr(word, '/') != NULL || access(word, F_OK) == 0;
     const char *flag = is_path ? "-d" : "-t";
     return is_flag(parser, flag) ? cmd_usage("%s: unexpected argument \"%s\"; did you mean %s %s?",

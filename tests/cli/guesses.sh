@@ -47,6 +47,8 @@ expect 0 NULL '' read $logs -t keyed -Z -f %I -q
 for flags in '' '-c 7' '--key k31' --latest-per-key '--tail 2' '--key none'; do
     expect 0 "$("$KRC" read -d "$LOGS" -t txns $flags -J -q | wc -l)" '' read -d "$LOGS" -t txns $flags --count -q
 done
+run 2 read $logs --count 5
+said 'use -c 5'
 start_cluster
 expect 0 40 '' read -b "$address" -t t --count -q
 run 2 read -b "$address" -t t --count -g g --commit
