@@ -82,7 +82,7 @@ static int open_local_store(struct manifest_loading *l, krc_error *error)
     return rc == KRC_E_NOT_FOUND ? 0 : rc < 0 ? rc : 1;
 }
 
-static int read_witnesses(struct manifest_loading *l, krc_error *error)
+static int read_surplus_evidence(struct manifest_loading *l, krc_error *error)
 {
     struct krc_store *main_file;
     l->surplus.storage = l->m->storage;
@@ -113,7 +113,7 @@ static int open_any_store(struct manifest_loading *l, const char *path, krc_erro
         return rc;
     m->is_own_store = path == NULL && krc_storage_has(m->storage, KRC_HAS_PATHS);
     KRC_TRY(krc_storage_list(m->storage, &m->listing, error));
-    KRC_TRY(read_witnesses(l, error));
+    KRC_TRY(read_surplus_evidence(l, error));
     KRC_TRY(find_expiry(m, error));
     KRC_TRY(krc_manifest_take_histories(m, l->store, error));
     KRC_TRY(krc_manifest_take_expiry(m, error));

@@ -23,7 +23,7 @@ void krc_lock_note_print(const struct krc_lock_note *w, struct krc_strbuf *text)
     krc_build(text, CHECK_LINE, (unsigned)krc_crc32(0, text->buffer.data, text->buffer.len));
 }
 
-static void take_witnessed_commit(struct krc_lock_note *w, char *fields)
+static void take_noted_commit(struct krc_lock_note *w, char *fields)
 {
     const char *topic = strsep(&fields, " ");
     int64_t numbers[4] = {0};
@@ -41,7 +41,7 @@ static void take_lock_note_line(struct krc_lock_note *w, char *line)
     if (strcmp(key, "state") == 0)
         w->state = strcmp(line, "ended") == 0 ? KRC_LOCK_NOTE_ENDED : KRC_LOCK_NOTE_RUNNING;
     else if (strcmp(key, "commit") == 0)
-        take_witnessed_commit(w, line);
+        take_noted_commit(w, line);
     else if (strcmp(key, "store") == 0)
         snprintf(w->store, sizeof w->store, "%s", line);
     else if (strcmp(key, "directory") == 0)

@@ -35,7 +35,7 @@ struct krc_surplus_search {
     size_t count;
 };
 
-/* A replay may be running, so keep this order: list, read the witnesses, and only then the store. */
+/* A replay may be running, so keep this order: list, read this evidence, and only then the store. */
 int krc_surplus_read_evidence(struct krc_surplus_search *search, krc_error *error) KRC_MUST_USE;
 int krc_surplus_find(struct krc_surplus_search *search, struct krc_store *store,
                      krc_error *error) KRC_MUST_USE;

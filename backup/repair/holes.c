@@ -7,6 +7,7 @@
 
 #include "archive/carried.h"
 #include "backup/repair/changes.h"
+#include "backup/repair/scan.h"
 #include "backup/repair/source.h"
 #include "base/bytes.h"
 
@@ -95,13 +96,54 @@ static bool has_same_records(const struct krc_hole *hole, const struct krc_secon
     return a->delivered == hole->file->row.records;
 }
 
+/* 1 or 0. */
+static int ends_within_epoch(struct krc_repairing *r, const struct krc_second_reading *x,
+                             int32_t epoch)
+{
+    struct krc_scanned_segment found;
+    if (x->history->file_count == 0)
+        return 1;
+    const struct krc_stored_file *last = &x->history->files[x->history->file_count - 1].row;
+    const struct krc_entry entry = {last->name, .bytes = last->bytes};
+    const struct krc_scan_request request = {x->manifest->storage, &entry, last->first_offset,
+                                             r->is_compressed, .may_end_early = true};
+    int rc = krc_scan_segment(&found, &request, r->error);
+    free(found.proof.marks);
+    return rc < 0 ? rc : found.epoch <= epoch;
+}
+
+/* 1 or 0.  After a truncation that no backup has seen yet, a later leader may have written as many other
+ * records there.  The last offset that a point has shows that. */
+static int has_epochs_of_points(struct krc_repairing *r, const struct krc_hole *hole,
+                                const struct krc_second_reading *x)
+{
+    const struct krc_epoch_bound *bound = hole->history->points.epochs;
+    struct krc_second_reading part = {0};
+    int64_t from = x->history->account.from;
+    while (bound != NULL && bound->next != NULL && bound->until < hole->offsets.to)
+        bound = bound->next;
+    if (bound == NULL || bound->until <= from)
+        return 1;
+    if (bound->until >= hole->offsets.to)
+        return ends_within_epoch(r, x, bound->epoch);
+    int rc = krc_reread(&part, r, hole->history, (struct krc_offset_range){from, bound->until});
+    if (rc >= 0)
+        rc = ends_within_epoch(r, &part, bound->epoch);
+    krc_reread_free(&part);
+    return rc;
+}
+
 /* 1: the history has all of the hole from `from` on. */
 static int fill_from_cluster(struct krc_repairing *r, const struct krc_hole *hole, int64_t from)
 {
     struct krc_mended_history *h = hole->history;
     struct krc_second_reading x = {0};
     int rc = krc_reread(&x, r, h, (struct krc_offset_range){from, hole->offsets.to});
-    bool is_filled = rc >= 0 && (is_same_file(hole, &x) || has_same_records(hole, &x));
+    if (rc >= 0)
+        rc = is_same_file(hole, &x)       ? 1
+             : has_same_records(hole, &x) ? has_epochs_of_points(r, hole, &x)
+                                          : 0;
+    bool is_filled = rc == 1;
     if (is_filled && (rc = clear_hole(hole)) >= 0) {
         hole->partition->is_changed |= !is_same_file(hole, &x);
         rc = take_reread_files(r, h, &x);

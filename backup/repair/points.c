@@ -62,6 +62,18 @@ static int take_moved_id(struct krc_repairing *r, struct krc_mended_partition *p
     return rc;
 }
 
+static int take_epoch_bound(struct krc_repairing *r, struct krc_mended_history *h,
+                            const struct krc_point_log *log)
+{
+    struct krc_epoch_bound *later = h->points.epochs;
+    if (log->leader_epoch < 0 || (later != NULL && later->epoch <= log->leader_epoch))
+        return KRC_OK;
+    if ((h->points.epochs = krc_arena_take(&r->texts, sizeof *later)) == NULL)
+        return krc_fail_nomem(r->error, sizeof *later);
+    *h->points.epochs = (struct krc_epoch_bound){krc_point_needs(log), log->leader_epoch, later};
+    return KRC_OK;
+}
+
 static int take_point_log(struct krc_repairing *r, const struct krc_saved_point *point,
                           const struct krc_point_log *log, bool is_newest)
 {
@@ -84,7 +96,7 @@ static int take_point_log(struct krc_repairing *r, const struct krc_saved_point 
     }
     if (log->start >= 0 && (h->points.lowest_start < 0 || log->start < h->points.lowest_start))
         h->points.lowest_start = log->start;
-    return KRC_OK;
+    return take_epoch_bound(r, h, log);
 }
 
 /* A log without a history was in trouble, and was not saved. */

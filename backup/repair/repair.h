@@ -30,6 +30,11 @@ struct krc_mended_history {
     struct {                                   /* what the points say; -1: nothing */
         int64_t lowest_start, needs, absent;   /* `absent` is that of the last one */
         int64_t newest_start;                  /* only of the newest point of all */
+        struct krc_epoch_bound {
+            int64_t until; /* no earlier offset has a later epoch */
+            int32_t epoch;
+            struct krc_epoch_bound *next;
+        } *epochs; /* ascending */
     } points;
     bool has_grown; /* its last row is of an unfinished file, which is longer than a store says */
     bool needs_successor; /* it lacks records, and compaction has changed the log since */

@@ -37,8 +37,8 @@ int krc_repair_history(struct krc_repairing *r, struct krc_mended_partition *p, 
     if (at == p->count || p->histories[at].number != number) {
         KRC_TRY(KRC_MAKE_GAP(p->histories, p->count, at, r->error));
         p->count++;
-        p->histories[at] =
-            (struct krc_mended_history){p->topic, p->partition, number, .points = {-1, -1, -1, -1}};
+        p->histories[at] = (struct krc_mended_history){p->topic, p->partition, number,
+                                                       .points = {-1, -1, -1, -1, NULL}};
     }
     *found = &p->histories[at];
     return KRC_OK;

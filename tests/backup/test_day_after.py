@@ -272,3 +272,15 @@ def test_a_deleted_partition_that_was_never_saved_needs_no_repair(s):
     s.cluster.delete("a")
     s.back_up()
     assert "would" not in s.repair(status=0).stderr
+
+
+def test_a_repair_takes_no_records_that_have_replaced_the_saved_ones(s):
+    s.back_up("--compress", "none")
+    s.files("a-0/*")[0].unlink()
+    s.source.tell("truncate", *A0, 0)
+    s.source.tell("produce", *A0, 0, NOW_MS, "k", "x", "l", "y")
+    assert "offsets 0 to 1 of a-0 are gone" in s.repair("--execute", status=3).stderr
+    s.status(status=3)
+    s.back_up()
+    s.restore(status=0)
+    assert records(s.target) == records(s.source)
