@@ -10,6 +10,7 @@
 #include <netdb.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -124,6 +125,12 @@ size_t krc_socket_send(int fd, const uint8_t *bytes, size_t len)
         return n >= 0 ? (size_t)n : 0;
     shutdown(fd, SHUT_RD); /* after ENOBUFS, for example, the connection is still open */
     return len;
+}
+
+size_t krc_socket_unacknowledged(int fd)
+{
+    int bytes = 0;
+    return ioctl(fd, TIOCOUTQ, &bytes) == 0 ? (size_t)bytes : 0;
 }
 
 /* Without a byte of the first answer, the other side may have another protocol. */

@@ -42,6 +42,9 @@ int64_t krc_socket_set_low_water(int fd, int *mark, const struct krc_conn *conn,
  * it returns `len`, and reading reports the end of the connection. */
 size_t krc_socket_send(int fd, const uint8_t *bytes, size_t len);
 
+/* The bytes that it has accepted, and the peer has not; 0 if the system does not tell. */
+size_t krc_socket_unacknowledged(int fd);
+
 /* Fails the connection after its socket has ended.  `why` NULL: the other side closed it. */
 void krc_socket_ended(struct krc_conn *conn, const struct krc_tls_link *tls, const char *why);
 

@@ -27,7 +27,9 @@ struct link {
     struct krc_tls_link tls;
     struct link *rival; /* an earlier attempt to connect, which is still under way; or NULL */
     const struct krc_address *address; /* the connection's, while it connects */
-    int64_t race_ms; /* when the next address is tried, too; INT64_MAX: it has connected */
+    int64_t race_ms;        /* when the next address is tried, too; INT64_MAX: it has connected */
+    size_t unacknowledged;  /* bytes sent, as far as is known */
+    int64_t upload_look_ms; /* when to ask the socket about them */
     int low_water;
     bool has_tcp, has_lookup;
 };
@@ -304,6 +306,7 @@ static void send_raw(void *arg, const uint8_t *bytes, size_t len)
 {
     struct link *link = arg;
     size_t sent = send_now(link, bytes, len);
+    link->unacknowledged += len;
     if (sent == len)
         return;
     struct rest *rest = malloc(sizeof *rest + len - sent);
@@ -332,6 +335,22 @@ void krc_tcp_send(void *io, struct krc_conn *conn, const uint8_t *bytes, size_t 
         give_up(link);
 }
 
+/* No event tells that an upload advances.  Returns when to look again. */
+static int64_t watch_upload(struct link *link, int fd)
+{
+    enum { LARGE_UPLOAD = 16 << 10, UPLOAD_LOOK_MS = 250 };
+    int64_t now_ms = link->conn->link->now_ms;
+    if (link->unacknowledged < LARGE_UPLOAD)
+        return INT64_MAX;
+    if (now_ms < link->upload_look_ms)
+        return link->upload_look_ms;
+    size_t left = link->tcp.write_queue_size + krc_socket_unacknowledged(fd);
+    if (left < link->unacknowledged)
+        krc_conn_uploaded(link->conn, link->unacknowledged - left);
+    link->unacknowledged = left;
+    return link->upload_look_ms = now_ms + UPLOAD_LOOK_MS;
+}
+
 int64_t krc_tcp_prepare_wait(struct krc_conn *conn)
 {
     struct link *link = conn->io;
@@ -339,7 +358,9 @@ int64_t krc_tcp_prepare_wait(struct krc_conn *conn)
     if (link == NULL || !link->has_tcp || uv_fileno((uv_handle_t *)&link->tcp, &fd) != 0)
         return INT64_MAX;
     if (link->race_ms == INT64_MAX || conn->address_at + 1 >= conn->address_count)
-        return krc_socket_set_low_water(fd, &link->low_water, conn, link->loop->tls != NULL);
+        return krc_sooner(
+            watch_upload(link, fd),
+            krc_socket_set_low_water(fd, &link->low_water, conn, link->loop->tls != NULL));
     if (conn->link->now_ms < link->race_ms)
         return link->race_ms;
     try_address(link->loop, conn, &conn->addresses[++conn->address_at]);

@@ -468,6 +468,14 @@ static struct krc_inflight *take_answered(struct krc_conn *conn, const struct kr
     return sent;
 }
 
+/* Meanwhile the broker does not read the requests that are in flight. */
+static void be_throttled(struct krc_conn *conn, int32_t throttle_ms)
+{
+    conn->throttled_to_ms = now(conn) + throttle_ms;
+    for (struct krc_inflight *sent = conn->first; sent != NULL; sent = sent->next)
+        sent->deadline_ms += throttle_ms;
+}
+
 static void handle_response(struct krc_conn *conn, struct krc_inflight *sent,
                             struct krc_frame *frame)
 {
@@ -493,7 +501,7 @@ static void handle_response(struct krc_conn *conn, struct krc_inflight *sent,
             conn->link->lost[0] = '\0';
     }
     if (throttle_ms > 0)
-        conn->throttled_to_ms = now(conn) + throttle_ms;
+        be_throttled(conn, throttle_ms);
     sent->answer(sent->arg, &(struct krc_answer){.rc = KRC_OK,
                                                  .version = sent->version,
                                                  .sent_at_ms = sent->sent_at_ms,
@@ -527,6 +535,12 @@ static void extend_deadlines(struct krc_conn *conn, size_t len)
         if (sent->deadline_ms < latest_ms)
             sent->deadline_ms =
                 krc_sooner(sent->deadline_ms + (int64_t)len / BYTES_PER_MS_MIN, latest_ms);
+}
+
+void krc_conn_uploaded(struct krc_conn *conn, size_t len)
+{
+    conn->uploaded_ms = now(conn);
+    extend_deadlines(conn, len);
 }
 
 void krc_conn_received(struct krc_conn *conn, size_t len)

@@ -98,6 +98,7 @@ struct krc_conn {
     size_t frame_len;        /* how many of its bytes arrived */
     int64_t began_ms;        /* when the first of them did */
     int64_t heard_ms;        /* when bytes last arrived */
+    int64_t uploaded_ms;     /* when a large request was last seen to advance */
     int64_t round_trip_ms;   /* the shortest wait for a response to begin; INT64_MAX: none has */
 
     struct krc_sasl_exchange sasl; /* AUTHENTICATING */
@@ -172,6 +173,9 @@ void krc_conn_failed(struct krc_conn *conn, bool refused, const char *format, ..
 /* The buffer for the next bytes; len 0: the connection has failed. */
 void krc_conn_space(struct krc_conn *conn, uint8_t **bytes, size_t *len);
 void krc_conn_received(struct krc_conn *conn, size_t len);
+
+/* The peer has taken so many more bytes of the requests.  Only large ones need this. */
+void krc_conn_uploaded(struct krc_conn *conn, size_t len);
 
 /* Whether a response has arrived in part. */
 bool krc_conn_is_hearing(const struct krc_conn *conn);
