@@ -59,11 +59,18 @@ static int send_slices(struct krc_client *client, struct krc_request *calls, siz
 int krc_make_calls(struct krc_client *client, struct krc_request *calls, size_t count,
                    krc_error *error)
 {
+    return krc_make_throttled_calls(client, calls, count, &(int64_t){0}, error);
+}
+
+int krc_make_throttled_calls(struct krc_client *client, struct krc_request *calls, size_t count,
+                             const int64_t *paused_to_ms, krc_error *error)
+{
     int rc = send_slices(client, calls, count, error);
-    int64_t deadline_ms = krc_loop_now_ms() + client->config->api_timeout_ms;
+    int64_t sent_ms = krc_loop_now_ms(), timeout_ms = client->config->api_timeout_ms;
     for (size_t i = 0; i < count; i++)
         while (rc >= 0 && calls[i].state != KRC_REQUEST_DONE)
-            rc = krc_client_wait(client, deadline_ms, NO_ANSWER, error);
+            rc = krc_client_wait(client, krc_greatest(sent_ms, *paused_to_ms) + timeout_ms,
+                                 NO_ANSWER, error);
     if (rc == KRC_E_TIMEOUT && any_answered(calls, count))
         rc = KRC_OK;
     for (size_t i = 0; i < count; i++) {

@@ -48,7 +48,7 @@ bench-peers: $(addprefix $(PEERS)/,rdkafka-debian rdkafka-wheel franz JavaReader
 
 # These sections print their tables, or append them to BENCH_APPEND, without what make itself prints.
 BENCH_REST := traffic growth rebalances size workers connect groups migrate all-groups compare archives tables \
-              restore restore-far s3 s3-read backup age checksums
+              restore restore-far restore-links s3 s3-read backup age checksums
 BENCH_OUT = $(if $(BENCH_APPEND),>>$(BENCH_APPEND))
 
 .PHONY: bench
@@ -129,6 +129,10 @@ bench-restore: $B/measure $B/generate $(BUILD)/krc $(BROKERS)/$(NEWEST)/classes 
 .PHONY: bench-restore-far
 bench-restore-far: $B/measure $B/generate $B/delay $(BUILD)/krc $(BROKERS)/$(NEWEST)/classes ## the same at 2, 20 and 60 ms, and with many topics
 	@BUILD=$(BUILD) BROKERS=$(BROKERS) python3 -B bench/restoring_far.py $(BENCH_OUT)
+
+.PHONY: bench-restore-links
+bench-restore-links: $B/wire $(BUILD)/krc $(BROKERS)/$(NEWEST)/classes ## the same over slow, lossy and long links, and under quotas
+	@BUILD=$(BUILD) BROKERS=$(BROKERS) python3 -B bench/restoring_links.py $(BENCH_OUT)
 
 .PHONY: bench-connect
 bench-connect: $B/measure $(BUILD)/krc $(BROKERS)/$(NEWEST)/classes $(BROKERS)/connect/libs ## a replay, beside Kafka Connect's file sink

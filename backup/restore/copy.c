@@ -15,7 +15,9 @@ enum {
     FAR_BUILT_BYTES_MAX = 1 << 20,
     ROUND_TRIPS_MIN = 100, /* that a round may write for, as its other steps take about five */
     SET_BYTES_MAX = 16 << 20,
-    SET_FILES_MAX = 512, /* that a round can download from far away */
+    SET_FILES_MAX = 512,        /* that a round can download from far away */
+    SPREAD_BYTES_MIN = 1 << 20, /* of a set, for further connections to pay */
+    SPREAD_TRIP_MS_MIN = 5,
     SETBACKS_MAX = 6,
     FENCINGS_MAX = 2, /* by delayed requests; more of them are another restore's */
 };
@@ -47,6 +49,8 @@ struct topic_set {
     size_t finished; /* partitions, with those of earlier sets */
     int64_t trip_ms; /* 0: the brokers are near */
     int64_t round_bytes, began_ms;
+    int64_t bytes, largest_batch; /* of all its partitions */
+    struct krc_send_rate *rate;
     int setbacks, fencings; /* since the last commit */
     struct krc_buffer scratch;
 };
@@ -76,17 +80,24 @@ static int send_built(struct copy *c, struct writer *w)
     return krc_producer_send(&c->producer, w->queue, batch, count, c->r->error);
 }
 
+/* What is being built must be sent in this round, too. */
+static int64_t built_bytes_max(const struct copy *c)
+{
+    return krc_least(krc_send_rate_batch_limit(c->set->rate, c->producer.queue_count),
+                     c->set->trip_ms > 0 ? FAR_BUILT_BYTES_MAX : KRC_BUILT_BYTES_MAX);
+}
+
 /* A partition takes five batches for each round trip.  Joining pays if it is faster than that, which
  * it is for 16 KB a batch and millisecond.  Compressing again does not pay for a few batches. */
 static bool is_worth_joining(const struct copy *c, const struct krc_restore_walk *w)
 {
     enum { PLAIN_BYTES = 8 << 10, PACKED_BYTES = 512, BYTES_PER_MS = 16 << 10, FEW_BATCHES = 10 };
     const struct krc_batch_header *h = &w->cursor.item.batch.header;
-    int64_t far_bytes = krc_least(c->set->trip_ms * BYTES_PER_MS, FAR_BUILT_BYTES_MAX / 2);
+    int64_t far_bytes = krc_least(c->set->trip_ms * BYTES_PER_MS, built_bytes_max(c) / 2);
     if (h->codec == KRC_NONE)
         return h->size < PLAIN_BYTES || h->size < far_bytes;
     return w->partition->row.records / FEW_BATCHES > h->count &&
-           (h->size < PACKED_BYTES || h->size < krc_least(far_bytes, FAR_BUILT_BYTES_MAX / 8));
+           (h->size < PACKED_BYTES || h->size < krc_least(far_bytes, built_bytes_max(c) / 8));
 }
 
 /* Brokers take no batch with gaps, and would ignore an append time in its header.  One that barely
@@ -94,6 +105,8 @@ static bool is_worth_joining(const struct copy *c, const struct krc_restore_walk
 static bool can_pass_on(const struct copy *c, const struct krc_restore_walk *w)
 {
     const struct krc_batch_header *h = &w->cursor.item.batch.header;
+    if (h->count > 1 && krc_send_rate_splits(c->set->rate, h->size))
+        return false;
     return h->magic == 2 && w->left == h->count &&
            h->count - 1 == h->last_offset - h->base_offset &&
            h->timestamp_type == KRC_CREATE_TIME &&
@@ -118,8 +131,7 @@ static int pass_on(struct copy *c, struct writer *w)
 static int rebuild(struct copy *c, struct writer *w)
 {
     int codec = w->walk.cursor.item.batch.header.codec;
-    size_t limit = (size_t)krc_least(
-        (int64_t)c->t->batch_max, c->set->trip_ms > 0 ? FAR_BUILT_BYTES_MAX : KRC_BUILT_BYTES_MAX);
+    size_t limit = (size_t)krc_least((int64_t)c->t->batch_max, built_bytes_max(c));
     struct krc_record record;
     while (w->walk.left > 0) {
         KRC_TRY(krc_restore_walk_record(&w->walk, &record, c->r->error));
@@ -146,9 +158,10 @@ static int write_item(struct copy *c, struct writer *w)
     return w->walk.cursor.item.batch.header.size;
 }
 
+/* The next batch would have to wait out a quota's pause. */
 static bool has_room(const struct topic_set *set, int64_t bytes)
 {
-    int64_t ms = krc_loop_now_ms() - set->began_ms;
+    int64_t ms = krc_greatest(krc_loop_now_ms(), set->rate->excused_ms) - set->began_ms;
     return ms < ROUND_MS &&
            (bytes < set->round_bytes ||
             (set->setbacks == 0 && bytes < ROUND_BYTES_MAX && ms < ROUND_TRIPS_MIN * set->trip_ms));
@@ -165,6 +178,8 @@ static int write_batches(struct copy *c)
     do {
         before = bytes;
         for (int i = 0; i < c->producer.queue_count; i++) {
+            if (bytes > 0 && !has_room(c->set, 0))
+                break;
             int size = write_item(c, &c->writers[i]);
             KRC_TRY(size);
             bytes += size;
@@ -201,7 +216,7 @@ static int expect_set(const struct topic_set *set)
 static int write_set(struct topic_set *set)
 {
     bool has_time = true;
-    set->began_ms = krc_loop_now_ms();
+    set->began_ms = krc_greatest(krc_loop_now_ms(), set->rate->excused_ms);
     if (set->end - set->first > 1)
         KRC_TRY(expect_set(set));
     for (struct copy *c = set->first; c < set->end; c++) {
@@ -228,11 +243,11 @@ static void report_progress(const struct copy *c, const struct krc_restore_parti
 /* Gives a queue to the first partitions that lack records.  Large batches take memory in each. */
 static int open_queues(struct copy *c)
 {
-    enum { QUEUES_BYTES_MAX = 4 << 20 };
+    int64_t bytes_max = c->producer.connections > 1 ? 8 << 20 : 4 << 20;
     size_t first = c->finished;
     int64_t bytes = 0;
-    for (c->seen = first; c->seen < c->t->count && c->producer.queue_count < KRC_QUEUES_MAX &&
-                          bytes < QUEUES_BYTES_MAX;
+    for (c->seen = first;
+         c->seen < c->t->count && c->producer.queue_count < KRC_QUEUES_MAX && bytes < bytes_max;
          c->seen++) {
         struct krc_restore_partition *p = &c->t->partitions[c->seen];
         struct writer *w = &c->writers[c->producer.queue_count];
@@ -342,6 +357,12 @@ static int fence_and_list(struct topic_set *set)
     return rc < 0 || is_listed ? rc : list_set(set);
 }
 
+static bool is_set_finished(const struct topic_set *set)
+{
+    const struct krc_restore_topic *last = set->end[-1].t;
+    return set->finished == (size_t)(last->partitions - set->r->partitions) + last->count;
+}
+
 static int run_round(struct topic_set *set)
 {
     krc_restore *r = set->r;
@@ -350,12 +371,16 @@ static int run_round(struct topic_set *set)
     for (struct copy *c = set->first; c < set->end; c++)
         if (c->finished < c->t->count)
             KRC_TRY(open_queues(c));
+    if (!is_set_finished(set) && set->first->txn.id != NULL)
+        KRC_TRY(krc_producers_await_turn(r->client, r->error));
     for (struct copy *c = set->first; c < set->end; c++)
         if (c->producer.queue_count > 0)
             krc_restore_txn_begin(&c->txn, c->t->to_name, c->partitions, c->producer.queue_count);
     KRC_TRY(await_set(set, r->error));
-    KRC_TRY(write_set(set));
-    return commit_set(set);
+    int rc = write_set(set);
+    set->rate->longest_round_ms =
+        krc_greatest(set->rate->longest_round_ms, krc_loop_now_ms() - set->began_ms);
+    return rc < 0 ? rc : commit_set(set);
 }
 
 /* ---- Failures -------------------------------------------------------------------------------- */
@@ -410,8 +435,10 @@ static void prepare_round(struct topic_set *set)
 {
     krc_restore *r = set->r;
     set->trip_ms = shortest_trip_ms(&r->client->cluster.nodes);
+    bool spreads = set->trip_ms >= SPREAD_TRIP_MS_MIN && set->bytes >= SPREAD_BYTES_MIN;
     for (struct copy *c = set->first; c < set->end; c++) {
         c->is_fenced = false;
+        c->txn.timeout_ms = krc_send_rate_transaction_ms(set->rate, set->largest_batch);
         c->producer = (struct krc_producer){
             .txn = &c->txn,
             .topic = krc_topic_find(&r->client->cluster.metadata, krc_bytes_of(c->t->to_name)),
@@ -420,20 +447,20 @@ static void prepare_round(struct topic_set *set)
                 r->forces &&
                 !krc_settings_contain(&c->t->settings, "message.timestamp.type", "CreateTime"),
             .is_far = set->trip_ms > 0,
+            .connections = spreads ? r->client->cluster.link.settings.fetch_connections_max : 1,
+            .rate = set->rate,
             .previous = c > set->first ? &c[-1].producer : NULL};
     }
 }
 
 static int run_rounds(struct topic_set *set)
 {
-    const struct krc_restore_topic *last = set->end[-1].t;
-    size_t goal = (size_t)(last->partitions - set->r->partitions) + last->count;
-    while (set->finished < goal) {
+    while (!is_set_finished(set)) {
         prepare_round(set);
         int rc = run_round(set);
         for (struct copy *c = set->first; c < set->end; c++)
             krc_producer_close(&c->producer);
-        if (rc < 0 && (set->finished == goal || !may_try_again(set, rc)))
+        if (rc < 0 && (is_set_finished(set) || !may_try_again(set, rc)))
             return give_up(set, rc);
         if (rc < 0)
             back_off(set);
@@ -441,14 +468,28 @@ static int run_rounds(struct topic_set *set)
     return KRC_OK;
 }
 
-static int copy_set(krc_restore *r, struct krc_restore_topic *topics, size_t count)
+static void add_sizes(struct topic_set *set, const struct krc_restore_topic *t)
+{
+    for (const struct krc_restore_partition *p = t->partitions; p < t->partitions + t->count; p++) {
+        set->bytes += p->part->bytes - p->part->checkpoint.bytes;
+        set->largest_batch = krc_greatest(set->largest_batch, p->part->largest_batch);
+    }
+}
+
+static int copy_set(krc_restore *r, struct krc_restore_topic *topics, size_t count,
+                    struct krc_send_rate *rate)
 {
     struct copy *copies = calloc(count, sizeof *copies);
     if (copies == NULL)
         return krc_fail_nomem(r->error, count * sizeof *copies);
-    struct topic_set set = {r, copies, copies + count, (size_t)(topics->partitions - r->partitions),
-                            .round_bytes = KRC_FIRST_ROUND_BYTES};
+    struct topic_set set = {r,
+                            copies,
+                            copies + count,
+                            (size_t)(topics->partitions - r->partitions),
+                            .round_bytes = KRC_FIRST_ROUND_BYTES,
+                            .rate = rate};
     for (size_t i = 0; i < count; i++) {
+        add_sizes(&set, &topics[i]);
         copies[i].r = r;
         copies[i].t = &topics[i];
         copies[i].set = &set;
@@ -510,10 +551,11 @@ void krc_restore_connect_ahead(krc_restore *r)
 
 int krc_restore_copy(krc_restore *r)
 {
+    struct krc_send_rate rate = {0};
     krc_restore_connect_ahead(r);
     for (size_t first = 0, count; first < r->topic_count; first += count) {
         count = set_size(&r->topics[first], r->topic_count - first);
-        KRC_TRY(copy_set(r, &r->topics[first], count));
+        KRC_TRY(copy_set(r, &r->topics[first], count, &rate));
     }
     return KRC_OK;
 }

@@ -1,6 +1,9 @@
 /*
  * A request may have one batch for each partition, and a broker handles a connection's requests one
  * by one.  So the queues of a leader share requests, and several are in flight.
+ *
+ * A connection carries one receive buffer of the broker in a round trip, so a distant leader gets several.
+ * A queue changes its connection only while it has nothing in flight, which keeps its batches in order.
  */
 #include "backup/restore/producer.h"
 
@@ -36,6 +39,7 @@ static void drop_first(struct krc_producer *p, struct krc_queue *queue)
     struct krc_queued_batch *batch = queue->first;
     queue->first = batch->next;
     p->queued_bytes -= batch->size;
+    p->rate->queued_bytes -= batch->size;
     p->queued_count--;
     free(batch);
 }
@@ -84,7 +88,6 @@ static enum krc_producer_stop take_offset(struct krc_producer *p, struct krc_que
     drop_first(p, queue);
     krc_backoff_clear(&queue->backoff);
     queue->state = p->txn->id != NULL ? KRC_QUEUE_FLOWING : KRC_QUEUE_PROBING;
-    p->deadline_ms = krc_loop_now_ms() + p->txn->client->config->api_timeout_ms;
     p->retried_code = 0;
     return KRC_PRODUCER_RUNS;
 }
@@ -171,6 +174,8 @@ static void responded(void *arg, const struct krc_answer *answer)
 {
     struct krc_produce_sent *sent = arg;
     struct krc_producer *p = sent->producer;
+    const struct krc_produce_response *response = answer->response;
+    size_t before = p != NULL ? p->queued_bytes : 0;
     for (int i = 0; p != NULL && i < sent->count; i++) {
         struct krc_queue *queue = sent->queues[i];
         if (queue->state != KRC_QUEUE_DRAINING && p->stop == KRC_PRODUCER_RUNS)
@@ -180,12 +185,38 @@ static void responded(void *arg, const struct krc_answer *answer)
             queue->unsent = queue->first;
         }
     }
+    if (p != NULL && p->queued_bytes < before)
+        krc_send_rate_acknowledged(p->rate, before - p->queued_bytes, response->throttle_time_ms,
+                                   krc_loop_now_ms());
     if (p != NULL)
         KRC_LIST_REMOVE(sent, next, back);
     free(sent);
 }
 
 /* ---- Requests -------------------------------------------------------------------------------- */
+
+/* NULL: unknown. */
+static struct krc_node *leader_of_queue(const struct krc_producer *p, const struct krc_queue *queue)
+{
+    const struct krc_partition_info *info = krc_partition_info(p->topic, queue->partition);
+    return info != NULL ? krc_node_find(&p->txn->client->cluster.nodes, info->leader_id) : NULL;
+}
+
+/* The usual one stands in for an extra one that is not ready, or refused.  A quota is for all of them. */
+static struct krc_conn *choose_conn(const struct krc_producer *p, const struct krc_queue *queue,
+                                    struct krc_node *leader)
+{
+    int index = p->rate->is_throttled ? 0 : queue->rank % p->connections;
+    struct krc_conn *usual = krc_node_conn(leader, KRC_FOR_PRODUCING);
+    struct krc_conn *extra =
+        usual != NULL && index > 0 ? krc_node_extra_conn(leader, index - 1) : NULL;
+    return extra != NULL ? extra : usual;
+}
+
+static bool is_for_producing(const struct krc_conn *conn)
+{
+    return conn->purpose == KRC_FOR_PRODUCING || conn->is_extra;
+}
 
 /* The connection on which the queue may send now; NULL: none. */
 static struct krc_conn *conn_of(struct krc_producer *p, const struct krc_queue *queue)
@@ -195,13 +226,12 @@ static struct krc_conn *conn_of(struct krc_producer *p, const struct krc_queue *
         queue->in_flight >= (queue->state == KRC_QUEUE_FLOWING ? WINDOW : 1) ||
         krc_backoff_waits(&cluster->link, &queue->backoff))
         return NULL;
-    const struct krc_partition_info *info = krc_partition_info(p->topic, queue->partition);
-    struct krc_node *leader = info == NULL ? NULL : krc_node_find(&cluster->nodes, info->leader_id);
+    struct krc_node *leader = leader_of_queue(p, queue);
     if (leader == NULL) {
         krc_metadata_refresh(&cluster->metadata);
         return NULL;
     }
-    struct krc_conn *conn = krc_node_conn(leader, KRC_FOR_PRODUCING);
+    struct krc_conn *conn = choose_conn(p, queue, leader);
     return queue->in_flight == 0 || conn == queue->conn ? conn : NULL;
 }
 
@@ -263,40 +293,99 @@ static int64_t next_resend_ms(const struct krc_producer *last, int64_t now_ms)
     return next_ms;
 }
 
-static int wait_briefly(struct krc_producer *p, krc_error *error)
+/* An upload is progress, unless it only repeats a batch that has failed. */
+static int64_t last_progress_ms(const struct krc_producer *p)
+{
+    int64_t ms = p->rate->excused_ms;
+    for (const struct krc_conn *c = p->txn->client->cluster.nodes.conns; c != NULL; c = c->next)
+        if (p->retried_code == 0 && is_for_producing(c))
+            ms = krc_greatest(ms, c->uploaded_ms);
+    return ms;
+}
+
+static int wait_briefly(struct krc_producer *p, int64_t began_ms, krc_error *error)
 {
     struct krc_client *client = p->txn->client;
     int64_t now_ms = krc_loop_now_ms();
-    int rc =
-        krc_client_finish(client, now_ms >= p->deadline_ms ? now_ms : next_resend_ms(p, now_ms),
-                          "no batch was acknowledged", error);
-    if (rc == KRC_E_TIMEOUT && now_ms < p->deadline_ms)
+    int64_t deadline_ms =
+        krc_greatest(began_ms, last_progress_ms(p)) + client->config->api_timeout_ms;
+    int rc = krc_client_finish(client, now_ms >= deadline_ms ? now_ms : next_resend_ms(p, now_ms),
+                               "no batch was acknowledged", error);
+    if (rc == KRC_E_TIMEOUT && now_ms < deadline_ms)
         return KRC_OK;
     if (rc == KRC_E_TIMEOUT && p->retried_code != 0)
         krc_error_in(error, "topic %s, %s", p->topic->name, krc_kafka_error_name(p->retried_code));
     return rc;
 }
 
-/* Sends until the queues have at most this much. */
-static int run_until(struct krc_producer *p, size_t bytes, size_t count, krc_error *error)
+static bool has_full_queues(const struct krc_producer *p)
 {
-    int64_t now_ms = p->txn->client->cluster.link.now_ms = krc_loop_now_ms();
-    p->deadline_ms = now_ms + p->txn->client->config->api_timeout_ms;
-    while (p->stop == KRC_PRODUCER_RUNS && (p->queued_bytes > bytes || p->queued_count > count ||
-                                            (count == 0 && p->sent != NULL))) {
+    if (p->queued_count == 0)
+        return false;
+    size_t wanted =
+        p->queued_bytes / p->queued_count * (size_t)(krc_least(p->connections, p->queue_count) - 1);
+    return p->queued_bytes > (p->is_far ? FAR_BYTES_MAX : QUEUED_BYTES_MAX) ||
+           p->queued_count > QUEUED_COUNT_MAX ||
+           (int64_t)p->rate->queued_bytes > krc_send_rate_queue_limit(p->rate, (int64_t)wanted);
+}
+
+static bool awaits_responses(const struct krc_producer *p)
+{
+    return p->queued_count > 0 || p->sent != NULL;
+}
+
+static int send_while(struct krc_producer *p, bool (*goes_on)(const struct krc_producer *p),
+                      krc_error *error)
+{
+    int64_t began_ms = p->txn->client->cluster.link.now_ms = krc_loop_now_ms();
+    while (p->stop == KRC_PRODUCER_RUNS && goes_on(p)) {
         send_due_batches(p);
-        KRC_TRY(wait_briefly(p, error));
+        KRC_TRY(wait_briefly(p, began_ms, error));
     }
     return p->stop == KRC_PRODUCER_RUNS ? KRC_OK : krc_return(p->error.code, &p->error, error);
 }
 
+static bool are_connections_busy(const struct krc_nodes *nodes)
+{
+    for (const struct krc_conn *c = nodes->conns; c != NULL; c = c->next)
+        if (is_for_producing(c) && (c->throttled_to_ms > krc_loop_now_ms() ||
+                                    (c->first != NULL && c->first->api->id == KRC_API_PRODUCE)))
+            return true;
+    return false;
+}
+
+/* Each of those requests has its own timeout. */
+int krc_producers_await_turn(struct krc_client *client, krc_error *error)
+{
+    enum { LOOK_AGAIN_MS = 100 };
+    while (are_connections_busy(&client->cluster.nodes)) {
+        KRC_TRY(krc_check_interrupt(&client->config->interrupt, "restoring", error));
+        krc_loop_wait(client->loop, krc_loop_now_ms() + LOOK_AGAIN_MS);
+    }
+    return KRC_OK;
+}
+
 /* ---- Queues ---------------------------------------------------------------------------------- */
 
+static int next_rank_at(const struct krc_producer *last, const struct krc_node *leader)
+{
+    for (const struct krc_producer *p = last; p != NULL; p = p->previous)
+        for (int i = p->queue_count; i-- > 0;)
+            if (leader_of_queue(p, &p->queues[i]) == leader)
+                return p->queues[i].rank + 1;
+    return 0;
+}
+
+/* It begins to connect, so that the first batch need not wait. */
 struct krc_queue *krc_producer_add_queue(struct krc_producer *p, int32_t partition,
                                          int64_t end_offset)
 {
-    p->queues[p->queue_count] =
-        (struct krc_queue){.partition = partition, .end_offset = end_offset};
+    struct krc_queue queue = {.partition = partition, .end_offset = end_offset};
+    struct krc_node *leader = leader_of_queue(p, &queue);
+    queue.rank = next_rank_at(p, leader);
+    if (leader != NULL)
+        (void)choose_conn(p, &queue, leader);
+    p->queues[p->queue_count] = queue;
     return &p->queues[p->queue_count++];
 }
 
@@ -322,16 +411,17 @@ int krc_producer_send(struct krc_producer *p, struct krc_queue *queue, struct kr
     queue->sequence = (int32_t)(((int64_t)queue->sequence + count) & INT32_MAX);
     p->queued_bytes += bytes.len;
     p->queued_count++;
+    krc_send_rate_queued(p->rate, bytes.len, krc_loop_now_ms());
     if (p->is_far && bytes.len >= EAGER_BYTES) {
         krc_loop_wait(p->txn->client->loop, krc_loop_now_ms());
         send_due_batches(p);
     }
-    return run_until(p, p->is_far ? FAR_BYTES_MAX : QUEUED_BYTES_MAX, QUEUED_COUNT_MAX, error);
+    return send_while(p, has_full_queues, error);
 }
 
 int krc_producer_flush(struct krc_producer *p, krc_error *error)
 {
-    return run_until(p, 0, 0, error);
+    return send_while(p, awaits_responses, error);
 }
 
 void krc_producer_close(struct krc_producer *p)

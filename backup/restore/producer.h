@@ -5,6 +5,7 @@
 #ifndef KRC_BACKUP_RESTORE_PRODUCER_H
 #define KRC_BACKUP_RESTORE_PRODUCER_H
 
+#include "backup/restore/send_rate.h"
 #include "backup/restore/transaction.h"
 
 enum { KRC_QUEUES_MAX = 16 };
@@ -19,6 +20,7 @@ struct krc_queue {
     int32_t sequence;   /* of the next one */
     struct krc_queued_batch *first, *last, *unsent;
     int in_flight;
+    int rank; /* among the queues of its leader, also of other topics; it chooses the connection */
     const struct krc_conn *conn; /* that has those in flight; only for comparing */
     enum {
         KRC_QUEUE_PROBING, /* one at a time: a leader without our state would accept any sequence */
@@ -35,20 +37,21 @@ enum krc_producer_stop {
     KRC_PRODUCER_FAILED,
 };
 
-/* Set the first six fields, and leave the others zero. */
+/* Set the fields up to `previous`, and leave the others zero. */
 struct krc_producer {
     const struct krc_restore_txn *txn;
     struct krc_topic *topic;
     const char *unit; /* what messages call the base offset of a batch */
     bool accepts_append_time;
-    bool is_far; /* from the brokers: it queues more, and sends large batches at once */
+    bool is_far;     /* from the brokers: it queues more, and sends large batches at once */
+    int connections; /* to each leader, at most */
+    struct krc_send_rate *rate;
     struct krc_producer *previous; /* of another topic: it sends, too, while this one waits */
     struct krc_queue queues[KRC_QUEUES_MAX];
     int queue_count;
     struct krc_produce_sent *sent;
     size_t queued_bytes, queued_count;
-    int64_t deadline_ms;  /* for the next acknowledgement */
-    int16_t retried_code; /* the last error since one; 0: none */
+    int16_t retried_code; /* the last error since an acknowledgement; 0: none */
     enum krc_producer_stop stop;
     size_t rejected_bytes; /* of the last batch that was too large; 0: none */
     int32_t rejected_count;
@@ -57,6 +60,9 @@ struct krc_producer {
 
 struct krc_queue *krc_producer_add_queue(struct krc_producer *producer, int32_t partition,
                                          int64_t end_offset);
+
+/* Waits until no quota and no request of an earlier round holds up the connections. */
+int krc_producers_await_turn(struct krc_client *client, krc_error *error) KRC_MUST_USE;
 
 /* Queues a copy of a batch of magic 2 with consecutive offsets.  Waits while the queues are full. */
 int krc_producer_send(struct krc_producer *producer, struct krc_queue *queue,

@@ -5,11 +5,39 @@
 
 #include "admin/calls.h"
 
+/* ---- The quota on new partitions ------------------------------------------------------------- */
+
+struct creation_quota {
+    int64_t paused_to_ms;
+    int pauses; /* since a request has got through; other clients may use all of it */
+};
+
+static void note_quota(struct creation_quota *q, int32_t throttle_ms, bool has_advanced)
+{
+    enum { VAIN_PAUSES_MAX = 8 };
+    int64_t now_ms = krc_loop_now_ms();
+    q->pauses = has_advanced ? 0 : q->pauses + (now_ms >= q->paused_to_ms);
+    if (throttle_ms > 0 && q->pauses <= VAIN_PAUSES_MAX)
+        q->paused_to_ms = krc_greatest(q->paused_to_ms, now_ms + throttle_ms);
+}
+
+/* Until then the broker reads nothing on that connection, so other requests would time out. */
+static int await_quota(struct krc_client *client, const struct creation_quota *q, krc_error *error)
+{
+    while (krc_loop_now_ms() < q->paused_to_ms) {
+        KRC_TRY(
+            krc_client_check_interrupt(client, "the quota on new partitions is used up", error));
+        krc_loop_wait(client->loop, krc_client_look_ms(client, q->paused_to_ms));
+    }
+    return KRC_OK;
+}
+
 /* ---- Calls ----------------------------------------------------------------------------------- */
 
 struct topic_call {
     struct krc_topic_call *asked;
     const char *right;
+    struct creation_quota *quota;
     struct krc_metadata *metadata;
     struct krc_arena *texts, *scratch;
     union {
@@ -132,7 +160,8 @@ static int take_preview(const struct topic_call *call, const struct krc_created_
     return KRC_OK;
 }
 
-/* With KRaft any broker forwards the request; with ZooKeeper only the controller takes it. */
+/* With KRaft any broker forwards the request; with ZooKeeper only the controller takes it.
+ * KRaft charges a validation to the quota, too, but only after it has passed all checks. */
 static enum krc_answer_action take_created(struct krc_request *request,
                                            const struct krc_answer *answer, int16_t *code)
 {
@@ -144,6 +173,9 @@ static enum krc_answer_action take_created(struct krc_request *request,
         request->node_id = call->asked->facts->controller;
     if (*code == 0 && call->asked->preview != NULL)
         (void)take_preview(call, r->topics);
+    if (*code == KRC_KAFKA_THROTTLING_QUOTA_EXCEEDED && call->body.create.validate_only)
+        *code = 0;
+    note_quota(call->quota, r->throttle_time_ms, *code == 0);
     return *code == KRC_KAFKA_TOPIC_ALREADY_EXISTS
                ? KRC_ANSWER_FINAL
                : conclude(call, *code, r->topics->error_message);
@@ -243,6 +275,7 @@ static int send_topic_calls(struct krc_client *client, struct krc_topic_call *as
 {
     struct krc_request *requests = krc_arena_take(scratch, (count + 1) * sizeof *requests);
     struct topic_call *calls = krc_arena_take(scratch, (count + 1) * sizeof *calls);
+    struct creation_quota quota = {0};
     size_t sent = 0;
     if (requests == NULL || calls == NULL)
         return krc_fail_nomem(error, count * sizeof *requests);
@@ -250,12 +283,14 @@ static int send_topic_calls(struct krc_client *client, struct krc_topic_call *as
         asked[i].refusal.code = KRC_OK;
         if (asked[i].verb == KRC_TOPIC_SKIP)
             continue;
-        calls[sent] = (struct topic_call){&asked[i], .metadata = &client->cluster.metadata,
-                                          .texts = texts, .scratch = scratch};
+        calls[sent] =
+            (struct topic_call){&asked[i], .quota = &quota, .metadata = &client->cluster.metadata,
+                                .texts = texts, .scratch = scratch};
         KRC_TRY(fill_topic_request(client, &calls[sent], &requests[sent], error));
         sent++;
     }
-    KRC_TRY(krc_make_calls(client, requests, sent, error));
+    KRC_TRY(krc_make_throttled_calls(client, requests, sent, &quota.paused_to_ms, error));
+    KRC_TRY(await_quota(client, &quota, error));
     for (size_t i = 0; i < sent; i++) {
         krc_error *why = &calls[i].asked->refusal;
         int rc = requests[i].rc < 0 ? krc_request_explain(&requests[i], why) : why->code;

@@ -3,9 +3,6 @@
  */
 #include "backup/restore/transaction.h"
 
-/* After a kill, consumers wait this long for the transaction, unless the restore runs again. */
-enum { TRANSACTION_TIMEOUT_MS = 60000 };
-
 /* The error of the partition that has made the others fail. */
 static int16_t error_of_partitions(const struct krc_add_partitions_to_txn_response *r)
 {
@@ -119,7 +116,7 @@ void krc_restore_txn_probe(struct krc_restore_txn *txn, const char *topic, int32
 void krc_restore_txn_fence(struct krc_restore_txn *txn)
 {
     txn->body.fence = (struct krc_init_producer_id_request){
-        .transaction_timeout_ms = TRANSACTION_TIMEOUT_MS, .producer_id = -1, .producer_epoch = -1};
+        .transaction_timeout_ms = txn->timeout_ms, .producer_id = -1, .producer_epoch = -1};
     if (txn->id != NULL)
         txn->body.fence.transactional_id = krc_bytes_of(txn->id);
     start_txn_call(txn, &krc_init_producer_id_api, take_epoch);

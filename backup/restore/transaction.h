@@ -7,10 +7,11 @@
 
 #include "consumer/driver/client.h"
 
-/* Set the first two fields, and leave the others zero. */
+/* Set the first three fields, and leave the others zero. */
 struct krc_restore_txn {
     struct krc_client *client;
-    const char *id; /* the transactional id; NULL: the producer is only idempotent */
+    const char *id;     /* the transactional id; NULL: the producer is only idempotent */
+    int32_t timeout_ms; /* for the next fence */
     int64_t producer_id;
     int16_t epoch;
     struct krc_request call;
