@@ -34,8 +34,10 @@ static int64_t overdue_ms(const struct krc_conn *conn)
         return conn->overdue_ms;
     if (conn->first == NULL)
         return INT64_MAX;
-    return krc_conn_is_hearing(conn) ? conn->heard_ms + KRC_CONN_PATIENCE_MS
-                                     : conn->first->overdue_ms;
+    if (krc_conn_is_hearing(conn))
+        return conn->heard_ms + KRC_CONN_PATIENCE_MS;
+    int64_t excused_ms = krc_greatest(conn->uploaded_ms, conn->throttled_to_ms);
+    return krc_greatest(conn->first->overdue_ms, excused_ms + KRC_CONN_PATIENCE_MS);
 }
 
 bool krc_conn_is_overdue(const struct krc_conn *conn)

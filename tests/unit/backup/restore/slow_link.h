@@ -27,6 +27,7 @@ static struct slow_link {
 static struct {
     int64_t bytes;
     int producing_connections, timed_out_transactions;
+    bool has_seemed_silent;
 } seen;
 
 struct exchange {
@@ -214,6 +215,7 @@ void krc_loop_iterate(struct krc_loop *loop, int64_t deadline_ms, bool for_recor
     for (int i = 0; i < socket_count; i++) {
         upload(&sockets[i], share);
         download(&sockets[i]);
+        seen.has_seemed_silent |= sockets[i].conn != NULL && krc_conn_is_overdue(sockets[i].conn);
     }
     cluster->link.now_ms = now_ms += STEP_MS;
     if (now_ms >= transaction_end_ms) {

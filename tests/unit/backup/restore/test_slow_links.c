@@ -85,6 +85,7 @@ static int restore(struct shape shape)
 static void restores(struct shape shape)
 {
     ck_assert_msg(restore(shape) == KRC_OK, "%s", error.message);
+    ck_assert(!seen.has_seemed_silent);
     char *wanted = strdup(world_committed_text(&original, 0));
     for (int i = 0; i < shape.partitions; i++)
         ck_assert(strcmp(world_committed_text(&world.topics->partitions[i], 0), wanted) == 0);
