@@ -899,7 +899,8 @@ KRC_API const struct krc_change *krc_restore_change_at(const krc_restore *restor
  *     point               records and groups as of a restore point (krc_list_points): "latest", its
  *                         id, "@" and a time in ms for the last one that is not later, or "none".
  *                         For an archive that krc_run_backup has begun, the default is "latest",
- *                         unless there is a start, an end or a history
+ *                         unless there is a start, an end or a history.  Without those, the point
+ *                         of an interrupted restore comes first
  *     as-it-was           only the records from each partition's log start offset at the point,
  *                         which is "latest" by default.  A saved retention that would delete some
  *                         at once still needs "force"

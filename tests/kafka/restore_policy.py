@@ -84,6 +84,22 @@ class Cases:
         self.back_up("keyless")
         self.expect_copy("any.", "keyless")
 
+    def check_point_of_an_interrupted_restore(self):
+        """The compacted target interrupts it, because the records have no keys."""
+        archive = f"{self.folder}/of-twice"
+        self.fill("twice", days=0, has_keys=False)
+        krc("backup", *self.cluster, "-t", "twice", "--to", archive)
+        first, point = self.records("twice"), json.loads(krc("points", archive, "-J"))["id"]
+        self.helper("create", "own.twice", 1, "cleanup.policy=compact")
+        self.restore("own.", "twice", "--point", str(point)).expect(1)
+        self.helper("send", "twice", 0, 0, 10, 8)
+        krc("backup", *self.cluster, "-t", "twice", "--to", archive)
+        self.configure("own.twice", "cleanup.policy=delete")
+        for wanted in first, self.records("twice"):
+            self.restore("own.", "twice").expect(0)
+            check("the records of its point", differ(wanted, self.records("own.twice")))
+        check("no group is left", krc("offsets", "groups", *self.cluster, "-J") or None)
+
     def check_topic_of_the_user(self):
         self.helper("create", "own.state", 1, "retention.ms=-1")
         before = self.helper("settings", "own.state").split()
