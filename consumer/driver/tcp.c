@@ -126,16 +126,28 @@ void krc_tcp_resolve(void *io, struct krc_conn *conn)
 static void on_space(uv_handle_t *handle, size_t suggested, uv_buf_t *buffer)
 {
     struct link *link = handle->data;
-    uint8_t *bytes = NULL;
-    size_t len = 0;
+    uint8_t *bytes = link->loop->head;
+    size_t len = sizeof link->loop->head;
     (void)suggested;
     if (link->tls.tls != NULL) {
         bytes = link->loop->cipher;
         len = CIPHER_BYTES;
-    } else if (link->conn != NULL) {
+    } else if (link->conn != NULL && link->conn->frame != NULL) {
         krc_conn_space(link->conn, &bytes, &len);
     }
     *buffer = uv_buf_init((char *)bytes, len > UINT32_MAX ? UINT32_MAX : (unsigned)len);
+}
+
+/* Any response in these bytes may close the connection. */
+static void pass_on(struct link *link, const uint8_t *bytes, size_t len)
+{
+    for (size_t at = 0, room; at < len && link->conn != NULL; at += room) {
+        uint8_t *space;
+        krc_conn_space(link->conn, &space, &room);
+        room = room < len - at ? room : len - at;
+        memcpy(space, bytes + at, room);
+        krc_conn_received(link->conn, room);
+    }
 }
 
 static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buffer)
@@ -148,6 +160,8 @@ static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buffer)
         krc_socket_ended(link->conn, &link->tls, n == UV_EOF ? NULL : uv_strerror((int)n));
     } else if (link->tls.tls != NULL) {
         krc_tls_link_received(&link->tls, (const uint8_t *)buffer->base, (size_t)n);
+    } else if ((uint8_t *)buffer->base == link->loop->head) {
+        pass_on(link, link->loop->head, (size_t)n);
     } else {
         krc_conn_received(link->conn, (size_t)n);
     }

@@ -31,6 +31,7 @@ struct krc_loop {
     bool closing;
     void (*closed)(void *arg);
     void *closed_arg;
+    uint8_t head[4096]; /* receives the start of a response, so that a small one takes one read */
 };
 
 static inline int64_t krc_uv_now_ms(void)
