@@ -152,11 +152,12 @@ static int rotate(struct krc_replay_job *job, struct krc_partition_writer *write
     return job->count > 1 ? krc_sink_rest(&writer->sink, error) : KRC_OK;
 }
 
+/* The time of the loop's last turn is exact enough, and costs a small batch nothing. */
 static void note_uncommitted(struct krc_partition_writer *writer)
 {
-    writer->taken.last_ms = krc_loop_now_ms();
+    writer->taken.last_ms = writer->client->cluster.link.now_ms;
     if (writer->taken.first_ms == 0)
-        writer->taken.first_ms = writer->taken.last_ms;
+        writer->taken.first_ms = writer->taken.last_ms = krc_loop_now_ms();
 }
 
 /* Writes the next item of a partition; false: it has ended. */

@@ -330,7 +330,7 @@ static int take(struct krc_partition_writer *writer, struct krc_item *item, krc_
     writer->durability.written = writer->durability.submitted.bytes + writer->sink.uncommitted;
     krc_durability_show_bytes(writer);
     if (writer->client != NULL && writer->sink.uncommitted > before)
-        writer->wrote_ms = krc_loop_now_ms();
+        writer->wrote_ms = writer->client->cluster.link.now_ms;
     if (item->type == KRC_ITEM_PASSED ||
         (item->type == KRC_ITEM_RECORDS && item->batch.header.transactional))
         writer->plain_from = item->to;
