@@ -84,11 +84,12 @@ COLD := consumer/config/% kafka/security/% kafka/cluster/metadata/% store/% \
         base/printable.c base/crc_powers.c kafka/protocol/offset_for_leader_epoch.c \
         $(patsubst %,kafka/cluster/broker/%.c,backoff connection_status) \
         $(patsubst %,consumer/source/%.c,cluster_query cluster_gaps history places) \
-        $(patsubst %,consumer/source/%.c,time_rule time_search) \
+        $(patsubst %,consumer/source/%.c,time_rule time_search archive_places) \
         $(patsubst %,kafka/logdir/%.c,files folder load lost_folders resync seek segments snapshot \
                                       torn_tail file_names log times) \
         $(patsubst %,kafka/cluster/%.c,broker/node broker/sasl broker/stall fetch/stalled) \
-        $(patsubst %,kafka/cluster/fetch/%.c,backlog spread sizing window lanes probe) \
+        $(patsubst %,kafka/cluster/fetch/%.c,backlog spread sizing window lanes probe request) \
+        kafka/cluster/broker/link.c kafka/cluster/broker/frame.c kafka/protocol/api.c \
         $(patsubst %,kafka/protocol/%.c,errors metadata rights api_versions describe_configs \
                                         find_coordinator list_offsets offset_fetch)
 WARM := kafka/security/openssl.c kafka/cluster/metadata/topics.c

@@ -42,7 +42,7 @@ void *krc_index_find(const struct krc_index *index, uint64_t key)
 
 int64_t *krc_index_number(const struct krc_index *index, uint64_t key)
 {
-    struct krc_index_slot *entry = index->capacity == 0 ? NULL : slot_of(index, key);
+    struct krc_index_slot *entry = index->count == 0 ? NULL : slot_of(index, key);
     return entry != NULL && entry->is_used ? &entry->number : NULL;
 }
 

@@ -82,7 +82,8 @@ void krc_batch_release(struct krc_batch *batch)
         krc_work_release(&assigned->work, batch->delivery, assigned->revocation != KRC_REVOKE_NONE);
     batch->krc->has_released = true;
     krc_batch_drop_memory(batch);
-    free(batch->dropped);
+    if (batch->dropped != NULL)
+        free(batch->dropped);
     batch->dropped = NULL;
     KRC_LIST_REMOVE(batch, next, back);
     krc_batch_recycle(batch);
@@ -136,7 +137,7 @@ int krc_next(krc_batch *batch, struct krc_record *record)
     struct krc_item *item = &batch->item;
     const struct krc_record *view = krc_records_next_view(&item->records, item->from, item->to);
     if (view == NULL)
-        return next_without_view(item, record);
+        return item->records.left == 0 ? 0 : next_without_view(item, record);
     *record = *view;
     return 1;
 }

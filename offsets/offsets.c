@@ -471,7 +471,7 @@ struct krc_account krc_account_join(const struct krc_account *earlier,
     };
 }
 
-static bool is_consistent(const struct krc_account *a, int64_t from, int64_t to)
+static inline bool is_consistent(const struct krc_account *a, int64_t from, int64_t to)
 {
     return a->from == from && a->to == to && krc_account_sum(a) == to - from &&
            (a->delivered | a->aborted | a->control | a->absent | a->lost | a->skipped) >= 0;

@@ -75,8 +75,8 @@ static int filter(struct krc_filter *f, struct krc_source *s, struct krc_item *i
 }
 
 /* The first offset of a compressed batch of magic 0 or 1 is known only after this. */
-static int open_records(struct krc_filter *f, const struct krc_batch_view *batch,
-                        struct krc_buffer *scratch, struct krc_item *item, krc_error *error)
+static inline int open_records(struct krc_filter *f, const struct krc_batch_view *batch,
+                               struct krc_buffer *scratch, struct krc_item *item, krc_error *error)
 {
     if (f->unpacker != NULL)
         return f->unpack(f->unpacker, &item->records, batch, scratch, error);
@@ -103,7 +103,9 @@ static int64_t end_of_records(const struct krc_filter *f, const struct krc_item 
 
 static void hand_out(struct krc_filter *f, struct krc_item *item, int64_t to)
 {
-    item->count = krc_records_count_between(&item->records, item->from, to);
+    bool is_whole = item->from <= item->records.first_offset && to > item->records.last_offset;
+    item->count =
+        is_whole ? item->records.count : krc_records_count_between(&item->records, item->from, to);
     if (item->count > f->records_left) {
         if (f->whole_batches) {
             item->type = KRC_ITEM_END;

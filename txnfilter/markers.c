@@ -63,10 +63,12 @@ int krc_markers_add(struct krc_markers *m, int64_t producer_id, int64_t offset, 
     if (m->end - m->first == m->capacity)
         KRC_TRY(grow(m, error));
     int64_t *chain = krc_index_number(&m->chains, producer_id);
-    uint32_t head = chain == NULL ? m->end : head_of(*chain);
-    if (chain != NULL)
+    if (chain == NULL) {
+        KRC_TRY(krc_index_put_number(&m->chains, producer_id, pack(m->end, m->end), error));
+    } else {
         at(m, tail_of(*chain))->next = m->end;
-    KRC_TRY(krc_index_put_number(&m->chains, producer_id, pack(head, m->end), error));
+        *chain = pack(head_of(*chain), m->end);
+    }
     *at(m, m->end++) =
         (struct krc_marker){.producer_id = producer_id, .offset = offset, .commit = commit};
     return KRC_OK;

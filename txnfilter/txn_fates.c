@@ -5,6 +5,8 @@
 
 #include <stdio.h>
 
+#include "kafka/records/outline.h"
+
 enum {
     MOST_UNSEEN = 1000000, /* open transactions; each takes 16 bytes or more */
     ABORT_MARKER = 0,
@@ -60,6 +62,11 @@ static int scan_piece(struct krc_txn_fates *f, const struct krc_completed_fetch 
     struct krc_bytes left = completed->records;
     struct krc_batch_header h = {.last_offset = completed->begin};
     while (left.len > 0) {
+        struct krc_batch_outline batch = krc_batch_outline(left.data, left.len);
+        if (batch.size > 0 && !batch.control) {
+            left = (struct krc_bytes){left.data + batch.size, left.len - batch.size};
+            continue;
+        }
         int rc = krc_batch_parse(left.data, left.len, &h, NULL);
         if (rc == 0 || (rc > 0 && (size_t)h.size > left.len))
             break; /* incomplete: the next response has the whole batch */
@@ -76,7 +83,8 @@ static int scan_piece(struct krc_txn_fates *f, const struct krc_completed_fetch 
     return KRC_OK;
 }
 
-static int scan(struct krc_txn_fates *f, const struct krc_partition_fetch *r, krc_error *error)
+static inline int scan(struct krc_txn_fates *f, const struct krc_partition_fetch *r,
+                       krc_error *error)
 {
     for (int i = 0; i < r->completed_count; i++) {
         const struct krc_completed_fetch *completed = &r->completed[i];

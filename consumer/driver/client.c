@@ -164,19 +164,6 @@ void krc_client_close(struct krc_client *client)
         krc_loop_close(client->loop, free_client, client);
 }
 
-struct krc_client *krc_client_hold(struct krc_client *client)
-{
-    if (client != NULL && client->keeper != NULL)
-        client->keeper->hold(client->keeper);
-    return client;
-}
-
-void krc_client_let_go(struct krc_client *client)
-{
-    if (client != NULL && client->keeper != NULL)
-        client->keeper->let_go(client->keeper);
-}
-
 void krc_client_stop_keeper(struct krc_client *client)
 {
     if (client == NULL || client->keeper == NULL)

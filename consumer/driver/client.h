@@ -36,8 +36,19 @@ int krc_client_open(struct krc_client **client, const krc_config *config, struct
 void krc_client_close(struct krc_client *client);
 
 /* For the heartbeat thread (keeper.h).  They do nothing without one, or if `client` is NULL. */
-struct krc_client *krc_client_hold(struct krc_client *client);
-void krc_client_let_go(struct krc_client *client);
+static inline struct krc_client *krc_client_hold(struct krc_client *client)
+{
+    if (client != NULL && client->keeper != NULL)
+        client->keeper->hold(client->keeper);
+    return client;
+}
+
+static inline void krc_client_let_go(struct krc_client *client)
+{
+    if (client != NULL && client->keeper != NULL)
+        client->keeper->let_go(client->keeper);
+}
+
 void krc_client_stop_keeper(struct krc_client *client);
 
 /* KRC_E_REFUSED: authentication has failed; each failure is returned once. */

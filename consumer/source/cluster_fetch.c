@@ -68,8 +68,8 @@ static void end_completed(struct krc_cluster_source *s, int64_t position)
 }
 
 /* The checksum does not cover the base offset, and a wrong one would look like a gap. */
-static int refuse_offsets(struct krc_cluster_source *s, const char *what, int64_t offset,
-                          krc_error *error)
+KRC_COLD static int refuse_offsets(struct krc_cluster_source *s, const char *what, int64_t offset,
+                                   krc_error *error)
 {
     s->bytes = NULL;
     return krc_batch_fail(&s->header, error, KRC_E_CORRUPT, "these offsets are wrong: %s %lld",
@@ -221,8 +221,8 @@ static bool claim_too_much(struct krc_cluster_source *s,
     return s->claimed / TIMES > s->completed_len;
 }
 
-static int skip_broken(struct krc_cluster_source *s, struct krc_item *item, int rc,
-                       krc_error *error)
+KRC_COLD static int skip_broken(struct krc_cluster_source *s, struct krc_item *item, int rc,
+                                krc_error *error)
 {
     struct krc_completed_fetch *completed = &s->fetch->completed[0];
     size_t skip;
@@ -293,7 +293,7 @@ static bool awaits_time(const struct krc_cluster_source *s)
 }
 
 /* Schedules a query for that time, because no record may arrive by then. */
-static int wait_for_time(struct krc_cluster_source *s, krc_error *error)
+KRC_COLD static int wait_for_time(struct krc_cluster_source *s, krc_error *error)
 {
     enum { LONGEST_MS = 60000 }; /* the system clock may be changed meanwhile */
     struct krc_partition_fetch *r = s->fetch;
@@ -344,7 +344,8 @@ static int await_batch(struct krc_cluster_source *s, struct krc_item *item, krc_
 
 /* A broker notes its ends before it reads, so new records may be beyond them.  The next request has
  * asked for later ones already.  A batch that stays beyond the high watermark is corrupt. */
-static int fetch_again(struct krc_cluster_source *s, struct krc_item *item, krc_error *error)
+KRC_COLD static int fetch_again(struct krc_cluster_source *s, struct krc_item *item,
+                                krc_error *error)
 {
     enum { MOST_REPEATS = 3 };
     int64_t end = s->fetch->completed[0].high_watermark;
@@ -376,7 +377,8 @@ static int take(struct krc_cluster_source *s, struct krc_buffer *scratch, struct
 {
     struct krc_completed_fetch *completed = &s->fetch->completed[0];
     s->fetched = true;
-    krc_source_forget_tail(s);
+    if (s->gaps.tail.step != KRC_TAIL_NONE || s->fetch->tail_advice != NULL)
+        krc_source_forget_tail(s);
     item->type = KRC_ITEM_END;
     if (item->from >= s->end)
         return KRC_ANSWERED;
@@ -389,7 +391,7 @@ static int take(struct krc_cluster_source *s, struct krc_buffer *scratch, struct
         s->fates.gap_end = item->from; /* earlier batches may be of a log that has diverged */
     s->has_new_leader = false;
     bool awaits = false;
-    if (krc_reads_committed(&s->base))
+    if (s->header.transactional && krc_reads_committed(&s->base))
         KRC_TRY(krc_txn_fates_await(&s->fates, s->fetch, &s->header, &awaits, error));
     if (awaits) {
         item->type = KRC_ITEM_WAIT;

@@ -114,17 +114,17 @@ static enum krc_notice notice(struct krc_source *source)
     source->topic_id = *id;
     bool recreated = !krc_uuid_equal(id, &r->seen_topic_id);
     bool new_epoch = r->new_epoch;
+    if (!recreated && !new_epoch)
+        return KRC_NOTICE_NONE;
     bool was_known = !krc_uuid_is_zero(&r->seen_topic_id);
     r->new_epoch = false;
     r->seen_topic_id = *id;
     if (new_epoch && r->completed_count > 0)
         krc_fetch_discard(r); /* the position may be inside a batch that is finished here */
-    if (recreated || new_epoch) {
-        s->range_start = -1;
-        s->has_new_leader = true;
-        krc_source_forget_tail(s);
-        doubt_end(s);
-    }
+    s->range_start = -1;
+    s->has_new_leader = true;
+    krc_source_forget_tail(s);
+    doubt_end(s);
     if (recreated && was_known) {
         r->log_start_offset = r->last_stable_offset = r->high_watermark = -1;
         s->gaps.traces_to = 0;

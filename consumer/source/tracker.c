@@ -10,8 +10,8 @@
 
 #include "base/clock.h"
 
-void krc_tracker_open(struct krc_tracker *tracker, struct krc_topic_partition *place,
-                      struct krc_source *source, krc_tracker_event_fn *on_event, void *arg)
+KRC_COLD void krc_tracker_open(struct krc_tracker *tracker, struct krc_topic_partition *place,
+                               struct krc_source *source, krc_tracker_event_fn *on_event, void *arg)
 {
     *tracker = (struct krc_tracker){.place = place,
                                     .source = source,
@@ -22,7 +22,7 @@ void krc_tracker_open(struct krc_tracker *tracker, struct krc_topic_partition *p
     krc_offsets_init(&tracker->offsets);
 }
 
-void krc_tracker_close(struct krc_tracker *tracker)
+KRC_COLD void krc_tracker_close(struct krc_tracker *tracker)
 {
     krc_slices_end(&tracker->slices);
     if (tracker->source != NULL)
@@ -104,8 +104,8 @@ static void report(struct krc_tracker *t, enum krc_event_type type, int64_t from
     t->on_event(t->arg, &event, NULL);
 }
 
-const struct krc_event *krc_unprotected(struct krc_event *note,
-                                        const struct krc_topic_partition *place, int64_t offset)
+KRC_COLD const struct krc_event *
+krc_unprotected(struct krc_event *note, const struct krc_topic_partition *place, int64_t offset)
 {
     *note = krc_note_event(KRC_KIND_NO_TOPIC_ID, place->topic,
                            "no topic id is known, so krc will not notice if the topic is deleted "
@@ -170,7 +170,7 @@ static void report_returned(struct krc_tracker *t)
     t->lost_to = from;
 }
 
-static void report_lost(struct krc_tracker *t, const struct krc_item *item)
+KRC_COLD static void report_lost(struct krc_tracker *t, const struct krc_item *item)
 {
     struct krc_event event = event_at(t, KRC_EVENT_LOST, item->from, item->to);
     memcpy(event.message, item->why, strlen(item->why) + 1);
@@ -195,7 +195,7 @@ static void report_passed(struct krc_tracker *t, const struct krc_item *item)
 }
 
 /* Only once at each offset. */
-static void report_end(struct krc_tracker *t)
+KRC_COLD static void report_end(struct krc_tracker *t)
 {
     int64_t at = t->offsets.position;
     struct krc_event event = event_at(t, KRC_EVENT_NOTE, at, at);
@@ -257,34 +257,46 @@ KRC_COLD static void note_lost(struct krc_tracker *t)
         t->lost_to = log.log_start_offset;
 }
 
-static int step(struct krc_tracker *t, struct krc_offset_event event, krc_error *error)
+KRC_COLD static void follow_reset(struct krc_tracker *t, const struct krc_point *before)
 {
-    struct krc_point other, *before = &t->before; /* which `fetch` has just taken */
-    if (event.type != KRC_ON_BATCH && event.type != KRC_ON_PASSED)
-        take_point(t, before = &other);
-    event.match = t->todo.generation;
-    if (event.type != KRC_ON_BATCH)
-        krc_slices_end(&t->slices);
-    int rc = krc_offsets_step(&t->offsets, &event, &t->todo, error);
-    krc_error_at(rc < 0 ? error : NULL, t->place->topic, t->place->partition, -1, -1);
-    KRC_TRY(rc);
-    if (t->stats != NULL)
-        count_step(t, &before->account);
-    if (t->todo.reset) {
-        t->left = *before;
-        t->reported_end = -1;
-        note_lost(t);
-        report_reset(t, &t->todo);
-    }
+    t->left = *before;
+    t->reported_end = -1;
+    note_lost(t);
+    report_reset(t, &t->todo);
     if (t->todo.reset && t->source->ops->reset != NULL)
         t->source->ops->reset(t->source);
+}
+
+/* `before`: the present point. */
+static inline int step_from(struct krc_tracker *t, const struct krc_point *before,
+                            struct krc_offset_event *event, krc_error *error)
+{
+    event->match = t->todo.generation;
+    if (event->type != KRC_ON_BATCH)
+        krc_slices_end(&t->slices);
+    int rc = krc_offsets_step(&t->offsets, event, &t->todo, error);
+    if (rc < 0) {
+        krc_error_at(error, t->place->topic, t->place->partition, -1, -1);
+        return rc;
+    }
+    if (t->stats != NULL)
+        count_step(t, &before->account);
+    if (t->todo.reset)
+        follow_reset(t, before);
+    return KRC_OK;
+}
+
+KRC_COLD static int step(struct krc_tracker *t, struct krc_offset_event event, krc_error *error)
+{
+    struct krc_point before = krc_tracker_point(t);
+    KRC_TRY(step_from(t, &before, &event, error));
     return event.type == KRC_ON_RESET_REFUSED ? refused(t, event.cause, error) : KRC_OK;
 }
 
 /* Handles a new leader epoch or a recreated topic. */
-static int handle_notice(struct krc_tracker *t, krc_error *error)
+KRC_COLD static int act_on_notice(struct krc_tracker *t, enum krc_notice notice, krc_error *error)
 {
-    switch (t->source->ops->notice(t->source)) {
+    switch (notice) {
     case KRC_NOTICE_NEW_EPOCH:
         if (t->offsets.position < 0 || krc_offsets_last_epoch(&t->offsets) < 0 ||
             t->todo.ask == KRC_ASK_STORED)
@@ -307,6 +319,12 @@ static int handle_notice(struct krc_tracker *t, krc_error *error)
         break;
     }
     return KRC_OK;
+}
+
+static inline int handle_notice(struct krc_tracker *t, krc_error *error)
+{
+    enum krc_notice notice = t->source->ops->notice(t->source);
+    return notice == KRC_NOTICE_NONE ? KRC_OK : act_on_notice(t, notice, error);
 }
 
 /*
@@ -379,7 +397,7 @@ static bool knows_settled(const struct krc_tracker *t)
 }
 
 /* The event for an item. */
-static struct krc_offset_event event_of(const struct krc_item *item)
+static struct krc_offset_event *event_of(struct krc_tracker *t, const struct krc_item *item)
 {
     static const enum krc_offset_event_type types[] = {
         [KRC_ITEM_RECORDS] = KRC_ON_BATCH,
@@ -388,11 +406,13 @@ static struct krc_offset_event event_of(const struct krc_item *item)
         [KRC_ITEM_CAUGHT_UP] = KRC_ON_CAUGHT_UP,
         [KRC_ITEM_OUT_OF_RANGE] = KRC_ON_OUT_OF_RANGE,
     };
-    return (struct krc_offset_event){.type = types[item->type],
-                                     .offset = item->to,
-                                     .epoch = item->epoch,
-                                     .delivered = item->delivered,
-                                     .fate = item->fate};
+    struct krc_offset_event *event = &t->item_event;
+    event->type = types[item->type];
+    event->offset = item->to;
+    event->epoch = item->epoch;
+    event->delivered = item->delivered;
+    event->fate = item->fate;
+    return event;
 }
 
 /* 1: return `item`; 0: continue. */
@@ -403,7 +423,8 @@ static int fetch(struct krc_tracker *t, struct krc_buffer *scratch, struct krc_i
     if (!is_slice) {
         KRC_TRY(t->source->ops->fetch(t->source, t->todo.offset, knows_settled(t), scratch, item,
                                       error));
-        KRC_TRY(krc_slices_begin(&t->slices, scratch, item, error));
+        if (item->type == KRC_ITEM_RECORDS && item->count > 1)
+            KRC_TRY(krc_slices_begin(&t->slices, scratch, item, error));
     }
     report_returned(t);
     if (item->type == KRC_ITEM_WAIT)
@@ -415,7 +436,7 @@ static int fetch(struct krc_tracker *t, struct krc_buffer *scratch, struct krc_i
         report_passed(t, item);
     if (item->type == KRC_ITEM_PASSED && item->to == item->from)
         return 0; /* a corrupt batch without offsets */
-    KRC_TRY(step(t, event_of(item), error));
+    KRC_TRY(step_from(t, &t->before, event_of(t, item), error));
     if (item->type == KRC_ITEM_CAUGHT_UP)
         report_end(t);
     return item->type == KRC_ITEM_RECORDS || item->type == KRC_ITEM_PASSED ||

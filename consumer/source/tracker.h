@@ -42,8 +42,9 @@ struct krc_tracker {
     void *arg;
     struct krc_point
         before; /* the begin of the last item (but END), after a reset if there was one */
-    struct krc_point left; /* the point before the last reset */
-    int64_t reported_end;  /* the offset of the last CAUGHT_UP event; -1: none */
+    struct krc_offset_event item_event; /* reused: clearing one for each batch is slow */
+    struct krc_point left;              /* the point before the last reset */
+    int64_t reported_end;               /* the offset of the last CAUGHT_UP event; -1: none */
     int64_t lost_from,
         lost_to; /* the range that the last reset has lost, and that is not available again */
 };

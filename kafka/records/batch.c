@@ -9,6 +9,7 @@
 
 #include "base/bytes.h"
 #include "base/crc.h"
+#include "kafka/records/outline.h"
 
 /*
  * All formats since 0.8 begin with:
@@ -55,8 +56,8 @@ enum {
     DELETE_HORIZON_BIT = 0x40,
 };
 
-int krc_batch_fail(const struct krc_batch_header *header, krc_error *error, int code,
-                   const char *format, ...)
+KRC_COLD int krc_batch_fail(const struct krc_batch_header *header, krc_error *error, int code,
+                            const char *format, ...)
 {
     char text[512];
     va_list args;
@@ -124,15 +125,12 @@ static int check_count(const struct krc_batch_header *header, int32_t last_delta
     return KRC_OK;
 }
 
-static int parse_v2(const uint8_t *bytes, size_t len, struct krc_batch_header *header,
-                    krc_error *error)
+/* All but the size and the offsets. */
+static inline void read_fields_v2(const uint8_t *restrict bytes,
+                                  struct krc_batch_header *restrict header)
 {
-    if (header->size < KRC_BATCH_HEADER_V2)
-        return fail_size(header, header->size - KRC_BATCH_PREFIX, error);
-    if (len < KRC_BATCH_HEADER_V2)
-        return 0;
     uint16_t attributes = krc_be16(bytes + 21);
-    int32_t last_delta = (int32_t)krc_be32(bytes + 23);
+    header->magic = 2;
     header->leader_epoch = (int32_t)krc_be32(bytes + 12);
     header->crc = krc_be32(bytes + 17);
     header->codec = attributes & CODEC_MASK;
@@ -147,6 +145,17 @@ static int parse_v2(const uint8_t *bytes, size_t len, struct krc_batch_header *h
     header->producer_epoch = (int16_t)krc_be16(bytes + 51);
     header->base_sequence = (int32_t)krc_be32(bytes + 53);
     header->count = (int32_t)krc_be32(bytes + 57);
+}
+
+static int parse_v2(const uint8_t *bytes, size_t len, struct krc_batch_header *header,
+                    krc_error *error)
+{
+    if (header->size < KRC_BATCH_HEADER_V2)
+        return fail_size(header, header->size - KRC_BATCH_PREFIX, error);
+    if (len < KRC_BATCH_HEADER_V2)
+        return 0;
+    int32_t last_delta = (int32_t)krc_be32(bytes + 23);
+    read_fields_v2(bytes, header);
     if (last_delta < 0 || header->base_offset > INT64_MAX - 1 - last_delta)
         return krc_batch_fail(header, error, KRC_E_CORRUPT, "invalid last offset delta %" PRId32,
                               last_delta);
@@ -169,8 +178,10 @@ static void clear_header(struct krc_batch_header *header, int64_t offset)
     header->last_offset = offset < INT64_MAX ? offset : -1; /* callers add 1, also after an error */
 }
 
-int krc_batch_parse(const uint8_t *bytes, size_t len, struct krc_batch_header *header,
-                    krc_error *error)
+/* Not inline, so that the usual batch saves no registers. */
+__attribute__((noinline)) static int parse_any_header(const uint8_t *bytes, size_t len,
+                                                      struct krc_batch_header *header,
+                                                      krc_error *error)
 {
     clear_header(header, len < OFFSET_END ? -1 : (int64_t)krc_be64(bytes));
     if (len < KRC_BATCH_PREFIX)
@@ -192,6 +203,19 @@ int krc_batch_parse(const uint8_t *bytes, size_t len, struct krc_batch_header *h
         return krc_batch_fail(header, error, KRC_E_CORRUPT, "invalid magic byte %d", header->magic);
     return header->magic == 2 ? parse_v2(bytes, len, header, error)
                               : parse_v01(bytes, len, header, error);
+}
+
+int krc_batch_parse(const uint8_t *bytes, size_t len, struct krc_batch_header *header,
+                    krc_error *error)
+{
+    struct krc_batch_outline usual = krc_batch_outline(bytes, len);
+    if (usual.size == 0)
+        return parse_any_header(bytes, len, header, error);
+    header->base_offset = (int64_t)krc_be64(bytes);
+    header->last_offset = usual.last_offset;
+    header->size = (int32_t)usual.size;
+    read_fields_v2(bytes, header);
+    return 1;
 }
 
 /*
@@ -273,10 +297,9 @@ int krc_batch_check_crc(const uint8_t *bytes, const struct krc_batch_header *hea
                           header->crc, crc);
 }
 
-bool krc_batch_shows_compaction(const struct krc_batch_header *h)
-{
-    return h->has_delete_horizon || (h->magic == 2 && h->count <= h->last_offset - h->base_offset);
-}
+/* How a broker begins a marker's record: 16 bytes, no deltas, a key of 4 bytes and version 0.  The low
+ * byte of the type follows. */
+static const uint64_t USUAL_MARKER = 0x2000000008000000;
 
 int krc_batch_control_type(const uint8_t *bytes, const struct krc_batch_header *header, int *type,
                            krc_error *error)
@@ -286,6 +309,11 @@ int krc_batch_control_type(const uint8_t *bytes, const struct krc_batch_header *
         return KRC_OK;
     if (header->codec != KRC_NONE)
         return krc_batch_fail(header, error, KRC_E_CORRUPT, "compressed control batch");
+    if (header->size > KRC_BATCH_HEADER_V2 + 8 &&
+        krc_be64(bytes + KRC_BATCH_HEADER_V2) == USUAL_MARKER) {
+        *type = bytes[KRC_BATCH_HEADER_V2 + 8];
+        return KRC_OK;
+    }
     struct krc_cursor c =
         krc_cursor(bytes + KRC_BATCH_HEADER_V2, (size_t)(header->size - KRC_BATCH_HEADER_V2));
     krc_get_varint(&c);  /* the record's length */

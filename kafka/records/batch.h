@@ -72,7 +72,10 @@ int krc_batch_check_crc(const uint8_t *bytes, const struct krc_batch_header *hea
 
 /* Whether the header shows that the log was compacted: missing records, an empty batch, or a delete
  * horizon.  This tells offsets removed by compaction from lost ones. */
-bool krc_batch_shows_compaction(const struct krc_batch_header *header);
+static inline bool krc_batch_shows_compaction(const struct krc_batch_header *h)
+{
+    return h->has_delete_horizon || (h->magic == 2 && h->count <= h->last_offset - h->base_offset);
+}
 
 /* The type of a control batch, from its first record; KRC_CONTROL_NONE if compaction removed the
  * record.  A key shorter than 4 bytes or with a negative version is corrupt.  Newer versions may

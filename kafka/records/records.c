@@ -81,13 +81,27 @@ static inline struct bytes nullable_bytes(const uint8_t *p, const uint8_t *end)
     return (struct bytes){len.next + (len.raw >> 1), {len.next, len.raw >> 1}};
 }
 
-static const uint8_t *skip_headers(const uint8_t *p, const uint8_t *end, uint64_t count)
+static const uint8_t *skip_any_headers(const uint8_t *p, const uint8_t *end, uint64_t count)
 {
     for (uint64_t i = 0; i < count && p != NULL; i++) {
         struct bytes key = nullable_bytes(p, end);
         p = key.view.data == NULL ? NULL : nullable_bytes(key.next, end).next;
     }
     return p;
+}
+
+/* Fast path: both lengths have one byte, and neither is negative. */
+__attribute__((noinline)) static const uint8_t *skip_headers(const uint8_t *p, const uint8_t *end,
+                                                             uint64_t count)
+{
+    for (; count > 0 && p < end; count--) {
+        ptrdiff_t value_at = 1 + (p[0] >> 1);
+        if (value_at >= end - p || ((p[0] | p[value_at]) & 0x81) != 0 ||
+            p[value_at] >> 1 >= end - p - value_at)
+            break;
+        p += value_at + 1 + (p[value_at] >> 1);
+    }
+    return count == 0 ? p : skip_any_headers(p, end, count);
 }
 
 /* The fields of the batch header that its records are relative to. */
@@ -270,7 +284,7 @@ static int read_all(struct krc_records *records, struct krc_record *views, int32
 {
     const struct krc_batch_header *header = &records->header;
     const struct base base = base_of(header);
-    int32_t i = view_small(records, views, kept - 1);
+    int32_t i = kept > 1 ? view_small(records, views, kept - 1) : 0;
     const uint8_t *p = i > 0 ? end_of_view(&views[i - 1]) : records->start, *end = records->end;
     int64_t at = i > 0 ? views[i - 1].offset : base.offset - 1, latest = records->max_timestamp;
     struct krc_record other, *record = &views[i];
@@ -307,7 +321,8 @@ static int make_room(struct krc_records *records, int32_t kept, struct krc_buffe
     size_t align = _Alignof(struct krc_record);
     size_t used = unpacked ? (scratch->len + align - 1) / align * align : 0;
     size_t needed = used + (size_t)kept * sizeof **views;
-    KRC_TRY(krc_buffer_reserve_within(scratch, needed, needed, error));
+    if (needed > scratch->capacity)
+        KRC_TRY(krc_buffer_reserve_within(scratch, needed, needed, error));
     if (unpacked) {
         records->start = scratch->data;
         records->end = scratch->data + scratch->len;
@@ -326,7 +341,10 @@ static int open_v2(struct krc_records *records, const uint8_t *bytes, const stru
     struct krc_record *views;
     if (header->count == 0)
         return KRC_OK;
-    KRC_TRY(krc_records_unpack(records, in, to, error));
+    records->start = in.data;
+    records->end = in.data + in.len;
+    if (header->codec != KRC_NONE)
+        KRC_TRY(krc_records_unpack(records, in, to, error));
     KRC_TRY(make_room(records, kept, to->scratch, &views, error));
     return read_all(records, views, kept, error);
 }
@@ -337,13 +355,25 @@ void krc_records_rewind(struct krc_records *records)
     records->left = records->count;
 }
 
+/* One by one: GCC clears a struct of this size with an instruction that is slow to start. */
+static void begin_records(struct krc_records *records, const struct krc_batch_header *header)
+{
+    records->first_offset = records->last_offset = records->offset_shift = 0;
+    records->max_timestamp = -1;
+    records->count = records->viewed = records->left = 0;
+    records->timestamp_type = header->timestamp_type;
+    records->trailing = 0;
+    records->header = *header;
+    records->views = NULL;
+    records->start = records->p = records->end = NULL;
+}
+
 int krc_records_open(struct krc_records *records, const uint8_t *bytes,
                      const struct krc_batch_header *header, struct krc_codecs *codecs, size_t limit,
                      struct krc_buffer *scratch, krc_error *error)
 {
     struct krc_unpack to = {codecs, limit, scratch};
-    *records = (struct krc_records){
-        .max_timestamp = -1, .timestamp_type = header->timestamp_type, .header = *header};
+    begin_records(records, header);
     if (header->magic == 2)
         KRC_TRY(open_v2(records, bytes, &to, error));
     else if (header->magic == KRC_MAGIC_07)

@@ -18,11 +18,6 @@ struct krc_partition_fetch *krc_fetch_find(const struct krc_fetching *fetching,
 
 /* ---- Ready partitions -----------------------------------------------------------------------  */
 
-struct krc_partition_fetch *krc_fetch_first_ready(const struct krc_fetching *fetching)
-{
-    return fetching->ready;
-}
-
 void krc_fetch_ready(struct krc_partition_fetch *fetch)
 {
     struct krc_fetching *fetching = fetch->fetching;

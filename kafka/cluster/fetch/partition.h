@@ -154,7 +154,11 @@ void krc_fetch_repeat(struct krc_partition_fetch *fetch);
 void krc_fetch_pause(struct krc_partition_fetch *fetch, bool paused);
 
 /* The first ready partition; NULL: none. */
-struct krc_partition_fetch *krc_fetch_first_ready(const struct krc_fetching *fetching);
+static inline struct krc_partition_fetch *krc_fetch_first_ready(const struct krc_fetching *fetching)
+{
+    return fetching->ready;
+}
+
 void krc_fetch_ready(struct krc_partition_fetch *fetch);     /* added at the end */
 void krc_fetch_not_ready(struct krc_partition_fetch *fetch); /* removed */
 

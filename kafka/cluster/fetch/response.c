@@ -7,7 +7,7 @@
 #include "kafka/cluster/fetch/sizing.h"
 #include "kafka/cluster/metadata/error_action.h"
 #include "kafka/cluster/metadata/metadata.h"
-#include "kafka/records/batch.h"
+#include "kafka/records/outline.h"
 
 /* What an answer, or one partition in it, brought. */
 enum use {
@@ -55,7 +55,8 @@ static void reset(struct krc_partition_fetch *r)
     krc_fetch_ready(r);
 }
 
-static void act_on_error(struct krc_partition_fetch *r, const struct krc_fetch_partition *p)
+KRC_COLD static void act_on_error(struct krc_partition_fetch *r,
+                                  const struct krc_fetch_partition *p)
 {
     enum krc_error_action action = krc_fetch_error_action(p->error_code);
     r->last_error = p->error_code;
@@ -81,6 +82,19 @@ static void act_on_error(struct krc_partition_fetch *r, const struct krc_fetch_p
         krc_fetch_wait(r);
 }
 
+enum { AHEAD = 4096, CACHE_LINE = 64, SMALL_BATCH = 1024 };
+
+/* Each header says where the next one is, so the walk would wait for memory at each step. */
+__attribute__((always_inline)) static inline void prefetch_headers(const uint8_t *next,
+                                                                   size_t last_size)
+{
+    if (last_size > SMALL_BATCH)
+        __builtin_prefetch(next + 3 * last_size); /* batches are often of one size */
+    else
+        for (size_t at = 0; at < last_size; at += CACHE_LINE)
+            __builtin_prefetch(next + AHEAD + at);
+}
+
 /* The offset after the last whole batch.  `*partial`: the size of the first batch if it is cut
  * off. */
 static int64_t end_of(struct krc_bytes records, int64_t begin, int32_t *partial)
@@ -88,26 +102,29 @@ static int64_t end_of(struct krc_bytes records, int64_t begin, int32_t *partial)
     int64_t end = begin;
     *partial = 0;
     while (records.len > 0) {
-        struct krc_batch_header h;
-        int rc = krc_batch_parse(records.data, records.len, &h, NULL);
-        if (rc < 0)
-            break; /* the reader reports the error */
-        if (rc == 0 || (size_t)h.size > records.len) {
-            *partial = end == begin ? h.size : 0;
-            break;
+        struct krc_batch_outline batch = krc_batch_outline(records.data, records.len);
+        if (batch.size == 0) {
+            struct krc_batch_header h;
+            int rc = krc_batch_parse(records.data, records.len, &h, NULL);
+            if (rc <= 0 || (size_t)h.size > records.len) { /* the reader reports an error */
+                *partial = rc >= 0 && end == begin ? h.size : 0;
+                break;
+            }
+            batch =
+                (struct krc_batch_outline){.size = (size_t)h.size, .last_offset = h.last_offset};
         }
-        if (h.last_offset >= end)
-            end = h.last_offset + 1;
-        records.data += h.size;
-        records.len -= (size_t)h.size;
-        if ((size_t)h.size < records.len / 4) /* batches are often of one size */
-            __builtin_prefetch(records.data + 3 * (size_t)h.size);
+        if (batch.last_offset >= end)
+            end = batch.last_offset + 1;
+        records.data += batch.size;
+        records.len -= batch.size;
+        if (records.len > AHEAD + 3 * batch.size)
+            prefetch_headers(records.data, batch.size);
     }
     return end;
 }
 
 /* The first batch is cut off, as brokers before 0.10.1 do: requests its whole size. */
-static void ask_for_more(struct krc_partition_fetch *r, int32_t size)
+KRC_COLD static void ask_for_more(struct krc_partition_fetch *r, int32_t size)
 {
     const struct krc_cluster_settings *s = &r->fetching->link->settings;
     if (size <= r->max_bytes || size > s->receive_max_bytes)
@@ -178,7 +195,7 @@ static void note_empty(struct krc_session *session, struct krc_partition_fetch *
 }
 
 /* The leader names a closer replica.  If we cannot reach that, the leader keeps naming it. */
-static void prefer(struct krc_partition_fetch *r, int32_t replica)
+KRC_COLD static void prefer(struct krc_partition_fetch *r, int32_t replica)
 {
     struct krc_node *node = krc_node_find(r->fetching->nodes, replica);
     if (node == NULL)
@@ -364,7 +381,7 @@ static void take_response(struct krc_session *session, const struct krc_answer *
 
 /* No answer came.  If it was too large, fetching each partition alone shows which one has the large
  * batch; all requests on the connection are lost with that error, whichever has caused it. */
-static void lost(struct krc_session *session, const struct krc_answer *answer)
+KRC_COLD static void lost(struct krc_session *session, const struct krc_answer *answer)
 {
     struct krc_partition_fetch *first = session->count > 0 ? session->members[0] : NULL;
     if (answer->rc == KRC_E_TOO_LARGE && session->is_shared) {
@@ -385,7 +402,7 @@ static void lost(struct krc_session *session, const struct krc_answer *answer)
 }
 
 /* An error of the whole answer ends the session. */
-static void refused(struct krc_session *session, int16_t error_code)
+KRC_COLD static void refused(struct krc_session *session, int16_t error_code)
 {
     struct krc_fetching *fetching = session->fetching;
     bool is_gone = error_code == KRC_KAFKA_FETCH_SESSION_ID_NOT_FOUND;

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/bytes.h"
+#include "kafka/records/outline.h"
 #include "tests/support/build.h"
 #include "tests/support/run.h"
 
@@ -437,6 +438,30 @@ START_TEST(traces_of_compaction)
 }
 END_TEST
 
+/* A batch that is cut off after its header takes the slow way. */
+START_TEST(an_outline_agrees_with_the_parser_on_every_changed_byte)
+{
+    struct krc_buffer b = {0};
+    int accepted = 0;
+    build_plain_batch(&b, &(struct build_batch){.base_offset = 7}, 3);
+    for (int change = 0; change < KRC_BATCH_HEADER_V2 << 8; change++) {
+        struct krc_batch_header h;
+        b.data[change >> 8] ^= (uint8_t)change;
+        struct krc_batch_outline outline = krc_batch_outline(b.data, b.len);
+        int rc = krc_batch_parse(b.data, KRC_BATCH_HEADER_V2, &h, NULL);
+        b.data[change >> 8] ^= (uint8_t)change;
+        if (outline.size == 0)
+            continue;
+        accepted++;
+        ck_assert(rc == 1 && h.magic == 2 && outline.size == (size_t)h.size &&
+                  outline.size <= b.len && outline.last_offset == h.last_offset &&
+                  outline.control == h.control);
+    }
+    ck_assert_int_gt(accepted, 10000);
+    krc_buffer_free(&b);
+}
+END_TEST
+
 int main(void)
 {
     const TTest *const tests[] = {
@@ -456,6 +481,7 @@ int main(void)
         the_limits_of_a_header,
         the_limits_of_a_header_of_kafka_07,
         traces_of_compaction,
+        an_outline_agrees_with_the_parser_on_every_changed_byte,
     };
     return run_tests("records: batch", tests, sizeof tests / sizeof tests[0], NULL, NULL);
 }

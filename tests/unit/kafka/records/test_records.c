@@ -434,6 +434,27 @@ START_TEST(both_parsers_agree_on_every_changed_byte)
 }
 END_TEST
 
+/* The last record of a batch has one header, in these six bytes. */
+START_TEST(a_header_ends_exactly_with_its_record)
+{
+    enum { HEADER_BYTES = 6, LENGTHS = 16 };
+    const struct krc_header header = {build_text("ab"), build_text("cd")};
+    build_records(&payload, &(struct build_record){0, 0, {NULL, 0}, {NULL, 0}, &header, 1}, 1);
+    uint8_t *bytes = payload.data + payload.len - HEADER_BYTES;
+    for (int i = 0; i < LENGTHS * LENGTHS; i++) {
+        int key = i / LENGTHS, value = i % LENGTHS; /* zig-zag: 1 is null */
+        memset(bytes, value, HEADER_BYTES);
+        bytes[0] = (uint8_t)key;
+        b.len = 0;
+        build_batch_of(&b, &(struct build_batch){.count = 1},
+                       (struct krc_bytes){payload.data, payload.len});
+        bool is_valid = key % 2 == 0 && (value % 2 == 0 || value == 1) &&
+                        2 + key / 2 + value / 2 == HEADER_BYTES;
+        ck_assert_int_eq(open_batch(LIMIT), is_valid ? KRC_OK : KRC_E_CORRUPT);
+    }
+}
+END_TEST
+
 int main(void)
 {
     const TTest *const tests[] = {
@@ -446,6 +467,7 @@ int main(void)
         counting_between_offsets,
         a_control_batch,
         invalid_records,
+        a_header_ends_exactly_with_its_record,
         both_parsers_agree_on_every_changed_byte,
         varints_of_too_many_bytes,
         a_large_header_count_without_headers,

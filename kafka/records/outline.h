@@ -1,0 +1,31 @@
+/*
+ * For walks over many small batches that need little of each header.  batch.c has the layout.
+ */
+#ifndef KRC_KAFKA_RECORDS_OUTLINE_H
+#define KRC_KAFKA_RECORDS_OUTLINE_H
+
+#include "base/bytes.h"
+#include "kafka/records/batch.h"
+
+struct krc_batch_outline {
+    size_t size; /* 0: ask krc_batch_parse */
+    int64_t last_offset;
+    bool control;
+};
+
+/* Of a whole batch of magic 2 with records.  It accepts only what krc_batch_parse accepts. */
+static inline struct krc_batch_outline krc_batch_outline(const uint8_t *bytes, size_t len)
+{
+    if (len <= KRC_BATCH_HEADER_V2 || bytes[16] != 2)
+        return (struct krc_batch_outline){0};
+    uint64_t base = krc_be64(bytes), size = (uint64_t)krc_be32(bytes + 8) + KRC_BATCH_PREFIX;
+    uint32_t last_delta = krc_be32(bytes + 23), count = krc_be32(bytes + 57);
+    uint8_t attributes = bytes[22];
+    if (base > INT64_MAX / 2 || (size | last_delta | count) > INT32_MAX || size > len ||
+        size <= KRC_BATCH_HEADER_V2 || count - 1 > last_delta || (attributes & 0x07) > KRC_ZSTD)
+        return (struct krc_batch_outline){0};
+    return (struct krc_batch_outline){(size_t)size, (int64_t)(base + last_delta),
+                                      attributes & 0x20};
+}
+
+#endif
