@@ -16,7 +16,7 @@ enum {
     ROUND_TRIPS_MIN = 100, /* that a round may write for, as its other steps take about five */
     SET_BYTES_MAX = 16 << 20,
     SET_FILES_MAX = 512,        /* that a round can download from far away */
-    SPREAD_BYTES_MIN = 1 << 20, /* of a set, for further connections to pay */
+    SPREAD_BYTES_MIN = 2 << 20, /* of a set, for further connections to pay */
     SPREAD_TRIP_MS_MIN = 5,
     SETBACKS_MAX = 6,
     FENCINGS_MAX = 2, /* by delayed requests; more of them are another restore's */

@@ -202,15 +202,31 @@ static struct krc_node *leader_of_queue(const struct krc_producer *p, const stru
     return info != NULL ? krc_node_find(&p->txn->client->cluster.nodes, info->leader_id) : NULL;
 }
 
-/* The usual one stands in for an extra one that is not ready, or refused.  A quota is for all of them. */
+static bool is_about_to_be_ready(const struct krc_conn *conn)
+{
+    return conn != NULL && conn->state != KRC_CONN_CLOSED && !krc_conn_is_overdue(conn);
+}
+
+/* The usual one stands in for an extra one that is refused or late.  Any sooner, it would get the first
+ * batches of all queues.  A quota is for all connections together. */
 static struct krc_conn *choose_conn(const struct krc_producer *p, const struct krc_queue *queue,
                                     struct krc_node *leader)
 {
-    int index = p->rate->is_throttled ? 0 : queue->rank % p->connections;
+    int index = queue->rank % p->connections - 1;
     struct krc_conn *usual = krc_node_conn(leader, KRC_FOR_PRODUCING);
-    struct krc_conn *extra =
-        usual != NULL && index > 0 ? krc_node_extra_conn(leader, index - 1) : NULL;
-    return extra != NULL ? extra : usual;
+    if (usual == NULL || index < 0 || p->rate->is_throttled || krc_node_refuses_extras(leader))
+        return usual;
+    struct krc_conn *extra = krc_node_extra_conn(leader, index);
+    return extra != NULL || is_about_to_be_ready(leader->conns[KRC_PURPOSES + index]) ? extra
+                                                                                      : usual;
+}
+
+/* Connects ahead of the first batch, and keeps an extra connection from closing while it is idle. */
+static void want_queue_conn(const struct krc_producer *p, const struct krc_queue *queue)
+{
+    struct krc_node *leader = p->connections > 1 ? leader_of_queue(p, queue) : NULL;
+    if (leader != NULL)
+        (void)choose_conn(p, queue, leader);
 }
 
 static bool is_for_producing(const struct krc_conn *conn)
@@ -275,10 +291,12 @@ static void send_due_batches(struct krc_producer *last)
 {
     struct krc_conn *conn;
     for (struct krc_producer *p = last; p != NULL; p = p->previous)
-        for (int i = 0; i < p->queue_count; i++)
+        for (int i = 0; i < p->queue_count; i++) {
+            want_queue_conn(p, &p->queues[i]);
             while (p->stop == KRC_PRODUCER_RUNS && (conn = conn_of(p, &p->queues[i])) != NULL)
                 if (send_request(p, conn, &p->error) < 0)
                     p->stop = KRC_PRODUCER_FAILED;
+        }
 }
 
 /* Nothing else wakes the loop when a queue's backoff ends. */
@@ -376,15 +394,12 @@ static int next_rank_at(const struct krc_producer *last, const struct krc_node *
     return 0;
 }
 
-/* It begins to connect, so that the first batch need not wait. */
 struct krc_queue *krc_producer_add_queue(struct krc_producer *p, int32_t partition,
                                          int64_t end_offset)
 {
     struct krc_queue queue = {.partition = partition, .end_offset = end_offset};
-    struct krc_node *leader = leader_of_queue(p, &queue);
-    queue.rank = next_rank_at(p, leader);
-    if (leader != NULL)
-        (void)choose_conn(p, &queue, leader);
+    queue.rank = next_rank_at(p, leader_of_queue(p, &queue));
+    want_queue_conn(p, &queue);
     p->queues[p->queue_count] = queue;
     return &p->queues[p->queue_count++];
 }

@@ -159,6 +159,7 @@ START_TEST(large_batches_are_split_if_each_connection_is_slow)
     slow = (struct slow_link){100, .window = 4000};
     records_per_batch = 100;
     restores(shapes[2]);
+    ck_assert_int_le(socket_count, 10); /* none has closed meanwhile */
     ck_assert_int_le(seconds, 130);
 }
 END_TEST
