@@ -78,6 +78,8 @@ struct gone_search {
         const struct krc_manifest_history *history;
         size_t low, high; /* the points before `low` lack it; it had not gone at `high` */
         struct krc_gone_topic found;
+        bool is_later; /* than the one that was chosen for its name; its files have no records */
+        bool has_tail; /* in its last point */
     } *topics;
     int64_t *ids; /* the newest first */
     size_t count, id_count;
@@ -100,6 +102,15 @@ static bool has_offsets_at(const struct krc_saved_point *point, const char *topi
     return false;
 }
 
+static bool has_tail_at(const struct krc_saved_point *point, const char *topic)
+{
+    const struct krc_point_log *log;
+    for (int32_t i = 0; (log = krc_point_find_log(point, topic, i)) != NULL; i++)
+        if (log->tail.len > 0)
+            return true;
+    return false;
+}
+
 static void narrow_search(struct sought_topic *t, const struct krc_saved_point *point, size_t index)
 {
     if (index < t->low || index >= t->high)
@@ -111,6 +122,7 @@ static void narrow_search(struct sought_topic *t, const struct krc_saved_point *
         t->high = index;
         t->found.last_point = krc_point_find_log(point, t->found.name, 0) != NULL ? point->id : 0;
         t->found.had_records = has_offsets_at(point, t->found.name);
+        t->has_tail = has_tail_at(point, t->found.name);
     }
 }
 
@@ -148,9 +160,32 @@ static int search_points(struct gone_search *s, struct krc_storage *storage, int
             KRC_TRY(probe_point(s, storage, (t->low + t->high) / 2, error));
         if (t->found.last_point == 0)
             continue; /* its points have expired */
+        if (t->is_later && !t->has_tail)
+            continue;
+        if (t->is_later && gone->count > 0 && gone->list[gone->count - 1].name == t->found.name)
+            gone->count--;
         KRC_TRY(KRC_GROW(gone->list, gone->count, error));
         gone->list[gone->count++] = t->found;
     }
+    return KRC_OK;
+}
+
+/* Behind an open transaction, a topic may have records only in its points. */
+static int seek_gone_histories(struct gone_search *s, struct topic_histories all,
+                               const struct krc_saved_point *newest, krc_error *error)
+{
+    const struct krc_manifest_history *chosen = choose_gone_history(all, newest);
+    const char *name = all.first->topic;
+    const struct krc_gone_topic topic = {name, krc_point_find_log(newest, name, 0) != NULL,
+                                         .gone_ms = newest->time_ms};
+    if (chosen == NULL)
+        return KRC_OK;
+    for (const struct krc_manifest_history *h = chosen; h < all.end && h->partition == 0; h++)
+        if (is_last_of_topic(h) && is_gone_at(h, newest)) {
+            KRC_TRY(KRC_GROW(s->topics, s->count, error));
+            s->topics[s->count++] =
+                (struct sought_topic){h, .found = topic, .is_later = h > chosen};
+        }
     return KRC_OK;
 }
 
@@ -167,12 +202,10 @@ int krc_find_gone_topics(struct krc_gone_topics *gone, const struct krc_manifest
         bool is_selected = false;
         for (; end < m->history_count && strcmp(m->histories[end].topic, topic) == 0; end++)
             is_selected |= selects(selection, topic, m->histories[end].partition);
-        const struct krc_manifest_history *h = choose_gone_history(
-            (struct topic_histories){&m->histories[first], &m->histories[end]}, newest);
-        if (is_selected && h != NULL && (rc = KRC_GROW(s.topics, s.count, error)) >= 0)
-            s.topics[s.count++] = (struct sought_topic){
-                h, .found = {topic, krc_point_find_log(newest, topic, 0) != NULL,
-                             .gone_ms = newest->time_ms}};
+        if (is_selected)
+            rc = seek_gone_histories(
+                &s, (struct topic_histories){&m->histories[first], &m->histories[end]}, newest,
+                error);
     }
     if (rc >= 0 && s.count > 0)
         rc = search_points(&s, m->storage, newest->id, gone, error);

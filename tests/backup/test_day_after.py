@@ -284,3 +284,15 @@ def test_a_repair_takes_no_records_that_have_replaced_the_saved_ones(s):
     s.back_up()
     s.restore(status=0)
     assert records(s.target) == records(s.source)
+
+
+def test_a_gone_topic_may_have_records_only_behind_an_open_transaction(s):
+    s.back_up()
+    recreate(s, "a")
+    s.cluster.produce(A0, producer=7)
+    s.cluster.produce(A0)
+    s.back_up()
+    good = newest(s)
+    recreate(s, "a")
+    s.back_up()
+    assert f"use --point {good}" in s.restore("-t", "a", status=3).stderr
