@@ -49,6 +49,7 @@ ROWS = [Row("40 ms, cubic", 12, 48, 40),
         Row("1 Mbit/s, one record", 1, 5, 40, 10**6, record_bytes=5 * 10**6),
         Row("1 Mbit/s", 12, 30, 40, 10**6),
         Row("producer_byte_rate=102400", 12, 30),
+        Row("producer_byte_rate=102400", 1, 30),
         Row("controller_mutation_rate=1", 120, 1),
         Row("controller_mutation_rate=1", 120, 1, topics=12)]
 

@@ -336,7 +336,7 @@ static int find_surpluses(void)
     krc_surplus_free(&search);
     list_storage();
     search = (struct krc_surplus_search){storage, .listing = &manifest.listing};
-    KRC_TRY(krc_surplus_read_witnesses(&search, &error));
+    KRC_TRY(krc_surplus_read_evidence(&search, &error));
     return krc_surplus_find(&search, store, &error);
 }
 
