@@ -23,9 +23,6 @@ $B/measure $B/delay $B/wire: %: %.o
 RDKAFKA = $(CC) -std=c11 -D_GNU_SOURCE -I. -O2 $(WARN) bench/peers/rdkafka.c -pthread \
           $(BUILD)/libkrc.a -Wl,--as-needed $(LIBS)
 RDKAFKA_NEEDS := bench/peers/rdkafka.c bench/arrival.h bench/checksum.h $(BUILD)/libkrc.a
-$(PEERS)/rdkafka-debian: $(RDKAFKA_NEEDS)
-	@mkdir -p $(@D)
-	$(Q)$(RDKAFKA) -o $@ -lrdkafka
 $(PEERS)/rdkafka-wheel: $(RDKAFKA_NEEDS)
 	@rm -rf $(PEERS)/wheel
 	@python3 -m pip install -q --root-user-action=ignore --no-deps --only-binary :all: \
@@ -37,37 +34,58 @@ $(PEERS)/rdkafka-pool: bench/peers/rdkafka_pool.c bench/queue.h $(PEERS)/rdkafka
 	    $(PEERS)/wheel/*.libs/librdkafka-*.so.1 -Wl,-rpath,'$$ORIGIN/wheel/confluent_kafka.libs'
 $(PEERS)/franz: $(wildcard bench/peers/franz/*)
 	@cd bench/peers/franz && go build -o $(abspath $@)
-$(PEERS)/python: wheel
-	@python3 -m venv --clear $@
-	@$@/bin/pip install -q --only-binary :all: $(WHEEL) $(WHEELS)/*.whl
 $(PEERS)/%.class: bench/peers/%.java $(JARS)
 	@javac -Xlint:all -Werror -cp '$(JARS)/*' -d $(PEERS) $<
 
 .PHONY: bench-peers
-bench-peers: $(addprefix $(PEERS)/,rdkafka-debian rdkafka-wheel franz JavaReader.class Committer.class python)
+bench-peers: $(addprefix $(PEERS)/,rdkafka-wheel franz JavaReader.class Committer.class)
 
-# These sections print their tables, or append them to BENCH_APPEND, without what make itself prints.
-BENCH_REST := traffic growth rebalances size workers connect groups migrate all-groups compare archives tables \
+# BENCH_BEFORE=DIR names the build folder of another commit.  Its library gets today's reader.
+BEFORE_READER := $(if $(BENCH_BEFORE),$B/krc_reader-before)
+.PHONY: $B/krc_reader-before
+$B/krc_reader-before: $B/krc_reader.o
+	$(Q)$(CC) $(ALL_LDFLAGS) $< $(BENCH_BEFORE)/libkrc.a -o $@ $(LIBS)
+
+# Each part has a target bench-PART, which prints its sections, or appends them to BENCH_APPEND.
+BENCH_PARTS := quick readers folders links \
+              growth rebalances size workers connect groups migrate all-groups compare archives tables \
               restore restore-far restore-links s3 s3-read backup age checksums
 BENCH_OUT = $(if $(BENCH_APPEND),>>$(BENCH_APPEND))
+BENCH_PYTHON = BUILD=$(BUILD) BROKERS=$(BROKERS) PYTHONPATH=$(BUILD)/python:$(PEERS)/wheel \
+               PYTHONPYCACHEPREFIX=$(abspath $B)/pycache python3 -B
+BENCH_NEEDS = $(BENCH_BIN) $(BUILD)/krc $(PACKAGE)/_lists.abi3.so $(BROKERS)/$(NEWEST)/classes
 
 .PHONY: bench
-bench: $(BENCH_BIN) $(BUILD)/krc $(BUILD)/examples/checksum ## compares krc with other clients
-	@scripts/setup bench
-	@$(MAKE) -k -s bench-peers || echo "bench: continues without the clients that could not be built" >&2
-	@$(MAKE) -s $(BROKERS)/$(NEWEST)/classes
-	@BUILD=$(BUILD) python3 -B bench/folders.py >$B/folders.md
-	@$(MAKE) -j1 -s $(BENCH_REST:%=bench-%) BENCH_APPEND=$B/folders.md
-	@BUILD=$(BUILD) BROKERS=$(BROKERS) JARS=$(JARS) python3 -B bench/peers.py $B/folders.md
+bench: $(BUILD)/krc $B/measure ## measures bench/RESULTS.md anew, as root; BENCH_PARTS="quick size" only those
+	$(if $(filter file,$(origin BENCH_PARTS)),@scripts/setup bench)
+	@failed=; for part in $(BENCH_PARTS); do began=$$(date +%s); rm -f $B/$$part.md; \
+	    $(MAKE) -s bench-$$part BENCH_APPEND=$B/$$part.md && \
+	        $(BENCH_PYTHON) bench/results.py $B/$$part.md || failed="$$failed $$part"; \
+	    echo "bench-$$part: $$(($$(date +%s) - began)) s"; \
+	done; test -z "$$failed" || { echo "bench: failed:$$failed" >&2; exit 1; }
 
-# Single sections, beside the clients that `make bench-peers` has built.  BENCH_BEFORE=DIR adds
-# another build of krc.
-.PHONY: bench-far bench-first bench-headlines
-bench-far: ## reading from a broker that is 2 to 60 ms away; BENCH_TUNED=0 leaves out the tuned clients
-bench-first: ## round trips until the first record, and of some commands
-bench-headlines: ## the first table of bench/RESULTS.md
-bench-far bench-first bench-headlines: bench-%: $(BENCH_BIN) $(BUILD)/krc $(BROKERS)/$(NEWEST)/classes
-	@BUILD=$(BUILD) BROKERS=$(BROKERS) BENCH_SECTIONS=$* BENCH_RESULTS=$B/$*.md python3 -B bench/peers.py
+.PHONY: bench-quick bench-traffic bench-readers bench-first bench-folders bench-links bench-regressions
+bench-quick bench-traffic: $(BENCH_NEEDS) $(BEFORE_READER) $(PEERS)/rdkafka-wheel $(PEERS)/franz
+bench-quick: ## the headline in ten minutes, as root: full and small batches, Python, distance
+	@$(BENCH_PYTHON) bench/headlines.py $(BENCH_OUT)
+bench-traffic: ## only its small batches with headers, in C and Python, also live
+	@$(BENCH_PYTHON) bench/traffic.py $(BENCH_OUT)
+
+bench-readers: $(BENCH_NEEDS) ## codecs, sizes, TLS, latency and many partitions, beside other clients
+	@$(MAKE) -k -s bench-peers || echo "bench: continues without the clients that could not be built" >&2
+	@$(BENCH_PYTHON) bench/peers.py $(BENCH_OUT)
+bench-first: ## only its round trips until the first record, and of some commands
+	@$(MAKE) -s bench-readers BENCH_SECTIONS=first
+
+bench-folders: $(BENCH_BIN) $(BUILD)/krc $(BUILD)/examples/checksum ## reading and replaying log directories
+	@$(BENCH_PYTHON) bench/folders.py $(BENCH_OUT)
+
+bench-links: $(BENCH_NEEDS) ## reading over slow and lossy links, behind a NAT, and under limits, as root
+	@$(BENCH_PYTHON) bench/reading_links.py $(BENCH_OUT)
+
+bench-regressions: $(BENCH_NEEDS) $(BEFORE_READER) ## the change of 21 jobs' times since the build in BENCH_BEFORE=DIR
+	$(if $(BENCH_BEFORE),,$(error name the build folder of another commit with BENCH_BEFORE=DIR))
+	@$(BENCH_PYTHON) bench/regressions.py
 
 .PHONY: bench-rebalances
 bench-rebalances: $B/measure $(BUILD)/krc ## 1,000 and 10,000 partitions of a cluster, also in a group
@@ -84,11 +102,6 @@ bench-size: $(BUILD)/readme/reader $(BROKERS)/$(NEWEST)/classes ## the code and 
 .PHONY: bench-workers
 bench-workers: $B/measure $B/pool $(PEERS)/rdkafka-pool $(BROKERS)/$(NEWEST)/classes ## a member with four workers, beside librdkafka; and pauses
 	@BUILD=$(BUILD) BROKERS=$(BROKERS) python3 -B bench/workers.py $(BENCH_OUT)
-
-.PHONY: bench-traffic
-bench-traffic: $B/measure $B/krc_reader $(PACKAGE)/_lists.abi3.so $(PEERS)/rdkafka-wheel $(PEERS)/franz
-bench-traffic: $(BROKERS)/$(NEWEST)/classes ## small batches with headers, in C and Python, also live
-	@BUILD=$(BUILD) BROKERS=$(BROKERS) PYTHONPATH=$(PEERS)/wheel python3 -B bench/traffic.py $(BENCH_OUT)
 
 .PHONY: bench-groups
 bench-groups: $B/measure $(BUILD)/krc $(BROKERS)/$(NEWEST)/classes ## the time to list thousands of lagging groups

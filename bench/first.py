@@ -1,12 +1,10 @@
 """Round trips to a distant broker: until the first record, and of whole commands."""
-import os
 import subprocess
 
 from far import delayed
 from loaded import FAR_PROTOCOLS, Broker
 from measure import BUILD, Runs, table
 from readers import KRC, NATIVE, Topic, readers, warm_up
-from results import say
 
 SHORT = Topic(1200, 12)
 ROUND_TRIP_MS, RUNS = 60, 2
@@ -45,9 +43,6 @@ def first_records(broker: Broker, protocol: str, work: str) -> dict[str, str]:
 
 
 def command_table(broker: Broker, work: str) -> str:
-    builds = {KRC: BUILD}
-    if "BENCH_BEFORE" in os.environ:
-        builds["krc before"] = os.environ["BENCH_BEFORE"]
     subprocess.run([f"{BUILD}/krc", "offsets", "reset", "-b", broker.bootstrap, "-g", "first", "-t",
                     SHORT.name, "--to-offset", "50", "--execute"], check=True, capture_output=True)
     with delayed(broker.far_ports["PLAINTEXT"], ROUND_TRIP_MS) as server:
@@ -55,19 +50,19 @@ def command_table(broker: Broker, work: str) -> str:
                  "offsets lag": ["-g", "first"],
                  "offsets migrate": ["-g", "first", "--to-bootstrap-server", server,
                                      "--to-group", "second"]}
-        rows = [[name, *(trips(min(repeat([f"{build}/krc", *name.split(), "-b", server, *more],
-                                          work).wall)) for build in builds.values())]
+        rows = [[name, trips(min(repeat([f"{BUILD}/krc", *name.split(), "-b", server, *more],
+                                        work).wall))]
                 for name, more in flags.items()]
-    return table(["command", *builds], rows)
+    return table(["command", KRC], rows)
 
 
 def measure_first(broker: Broker, work: str) -> None:
     columns = [first_records(broker, protocol, work) for protocol in FAR_PROTOCOLS]
-    say(f"## Round trips\n\nFrom the start of the process to its first record, in round trips of "
-        f"{ROUND_TRIP_MS} ms; the best of {RUNS} runs.\nThe readers follow {SHORT.partitions} "
-        f"partitions from offset 0. The SASL mechanism is PLAIN.\n")
-    say(table(["reader", *FAR_PROTOCOLS],
-              [[name, *(cells[name] for cells in columns)] for name in columns[0]]))
-    say("Whole commands, without TLS. The migration is a dry run to another group of the same "
-        "cluster,\nso it compares no records.\n")
-    say(command_table(broker, work))
+    print(f"## Round trips\n\nFrom the start of the process to its first record, in round trips of "
+          f"{ROUND_TRIP_MS} ms; the best of {RUNS} runs.\nThe readers follow {SHORT.partitions} "
+          f"partitions from offset 0. The SASL mechanism is PLAIN.\n")
+    print(table(["reader", *FAR_PROTOCOLS],
+                [[name, *(cells[name] for cells in columns)] for name in columns[0]]))
+    print("Whole commands, without TLS. The migration is a dry run to another group of the same "
+          "cluster,\nso it compares no records.\n")
+    print(command_table(broker, work))

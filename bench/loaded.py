@@ -55,14 +55,14 @@ class Broker(Server):
     As it did not stop cleanly, the next one goes through the logs, and makes of them the indexes
     and the list of aborted transactions."""
 
-    def __init__(self, folder, topics, certificate=None):
+    def __init__(self, folder, topics, certificate=None, more=""):
         os.makedirs(folder)
         port, controller, tls, *far = free_ports(3 + 2 * len(FAR_PROTOCOLS))
         self.far_ports = {name: (far.pop(), far.pop()) for name in FAR_PROTOCOLS}
         self.topics, self.properties = topics, f"{folder}/server.properties"
         self.bootstrap, self.secure = f"127.0.0.1:{port}", f"127.0.0.1:{tls}"
         with open(self.properties, "w") as out:
-            out.write(PROPERTIES.format(folder=folder, port=port, controller=controller))
+            out.write((PROPERTIES + more).format(folder=folder, port=port, controller=controller))
             if certificate is not None: # of two settings the last one counts
                 proxies, own = (",".join(f"FAR_{name}://127.0.0.1:{ports[i]}"
                                          for name, ports in self.far_ports.items()) for i in (0, 1))

@@ -7,6 +7,7 @@ import time
 from processes import start
 
 BUILD = os.environ.get("BUILD", "build/release")
+IN_MEMORY = "/dev/shm" if os.path.isdir("/dev/shm") else None
 RUN_SECONDS = 600  # one that lasts longer has hung
 
 

@@ -1,10 +1,8 @@
 #!/usr/bin/env python3
-"""Compares krc with other clients on one real broker: `make bench`, which builds what it needs.
+"""Compares krc with other clients on one real broker, and prints Markdown.
 
-    peers.py [MORE]         writes bench/RESULTS.md, and appends the Markdown file MORE
-
-BENCH_RECORDS, BENCH_RUNS, BENCH_CODECS ("none zstd"), BENCH_SECTIONS and BENCH_DIR narrow it.
-BENCH_BEFORE names the build folder of another commit, whose reader then runs as well.
+make bench-readers; BENCH_RECORDS, BENCH_RUNS, BENCH_CODECS ("none zstd"), BENCH_SECTIONS and
+BENCH_DIR narrow it.
 """
 import contextlib
 import os
@@ -21,19 +19,15 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, f"{HERE}/../tests/kafka")
 
 from certificates import Certificates  # noqa: E402
-from far import FAR_TOPICS, measure_far  # noqa: E402
 from first import SHORT, measure_first  # noqa: E402
-from headlines import HEADLINE_TOPICS, measure_headlines  # noqa: E402
 from loaded import Broker, generate  # noqa: E402
 from measure import BUILD, Runs, both, ratio, table  # noqa: E402
 from processes import NEWEST, end_all, start, wait_until  # noqa: E402
 from readers import (ENOUGH_SECONDS, JAVA, KRC, LIBRDKAFKA, NATIVE, PEERS, READERS,  # noqa: E402
-                     RECORDS, RUNS, SHOWN, Topic, measure, present, readers, rotation,
+                     RECORDS, RUNS, Topic, measure, present, readers, rotation,
                      same_records, warm_up)
-from results import page, say  # noqa: E402
 
 CODECS = os.environ.get("BENCH_CODECS", "none lz4 snappy zstd gzip").split()
-RESULTS = os.environ.get("BENCH_RESULTS", f"{HERE}/RESULTS.md")
 MEMORY = "/dev/shm"
 IDLE_SECONDS, LATENCY_SECONDS, FOLLOW_RUNS = 6, 5, min(RUNS, 2)
 TRANSACTIONS_A_SECOND = 100
@@ -44,18 +38,13 @@ FOR_JOBS = [Topic(codec="zstd"), Topic(codec="gzip")]
 FOR_PYTHON = [PLAIN, Topic(RECORDS * 5), Topic(RECORDS * 5, codec="zstd")]
 LARGE = Topic(RECORDS // 40, value_bytes=10_000)
 BY_SIZE = [Topic(value_bytes=10), LARGE, Topic(RECORDS // 4000, value_bytes=1_000_000)]
-BY_PARTITIONS = [Topic(RECORDS // 2, partitions) for partitions in (10, 100, 1000, 5000)]
+BY_PARTITIONS = [Topic(RECORDS // 2, partitions) for partitions in (10, 100, 2000, 5000)]
 BY_LENGTH = [Topic(RECORDS // 20), PLAIN, Topic(RECORDS * 5), Topic(RECORDS, 100),
              Topic(RECORDS * 5, 100)]
 
 KCAT = "kcat"
 AT_THE_END = ["-X", "fetch.wait.max.ms=10"]  # a broker would keep the last, empty answer for 500
 COLUMNS = ["runs", "CPU s", "CPU × krc", "wall s", "wall × krc", "broker's CPU s", "peak MB"]
-
-
-def include(path):
-    with open(path) as markdown:
-        say(markdown.read())
 
 
 # ---- The clients
@@ -66,19 +55,18 @@ def output(*command):
 
 
 def introduce():
-    say(f"## The machine and the clients\n\n"
-        f"{os.cpu_count()} processors: {processor()}; Linux {platform.release()}.\n"
-        f"Broker: Apache Kafka {NEWEST}, on the same machine, over loopback.\n")
+    print(f"## The machine and the clients\n\n"
+          f"{os.cpu_count()} processors: {processor()}; Linux {platform.release()}.\n"
+          f"Broker: Apache Kafka {NEWEST}, on the same machine, over loopback.\n")
     there = present()
     for name in READERS:
         version = output(*there[name]) if name in there else "MISSING: it could not be built"
         if name == KRC:
             version += f", commit {output('git', 'describe', '--always', '--dirty')}"
-        say(f"- {name}: {version}")
-    say(f"- kcat: {kcat_version()}\n")
-    say(f"Two figures in a cell are minimum / median; ratios and rates are of medians. A command "
-        f"runs {RUNS} times,\nor until it has taken {ENOUGH_SECONDS} s in all.\n")
-    include(f"{HERE}/fairness.md")
+        print(f"- {name}: {version}")
+    print(f"- kcat: {kcat_version()}\n")
+    print(f"Two figures in a cell are minimum / median; ratios and rates are of medians. A command "
+          f"runs {RUNS} times,\nor until it has taken {ENOUGH_SECONDS} s in all.\n")
 
 
 def processor():
@@ -89,7 +77,7 @@ def processor():
 def kcat_version():
     if shutil.which(KCAT) is None:
         return "MISSING: it is not installed"
-    return re.search(r"Version (\S+.*)", output(KCAT, "-V"))[1]
+    return re.search(r"Version (\S+)", output(KCAT, "-V"))[1]
 
 
 # ---- Rows
@@ -122,14 +110,14 @@ def measure_readers(broker, work):
     warm_up(readers(broker.bootstrap, BY_CODEC[0], NATIVE), work)
     for topic in BY_CODEC:
         commands = readers(broker.bootstrap, topic) | wall(broker, topic)
-        taken = SHOWN[topic, 0] = measure(broker, commands, work)
+        taken = measure(broker, commands, work)
         rows += reader_rows(topic.codec, taken)
-    say(f"## Readers\n\n{RECORDS:,} records of about 107 bytes in transactions of 20,000, of "
-        f"which 6 % are aborted,\nin batches of 16 KB in one partition. Every reader computes a "
-        f"checksum of offset, timestamp, lengths\nand first byte of each record. M/CPU s: million "
-        f"delivered records per CPU second.\nThe wall is the lower limit: it receives the same "
-        f"bytes from sendfile, and runs a bare decode loop.\n")
-    say(table(["codec", "reader", "M/CPU s", *COLUMNS], rows))
+    print(f"## Readers\n\n{RECORDS:,} records of about 107 bytes in transactions of 20,000, of "
+          f"which 6 % are aborted,\nin batches of 16 KB in one partition. Every reader computes a "
+          f"checksum of offset, timestamp, lengths\nand first byte of each record. M/CPU s: million "
+          f"delivered records per CPU second.\nThe wall is the lower limit: it receives the same "
+          f"bytes from sendfile, and runs a bare decode loop.\n")
+    print(table(["codec", "reader", "M/CPU s", *COLUMNS], rows))
 
 
 def measure_sizes(broker, work):
@@ -140,11 +128,11 @@ def measure_sizes(broker, work):
         commands |= {f"{name}, check.crcs": command for name, command in checking.items()}
         commands |= wall(broker, topic)
         commands["wall, from the broker"] = [f"{BUILD}/bench/wall", "-b", str(broker.port), topic.name]
-        taken = SHOWN[topic, 0] = measure(broker, commands, work)
+        taken = measure(broker, commands, work)
         rows += reader_rows(f"{topic.value_bytes:,}", taken, gigabytes(broker, topic))
-    say("## Records of other sizes\n\nUncompressed. GB/CPU s: gigabytes of the log per CPU "
-        "second. The second wall gets its pieces of 1 MiB\nfrom the broker, with bare Fetch requests.\n")
-    say(table(["value bytes", "reader", "GB/CPU s", *COLUMNS], rows))
+    print("## Records of other sizes\n\nUncompressed. GB/CPU s: gigabytes of the log per CPU "
+          "second. The second wall gets its pieces of 1 MiB\nfrom the broker, with bare Fetch requests.\n")
+    print(table(["value bytes", "reader", "GB/CPU s", *COLUMNS], rows))
 
 
 def measure_tls(broker, work):
@@ -155,24 +143,22 @@ def measure_tls(broker, work):
         taken = measure(broker, readers(broker.secure, topic, names), work)
         rows += reader_rows(f"{topic.value_bytes:,}", taken, gigabytes(broker, topic))
     del os.environ["BENCH_CA"]
-    say("## Over TLS\n\nUncompressed, with the cipher that client and broker choose.\n")
-    say(table(["value bytes", "reader", "GB/CPU s", *COLUMNS], rows))
+    print("## Over TLS\n\nUncompressed, with the cipher that client and broker choose.\n")
+    print(table(["value bytes", "reader", "GB/CPU s", *COLUMNS], rows))
 
 
 def measure_python(broker, work):
-    rows, python = [], f"{BUILD}/peers/python/bin/python"
-    if not os.path.exists(python):
-        return say("## Python\n\nMISSING: the packages could not be installed.\n")
+    rows, python = [], sys.executable
     for topic in FOR_PYTHON:
         commands = {way: [python, f"{HERE}/peers/reader.py", broker.bootstrap, topic.name, way]
                     for way in (KRC, "krc, views", "krc, records", "krc, asyncio",
                                 "confluent-kafka, consume", "confluent-kafka, poll")}
         warm_up({KRC: commands[KRC]}, work)
         rows += reader_rows(f"{topic.records:,}, {topic.codec}", measure(broker, commands, work))
-    say(f"## Python\n\n{output(python, '-V')}, with its start; the same records. Each reader adds "
-        f"up offsets and the lengths of values.\nkrc: a list of bytes for each batch; views: of "
-        f"memoryviews; records: an object for each.\nconsume: 1,000 messages at a time.\n")
-    say(table(["records", "reader", "M/CPU s", *COLUMNS], rows))
+    print(f"## Python\n\n{output(python, '-V')}, with its start; the same records. Each reader adds "
+          f"up offsets and the lengths of values.\nkrc: a list of bytes for each batch; views: of "
+          f"memoryviews; records: an object for each.\nconsume: 1,000 messages at a time.\n")
+    print(table(["records", "reader", "M/CPU s", *COLUMNS], rows))
 
 
 # ---- The command
@@ -180,10 +166,10 @@ def measure_python(broker, work):
 def measure_commands(broker, work):
     source = ["-b", broker.bootstrap, "-t", PLAIN.name]
     taken = measure_digests(broker, source, work) | measure_files(broker, source, work)
-    say(f"## The command\n\n{RECORDS:,} records of about 107 bytes, uncompressed. The readers "
-        f"below `--digest` print the same digest.\ndd: `bs=1M conv=fdatasync`, of the broker's "
-        f"segment. Ratios are to the krc above, which does the same.\n")
-    say(table(["command", *COLUMNS], command_rows(taken)))
+    print(f"## The command\n\n{RECORDS:,} records of about 107 bytes, uncompressed. The readers "
+          f"below `--digest` print the same digest.\ndd: `bs=1M conv=fdatasync`, of the broker's "
+          f"segment. Ratios are to the krc above, which does the same.\n")
+    print(table(["command", *COLUMNS], command_rows(taken)))
 
 
 def command_rows(taken):
@@ -231,9 +217,9 @@ def measure_jobs(broker, work):
             one, two = taken.values()
             rows.append([topic.codec, flags, both(one.wall), both(two.wall),
                          ratio(one.wall, two.wall)])
-    say("## Two threads for one partition of a cluster\n\nWall seconds of a replay to memory "
-        "(tmpfs). The broker uses the same processors.\n")
-    say(table(["log", "output", "--jobs 1", "--jobs 2", "faster"], rows))
+    print("## Two threads for one partition of a cluster\n\nWall seconds of a replay to memory "
+          "(tmpfs). The broker uses the same processors.\n")
+    print(table(["log", "output", "--jobs 1", "--jobs 2", "faster"], rows))
 
 
 # ---- Longer logs, and more partitions
@@ -248,10 +234,10 @@ def measure_growth(broker, work):
         rows.append([f"{topic.records:,}", topic.partitions, both(runs.cpu, "{:.3f}"),
                      f"{statistics.median(runs.cpu) / topic.records * 1e9:.0f}", both(runs.wall),
                      f"{max(runs.peak):.1f}", f"{asleep.peak[0]:.1f}"])
-    say("## Growth and memory\n\nkrc alone, uncompressed. The slow reader sleeps for 2 s after its "
-        "first batch.\n")
-    say(table(["records", "partitions", "CPU s", "CPU ns a record", "wall s", "largest peak MB",
-               "slow reader's MB"], rows))
+    print("## Growth and memory\n\nkrc alone, uncompressed. The slow reader sleeps for 2 s after its "
+          "first batch.\n")
+    print(table(["records", "partitions", "CPU s", "CPU ns a record", "wall s", "largest peak MB",
+                 "slow reader's MB"], rows))
 
 
 def measure_partitions(broker, work):
@@ -259,11 +245,12 @@ def measure_partitions(broker, work):
     warm_up(readers(broker.bootstrap, BY_PARTITIONS[-1], NATIVE), work)
     for topic in BY_PARTITIONS:
         commands = readers(broker.bootstrap, topic, READERS if topic.partitions > 100 else NATIVE)
-        taken = SHOWN[topic, 0] = measure(broker, commands, work)
+        taken = measure(broker, commands, work)
         rows += reader_rows(f"{topic.partitions:,}", taken)
-    say(f"## Many partitions\n\n{BY_PARTITIONS[0].records:,} records of about 107 bytes in all, "
-        f"uncompressed. About 6 % of the transactions are aborted.\n")
-    say(table(["partitions", "reader", "M/CPU s", *COLUMNS], rows))
+    print(f"## Many partitions\n\n{BY_PARTITIONS[0].records:,} records of about 107 bytes in all, "
+          f"uncompressed. About 6 % of the transactions are aborted.\nA broker serves one request "
+          "of a connection at a time, so its CPU time is about the lower limit of the wall time.\n")
+    print(table(["partitions", "reader", "M/CPU s", *COLUMNS], rows))
 
 
 # ---- Readers that wait for records
@@ -290,10 +277,10 @@ def measure_idle(broker, work):
                      both(runs.peak, "{:.1f}")])
     nobody = Runs(broker)
     nobody.run(["sleep", str(IDLE_SECONDS)], work)
-    say(f"## {IDLE.partitions:,} idle partitions\n\nOne record in the last of them, then nothing, "
-        f"{IDLE_SECONDS} s in all; {FOLLOW_RUNS} runs each.\n")
-    say(table(["reader", "own CPU s", "broker's CPU s", "first record after s", "peak MB"],
-              [*rows, ["nobody", "", f"{nobody.broker_cpu[0]:.2f}", "", ""]]))
+    print(f"## {IDLE.partitions:,} idle partitions\n\nOne record in the last of them, then nothing, "
+          f"{IDLE_SECONDS} s in all; {FOLLOW_RUNS} runs each.\n")
+    print(table(["reader", "own CPU s", "broker's CPU s", "first record after s", "peak MB"],
+                [*rows, ["nobody", "", f"{nobody.broker_cpu[0]:.2f}", "", ""]]))
 
 
 def latency_row(name, runs, commits):
@@ -316,12 +303,12 @@ def measure_latency(broker, work):
         producer.wait()
         log.seek(0)
         commits = times(log.read())
-    say(f"## Latency\n\nKafka's producer commits up to {TRANSACTIONS_A_SECOND} transactions of one "
-        f"record a second. Milliseconds from its call of\n`commitTransaction` until the reader has "
-        f"the record; that includes the broker's work for the commit.\n{RUNS} runs of "
-        f"{LATENCY_SECONDS} s each, without their first second.\n")
-    say(table(["reader", "transactions", "p50 ms", "p99 ms", "CPU s"],
-              [latency_row(name, runs, commits) for name, runs in taken.items()]))
+    print(f"## Latency\n\nKafka's producer commits up to {TRANSACTIONS_A_SECOND} transactions of one "
+          f"record a second. Milliseconds from its call of\n`commitTransaction` until the reader has "
+          f"the record; that includes the broker's work for the commit.\n{RUNS} runs of "
+          f"{LATENCY_SECONDS} s each, without their first second.\n")
+    print(table(["reader", "transactions", "p50 ms", "p99 ms", "CPU s"],
+                [latency_row(name, runs, commits) for name, runs in taken.items()]))
 
 
 # ---- Commits
@@ -338,14 +325,9 @@ def measure_commits(_broker, work):
         shutil.rmtree(f"{work}/log")
         rows.append([f"{partitions:,}", *[both([float(n) for n in column])
                                           for column in zip(*said)]])
-    say(f"## Commits to the offset store\n\nMilliseconds of wall time on disk, {RUNS} runs "
-        f"each: all partitions in one transaction; then one of them,\nthe others unchanged.\n")
-    say(table(["partitions", "all", "then one"], rows))
-
-
-def write():
-    with open(RESULTS, "w") as out:
-        out.write(page())
+    print(f"## Commits to the offset store\n\nMilliseconds of wall time on disk, {RUNS} runs "
+          f"each: all partitions in one transaction; then one of them,\nthe others unchanged.\n")
+    print(table(["partitions", "all", "then one"], rows))
 
 
 # Each section with its topics. The sections of a group share a broker; thousands of partitions get
@@ -353,13 +335,12 @@ def write():
 GROUPS = [
     {"readers": (measure_readers, BY_CODEC), "sizes": (measure_sizes, BY_SIZE),
      "tls": (measure_tls, [PLAIN, LARGE]), "command": (measure_commands, [PLAIN]),
-     "far": (measure_far, FAR_TOPICS), "first": (measure_first, [SHORT]),
+     "first": (measure_first, [SHORT]),
      "python": (measure_python, FOR_PYTHON),
      "jobs": (measure_jobs, FOR_JOBS), "latency": (measure_latency, [EMPTY])},
     {"partitions": (measure_partitions, BY_PARTITIONS), "idle": (measure_idle, [IDLE]),
      "growth": (measure_growth, BY_LENGTH)},
     {"commits": (measure_commits, [])},
-    {"headlines": (measure_headlines, HEADLINE_TOPICS)},
 ]
 
 
@@ -376,14 +357,13 @@ def run_group(group, work):
     with broker_with({topic for _, topics in sections for topic in topics}, work) as broker:
         for run, _ in sections:
             run(broker, work)
-            write()
 
 
 def place_for(group):
     """A broker flushes several files for each partition, which takes minutes on a slow disk. Readers
     get the logs from memory in either case."""
     fits = os.path.isdir(MEMORY) and shutil.disk_usage(MEMORY).free > 2000 * RECORDS + 10**9
-    has_many = "partitions" in group or "headlines" in group
+    has_many = "partitions" in group
     return os.environ.get("BENCH_DIR", MEMORY if has_many and fits else None)
 
 
@@ -397,9 +377,6 @@ def main():
                 run_group(group, work)
             finally:
                 end_all()
-    if len(sys.argv) > 1:
-        include(sys.argv[1])
-    write()
 
 
 main()

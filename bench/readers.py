@@ -15,19 +15,18 @@ WARM_UP_SECONDS = 2
 
 KRC = "krc"
 JAVA = ["java", "-Dorg.slf4j.simpleLogger.defaultLogLevel=error", "-cp", f"{BUILD}/peers:{JARS}/*"]
-BEFORE = {"krc before": [f"{os.environ['BENCH_BEFORE']}/bench/krc_reader"]} \
+BEFORE = {"krc before": [f"{BUILD}/bench/krc_reader-before"]} \
     if "BENCH_BEFORE" in os.environ else {}
 READERS = {
     KRC: [f"{BUILD}/bench/krc_reader"],
-    **BEFORE,
-    "librdkafka, Debian's": [f"{BUILD}/peers/rdkafka-debian"],
-    "librdkafka, PyPI's": [f"{BUILD}/peers/rdkafka-wheel"],
+    "librdkafka": [f"{BUILD}/peers/rdkafka-wheel"],
     "franz-go": [f"{BUILD}/peers/franz"],
     "Java": [*JAVA, "JavaReader"],
 }
-LIBRDKAFKA = ("librdkafka, Debian's", "librdkafka, PyPI's")
+LIBRDKAFKA = ("librdkafka",)
 PEERS = (*LIBRDKAFKA, "franz-go")
-NATIVE = (KRC, *BEFORE, *PEERS)
+NATIVE = (KRC, *PEERS)
+RIVALS = (KRC, *BEFORE, *PEERS)
 BUILT = {"Java": f"{BUILD}/peers/JavaReader.class"}  # where it is not the command
 
 Commands = dict[str, list[str]]
@@ -51,13 +50,9 @@ class Topic(NamedTuple):
             BUILD, f"{work}/{self.name}", self.codec, self.records, self.value_bytes, filled)
 
 
-# The runs that a section has shown, by topic and round trip in ms.  The headlines repeat them.
-SHOWN: dict[tuple[Topic, int], dict[str, Runs]] = {}
-
-
 def present(names: Iterable[str] = tuple(READERS)) -> Commands:
-    return {name: READERS[name] for name in names
-            if os.path.exists(BUILT.get(name, READERS[name][0]))}
+    known = READERS | BEFORE
+    return {name: known[name] for name in names if os.path.exists(BUILT.get(name, known[name][0]))}
 
 
 def readers(server: str, topic: Topic, names: Iterable[str] = tuple(READERS),

@@ -14,11 +14,10 @@ sys.path.insert(0, f"{os.path.dirname(os.path.abspath(__file__))}/../tests/kafka
 
 from crowd import Crowd  # noqa: E402
 from many import mixed  # noqa: E402
-from measure import BUILD, Runs, table  # noqa: E402
+from measure import BUILD, IN_MEMORY, Runs, table  # noqa: E402
 
 COUNTS = [int(count) for count in os.environ.get("BENCH_COUNTS", "1000 10000").split()]
 ONLY = os.environ.get("BENCH_ONLY", "^read|-b|cooperative")
-IN_MEMORY = "/dev/shm" if os.path.isdir("/dev/shm") else None
 TEXT = """## Many partitions of a cluster, and rebalances
 
 CPU microseconds per partition, against a mock broker; one run each. Half of the partitions are

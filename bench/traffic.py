@@ -19,9 +19,11 @@ from confluent_kafka import Producer  # noqa: E402
 from kafka import Broker, Helper  # noqa: E402
 from measure import BUILD, Runs, table  # noqa: E402
 from processes import end_all, start  # noqa: E402
+from readers import ENOUGH_SECONDS  # noqa: E402
 
 PARTITIONS, SAMPLE, REPEATS, ROUNDS = 6, 600, 500, int(os.environ.get("ROUNDS", "3"))
-RATE, LIVE_SECONDS = 300, 4
+RATE, LIVE_SECONDS = 300, 2
+LIVE, BOUND, WALL = "live", "the lower limit", f"{BUILD}/bench/wall"
 # The topic, the records in a batch, and the codec.
 ROWS = {"1 record": ("one", 1, "none"), "1, zstd": ("zstd", 1, "zstd"),
         "1 in each transaction": ("txn", 1, "none"), "5, lz4": ("five", 5, "lz4"),
@@ -38,7 +40,7 @@ READERS = {"krc": [f"{BUILD}/bench/krc_reader"], "librdkafka": [f"{BUILD}/peers/
            "with acks": in_python(f"{BUILD}/python", "ack"),
            "confluent-kafka": in_python(f"{BUILD}/peers/wheel", "confluent")}
 if before := os.environ.get("BENCH_BEFORE"):
-    READERS |= {"krc before": [f"{before}/bench/krc_reader"],
+    READERS |= {"krc before": [f"{BUILD}/bench/krc_reader-before"],
                 "Python before": in_python(f"{before}/python", "done")}
 
 
@@ -84,13 +86,17 @@ def command_of(name: str, servers: str, topic: str, records: int, *more: str) ->
 
 
 def seconds_of(broker: Broker, topic: str, records: int) -> dict[str, float]:
-    runs = {name: Runs() for name in READERS}
+    runs, bound = {name: Runs() for name in READERS}, Runs()
     for _ in range(ROUNDS):
+        bound.run([WALL, *map(str, Path(broker.logs).glob(f"{topic}-*/*.log"))], broker.folder)
         for name, run in runs.items():
-            run.run(command_of(name, broker.bootstrap, topic, records), broker.folder)
+            if sum(run.cpu) < ENOUGH_SECONDS:
+                run.run(command_of(name, broker.bootstrap, topic, records), broker.folder)
     if len(said := {text for run in runs.values() for text in run.said}) != 2:
         raise SystemExit(f"the readers of {topic} disagree: {said}")
-    return {name: median(run.cpu) for name, run in runs.items()}
+    if int(bound.said[0].split()[0]) != records:
+        raise SystemExit(f"the bare loop has not read all of {topic}: {bound.said[0]}")
+    return {name: median(run.cpu) for name, run in (runs | {BOUND: bound}).items()}
 
 
 def nanoseconds_of(pid: int) -> int:
@@ -98,14 +104,19 @@ def nanoseconds_of(pid: int) -> int:
     return sum(int(thread.read_text().split()[0]) for thread in threads)
 
 
-def live(name: str, servers: str, topic: str) -> float:
-    """Microseconds for a record, after two seconds for the start."""
+def live(name: str, servers: str) -> float:
+    """Microseconds for a record, after the start.  The bare loop knows only one partition."""
     producer = Producer({"bootstrap.servers": servers, "linger.ms": 0})
-    reader = start(*command_of(name, servers, topic, 10**9, "600"), stdout=subprocess.DEVNULL)
+    if name == BOUND:
+        topic, partitions, command = "bare", 1, [WALL, "-f", servers.split(":")[1], "bare"]
+    else:
+        topic, partitions = "live", PARTITIONS
+        command = command_of(name, servers, topic, 10**9, "600")
+    reader = start(*command, stdout=subprocess.DEVNULL)
     for seconds in 2, LIVE_SECONDS:
         used, began = nanoseconds_of(reader.pid), time.monotonic()
         for number in range(RATE * seconds):
-            send(producer, topic, number % PARTITIONS)
+            send(producer, topic, number % partitions)
             time.sleep(max(0, began + (number + 1) / RATE - time.monotonic()))
         producer.flush()
     used = nanoseconds_of(reader.pid) - used
@@ -118,7 +129,7 @@ def live(name: str, servers: str, topic: str) -> float:
 
 def fill(broker: Broker) -> None:
     with Helper(broker.bootstrap, broker.folder) as helper:
-        for topic in "start", "live", *(row[0] for row in ROWS.values()):
+        for topic in "start", "live", "bare", *(row[0] for row in ROWS.values()):
             helper("create", topic, PARTITIONS)
     for row in ROWS.values():
         produce(broker.bootstrap, *row)
@@ -130,30 +141,36 @@ def fill(broker: Broker) -> None:
     broker.start()
 
 
-def main() -> None:
-    rows, records = [], SAMPLE * REPEATS
+def measure_traffic() -> dict[str, dict[str, float]]:
+    """Microseconds for a record, by batches and reader."""
+    costs, records = {}, SAMPLE * REPEATS
     with tempfile.TemporaryDirectory() as work, Broker(work) as broker:
         fill(broker)
         starts = seconds_of(broker, "start", PARTITIONS)
         for title, (topic, *_) in ROWS.items():
             took = seconds_of(broker, topic, records)
-            rows.append([title, *(f"{(took[it] - starts[it]) / records * 1e6:.2f}" for it in took)])
-        rows.append([f"live, {RATE} records a second",
-                     *(f"{live(name, broker.bootstrap, 'live'):.0f}" for name in READERS)])
-    print(f"""
-## Small batches with headers
+            costs[title] = {it: (took[it] - starts[it]) / records * 1e6 for it in took}
+        rounds = [{it: live(it, broker.bootstrap) for it in starts} for _ in range(ROUNDS)]
+    return costs | {LIVE: {it: median(each[it] for each in rounds) for it in starts}}
 
-CPU microseconds for a record of 200 bytes with a key and three headers (`make bench-traffic`):
-the median of {ROUNDS} runs over {records:,} records in {PARTITIONS} partitions, less the start.
-The live row is one run of {LIVE_SECONDS} s. Python reads key, value and headers under
-`enable.auto.commit`, and calls `done` for each batch, or `ack` for each record. The others add up a
-checksum.
 
-{table(["batches", *READERS], rows)}""", end="")
+def traffic_section(costs: dict[str, dict[str, float]]) -> str:
+    rows = [[name, *(f"{it[name]:.{0 if title == LIVE else 2}f}" for title, it in costs.items())]
+            for name in costs[LIVE]]
+    rows.append(["krc × the limit", *(f"{it['krc'] / it[BOUND]:.2f}" for it in costs.values())])
+    return f"""## Small batches with headers
+
+CPU microseconds for a record of 200 bytes with a key and three headers, by the records in a batch
+(`make bench-traffic`): the median of {ROUNDS} runs over {SAMPLE * REPEATS:,} records in \
+{PARTITIONS} partitions, less the start.
+*Live* is {RATE} records a second. Python reads key, value and headers, and calls `done` for each
+batch, or `ack` for each record. The lower limit is a bare loop of system calls, CRC and codec.
+
+{table(["reader", *costs], rows)}"""
 
 
 if __name__ == "__main__":
     try:
-        main()
+        print(traffic_section(measure_traffic()), end="")
     finally:
         end_all()

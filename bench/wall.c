@@ -5,6 +5,7 @@
  *
  *     wall SEGMENT...
  *     wall -b PORT TOPIC     gets the pieces from a broker on loopback instead, with Fetch requests
+ *     wall -f PORT TOPIC     and follows the topic until it is killed
  */
 #include <arpa/inet.h>
 #include <fcntl.h>
@@ -120,7 +121,8 @@ static void receive(int from, size_t len)
         die("recv");
 }
 
-static void read_broker(struct decoder *decoder, const char *port, struct krc_bytes topic)
+static void read_broker(struct decoder *decoder, const char *port, struct krc_bytes topic,
+                        bool follows)
 {
     struct sockaddr_in address = {.sin_family = AF_INET,
                                   .sin_port = htons((uint16_t)strtol(port, NULL, 10)),
@@ -129,14 +131,15 @@ static void read_broker(struct decoder *decoder, const char *port, struct krc_by
     int from = socket(AF_INET, SOCK_STREAM, 0);
     if (connect(from, (struct sockaddr *)&address, sizeof address) != 0)
         die("connect");
-    for (int64_t offset = 0, end = 1; offset < end;) {
+    for (int64_t offset = 0, end = 1; follows || offset < end;) {
         send_fetch(from, topic, offset);
         receive(from, (size_t)(error - buffer) + 26);
         size_t len = krc_be32(error + 22);
-        if (krc_be16(error) != 0 || len == 0)
+        if (krc_be16(error) != 0 || (len == 0 && !follows))
             abort();
         end = (int64_t)krc_be64(error + 2);
-        receive(from, len);
+        if (len > 0)
+            receive(from, len);
         len = decode_batches(decoder, buffer, len);
         for (const uint8_t *p = buffer; p < buffer + len; p += 12 + krc_be32(p + 8))
             offset = (int64_t)krc_be64(p) + krc_be32(p + 23) + 1;
@@ -148,8 +151,8 @@ int main(int argc, char **argv)
     if (argc < 2)
         return 2;
     struct decoder decoder = {.codecs = krc_codecs_new()};
-    if (argc == 4 && strcmp(argv[1], "-b") == 0)
-        read_broker(&decoder, argv[2], krc_bytes_of(argv[3]));
+    if (argc == 4 && argv[1][0] == '-')
+        read_broker(&decoder, argv[2], krc_bytes_of(argv[3]), argv[1][1] == 'f');
     else
         read_files(&decoder, argv + 1);
     checksum_print(&decoder.checksum, 1);

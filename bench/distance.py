@@ -1,0 +1,68 @@
+"""Readers whose broker is far away, over the kernel's TCP (wire.py)."""
+import tempfile
+from statistics import median
+from typing import NamedTuple
+
+from loaded import Broker
+from measure import IN_MEMORY, Runs, table
+from readers import KRC, RIVALS, Topic, measure, readers, same_records, warm_up
+from wire import FAR_SERVER, TUNED_BUFFERS, own_network, wire
+
+TOPICS = {count: Topic(440_000, count) for count in (1, 12)}
+LISTENERS = f"""\
+listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,FAR:PLAINTEXT
+listeners=PLAINTEXT://127.0.0.1:{{port}},CONTROLLER://127.0.0.1:{{controller}},FAR://{FAR_SERVER}
+"""
+BUFFERS = {"default": "", "tuned": TUNED_BUFFERS}
+LARGE_FETCH_MB = 16
+
+
+class Link(NamedTuple):
+    buffers: str
+    round_trip_ms: int
+    partitions: int
+    congestion: str = "cubic"
+    has_large_fetches: bool = False
+
+    @property
+    def title(self) -> str:
+        return (f"{self.buffers} buffers" + ", BBR" * (self.congestion == "bbr") +
+                ", large fetches" * self.has_large_fetches)
+
+
+HEADLINE_LINKS = [Link(buffers, 40, count) for buffers in BUFFERS for count in (12, 1)]
+LINKS = [Link("default", 4, 12), *HEADLINE_LINKS, Link("default", 40, 12, "bbr"),
+         *(Link("tuned", 40, count, has_large_fetches=True) for count in (12, 1))]
+
+
+def read_over(link: Link, broker: Broker, work: str) -> dict[str, Runs]:
+    tuning = ["env", f"BENCH_FETCH_BYTES={LARGE_FETCH_MB << 20}"] * link.has_large_fetches
+    with wire(link.round_trip_ms, congestion=link.congestion) as server:
+        commands = readers(server, TOPICS[link.partitions], RIVALS)
+        taken = measure(broker, {name: tuning + it for name, it in commands.items()}, work)
+    same_records(taken)
+    return taken
+
+
+def measure_distance() -> dict[Link, dict[str, Runs]]:
+    taken = {}
+    for buffers, properties in BUFFERS.items():
+        with tempfile.TemporaryDirectory(dir=IN_MEMORY) as work, own_network(), \
+                Broker(f"{work}/broker", {it.name: it.folders(work) for it in TOPICS.values()},
+                       more=LISTENERS + properties) as broker:
+            warm_up(readers(broker.bootstrap, TOPICS[12], RIVALS), work)
+            taken |= {it: read_over(it, broker, work) for it in LINKS if it.buffers == buffers}
+    return taken
+
+
+def distance_section(taken: dict[Link, dict[str, Runs]]) -> str:
+    rows = [[link.title, link.round_trip_ms, link.partitions,
+             *(f"{median(it.wall):.2f}" for it in runs.values()), f"{max(runs[KRC].peak):.0f}"]
+            for link, runs in taken.items()]
+    return f"""## A broker that is far away
+
+Wall seconds for 48 MB, over Linux's TCP with CUBIC, between two network namespaces. A tuned broker
+has `socket.send.buffer.bytes=-1`. With *large fetches*, the other clients ask for \
+{LARGE_FETCH_MB} MB at once.
+
+{table(["broker", "round trip ms", "partitions", *taken[LINKS[0]], "krc's peak MB"], rows)}"""
