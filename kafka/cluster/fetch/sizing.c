@@ -216,8 +216,8 @@ void krc_sizing_answered(struct krc_session *session, size_t bytes, size_t fille
 {
     const struct krc_fetching *fetching = session->fetching;
     struct krc_sizing *sizing = &session->first_lane->sizing;
-    if (session !=
-        session->first_lane) { /* one connection's window, once in a round of its lanes */
+    /* The window is of one connection, and is measured once in a round of its lanes. */
+    if (session != session->first_lane) {
         sizing->lane_bytes += krc_lanes_are_spread(session) ? 0 : (int64_t)bytes;
         return;
     }

@@ -7,7 +7,7 @@
 #include "kafka/cluster/fetch/window.h"
 
 enum {
-    SLOW_TRIPS = 2,       /* a response that arrives for so long did not fit into the send buffer */
+    BACKLOG_TRIPS = 20,   /* new connections need half as many to open and to speed up */
     NARROW_TRIPS = 64,    /* no send buffer is so small that the smallest fetch takes so long */
     FETCH_TRIPS = 4,      /* larger fetches would leave connections idle at the end of a backlog */
     BUSY_BROKER_MS = 500, /* for so long, a broker nearby may seem far and slow */
@@ -17,21 +17,21 @@ enum {
     QUOTA_PAUSE_MS = 60000,
 };
 
-/* A new connection takes round trips to open and to speed up, so it needs work for two fetches. */
+/* Each needs work for two fetches. */
 static int64_t useful_connections(const struct krc_spread_response *r)
 {
     return krc_least(r->behind, r->backlog_bytes / (2 * r->least_bytes));
 }
 
-/* How long the smallest fetch takes on one connection. */
-static int64_t single_fetch_ms(const struct krc_spread *spread, const struct krc_spread_response *r)
+static int64_t single_would_take_ms(const struct krc_spread *spread, int64_t bytes)
 {
-    return spread->single_ms * r->least_bytes / spread->single_bytes;
+    return spread->single_ms * bytes / spread->single_bytes;
 }
 
+/* A response is slow if it arrives in three round trips or more. */
 static void measure_single(struct krc_spread *spread, const struct krc_spread_response *r)
 {
-    if (r->bytes == 0 || r->waited_ms < SLOW_TRIPS * r->round_trip_ms) {
+    if (r->bytes == 0 || r->waited_ms < r->round_trip_ms * 3 / 2) {
         spread->single_bytes = spread->single_ms = 0;
         return;
     }
@@ -40,13 +40,22 @@ static void measure_single(struct krc_spread *spread, const struct krc_spread_re
     spread->single_ms = spread->single_ms / divisor + r->waited_ms + r->round_trip_ms;
 }
 
-/* Not on a link that is so narrow that requests could time out if they shared it. */
+/* The first fetch proves nothing, because TCP starts slowly.  And on a very narrow link, requests
+ * could time out if they shared it. */
+static bool seems_bound_by_buffer(const struct krc_spread *spread,
+                                  const struct krc_spread_response *r)
+{
+    return spread->single_bytes > r->least_bytes * 3 / 2 &&
+           spread->single_ms > (r->round_trip_ms < KRC_FAR_MS ? BUSY_BROKER_MS : 0) &&
+           single_would_take_ms(spread, r->least_bytes) <=
+               krc_least(NARROW_TRIPS * r->round_trip_ms, 2 * r->timeout_ms / r->allowed);
+}
+
 static bool is_worth_a_trial(const struct krc_spread *spread, const struct krc_spread_response *r)
 {
-    return spread->single_ms > (r->round_trip_ms < KRC_FAR_MS ? BUSY_BROKER_MS : 0) &&
-           single_fetch_ms(spread, r) <=
-               krc_least(NARROW_TRIPS * r->round_trip_ms, 2 * r->timeout_ms / r->allowed) &&
-           useful_connections(r) > 1 && r->now_ms >= spread->no_trial_before_ms;
+    return r->now_ms >= spread->no_trial_before_ms && seems_bound_by_buffer(spread, r) &&
+           useful_connections(r) > 1 &&
+           single_would_take_ms(spread, r->backlog_bytes) >= BACKLOG_TRIPS * r->round_trip_ms;
 }
 
 static void begin_period(struct krc_spread *spread, enum krc_spread_state state, int64_t now_ms)
@@ -68,10 +77,10 @@ static void judge_period(struct krc_spread *spread, const struct krc_spread_resp
     enum { LEAST_MS = 1000, TRIPS = 32, FETCHES = 8, GAIN_PERCENT = 120, DOUBLINGS_MOST = 7 };
     int64_t period_ms = r->now_ms - spread->period_began_ms;
     spread->period_bytes += r->bytes;
-    if (period_ms < LEAST_MS + TRIPS * r->round_trip_ms + FETCHES * single_fetch_ms(spread, r))
+    if (period_ms < LEAST_MS + TRIPS * r->round_trip_ms +
+                        FETCHES * single_would_take_ms(spread, r->least_bytes))
         return;
-    int64_t single_would_take_ms = spread->period_bytes * spread->single_ms / spread->single_bytes;
-    if (single_would_take_ms >= period_ms * GAIN_PERCENT / 100) {
+    if (single_would_take_ms(spread, spread->period_bytes) >= period_ms * GAIN_PERCENT / 100) {
         spread->failed_trials = 0;
         begin_period(spread, KRC_SPREAD_KEPT, r->now_ms);
         return;

@@ -133,6 +133,16 @@ START_TEST(not_for_a_small_backlog)
 }
 END_TEST
 
+START_TEST(not_because_tcp_starts_slowly)
+{
+    start(PARTS);
+    run_to(RECORDS);
+    sim.conn_rate = 0;
+    run_to(ALL);
+    ck_assert_int_eq(sim.connect_count, USUAL);
+}
+END_TEST
+
 START_TEST(a_narrow_link_is_tried_rarely)
 {
     sim.link_rate = sim.conn_rate;
@@ -319,6 +329,7 @@ int main(void)
         not_beyond_fetch_max_bytes,
         not_if_large_batches_would_exceed_the_memory,
         not_for_a_small_backlog,
+        not_because_tcp_starts_slowly,
         a_narrow_link_is_tried_rarely,
         a_quota_ends_it,
         a_refusal_ends_it_silently_for_a_while,
