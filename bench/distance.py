@@ -31,8 +31,8 @@ class Link(NamedTuple):
 
 
 HEADLINE_LINKS = [Link(buffers, 40, count) for buffers in BUFFERS for count in (12, 1)]
-LINKS = [Link("default", 4, 12), *HEADLINE_LINKS, Link("default", 40, 12, "bbr"),
-         *(Link("tuned", 40, count, has_large_fetches=True) for count in (12, 1))]
+LINKS = [*HEADLINE_LINKS, Link("default", 40, 12, "bbr"),
+         Link("tuned", 40, 1, has_large_fetches=True)]
 
 
 def read_over(link: Link, broker: Broker, work: str) -> dict[str, Runs]:
@@ -45,12 +45,12 @@ def read_over(link: Link, broker: Broker, work: str) -> dict[str, Runs]:
 
 
 def measure_distance() -> dict[Link, dict[str, Runs]]:
-    taken = {}
+    taken: dict[Link, dict[str, Runs]] = {}
     for buffers, properties in BUFFERS.items():
         with tempfile.TemporaryDirectory(dir=IN_MEMORY) as work, own_network(), \
                 Broker(f"{work}/broker", {it.name: it.folders(work) for it in TOPICS.values()},
                        more=LISTENERS + properties) as broker:
-            warm_up(readers(broker.bootstrap, TOPICS[12], RIVALS), work)
+            warm_up(readers(broker.bootstrap, TOPICS[12], [KRC]), work)
             taken |= {it: read_over(it, broker, work) for it in LINKS if it.buffers == buffers}
     return taken
 
@@ -64,5 +64,6 @@ def distance_section(taken: dict[Link, dict[str, Runs]]) -> str:
 Wall seconds for 48 MB, over Linux's TCP with CUBIC, between two network namespaces. A tuned broker
 has `socket.send.buffer.bytes=-1`. With *large fetches*, the other clients ask for \
 {LARGE_FETCH_MB} MB at once.
+What one connection carries varies by a third from run to run, for every client.
 
 {table(["broker", "round trip ms", "partitions", *taken[LINKS[0]], "krc's peak MB"], rows)}"""

@@ -51,7 +51,8 @@ def send(producer: Producer, topic: str, partition: int) -> None:
 
 
 def produce(servers: str, topic: str, size: int, codec: str, records: int = SAMPLE) -> None:
-    properties = {"bootstrap.servers": servers, "compression.type": codec, "linger.ms": 1000}
+    properties = {"bootstrap.servers": servers, "compression.type": codec, "linger.ms": 1000,
+                  "log_level": 3}
     producer = Producer(properties | ({"transactional.id": "t"} if topic == "txn" else {}))
     producer.list_topics(topic)
     if topic == "txn":
@@ -113,7 +114,7 @@ def live(name: str, servers: str) -> float:
         topic, partitions = "live", PARTITIONS
         command = command_of(name, servers, topic, 10**9, "600")
     reader = start(*command, stdout=subprocess.DEVNULL)
-    for seconds in 2, LIVE_SECONDS:
+    for seconds in 1, LIVE_SECONDS:
         used, began = nanoseconds_of(reader.pid), time.monotonic()
         for number in range(RATE * seconds):
             send(producer, topic, number % partitions)
