@@ -26,7 +26,7 @@ bool krc_lanes_flows(const struct krc_partition_fetch *fetch);
 
 static inline bool krc_lanes_are_spread(const struct krc_session *session)
 {
-    return session->first_lane->sizing.spread.state != KRC_SPREAD_SINGLE;
+    return session->first_lane->sizing.spread.state >= KRC_SPREAD_TRYING;
 }
 
 /* Whether a request in any lane of this session's broker has the partition. */

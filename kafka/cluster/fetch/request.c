@@ -241,7 +241,8 @@ static void leave_others(struct krc_session *session, struct krc_partition_fetch
 
 static bool has_spread_backlog(const struct krc_session *session)
 {
-    return krc_lanes_are_spread(session) && session->first_lane->sizing.behind > 0;
+    const struct krc_sizing *sizing = &session->first_lane->sizing;
+    return sizing->spread.state != KRC_SPREAD_SINGLE && sizing->behind > 0;
 }
 
 static bool are_caught_up(struct krc_partition_fetch **list, size_t count)

@@ -109,6 +109,8 @@ int32_t krc_sizing_max_bytes(const struct krc_session *session)
     int64_t window = window_bytes(session);
     if (sizing->most_bytes > 0)
         return sizing->most_bytes;
+    if (sizing->spread.state == KRC_SPREAD_UNSURE)
+        return (int32_t)krc_sizing_least_bytes(session);
     if (krc_lanes_are_spread(session))
         return (int32_t)window;
     if (s->fetch_grown_bytes > 0)

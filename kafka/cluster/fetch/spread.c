@@ -7,7 +7,7 @@
 #include "kafka/cluster/fetch/window.h"
 
 enum {
-    BACKLOG_TRIPS = 20,   /* new connections need half as many to open and to speed up */
+    BACKLOG_TRIPS = 32,   /* new connections need a third as many to open and to speed up */
     NARROW_TRIPS = 64,    /* no send buffer is so small that the smallest fetch takes so long */
     FETCH_TRIPS = 4,      /* larger fetches would leave connections idle at the end of a backlog */
     BUSY_BROKER_MS = 500, /* for so long, a broker nearby may seem far and slow */
@@ -40,13 +40,11 @@ static void measure_single(struct krc_spread *spread, const struct krc_spread_re
     spread->single_ms = spread->single_ms / divisor + r->waited_ms + r->round_trip_ms;
 }
 
-/* The first fetch proves nothing, because TCP starts slowly.  And on a very narrow link, requests
- * could time out if they shared it. */
+/* On a very narrow link, requests could time out if they shared it. */
 static bool seems_bound_by_buffer(const struct krc_spread *spread,
                                   const struct krc_spread_response *r)
 {
-    return spread->single_bytes > r->least_bytes * 3 / 2 &&
-           spread->single_ms > (r->round_trip_ms < KRC_FAR_MS ? BUSY_BROKER_MS : 0) &&
+    return spread->single_ms > (r->round_trip_ms < KRC_FAR_MS ? BUSY_BROKER_MS : 0) &&
            single_would_take_ms(spread, r->least_bytes) <=
                krc_least(NARROW_TRIPS * r->round_trip_ms, 2 * r->timeout_ms / r->allowed);
 }
@@ -56,6 +54,14 @@ static bool is_worth_a_trial(const struct krc_spread *spread, const struct krc_s
     return r->now_ms >= spread->no_trial_before_ms && seems_bound_by_buffer(spread, r) &&
            useful_connections(r) > 1 &&
            single_would_take_ms(spread, r->backlog_bytes) >= BACKLOG_TRIPS * r->round_trip_ms;
+}
+
+static enum krc_spread_state state_after_single(const struct krc_spread *spread,
+                                                const struct krc_spread_response *r)
+{
+    if (!is_worth_a_trial(spread, r))
+        return KRC_SPREAD_SINGLE;
+    return spread->single_bytes > r->least_bytes * 3 / 2 ? KRC_SPREAD_TRYING : KRC_SPREAD_UNSURE;
 }
 
 static void begin_period(struct krc_spread *spread, enum krc_spread_state state, int64_t now_ms)
@@ -100,15 +106,14 @@ void krc_spread_answered(struct krc_spread *spread, const struct krc_spread_resp
         spread->no_trial_before_ms = r->now_ms + QUOTA_PAUSE_MS;
     if (r->is_throttled || r->allowed <= 1 || r->round_trip_ms <= KRC_NEAR_MS) {
         end_spreading(spread);
-    } else if (spread->state != KRC_SPREAD_SINGLE) {
+    } else if (spread->state >= KRC_SPREAD_TRYING) {
         judge_period(spread, r);
     } else {
         measure_single(spread, r);
-        if (is_worth_a_trial(spread, r))
-            begin_period(spread, KRC_SPREAD_TRYING, r->now_ms);
+        begin_period(spread, state_after_single(spread, r), r->now_ms);
     }
     spread->answered_ms = r->now_ms;
-    if (spread->state == KRC_SPREAD_SINGLE)
+    if (spread->state < KRC_SPREAD_TRYING)
         return;
     spread->connections =
         (int)krc_least(r->allowed, krc_greatest(spread->connections, useful_connections(r)));

@@ -7,6 +7,8 @@
  *
  *   in       on                                           to
  *   SINGLE   slow responses, and a backlog to divide      TRYING
+ *   SINGLE   the same, but after only one small fetch     UNSURE: TCP may just be starting
+ *   UNSURE   another small fetch                          as from SINGLE
  *   TRYING   a period was faster than one connection      KEPT
  *   TRYING   it was not, despite a backlog                SINGLE, for twice as long each time
  *   KEPT     it was not: the reader caught up or slowed   SINGLE
@@ -20,12 +22,12 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-enum krc_spread_state { KRC_SPREAD_SINGLE, KRC_SPREAD_TRYING, KRC_SPREAD_KEPT };
+enum krc_spread_state { KRC_SPREAD_SINGLE, KRC_SPREAD_UNSURE, KRC_SPREAD_TRYING, KRC_SPREAD_KEPT };
 
 /* All zero at first. */
 struct krc_spread {
     enum krc_spread_state state;
-    int connections;     /* the results, unless SINGLE: how many to use... */
+    int connections;     /* the results, while TRYING or KEPT: how many to use... */
     int64_t fetch_bytes; /* ...and how much to request on each */
 
     int64_t single_bytes, single_ms; /* recent slow responses on one connection, without a gap */
