@@ -7,11 +7,19 @@
 
 /* ---- The plan -------------------------------------------------------------------------------- */
 
+static bool is_mark_of_backup(const struct krc_archives *a, const struct krc_point_mark_row *mark)
+{
+    for (size_t i = 0; i < a->count; i++)
+        if (krc_manifest_find(a->manifests[i], mark->original, mark->partition, INT32_MAX) != NULL)
+            return true;
+    return false;
+}
+
 static bool is_mark_selected(const krc_restore *r, const struct krc_point_mark_row *mark)
 {
     char name[KRC_TARGET_NAME_SIZE];
     krc_name_in_target(r->options, mark->original, name);
-    return strcmp(name, mark->topic) == 0 &&
+    return strcmp(name, mark->topic) == 0 && is_mark_of_backup(r->backup.archives, mark) &&
            r->backup.selects(r->backup.selection, mark->original, mark->partition);
 }
 

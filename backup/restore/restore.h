@@ -11,6 +11,7 @@
  *     settings.c   which settings a topic gets, and what others would spoil
  *     creation.c   how the target lets a missing topic be created
  *     differences.c  how the result will differ from the original
+ *     own_point.c  the point of an interrupted run
  *     topics.c     checking, creating and configuring the topics
  *     groups.c     the groups' offsets
  *     plan.c       names in the target, and all checks

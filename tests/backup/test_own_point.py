@@ -99,3 +99,12 @@ def test_a_parallel_run_may_pause_without_transactions(s: Scene) -> None:
     for partition, wanted in ("a:0", "CreateTime"), ("a:1", "LogAppendTime"):
         krc(*s.restore_words("-t", partition), status=0)
         assert s.target.dump()["a"][0]["message.timestamp.type"] == wanted
+
+
+def test_the_restore_of_another_backup_leaves_it_alone(s: Scene) -> None:
+    own, other = back_up_more(s), s.folder / "other"
+    back_up_more(s)
+    kill_at_first_record(s, "--point", own, "-t", "a")
+    krc("backup", "-b", s.source.address, "-t", "b", "--to", other, status=0)
+    assert "unfinished" not in krc(*s.restore_words(archive=other), status=0).stderr
+    assert f"restore of point {own}" in krc(*s.restore_words("-t", "a"), status=0).stderr
