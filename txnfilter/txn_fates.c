@@ -5,8 +5,6 @@
 
 #include <stdio.h>
 
-#include "kafka/records/outline.h"
-
 enum {
     MOST_UNSEEN = 1000000, /* open transactions; each takes 16 bytes or more */
     ABORT_MARKER = 0,

@@ -9,7 +9,6 @@
 
 #include "base/bytes.h"
 #include "base/crc.h"
-#include "kafka/records/outline.h"
 
 /*
  * All formats since 0.8 begin with:

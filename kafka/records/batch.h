@@ -10,12 +10,11 @@
 #define KRC_KAFKA_RECORDS_BATCH_H
 
 #include "kafka/records/codec.h"
+#include "kafka/records/outline.h"
 
 enum {
-    KRC_MAGIC_07 = -1,        /* Kafka 0.7, in krc_batch_header.magic */
-    KRC_BATCH_PREFIX = 12,    /* bytes that the length field does not count (0.8 and later) */
-    KRC_BATCH_HEADER_V2 = 61, /* size of a magic 2 batch without records */
-    KRC_BATCH_LOOK = 61,      /* enough bytes to parse any header */
+    KRC_MAGIC_07 = -1,   /* Kafka 0.7, in krc_batch_header.magic */
+    KRC_BATCH_LOOK = 61, /* enough bytes to parse any header */
 };
 
 enum krc_control_type {

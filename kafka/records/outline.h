@@ -5,7 +5,12 @@
 #define KRC_KAFKA_RECORDS_OUTLINE_H
 
 #include "base/bytes.h"
-#include "kafka/records/batch.h"
+#include "kafka/records/codec_ids.h"
+
+enum {
+    KRC_BATCH_PREFIX = 12,    /* bytes that the length field does not count (0.8 and later) */
+    KRC_BATCH_HEADER_V2 = 61, /* size of a magic 2 batch without records */
+};
 
 struct krc_batch_outline {
     size_t size; /* 0: ask krc_batch_parse */

@@ -7,7 +7,7 @@
 #include "kafka/cluster/fetch/sizing.h"
 #include "kafka/cluster/metadata/error_action.h"
 #include "kafka/cluster/metadata/metadata.h"
-#include "kafka/records/outline.h"
+#include "kafka/records/batch.h"
 
 /* What an answer, or one partition in it, brought. */
 enum use {

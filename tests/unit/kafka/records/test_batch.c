@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "base/bytes.h"
-#include "kafka/records/outline.h"
 #include "tests/support/build.h"
 #include "tests/support/run.h"
 
