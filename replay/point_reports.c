@@ -66,6 +66,7 @@ void krc_writer_report_durable(const struct krc_partition_writer *w)
                                  .position = o->position,
                                  .plain_from = w->plain_from,
                                  .earlier_to = w->earlier_to,
+                                 .had_records = w->history.base.delivered > 0,
                                  .unchecked_epoch = w->unchecked_epoch};
     if (o->epochs.count > 0) {
         report.last_epoch = o->epochs.epoch[o->epochs.count - 1];

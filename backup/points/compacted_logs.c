@@ -14,6 +14,24 @@ static bool is_saved_anew(const struct krc_saved_point *last, const struct krc_p
            since->saved.kept_from <= log->start;
 }
 
+/* A run that was killed may have saved records of a log that no point has.  It has looked no sooner than
+ * the newest point.  True: the doubt is new. */
+static bool check_records_of_no_point(const struct krc_recorder *r, struct krc_waiting_point *w,
+                                      size_t index)
+{
+    const struct krc_saved_point *newest = &r->catalog.newest;
+    const struct krc_durable *saved = &w->since[index].saved;
+    struct krc_point_log *log = &w->point.logs[index];
+    if (newest->id == 0 || !saved->had_records || saved->absent == 0 || log->absent == 0 ||
+        !krc_is_log_compacted(&w->point, log))
+        return false;
+    int64_t kept_ms =
+        krc_settings_number(krc_point_settings(&w->point, log), "delete.retention.ms");
+    int64_t looked_ms = krc_greatest(newest->time_ms, r->confirmed.time_ms);
+    log->may_lack_tombstones = kept_ms >= 0 && krc_now_ms() - looked_ms >= kept_ms;
+    return log->may_lack_tombstones;
+}
+
 static void warn_of_tombstones(const struct krc_recorder *r, const struct krc_point_log *log)
 {
     krc_admin_report(
@@ -69,6 +87,9 @@ static int check_compacted_log(struct krc_recorder *r, struct krc_waiting_point 
     bool is_anew = is_saved_anew(last, log, &w->since[index]);
     bool is_news =
         !is_anew && krc_point_check_tombstones(&w->point, log, last, r->confirmed, krc_now_ms());
+    const struct krc_point_log *then = krc_point_find_log(last, log->topic, log->partition);
+    if (is_anew || then == NULL || then->until == 0)
+        is_news = check_records_of_no_point(r, w, index);
     krc_point_date_copy(&w->point, log, last, is_anew);
     int gets_copy = copies != NULL ? krc_full_copies_check(copies, &w->point, log, error) : 0;
     KRC_TRY(gets_copy);

@@ -63,6 +63,7 @@ struct krc_durable {
     int64_t position;        /* how far it has read */
     int64_t plain_from; /* from here on, it has met no transaction or gap; INT64_MAX: unknown */
     int64_t earlier_to; /* where this run has ended the history before; 0: it has not */
+    bool had_records;   /* of other runs, in this history */
 };
 
 /* All zero, except in the replay of krc_run_backup.  That gives a new directory journals, begins a new

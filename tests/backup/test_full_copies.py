@@ -83,3 +83,19 @@ def test_a_standby_is_told_why_it_cannot_follow(s: Scene) -> None:
     assert "must delete topic b first" in krc(*words, status=1).stderr
     s.target.tell("delete b")
     krc(*words, status=0)
+
+
+def test_tombstones_are_missed_for_records_that_no_point_has(s: Scene) -> None:
+    """As if the second run had been killed before its point."""
+    place = "b", 1
+    s.cluster.configure("b", "delete.retention.ms", 1)
+    s.back_up()
+    s.cluster.grow("b")
+    s.cluster.produce(place, "x")
+    s.back_up()
+    s.files("_krc/points/*/*")[0].unlink()
+    (s.archive / "_krc/newest-point").unlink()
+    for _ in range(2):
+        s.cluster.produce(place, "kl")
+    s.cluster.compact(place)
+    assert "b-1 was compacted" in s.back_up(status=3).stderr

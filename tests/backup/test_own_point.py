@@ -19,7 +19,7 @@ def has_records(s: Scene) -> bool:
 
 def kill_after(s: Scene, responses: int, *flags: object) -> bool:
     s.target.tell("clear")
-    return s.trapped(s.restore_words(*flags), responses, at=s.target).returncode != 0
+    return s.trapped(s.restore_words(*flags), responses, at=s.target).returncode < 0
 
 
 def kill_at_first_record(s: Scene, *flags: object) -> None:

@@ -178,15 +178,16 @@ static void prune(void)
     judge_some_point();
 }
 
+/* Only a repair publishes the last file of a killed run if its partition has gone since. */
 static void verify(void)
 {
     struct command plan = {REPAIR, .flags = DRY_RUN};
-    judge_verify(0, NO_DAMAGE);
+    int unpublished = judge_verify(0, NO_DAMAGE);
     if (was_cut_short || losses_may_include_tombstones())
         return;
     command_run(&plan);
     require_success(&plan);
-    if (plan.repair_steps > 0)
+    if (plan.repair_steps > unpublished)
         violated("a sound archive needs a repair: %d steps", plan.repair_steps);
 }
 
