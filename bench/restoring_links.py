@@ -27,6 +27,7 @@ TEXT = """
 
 `make bench-restore-links`, over the kernel's TCP, to a broker with its default buffers. Each row is
 one run, whose records are compared with the original. They do not compress.
+30 MB need 240 s at 1 Mbit/s. At that byte rate they need 293 s, but Kafka lets bursts exceed it.
 """
 
 
