@@ -83,7 +83,7 @@ bench-folders: $(BENCH_BIN) $(BUILD)/krc $(BUILD)/examples/checksum ## reading a
 bench-links: $(BENCH_NEEDS) ## reading over slow and lossy links, behind a NAT, and under limits, as root
 	@$(BENCH_PYTHON) bench/reading_links.py $(BENCH_OUT)
 
-bench-regressions: $(BENCH_NEEDS) $(BEFORE_READER) ## the change of 21 jobs' times since the build in BENCH_BEFORE=DIR
+bench-regressions: $(BENCH_NEEDS) $(BEFORE_READER) ## the change of 20 jobs' times since the build in BENCH_BEFORE=DIR
 	$(if $(BENCH_BEFORE),,$(error name the build folder of another commit with BENCH_BEFORE=DIR))
 	@$(BENCH_PYTHON) bench/regressions.py
 

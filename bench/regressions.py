@@ -14,17 +14,18 @@ sys.path.insert(0, f"{os.path.dirname(os.path.abspath(__file__))}/../tests/kafka
 
 from certificates import Certificates  # noqa: E402
 from loaded import Broker  # noqa: E402
-from measure import BUILD, IN_MEMORY, Runs, table  # noqa: E402
+from measure import BUILD, IN_MEMORY, Runs  # noqa: E402
 from processes import end_all  # noqa: E402
 from readers import RECORDS, Topic  # noqa: E402
 
 SECONDS, PAIRS_LEAST = float(os.environ.get("BENCH_SECONDS", "4")), 5  # for each job
+ROW = "{:42} {:>5} {:>7} {:>7} {:>7}  {}"
 PLAIN, ZSTD = Topic(), Topic(codec="zstd")
 TOPICS = {"plain": PLAIN, "zstd": ZSTD, "lz4": Topic(codec="lz4"),
           "10 bytes": Topic(value_bytes=10), "10 KB": Topic(RECORDS // 40, value_bytes=10_000),
           "10 partitions": Topic(RECORDS // 2, 10), "1,000 partitions": Topic(RECORDS // 2, 1000)}
 COMMANDS = ["read -e --digest {broker}", "replay {broker} {out}", "backup {broker} {out}",
-            "read --digest {folder}", "read -J {folder}", "verify {folder}",
+            "read --digest {folder}", "read -J {folder}",
             *(f"replay --format {it} {{folder}} {{out}}" for it in ("raw", "segment", "parquet")),
             "replay {partitions} {out}"]
 
@@ -68,9 +69,9 @@ def main(work: str) -> None:
                 Certificates(f"{work}/authority").path("server.pem")) as broker:
         old = jobs(os.environ["BENCH_BEFORE"], f"{BUILD}/bench/krc_reader-before", broker, work)
         new = jobs(BUILD, f"{BUILD}/bench/krc_reader", broker, work)
-        print(table(["job", "pairs", "CPU s", "CPU", "wall", "peak MB"],
-                    [[name, *compare(old[name], new[name], work)] for name in new
-                     if re.search(os.environ.get("BENCH_ONLY", ""), name)]), end="")
+        print(ROW.format("job", "pairs", "CPU s", "CPU", "wall", "peak MB"))
+        for name in filter(re.compile(os.environ.get("BENCH_ONLY", "")).search, new):
+            print(ROW.format(name, *compare(old[name], new[name], work)), flush=True)
 
 
 if __name__ == "__main__":
