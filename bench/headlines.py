@@ -45,7 +45,7 @@ def full_batch_rows(work: str) -> list[list[str]]:
     with Broker(f"{work}/near", logs) as broker:
         for what, topic, figures in FULL_BATCHES:
             commands = readers(broker.bootstrap, topic, RIVALS)
-            warm_up({KRC: commands[KRC]}, work)
+            warm_up(commands, work)
             taken = measure(broker, commands, work)
             same_records(taken)
             rows += [row(what, figure, medians(taken, figure)) for figure in figures]
