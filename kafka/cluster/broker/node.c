@@ -242,10 +242,12 @@ struct krc_conn *krc_node_first_fetch_conn(struct krc_node *node)
     return krc_node_conn(node, KRC_FOR_FETCHING);
 }
 
+/* Requests with records may be slow for their size or their replicas, which says nothing of the broker. */
 static bool is_overdue(const struct krc_node *node, int purpose)
 {
-    return purpose != KRC_FOR_FETCHING && node->conns[purpose] != NULL &&
-           krc_conn_is_overdue(node->conns[purpose]);
+    const struct krc_conn *conn = node->conns[purpose];
+    return purpose != KRC_FOR_FETCHING && conn != NULL && krc_conn_is_overdue(conn) &&
+           (conn->first == NULL || conn->first->api->id != KRC_API_PRODUCE);
 }
 
 bool krc_node_is_overdue(const struct krc_node *node)

@@ -99,7 +99,7 @@ static inline bool krc_node_refuses_extras(const struct krc_node *node)
     return node->nodes->link->now_ms < node->refuses_to_ms;
 }
 
-/* Whether a connection that is not for fetching is overdue; and closes such connections. */
+/* Whether a connection that is not for records is overdue; and closes such connections. */
 bool krc_node_is_overdue(const struct krc_node *node);
 void krc_node_give_up(struct krc_node *node, const char *why);
 

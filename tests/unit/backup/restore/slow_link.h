@@ -20,6 +20,7 @@ static struct slow_link {
     int64_t round_trip_ms, bytes_per_s;
     int64_t window;     /* what one connection carries in a round trip */
     int64_t dies_after; /* so many bytes */
+    int64_t replication_ms;
     int connections_max;
     struct quota bytes, partitions;
 } slow;
@@ -27,7 +28,7 @@ static struct slow_link {
 static struct {
     int64_t bytes;
     int producing_connections, timed_out_transactions;
-    bool has_seemed_silent;
+    bool has_seemed_silent, has_blamed_broker;
 } seen;
 
 struct exchange {
@@ -96,7 +97,7 @@ static void respond(struct socket *s, struct exchange *e)
     world.edit = tell_throttle;
     broker_begin(&e->request);
     broker_answer(&e->request, &e->response);
-    e->due_ms = now_ms + slow.round_trip_ms;
+    e->due_ms = now_ms + slow.round_trip_ms + (api == KRC_API_PRODUCE ? slow.replication_ms : 0);
     s->muted_to_ms = now_ms + throttle_ms;
 }
 
@@ -201,6 +202,14 @@ static void download(struct socket *s)
     }
 }
 
+static void watch_silence(const struct socket *s)
+{
+    if (s->conn == NULL || !krc_conn_is_overdue(s->conn))
+        return;
+    seen.has_seemed_silent = true;
+    seen.has_blamed_broker |= krc_node_is_overdue(s->conn->node);
+}
+
 /* ---- consumer/driver/loop.h; the loop is its cluster ---- */
 
 void krc_loop_iterate(struct krc_loop *loop, int64_t deadline_ms, bool for_records)
@@ -215,7 +224,7 @@ void krc_loop_iterate(struct krc_loop *loop, int64_t deadline_ms, bool for_recor
     for (int i = 0; i < socket_count; i++) {
         upload(&sockets[i], share);
         download(&sockets[i]);
-        seen.has_seemed_silent |= sockets[i].conn != NULL && krc_conn_is_overdue(sockets[i].conn);
+        watch_silence(&sockets[i]);
     }
     cluster->link.now_ms = now_ms += STEP_MS;
     if (now_ms >= transaction_end_ms) {

@@ -143,6 +143,14 @@ START_TEST(a_dead_or_trickling_link_still_fails)
 }
 END_TEST
 
+START_TEST(a_slow_batch_is_not_blamed_on_the_coordinator)
+{
+    slow.replication_ms = 5000;
+    ck_assert_int_eq(restore((struct shape){1, 1, KB}), KRC_OK);
+    ck_assert(seen.has_seemed_silent && !seen.has_blamed_broker);
+}
+END_TEST
+
 /* One connection would take 32 s. */
 START_TEST(a_long_link_gets_further_connections)
 {
@@ -180,6 +188,7 @@ int main(void)
     tcase_add_test(tc, a_transaction_that_has_timed_out_gets_more_time);
     tcase_add_loop_test(tc, a_quota_on_partitions_is_waited_for, 0, 2);
     tcase_add_loop_test(tc, a_dead_or_trickling_link_still_fails, 0, 2);
+    tcase_add_test(tc, a_slow_batch_is_not_blamed_on_the_coordinator);
     tcase_add_loop_test(tc, a_long_link_gets_further_connections, 0, 2);
     tcase_add_test(tc, large_batches_are_split_if_each_connection_is_slow);
     tcase_add_loop_test(tc, the_broker_may_refuse_them, 3, 5);
