@@ -48,7 +48,7 @@ static int has_lost_its_move(struct krc_repairing *r, const struct krc_mended_pa
     return rc < 0 ? rc : *then != '\0' && strcmp(then, now) != 0;
 }
 
-/* A history that continues in another cluster gets that topic's id. */
+/* A history that continues in another cluster gets that topic's id, and earlier points lose the old one. */
 static int take_moved_id(struct krc_repairing *r, struct krc_mended_partition *p,
                          struct krc_mended_history *h, const struct krc_point_log *log)
 {
@@ -86,8 +86,11 @@ static int take_point_log(struct krc_repairing *r, const struct krc_saved_point 
         h->topic_id = log->topic_id;
         h->is_compacted = krc_is_log_compacted(point, log);
     }
-    if (is_newest) {
+    if (h->points.needs < 0)
         KRC_TRY(take_moved_id(r, p, h, log));
+    if (krc_uuid_differs(&h->topic_id, &log->topic_id))
+        return KRC_OK; /* after a lost commit, another topic has got the history's number */
+    if (is_newest) {
         h->points.newest_start = krc_greatest(log->start, 0);
         h->needs_successor = log->may_lack_tombstones;
     }
@@ -116,23 +119,29 @@ int krc_repair_read_points(struct krc_repairing *r)
 
 /* ---- Doubts ---------------------------------------------------------------------------------- */
 
+/* After a lost commit, a backup may have recorded a loss of offsets that earlier points need.  A point
+ * without the log's start may never have had them. */
+static bool is_beyond_repair(const struct krc_flaw *f)
+{
+    return f->kind == KRC_FLAW_NO_LOG ||
+           (f->kind == KRC_FLAW_LOSS && (f->damage->cause == KRC_LOST_FILE || f->log->start >= 0));
+}
+
 /* True: there was no memory for that. */
 static int doubt_lost_records(void *point, const struct krc_flaw *f)
 {
-    if (f->kind != KRC_FLAW_LOSS)
+    if (!is_beyond_repair(f))
         return false;
-    krc_point_doubt_topic(point, f->topic, KRC_LASTING,
-                          "the file with offsets %lld to %lld of %s-%d was damaged or lost",
-                          (long long)f->offsets.from, (long long)f->offsets.to - 1, f->topic,
-                          (int)f->log->partition);
+    if (f->kind == KRC_FLAW_NO_LOG)
+        krc_point_doubt_topic(point, f->topic, KRC_LASTING,
+                              "the list of the files of %s-%d was damaged or lost", f->topic,
+                              (int)f->log->partition);
+    else
+        krc_point_doubt_topic(point, f->topic, KRC_LASTING,
+                              "the file with offsets %lld to %lld of %s-%d was damaged or lost",
+                              (long long)f->offsets.from, (long long)f->offsets.to - 1, f->topic,
+                              (int)f->log->partition);
     return krc_point_doubt_of(point, f->topic) == NULL;
-}
-
-/* After a lost commit, a backup may have recorded a loss of offsets that earlier points need.  A point
- * without the log's start may never have had them. */
-static int doubt_recorded_loss(void *point, const struct krc_flaw *f)
-{
-    return f->kind == KRC_FLAW_LOSS && f->log->start >= 0 && doubt_lost_records(point, f);
 }
 
 static bool is_being_repaired(const void *repairing, const char *topic, int32_t partition)
@@ -142,17 +151,27 @@ static bool is_being_repaired(const void *repairing, const char *topic, int32_t 
     return at != NULL && !r->partitions[*at].is_left;
 }
 
+/* Each mended history reaches as far as its points need. */
+static struct krc_found_log find_mended_log(const void *repairing, const struct krc_point_log *log)
+{
+    const struct krc_repairing *r = repairing;
+    const struct krc_mended_partition *p =
+        &r->partitions[*krc_partition_map_find(&r->by_name, log->topic, log->partition)];
+    for (const struct krc_mended_history *h = p->histories; h < p->histories + p->count; h++)
+        if (h->number == log->history && krc_uuid_differs(&h->topic_id, &log->topic_id))
+            return (struct krc_found_log){NULL, KRC_NO_LOG};
+    return (struct krc_found_log){NULL, KRC_NO_END};
+}
+
 static int doubt_if_hit(struct krc_repairing *r, struct krc_saved_point *point, bool is_newest)
 {
-    const struct krc_point_evidence evidence = {.damage = &r->damage};
-    const struct krc_point_evidence listed = {is_being_repaired, r, &r->listed_damage,
-                                              .manifest = r->manifest};
+    const struct krc_point_evidence evidence = {is_being_repaired, r, &r->damage,
+                                                .find = find_mended_log, r};
     const struct krc_point_name name = krc_point_name(point->id);
     size_t known = point->doubt_count;
     char *text;
     (void)is_newest;
-    if (krc_judge_point(point, &evidence, doubt_lost_records, point) ||
-        krc_judge_point(point, &listed, doubt_recorded_loss, point))
+    if (krc_judge_point(point, &evidence, doubt_lost_records, point))
         return krc_fail_nomem(r->error, sizeof *point->doubts);
     if (point->doubt_count == known)
         return 0;
@@ -168,23 +187,26 @@ static int doubt_if_hit(struct krc_repairing *r, struct krc_saved_point *point, 
     return 0;
 }
 
-static int report_new_losses(struct krc_repairing *r, const struct krc_mended_partition *p,
-                             const struct krc_mended_history *h)
+static int note_mended_losses(struct krc_repairing *r, const struct krc_mended_partition *p,
+                              const struct krc_mended_history *h)
 {
     for (const struct krc_mended_loss *loss = h->losses; loss < h->losses + h->loss_count; loss++) {
         char text[KRC_TOPIC_NAME_MAX + 200];
-        const struct krc_damaged_range range = {
-            h->topic, h->partition, h->number, {loss->from, loss->to}, KRC_LOST_FILE, text};
-        if (!loss->is_new)
-            continue;
+        const struct krc_damaged_range range = {h->topic,
+                                                h->partition,
+                                                h->number,
+                                                {loss->from, loss->to},
+                                                loss->is_new ? KRC_LOST_FILE : KRC_LOST_OFFSETS,
+                                                text};
         snprintf(text, sizeof text,
                  "offsets %lld to %lld of %s-%d are gone: no sound file has them, and the cluster "
                  "no longer has them as they were",
                  (long long)loss->from, (long long)loss->to - 1, h->topic, (int)h->partition);
         KRC_TRY(krc_repair_note_damage(r, p, range));
-        KRC_TRY(KRC_REPAIR_FINDS(r, OFFSETS_LOST,
-                                 KRC_IN_OFFSETS(h->topic, h->partition, loss->from, loss->to), "%s",
-                                 text));
+        if (loss->is_new)
+            KRC_TRY(KRC_REPAIR_FINDS(r, OFFSETS_LOST,
+                                     KRC_IN_OFFSETS(h->topic, h->partition, loss->from, loss->to),
+                                     "%s", text));
     }
     return KRC_OK;
 }
@@ -323,11 +345,8 @@ int krc_repair_points(struct krc_repairing *r)
 {
     for (const struct krc_mended_partition *p = r->partitions; p < r->partitions + r->count; p++)
         for (size_t i = 0; !p->is_left && i < p->count; i++)
-            KRC_TRY(report_new_losses(r, p, &p->histories[i]));
-    if (r->manifest != NULL)
-        KRC_TRY(krc_damage_add_listed(&r->listed_damage, r->manifest, r->error));
-    KRC_TRY(r->damage.count + r->listed_damage.count > 0 ? each_sound_point(r, doubt_if_hit)
-                                                         : KRC_OK);
+            KRC_TRY(note_mended_losses(r, p, &p->histories[i]));
+    KRC_TRY(each_sound_point(r, doubt_if_hit));
     KRC_TRY(report_lost_points(r));
     KRC_TRY(mend_mark(r));
     return mend_saved_files(r);

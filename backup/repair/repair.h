@@ -56,9 +56,7 @@ struct krc_repairing {
     struct krc_findings findings;
     krc_error *error;
     int steps;
-    struct krc_damage_list listed_damage; /* what the manifest showed before the repair */
-    struct krc_damage_list
-        damage; /* new losses, and holes that it leaves for a repair with the cluster */
+    struct krc_damage_list damage; /* losses, and holes that wait for a repair with the cluster */
 
     struct krc_storage *storage;
     struct krc_listing listing; /* before any change */

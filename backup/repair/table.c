@@ -56,7 +56,6 @@ void krc_repair_free_table(struct krc_repairing *r)
     free(r->partitions);
     krc_partition_map_free(&r->by_name);
     krc_damage_free(&r->damage);
-    krc_damage_free(&r->listed_damage);
     krc_arena_free(&r->texts);
 }
 

@@ -37,6 +37,8 @@ static void forget_mended_damage(const struct krc_repairing *r, struct krc_damag
 static int record_new_damage(const struct krc_repairing *r, const struct krc_damaged_range *d,
                              struct krc_run_record *record)
 {
+    if (d->cause == KRC_LOST_OFFSETS)
+        return KRC_OK;
     if (d->cause == KRC_LOST_FILE) {
         snprintf(record->loss, sizeof record->loss, "%s", d->detail);
         record->loss_ms = krc_now_ms();
@@ -75,11 +77,19 @@ static int update_run_record(const struct krc_repairing *r, struct krc_run_recor
     return krc_run_record_write(record, r->storage, r->error);
 }
 
+static bool has_new_damage(const struct krc_repairing *r)
+{
+    for (size_t i = 0; i < r->damage.count; i++)
+        if (r->damage.ranges[i].cause != KRC_LOST_OFFSETS)
+            return true;
+    return false;
+}
+
 int krc_repair_record(struct krc_repairing *r)
 {
     struct krc_run_record record;
     int rc = krc_run_record_read(&record, r->storage, r->error);
-    if (rc > 0 && (r->steps > 0 || r->damage.count > 0 || record.damage.count > 0))
+    if (rc > 0 && (r->steps > 0 || has_new_damage(r) || record.damage.count > 0))
         rc = update_run_record(r, &record);
     krc_run_record_free(&record);
     return rc;

@@ -95,19 +95,46 @@ def test_a_repair_after_a_move_meets_other_batches(s, lost):
     krc("verify", "-d", s.archive, status=0)
 
 
-def test_a_repair_replaces_the_commit_of_a_move(s):
+@pytest.mark.parametrize("is_deleted", [False, True])
+def test_a_repair_replaces_the_commit_of_a_move(s, is_deleted):
     s.back_up()
     earlier = s.files("_krc/commits/a-0/*/*")
     replace_cluster(s)
     restore_source(s)
     s.back_up("--moved-cluster")
+    state, points = s.cluster.snapshot(), s.points()
+    if is_deleted:
+        s.cluster.delete("a")
+        s.back_up()
     for path in {*s.files("_krc/commits/a-0/*/*")} - {*earlier}:
         path.unlink()
     s.repair("--execute", status=0)
     s.check_restore()
     s.back_up()
-    for point in s.points():
-        s.check_restore("--point", point["id"])
+    for point in points:
+        s.check_restore("--point", point["id"], state=state)
+    krc("verify", "-d", s.archive, status=0)
+
+
+def test_a_repair_marks_a_point_whose_history_another_topic_has_taken(s):
+    s.back_up()
+    earlier = s.files("_krc/commits/b-0/*/*")
+    recreate(s, "b")
+    s.cluster.produce(("b", 0), "klm")
+    s.back_up()
+    for path in {*s.files("_krc/commits/b-0/*/*"), *s.files("b-0.h2/*")} - {*earlier}:
+        path.unlink()
+    recreate(s, "b")
+    s.cluster.produce(("b", 0), "x")
+    s.back_up(status=None)
+    s.repair("--execute")
+    s.cluster.produce(("b", 0), "y")
+    s.back_up()
+    s.check_restore()
+    assert [point["consistent"] for point in s.points()][:2] == [True, False]
+    assert "another history" in s.restore("--point", s.points()[1]["id"], status=1).stderr
+    assert not s.files("b-0.h3/*")
+    krc("verify", "-d", s.archive, status=0)
 
 
 @pytest.mark.parametrize("gone", "ab")
