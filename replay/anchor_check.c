@@ -4,29 +4,61 @@
 #include "replay/anchor_check.h"
 
 #include "consumer/driver/client.h"
-#include "consumer/source/cluster_source.h"
+#include "replay/anchors.h"
+#include "replay/writer_fetch.h"
 
-static struct krc_partition_writer *anchored_writer(struct krc_source *source)
-{
-    return krc_cluster_source_of(source)->fetch->owner;
-}
+struct krc_anchor_check {
+    struct krc_records_examiner examiner; /* the first member */
+    enum {
+        KRC_ANCHOR_UNCHECKED,
+        KRC_ANCHOR_FETCHING,  /* its time has not confirmed it */
+        KRC_ANCHOR_CHECKED,   /* the next batch may still contradict it */
+        KRC_ANCHOR_CONTINUED, /* that batch has not */
+        KRC_ANCHOR_DIFFERS,
+    } state;
+    struct krc_anchors anchors;
+    struct krc_batch_header found;          /* by the query; size 0: nothing */
+    bool has_answer;                        /* if so, `found` is final */
+    uint64_t failures, metadata_generation; /* of the client, at that answer */
+    int64_t rejected_ms; /* since when the leader has not known the client's epoch; 0: it does */
+    const struct krc_source_ops *plain;
+    struct krc_source_ops own;
+    char text[KRC_ANCHORS_TEXT_SIZE];
+};
 
-static struct krc_partition_fetch *anchored_fetch(const struct krc_partition_writer *w)
-{
-    return krc_cluster_source_of(w->tracker.source)->fetch;
-}
+/* ---- Keeping --------------------------------------------------------------------------------- */
 
 int krc_writer_load_anchors(struct krc_partition_writer *w, krc_error *error)
 {
     const struct krc_output *out = &w->run->output;
     struct krc_stored row;
-    if (w->anchor.state == KRC_ANCHOR_UNUSED)
+    if (w->anchor == NULL)
         return KRC_OK;
     int rc = krc_store_load(out->db, krc_store_group(out->config), w->place.topic,
                             w->place.partition, &row, error);
     if (rc == 1)
-        w->anchor.anchors = krc_anchors_parse(row.metadata);
+        w->anchor->anchors = krc_anchors_parse(row.metadata);
     return rc;
+}
+
+void krc_writer_note_anchor(struct krc_partition_writer *w, const struct krc_item *item)
+{
+    if (w->anchor != NULL && item->batch.bytes != NULL && item->batch.header.last_offset < item->to)
+        krc_anchors_add(&w->anchor->anchors, &item->batch.header);
+}
+
+void krc_writer_cut_anchors(struct krc_partition_writer *w, int64_t offset)
+{
+    if (w->anchor != NULL)
+        krc_anchors_cut(&w->anchor->anchors, offset);
+}
+
+const char *krc_writer_print_anchors(struct krc_partition_writer *w)
+{
+    if (w->anchor == NULL)
+        return "";
+    krc_anchors_print(&w->anchor->anchors, w->anchor->text);
+    return w->anchor->text;
 }
 
 /* ---- Asking ---------------------------------------------------------------------------------- */
@@ -36,17 +68,14 @@ static bool examine_for_anchor(const struct krc_partition_query *query,
                                const struct krc_fetch_partition *p)
 {
     struct krc_anchor_check *c = (struct krc_anchor_check *)query->examiner;
-    struct krc_batch_header h;
+    struct krc_batch_view batch;
     c->found.size = 0;
     c->has_answer = p->high_watermark <= query->position;
-    for (size_t at = 0; !c->has_answer && at < p->records.len; at += (size_t)h.size) {
-        const uint8_t *bytes = p->records.data + at;
-        if (krc_batch_parse(bytes, p->records.len - at, &h, NULL) != 1 ||
-            (size_t)h.size > p->records.len - at)
-            break;
-        c->has_answer = h.last_offset >= query->position;
-        if (c->has_answer && krc_batch_check_crc(bytes, &h, NULL) >= 0)
-            c->found = h;
+    for (struct krc_bytes rest = p->records;
+         !c->has_answer && krc_split_off_batch(&rest, &batch);) {
+        c->has_answer = batch.header.last_offset >= query->position;
+        if (c->has_answer && krc_batch_check_crc(batch.bytes, &batch.header, NULL) >= 0)
+            c->found = batch.header;
     }
     c->metadata_generation =
         ((struct krc_partition_fetch *)query->owner)->fetching->metadata->generation;
@@ -56,7 +85,7 @@ static bool examine_for_anchor(const struct krc_partition_query *query,
 /* Sets `found`.  If the log cannot be read, the fetch of its new records says so. */
 static int ask_for_batch(struct krc_partition_writer *w, int64_t offset, krc_error *error)
 {
-    struct krc_anchor_check *c = &w->anchor;
+    struct krc_anchor_check *c = w->anchor;
     const struct krc_partition_query query = {KRC_QUERY_RECORDS, .position = offset,
                                               .examiner = &c->examiner};
     int rc;
@@ -72,22 +101,22 @@ static int ask_for_batch(struct krc_partition_writer *w, int64_t offset, krc_err
 /* After a move, a repair or an earlier release, there is no anchor, and no new batch may come for long. */
 static void adopt_anchor(struct krc_partition_writer *w, int64_t position)
 {
-    if (w->anchor.found.last_offset == position - 1)
-        krc_anchors_add(&w->anchor.anchors, &w->anchor.found);
-    w->has_unstored_identity |= w->anchor.anchors.count > 0;
+    if (w->anchor->found.last_offset == position - 1)
+        krc_anchors_add(&w->anchor->anchors, &w->anchor->found);
+    w->has_unstored_identity |= w->anchor->anchors.count > 0;
 }
 
 static void pass_anchor(struct krc_partition_writer *w)
 {
-    w->anchor.failures = w->client->cluster.link.failures;
-    w->anchor.state = KRC_ANCHOR_CHECKED;
+    w->anchor->failures = w->client->cluster.link.failures;
+    w->anchor->state = KRC_ANCHOR_CHECKED;
 }
 
 /* A broker sends only whole batches, and counts them against quotas.  So for a large one it is enough that
  * the log first reaches its newest time within it, to the millisecond. */
 static int look_up_last_anchor(struct krc_partition_writer *w, int64_t position, krc_error *error)
 {
-    const struct krc_anchor *last = krc_last_anchor(&w->anchor.anchors);
+    const struct krc_anchor *last = krc_last_anchor(&w->anchor->anchors);
     int64_t offset = -1;
     bool is_large = last != NULL && last->newest_ms >= 0 && last->last < position;
     int rc = is_large ? krc_source_ask_offset(krc_cluster_source_of(w->tracker.source),
@@ -96,16 +125,16 @@ static int look_up_last_anchor(struct krc_partition_writer *w, int64_t position,
     if (rc == KRC_NOT_YET || rc == KRC_E_TIMEOUT)
         return rc;
     if (is_large && offset >= last->first && offset <= last->last &&
-        anchored_fetch(w)->query.found_timestamp == last->newest_ms)
+        krc_writer_fetch(w)->query.found_timestamp == last->newest_ms)
         pass_anchor(w);
     else
-        w->anchor.state = KRC_ANCHOR_FETCHING;
+        w->anchor->state = KRC_ANCHOR_FETCHING;
     return KRC_OK;
 }
 
 static int fetch_last_anchor(struct krc_partition_writer *w, int64_t position, krc_error *error)
 {
-    struct krc_anchor_check *c = &w->anchor;
+    struct krc_anchor_check *c = w->anchor;
     const struct krc_anchor *last = krc_last_anchor(&c->anchors);
     bool has_saved = last != NULL || w->history.base.to > w->history.base.from;
     int rc = has_saved ? ask_for_batch(w, last != NULL ? last->first : position - 1, error)
@@ -127,7 +156,7 @@ static int end_anchored_epoch(struct krc_source *source, int32_t epoch, int32_t 
                               int64_t *end, krc_error *error)
 {
     const struct krc_partition_fetch *f = krc_cluster_source_of(source)->fetch;
-    int rc = anchored_writer(source)->anchor.plain->epoch_end(source, epoch, found, end, error);
+    int rc = krc_writer_of(source)->anchor->plain->epoch_end(source, epoch, found, end, error);
     if (rc == KRC_ANSWERED && *found == f->topic->partitions[f->index].leader_epoch)
         *end = *found = -1;
     return rc;
@@ -143,43 +172,43 @@ static bool has_passed_anchor(const struct krc_anchor_check *c)
 /* A failure alone is no reason: what was fetched from a cluster that has died must still be saved. */
 static bool has_reconnected(const struct krc_partition_writer *w)
 {
-    const struct krc_partition_fetch *f = anchored_fetch(w);
-    if (!has_passed_anchor(&w->anchor) || w->anchor.failures == f->fetching->link->failures)
+    const struct krc_partition_fetch *f = krc_writer_fetch(w);
+    if (!has_passed_anchor(w->anchor) || w->anchor->failures == f->fetching->link->failures)
         return false;
     const struct krc_node *node =
         krc_node_find(f->fetching->nodes,
                       f->preferred >= 0 ? f->preferred : f->topic->partitions[f->index].leader_id);
     const struct krc_conn *conn = node != NULL ? node->conns[KRC_FOR_FETCHING] : NULL;
-    return conn != NULL && conn->link_failures > w->anchor.failures;
+    return conn != NULL && conn->link_failures > w->anchor->failures;
 }
 
 /* Such a leader usually catches up at once.  One that has gone back to a snapshot never does. */
 static void accept_older_epoch(struct krc_partition_writer *w, int64_t now_ms)
 {
-    struct krc_partition_fetch *f = anchored_fetch(w);
+    struct krc_partition_fetch *f = krc_writer_fetch(w);
     int16_t code = f->query.state != KRC_QUERY_IDLE ? f->query.last_error : f->last_error;
     if (code != KRC_KAFKA_UNKNOWN_LEADER_EPOCH) {
-        w->anchor.rejected_ms = 0;
-    } else if (w->anchor.rejected_ms == 0) {
-        w->anchor.rejected_ms = now_ms;
-    } else if (now_ms - w->anchor.rejected_ms >= w->run->config->request_timeout_ms) {
-        w->anchor.rejected_ms = 0;
+        w->anchor->rejected_ms = 0;
+    } else if (w->anchor->rejected_ms == 0) {
+        w->anchor->rejected_ms = now_ms;
+    } else if (now_ms - w->anchor->rejected_ms >= w->run->config->request_timeout_ms) {
+        w->anchor->rejected_ms = 0;
         krc_metadata_forget_epoch(f->fetching->metadata, f->topic, f->index);
     }
 }
 
 void krc_writer_watch_anchor(struct krc_partition_writer *w, int64_t now_ms)
 {
-    if (w->anchor.state == KRC_ANCHOR_UNUSED)
+    if (w->anchor == NULL)
         return;
     accept_older_epoch(w, now_ms);
     if (has_reconnected(w))
-        krc_fetch_ready(anchored_fetch(w));
+        krc_fetch_ready(krc_writer_fetch(w));
 }
 
 static const struct krc_source_ops *doubt_anchor(struct krc_source *source)
 {
-    struct krc_anchor_check *c = &anchored_writer(source)->anchor;
+    struct krc_anchor_check *c = krc_writer_of(source)->anchor;
     c->state = KRC_ANCHOR_UNCHECKED;
     c->examiner.needs_more = false;
     return c->plain;
@@ -187,7 +216,7 @@ static const struct krc_source_ops *doubt_anchor(struct krc_source *source)
 
 static enum krc_notice notice_anchored(struct krc_source *source)
 {
-    enum krc_notice notice = anchored_writer(source)->anchor.plain->notice(source);
+    enum krc_notice notice = krc_writer_of(source)->anchor->plain->notice(source);
     if (notice != KRC_NOTICE_NONE)
         doubt_anchor(source);
     return notice;
@@ -219,12 +248,12 @@ static void check_next_batch(struct krc_anchor_check *c, const struct krc_item *
 static int fetch_anchored(struct krc_source *source, int64_t position, bool settled,
                           struct krc_buffer *scratch, struct krc_item *item, krc_error *error)
 {
-    struct krc_partition_writer *w = anchored_writer(source);
-    struct krc_anchor_check *c = &w->anchor;
+    struct krc_partition_writer *w = krc_writer_of(source);
+    struct krc_anchor_check *c = w->anchor;
     if (w->rewrite != NULL)
         return c->plain->fetch(source, position, settled, scratch, item, error);
     if (has_reconnected(w)) {
-        krc_fetch_discard(anchored_fetch(w)); /* it may have responses of both logs */
+        krc_fetch_discard(krc_writer_fetch(w)); /* it may have responses of both logs */
         doubt_anchor(source);
     }
     if (c->state == KRC_ANCHOR_UNCHECKED)
@@ -240,11 +269,16 @@ static int fetch_anchored(struct krc_source *source, int64_t position, bool sett
     return KRC_OK;
 }
 
+bool krc_writer_has_replaced_log(const struct krc_partition_writer *w)
+{
+    return w->anchor != NULL && w->anchor->state == KRC_ANCHOR_DIFFERS;
+}
+
 /* The query names its topic, so it may have met a recreated one.  Newer metadata tells. */
 int krc_writer_leave_replaced_log(struct krc_partition_writer *w, krc_error *error)
 {
-    const struct krc_partition_fetch *f = anchored_fetch(w);
-    int rc = w->anchor.metadata_generation == w->client->cluster.metadata.generation
+    const struct krc_partition_fetch *f = krc_writer_fetch(w);
+    int rc = w->anchor->metadata_generation == w->client->cluster.metadata.generation
                  ? krc_client_load_topics(w->client, &w->place.topic, 1, error)
                  : KRC_OK;
     w->tracker.source->ops->moved(w->tracker.source);
@@ -253,9 +287,15 @@ int krc_writer_leave_replaced_log(struct krc_partition_writer *w, krc_error *err
     return krc_tracker_start_over(&w->tracker, KRC_CAUSE_REPLACED, error);
 }
 
+int krc_writer_keep_anchors(struct krc_partition_writer *w, krc_error *error)
+{
+    w->anchor = calloc(1, sizeof *w->anchor);
+    return w->anchor != NULL ? KRC_OK : krc_fail_nomem(error, sizeof *w->anchor);
+}
+
 void krc_source_check_anchors(struct krc_source *source)
 {
-    struct krc_anchor_check *c = &anchored_writer(source)->anchor;
+    struct krc_anchor_check *c = krc_writer_of(source)->anchor;
     *c = (struct krc_anchor_check){.examiner.examine = examine_for_anchor,
                                    .state = KRC_ANCHOR_UNCHECKED,
                                    .plain = source->ops,

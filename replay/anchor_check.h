@@ -7,32 +7,27 @@
 
 #include "replay/partition.h"
 
-/* For a cluster's source, whose owner is a writer. */
+/* For a backup's writer, which frees them.  Call the second for its source. */
+int krc_writer_keep_anchors(struct krc_partition_writer *writer, krc_error *error) KRC_MUST_USE;
 void krc_source_check_anchors(struct krc_source *source);
 
-/* With its last commit. */
+/* The other calls do nothing for a writer that keeps none.  This one comes with its last commit. */
 int krc_writer_load_anchors(struct krc_partition_writer *writer, krc_error *error) KRC_MUST_USE;
 
 /* Once the item is written. */
-static inline void krc_anchor_check_note(struct krc_anchor_check *check,
-                                         const struct krc_item *item)
-{
-    if (check->state != KRC_ANCHOR_UNUSED && item->batch.bytes != NULL &&
-        item->batch.header.last_offset < item->to)
-        krc_anchors_add(&check->anchors, &item->batch.header);
-}
+void krc_writer_note_anchor(struct krc_partition_writer *writer, const struct krc_item *item);
+
+/* Keeps those that begin before this offset. */
+void krc_writer_cut_anchors(struct krc_partition_writer *writer, int64_t offset);
 
 /* For a commit; valid until the next call. */
-static inline const char *krc_anchor_check_text(struct krc_anchor_check *check)
-{
-    krc_anchors_print(&check->anchors, check->text);
-    return check->text;
-}
+const char *krc_writer_print_anchors(struct krc_partition_writer *writer);
 
 /* For a follower, often.  It gets a partition to its next comparison. */
 void krc_writer_watch_anchor(struct krc_partition_writer *writer, int64_t now_ms);
 
-/* In the state KRC_ANCHOR_DIFFERS, in which the source only waits. */
+/* If so, its source only waits until it leaves that log. */
+bool krc_writer_has_replaced_log(const struct krc_partition_writer *writer);
 int krc_writer_leave_replaced_log(struct krc_partition_writer *writer,
                                   krc_error *error) KRC_MUST_USE;
 

@@ -2,14 +2,9 @@
  * Watches the partitions of a job: finds the events that no writer reports, and acts on them.
  */
 #include "base/clock.h"
-#include "consumer/source/cluster_source.h"
 #include "replay/anchor_check.h"
 #include "replay/job.h"
-
-static struct krc_partition_fetch *fetch_of(const struct krc_partition_writer *writer)
-{
-    return krc_cluster_source_of(writer->tracker.source)->fetch;
-}
+#include "replay/writer_fetch.h"
 
 /* ---- Deleted topics -------------------------------------------------------------------------- */
 
@@ -33,8 +28,8 @@ static bool is_deleted(const struct krc_topic *topic, int32_t partition,
     if (!is_unlisted(topic, partition))
         return false;
     return writer == NULL || topic->partitions[partition].leader_id < 0 ||
-           says_unknown(fetch_of(writer)->last_error) ||
-           says_unknown(fetch_of(writer)->query.last_error);
+           says_unknown(krc_writer_fetch(writer)->last_error) ||
+           says_unknown(krc_writer_fetch(writer)->query.last_error);
 }
 
 static void give_up_writer(struct krc_replay_job *job, struct krc_partition_writer *w,
@@ -50,7 +45,7 @@ static void give_up_writer(struct krc_replay_job *job, struct krc_partition_writ
 static void end_deleted_writer(struct krc_replay_job *job, struct krc_partition_writer *w)
 {
     int64_t position = w->tracker.offsets.position;
-    bool has_unread = position >= 0 && position < fetch_of(w)->last_stable_offset;
+    bool has_unread = position >= 0 && position < krc_writer_fetch(w)->last_stable_offset;
     krc_error why;
     (void)krc_fail(
         &why,
@@ -74,7 +69,7 @@ static void end_deleted_writers(struct krc_replay_job *job, int64_t now_ms)
         if (i >= job->count) /* several writers have ended together */
             continue;
         struct krc_partition_writer *w = job->writers[i];
-        if (w->is_done || !is_deleted(fetch_of(w)->topic, w->place.partition, w))
+        if (w->is_done || !is_deleted(krc_writer_fetch(w)->topic, w->place.partition, w))
             w->unknown_ms = 0;
         else if (w->unknown_ms == 0)
             w->unknown_ms = now_ms;
@@ -118,7 +113,7 @@ static void let_go_of(struct krc_replay_job *job, struct krc_health *h)
     if (h->writer == NULL)
         return;
     int64_t from = h->writer->tracker.offsets.position,
-            to = fetch_of(h->writer)->last_stable_offset;
+            to = krc_writer_fetch(h->writer)->last_stable_offset;
     if (from >= 0 && from < to) {
         krc_stats_set(h->stats, KRC_STAT_LOSS_TIME, krc_now_ms());
         krc_run_event(job->run, KRC_EVENT_LOST, &h->place, from, to,
@@ -158,7 +153,7 @@ static void learn_topic_id(struct krc_partition_writer *w, const struct krc_topi
         w->place.topic_id = topic->id;
         w->has_unstored_identity = true;
     }
-    krc_fetch_ready(fetch_of(w));
+    krc_fetch_ready(krc_writer_fetch(w));
 }
 
 static void watch_writer(struct krc_health *h, int64_t now_ms)
@@ -166,11 +161,11 @@ static void watch_writer(struct krc_health *h, int64_t now_ms)
     struct krc_partition_writer *w = h->writer;
     krc_error why;
     if (comes_due(h, now_ms, KRC_HEALTH_DO_resume)) {
-        krc_fetch_ready(fetch_of(w));
+        krc_fetch_ready(krc_writer_fetch(w));
         if (krc_topic_is_refused(h->topic)) /* the client does not ask for it by itself */
             krc_metadata_refresh(&w->client->cluster.metadata);
     }
-    if (w->is_caught_up && fetch_of(w)->reported_high >= 0 &&
+    if (w->is_caught_up && krc_writer_fetch(w)->reported_high >= 0 &&
         krc_health_step(h, KRC_HEALTH_ON_READ, NULL) == KRC_HEALTH_DO_recover)
         krc_stats_set_position(h->stats, w->tracker.offsets.position);
     if (krc_health_is(h, KRC_HEALTH_PROBING))

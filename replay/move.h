@@ -5,14 +5,14 @@
 #define KRC_REPLAY_MOVE_H
 
 #include "base/partition_map.h"
-#include "replay/partition.h"
+#include "replay/anchor_check.h"
 
 static inline void krc_writer_continue_if(bool is_same_log, struct krc_partition_writer *writer,
                                           struct krc_start *start)
 {
     if (is_same_log) {
         krc_history_move(&writer->history, start);
-        krc_anchors_cut(&writer->anchor.anchors, 0);
+        krc_writer_cut_anchors(writer, 0);
         start->topic_id = writer->place.topic_id;
         writer->has_unstored_identity = true;
     }

@@ -5,7 +5,6 @@
 #define KRC_REPLAY_PARTITION_H
 
 #include "kafka/cluster/cluster.h"
-#include "replay/anchors.h"
 #include "replay/health.h"
 
 struct krc_commit_entry;
@@ -34,27 +33,6 @@ struct krc_patient_ops {
     struct krc_source_ops own;
 };
 
-/* All zero: the writer is not a backup's, and the calls of replay/anchor_check.h do nothing. */
-struct krc_anchor_check {
-    struct krc_records_examiner examiner; /* the first member */
-    enum {
-        KRC_ANCHOR_UNUSED,
-        KRC_ANCHOR_UNCHECKED,
-        KRC_ANCHOR_FETCHING,  /* its time has not confirmed it */
-        KRC_ANCHOR_CHECKED,   /* the next batch may still contradict it */
-        KRC_ANCHOR_CONTINUED, /* that batch has not */
-        KRC_ANCHOR_DIFFERS,
-    } state;
-    struct krc_anchors anchors;
-    struct krc_batch_header found;          /* by the query; size 0: nothing */
-    bool has_answer;                        /* if so, `found` is final */
-    uint64_t failures, metadata_generation; /* of the client, at that answer */
-    int64_t rejected_ms; /* since when the leader has not known the client's epoch; 0: it does */
-    const struct krc_source_ops *plain;
-    struct krc_source_ops own;
-    char text[KRC_ANCHORS_TEXT_SIZE];
-};
-
 struct krc_partition_writer {
     size_t at; /* its place in the job's list */
     struct krc_replay_run *run;
@@ -79,7 +57,7 @@ struct krc_partition_writer {
     struct krc_joined joined;
     struct krc_health *health; /* NULL: the replay does not follow */
     struct krc_patient_ops patient;
-    struct krc_anchor_check anchor;
+    struct krc_anchor_check *anchor; /* NULL: it is not a backup's */
     struct krc_durability durability;
     struct krc_account committed; /* of all that this history's output has */
     int64_t committed_filtered;   /* of its delivered records */

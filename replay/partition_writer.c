@@ -172,7 +172,7 @@ void krc_writers_commit(struct krc_partition_writer *const *writers, size_t coun
                                                        : krc_writer_new_policy(w),
                                          .filtered = filtered_of(w),
                                          .next = i + 1 < count ? &commits[i + 1] : NULL};
-        commits[i].point.metadata = krc_anchor_check_text(&w->anchor);
+        commits[i].point.metadata = krc_writer_print_anchors(w);
         krc_durability_submit(w, commits[i].point.offset);
         w->sink.origin = origin_of(w, &commits[i].point);
         w->sink.next = i + 1 < count ? &writers[i + 1]->sink : NULL;
@@ -271,7 +271,7 @@ static void end_written_history(struct krc_partition_writer *w,
         (void)commit(w, KRC_COMMIT_HISTORY_END, NULL); /* the writer keeps a failure */
     krc_writer_forget_policy(w);
     w->history_begun_commit = w->durability.submitted.commits + 1;
-    krc_anchors_cut(&w->anchor.anchors, reset->cause == KRC_CAUSE_TRUNCATED ? reset->to : 0);
+    krc_writer_cut_anchors(w, reset->cause == KRC_CAUSE_TRUNCATED ? reset->to : 0);
     if (reset->cause == KRC_CAUSE_REPLACED || reset->cause == KRC_CAUSE_BEYOND_END)
         krc_writer_report_replaced(w);
 }
@@ -304,7 +304,7 @@ static int write_item(struct krc_partition_writer *writer, struct krc_item *item
                                                false, &writer->why));
     if (writer->rc >= 0)
         writer->rc = KRC_AWAY(writer->client, krc_sink_write(&writer->sink, item, &writer->why));
-    krc_anchor_check_note(&writer->anchor, item);
+    krc_writer_note_anchor(writer, item);
     if (writer->run->options->max_records > 0)
         writer->run->records_left += writer->sink.filtered - filtered;
     if (writer->rc < 0 && writer->run->decoder != NULL)
@@ -371,7 +371,7 @@ int krc_writer_next(struct krc_partition_writer *writer, struct krc_buffer *scra
         return rewrite_next(writer, scratch, item, error);
     source->filter.records_left = writer->run->records_left;
     int rc = krc_tracker_next(&writer->tracker, scratch, item, error);
-    while (rc >= 0 && writer->anchor.state == KRC_ANCHOR_DIFFERS &&
+    while (rc >= 0 && krc_writer_has_replaced_log(writer) &&
            (rc = krc_writer_leave_replaced_log(writer, error)) >= 0)
         rc = krc_tracker_next(&writer->tracker, scratch, item, error);
     if (writer->run->options->max_records > 0)
@@ -582,6 +582,7 @@ void krc_writer_close(struct krc_partition_writer *writer)
     krc_stats_set(writer->tracker.stats, KRC_STAT_COMMIT_AGE, -1);
     if (writer->run->options->join || krc_health_is(writer->health, KRC_HEALTH_GONE))
         krc_stats_unassign(writer->tracker.stats);
+    free(writer->anchor);
     free(writer->incidents.losses);
     krc_history_free(&writer->history);
 }

@@ -2,23 +2,17 @@
  * A cluster's source in a following replay.  If a right or a schema is missing, it has no answer yet,
  * and pauses.  So the position stays before the fault, and the writer keeps all that it has read.
  */
-#include "consumer/source/cluster_source.h"
-#include "replay/partition.h"
-
-static struct krc_partition_writer *owner_of(struct krc_source *source)
-{
-    return krc_cluster_source_of(source)->fetch->owner;
-}
+#include "replay/writer_fetch.h"
 
 static const struct krc_source_ops *plain_ops_of(struct krc_source *source)
 {
-    return owner_of(source)->patient.plain;
+    return krc_writer_of(source)->patient.plain;
 }
 
 /* As after a seek, the source forgets its error and its responses. */
 static int pause_source(struct krc_source *source, const krc_error *why)
 {
-    struct krc_partition_writer *writer = owner_of(source);
+    struct krc_partition_writer *writer = krc_writer_of(source);
     source->ops->moved(source);
     krc_cluster_source_of(source)->fetch->reported_high = -1;
     writer->is_caught_up = false;
@@ -68,7 +62,7 @@ static int prepare_schemas(const struct krc_partition_writer *w, const struct kr
 static int await_item(struct krc_source *s, int64_t position, bool settled,
                       struct krc_buffer *scratch, struct krc_item *item, krc_error *error)
 {
-    struct krc_partition_writer *writer = owner_of(s);
+    struct krc_partition_writer *writer = krc_writer_of(s);
     int64_t records_left = s->filter.records_left;
     int rc =
         unless_denied(s, plain_ops_of(s)->fetch(s, position, settled, scratch, item, error), error);
@@ -85,7 +79,7 @@ static int await_item(struct krc_source *s, int64_t position, bool settled,
 
 void krc_source_make_patient(struct krc_source *source)
 {
-    struct krc_patient_ops *p = &owner_of(source)->patient;
+    struct krc_patient_ops *p = &krc_writer_of(source)->patient;
     *p = (struct krc_patient_ops){source->ops, *source->ops};
     p->own.epoch_end = await_epoch_end;
     p->own.range = await_range;

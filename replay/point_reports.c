@@ -2,8 +2,7 @@
  * Tells a backup how far a partition is durable, so that it can publish its points.
  */
 #include "base/bytes.h"
-#include "consumer/source/cluster_source.h"
-#include "replay/partition.h"
+#include "replay/writer_fetch.h"
 
 /* A run that overlaps this one may have met a loss after this one has taken its point. */
 int krc_writer_load_losses(struct krc_partition_writer *w, krc_error *error)
@@ -23,7 +22,7 @@ void krc_writer_note_leader(struct krc_partition_writer *w)
 {
     if (w->run->config->durable == NULL || w->client == NULL)
         return;
-    const struct krc_partition_fetch *fetch = krc_cluster_source_of(w->tracker.source)->fetch;
+    const struct krc_partition_fetch *fetch = krc_writer_fetch(w);
     bool is_confirmed =
         w->tracker.todo.ask == KRC_ASK_FETCH || w->tracker.offsets.state == KRC_ENDED;
     if (!is_confirmed || fetch->new_epoch || fetch->index >= fetch->topic->partition_count)

@@ -63,14 +63,10 @@ static int read_saved_topic(struct krc_pruned_topics *t, const struct krc_manife
                             const char *saved_as, struct krc_saved_topic *topic, krc_error *error)
 {
     char name[KRC_FILE_NAME_MAX];
-    struct krc_buffer text = {0};
     snprintf(name, sizeof name, KRC_SAVED_NAME, saved_as);
-    int rc = krc_listing_find(&m->listing, name) != NULL;
-    if (rc == 1 && (rc = krc_storage_get(m->storage, name, &text, error)) == 1)
-        rc = krc_saved_topic_read(topic, name, (struct krc_bytes){text.data, text.len}, &t->texts,
-                                  error);
-    krc_buffer_free(&text);
-    return rc;
+    return krc_listing_find(&m->listing, name) != NULL
+               ? krc_saved_topic_get(topic, m->storage, name, &t->texts, error)
+               : 0;
 }
 
 /* Without ids, only the newest history is known to be of the topic that has the name now. */

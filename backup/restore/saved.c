@@ -157,6 +157,18 @@ int krc_saved_topic_read(struct krc_saved_topic *saved, const char *name, struct
     return rc;
 }
 
+int krc_saved_topic_get(struct krc_saved_topic *saved, struct krc_storage *storage,
+                        const char *name, struct krc_arena *arena, krc_error *error)
+{
+    struct krc_buffer text = {0};
+    int found = krc_storage_get(storage, name, &text, error), rc = found;
+    if (found == 1)
+        rc = krc_saved_topic_read(saved, name, (struct krc_bytes){text.data, text.len}, arena,
+                                  error);
+    krc_buffer_free(&text);
+    return rc < 0 ? rc : found;
+}
+
 void krc_saved_topic_free(struct krc_saved_topic *saved)
 {
     free(saved->epochs);

@@ -8,6 +8,7 @@
 #include <krc-admin.h>
 #include <stdio.h>
 
+#include "archive/storage.h"
 #include "backup/restore/topic_calls.h"
 #include "backup/points/saved_names.h"
 #include "base/uuid.h"
@@ -49,6 +50,10 @@ int krc_saved_topic_parse(struct krc_saved_topic *saved, struct krc_bytes text,
  * errors have the name. */
 int krc_saved_topic_read(struct krc_saved_topic *saved, const char *name, struct krc_bytes text,
                          struct krc_arena *arena, krc_error *error) KRC_MUST_USE;
+
+/* The same from a storage.  1: done; 0: there is no such file. */
+int krc_saved_topic_get(struct krc_saved_topic *saved, struct krc_storage *storage,
+                        const char *name, struct krc_arena *arena, krc_error *error) KRC_MUST_USE;
 void krc_saved_topic_free(struct krc_saved_topic *saved);
 
 #endif

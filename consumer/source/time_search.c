@@ -18,21 +18,10 @@ struct searched_response {
     int64_t txn_batches; /* no more transactions than this begin in the response */
 };
 
-static bool split_off_batch(struct krc_bytes *rest, struct krc_batch_view *batch)
-{
-    if (rest->len == 0 || krc_batch_parse(rest->data, rest->len, &batch->header, NULL) != 1 ||
-        (size_t)batch->header.size > rest->len)
-        return false;
-    batch->bytes = rest->data;
-    rest->data += batch->header.size;
-    rest->len -= (size_t)batch->header.size;
-    return true;
-}
-
 static void collect_gap_evidence(struct searched_response *r)
 {
     struct krc_batch_view batch;
-    for (struct krc_bytes rest = r->rest; split_off_batch(&rest, &batch);) {
+    for (struct krc_bytes rest = r->rest; krc_split_off_batch(&rest, &batch);) {
         r->txn_batches += batch.header.transactional;
         if (krc_batch_shows_compaction(&batch.header)) {
             r->traces_to = batch.header.last_offset + 1;
@@ -67,7 +56,7 @@ static bool was_aborted_in(const struct searched_response *r, const struct krc_b
         return false;
     if (krc_aborted_drops(&r->aborted, h->producer_id, h->last_offset))
         return true;
-    for (struct krc_bytes rest = r->rest; split_off_batch(&rest, &later);)
+    for (struct krc_bytes rest = r->rest; krc_split_off_batch(&rest, &later);)
         if (later.header.control && later.header.producer_id == h->producer_id)
             return krc_batch_control_type(later.bytes, &later.header, &type, NULL) >= 0 &&
                    type == KRC_CONTROL_ABORT;
@@ -96,7 +85,7 @@ static void scan_response(struct searched_response *r)
     struct krc_time_scan *scan = &r->search->scan;
     struct krc_batch_view batch;
     const struct krc_batch_header *h = &batch.header;
-    while (krc_time_scan_goes_on(scan) && split_off_batch(&r->rest, &batch)) {
+    while (krc_time_scan_goes_on(scan) && krc_split_off_batch(&r->rest, &batch)) {
         if (h->magic >= 2 && h->base_offset > scan->next && !scan_over_gap(r, h->base_offset))
             return;
         if (h->control)

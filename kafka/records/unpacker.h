@@ -20,6 +20,18 @@ struct krc_batch_view {
     struct krc_chunk *chunk; /* the source holds it until its next fetch */
 };
 
+/* Sets `header` and `bytes`, and moves on.  False: `rest` does not begin with a whole batch. */
+static inline bool krc_split_off_batch(struct krc_bytes *rest, struct krc_batch_view *batch)
+{
+    if (rest->len == 0 || krc_batch_parse(rest->data, rest->len, &batch->header, NULL) != 1 ||
+        (size_t)batch->header.size > rest->len)
+        return false;
+    batch->bytes = rest->data;
+    rest->data += batch->header.size;
+    rest->len -= (size_t)batch->header.size;
+    return true;
+}
+
 struct krc_unpacker;
 
 /* `limit`: the most that a batch may decompress to, and also all those opened in advance together.
