@@ -82,8 +82,10 @@ static bool examine_for_anchor(const struct krc_partition_query *query,
     return c->has_answer;
 }
 
-/* Sets `found`.  If the log cannot be read, the fetch of its new records says so. */
-static int ask_for_batch(struct krc_partition_writer *w, int64_t offset, krc_error *error)
+/* Sets `found`, and `refusal` to Kafka's error code, or 0.  If the log cannot be read, the fetch of its new
+ * records fails, too. */
+static int ask_for_batch(struct krc_partition_writer *w, int64_t offset, int16_t *refusal,
+                         krc_error *error)
 {
     struct krc_anchor_check *c = w->anchor;
     const struct krc_partition_query query = {KRC_QUERY_RECORDS, .position = offset,
@@ -92,24 +94,43 @@ static int ask_for_batch(struct krc_partition_writer *w, int64_t offset, krc_err
     do
         rc = krc_source_ask(krc_cluster_source_of(w->tracker.source), query, error);
     while (rc == KRC_ANSWERED && !c->has_answer);
+    *refusal = rc == KRC_E_REFUSED ? krc_writer_fetch(w)->query.last_error : 0;
     if (rc >= 0 || rc == KRC_E_TIMEOUT || rc == KRC_E_NOMEM)
         return rc;
     c->found.size = 0;
     return KRC_ANSWERED;
 }
 
-/* After a move, a repair or an earlier release, there is no anchor, and no new batch may come for long. */
-static void adopt_anchor(struct krc_partition_writer *w, int64_t position)
-{
-    if (w->anchor->found.last_offset == position - 1)
-        krc_anchors_add(&w->anchor->anchors, &w->anchor->found);
-    w->has_unstored_identity |= w->anchor->anchors.count > 0;
-}
-
 static void pass_anchor(struct krc_partition_writer *w)
 {
     w->anchor->failures = w->client->cluster.link.failures;
     w->anchor->state = KRC_ANCHOR_CHECKED;
+}
+
+static bool has_empty_history(const struct krc_partition_writer *w)
+{
+    const struct krc_account all = krc_history_account(&w->history, &w->tracker.offsets.account);
+    return all.from == all.to;
+}
+
+/* At the start of a history, and after a move, a repair or an earlier release, there is no anchor.  No new
+ * batch may come for long. */
+static int adopt_anchor(struct krc_partition_writer *w, int64_t position, krc_error *error)
+{
+    struct krc_anchor_check *c = w->anchor;
+    int16_t refusal;
+    int rc = position > 0 ? ask_for_batch(w, position - 1, &refusal, error) : KRC_ANSWERED;
+    if (rc <= 0)
+        return rc;
+    pass_anchor(w);
+    if (position == 0)
+        return KRC_OK;
+    if (c->found.size > 0 && c->found.last_offset == position - 1)
+        krc_anchors_add(&c->anchors, &c->found);
+    else if (refusal == KRC_KAFKA_OFFSET_OUT_OF_RANGE && has_empty_history(w))
+        c->anchors = krc_anchors_at_start(position);
+    w->has_unstored_identity |= c->anchors.count > 0;
+    return KRC_OK;
 }
 
 /* A broker sends only whole batches, and counts them against quotas.  So for a large one it is enough that
@@ -132,21 +153,24 @@ static int look_up_last_anchor(struct krc_partition_writer *w, int64_t position,
     return KRC_OK;
 }
 
+/* A single run needs no right to read a log without new records, so it succeeds.  A follower pauses, and
+ * compares again. */
 static int fetch_last_anchor(struct krc_partition_writer *w, int64_t position, krc_error *error)
 {
     struct krc_anchor_check *c = w->anchor;
     const struct krc_anchor *last = krc_last_anchor(&c->anchors);
-    bool has_saved = last != NULL || w->history.base.to > w->history.base.from;
-    int rc = has_saved ? ask_for_batch(w, last != NULL ? last->first : position - 1, error)
-                       : KRC_ANSWERED;
+    int16_t refusal;
+    if (last == NULL)
+        return adopt_anchor(w, position, error);
+    int rc = ask_for_batch(w, last->first, &refusal, error);
     if (rc <= 0)
         return rc;
+    if (refusal == KRC_KAFKA_TOPIC_AUTHORIZATION_FAILED && w->health == NULL)
+        krc_run_event(w->run, KRC_EVENT_NOTE, &w->place, 0, 0,
+                      "it is not compared with its backup: grant Read on the topic");
     pass_anchor(w);
-    bool is_found = has_saved && c->found.size > 0;
-    bool is_split = last != NULL && last->last >= position; /* no truncation does that */
-    if (is_found && last == NULL)
-        adopt_anchor(w, position);
-    else if (is_split || (is_found && krc_differs_at_anchor(last, &c->found)))
+    bool is_split = last->last >= position; /* no truncation does that */
+    if (is_split || (c->found.size > 0 && krc_differs_at_anchor(last, &c->found)))
         c->state = KRC_ANCHOR_DIFFERS;
     return KRC_OK;
 }

@@ -36,6 +36,13 @@ void krc_anchors_add(struct krc_anchors *a, const struct krc_batch_header *batch
     a->list[a->count++] = anchor_of(batch);
 }
 
+struct krc_anchors krc_anchors_at_start(int64_t log_start)
+{
+    const struct krc_anchor before = {log_start - 1, log_start - 1, -1, KRC_ANCHOR_EXPIRED,
+                                      .newest_ms = -1};
+    return (struct krc_anchors){{before}, .count = 1};
+}
+
 void krc_anchors_cut(struct krc_anchors *a, int64_t offset)
 {
     while (a->count > 0 && krc_last_anchor(a)->first >= offset)
@@ -54,6 +61,8 @@ static bool has_earlier_epoch(const struct krc_anchor *saved, const struct krc_b
 bool krc_differs_at_anchor(const struct krc_anchor *saved, const struct krc_batch_header *batch)
 {
     const struct krc_anchor live = anchor_of(batch);
+    if (saved->kind == KRC_ANCHOR_EXPIRED)
+        return true;
     if (batch->magic != 2)
         return false;
     if (live.first < saved->first || has_earlier_epoch(saved, batch))
@@ -65,9 +74,11 @@ bool krc_differs_at_anchor(const struct krc_anchor *saved, const struct krc_batc
            (live.last == saved->last && live.kind == saved->kind && live.crc != saved->crc);
 }
 
+/* A log may start within a batch. */
 bool krc_differs_after_anchor(const struct krc_anchor *saved, const struct krc_batch_header *batch)
 {
-    return batch->base_offset <= saved->last || has_earlier_epoch(saved, batch);
+    return saved->kind != KRC_ANCHOR_EXPIRED &&
+           (batch->base_offset <= saved->last || has_earlier_epoch(saved, batch));
 }
 
 /* ---- As text --------------------------------------------------------------------------------- */
@@ -101,7 +112,7 @@ struct krc_anchors krc_anchors_parse(const char *text)
         a->first = take_anchor_number(&at, ' ', 0, INT64_MAX);
         a->last = take_anchor_number(&at, ',', a->first, INT64_MAX);
         a->epoch = (int32_t)take_anchor_number(&at, ',', INT32_MIN, INT32_MAX);
-        a->kind = (enum krc_anchor_kind)take_anchor_number(&at, ',', 0, KRC_ANCHOR_CLEANED);
+        a->kind = (enum krc_anchor_kind)take_anchor_number(&at, ',', 0, KRC_ANCHOR_EXPIRED);
         a->time_ms = take_anchor_number(&at, ',', INT64_MIN, INT64_MAX);
         a->crc = (uint32_t)take_anchor_number(&at, ',', 0, UINT32_MAX);
         a->newest_ms = take_anchor_number(&at, ',', INT64_MIN, INT64_MAX);

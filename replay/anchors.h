@@ -21,7 +21,8 @@ struct krc_anchors {
         enum krc_anchor_kind {
             KRC_ANCHOR_PLAIN,
             KRC_ANCHOR_TRANSACTIONAL,
-            KRC_ANCHOR_CLEANED
+            KRC_ANCHOR_CLEANED,
+            KRC_ANCHOR_EXPIRED /* no batch, but the offset before the log's start */
         } kind;
         int64_t time_ms;
         uint32_t crc;
@@ -37,6 +38,9 @@ static inline const struct krc_anchor *krc_last_anchor(const struct krc_anchors 
 
 /* For each batch, in order.  It ignores the old message formats, which brokers convert. */
 void krc_anchors_add(struct krc_anchors *anchors, const struct krc_batch_header *batch);
+
+/* For a history that begins at the start of its log, and has no batch yet. */
+struct krc_anchors krc_anchors_at_start(int64_t log_start);
 
 /* Keeps those that begin before this offset. */
 void krc_anchors_cut(struct krc_anchors *anchors, int64_t offset);

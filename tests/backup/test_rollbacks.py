@@ -5,7 +5,7 @@ import signal
 
 import pytest
 from model import NOW_MS
-from scene import finish, krc
+from scene import finish, krc, wait_until
 
 PLACE = "a", 0
 ALARM = "a-0: the log has other records than were read"
@@ -189,3 +189,51 @@ def test_a_deleted_topic_may_return_with_its_id(s):
     s.back_up("--keep", "1s")
     s.check_restore()
     krc("verify", "-d", s.archive, status=0)
+
+
+def test_a_log_that_was_empty_may_get_its_start_back(s):
+    s.cluster.trim(PLACE, 2)
+    for _ in range(2):
+        s.back_up()
+    before = s.cluster.snapshot()
+    s.cluster.trim(PLACE, 0)
+    s.cluster.roll_back(PLACE, 0)
+    for keys in "xy", "z":
+        s.cluster.produce(PLACE, keys)
+    assert ALARM in check_both_logs(s, before)
+
+
+def test_a_log_may_start_within_a_batch(s):
+    s.cluster.trim(PLACE, 1)
+    for _ in range(2):
+        s.back_up()
+    assert not s.files("a-0.h2/*")
+
+
+def replace_unreadable_log(s):
+    s.back_up()
+    before = s.cluster.snapshot()
+    s.source.tell("deny Read a")
+    s.cluster.roll_back(PLACE, 0)
+    s.cluster.produce(PLACE, "xy", time=2)
+    return before
+
+
+def test_a_refused_comparison_is_reported_and_repeated(s):
+    before = replace_unreadable_log(s)
+    assert "a-0: it is not compared with its backup: grant Read" in s.back_up().stderr
+    s.source.tell("grant")
+    assert ALARM in check_both_logs(s, before)
+
+
+def test_a_follower_compares_once_it_may_read(s):
+    replace_unreadable_log(s)
+    s.cluster.produce(PLACE, "z")
+    good = s.points()[-1]["id"]
+    follower = s.follow("-X", "commit.max.delay.ms=200")
+    assert "grant Read" in s.wait_for_point(after=good)["reason"]
+    s.source.tell("grant")
+    wait_until("a good point", lambda: s.points()[-1]["consistent"])
+    follower.send_signal(signal.SIGTERM)
+    assert ALARM in finish(follower).stderr
+    s.check_restore()

@@ -61,6 +61,8 @@ START_TEST(only_what_no_sound_log_has_is_a_difference)
     AT_ANCHOR(false, live.crc++);
     saved.kind = KRC_ANCHOR_CLEANED; /* but not yet in this replica */
     AT_ANCHOR(false, live.base_timestamp--);
+    saved = krc_anchors_at_start(12).list[0];
+    AT_ANCHOR(true, live.count--);
 }
 END_TEST
 
@@ -70,7 +72,7 @@ START_TEST(the_longest_text_returns_and_other_texts_have_none)
                                          "mine",
                                          "anchors 1,2,3",
                                          "anchors 2,1,0,0,0,0,0",
-                                         "anchors 1,2,0,3,0,0,0",
+                                         "anchors 1,2,0,4,0,0,0",
                                          "anchors -1,2,0,0,0,0,0",
                                          "anchors 1,2,0,0,0,0,",
                                          "anchors 1,2,0,0,0,0,0,0"};
