@@ -12,6 +12,7 @@ struct krc_anchor_check {
     enum {
         KRC_ANCHOR_UNCHECKED,
         KRC_ANCHOR_FETCHING,  /* its time has not confirmed it */
+        KRC_ANCHOR_ADOPTING,  /* the batch before the position, as the last one */
         KRC_ANCHOR_CHECKED,   /* the next batch may still contradict it */
         KRC_ANCHOR_CONTINUED, /* that batch has not */
         KRC_ANCHOR_DIFFERS,
@@ -49,8 +50,10 @@ void krc_writer_note_anchor(struct krc_partition_writer *w, const struct krc_ite
 
 void krc_writer_cut_anchors(struct krc_partition_writer *w, int64_t offset)
 {
-    if (w->anchor != NULL)
-        krc_anchors_cut(&w->anchor->anchors, offset);
+    if (w->anchor == NULL)
+        return;
+    krc_anchors_cut(&w->anchor->anchors, offset);
+    w->anchor->state = KRC_ANCHOR_UNCHECKED;
 }
 
 const char *krc_writer_print_anchors(struct krc_partition_writer *w)
@@ -101,35 +104,38 @@ static int ask_for_batch(struct krc_partition_writer *w, int64_t offset, int16_t
     return KRC_ANSWERED;
 }
 
-static void pass_anchor(struct krc_partition_writer *w)
-{
-    w->anchor->failures = w->client->cluster.link.failures;
-    w->anchor->state = KRC_ANCHOR_CHECKED;
-}
-
 static bool has_empty_history(const struct krc_partition_writer *w)
 {
     const struct krc_account all = krc_history_account(&w->history, &w->tracker.offsets.account);
     return all.from == all.to;
 }
 
-/* At the start of a history, and after a move, a repair or an earlier release, there is no anchor.  No new
- * batch may come for long. */
+/* A move, a repair or an earlier release leaves no anchor, and a truncation an early one.  No new batch may
+ * come for long. */
+static void pass_anchor(struct krc_partition_writer *w, int64_t position)
+{
+    const struct krc_anchor *last = krc_last_anchor(&w->anchor->anchors);
+    bool needs_one =
+        last == NULL ? position > 0 : last->last < position - 1 && has_empty_history(w);
+    w->anchor->failures = w->client->cluster.link.failures;
+    w->anchor->state = needs_one ? KRC_ANCHOR_ADOPTING : KRC_ANCHOR_CHECKED;
+}
+
 static int adopt_anchor(struct krc_partition_writer *w, int64_t position, krc_error *error)
 {
     struct krc_anchor_check *c = w->anchor;
     int16_t refusal;
-    int rc = position > 0 ? ask_for_batch(w, position - 1, &refusal, error) : KRC_ANSWERED;
+    int rc = ask_for_batch(w, position - 1, &refusal, error);
     if (rc <= 0)
         return rc;
-    pass_anchor(w);
-    if (position == 0)
-        return KRC_OK;
+    c->state = KRC_ANCHOR_CHECKED;
     if (c->found.size > 0 && c->found.last_offset == position - 1)
         krc_anchors_add(&c->anchors, &c->found);
-    else if (refusal == KRC_KAFKA_OFFSET_OUT_OF_RANGE && has_empty_history(w))
+    else if (refusal == KRC_KAFKA_OFFSET_OUT_OF_RANGE && c->anchors.count == 0 &&
+             has_empty_history(w))
         c->anchors = krc_anchors_at_start(position);
-    w->has_unstored_identity |= c->anchors.count > 0;
+    const struct krc_anchor *last = krc_last_anchor(&c->anchors);
+    w->has_unstored_identity |= last != NULL && last->last == position - 1;
     return KRC_OK;
 }
 
@@ -145,9 +151,9 @@ static int look_up_last_anchor(struct krc_partition_writer *w, int64_t position,
                       : KRC_ANSWERED;
     if (rc == KRC_NOT_YET || rc == KRC_E_TIMEOUT)
         return rc;
-    if (is_large && offset >= last->first && offset <= last->last &&
-        krc_writer_fetch(w)->query.found_timestamp == last->newest_ms)
-        pass_anchor(w);
+    if (last == NULL || (is_large && offset >= last->first && offset <= last->last &&
+                         krc_writer_fetch(w)->query.found_timestamp == last->newest_ms))
+        pass_anchor(w, position);
     else
         w->anchor->state = KRC_ANCHOR_FETCHING;
     return KRC_OK;
@@ -160,15 +166,13 @@ static int fetch_last_anchor(struct krc_partition_writer *w, int64_t position, k
     struct krc_anchor_check *c = w->anchor;
     const struct krc_anchor *last = krc_last_anchor(&c->anchors);
     int16_t refusal;
-    if (last == NULL)
-        return adopt_anchor(w, position, error);
     int rc = ask_for_batch(w, last->first, &refusal, error);
     if (rc <= 0)
         return rc;
     if (refusal == KRC_KAFKA_TOPIC_AUTHORIZATION_FAILED && w->health == NULL)
         krc_run_event(w->run, KRC_EVENT_NOTE, &w->place, 0, 0,
                       "it is not compared with its backup: grant Read on the topic");
-    pass_anchor(w);
+    pass_anchor(w, position);
     bool is_split = last->last >= position; /* no truncation does that */
     if (is_split || (c->found.size > 0 && krc_differs_at_anchor(last, &c->found)))
         c->state = KRC_ANCHOR_DIFFERS;
@@ -284,6 +288,8 @@ static int fetch_anchored(struct krc_source *source, int64_t position, bool sett
         KRC_TRY(look_up_last_anchor(w, position, error));
     if (c->state == KRC_ANCHOR_FETCHING)
         KRC_TRY(fetch_last_anchor(w, position, error));
+    if (c->state == KRC_ANCHOR_ADOPTING)
+        KRC_TRY(adopt_anchor(w, position, error));
     if (has_passed_anchor(c))
         KRC_TRY(c->plain->fetch(source, position, settled, scratch, item, error));
     if (c->state == KRC_ANCHOR_CHECKED)

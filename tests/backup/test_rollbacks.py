@@ -86,6 +86,18 @@ def test_a_truncation_needs_no_new_copy(s):
     assert "saved 3 new records" in check_both_logs(s, before)
 
 
+def test_a_log_that_is_idle_since_a_truncation_is_compared_at_its_end(s):
+    for keys in "mn", "op":
+        s.cluster.produce(PLACE, keys)
+    s.back_up()
+    s.cluster.truncate(PLACE, 4)
+    s.back_up(status=3)
+    before = s.cluster.snapshot()
+    s.cluster.roll_back(PLACE, 2)
+    s.cluster.produce(PLACE, "xy", time=2)
+    assert ALARM in check_both_logs(s, before)
+
+
 def test_only_a_marker_may_differ(s):
     s.cluster.produce(PLACE, "mn", producer=7)
     s.cluster.end_transaction(7)
