@@ -7,7 +7,7 @@
 #include <fcntl.h>
 
 #include "archive/local/fd_pool.h"
-#include "archive/storage.h"
+#include "archive/staged_name.h"
 
 enum { KRC_AS_DIRECTORY = O_RDONLY | O_DIRECTORY | O_CLOEXEC };
 
@@ -40,21 +40,6 @@ int krc_local_receipt(struct krc_file *file, struct krc_strbuf *json,
 void krc_local_end(struct krc_file *file, bool abandons);
 
 /* ---- staged.c -------------------------------------------------------------------------------- */
-
-/*
- * A file is staged at the top of the directory, so that the subdirectories hold only complete ones:
- * as LAST-PART.tmp, or if it is shared, as NAME~UPLOAD.tmp with "+" for each "/".  If that is too long
- * for one name, it keeps its slashes, below KRC_LONG_STAGED.
- */
-#define KRC_LONG_STAGED "_krc/staged/"
-enum { KRC_UPLOAD_DIGITS = 16 };
-struct krc_staged_name {
-    char text[KRC_FILE_NAME_MAX + KRC_UPLOAD_DIGITS + sizeof KRC_LONG_STAGED "~" KRC_STAGED];
-};
-struct krc_staged_name krc_staged_name_of(const char *name, const char *upload);
-
-/* The reverse, in place. */
-struct krc_entry krc_parse_staged_name(char *text);
 
 /* With KRC_STAGED_GONE, `error` says which. */
 int krc_local_publish(struct krc_file *files, krc_error *error) KRC_MUST_USE;

@@ -9,11 +9,11 @@
 #include "backup/repair/holes.h"
 #include "backup/repair/salvage.h"
 #include "backup/repair/scan.h"
+#include "backup/repair/unpublished.h"
 #include "base/bytes.h"
 #include "base/topic_partition.h"
 #include "base/vec.h"
 #include "consumer/config/config.h"
-#include "output/journal/missing.h"
 
 struct history_walk {
     struct krc_repairing *r;
@@ -362,18 +362,6 @@ static int mend_unlisted_files(struct history_walk *w, size_t *index)
     return adopt(w, &bounds, bounds.offsets.to);
 }
 
-/* Whether the repair itself would first publish this upload of a killed backup: 1 or 0. */
-static int awaits_publishing(struct krc_repairing *r, const struct krc_stored_file *row)
-{
-    struct krc_listing staged = {KRC_LIST_STAGED, .prefix = row->name};
-    if (r->executes || !krc_repair_has_journals(r) || row->is_finished)
-        return 0;
-    int rc = krc_storage_list(r->storage, &staged, r->error);
-    bool is_staged = staged.count > 0;
-    krc_listing_free(&staged);
-    return rc < 0 ? rc : is_staged;
-}
-
 /* A backup has given it up, and counted its records as lost.  As a row, it would fail every point. */
 static int place_lost_file(struct history_walk *w, const struct krc_manifest_file *file,
                            struct krc_offset_range offsets)
@@ -402,22 +390,26 @@ static int mend_listed_file(struct history_walk *w, size_t index, struct file_ch
     const struct krc_manifest_history *listed = w->h->listed;
     const struct krc_manifest_file *file = &listed->files[index];
     const struct krc_stored_file *row = &file->row;
-    struct damaged_file damaged = {w, file, .is_there = check.bytes >= 0};
+    struct krc_manifest_file found = *file;
     struct krc_offset_range offsets;
     (void)next_name(w, row->first_offset + 1, &(int64_t){0});
     if (krc_file_has_expired(listed, file) && check.bytes < 0)
         return KRC_OK;
-    int is_pending = check.bytes < 0 ? awaits_publishing(w->r, row) : 0;
-    KRC_TRY(is_pending);
+    int upload = check.bytes < 0 ? krc_find_upload(w->r, &found) : KRC_NO_UPLOAD;
+    KRC_TRY(upload);
+    if (check.bytes >= 0 && file->state == KRC_ARCHIVED_STAGED)
+        krc_locate_file(w->r, &found, row->name, check.bytes);
     bool is_longer = check.is_intact && check.bytes > row->bytes;
     w->h->has_grown = is_longer && !krc_repair_has_journals(w->r) && !row->is_finished;
     if (is_longer && !w->h->has_grown)
         KRC_TRY(remove_extra_bytes(w->r, file));
-    if (check.is_intact || is_pending)
+    if (check.is_intact || upload == KRC_SOUND_UPLOAD)
         return krc_mended_add_row(w->r, w->h, *row);
     KRC_TRY(krc_bounds_of_file(listed, index, &offsets, w->r->error));
     if (row->fate == KRC_FILE_LOST)
         return place_lost_file(w, file, offsets);
+    struct damaged_file damaged = {w, &found,
+                                   .is_there = check.bytes >= 0 || upload == KRC_DAMAGED_UPLOAD};
     int rc = mend_damaged_file(&damaged, offsets);
     free_adoption(&damaged.pieces);
     krc_buffer_free(&damaged.first);
@@ -507,27 +499,10 @@ static int mend_history_end(struct history_walk *w, bool gives_up_store)
 
 /* ---- Partitions ------------------------------------------------------------------------------ */
 
-/* A killed backup leaves the files of its last commit to the next one.  One that fails here is a hole. */
-static int publish_pending(struct krc_repairing *r, const struct krc_mended_partition *p)
-{
-    struct krc_commit_object c = krc_no_commit(r->storage, p->topic, p->partition);
-    struct krc_missing_files missing = {0};
-    const struct krc_manifest_history *h =
-        krc_manifest_find(r->manifest, p->topic, p->partition, INT32_MAX);
-    if (h == NULL || h->published_commit == p->last_commit)
-        return KRC_OK;
-    int rc = krc_commit_read_newest(&c, r->error);
-    if (rc >= 0 && c.published < c.number)
-        rc = krc_complete_files(&c, &missing, r->error);
-    krc_missing_free(&missing);
-    krc_commit_free(&c);
-    return rc == KRC_E_MISMATCH ? KRC_OK : rc;
-}
-
 static int mend_listed_part(struct krc_repairing *r, struct krc_mended_partition *p)
 {
     if (r->executes && krc_repair_has_journals(r))
-        KRC_TRY(publish_pending(r, p));
+        KRC_TRY(krc_publish_pending(r, p));
     for (struct krc_mended_history *h = p->histories; h < p->histories + p->count; h++) {
         struct history_walk w = begin_walk(r, p, h);
         if (h->listed == NULL)

@@ -115,13 +115,27 @@ def test_a_plan_does_not_take_a_lost_file_for_one_that_is_not_published_yet(s, h
         assert "offsets 0 to 1 of a-0 are gone" in s.repair(*execute, status=3).stderr
 
 
-def test_a_file_that_is_not_published_yet_needs_no_repair(s):
-    s.back_up()
+def leave_unpublished(s):
     published, uploaded = s.files("_krc/commits/a-0/*/*")
     published.unlink()
     (path,) = s.files("a-0/*")
     upload = re.search(r'"upload":"(\w+)"', uploaded.read_text())[1]
-    path.rename(s.archive / f"a-0+{path.name}~{upload}.tmp")
+    return path, path.rename(s.archive / f"a-0+{path.name}~{upload}.tmp")
+
+
+def test_a_damaged_file_that_is_not_published_yet_is_salvaged(s):
+    s.cluster.produce(A0, "m")
+    s.back_up("--compress", "none")
+    _, upload = leave_unpublished(s)
+    upload.write_bytes(upload.read_bytes()[:-1])
+    s.cluster.trim(A0, 3)
+    for execute in (), ("--execute",):
+        assert "offsets 2 to 2 of a-0 are gone" in s.repair(*execute, status=3).stderr
+
+
+def test_a_file_that_is_not_published_yet_needs_no_repair(s):
+    s.back_up()
+    path, _ = leave_unpublished(s)
     s.cluster.trim(A0, 2)
     for execute in (), ("--execute",):
         assert "needs no repair" in s.repair(*execute, status=0).stderr
