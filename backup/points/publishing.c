@@ -238,6 +238,24 @@ static void outlast_full_copies(struct krc_recorder *r, const struct krc_saved_p
     }
 }
 
+static bool doubts_unreadable_topic(struct krc_recorder *r, const struct krc_saved_point *p)
+{
+    struct krc_topic_pause pause;
+    for (const struct krc_doubt *d = p->doubts; d < p->doubts + p->doubt_count; d++)
+        if (!krc_is_every_topic(d->topic) && !d->is_curable &&
+            (krc_point_find_log(p, d->topic, 0) == NULL ||
+             krc_recorder_is_paused(r, d->topic, &pause)))
+            return true;
+    return false;
+}
+
+/* At a follower's end, a hidden or paused topic must not leave the others' last records without a point. */
+static bool yields_to_proven(struct krc_recorder *r, const struct krc_waiting_point *w)
+{
+    return w->taken_ms < r->keeps_proven_ms &&
+           !(r->is_ending && doubts_unreadable_topic(r, &w->point));
+}
+
 /* Returns enum krc_point_outcome; KRC_POINT_NONE: it is spoiled, and a better one is recent or near. */
 static int publish_point(struct krc_recorder *r, struct krc_waiting_point *w, krc_error *error)
 {
@@ -246,7 +264,7 @@ static int publish_point(struct krc_recorder *r, struct krc_waiting_point *w, kr
     bool is_proven = point->reason[0] == '\0';
     if (!is_proven)
         outlast_full_copies(r, point);
-    if (!is_proven && w->taken_ms < r->keeps_proven_ms)
+    if (!is_proven && yields_to_proven(r, w))
         return KRC_POINT_NONE;
     if (!is_proven && r->was_fenced && !r->options.follows)
         return KRC_POINT_UNPROVEN; /* it would hide the point of the other run */

@@ -48,8 +48,7 @@ void krc_recorder_note_failure(struct krc_recorder *recorder, const krc_error *f
 void krc_recorder_note_pause(struct krc_recorder *recorder, const char *topic,
                              const krc_error *why);
 
-/* Before the last point.  If a topic is left paused or hidden, that point counts even if it is not
- * proven, because no better one will come. */
+/* Before the last point.  From now on, the pause of a topic counts as lasting. */
 void krc_recorder_prepare_last(struct krc_recorder *recorder);
 
 /* When the replay has last read something, by the monotonic clock; 0: not yet. */

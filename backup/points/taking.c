@@ -220,15 +220,6 @@ static int take_between_purges(struct krc_recorder *r, struct krc_waiting_point 
     return last.code;
 }
 
-static bool lacks_doubted_topic(const struct krc_saved_point *p)
-{
-    for (const struct krc_doubt *d = p->doubts; d < p->doubts + p->doubt_count; d++)
-        if (!krc_is_every_topic(d->topic) && !d->is_curable &&
-            krc_point_find_log(p, d->topic, 0) == NULL)
-            return true;
-    return false;
-}
-
 int krc_recorder_take(struct krc_recorder *r, krc_error *error)
 {
     struct krc_saved_point troubles = {0};
@@ -238,10 +229,8 @@ int krc_recorder_take(struct krc_recorder *r, krc_error *error)
         rc = take_between_purges(r, &w, &troubles, error);
         if (rc < 0 && r->means.narrows && note_trouble(&w.point, &troubles, error))
             rc = 0;
-        if (rc == 1 && r->is_ending && r->options.follows && r->means.narrows &&
-            lacks_doubted_topic(&w.point))
-            r->prefers_proven_ms = r->keeps_proven_ms = 0;
-        if (rc == 1 && (w.point.reason[0] == '\0' || w.taken_ms >= r->prefers_proven_ms))
+        if (rc == 1 &&
+            (w.point.reason[0] == '\0' || r->is_ending || w.taken_ms >= r->prefers_proven_ms))
             add_waiting(r, &w);
         else
             krc_waiting_free(&w);

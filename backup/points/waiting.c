@@ -159,12 +159,10 @@ void krc_recorder_note_pause(struct krc_recorder *r, const char *topic, const kr
 
 void krc_recorder_prepare_last(struct krc_recorder *r)
 {
-    r->is_ending = true;
+    r->is_ending = r->options.follows && r->means.narrows;
     for (size_t i = 0; i < r->pause_count; i++)
-        if (r->pauses[i].lasts_from_ms != 0) {
+        if (r->pauses[i].lasts_from_ms != 0)
             r->pauses[i].lasts_from_ms = krc_monotonic_ms();
-            r->prefers_proven_ms = r->keeps_proven_ms = 0;
-        }
 }
 
 bool krc_recorder_is_paused(struct krc_recorder *r, const char *topic,

@@ -36,7 +36,7 @@ struct krc_recorder {
     struct krc_storage *storage;
     struct krc_point_means means;
     int64_t prefers_proven_ms, keeps_proven_ms; /* by the last that waits; that is published */
-    bool is_ending;                             /* the next point is its last */
+    bool is_ending;                             /* a following backup has stopped reading */
     struct krc_waiting_point waiting[KRC_WAITING_MAX];
     size_t count;
     struct krc_point_catalog catalog;
