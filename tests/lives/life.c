@@ -33,13 +33,24 @@ bool one_in(int chances)
     return any(chances) == 0;
 }
 
+static int weight_of(const struct choice *choice)
+{
+    enum { FREQUENT_WEIGHT = 60 };
+    for (char **name = life.frequent; *name != NULL; name++)
+        if (strcmp(*name, choice->name) == 0) {
+            life.outcome->known_names |= UINT64_C(1) << (name - life.frequent);
+            return FREQUENT_WEIGHT;
+        }
+    return choice->weight;
+}
+
 const struct choice *any_of(const struct choice *choices, int count)
 {
     int total = 0;
     for (int i = 0; i < count; i++)
-        total += choices[i].weight;
-    for (int left = any(total); left >= choices->weight; choices++)
-        left -= choices->weight;
+        total += weight_of(&choices[i]);
+    for (int left = any(total); left >= weight_of(choices); choices++)
+        left -= weight_of(choices);
     return choices;
 }
 

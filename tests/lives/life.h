@@ -28,6 +28,7 @@ enum tally { COMMANDS, KILLS, RESTORES, LOSSES, REPAIRS, MOVES, EXPIRED_POINTS, 
 
 struct outcome {
     int64_t tallies[TALLIES];
+    uint64_t known_names; /* a bit for each of `frequent` that a table had */
     uint64_t digest;      /* of the trace */
     char violation[1200]; /* "rule: details"; "": none */
 };
@@ -36,7 +37,8 @@ extern struct life {
     const struct plan *plan;
     struct outcome *outcome;
     bool is_traced;
-    int64_t now_ms; /* since 1970 */
+    char **frequent; /* names of steps and changes that get more weight, up to a NULL */
+    int64_t now_ms;  /* since 1970 */
     uint64_t random;
 } life;
 

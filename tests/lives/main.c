@@ -2,8 +2,11 @@
  *     lives FIRST COUNT    runs these seeds; shrinks the first that fails, and prints its trace
  *     lives SEED           prints the trace of one seed
  *
+ * Names of steps or changes may follow, which then come more often.
+ *
  * Each life is a child process, so it starts from the same memory, and may crash.
  */
+#include <ctype.h>
 #include <err.h>
 #include <inttypes.h>
 #include <sqlite3.h>
@@ -19,6 +22,7 @@
 enum { CPU_SECONDS_MAX = 60, SEEDS_FOR_ALL_EFFECTS = 50 };
 
 static char directory[PATH_BYTES];
+static uint64_t known_names;
 
 /* Killed commands leave their memory behind. */
 KRC_API int __lsan_is_turned_off(void);
@@ -62,6 +66,7 @@ static struct outcome try_plan(const struct plan *plan, bool is_traced)
     if (child < 0 || waitpid(child, &status, 0) < 0)
         err(2, "cannot run a child process");
     remove_tree("life");
+    known_names |= life.outcome->known_names;
     if (status != 0 && life.outcome->violation[0] == '\0')
         snprintf(life.outcome->violation, sizeof life.outcome->violation, "a crash: wait status %d",
                  status);
@@ -143,9 +148,11 @@ static uint64_t number(const char *text)
 int main(int argc, char **argv)
 {
     const char *temporary = getenv("TMPDIR");
-    if (argc != 2 && argc != 3)
-        errx(2, "usage: lives FIRST COUNT, or lives SEED");
-    uint64_t first = number(argv[1]), count = number(argv[argc - 1]);
+    int numbers = argc > 2 && isdigit((unsigned char)*argv[2]) ? 2 : 1;
+    if (argc < 2 || argc > 64)
+        errx(2, "usage: lives FIRST COUNT [NAME...], or lives SEED [NAME...]");
+    uint64_t first = number(argv[1]), count = number(argv[numbers]);
+    life.frequent = argv + 1 + numbers;
     snprintf(directory, sizeof directory, "%s/krc-lives-XXXXXX",
              temporary != NULL ? temporary : "/tmp");
     life.outcome =
@@ -156,7 +163,11 @@ int main(int argc, char **argv)
     sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0); /* which takes a lock for each allocation */
     krc_use_archives();
     struct plan plan = make_plan(first);
-    bool has_passed = argc == 2 ? show(&plan) : try_seeds(first, count);
+    bool has_passed = numbers == 1 ? show(&plan) : try_seeds(first, count);
     rmdir(directory);
+    for (int i = 0; life.frequent[i] != NULL; i++)
+        if ((known_names >> i & 1) == 0)
+            errx(2, "no life could choose \"%s\": see CHOICE in steps.c and cluster.c",
+                 life.frequent[i]);
     return !has_passed;
 }
