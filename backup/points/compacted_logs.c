@@ -81,31 +81,16 @@ static void warn_of_tombstones(const struct krc_recorder *r, const struct krc_po
                          : "back up into a new archive, and");
 }
 
-/* The last point with a topic that the newest one lacks, because it was hidden or excluded. */
-struct earlier_point {
-    struct krc_storage *storage;
-    const char *topic;
-    struct krc_saved_point point; /* empty: there is none */
-};
-
-static int find_earlier_point(struct earlier_point *e, const char *topic, krc_error *error)
-{
-    if (strcmp(e->topic, topic) == 0)
-        return KRC_OK;
-    e->topic = topic;
-    return krc_load_last_with_topic(&e->point, e->storage, KRC_LAST_POINT, topic, error);
-}
-
 /* 1: it may lack tombstones, and the next round cures that. */
 static int check_compacted_log(struct krc_recorder *r, struct krc_waiting_point *w, size_t index,
-                               struct earlier_point *earlier, krc_error *error)
+                               struct krc_earlier_point *earlier, krc_error *error)
 {
     const struct krc_saved_point *last = &r->catalog.newest;
     struct krc_full_copies *copies = r->options.full_copies;
     struct krc_point_log *log = &w->point.logs[index];
     if (log->absent > 0 && r->catalog.newest_id > 0 &&
         krc_point_find_log(last, log->topic, 0) == NULL) {
-        KRC_TRY(find_earlier_point(earlier, log->topic, error));
+        KRC_TRY(krc_find_earlier_point(earlier, log->topic, error));
         last = &earlier->point;
     }
     bool is_anew = is_saved_anew(last, log, &w->since[index]);
@@ -125,7 +110,7 @@ static int check_compacted_log(struct krc_recorder *r, struct krc_waiting_point 
 int krc_recorder_check_compacted(struct krc_recorder *r, struct krc_waiting_point *w,
                                  krc_error *error)
 {
-    struct earlier_point earlier = {r->storage, .topic = ""};
+    struct krc_earlier_point earlier = {r->storage, .topic = ""};
     bool awaits_copy = false;
     int rc = 0;
     for (size_t i = 0; rc >= 0 && i < w->point.log_count; i++)

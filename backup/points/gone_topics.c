@@ -380,3 +380,11 @@ int krc_mark_gone_topics(struct krc_point_topics *points, size_t count, struct k
     KRC_TRY(krc_mark_gone_topics(points, count / 2 + 1, storage, error));
     return krc_mark_gone_topics(points + count / 2, count - count / 2, storage, error);
 }
+
+int krc_find_earlier_point(struct krc_earlier_point *e, const char *topic, krc_error *error)
+{
+    if (strcmp(e->topic, topic) == 0)
+        return KRC_OK;
+    e->topic = topic;
+    return krc_load_last_with_topic(&e->point, e->storage, KRC_LAST_POINT, topic, error);
+}

@@ -55,4 +55,13 @@ uint64_t krc_digest_of_topics(const struct krc_saved_point *point);
 int krc_mark_gone_topics(struct krc_point_topics *points, size_t count, struct krc_storage *storage,
                          krc_error *error) KRC_MUST_USE;
 
+/* The last point with a topic that the newest one lacks, kept for all of its partitions.  `topic` begins as "". */
+struct krc_earlier_point {
+    struct krc_storage *storage;
+    const char *topic;
+    struct krc_saved_point point; /* empty: there is none */
+};
+int krc_find_earlier_point(struct krc_earlier_point *earlier, const char *topic,
+                           krc_error *error) KRC_MUST_USE;
+
 #endif

@@ -2,6 +2,7 @@
  * Saves the newest point whose records are durable.  For krc_run_backup, that is also one whose other
  * records will not come: it then doubts their topics.
  */
+#include "backup/points/gone_topics.h"
 #include "backup/points/waiting.h"
 #include "base/bytes.h"
 #include "base/clock.h"
@@ -66,12 +67,24 @@ static void doubt_stuck_log(struct krc_recorder *r, struct krc_waiting_point *w,
                               (int)log->partition, (long long)log->until);
 }
 
+/* Whether the newest point says nothing of the topic, although an earlier one may have it. */
+static bool is_damaged_or_hides(const struct krc_point_catalog *c, const char *topic)
+{
+    return c->newest.id != c->newest_id || (krc_point_find_log(&c->newest, topic, 0) == NULL &&
+                                            krc_point_doubt_of(&c->newest, topic) != NULL);
+}
+
 /* It gets what the archive has of it: by the replay's report or the point before, whichever is further. */
-static void shorten_log(struct krc_recorder *r, struct krc_point_log *log)
+static int shorten_log(struct krc_recorder *r, struct krc_point_log *log,
+                       struct krc_earlier_point *earlier, krc_error *error)
 {
     const struct krc_durable report = krc_recorder_report_of(r, log);
-    const struct krc_point_log *then =
-        krc_point_find_log(&r->catalog.newest, log->topic, log->partition);
+    const struct krc_saved_point *last = &r->catalog.newest;
+    if (is_damaged_or_hides(&r->catalog, log->topic)) {
+        KRC_TRY(krc_find_earlier_point(earlier, log->topic, error));
+        last = &earlier->point;
+    }
+    const struct krc_point_log *then = krc_point_find_log(last, log->topic, log->partition);
     krc_buffer_free(&log->tail);
     log->is_unseen = true;
     log->later_count = 0;
@@ -89,22 +102,26 @@ static void shorten_log(struct krc_recorder *r, struct krc_point_log *log)
         log->until = krc_point_needs(then);
         log->absent = then->absent;
     }
+    return KRC_OK;
 }
 
 static int shorten_stuck_logs(struct krc_recorder *r, struct krc_waiting_point *w, krc_error *error)
 {
     struct krc_saved_point *p = &w->point;
+    struct krc_earlier_point earlier = {r->storage, .topic = ""};
     krc *handle = NULL;
+    int rc = KRC_OK;
     if (krc_recorder_lagging_log(r, p) != NULL)
         KRC_TRY(krc_recorder_list_anew(r, &handle, error));
-    for (struct krc_point_log *log = p->logs; log < p->logs + p->log_count; log++) {
+    for (struct krc_point_log *log = p->logs; rc >= 0 && log < p->logs + p->log_count; log++) {
         bool lags = handle != NULL && krc_recorder_lags(r, log);
         if (lags)
             doubt_stuck_log(r, w, handle, log);
         if (lags || log->is_unseen)
-            shorten_log(r, log);
+            rc = shorten_log(r, log, &earlier, error);
     }
-    return KRC_OK;
+    krc_saved_point_free(&earlier.point);
+    return rc;
 }
 
 /* A topic that the replay has given up would fail again, unless it is gone. */

@@ -183,3 +183,15 @@ def test_a_full_copy_waits_for_the_right_to_tell_gaps_from_losses(s):
     s.source.tell("grant")
     assert s.back_up("--full-every", "1d").stderr.count("anew, as a full copy") == 1
     s.check_restore()
+
+
+def test_a_log_that_is_not_saved_ends_where_the_last_sound_point_has_it(s):
+    s.back_up()
+    s.cluster.produce(("b", 0))
+    s.back_up()
+    s.files("_krc/points/*/*")[0].write_text("")
+    s.source.tell("deny Read a")
+    s.produce_everywhere()
+    s.back_up(status=1)
+    s.restore(status=3)
+    assert all(log[0] for log in s.target.dump()["a"][1])
