@@ -74,7 +74,8 @@ static void pass_to(struct krc_offsets *o, int64_t offset, enum krc_fate fate)
 bool krc_cause_starts_history(enum krc_reset_cause cause)
 {
     return cause == KRC_CAUSE_BEYOND_END || cause == KRC_CAUSE_TRUNCATED ||
-           cause == KRC_CAUSE_REPLACED || cause == KRC_CAUSE_RECREATED;
+           cause == KRC_CAUSE_REPLACED || cause == KRC_CAUSE_RECREATED ||
+           cause == KRC_CAUSE_UNDELETED;
 }
 
 /* Moves the position as the reset policy says.  Below the log start offset, the offsets between are

@@ -112,6 +112,8 @@ const char *krc_reset_cause_text(enum krc_reset_cause cause)
         return "the log was truncated: the offset's leader epoch ends before the offset";
     case KRC_CAUSE_REPLACED:
         return "the log has other records than were read, as after a return to a snapshot";
+    case KRC_CAUSE_UNDELETED:
+        return "the log start offset went back";
     case KRC_CAUSE_RECREATED:
         return "the topic was recreated: its topic id changed";
     }

@@ -304,6 +304,13 @@ bool krc_writer_has_replaced_log(const struct krc_partition_writer *w)
     return w->anchor != NULL && w->anchor->state == KRC_ANCHOR_DIFFERS;
 }
 
+/* A broker that crashes soon after a purge gets those records back.  That contradicts nothing saved. */
+static enum krc_reset_cause cause_of_difference(const struct krc_anchor_check *c)
+{
+    return krc_last_anchor(&c->anchors)->kind == KRC_ANCHOR_EXPIRED ? KRC_CAUSE_UNDELETED
+                                                                    : KRC_CAUSE_REPLACED;
+}
+
 /* The query names its topic, so it may have met a recreated one.  Newer metadata tells. */
 int krc_writer_leave_replaced_log(struct krc_partition_writer *w, krc_error *error)
 {
@@ -314,7 +321,7 @@ int krc_writer_leave_replaced_log(struct krc_partition_writer *w, krc_error *err
     w->tracker.source->ops->moved(w->tracker.source);
     if (rc < 0 || f->new_epoch || !krc_uuid_equal(&f->topic->id, &f->seen_topic_id))
         return rc == KRC_E_INTERRUPTED || rc == KRC_E_NOMEM ? rc : KRC_OK; /* it compares again */
-    return krc_tracker_start_over(&w->tracker, KRC_CAUSE_REPLACED, error);
+    return krc_tracker_start_over(&w->tracker, cause_of_difference(w->anchor), error);
 }
 
 int krc_writer_keep_anchors(struct krc_partition_writer *w, krc_error *error)

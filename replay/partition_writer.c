@@ -255,8 +255,9 @@ static void keep_incident(struct krc_partition_writer *w, const struct krc_event
         return;
     w->lost_until = reset != NULL && reset->new_history ? 0 : event->to;
     if (reset != NULL && reset->new_history)
-        met->began =
-            reset->cause == KRC_CAUSE_RECREATED ? KRC_HISTORY_RECREATED : KRC_HISTORY_TRUNCATED;
+        met->began = reset->cause == KRC_CAUSE_RECREATED || reset->cause == KRC_CAUSE_UNDELETED
+                         ? KRC_HISTORY_RECREATED
+                         : KRC_HISTORY_TRUNCATED;
     else if (event->from >= 0 && event->from < event->to && w->rc >= 0 &&
              (w->rc = KRC_GROW(met->losses, met->loss_count, &w->why)) >= 0)
         met->losses[met->loss_count++] = (struct krc_stored_loss){
@@ -272,7 +273,7 @@ static void end_written_history(struct krc_partition_writer *w,
     krc_writer_forget_policy(w);
     w->history_begun_commit = w->durability.submitted.commits + 1;
     krc_writer_cut_anchors(w, reset->cause == KRC_CAUSE_TRUNCATED ? reset->to : 0);
-    if (reset->cause == KRC_CAUSE_REPLACED || reset->cause == KRC_CAUSE_BEYOND_END)
+    if (reset->cause != KRC_CAUSE_TRUNCATED && reset->cause != KRC_CAUSE_RECREATED)
         krc_writer_report_replaced(w);
 }
 

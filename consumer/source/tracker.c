@@ -90,6 +90,7 @@ KRC_COLD static int refused(const struct krc_tracker *t, enum krc_reset_cause ca
         [KRC_CAUSE_NONE] = KRC_E_NOT_FOUND,          [KRC_CAUSE_BELOW_START] = KRC_E_OUT_OF_RANGE,
         [KRC_CAUSE_BEYOND_END] = KRC_E_OUT_OF_RANGE, [KRC_CAUSE_TRUNCATED] = KRC_E_TRUNCATED,
         [KRC_CAUSE_REPLACED] = KRC_E_TRUNCATED,      [KRC_CAUSE_RECREATED] = KRC_E_RECREATED,
+        [KRC_CAUSE_UNDELETED] = KRC_E_TRUNCATED,
     };
     t->source->ops->log_offsets(t->source, &log);
     int64_t end = log.log_end_offset >= 0 ? log.log_end_offset : log.high_watermark;

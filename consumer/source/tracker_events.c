@@ -54,6 +54,8 @@ KRC_COLD static void describe_loss(const struct krc_offset_update *u, char *text
                  u->unsure ? "; the leader epochs of records read before are not known, so there "
                              "may be other records now"
                            : "");
+    else if (u->cause == KRC_CAUSE_UNDELETED)
+        snprintf(text, size, "its records are saved in a new history");
     else
         snprintf(text, size, "the loss is unknown, and a new history begins (see krc --help)");
 }
@@ -64,6 +66,7 @@ KRC_COLD void krc_tracker_report_reset(struct krc_tracker *t, const struct krc_o
         [KRC_CAUSE_NONE] = KRC_EVENT_RESET,           [KRC_CAUSE_BELOW_START] = KRC_EVENT_RESET,
         [KRC_CAUSE_BEYOND_END] = KRC_EVENT_TRUNCATED, [KRC_CAUSE_TRUNCATED] = KRC_EVENT_TRUNCATED,
         [KRC_CAUSE_REPLACED] = KRC_EVENT_TRUNCATED,   [KRC_CAUSE_RECREATED] = KRC_EVENT_RECREATED,
+        [KRC_CAUSE_UNDELETED] = KRC_EVENT_NOTE,
     };
     char loss[240];
     if (u->cause == KRC_CAUSE_RECREATED)

@@ -212,7 +212,12 @@ def test_a_log_that_was_empty_may_get_its_start_back(s):
     s.cluster.roll_back(PLACE, 0)
     for keys in "xy", "z":
         s.cluster.produce(PLACE, keys)
-    assert ALARM in check_both_logs(s, before)
+    assert "the log start offset went back" in s.back_up().stderr
+    s.status(status=0)
+    s.check_restore()
+    assert "warning" not in s.restore(status=0).stderr
+    s.check_restore("--point", s.points()[0]["id"], state=before)
+    krc("verify", "-d", s.archive, status=0)
 
 
 def test_a_log_may_start_within_a_batch(s):
