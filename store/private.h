@@ -55,7 +55,18 @@ enum krc_statement {
     KRC_STATEMENTS
 };
 
-enum { KRC_SNAPSHOT_STATEMENTS = 64 };
+enum { KRC_SNAPSHOT_TABLES = 16 };
+enum krc_snapshot_verb {
+    KRC_SNAPSHOT_SELECT,
+    KRC_SNAPSHOT_INSERT,
+    KRC_SNAPSHOT_DELETE,
+    KRC_SNAPSHOT_VERBS
+};
+
+struct krc_snapshot_statements {
+    const void *table; /* of store/snapshot.c; NULL: none yet */
+    sqlite3_stmt *by_verb[KRC_SNAPSHOT_VERBS];
+};
 
 struct krc_store {
     sqlite3 *db;
@@ -70,7 +81,7 @@ struct krc_store {
     bool is_in_doubt;                      /* a commit has failed */
     bool nested;                           /* krc_store_begin found an open transaction */
     sqlite3_stmt *statements[KRC_STATEMENTS];
-    sqlite3_stmt *snapshot_statements[KRC_SNAPSHOT_STATEMENTS]; /* the last one stays NULL */
+    struct krc_snapshot_statements snapshot_statements[KRC_SNAPSHOT_TABLES];
     struct krc_buffer text; /* the text that the last call returned */
 };
 

@@ -90,10 +90,11 @@ static int bind_value(sqlite3_stmt *statement, int at, const struct krc_json *va
 struct snapshot_query {
     struct krc_store *store;
     const struct krc_snapshot_key *key;
-    const struct krc_json *row; /* has the other parameters */
+    const struct krc_json *row;         /* has the other parameters */
+    const struct snapshot_table *table; /* NULL: the statement is not kept */
+    enum krc_snapshot_verb verb;
     struct krc_strbuf sql;
     sqlite3_stmt *statement;
-    bool is_kept; /* by the store */
 };
 
 static int bind_parameter(const struct snapshot_query *q, int at)
@@ -108,25 +109,33 @@ static int bind_parameter(const struct snapshot_query *q, int at)
                              SQLITE_STATIC);
 }
 
-static bool has_sql(sqlite3_stmt *statement, const struct krc_strbuf *sql)
+/* A journal is read commit by commit, and making a statement costs more than running it.  NULL: there is
+ * no place for this one. */
+static sqlite3_stmt **kept_statement(const struct snapshot_query *q)
 {
-    const char *text = sqlite3_sql(statement);
-    return text != NULL && strcmp(text, krc_built(sql)) == 0;
+    struct krc_snapshot_statements *all = q->store->snapshot_statements;
+    for (size_t i = 0; q->table != NULL && i < KRC_SNAPSHOT_TABLES; i++)
+        if (all[i].table == NULL || all[i].table == q->table) {
+            all[i].table = q->table;
+            return &all[i].by_verb[q->verb];
+        }
+    return NULL;
 }
 
-/* A journal is read commit by commit, and parsing a statement costs more than running it. */
+static bool needs_sql(const struct snapshot_query *q)
+{
+    sqlite3_stmt **kept = kept_statement(q);
+    return kept == NULL || *kept == NULL;
+}
+
 static int prepare_once(struct snapshot_query *q)
 {
-    sqlite3_stmt **kept = q->store->snapshot_statements;
-    size_t i = 0;
-    while (i + 1 < KRC_SNAPSHOT_STATEMENTS && kept[i] != NULL && !has_sql(kept[i], &q->sql))
-        i++;
-    q->is_kept = i + 1 < KRC_SNAPSHOT_STATEMENTS;
-    int rc = (q->statement = kept[i]) != NULL
-                 ? SQLITE_OK
-                 : sqlite3_prepare_v2(q->store->db, krc_built(&q->sql), -1, &q->statement, NULL);
-    if (q->is_kept)
-        kept[i] = q->statement;
+    sqlite3_stmt **kept = kept_statement(q);
+    if (kept != NULL && (q->statement = *kept) != NULL)
+        return SQLITE_OK;
+    int rc = sqlite3_prepare_v2(q->store->db, krc_built(&q->sql), -1, &q->statement, NULL);
+    if (kept != NULL)
+        *kept = q->statement;
     return rc;
 }
 
@@ -144,7 +153,7 @@ static int end_query(struct snapshot_query *q, int step, krc_error *error)
     int rc = step == SQLITE_DONE    ? KRC_OK
              : step == SQLITE_NOMEM ? krc_fail_nomem(error, 1)
                                     : krc_store_fail(q->store, error, "copy rows");
-    if (q->is_kept && q->statement != NULL) {
+    if (kept_statement(q) != NULL && q->statement != NULL) {
         sqlite3_reset(q->statement);
         sqlite3_clear_bindings(q->statement);
     } else {
@@ -157,8 +166,9 @@ static int end_query(struct snapshot_query *q, int step, krc_error *error)
 static int delete_rows(struct krc_store *store, const struct krc_snapshot_key *key,
                        const struct snapshot_table *table, krc_error *error)
 {
-    struct snapshot_query q = {store, .key = key};
-    krc_build(&q.sql, "DELETE FROM %s WHERE %s", table->name, table->condition);
+    struct snapshot_query q = {store, key, .table = table, KRC_SNAPSHOT_DELETE};
+    if (needs_sql(&q))
+        krc_build(&q.sql, "DELETE FROM %s WHERE %s", table->name, table->condition);
     return end_query(&q, first_step(&q), error);
 }
 
@@ -199,10 +209,11 @@ static int write_table(struct krc_store *store, const struct krc_snapshot_key *k
                        const struct snapshot_table *table, struct krc_strbuf *json,
                        krc_error *error)
 {
-    struct snapshot_query q = {store, .key = key};
+    struct snapshot_query q = {store, key, .table = table, KRC_SNAPSHOT_SELECT};
     int step;
-    krc_build(&q.sql, "SELECT %s FROM %s WHERE %s ORDER BY 1", table->columns, table->name,
-              table->condition);
+    if (needs_sql(&q))
+        krc_build(&q.sql, "SELECT %s FROM %s WHERE %s ORDER BY 1", table->columns, table->name,
+                  table->condition);
     krc_build_comma(json);
     krc_build(json, "\"%s\":[", table->name);
     for (step = first_step(&q); step == SQLITE_ROW; step = sqlite3_step(q.statement)) {
@@ -236,18 +247,24 @@ int krc_snapshot_take(struct krc_store *store, const struct krc_snapshot_key *ke
 
 /* ---- From JSON ------------------------------------------------------------------------------- */
 
+static void build_insert(struct krc_strbuf *sql, const struct snapshot_table *table)
+{
+    krc_build(sql, "INSERT INTO %s (%s) VALUES (", table->name, table->columns);
+    for (const char *name = table->columns; *name != '\0'; name += strspn(name, " ")) {
+        int len = (int)strcspn(name, " ");
+        krc_build(sql, ":%.*s", len, name); /* with its comma */
+        name += len;
+    }
+    krc_build(sql, ")");
+}
+
 static int insert_row(struct krc_store *store, const struct krc_snapshot_key *key,
                       const struct snapshot_table *table, const struct krc_json *row,
                       krc_error *error)
 {
-    struct snapshot_query q = {store, key, .row = row};
-    krc_build(&q.sql, "INSERT INTO %s (%s) VALUES (", table->name, table->columns);
-    for (const char *name = table->columns; *name != '\0'; name += strspn(name, " ")) {
-        int len = (int)strcspn(name, " ");
-        krc_build(&q.sql, ":%.*s", len, name); /* with its comma */
-        name += len;
-    }
-    krc_build(&q.sql, ")");
+    struct snapshot_query q = {store, key, row, table, .verb = KRC_SNAPSHOT_INSERT};
+    if (needs_sql(&q))
+        build_insert(&q.sql, table);
     return end_query(&q, first_step(&q), error);
 }
 

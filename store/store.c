@@ -360,8 +360,9 @@ void krc_store_close(struct krc_store *store)
         return;
     for (int i = 0; i < KRC_STATEMENTS; i++)
         sqlite3_finalize(store->statements[i]);
-    for (int i = 0; store->snapshot_statements[i] != NULL; i++)
-        sqlite3_finalize(store->snapshot_statements[i]);
+    for (int i = 0; i < KRC_SNAPSHOT_TABLES; i++)
+        for (int verb = 0; verb < KRC_SNAPSHOT_VERBS; verb++)
+            sqlite3_finalize(store->snapshot_statements[i].by_verb[verb]);
     if (!store->is_borrowed)
         sqlite3_close(store->db);
     krc_buffer_free(&store->text);

@@ -28,8 +28,12 @@ struct krc_aws_scope krc_aws_scope_of(const struct krc_aws_keys *keys, const cha
 
 static void put_hex(char text[KRC_AWS_HASH_SIZE], const uint8_t *digest)
 {
-    for (size_t i = 0; i < SHA256_BYTES; i++)
-        snprintf(text + 2 * i, 3, "%02x", digest[i]);
+    static const char digits[] = "0123456789abcdef";
+    for (size_t i = 0; i < SHA256_BYTES; i++) {
+        *text++ = digits[digest[i] >> 4];
+        *text++ = digits[digest[i] & 15];
+    }
+    *text = '\0';
 }
 
 static int hash(struct krc_bytes data, char text[KRC_AWS_HASH_SIZE], krc_error *error)
