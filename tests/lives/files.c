@@ -1,5 +1,6 @@
 #include "tests/lives/files.h"
 
+#include <dirent.h>
 #include <fnmatch.h>
 #include <ftw.h>
 #include <stdio.h>
@@ -7,21 +8,34 @@
 
 #include "base/vec.h"
 
-static struct {
-    const char *pattern;
-    struct files found;
-} search; /* nftw passes no argument */
-
-static int add_file(const char *path, const struct stat *status, int type, struct FTW *place)
+static void add_file(struct files *found, const char *path, DIR *directory, const char *name)
 {
-    (void)place;
-    if (type != FTW_F || fnmatch(search.pattern, path, 0) != 0)
-        return 0;
-    KRC_TRY(KRC_GROW(search.found.list, search.found.count, NULL));
-    struct file *file = &search.found.list[search.found.count++];
-    snprintf(file->path, sizeof file->path, "%s", path);
-    file->bytes = status->st_size;
-    return 0;
+    struct stat status;
+    if (fstatat(dirfd(directory), name, &status, 0) != 0 ||
+        KRC_GROW(found->list, found->count, NULL) < 0)
+        violated("cannot list a file: %s", path);
+    stpcpy(found->list[found->count].path, path);
+    found->list[found->count++].bytes = status.st_size;
+}
+
+/* nftw would ask for the status of each entry, which takes much of a life in a bucket. */
+static void add_files_below(struct files *found, char path[PATH_BYTES], const char *pattern)
+{
+    size_t len = strlen(path), fixed = strcspn(pattern, "*?");
+    DIR *directory = opendir(path);
+    if (directory == NULL)
+        return;
+    for (const struct dirent *e; (e = readdir(directory)) != NULL;) {
+        if (len + 1 + strlen(e->d_name) >= PATH_BYTES || e->d_type == DT_UNKNOWN)
+            violated("cannot list a file: %s", e->d_name);
+        size_t end = (size_t)(stpcpy(stpcpy(path + len, "/"), e->d_name) - path);
+        if (e->d_type == DT_REG && fnmatch(pattern, path, 0) == 0)
+            add_file(found, path, directory, e->d_name);
+        if (e->d_type == DT_DIR && e->d_name[0] != '.' &&
+            strncmp(path, pattern, end < fixed ? end : fixed) == 0)
+            add_files_below(found, path, pattern);
+    }
+    closedir(directory);
 }
 
 static int by_path(const void *left, const void *right)
@@ -34,12 +48,11 @@ struct files find_files(const char *pattern)
     char directory[PATH_BYTES];
     snprintf(directory, sizeof directory, "%.*s", (int)strcspn(pattern, "*?"), pattern);
     *strrchr(directory, '/') = '\0';
-    search.pattern = pattern;
-    search.found = (struct files){0};
-    nftw(directory, add_file, 8, FTW_PHYS);
-    if (search.found.count > 1)
-        qsort(search.found.list, search.found.count, sizeof *search.found.list, by_path);
-    return search.found;
+    struct files found = {0};
+    add_files_below(&found, directory, pattern);
+    if (found.count > 1)
+        qsort(found.list, found.count, sizeof *found.list, by_path);
+    return found;
 }
 
 bool read_file(const char *path, struct krc_strbuf *content)

@@ -145,6 +145,14 @@ static uint64_t number(const char *text)
     return strtoull(text, NULL, 10);
 }
 
+/* A life has one real thread, and opens hundreds of small databases. */
+static void tune_sqlite(void)
+{
+    sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0);
+    sqlite3_config(SQLITE_CONFIG_SINGLETHREAD);
+    sqlite3_config(SQLITE_CONFIG_PAGECACHE, NULL, 0, 0);
+}
+
 int main(int argc, char **argv)
 {
     const char *temporary = getenv("TMPDIR");
@@ -160,7 +168,7 @@ int main(int argc, char **argv)
     if (life.outcome == MAP_FAILED || mkdtemp(directory) == NULL || chdir(directory) != 0)
         err(2, "cannot create a temporary directory");
     setvbuf(stdout, NULL, _IOLBF, 0);
-    sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0); /* which takes a lock for each allocation */
+    tune_sqlite();
     krc_use_archives();
     struct plan plan = make_plan(first);
     bool has_passed = numbers == 1 ? show(&plan) : try_seeds(first, count);

@@ -8,6 +8,7 @@
 #include <sqlite3.h>
 #include <sys/file.h>
 
+#include "store/private.h"
 #include "tests/lives/scheduler.h"
 
 #define WRAP(name, ...)             \
@@ -188,4 +189,28 @@ void release_locks_of(const struct process *process)
     for (int i = 0; i < COUNT(databases); i++)
         if (databases[i].owner == process)
             abandon_database(databases[i].connection);
+}
+
+/* ---- Empty stores ---- */
+
+/* Creating their tables would take a sixth of a life, so all but the first are copies of it. */
+WRAP(krc_store_open_in_memory, struct krc_store **store, const char *name, krc_error *error)
+{
+    static sqlite3_int64 size;
+    static const uint8_t *pages;
+    static int version;
+    if (pages == NULL) {
+        KRC_TRY(__real_krc_store_open_in_memory(store, name, error));
+        pages = sqlite3_serialize((*store)->db, "main", &size, 0);
+        version = (*store)->version;
+        return KRC_OK;
+    }
+    struct krc_store *copy = *store = malloc(sizeof *copy);
+    *copy = (struct krc_store){.path = strdup(name), .version = version};
+    if (__wrap_sqlite3_open_v2(":memory:", &copy->db, SQLITE_OPEN_READWRITE, NULL) != SQLITE_OK ||
+        sqlite3_deserialize(
+            copy->db, "main", memcpy(sqlite3_malloc((int)size), pages, (size_t)size), size, size,
+            SQLITE_DESERIALIZE_FREEONCLOSE | SQLITE_DESERIALIZE_RESIZEABLE) != SQLITE_OK)
+        violated("cannot copy a store: %s", sqlite3_errmsg(copy->db));
+    return KRC_OK;
 }
