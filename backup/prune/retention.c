@@ -84,6 +84,20 @@ static size_t end_of_window(const struct point_series *s, size_t newest, int64_t
     return i;
 }
 
+/* A slow run may save its point after a later one of another run. */
+static int load_overtaken(struct krc_retention *r, const struct point_series *s, size_t kept,
+                          krc_error *error)
+{
+    struct dated_point earliest = {.time_ms = r->oldest.time_ms};
+    for (size_t i = 0; i < kept; i++)
+        if (s->points[i].id != r->oldest.id && s->points[i].time_ms < earliest.time_ms)
+            earliest = s->points[i];
+    int rc = earliest.id > 0 ? krc_point_load(&r->overtaken, s->storage, earliest.id, error) : 0;
+    if (rc != 1)
+        krc_saved_point_free(&r->overtaken);
+    return rc;
+}
+
 /* A topic that stays in doubt does not keep the period from moving on. */
 static int choose_points(struct krc_retention *r, struct point_series *s, int64_t keep_ms,
                          krc_error *error)
@@ -104,6 +118,8 @@ static int choose_points(struct krc_retention *r, struct point_series *s, int64_
     if (rc == 0 && (rc = krc_point_load(&r->oldest, s->storage, s->points[end - 1].id, error)) ==
                        KRC_E_CORRUPT)
         krc_saved_point_free(&r->oldest);
+    if (rc == 1)
+        rc = load_overtaken(r, s, end, error);
     return rc < 0 && rc != KRC_E_CORRUPT ? rc : 1;
 }
 
@@ -119,6 +135,7 @@ int krc_retention_find(struct krc_retention *r, struct krc_storage *storage, int
 void krc_retention_free(struct krc_retention *r)
 {
     krc_saved_point_free(&r->oldest);
+    krc_saved_point_free(&r->overtaken);
     krc_saved_point_free(&r->newest);
     for (size_t i = 0; i < r->spared_count; i++)
         krc_saved_point_free(&r->spared[i]);
@@ -225,14 +242,21 @@ int krc_retention_spare(struct krc_retention *r, struct krc_storage *storage,
 /* ---- Which offsets --------------------------------------------------------------------------- */
 
 /* An unclean election may move a log's start back, so the newest point counts, too. */
+static int64_t floor_since(const struct krc_saved_point *first, const struct krc_retention *r,
+                           const struct krc_manifest_history *h)
+{
+    struct krc_offset_range then, now;
+    bool is_needed_now = krc_point_needs_of(&r->newest, h, &now);
+    if (!krc_point_needs_of(first, h, &then))
+        return !is_needed_now && krc_point_outlives(first, h) ? INT64_MAX : 0;
+    return is_needed_now ? krc_least(then.from, now.from) : then.from;
+}
+
 int64_t krc_retention_floor(const void *retention, const struct krc_manifest_history *h)
 {
     const struct krc_retention *r = retention;
-    struct krc_offset_range then, now;
-    bool is_needed_now = krc_point_needs_of(&r->newest, h, &now);
-    if (!krc_point_needs_of(&r->oldest, h, &then))
-        return !is_needed_now && krc_point_outlives(&r->oldest, h) ? INT64_MAX : 0;
-    return is_needed_now ? krc_least(then.from, now.from) : then.from;
+    int64_t floor = floor_since(&r->oldest, r, h);
+    return r->overtaken.id > 0 ? krc_least(floor, floor_since(&r->overtaken, r, h)) : floor;
 }
 
 /* The file after a point's end stays, too, so that no expired range has that end.  In a compacted log all

@@ -1,7 +1,7 @@
 /*
  * Which restore points the option "keep-ms" keeps, and so which offsets.
  *
- * A log's start never moves back within a history, so the oldest point that is kept needs the most.
+ * A log's start never moves back within a history, so the earliest point that is kept needs the most.
  */
 #ifndef KRC_BACKUP_PRUNE_RETENTION_H
 #define KRC_BACKUP_PRUNE_RETENTION_H
@@ -11,8 +11,9 @@
 /* All zero: it has no points, and keeps everything. */
 struct krc_retention {
     struct krc_saved_point oldest, newest; /* of the period */
-    struct krc_saved_point *spared;        /* earlier ones that stay */
-    int64_t *expiring;                     /* the ids of the others, descending */
+    struct krc_saved_point overtaken; /* the kept one with the earliest time, if that is another */
+    struct krc_saved_point *spared;   /* earlier ones that stay */
+    int64_t *expiring;                /* the ids of the others, descending */
     size_t spared_count, expiring_count;
 };
 

@@ -22,16 +22,16 @@ def nights(s, count, *more):
         s.back_up(*more)
 
 
-def move_point(path, by_ms):
+def move_point(path, by_ms, fields=("id", "time")):
     """As if the clock had been so far ahead when the point was taken."""
     text = path.read_text()
     point = json.loads(text)
     head, _, rest = text.partition(point["checksum"])
-    for field in ("id", "time"):
+    for field in fields:
         rest = rest.replace(f'"{field}":{point[field]}', f'"{field}":{point[field] + by_ms}', 1)
     digits = f"{9_999_999_999_999 - point['id'] - by_ms:013}"
     moved = path.parent.parent / digits[:4] / f"{digits[4:]}.json"
-    moved.parent.mkdir()
+    moved.parent.mkdir(exist_ok=True)
     moved.write_text(f"{head}{crc64(rest.encode())}{rest}")
     path.unlink()
 
@@ -104,3 +104,21 @@ def test_a_clock_that_has_jumped_does_not_empty_the_window(s):
     assert len(s.points()) == 3
     krc("prune", s.archive, "--keep", "6d", "--execute", status=0)
     assert [point["consistent"] for point in s.points()] == [True, True]
+
+
+@pytest.mark.parametrize("is_deleted", [False, True], ids=["purged", "deleted"])
+def test_keep_spares_the_records_of_an_overtaken_point(s, is_deleted):
+    """A slow run gives its point the next free id."""
+    s.back_up()
+    state = s.cluster.snapshot()
+    if is_deleted:
+        s.cluster.delete("a")
+    else:
+        s.cluster.trim(A0, 2)
+    s.back_up()
+    slow, fast = (point["id"] for point in s.points())
+    move_point(s.files("_krc/points/*/*")[1], fast + 1 - slow, fields=["id"])
+    s.produce_everywhere()
+    s.back_up("--keep", "1d")
+    assert len(s.files("a-0/*")) == (1 if is_deleted else 2)
+    s.check_restore("--point", fast + 1, state=state)
