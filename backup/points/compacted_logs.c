@@ -41,6 +41,35 @@ static bool may_have_earlier_records(const struct krc_recorder *r, const struct 
                : krc_partition_map_find(renewed, log->topic, log->partition) == NULL;
 }
 
+static bool lacks_earlier_look(const struct krc_saved_point *last, const struct krc_point_log *log,
+                               const struct krc_log_since *since)
+{
+    const struct krc_point_log *then = krc_point_find_log(last, log->topic, log->partition);
+    return then == NULL || then->until == 0 || is_saved_anew(last, log, since);
+}
+
+static bool has_late_gaps(const struct krc_recorder *r, const struct krc_waiting_point *w,
+                          size_t index)
+{
+    const struct krc_durable *saved = &w->since[index].saved;
+    const struct krc_point_log *log = &w->point.logs[index];
+    if (!saved->had_records || saved->absent == 0 || !krc_is_log_compacted(&w->point, log))
+        return false;
+    int64_t kept_ms =
+        krc_settings_number(krc_point_settings(&w->point, log), "delete.retention.ms");
+    int64_t looked_ms = earliest_look_ms(r);
+    return looked_ms > 0 && kept_ms >= 0 && krc_now_ms() - looked_ms >= kept_ms;
+}
+
+bool krc_recorder_has_sole_evidence(const struct krc_recorder *r, const struct krc_waiting_point *w)
+{
+    for (size_t i = 0; i < w->point.log_count; i++)
+        if (lacks_earlier_look(&r->catalog.newest, &w->point.logs[i], &w->since[i]) &&
+            has_late_gaps(r, w, i))
+            return true;
+    return false;
+}
+
 /* A run that was killed may have saved records of a log that no point has.  True: the doubt is new. */
 static bool check_records_of_no_point(const struct krc_recorder *r, struct krc_waiting_point *w,
                                       size_t index)
@@ -51,20 +80,14 @@ static bool check_records_of_no_point(const struct krc_recorder *r, struct krc_w
         return false;
     if (may_have_lost_doubts(r) && may_have_earlier_records(r, log, saved))
         return log->may_lack_tombstones = true;
-    if (!saved->had_records || saved->absent == 0)
-        return false;
-    int64_t kept_ms =
-        krc_settings_number(krc_point_settings(&w->point, log), "delete.retention.ms");
-    int64_t looked_ms = earliest_look_ms(r);
-    if (looked_ms == 0)
+    if (saved->had_records && saved->absent > 0 && earliest_look_ms(r) == 0)
         krc_admin_report(
             r->config, KRC_FOUND_WARNING, KRC_IN_PARTITION(log->topic, log->partition),
             "%s-%d was compacted, and the archive does not say when its earlier records were "
             "saved: "
             "if that is longer ago than delete.retention.ms, back up into a new archive",
             log->topic, (int)log->partition);
-    log->may_lack_tombstones = looked_ms > 0 && kept_ms >= 0 && krc_now_ms() - looked_ms >= kept_ms;
-    return log->may_lack_tombstones;
+    return log->may_lack_tombstones = has_late_gaps(r, w, index);
 }
 
 static void warn_of_tombstones(const struct krc_recorder *r, const struct krc_point_log *log)
@@ -96,8 +119,7 @@ static int check_compacted_log(struct krc_recorder *r, struct krc_waiting_point 
     bool is_anew = is_saved_anew(last, log, &w->since[index]);
     bool is_news =
         !is_anew && krc_point_check_tombstones(&w->point, log, last, r->confirmed, krc_now_ms());
-    const struct krc_point_log *then = krc_point_find_log(last, log->topic, log->partition);
-    if (is_anew || then == NULL || then->until == 0)
+    if (lacks_earlier_look(last, log, &w->since[index]))
         is_news = check_records_of_no_point(r, w, index);
     krc_point_date_copy(&w->point, log, last, is_anew);
     int gets_copy = copies != NULL ? krc_full_copies_check(copies, &w->point, log, error) : 0;

@@ -285,7 +285,8 @@ static int publish_point(struct krc_recorder *r, struct krc_waiting_point *w, kr
         return KRC_POINT_NONE;
     if (!is_proven && r->was_fenced && !r->options.follows)
         return KRC_POINT_UNPROVEN; /* it would hide the point of the other run */
-    if (r->options.may_retake && (w->lacks_logs || is_curable(r, point))) {
+    if (r->options.may_retake && (w->lacks_logs || is_curable(r, point)) &&
+        !krc_recorder_has_sole_evidence(r, w)) {
         if (is_proven)
             krc_point_doubt(point, "topics or partitions were created meanwhile");
         return KRC_POINT_SPOILED;

@@ -86,6 +86,10 @@ const struct krc_point_log *krc_recorder_lagging_log(struct krc_recorder *r,
 
 /* ---- compacted_logs.c ------------------------------------------------------------------------ */
 
+/* Whether only this round can tell that a log may lack tombstones, because no point has counted its gaps. */
+bool krc_recorder_has_sole_evidence(const struct krc_recorder *r,
+                                    const struct krc_waiting_point *w);
+
 /* Before a point is added.  1: a log may lack tombstones, and the next round cures that. */
 int krc_recorder_check_compacted(struct krc_recorder *r, struct krc_waiting_point *w,
                                  krc_error *error) KRC_MUST_USE;

@@ -61,3 +61,15 @@ def test_lost_points_raise_no_doubt_after_a_good_run(s):
     shutil.rmtree(s.archive / "_krc/points")
     s.back_up()
     s.check_restore()
+
+
+def test_a_second_attempt_at_a_point_does_not_forget_the_gaps(s):
+    """The open transaction spoils the first attempt, which alone meets them."""
+    s.cluster.configure("b", "delete.retention.ms", 1)
+    s.back_up()
+    shutil.rmtree(s.archive / "_krc/points")
+    compact_unseen_records(s)
+    s.cluster.produce(("b", 0), "z", producer=7)
+    assert "tombstones may be missing" in s.back_up(status=3).stderr
+    s.cluster.end_transaction(7)
+    assert "may get back keys" in s.back_up(status=3).stderr
