@@ -389,6 +389,21 @@ def test_the_markers_at_the_end_of_a_history_need_no_repair(s):
     assert "needs no repair" in s.repair(status=0).stderr
 
 
+@pytest.mark.parametrize("lost", ["b-0/*.log", "krc.db*"])
+def test_a_marker_behind_an_open_transaction_is_no_end_without_the_lock(s, lost):
+    for producer in 7, 8:
+        s.cluster.produce(A0, producer=producer)
+    s.cluster.end_transaction(7)
+    krc(*s.replay_words(), status=0)
+    s.cluster.trim(("b", 0), 2)
+    for path in *s.files(lost), s.archive / "krc.lock":
+        path.unlink()
+    s.repair("--execute")
+    s.cluster.end_transaction(8)
+    s.back_up()
+    s.check_restore("--point", "latest")
+
+
 def test_markers_do_not_count_as_compacted_after_a_lost_commit(s):
     s.cluster.configure("b", "delete.retention.ms", 0)
     s.cluster.produce(("b", 0), producer=7)
