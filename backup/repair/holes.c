@@ -10,6 +10,7 @@
 #include "backup/repair/scan.h"
 #include "backup/repair/source.h"
 #include "base/bytes.h"
+#include "base/topic_partition.h"
 
 static struct krc_spot spot_of_hole(struct krc_repairing *r, const struct krc_hole *hole)
 {
@@ -21,6 +22,23 @@ static struct krc_spot spot_of_hole(struct krc_repairing *r, const struct krc_ho
 static bool is_in_newest(const struct krc_hole *hole)
 {
     return hole->history == &hole->partition->histories[hole->partition->count - 1];
+}
+
+/* After a truncation, the log still has the offsets before it. */
+static struct krc_mended_history *last_history_with(const struct krc_hole *hole, int64_t offset)
+{
+    struct krc_mended_history *h = hole->history;
+    while (h + 1 < hole->partition->histories + hole->partition->count &&
+           h[1].cause == KRC_HISTORY_TRUNCATED && h[1].account.from > offset)
+        h++;
+    return h;
+}
+
+/* After a move, the earlier histories of a truncated log keep the old topic id. */
+static struct krc_mended_history *history_in_cluster(const struct krc_hole *hole)
+{
+    struct krc_mended_history *last = last_history_with(hole, hole->offsets.from);
+    return krc_uuid_differs(&hole->history->topic_id, &last->topic_id) ? last : hole->history;
 }
 
 static int clear_hole(const struct krc_hole *hole)
@@ -143,7 +161,8 @@ static int fill_from_cluster(struct krc_repairing *r, const struct krc_hole *hol
 {
     struct krc_mended_history *h = hole->history;
     struct krc_second_reading x = {0};
-    int rc = krc_reread(&x, r, h, (struct krc_offset_range){from, hole->offsets.to});
+    int rc = krc_reread(&x, r, history_in_cluster(hole),
+                        (struct krc_offset_range){from, hole->offsets.to});
     if (rc >= 0)
         rc = is_same_file(hole, &x)       ? 1
              : has_same_records(hole, &x) ? has_epochs_of_points(r, hole, &x)
@@ -194,16 +213,6 @@ static bool may_be_live(const struct krc_hole *hole)
             (h->points.newest_start >= 0 && hole->offsets.to > h->points.newest_start));
 }
 
-/* After a truncation, the log still has the offsets before it. */
-static struct krc_mended_history *last_history_with(const struct krc_hole *hole, int64_t offset)
-{
-    struct krc_mended_history *h = hole->history;
-    while (h + 1 < hole->partition->histories + hole->partition->count &&
-           h[1].cause == KRC_HISTORY_TRUNCATED && h[1].account.from > offset)
-        h++;
-    return h;
-}
-
 int krc_fill_hole(struct krc_repairing *r, struct krc_hole hole)
 {
     struct krc_mended_history *h = hole.history;
@@ -213,7 +222,7 @@ int krc_fill_hole(struct krc_repairing *r, struct krc_hole hole)
         hole.offsets.from = krc_expired_skip(&h->listed->expired, hole.offsets.from);
     if (hole.offsets.from >= hole.offsets.to)
         return KRC_OK;
-    int state = krc_repair_find_log(r, h, &log);
+    int state = krc_repair_find_log(r, history_in_cluster(&hole), &log);
     KRC_TRY(state);
     if (state == KRC_LOG_UNASKED && may_be_live(&hole))
         return leave_open(r, &hole);
@@ -235,7 +244,7 @@ int krc_replace_file(struct krc_repairing *r, const struct krc_hole *hole, int64
     int rc = r->is_compressed ? fill_from_commit(r, hole) : 0;
     if (rc != 0 || remains_from >= lost.to)
         return rc;
-    KRC_TRY(rc = krc_repair_find_log(r, hole->history, &log));
+    KRC_TRY(rc = krc_repair_find_log(r, history_in_cluster(hole), &log));
     if (rc != KRC_LOG_THERE || log.from > remains_from || log.to < lost.to)
         return 0;
     lost.to = krc_greatest(lost.from, log.from);
@@ -250,7 +259,7 @@ int krc_fill_markers(struct krc_repairing *r, struct krc_hole gap)
     struct krc_offset_range log;
     if (gap.offsets.from >= gap.offsets.to)
         return KRC_OK;
-    int rc = krc_repair_find_log(r, gap.history, &log);
+    int rc = krc_repair_find_log(r, history_in_cluster(&gap), &log);
     if (rc == KRC_LOG_THERE && log.from <= gap.offsets.from && gap.offsets.to <= log.to)
         rc = fill_from_cluster(r, &gap, gap.offsets.from);
     return rc < 0 ? rc : KRC_OK;

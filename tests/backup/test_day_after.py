@@ -116,6 +116,22 @@ def test_a_repair_replaces_the_commit_of_a_move(s, is_deleted):
     krc("verify", "-d", s.archive, status=0)
 
 
+def test_a_moved_log_is_saved_anew_if_it_lacks_a_file_from_before_its_truncation(s):
+    s.cluster.produce(A0, "klm")
+    s.back_up("--compress", "none")
+    s.cluster.truncate(A0, 2)
+    s.back_up(status=3)
+    replace_cluster(s)
+    restore_source(s)
+    s.source.tell("roll-back", *A0, 2, 1)  # a lower leader epoch would begin a new history
+    s.cluster.produce(A0, "xyz")
+    assert "topic a has the same offsets" in s.back_up("--moved-cluster").stderr
+    s.files("a-0/*")[0].unlink()
+    s.repair("--execute", status=3)
+    s.back_up()
+    s.check_restore()
+
+
 def test_a_repair_marks_a_point_whose_history_another_topic_has_taken(s):
     s.back_up()
     earlier = s.files("_krc/commits/b-0/*/*")
