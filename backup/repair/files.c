@@ -128,7 +128,9 @@ static int scan_orphan(struct history_walk *w, struct adoption *a, const struct 
                                              .is_compressed = r->is_compressed,
                                              .may_end_early = could_grow && is_last,
                                              .end = next,
-                                             .epochs = w->h->points.epochs};
+                                             .epochs = w->h->points.epochs,
+                                             .last_point =
+                                                 r->is_compressed ? 0 : w->h->points.needs};
     KRC_TRY(KRC_GROW(a->files, a->count, r->error));
     struct krc_scanned_segment *found = &a->files[a->count++];
     KRC_TRY(krc_scan_segment(found, &request, r->error));

@@ -46,6 +46,12 @@ static bool is_within_bounds(const struct krc_scan_request *q, const struct krc_
            (bound == NULL || h->leader_epoch <= bound->epoch);
 }
 
+static bool skips_last_point(const struct scanning *s, const struct krc_batch_header *h)
+{
+    int64_t end = s->request->last_point;
+    return s->next.to < end && h->base_offset > s->next.to && h->last_offset >= end;
+}
+
 /* A batch has no least time, so the file's stays open.  Returns its size, or 0 if it is not sound. */
 static int32_t take_batch(struct scanning *s, const uint8_t *bytes, size_t len)
 {
@@ -53,7 +59,7 @@ static int32_t take_batch(struct scanning *s, const uint8_t *bytes, size_t len)
     struct krc_batch_header h;
     if (krc_batch_parse(bytes, len, &h, NULL) != 1 || (size_t)h.size > len ||
         krc_batch_check_crc(bytes, &h, NULL) != KRC_OK || h.last_offset < to->to ||
-        !is_within_bounds(s->request, &h))
+        !is_within_bounds(s->request, &h) || skips_last_point(s, &h))
         return 0;
     to->to = h.last_offset + 1;
     to->epoch = h.leader_epoch;

@@ -36,6 +36,8 @@ struct krc_scan_request {
     /* A batch's checksum covers neither its offset nor its epoch, so only these show damage there: */
     int64_t end; /* no batch reaches this offset; 0: unknown */
     const struct krc_epoch_bound *epochs;
+    int64_t
+        last_point; /* a gap that leads beyond this offset may hide that point's records; 0: none */
 };
 
 int krc_scan_segment(struct krc_scanned_segment *found, const struct krc_scan_request *request,

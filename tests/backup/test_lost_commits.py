@@ -211,6 +211,36 @@ def test_a_repair_notices_damage_that_no_batch_checksum_covers(s, byte, number):
     s.check_restore()
 
 
+@pytest.mark.parametrize("has_two_batches", [False, True])
+def test_a_repair_notices_a_last_batch_whose_offset_has_grown_a_little(s, has_two_batches):
+    if has_two_batches:
+        s.produce_everywhere()
+    s.back_up("--compress", "none")
+    shutil.rmtree(s.archive / "_krc/commits/a-0")
+    (file,) = s.files("a-0/*")
+    content = bytearray(file.read_bytes())
+    last_at = 12 + int.from_bytes(content[8:12], "big") if has_two_batches else 0
+    content[last_at + 6] ^= 0x10
+    file.write_bytes(content)
+    s.repair("--execute", status=3)
+    s.back_up()
+    assert s.check_points() == [False, True]
+    s.check_restore()
+
+
+def test_a_repair_keeps_the_records_behind_an_abort_at_the_last_point(s):
+    s.cluster.produce(("a", 0), producer=7)
+    s.cluster.end_transaction(7, commits=False)
+    krc(*s.replay_words(), status=0)
+    s.produce_everywhere()
+    krc(*s.replay_words(), status=0)
+    for path in s.files("_krc/points/*/*")[0], *s.files("_krc/newest-point"), *s.files("krc.db*"):
+        path.unlink()
+    s.repair("--execute", status=0)
+    s.back_up()
+    s.check_restore()
+
+
 def test_the_commit_of_a_move_is_lost_with_the_settings(s):
     s.cluster.create("c")
     s.source.tell("identify first")
