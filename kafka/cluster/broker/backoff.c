@@ -49,6 +49,14 @@ void krc_backoff_clear(struct krc_backoff *backoff)
     *backoff = (struct krc_backoff){0};
 }
 
+void krc_backoff_restart(const struct krc_link *link, struct krc_backoff *backoff)
+{
+    if (backoff->failures > 1)
+        backoff->not_before_ms =
+            krc_sooner(backoff->not_before_ms, link->now_ms + link->settings.retry_backoff_ms);
+    backoff->failures = 0;
+}
+
 bool krc_backoff_waits(const struct krc_link *link, const struct krc_backoff *backoff)
 {
     return backoff->not_before_ms > link->now_ms;

@@ -22,6 +22,9 @@ void krc_backoff_repeat(struct krc_link *link, struct krc_backoff *backoff);
 /* After progress.  An answer alone is not progress: it may be the same every time. */
 void krc_backoff_clear(struct krc_backoff *backoff);
 
+/* For a new question, which earlier failures must not delay: it waits as after a first failure. */
+void krc_backoff_restart(const struct krc_link *link, struct krc_backoff *backoff);
+
 bool krc_backoff_waits(const struct krc_link *link, const struct krc_backoff *backoff);
 
 /* krc_retry_wait_ms, with the link's random numbers. */

@@ -198,7 +198,7 @@ void krc_metadata_refresh(struct krc_metadata *metadata)
 void krc_metadata_want(struct krc_metadata *metadata)
 {
     metadata->refresh = true;
-    metadata->backoff.failures = 0;
+    krc_backoff_restart(metadata->link, &metadata->backoff);
 }
 
 bool krc_topic_is_refused(const struct krc_topic *topic)

@@ -135,7 +135,7 @@ struct krc_topic *krc_topic_with_partition(const struct krc_metadata *metadata, 
 /* Requests new metadata, because something is missing or contradicts it. */
 void krc_metadata_refresh(struct krc_metadata *metadata);
 
-/* The same without backoff, because the application needs more topics. */
+/* The same with the least backoff, because the application needs more topics. */
 void krc_metadata_want(struct krc_metadata *metadata);
 
 /* For metadata.c: adds topics at the end (NULL: out of memory), and sorts them in afterwards. */

@@ -579,6 +579,22 @@ START_TEST(an_election_lowers_the_present_end_but_never_raises_it)
 }
 END_TEST
 
+/* At any moment of the second that krc waits between two requests for the missing topic. */
+START_TEST(a_new_topic_does_not_inherit_the_backoff_of_a_missing_one)
+{
+    struct krc_metadata *metadata = &sim.cluster.metadata;
+    catch_up();
+    ck_assert_ptr_nonnull(krc_topic_want(metadata, "missing"));
+    for (char name[] = "a"; *name < 'k'; ++*name) {
+        sim_run(5000 + 100 * (*name - 'a'));
+        const struct krc_topic *topic = krc_topic_want(metadata, name);
+        sim_run(sim.settings.retry_backoff_ms + 20);
+        ck_assert_int_eq(topic->error_code, KRC_KAFKA_UNKNOWN_TOPIC_OR_PARTITION);
+        forget_trace();
+    }
+}
+END_TEST
+
 int main(void)
 {
     const TTest *const tests[] = {
@@ -611,6 +627,7 @@ int main(void)
         an_election_while_the_range_is_requested,
         an_election_after_a_loss_is_not_a_truncation,
         an_election_lowers_the_present_end_but_never_raises_it,
+        a_new_topic_does_not_inherit_the_backoff_of_a_missing_one,
     };
     return run_tests("leaders", tests, sizeof tests / sizeof *tests, begin, close_readers);
 }
