@@ -117,7 +117,8 @@ static int scan_orphan(struct history_walk *w, struct adoption *a, const struct 
 {
     struct krc_repairing *r = w->r;
     struct history_walk rest = *w;
-    bool could_grow = krc_had_store(r) && (!krc_repair_has_journals(r) || w->p->last_commit == 0);
+    bool could_grow =
+        krc_repair_had_store(r) && (!krc_repair_has_journals(r) || w->p->last_commit == 0);
     int64_t next = INT64_MAX;
     bool is_last = next_name(&rest, INT64_MAX, &next) == NULL;
     if (is_last && offset < INT64_MAX - INT32_MAX) /* as in Kafka, and in the reader */

@@ -259,7 +259,7 @@ static int write_journals(struct journal_writing *w)
             KRC_TRY(describe_anew(w, p));
     if (r->manifest != NULL)
         KRC_TRY(drop_forgotten_expiry(r));
-    if (r->manifest == NULL || krc_had_store(r))
+    if (r->manifest == NULL || krc_repair_had_store(r))
         KRC_TRY(set_store_aside(r));
     return KRC_OK;
 }

@@ -142,6 +142,20 @@ static bool has_name_below(const struct krc_repairing *r, const char *directory)
                .count > 0;
 }
 
+static bool has_store_or_lock(const struct krc_repairing *r)
+{
+    return krc_listing_find(&r->listing, KRC_LOCK_NAME) != NULL ||
+           krc_listing_find(&r->listing, KRC_STORE_NAME) != NULL;
+}
+
+bool krc_repair_had_store(const struct krc_repairing *r)
+{
+    if (has_store_or_lock(r))
+        return true;
+    return r->manifest != NULL ? !krc_repair_has_journals(r)
+                               : !r->is_compressed && has_name_below(r, KRC_POINTS);
+}
+
 /* A broker's directory has segments, too. */
 static int check_is_backup(const struct krc_repairing *r, const char *store)
 {
@@ -236,7 +250,7 @@ static int assume_settings(struct krc_repairing *r)
         {"delimiter", "0a"},
         {"group.id", "default"},
         {"cluster.id", ""},
-        {"backup", has_name_below(r, KRC_LOCK_NAME) ? "no" : "yes"}};
+        {"backup", has_store_or_lock(r) ? "no" : "yes"}};
     if (!has_name_below(r, KRC_POINTS) && !has_name_below(r, KRC_SAVED_DIRECTORY "/"))
         return krc_fail(r->error, KRC_E_UNSUPPORTED,
                         "%s has neither a list of its files nor a restore point, so nothing says "

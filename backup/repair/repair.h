@@ -83,16 +83,7 @@ static inline bool krc_repair_has_journals(const struct krc_repairing *r)
 
 /* It was begun with a store, which a repair may have given up since, or may have begun to.  Any one sign
  * of that may be lost. */
-static inline bool krc_had_store(const struct krc_repairing *r)
-{
-    const struct krc_listing points = {.prefix = KRC_POINTS, .enough = 1};
-    if (krc_listing_find(&r->listing, KRC_LOCK_NAME) != NULL ||
-        krc_listing_find(&r->listing, KRC_STORE_NAME) != NULL)
-        return true;
-    return r->manifest != NULL
-               ? !krc_repair_has_journals(r)
-               : !r->is_compressed && krc_listing_part(&r->listing, points).count > 0;
-}
+bool krc_repair_had_store(const struct krc_repairing *r);
 
 static inline bool krc_is_sound_object(const struct krc_repairing *r, const char *name)
 {

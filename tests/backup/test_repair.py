@@ -404,6 +404,17 @@ def test_a_marker_behind_an_open_transaction_is_no_end_without_the_lock(s, lost)
     s.check_restore("--point", "latest")
 
 
+def test_a_replay_with_a_damaged_store_and_no_lock_still_restores_beyond_its_point(s):
+    krc(*s.replay_words(), status=0)
+    s.produce_everywhere()
+    krc(*(word for word in s.replay_words() if word != "--with-groups"), status=0)
+    for path in *s.files("krc.db*"), s.archive / "krc.lock":
+        path.unlink()
+    (s.archive / "krc.db").write_text("damaged " * 100)
+    s.repair("--execute", status=0)
+    s.check_restore()
+
+
 def test_markers_do_not_count_as_compacted_after_a_lost_commit(s):
     s.cluster.configure("b", "delete.retention.ms", 0)
     s.cluster.produce(("b", 0), producer=7)
