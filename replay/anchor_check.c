@@ -44,7 +44,7 @@ int krc_writer_load_anchors(struct krc_partition_writer *w, krc_error *error)
 
 void krc_writer_note_anchor(struct krc_partition_writer *w, const struct krc_item *item)
 {
-    if (w->anchor != NULL && item->batch.bytes != NULL && item->batch.header.last_offset < item->to)
+    if (item->batch.bytes != NULL && item->batch.header.last_offset < item->to)
         krc_anchors_add(&w->anchor->anchors, &item->batch.header);
 }
 
@@ -301,7 +301,7 @@ static int fetch_anchored(struct krc_source *source, int64_t position, bool sett
 
 bool krc_writer_has_replaced_log(const struct krc_partition_writer *w)
 {
-    return w->anchor != NULL && w->anchor->state == KRC_ANCHOR_DIFFERS;
+    return w->anchor->state == KRC_ANCHOR_DIFFERS;
 }
 
 /* A broker that crashes soon after a purge gets those records back.  That contradicts nothing saved. */

@@ -11,11 +11,8 @@
 int krc_writer_keep_anchors(struct krc_partition_writer *writer, krc_error *error) KRC_MUST_USE;
 void krc_source_check_anchors(struct krc_source *source);
 
-/* The other calls do nothing for a writer that keeps none.  This one comes with its last commit. */
+/* The next four calls do nothing for a writer that keeps none.  This one comes with its last commit. */
 int krc_writer_load_anchors(struct krc_partition_writer *writer, krc_error *error) KRC_MUST_USE;
-
-/* Once the item is written. */
-void krc_writer_note_anchor(struct krc_partition_writer *writer, const struct krc_item *item);
 
 /* Keeps those that begin before this offset. */
 void krc_writer_cut_anchors(struct krc_partition_writer *writer, int64_t offset);
@@ -25,6 +22,9 @@ const char *krc_writer_print_anchors(struct krc_partition_writer *writer);
 
 /* For a follower, often.  It gets a partition to its next comparison. */
 void krc_writer_watch_anchor(struct krc_partition_writer *writer, int64_t now_ms);
+
+/* The rest is for each item, and only for a writer with anchors.  This one: once the item is written. */
+void krc_writer_note_anchor(struct krc_partition_writer *writer, const struct krc_item *item);
 
 /* If so, its source only waits until it leaves that log. */
 bool krc_writer_has_replaced_log(const struct krc_partition_writer *writer);

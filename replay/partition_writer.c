@@ -305,7 +305,8 @@ static int write_item(struct krc_partition_writer *writer, struct krc_item *item
                                                false, &writer->why));
     if (writer->rc >= 0)
         writer->rc = KRC_AWAY(writer->client, krc_sink_write(&writer->sink, item, &writer->why));
-    krc_writer_note_anchor(writer, item);
+    if (writer->anchor != NULL)
+        krc_writer_note_anchor(writer, item);
     if (writer->run->options->max_records > 0)
         writer->run->records_left += writer->sink.filtered - filtered;
     if (writer->rc < 0 && writer->run->decoder != NULL)
@@ -372,7 +373,7 @@ int krc_writer_next(struct krc_partition_writer *writer, struct krc_buffer *scra
         return rewrite_next(writer, scratch, item, error);
     source->filter.records_left = writer->run->records_left;
     int rc = krc_tracker_next(&writer->tracker, scratch, item, error);
-    while (rc >= 0 && krc_writer_has_replaced_log(writer) &&
+    while (rc >= 0 && writer->anchor != NULL && krc_writer_has_replaced_log(writer) &&
            (rc = krc_writer_leave_replaced_log(writer, error)) >= 0)
         rc = krc_tracker_next(&writer->tracker, scratch, item, error);
     if (writer->run->options->max_records > 0)
