@@ -51,19 +51,15 @@ void krc_source_note_trace(struct krc_cluster_source *s, const struct krc_batch_
 /* The header of a damaged batch proves nothing. */
 static int examine_batches(struct krc_cluster_source *s, struct krc_bytes left, krc_error *error)
 {
-    struct krc_batch_header h;
-    struct krc_bytes trace = {0}; /* the last one */
-    while (krc_batch_parse(left.data, left.len, &h, NULL) == 1 && (size_t)h.size <= left.len) {
-        if (krc_batch_shows_compaction(&h))
-            trace = left;
-        if (h.transactional)
-            KRC_TRY(note_producer(s, h.producer_id, error));
-        left.data += h.size;
-        left.len -= (size_t)h.size;
+    struct krc_batch_view batch = {0}, trace = {0}; /* the last trace of compaction */
+    while (krc_split_off_batch(&left, &batch)) {
+        if (krc_batch_shows_compaction(&batch.header))
+            trace = batch;
+        if (batch.header.transactional)
+            KRC_TRY(note_producer(s, batch.header.producer_id, error));
     }
-    if (trace.len > 0 && krc_batch_parse(trace.data, trace.len, &h, NULL) == 1 &&
-        krc_batch_check_crc(trace.data, &h, NULL) >= 0)
-        krc_source_note_trace(s, &h);
+    if (trace.bytes != NULL && krc_batch_check_crc(trace.bytes, &trace.header, NULL) >= 0)
+        krc_source_note_trace(s, &trace.header);
     return KRC_OK;
 }
 
