@@ -136,3 +136,19 @@ def test_a_followers_copy_of_a_busy_topic_raises_no_alarm(s: Scene) -> None:
 
     wait_until("two copies", has_copied_twice)
     assert [point["reason"] for point in s.points() if not point["consistent"]] == []
+
+
+def test_a_copy_does_not_hide_that_a_stopped_follower_was_refused(s: Scene) -> None:
+    s.cluster.configure("b", "delete.retention.ms", 1)
+    s.back_up()
+    overwrite_keys(s)
+    follower = s.follow("--full-every", "30d", "-X", "commit.max.delay.ms=500")
+    wait_until("the point of a copy", lambda: len(s.points()) > 1)
+    s.source.tell("deny Read a")
+    s.produce_everywhere()
+    assert any("not archived until this passes" in line for line in follower.stderr)
+    time.sleep(1.5)  # a point now waits for those records
+    s.source.tell("deny Describe a")
+    follower.send_signal(signal.SIGTERM)
+    assert (done := finish(follower)).returncode == 3, done
+    s.status(status=3)
