@@ -90,7 +90,7 @@ static int load_overtaken(struct krc_retention *r, const struct point_series *s,
 {
     struct dated_point earliest = {.time_ms = r->oldest.time_ms};
     for (size_t i = 0; i < kept; i++)
-        if (s->points[i].id != r->oldest.id && s->points[i].time_ms < earliest.time_ms)
+        if (s->points[i].time_ms < earliest.time_ms)
             earliest = s->points[i];
     int rc = earliest.id > 0 ? krc_point_load(&r->overtaken, s->storage, earliest.id, error) : 0;
     if (rc != 1)

@@ -435,9 +435,9 @@ END_TEST
 
 START_TEST(each_cause_has_its_text)
 {
-    static const char *const words[] = {"no committed", "before",    "after",
-                                        "truncated",    "recreated", "snapshot"};
-    for (enum krc_reset_cause cause = KRC_CAUSE_NONE; cause <= KRC_CAUSE_REPLACED; cause++)
+    static const char *const words[] = {"no committed", "before",   "after",    "truncated",
+                                        "recreated",    "snapshot", "went back"};
+    for (enum krc_reset_cause cause = KRC_CAUSE_NONE; cause <= KRC_CAUSE_UNDELETED; cause++)
         ck_assert_ptr_nonnull(strstr(krc_reset_cause_text(cause), words[cause]));
 }
 END_TEST
@@ -600,7 +600,7 @@ END_TEST
 
 START_TEST(a_new_history_at_a_located_offset_has_no_epochs)
 {
-    for (enum krc_reset_cause cause = KRC_CAUSE_BEYOND_END; cause <= KRC_CAUSE_REPLACED; cause++) {
+    for (enum krc_reset_cause cause = KRC_CAUSE_BEYOND_END; cause <= KRC_CAUSE_UNDELETED; cause++) {
         start_at(10);
         read_some();
         must(EVENT(RESET_TIME, .cause = cause), KRC_LOCATING, KRC_ASK_TIME);

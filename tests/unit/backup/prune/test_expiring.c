@@ -236,6 +236,34 @@ START_TEST(the_lower_start_of_the_two_points_counts)
 }
 END_TEST
 
+static void add_point_with_start(int64_t id, int64_t time_ms, int64_t start)
+{
+    point_ids[point_count++] = id;
+    put_point_as(krc_point_name(id).text, id, time_ms, start, NULL);
+}
+
+START_TEST(a_point_that_was_saved_late_keeps_its_records)
+{
+    add_partition(0);
+    add_point_with_start(WEEK, WEEK, 30);
+    add_point_with_start(WEEK + 1, WEEK, 30);
+    KEEPS(WEEK, "[]");
+    ck_assert_int_eq(retention.overtaken.id, 0);
+    add_point_with_start(WEEK + 2, WEEK - 1, 20);
+    calls.lists = calls.reads = 0;
+    KEEPS(WEEK, "[.]");
+    ck_assert_int_eq(retention.overtaken.id, WEEK + 2);
+    mishap = (struct mishap){calls.lists + calls.reads, damage_newest_point};
+    KEEPS(WEEK, "[.]");
+    ck_assert_int_eq(retention.overtaken.id, 0);
+    add_point_with_start(WEEK + 3, WEEK - 2, 10);
+    add_point_with_start(WEEK + 4, WEEK + 4, 40);
+    KEEPS(WEEK, "[...]");
+    ck_assert_int_eq(floor_of(0), 10);
+    PASSES_ON_FAILURES(find_retention(WEEK));
+}
+END_TEST
+
 START_TEST(a_truncated_log_goes_on_in_its_next_history)
 {
     add_partition(0);
@@ -576,6 +604,7 @@ int main(void)
                                   a_point_is_read_for_its_time_only_if_its_id_may_be_ahead,
                                   a_point_counts_only_if_all_of_it_can_be_read,
                                   the_lower_start_of_the_two_points_counts,
+                                  a_point_that_was_saved_late_keeps_its_records,
                                   a_truncated_log_goes_on_in_its_next_history,
                                   a_topic_is_needed_until_a_point_shows_its_successor,
                                   a_spared_point_keeps_its_own_files_and_the_next,
