@@ -73,6 +73,28 @@ static void tell_of_pause(const struct krc_health *h, enum krc_health_state to,
                                to == KRC_HEALTH_PAUSED ? why : NULL);
 }
 
+/* Only a further failure shows that a fault lasts.  With the default backoff, one comes within a minute. */
+static void tell_of_write_fault(struct krc_health *h, enum krc_health_event event,
+                                const krc_error *why)
+{
+    enum { LASTING_MS = 30000 };
+    const struct krc_backup_role *backup = &h->run->config->backup;
+    struct krc_write_fault *fault = &h->write_fault;
+    if (backup->unwritable == NULL)
+        return;
+    if (h->state != KRC_HEALTH_CLOSED && h->state != KRC_HEALTH_UNCONFIRMED) {
+        if (fault->is_told)
+            backup->unwritable(backup->arg, NULL);
+        *fault = (struct krc_write_fault){0};
+    } else if (fault->since_ms == 0) {
+        fault->since_ms = krc_loop_now_ms();
+    } else if (event == KRC_HEALTH_ON_UNWRITABLE && !fault->is_told &&
+               krc_loop_now_ms() - fault->since_ms >= LASTING_MS) {
+        fault->is_told = true;
+        backup->unwritable(backup->arg, why);
+    }
+}
+
 enum krc_health_doing krc_health_step(struct krc_health *h, enum krc_health_event event,
                                       const krc_error *why)
 {
@@ -83,6 +105,7 @@ enum krc_health_doing krc_health_step(struct krc_health *h, enum krc_health_even
     h->run->closed -= h->state == KRC_HEALTH_CLOSED;
     tell_of_pause(h, move.to, why);
     h->state = move.to;
+    tell_of_write_fault(h, event, why);
     if (move.to == KRC_HEALTH_WRITING)
         h->setback = (struct krc_setback){0};
     show_health(h);

@@ -186,6 +186,9 @@ static int serve(const struct krc_http_call *call, struct krc_http_response *out
     if (*key.chars == '\0')
         return strstr(call->url, "uploads=") != NULL ? list_uploads(prefix.chars, out)
                                                      : list_objects(call->url, prefix.chars, out);
+    if (life.unwritable != NULL && strstr(key.chars, life.unwritable) != NULL &&
+        (is_method(call, "PUT") || is_method(call, "POST")))
+        return refuse(out, 403, "AccessDenied");
     if (*upload.chars != '\0')
         return continue_upload(call, key.chars, strtol(upload.chars, NULL, 10), out);
     if (is_method(call, "POST"))

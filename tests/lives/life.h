@@ -40,6 +40,8 @@ extern struct life {
     char **frequent; /* names of steps and changes that get more weight, up to a NULL */
     int64_t now_ms;  /* since 1970 */
     uint64_t random;
+    const char *unwritable; /* paths and keys that contain this; NULL: none */
+    int write_error;        /* what errno they give in a directory */
 } life;
 
 /* ---- life.c ---- */

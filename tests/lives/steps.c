@@ -1,6 +1,8 @@
 /*
  * What people and schedulers do with a backup.  All commands of a step end within it.
  */
+#include <errno.h>
+
 #include "tests/lives/cluster.h"
 #include "tests/lives/rules.h"
 
@@ -410,6 +412,39 @@ static void follow_obstructed(void)
     back_up_unobstructed();
 }
 
+/* The record of the run can still be written, so status must know. */
+static void follow_into_unwritable_archive(void)
+{
+    static const char *const places[] = {"/a-0", ARCHIVE "/a-", ARCHIVE "/b-0", "/commits/"};
+    struct command follower = any_backup(FOLLOW), status = {.verb = STATUS};
+    begin_run(&follower);
+    change_for_a_while();
+    cluster_end_transactions();
+    run_for(PAUSE_MS);
+    life.unwritable = places[any(COUNT(places))];
+    life.write_error = one_in(4) ? ENOSPC : EACCES;
+    trace("  %s is unwritable", life.unwritable);
+    bool has_produced = cluster_produce_everywhere();
+    int64_t produced_ms = life.now_ms;
+    run_for(2 * (int64_t)UNPROVEN_MS);
+    points_watch();
+    if (command_run(&status) == DONE && has_produced && newest_point()->time_ms < produced_ms)
+        violated("status is ok without a new point: point %lld", (long long)status.point);
+    bool tries_again = life.write_error != ENOSPC && !life.plan->begins_as_replay;
+    if (tries_again && one_in(2)) {
+        life.unwritable = NULL;
+        stop_unobstructed_follower(&follower);
+        return;
+    }
+    command_stop(&follower);
+    end_run(false);
+    follower.point = newest_point()->id;
+    judge_recency(&follower, produced_ms);
+    life.unwritable = NULL;
+    judge_some_point();
+    back_up_unobstructed();
+}
+
 /* ---- Disasters ---- */
 
 /* Applications create a topic again, while cron and perhaps a follower go on.  Returns its time. */
@@ -565,6 +600,7 @@ static const struct choice *any_step(bool is_first)
         CHOICE(back_up_obstructed, 8),
         CHOICE(follow_obstructed, 3),
         CHOICE(stop_obstructed_follower, 3),
+        CHOICE(follow_into_unwritable_archive, 3),
         CHOICE(replace_cluster, 6),
         CHOICE(return_to_snapshot, 4),
         CHOICE(wipe_cluster, 4),

@@ -6,7 +6,10 @@
 #include <poll.h>
 #include <pthread.h>
 #include <sqlite3.h>
+#include <stdio.h>
+#include <string.h>
 #include <sys/file.h>
+#include <unistd.h>
 
 #include "store/private.h"
 #include "tests/lives/scheduler.h"
@@ -111,9 +114,15 @@ WRAP(sqlite3_sleep, int ms)
 
 WRAP(krc_sync_file, int fd)
 {
-    (void)fd;
+    char link[40], path[1000] = "";
     thread_before_effect();
-    return 0;
+    if (life.unwritable == NULL)
+        return 0;
+    snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
+    if (readlink(link, path, sizeof path - 1) < 0 || strstr(path, life.unwritable) == NULL)
+        return 0;
+    errno = life.write_error;
+    return -1;
 }
 
 WRAP(krc_sync_folder, int fd)
