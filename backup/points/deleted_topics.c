@@ -75,6 +75,7 @@ int krc_recorder_close_deleted(struct krc_recorder *r, const struct krc_saved_po
     const struct krc_saved_point *newest = &r->catalog.newest;
     struct krc_saved_point last = {0};
     struct krc_durable report;
+    const int64_t copied = newest->id;
     size_t i = 0;
     if (is_newest_later(&r->catalog, next))
         return KRC_OK;
@@ -88,6 +89,8 @@ int krc_recorder_close_deleted(struct krc_recorder *r, const struct krc_saved_po
     last.taking_ms = last.time_ms - last.id; /* another writer may have a later point than that */
     if (rc == 1)
         rc = krc_catalog_add(&r->catalog, r->storage, &last, error);
+    if (rc == 1 && copied == r->confirmed.point && r->options.has_published != NULL)
+        r->options.has_published(r->options.arg, last.id, r->confirmed.time_ms, true);
     krc_saved_point_free(&last);
     return rc == KRC_E_CORRUPT ? KRC_OK : rc;
 }

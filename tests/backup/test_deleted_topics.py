@@ -73,3 +73,15 @@ def test_a_topic_is_not_deleted_because_an_overtaken_point_lacks_it(s: Scene) ->
     s.wait_for_point(after=ended_ms)
     with_topic = krc("points", s.archive, "-t", "c", "-J").stdout.splitlines()
     assert min(json.loads(point)["time"] for point in with_topic) >= int(created_ms)
+
+
+def test_a_follower_names_the_last_point_of_a_topic_that_was_hidden(s: Scene) -> None:
+    follower = s.follow("-X", "commit.max.delay.ms=3600000")
+    s.wait_for_point()
+    s.cluster.produce(("a", 0), padding=50_000)
+    wait_until("a fetch", lambda: fetched(s) > 50_000)
+    s.source.tell("deny Describe a")
+    follower.terminate()
+    said = finish(follower).stderr
+    last = [point["id"] for point in s.points() if point["consistent"]][-1]
+    assert f"the last consistent restore point is {last}" in said
