@@ -400,19 +400,23 @@ static void do_last_chores(struct krc_maintenance *s)
     report_chore(s, write_run_record(s, &error), &error);
 }
 
-/* A backup whose settings are damaged or gone is known only by its records of runs. */
+/* A backup whose settings are damaged, unreadable or gone is known only by its records of runs.  A bucket
+ * that does not answer is not asked again. */
 static void record_failed_start(struct krc_maintenance *s)
 {
     krc_error error;
     int rc = krc_outcome_judge(s->outcome, INT64_MAX, &error);
-    if (s->storage == NULL || (rc != KRC_E_CORRUPT && rc != KRC_E_STORE && rc != KRC_E_MISMATCH))
+    bool is_unreadable =
+        rc == KRC_E_REFUSED || (rc == KRC_E_IO && krc_location_has(s->archive, KRC_HAS_PATHS));
+    if (s->storage == NULL ||
+        (rc != KRC_E_CORRUPT && rc != KRC_E_STORE && rc != KRC_E_MISMATCH && !is_unreadable))
         return;
     krc_run_record_free(&s->record);
     if (krc_run_record_read(&s->record, s->storage, &error) <= 0)
         return; /* the run has failed for the better reason */
     krc_run_record_begin(&s->record);
     (void)note_verdict(s, INT64_MAX);
-    s->record.cause = KRC_FAILED_ARCHIVE;
+    s->record.cause = is_unreadable ? KRC_FAILED_RUN : KRC_FAILED_ARCHIVE;
     s->record.ended_ms = krc_now_ms();
     report_chore(s, write_run_record(s, &error), &error);
 }
