@@ -134,7 +134,7 @@ static void spare_outdated_store(struct manifest_loading *l)
         }
 }
 
-static int fail_no_archive(const struct manifest_loading *l, krc_error *error)
+static int fail_no_archive(const struct manifest_loading *l, const char *store, krc_error *error)
 {
     struct krc_listing commits = {KRC_LIST_FILES, KRC_COMMITS, .enough = 1};
     const char *location = l->m->storage->location;
@@ -142,6 +142,9 @@ static int fail_no_archive(const struct manifest_loading *l, krc_error *error)
     bool has_commits = commits.count > 0;
     krc_listing_free(&commits);
     KRC_TRY(rc);
+    if (has_commits && store != NULL)
+        return krc_fail(error, KRC_E_CORRUPT,
+                        "%s lists its files in _krc/, not in %s: name no store", location, store);
     if (has_commits)
         return krc_fail(error, KRC_E_CORRUPT,
                         "%s has no " KRC_SETTINGS_OBJECT ", but commits: restore _krc/, and exempt "
@@ -164,7 +167,7 @@ static int load_manifest(struct manifest_loading *l, const char *store, krc_erro
         rc = open_journal(l, error);
     if (rc == 0)
         rc = open_any_store(l, store, error);
-    KRC_TRY(rc == 0 ? fail_no_archive(l, error) : rc);
+    KRC_TRY(rc == 0 ? fail_no_archive(l, store, error) : rc);
     KRC_TRY(krc_manifest_finish(l->m, l->store, error));
     KRC_TRY(krc_manifest_find_left_out(l->m, l->store, &l->surplus, error));
     spare_outdated_store(l);

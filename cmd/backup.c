@@ -12,6 +12,7 @@
 #include "cmd/common/stop.h"
 #include "cmd/common/verdict.h"
 #include "cmd/metrics/metrics.h"
+#include "cmd/replay_hints.h"
 
 enum { BACKUP_STOP_S = 28 }; /* Kubernetes kills after 30 */
 
@@ -21,7 +22,7 @@ struct backup {
     krc_options *options;
     const char *archive;
     int64_t keep_ms, full_every_ms;
-    bool json;
+    bool json, joins, has_group;
     struct cmd_progress progress;
 };
 
@@ -56,6 +57,9 @@ static int run_backup(void *arg)
 {
     struct backup *b = arg;
     cmd_set_finding_style(b->json ? CMD_JSON : CMD_MARKED);
+    (void)replay_explain_url(b->archive);
+    if (b->has_group && !b->joins)
+        CMD_FIND(NOTE, KRC_NOWHERE, "-g has no effect without --join: a backup saves all groups");
     return metrics_run(&b->metrics, &b->source, back_up, b);
 }
 
@@ -75,6 +79,21 @@ static int pass_flag(void *target, const struct cmd_flag *flag, const char *type
 {
     return set_backup_option(
         target, (struct cmd_option){flag->name, value != NULL ? value : "true", typed});
+}
+
+static int set_backup_join(void *target, const struct cmd_flag *flag, const char *typed,
+                           char *value)
+{
+    ((struct backup *)target)->joins = true;
+    return pass_flag(target, flag, typed, value);
+}
+
+/* A properties file may name a group, too. */
+static int set_backup_group(void *target, const struct cmd_flag *flag, const char *typed,
+                            char *value)
+{
+    ((struct backup *)target)->has_group = true;
+    return cmd_set_common(target, flag, typed, value);
 }
 
 static int set_backup_registry(void *target, const struct cmd_flag *flag, const char *typed,
@@ -147,8 +166,9 @@ static const struct cmd_flag backup_flags[] = {
     {0, "follow", NULL, "keep saving new records and restore points until Ctrl-C or SIGTERM",
      .set = pass_flag, .abbreviation = "f"},
     {0, "jobs", "N", "use N threads (default 1)", .set = pass_flag},
-    {0, "join", NULL, "share the work with the other members of the group (-g)", .set = pass_flag},
-    {'g', "group", "GROUP", "join this group", .set = cmd_set_common, .property = "group.id",
+    {0, "join", NULL, "share the work with the other members of the group (-g)",
+     .set = set_backup_join},
+    {'g', "group", "GROUP", "join this group", .set = set_backup_group, .property = "group.id",
      .repeat = CMD_REPEAT_REFUSED},
     {0},
 };

@@ -1,9 +1,11 @@
 /*
  * krc repair: mends a backup with what survives of it, and with what its cluster still has.
  */
+#include <stdlib.h>
+
 #include "cmd/cmd.h"
 #include "cmd/common/admin.h"
-#include "cmd/common/partitions.h"
+#include "cmd/common/matches.h"
 #include "cmd/common/progress.h"
 #include "cmd/common/report.h"
 #include "cmd/common/run.h"
@@ -12,6 +14,7 @@
 struct repair {
     struct cmd_source source;
     struct cmd_progress progress;
+    struct cmd_matches matches;
     const char *archive;
     bool execute, json;
 };
@@ -30,9 +33,8 @@ static int configure_repair(struct repair *a, krc_options **options, krc_error *
         KRC_TRY(krc_config_set(a->source.config, "bootstrap.servers", "", error));
     KRC_TRY(cmd_set_options(options, CMD_OPTIONS({"dry-run", CMD_IF(!a->execute), NULL}), error));
     KRC_TRY(cmd_select_named(options, &a->source.selection, error));
-    krc_options_set_filter(*options, cmd_wants, &a->source);
     krc_options_set_progress(*options, show_repair_progress, &a->progress);
-    return KRC_OK;
+    return cmd_filter_and_match(&a->matches, &a->source, *options, error);
 }
 
 static const char *last_words(const struct repair *a)
@@ -60,6 +62,9 @@ static int run_repair(void *arg)
     rc = krc_repair(a->source.config, a->archive, options, &error);
     cmd_wipe_progress();
     krc_options_free(options);
+    if (rc >= 0 || rc == KRC_E_INCOMPLETE)
+        cmd_report_unmatched(&a->matches, KRC_FOUND_ARCHIVE_UNPROVEN);
+    free(a->matches.found);
     if (rc == 0)
         CMD_FIND(NOTE, KRC_NOWHERE, "%s needs no repair", a->archive);
     else if (krc_findings_count_of(cmd_findings(), "repair-step") > 0 && !cmd_has_failed())

@@ -39,17 +39,27 @@ static const char *cure_for(const struct krc_replay_options *options, const char
     return NULL;
 }
 
+bool replay_explain_url(const char *to)
+{
+    const char *slash = strchr(to, '/');
+    if (slash == NULL || slash == to || slash[-1] != ':' || !krc_location_has(to, KRC_HAS_PATHS) ||
+        access(to, F_OK) == 0)
+        return false;
+    cmd_say("%s is taken as a local path; for a bucket use --to s3://BUCKET/PREFIX", to);
+    return true;
+}
+
 /* Any --to that is neither sqlite:FILE nor a bucket names a directory, even out.csv or HOST:PORT. */
 void replay_explain_target(const struct krc_replay_options *options)
 {
-    const char *to = options->to, *dot = strrchr(to, '.'), *slash = strchr(to, '/');
+    const char *to = options->to, *dot = strrchr(to, '.');
     if (strncmp(to, "sqlite:", 7) == 0 || !krc_location_has(to, KRC_HAS_PATHS) ||
         access(to, F_OK) == 0)
         return;
     const char *cure = cure_for(options, dot);
-    if (slash != NULL && slash > to && slash[-1] == ':')
-        cmd_say("%s is taken as a local path; for a bucket use --to s3://BUCKET/PREFIX", to);
-    else if (dot != NULL && (strcmp(dot, ".db") == 0 || strncmp(dot, ".sqlite", 7) == 0))
+    if (replay_explain_url(to))
+        return;
+    if (dot != NULL && (strcmp(dot, ".db") == 0 || strncmp(dot, ".sqlite", 7) == 0))
         cmd_say("%s will be a folder; for a SQLite table use --to sqlite:%s", to, to);
     else if (cure != NULL)
         CMD_FIND(NOTE, KRC_NOWHERE, "\"%s\" will be a directory%s; %s", to,

@@ -16,4 +16,7 @@ void replay_explain_target(const struct krc_replay_options *options);
 void replay_explain_passed_end(const struct cmd_source *source, krc *handle,
                                const struct replay_accounts *accounts);
 
+/* True: a new --to looks like a URL, but names a directory, which it has said. */
+bool replay_explain_url(const char *to);
+
 #endif

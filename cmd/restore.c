@@ -2,13 +2,14 @@
  * krc restore: writes a backup into a cluster, exactly once.
  */
 #include <inttypes.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/json_writer.h"
 #include "cmd/cmd.h"
 #include "cmd/common/admin.h"
 #include "cmd/common/library.h"
-#include "cmd/common/partitions.h"
+#include "cmd/common/matches.h"
 #include "cmd/common/progress.h"
 #include "cmd/common/report.h"
 #include "cmd/common/run.h"
@@ -23,6 +24,7 @@ struct restore {
     bool has_segments, has_lines, has_point, as_it_was, execute, dry_run, json;
     enum { AS_TEXT, AS_BASE64 } encoding;
     krc_restore *plan;
+    struct cmd_matches matches;
     struct cmd_progress progress;
 };
 
@@ -206,8 +208,9 @@ static int plan_and_execute(struct restore *r, krc_admin **target, krc_error *er
     cmd_hold_findings();
     KRC_TRY(set_options(r, error));
     KRC_TRY(cmd_open_admin(r->source.config, NULL, false, target, error));
-    krc_options_set_filter(r->options, cmd_wants, &r->source);
+    KRC_TRY(cmd_filter_and_match(&r->matches, &r->source, r->options, error));
     KRC_TRY(krc_admin_plan_restore(*target, r->options, &r->plan, error));
+    cmd_report_unmatched(&r->matches, KRC_FOUND_RESTORE_UNPROVEN);
     if (!r->json && !(r->execute && r->source.messages.quiet))
         KRC_TRY(print_plan(r->plan, error));
     if (krc_restore_point_id(r->plan) >= 0 && !r->source.messages.quiet)
@@ -393,6 +396,8 @@ static int check(void *arguments)
         return cmd_usage("restore: --until hwm and --skip-corrupt need -d");
     if (r->has_segments && r->encoding == AS_BASE64)
         return cmd_usage("restore: --encoding needs --jsonl");
+    cmd_warn_of_time_unit(from);
+    cmd_warn_of_time_unit(until);
     return cmd_limit_timeout(r->source.config, r->source.timeout_ms);
 }
 
@@ -401,6 +406,7 @@ static int start(const struct cmd_command *self, int argc, char **argv)
     struct restore r = {0};
     int status = cmd_run(self, &r, &r.source, argc, argv);
     krc_options_free(r.options);
+    free(r.matches.found);
     return status;
 }
 

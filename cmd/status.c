@@ -2,12 +2,13 @@
  * krc status: whether a backup is well, on one screen.
  */
 #include <inttypes.h>
+#include <stdlib.h>
 
 #include "base/json_writer.h"
 #include "cmd/cmd.h"
 #include "cmd/common/admin.h"
 #include "cmd/common/library.h"
-#include "cmd/common/partitions.h"
+#include "cmd/common/matches.h"
 #include "cmd/common/progress.h"
 #include "cmd/common/report.h"
 #include "cmd/common/run.h"
@@ -16,6 +17,7 @@
 
 struct status {
     struct cmd_source source;
+    struct cmd_matches matches;
     const char *archive;
     int64_t max_age_ms;
     bool json;
@@ -116,14 +118,27 @@ static int load_status(struct status *a, struct krc_backup_status **result, krc_
     snprintf(age, sizeof age, "%" PRId64, a->max_age_ms);
     int rc = cmd_set_options(
         &options, CMD_OPTIONS({"max-age-ms", a->max_age_ms > 0 ? age : NULL, "--max-age"}), error);
-    if (rc >= 0 && a->source.selection.count > 0) {
-        krc_options_set_filter(options, cmd_wants, &a->source);
+    if (rc >= 0 && a->source.selection.count > 0 &&
+        (rc = cmd_filter_and_match(&a->matches, &a->source, options, error)) >= 0)
         rc = cmd_select_named(&options, &a->source.selection, error);
-    }
     if (rc >= 0)
         rc = krc_check_backup(a->source.config, a->archive, options, result, error);
     krc_options_free(options);
     return rc;
+}
+
+/* The library requires the topics that are named. */
+static void require_patterns(const struct status *a, struct krc_backup_status *s,
+                             krc_error *problem)
+{
+    const char *pattern = cmd_next_unmatched(&a->matches, &(size_t){0});
+    if (!s->is_ok || pattern == NULL)
+        return;
+    cmd_error(problem, KRC_E_NOT_FOUND, "the newest point covers no topic that matches %s",
+              pattern);
+    CMD_FIND(PARTITION_MISSING, KRC_NOWHERE, "%s", problem->message);
+    s->is_ok = false;
+    s->problem = problem->message;
 }
 
 static int run_status(void *arg)
@@ -134,6 +149,9 @@ static int run_status(void *arg)
     cmd_set_finding_style(a->json ? CMD_JSON : CMD_MARKED);
     cmd_hold_findings();
     int rc = load_status(a, &result, &error);
+    if (rc >= 0)
+        require_patterns(a, result, &error);
+    free(a->matches.found);
     if (a->json)
         print_status_json(result);
     else if (rc >= 0 && !a->source.messages.quiet)

@@ -190,10 +190,10 @@ static int plan(krc_restore *r)
 static bool is_restored(const void *restore, const char *topic, int32_t partition)
 {
     const krc_restore *r = restore;
-    if (krc_topic_filter_matches(&r->excluded, topic, false))
-        return false;
-    return krc_options_choose(r->options) ? krc_options_cover(r->options, topic, partition)
-                                          : strncmp(topic, "__", 2) != 0;
+    bool is_chosen = krc_options_choose(r->options)
+                         ? krc_options_cover(r->options, topic, partition)
+                         : strncmp(topic, "__", 2) != 0;
+    return is_chosen && !krc_topic_filter_matches(&r->excluded, topic, false);
 }
 
 int krc_admin_plan_restore(krc_admin *target, const krc_options *options, krc_restore **restore,

@@ -4,6 +4,7 @@
 #include "backup/restore/at_point.h"
 
 #include <time.h>
+#include <unistd.h>
 
 #include "backup/points/catalog.h"
 #include "backup/points/good_point.h"
@@ -112,6 +113,9 @@ static int load_chosen_point(struct krc_backup *b, const char *choice, krc_error
         strcmp(choice, "latest") == 0 ? -1 : strtoll(choice + (*choice == '@'), NULL, 10);
     int rc = *choice == '@' ? load_last_point(b, -1, number, error)
                             : load_last_point(b, number, -1, error);
+    for (size_t i = 0; rc == 0 && i < b->archives->other_count; i++)
+        if (access(b->archives->others[i], F_OK) != 0)
+            return krc_fail(error, KRC_E_NOT_FOUND, "cannot find %s", b->archives->others[i]);
     if (rc == 0 && *choice == '@')
         rc = refuse_early_time(b, choice, error);
     if (rc == 0)

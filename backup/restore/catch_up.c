@@ -4,9 +4,21 @@
 #include "backup/restore/settings.h"
 #include "consumer/scan.h"
 
-static int fail_different(krc_restore *r, const struct krc_restore_walk *w,
-                          const struct krc_record *there, const struct krc_record *wanted,
-                          const char *field)
+static const char *explain_difference(const struct krc_restore_topic *t,
+                                      const struct krc_restore_walk *w,
+                                      const struct krc_record *there)
+{
+    if (there->offset > w->at.records &&
+        krc_settings_contain(&t->settings, "cleanup.policy", "compact"))
+        return "somebody else has written there, or an earlier restore was compacted (then delete "
+               "the topic, and begin again)";
+    return w->at.records == 0 ? "a restore cannot append to other records"
+                              : "somebody else has written there, or records were deleted";
+}
+
+static int fail_different(krc_restore *r, const struct krc_restore_topic *t,
+                          const struct krc_restore_walk *w, const struct krc_record *there,
+                          const struct krc_record *wanted, const char *field)
 {
     const struct krc_restored *row = &w->partition->row;
     krc_fail(r->error, KRC_E_MISMATCH,
@@ -14,9 +26,7 @@ static int fail_different(krc_restore *r, const struct krc_restore_walk *w,
              "backup, after %lld equal records: %s; restore under another name, or leave the topic "
              "out with %s",
              row->to_topic, (int)row->partition, (long long)there->offset, field, r->backup.unit,
-             (long long)wanted->offset, (long long)w->at.records,
-             w->at.records == 0 ? "a restore cannot append to other records"
-                                : "somebody else has written there, or records were deleted",
+             (long long)wanted->offset, (long long)w->at.records, explain_difference(t, w, there),
              r->exclude_label);
     krc_error_at(r->error, row->to_topic, row->partition, there->offset, -1);
     return KRC_E_MISMATCH;
@@ -56,7 +66,7 @@ static int compare_batch(void *arg, void *owner, krc_batch *batch,
         const char *field = krc_record_difference(
             &there, &wanted, r->forces && info->timestamp_type == KRC_LOG_APPEND_TIME);
         if (field != NULL)
-            return fail_different(r, w, &there, &wanted, field);
+            return fail_different(r, c->t, w, &there, &wanted, field);
         if (there.timestamp_ms != wanted.timestamp_ms &&
             info->timestamp_type == KRC_LOG_APPEND_TIME)
             KRC_TRY(check_append_time(r, c->t));
