@@ -109,6 +109,7 @@ static int choose_points(struct krc_retention *r, struct point_series *s, int64_
     if (rc <= 0)
         return rc;
     size_t end = end_of_window(s, newest, keep_ms), last = end;
+    r->is_young = end == s->count;
     KRC_TRY(rc = load_next_proven(s, s->points[newest].proof, &last, &r->oldest, error));
     for (size_t i = end; i < s->count; i++)
         if (i != last) {
@@ -252,9 +253,13 @@ static int64_t floor_since(const struct krc_saved_point *first, const struct krc
     return is_needed_now ? krc_least(then.from, now.from) : then.from;
 }
 
+/* In a young archive, files before the first point may be of the period, too: those of a run that was
+ * killed, or whose point is yet to come. */
 int64_t krc_retention_floor(const void *retention, const struct krc_manifest_history *h)
 {
     const struct krc_retention *r = retention;
+    if (r->is_young)
+        return 0;
     int64_t floor = floor_since(&r->oldest, r, h);
     return r->overtaken.id > 0 ? krc_least(floor, floor_since(&r->overtaken, r, h)) : floor;
 }

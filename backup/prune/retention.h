@@ -15,6 +15,7 @@ struct krc_retention {
     struct krc_saved_point *spared;   /* earlier ones that stay */
     int64_t *expiring;                /* the ids of the others, descending */
     size_t spared_count, expiring_count;
+    bool is_young; /* no point is older than the period */
 };
 
 /* 0: there is no proven point.  Free it after an error, too. */

@@ -122,3 +122,21 @@ def test_keep_spares_the_records_of_an_overtaken_point(s, is_deleted):
     s.back_up("--keep", "1d")
     assert len(s.files("a-0/*")) == (1 if is_deleted else 2)
     s.check_restore("--point", fast + 1, state=state)
+
+
+@pytest.mark.parametrize("is_deleted", [False, True])
+def test_keep_spares_the_files_of_a_first_run_whose_point_is_yet_to_come(s, is_deleted):
+    s.back_up()
+    state, [point] = s.cluster.snapshot(), s.points()
+    texts = {path: path.read_bytes() for path in s.files("_krc/points/*/*")}
+    for path in texts:
+        path.unlink()
+    if is_deleted:
+        s.cluster.delete("a")
+    else:
+        s.cluster.trim(A0, 2)
+    s.produce_everywhere()
+    s.back_up("--keep", "1d")
+    for path, text in texts.items():
+        path.write_bytes(text)
+    s.check_restore("--point", point["id"], state=state)

@@ -259,6 +259,10 @@ START_TEST(a_point_that_was_saved_late_keeps_its_records)
     add_point_with_start(WEEK + 3, WEEK - 2, 10);
     add_point_with_start(WEEK + 4, WEEK + 4, 40);
     KEEPS(WEEK, "[...]");
+    ck_assert_int_eq(floor_of(0), 0); /* no point is older than the period */
+    add_point_with_start(WEEK + 5, WEEK + 5, 40);
+    put_point_as(krc_point_name(WEEK).text, WEEK, WEEK - 1, 30, NULL);
+    KEEPS(9, "[....]");
     ck_assert_int_eq(floor_of(0), 10);
     PASSES_ON_FAILURES(find_retention(WEEK));
 }
