@@ -1,10 +1,13 @@
 /*
  * krc prune: expires the old files of an archive.
  */
+#include <stdlib.h>
+
 #include "base/json_writer.h"
 #include "cmd/cmd.h"
 #include "cmd/common/admin.h"
 #include "cmd/common/library.h"
+#include "cmd/common/matches.h"
 #include "cmd/common/progress.h"
 #include "cmd/common/report.h"
 #include "cmd/common/run.h"
@@ -14,6 +17,7 @@
 
 struct prune {
     struct cmd_source source;
+    struct cmd_matches matches;
     const char *archive;
     struct cmd_offset_spec before;
     int64_t keep_ms;
@@ -103,9 +107,9 @@ static void show_progress(void *line, const struct krc_progress *files)
     cmd_progress_count(line, files->done, files->total, "files deleted");
 }
 
-static bool selects(void *selection, const char *topic, int32_t partition)
+static bool selects(void *source, const char *topic, int32_t partition)
 {
-    return cmd_selects(selection, topic, partition);
+    return cmd_selects(&((struct cmd_source *)source)->selection, topic, partition);
 }
 
 static int prune(struct prune *p, krc_options **options, krc_pruning **result, krc_error *error)
@@ -128,13 +132,16 @@ static int prune(struct prune *p, krc_options **options, krc_pruning **result, k
                                     {"keep-ms", p->keep_ms > 0 ? keep : NULL, "--keep"},
                                     {"ignore-points", CMD_IF(p->ignore_points), "--ignore-points"}),
                         error));
-    krc_options_set_filter(*options, selects, &p->source.selection);
+    KRC_TRY(cmd_filter_and_match(&p->matches, selects, &p->source, *options, error));
     cmd_set_finding_style(CMD_MARKED);
     cmd_hold_findings();
     cmd_progress_begin(&p->progress, !p->source.messages.quiet);
     krc_options_set_progress(*options, show_progress, &p->progress);
     int rc = krc_prune(p->source.config, p->archive, p->before.number, *options, result, error);
     cmd_wipe_progress();
+    if (rc >= 0)
+        cmd_report_unmatched(&p->matches, KRC_FOUND_WARNING);
+    free(p->matches.found);
     return rc < 0 ? rc : report(p, *result, error);
 }
 

@@ -6,6 +6,7 @@
 #include "cmd/cmd.h"
 #include "cmd/common/admin.h"
 #include "cmd/common/matches.h"
+#include "cmd/common/partitions.h"
 #include "cmd/common/progress.h"
 #include "cmd/common/report.h"
 #include "cmd/common/run.h"
@@ -34,7 +35,7 @@ static int configure_repair(struct repair *a, krc_options **options, krc_error *
     KRC_TRY(cmd_set_options(options, CMD_OPTIONS({"dry-run", CMD_IF(!a->execute), NULL}), error));
     KRC_TRY(cmd_select_named(options, &a->source.selection, error));
     krc_options_set_progress(*options, show_repair_progress, &a->progress);
-    return cmd_filter_and_match(&a->matches, &a->source, *options, error);
+    return cmd_filter_and_match(&a->matches, cmd_wants, &a->source, *options, error);
 }
 
 static const char *last_words(const struct repair *a)

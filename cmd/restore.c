@@ -10,6 +10,7 @@
 #include "cmd/common/admin.h"
 #include "cmd/common/library.h"
 #include "cmd/common/matches.h"
+#include "cmd/common/partitions.h"
 #include "cmd/common/progress.h"
 #include "cmd/common/report.h"
 #include "cmd/common/run.h"
@@ -208,7 +209,7 @@ static int plan_and_execute(struct restore *r, krc_admin **target, krc_error *er
     cmd_hold_findings();
     KRC_TRY(set_options(r, error));
     KRC_TRY(cmd_open_admin(r->source.config, NULL, false, target, error));
-    KRC_TRY(cmd_filter_and_match(&r->matches, &r->source, r->options, error));
+    KRC_TRY(cmd_filter_and_match(&r->matches, cmd_wants, &r->source, r->options, error));
     KRC_TRY(krc_admin_plan_restore(*target, r->options, &r->plan, error));
     cmd_report_unmatched(&r->matches, KRC_FOUND_RESTORE_UNPROVEN);
     if (!r->json && !(r->execute && r->source.messages.quiet))

@@ -9,6 +9,7 @@
 #include "cmd/common/admin.h"
 #include "cmd/common/library.h"
 #include "cmd/common/matches.h"
+#include "cmd/common/partitions.h"
 #include "cmd/common/progress.h"
 #include "cmd/common/report.h"
 #include "cmd/common/run.h"
@@ -119,7 +120,7 @@ static int load_status(struct status *a, struct krc_backup_status **result, krc_
     int rc = cmd_set_options(
         &options, CMD_OPTIONS({"max-age-ms", a->max_age_ms > 0 ? age : NULL, "--max-age"}), error);
     if (rc >= 0 && a->source.selection.count > 0 &&
-        (rc = cmd_filter_and_match(&a->matches, &a->source, options, error)) >= 0)
+        (rc = cmd_filter_and_match(&a->matches, cmd_wants, &a->source, options, error)) >= 0)
         rc = cmd_select_named(&options, &a->source.selection, error);
     if (rc >= 0)
         rc = krc_check_backup(a->source.config, a->archive, options, result, error);

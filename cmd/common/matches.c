@@ -5,22 +5,21 @@
 
 #include <stdlib.h>
 
-#include "cmd/common/partitions.h"
 #include "cmd/common/report.h"
 
 static bool want_and_mark(void *arg, const char *topic, int32_t partition)
 {
     const struct cmd_matches *m = arg;
-    if (!cmd_wants(m->source, topic, partition))
+    if (!m->wants(m->source, topic, partition))
         return false;
     cmd_mark_selecting(&m->source->selection, topic, partition, m->found);
     return true;
 }
 
-int cmd_filter_and_match(struct cmd_matches *m, struct cmd_source *source, krc_options *options,
-                         krc_error *error)
+int cmd_filter_and_match(struct cmd_matches *m, krc_wants_fn *wants, struct cmd_source *source,
+                         krc_options *options, krc_error *error)
 {
-    *m = (struct cmd_matches){source, calloc(source->selection.count + 1, sizeof *m->found)};
+    *m = (struct cmd_matches){wants, source, calloc(source->selection.count + 1, sizeof *m->found)};
     if (m->found == NULL)
         return cmd_error(error, KRC_E_NOMEM, "out of memory");
     krc_options_set_filter(options, want_and_mark, m);
@@ -40,5 +39,5 @@ void cmd_report_unmatched(const struct cmd_matches *m, enum krc_found kind)
     const char *topic;
     for (size_t at = 0; (topic = cmd_next_unmatched(m, &at)) != NULL;)
         krc_tell(cmd_findings(), kind, KRC_NOWHERE,
-                 "-t %s selects nothing in the backup: check its spelling", topic);
+                 "-t %s selects nothing in the archive: check its spelling", topic);
 }

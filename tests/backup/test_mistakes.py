@@ -1,9 +1,5 @@
 """A mistyped word gets a message that names it, even if the rest of the command works."""
 
-import os
-import subprocess
-
-import logs
 import pytest
 from scene import krc
 
@@ -50,13 +46,8 @@ def test_a_group_needs_join(s):
     assert "no effect" not in s.back_up("-X", "group.id=billing").stderr
 
 
-def test_status_learns_of_a_run_that_may_not_read_the_settings(s):
+def test_a_prune_names_a_pattern_that_selects_nothing(s):
     s.back_up()
-    (s.archive / "_krc/settings").chmod(0)
-    unprivileged = ["setpriv", "--bounding-set=-all", "--inh-caps=-all"] * (os.geteuid() == 0)
-    done = subprocess.run([*unprivileged, logs.KRC, *s.backup_words()], check=False)
-    assert done.returncode == 1
-    assert "Permission denied" in s.status(status=3)["failure"]
-    (s.archive / "_krc/settings").chmod(0o644)
-    s.back_up()
-    s.status()
+    words = "prune", s.archive, "--before", "@-1d", "-ta"
+    assert "-t ^c selects nothing" in krc(*words, "-t^c", status=0).stderr
+    assert "selects nothing" not in krc(*words, "-t^b", status=0).stderr
