@@ -61,38 +61,32 @@ static void plan_retry(struct krc_health *h)
     s->failures += s->failures < INT_MAX;
 }
 
-/* A backup does not wait for such a topic.  Neither a probe nor the end of the run ends the pause. */
-static void tell_of_pause(const struct krc_health *h, enum krc_health_state to,
-                          const krc_error *why)
+static bool has_write_fault(enum krc_health_state state)
 {
-    bool was_paused = h->state == KRC_HEALTH_PAUSED || h->state == KRC_HEALTH_PROBING;
-    if (h->run->config->paused != NULL &&
-        (to == KRC_HEALTH_PAUSED ||
-         (was_paused && to != KRC_HEALTH_PROBING && h->run->state == KRC_RUN_GOES_ON)))
-        h->run->config->paused(h->run->options->arg, h->place.topic,
-                               to == KRC_HEALTH_PAUSED ? why : NULL);
+    return state == KRC_HEALTH_CLOSED || state == KRC_HEALTH_UNCONFIRMED;
 }
 
-/* Only a further failure shows that a fault lasts.  With the default backoff, one comes within a minute. */
-static void tell_of_write_fault(struct krc_health *h, enum krc_health_event event,
-                                const krc_error *why)
+static bool is_held_up(enum krc_health_state state)
 {
-    enum { LASTING_MS = 30000 };
-    const struct krc_backup_role *backup = &h->run->config->backup;
-    struct krc_write_fault *fault = &h->write_fault;
-    if (backup->unwritable == NULL)
+    return state == KRC_HEALTH_PAUSED || state == KRC_HEALTH_PROBING || has_write_fault(state);
+}
+
+/* A backup does not wait for a topic that it cannot read, or has failed to write for some time.  Neither
+ * a new attempt nor the end of the run ends the pause. */
+static void tell_of_pause(struct krc_health *h, struct health_move move, const krc_error *why)
+{
+    enum { LASTING_WRITE_FAULT_MS = 20000 };
+    const struct krc_replay_run *run = h->run;
+    if (run->config->paused == NULL)
         return;
-    if (h->state != KRC_HEALTH_CLOSED && h->state != KRC_HEALTH_UNCONFIRMED) {
-        if (fault->is_told)
-            backup->unwritable(backup->arg, NULL);
-        *fault = (struct krc_write_fault){0};
-    } else if (fault->since_ms == 0) {
-        fault->since_ms = krc_loop_now_ms();
-    } else if (event == KRC_HEALTH_ON_UNWRITABLE && !fault->is_told &&
-               krc_loop_now_ms() - fault->since_ms >= LASTING_MS) {
-        fault->is_told = true;
-        backup->unwritable(backup->arg, why);
-    }
+    if (!has_write_fault(h->state))
+        h->unwritable_ms = krc_loop_now_ms();
+    if (move.to == KRC_HEALTH_PAUSED ||
+        (move.doing == KRC_HEALTH_DO_back_off &&
+         krc_loop_now_ms() - h->unwritable_ms >= LASTING_WRITE_FAULT_MS))
+        run->config->paused(run->options->arg, h->place.topic, why);
+    else if (is_held_up(h->state) && !is_held_up(move.to) && run->state == KRC_RUN_GOES_ON)
+        run->config->paused(run->options->arg, h->place.topic, NULL);
 }
 
 enum krc_health_doing krc_health_step(struct krc_health *h, enum krc_health_event event,
@@ -103,9 +97,8 @@ enum krc_health_doing krc_health_step(struct krc_health *h, enum krc_health_even
     struct health_move move = health_moves[h->state][event];
     h->run->closed += move.to == KRC_HEALTH_CLOSED;
     h->run->closed -= h->state == KRC_HEALTH_CLOSED;
-    tell_of_pause(h, move.to, why);
+    tell_of_pause(h, move, why);
     h->state = move.to;
-    tell_of_write_fault(h, event, why);
     if (move.to == KRC_HEALTH_WRITING)
         h->setback = (struct krc_setback){0};
     show_health(h);

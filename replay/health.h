@@ -31,11 +31,8 @@ struct krc_health {
     struct krc_setback {
         int failures, reported_code;
         int64_t retry_ms, report_ms;
-    } setback; /* since it last recovered */
-    struct krc_write_fault {
-        int64_t since_ms; /* 0: there is none */
-        bool is_told;     /* to a backup */
-    } write_fault;
+    } setback;             /* since it last recovered */
+    int64_t unwritable_ms; /* since when it is closed or unconfirmed */
 };
 
 /* Makes the move, with its backoff, metrics and notes; the caller does what concerns the writer.  `why`

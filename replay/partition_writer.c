@@ -549,7 +549,7 @@ bool krc_writer_fails_alone(const struct krc_partition_writer *writer, int rc)
     if (writer->run->options->join)
         return rc == KRC_E_FENCED || rc == KRC_E_INCOMPLETE;
     return source_failed(writer, rc) || rc == KRC_E_TRUNCATED || rc == KRC_E_RECREATED ||
-           rc == KRC_E_FENCED;
+           rc == KRC_E_FENCED || krc_run_isolates(writer->run, rc);
 }
 
 int krc_writer_finish(struct krc_partition_writer *writer, int rc, struct krc_full_result *full,

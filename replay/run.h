@@ -81,6 +81,9 @@ void krc_run_report_result(struct krc_replay_run *run, struct krc_full_result *f
 /* Whether a partition begins again at its last commit after this error of its output. */
 bool krc_run_retries(const struct krc_replay_run *run, int rc);
 
+/* Whether the others go on after this failure to write a partition: a backup may lack the right only there. */
+bool krc_run_isolates(const struct krc_replay_run *run, int rc);
+
 int krc_run_postpone(struct krc_replay_run *run, const struct krc_topic_partition *place,
                      krc_error *error) KRC_MUST_USE;
 

@@ -54,7 +54,7 @@ static void doubt_stuck_log(struct krc_recorder *r, struct krc_waiting_point *w,
         krc_point_doubt_topic(&w->point, log->topic, KRC_CURABLE,
                               "topic %s was deleted before it was saved", log->topic);
     else if (krc_recorder_is_paused(r, log->topic, &pause))
-        krc_point_doubt_topic(&w->point, log->topic, KRC_LASTING, "topic %s cannot be read: %s",
+        krc_point_doubt_topic(&w->point, log->topic, KRC_LASTING, "topic %s cannot be saved: %s",
                               log->topic, pause.why);
     else if (!krc_recorder_has_given_up(r, log) && is_behind_transaction(r, w, log))
         krc_point_doubt_topic(&w->point, log->topic, KRC_CURABLE,

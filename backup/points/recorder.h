@@ -44,7 +44,7 @@ void krc_recorder_note(struct krc_recorder *recorder, const struct krc_durable *
 /* The replay has given up the partition that this names. */
 void krc_recorder_note_failure(struct krc_recorder *recorder, const krc_error *failure);
 
-/* The replay cannot read this topic for now.  Without a reason, it reads on. */
+/* The replay cannot read or write this topic for now.  Without a reason, it goes on. */
 void krc_recorder_note_pause(struct krc_recorder *recorder, const char *topic,
                              const krc_error *why);
 

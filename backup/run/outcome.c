@@ -164,22 +164,6 @@ void krc_outcome_set_refusal(struct krc_backup_outcome *o, const krc_error *why)
     pthread_mutex_unlock(&o->mutex);
 }
 
-void krc_outcome_count_unwritable(struct krc_backup_outcome *o, const krc_error *why)
-{
-    pthread_mutex_lock(&o->mutex);
-    o->unwritable += why != NULL ? 1 : -1;
-    if (why != NULL)
-        o->write_fault = *why;
-    pthread_mutex_unlock(&o->mutex);
-}
-
-void krc_outcome_forget_unwritable(struct krc_backup_outcome *o)
-{
-    pthread_mutex_lock(&o->mutex);
-    o->unwritable = 0;
-    pthread_mutex_unlock(&o->mutex);
-}
-
 void krc_outcome_excuse(struct krc_backup_outcome *o, const char *topic)
 {
     krc_error ignored;
@@ -221,8 +205,7 @@ static int judge_with_refusal(struct krc_backup_outcome *o, int64_t memory_ms, k
 {
     KRC_TRY(krc_outcome_judge(o, memory_ms, error));
     pthread_mutex_lock(&o->mutex);
-    const krc_error *why = o->unwritable > 0 ? &o->write_fault : &o->refusal;
-    int rc = krc_return(why->code, why, error);
+    int rc = krc_return(o->refusal.code, &o->refusal, error);
     pthread_mutex_unlock(&o->mutex);
     return rc;
 }

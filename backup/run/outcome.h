@@ -22,8 +22,7 @@ struct krc_backup_outcome {
     int64_t harm_ms;  /* the same, without the mere lack of a proof; 0: none */
     krc_error loss;   /* the latest */
     int64_t loss_ms;  /* since 1970; 0: none */
-    krc_error refusal, write_fault;
-    int unwritable; /* partitions */
+    krc_error refusal;
     struct krc_loss_tally counted;
     struct krc_partition_map explained; /* partitions and topics whose losses need no more words */
 };
@@ -47,10 +46,6 @@ void krc_outcome_count(struct krc_backup_outcome *outcome, const struct krc_repl
 /* Why the cluster refuses a follower now, or NULL.  That may be cured yet, so it is no finding, but the
  * record shows it as a failure for as long as it lasts. */
 void krc_outcome_set_refusal(struct krc_backup_outcome *outcome, const krc_error *why);
-
-/* The same for the archive: one more partition cannot be written, or, without `why`, one less. */
-void krc_outcome_count_unwritable(struct krc_backup_outcome *outcome, const krc_error *why);
-void krc_outcome_forget_unwritable(struct krc_backup_outcome *outcome); /* before each round */
 
 /* What the topic lacks was deleted by the application that had read it. */
 void krc_outcome_excuse(struct krc_backup_outcome *outcome, const char *topic);

@@ -88,11 +88,6 @@ static void note_refusal(void *arg, const krc_error *why)
     krc_outcome_set_refusal(&((struct backup_run *)arg)->outcome, why);
 }
 
-static void note_unwritable(void *arg, const krc_error *why)
-{
-    krc_outcome_count_unwritable(&((struct backup_run *)arg)->outcome, why);
-}
-
 static void note_purged_topic(void *arg, const char *topic)
 {
     krc_outcome_excuse(&((struct backup_run *)arg)->outcome, topic);
@@ -116,7 +111,6 @@ static int run_round(struct backup_run *run, struct krc_backup_round *round)
     if (run->full_copies.every_ms > 0 && (round->may_retake || run->replay.follow))
         round->full_copies = &run->full_copies;
     round->confirmed = run->confirmed;
-    krc_outcome_forget_unwritable(&run->outcome);
     run->has_failure = false;
     run->earlier_records += run->records;
     run->records = 0;
@@ -225,7 +219,6 @@ static int configure_backup(struct backup_run *run, krc_error *error)
     run->config->backup = (struct krc_backup_role){.is_active = true,
                                                    .covers = covers_topic,
                                                    .continues = continues_history,
-                                                   .unwritable = note_unwritable,
                                                    .arg = run,
                                                    .cluster_id = run->cluster_id,
                                                    .continued = &run->continued,

@@ -80,8 +80,6 @@ struct krc_backup_role {
     bool (*covers)(void *arg, const char *topic, bool is_internal); /* from any thread */
     /* Whether the cluster's log continues a history without a topic id: 1 or 0.  It reads records. */
     int (*continues)(void *arg, const struct krc_history_end *end, krc_error *error);
-    /* From any thread: a partition keeps failing to write; and, without `why`, no longer. */
-    void (*unwritable)(void *arg, const krc_error *why);
     void *arg;
     const char *cluster_id; /* its clients refuse any other cluster; NULL or "": any will do */
     const struct krc_partition_map *continued; /* after a move: those that keep their histories */

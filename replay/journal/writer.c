@@ -6,11 +6,11 @@
 #include "replay/journal/rewrite.h"
 
 /* A damaged journal is its partition's failure, as is the loss of it.  Any other would hit all,
- * unless it is retried. */
+ * unless it is retried or isolated. */
 static int spread_failure(struct krc_replay_run *run, struct krc_journal *journal, int rc)
 {
     if (rc < 0 && rc != KRC_E_FENCED && rc != KRC_E_CORRUPT && !krc_run_retries(run, rc) &&
-        (run->options->follow || !krc_journal_is_repairable(journal)))
+        !krc_run_isolates(run, rc) && (run->options->follow || !krc_journal_is_repairable(journal)))
         krc_run_end(run);
     return rc;
 }

@@ -28,6 +28,12 @@ def finish(process):
     return subprocess.CompletedProcess(process.args, process.returncode, *output)
 
 
+def without_root(*words):
+    """Runs the command so that the modes of files count."""
+    before = ["setpriv", "--bounding-set=-all"] if os.geteuid() == 0 else []
+    return finish(start(*words, before=before))
+
+
 class Scene(contextlib.ExitStack):
     def __init__(self, folder):
         super().__init__()

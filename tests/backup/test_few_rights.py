@@ -5,7 +5,7 @@ import time
 
 import pytest
 from processes import wait_until
-from scene import finish, krc
+from scene import finish, krc, without_root
 
 
 def status_of(s, *more):
@@ -19,7 +19,7 @@ def test_a_topic_that_cannot_be_read_does_not_hold_up_a_follower(s):
     s.source.tell("deny Read a")
     s.follow("-X", "commit.max.delay.ms=500")
     assert "grant Read" in s.wait_for_point(after=good)["reason"]
-    assert "topic a cannot be read" in krc("status", s.archive, status=3).stdout
+    assert "topic a cannot be saved" in krc("status", s.archive, status=3).stdout
     s.check_restore(only=["b"])
     assert f"the earlier point {good} is consistent" in s.restore(status=3).stderr
     s.source.tell("grant")
@@ -195,3 +195,38 @@ def test_a_log_that_is_not_saved_ends_where_the_last_sound_point_has_it(s):
     s.back_up(status=1)
     s.restore(status=3)
     assert all(log[0] for log in s.target.dump()["a"][1])
+
+
+def test_status_learns_of_a_run_that_may_not_read_the_settings(s):
+    s.back_up()
+    (s.archive / "_krc/settings").chmod(0)
+    assert without_root(*s.backup_words()).returncode == 1
+    assert "Permission denied" in s.status(status=3)["failure"]
+    (s.archive / "_krc/settings").chmod(0o644)
+    s.back_up()
+    s.status()
+
+
+@pytest.mark.parametrize("directory", ["a-0", "_krc/commits/a-0/999999999"])
+def test_an_unwritable_topic_does_not_stop_the_others(s, directory):
+    s.back_up()
+    (s.archive / directory).chmod(0o555)
+    for _ in range(3):
+        s.produce_everywhere()
+        assert without_root(*s.backup_words()).returncode == 1
+        s.check_restore(only=["b"])
+        s.restore(status=3)
+    (s.archive / directory).chmod(0o755)
+    s.back_up()
+    s.check_restore()
+
+
+def test_status_learns_of_a_repair_that_has_failed(s):
+    s.back_up()
+    s.files("a-0/*")[0].unlink()
+    s.source.tell("deny Read a")
+    s.repair("--execute", status=1)
+    assert "a repair has failed" in s.status(status=3)["failure"]
+    s.source.tell("grant")
+    s.repair("--execute", status=0)
+    s.status()

@@ -291,15 +291,15 @@ static enum obstacle obstruct(void)
 /* No alarm outlasts its cause. */
 static void back_up_unobstructed(void)
 {
+    life.unwritable = NULL;
     cluster_remove_obstacle();
     run_for(PAUSE_MS);
     back_up();
     verify();
 }
 
-static void back_up_obstructed(void)
+static void back_up_despite_obstacle(void)
 {
-    obstruct();
     for (int left = 1 + any(2); left > 0; left--) {
         struct command backup = any_backup(0);
         (one_in(3) ? cluster_change_topics : cluster_change)();
@@ -316,6 +316,12 @@ static void back_up_obstructed(void)
     if (one_in(2))
         cluster_change_topics();
     back_up_unobstructed();
+}
+
+static void back_up_obstructed(void)
+{
+    obstruct();
+    back_up_despite_obstacle();
 }
 
 /* The gaps count as lost until the topic is saved anew. */
@@ -412,25 +418,37 @@ static void follow_obstructed(void)
     back_up_unobstructed();
 }
 
-/* The record of the run can still be written, so status must know. */
-static void follow_into_unwritable_archive(void)
+/* Returns whether krc is to go on with the rest.  A full disk ends a run, as does any fault with a store. */
+static bool deny_writes(void)
 {
     static const char *const places[] = {"/a-0", ARCHIVE "/a-", ARCHIVE "/b-0", "/commits/"};
+    life.unwritable = places[any(COUNT(places))];
+    life.write_error = one_in(4) ? ENOSPC : EACCES;
+    trace("  %s is unwritable", life.unwritable);
+    return life.write_error != ENOSPC && !life.plan->begins_as_replay;
+}
+
+static void back_up_into_unwritable_archive(void)
+{
+    deny_writes();
+    back_up_despite_obstacle();
+}
+
+static void follow_into_unwritable_archive(void)
+{
     struct command follower = any_backup(FOLLOW), status = {.verb = STATUS};
     begin_run(&follower);
     change_for_a_while();
     cluster_end_transactions();
     run_for(PAUSE_MS);
-    life.unwritable = places[any(COUNT(places))];
-    life.write_error = one_in(4) ? ENOSPC : EACCES;
-    trace("  %s is unwritable", life.unwritable);
+    bool tries_again = deny_writes();
     bool has_produced = cluster_produce_everywhere();
     int64_t produced_ms = life.now_ms;
     run_for(2 * (int64_t)UNPROVEN_MS);
     points_watch();
-    if (command_run(&status) == DONE && has_produced && newest_point()->time_ms < produced_ms)
-        violated("status is ok without a new point: point %lld", (long long)status.point);
-    bool tries_again = life.write_error != ENOSPC && !life.plan->begins_as_replay;
+    bool is_ok = command_run(&status) == DONE;
+    if ((is_ok || tries_again) && has_produced && newest_point()->time_ms < produced_ms)
+        violated("an unwritable topic holds up the points: status %d", status.status);
     if (tries_again && one_in(2)) {
         life.unwritable = NULL;
         stop_unobstructed_follower(&follower);
@@ -440,7 +458,6 @@ static void follow_into_unwritable_archive(void)
     end_run(false);
     follower.point = newest_point()->id;
     judge_recency(&follower, produced_ms);
-    life.unwritable = NULL;
     judge_some_point();
     back_up_unobstructed();
 }
@@ -600,7 +617,8 @@ static const struct choice *any_step(bool is_first)
         CHOICE(back_up_obstructed, 8),
         CHOICE(follow_obstructed, 3),
         CHOICE(stop_obstructed_follower, 3),
-        CHOICE(follow_into_unwritable_archive, 3),
+        CHOICE(back_up_into_unwritable_archive, 4),
+        CHOICE(follow_into_unwritable_archive, 2),
         CHOICE(replace_cluster, 6),
         CHOICE(return_to_snapshot, 4),
         CHOICE(wipe_cluster, 4),
