@@ -95,9 +95,10 @@ static int compare_unknown_log(struct krc_saved_logs *saved, struct krc_backup_p
     return likeness_of(&saved->backup, part, &match);
 }
 
-/* Returns the same for a topic that has no record to compare. */
-static int judge_by_name(struct krc_unknown_topics *u, const char *topic, krc *cluster,
-                         krc_error *error)
+/* Returns the same for partitions that have no record to compare.  If the name has had another topic, their
+ * files may be that one's, whatever the other partitions show. */
+static int judge_by_name(struct krc_unknown_topics *u, const char *topic, enum log_likeness others,
+                         krc *cluster, krc_error *error)
 {
     struct krc_partition live;
     if (!krc_source_find(cluster, topic, 0, &live))
@@ -107,6 +108,8 @@ static int judge_by_name(struct krc_unknown_topics *u, const char *topic, krc *c
     KRC_TRY(is_reused);
     if (is_reused)
         return LOG_OTHER;
+    if (others == LOG_SAME)
+        return LOG_SAME;
     krc_tell(u->config->findings, KRC_FOUND_WARNING, KRC_IN_TOPIC(topic),
              "topic %s has no saved id and no record left to compare, so its backup continues; if "
              "its saved records belong to a deleted topic, restore it with --as-it-was",
@@ -136,8 +139,8 @@ static int compare_unknown_topic(struct krc_unknown_topics *u, const char *topic
             result = likeness;
         has_saved_offsets |= krc_saved_log_end(part) > 0;
     }
-    if (result == LOG_WITHOUT_EVIDENCE && has_saved_offsets)
-        KRC_TRY(result = judge_by_name(u, topic, cluster, error));
+    if (result != LOG_OTHER && has_saved_offsets)
+        KRC_TRY(result = judge_by_name(u, topic, (enum log_likeness)result, cluster, error));
     KRC_TRY(krc_partition_map_add(&u->compared, topic, 0, (size_t)result, error));
     return result;
 }

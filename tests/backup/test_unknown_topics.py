@@ -217,3 +217,16 @@ def test_a_restore_without_points_doubts_a_partition_that_stayed_behind(s):
     lose(s, "_krc")
     said = s.restore("--point", "none", "--strict", status=3).stderr
     assert "a-1 has no saved topic id" in said and said.count("no saved topic id") == 1
+
+
+def test_another_partition_does_not_vouch_for_the_files_of_a_reused_name(s):
+    s.back_up()
+    s.cluster.delete("a")
+    s.cluster.create("a", 2)
+    s.cluster.produce(("a", 1))
+    lose(s, "_krc")
+    s.cluster.produce(PLACE, "xy")
+    s.cluster.trim(PLACE, 2)
+    s.back_up()
+    assert restored_records(s) == []
+    assert keys_of(s, "a", 1) == "kl"
