@@ -345,7 +345,7 @@ class Rights:
                            f"{archive}.properties", "-t", "t", "-t", "closed", "--to", archive,
                            "--follow")
         try:
-            wait_until("a point", lambda: b"closed cannot be read" in run("status", archive).out)
+            wait_until("a point", lambda: b"closed cannot be saved" in run("status", archive).out)
             run("status", archive).expect(3)
             run("status", archive, "-t", "t").expect(0)
             self.helper("acls", f"{name},ALLOW,Read,TOPIC,closed")
