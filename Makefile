@@ -22,7 +22,9 @@ include scripts/options.mk
 PKG     := $(if $(PKG_CONFIG_PATH),PKG_CONFIG_PATH=$(call quote,$(PKG_CONFIG_PATH)) )pkg-config
 
 # The library, from its lowest layer up.  scripts/layers says what each module may use.
-LAYERS  := base kafka offsets txnfilter store archive consumer output replay admin backup migrate
+CORE    := base kafka offsets txnfilter store consumer
+TOOLS   := $(addprefix tools/,archive output replay admin backup migrate)
+LAYERS  := $(CORE) $(TOOLS)
 LIB_SRC := $(sort $(wildcard $(foreach layer,$(LAYERS),$(layer)/*.c $(layer)/*/*.c $(layer)/*/*/*.c)))
 CMD_SRC := $(sort $(wildcard cmd/*.c cmd/*/*.c))
 LIB_OBJ := $(LIB_SRC:%.c=$(BUILD)/%.o)
@@ -56,7 +58,7 @@ CHECKED        := $(if $(filter release static,$(VARIANT)),,-DKRC_CHECKED)
 ifeq ($(CFLAGS_$(VARIANT)),)
 $(error VARIANT is one of release, asan, ubsan, tsan, cov: not "$(VARIANT)")
 endif
-ALL_CFLAGS  := -std=c11 -D_GNU_SOURCE -Iinclude -I. -fPIC -fvisibility=hidden -pthread -MMD -MP \
+ALL_CFLAGS  := -std=c11 -D_GNU_SOURCE -Iinclude -I. -Itools -fPIC -fvisibility=hidden -pthread -MMD -MP \
                -pipe $(WARN) $(CFLAGS_$(VARIANT)) $(CHECKED) $(DEPS_CFLAGS) $(CFLAGS)
 # The same bytes in whatever folder krc is built.
 ANY_FOLDER  := -fdebug-prefix-map="$$PWD"=.
@@ -181,7 +183,7 @@ lint: compile_commands.json $(BUILD)/crc32c_table.h ## clang-tidy, ruff, mypy an
 	    scripts/lint $(LIB_SRC)
 	@scripts/lint $(CMD_SRC)
 	@COMPILER_FLAGS="$(PROTOBUF_FLAGS) $(PROTOBUF_REST)" ALSO='[.]cc$$' scripts/lint $(PROTOBUF_MAIN)
-	@scripts/lint-new -std=c11 -D_GNU_SOURCE -Iinclude -I. $(DEPS_CFLAGS) $(CHECK_CFLAGS) -isystem $(PYTHON_INCLUDE)
+	@scripts/lint-new -std=c11 -D_GNU_SOURCE -Iinclude -I. -Itools $(DEPS_CFLAGS) $(CHECK_CFLAGS) -isystem $(PYTHON_INCLUDE)
 
 # For editors and clang-tidy.
 compile_commands.json: Makefile $(OPTIONS)/COMPILING $(LIB_SRC) $(CMD_SRC)

@@ -10,7 +10,7 @@ $(PACKAGE)/_lists.abi3.so: $(wildcard python/*.[ch] python/krc/* python/krc/*/*.
 	@$(if $(PROTOBUF),strip --strip-unneeded -o $(@D)/$(notdir $(PROTOBUF)) $(PROTOBUF))
 	@strip -o $(@D)/_command $(BUILD)/krc
 	$(Q)$(CC) -std=c11 -O2 -s -fPIC -shared $(HARDEN) $(WARN) -Wno-missing-prototypes \
-	    -fvisibility=hidden -Iinclude -I. -isystem "$(PYTHON_INCLUDE)" $(filter %.c,$^) -o $@
+	    -fvisibility=hidden -Iinclude -I. -Itools -isystem "$(PYTHON_INCLUDE)" $(filter %.c,$^) -o $@
 
 JOBS := $(BUILD)/tests/unit/python/jobs
 $(JOBS): $(JOBS).o $(BUILD)/libkrc.so

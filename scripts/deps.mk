@@ -31,12 +31,12 @@ endif
 # Only its header is used.  Before 0.8, XXH3 was experimental.
 HAVE_XXHASH := $(if $(WITHOUT_XXHASH),,$(shell $(PKG) --exists 'libxxhash >= 0.8' 2>/dev/null && echo y))
 ifeq ($(HAVE_XXHASH),y)
-$(BUILD)/migrate/match/hash.o: ALL_CFLAGS += -DKRC_WITH_XXHASH $(shell $(PKG) --cflags libxxhash)
+$(BUILD)/tools/migrate/match/hash.o: ALL_CFLAGS += -DKRC_WITH_XXHASH $(shell $(PKG) --cflags libxxhash)
 else
 LOST += "note: built without xxHash (libxxhash-dev): krc compare takes up to twice as long"
 endif
 $(eval $(call remember,HAVE_XXHASH))
-$(BUILD)/migrate/match/hash.o: $(OPTIONS)/HAVE_XXHASH
+$(BUILD)/tools/migrate/match/hash.o: $(OPTIONS)/HAVE_XXHASH
 
 # libcurl is not linked, but loaded by base/http.c.
 HAVE_CURL := $(if $(WITHOUT_CURL),,$(shell $(PKG) --exists libcurl 2>/dev/null && echo y))

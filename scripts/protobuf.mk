@@ -1,8 +1,8 @@
-# The optional module that decodes Protobuf: output/decode/protobuf_module.h.  WITHOUT_PROTOBUF=1 leaves
+# The optional module that decodes Protobuf: tools/output/decode/protobuf_module.h.  WITHOUT_PROTOBUF=1 leaves
 # it out.  It needs libprotobuf 3.21, as in Debian 12 and 13 (the parser's header is in libprotoc-dev),
 # or 27 or later, which know editions.
 
-PROTOBUF_SRC := $(sort $(wildcard output/decode/protobuf/*.cc))
+PROTOBUF_SRC := $(sort $(wildcard tools/output/decode/protobuf/*.cc))
 HAVE_PROTOBUF := $(if $(WITHOUT_PROTOBUF)$(filter static,$(VARIANT)),,$(shell \
     command -v $(firstword $(CXX)) >/dev/null && \
     { $(PKG) --exists 'protobuf >= 3.21 protobuf < 3.22' || $(PKG) --exists 'protobuf >= 27'; } 2>/dev/null && \
@@ -12,10 +12,10 @@ ifeq ($(HAVE_PROTOBUF),)
 LOST += "note: built without libprotobuf 3.21 (libprotobuf-dev, libprotoc-dev, g++): Protobuf is not decoded"
 endif
 
-PROTOBUF_FLAGS = -std=c++20 -Iinclude -I. $(patsubst -I%,-isystem %,$(shell $(PKG) --cflags protobuf))
+PROTOBUF_FLAGS = -std=c++20 -Iinclude -I. -Itools $(patsubst -I%,-isystem %,$(shell $(PKG) --cflags protobuf))
 
 # All files are compiled as one, because the library's headers take most of the time.
-PROTOBUF_MAIN := output/decode/protobuf/module.cc
+PROTOBUF_MAIN := tools/output/decode/protobuf/module.cc
 PROTOBUF_REST := $(addprefix -include ,$(filter-out $(PROTOBUF_MAIN),$(PROTOBUF_SRC)))
 PROTOBUF_OBJ  := $(BUILD)/$(PROTOBUF_MAIN:.cc=.o)
 

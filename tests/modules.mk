@@ -42,7 +42,7 @@ TESTS_replay/journal           := backup/runs
 $(foreach m,archive/s3 kafka/security/aws output/journal replay/journal,$(eval MORE_$m := check-s3))
 $(foreach m,arrow columns decode parquet schema,$(eval MORE_output/$m := check-formats))
 
-ALL_MODULES := $(sort $(patsubst %/,%,$(dir $(LIB_SRC) $(CMD_SRC))) python)
+ALL_MODULES := $(sort $(patsubst %/,%,$(dir $(LIB_SRC:tools/%=%) $(CMD_SRC))) python)
 modules_in   = $(filter $1 $1/%,$(ALL_MODULES))
 files_of_entry = $(filter $(BUILD)/tests/$1,$(UNIT_BIN)) $(filter python,$1) \
                  $(wildcard tests/$1.sh $(patsubst backup/%,tests/backup/test_%.py,$(filter backup/%,$1)))
@@ -51,7 +51,7 @@ tests_of     = $(sort $(foreach entry,unit/$1/% $(foreach m,$(call modules_in,$1
 
 # The last part of a module's name is enough: MODULE=cluster.
 MODULE       ?= $(ROOM)
-NAMED_MODULE := $(MODULE:%/=%)
+NAMED_MODULE := $(patsubst tools/%,%,$(MODULE:%/=%))
 TESTED       := $(if $(call modules_in,$(NAMED_MODULE)),$(NAMED_MODULE),$(filter %/$(NAMED_MODULE),$(ALL_MODULES)))
 MODULE_TESTS := $(sort $(foreach m,$(TESTED),$(call tests_of,$m)))
 MORE_TESTS   := $(sort $(foreach m,$(foreach t,$(TESTED),$(call modules_in,$t)),$(MORE_$m)))

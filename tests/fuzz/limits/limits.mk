@@ -4,7 +4,7 @@
 COUNTED := $(patsubst %.c,$(BUILD)/counted/%.o,$(wildcard kafka/records/codec*.c kafka/groups/assign*.c) \
     base/pattern.c kafka/groups/subscription.c kafka/logdir/files.c kafka/protocol/wire.c kafka/records/legacy.c \
     kafka/records/records.c kafka/records/snappy_block.c base/json.c \
-    admin/committed.c admin/groups/text/committed_read.c)
+    tools/admin/committed.c tools/admin/groups/text/committed_read.c)
 
 $(COUNTED): $(BUILD)/counted/%.o: %.c | deps
 	@mkdir -p $(@D)
