@@ -79,8 +79,8 @@ extern "C" {
 /* ---- Version ------------------------------------------------------------------------------- */
 
 /* Of this header; krc_version is that of the library, with the optional parts that it was built
- * with: "0.4.0 (ISA-L, no libcurl, Kerberos)". */
-#define KRC_VERSION "0.4.0"
+ * with: "0.5.0 (ISA-L, no libcurl, Kerberos)". */
+#define KRC_VERSION "0.5.0"
 KRC_API const char *krc_version(void);
 
 /* ---- Errors -------------------------------------------------------------------------------- */
