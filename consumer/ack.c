@@ -3,12 +3,18 @@
  */
 #include "consumer/private.h"
 
-void krc_assigned_progressed(struct krc_assigned_partition *assigned)
+static void expect_commit(struct krc_assigned_partition *assigned)
 {
     krc *handle = assigned->krc;
     krc_assigned_changed(assigned);
     krc_commit_timer_start(handle);
     handle->timer.finishing = KRC_FINISHING_KNOWN;
+}
+
+void krc_assigned_progressed(struct krc_assigned_partition *assigned)
+{
+    krc *handle = assigned->krc;
+    expect_commit(assigned);
     if (handle->assigner != NULL && handle->assigner->progressed != NULL)
         handle->assigner->progressed(handle);
 }
@@ -19,6 +25,8 @@ static int acknowledge(struct krc_assigned_partition *assigned, int64_t next_off
     const struct krc_offsets *offsets = &assigned->tracker.offsets;
     krc *handle = assigned->krc;
     bool was_valid = next_offset >= offsets->acknowledged && next_offset <= offsets->position;
+    bool is_repeated =
+        next_offset == assigned->work.last_ack && next_offset <= offsets->acknowledged;
     if (krc_is_retry_due(handle))
         krc_batches_take_back(handle);
     int rc = krc_work_ack(&assigned->work, next_offset, krc_count_records, error);
@@ -28,7 +36,10 @@ static int acknowledge(struct krc_assigned_partition *assigned, int64_t next_off
         rc = krc_fail(error, rc, "%s-%d: cannot acknowledge offset %lld: must be from %lld to %lld",
                       assigned->place.topic, (int)assigned->place.partition, (long long)next_offset,
                       (long long)offsets->acknowledged, (long long)offsets->position);
-    krc_assigned_progressed(assigned);
+    if (rc >= 0 && !is_repeated)
+        krc_assigned_progressed(assigned);
+    else /* it has finished no record, so it must not keep a hung member in its group */
+        expect_commit(assigned);
     if (handle->assigner != NULL && handle->assigner->heartbeat != NULL)
         handle->assigner->heartbeat(handle);
     if (handle->config->auto_commit)

@@ -179,8 +179,8 @@ static void heartbeat(krc *handle)
 {
     const struct krc_client *client = handle->client;
     const struct krc_membership *member = client->cluster.member;
-    if (member->polled_ms >= member->next_heartbeat_ms && client->keeper == NULL &&
-        !handle->is_embedded && !handle->in_callback && krc_loop_is_overdue(client->loop))
+    if (client->keeper == NULL && !handle->is_embedded && !handle->in_callback &&
+        krc_loop_is_overdue(client->loop) && krc_loop_now_ms() >= member->next_heartbeat_ms)
         krc_loop_wait(client->loop, 0);
 }
 

@@ -192,6 +192,19 @@ def test_slow_work_inside_a_batch_keeps_the_partitions(cluster):
             time.sleep(0.25)
 
 
+def has_left(consumer):
+    return consumer.memberid() is None
+
+
+@pytest.mark.parametrize("count", [5, 10])
+def test_a_hung_program_leaves_its_group(cluster, count):
+    timers = {"auto.commit.interval.ms": 50, "statistics.interval.ms": 50}
+    with subscribed(cluster.properties | timers | {"max.poll.interval.ms": 2000}) as consumer:
+        offsets(consumer, count)
+        until(lambda: consumer.position([T0]) and has_left(consumer))
+        assert consumer.poll(30).error() == KafkaError._MAX_POLL_EXCEEDED
+
+
 def test_statistics(config):
     reports = []
     with subscribed(

@@ -196,3 +196,11 @@ def test_a_seek_past_the_first_batch_of_a_worker(group, target, commits, offset)
         consumer.done(consumer.poll())
         consumer.leave()
     assert held and committed(group) == offset
+
+
+@pytest.mark.parametrize("index", [1, 4], ids=["passed", "repeated"])
+def test_an_ack_that_finishes_nothing_is_no_poll(group, index):
+    with reading(group | {"max.poll.interval.ms": 2000}) as consumer:
+        consumer.ack((batch := consumer.poll())[4])
+        with pytest.raises(krc.errors.FencedError):
+            until(lambda: consumer.ack(batch[index]) or not consumer.group_metadata())
