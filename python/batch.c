@@ -136,12 +136,12 @@ static Py_ssize_t count_of(const struct batch *b)
 }
 
 #define BATCH_LISTS(X)                                                    \
-    X(offsets, NULL, PyLong_FromLongLong(r->offset))                      \
+    X(offsets, "", PyLong_FromLongLong(r->offset))                        \
     X(timestamps_ms, "Since 1970 UTC; -1 in formats without timestamps.", \
       PyLong_FromLongLong(r->timestamp_ms))                               \
-    X(keys, NULL, view_of(b, r->key))                                     \
-    X(values, NULL, view_of(b, r->value))                                 \
-    X(key_bytes, NULL, copy_of(b, r->key))                                \
+    X(keys, "", view_of(b, r->key))                                       \
+    X(values, "", view_of(b, r->value))                                   \
+    X(key_bytes, "", copy_of(b, r->key))                                  \
     X(value_bytes, "Copies.  Small ones cost Python less than views.", copy_of(b, r->value))
 
 #define LISTER(name, doc, result)                                                          \
@@ -156,8 +156,11 @@ static Py_ssize_t count_of(const struct batch *b)
     }
 BATCH_LISTS(LISTER)
 
-#define LIST_ROW(name, doc, result) {#name, list_##name, METH_NOARGS, doc},
-#define MEMBER(name, field, flags) {name, T_OBJECT, offsetof(struct batch, field), flags, NULL}
+#define LIST_ROW(name, doc, result) \
+    {#name, list_##name, METH_NOARGS, #name "($self, /)\n--\n\n" doc},
+/* A deleted attribute must be missing, not None: only then does unittest.mock restore it. */
+#define ATTRIBUTE(name) {#name, T_OBJECT_EX, offsetof(struct batch, name), 0, NULL}
+#define MEMBER(name) {"_" #name, T_OBJECT, offsetof(struct batch, name), READONLY, NULL}
 
 int add_batch_type(PyObject *module)
 {
@@ -165,14 +168,14 @@ int add_batch_type(PyObject *module)
                                     {0}};
     static PyGetSetDef fields[] = {
         {"_topic_id", .get = get_topic_id}, {"_info", .get = get_info}, {0}};
-    static PyMemberDef members[] = {MEMBER("topic", topic, 0),
-                                    MEMBER("partition", partition, 0),
-                                    MEMBER("leader_epoch", leader_epoch, 0),
-                                    MEMBER("next_offset", next_offset, 0),
-                                    MEMBER("timestamp_type", timestamp_type, 0),
-                                    MEMBER("_builder", builder, READONLY),
-                                    MEMBER("_bytes", bytes, READONLY),
-                                    MEMBER("_rows", rows, READONLY),
+    static PyMemberDef members[] = {ATTRIBUTE(topic),
+                                    ATTRIBUTE(partition),
+                                    ATTRIBUTE(leader_epoch),
+                                    ATTRIBUTE(next_offset),
+                                    ATTRIBUTE(timestamp_type),
+                                    MEMBER(builder),
+                                    MEMBER(bytes),
+                                    MEMBER(rows),
                                     {0}};
     PyType_Slot slots[] = {SLOT(tp_dealloc, free_batch),
                            SLOT(tp_iter, records_of),

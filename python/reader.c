@@ -1,5 +1,5 @@
 /*
- * The base of krc.Consumer.  It keeps libkrc's newest batch, and makes the usual poll, ack and done
+ * A krc.Consumer's reader.  It keeps libkrc's newest batch, and makes the usual poll, ack and done
  * without Python.  Where a call needs more, such as an event, an error or a commit in the background,
  * its quick form declines, and python/krc/_consumer.py makes it.
  */
@@ -13,6 +13,7 @@ struct reader {
     krc **handle; /* NULL there: it is closed */
     struct krc_event *event;
     const char *interrupt;
+    bool *is_busy;
 
     PyObject *acquire, *release, *batch_class, *builder;
     PyObject *collected; /* pointers of batches that Python has freed */
@@ -23,7 +24,7 @@ struct reader {
     krc_batch *fetched;    /* by the last poll; it keeps its records until the next one */
     struct batch *newest;  /* its copy; NULL: there is none, or it was freed */
     PyObject *returned_by; /* _lists.pyi describes this and the rest */
-    bool is_quick, is_busy, is_waiting, is_stopped, has_events, has_peeked, has_timer, has_cluster;
+    bool is_quick, is_waiting, is_stopped, has_events, has_peeked, has_timer, has_cluster;
 };
 
 static PyObject *backlog_name, *handler_name, *wants_name;
@@ -128,7 +129,7 @@ static krc_batch *take_pointer(struct reader *r, PyObject *object)
 static PyObject *leave(struct reader *r, PyObject *result)
 {
     PyObject *type = NULL, *value = NULL, *traceback = NULL;
-    r->is_busy = false;
+    *r->is_busy = false;
     if (result != NULL && *r->interrupt != '\0' &&
         truth_of(PyObject_CallMethod(&r->head, "_close_if_asked", NULL)) < 0)
         Py_CLEAR(result);
@@ -143,11 +144,11 @@ static PyObject *leave(struct reader *r, PyObject *result)
 /* 1: the caller has the lock; 0: the call cannot be quick; -1: there is an exception. */
 static int enter(struct reader *r)
 {
-    if (!r->is_quick || r->is_busy || r->forks != forks)
+    if (!r->is_quick || *r->is_busy || r->forks != forks)
         return 0;
     if (truth_of(PyObject_CallNoArgs(r->acquire)) < 0)
         return -1;
-    r->is_busy = true;
+    *r->is_busy = true;
     int declines = *r->handle == NULL ? 1 : truth_of(PyObject_GetAttr(&r->head, backlog_name));
     return declines == 0 ? 1 : truth_of(leave(r, declines < 0 ? NULL : Py_NewRef(Py_None)));
 }
@@ -232,6 +233,14 @@ static void end_finishing(const struct reader *r, PyThreadState *thread)
         lib.wakeup(*r->handle);
 }
 
+/* A program can change the attribute.  -1: it is no offset any more. */
+static int64_t next_offset_of(const struct batch *b)
+{
+    int overflow;
+    bool is_number = b->next_offset != NULL && PyLong_CheckExact(b->next_offset);
+    return is_number ? PyLong_AsLongLongAndOverflow(b->next_offset, &overflow) : -1;
+}
+
 static bool acknowledge(struct reader *r, PyObject *done)
 {
     const struct record *record = Py_TYPE(done) == record_type ? (struct record *)done : NULL;
@@ -240,9 +249,9 @@ static bool acknowledge(struct reader *r, PyObject *done)
     if (pointer == NULL)
         return false;
     bool is_inside = record != NULL && record->spans + 1 < b->end;
+    int64_t next_offset = is_inside ? record->spans->offset + 1 : next_offset_of(b);
     PyThreadState *thread = begin_finishing(r);
-    int rc =
-        lib.ack_batch(pointer, is_inside ? record->spans->offset + 1 : b->info.next_offset, NULL);
+    int rc = lib.ack_batch(pointer, next_offset, NULL);
     end_finishing(r, thread);
     return rc >= 0;
 }
@@ -272,8 +281,9 @@ static PyObject *quickly(struct reader *r, bool (*call)(struct reader *, PyObjec
 static PyObject *bind_reader(struct reader *r, PyObject *arguments)
 {
     PyObject *lock, *batch_class, *builder;
-    if (!PyArg_ParseTuple(arguments, "O&O&O&OOO", to_pointer, &r->handle, to_pointer, &r->event,
-                          to_pointer, &r->interrupt, &lock, &batch_class, &builder) ||
+    if (!PyArg_ParseTuple(arguments, "(O&O&O&O&)OOO", to_pointer, &r->handle, to_pointer, &r->event,
+                          to_pointer, &r->interrupt, to_pointer, &r->is_busy, &lock, &batch_class,
+                          &builder) ||
         (r->acquire = PyObject_GetAttrString(lock, "acquire")) == NULL ||
         (r->release = PyObject_GetAttrString(lock, "release")) == NULL ||
         (r->collected = PyList_New(0)) == NULL)
@@ -326,20 +336,20 @@ int add_reader_type(PyObject *module)
     static PyMethodDef methods[] = {
         {"_quick_poll", (PyCFunction)(void (*)(void))quick_poll, METH_FASTCALL, NULL},
         READER_METHODS(METHOD_ROW){0}};
-    static PyMemberDef members[] = {MEMBER(T_OBJECT, returned_by), MEMBER(T_BOOL, is_quick),
-                                    MEMBER(T_BOOL, is_busy),       MEMBER(T_BOOL, is_waiting),
-                                    MEMBER(T_BOOL, is_stopped),    MEMBER(T_BOOL, has_events),
-                                    MEMBER(T_BOOL, has_peeked),    MEMBER(T_BOOL, has_timer),
-                                    MEMBER(T_BOOL, has_cluster),   {0}};
+    static PyMemberDef members[] = {
+        MEMBER(T_OBJECT, returned_by), MEMBER(T_BOOL, is_quick),    MEMBER(T_BOOL, is_waiting),
+        MEMBER(T_BOOL, is_stopped),    MEMBER(T_BOOL, has_events),  MEMBER(T_BOOL, has_peeked),
+        MEMBER(T_BOOL, has_timer),     MEMBER(T_BOOL, has_cluster), {0}};
     PyType_Slot slots[] = {
         SLOT(tp_dealloc, free_reader), SLOT(tp_methods, methods), SLOT(tp_members, members), {0}};
-    PyType_Spec spec = {"krc._lists.Reader", sizeof(struct reader), 0, Py_TPFLAGS_BASETYPE, slots};
+    PyType_Spec spec = {"krc._lists.ReaderBase", sizeof(struct reader), 0, Py_TPFLAGS_BASETYPE,
+                        slots};
     if ((backlog_name = PyUnicode_InternFromString("_backlog")) == NULL ||
         (handler_name = PyUnicode_InternFromString("_handler")) == NULL ||
         (wants_name = PyUnicode_InternFromString("_wants_caught_up")) == NULL)
         return -1;
     PyObject *type = PyType_FromSpec(&spec);
-    int rc = PyModule_AddObjectRef(module, "Reader", type);
+    int rc = PyModule_AddObjectRef(module, "ReaderBase", type);
     Py_XDECREF(type);
     return rc;
 }

@@ -3,10 +3,17 @@
 They run in the order in which they were made, in the first thread that gets the consumer's lock.
 """
 import collections
-from collections.abc import Callable
+import contextvars
+from collections.abc import Awaitable, Callable
+from typing import TYPE_CHECKING
 
 from . import errors
 from ._calls import log
+
+if TYPE_CHECKING:
+    from concurrent.futures import Executor
+
+is_in_turn = contextvars.ContextVar("is_in_turn", default=False)  # Turns runs the present call
 
 
 class Backlog(collections.deque[Callable[[], None]]):
@@ -42,3 +49,26 @@ class Outcome:
     def check(self) -> None:
         if self._errors:
             raise self._errors.pop()
+
+
+def in_thread(call: Callable[[], None], executor: "Executor | None" = None) -> Awaitable[None]:
+    """Like asyncio.to_thread, but the call starts even if the event loop does not run again."""
+    import asyncio
+    context = contextvars.copy_context()
+    return asyncio.get_running_loop().run_in_executor(executor, context.run, call)
+
+
+class Turns:
+    """Runs the commit() of a subclass for commit_async(), one call after the other.  That method
+    may wait for other threads or for the event loop, so it must not hold the consumer's lock."""
+
+    _executor: "Executor | None" = None
+
+    def run(self, call: Callable[[], None]) -> Awaitable[None]:
+        from concurrent.futures import ThreadPoolExecutor
+
+        def take_turn() -> None:
+            is_in_turn.set(True)
+            call()
+        self._executor = self._executor or ThreadPoolExecutor(1, "krc")
+        return in_thread(take_turn, self._executor)

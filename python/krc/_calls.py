@@ -169,6 +169,7 @@ class Config:
         # So the flag is a string, "" or "!", and the callback is strlen.
         self.flag = ctypes.create_string_buffer(2)
         self.is_closing = False
+        self.is_busy = ctypes.c_bool()  # its handle is in a call; python/reader.c sets it, too
         self.worker: Worker | None = None  # of the long call in progress
         self.partner: Config | None = None  # of the other handle in a call that uses two
         lib.krc_config_set_interrupt(self.pointer, lib.strlen, self.flag)

@@ -2,11 +2,11 @@
 
 libkrc is only polled without waiting.  Python waits, for krc_descriptor, so that signals, other
 threads and asyncio's tasks get their turn.  python/reader.c has the usual case of poll, ack and done.
+Programs derive their own classes from Consumer, so new private names begin with two underscores.
 """
 import contextlib
 import ctypes
 import functools
-import logging
 import math
 import os
 import select
@@ -14,19 +14,22 @@ import threading
 import time
 from collections.abc import AsyncIterator, Callable, Coroutine, Iterable, Iterator, Mapping
 from dataclasses import replace
+from types import BuiltinFunctionType
 from typing import TYPE_CHECKING
 
 from . import _native, errors
 from ._arrow import Builder
-from ._backlog import Backlog, Outcome
+from ._backlog import Outcome, Turns, in_thread, is_in_turn
 from ._batch import NO_TOPIC_ID, Batch
 from ._calls import (Config, Path, Properties, TokenSource, call, integer, log,
-                     logged_event, partition_of, text, texts, topic_names, values_of, whole)
+                     logged_event, text, texts, topic_names, values_of)
 from ._findings import Findings
 from ._handle import Handle, closed_at_exit, exclusive
-from ._lists import Reader, Record
+from ._lists import Record
 from ._native import lib
-from ._partitions import ExactOffsets, committed_offsets, exact_rows, listed, with_its_set
+from ._partitions import (ExactOffsets, committed_offsets, exact_rows, listed, offsets_of,
+                          set_and_commit, with_its_set)
+from ._reader import Reader, wait_until_readable
 from ._stats import Stats
 from ._types import (EARLIEST, NO_END, STORED, CommittedOffset, Event, GroupMetadata, LogOffsets,
                      Position)
@@ -43,29 +46,7 @@ def deadline_of(timeout: float | None) -> float:
     return math.inf if timeout is None else time.monotonic() + timeout
 
 
-def offsets_of(offsets: Mapping[tuple[str, int], int]) -> dict[tuple[str, int], int]:
-    if not isinstance(offsets, Mapping):
-        raise TypeError(f"pass {{(topic, partition): offset}}, not a {type(offsets).__name__}")
-    return {partition_of(pair, "{(topic, partition): offset}"): whole(offset, "an offset")
-            for pair, offset in offsets.items()}
-
-
-def set_and_commit(handle: ctypes.c_void_p, offsets: Mapping[tuple[str, int], int],
-                   error: _native.Error) -> int:
-    """For long_call, as one call."""
-    for (topic, partition), offset in offsets.items():
-        code: int = lib.krc_set_commit_offset(handle, text(topic), partition, offset, error)
-        if code < 0:
-            return code
-        if code == 1:
-            raise errors.InvalidError(
-                f"{topic}-{partition}: cannot commit offset {offset}: it is inside an earlier "
-                "batch with gaps, whose records can no longer be counted; keep the batch until "
-                "then, or use commit_exactly()")
-    return int(lib.krc_commit(handle, error))
-
-
-class Consumer(Handle, Reader):
+class Consumer(Handle):
     """Reads partitions of a cluster ("bootstrap.servers") or of log directories ("log.dirs").
 
     `properties` have Kafka's names, and override those in the Java properties file `config_file`.
@@ -85,9 +66,7 @@ class Consumer(Handle, Reader):
                  findings: Findings | None = None) -> None:
         self._on_event = on_event
         self._event = _native.Event()
-        self._backlog = Backlog()
-        self._failure: errors.Error | None = None  # of a poll, to be raised after its events
-        self._handler: object = None  # the thread or task in `on_event`; other polls wait for it
+        self.__reader, self.__turns = Reader(on_event is not None), Turns()
         self._handling: asyncio.Future[object] | None = None  # its coroutine
         config = Config(properties, config_file, stats._pointer if stats else None, findings)
         if lib.krc_config_get(config.pointer, b"heartbeat.thread").lower() == b"auto":
@@ -97,10 +76,7 @@ class Consumer(Handle, Reader):
             config.set_token(token)
         super().__init__(config, lib.krc_open, lib.krc_close)
         self._builder = Builder(self._config)
-        self._has_timer = lib.krc_config_get(config.pointer, b"enable.auto.commit").lower() == b"true"
-        self._has_cluster = config.has("bootstrap.servers")
-        self._bind(ctypes.addressof(self._handle), ctypes.addressof(self._event),
-                   ctypes.addressof(config.flag), self._lock, Batch, self._builder)
+        self.__reader.bind(self, self._event, self._builder)
         self._config.check_archives()
 
     def close(self) -> None:
@@ -113,7 +89,7 @@ class Consumer(Handle, Reader):
         """Ends the iteration after the present batch; polls return None at once from now on, but
         still serve the group.  The consumer can acknowledge, commit and leave().  A signal handler
         may call it."""
-        self._is_stopped = True
+        self.__reader._is_stopped = True
         if os.getpid() == self._pid and self._lock.acquire(blocking=False):
             try:  # otherwise a poll that waits notices it within LONGEST_WAIT
                 if self._handle:
@@ -134,31 +110,31 @@ class Consumer(Handle, Reader):
     def _unless_committing(self, action: Callable[[], None]) -> None:
         """An event loop must not wait for commit_async(), so that commit's thread takes the action
         over.  Any later call with the handle comes after the action."""
-        if not self._backlog:
+        if not self.__reader._backlog:
             return self._now(action)
         self._open_handle()
-        self._backlog.append(deferred := functools.partial(self._using, action))
+        self.__reader._backlog.append(deferred := functools.partial(self.__using, action))
         with contextlib.suppress(IndexError):
-            if self._backlog[0] is deferred:  # the commit has just ended
+            if self.__reader._backlog[0] is deferred:  # the commit has just ended
                 self._catch_up()
 
-    def _using(self, action: Callable[[], None]) -> None:
+    def __using(self, action: Callable[[], None]) -> None:
         with self._use():
             action()
 
-    _now = exclusive(_using)
+    _now = exclusive(__using)
 
     @exclusive
     def _catch_up(self) -> None:
-        self._backlog.run()
+        self.__reader._backlog.run()
 
     @contextlib.contextmanager
     def _use(self) -> Iterator[ctypes.c_void_p]:
         try:
-            self._backlog.run()
+            self.__reader._backlog.run()
             yield self._open_handle()
         finally:
-            if self._is_waiting and self._handle:
+            if self.__reader._is_waiting and self._handle:
                 lib.krc_wakeup(self._handle)
 
     def _long_call(self, function: Callable[..., int], *arguments: object) -> None:
@@ -284,7 +260,7 @@ class Consumer(Handle, Reader):
         """Continues at an offset, EARLIEST, LATEST or STORED.  The account starts again.  No commit
         passes an earlier batch that the program still has, until it is acknowledged or done."""
         self._open_handle()
-        self._release_collected()
+        self.__reader._release_collected()
         self._long_call(lib.krc_seek, text(topic), integer(partition, 32), integer(offset))
         self._drop_batch_of(topic, partition)
 
@@ -303,9 +279,10 @@ class Consumer(Handle, Reader):
     def ended(self) -> bool:
         """Whether all partitions have reached their ends or failed, or the consumer has stopped, left
         its group or closed."""
-        self._backlog.run()
-        has_more = self._has_events or (self._fetched() and not self._returned_by)
-        return not self._handle or self._is_stopped or (not has_more and lib.krc_ended(self._handle))
+        reader = self.__reader
+        reader._backlog.run()
+        has_more = reader._has_events or (reader._fetched() and not reader._returned_by)
+        return not self._handle or reader._is_stopped or (not has_more and lib.krc_ended(self._handle))
 
     def poll(self, timeout: float | None = math.inf) -> Batch | None:
         """The next batch.  None: there is none within `timeout` seconds, or reading has `ended`.
@@ -317,31 +294,28 @@ class Consumer(Handle, Reader):
         try:
             left = math.inf if timeout is None else timeout
             deadline = left if left == math.inf else time.monotonic() + left
+            # gevent and eventlet replace select's functions, to run other greenlets during a wait.
+            longest = LONGEST_WAIT if isinstance(select.select, BuiltinFunctionType) else 0
             while True:
-                if found := self._quick_poll(this_poll, left if left < LONGEST_WAIT else LONGEST_WAIT):
+                if found := self.__reader._quick_poll(this_poll, left if left < longest else longest):
                     return found
                 if found is None and ((batch := self._take(this_poll)) is not None or self.ended):
                     return batch
                 if (left := deadline - time.monotonic()) <= 0:
                     return None
-                if found is None:
-                    self._wait(deadline)
+                if found is None or not longest:
+                    with self._waiting(deadline) as (descriptor, seconds):
+                        wait_until_readable(descriptor, seconds)
                     left = deadline - time.monotonic()
         except BaseException:
-            if self._returned_by is this_poll:  # a signal handler has raised it
-                self._returned_by = None
+            if self.__reader._returned_by is this_poll:  # a signal handler has raised it
+                self.__reader._returned_by = None
             raise
-
-    def _wait(self, deadline: float) -> None:
-        with self._waiting(deadline) as (descriptor, seconds):
-            poller = select.poll()
-            if descriptor is not None:
-                poller.register(descriptor, select.POLLIN)
-            poller.poll(seconds * 1000)
 
     def poll_many(self, timeout: float | None = math.inf, *, records: int = 1000) -> list[Batch]:
         """For worker pools: poll(), and then the batches that are ready, until they have that many
         records.  An event or an error ends the list, and comes with the next call."""
+        reader = self.__reader
         batches: list[Batch] = []
         this_poll = object()
         try:
@@ -349,11 +323,11 @@ class Consumer(Handle, Reader):
             while batch:
                 batches.append(batch)
                 records -= len(batch)
-                batch = records > 0 and self._quick_poll(this_poll, 0) or None
+                batch = records > 0 and reader._quick_poll(this_poll, 0) or None
             return batches
         except BaseException:  # a signal handler has raised it
-            if self._returned_by is this_poll and self._pointer_of(batches[-1]) != self._fetched():
-                self._returned_by = None
+            if reader._returned_by is this_poll and reader._pointer_of(batches[-1]) != reader._fetched():
+                reader._returned_by = None
             for batch in batches if self._handle else ():
                 self.retry(batch)
             raise
@@ -367,15 +341,15 @@ class Consumer(Handle, Reader):
         deadline = deadline_of(timeout)
         while True:
             await asyncio.sleep(0)  # also if records are always ready
-            if batch := self._quick_poll(object(), 0):
+            if batch := self.__reader._quick_poll(object(), 0):
                 return batch
             while (handling := self._handling) is not None:
                 await asyncio.wait([handling])
                 if self._handling is handling:
-                    self._handling = self._handler = None
+                    self._handling = self.__reader._handler = None
                     handling.result()
             with contextlib.ExitStack() as stack:
-                async with _asyncio.holding(self._own_lock(), self._backlog):
+                async with _asyncio.holding(self._own_lock(), self.__reader._backlog):
                     found = self._step(object(), me := threading.get_ident())
                     if not isinstance(found, Event):
                         if found is not None or self.ended or time.monotonic() >= deadline:
@@ -387,10 +361,10 @@ class Consumer(Handle, Reader):
                 event: Event = found
             try:
                 if isinstance(result := self._handle_event(event), Coroutine):
-                    self._handler = self._handling = asyncio.create_task(result)
+                    self.__reader._handler = self._handling = asyncio.create_task(result)
             finally:
-                if self._handler == me:
-                    self._handler = None
+                if self.__reader._handler == me:
+                    self.__reader._handler = None
 
     def __iter__(self) -> Iterator[Batch]:
         return iter(self.poll, None)
@@ -409,8 +383,8 @@ class Consumer(Handle, Reader):
                     raise TypeError("on_event is a coroutine function: use poll_async()")
             return found
         finally:
-            if self._handler == me:
-                self._handler = None
+            if self.__reader._handler == me:
+                self.__reader._handler = None
 
     def _handle_event(self, event: Event) -> object:
         return None if self._on_event is None else self._on_event(event)
@@ -420,49 +394,45 @@ class Consumer(Handle, Reader):
         """libkrc's poll yields events, and then a batch or an error.  The batch is kept until it was
         returned, so that an exception of `on_event` loses nothing; and then until the next poll, so
         that each record can be acknowledged."""
-        if not self._handle or self._handler not in (None, me):
+        reader = self.__reader
+        if not self._handle or reader._handler not in (None, me):
             return None
-        self._backlog.run()
-        if not self._has_events and self._config.poll(self._fetch) < 0:
-            self._keep_failure()
-        self._is_quick = not self._config.reads_bucket  # which needs a thread, for Ctrl-C
+        reader._backlog.run()
+        if not reader._has_events and self._config.poll(reader._fetch) < 0:
+            reader._keep_failure()
+        reader._is_quick = not self._config.reads_bucket  # which needs a thread, for Ctrl-C
         if (event := self._next_event()) is not None:
-            self._has_events, self._handler = True, me
+            reader._has_events, reader._handler = True, me
             return event
-        self._has_events = False
-        if (failure := self._failure) is not None:
-            self._failure = None
-            if not self._is_stopped:
+        reader._has_events = False
+        if (failure := reader._failure) is not None:
+            reader._failure = None
+            if not reader._is_stopped:
                 raise failure
             log.warning("%s", failure)
-        return self._hand_out(poll)
-
-    def _keep_failure(self) -> None:
-        if not self._config.is_closing:
-            self._failure = self._config.failure_of(lib.krc_last_error(self._handle).contents)
-
-    def _wants_caught_up(self) -> bool:
-        return self._on_event is not None or log.isEnabledFor(logging.DEBUG)
+        return reader._hand_out(poll)
 
     def _next_event(self) -> Event | None:
-        has_one = self._has_peeked or lib.krc_event_next(self._handle, self._event) == 1
-        self._has_peeked = False
+        reader = self.__reader
+        has_one = reader._has_peeked or lib.krc_event_next(self._handle, self._event) == 1
+        reader._has_peeked = False
         if has_one and self._config.findings:
             lib.krc_findings_add_event(self._config.findings, self._event)
         return with_its_set(logged_event(self._event), self._handle) if has_one else None
 
     def _drop_batch_of(self, topic: str, partition: int) -> None:
-        if pointer := self._fetched():
+        if pointer := self.__reader._fetched():
             lib.krc_batch_info(pointer, info := _native.BatchInfo())
             if (info.topic, info.partition) == (text(topic), partition):
-                self._retire()
+                self.__reader._retire()
 
     @exclusive
     def _descriptor(self, ms: ctypes.c_int) -> int | None:
         """A duplicate, which close() cannot take away.  Folders have none, and wait only while they
         are paused."""
-        self._is_waiting = True
-        has_one = self._handle and self._handler is None and self._has_cluster
+        reader = self.__reader
+        reader._is_waiting = True
+        has_one = self._handle and reader._handler is None and reader._has_cluster
         return os.dup(lib.krc_descriptor(self._handle, ms)) if has_one else None
 
     @contextlib.contextmanager
@@ -473,7 +443,7 @@ class Consumer(Handle, Reader):
             due = math.inf if ms.value < 0 else ms.value / 1000
             yield descriptor, max(0, min(due, deadline - time.monotonic(), LONGEST_WAIT))
         finally:
-            self._is_waiting = False
+            self.__reader._is_waiting = False
             if descriptor is not None:
                 os.close(descriptor)
 
@@ -482,12 +452,12 @@ class Consumer(Handle, Reader):
     def ack(self, done: Batch | Record) -> None:
         """Marks this, and all before it in its partition, as processed.  Records that a retry()
         has gone back to since, or whose topic was recreated or truncated, count for nothing."""
-        if not self._quick_ack(done):
+        if not self.__reader._quick_ack(done):
             self._unless_committing(functools.partial(self._ack, done))
 
     def _ack(self, done: Batch | Record) -> None:
         batch = getattr(done, "batch", done)
-        if pointer := self._pointer_of(batch):
+        if pointer := self.__reader._pointer_of(batch):
             return call(lib.krc_ack_batch, pointer, done.next_offset)
         epoch = getattr(batch, "leader_epoch", None)
         call(lib.krc_ack_checked, self._handle, text(done.topic), done.partition, done.next_offset,
@@ -496,15 +466,15 @@ class Consumer(Handle, Reader):
     def done(self, batch: Batch) -> None:
         """For workers: marks only this batch as processed, in any order.  It is acknowledged once all
         earlier batches of its partition are done.  If the partition is gone, nothing happens."""
-        if not self._quick_done(batch):
-            self._give_back(self._finish, batch)
+        if not self.__reader._quick_done(batch):
+            self._give_back(self.__reader._finish, batch)
 
     def retry(self, batch: Batch) -> None:
         """For workers: this batch is delivered again, and so are all after it in its partition."""
-        self._give_back(self._retry, batch)
+        self._give_back(self.__retry, batch)
 
-    def _retry(self, batch: Batch) -> None:
-        lib.krc_retry(self._take_pointer(batch))
+    def __retry(self, batch: Batch) -> None:
+        lib.krc_retry(self.__reader._take_pointer(batch))
 
     def _give_back(self, function: Callable[[Batch], None], batch: Batch) -> None:
         if not isinstance(batch, Batch) or batch._builder is not self._builder:
@@ -521,7 +491,11 @@ class Consumer(Handle, Reader):
         aborted records and gaps that directly follow a batch are committed with its end.
         After an error nothing is committed, but some of the offsets may be acknowledged.
         """
-        self._now(self._commit_of(done))
+        if not is_in_turn.get():
+            return self._now(self.__commit_of(done))
+        commit = self.__line_up_commit(done)  # the event loop must not wait for it
+        self._catch_up()
+        commit.check()
 
     def commit_exactly(self, offsets: ExactOffsets) -> None:
         """Commits {(topic, partition): offset or (offset, metadata)}, and nothing else.  It moves no
@@ -541,7 +515,7 @@ class Consumer(Handle, Reader):
         self._long_call(lib.krc_locate, text(topic), integer(partition, 32), at := ctypes.c_int64())
         return at.value
 
-    def _commit_of(self, done: Finished | None) -> Callable[[], None]:
+    def __commit_of(self, done: Finished | None) -> Callable[[], None]:
         if isinstance(done, Mapping):
             return functools.partial(self._commit_offsets, offsets_of(done))
         return functools.partial(self._commit, done)
@@ -549,11 +523,11 @@ class Consumer(Handle, Reader):
     def _commit(self, done: Batch | Record | None) -> None:
         if done is not None:
             self._ack(done)
-        self._release_collected()
+        self.__reader._release_collected()
         self._long_call(lib.krc_commit)
 
     def _commit_offsets(self, offsets: dict[tuple[str, int], int]) -> None:
-        self._release_collected()
+        self.__reader._release_collected()
         at = _native.Position()
         for (topic, partition), offset in offsets.items():
             try:
@@ -577,10 +551,16 @@ class Consumer(Handle, Reader):
         """commit() in a thread, after all earlier calls.  If it is cancelled, the commit goes on.
         Meanwhile ack(), done() and retry() return at once, and an error of ack() is only logged."""
         import asyncio
-        self._backlog.append(
-            commit := Outcome(functools.partial(self._using, self._commit_of(done))))
-        await asyncio.shield(asyncio.get_running_loop().run_in_executor(None, self._catch_up))
+        if getattr(self.commit, "__func__", None) is not OWN_COMMIT:  # a subclass, or a mock
+            return await asyncio.shield(self.__turns.run(functools.partial(self.commit, done)))
+        commit = self.__line_up_commit(done)
+        await asyncio.shield(in_thread(self._catch_up))
         commit.check()
+
+    def __line_up_commit(self, done: Finished | None) -> Outcome:
+        commit = Outcome(functools.partial(self.__using, self.__commit_of(done)))
+        self.__reader._backlog.append(commit)
+        return commit
 
     @exclusive
     def position(self, topic: str, partition: int) -> Position:
@@ -590,3 +570,6 @@ class Consumer(Handle, Reader):
         if not is_known:
             position.committed = -1
         return replace(Position(*values_of(position)), committed_is_known=is_known)
+
+
+OWN_COMMIT = Consumer.commit

@@ -28,15 +28,16 @@ def exclusive(method: Method) -> Method:
     @functools.wraps(method)
     def guarded(self: "Handle", *arguments: object, **named: object) -> object:
         with self._own_lock():
-            if self._is_busy:
+            if self._config.is_busy:
                 raise errors.StateError(f"the {self._noun} is in a call: {self._handlers} may "
                                         "only close it")
             try:
-                self._is_busy = True
+                self._config.is_busy.value = True
                 return method(self, *arguments, **named)
             finally:
-                self._is_busy = False
-                self._close_if_asked()
+                self._config.is_busy.value = False
+                if self._config.is_closing:
+                    self._close()
     return cast(Method, guarded)
 
 
@@ -48,7 +49,6 @@ class Handle:
                  close: Callable[..., None]) -> None:
         self._config, self._handle = config, ctypes.c_void_p()
         self._lock, self._pid = threading.RLock(), os.getpid()
-        self._is_busy = False
         self._close = functools.partial(close_handle, close, self._handle, config, self._pid)
         weakref.finalize(self, self._close).atexit = False  # a daemon thread may still use it
         config.long_call(open, self._handle, config.pointer)
@@ -59,12 +59,8 @@ class Handle:
         self._config.is_closing = True
         self._config.interrupt()
         with self._own_lock():
-            if not self._is_busy:
+            if not self._config.is_busy:
                 self._close()
-
-    def _close_if_asked(self) -> None:
-        if self._config.is_closing:
-            self._close()
 
     def __reduce__(self) -> NoReturn:
         raise TypeError(f"cannot pickle the {self._noun}: create one in each process")
@@ -76,7 +72,7 @@ class Handle:
         if os.getpid() != self._pid:
             raise errors.StateError(f"the {self._noun} belongs to the parent process: create "
                                     "another one after the fork")
-        if self._is_busy and threading.current_thread() is self._config.worker:
+        if self._config.is_busy and threading.current_thread() is self._config.worker:
             return threading.RLock()  # the thread that holds the lock waits for this one
         return self._lock
 

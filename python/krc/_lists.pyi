@@ -28,17 +28,16 @@ class BatchBase:
     def key_bytes(self) -> list[bytes | None]: ...
     def value_bytes(self) -> list[bytes | None]: ...
 
-class Reader:
+class ReaderBase:
     _returned_by: object  # stands for the poll that has returned the fetched batch
     _is_quick: bool  # the quick calls may be used
-    _is_busy: bool
     _is_waiting: bool  # a poll waits for the descriptor
     _is_stopped: bool
     _has_events: bool  # perhaps; they come before libkrc's next poll
     _has_peeked: bool  # the first one is in the bound struct already
     _has_timer: bool
     _has_cluster: bool
-    def _bind(self, handle: int, event: int, interrupt: int, lock: object, batch: type[Batch],
+    def _bind(self, addresses: tuple[int, ...], lock: object, batch: type[Batch],
               builder: Builder, /) -> None: ...
 
     # These take the lock.  A poll returns None if it declines, and the others False.

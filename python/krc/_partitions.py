@@ -4,7 +4,7 @@ import ctypes
 from collections.abc import Callable, Iterable, Mapping
 from typing import Any
 
-from . import _native
+from . import _native, errors
 from ._calls import integer, partition_of, text, whole
 from ._native import lib
 from ._types import CommittedOffset, Event, EventType, Rebalance
@@ -60,3 +60,25 @@ def committed_offsets(
         )
         for place, row in zip(places, rows, strict=True)
     }
+
+
+def offsets_of(offsets: Mapping[tuple[str, int], int]) -> dict[tuple[str, int], int]:
+    if not isinstance(offsets, Mapping):
+        raise TypeError(f"pass {{(topic, partition): offset}}, not a {type(offsets).__name__}")
+    return {partition_of(pair, "{(topic, partition): offset}"): whole(offset, "an offset")
+            for pair, offset in offsets.items()}
+
+
+def set_and_commit(handle: ctypes.c_void_p, offsets: Mapping[tuple[str, int], int],
+                   error: _native.Error) -> int:
+    """For long_call, as one call."""
+    for (topic, partition), offset in offsets.items():
+        code: int = lib.krc_set_commit_offset(handle, text(topic), partition, offset, error)
+        if code < 0:
+            return code
+        if code == 1:
+            raise errors.InvalidError(
+                f"{topic}-{partition}: cannot commit offset {offset}: it is inside an earlier "
+                "batch with gaps, whose records can no longer be counted; keep the batch until "
+                "then, or use commit_exactly()")
+    return int(lib.krc_commit(handle, error))
