@@ -11,6 +11,7 @@ TESTS_admin/transactions       := unit/admin/test_transactions unit/admin/test_t
 TESTS_archive/local            := unit/archive/test_directory unit/archive/test_storage
 TESTS_archive/reading          := cli/files cli/stale
 TESTS_archive/s3               := unit/archive/test_addresses
+TESTS_archive/source           := cli/files cli/stale
 TESTS_backup/repair            := backup/repair
 TESTS_backup/run               := backup/runs
 TESTS_backup/verify            := unit/admin/verify/% cli/verify

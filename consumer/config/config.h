@@ -45,46 +45,12 @@ struct krc_logger {
     void *arg;
 };
 
-/* What a replay of a cluster has made durable of a partition. */
-struct krc_durable {
-    const char *topic;
-    int32_t partition, history;
-    struct krc_uuid topic_id;
-    int64_t to;
-    int64_t absent;     /* compacted offsets that this run has met, also beyond `to` */
-    int64_t all_absent; /* with those of earlier runs */
-    int64_t kept_from;  /* where the history begins, or its last loss ends */
-    bool has_loss;      /* so it is the latter */
-    int64_t
-        earlier_gaps_to; /* other runs have met compacted offsets, and read up to here; else 0 */
-    int32_t
-        unchecked_epoch; /* a leader of this epoch or a later one may have truncated it; 0: unknown */
-    int32_t last_epoch;      /* of the records that were read from... */
-    int64_t last_epoch_from; /* ...here on */
-    int64_t position;        /* how far it has read */
-    int64_t plain_from; /* from here on, it has met no transaction or gap; INT64_MAX: unknown */
-    int64_t earlier_to; /* where this run has ended the history before; 0: it has not */
-    bool had_records;   /* of other runs, in this history */
-};
-
-struct krc_history_end {
-    const char *topic;
-    int32_t partition, history;
-    int64_t offset;
-};
-
-/* All zero, except in the replay of krc_run_backup.  That gives a new directory journals, begins a new
- * segment in each run, and does not wait for ever. */
-struct krc_backup_role {
-    bool is_active;
-    bool (*covers)(void *arg, const char *topic, bool is_internal); /* from any thread */
-    /* Whether the cluster's log continues a history without a topic id: 1 or 0.  It reads records. */
-    int (*continues)(void *arg, const struct krc_history_end *end, krc_error *error);
+/* Limits on what a client reads, which no property can express.  All zero: there are none. */
+struct krc_confinement {
+    const char *cluster_id; /* any other cluster is refused; NULL or "": any will do */
+    /* Whether a group member subscribes to a topic.  It is called from any thread. */
+    bool (*covers)(void *arg, const char *topic, bool is_internal);
     void *arg;
-    const char *cluster_id; /* its clients refuse any other cluster; NULL or "": any will do */
-    const struct krc_partition_map *continued; /* after a move: those that keep their histories */
-    const struct krc_partition_map
-        *renewed; /* those that begin a new one, if they are in this one */
 };
 
 struct krc_config {
@@ -174,11 +140,11 @@ struct krc_config {
     struct krc_logger logger;
     krc_token_fn *token; /* NULL: none */
     void *token_arg;
-    void (*caught_up)(void *arg, bool is_caught_up);               /* NULL: none */
-    void (*durable)(void *arg, const struct krc_durable *durable); /* the same, from any thread */
-    void (*paused)(void *arg, const char *topic,
-                   const krc_error *why); /* likewise; NULL: resumed */
-    struct krc_backup_role backup;
+    void (*caught_up)(void *arg, bool is_caught_up); /* NULL: none */
+    struct krc_confinement confinement;
+    /* A consumer only copies these two pointers.  The tools define and use them. */
+    const struct krc_replay_policy *policy;
+    const struct krc_supervisor *supervisor;
     struct {
         bool (*selects)(const void *selection, const char *topic,
                         int32_t partition); /* NULL: all */
@@ -190,12 +156,6 @@ struct krc_config {
     char ignored[480];      /* a note that names the properties without effect; "": none */
     char *exposed;          /* a properties file with secrets that others can read; NULL: none */
 };
-
-/* About this run.  For an archive, see backup/points/origin.h. */
-static inline bool krc_runs_as_backup(const krc_config *config)
-{
-    return config->backup.is_active;
-}
 
 static inline void krc_log_event(const krc_config *config, const struct krc_event *event)
 {

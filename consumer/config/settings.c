@@ -291,10 +291,10 @@ krc_config *krc_config_copy(const krc_config *config)
     copy->token = config->token;
     copy->token_arg = config->token_arg;
     copy->caught_up = config->caught_up;
-    copy->durable = config->durable;
-    copy->paused = config->paused;
     copy->reset_policy = config->reset_policy; /* KRC_RESET_WHOLE has no text */
-    copy->backup = config->backup;
+    copy->confinement = config->confinement;
+    copy->policy = config->policy;
+    copy->supervisor = config->supervisor;
     copy->archived = config->archived;
     copy->is_start_fixed = config->is_start_fixed;
     copy->stats = config->stats;

@@ -16,7 +16,7 @@ static struct krc_cluster_settings settings_of(const krc_config *c)
         .client_id = c->client_id,
         .rack = c->client_rack,
         .group = c->group_id,
-        .only_cluster = c->backup.cluster_id,
+        .only_cluster = c->confinement.cluster_id,
         .read_committed = !c->read_uncommitted,
         .auto_create_topics = c->auto_create_topics,
         .rebootstrap = c->rebootstrap,
@@ -182,7 +182,7 @@ int krc_client_check(struct krc_client *client, krc_error *error)
             error, KRC_E_MISMATCH,
             "the backup was started with cluster.id \"%s\", and the brokers now have \"%s\": "
             "if the cluster was lost, restore it first; then go on with --moved-cluster",
-            client->config->backup.cluster_id, client->cluster.metadata.cluster_id);
+            client->config->confinement.cluster_id, client->cluster.metadata.cluster_id);
     if (conn == NULL)
         return KRC_OK;
     int rc = krc_fail(error, KRC_E_REFUSED, "broker %s:%d: %s", conn->host, (int)conn->port,

@@ -67,8 +67,8 @@ static struct krc_member_settings settings_of(const krc_config *c)
         .session_timeout_ms = c->session_timeout_ms,
         .heartbeat_interval_ms = c->heartbeat_interval_ms,
         .max_poll_interval_ms = c->max_poll_interval_ms,
-        .accepts = c->backup.covers,
-        .accepts_arg = c->backup.arg,
+        .accepts = c->confinement.covers,
+        .accepts_arg = c->confinement.arg,
     };
     settings.assignor_count = assignors_of(c, settings.assignors);
     return settings;

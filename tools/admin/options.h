@@ -71,6 +71,7 @@ enum krc_option {
 };
 
 #define KRC_USES(name) (UINT64_C(1) << KRC_OPTION_##name)
+_Static_assert(KRC_OPTION_COUNT <= 64, "KRC_USES needs one bit of a uint64_t for each option");
 
 /* KRC_E_INVALID: an option is set that is not among `used`, a sum of KRC_USES. */
 int krc_options_check(const krc_options *options, uint64_t used, const char *function,

@@ -9,6 +9,7 @@
 
 #include "admin/handle.h"
 #include "admin/options.h"
+#include "backup/points/policy.h"
 #include "backup/points/schedule.h"
 #include "backup/save_topics.h"
 #include "archive/storage.h"
@@ -26,6 +27,7 @@ struct backing_up {
     const krc_replay_options *options;
     struct krc_backup_round *round; /* NULL: it is none */
     krc_config *for_replay, *for_saving;
+    struct krc_supervisor supervisor;
     struct krc_partition_map named; /* the topics of `options`, and their partitions */
     krc_pattern **patterns;         /* of a member */
     size_t pattern_count;
@@ -119,7 +121,8 @@ static bool may_be_purge(const struct krc_event *event)
 
 static void tell_of_new_history(const struct backing_up *b, const struct krc_event *event)
 {
-    if (krc_partition_map_find(b->config->backup.renewed, event->topic, event->partition) != NULL)
+    if (krc_partition_map_find(krc_supervisor_of(b->config)->renewed, event->topic,
+                               event->partition) != NULL)
         krc_tell(b->losses.findings, KRC_FOUND_NOTE,
                  KRC_IN_PARTITION(event->topic, event->partition),
                  "saving %s-%d anew, as a full copy", event->topic, (int)event->partition);
@@ -170,9 +173,9 @@ static void relay_failure(void *arg, const krc_error *error)
 
 static bool is_subscribed_to(const struct backing_up *b, const struct krc_partition *partition)
 {
-    const struct krc_backup_role *role = &b->config->backup;
-    if (role->covers != NULL)
-        return role->covers(role->arg, partition->topic, partition->is_internal);
+    const struct krc_confinement *only = &b->config->confinement;
+    if (only->covers != NULL)
+        return only->covers(only->arg, partition->topic, partition->is_internal);
     if (krc_partition_map_find(&b->named, partition->topic, KRC_ALL_PARTITIONS) != NULL)
         return true;
     for (size_t i = 0; i < b->pattern_count; i++)
@@ -469,8 +472,10 @@ static int prepare_backup(struct backing_up *b, krc_error *error)
         KRC_TRY(krc_config_set(b->for_replay, "topic.metadata.refresh.interval.ms", "3000", error));
     if (b->for_replay->reset_policy == KRC_RESET_NEAREST)
         b->for_replay->reset_policy = KRC_RESET_WHOLE;
-    b->for_replay->durable = note_durable;
-    b->for_replay->paused = note_pause;
+    b->supervisor = *krc_supervisor_of(b->config);
+    b->supervisor.durable = note_durable;
+    b->supervisor.paused = note_pause;
+    b->for_replay->supervisor = &b->supervisor;
     b->for_replay->findings = NULL; /* the functions above add them */
     krc_config_set_interrupt(b->for_saving, is_saving_interrupted, b);
     krc_config_set_note(b->for_saving, relay_event, b);

@@ -10,6 +10,7 @@
 #include "archive/surplus.h"
 #include "base/bytes.h"
 #include "consumer/config/config.h"
+#include "output/policy.h"
 #include "output/targets/aside.h"
 #include "store/files.h"
 #include "store/losses.h"
@@ -223,7 +224,7 @@ int krc_file_guard_begin(struct krc_file_guard *c, char note[KRC_FILE_GUARD_NOTE
         return KRC_OK;
     struct krc_lock_note *w = &c->lock_note;
     int rc = inspect(&in, c, error);
-    if (rc >= 0 && krc_runs_as_backup(c->target->config))
+    if (rc >= 0 && krc_policy_of(c->target->config)->finishes_earlier_files)
         rc = finish_earlier_files(&in, error);
     KRC_TRY(end_inspection(&in, rc < 0 ? rc : set_surplus_aside(&in, note, error)));
     if (in.search.is_store_behind)

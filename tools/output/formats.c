@@ -6,6 +6,7 @@
 #include "archive/manifest.h"
 #include "base/files.h"
 #include "output/output.h"
+#include "output/policy.h"
 
 #define DECLARE(name) extern const struct krc_encoder_ops krc_##name##_encoder;
 #define ADDRESS(name) &krc_##name##_encoder,
@@ -17,7 +18,7 @@ extern const struct krc_target_ops krc_directory_target;
 /* A backup gives a directory journals, unless a replay has begun it with a store. */
 static bool gets_journals(const krc_config *config, const char *directory)
 {
-    return krc_runs_as_backup(config) && config->store_file[0] == '\0' &&
+    return krc_policy_of(config)->prefers_journals && config->store_file[0] == '\0' &&
            krc_has_file(directory, KRC_STORE_NAME, NULL) == 0;
 }
 

@@ -2,6 +2,7 @@
  * The sink of growing files: commits extend a partition's file, until rotation finishes it.
  */
 #include "output/file_output.h"
+#include "output/policy.h"
 
 /* Whether a file of this length has reached the size of --rotate, or the format's limit. */
 static bool is_full(const struct krc_output *out, int64_t length)
@@ -21,7 +22,8 @@ static int open_sink(struct krc_sink *sink, krc_error *error)
     sink->proof.marks = NULL;
     KRC_TRY(krc_stream_resume(&e->stream, error));
     /* only a finished file can expire */
-    if (is_full(sink->output, sink->at.length) || krc_runs_as_backup(sink->output->config))
+    if (is_full(sink->output, sink->at.length) ||
+        krc_policy_of(sink->output->config)->finishes_earlier_files)
         krc_sink_end_file(sink);
     return ops->resume != NULL ? ops->resume(e, error) : krc_stream_truncate(&e->stream, 0, error);
 }

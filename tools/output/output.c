@@ -16,6 +16,7 @@
 #include "base/system.h"
 #include "consumer/source/history.h"
 #include "output/file_guard.h"
+#include "output/policy.h"
 #include "output/rotation.h"
 #include "store/files.h"
 #include "store/filtered.h"
@@ -26,8 +27,8 @@ static void choose_commits(struct krc_output *out)
 {
     enum { FILE_BYTES = 128 << 20, FILE_MS = 10 * 60 * 1000, LOCAL_BACKUP_MS = 60 * 1000 };
     const krc_config *config = out->config;
-    bool has_free_requests =
-        krc_runs_as_backup(config) && !krc_location_has(out->options.to, KRC_HAS_SERVER);
+    bool has_free_requests = krc_policy_of(config)->commits_often_on_disk &&
+                             !krc_location_has(out->options.to, KRC_HAS_SERVER);
     int64_t file_ms = has_free_requests ? LOCAL_BACKUP_MS : FILE_MS;
     int64_t rotate = out->options.rotate_bytes, bytes = config->commit_interval_bytes;
     out->commit_delay_ms = config->commit_max_delay_ms;
@@ -130,7 +131,7 @@ static int open_in_bucket(struct krc_output *out, const struct krc_cluster_here 
     KRC_TRY(out->kind.sink->claim(out, error));
     struct krc_journal_site site = {out->target.storage, .naming = &out->naming,
                                     out->config->s3_missing_files, .yields = !out->options.join,
-                                    .fences_late = krc_runs_as_backup(out->config) &&
+                                    .fences_late = krc_policy_of(out->config)->fences_late &&
                                                    !out->options.join && !out->options.follow};
     site.storage->patience = out->options.follow ? KRC_WAITS_FOREVER : KRC_WAITS_FOR_TIMEOUT;
     KRC_TRY(krc_journals_open(&out->journals, &site, out->db, error));

@@ -5,6 +5,7 @@
 
 #include "consumer/source/history.h"
 #include "output/output.h"
+#include "output/policy.h"
 #include "store/rename_group.h"
 
 struct setting {
@@ -44,7 +45,7 @@ static int change_cluster(struct krc_output *out, const struct setting *now, con
                           const struct krc_cluster_here *here, krc_error *error)
 {
     const char *hint =
-        krc_runs_as_backup(out->config)
+        krc_policy_of(out->config)->advises_restore
             ? "; if the cluster was lost, restore it first; then go on with --moved-cluster"
             : "; if the topics moved there with their offsets, --moved-cluster";
     snprintf(out->cluster.id, sizeof out->cluster.id, "%.63s", now->value);
@@ -102,7 +103,7 @@ static int compare(struct krc_output *out, const struct setting *now,
     if (strcmp(then, now->value) == 0)
         return KRC_OK;
     bool is_cluster = strcmp(now->name, KRC_CLUSTER_SETTING) == 0;
-    bool learns_cluster = is_cluster && *then == '\0' && krc_runs_as_backup(out->config);
+    bool learns_cluster = is_cluster && *then == '\0' && krc_policy_of(out->config)->learns_ids;
     if (out->single_group[0] != '\0' && !learns_cluster)
         return strcmp(now->name, "join") == 0 || strcmp(now->name, "group.id") == 0
                    ? KRC_OK
@@ -129,8 +130,9 @@ static int store(const struct krc_output *out, const struct setting *settings, k
                         "%s has offsets that no replay committed: use another store", out->store);
     for (; settings->name != NULL; settings++)
         KRC_TRY(krc_store_set_setting(out->db, settings->name, settings->value, error));
-    return krc_runs_as_backup(out->config) ? krc_store_set_setting(out->db, "backup", "yes", error)
-                                           : KRC_OK;
+    return krc_policy_of(out->config)->marks_as_backup
+               ? krc_store_set_setting(out->db, "backup", "yes", error)
+               : KRC_OK;
 }
 
 /* A new output has to be empty, because krc removes files there that no commit refers to. */

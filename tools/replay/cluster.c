@@ -7,6 +7,7 @@
 
 #include "base/clock.h"
 #include "kafka/cluster/cluster.h"
+#include "output/policy.h"
 #include "replay/starts.h"
 
 enum { QUIET_MS = 1000 }; /* following: commit after so long without data */
@@ -215,8 +216,8 @@ static bool is_due(const struct krc_partition_writer *writer, int64_t now_ms)
     const struct krc_output *out = &writer->run->output;
     bool ends_files = out->kind.sink->commit_ends_files && writer->sink.uncommitted > 0;
     bool is_quiet = now_ms - writer->taken.last_ms >= QUIET_MS;
-    bool owes_first_point = krc_runs_as_backup(writer->run->config) && writer->is_caught_up &&
-                            !writer->durability.has_reached_end;
+    bool owes_first_point = krc_policy_of(writer->run->config)->commits_when_caught_up &&
+                            writer->is_caught_up && !writer->durability.has_reached_end;
     return writer->taken.first_ms != 0 && !is_commit_denied(writer) &&
            ((is_quiet && !ends_files) || owes_first_point || tries_bucket(writer) ||
             now_ms - writer->taken.first_ms >= out->commit_delay_ms * 4 / 5);
@@ -277,7 +278,7 @@ static void report_caught_up(struct krc_replay_job *job)
 {
     struct krc_replay_run *run = job->run;
     size_t count = 0;
-    for (size_t i = 0; run->config->durable != NULL && i < job->count; i++)
+    for (size_t i = 0; krc_supervisor_of(run->config)->durable != NULL && i < job->count; i++)
         krc_writer_report_durable(job->writers[i]);
     if (run->config->caught_up == NULL)
         return;

@@ -5,6 +5,7 @@
 
 #include "base/clock.h"
 #include "output/file_guard.h"
+#include "output/policy.h"
 #include "store/filtered.h"
 
 void krc_committer_init(struct krc_committer *c, struct krc_output *output)
@@ -69,7 +70,7 @@ static int put_cluster(const struct krc_output *out, krc_error *error)
         return KRC_OK;
     KRC_TRY(krc_store_set_setting(out->db, KRC_CLUSTER_SETTING, id, error));
     /* a backup moves each partition by itself, and its points need the topic ids of old histories */
-    if (out->cluster.moved && !krc_runs_as_backup(out->config))
+    if (out->cluster.moved && !krc_policy_of(out->config)->moves_each_partition)
         KRC_TRY(krc_store_move(out->db, group, id, error));
     return KRC_OK;
 }

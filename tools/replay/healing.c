@@ -2,6 +2,7 @@
  * Watches the partitions of a job: finds the events that no writer reports, and acts on them.
  */
 #include "base/clock.h"
+#include "output/policy.h"
 #include "replay/anchor_check.h"
 #include "replay/job.h"
 #include "replay/writer_fetch.h"
@@ -49,7 +50,8 @@ static void end_deleted_writer(struct krc_replay_job *job, struct krc_partition_
     krc_error why;
     (void)krc_fail(
         &why,
-        has_unread || !krc_runs_as_backup(job->run->config) ? KRC_E_INCOMPLETE : KRC_E_NOT_FOUND,
+        has_unread || !krc_policy_of(job->run->config)->expects_deleted_topics ? KRC_E_INCOMPLETE
+                                                                               : KRC_E_NOT_FOUND,
         "%s-%d: the topic was deleted before it was read to its end; what is archived of "
         "it stays",
         w->place.topic, (int)w->place.partition);
@@ -63,8 +65,9 @@ static void end_deleted_writers(struct krc_replay_job *job, int64_t now_ms)
 {
     enum { UNKNOWN_MS = 10000, UNKNOWN_IN_ROUND_MS = 500 };
     const krc_config *config = job->run->config;
-    int64_t patience_ms = krc_least(krc_runs_as_backup(config) ? UNKNOWN_IN_ROUND_MS : UNKNOWN_MS,
-                                    config->api_timeout_ms);
+    int64_t patience_ms =
+        krc_least(krc_policy_of(config)->expects_deleted_topics ? UNKNOWN_IN_ROUND_MS : UNKNOWN_MS,
+                  config->api_timeout_ms);
     for (size_t i = job->count; i-- > 0;) {
         if (i >= job->count) /* several writers have ended together */
             continue;
@@ -145,7 +148,7 @@ static bool comes_due(struct krc_health *h, int64_t now_ms, enum krc_health_doin
  * sees the id at its next turn. */
 static void learn_topic_id(struct krc_partition_writer *w, const struct krc_topic *topic)
 {
-    if (!krc_runs_as_backup(w->run->config) || !krc_uuid_is_zero(&w->place.topic_id) ||
+    if (!krc_policy_of(w->run->config)->learns_ids || !krc_uuid_is_zero(&w->place.topic_id) ||
         krc_uuid_is_zero(&topic->id))
         return;
     if (w->tracker.todo.ask == KRC_ASK_FETCH &&
@@ -211,7 +214,7 @@ void krc_job_heal(struct krc_replay_job *job, int64_t now_ms)
 {
     if (!job->run->options->follow && !job->run->options->join)
         end_deleted_writers(job, now_ms);
-    if (!job->run->options->follow && krc_runs_as_backup(job->run->config))
+    if (!job->run->options->follow && krc_policy_of(job->run->config)->gives_up_stalled)
         end_stalled_writers(job);
     try_group_again(job, now_ms);
     for (struct krc_health *h = job->health; h != NULL && job->run->state == KRC_RUN_GOES_ON;

@@ -77,16 +77,16 @@ static void tell_of_pause(struct krc_health *h, struct health_move move, const k
 {
     enum { LASTING_WRITE_FAULT_MS = 20000 };
     const struct krc_replay_run *run = h->run;
-    if (run->config->paused == NULL)
+    if (krc_supervisor_of(run->config)->paused == NULL)
         return;
     if (!has_write_fault(h->state))
         h->unwritable_ms = krc_loop_now_ms();
     if (move.to == KRC_HEALTH_PAUSED ||
         (move.doing == KRC_HEALTH_DO_back_off &&
          krc_loop_now_ms() - h->unwritable_ms >= LASTING_WRITE_FAULT_MS))
-        run->config->paused(run->options->arg, h->place.topic, why);
+        krc_supervisor_of(run->config)->paused(run->options->arg, h->place.topic, why);
     else if (is_held_up(h->state) && !is_held_up(move.to) && run->state == KRC_RUN_GOES_ON)
-        run->config->paused(run->options->arg, h->place.topic, NULL);
+        krc_supervisor_of(run->config)->paused(run->options->arg, h->place.topic, NULL);
 }
 
 enum krc_health_doing krc_health_step(struct krc_health *h, enum krc_health_event event,

@@ -8,6 +8,7 @@
 #include "base/bytes.h"
 #include "base/vec.h"
 #include "consumer/source/cluster_source.h"
+#include "output/policy.h"
 #include "replay/anchor_check.h"
 #include "replay/reported.h"
 
@@ -266,7 +267,7 @@ void krc_job_begin(struct krc_replay_job *job, struct krc_topic *topic, int32_t 
     if (run->output.kind.target != NULL && topic->cleanup == KRC_CLEANUP_UNKNOWN)
         krc_query_ask(&job->client->cluster.queries, &writer->policy);
     int rc = run->options->follow ? attach_health(job, topic, writer, &error) : KRC_OK;
-    if (rc >= 0 && krc_runs_as_backup(run->config))
+    if (rc >= 0 && krc_policy_of(run->config)->keeps_anchors)
         rc = krc_writer_keep_anchors(writer, &error);
     if (rc >= 0)
         rc = krc_cluster_source_new(&source, &job->client->cluster, topic, partition, run->config,

@@ -23,7 +23,7 @@ static inline void krc_writer_continue_if(bool is_same_log, struct krc_partition
  * (backup/run/moved_cluster.h). */
 static inline void krc_writer_move(struct krc_partition_writer *w, struct krc_start *start)
 {
-    const struct krc_partition_map *continued = w->run->config->backup.continued;
+    const struct krc_partition_map *continued = krc_supervisor_of(w->run->config)->continued;
     if (continued == NULL)
         krc_history_move(&w->history, start);
     else
@@ -36,13 +36,14 @@ static inline void krc_writer_move(struct krc_partition_writer *w, struct krc_st
 static inline int krc_writer_identify_topic(struct krc_partition_writer *w, struct krc_start *start,
                                             krc_error *error)
 {
-    const struct krc_backup_role *role = &w->run->config->backup;
-    if (role->continues == NULL || !start->found || start->is_of_other_log ||
+    const struct krc_supervisor *supervisor = krc_supervisor_of(w->run->config);
+    if (supervisor->continues == NULL || !start->found || start->is_of_other_log ||
         !krc_uuid_is_zero(&start->topic_id) || krc_uuid_is_zero(&w->place.topic_id))
         return KRC_OK;
     const struct krc_history_end end = {w->place.topic, w->place.partition, w->history.number,
                                         start->offset};
-    int continues = KRC_AWAY(w->client, role->continues(role->arg, &end, error));
+    int continues =
+        KRC_AWAY(w->client, supervisor->continues(supervisor->continues_arg, &end, error));
     KRC_TRY(continues);
     krc_writer_continue_if(continues, w, start);
     if (!continues)
@@ -54,7 +55,7 @@ static inline int krc_writer_identify_topic(struct krc_partition_writer *w, stru
 
 static inline bool krc_writer_is_renewed(const struct krc_partition_writer *w)
 {
-    const struct krc_partition_map *all = w->run->config->backup.renewed;
+    const struct krc_partition_map *all = krc_supervisor_of(w->run->config)->renewed;
     const size_t *ending =
         all != NULL ? krc_partition_map_find(all, w->place.topic, w->place.partition) : NULL;
     return ending != NULL && *ending == (size_t)w->history.number;

@@ -9,7 +9,8 @@ int krc_writer_load_losses(struct krc_partition_writer *w, krc_error *error)
 {
     struct krc_stored_loss loss = {w->place.topic, w->place.partition,
                                    .history = w->history.number};
-    if (w->run->config->durable == NULL || w->history.base.lost + w->history.base.skipped == 0 ||
+    if (krc_supervisor_of(w->run->config)->durable == NULL ||
+        w->history.base.lost + w->history.base.skipped == 0 ||
         !krc_store_is_archive(w->run->output.db))
         return KRC_OK;
     KRC_TRY(krc_store_find_last_loss(w->run->output.db, &loss, error));
@@ -20,7 +21,7 @@ int krc_writer_load_losses(struct krc_partition_writer *w, krc_error *error)
 /* The tracker asks for records only once the leader has confirmed its position. */
 void krc_writer_note_leader(struct krc_partition_writer *w)
 {
-    if (w->run->config->durable == NULL || w->client == NULL)
+    if (krc_supervisor_of(w->run->config)->durable == NULL || w->client == NULL)
         return;
     const struct krc_partition_fetch *fetch = krc_writer_fetch(w);
     bool is_confirmed =
@@ -45,7 +46,7 @@ static struct krc_account durable_account(const struct krc_partition_writer *w)
 void krc_writer_report_durable(const struct krc_partition_writer *w)
 {
     const struct krc_offsets *o = &w->tracker.offsets;
-    if (w->run->config->durable == NULL || w->tracker.source == NULL ||
+    if (krc_supervisor_of(w->run->config)->durable == NULL || w->tracker.source == NULL ||
         !krc_writer_has_position(w) || w->rewrite != NULL ||
         !(w->is_caught_up || o->state == KRC_ENDED || o->account.to > o->account.from))
         return;
@@ -72,7 +73,7 @@ void krc_writer_report_durable(const struct krc_partition_writer *w)
         report.last_epoch = o->epochs.epoch[o->epochs.count - 1];
         report.last_epoch_from = o->epochs.first[o->epochs.count - 1];
     }
-    w->run->config->durable(w->run->options->arg, &report);
+    krc_supervisor_of(w->run->config)->durable(w->run->options->arg, &report);
 }
 
 void krc_writer_report_replaced(const struct krc_partition_writer *w)
@@ -82,6 +83,6 @@ void krc_writer_report_replaced(const struct krc_partition_writer *w)
                                         .history = w->history.number + 1,
                                         .topic_id = w->place.topic_id,
                                         .to = -1};
-    if (w->run->config->durable != NULL)
-        w->run->config->durable(w->run->options->arg, &nothing);
+    if (krc_supervisor_of(w->run->config)->durable != NULL)
+        krc_supervisor_of(w->run->config)->durable(w->run->options->arg, &nothing);
 }

@@ -5,6 +5,8 @@
 
 #include <stdio.h>
 
+#include "output/policy.h"
+
 struct loss_note {
     char name[KRC_FILE_NAME_MAX], text[96];
 };
@@ -44,7 +46,7 @@ static bool has_loss_setting(struct krc_replay_run *run, const struct loss_note 
 bool krc_losses_were_reported(struct krc_replay_run *run, const struct krc_replay_result *result)
 {
     if ((result->account.lost == 0 && result->account.skipped == 0) ||
-        krc_runs_as_backup(run->config))
+        krc_policy_of(run->config)->leaves_losses_to_caller)
         return false;
     const struct krc_lossy_account account = krc_lossy_account_of(result);
     const struct loss_note note = loss_note_of(&run->output, &account);
@@ -68,7 +70,8 @@ void krc_note_reported_losses(struct krc_replay_run *run)
     const struct krc_replay_losses *losses = &run->losses;
     krc_error error;
     int rc = KRC_OK;
-    if (krc_runs_as_backup(run->config) || (run->state == KRC_RUN_STOPPED && !run->options->follow))
+    if (krc_policy_of(run->config)->leaves_losses_to_caller ||
+        (run->state == KRC_RUN_STOPPED && !run->options->follow))
         return;
     for (size_t i = 0; rc >= 0 && i < losses->count; i++)
         if (!losses->rows[i].was_reported)

@@ -7,6 +7,7 @@
 #include <stdio.h>
 
 #include "base/vec.h"
+#include "output/policy.h"
 
 void krc_run_report(struct krc_replay_run *run, const struct krc_event *event)
 {
@@ -70,7 +71,7 @@ bool krc_run_retries(const struct krc_replay_run *run, int rc)
 
 bool krc_run_isolates(const struct krc_replay_run *run, int rc)
 {
-    return krc_runs_as_backup(run->config) && !run->options->join &&
+    return krc_policy_of(run->config)->isolates_storage_failures && !run->options->join &&
            krc_output_is_shared(&run->output.kind) &&
            krc_location_fails_in_part(run->options->to, rc);
 }

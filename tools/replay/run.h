@@ -12,6 +12,7 @@
 #include "replay/group/lineage.h"
 #include "output/decode/schema_saver.h"
 #include "output/letter_case.h"
+#include "replay/supervisor.h"
 
 enum krc_run_state {
     KRC_RUN_GOES_ON,

@@ -7,6 +7,8 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+#include "output/policy.h"
+
 enum { START_QUERIES_MS = 5000 };
 
 KRC_PRINTF(4, 5)
@@ -30,7 +32,8 @@ static void tell_of_start(const struct krc_partition_writer *w, enum krc_run_onc
 static bool may_ignore_start(const struct krc_partition_writer *w)
 {
     int64_t start = w->start == KRC_EARLIEST ? 0 : w->start, from = w->committed.from;
-    if (!w->tracker.stored.found || w->history.number != 1 || krc_runs_as_backup(w->run->config))
+    if (!w->tracker.stored.found || w->history.number != 1 ||
+        krc_policy_of(w->run->config)->omits_start_notes)
         return false;
     return start >= 0 && (start < from || (start > from && w->run->config->is_start_fixed));
 }
@@ -67,7 +70,7 @@ void krc_explain_start_in_files(const struct krc_partition_writer *w)
 static bool may_ignore_group(const struct krc_partition_writer *w)
 {
     return *w->run->config->group_id != '\0' && w->start == KRC_STORED &&
-           !w->tracker.stored.found && !krc_runs_as_backup(w->run->config);
+           !w->tracker.stored.found && !krc_policy_of(w->run->config)->omits_start_notes;
 }
 
 static void explain_ignored_group(const struct krc_partition_writer *w, int64_t log_start)

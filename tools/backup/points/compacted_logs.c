@@ -35,7 +35,7 @@ static bool may_have_lost_doubts(const struct krc_recorder *r)
 static bool may_have_earlier_records(const struct krc_recorder *r, const struct krc_point_log *log,
                                      const struct krc_durable *saved)
 {
-    const struct krc_partition_map *renewed = r->config->backup.renewed;
+    const struct krc_partition_map *renewed = krc_supervisor_of(r->config)->renewed;
     return r->options.group == NULL || renewed == NULL
                ? saved->had_records
                : krc_partition_map_find(renewed, log->topic, log->partition) == NULL;

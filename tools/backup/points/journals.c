@@ -5,6 +5,7 @@
 
 #include "admin/calls.h"
 #include "archive/carried.h"
+#include "backup/points/policy.h"
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/uuid.h"
@@ -39,9 +40,10 @@ static bool needs_validation(const struct krc_watched_journal *j, const struct k
 static bool may_end_history(const struct krc_watched_journals *all,
                             const struct krc_watched_journal *j, const struct krc_point_log *log)
 {
-    if (!all->role->is_active || j->durable.to < 0)
+    if (!krc_runs_as_backup(all->config) || j->durable.to < 0)
         return false;
-    const size_t *ending = krc_partition_map_find(all->role->renewed, log->topic, log->partition);
+    const size_t *ending =
+        krc_partition_map_find(krc_supervisor_of(all->config)->renewed, log->topic, log->partition);
     return (ending != NULL && *ending == (size_t)j->durable.history) ||
            (krc_uuid_is_zero(&j->durable.topic_id) && !krc_uuid_is_zero(&log->topic_id));
 }

@@ -6,12 +6,12 @@
 #define KRC_BACKUP_POINTS_JOURNALS_H
 
 #include "backup/points/point.h"
-#include "consumer/config/config.h"
+#include "replay/supervisor.h"
 
 /* Set the first three; the rest begins as zero. */
 struct krc_watched_journals {
     const char *group;
-    const struct krc_backup_role *role;
+    const krc_config *config;
     const struct krc_saved_point *newest; /* of the archive, as far as it is known */
     struct krc_watched_journal *list;
     size_t count;

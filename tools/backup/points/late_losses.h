@@ -7,6 +7,7 @@
 
 #include "backup/points/point.h"
 #include "consumer/config/config.h"
+#include "replay/supervisor.h"
 
 /* What has become of one log of the point. */
 struct krc_log_since {

@@ -10,6 +10,7 @@
 
 #include "backup/points/full_copies.h"
 #include "backup/points/late_losses.h"
+#include "replay/supervisor.h"
 
 struct krc_recorder;
 

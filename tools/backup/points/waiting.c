@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "backup/points/waiting.h"
+#include "backup/points/policy.h"
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/metrics/stats.h"
@@ -37,13 +38,14 @@ int krc_recorder_new(struct krc_recorder **out, const krc_config *config,
     r->means =
         (struct krc_point_means){true, options.follows ? 0 : TAIL_BYTES, .own_group = options.group,
                                  .narrows = krc_runs_as_backup(config)};
-    r->known_topics = (struct krc_known_topics){config->backup.covers, .arg = config->backup.arg};
+    r->known_topics =
+        (struct krc_known_topics){config->confinement.covers, .arg = config->confinement.arg};
     if (options.follows) /* so that an alert fires if there never is one */
         krc_stats_set_point(options.stats, 0);
     if ((r->config = krc_config_copy(config)) == NULL)
         return krc_fail_nomem(error, sizeof *config);
-    r->journals = (struct krc_watched_journals){options.group, &r->config->backup,
-                                                .newest = &r->catalog.newest};
+    r->journals =
+        (struct krc_watched_journals){options.group, r->config, .newest = &r->catalog.newest};
     krc_config_set_note(r->config, drop_note, NULL);
     for (size_t i = 0; i < sizeof properties / sizeof *properties; i++)
         KRC_TRY(krc_config_set(r->config, properties[i][0], properties[i][1], error));

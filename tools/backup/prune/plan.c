@@ -4,6 +4,7 @@
 #include "backup/prune/plan.h"
 
 #include "admin/options.h"
+#include "backup/points/policy.h"
 #include "backup/prune/topics.h"
 #include "archive/proof.h"
 #include "archive/reading/segments.h"

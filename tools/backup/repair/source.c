@@ -5,6 +5,7 @@
 
 #include "admin/handle.h"
 #include "archive/load.h"
+#include "backup/points/policy.h"
 #include "backup/run/layout.h"
 #include "base/bytes.h"
 #include "consumer/config/config.h"
@@ -127,7 +128,9 @@ static int replay_again(struct krc_second_reading *x, struct krc_repairing *r, k
                                         .partition_count = 1};
     for (size_t i = 0; i < sizeof properties / sizeof *properties; i++)
         KRC_TRY(krc_config_set(config, properties[i][0], properties[i][1], r->error));
-    config->backup = (struct krc_backup_role){.is_active = true};
+    config->policy = &krc_backup_policy;
+    config->supervisor = NULL;
+    config->confinement = (struct krc_confinement){0};
     config->findings = NULL;
     config->caught_up = NULL;
     KRC_TRY(krc_replay(config, &options, r->error));

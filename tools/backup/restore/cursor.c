@@ -3,9 +3,9 @@
  */
 #include "backup/restore/cursor.h"
 
+#include "archive/source/archive_source.h"
 #include "backup/restore/archived.h"
 #include "backup/restore/spool.h"
-#include "consumer/source/archive_source.h"
 #include "consumer/source/places.h"
 
 int krc_backup_source(struct krc_backup *b, const struct krc_backup_part *part,

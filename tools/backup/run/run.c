@@ -9,6 +9,7 @@
 
 #include "archive/spool.h"
 #include "backup/back_up.h"
+#include "backup/points/policy.h"
 #include "backup/run/maintenance.h"
 #include "backup/run/moved_cluster.h"
 #include "backup/run/unknown_topic.h"
@@ -22,6 +23,7 @@ struct backup_run {
     const krc_options *options;
     krc_config *config;
     krc_replay_options replay;
+    struct krc_supervisor supervisor;
     struct krc_coverage coverage;
     struct krc_backup_outcome outcome;
     struct krc_maintenance maintenance;
@@ -216,13 +218,13 @@ static int configure_backup(struct backup_run *run, krc_error *error)
     const struct krc_topic_filter *included = &run->coverage.included;
     for (size_t i = 0; i < sizeof properties / sizeof *properties; i++)
         KRC_TRY(krc_config_set(run->config, properties[i][0], properties[i][1], error));
-    run->config->backup = (struct krc_backup_role){.is_active = true,
-                                                   .covers = covers_topic,
-                                                   .continues = continues_history,
-                                                   .arg = run,
-                                                   .cluster_id = run->cluster_id,
-                                                   .continued = &run->continued,
-                                                   .renewed = &run->full_copies.begun};
+    run->supervisor = (struct krc_supervisor){.continues = continues_history,
+                                              .continues_arg = run,
+                                              .continued = &run->continued,
+                                              .renewed = &run->full_copies.begun};
+    run->config->supervisor = &run->supervisor;
+    run->config->policy = &krc_backup_policy;
+    run->config->confinement = (struct krc_confinement){run->cluster_id, covers_topic, run};
     run->full_copies.every_ms = krc_option_number(run->options, KRC_OPTION_FULL_EVERY_MS);
     run->full_copies.before_ms = run->replay.follow ? INT64_MAX : krc_now_ms();
     run->replay.stop =

@@ -180,9 +180,9 @@ static int is_same_log(struct krc_unknown_topics *u, struct krc_backup_part *par
 
 static bool is_of_backup(const void *config, const char *topic, int32_t partition)
 {
-    const struct krc_backup_role *role = &((const krc_config *)config)->backup;
+    const struct krc_confinement *only = &((const krc_config *)config)->confinement;
     (void)partition;
-    return role->covers(role->arg, topic, false);
+    return only->covers(only->arg, topic, false);
 }
 
 /* NULL: the archive is not open, or the history has grown since. */

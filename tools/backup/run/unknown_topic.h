@@ -10,6 +10,7 @@
 #include "backup/run/reused_names.h"
 #include "backup/run/saved_log.h"
 #include "consumer/config/config.h"
+#include "replay/supervisor.h"
 
 struct krc_unknown_topics {
     const char *archive;

@@ -3,6 +3,7 @@
  */
 #include "backup/verify/archive.h"
 
+#include "archive/source/archive_source.h"
 #include "backup/points/catalog.h"
 #include "backup/restore/archived.h"
 #include "backup/restore/at_point.h"
@@ -14,7 +15,6 @@
 #include "archive/saved_schemas.h"
 #include "base/bytes.h"
 #include "base/vec.h"
-#include "consumer/source/archive_source.h"
 #include "consumer/source/tracker.h"
 #include "backup/points/origin.h"
 

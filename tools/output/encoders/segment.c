@@ -8,6 +8,7 @@
 #include "output/encoders/segment.h"
 
 #include "base/bytes.h"
+#include "output/policy.h"
 
 struct end_markers {
     struct krc_buffer bytes; /* of those above the last batch */
@@ -115,7 +116,8 @@ static void close_segment(struct krc_encoder *e)
 
 static const char *objection(const krc_config *config, const krc_replay_options *options)
 {
-    bool is_backups_zstd = krc_runs_as_backup(config) && options->compression == KRC_REPLAY_ZSTD;
+    bool is_backups_zstd =
+        krc_policy_of(config)->allows_zstd_segments && options->compression == KRC_REPLAY_ZSTD;
     if ((krc_asks_for_compression(options) && !is_backups_zstd) || config->format_07)
         return "segments keep batches as they are: they cannot be compressed, or come from Kafka "
                "0.7";

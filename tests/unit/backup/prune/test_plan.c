@@ -2,6 +2,7 @@
  * Which files a prune lets expire, and what it says about the others.
  */
 #include "admin/committed.h"
+#include "backup/points/policy.h"
 #include "backup/prune/plan.h"
 #include "backup/restore/saved.h"
 #include "consumer/config/config.h"
@@ -342,7 +343,7 @@ START_TEST(a_backup_does_not_recommend_itself)
 {
     add_file(OLD)->row.is_finished = false;
     keep_from(1);
-    config->backup.is_active = true;
+    config->policy = &krc_backup_policy;
     PLANS(".");
 }
 END_TEST

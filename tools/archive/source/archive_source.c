@@ -2,7 +2,7 @@
  * The manifest says where the log begins and ends, and what its gaps are.  It also vouches that all
  * batches are committed, unless the replay read uncommitted ones, too: only then do markers decide.
  */
-#include "consumer/source/archive_source.h"
+#include "archive/source/archive_source.h"
 
 #include <stdio.h>
 #include <string.h>

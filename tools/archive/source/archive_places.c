@@ -3,8 +3,8 @@
  */
 #include "archive/reading/unproven.h"
 #include "archive/reading/view.h"
+#include "archive/source/archive_source.h"
 #include "base/vec.h"
-#include "consumer/source/archive_source.h"
 #include "consumer/source/places.h"
 
 static int add_archived_place(struct krc_log_places *places, const struct krc_log_place *place,

@@ -1,0 +1,54 @@
+/*
+ * The ways in which a caller inside the library can change how a replay and its output behave.  In a
+ * plain replay, all of them are false.
+ */
+#ifndef KRC_OUTPUT_POLICY_H
+#define KRC_OUTPUT_POLICY_H
+
+#include "consumer/config/config.h"
+
+struct krc_replay_policy {
+    /* A new directory gets journals instead of a store. */
+    bool prefers_journals;
+    /* The settings of a new output say that a backup has begun it. */
+    bool marks_as_backup;
+    /* Segments may be compressed with zstd. */
+    bool allows_zstd_segments;
+    /* Each run begins new files, so that those of earlier runs can expire. */
+    bool finishes_earlier_files;
+    /* Where requests cost nothing, a commit ends a file after one minute instead of ten. */
+    bool commits_often_on_disk;
+    /* A single writer that does not follow uses `fences_late` of struct krc_journal_site. */
+    bool fences_late;
+
+    /* The id of a cluster or topic that had none is stored as soon as it has one. */
+    bool learns_ids;
+    /* Writers keep anchors, by which they recognise their logs (replay/anchors.h). */
+    bool keeps_anchors;
+    /* After a move to another cluster, old histories keep their topic ids. */
+    bool moves_each_partition;
+    /* The refusal of another cluster says to restore a lost one first. */
+    bool advises_restore;
+
+    /* A partition is committed at once when it first reaches its end. */
+    bool commits_when_caught_up;
+    /* A deleted topic is given up soon, and is incomplete only if it had unread records. */
+    bool expects_deleted_topics;
+    /* A run that does not follow gives up partitions that make no progress. */
+    bool gives_up_stalled;
+    /* If the storage fails for one partition, the others go on. */
+    bool isolates_storage_failures;
+
+    /* No note says that a given start or a group's offset was ignored. */
+    bool omits_start_notes;
+    /* The replay does not remember which losses it has reported. */
+    bool leaves_losses_to_caller;
+};
+
+static inline const struct krc_replay_policy *krc_policy_of(const krc_config *config)
+{
+    static const struct krc_replay_policy plain;
+    return config->policy != NULL ? config->policy : &plain;
+}
+
+#endif

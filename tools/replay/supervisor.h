@@ -1,0 +1,60 @@
+/*
+ * How a caller inside the library, such as a backup, follows a replay and decides about its histories.
+ */
+#ifndef KRC_REPLAY_SUPERVISOR_H
+#define KRC_REPLAY_SUPERVISOR_H
+
+#include "base/partition_map.h"
+#include "consumer/config/config.h"
+
+/* What a replay of a cluster has made durable of a partition. */
+struct krc_durable {
+    const char *topic;
+    int32_t partition, history;
+    struct krc_uuid topic_id;
+    int64_t to;
+    int64_t absent;     /* compacted offsets that this run has met, also beyond `to` */
+    int64_t all_absent; /* with those of earlier runs */
+    int64_t kept_from;  /* where the history begins, or its last loss ends */
+    bool has_loss;      /* so it is the latter */
+    int64_t
+        earlier_gaps_to; /* other runs have met compacted offsets, and read up to here; else 0 */
+    int32_t
+        unchecked_epoch; /* a leader of this epoch or a later one may have truncated it; 0: unknown */
+    int32_t last_epoch;      /* of the records that were read from... */
+    int64_t last_epoch_from; /* ...here on */
+    int64_t position;        /* how far it has read */
+    int64_t plain_from; /* from here on, it has met no transaction or gap; INT64_MAX: unknown */
+    int64_t earlier_to; /* where this run has ended the history before; 0: it has not */
+    bool had_records;   /* of other runs, in this history */
+};
+
+struct krc_history_end {
+    const char *topic;
+    int32_t partition, history;
+    int64_t offset;
+};
+
+/* Each member may be NULL.  The functions are called from any thread. */
+struct krc_supervisor {
+    /* These two get the `arg` of the replay's options.  `why` is NULL when a topic is resumed. */
+    void (*durable)(void *arg, const struct krc_durable *durable);
+    void (*paused)(void *arg, const char *topic, const krc_error *why);
+
+    /* Whether the cluster's log continues a history without a topic id: 1 or 0.  It reads records. */
+    int (*continues)(void *arg, const struct krc_history_end *end, krc_error *error);
+    void *continues_arg;
+
+    /* The partitions that keep their histories after a move to another cluster. */
+    const struct krc_partition_map *continued;
+    /* The partitions that begin a new history, each with the number of the one that ends. */
+    const struct krc_partition_map *renewed;
+};
+
+static inline const struct krc_supervisor *krc_supervisor_of(const krc_config *config)
+{
+    static const struct krc_supervisor nobody;
+    return config->supervisor != NULL ? config->supervisor : &nobody;
+}
+
+#endif
