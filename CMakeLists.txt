@@ -1,5 +1,6 @@
-# add_subdirectory and FetchContent give krc::krc, the static library.  The Makefile builds it, and
-# knows the sources, flags and dependencies; this file only passes on the compiler and its flags.
+# add_subdirectory and FetchContent give two static libraries: krc::krc has everything, and krc::core
+# has only the consumer.  The Makefile builds them, and knows the sources, flags and dependencies; this
+# file only passes on the compiler and its flags.
 cmake_minimum_required(VERSION 3.16)
 if(CMAKE_CURRENT_SOURCE_DIR STREQUAL CMAKE_CURRENT_BINARY_DIR)
   message(FATAL_ERROR "CMake would overwrite krc's Makefile; name a build directory with -B")
@@ -15,7 +16,6 @@ set(KRC_OPTIONS "" CACHE STRING "Options for krc's Makefile, such as LINK_OPENSS
 # make runs in a directory of links to the sources, so it writes nothing into them, and never sees
 # a path that has a space in it.
 set(tree "${CMAKE_CURRENT_BINARY_DIR}/tree")
-set(archive build/release/libkrc.a)
 file(MAKE_DIRECTORY "${tree}")
 file(GLOB entries CONFIGURE_DEPENDS RELATIVE "${PROJECT_SOURCE_DIR}" "${PROJECT_SOURCE_DIR}/*")
 list(REMOVE_ITEM entries build)
@@ -53,7 +53,7 @@ endfunction()
 krc_ask_make(deps notes)
 krc_ask_make(print-LIBS libraries)
 krc_ask_make(print-WITH_ARCHIVES archives)
-separate_arguments(libraries UNIX_COMMAND "${libraries} ${archives}")
+krc_ask_make(print-CORE_LIBS core_libraries)
 # What is linked is decided now, even if the environment changes or ISA-L is installed later.
 foreach(name HAVE_ISAL LINK_OPENSSL)
   krc_ask_make(print-${name} value)
@@ -61,12 +61,27 @@ foreach(name HAVE_ISAL LINK_OPENSSL)
 endforeach()
 
 cmake_host_system_information(RESULT cores QUERY NUMBER_OF_LOGICAL_CORES)
-add_custom_target(krc_library ALL COMMAND ${make} -j${cores} ${archive}
-                  BYPRODUCTS "${tree}/${archive}" VERBATIM)
 
-add_library(krc::krc STATIC IMPORTED GLOBAL)
-add_dependencies(krc::krc krc_library)
-set_target_properties(krc::krc PROPERTIES
-  IMPORTED_LOCATION "${tree}/${archive}"
-  INTERFACE_INCLUDE_DIRECTORIES "${PROJECT_SOURCE_DIR}/include"
-  INTERFACE_LINK_LIBRARIES "${libraries}")
+# Inside another project, a library is built only if something links it.
+if(CMAKE_SOURCE_DIR STREQUAL PROJECT_SOURCE_DIR)
+  set(by_default ALL)
+else()
+  set(by_default "")
+endif()
+
+function(krc_add_library name builder archive link_flags)
+  add_custom_target(${builder} ${by_default} COMMAND ${make} -j${cores} ${archive}
+                    BYPRODUCTS "${tree}/${archive}" VERBATIM)
+  separate_arguments(link_flags UNIX_COMMAND "${link_flags}")
+  add_library(${name} STATIC IMPORTED GLOBAL)
+  add_dependencies(${name} ${builder})
+  set_target_properties(${name} PROPERTIES
+    IMPORTED_LOCATION "${tree}/${archive}"
+    INTERFACE_INCLUDE_DIRECTORIES "${PROJECT_SOURCE_DIR}/include"
+    INTERFACE_LINK_LIBRARIES "${link_flags}")
+endfunction()
+
+krc_add_library(krc::core krc_core build/release/libkrc-core.a "${core_libraries}")
+krc_add_library(krc::krc krc_library build/release/libkrc.a "${libraries} ${archives}")
+# The two share objects, which two makes must not write at once.
+add_dependencies(krc_library krc_core)

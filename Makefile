@@ -1,10 +1,15 @@
 # krc: libkrc and the command krc.
 #
 #   make                 build/release/krc, libkrc.a, libkrc.so
-#   make check           the tests; VARIANT=release|asan|ubsan|tsan|cov
+#   make core            only the consumer: build/release/libkrc-core.a
+#   make check           the quick tests; VARIANT=release|asan|ubsan|tsan|cov
 #   make help            what else is used often
 #
 # V=1 shows the commands; WERROR=1 makes warnings errors, as .ci/run does.
+
+ifneq ($(filter 3.% 4.0 4.1,$(MAKE_VERSION)),)
+$(error krc needs GNU make 4.2 or later; on macOS, run "brew install make" and then use gmake)
+endif
 
 # Without the built-in rules, make starts in a quarter of the time.
 .SUFFIXES:
@@ -19,6 +24,7 @@ VARIANT ?= release
 CC      ?= cc
 BUILD   := build/$(VARIANT)
 include scripts/options.mk
+include scripts/target.mk
 PKG     := $(if $(PKG_CONFIG_PATH),PKG_CONFIG_PATH=$(call quote,$(PKG_CONFIG_PATH)) )pkg-config
 
 # The library, from its lowest layer up.  scripts/layers says what each module may use.
@@ -32,6 +38,7 @@ CMD_OBJ := $(CMD_SRC:%.c=$(BUILD)/%.o)
 
 REQUIRED := libuv sqlite3 libzstd liblz4 zlib openssl
 include scripts/deps.mk
+include scripts/progress.mk
 
 WARN   := -Wall -Wextra -Wpedantic -Wshadow -Wstrict-prototypes -Wmissing-prototypes \
           -Wwrite-strings -Wcast-qual -Wpointer-arith -Wvla -Wformat=2 -Wundef \
@@ -43,7 +50,7 @@ NO_FORTIFY := $(filter -O0,$(lastword $(filter -O%,$(CFLAGS)))) $(filter -fsanit
 HARDEN     := -fstack-protector-strong \
               $(if $(strip $(NO_FORTIFY)),,-U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2)
 CFLAGS_release := -O2 -g $(HARDEN)
-LDFLAGS_release := -Wl,-z,relro,-z,now
+LDFLAGS_release := $(LINK_HARDENED)
 CFLAGS_static  := $(CFLAGS_release) -DKRC_STATIC
 LDFLAGS_static := $(LDFLAGS_release)
 CFLAGS_asan    := -Og -g -fsanitize=address,undefined -fno-sanitize-recover=all \
@@ -62,42 +69,31 @@ ALL_CFLAGS  := -std=c11 -D_GNU_SOURCE -Iinclude -I. -Itools -fPIC -fvisibility=h
                -pipe $(WARN) $(CFLAGS_$(VARIANT)) $(CHECKED) $(DEPS_CFLAGS) $(CFLAGS)
 # The same bytes in whatever folder krc is built.
 ANY_FOLDER  := -fdebug-prefix-map="$$PWD"=.
+# GCC spends a tenth of its time on following local variables through optimised code.  Types, lines and
+# backtraces do not need that.  CFLAGS=-g brings it back.
+LIGHT_DEBUG := $(if $(IS_CLANG)$(filter -g%,$(CFLAGS)),,-fno-var-tracking -gno-statement-frontiers)
 ALL_LDFLAGS := $(CFLAGS_$(VARIANT)) $(LDFLAGS_$(VARIANT)) -pthread $(LDFLAGS)
 LIBS        := $(DEPS_LIBS) -pthread
 
 .DEFAULT_GOAL := all
 .PHONY: all
-all: $(BUILD)/krc $(BUILD)/libkrc.a $(BUILD)/libkrc.so ## the command and the library, in build/release/
+all: $(BUILD)/krc $(BUILD)/libkrc.a $(BUILD)/$(SHARED) ## the command and the library, in build/release/
+
+define COMPILE
+@mkdir -p $(@D)
+@$(PROGRESS)
+$(Q)$(CC) $(ANY_FOLDER) $(ALL_CFLAGS) $(LIGHT_DEBUG) -c $< -o $@
+endef
 
 $(BUILD)/%.o: %.c $(OPTIONS)/COMPILING | deps
-	@mkdir -p $(@D)
-	@echo "  cc $<"
-	$(Q)$(CC) $(ANY_FOLDER) $(ALL_CFLAGS) -c $< -o $@
+	$(COMPILE)
 
-# Optimised for size, to keep a plain consumer small (make bench-size): code that runs at the start,
-# or waits for a server or for SQLite.  Nothing that runs for each batch or record belongs here.
-# A level in CFLAGS holds for all files.
-COLD := consumer/config/% kafka/security/% kafka/cluster/metadata/% store/% \
-        offsets/reset_policy.c $(patsubst %,base/%.c,error files http library names nearest retry text) \
-        $(patsubst %,consumer/%.c,krc cluster_check offset_store driver/client driver/login) \
-        $(patsubst %,consumer/%.c,events driver/loop driver/tcp driver/socket driver/work driver/identity) \
-        $(patsubst %,base/%.c,kind thread uuid metrics/stats system) kafka/records/finder.c \
-        $(patsubst %,kafka/cluster/%.c,cluster broker/connection fetch/fetching fetch/session) \
-        base/printable.c base/crc_powers.c kafka/protocol/offset_for_leader_epoch.c \
-        $(patsubst %,kafka/cluster/broker/%.c,backoff connection_status) \
-        $(patsubst %,consumer/source/%.c,cluster_query cluster_gaps history places) \
-        $(patsubst %,consumer/source/%.c,time_rule time_search archive_places) \
-        $(patsubst %,kafka/logdir/%.c,files folder load lost_folders resync seek segments snapshot \
-                                      torn_tail file_names log times) \
-        $(patsubst %,kafka/cluster/%.c,broker/node broker/sasl broker/stall fetch/stalled) \
-        $(patsubst %,kafka/cluster/fetch/%.c,backlog spread sizing window lanes probe request) \
-        kafka/cluster/broker/link.c kafka/cluster/broker/frame.c kafka/protocol/api.c \
-        $(patsubst %,kafka/protocol/%.c,errors metadata rights api_versions describe_configs \
-                                        find_coordinator list_offsets offset_fetch mock_cluster)
-WARM := kafka/security/openssl.c kafka/cluster/metadata/topics.c
-COLD_OBJ := $(patsubst %.c,$(BUILD)/%.o,$(filter-out $(WARM),$(filter $(COLD),$(LIB_SRC))))
+# Everything is optimised for speed.  These directories mostly wait for servers or print tables, so
+# they get -O1, which compiles a fifth faster.  A level in CFLAGS holds for all files.
+LESS_OPTIMISED := $(addprefix cmd/,common metrics offsets views) tools/admin \
+                  $(addprefix tools/backup/,points prune repair run)
 ifeq ($(VARIANT)$(filter -O%,$(CFLAGS)),release)
-$(COLD_OBJ): ALL_CFLAGS += -Os
+$(LESS_OPTIMISED:%=$(BUILD)/%/%.o): ALL_CFLAGS += -O1
 endif
 
 $(BUILD)/crc32c_table.h: scripts/crc32c-table
@@ -107,42 +103,37 @@ $(BUILD)/base/crc.o: $(BUILD)/crc32c_table.h
 $(BUILD)/base/crc.o: ALL_CFLAGS += -I$(BUILD)
 
 # What is built again when an option changes.  Each program depends on one of the two libraries.
-COMPILING := $(CC) $(filter-out -Werror,$(ALL_CFLAGS))
-FOR_SIZE  := $(COLD) but $(WARM)
+COMPILING := $(CC) $(filter-out -Werror,$(ALL_CFLAGS)) $(LIGHT_DEBUG) $(LESS_OPTIMISED)
 LINKING   := $(AR) $(ALL_LDFLAGS) $(LIBS) $(LIB_SRC) $(CMD_SRC)
-$(foreach name,COMPILING FOR_SIZE LINKING $(USER_OPTIONS),$(eval $(call remember,$(name))))
+$(foreach name,COMPILING LINKING $(USER_OPTIONS),$(eval $(call remember,$(name))))
 $(OPTIONS)/COMPILING: | $(USER_OPTIONS:%=$(OPTIONS)/%)
-$(LIB_OBJ): $(OPTIONS)/FOR_SIZE
 
 $(BUILD)/libkrc.a: $(LIB_OBJ) $(OPTIONS)/LINKING
 	@rm -f $@
 	$(Q)$(AR) rcs $@ $(LIB_OBJ)
 
-$(BUILD)/libkrc.so: $(LIB_OBJ) $(OPTIONS)/LINKING
-	$(Q)$(CC) $(ALL_LDFLAGS) -shared -Wl,-soname,$(SONAME) $(LIB_OBJ) -o $@ $(LIBS)
-	@ln -sf libkrc.so $(BUILD)/$(SONAME)
+$(BUILD)/$(SHARED): $(LIB_OBJ) $(OPTIONS)/LINKING
+	$(Q)$(CC) $(ALL_LDFLAGS) $(LINK_SHARED) $(LIB_OBJ) -o $@ $(LIBS)
+	@ln -sf $(SHARED) $(BUILD)/$(SONAME)
 
 ifneq ($(VARIANT),static)
 $(BUILD)/krc: $(CMD_OBJ) $(BUILD)/libkrc.a
-	$(Q)$(CC) $(ALL_LDFLAGS) -pie $^ -o $@ $(LIBS)
+	$(Q)$(CC) $(ALL_LDFLAGS) $(LINK_PROGRAM) $^ -o $@ $(LIBS)
 endif
 
 include scripts/protobuf.mk
-include tests/tests.mk
+include packaging/core.mk
 include packaging/install.mk
 include packaging/static.mk
-include python/python.mk
-include bench/bench.mk
-include tests/backup/backup.mk
-include tests/lives/lives.mk
-include tests/s3/s3.mk
-include tests/releases/releases.mk
+# A tree that only builds the library may lack these folders.
+include $(wildcard tests/tests.mk python/python.mk bench/bench.mk tests/backup/backup.mk \
+                   tests/lives/lives.mk tests/s3/s3.mk tests/releases/releases.mk)
 
 # Objects with rules of their own.
 $(MODEL_OBJ) $(COUNTED) $(MUTATED_SRC:.c=.o): $(OPTIONS)/COMPILING
 
 .PHONY: demo
-demo: all ## a replay that is killed and continued, with its account
+demo: $(BUILD)/krc ## a replay that is killed and continued, with its account
 	@KRC=$(BUILD)/krc scripts/demo
 
 # What several parts of .ci/run need.
@@ -152,11 +143,11 @@ downloads: brokers $(BROKERS)/streams/classes $(SPARK)/installed $(JUDGES)/ReadP
            $(WHEEL_TOOLS)/bin/hatchling
 	@scripts/promtool --version >/dev/null
 
-OFTEN := all install demo static wheel check check-fast test command python faults check-brokers check-s3 \
+OFTEN := all core install demo static wheel check check-all check-fast test command python faults check-brokers check-s3 \
          check-formats check-releases check-slow format lint docs bench help-all
 list_targets = @for target in $1; do \
     sed -n "s/^\($$target\):.*\#\# \(.*\)/\1|\2/p" $(filter-out %.d,$(MAKEFILE_LIST)); done | \
-    awk -F '|' '{ printf "  make %-14s %s\n", $$1, $$2 }'
+    awk -F '|' '{ printf "  make %-17s %s\n", $$1, $$2 }'
 
 .PHONY: help help-all
 help: ## the targets that are used often
@@ -178,7 +169,7 @@ check-format: ## fail if a C file is not formatted
 # linted, so that the places are named.
 .PHONY: lint
 lint: compile_commands.json $(BUILD)/crc32c_table.h ## clang-tidy, ruff, mypy and shellcheck
-	@mkdir -p $(BUILD)/lint && packaging/amalgamate $(BUILD)/lint $(BUILD) $(LIB_SRC)
+	@mkdir -p $(BUILD)/lint && packaging/amalgamate $(BUILD)/lint/krc.c $(BUILD) $(LIB_SRC)
 	@COMPILER_FLAGS="-std=c11 $(DEPS_CFLAGS) $(CHECKED)" scripts/lint $(BUILD)/lint/krc.c >/dev/null || \
 	    scripts/lint $(LIB_SRC)
 	@scripts/lint $(CMD_SRC)

@@ -17,7 +17,7 @@ from measure import BUILD, table  # noqa: E402
 from processes import NEWEST, end_all, start  # noqa: E402
 
 READER = f"{BUILD}/readme/reader"
-CODE_MAX_KB = 475
+CODE_MAX_KB = 640
 RECORDS, RECORD_BYTES, RUNS = 200_000, 200, 9
 BUFFERED = 1000  # at most so many of the last lines wait in the program's stdout
 

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/names.h"
+#include "consumer/config/tool_properties.h"
 #include "consumer/private.h"
 #include "consumer/source/places.h"
 
@@ -50,6 +51,7 @@ int krc_open_handle(krc **out, const krc_config *config, struct uv_loop_s *loop,
                     bool (*iterate)(void *handle), krc_error *error)
 {
     KRC_TRY(krc_config_check_source(config, error));
+    KRC_TRY(krc_config_check_tools(config, error));
     krc *handle = calloc(1, sizeof *handle);
     if (handle == NULL)
         return krc_fail_nomem(error, sizeof *handle);

@@ -6,8 +6,6 @@ LIBDIR     ?= $(PREFIX)/lib
 INCLUDEDIR ?= $(PREFIX)/include
 DATADIR    ?= $(PREFIX)/share
 ZSHDIR     ?= $(DATADIR)/zsh/site-functions
-VERSION    := $(shell sed -n 's/^.define KRC_VERSION "\(.*\)"/\1/p' include/krc.h)
-SONAME     := libkrc.so.0
 
 # ---- What is made from the tables of commands and the headers ------------------------------------
 
@@ -28,11 +26,10 @@ $P/krc.bash $P/krc.zsh $P/krc.fish: $P/krc.%: $P/completions packaging/krc.%
 
 # For pkg-config and CMake: those with a pkg-config file, and the others.
 PACKAGES := $(LINKED) $(if $(HAVE_ISAL),libisal)
-# The last lets a static program read archives, unless it defines KRC_WITHOUT_ARCHIVES.
-WITH_ARCHIVES := -Wl,-u,krc_default_archives
 OTHER_LIBS := -ldl -pthread $(WITH_ARCHIVES)
 SUBST = sed -e 's|@PREFIX@|$(PREFIX)|' -e 's|@LIBDIR@|$(LIBDIR:$(PREFIX)/%=$${prefix}/%)|' \
             -e 's|@INCLUDEDIR@|$(INCLUDEDIR:$(PREFIX)/%=$${prefix}/%)|' -e 's|@VERSION@|$(VERSION)|' \
+            -e 's|@SHARED@|$(SHARED)|' -e 's|@CORE_PACKAGES@|$(LINKED)|' \
             -e 's|@PACKAGES@|$(PACKAGES)|' -e "s|@LIBS@|$(strip $(OTHER_LIBS))|" -e "s|@LIB_LIST@|$$(echo $(OTHER_LIBS) | tr " " ";")|"
 
 $P/krc.pc: packaging/krc.pc.in FORCE
@@ -53,15 +50,16 @@ FOLDERS = $(BINDIR) $(LIBDIR)/pkgconfig $(LIBDIR)/cmake/krc $(INCLUDEDIR) $(DATA
 
 .PHONY: install
 install: ## into PREFIX (/usr/local); LIBDIR, DESTDIR, ...
-install: all $P/man/krc.1 $P/man/libkrc.3 $P/man/libkrc-admin.3 $P/krc.bash $P/krc.zsh $P/krc.fish \
+install: all core $P/man/krc.1 $P/man/libkrc.3 $P/man/libkrc-admin.3 $P/krc.bash $P/krc.zsh $P/krc.fish \
          $P/krc.pc $P/krcConfig.cmake $P/krcConfigVersion.cmake
 	@install -d $(FOLDERS:%=$(ROOT)%)
 	@install -m 755 $(BUILD)/krc $(ROOT)$(BINDIR)/krc
 	@$(PUT) include/krc.h include/krc-admin.h $(ROOT)$(INCLUDEDIR)
-	@$(PUT) $(BUILD)/libkrc.a $(ROOT)$(LIBDIR)/libkrc.a
-	@$(PUT) $(BUILD)/libkrc.so $(ROOT)$(LIBDIR)/libkrc.so.$(VERSION)
-	@ln -sf libkrc.so.$(VERSION) $(ROOT)$(LIBDIR)/$(SONAME)
-	@ln -sf $(SONAME) $(ROOT)$(LIBDIR)/libkrc.so
+	@$(PUT) $(BUILD)/libkrc.a $(BUILD)/libkrc-core.a $(ROOT)$(LIBDIR)
+	@$(PUT) $(BUILD)/$(SHARED) $(ROOT)$(LIBDIR)/$(SHARED_FILE)
+	@$(if $(FOR_MACOS),install_name_tool -id $(LIBDIR)/$(SONAME) $(ROOT)$(LIBDIR)/$(SHARED_FILE))
+	@ln -sf $(SHARED_FILE) $(ROOT)$(LIBDIR)/$(SONAME)
+	@ln -sf $(SONAME) $(ROOT)$(LIBDIR)/$(SHARED)
 	@for to in $(if $(PROTOBUF),$(MODULE_DIRS)); do install -d $(ROOT)$$to && $(PUT) $(PROTOBUF) $(ROOT)$$to || exit 1; done
 	@$(PUT) $P/krc.pc $(ROOT)$(LIBDIR)/pkgconfig/krc.pc
 	@$(PUT) $P/krcConfig.cmake $P/krcConfigVersion.cmake $(ROOT)$(LIBDIR)/cmake/krc
@@ -73,7 +71,7 @@ install: all $P/man/krc.1 $P/man/libkrc.3 $P/man/libkrc-admin.3 $P/krc.bash $P/k
 	@tar -c $(DOCS) | tar -xo -C $(ROOT)$(DATADIR)/doc/krc
 	@rm -rf $(ROOT)$(DATADIR)/doc/krc/examples/logs
 	@cp -R tests/data/fixtures/kafka-4.3.1 $(ROOT)$(DATADIR)/doc/krc/examples/logs
-	@$(if $(DESTDIR),,packaging/loader $(LIBDIR))
+	@$(if $(DESTDIR)$(FOR_MACOS),,packaging/loader $(LIBDIR))
 
 .PHONY: uninstall
 uninstall: ## what make install has installed, with the same PREFIX
@@ -83,20 +81,20 @@ uninstall: ## what make install has installed, with the same PREFIX
 	    $(ROOT)$(DATADIR)/man/man1/krc-*.1 $(ROOT)$(DATADIR)/man/man3/libkrc.3 \
 	    $(ROOT)$(DATADIR)/bash-completion/completions/krc $(ROOT)$(ZSHDIR)/_krc \
 	    $(ROOT)$(DATADIR)/fish/vendor_completions.d/krc.fish
-	@rm -f $(MODULE_DIRS:%=$(ROOT)%/krc-protobuf.so)
+	@rm -f $(ROOT)$(LIBDIR)/libkrc-core.a $(MODULE_DIRS:%=$(ROOT)%/krc-protobuf.so)
 	@rm -rf $(ROOT)$(LIBDIR)/cmake/krc $(ROOT)$(DATADIR)/doc/krc
 
 # ---- The library as one file ---------------------------------------------------------------------
 
 .PHONY: amalgamation
 amalgamation: $P/krc.c ## build/release/packaging/krc.c and its headers, to keep in a tree of one's own
-$P/krc.c: packaging/amalgamate $(LIB_OBJ)
-	@mkdir -p $(@D) && $< $(@D) $(BUILD) $(LIB_SRC)
+$P/krc.c: packaging/amalgamate $(BUILD)/crc32c_table.h FORCE
+	@mkdir -p $(@D) && $< $@ $(BUILD) $(LIB_SRC)
 
 # ---- The ABI -------------------------------------------------------------------------------------
 
 .PHONY: abi
-abi: $(BUILD)/libkrc.so ## fails if a released function, type or constant has changed
+abi: $(BUILD)/$(SHARED) ## fails if a released function, type or constant has changed
 	@CC="$(CC)" packaging/check-abi $<
 
 # ---- Debian's packages ---------------------------------------------------------------------------

@@ -4,16 +4,22 @@
 PACKAGE := $(BUILD)/python/krc
 PYTHON_INCLUDE = $(shell python3 -c 'import sysconfig; print(sysconfig.get_path("include"))')
 
-$(PACKAGE)/_lists.abi3.so: $(wildcard python/*.[ch] python/krc/* python/krc/*/*.py) $(BUILD)/libkrc.so $(BUILD)/krc $(PROTOBUF)
-	@rm -rf $(@D) && mkdir -p $(@D) && cp -r python/krc/. $(@D)
-	@strip --strip-unneeded -o $(@D)/$(SONAME) $(BUILD)/libkrc.so
-	@$(if $(PROTOBUF),strip --strip-unneeded -o $(@D)/$(notdir $(PROTOBUF)) $(PROTOBUF))
-	@strip -o $(@D)/_command $(BUILD)/krc
-	$(Q)$(CC) -std=c11 -O2 -s -fPIC -shared $(HARDEN) $(WARN) -Wno-missing-prototypes \
+EXTENSION := $(BUILD)/extension/_lists.abi3.so
+$(EXTENSION): $(wildcard python/*.[ch]) $(BUILD)/$(SHARED)
+	@mkdir -p $(@D)
+	$(Q)$(CC) -std=c11 -O2 -fPIC $(LINK_EXTENSION) $(HARDEN) $(WARN) -Wno-missing-prototypes \
 	    -fvisibility=hidden -Iinclude -I. -Itools -isystem "$(PYTHON_INCLUDE)" $(filter %.c,$^) -o $@
 
+# The package loads the library by its path, so that has the same name on all systems.
+$(PACKAGE)/_lists.abi3.so: $(wildcard python/krc/* python/krc/*/*.py) $(BUILD)/krc $(EXTENSION) $(PROTOBUF)
+	@rm -rf $(@D) && mkdir -p $(@D) && cp -r python/krc/. $(@D)
+	@strip $(STRIP_FLAGS) -o $(@D)/libkrc.so.0 $(BUILD)/$(SHARED)
+	@$(if $(PROTOBUF),strip $(STRIP_FLAGS) -o $(@D)/$(notdir $(PROTOBUF)) $(PROTOBUF))
+	@strip -o $(@D)/_command $(BUILD)/krc
+	@strip $(STRIP_FLAGS) -o $@ $(EXTENSION)
+
 JOBS := $(BUILD)/tests/unit/python/jobs
-$(JOBS): $(JOBS).o $(BUILD)/libkrc.so
+$(JOBS): $(JOBS).o $(BUILD)/$(SHARED)
 	$(Q)$(CC) $(ALL_LDFLAGS) $< -o $@ -L$(BUILD) -lkrc -Wl,-rpath,$(abspath $(BUILD))
 -include $(JOBS).d
 

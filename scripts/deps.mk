@@ -12,13 +12,14 @@ MISSING := $(strip $(foreach p,$(REQUIRED),$(if $(shell $(PKG) --exists $(p) 2>/
 DEPS_CFLAGS := $(shell $(PKG) --cflags $(REQUIRED) 2>/dev/null)
 
 # Files beyond 2 GiB on 32-bit systems.
-DEPS_CFLAGS += $(if $(filter 4,$(shell echo __SIZEOF_LONG__ | $(CC) $(CFLAGS) -E -P - 2>/dev/null)),-D_FILE_OFFSET_BITS=64)
+DEPS_CFLAGS += $(if $(FOR_32_BITS),-D_FILE_OFFSET_BITS=64)
 
 # On Linux, OpenSSL is loaded at its first use.  LINK_OPENSSL=1 links it instead.
-LINK_OPENSSL ?= $(filter-out Linux,$(shell uname -s))
+LINK_OPENSSL ?= $(if $(FOR_LINUX),,1)
 LINKED      := $(filter-out $(if $(LINK_OPENSSL),,openssl),$(REQUIRED))
 DEPS_CFLAGS += $(if $(LINK_OPENSSL),,-DKRC_LOAD_OPENSSL)
-DEPS_LIBS   := $(shell $(PKG) --libs $(LINKED) 2>/dev/null) -ldl
+REQUIRED_LIBS := $(shell $(PKG) --libs $(LINKED) 2>/dev/null) -ldl
+DEPS_LIBS   := $(REQUIRED_LIBS)
 
 HAVE_ISAL := $(if $(WITHOUT_ISAL),,$(shell $(PKG) --exists libisal 2>/dev/null && echo y))
 ifeq ($(HAVE_ISAL),y)
@@ -56,7 +57,6 @@ endif
 
 .PHONY: deps
 deps:
-	@[ "$$(uname -s 2>/dev/null)" != Darwin ] || { scripts/setup show >&2; exit 1; }
 	@for tool in $(firstword $(CC)) pkg-config; do command -v $$tool >/dev/null || \
 	    { echo "missing program: $$tool" >&2; scripts/setup show >&2; exit 1; }; done
 ifneq ($(MISSING),)

@@ -21,7 +21,7 @@ PROTOBUF_OBJ  := $(BUILD)/$(PROTOBUF_MAIN:.cc=.o)
 
 $(PROTOBUF_OBJ): $(PROTOBUF_SRC) $(OPTIONS)/COMPILING
 	@mkdir -p $(@D)
-	@echo "  c++ $(PROTOBUF_MAIN)"
+	@echo "  compiling the module for Protobuf"
 	$(Q)$(CXX) $(ANY_FOLDER) $(PROTOBUF_FLAGS) -DNDEBUG -fPIC -fvisibility=hidden -MMD -MP -Wall -Wextra \
 	    $(if $(WERROR),-Werror) $(CFLAGS_$(VARIANT)) -g1 $(CXXFLAGS) $(PROTOBUF_REST) -c $(PROTOBUF_MAIN) -o $@
 

@@ -123,7 +123,6 @@ MODEL_OBJ := $(MODEL_SRC:%.c=$(BUILD)/model.d/%.o)
 # With room for two epochs only, so that some have to be merged.
 $(MODEL_OBJ): $(BUILD)/model.d/%.o: %.c | deps
 	@mkdir -p $(@D)
-	@echo "  cc $< (model)"
 	$(Q)$(CC) $(ALL_CFLAGS) -DKRC_EPOCHS_MAX=2 -c $< -o $@
 
 $(BUILD)/model: $(MODEL_OBJ) $(BUILD)/libkrc.a
@@ -211,8 +210,8 @@ $(BUILD)/examples/raii.o: examples/raii.cc
 	@mkdir -p $(@D)
 	$(Q)$(CXX) -std=c++17 -Wall -Wextra -Werror -Iinclude $(CFLAGS_$(VARIANT)) -c $< -o $@
 $(BUILD)/examples/raii: CC := $(CXX)
-$(EXAMPLES): $(BUILD)/examples/%: $(BUILD)/examples/%.o $(BUILD)/libkrc.so
-	$(Q)$(CC) $(ALL_LDFLAGS) $< -o $@ -L$(BUILD) -lkrc -Wl,-rpath,'$$ORIGIN/..' \
+$(EXAMPLES): $(BUILD)/examples/%: $(BUILD)/examples/%.o $(BUILD)/$(SHARED)
+	$(Q)$(CC) $(ALL_LDFLAGS) $< -o $@ -L$(BUILD) -lkrc -Wl,-rpath,'$(ORIGIN)/..' \
 	    $(if $(findstring embedded,$@),$(shell $(PKG) --libs libuv)) \
 	    $(if $(findstring _database,$@),$(shell $(PKG) --libs sqlite3))
 
@@ -243,10 +242,11 @@ BROKER_RUN := BROKERS=$(BROKERS) KRC=$(BUILD)/krc python3 -B tests/kafka/check.p
 java:
 	@scripts/setup brokers
 
+# Two runs of Maven must not write to its repository at once.
 .PRECIOUS: $(BROKERS)/%/libs
 $(BROKERS)/%/libs: tests/kafka/poms/%.xml | java
 	@rm -rf $@
-	@mvn -q -B -f $< dependency:copy-dependencies -DoutputDirectory=$(abspath $@)
+	@mkdir -p $(@D) && flock tests/kafka/poms mvn -q -B -f $< dependency:copy-dependencies -DoutputDirectory=$(abspath $@)
 	@touch $@
 
 $(BROKERS)/%/classes: $(BROKERS)/%/libs $(wildcard tests/kafka/java/*.java)

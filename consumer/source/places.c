@@ -15,10 +15,12 @@ const struct krc_archive_ops *krc_linked_archives;
 
 static int refuse_archive(const char *path, krc_error *error)
 {
-    return krc_fail(error, KRC_E_UNSUPPORTED,
-                    "cannot read %s: this program was linked without archives; call "
-                    "krc_use_archives()",
-                    path);
+#ifdef KRC_CORE
+    const char *why = "archives need krc's tools, which libkrc-core does not have; link libkrc";
+#else
+    const char *why = "this program was linked without archives; call krc_use_archives()";
+#endif
+    return krc_fail(error, KRC_E_UNSUPPORTED, "cannot read %s: %s", path, why);
 }
 
 /* A replay leaves its lock, or in a bucket only two of a broker's checkpoints. */

@@ -33,8 +33,8 @@ for option in LINK_OPENSSL=1 "CC=cc -pipe" "CFLAGS=-DTEXT='\"a, #b\"'"; do
 done
 builds '' "$@"
 builds "$linked" "$@" LDFLAGS=-Wl,-O1
-builds "extra.o $linked version.o" "$@" COLD=base/%
-builds "extra.o $linked version.o" "$@"
+builds "$everything" "$@" LESS_OPTIMISED=base
+builds "$everything" "$@"
 
 # sudo drops the environment.
 age .
