@@ -19,7 +19,8 @@ int main(void)
 {
     puts("# The health of a partition\n\n"
          "<!-- Generated from replay/health_table.h by `make docs`; do not edit. -->\n\n"
-         "A following replay has one of these states for each partition (`replay/health.h`). An "
+         "A following replay has one of these states for each partition (`tools/replay/health.h`). "
+         "An "
          "event that is not in the\ntable for a state changes nothing.\n\n"
          "## States\n\n| state | `krc_sink_health` | meaning |\n|---|---|---|");
 #define STATE(name, metric, meaning) \

@@ -4,8 +4,8 @@
 me=tests/tooling/coverage.sh
 . tests/cli/common
 script=$PWD/tests/tooling/coverage/report.py
-rooms=$(ls -d kafka/* base/metrics consumer/config output/decode backup/verify &&
-    sed -n 's/^LAYERS *:=//; T; s/kafka//; p' Makefile && echo cmd)
+rooms=$(ls -d kafka/* base/metrics consumer/config tools/* tools/output/decode tools/backup/verify &&
+    sed -n 's/^CORE *:=//; T; s/kafka//; p' Makefile && echo cmd)
 mkdir "$dir/base"
 printf 'if (is_rare)\n    return 1;\n' >"$dir/base/a.c"
 

@@ -13,5 +13,5 @@ same 'both are noticed' 'cmd/metrics cmd/metrics:cli/gone' "$(untested TESTS_cmd
 # These two have tests of migrate/match and backup/verify that scripts/unlinted.txt lists.
 same 'directories of tests that are no module' 'admin/migrate admin/verify' "$(
     find tests/unit -name 'test_*.c' | sed 's#^tests/unit/##; s#/[^/]*$##' | sort -u |
-        while read -r module; do [ -d "$module" ] || echo "$module"; done | xargs
+        while read -r module; do [ -d "$module" ] || [ -d "tools/$module" ] || echo "$module"; done | xargs
 )"

@@ -3,6 +3,7 @@
 
 me=tests/tooling/tally.sh
 . tests/cli/common
+unset TALLY_TIMES
 
 # tally STATUS VERDICT COMMAND...
 tally() {
@@ -44,6 +45,11 @@ same 'all that is printed' 'said
 complained
 failed: false
 1 passed, 1 failed' "$(cat "$dir/out")"
+
+# ---- the table of times comes before the verdict
+same 'the times' 'passed N s CPU N s true
+FAILED N s CPU N s false
+1 passed, 1 failed' "$(scripts/tally -t '' true false | tail -n 3 | sed 's/[0-9]*\.[0-9]/N/g' | tr -s ' ')"
 
 # ---- test scripts: a check that fails is counted, and so is an early end
 script() { # script VERDICT LINES

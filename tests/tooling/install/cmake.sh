@@ -1,5 +1,5 @@
 #!/bin/sh
-# A project fetches the last commit with FetchContent, and replays a topic with krc::krc.
+# A project fetches the last commit with FetchContent, reads with krc::core, and replays with krc::krc.
 
 me=tests/tooling/install/cmake.sh
 . tests/cli/common
@@ -16,12 +16,12 @@ include(FetchContent)
 FetchContent_Declare(krc URL "$dir/krc.tar")
 FetchContent_MakeAvailable(krc)
 add_executable(checksum checksum.c)
-target_link_libraries(checksum krc::krc)
+target_link_libraries(checksum krc::core)
 
 file(GLOB_RECURSE sources "\${krc_SOURCE_DIR}/cmd/*.c")
 add_executable(command \${sources})
 target_compile_definitions(command PRIVATE _GNU_SOURCE)
-target_include_directories(command PRIVATE "\${krc_SOURCE_DIR}")
+target_include_directories(command PRIVATE "\${krc_SOURCE_DIR}" "\${krc_SOURCE_DIR}/tools")
 target_link_libraries(command krc::krc)
 END
 succeeds cmake -S "$dir/project" -B "$dir/build" -G Ninja

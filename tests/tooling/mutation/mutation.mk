@@ -4,11 +4,11 @@ WHOLE_MODULES   := offsets txnfilter kafka/records
 # These need a log or a cluster, so the tests of consumer/ and the simulation cover them.
 NOT_MUTATED     := txnfilter/batch_filter.c txnfilter/lookahead.c txnfilter/txn_fates.c
 # Of the last three, only the files below.  FILE chooses any other one.
-MUTATED_MODULES := $(WHOLE_MODULES) archive backup/points backup/prune
+MUTATED_MODULES := $(WHOLE_MODULES) $(addprefix tools/,archive backup/points backup/prune)
 MUTATED_FILES   := $(filter-out $(NOT_MUTATED),$(wildcard $(WHOLE_MODULES:=/*.c))) \
-                   $(patsubst %,archive/%.c,carried commit descent expiry left_out manifest proof summary surplus) \
-                   $(patsubst %,backup/points/%.c,catalog cut damage judge needs late_losses) \
-                   $(patsubst %,backup/prune/%.c,plan retention rows sweep)
+                   $(patsubst %,tools/archive/%.c,carried commit descent expiry left_out manifest proof summary surplus) \
+                   $(patsubst %,tools/backup/points/%.c,catalog cut damage judge needs late_losses) \
+                   $(patsubst %,tools/backup/prune/%.c,plan retention rows sweep)
 # What judges such a file, besides the module's own unit tests.
 JUDGES_archive       := $(patsubst %,tests/cli/%.sh,files prune stale verify)
 JUDGES_backup/points := $(patsubst %,tests/unit/backup/test_%.c,backups points)
@@ -16,9 +16,9 @@ JUDGES_backup/prune  := tests/cli/prune.sh
 
 MUTATED         := $(BUILD)/mutated
 MUTATED_SRC     := $(addprefix $(MUTATED)/,$(sort $(MUTATED_FILES) $(FILE)))
-CHOSEN_MODULES  := $(or $(sort $(patsubst %/,%,$(dir $(FILE)))),$(MODULE),$(MUTATED_MODULES))
+CHOSEN_MODULES  := $(or $(sort $(patsubst %/,%,$(dir $(FILE)))),$(if $(MODULE),$(wildcard tools/$(MODULE))),$(MODULE),$(MUTATED_MODULES))
 files_of         = $(filter $1/%,$(or $(FILE),$(MUTATED_FILES)))
-judges_of        = $(wildcard tests/unit/$1/test_*.c) $(if $(filter-out $(MUTATED_FILES),$(FILE)),$(JUDGES_$1))
+judges_of        = $(wildcard tests/unit/$(1:tools/%=%)/test_*.c) $(if $(filter-out $(MUTATED_FILES),$(FILE)),$(JUDGES_$(1:tools/%=%)))
 CHOSEN_JUDGES   := $(foreach module,$(CHOSEN_MODULES),$(call judges_of,$(module)))
 MUTATED_TESTS   := $(patsubst %.c,$(MUTATED)/%,$(filter %.c,$(CHOSEN_JUDGES)))
 # What is not mutated comes from the release build.
