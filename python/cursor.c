@@ -26,6 +26,7 @@ struct cursor {
     unsigned forks;
 
     int users, waiters; /* _lists.pyi describes these and the rest */
+    double due_at;
     bool has_news, has_event, has_failed, has_commit_result, wants_ends, is_slow;
 };
 
@@ -54,7 +55,7 @@ static void look_for_news(struct cursor *c, int rc)
     c->has_failed = rc < 0;
     while (!c->has_event && lib.event_next(*c->handle, c->event) == 1)
         c->has_event = c->wants_ends || c->event->type != KRC_EVENT_CAUGHT_UP;
-    c->has_news |= c->has_event || c->has_failed;
+    c->has_news |= c->has_event || c->has_failed || (c->due_at > 0 && now() >= c->due_at);
 }
 
 static void fetch(struct cursor *c)
@@ -161,10 +162,10 @@ static PyObject *next_message(struct cursor *c, struct patience *patience, bool 
     return Py_NewRef(Py_None);
 }
 
-static bool check_open(const struct cursor *c)
+static bool check_open(struct cursor *c)
 {
     if (*c->handle == NULL)
-        PyErr_SetString(PyExc_RuntimeError, "Consumer closed");
+        Py_XDECREF(PyObject_CallMethod(&c->head, "refuse_closed", NULL));
     return *c->handle != NULL;
 }
 
@@ -253,10 +254,16 @@ CURSOR_METHODS(METHOD)
 int add_cursor_type(PyObject *module)
 {
     static PyMethodDef methods[] = {CURSOR_METHODS(METHOD_ROW){0}};
-    static PyMemberDef members[] = {
-        MEMBER(T_INT, users),       MEMBER(T_INT, waiters),     MEMBER(T_BOOL, has_news),
-        MEMBER(T_BOOL, has_event),  MEMBER(T_BOOL, has_failed), MEMBER(T_BOOL, has_commit_result),
-        MEMBER(T_BOOL, wants_ends), MEMBER(T_BOOL, is_slow),    {0}};
+    static PyMemberDef members[] = {MEMBER(T_DOUBLE, due_at),
+                                    MEMBER(T_INT, users),
+                                    MEMBER(T_INT, waiters),
+                                    MEMBER(T_BOOL, has_news),
+                                    MEMBER(T_BOOL, has_event),
+                                    MEMBER(T_BOOL, has_failed),
+                                    MEMBER(T_BOOL, has_commit_result),
+                                    MEMBER(T_BOOL, wants_ends),
+                                    MEMBER(T_BOOL, is_slow),
+                                    {0}};
     PyType_Slot slots[] = {
         SLOT(tp_dealloc, free_cursor), SLOT(tp_methods, methods), SLOT(tp_members, members), {0}};
     PyType_Spec spec = {"krc._lists.Cursor", sizeof(struct cursor), 0, Py_TPFLAGS_BASETYPE, slots};

@@ -96,6 +96,7 @@ PyObject *list_headers(struct krc_bytes encoded);
 int add_message_type(PyObject *module);
 PyObject *message_of(PyObject *topic, const struct krc_batch_info *info,
                      const struct krc_record *record);
+PyObject *disguise_messages(PyObject *module, PyObject *as_class);
 int add_cursor_type(PyObject *module);
 
 /* ---- reader.c, stream.c ---------------------------------------------------------------------- */

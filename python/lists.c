@@ -67,6 +67,7 @@ static PyObject *use_library(PyObject *Py_UNUSED(module), PyObject *handle)
 PyMODINIT_FUNC PyInit__lists(void)
 {
     static PyMethodDef methods[] = {{"use_library", use_library, METH_O, NULL},
+                                    {"disguise_messages", disguise_messages, METH_O, NULL},
                                     {"arrow_stream", arrow_stream, METH_O, NULL},
                                     {0}};
     static PyModuleDef definition = {PyModuleDef_HEAD_INIT, .m_name = "_lists", .m_size = -1,

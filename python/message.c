@@ -14,6 +14,7 @@ struct message {
 };
 
 static PyTypeObject *message_type;
+static PyObject *apparent_class; /* confluent_kafka.Message */
 
 /* The collector need not track it until the program puts objects of its own into it. */
 PyObject *message_of(PyObject *topic, const struct krc_batch_info *info,
@@ -136,6 +137,20 @@ static Py_ssize_t length_of(const struct message *m)
     return value == NULL || value == Py_None ? 0 : PyObject_Size(value);
 }
 
+/* isinstance() believes the attribute __class__.  If confluent-kafka's class were a real base, its C
+ * code would accept these messages, and read fields that they do not have. */
+static PyObject *get_class(PyObject *Py_UNUSED(self), void *Py_UNUSED(closure))
+{
+    return Py_NewRef(apparent_class != NULL ? apparent_class : (PyObject *)message_type);
+}
+
+PyObject *disguise_messages(PyObject *Py_UNUSED(module), PyObject *as_class)
+{
+    Py_XDECREF(apparent_class);
+    apparent_class = Py_NewRef(as_class);
+    return Py_NewRef(Py_None);
+}
+
 #define MESSAGE_METHODS(X)                                                             \
     X(topic, METH_NOARGS, get(m, TOPIC))                                               \
     X(partition, METH_NOARGS, number_or_none(m->partition))                            \
@@ -172,6 +187,7 @@ int add_message_type(PyObject *module)
 {
     static char doc[] = "A record or an error, with the methods of confluent_kafka.Message.";
     static PyMethodDef methods[] = {MESSAGE_METHODS(METHOD_ROW){0}};
+    static PyGetSetDef fields[] = {{"__class__", .get = get_class}, {0}};
     PyType_Slot slots[] = {SLOT(tp_new, new_message),
                            SLOT(tp_dealloc, free_message),
                            SLOT(tp_traverse, visit_message),
@@ -179,6 +195,7 @@ int add_message_type(PyObject *module)
                            SLOT(tp_richcompare, compare_messages),
                            SLOT(sq_length, length_of),
                            SLOT(tp_methods, methods),
+                           SLOT(tp_getset, fields),
                            SLOT(tp_doc, doc),
                            {0}};
     PyType_Spec spec = {"krc.confluent.Message", sizeof(struct message), 1, Py_TPFLAGS_HAVE_GC,

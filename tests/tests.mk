@@ -281,7 +281,7 @@ check-brokers: $(if $(filter service migrate confluent,$(or $(SCENARIOS),service
 check-brokers: $(if $(filter drill,$(or $(SCENARIOS),drill)),$(BROKERS)/streams/classes)
 
 # They need different versions of confluent-kafka.
-FRAMEWORKS := build/arroyo/installed build/quixstreams/installed
+FRAMEWORKS := build/arroyo/installed build/quixstreams/installed build/unchanged/installed
 $(FRAMEWORKS): build/%/installed: tests/kafka/frameworks/requirements-%.txt | java
 	@python3 -m venv $(@D) && $(@D)/bin/pip install -q --disable-pip-version-check --only-binary :all: -r $<
 	@touch $@

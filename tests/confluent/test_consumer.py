@@ -5,11 +5,13 @@ import json
 import os
 import pickle
 import random
+import select
 import signal
 import socket
 import sqlite3
 import threading
 import time
+import weakref
 from contextlib import closing
 
 import confluent_kafka
@@ -192,6 +194,24 @@ def test_slow_work_inside_a_batch_keeps_the_partitions(cluster):
             time.sleep(0.25)
 
 
+def test_assign_right_after_subscribe_chooses_the_start(config, caplog):
+    with subscribed(config) as consumer:
+        consumer.assign(places := [TopicPartition("t", 0, 7), TopicPartition("u", 0)])
+        assert consumer.assignment() == places
+        assert offsets(consumer, 2) == [7, 8] and consumer.assignment() == [T0]
+    assert "u-0 is not read" in caplog.text
+
+
+def test_close_without_a_broker_waits_only_for_the_session(caplog):
+    with Cluster() as cluster:
+        cluster.produce()
+        timeouts = {"session.timeout.ms": 6000, "default.api.timeout.ms": 90_000}
+        consumer = subscribed(cluster.properties | timeouts | {"auto.offset.reset": "earliest"})
+        offsets(consumer, 5)
+    consumer.close()
+    assert "commit has failed" in caplog.text and "90000 ms" not in caplog.text
+
+
 def has_left(consumer):
     return consumer.memberid() is None
 
@@ -329,6 +349,29 @@ def test_a_dropped_consumer_ends_without_a_commit(config):
     offsets(subscribed(config, on_assign=print), 5)
     until(lambda: "krc timers" not in str(threading.enumerate()), gc.collect)
     assert committed(config) is None
+
+
+def test_a_consumer_whose_callbacks_refer_to_it_is_collected(config):
+    class Service:
+        def __init__(self):
+            self.consumer = subscribed(config | {"error_cb": self.note}, on_assign=self.note)
+            offsets(self.consumer, 5)
+
+        def note(self, *_):
+            pass
+
+    service = weakref.ref(Service())
+    until(lambda: service() is None and "krc timers" not in str(threading.enumerate()), gc.collect)
+    assert committed(config) is None
+
+
+def test_polls_run_the_timers_if_their_thread_is_a_greenlet(config, monkeypatch):
+    with monkeypatch.context() as patch:
+        patch.setattr(select, "select", lambda *_: None)
+        patch.setattr(threading.Thread, "start", lambda _: None)
+        consumer = subscribed(config | {"auto.commit.interval.ms": 10})
+    with consumer:
+        until(lambda: committed(config) == 50, lambda: consumer.consume(50, 0.05))
 
 
 @pytest.mark.filterwarnings("ignore:.*fork")

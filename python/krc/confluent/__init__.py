@@ -9,6 +9,8 @@ _group.py       the subscription, and the callbacks of a rebalance
 _cluster.py     metadata, watermarks and statistics
 _timers.py      what goes on between polls
 _consumer.py    the class
+_install.py     install(), and the consumers that confluent-kafka builds on the class
+__main__.py     python -m krc.confluent
 """
 
 try:
@@ -30,6 +32,7 @@ except ModuleNotFoundError as missing:
 
 from .._lists import Message
 from ._consumer import Consumer
+from ._install import DeserializingConsumer, install
 
 __all__ = [
     "OFFSET_BEGINNING",
@@ -37,8 +40,10 @@ __all__ = [
     "OFFSET_INVALID",
     "OFFSET_STORED",
     "Consumer",
+    "DeserializingConsumer",
     "KafkaError",
     "KafkaException",
     "Message",
     "TopicPartition",
+    "install",
 ]

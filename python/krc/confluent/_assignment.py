@@ -5,6 +5,7 @@ assigns them, so those that the program has not assigned are paused here.
 """
 
 import ctypes
+import logging
 from collections.abc import Collection, Mapping
 
 from confluent_kafka import OFFSET_BEGINNING, OFFSET_INVALID, OFFSET_STORED, KafkaError
@@ -28,6 +29,7 @@ class Assignment:
         self.client, self.offsets, self.cluster = client, offsets, cluster
         self.assigned = offsets.assigned
         self.owned: set[Place] = set()  # given by the group
+        self.requested: dict[Place, int] = {}  # see request()
         self.unlocated: set[Place] = set()
         self.changes = 0
         self._paused: set[Place] = set()  # by the program; that outlasts a rebalance
@@ -49,6 +51,20 @@ class Assignment:
             self._remove(set(going))
         for place, start in starts.items():
             self._add(place, start, OFFSET_STORED if start == STORED else coming[place])
+
+    def starts(self) -> dict[Place, int]:
+        return self.requested | {place: one.start for place, one in self.assigned.items()}
+
+    def request(self, starts: Mapping[Place, int]) -> None:
+        """assign() between subscribe() and the first rebalance.  A member of libkrc reads only what
+        its group gives it, so these offsets wait for that rebalance."""
+        self.requested = dict(starts)
+
+    def end_request(self) -> None:
+        requested, self.requested = self.requested, {}
+        for place in sorted(requested.keys() - self.owned):
+            reason = "%s-%d is not read despite assign(): the group has not given it to this member"
+            self.client.settings.logger.log(logging.WARNING, reason, *place)
 
     def clear(self) -> None:
         self.change(self.assigned, {})
@@ -88,6 +104,8 @@ class Assignment:
             raise failure(code, f"{place[0]}-{place[1]} is not assigned")
 
     def seek(self, place: Place, offset: int) -> None:
+        if place in self.requested and place not in self.assigned:
+            return self.request(self.requested | {place: offset})
         self.refuse_unassigned(place)
         if offset == OFFSET_STORED:
             raise failure(KafkaError._INVALID_ARG, "cannot seek to OFFSET_STORED: ask committed()")

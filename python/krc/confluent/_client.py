@@ -11,7 +11,7 @@ import threading
 import time
 import weakref
 from collections.abc import Callable, Collection
-from typing import Literal, TypeAlias, TypeVar
+from typing import Literal, NoReturn, TypeAlias, TypeVar
 
 from confluent_kafka import KafkaError, KafkaException
 
@@ -38,10 +38,11 @@ class Client(Cursor):
     on_rebalance: Callable[[Rebalance], None]
     on_new_history: Callable[[Place, int | None], None]
     advance_commits: Callable[[], None]
+    run_timers: Callable[[], None]
 
     def __init__(self, settings: Settings) -> None:
         self.settings, self.handle, self.is_closed = settings, ctypes.c_void_p(), False
-        self.is_closing = False
+        self.is_closing = self.is_closed_by_exit = False
         self.stats = Stats() if settings.on_error or settings.stats_interval else None
         self.commit_result, self._event = _native.Error(), _native.Event()
         self.keep_commit_result = self.bind(
@@ -63,13 +64,14 @@ class Client(Cursor):
         config = Config(self.settings.properties, None, self.stats._pointer if self.stats else None)
         lib.krc_config_set_note(config.pointer, _native.OnEvent(0), None)
         if self.settings.token:
-            config.set_token(self.settings.token)
+            config.set_token(weakref.proxy(self.settings.token))  # it may refer to the consumer
         self._free = functools.partial(close_handle, lib.krc_close, self.handle, config, self._pid)
         weakref.finalize(self, self._free).atexit = False
         clients.add(self)
         call(lib.krc_open, self.handle, config.pointer)
         lib.krc_swap_timeout(self.handle, timeout_ms := lib.krc_swap_timeout(self.handle, 0))
         self._default_timeout: float = timeout_ms / 1000
+        self._session_ms = int(lib.krc_config_get(config.pointer, b"session.timeout.ms"))
         self.is_slow = config.reads_bucket
         if self.settings.has_folders:  # a member gets an offset store, which assign() needs, too
             self.call(lib.krc_join_alone, None, 0)
@@ -88,7 +90,7 @@ class Client(Cursor):
             raise RuntimeError("the consumer belongs to the parent process: create another one")
         with self._lock:
             if self.is_closed:
-                raise RuntimeError("Consumer closed")
+                self.refuse_closed()
             self.users += 1
             try:
                 return function(*arguments)
@@ -101,6 +103,11 @@ class Client(Cursor):
                     self._free()
                 elif self.waiters:
                     lib.krc_wakeup(self.handle)
+
+    def refuse_closed(self) -> NoReturn:
+        if self.is_closed_by_exit and threading.current_thread() is not threading.main_thread():
+            raise SystemExit  # it ends a daemon thread without a traceback
+        raise RuntimeError("Consumer closed")
 
     def use_if_open(self, function: Callable[..., object], *arguments: object) -> None:
         with self._lock:
@@ -136,6 +143,10 @@ class Client(Cursor):
             time.sleep(RETRY_PAUSE)
             self.use(lib.krc_keep_alive, self.handle, None)
 
+    def limit_waits_to_session(self) -> None:
+        """For close().  After that time, the group has dropped the member anyway."""
+        lib.krc_swap_timeout(self.handle, min(int(self._default_timeout * 1000), self._session_ms))
+
     def close(self) -> None:
         if not self.is_inherited:
             self.use_if_open(setattr, self, "is_closed", True)
@@ -146,7 +157,12 @@ class Client(Cursor):
             self.alarm.put(None)
 
     def call(self, function: Callable[..., int], *arguments: object) -> None:
-        call(function, self.handle, *arguments)
+        try:
+            call(function, self.handle, *arguments)
+        except errors.Error as error:
+            if error.kind is Kind.AUTHENTICATION:  # libkrc returns it once, and error_cb needs it
+                self.take_failure(error)
+            raise
 
     def is_member(self) -> bool:
         return bool(lib.krc_is_member(self.handle))
@@ -244,6 +260,7 @@ class Client(Cursor):
         if self.users > 1:
             raise RuntimeError("a signal handler or a logging handler cannot poll")
         self._read_events()
+        self.run_timers()
         self.advance_commits()
         self.has_news = bool(self._news)
 
@@ -284,4 +301,5 @@ class Client(Cursor):
 def close_clients() -> None:
     """As in _handle.py.  Only the program's own close() commits."""
     for client in list(clients):
+        client.is_closed_by_exit = True
         client.close()

@@ -4,11 +4,12 @@ import contextlib
 import functools
 import weakref
 from collections.abc import Callable, Collection, Mapping
-from typing import Any, NoReturn
+from typing import TYPE_CHECKING, Any, NoReturn, TypeVar
 
+import confluent_kafka
 from confluent_kafka import OFFSET_INVALID, KafkaError, TopicPartition
 
-from .._lists import Message
+from .._lists import Message, disguise_messages
 from .._partitions import Place
 from .._types import EventType
 from ._assignment import Assignment
@@ -20,6 +21,16 @@ from ._offsets import Commit, Offsets
 from ._settings import Settings
 from ._timers import Timers
 
+# For a type checker, the class and its messages are also those of confluent-kafka.  The results
+# with "| Any" suit the annotations of programs for either package.
+if TYPE_CHECKING:
+    from confluent_kafka import Consumer as Base
+else:
+    Base = object
+
+disguise_messages(confluent_kafka.Message)
+
+Self = TypeVar("Self")
 Partitions = list[TopicPartition]
 Callback = Callable[[Any, Partitions], object]
 
@@ -41,7 +52,7 @@ def starts_of(partitions: Partitions) -> dict[Place, int]:
     return starts
 
 
-def named_offsets(message: Message | None, offsets: Partitions | None) -> Commit | None:
+def named_offsets(message: Any, offsets: Partitions | None) -> Commit | None:
     if offsets is not None:
         if message is not None:
             raise ValueError("message and offsets are mutually exclusive")
@@ -58,7 +69,7 @@ def named_offsets(message: Message | None, offsets: Partitions | None) -> Commit
     return {(message.topic(), message.partition()): (following, None, message.leader_epoch())}
 
 
-class Consumer:
+class Consumer(Base):  # type: ignore[misc]
     """confluent_kafka.Consumer, with its arguments, methods, callbacks and defaults.
 
     It also takes krc's properties.  With "log.dirs" or "offset.store.file", subscribe() gives it
@@ -76,7 +87,7 @@ class Consumer:
         self.__group = group = Group(assignment)
         client.on_rebalance, client.on_new_history = group.rebalance, offsets.begin_history
         client.advance_commits = offsets.advance
-        Timers(self, group).start()
+        client.run_timers = Timers(group).start(self)
 
     def close(self) -> None:
         """Calls on_revoke, commits the stored offsets under "enable.auto.commit", and leaves."""
@@ -91,13 +102,14 @@ class Consumer:
             later.callback(client.run_callbacks)
             later.callback(client.use_if_open, self.__offsets.flush)
             later.callback(client.use_if_open, self.__assignment.clear)
+            client.use(client.limit_waits_to_session)
             client.use(self.__group.unsubscribe)
             self.__group.finish_unsubscribing()
 
-    def __enter__(self) -> "Consumer":
+    def __enter__(self: Self) -> Self:
         return self
 
-    def __exit__(self, *_: object) -> None:
+    def __exit__(self, exc_type: Any = None, exc_value: Any = None, traceback: Any = None) -> Any:
         self.close()
 
     def __reduce__(self) -> NoReturn:
@@ -105,10 +117,10 @@ class Consumer:
 
     # ---- Reading
 
-    def poll(self, timeout: float = -1) -> Message | None:
+    def poll(self, timeout: float = -1) -> "Message | Any | None":
         return self.__client.poll(timeout)
 
-    def consume(self, num_messages: int = 1, timeout: float = -1) -> list[Message]:
+    def consume(self, num_messages: int = 1, timeout: float = -1) -> "list[Message | Any]":
         """A rebalance ends the list early, so its callback comes after these messages."""
         if not 0 <= num_messages <= MOST_MESSAGES:
             raise ValueError(f"num_messages must be between 0 and {MOST_MESSAGES} (1M)")
@@ -170,8 +182,8 @@ class Consumer:
         self.__client.use(self.__assignment.change, starts_of(partitions), {})
 
     def assignment(self) -> Partitions:
-        assigned = self.__client.use(self.__offsets.assigned.copy)
-        return [TopicPartition(*place, assigned[place].start) for place in sorted(assigned)]
+        starts = self.__client.use(self.__assignment.starts)
+        return [TopicPartition(*place, starts[place]) for place in sorted(starts)]
 
     def seek(self, partition: TopicPartition) -> None:
         self.__client.use(self.__assignment.seek, *places_of([partition]), partition.offset)
@@ -188,11 +200,11 @@ class Consumer:
         return self.__client.use(self.__offsets.positions, places_of(partitions))
 
     def store_offsets(
-        self, message: Message | None = None, offsets: Partitions | None = None
+        self, message: confluent_kafka.Message | None = None, offsets: Partitions | None = None
     ) -> None:
         """It does without the handle, because programs call it for each message."""
         if self.__client.is_closed:
-            raise RuntimeError("Consumer closed")
+            self.__client.refuse_closed()
         if (named := named_offsets(message, offsets)) is None:
             raise ValueError("expected either message or offsets")
         if self.__client.settings.stores:
@@ -208,10 +220,11 @@ class Consumer:
 
     def commit(
         self,
-        message: Message | None = None,
+        message: confluent_kafka.Message | None = None,
         offsets: Partitions | None = None,
         asynchronous: bool = True,
-    ) -> Partitions | None:
+    ) -> "Partitions | Any":
+        """Returns the partitions of a synchronous commit, and None for an asynchronous one."""
         commit = self.__offsets.commit_later if asynchronous else self.__offsets.commit_now
         return self.__client.use(commit, named_offsets(message, offsets))
 
@@ -238,14 +251,14 @@ class Consumer:
             timeout, self.__cluster.describe, topic, late=KafkaError._TRANSPORT
         )
 
-    def cluster_id(self, timeout: float = -1) -> str | None:
+    def cluster_id(self, timeout: float = -1) -> "str | Any":
         return self.__client.ask(timeout, self.__cluster.cluster_id)
 
-    def memberid(self) -> str | None:
+    def memberid(self) -> "str | Any":
         return self.__client.use(self.__group.metadata).member_id or None
 
     def consumer_group_metadata(self) -> bytes:
         return self.__client.use(self.__group.metadata).to_librdkafka()
 
-    def set_sasl_credentials(self, username: str, password: str) -> NoReturn:
+    def set_sasl_credentials(self, username: str, password: str) -> None:
         raise unsupported("set_sasl_credentials()", "create a consumer with the new credentials")

@@ -39,9 +39,12 @@ class Group:
             self.client.call(lib.krc_unsubscribe)
             self.assignment.stop_batch(self.assignment.owned)
         self._topics, self._missing = [], set()
+        self.assignment.requested = {}
 
     def assign(self, starts: Mapping[Place, int]) -> None:
         """In on_assign, it concerns only the partitions of that rebalance."""
+        if self._topics and self._told is None:
+            return self.assignment.request(starts)
         assigned = self.assignment.assigned.keys()
         adds = self._running is EventType.ASSIGNED
         self.assignment.change(assigned & starts if adds else assigned, starts)
@@ -96,7 +99,11 @@ class Group:
         if event.type is not EventType.ASSIGNED:
             self.assignment.disown(event.partitions)
         elif not is_answered:
-            self.assignment.change((), dict.fromkeys(event.partitions, OFFSET_STORED))
+            requested = self.assignment.requested
+            starts = {place: requested.get(place, OFFSET_STORED) for place in event.partitions}
+            self.assignment.change((), starts)
+        if event.partitions:
+            self.assignment.end_request()
 
     # ---- These run callbacks, and take the handle themselves
 
@@ -114,6 +121,8 @@ class Group:
     def finish_unsubscribing(self) -> None:
         """What the next polls would do."""
         client = self.client
+        if self._topics or self._running:  # a callback may be waiting for this thread
+            return
         with client.telling:
             while not self._topics and not self._running and client.use(client.is_member):
                 client.run_callbacks()

@@ -39,6 +39,11 @@ class Settings:
         self.on_commit = self._callback("on_commit")
         self.on_stats = self._callback("stats_cb")
         self.logger: logging.Logger = self._rest.pop("logger", log)
+        for name in "key.deserializer", "value.deserializer":
+            if callable(self._rest.get(name)):
+                del self._rest[name]
+                advice = "%s is ignored, so messages have bytes: use DeserializingConsumer"
+                self.logger.log(logging.WARNING, advice, name)
         self.commits = self._flag("enable.auto.commit", True)
         self.stores = self._flag("enable.auto.offset.store", True)
         self.reports_ends = self._flag("enable.partition.eof", False)

@@ -1,11 +1,13 @@
-"""The thread for what librdkafka does while the program does not poll."""
+"""The jobs that Python does at intervals, and the thread that runs them between polls."""
 
 import logging
 import queue
+import select
 import threading
 import time
 import weakref
 from collections.abc import Callable
+from types import BuiltinFunctionType
 
 from confluent_kafka import KafkaException
 
@@ -13,14 +15,13 @@ from .._native import lib
 from ._group import Group
 
 # Seconds.
-TICK = 0.02  # until the first look for an answer; later ones are rarer
+TICK = 0.02  # until the first look for a response; later looks are rarer
 RETRY_INTERVAL = 2
+GREENLET_INTERVAL = 0.1  # the longest time between two runs that polls make
 
 
-class Timers(threading.Thread):
-    def __init__(self, consumer: object, group: Group) -> None:
-        super().__init__(name="krc timers", daemon=True)
-        self.consumer = weakref.ref(consumer)
+class Timers:
+    def __init__(self, group: Group) -> None:
         self.client, self.assignment = group.client, group.assignment
         self.offsets, cluster = self.assignment.offsets, self.assignment.cluster
         settings = self.client.settings
@@ -29,31 +30,31 @@ class Timers(threading.Thread):
             cluster.report_statistics: settings.stats_interval,
             group.retry_refused: RETRY_INTERVAL,
         }
+        self.due = {job: time.monotonic() + wait for job, wait in self.intervals.items() if wait}
 
-    def run(self) -> None:
-        """A consumer that was collected is closed without a commit."""
-        due = {job: time.monotonic() + wait for job, wait in self.intervals.items() if wait}
-        tick = TICK
-        while self.consumer() is not None and not self.client.is_closed:
-            for job in [job for job, at in due.items() if at <= time.monotonic()]:
-                self._do(job)
-                due[job] = time.monotonic() + self.intervals[job]
-            if self.offsets.is_committing or self.assignment.unlocated:
-                self._do(self._take_answers)
-            if self.client.settings.on_error:
-                self._do(self.assignment.cluster.report_connections)
-            wait = min(tick, min(due.values()) - time.monotonic())
-            tick = TICK if self._sleep(wait) else min(1.5 * tick, RETRY_INTERVAL)
-        self.client.close()
+    def start(self, consumer: object) -> Callable[[], None]:
+        """Returns the function for polls.  Under gevent or eventlet they must run the jobs, too:
+        the thread is then a greenlet, which gets no turn in a loop that only polls."""
+        arguments = weakref.ref(self), weakref.ref(consumer), self.client.alarm
+        threading.Thread(target=keep_time, args=arguments, name="krc timers", daemon=True).start()
+        if not isinstance(select.select, BuiltinFunctionType):
+            self.client.due_at = time.monotonic()
+        return self._run_in_poll
 
-    def _sleep(self, seconds: float) -> bool:
-        """True: there is new work.  A program may bring some with each message."""
-        try:
-            self.client.alarm.get(timeout=max(seconds, 0))
-        except queue.Empty:
-            return False
-        time.sleep(TICK)
-        return True
+    def _run_in_poll(self) -> None:
+        if 0 < self.client.due_at <= time.monotonic():
+            self.client.due_at = min(self.run(), GREENLET_INTERVAL) + time.monotonic()
+
+    def run(self) -> float:
+        """Runs the jobs that are due, and returns the seconds until the next one."""
+        for job in [job for job, at in self.due.items() if at <= time.monotonic()]:
+            self._do(job)
+            self.due[job] = time.monotonic() + self.intervals[job]
+        if self.offsets.is_committing or self.assignment.unlocated:
+            self._do(self._take_answers)
+        if self.client.settings.on_error:
+            self._do(self.assignment.cluster.report_connections)
+        return max(0, min(self.due.values()) - time.monotonic())
 
     def _do(self, job: Callable[[], None]) -> None:
         try:
@@ -66,3 +67,23 @@ class Timers(threading.Thread):
         self.offsets.advance()
         if self.assignment.unlocated and not self.offsets.is_committing:  # it would wait for that
             self.assignment.locate()
+
+
+def keep_time(
+    reference: "weakref.ref[Timers]",
+    consumer: "weakref.ref[object]",
+    alarm: "queue.SimpleQueue[None]",
+) -> None:
+    """The thread.  While it sleeps it has only weak references, because the program's callbacks may
+    refer to the consumer.  A consumer that was collected is closed without a commit."""
+    tick = TICK
+    while (timers := reference()) is not None:
+        if consumer() is None or timers.client.is_closed:
+            return timers.client.close()
+        seconds = min(tick, timers.run())
+        del timers
+        try:
+            alarm.get(timeout=seconds)
+            time.sleep(tick := TICK)  # a program may bring new work with each message
+        except queue.Empty:
+            tick = min(1.5 * tick, RETRY_INTERVAL)

@@ -1,7 +1,8 @@
 """Sentry's arroyo and quixstreams, with krc's class instead of confluent-kafka's.
 
 While records arrive, instances join, push back, leave and are killed.  confluent-kafka reads their
-output and their offsets.  The arguments are names of RUNS; none: all.
+output and their offsets.  The arguments are names of RUNS, or of the CHECKS of other
+frameworks in unchanged.py; none: all.
 """
 
 import itertools
@@ -17,6 +18,7 @@ from confluent_kafka import OFFSET_BEGINNING, Consumer, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient, NewTopic
 from kafka import Broker
 from processes import PATIENCE, end_all, start, wait_until
+from unchanged import CHECKS
 
 PARTITIONS, KEYS = 4, 20
 CLASSIC = {"session.timeout.ms": 6000, "heartbeat.interval.ms": 500}
@@ -192,8 +194,8 @@ def check_run(broker, group):
 def main():
     with tempfile.TemporaryDirectory() as folder, Broker(folder, more=BROKER) as broker:
         try:
-            for group in sys.argv[1:] or RUNS:
-                attempt(group, check_run, broker, group)
+            for group in sys.argv[1:] or [*CHECKS, *RUNS]:
+                attempt(group, CHECKS.get(group, check_run), broker, group)
         finally:
             end_all()
     return summary()

@@ -1,0 +1,88 @@
+"""Puts krc under confluent-kafka's own classes, so that a program needs no changed line."""
+
+import sys
+import types
+from collections.abc import Iterator
+from typing import TYPE_CHECKING, Any
+
+import confluent_kafka
+from confluent_kafka import cimpl
+
+from .._calls import log
+from ._consumer import Consumer
+
+ORIGINAL = cimpl.Consumer
+# The modules from which programs import the consumers.
+SOURCES = (
+    "confluent_kafka",
+    "confluent_kafka.avro",
+    "confluent_kafka.cimpl",
+    "confluent_kafka.deserializing_consumer",
+)
+
+Bridge = type("Bridge", (Consumer, ORIGINAL), {})
+replacements: dict[type, type] = {ORIGINAL: Consumer}
+
+
+def on_krc(derived: type) -> type:
+    """Returns a class with the methods of a subclass of confluent-kafka's Consumer.  Bridge comes
+    between those two classes in the method resolution order, so each super() leads to krc."""
+    if derived not in replacements:
+        generic: Any = derived
+        base = generic[names] if (names := getattr(derived, "__parameters__", ())) else derived
+        body = {"__module__": __package__, "__doc__": derived.__doc__}
+        replacements[derived] = types.new_class(
+            derived.__name__, (base, Bridge), exec_body=lambda namespace: namespace.update(body)
+        )
+    return replacements[derived]
+
+
+if TYPE_CHECKING:
+    from typing_extensions import TypeVar
+
+    Key = TypeVar("Key", default=Any)  # type: ignore[misc]
+    Value = TypeVar("Value", default=Any)  # type: ignore[misc]
+
+    class DeserializingConsumer(
+        confluent_kafka.DeserializingConsumer[Key, Value], Consumer  # type: ignore[misc]
+    ): ...
+
+else:
+    DeserializingConsumer = on_krc(confluent_kafka.DeserializingConsumer)
+
+
+def old_classes(module: object) -> Iterator[tuple[str, type]]:
+    """It asks only for types, because a look at a lazy module or object could load it."""
+    if issubclass(type(module), types.ModuleType):
+        for name, value in list(object.__getattribute__(module, "__dict__").items()):
+            if issubclass(type(value), type) and issubclass(value, ORIGINAL):
+                if not issubclass(value, Consumer):
+                    yield name, value
+
+
+def replace_by_copy(module: types.ModuleType) -> types.ModuleType:
+    """A class that calls super(ItsName, self) must still find itself in its own module."""
+    copy = sys.modules[module.__name__] = types.ModuleType(module.__name__)
+    vars(copy).update(vars(module))
+    setattr(confluent_kafka, module.__name__.rpartition(".")[2], copy)
+    return copy
+
+
+def install() -> None:
+    """From now on, confluent_kafka.Consumer and the consumers that are built on it use krc.
+
+    Call it before you import a framework.  A module that has imported the old class keeps that
+    class, and a warning names the module.
+    """
+    for module in filter(None, map(sys.modules.get, SOURCES)):
+        found = dict(old_classes(module))
+        if found and module not in (confluent_kafka, cimpl):
+            module = replace_by_copy(module)
+        vars(module).update({name: on_krc(old) for name, old in found.items()})
+    modules = dict(sys.modules)
+    if late := [name for name in modules if name != __name__ and any(old_classes(modules[name]))]:
+        log.warning(
+            "these modules have already imported confluent-kafka's consumer, and do not use krc: "
+            "%s; call krc.confluent.install() earlier, or use python -m krc.confluent",
+            ", ".join(sorted(late)),
+        )
