@@ -33,14 +33,19 @@ static const char *check_delivery(const struct krc_delivery *d)
 const char *krc_work_check(const struct krc_work *work)
 {
     const char *why = NULL;
-    size_t count = 0;
+    size_t count = 0, abandoned = 0;
     for (const struct krc_delivery *d = work->current; d != NULL && !why; d = d->next, count++)
         why = !krc_delivery_is_current(d) || (d->next != NULL && d->to > d->next->from)
                   ? "current deliveries follow each other"
                   : check_delivery(d);
-    for (const struct krc_delivery *d = work->overtaken; d != NULL && !why; d = d->next)
-        why =
-            krc_delivery_is_current(d) ? "overtaken deliveries are not current" : check_delivery(d);
+    for (const struct krc_delivery *d = work->overtaken; d != NULL && !why; d = d->next) {
+        abandoned += d->state == KRC_DELIVERY_ABANDONED;
+        why = krc_delivery_is_current(d)                   ? "overtaken deliveries are not current"
+              : d->next != NULL && d->from > d->next->from ? "overtaken deliveries are sorted"
+                                                           : check_delivery(d);
+    }
+    if (why == NULL && abandoned != work->abandoned)
+        return "abandoned deliveries are counted";
     return why == NULL && count != work->count ? "current deliveries are counted" : why;
 }
 
@@ -51,6 +56,7 @@ static void unlink_delivery(struct krc_work *work, struct krc_delivery *d)
     if (work->last == &d->next)
         work->last = d->back;
     work->count -= krc_delivery_is_current(d);
+    work->abandoned -= d->state == KRC_DELIVERY_ABANDONED;
     KRC_LIST_REMOVE(d, next, back);
 }
 
@@ -111,7 +117,9 @@ bool krc_work_needs_memory(struct krc_work *work, size_t kept)
 
 /* ---- Events --------------------------------------------------------------------------------- */
 
-void krc_work_step(struct krc_work *work, struct krc_delivery *d, enum krc_delivery_event event)
+/* If the event overtakes the delivery, `place` is where it belongs in that list. */
+static void step_at(struct krc_work *work, struct krc_delivery *d, enum krc_delivery_event event,
+                    struct krc_delivery **place)
 {
     static const uint8_t table[][KRC_DELIVERY_EVENT_COUNT] = {
 #define ROW(in, finish, release, give_up, seek, rewind)                                           \
@@ -127,10 +135,16 @@ void krc_work_step(struct krc_work *work, struct krc_delivery *d, enum krc_deliv
     }
     if (krc_delivery_is_current(d) && state > KRC_DELIVERY_DONE) {
         unlink_delivery(work, d);
-        KRC_LIST_INSERT(&work->overtaken, d, next, back);
+        KRC_LIST_INSERT(place, d, next, back);
         d->marked.account = krc_account_join(&work->base, &d->marked.account);
     }
+    work->abandoned += state == KRC_DELIVERY_ABANDONED && d->state != state;
     d->state = state;
+}
+
+void krc_work_step(struct krc_work *work, struct krc_delivery *d, enum krc_delivery_event event)
+{
+    step_at(work, d, event, &work->overtaken);
 }
 
 void krc_work_deliver(struct krc_work *work, const struct krc_work_mark *before,
@@ -181,8 +195,11 @@ void krc_work_jump(struct krc_work *work, const struct krc_account *read,
         else
             krc_work_step(work, d, event);
     }
-    while (work->current != NULL)
-        krc_work_step(work, work->current, event);
+    for (struct krc_delivery **place = &work->overtaken; work->current != NULL;) {
+        while (*place != NULL && (*place)->from <= work->current->from)
+            place = &(*place)->next;
+        step_at(work, work->current, event, place);
+    }
     work->committed = krc_work_committed_offset(work);
     work->read_to = read->to > work->read_to ? read->to : work->read_to;
     work->gapless.to = -1;

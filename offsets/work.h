@@ -63,9 +63,10 @@ enum krc_progress_state {
 struct krc_work {
     struct krc_offsets *offsets;
     struct krc_delivery *current, **last; /* since the last jump, in their order */
-    struct krc_delivery *overtaken;       /* in no order */
+    struct krc_delivery *overtaken;       /* sorted by `from` */
     struct krc_delivery *spare;
     size_t count, merge_at; /* of `current` */
+    size_t abandoned;       /* how many of `overtaken` the application has released */
     enum krc_progress_state progress;
     bool has_delivered;
     bool has_workers;           /* a batch was returned as done, or to be retried */
@@ -174,6 +175,9 @@ int krc_work_done(struct krc_work *work, struct krc_delivery *delivery,
 /* Call it before the position jumps.  `is_collected`: the application cannot release batches, so
  * unless it has workers, it no longer needs the newest one. */
 void krc_work_seek(struct krc_work *work, int64_t target, bool is_collected);
+
+/* The store has lost commits, so all work since then is void.  Call it before the position jumps. */
+void krc_work_roll_back(struct krc_work *work);
 
 /* Returns the offset that the position must jump to; -1: the batch is delivered again anyway. */
 int64_t krc_work_retry(struct krc_work *work, struct krc_delivery *delivery);

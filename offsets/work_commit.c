@@ -17,10 +17,12 @@ static bool is_skipped(const struct krc_work *work, const struct krc_delivery *d
 static const struct krc_delivery *first_overtaken(const struct krc_work *work)
 {
     const struct krc_delivery *first = NULL;
-    for (const struct krc_delivery *d = work->overtaken; d != NULL; d = d->next)
-        if (!is_skipped(work, d) && d->unfinished < krc_work_target(work) &&
-            (first == NULL || d->unfinished < first->unfinished))
+    int64_t below = krc_work_target(work);
+    for (const struct krc_delivery *d = work->overtaken; d != NULL && d->from < below; d = d->next)
+        if (!is_skipped(work, d) && d->unfinished < below) {
             first = d;
+            below = d->unfinished + 1; /* of two copies of that offset, the later one is newer */
+        }
     return first;
 }
 

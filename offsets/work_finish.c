@@ -56,10 +56,12 @@ static void count_overtaken(struct krc_work *work, const struct krc_delivery *d)
  * ones that are still out.  False: it concerns none. */
 static bool ack_overtaken(struct krc_work *work, int64_t offset, krc_count_fn *count)
 {
-    bool any = false;
-    for (struct krc_delivery *d = work->overtaken, *next; d != NULL; d = next) {
+    bool any = false, is_beyond_target = offset > krc_work_target(work);
+    if (is_beyond_target && work->abandoned == 0)
+        return false;
+    for (struct krc_delivery *d = work->overtaken, *next; d != NULL && d->from < offset; d = next) {
         next = d->next;
-        if (d->unfinished >= offset || (offset > krc_work_target(work) && d->holder != NULL))
+        if (d->unfinished >= offset || (is_beyond_target && d->holder != NULL))
             continue;
         any = true;
         count_overtaken(work, d);
@@ -128,7 +130,7 @@ static const struct krc_delivery *first_released(const struct krc_work *work)
         first = first->next;
     for (const struct krc_delivery *d = work->overtaken; d != NULL; d = d->next)
         if (d->state == KRC_DELIVERY_ABANDONED && d->unfinished < krc_work_target(work) &&
-            (first == NULL || d->unfinished < first->unfinished))
+            (first == NULL || d->unfinished <= first->unfinished))
             first = d;
     return first;
 }
@@ -203,4 +205,10 @@ int64_t krc_work_retry(struct krc_work *work, struct krc_delivery *d)
     krc_work_jump(work, &o->account, KRC_DELIVERY_ON_REWIND);
     work->base = base;
     return offset;
+}
+
+void krc_work_roll_back(struct krc_work *work)
+{
+    krc_work_recreated(work);
+    work->progress = KRC_PROGRESS_NONE;
 }

@@ -369,6 +369,8 @@ START_TEST(each_broken_invariant_is_named)
         BREAKS(batches[i] = NULL, "knows its delivery");
     }
     BREAKS(batches[1]->state = KRC_DELIVERY_OUT, "are not current");
+    BREAKS(batches[1]->from = -1, "are sorted");
+    BREAKS(work.abandoned++, "abandoned deliveries are counted");
     BREAKS(batches[2]->state = KRC_DELIVERY_SOUGHT, "follow each other");
     BREAKS(batches[2]->to++, "follow each other");
     BREAKS(work.count++, "are counted");
