@@ -102,6 +102,8 @@ int krc_ack_batch(krc_batch *batch, int64_t next_offset, krc_error *error)
                         "%s-%d: cannot acknowledge offset %lld in a batch from %lld to %lld",
                         place->topic, (int)place->partition, (long long)next_offset,
                         (long long)batch->item.from, (long long)batch->item.to);
+    if (batch->retried_from == KRC_ROLLED_BACK)
+        return 1;
     if (krc_is_retry_due(handle))
         krc_batches_take_back(handle);
     return krc_ack_checked(handle, place->topic, place->partition,

@@ -68,6 +68,7 @@ int krc_add_assigned(krc *handle, struct krc_topic *topic, const struct krc_log_
     if (log != NULL)
         assigned->place.topic_id = log->topic_id;
     assigned->start = start;
+    assigned->origin = krc_origin_at(start);
     assigned->until = until;
     assigned->mirrored_offset = assigned->named.mark.offset = -1;
     assigned->divergence = assigned->held.offset = assigned->held.noted = -1;
@@ -96,6 +97,7 @@ static void free_assigned(struct krc_assigned_partition *assigned)
         free(d);
     }
     krc_history_free(&assigned->history);
+    krc_origin_free(&assigned->origin);
     free(assigned);
 }
 

@@ -17,8 +17,13 @@ static int attach(krc *handle, struct sqlite3 *db, krc_error *error)
         return krc_fail(error, KRC_E_STATE,
                         "cannot attach a database with enable.auto.commit: call krc_commit inside "
                         "your transactions");
-    handle->is_attached = true;
     KRC_TRY(krc_store_attach(&handle->store, db, error));
+    if (krc_commits_to_group(handle) && krc_mirror_open(handle, error) < 0) {
+        krc_store_close(handle->store);
+        handle->store = NULL;
+        return error->code;
+    }
+    handle->is_attached = true;
     krc_note_upgrade(handle);
     return KRC_OK;
 }

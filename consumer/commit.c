@@ -5,6 +5,18 @@
 #include "base/clock.h"
 #include "consumer/private.h"
 
+/* krc_rollback needs commits after a seek to have later times than all commits before the seek, even
+ * within one millisecond, or if the clock was set back. */
+static int64_t commit_time_ms(struct krc_assigned_partition *assigned, int64_t now_ms)
+{
+    struct krc_origin *origin = &assigned->origin;
+    if (!assigned->krc->is_attached)
+        return now_ms;
+    if (origin->rows_from_ms == KRC_NO_ROW)
+        origin->rows_from_ms = krc_least(assigned->history.stored_ms, KRC_NO_ROW - 2) + 1;
+    return krc_greatest(now_ms, origin->rows_from_ms);
+}
+
 static int put_all(krc *handle, enum krc_commit_scope scope, krc_error *error)
 {
     const char *group = krc_store_group(handle->config);
@@ -17,7 +29,8 @@ static int put_all(krc *handle, enum krc_commit_scope scope, krc_error *error)
             continue;
         struct krc_point point = krc_assigned_point(a);
         point.metadata = scope == KRC_COMMIT_NAMED ? a->named.metadata : NULL;
-        KRC_TRY(krc_history_put(&a->history, handle->store, group, &point, now_ms,
+        KRC_TRY(krc_history_put(&a->history, handle->store, group, &point,
+                                commit_time_ms(a, now_ms),
                                 scope != KRC_COMMIT_NAMED && krc_assigned_settled(a), error));
     }
     return KRC_OK;
@@ -55,6 +68,8 @@ static int await_earlier_commit(krc *handle, krc_error *error)
 
 int krc_await_commits(krc *handle, krc_error *error)
 {
+    if (handle->is_attached)
+        return KRC_OK; /* only a copy for the group can be in progress */
     krc_store_jobs_wait(handle);
     KRC_TRY(await_earlier_commit(handle, error));
     if (handle->commit_queue == NULL)
@@ -93,6 +108,21 @@ static void mirror_and_wait(krc *handle)
         krc_note_kind(handle, KRC_KIND_COMMIT_FAILED, "", error.message);
 }
 
+/* Waiting for a broker inside the application's transaction would keep its database locked. */
+void krc_copy_to_group(krc *handle)
+{
+    if (handle->store == NULL || !krc_commits_to_group(handle))
+        return;
+    if (handle->mirror != NULL)
+        handle->mirror->mark(handle);
+    if (handle->is_attached && krc_store_in_transaction(handle->store))
+        return;
+    if (handle->is_embedded)
+        krc_mirror_to_group(handle);
+    else
+        mirror_and_wait(handle);
+}
+
 int krc_commit_now(krc *handle, enum krc_commit_scope scope, krc_error *error)
 {
     if (!krc_has_offsets(handle))
@@ -101,12 +131,7 @@ int krc_commit_now(krc *handle, enum krc_commit_scope scope, krc_error *error)
     if (handle->store == NULL)
         return commit_to_group(handle, scope, error);
     KRC_TRY(commit_to_store(handle, scope, error));
-    if (!krc_commits_to_group(handle))
-        return KRC_OK;
-    if (handle->is_embedded)
-        krc_mirror_to_group(handle);
-    else
-        mirror_and_wait(handle);
+    krc_copy_to_group(handle);
     return KRC_OK;
 }
 

@@ -25,6 +25,12 @@ bool krc_commits_to_group(const krc *handle)
            (handle->store == NULL || handle->config->group_commit);
 }
 
+bool krc_assigned_is_deleted(const struct krc_assigned_partition *assigned)
+{
+    return assigned->is_deleted &&
+           assigned->place.partition >= krc_topic_live_partitions(assigned->topic);
+}
+
 /* False: the group has its offset already, or it is one of a deleted topic. */
 static bool fill_entry(const struct krc_assigned_partition *assigned, bool mirrors,
                        struct krc_commit_entry *entry)
@@ -33,8 +39,7 @@ static bool fill_entry(const struct krc_assigned_partition *assigned, bool mirro
     const struct krc_work_mark *mark = &assigned->committing.mark;
     int64_t offset = mirrors ? krc_work_committed_offset(&assigned->work) : mark->offset;
     if ((mirrors && o->position < 0 && assigned->work.pinned < 0) || offset < 0 ||
-        (assigned->is_deleted &&
-         assigned->place.partition >= krc_topic_live_partitions(assigned->topic)) ||
+        krc_assigned_is_deleted(assigned) ||
         krc_uuid_differs(&assigned->place.topic_id, &assigned->topic->id) ||
         (mirrors && offset == assigned->mirrored_offset))
         return false;
@@ -95,9 +100,8 @@ static struct krc_membership *committing_member(const krc *handle)
     return is_outside && handle->config->commits_manually ? NULL : member;
 }
 
-static int new_job(krc *handle, struct krc_group_job **out, krc_error *error)
+static int new_job(krc *handle, size_t count, struct krc_group_job **out, krc_error *error)
 {
-    size_t count = handle->assigned_count;
     size_t size = sizeof(struct krc_group_job) + count * sizeof(struct krc_commit_entry);
     struct krc_group_job *job = calloc(1, size);
     if (job == NULL)
@@ -369,7 +373,7 @@ int krc_group_job_begin(krc *handle, enum krc_commit_scope scope, krc_committed_
     if (handle->group_job != NULL || handle->awaits_commit)
         return krc_fail(error, KRC_E_BUSY, "a commit is in progress");
     handle->group_job_ops = &ops;
-    int rc = new_job(handle, &job, error);
+    int rc = new_job(handle, handle->assigned_count, &job, error);
     if (rc >= 0) {
         job->done = done;
         job->arg = arg;
@@ -386,10 +390,45 @@ int krc_group_job_begin(krc *handle, enum krc_commit_scope scope, krc_committed_
     return rc;
 }
 
+static void copy_entries(struct krc_group_job *job, const struct krc_commit_entry *entries,
+                         size_t count)
+{
+    for (size_t i = 0; i < count; i++)
+        if (entries[i].offset >= 0)
+            job->entries[job->commit.count++] = entries[i];
+    qsort(job->entries, job->commit.count, sizeof *entries, by_topic);
+    for (size_t i = 0; i < job->commit.count; i++) {
+        const struct krc_assigned_partition *assigned = assigned_of(job, i);
+        if (assigned != NULL)
+            job->stamps[i] = krc_assigned_stamp(assigned, KRC_COMMIT_ALL);
+    }
+}
+
+int krc_group_job_send(krc *handle, const struct krc_commit_entry *entries, size_t count,
+                       krc_error *error)
+{
+    struct krc_group_job *job = NULL;
+    handle->group_job_ops = &ops;
+    int rc = new_job(handle, count, &job, error);
+    if (rc >= 0) {
+        copy_entries(job, entries, count);
+        rc = send_entries(job, error);
+    }
+    if (rc >= 0)
+        handle->group_job = job;
+    else
+        free_job(job);
+    return rc;
+}
+
 /* The store decides: that the group lacks its offsets is only worth a note. */
 void krc_mirror_to_group(krc *handle)
 {
     krc_error error;
+    if (handle->mirror != NULL) {
+        handle->mirror->send(handle);
+        return;
+    }
     handle->must_mirror = handle->group_job != NULL;
     if (!handle->must_mirror && krc_group_job_begin(handle, KRC_COMMIT_ALL, NULL, NULL, &error) < 0)
         krc_note_kind(handle, KRC_KIND_COMMIT_FAILED, "", error.message);

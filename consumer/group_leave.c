@@ -53,9 +53,11 @@ static bool has_left(const krc *handle)
 
 static int commit_last(krc *handle, krc_error *error)
 {
-    return handle->config->commits_manually
-               ? krc_await_commits(handle, error)
-               : krc_commit_now(handle, KRC_COMMIT_ACKNOWLEDGED, error);
+    if (!handle->config->commits_manually)
+        return krc_commit_now(handle, KRC_COMMIT_ACKNOWLEDGED, error);
+    if (handle->is_attached)
+        krc_copy_to_group(handle);
+    return krc_await_commits(handle, error);
 }
 
 /* It may have unsubscribed since. */

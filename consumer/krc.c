@@ -103,6 +103,8 @@ static void free_batches(krc *handle)
 static void close_reading(krc *handle)
 {
     krc_client_stop_keeper(handle->client);
+    if (handle->mirror != NULL)
+        handle->mirror->close(handle);
     if (handle->store_job_ops != NULL)
         handle->store_job_ops->forget(handle);
     if (handle->group_job_ops != NULL)

@@ -29,6 +29,15 @@ int krc_open_offset_store(krc *handle, krc_error *error)
     return krc_refuse_sink(handle, error);
 }
 
+void krc_retry_store_later(krc *handle)
+{
+    enum { BACKOFF_MIN_MS = 20, BACKOFF_MAX_MS = 1000 };
+    handle->store_backoff_ms =
+        krc_least(krc_greatest(2 * handle->store_backoff_ms, BACKOFF_MIN_MS), BACKOFF_MAX_MS);
+    if (handle->client != NULL)
+        handle->client->cluster.retry_alarm_ms = krc_loop_now_ms() + handle->store_backoff_ms;
+}
+
 struct krc_cluster_here krc_handle_here(const krc *handle)
 {
     return (struct krc_cluster_here){.client = handle->client,

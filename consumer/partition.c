@@ -29,6 +29,16 @@ static void begin_history(struct krc_assigned_partition *assigned, bool is_recre
         krc_work_recreated(&assigned->work);
 }
 
+static void record_reset(struct krc_assigned_partition *assigned, const struct krc_event *event,
+                         const struct krc_offset_update *reset)
+{
+    struct krc_origin *origin = &assigned->origin;
+    krc_history_reset(&assigned->history, event, reset, &assigned->tracker.left);
+    krc_origin_locate(origin, &assigned->tracker, &assigned->tracker.left);
+    origin->reset = (struct krc_chosen_reset){true, reset->to, assigned->place.topic_id};
+    origin->reset_history = assigned->history.number;
+}
+
 static void on_event(void *arg, const struct krc_event *event,
                      const struct krc_offset_update *reset)
 {
@@ -36,7 +46,7 @@ static void on_event(void *arg, const struct krc_event *event,
     if (reset != NULL && reset->new_history)
         leave_history(assigned, reset);
     if (reset != NULL)
-        krc_history_reset(&assigned->history, event, reset, &assigned->tracker.left);
+        record_reset(assigned, event, reset);
     else if (event->type == KRC_EVENT_RECREATED)
         begin_history(assigned, true);
     if (krc_event_kind(event) == KRC_KIND_NO_TOPIC_ID)
@@ -72,16 +82,10 @@ static int new_source(struct krc_assigned_partition *assigned, struct krc_source
                                   assigned, error);
 }
 
-int krc_assigned_open(struct krc_assigned_partition *assigned, krc_error *error)
+int krc_assigned_open_at(struct krc_assigned_partition *assigned, int64_t start, krc_error *error)
 {
     krc *handle = assigned->krc;
     struct krc_source *source;
-    if (assigned->topic != NULL && assigned->opening == 0)
-        assigned->place.topic_id = assigned->topic->id;
-    if (handle->client != NULL)
-        krc_store_jobs_wait(handle); /* they use the store, too */
-    KRC_TRY(krc_check_store(handle, error));
-    KRC_TRY(krc_assigned_load(assigned, error));
     int rc = new_source(assigned, &source, error);
     krc_error_at(rc < 0 ? error : NULL, assigned->place.topic, assigned->place.partition, -1, -1);
     KRC_TRY(rc);
@@ -100,13 +104,36 @@ int krc_assigned_open(struct krc_assigned_partition *assigned, krc_error *error)
     assigned->tracker.now_ms = krc_now_ms();
     if (handle->client != NULL && assigned->paused)
         krc_cluster_source_pause(source, true);
-    return krc_tracker_assign(&assigned->tracker, assigned->start, &assigned->stored, error);
+    return krc_tracker_assign(&assigned->tracker, start,
+                              start == KRC_STORED ? &assigned->stored : NULL, error);
+}
+
+static int read_store(struct krc_assigned_partition *assigned, krc_error *error)
+{
+    krc *handle = assigned->krc;
+    if (handle->client != NULL)
+        krc_store_jobs_wait(handle); /* they use the store, too */
+    KRC_TRY(krc_check_store(handle, error));
+    return krc_assigned_load(assigned, error);
 }
 
 int krc_assigned_open_or_end(struct krc_assigned_partition *assigned, krc_error *error)
 {
-    int rc = assigned->state == KRC_ASSIGNED_WAITING ? krc_assigned_open(assigned, error) : KRC_OK;
-    if (rc < 0)
+    krc *handle = assigned->krc;
+    if (assigned->state != KRC_ASSIGNED_WAITING)
+        return KRC_OK;
+    if (assigned->topic != NULL && assigned->opening == 0)
+        assigned->place.topic_id = assigned->topic->id;
+    int rc = read_store(assigned, error);
+    if (rc < 0 && krc_store_may_recover(handle->store, rc)) {
+        krc_retry_store_later(handle);
+        return rc;
+    }
+    handle->store_backoff_ms = 0;
+    if (rc >= 0)
+        rc = assigned->open_again != NULL ? assigned->open_again(assigned, error)
+                                          : krc_assigned_open_at(assigned, assigned->start, error);
+    if (rc < 0 && rc != KRC_E_INTERRUPTED)
         krc_assigned_end(assigned);
     return rc;
 }
@@ -156,8 +183,6 @@ int krc_assigned_next(struct krc_assigned_partition *assigned, struct krc_batch 
                       krc_error *error)
 {
     struct krc_item *item = &batch->item;
-    if (assigned->state == KRC_ASSIGNED_WAITING)
-        KRC_TRY(krc_assigned_open(assigned, error));
     krc_assigned_changed(assigned);
     /* first: the position must not pass a batch that cannot be handed out */
     KRC_TRY(reserve_delivery(assigned->krc, &assigned->work, error));
@@ -185,6 +210,24 @@ void krc_assigned_pause(struct krc_assigned_partition *assigned, bool paused)
     assigned->paused = paused;
     if (assigned->krc->client != NULL && assigned->state == KRC_ASSIGNED_OPEN)
         krc_cluster_source_pause(assigned->tracker.source, paused);
+}
+
+int64_t krc_assigned_known_end(const struct krc_assigned_partition *assigned)
+{
+    const struct krc_offsets *o = &assigned->tracker.offsets;
+    if (assigned->state != KRC_ASSIGNED_OPEN || assigned->krc->client == NULL)
+        return o->state == KRC_ENDED && assigned->until < 0 ? o->position : KRC_NO_END;
+    const struct krc_cluster_source *source = krc_cluster_source_of(assigned->tracker.source);
+    return source->end >= 0 ? source->end : source->earlier_end;
+}
+
+void krc_assigned_keep_end(struct krc_assigned_partition *assigned, int64_t end)
+{
+    struct krc_source *source = assigned->tracker.source;
+    if (assigned->krc->client != NULL)
+        krc_cluster_source_of(source)->earlier_end = end;
+    else if (end != KRC_NO_END)
+        source->until = end;
 }
 
 /* ---- Close ---------------------------------------------------------------------------------- */

@@ -1,6 +1,7 @@
 /*
  * Polling: which partitions can be opened, and which one is read next.
  */
+#include <poll.h>
 #include <stdio.h>
 
 #include "consumer/private.h"
@@ -43,15 +44,15 @@ static int open_known(struct krc_assigned_partition *assigned, krc_error *error)
     const struct krc_topic *topic = assigned->topic;
     if (assigned->state != KRC_ASSIGNED_WAITING)
         return KRC_OK;
+    if (krc_topic_is_refused(topic)) {
+        krc_assigned_end(assigned);
+        return refuse(assigned, error);
+    }
     int rc = KRC_OK;
-    if (krc_topic_is_refused(topic))
-        rc = refuse(assigned, error);
-    else if (topic->is_known && krc_partition_info(topic, assigned->place.partition) != NULL)
-        rc = krc_assigned_open(assigned, error);
+    if (topic->is_known && krc_partition_info(topic, assigned->place.partition) != NULL)
+        rc = krc_assigned_open_or_end(assigned, error);
     else if (topic->is_known)
         await_partition(assigned);
-    if (rc < 0)
-        krc_assigned_end(assigned);
     if (rc == KRC_E_MISMATCH)
         end_waiting(assigned->krc);
     return rc;
@@ -68,12 +69,25 @@ void krc_advance_commits(krc *handle)
         handle->timer.tick(handle);
 }
 
+/* Whether the pause of krc_retry_store_later is over. */
+static bool may_read_store(krc *handle)
+{
+    int64_t *retry_ms = &handle->client->cluster.retry_alarm_ms;
+    if (*retry_ms != 0 && krc_loop_now_ms() >= *retry_ms)
+        *retry_ms = 0;
+    return *retry_ms == 0;
+}
+
 int krc_follow_metadata(krc *handle, krc_error *error)
 {
     uint64_t generation = handle->client->cluster.metadata.generation;
     KRC_TRY(krc_client_check(handle->client, error));
     if (handle->assigner != NULL)
         KRC_TRY(handle->assigner->follow(handle, error));
+    if (!may_read_store(handle))
+        return KRC_OK;
+    if (handle->mirror != NULL)
+        handle->mirror->send(handle);
     if (!krc_has_new_metadata(handle))
         return KRC_OK;
     for (struct krc_assigned_partition *a = handle->assigned; a != NULL; a = a->next)
@@ -102,6 +116,7 @@ static int next_of_folders(krc *handle, struct krc_batch *batch, krc_error *erro
         if (assigned->state == KRC_ASSIGNED_DONE || assigned->paused)
             continue;
         handle->current = assigned;
+        KRC_TRY(krc_assigned_open_or_end(assigned, error));
         int rc = krc_assigned_next(assigned, batch, error);
         if (rc == KRC_ITEM_RECORDS) {
             krc_batch_hand_out(batch);
@@ -190,6 +205,14 @@ static void stop_delivering(krc *handle)
         krc_loop_wake(handle->client->loop);
 }
 
+/* Log directories have no event loop in which the pause of krc_retry_store_later could pass. */
+static void wait_for_store(krc *handle, int timeout_ms)
+{
+    enum { PAUSE_MS = 100 }; /* it is short, because krc_wakeup cannot end it */
+    poll(NULL, 0, timeout_ms >= 0 && timeout_ms < PAUSE_MS ? timeout_ms : PAUSE_MS);
+    handle->store_backoff_ms = 0;
+}
+
 /* The loop runs at least once, however short the time is.  `out` NULL: no batch is wanted. */
 static int poll_until(krc *handle, int timeout_ms, krc_batch **out, krc_error *error)
 {
@@ -197,6 +220,11 @@ static int poll_until(krc *handle, int timeout_ms, krc_batch **out, krc_error *e
     krc_batches_take_back(handle); /* first: they show that the member is alive */
     if (handle->client != NULL && krc_loop_is_overdue(handle->client->loop))
         krc_loop_run(handle->client->loop, 0); /* the group may have news since the last batch */
+    else if (out == NULL && handle->last_call == KRC_GAVE_DESCRIPTOR)
+        krc_loop_run(handle->client->loop, 0); /* otherwise the descriptor stays readable */
+    handle->last_call = out != NULL ? KRC_POLLED_FOR_RECORDS : KRC_POLLED_FOR_EVENTS;
+    if (handle->client == NULL && handle->store_backoff_ms > 0)
+        wait_for_store(handle, timeout_ms);
     for (bool has_run = false;; has_run = true) {
         krc_advance_commits(handle);
         if (handle->client != NULL)
@@ -266,17 +294,24 @@ int krc_poll_events(krc *handle)
     return poll_once(handle, 0, NULL);
 }
 
+/* An application that has called krc_poll_events cannot take a batch, so records that are ready do
+ * not end its wait at once. */
 int krc_descriptor(krc *handle, int *timeout_ms)
 {
+    enum { BACK_PRESSURE_MS = 100 };
     KRC_HOLD(handle);
     *timeout_ms = 0;
     if (handle->client == NULL || handle->is_embedded)
         return -1;
     int fd = krc_loop_descriptor(handle->client->loop, timeout_ms);
     stop_delivering(handle);
-    if (handle->has_group_events || atomic_load(&handle->returned) != NULL ||
-        (krc_fetch_first_ready(&handle->client->cluster.fetching) && may_deliver(handle)))
+    int ready_ms = handle->last_call == KRC_POLLED_FOR_EVENTS ? BACK_PRESSURE_MS : 0;
+    handle->last_call = KRC_GAVE_DESCRIPTOR;
+    if (handle->has_group_events || atomic_load(&handle->returned) != NULL)
         *timeout_ms = 0;
+    else if (krc_fetch_first_ready(&handle->client->cluster.fetching) && may_deliver(handle) &&
+             (*timeout_ms < 0 || *timeout_ms > ready_ms))
+        *timeout_ms = ready_ms;
     return fd;
 }
 

@@ -18,8 +18,9 @@ static int64_t committed_of(const struct krc_assigned_partition *assigned)
     const krc *handle = assigned->krc;
     if (assigned->tracker.offsets.committed >= 0 || assigned->work.pinned >= 0)
         return krc_work_committed_offset(&assigned->work);
-    if (handle->store == NULL && assigned->tracker.has_no_commit)
-        return assigned->work.committed; /* -1, unless a batch below the position held it back */
+    bool was_known_at_retry = assigned->work.retried.to >= 0 && assigned->work.committed >= 0;
+    if (handle->store == NULL && (assigned->tracker.has_no_commit || was_known_at_retry))
+        return assigned->work.committed;
     if (handle->store != NULL)
         return assigned->loaded ? assigned->history.stored_offset : KRC_NOT_ASKED;
     bool has_group = handle->client != NULL && handle->config->group_id[0] != '\0';

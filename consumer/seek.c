@@ -26,23 +26,11 @@ int krc_resume(krc *handle, const char *topic, int32_t partition)
     return set_paused(handle, topic, partition, false);
 }
 
-/* As if it had just been assigned: the store may have been rolled back. */
-static void forget_position(struct krc_assigned_partition *assigned)
-{
-    krc_store_jobs_wait(assigned->krc);
-    krc_assigned_end(assigned);
-    krc_offsets_init(&assigned->tracker.offsets);
-    krc_history_free(&assigned->history);
-    krc_history_init(&assigned->history, &assigned->place);
-    assigned->work.committed = -1;
-    assigned->loaded = false;
-    assigned->opening = 0;
-}
-
 int krc_assigned_jump(struct krc_assigned_partition *assigned, int64_t offset, krc_error *error)
 {
+    assigned->open_again = NULL;
     if (offset == KRC_STORED)
-        forget_position(assigned);
+        krc_assigned_forget(assigned);
     krc_assigned_changed(assigned);
     assigned->seeks++;
     assigned->has_target = offset != KRC_STORED;
@@ -55,7 +43,48 @@ int krc_assigned_jump(struct krc_assigned_partition *assigned, int64_t offset, k
         KRC_TRY(krc_assigned_reopen(assigned, error));
     /* its earlier batches are judged by the target */
     bool is_urgent = assigned->work.has_delivered && assigned->has_target;
-    return is_urgent ? krc_assigned_open_or_end(assigned, error) : KRC_OK;
+    int rc = is_urgent ? krc_assigned_open_or_end(assigned, error) : KRC_OK;
+    bool is_locked = rc == KRC_E_BUSY && assigned->state == KRC_ASSIGNED_WAITING;
+    return is_locked ? KRC_OK : rc; /* a later poll opens it */
+}
+
+/* Whether a seek to KRC_STORED returns to the origin if the store has no row.  Applying
+ * auto.offset.reset again could skip the records whose commit has failed or was rolled back. */
+static bool keeps_origin(const struct krc_assigned_partition *assigned)
+{
+    bool is_by_policy = assigned->origin.start == KRC_STORED;
+    return assigned->krc->is_attached ? is_by_policy || assigned->work.has_delivered
+                                      : is_by_policy && assigned->history.stored_offset < 0;
+}
+
+static void move_origin(struct krc_assigned_partition *assigned, int64_t offset)
+{
+    struct krc_origin *origin = &assigned->origin;
+    if (offset == KRC_STORED && keeps_origin(assigned)) {
+        krc_assigned_locate_origin(assigned);
+        origin->rows_from_ms = KRC_ANY_ROW;
+        origin->end = KRC_NO_END;
+        return;
+    }
+    krc_origin_free(origin);
+    *origin = krc_origin_at(offset);
+}
+
+/* The commit that stores the resets from before a seek may be rolled back. */
+static int keep_unsaved(struct krc_assigned_partition *assigned, krc_error *error)
+{
+    const struct krc_history *history = &assigned->history;
+    bool has_new_history = history->number > krc_greatest(history->stored_history, 1);
+    if (!assigned->krc->is_attached || (history->reset_count == 0 && !has_new_history))
+        return KRC_OK;
+    struct krc_history *copy = malloc(sizeof *copy);
+    int rc = copy == NULL ? krc_fail_nomem(error, sizeof *copy)
+                          : krc_history_copy(copy, history, &assigned->place, error);
+    if (rc < 0)
+        free(copy);
+    else
+        assigned->origin.unsaved = copy;
+    return rc;
 }
 
 static int seek(krc *handle, const char *topic, int32_t partition, int64_t offset, krc_error *error)
@@ -68,7 +97,9 @@ static int seek(krc *handle, const char *topic, int32_t partition, int64_t offse
                         (int)partition, (long long)offset);
     krc_batches_take_back(handle); /* an earlier krc_retry must not undo this seek */
     krc_work_seek(&assigned->work, offset, handle->config->is_collected);
-    return krc_assigned_jump(assigned, offset, error);
+    move_origin(assigned, offset);
+    KRC_TRY(krc_assigned_jump(assigned, offset, error));
+    return keep_unsaved(assigned, error);
 }
 
 int krc_seek(krc *handle, const char *topic, int32_t partition, int64_t offset, krc_error *error)

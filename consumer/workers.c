@@ -3,7 +3,6 @@
  * uses the handle takes them all at once.
  */
 #include "consumer/private.h"
-#include "consumer/source/cluster_source.h"
 
 static void give_back(krc_batch *batch, void (*take_back)(krc_batch *batch), bool has_failed)
 {
@@ -34,30 +33,18 @@ static void take_done(krc_batch *batch)
     krc_note_released(assigned);
 }
 
-/* The offset that `until` has turned out to be; KRC_NO_END: not known, or a log folder keeps it. */
-static int64_t end_of(const struct krc_assigned_partition *assigned)
-{
-    const struct krc_offsets *o = &assigned->tracker.offsets;
-    if (assigned->state != KRC_ASSIGNED_OPEN || assigned->krc->client == NULL)
-        return o->state == KRC_ENDED && assigned->until < 0 ? o->position : KRC_NO_END;
-    const struct krc_cluster_source *source = krc_cluster_source_of(assigned->tracker.source);
-    return source->end >= 0 ? source->end : source->earlier_end;
-}
-
 /* Unlike a seek, it keeps the end and the leader epochs. */
 static int go_back(struct krc_assigned_partition *assigned, int64_t offset, krc_error *error)
 {
     struct krc_offsets before = assigned->tracker.offsets;
-    int64_t end = end_of(assigned);
+    int64_t end = krc_assigned_known_end(assigned);
+    krc_assigned_locate_origin(assigned);
     KRC_TRY(krc_assigned_jump(assigned, offset, error));
     if (assigned->state != KRC_ASSIGNED_OPEN)
         return KRC_OK;
-    struct krc_source *source = assigned->tracker.source;
-    if (assigned->krc->client == NULL) {
-        source->until = end != KRC_NO_END ? end : source->until;
+    krc_assigned_keep_end(assigned, end);
+    if (assigned->krc->client == NULL)
         return KRC_OK;
-    }
-    krc_cluster_source_of(source)->earlier_end = end;
     return krc_tracker_recall(&assigned->tracker, before.epochs,
                               krc_offsets_epoch_before(&before, offset), error);
 }

@@ -712,6 +712,9 @@ KRC_API int krc_unassign(krc *krc, const char *topic, int32_t partition) KRC_MUS
  * Records below it that are not out are skipped, unless their batch is released while the partition is
  * revoked.
  *
+ * If an offset store has no offset for the partition yet, a seek to KRC_STORED returns to the offset
+ * that "auto.offset.reset" chose at first.  With an attached database, it returns to where reading began.
+ *
  * KRC_E_NOT_FOUND: not assigned.  KRC_E_INVALID: not a valid offset, or KRC_STORED without an offset
  * store and without "group.id" in a cluster.
  */
@@ -736,6 +739,7 @@ typedef struct krc_batch krc_batch;
  *   negative  an error, see krc_last_error.  It concerns one partition, which is not read further
  *             and stays at the offset of the error; the next call continues with the others
  *
+ * If the offset store is locked (KRC_E_BUSY), no partition has failed, and a later poll tries again.
  * An unreachable cluster is not an error: krc keeps trying.  Partitions of a cluster are read in
  * rotation, those of log directories one after the other.
  * KRC_E_MISMATCH: the offset store has offsets of another cluster (for log directories, krc_assign
@@ -928,8 +932,11 @@ struct sqlite3;
  * has changed nothing, and the transaction can continue, unless SQLite has rolled it back (for
  * example because the disk is full; see sqlite3_get_autocommit).
  *
- * After a ROLLBACK of a transaction with a krc_commit in it, or a COMMIT that fails and is not
- * retried, seek all partitions to KRC_STORED, or close the handle and open another.
+ * After each ROLLBACK, call krc_rollback.  If krc_poll cannot read the database, for example because
+ * it is locked, it returns that error, and later polls try again.
+ *
+ * With "commit.to.group", the group gets only offsets that the database has committed.  krc sends
+ * them in the next krc_poll, krc_commit, krc_leave or krc_close outside a transaction.
  *
  * Missing tables (krc_offsets, krc_histories, krc_resets, krc_schema; docs/reference/store.md) are created in
  * a transaction of their own.  `db` must belong to the SQLite library that krc is linked to; its
@@ -939,9 +946,31 @@ struct sqlite3;
  * KRC_E_STATE: the handle has an offset store, a partition is assigned, or a transaction is open.
  * KRC_E_STORE: other tables have these names, a table is missing, a newer krc created them, or `db`
  * is the file of an offset store.  KRC_E_BUSY: `db` is locked for longer than its busy timeout.
- * KRC_E_IO, KRC_E_NO_SPACE: it cannot be read or written.
+ * KRC_E_IO, KRC_E_NO_SPACE: it cannot be read or written.  KRC_E_UNSUPPORTED: `db` belongs to another
+ * copy of SQLite; krc cannot detect that if the process also uses the copy that krc is linked to.
  */
 KRC_API int krc_store_sqlite_attach(krc *krc, struct sqlite3 *db, krc_error *error) KRC_MUST_USE;
+
+/*
+ * Makes the consumer deliver again all records that the attached database has not committed.  Call
+ * it after a ROLLBACK, and after SQLite has rolled back by itself:
+ *
+ *     if (!sqlite3_get_autocommit(db))
+ *         sqlite3_exec(db, "ROLLBACK", ...);
+ *     krc_rollback(krc, &error);
+ *
+ * Each partition returns to its last durable commit since it was assigned or since its last seek.
+ * Without such a commit, it returns to the offset at which that assignment or seek began.  Pauses and
+ * `until` stay, and partitions that have ended or failed are read again.  Losses whose records in
+ * the database were rolled back are reported and recorded again.
+ *
+ * Release the batches that you still hold, and do not save their records.  For these batches, krc_done
+ * and krc_retry only release, and krc_ack_batch returns 1 and acknowledges nothing.
+ *
+ * The call does not read the database, so it works while that is locked, and it may be repeated.
+ * KRC_E_STATE: no database is attached, or a transaction is open.
+ */
+KRC_API int krc_rollback(krc *krc, krc_error *error) KRC_MUST_USE;
 
 /*
  * Commits without waiting for the disk or the group coordinator.  A later krc_poll, or the
@@ -1054,6 +1083,7 @@ KRC_API int krc_event_next(krc *krc, struct krc_event *event) KRC_MUST_USE;
  * For any event loop (epoll, GLib, asyncio), with a consumer of krc_open.  Call krc_poll with a
  * timeout of 0 until it returns 0, then this function.  Poll again when the returned descriptor is
  * readable, after `*timeout_ms` (-1: no limit), or after any call that changes the consumer.
+ * While you cannot take a batch, call krc_poll_events instead of krc_poll.
  *
  * The descriptor stays the same until krc_close; neither read nor close it.  Returns -1 and a
  * timeout of 0 if there is nothing to wait for: log directories, or an embedded consumer.

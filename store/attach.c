@@ -97,10 +97,25 @@ static int require_tables(struct krc_store *store, krc_error *error)
     return version <= 1 ? make(store, error) : check_version(store, version, error);
 }
 
+/* Opening a connection initialises SQLite.  So if krc's SQLite is not initialised, the connection is
+ * from another copy of SQLite, and the first call with it would crash.  sqlite3_config tells, because
+ * it fails after the initialisation.  It comes second, because SQLite logs that failure. */
+static int require_same_sqlite(krc_error *error)
+{
+    sqlite3_mem_methods unused;
+    if (sqlite3_memory_used() > 0 || sqlite3_config(SQLITE_CONFIG_GETMALLOC, &unused) != SQLITE_OK)
+        return KRC_OK;
+    return krc_fail(error, KRC_E_UNSUPPORTED,
+                    "cannot attach the database: it was opened by another copy of SQLite than the "
+                    "one that krc uses; link libkrc.a together with your copy, or use the system's "
+                    "libsqlite3");
+}
+
 int krc_store_attach(struct krc_store **store, struct sqlite3 *db, krc_error *error)
 {
     *store = NULL;
     KRC_TRY(krc_store_require_sqlite(error));
+    KRC_TRY(require_same_sqlite(error));
     struct krc_store *s = calloc(1, sizeof *s);
     if (s == NULL || (s->path = name_of(db)) == NULL) {
         free(s);

@@ -86,6 +86,17 @@ int krc_store_fail(struct krc_store *store, krc_error *error, const char *doing)
     }
 }
 
+bool krc_store_may_recover(const struct krc_store *store, int rc)
+{
+    int cause = sqlite3_errcode(store->db) & 0xff;
+    if (rc == KRC_E_BUSY || !store->is_borrowed)
+        return rc == KRC_E_BUSY;
+    if (rc == KRC_E_STORE)
+        return cause == SQLITE_INTERRUPT || cause == SQLITE_ABORT || cause == SQLITE_PROTOCOL ||
+               cause == SQLITE_SCHEMA;
+    return rc == KRC_E_IO || rc == KRC_E_NO_SPACE || rc == KRC_E_NOMEM;
+}
+
 struct krc_sql krc_store_sql(const struct krc_store *store, const char *sql)
 {
     struct krc_sql named;

@@ -403,6 +403,16 @@ int krc_store_commit(struct krc_store *store, krc_error *error)
     return rc;
 }
 
+bool krc_store_in_transaction(const struct krc_store *store)
+{
+    return !sqlite3_get_autocommit(store->db);
+}
+
+bool krc_store_is_borrowed(const struct krc_store *store)
+{
+    return store->is_borrowed;
+}
+
 bool krc_store_is_in_doubt(const struct krc_store *store)
 {
     return store->is_in_doubt;

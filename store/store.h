@@ -71,6 +71,16 @@ int krc_store_commit(struct krc_store *store, krc_error *error) KRC_MUST_USE;
 bool krc_store_is_in_doubt(const struct krc_store *store);
 void krc_store_rollback(struct krc_store *store);
 
+/* Whether the connection has an open transaction, which may be the application's. */
+bool krc_store_in_transaction(const struct krc_store *store);
+
+/* Whether the store uses the application's own connection. */
+bool krc_store_is_borrowed(const struct krc_store *store);
+
+/* Whether the call that has just failed with `rc` is worth repeating later.  A lock always is.  In an
+ * application's database, all errors are, except those about the content of krc's tables. */
+bool krc_store_may_recover(const struct krc_store *store, int rc);
+
 /* Ends a transaction whose writes returned `rc`: commits if that is no error, and rolls back after
  * any error, which it returns. */
 int krc_store_end(struct krc_store *store, int rc, krc_error *error) KRC_MUST_USE;

@@ -80,6 +80,7 @@ int krc_history_load(struct krc_history *history, struct krc_store *store, const
                                 .was_compacted = row.account.absent > 0};
     history->number = history->stored_history = row.history;
     history->stored_offset = row.offset;
+    history->stored_ms = row.commit_time_ms;
     history->base = row.account;
     KRC_TRY(load_epochs(history, store, group, row.offset, error));
     start->epochs = history->epochs;

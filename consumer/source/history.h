@@ -23,6 +23,7 @@ struct krc_history {
     struct krc_account base;          /* the account of this history before this run */
     struct krc_epochs epochs;         /* those in the store, at stored_offset */
     int64_t stored_offset;            /* the one that was read or committed last; -1: none */
+    int64_t stored_ms;                /* the newest commit time that was read or written */
     int32_t stored_history;           /* its history; 0: none */
     struct krc_history_reset *resets; /* to be committed with the next offset */
     size_t reset_count;

@@ -76,11 +76,15 @@ static int check_unmoved(const struct krc_history *history, struct krc_store *st
         return KRC_OK;
     say_offset(row.offset, found);
     say_offset(history->stored_offset, expected);
-    return krc_fail(error, KRC_E_MISMATCH,
-                    "%s-%d: the committed offset of group \"%s\" in the offset store is %s, "
-                    "expected %s: another process commits for the same group, or it was reset; "
-                    "nothing was committed; stop the other process, or use another group or store",
-                    place->topic, (int)place->partition, group, found, expected);
+    return krc_fail(
+        error, KRC_E_MISMATCH,
+        "%s-%d: the committed offset of group \"%s\" in the offset store is %s, "
+        "expected %s: another process commits for the same group, or it was reset; "
+        "nothing was committed; stop the other process, or use another group or store%s",
+        place->topic, (int)place->partition, group, found, expected,
+        krc_store_is_borrowed(store)
+            ? "; if your program has rolled back a transaction, call krc_rollback"
+            : "");
 }
 
 int krc_history_put(struct krc_history *history, struct krc_store *store, const char *group,
@@ -99,6 +103,7 @@ int krc_history_put(struct krc_history *history, struct krc_store *store, const 
         .metadata = point->metadata,
     };
     KRC_TRY(check_unmoved(history, store, group, error));
+    history->stored_ms = krc_greatest(history->stored_ms, commit_time_ms);
     KRC_TRY(krc_store_put(store, group, place->topic, place->partition, &row, error));
     KRC_TRY(put_epochs(history, store, group, point, error));
     return put_resets(history, store, group, error);
@@ -123,7 +128,7 @@ int krc_history_copy(struct krc_history *copy, const struct krc_history *history
     size_t size = history->reset_count * sizeof *history->resets;
     *copy = *history;
     copy->place = place;
-    copy->resets = malloc(size + 1);
+    copy->resets = malloc(2 * size + 1); /* KRC_GROW expects room up to a power of two */
     if (copy->resets == NULL)
         return krc_fail_nomem(error, size);
     if (size > 0)

@@ -248,6 +248,16 @@ KRC_COLD static int answer_range(struct krc_tracker *t, krc_error *error)
     return KRC_ANSWERED;
 }
 
+/* A reset that recurs keeps its target, because the present end of the log would skip more records. */
+static bool repeats_reset(const struct krc_tracker *t)
+{
+    const struct krc_chosen_reset *earlier = &t->earlier_reset;
+    const struct krc_offsets *o = &t->offsets;
+    return earlier->is_known && t->todo.ask != KRC_ASK_START && o->account.delivered == 0 &&
+           krc_uuid_equal(&earlier->topic_id, &t->source->topic_id) &&
+           (krc_cause_starts_history(o->cause) || earlier->offset > o->position);
+}
+
 /* KRC_ASK_START, KRC_ASK_END, KRC_ASK_TIME */
 KRC_COLD static int answer_where(struct krc_tracker *t, krc_error *error)
 {
@@ -256,6 +266,9 @@ KRC_COLD static int answer_where(struct krc_tracker *t, krc_error *error)
                                    &event.offset, error);
     if (rc <= 0)
         return rc;
+    if (repeats_reset(t))
+        event.offset = krc_least(event.offset, t->earlier_reset.offset);
+    t->earlier_reset.is_known = false;
     KRC_TRY(step(t, event, error));
     return KRC_ANSWERED;
 }
@@ -418,6 +431,7 @@ KRC_COLD int krc_tracker_assign(struct krc_tracker *t, int64_t start,
                                     &t->stats, error));
     t->place->topic_id = t->source->topic_id;
     t->stored = stored == NULL ? (struct krc_start){0} : *stored;
+    t->earlier_reset.is_known = false;
     t->reported_end = -1;
     if (t->source->ops->moved != NULL)
         t->source->ops->moved(t->source);

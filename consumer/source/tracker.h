@@ -24,6 +24,13 @@ struct krc_point {
     const char *metadata;       /* NULL: none */
 };
 
+/* The offset that auto.offset.reset has chosen for a reset. */
+struct krc_chosen_reset {
+    bool is_known;
+    int64_t offset;
+    struct krc_uuid topic_id;
+};
+
 struct krc_tracker {
     struct krc_offsets offsets;
     struct krc_offset_update todo;
@@ -38,6 +45,7 @@ struct krc_tracker {
     bool has_no_commit; /* the source was asked and had none, and none was made since */
     bool commits_later; /* than it is told, so its owner sets the metric */
     struct krc_start stored;
+    struct krc_chosen_reset earlier_reset; /* a reset that was rolled back, and will recur */
     struct krc_slices slices;
     krc_tracker_event_fn *on_event;
     void *arg;

@@ -169,13 +169,12 @@ void krc_cluster_set_stats(struct krc_cluster *cluster, krc_stats *stats)
 /* ---- Time ----------------------------------------------------------------------------------- */
 
 /* It repeats until the owner has noticed it. */
-static int64_t next_alarm(const struct krc_cluster *cluster)
+static int64_t next_alarm(const struct krc_cluster *cluster, int64_t alarm_ms)
 {
     enum { AGAIN_MS = 20 };
-    if (cluster->alarm_ms == 0)
+    if (alarm_ms == 0)
         return INT64_MAX;
-    return cluster->alarm_ms > cluster->link.now_ms ? cluster->alarm_ms
-                                                    : cluster->link.now_ms + AGAIN_MS;
+    return alarm_ms > cluster->link.now_ms ? alarm_ms : cluster->link.now_ms + AGAIN_MS;
 }
 
 int64_t krc_cluster_tick(struct krc_cluster *cluster)
@@ -191,6 +190,7 @@ int64_t krc_cluster_tick(struct krc_cluster *cluster)
         krc_sooner(next_ms, krc_metadata_tick(&cluster->metadata)); /* which the others may want */
     next_ms = krc_sooner(next_ms, look_for_stalls(cluster));
     next_ms = krc_sooner(next_ms, update_stats(cluster));
-    next_ms = krc_sooner(next_ms, next_alarm(cluster));
+    next_ms = krc_sooner(next_ms, next_alarm(cluster, cluster->alarm_ms));
+    next_ms = krc_sooner(next_ms, next_alarm(cluster, cluster->retry_alarm_ms));
     return krc_sooner(next_ms, krc_nodes_next_ms(&cluster->nodes));
 }

@@ -40,7 +40,8 @@ struct krc_cluster {
     struct krc_membership *member; /* of the group that we join; NULL: none */
     struct krc_stalls stalls;
     int64_t alarm_ms; /* the owner has something to do then, so no wait lasts longer; 0: none */
-    krc_stats *stats; /* NULL: none */
+    int64_t retry_alarm_ms; /* a second alarm, for when the owner retries what has failed */
+    krc_stats *stats;       /* NULL: none */
     int64_t counted[KRC_STAT_COUNT]; /* its share of these totals */
 };
 

@@ -122,6 +122,7 @@ static void call_with_log_directory(void)
     SUCCEEDS(krc_open, &handle, config);
     ck_assert_int_eq(sqlite3_open(":memory:", &db), SQLITE_OK);
     SUCCEEDS(krc_store_sqlite_attach, handle, db);
+    SUCCEEDS(krc_rollback, handle);
     call_readers();
     close_consumer();
     sqlite3_close(db);

@@ -353,7 +353,7 @@ EXCUSED = dict.fromkeys(ONLY_LOOK.split(), "it changes neither a position nor an
     "krc_swap_timeout": "it only limits waits",
     "krc_wakeup": "it only ends a wait, and the model's krc_stop calls it",
     "krc_open_embedded": "its loop makes the same steps as krc_poll: test_embedded.c",
-    "krc_store_sqlite_attach": "the same commits through another connection: test_attach.c",
+    "krc_store_sqlite_attach": "tests/support/attached.h calls it for the database's model",
 }
 
 
@@ -361,6 +361,7 @@ def test_each_call_is_in_a_model_or_excused():
     header = Path("include/krc.h").read_text()
     calls = set(re.findall(r"KRC_API [^(;]*\b(krc_\w+)\(\s*(?:const )?krc(?:_batch)? \*", header))
     calls |= {name for name in dir(krc.Consumer) if not name.startswith("_")}
-    in_c = re.findall(r"\b(krc_\w+)\(", Path("tests/unit/consumer/test_work_model.c").read_text())
+    models = "".join(path.read_text() for path in Path("tests/unit/consumer").glob("*_model.c"))
+    in_c = re.findall(r"\b(krc_\w+)\(", models)
     in_python = re.findall(r"self\.consumer\.(\w+)", Path(__file__).read_text())
     assert calls - {*in_c, *in_python} == EXCUSED.keys()

@@ -1,0 +1,278 @@
+/*
+ * The state of a consumer: its handle, its assigned partitions and its batches.
+ */
+#ifndef KRC_CONSUMER_HANDLE_H
+#define KRC_CONSUMER_HANDLE_H
+
+#include <stdatomic.h>
+
+#include "consumer/cluster_check.h"
+#include "consumer/driver/client.h"
+#include "consumer/origin.h"
+#include "consumer/pace.h"
+#include "consumer/source/folder_source.h"
+#include "consumer/source/history.h"
+#include "offsets/work.h"
+
+/* An assigned partition. */
+struct krc_assigned_partition {
+    krc *krc;
+    struct krc_assigned_partition *next, **back; /* in the handle's list */
+    struct krc_topic_partition place;
+    const struct krc_log_place *log; /* its log folder; NULL: it is a cluster's */
+    struct krc_topic *topic;         /* its topic in a cluster; NULL: it has a log folder */
+    enum {
+        KRC_ASSIGNED_WAITING, /* it has no source yet */
+        KRC_ASSIGNED_OPEN,
+        KRC_ASSIGNED_DONE,
+    } state;
+    bool paused;
+    bool is_new;     /* a subscription has found it after its first metadata */
+    bool is_deleted; /* its topic, as the last commit to the group has shown */
+    uint32_t seeks;
+    bool has_target; /* its last jump was to an offset, or to an end of the log */
+    enum {
+        KRC_REVOKE_NONE,
+        KRC_REVOKE_REPORTED,
+        KRC_REVOKE_WILL_COMMIT, /* acknowledged offsets have to be committed before it goes */
+        KRC_REVOKE_COMMITTING,
+        KRC_REVOKE_TRIED,
+    } revocation;            /* while the group takes it away */
+    int64_t mirrored_offset; /* the store's offset that the group has, too (commit.to.group); -1 */
+    bool loaded;             /* the stored offset was looked up */
+    uint64_t opening; /* of the tracker, unique in the handle: each begins its generations anew */
+    struct krc_tracker tracker;
+    int64_t start, until;
+    struct krc_start stored;
+    struct krc_history history;
+    struct krc_origin origin;
+    /* After a rollback, it opens the partition in place of `start`; otherwise it is NULL. */
+    int (*open_again)(struct krc_assigned_partition *assigned, krc_error *error);
+    struct krc_assigned_partition *next_changed,
+        **back_changed; /* in handle->changed; NULL: it is not */
+    struct krc_work work;
+    struct krc_choice committing; /* see krc_choose_commits */
+    struct {
+        struct krc_work_mark mark; /* offset -1: none */
+        const char *metadata;
+        bool sends_nul;
+        bool is_temporary; /* it is assigned only for this */
+    } named;               /* during krc_commit_exactly */
+    int64_t divergence;    /* the lowest offset that a truncation has replaced; -1: none */
+    struct {
+        int64_t offset, since_ms;
+        int64_t noted;
+    } held; /* where commits are held back, and where that was last reported; -1: nowhere */
+
+    /* when it is DONE, for krc_position: */
+    struct krc_log_offsets log_offsets;
+    int64_t undecided;
+    bool settled;
+};
+
+/* The `retried_from` of a batch that was delivered before a krc_rollback. */
+enum { KRC_ROLLED_BACK = -1 };
+
+struct krc_batch {
+    krc *krc;
+    struct krc_assigned_partition *assigned; /* NULL: the partition was unassigned */
+    struct krc_topic_partition place;
+    struct krc_item item;
+    struct krc_buffer scratch;
+    size_t counted;                /* bytes of `scratch` that count for buffered.max.bytes */
+    uint32_t seeks;                /* of the partition, when the batch was read */
+    struct krc_delivery *delivery; /* in assigned->work; NULL: it no longer matters there */
+    int64_t retried_from; /* the lowest offset that a retry has gone back to since; or INT64_MAX */
+    struct krc_dropped *dropped;    /* see krc_drop_records; NULL: it has its records, or no gaps */
+    struct krc_batch *next, **back; /* in handle->out, or handle->reuse */
+
+    /* After krc_done or krc_retry: */
+    struct krc_batch *next_returned;
+    void (*take_back)(struct krc_batch *batch);
+    bool has_failed;
+};
+
+/*
+ * krc_poll and krc_close reach subscriptions, groups and commits only through the following tables,
+ * which the first call of such a feature sets.  So a program links only the features that it calls.
+ */
+
+/* What assigns partitions besides krc_assign: subscriptions, or a group. */
+struct krc_assigner {
+    int (*follow)(krc *handle, krc_error *error); /* in each poll: assigns and revokes */
+    void (*ended)(krc *handle);                   /* all partitions have ended; may be NULL */
+    bool (*is_complete)(const krc *handle);       /* it waits for no more partitions */
+    void (*close)(krc *handle);
+    bool (*withholds)(const krc *handle); /* no batch may be delivered for now; may be NULL */
+    /* Only a member has this, and only one with a coordinator the rest: */
+    int (*set_topics)(krc *handle, const char *const *topics, size_t count, krc_error *error);
+    void (*progressed)(krc *handle);    /* the application has finished records */
+    void (*heartbeat)(krc *handle);     /* sends one if it is due */
+    bool (*lingers)(const krc *handle); /* after `close`: the application's loop has to go on */
+};
+
+/* What the application wants of its group. */
+enum krc_joining {
+    KRC_NOT_JOINED,
+    KRC_JOINED,
+    KRC_UNSUBSCRIBING, /* all partitions are revoked, and then it is NOT_JOINED */
+    KRC_REJOINING,     /* the same, and then it is JOINED */
+    KRC_LEFT,          /* for good */
+};
+
+enum krc_commit_scope {
+    KRC_COMMIT_ALL,          /* as asked for: also a start, or the target of a seek */
+    KRC_COMMIT_ACKNOWLEDGED, /* by krc's own decision: only finished work */
+    KRC_COMMIT_REVOKED,      /* the same, of the partitions that WILL_COMMIT */
+    KRC_COMMIT_NAMED,        /* only the offsets of krc_commit_exactly */
+};
+
+static inline bool krc_is_asked_for(enum krc_commit_scope scope)
+{
+    return scope == KRC_COMMIT_ALL || scope == KRC_COMMIT_NAMED;
+}
+
+struct krc_commit_timer {
+    void (*tick)(krc *handle); /* in each poll; NULL: the timer is not started */
+    void (*close)(krc *handle);
+    int64_t commit_ms, watch_ms; /* when each is due */
+    bool is_watching;            /* a hold may have to be reported later */
+    enum {
+        KRC_FINISHING_UNKNOWN, /* no timed commit has seen a released batch yet */
+        KRC_FINISHING_AWAITED, /* one has */
+        KRC_FINISHING_KNOWN,   /* the application finishes records, or was told that it does not */
+    } finishing;
+};
+
+#define KRC_NOTHING_FINISHED                                                                     \
+    "enable.auto.commit commits only finished records, and the program has finished none: call " \
+    "ack or done for each batch (in C, krc_ack or krc_done)"
+
+/* krc_commit_timer_start; NULL: the program has no code that acknowledges. */
+extern void (*krc_linked_commit_timer)(krc *handle);
+
+struct krc_commit_queue {
+    void (*advance)(krc *handle); /* begins the commit of those who wait, if it can */
+    void (*close)(krc *handle);
+    bool awaits_seeks; /* it cannot, because their targets are being looked up */
+};
+
+struct krc_group_job_ops {
+    void (*advance)(krc *handle); /* in each poll: ends the commit, or begins the next copy */
+    bool (*has)(const struct krc_assigned_partition *assigned); /* an offset stored nowhere else */
+    void (*forget)(krc *handle);
+};
+
+/* Both wait for the commits in progress.  Their callbacks come later, or, after `forget`, never. */
+struct krc_store_job_ops {
+    void (*wait)(krc *handle);
+    void (*forget)(krc *handle);
+};
+
+/* Copies offsets from an attached database to the group. */
+struct krc_mirror {
+    void (*mark)(krc *handle); /* after each commit to the database */
+    void (*send)(krc *handle); /* begins a commit to the group, unless a transaction is open */
+    void (*close)(krc *handle);
+};
+
+struct krc {
+    krc_config *config;
+    struct krc_client *client;    /* the cluster; NULL: log folders */
+    struct krc_log_places places; /* the log folders */
+    struct krc_codecs *codecs;
+    krc_error error;
+    atomic_bool woken;
+    atomic_bool is_stopped;              /* by krc_stop, or by leaving the group */
+    const struct krc_assigner *assigner; /* these three are NULL until they are needed */
+    const struct krc_group_job_ops *group_job_ops;
+    const struct krc_store_job_ops *store_job_ops;
+    struct {
+        int (*take)(void *scan, const struct krc_topic_partition *place,
+                    const struct krc_item *item, krc_error *error);
+        void *scan;
+    } passed; /* who gets the items without records; NULL: nobody */
+    struct krc_commit_timer timer;
+    struct krc_commit_queue *commit_queue; /* NULL: no commit has had to wait */
+    enum krc_commit_scope last_scope;      /* of the last commit that began in the background */
+
+    /* the offset store */
+    struct krc_store *store;          /* NULL: none */
+    bool is_attached;                 /* it is in the application's database */
+    bool cluster_checked;             /* as far as the source tells, its rows are of this cluster */
+    bool claims_cluster;              /* the next commit stores the cluster's id */
+    struct krc_store_job *store_jobs; /* commits whose callbacks are to come, the newest first */
+    int64_t store_backoff_ms;  /* the pause after the last failed read; 0: it has succeeded */
+    struct krc_mirror *mirror; /* NULL: not attached, or commit.to.group is off */
+
+    /* partitions */
+    struct krc_assigned_partition *assigned, **last_assigned; /* in the order of their assignment */
+    size_t assigned_count, most_assigned;
+    uint64_t openings;
+    size_t unfinished;       /* how many are not DONE */
+    struct krc_index by_key; /* by krc_partition_key, or by the place of their log folder */
+    struct krc_assigned_partition *last_found; /* by krc_find_assigned */
+    struct krc_assigned_partition *current; /* log folders: the one that is read; NULL: the first */
+    struct krc_assigned_partition *changed; /* those that may have something to commit */
+
+    /* batches and events */
+    struct krc_batch *out, *reuse;
+    int reuse_count;
+    _Atomic(struct krc_batch *) returned; /* by workers, the newest first */
+    atomic_int retries_due;               /* among them */
+    atomic_bool is_delivering; /* it looks at them before it waits, so they need not wake it */
+    struct krc_pace pace;
+    bool has_released;        /* a batch, since the group last looked */
+    struct krc_event *events; /* a ring */
+    size_t event_capacity, event_first, event_count, events_dropped;
+    size_t minor_events;                         /* NOTE and CAUGHT_UP */
+    bool noted_unprotected, noted_lack_of_times; /* each is told once */
+
+    /* a member */
+    enum krc_joining joining;
+    struct krc_sole_member *alone; /* NULL: it has a coordinator */
+    struct {
+        struct krc_assignment_entry *entries;
+        size_t count;
+        enum { KRC_SET_GIVEN_UP, KRC_SET_ASSIGNED, KRC_SET_GROWING } state;
+        uint64_t resignations; /* of the member, at the last assigned set */
+    } set;                     /* the newest one of rebalance.sets */
+    struct krc_arena answers;  /* of krc_list_committed */
+
+    /* a cluster */
+    struct krc_topic_subscription *subscriptions;
+    uint64_t seen_generation;        /* of the metadata; 0: it has to be looked at */
+    uint64_t followed_changes;       /* of the member, when nothing was left to do for them */
+    struct krc_group_job *group_job; /* the commit to the group in progress; NULL: none */
+    bool awaits_commit;              /* krc_commit waits for that one, and is next */
+    bool must_mirror;                /* the store has newer offsets than that commit */
+    bool mirror_was_interrupted;     /* in the last krc_commit, and that was noted */
+    bool has_group_events;           /* the assignment has changed: krc_poll returns at once */
+    struct krc_stall absence;        /* of assigned partitions that their topics lack */
+    struct krc_leaving *leaving;     /* krc_leave_async is in progress; NULL: it is not */
+    char *member_id;                 /* of krc_group_metadata */
+
+    /* in the application's event loop */
+    bool is_embedded, in_callback, close_asked;
+    enum {
+        KRC_POLLED_FOR_RECORDS,
+        KRC_POLLED_FOR_EVENTS,
+        KRC_GAVE_DESCRIPTOR,
+    } last_call;    /* of krc_poll, krc_poll_events and krc_descriptor */
+    bool is_closed; /* only the client is left, until the group has heard that the member leaves */
+    bool reported_refusal, reported_end;
+    struct krc_callbacks callbacks;
+};
+
+static inline void krc_end_hold(struct krc_client *const *client)
+{
+    krc_client_let_go(*client);
+}
+
+/* Each public function that uses the client begins with this: it keeps the heartbeat thread out until
+ * the function returns. */
+#define KRC_HOLD(handle)                                                           \
+    struct krc_client *const held __attribute__((cleanup(krc_end_hold), unused)) = \
+        krc_client_hold((handle)->client)
+
+#endif
