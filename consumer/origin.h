@@ -23,8 +23,7 @@ struct krc_origin {
     int64_t rows_from_ms;     /* a row with this commit time or a later one overrides the origin */
     int64_t end;              /* the offset that `until` stood for; KRC_NO_END: not known */
     struct krc_history *unsaved;   /* resets that were uncommitted at the seek; NULL: none */
-    struct krc_chosen_reset reset; /* of the newest reset since */
-    int32_t reset_history;         /* the history that this reset has led to */
+    struct krc_chosen_reset reset; /* where the resets since then have led */
 };
 
 static inline struct krc_origin krc_origin_at(int64_t start)

@@ -35,8 +35,11 @@ static void record_reset(struct krc_assigned_partition *assigned, const struct k
     struct krc_origin *origin = &assigned->origin;
     krc_history_reset(&assigned->history, event, reset, &assigned->tracker.left);
     krc_origin_locate(origin, &assigned->tracker, &assigned->tracker.left);
-    origin->reset = (struct krc_chosen_reset){true, reset->to, assigned->place.topic_id};
-    origin->reset_history = assigned->history.number;
+    if (reset->new_history || origin->reset.history != assigned->history.number)
+        origin->reset = (struct krc_chosen_reset){.history = assigned->history.number,
+                                                  .topic_id = assigned->place.topic_id,
+                                                  .start = reset->new_history ? reset->to : -1};
+    origin->reset.newest = reset->to;
 }
 
 static void on_event(void *arg, const struct krc_event *event,

@@ -42,12 +42,9 @@ static int open_again(struct krc_assigned_partition *assigned, krc_error *error)
     KRC_TRY(has_commit ? krc_assigned_open_at(assigned, KRC_STORED, error)
                        : open_at_origin(assigned, error));
     krc_assigned_keep_end(assigned, origin->end);
-    int64_t offset = has_commit ? history->stored_offset : origin->offset;
-    bool has_lost_reset = history->number != origin->reset_history
-                              ? history->number < origin->reset_history
-                              : offset < origin->reset.offset;
-    if (has_lost_reset)
-        assigned->tracker.earlier_reset = origin->reset;
+    assigned->tracker.earlier_reset = origin->reset;
+    if (history->number >= origin->reset.history) /* the start of that history is durable */
+        assigned->tracker.earlier_reset.start = -1;
     return KRC_OK;
 }
 

@@ -248,14 +248,19 @@ KRC_COLD static int answer_range(struct krc_tracker *t, krc_error *error)
     return KRC_ANSWERED;
 }
 
-/* A reset that recurs keeps its target, because the present end of the log would skip more records. */
-static bool repeats_reset(const struct krc_tracker *t)
+/* A reset that recurs after a rollback keeps its target.  Both ends of the log may have moved since,
+ * and `found` would then skip records that were delivered before. */
+static int64_t keep_earlier_target(struct krc_tracker *t, int64_t found)
 {
-    const struct krc_chosen_reset *earlier = &t->earlier_reset;
+    struct krc_chosen_reset earlier = t->earlier_reset;
     const struct krc_offsets *o = &t->offsets;
-    return earlier->is_known && t->todo.ask != KRC_ASK_START && o->account.delivered == 0 &&
-           krc_uuid_equal(&earlier->topic_id, &t->source->topic_id) &&
-           (krc_cause_starts_history(o->cause) || earlier->offset > o->position);
+    if (earlier.history == 0 || !krc_uuid_equal(&earlier.topic_id, &t->source->topic_id))
+        return found;
+    if (!krc_cause_starts_history(o->cause))
+        return earlier.newest > o->position ? krc_least(found, earlier.newest) : found;
+    t->earlier_reset.start = -1;
+    return earlier.start >= 0 && o->account.delivered == 0 ? krc_least(found, earlier.start)
+                                                           : found;
 }
 
 /* KRC_ASK_START, KRC_ASK_END, KRC_ASK_TIME */
@@ -266,9 +271,7 @@ KRC_COLD static int answer_where(struct krc_tracker *t, krc_error *error)
                                    &event.offset, error);
     if (rc <= 0)
         return rc;
-    if (repeats_reset(t))
-        event.offset = krc_least(event.offset, t->earlier_reset.offset);
-    t->earlier_reset.is_known = false;
+    event.offset = keep_earlier_target(t, event.offset);
     KRC_TRY(step(t, event, error));
     return KRC_ANSWERED;
 }
@@ -431,7 +434,7 @@ KRC_COLD int krc_tracker_assign(struct krc_tracker *t, int64_t start,
                                     &t->stats, error));
     t->place->topic_id = t->source->topic_id;
     t->stored = stored == NULL ? (struct krc_start){0} : *stored;
-    t->earlier_reset.is_known = false;
+    t->earlier_reset.history = 0;
     t->reported_end = -1;
     if (t->source->ops->moved != NULL)
         t->source->ops->moved(t->source);

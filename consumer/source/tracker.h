@@ -24,11 +24,12 @@ struct krc_point {
     const char *metadata;       /* NULL: none */
 };
 
-/* The offset that auto.offset.reset has chosen for a reset. */
+/* The offsets that auto.offset.reset has chosen in one history of a partition. */
 struct krc_chosen_reset {
-    bool is_known;
-    int64_t offset;
+    int32_t history; /* 0: there was no reset */
     struct krc_uuid topic_id;
+    int64_t start;  /* of the reset that began this history; -1: there was none */
+    int64_t newest; /* of the newest reset */
 };
 
 struct krc_tracker {
@@ -45,7 +46,7 @@ struct krc_tracker {
     bool has_no_commit; /* the source was asked and had none, and none was made since */
     bool commits_later; /* than it is told, so its owner sets the metric */
     struct krc_start stored;
-    struct krc_chosen_reset earlier_reset; /* a reset that was rolled back, and will recur */
+    struct krc_chosen_reset earlier_reset; /* resets that may recur after a rollback */
     struct krc_slices slices;
     krc_tracker_event_fn *on_event;
     void *arg;

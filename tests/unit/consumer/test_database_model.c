@@ -24,7 +24,7 @@ enum fault { NO_FAULT, INTERRUPT, READ_ERROR, FULL_DISK, ABORT, ROLLBACK, REFUSE
 static struct model {
     unsigned seed;
     uint64_t random;
-    bool calls_rollback, seeks, recreates, mirrors, was_recreated;
+    bool calls_rollback, seeks, recreates, mirrors, has_wal, was_recreated;
     enum fault fault;
     int64_t countdown; /* how many chances for that fault pass before it strikes */
     struct reading {
@@ -136,12 +136,13 @@ static void unlock(void)
     sql(other, "ROLLBACK");
 }
 
-/* These locks make reads, BEGIN IMMEDIATE and COMMIT busy, in this order. */
+/* These locks make reads, BEGIN IMMEDIATE and COMMIT busy, in this order.  With a write-ahead log,
+ * the third would block nothing, and would hide new commits from the checks. */
 static void lock(void)
 {
     static const char *const locks[] = {"BEGIN EXCLUSIVE", "BEGIN IMMEDIATE",
                                         "BEGIN; SELECT count(*) FROM saved"};
-    int kind = (int)pick(3);
+    int kind = (int)pick(m.has_wal ? 2 : 3);
     unlock();
     if (sqlite3_exec(other, locks[kind], NULL, NULL, NULL) == SQLITE_OK)
         say(" lock(%d)", kind);
@@ -297,7 +298,8 @@ static void seek(void)
 /* With auto.offset.reset=none, the application chooses where to go on. */
 static bool is_refused_reset(int rc)
 {
-    return rc == KRC_E_NOT_FOUND || rc == KRC_E_OUT_OF_RANGE || rc == KRC_E_RECREATED;
+    return rc == KRC_E_NOT_FOUND || rc == KRC_E_OUT_OF_RANGE || rc == KRC_E_RECREATED ||
+           rc == KRC_E_TRUNCATED;
 }
 
 static void note_delivery(void)
@@ -321,10 +323,13 @@ static void poll_once(void)
     if (rc >= 0)
         return;
     say(" poll(%d)", rc);
-    require(rc != KRC_E_STATE && rc != KRC_E_MISMATCH, krc_last_error(handle)->message, -1, -1);
+    /* A topic that is recreated between the two look-ups of a reset fails its partition. */
+    bool has_failed = rc == KRC_E_STATE && m.was_recreated;
+    require(has_failed || (rc != KRC_E_STATE && rc != KRC_E_MISMATCH),
+            krc_last_error(handle)->message, -1, -1);
     if (is_refused_reset(rc))
         seek_to(krc_last_error(handle)->partition, KRC_EARLIEST);
-    else if (was_open && sqlite3_get_autocommit(db))
+    else if (has_failed || (was_open && sqlite3_get_autocommit(db)))
         recover();
 }
 
@@ -427,7 +432,8 @@ static void open_model(void)
     set("commit.to.group", m.mirrors ? "true" : "false");
     if (pick(4) == 0)
         set("max.poll.records", "2");
-    if (pick(4) == 0)
+    m.has_wal = pick(4) == 0;
+    if (m.has_wal)
         sql(db, "PRAGMA journal_mode = WAL");
     sql(db, "CREATE TABLE saved (partition, pass, offset)");
     open_attached();

@@ -86,6 +86,23 @@ START_TEST(a_loss_is_recorded_again_and_does_not_grow)
 }
 END_TEST
 
+START_TEST(a_recreated_topic_keeps_its_start)
+{
+    append(1);
+    start_at(KRC_STORED);
+    take(0, "COMMIT");
+    serve_lock();
+    world_recreate(topic);
+    serve_unlock();
+    append(2);
+    take(0, "ROLLBACK");
+    delete_before(10);
+    recover(_i);
+    take(10, "COMMIT");
+    ck_assert_int_eq(durable("SELECT lost FROM krc_histories WHERE history = 2"), 10);
+}
+END_TEST
+
 /* The stored offset is 10 both before and after the seek. */
 START_TEST(only_commits_since_the_seek_count)
 {
@@ -335,6 +352,7 @@ int main(void)
     TCase *tc = begin_tests("consumer/rollback", begin_attached, end_attached);
     tcase_add_loop_test(tc, the_first_transaction_after_a_start_at_the_end, 0, WAYS);
     tcase_add_loop_test(tc, a_loss_is_recorded_again_and_does_not_grow, 0, WAYS);
+    tcase_add_loop_test(tc, a_recreated_topic_keeps_its_start, 0, WAYS);
     tcase_add_test(tc, only_commits_since_the_seek_count);
     tcase_add_test(tc, a_loss_before_a_seek_is_kept);
     tcase_add_test(tc, the_end_and_a_pause_stay);
