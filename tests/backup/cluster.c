@@ -187,6 +187,15 @@ static void remove_mark(void)
     partition()->restore_mark[0] = '\0';
 }
 
+/* Prints the mark, after setting it to the rest of the line if there is one. */
+static void restore_mark(void)
+{
+    struct world_partition *p = partition();
+    if (rest != NULL)
+        snprintf(p->restore_mark, sizeof p->restore_mark, "%s", rest);
+    fputs(p->restore_mark, stdout);
+}
+
 static void deny_cluster(void)
 {
     world.denies_cluster = true;
@@ -344,6 +353,7 @@ static void obey(char *line)
                  {"deny-probes", deny_probes},
                  {"no-coordinators", lose_coordinators},
                  {"unmark", remove_mark},
+                 {"restore-mark", restore_mark},
                  {"mark", mark},
                  {"trim", trim},
                  {"truncate", truncate_log},

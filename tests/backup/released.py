@@ -1,0 +1,60 @@
+"""Lets a release write a backup with a full copy and anchors, and interrupts its restore.
+
+    KRC=build/release/krc PYTHONPATH=tests/kafka python3 tests/backup/released.py COMMIT ITS-KRC
+
+It writes tests/data/releases/COMMIT-backups.tar.xz, which test_releases.py continues.
+"""
+
+import sys
+import tarfile
+import tempfile
+import time
+from pathlib import Path
+
+import logs
+from scene import Scene
+
+RELEASES = Path("tests/data/releases")
+
+
+def history(cluster):
+    """Changes the cluster in the same way each time, and yields where the release backed it up."""
+    cluster.create("a", 2)
+    cluster.create("b", compacted=True)
+    for _ in range(2):
+        for place in cluster.places() * 2:
+            cluster.produce(place, "kl")
+        cluster.compact(("b", 0))
+        cluster.commit(("a", 0), 1)
+        yield cluster.snapshot()
+
+
+def marks_of_interrupted_restore(s):
+    for responses in range(10, 100):
+        s.target.tell("clear")
+        s.trapped(s.restore_words("--point", s.points()[0]["id"]), responses, at=s.target)
+        marks = [f"{t} 0 {s.target.tell('restore-mark', t, 0)}\n" for t in s.target.dump()]
+        if sum("chosen" in mark for mark in marks) == 2:
+            return "".join(marks)
+    raise SystemExit("the restore has left no marks")
+
+
+def without_owner(member):
+    member.uname = member.gname = ""
+    member.uid = member.gid = 0
+    return member
+
+
+def main(commit, command):
+    logs.KRC = command
+    with tempfile.TemporaryDirectory() as folder, Scene(Path(folder)) as s:
+        for _ in history(s.cluster):
+            s.back_up("--full-every", "1s")
+            time.sleep(1.1)
+        Path(folder, "marks").write_text(marks_of_interrupted_restore(s))
+        with tarfile.open(RELEASES / f"{commit}-backups.tar.xz", "w:xz") as tar:
+            tar.add(folder, ".", filter=without_owner)
+
+
+if __name__ == "__main__":
+    main(*sys.argv[1:])

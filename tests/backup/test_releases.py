@@ -1,0 +1,42 @@
+"""Continues the backups and the interrupted restores that releases wrote with released.py."""
+
+import tarfile
+
+import pytest
+from model import fault_of
+from released import RELEASES, history
+from scene import Scene, krc
+
+
+@pytest.fixture(params=sorted(RELEASES.glob("*-backups.tar.xz")), ids=lambda path: path.name[:8])
+def s(request, tmp_path):
+    with Scene(tmp_path) as scene, tarfile.open(request.param) as tar:
+        tar.extractall(tmp_path)
+        scene.states = list(history(scene.cluster))
+        yield scene
+
+
+def test_each_point_restores_and_the_backup_goes_on(s):
+    assert s.files("b-0.h2/*.log*"), "the full copy"
+    krc("verify", "-d", s.archive, status=0)
+    first, second = s.states  # the second run has a point before its full copy, and one after it
+    for point, state in zip(s.points(), (first, second, second), strict=True):
+        s.check_restore("--point", point["id"], state=state)
+    s.cluster.produce(("a", 0))
+    s.back_up()
+    s.status()
+    s.check_restore()
+
+
+def test_its_anchors_show_a_return_to_a_snapshot(s):
+    s.cluster.roll_back(("a", 0), 6)
+    s.cluster.produce(("a", 0), "xy")
+    assert "a-0: the log has other records than were read" in s.back_up(status=3).stderr
+
+
+def test_its_marks_choose_the_point(s):
+    s.restore("--point", s.points()[0]["id"], status=0)
+    for mark in (s.folder / "marks").read_text().splitlines():
+        s.target.tell("restore-mark", mark)
+    assert "unfinished restore of point" in krc(*s.restore_words(), status=0).stderr
+    assert not fault_of(s.target.dump(), s.states[:1])
