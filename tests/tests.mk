@@ -213,7 +213,7 @@ $(BUILD)/examples/raii: CC := $(CXX)
 $(EXAMPLES): $(BUILD)/examples/%: $(BUILD)/examples/%.o $(BUILD)/$(SHARED)
 	$(Q)$(CC) $(ALL_LDFLAGS) $< -o $@ -L$(BUILD) -lkrc -Wl,-rpath,'$(ORIGIN)/..' \
 	    $(if $(findstring embedded,$@),$(shell $(PKG) --libs libuv)) \
-	    $(if $(findstring _database,$@),$(shell $(PKG) --libs sqlite3))
+	    $(if $(filter %_database %/daemon,$@),$(shell $(PKG) --libs sqlite3))
 
 .PHONY: examples
 examples: $(EXAMPLES) $(HOSTILE) ## build the examples, and run them with a real log

@@ -12,6 +12,7 @@ from cluster import check_cluster
 from common import KRC, attempt, check, summary
 from confluent.scenario import check_confluent
 from cutover import check_cutover
+from daemon import check_daemon
 from decode import check_decode
 from disasters import check_disasters
 from drill import check_drill
@@ -81,6 +82,7 @@ SCENARIOS = {
     "groups": check_groups,
     "service": check_service,
     "pool": check_pool,
+    "daemon": check_daemon,
     "confluent": check_confluent,
     "txns": check_txns,
     "views": check_views,
