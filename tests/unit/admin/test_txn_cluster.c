@@ -14,7 +14,15 @@
 #define BOTH_HANG "7 hanging since 700, blocks; 8 hanging since 800; "
 
 /* What happens to the first request of an API, apart from Kafka's error codes. */
-enum { EMPTY = 1000, TOO_OLD, SEVEN_ENDS, SEVEN_WRITES, OTHER_PARTITION, NO_LEADER };
+enum {
+    EMPTY = 1000,
+    TOO_OLD,
+    SEVEN_ENDS,
+    SEVEN_WRITES,
+    OTHER_PARTITION,
+    NO_LEADER,
+    NO_COORDINATOR
+};
 
 static const struct row {
     enum krc_api_name api;
@@ -30,6 +38,7 @@ static const struct row {
     {PRODUCERS, TOO_OLD, KRC_E_UNSUPPORTED, 0, "it has no DescribeProducers"},
     {LIST, KRC_KAFKA_COORDINATOR_LOAD_IN_PROGRESS, 0, 0, USUAL},
     {LIST, TOO_OLD, KRC_E_UNSUPPORTED, 0, "it has no ListTransactions"},
+    {STATES, NO_COORDINATOR, 0, 0, "7 open since 700, blocks; 8 open since 888; "},
     {STATES, KRC_KAFKA_NOT_COORDINATOR, 0, 0, USUAL},
     {STATES, SEVEN_ENDS, 0, 0, "8 open since 888, blocks; "},
     {STATES, SEVEN_WRITES, 0, 0, "7 open since 700, blocks; 8 open since 888; "},
@@ -116,6 +125,8 @@ static void begin_row(const struct row *row)
         world_versions(row->api, -1, -1);
     if (row->fault == NO_LEADER)
         p0->leader = -1;
+    world_topic("__transaction_state", 2)->partitions[1].leader =
+        row->fault == NO_COORDINATOR ? -1 : 1;
     serve_unlock();
     set("isolation.level", "read_uncommitted");
     set("retry.backoff.ms", "1");

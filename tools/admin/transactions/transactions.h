@@ -60,7 +60,7 @@ struct krc_open_transactions {
  *
  * A transaction is hanging if it stays open although no coordinator knows its producer, or has
  * anything to end in that partition. One whose transactional id we have no permission to DESCRIBE
- * looks the same.
+ * looks the same.  While a coordinator is offline, a transaction without a known id counts as open.
  *
  * KRC_E_UNSUPPORTED, and other errors that concern all partitions: as in
  * krc_transactional_ids_request.  KRC_E_REFUSED: no permission for a transactional id.
@@ -68,6 +68,11 @@ struct krc_open_transactions {
 int krc_list_open_transactions(krc *krc, struct krc_open_transactions *partitions, size_t count,
                                krc_transactional_ids *ids, krc_error *error) KRC_MUST_USE;
 void krc_open_transactions_free(struct krc_open_transactions *partitions, size_t count);
+
+/* 1: `partition` of the transaction log has no leader, so its transactional ids are not listed; 0: no
+ * such partition is known. */
+int krc_find_offline_coordinator(krc *krc, int32_t *partition, krc_error *error) KRC_MUST_USE;
+#define KRC_COORDINATOR_OFFLINE "a coordinator is offline: __transaction_state-%d has no leader"
 
 /* Checks that a cluster's coordinators list all transactional ids for us, so that a producer without
  * one has none. An error says why that is not certain. */

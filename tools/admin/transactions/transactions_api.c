@@ -230,17 +230,17 @@ static int refuse_alive(const struct listing *l, const struct krc_transaction *t
 static int check_hanging(const struct listing *l, const struct krc_transaction *t)
 {
     int64_t since_ms = t->first_time_ms > t->last_time_ms ? t->first_time_ms : t->last_time_ms;
-    if (t->state != KRC_TRANSACTION_HANGING)
-        return refuse_alive(l, t, "its coordinator is going to end it", "");
-    if (t->id != NULL)
-        return KRC_OK;
-    const krc_error *hidden = hidden_ids(l->admin, l->logs);
+    const krc_error *hidden = t->id == NULL ? hidden_ids(l->admin, l->logs) : NULL;
     if (hidden != NULL && concerns_all(hidden->code)) {
         *l->error = *hidden;
         return hidden->code;
     }
     if (hidden != NULL)
         return refuse_alive(l, t, "it may be alive, because ", hidden->message);
+    if (t->state != KRC_TRANSACTION_HANGING)
+        return refuse_alive(l, t, "its coordinator is going to end it", "");
+    if (t->id != NULL)
+        return KRC_OK;
     if (since_ms < 0 || krc_now_ms() - since_ms <= TRANSACTION_MAX_MS)
         return refuse_alive(
             l, t, "it has records of the last 15 minutes, and no transactional id that we can see",

@@ -378,6 +378,42 @@ static int describe_ids(struct listing *a)
     return rc;
 }
 
+/* Gives this state to the transactions that seem to hang only because no coordinator has listed their
+ * producers.  Returns how many there are. */
+static size_t mark_unlisted(struct listing *a, enum krc_transaction_state state)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < a->count; i++)
+        for (size_t n = 0; n < a->partitions[i].count; n++) {
+            struct krc_transaction *t = &a->partitions[i].list[n];
+            if (t->state != KRC_TRANSACTION_HANGING ||
+                krc_transactional_id(a->ids, t->producer_id) != NULL)
+                continue;
+            t->state = state;
+            count++;
+        }
+    return count;
+}
+
+/* A coordinator that is offline lists nothing, but will end its transactions when it is back. */
+static int allow_for_offline_coordinator(struct listing *a)
+{
+    char note[200];
+    int32_t partition = -1;
+    if (mark_unlisted(a, KRC_TRANSACTION_HANGING) == 0)
+        return KRC_OK;
+    int rc = krc_find_offline_coordinator(a->handle, &partition, a->error);
+    if (rc != 1)
+        return rc;
+    mark_unlisted(a, KRC_TRANSACTION_OPEN);
+    snprintf(note, sizeof note,
+             KRC_COORDINATOR_OFFLINE
+             "; until it is back, transactions without a transactional id count as open",
+             (int)partition);
+    krc_note_topic(a->handle, "", note);
+    return KRC_OK;
+}
+
 /* ---- Offsets and times ----------------------------------------------------------------------- */
 
 static int take_first_record(void *arg, void *owner, krc_batch *batch,
@@ -495,6 +531,7 @@ int krc_list_open_transactions(krc *handle, struct krc_open_transactions *partit
     KRC_TRY(describe_ids(&a));
     read_times(&a);
     KRC_TRY(describe_producers(&a));
+    KRC_TRY(allow_for_offline_coordinator(&a));
     return request_offsets(&a);
 }
 

@@ -99,8 +99,9 @@ static int check_rights(struct krc_client *client, struct names *names, krc_erro
 }
 
 /* Without the topic there are no coordinators; without the right to describe it, no way to tell. */
-static int check_coordinators(struct krc_client *client, krc_error *error)
+int krc_find_offline_coordinator(krc *handle, int32_t *partition, krc_error *error)
 {
+    struct krc_client *client = handle->client;
     static const char *const name = "__transaction_state";
     krc_error why;
     int rc = krc_client_load_topics(client, &name, 1, &why);
@@ -111,17 +112,19 @@ static int check_coordinators(struct krc_client *client, krc_error *error)
     if (rc < 0)
         return krc_fail(error, rc, "%s", why.message);
     const struct krc_partition_info *p;
-    for (int32_t i = 0; (p = krc_partition_info(topic, i)) != NULL; i++)
+    for (*partition = 0; (p = krc_partition_info(topic, *partition)) != NULL; ++*partition)
         if (p->leader_id < 0)
-            return krc_fail(error, KRC_E_IO, "a coordinator is offline: %s-%d has no leader", name,
-                            (int)i);
+            return 1;
     return KRC_OK;
 }
 
 int krc_check_no_hidden_ids(krc *handle, krc_error *error)
 {
     struct names names = {0};
+    int32_t partition = -1;
     int rc = check_rights(handle->client, &names, error);
     krc_arena_free(&names.arena);
-    return rc < 0 ? rc : check_coordinators(handle->client, error);
+    KRC_TRY(rc);
+    rc = krc_find_offline_coordinator(handle, &partition, error);
+    return rc == 1 ? krc_fail(error, KRC_E_IO, KRC_COORDINATOR_OFFLINE, (int)partition) : rc;
 }
