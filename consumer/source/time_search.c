@@ -95,6 +95,23 @@ static void scan_response(struct searched_response *r)
     }
 }
 
+/*
+ * This Fetch is for the offset after the candidate, where a transaction that includes the candidate
+ * has begun and not yet ended.  Since Kafka 2.0, the list has such a transaction however few bytes are
+ * fetched.  Without a list, the broker has not read the log: it may be in remote storage.
+ */
+static bool examine_aborted(const struct krc_partition_query *query,
+                            const struct krc_fetch_partition *p)
+{
+    struct krc_time_search *search = (struct krc_time_search *)query->examiner;
+    bool is_delivered = p->aborted_count >= 0;
+    for (int32_t i = 0; i < p->aborted_count && !search->config->read_uncommitted; i++)
+        is_delivered &= p->aborted[i].first_offset > search->scan.candidate;
+    if (is_delivered)
+        search->scan.state = KRC_TIME_FOUND;
+    return true;
+}
+
 /* The end is that of the first response, or a busy topic would keep the scan going. */
 static bool examine_for_time(const struct krc_partition_query *query,
                              const struct krc_fetch_partition *p)
@@ -155,23 +172,25 @@ static void note_search_blocked(const struct krc_time_search *search,
 
 void krc_time_search_ask(struct krc_time_search *search, struct krc_partition_query *query)
 {
-    bool reads = search->step == KRC_SEARCH_RECORDS;
+    bool lists_aborted = search->step == KRC_SEARCH_ABORTED;
+    bool reads = search->step == KRC_SEARCH_RECORDS || lists_aborted;
     query->type = reads                               ? KRC_QUERY_RECORDS
                   : search->step == KRC_SEARCH_POLICY ? KRC_QUERY_CLEANUP
                                                       : KRC_QUERY_OFFSET;
-    query->read_committed =
-        !search->config->read_uncommitted && (search->step <= KRC_SEARCH_END || reads);
+    query->read_committed = lists_aborted || (!search->config->read_uncommitted &&
+                                              (search->step <= KRC_SEARCH_END || reads));
     query->timestamp = search->step == KRC_SEARCH_END      ? KRC_TIMESTAMP_LATEST
                        : search->step == KRC_SEARCH_NEWEST ? KRC_TIMESTAMP_MAX
                        : search->step == KRC_SEARCH_START  ? KRC_TIMESTAMP_EARLIEST
                                                            : krc_greatest(search->scan.time_ms, 0);
-    query->position = reads ? search->scan.next : 0;
+    query->position = reads ? search->scan.next + lists_aborted : 0;
+    search->examiner.examine = lists_aborted ? examine_aborted : examine_for_time;
+    search->examiner.needs_no_records = lists_aborted;
     query->examiner = &search->examiner;
 }
 
 static void begin_time_scan(struct krc_time_search *search, int64_t candidate)
 {
-    search->examiner.examine = examine_for_time;
     search->scan.candidate = search->scan.next = candidate;
     search->scan.end = KRC_NO_END;
     search->began_ms = search->queries->link->now_ms;
@@ -221,16 +240,21 @@ static void take_scanned(struct krc_time_search *search, const struct krc_partit
         scan->state = KRC_TIME_BLOCKED;
     if (scan->state == KRC_TIME_BLOCKED && scan->is_start)
         note_search_blocked(search, query);
-    if (krc_time_scan_goes_on(scan) && !is_left_to_reader)
-        note_search_progress(search, query);
-    else
+    if (!krc_time_scan_goes_on(scan) || is_left_to_reader)
         search->step = KRC_SEARCH_DONE;
+    else if (search->examiner.is_batch_large && search->is_broker_match &&
+             scan->next == scan->candidate)
+        search->step = KRC_SEARCH_ABORTED;
+    else
+        note_search_progress(search, query);
 }
 
 int krc_time_search_take(struct krc_time_search *search, const struct krc_partition_query *query)
 {
     bool is_too_old = query->rc == KRC_E_UNSUPPORTED && search->step == KRC_SEARCH_NEWEST;
-    if (query->type == KRC_QUERY_RECORDS && query->rc != KRC_E_TIMEOUT) {
+    if (search->step == KRC_SEARCH_ABORTED && query->rc != KRC_E_TIMEOUT) {
+        search->step = search->scan.state == KRC_TIME_FOUND ? KRC_SEARCH_DONE : KRC_SEARCH_RECORDS;
+    } else if (query->type == KRC_QUERY_RECORDS && query->rc != KRC_E_TIMEOUT) {
         take_scanned(search, query);
     } else if (query->rc < 0 && !is_too_old) {
         return query->rc;

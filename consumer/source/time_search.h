@@ -2,6 +2,9 @@
  * Finds the offset for a time in a cluster, one query after the other: ListOffsets for a candidate,
  * and then Fetch for the scan of time_rule.h.  Usually that is one of each.
  *
+ * A large batch is not downloaded just to confirm the candidate.  It is too large to be a marker, and
+ * a Fetch of zero bytes shows whether an aborted transaction includes its offset.
+ *
  * A broker answers "no offset" if all records are older, or if the first match is not stable yet:
  * then the end is right.  But it also does if the first segment that had a match has lost it, by
  * deletion or compaction: then the end would skip all later records.
@@ -28,7 +31,8 @@ struct krc_time_search {
         KRC_SEARCH_AGAIN,  /* also among unstable records, and those that have arrived since */
         KRC_SEARCH_START,  /* the newest record contradicts the answers */
         KRC_SEARCH_RECORDS,
-        KRC_SEARCH_POLICY, /* cleanup.policy, to judge a gap */
+        KRC_SEARCH_ABORTED, /* whether a large batch at the candidate may be aborted */
+        KRC_SEARCH_POLICY,  /* cleanup.policy, to judge a gap */
         KRC_SEARCH_DONE
     } step;
     int64_t newest;       /* its offset if it is a match; else -1 */

@@ -235,7 +235,10 @@ static struct krc_fetch_partition look(const struct broker_request *r,
         to.records = slice(r, p, part, budget, is_first);
     if (to.records.len > 0 && p->earlier_end > 0) /* a broker takes its ends before it reads */
         to.high_watermark = to.last_stable_offset = p->earlier_end;
-    if (body_of(r)->isolation_level == 1)
+    /* Kafka sends no list if it leaves out a batch that is too large, or in remote storage. */
+    bool is_left_out = to.records.len == 0 && part->offset < world_stable(p) &&
+                       (part->max_bytes > 0 || part->offset < p->local_start);
+    if (body_of(r)->isolation_level == 1 && !is_left_out)
         to.aborted_count = world_aborted(p, part->offset, world_high(p), &to.aborted);
     return to;
 }

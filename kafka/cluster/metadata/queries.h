@@ -21,7 +21,9 @@ struct krc_partition_query;
 struct krc_records_examiner {
     /* The response is valid during the call.  False: it had nothing of use. */
     bool (*examine)(const struct krc_partition_query *query, const struct krc_fetch_partition *p);
-    bool needs_more; /* than the few bytes of a first request */
+    bool needs_more;       /* than the few bytes of a first request */
+    bool needs_no_records; /* but only the list of aborted transactions */
+    bool is_batch_large; /* result of a first request: it has no batch, because that did not fit */
 };
 
 struct krc_partition_query {

@@ -11,6 +11,9 @@
 enum {
     LAST_VERSION_BY_NAME = 12,
     FIRST_LOOK_BYTES = 64 << 10, /* the first batch is usually enough */
+    FIRST_LOOKS_BYTES = 1 << 20, /* for all partitions of a request together... */
+    FIRST_LOOK_MIN = 1 << 10,    /* ...but any transaction marker fits */
+    FETCH_OF_KAFKA_2 = 8,
     RECORDS_RESPONSE_MAX = 8 << 20,
     RECORDS_WAIT_MS = 500,     /* for remote storage */
     RECORDS_SILENCE_MS = 3000, /* of empty responses, after which the query fails */
@@ -30,17 +33,27 @@ static int16_t records_version(const struct krc_query_batch *batch, const struct
     return (int16_t)krc_least(krc_conn_version(conn, batch->kind->api), LAST_VERSION_BY_NAME);
 }
 
-static struct krc_fetch_request_partition records_wanted(const struct krc_partition_query *q,
-                                                         const struct krc_link *link)
+static int32_t bytes_wanted(const struct krc_records_examiner *examiner,
+                            const struct krc_query_batch *batch)
 {
-    int32_t limit = link->settings.partition_max_bytes;
+    int32_t limit = batch->queries->link->settings.partition_max_bytes;
+    int64_t share = krc_least(FIRST_LOOKS_BYTES / (int64_t)batch->count, FIRST_LOOK_BYTES);
+    if (examiner->needs_no_records)
+        return 0;
+    return examiner->needs_more ? limit
+                                : (int32_t)krc_greatest(krc_least(limit, share), FIRST_LOOK_MIN);
+}
+
+static struct krc_fetch_request_partition records_wanted(const struct krc_partition_query *q,
+                                                         const struct krc_query_batch *batch)
+{
     return (struct krc_fetch_request_partition){
         .index = q->partition,
         .current_leader_epoch = krc_partition_info(q->topic, q->partition)->leader_epoch,
         .fetch_offset = q->position,
         .last_fetched_epoch = -1,
         .log_start_offset = -1,
-        .max_bytes = q->examiner->needs_more ? limit : (int32_t)krc_least(limit, FIRST_LOOK_BYTES)};
+        .max_bytes = bytes_wanted(q->examiner, batch)};
 }
 
 static const void *put_records_query(const struct krc_query_batch *batch)
@@ -67,7 +80,7 @@ static const void *put_records_query(const struct krc_query_batch *batch)
             topic[request->topic_count++] = (struct krc_fetch_request_topic){
                 .name = krc_bytes_of(q->topic->name), .partitions = p};
         topic[request->topic_count - 1].partition_count++;
-        *p++ = records_wanted(q, link);
+        *p++ = records_wanted(q, batch);
     }
     return request;
 }
@@ -85,12 +98,18 @@ static void handle_records_error(struct krc_queries *queries, struct krc_partiti
     krc_query_retry(queries, q, error_code);
 }
 
-/* Only the first partition with records is sure to get a batch.  `used`: bytes of those before. */
+/* Only the first partition with records is sure to get a batch.  If that of another one does not fit,
+ * Kafka sends no part of it, and null for the aborted transactions.  `used`: bytes of those before. */
 static void examine_records(struct krc_queries *queries, struct krc_partition_query *q,
-                            const struct krc_fetch_partition *p, int64_t used, bool is_throttled)
+                            const struct krc_fetch_partition *p, int64_t used,
+                            const struct krc_answer *answer)
 {
+    bool is_throttled = ((const struct krc_fetch_response *)answer->response)->throttle_time_ms > 0;
     struct krc_link *link = queries->link;
     bool had_room = used + FIRST_LOOK_BYTES <= records_response_limit(link);
+    q->examiner->is_batch_large = !q->examiner->needs_more && had_room && used > 0 &&
+                                  p->records.len == 0 && p->aborted_count < 0 &&
+                                  answer->version >= FETCH_OF_KAFKA_2 && !answer->is_mock;
     bool has_advanced = q->examiner->examine(q, p);
     q->examiner->needs_more |= had_room;
     if (has_advanced || (used > 0 && p->records.len == 0))
@@ -115,7 +134,7 @@ static void take_records_query(struct krc_query_batch *batch, const struct krc_a
             if (q != NULL && p->error_code != 0)
                 handle_records_error(batch->queries, q, p->error_code);
             else if (q != NULL)
-                examine_records(batch->queries, q, p, used, r->throttle_time_ms > 0);
+                examine_records(batch->queries, q, p, used, answer);
             used += (int64_t)p->records.len;
         }
     }
