@@ -126,6 +126,7 @@ static void detach(krc *handle)
 {
     handle->config->note = NULL;
     handle->config->logger.write = NULL;
+    handle->config->tracer.write = handle->client->cluster.link.tracer.write = NULL;
     krc_swap_stats(handle, NULL);
     krc_wake_embedded(handle);
 }

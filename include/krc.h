@@ -331,6 +331,19 @@ typedef void krc_log_fn(void *arg, enum krc_level level, const char *line);
 KRC_API void krc_config_set_log(krc_config *config, krc_log_fn *log, void *arg);
 
 /*
+ * Receives the lines that the property "trace" selects: one for each connection, request, response and
+ * change of state.  A line begins with the time of day in UTC and its category.  It is safe for a
+ * terminal, and never has a secret, a key, a value or a header.  Its wording may change in any release.
+ *
+ * `trace` runs in the calling thread, and must not call functions of the handle.  The heartbeat thread
+ * never calls it: the lines of that thread arrive in the application's next call.  Only replays and the
+ * functions of krc-admin.h may call it from other threads, also from several at once.
+ * Applies to what is opened with this configuration later; NULL: none.
+ */
+typedef void krc_trace_fn(void *arg, const char *line);
+KRC_API void krc_config_set_trace(krc_config *config, krc_trace_fn *trace, void *arg);
+
+/*
  * Supplies the tokens of "sasl.mechanism" OAUTHBEARER, instead of a URL or a command.  `token` writes
  * one to `text`, with a NUL, and returns true.  It sets `*expires_ms` unless the token is a JWT; krc
  * asks again before that time.  If it has none, it writes the reason and returns false; krc reports
@@ -432,7 +445,8 @@ KRC_API void krc_close(krc *krc);
  * former ones. */
 KRC_API krc_stats *krc_swap_stats(krc *krc, krc_stats *stats);
 
-/* Replaces "default.api.timeout.ms" of a consumer, and returns the former value. */
+/* Replaces "default.api.timeout.ms" of a consumer, and returns the former value.  That timeout limits
+ * a whole call, however many requests the call makes. */
 KRC_API int krc_swap_timeout(krc *krc, int timeout_ms);
 
 /* Makes a waiting krc_poll return 0.  May be called from any thread, and from a signal handler. */

@@ -27,6 +27,7 @@ TESTS_kafka/cluster/broker     := $(addprefix unit/kafka/cluster/test_,authentic
 TESTS_kafka/cluster/fetch      := $(addprefix unit/kafka/cluster/test_,flow sessions sizing window)
 TESTS_kafka/cluster/membership := unit/kafka/cluster/test_group_%
 TESTS_kafka/cluster/metadata   := $(addprefix unit/kafka/cluster/test_,leaders names scale)
+TESTS_kafka/cluster/trace      := unit/consumer/test_trace
 TESTS_kafka/security/aws       := cli/config
 TESTS_migrate                  := cli/migrate cli/migrate_groups
 TESTS_migrate/match            := unit/admin/migrate/%

@@ -37,6 +37,8 @@ struct cmd_flag {
     /* The beginning of `name` that flags of later releases share: it and its own beginnings keep
      * meaning this flag.  NULL: none. */
     const char *abbreviation;
+    /* For a new flag of many commands: a beginning of its name that meant another flag still does. */
+    bool yields_abbreviations;
 
     /* Of the commands that include its table, those that use the flag, as "read|txns abort": only
      * the first list, or all but the second.  The others do not show it.  They accept it because

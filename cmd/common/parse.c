@@ -14,7 +14,7 @@
 #include "cmd/common/report.h"
 #include "cmd/common/verdict.h"
 
-enum { FLAGS_MOST = 64, ABBREVIATIONS_MAX = 32 };
+enum { FLAGS_MOST = 72, ABBREVIATIONS_MAX = 40 };
 
 /* What getopt_long needs, and what its numbers mean. */
 struct parser {
@@ -74,12 +74,43 @@ static void add_flags(struct parser *parser, const struct cmd_command *self, voi
                 add_flag(parser, flag, (char *)arguments + s->at);
 }
 
+/* The only option besides `name` that has the same first `len` letters; NULL: none, or several. */
+static const struct option *only_rival(const struct parser *parser, const char *name, size_t len)
+{
+    const struct option *found = NULL;
+    for (const struct option *o = parser->options; o < parser->options + parser->option_count;
+         o++) {
+        if (o->name == name || strncmp(o->name, name, len) != 0)
+            continue;
+        if (found != NULL && found->val != o->val)
+            return NULL;
+        found = o;
+    }
+    return found;
+}
+
+static void yield_abbreviations(struct parser *parser, const char *name)
+{
+    for (size_t len = 1; len < strlen(name); len++) {
+        const struct option *rival = only_rival(parser, name, len);
+        if (rival == NULL)
+            continue;
+        assert(parser->abbreviation_count < ABBREVIATIONS_MAX);
+        char *beginning = parser->abbreviations[parser->abbreviation_count++];
+        parser->options[parser->option_count++] =
+            (struct option){memcpy(beginning, name, len), rival->has_arg, NULL, rival->val};
+    }
+}
+
 /* Of two rows with one name, the command gets the one that it uses. */
 static void begin(struct parser *parser, const struct cmd_command *self, void *arguments)
 {
     *parser = (struct parser){.letters = ":h"}; /* ':': a value that is missing has a code */
     add_flags(parser, self, arguments, true);
     add_flags(parser, self, arguments, false);
+    for (int i = 0; i < parser->count; i++)
+        if (parser->flags[i]->yields_abbreviations)
+            yield_abbreviations(parser, parser->flags[i]->name);
     static const char *const help[] = {"help", "he", "h"}; /* --header came in a later release */
     for (int i = 0; i < 3; i++)
         parser->options[parser->option_count + i] =

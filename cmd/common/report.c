@@ -159,6 +159,18 @@ static void print_line(const struct cmd_log_line *line, const char *format, va_l
     free(text);
 }
 
+void cmd_print_trace(void *arg, const char *line)
+{
+    (void)arg;
+    flockfile(stderr);
+    cmd_wipe_progress();
+    if (is_json)
+        print_json(&(struct cmd_log_line){.level = "debug", .event = "trace"}, line);
+    else
+        fprintf(stderr, "krc: %s\n", line);
+    funlockfile(stderr);
+}
+
 void cmd_log(const struct cmd_log_line *line, const char *format, ...)
 {
     va_list args;

@@ -36,6 +36,9 @@ struct cmd_log_line {
 };
 void cmd_log(const struct cmd_log_line *line, const char *format, ...) KRC_PRINTF(2, 3);
 
+/* Prints a line of the trace, from any thread.  A listener does not get it. */
+krc_trace_fn cmd_print_trace;
+
 /* Says that nothing has changed: a note that -q does not hide. */
 void cmd_say_dry_run(const char *format, ...) KRC_PRINTF(1, 2);
 

@@ -8,6 +8,7 @@
 #include "cmd/common/library.h"
 #include "cmd/common/parse.h"
 #include "cmd/common/report.h"
+#include "cmd/common/trace.h"
 #include "cmd/common/verdict.h"
 
 #define ENVIRONMENT_NOTE                                                                  \
@@ -56,6 +57,8 @@ int cmd_source_init(struct cmd_source *source)
         cmd_error(&error, KRC_E_NOMEM, "out of memory");
         return cmd_fail(&error);
     }
+    cmd_trace_config(config);
+    config->times_each_response = true;
     krc_config_set_findings(config, cmd_findings());
     krc_config_set_interrupt(config, cmd_stop_when_closed, NULL);
     return CMD_DONE;

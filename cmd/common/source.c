@@ -16,6 +16,7 @@
 #include "cmd/common/library.h"
 #include "cmd/common/report.h"
 #include "cmd/common/times.h"
+#include "cmd/common/trace.h"
 #include "cmd/common/verdict.h"
 
 /* ---- Properties ------------------------------------------------------------------------------ */
@@ -414,6 +415,7 @@ const struct cmd_flag cmd_reading_flags[] = {
 const struct cmd_flag cmd_message_format_flags[] = {
     {0, "log-format", "text|json", "print messages as text, or as one JSON object per line",
      .set = set_log_format},
+    CMD_TRACE_FLAG,
     {0},
 };
 
@@ -426,6 +428,7 @@ const struct cmd_flag cmd_message_flags[] = {
      .set = set_log_level},
     {0, "log-format", "text|json", "print messages as text, or as one JSON object per line",
      .set = set_log_format_or_07},
+    CMD_TRACE_FLAG,
     {'q', "quiet", NULL, "print no notes and no table; errors and losses are always reported",
      .set = cmd_set_true, AT(messages.quiet)},
     {0},

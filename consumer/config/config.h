@@ -15,6 +15,7 @@
 
 #include "base/buffer.h"
 #include "base/interrupt.h"
+#include "base/trace.h"
 #include "kafka/security/credential.h"
 #include "offsets/offsets.h"
 
@@ -52,6 +53,8 @@ struct krc_confinement {
     bool (*covers)(void *arg, const char *topic, bool is_internal);
     void *arg;
 };
+
+struct krc_client;
 
 struct krc_config {
     char **log_dirs; /* paths, in the order given */
@@ -138,6 +141,11 @@ struct krc_config {
     krc_note_fn *note; /* NULL: none */
     void *note_arg;
     struct krc_logger logger;
+    struct krc_tracer tracer;
+    void (*trace_client)(struct krc_client *client); /* set by krc_config_set_trace */
+    /* The tools work for as long as the cluster responds.  So for them, default.api.timeout.ms limits
+     * the wait for each response instead of a whole call. */
+    bool times_each_response;
     krc_token_fn *token; /* NULL: none */
     void *token_arg;
     void (*caught_up)(void *arg, bool is_caught_up); /* NULL: none */

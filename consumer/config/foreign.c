@@ -80,7 +80,7 @@ static const struct krc_foreign foreign[] = {
     {"offset.store.method offset.store.path",
      "offsets are in the group unless offset.store.file is set", true},
     {"enable.partition.eof", "krc always reports the end of a partition", true},
-    {"debug", "it is librdkafka's; krc --log-level debug prints more", true},
+    {"debug", "it is librdkafka's; use trace or --trace, for example with all", true},
     {harmless, "it only concerns librdkafka", true},
 };
 

@@ -151,7 +151,8 @@ enum {
     P_BYTES("decompressed.batch.max.bytes", "268435456", max_decompressed_bytes, 1, INT32_MAX, \
         "fail on a batch that decompresses to more; the position stays before it"), \
     P_MS("default.api.timeout.ms", "60000", api_timeout_ms, 0, INT32_MAX, \
-        "time limit for a call that asks the cluster, including retries"), \
+        "time limit for a consumer's call that asks the cluster, including all its requests and " \
+        "retries; the command, replays and admin calls wait this long for each response"), \
     P_FLAG("enable.auto.commit", "false", auto_commit, \
         "true: polls commit what is acknowledged or done, never what is only delivered; only " \
         "the program can set it, not a file"), \
@@ -425,6 +426,9 @@ enum {
     P_FLAG("strict", "false", is_strict, \
         "true: what krc cannot prove to be complete counts as incomplete, instead of giving a " \
         "warning (--strict)"), \
+    P_PARSED("trace", "broker, security, metadata, group, fetch, store, all", "", krc_value_trace, \
+        "categories of the trace, separated by commas; it has a line for each connection, " \
+        "request, response and change of state (--trace; in C, see krc_config_set_trace)"), \
     P_KEPT("value.subject.name.strategy", "class", "", \
         "TopicNameStrategy or empty: ask the schema registry for an id under the subject " \
         "TOPIC-value; RecordNameStrategy, TopicRecordNameStrategy: without a subject")

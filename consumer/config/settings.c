@@ -288,6 +288,9 @@ krc_config *krc_config_copy(const krc_config *config)
     copy->note_arg = config->note_arg;
     memcpy(copy->ignored, config->ignored, sizeof copy->ignored);
     copy->logger = config->logger;
+    copy->tracer = config->tracer;
+    copy->trace_client = config->trace_client;
+    copy->times_each_response = config->times_each_response;
     copy->token = config->token;
     copy->token_arg = config->token_arg;
     copy->caught_up = config->caught_up;

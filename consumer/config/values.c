@@ -146,6 +146,35 @@ int krc_value_tls_versions(krc_config *config, const struct krc_property_row *ro
     return KRC_OK;
 }
 
+/* 0: the word names no category. */
+static unsigned trace_categories_of(const char *word, size_t len)
+{
+    for (int i = 0; i < KRC_TRACE_CATEGORIES; i++) {
+        const char *name = krc_trace_category_name(i);
+        if (len == strlen(name) && strncasecmp(word, name, len) == 0)
+            return 1U << i;
+    }
+    return len == strlen("all") && strncasecmp(word, "all", len) == 0 ? KRC_TRACE_ALL : 0;
+}
+
+int krc_value_trace(krc_config *config, const struct krc_property_row *row, const char *value,
+                    krc_error *error)
+{
+    static const char between[] = ", \t";
+    unsigned chosen = 0;
+    for (const char *at = value + strspn(value, between); *at != '\0'; at += strspn(at, between)) {
+        size_t len = strcspn(at, between);
+        unsigned categories = trace_categories_of(at, len);
+        if (categories == 0)
+            return krc_fail(error, KRC_E_INVALID, "invalid trace \"%s\": must be a list of: %s",
+                            value, krc_row_text(row, KRC_ROW_TYPE));
+        chosen |= categories;
+        at += len;
+    }
+    config->tracer.categories = chosen;
+    return KRC_OK;
+}
+
 int krc_value_token_url(krc_config *config, const struct krc_property_row *row, const char *value,
                         krc_error *error)
 {

@@ -39,6 +39,7 @@ krc_value_fn krc_value_seconds, krc_value_fraction; /* as milliseconds; as thous
 
 /* These know their own fields. */
 krc_value_fn krc_value_log_dirs, krc_value_servers, krc_value_reset, krc_value_tls_versions;
+krc_value_fn krc_value_trace;
 
 /* These are only checked; krc_config_text has the value, and krc_config_get hides a secret. */
 krc_value_fn krc_value_secret, krc_value_token_url, krc_value_assignors;

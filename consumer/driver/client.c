@@ -116,6 +116,16 @@ static int open_cluster(struct krc_client *client, krc_error *error)
     return krc_cluster_open(&client->cluster, &settings, &client->io, NULL, seed, error);
 }
 
+static void begin_trace(struct krc_client *client)
+{
+    const krc_config *config = client->config;
+    if (krc_traces(&config->tracer, KRC_TRACE_ALL))
+        config->trace_client(client);
+    else if (config->tracer.categories != 0)
+        krc_note(&client->cluster.link, KRC_KIND_PROPERTY_IGNORED, "",
+                 "trace is ignored: the program does not call krc_config_set_trace");
+}
+
 int krc_client_open(struct krc_client **out, const krc_config *config, struct uv_loop_s *uv,
                     bool (*iterate)(void *arg), krc_noted_fn *note, void *arg, krc_error *error)
 {
@@ -123,7 +133,7 @@ int krc_client_open(struct krc_client **out, const krc_config *config, struct uv
     if (client == NULL)
         return krc_fail_nomem(error, sizeof *client);
     client->config = config;
-    client->last_ms = INT64_MAX;
+    client->last_ms = client->call_ends_ms = INT64_MAX;
     int rc = open_cluster(client, error);
     if (rc < 0) {
         free_client(client);
@@ -145,6 +155,7 @@ int krc_client_open(struct krc_client **out, const krc_config *config, struct uv
         return rc;
     }
     client->cluster.link.io_arg = client->loop;
+    begin_trace(client);
     if (config->dns_lookup == KRC_CANONICAL_NAMES)
         krc_note(&client->cluster.link, KRC_KIND_PROPERTY_IGNORED, "",
                  "client.dns.lookup is ignored: krc uses bootstrap.servers as written; for TLS "
@@ -170,9 +181,26 @@ void krc_client_stop_keeper(struct krc_client *client)
         return;
     client->keeper->stop(client->keeper);
     client->keeper = NULL;
+    if (client->trace.flush != NULL)
+        client->trace.flush(client);
 }
 
 /* ---- Waiting -------------------------------------------------------------------------------- */
+
+/* Returns NULL if this call sets no limit, for example because it is part of another call. */
+struct krc_client *krc_client_begin_call(struct krc_client *client)
+{
+    if (client == NULL || client->call_ends_ms != INT64_MAX || client->config->times_each_response)
+        return NULL;
+    client->call_ends_ms = krc_loop_now_ms() + client->config->api_timeout_ms;
+    return client;
+}
+
+void krc_client_end_call(struct krc_client *const *client)
+{
+    if (*client != NULL)
+        (*client)->call_ends_ms = INT64_MAX;
+}
 
 int krc_client_check(struct krc_client *client, krc_error *error)
 {
@@ -235,6 +263,7 @@ static int run_once(struct krc_client *client, int64_t deadline_ms, const char *
                     int interrupted, krc_error *error)
 {
     KRC_TRY(krc_client_check(client, error));
+    deadline_ms = krc_sooner(deadline_ms, client->call_ends_ms);
     if (krc_loop_now_ms() >= deadline_ms || krc_cluster_never_reached(&client->cluster))
         return give_up(client, what, error);
     krc_loop_wait(client->loop, interrupted < 0 ? 0 : krc_client_look_ms(client, deadline_ms));

@@ -8,6 +8,15 @@
 #include "consumer/driver/identity.h"
 #include "consumer/driver/keeper.h"
 
+/* See trace.c.  It is all zero if nothing is traced. */
+struct krc_client_trace {
+    struct krc_tracer tracer;  /* the application's */
+    void *owner;               /* the argument of the owner's function for notes */
+    struct krc_buffer backlog; /* lines of the heartbeat thread, each with a NUL */
+    size_t dropped;            /* lines for which the backlog had no room */
+    void (*flush)(struct krc_client *client);
+};
+
 struct krc_client {
     struct krc_cluster cluster;
     struct krc_loop *loop;
@@ -18,9 +27,11 @@ struct krc_client {
     bool is_identity_stale; /* its files cannot be read again, which was reported */
     struct krc_io_ops io;
     struct krc_login *login; /* NULL: none */
-    int64_t last_ms;    /* after an interrupt: how long krc_client_finish still waits; INT64_MAX:
+    struct krc_client_trace trace;
+    int64_t call_ends_ms; /* see KRC_TIME_CALL; INT64_MAX: no such call is running */
+    int64_t last_ms;      /* after an interrupt: how long krc_client_finish still waits; INT64_MAX:
                         not interrupted */
-    struct krc_listed { /* the position of krc_source_partition in the list of topics: */
+    struct krc_listed {   /* the position of krc_source_partition in the list of topics: */
         size_t topic, first; /* the topic, and the index of its first partition */
         size_t topic_count;  /* valid while the metadata has this many topics, */
         uint64_t changes;    /* and has not changed */
@@ -38,8 +49,11 @@ void krc_client_close(struct krc_client *client);
 /* For the heartbeat thread (keeper.h).  They do nothing without one, or if `client` is NULL. */
 static inline struct krc_client *krc_client_hold(struct krc_client *client)
 {
-    if (client != NULL && client->keeper != NULL)
-        client->keeper->hold(client->keeper);
+    if (client == NULL || client->keeper == NULL)
+        return client;
+    client->keeper->hold(client->keeper);
+    if (client->trace.flush != NULL)
+        client->trace.flush(client);
     return client;
 }
 
@@ -50,6 +64,14 @@ static inline void krc_client_let_go(struct krc_client *client)
 }
 
 void krc_client_stop_keeper(struct krc_client *client);
+
+/* For a function that waits several times, and holds the client (which may be NULL).  Until the
+ * function returns, all waits share one default.api.timeout.ms. */
+#define KRC_TIME_CALL(client)                                                              \
+    struct krc_client *const timed __attribute__((cleanup(krc_client_end_call), unused)) = \
+        krc_client_begin_call(client)
+struct krc_client *krc_client_begin_call(struct krc_client *client);
+void krc_client_end_call(struct krc_client *const *client);
 
 /* KRC_E_REFUSED: authentication has failed; each failure is returned once. */
 int krc_client_check(struct krc_client *client, krc_error *error) KRC_MUST_USE;
@@ -141,5 +163,12 @@ int krc_client_load_eligible(struct krc_client *client, krc_error *error) KRC_MU
  * that query, also KRC_E_TIMEOUT if others were answered. */
 int krc_client_ask(struct krc_client *client, struct krc_partition_query *queries, size_t count,
                    krc_error *error) KRC_MUST_USE;
+
+/* The same for queries that lead to others, so that a slow broker delays only its own partitions.
+ * `follow_up` is called for answered queries, perhaps several times.  It returns true if it has replaced
+ * query `i` with a new one. */
+typedef bool krc_follow_up_fn(void *arg, size_t i, struct krc_partition_query *query);
+int krc_client_ask_on(struct krc_client *client, struct krc_partition_query *queries, size_t count,
+                      krc_follow_up_fn *follow_up, void *arg, krc_error *error) KRC_MUST_USE;
 
 #endif

@@ -160,15 +160,29 @@ static bool have_no_leader(const struct krc_client *client, uint64_t before,
 int krc_client_ask(struct krc_client *client, struct krc_partition_query *queries, size_t count,
                    krc_error *error)
 {
+    return krc_client_ask_on(client, queries, count, NULL, NULL, error);
+}
+
+int krc_client_ask_on(struct krc_client *client, struct krc_partition_query *queries, size_t count,
+                      krc_follow_up_fn *follow_up, void *arg, krc_error *error)
+{
     int64_t deadline_ms = krc_loop_now_ms() + client->config->api_timeout_ms;
     uint64_t before = client->cluster.metadata.generation;
     int rc = KRC_OK;
     for (size_t i = 0; i < count; i++)
         krc_query_ask(&client->cluster.queries, &queries[i]);
-    while (rc >= 0 && answered(queries, count) < count)
+    while (rc >= 0 && answered(queries, count) < count) {
         rc = have_no_leader(client, before, queries, count)
                  ? krc_fail(error, KRC_E_TIMEOUT, "these partitions have no leader")
                  : krc_client_wait(client, deadline_ms, "the brokers did not answer", error);
+        for (size_t i = 0; follow_up != NULL && i < count; i++) {
+            if (queries[i].state != KRC_QUERY_DONE || !follow_up(arg, i, &queries[i]))
+                continue;
+            krc_query_ask(&client->cluster.queries, &queries[i]);
+            deadline_ms = krc_loop_now_ms() + client->config->api_timeout_ms;
+            before = client->cluster.metadata.generation;
+        }
+    }
     bool any = rc == KRC_E_TIMEOUT && answered(queries, count) > 0;
     for (size_t i = 0; rc < 0 && i < count; i++) {
         bool is_late = queries[i].state != KRC_QUERY_DONE;
@@ -181,6 +195,7 @@ int krc_client_ask(struct krc_client *client, struct krc_partition_query *querie
 
 int krc_client_load_eligible(struct krc_client *client, krc_error *error)
 {
+    KRC_TIME_CALL(client);
     struct krc_eligible_leaders d = {.metadata = &client->cluster.metadata};
     int64_t deadline_ms = krc_loop_now_ms() + client->config->api_timeout_ms;
     int rc = KRC_OK;

@@ -113,12 +113,27 @@ void krc_tcp_resolve(void *io, struct krc_conn *conn)
         krc_conn_failed(conn, false, "out of memory");
         return;
     }
+    KRC_TRACE_CONN(conn, event, KRC_TRACE_BROKER, "resolving the host name");
     snprintf(link->lookup.host, sizeof link->lookup.host, "%s", conn->host);
     link->lookup.port = conn->port;
     link->lookup.family = conn->link->settings.address_family;
     link->has_lookup = krc_work_begin(loop->uv, look_up, on_lookup, link, &error) >= 0;
     if (!link->has_lookup)
         krc_conn_failed(conn, false, "cannot resolve the host name: %s", error.message);
+}
+
+static void trace_address(const struct krc_conn *conn, const char *what,
+                          const struct krc_address *address)
+{
+    const void *bytes = address->bytes;
+    char name[INET6_ADDRSTRLEN] = "";
+    if (conn->link->trace_ops == NULL)
+        return;
+    if (address->len == sizeof(struct sockaddr_in))
+        uv_ip4_name(bytes, name, sizeof name);
+    else
+        uv_ip6_name(bytes, name, sizeof name);
+    KRC_TRACE_CONN(conn, event, KRC_TRACE_BROKER, "%s %s", what, name);
 }
 
 /* ---- Bytes ---------------------------------------------------------------------------------- */
@@ -248,6 +263,7 @@ static void on_connect(uv_connect_t *request, int status)
         return;
     }
     win_race(conn, link);
+    trace_address(conn, "connected to", link->address);
     if (link->loop->tls != NULL) {
         conn->was_reached = true;
         begin_tls(link);
@@ -260,6 +276,7 @@ static void try_address(struct krc_loop *loop, struct krc_conn *conn,
                         const struct krc_address *address)
 {
     struct link *link = new_link(loop, conn);
+    trace_address(conn, "connecting to", address);
     krc_socket_reserve_standard();
     int rc = link == NULL ? UV_ENOMEM : uv_tcp_init(loop->uv, &link->tcp);
     if (rc == 0) {

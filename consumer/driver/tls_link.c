@@ -18,8 +18,10 @@ static int make(struct krc_tls_link *link, krc_error *error)
     int rc = krc_tls_handshake(link->tls, error);
     flush(link);
     link->is_connected = rc == 1;
-    if (rc == 1)
+    if (rc == 1) {
+        KRC_TRACE_CONN(*link->conn, event, KRC_TRACE_SECURITY, "the TLS handshake is complete");
         krc_conn_connected(*link->conn);
+    }
     return rc;
 }
 
@@ -60,6 +62,7 @@ void krc_tls_link_begin(struct krc_tls_link *link, struct krc_tls_context *conte
 {
     struct krc_conn *conn = *link->conn;
     krc_error error;
+    KRC_TRACE_CONN(conn, event, KRC_TRACE_SECURITY, "starting the TLS handshake");
     int rc = krc_tls_new(&link->tls, context, conn->host, conn->port, &error);
     if (rc < 0)
         fail(link, rc, &error);

@@ -160,7 +160,13 @@ static inline int step_from(struct krc_tracker *t, const struct krc_point *befor
 KRC_COLD static int step(struct krc_tracker *t, struct krc_offset_event event, krc_error *error)
 {
     struct krc_point before = krc_tracker_point(t);
+    enum krc_offset_state state = t->offsets.state;
     KRC_TRY(step_from(t, &before, &event, error));
+    if (t->offsets.state != state || t->offsets.position != before.offset)
+        KRC_TRACE(&t->config->tracer, KRC_TRACE_FETCH, "[%s-%d] %s -> %s on %s, position %lld",
+                  t->place->topic, (int)t->place->partition, krc_offset_state_name(state),
+                  krc_offset_state_name(t->offsets.state), krc_offset_event_name(event.type),
+                  (long long)t->offsets.position);
     return event.type == KRC_ON_RESET_REFUSED ? refused(t, event.cause, error) : KRC_OK;
 }
 

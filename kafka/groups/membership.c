@@ -50,3 +50,11 @@ const char *krc_member_state_name(enum krc_member_state state)
     static const char *const names[] = {KRC_MEMBER_STATES(NAME)};
     return names[state];
 }
+
+const char *krc_member_event_meaning(enum krc_member_event event)
+{
+#define MEANING(name, meaning) meaning,
+    static const char *const meanings[] = {KRC_MEMBER_EVENTS(MEANING)};
+#undef MEANING
+    return meanings[event];
+}

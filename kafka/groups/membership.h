@@ -45,5 +45,6 @@ enum krc_member_doing krc_membership_step(enum krc_member_state *state,
 bool krc_membership_owns(enum krc_member_state state);
 
 const char *krc_member_state_name(enum krc_member_state state);
+const char *krc_member_event_meaning(enum krc_member_event event);
 
 #endif

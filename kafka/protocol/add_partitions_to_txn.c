@@ -45,7 +45,7 @@ static void partition(struct krc_wire *w, void *element)
 {
     struct krc_add_partitions_partition *m = element;
     krc_wire_i32(w, &m->index);
-    krc_wire_i16(w, &m->error_code);
+    krc_wire_error(w, &m->error_code);
     krc_wire_tags(w);
 }
 

@@ -118,7 +118,7 @@ static int read_failed(const struct krc_wire *w, const struct krc_api *api, cons
 }
 
 int krc_response_read(const uint8_t *frame, size_t len, const struct krc_api *api, int16_t version,
-                      void *response, struct krc_arena *arena, int32_t *throttle_ms,
+                      void *response, struct krc_arena *arena, struct krc_response_status *status,
                       krc_error *error)
 {
     struct krc_wire w = {.flexible = version >= api->first_flexible,
@@ -140,7 +140,7 @@ int krc_response_read(const uint8_t *frame, size_t len, const struct krc_api *ap
     int rc =
         w.rc == KRC_OK && krc_left(&w.in) == 0 ? KRC_OK : read_failed(&w, api, frame, len, error);
     arena->limit = limit;
-    if (throttle_ms != NULL)
-        *throttle_ms = w.throttle_ms;
+    if (status != NULL)
+        *status = (struct krc_response_status){w.throttle_ms, w.error_code};
     return rc;
 }

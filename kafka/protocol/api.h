@@ -135,12 +135,18 @@ int krc_request_write(struct krc_buffer *out, const struct krc_api *api, int16_t
 /* The correlation id of a response frame without its size; false: the frame is too short. */
 bool krc_response_correlation(const uint8_t *frame, size_t len, int32_t *correlation_id);
 
+/* What the responses of all APIs have in common. */
+struct krc_response_status {
+    int32_t throttle_ms; /* how long the client has to wait before its next request */
+    int16_t error_code;  /* the first error anywhere in the response; 0: none */
+};
+
 /* Reads a response frame without its size into the API's response struct.  Strings and bytes are
  * views into `frame`; arrays are in `arena`.  KRC_E_CORRUPT: the frame does not have the format of
  * this version, has bytes left over, or would need many times its size in memory.
- * `throttle_ms` (may be NULL): how long the client has to wait before its next request. */
+ * `status` may be NULL. */
 int krc_response_read(const uint8_t *frame, size_t len, const struct krc_api *api, int16_t version,
-                      void *response, struct krc_arena *arena, int32_t *throttle_ms,
+                      void *response, struct krc_arena *arena, struct krc_response_status *status,
                       krc_error *error) KRC_MUST_USE;
 
 #endif

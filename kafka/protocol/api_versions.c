@@ -45,7 +45,7 @@ static void range(struct krc_wire *w, void *element)
 void krc_api_versions_response(struct krc_wire *w, void *response)
 {
     struct krc_api_versions_response *r = response;
-    krc_wire_i16(w, &r->error_code);
+    krc_wire_error(w, &r->error_code);
     krc_wire_array(w, &r->ranges, &r->range_count, sizeof *r->ranges, RANGE_MIN, range);
     if (w->version >= 1)
         krc_wire_throttle(w, 2, &r->throttle_time_ms);

@@ -92,7 +92,7 @@ static void member(struct krc_wire *w, void *element)
  */
 void krc_consumer_group(struct krc_wire *w, struct krc_consumer_group *g, krc_wire_fn *each_member)
 {
-    krc_wire_i16(w, &g->error_code);
+    krc_wire_error(w, &g->error_code);
     krc_wire_nullable_string(w, &g->error_message);
     krc_wire_string(w, &g->group);
     krc_wire_string(w, &g->state);

@@ -81,7 +81,7 @@ void krc_consumer_group_heartbeat_response(struct krc_wire *w, void *response)
 {
     struct krc_consumer_group_heartbeat_response *r = response;
     krc_wire_throttle(w, 0, &r->throttle_time_ms);
-    krc_wire_i16(w, &r->error_code);
+    krc_wire_error(w, &r->error_code);
     krc_wire_nullable_string(w, &r->error_message);
     krc_wire_nullable_string(w, &r->member_id);
     krc_wire_i32(w, &r->member_epoch);

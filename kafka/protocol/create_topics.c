@@ -108,7 +108,7 @@ static void result(struct krc_wire *w, void *element)
     krc_wire_string(w, &m->name);
     if (w->version >= 7)
         krc_wire_uuid(w, &m->id);
-    krc_wire_i16(w, &m->error_code);
+    krc_wire_error(w, &m->error_code);
     krc_wire_nullable_string(w, &m->error_message);
     if (w->version >= 5)
         krc_wire_i32(w, &m->partition_count);

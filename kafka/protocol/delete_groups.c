@@ -26,7 +26,7 @@ static void group(struct krc_wire *w, void *element)
 {
     struct krc_deleted_group *g = element;
     krc_wire_string(w, &g->group);
-    krc_wire_i16(w, &g->error_code);
+    krc_wire_error(w, &g->error_code);
     krc_wire_tags(w);
 }
 

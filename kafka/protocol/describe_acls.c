@@ -74,7 +74,7 @@ void krc_describe_acls_response(struct krc_wire *w, void *response)
 {
     struct krc_describe_acls_response *r = response;
     krc_wire_throttle(w, 1, &r->throttle_time_ms);
-    krc_wire_i16(w, &r->error_code);
+    krc_wire_error(w, &r->error_code);
     krc_wire_nullable_string(w, &r->error_message);
     krc_wire_array(w, &r->resources, &r->resource_count, sizeof *r->resources, RESOURCE_MIN,
                    resource);

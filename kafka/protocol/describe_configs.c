@@ -97,7 +97,7 @@ static void entry(struct krc_wire *w, void *element)
 static void result(struct krc_wire *w, void *element)
 {
     struct krc_config_result *r = element;
-    krc_wire_i16(w, &r->error_code);
+    krc_wire_error(w, &r->error_code);
     krc_wire_nullable_string(w, &r->error_message);
     krc_wire_i8(w, &r->type);
     krc_wire_string(w, &r->name);

@@ -59,7 +59,7 @@ static void member(struct krc_wire *w, void *element)
 static void group(struct krc_wire *w, void *element)
 {
     struct krc_described_group *g = element;
-    krc_wire_i16(w, &g->error_code);
+    krc_wire_error(w, &g->error_code);
     if (w->version >= 6)
         krc_wire_nullable_string(w, &g->error_message);
     krc_wire_string(w, &g->group);

@@ -62,7 +62,7 @@ static void partition(struct krc_wire *w, void *element)
 {
     struct krc_describe_producers_partition *p = element;
     krc_wire_i32(w, &p->index);
-    krc_wire_i16(w, &p->error_code);
+    krc_wire_error(w, &p->error_code);
     krc_wire_nullable_string(w, &p->error_message);
     krc_wire_array(w, &p->producers, &p->producer_count, sizeof *p->producers, PRODUCER_MIN,
                    producer);

@@ -64,7 +64,7 @@ void krc_describe_topic_partitions_request(struct krc_wire *w, void *request)
 static void partition(struct krc_wire *w, void *element)
 {
     struct krc_described_partition *p = element;
-    krc_wire_i16(w, &p->error_code);
+    krc_wire_error(w, &p->error_code);
     krc_wire_i32(w, &p->index);
     krc_wire_i32(w, &p->leader_id);
     krc_wire_i32(w, &p->leader_epoch);
@@ -88,7 +88,7 @@ static void partition(struct krc_wire *w, void *element)
 static void topic(struct krc_wire *w, void *element)
 {
     struct krc_described_topic *t = element;
-    krc_wire_i16(w, &t->error_code);
+    krc_wire_error(w, &t->error_code);
     krc_wire_nullable_string(w, &t->name);
     krc_wire_uuid(w, &t->id);
     krc_wire_bool(w, &t->is_internal);

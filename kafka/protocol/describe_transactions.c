@@ -44,7 +44,7 @@ static void topic(struct krc_wire *w, void *element)
 static void transaction(struct krc_wire *w, void *element)
 {
     struct krc_described_transaction *t = element;
-    krc_wire_i16(w, &t->error_code);
+    krc_wire_error(w, &t->error_code);
     krc_wire_string(w, &t->transactional_id);
     krc_wire_string(w, &t->state);
     krc_wire_i32(w, &t->timeout_ms);

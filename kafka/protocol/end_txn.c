@@ -29,6 +29,6 @@ void krc_end_txn_response(struct krc_wire *w, void *response)
 {
     struct krc_end_txn_response *m = response;
     krc_wire_throttle(w, 1, &m->throttle_time_ms);
-    krc_wire_i16(w, &m->error_code);
+    krc_wire_error(w, &m->error_code);
     krc_wire_tags(w);
 }

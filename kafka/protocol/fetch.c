@@ -169,7 +169,7 @@ static void partition(struct krc_wire *w, void *element)
 {
     struct krc_fetch_partition *p = element;
     krc_wire_i32(w, &p->index);
-    krc_wire_i16(w, &p->error_code);
+    krc_wire_error(w, &p->error_code);
     krc_wire_i64(w, &p->high_watermark);
     krc_wire_i64(w, &p->last_stable_offset);
     krc_wire_i64_since(w, 5, &p->log_start_offset, -1);
@@ -241,7 +241,7 @@ void krc_fetch_response(struct krc_wire *w, void *response)
     struct krc_fetch_response *r = response;
     krc_wire_throttle(w, 8, &r->throttle_time_ms);
     if (w->version >= 7) {
-        krc_wire_i16(w, &r->error_code);
+        krc_wire_error(w, &r->error_code);
         krc_wire_i32(w, &r->session_id);
     }
     krc_wire_array(w, &r->topics, &r->topic_count, sizeof *r->topics, TOPIC_MIN, topic);

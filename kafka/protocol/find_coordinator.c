@@ -41,7 +41,7 @@ static void coordinator(struct krc_wire *w, struct krc_find_coordinator_response
     krc_wire_i32(w, &r->node_id);
     krc_wire_string(w, &r->host);
     krc_wire_i32(w, &r->port);
-    krc_wire_i16(w, &r->error_code);
+    krc_wire_error(w, &r->error_code);
     krc_wire_nullable_string(w, &r->error_message);
     krc_wire_tags(w);
 }
@@ -49,7 +49,7 @@ static void coordinator(struct krc_wire *w, struct krc_find_coordinator_response
 /* The same up to v3. */
 static void only_coordinator(struct krc_wire *w, struct krc_find_coordinator_response *r)
 {
-    krc_wire_i16(w, &r->error_code);
+    krc_wire_error(w, &r->error_code);
     if (w->version >= 1)
         krc_wire_nullable_string(w, &r->error_message);
     krc_wire_i32(w, &r->node_id);

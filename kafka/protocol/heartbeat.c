@@ -30,6 +30,6 @@ void krc_heartbeat_response(struct krc_wire *w, void *response)
 {
     struct krc_heartbeat_response *r = response;
     krc_wire_throttle(w, 2, &r->throttle_time_ms);
-    krc_wire_i16(w, &r->error_code);
+    krc_wire_error(w, &r->error_code);
     krc_wire_tags(w);
 }

@@ -60,7 +60,7 @@ void krc_incremental_alter_configs_request(struct krc_wire *w, void *request)
 static void result(struct krc_wire *w, void *element)
 {
     struct krc_alter_result *m = element;
-    krc_wire_i16(w, &m->error_code);
+    krc_wire_error(w, &m->error_code);
     krc_wire_nullable_string(w, &m->error_message);
     krc_wire_i8(w, &m->type);
     krc_wire_string(w, &m->name);

@@ -33,7 +33,7 @@ void krc_init_producer_id_response(struct krc_wire *w, void *response)
 {
     struct krc_init_producer_id_response *m = response;
     krc_wire_throttle(w, 1, &m->throttle_time_ms);
-    krc_wire_i16(w, &m->error_code);
+    krc_wire_error(w, &m->error_code);
     krc_wire_i64(w, &m->producer_id);
     krc_wire_i16(w, &m->producer_epoch);
     krc_wire_tags(w);

@@ -79,7 +79,7 @@ void krc_join_group_response(struct krc_wire *w, void *response)
 {
     struct krc_join_group_response *r = response;
     krc_wire_throttle(w, 3, &r->throttle_time_ms);
-    krc_wire_i16(w, &r->error_code);
+    krc_wire_error(w, &r->error_code);
     krc_wire_i32(w, &r->generation_id);
     if (w->version >= 7) {
         krc_wire_nullable_string(w, &r->protocol_type);

@@ -52,7 +52,7 @@ static void member(struct krc_wire *w, void *element)
     struct krc_leave_group_member *m = element;
     krc_wire_string(w, &m->member_id);
     krc_wire_nullable_string(w, &m->instance_id);
-    krc_wire_i16(w, &m->error_code);
+    krc_wire_error(w, &m->error_code);
     krc_wire_tags(w);
 }
 
@@ -66,7 +66,7 @@ void krc_leave_group_response(struct krc_wire *w, void *response)
 {
     struct krc_leave_group_response *r = response;
     krc_wire_throttle(w, 2, &r->throttle_time_ms);
-    krc_wire_i16(w, &r->error_code);
+    krc_wire_error(w, &r->error_code);
     if (w->version >= 3)
         krc_wire_array(w, &r->members, &r->member_count, sizeof *r->members, MEMBER_MIN, member);
     krc_wire_tags(w);

@@ -50,7 +50,7 @@ void krc_list_groups_response(struct krc_wire *w, void *response)
 {
     struct krc_list_groups_response *r = response;
     krc_wire_throttle(w, 2, &r->throttle_time_ms);
-    krc_wire_i16(w, &r->error_code);
+    krc_wire_error(w, &r->error_code);
     krc_wire_array(w, &r->groups, &r->group_count, sizeof *r->groups, GROUP_MIN, group);
     krc_wire_tags(w);
 }

@@ -66,7 +66,7 @@ static void partition(struct krc_wire *w, void *element)
 {
     struct krc_list_offsets_partition *p = element;
     krc_wire_i32(w, &p->index);
-    krc_wire_i16(w, &p->error_code);
+    krc_wire_error(w, &p->error_code);
     krc_wire_i64(w, &p->timestamp);
     krc_wire_i64(w, &p->offset);
     krc_wire_i32_since(w, 4, &p->leader_epoch, -1);

@@ -57,7 +57,7 @@ void krc_list_transactions_response(struct krc_wire *w, void *response)
 {
     struct krc_list_transactions_response *r = response;
     krc_wire_throttle(w, 0, &r->throttle_time_ms);
-    krc_wire_i16(w, &r->error_code);
+    krc_wire_error(w, &r->error_code);
     krc_wire_string_array(w, &r->unknown_states, &r->unknown_state_count);
     krc_wire_array(w, &r->transactions, &r->transaction_count, sizeof *r->transactions,
                    TRANSACTION_MIN, transaction);

@@ -77,7 +77,7 @@ static void broker(struct krc_wire *w, void *element)
 static void partition(struct krc_wire *w, void *element)
 {
     struct krc_metadata_partition *p = element;
-    krc_wire_i16(w, &p->error_code);
+    krc_wire_error(w, &p->error_code);
     krc_wire_i32(w, &p->index);
     krc_wire_i32(w, &p->leader_id);
     krc_wire_i32_since(w, 7, &p->leader_epoch, -1);
@@ -100,7 +100,7 @@ static void partition(struct krc_wire *w, void *element)
 static void topic(struct krc_wire *w, void *element)
 {
     struct krc_metadata_topic *t = element;
-    krc_wire_i16(w, &t->error_code);
+    krc_wire_error(w, &t->error_code);
     if (w->version >= 12)
         krc_wire_nullable_string(w, &t->name);
     else
@@ -144,6 +144,6 @@ void krc_metadata_response(struct krc_wire *w, void *response)
     krc_wire_rows(w, &r->topics, &r->topic_count, sizeof *r->topics, TOPIC_MIN, topic, &r->rows);
     cluster_operations(w, &r->cluster_authorized_operations);
     if (w->version >= 13)
-        krc_wire_i16(w, &r->error_code);
+        krc_wire_error(w, &r->error_code);
     krc_wire_tags(w);
 }

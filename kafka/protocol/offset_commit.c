@@ -78,7 +78,7 @@ static void partition(struct krc_wire *w, void *element)
 {
     struct krc_offset_commit_partition *p = element;
     krc_wire_i32(w, &p->index);
-    krc_wire_i16(w, &p->error_code);
+    krc_wire_error(w, &p->error_code);
     krc_wire_tags(w);
 }
 

@@ -39,7 +39,7 @@ static void partition(struct krc_wire *w, void *element)
 {
     struct krc_offset_delete_partition *p = element;
     krc_wire_i32(w, &p->index);
-    krc_wire_i16(w, &p->error_code);
+    krc_wire_error(w, &p->error_code);
 }
 
 /*
@@ -64,7 +64,7 @@ static void topic(struct krc_wire *w, void *element)
 void krc_offset_delete_response(struct krc_wire *w, void *response)
 {
     struct krc_offset_delete_response *r = response;
-    krc_wire_i16(w, &r->error_code);
+    krc_wire_error(w, &r->error_code);
     krc_wire_throttle(w, 0, &r->throttle_time_ms);
     krc_wire_array(w, &r->topics, &r->topic_count, sizeof *r->topics, TOPIC_MIN, topic);
 }

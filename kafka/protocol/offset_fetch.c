@@ -94,7 +94,7 @@ static void partition(struct krc_wire *w, void *element)
     krc_wire_i64(w, &p->committed_offset);
     krc_wire_i32_since(w, 5, &p->committed_leader_epoch, -1);
     krc_wire_nullable_string(w, &p->metadata);
-    krc_wire_i16(w, &p->error_code);
+    krc_wire_error(w, &p->error_code);
     krc_wire_tags(w);
 }
 
@@ -122,7 +122,7 @@ static void group(struct krc_wire *w, struct krc_offset_fetch_response *r)
 {
     krc_wire_string(w, &r->group);
     krc_wire_array(w, &r->topics, &r->topic_count, sizeof *r->topics, TOPIC_MIN, topic);
-    krc_wire_i16(w, &r->error_code);
+    krc_wire_error(w, &r->error_code);
     krc_wire_tags(w);
 }
 
@@ -141,7 +141,7 @@ void krc_offset_fetch_response(struct krc_wire *w, void *response)
     if (w->version <= 7) {
         krc_wire_array(w, &r->topics, &r->topic_count, sizeof *r->topics, TOPIC_MIN, topic);
         if (w->version >= 2)
-            krc_wire_i16(w, &r->error_code);
+            krc_wire_error(w, &r->error_code);
     } else {
         int32_t count = krc_wire_count_of_one(w, GROUP_MIN);
         for (int32_t i = 0; i < count; i++)

@@ -58,7 +58,7 @@ void krc_offset_for_leader_epoch_request(struct krc_wire *w, void *request)
 static void partition(struct krc_wire *w, void *element)
 {
     struct krc_epoch_partition *p = element;
-    krc_wire_i16(w, &p->error_code);
+    krc_wire_error(w, &p->error_code);
     krc_wire_i32(w, &p->index);
     krc_wire_i32(w, &p->leader_epoch);
     krc_wire_i64(w, &p->end_offset);

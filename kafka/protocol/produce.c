@@ -83,7 +83,7 @@ static void partition(struct krc_wire *w, void *element)
 {
     struct krc_produce_partition *m = element;
     krc_wire_i32(w, &m->index);
-    krc_wire_i16(w, &m->error_code);
+    krc_wire_error(w, &m->error_code);
     krc_wire_i64(w, &m->base_offset);
     krc_wire_i64(w, &m->log_append_time_ms);
     krc_wire_i64(w, &m->log_start_offset);

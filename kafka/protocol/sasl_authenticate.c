@@ -24,7 +24,7 @@ void krc_sasl_authenticate_request(struct krc_wire *w, void *request)
 void krc_sasl_authenticate_response(struct krc_wire *w, void *response)
 {
     struct krc_sasl_authenticate_response *r = response;
-    krc_wire_i16(w, &r->error_code);
+    krc_wire_error(w, &r->error_code);
     krc_wire_nullable_string(w, &r->error_message);
     if (r->error_code != 0 && !w->writing)
         krc_wire_nullable_bytes(w, &r->auth_bytes);

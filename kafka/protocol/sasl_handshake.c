@@ -21,6 +21,6 @@ void krc_sasl_handshake_request(struct krc_wire *w, void *request)
 void krc_sasl_handshake_response(struct krc_wire *w, void *response)
 {
     struct krc_sasl_handshake_response *r = response;
-    krc_wire_i16(w, &r->error_code);
+    krc_wire_error(w, &r->error_code);
     krc_wire_string_array(w, &r->mechanisms, &r->mechanism_count);
 }

@@ -213,7 +213,7 @@ static void member(struct krc_wire *w, void *element)
 static void group(struct krc_wire *w, void *element)
 {
     struct krc_streams_group *g = element;
-    krc_wire_i16(w, &g->error_code);
+    krc_wire_error(w, &g->error_code);
     krc_wire_nullable_string(w, &g->error_message);
     krc_wire_string(w, &g->group);
     krc_wire_string(w, &g->state);

@@ -58,7 +58,7 @@ void krc_sync_group_response(struct krc_wire *w, void *response)
 {
     struct krc_sync_group_response *r = response;
     krc_wire_throttle(w, 2, &r->throttle_time_ms);
-    krc_wire_i16(w, &r->error_code);
+    krc_wire_error(w, &r->error_code);
     if (w->version >= 5) {
         krc_wire_nullable_string(w, &r->protocol_type);
         krc_wire_nullable_string(w, &r->protocol_name);

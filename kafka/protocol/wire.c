@@ -58,6 +58,13 @@ void krc_wire_i16(struct krc_wire *w, int16_t *v)
     }
 }
 
+void krc_wire_error(struct krc_wire *w, int16_t *code)
+{
+    krc_wire_i16(w, code);
+    if (w->error_code == 0)
+        w->error_code = *code;
+}
+
 void krc_wire_i32(struct krc_wire *w, int32_t *v)
 {
     if (w->writing) {
@@ -303,6 +310,7 @@ static void check_rows(struct krc_wire *w, struct krc_wire_rows rows)
     if (element != NULL) {
         w->rc = rows.wire.rc;
         w->in = rows.wire.in;
+        w->error_code = rows.wire.error_code;
     }
     w->arena->is_over |= scratch.is_over;
     krc_arena_free(&scratch);

@@ -34,6 +34,7 @@ struct krc_wire {
     struct krc_cursor in;    /* reading */
     struct krc_arena *arena; /* reading */
     int32_t throttle_ms;     /* reading: see krc_wire_throttle */
+    int16_t error_code;      /* reading: see krc_wire_error */
     struct krc_buffer *out;  /* writing */
 };
 
@@ -55,6 +56,9 @@ static inline void krc_wire_throttle(struct krc_wire *w, int16_t since, int32_t 
     krc_wire_i32(w, ms);
     w->throttle_ms = w->version >= since ? *ms : 0;
 }
+
+/* One of Kafka's error codes.  The first error of a response is kept for the trace. */
+void krc_wire_error(struct krc_wire *w, int16_t *code);
 
 /* Strings of up to 32,767 bytes.  If null is not allowed, reading it fails, and it is written as an
  * empty string. */

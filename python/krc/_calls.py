@@ -11,6 +11,7 @@ from typing import Any
 from . import _native, errors
 from ._findings import Findings
 from ._native import lib
+from ._trace import Trace
 from ._types import Account, Event, EventType, Kind
 
 Path = str | os.PathLike[str]
@@ -178,6 +179,9 @@ class Config:
         lib.krc_config_set_findings(self.pointer, self.findings)
         lib.krc_config_set_stats(self.pointer, stats)
         self.stats = stats  # must outlive what is opened
+        self.trace = Trace(self.pointer, log) if self.has("trace") else None
+        if self.trace:
+            weakref.finalize(self, self.trace.end).atexit = False
 
     def set_token(self, source: TokenSource) -> None:
         if not callable(source):
@@ -204,7 +208,10 @@ class Config:
 
     def call(self, function: Callable[..., int], *arguments: object) -> None:
         error = _native.Error()
-        if function(*arguments, error) < 0:
+        code = function(*arguments, error)
+        if self.trace:
+            self.trace.flush()
+        if code < 0:
             raise self.failure_of(error)
 
     def has(self, name: str) -> bool:

@@ -14,12 +14,14 @@ from ._calls import Config
 Method = TypeVar("Method", bound=Callable[..., Any])
 
 
-def close_handle(close: Callable[..., None], handle: ctypes.c_void_p, _config: Config,
+def close_handle(close: Callable[..., None], handle: ctypes.c_void_p, config: Config,
                  pid: int) -> None:
-    """The handle uses memory of `_config`.  A forked child shares its parent's connections."""
+    """The handle uses memory of `config`.  A forked child shares its parent's connections."""
     pointer, handle.value = handle.value, None
     if os.getpid() == pid:
         close(pointer)
+    if config.trace:
+        config.trace.flush()
 
 
 def exclusive(method: Method) -> Method:

@@ -147,6 +147,7 @@ FUNCTIONS: dict[str, tuple[Any, ...]] = {  # the result, then the parameters
     "krc_config_warning": (c_bool, P, c_char_p, c_size_t),
     "krc_config_set_interrupt": (None, P, P, P),
     "krc_config_set_note": (None, P, OnEvent, P),
+    "krc_config_set_trace": (None, P, P, P),
     "krc_config_set_token": (None, P, OnToken, P),
     "krc_config_set_stats": (None, P, P),
     "krc_config_set_findings": (None, P, P),

@@ -7,6 +7,7 @@ import time
 from common import Running, attempt, check, differ, run
 from kafka import Helper, Node, Server, free_ports
 from processes import wait_until
+from traces import check_secrets
 
 REALM = "KRC.TEST"
 MODULE = "com.sun.security.auth.module.Krb5LoginModule required"
@@ -112,6 +113,7 @@ isInitiator=false keyTab="{folder}/kafka" principal="kafka/127.0.0.1@{REALM}";
                  f'principal="alice@{REALM}" serviceName=kafka;',)):
             done = run(*self.read("t", *properties), "-e").expect(0)
             check(f"{properties}", differ([b"0\n"], [done.out]))
+            check_secrets(self.read("t", *properties), 0)
 
     def check_renewal(self, helper):
         """Tickets last six seconds, and sessions three."""

@@ -1,6 +1,7 @@
 """What brokers leave unsaid: that the offset for a time is a marker's, and that a list lacks the
 groups of a broker that is down."""
 import os
+import re
 import subprocess
 import tempfile
 import time
@@ -28,6 +29,22 @@ for first in range(0, 300, 30):
     for i in range(first, first + 30):
         producer.produce("t", str(i), timestamp=int(sys.argv[2]) + i * 60_000)
     producer.commit_transaction()
+"""
+LARGE = """
+import sys
+from confluent_kafka import Producer
+producer = Producer({"bootstrap.servers": sys.argv[1], "transactional.id": "large"})
+producer.init_transactions()
+def send(partitions, size, time_ms, end):
+    producer.begin_transaction()
+    for partition in partitions:
+        producer.produce("large", bytes(size), partition=partition, timestamp=time_ms)
+    producer.flush()
+    end()
+send([47], 500_000, 10**12 + 9, producer.abort_transaction)
+send([46, 47], 1, 10**12 - 9, producer.commit_transaction)
+for _ in range(3):
+    send(range(48), 500_000, 10**12 + 9, producer.commit_transaction)
 """
 
 
@@ -75,6 +92,16 @@ def check_times(s: Scene, helper: Helper) -> None:
          (done.status, b'"offset":0' in done.out, b"needs Read" in done.err))
 
 
+def check_large_batches(address: str, helper: Helper) -> None:
+    """The broker finds a marker in partition 46, and an aborted batch in partition 47."""
+    helper("create", "large", 48)
+    subprocess.run(["build/judges/bin/python", "-c", LARGE, address], check=True)
+    done = run("offsets", "at", f"@{10**12}", "-b", address, "-t", "large", "-J", "--trace=fetch")
+    same("large batches", [b"0"] * 46 + [b"1", b"4"], re.findall(rb'"offset":(\d+)', done.out))
+    size = sum(map(int, re.findall(rb"Fetch response .*, (\d+) bytes", done.err)))
+    check("bytes of a look-up", None if 0 < size < 5_000_000 else f"{size}")
+
+
 def exported(user: tuple[str, ...]) -> tuple[int, int]:
     done = run("offsets", "export", *user)
     return done.status, len(done.out.split())
@@ -117,6 +144,7 @@ def check_lookups() -> None:
                 same("a new cluster", [(0, 0)] * 3, [exported(user) for user in users])
                 attempt("times", check_times, s, helper)
                 attempt("lists of groups", check_lists, s, helper, users)
+                attempt("large batches", check_large_batches, s.admin[1], helper)
         finally:
             for node in s.nodes:
                 node.kill()

@@ -7,6 +7,7 @@ import re
 import tempfile
 import time
 
+import traces
 from broker import compacted
 from common import Running, attempt, check, differ, krc, run, same
 from kafka import Helper, Node, free_ports
@@ -19,7 +20,7 @@ SETTINGS = f"""\
 authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer
 super.users=User:ANONYMOUS
 listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,\
-USERS:SASL_PLAINTEXT,SHORT:SASL_PLAINTEXT
+PROXIED:PLAINTEXT,USERS:SASL_PLAINTEXT,SHORT:SASL_PLAINTEXT
 sasl.enabled.mechanisms=OAUTHBEARER
 listener.name.users.oauthbearer.sasl.jaas.config={OAUTH_MODULE} required;
 listener.name.short.oauthbearer.sasl.jaas.config={OAUTH_MODULE} required;
@@ -100,12 +101,14 @@ def weakened(rights, resource):
 class Rights:
     def __init__(self, folder):
         self.folder, self.helper = folder, None
-        names = ("PLAINTEXT", "CONTROLLER", "USERS", "SHORT")
+        names = ("PLAINTEXT", "CONTROLLER", "USERS", "SHORT", "PROXIED")
+        self.unreachable, = free_ports(1)  # the port that PROXIED advertises
         ports = dict(zip(names, free_ports(len(names)), strict=True))
         self.addresses = {name: f"127.0.0.1:{port}" for name, port in ports.items()}
         self.admin = self.addresses["PLAINTEXT"]
         self.node = Node(f"{folder}/broker", 1, "broker,controller",
-                         f"1@{self.addresses['CONTROLLER']}", ports, 1, more=SETTINGS)
+                         f"1@{self.addresses['CONTROLLER']}", ports, 1, more=SETTINGS,
+                         proxy=self.unreachable)
         self.numbers = itertools.count()
         self.acls = []
 
@@ -355,11 +358,21 @@ class Rights:
             follower.process.wait()
         same("saved records", b"100\n", krc("read", "-d", archive, "--count"))
 
+    def check_traces(self):
+        name = self.user({"TOPIC": "Describe", "GROUP": "Describe"})
+        user = "-b", self.addresses["USERS"], "-F", f"{self.folder}/{name}.properties"
+        traces.check_missing_acls(user, name)
+        traces.check_advertised(self.folder, self.addresses["PROXIED"],
+                                f"127.0.0.1:{self.unreachable}")
+        traces.check_open_transaction(self.folder, self.admin, self.helper)
+        traces.check_rebalance_loop(self.folder, self.admin)
+
 
 def check_rights():
     with tempfile.TemporaryDirectory() as folder, Rights(folder) as it, \
             Helper(it.admin, folder) as helper:
         it.prepare(helper)
         for part in (it.check_needed, it.check_further, it.check_hidden_group,
-                     it.check_new_subject, it.check_owners, it.check_backup, it.check_follower):
+                     it.check_new_subject, it.check_owners, it.check_backup, it.check_follower,
+                     it.check_traces):
             attempt(f"rights: {part.__name__}", part)

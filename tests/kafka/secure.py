@@ -10,6 +10,7 @@ import tempfile
 import threading
 import time
 
+import traces
 from certificates import PASSWORD, Certificates
 from common import Running, attempt, check, krc, run
 from kafka import Helper, Node, free_ports, listens
@@ -383,6 +384,19 @@ class Secure:
               else f"{seen}")
         running.interrupt().expect(0)
 
+    def check_traces(self, helper):
+        helper("create", "private", 1)
+        helper("send-key", "private", "private-key-and-value")
+        ways = [(0, self.as_bearer(3600, "traced")), (1, self.as_bearer(-60, "traced-late")),
+                (0, self.as_client())]
+        for mechanism in ("PLAIN", *SCRAMS):
+            ways += [(0, self.as_user(mechanism)), (1, self.as_user(mechanism, SECRET + "?"))]
+        tokens = [self.certificates.text(name).split(".")[1] for name in ("traced", "traced-late")]
+        for status, properties in ways:
+            traces.check_secrets(["read", "-t", "private", *self.flags("OPEN", properties)], status,
+                                 SECRET, CLIENT_SECRET, *tokens, "private-key-and-value")
+        traces.check_handshake(self.flags("TLS", {"security.protocol": "SSL"}))
+
 
 def check_secure():
     with tempfile.TemporaryDirectory() as folder, Secure(folder) as secure, \
@@ -392,5 +406,6 @@ def check_secure():
             helper("send", TOPIC, partition, 0, 3000, 500)
         secure.check_ways()
         secure.check_refusals()
-        for part in (secure.check_again, secure.check_expiry, secure.check_processes):
+        for part in (secure.check_again, secure.check_expiry, secure.check_processes,
+                     secure.check_traces):
             attempt(part.__name__[6:], part, helper)

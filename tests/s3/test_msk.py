@@ -18,6 +18,7 @@ from botocore.awsrequest import AWSRequest
 from botocore.credentials import CredentialProvider, Credentials
 from logs import krc
 from test_credentials import CONTAINER, ROLE, WEB, issuer  # noqa: F401
+from traces import leaks, trace_of
 
 pytestmark = pytest.mark.three_brokers
 HANDSHAKE, AUTHENTICATE, REGION = 17, 36, "eu-west-1"
@@ -138,7 +139,9 @@ def test_javas_properties(cluster, logins, issuer, tmp_path, mechanism, key, opt
     assert b"set AWS_REGION" in krc(*read, status=1).stderr
     issuer.use({"AWS_REGION": REGION})
     logins.clear()
-    run = krc(*read)
+    run = krc(*read, "--trace", "all")
+    assert f"authenticated with {mechanism}" in trace_of(run.stderr)
+    assert not leaks(run.stderr, f"hush-{key}", f"hush+/={key}")
     assert (
         len(run.stdout.splitlines()) == 3
         and b"hush" not in run.stderr

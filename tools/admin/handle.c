@@ -162,6 +162,7 @@ static int configure(krc_admin *admin, const krc_config *config, krc_error *erro
     admin->isolation = config->read_uncommitted ? KRC_READ_UNCOMMITTED : KRC_READ_COMMITTED;
     if (admin->config == NULL || (has_store && admin->store == NULL))
         return krc_fail_nomem(error, sizeof *config);
+    admin->config->times_each_response = true;
     KRC_TRY(krc_random_seed(&admin->id, error));
     if (config->note == NULL)
         krc_config_set_note(admin->config, keep_note, admin);

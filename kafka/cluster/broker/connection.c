@@ -1,5 +1,5 @@
 /*
- * The life of a connection, its requests and its responses.
+ * The life of a connection: connecting, authenticating, receiving responses, and failing.
  */
 #include "kafka/cluster/broker/connection.h"
 
@@ -10,9 +10,7 @@
 
 #include "base/names.h"
 #include "base/printable.h"
-#include "base/system.h"
 #include "kafka/cluster/broker/backoff.h"
-#include "kafka/protocol/mock_cluster.h"
 
 /* The highest version that all brokers since 2.4 have.  Older ones need a second request. */
 enum { GREETING_VERSION = 3 };
@@ -44,6 +42,7 @@ static void forget_addresses(struct krc_conn *conn)
     free(conn->addresses);
     conn->addresses = NULL;
     conn->address_count = 0;
+    conn->earlier_address = KRC_NONE_GREETED;
 }
 
 static int64_t now(const struct krc_conn *conn)
@@ -52,24 +51,6 @@ static int64_t now(const struct krc_conn *conn)
 }
 
 /* ---- Closing --------------------------------------------------------------------------------  */
-
-/* Only the oldest request's response may have arrived in part. */
-static void lose_requests(struct krc_conn *conn, int rc, const char *why)
-{
-    struct krc_inflight *list = conn->first;
-    struct krc_answer answer = {
-        .rc = rc, .why = why, .size = conn->refused_size, .came = conn->cut_at};
-    conn->first = NULL;
-    conn->last = &conn->first;
-    conn->in_flight = 0;
-    for (struct krc_inflight *lost; (lost = list) != NULL;) {
-        list = lost->next;
-        answer.version = lost->version;
-        lost->answer(lost->arg, &answer);
-        answer.came = 0;
-        free(lost);
-    }
-}
 
 static void end_sasl(struct krc_conn *conn)
 {
@@ -85,7 +66,6 @@ static void hang_up(struct krc_conn *conn)
     conn->state = KRC_CONN_CLOSED;
     conn->link->io->close(conn->link->io_arg, conn);
     end_sasl(conn);
-    forget_addresses(conn);
     krc_frame_drop(conn->frame);
     conn->frame = NULL;
     conn->prefix_len = 0;
@@ -96,41 +76,32 @@ static void hang_up(struct krc_conn *conn)
 
 void krc_conn_close(struct krc_conn *conn, const char *why)
 {
+    if (conn->state != KRC_CONN_CLOSED)
+        KRC_TRACE_CONN(conn, event, KRC_TRACE_BROKER, "disconnecting: %s", why);
     hang_up(conn);
-    lose_requests(conn, KRC_E_IO, why);
+    forget_addresses(conn);
+    krc_conn_lose_requests(conn, KRC_E_IO, why);
 }
 
-/* `rc` is the error for requests in flight. */
-KRC_PRINTF(4, 5)
-static void fail(struct krc_conn *conn, int rc, bool refused, const char *format, ...)
+static void keep_error(struct krc_conn *conn, const char *why)
+{
+    krc_printable(conn->error, sizeof conn->error, why, strlen(why)); /* it may quote the broker */
+}
+
+/* Ends this attempt with the error that is kept.  `rc` is the error for requests in flight. */
+static void back_off(struct krc_conn *conn, int rc, bool refused)
 {
     const struct krc_cluster_settings *s = &conn->link->settings;
-    va_list args;
-    va_start(args, format);
-    vsnprintf(conn->error, sizeof conn->error, format, args);
-    va_end(args);
-    krc_make_printable(conn->error, sizeof conn->error); /* it may contain text from the broker */
     conn->failed_in_use = conn->state != KRC_CONN_READY || conn->first != NULL;
     hang_up(conn);
+    forget_addresses(conn);
     conn->refused = refused;
     conn->auth_failed = false;
     conn->retry_at_ms = now(conn) + krc_backoff_ms(conn->link, s->reconnect_backoff_ms,
                                                    s->reconnect_backoff_max_ms, conn->failures);
     conn->failures++;
     conn->link->failures++;
-    lose_requests(conn, rc, conn->error);
-}
-
-void krc_conn_auth_failed(struct krc_conn *conn, int rc, const char *format, ...)
-{
-    char why[sizeof conn->error];
-    va_list args;
-    va_start(args, format);
-    vsnprintf(why, sizeof why, format, args);
-    va_end(args);
-    fail(conn, rc, true, "%s", why);
-    conn->auth_failed = true;
-    conn->auth_failure_reported = conn->is_extra;
+    krc_conn_lose_requests(conn, rc, conn->error);
 }
 
 static void connect_next(struct krc_conn *conn)
@@ -140,6 +111,53 @@ static void connect_next(struct krc_conn *conn)
     conn->deadline_ms = now(conn) + krc_backoff_ms(conn->link, s->connect_timeout_ms,
                                                    s->connect_timeout_max_ms, conn->failures);
     conn->link->io->connect(conn->link->io_arg, conn, &conn->addresses[conn->address_at]);
+}
+
+static void try_next_address(struct krc_conn *conn, int rc, bool refused, const char *why)
+{
+    if (conn->state == KRC_CONN_GREETING) {
+        keep_error(conn, why);
+        conn->earlier_address = refused ? KRC_GREETING_REFUSED : KRC_GREETING_FAILED;
+    }
+    hang_up(conn);
+    krc_conn_lose_requests(conn, rc, why);
+    conn->address_at++;
+    connect_next(conn);
+}
+
+/* A load balancer without a back end accepts connections, so only a response shows that an address
+ * works.  If no address does, the error of one that accepted the connection is the most telling. */
+KRC_PRINTF(4, 5)
+static void fail(struct krc_conn *conn, int rc, bool refused, const char *format, ...)
+{
+    char why[sizeof conn->error];
+    va_list args;
+    va_start(args, format);
+    vsnprintf(why, sizeof why, format, args);
+    va_end(args);
+    KRC_TRACE_CONN(conn, failure, rc, why);
+    if (conn->address_at + 1 < conn->address_count) {
+        try_next_address(conn, rc, refused, why);
+    } else if (conn->state == KRC_CONN_CONNECTING && conn->earlier_address != KRC_NONE_GREETED) {
+        back_off(conn, rc, conn->earlier_address == KRC_GREETING_REFUSED);
+    } else {
+        keep_error(conn, why);
+        back_off(conn, rc, refused);
+    }
+}
+
+void krc_conn_auth_failed(struct krc_conn *conn, int rc, const char *format, ...)
+{
+    char why[sizeof conn->error];
+    va_list args;
+    va_start(args, format);
+    vsnprintf(why, sizeof why, format, args);
+    va_end(args);
+    KRC_TRACE_CONN(conn, failure, KRC_E_REFUSED, why);
+    keep_error(conn, why);
+    back_off(conn, rc, true);
+    conn->auth_failed = true;
+    conn->auth_failure_reported = conn->is_extra;
 }
 
 /* A listener that requires SASL answers ApiVersions, and closes the connection at the next request.
@@ -161,12 +179,6 @@ void krc_conn_failed(struct krc_conn *conn, bool refused, const char *format, ..
     va_start(args, format);
     vsnprintf(why, sizeof why, format, args);
     va_end(args);
-    if (conn->state == KRC_CONN_CONNECTING && conn->address_at + 1 < conn->address_count) {
-        conn->link->io->close(conn->link->io_arg, conn);
-        conn->address_at++;
-        connect_next(conn);
-        return;
-    }
     if (wants_sasl(conn))
         krc_conn_auth_failed(conn, KRC_E_REFUSED,
                              "%s at the first request, repeatedly, as a listener that requires "
@@ -183,6 +195,8 @@ void krc_conn_want(struct krc_conn *conn)
     conn->wanted_ms = now(conn);
     if (conn->state != KRC_CONN_CLOSED || now(conn) < conn->retry_at_ms)
         return;
+    conn->attempt = ++conn->link->attempts;
+    conn->attempt_ms = now(conn);
     if (!conn->has_address) {
         fail(conn, KRC_E_IO, true, "%s", krc_no_address);
         return;
@@ -228,7 +242,6 @@ void krc_conn_connected(struct krc_conn *conn)
 {
     conn->was_reached = true;
     conn->is_mock = false;
-    forget_addresses(conn);
     greet(conn, GREETING_VERSION);
 }
 
@@ -246,6 +259,9 @@ static void greet_again(struct krc_conn *conn, int16_t tried)
 
 static void become_ready(struct krc_conn *conn)
 {
+    if (conn->used_at_ms == INT64_MAX)
+        KRC_TRACE_CONN(conn, event, KRC_TRACE_BROKER, "ready after %lld ms",
+                       (long long)(now(conn) - conn->attempt_ms));
     conn->state = KRC_CONN_READY;
     conn->link_failures = conn->link->failures;
     conn->used_at_ms = krc_sooner(conn->used_at_ms, now(conn));
@@ -258,6 +274,9 @@ static void greeted(void *arg, const struct krc_answer *answer)
     if (answer->rc < 0)
         return; /* the connection was closed, and has the error */
     const struct krc_api_versions_response *response = answer->response;
+    if (conn->earlier_address != KRC_NONE_GREETED)
+        conn->error[0] = '\0';
+    forget_addresses(conn);
     krc_api_ranges(conn->versions, response);
     if (response->error_code == KRC_KAFKA_UNSUPPORTED_VERSION)
         greet_again(conn, answer->version);
@@ -287,6 +306,8 @@ static void be_authenticated(struct krc_conn *conn, int64_t lifetime_ms)
     enum { APART_MS = 1000 };
     int64_t early_ms = lifetime_ms / 100 * (int64_t)(85 + krc_random(conn->link) % 11);
     end_sasl(conn);
+    KRC_TRACE_CONN(conn, event, KRC_TRACE_SECURITY, "authenticated with %s",
+                   krc_sasl_name(conn->link->settings.sasl->mechanism));
     if (lifetime_ms > 0)
         conn->session_ends_ms = now(conn) + (early_ms > APART_MS ? early_ms : APART_MS);
     become_ready(conn);
@@ -314,7 +335,7 @@ static void go_on_with_sasl(struct krc_conn *conn, int rc, krc_error *error)
     if (is_refused && conn->credential_id != 0)
         conn->link->io->refused(conn->link->io_arg, conn->credential_id);
     if (rc == KRC_E_NOMEM || (is_refused && conn->is_credential_reused && !has_been_ready(conn)))
-        krc_conn_failed(conn, false, "%s", error->message);
+        fail(conn, rc, false, "%s", error->message);
     else if (rc < 0 && has_been_ready(conn))
         krc_conn_close(conn, "the session could not be renewed");
     else if (rc < 0)
@@ -352,6 +373,8 @@ static void authenticate(struct krc_conn *conn)
         krc_conn_auth_failed(conn, KRC_E_UNSUPPORTED, "krc needs Kafka 1.0 or later for SASL");
     } else if (krc_sasl_credential(link->settings.sasl->mechanism) != NULL) {
         conn->deadline_ms = now(conn) + link->settings.request_timeout_ms;
+        KRC_TRACE_CONN(conn, event, KRC_TRACE_SECURITY, "waiting for the %s",
+                       krc_sasl_credential(link->settings.sasl->mechanism));
         link->io->token(link->io_arg, conn);
     } else {
         begin_sasl(conn, &(struct krc_credential){0});
@@ -363,45 +386,6 @@ void krc_conn_token(struct krc_conn *conn, struct krc_credential *credential)
     KRC_ASSERT(krc_conn_wants_token(conn));
     conn->deadline_ms = INT64_MAX; /* requests have their own deadlines */
     begin_sasl(conn, credential);
-}
-
-/* ---- Requests ------------------------------------------------------------------------------- */
-
-int krc_conn_send(struct krc_conn *conn, const struct krc_api *api, int16_t version,
-                  const void *request, int32_t wait_ms, krc_answer_fn *answer, void *arg,
-                  krc_error *error)
-{
-    struct krc_link *link = conn->link;
-    struct krc_inflight *sent = malloc(sizeof *sent);
-    if (sent == NULL)
-        return krc_fail_nomem(error, sizeof *sent);
-    *sent = (struct krc_inflight){
-        .sent_at_ms = now(conn),
-        .api = api,
-        .version = version,
-        .correlation_id = conn->next_correlation_id,
-        .overdue_ms = now(conn) + wait_ms + KRC_CONN_PATIENCE_MS,
-        .deadline_ms = now(conn) + link->settings.request_timeout_ms + wait_ms,
-        .answer = answer,
-        .arg = arg,
-    };
-    link->out.len = 0;
-    int rc = krc_request_write(&link->out, api, version, sent->correlation_id,
-                               link->settings.client_id, request, error);
-    if (rc < 0) {
-        free(sent);
-        return rc;
-    }
-    conn->next_correlation_id = sent->correlation_id == INT32_MAX ? 0 : sent->correlation_id + 1;
-    *conn->last = sent;
-    conn->last = &sent->next;
-    conn->in_flight++;
-    if (conn->state == KRC_CONN_READY)
-        conn->used_at_ms = now(conn);
-    link->io->send(link->io_arg, conn, link->out.data, link->out.len);
-    if (api->id == KRC_API_SASL_AUTHENTICATE)
-        krc_wipe(link->out.data, link->out.len);
-    return KRC_OK;
 }
 
 /* ---- Responses ------------------------------------------------------------------------------ */
@@ -455,51 +439,12 @@ void krc_conn_space(struct krc_conn *conn, uint8_t **bytes, size_t *len)
     }
 }
 
-/* Removes the oldest request, which this response must answer: brokers answer in order.  NULL:
- * it does not. */
-static struct krc_inflight *take_answered(struct krc_conn *conn, const struct krc_frame *frame)
-{
-    int32_t id;
-    struct krc_inflight *sent = conn->first;
-    if (sent == NULL || !krc_response_correlation(frame->chunk.data, frame->chunk.len, &id) ||
-        id != sent->correlation_id)
-        return NULL;
-    conn->first = sent->next;
-    if (conn->first == NULL)
-        conn->last = &conn->first;
-    conn->in_flight--;
-    return sent;
-}
-
-/* Meanwhile the broker does not read the requests that are in flight. */
-static void be_throttled(struct krc_conn *conn, int32_t throttle_ms)
-{
-    conn->throttled_to_ms = now(conn) + throttle_ms;
-    for (struct krc_inflight *sent = conn->first; sent != NULL; sent = sent->next)
-        sent->deadline_ms += throttle_ms;
-}
-
-static int read_response(struct krc_conn *conn, const struct krc_inflight *sent,
-                         struct krc_frame *frame, void *response, int32_t *throttle_ms,
-                         krc_error *error)
-{
-    size_t len = frame->chunk.len;
-    if (conn->is_mock || conn->state == KRC_CONN_GREETING)
-        conn->is_mock |= krc_mock_mend(sent->api->id, frame->chunk.data, &len);
-    KRC_TRY(krc_response_read(frame->chunk.data, len, sent->api, sent->version, response,
-                              &frame->arena, throttle_ms, error));
-    if (conn->is_mock && sent->api->id == KRC_API_FETCH)
-        krc_mock_seal_markers(response, frame->chunk.data);
-    return KRC_OK;
-}
-
 static void handle_response(struct krc_conn *conn, struct krc_inflight *sent,
                             struct krc_frame *frame)
 {
     max_align_t response[KRC_RESPONSE_MAX / sizeof(max_align_t)];
-    int32_t throttle_ms;
     krc_error error;
-    int rc = read_response(conn, sent, frame, response, &throttle_ms, &error);
+    int rc = krc_conn_read_response(conn, sent, frame, response, &error);
     if (rc < 0) {
         fail(conn, rc, conn->state == KRC_CONN_GREETING,
              "cannot read the response to %s (version %d): %.150s", sent->api->name, sent->version,
@@ -516,8 +461,6 @@ static void handle_response(struct krc_conn *conn, struct krc_inflight *sent,
         if (!conn->is_server)
             conn->link->lost[0] = '\0';
     }
-    if (throttle_ms > 0)
-        be_throttled(conn, throttle_ms);
     sent->answer(sent->arg, &(struct krc_answer){.rc = KRC_OK,
                                                  .version = sent->version,
                                                  .is_mock = conn->is_mock,
@@ -533,7 +476,7 @@ static void take_frame(struct krc_conn *conn)
     struct krc_frame *frame = conn->frame;
     conn->frame = NULL;
     conn->prefix_len = 0;
-    struct krc_inflight *sent = take_answered(conn, frame);
+    struct krc_inflight *sent = krc_conn_take_answered(conn, frame);
     if (sent == NULL)
         fail(conn, KRC_E_CORRUPT, conn->state == KRC_CONN_GREETING,
              "a response does not match the oldest request");
@@ -543,27 +486,10 @@ static void take_frame(struct krc_conn *conn)
     krc_frame_drop(frame);
 }
 
-/* A timeout measures silence.  But each byte earns only so much time, so a trickle cannot stretch it. */
-static void extend_deadlines(struct krc_conn *conn, size_t len)
-{
-    enum { BYTES_PER_MS_MIN = 8 };
-    int64_t latest_ms = now(conn) + conn->link->settings.request_timeout_ms;
-    for (struct krc_inflight *sent = conn->first; sent != NULL; sent = sent->next)
-        if (sent->deadline_ms < latest_ms)
-            sent->deadline_ms =
-                krc_sooner(sent->deadline_ms + (int64_t)len / BYTES_PER_MS_MIN, latest_ms);
-}
-
-void krc_conn_uploaded(struct krc_conn *conn, size_t len)
-{
-    conn->uploaded_ms = now(conn);
-    extend_deadlines(conn, len);
-}
-
 void krc_conn_received(struct krc_conn *conn, size_t len)
 {
     conn->heard_ms = now(conn);
-    extend_deadlines(conn, len);
+    krc_conn_extend_deadlines(conn, len);
     if (conn->frame == NULL) {
         conn->prefix_len += len;
         if (conn->prefix_len < sizeof conn->prefix || !begin_frame(conn))

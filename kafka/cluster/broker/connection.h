@@ -9,6 +9,7 @@
  *   GREETING        answer            READY           API versions are known
  *   GREETING        answer            AUTHENTICATING  the same, with SASL: sasl.h
  *   GREETING        UNSUPPORTED       GREETING        repeats ApiVersions with a lower version
+ *   GREETING        failed, too late  CONNECTING      tries the next address; after all: CLOSED
  *   AUTHENTICATING  done              READY
  *   READY           session ends      AUTHENTICATING  when no request is in flight
  *   AUTHENTICATING  refused           CLOSED          an error, unless it was READY before, or
@@ -84,8 +85,12 @@ struct krc_conn {
     enum krc_conn_state state;
     void *io; /* the driver's link; NULL while closed */
 
-    struct krc_address *addresses; /* CONNECTING; else NULL */
+    struct krc_address *addresses; /* CONNECTING and GREETING; else NULL */
     size_t address_count, address_at;
+    /* Whether an earlier one of these addresses failed in GREETING.  Then `error` says how. */
+    enum { KRC_NONE_GREETED, KRC_GREETING_FAILED, KRC_GREETING_REFUSED } earlier_address;
+    uint64_t attempt;   /* the number of this connection in the trace */
+    int64_t attempt_ms; /* when it was begun */
     struct krc_api_range
         versions[KRC_API_COUNT]; /* supported by the broker; lowest -1: not supported */
     bool is_mock;                /* see kafka/protocol/mock_cluster.h */
@@ -192,5 +197,39 @@ bool krc_conn_wants_token(const struct krc_conn *conn);
 
 /* Provides that credential; the caller still frees it. */
 void krc_conn_token(struct krc_conn *conn, struct krc_credential *credential);
+
+/* ---- connection_requests.c, for connection.c ------------------------------------------------ */
+
+/* Answers all requests in flight with this error. */
+void krc_conn_lose_requests(struct krc_conn *conn, int rc, const char *why);
+
+/* Removes and returns the oldest request, because brokers respond in order.  NULL: the frame is not
+ * the response to that request. */
+struct krc_inflight *krc_conn_take_answered(struct krc_conn *conn, const struct krc_frame *frame);
+
+/* Reads the frame into the API's struct, and obeys its throttle time. */
+int krc_conn_read_response(struct krc_conn *conn, const struct krc_inflight *sent,
+                           struct krc_frame *frame, void *response, krc_error *error) KRC_MUST_USE;
+
+/* Gives the requests in flight more time, because so many bytes were transferred. */
+void krc_conn_extend_deadlines(struct krc_conn *conn, size_t len);
+
+/* ---- The trace ------------------------------------------------------------------------------ */
+
+/* A table, so that only programs that trace link kafka/cluster/trace/. */
+struct krc_conn_trace_ops {
+    void (*event)(const struct krc_conn *conn, unsigned categories, const char *format, ...)
+        KRC_PRINTF(3, 4);
+    void (*failure)(const struct krc_conn *conn, int rc, const char *why);
+    void (*request)(const struct krc_conn *conn, const struct krc_inflight *sent, const void *body);
+    void (*response)(const struct krc_conn *conn, const struct krc_inflight *sent, const void *body,
+                     size_t size, struct krc_response_status status);
+    void (*loss)(const struct krc_conn *conn, const struct krc_inflight *sent);
+};
+
+/* Calls a function of that table.  Without a trace, the other arguments are not evaluated. */
+#define KRC_TRACE_CONN(conn, function, ...)                                                 \
+    ((conn)->link->trace_ops != NULL ? (conn)->link->trace_ops->function(conn, __VA_ARGS__) \
+                                     : (void)0)
 
 #endif

@@ -62,7 +62,8 @@ const char *krc_conn_check(const struct krc_conn *conn)
         return "the requests in flight are those in the list";
     if (conn->state == KRC_CONN_CLOSED && (count > 0 || conn->frame != NULL))
         return "a closed connection awaits nothing";
-    if (conn->addresses != NULL && conn->state != KRC_CONN_CONNECTING)
+    if (conn->addresses != NULL && conn->state != KRC_CONN_CONNECTING &&
+        conn->state != KRC_CONN_GREETING)
         return "addresses are kept only while connecting";
     if (conn->prefix_len > sizeof conn->prefix)
         return "the size of a response has four bytes";

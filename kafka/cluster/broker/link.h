@@ -5,6 +5,7 @@
 #ifndef KRC_KAFKA_CLUSTER_BROKER_LINK_H
 #define KRC_KAFKA_CLUSTER_BROKER_LINK_H
 
+#include "base/trace.h"
 #include "kafka/cluster/broker/frame.h"
 #include "kafka/protocol/api.h"
 
@@ -12,6 +13,7 @@ struct krc_address;
 
 enum krc_address_family { KRC_ANY_FAMILY, KRC_IPV4, KRC_IPV6 };
 struct krc_conn;
+struct krc_conn_trace_ops;
 struct krc_sasl_settings;
 
 /* The properties of the same names (docs/reference/properties.md); times are in milliseconds. */
@@ -55,6 +57,8 @@ struct krc_link {
     void *io_arg;
     krc_noted_fn *note; /* see krc_note; may be NULL */
     void *note_arg;
+    struct krc_tracer tracer;
+    const struct krc_conn_trace_ops *trace_ops; /* NULL: nothing is traced */
 
     int64_t now_ms;        /* the driver's clock, which never goes back */
     int64_t utc_offset_ms; /* the time of day minus now_ms */
@@ -65,6 +69,7 @@ struct krc_link {
     struct krc_buffer out;  /* a request while it is written */
 
     uint64_t answers;     /* counts answers to requests other than ApiVersions and SASL */
+    uint64_t attempts;    /* counts connections that were begun */
     uint64_t failures;    /* counts connections that failed */
     uint64_t assignments; /* counts partitions that groups have assigned */
     char lost[500];       /* errors of brokers that were forgotten, until another one answers; "" */

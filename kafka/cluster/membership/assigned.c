@@ -49,6 +49,13 @@ bool krc_member_owns(const struct krc_membership *member, const struct krc_topic
            owned->phase != KRC_PARTITION_LOST;
 }
 
+static void trace_owned(const struct krc_membership *member,
+                        const struct krc_owned_partition *owned, const char *change)
+{
+    KRC_TRACE(&member->link->tracer, KRC_TRACE_GROUP, "[group %s] %s-%d is %s",
+              member->settings.group, owned->topic->name, (int)owned->partition, change);
+}
+
 void krc_member_add(struct krc_membership *member, struct krc_assigned *a)
 {
     struct krc_topic *topic = a->topic;
@@ -65,6 +72,7 @@ void krc_member_add(struct krc_membership *member, struct krc_assigned *a)
                                                      .partition = partition,
                                                      .phase = KRC_PARTITION_ASSIGNED,
                                                      .number = ++member->given};
+    trace_owned(member, &member->owned[at], "assigned");
     member->link->assignments++;
     member->changes++;
 }
@@ -72,9 +80,13 @@ void krc_member_add(struct krc_membership *member, struct krc_assigned *a)
 void krc_member_remove_released(struct krc_membership *member)
 {
     size_t kept = 0;
-    for (size_t i = 0; i < member->owned_count; i++)
-        if (!member->owned[i].is_released)
-            member->owned[kept++] = member->owned[i];
+    for (size_t i = 0; i < member->owned_count; i++) {
+        const struct krc_owned_partition *owned = &member->owned[i];
+        if (owned->is_released)
+            trace_owned(member, owned, owned->phase == KRC_PARTITION_LOST ? "lost" : "revoked");
+        else
+            member->owned[kept++] = *owned;
+    }
     member->owned_count = kept;
 }
 

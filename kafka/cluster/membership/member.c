@@ -196,7 +196,15 @@ static void step(struct krc_membership *member, enum krc_member_event event)
     enum krc_member_doing doing = krc_membership_step(&member->state, event);
     if (joins_again(event, doing))
         krc_backoff_repeat(member->link, &member->backoff);
+    if (member->state != before)
+        KRC_TRACE(&member->link->tracer, KRC_TRACE_GROUP, "[group %s] %s -> %s: %s",
+                  member->settings.group, krc_member_state_name(before),
+                  krc_member_state_name(member->state), krc_member_event_meaning(event));
     perform(member, doing);
+    if (member->state == KRC_MEMBER_STABLE && before != KRC_MEMBER_STABLE &&
+        member->owned_count == 0)
+        KRC_TRACE(&member->link->tracer, KRC_TRACE_GROUP,
+                  "[group %s] this member has no partitions", member->settings.group);
     member->changes += member->state != before;
     member->has_new_assignment |= doing == KRC_MEMBER_DO_reconcile && member->state != before;
 }

@@ -54,6 +54,7 @@ class Client(Cursor):
         self.alarm: queue.SimpleQueue[None] = queue.SimpleQueue()  # safe in a signal handler
         self.refused: set[Place | None] = set()  # to be tried again; None: the membership
         self._told: set[int] = set()  # errors of the whole consumer since the last assigned set
+        self._deadline: float | None = None  # of within()
         self.wants_ends = settings.reports_ends
         try:
             self._open()
@@ -63,6 +64,8 @@ class Client(Cursor):
     def _open(self) -> None:
         config = Config(self.settings.properties, None, self.stats._pointer if self.stats else None)
         lib.krc_config_set_note(config.pointer, _native.OnEvent(0), None)
+        if config.trace:
+            config.trace.logger = self.settings.logger
         if self.settings.token:
             config.set_token(weakref.proxy(self.settings.token))  # it may refer to the consumer
         self._free = functools.partial(close_handle, lib.krc_close, self.handle, config, self._pid)
@@ -115,12 +118,20 @@ class Client(Cursor):
                 self.use(function, *arguments)
 
     def within(self, seconds: float, function: Callable[..., Result], *arguments: object) -> Result:
-        """With that time for each answer.  It needs the handle."""
-        former = lib.krc_swap_timeout(self.handle, int(min(max(seconds, 0) * 1000, 2**31 - 1)))
+        """All calls of libkrc in `function` share that time.  It needs the handle."""
+        former, outer = lib.krc_swap_timeout(self.handle, 0), self._deadline
         try:
+            self._deadline = time.monotonic() + seconds
+            self.limit_next_call()
             return function(*arguments)
         finally:
+            self._deadline = outer
             lib.krc_swap_timeout(self.handle, former)
+
+    def limit_next_call(self) -> None:
+        if self._deadline is not None:
+            left_ms = max(self._deadline - time.monotonic(), 0) * 1000
+            lib.krc_swap_timeout(self.handle, round(min(left_ms, 2**31 - 1)))
 
     def ask(
         self,
@@ -158,6 +169,7 @@ class Client(Cursor):
 
     def call(self, function: Callable[..., int], *arguments: object) -> None:
         try:
+            self.limit_next_call()
             call(function, self.handle, *arguments)
         except errors.Error as error:
             if error.kind is Kind.AUTHENTICATION:  # libkrc returns it once, and error_cb needs it

@@ -202,6 +202,7 @@ class Offsets:
             self._paused_until = 0
             self.advance()
             if self._sent:  # a commit of nothing waits for that one, whose result has any error
+                self.client.limit_next_call()
                 lib.krc_commit_exactly(self.client.handle, None, 0, None)
                 if not self.client.has_commit_result:  # a signal handler has raised in _begin
                     self._waiting, self._sent = self._sent + self._waiting, []

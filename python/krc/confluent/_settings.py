@@ -8,7 +8,7 @@ from confluent_kafka import KafkaError
 
 from .._calls import TokenSource, log
 from ._errors import failure, unsupported
-from ._spelling import FOR_PRODUCERS, name_of, text_of
+from ._spelling import FOR_PRODUCERS, name_of, text_of, trace_of
 
 DEFAULTS = {
     "auto.offset.reset": "latest",
@@ -105,6 +105,8 @@ class Settings:
             del given[name]
         if reset := given.pop("topic.auto.offset.reset", None):
             given["auto.offset.reset"] = reset
+        if trace := trace_of(given.pop("debug", "")):
+            given.setdefault("trace", trace)
         properties = DEFAULTS | given | FIXED
         reset = properties["auto.offset.reset"]
         reset = RESETS.get(reset.lower(), reset)

@@ -32,3 +32,26 @@ def text_of(name: str, value: object) -> str:
     if (name, text) == ("connections.max.idle.ms", "0"):
         return "-1"  # never
     return text.lstrip()
+
+
+DEBUG_CONTEXTS = {
+    "all": "all",
+    "protocol": "all",
+    "generic": "broker",
+    "broker": "broker",
+    "feature": "broker",
+    "security": "security",
+    "metadata": "metadata",
+    "topic": "metadata",
+    "cgrp": "group",
+    "assignor": "group",
+    "consumer": "group,store",
+    "fetch": "fetch",
+    "msg": "fetch",
+}
+
+
+def trace_of(debug: str) -> str:
+    """librdkafka's `debug` as krc's `trace`.  Contexts that krc does not have are left out."""
+    contexts = (word.strip().lower() for word in debug.split(","))
+    return ",".join(DEBUG_CONTEXTS[name] for name in contexts if name in DEBUG_CONTEXTS)

@@ -4,6 +4,7 @@
 #include <arpa/inet.h>
 #include <netdb.h>
 #include <netinet/tcp.h>
+#include <pthread.h>
 #include <stdatomic.h>
 #include <unistd.h>
 
@@ -76,6 +77,45 @@ START_TEST(a_dead_address_does_not_hold_the_others_up)
 }
 END_TEST
 
+static void *close_connections(void *listener)
+{
+    char request[256];
+    for (int fd; (fd = accept(*(int *)listener, NULL, NULL)) >= 0; close(fd))
+        (void)!read(fd, request, sizeof request);
+    return NULL;
+}
+
+/* The first address is a load balancer without a back end. */
+static int load_behind_balancer(bool has_broker)
+{
+    pthread_t thread;
+    make_addresses();
+    addresses[0].sin_port = 0;
+    found[1].ai_next = has_broker ? &found[2] : NULL;
+    int listener = bound_to(&addresses[0]);
+    ck_assert_int_eq(listen(listener, 8), 0);
+    ck_assert_int_eq(pthread_create(&thread, NULL, close_connections, &listener), 0);
+    set("bootstrap.servers", "broker.invalid:1");
+    open_consumer();
+    int rc = krc_load_topics(handle, NULL, 0, &error);
+    shutdown(listener, SHUT_RDWR);
+    pthread_join(thread, NULL);
+    return rc;
+}
+
+START_TEST(an_address_that_accepts_and_closes_is_passed_over)
+{
+    ck_assert_int_eq(load_behind_balancer(true), KRC_OK);
+}
+END_TEST
+
+START_TEST(the_error_is_that_of_the_address_that_accepted)
+{
+    ck_assert_int_eq(load_behind_balancer(false), KRC_E_IO);
+    check_says(error.message, "closed without an answer");
+}
+END_TEST
+
 START_TEST(the_winner_comes_first_next_time)
 {
     const struct krc_address v6 = {{1}, 28}, one = {{2}, 16}, two = {{3}, 16}, other = {{4}, 16};
@@ -135,7 +175,10 @@ END_TEST
 int main(void)
 {
     const TTest *const tests[] = {a_dead_address_does_not_hold_the_others_up,
-                                  the_winner_comes_first_next_time, connections_are_kept_alive,
+                                  an_address_that_accepts_and_closes_is_passed_over,
+                                  the_error_is_that_of_the_address_that_accepted,
+                                  the_winner_comes_first_next_time,
+                                  connections_are_kept_alive,
                                   a_timeout_measures_silence};
     return run_tests("consumer/addresses", tests, sizeof tests / sizeof *tests, begin, end);
 }

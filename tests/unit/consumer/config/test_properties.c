@@ -188,6 +188,7 @@ START_TEST(all_properties)
         {"ssl.truststore.password", ""},
         {"ssl.truststore.type", ""},
         {"strict", "false"},
+        {"trace", ""},
         {"value.subject.name.strategy", ""},
     };
     struct krc_property p;

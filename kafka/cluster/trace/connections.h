@@ -1,0 +1,12 @@
+/*
+ * Traces what happens on the connections of a cluster.
+ */
+#ifndef KRC_KAFKA_CLUSTER_TRACE_CONNECTIONS_H
+#define KRC_KAFKA_CLUSTER_TRACE_CONNECTIONS_H
+
+#include "kafka/cluster/broker/connection.h"
+
+/* For the link of a struct krc_cluster. */
+extern const struct krc_conn_trace_ops krc_conn_trace_ops;
+
+#endif

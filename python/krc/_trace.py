@@ -1,0 +1,71 @@
+"""Passes the lines of the property "trace" to a logger.
+
+libkrc's callback must run no Python code: a signal handler would run in it, and its exception would
+be dropped, so Ctrl-C would not work.  The callback is therefore list.insert, with the largest index
+as its argument, and a thread logs what it has collected.
+"""
+
+import atexit
+import ctypes
+import logging
+import os
+import sys
+import threading
+import time
+import weakref
+
+from ._native import lib
+
+OnTrace = ctypes.CFUNCTYPE(None, ctypes.c_ssize_t, ctypes.c_char_p)
+FLUSH_INTERVAL = 0.05
+
+
+class Trace:
+    """It must outlive whatever is opened with the configuration."""
+
+    def __init__(self, config: int, logger: logging.Logger) -> None:
+        self.logger = logger
+        self._lines: list[bytes] = []
+        self._callback = OnTrace(self._lines.insert)
+        self._lock, self._pid = threading.RLock(), os.getpid()
+        self._is_over = False
+        lib.krc_config_set_trace(config, self._callback, sys.maxsize)
+        traces.add(self)
+        threading.Thread(target=self._run, name="krc-trace", daemon=True).start()
+
+    def _run(self) -> None:
+        while not self._is_over:
+            time.sleep(FLUSH_INTERVAL)
+            self.flush()
+        self.flush()
+
+    def flush(self) -> None:
+        """It waits only briefly for the thread, which may need a logging lock of the caller."""
+        if os.getpid() != self._pid or not self._lock.acquire(timeout=1):
+            return
+        try:
+            lines = self._lines[:]
+            del self._lines[: len(lines)]
+            for line in lines:
+                self._write(line.decode())
+        finally:
+            self._lock.release()
+
+    def _write(self, line: str) -> None:
+        """Without any handler, the module logging would drop what the user has asked for."""
+        if self.logger is logging.getLogger("krc") and not self.logger.hasHandlers():
+            print(f"krc: {line}", file=sys.stderr)
+        else:
+            self.logger.log(logging.DEBUG, "%s", line)
+
+    def end(self) -> None:
+        self._is_over = True
+
+
+traces: "weakref.WeakSet[Trace]" = weakref.WeakSet()
+
+
+@atexit.register
+def flush_traces() -> None:
+    for trace in list(traces):
+        trace.flush()
