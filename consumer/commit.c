@@ -149,6 +149,7 @@ static int commit_all(krc *handle, krc_error *error)
 int krc_commit(krc *handle, krc_error *error)
 {
     KRC_HOLD(handle);
+    KRC_TIME_CALL(handle->client);
     krc_error why = {0};
     krc_batches_take_back(handle);
     return krc_return(commit_all(handle, &why), &why, error);

@@ -81,6 +81,7 @@ int krc_commit_exactly(krc *handle, const struct krc_exact_offset *offsets, size
                        krc_error *error)
 {
     KRC_HOLD(handle);
+    KRC_TIME_CALL(handle->client);
     krc_error why = {0};
     int rc = name_all(handle, offsets, count, &why);
     if (rc >= 0)
@@ -95,6 +96,7 @@ int krc_commit_exactly_async(krc *handle, const struct krc_exact_offset *offsets
                              krc_committed_fn *done, void *arg, krc_error *error)
 {
     KRC_HOLD(handle);
+    KRC_TIME_CALL(handle->client);
     krc_error why = {0};
     if (handle->store != NULL || !krc_has_offsets(handle))
         return krc_fail(error, KRC_E_STATE,

@@ -27,9 +27,10 @@ int krc_locate_seeks(krc *handle, krc_error *error)
     return are_all_known;
 }
 
+/* It leaves half of the timeout for committing the other partitions. */
 int krc_await_seeks(krc *handle, krc_error *error)
 {
-    int64_t deadline_ms = krc_loop_now_ms() + handle->config->api_timeout_ms;
+    int64_t deadline_ms = krc_loop_now_ms() + handle->config->api_timeout_ms / 2;
     int rc = krc_locate_seeks(handle, error);
     if (rc == 0 && (handle->is_embedded || handle->in_callback)) {
         krc_note_kind(handle, KRC_KIND_COMMIT_HELD, "",

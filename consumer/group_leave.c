@@ -89,6 +89,7 @@ static int commit_and_leave(krc *handle, krc_error *error)
 int krc_leave(krc *handle, krc_error *error)
 {
     KRC_HOLD(handle);
+    KRC_TIME_CALL(handle->client);
     krc_error why = {0};
     return krc_return(commit_and_leave(handle, &why), &why, error);
 }

@@ -318,6 +318,7 @@ static void explain(const struct krc_partition_query *question, struct krc_offse
 struct open_query {
     struct krc_offset_query *query;
     struct krc_time_search search;
+    bool is_answered;
 };
 
 /* False: it needs another question. */
@@ -335,12 +336,24 @@ static bool take_answer(struct open_query *open, const struct krc_partition_quer
     return true;
 }
 
-/* Sends a question for each query, all together, and keeps the queries that need another. */
-static int ask_round(krc *handle, struct open_query *open, size_t *count,
-                     struct krc_partition_query *questions, krc_error *error)
+static bool continue_query(void *arg, size_t i, struct krc_partition_query *question)
 {
+    struct open_query *open = (struct open_query *)arg + i;
+    open->is_answered = open->is_answered || take_answer(open, question);
+    if (open->is_answered)
+        return false;
+    *question =
+        (struct krc_partition_query){.topic = question->topic, .partition = question->partition};
+    krc_time_search_ask(&open->search, question);
+    return true;
+}
+
+static int ask_questions(krc *handle, struct open_query *open, size_t count,
+                         struct krc_partition_query *questions, krc_error *error)
+{
+    KRC_TIME_CALL(handle->client);
     size_t asked = 0;
-    for (size_t i = 0; i < *count; i++) {
+    for (size_t i = 0; i < count; i++) {
         if (!put(handle, open[i].query, &questions[asked]))
             continue;
         open[asked] = open[i];
@@ -348,11 +361,10 @@ static int ask_round(krc *handle, struct open_query *open, size_t *count,
             krc_time_search_ask(&open[asked].search, &questions[asked]);
         asked++;
     }
-    KRC_TRY(krc_client_ask(handle->client, questions, asked, error));
-    *count = 0;
+    KRC_TRY(krc_client_ask_on(handle->client, questions, asked, continue_query, open, error));
     for (size_t i = 0; i < asked; i++)
-        if (!take_answer(&open[i], &questions[i]))
-            open[(*count)++] = open[i];
+        if (!open[i].is_answered)
+            explain(&questions[i], open[i].query);
     return KRC_OK;
 }
 
@@ -364,13 +376,14 @@ static int ask_cluster(krc *handle, struct krc_offset_query *queries, size_t cou
     int rc = questions == NULL || open == NULL ? krc_fail_nomem(error, count * sizeof *questions)
                                                : KRC_OK;
     for (size_t i = 0; rc >= 0 && i < count; i++)
-        open[i] = (struct open_query){&queries[i],
-                                      {.queries = &handle->client->cluster.queries,
-                                       .config = handle->config,
-                                       .codecs = handle->codecs,
-                                       .scan = {queries[i].timestamp_ms, .is_start = true}}};
-    while (rc >= 0 && count > 0)
-        rc = ask_round(handle, open, &count, questions, error);
+        open[i] =
+            (struct open_query){.query = &queries[i],
+                                .search = {.queries = &handle->client->cluster.queries,
+                                           .config = handle->config,
+                                           .codecs = handle->codecs,
+                                           .scan = {queries[i].timestamp_ms, .is_start = true}}};
+    if (rc >= 0)
+        rc = ask_questions(handle, open, count, questions, error);
     free(questions);
     free(open);
     return rc;

@@ -45,13 +45,41 @@ struct group_lookup {
     char *metadata;
 };
 
+/* It takes several requests to be sure that a topic is missing, so all topics share them. */
+static int load_unknown_topics(struct krc_client *client, const struct krc_committed_query *queries,
+                               size_t count, krc_error *error)
+{
+    const char **names = calloc(count + 1, sizeof *names);
+    size_t unknown = 0;
+    if (names == NULL)
+        return krc_fail_nomem(error, count * sizeof *names);
+    for (const struct krc_committed_query *q = queries; q < queries + count; q++)
+        if (krc_topic_with_partition(&client->cluster.metadata, q->topic, q->partition) == NULL)
+            names[unknown++] = q->topic;
+    int rc = unknown > 0 ? krc_client_load_topics(client, names, unknown, error) : KRC_OK;
+    free(names);
+    return rc == KRC_E_NOT_FOUND ? KRC_OK : rc;
+}
+
+/* Whether those requests have shown that the partition does not exist. */
+static bool is_known_missing(const struct krc_metadata *metadata,
+                             const struct krc_committed_query *q)
+{
+    const struct krc_topic *topic = krc_topic_find(metadata, krc_bytes_of(q->topic));
+    return topic != NULL && krc_topic_with_partition(metadata, q->topic, q->partition) == NULL &&
+           (topic->error_code == 0 || krc_topic_is_gone(topic));
+}
+
 /* `questions` and `lookups` have room for all queries. */
 static int ask_coordinator(krc *handle, struct krc_committed_query *queries, size_t count,
                            struct krc_partition_query *questions, struct group_lookup *lookups,
                            krc_error *error)
 {
     size_t asked = 0;
+    KRC_TRY(load_unknown_topics(handle->client, queries, count, error));
     for (struct krc_committed_query *q = queries; q < queries + count; q++) {
+        if (is_known_missing(&handle->client->cluster.metadata, q))
+            continue;
         int rc = krc_await_partition(handle, q->topic, q->partition, error);
         if (rc == KRC_E_NOT_FOUND)
             continue;
@@ -112,6 +140,7 @@ int krc_list_committed(krc *handle, struct krc_committed_query *queries, size_t 
                        krc_error *error)
 {
     KRC_HOLD(handle);
+    KRC_TIME_CALL(handle->client);
     krc_error why = {0};
     return krc_return(list_committed(handle, queries, count, &why), &why, error);
 }
@@ -156,6 +185,7 @@ int krc_locate(krc *handle, const char *topic, int32_t partition, int64_t *posit
                krc_error *error)
 {
     KRC_HOLD(handle);
+    KRC_TIME_CALL(handle->client);
     krc_error why = {0};
     return krc_return(locate_position(handle, topic, partition, position, &why), &why, error);
 }

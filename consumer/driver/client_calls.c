@@ -195,17 +195,17 @@ int krc_client_ask_on(struct krc_client *client, struct krc_partition_query *que
 
 int krc_client_load_eligible(struct krc_client *client, krc_error *error)
 {
-    KRC_TIME_CALL(client);
     struct krc_eligible_leaders d = {.metadata = &client->cluster.metadata};
     int64_t deadline_ms = krc_loop_now_ms() + client->config->api_timeout_ms;
     int rc = KRC_OK;
-    while (rc >= 0 && !d.is_over) {
+    for (int pages = 0; rc >= 0 && !d.is_over; pages++) {
         rc = krc_eligible_leaders_put(&d, error);
-        if (rc >= 0 && krc_loop_now_ms() > deadline_ms)
-            rc = krc_fail(error, KRC_E_TIMEOUT,
-                          "DescribeTopicPartitions has no last page within default.api.timeout.ms");
         if (rc >= 0)
-            rc = krc_client_request(client, &d.request, error);
+            rc = krc_client_request_within(client, &d.request, deadline_ms - krc_loop_now_ms(),
+                                           error);
+        if (rc == KRC_E_TIMEOUT && pages > 0)
+            rc = krc_fail(error, rc,
+                          "DescribeTopicPartitions has no last page within default.api.timeout.ms");
     }
     krc_eligible_leaders_end(&d);
     return rc == KRC_E_UNSUPPORTED ? KRC_OK : rc; /* brokers before Kafka 3.7 */

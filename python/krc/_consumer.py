@@ -27,6 +27,7 @@ from ._findings import Findings
 from ._handle import Handle, closed_at_exit, exclusive
 from ._lists import Record
 from ._native import lib
+from ._lookups import load_and_call
 from ._partitions import (ExactOffsets, committed_offsets, exact_rows, listed, offsets_of,
                           set_and_commit, with_its_set)
 from ._reader import Reader, wait_until_readable
@@ -141,6 +142,9 @@ class Consumer(Handle):
         with self._use() as handle:
             self._config.long_call(function, handle, *arguments)
 
+    def _look_up(self, function: Callable[..., int], topic: str, *arguments: object) -> None:
+        self._long_call(load_and_call, function, text(topic), *arguments)
+
     def _call_assigned(self, function: Callable[..., int], topic: str, partition: int,
                        *arguments: object) -> None:
         with self._use() as handle:
@@ -168,17 +172,15 @@ class Consumer(Handle):
     @exclusive
     def log_offsets(self, topic: str, partition: int) -> LogOffsets:
         offsets = _native.LogOffsets()
-        self._long_call(lib.krc_load_topics, texts([topic]), 1)
-        self._long_call(lib.krc_log_offsets, text(topic), integer(partition, 32), offsets)
+        self._look_up(lib.krc_log_offsets, topic, integer(partition, 32), offsets)
         return LogOffsets(*values_of(offsets))
 
     @exclusive
     def offset_for_time(self, topic: str, partition: int, timestamp_ms: int) -> int:
         """The offset of the first record at or after that time; if there is none, the end."""
         offset = ctypes.c_int64()
-        self._long_call(lib.krc_load_topics, texts([topic]), 1)
-        self._long_call(lib.krc_offset_for_time, text(topic), integer(partition, 32),
-                        integer(timestamp_ms), offset)
+        self._look_up(lib.krc_offset_for_time, topic, integer(partition, 32),
+                      integer(timestamp_ms), offset)
         return offset.value
 
     # ---- What to read
