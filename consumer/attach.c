@@ -24,6 +24,8 @@ static int attach(krc *handle, struct sqlite3 *db, krc_error *error)
         return error->code;
     }
     handle->is_attached = true;
+    KRC_TRACE(&handle->config->tracer, KRC_TRACE_STORE,
+              "attached the application's database for group %s", krc_store_group(handle->config));
     krc_note_upgrade(handle);
     return KRC_OK;
 }

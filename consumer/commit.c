@@ -4,6 +4,7 @@
  */
 #include "base/clock.h"
 #include "consumer/private.h"
+#include "consumer/source/store_trace.h"
 
 /* krc_rollback needs commits after a seek to have later times than all commits before the seek, even
  * within one millisecond, or if the clock was set back. */
@@ -41,9 +42,11 @@ static int commit_to_store(krc *handle, enum krc_commit_scope scope, krc_error *
     krc_store_jobs_wait(handle);
     if (krc_choose_commits(handle, scope) == 0)
         return KRC_OK;
+    int64_t began_ms = krc_monotonic_ms();
     int rc = krc_store_begin(handle->store, error);
     if (rc >= 0)
         rc = krc_store_end(handle->store, put_all(handle, scope, error), error);
+    krc_trace_store_commit(handle->config, krc_monotonic_ms() - began_ms, rc, error);
     krc_stats_count_store_commit(handle->config->stats, rc);
     KRC_TRY(rc);
     handle->claims_cluster = false;
@@ -51,6 +54,7 @@ static int commit_to_store(krc *handle, enum krc_commit_scope scope, krc_error *
         if (a->committing.mark.offset < 0)
             continue;
         struct krc_point point = krc_assigned_point(a);
+        krc_trace_stored(handle->config, &a->place, point.offset);
         krc_history_committed(&a->history, &a->history, &point);
         KRC_TRY(krc_assigned_committed(a, krc_assigned_stamp(a, scope), point.offset, error));
     }

@@ -8,6 +8,7 @@
 
 #include "base/clock.h"
 #include "consumer/private.h"
+#include "consumer/source/store_trace.h"
 
 struct stored_partition {
     struct krc_assigned_partition *assigned;
@@ -26,7 +27,7 @@ struct krc_store_job {
     char cluster_id[64]; /* "": the store has it */
     krc_committed_fn *done;
     void *arg;
-    int64_t now_ms;
+    int64_t now_ms, took_ms;
     pthread_mutex_t mutex;
     pthread_cond_t over;
     bool is_over;
@@ -53,11 +54,13 @@ static int put_all(struct krc_store_job *job)
 static void run(void *arg)
 {
     struct krc_store_job *job = arg;
+    int64_t began_ms = krc_monotonic_ms();
     int rc = krc_store_begin(job->store, &job->error);
     if (rc >= 0)
         rc = krc_store_end(job->store, put_all(job), &job->error);
     pthread_mutex_lock(&job->mutex);
     job->rc = rc;
+    job->took_ms = krc_monotonic_ms() - began_ms;
     job->is_over = true;
     pthread_cond_signal(&job->over);
     pthread_mutex_unlock(&job->mutex);
@@ -70,12 +73,15 @@ static void note_result(struct krc_store_job *job)
     if (job->is_noted)
         return;
     job->is_noted = true;
-    if (job->handle != NULL && job->count > 0)
+    if (job->handle != NULL && job->count > 0) {
+        krc_trace_store_commit(job->handle->config, job->took_ms, job->rc, &job->error);
         krc_stats_count_store_commit(job->handle->config->stats, job->rc);
+    }
     if (job->rc >= 0 && job->handle != NULL)
         job->handle->claims_cluster = false;
     for (size_t i = 0; job->rc >= 0 && i < job->count; i++) {
         struct stored_partition *p = &job->partitions[i];
+        krc_trace_stored(p->assigned->krc->config, &p->place, p->point.offset);
         krc_history_committed(&p->assigned->history, &p->history, &p->point);
         int rc = krc_assigned_committed(p->assigned, p->stamp, p->point.offset, &job->error);
         if (rc < 0)

@@ -23,6 +23,8 @@ void krc_note_upgrade(krc *handle)
 
 int krc_open_offset_store(krc *handle, krc_error *error)
 {
+    KRC_TRACE(&handle->config->tracer, KRC_TRACE_STORE, "opening %s for group %s",
+              handle->config->store_file, krc_store_group(handle->config));
     KRC_TRY(krc_store_open_until(&handle->store, handle->config->store_file, KRC_STORE_CREATE,
                                  &handle->config->interrupt, error));
     krc_note_upgrade(handle);

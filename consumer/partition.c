@@ -7,6 +7,7 @@
 #include "consumer/private.h"
 #include "consumer/source/cluster_source.h"
 #include "consumer/source/places.h"
+#include "consumer/source/store_trace.h"
 
 static void leave_history(struct krc_assigned_partition *assigned,
                           const struct krc_offset_update *reset)
@@ -68,6 +69,8 @@ int krc_assigned_load(struct krc_assigned_partition *assigned, krc_error *error)
         return KRC_OK;
     int rc = krc_history_load(&assigned->history, handle->store, krc_store_group(handle->config),
                               follows, &assigned->stored, error);
+    if (follows || rc < 0)
+        krc_trace_loaded(handle->config, &assigned->place, rc, &assigned->stored, error);
     assigned->loaded = rc >= 0;
     if (rc == 1 && follows && krc_history_unprotected(&assigned->history, &assigned->stored))
         krc_note_unprotected(handle, &assigned->place);

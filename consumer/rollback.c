@@ -99,6 +99,8 @@ static int roll_back(krc *handle, krc_error *error)
         return krc_fail(error, KRC_E_STATE,
                         "cannot roll back while the database has an open transaction: run ROLLBACK "
                         "first");
+    KRC_TRACE(&handle->config->tracer, KRC_TRACE_STORE,
+              "rollback: each partition returns to its last durable commit");
     for (struct krc_batch *batch = handle->out; batch != NULL; batch = batch->next)
         batch->retried_from = KRC_ROLLED_BACK;
     for (struct krc_assigned_partition *a = handle->assigned; a != NULL; a = a->next)

@@ -205,6 +205,7 @@ int krc_manifest_open_in(struct krc_manifest **manifest, struct krc_storage *sto
     l.m->storage = storage;
     l.m->listing.prefix = "";
     l.m->scope = *scope;
+    KRC_TRACE(&config->tracer, KRC_TRACE_STORE, "loading the manifest of %s", storage->location);
     int rc = load_manifest(&l, store != NULL && *store != '\0' ? store : NULL, error);
     krc_store_close(l.store);
     krc_buffer_free(&l.image);

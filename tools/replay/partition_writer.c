@@ -5,6 +5,7 @@
 
 #include "base/clock.h"
 #include "base/vec.h"
+#include "consumer/source/store_trace.h"
 #include "replay/anchor_check.h"
 #include "replay/move.h"
 #include "replay/policy.h"
@@ -115,6 +116,7 @@ static int run_steps(struct krc_partition_writer *first, struct krc_commit *comm
     int rc = KRC_AWAY(first->client, krc_committer_commit(&run->committer, commits, error));
     if (run->protocol->settle == NULL)
         krc_stats_count_store_commit(run->config->stats, rc);
+    krc_trace_store_commit(run->config, krc_monotonic_ms() - begun_ms, rc, error);
     krc_stats_add(run->config->stats, KRC_STAT_SINK_FLUSH, krc_monotonic_ms() - begun_ms);
     KRC_TRY(rc);
     KRC_TRY(KRC_OPTIONAL(run->protocol->submit, first, commits, error));
@@ -127,6 +129,7 @@ static int after_commit(struct krc_partition_writer *writer, const struct krc_co
     const struct krc_point *point = &commit->point;
     struct krc_tracker *tracker = &writer->tracker;
     struct krc_account account = krc_history_account(&writer->history, &point->account);
+    krc_trace_stored(writer->run->config, &writer->place, point->offset);
     krc_history_committed(&writer->history, &writer->history, point);
     if (writer->run->protocol->settle == NULL)
         krc_durability_confirm(writer, writer->durability.submitted);
@@ -469,6 +472,7 @@ static int load(struct krc_partition_writer *writer, bool has_moved, struct krc_
     const struct krc_topic_partition *place = &writer->place;
     int has_offset = krc_history_load(&writer->history, out->db, krc_store_group(out->config), true,
                                       start, error);
+    krc_trace_loaded(out->config, place, has_offset, start, error);
     KRC_TRY(has_offset);
     KRC_TRY(krc_writer_load_anchors(writer, error));
     if (has_moved && start->found)

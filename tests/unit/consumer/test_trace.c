@@ -130,6 +130,24 @@ START_TEST(it_shows_no_part_of_a_record)
 }
 END_TEST
 
+START_TEST(a_commit_in_the_background_is_traced_in_the_applications_thread)
+{
+    begin(true);
+    trace("store");
+    set("offset.store.file", tempdir_path("offsets.db"));
+    put_plain(&p[1], 10);
+    open_consumer();
+    OK(krc_assign(handle, t, 1, KRC_STORED, KRC_NO_END, &error));
+    krc_done(next_batch(1, 0));
+    OK(krc_commit_async(handle, NULL, NULL, &error));
+    OK(krc_commit(handle, &error));
+    EXPECT("[t-1] no offset is stored\n");
+    EXPECT("store: a commit took ");
+    EXPECT("[t-1] wrote offset 10\n");
+    end();
+}
+END_TEST
+
 START_TEST(the_property_is_checked_and_needs_a_callback)
 {
     begin(true);
@@ -147,6 +165,7 @@ int main(void)
                                   the_lines_of_the_heartbeat_thread_wait_for_the_application,
                                   foreign_text_is_escaped_and_long_lines_are_cut,
                                   a_server_that_quotes_the_password_is_not_quoted,
+                                  a_commit_in_the_background_is_traced_in_the_applications_thread,
                                   it_shows_no_part_of_a_record,
                                   the_property_is_checked_and_needs_a_callback};
     return run_tests("consumer/trace", cases, sizeof cases / sizeof *cases, nothing, nothing);

@@ -65,6 +65,13 @@ def test_commands(cluster: Cluster, tmp_path: Path, words: str) -> None:
     assert not leaks(stderr.replace(bytes(tmp_path), b""), "private-key", "private-value")
 
 
+@pytest.mark.parametrize("words", ["read -e --commit --store", "replay --to"])
+def test_the_store(cluster: Cluster, tmp_path: Path, words: str) -> None:
+    line = *words.split(), tmp_path / "out", "-b", cluster.address, "-t", "t", "--trace", "store"
+    assert "store: [t-0] wrote offset 1" in trace_of(command(*line).stderr)
+    assert "store: [t-0] the stored offset is 1" in trace_of(command(*line).stderr)
+
+
 def test_the_search_for_leaks_finds_base64() -> None:
     assert leaks(b"krc: 00:00:00.000 security: AGFsaWNlAHMzY3JldC1wYXNz", "s3cret-pass")
 

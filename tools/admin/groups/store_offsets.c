@@ -86,6 +86,8 @@ static int open_store(struct krc_store **store, const struct krc_committed_place
 {
     char note[KRC_UPGRADE_NOTE_MAX];
     const krc_config *config = place->config;
+    if (config != NULL)
+        KRC_TRACE(&config->tracer, KRC_TRACE_STORE, "opening %s", place->store);
     KRC_TRY(krc_store_open_offsets(store, place->store, mode,
                                    config == NULL ? NULL : &config->interrupt, error));
     if (config != NULL && krc_store_was_upgraded(*store, note))
@@ -260,6 +262,10 @@ static int save_row(const struct saving *s, const struct krc_committed *row)
     KRC_TRY(krc_store_load(s->store, row->group, row->topic, row->partition, &stored, s->error));
     int64_t from = stored.offset;
     KRC_TRY(check_unmoved(s, row, from));
+    if (s->to->config != NULL)
+        KRC_TRACE(&s->to->config->tracer, KRC_TRACE_STORE,
+                  "[%s-%d] moving group %s from offset %lld to %lld", row->topic,
+                  (int)row->partition, row->group, (long long)from, (long long)row->offset);
     if (from != row->offset || is_another_topic(&stored, &topic_id)) {
         stored = moved(&stored, row, &topic_id, s->to->now_ms);
         KRC_TRY(add_reset(s, row, from, stored.history));
