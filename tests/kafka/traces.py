@@ -92,17 +92,21 @@ def check_rebalance_loop(folder: str, address: str) -> None:
     flags = "-g", "looping", "--join", "-Xgroup.protocol=classic", "-Xmax.poll.interval.ms=1000"
     reader = Running(folder, "looping", "read", "-b", address, "-t", "t", *flags, "--trace", "group")
 
-    def wait_for_join(count: int) -> None:
-        wait_until("a join", lambda: reader.done().err.count(b"t-0 is assigned") >= count)
+    steps = "has not polled for max.poll.interval.ms", r"JoinGroup response .*generation \d"
+    two_rounds = "(?s:.*?)".join(steps * 2)
 
-    try:
-        for count in 1, 2:
-            wait_for_join(count)
+    def has_looped() -> bool:
+        trace = trace_of(reader.done().err)
+        if re.search(two_rounds, trace):
+            return True
+        if trace.rfind("-> STABLE") > trace.rfind("STABLE ->"):
             reader.process.send_signal(signal.SIGSTOP)
             time.sleep(1.2)
             reader.process.send_signal(signal.SIGCONT)
-        wait_for_join(3)
+        return False
+
+    try:
+        wait_until("two rebalances", has_looped)
     finally:
         reader.kill()
-    steps = "has not polled for max.poll.interval.ms", r"JoinGroup response .*generation \d"
-    expect("a rebalance loop", reader.done().err, "(?s:.*?)".join(steps * 2))
+    expect("a rebalance loop", reader.done().err, "t-0 is assigned", "LeaveGroup request")
