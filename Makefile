@@ -77,7 +77,7 @@ LIBS        := $(DEPS_LIBS) -pthread
 
 .DEFAULT_GOAL := all
 .PHONY: all
-all: $(BUILD)/krc $(BUILD)/libkrc.a $(BUILD)/$(SHARED) ## the command and the library, in build/release/
+all: $(BUILD)/krc $(BUILD)/libkrc.a $(BUILD)/$(SHARED) core ## the command and the libraries, in build/release/
 
 define COMPILE
 @mkdir -p $(@D)
@@ -99,8 +99,8 @@ endif
 $(BUILD)/crc32c_table.h: scripts/crc32c-table
 	@mkdir -p $(@D)
 	@$< > $@
-$(BUILD)/base/crc.o: $(BUILD)/crc32c_table.h
-$(BUILD)/base/crc.o: ALL_CFLAGS += -I$(BUILD)
+$(BUILD)/base/crc.o $(BUILD)/core/base/crc.o: $(BUILD)/crc32c_table.h
+$(BUILD)/base/crc.o $(BUILD)/core/base/crc.o: ALL_CFLAGS += -I$(BUILD)
 
 # What is built again when an option changes.  Each program depends on one of the two libraries.
 COMPILING := $(CC) $(filter-out -Werror,$(ALL_CFLAGS)) $(LIGHT_DEBUG) $(LESS_OPTIMISED)

@@ -9,8 +9,8 @@ CORE_OWN_OBJ  := $(CORE_OWN_SRC:%.c=$(BUILD)/core/%.o)
 CORE_OBJ      := $(patsubst %.c,$(BUILD)/%.o,$(filter-out $(CORE_OWN_SRC),$(CORE_SRC))) $(CORE_OWN_OBJ)
 CORE_LIBS     := $(REQUIRED_LIBS) -pthread
 
-$(CORE_OWN_OBJ): ALL_CFLAGS += -DKRC_CORE -UKRC_WITH_ISAL -I$(BUILD)
-$(CORE_OWN_OBJ): $(BUILD)/core/%.o: %.c $(BUILD)/crc32c_table.h $(OPTIONS)/COMPILING | deps
+$(CORE_OWN_OBJ): ALL_CFLAGS += -DKRC_CORE -UKRC_WITH_ISAL
+$(CORE_OWN_OBJ): $(BUILD)/core/%.o: %.c $(OPTIONS)/COMPILING | deps
 	$(COMPILE)
 
 .PHONY: core

@@ -50,7 +50,7 @@ FOLDERS = $(BINDIR) $(LIBDIR)/pkgconfig $(LIBDIR)/cmake/krc $(INCLUDEDIR) $(DATA
 
 .PHONY: install
 install: ## into PREFIX (/usr/local); LIBDIR, DESTDIR, ...
-install: all core $P/man/krc.1 $P/man/libkrc.3 $P/man/libkrc-admin.3 $P/krc.bash $P/krc.zsh $P/krc.fish \
+install: all $P/man/krc.1 $P/man/libkrc.3 $P/man/libkrc-admin.3 $P/krc.bash $P/krc.zsh $P/krc.fish \
          $P/krc.pc $P/krcConfig.cmake $P/krcConfigVersion.cmake
 	@install -d $(FOLDERS:%=$(ROOT)%)
 	@install -m 755 $(BUILD)/krc $(ROOT)$(BINDIR)/krc

@@ -15,6 +15,7 @@ from hatchling.builders.hooks.plugin.interface import BuildHookInterface
 from packaging.tags import sys_tags
 
 NATIVE_FILES = ("libkrc.so.0", "_lists.abi3.so", "_command")
+MAKE = "gmake" if sys.platform == "darwin" else "make"  # Apple's make is too old
 # Through these, a make that runs pip would pass on its own options and variables.
 MAKE_STATE = ("MAKEFLAGS", "GNUMAKEFLAGS", "MAKEFILES", "MAKELEVEL")
 
@@ -28,7 +29,7 @@ def check_tools(root: Path, include: Path) -> None:
     """Checks what `make deps` cannot."""
     if "t" in sys.abiflags:
         fail("free-threaded Python is not supported: use a build with the GIL")
-    found = {"make": shutil.which("make"), f"{include}/Python.h": (include / "Python.h").exists()}
+    found = {MAKE: shutil.which(MAKE), f"{include}/Python.h": (include / "Python.h").exists()}
     if missing := [name for name in found if not found[name]]:
         advice = subprocess.check_output(["/bin/sh", root / "scripts/setup", "show", "python"],
                                          text=True)
@@ -44,7 +45,7 @@ def make_package(root: Path, work: Path) -> Path:
         if entry.name != "build":
             (work / entry.name).symlink_to(entry)
     package = "build/release/python/krc"
-    command = ["make", f"-j{len(os.sched_getaffinity(0))}", "VARIANT=release", "WERROR=",
+    command = [MAKE, "VARIANT=release", "WERROR=",
                f"PYTHON_INCLUDE={include}", f"{package}/_lists.abi3.so"]
     environment = {name: value for name, value in os.environ.items() if name not in MAKE_STATE}
     if subprocess.run(command, cwd=work, env=environment).returncode != 0:
@@ -61,8 +62,8 @@ def check_package(package: Path) -> None:
 
 class MakeHook(BuildHookInterface):
     def initialize(self, version: str, build_data: dict[str, Any]) -> None:
-        if sys.platform != "linux":
-            fail("the package for Python needs Linux")
+        if sys.platform not in ("linux", "darwin"):
+            fail("the package for Python needs Linux or macOS")
         if version == "editable":
             fail("an editable install would lack the compiled library; "
                  "install without -e (uv: --no-editable)")
@@ -82,7 +83,8 @@ class MakeHook(BuildHookInterface):
             files[str(module)] = f"krc/{module.name}"
             files[shutil.copy(module, self.work.name)] = (
                 f"krc-{self.metadata.version}.data/data/libexec/krc/{module.name}")
-        platform = next(tag.platform for tag in sys_tags() if tag.platform.startswith("linux"))
+        platform = next(tag.platform for tag in sys_tags()
+                        if tag.platform.startswith(("linux", "macosx")))
         build_data.update(pure_python=False, tag=f"cp310-abi3-{platform}")
 
     def finalize(self, version: str, build_data: dict[str, Any], artifact_path: str) -> None:

@@ -112,8 +112,8 @@ check-prometheus: $(BUILD)/krc ## let promtool check the metrics, the alert rule
 	@KRC=$< sh tests/cli/metrics/prometheus.sh
 
 .PHONY: tooling
-tooling: all ## the tests of scripts/ and make install
-	+@BUILD=$(BUILD) TEST_CFLAGS="$(CFLAGS_$(VARIANT))" scripts/tally tooling $(patsubst %,"sh %",$(sort $(wildcard tests/tooling/*.sh)))
+tooling: all $(EXAMPLES) $(COMMAND_BIN) ## the tests of scripts/ and make install
+	+@HOSTILE=$(HOSTILE) BUILD=$(BUILD) TEST_CFLAGS="$(CFLAGS_$(VARIANT))" scripts/tally tooling $(patsubst %,"sh %",$(sort $(wildcard tests/tooling/*.sh)))
 
 # ---- The state machine ---------------------------------------------------------------------------
 

@@ -17,6 +17,22 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2 # for MinIO
       - run: .ci/run
 
+  macos-link:
+    runs-on: ubuntu-latest
+    container: debian:bookworm
+    steps:
+      - run: apt-get update && apt-get install -y git make
+      - uses: actions/checkout@v4
+      - run: make check-arch MACHINES=macos
+
+  macos:
+    runs-on: macos-latest
+    steps:
+      - uses: actions/checkout@v4
+      - run: brew install make pkgconf libuv sqlite zstd lz4 zlib openssl isa-l xxhash
+      - run: gmake all demo build/release/python/krc/_lists.abi3.so
+      - run: PYTHONPATH=build/release/python python3 -m krc --version
+
   packages:
     runs-on: ubuntu-latest
     container: debian:bookworm

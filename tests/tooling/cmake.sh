@@ -45,6 +45,15 @@ for generator in 'Unix Makefiles' Ninja; do
 done
 same 'the source tree' "$files" "$(find "$tree")"
 
+# A project that links only the core builds none of the tools.
+mkdir -p "$tree/tools/admin"
+echo '#error' >"$tree/tools/admin/broken.c"
+sed -i 's/krc::krc/krc::core/; s/ EXCLUDE_FROM_ALL//' "$tree/../CMakeLists.txt"
+rm "$build/program"
+succeeds cmake "$build"
+succeeds cmake --build "$build"
+same 'the program with krc::core' 2 "$("$build/program")"
+
 PKG_CONFIG_LIBDIR=$dir PKG_CONFIG_PATH='' cmake -S "$tree" -B "$dir/lacking" >"$dir/out" 2>&1
 same 'a missing library is named' '1 1' "$? $(grep -c 'missing libraries.* libzstd ' "$dir/out")"
 same 'the line that installs it is whole' 1 "$(grep -cF "$(scripts/setup show)" "$dir/out")"

@@ -55,6 +55,8 @@ add_executable(shared checksum.c)
 target_link_libraries(shared krc::krc)
 add_executable(static checksum.c)
 target_link_libraries(static krc::static)
+add_executable(core checksum.c)
+target_link_libraries(core krc::core)
 END
     cmake -S "$dir/project" -B "$dir/project/build" -DCMAKE_PREFIX_PATH="$PREFIX" \
         -DCMAKE_C_FLAGS="$TEST_CFLAGS" >"$dir/out" 2>&1 &&
@@ -62,6 +64,7 @@ END
     same 'exit status of CMake' 0 $?
     same 'the programs of CMake' '1 1' \
         "$(count "$dir/project/build/shared") $(count "$dir/project/build/static" "$dir/to")"
+    same 'the program with krc::core' 1 "$(count "$dir/project/build/core")"
 fi
 
 # ---- The manual, and what shells complete

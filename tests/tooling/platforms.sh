@@ -1,13 +1,20 @@
 #!/bin/sh
-# Where krc cannot be built, make says so at once.
+# The flags follow the system for which the compiler builds.  Where krc cannot be built, make says so at once.
 
 me=tests/tooling/platforms.sh
 . tests/cli/common
 
-mkdir "$dir/bin"
-printf '#!/bin/sh\necho Darwin\n' >"$dir/bin/uname" && chmod +x "$dir/bin/uname"
-PATH=$dir/bin:$PATH make -s BUILD="$dir/build" deps 2>"$dir/err"
-same 'macOS' '2 1' "$? $(grep -c 'does not build on macOS.*Containerfile' "$dir/err")"
+# links TARGET: the commands that would link the command and the library
+links() {
+    make -n BUILD="$dir/build" VARIANT=release CC="clang --target=$1" all | grep -E ' -o [^ ]*/(krc|libkrc[.a-z]*) ' >"$dir/out"
+}
+count() {
+    grep -cE -e "$1" "$dir/out"
+}
+links arm64-apple-macos
+same 'macOS' '0 1 2' "$(count '-z,|-soname') $(count '-install_name.*/libkrc.dylib') $(count -lssl)"
+links aarch64-linux-gnu
+same 'Linux' '2 1' "$(count -z,relro) $(count '-soname.*/libkrc.so')"
 
 printf 'Name: SQLite\nDescription: of RHEL 9\nVersion: 3.34.1\n' >"$dir/sqlite3.pc"
 make -s BUILD="$dir/build" PKG_CONFIG_PATH="$dir" deps 2>"$dir/err"

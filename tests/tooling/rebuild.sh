@@ -21,10 +21,11 @@ builds() {
     succeeds make -j2 "$@"
     same "what make $* writes" "$files" "$(written)"
 }
-linked='krc libkrc.a libkrc.so'
-everything="extra.o $linked main.o version.o"
+linked='krc libkrc-core.a libkrc.a libkrc.so'
+everything="extra.o $linked main.o version.o version.o" # the core has a version.o of its own
 
 builds "$everything"
+same 'its progress' 'compiling base/ (2 of 13)' "$(grep -o 'compiling base.*' "$dir/out")"
 builds '' WERROR=1 V=1
 set --
 for option in LINK_OPENSSL=1 "CC=cc -pipe" "CFLAGS=-DTEXT='\"a, #b\"'"; do
@@ -41,7 +42,16 @@ age .
 make -nk install 2>&1 | grep -e '-o build/release/krc ' -e ' -c base/version.c' >"$dir/again"
 same 'what make install would build again' '' "$(cat "$dir/again")"
 same 'make install with another option' 1 \
-    "$(make -nk install LINK_OPENSSL= 2>&1 | grep -c ' -c base/version.c')"
+    "$(make -nk install LINK_OPENSSL= 2>&1 | grep -c ' -o build/release/base/version.o')"
+
+# jobs_of ARGUMENTS...: the -j with which make runs
+jobs_of() {
+    echo 'jobs bench-nothing: ; @echo $(filter -j%,$(MAKEFLAGS))' |
+        make -s -f Makefile -f - jobs "$@" | uniq
+}
+same 'make uses all processors' "-j$(nproc)" "$(jobs_of)"
+same 'a given -j wins' '-j1 -j77 -j78' "$(jobs_of -j1) $(jobs_of -j77) $(export MAKEFLAGS=-j78 && jobs_of)"
+same 'some goals do not overlap with others' '' "$(jobs_of bench-nothing)"
 
 # Several makes in one folder.
 make "$@" >"$dir/one" 2>&1 &

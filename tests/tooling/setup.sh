@@ -39,11 +39,10 @@ for version in 10 '%{rhel}'; do # the second is Fedora's answer
     setup 0 "$line" '' show
 done
 
-stub uname 'echo Darwin'
-container='krc does not build on macOS; use a Linux container: docker build -f Containerfile -t krc .'
-setup 0 "$container" '' show
-setup 1 '' "$container" build
-rm "$dir/bin/uname"
+rm "$dir/bin/apk"
+stub brew 'exit 1'
+line='to install what the build needs: brew install make pkgconf libuv sqlite zstd lz4 zlib openssl'
+setup 0 "$line isa-l xxhash" '' show
 
 stub dpkg-query 'case $4 in libuv1-dev | jq) exit 1 ;; esac; echo installed'
 stub id 'echo 1000'

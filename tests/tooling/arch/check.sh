@@ -76,15 +76,53 @@ use_musl() {
         LIBS="-luv -lsqlite3 -lzstd -llz4 -lz -lssl -lcrypto -lstdc++"
 }
 
-# Zig comes with the headers of these systems.
-compile_for() { # compile_for TARGET
+# Zig comes with the headers of these systems, and knows the names in their C libraries.
+use_zig() { # use_zig TARGET
     zig=build/arch/zig
     [ -e $zig ] || python3 -m pip install -q --root-user-action=ignore --only-binary :all: \
         --target $zig ziglang==0.15.2
     link_headers
     export ZIG_GLOBAL_CACHE_DIR="$root/cache"
-    exec make --no-print-directory BUILD="$build" WERROR=1 CFLAGS="-O0 -g0 -fno-sanitize=all" \
-        CC="$zig/ziglang/zig cc -target $1" DEPS_CFLAGS="-isystem $root/include -DKRC_WITH_CURL" objects
+    cc="$zig/ziglang/zig cc -target $1"
+}
+
+make_with_zig() { # make_with_zig ARGUMENT...
+    make --no-print-directory BUILD="$build" WERROR=1 CFLAGS="-O0 -g0 -fno-sanitize=all" CC="$cc" \
+        AR="$zig/ziglang/zig ar" DEPS_CFLAGS="-isystem $root/include -DKRC_WITH_CURL" "$@"
+}
+
+# Debian has no libraries for macOS.  The linker gets one that has only the names which Debian's export,
+# so it still finds each name that is neither there nor in macOS.
+stand_in() { # stand_in PACKAGE LIBRARY...
+    package=$1
+    shift
+    for library; do
+        nm -DP --defined-only "$(gcc -print-file-name="lib$library.so")"
+    done | awk '$2 != "A" { sub(/@.*/, "", $1); if (!seen[$1]++) print "void " $1 "(void) {}" }' >"$root/lib/$1.c"
+    $cc -O0 -g0 -dynamiclib "$root/lib/$1.c" -o "$root/lib/lib$1.dylib"
+    printf 'Name: %s\nDescription: names only\nVersion: %s\nLibs: -L%s -l%s\n' "$package" \
+        "$(pkg-config --modversion "$package")" "$root/lib" "$1" >"$root/lib/$package.pc"
+}
+
+link_for_macos() {
+    use_zig aarch64-macos
+    mkdir -p "$root/lib" "$root/python"
+    stand_in libuv uv
+    stand_in sqlite3 sqlite3
+    stand_in libzstd zstd
+    stand_in liblz4 lz4
+    stand_in zlib z
+    stand_in openssl ssl crypto
+    python=$(basename "$(realpath /usr/bin/python3)")
+    cp -rsf "/usr/include/$python"/* "$root/python"
+    ln -sf "/usr/include/$(gcc -print-multiarch)/$python/pyconfig.h" "$root/python"
+    export PKG_CONFIG_LIBDIR="$root/lib" PKG_CONFIG_PATH=
+    set -- "$build/krc" "$build/libkrc.dylib" "$build/extension/_lists.abi3.so" "$build/examples/checksum"
+    make_with_zig PYTHON_INCLUDE="$root/python" all "$@"
+    for file; do
+        [ "$(od -An -tx1 -N8 "$file")" = ' cf fa ed fe 0c 00 00 01' ] ||
+            { echo "check-arch: $file is not a Mach-O file for Arm" >&2 && exit 1; }
+    done
 }
 
 case $machine in
@@ -93,7 +131,10 @@ armhf) emulate armhf arm-linux-gnueabihf qemu-arm arm-linux-gnueabihf-gcc ;;
 arm64) emulate arm64 aarch64-linux-gnu qemu-aarch64 "clang --target=aarch64-linux-gnu" -fuse-ld=lld ;;
 i386) emulate i386 i386-linux-gnu "" "clang --target=x86_64-linux-gnu -m32" -fuse-ld=lld ;;
 musl) use_musl ;;
-macos) compile_for aarch64-macos ;;
-freebsd) compile_for "x86_64-freebsd -mcpu=x86_64_v2" ;;
+macos) link_for_macos ;;
+freebsd)
+    use_zig "x86_64-freebsd -mcpu=x86_64_v2"
+    make_with_zig objects
+    ;;
 *) echo "check-arch: unknown machine \"$machine\"; see tests/tooling/arch/README.md" >&2 && exit 2 ;;
 esac

@@ -41,13 +41,16 @@ static bool is_module_near(const char *file)
                                  is_module_in(directory, "../libexec/krc/"));
 }
 
-/* Near libkrc.so or the program, so that an installation works wherever it is.  For a program,
- * dladdr has only argv[0]. */
+/* Near libkrc.so or the program, so that an installation works wherever it is.  For a program on
+ * Linux, dladdr has only argv[0]. */
 static void find_module(void)
 {
     Dl_info self;
-    bool is_shared = dladdr(module_path, &self) != 0 && strstr(self.dli_fname, "/libkrc") != NULL;
-    if (!is_module_near(is_shared ? self.dli_fname : "/proc/self/exe") &&
+    bool has_path = dladdr(module_path, &self) != 0;
+#ifndef __APPLE__
+    has_path = has_path && strstr(self.dli_fname, "/libkrc") != NULL;
+#endif
+    if (!is_module_near(has_path ? self.dli_fname : "/proc/self/exe") &&
         !is_module_in("/usr/local", "libexec/krc/"))
         (void)is_module_in("/usr", "libexec/krc/");
 }
