@@ -23,6 +23,10 @@ double now(void)
     return (double)time.tv_sec + (double)time.tv_nsec / 1e9;
 }
 
+#ifdef __APPLE__
+#define CLOCK_MONOTONIC_COARSE CLOCK_MONOTONIC_RAW_APPROX
+#endif
+
 bool has_clock_ticked(long *ticked)
 {
     struct timespec time;

@@ -16,7 +16,7 @@ cp -pR Makefile include base kafka offsets txnfilter store consumer scripts pack
 # ---- As one file
 succeeds make -C "$tree" core-amalgamation
 same 'what is compiled for it' '' "$(find "$tree/build" -name '*.o')"
-same 'its files' 'krc-core.c krc.h' "$(cd "$tree/build/amalgamation" && LC_ALL=C ls | xargs)"
+same 'its files' 'krc-core.c krc.h' "$(cd "$tree/build/amalgamation" && echo *)"
 succeeds ${CC:-cc} -std=c11 -Werror -I"$tree/build/amalgamation" "$tree/build/amalgamation/krc-core.c" \
     examples/checksum.c -o "$dir/one_file" $libs
 same 'a program with it' 1 "$("$dir/one_file" "$LOGS" txns 2>/dev/null | grep -c '^228 records')"

@@ -9,6 +9,9 @@
 #include <stdlib.h>
 #include <strings.h>
 #include <wctype.h>
+#ifdef __APPLE__
+#include <xlocale.h>
+#endif
 
 #include "base/utf8.h"
 #include "output/schema/match.h"
