@@ -82,7 +82,8 @@ static int count(krc *consumer, krc_batch *batch, krc_error *error)
     int rc = check_topic(batch, info.topic, error);
     if (rc < 0)
         return rc;
-    rc = run(sqlite3_mprintf("INSERT INTO totals VALUES (%Q, %d, %lld, %d) ON CONFLICT DO UPDATE "
+    rc = run(sqlite3_mprintf("INSERT INTO totals VALUES (%Q, %d, %lld, %d) "
+                             "ON CONFLICT (topic, partition) DO UPDATE "
                              "SET next_offset = excluded.next_offset, "
                              "records = records + excluded.records WHERE next_offset <= %lld",
                              info.topic, (int)info.partition, (long long)info.next_offset,

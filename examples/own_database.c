@@ -50,7 +50,8 @@ static int count(sqlite3 *db, krc *consumer, krc_batch *batch, krc_error *error)
     }
     krc_release(batch);
     char *sql = sqlite3_mprintf("INSERT INTO totals VALUES (%Q, %d, %lld, %lld) "
-                                "ON CONFLICT DO UPDATE SET records = records + excluded.records, "
+                                "ON CONFLICT (topic, partition) DO UPDATE "
+                                "SET records = records + excluded.records, "
                                 "bytes = bytes + excluded.bytes",
                                 info.topic, (int)info.partition, records, bytes);
     int rc = sql == NULL ? fail(error, KRC_E_NOMEM, "out of memory")

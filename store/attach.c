@@ -42,7 +42,7 @@ static int upgrade(struct krc_store *store, krc_error *error)
 {
     char update[80];
     snprintf(update, sizeof update, "UPDATE @schema SET version = %d", KRC_STORE_SCHEMA_VERSION);
-    KRC_TRY(krc_store_execute(store, krc_store_schema_2, "upgrade the tables", error));
+    KRC_TRY(krc_store_create(store, krc_store_schema_2, "upgrade the tables", error));
     store->upgraded_from = 1;
     return krc_store_execute(store, update, "upgrade the tables", error);
 }
@@ -69,9 +69,9 @@ static int make_in_transaction(struct krc_store *store, krc_error *error)
     if (version != 0)
         return check_version(store, version, error);
     snprintf(insert, sizeof insert, "INSERT INTO @schema VALUES (%d)", KRC_STORE_SCHEMA_VERSION);
-    KRC_TRY(krc_store_execute(store, krc_store_schema, doing, error));
-    KRC_TRY(krc_store_execute(store, krc_store_schema_2, doing, error));
-    KRC_TRY(krc_store_execute(store, krc_store_version_schema, doing, error));
+    KRC_TRY(krc_store_create(store, krc_store_schema, doing, error));
+    KRC_TRY(krc_store_create(store, krc_store_schema_2, doing, error));
+    KRC_TRY(krc_store_create(store, krc_store_version_schema, doing, error));
     return krc_store_execute(store, insert, doing, error);
 }
 

@@ -23,7 +23,7 @@ int krc_store_create_compacted(struct krc_store *store, krc_error *error)
                               "  compacted INT NOT NULL,\n"
                               "  PRIMARY KEY (topic, partition, history)\n"
                               ") STRICT, WITHOUT ROWID";
-    return krc_store_execute(store, sql, "create the tables", error);
+    return krc_store_create(store, sql, "create the tables", error);
 }
 
 /* The first row in "compacted" must not speak for the histories before it. */

@@ -213,9 +213,8 @@ int krc_store_make_archive(struct krc_store *store, krc_error *error)
     sqlite3_int64 is_begun;
     int has_list = krc_store_has_files(store, error);
     KRC_TRY(has_list);
-    KRC_TRY(
-        krc_store_execute(store, has_list ? added_columns : tables, "create the tables", error));
-    KRC_TRY(krc_store_execute(store, additions, "create the tables", error));
+    KRC_TRY(krc_store_create(store, has_list ? added_columns : tables, "create the tables", error));
+    KRC_TRY(krc_store_create(store, additions, "create the tables", error));
     KRC_TRY(krc_store_create_losses(store, error));
     KRC_TRY(krc_store_derive_losses(store, NULL, 0, error));
     KRC_TRY(
@@ -253,7 +252,8 @@ int krc_store_put_file(struct krc_store *store, const struct krc_stored_file *fi
         "INSERT INTO files VALUES (?1, ?2, ?3, ?4, nullif(?5, -1), nullif(?6, -1), ?7, ?8, ?9, "
         "?10,"
         " nullif(?11, -1), nullif(?12, -1), nullif(?13, ''), ?14, nullif(?15, ''), nullif(?16, 0))"
-        " ON CONFLICT DO UPDATE SET last_offset = coalesce(excluded.last_offset, last_offset),"
+        " ON CONFLICT (topic, partition, history, first_offset)"
+        " DO UPDATE SET last_offset = coalesce(excluded.last_offset, last_offset),"
         " records = records + ?6, bytes = ?7, finished = ?8, checksum = excluded.checksum,"
         " marks = ?14," WIDEN("min_time_ms", "min") "," WIDEN("max_time_ms", "max");
     return change(store, sql, &store->statements[KRC_PUT_FILE], file, error);

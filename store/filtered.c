@@ -19,7 +19,7 @@ int krc_store_create_filtered(struct krc_store *store, krc_error *error)
         "  records INT NOT NULL,          -- of the account up to there\n"
         "  PRIMARY KEY (topic, partition, offset)\n"
         ") STRICT, WITHOUT ROWID";
-    return krc_store_execute(store, sql, "create the tables", error);
+    return krc_store_create(store, sql, "create the tables", error);
 }
 
 static int take_number(void *number, int count, char **values, char **names)

@@ -12,6 +12,9 @@
 #include "base/bytes.h"
 #include "store/private.h"
 
+/* Before 3.36, SQLite is usually built without this function. */
+#pragma weak sqlite3_deserialize
+
 enum { FILE_HEADER = 100, LOG_HEADER = 32, FRAME_HEADER = 24, LOG_MAGIC = 0x377f0682 };
 
 struct log_sums {
@@ -84,6 +87,12 @@ int krc_store_open_image(struct krc_store **store, const char *name, struct krc_
     if (s == NULL || (s->path = strdup(name)) == NULL)
         return krc_fail_nomem(error, sizeof *s);
     KRC_TRY(krc_store_require_sqlite(error));
+    if (sqlite3_deserialize == NULL)
+        return krc_fail(
+            error, KRC_E_UNSUPPORTED,
+            "cannot read %s: an offset store in a bucket needs SQLite 3.36 or later, but "
+            "this process has loaded %s; copy the archive to a local directory",
+            name, sqlite3_libversion());
     if (file->len < FILE_HEADER)
         return krc_store_fail_damaged(s, error, "it has no header");
     KRC_TRY(apply_log(s, file, log, error));

@@ -64,7 +64,7 @@ int krc_store_load_layout(struct krc_store *store, const char *topic,
         " WHERE topic = ? ORDER BY version DESC LIMIT 1";
     sqlite3_stmt *row = NULL;
     layout->version = 0;
-    KRC_TRY(krc_store_execute(store, layouts_table, "create the tables", error));
+    KRC_TRY(krc_store_create(store, layouts_table, "create the tables", error));
     KRC_TRY(krc_store_require(store, "('topic_schemas'), ('file_schemas')", error));
     int step = prepare_for_topic(store, sql, topic, &row), rc = KRC_OK;
     if (step == SQLITE_OK && (step = sqlite3_step(row)) == SQLITE_ROW)

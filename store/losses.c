@@ -24,7 +24,7 @@ int krc_store_create_losses(struct krc_store *store, krc_error *error)
                               "  kind INT NOT NULL,             -- 1: lost, 2: skipped\n"
                               "  PRIMARY KEY (topic, partition, history, from_offset)\n"
                               ") STRICT, WITHOUT ROWID";
-    return krc_store_execute(store, sql, "create the tables", error);
+    return krc_store_create(store, sql, "create the tables", error);
 }
 
 /* A move to another cluster forgets the topic ids; then only the words that releases stored tell. */

@@ -62,7 +62,7 @@ static const char each_pending[] =
 
 int krc_store_create_pending_tables(struct krc_store *store, krc_error *error)
 {
-    return krc_store_execute(store, tables, "create the tables", error);
+    return krc_store_create(store, tables, "create the tables", error);
 }
 
 int krc_store_require_pending_tables(struct krc_store *store, krc_error *error)

@@ -80,6 +80,7 @@ struct krc_store {
     bool ends;                             /* ...since the application asked to stop */
     bool is_in_doubt;                      /* a commit has failed */
     bool nested;                           /* krc_store_begin found an open transaction */
+    enum { KRC_TYPES_UNDECIDED, KRC_TYPES_STRICT, KRC_TYPES_CHECKED } typing; /* store/create.c */
     sqlite3_stmt *statements[KRC_STATEMENTS];
     struct krc_snapshot_statements snapshot_statements[KRC_SNAPSHOT_TABLES];
     struct krc_buffer text; /* the text that the last call returned */
@@ -107,6 +108,11 @@ int krc_store_execute(struct krc_store *store, const char *sql, const char *doin
                       krc_error *error) KRC_MUST_USE;
 int krc_store_query_number(struct krc_store *store, const char *sql, sqlite3_int64 *number,
                            krc_error *error) KRC_MUST_USE;
+
+/* Runs statements that create STRICT tables.  Where the store must stay readable for an old SQLite,
+ * the tables get CHECK constraints instead. */
+int krc_store_create(struct krc_store *store, const char *sql, const char *doing,
+                     krc_error *error) KRC_MUST_USE;
 
 /* If the statement returns a row, `refuse` reports the error, with its first column. */
 typedef int krc_store_refuse_fn(struct krc_store *store, krc_error *error, const char *found);
@@ -137,6 +143,9 @@ int krc_store_distrust(sqlite3 *db);
 
 /* KRC_E_UNSUPPORTED: the library that was loaded is too old. */
 int krc_store_require_sqlite(krc_error *error) KRC_MUST_USE;
+
+/* Whether that library knows STRICT tables. */
+bool krc_sqlite_has_strict(void);
 
 /* Makes the checkpoints of a connection safe next to other writers. */
 void krc_store_guard_checkpoints(sqlite3 *db);

@@ -113,7 +113,7 @@ static const char late_batches_schema[] =
 
 int krc_store_create_late_batches(struct krc_store *store, krc_error *error)
 {
-    return krc_store_execute(store, late_batches_schema, "create the tables", error);
+    return krc_store_create(store, late_batches_schema, "create the tables", error);
 }
 
 /* ---- Missing tables ------------------------------------------------------------------------- */

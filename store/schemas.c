@@ -12,7 +12,7 @@ int krc_store_create_schemas(struct krc_store *store, krc_error *error)
                               "  registry TEXT NOT NULL,\n"
                               "  answer TEXT NOT NULL           -- '': no such schema\n"
                               ") STRICT, WITHOUT ROWID";
-    KRC_TRY(krc_store_execute(store, sql, "create the tables", error));
+    KRC_TRY(krc_store_create(store, sql, "create the tables", error));
     return krc_store_require(store, "('schemas')", error); /* a view could have endless rows */
 }
 
@@ -52,7 +52,7 @@ int krc_store_put_schema(struct krc_store *store, const char *path, const char *
     static const char sql[] =
         "INSERT INTO schemas SELECT ?1, ?2, ?3"
         " WHERE ?3 <> '' OR (SELECT count(*) FROM schemas) < 10000"
-        " ON CONFLICT DO UPDATE SET registry = ?2, answer = ?3 WHERE ?3 <> ''";
+        " ON CONFLICT (path) DO UPDATE SET registry = ?2, answer = ?3 WHERE ?3 <> ''";
     return run(store, sql, (const char *[]){path, registry, answer}, NULL, error);
 }
 

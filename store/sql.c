@@ -41,6 +41,19 @@ int krc_store_fail_damaged(struct krc_store *store, krc_error *error, const char
                     store->path, newline == NULL ? finding : newline + 1);
 }
 
+/* To an old SQLite, a STRICT table looks like a damaged schema. */
+static int fail_unreadable(struct krc_store *store, krc_error *error)
+{
+    const char *finding = sqlite3_errmsg(store->db);
+    if (krc_sqlite_has_strict() || strstr(finding, "STRICT") == NULL)
+        return krc_store_fail_damaged(store, error, finding);
+    return krc_fail(error, KRC_E_UNSUPPORTED,
+                    "cannot open %s: its STRICT tables need SQLite 3.37 or later, but this process "
+                    "has loaded %s; the file is unchanged; use a newer libsqlite3, or krc's static "
+                    "command or wheel, which have their own",
+                    store->path, sqlite3_libversion());
+}
+
 int krc_store_fail(struct krc_store *store, krc_error *error, const char *doing)
 {
     switch (sqlite3_errcode(store->db) & 0xff) {
@@ -69,7 +82,7 @@ int krc_store_fail(struct krc_store *store, krc_error *error, const char *doing)
             doing, store->path, store->waited_ms / 1000);
     case SQLITE_CORRUPT:
     case SQLITE_NOTADB:
-        return krc_store_fail_damaged(store, error, sqlite3_errmsg(store->db));
+        return fail_unreadable(store, error);
     case SQLITE_IOERR:
     case SQLITE_CANTOPEN:
         return fail_io(store, error, doing);

@@ -3,10 +3,10 @@
  */
 #include "store/private.h"
 
-#define LEAST_VERSION 3037000
+#define LEAST_VERSION 3034000
 
 #if SQLITE_VERSION_NUMBER < LEAST_VERSION
-#error "krc needs SQLite 3.37 or later"
+#error "krc needs SQLite 3.34 or later"
 #endif
 
 int krc_store_require_sqlite(krc_error *error)
@@ -15,9 +15,14 @@ int krc_store_require_sqlite(krc_error *error)
     if (version >= LEAST_VERSION)
         return KRC_OK;
     return krc_fail(error, KRC_E_UNSUPPORTED,
-                    "an offset store needs SQLite 3.37 or later, but this process has loaded "
+                    "an offset store needs SQLite 3.34 or later, but this process has loaded "
                     "%d.%d: install a newer libsqlite3",
                     version / 1000000, version / 1000 % 1000);
+}
+
+bool krc_sqlite_has_strict(void)
+{
+    return sqlite3_libversion_number() >= 3037000;
 }
 
 /*

@@ -29,9 +29,9 @@ int krc_store_make_tables(struct krc_store *store, krc_error *error)
     KRC_TRY(krc_store_execute(store, "BEGIN IMMEDIATE", "create the tables", error));
     KRC_TRY(krc_store_query_number(store, "PRAGMA user_version", &version, error));
     if (version == 0) {
-        KRC_TRY(krc_store_execute(store, krc_store_schema, "create the tables", error));
-        KRC_TRY(krc_store_execute(store, krc_store_schema_2, "create the tables", error));
-        KRC_TRY(krc_store_execute(store, krc_store_sink_schema, "create the tables", error));
+        KRC_TRY(krc_store_create(store, krc_store_schema, "create the tables", error));
+        KRC_TRY(krc_store_create(store, krc_store_schema_2, "create the tables", error));
+        KRC_TRY(krc_store_create(store, krc_store_sink_schema, "create the tables", error));
         KRC_TRY(krc_store_execute(store, numbers, "create the tables", error));
     }
     return krc_store_execute(store, "COMMIT", "create the tables", error);
@@ -91,7 +91,7 @@ static int upgrade_tables(struct krc_store *store, krc_error *error)
     KRC_TRY(krc_store_query_number(store, "PRAGMA user_version", &version, error));
     store->version = KRC_STORE_SCHEMA_VERSION;
     if (version == 1) {
-        KRC_TRY(krc_store_execute(store, krc_store_schema_2, "upgrade the tables", error));
+        KRC_TRY(krc_store_create(store, krc_store_schema_2, "upgrade the tables", error));
         KRC_TRY(krc_store_execute(store, number, "upgrade the tables", error));
         store->upgraded_from = 1;
     }
@@ -172,8 +172,9 @@ static int on_busy(void *arg, int tries)
 /* Returns SQLite's code, which is positive, or an error of krc. */
 static int connect(struct krc_store *store, const char *name, int flags, krc_error *error)
 {
-    flags |= SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_EXRESCODE;
-    int rc = sqlite3_open_v2(name, &store->db, flags, NULL);
+    int rc = sqlite3_open_v2(name, &store->db, flags | SQLITE_OPEN_NOMUTEX, NULL);
+    if (rc == SQLITE_OK)
+        rc = sqlite3_extended_result_codes(store->db, true);
     if (rc == SQLITE_OK)
         rc = krc_store_distrust(store->db); /* must come before SQLite reads the schema */
     if (rc == SQLITE_OK && store->attached)

@@ -34,7 +34,7 @@ int krc_store_add_sample(struct krc_store *store, int64_t from_ms, int64_t to_ms
     snprintf(sql, sizeof sql, "%s; INSERT INTO throughput VALUES (%lld, %lld, %lld)",
              throughput_table, (long long)(from_ms < to_ms ? from_ms : to_ms), (long long)to_ms,
              (long long)records);
-    KRC_TRY(krc_store_execute(store, sql, "write a sample", error));
+    KRC_TRY(krc_store_create(store, sql, "write a sample", error));
     if (sqlite3_last_insert_rowid(store->db) <= 512)
         return KRC_OK;
     return krc_store_execute(store, merge_samples, "merge samples", error);

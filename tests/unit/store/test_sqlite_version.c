@@ -5,15 +5,16 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "store/private.h"
 #include "store/store.h"
 #include "tests/support/run.h"
 #include "tests/support/tempdir.h"
 
 static krc_error error;
-static int version = SQLITE_VERSION_NUMBER;
+static int version;
 
 /* Takes the place of the library's function. */
-int __wrap_sqlite3_libversion_number(void);
+int __wrap_sqlite3_libversion_number(void), __real_sqlite3_libversion_number(void);
 int __wrap_sqlite3_libversion_number(void)
 {
     return version;
@@ -23,12 +24,46 @@ START_TEST(an_old_library_is_refused)
 {
     struct krc_store *store;
     struct stat st;
-    version = 3036000;
+    version = 3033000;
     int rc = krc_store_open(&store, tempdir_path("old.db"), KRC_STORE_CREATE, &error);
-    version = SQLITE_VERSION_NUMBER;
+    version = __real_sqlite3_libversion_number();
     ck_assert_int_eq(rc, KRC_E_UNSUPPORTED);
-    ck_assert_ptr_nonnull(strstr(error.message, "3.37 or later, but this process has loaded 3.36"));
+    ck_assert_ptr_nonnull(strstr(error.message, "3.34 or later, but this process has loaded 3.33"));
     ck_assert_int_eq(stat(tempdir_path("old.db"), &st), -1);
+}
+END_TEST
+
+static int count_strict_tables(struct krc_store *store)
+{
+    sqlite3_int64 count;
+    ck_assert_int_eq(
+        krc_store_query_number(
+            store, "SELECT count(*) FROM sqlite_schema WHERE instr(sql, 'STRICT')", &count, &error),
+        0);
+    return (int)count;
+}
+
+static void check_refused(struct krc_store *store, const char *sql)
+{
+    ck_assert_int_eq(sqlite3_exec(store->db, sql, NULL, NULL, NULL) & 0xff, SQLITE_CONSTRAINT);
+}
+
+/* With `_i`, the store is created by SQLite 3.34; a later table is added by the present one. */
+START_TEST(a_store_keeps_its_kind_of_tables)
+{
+    struct krc_store *store;
+    version = _i ? 3034001 : __real_sqlite3_libversion_number();
+    bool is_strict = version >= 3037000;
+    ck_assert_int_eq(krc_store_open(&store, tempdir_path("a.db"), KRC_STORE_CREATE, &error), 0);
+    krc_store_close(store);
+    version = __real_sqlite3_libversion_number();
+    ck_assert_int_eq(krc_store_open(&store, tempdir_path("a.db"), KRC_STORE_CREATE, &error), 0);
+    ck_assert_int_eq(krc_store_add_sample(store, 1, 2, 3, &error), 0);
+    ck_assert_int_eq(count_strict_tables(store), is_strict ? 8 : 0);
+    check_refused(store, "UPDATE throughput SET records = 'many'");
+    check_refused(store, "UPDATE throughput SET records = 1.5");
+    check_refused(store, "INSERT INTO clusters VALUES ('g', x'00')");
+    krc_store_close(store);
 }
 END_TEST
 
@@ -80,7 +115,10 @@ END_TEST
 
 int main(void)
 {
-    const TTest *const tests[] = {an_old_library_is_refused, nobody_writes_during_a_checkpoint};
-    return run_tests("sqlite version", tests, sizeof tests / sizeof *tests, tempdir_make,
-                     tempdir_remove);
+    TCase *tc = begin_tests("sqlite version", tempdir_make, tempdir_remove);
+    version = __real_sqlite3_libversion_number();
+    tcase_add_test(tc, an_old_library_is_refused);
+    tcase_add_loop_test(tc, a_store_keeps_its_kind_of_tables, 0, 2);
+    tcase_add_test(tc, nobody_writes_during_a_checkpoint);
+    return end_tests("sqlite version", tc);
 }
