@@ -64,6 +64,6 @@ ifneq ($(MISSING),)
 	@scripts/setup show >&2
 	@exit 1
 endif
-	@$(PKG) --atleast-version=3.37 sqlite3 || { echo "krc needs SQLite 3.37, but this system has" \
+	@$(PKG) --atleast-version=3.34 sqlite3 || { echo "krc needs SQLite 3.34, but this system has" \
 	    "$$($(PKG) --modversion sqlite3); set PKG_CONFIG_PATH to a newer one, or use the Containerfile" >&2; exit 1; }
 	@for line in $(LOST); do echo "$$line"; done

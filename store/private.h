@@ -8,6 +8,10 @@
 
 #include "base/buffer.h"
 
+#if SQLITE_VERSION_NUMBER < 3040000
+typedef char *sqlite3_filename;
+#endif
+
 /* In the file's header: "krcs", and the schema version.  Only a replay to files has the later one. */
 #define KRC_STORE_APPLICATION_ID 0x6b726373
 #define KRC_STORE_SCHEMA_VERSION 2

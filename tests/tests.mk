@@ -305,6 +305,7 @@ check-mirror: $(BUILD)/krc $(ARCHIVE) $(BROKERS)/mirror/libs ## migrate groups t
 	@$(BROKER_RUN) mirror rolling cutover
 check-brokers: $(if $(filter cutover rolling,$(SCENARIOS)),$(BROKERS)/mirror/libs)
 
+include tests/old_sqlite/old_sqlite.mk
 include tests/formats/formats.mk
 include tests/confluent/confluent.mk
 

@@ -16,6 +16,6 @@ same 'macOS' '0 1 2' "$(count '-z,|-soname') $(count '-install_name.*/libkrc.dyl
 links aarch64-linux-gnu
 same 'Linux' '2 1' "$(count -z,relro) $(count '-soname.*/libkrc.so')"
 
-printf 'Name: SQLite\nDescription: of RHEL 9\nVersion: 3.34.1\n' >"$dir/sqlite3.pc"
+printf 'Name: SQLite\nDescription: of RHEL 8\nVersion: 3.26.0\n' >"$dir/sqlite3.pc"
 make -s BUILD="$dir/build" PKG_CONFIG_PATH="$dir" deps 2>"$dir/err"
-same 'an old SQLite' '2 1' "$? $(grep -c 'needs SQLite 3.37, but this system has 3.34.1' "$dir/err")"
+same 'an old SQLite' '2 1' "$? $(grep -c 'needs SQLite 3.34, but this system has 3.26.0' "$dir/err")"

@@ -31,10 +31,10 @@ line="$line lz4-dev zlib-dev openssl-dev isa-l-dev xxhash-dev curl-dev krb5-dev"
 setup 0 "$line" '' show
 setup 0 "$line python3-dev" '' show python
 
-stub rpm 'echo 9'
-setup 0 "this system's SQLite is older than 3.37: set PKG_CONFIG_PATH to a newer one, or use the Containerfile
+stub rpm 'echo 8'
+setup 0 "this system's SQLite is older than 3.34: set PKG_CONFIG_PATH to a newer one, or use the Containerfile
 $line" '' show
-for version in 10 '%{rhel}'; do # the second is Fedora's answer
+for version in 9 10 '%{rhel}'; do # the last is Fedora's answer
     stub rpm "echo '$version'"
     setup 0 "$line" '' show
 done
