@@ -213,7 +213,10 @@ class Consumer(Handle):
     def _start(self, start: int | None) -> int:
         if start is not None:
             return integer(start)
-        return STORED if any(map(self._config.has, ("group.id", "offset.store.file"))) else EARLIEST
+        if any(map(self._config.has, ("group.id", "offset.store.file"))):
+            return STORED
+        self._config.note_unused_policy()
+        return EARLIEST
 
     @exclusive
     def join(self, *names: str | Iterable[str]) -> None:

@@ -144,6 +144,7 @@ FUNCTIONS: dict[str, tuple[Any, ...]] = {  # the result, then the parameters
     "krc_config_set": (c_int, P, c_char_p, c_char_p, ERROR),
     "krc_config_get": (c_char_p, P, c_char_p),
     "krc_config_load": (c_int, P, c_char_p, P, P, ERROR),
+    "krc_config_skips_existing": (c_bool, P),
     "krc_config_warning": (c_bool, P, c_char_p, c_size_t),
     "krc_config_set_interrupt": (None, P, P, P),
     "krc_config_set_note": (None, P, OnEvent, P),
