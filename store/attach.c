@@ -1,9 +1,11 @@
 /*
  * The store's tables in an application's own database.
  */
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "store/private.h"
 #include "store/store.h"
@@ -133,8 +135,10 @@ int krc_store_attach(struct krc_store **store, struct sqlite3 *db, krc_error *er
 
 /* ---- From outside the application ------------------------------------------------------------ */
 
-/* 0: it has no tables of krc.  Its header and its journal mode stay as they are. */
-static int open_application(struct krc_store *store, enum krc_store_mode mode, krc_error *error)
+/* The database's header and its journal mode stay as they are.  Returns 0 if it has no tables of
+ * krc, and `adds_tables` is false. */
+static int connect_application(struct krc_store *store, enum krc_store_mode mode, bool adds_tables,
+                               krc_error *error)
 {
     sqlite3_int64 version;
     bool had_log = krc_store_has_log(store->path);
@@ -143,8 +147,10 @@ static int open_application(struct krc_store *store, enum krc_store_mode mode, k
         sqlite3_db_config(store->db, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, NULL);
     KRC_TRY(rc);
     KRC_TRY(read_version(store, &version, error));
-    if (version == 0)
+    if (version == 0 && !adds_tables)
         return 0;
+    if (version == 0)
+        store->typing = KRC_TYPES_CHECKED; /* the application's SQLite may be an old one */
     store->version = (int)version;
     if (mode != KRC_STORE_READ_ONLY)
         KRC_TRY(krc_store_execute(store, "PRAGMA query_only = OFF; PRAGMA synchronous = FULL",
@@ -154,12 +160,10 @@ static int open_application(struct krc_store *store, enum krc_store_mode mode, k
     return 1;
 }
 
-int krc_store_open_offsets(struct krc_store **store, const char *path, enum krc_store_mode mode,
-                           const struct krc_interrupt *interrupt, krc_error *error)
+static int open_application(struct krc_store **store, const char *path, enum krc_store_mode mode,
+                            bool adds_tables, const struct krc_interrupt *interrupt,
+                            krc_error *error)
 {
-    int refused = krc_store_open_until(store, path, mode, interrupt, error);
-    if (refused != KRC_E_STORE || !krc_store_is_foreign(path))
-        return refused;
     struct krc_store *s = calloc(1, sizeof *s);
     if (s == NULL || (s->path = strdup(path)) == NULL) {
         free(s);
@@ -167,11 +171,45 @@ int krc_store_open_offsets(struct krc_store **store, const char *path, enum krc_
     }
     s->attached = true;
     s->interrupt = interrupt;
-    int rc = open_application(s, mode, error);
-    if (rc <= 0) {
+    int rc = connect_application(s, mode, adds_tables, error);
+    if (rc <= 0)
         krc_store_close(s);
-        return rc < 0 ? rc : refused;
-    }
-    *store = s;
-    return KRC_OK;
+    else
+        *store = s;
+    return rc;
+}
+
+int krc_store_open_offsets(struct krc_store **store, const char *path, enum krc_store_mode mode,
+                           const struct krc_interrupt *interrupt, krc_error *error)
+{
+    int rc = krc_store_open_until(store, path, mode, interrupt, error);
+    if (rc != KRC_E_STORE || !krc_store_is_foreign(path))
+        return rc;
+    KRC_TRY(rc = open_application(store, path, mode, false, interrupt, error));
+    if (rc == 1)
+        return KRC_OK;
+    return krc_fail(
+        error, KRC_E_STORE,
+        "%s is not a krc offset store (a SQLite file of another program); left "
+        "unchanged; if it is your application's database, krc offsets import or migrate "
+        "with --add-tables (offset.store.add.tables=true) creates krc's tables in it",
+        path);
+}
+
+int krc_store_open_adding_tables(struct krc_store **store, const char *path,
+                                 enum krc_store_mode mode, const struct krc_interrupt *interrupt,
+                                 krc_error *error)
+{
+    struct stat file;
+    *store = NULL;
+    KRC_TRY(krc_store_require_sqlite(error));
+    if (stat(path, &file) < 0)
+        return krc_fail(error, KRC_E_STORE,
+                        "cannot add tables to %s: %s; create the application's database first",
+                        path, strerror(errno));
+    if (!S_ISREG(file.st_mode) || (file.st_size > 0 && !krc_store_is_foreign(path)))
+        return krc_store_open_until(store, path, mode, interrupt, error);
+    int rc = open_application(store, path, mode, mode == KRC_STORE_CREATE, interrupt, error);
+    KRC_TRY(rc);
+    return rc == 1 ? KRC_OK : krc_fail(error, KRC_E_NOT_FOUND, "%s has no offsets yet", path);
 }

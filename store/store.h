@@ -38,6 +38,12 @@ int krc_store_open_until(struct krc_store **store, const char *path, enum krc_st
 int krc_store_open_offsets(struct krc_store **store, const char *path, enum krc_store_mode mode,
                            const struct krc_interrupt *interrupt, krc_error *error) KRC_MUST_USE;
 
+/* The same, but the file must exist, and may be an application's database without krc's tables.
+ * KRC_STORE_CREATE then adds them, and the other modes return KRC_E_NOT_FOUND. */
+int krc_store_open_adding_tables(struct krc_store **store, const char *path,
+                                 enum krc_store_mode mode, const struct krc_interrupt *interrupt,
+                                 krc_error *error) KRC_MUST_USE;
+
 /* krc_store_open_until without upgrading an older store, for a caller that may still refuse it.
  * Call krc_store_upgrade before writing more than settings. */
 int krc_store_open_as_it_is(struct krc_store **store, const char *path, enum krc_store_mode mode,

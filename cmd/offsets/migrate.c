@@ -66,7 +66,7 @@ static const struct cmd_flag from_flags[] = {
     {'g', "group", "GROUP", "select a group (default in a store: \"default\"); repeatable",
      .set = set_group},
     {0, "all-groups", NULL, "select all groups; those with members are named, and left alone",
-     .set = cmd_set_true, AT(all_groups)},
+     .set = cmd_set_true, AT(all_groups), .abbreviation = "a"},
     {0, "skip-corrupt", NULL, "skip batches of the source that fail their checks",
      .set = cmd_set_property, AT(from.source.config), .property = "skip.corrupt.batches"},
     {0},
@@ -86,6 +86,8 @@ static const struct cmd_flag to_flags[] = {
     {0, "to-store", "FILE",
      "write the offsets to a SQLite store; --to-bootstrap-server or --to-log-dir name the logs",
      .set = cmd_set_text, AT(to.store), .repeat = CMD_REPEAT_REFUSED},
+    {0, "add-tables", NULL, "create krc's tables if --to-store names an application's database",
+     .set = cmd_set_property, AT(to.source.config), .property = "offset.store.add.tables"},
     {0, "to-group", "GROUP", "write to another group (default: the same)", .set = cmd_set_text,
      AT(to_group), .repeat = CMD_REPEAT_REFUSED},
     {0, "moved-cluster", NULL,
@@ -254,6 +256,8 @@ static int check(struct migrate *m)
         return cmd_usage(COMMAND
                          ": no target: name a cluster with --to-bootstrap-server or a store "
                          "with --to-store");
+    if (m->to.store == NULL && m->to.source.config->adds_tables)
+        return cmd_usage(COMMAND ": --add-tables needs a database: name it with --to-store");
     int status = check_groups(m);
     if (status != CMD_DONE)
         return status;

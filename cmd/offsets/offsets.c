@@ -154,6 +154,8 @@ static int check_place(const struct offsets_options *options)
     bool has_log = offsets_have_log(options);
     if (action->needs_log && !has_log)
         return cmd_usage("%s: needs the log: name it with -b or -d", name);
+    if (options->store == NULL && options->source.config->adds_tables)
+        return cmd_usage("%s: --add-tables needs a database: name it with --store", name);
     if (options->store != NULL || options->source.has_servers)
         return CMD_DONE;
     if (!has_log)
@@ -310,6 +312,8 @@ static const struct cmd_flag import_flags[] = {
     STORE,
     GROUP("take this group of the file, or rename its only one (default: that of the file; in a "
           "store: \"default\")"),
+    {0, "add-tables", NULL, "create krc's tables if --store names an application's database",
+     .set = cmd_set_property, AT(source.config), .property = "offset.store.add.tables"},
     {0, "execute", NULL, "commit them (the default)", .set = cmd_set_true, AT(execute)},
     DRY_RUN("change nothing, only show the plan"),
     ISOLATION,

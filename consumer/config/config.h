@@ -65,6 +65,8 @@ struct krc_config {
     char *group_id;                /* "": none */
     char *store_file;              /* "": none */
     int64_t moved_cluster;         /* offset.store.moved.cluster: 0 or 1 */
+    int64_t adds_tables;           /* offset.store.add.tables: 0 or 1 */
+    const char *against_commits;   /* an ignored property that stops other clients' commits */
     int64_t new_losses_only;       /* replay.new.losses.only: 0 or 1 */
     int64_t read_uncommitted;      /* isolation.level */
     int64_t reset_policy;          /* auto.offset.reset: enum krc_reset_policy */

@@ -231,6 +231,9 @@ enum {
         "keep trying the known brokers"), \
     P_TEXT("offset.store.file", "path", "", store_file, 0, \
         "SQLite file that keeps the committed offsets"), \
+    P_FLAG("offset.store.add.tables", "false", adds_tables, \
+        "true: the offset store is an application's existing database, and an import or a " \
+        "migration creates krc's tables there if they are missing"), \
     P_FLAG("offset.store.moved.cluster", "false", moved_cluster, \
         "true: the topics have moved, with their offsets, from the cluster in the offset store " \
         "to the one that is read now; topic ids and leader epochs of the old cluster are " \

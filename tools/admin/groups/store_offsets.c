@@ -88,8 +88,10 @@ static int open_store(struct krc_store **store, const struct krc_committed_place
     const krc_config *config = place->config;
     if (config != NULL)
         KRC_TRACE(&config->tracer, KRC_TRACE_STORE, "opening %s", place->store);
-    KRC_TRY(krc_store_open_offsets(store, place->store, mode,
-                                   config == NULL ? NULL : &config->interrupt, error));
+    const struct krc_interrupt *interrupt = config == NULL ? NULL : &config->interrupt;
+    KRC_TRY(config != NULL && config->adds_tables
+                ? krc_store_open_adding_tables(store, place->store, mode, interrupt, error)
+                : krc_store_open_offsets(store, place->store, mode, interrupt, error));
     if (config != NULL && krc_store_was_upgraded(*store, note))
         krc_admin_note(config, "%s", note);
     return KRC_OK;

@@ -373,6 +373,14 @@ static int add_cells(struct table *t, struct krc_committed row)
     return krc_offsets_file_add(t->in, &mention, place_of(t, 0));
 }
 
+/* Old versions of kafka-consumer-groups.sh print dashes for a member without partitions. */
+static bool is_idle_member(const struct table *t)
+{
+    return t->header.count > 0 && strcmp(text_of(t, KRC_FIELD_TOPIC), "-") == 0 &&
+           strcmp(text_of(t, KRC_FIELD_PARTITION), "-") == 0 &&
+           strcmp(text_of(t, KRC_FIELD_OFFSET), "-") == 0;
+}
+
 static int take_offsets(struct table *t)
 {
     int64_t partition, offset, epoch = -1;
@@ -381,6 +389,8 @@ static int take_offsets(struct table *t)
         return krc_fail(t->in->error, KRC_E_INVALID, "%s: %s", place_at(t, &t->cells.fault_at),
                         t->cells.fault);
     KRC_TRY(check_width(t));
+    if (is_idle_member(t))
+        return KRC_OK;
     KRC_TRY(read_number(t, KRC_FIELD_PARTITION, INT32_MAX, &partition));
     /* as kafka-consumer-groups.sh shows a partition without a commit */
     if (t->header.count > 0 && strcmp(text_of(t, KRC_FIELD_OFFSET), "-") == 0)
