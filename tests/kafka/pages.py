@@ -12,6 +12,7 @@ from common import KRC, Running, check, krc, run, same
 BUILD = os.path.dirname(os.path.abspath(KRC))
 PAGES = (
     "docs/consume/kcat.md",
+    "docs/consume/daemon.md",
     "docs/migrate/cutover.md",
     "docs/consume/c.md",
     "docs/consume/service.md",
