@@ -122,10 +122,10 @@ static int check_offsets(struct read_options *options, bool is_cluster)
         cmd_say("to keep those flags and still move the group, use --commit instead of --join");
     if (status != CMD_DONE)
         return status;
-    if (options->joins && options->source.against_commits != NULL)
+    if (options->joins && config->against_commits != NULL)
         cmd_say("warning: --join commits what it prints, despite %s; to leave the group where it "
                 "is, use -g without --join",
-                options->source.against_commits);
+                config->against_commits);
     if (!has_store && !is_cluster && has_group)
         return cmd_usage("read: -g needs a cluster or an offset store: name it with --store");
     if (!has_store && !has_group && options->source.from.kind == CMD_STORED)

@@ -63,7 +63,8 @@ void read_explain_commits(struct reading *r)
     else if (!r->commits && !is_inspection(r->options))
         CMD_FIND(NOTE, KRC_IN_GROUP(group),
                  "nothing is committed to group \"%s\", so the next run does not continue after "
-                 "these records; for that, add --commit",
+                 "these records; if no application uses that group, add --commit, which moves the "
+                 "group past them",
                  group);
 }
 

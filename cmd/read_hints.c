@@ -55,6 +55,15 @@ static void explain_json_fields(const struct read_options *options)
             "binary values; --help lists all fields, and --json omits this note");
 }
 
+static void explain_endless_csv(const struct cmd_source *source)
+{
+    if (source->follows && source->max_messages <= 0 && source->timeout_ms < 0 &&
+        isatty(STDERR_FILENO) && !isatty(STDOUT_FILENO))
+        CMD_FIND(NOTE, KRC_NOWHERE,
+                 "krc waits for new records until Ctrl-C; to end the CSV at the present end of the "
+                 "topic, add -e");
+}
+
 static void explain_unused(bool is_given, const char *flag, enum read_output output)
 {
     static const char *const flags[] = {[READ_FORMAT] = "-f",
@@ -77,6 +86,8 @@ void read_explain_output(const struct read_options *options)
     }
     if (output == READ_JSON)
         explain_json_fields(options);
+    if (output == READ_CSV && !options->joins)
+        explain_endless_csv(&options->source);
     explain_unused(options->delimiter != NULL, "-D", output);
     explain_unused(options->key_delimiter != NULL, "-K", output);
     explain_unused(options->format.says_null && output != READ_FORMAT, "-Z", output);

@@ -6,14 +6,14 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/printable.h"
 #include "cmd/common/report.h"
 #include "cmd/common/times.h"
 #include "cmd/common/verdict.h"
 #include "cmd/read.h"
 
-int read_flush(struct reading *r, krc_error *error)
+static int write_out(struct krc_bytes bytes, krc_error *error)
 {
-    struct krc_bytes bytes = krc_text_bytes(r->out);
     for (size_t written = 0; written < bytes.len;) {
         ssize_t n = write(STDOUT_FILENO, bytes.data + written, bytes.len - written);
         if (n < 0 && errno == EPIPE && cmd_output_is_closed())
@@ -23,6 +23,31 @@ int read_flush(struct reading *r, krc_error *error)
                              strerror(errno));
         written += n > 0 ? (size_t)n : 0;
     }
+    return KRC_OK;
+}
+
+/* Keeps the ends of lines, and shows all other control characters as \xNN. */
+static int write_for_terminal(struct krc_bytes rest, krc_error *error)
+{
+    for (size_t len; rest.len > 0; rest.data += len, rest.len -= len) {
+        const uint8_t *newline = memchr(rest.data, '\n', rest.len);
+        len = newline != NULL ? (size_t)(newline + 1 - rest.data) : rest.len;
+        size_t ending = newline == NULL ? 0 : len > 1 && newline[-1] == '\r' ? 2 : 1;
+        char *line = krc_printable_copy(rest.data, len - ending);
+        int rc = line != NULL ? write_out(krc_bytes_of(line), error)
+                              : cmd_error(error, KRC_E_NOMEM, "out of memory");
+        free(line);
+        KRC_TRY(rc);
+        KRC_TRY(write_out((struct krc_bytes){rest.data + len - ending, ending}, error));
+    }
+    return KRC_OK;
+}
+
+int read_flush(struct reading *r, krc_error *error)
+{
+    struct krc_bytes bytes = krc_text_bytes(r->out);
+    bool escapes = r->options->output == READ_CSV && bytes.len > 0 && isatty(STDOUT_FILENO);
+    KRC_TRY(escapes ? write_for_terminal(bytes, error) : write_out(bytes, error));
     krc_text_clear(r->out);
     return KRC_OK;
 }

@@ -299,6 +299,14 @@ static int set_delimiter(void *target, const struct cmd_flag *flag, const char *
 #define AT(field) .at = offsetof(struct arguments, field)
 #define CHOICE(name) "|" #name
 
+static int set_format(void *target, const struct cmd_flag *flag, const char *typed, char *value)
+{
+    int status = cmd_set_choice(target, flag, typed, value);
+    if (strcasecmp(value, "csv") == 0)
+        cmd_say("for CSV, use krc read --csv -e > FILE");
+    return status;
+}
+
 static const struct cmd_flag flags[] = {
     {0, "to", "DIR|sqlite:FILE|s3://...",
      "write into DIR/TOPIC-PARTITION.jsonl, one file per partition, or into the table `records` of "
@@ -308,7 +316,7 @@ static const struct cmd_flag flags[] = {
      "write JSON lines; values, each with the delimiter of -D after it; log segments without "
      "aborted batches, whole batches only: they end before one that reaches past -c or --until; or "
      "Parquet files in DIR/TOPIC/",
-     .set = cmd_set_choice, AT(options.format)},
+     .set = set_format, AT(options.format)},
     {0, "portable", NULL,
      "write only types and encodings that Spark, Iceberg, Delta and other engines all read, and "
      "give columns to JSON that has a schema (--format parquet)",
@@ -382,6 +390,10 @@ static int check_group(struct arguments *arguments)
         return cmd_usage("replay: --with-groups needs --format segment, and a cluster (-b)");
     if (options->join && arguments->commits)
         return cmd_usage("replay: --join commits to the group: leave out --commit");
+    if (options->join && source->config->against_commits != NULL)
+        cmd_say("warning: --join commits what it writes, despite %s; to leave the group where it "
+                "is, give the replay a group of its own",
+                source->config->against_commits);
     if (options->join)
         return cmd_source_check_join(source, "replay", "reads partitions to their end");
     return arguments->commits ? cmd_configure(source->config, "commit.to.group", "true") : CMD_DONE;

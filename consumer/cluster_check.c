@@ -7,6 +7,11 @@
 
 #include "base/topic_partition.h"
 
+#define MOVING_ADVICE                                                                            \
+    "if the topics were copied, krc offsets migrate with --to-store finds the same records "     \
+    "there; --moved-cluster (offset.store.moved.cluster=true) keeps the stored numbers, and so " \
+    "skips or repeats records unless the topics were moved with their offsets"
+
 const char *krc_cluster_id_here(const struct krc_cluster_here *here)
 {
     if (here->client != NULL)
@@ -44,8 +49,7 @@ int krc_check_cluster(struct krc_store *store, const char *group, const char *cl
         return 0;
     return krc_fail(error, KRC_E_MISMATCH,
                     "the offsets of group \"%s\" in the offset store are from cluster \"%s\", and "
-                    "this is cluster \"%s\": use another store or group; if the topics were moved "
-                    "with their offsets, use --moved-cluster (offset.store.moved.cluster=true)",
+                    "this is cluster \"%s\": use another store or group; " MOVING_ADVICE,
                     group, known, cluster_id);
 }
 
@@ -90,9 +94,8 @@ int krc_compare_topic_ids(struct krc_store *store, const char *group,
     return krc_fail(
         error, KRC_E_MISMATCH,
         "it is not known which cluster the offsets of group \"%s\" are from, and %s "
-        "those of cluster \"%s\": use another store, group or target; if the topics "
-        "were moved with their offsets, or it is the same cluster, use "
-        "--moved-cluster (offset.store.moved.cluster=true)%s",
+        "those of cluster \"%s\": use another store, group or target; " MOVING_ADVICE
+        ", or it is the same cluster%s",
         group, c.other > 0 ? "all topic ids differ from" : "there are no topic ids to compare with",
         krc_cluster_id_here(here),
         c.other > 0 ? "; if all topics were recreated, reset the group" : "");

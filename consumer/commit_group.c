@@ -1,7 +1,9 @@
 /*
  * Commits to a group of the cluster: offsets are copied, sent, and noted when the answer has come.
- * If some are tentative (offsets/work.h), the group is asked for its present offsets first.
+ * The group is first asked for its present offsets if some are tentative (offsets/work.h), and before
+ * it gets the first copy of a partition's offset from an offset store.
  */
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -15,7 +17,7 @@ struct krc_group_job {
     void *arg;
     int64_t deadline_ms;                /* 0: there was no poll since it began */
     struct krc_commit_stamp *stamps;    /* for each entry */
-    struct krc_partition_query *checks; /* the same, IDLE unless it is tentative; NULL: none is */
+    struct krc_partition_query *checks; /* the same, IDLE unless it is checked; NULL: none is */
     struct krc_commit_entry entries[];
 };
 
@@ -157,10 +159,18 @@ static int send_entries(struct krc_group_job *job, krc_error *error)
     return KRC_OK;
 }
 
+static bool needs_check(const struct krc_group_job *job,
+                        const struct krc_assigned_partition *assigned)
+{
+    if (!job->mirrors)
+        return assigned->committing.is_tentative;
+    return assigned != NULL && !assigned->was_compared && !job->handle->noted_rewind;
+}
+
 static int check_or_send(struct krc_group_job *job, krc_error *error)
 {
-    for (size_t i = 0; !job->mirrors && i < job->commit.count; i++) {
-        if (!assigned_of(job, i)->committing.is_tentative)
+    for (size_t i = 0; i < job->commit.count; i++) {
+        if (!needs_check(job, assigned_of(job, i)))
             continue;
         if (job->checks == NULL &&
             (job->checks = calloc(job->commit.count, sizeof *job->checks)) == NULL)
@@ -184,6 +194,28 @@ static bool is_checked(const struct krc_group_job *job)
             return false;
     }
     return true;
+}
+
+/* The offset store decides, so its offset is sent even if the group is further on. */
+static void compare_with_group(const struct krc_group_job *job, size_t i)
+{
+    krc *handle = job->handle;
+    const struct krc_partition_query *q = &job->checks[i];
+    struct krc_assigned_partition *assigned = assigned_of(job, i);
+    char text[440];
+    if (assigned != NULL)
+        assigned->was_compared = true;
+    if (q->state != KRC_QUERY_DONE || q->rc < 0 || q->offset <= job->entries[i].offset ||
+        handle->noted_rewind)
+        return;
+    handle->noted_rewind = true;
+    snprintf(text, sizeof text,
+             "--commit (commit.to.group) moves group %.150s back from offset %lld to %lld in "
+             "partition %d, and does so wherever the offset store is behind the group; if an "
+             "application uses that group, give this reader one of its own",
+             handle->config->group_id, (long long)q->offset, (long long)job->entries[i].offset,
+             (int)q->partition);
+    krc_note_kind(handle, KRC_KIND_OTHER_START, q->topic->name, text);
 }
 
 /* 1: the entry is to be sent; 0: it is not. */
@@ -211,7 +243,9 @@ static int send_checked(struct krc_group_job *job, krc_error *error)
 {
     size_t kept = 0;
     for (size_t i = 0; i < job->commit.count; i++) {
-        int is_kept = judge_entry(job, i, error);
+        if (job->mirrors)
+            compare_with_group(job, i);
+        int is_kept = job->mirrors ? 1 : judge_entry(job, i, error);
         KRC_TRY(is_kept);
         job->entries[kept] = job->entries[i];
         job->stamps[kept] = job->stamps[i];
@@ -412,7 +446,7 @@ int krc_group_job_send(krc *handle, const struct krc_commit_entry *entries, size
     int rc = new_job(handle, count, &job, error);
     if (rc >= 0) {
         copy_entries(job, entries, count);
-        rc = send_entries(job, error);
+        rc = check_or_send(job, error);
     }
     if (rc >= 0)
         handle->group_job = job;

@@ -39,6 +39,7 @@ struct krc_assigned_partition {
         KRC_REVOKE_TRIED,
     } revocation;            /* while the group takes it away */
     int64_t mirrored_offset; /* the store's offset that the group has, too (commit.to.group); -1 */
+    bool was_compared;       /* with the group's offset, before the first such copy */
     bool loaded;             /* the stored offset was looked up */
     uint64_t opening; /* of the tracker, unique in the handle: each begins its generations anew */
     struct krc_tracker tracker;
@@ -225,8 +226,8 @@ struct krc {
     bool has_released;        /* a batch, since the group last looked */
     struct krc_event *events; /* a ring */
     size_t event_capacity, event_first, event_count, events_dropped;
-    size_t minor_events;                         /* NOTE and CAUGHT_UP */
-    bool noted_unprotected, noted_lack_of_times; /* each is told once */
+    size_t minor_events;                                       /* NOTE and CAUGHT_UP */
+    bool noted_unprotected, noted_lack_of_times, noted_rewind; /* each is told once */
 
     /* a member */
     enum krc_joining joining;

@@ -7,7 +7,8 @@
 #define F(name) KRC_FACT_##name
 #define RULE(place, facts, verdict, why) {KRC_GAP_##place, facts, KRC_GAP_##verdict, why}
 
-#define IF_IT_WAS_COMPACTED "if the topic was compacted earlier, set log.gaps=compacted"
+#define IF_IT_WAS_COMPACTED \
+    "if the topic was compacted earlier, set log.gaps=compacted, which counts no gap as lost"
 #define SETTLE_IT                                                                     \
     "the broker does not report cleanup.policy: grant DescribeConfigs on the topic, " \
     "or set log.gaps to compacted or lost"
@@ -22,10 +23,10 @@ const struct krc_gap_rule krc_gap_rules[] = {
     RULE(INSIDE, F(UNASKED),              ASK,       NULL),
     RULE(INSIDE, F(SAID_LOST),            LOST,      "log.gaps is lost"),
     RULE(INSIDE, F(NO_MANIFEST),          LOST,      "without krc.db or _krc/, krc cannot tell aborted records from a missing segment"),
-    RULE(INSIDE, F(UNCLEANED),            LOST,      "the cleaner's checkpoint is before them, so a segment is missing; if that checkpoint is older than the segments, set log.gaps=compacted"),
+    RULE(INSIDE, F(UNCLEANED),            LOST,      "the cleaner's checkpoint is before them, so a segment is missing; if that checkpoint is older than the segments, set log.gaps=compacted, which counts no gap as lost"),
     RULE(INSIDE, F(REFUSED) | F(EARLIER_TRACES), COMPACTED, NULL),
     RULE(INSIDE, F(REFUSED),              LOST,      "they count as lost, but may have been compacted away; " SETTLE_IT),
-    RULE(INSIDE, F(REDPANDA),             LOST,      "Redpanda hides one offset for each transaction, but krc has not seen that many begin here; if they are hidden or were compacted, set log.gaps=compacted"),
+    RULE(INSIDE, F(REDPANDA),             LOST,      "Redpanda hides one offset for each transaction, but krc has not seen that many begin here; if they are hidden or were compacted, set log.gaps=compacted, which counts no gap as lost"),
     RULE(INSIDE, F(DELETE),               LOST,      "the topic is not compacted now (cleanup.policy=delete); " IF_IT_WAS_COMPACTED),
     RULE(INSIDE, 0,                       LOST,      "nothing shows compaction, so segments are missing; " IF_IT_WAS_COMPACTED),
 

@@ -50,7 +50,8 @@
       "Check the group with krc offsets lag. krc offsets reset moves it.") \
     X(FILES_SPARED, "files-spared", WARNING, \
       "A prune keeps old files, because their topic is compacted, or their age is unknown.", \
-      "If you do not need them, add --force.") \
+      "Check them with krc verify, and back up compacted topics with --full-every. --force " \
+      "deletes them, even if they have the only value of a key.") \
     X(REPAIR_STEP, "repair-step", WARNING, \
       "A repair has changed a file of a backup, or its plan would.", \
       "Add --execute to carry out a plan. Delete _krc/damaged/ once you no longer need it.") \
@@ -90,8 +91,8 @@
       "Records are gone before krc has read them. Usually retention has deleted them. A gap also " \
       "counts as lost if krc cannot show that compaction has made it.", \
       "Read them from an archive or another replica, if there is one. To prevent it, read more " \
-      "often or raise the retention. For a compacted topic, grant DescribeConfigs or set " \
-      "log.gaps.") \
+      "often or raise the retention. For a compacted topic, " \
+      "grant DescribeConfigs. With log.gaps=compacted, krc counts no gap as lost.") \
     X(OFFSETS_SKIPPED, "offsets-skipped", INCOMPLETE, \
       "krc has skipped a corrupt batch, or a transaction whose marker may be in one.", \
       "Read those offsets from another replica.") \
@@ -110,7 +111,8 @@
     X(END_NOT_REACHED, "end-not-reached", INCOMPLETE, \
       "A partition could not be read to its end: the broker does not return its last offsets, or " \
       "the topic was deleted meanwhile.", \
-      "If compaction has removed those offsets, grant DescribeConfigs or set log.gaps.") \
+      "If compaction has removed those offsets, grant DescribeConfigs. With " \
+      "log.gaps=compacted, krc counts no gap as lost.") \
     X(PARTITION_MISSING, "partition-missing", INCOMPLETE, \
       "A log directory or a backup lacks a partition that its own metadata lists.", \
       "Name all disks or archives with -d, or select only the partitions that are there.") \

@@ -73,7 +73,8 @@ static const struct {
     const char *instead;
 } foreign[] = {
     {" -C ", "krc read always consumes"},
-    {" -G ", "use krc read -g GROUP -t TOPIC --join"},
+    {" -G ", "krc read -g GROUP -t TOPIC reads from the group's offsets; with --join it also "
+             "becomes a member, and moves the group"},
     {" -L --list ", "krc topics lists topics; krc offsets groups lists groups"},
     {" --describe ", "use krc topics or krc offsets groups"},
     {" -Q ", "use krc offsets at, such as krc offsets at @-1h"},
@@ -133,6 +134,9 @@ static const struct {
     {"offsets lag|offsets list", "--total|--sum|--summary",
      "krc offsets groups shows the total lag"},
     {"offsets lag|offsets groups", "-o|--output", "for JSON, use -J"},
+    {"offsets lag|offsets list|offsets groups", "--csv",
+     "use -J for JSON lines, or krc offsets export for the committed offsets as CSV"},
+    {"offsets export", "--csv", "leave it out, because CSV is the default"},
     {"offsets reset", "-o|--offset", "use --to-offset N"},
     {"offsets reset", "--newest|--latest|--end", "use --to-latest"},
     {"offsets reset", "--oldest|--earliest|--from-beginning", "use --to-earliest"},

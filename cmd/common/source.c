@@ -126,7 +126,7 @@ static int set_named_property(void *target, const struct cmd_flag *flag, const c
             return cmd_usage("%s does not apply to krc: %s", value, needless);
     }
     if (needless != NULL && cmd_is_listed("enable.auto.commit|enable.auto.offset.store", value))
-        source->against_commits = value;
+        source->config->against_commits = value;
     if (needless != NULL)
         cmd_say("%s %s is not needed: %s", typed, value, needless);
     int status = needless != NULL ? CMD_DONE : cmd_configure(source->config, value, equals + 1);

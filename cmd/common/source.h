@@ -15,18 +15,17 @@ struct cmd_source {
     krc_config *config;
     struct cmd_selection selection;
     struct cmd_offset_spec from, until;
-    int64_t max_messages;        /* 0: no limit */
-    int64_t timeout_ms;          /* -1: for ever */
-    const char *log_dir;         /* the last one that a flag names; NULL: none */
-    const char *against_commits; /* a needless property by which other clients commit nothing */
-    bool has_servers;            /* -b is given */
-    bool has_registry;           /* --registry is given */
-    bool has_file;               /* a properties file was loaded */
-    bool has_exit;               /* -e is given */
-    bool follows;                /* a cluster, past its present end */
-    bool any_topic;              /* -t may be absent */
-    bool may_be_empty;           /* accept a cluster without topics */
-    bool only_folders;           /* a cluster is an error */
+    int64_t max_messages; /* 0: no limit */
+    int64_t timeout_ms;   /* -1: for ever */
+    const char *log_dir;  /* the last one that a flag names; NULL: none */
+    bool has_servers;     /* -b is given */
+    bool has_registry;    /* --registry is given */
+    bool has_file;        /* a properties file was loaded */
+    bool has_exit;        /* -e is given */
+    bool follows;         /* a cluster, past its present end */
+    bool any_topic;       /* -t may be absent */
+    bool may_be_empty;    /* accept a cluster without topics */
+    bool only_folders;    /* a cluster is an error */
     struct cmd_messages messages;
 };
 

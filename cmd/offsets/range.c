@@ -45,9 +45,10 @@ int offsets_measure(krc_admin *admin, const krc_committed_list *list,
     report_bounds(*lags, false,
                   "markers and aborted records may be all that is left; grant Read on the topic to "
                   "find out");
-    report_bounds(*lags, true,
-                  "the broker returns no records for the last offsets, and krc cannot know why; if "
-                  "compaction has removed them, set log.gaps=compacted");
+    report_bounds(
+        *lags, true,
+        "the broker returns no records for the last offsets, and krc cannot know why; if "
+        "compaction has removed them, set log.gaps=compacted, which counts no gap as lost");
     return rc;
 }
 

@@ -61,6 +61,14 @@ static bool matters(const char *name, const char *value)
     return krc_config_has(name) || krc_is_near_miss(name);
 }
 
+static void note_if_against_commits(krc_config *config, const char *name, const char *value)
+{
+    static const char *const names[] = {"enable.auto.commit", "enable.auto.offset.store"};
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++)
+        if (strcmp(name, names[i]) == 0 && strncasecmp(value, "false", strlen("false")) == 0)
+            config->against_commits = names[i];
+}
+
 static int set_line(krc_config *config, const char *name, const char *value,
                     struct listener *listener, krc_error *error)
 {
@@ -72,6 +80,7 @@ static int set_line(krc_config *config, const char *name, const char *value,
     if (listener->follows_secret && (!is_plain || (*value == '\0' && strchr(name, '.') == NULL)))
         return refuse_name(error);
     listener->follows_secret = false;
+    note_if_against_commits(config, name, value);
     /* an odd name may be part of a secret */
     listener->ignored(listener->arg, is_plain ? name : "(an unusual name)");
     return KRC_OK;
@@ -147,6 +156,8 @@ static int load(krc_config *config, const char *path, krc_ignored_fn *ignored, v
         rc = note_exposed(config, path, error);
     if (rc >= 0)
         rc = krc_config_merge(config, loaded, error);
+    if (rc >= 0 && loaded->against_commits != NULL)
+        config->against_commits = loaded->against_commits;
     krc_config_free(loaded);
     krc_buffer_wipe(&text);
     return rc;

@@ -209,7 +209,8 @@ int krc_client_check(struct krc_client *client, krc_error *error)
         return krc_fail(
             error, KRC_E_MISMATCH,
             "the backup was started with cluster.id \"%s\", and the brokers now have \"%s\": "
-            "if the cluster was lost, restore it first; then go on with --moved-cluster",
+            "if the cluster was lost, restore it first; then go on with --moved-cluster, after "
+            "which new restore points describe this cluster",
             client->config->confinement.cluster_id, client->cluster.metadata.cluster_id);
     if (conn == NULL)
         return KRC_OK;

@@ -14,9 +14,10 @@ int krc_fail_certificate(krc_error *error, enum krc_certificate_fault fault, boo
                                        "; set ssl.truststore.location to the CA that signed it"},
         [KRC_CERTIFICATE_EXPIRED] = {"has expired", "; renew it"},
         [KRC_CERTIFICATE_NOT_YET_VALID] = {"is not valid yet", "; check the clock of this machine"},
-        [KRC_CERTIFICATE_OTHER_HOST] = {"is not for this host",
-                                        "; connect with a name from the certificate, or see "
-                                        "ssl.endpoint.identification.algorithm"},
+        [KRC_CERTIFICATE_OTHER_HOST] =
+            {"is not for this host",
+             "; connect with a name from the certificate, or see "
+             "ssl.endpoint.identification.algorithm, which can turn this check off"},
         [KRC_CERTIFICATE_OTHER_USE] = {"is not for a server", ""},
         [KRC_CERTIFICATE_WEAK] = {"is not secure", "; replace it"},
     };

@@ -35,8 +35,10 @@ make_cluster "$a" AAA Q
 make_cluster "$b" BBB g
 other() {
     echo "krc: the offsets of group \"$1\" in the offset store are from cluster \"$2\", and \
-this is cluster \"$3\": use another store or group; if the topics were moved with their offsets, \
-use --moved-cluster (offset.store.moved.cluster=true)"
+this is cluster \"$3\": use another store or group; \
+if the topics were copied, krc offsets migrate with --to-store finds the same records there; \
+--moved-cluster (offset.store.moved.cluster=true) keeps the stored numbers, and so skips or repeats \
+records unless the topics were moved with their offsets"
 }
 rows='SELECT topic, partition, offset, history, hex(substr(topic_id, 1, 1)) FROM offsets
     JOIN histories USING (group_id, topic, partition, history) ORDER BY group_id, topic, partition'
@@ -205,8 +207,10 @@ cp "$dir/ma.db" "$dir/v1.db"
 sqlite3 "$dir/v1.db" 'DROP TABLE clusters; DROP TABLE epochs; PRAGMA user_version = 1'
 differ() {
     echo "krc: it is not known which cluster the offsets of group \"$1\" are from, and $2 those of \
-cluster \"$3\": use another store, group or target; if the topics were moved with their offsets, or \
-it is the same cluster, use --moved-cluster (offset.store.moved.cluster=true)"
+cluster \"$3\": use another store, group or target; \
+if the topics were copied, krc offsets migrate with --to-store finds the same records there; \
+--moved-cluster (offset.store.moved.cluster=true) keeps the stored numbers, and so skips or repeats \
+records unless the topics were moved with their offsets, or it is the same cluster"
 }
 reset='; if all topics were recreated, reset the group'
 expect 1 '' "krc: upgraded the offset store DIR/v1.db from version 1 to 2: all offsets are kept, \

@@ -13,6 +13,7 @@ to = pathlib.Path(sys.argv[1])
 values = [None, b"", b'a,"b"\nc', b"\xff", b"\xfe", b"=1+1", b"-2+3", b" @x", b"-1.5e3", b"+7", "é".encode()]
 write_log(to, [Record(value) for value in values])
 write_log(to, [Record(b'{"a": 1}', (14).to_bytes(8, "big"), -1, [(b"h", b"v")])], "keyed-0")
+write_log(to.with_name("escapes"), [Record("\x1b[2J\x9b".encode())])
 write_log(to.with_name("late"), [Record(b"v", None, 1700000000000 + ms) for ms in (0, 5, 1, 2, 9)])
 PYTHON
 logs="-d $dir/logs"
@@ -153,6 +154,24 @@ for flags in --json '-J -q' '-J --account json' '-J --count'; do
 done
 "$KRC" read -b "$address" -t t -e -J 2>"$dir/err" | cat >"$dir/out"
 never_said kcat
+
+# ---- Where CSV goes
+on_terminal 80 read -d "$dir/escapes" --csv -q
+same 'escape codes on a terminal' 1 "$(grep -cF '\x1b[2J\xc2\x9b' "$dir/out")"
+run 0 read -d "$dir/escapes" --csv -q
+same 'escape codes in a file' 1 "$(grep -cF "$(printf '\033[2J')" "$dir/out")"
+python3 - "$KRC" read -b "$address" -t t --csv <<'PYTHON' >"$dir/err"
+import os, subprocess, sys
+screen, terminal = os.openpty()
+with subprocess.Popen(sys.argv[1:], stdout=subprocess.PIPE, stderr=terminal) as krc:
+    krc.stdout.readline()
+    os.write(terminal, b"end\n")
+    print(os.read(screen, 4096).decode())
+    krc.kill()
+PYTHON
+said 'to end the CSV at the present end of the topic, add -e'
+run 2 offsets lag -b "$address" --csv
+said 'use -J for JSON lines'
 
 # ---- Groups
 group="-b $address -t t -g g"

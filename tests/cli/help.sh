@@ -59,7 +59,7 @@ read --json=1|read: --json takes no value
 help read x|read: unexpected argument "x"
 read --help=x|read: --help takes no value
 read --m 5|read: --m is the beginning of --max-messages, --moved-cluster, --metrics-listen, --metrics-file
-read -G g t|read: unknown flag -G: use krc read -g GROUP -t TOPIC --join
+read -G g t|read: unknown flag -G: krc read -g GROUP -t TOPIC reads from the group's offsets; with --join it also becomes a member, and moves the group
 read --property print.key=true|read: unknown flag --property: use -J for keys, headers and timestamps, -K DELIMITER for keys, or -f FORMAT
 read -b x:1 orders|read: unexpected argument "orders"; did you mean -t orders?
 read —topic orders|read: "—topic" begins with a typographic dash: type - or --

@@ -138,8 +138,8 @@ done
 # ---- a group that is further on stays, but by force
 sqlite3 "$dir/to.db" 'UPDATE offsets SET offset = 100 WHERE partition = 0'
 expect 3 "$title
-txns 0 72 72 exact 0 $found" 'krc: txns-0 stays at offset 100 there, beyond offset 72; --force moves '\
-'it back' $from -t txns:0 $to --execute
+txns 0 72 72 exact 0 $found" 'krc: txns-0 stays at offset 100 there, beyond offset 72; leave it if the '\
+'group has read those records there, because --force moves it back, so that it reads them again' $from -t txns:0 $to --execute
 run 3 offsets migrate $from -t txns:0 $to
 same 'a dry run says so, too' 1 "$(grep -c 'stays at offset 100' "$dir/err")"
 sql "$dir/to.db" 'SELECT offset FROM offsets WHERE partition = 0' 100

@@ -306,7 +306,7 @@ mkdir "$dir/other"
 cp -r "$LOGS/txns-0" "$LOGS/meta.properties" "$dir/other"
 sed -i 's/^cluster.id=.*/cluster.id=elsewhere/' "$dir/other/meta.properties"
 run 0 read -q -d "$LOGS" -t txns --store "$dir/mine.db" -g one -f ''
-expect 1 '' 'krc: the offsets of group "one" in the offset store are from cluster "MkU3OEVBNTcwNTJENDM2Qg", and this is cluster "elsewhere": use another store or group; if the topics were moved with their offsets, use --moved-cluster (offset.store.moved.cluster=true)' \
+expect 1 '' 'krc: the offsets of group "one" in the offset store are from cluster "MkU3OEVBNTcwNTJENDM2Qg", and this is cluster "elsewhere": use another store or group; if the topics were copied, krc offsets migrate with --to-store finds the same records there; --moved-cluster (offset.store.moved.cluster=true) keeps the stored numbers, and so skips or repeats records unless the topics were moved with their offsets' \
     read -q -d "$dir/other" -t txns --store "$dir/mine.db" -g one
 run 1 offsets lag --store "$dir/mine.db" -d "$dir/other" -g one
 run 0 offsets lag --store "$dir/mine.db" -d "$LOGS" -g one

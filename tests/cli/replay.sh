@@ -298,7 +298,7 @@ cp -r "$LOGS/trimmed-0" "$LOGS/meta.properties" "$dir/moved"
 sed -i 's/^cluster.id=.*/cluster.id=elsewhere/' "$dir/moved/meta.properties"
 rm -rf "$to"
 run 0 replay -q -d "$LOGS" -t trimmed --until 70 --to "$to"
-expect 1 '' 'krc: DIR/to was started with cluster.id "MkU3OEVBNTcwNTJENDM2Qg", and this run has "elsewhere": change the source, or use another target; if the topics moved there with their offsets, --moved-cluster' \
+expect 1 '' 'krc: DIR/to was started with cluster.id "MkU3OEVBNTcwNTJENDM2Qg", and this run has "elsewhere": change the source, or use another target; --moved-cluster continues at the same offsets, and so skips or repeats records unless the topics were moved with their offsets' \
     replay -q -d "$dir/moved" --to "$to"
 run 0 replay -q -d "$dir/moved" --to "$to" --moved-cluster
 same 'all of it' "$("$KRC" read -q -d "$LOGS" -t trimmed -J | cksum)" "$(cksum <"$to/trimmed-0.jsonl")"
@@ -398,7 +398,9 @@ usage() { # usage MESSAGE ARGUMENTS...
 }
 usage 'replay: no output: name a folder or sqlite:FILE with --to'
 usage 'replay: unexpected argument "x"; did you mean -t x?' --to "$to" x
-usage '--format "csv": use jsonl, raw, segment or parquet' --format csv
+usage '--format "xml": use jsonl, raw, segment or parquet' --format xml
+run 2 replay --format csv
+said 'for CSV, use krc read --csv'
 usage '--compress "xz": use gzip, zstd, lz4 or none' --compress xz
 usage '--compress "xz": use gzip, zstd, lz4 or none' --compress xz:1
 for value in zstd: zstd:0 zstd:-1 zstd:fast zstd:1:2 zstd:4294967297; do

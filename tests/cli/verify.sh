@@ -89,7 +89,7 @@ rm "$dir"/txns-segments-0/00000000000000000412.*
 run 3 verify -q -d "$dir"
 same 'a segment is missing' 'txns-segments-0: offsets 0 to 980; segments 6, bytes 129970, batches 316, records 835, markers 49, faults 0, notes 0' \
     "$(cat "$dir/out")"
-same 'what is lost' "krc: txns-segments-0: offsets 412 to 556 are missing in $dir/txns-segments-0: nothing shows compaction, so segments are missing; if the topic was compacted earlier, set log.gaps=compacted" \
+same 'what is lost' "krc: txns-segments-0: offsets 412 to 556 are missing in $dir/txns-segments-0: nothing shows compaction, so segments are missing; if the topic was compacted earlier, set log.gaps=compacted, which counts no gap as lost" \
     "$(grep -v ' skipped up to ' "$dir/err")"
 same 'what is in doubt' 16 "$(grep -c ' whose outcome is unknown: the log before its next marker is corrupt or incomplete$' "$dir/err")"
 

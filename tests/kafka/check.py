@@ -6,6 +6,7 @@ import os
 import signal
 import sys
 
+from advice import check_advice
 from broker import check_broker
 from changing import check_changing
 from cluster import check_cluster
@@ -83,6 +84,7 @@ SCENARIOS = {
     "service": check_service,
     "pool": check_pool,
     "daemon": check_daemon,
+    "advice": check_advice,
     "confluent": check_confluent,
     "txns": check_txns,
     "views": check_views,

@@ -102,8 +102,9 @@ static int require_all_files(const struct krc_archived_partition *p, krc_error *
         const struct krc_manifest_file *file = p->extents.list[i].file;
         if (krc_file_lack(file) != NULL)
             return krc_fail(error, KRC_E_CORRUPT,
-                            "%s %s: put it back, or set skip.corrupt.batches=true", file->path,
-                            krc_file_lack(file));
+                            "%s %s: put it back, or set skip.corrupt.batches=true, which goes on "
+                            "without those records, and may show outdated results",
+                            file->path, krc_file_lack(file));
     }
     return KRC_OK;
 }

@@ -98,7 +98,9 @@ static void name_ahead(krc_findings *findings, const krc_plan *plan, bool has_ma
             continue;
         if (has_many_groups)
             snprintf(group, sizeof group, "group %.280s: ", c->group);
-        SUM_UP(findings, "%s%s-%d stays at offset %lld there, beyond offset %lld; %s moves it back",
+        SUM_UP(findings,
+               "%s%s-%d stays at offset %lld there, beyond offset %lld; leave it if the group has "
+               "read those records there, because %s moves it back, so that it reads them again",
                group, c->topic, (int)c->partition, (long long)c->old_offset,
                (long long)c->new_offset, advice->force);
     }
@@ -150,7 +152,8 @@ void krc_sum_up_undo(krc_findings *findings, const krc_plan *plan, const struct 
     name_skipped(findings, plan);
     if (changed > 0)
         SUM_UP(findings,
-               "%zu of %zu offsets have changed since the migration, and stay; %s puts them back",
+               "%zu of %zu offsets have changed since the migration, and stay; check first whether "
+               "the groups have read on, because %s puts them back, and so discards that progress",
                changed, count, advice->force);
     if (unknown > 0)
         SUM_UP(findings, "%zu of %zu offsets cannot be put back: see their status", unknown, count);

@@ -44,10 +44,11 @@ static int refuse_other(const struct krc_output *out, const struct setting *now,
 static int change_cluster(struct krc_output *out, const struct setting *now, const char *then,
                           const struct krc_cluster_here *here, krc_error *error)
 {
-    const char *hint =
-        krc_policy_of(out->config)->advises_restore
-            ? "; if the cluster was lost, restore it first; then go on with --moved-cluster"
-            : "; if the topics moved there with their offsets, --moved-cluster";
+    const char *hint = krc_policy_of(out->config)->advises_restore
+                           ? "; if the cluster was lost, restore it first; then go on with "
+                             "--moved-cluster, after which new restore points describe this cluster"
+                           : "; --moved-cluster continues at the same offsets, and so skips or "
+                             "repeats records unless the topics were moved with their offsets";
     snprintf(out->cluster.id, sizeof out->cluster.id, "%.63s", now->value);
     int rc = then[0] == '\0'
                  ? krc_compare_topic_ids(out->db, krc_store_group(out->config), here, true, error)

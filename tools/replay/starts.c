@@ -77,8 +77,10 @@ static void explain_ignored_group(const struct krc_partition_writer *w, int64_t 
 {
     if (w->group_offset > log_start)
         tell_of_start(w, KRC_ONCE_GROUP_IGNORED, KRC_KIND_OTHER,
-                      "group %.150s is at offset %lld, but a replay keeps its own offsets, so it "
-                      "starts %s; to start at the group's offsets, add --join and use a new output",
+                      "group %.100s is at offset %lld, but a replay keeps its own offsets, so it "
+                      "starts %s; to start at the group's offsets, copy the group with krc offsets "
+                      "export and krc offsets import -g COPY, and replay with -g COPY --join into "
+                      "a new output; --join moves the group that -g names",
                       w->run->config->group_id, (long long)w->group_offset,
                       krc_config_skips_existing(w->run->config) ? "by auto.offset.reset"
                                                                 : "at the earliest offset");

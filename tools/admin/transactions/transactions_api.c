@@ -217,12 +217,12 @@ static const krc_error *hidden_ids(krc_admin *admin, krc *logs)
 static int refuse_alive(const struct listing *l, const struct krc_transaction *t, const char *why,
                         const char *detail)
 {
-    return krc_fail(l->error, KRC_E_BUSY,
-                    "%s-%d: left out the transaction of producer %lld at offset %lld: %s%.500s (%s "
-                    "aborts it)",
-                    t->topic, (int)t->partition, (long long)t->producer_id,
-                    (long long)t->first_offset, why, detail,
-                    krc_option_label(l->options, KRC_OPTION_INCLUDE_OPEN));
+    return krc_fail(
+        l->error, KRC_E_BUSY,
+        "%s-%d: left out the transaction of producer %lld at offset %lld: %s%.500s; wait for its "
+        "producer or its timeout, because an abort discards its records (%s aborts it)",
+        t->topic, (int)t->partition, (long long)t->producer_id, (long long)t->first_offset, why,
+        detail, krc_option_label(l->options, KRC_OPTION_INCLUDE_OPEN));
 }
 
 /* Producers choose the times of records, so these prove nothing; they are a second guard where

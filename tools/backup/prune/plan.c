@@ -101,10 +101,11 @@ static int is_as_committed(const struct prune_planner *p, const struct krc_manif
     if (rc == 1 && !krc_storage_has(file->storage, KRC_HAS_SERVER))
         rc = krc_has_checksum(file->storage, file->name, row->bytes, row->checksum, p->error);
     if (rc == 0)
-        KRC_TRY(PRUNE_FINDING(p, FILES_SPARED, KRC_IN_TOPIC(row->topic, .file = file->path),
-                              "%s is kept: it is not the file that the manifest describes, so its "
-                              "age is unknown; %s includes it",
-                              file->path, force_label(p)));
+        KRC_TRY(
+            PRUNE_FINDING(p, FILES_SPARED, KRC_IN_TOPIC(row->topic, .file = file->path),
+                          "%s is kept: it is not the file that the manifest describes, so its "
+                          "age is unknown; check it with krc verify first, because %s deletes it",
+                          file->path, force_label(p)));
     return rc;
 }
 
@@ -130,11 +131,11 @@ static int spare_for_point(const struct prune_planner *p, const struct krc_manif
                              "the newest restore point loses records of topic %s that the cluster "
                              "still had; to expire by points, use %s",
                              h->topic, krc_option_label(p->request->options, KRC_OPTION_KEEP_MS));
-    KRC_TRY(
-        PRUNE_FINDING(p, FILES_SPARED, KRC_IN_TOPIC(h->topic),
-                      "topic %s keeps old files that the newest restore point needs; %s includes "
-                      "them",
-                      h->topic, krc_option_label(p->request->options, KRC_OPTION_IGNORE_POINTS)));
+    KRC_TRY(PRUNE_FINDING(
+        p, FILES_SPARED, KRC_IN_TOPIC(h->topic),
+        "topic %s keeps old files that the newest restore point needs; a prune with --keep expires "
+        "whole points, whereas %s deletes these files, so that the point lacks their records",
+        h->topic, krc_option_label(p->request->options, KRC_OPTION_IGNORE_POINTS)));
     return 1;
 }
 
@@ -170,7 +171,8 @@ static int is_old_enough(const struct prune_planner *p, const struct krc_manifes
     if (p->policy == POLICY_COMPACT && !p->forces)
         return PRUNE_FINDING(p, FILES_SPARED, KRC_IN_TOPIC(h->topic),
                              "topic %s is spared: it is compacted, so an old file may have a key's "
-                             "only value; %s includes it",
+                             "only value; a backup with --full-every frees old files safely, "
+                             "whereas %s deletes such values",
                              h->topic, force_label(p));
     int is_spared = spare_for_point(p, h, file);
     KRC_TRY(is_spared);

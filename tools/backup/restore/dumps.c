@@ -28,11 +28,11 @@ static int remark_on_replaced_bytes(struct krc_backup *b, const struct krc_json_
                                     krc_error *error)
 {
     if (!krc_option_number(b->options, KRC_OPTION_FORCE))
-        return krc_fail(
-            error, KRC_E_UNSUPPORTED,
-            "rpk has written \\ufffd for bytes that are not UTF-8, so they are lost; %s "
-            "restores such records as they are",
-            krc_option_label(b->options, KRC_OPTION_FORCE));
+        return krc_fail(error, KRC_E_UNSUPPORTED,
+                        "rpk has written \\ufffd for bytes that are not UTF-8, so they are lost; "
+                        "dump the topic again if you can, because %s "
+                        "restores such records with the wrong bytes",
+                        krc_option_label(b->options, KRC_OPTION_FORCE));
     return krc_report(b->findings, KRC_FOUND_RECORDS_DIFFER,
                       KRC_IN_PARTITION(line->topic, line->partition), error,
                       "rpk has replaced bytes that are not UTF-8, first at offset %lld of %s-%d",

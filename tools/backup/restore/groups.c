@@ -209,9 +209,11 @@ static int add_change(struct group_set *w, struct krc_restore_group *g, int memb
                 : c->old_offset > c->new_offset && !r->forces ? KRC_CHANGE_AHEAD
                                                               : KRC_CHANGE_PLANNED;
     if (c->status == KRC_CHANGE_AHEAD)
-        return KRC_REPORT(r, GROUP_OFFSET, KRC_IN_TOPIC(g->partition->row.topic, .group = c->group),
-                          "group %s is further on in topic %s, and stays there; %s rewinds it",
-                          c->group, c->topic, r->force_label);
+        return KRC_REPORT(
+            r, GROUP_OFFSET, KRC_IN_TOPIC(g->partition->row.topic, .group = c->group),
+            "group %s is further on in topic %s, and stays there; krc offsets reset moves this "
+            "group alone, whereas %s rewinds it and all others that are further on",
+            c->group, c->topic, r->force_label);
     if (c->status != KRC_CHANGE_PLANNED && members > 0)
         return KRC_OK;
     const struct krc_committed *same =
@@ -419,7 +421,8 @@ int krc_restore_check_groups_ahead(krc_restore *r)
             &r->findings, is_sure ? KRC_FOUND_NOT_CONSISTENT : KRC_FOUND_RESTORE_UNPROVEN,
             KRC_IN_TOPIC(g->topic->name, .group = g->change.group), r->error,
             "group %s is further on in topic %s than in the backup, so topic %s would lack what it "
-            "has made of those records; %s rewinds it",
+            "has made of those records; krc offsets reset moves this group alone, whereas %s "
+            "rewinds it and all others that are further on",
             g->change.group, g->topic->to_name, lost->to_name, r->force_label));
     }
     return KRC_OK;

@@ -441,7 +441,8 @@ static int change_to_wanted(krc_restore *r, struct krc_restore_topic *t,
         return propose(r, &t->changes, s->name, s->value);
     return KRC_REPORT(r, TARGET_DIFFERS, KRC_IN_TOPIC(t->name),
                       "topic %s does not get its saved %s=%s, which would delete restored "
-                      "records at once; set it later, or use %s",
+                      "records at once; set it after they are read; %s sets it now, and also "
+                      "rewinds groups that are further on",
                       t->to_name, s->name, s->value, r->force_label);
 }
 
@@ -512,7 +513,8 @@ static int report_harm(krc_restore *r, const struct krc_restore_topic *t, const 
                ? KRC_REPORT(r, TARGET_DIFFERS, KRC_IN_TOPIC(t->name),
                             "topic %s has %s=%s, which will %s", t->to_name, name, value, harm)
                : KRC_REPORT(r, TARGET_REFUSES, KRC_IN_TOPIC(t->name),
-                            "topic %s has %s=%s, which would %s; change that, or use %s",
+                            "topic %s has %s=%s, which would %s; change that setting; %s accepts "
+                            "this harm, and also rewinds groups that are further on",
                             t->to_name, name, value, harm, r->force_label);
 }
 

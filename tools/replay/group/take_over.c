@@ -23,7 +23,8 @@ static int refuse_back(const struct krc_partition_writer *writer, int64_t stored
         return krc_fail(error, KRC_E_MISMATCH,
                         "group %s no longer has a committed offset of %s-%d (deleted or expired), "
                         "and %s has records up to %lld: reading from the start would write them "
-                        "again; set one with krc offsets reset --to-offset",
+                        "again; find where the outputs of all members end, and commit that offset "
+                        "with krc offsets reset --to-offset",
                         id, writer->place.topic, (int)writer->place.partition, to,
                         (long long)stored);
     return krc_fail(error, KRC_E_MISMATCH,
