@@ -128,6 +128,9 @@ class Client(Cursor):
             self._deadline = outer
             lib.krc_swap_timeout(self.handle, former)
 
+    def within_default(self, function: Callable[[], Result]) -> Result:
+        return self.within(self._default_timeout, function)
+
     def limit_next_call(self) -> None:
         if self._deadline is not None:
             left_ms = max(self._deadline - time.monotonic(), 0) * 1000

@@ -168,8 +168,13 @@ class Offsets:
         commit, objection = self._choose(named)
         if objection is not None and objection.code() == KafkaError._ASSIGNMENT_LOST:
             raise KafkaException(objection)
-        self.flush()
-        if (error := objection or self._commit([commit])) is not None:
+
+        def finish() -> KafkaError | None:
+            self.flush()
+            return objection or self._commit([commit])
+
+        shares_time = self.is_committing and not self.client.is_closing
+        if (error := self.client.within_default(finish) if shares_time else finish()) is not None:
             raise KafkaException(error)
         return partitions_of(commit)
 
