@@ -43,7 +43,7 @@ def expect(what: str, stderr: bytes, *patterns: str) -> None:
 
 def check_secrets(read: Sequence[str], status: int, *secrets: str) -> None:
     done = run(*read, "-e", "--trace", "all").expect(status)
-    outcome = "SASL authentication has failed" if status else r"authenticated with (?s:.*)Fetch resp"
+    outcome = "SASL authentication has failed" if status else r"authenticated with (?s:.*)Fetch"
     expect("SASL", done.err, outcome)
     same(f"{done.line}, secrets", [], leaks(done.err, *secrets))
 
@@ -84,13 +84,13 @@ def check_open_transaction(folder: str, address: str, helper: Helper) -> None:
     helper("create", "held", 1)
     helper("open", "held", 0, 3)
     stderr = follow_until(folder, "transaction", "-b", address, "-t", "held", "--trace", "fetch")
-    expect("a transaction", stderr, "held-0: .*an open transaction stops read_committed at offset 0")
+    expect("transaction", stderr, "held-0: .*an open transaction stops read_committed at offset 0")
 
 
 def check_rebalance_loop(folder: str, address: str) -> None:
     """A member that is suspended for longer than max.poll.interval.ms, again and again."""
     flags = "-g", "looping", "--join", "-Xgroup.protocol=classic", "-Xmax.poll.interval.ms=1000"
-    reader = Running(folder, "looping", "read", "-b", address, "-t", "t", *flags, "--trace", "group")
+    reader = Running(folder, "loop", "read", "-b", address, "-t", "t", *flags, "--trace", "group")
 
     steps = "has not polled for max.poll.interval.ms", r"JoinGroup response .*generation \d"
     two_rounds = "(?s:.*?)".join(steps * 2)

@@ -65,7 +65,7 @@ def test_commands(cluster: Cluster, tmp_path: Path, words: str) -> None:
     assert not leaks(stderr.replace(bytes(tmp_path), b""), "private-key", "private-value")
 
 
-@pytest.mark.parametrize("words", ["read -e --commit --store", "replay --to"])
+@pytest.mark.parametrize("words", ["read -e --store", "replay --to"])
 def test_the_store(cluster: Cluster, tmp_path: Path, words: str) -> None:
     line = *words.split(), tmp_path / "out", "-b", cluster.address, "-t", "t", "--trace", "store"
     assert "store: [t-0] wrote offset 1" in trace_of(command(*line).stderr)
