@@ -10,7 +10,7 @@
  * within one millisecond, or if the clock was set back. */
 static int64_t commit_time_ms(struct krc_assigned_partition *assigned, int64_t now_ms)
 {
-    struct krc_origin *origin = &assigned->origin;
+    struct krc_reading_origin *origin = &assigned->origin;
     if (!assigned->krc->is_attached)
         return now_ms;
     if (origin->rows_from_ms == KRC_NO_ROW)

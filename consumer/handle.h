@@ -46,7 +46,7 @@ struct krc_assigned_partition {
     int64_t start, until;
     struct krc_start stored;
     struct krc_history history;
-    struct krc_origin origin;
+    struct krc_reading_origin origin;
     /* After a rollback, it opens the partition in place of `start`; otherwise it is NULL. */
     int (*open_again)(struct krc_assigned_partition *assigned, krc_error *error);
     struct krc_assigned_partition *next_changed,

@@ -16,7 +16,7 @@
 #define KRC_NO_ROW INT64_MAX  /* it was given another start, and has not committed since */
 
 /* The start of a partition's assignment, or the target of its last seek. */
-struct krc_origin {
+struct krc_reading_origin {
     int64_t start;            /* as the application gave it: an offset, KRC_LATEST and so on */
     int64_t offset;           /* where that start has led; -1: not known yet */
     struct krc_uuid topic_id; /* of the topic that `offset` is in */
@@ -26,15 +26,16 @@ struct krc_origin {
     struct krc_chosen_reset reset; /* where the resets since then have led */
 };
 
-static inline struct krc_origin krc_origin_at(int64_t start)
+static inline struct krc_reading_origin krc_origin_at(int64_t start)
 {
-    return (struct krc_origin){.start = start,
-                               .offset = -1,
-                               .rows_from_ms = start == KRC_STORED ? KRC_ANY_ROW : KRC_NO_ROW,
-                               .end = KRC_NO_END};
+    return (struct krc_reading_origin){.start = start,
+                                       .offset = -1,
+                                       .rows_from_ms =
+                                           start == KRC_STORED ? KRC_ANY_ROW : KRC_NO_ROW,
+                                       .end = KRC_NO_END};
 }
 
-static inline void krc_origin_free(struct krc_origin *origin)
+static inline void krc_origin_free(struct krc_reading_origin *origin)
 {
     if (origin->unsaved != NULL)
         krc_history_free(origin->unsaved);
@@ -43,7 +44,8 @@ static inline void krc_origin_free(struct krc_origin *origin)
 
 /* Call it before the position jumps, with the point that the tracker has reached.  Only the first
  * call counts.  A start at a stored offset needs no origin, because that row is still there. */
-static inline void krc_origin_locate(struct krc_origin *origin, const struct krc_tracker *tracker,
+static inline void krc_origin_locate(struct krc_reading_origin *origin,
+                                     const struct krc_tracker *tracker,
                                      const struct krc_point *reached)
 {
     if (origin->offset >= 0 || tracker->stored.found)

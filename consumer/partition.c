@@ -33,7 +33,7 @@ static void begin_history(struct krc_assigned_partition *assigned, bool is_recre
 static void record_reset(struct krc_assigned_partition *assigned, const struct krc_event *event,
                          const struct krc_offset_update *reset)
 {
-    struct krc_origin *origin = &assigned->origin;
+    struct krc_reading_origin *origin = &assigned->origin;
     krc_history_reset(&assigned->history, event, reset, &assigned->tracker.left);
     krc_origin_locate(origin, &assigned->tracker, &assigned->tracker.left);
     if (reset->new_history || origin->reset.history != assigned->history.number)

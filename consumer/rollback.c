@@ -22,7 +22,7 @@ static int restore_unsaved(struct krc_assigned_partition *assigned, krc_error *e
 /* With the origin's topic id, the source notices if the topic was recreated since. */
 static int open_at_origin(struct krc_assigned_partition *assigned, krc_error *error)
 {
-    const struct krc_origin *origin = &assigned->origin;
+    const struct krc_reading_origin *origin = &assigned->origin;
     if (origin->offset >= 0)
         assigned->place.topic_id = origin->topic_id;
     if (assigned->history.number == assigned->history.stored_history &&
@@ -36,7 +36,7 @@ static int open_at_origin(struct krc_assigned_partition *assigned, krc_error *er
 
 static int open_again(struct krc_assigned_partition *assigned, krc_error *error)
 {
-    const struct krc_origin *origin = &assigned->origin;
+    const struct krc_reading_origin *origin = &assigned->origin;
     const struct krc_history *history = &assigned->history;
     bool has_commit = assigned->stored.found && history->stored_ms >= origin->rows_from_ms;
     KRC_TRY(has_commit ? krc_assigned_open_at(assigned, KRC_STORED, error)
@@ -76,7 +76,7 @@ void krc_assigned_forget(struct krc_assigned_partition *assigned)
 
 static int roll_back_partition(struct krc_assigned_partition *assigned, krc_error *error)
 {
-    struct krc_origin *origin = &assigned->origin;
+    struct krc_reading_origin *origin = &assigned->origin;
     krc_assigned_locate_origin(assigned);
     if (assigned->opening != 0)
         origin->end = krc_assigned_known_end(assigned);

@@ -59,7 +59,7 @@ static bool keeps_origin(const struct krc_assigned_partition *assigned)
 
 static void move_origin(struct krc_assigned_partition *assigned, int64_t offset)
 {
-    struct krc_origin *origin = &assigned->origin;
+    struct krc_reading_origin *origin = &assigned->origin;
     if (offset == KRC_STORED && keeps_origin(assigned)) {
         krc_assigned_locate_origin(assigned);
         origin->rows_from_ms = KRC_ANY_ROW;
