@@ -70,6 +70,7 @@ static int send_last(krc *handle, krc_error *error)
     if (handle->is_embedded)
         return send_due(handle, error);
     handle->config->api_timeout_ms = krc_least(handle->config->api_timeout_ms, CLOSE_WAIT_MS);
+    KRC_TIME_CALL(handle->client);
     KRC_TRY(krc_group_job_wait(handle, error));
     KRC_TRY(send_due(handle, error));
     return krc_group_job_wait(handle, error);

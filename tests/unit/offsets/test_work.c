@@ -396,6 +396,18 @@ START_TEST(the_epoch_before_an_offset)
 }
 END_TEST
 
+/* The list ends in a trap, so that a walk over all held batches would crash. */
+START_TEST(an_acknowledgement_after_a_seek_visits_only_its_own_batches)
+{
+    begin_story("a seek back");
+    go_on("stored 0, read abcd, seek 10, read e");
+    batches[2]->next = (struct krc_delivery *)sizeof(struct krc_delivery);
+    ck_assert_int_eq(krc_work_ack(&work, 10, NULL, NULL), KRC_OK);
+    ck_assert_int_eq(krc_work_ack(&work, 20, NULL, NULL), KRC_OK);
+    ck_assert_int_eq(krc_work_hold(&work, false).cause, KRC_HOLD_NONE);
+}
+END_TEST
+
 int main(void)
 {
     const TTest *const tests[] = {
@@ -420,6 +432,7 @@ int main(void)
         an_acknowledgement_without_a_position_does_not_fail_the_partition,
         each_broken_invariant_is_named,
         the_epoch_before_an_offset,
+        an_acknowledgement_after_a_seek_visits_only_its_own_batches,
     };
     return run_tests("work", tests, sizeof tests / sizeof *tests, NULL, NULL);
 }
