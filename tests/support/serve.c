@@ -236,14 +236,17 @@ static void send_some(struct client *c)
     memmove(c->out.data, c->out.data + n, c->out.len);
 }
 
-static void turn(void)
+/* Returns whether a client has more requests behind one that was just answered.  If the next turn waited,
+ * the last of some hundred requests would be overdue. */
+static bool turn(int wait_ms)
 {
+    bool has_backlog = false;
     struct pollfd fds[WORLD_NODES + CLIENTS];
     for (int i = 0; i < WORLD_NODES; i++)
         fds[i] = (struct pollfd){.fd = serve.listeners[i], .events = POLLIN};
     for (int i = 0; i < CLIENTS; i++)
         fds[WORLD_NODES + i] = (struct pollfd){.fd = serve.clients[i].fd, .events = POLLIN};
-    poll(fds, WORLD_NODES + CLIENTS, 2);
+    poll(fds, WORLD_NODES + CLIENTS, wait_ms);
     serve_lock();
     for (int32_t i = 1; i < WORLD_NODES; i++)
         if (fds[i].revents != 0)
@@ -256,22 +259,25 @@ static void turn(void)
             end_client(c);
         if (c->fd < 0)
             continue;
+        size_t received = c->in.len;
         take_request(c);
         if (c->fd < 0)
             continue;
         answer(c);
         if (c->fd >= 0)
             send_some(c);
+        has_backlog |= c->fd >= 0 && !c->waits && c->in.len > 0 && c->in.len < received;
     }
     serve.drops = false;
     serve_unlock();
+    return has_backlog;
 }
 
 static void *run(void *arg)
 {
     (void)arg;
-    for (bool ends = false; !ends;) {
-        turn();
+    for (bool ends = false, has_backlog = false; !ends;) {
+        has_backlog = turn(has_backlog ? 0 : 2);
         serve_lock();
         ends = serve.ends;
         serve_unlock();
